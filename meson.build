@@ -12,12 +12,18 @@ add_project_arguments(cc.get_supported_arguments(
 add_project_link_arguments(cc.get_supported_link_arguments('-Wl,-z,relro', '-Wl,-z,now', '-Wl,-z,noexecstack'), language: 'c')
 if get_option('b_sanitize') == 'none'
   add_project_arguments('-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=3', language: 'c')
+elif get_option('b_sanitize').contains('undefined')
+  # A trap is quicker to build and to run than a message, and ASan shows where it was (handle_sigill=1).
+  add_project_arguments('-fsanitize-trap=undefined', language: 'c')
 endif
 # What is built names no folder of the machine that built it, so ccache knows it in other clones; gdb finds the sources from
 # the root of the tree.
 add_project_arguments(cc.get_supported_arguments('-ffile-prefix-map=' + meson.project_source_root() + '/='), language: 'c')
-# Fuzzers are told which code of the program an input has reached; tests need not be.
+# Fuzzers are told which code an input has reached.  That makes it slower to build and to run, so only code that they try has it.
+# In the same build, to optimize the other rooms takes longer than their tests then save.
 traced = get_option('fuzzing') ? ['-fsanitize=fuzzer-no-link'] : []
+not_traced = get_option('fuzzing') ? ['-O0'] : []
+not_fuzzed = ['acme', 'admin', 'auth', 'backup', 'bayes', 'jmapd', 'main', 'sending', 'zone']
 
 threads = dependency('threads')
 crypto = dependency('libcrypto')
@@ -38,7 +44,9 @@ gmime = dependency('gmime-3.0')
 glib = dependency('glib-2.0')
 lmdb = dependency('lmdb')
 argon2 = dependency('libargon2')
+crypt = cc.find_library('crypt')
 jansson = dependency('jansson')
+nghttp2 = dependency('libnghttp2')
 # libev without its event.o, whose functions have the names of libevent's: libunbound would call them.
 cc.has_header('ev.h', required: true)
 libev = meson.current_build_dir() / 'libev.a'
@@ -53,10 +61,10 @@ house = [
   ['base', [], ['banned', 'buf', 'called', 'clock', 'domain', 'fail', 'jobs', 'limits', 'log', 'mem', 'near', 'network', 'privilege', 'rng', 'session', 'tags', 'text', 'view']],
   ['objstore', ['base'], ['disk', 'objstore', 'octets', 'oid', 'oid_set', 'pack_stream']],
   ['mailbox', ['base', 'objstore'],
-    ['acl', 'address', 'apps', 'cluster_home', 'delegates', 'devices', 'directory', 'escape', 'expiry', 'imports', 'lanes', 'mailbox', 'message', 'nodes', 'op', 'purges', 'quota', 'record', 'renew', 'scripts', 'senders', 'typed',
+    ['acl', 'address', 'apps', 'browsers', 'cluster_home', 'delegates', 'devices', 'directory', 'escape', 'expiry', 'imports', 'lanes', 'mailbox', 'message', 'nodes', 'op', 'purges', 'quota', 'record', 'renew', 'scripts', 'senders', 'typed',
       'deleted', 'directory_state', 'pending', 'state', 'table', 'tree']], # the last six for merge/ and replicate/walk.c
   ['merge', ['base', 'objstore', 'mailbox'], ['merge']],
-  ['net', ['base'], ['accept', 'deflated', 'dial', 'dns', 'fetch', 'host_port', 'listen', 'stream', 'tls', 'tls_demand', 'tls_state']],
+  ['net', ['base'], ['accept', 'deflated', 'dial', 'dns', 'fetch', 'host_port', 'listen', 'own_address', 'port_holder', 'stream', 'tls', 'tls_demand', 'tls_state']],
   ['mime', ['base', 'objstore'], ['base64', 'cache', 'field', 'mime', 'ordering', 'summarizer', 'text']],
   ['sieve', ['base', 'mime/address', 'mime/base64', 'mime/date', 'mime/field', 'mime/html', 'mime/html_names', 'mime/mime', 'mime/param', 'mime/scan', 'mime/text', 'mime/transfer', 'mime/words'], ['sieve']],
   ['search', ['base', 'objstore', 'mailbox', 'mime', 'mime/text_reader'], ['index']],
@@ -65,20 +73,23 @@ house = [
   ['bayes', ['base', 'mime/field', 'mime/mime', 'mime/text'], ['features', 'memory']],
   ['filter', ['base', 'mime/field', 'net/curl_handle'], ['edit', 'filter', 'milter', 'rspamd']],
   ['zone', ['base', 'net/dns', 'verify/dkim', 'verify/spf', 'verify/verdict'], ['address', 'zone', 'zone_file']],
-  ['auth', ['base', 'mailbox'], ['app_password', 'ask_password', 'guard', 'logins', 'password', 'sasl']],
+  ['auth', ['base', 'mailbox'], ['app_password', 'ask_password', 'foreign_hash', 'guard', 'login_link', 'logins', 'password', 'sasl', 'totp', 'web_session']],
   ['replicate', ['base', 'objstore', 'mailbox', 'merge'],
     ['exchange', 'facts', 'fetched', 'keeper', 'membership', 'peers', 'replica', 'wire']],
   ['imapd', ['base', 'objstore', 'mailbox', 'mime', 'search', 'auth'], ['claims', 'imapd', 'orders', 'ranges']],
   ['smtpd', ['base', 'objstore', 'mailbox', 'mime', 'auth'], ['authors', 'client', 'smtpd']],
   ['popd', ['base', 'objstore', 'mailbox', 'auth'], ['popd']],
   ['sieved', ['base', 'objstore', 'mailbox', 'sieve', 'auth'], ['sieved']],
-  ['moving', ['base', 'objstore/oid', 'mailbox/lanes', 'mailbox/message', 'mime/field', 'imapd/date', 'imapd/utf7'], ['imap', 'source']],
+  ['httpd', ['base'], ['exchange', 'httpd']],
+  ['jmapd', ['base', 'objstore', 'mailbox', 'mime', 'mime/address', 'mime/date', 'mime/param', 'mime/preview', 'mime/scan', 'mime/structure', 'mime/transfer', 'mime/words', 'sieve/compose', 'search', 'queue/answer', 'queue/entry', 'queue/route'], ['jmapd', 'mails']],
+  ['acme', ['base', 'net/curl_handle'], ['acme']],
+  ['moving', ['base', 'objstore/oid', 'mailbox/lanes', 'mailbox/message', 'mime/field', 'mime/mime', 'mime/text', 'mime/words', 'imapd/date', 'imapd/utf7'], ['imap', 'source']],
   ['cluster', ['base', 'objstore', 'mailbox', 'merge', 'net', 'replicate'],
     ['addresses', 'bans', 'datafile', 'host', 'identity', 'invitations', 'joining', 'links', 'peer_status', 'place', 'purging', 'reach', 'story', 'token', 'watch']],
   ['sending', ['base', 'objstore', 'mailbox', 'mime', 'net', 'auth', 'queue', 'verify', 'replicate', 'smtpd', 'cluster'], ['forward', 'sender']],
   ['backup', ['base', 'objstore', 'net/curl_handle'], ['age', 'backup', 'catalog', 'fetch', 'reader', 'target']],
-  ['admin', ['base', 'objstore', 'mailbox', 'mime', 'sieve', 'net', 'queue', 'verify', 'zone', 'auth', 'replicate', 'cluster', 'backup', 'imapd/utf7'], ['backup_hourly', 'command', 'command_table', 'control', 'import']],
-  ['main', ['base', 'objstore', 'mailbox', 'merge', 'mime', 'sieve', 'search', 'net', 'verify', 'bayes', 'filter', 'auth', 'replicate', 'imapd', 'queue', 'smtpd', 'popd', 'sieved', 'moving', 'cluster', 'sending', 'backup', 'admin'], []],
+  ['admin', ['base', 'objstore', 'mailbox', 'mime', 'sieve', 'net', 'queue', 'verify', 'zone', 'auth', 'replicate', 'cluster', 'backup', 'imapd/utf7'], ['backup_copy', 'backup_hourly', 'backups', 'cluster_table', 'command', 'command_table', 'control', 'history', 'import', 'queue_drop', 'second_factor', 'web_secrets']],
+  ['main', ['base', 'objstore', 'mailbox', 'merge', 'mime', 'sieve', 'search', 'net', 'verify', 'bayes', 'filter', 'auth', 'replicate', 'imapd', 'imapd/utf7', 'queue', 'smtpd', 'popd', 'sieved', 'httpd', 'jmapd', 'acme', 'moving', 'cluster', 'sending', 'backup', 'admin'], []],
 ]
 show = find_program('tests/show-headers')
 shown = {}
@@ -90,7 +101,7 @@ foreach room : house
     headers += lower.contains('/') ? [lower + '.h'] : offered[lower]
   endforeach
   run_command(show, meson.current_source_dir(), meson.current_build_dir() / 'shown' / room[0], room[0], headers, check: true)
-  shown += {room[0]: ['-I' + meson.current_build_dir() / 'shown' / room[0]] + traced}
+  shown += {room[0]: ['-I' + meson.current_build_dir() / 'shown' / room[0]] + (room[0] in not_fuzzed ? not_traced : traced)}
   offers = []
   foreach header : room[2]
     offers += room[0] / header + '.h'
@@ -121,6 +132,9 @@ subdir('imapd')
 subdir('smtpd')
 subdir('popd')
 subdir('sieved')
+subdir('httpd')
+subdir('jmapd')
+subdir('acme')
 subdir('moving')
 subdir('cluster')
 subdir('sending')

@@ -54,6 +54,19 @@ enum fail backup_find_run(const struct catalog *c, int64_t at, const struct age_
 	return fail_with(why, FAIL_NOTFOUND, "there is no backup as old as that; to see all: %s backup list", called());
 }
 
+void backup_put_unopened(const struct catalog *c, int64_t at, const struct age_key *public, struct buf *out)
+{
+	const struct catalog_file *opened = catalog_run(c, at, public), *newest = catalog_run(c, at, NULL);
+
+	if (!opened || opened == newest)
+		return;
+	buf_puts(out, "note: this key opens no backup after ");
+	command_put_time(out, stem_time(view_str(opened->run.s)));
+	buf_puts(out, ", but there are newer ones, up to ");
+	command_put_time(out, stem_time(view_str(newest->run.s)));
+	buf_printf(out, ".  For these, use the key that a later `%s backup init` printed.\n", called());
+}
+
 static enum fail open_store(struct backup *b, struct backup_copy *c, struct failure *why)
 {
 	struct objstore_options options = { .rng = b->rng, .segment_len = SEGMENT_LEN };

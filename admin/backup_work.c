@@ -1,8 +1,11 @@
 #include "admin/backup_work.h"
 
+#include "admin/backup_copy.h"
+
 #include "base/banned.h"
 
 #define PROGRESS_MS 500
+#define SHOWN_MIN   1000000u /* octets; less is there at once */
 
 static void show_progress(void *at, uint64_t done, uint64_t octets)
 {
@@ -10,7 +13,7 @@ static void show_progress(void *at, uint64_t done, uint64_t octets)
 	struct clock *clock = w->ctx->host->clock;
 	int64_t now = clock->steady_ms(clock);
 
-	if (!w->ctx->tty || now - w->shown_ms < PROGRESS_MS)
+	if (!w->ctx->tty || octets < SHOWN_MIN || now - w->shown_ms < PROGRESS_MS)
 		return;
 	command_err(w->ctx, "\r%llu of %llu MB", (unsigned long long)(done / 1000000),
 		    (unsigned long long)(octets / 1000000));
@@ -48,10 +51,30 @@ enum fail backup_work_begin(struct backup_work *w, struct command_ctx *ctx, stru
 	return f;
 }
 
-void backup_work_end(struct backup_work *w)
+void backup_work_end_line(struct backup_work *w)
 {
 	if (w->showing)
 		command_err(w->ctx, "\n");
+	w->showing = false;
+}
+
+void backup_work_tell_unopened(struct backup_work *w, const struct catalog *c, int64_t at)
+{
+	struct age_key public = age_public(&w->secret);
+	struct buf line;
+
+	buf_init(&line, SIZE_MAX);
+	backup_put_unopened(c, at, &public, &line);
+	if (line.len > 0) {
+		backup_work_end_line(w);
+		command_err(w->ctx, "%.*s", VIEW_FMT(buf_view(&line)));
+	}
+	buf_finish(&line);
+}
+
+void backup_work_end(struct backup_work *w)
+{
+	backup_work_end_line(w);
 	backup_target_close(&w->backup.target);
 	backups_finish(&w->settings);
 	age_forget(&w->secret);

@@ -20,6 +20,10 @@ struct backup_work {
 FAIL_CHECK enum fail backup_work_begin(struct backup_work *w, struct command_ctx *ctx, struct failure *why);
 /* For backup_target_watch, with a struct backup_work as ctx.  Is the node stopping, or the person gone? */
 bool backup_work_is_ended(void *ctx);
+/* Ends the line that shows progress, so that other words begin on their own. */
+void backup_work_end_line(struct backup_work *w);
+/* Tells the person if the key that was given opens only older backups than there are (backup_put_unopened). */
+void backup_work_tell_unopened(struct backup_work *w, const struct catalog *c, int64_t at);
 /* Also after it could not begin. */
 void backup_work_end(struct backup_work *w);
 

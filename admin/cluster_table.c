@@ -1,9 +1,15 @@
 #include "admin/cluster_table.h"
 
+#include <unistd.h>
+
 #include "base/limits.h"
 #include "mailbox/cluster_home.h"
 
 #include "base/banned.h"
+
+#define NEW_S          86400 /* after it joined, a node may still have to be started */
+#define AWAIT_TRIES    100u  /* of which each takes … */
+#define AWAIT_PAUSE_US 100000
 
 /* Names a node that has all; *out lives as long as the directory. */
 static bool find_holder(const struct directory *d, struct view *out)
@@ -56,6 +62,71 @@ enum fail cluster_table_read(struct command_ctx *ctx, struct view table, struct 
 		f = home_read_table(home, &source.source, table, out, why);
 	home_unref(&home);
 	return f;
+}
+
+/* Is there another node that holds all? */
+static bool has_others(const struct directory *d, const struct node_id *me)
+{
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++) {
+		struct directory_node n;
+
+		if (directory_node_at(d, i, &n) && !node_id_equal(&n.id, me) && directory_holds(d, &n.id, CLUSTER_HOME))
+			return true;
+	}
+	return false;
+}
+
+/* Has one of them told all that it has? */
+static bool has_heard(struct node_host *h)
+{
+	struct peer_status *peers = mem_array(NODES_MAX, sizeof(peers[0]));
+	unsigned n = h->peers ? h->peers(h, peers, NODES_MAX) : 0;
+	bool heard = false;
+
+	for (unsigned i = 0; i < n; i++)
+		heard = heard || (peers[i].connected && peers[i].compared && peers[i].incoming_users == 0);
+	mem_free(peers);
+	return heard;
+}
+
+static bool is_new(struct node_host *h)
+{
+	struct directory *d = h->directory(h);
+	const struct node_id *self = identity_id(h->identity);
+	struct directory_node me;
+	bool new = directory_node(d, self, &me) && me.created + NEW_S > clock_unix_s(h->clock) && has_others(d, self);
+
+	directory_unref(&d);
+	return new;
+}
+
+/* What is wrong with the table, its reader will say. */
+static bool is_empty(struct command_ctx *ctx, struct view table)
+{
+	struct table_records all = { 0 };
+	struct failure why;
+	bool empty = cluster_table_read(ctx, table, &all, &why) == FAIL_NONE && all.n == 0;
+
+	table_records_finish(&all);
+	return empty;
+}
+
+bool cluster_table_await(struct command_ctx *ctx, struct view table)
+{
+	struct node_host *h = ctx->host;
+	bool coming = is_new(h) && is_empty(ctx, table) && !has_heard(h);
+
+	for (unsigned i = 0; coming && h->peers && i < AWAIT_TRIES && !(ctx->gone && ctx->gone(ctx)); i++) {
+		(void)usleep(AWAIT_PAUSE_US);
+		coming = !has_heard(h);
+	}
+	return !coming;
+}
+
+void cluster_table_await_list(struct command_ctx *ctx, struct view table)
+{
+	if (!cluster_table_await(ctx, table))
+		command_err(ctx, "note: this node has not heard from the others yet, which may have more\n");
 }
 
 const struct record *cluster_table_find(const struct table_records *r, struct view name)

@@ -10,6 +10,11 @@
  * hold them; names one that does. */
 FAIL_CHECK enum fail cluster_table_read(struct command_ctx *ctx, struct view table, struct table_records *out,
 					struct failure *why);
+/* If this node is new, and the table empty, waits until another node has told what it has, or for a few seconds. False:
+ * none has yet, and there may be records. */
+bool cluster_table_await(struct command_ctx *ctx, struct view table);
+/* The same before a list is shown: if they still have not, says so. */
+void cluster_table_await_list(struct command_ctx *ctx, struct view table);
 /* The one of that name; NULL: there is none.  Lent. */
 const struct record *cluster_table_find(const struct table_records *r, struct view name);
 

@@ -11,12 +11,15 @@
 #include "base/banned.h"
 
 #define HELP_MAX         65536u
-#define MESSAGE_MAX      4096u
-#define TRIES            5u
 #define ROUTE_DOMAINS_MAX 1000u
-#define PASSWORD_OPTIONS (OPTION_PASSWORD_STDIN | OPTION_MAKE_PASSWORD | OPTION_ASK)
+#define SECOND_FACTOR_WORDS 2 /* "123 456" */
+#define PASSWORD_OPTIONS (OPTION_PASSWORD_STDIN | OPTION_MAKE_PASSWORD | OPTION_HASH_STDIN | OPTION_ASK)
 
 static const struct command commands[] = {
+	{ "setup", "[USER]", 0, 1, OPTION_NAME | OPTION_JOIN | OPTION_PASSWORD_STDIN | OPTION_MAKE_PASSWORD, false, false, NULL,
+	  "set up this machine: from the installed program to mail for USER",
+	  "Makes configuration, domain, user, key and certificate, starts the node, and shows the DNS records to publish.\n"
+	  "Overwrites nothing, and can be repeated.  With --join in the place of USER, the machine joins a cluster." },
 	{ "init", "", 0, 0,
 	  OPTION_NAME | OPTION_FROM_BACKUP | OPTION_KEY_STDIN | OPTION_REGION | OPTION_ENDPOINT | OPTION_SECRET_FILE, false,
 	  false, NULL, "make the data folder, its store and a certificate",
@@ -41,10 +44,23 @@ static const struct command commands[] = {
 	  "remove a user: no login and no new mail from then on",
 	  "The mail stays in the store, unless you give --with-mail.  That works for a user who was removed\n"
 	  "before, too." },
-	{ "user set", "USER", 1, 1, OPTION_QUOTA | OPTION_MESSAGES, false, false, command_user_set,
-	  "limit how much mail a user may keep",
+	{ "user set", "USER", 1, 1, OPTION_QUOTA | OPTION_MESSAGES | OPTION_ADMIN, false, false, command_user_set,
+	  "limit how much mail a user may keep, or let a user look after the cluster by browser",
 	  "When the mailbox is full, others cannot send mail there, and are told so.  What is there stays." },
 	{ "passwd", "USER", 1, 1, PASSWORD_OPTIONS, true, false, command_passwd, "give a user a new password", NULL },
+	{ "login-link", "USER", 1, 1, OPTION_JSON, false, false, command_login_link,
+	  "print a link with which a user logs in by browser, once, within an hour",
+	  "For the first login, and for a forgotten password.  An earlier link of that user is good no more." },
+	{ "logout", "USER", 1, 1, 0, false, false, command_logout, "end all logins of a user by browser, on all nodes",
+	  "Mail programs go on." },
+	{ "second-factor on", "USER [CODE]", 1, 1 + SECOND_FACTOR_WORDS, OPTION_JSON, false, false, command_second_factor_on,
+	  "have a user give a code from an app, too, to log in by browser",
+	  "Prints a secret for the app, and the same as an address for a QR code.  It is on once you give a first\n"
+	  "CODE.  From then on the user's own password opens no mail program: those need app passwords." },
+	{ "second-factor off", "USER", 1, 1, 0, false, false, command_second_factor_off,
+	  "let a user log in with the password alone again", NULL },
+	{ "second-factor show", "USER", 1, 1, OPTION_JSON, false, false, command_second_factor_show,
+	  "show whether a user needs a code, too", NULL },
 	{ "app-password add", "USER NAME", 2, 2, OPTION_ONLY, false, false, command_app_password_add,
 	  "make up a password for one mail program of a user, and print it",
 	  "NAME says what it is for: \"Ada's phone\".  The program can then read and send mail, until you remove\n"
@@ -82,9 +98,10 @@ static const struct command commands[] = {
 	  "make a new key to sign a domain's mail, and print its DNS record",
 	  "While the DNS does not show the record yet, prints it again and makes no other key." },
 	{ "dkim list", "", 0, 0, OPTION_JSON, false, false, command_dkim_list, "list the keys that sign mail", NULL },
-	{ "dns", "DOMAIN", 1, 1, OPTION_ZONE | OPTION_JSON, false, false, command_dns,
+	{ "dns", "DOMAIN", 1, 1, OPTION_ZONE | OPTION_MISSING | OPTION_JSON, false, false, command_dns,
 	  "show the DNS records that a domain needs, and check them; exit 1 if one is wrong",
-	  "Asks the DNS now.  Records that say the same in other words are right." },
+	  "Asks the DNS now.  Records that say the same in other words are right.  To paste what is missing into a\n"
+	  "zone file: --zone --missing.  Without --missing, --zone prints all records, also those that are there." },
 	{ "device add", "NAME", 1, 1, OPTION_IP | OPTION_FROM, false, false, command_device_add,
 	  "let a printer or scanner send from its IP address, without a login",
 	  "It can send only as the address that you give.  It uses the listeners for mail programs (submission)." },
@@ -135,12 +152,13 @@ static const struct command commands[] = {
 	  "set where this machine dials a node; with -, unset it",
 	  "NODE is a name or the first digits of an id.  For this node itself, sets where all other nodes\n"
 	  "dial it; with -, they use the address and the name in its configuration." },
-	{ "cluster leave", "", 0, 0, 0, false, false, command_cluster_leave,
+	{ "cluster leave", "", 0, 0, OPTION_ASK, false, false, command_cluster_leave,
 	  "take this node out of the cluster for ever",
 	  "Another node must have all that this one has; the command does not wait for that.  This node keeps\n"
 	  "its copy of the mail." },
-	{ "cluster remove", "NODE", 1, 1, 0, false, false, command_cluster_remove,
-	  "remove a node that is gone for ever", "Changes that only that node had are lost." },
+	{ "cluster remove", "NODE", 1, 1, OPTION_ASK, false, false, command_cluster_remove,
+	  "remove a node that is gone for ever",
+	  "Changes that only that node had are lost.  To take out one that works, run cluster leave there." },
 	{ "import maildir", "PATH", 0, 1, OPTION_OWNER | OPTION_INTO | OPTION_FOLLOW | OPTION_ALL | OPTION_JSON, false, false,
 	  command_import, "bring mail from a Maildir of another server; exit 1 if any is missing here",
 	  "PATH is the Maildir of one person, or the home that contains it.  Folders, dates and flags come with\n"
@@ -148,8 +166,12 @@ static const struct command commands[] = {
 	  "is new.", true },
 	{ "import mbox", "FILE…", 0, IDS_MAX, OPTION_OWNER | OPTION_INTO | OPTION_FOLLOW | OPTION_ALL | OPTION_JSON, false,
 	  false, command_import, "bring mail from files in mbox format; exit 1 if any is missing here",
-	  "FILE can also be a folder with such files, as Thunderbird and Dovecot have them.  Run it again to\n"
-	  "bring what is new.", true },
+	  "FILE can also be a folder with such files, as Thunderbird and Dovecot have them.  What Google Takeout\n"
+	  "wrote comes into a mailbox for each label.  Run it again to bring what is new.", true },
+	{ "import eml", "FOLDER", 0, 1, OPTION_OWNER | OPTION_INTO | OPTION_FOLLOW | OPTION_ALL | OPTION_JSON, false, false,
+	  command_import, "bring mail from a folder of .eml or .emlx files; exit 1 if any is missing here",
+	  "Outlook, Apple Mail, Thunderbird and others save messages so.  Each folder in FOLDER becomes a mailbox.\n"
+	  "Run it again to bring what is new.", true },
 	{ "import imap", "HOST", 1, 1,
 	  OPTION_OWNER | OPTION_AS | OPTION_MASTER | OPTION_PASSWORD_STDIN | OPTION_INTO | OPTION_FOLLOW | OPTION_ALL |
 		  OPTION_ANY_CERTIFICATE | OPTION_JSON,
@@ -203,17 +225,20 @@ static const struct command commands[] = {
 	{ "queue show", "ID…", 1, IDS_MAX, OPTION_JSON, false, false, command_queue_show,
 	  "show messages that wait, and what became of them for each recipient",
 	  "ID is what queue list shows, or its first digits." },
-	{ "queue retry", "[ID…]", 0, IDS_MAX, OPTION_JSON, false, false, command_queue_retry,
-	  "try to send messages now; without an ID, all of them",
+	{ "queue retry", "[USER|ID…]", 0, IDS_MAX, OPTION_JSON, false, false, command_queue_retry,
+	  "try to send messages now: some, those of a user, or all",
 	  "Also those that are held, and unsure ones, which may go twice.  The node must run." },
-	{ "queue drop", "ID…", 1, IDS_MAX, OPTION_JSON, false, false, command_queue_drop,
-	  "do not send messages; exit 1 if one may have been sent already", "The node must run." },
-	{ "queue hold", "ID…", 1, IDS_MAX, OPTION_JSON, false, false, command_queue_hold,
-	  "keep messages until queue retry", "The node must run." },
+	{ "queue drop", "USER|ID…", 1, IDS_MAX, OPTION_JSON, false, false, command_queue_drop,
+	  "do not send messages; exit 1 if one may have been sent already",
+	  "With a user's address, all that waits of that user.  The node must run." },
+	{ "queue hold", "USER|ID…", 1, IDS_MAX, OPTION_JSON, false, false, command_queue_hold,
+	  "keep messages until queue retry",
+	  "With a user's address, all that waits of that user.  The node must run." },
 	{ "backup init", "TARGET", 1, 1, OPTION_REGION | OPTION_ENDPOINT | OPTION_PASSWORD_STDIN | OPTION_ASK, true, false,
 	  command_backup_init, "choose where backups go, and print the key that opens them",
 	  "TARGET is a folder on another disk.  From then on, the cluster makes a backup every hour.  The key is\n"
-	  "shown only now.  If there was a target, the new one takes its place; what lies there stays." },
+	  "shown only now.  If there was a target, the new one takes its place; what lies there stays.\n"
+	  "The key is new each time: keep the one of before for earlier backups." },
 	{ "backup run", "", 0, 0, 0, false, false, command_backup_run, "make a backup now; exit 1 if it lacks anything",
 	  "Only what is new travels.  The node must run." },
 	{ "backup list", "", 0, 0, OPTION_JSON, false, false, command_backup_list,
@@ -254,9 +279,11 @@ static const struct option_word {
 	{ OPTION_HELP, "--help", NULL, "show this help" },
 	{ OPTION_JSON, "--json", NULL, "print JSON" },
 	{ OPTION_PASSWORD_STDIN, "--password-stdin", NULL, "read the password from standard input, first line" },
+	{ OPTION_HASH_STDIN, "--hash-stdin", NULL, "read a hash of it, as another mail server keeps it" },
 	{ OPTION_MAKE_PASSWORD, "--make-password", NULL, "make up a password and print it" },
 	{ OPTION_COUNT, "-n", "N", "show at most N" },
 	{ OPTION_NAME, "--name", "NAME", "host name of this machine, for a new configuration file" },
+	{ OPTION_JOIN, "--join", "TOKEN", "join the cluster where this was made: posthorn cluster invite" },
 	{ OPTION_WITH_MAIL, "--with-mail", NULL, "remove the mail too, on all nodes" },
 	{ OPTION_USER, "--user", "USER", "the new node holds only this user's mail; may be repeated" },
 	{ OPTION_INIT, "--init", NULL, "first make what is missing, as init does, with this machine's host name" },
@@ -278,6 +305,7 @@ static const struct option_word {
 	{ OPTION_FROM, "--from", "ADDRESS", "the mail address that it sends as" },
 	{ OPTION_ED25519, "--ed25519", NULL, "make one of that kind, too; few receivers know it" },
 	{ OPTION_ZONE, "--zone", NULL, "print lines for a zone file" },
+	{ OPTION_MISSING, "--missing", NULL, "leave out the records that are right" },
 	{ OPTION_OWNER, "--user", "USER", "whose mail it becomes" },
 	{ OPTION_FOLLOW, "--follow", NULL, "delete and rename here what was deleted and renamed there since the last time" },
 	{ OPTION_ALL, "--all", "FILE", "many people: each line has the path or name there, a comma and the user" },
@@ -285,7 +313,7 @@ static const struct option_word {
 	{ OPTION_AS, "--as", "NAME", "the user's name at the old server, if it is another one" },
 	{ OPTION_MASTER, "--master", "NAME", "log in there as this one, who may read the mail of all" },
 	{ OPTION_ANY_CERTIFICATE, "--any-certificate", NULL, "do not check who the old server is" },
-	{ OPTION_AT, "--at", "WHEN", "the mail as it was then: 2026-12-18, '2026-12-18 09:00', 2h" },
+	{ OPTION_AT, "--at", "WHEN", "the mail as it was then: '2026-12-18 09:00', 2h, friday (as that day began)" },
 	{ OPTION_TARGET, "--into", "NAME", "into this mailbox; without --folder, into mailboxes below it" },
 	{ OPTION_DRY_RUN, "--dry-run", NULL, "only show what would come" },
 	{ OPTION_ENDPOINT, "--endpoint", "URL", "where the bucket is, if not at Amazon: https://s3.example.net" },
@@ -296,6 +324,7 @@ static const struct option_word {
 	{ OPTION_RIGHTS, "--rights", "LETTERS", "what the other user may do there: lrs, lrswite" },
 	{ OPTION_QUOTA, "--quota", "SIZE", "such as 5G or 500M; none: no limit; default: as the domain has it" },
 	{ OPTION_MESSAGES, "--messages", "N", "the same for the number of messages" },
+	{ OPTION_ADMIN, "--admin", "on|off", "let the user look after the cluster by browser, or no more" },
 	{ OPTION_ASK, COMMAND_ASK, NULL, NULL },
 };
 
@@ -348,7 +377,7 @@ static void look_at(struct near *near, const char *name)
 static const char *find_habit(const char *word)
 {
 	static const char *const habits[][2] = {
-		{ "start", "serve" },     { "run", "serve" },           { "setup", "init" },
+		{ "start", "serve" },     { "run", "serve" },           { "install", "setup" },
 		{ "users", "user list" }, { "domains", "domain list" }, { "aliases", "alias list" },
 		{ "routes", "route list" }, { "restart", "serve" },     { "password", "passwd" },
 		{ "mailq", "queue list" }, { "quit", "stop" },          { "shutdown", "stop" },
@@ -471,6 +500,8 @@ static const char **place_of(enum option option, struct command_args *out)
 		{ OPTION_SECRET_FILE, &out->secret_file }, { OPTION_RIGHTS, &out->rights },
 		{ OPTION_QUOTA, &out->quota },   { OPTION_MESSAGES, &out->messages },
 		{ OPTION_AT, &out->at },         { OPTION_TARGET, &out->into },
+		{ OPTION_ADMIN, &out->admin },
+		{ OPTION_JOIN, &out->token },
 	};
 
 	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++)
@@ -529,8 +560,9 @@ enum fail command_parse(const struct command *c, int argc, const char *const *ar
 	}
 	if (out->options & OPTION_HELP)
 		return FAIL_NONE;
-	if (out->options & OPTION_MAKE_PASSWORD && out->options & OPTION_PASSWORD_STDIN)
-		return fail_with(why, FAIL_REFUSED, "%s: give --password-stdin or --make-password, not both", c->name);
+	if (__builtin_popcountll(out->options & (OPTION_MAKE_PASSWORD | OPTION_PASSWORD_STDIN | OPTION_HASH_STDIN)) > 1)
+		return fail_with(why, FAIL_REFUSED, "%s: give only one of --password-stdin, --hash-stdin and --make-password",
+				 c->name);
 	if (out->n < c->least || out->n > c->most)
 		return fail_with(why, FAIL_REFUSED, "usage: posthorn %s%s%s%s", c->name, c->options ? " [OPTION…]" : "",
 				 c->words[0] ? " " : "", c->words);
@@ -584,130 +616,6 @@ bool command_help_group(const char *group, struct buf *out)
 		buf_printf(out, "  %-*s %s\n", strstr(usage, "…") ? 34 : 32, usage, c->summary);
 	}
 	return any;
-}
-
-/* Output. ---------------------------------------------------------------------------------------------------------- */
-
-static void put_formatted(struct command_ctx *ctx, void (*put)(struct command_ctx *ctx, struct view octets),
-			  const char *fmt, va_list args)
-{
-	char text[MESSAGE_MAX];
-	int len = vsnprintf(text, sizeof(text), fmt, args);
-
-	if (len > 0)
-		put(ctx, view_of(text, (size_t)len < sizeof(text) ? (size_t)len : sizeof(text) - 1));
-}
-
-void command_out(struct command_ctx *ctx, const char *fmt, ...)
-{
-	va_list args;
-
-	va_start(args, fmt);
-	put_formatted(ctx, ctx->out, fmt, args);
-	va_end(args);
-}
-
-void command_err(struct command_ctx *ctx, const char *fmt, ...)
-{
-	va_list args;
-
-	va_start(args, fmt);
-	put_formatted(ctx, ctx->err, fmt, args);
-	va_end(args);
-}
-
-int command_failed(struct command_ctx *ctx, const struct failure *why)
-{
-	struct buf text;
-
-	buf_init(&text, 2 * FAILURE_TEXT_MAX);
-	command_put_plain(&text, view_str(why->text));
-	command_err(ctx, "posthorn: %.*s\n", VIEW_FMT(buf_view(&text)));
-	buf_finish(&text);
-	return COMMAND_FAILED;
-}
-
-int command_change(struct command_ctx *ctx, struct directory_op *op)
-{
-	struct failure why;
-	enum fail f = FAIL_CONFLICT;
-
-	if (ctx->host->damage)
-		return command_failed(ctx, ctx->host->damage);
-	for (unsigned i = 0; f == FAIL_CONFLICT && i < TRIES; i++)
-		f = ctx->host->change(ctx->host, op, &why);
-	return f == FAIL_NONE ? COMMAND_DONE : command_failed(ctx, &why);
-}
-
-int command_ask(struct command_ctx *ctx, struct directory_op *op)
-{
-	struct node_host *h = ctx->host;
-	struct directory *d = h->directory(h), *next = NULL;
-	struct change *unused = change_create();
-	struct failure why;
-	enum fail f = h->damage ? fail_with(&why, h->damage->class, "%s", h->damage->text)
-				: directory_check_heard(d, identity_id(h->identity), op, &why);
-
-	if (f == FAIL_NONE)
-		f = directory_apply(d, op, &next, unused, &why);
-	change_destroy(&unused);
-	directory_unref(&next);
-	directory_unref(&d);
-	return f == FAIL_NONE ? COMMAND_DONE : command_failed(ctx, &why);
-}
-
-int command_json(struct command_ctx *ctx, json_t *json)
-{
-	char *text = json_dumps(json, JSON_INDENT(2));
-
-	assert(text); /* command_json_text makes all strings UTF-8 */
-	ctx->out(ctx, view_str(text));
-	ctx->out(ctx, VIEW("\n"));
-	free(text);
-	json_decref(json);
-	return COMMAND_DONE;
-}
-
-json_t *command_json_text(struct view text)
-{
-	json_t *json;
-	struct buf b;
-
-	if (view_is_utf8(text))
-		return json_stringn(text.len > 0 ? (const char *)text.at : "", text.len);
-	buf_init(&b, 3 * text.len + 1);
-	for (size_t i = 0; i < text.len; i++) {
-		if (text.at[i] < 0x80)
-			buf_putc(&b, text.at[i]);
-		else
-			buf_puts(&b, "\xef\xbf\xbd");
-	}
-	json = json_stringn((const char *)b.at, b.len);
-	buf_finish(&b);
-	return json;
-}
-
-void command_put_plain(struct buf *b, struct view text)
-{
-	while (text.len) {
-		size_t n = view_char(text);
-
-		if (n == 0 || view_steers(text))
-			buf_putc(b, '?');
-		else
-			buf_put(b, view_sub(text, 0, n));
-		text = view_from(text, n ? n : 1);
-	}
-}
-
-void command_put_time(struct buf *b, int64_t unix_s)
-{
-	time_t t = (time_t)unix_s;
-	char text[40];
-	struct tm tm;
-
-	if (gmtime_r(&t, &tm) && strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &tm) > 0)
-		buf_puts(b, text);
 }
 
 /* Running. --------------------------------------------------------------------------------------------------------- */

@@ -1,5 +1,6 @@
 /* admin/command_apps.c - app passwords: one for each mail program or machine of a user. */
 #include "admin/command_table.h"
+#include "admin/next_steps.h"
 #include "auth/app_password.h"
 #include "auth/password.h"
 #include "mailbox/apps.h"
@@ -55,8 +56,10 @@ int command_app_password_add(struct command_ctx *ctx, const struct command_args 
 		password_wipe(&made);
 		f = add(ctx, args, &made, &why);
 	}
-	if (f == FAIL_NONE)
+	if (f == FAIL_NONE) {
 		command_out(ctx, "%.*s\n", VIEW_FMT(buf_view(&made)));
+		next_steps_tell_user(ctx, args->words[0]);
+	}
 	password_wipe(&made);
 	buf_finish(&made);
 	return f == FAIL_NONE ? COMMAND_DONE : command_failed(ctx, &why);

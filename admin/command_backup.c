@@ -36,7 +36,17 @@ static enum fail choose(struct command_ctx *ctx, struct backups *b, struct failu
 	return f == FAIL_NONE ? backups_write(ctx, b, why) : f;
 }
 
-static void show_key(struct command_ctx *ctx, const struct age_key *secret)
+static bool had_key(struct command_ctx *ctx)
+{
+	struct backups before;
+	struct failure unused;
+	bool had = backups_read(ctx, &before, &unused) == FAIL_NONE;
+
+	backups_finish(&before);
+	return had;
+}
+
+static void show_key(struct command_ctx *ctx, const struct age_key *secret, bool replaces)
 {
 	struct buf text;
 
@@ -47,6 +57,9 @@ static void show_key(struct command_ctx *ctx, const struct age_key *secret)
 		    "Only this key opens the backups.  It is shown only now, and no node keeps it.  Put it where it is "
 		    "safe\nif all machines are lost: in a password manager, or on paper.\n");
 	ctx->out(ctx, buf_view(&text));
+	if (replaces)
+		command_err(ctx, "This key is new.  Keep the one of before, too: only that one opens the backups made "
+				 "until now.\n");
 	command_err(ctx, "The first backup begins in ten minutes; to make it now: %s backup run\n", called());
 	explicit_bzero(text.at, text.room);
 	buf_finish(&text);
@@ -59,6 +72,7 @@ int command_backup_init(struct command_ctx *ctx, const struct command_args *args
 	struct failure why;
 	struct age_key secret;
 	enum fail f = cluster_table_check(ctx, &why);
+	bool replaces;
 
 	if (f == FAIL_NONE)
 		f = check_address(ctx, args->words[0], &why);
@@ -72,9 +86,10 @@ int command_backup_init(struct command_ctx *ctx, const struct command_args *args
 	age_make_key(rng_system(), &secret);
 	age_make_key(rng_system(), &b.lists);
 	b.mail = age_public(&secret);
+	replaces = had_key(ctx);
 	f = choose(ctx, &b, &why);
 	if (f == FAIL_NONE)
-		show_key(ctx, &secret);
+		show_key(ctx, &secret, replaces);
 	age_forget(&secret);
 	backups_finish(&b);
 	return f == FAIL_NONE ? COMMAND_DONE : command_failed(ctx, &why);

@@ -26,6 +26,7 @@ static enum fail check_files(struct backup_work *w, struct failure *why)
 			      "%u of %u packs are damaged or missing; the log names them.  To send again what they "
 			      "held: %s backup run",
 			      checked.damaged, checked.packs, called());
+	backup_work_end_line(w);
 	if (f == FAIL_NONE)
 		command_out(w->ctx, "packs: %u, all as they were sent\n", checked.packs);
 	catalog_finish(&c);
@@ -101,6 +102,8 @@ static enum fail check_copy(struct backup_work *w, struct failure *why)
 
 	if (f != FAIL_NONE)
 		return f;
+	backup_work_end_line(w);
+	backup_work_tell_unopened(w, &copy.catalog, 0);
 	f = objstore_fsck(copy.store, report, NULL, &c, why);
 	if (f == FAIL_CORRUPT)
 		f = fail_with(why, f, "%zu objects of the backup are damaged or missing", c.damaged);

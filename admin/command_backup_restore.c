@@ -14,6 +14,7 @@
 #include "base/banned.h"
 
 struct bringing {
+	struct backup_work *work;
 	struct command_ctx *ctx;
 	const struct command_args *args;
 	struct backup_copy copy;
@@ -22,8 +23,32 @@ struct bringing {
 	struct bring bring;
 	struct view message_id; /* bare; empty: any */
 	size_t came;            /* messages of this user */
-	size_t unread;
+	size_t unread;          /* of this folder */
+	size_t lacks;           /* how often it was said that something does not come */
 };
+
+/* Can the rest come, too?  Not if the place of the backups or this disk is in trouble. */
+static bool may_go_on(enum fail f)
+{
+	return f != FAIL_LATER && f != FAIL_FULL;
+}
+
+/* Says what does not come; folder: NULL for all of the user's. */
+static void note_lacking(struct bringing *b, const struct view *folder, const char *reason)
+{
+	struct buf line;
+
+	buf_init(&line, 32 * MAILBOX_NAME_MAX);
+	command_put_plain(&line, b->bring.user);
+	if (folder) {
+		buf_puts(&line, ", ");
+		command_put_plain(&line, *folder);
+	}
+	backup_work_end_line(b->work);
+	command_err(b->ctx, "%.*s: %s\n", VIEW_FMT(buf_view(&line)), reason);
+	buf_finish(&line);
+	b->lacks++;
+}
 
 /* What to bring. --------------------------------------------------------------------------------------------------- */
 
@@ -94,8 +119,38 @@ static void tell(struct bringing *b, struct view folder, size_t n)
 	command_put_plain(&line, b->bring.user);
 	buf_puts(&line, ": ");
 	bring_put_words(&b->bring, folder, n, false, &line);
+	backup_work_end_line(b->work);
 	b->ctx->out(b->ctx, buf_view(&line));
 	buf_finish(&line);
+}
+
+/* Brings what is missing here, up to the end of the folder or to what cannot be read. */
+static enum fail bring_missing(struct bringing *b, struct mailbox *m, const struct oid_set *there, struct failure *why)
+{
+	struct mailbox_cursor c;
+	struct message msg;
+	enum fail f = FAIL_NONE;
+
+	mailbox_seek_uid(m, 1, &c);
+	while (f == FAIL_NONE && (f = mailbox_next(&c, &b->then, &msg, NULL, why)) == FAIL_NONE) {
+		if (b->ctx->gone && b->ctx->gone(b->ctx))
+			f = fail_with(why, FAIL_LATER, "broken off");
+		else if (!oid_set_find(there, &msg.blob))
+			f = bring_one(b, &msg, why);
+	}
+	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
+}
+
+static void note_unread(struct bringing *b, struct view folder)
+{
+	char text[80];
+
+	if (b->unread == 0)
+		return;
+	(void)snprintf(text, sizeof(text), "%zu message%s missing in this backup", b->unread,
+		       b->unread == 1 ? " is" : "s are");
+	note_lacking(b, &folder, text);
+	b->unread = 0;
 }
 
 /* What is in the mailbox now, or in the target, does not come again. */
@@ -103,27 +158,24 @@ static enum fail bring_folder(struct bringing *b, struct mailbox *m, struct fail
 {
 	struct view folder = mailbox_info(m)->name;
 	size_t before = b->came;
-	struct mailbox_cursor c;
 	struct oid_set there;
-	struct message msg;
-	enum fail f = bring_into(&b->bring, b->args, b->copy.time, folder, why);
+	struct failure other;
+	enum fail f = bring_into(&b->bring, b->args, b->copy.time, folder, why), flushed;
 
+	if (f != FAIL_NONE)
+		return f;
 	oid_set_init(&there, rng_u64(b->ctx->host->rng));
+	f = find_there(b, folder, &there, why);
 	if (f == FAIL_NONE)
-		f = find_there(b, folder, &there, why);
-	mailbox_seek_uid(m, 1, &c);
-	while (f == FAIL_NONE && (f = mailbox_next(&c, &b->then, &msg, NULL, why)) == FAIL_NONE) {
-		if (b->ctx->gone && b->ctx->gone(b->ctx))
-			f = fail_with(why, FAIL_LATER, "broken off");
-		else if (!oid_set_find(&there, &msg.blob))
-			f = bring_one(b, &msg, why);
-	}
-	if (f == FAIL_NOTFOUND)
-		f = bring_flush(&b->bring, why);
+		f = bring_missing(b, m, &there, why);
 	oid_set_finish(&there);
-	if (b->came > before)
+	note_unread(b, folder);
+	if (!may_go_on(f))
+		return f;
+	flushed = bring_flush(&b->bring, f == FAIL_NONE ? why : &other);
+	if (flushed == FAIL_NONE && b->came > before)
 		tell(b, folder, b->came - before);
-	return f;
+	return f == FAIL_NONE ? flushed : f;
 }
 
 /* A user. ---------------------------------------------------------------------------------------------------------- */
@@ -143,6 +195,12 @@ static enum fail bring_home(struct bringing *b, struct home *home, struct failur
 		f = home_mailbox(home, &b->then, i, &m, why);
 		if (f == FAIL_NONE)
 			f = bring_folder(b, m, why);
+		if (f != FAIL_NONE && may_go_on(f)) {
+			struct view folder = home_mailbox_name(home, i);
+
+			note_lacking(b, &folder, why->text);
+			f = FAIL_NONE;
+		}
 	}
 	if (f == FAIL_NONE && !any)
 		f = fail_with(why, FAIL_NOTFOUND, "%.*s had no mailbox %s then", VIEW_FMT(b->bring.user),
@@ -154,6 +212,7 @@ static enum fail bring_user(struct bringing *b, struct view user, struct failure
 {
 	char ref[REF_NAME_MAX + 1];
 	struct home *home = NULL;
+	size_t lacked = b->lacks;
 	struct oid head;
 	enum fail f;
 
@@ -167,10 +226,11 @@ static enum fail bring_user(struct bringing *b, struct view user, struct failure
 	if (f == FAIL_NONE)
 		f = bring_home(b, home, why);
 	home_unref(&home);
-	if (f == FAIL_NONE && b->came == 0)
+	backup_work_end_line(b->work);
+	if (f == FAIL_NONE && b->came == 0 && b->lacks == lacked)
 		command_out(b->ctx, "%.*s: %s\n", VIEW_FMT(user),
 			    b->message_id.len > 0 ? "no such message is missing"
-						  : "all mail of then is still where it was");
+						  : "all mail that was there then is still where it was");
 	return f;
 }
 
@@ -178,12 +238,14 @@ static enum fail bring_all(struct bringing *b, const struct directory *d, struct
 {
 	enum fail f = FAIL_NONE;
 
-	for (size_t i = 0; i < directory_count(d, DIRECTORY_USERS) && (f == FAIL_NONE || f == FAIL_NOTFOUND); i++) {
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_USERS) && may_go_on(f); i++) {
 		f = bring_user(b, directory_record(d, DIRECTORY_USERS, i)->name, why);
 		if (f == FAIL_NOTFOUND) /* made since then */
 			command_err(b->ctx, "note: %s\n", why->text);
+		else if (f != FAIL_NONE && may_go_on(f))
+			note_lacking(b, NULL, why->text);
 	}
-	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
+	return may_go_on(f) ? FAIL_NONE : f;
 }
 
 /* The command. ----------------------------------------------------------------------------------------------------- */
@@ -216,9 +278,7 @@ static enum fail read_then(struct source *s, const struct oid *id, enum object_t
 	struct bringing *b = (struct bringing *)((uint8_t *)s - offsetof(struct bringing, then));
 	enum fail f = backup_reader_read(b->copy.reader, id, type, out, why);
 
-	return f == FAIL_NOTFOUND ? fail_with(why, FAIL_CORRUPT,
-					      "this backup lacks a folder of the mail; others may have it: --at")
-				  : f;
+	return f == FAIL_NOTFOUND ? fail_with(why, FAIL_CORRUPT, "this backup lacks the list of what was there") : f;
 }
 
 static enum fail bring_asked(struct bringing *b, const struct directory *d, const struct directory_user *user,
@@ -231,18 +291,17 @@ static enum fail bring_asked(struct bringing *b, const struct directory *d, cons
 	bring_begin(&b->bring, b->ctx, VIEW_NONE);
 	f = b->args->n == 1 ? bring_user(b, user->name, why) : bring_all(b, d, why);
 	bring_end(&b->bring);
-	if (f == FAIL_NONE && b->unread > 0)
-		f = fail_with(why, FAIL_CORRUPT, "%zu messages are missing in this backup; others may have them: --at",
-			      b->unread);
+	if (f == FAIL_NONE && b->lacks)
+		f = fail_with(why, FAIL_CORRUPT, "not all of it came back; other backups may have the rest: --at");
 	return f;
 }
 
 int command_backup_restore(struct command_ctx *ctx, const struct command_args *args)
 {
 	struct directory *d = ctx->host->directory(ctx->host);
-	struct bringing b = { .ctx = ctx, .args = args, .copy.folder = -1 };
-	struct directory_user user = { 0 };
 	struct backup_work work;
+	struct bringing b = { .work = &work, .ctx = ctx, .args = args, .copy.folder = -1 };
+	struct directory_user user = { 0 };
 	struct failure why;
 	int64_t at;
 	enum fail f = read_words(&b, d, &at, &user, &why);
@@ -252,6 +311,7 @@ int command_backup_restore(struct command_ctx *ctx, const struct command_args *a
 		if (f == FAIL_NONE)
 			f = backup_copy_open_parts(&work.backup, at, &work.secret, &b.copy, &why);
 		if (f == FAIL_NONE) {
+			backup_work_tell_unopened(&work, &b.copy.catalog, at);
 			f = bring_asked(&b, d, &user, &why);
 			backup_copy_close(&b.copy);
 		}

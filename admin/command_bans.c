@@ -13,7 +13,7 @@ static enum fail check_running(const struct command_ctx *ctx, struct failure *wh
 {
 	if (ctx->host->facts)
 		return FAIL_NONE;
-	return fail_with(why, FAIL_LATER, "the node must run for this; start it: %s serve", called());
+	return fail_with(why, FAIL_LATER, "the node must run for this; start it: %s", called_start());
 }
 
 static void put_text(struct buf *b, const struct ban *ban)

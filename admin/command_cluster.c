@@ -153,14 +153,14 @@ static enum fail put_token(struct inviting *in, struct buf *out, struct failure 
 
 static void say_invited(struct inviting *in)
 {
-	command_err(in->ctx, "Within an hour, run on the new machine, after `posthorn init`:\n"
-			     "  posthorn cluster join TOKEN\n"
+	command_err(in->ctx, "Within an hour, run on the new machine:\n"
+			     "  posthorn setup --join TOKEN\n"
 			     "It dials");
 	for (unsigned i = 0; i < in->n_addresses; i++)
 		command_err(in->ctx, "%s %s", i > 0 ? "," : "", in->addresses[i].text);
 	command_err(in->ctx, ".\n");
 	if (!in->ctx->host->peers)
-		command_err(in->ctx, "This node must run when the new one joins: %s serve\n", called());
+		command_err(in->ctx, "This node must run when the new one joins: %s\n", called_start());
 }
 
 static int invite(struct inviting *in)
@@ -227,7 +227,7 @@ static void say_joined(struct command_ctx *ctx, const struct joining_self *self)
 	if (ctx->host->peers)
 		command_out(ctx, "Users and passwords are here; mail is on its way: %s cluster status\n", called());
 	else
-		command_out(ctx, "Users and passwords are here; mail comes when this node runs: %s serve\n", called());
+		command_out(ctx, "Users and passwords are here; mail comes when this node runs: %s\n", called_start());
 	directory_unref(&d);
 }
 
@@ -351,22 +351,28 @@ static enum fail hand_over(struct node_host *h, struct directory *d, struct fail
 	return f;
 }
 
+static enum fail check_may_leave(const struct node_host *h, const struct directory *d, struct failure *why)
+{
+	struct directory_node me;
+
+	if (!directory_node(d, identity_id(h->identity), &me) || (!me.left && directory_members(d) < 2))
+		return fail_with(why, FAIL_REFUSED, "this node is not in a cluster with other nodes");
+	if (me.left)
+		return fail_with(why, FAIL_REFUSED, "this node has left already; to stop it: %s stop", called());
+	if (me.n_grants > 0) /* others take no directory from it (docs/replication.md, "The directory") */
+		return fail_with(why, FAIL_REFUSED,
+				 "a node that holds only some users cannot take itself out.  When `%s cluster status` "
+				 "shows 0 under BEHIND, stop this node, and run on another one: posthorn cluster remove "
+				 "%s",
+				 called(), h->name);
+	return FAIL_NONE;
+}
+
 static enum fail hand_all_over(struct node_host *h, struct failure *why)
 {
 	struct directory *d = h->directory(h);
-	struct directory_node me;
-	enum fail f = FAIL_NONE;
+	enum fail f = check_may_leave(h, d, why);
 
-	if (!directory_node(d, identity_id(h->identity), &me) || (!me.left && directory_members(d) < 2))
-		f = fail_with(why, FAIL_REFUSED, "this node is not in a cluster with other nodes");
-	else if (me.left)
-		f = fail_with(why, FAIL_REFUSED, "this node has left already; to stop it: %s stop", called());
-	else if (me.n_grants > 0) /* others take no directory from it (docs/replication.md, "The directory") */
-		f = fail_with(why, FAIL_REFUSED,
-			      "a node that holds only some users cannot take itself out.  When `%s cluster status` "
-			      "shows 0 under BEHIND, stop this node, and run on another one: posthorn cluster remove "
-			      "%s",
-			      called(), h->name);
 	if (f == FAIL_NONE)
 		f = hand_over(h, d, why);
 	directory_unref(&d);
@@ -406,6 +412,20 @@ static int part(struct command_ctx *ctx)
 	return COMMAND_DONE;
 }
 
+/* The command line asks the person before it takes the node out (main/cli.c). */
+static int warn_of_leaving(struct command_ctx *ctx)
+{
+	struct directory *d = ctx->host->directory(ctx->host);
+	struct failure why;
+	enum fail f = check_may_leave(ctx->host, d, &why);
+
+	directory_unref(&d);
+	if (f != FAIL_NONE)
+		return command_failed(ctx, &why);
+	command_err(ctx, "%s leaves the cluster for ever.  To join again, it must begin empty.\n", ctx->host->name);
+	return COMMAND_DONE;
+}
+
 int command_cluster_leave(struct command_ctx *ctx, const struct command_args *args)
 {
 	struct node_host *h = ctx->host;
@@ -413,9 +433,10 @@ int command_cluster_leave(struct command_ctx *ctx, const struct command_args *ar
 	struct failure why;
 	int code;
 
-	(void)args;
 	if (h->damage)
 		return command_failed(ctx, h->damage);
+	if (args->options & OPTION_ASK)
+		return warn_of_leaving(ctx);
 	if (hand_all_over(h, &why) != FAIL_NONE)
 		return say_not_left(ctx, &why);
 	code = command_change(ctx, &op);
@@ -437,6 +458,21 @@ static int share_homes(struct command_ctx *ctx)
 	return COMMAND_DONE;
 }
 
+/* The command line asks the person, if there is something to ask (main/cli.c). */
+static void warn_of_removal(struct command_ctx *ctx, const struct node_id *id, const char *name)
+{
+	struct peer_status *peers = mem_array(NODES_MAX, sizeof(*peers));
+	unsigned n = ctx->host->peers ? ctx->host->peers(ctx->host, peers, NODES_MAX) : 0;
+
+	for (unsigned i = 0; i < n; i++)
+		if (node_id_equal(&peers[i].id, id) && peers[i].connected)
+			command_err(ctx,
+				    "%s works, and is connected.  What only it has would be lost.  To take it out without a loss, "
+				    "run there: posthorn cluster leave\n",
+				    name);
+	mem_free(peers);
+}
+
 int command_cluster_remove(struct command_ctx *ctx, const struct command_args *args)
 {
 	struct node_host *h = ctx->host;
@@ -446,6 +482,7 @@ int command_cluster_remove(struct command_ctx *ctx, const struct command_args *a
 	struct failure why;
 	int shared, changed;
 	enum fail f = directory_node_named(d, view_str(args->words[0]), &n, &why);
+	char *name = f == FAIL_NONE ? mem_str(n.name) : NULL;
 
 	if (f == FAIL_NONE)
 		op.id = n.id;
@@ -453,9 +490,22 @@ int command_cluster_remove(struct command_ctx *ctx, const struct command_args *a
 	if (f == FAIL_NONE && node_id_equal(&op.id, identity_id(h->identity)))
 		f = fail_with(&why, FAIL_REFUSED, "this node cannot remove itself; to take it out: %s cluster leave",
 			      called());
-	if (f != FAIL_NONE)
+	if (f != FAIL_NONE) {
+		mem_free(name);
 		return command_failed(ctx, &why);
+	}
+	if (args->options & OPTION_ASK) {
+		warn_of_removal(ctx, &op.id, name);
+		mem_free(name);
+		return COMMAND_DONE;
+	}
 	shared = share_homes(ctx);
 	changed = command_change(ctx, &op); /* all the same: mail of one user that cannot be read keeps nobody a member */
+	if (changed == COMMAND_DONE)
+		command_err(ctx,
+			    "%s is no member any more.  If it still runs, stop it: what it takes in from now on, no other node "
+			    "gets.\n",
+			    name);
+	mem_free(name);
 	return changed == COMMAND_DONE ? shared : changed;
 }

@@ -31,6 +31,18 @@ struct cluster {
 	struct failure late; /* the last good one is too old; FAIL_NONE: it is not */
 };
 
+static void put_ago(struct buf *b, int64_t seconds)
+{
+	if (seconds < 120)
+		buf_printf(b, "%lld s", (long long)(seconds < 0 ? 0 : seconds));
+	else if (seconds < 7200)
+		buf_printf(b, "%lld min", (long long)(seconds / 60));
+	else if (seconds < 172800)
+		buf_printf(b, "%lld h", (long long)(seconds / 3600));
+	else
+		buf_printf(b, "%lld d", (long long)(seconds / 86400));
+}
+
 /* What needs a person. --------------------------------------------------------------------------------------------- */
 
 /* A node with users of its own, a laptop, may be away for as long as it likes. */
@@ -45,10 +57,28 @@ static bool is_silent(const struct cluster *c, const struct member *m)
 	return c->now - heard > SILENT_MAX_S;
 }
 
+/* Which of the two is wrong, a person sees at once. */
+static void tell_clock(struct member *m)
+{
+	int64_t ahead = m->peer->clock_ahead_s;
+	char by[40];
+	struct buf b;
+
+	buf_init(&b, sizeof(by) - 1);
+	put_ago(&b, ahead < 0 ? -ahead : ahead);
+	(void)snprintf(by, sizeof(by), "%.*s", VIEW_FMT(buf_view(&b)));
+	buf_finish(&b);
+	(void)snprintf(m->trouble, sizeof(m->trouble),
+		       "its clock is %s %s the clock here; set the one that is wrong: timedatectl", by,
+		       ahead < 0 ? "behind" : "ahead of");
+}
+
 static void find_trouble(const struct cluster *c, struct member *m)
 {
 	if (m->peer && m->peer->trouble[0])
 		(void)snprintf(m->trouble, sizeof(m->trouble), "%s", m->peer->trouble);
+	else if (m->peer && (m->peer->clock_ahead_s > PEER_CLOCK_S || m->peer->clock_ahead_s < -PEER_CLOCK_S))
+		tell_clock(m);
 	else if (m->peer && is_silent(c, m))
 		(void)snprintf(m->trouble, sizeof(m->trouble),
 			       "has sent nothing for a day; if it is gone for ever: %s cluster remove %s", called(),
@@ -92,7 +122,7 @@ static void gather(struct cluster *c)
 	c->directory = h->directory(h);
 	c->now = clock_unix_s(h->clock);
 	h->status(h, &c->status);
-	c->trouble.class = command_check_service(c->ctx, c->directory, c->status.running, &c->trouble);
+	c->trouble.class = command_check_node(c->ctx, c->directory, c->status.running, &c->trouble);
 	look_at_backups(c);
 	c->peers = mem_array(NODES_MAX, sizeof(c->peers[0]));
 	c->n_peers = h->peers ? h->peers(h, c->peers, NODES_MAX) : 0;
@@ -120,18 +150,6 @@ static void finish(struct cluster *c)
 }
 
 /* A table. --------------------------------------------------------------------------------------------------------- */
-
-static void put_ago(struct buf *b, int64_t seconds)
-{
-	if (seconds < 120)
-		buf_printf(b, "%lld s", (long long)(seconds < 0 ? 0 : seconds));
-	else if (seconds < 7200)
-		buf_printf(b, "%lld min", (long long)(seconds / 60));
-	else if (seconds < 172800)
-		buf_printf(b, "%lld h", (long long)(seconds / 3600));
-	else
-		buf_printf(b, "%lld d", (long long)(seconds / 86400));
-}
 
 static void put_octets(struct buf *b, uint64_t n)
 {
@@ -345,6 +363,37 @@ static void text_notes(const struct cluster *c)
 	buf_finish(&lines);
 }
 
+/* Has each of the two all that the other has?  A node with only some users does not compare them all. */
+static bool is_in_step(const struct member *m)
+{
+	const struct peer_status *p = m->peer;
+
+	return p && p->connected && (p->compared || m->node.n_grants > 0) && p->behind_changes == 0 &&
+	       p->incoming_users == 0 && p->incoming_messages == 0;
+}
+
+/* The columns do not say it: LAST MERGE stays "-" after a node was away, if nothing had to be merged. */
+static void text_step(const struct cluster *c)
+{
+	unsigned late = 0;
+	struct buf b;
+
+	if (!c->status.running || c->n_members < 2)
+		return;
+	buf_init(&b, TABLE_MAX);
+	for (size_t i = 0; i < c->n_members; i++) {
+		if (c->members[i].self || is_in_step(&c->members[i]))
+			continue;
+		buf_puts(&b, late++ ? ", " : "Not in step with this node: ");
+		command_put_plain(&b, c->members[i].node.name);
+	}
+	buf_puts(&b, late ? ".\n" : "All nodes are in step.\n");
+	buf_puts(&b, "(LANES: the nodes share them out by themselves.  LAST MERGE: \"-\" until two nodes have changed the "
+		     "same mail while apart.)\n");
+	c->ctx->out(c->ctx, buf_view(&b));
+	buf_finish(&b);
+}
+
 /* Which format homes have; and which nodes must be updated before they can have a newer one. */
 static void text_format(const struct cluster *c)
 {
@@ -382,12 +431,12 @@ static void text_backups(const struct cluster *c)
 static void text_cluster(const struct cluster *c)
 {
 	text_table(c);
+	text_step(c);
 	text_format(c);
 	if (!c->status.running)
 		command_out(c->ctx,
-			    "This node does not run; the table shows what its directory says.  To start it: %s "
-			    "serve\n",
-			    called());
+			    "This node does not run; the table shows what its directory says.  To start it: %s\n",
+			    called_start());
 	text_notes(c);
 	text_backups(c);
 }
@@ -395,26 +444,15 @@ static void text_cluster(const struct cluster *c)
 static void text_alone(const struct cluster *c)
 {
 	if (!c->ctx->host->damage)
-		command_out(c->ctx, "this node is not in a cluster; to begin one: %s cluster invite\n", called());
+		command_out(c->ctx,
+			    "this node is not in a cluster; to begin one: %s cluster invite; to join one: %s setup "
+			    "--join TOKEN\n",
+			    called(), called());
 	text_notes(c);
 	text_backups(c);
 }
 
 /* JSON. ------------------------------------------------------------------------------------------------------------ */
-
-static json_t *json_time(int64_t unix_s)
-{
-	struct buf b;
-	json_t *json;
-
-	if (unix_s <= 0)
-		return json_null();
-	buf_init(&b, 64);
-	command_put_time(&b, unix_s);
-	json = command_json_text(buf_view(&b));
-	buf_finish(&b);
-	return json;
-}
 
 static void set(json_t *object, const char *key, json_t *value)
 {
@@ -434,9 +472,10 @@ static json_t *json_peer(const struct peer_status *p)
 	set(json, "dialled", json_boolean(p->dialled));
 	set(json, "state", command_json_text(view_str(p->state)));
 	set(json, "address", command_json_text(view_str(p->address)));
-	set(json, "since", json_time(p->since));
-	set(json, "heard", json_time(p->heard));
+	set(json, "since", command_json_time(p->since));
+	set(json, "heard", command_json_time(p->heard));
 	set(json, "heard_ms_ago", p->heard_ms_ago < 0 ? json_null() : json_integer(p->heard_ms_ago));
+	set(json, "clock_ahead_s", json_integer(p->clock_ahead_s));
 	set(json, "rtt_us", p->rtt_us < 0 ? json_null() : json_integer(p->rtt_us));
 	set_count(json, "behind_changes", p->behind_changes);
 	set_count(json, "behind_octets", p->behind_octets);
@@ -445,7 +484,7 @@ static json_t *json_peer(const struct peer_status *p)
 	set_count(json, "incoming_octets", p->incoming_octets);
 	set_count(json, "sent_octets", p->sent_octets);
 	set_count(json, "received_octets", p->received_octets);
-	set(json, "merged", json_time(p->joined));
+	set(json, "merged", command_json_time(p->joined));
 	set(json, "merge", command_json_text(view_str(p->join)));
 	return json;
 }
@@ -499,7 +538,7 @@ static void print_json(const struct cluster *c)
 	set(json, "format", json_integer(directory_format(c->directory)));
 	set(json, "trouble", troubled ? command_json_text(view_str(c->trouble.text)) : json_null());
 	set(json, "nodes", nodes);
-	set(json, "backup", c->has_backups ? json_time(c->backups.good) : json_null());
+	set(json, "backup", c->has_backups ? command_json_time(c->backups.good) : json_null());
 	set(json, "backup_trouble",
 	    c->late.class != FAIL_NONE ? command_json_text(view_str(c->late.text)) : json_null());
 	(void)command_json(c->ctx, json);

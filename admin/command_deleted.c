@@ -104,7 +104,8 @@ static enum fail look_at_mailbox(struct search *s, struct mailbox *m, int64_t ti
 	struct mailbox *deleted;
 	enum fail f = FAIL_NONE;
 
-	if (!command_is_folder(s->folder, name))
+	/* What was in Outbox has been sent, or taken back: there it would look as if it still waited. */
+	if (!command_is_folder(s->folder, name) || (s->folder.len == 0 && view_equal(name, VIEW("Outbox"))))
 		return FAIL_NONE;
 	name = arena_copy(&s->arena, name);
 	if (time)
@@ -243,6 +244,8 @@ static int list(struct search *s, const struct command_args *args)
 
 	if (s->n)
 		qsort(s->found, s->n, sizeof(s->found[0]), newest_first);
+	else if (!array)
+		command_err(s->ctx, "There is none.  What people delete is often still in the folder Trash.\n");
 	for (size_t i = 0; i < most && !(s->ctx->gone && s->ctx->gone(s->ctx)); i++) {
 		if (array)
 			(void)json_array_append_new(array, command_json_mail(source, &s->found[i], "deleted"));
@@ -347,7 +350,7 @@ static enum fail undelete(struct search *s, const struct command_args *args, str
 	enum fail f = FAIL_NONE;
 
 	if (!h->change_home)
-		f = fail_with(why, FAIL_LATER, "the node must run for this; start it: %s serve", called());
+		f = fail_with(why, FAIL_LATER, "the node must run for this; start it: %s", called_start());
 	else if (!directory_user(d, view_str(args->words[0]), &user))
 		f = fail_with(why, FAIL_NOTFOUND, "there is no user %s; to see all: %s user list", args->words[0],
 			      called());

@@ -1,5 +1,7 @@
 /* admin/command_directory.c - domains, users, passwords, aliases. */
 #include "admin/command_table.h"
+#include "admin/next_steps.h"
+#include "auth/foreign_hash.h"
 #include "auth/password.h"
 #include "mailbox/mailbox.h"
 
@@ -8,7 +10,8 @@
 #define LIST_MAX    (256u << 20) /* octets of one list */
 #define DERIVED_MAX 512u         /* octets of what is kept of a password */
 #define TRIES       5u
-#define SHORT       8u /* characters; a shorter password is soon guessed (NIST SP 800-63B 5.1.1.2) */
+#define NO_SCRAM    VIEW("-") /* no keys, also in the place of earlier ones */
+#define SHORT       8u        /* characters; a shorter password is soon guessed (NIST SP 800-63B 5.1.1.2) */
 
 static int change_named(struct command_ctx *ctx, enum directory_op_kind kind, const char *name)
 {
@@ -116,6 +119,8 @@ static void text_user(struct buf *b, const struct record *r)
 	command_put_plain(b, r->name);
 	if (record_value(r, "password").len == 0)
 		buf_puts(b, " (no password)");
+	if (browser_is_admin(r))
+		buf_puts(b, " (admin)");
 	buf_putc(b, '\n');
 }
 
@@ -124,6 +129,7 @@ static json_t *json_user(const struct record *r)
 	json_t *json = json_named(r);
 
 	(void)json_object_set_new(json, "password", json_boolean(record_value(r, "password").len > 0));
+	(void)json_object_set_new(json, "admin", json_boolean(browser_is_admin(r)));
 	return json;
 }
 
@@ -145,9 +151,10 @@ static void note_short(struct command_ctx *ctx, struct view password)
 /* Gives the user of `op` the password that came in, or one that is made up. */
 static int change_password(struct command_ctx *ctx, const struct command_args *args, struct directory_op *op)
 {
-	bool make = args->options & OPTION_MAKE_PASSWORD;
+	bool make = args->options & OPTION_MAKE_PASSWORD, is_hash = args->options & OPTION_HASH_STDIN;
 	struct buf made, argon2, scram;
 	struct failure why;
+	enum fail f;
 	int code;
 
 	if (args->options & OPTION_ASK)
@@ -157,16 +164,18 @@ static int change_password(struct command_ctx *ctx, const struct command_args *a
 	buf_init(&scram, DERIVED_MAX);
 	if (make)
 		password_invent(ctx->host->rng, &made);
-	if (password_derive(make ? buf_view(&made) : ctx->input, ctx->host->rng, &argon2, &scram, &why) != FAIL_NONE) {
+	f = is_hash ? foreign_hash_read(ctx->input, &argon2, &why)
+		    : password_derive(make ? buf_view(&made) : ctx->input, ctx->host->rng, &argon2, &scram, &why);
+	if (f != FAIL_NONE) {
 		code = command_failed(ctx, &why);
 	} else {
 		op->password = buf_view(&argon2);
-		op->scram = buf_view(&scram);
+		op->scram = is_hash ? NO_SCRAM : buf_view(&scram);
 		code = command_change(ctx, op);
 	}
 	if (make && code == COMMAND_DONE)
 		command_out(ctx, "%.*s\n", VIEW_FMT(buf_view(&made)));
-	else if (code == COMMAND_DONE)
+	else if (code == COMMAND_DONE && !is_hash)
 		note_short(ctx, ctx->input);
 	password_wipe(&made);
 	buf_finish(&made);
@@ -178,8 +187,11 @@ static int change_password(struct command_ctx *ctx, const struct command_args *a
 int command_user_add(struct command_ctx *ctx, const struct command_args *args)
 {
 	struct directory_op op = { .kind = DIRECTORY_USER_ADD, .name = view_str(args->words[0]) };
+	int code = change_password(ctx, args, &op);
 
-	return change_password(ctx, args, &op);
+	if (code == COMMAND_DONE && ctx->tty && !(args->options & OPTION_ASK))
+		next_steps_tell_user(ctx, args->words[0]);
+	return code;
 }
 
 int command_passwd(struct command_ctx *ctx, const struct command_args *args)
@@ -299,6 +311,9 @@ int command_user_remove(struct command_ctx *ctx, const struct command_args *args
 	if (with_mail && ctx->host->stop)
 		return remove_with_mail(ctx, name, is_user);
 	code = remove_user(ctx, name);
+	if (code == COMMAND_DONE && !with_mail)
+		command_err(ctx, "The mail is kept: `%s user add` brings it back, `%s user remove --with-mail` removes it.\n",
+			    called(), called());
 	return code == COMMAND_DONE && with_mail ? remove_mail_here(ctx, ref) : code;
 }
 
@@ -318,8 +333,7 @@ static void note_targets(struct command_ctx *ctx, const struct command_args *arg
 		if (f == FAIL_NOTFOUND)
 			command_err(ctx, "note: there is no user or alias %s yet\n", args->words[i]);
 		else if (f == FAIL_REFUSED)
-			command_err(ctx,
-				    "note: %s is not in our domains: mail for %s is forwarded there\n",
+			command_err(ctx, "note: %s is not in our domains: mail for %s is forwarded there\n",
 				    args->words[i], args->words[0]);
 	}
 	arena_finish(&arena);

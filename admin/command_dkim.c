@@ -111,8 +111,10 @@ int command_dkim_rotate(struct command_ctx *ctx, const struct command_args *args
 	struct keys k = { .ctx = ctx };
 	struct failure why;
 	struct buf out;
-	enum fail f = cluster_table_read(ctx, DKIM_TABLE, &k.records, &why);
+	enum fail f;
 
+	(void)cluster_table_await(ctx, DKIM_TABLE); /* else there would soon be two keys */
+	f = cluster_table_read(ctx, DKIM_TABLE, &k.records, &why);
 	arena_init(&k.arena);
 	buf_init(&out, LIST_MAX);
 	if (f == FAIL_NONE)
@@ -144,25 +146,12 @@ static void text_key(struct buf *b, const struct signing_key *key)
 	buf_putc(b, '\n');
 }
 
-static json_t *json_time(int64_t unix_s)
-{
-	struct buf b;
-	json_t *json;
-
-	if (unix_s == 0)
-		return json_null();
-	buf_init(&b, 64);
-	command_put_time(&b, unix_s);
-	json = command_json_text(buf_view(&b));
-	buf_finish(&b);
-	return json;
-}
-
 static json_t *json_key(const struct signing_key *key, struct view record)
 {
 	return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "domain", command_json_text(key->domain), "selector",
 			 command_json_text(key->selector), "type", command_json_text(key->type), "since",
-			 json_time(key->since), "until", json_time(key->until), "record", command_json_text(record));
+			 command_json_time(key->since), "until", command_json_time(key->until), "record",
+			 command_json_text(record));
 }
 
 static enum fail list(struct keys *k, json_t *array, struct buf *text, struct failure *why)
@@ -189,8 +178,10 @@ int command_dkim_list(struct command_ctx *ctx, const struct command_args *args)
 	json_t *array = json_array();
 	struct failure why;
 	struct buf text;
-	enum fail f = cluster_table_read(ctx, DKIM_TABLE, &k.records, &why);
+	enum fail f;
 
+	cluster_table_await_list(ctx, DKIM_TABLE);
+	f = cluster_table_read(ctx, DKIM_TABLE, &k.records, &why);
 	arena_init(&k.arena);
 	buf_init(&text, LIST_MAX);
 	if (f == FAIL_NONE)

@@ -6,6 +6,7 @@
 #include "admin/preset.h"
 #include "base/limits.h"
 #include "mailbox/typed.h"
+#include "net/own_address.h"
 #include "queue/route.h"
 #include "zone/zone_file.h"
 
@@ -23,6 +24,7 @@ struct looking {
 	struct tls_context *tls;
 	struct dns *dns;
 	unsigned silences;
+	uint8_t address[16]; /* facts.address */
 };
 
 /* The hosts. ------------------------------------------------------------------------------------------------------- */
@@ -91,16 +93,30 @@ static enum fail find_hosts(struct looking *l, struct failure *why)
 
 static void find_services(struct looking *l)
 {
-	static const char *const public[] = { "imap", "imaps", "submission", "submissions", "pop3", "pop3s", "sieve" };
+	/* By the names of the configuration, and of SRV records. */
+	static const struct {
+		const char *service, *name;
+	} public[] = {
+		{ "imap", "imap" },
+		{ "imaps", "imaps" },
+		{ "submission", "submission" },
+		{ "submissions", "submissions" },
+		{ "pop3", "pop3" },
+		{ "pop3s", "pop3s" },
+		{ "sieve", "sieve" },
+		{ "https", "autodiscover" }, /* Outlook's */
+	};
 	const struct node_host *h = l->ctx->host;
 	struct zone_service *out = arena_alloc(&l->arena, (h->n_services + 1) * sizeof(out[0]));
 
 	l->facts.services = out;
-	for (unsigned i = 0; i < h->n_services; i++)
+	for (unsigned i = 0; i < h->n_services; i++) {
+		l->facts.serves_pages = l->facts.serves_pages || strcmp(h->services[i].name, "https") == 0;
 		for (size_t k = 0; k < sizeof(public) / sizeof(public[0]); k++)
-			if (strcmp(h->services[i].name, public[k]) == 0)
+			if (strcmp(h->services[i].name, public[k].service) == 0)
 				out[l->facts.n_services++] =
-					(struct zone_service){ h->services[i].name, h->services[i].port };
+					(struct zone_service){ public[k].name, h->services[i].port };
+	}
 }
 
 static bool fits_certificate(void *ctx, struct view tlsa)
@@ -195,6 +211,7 @@ static enum fail find_facts(struct looking *l, const char *word, struct failure 
 {
 	enum fail f = our_domain_find(l->ctx, word, &l->arena, &l->facts.domain, why);
 
+	l->facts.keys_are_coming = f == FAIL_NONE && !cluster_table_await(l->ctx, DKIM_TABLE);
 	if (f == FAIL_NONE)
 		f = find_relays(l, why);
 	if (f == FAIL_NONE)
@@ -203,6 +220,7 @@ static enum fail find_facts(struct looking *l, const char *word, struct failure 
 		f = find_hosts(l, why);
 	if (f != FAIL_NONE)
 		return f;
+	l->facts.address = own_address(l->address);
 	find_services(l);
 	find_certificate(l);
 	return FAIL_NONE;
@@ -273,8 +291,12 @@ static void text_entry(struct buf *b, const struct zone_entry *e)
 	put_line(b, "note: ", e->note);
 }
 
-static void text_all(struct buf *b, const struct zone_entry *first)
+static void text_all(struct buf *b, struct view domain, const struct zone_entry *first)
 {
+	bool all_right = true;
+
+	if (!first)
+		buf_printf(b, "All records of %.*s are right.\n", VIEW_FMT(domain));
 	for (unsigned g = 0; g < ZONE_GROUPS; g++) {
 		bool any = false;
 
@@ -282,11 +304,15 @@ static void text_all(struct buf *b, const struct zone_entry *first)
 			if (e->group != g)
 				continue;
 			if (!any)
-				buf_printf(b, "%s%s:\n", g > 0 ? "\n" : "", groups[g]);
+				buf_printf(b, "%s%s:\n", b->len > 0 ? "\n" : "", groups[g]);
 			any = true;
+			all_right = all_right && e->state == ZONE_RIGHT;
 			text_entry(b, e);
 		}
 	}
+	if (!all_right)
+		buf_printf(b, "\nWhat is missing, as lines for a zone file: %s dns --zone --missing %.*s\n", called(),
+			   VIEW_FMT(domain));
 }
 
 static json_t *json_or_null(struct view text)
@@ -307,6 +333,18 @@ static json_t *json_all(const struct zone_entry *e)
 	return array;
 }
 
+/* People paste this: what is there already must not be in it twice. */
+static void zone_lines(struct buf *b, uint64_t options, struct view domain, const struct zone_entry *first)
+{
+	if (options & OPTION_MISSING)
+		buf_puts(b, first ? "; what is missing\n" : "; nothing is missing\n");
+	else
+		buf_printf(b,
+			   "; all records, also those that are there; what is missing: %s dns --zone --missing %.*s\n",
+			   called(), VIEW_FMT(domain));
+	zone_file_put(b, domain, first);
+}
+
 static void show(struct looking *l, uint64_t options, const struct zone_entry *first)
 {
 	struct buf b;
@@ -315,9 +353,9 @@ static void show(struct looking *l, uint64_t options, const struct zone_entry *f
 	if (options & OPTION_JSON)
 		(void)command_json(l->ctx, json_all(first));
 	else if (options & OPTION_ZONE)
-		zone_file_put(&b, l->facts.domain, first);
+		zone_lines(&b, options, l->facts.domain, first);
 	else
-		text_all(&b, first);
+		text_all(&b, l->facts.domain, first);
 	l->ctx->out(l->ctx, buf_view(&b));
 	buf_finish(&b);
 	if (l->silences >= SILENCES_MAX)
@@ -327,7 +365,7 @@ static void show(struct looking *l, uint64_t options, const struct zone_entry *f
 int command_dns(struct command_ctx *ctx, const struct command_args *args)
 {
 	struct looking l = { .ctx = ctx };
-	const struct zone_entry *first = NULL;
+	struct zone_entry *first = NULL;
 	struct failure why;
 	bool lacking;
 	enum fail f;
@@ -340,6 +378,8 @@ int command_dns(struct command_ctx *ctx, const struct command_args *args)
 	f = find_facts(&l, args->words[0], &why);
 	if (f == FAIL_NONE) {
 		first = look(&l);
+		if (args->options & OPTION_MISSING)
+			first = zone_keep_missing(first);
 		show(&l, args->options, first);
 	}
 	lacking = zone_is_lacking(first);

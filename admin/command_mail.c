@@ -1,12 +1,15 @@
 /* admin/command_mail.c - looking at a user's mail: its history, a message. */
 #include "admin/command_table.h"
 #include "admin/history.h"
+#include "admin/log_words.h"
 #include "base/limits.h"
 #include "mailbox/cluster_home.h"
 #include "mailbox/escape.h"
 #include "mailbox/mailbox.h"
 
 #include "base/banned.h"
+
+#define JOINED_S 86400 /* after it became a member, a node has been started, and got all mail */
 
 /* Whom the words mean: by the directory, or else by the words themselves, as mail outlives its user.  False: there is
  * no such user. */
@@ -32,7 +35,7 @@ enum fail command_head(struct command_ctx *ctx, const char *name, char *ref, str
 		return FAIL_NONE;
 	if (is_user || ctx->host->damage)
 		return fail_with(why, FAIL_NOTFOUND, "%s has no mail here", name);
-	return fail_with(why, FAIL_NOTFOUND, "there is no user %s; to see all: %s user list", name, called());;
+	return fail_with(why, FAIL_NOTFOUND, "there is no user %s; to see all: %s user list", name, called());
 }
 
 /* History. --------------------------------------------------------------------------------------------------------- */
@@ -43,6 +46,7 @@ struct log {
 	struct buf mailbox; /* name of its tree entry; empty: all */
 	json_t *array;      /* NULL: text */
 	uint64_t shown;
+	int64_t begins; /* the time of the oldest commit whose parent is not here; 0: there is none */
 };
 
 /* Finds the tree of the mailbox that is asked for; zeros: it is not there. */
@@ -69,21 +73,22 @@ static void put_commit(struct log *l, const struct history_commit *c)
 {
 	struct view message = c->commit.message, subject = view_cut(&message, '\n');
 	struct oid_hex id = oid_hex(&c->id);
-	struct buf b;
+	struct buf b, words;
 
 	buf_init(&b, COMMIT_LEN_MAX + 128);
+	buf_init(&words, SIZE_MAX);
 	command_put_time(&b, c->time);
+	log_words_put(l->ctx->host->store, c, &words);
 	if (l->array) {
-		(void)json_array_append_new(l->array, json_pack("{s:s, s:o, s:o}", "commit", id.s, "time",
+		(void)json_array_append_new(l->array, json_pack("{s:s, s:o, s:o, s:o}", "commit", id.s, "time",
 								command_json_text(buf_view(&b)), "subject",
-								command_json_text(subject)));
+								command_json_text(subject), "words",
+								command_json_text(buf_view(&words))));
 	} else {
-		buf_printf(&b, " %.10s ", id.s);
-		command_put_plain(&b, subject);
-		buf_putc(&b, '\n');
-		l->ctx->out(l->ctx, buf_view(&b));
+		command_out(l->ctx, "%.*s %.10s %.*s\n", VIEW_FMT(buf_view(&b)), id.s, VIEW_FMT(buf_view(&words)));
 	}
 	buf_finish(&b);
+	buf_finish(&words);
 	l->shown++;
 }
 
@@ -99,6 +104,8 @@ static enum fail pass(struct log *l, struct history_commit *now, struct failure 
 
 		if (f != FAIL_NONE && f != FAIL_NOTFOUND)
 			return f;
+		if (f == FAIL_NOTFOUND && (l->begins == 0 || now->time < l->begins))
+			l->begins = now->time;
 		if (l->mailbox.len > 0 && oid_equal(&now->mailbox, parent ? &parent->mailbox : &none))
 			changed = false;
 	}
@@ -134,6 +141,41 @@ static void put_mailbox(struct buf *b, const char *name)
 	escape_name(b, v);
 }
 
+/* Names the nodes that were there before this one, and hold the user's mail. */
+static void put_older_nodes(const struct directory *d, const struct node_id *self, int64_t begins, const char *name,
+			    struct buf *b)
+{
+	struct directory_node me, n;
+	struct directory_user user;
+	struct view who = directory_user(d, view_str(name), &user) ? user.name : view_str(name);
+
+	if (!directory_node(d, self, &me) || begins > me.created + JOINED_S)
+		return;
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++) {
+		if (!directory_node_at(d, i, &n) || n.left || node_id_equal(&n.id, self) || n.created > me.created ||
+		    !directory_holds(d, &n.id, who))
+			continue;
+		buf_puts(b, b->len > 0 ? " or " : "");
+		command_put_plain(b, n.name);
+	}
+}
+
+/* A node has the log only since it joined.  Where it begins much later, old changes were removed (`history`). */
+static void tell_older(struct log *l, const char *name)
+{
+	struct directory *d = l->ctx->host->directory(l->ctx->host);
+	struct buf b;
+
+	buf_init(&b, SIZE_MAX);
+	put_older_nodes(d, identity_id(l->ctx->host->identity), l->begins, name, &b);
+	if (b.len > 0)
+		command_err(l->ctx,
+			    "note: the log here begins when this node joined; for what was before, run this on %.*s\n",
+			    VIEW_FMT(buf_view(&b)));
+	buf_finish(&b);
+	directory_unref(&d);
+}
+
 static enum fail show_history(struct log *l, const struct command_args *args, struct failure *why)
 {
 	char ref[REF_NAME_MAX + 1];
@@ -144,6 +186,8 @@ static enum fail show_history(struct log *l, const struct command_args *args, st
 		f = walk(l, &head, args->options & OPTION_COUNT ? args->count : UINT64_MAX, why);
 	if (f == FAIL_NONE && l->shown == 0 && args->n > 1)
 		f = fail_with(why, FAIL_NOTFOUND, "the log has nothing about a mailbox %s", args->words[1]);
+	if (l->begins > 0)
+		tell_older(l, args->words[0]);
 	return f;
 }
 

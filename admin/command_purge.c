@@ -250,7 +250,7 @@ enum fail command_check_home(struct command_ctx *ctx, struct failure *why)
 
 	directory_unref(&d);
 	if (!ctx->host->change_home)
-		return fail_with(why, FAIL_LATER, "the node must run for this; start it: %s serve", called());
+		return fail_with(why, FAIL_LATER, "the node must run for this; start it: %s", called_start());
 	if (format < 2)
 		return fail_with(
 			why, FAIL_LATER,

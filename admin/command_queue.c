@@ -1,6 +1,7 @@
 /* admin/command_queue.c - messages that wait to be sent: what there is, and what a person wants with them. */
 #include <stdlib.h>
 
+#include "admin/queue_drop.h"
 #include "admin/queue_find.h"
 #include "admin/queue_reach.h"
 #include "base/limits.h"
@@ -40,7 +41,7 @@ static void flush(struct listing *l)
 static void begin_list(struct listing *l, struct command_ctx *ctx, bool json)
 {
 	*l = (struct listing){ .ctx = ctx, .now = clock_unix_s(ctx->host->clock), .json = json };
-	buf_init(&l->out, PIECE + 8 * RECORD_LEN_MAX); /* one message may be that long as JSON */
+	buf_init(&l->out, PIECE + 16 * RECORD_LEN_MAX); /* one message may be that long as JSON */
 	if (json)
 		buf_puts(&l->out, "[");
 }
@@ -72,34 +73,30 @@ static void count_shown(struct listing *l)
 		flush(l);
 }
 
-static json_t *json_time(int64_t unix_s)
+static json_t *json_recipient(const struct queue_recipient *r, int64_t now)
 {
-	struct buf b;
+	struct buf text;
 	json_t *json;
 
-	buf_init(&b, 64);
-	command_put_time(&b, unix_s);
-	json = command_json_text(buf_view(&b));
-	buf_finish(&b);
+	buf_init(&text, RECORD_LEN_MAX);
+	queue_put_words(r, now, &text);
+	json = json_pack("{s:o, s:s, s:o, s:I, s:o, s:o, s:o}", "address", command_json_text(r->address), "state",
+			 queue_state_name(r->state), "at", command_json_time(r->at), "tries", (json_int_t)r->tries,
+			 "route", command_json_text(r->route), "answer", command_json_text(r->answer), "text",
+			 command_json_text(buf_view(&text)));
+	buf_finish(&text);
 	return json;
 }
 
-static json_t *json_recipient(const struct queue_recipient *r)
-{
-	return json_pack("{s:o, s:s, s:o, s:I, s:o, s:o}", "address", command_json_text(r->address), "state",
-			 queue_state_name(r->state), "at", json_time(r->at), "tries", (json_int_t)r->tries, "route",
-			 command_json_text(r->route), "answer", command_json_text(r->answer));
-}
-
-static json_t *json_entry(const struct queue_found *f)
+static json_t *json_entry(const struct queue_found *f, int64_t now)
 {
 	json_t *to = json_array();
 
 	for (unsigned i = 0; i < f->entry.n; i++)
-		(void)json_array_append_new(to, json_recipient(&f->entry.to[i]));
+		(void)json_array_append_new(to, json_recipient(&f->entry.to[i], now));
 	return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "id", command_json_text(f->entry.id), "user",
 			 command_json_text(f->user), "from", command_json_text(f->entry.from), "created",
-			 json_time(f->entry.created), "node", command_json_text(f->entry.owner), "to", to);
+			 command_json_time(f->entry.created), "node", command_json_text(f->entry.owner), "to", to);
 }
 
 static void put_recipient(const struct listing *l, const struct queue_recipient *r, struct buf *b)
@@ -138,7 +135,7 @@ static void list_one(void *arg, const struct queue_found *f)
 	if (queue_entry_is_over(&f->entry))
 		return;
 	if (l->json)
-		put_json(l, json_entry(f));
+		put_json(l, json_entry(f, l->now));
 	else
 		put_text(l, f);
 	count_shown(l);
@@ -245,8 +242,26 @@ int command_queue_list(struct command_ctx *ctx, const struct command_args *args)
 	return code;
 }
 
-/* *size: of its octets.  False: they are not here, or gone because the message is over. */
-static bool read_message(struct command_ctx *ctx, const struct queue_entry *e, struct buf *subject, size_t *size)
+/* What only the message itself says. */
+struct heading {
+	struct buf subject, id; /* decoded, on one line each; the Message-ID with < and > */
+	size_t size;            /* octets */
+};
+
+static void heading_init(struct heading *h)
+{
+	buf_init(&h->subject, 8 * MIME_SUBJECT_MAX);
+	buf_init(&h->id, 8 * MIME_SUBJECT_MAX);
+}
+
+static void heading_finish(struct heading *h)
+{
+	buf_finish(&h->subject);
+	buf_finish(&h->id);
+}
+
+/* False: its octets are not here, or gone because the message is over. */
+static bool read_message(struct command_ctx *ctx, const struct queue_entry *e, struct heading *h)
 {
 	struct command_source patient;
 	struct source *source = command_source(&patient, ctx);
@@ -257,42 +272,48 @@ static bool read_message(struct command_ctx *ctx, const struct queue_entry *e, s
 		return false;
 	buf_init(&octets, OBJECT_LEN_MAX);
 	is_here = source->read(source, &e->blob, NULL, &octets, NULL) == FAIL_NONE;
-	if (is_here)
-		mime_subject(buf_view(&octets), MIME_SUBJECT_MAX, subject);
-	*size = octets.len;
+	if (is_here) {
+		mime_subject(buf_view(&octets), MIME_SUBJECT_MAX, &h->subject);
+		mime_field(buf_view(&octets), VIEW("Message-ID:"), MIME_SUBJECT_MAX, &h->id);
+	}
+	h->size = octets.len;
 	buf_finish(&octets);
 	return is_here;
 }
 
 static void put_message(struct command_ctx *ctx, const struct queue_entry *e, struct buf *b)
 {
-	struct buf subject;
-	size_t size;
+	struct heading h;
 
-	buf_init(&subject, 8 * MIME_SUBJECT_MAX);
-	if (read_message(ctx, e, &subject, &size)) {
+	heading_init(&h);
+	if (read_message(ctx, e, &h)) {
 		buf_puts(b, "subject: ");
-		command_put_plain(b, buf_view(&subject));
-		buf_printf(b, "\nsize: %zu octets\n", size);
+		command_put_plain(b, buf_view(&h.subject));
+		buf_printf(b, "\nsize: %zu octets\n", h.size);
+		if (h.id.len > 0) {
+			buf_puts(b, "Message-ID: ");
+			command_put_plain(b, buf_view(&h.id));
+			buf_putc(b, '\n');
+		}
 	} else if (!oid_is_none(&e->blob)) {
 		buf_puts(b, "the message itself is not on this node yet\n");
 	}
-	buf_finish(&subject);
+	heading_finish(&h);
 }
 
 /* As in a list, with what only the message itself says; null if it is not here. */
 static json_t *json_message(struct command_ctx *ctx, const struct queue_found *f)
 {
-	json_t *json = json_entry(f);
-	struct buf subject;
-	size_t size;
+	json_t *json = json_entry(f, clock_unix_s(ctx->host->clock));
+	struct heading h;
 	bool is_here;
 
-	buf_init(&subject, 8 * MIME_SUBJECT_MAX);
-	is_here = read_message(ctx, &f->entry, &subject, &size);
-	(void)json_object_set_new(json, "subject", is_here ? command_json_text(buf_view(&subject)) : json_null());
-	(void)json_object_set_new(json, "size", is_here ? json_integer((json_int_t)size) : json_null());
-	buf_finish(&subject);
+	heading_init(&h);
+	is_here = read_message(ctx, &f->entry, &h);
+	(void)json_object_set_new(json, "message_id", h.id.len ? command_json_text(buf_view(&h.id)) : json_null());
+	(void)json_object_set_new(json, "subject", is_here ? command_json_text(buf_view(&h.subject)) : json_null());
+	(void)json_object_set_new(json, "size", is_here ? json_integer((json_int_t)h.size) : json_null());
+	heading_finish(&h);
 	return json;
 }
 
@@ -378,7 +399,8 @@ struct changing {
 	struct command_ctx *ctx;
 	struct listing list; /* of what became of them */
 	enum wish wish;
-	bool all; /* nobody has named the message */
+	bool all;     /* nobody has named the message */
+	bool sparing; /* what is being sent right now is left alone: it would go twice */
 	bool failed;
 	/* Without names: how many messages are tried now, and what they were; and those whose node does not hear it. */
 	unsigned waited, held, unsure, apart;
@@ -401,11 +423,11 @@ static const char *outcome(enum wish wish, enum queue_state was)
 	return words[was][wish];
 }
 
-/* Whether the wish changes the recipient.  What is being sent right now is left alone, unless somebody names it. */
+/* Whether the wish changes the recipient. */
 static bool is_changed(const struct changing *c, const struct queue_recipient *r)
 {
 	if (r->state == QUEUE_DOT)
-		return !c->all || queue_is_unsure(r, c->list.now);
+		return !c->sparing || queue_is_unsure(r, c->list.now);
 	return r->state == QUEUE_WAITS || (r->state == QUEUE_HELD && c->wish != WISH_HOLD);
 }
 
@@ -670,20 +692,36 @@ static enum fail change_named(struct changing *c, const char *word, struct failu
 	return f;
 }
 
+/* One message, or all of a user: that is a whole address, which no id looks like. */
+static enum fail change_word(struct changing *c, const char *word, struct failure *why)
+{
+	uint64_t before = c->list.shown;
+	enum fail f;
+
+	if (!strchr(word, '@'))
+		return change_named(c, word, why);
+	c->sparing = c->wish == WISH_RETRY;
+	f = queue_each(c->ctx, word, VIEW_NONE, change_each, c, why);
+	c->sparing = false;
+	if (f == FAIL_NONE && c->list.shown == before && !c->list.json)
+		buf_printf(&c->list.out, "no mail of %s waits\n", word);
+	return f;
+}
+
 static int run_changes(struct command_ctx *ctx, const struct command_args *args, enum wish wish)
 {
-	struct changing c = { .ctx = ctx, .wish = wish, .all = args->n == 0 };
+	struct changing c = { .ctx = ctx, .wish = wish, .all = args->n == 0, .sparing = args->n == 0 };
 	struct failure why;
 	int code = COMMAND_DONE;
 
 	if (!ctx->host->change_home) {
-		(void)fail_with(&why, FAIL_LATER, "the node must run for this; start it: %s serve", called());
+		(void)fail_with(&why, FAIL_LATER, "the node must run for this; start it: %s", called_start());
 		return command_failed(ctx, &why);
 	}
 	begin_list(&c.list, ctx, args->options & OPTION_JSON);
 	queue_reach_init(&c.reach, ctx);
 	for (int i = 0; i < args->n; i++)
-		if (change_named(&c, args->words[i], &why) != FAIL_NONE)
+		if (change_word(&c, args->words[i], &why) != FAIL_NONE)
 			code = usage(ctx, &why);
 	if (c.all && queue_each(ctx, NULL, VIEW_NONE, change_each, &c, &why) != FAIL_NONE)
 		code = command_failed(ctx, &why);
@@ -692,6 +730,19 @@ static int run_changes(struct command_ctx *ctx, const struct command_args *args,
 	end_list(&c.list);
 	queue_reach_finish(&c.reach);
 	return code == COMMAND_DONE && c.failed ? COMMAND_FAILED : code;
+}
+
+enum fail queue_drop(struct command_ctx *ctx, struct view user, struct view id, struct failure *why)
+{
+	struct changing c = { .ctx = ctx, .wish = WISH_DROP };
+	enum fail f;
+
+	begin_list(&c.list, ctx, false);
+	queue_reach_init(&c.reach, ctx);
+	f = change(&c, user, id, why);
+	end_list(&c.list);
+	queue_reach_finish(&c.reach);
+	return f;
 }
 
 int command_queue_retry(struct command_ctx *ctx, const struct command_args *args)

@@ -40,7 +40,9 @@ static int set(struct command_ctx *ctx, const struct command_args *args, enum di
 	enum fail f = FAIL_NONE;
 
 	if (!args->quota && !args->messages)
-		f = fail_with(&why, FAIL_REFUSED, "give --quota SIZE or --messages N");
+		f = fail_with(&why, FAIL_REFUSED,
+			      kind == DIRECTORY_USER_SET ? "give --quota SIZE, --messages N or --admin on|off"
+							 : "give --quota SIZE or --messages N");
 	if (f == FAIL_NONE)
 		f = read_limit("--quota", args->quota, true, storage, &op.quota_storage, &why);
 	if (f == FAIL_NONE)
@@ -50,6 +52,12 @@ static int set(struct command_ctx *ctx, const struct command_args *args, enum di
 
 int command_user_set(struct command_ctx *ctx, const struct command_args *args)
 {
+	if (args->admin) {
+		int code = command_set_admin(ctx, args);
+
+		if (code != COMMAND_DONE || (!args->quota && !args->messages))
+			return code;
+	}
 	return set(ctx, args, DIRECTORY_USER_SET);
 }
 

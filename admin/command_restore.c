@@ -1,4 +1,6 @@
 /* admin/command_restore.c - the mail of an earlier time comes back, beside what there is now. */
+#include <time.h>
+
 #include "admin/bring.h"
 #include "admin/past.h"
 #include "admin/when.h"
@@ -89,6 +91,16 @@ static void tell(struct restoring *r, struct view folder, size_t n)
 	buf_finish(&line);
 }
 
+/* Does a day begin then, where this process is? */
+static bool begins_day(int64_t unix_s)
+{
+	time_t t = (time_t)unix_s;
+	struct tm tm;
+
+	return localtime_r(&t, &tm) && tm.tm_hour == 0 && tm.tm_min == 0 && tm.tm_sec == 0;
+}
+
+/* People who say "yesterday" think of mail that came on that day, too. */
 static void tell_rest(struct restoring *r)
 {
 	struct buf then;
@@ -97,12 +109,11 @@ static void tell_rest(struct restoring *r)
 		return;
 	buf_init(&then, 64);
 	command_put_time(&then, r->past.at);
-	if (r->came > 0)
-		command_out(r->ctx, "Other mail of %.*s is still where it was, or was restored before.\n",
-			    VIEW_FMT(buf_view(&then)));
-	else
-		command_out(r->ctx, "All mail of %.*s is still where it was, or was restored before.\n",
-			    VIEW_FMT(buf_view(&then)));
+	command_out(r->ctx, "%s mail that was there at %.*s is still where it was, or was restored before.\n",
+		    r->came > 0 ? "Other" : "All", VIEW_FMT(buf_view(&then)));
+	if (begins_day(r->past.at))
+		command_out(r->ctx, "That is when the day began.  For mail that came on that day, add a time, as in "
+				    "--at 'yesterday 18:00'.\n");
 	buf_finish(&then);
 }
 

@@ -1,4 +1,4 @@
-/* admin/command_restored.c - `posthorn restored`: what this folder has forgotten is not given again (docs/operating.md).
+/* admin/command_restored.c - `posthorn restored`: what this folder has forgotten is not given again (docs/cluster.md).
  *
  * Where others are members they tell the node what it gave since the copy was made, and a new lane keeps it from what
  * they cannot tell.  A node that is alone has nobody to ask: it gives each mailbox a new UIDVALIDITY. */

@@ -23,8 +23,10 @@ struct routing {
 
 static enum fail read_tables(struct routing *r, struct failure *why)
 {
-	enum fail f = cluster_table_read(r->ctx, ROUTES_TABLE, &r->routes, why);
+	enum fail f;
 
+	(void)cluster_table_await(r->ctx, ROUTES_TABLE); /* else a route that there is would seem to be unknown */
+	f = cluster_table_read(r->ctx, ROUTES_TABLE, &r->routes, why);
 	return f == FAIL_NONE ? cluster_table_read(r->ctx, VIA_TABLE, &r->uses, why) : f;
 }
 

@@ -115,8 +115,10 @@ int command_route_list(struct command_ctx *ctx, const struct command_args *args)
 {
 	struct table_records routes = { 0 }, uses = { 0 };
 	struct failure why;
-	enum fail f = cluster_table_read(ctx, ROUTES_TABLE, &routes, &why);
+	enum fail f;
 
+	cluster_table_await_list(ctx, ROUTES_TABLE);
+	f = cluster_table_read(ctx, ROUTES_TABLE, &routes, &why);
 	if (f == FAIL_NONE)
 		f = cluster_table_read(ctx, VIA_TABLE, &uses, &why);
 	if (f == FAIL_NONE && args->options & OPTION_JSON)

@@ -22,7 +22,8 @@ struct trial {
 	struct command_ctx *ctx;
 	struct arena arena;
 	struct view from, to;
-	struct view user; /* in whose home it waits */
+	struct view user;    /* in whose home it waits */
+	struct view readers; /* who get the answers; empty: nobody does */
 	struct view id;
 	struct story *story;
 	struct queue_recipient result;
@@ -32,7 +33,7 @@ static enum fail check_running(struct command_ctx *ctx, struct failure *why)
 {
 	if (ctx->host->change_home)
 		return FAIL_NONE;
-	return fail_with(why, FAIL_LATER, "the node must run for this; start it: %s serve", called());
+	return fail_with(why, FAIL_LATER, "the node must run for this; start it: %s", called_start());
 }
 
 static void make_id(struct trial *t)
@@ -81,6 +82,21 @@ static enum fail take_postmaster(struct trial *t, const struct directory *d, str
 	return FAIL_NONE;
 }
 
+static void find_readers(struct trial *t, const struct directory_targets *targets)
+{
+	struct buf names;
+
+	buf_init(&names, SIZE_MAX);
+	for (unsigned i = 0; i < targets->n; i++) {
+		const struct directory_target *to = &targets->at[i];
+
+		buf_puts(&names, i > 0 ? ", " : "");
+		command_put_plain(&names, to->user.len > 0 ? to->user : to->address);
+	}
+	t->readers = arena_copy(&t->arena, buf_view(&names));
+	buf_finish(&names);
+}
+
 static enum fail read_sender(struct trial *t, const struct directory *d, const char *word, struct failure *why)
 {
 	struct directory_targets targets = { 0 };
@@ -92,6 +108,7 @@ static enum fail read_sender(struct trial *t, const struct directory *d, const c
 		f = take_postmaster(t, d, why);
 	if (f == FAIL_NONE)
 		f = directory_resolve(d, t->from, &t->arena, &targets, why);
+	find_readers(t, &targets);
 	for (unsigned i = 0; i < targets.n && t->user.len == 0; i++)
 		t->user = targets.at[i].user;
 	if (t->user.len > 0)
@@ -267,6 +284,11 @@ int command_send_test(struct command_ctx *ctx, const struct command_args *args)
 		make_id(&t);
 		t.story = story_listen(ctx->host->stories, t.id);
 		command_out(ctx, "from %.*s to %.*s\n", VIEW_FMT(t.from), VIEW_FMT(t.to));
+		if (t.readers.len > 0)
+			command_out(ctx, "Answers go to %.*s.\n", VIEW_FMT(t.readers));
+		else
+			command_out(ctx, "Nobody gets answers; for that: %s alias add %.*s YOU@DOMAIN\n", called(),
+				    VIEW_FMT(t.from));
 		f = hand_in(&t, &why);
 		if (f == FAIL_NONE)
 			f = follow(&t, &why);

@@ -96,6 +96,17 @@ static int end(struct scripts *s, enum fail f, const struct failure *why)
 	return f == FAIL_NONE ? COMMAND_DONE : command_failed(ctx, why);
 }
 
+static void tell_unused(struct command_ctx *ctx, const char *user, struct view name)
+{
+	struct buf quoted;
+
+	buf_init(&quoted, SIZE_MAX);
+	called_put_quoted(&quoted, name);
+	command_out(ctx, "The script is stored, but not in use.  To use it: %s sieve activate %s %.*s\n", called(),
+		    user, VIEW_FMT(buf_view(&quoted)));
+	buf_finish(&quoted);
+}
+
 int command_sieve_put(struct command_ctx *ctx, const struct command_args *args)
 {
 	struct view name = view_str(args->words[1]);
@@ -110,8 +121,7 @@ int command_sieve_put(struct command_ctx *ctx, const struct command_args *args)
 	if (f == FAIL_NONE)
 		f = change(&s, script_put_op(name, ctx->input), &why);
 	if (f == FAIL_NONE && !view_equal(active(&s), name))
-		command_out(ctx, "The script is stored, but not in use.  To use it: %s sieve activate %s '%s'\n",
-			    called(), args->words[0], args->words[1]);
+		tell_unused(ctx, args->words[0], name);
 	return end(&s, f, &why);
 }
 

@@ -1,5 +1,6 @@
 /* admin/command_store.c - the store as a whole, and the node: checkpoint, status, stop. */
 #include "admin/command_table.h"
+#include "admin/next_steps.h"
 
 #include "base/banned.h"
 
@@ -86,7 +87,60 @@ static json_t *json_room(const struct objstore_stats *st)
 	return room;
 }
 
+/* What is lacking. ------------------------------------------------------------------------------------------------- */
+
+static void text_lacking(struct command_ctx *ctx, struct view lines)
+{
+	if (lines.len > 0)
+		command_out(ctx, "This node still lacks:\n");
+	while (lines.len > 0) {
+		struct view line = view_cut(&lines, '\n');
+
+		command_out(ctx, "  %.*s\n", VIEW_FMT(line));
+	}
+}
+
+static json_t *json_lacking(struct view lines)
+{
+	json_t *array = json_array();
+
+	while (lines.len > 0)
+		(void)json_array_append_new(array, command_json_text(view_cut(&lines, '\n')));
+	return array;
+}
+
 /* The node. -------------------------------------------------------------------------------------------------------- */
+
+/* What the node does by itself. */
+static void text_certificate(struct command_ctx *ctx, const struct node_certificate *c)
+{
+	static const char *const words[] = {
+		[CERTIFICATE_COMING] = "is being ordered",
+		[CERTIFICATE_THERE] = "is there, and will be renewed at",
+		[CERTIFICATE_UNKNOWN] = "is ordered once the DNS has an address for this node; it looks again at",
+		[CERTIFICATE_FAILS] = "could not be ordered; the next try is at"
+	};
+	struct buf line;
+
+	if (c->state == CERTIFICATE_BY_HAND)
+		return;
+	buf_init(&line, SIZE_MAX);
+	buf_printf(&line, "certificate: %s", words[c->state]);
+	if (c->state != CERTIFICATE_COMING) {
+		buf_putc(&line, ' ');
+		command_put_time(&line, c->next_s);
+	}
+	if (c->state == CERTIFICATE_FAILS) {
+		buf_puts(&line, ": ");
+		if (c->why[0])
+			command_put_plain(&line, view_str(c->why));
+		else
+			buf_printf(&line, "%scertificate-failed", called_log());
+	}
+	buf_putc(&line, '\n');
+	ctx->out(ctx, buf_view(&line));
+	buf_finish(&line);
+}
 
 static void text_status(struct command_ctx *ctx, const struct node_status *s, const struct objstore_stats *st,
 			const struct coming *coming, const struct failure *trouble)
@@ -95,19 +149,20 @@ static void text_status(struct command_ctx *ctx, const struct node_status *s, co
 		command_out(ctx, "running for %lld s%s, workers %u\n", (long long)(s->uptime_ms / 1000),
 			    s->draining ? " (draining)" : "", s->workers);
 	else
-		command_out(ctx, "not running\n");
-	command_out(ctx, "version %s\nname %s\ndata %s\n", POSTHORN_VERSION, ctx->host->name,
-		    ctx->host->data);
+		command_out(ctx, "not running; to start it: %s%s\n", called_start(),
+			    called_has_unit() ? "; if that fails, this says why: journalctl -u posthorn -n 5" : "");
+	command_out(ctx, "version %s\nname %s\ndata %s\n", POSTHORN_VERSION, ctx->host->name, ctx->host->data);
 	if (s->running) {
 		command_out(ctx, "connections:");
 		for (unsigned i = 0; i < s->n_protocols; i++)
 			command_out(ctx, " %s %u", s->protocols[i].name, s->protocols[i].connections);
-		command_out(ctx, " peers %u\nusers in memory %u, messages on their way to disk %u\n", coming->linked, s->homes,
-			    s->queue);
+		command_out(ctx, " peers %u\nusers in memory %u, messages on their way to disk %u\n", coming->linked,
+			    s->homes, s->queue);
 	}
 	if (s->running)
 		command_out(ctx, "search index: messages %llu of %llu\n", (unsigned long long)s->indexed,
 			    (unsigned long long)s->messages);
+	text_certificate(ctx, &s->certificate);
 	if (coming->users)
 		command_out(ctx, "still to come from other nodes: messages %llu, octets %llu, of users %u\n",
 			    (unsigned long long)coming->messages, (unsigned long long)coming->octets, coming->users);
@@ -136,8 +191,33 @@ static json_t *json_store(const struct objstore_stats *st)
 
 static json_t *json_coming(const struct coming *coming)
 {
-	return json_pack("{s:i, s:I, s:I}", "users", (int)coming->users, "messages", (json_int_t)coming->messages, "octets",
-			 (json_int_t)coming->octets);
+	return json_pack("{s:i, s:I, s:I}", "users", (int)coming->users, "messages", (json_int_t)coming->messages,
+			 "octets", (json_int_t)coming->octets);
+}
+
+/* The certificate that clients see; null: it cannot be read. */
+static json_t *json_certificate(struct node_host *h)
+{
+	struct tls_context *tls = h->tls ? h->tls(h) : NULL;
+	json_t *json = json_null(), *hosts = json_array();
+	struct tls_about about = { 0 };
+	struct view lines;
+
+	buf_init(&about.issuer, SIZE_MAX);
+	buf_init(&about.hosts, SIZE_MAX);
+	if (tls) {
+		tls_context_describe(tls, &about);
+		tls_context_unref(&tls);
+		for (lines = buf_view(&about.hosts); lines.len > 0;)
+			(void)json_array_append_new(hosts, command_json_text(view_cut(&lines, '\n')));
+		json = json_pack("{s:O, s:o, s:b, s:o, s:o}", "hosts", hosts, "issuer",
+				 command_json_text(buf_view(&about.issuer)), "self_signed", (int)about.self_signed,
+				 "begins", command_json_time(about.begins), "ends", command_json_time(about.ends));
+	}
+	json_decref(hosts);
+	buf_finish(&about.issuer);
+	buf_finish(&about.hosts);
+	return json;
 }
 
 static json_t *json_status(struct command_ctx *ctx, const struct node_status *s, const struct objstore_stats *st,
@@ -148,15 +228,29 @@ static json_t *json_status(struct command_ctx *ctx, const struct node_status *s,
 	for (unsigned i = 0; i < s->n_protocols; i++)
 		(void)json_object_set_new(connections, s->protocols[i].name, json_integer(s->protocols[i].connections));
 	(void)json_object_set_new(connections, "peers", json_integer(coming->linked));
-	return json_pack("{s:b, s:b, s:s, s:o, s:o, s:I, s:i, s:i, s:i, s:o, s:o, s:o, s:o, s:{s:I, s:I}, s:o}", "running",
-			 (int)s->running, "draining", (int)s->draining, "version", POSTHORN_VERSION, "name",
+	return json_pack("{s:b, s:b, s:s, s:o, s:o, s:I, s:i, s:i, s:i, s:o, s:o, s:o, s:o, s:{s:I, s:I}, s:o}",
+			 "running", (int)s->running, "draining", (int)s->draining, "version", POSTHORN_VERSION, "name",
 			 command_json_text(view_str(ctx->host->name)), "data",
-			 command_json_text(view_str(ctx->host->data)), "uptime_s",
-			 (json_int_t)(s->uptime_ms / 1000), "workers", (int)s->workers, "users", (int)s->homes, "queue",
-			 (int)s->queue, "connections", connections, "to_come", json_coming(coming), "store",
-			 json_store(st), "room", json_room(st), "search_index",
-			 "messages", (json_int_t)s->messages, "indexed", (json_int_t)s->indexed, "trouble",
+			 command_json_text(view_str(ctx->host->data)), "uptime_s", (json_int_t)(s->uptime_ms / 1000),
+			 "workers", (int)s->workers, "users", (int)s->homes, "queue", (int)s->queue, "connections",
+			 connections, "to_come", json_coming(coming), "store", json_store(st), "room", json_room(st),
+			 "search_index", "messages", (json_int_t)s->messages, "indexed", (json_int_t)s->indexed,
+			 "trouble",
 			 trouble->class == FAIL_NONE ? json_null() : command_json_text(view_str(trouble->text)));
+}
+
+/* What the node does about it by itself. */
+static json_t *json_renewal(const struct node_certificate *c)
+{
+	static const char *const states[] = { [CERTIFICATE_BY_HAND] = "by hand",
+					      [CERTIFICATE_COMING] = "coming",
+					      [CERTIFICATE_THERE] = "there",
+					      [CERTIFICATE_UNKNOWN] = "name unknown",
+					      [CERTIFICATE_FAILS] = "failed" };
+
+	return json_pack("{s:s, s:o, s:i, s:o}", "state", states[c->state], "next",
+			 c->state == CERTIFICATE_BY_HAND ? json_null() : json_integer(c->next_s), "failed",
+			 (int)c->failed, "error", c->why[0] ? command_json_text(view_str(c->why)) : json_null());
 }
 
 int command_status(struct command_ctx *ctx, const struct command_args *args)
@@ -164,18 +258,30 @@ int command_status(struct command_ctx *ctx, const struct command_args *args)
 	struct node_status status = { 0 };
 	struct objstore_stats stats;
 	struct coming coming;
+	struct buf lacking;
 	struct directory *directory = ctx->host->directory(ctx->host);
 	struct failure trouble;
 
 	ctx->host->status(ctx->host, &status);
 	objstore_stats(ctx->host->store, &stats);
 	count_coming(ctx, &coming);
-	trouble.class = command_check_service(ctx, directory, status.running, &trouble);
+	trouble.class = command_check_node(ctx, directory, status.running, &trouble);
+	buf_init(&lacking, SIZE_MAX);
+	if (!ctx->host->damage)
+		next_steps_put(ctx->host, directory, &lacking);
 	directory_unref(&directory);
-	if (args->options & OPTION_JSON)
-		(void)command_json(ctx, json_status(ctx, &status, &stats, &coming, &trouble));
-	else
+	if (args->options & OPTION_JSON) {
+		json_t *json = json_status(ctx, &status, &stats, &coming, &trouble);
+
+		(void)json_object_set_new(json, "renewal", json_renewal(&status.certificate));
+		(void)json_object_set_new(json, "lacking", json_lacking(buf_view(&lacking)));
+		(void)json_object_set_new(json, "certificate", json_certificate(ctx->host));
+		(void)command_json(ctx, json);
+	} else {
 		text_status(ctx, &status, &stats, &coming, &trouble);
+		text_lacking(ctx, buf_view(&lacking));
+	}
+	buf_finish(&lacking);
 	return status.running && trouble.class == FAIL_NONE ? COMMAND_DONE : COMMAND_FAILED;
 }
 

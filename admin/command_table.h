@@ -46,6 +46,7 @@ enum option {
 	OPTION_AT = 34359738368,
 	OPTION_TARGET = 68719476736,
 	OPTION_DRY_RUN = 137438953472,
+	OPTION_MISSING = 274877906944,
 	OPTION_ENDPOINT = 1099511627776,
 	OPTION_KEY_STDIN = 2199023255552,
 	OPTION_EVERYBODY = 4398046511104,
@@ -54,6 +55,9 @@ enum option {
 	OPTION_RIGHTS = 9007199254740992,
 	OPTION_QUOTA = 1125899906842624,
 	OPTION_MESSAGES = 2251799813685248,
+	OPTION_HASH_STDIN = 140737488355328,
+	OPTION_ADMIN = 36028797018963968,
+	OPTION_JOIN = 4611686018427387904,
 	OPTION_ASK = 1024, /* the command line's own: could it be done?  Nothing is changed */
 };
 
@@ -82,6 +86,8 @@ struct command_args {
 	const char *const *words;
 	int n;
 	const char *rights; /* of share */
+	const char *admin;  /* on, off */
+	const char *token;  /* setup: --join */
 };
 
 struct command {
@@ -130,6 +136,8 @@ int command_refused(struct command_ctx *ctx, const struct failure *why);
  * FAIL_NONE: it does, or would if it ran. */
 FAIL_CHECK enum fail command_check_service(struct command_ctx *ctx, struct directory *d, bool running,
 					   struct failure *why);
+/* The same, or what will keep mail programs away soon. */
+FAIL_CHECK enum fail command_check_node(struct command_ctx *ctx, struct directory *d, bool running, struct failure *why);
 /* A line of that, unless it is FAIL_NONE. */
 void command_tell_trouble(struct command_ctx *ctx, const struct failure *trouble);
 /* Whether it has another lane, should the one that it works with be lost.  FAIL_REFUSED: none; says what mends that. */
@@ -138,6 +146,8 @@ FAIL_CHECK enum fail command_check_lane(struct command_ctx *ctx, struct director
 int command_json(struct command_ctx *ctx, json_t *json);
 /* A JSON string; octets that are not UTF-8 become U+FFFD. */
 json_t *command_json_text(struct view text);
+/* "2026-11-22T15:04:05Z"; null if it is 0, which is never. */
+json_t *command_json_time(int64_t unix_s);
 /* Appends text of others without what could steer a terminal: that, and what is not UTF-8, becomes '?'. */
 void command_put_plain(struct buf *b, struct view text);
 /* Appends "2026-11-22T15:04:05Z". */
@@ -217,6 +227,13 @@ int command_domain_set(struct command_ctx *ctx, const struct command_args *args)
 /* How much mail the user or domain may have, and how much a user has: for lists.  Puts no text if nothing is limited. */
 void command_put_quota(struct command_ctx *ctx, enum directory_table t, const struct record *r, struct buf *b);
 json_t *command_json_quota(struct command_ctx *ctx, enum directory_table t, const struct record *r);
+int command_login_link(struct command_ctx *ctx, const struct command_args *args);
+int command_logout(struct command_ctx *ctx, const struct command_args *args);
+/* The part of user set that args->admin asks for. */
+int command_set_admin(struct command_ctx *ctx, const struct command_args *args);
+int command_second_factor_off(struct command_ctx *ctx, const struct command_args *args);
+int command_second_factor_on(struct command_ctx *ctx, const struct command_args *args);
+int command_second_factor_show(struct command_ctx *ctx, const struct command_args *args);
 int command_passwd(struct command_ctx *ctx, const struct command_args *args);
 int command_alias_add(struct command_ctx *ctx, const struct command_args *args);
 int command_alias_list(struct command_ctx *ctx, const struct command_args *args);

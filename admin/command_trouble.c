@@ -1,5 +1,5 @@
-/* admin/command_trouble.c - why a node takes no mail in, whoever it is for, and the command that mends it
- * (docs/operating.md). */
+/* admin/command_trouble.c - what is wrong with a node, whoever mail is for, and the command that mends it
+ * (docs/cluster.md). */
 #include "admin/command_table.h"
 #include "cluster/place.h"
 
@@ -41,10 +41,10 @@ static enum fail check_copy(struct command_ctx *ctx, struct directory *d, bool r
 	if (copy)
 		f = command_check_lane(ctx, d, why);
 	if (copy && f == FAIL_NONE && running)
-		f = fail_with(
-			why, FAIL_LATER,
-			"this data folder is a copy, and this node will take a new lane soon.  If it does not, the "
-			"log says why: lane-not-changed");
+		f = fail_with(why, FAIL_LATER,
+			      "this data folder is a copy, and this node will take a new lane soon.  If it does not, "
+			      "%slane-not-changed",
+			      called_log());
 	return f;
 }
 
@@ -62,8 +62,8 @@ static enum fail check_store(struct command_ctx *ctx, struct failure *why)
 	return fail_with(
 		why, FAIL_LATER,
 		"the last write to %s failed, so this node takes no mail in until a write works.  See if the disk "
-		"has room: df -h %s  The log has the error: commit-failed",
-		ctx->host->data, ctx->host->data);
+		"has room: df -h %s  If it has, %scommit-failed",
+		ctx->host->data, ctx->host->data, called_log());
 }
 
 /* Nobody tells a removed node that it is one but those that refuse its links. */
@@ -86,6 +86,40 @@ static enum fail check_peers(struct command_ctx *ctx, struct failure *why)
 	return f;
 }
 
+#define FAILED_TOLD 3u /* orders in a row: what passes by itself within hours is no trouble */
+
+/* Nobody else looks at whether a renewal works, and the old certificate is good for weeks. */
+static enum fail check_orders(const struct node_certificate *c, struct failure *why)
+{
+	if (c->state != CERTIFICATE_FAILS || c->failed < FAILED_TOLD)
+		return FAIL_NONE;
+	return fail_with(
+		why, FAIL_LATER,
+		"this node has tried %u times to get a new TLS certificate: %s%s.  Once that is mended, run: systemctl "
+		"reload posthorn",
+		c->failed, c->why[0] ? "" : called_log(), c->why[0] ? c->why : "certificate-failed");
+}
+
+static enum fail check_certificate(struct command_ctx *ctx, struct failure *why)
+{
+	struct node_host *h = ctx->host;
+	struct tls_context *tls = h->tls ? h->tls(h) : NULL;
+	struct node_status status = { 0 };
+	struct failure end;
+	enum fail f = tls ? tls_context_check_end(tls, clock_unix_s(h->clock), &end) : FAIL_NONE;
+
+	if (tls)
+		tls_context_unref(&tls);
+	h->status(h, &status);
+	if (check_orders(&status.certificate, why) != FAIL_NONE)
+		return why->class;
+	if (f == FAIL_NONE)
+		return f;
+	return status.certificate.state == CERTIFICATE_BY_HAND
+		       ? fail_with(why, f, "%s.  Renew it, then run: systemctl reload posthorn", end.text)
+		       : fail_with(why, f, "%s.  The node orders a new one by itself", end.text);
+}
+
 enum fail command_check_service(struct command_ctx *ctx, struct directory *d, bool running, struct failure *why)
 {
 	const struct node_id *id = identity_id(ctx->host->identity);
@@ -105,6 +139,13 @@ enum fail command_check_service(struct command_ctx *ctx, struct directory *d, bo
 	if (f == FAIL_NONE)
 		f = check_store(ctx, why);
 	return f == FAIL_NONE ? check_peers(ctx, why) : f;
+}
+
+enum fail command_check_node(struct command_ctx *ctx, struct directory *d, bool running, struct failure *why)
+{
+	enum fail f = command_check_service(ctx, d, running, why);
+
+	return f == FAIL_NONE ? check_certificate(ctx, why) : f;
 }
 
 void command_tell_trouble(struct command_ctx *ctx, const struct failure *trouble)

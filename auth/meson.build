@@ -1,8 +1,12 @@
 auth = static_library('auth',
   'app_password.c',
   'ask_password.c',
+  'foreign_hash.c',
   'guard.c',
+  'login_link.c',
   'logins.c',
   'password.c',
   'sasl.c',
-  implicit_include_directories: false, c_args: shown['auth'], dependencies: [threads, crypto, argon2])
+  'totp.c',
+  'web_session.c',
+  implicit_include_directories: false, c_args: shown['auth'], dependencies: [threads, crypto, argon2, crypt])

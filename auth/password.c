@@ -7,6 +7,7 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
+#include "auth/foreign_hash.h"
 #include "auth/sasl.h"
 #include "base/limits.h"
 #include "mailbox/typed.h"
@@ -15,7 +16,6 @@
 
 #define SALT_LEN       16u /* octets; RFC 9106 3.1 */
 #define HASH_LEN       32u
-#define ENCODED_MAX    256u
 #define ITERATIONS_MAX 10000000u
 #define PREPARED_MAX   (18u * PASSWORD_MAX) /* octets; Normalization Form KC makes 11 of one at most */
 #define INVENTED_LEN   20u
@@ -104,7 +104,7 @@ enum fail password_derive(struct view password, struct rng *rng, struct buf *arg
 			  struct failure *why)
 {
 	uint8_t salt[SALT_LEN], scram_salt[16];
-	char encoded[ENCODED_MAX];
+	char encoded[HASH_TEXT_MAX];
 	struct scram_keys keys;
 	struct buf prepared;
 	int code;
@@ -146,28 +146,36 @@ static bool verify(const char *encoded, struct view password)
 	return code == ARGON2_OK;
 }
 
-bool password_fits(struct view password, struct view argon2)
+static bool fits(struct view hash, struct view password)
 {
-	bool known = argon2.len > 0 && argon2.len < ENCODED_MAX;
-	char encoded[ENCODED_MAX];
-	struct view text = known ? argon2 : view_str(nobodys);
+	char encoded[HASH_TEXT_MAX];
+	bool known = hash.len > 0 && hash.len < sizeof(encoded), is_foreign = known && foreign_hash_is(hash), right;
+	struct view text = known && !is_foreign ? hash : view_str(nobodys);
+
+	memcpy(encoded, text.at, text.len);
+	encoded[text.len] = '\0';
+	/* That of another server may be quick to check: then it is nobody's that takes the time. */
+	right = verify(encoded, password) && known;
+	OPENSSL_cleanse(encoded, sizeof(encoded));
+	return is_foreign ? foreign_hash_fits(hash, password) : right;
+}
+
+bool password_fits(struct view password, struct view hash)
+{
 	struct buf prepared;
-	bool fits;
+	bool right;
 
 	if (password.len > PASSWORD_MAX)
 		return false;
-	memcpy(encoded, text.at, text.len);
-	encoded[text.len] = '\0';
 	buf_init(&prepared, PREPARED_MAX);
 	typed_password(password, &prepared);
-	fits = verify(encoded, buf_view(&prepared));
-	/* One that was set before passwords were prepared is kept as it was typed. */
-	if (!fits && !view_equal(buf_view(&prepared), password))
-		fits = verify(encoded, password);
+	right = fits(hash, buf_view(&prepared));
+	/* One that was set before passwords were prepared, or at another server, is kept as it was typed. */
+	if (!right && !view_equal(buf_view(&prepared), password))
+		right = fits(hash, password);
 	password_wipe(&prepared);
 	buf_finish(&prepared);
-	OPENSSL_cleanse(encoded, sizeof(encoded));
-	return fits && known && password.len > 0;
+	return right && password.len > 0;
 }
 
 void password_wipe(struct buf *b)

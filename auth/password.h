@@ -23,9 +23,10 @@ FAIL_CHECK enum fail password_check(struct view password, struct failure *why);
  * password_check. */
 FAIL_CHECK enum fail password_derive(struct view password, struct rng *rng, struct buf *argon2, struct buf *scram,
 				     struct failure *why);
-/* Whether `password` fits `argon2`, in time that tells nothing but its length.  With an empty `argon2` (no such user,
- * or none set): works as hard, and says no.  Takes about 50 ms of CPU: run it as a job. */
-bool password_fits(struct view password, struct view argon2);
+/* Whether `password` fits `hash`, in time that tells nothing but its length.  With an empty `hash` (no such user, or
+ * none set): works as hard, and says no.  Takes about 50 ms of CPU: run it as a job.  The hash can also be that of
+ * another server (foreign_hash.h). */
+bool password_fits(struct view password, struct view hash);
 
 /* Reads what password_derive put into `scram`. */
 bool password_scram_read(struct view scram, struct scram_keys *out);

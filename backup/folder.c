@@ -43,8 +43,10 @@ static enum fail folder_errno(const struct folder *f, int error, struct failure 
 				 "no right to read and write in %s: chown it to the user that the node runs as",
 				 f->path);
 	if (error == EROFS)
-		return fail_with(why, FAIL_REFUSED, "%s is mounted read-only: mount it again, or check the disk",
-				 f->path);
+		return fail_with(
+			why, FAIL_REFUSED,
+			"%s is read-only for the node: mount it again, check the disk, or take a folder below /srv or /mnt",
+			f->path);
 	return fail_errno(why, error, "%s", f->path);
 }
 

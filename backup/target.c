@@ -20,7 +20,7 @@
 
 const char backup_mark_text[] =
 	"Posthorn keeps backups here.  Without this file it writes nothing, as the disk may not be mounted.\n"
-	"The backups are encrypted; Posthorn's docs/operating.md, \"Backups\", says how to restore them.\n";
+	"The backups are encrypted; Posthorn's docs/backup.md, \"Backups\", says how to restore them.\n";
 
 static const struct {
 	const char *begins;

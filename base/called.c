@@ -1,7 +1,8 @@
 /* base/called.c - how this program is called (called.h). */
 #include "base/called.h"
 
-#include "base/buf.h"
+#include <unistd.h>
+
 #include "base/mem.h"
 
 #include "base/banned.h"
@@ -9,16 +10,17 @@
 #define NAME    "posthorn"
 #define SPECIAL " \t\n\"'\\$`;&|<>()*?[]{}!~#" /* to a shell */
 
-static char *text; /* NULL: just NAME */
+static char *text;  /* NULL: just NAME */
+static char *serve; /* `text`, and the command */
 
 /* In '…', with each ' as '\'' (POSIX shell). */
-static void put_quoted(struct buf *b, struct view path)
+void called_put_quoted(struct buf *b, struct view word)
 {
 	buf_putc(b, '\'');
-	for (size_t i = 0; i < path.len; i++) {
-		if (path.at[i] == '\'')
+	for (size_t i = 0; i < word.len; i++) {
+		if (word.at[i] == '\'')
 			buf_puts(b, "'\\'");
-		buf_putc(b, path.at[i]);
+		buf_putc(b, word.at[i]);
 	}
 	buf_putc(b, '\'');
 }
@@ -28,12 +30,43 @@ const char *called(void)
 	return text ? text : NAME;
 }
 
+/* The unit serves the default configuration; systemd(1) reads units from these folders. */
+bool called_has_unit(void)
+{
+	static const char *const units[] = {
+		"/etc/systemd/system/posthorn.service",
+		"/usr/local/lib/systemd/system/posthorn.service",
+		"/usr/lib/systemd/system/posthorn.service",
+		"/lib/systemd/system/posthorn.service",
+	};
+
+	if (text || access("/run/systemd/system", F_OK) < 0)
+		return false;
+	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
+		if (access(units[i], F_OK) == 0)
+			return true;
+	return false;
+}
+
+const char *called_start(void)
+{
+	if (called_has_unit())
+		return "systemctl start " NAME;
+	return serve ? serve : NAME " serve";
+}
+
+const char *called_log(void)
+{
+	return called_has_unit() ? "this says why: journalctl -u " NAME " | grep " : "the node's log says why: ";
+}
+
 void called_with(const char *conf_path)
 {
 	struct buf b;
 
 	mem_free(text);
-	text = NULL;
+	mem_free(serve);
+	text = serve = NULL;
 	if (!conf_path)
 		return;
 	buf_init(&b, SIZE_MAX);
@@ -41,7 +74,9 @@ void called_with(const char *conf_path)
 	if (conf_path[strcspn(conf_path, SPECIAL)] == '\0')
 		buf_puts(&b, conf_path);
 	else
-		put_quoted(&b, view_str(conf_path));
+		called_put_quoted(&b, view_str(conf_path));
 	text = mem_str(buf_view(&b));
+	buf_puts(&b, " serve");
+	serve = mem_str(buf_view(&b));
 	buf_finish(&b);
 }

@@ -94,7 +94,9 @@ struct jobs {
 	struct runq waiting; /* used for its list, lock and condition alone: many threads take from it; by rounds */
 	uint64_t round;      /* of the job that was begun last */
 	bool ending;
-	unsigned threads;
+	unsigned n_waiting;
+	unsigned n_idle;     /* threads that wait for a job */
+	unsigned threads, started; /* there may be so many; there are: they begin when they are needed */
 	pthread_t ids[];
 };
 
@@ -119,6 +121,7 @@ static void add(struct jobs *jobs, struct job *j)
 	*at = &j->task;
 	if (!j->task.next)
 		q->last = &j->task.next;
+	jobs->n_waiting++;
 }
 
 static struct job *next_job(struct jobs *jobs)
@@ -127,10 +130,13 @@ static struct job *next_job(struct jobs *jobs)
 	struct task *t;
 
 	pthread_mutex_lock(&q->lock);
+	jobs->n_idle++;
 	while (!q->first && !jobs->ending)
 		pthread_cond_wait(&q->posted, &q->lock);
+	jobs->n_idle--;
 	t = q->first;
 	if (t) {
+		jobs->n_waiting--;
 		q->first = t->next;
 		if (!q->first)
 			q->last = &q->first;
@@ -166,18 +172,25 @@ static void *job_thread(void *arg)
 	return NULL;
 }
 
+/* Under the lock.  Without memory for another thread, those that are there do the work. */
+static void start_thread(struct jobs *jobs)
+{
+	pthread_t *id = &jobs->ids[jobs->started];
+	int error = pthread_create(id, NULL, job_thread, jobs);
+
+	assert(error == 0 || jobs->started > 0);
+	if (error)
+		return;
+	pthread_setname_np(*id, "job");
+	jobs->started++;
+}
+
 struct jobs *jobs_create(unsigned threads)
 {
 	struct jobs *jobs = mem_zalloc(sizeof(*jobs) + threads * sizeof(jobs->ids[0]));
 
 	runq_init(&jobs->waiting, NULL, NULL);
 	jobs->threads = threads;
-	for (unsigned i = 0; i < threads; i++) {
-		int error = pthread_create(&jobs->ids[i], NULL, job_thread, jobs);
-
-		assert(error == 0);
-		pthread_setname_np(jobs->ids[i], "job");
-	}
 	return jobs;
 }
 
@@ -191,7 +204,7 @@ void jobs_destroy(struct jobs **at)
 	jobs->ending = true;
 	pthread_cond_broadcast(&jobs->waiting.posted);
 	pthread_mutex_unlock(&jobs->waiting.lock);
-	for (unsigned i = 0; i < jobs->threads; i++)
+	for (unsigned i = 0; i < jobs->started; i++)
 		pthread_join(jobs->ids[i], NULL);
 	runq_finish(&jobs->waiting);
 	mem_free(jobs);
@@ -206,6 +219,8 @@ void jobs_submit(struct jobs *jobs, struct job *j)
 	}
 	pthread_mutex_lock(&jobs->waiting.lock);
 	add(jobs, j);
+	if (jobs->n_waiting > jobs->n_idle && jobs->started < jobs->threads)
+		start_thread(jobs);
 	pthread_cond_signal(&jobs->waiting.posted);
 	pthread_mutex_unlock(&jobs->waiting.lock);
 }

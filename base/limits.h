@@ -66,6 +66,7 @@
 #define SMTP_ROOM_STEP_MAX       (1u << 20)  /* … at most; ours                                                   */
 #define SMTP_OUT_HIGH            16384u      /* octets of replies held for a client that reads slowly; ours       */
 #define SMTP_REPLY_MAX           1024u       /* octets of one reply with all its lines; ours                      */
+#define SMTP_HOLD_MAX_S          31536000u   /* seconds that mail may be sent later; ours: a year                   */
 #define SMTP_ENVID_MAX           100u        /* characters of ENVID; RFC 3461 4.4                                 */
 #define SMTP_ORCPT_MAX           500u        /* characters of ORCPT; RFC 3461 4.2                                 */
 #define SMTP_CLIENT_AHEAD_MAX    64u         /* commands that we send before their replies are here; ours         */
@@ -147,6 +148,23 @@
 #define SIEVE_VACATION_MAX_S     (365u * 86400u) /* RFC 5230 4.1 asks for 30 days                                 */
 #define SIEVE_DUPLICATE_MAX_S    (90u * 86400u) /* how long an id may be remembered; RFC 7352 3.3                 */
 
+/* HTTP */
+#define HTTP_LINE_MAX            8192u       /* octets of a request's first line; RFC 9112 3 asks for 8,000        */
+#define HTTP_HEAD_MAX            32768u      /* octets of a request's head, with that line; ours                  */
+#define HTTP_FIELDS_MAX          100u        /* of a request; ours                                                */
+#define HTTP_CHUNK_LINE_MAX      256u        /* octets of the line before a chunk, with extensions; ours          */
+#define HTTP_TRAILER_MAX         8192u       /* octets behind the last chunk, which are read away; ours           */
+#define HTTP_DROPPED_MAX         (8u << 20)  /* octets of a body that nobody wants, which are read away; ours     */
+#define HTTP_OUT_HIGH            131072u     /* octets of output held for a client that reads slowly; ours        */
+#define HTTP_HELD_MAX            (1u << 20)  /* octets of a stream that wait for such a client; ours              */
+#define HTTP_STREAMS_MAX         100u        /* requests at once on a connection of HTTP/2; RFC 9113 6.5.2 asks for so many */
+#define HTTP_WINDOW              (256u << 10) /* octets of a body that HTTP/2 sends ahead, …                      */
+#define HTTP_WINDOWS             (1u << 20)  /* … and of all bodies of a connection; ours                         */
+#define HTTP_IDLE_TIMEOUT_MS     75000u      /* between requests; ours, as nginx                                  */
+#define HTTP_HEAD_TIMEOUT_MS     30000u      /* for all of a head; ours                                           */
+#define HTTP_BODY_GRACE_MS       60000u      /* a body may take this long, and a second longer …                  */
+#define HTTP_BODY_RATE_MIN       1024u       /* … for every so many octets; ours                                  */
+
 /* Filters outside of Posthorn */
 #define FILTER_EDITS_MAX         256u        /* changes to one message's header by one filter; ours               */
 #define FILTER_HEADER_MAX        (1u << 20)  /* octets of a header that filters can change; ours                  */
@@ -179,6 +197,7 @@
 #define PEER_OUT_MAX_DEFAULT     (16u << 20) /* octets that wait to be sent to one peer; ours                     */
 #define PEER_WANTS_MAX           16384u      /* objects that a peer may want at once; ours                        */
 #define PEER_HELLO_MS            10000       /* for the first message; ours                                       */
+#define PEER_CLOCK_S             120         /* between two nodes' clocks: more, and a person is told; ours */
 #define PEER_PING_MS             45000       /* between signs of life of an idle link: the side that dialled pings */
 #define PEER_ANSWER_MS           15000       /* nothing came for so long while an answer is owed: it is dead …    */
 #define PEER_SILENT_MS           120000      /* … or in any case; ours                                            */
@@ -217,6 +236,13 @@
 #define LOG_LAST_S               10u         /* for the last lines to be read, when the process ends; ours           */
 #define AGE_HEADER_MAX           8192u       /* octets; ours: room for 60 keys                                    */
 #define CONTROL_REQUEST_MAX      (1u << 20)  /* octets; ours                                                      */
+#define API_REQUEST_MAX          (1u << 20)  /* octets that a page sends: a Sieve script has the most; ours       */
+#define JMAP_REQUEST_MAX         (10u << 20) /* octets of a request of JMAP; ours                                */
+#define JMAP_REQUESTS_MAX        4u          /* of a person at once; ours                                         */
+#define API_ANSWER_MAX           (16u << 20) /* octets that a command may say to a page; ours                     */
+#define API_WORDS_MAX            1100u       /* of a command that a page runs; ours                               */
+#define API_COMMANDS_MAX         16u         /* that pages run at once, …                                         */
+#define API_COMMANDS_OF_ONE_MAX  4u          /* … and one person; ours                                            */
 #define PURGE_MAX                4096u       /* messages in one purge; ours: they fit a record                     */
 #define ALIAS_TARGETS_MAX        1000u       /* of one alias; ours                                                */
 #define ALIAS_DEPTH_MAX          10u         /* aliases that name aliases; ours                                   */

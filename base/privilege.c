@@ -105,9 +105,12 @@ static enum fail refuse_owner(const char *path, uid_t is, uid_t wanted, struct f
 	char owner[100], server[100];
 
 	name_of(is, owner, sizeof(owner));
+	if (geteuid() != 0)
+		return fail_with(why, FAIL_REFUSED, "%s belongs to the user %s: run this as root, or as that user", path,
+				 owner);
 	name_of(wanted, server, sizeof(server));
 	return fail_with(why, FAIL_REFUSED,
-			 "%s belongs to the user %s, but the node runs as %s; to change the owner, as root: chown -R "
+			 "%s belongs to the user %s, but the node runs as %s; to change the owner: chown -R "
 			 "%s: %s",
 			 path, owner, server, server, path);
 }

@@ -3,7 +3,7 @@
  *
  * It learns one half, chosen by chance, in the order of chance, and judges the other; then the other way round; and all
  * that SPLITS times (5), which SEED chooses (1).  It says how much good mail it would have put into Junk, and how much
- * spam it has found. */
+ * spam it has found; and the same for other limits than MEMORY_SPAM, as both grow together. */
 #include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -93,6 +93,21 @@ struct tally {
 	size_t n, in_junk;
 };
 
+/* What was judged, in all splits: [spam]. */
+static struct signs {
+	double *at;
+	size_t n;
+} signs[2];
+
+static void note(bool spam, double sign)
+{
+	struct signs *s = &signs[spam];
+
+	if (s->n % 4096 == 0)
+		s->at = mem_grow(s->at, s->n + 4096, sizeof(*s->at));
+	s->at[s->n++] = sign;
+}
+
 static void judge_half(unsigned half, struct tally tally[2])
 {
 	struct memory *m = memory_create();
@@ -102,8 +117,11 @@ static void judge_half(unsigned half, struct tally tally[2])
 			(void)memory_learn(m, NULL, &mails[i].features, mails[i].spam);
 	for (size_t i = 0; i < n_mails; i++)
 		if (mails[i].half == half) {
+			double sign = memory_judge(m, &mails[i].features);
+
+			note(mails[i].spam, sign);
 			tally[mails[i].spam].n++;
-			tally[mails[i].spam].in_junk += memory_judge(m, &mails[i].features) > MEMORY_SPAM;
+			tally[mails[i].spam].in_junk += sign > MEMORY_SPAM;
 		}
 	memory_destroy(&m);
 }
@@ -111,6 +129,25 @@ static void judge_half(unsigned half, struct tally tally[2])
 static double percent(const struct tally *t)
 {
 	return 100.0 * (double)t->in_junk / (double)t->n;
+}
+
+static double percent_above(const struct signs *s, double limit)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < s->n; i++)
+		n += s->at[i] > limit;
+	return 100.0 * (double)n / (double)s->n;
+}
+
+static void say_other_limits(void)
+{
+	for (unsigned i = 4; i <= 12; i++) {
+		double limit = i / 4.0;
+
+		printf("if Junk began at %.2f: %.3f %% of good mail there, %.2f %% of spam found\n", limit,
+		       percent_above(&signs[false], limit), percent_above(&signs[true], limit));
+	}
 }
 
 int main(int argc, char **argv)
@@ -142,5 +179,6 @@ int main(int argc, char **argv)
 	}
 	printf("all: %zu of %zu good messages in Junk (%.3f %%), %.2f %% of spam found\n", all[false].in_junk,
 	       all[false].n, percent(&all[false]), percent(&all[true]));
+	say_other_limits();
 	return 0;
 }

@@ -3,6 +3,8 @@
 #ifndef CLUSTER_HOST_H
 #define CLUSTER_HOST_H
 
+#include <stdatomic.h>
+
 #include "base/clock.h"
 #include "base/network.h"
 #include "base/rng.h"
@@ -19,6 +21,22 @@
 
 #define NODE_PROTOCOLS_MAX 16u
 
+/* How it stands with the certificate that the node gets from an authority by itself. */
+enum certificate_state {
+	CERTIFICATE_BY_HAND, /* it gets none */
+	CERTIFICATE_COMING,  /* it is being ordered, or will be in a moment */
+	CERTIFICATE_THERE,
+	CERTIFICATE_UNKNOWN, /* the DNS does not know the node's name yet: that is waited for */
+	CERTIFICATE_FAILS,   /* the last order has failed */
+};
+
+struct node_certificate {
+	enum certificate_state state;
+	int64_t next_s;             /* unix: when it is renewed, or ordered again */
+	unsigned failed;            /* orders, since the last good one */
+	char why[FAILURE_TEXT_MAX]; /* the last has failed, and what to do; "": see the log */
+};
+
 struct node_status {
 	bool running;
 	int64_t uptime_ms;
@@ -32,6 +50,7 @@ struct node_status {
 	unsigned queue; /* messages that were taken in and are not durable yet */
 	bool draining;
 	uint64_t messages, indexed; /* of users here, and of these in the search index */
+	struct node_certificate certificate;
 };
 
 /* Where mail programs and other people's servers can reach it: not what listens only to this machine. */
@@ -44,6 +63,12 @@ struct node_service {
 struct home_change {
 	/* Once the change is durable, or has failed: on another thread, which must not be blocked. */
 	void (*done)(struct home_change *c, enum fail class, const struct failure *why);
+};
+
+/* What a running node has sent to other servers since its start: recipients. */
+struct node_sent {
+	atomic_ullong taken, refused;
+	atomic_uint waiting; /* messages that it has yet to send, now */
 };
 
 struct node_host {
@@ -115,6 +140,7 @@ struct node_host {
 	const struct network *trusted; /* networks that are never banned */
 	unsigned n_trusted;
 	struct facts *facts; /* that nodes tell each other in passing; NULL on a stopped node */
+	struct node_sent sent;
 };
 
 #endif

@@ -45,9 +45,11 @@ static enum fail check(struct node_host *h, const struct directory *d, bool *aga
 		return FAIL_NONE;
 	return fail_with(
 		why, FAIL_REFUSED,
-		"this node %s, and a node that joins begins empty: stop it, move %s away, `%s init`, and join then%s",
-		*again ? "has left its cluster" : "has domains, aliases or mail of its own", h->data, called(),
-		*again ? "" : "; or invite from here");
+		"this node %s, and a node that joins begins empty.  %sstop it, move %s away, `%s init`, and join then",
+		*again ? "has left its cluster" : "has domains, aliases or mail of its own",
+		*again ? "To let it begin anew: " : "Is this the new machine?  If not, run this there.  If it is, and nobody needs "
+						    "what it has: ",
+		h->data, called());
 }
 
 /* What comes. ------------------------------------------------------------------------------------------------------ */
@@ -256,9 +258,12 @@ static enum fail ask_one(const struct token *t, unsigned i, const struct joining
 enum fail joining_ask(const struct token *t, const struct joining_self *self, struct node_host *h,
 		      struct failure *why)
 {
+	struct key_hash own = key_hash_of(identity_key(h->identity));
 	struct directory *d = h->directory(h);
 	bool again;
-	enum fail f = check(h, d, &again, why);
+	enum fail f = memcmp(&own, &t->key, sizeof(own)) == 0
+			      ? fail_with(why, FAIL_REFUSED, "this token was made on this machine: use it on the new one")
+			      : check(h, d, &again, why);
 
 	directory_unref(&d);
 	if (f != FAIL_NONE)

@@ -2,6 +2,7 @@
 #include "cluster/links.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <unistd.h>
 
 #include "base/log.h"
@@ -9,6 +10,7 @@
 
 #include "base/banned.h"
 
+#define ALONE_MS  10000
 #define RETRY_S   0.005 /* while too much waits for workers */
 #define LOOK_US   50000 /* between looks at what a peer has said … */
 #define LOOKS_MAX 200   /* … so often */
@@ -31,8 +33,10 @@ static bool member(struct peers_host *h, const struct node_id *id, struct peer_m
 	struct directory_node n;
 	bool known = directory_node(d, id, &n) && !n.left;
 
-	if (known)
-		*out = (struct peer_member){ n.lane, n.n_grants > 0, directory_format(d) };
+	if (known) {
+		*out = (struct peer_member){ n.lane, n.n_grants > 0, directory_format(d), "" };
+		snprintf(out->name, sizeof(out->name), "%.*s", VIEW_FMT(view_sub(n.name, 0, NODE_NAME_MAX)));
+	}
 	directory_unref(&d);
 	return known;
 }
@@ -47,11 +51,32 @@ static bool holds(struct peers_host *h, const struct node_id *id, struct view us
 	return both;
 }
 
-static void say_alone(struct links *ls)
+static bool has_others(const struct links *ls)
 {
-	if (!peers_any(ls->peers) && !ls->membership.parted && ls->node.copies > 1)
+	struct directory *d = links_directory(ls);
+	struct directory_node n;
+	bool has = false;
+
+	for (size_t i = 0; !has && i < directory_count(d, DIRECTORY_NODES); i++)
+		has = directory_node_at(d, i, &n) && !n.left && !node_id_equal(&n.id, &ls->node.id);
+	directory_unref(&d);
+	return has;
+}
+
+/* Says so once, if it lasts: links also end because a newer one takes their place, or the other node starts again. */
+static void tell_alone(struct links *ls)
+{
+	int64_t now = ls->node.clock->steady_ms(ls->node.clock);
+
+	if (peers_any(ls->peers) || ls->membership.parted || ls->membership.standing.held || ls->node.copies < 2 ||
+	    !has_others(ls)) {
+		ls->alone_since = now;
+		ls->told_alone = false;
+	} else if (!ls->told_alone && now - ls->alone_since >= ALONE_MS) {
+		ls->told_alone = true;
 		log_say(LOG_WARN, "alone", "meaning", "changes are acknowledged once they are durable on this node",
 			NULL);
+	}
 }
 
 static void link_up(struct peers_host *h, unsigned slot, const struct node_id *id, const struct peer_member *m)
@@ -66,7 +91,6 @@ static void link_down(struct peers_host *h, unsigned slot)
 	struct links *ls = links_of(h);
 
 	exchange_link_down(ls->node.exchange, slot);
-	say_alone(ls);
 	membership_link_down(&ls->membership);
 }
 
@@ -255,8 +279,6 @@ static void stands(struct membership_host *h, const struct standing *s)
 {
 	struct links *ls = links_of_membership(h);
 
-	if (!s->held)
-		say_alone(ls);
 	exchange_stands(ls->node.exchange, s);
 }
 
@@ -393,6 +415,40 @@ enum fail links_lacking(struct links *ls, const struct node_id *peer, uint64_t *
 	return q.known ? FAIL_NONE : fail_with(why, FAIL_LATER, "node %s does not answer", node_hex(peer).s);
 }
 
+/* A peer answers in the order in which it was told. */
+static void ask_heard(struct question *q)
+{
+	struct peers *p = q->links->peers;
+
+	peers_tell_facts(p);
+	for (unsigned i = 0; i < PEERS_MAX; i++)
+		if (peers_slot(p, i))
+			link_ask_lacking(peers_slot(p, i));
+}
+
+static void look_heard(struct question *q)
+{
+	q->known = true;
+	for (unsigned i = 0; i < PEERS_MAX && q->known; i++) {
+		struct link *l = peers_slot(q->links->peers, i);
+
+		q->known = !l || link_lacking(l, &q->users);
+	}
+}
+
+void links_await_facts(struct links *ls)
+{
+	struct question q = { .links = ls, .ask = ask_heard };
+
+	ask_and_wait(&q);
+	q.ask = look_heard;
+	ask_and_wait(&q);
+	for (unsigned i = 0; i < LOOKS_MAX && !q.known; i++) {
+		usleep(LOOK_US);
+		ask_and_wait(&q);
+	}
+}
+
 static void ask_known(struct question *q)
 {
 	struct oid ours;
@@ -449,6 +505,7 @@ static void on_tick(struct ev_loop *loop, ev_timer *t, int revents)
 	(void)revents;
 	membership_tick(&ls->membership);
 	links_tick(ls);
+	tell_alone(ls);
 }
 
 static void on_retry(struct ev_loop *loop, ev_timer *t, int revents)

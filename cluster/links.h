@@ -78,10 +78,16 @@ void links_need(struct links *ls, struct need *n);
 /* DATA/addresses was changed: reads it (this blocks), and dials anew where that makes a difference. */
 void links_redial(struct links *ls);
 
+/* Does a node that holds all users say that this one is no member, while there is a link with nobody?  Then nobody
+ * hears of what is taken in here.  It is over with the next link. */
+bool links_are_refused(const struct links *ls);
+
 /* Waits for an answer of the loop: not from workers. */
 unsigned links_status(struct links *ls, struct peer_status *out, unsigned room);
 /* Asks peers for objects that are lacking here, or damaged; came[i]: it is here, durable. */
 void links_repair(struct links *ls, struct oid *ids, bool *came, unsigned n);
+/* Returns when all linked peers know the facts that were noted before, or do not answer. */
+void links_await_facts(struct links *ls);
 /* Of how many users that peer says that their messages have not all come to it; and since when (steady) the link stands
  * over which it said so.  FAIL_LATER: it says nothing. */
 FAIL_CHECK enum fail links_lacking(struct links *ls, const struct node_id *peer, uint64_t *users, int64_t *linked_ms,

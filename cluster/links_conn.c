@@ -33,13 +33,15 @@ static void conn_end(struct link_conn *c, const char *why)
 	struct node_id id = c->link ? *link_id(c->link) : c->id;
 	bool known = c->link || c->dialled, refuses = c->stream.tls && tls_peer_is_unknown(c->stream.tls);
 	char words[PEER_TEXT_MAX]; /* the link's own words go with it */
+	struct log_line line;
 
 	(void)snprintf(words, sizeof(words), "%s", why);
-	if (c->link || c->dialled)
-		log_say(c->link ? LOG_INFO : LOG_DEBUG, "link-ended", "peer", node_hex(&id).s, "address",
-			c->address.text, "reason", words, NULL);
-	else
-		log_say(LOG_INFO, "stranger-left", "address", c->address.text, "reason", words, NULL);
+	log_begin(&line, c->link || !c->dialled ? LOG_INFO : LOG_DEBUG, known ? "link-ended" : "stranger-left");
+	if (known)
+		peers_log_node(&line, &ls->host, &id);
+	log_text(&line, "address", c->address.text);
+	log_text(&line, "reason", words);
+	log_end(&line);
 	if (c->link)
 		membership_link_ends(&ls->membership, c->link);
 	link_close(&c->link);
@@ -396,8 +398,10 @@ void links_drop_redialled(struct links *ls)
 	{
 		struct link_member *m = c->link ? links_member(ls, link_id(c->link)) : NULL;
 
-		if (m && m->redial) {
-			m->redial = false;
+		if (!m || !m->redial)
+			continue;
+		m->redial = false;
+		if (c->dialled) {
 			conn_end(c, "its address was changed");
 			m->next = 0;
 		}

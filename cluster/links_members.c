@@ -10,9 +10,11 @@
 
 #include "base/banned.h"
 
+#define NEWCOMER_MS  5000 /* so long at most others have not heard of a node that has joined */
 #define WAIT_FIRST_S 0.2  /* after the first failure; twice as long after each more … */
 #define WAIT_MAX_S   30.0 /* … up to this */
 #define GREATER_S    0.3  /* the node with the greater id lets the other dial first */
+#define PAUSE_MS     1000 /* between two ticks: this node did not run */
 
 struct link_member *links_member(struct links *ls, const struct node_id *id)
 {
@@ -82,6 +84,7 @@ static void dial_member(struct links *ls, const struct directory_node *n, struct
 	}
 	d = mem_zalloc(sizeof(*d));
 	m->dialling = true;
+	m->redial = false;
 	m->address = address;
 	snprintf(m->state, sizeof(m->state), "dialling");
 	d->links = ls;
@@ -120,8 +123,7 @@ void links_forget_waits(struct links *ls)
 
 		m->next = 0;
 		m->tries = 0;
-		if (c && c->dialled)
-			m->redial = true;
+		m->redial = m->dialling || (c && c->dialled);
 	}
 }
 
@@ -129,15 +131,34 @@ void links_forget_waits(struct links *ls)
 
 void links_note_up(struct links *ls, const struct node_id *id)
 {
+	struct log_line line;
 	struct link_member *m = links_member(ls, id);
 
-	log_say(LOG_INFO, "link-up", "peer", node_hex(id).s, NULL);
+	log_begin(&line, LOG_INFO, "link-up");
+	peers_log_node(&line, &ls->host, id);
+	log_end(&line);
 	if (!m)
 		return;
 	m->dialling = false;
 	m->tries = 0;
-	m->refuses = false;
+	m->refuses = m->is_sure = false;
 	m->state[0] = '\0';
+}
+
+/* The time in which this node did not run says nothing of the others: its container may have been paused. */
+static void skip_pause(struct links *ls)
+{
+	int64_t now = ls->node.clock->steady_ms(ls->node.clock), paused = ls->ran_ms ? now - ls->ran_ms : 0;
+
+	ls->ran_ms = now;
+	if (paused < PAUSE_MS)
+		return;
+	for (unsigned i = 0; i < ls->n_members; i++) {
+		struct link_member *m = &ls->members[i];
+
+		if (m->heard_ms)
+			m->heard_ms = now - m->heard_ms > paused ? m->heard_ms + paused : now;
+	}
 }
 
 /* That it is lost is noticed later, after more changes. */
@@ -164,7 +185,10 @@ void links_note_failed(struct links *ls, const struct node_id *id, bool refuses,
 	if (m->state[0] == '\0')
 		m->lost = clock_unix_s(ls->node.clock);
 	snprintf(m->state, sizeof(m->state), "%s", why);
-	m->refuses = refuses;
+	if (refuses && !m->refuses)
+		m->refused_ms = ls->node.clock->steady_ms(ls->node.clock);
+	m->refuses |= refuses; /* it may be off the next time */
+	m->is_sure |= refuses && ls->node.clock->steady_ms(ls->node.clock) - m->refused_ms >= NEWCOMER_MS;
 	wait = WAIT_FIRST_S * (1u << (m->tries < 10 ? m->tries : 10));
 	if (wait > WAIT_MAX_S)
 		wait = WAIT_MAX_S;
@@ -178,15 +202,37 @@ void links_note_failed(struct links *ls, const struct node_id *id, bool refuses,
 	ev_timer_start(ls->loop, &ls->tick);
 }
 
+/* A node with the mail of some users may not have heard of this one yet. */
+static void note_refused(struct links *ls)
+{
+	struct directory *d = links_directory(ls);
+	struct directory_node n;
+	bool refused = false;
+
+	for (unsigned i = 0; i < ls->n_members; i++)
+		refused |= ls->members[i].is_sure && directory_node(d, &ls->members[i].id, &n) && !n.left &&
+			   n.n_grants == 0;
+	directory_unref(&d);
+	atomic_store(&ls->refused, refused && !peers_any(ls->peers));
+}
+
+bool links_are_refused(const struct links *ls)
+{
+	return atomic_load(&ls->refused);
+}
+
 void links_tick(struct links *ls)
 {
 	struct link_conn *c, *next;
 
+	skip_pause(ls);
 	DL_FOREACH_SAFE(ls->conns, c, next)
 	if (c->link)
 		link_tick(c->link);
+	links_drop_redialled(ls);
 	peers_tick(ls->peers);
 	links_dial_all(ls);
+	note_refused(ls);
 }
 
 void links_note_join(struct links *ls, unsigned slot, struct view user, const struct join_report *report)
@@ -225,10 +271,12 @@ static void describe_link(struct links *ls, struct link *l, struct peer_status *
 
 	link_stats(l, &stats);
 	s->connected = true;
+	s->connected_ms = now - stats.opened_ms;
 	s->dialled = stats.dialled;
 	s->heard_ms_ago = now - stats.heard_ms;
 	s->heard = clock_unix_s(ls->node.clock) - s->heard_ms_ago / 1000;
 	s->rtt_us = stats.rtt_us;
+	s->clock_ahead_s = stats.clock_ahead_s;
 	s->compared = stats.compared;
 	s->incoming_users = stats.fetches + stats.fills;
 	s->incoming_messages = stats.fill_messages;
@@ -248,9 +296,11 @@ unsigned links_fill_status(struct links *ls, struct peer_status *out, unsigned *
 {
 	struct directory *d = links_directory(ls);
 	struct behind made = ls->node.changes(ls->node.ctx);
-	int64_t now = ls->node.clock->steady_ms(ls->node.clock);
+	int64_t now;
 	unsigned n = 0;
 
+	skip_pause(ls);
+	now = ls->node.clock->steady_ms(ls->node.clock);
 	for (size_t i = 0; n < room && i < directory_count(d, DIRECTORY_NODES); i++) {
 		struct directory_node node;
 		struct link_member *m;

@@ -32,8 +32,10 @@ struct link_conn {
 struct link_member {
 	struct node_id id;
 	bool dialling;              /* resolving, connecting or shaking hands */
-	bool redial;                /* its address was changed: the link is made anew */
-	bool refuses;               /* it does not take this node for a member */
+	bool redial;                /* its address was changed: the link, or the next one, is made anew */
+	bool refuses;               /* it did not take this node for a member, and there was no link since; … */
+	int64_t refused_ms;         /* … steady: the first time … */
+	bool is_sure;               /* … and once more, when it must have heard of this node, if that is one */
 	unsigned tries;             /* that failed in a row */
 	double next;                /* ev_now: not before that */
 	int64_t lost;               /* seconds since 1970: the last link; 0: there was none */
@@ -67,11 +69,15 @@ struct links {
 	struct link_conn *conns;
 	struct link_member members[NODES_MAX];
 	unsigned n_members;
+	int64_t ran_ms;             /* steady, when this node was last seen running; 0: not yet */
 	unsigned jobs;              /* under way, whose end comes here */
 	atomic_uint newcomers;
 	atomic_bool lets_nobody_in; /* the node is about to end */
 	ev_timer retry;             /* while links are not read, as too many wait */
 	bool stopping;
+	int64_t alone_since;        /* steady, when a peer was last linked, or none had to be */
+	bool told_alone;            /* the log says that none has been since */
+	atomic_bool refused;        /* see links_are_refused */
 	struct membership_host membership_host;
 	struct membership membership;
 };

@@ -14,6 +14,7 @@ struct peer_status {
 	bool connected, dialled;     /* dialled: by us */
 	bool refuses;                /* it does not take this node for a member */
 	int64_t since;               /* when it was connected, or when the connection was lost */
+	int64_t connected_ms;        /* for so long, which no change of the clock touches; 0: it is not */
 	int64_t heard;               /* the last time, also in earlier runs if that is known */
 	int64_t heard_ms_ago;        /* in this run; -1: not */
 	char address[PEER_TEXT_MAX]; /* of the connection, or where it is dialled next */
@@ -24,6 +25,7 @@ struct peer_status {
 	uint64_t incoming_users; /* … and what we still fetch from it */
 	uint64_t incoming_messages, incoming_octets;
 	int64_t rtt_us;                        /* -1: not measured */
+	int64_t clock_ahead_s;                 /* its clock, before ours; 0 also if it does not tell */
 	uint64_t sent_octets, received_octets; /* of this connection, as on the wire */
 	int64_t joined;                        /* the last join of states that it brought */
 	char join[PEER_TEXT_MAX];              /* what that did */

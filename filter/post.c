@@ -7,7 +7,7 @@
 #define WORDS_SHOWN 200u /* octets of an answer that is a complaint */
 
 struct posting {
-	const struct filter_patience *patience;
+	struct curl_patience patience;
 	struct view rest[2]; /* still to be sent */
 	struct buf *answer;
 };
@@ -23,28 +23,6 @@ static size_t give(char *to, size_t unused, size_t room, void *ctx)
 		memcpy(to, piece.at, piece.len);
 	*part = view_from(*part, piece.len);
 	return piece.len;
-}
-
-/* Less than `n`: libcurl ends the transfer. */
-static size_t take(char *at, size_t unused, size_t n, void *ctx)
-{
-	struct posting *p = ctx;
-
-	(void)unused; /* 1 */
-	buf_put(p->answer, view_of(at, n));
-	return buf_fits(p->answer) ? n : 0;
-}
-
-/* Other than 0: libcurl ends the transfer. */
-static int look_up(void *ctx, curl_off_t to_come, curl_off_t came, curl_off_t to_go, curl_off_t went)
-{
-	const struct posting *p = ctx;
-
-	(void)to_come;
-	(void)came;
-	(void)to_go;
-	(void)went;
-	return p->patience->is_vain && p->patience->is_vain(p->patience->ctx);
 }
 
 static void set_url(CURL *curl, const struct filter_post *p)
@@ -81,19 +59,16 @@ static struct curl_slist *fields_of(struct view fields)
 	return list;
 }
 
-static void prepare(CURL *curl, const struct filter_post *p, struct posting *posting, char *words)
+static void prepare(CURL *curl, const struct filter_post *p, struct posting *posting, int64_t ms, char *words)
 {
 	(void)curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, words);
 	(void)curl_easy_setopt(curl, CURLOPT_POST, 1L);
 	(void)curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)(p->parts[0].len + p->parts[1].len));
 	(void)curl_easy_setopt(curl, CURLOPT_READFUNCTION, give);
 	(void)curl_easy_setopt(curl, CURLOPT_READDATA, posting);
-	(void)curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take);
-	(void)curl_easy_setopt(curl, CURLOPT_WRITEDATA, posting);
-	(void)curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
-	(void)curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, look_up);
-	(void)curl_easy_setopt(curl, CURLOPT_XFERINFODATA, posting);
-	(void)curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)posting->patience->ms);
+	curl_handle_answer(curl, posting->answer);
+	curl_handle_patience(curl, &posting->patience);
+	(void)curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)ms);
 }
 
 static enum fail judge(CURL *curl, CURLcode code, const char *words, const struct buf *answer, struct failure *why)
@@ -114,14 +89,14 @@ static enum fail judge(CURL *curl, CURLcode code, const char *words, const struc
 enum fail filter_post(const struct filter_post *p, const struct filter_patience *patience, struct buf *out,
 		      struct failure *why)
 {
-	struct posting posting = { patience, { p->parts[0], p->parts[1] }, out };
+	struct posting posting = { { patience->is_vain, patience->ctx }, { p->parts[0], p->parts[1] }, out };
 	struct curl_slist *fields = fields_of(p->fields);
 	CURL *curl = curl_handle(NULL, NULL);
 	char words[CURL_ERROR_SIZE] = "";
 	enum fail f;
 
 	set_url(curl, p);
-	prepare(curl, p, &posting, words);
+	prepare(curl, p, &posting, patience->ms, words);
 	(void)curl_easy_setopt(curl, CURLOPT_HTTPHEADER, fields);
 	f = judge(curl, curl_easy_perform(curl), words, out, why);
 	if (f != FAIL_NONE)

@@ -57,6 +57,21 @@ static void say(struct directory_apply *a, const char *what, struct view name)
 	buf_put(&a->subject, name);
 }
 
+static enum fail refuse_same_name(const struct directory_apply *a, struct view name, struct failure *why)
+{
+	struct buf quoted;
+	enum fail f;
+
+	buf_init(&quoted, SIZE_MAX);
+	called_put_quoted(&quoted, name);
+	f = fail_with(why, FAIL_EXISTS,
+		      "%.*s has an app password '%.*s' already; to remove it: %s app-password remove %.*s %.*s",
+		      VIEW_FMT(a->name.whole), VIEW_FMT(name), called(), VIEW_FMT(a->name.whole),
+		      VIEW_FMT(buf_view(&quoted)));
+	buf_finish(&quoted);
+	return f;
+}
+
 /* Is there room for one of that name? */
 static enum fail check_new(const struct directory_apply *a, const struct record *user, const struct app *new,
 			   struct failure *why)
@@ -70,12 +85,7 @@ static enum fail check_new(const struct directory_apply *a, const struct record 
 				 APP_NAME_MAX);
 	for (; app_next(user, &at, &app); n++) {
 		if (view_equal(app.name, new->name))
-			return fail_with(
-				why, FAIL_EXISTS,
-				"%.*s has an app password '%.*s' already; to remove it: %s app-password remove "
-				"%.*s '%.*s'",
-				VIEW_FMT(a->name.whole), VIEW_FMT(app.name), called(), VIEW_FMT(a->name.whole),
-				VIEW_FMT(app.name));
+			return refuse_same_name(a, app.name, why);
 		if (view_equal(app.start, new->start))
 			return fail_with(why, FAIL_CONFLICT, "two app passwords begin with %.*s", VIEW_FMT(app.start));
 	}

@@ -175,15 +175,26 @@ static bool is_taken(const struct directory *d, struct view name)
 	return false;
 }
 
+static enum fail refuse_same_name(struct view name, struct failure *why)
+{
+	struct buf quoted;
+	enum fail f;
+
+	buf_init(&quoted, SIZE_MAX);
+	called_put_quoted(&quoted, name);
+	f = fail_with(why, FAIL_EXISTS, "there is a device '%.*s' already; to remove it: %s device remove %.*s",
+		      VIEW_FMT(name), called(), VIEW_FMT(buf_view(&quoted)));
+	buf_finish(&quoted);
+	return f;
+}
+
 static enum fail check_name(const struct directory_apply *a, struct view name, struct failure *why)
 {
 	if (name.len > DEVICE_NAME_MAX || !record_may_hold(name))
 		return fail_with(why, FAIL_REFUSED, "the name of a device must have 1 to %u octets of UTF-8",
 				 DEVICE_NAME_MAX);
 	if (is_taken(a->next, name))
-		return fail_with(why, FAIL_EXISTS,
-				 "there is a device '%.*s' already; to remove it: %s device remove '%.*s'",
-				 VIEW_FMT(name), called(), VIEW_FMT(name));
+		return refuse_same_name(name, why);
 	return FAIL_NONE;
 }
 

@@ -7,7 +7,8 @@
  *         a@example.org       created, password (argon2id, PHC string), scram-sha-256 (RFC 5803 form), shared,
  *                             each-app-password (apps.h), each-device (devices.h),
  *                             each-sender (senders.h), each-delegate (delegates.h),
- *                             quota-storage, quota-messages (quota.h)
+ *                             quota-storage, quota-messages (quota.h),
+ *                             admin, logged-out, login-link, second-factor (browsers.h)
  *       aliases/
  *         info@example.org    created, target …          each mail goes to every target
  *         @example.org        created, target …          what nobody else takes in that domain
@@ -35,6 +36,7 @@
 #include "base/mem.h"
 #include "mailbox/address.h"
 #include "mailbox/apps.h"
+#include "mailbox/browsers.h"
 #include "mailbox/nodes.h"
 #include "mailbox/record.h"
 #include "objstore/objstore.h"
@@ -133,6 +135,7 @@ enum directory_op_kind {
 	DIRECTORY_DELEGATE_REMOVE, /* from */
 	DIRECTORY_USER_SET,        /* quota_storage, quota_messages */
 	DIRECTORY_DOMAIN_SET,      /* the same, for users who have no limit of their own */
+	DIRECTORY_USER_BROWSER,    /* browser */
 };
 
 struct directory_op {
@@ -151,6 +154,7 @@ struct directory_op {
 	const struct view *grants; /* names of users */
 	unsigned n_grants;
 	struct view quota_storage, quota_messages; /* octets, a number; or "none", "default"; no octets: as it was */
+	const struct browser_line *browser;
 	int64_t time;              /* seconds since 1970 */
 	struct view node;          /* the committer's name in the commit */
 	uint32_t lane;              /* of the node that makes the change: directory_lane, or where NODE_LANE leads */

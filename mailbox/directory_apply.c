@@ -549,6 +549,7 @@ static const struct {
 	[DIRECTORY_DELEGATE_REMOVE] = { DIRECTORY_USERS, directory_delegate_remove },
 	[DIRECTORY_USER_SET] = { DIRECTORY_USERS, directory_user_set },
 	[DIRECTORY_DOMAIN_SET] = { DIRECTORY_DOMAINS, directory_domain_set },
+	[DIRECTORY_USER_BROWSER] = { DIRECTORY_USERS, directory_user_browser },
 };
 
 /* Edits, and writes what the edit changed. */

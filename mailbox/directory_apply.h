@@ -39,6 +39,8 @@ FAIL_CHECK enum fail directory_sender_remove(struct directory_apply *a, struct f
 /* Who may open a user's mail (delegates.c). */
 FAIL_CHECK enum fail directory_delegate_add(struct directory_apply *a, struct failure *why);
 FAIL_CHECK enum fail directory_delegate_remove(struct directory_apply *a, struct failure *why);
+/* Logins by browser (browsers.c). */
+FAIL_CHECK enum fail directory_user_browser(struct directory_apply *a, struct failure *why);
 /* Devices (devices.c). */
 FAIL_CHECK enum fail directory_device_add(struct directory_apply *a, struct failure *why);
 FAIL_CHECK enum fail directory_device_remove(struct directory_apply *a, struct failure *why);

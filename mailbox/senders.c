@@ -89,6 +89,57 @@ enum fail directory_may_send(const struct directory *d, struct view user, struct
 			 VIEW_FMT(view_head(address, SHOWN_MAX)), VIEW_FMT(view_head(user, SHOWN_MAX)));
 }
 
+/* By its targets: `@example.org` is no address itself. */
+static bool alias_leads_to(const struct directory *d, const struct record *alias, struct view user)
+{
+	bool leads = false;
+
+	for (size_t i = 0; i < alias->n && !leads; i++)
+		if (view_equal(alias->lines[i].key, VIEW("target")) &&
+		    directory_leads_to(d, alias->lines[i].value, user, &leads, NULL) != FAIL_NONE)
+			leads = false;
+	return leads;
+}
+
+static void each_alias(const struct directory *d, struct view user, void (*each)(void *ctx, struct view address),
+		       void *ctx)
+{
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_ALIASES); i++) {
+		const struct record *alias = directory_record(d, DIRECTORY_ALIASES, i);
+
+		/* A name without a domain is nobody's who sends. */
+		if (view_find(alias->name, 0, '@') < alias->name.len && alias_leads_to(d, alias, user))
+			each(ctx, alias->name);
+	}
+}
+
+/* Is it an address that each_alias names, or the user's own? */
+static bool is_named_already(const struct directory *d, struct view user, struct view address)
+{
+	bool leads = view_equal(address, user);
+
+	return leads || (address.len > 0 && address.at[0] != '@' &&
+			 directory_leads_to(d, address, user, &leads, NULL) == FAIL_NONE && leads);
+}
+
+void directory_each_sender(const struct directory *d, struct view user, void (*each)(void *ctx, struct view address),
+			   void *ctx)
+{
+	struct sender_allowed allowed;
+	struct directory_user who;
+
+	if (!directory_user(d, user, &who))
+		return;
+	each(ctx, who.name);
+	each_alias(d, who.name, each, ctx);
+	for (size_t at = 0; sender_next(who.record, &at, &allowed);) {
+		const struct view domain = view_from(allowed.address, view_find(allowed.address, 0, '@') + 1);
+
+		if (directory_find_domain(d, domain) && !is_named_already(d, who.name, allowed.address))
+			each(ctx, allowed.address);
+	}
+}
+
 /* Ops. ------------------------------------------------------------------------------------------------------------- */
 
 /* The address as it is kept. */

@@ -28,4 +28,9 @@ FAIL_CHECK enum fail directory_leads_to(const struct directory *d, struct view a
 FAIL_CHECK enum fail directory_may_send(const struct directory *d, struct view user, struct view address,
 					struct failure *why);
 
+/* Calls each() for their own address, each alias that leads to them and each address that they were allowed; none comes
+ * twice.  `@example.org` is every address of that domain. */
+void directory_each_sender(const struct directory *d, struct view user, void (*each)(void *ctx, struct view address),
+			   void *ctx);
+
 #endif

@@ -72,6 +72,9 @@ struct home {
 /* A mailbox from its tree.  `name` is copied. */
 FAIL_CHECK enum fail mailbox_read(struct source *s, struct view name, const struct oid *tree, struct mailbox **out,
 				  struct failure *why);
+/* The blob ".mailbox": appended; and read into a mailbox that has nothing but its name.  FAIL_CORRUPT. */
+void mailbox_put_text(const struct mailbox *m, struct buf *b);
+FAIL_CHECK enum fail mailbox_read_text(struct mailbox *m, struct source *s, const struct oid *id, struct failure *why);
 /* A new one, empty; no tree yet. */
 struct mailbox *mailbox_create(struct view name, const struct guid *id, uint32_t uidvalidity, struct stamp created);
 /* A copy to be changed before anybody sees it: shares the messages. */

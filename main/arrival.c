@@ -285,6 +285,12 @@ static void put_off(struct arriving *a)
 	end(a);
 }
 
+/* Mail that people forward fails SPF as well; then the author's signature speaks for it. */
+static bool is_forged(const struct origin *o)
+{
+	return (o->spf == VERDICT_FAIL || o->spf == VERDICT_SOFTFAIL) && o->dmarc != VERDICT_PASS;
+}
+
 static void looked(struct job *j)
 {
 	struct arriving *a = (struct arriving *)j;
@@ -301,6 +307,7 @@ static void looked(struct job *j)
 	blob_unref(&d->message);
 	d->message = a->message;
 	d->junk = score_verdict(&a->score) != SCORE_TAKE || a->filtering.verdict == FILTER_JUNK;
+	d->forged = d->junk || is_forged(&a->origin);
 	if (filtering_settles(&a->filtering, d))
 		a->done(a->ctx);
 	else

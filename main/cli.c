@@ -19,6 +19,7 @@
 #include "main/import.h"
 #include "main/init.h"
 #include "main/init_from.h"
+#include "main/machine.h"
 #include "main/node.h"
 #include "main/script_file.h"
 #include "base/privilege.h"
@@ -225,65 +226,18 @@ static enum fail write_conf_for_host(const char *conf_path, struct failure *why)
 				 "%s does not exist, and the host name of this machine, '%s', has no domain.  Give it one, such "
 				 "as mail.example.org (a container: --hostname), or run: %s init --name NAME",
 				 conf_path, name, called());
-	return init_write_conf(conf_path, name, why);
-}
-
-/* Makes what is missing: configuration, data folder, certificate.  Becomes the node's user.  FAIL_EXISTS: all was
- * there; *conf is set then as well. */
-static enum fail set_up(const char *conf_path, const char *name, struct conf **conf, struct failure *why)
-{
-	enum fail f = FAIL_NONE;
-
-	*conf = NULL;
-	if (access(conf_path, F_OK) < 0 && name)
-		f = init_write_conf(conf_path, name, why);
-	if (f == FAIL_NONE)
-		f = conf_load(conf_path, conf, why);
-	if (f == FAIL_NONE && name && strcasecmp(name, (*conf)->name) != 0)
-		f = fail_with(why, FAIL_REFUSED,
-			      "%s exists already and names this machine %s: change `name` in it, or leave out --name",
-			      conf_path, (*conf)->name);
-	if (f == FAIL_NONE)
-		f = init_name_data(conf, why);
-	return f == FAIL_NONE ? init_data(*conf, why) : f;
-}
-
-/* Another command has the store for a moment: a container is asked for its status while it starts. */
-static enum fail set_up_when_free(const char *conf_path, struct failure *why)
-{
-	struct clock *clock = clock_system();
-	int64_t end_ms = clock->steady_ms(clock) + STORE_HELD_MS;
-
-	for (;;) {
-		struct conf *conf;
-		enum fail f = set_up(conf_path, NULL, &conf, why);
-
-		conf_unref(&conf);
-		if (f != FAIL_CONFLICT || clock->steady_ms(clock) >= end_ms)
-			return f;
-		usleep(STORE_HELD_POLL_US);
-	}
+	return init_write_conf(conf_path, &(struct init_conf){ .name = name }, why);
 }
 
 /* In a process of its own: this one stays root until it has the mail ports. */
 static int set_up_first(const char *conf_path)
 {
-	pid_t child = fork();
 	struct failure why;
-	int status = 0;
+	enum fail f = access(conf_path, F_OK) < 0 ? write_conf_for_host(conf_path, &why) : FAIL_NONE;
 
-	if (child == 0) {
-		enum fail f = access(conf_path, F_OK) < 0 ? write_conf_for_host(conf_path, &why) : FAIL_NONE;
-
-		if (f == FAIL_NONE)
-			f = set_up_when_free(conf_path, &why);
-		_exit(f == FAIL_NONE || f == FAIL_EXISTS ? COMMAND_DONE : say(&why));
-	}
-	if (child < 0 || waitpid(child, &status, 0) < 0) {
-		(void)fail_errno(&why, errno, "cannot set the node up");
-		return say(&why);
-	}
-	return WIFEXITED(status) ? WEXITSTATUS(status) : COMMAND_FAILED;
+	if (f == FAIL_NONE)
+		f = init_apart(conf_path, &why);
+	return f == FAIL_NONE || f == FAIL_EXISTS ? COMMAND_DONE : say(&why);
 }
 
 static int run_serve(struct cli *cli)
@@ -307,10 +261,13 @@ static void print_next_steps(const struct conf *conf)
 	(void)printf("%s is ready.  Next:\n"
 		     "  %s domain add example.org\n"
 		     "  %s user add you@example.org\n"
-		     "  %s serve\n"
+		     "  %s\n"
+		     "  %s dns example.org\n"
 		     "or, if this node joins a cluster, which has domains and users already:\n"
 		     "  %s cluster join TOKEN\n",
-		     conf->data, called(), called(), called(), called());
+		     conf->data, called(), called(), called_start(), called(), called());
+	if (!strchr(conf->name, '.'))
+		(void)printf("But first give this machine a full name, such as mail.example.org: `name` in %s\n", conf->path);
 }
 
 /* All of standard input: a key may have lines of comment before it, or several lines. */
@@ -353,9 +310,9 @@ static void print_what_came(const struct conf *conf, const struct init_from_resu
 	buf_init(&time, 64);
 	command_put_time(&time, r->time);
 	(void)printf("%s has %llu messages of %zu users, as of %.*s.  Next:\n"
-		     "  %s serve\n"
+		     "  %s\n"
 		     "  %s backup init TARGET\n",
-		     conf->data, (unsigned long long)r->messages, r->users, VIEW_FMT(buf_view(&time)), called(), called());
+		     conf->data, (unsigned long long)r->messages, r->users, VIEW_FMT(buf_view(&time)), called_start(), called());
 	buf_finish(&time);
 }
 
@@ -373,14 +330,14 @@ static int run_init_from(struct cli *cli)
 	enum fail f = get_key(cli, &from.secret, &why);
 
 	buf_init(&secret, BACKUP_SECRET_MAX + 1);
-	if (f == FAIL_NONE && args->secret_file) { /* root's, as a rule, and set_up becomes another user */
+	if (f == FAIL_NONE && args->secret_file) { /* root's, as a rule, and init_all becomes another user */
 		(void)buf_reserve(&secret, BACKUP_SECRET_MAX + 1);
 		f = backup_read_secret(args->secret_file, &secret, &why);
 		buf_putc(&secret, '\0');
 		from.place.secret = (const char *)secret.at;
 	}
 	if (f == FAIL_NONE)
-		f = set_up(cli->conf_path, args->name, &conf, &why);
+		f = init_all(cli->conf_path, args->name, &conf, &why);
 	if (f == FAIL_NONE || f == FAIL_EXISTS)
 		f = init_from_backup(conf, &from, &result, &why);
 	if (from.progress)
@@ -402,11 +359,29 @@ static int run_init(struct cli *cli)
 
 	if (cli->args.from_backup)
 		return run_init_from(cli);
-	f = set_up(cli->conf_path, cli->args.name, &conf, &why);
+	f = init_all(cli->conf_path, cli->args.name, &conf, &why);
 	if (f == FAIL_NONE)
 		print_next_steps(conf);
 	conf_unref(&conf);
 	return f == FAIL_NONE ? COMMAND_DONE : say(&why);
+}
+
+static int run_setup(struct cli *cli)
+{
+	const struct command_args *args = &cli->args;
+	const struct machine_order order = {
+		.conf_path = cli->conf_path,
+		.name = args->name,
+		.user = args->n > 0 ? args->words[0] : NULL,
+		.password = args->options & OPTION_PASSWORD_STDIN  ? "--password-stdin"
+			    : args->options & OPTION_MAKE_PASSWORD ? "--make-password"
+								   : NULL,
+		.token = args->token,
+	};
+
+	if (!order.user == !order.token)
+		return say_usage("give the mail address of the first person, or --join with a token", "");
+	return machine_set_up(&order);
 }
 
 static int run_sieve_check(struct cli *cli)
@@ -420,6 +395,7 @@ static int run_local(struct cli *cli)
 		const char *name;
 		int (*run)(struct cli *cli);
 	} locals[] = {
+		{ "setup", run_setup },
 		{ "init", run_init },
 		{ "serve", run_serve },
 		{ "config test", run_config_test },
@@ -481,7 +457,10 @@ static enum fail run_stopped(const struct call *call, const struct conf *conf, i
 			"%s/posthorn.lock",
 			conf->data, conf->data, conf->data);
 	else if (f == FAIL_NOTFOUND)
-		(void)fail_with(why, f, "there is no store in %s; to make one: %s init", conf->data, called());
+		(void)fail_with(why, f,
+				"there is no store in %s; to make one: %s init; to join another machine: %s setup "
+				"--join TOKEN",
+				conf->data, called(), called());
 	if (f != FAIL_NONE)
 		return f;
 	*code = command_run(&s.ctx, call->argc, call->argv);
@@ -510,26 +489,60 @@ static enum fail run_somewhere(const struct cli *cli, const struct call *call, c
 	}
 }
 
-/* Nobody is asked for a password that could not be given: no such user, no such domain.  A node of before says that it
- * does not know COMMAND_ASK, and is asked the rest. */
-static enum fail ask_first(const struct cli *cli, const struct conf *conf, int *code, struct failure *why)
+/* Runs the command with COMMAND_ASK, and shows why it could not be done.  A node of before says that it does not know
+ * that option: then *code is COMMAND_DONE, too, and nothing is in `said`. */
+static enum fail ask_node(const struct cli *cli, const struct conf *conf, struct buf *said, int *code, struct failure *why)
 {
 	const char **words = mem_array((size_t)cli->argc + 2, sizeof(words[0]));
-	struct buf said;
-	struct call call = { cli->argc + 1, words, VIEW_NONE, &said };
+	struct call call = { cli->argc + 1, words, VIEW_NONE, said };
 	enum fail f;
 
 	for (int i = 0; i < cli->argc; i++)
 		words[i + (i >= cli->named)] = cli->argv[i];
 	words[cli->named] = COMMAND_ASK;
-	buf_init(&said, CONTROL_FRAME_MAX);
 	f = run_somewhere(cli, &call, conf, code, why);
-	if (f == FAIL_NONE && *code == COMMAND_FAILED)
-		(void)fwrite(said.at, 1, said.len, stderr);
-	else
+	if (f == FAIL_NONE && *code == COMMAND_FAILED) {
+		(void)fwrite(said->at, 1, said->len, stderr);
+	} else if (*code != COMMAND_DONE) {
+		buf_clear(said);
 		*code = COMMAND_DONE;
-	buf_finish(&said);
+	}
 	mem_free(words);
+	return f;
+}
+
+/* Nobody is asked for a password that could not be given: no such user, no such domain. */
+static enum fail ask_first(const struct cli *cli, const struct conf *conf, int *code, struct failure *why)
+{
+	struct buf said;
+	enum fail f;
+
+	buf_init(&said, CONTROL_FRAME_MAX);
+	f = ask_node(cli, conf, &said, code, why);
+	buf_finish(&said);
+	return f;
+}
+
+static bool takes_out_node(const struct command *c)
+{
+	return c->run == command_cluster_remove || c->run == command_cluster_leave;
+}
+
+/* A person who takes out a node that works may have mistaken its name, or the machine.  Scripts are not asked. */
+static enum fail confirm_removal(const struct cli *cli, const struct conf *conf, int *code, struct failure *why)
+{
+	char answer[16] = "";
+	struct buf said;
+	enum fail f;
+
+	buf_init(&said, CONTROL_FRAME_MAX);
+	f = ask_node(cli, conf, &said, code, why);
+	if (f == FAIL_NONE && *code == COMMAND_DONE && said.len > 0) {
+		(void)fprintf(stderr, "%.*sTake it out all the same? (yes/no) ", VIEW_FMT(buf_view(&said)));
+		if (!fgets(answer, sizeof(answer), stdin) || ascii_lower((uint8_t)answer[0]) != 'y')
+			f = fail_with(why, FAIL_REFUSED, "nothing was changed");
+	}
+	buf_finish(&said);
 	return f;
 }
 
@@ -539,7 +552,7 @@ static enum fail get_password(const struct cli *cli, struct buf *out, struct fai
 		return read_key(out, why);
 	if (cli->command->options & OPTION_KEY_STDIN)
 		return password_prompt(KEY_PROMPT, false, out, why);
-	if (cli->args.options & OPTION_PASSWORD_STDIN)
+	if (cli->args.options & (OPTION_PASSWORD_STDIN | OPTION_HASH_STDIN))
 		return password_from_stdin(out, why);
 	return password_prompt("New password: ", true, out, why);
 }
@@ -573,6 +586,11 @@ static enum fail run_as_owner(const struct cli *cli, const struct conf *conf, in
 		return f;
 	if (command_wants_password(cli->command, &cli->args))
 		return run_with_password(cli, conf, code, why);
+	if (takes_out_node(cli->command) && isatty(STDIN_FILENO) && isatty(STDERR_FILENO)) {
+		f = confirm_removal(cli, conf, code, why);
+		if (f != FAIL_NONE || *code != COMMAND_DONE)
+			return f;
+	}
 	return run_somewhere(cli, &call, conf, code, why);
 }
 

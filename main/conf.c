@@ -6,6 +6,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <limits.h>
 #include <netinet/in.h>
 #include <unistd.h>
 
@@ -51,90 +52,6 @@ bool conf_size(const char *text, size_t max, size_t *out)
 		return false;
 	*out = (size_t)n;
 	return true;
-}
-
-static bool unix_address(const char *path, struct listener *out)
-{
-	struct sockaddr_un *un = (struct sockaddr_un *)&out->address;
-	size_t len = strlen(path);
-
-	if (len == 0 || len >= sizeof(un->sun_path))
-		return false;
-	*un = (struct sockaddr_un){ .sun_family = AF_UNIX };
-	memcpy(un->sun_path, path, len + 1);
-	out->address_len = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + len + 1);
-	return true;
-}
-
-/* "192.0.2.1" or "[2001:db8::1]", and a port. */
-static bool ip_address(struct view host, uint16_t port, struct listener *out)
-{
-	struct sockaddr_in *in = (struct sockaddr_in *)&out->address;
-	struct sockaddr_in6 *in6 = (struct sockaddr_in6 *)&out->address;
-	bool six = host.len > 2 && host.at[0] == '[' && host.at[host.len - 1] == ']';
-	char text[INET6_ADDRSTRLEN];
-
-	if (six)
-		host = view_sub(host, 1, host.len - 2);
-	if (host.len >= sizeof(text))
-		return false;
-	memcpy(text, host.at, host.len);
-	text[host.len] = '\0';
-	out->address = (struct sockaddr_storage){ 0 };
-	if (six) {
-		in6->sin6_family = AF_INET6;
-		in6->sin6_port = htons(port);
-		out->address_len = sizeof(*in6);
-		return inet_pton(AF_INET6, text, &in6->sin6_addr) == 1;
-	}
-	in->sin_family = AF_INET;
-	in->sin_port = htons(port);
-	out->address_len = sizeof(*in);
-	return inet_pton(AF_INET, text, &in->sin_addr) == 1;
-}
-
-bool conf_address(const char *text, struct listener *out)
-{
-	struct view v = view_str(text);
-	size_t colon = v.len;
-	uint64_t port;
-
-	if (view_starts(v, VIEW("unix:")))
-		return unix_address(text + 5, out);
-	while (colon > 0 && v.at[colon - 1] != ':')
-		colon--;
-	if (colon < 2 || !view_decimal(view_from(v, colon), 65535, &port) || port == 0)
-		return false;
-	return ip_address(view_sub(v, 0, colon - 1), (uint16_t)port, out);
-}
-
-const struct listener *conf_listeners(const struct conf *conf, enum listener_kind k, unsigned *n)
-{
-	unsigned first = 0;
-
-	while (first < conf->n_listeners && conf->listeners[first].kind != k)
-		first++;
-	for (*n = 0; first + *n < conf->n_listeners && conf->listeners[first + *n].kind == k;)
-		++*n;
-	return conf->listeners + first;
-}
-
-const char *listener_kind_name(enum listener_kind k)
-{
-	static const char *const names[LISTENER_KINDS] = {
-		[LISTEN_SMTP] = "smtp",
-		[LISTEN_LMTP] = "lmtp",
-		[LISTEN_IMAP] = "imap",
-		[LISTEN_IMAPS] = "imaps",
-		[LISTEN_PEERS] = "peers",
-		[LISTEN_SUBMISSION] = "submission",
-		[LISTEN_SUBMISSIONS] = "submissions",
-		[LISTEN_POP3] = "pop3",
-		[LISTEN_POP3S] = "pop3s",
-		[LISTEN_SIEVE] = "sieve",
-	};
-
-	return names[k];
 }
 
 /* Each takes what a setting says into the configuration, or complains of it; the line is put before that.
@@ -197,6 +114,57 @@ static enum fail take_provider(struct loading *l, const struct key *k, const str
 	if (!fetch_takes(s->values[0].text, true))
 		return fail_with(why, FAIL_REFUSED, "%s must begin with https://, or with http://127.0.0.1", k->name);
 	return take_text(l, k, s, why);
+}
+
+static enum fail take_acme_server(struct loading *l, const struct key *k, const struct conf_setting *s,
+				  struct failure *why)
+{
+	if (!fetch_takes(s->values[0].text, false))
+		return fail_with(why, FAIL_REFUSED, "%s must begin with https://, not '%s'", k->name,
+				 s->values[0].text);
+	return take_text(l, k, s, why);
+}
+
+/* People also write it as a URL.  "yes" is no address: authorities need none. */
+static enum fail take_contact(struct loading *l, const struct key *k, const struct conf_setting *s, struct failure *why)
+{
+	struct view text = view_str(s->values[0].text), domain;
+
+	if (view_equal_nocase(text, VIEW("yes"))) {
+		*(const char **)field_of(l, k) = "";
+		return FAIL_NONE;
+	}
+	if (view_starts_nocase(text, VIEW("mailto:")))
+		text = view_from(text, strlen("mailto:"));
+	domain = view_from(text, view_find(text, 0, '@') + 1);
+	if (domain.len + 1 >= text.len || !domain_is_valid(domain) || !view_is_ascii(text))
+		return fail_with(why, FAIL_REFUSED,
+				 "%s must be a mail address of yours, such as ada@example.org, or yes; not '%s'",
+				 k->name, s->values[0].text);
+	*(const char **)field_of(l, k) = arena_str(&l->c->arena, text);
+	return FAIL_NONE;
+}
+
+/* Authorities want them in ASCII and small letters. */
+static enum fail take_names(struct loading *l, const struct key *k, const struct conf_setting *s, struct failure *why)
+{
+	const char **all = arena_alloc(&l->c->arena, (s->n + 1) * sizeof(all[0]));
+
+	for (unsigned i = 0; i < s->n; i++) {
+		const struct view name = view_str(s->values[i].text);
+		char *out = arena_str(&l->c->arena, name);
+
+		l->line = s->values[i].line;
+		if (!domain_is_valid(name) || !view_is_ascii(name) || view_find(name, 0, '.') == name.len)
+			return fail_with(why, FAIL_REFUSED, "%s must be host names, such as mail.example.org, not '%s'",
+					 k->name, s->values[i].text);
+		for (char *c = out; *c; c++)
+			*c = (char)ascii_lower((uint8_t)*c);
+		all[i] = out;
+	}
+	l->c->acme_names = all;
+	l->c->n_acme_names = s->n;
+	return FAIL_NONE;
 }
 
 static enum fail take_host(struct loading *l, const struct key *k, const struct conf_setting *s, struct failure *why)
@@ -373,7 +341,7 @@ static enum fail take_resolvers(struct loading *l, const struct key *k, const st
 
 			port = ntohs(in->sin_port); /* at one place in both */
 			(void)inet_ntop(in->sin_family, at, host, sizeof(host));
-		} else if (!ip_address(view_str(text), 0, &server)) {
+		} else if (!conf_ip_address(view_str(text), 0, &server)) {
 			return fail_with(
 				why, FAIL_REFUSED,
 				"%s must be IP addresses of DNS servers, such as 192.0.2.53 or 127.0.0.1:5353, not '%s'",
@@ -410,7 +378,9 @@ static enum fail take_expiry(struct loading *l, const struct key *k, const struc
 	return expiry_take(&l->c->expiry, s, &l->c->arena, &l->line, why);
 }
 
-static enum fail take_trusted(struct loading *l, const struct key *k, const struct conf_setting *s, struct failure *why)
+/* Their number goes to where `least` says. */
+static enum fail take_networks(struct loading *l, const struct key *k, const struct conf_setting *s,
+			       struct failure *why)
 {
 	struct network *all = arena_alloc(&l->c->arena, (s->n + 1) * sizeof(all[0]));
 
@@ -422,8 +392,8 @@ static enum fail take_trusted(struct loading *l, const struct key *k, const stru
 				"%s must be addresses or networks, such as 192.0.2.7 or 192.0.2.0/24, not '%s'",
 				k->name, s->values[i].text);
 	}
-	l->c->trusted = all;
-	l->c->n_trusted = s->n;
+	*(struct network **)field_of(l, k) = all;
+	*(unsigned *)((uint8_t *)l->c + k->least) = s->n;
 	return FAIL_NONE;
 }
 
@@ -467,8 +437,14 @@ static const struct key keys[] = {
 	{ "listen", "pop3", take_listeners, LISTEN_POP3 },
 	{ "listen", "pop3s", take_listeners, LISTEN_POP3S },
 	{ "listen", "sieve", take_listeners, LISTEN_SIEVE },
+	{ "listen", "http", take_listeners, LISTEN_HTTP },
+	{ "listen", "https", take_listeners, LISTEN_HTTPS },
 	{ "tls", "certificate", take_path, IN(tls_certificate) },
 	{ "tls", "key", take_path, IN(tls_key) },
+	{ "tls", "acme", take_contact, IN(acme_contact) },
+	{ "tls", "acme_names", take_names, 0 },
+	{ "tls", "acme_server", take_acme_server, IN(acme_server) },
+	{ "tls", "acme_authority", take_path, IN(acme_authority) },
 	{ "oauth", "introspection", take_provider, IN(oauth_introspection) },
 	{ "oauth", "client", take_text, IN(oauth_client) },
 	{ "oauth", "secret", take_path, IN(oauth_secret) },
@@ -476,7 +452,7 @@ static const struct key keys[] = {
 	{ "oauth", "field", take_text, IN(oauth_field) },
 	{ "spam", "check", take_yes, IN(judge) },
 	{ "spam", "learn", take_yes, IN(learn) },
-	{ "spam", "trusted", take_trusted, 0 },
+	{ "spam", "trusted", take_networks, IN(trusted), IN(n_trusted) },
 	{ "spam", "lists", take_lists, 0 },
 	{ "spam", "greylist", take_seconds, IN(strangers.greylist_ms), 0, GREYLIST_MAX },
 	{ "spam", "rspamd", take_filter, 0 },
@@ -484,6 +460,8 @@ static const struct key keys[] = {
 	{ "spam", "milters", take_filter, 0 },
 	{ "spam", "filter_patience", take_filter, 0 },
 	{ "spam", "filter_down", take_filter, 0 },
+	{ "http", "trusted", take_networks, IN(proxies), IN(n_proxies) },
+	{ "http", "metrics", take_networks, IN(monitors), IN(n_monitors) },
 	{ "limits", "message_max", take_size, IN(message_max), 64u << 10, MESSAGE_LEN_MAX }, /* RFC 5321 4.5.3.1.7 */
 	{ "limits", "memory", take_size, IN(memory_max), MESSAGE_LEN_MAX, (uint64_t)64 << 30 },
 	{ "limits", "peer_memory", take_size, IN(peer_memory), 1u << 20, 1u << 30 },
@@ -549,7 +527,8 @@ static enum fail take_setting(struct loading *l, const struct conf_setting *s, s
 	if (k == keys + N_KEYS)
 		return refuse_key(s, why);
 	if (k->take != take_listeners && k->take != take_filter && k->take != take_expiry &&
-	    (s->adds || (s->listed && k->take != take_resolvers && k->take != take_trusted && k->take != take_lists)))
+	    (s->adds || (s->listed && k->take != take_resolvers && k->take != take_networks && k->take != take_lists &&
+			 k->take != take_names)))
 		return fail_with(why, FAIL_REFUSED, "%s takes one value, without { }: %s = …", k->name, k->name);
 	return k->take(l, k, s, why);
 }
@@ -561,6 +540,15 @@ static unsigned cores(void)
 	long n = sysconf(_SC_NPROCESSORS_ONLN);
 
 	return n < 1 ? 1 : n > WORKERS_MAX ? WORKERS_MAX : (unsigned)n;
+}
+
+/* A proxy on this machine says for whom it asks: else everybody would seem to be here. */
+static void trust_own_proxies(struct conf *c)
+{
+	c->proxies = arena_alloc(&c->arena, 2 * sizeof(c->proxies[0]));
+	c->n_proxies = 2;
+	(void)network_read(VIEW("127.0.0.0/8"), &c->proxies[0]);
+	(void)network_read(VIEW("::1"), &c->proxies[1]);
 }
 
 /* Addresses that no server elsewhere has: what comes from there was passed on by a machine of ours. */
@@ -582,6 +570,7 @@ static void set_defaults(struct loading *l)
 	c->user = "posthorn";
 	c->log = LOG_INFO;
 	c->oauth_field = "username";
+	c->acme_server = "https://acme-v02.api.letsencrypt.org/directory";
 	c->history = 256;
 	c->copies = 2;
 	c->writer_patience_ms = 2000;
@@ -599,6 +588,7 @@ static void set_defaults(struct loading *l)
 	c->judge = true;
 	c->learn = true;
 	trust_neighbours(c);
+	trust_own_proxies(c);
 	conf_strangers_set_default(&c->strangers);
 	conf_filters_set_default(&c->filters);
 	for (unsigned k = 0; k < LISTENER_KINDS; k++) {
@@ -668,24 +658,43 @@ static enum fail check_whole(struct loading *l, struct failure *why)
 		c->data = CONF_DATA_DEFAULT;
 	if (!c->tls_certificate != !c->tls_key)
 		return fail_with(why, FAIL_REFUSED, "`certificate` and `key` in `tls` go together: give both or none");
+	c->has_own_certificate = !c->tls_key;
+	if (c->acme_contact && c->tls_key)
+		return fail_with(
+			why, FAIL_REFUSED,
+			"`acme` in `tls` gets a certificate, so remove `certificate` and `key` there, or `acme`");
 	if (!c->tls_key) {
 		c->tls_certificate = in_data(c, "certificate.pem");
 		c->tls_key = in_data(c, "key.pem");
 	}
+	c->acme_file = in_data(c, CONF_ACME_FILE);
+	if (c->acme_contact && access(c->acme_file, F_OK) == 0) {
+		c->tls_certificate = c->tls_key = c->acme_file;
+		c->has_own_certificate = false;
+	}
 	if (c->workers == 0)
 		c->workers = cores();
 	take_all_listeners(l);
+	if (c->acme_contact && l->n_listeners[LISTEN_HTTP] == 0 && l->n_listeners[LISTEN_HTTPS] == 0)
+		return fail_with(why, FAIL_REFUSED,
+				 "`acme` in `tls` needs port 80 or 443, where the authority looks: listen { https = "
+				 "{\"[::]:443\"}  http = {\"[::]:80\"} }");
 	return check_listeners(l, why);
 }
 
 static enum fail read_file(const char *path, struct buf *out, struct failure *why)
 {
 	FILE *file = fopen(path, "re");
+	char host[HOST_NAME_MAX + 1] = "";
 	bool bad;
 
-	if (!file && errno == ENOENT)
-		return fail_with(why, FAIL_NOTFOUND, "there is no %s; to make one: %s init --name mail.example.org",
-				 path, called());
+	if (!file && errno == ENOENT) {
+		(void)gethostname(host, sizeof(host) - 1);
+		return fail_with(why, FAIL_NOTFOUND,
+				 "there is no %s; to make one: %s init --name %s; to join another machine: %s setup "
+				 "--join TOKEN",
+				 path, called(), strchr(host, '.') ? host : "mail.example.org", called());
+	}
 	if (!file)
 		return fail_errno(why, errno, "cannot read %s", path);
 	out->len = fread(buf_reserve(out, FILE_LEN_MAX), 1, FILE_LEN_MAX, file);

@@ -19,6 +19,7 @@
 
 #define CONF_PATH_DEFAULT "/etc/posthorn/posthorn.conf"
 #define CONF_DATA_DEFAULT "/var/lib/posthorn"
+#define CONF_ACME_FILE    "acme.pem" /* in the data folder */
 
 /* Of struct listener. */
 enum listener_kind {
@@ -32,6 +33,8 @@ enum listener_kind {
 	LISTEN_POP3,
 	LISTEN_POP3S,
 	LISTEN_SIEVE,
+	LISTEN_HTTP,
+	LISTEN_HTTPS,
 	LISTENER_KINDS,
 };
 
@@ -46,6 +49,13 @@ struct conf {
 	struct listener *listeners;
 	unsigned n_listeners;
 	const char *tls_certificate, *tls_key;
+	bool has_own_certificate; /* that `init` made */
+	const char *acme_contact;            /* mail address, or "": an authority gives the certificate; NULL: it does not */
+	const char *const *acme_names;       /* other names that the certificate is for, besides `name`              */
+	unsigned n_acme_names;
+	const char *acme_server;             /* its URL                                                              */
+	const char *acme_authority;          /* file of the CA that its own certificate is of; NULL: the machine's   */
+	const char *acme_file;               /* where that certificate and its key are                               */
 	enum log_level log;
 	unsigned workers;   /* threads with a loop; one a core unless set                            */
 	unsigned history;   /* commits of a user that are kept                                       */
@@ -69,6 +79,10 @@ struct conf {
 	bool judge;                          /* who sent what comes in is looked at (main/arrival.h) … */
 	struct network *trusted;             /* … but not what comes from these                                     */
 	unsigned n_trusted;
+	struct network *proxies;             /* that say for whom they ask (httpd/httpd.h) */
+	unsigned n_proxies;
+	struct network *monitors;            /* that may see /metrics, besides this machine */
+	unsigned n_monitors;
 	struct conf_filters filters;
 	size_t peer_memory;                  /* octets of changes held for one peer that lags                          */
 	struct conf_strangers strangers;
@@ -89,5 +103,7 @@ const char *listener_kind_name(enum listener_kind k); /* as in the file: "smtp",
 bool conf_size(const char *text, size_t max, size_t *out);
 /* Reads "address:port", "[address]:port" or "unix:/path" into `out` but for its text and kind. */
 bool conf_address(const char *text, struct listener *out);
+/* "192.0.2.1" or "[2001:db8::1]", with that port.  False: it is neither. */
+bool conf_ip_address(struct view host, uint16_t port, struct listener *out);
 
 #endif

@@ -40,6 +40,7 @@ static void conn_destroy(struct conn *c);
 static const struct protocol {
 	const struct session_type *type;
 	bool tls; /* from the first octet on */
+	const char *alpn; /* what is offered there (tls_offer); NULL: nothing */
 } protocols[] = {
 	[LISTEN_SMTP] = { &session_smtp, false },
 	[LISTEN_LMTP] = { &session_smtp, false },
@@ -50,6 +51,8 @@ static const struct protocol {
 	[LISTEN_POP3] = { &session_pop, false },
 	[LISTEN_POP3S] = { &session_pop, true },
 	[LISTEN_SIEVE] = { &session_sieve, false },
+	[LISTEN_HTTP] = { &session_http, false },
+	[LISTEN_HTTPS] = { &session_http, true, TLS_HTTP },
 };
 
 /* Moving octets. ------------------------------------------------------------------------------------------------------ */
@@ -145,6 +148,12 @@ static bool oblige(struct conn *c, enum session_want want)
 	return false;
 }
 
+/* A session that reads on while its answer is made may have all the input that it takes. */
+static bool is_full(const struct conn *c)
+{
+	return c->type->room && c->in.len >= c->type->room(c);
+}
+
 /* Has the loop tell of what the connection waits for, and of nothing else: whatever is there and not asked for would be told
  * without end. */
 static void watch_for_next(struct conn *c, bool all_sent)
@@ -154,7 +163,7 @@ static void watch_for_next(struct conn *c, bool all_sent)
 	if (c->waiting) /* (N1); input that comes meanwhile stops the watcher, most often none does */
 		stream_watch(s, (ev_is_active(&s->readable) ? EV_READ : 0) | (all_sent ? 0 : s->to_write & EV_WRITE));
 	else
-		stream_watch(s, !all_sent ? s->to_write : c->resting ? 0 : c->again ? EV_WRITE : s->to_read);
+		stream_watch(s, !all_sent ? s->to_write : c->resting ? 0 : c->again ? EV_WRITE : is_full(c) ? 0 : s->to_read);
 }
 
 /* Idle connections hold no buffers. */
@@ -185,6 +194,12 @@ static void rest(struct conn *c, int64_t ms)
 	ev_now_update(c->worker->loop); /* it is from before the work */
 	ev_timer_init(&c->delay, on_rested, (double)ms / 1000, 0);
 	ev_timer_start(c->worker->loop, &c->delay);
+}
+
+void conn_wake(struct conn *c)
+{
+	if (!c->resting)
+		rest(c, 0);
 }
 
 static void conn_run(struct conn *c)
@@ -367,6 +382,10 @@ void conn_accept(struct worker *w, enum listener_kind kind, int fd, const struct
 			struct tls_context *ctx = node_tls(n);
 
 			stream_secure(&c->stream, tls_create(ctx, fd));
+			if (protocols[kind].alpn)
+				tls_offer(c->stream.tls, protocols[kind].alpn);
+			if (kind == LISTEN_HTTPS)
+				tls_prove(c->stream.tls, &n->prover);
 			tls_context_unref(&ctx);
 		}
 		conn_run(c);

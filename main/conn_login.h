@@ -25,7 +25,8 @@ void conn_login_channel(struct conn *c, struct sasl_channel *out);
 struct view conn_login_user(const struct conn *c);
 /* Forgets the login. */
 void conn_login_end(struct conn *c);
-/* Who has logged in as a delegate (mailbox/delegates.h) may still open the user's mail; or it was no delegate.  A guest
+/* The password or app password that was given is still the person's, so whoever stole it is out once it is changed. And
+ * who has logged in as a delegate (mailbox/delegates.h) may still open the user's mail; or it was no delegate.  A guest
  * is the same person as then. */
 bool conn_login_holds(const struct conn *c, const struct directory *dir);
 /* The user's state has been read.  Is anything in it shared with the person who has logged in as a guest

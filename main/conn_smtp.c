@@ -20,9 +20,19 @@ static void note_refusal(const struct conn *c, enum fail result)
 		strangers_note_refusal(c->worker->node, view_str(c->address));
 }
 
-static enum fail host_recipient(struct smtp_host *h, struct view address, unsigned *mailboxes, struct failure *why)
+/* For /metrics: what passes may be sent again, and is not counted. */
+static void count(const struct conn *c, enum fail result)
 {
-	const struct conn *c = conn_of(h);
+	struct node *n = c->worker->node;
+
+	if (result == FAIL_NONE)
+		atomic_fetch_add(&n->received[c->kind], 1);
+	else if (result == FAIL_NOTFOUND || result == FAIL_REFUSED)
+		atomic_fetch_add(&n->refused[c->kind], 1);
+}
+
+static enum fail check_recipient(struct conn *c, struct view address, unsigned *mailboxes, struct failure *why)
+{
 	struct node *n = c->worker->node;
 	enum fail f;
 
@@ -32,6 +42,16 @@ static enum fail host_recipient(struct smtp_host *h, struct view address, unsign
 		return fail_with(why, FAIL_LATER, "too many messages from %s within an hour", c->address);
 	f = deliver_check(n, address, mailboxes, why);
 	note_refusal(c, f);
+	return f;
+}
+
+static enum fail host_recipient(struct smtp_host *h, struct view address, unsigned *mailboxes, struct failure *why)
+{
+	struct conn *c = conn_of(h);
+	const enum fail f = check_recipient(c, address, mailboxes, why);
+
+	if (f != FAIL_NONE)
+		count(c, f);
 	return f;
 }
 
@@ -59,24 +79,31 @@ static void host_weigh(struct smtp_host *h, struct smtp_session *s, struct view 
 		smtp_session_weighed(s, is == FULLNESS_FULL);
 }
 
-static void delivered(void *ctx)
-{
-	struct conn *c = ctx;
-
-	smtp_session_delivered(c->smtp);
-	conn_answered(c);
-}
-
 /* All recipients have the same answer, or some have the message. */
-static void arrived(void *ctx)
+static enum fail best_result(const struct smtp_delivery *d)
 {
-	struct conn *c = ctx;
-	const struct smtp_delivery *d = c->delivery;
 	enum fail best = d->n ? d->recipients[0].result : FAIL_LATER;
 
 	for (size_t i = 0; i < d->n; i++)
 		if (d->recipients[i].result == FAIL_NONE)
 			best = FAIL_NONE;
+	return best;
+}
+
+static void delivered(void *ctx)
+{
+	struct conn *c = ctx;
+
+	count(c, best_result(c->delivery));
+	smtp_session_delivered(c->smtp);
+	conn_answered(c);
+}
+
+static void arrived(void *ctx)
+{
+	struct conn *c = ctx;
+	const enum fail best = best_result(c->delivery);
+
 	if (best == FAIL_NONE)
 		strangers_note_message(c->worker->node, view_str(c->address));
 	else
@@ -101,6 +128,7 @@ static void host_submit(struct smtp_host *h, struct smtp_session *s, struct smtp
 	struct conn *c = conn_of(h);
 
 	(void)s;
+	c->delivery = d;
 	submit(c->worker, view_str(c->address), d, delivered, c);
 }
 

@@ -4,6 +4,7 @@
 
 #include <netinet/in.h>
 
+#include "httpd/httpd.h"
 #include "main/conn.h"
 #include "main/worker.h"
 #include "net/stream.h"
@@ -30,7 +31,7 @@ struct session_type {
 	bool (*wants_news)(const struct conn *c); /* may be NULL */
 	const char *crowded, *banned; /* for clients that are turned away */
 };
-extern const struct session_type session_imap, session_smtp, session_pop, session_sieve;
+extern const struct session_type session_imap, session_smtp, session_pop, session_sieve, session_http;
 
 struct conn {
 	unsigned magic;
@@ -54,20 +55,23 @@ struct conn {
 	struct smtp_session *smtp;
 	struct pop_session *pop;
 	struct sieved_session *sieved;
+	struct http_session *http;
 	union {
 		struct smtp_host smtp_host;
 		struct imap_host imap_host;
 		struct pop_host pop_host;
 		struct sieved_host sieved_host;
+		struct http_host http_host;
 	};
 	struct worker_user *user;           /* whose mail the session shows (conn_user.h) */
 	struct visit *visits;               /* to other users' mail (conn_visit.h) */
 	struct login *login;                /* under way */
 	char *delegate, *delegate_of;       /* who has logged in, and as which user; NULL: the user has */
+	char *person, *proof;               /* whose password it took, and its hash in the directory; NULL: none */
 	struct acl_person guest;            /* the same person, if the user only shares some mailboxes with them */
 	uint8_t scram_key[32];              /* the stored key that SCRAM went by */
 	struct task travel;                 /* to the user's worker */
-	struct smtp_delivery *delivery;     /* under way, of another server */
+	struct smtp_delivery *delivery;     /* the last */
 };
 
 /* Is the client a person's mail program that sends? */
@@ -76,6 +80,8 @@ static inline bool conn_is_submission(const struct conn *c)
 	return c->kind == LISTEN_SUBMISSION || c->kind == LISTEN_SUBMISSIONS;
 }
 
+/* Has the session stepped soon, from the loop: for those that do not wait for their answers. */
+void conn_wake(struct conn *c);
 /* The answer that the session waited for has been handed in. */
 void conn_answered(struct conn *c);
 /* Leaves its worker's loop; and enters another's, on that worker's thread. */

@@ -13,6 +13,7 @@
 #include "main/deliver.h"
 
 #include "base/log.h"
+#include "cluster/links.h"
 #include "mailbox/cluster_home.h"
 #include "main/filing.h"
 #include "main/scripted.h"
@@ -89,17 +90,23 @@ static enum fail check_forwards(struct node *n, const struct directory *dir, str
 	return fail_with(why, FAIL_LATER, "the alias leads outside, and this node does not forward mail: try another one");
 }
 
+/* Has this node left its cluster, or was it removed? */
+static bool is_out(struct node *n, const struct directory *dir)
+{
+	struct directory_node me;
+
+	return (directory_node(dir, &n->id, &me) && me.left) || (n->links && links_are_refused(n->links));
+}
+
 /* Mail would stay on this node alone: the sender has it for one that holds the user. */
 static enum fail refuse_elsewhere(struct node *n, const struct directory *dir, const struct directory_targets *targets,
 				  struct failure *why)
 {
-	struct directory_node me;
-
+	if (is_out(n, dir))
+		return fail_with(why, FAIL_LATER, "this node is no longer in its cluster: try another one");
 	for (unsigned i = 0; i < targets->n; i++)
 		if (targets->at[i].user.len > 0 && !directory_holds(dir, &n->id, targets->at[i].user))
-			return fail_with(why, FAIL_LATER, "this node %s: try another one",
-					 directory_node(dir, &n->id, &me) && me.left ? "has left its cluster"
-										     : "does not hold that user's mail");
+			return fail_with(why, FAIL_LATER, "this node does not hold that user's mail: try another one");
 	return FAIL_NONE;
 }
 
@@ -395,6 +402,7 @@ static void forward(struct errand *p)
 	p->forwarding.done.run = forwarded;
 	p->forwarding.home = &p->whole->worker->q;
 	p->forwarding.from = d->reverse_path;
+	p->forwarding.proven = d->proven;
 	p->forwarding.lasting_id = d->lasting_id;
 	p->forwarding.message = view_from(view_of(d->message->at, d->message->len), d->own_len);
 	sender_forward(p->whole->worker->node->sender, &p->forwarding);
@@ -508,6 +516,27 @@ static void scripts_ran(struct delivering *d)
 	filing_answered(d);
 }
 
+static bool leads_to(const struct led_to *l, const struct errand *p)
+{
+	for (unsigned i = 0; i < l->n; i++)
+		if (l->errands[i] == p)
+			return true;
+	return false;
+}
+
+static void make_way(struct delivering *d, struct errand *p, struct filing_way *way)
+{
+	unsigned n = 0;
+
+	*way = (struct filing_way){ .address = p->address, .folder = folder_of(p) };
+	for (size_t i = 0; i < d->delivery->n; i++)
+		n += leads_to(&d->led_to[i], p);
+	way->others = arena_alloc(&d->arena, n * sizeof(way->others[0]));
+	for (size_t i = 0; i < d->delivery->n; i++)
+		if (leads_to(&d->led_to[i], p) && !view_equal(d->delivery->recipients[i].address, p->address))
+			way->others[way->n_others++] = d->delivery->recipients[i].address;
+}
+
 static struct filing *make_filing(struct delivering *d, struct errand *first)
 {
 	struct filing *f = arena_alloc(&d->arena, sizeof(*f));
@@ -527,7 +556,7 @@ static struct filing *make_filing(struct delivering *d, struct errand *first)
 	for (struct errand *p = first; p; p = p->after) {
 		p->filing = f;
 		p->way = &f->ways[f->n_ways++];
-		*p->way = (struct filing_way){ .address = p->address, .folder = folder_of(p) };
+		make_way(d, p, p->way);
 	}
 	return f;
 }

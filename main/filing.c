@@ -1,6 +1,9 @@
 #include "main/filing.h"
 
+#include <time.h>
+
 #include "base/log.h"
+#include "imapd/utf7.h"
 #include "mailbox/cluster_home.h"
 #include "mailbox/scripts.h"
 #include "main/filing_letters.h"
@@ -37,12 +40,52 @@ static struct filing_work *work_of(struct sieve_host *h)
 	return (struct filing_work *)h;
 }
 
+static bool is_there(struct filing_work *w, struct view name)
+{
+	struct mailbox *m;
+
+	return home_find(w->home, &w->source, name, &m, NULL) == FAIL_NONE;
+}
+
+/* Levels that other servers keep apart by dots. */
+static struct view with_slashes(struct filing_work *w, struct view name)
+{
+	uint8_t *to = arena_alloc(&w->filing->arena, name.len + 1);
+
+	for (size_t i = 0; i < name.len; i++)
+		to[i] = name.at[i] == '.' ? '/' : name.at[i];
+	return view_of(to, name.len);
+}
+
+/* RFC 5228 4.1 wants names in UTF-8.  Webmail often writes them as IMAP has them ("&ANw-ber"), and scripts that came
+ * from another server may say "INBOX.Lists.News" where it is "Lists/News" here.  What fits no other mailbox stays as it
+ * is. */
+static struct view find_name(struct filing_work *w, struct view written)
+{
+	struct arena *arena = &w->filing->arena;
+	struct view name = text_compose(written, arena), other;
+	struct buf utf8;
+
+	if (is_there(w, name))
+		return name;
+	buf_init(&utf8, 4 * written.len + 1);
+	if (utf7_to_utf8(written, &utf8))
+		name = text_compose(arena_copy(arena, buf_view(&utf8)), arena);
+	buf_finish(&utf8);
+	if (is_there(w, name))
+		return name;
+	other = with_slashes(w, name);
+	if (is_there(w, other))
+		return other;
+	other = view_from(other, view_starts_nocase(other, VIEW("INBOX/")) ? 6 : 0);
+	return is_there(w, other) ? other : name;
+}
+
 static bool mailbox_exists(struct sieve_host *h, struct view name)
 {
 	struct filing_work *w = work_of(h);
-	struct mailbox *m;
 
-	return home_find(w->home, &w->source, text_compose(name, &w->filing->arena), &m, NULL) == FAIL_NONE;
+	return is_there(w, find_name(w, name));
 }
 
 static bool special_use_exists(struct sieve_host *h, struct view name, struct view use)
@@ -54,7 +97,7 @@ static bool special_use_exists(struct sieve_host *h, struct view name, struct vi
 	if (!special_use_of(use, &wanted))
 		return false;
 	if (name.len > 0)
-		return home_find(w->home, &w->source, text_compose(name, &w->filing->arena), &m, NULL) == FAIL_NONE &&
+		return home_find(w->home, &w->source, find_name(w, name), &m, NULL) == FAIL_NONE &&
 		       mailbox_info(m)->special_use == wanted;
 	for (unsigned i = 0; i < home_mailboxes(w->home); i++)
 		if (home_mailbox(w->home, &w->source, i, &m, NULL) == FAIL_NONE &&
@@ -112,6 +155,16 @@ static bool may_answer(struct view script)
 	       view_search(script, 0, VIEW("include")) != SIZE_MAX;
 }
 
+/* Minutes east of UTC, where this machine is: RFC 5260 4 */
+static int zone_at(int64_t unix_s)
+{
+	time_t at = unix_s;
+	struct tm tm = { 0 };
+
+	(void)localtime_r(&at, &tm);
+	return (int)(tm.tm_gmtoff / 60);
+}
+
 static struct sieve_input input_of(const struct filing_work *w, const struct filing_way *way)
 {
 	const struct smtp_delivery *d = w->filing->delivery;
@@ -120,8 +173,11 @@ static struct sieve_input input_of(const struct filing_work *w, const struct fil
 	return (struct sieve_input){ .message = w->message,
 				     .from = d->reverse_path,
 				     .to = way->address,
+				     .also_to = way->others,
+				     .n_also_to = way->n_others,
 				     .login = d->user,
 				     .unix_s = w->filing->date,
+				     .zone_min = zone_at(w->filing->date),
 				     .spam_percent = d->junk ? 100 : -1,
 				     .host = node,
 				     .domain = view_from(node, view_find(node, 0, '.') + 1),
@@ -188,7 +244,7 @@ static void add_place(struct filing_work *w, const struct sieve_outcome *out, co
 
 static void file_into(struct filing_work *w, const struct sieve_outcome *out, const struct sieve_action *a)
 {
-	struct op_place to = { .name = text_compose(a->mailbox, &w->filing->arena), .create = a->create };
+	struct op_place to = { .name = find_name(w, a->mailbox), .create = a->create };
 
 	if (a->special_use.len > 0 && special_use_exists(&w->host, VIEW_NONE, a->special_use)) {
 		to.name = a->special_use;
@@ -199,8 +255,8 @@ static void file_into(struct filing_work *w, const struct sieve_outcome *out, co
 	add_place(w, out, a, to);
 }
 
-static void act(struct filing_work *w, struct filing_way *way, const struct sieve_outcome *out,
-		const struct sieve_action *a)
+static void act(struct filing_work *w, struct filing_way *way, const struct sieve_input *in,
+		const struct sieve_outcome *out, const struct sieve_action *a)
 {
 	switch (a->kind) {
 	case SIEVE_KEEP:
@@ -217,10 +273,10 @@ static void act(struct filing_work *w, struct filing_way *way, const struct siev
 		way->refusal = arena_copy(&w->filing->arena, a->text);
 		break;
 	case SIEVE_VACATION:
-		filing_answer(w->filing, w->home, &w->source, w->message, a);
+		filing_answer(w->filing, w->home, &w->source, in, a);
 		break;
 	case SIEVE_NOTIFY:
-		filing_notify(w->filing, a);
+		filing_notify(w->filing, in, a);
 		break;
 	}
 }
@@ -234,7 +290,7 @@ static void run_for(struct filing_work *w, struct filing_way *way)
 		find_addresses(w, &in);
 	sieve_run(w->script, &in, &w->host, &w->filing->arena, &out);
 	for (size_t i = 0; i < out.n_actions; i++)
-		act(w, way, &out, &out.actions[i]);
+		act(w, way, &in, &out, &out.actions[i]);
 	for (size_t i = 0; i < out.n_remember; i++) {
 		struct filing_thing t = filing_thing_of("duplicate", out.remember[i].id);
 

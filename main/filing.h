@@ -16,6 +16,8 @@
 /* An address that leads to the user. */
 struct filing_way {
 	struct view address; /* as it came with RCPT */
+	struct view *others; /* that came with it, and lead there, too */
+	unsigned n_others;
 	struct view folder;  /* where its mail goes without a script: as op->name of OP_DELIVER */
 	struct view refusal; /* the answer: why the user does not want the message; at NULL: the user does */
 };

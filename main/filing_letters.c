@@ -2,16 +2,17 @@
 
 #include "base/limits.h"
 #include "mailbox/scripts.h"
+#include "mailbox/senders.h"
 #include "main/filing_memory.h"
 #include "mime/field.h"
 #include "mime/mime.h"
 #include "queue/bounce.h"
+#include "smtpd/authors.h"
 
 #include "base/banned.h"
 
 #define TOLD_S         86400
 #define SUBJECT_MAX    200u
-#define FIELD_MAX      900u        /* octets of a field that is taken over */
 #define ANSWER_DELAY_S 5u          /* until all nodes know of it */
 #define LETTER_MAX     (64u << 10) /* octets */
 
@@ -44,6 +45,7 @@ static struct filing_letter *add_letter(struct filing *f, const char *kind, stru
 						     .to = to,
 						     .from = from,
 						     .message = message,
+						     .proven = f->delivery->proven,
 						     .lasting_id = lasting_id(f, kind) },
 				     .filing = f,
 				     .next = f->letters };
@@ -79,6 +81,7 @@ bool filing_redirect(struct filing *f, struct view message, const struct sieve_o
 		     const struct sieve_action *a)
 {
 	struct view own = view_sub(message, 0, f->delivery->own_len), header = VIEW_NONE, body = message;
+	struct filing_letter *l;
 	struct buf b;
 
 	if (was_here(f, message))
@@ -97,8 +100,9 @@ bool filing_redirect(struct filing *f, struct view message, const struct sieve_o
 	buf_printf(&b, "Delivered-To: %.*s\r\n", VIEW_FMT(f->user));
 	buf_put(&b, header);
 	buf_put(&b, body);
-	(void)add_letter(f, "redirect", arena_copy(&f->arena, a->to), f->delivery->reverse_path,
-			 arena_copy(&f->arena, buf_view(&b)));
+	l = add_letter(f, "redirect", arena_copy(&f->arena, a->to), f->delivery->reverse_path,
+		       arena_copy(&f->arena, buf_view(&b)));
+	l->forwarding.proven &= !a->header.at; /* the script may have changed who wrote it */
 	buf_finish(&b);
 	return true;
 }
@@ -124,14 +128,15 @@ void filing_bounce(struct filing *f, const struct filing_way *way)
 				 .now_s = f->date };
 	struct buf subject, text;
 
-	if (d->reverse_path.len == 0)
+	if (d->reverse_path.len == 0 || d->forged)
 		return;
 	buf_init(&subject, 2 * SUBJECT_MAX);
 	buf_init(&text, BOUNCE_LEN_MAX);
 	mime_subject(view_sub(message, 0, MIME_HEADER_MAX), SUBJECT_MAX, &subject);
 	bounce.subject = buf_view(&subject);
 	bounce_put(&bounce, &text);
-	(void)add_letter(f, "refusal", d->reverse_path, VIEW_NONE, arena_copy(&f->arena, buf_view(&text)));
+	add_letter(f, "refusal", d->reverse_path, VIEW_NONE, arena_copy(&f->arena, buf_view(&text)))
+		->forwarding.proven = true;
 	buf_finish(&text);
 	buf_finish(&subject);
 }
@@ -194,81 +199,42 @@ void filing_tell_user(struct filing *f, const struct home *home, struct source *
 
 /* Answers. --------------------------------------------------------------------------------------------------------- */
 
-/* "Ada Lovelace <ada@example.org>": only the name may be encoded. */
-static void put_mailbox(struct buf *b, struct view text)
+/* A script may name any author, but nobody writes in the name of others. */
+static struct view author_of(struct filing *f, struct view wanted)
 {
-	size_t at = text.len;
+	struct smtp_authors *authors = arena_alloc(&f->arena, sizeof(*authors));
+	struct directory *d = node_directory(f->node);
+	struct failure why;
+	struct buf field;
+	bool may;
 
-	while (at > 0 && text.at[at - 1] != '<')
-		at--;
-	if (at == 0) {
-		buf_put(b, text);
-		return;
-	}
-	bounce_put_words(b, view_trim(view_sub(text, 0, at - 1)));
-	buf_puts(b, " <");
-	buf_put(b, view_from(text, at));
+	buf_init(&field, SIZE_MAX);
+	buf_printf(&field, "From: %.*s\r\n", VIEW_FMT(wanted));
+	may = smtp_authors_read(buf_view(&field), &f->arena, authors) && authors->n == 1 &&
+	      directory_may_send(d, f->user, authors->at[0], &why) == FAIL_NONE;
+	buf_finish(&field);
+	directory_unref(&d);
+	return may ? wanted : f->user;
 }
 
-/* The value of the first field of that name, on one line. */
-static void put_value(struct view message, const char *name, struct buf *out)
+static struct filing_letter *add_text(struct filing *f, const char *kind, const struct sieve_input *in,
+				      const struct sieve_action *a)
 {
-	struct field f;
-	size_t at = 0;
+	struct sieve_action letter = *a;
+	struct filing_letter *l;
+	struct buf id, text;
 
-	while (field_next(message, &at, &f))
-		if (view_equal_nocase(f.name, view_str(name))) {
-			field_unfold(f.value, out);
-			return;
-		}
-}
-
-/* RFC 5322 3.6.4. */
-static void put_references(struct view message, struct buf *b)
-{
-	struct buf id, references;
-
-	buf_init(&id, MIME_HEADER_MAX);
-	buf_init(&references, MIME_HEADER_MAX);
-	put_value(message, "Message-ID", &id);
-	put_value(message, "References", &references);
-	if (id.len > 0 && id.len < FIELD_MAX)
-		buf_printf(b, "In-Reply-To: %.*s\r\nReferences: %.*s%s%.*s\r\n", VIEW_FMT(buf_view(&id)),
-			   references.len < FIELD_MAX ? (int)references.len : 0,
-			   references.len ? (char *)references.at : "",
-			   references.len > 0 && references.len < FIELD_MAX ? "\r\n " : "", VIEW_FMT(buf_view(&id)));
-	buf_finish(&references);
+	letter.from = author_of(f, a->from);
+	buf_init(&id, SMTP_PATH_MAX);
+	buf_putc(&id, '<');
+	queue_id_put(f->node->rng, VIEW_NONE, &id);
+	buf_printf(&id, "@%.*s>", VIEW_FMT(domain_of(f->user)));
+	buf_init(&text, SIZE_MAX);
+	sieve_compose(&letter, in, buf_view(&id), &text);
+	l = add_letter(f, kind, a->to, VIEW_NONE, arena_copy(&f->arena, buf_view(&text)));
+	l->forwarding.proven = l->may_fail = true;
+	buf_finish(&text);
 	buf_finish(&id);
-}
-
-static void put_head(struct filing *f, const struct sieve_action *a, struct view to, struct buf *b)
-{
-	buf_puts(b, "Date: ");
-	bounce_put_date(b, f->date);
-	buf_puts(b, " +0000\r\nMessage-ID: <");
-	queue_id_put(f->node->rng, VIEW_NONE, b);
-	buf_printf(b, "@%.*s>\r\nFrom: ", VIEW_FMT(domain_of(f->user)));
-	put_mailbox(b, a->from.len > 0 ? a->from : f->user);
-	buf_printf(b, "\r\nTo: %.*s\r\nSubject: ", VIEW_FMT(to));
-	bounce_put_words(b, a->subject);
-	buf_puts(b, "\r\nMIME-Version: 1.0\r\n");
-}
-
-static void put_text(const struct sieve_action *a, struct buf *b)
-{
-	if (!a->is_mime)
-		buf_printf(b, "Content-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: %s\r\n\r\n",
-			   view_is_ascii(a->text) ? "7bit" : "8bit");
-	buf_put(b, a->text);
-	buf_puts(b, "\r\n");
-}
-
-static struct filing_letter *add_text(struct filing *f, const char *kind, struct view to, struct buf *text)
-{
-	struct filing_letter *l =
-		add_letter(f, kind, arena_copy(&f->arena, to), VIEW_NONE, arena_copy(&f->arena, buf_view(text)));
-
-	l->may_fail = true;
 	return l;
 }
 
@@ -285,47 +251,35 @@ static void give_lasting_id(struct filing *f, struct filing_letter *l, const str
 	buf_finish(&id);
 }
 
-void filing_answer(struct filing *f, const struct home *home, struct source *s, struct view message,
+void filing_answer(struct filing *f, const struct home *home, struct source *s, const struct sieve_input *in,
 		   const struct sieve_action *a)
 {
 	struct filing_thing t;
 	struct buf b;
 
-	if (f->delivery->junk) /* its sender is forged, as a rule */
+	if (f->delivery->forged)
 		return;
 	buf_init(&b, SIZE_MAX);
-	buf_printf(&b, "%.*s\n", VIEW_FMT(a->to));
+	buf_printf(&b, "%.*s\n", VIEW_FMT(a->person));
 	for (size_t i = 0; i < b.len; i++)
 		b.at[i] = ascii_lower(b.at[i]);
 	buf_put(&b, a->handle);
 	t = filing_thing_of("vacation", buf_view(&b));
-	if (!filing_remembers(home, s, &t, f->date)) {
-		buf_clear(&b);
-		put_head(f, a, a->to, &b);
-		buf_puts(&b, "Auto-Submitted: auto-replied\r\nPrecedence: bulk\r\n");
-		put_references(message, &b);
-		put_text(a, &b);
-		give_lasting_id(f, add_text(f, "answer", a->to, &b), &t);
-		filing_also(f, home, s, &t, a->seconds);
-	}
 	buf_finish(&b);
+	if (filing_remembers(home, s, &t, f->date))
+		return;
+	give_lasting_id(f, add_text(f, "answer", in, a), &t);
+	filing_also(f, home, s, &t, a->seconds);
 }
 
-void filing_notify(struct filing *f, const struct sieve_action *a)
+void filing_notify(struct filing *f, const struct sieve_input *in, const struct sieve_action *a)
 {
 	struct view rest = a->to;
-	struct buf b;
 
-	buf_init(&b, SIZE_MAX);
 	while (rest.len > 0) {
-		struct view to = view_trim(view_cut(&rest, ','));
+		struct sieve_action one = *a;
 
-		buf_clear(&b);
-		put_head(f, a, to, &b);
-		buf_printf(&b, "Auto-Submitted: auto-notified; owner-email=\"%.*s\"\r\n", VIEW_FMT(f->user));
-		buf_put(&b, a->fields);
-		put_text(a, &b);
-		(void)add_text(f, "notice", to, &b);
+		one.to = arena_copy(&f->arena, view_trim(view_cut(&rest, ',')));
+		(void)add_text(f, "notice", in, &one);
 	}
-	buf_finish(&b);
 }

@@ -11,9 +11,9 @@
 bool filing_redirect(struct filing *f, struct view message, const struct sieve_outcome *out,
 		     const struct sieve_action *a);
 /* Answers the message, unless the same person got the same answer a short while ago. */
-void filing_answer(struct filing *f, const struct home *home, struct source *s, struct view message,
+void filing_answer(struct filing *f, const struct home *home, struct source *s, const struct sieve_input *in,
 		   const struct sieve_action *a);
-void filing_notify(struct filing *f, const struct sieve_action *a);
+void filing_notify(struct filing *f, const struct sieve_input *in, const struct sieve_action *a);
 /* Adds an op that remembers the thing for so long from now on. */
 void filing_also(struct filing *f, const struct home *home, struct source *s, struct filing_thing *t, int64_t seconds);
 /* Tells the user in INBOX that the script failed, unless the user was told within a day. */

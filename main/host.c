@@ -17,19 +17,23 @@ static uint16_t port_of(const struct listener *l)
 	return 0;
 }
 
-static void add_service(struct node_host *h, const struct conf *conf, enum listener_kind kind)
+uint16_t host_port(const struct conf *conf, enum listener_kind kind)
 {
 	unsigned n;
 	const struct listener *l = conf_listeners(conf, kind, &n);
+	uint16_t port = 0;
 
-	for (unsigned i = 0; i < n; i++) {
-		uint16_t port = port_of(&l[i]);
+	for (unsigned i = 0; i < n && port == 0; i++)
+		port = port_of(&l[i]);
+	return port;
+}
 
-		if (port == 0)
-			continue;
+static void add_service(struct node_host *h, const struct conf *conf, enum listener_kind kind)
+{
+	const uint16_t port = host_port(conf, kind);
+
+	if (port != 0)
 		h->services[h->n_services++] = (struct node_service){ listener_kind_name(kind), port };
-		return;
-	}
 }
 
 void host_describe(struct node_host *h, const struct conf *conf)

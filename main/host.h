@@ -5,6 +5,8 @@
 #include "cluster/host.h"
 #include "main/conf.h"
 
+/* The port at which other machines reach such a listener; 0: they do not. */
+uint16_t host_port(const struct conf *conf, enum listener_kind kind);
 /* Fills in names, listeners and DNS servers, which are lent from `conf`. */
 void host_describe(struct node_host *h, const struct conf *conf);
 

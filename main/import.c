@@ -2,7 +2,6 @@
 #include "main/import.h"
 
 #include <errno.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 
 #include "admin/control.h"
@@ -32,8 +31,7 @@ struct person {
 struct moving {
 	const struct import_call *call;
 	const struct conf *conf;
-	const char *user, *into;  /* into: --folder, or NULL … */
-	bool into_one;            /* … which is the mailbox itself */
+	const char *user, *into;  /* into: --folder, or NULL */
 	struct moving_wire *wire; /* of an IMAP server */
 	struct moving_source *source;
 	struct control_talk *talk;
@@ -70,18 +68,7 @@ static void complain(struct moving *m, const struct failure *why)
 
 /* Telling what there is. ------------------------------------------------------------------------------------------- */
 
-/* Files of mbox format were named one by one: then --folder names the mailbox for all of them. */
-static bool are_files(const char *const *paths, size_t n)
-{
-	struct stat st;
-
-	for (size_t i = 0; i < n; i++)
-		if (stat(paths[i], &st) < 0 || !S_ISREG(st.st_mode))
-			return false;
-	return true;
-}
-
-/* With --folder, a mailbox goes below that; INBOX becomes it. */
+/* With --folder, a mailbox goes below that; INBOX becomes it, and so does a file that was named. */
 static void choose_name(struct moving *m)
 {
 	buf_clear(&m->name);
@@ -90,7 +77,7 @@ static void choose_name(struct moving *m)
 		return;
 	}
 	buf_puts(&m->name, m->into);
-	if (view_equal(m->mailbox.name, VIEW("INBOX")) || m->into_one)
+	if (view_equal(m->mailbox.name, VIEW("INBOX")) || m->mailbox.is_asked)
 		return;
 	buf_putc(&m->name, '/');
 	buf_put(&m->name, m->mailbox.name);
@@ -387,6 +374,8 @@ static enum fail open_source(struct moving *m, const struct person *p, struct fa
 		return open_imap(m, p, why);
 	if (strcmp(kind, "mbox") == 0)
 		return moving_open_mbox(p->old, p->n_old, &m->source, why);
+	if (strcmp(kind, "eml") == 0)
+		return moving_open_eml(p->old[0], &m->source, why);
 	return moving_open_maildir(p->old[0], &m->source, why);
 }
 
@@ -418,7 +407,6 @@ static int move_person(const struct import_call *call, const struct conf *conf, 
 	int code = COMMAND_DONE;
 	enum fail f = open_source(&m, p, &why);
 
-	m.into_one = strcmp(call->argv[1], "mbox") == 0 && are_files(p->old, p->n_old);
 	m.mailboxes = json_array();
 	buf_init(&m.name, 64u << 10);
 	note_source(&m, p);

@@ -1,20 +1,24 @@
 #include "main/indexing.h"
 
+#include <stdatomic.h>
+
 #include "base/log.h"
 #include "cluster/watch.h"
 #include "search/index.h"
 
 #include "base/banned.h"
 
-#define SOON_MS      3000     /* after a change */
-#define RETRY_MS     60000    /* after trouble … */
-#define RETRY_MAX_MS 3600000  /* … which doubles it, up to here */
-#define GONE         VIEW("") /* in place of a user's name: looks for users that are gone */
+#define SOON_MS       3000    /* after a change */
+#define RETRY_MS      60000   /* after trouble … */
+#define RETRY_MAX_MS  3600000 /* … which doubles it, up to here */
+#define TELL_AGAIN_MS 3600000
+#define GONE          VIEW("") /* in place of a user's name: looks for users that are gone */
 
 struct indexing {
 	struct node *node;
 	struct search_index *index;
 	struct watch *watch;
+	_Atomic int64_t short_told_ms; /* steady: when it was last said that the disk is short of room; 0: never */
 };
 
 /* Of a user, while there is something to do. */
@@ -81,12 +85,24 @@ static void log_trouble(struct view user, const struct failure *why)
 	log_end(&l);
 }
 
+/* That the disk is short of room is no user's trouble: it is said once in a while, not for each of them again and
+ * again. */
+static bool is_told(struct indexing *x, enum fail f)
+{
+	int64_t now = x->node->clock->steady_ms(x->node->clock) + 1, told = atomic_load(&x->short_told_ms);
+
+	if (f != FAIL_FULL)
+		return false;
+	return (told && now - told < TELL_AGAIN_MS) || !atomic_compare_exchange_strong(&x->short_told_ms, &told, now);
+}
+
 /* How long until the next look. */
-static int64_t note_trouble(struct trouble *t, struct view user, enum fail f, const struct failure *why)
+static int64_t note_trouble(struct indexing *x, struct trouble *t, struct view user, enum fail f,
+			    const struct failure *why)
 {
 	int64_t wait = t->retry_ms ? t->retry_ms : RETRY_MS;
 
-	if (!t->told && f != FAIL_AGAIN)
+	if (!t->told && f != FAIL_AGAIN && !is_told(x, f))
 		log_trouble(user, why);
 	t->told |= f != FAIL_AGAIN;
 	t->retry_ms = wait * 2 < RETRY_MAX_MS ? wait * 2 : RETRY_MAX_MS;
@@ -115,7 +131,7 @@ static int64_t look(void *ctx, struct view user, void **own)
 	if (f != FAIL_NONE && f != FAIL_NOTFOUND) {
 		if (!*own)
 			*own = mem_zalloc(sizeof(struct trouble));
-		return now_ms + note_trouble(*own, user, f, &why);
+		return now_ms + note_trouble(x, *own, user, f, &why);
 	}
 	mem_free(*own);
 	*own = NULL;

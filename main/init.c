@@ -1,15 +1,19 @@
 /* main/init.c - the first step on a machine (init.h). */
 #include "main/init.h"
 
+#include <assert.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/buf.h"
 #include "base/called.h"
+#include "base/clock.h"
 #include "base/domain.h"
+#include "base/limits.h"
 #include "base/privilege.h"
 #include "cluster/identity.h"
 #include "net/tls.h"
@@ -17,7 +21,8 @@
 
 #include "base/banned.h"
 
-#define PATH_LEN_MAX 4096u
+#define PATH_LEN_MAX       4096u
+#define STORE_HELD_POLL_US 10000
 
 /* Makes the folders that lead to `path`, as `mkdir -p` does, and if `itself`, that one too with `mode`. */
 static enum fail make_folders(const char *path, bool itself, mode_t mode, struct failure *why)
@@ -75,9 +80,27 @@ static void put_data(struct buf *b, const char *path)
 	buf_puts(b, "-data\"");
 }
 
-enum fail init_write_conf(const char *path, const char *name, struct failure *why)
+/* Where browsers and the authority come in, and that the authority is asked. */
+static void put_web(struct buf *b, const struct init_conf *c)
 {
-	struct buf data;
+	if (c->https)
+		buf_puts(b, "  https = {\"[::]:443\"}       # browsers, and mail programs that set themselves up\n");
+	if (c->http)
+		buf_puts(
+			b,
+			"  http = {\"[::]:80\"}         # leads to https; the authority for certificates looks here\n");
+	buf_puts(b, "}\n");
+	if (c->acme)
+		buf_printf(b, "tls { acme = \"%s\" }  # the certificate comes from Let's Encrypt, and is renewed\n",
+			   c->acme);
+	else
+		buf_puts(b, "# tls { certificate = /etc/ssl/posthorn.pem  key = /etc/ssl/posthorn.key }\n");
+}
+
+enum fail init_write_conf(const char *path, const struct init_conf *c, struct failure *why)
+{
+	const char *name = c->name;
+	struct buf data, web;
 	enum fail f;
 	FILE *file;
 	int fd;
@@ -97,15 +120,19 @@ enum fail init_write_conf(const char *path, const char *name, struct failure *wh
 	else
 		put_data(&data, path);
 	buf_putc(&data, '\n');
+	buf_init(&web, SIZE_MAX);
+	put_web(&web, c);
 	(void)fprintf(file,
 		      "# Posthorn.  All keys: man posthorn.conf.  To check this file: %s config test\n"
 		      "name = %s\n"
-		      "%.*s# listen { smtp = {\"[::]:25\"} imap = {\"[::]:143\"} imaps = {\"[::]:993\"} lmtp = "
-		      "{\"127.0.0.1:24\"}\n"
-		      "#          peers = {\"[::]:2525\"} }  # where the other nodes of a cluster dial this one\n"
-		      "# tls { certificate = /etc/ssl/posthorn.pem  key = /etc/ssl/posthorn.key }\n",
-		      called(), name, VIEW_FMT(buf_view(&data)));
+		      "%.*slisten {\n"
+		      "  submissions = {\"[::]:465\"}  # mail programs send here, over TLS,\n"
+		      "  submission = {\"[::]:587\"}   # or here, with STARTTLS\n"
+		      "  peers = {\"[::]:2525\"}       # the other nodes of a cluster dial this one here\n"
+		      "%.*s",
+		      called(), name, VIEW_FMT(buf_view(&data)), VIEW_FMT(buf_view(&web)));
 	buf_finish(&data);
+	buf_finish(&web);
 	return fclose(file) == 0 ? FAIL_NONE : fail_errno(why, errno, "cannot write %s", path);
 }
 
@@ -230,4 +257,69 @@ enum fail init_data(const struct conf *conf, struct failure *why)
 				 "%s is set up already; a second node needs its own folder: set `data` in %s",
 				 conf->data, conf->path);
 	return FAIL_NONE;
+}
+
+/* All of it. ------------------------------------------------------------------------------------------------------- */
+
+enum fail init_all(const char *conf_path, const char *name, struct conf **conf, struct failure *why)
+{
+	enum fail f = FAIL_NONE;
+
+	*conf = NULL;
+	if (access(conf_path, F_OK) < 0 && name)
+		f = init_write_conf(conf_path, &(struct init_conf){ .name = name }, why);
+	if (f == FAIL_NONE)
+		f = conf_load(conf_path, conf, why);
+	if (f == FAIL_NONE && name && strcasecmp(name, (*conf)->name) != 0)
+		f = fail_with(why, FAIL_REFUSED,
+			      "%s exists already and names this machine %s: change `name` in it, or leave out --name",
+			      conf_path, (*conf)->name);
+	if (f == FAIL_NONE)
+		f = init_name_data(conf, why);
+	if (f != FAIL_NONE)
+		return f;
+	assert(*conf);
+	return init_data(*conf, why);
+}
+
+/* Another command has the store for a moment: a container is asked for its status while it starts. */
+static enum fail init_when_free(const char *conf_path, struct failure *why)
+{
+	struct clock *clock = clock_system();
+	int64_t end_ms = clock->steady_ms(clock) + STORE_HELD_MS;
+
+	for (;;) {
+		struct conf *conf;
+		enum fail f = init_all(conf_path, NULL, &conf, why);
+
+		conf_unref(&conf);
+		if (f != FAIL_CONFLICT || clock->steady_ms(clock) >= end_ms)
+			return f;
+		usleep(STORE_HELD_POLL_US);
+	}
+}
+
+enum fail init_apart(const char *conf_path, struct failure *why)
+{
+	struct failure said = { .class = FAIL_NONE };
+	int ends[2];
+	pid_t child;
+	ssize_t n;
+
+	if (pipe(ends) < 0)
+		return fail_errno(why, errno, "cannot make a pipe");
+	child = fork();
+	if (child == 0) {
+		said.class = init_when_free(conf_path, &said);
+		n = write(ends[1], &said, sizeof(said)); /* less than PIPE_BUF: in one piece */
+		_exit(n == (ssize_t)sizeof(said) ? 0 : 1);
+	}
+	(void)close(ends[1]);
+	n = child < 0 ? -1 : read(ends[0], &said, sizeof(said));
+	(void)close(ends[0]);
+	if (child > 0)
+		(void)waitpid(child, NULL, 0);
+	if (n != (ssize_t)sizeof(said))
+		return fail_with(why, FAIL_LATER, "the process that should make the data folder was broken off");
+	return said.class == FAIL_NONE ? FAIL_NONE : fail_with(why, said.class, "%s", said.text);
 }

@@ -4,9 +4,16 @@
 
 #include "main/conf.h"
 
-/* Writes a small configuration file for the host `name`, unless there is one.  FAIL_EXISTS: there is.  A file outside
- * etc names a data folder beside itself: posthorn-data for posthorn.conf. */
-FAIL_CHECK enum fail init_write_conf(const char *path, const char *name, struct failure *why);
+/* What a new configuration file says. */
+struct init_conf {
+	const char *name;  /* of the host */
+	bool https, http;  /* it listens for browsers */
+	const char *acme;  /* `acme` in `tls`; NULL: no authority is asked */
+};
+
+/* Writes a small configuration file, unless there is one.  FAIL_EXISTS: there is.  A file outside etc names a data folder
+ * beside itself: posthorn-data for posthorn.conf. */
+FAIL_CHECK enum fail init_write_conf(const char *path, const struct init_conf *c, struct failure *why);
 
 /* Has a file outside etc that names no data folder name one beside itself, too, unless CONF_DATA_DEFAULT is there
  * already; *conf is the new state of the file then.  FAIL_REFUSED: a person must write it. */
@@ -16,5 +23,13 @@ FAIL_CHECK enum fail init_name_data(struct conf **conf, struct failure *why);
  * the node's key (identity.h), and a self-signed certificate unless there is one.  What is there already stays.
  * FAIL_EXISTS: nothing was left to do. */
 FAIL_CHECK enum fail init_data(const struct conf *conf, struct failure *why);
+
+/* Makes what is missing: the configuration for the host `name` (NULL: it must be there), and all that init_data makes.
+ * FAIL_EXISTS: all was there.  *conf is set then as well. */
+FAIL_CHECK enum fail init_all(const char *conf_path, const char *name, struct conf **conf, struct failure *why);
+
+/* The same in a process of its own, so that this one stays who it is; waits for a command that has the store.  Call it
+ * while there is only one thread. */
+FAIL_CHECK enum fail init_apart(const char *conf_path, struct failure *why);
 
 #endif

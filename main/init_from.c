@@ -9,6 +9,7 @@
 
 #include <unistd.h>
 
+#include "admin/backup_copy.h"
 #include "backup/fetch.h"
 #include "cluster/place.h"
 #include "mailbox/cluster_home.h"
@@ -53,6 +54,16 @@ static enum fail check_unused(const struct conf *conf, struct failure *why)
 		    : FAIL_NONE;
 }
 
+static void tell_unopened(const struct catalog *c, const struct age_key *public)
+{
+	struct buf line;
+
+	buf_init(&line, SIZE_MAX);
+	backup_put_unopened(c, 0, public, &line);
+	(void)fwrite(line.at, 1, line.len, stderr);
+	buf_finish(&line);
+}
+
 static enum fail fetch(const struct conf *conf, const struct init_from *from, int64_t *time, struct failure *why)
 {
 	struct backup b = { .clock = clock_system(), .rng = rng_system(), .progress = from->progress };
@@ -70,6 +81,7 @@ static enum fail fetch(const struct conf *conf, const struct init_from *from, in
 	else if (f == FAIL_NONE && !run)
 		f = fail_with(why, FAIL_NOTFOUND, "there is no backup in %s", from->place.address);
 	if (f == FAIL_NONE && run) {
+		tell_unopened(&c, &public);
 		*time = stem_time(view_str(run->run.s));
 		f = backup_fetch(&b, &c, run, &from->secret, conf->data, why);
 	}

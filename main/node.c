@@ -22,6 +22,7 @@
 #include "cluster/place.h"
 #include "cluster/purging.h"
 #include "main/allowance.h"
+#include "main/certifying.h"
 #include "main/deliver.h"
 #include "main/host.h"
 #include "main/indexing.h"
@@ -30,7 +31,12 @@
 #include "main/learning.h"
 #include "main/lessons.h"
 #include "main/node_cluster.h"
+#include "main/jmap_desk.h"
+#include "main/jmap_events.h"
 #include "main/node_homes.h"
+#include "main/api.h"
+#include "main/pages.h"
+#include "main/proofs.h"
 #include "main/repeats.h"
 #include "main/scripted.h"
 #include "base/privilege.h"
@@ -50,6 +56,7 @@
 #define JUDGE_THREADS      16u /* that wait for the DNS */
 #define ASK_THREADS        4u /* that wait for an identity provider */
 #define STORE_HELD_POLL_US 10000
+#define CERTIFICATE_LOOK_S 86400.0
 
 struct serving { /* the node, and what only its main thread touches */
 	struct node node;
@@ -59,6 +66,7 @@ struct serving { /* the node, and what only its main thread touches */
 	struct forgetting *forgetting;
 	struct ev_loop *loop;
 	ev_signal terminate, interrupt, reload;
+	ev_timer certificate; /* once a day */
 	struct acceptor control;
 	ev_async stop;
 	int control_fd;
@@ -66,6 +74,7 @@ struct serving { /* the node, and what only its main thread touches */
 	bool draining;
 	bool moved; /* the data folder is a copy */
 	struct backup_hourly *backups;
+	struct certifying *certifying;
 };
 
 /* What is in force. ---------------------------------------------------------------------------------------------------
@@ -101,6 +110,17 @@ struct tls_context *node_tls(struct node *n)
 	return tls;
 }
 
+void node_set_tls(struct node *n, struct tls_context *tls)
+{
+	struct tls_context *old;
+
+	pthread_mutex_lock(&n->lock);
+	old = n->tls;
+	n->tls = tls;
+	pthread_mutex_unlock(&n->lock);
+	tls_context_unref(&old);
+}
+
 unsigned node_connections(struct node *n)
 {
 	unsigned all = 0;
@@ -132,6 +152,8 @@ static void put_in_force(struct node *n, struct conf *conf)
 	s->smtp = (struct smtp_settings){ n->name, conf->message_max, true, conf->recipients_max, conf->errors_max };
 	s->imap = (struct imap_settings){ n->name, conf->message_max, true };
 	s->pop = (struct pop_settings){ n->name, true };
+	s->http = (struct http_settings){ page_routes, page_n_routes, conf->proxies, conf->n_proxies,
+					  host_port(conf, LISTEN_HTTPS) };
 	atomic_store(&n->settings, s);
 	pthread_mutex_lock(&n->lock);
 	old = n->conf;
@@ -247,6 +269,7 @@ static void host_status(struct node_host *h, struct node_status *out)
 		.draining = atomic_load(&n->draining),
 	};
 	indexing_count(n->indexing, &out->messages, &out->indexed);
+	certifying_status(serving_of(h)->certifying, &out->certificate);
 	for (unsigned i = 0; i < LISTENER_KINDS; i++)
 		if (i != LISTEN_PEERS)
 			out->protocols[out->n_protocols++] =
@@ -356,11 +379,30 @@ static bool needs_restart(const struct conf *began, const struct conf *next)
 	       began->peer_memory != next->peer_memory;
 }
 
+/* A renewal that fails is silent otherwise, until nobody can connect. */
+static void on_certificate(struct ev_loop *loop, ev_timer *t, int revents)
+{
+	struct serving *s = t->data;
+	struct tls_context *tls = node_tls(&s->node);
+	struct conf *conf = node_conf(&s->node);
+	struct failure why;
+
+	(void)loop;
+	(void)revents;
+	if (tls_context_check_end(tls, clock_unix_s(s->node.clock), &why) != FAIL_NONE)
+		log_say(LOG_WARN, "certificate-ends", "meaning", why.text, "remedy",
+			conf->acme_contact ? "the node orders a new one; if that fails, certificate-failed says why"
+					   : "renew it, then: systemctl reload posthorn",
+			NULL);
+	conf_unref(&conf);
+	tls_context_unref(&tls);
+}
+
 /* What cannot change while serving is said; the rest is in force for what begins from now on. */
 static void on_reload(struct ev_loop *loop, ev_signal *sig, int revents)
 {
 	struct serving *s = sig->data;
-	struct tls_context *tls, *old;
+	struct tls_context *tls;
 	struct conf *conf;
 	struct failure why;
 
@@ -378,13 +420,11 @@ static void on_reload(struct ev_loop *loop, ev_signal *sig, int revents)
 	if (needs_restart(s->conf, conf))
 		log_say(LOG_WARN, "reload-incomplete", "reason",
 			"log, tls and limits but peer_memory are in force; the other keys, at the next start", NULL);
-	pthread_mutex_lock(&s->node.lock);
-	old = s->node.tls;
-	s->node.tls = tls;
-	pthread_mutex_unlock(&s->node.lock);
-	tls_context_unref(&old);
+	node_set_tls(&s->node, tls);
 	put_in_force(&s->node, conf);
 	log_say(LOG_INFO, "reloaded", "file", s->conf_path, NULL);
+	ev_feed_event(s->loop, &s->certificate, EV_TIMER); /* it may be the old one */
+	certifying_wake(s->certifying);
 }
 
 static void watch_signals(struct serving *s)
@@ -397,6 +437,9 @@ static void watch_signals(struct serving *s)
 	ev_signal_start(s->loop, &s->terminate);
 	ev_signal_start(s->loop, &s->interrupt);
 	ev_signal_start(s->loop, &s->reload);
+	ev_timer_init(&s->certificate, on_certificate, 0, CERTIFICATE_LOOK_S);
+	s->certificate.data = s;
+	ev_timer_start(s->loop, &s->certificate);
 	ev_async_init(&s->stop, on_stop);
 	s->stop.data = s;
 	ev_async_start(s->loop, &s->stop);
@@ -441,7 +484,10 @@ static enum fail open_objects(struct node *n, const struct conf *conf, struct fa
 		if (f == FAIL_NONE)
 			f = objstore_open(&options, &n->store, why);
 		if (f == FAIL_NOTFOUND)
-			return fail_with(why, f, "there is no store in %s; to make one: %s init", conf->data, called());
+			return fail_with(why, f,
+					 "there is no store in %s; to make one: %s init; to join another machine: %s "
+					 "setup --join TOKEN",
+					 conf->data, called(), called());
 		if (f != FAIL_CONFLICT || n->clock->steady_ms(n->clock) >= end_ms)
 			return f;
 		usleep(STORE_HELD_POLL_US);
@@ -479,6 +525,15 @@ static void warn_of_reload(const struct conf *conf)
 			NULL);
 }
 
+/* The name of the machine may have changed since `init` made a certificate for it. */
+static enum fail load_certificate(const struct conf *conf, struct tls_context **out, struct failure *why)
+{
+	if (conf->has_own_certificate &&
+	    tls_rename_certificate(conf->name, conf->tls_certificate, conf->tls_key, why) != FAIL_NONE)
+		log_say(LOG_WARN, "certificate-not-renamed", "error", why->text, NULL);
+	return tls_context_load(conf->tls_certificate, conf->tls_key, out, why);
+}
+
 static enum fail begin(struct serving *s, struct conf *conf, struct failure *why)
 {
 	struct node *n = &s->node;
@@ -491,7 +546,7 @@ static enum fail begin(struct serving *s, struct conf *conf, struct failure *why
 	mallopt(M_TOP_PAD, 256 << 10);
 	mime_init();
 	privilege_raise_files(conf->connections_max);
-	f = tls_context_load(conf->tls_certificate, conf->tls_key, &n->tls, why);
+	f = load_certificate(conf, &n->tls, why);
 	if (f == FAIL_NONE)
 		f = bind_all(n, conf, why);
 	if (f == FAIL_NONE)
@@ -543,6 +598,10 @@ static void start(struct serving *s, const struct conf *conf)
 	n->hashing = jobs_create(HASH_THREADS);
 	n->asking = jobs_create(ASK_THREADS);
 	n->judging = jobs_create(JUDGE_THREADS);
+	n->commanding = jobs_create(API_COMMANDS_MAX);
+	n->web_commands = web_commands_create();
+	n->jmap = jmap_desk_create(n);
+	n->jmap_events = jmap_events_create();
 	n->summarizer = summarizer_create(n->cache);
 	n->lessons = lessons_start(n);
 	n->started_ms = n->clock->steady_ms(n->clock);
@@ -582,6 +641,7 @@ static void start(struct serving *s, const struct conf *conf)
 		.test_route = host_test_route,
 	};
 	host_describe(&s->host, conf);
+	s->certifying = certifying_create(n);
 	for (unsigned i = 0; i < n->n_workers; i++)
 		worker_init(&n->workers[i], n, i);
 	n->host = &s->host;
@@ -600,6 +660,7 @@ static void start(struct serving *s, const struct conf *conf)
 	for (unsigned i = 0; i < n->n_workers; i++)
 		worker_start(&n->workers[i]);
 	s->backups = backup_hourly_start(n->host);
+	certifying_start(s->certifying);
 	s->forgetting = forgetting_start(n, s->loop, conf->keep_deleted_s);
 	s->control.take = take_control;
 	s->control.protocol = "control";
@@ -632,8 +693,13 @@ static void stop_all(struct serving *s)
 	jobs_destroy(&n->hashing);
 	jobs_destroy(&n->asking);
 	jobs_destroy(&n->judging);
+	jobs_destroy(&n->commanding);
+	web_commands_destroy(&n->web_commands);
+	jmap_desk_destroy(&n->jmap);
+	jmap_events_destroy(&n->jmap_events);
 	jobs_destroy(&n->jobs);
 	summarizer_destroy(&n->summarizer);
+	certifying_destroy(&s->certifying);
 	logins_destroy(&n->logins);
 	allowance_destroy(&n->allowance);
 	facts_destroy(&n->facts);
@@ -677,7 +743,7 @@ static void end(struct serving *s)
 /* Commands that are under way hold the store; they are few and short, but for fsck, which looks whether we stop. */
 static void wait_for_commands(struct serving *s)
 {
-	while (atomic_load(&s->control_calls))
+	while (atomic_load(&s->control_calls) || atomic_load(&s->node.page_commands))
 		usleep(1000);
 }
 
@@ -693,6 +759,7 @@ int node_serve(const struct conf *given, const char *conf_path)
 	s->node.clock = clock_system();
 	s->node.rng = rng_system();
 	s->node.name = conf->name;
+	s->node.prover = (struct tls_prover){ proofs_find, &s->node };
 	s->conf_path = conf_path;
 	s->conf = conf;
 	s->control_fd = -1;
@@ -710,6 +777,7 @@ int node_serve(const struct conf *given, const char *conf_path)
 		ev_run(s->loop, 0);
 		wait_for_commands(s);
 		backup_hourly_stop(&s->backups);
+		certifying_stop(s->certifying);
 		links_end_newcomers(s->node.links); /* they change all homes */
 		purging_stop(s->node.purging);
 		upkeep_stop(s->node.upkeep);

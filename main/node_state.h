@@ -8,6 +8,7 @@
 #include "auth/logins.h"
 #include "base/jobs.h"
 #include "cluster/identity.h"
+#include "httpd/httpd.h"
 #include "imapd/imapd.h"
 #include "mailbox/directory.h"
 #include "main/conf.h"
@@ -32,6 +33,9 @@ struct scripted;
 struct lessons;
 struct learning;
 struct worker;
+struct web_commands;
+struct jmap_desk;
+struct jmap_events;
 
 /* Of sessions that begin from now on.  A reload makes new ones; the old stay as long as the process, for the sessions. */
 struct node_settings {
@@ -40,6 +44,7 @@ struct node_settings {
 	struct smtp_settings smtp;
 	struct imap_settings imap;
 	struct pop_settings pop;
+	struct http_settings http;
 };
 
 struct node {
@@ -48,6 +53,10 @@ struct node {
 	struct jobs *jobs;    /* for what waits for the disk */
 	struct jobs *hashing; /* of passwords: a queue of its own, as there may be many */
 	struct jobs *asking;  /* identity providers about tokens, which may take seconds */
+	struct jobs *commanding; /* of pages in browsers: a command may take minutes */
+	struct web_commands *web_commands; /* who runs how many of them */
+	struct jmap_desk *jmap; /* people's mail, as JMAP has it */
+	struct jmap_events *jmap_events; /* … and who wants news of it */
 	struct jobs *judging; /* of mail from other servers: the DNS is asked, which may take seconds */
 	struct summary_cache *cache;
 	struct summarizer *summarizer;
@@ -68,6 +77,7 @@ struct node {
 	struct clock *clock;
 	struct rng *rng;
 	const char *name;
+	struct tls_prover prover; /* for authorities that look at port 443 (proofs.h) */
 	uint8_t secret[32]; /* of this run of the process */
 	struct node_listener {
 		enum listener_kind kind;
@@ -88,6 +98,9 @@ struct node {
 
 	_Atomic(struct node_settings *) settings;
 	atomic_uint connections[LISTENER_KINDS];
+	atomic_ullong received[LISTENER_KINDS], refused[LISTENER_KINDS]; /* messages, since the start (conn_smtp.c) */
+	atomic_uint pages; /* whose answers are made elsewhere (pages.h) */
+	atomic_uint page_commands; /* of these, those that run commands */
 	atomic_uint homes, queue;
 	atomic_ullong changes, change_octets; /* that were made here since the start */
 	atomic_llong memory; /* octets of messages under way */
@@ -106,6 +119,8 @@ struct node {
 struct conf *node_conf(struct node *n);
 struct directory *node_directory(struct node *n);
 struct tls_context *node_tls(struct node *n);
+/* For new connections.  Takes over the reference. */
+void node_set_tls(struct node *n, struct tls_context *tls);
 
 /* Of all kinds together. */
 unsigned node_connections(struct node *n);

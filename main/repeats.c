@@ -92,9 +92,13 @@ static void note_entry(struct repeat *r, const struct record *record)
 	if (!queue_entry_read(record, r->arena, &e))
 		return;
 	for (size_t i = 0; i < r->delivery->n; i++)
-		for (unsigned k = 0; k < e.n; k++)
-			r->is_known[i] |= is_taken(&e.to[k]) &&
-					  view_equal_nocase(e.to[k].address, r->delivery->recipients[i].address);
+		for (unsigned k = 0; k < e.n; k++) {
+			if (!is_taken(&e.to[k]) ||
+			    !view_equal_nocase(e.to[k].address, r->delivery->recipients[i].address))
+				continue;
+			r->is_known[i] = true;
+			r->id = arena_copy(r->arena, e.id);
+		}
 }
 
 /* Finds the records with the key.  FAIL_AGAIN: the source would have to wait. */

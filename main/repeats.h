@@ -25,6 +25,7 @@ struct repeat {
 	void (*found)(struct repeat *r); /* the caller sets these */
 	struct view key;                 /* as queue_id_put takes it; empty: it is nobody's repeat */
 	bool *is_known;                  /* by recipient: the message has been taken for them before */
+	struct view id;                  /* in the queue, if it has been taken for somebody before; else empty */
 	struct arena *arena;
 	struct repeat *prev, *next, *waiting; /* its own */
 };

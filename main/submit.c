@@ -228,6 +228,12 @@ static bool leads_outside(struct submitting *s, struct view address)
 	return leads;
 }
 
+/* The sender wants it to go only then; 0: at once. */
+static int64_t release_of(const struct submitting *s, int64_t now)
+{
+	return s->delivery->release > now ? s->delivery->release : 0;
+}
+
 /* What becomes of a recipient first.  Who writes too much outside may still write to colleagues. */
 static void fill_state(const struct submitting *s, enum place place, const char *held, int64_t now,
 		       struct queue_recipient *r)
@@ -247,8 +253,26 @@ static void fill_state(const struct submitting *s, enum place place, const char 
 		r->answer = held ? view_str(held) : VIEW_NONE;
 		break;
 	}
-	if (r->state == QUEUE_WAITS)
-		r->at += s->conf->undo_ms / 1000;
+	if (r->state != QUEUE_WAITS)
+		return;
+	r->later = release_of(s, now);
+	r->at = r->later ? r->later : now + s->conf->undo_ms / 1000;
+}
+
+/* Some programs name a recipient twice. */
+static bool was_named(const struct smtp_delivery *d, size_t i)
+{
+	struct view address = d->recipients[i].address;
+	size_t at = view_find(address, 0, '@');
+
+	for (size_t k = 0; k < i; k++) {
+		struct view other = d->recipients[k].address;
+
+		if (view_equal(view_head(other, at), view_head(address, at)) &&
+		    view_equal_nocase(view_from(other, at), view_from(address, at)))
+			return true;
+	}
+	return false;
 }
 
 static void fill_entry(struct submitting *s, struct view message, struct queue_entry *e)
@@ -262,16 +286,21 @@ static void fill_entry(struct submitting *s, struct view message, struct queue_e
 				   .from = d->reverse_path,
 				   .owner = owner_of(s),
 				   .envid = d->envid,
+				   .release = release_of(s, now),
+				   .draft = d->draft,
+				   .jmap = d->jmap,
 				   .until = s->repeat.key.len ? now + REPEATS_KEPT_S : 0,
 				   .ret_full = view_equal_nocase(d->ret, VIEW("FULL")),
 				   .ret_headers = view_equal_nocase(d->ret, VIEW("HDRS")),
 				   .eight_bit = !view_is_ascii(message),
 				   .utf8 = !view_is_ascii(d->reverse_path),
 				   .to = arena_alloc(&s->arena, d->n * sizeof(e->to[0])) };
+	if (e->until && e->release)
+		e->until = e->release + REPEATS_KEPT_S;
 	for (size_t i = 0; i < d->n; i++) {
 		const struct smtp_recipient *r = &d->recipients[i];
 
-		if (s->repeat.is_known[i])
+		if (s->repeat.is_known[i] || was_named(d, i))
 			continue;
 		e->utf8 |= !view_is_ascii(r->address);
 		e->to[e->n] = (struct queue_recipient){ .address = r->address,
@@ -336,6 +365,7 @@ static void draw_id(struct submitting *s)
 	buf_init(&id, QUEUE_ID_LEN);
 	queue_id_put(s->worker->node->rng, s->repeat.key, &id);
 	s->id = arena_copy(&s->arena, buf_view(&id));
+	s->delivery->queued = s->id;
 	buf_finish(&id);
 }
 
@@ -349,7 +379,7 @@ static enum place place_of(const struct submitting *s, struct view address)
 	if (f == FAIL_REFUSED)
 		return PLACE_OUTSIDE;
 	if (f == FAIL_NONE)
-		return s->conf->undo_ms > 0 ? PLACE_INSIDE : PLACE_HERE;
+		return s->conf->undo_ms > 0 || release_of(s, clock_unix_s(n->clock)) ? PLACE_INSIDE : PLACE_HERE;
 	return f == FAIL_LATER && deliver_is_for_others(n, address) ? PLACE_INSIDE : PLACE_HERE;
 }
 
@@ -358,6 +388,7 @@ static void sort_recipients(struct submitting *s)
 	const struct smtp_delivery *d = s->delivery;
 
 	s->ours = *d;
+	s->ours.proven = true;
 	s->ours.n = 0;
 	s->ours.recipients = arena_alloc(&s->arena, d->n * sizeof(s->ours.recipients[0]));
 	s->which = arena_alloc(&s->arena, d->n * sizeof(s->which[0]));
@@ -387,12 +418,14 @@ static void go_on(struct submitting *s)
 	if (s->n_known > 0)
 		log_say(LOG_INFO, "mail-repeated", "user", arena_str(&s->arena, s->delivery->user), "meaning",
 			"the client has sent it before; nobody gets it twice", NULL);
-	if (s->n_known == s->delivery->n)
+	if (s->n_known == s->delivery->n) {
+		s->delivery->queued = s->repeat.id;
 		finish(s);
-	else if (s->ours.n > 0)
+	} else if (s->ours.n > 0) {
 		deliver(s->worker, &s->ours, delivered, s);
-	else
+	} else {
 		enqueue(s);
+	}
 }
 
 static void filtered(void *ctx, bool settled, const char *held)

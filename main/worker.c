@@ -9,9 +9,11 @@
 #include "cluster/links.h"
 #include "cluster/purging.h"
 #include "main/conn_login.h"
+#include "main/pages.h"
 #include "main/conn_state.h"
 #include "main/conn_user.h"
 #include "main/indexing.h"
+#include "main/jmap_events.h"
 #include "main/scripted.h"
 #include "main/sharing.h"
 #include "main/upkeep.h"
@@ -237,11 +239,12 @@ static void note_news(struct keeper_env *env, struct keeper *k)
 		scripted_note(w->node->scripted, keeper_user(k), home_active_script(h).len > 0);
 		sharing_note(w->node->sharing, keeper_user(k), h);
 		upkeep_look(w->node->upkeep, keeper_user(k), h, &w->source);
+		jmap_events_note(w->node->jmap_events, keeper_user(k), h, &w->source);
 	}
 	if (h && home_has_purges(h))
 		purging_look(w->node->purging, keeper_user(k));
 	if (h && sender_concerns(h))
-		sender_look(w->node->sender, keeper_user(k));
+		sender_look(w->node->sender, keeper_user(k), home_commit(h));
 	if (!u || u->in_news || !u->watchers)
 		return;
 	u->in_news = true;
@@ -337,6 +340,7 @@ static void on_drain_timer(struct ev_loop *loop, ev_timer *t, int revents)
 		DL_FOREACH_SAFE(w->conns, c, next)
 			conn_cut(c);
 	if (atomic_load(&w->node->is_quiet) && node_connections(w->node) == 0 && atomic_load(&w->node->queue) == 0 &&
+	    atomic_load(&w->node->pages) == 0 &&
 	    users_are_idle(w) &&
 	    (w->index != LINKS_WORKER || links_let_end(w->node->links)))
 		ev_break(loop, EVBREAK_ALL);
@@ -351,8 +355,10 @@ static void drain(struct task *t)
 	w->drain_end = ev_now(w->loop) + WORKER_DRAIN_S;
 	for (unsigned i = 0; i < w->n_listeners; i++)
 		accept_stop(&w->listeners[i].acceptor);
+	jmap_events_drain(w->node->jmap_events, w);
 	DL_FOREACH_SAFE(w->conns, c, next)
 		conn_drain(c);
+	page_hurry_logins(w);
 	ev_timer_init(&w->drain_timer, on_drain_timer, 0, 0.01);
 	ev_timer_start(w->loop, &w->drain_timer);
 }

@@ -24,6 +24,7 @@
 #define KEEPERS_IDLE_HELD_MAX (256u << 20) /* … and octets of their latest changes, kept for peers; ours */
 #define CLAIMS_MAX            4096u        /* users of whom it is known what is recent; ours */
 
+struct web_login;
 struct worker_user; /* a keeper and who uses it */
 
 struct worker {
@@ -54,6 +55,7 @@ struct worker {
 	unsigned n_idle;
 	size_t idle_held;                     /* octets */
 	struct conn *conns;                   /* all of this worker */
+	struct page_login *page_logins;       /* under way (pages.h) */
 	const void *turn;                     /* had the loop last: worker_takes_turn */
 	struct worker_listener {
 		struct acceptor acceptor;

@@ -1,6 +1,8 @@
 /* mime/preview.c - the first words of a message, for lists (RFC 8970 3).
  *
  * They come from the first text that has any: of HTML, what people see (html.h); of plain text, what is not quoted. */
+#include "mime/preview.h"
+
 #include "base/limits.h"
 #include "mime/html.h"
 #include "mime/summary.h"
@@ -60,7 +62,7 @@ static void put_words(struct view v, size_t max, struct buf *out)
 	}
 }
 
-static void put_part(struct view message, const struct summary_entity *e, size_t max, struct buf *out)
+static void put_part(struct view message, const struct summary_entity *e, bool quoted, size_t max, struct buf *out)
 {
 	struct view body = view_sub(view_sub(message, e->part.body_at, e->part.body_len), 0, READ_MAX);
 	struct transfer_decoder decoder;
@@ -77,6 +79,8 @@ static void put_part(struct view message, const struct summary_entity *e, size_t
 		html_init(&html);
 		html_feed(&html, buf_view(&utf8), &text, NULL);
 		html_finish(&html, &text, NULL);
+	} else if (quoted) {
+		buf_put(&text, buf_view(&utf8));
 	} else {
 		put_unquoted(buf_view(&utf8), &text);
 	}
@@ -95,5 +99,20 @@ void mime_preview(struct view message, const struct summary *s, size_t max, stru
 	for (uint32_t i = 0; message.len == s->message_len && out->len == start && i < n && summary_entity(s, i, &e);
 	     i++)
 		if (e.kind == SUMMARY_TEXT)
-			put_part(message, &e, max, out);
+			put_part(message, &e, false, max, out);
+}
+
+void mime_words(struct view message, const struct summary *s, size_t max, struct buf *out)
+{
+	const uint32_t n = message.len == s->message_len ? summary_entities(s) : 0;
+	const size_t start = out->len;
+	struct summary_entity e;
+
+	for (uint32_t i = 0; i < n && out->len - start < max && summary_entity(s, i, &e); i++) {
+		if (e.kind != SUMMARY_TEXT)
+			continue;
+		if (out->len > start)
+			buf_putc(out, ' ');
+		put_part(message, &e, true, max - (out->len - start), out);
+	}
 }

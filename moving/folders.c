@@ -18,6 +18,26 @@ char *folders_path(struct arena *a, const char *folder, struct view name)
 	return path;
 }
 
+struct view folders_last_name(struct view path)
+{
+	const uint8_t *slash;
+
+	while (path.len > 1 && path.at[path.len - 1] == '/')
+		path.len--;
+	slash = memrchr(path.at, '/', path.len);
+	return slash ? view_from(path, (size_t)(slash - path.at) + 1) : path;
+}
+
+bool folders_name_ends(struct view name, struct view ending)
+{
+	return name.len > ending.len && view_equal_nocase(view_from(name, name.len - ending.len), ending);
+}
+
+struct view folders_name_without(struct view name, struct view ending)
+{
+	return folders_name_ends(name, ending) ? view_sub(name, 0, name.len - ending.len) : name;
+}
+
 void folders_init(struct folders *f)
 {
 	*f = (struct folders){ 0 };
@@ -265,7 +285,8 @@ enum fail folders_next_mailbox(struct folders *f,
 		struct moving_mailbox m = { .name = folder->name,
 					    .place = view_str(folder->path),
 					    .special_use = folder->special_use,
-					    .subscribed = folder->subscribed };
+					    .subscribed = folder->subscribed,
+					    .is_asked = folder->is_asked };
 		enum fail failed = open(ctx, folder->path, &m, why);
 
 		if (failed == FAIL_NONE)

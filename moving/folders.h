@@ -14,6 +14,7 @@ struct folder {
 	const char *path;        /* the folder or file with its messages    */
 	struct view special_use; /* "\\Sent"; no octets: none               */
 	bool subscribed;
+	bool is_asked; /* see struct moving_mailbox */
 };
 
 struct folders {
@@ -25,6 +26,12 @@ struct folders {
 
 /* "FOLDER/NAME", in the arena. */
 char *folders_path(struct arena *a, const char *folder, struct view name);
+/* The last name of a path. */
+struct view folders_last_name(struct view path);
+/* Does a name have that ending, in any case, and something before it? */
+bool folders_name_ends(struct view name, struct view ending);
+/* The name without that ending, if it has it. */
+struct view folders_name_without(struct view name, struct view ending);
 
 void folders_init(struct folders *f);
 void folders_finish(struct folders *f);

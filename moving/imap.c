@@ -1,4 +1,4 @@
-/* moving/imap.c - mail of an IMAP server (imap.h): login, the list of mailboxes, the messages of each.
+/* moving/imap.c - mail of an IMAP server (imap.h): the messages of each mailbox.
  *
  * Mailboxes are opened with EXAMINE, and messages read with BODY.PEEK, so nothing changes there.  All messages of a
  * mailbox are listed by one FETCH.  Those that are wanted come in long answers, of which each call takes the next
@@ -7,9 +7,10 @@
 
 #include "base/limits.h"
 #include "imapd/date.h"
-#include "imapd/utf7.h"
-#include "moving/folders.h"
+#include "moving/gmail.h"
+#include "moving/imap_folders.h"
 #include "moving/imap_login.h"
+#include "moving/mbox_format.h"
 
 #include "base/banned.h"
 
@@ -17,20 +18,13 @@
 #define COMMAND_LEN   (16u << 10)
 #define TRIES         3u /* of something during which the connection breaks off again */
 
-struct imap_folder {
-	struct view wire; /* its name as the server writes it */
-	struct view name;
-	struct view special_use;
-	uint8_t delimiter;
-	bool subscribed;
-};
-
 struct imap_listed {
 	uint32_t uid;
 	unsigned flags;
 	int64_t date;
 	uint64_t size;
 	bool is_dated;
+	uint64_t number; /* of Gmail */
 	struct view keywords, key;
 };
 
@@ -38,11 +32,10 @@ struct imap_source {
 	struct moving_source source; /* first: a source is cast back */
 	struct imap_talk talk;
 	struct moving_login login;
-	struct arena arena; /* the folders */
-	struct imap_folder *folders;
-	size_t n_folders, next_folder;
-	struct view prefix, *foreign; /* of the names of the user's own mailboxes; of those of others */
-	size_t n_foreign;
+	struct imap_folders folders;
+	size_t next_folder;
+	bool is_gmail;
+	struct gmail_seen seen; /* in the mailboxes before */
 
 	const struct imap_folder *folder; /* the one at hand */
 	struct arena mailbox;             /* its messages */
@@ -64,175 +57,6 @@ struct imap_source {
 static struct imap_source *imap_of(struct moving_source *s)
 {
 	return (struct imap_source *)s;
-}
-
-/* Mailboxes. ------------------------------------------------------------------------------------------------------- */
-
-/* (("INBOX." ".")) (("user." ".")) NIL: the first is the user's own, the others belong to others. */
-static void note_namespaces(void *ctx, struct view response)
-{
-	struct imap_source *s = ctx;
-	struct imap_token t;
-	struct view rest;
-	unsigned depth = 0, group = 0;
-	bool first = false;
-
-	if (!imap_is_response(response, "NAMESPACE", &rest))
-		return;
-	while ((t = imap_token_next(&rest, &s->arena)).kind != IMAP_TOKEN_END) {
-		depth += t.kind == IMAP_TOKEN_OPEN;
-		depth -= t.kind == IMAP_TOKEN_CLOSE && depth > 0;
-		if (t.kind == IMAP_TOKEN_OPEN)
-			first = depth == 2;
-		else if (t.kind == IMAP_TOKEN_STRING && first) {
-			if (group == 0 && !s->prefix.at) {
-				s->prefix = arena_copy(&s->arena, t.text);
-			} else if (group > 0 && t.text.len) {
-				s->foreign = mem_grow(s->foreign, s->n_foreign + 1, sizeof(s->foreign[0]));
-				s->foreign[s->n_foreign++] = arena_copy(&s->arena, t.text);
-			}
-			first = false;
-		}
-		group += depth == 0;
-	}
-}
-
-static bool is_foreign(const struct imap_source *s, struct view name)
-{
-	for (size_t i = 0; i < s->n_foreign; i++)
-		if (view_starts(name, s->foreign[i]) ||
-		    view_equal(name, view_sub(s->foreign[i], 0, s->foreign[i].len - 1)))
-			return true;
-	return false;
-}
-
-/* In UTF-8, with '/' between levels, and without what the server puts before all names of a user. */
-static struct view plain_name(struct imap_source *s, struct view wire, uint8_t delimiter)
-{
-	struct buf b;
-	struct view name;
-
-	if (view_equal_nocase(wire, VIEW("INBOX")))
-		return VIEW("INBOX");
-	if (s->prefix.len && view_starts_nocase(wire, s->prefix) && wire.len > s->prefix.len)
-		wire = view_from(wire, s->prefix.len);
-	buf_init(&b, 4 * wire.len + 16);
-	if (!utf7_to_utf8(wire, &b))
-		buf_put(&b, wire);
-	for (size_t i = 0; i < b.len; i++)
-		b.at[i] = b.at[i] == delimiter ? '/' : b.at[i] == '/' ? '_' : b.at[i];
-	name = view_equal_nocase(buf_view(&b), VIEW("INBOX")) ? VIEW("INBOX") : arena_copy(&s->arena, buf_view(&b));
-	buf_finish(&b);
-	return name;
-}
-
-static struct imap_folder *find_folder(struct imap_source *s, struct view wire)
-{
-	for (size_t i = 0; i < s->n_folders; i++)
-		if (view_equal(s->folders[i].wire, wire))
-			return &s->folders[i];
-	return NULL;
-}
-
-static bool is_role(struct view word)
-{
-	static const char *const roles[] = { "\\All",  "\\Archive", "\\Drafts", "\\Flagged",
-					     "\\Junk", "\\Sent",    "\\Trash" };
-
-	for (size_t i = 0; i < sizeof(roles) / sizeof(roles[0]); i++)
-		if (view_equal_nocase(word, view_str(roles[i])))
-			return true;
-	return false;
-}
-
-/* (\HasNoChildren \Sent) "." "INBOX.Sent" */
-static void note_folder(void *ctx, struct view response)
-{
-	struct imap_source *s = ctx;
-	struct imap_folder f = { 0 };
-	struct imap_token t;
-	struct view rest;
-	bool selectable = true;
-
-	if (!imap_is_response(response, "LIST", &rest) || imap_token_next(&rest, &s->arena).kind != IMAP_TOKEN_OPEN)
-		return;
-	while ((t = imap_token_next(&rest, &s->arena)).kind == IMAP_TOKEN_ATOM) {
-		selectable &= !view_equal_nocase(t.text, VIEW("\\Noselect")) &&
-			      !view_equal_nocase(t.text, VIEW("\\NonExistent"));
-		f.subscribed |= view_equal_nocase(t.text, VIEW("\\Subscribed"));
-		if (is_role(t.text))
-			f.special_use = arena_copy(&s->arena, t.text);
-	}
-	t = imap_token_next(&rest, &s->arena);
-	f.delimiter = t.kind == IMAP_TOKEN_STRING && t.text.len ? t.text.at[0] : 0;
-	t = imap_token_next(&rest, &s->arena);
-	if (!selectable || t.text.len == 0 || is_foreign(s, t.text) || find_folder(s, t.text))
-		return;
-	f.wire = arena_copy(&s->arena, t.text);
-	f.name = plain_name(s, t.text, f.delimiter);
-	s->folders = mem_grow(s->folders, s->n_folders + 1, sizeof(s->folders[0]));
-	s->folders[s->n_folders++] = f;
-}
-
-static void note_subscribed(void *ctx, struct view response)
-{
-	struct imap_source *s = ctx;
-	struct imap_folder *f;
-	struct view rest;
-
-	if (!imap_is_response(response, "LSUB", &rest) || imap_token_next(&rest, &s->arena).kind != IMAP_TOKEN_OPEN)
-		return;
-	imap_token_skip_list(&rest, &s->arena);
-	(void)imap_token_next(&rest, &s->arena);
-	f = find_folder(s, imap_token_next(&rest, &s->arena).text);
-	if (f)
-		f->subscribed = true;
-}
-
-static struct view name_of_one(void *ctx, size_t i)
-{
-	return ((struct imap_source *)ctx)->folders[i].name;
-}
-
-static void give_use(void *ctx, size_t i, struct view use)
-{
-	((struct imap_source *)ctx)->folders[i].special_use = use;
-}
-
-static void give_name(void *ctx, size_t i, struct view name)
-{
-	struct imap_source *s = ctx;
-
-	s->folders[i].name = arena_copy(&s->arena, name);
-}
-
-/* Of two that mean one name, the shorter is first: a server with the prefix "INBOX." can have an INBOX.INBOX, too. */
-static int compare_folders(const void *a, const void *b)
-{
-	const struct imap_folder *x = a, *y = b;
-	int order = folders_compare(x->name, y->name);
-
-	if (order == 0)
-		order = (x->wire.len > y->wire.len) - (x->wire.len < y->wire.len);
-	return order ? order : view_compare(x->wire, y->wire);
-}
-
-static enum fail list_folders(struct imap_source *s, const struct imap_abilities *a, struct failure *why)
-{
-	struct view list = a->special_use && a->extended_list ? VIEW("LIST \"\" \"*\" RETURN (SUBSCRIBED SPECIAL-USE)")
-							      : VIEW("LIST \"\" \"*\"");
-	enum fail f = a->namespaces ? imap_talk_ask(&s->talk, VIEW("NAMESPACE"), note_namespaces, s, why) : FAIL_NONE;
-
-	if (f == FAIL_NONE)
-		f = imap_talk_ask(&s->talk, list, note_folder, s, why);
-	if (f == FAIL_NONE)
-		f = imap_talk_ask(&s->talk, VIEW("LSUB \"\" \"*\""), note_subscribed, s, why);
-	if (s->n_folders > 0)
-		qsort(s->folders, s->n_folders, sizeof(s->folders[0]), compare_folders);
-	folders_number_equal_names(s->n_folders, name_of_one, give_name, s);
-	if (!a->special_use)
-		folders_guess_uses(s->n_folders, name_of_one, give_use, s);
-	return f;
 }
 
 /* Messages. -------------------------------------------------------------------------------------------------------- */
@@ -345,6 +169,8 @@ static bool read_fetch(struct imap_source *s, struct view response, struct imap_
 			out->uid = (uint32_t)n;
 		else if (view_equal_nocase(item.text, VIEW("RFC822.SIZE")))
 			(void)view_decimal(value.text, UINT64_MAX, &out->size);
+		else if (view_equal_nocase(item.text, VIEW("X-GM-MSGID")))
+			(void)view_decimal(value.text, UINT64_MAX, &out->number);
 		else if (view_equal_nocase(item.text, VIEW("INTERNALDATE")))
 			out->is_dated = imap_date_time(value.text, &out->date);
 		else if (view_starts_nocase(item.text, VIEW("BODY[")) && value.kind == IMAP_TOKEN_STRING) /* or NIL */
@@ -363,8 +189,8 @@ static void note_message(void *ctx, struct view response)
 		s->exist -= s->exist > 0;
 		return;
 	}
-	if (!read_fetch(s, response, &m, &octets) || !m.is_dated) /* servers tell of changed flags in between */
-		return;
+	if (!read_fetch(s, response, &m, &octets) || (!m.is_dated && m.size == 0))
+		return; /* servers tell of changed flags in between */
 	(void)snprintf(key, sizeof(key), "%u.%u", s->uidvalidity, m.uid);
 	m.key = arena_copy(&s->mailbox, view_str(key));
 	if (s->n == s->room) {
@@ -391,6 +217,69 @@ static void put_in_order(struct imap_source *s)
 	for (size_t i = 0; i < s->n; i++)
 		if (n == 0 || s->at[n - 1].uid != s->at[i].uid)
 			s->at[n++] = s->at[i];
+	s->n = n;
+}
+
+/* Some servers have no date for a message, or one that is none.  Then its header says when it came or was written. */
+static void note_header(void *ctx, struct view response)
+{
+	struct imap_source *s = ctx;
+	struct imap_listed seen, *listed;
+	struct mbox_notes notes;
+	struct view header;
+
+	if (!read_fetch(s, response, &seen, &header) || !header.at || s->n == 0)
+		return;
+	listed = bsearch(&seen, s->at, s->n, sizeof(s->at[0]), by_uid);
+	if (!listed || listed->is_dated)
+		return;
+	mbox_notes_init(&notes);
+	mbox_notes_read(&notes, header);
+	listed->is_dated = notes.date != INT64_MIN;
+	if (listed->is_dated)
+		listed->date = notes.date;
+	mbox_notes_finish(&notes);
+}
+
+static enum fail ask_headers(struct imap_source *s, size_t *next, struct failure *why)
+{
+	struct buf line;
+	unsigned asked = 0;
+	enum fail f = FAIL_NONE;
+
+	buf_init(&line, COMMAND_LEN);
+	for (; *next < s->n && asked < FETCH_AT_ONCE; ++*next)
+		if (!s->at[*next].is_dated)
+			buf_printf(&line, "%s%u", asked++ ? "," : "UID FETCH ", s->at[*next].uid);
+	buf_puts(&line, " (UID BODY.PEEK[HEADER])");
+	if (asked)
+		f = imap_talk_ask(&s->talk, buf_view(&line), note_header, s, why);
+	buf_finish(&line);
+	return f;
+}
+
+/* If the header has no date either, the message came when the one before it did. */
+static enum fail date_undated(struct imap_source *s, struct failure *why)
+{
+	enum fail f = FAIL_NONE;
+
+	for (size_t next = 0; next < s->n && f != FAIL_LATER;)
+		f = ask_headers(s, &next, why);
+	for (size_t i = 1; i < s->n; i++)
+		if (!s->at[i].is_dated)
+			s->at[i].date = s->at[i - 1].date;
+	return f == FAIL_LATER ? f : FAIL_NONE;
+}
+
+/* Of "All Mail", leaves those that are in no other mailbox. */
+static void leave_rest(struct imap_source *s)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < s->n; i++)
+		if (!gmail_has(&s->seen, s->at[i].number))
+			s->at[n++] = s->at[i];
+	s->exist -= s->exist < s->n - n ? s->exist : s->n - n;
 	s->n = n;
 }
 
@@ -427,8 +316,17 @@ static enum fail list_messages(struct imap_source *s, struct failure *why)
 
 	if (s->uidnext == 1)
 		return FAIL_NONE;
-	f = imap_talk_ask(&s->talk, VIEW("UID FETCH 1:* (UID FLAGS INTERNALDATE RFC822.SIZE)"), note_message, s, why);
+	f = imap_talk_ask(&s->talk,
+			  s->is_gmail ? VIEW("UID FETCH 1:* (UID FLAGS INTERNALDATE RFC822.SIZE X-GM-MSGID)")
+				      : VIEW("UID FETCH 1:* (UID FLAGS INTERNALDATE RFC822.SIZE)"),
+			  note_message, s, why);
 	put_in_order(s);
+	if (s->folder->is_rest)
+		leave_rest(s);
+	for (size_t i = 0; i < s->n; i++)
+		gmail_note(&s->seen, s->at[i].number);
+	if (f == FAIL_NONE)
+		f = date_undated(s, why);
 	return f == FAIL_REFUSED && s->exist == 0 ? FAIL_NONE : f;
 }
 
@@ -487,9 +385,9 @@ static enum fail next_mailbox(struct moving_source *source, struct moving_mailbo
 	struct imap_source *s = imap_of(source);
 	enum fail f;
 
-	if (s->next_folder == s->n_folders)
+	if (s->next_folder == s->folders.n)
 		return fail_with(why, FAIL_NOTFOUND, "there are no more mailboxes");
-	s->folder = &s->folders[s->next_folder++];
+	s->folder = &s->folders.at[s->next_folder++];
 	f = drain(s, why);
 	if (f == FAIL_NONE)
 		f = open_mailbox(s, why);
@@ -516,9 +414,9 @@ static bool name(const struct moving_source *source, size_t i, struct view *out)
 {
 	const struct imap_source *s = (const struct imap_source *)source;
 
-	if (i < s->n_folders)
-		*out = s->folders[i].name;
-	return i < s->n_folders;
+	if (i < s->folders.n)
+		*out = s->folders.at[i].name;
+	return i < s->folders.n;
 }
 
 static enum fail next_message(struct moving_source *source, struct moving_message *out, struct failure *why)
@@ -640,11 +538,10 @@ static void close_source(struct moving_source *source)
 		(void)!imap_talk_say(&s->talk, VIEW("LOGOUT"), NULL);
 	imap_talk_finish(&s->talk);
 	buf_finish(&s->ready.octets);
-	arena_finish(&s->arena);
+	gmail_finish(&s->seen);
+	imap_folders_finish(&s->folders);
 	arena_finish(&s->mailbox);
 	arena_finish(&s->words);
-	mem_free(s->folders);
-	mem_free(s->foreign);
 	mem_free(s->at);
 	mem_free(s);
 }
@@ -662,12 +559,12 @@ enum fail moving_open_imap(struct moving_wire *w, const struct moving_login *l, 
 	s->login = *l;
 	imap_talk_init(&s->talk, w);
 	buf_init(&s->ready.octets, OBJECT_LEN_MAX);
-	arena_init(&s->arena);
 	arena_init(&s->mailbox);
 	arena_init(&s->words);
 	f = imap_login(&s->talk, l, &a, why);
 	if (f == FAIL_NONE)
-		f = list_folders(s, &a, why);
+		f = imap_folders_list(&s->folders, &s->talk, &a, why);
+	s->is_gmail = a.gmail;
 	if (f == FAIL_NONE)
 		*out = source;
 	else

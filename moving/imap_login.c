@@ -21,6 +21,7 @@ static void note_abilities(void *ctx, struct view response)
 		a->special_use |= view_equal_nocase(word, VIEW("SPECIAL-USE"));
 		a->extended_list |= view_equal_nocase(word, VIEW("LIST-EXTENDED"));
 		a->namespaces |= view_equal_nocase(word, VIEW("NAMESPACE"));
+		a->gmail |= view_equal_nocase(word, VIEW("X-GM-EXT-1"));
 	}
 }
 
@@ -29,8 +30,8 @@ static enum fail ask_abilities(struct imap_talk *t, struct imap_abilities *a, st
 	return imap_talk_ask(t, VIEW("CAPABILITY"), note_abilities, a, why);
 }
 
-/* RFC 4616: for whom, who, password. */
-static enum fail login_plain(struct imap_talk *t, const struct moving_login *l, struct failure *why)
+/* RFC 4616: for whom, who, password.  *told: the server has said by a code why it refuses (RFC 5530 3). */
+static enum fail login_plain(struct imap_talk *t, const struct moving_login *l, bool *told, struct failure *why)
 {
 	struct view who = l->master.len ? l->master : l->user, response;
 	struct buf plain, line;
@@ -49,8 +50,10 @@ static enum fail login_plain(struct imap_talk *t, const struct moving_login *l, 
 	f = imap_talk_say(t, VIEW("AUTHENTICATE PLAIN"), why);
 	while (f == FAIL_NONE) {
 		f = imap_talk_hear(t, &response, why);
-		if (f != FAIL_NONE || imap_talk_is_end(t, response, &end, why))
+		if (f != FAIL_NONE || imap_talk_is_end(t, response, &end, why)) {
+			*told = f != FAIL_NONE || view_find(response, 0, '[') < response.len;
 			break;
+		}
 		if (view_starts(response, VIEW("+")))
 			f = t->wire->write(t->wire, buf_view(&line), why);
 	}
@@ -78,6 +81,19 @@ static enum fail login_words(struct imap_talk *t, const struct moving_login *l, 
 		explicit_bzero(line.at, line.len);
 	buf_finish(&line);
 	return f;
+}
+
+/* Some servers offer PLAIN and refuse it, but take the same password by LOGIN. */
+static enum fail login_either_way(struct imap_talk *t, const struct moving_login *l, const struct imap_abilities *a,
+				  struct failure *why)
+{
+	bool told = false;
+	enum fail f;
+
+	if (!a->plain && !a->no_login)
+		return login_words(t, l, why);
+	f = login_plain(t, l, &told, why);
+	return f == FAIL_REFUSED && !told && !a->no_login && l->master.len == 0 ? login_words(t, l, why) : f;
 }
 
 static enum fail secure(struct imap_talk *t, struct imap_abilities *a, struct failure *why)
@@ -110,6 +126,6 @@ enum fail imap_login(struct imap_talk *t, const struct moving_login *l, struct i
 	if (f == FAIL_NONE && l->master.len && !a->plain)
 		f = fail_with(why, FAIL_REFUSED, "the old server lets nobody log in for others (AUTH=PLAIN)");
 	if (f == FAIL_NONE)
-		f = a->plain || a->no_login ? login_plain(t, l, why) : login_words(t, l, why);
+		f = login_either_way(t, l, a, why);
 	return f == FAIL_NONE ? ask_abilities(t, a, why) : f;
 }

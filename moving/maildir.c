@@ -5,10 +5,13 @@
 #include "base/limits.h"
 #include "moving/maildir_find.h"
 #include "moving/maildir_list.h"
+#include "moving/mbox_format.h"
 #include "moving/octets.h"
 #include "moving/source.h"
 
 #include "base/banned.h"
+
+#define HEAD_MAX 4096u /* octets of a file in which a mail program notes flags; ours */
 
 struct maildir {
 	struct moving_source source;
@@ -65,6 +68,29 @@ static unsigned read_letters(const struct keyword_letters *names, struct view le
 	return flags;
 }
 
+/* Thunderbird names files "17000000001.eml", and notes flags in the header. */
+static void read_thunderbird(struct maildir *m, struct maildir_file *file, struct moving_message *out)
+{
+	struct view end = VIEW(".eml"), words;
+	struct mbox_notes notes;
+	uint8_t head[HEAD_MAX];
+	ssize_t n;
+	int fd;
+
+	if (file->key.len <= end.len || !view_equal(view_from(file->key, file->key.len - end.len), end) ||
+	    maildir_list_open(&m->list, file, &fd, NULL) != FAIL_NONE)
+		return;
+	n = read(fd, head, sizeof(head));
+	close(fd);
+	mbox_notes_init(&notes);
+	mbox_notes_read(&notes, view_of(head, n > 0 ? (size_t)n : 0));
+	out->flags |= notes.flags | (notes.is_expunged ? FLAG_DELETED : 0);
+	words = buf_view(&notes.keywords);
+	while (words.len > 0)
+		keyword_put(&m->keywords, view_cut(&words, ' '));
+	mbox_notes_finish(&notes);
+}
+
 static void describe(struct maildir *m, struct maildir_file *file, const struct stat *s, struct moving_message *out)
 {
 	struct view now = view_from(view_str(file->name), strlen("new/"));
@@ -81,6 +107,7 @@ static void describe(struct maildir *m, struct maildir_file *file, const struct 
 		.size = file->size,
 		.at = (uint64_t)(file - m->list.at),
 	};
+	read_thunderbird(m, file, out);
 	out->keywords = buf_view(&m->keywords);
 }
 

@@ -54,7 +54,17 @@ static bool is_top_of_somebody(struct folders *f, const char *path)
 	       has(f, path, "dovecot.mailbox.log") || (last && strcmp(last, "/Maildir") == 0);
 }
 
-static struct view name_below(struct walk *w, const struct place *in, const char *entry)
+/* Thunderbird keeps what is below "Work" in "Work.sbd", which is no mailbox. */
+static struct view level_of(struct walk *w, const char *path, const char *entry)
+{
+	struct view level = view_str(entry), end = VIEW(".sbd");
+
+	if (level.len > end.len && view_equal(view_from(level, level.len - end.len), end) && !has(w->out, path, "cur"))
+		level.len -= end.len;
+	return level;
+}
+
+static struct view name_below(struct walk *w, const struct place *in, const char *path, const char *entry)
 {
 	bool dots = entry[0] == '.' || (w->dots_part && !in->parent);
 	struct view name;
@@ -62,7 +72,7 @@ static struct view name_below(struct walk *w, const struct place *in, const char
 
 	buf_init(&b, PATH_MAX);
 	buf_put(&b, in->name);
-	folders_put_levels(&b, view_str(entry), dots ? '.' : '/');
+	folders_put_levels(&b, level_of(w, path, entry), dots ? '.' : '/');
 	name = arena_copy(&w->out->arena, buf_view(&b));
 	buf_finish(&b);
 	return name;
@@ -99,7 +109,7 @@ static enum fail visit(struct walk *w, const struct place *in, const char *entry
 	bool is_mailbox;
 
 	here.path = folders_path(&w->out->arena, in->path, view_str(entry));
-	here.name = name_below(w, in, entry);
+	here.name = name_below(w, in, here.path, entry);
 	if (here.name.len > 0 && here.depth <= MAILBOX_DEPTH_MAX && is_closed(w->out, here.path)) {
 		folders_add(w->out, here.name, here.path);
 		return FAIL_NONE;

@@ -100,6 +100,7 @@ static enum fail read_parts(struct maildir_list *l, each_file *each, struct fail
 	enum fail f = FAIL_NONE;
 
 	clock_gettime(CLOCK_REALTIME, &l->read);
+	l->seen_before = l->seen;
 	for (size_t i = 0; i < 2; i++)
 		l->changed[i] = time_of(l, parts[i]);
 	for (size_t i = 0; i < 2 && f == FAIL_NONE; i++)
@@ -120,7 +121,18 @@ static bool has_changed(const struct maildir_list *l)
 	return false;
 }
 
-/* Of two names for one key the last that was found is left. */
+static size_t count_letters(const struct maildir_file *file)
+{
+	return maildir_name_read(view_from(view_str(file->name), strlen("new/"))).letters.len;
+}
+
+/* Of two names for one key the last that was found is left.  If a copy has both, because rsync has left the old one
+ * there, it is the one with more flags. */
+static bool replaces(const struct maildir_list *l, const struct maildir_file *last, const struct maildir_file *before)
+{
+	return before->seen <= l->seen_before || count_letters(last) >= count_letters(before);
+}
+
 static void sort(struct maildir_list *l)
 {
 	size_t kept = 0;
@@ -128,9 +140,12 @@ static void sort(struct maildir_list *l)
 	if (l->n == 0)
 		return;
 	qsort(l->at, l->n, sizeof(*l->at), compare_files);
-	for (size_t i = 0; i < l->n; i++)
-		if (i + 1 == l->n || compare_keys(&l->at[i], &l->at[i + 1]) != 0)
+	for (size_t i = 0; i < l->n; i++) {
+		if (kept == 0 || compare_keys(&l->at[kept - 1], &l->at[i]) != 0)
 			l->at[kept++] = l->at[i];
+		else if (replaces(l, &l->at[i], &l->at[kept - 1]))
+			l->at[kept - 1] = l->at[i];
+	}
 	l->n = kept;
 }
 

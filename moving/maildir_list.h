@@ -26,7 +26,7 @@ struct maildir_list {
 	struct maildir_file *at;     /* in order of key                                      */
 	struct maildir_file **order; /* as a server shows them: by UID, then as they came    */
 	size_t n, room;
-	uint32_t seen;
+	uint32_t seen, seen_before;    /* names; before they were last read */
 	uint32_t uidvalidity, uidnext; /* 0: there are no UIDs */
 	struct view note;              /* why not, if there should be */
 	struct timespec changed[2];    /* new/ and cur/, when they were last read … */

@@ -5,6 +5,7 @@
 #include "moving/mbox_list.h"
 #include "moving/source.h"
 #include "moving/subscriptions.h"
+#include "moving/takeout.h"
 
 #include "base/banned.h"
 
@@ -48,7 +49,7 @@ static enum fail next_message(struct moving_source *s, struct moving_message *ou
 		return fail_with(why, FAIL_NOTFOUND, "there are no more messages");
 	message = &m->list.at[m->next_message];
 	*out = (struct moving_message){
-		.key = message->key,
+		.key = message->name.key,
 		.uid = message->uid,
 		.date = message->date,
 		.flags = message->flags,
@@ -89,6 +90,11 @@ enum fail moving_open_mbox(const char *const *paths, size_t n, struct moving_sou
 	if (f == FAIL_NONE && m->folders.n == 0)
 		f = fail_with(why, FAIL_NOTFOUND, "%s: there is no mbox in it", paths[0]);
 	folders_settle(&m->folders);
+	if (f == FAIL_NONE && takeout_is(&m->folders)) {
+		f = takeout_open(&m->folders, out, why);
+		close_mbox(&m->source);
+		return f;
+	}
 	if (f == FAIL_NONE)
 		f = subscriptions_read(&m->folders, paths[0], '/', why);
 	if (f == FAIL_NONE)

@@ -12,36 +12,21 @@
 
 #include "base/banned.h"
 
-static bool ends_with(struct view v, struct view end)
-{
-	return v.len > end.len && view_equal(view_from(v, v.len - end.len), end);
-}
-
 /* "Sent.mbox", "Sent.sbd": the name of a mailbox, and what programs add to it. */
 static struct view without_ending(struct view name)
 {
 	static const struct view endings[] = { VIEW(".mbox"), VIEW(".mbx"), VIEW(".sbd") };
 
 	for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++)
-		if (ends_with(name, endings[i]))
-			return view_sub(name, 0, name.len - endings[i].len);
+		if (folders_name_ends(name, endings[i]))
+			return folders_name_without(name, endings[i]);
 	return name;
-}
-
-static struct view last_of(struct view path)
-{
-	const uint8_t *slash;
-
-	while (path.len > 1 && path.at[path.len - 1] == '/')
-		path.len--;
-	slash = memrchr(path.at, '/', path.len);
-	return slash ? view_from(path, (size_t)(slash - path.at) + 1) : path;
 }
 
 /* An empty file is an empty mailbox, unless its name says that it is something else. */
 static bool is_mbox(const char *path, const struct stat *s)
 {
-	struct view name = last_of(view_str(path));
+	struct view name = folders_last_name(view_str(path));
 	char begin[sizeof("From ") - 1];
 	ssize_t n;
 	int fd;
@@ -73,7 +58,7 @@ static enum fail visit(const char *path, struct view name, unsigned depth, struc
 		return FAIL_NONE;
 	}
 	if (S_ISDIR(s.st_mode)) {
-		if (ends_with(view_str(path), VIEW(".mbox")) && stat(inside, &s) == 0 && is_mbox(inside, &s)) {
+		if (folders_name_ends(view_str(path), VIEW(".mbox")) && stat(inside, &s) == 0 && is_mbox(inside, &s)) {
 			folders_add(out, name, inside);
 			return FAIL_NONE;
 		}
@@ -110,14 +95,14 @@ static enum fail walk(const char *path, struct view name, unsigned depth, struct
 
 static struct view name_of_file(const char *path)
 {
-	struct view whole = view_str(path), name = last_of(whole);
+	struct view whole = view_str(path), name = folders_last_name(whole);
 
 	if (view_starts(whole, VIEW("/var/mail/")) || view_starts(whole, VIEW("/var/spool/mail/")))
 		return VIEW("INBOX");
 	if (view_equal(name, VIEW("mbox")) && whole.len > name.len)
-		name = last_of(view_sub(whole, 0, whole.len - name.len));
-	if (!ends_with(name, VIEW(".mbox")))
-		name = last_of(whole);
+		name = folders_last_name(view_sub(whole, 0, whole.len - name.len));
+	if (!folders_name_ends(name, VIEW(".mbox")))
+		name = folders_last_name(whole);
 	return without_ending(name);
 }
 
@@ -129,9 +114,10 @@ enum fail mbox_find(const char *path, struct folders *out, struct failure *why)
 		return fail_errno(why, errno, "cannot open %s", path);
 	if (!S_ISDIR(s.st_mode)) {
 		folders_add(out, name_of_file(path), path);
+		out->at[out->n - 1].is_asked = true;
 		return FAIL_NONE;
 	}
-	if (ends_with(last_of(view_str(path)), VIEW(".mbox")))
-		return visit(path, without_ending(last_of(view_str(path))), 0, out, why);
+	if (folders_name_ends(folders_last_name(view_str(path)), VIEW(".mbox")))
+		return visit(path, without_ending(folders_last_name(view_str(path))), 0, out, why);
 	return walk(path, VIEW_NONE, 0, out, why);
 }

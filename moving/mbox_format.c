@@ -67,6 +67,7 @@ bool mbox_is_quoted(struct view line)
 
 static void read_status(struct mbox_notes *n, struct view value)
 {
+	n->has_flags = true;
 	if (view_find(value, 0, 'R') < value.len)
 		n->flags |= FLAG_SEEN;
 }
@@ -136,6 +137,7 @@ static void read_mozilla(struct mbox_notes *n, struct view value)
 
 	if (!view_hex(value, 0xffff, &bits))
 		return;
+	n->has_flags = true;
 	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
 		if (bits & known[i].bit)
 			n->flags |= known[i].flag;
@@ -159,18 +161,26 @@ static void read_date(struct mbox_notes *n, struct view value)
 		mail_date_read(value, &n->date);
 }
 
+static void read_labels(struct mbox_notes *n, struct view value)
+{
+	buf_clear(&n->labels);
+	buf_put(&n->labels, value);
+}
+
 static const struct known_field {
 	const char *name;
-	enum mbox_field kind;
 	void (*read)(struct mbox_notes *n, struct view value);
+	enum mbox_field kind;
+	bool of_takeout; /* elsewhere, it is the message's own */
 } known_fields[] = {
-	{ "Status", MBOX_FIELD_ADDED, read_status },         { "X-Status", MBOX_FIELD_ADDED, read_x_status },
-	{ "X-Keywords", MBOX_FIELD_ADDED, read_keywords },   { "X-UID", MBOX_FIELD_ADDED, read_uid },
-	{ "X-IMAPbase", MBOX_FIELD_ADDED, read_base },       { "X-IMAP", MBOX_FIELD_ADDED, read_internal },
-	{ "Content-Length", MBOX_FIELD_ADDED, read_length }, { "X-Mozilla-Status", MBOX_FIELD_ADDED, read_mozilla },
-	{ "X-Mozilla-Status2", MBOX_FIELD_ADDED, NULL },     { "X-Mozilla-Keys", MBOX_FIELD_ADDED, read_keywords },
-	{ "Received", MBOX_FIELD_READ, read_received },      { "Date", MBOX_FIELD_READ, read_date },
-	{ "Subject", MBOX_FIELD_READ, read_subject },
+	{ "Status", read_status, MBOX_FIELD_ADDED },         { "X-Status", read_x_status, MBOX_FIELD_ADDED },
+	{ "X-Keywords", read_keywords, MBOX_FIELD_ADDED },   { "X-UID", read_uid, MBOX_FIELD_ADDED },
+	{ "X-IMAPbase", read_base, MBOX_FIELD_ADDED },       { "X-IMAP", read_internal, MBOX_FIELD_ADDED },
+	{ "Content-Length", read_length, MBOX_FIELD_ADDED }, { "X-Mozilla-Status", read_mozilla, MBOX_FIELD_ADDED },
+	{ "X-Mozilla-Status2", NULL, MBOX_FIELD_ADDED },     { "X-Mozilla-Keys", read_keywords, MBOX_FIELD_ADDED },
+	{ "Received", read_received, MBOX_FIELD_READ },      { "Date", read_date, MBOX_FIELD_READ },
+	{ "Subject", read_subject, MBOX_FIELD_READ },        { "X-Gmail-Labels", read_labels, MBOX_FIELD_ADDED, true },
+	{ "X-GM-THRID", NULL, MBOX_FIELD_ADDED, true },
 };
 
 static const struct known_field *find_field(struct view name)
@@ -181,22 +191,36 @@ static const struct known_field *find_field(struct view name)
 	return NULL;
 }
 
-enum mbox_field mbox_field_kind(struct view line)
+static const struct known_field *find_line(struct view line)
 {
-	const struct known_field *known = find_field(view_trim(view_sub(line, 0, view_find(line, 0, ':'))));
+	return find_field(view_trim(view_sub(line, 0, view_find(line, 0, ':'))));
+}
 
-	return known ? known->kind : MBOX_FIELD_OTHER;
+enum mbox_field mbox_field_kind(struct view line, bool of_takeout)
+{
+	const struct known_field *known = find_line(line);
+
+	return known && (of_takeout || !known->of_takeout) ? known->kind : MBOX_FIELD_OTHER;
+}
+
+bool mbox_is_of_takeout(struct view line)
+{
+	const struct known_field *known = find_line(line);
+
+	return known && known->of_takeout;
 }
 
 void mbox_notes_init(struct mbox_notes *n)
 {
 	*n = (struct mbox_notes){ .length = UINT64_MAX, .date = INT64_MIN };
 	buf_init(&n->keywords, KEYWORDS_MESSAGE_MAX * (KEYWORD_LEN_MAX + 1));
+	buf_init(&n->labels, MIME_HEADER_MAX);
 }
 
 void mbox_notes_finish(struct mbox_notes *n)
 {
 	buf_finish(&n->keywords);
+	buf_finish(&n->labels);
 }
 
 void mbox_notes_read(struct mbox_notes *n, struct view fields)

@@ -29,10 +29,14 @@ enum mbox_field {
 	MBOX_FIELD_READ,  /* the same, and mbox_notes_read wants it   */
 	MBOX_FIELD_ADDED, /* is none of the message's; also wanted    */
 };
-enum mbox_field mbox_field_kind(struct view line);
+/* Google Takeout puts fields of its own before all others; elsewhere, fields of these names are the message's. */
+enum mbox_field mbox_field_kind(struct view line, bool of_takeout);
+/* Is the first line of a message such a field? */
+bool mbox_is_of_takeout(struct view line);
 
 struct mbox_notes {
 	unsigned flags;       /* of enum message_flag */
+	bool has_flags;       /* a field says that it has them, or that it has none */
 	struct buf keywords;  /* as keyword_put makes them */
 	bool is_expunged;     /* Thunderbird: deleted, but the file was not compacted since */
 	bool is_internal;     /* no message, but a place for what a server notes */
@@ -41,6 +45,7 @@ struct mbox_notes {
 	uint32_t last_uid;    /* … and the last one that was given */
 	uint64_t length;      /* octets of the body in the file; UINT64_MAX: not said */
 	int64_t date;         /* when it came or was written; INT64_MIN: not said */
+	struct buf labels;    /* of Google Takeout (gmail_labels.h) */
 };
 void mbox_notes_init(struct mbox_notes *n);
 void mbox_notes_finish(struct mbox_notes *n);

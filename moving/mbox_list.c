@@ -9,6 +9,8 @@
 #include <xxhash.h>
 
 #include "base/limits.h"
+#include "moving/gmail_labels.h"
+#include "moving/keywords.h"
 #include "moving/lines.h"
 #include "moving/mbox_format.h"
 
@@ -20,6 +22,8 @@
 /* The lines of a message, told apart. ------------------------------------------------------------------------------ */
 
 struct parts {
+	bool begun;            /* there was a line before */
+	bool of_takeout;       /* see mbox_field_kind */
 	bool in_body;          /* the line before was the empty one behind the header, or came later */
 	enum mbox_field field; /* the last that began */
 	XXH3_state_t *digest;
@@ -57,11 +61,14 @@ static void digest_line(struct parts *p, const struct line *line)
 /* Takes the next line.  False: it is part of a field that the message did not have when it came. */
 static bool parts_take(struct parts *p, const struct line *line)
 {
+	if (!p->begun)
+		p->of_takeout = mbox_is_of_takeout(line->text);
+	p->begun = true;
 	if (!p->in_body && line->begins && line->text.len == 0) {
 		p->in_body = true;
 		p->field = MBOX_FIELD_OTHER;
 	} else if (!p->in_body && line->begins && line->text.at[0] != ' ' && line->text.at[0] != '\t') {
-		p->field = mbox_field_kind(line->text);
+		p->field = mbox_field_kind(line->text, p->of_takeout);
 	}
 	if (p->field == MBOX_FIELD_ADDED)
 		return false;
@@ -152,6 +159,23 @@ static void add(struct mbox_list *l, const struct mbox_message *m)
 	l->at[l->n++] = *m;
 }
 
+/* Takes what the labels of Gmail say over. */
+static void take_labels(struct pass *p)
+{
+	struct gmail_place place;
+	struct view keywords;
+
+	if (!p->parts.of_takeout)
+		return;
+	gmail_place_init(&place);
+	gmail_place_read(&place, buf_view(&p->notes.labels));
+	p->notes.flags |= place.flags;
+	for (keywords = buf_view(&place.keywords); keywords.len > 0;)
+		keyword_put(&p->notes.keywords, view_cut(&keywords, ' '));
+	p->now.mailboxes = arena_copy(&p->list->arena, buf_view(&place.mailboxes));
+	gmail_place_finish(&place);
+}
+
 static void end_message(struct pass *p)
 {
 	struct mbox_message *m = &p->now;
@@ -170,9 +194,10 @@ static void end_message(struct pass *p)
 	m->uid = is_internal ? 0 : take_uid(p);
 	if (m->date == INT64_MIN)
 		m->date = p->notes.date;
+	take_labels(p);
 	m->flags = p->notes.flags;
 	m->keywords = arena_copy(&p->list->arena, buf_view(&p->notes.keywords));
-	parts_digest(&p->parts, m->digest);
+	parts_digest(&p->parts, m->name.digest);
 	if (m->len > 0 && !is_internal && !p->notes.is_expunged)
 		add(p->list, m);
 }
@@ -218,6 +243,11 @@ static enum fail take_lines(struct pass *p, struct lines *lines, struct failure 
 			begin_message(p, &line, date);
 		} else if (p->begun > 0) {
 			take_line(p, &line);
+		} else if (view_starts(line.text, VIEW("From ")) && view_find(line.text, 0, '\r') < line.text.len) {
+			return fail_with(
+				why, FAIL_REFUSED,
+				"%s has lines that end as on old Macs; to make another file: tr '\\r' '\\n' < OLD > NEW",
+				p->list->path);
 		} else if (line.text.len > 0) {
 			return fail_with(why, FAIL_REFUSED, "%s is no mbox: it does not begin with a line \"From …\"",
 					 p->list->path);
@@ -232,38 +262,15 @@ static enum fail take_lines(struct pass *p, struct lines *lines, struct failure 
 
 /* Names. ----------------------------------------------------------------------------------------------------------- */
 
-static int compare_digests(const void *a, const void *b)
-{
-	const struct mbox_message *x = *(struct mbox_message *const *)a, *y = *(struct mbox_message *const *)b;
-	int order = memcmp(x->digest, y->digest, sizeof(x->digest));
-
-	return order ? order : (x > y) - (x < y);
-}
-
-/* A message is named by what it says, since its place changes; equal ones are numbered. */
+/* A message is named by what it says, since its place changes. */
 static void name_messages(struct mbox_list *l)
 {
-	struct mbox_message **sorted = mem_array(l->n + 1, sizeof(struct mbox_message *));
-	unsigned number = 1;
-	struct buf key;
+	struct digest_key **names = mem_array(l->n + 1, sizeof(*names));
 
-	buf_init(&key, 64);
 	for (size_t i = 0; i < l->n; i++)
-		sorted[i] = &l->at[i];
-	qsort(sorted, l->n, sizeof(struct mbox_message *), compare_digests);
-	for (size_t i = 0; i < l->n; i++) {
-		const uint64_t *digest = sorted[i]->digest;
-		bool again = i > 0 && memcmp(digest, sorted[i - 1]->digest, sizeof(sorted[i]->digest)) == 0;
-
-		number = again ? number + 1 : 1;
-		buf_clear(&key);
-		buf_printf(&key, "%016" PRIx64 "%016" PRIx64, digest[0], digest[1]);
-		if (again)
-			buf_printf(&key, ".%u", number);
-		sorted[i]->key = arena_copy(&l->arena, buf_view(&key));
-	}
-	buf_finish(&key);
-	mem_free(sorted);
+		names[i] = &l->at[i].name;
+	digest_keys_give(names, l->n, &l->arena);
+	mem_free(names);
 }
 
 /* The whole. ------------------------------------------------------------------------------------------------------- */
@@ -375,7 +382,7 @@ enum fail mbox_list_message(const struct mbox_list *l, const struct mbox_message
 	else if (!buf_fits(out))
 		f = fail_with(why, FAIL_REFUSED, "%s: the message at %" PRIu64 " is longer than %zu octets", l->path,
 			      m->at, out->max);
-	else if (memcmp(digest, m->digest, sizeof(digest)) != 0)
+	else if (memcmp(digest, m->name.digest, sizeof(digest)) != 0)
 		f = fail_with(why, FAIL_CONFLICT,
 			      "%s: the message at %" PRIu64 " was changed meanwhile; import it again", l->path, m->at);
 	lines_finish(&lines);

@@ -8,15 +8,16 @@
 #include "base/buf.h"
 #include "base/fail.h"
 #include "base/mem.h"
+#include "moving/digest_key.h"
 
 struct mbox_message {
-	uint64_t at, len;   /* in the file: from its header on, without From_ line and the empty line at the end */
-	uint64_t digest[2]; /* XXH3-128 of its lines, without the fields that mail programs add */
-	uint32_t uid;       /* 0: none */
+	uint64_t at, len;       /* in the file: from its header on, without From_ line and the empty line at the end */
+	struct digest_key name; /* by its lines, without the fields that mail programs add */
+	uint32_t uid;           /* 0: none */
 	int64_t date;
 	unsigned flags;
 	struct view keywords;
-	struct view key;
+	struct view mailboxes; /* where Google Takeout says that it belongs, a line each; no octets: not of Takeout */
 };
 
 struct mbox_list {

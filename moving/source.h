@@ -24,6 +24,7 @@ struct moving_mailbox {
 	bool subscribed;         /* of a source that does not know, all are                             */
 	uint64_t messages;       /* moving_next_message gives so many, unless some vanish meanwhile     */
 	struct view note;        /* what a person should know, as why UIDs are not kept; mostly nothing */
+	bool is_asked;           /* the path that was opened is this mailbox, and not something around it */
 };
 
 struct moving_message {
@@ -67,8 +68,12 @@ void moving_close(struct moving_source **s); /* takes NULL */
 /* The Maildir of a person in any layout, or the home that contains it.  FAIL_NOTFOUND: there is none. */
 FAIL_CHECK enum fail moving_open_maildir(const char *path, struct moving_source **out, struct failure *why);
 /* One or more files of mbox format, or folders of them.  A file in /var/mail is INBOX, any other has the name of its
- * file. FAIL_NOTFOUND: one of them is not there.  FAIL_REFUSED: it is no mbox. */
+ * file; but what Google Takeout wrote comes into the mailboxes that its labels name.  FAIL_NOTFOUND: one of them is not
+ * there.  FAIL_REFUSED: it is no mbox. */
 FAIL_CHECK enum fail moving_open_mbox(const char *const *paths, size_t n, struct moving_source **out,
 				      struct failure *why);
+/* A folder of messages that have a file each; folders in it are mailboxes, too (eml_find.h).  FAIL_NOTFOUND: it is not
+ * there, or has no message.  FAIL_REFUSED: it is no folder. */
+FAIL_CHECK enum fail moving_open_eml(const char *path, struct moving_source **out, struct failure *why);
 
 #endif

@@ -41,3 +41,38 @@ CURL *curl_handle(CURL *old, const char *ca_file)
 		(void)curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, trust_machine);
 	return curl;
 }
+
+/* Less than `n`: libcurl ends the transfer. */
+static size_t take(char *at, size_t unused, size_t n, void *to)
+{
+	struct buf *body = to;
+
+	(void)unused; /* 1 */
+	buf_put(body, view_of(at, n));
+	return buf_fits(body) ? n : 0;
+}
+
+void curl_handle_answer(CURL *curl, struct buf *body)
+{
+	(void)curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take);
+	(void)curl_easy_setopt(curl, CURLOPT_WRITEDATA, body);
+}
+
+/* Other than 0: libcurl ends the transfer. */
+static int look_up(void *ctx, curl_off_t to_come, curl_off_t came, curl_off_t to_go, curl_off_t went)
+{
+	const struct curl_patience *p = ctx;
+
+	(void)to_come;
+	(void)came;
+	(void)to_go;
+	(void)went;
+	return p->is_vain && p->is_vain(p->ctx);
+}
+
+void curl_handle_patience(CURL *curl, struct curl_patience *p)
+{
+	(void)curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
+	(void)curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, look_up);
+	(void)curl_easy_setopt(curl, CURLOPT_XFERINFODATA, p);
+}

@@ -5,28 +5,6 @@
 
 #include "base/banned.h"
 
-/* Less than `n`: libcurl ends the transfer. */
-static size_t take(char *at, size_t unused, size_t n, void *to)
-{
-	struct buf *body = to;
-
-	(void)unused; /* 1 */
-	buf_put(body, view_of(at, n));
-	return buf_fits(body) ? n : 0;
-}
-
-/* Other than 0: libcurl ends the transfer. */
-static int look_up(void *ctx, curl_off_t to_come, curl_off_t came, curl_off_t to_go, curl_off_t went)
-{
-	const struct fetch *f = ctx;
-
-	(void)to_come;
-	(void)came;
-	(void)to_go;
-	(void)went;
-	return f->is_vain(f->ctx);
-}
-
 static struct curl_slist *places_of(const struct fetch *f)
 {
 	struct buf entry;
@@ -59,7 +37,7 @@ bool fetch_takes(const char *url, bool here)
 	return view_starts(view_str(url), VIEW("https://")) || (here && is_here(url));
 }
 
-static CURL *prepare(const struct fetch *f, struct buf *body, char *words)
+static CURL *prepare(const struct fetch *f, struct curl_patience *patience, struct buf *body, char *words)
 {
 	CURL *curl = curl_handle(NULL, f->ca_file);
 
@@ -72,14 +50,9 @@ static CURL *prepare(const struct fetch *f, struct buf *body, char *words)
 		(void)curl_easy_setopt(curl, CURLOPT_HTTPAUTH, (long)CURLAUTH_BASIC);
 		(void)curl_easy_setopt(curl, CURLOPT_USERPWD, f->credentials);
 	}
-	if (f->is_vain) {
-		(void)curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
-		(void)curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, look_up);
-		(void)curl_easy_setopt(curl, CURLOPT_XFERINFODATA, f);
-	}
+	curl_handle_patience(curl, patience);
 	(void)curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)FETCH_PATIENCE_MS);
-	(void)curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take);
-	(void)curl_easy_setopt(curl, CURLOPT_WRITEDATA, body);
+	curl_handle_answer(curl, body);
 	return curl;
 }
 
@@ -115,6 +88,7 @@ static enum fail judge(CURL *curl, CURLcode code, const char *words, const struc
 
 enum fail fetch_text(const struct fetch *f, struct buf *out, struct failure *why)
 {
+	struct curl_patience patience = { f->is_vain, f->ctx };
 	char words[CURL_ERROR_SIZE] = "";
 	struct curl_slist *places;
 	struct buf body;
@@ -122,7 +96,7 @@ enum fail fetch_text(const struct fetch *f, struct buf *out, struct failure *why
 	enum fail result;
 
 	buf_init(&body, out->max - out->len);
-	curl = prepare(f, &body, words);
+	curl = prepare(f, &patience, &body, words);
 	places = places_of(f);
 	(void)curl_easy_setopt(curl, CURLOPT_RESOLVE, places);
 	result = judge(curl, curl_easy_perform(curl), words, f, &body, why);

@@ -4,10 +4,13 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
+#include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/mem.h"
@@ -29,8 +32,31 @@ const char *tls_library_words(void)
 
 /* Contexts. -------------------------------------------------------------------------------------------------------- */
 
+static int choose_protocol(SSL *ssl, const unsigned char **out, unsigned char *out_len, const unsigned char *asked,
+			   unsigned int asked_len, void *ctx)
+{
+	const struct tls *tls = SSL_get_app_data(ssl);
+	unsigned char *chosen;
+
+	(void)ctx;
+	if (!tls || !tls->offers)
+		return SSL_TLSEXT_ERR_NOACK;
+	if (tls->proves) {
+		*out = (const unsigned char *)TLS_PROOF_PROTOCOL;
+		*out_len = sizeof(TLS_PROOF_PROTOCOL) - 1;
+		return SSL_TLSEXT_ERR_OK;
+	}
+	if (SSL_select_next_proto(&chosen, out_len, (const unsigned char *)tls->offers,
+				  (unsigned int)strlen(tls->offers), asked, asked_len) != OPENSSL_NPN_NEGOTIATED)
+		return SSL_TLSEXT_ERR_ALERT_FATAL;
+	*out = chosen;
+	return SSL_TLSEXT_ERR_OK;
+}
+
 static void set_up(SSL_CTX *ctx)
 {
+	SSL_CTX_set_client_hello_cb(ctx, tls_prove_hello, NULL);
+	SSL_CTX_set_alpn_select_cb(ctx, choose_protocol, NULL);
 	(void)SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION);
 	(void)SSL_CTX_set_cipher_list(ctx, CIPHERS_TLS12);
 	(void)SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION |
@@ -108,7 +134,49 @@ void tls_context_unref(struct tls_context **at)
 	mem_free(ctx);
 }
 
+int64_t tls_unix_of(const ASN1_TIME *t)
+{
+	struct tm tm = { 0 };
+
+	return ASN1_TIME_to_tm(t, &tm) == 1 ? (int64_t)timegm(&tm) : 0;
+}
+
+enum fail tls_context_check_end(const struct tls_context *ctx, int64_t now_s, struct failure *why)
+{
+	const X509 *x = SSL_CTX_get0_certificate(ctx->ctx);
+	int64_t began = x ? tls_unix_of(X509_get0_notBefore(x)) : 0, end = x ? tls_unix_of(X509_get0_notAfter(x)) : 0;
+	int64_t soon = (end - began) / 6;
+	time_t at = (time_t)end;
+	struct tm tm = { .tm_mday = 1 };
+	char day[16] = "";
+
+	if (soon > TLS_END_SOON_S)
+		soon = TLS_END_SOON_S;
+	if (end == 0 || now_s < end - soon)
+		return FAIL_NONE;
+	(void)gmtime_r(&at, &tm);
+	(void)strftime(day, sizeof(day), "%Y-%m-%d", &tm);
+	return fail_with(why, FAIL_LATER, "the TLS certificate of this node %s on %s%s", now_s < end ? "ends" : "ended", day,
+			 now_s < end ? "" : ", so mail programs warn of it or do not connect");
+}
+
+bool tls_context_names(const struct tls_context *ctx, struct view host)
+{
+	X509 *x = SSL_CTX_get0_certificate(ctx->ctx);
+
+	return x && host.len > 0 &&
+	       X509_check_host(x, (const char *)host.at, host.len, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, NULL) == 1;
+}
+
 /* A certificate of our own. ---------------------------------------------------------------------------------------- */
+
+static bool add_extension(X509 *x, X509_EXTENSION *e)
+{
+	bool good = e && X509_add_ext(x, e, -1) == 1;
+
+	X509_EXTENSION_free(e);
+	return good;
+}
 
 /* Names the certificate: subject, issuer, subjectAltName, and that it is no authority. */
 static bool name_certificate(X509 *x, const char *name)
@@ -132,12 +200,8 @@ static bool name_certificate(X509 *x, const char *name)
 		{ NID_key_usage, "critical,digitalSignature" },
 		{ NID_ext_key_usage, "serverAuth" },
 	};
-	for (unsigned i = 0; good && i < sizeof(extensions) / sizeof(extensions[0]); i++) {
-		X509_EXTENSION *e = X509V3_EXT_conf_nid(NULL, NULL, extensions[i].nid, extensions[i].value);
-
-		good = e && X509_add_ext(x, e, -1) == 1;
-		X509_EXTENSION_free(e);
-	}
+	for (unsigned i = 0; good && i < sizeof(extensions) / sizeof(extensions[0]); i++)
+		good = add_extension(x, X509V3_EXT_conf_nid(NULL, NULL, extensions[i].nid, extensions[i].value));
 	return good;
 }
 
@@ -151,14 +215,15 @@ static bool set_serial(X509 *x)
 	return good;
 }
 
-static X509 *sign_certificate(const char *name, EVP_PKEY *key)
+X509 *tls_sign_certificate(const char *name, EVP_PKEY *key, const char *proof)
 {
 	X509 *x = X509_new();
 
 	if (x && X509_set_version(x, X509_VERSION_3) == 1 && set_serial(x) &&
 	    X509_gmtime_adj(X509_getm_notBefore(x), -86400) && /* clocks differ */
 	    X509_time_adj_ex(X509_getm_notAfter(x), CERTIFICATE_DAYS, 0, NULL) && X509_set_pubkey(x, key) == 1 &&
-	    name_certificate(x, name) && X509_sign(x, key, EVP_sha256()) > 0)
+	    name_certificate(x, name) &&
+	    (!proof || add_extension(x, X509V3_EXT_conf(NULL, NULL, "1.3.6.1.5.5.7.1.31", proof))) && X509_sign(x, key, EVP_sha256()) > 0)
 		return x;
 	X509_free(x);
 	return NULL;
@@ -199,7 +264,7 @@ static int write_certificate(FILE *file, void *certificate)
 enum fail tls_make_certificate(const char *name, const char *certificate, const char *key, struct failure *why)
 {
 	EVP_PKEY *pkey = EVP_EC_gen("P-256");
-	X509 *x = pkey ? sign_certificate(name, pkey) : NULL;
+	X509 *x = pkey ? tls_sign_certificate(name, pkey, NULL) : NULL;
 	enum fail f;
 
 	if (!x)
@@ -216,6 +281,47 @@ enum fail tls_make_certificate(const char *name, const char *certificate, const 
 	return f;
 }
 
+/* Puts it in the place of the old one, whose owner it gets. */
+static enum fail replace_certificate(const char *path, X509 *x, struct failure *why)
+{
+	char fresh[PATH_MAX];
+	struct stat old;
+	enum fail f;
+
+	if (snprintf(fresh, sizeof(fresh), "%s.new", path) >= (int)sizeof(fresh))
+		return fail_errno(why, ENAMETOOLONG, "cannot write %s", path);
+	(void)unlink(fresh); /* of a start that was broken off */
+	f = write_new(fresh, 0644, write_certificate, x, why);
+	if (f == FAIL_NONE &&
+	    (stat(path, &old) < 0 || (geteuid() == 0 && chown(fresh, old.st_uid, old.st_gid) < 0) || rename(fresh, path) < 0))
+		f = fail_errno(why, errno, "cannot write %s", path);
+	return f;
+}
+
+enum fail tls_rename_certificate(const char *name, const char *certificate, const char *key, struct failure *why)
+{
+	FILE *certificate_file = fopen(certificate, "re"), *key_file = fopen(key, "re");
+	X509 *was = certificate_file ? PEM_read_X509(certificate_file, NULL, NULL, NULL) : NULL, *is = NULL;
+	EVP_PKEY *pkey = key_file ? PEM_read_PrivateKey(key_file, NULL, NULL, NULL) : NULL;
+	enum fail f = FAIL_NONE;
+
+	if (was && pkey && X509_check_private_key(was, pkey) == 1 && X509_self_signed(was, 1) == 1 &&
+	    X509_check_host(was, name, 0, 0, NULL) != 1) {
+		is = tls_sign_certificate(name, pkey, NULL);
+		f = is ? replace_certificate(certificate, is, why)
+		       : fail_with(why, FAIL_LATER, "cannot make a certificate: %s", tls_library_words());
+	}
+	ERR_clear_error();
+	X509_free(was);
+	X509_free(is);
+	EVP_PKEY_free(pkey);
+	if (certificate_file)
+		(void)fclose(certificate_file);
+	if (key_file)
+		(void)fclose(key_file);
+	return f;
+}
+
 /* Connections. ----------------------------------------------------------------------------------------------------- */
 
 struct tls *tls_create(struct tls_context *ctx, int fd)
@@ -228,6 +334,12 @@ struct tls *tls_create(struct tls_context *ctx, int fd)
 	SSL_set_accept_state(tls->ssl);
 	tls->context = tls_context_ref(ctx);
 	return tls;
+}
+
+void tls_offer(struct tls *tls, const char *protocols)
+{
+	tls->offers = protocols;
+	(void)SSL_set_app_data(tls->ssl, tls);
 }
 
 void tls_destroy(struct tls **at)

@@ -21,6 +21,24 @@ FAIL_CHECK enum fail tls_context_load(const char *certificate, const char *key, 
 struct tls_context *tls_context_ref(struct tls_context *ctx);
 void tls_context_unref(struct tls_context **ctx);
 
+/* Is its certificate valid, and for a while yet?  FAIL_LATER: it ended, or ends within TLS_END_SOON_S or the last sixth of its
+ * time, by when others have renewed theirs; says on which day. */
+#define TLS_END_SOON_S (14 * 86400)
+FAIL_CHECK enum fail tls_context_check_end(const struct tls_context *ctx, int64_t now_s, struct failure *why);
+
+/* Is its certificate for that host, as clients judge it (RFC 6125)? */
+bool tls_context_names(const struct tls_context *ctx, struct view host);
+
+struct tls_about {
+	int64_t begins, ends; /* unix time */
+	bool self_signed;     /* nobody else vouches for it */
+	struct buf issuer;    /* who does, in UTF-8 */
+	struct buf hosts;     /* that it is for, each with "\n" */
+};
+
+/* Describes its certificate.  Appends to the bufs, which the caller has initialised. */
+void tls_context_describe(const struct tls_context *ctx, struct tls_about *out);
+
 #define TLSA_KEY_LEN 35u /* octets: 3 1 1 and a SHA-256 */
 
 /* Writes the data of the TLSA record for its certificate: 3 1 1, and the SHA-256 of the key (RFC 7672 3.1.1). */
@@ -32,6 +50,9 @@ bool tls_context_fits(const struct tls_context *ctx, struct view tlsa);
  * FAIL_EXISTS: one of the files is there; nothing was overwritten.  Blocks on disk. */
 FAIL_CHECK enum fail tls_make_certificate(const char *name, const char *certificate, const char *key,
 					  struct failure *why);
+/* If it was made so, but for another name, makes it again for this one, with the same key.  Any other stays.  Blocks on disk. */
+FAIL_CHECK enum fail tls_rename_certificate(const char *name, const char *certificate, const char *key,
+					    struct failure *why);
 
 struct tls;
 
@@ -45,6 +66,23 @@ enum tls_result {
 
 /* Takes a reference to the context.  `fd` is non-blocking and stays the caller's. */
 struct tls *tls_create(struct tls_context *ctx, int fd);
+
+#define TLS_HTTP "\x02h2\x08http/1.1\x08http/1.0"
+/* Before the handshake: has the client choose one of these protocols, the first that it knows (ALPN, RFC 7301), each with
+ * an octet before it that says how long it is.  A client that names others only is refused: it wants another service.
+ * `protocols` must outlive `tls`. */
+void tls_offer(struct tls *tls, const char *protocols);
+
+#define TLS_PROOF_LEN 32u /* octets: a SHA-256 */
+/* Shows an authority that a name leads here (RFC 8737). */
+struct tls_prover {
+	/* The digest that it wants to see for that name. False: none. Must not block. */
+	bool (*find)(void *ctx, struct view name, uint8_t digest[TLS_PROOF_LEN]);
+	void *ctx;
+};
+/* After tls_offer, before the handshake: a client that asks for the protocol acme-tls/1 gets a certificate with the digest for
+ * the name that it asks for. `prover` must outlive `tls`. */
+void tls_prove(struct tls *tls, const struct tls_prover *prover);
 
 /* A context for servers that we dial.  Reads the machine's list of CAs from disk. */
 struct tls_context *tls_dial_context(void);

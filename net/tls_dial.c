@@ -2,6 +2,7 @@
 #include <arpa/inet.h>
 #include <assert.h>
 #include <openssl/x509v3.h>
+#include <pthread.h>
 
 #include "base/mem.h"
 #include "net/tls_state.h"
@@ -114,22 +115,42 @@ static int explain(int good, X509_STORE_CTX *store)
 
 /* Who must it be? -------------------------------------------------------------------------------------------------- */
 
+/* The authorities that this machine trusts, in tls_context.extra: they are read when the first server has to be one of
+ * theirs, as that takes longer than all else that a node does when it starts. */
+struct authorities {
+	pthread_mutex_t lock;
+	bool are_read;
+};
+
+static void read_authorities(struct tls_context *ctx)
+{
+	struct authorities *a = ctx->extra;
+
+	pthread_mutex_lock(&a->lock);
+	if (!a->are_read)
+		(void)SSL_CTX_set_default_verify_paths(ctx->ctx);
+	a->are_read = true;
+	pthread_mutex_unlock(&a->lock);
+}
+
 struct tls_context *tls_dial_context(void)
 {
 	struct tls_context *made = mem_zalloc(sizeof(*made));
+	struct authorities *a = mem_zalloc(sizeof(*a));
 	SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
 
 	/* All of it is known to the library: only without memory does it fail (base/fail.h). */
 	if (!ctx || SSL_CTX_dane_enable(ctx) <= 0 || SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION) != 1)
 		abort();
-	(void)SSL_CTX_set_default_verify_paths(ctx);
 	(void)SSL_CTX_dane_set_flags(ctx, DANE_FLAG_NO_DANE_EE_NAMECHECKS); /* RFC 7672 3.1.1 */
 	(void)SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_IGNORE_UNEXPECTED_EOF);
 	(void)SSL_CTX_set_mode(ctx, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
 					    SSL_MODE_RELEASE_BUFFERS);
 	(void)SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);
+	pthread_mutex_init(&a->lock, NULL);
 	made->refs = 1;
 	made->ctx = ctx;
+	made->extra = a;
 	return made;
 }
 
@@ -141,8 +162,9 @@ static void take_any(SSL *ssl)
 	(void)SSL_set_options(ssl, SSL_OP_LEGACY_SERVER_CONNECT);
 }
 
-static void demand_name(SSL *ssl, const char *name)
+static void demand_name(struct tls_context *ctx, SSL *ssl, const char *name)
 {
+	read_authorities(ctx);
 	SSL_set_verify(ssl, SSL_VERIFY_PEER, explain);
 	SSL_set_hostflags(ssl, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
 	if (SSL_set1_host(ssl, name) != 1)
@@ -155,11 +177,11 @@ static bool add_tlsa(SSL *ssl, struct view data)
 	       SSL_dane_tlsa_add(ssl, data.at[0], data.at[1], data.at[2], data.at + 3, data.len - 3) > 0;
 }
 
-static void demand_dane(SSL *ssl, const char *name, const struct tls_demand *d)
+static void demand_dane(struct tls_context *ctx, SSL *ssl, const char *name, const struct tls_demand *d)
 {
 	bool usable = false;
 
-	demand_name(ssl, name);
+	demand_name(ctx, ssl, name);
 	if (SSL_dane_enable(ssl, name) <= 0)
 		abort();
 	for (size_t i = 0; i < d->n_tlsa; i++)
@@ -206,8 +228,8 @@ struct tls *tls_dial(struct tls_context *ctx, int fd, const struct tls_demand *d
 	if (d->trust == TLS_ANY)
 		take_any(tls->ssl);
 	else if (d->trust == TLS_NAMED)
-		demand_name(tls->ssl, made->name);
+		demand_name(ctx, tls->ssl, made->name);
 	else
-		demand_dane(tls->ssl, made->name, d);
+		demand_dane(ctx, tls->ssl, made->name, d);
 	return tls;
 }

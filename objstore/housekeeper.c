@@ -19,18 +19,29 @@
 #define QUIET_S       1
 #define FULL_MAX      8u
 #define SWEEP_S       30
+#define TELL_AGAIN_S  3600
 #define SWEEP_SHORT_S 1
 #define SWEEP_REST    20 /* a sweep is followed by a pause of so many times its processor time: on a busy machine it mostly waits */
 
+static int64_t now_s(void)
+{
+	return clock_steady_us(clock_system()) / 1000000;
+}
+
+/* It is tried again for each message that finds no room.  On a disk that is nearly full it fails, works and fails again each
+ * second for as long as mail comes in, which nobody wants to read. */
 static void keep_spare(struct objstore *s)
 {
 	static const struct spare_want mail = { .mail = true };
+	int64_t now = now_s() + 1;
 	struct failure why;
-	bool failed = spares_make(&s->journal, &mail, &why) != FAIL_NONE;
 
-	if (failed && !s->spares.failing && !__atomic_load_n(&s->journal.closing, __ATOMIC_RELAXED))
-		log_say(LOG_WARN, "no-spare-segment", "error", why.text, NULL);
-	s->spares.failing = failed; /* it is tried again for each message that finds no room */
+	if (spares_make(&s->journal, &mail, &why) == FAIL_NONE || __atomic_load_n(&s->journal.closing, __ATOMIC_RELAXED) ||
+	    (s->spares.told_s && now - s->spares.told_s < TELL_AGAIN_S))
+		return;
+	s->spares.told_s = now;
+	log_say(LOG_WARN, "no-spare-segment", "error", why.text, "meaning",
+		"the disk is nearly full; when it is, no new mail is accepted", NULL);
 }
 
 /* One at once, the others ahead of need: writing zeros while mail comes in takes half of the disk from it. */
@@ -86,11 +97,6 @@ static int64_t worked_ms(void)
 
 	clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
 	return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
-}
-
-static int64_t now_s(void)
-{
-	return clock_steady_us(clock_system()) / 1000000;
 }
 
 static bool wait_until_due(struct housekeeper *k)

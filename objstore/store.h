@@ -33,7 +33,7 @@ struct housekeeper {
 	bool ending, due;
 	int64_t sweep_s; /* steady: when it looks for what was deleted; 0: there is no need */
 	int64_t rests_s; /* steady: not before that */
-	bool failing; /* its work's own: it is said once */
+	int64_t told_s; /* its work's own, steady: when a lack of them was last said; 0: never */
 };
 
 struct objstore {

@@ -41,11 +41,17 @@ static bool is_safe(const struct pop_session *s, size_t mechanism)
 	return pop_takes_passwords(s) || !mechanisms[mechanism].takes_password;
 }
 
+/* Programs that are told to use SCRAM-SHA-256-PLUS find it all the same (see smtpd/auth.c). */
+static bool is_offered(const struct pop_session *s, size_t mechanism)
+{
+	return is_safe(s, mechanism) && !mechanisms[mechanism].binds;
+}
+
 void pop_put_mechanisms(const struct pop_session *s, const char *before, const char *after, struct buf *out)
 {
 	buf_puts(out, before);
 	for (size_t i = 0; i < N_MECHANISMS; i++)
-		if (is_safe(s, i))
+		if (is_offered(s, i))
 			buf_printf(out, " %s", mechanisms[i].name);
 	buf_puts(out, after);
 }
@@ -235,7 +241,7 @@ static enum pop_run list_mechanisms(struct pop_session *s, struct buf *out)
 {
 	(void)pop_ok(s, out, "these are the mechanisms");
 	for (size_t i = 0; i < N_MECHANISMS; i++)
-		if (is_safe(s, i))
+		if (is_offered(s, i))
 			buf_printf(out, "%s\r\n", mechanisms[i].name);
 	buf_puts(out, ".\r\n");
 	return POP_DONE;
@@ -261,9 +267,9 @@ enum pop_run pop_run_auth(struct pop_session *s, struct buf *out)
 	s->auth = a = mem_zalloc(sizeof(*a));
 	buf_init(&a->response, SASL_MESSAGE_MAX);
 	buf_init(&a->challenge, SASL_MESSAGE_MAX);
-	if (binds(s))
+	if (mechanisms[i].binds)
 		s->host->channel(s->host, &channel);
-	known = sasl_begin(&a->sasl, name, binds(s) ? &channel : NULL, s->rng);
+	known = sasl_begin(&a->sasl, name, mechanisms[i].binds ? &channel : NULL, s->rng);
 	assert(known); /* all of the table are */
 	if (initial.len == 0)
 		return challenge(s, out);

@@ -8,10 +8,19 @@
 
 #include "base/banned.h"
 
+/* A message with a UID that this session has not seen. */
+struct young {
+	struct guid guid;
+	uint32_t uid; /* 0: it is noted below */
+};
+
 struct pop_leaving {
 	struct mailbox *newest;
 	uint32_t *uids;
-	size_t n, kept; /* kept: those that have no UID at the moment, and cannot be named */
+	size_t n, kept;      /* kept: those that have no UID at the moment, and cannot be named */
+	struct young *young; /* in order of guid, once they are known */
+	size_t n_young, room_young;
+	bool knows_young;
 };
 
 void pop_leaving_end(struct pop_session *s)
@@ -23,6 +32,7 @@ void pop_leaving_end(struct pop_session *s)
 	s->leaving = NULL;
 	mailbox_unref(&l->newest);
 	mem_free(l->uids);
+	mem_free(l->young);
 	mem_free(l);
 }
 
@@ -95,12 +105,62 @@ static enum pop_run submit(struct pop_session *s)
 	return POP_WAIT;
 }
 
-static bool is_noted(const struct pop_leaving *l, uint32_t uid)
+static int compare_young(const void *a, const void *b)
 {
-	for (size_t i = 0; i < l->n; i++)
-		if (l->uids[i] == uid)
-			return true;
-	return false;
+	const struct young *x = a, *y = b;
+	int order = memcmp(x->guid.at, y->guid.at, sizeof(x->guid.at));
+
+	return order ? order : compare_uids(&x->uid, &y->uid);
+}
+
+static enum fail list_young(struct pop_session *s, struct failure *why)
+{
+	struct source *source = s->host->source(s->host);
+	struct pop_leaving *l = s->leaving;
+	struct mailbox_cursor c;
+	struct message m;
+	enum fail f;
+
+	if (l->knows_young)
+		return FAIL_NONE;
+	l->n_young = 0;
+	mailbox_seek_uid(l->newest, mailbox_info(s->maildrop.mailbox)->uidnext, &c);
+	while ((f = mailbox_next(&c, source, &m, NULL, why)) == FAIL_NONE) {
+		if (l->n_young == l->room_young) {
+			l->room_young = l->room_young ? 2 * l->room_young : 64;
+			l->young = mem_grow(l->young, l->room_young, sizeof(l->young[0]));
+		}
+		l->young[l->n_young++] = (struct young){ m.guid, m.uid };
+	}
+	if (f != FAIL_NOTFOUND)
+		return f;
+	if (l->n_young > 0)
+		qsort(l->young, l->n_young, sizeof(l->young[0]), compare_young);
+	l->knows_young = true;
+	return FAIL_NONE;
+}
+
+/* Of two messages with one guid, each has its own UID.  0: there is none, or all are noted. */
+static uint32_t take_young(struct pop_leaving *l, const struct guid *guid)
+{
+	size_t from = 0, to = l->n_young;
+	uint32_t uid;
+
+	while (from < to) {
+		size_t middle = from + (to - from) / 2;
+
+		if (memcmp(l->young[middle].guid.at, guid->at, sizeof(guid->at)) < 0)
+			from = middle + 1;
+		else
+			to = middle;
+	}
+	while (from < l->n_young && guid_equal(&l->young[from].guid, guid) && l->young[from].uid == 0)
+		from++;
+	if (from == l->n_young || !guid_equal(&l->young[from].guid, guid))
+		return 0;
+	uid = l->young[from].uid;
+	l->young[from].uid = 0;
+	return uid;
 }
 
 /* The UID that a message of the session's state has now; 0: none at the moment.  FAIL_NOTFOUND: it is gone. */
@@ -120,13 +180,16 @@ static enum fail find_uid(struct pop_session *s, const struct message *m, uint32
 		*out = 0; /* INBOX has become part of another one */
 		return FAIL_NONE;
 	}
-	/* docs/merge.md, J3: another one is past all that this node has shown.  Of two messages with one guid, each has
-	 * its own. */
-	*out = mailbox_info(s->maildrop.mailbox)->uidnext - 1;
-	do
-		f = mailbox_uid_of(newest, source, &m->guid, *out + 1, out, why);
-	while (f == FAIL_NONE && *out > 0 && is_noted(s->leaving, *out));
-	return f;
+	/* From there on there are no messages: this finds only those that wait for a UID, which is 0 then. */
+	f = mailbox_uid_of(newest, source, &m->guid, mailbox_info(newest)->uidnext, out, why);
+	if (f != FAIL_NOTFOUND)
+		return f;
+	/* docs/merge.md, J3: another UID is past all that this node has shown. */
+	f = list_young(s, why);
+	if (f != FAIL_NONE)
+		return f;
+	*out = take_young(s->leaving, &m->guid);
+	return *out ? FAIL_NONE : fail_with(why, FAIL_NOTFOUND, "the message is gone");
 }
 
 /* Notes the UID of a message that is marked. */

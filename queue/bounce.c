@@ -49,7 +49,7 @@ static bool is_news(const struct queue_entry *e, const struct queue_recipient *r
 		return r->state == QUEUE_FAILED && !r->told_end && notify & NOTIFY_FAILURE;
 	case BOUNCE_LATE:
 		return r->state == QUEUE_WAITS && !r->told_late && r->tries > 0 && notify & NOTIFY_DELAY &&
-		       now_s - e->created >= QUEUE_LATE_S;
+		       now_s - queue_since(e) >= QUEUE_LATE_S;
 	case BOUNCE_SENT:
 		return r->state == QUEUE_SENT && queue_is_untold(r);
 	case BOUNCE_RECALLED:
@@ -173,7 +173,7 @@ static bool is_here(const struct queue_recipient *r)
 static bool is_expired(const struct bounce *b, const struct answer *a)
 {
 	return b->kind == BOUNCE_FAILED && a->code < 500 && !view_starts(a->status, VIEW("5")) &&
-	       queue_has_ended(b->entry->created, b->now_s);
+	       b->now_s - queue_since(b->entry) >= QUEUE_END_S;
 }
 
 /* About what its sender took back; such a note has no story of each recipient. */
@@ -209,7 +209,7 @@ static void put_opening(const struct bounce *b, struct buf *out)
 		buf_puts(out, " was taken back in time.  It has not gone out to:\r\n");
 	} else {
 		buf_puts(out, " is late.  You need not do anything: it is tried again and again,\r\nuntil ");
-		bounce_put_date(out, b->entry->created + QUEUE_END_S);
+		bounce_put_date(out, queue_since(b->entry) + QUEUE_END_S);
 		buf_puts(out, " UTC.  If it fails then, you get another message.\r\n\r\nIt waits for:\r\n");
 	}
 }
@@ -323,7 +323,7 @@ static void put_recipient(const struct bounce *b, const struct queue_recipient *
 	}
 	if (b->kind == BOUNCE_LATE) {
 		buf_puts(out, "Will-Retry-Until: ");
-		bounce_put_date(out, b->entry->created + QUEUE_END_S);
+		bounce_put_date(out, queue_since(b->entry) + QUEUE_END_S);
 		buf_puts(out, " +0000\r\n");
 	}
 }

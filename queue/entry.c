@@ -12,6 +12,9 @@
  *     filed yes                                        or the id of the copy's octets, if a node filed it
  *     shown yes
  *     until 1795445799
+ *     release 1795999000                               when it goes, if that is not at once
+ *     draft 0a5b93…                                    the Email that it was made of
+ *     jmap i7a0c… T51e9…                               the ids of Identity and Thread
  *     flags 8bit utf8 full
  *     from <ada@example.org>
  *     envid QQ314159
@@ -19,6 +22,9 @@
  *
  * What becomes of a recipient has a key of its own, so a change can expect that there is no other line of that
  * recipient than those which were seen.
+ *
+ * What is to go later is `held` until `release`, with that as its time.  So nodes whose version does not know of this
+ * do not send it early.
  *
  * A record has a bound, RECORD_LEN_MAX, and a message whose state cannot be written would be sent again and again.  So
  * the more recipients there are, the less is kept of each answer, and their ORCPT only if there is room. */
@@ -185,6 +191,16 @@ static void take_line(struct queue_entry *e, struct stamp *newest, const struct 
 	}
 }
 
+/* Is it held for nothing but its time? */
+static void take_release(const struct queue_entry *e, struct queue_recipient *r)
+{
+	if (!e->release || r->state != QUEUE_HELD || r->at != e->release)
+		return;
+	r->state = QUEUE_WAITS;
+	r->later = e->release;
+	r->answer = VIEW_NONE;
+}
+
 static unsigned count_recipients(const struct record *r)
 {
 	unsigned n = 0;
@@ -210,7 +226,7 @@ static bool has_word(struct view words, struct view word)
 bool queue_entry_read(const struct record *r, struct arena *arena, struct queue_entry *out)
 {
 	struct view from = record_value(r, "from"), flags = record_value(r, "flags");
-	uint64_t until = 0;
+	uint64_t until = 0, release = 0;
 	struct stamp *newest;
 	bool whole = true;
 
@@ -227,16 +243,23 @@ bool queue_entry_read(const struct record *r, struct arena *arena, struct queue_
 	out->shown = record_value(r, "shown").len > 0;
 	if (view_decimal(record_value(r, "until"), INT64_MAX, &until))
 		out->until = (int64_t)until;
+	if (view_decimal(record_value(r, "release"), INT64_MAX, &release))
+		out->release = (int64_t)release;
+	(void)oid_of_hex(record_value(r, "draft"), &out->draft);
+	out->jmap = record_value(r, "jmap");
 	out->eight_bit = has_word(flags, VIEW("8bit"));
 	out->utf8 = has_word(flags, VIEW("utf8"));
+	out->proven = has_word(flags, VIEW("proven"));
 	out->ret_full = has_word(flags, VIEW("full"));
 	out->ret_headers = has_word(flags, VIEW("headers"));
 	out->to = arena_alloc(arena, out->n * sizeof(out->to[0]));
 	newest = arena_alloc(arena, out->n * sizeof(newest[0]));
 	for (size_t i = 0; i < r->n; i++)
 		take_line(out, newest, &r->lines[i]);
-	for (unsigned i = 0; i < out->n; i++)
+	for (unsigned i = 0; i < out->n; i++) {
 		whole &= out->to[i].address.len > 0 && newest[i].clock > 0;
+		take_release(out, &out->to[i]);
+	}
 	return whole && (!oid_is_none(&out->blob) || out->until);
 }
 
@@ -245,17 +268,17 @@ bool queue_entry_read(const struct record *r, struct arena *arena, struct queue_
 /* Recipient i of n. */
 static void put_at(unsigned i, unsigned n, const struct queue_recipient *r, struct buf *edits)
 {
-	struct view answer;
+	const bool is_later = r->state == QUEUE_WAITS && r->later && r->at == r->later;
+	struct view answer = is_later ? VIEW("its sender wants it to go later") : r->answer;
 	struct buf value;
 	char key[32];
 
 	assert(i < n);
-	answer = view_trim(
-		view_head(r->answer, ANSWERS_MAX / n < QUEUE_ANSWER_MAX ? ANSWERS_MAX / n : QUEUE_ANSWER_MAX));
+	answer = view_trim(view_head(answer, ANSWERS_MAX / n < QUEUE_ANSWER_MAX ? ANSWERS_MAX / n : QUEUE_ANSWER_MAX));
 	(void)snprintf(key, sizeof(key), STATE_KEY "%u", i);
 	buf_init(&value, RECORD_LEN_MAX);
-	buf_printf(&value, "%s %lld %u %.*s ", state_names[r->state], (long long)r->at, r->tries,
-		   VIEW_FMT(r->route.len ? r->route : VIEW("-")));
+	buf_printf(&value, "%s %lld %u %.*s ", state_names[is_later ? QUEUE_HELD : r->state], (long long)r->at,
+		   r->tries, VIEW_FMT(r->route.len ? r->route : VIEW("-")));
 	answer_put(&value, answer.len ? answer : VIEW("-"), false);
 	edit_put(edits, '+', key, buf_view(&value));
 	buf_finish(&value);
@@ -306,8 +329,17 @@ void queue_entry_put(const struct queue_entry *e, struct buf *edits)
 		edit_put(edits, '+', "until", buf_view(&value));
 		buf_clear(&value);
 	}
-	buf_printf(&value, "%s%s%s%s", e->eight_bit ? "8bit " : "", e->utf8 ? "utf8 " : "", e->ret_full ? "full " : "",
-		   e->ret_headers ? "headers " : "");
+	if (e->release) {
+		buf_printf(&value, "%lld", (long long)e->release);
+		edit_put(edits, '+', "release", buf_view(&value));
+		buf_clear(&value);
+	}
+	if (!oid_is_none(&e->draft))
+		edit_put(edits, '+', "draft", view_str(oid_hex(&e->draft).s));
+	if (e->jmap.len)
+		edit_put(edits, '+', "jmap", e->jmap);
+	buf_printf(&value, "%s%s%s%s%s", e->eight_bit ? "8bit " : "", e->utf8 ? "utf8 " : "",
+		   e->proven ? "proven " : "", e->ret_full ? "full " : "", e->ret_headers ? "headers " : "");
 	if (value.len)
 		edit_put(edits, '+', "flags", view_head(buf_view(&value), value.len - 1));
 	buf_finish(&value);
@@ -315,6 +347,19 @@ void queue_entry_put(const struct queue_entry *e, struct buf *edits)
 		put_recipient(i, &e->to[i], orcpt, edits);
 		put_at(i, e->n, &e->to[i], edits);
 	}
+}
+
+int64_t queue_since(const struct queue_entry *e)
+{
+	return e->release > e->created ? e->release : e->created;
+}
+
+bool queue_is_taken_back(const struct queue_entry *e)
+{
+	for (unsigned i = 0; i < e->n; i++)
+		if (e->to[i].state != QUEUE_DROPPED)
+			return false;
+	return true;
 }
 
 static void expect_owner(const struct record *r, struct buf *edits)

@@ -52,6 +52,7 @@ struct queue_recipient {
 	struct view route;  /* by which it was tried last; QUEUE_ALIAS; or empty */
 	struct view answer; /* what came of that: "451 4.7.1 come back later", "no answer for 5 minutes" */
 	int64_t at;         /* WAITS: when it is due; else since when.  Seconds since 1970 */
+	int64_t later;      /* WAITS, and `at` is this: its sender wants it to go only then; else 0 or past */
 	enum queue_state state;
 	unsigned tries;
 	unsigned notify;          /* of enum queue_notify; 0: failures and delays */
@@ -63,6 +64,7 @@ struct queue_recipient {
 struct queue_entry {
 	struct view id;
 	int64_t created;
+	int64_t release;   /* its sender wanted it to go then; 0: at once */
 	struct oid blob;   /* none: the octets are gone, so it is over */
 	struct view from;  /* reverse path, without <> */
 	struct view owner; /* the node that sends it, 16 hexadecimal digits; empty: any that may */
@@ -70,10 +72,13 @@ struct queue_entry {
 	bool ret_full;     /* a bounce is to have the whole message (RFC 3461 4.3), … */
 	bool ret_headers;  /* … or only its header; neither: the sender did not say */
 	bool eight_bit, utf8;
-	bool filed;      /* a copy is in Sent, or the sender keeps one */
-	struct oid copy; /* that copy's octets, if a node filed it; else none */
-	int64_t until;   /* though it is over, it stays until then, so that people and repeats find it; 0: it goes */
-	bool shown;      /* a copy is in Outbox: whoever takes it out takes the message back */
+	bool proven;      /* in the cluster's home: a user of ours or a node wrote it, so we sign it */
+	bool filed;       /* a copy is in Sent, or the sender keeps one */
+	struct oid copy;  /* that copy's octets, if a node filed it; else none */
+	int64_t until;    /* though it is over, it stays until then, so that people and repeats find it; 0: it goes */
+	bool shown;       /* a copy is in Outbox: whoever takes it out takes the message back */
+	struct oid draft; /* the Email that it was made of, if it came by JMAP; … */
+	struct view jmap; /* … and what JMAP tells of it again; empty: nothing */
 	struct oid recalled; /* the octets, if any recipient has a recall: to know them when `blob` is gone */
 	struct queue_recipient *to;
 	unsigned n;
@@ -94,6 +99,11 @@ struct queue_table queue_table_at(unsigned i); /* 0 … QUEUE_TABLES - 1 */
 bool queue_entry_read(const struct record *r, struct arena *arena, struct queue_entry *out);
 /* Appends the edits (mailbox/table.h) that make a new record of it. */
 void queue_entry_put(const struct queue_entry *e, struct buf *edits);
+
+/* Has its sender taken it back from everybody? */
+bool queue_is_taken_back(const struct queue_entry *e);
+/* Since when it could have gone out. */
+int64_t queue_since(const struct queue_entry *e);
 
 /* Appends the edits that put recipient i of the record into the state of `next`.  They expect what the record says of
  * that recipient now, no more and no less, and its owner: else the op ends with FAIL_EXISTS. */

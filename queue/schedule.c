@@ -5,6 +5,8 @@
 
 #include "base/banned.h"
 
+#define SIGHT_S 2 /* so old at most is what a node sees */
+
 /* Trying again. ---------------------------------------------------------------------------------------------------- */
 
 static int64_t pause_after(unsigned tries)
@@ -27,11 +29,11 @@ int64_t queue_next_try(int64_t created, unsigned tries, int64_t now, struct rng 
 	return now < end && at > end ? end : at;
 }
 
-int64_t queue_due(const struct queue_recipient *r)
+int64_t queue_due(const struct queue_recipient *r, int64_t now)
 {
 	switch (r->state) {
 	case QUEUE_WAITS:
-		return r->at;
+		return r->at - now > QUEUE_PAUSE_MAX_S && r->at != r->later ? now : r->at;
 	case QUEUE_DOT:
 		return r->at + (view_equal(r->route, ROUTE_INSIDE) ? 0 : QUEUE_UNSURE_S);
 	case QUEUE_FAILED:
@@ -49,12 +51,12 @@ bool queue_is_unsure(const struct queue_recipient *r, int64_t now)
 	return r->state == QUEUE_DOT && (r->answer.len > 0 || now - r->at >= QUEUE_DOT_S);
 }
 
-int64_t queue_entry_due(const struct queue_entry *e)
+int64_t queue_entry_due(const struct queue_entry *e, int64_t now)
 {
 	int64_t first = QUEUE_NEVER;
 
 	for (unsigned i = 0; i < e->n; i++) {
-		int64_t due = queue_due(&e->to[i]);
+		int64_t due = queue_due(&e->to[i], now);
 
 		if (due < first)
 			first = due;
@@ -62,22 +64,26 @@ int64_t queue_entry_due(const struct queue_entry *e)
 	return first;
 }
 
-bool queue_has_ended(int64_t created, int64_t now)
+bool queue_has_ended(int64_t created, unsigned tries, int64_t now)
 {
-	return now - created >= QUEUE_END_S;
+	return tries >= QUEUE_TRIES_LEAST && now - created >= QUEUE_END_S;
 }
 
 /* Who sends. ------------------------------------------------------------------------------------------------------- */
 
-/* What is older than this start may have been sent meanwhile: another node may know. */
+/* What is older than this start may have been sent meanwhile: another node may know.  So is what was made later than
+ * now: the clock was ahead then, or is behind. */
 static bool may_be_stale(const struct queue_entry *e, const struct queue_sight *s)
 {
-	return e->created < s->started_s && !s->has_compared && !s->is_alone && s->running_s < QUEUE_START_S;
+	bool is_old = e->created < s->started_s || e->created > s->started_s + s->running_s + SIGHT_S;
+
+	return is_old && !s->has_compared && !s->is_alone && s->running_s < QUEUE_START_S;
 }
 
 static bool has_no_owner(const struct queue_entry *e, const struct queue_sight *s)
 {
-	return e->owner.len == 0 || (s->takeover_s != QUEUE_NEVER && s->owner_silent_s >= s->takeover_s);
+	return e->owner.len == 0 || s->owner_left ||
+	       (s->takeover_s != QUEUE_NEVER && s->owner_silent_s >= s->takeover_s);
 }
 
 /* Is anybody left who is ours, or who is not? */

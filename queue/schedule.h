@@ -14,6 +14,8 @@
 #define QUEUE_TAKEOVER_S  (10 * 60)   /* the default of `takeover` */
 #define QUEUE_TAKE_LOOK_S 5           /* between taking a message from another node and sending it */
 #define QUEUE_START_S     (10 * 60)   /* a node that started waits so long for another one to compare with */
+#define QUEUE_PAUSE_MAX_S (4 * 3600)  /* no pause between two attempts is that long */
+#define QUEUE_TRIES_LEAST 12u         /* attempts before a message may fail because its time is over: half a day */
 #define QUEUE_NEVER       INT64_MAX
 
 /* When to try again after `tries` attempts, the last of them now: 5, 10, 20, 40 minutes, hourly for a day, then every 3
@@ -21,16 +23,17 @@
 int64_t queue_next_try(int64_t created, unsigned tries, int64_t now, struct rng *rng);
 
 /* When there is next something to do about the recipient, if nothing happens before: QUEUE_NEVER if it is held, or
- * nothing is left to do. */
-int64_t queue_due(const struct queue_recipient *r);
+ * nothing is left to do.  What waits for longer than any pause was tried while a clock was ahead: that is due now. */
+int64_t queue_due(const struct queue_recipient *r, int64_t now);
 /* A server has the message, and nobody waits for its answer any more: whoever sends it again may send it twice. */
 bool queue_is_unsure(const struct queue_recipient *r, int64_t now);
 /* When that is for the first of its recipients. */
-int64_t queue_entry_due(const struct queue_entry *e);
+int64_t queue_entry_due(const struct queue_entry *e, int64_t now);
 
-/* After an attempt that failed for now: has it been tried for long enough?  Do not ask while there is no route at all:
- * then mail waits, and nothing ends. */
-bool queue_has_ended(int64_t created, int64_t now);
+/* After an attempt that did not succeed yet: has it been tried for long enough?  Days in which the machine was off, or
+ * a clock that was wrong, do not count for attempts.  Do not ask while there is no route at all: then mail waits, and
+ * nothing ends. */
+bool queue_has_ended(int64_t created, unsigned tries, int64_t now);
 
 /* What a node knows when it asks whether it should send a message. */
 struct queue_sight {
@@ -47,6 +50,7 @@ struct queue_sight {
 	/* For so long it has not heard of the node that the message belongs to; 0 while they are linked.  If it never
 	 * has, as long as it has run. */
 	int64_t owner_silent_s;
+	bool owner_left;    /* … and it never will again: it is no member any more */
 	int64_t takeover_s; /* `takeover`; QUEUE_NEVER */
 };
 

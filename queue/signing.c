@@ -71,20 +71,20 @@ bool signing_key_signs(const struct signing_key *k, int64_t now)
 	return k->since > 0 && k->since <= now && (k->until == 0 || now < k->until);
 }
 
-unsigned srs_secrets_read(const struct record *r, struct view out[SRS_SECRETS_MAX])
+unsigned secrets_read(const struct record *r, struct view out[SECRETS_MAX])
 {
 	unsigned n = 0;
 
-	for (size_t i = 0; i < r->n && n < SRS_SECRETS_MAX;
+	for (size_t i = 0; i < r->n && n < SECRETS_MAX;
 	     i++) /* in order of value: so the first is the same everywhere */
 		if (view_equal(r->lines[i].key, VIEW("each-secret")))
 			out[n++] = r->lines[i].value;
 	return n;
 }
 
-void srs_secret_make(struct rng *rng, struct buf *edits)
+void secret_make(struct rng *rng, struct buf *edits)
 {
-	uint8_t octets[SRS_SECRET_LEN];
+	uint8_t octets[SECRET_LEN];
 	struct buf hex;
 
 	rng->fill(rng, octets, sizeof(octets));

@@ -4,8 +4,8 @@
  * A new DKIM key waits until the DNS shows its record.  From then on it signs, and the one before it signs no more;
  * that one's record stays in the DNS for KEY_RECORD_S, for messages that are still on their way.
  *
- * Secrets of SRS form a set, as two nodes that were apart may each have made one: every one of them is good to read an
- * address, and all nodes write with the same.
+ * Secrets of SRS, and of logins by browser, form a set, as two nodes that were apart may each have made one: every one
+ * of them is good to check what was signed, and all nodes sign with the same.
  *
  * Values and text alone: nothing here blocks or knows a clock. */
 #ifndef QUEUE_SIGNING_H
@@ -15,12 +15,13 @@
 #include "base/rng.h"
 #include "mailbox/record.h"
 
-#define DKIM_TABLE      VIEW(".dkim")
-#define SRS_TABLE       VIEW(".srs")
-#define SRS_RECORD      VIEW("secrets") /* the only one there */
-#define KEY_RECORD_S    (7 * 86400)     /* ours: messages are tried for 5 days */
-#define SRS_SECRET_LEN  32u             /* octets */
-#define SRS_SECRETS_MAX 64u             /* that are read; ours */
+#define DKIM_TABLE     VIEW(".dkim")
+#define SRS_TABLE      VIEW(".srs")
+#define WEB_TABLE      VIEW(".web")    /* of logins by browser */
+#define SECRETS_RECORD VIEW("secrets") /* the only one there */
+#define KEY_RECORD_S   (7 * 86400)     /* ours: messages are tried for 5 days */
+#define SECRET_LEN     32u             /* octets */
+#define SECRETS_MAX    64u             /* that are read; ours */
 
 struct signing_key {
 	struct view domain, selector; /* as the DNS has them */
@@ -38,8 +39,8 @@ bool signing_key_waits(const struct signing_key *k);              /* for its rec
 bool signing_key_signs(const struct signing_key *k, int64_t now); /* messages of its domain */
 
 /* Reads the secrets, 64 hexadecimal digits each, that with which to write first.  Returns how many there are. */
-unsigned srs_secrets_read(const struct record *r, struct view out[SRS_SECRETS_MAX]);
+unsigned secrets_read(const struct record *r, struct view out[SECRETS_MAX]);
 /* Appends the edits that make the first one.  They fail (FAIL_EXISTS) if there is one. */
-void srs_secret_make(struct rng *rng, struct buf *edits);
+void secret_make(struct rng *rng, struct buf *edits);
 
 #endif

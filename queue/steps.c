@@ -99,8 +99,8 @@ struct queue_recipient queue_after(const struct queue_entry *e, const struct que
 	if (a->was_unsure)
 		next.state = QUEUE_DOT;
 	else
-		next.at = queue_next_try(e->created, next.tries, now, rng);
-	if (queue_has_ended(e->created, now) && !a->had_no_way)
+		next.at = queue_next_try(queue_since(e), next.tries, now, rng);
+	if (queue_has_ended(queue_since(e), next.tries, now) && !a->had_no_way)
 		next.state = QUEUE_FAILED;
 	return next;
 }

@@ -1,6 +1,7 @@
 /* queue/target.c - which hosts take the mail of a domain (target.h). */
 #include "queue/target.h"
 
+#include <arpa/inet.h>
 #include <assert.h>
 
 #include "base/banned.h"
@@ -132,17 +133,34 @@ static bool note_trouble(struct search *s, struct view host, const struct dns_an
 	return true;
 }
 
-/* One of each in turn, IPv6 first. */
+/* One of each in turn, IPv4 first: many machines have an IPv6 address that their owner never gave a name, and receivers
+ * refuse mail from there for good. */
 static void join_addresses(struct search *s, const struct dns_answer *v6, const struct dns_answer *v4,
 			   struct target_host *h)
 {
 	h->addresses = arena_alloc(s->arena, TARGET_ADDRESSES_MAX * sizeof(*h->addresses));
 	for (size_t i = 0; i < v6->n || i < v4->n; i++) {
-		if (i < v6->n && h->n_addresses < TARGET_ADDRESSES_MAX)
-			h->addresses[h->n_addresses++] = v6->at[i].data;
 		if (i < v4->n && h->n_addresses < TARGET_ADDRESSES_MAX)
 			h->addresses[h->n_addresses++] = v4->at[i].data;
+		if (i < v6->n && h->n_addresses < TARGET_ADDRESSES_MAX)
+			h->addresses[h->n_addresses++] = v6->at[i].data;
 	}
+}
+
+/* Some people write the address itself into their MX record, and other servers bring them their mail. */
+static bool is_address(struct search *s, struct target_host *h)
+{
+	char text[INET_ADDRSTRLEN] = "";
+	struct in_addr address;
+
+	if (h->name.len >= sizeof(text) || memchr(h->name.at, 0, h->name.len))
+		return false;
+	memcpy(text, h->name.at, h->name.len);
+	if (inet_pton(AF_INET, text, &address) != 1)
+		return false;
+	h->addresses = arena_alloc(s->arena, sizeof(*h->addresses));
+	h->addresses[h->n_addresses++] = arena_copy(s->arena, view_of(&address, sizeof(address)));
+	return true;
 }
 
 /* Returns whether there are any.  *secure: all that were found are proven.  *canonical: whose they are. */
@@ -150,6 +168,9 @@ static bool find_addresses(struct search *s, struct target_host *h, bool *secure
 {
 	struct dns_answer v6, v4;
 
+	*secure = false;
+	if (is_address(s, h))
+		return true;
 	ask(s, h->name, DNS_AAAA, &v6);
 	ask(s, h->name, DNS_A, &v4);
 	join_addresses(s, &v6, &v4, h);

@@ -92,6 +92,17 @@ static void tell_filled(struct fetch *f)
 			h->filled(h, slot, user_of(f), &all);
 }
 
+static void say_failed(const struct fetch *f)
+{
+	struct log_line line;
+
+	log_begin(&line, LOG_WARN, "fetch-failed");
+	log_text(&line, "user", f->user[0] ? f->user : "refs/cluster");
+	peers_log_node(&line, f->peers->o.host, &f->link->id);
+	log_text(&line, "error", f->why.text);
+	log_end(&line);
+}
+
 /* It is over: what became of it goes to the keeper. */
 static void end(struct fetch *f)
 {
@@ -103,8 +114,7 @@ static void end(struct fetch *f)
 	bool lacks = f->class == FAIL_NOTFOUND && f->phase > FETCH_SMALL, resumed = f->resumed;
 
 	if (f->class != FAIL_NONE && !again)
-		log_say(LOG_WARN, "fetch-failed", "user", f->user[0] ? f->user : "refs/cluster", "peer",
-			node_hex(&l->id).s, "error", f->why.text, NULL);
+		say_failed(f);
 	if (f->phase <= FETCH_SMALL) {
 		unlink_fetch(&l->fetches, f);
 		if (is_keepers(f))

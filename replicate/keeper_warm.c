@@ -14,7 +14,8 @@ struct warming {
 	struct keeper_env *env;
 	struct oid ids[MISSING_MAX];
 	unsigned n;
-	struct keeper_need need; /* what the job could not read */
+	struct keeper_need need; /* what the job could not read … */
+	bool damaged[KEEPER_NEED_MAX]; /* … though it is here */
 	void (*done)(void *ctx);
 	void *ctx;
 };
@@ -125,8 +126,10 @@ static void work(struct job *j)
 
 		buf_clear(&octets);
 		f = objstore_read(w->env->store, &w->ids[i], NULL, &octets, &why);
-		if (is_peers_affair(f) && w->need.n < KEEPER_NEED_MAX)
+		if (is_peers_affair(f) && w->need.n < KEEPER_NEED_MAX) {
+			w->damaged[w->need.n] = f != FAIL_NOTFOUND;
 			w->need.ids[w->need.n++] = w->ids[i];
+		}
 		if (f != FAIL_NONE && f != FAIL_NOTFOUND) /* lacking is no news */
 			log_say(LOG_ERROR, "object-unreadable", "id", oid_hex(&w->ids[i]).s, "error", why.text, NULL);
 	}
@@ -139,8 +142,8 @@ static void needed(struct keeper_need *n)
 
 	for (unsigned i = 0; i < n->n; i++) {
 		note_asked(w->env, &n->ids[i], false);
-		if (n->came[i])
-			log_say(LOG_INFO, "object-came", "id", oid_hex(&n->ids[i]).s, NULL);
+		if (n->came[i]) /* of what had not come yet, that is no news */
+			log_say(w->damaged[i] ? LOG_INFO : LOG_DEBUG, "object-came", "id", oid_hex(&n->ids[i]).s, NULL);
 		else
 			log_say(LOG_ERROR, "object-lacking", "id", oid_hex(&n->ids[i]).s, "error", "no peer has it",
 				NULL);
@@ -158,6 +161,7 @@ static void done(struct job *j)
 		if (!may_ask(w->env, &w->need.ids[i]))
 			continue;
 		note_asked(w->env, &w->need.ids[i], true);
+		w->damaged[n] = w->damaged[i];
 		w->need.ids[n++] = w->need.ids[i];
 	}
 	w->need.n = n;

@@ -12,6 +12,7 @@
 
 #define ANSWERS_MAX        (4u << 20) /* octets of answers that a peer may have without reading, beside what keepers send */
 #define BUSY_MS            50    /* after a message, time counts for more than octets */
+#define BOTH_DIAL_MS       30000 /* links that begin so close to each other: both sides dialled */
 #define PING_SOON_MS       5000  /* an answer is owed for so long: is the peer there? */
 #define LACKING_PINGS      (UINT64_C(1) << 63) /* numbers from here on: PINGs that are not for the time */
 #define TOO_OLD \
@@ -23,39 +24,6 @@
 static int64_t now_ms(const struct link *l)
 {
 	return l->peers->o.clock->steady_ms(l->peers->o.clock);
-}
-
-struct peers *peers_create(const struct peers_options *o)
-{
-	struct peers *p = mem_zalloc(sizeof(*p));
-
-	p->o = *o;
-	if (!p->o.out_max)
-		p->o.out_max = PEER_OUT_MAX_DEFAULT;
-	if (!p->o.held_max)
-		p->o.held_max = FETCH_HELD_MAX;
-	if (!p->o.version)
-		p->o.version = WIRE_VERSION;
-	repair_begin(p);
-	return p;
-}
-
-void peers_destroy(struct peers **at)
-{
-	struct peers *p = *at;
-
-	*at = NULL;
-	if (!p)
-		return;
-	lane_set_unref(&p->reached);
-	lane_set_unref(&p->named);
-	lanes_finish(&p->named_until);
-	mem_free(p);
-}
-
-bool peers_is_idle(const struct peers *p)
-{
-	return p->jobs == 0;
 }
 
 /* Output. ------------------------------------------------------------------------------------------------------------ */
@@ -439,9 +407,10 @@ static void take_hello(struct link *l, struct wire_message *m)
 	} else if (format_max(h) < l->member.format) {
 		link_end(l, true, TOO_OLD, l->member.format, format_max(h));
 	} else if (before && yields(l, before)) {
-		link_end(l, true,
-			 "there is a link already; if that is said again and again, two machines run with one node.key: "
-			 "end the copy");
+		link_end(l, true, "there is a link already%s",
+			 now_ms(l) - before->opened_ms < BOTH_DIAL_MS
+				 ? ", as both nodes dialled"
+				 : "; if that is said again and again, two machines run with one node.key: end the copy");
 	} else {
 		if (before) {
 			link_end(before, false, "there is a newer link");
@@ -496,6 +465,16 @@ static struct view bits_of_lanes(const struct lane_set *told, const struct lane_
 	return view_of(bits, len);
 }
 
+static void say_overstepped(struct link *l)
+{
+	struct log_line line;
+
+	log_begin(&line, LOG_WARN, "peer-overstepped");
+	peers_log_node(&line, l->peers->o.host, &l->id);
+	log_text(&line, "error", "it speaks of a user that it does not hold");
+	log_end(&line);
+}
+
 /* HEAD, STEPS, ACK, OTHERS: of a user that this peer may speak of. */
 static void take_user(struct link *l, struct wire_message *m)
 {
@@ -504,8 +483,7 @@ static void take_user(struct link *l, struct wire_message *m)
 
 	if (!h->holds(h, &l->id, m->ref)) {
 		if (!l->overstepped) /* said once: it may have been told of its grants a moment later */
-			log_say(LOG_WARN, "peer-overstepped", "peer", node_hex(&l->id).s, "error",
-				"it speaks of a user that it does not hold", NULL);
+			say_overstepped(l);
 		l->overstepped = true;
 		return;
 	}
@@ -568,6 +546,39 @@ static void take_facts(struct link *l, struct view octets)
 		link_end(l, true, "it broke the protocol: it told facts that cannot be read");
 }
 
+static uint64_t our_clock(const struct link *l)
+{
+	return (uint64_t)clock_unix_s(l->peers->o.clock);
+}
+
+static bool is_wrong(int64_t ahead_s)
+{
+	return ahead_s > PEER_CLOCK_S || ahead_s < -PEER_CLOCK_S;
+}
+
+/* Said when it begins, and when it is over: nothing else shows a wrong clock but the dates of mail. */
+static void note_clock(struct link *l, uint64_t clock_s)
+{
+	int64_t before = l->clock_ahead_s;
+	struct log_line line;
+
+	if (clock_s == 0)
+		return;
+	l->clock_ahead_s = (int64_t)(clock_s - our_clock(l));
+	if (is_wrong(before) == is_wrong(l->clock_ahead_s))
+		return;
+	log_begin(&line, is_wrong(l->clock_ahead_s) ? LOG_WARN : LOG_INFO,
+		  is_wrong(l->clock_ahead_s) ? "clocks-differ" : "clocks-agree");
+	peers_log_node(&line, l->peers->o.host, &l->id);
+	if (is_wrong(l->clock_ahead_s)) {
+		uint64_t by = l->clock_ahead_s < 0 ? -(uint64_t)l->clock_ahead_s : (uint64_t)l->clock_ahead_s;
+
+		log_number(&line, l->clock_ahead_s < 0 ? "behind_s" : "ahead_s", by);
+		log_text(&line, "remedy", "set the clock of the machine that is wrong: timedatectl");
+	}
+	log_end(&line);
+}
+
 static void take_pong(struct link *l, uint64_t number, uint64_t lacking)
 {
 	if (number >= LACKING_PINGS) {
@@ -598,11 +609,14 @@ static void take_one(struct link *l, struct wire_message *m)
 		link_end(l, false, "the peer says: %.*s", VIEW_FMT(view_sub(m->text, 0, 150)));
 		break;
 	case WIRE_PING:
+		note_clock(l, m->clock_s);
 		link_put(l, &(struct wire_message){ .type = WIRE_PONG,
 						    .number = m->number,
-						    .lacking = resume_lacking(l->peers) });
+						    .lacking = resume_lacking(l->peers),
+						    .clock_s = our_clock(l) });
 		break;
 	case WIRE_PONG:
+		note_clock(l, m->clock_s);
 		take_pong(l, m->number, m->lacking);
 		break;
 	case WIRE_REACH:
@@ -732,13 +746,15 @@ void link_ping(struct link *l)
 		return;
 	l->pinged = true;
 	l->pinged_us = clock_steady_us(l->peers->o.clock);
-	link_put(l, &(struct wire_message){ .type = WIRE_PING, .number = ++l->pings });
+	link_put(l, &(struct wire_message){ .type = WIRE_PING, .number = ++l->pings, .clock_s = our_clock(l) });
 }
 
 void link_ask_lacking(struct link *l)
 {
 	l->lacking_known = false;
-	link_put(l, &(struct wire_message){ .type = WIRE_PING, .number = LACKING_PINGS + ++l->lacking_pings });
+	link_put(l, &(struct wire_message){ .type = WIRE_PING,
+					    .number = LACKING_PINGS + ++l->lacking_pings,
+					    .clock_s = our_clock(l) });
 }
 
 bool link_lacking(const struct link *l, uint64_t *users)
@@ -759,25 +775,11 @@ void link_tick(struct link *l)
 		 (l->asked_ms && now - l->asked_ms > PEER_ANSWER_MS && silent > PEER_ANSWER_MS))
 		link_end(l, false, "it has been silent for %d seconds", (int)(silent / 1000));
 	else if (l->slot != SLOT_NONE &&
-		 ((l->dialled && (silent > PEER_PING_MS || now - l->put_ms > PEER_PING_MS || l->rtt_us < 0)) ||
+		 ((l->dialled && (silent > PEER_PING_MS || now - l->put_ms > PEER_PING_MS || l->rtt_us < 0 ||
+				  now - l->pinged_us / 1000 > PEER_PING_MS)) || /* clocks are compared, too */
 		  (l->asked_ms && silent > PING_SOON_MS))) /* the other side too must hear of us */
 		link_ping(l);
 	serve_tick(l, now);
 	if (!l->over && l->slot != SLOT_NONE)
 		look_at_directory(l);
-}
-
-void link_stats(const struct link *l, struct link_stats *out)
-{
-	*out = (struct link_stats){
-		.opened_ms = l->opened_ms, .heard_ms = l->heard_ms, .rtt_us = l->rtt_us, .dialled = l->dialled,
-		.compared = l->compared
-	};
-	for (const struct fetch *f = l->fetches; f; f = f->next)
-		out->fetches++;
-	for (const struct fetch *f = l->fills; f; f = f->next) {
-		out->fills++;
-		out->fill_messages += f->blobs_left;
-		out->fill_octets += f->blob_octets;
-	}
 }

@@ -14,6 +14,7 @@
 
 #include "base/clock.h"
 #include "base/jobs.h"
+#include "base/log.h"
 #include "mailbox/directory.h"
 #include "replicate/facts.h"
 #include "replicate/fetched.h"
@@ -27,6 +28,7 @@ struct peer_member {
 	uint32_t lane;
 	bool limited;    /* holds some users alone */
 	unsigned format; /* of homes, that the whole cluster has: directory_format */
+	char name[NODE_NAME_MAX + 1];
 };
 
 struct peers_host {
@@ -64,6 +66,9 @@ struct peers_options {
 	unsigned version;    /* 0: WIRE_VERSION; less, to be as an older node is */
 	struct facts *facts; /* told in passing; NULL: none are */
 };
+
+/* Adds to a line which node it is about: `peer=ID`, and `name=NAME` if it is a member. */
+void peers_log_node(struct log_line *line, struct peers_host *h, const struct node_id *id);
 
 struct peers *peers_create(const struct peers_options *o);
 /* All links must be closed. */
@@ -113,6 +118,7 @@ bool peers_any_compared(const struct peers *p); /* … and has told of all heads
 struct link_stats {
 	int64_t opened_ms, heard_ms; /* steady */
 	int64_t rtt_us;              /* -1: not known */
+	int64_t clock_ahead_s;       /* the peer's clock, before ours; 0 also if the peer is too old to tell */
 	uint64_t fetches, fills;     /* users that are still to come */
 	uint64_t fill_messages, fill_octets;
 	bool dialled;

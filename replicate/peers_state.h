@@ -135,6 +135,7 @@ struct link {
 	int64_t pinged_us;        /* … since then, steady; … */
 	uint64_t pings;           /* … and its number: so many there were */
 	int64_t rtt_us;
+	int64_t clock_ahead_s;    /* the peer's clock, before ours */
 	uint64_t lacking_pings;   /* that asked how much is lacking there … */
 	bool lacking_known;       /* … and the last of them was answered: */
 	uint64_t lacking;

@@ -64,16 +64,27 @@ static void take_bye(struct wire_context *c, struct reader *r, struct wire_messa
 	m->text = arena_copy(&m->arena, code_take_text(r, FAILURE_TEXT_MAX));
 }
 
-static void put_number(struct wire_context *c, struct buf *b, const struct wire_message *m)
+static void put_clock(struct wire_context *c, struct buf *b, const struct wire_message *m)
 {
-	(void)c;
-	code_put_varint(b, m->number);
+	if (c->version >= 4)
+		code_put_varint(b, m->clock_s);
 }
 
-static void take_number(struct wire_context *c, struct reader *r, struct wire_message *m)
+static void take_clock(struct wire_context *c, struct reader *r, struct wire_message *m)
 {
-	(void)c;
+	m->clock_s = c->version >= 4 ? code_take_varint(r, UINT64_MAX) : 0;
+}
+
+static void put_ping(struct wire_context *c, struct buf *b, const struct wire_message *m)
+{
+	code_put_varint(b, m->number);
+	put_clock(c, b, m);
+}
+
+static void take_ping(struct wire_context *c, struct reader *r, struct wire_message *m)
+{
 	m->number = code_take_varint(r, UINT64_MAX);
+	take_clock(c, r, m);
 }
 
 static void put_reach(struct wire_context *c, struct buf *b, const struct wire_message *m)
@@ -91,14 +102,16 @@ static void take_reach(struct wire_context *c, struct reader *r, struct wire_mes
 
 static void put_pong(struct wire_context *c, struct buf *b, const struct wire_message *m)
 {
-	put_number(c, b, m);
+	code_put_varint(b, m->number);
 	code_put_varint(b, m->lacking);
+	put_clock(c, b, m);
 }
 
 static void take_pong(struct wire_context *c, struct reader *r, struct wire_message *m)
 {
-	take_number(c, r, m);
+	m->number = code_take_varint(r, UINT64_MAX);
 	m->lacking = code_take_varint(r, UINT64_MAX);
+	take_clock(c, r, m);
 }
 
 static void put_digest(struct wire_context *c, struct buf *b, const struct wire_message *m)
@@ -333,8 +346,8 @@ static const struct wire_kind {
 } kinds[WIRE_TYPES] = {
 	[WIRE_HELLO] = { "HELLO", put_hello, take_hello, 1024 },
 	[WIRE_BYE] = { "BYE", put_bye, take_bye, FAILURE_TEXT_MAX + 2 },
-	[WIRE_PING] = { "PING", put_number, take_number, VARINT_LEN_MAX },
-	[WIRE_PONG] = { "PONG", put_pong, take_pong, 2 * VARINT_LEN_MAX },
+	[WIRE_PING] = { "PING", put_ping, take_ping, 2 * VARINT_LEN_MAX },
+	[WIRE_PONG] = { "PONG", put_pong, take_pong, 3 * VARINT_LEN_MAX },
 	[WIRE_REACH] = { "REACH", put_reach, take_reach, LANES_LEN_MAX },
 	[WIRE_DIGEST] = { "DIGEST", put_digest, take_digest, 1 + WIRE_BUCKETS * 8 },
 	[WIRE_HEAD] = { "HEAD", put_head, take_head, 3 + USER_NAME_MAX + OID_LEN + 1 },

@@ -9,14 +9,14 @@
  * begins anew with each link.  Whatever is not canonical, too long or out of order is FAIL_REFUSED, and the link ends.
  * Nothing here blocks.
  *
- * There are three versions.  Version 1 knows lanes 0 to 15 and ops up to `share`; version 2 any lane and op; version 3 is
- * version 2 with FACTS. */
+ * There are four versions.  Version 1 knows lanes 0 to 15 and ops up to `share`; version 2 any lane and op; version 3 is
+ * version 2 with FACTS; in version 4, PING and PONG also have the sender's time. */
 #ifndef REPLICATE_WIRE_H
 #define REPLICATE_WIRE_H
 
 #include "mailbox/op.h"
 
-#define WIRE_VERSION 3u /* we speak WIRE_VERSION_LEAST … WIRE_VERSION */
+#define WIRE_VERSION 4u /* we speak WIRE_VERSION_LEAST … WIRE_VERSION */
 #define WIRE_VERSION_LEAST 1u
 
 enum wire_type {
@@ -89,6 +89,7 @@ struct wire_message {
 	uint64_t number;       /* PING, PONG */
 	struct lane_set *lanes; /* HELLO, REACH: of nodes that the sender is linked with; decoding: a reference */
 	uint64_t lacking;      /* PONG: users */
+	uint64_t clock_s;      /* PING, PONG, from version 4: the sender's time, seconds since 1970; 0: not told */
 	struct view text;      /* BYE, OTHERS */
 	struct wire_hello hello;
 	struct wire_digest digest;

@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "base/log.h"
+#include "mailbox/cluster_home.h"
 #include "mailbox/table.h"
 #include "queue/schedule.h"
 #include "queue/steps.h"
@@ -10,7 +11,9 @@
 #include "sending/inside.h"
 #include "sending/outbox.h"
 #include "sending/signatures.h"
+#include "sending/utf8_header.h"
 #include "sending/way.h"
+#include "smtpd/authors.h"
 
 #include "base/banned.h"
 
@@ -69,8 +72,9 @@ static enum fail read_entry(struct trying *t, struct failure *why)
 
 static bool is_due(const struct trying *t, const struct queue_recipient *r)
 {
-	return (r->state == QUEUE_WAITS || r->state == QUEUE_DOT) &&
-	       queue_due(r) <= clock_unix_s(t->world->node.host->clock) &&
+	int64_t now = clock_unix_s(t->world->node.host->clock);
+
+	return (r->state == QUEUE_WAITS || r->state == QUEUE_DOT) && queue_due(r, now) <= now &&
 	       view_equal_nocase(attempt_domain(r->address), t->domain) && attempt_is_allowed(t->world, &t->entry, r);
 }
 
@@ -97,7 +101,6 @@ static bool make_mail(struct trying *t)
 						    : e->ret_headers ? CLIENT_RET_HDRS
 								     : 0,
 					     .recipients = arena_alloc(&t->arena, e->n * sizeof(t->mail.recipients[0])),
-					     .utf8 = e->utf8,
 					     .eight_bit = e->eight_bit };
 	for (unsigned i = 0; i < e->n; i++) {
 		if (!is_due(t, &e->to[i]) || !goes_along(t, &e->to[i]))
@@ -122,6 +125,17 @@ static bool is_without_way(const struct trying *t, const struct smtp_client_reci
 	return r->stage < CLIENT_MAIL && !view_equal(t->way.route, ROUTE_DIRECT);
 }
 
+/* Did the server take some recipients, and want the others with another copy?  RFC 5321 4.5.3.1.10 */
+static bool is_for_next_copy(const struct trying *t, const struct smtp_client_recipient *r)
+{
+	bool any = false;
+
+	for (unsigned i = 0; i < t->mail.n; i++)
+		any |= t->mail.recipients[i].result == CLIENT_TAKEN;
+	return any && r->result == CLIENT_LATER && r->stage == CLIENT_RCPT &&
+	       (view_starts(view_str(r->reply), VIEW("452 4.5.3")) || view_starts(view_str(r->reply), VIEW("552")));
+}
+
 static struct queue_recipient state_after(const struct trying *t, unsigned k)
 {
 	static const enum queue_result results[] = { [CLIENT_OPEN] = QUEUE_LATER,
@@ -138,7 +152,12 @@ static struct queue_recipient state_after(const struct trying *t, unsigned k)
 					 .was_unsure = t->way.is_fixed,
 					 .had_no_way = is_without_way(t, r) };
 
-	return queue_after(&t->entry, is, &a, results[r->result], clock_unix_s(host->clock), host->rng);
+	struct queue_recipient next =
+		queue_after(&t->entry, is, &a, results[r->result], clock_unix_s(host->clock), host->rng);
+
+	if (next.state == QUEUE_WAITS && is_for_next_copy(t, r))
+		next.at = clock_unix_s(host->clock);
+	return next;
 }
 
 /* Has the sender taken it out of Outbox since the attempt began?  It does not come there during its first attempt. */
@@ -188,23 +207,21 @@ static bool may_end(void *ctx)
 }
 
 /* (Q3) */
-static enum fail begin_to_note(struct trying *t, struct home_change *noted, struct failure *why)
+static enum fail begin_to_note(struct trying *t, struct home_change *noted, struct buf *edits, struct failure *why)
 {
-	struct buf edits;
 	enum fail f = t->way.has_ended ? read_entry(t, why) : FAIL_NONE;
 
 	if (f != FAIL_NONE)
 		return f;
-	buf_init(&edits, RECORD_LEN_MAX);
+	buf_init(edits, RECORD_LEN_MAX);
 	for (unsigned k = 0; k < t->mail.n; k++) {
 		struct queue_recipient next = state_after(t, k);
 
-		queue_put_state(t->record, t->which[k], &next, &edits);
+		queue_put_state(t->record, t->which[k], &next, edits);
 		if (next.state == QUEUE_SENT && queue_is_untold(&next) && t->mail.is_reported)
-			queue_put_told(t->which[k], true, &edits);
+			queue_put_told(t->which[k], true, edits);
 	}
-	homes_begin_change_entry(&t->world->node, t->user, t->id, buf_view(&edits), noted);
-	buf_finish(&edits);
+	homes_begin_change_entry(&t->world->node, t->user, t->id, buf_view(edits), noted);
 	return FAIL_NONE;
 }
 
@@ -218,6 +235,10 @@ static void tell_result(const struct trying *t, const struct smtp_client_recipie
 					      [CLIENT_UNSURE] = "mail-unsure" };
 	struct log_line l;
 
+	if (r->result == CLIENT_TAKEN)
+		atomic_fetch_add(&t->world->node.host->sent.taken, 1);
+	else if (r->result == CLIENT_NEVER)
+		atomic_fetch_add(&t->world->node.host->sent.refused, 1);
 	log_begin(&l, r->result == CLIENT_NEVER ? LOG_WARN : LOG_INFO, events[r->result]);
 	log_view(&l, "id", t->id);
 	log_view(&l, "from", t->entry.from);
@@ -232,13 +253,41 @@ static void tell_result(const struct trying *t, const struct smtp_client_recipie
 			   r->reply);
 }
 
-/* Puts the signatures of the sender's domain before the message. */
+/* What strangers wrote is not signed when it goes on: they may have written it in our name. */
+static bool is_proven(const struct trying *t)
+{
+	return t->entry.proven || !view_equal(t->user, CLUSTER_HOME);
+}
+
+/* Receivers look for a signature of the domain in the From field (RFC 7489 3.1.1). */
+static void put_signatures(struct trying *t, struct view message, struct buf *fields)
+{
+	struct smtp_authors *authors = arena_alloc(&t->arena, sizeof(*authors));
+	struct view from = attempt_domain(t->entry.from), before = VIEW_NONE;
+
+	if (!smtp_authors_read(message, &t->arena, authors))
+		authors->n = 0;
+	for (size_t i = 0; i < authors->n; i++) {
+		struct view domain = attempt_domain(authors->at[i]);
+
+		if (!view_equal_nocase(domain, before))
+			signatures_put(t->world, &t->notes->keys, domain, t->id, message, fields);
+		before = domain;
+	}
+	if (fields->len == 0 && from.len > 0 && !view_equal_nocase(from, before))
+		signatures_put(t->world, &t->notes->keys, from, t->id, message, fields);
+}
+
+/* Puts the signatures of its author's domain before the message. */
 static enum fail sign(struct trying *t, struct buf *octets, struct failure *why)
 {
 	struct buf fields;
 
 	buf_init(&fields, SIGNATURES_MAX);
-	signatures_put(t->world, &t->notes->keys, attempt_domain(t->entry.from), t->id, buf_view(octets), &fields);
+	if (is_proven(t))
+		put_signatures(t, buf_view(octets), &fields);
+	else
+		story_tell(t->world->node.host->stories, t->id, "not signed: somebody else wrote it");
 	if (fields.len > 0) {
 		struct buf whole;
 
@@ -259,6 +308,7 @@ static enum fail read_message(struct trying *t, struct buf *octets, struct failu
 	if (f == FAIL_NONE && !t->is_inside)
 		f = sign(t, octets, why);
 	t->mail.message = buf_view(octets);
+	t->mail.utf8 = t->entry.utf8 && utf8_header_is_needed(t->mail.message);
 	return f;
 }
 
@@ -269,6 +319,7 @@ static void send_mail(struct trying *t)
 	t->way.id = t->id;
 	t->way.domain = t->domain;
 	t->way.mail = &t->mail;
+	t->way.is_proven = is_proven(t);
 	t->way.may_end = may_end;
 	t->way.ctx = t;
 	t->way.routes = &t->notes->routes;
@@ -288,7 +339,7 @@ void attempt_tell_trouble(enum fail class, const struct failure *why)
 }
 
 bool attempt_run(const struct attempt_world *w, struct view user, struct view id, struct view domain,
-		 struct home_change *noted)
+		 struct home_change *noted, struct buf *outcome)
 {
 	struct trying t = { .world = w, .user = user, .id = id, .domain = domain };
 	struct failure why;
@@ -305,7 +356,7 @@ bool attempt_run(const struct attempt_world *w, struct view user, struct view id
 			f = read_message(&t, &octets, &why);
 		if (f == FAIL_NONE) {
 			send_mail(&t);
-			f = begin_to_note(&t, noted, &why);
+			f = begin_to_note(&t, noted, outcome, &why);
 			is_noted = f == FAIL_NONE;
 		}
 	}

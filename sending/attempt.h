@@ -26,10 +26,10 @@ struct attempt_world {
 };
 
 /* Tries the message `id` of the user's home for all recipients at `domain` that are due.  Blocks until that is over.
- * True: what became of it is on its way into the home, and noted->done will say whether it came there.  False: there is
- * nothing to be noted. */
+ * True: what became of it is on its way into the home, and noted->done will say whether it came there; `outcome` has
+ * the edits.  False: there is nothing to be noted. */
 bool attempt_run(const struct attempt_world *w, struct view user, struct view id, struct view domain,
-		 struct home_change *noted);
+		 struct home_change *noted, struct buf *outcome);
 /* May this node bring the message to that recipient?  What another node sends, or none yet, it may only deliver to
  * mailboxes that it holds. */
 bool attempt_is_allowed(const struct attempt_world *w, const struct queue_entry *e, const struct queue_recipient *r);

@@ -173,7 +173,8 @@ static void tell_tls(struct call *c)
 static bool ask_for_dot(struct call *c)
 {
 	if (!c->tls)
-		story_tell(c->world->stories, c->world->id, "not encrypted: the server offers no TLS");
+		story_tell(c->world->stories, c->world->id, "not encrypted: %s",
+			   c->plan->in_the_clear ? "TLS does not work there" : "the server offers no TLS");
 	return c->world->may_end(c->world->ctx);
 }
 
@@ -245,7 +246,9 @@ struct call *call_open(const struct call_world *w, const struct call_plan *plan,
 	arena_init(&c->arena);
 	c->settings = (struct smtp_client_settings){
 		.hostname = w->hostname,
-		.starttls = plan->needs_tls ? CLIENT_TLS_MUST : CLIENT_TLS_MAY,
+		.starttls = plan->needs_tls      ? CLIENT_TLS_MUST
+			    : plan->in_the_clear ? CLIENT_TLS_NEVER
+						 : CLIENT_TLS_MAY,
 		.secure = plan->tls_at_once,
 		.user = arena_copy(&c->arena, plan->user),
 		.password = arena_copy(&c->arena, plan->password),

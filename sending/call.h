@@ -14,6 +14,7 @@ struct call_plan {
 	struct tls_demand tls;
 	bool needs_tls;             /* else TLS is used if it is offered, whoever the server is */
 	bool tls_at_once;           /* without STARTTLS */
+	bool in_the_clear;          /* although TLS is offered, because it does not work */
 	bool is_here;               /* a server on this machine: it may hear a password without TLS */
 	struct view user, password; /* of a relay; empty: none */
 };

@@ -50,8 +50,8 @@ static struct view key_of(const struct call_plan *plan, struct arena *arena)
 	struct buf b;
 
 	buf_init(&b, SIZE_MAX);
-	buf_printf(&b, "%s %d %d %d %d %.*s\n", plan->to.text, plan->needs_tls, plan->tls_at_once, plan->is_here,
-		   (int)plan->tls.trust, VIEW_FMT(plan->tls.name));
+	buf_printf(&b, "%s %d %d %d %d %d %.*s\n", plan->to.text, plan->needs_tls, plan->tls_at_once,
+		   plan->in_the_clear, plan->is_here, (int)plan->tls.trust, VIEW_FMT(plan->tls.name));
 	buf_put(&b, plan->user);
 	buf_putc(&b, '\0');
 	buf_put(&b, plan->password);
@@ -266,8 +266,8 @@ static void fail_all(struct smtp_client_mail *mail, const char *why)
 	}
 }
 
-/* A server may end a connection that was idle at any time: then the mail goes over another one.  Those of its
- * recipients that had no answer are open again; false: there are none. */
+/* A server may end a connection that was idle at any time, or be gone without a word: then the mail goes over another
+ * one.  Those of its recipients that had no answer are open again; false: there are none. */
 static bool reopen(struct smtp_client_mail *mail)
 {
 	bool any = false;

@@ -11,7 +11,7 @@
 
 static bool is_to_be_filed(const struct queue_entry *e, int64_t now_s)
 {
-	return !e->filed && now_s >= e->created + COPY_WAIT_S;
+	return !e->filed && (queue_is_taken_back(e) || now_s >= queue_since(e) + COPY_WAIT_S);
 }
 
 bool care_is_due(struct view user, const struct queue_entry *e, int64_t now_s)

@@ -117,7 +117,7 @@ static enum fail is_there(struct copy_ids *ids, struct mailbox *m, struct source
 	if (f == FAIL_NONE)
 		f = mailbox_seek_seq(m, s, n > LOOKED_AT ? n - LOOKED_AT + 1 : 1, &c, why);
 	while (f == FAIL_NONE && !*there && (f = mailbox_next(&c, s, &msg, NULL, why)) == FAIL_NONE) {
-		*there = oid_equal(&msg.blob, &e->blob);
+		*there = oid_equal(&msg.blob, &e->blob) || (!oid_is_none(&e->draft) && oid_equal(&msg.blob, &e->draft));
 		if (!*there && msg.date >= e->created - COPY_WAIT_S && !oid_is_none(&ours) &&
 		    read_id(ids, s, &msg.blob, &theirs, NULL) == FAIL_NONE)
 			*there = oid_equal(&ours, &theirs);
@@ -190,9 +190,9 @@ static enum fail note_filed(const struct sender_node *node, struct view user, co
 enum fail copies_file(const struct sender_node *node, struct copy_ids *ids, struct view user, struct home *h,
 		      struct source *s, const struct record *r, const struct queue_entry *e, struct failure *why)
 {
-	struct mailbox *sent;
+	struct mailbox *sent = NULL;
 	bool there = false;
-	enum fail f = find_sent(h, s, &sent, why);
+	enum fail f = queue_is_taken_back(e) ? FAIL_NONE : find_sent(h, s, &sent, why);
 
 	if (f == FAIL_NONE && sent)
 		f = is_there(ids, sent, s, e, &there, why);
@@ -205,7 +205,7 @@ enum fail copies_file(const struct sender_node *node, struct copy_ids *ids, stru
 
 bool copies_may_be_two(const struct queue_entry *e, int64_t now_s, int64_t *due_s)
 {
-	int64_t at = e->created + COPY_LATE_S;
+	int64_t at = queue_since(e) + COPY_LATE_S;
 
 	if (oid_is_none(&e->copy))
 		return false;

@@ -18,8 +18,8 @@ struct copy_ids;
 struct copy_ids *copy_ids_create(void);
 void copy_ids_destroy(struct copy_ids **ids);
 
-/* Files the copy of the message that waits as record `r`, unless there is one, and notes that; a message that is over
- * loses its octets.  `h` is the user's home as it is now.  Blocks. */
+/* Files the copy of the message that waits as record `r`, unless there is one or its sender took it back, and notes
+ * that; a message that is over loses its octets.  `h` is the user's home as it is now.  Blocks. */
 FAIL_CHECK enum fail copies_file(const struct sender_node *node, struct copy_ids *ids, struct view user, struct home *h,
 				 struct source *s, const struct record *r, const struct queue_entry *e,
 				 struct failure *why);

@@ -32,7 +32,7 @@ bool forward_is_return(struct view address)
 
 static enum fail read_secrets(const struct sender_node *node, struct record **out, struct failure *why)
 {
-	return homes_read_record(node, CLUSTER_HOME, SRS_TABLE, SRS_RECORD, out, why);
+	return homes_read_record(node, CLUSTER_HOME, SRS_TABLE, SECRETS_RECORD, out, why);
 }
 
 /* They are made when they are needed first. */
@@ -44,8 +44,8 @@ static enum fail find_secrets(const struct sender_node *node, struct record **ou
 	if (f != FAIL_NOTFOUND)
 		return f;
 	buf_init(&edits, RECORD_LEN_MAX);
-	srs_secret_make(node->host->rng, &edits);
-	f = homes_change(node, CLUSTER_HOME, SRS_TABLE, SRS_RECORD, buf_view(&edits), VIEW_NONE, why);
+	secret_make(node->host->rng, &edits);
+	f = homes_change(node, CLUSTER_HOME, SRS_TABLE, SECRETS_RECORD, buf_view(&edits), VIEW_NONE, why);
 	buf_finish(&edits);
 	return f == FAIL_NONE || f == FAIL_EXISTS ? read_secrets(node, out, why) : f;
 }
@@ -59,12 +59,16 @@ struct rewritten {
 static enum fail rewrite(const struct forwarding *f, const struct record *secrets, int64_t now, struct rewritten *out,
 			 struct failure *why)
 {
-	struct view all[SRS_SECRETS_MAX];
-	unsigned n = srs_secrets_read(secrets, all);
+	struct view all[SECRETS_MAX];
+	unsigned n = secrets_read(secrets, all);
 	enum fail r = fail_with(why, FAIL_LATER, "this cluster has no secret for addresses of forwarded mail");
 
 	if (f->to.len > 0) {
 		buf_put(&out->to, f->to);
+		if (f->proven) { /* we may send for that address, and it knows its way back */
+			buf_put(&out->from, f->from);
+			return FAIL_NONE;
+		}
 		return n > 0 ? srs_forward(all[0], f->from, attempt_domain(f->alias), now, &out->from, why) : r;
 	}
 	if (f->from.len > 0)
@@ -105,6 +109,7 @@ static enum fail enqueue(const struct sender_node *node, const struct forwarding
 				 .owner = view_str(me.s),
 				 .eight_bit = !view_is_ascii(f->message),
 				 .utf8 = !view_is_ascii(buf_view(&r->to)) || !view_is_ascii(buf_view(&r->from)),
+				 .proven = f->proven,
 				 .filed = true,
 				 .until = f->lasting_id.len > 0 ? now + KNOWN_S : 0,
 				 .to = &to,

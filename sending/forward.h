@@ -18,6 +18,7 @@ struct forwarding {
 	struct view to;        /* where it goes; empty: `alias` is one of those addresses, and says it itself */
 	struct view from;      /* the sender, without <> */
 	struct view message;
+	bool proven;            /* a user of ours wrote it, or this node did: it is signed */
 	struct view lasting_id; /* as in struct smtp_delivery; or empty */
 	enum fail result; /* FAIL_NONE: it waits, durably.  FAIL_REFUSED: a forged address, or one that is too old */
 	struct failure why;

@@ -88,6 +88,7 @@ static void deliver(struct way *w)
 	struct smtp_delivery d = { .reverse_path = m->reverse_path,
 				   .id = w->id,
 				   .lasting_id = w->id,
+				   .proven = w->is_proven,
 				   .recipients = arena_alloc(w->arena, m->n * sizeof(d.recipients[0])),
 				   .n = m->n };
 

@@ -14,6 +14,13 @@ static void note_due(struct known_table *k)
 			k->due_s = k->at[i].due_s;
 }
 
+void known_begin(struct known_table *k, int64_t now_s)
+{
+	for (size_t i = 0; now_s < k->looked_s && i < k->n; i++)
+		k->at[i].due_s = k->due_s = 0;
+	k->looked_s = now_s;
+}
+
 void known_put_off(struct known_table *k, int64_t now_s, int64_t until_s,
 		   bool (*is_left)(void *ctx, const struct known_entry *e), void *ctx)
 {
@@ -28,7 +35,7 @@ void known_put_off(struct known_table *k, int64_t now_s, int64_t until_s,
 void known_wake_shown(struct known_table *k)
 {
 	for (size_t i = 0; i < k->n; i++)
-		if (k->at[i].is_left && !oid_is_none(&k->at[i].shown))
+		if ((k->at[i].is_left || k->at[i].is_later) && !oid_is_none(&k->at[i].shown))
 			k->at[i].due_s = k->due_s = 0;
 }
 
@@ -119,6 +126,13 @@ enum fail known_read(struct known_table *k, const struct home *h, struct source 
 void known_note(struct known_table *k, const struct oid *tree)
 {
 	k->tree = *tree;
+	k->has_shown = k->has_later = false;
+	for (size_t i = 0; i < k->n; i++) {
+		const bool is_shown = !oid_is_none(&k->at[i].shown);
+
+		k->has_shown |= is_shown;
+		k->has_later |= is_shown && k->at[i].is_later;
+	}
 	note_due(k);
 }
 

@@ -15,6 +15,7 @@ struct known_entry {
 	int64_t created;
 	struct oid shown;     /* the octets of its copy in Outbox; zeros: there is none */
 	bool is_bare;         /* it stays only to be known again */
+	bool is_later;        /* its sender wants it to go some other day, perhaps */
 	bool is_left;         /* to another node, … */
 	struct node_id owner; /* … to this one; zeros: to any */
 	bool has_inside;      /* and waits for recipients of ours */
@@ -27,14 +28,20 @@ struct known_table {
 	struct oid tree;
 	struct known_entry *at; /* in the order of the tree */
 	size_t n;
-	int64_t due_s; /* the first of theirs */
+	int64_t due_s;    /* the first of theirs */
+	int64_t looked_s; /* when they were looked at last */
+	bool has_shown;
+	bool has_later; /* one with a copy in Outbox */
 };
 
+/* A look begins.  If the clock has been set back since the last one, all are due: a wrong clock put them off. */
+void known_begin(struct known_table *k, int64_t now_s);
 /* Puts off until `until_s` those that are due, but left to another node, and still are, as `is_left` says: for that, no
  * record is read again. */
 void known_put_off(struct known_table *k, int64_t now_s, int64_t until_s,
 		   bool (*is_left)(void *ctx, const struct known_entry *e), void *ctx);
-/* Outbox has changed: those that are left to another node, and have a copy there, are due. */
+/* Outbox has changed: those that have a copy there are due, if they are left to another node, or would not be looked at
+ * for long. */
 void known_wake_shown(struct known_table *k);
 /* Is there nothing to be read? */
 bool known_is_fresh(const struct known_table *k, const struct oid *tree, int64_t now_s);

@@ -22,12 +22,15 @@ struct lineup {
 	struct lineup_owner owner;
 	pthread_mutex_t lock;
 	pthread_cond_t work, quiet;
-	pthread_t threads[LINEUP_THREADS];
+	pthread_t threads[LINEUP_THREADS]; /* which begin when they are needed */
+	unsigned started, n_idle;
 	struct errand *all;               /* by user, message and domain, until they end */
 	struct destination *destinations; /* by domain, while there is an errand for them */
 	struct destination *ready;
 	bool ending;
 };
+
+static void *work(void *arg);
 
 /* All of these under the lock. ------------------------------------------------------------------------------------- */
 
@@ -46,6 +49,19 @@ static struct destination *find_destination(struct lineup *l, struct view domain
 	return d;
 }
 
+/* There is an errand that may begin. */
+static void wake_thread(struct lineup *l)
+{
+	int error;
+
+	if (l->n_idle == 0 && l->started < LINEUP_THREADS && !l->ending) {
+		error = pthread_create(&l->threads[l->started], NULL, work, l);
+		assert(!error || l->started > 0); /* else those that are there do it */
+		l->started += !error;
+	}
+	pthread_cond_signal(&l->work);
+}
+
 /* Its number of errands has changed. */
 static void tend_destination(struct lineup *l, struct destination *d)
 {
@@ -53,7 +69,7 @@ static void tend_destination(struct lineup *l, struct destination *d)
 
 	if (is_ready && !d->is_ready) {
 		DL_APPEND(l->ready, d);
-		pthread_cond_signal(&l->work);
+		wake_thread(l);
 	} else if (!is_ready && d->is_ready) {
 		DL_DELETE(l->ready, d);
 	}
@@ -78,6 +94,8 @@ static struct errand *take_errand(struct lineup *l)
 	DL_DELETE(l->ready, d);
 	d->is_ready = false;
 	tend_destination(l, d);
+	if (l->ready)
+		wake_thread(l);
 	return e;
 }
 
@@ -104,6 +122,22 @@ static struct errand *make_errand(struct view user, struct view id, struct view 
 	return e;
 }
 
+static void free_errand(struct errand *e)
+{
+	buf_finish(&e->outcome);
+	mem_free(e);
+}
+
+/* Under the lock. */
+static void put_last(struct lineup *l, struct errand *e)
+{
+	e->next = NULL;
+	e->to = find_destination(l, e->domain);
+	*e->to->last = e;
+	e->to->last = &e->next;
+	tend_destination(l, e->to);
+}
+
 bool lineup_add(struct lineup *l, struct view user, struct view id, struct view domain)
 {
 	size_t len;
@@ -114,14 +148,11 @@ bool lineup_add(struct lineup *l, struct view user, struct view id, struct view 
 	HASH_FIND(hh, l->all, e->text, len, same);
 	is_late = same && same->has_begun;
 	if (same || l->ending) {
-		mem_free(e);
+		free_errand(e);
 	} else {
 		e->ctx = l->owner.ctx;
 		HASH_ADD_KEYPTR(hh, l->all, e->text, len, e);
-		e->to = find_destination(l, e->domain);
-		*e->to->last = e;
-		e->to->last = &e->next;
-		tend_destination(l, e->to);
+		put_last(l, e);
 	}
 	pthread_mutex_unlock(&l->lock);
 	return !is_late;
@@ -134,7 +165,22 @@ void lineup_end(struct lineup *l, struct errand *e)
 	if (!l->all)
 		pthread_cond_signal(&l->quiet);
 	pthread_mutex_unlock(&l->lock);
-	mem_free(e);
+	free_errand(e);
+}
+
+void lineup_again(struct lineup *l, struct errand *e)
+{
+	bool ending;
+
+	pthread_mutex_lock(&l->lock);
+	ending = l->ending;
+	if (!ending) {
+		e->has_begun = false;
+		put_last(l, e);
+	}
+	pthread_mutex_unlock(&l->lock);
+	if (ending)
+		lineup_end(l, e);
 }
 
 static void *work(void *arg)
@@ -147,7 +193,9 @@ static void *work(void *arg)
 		struct errand *e;
 
 		if (!l->ready) {
+			l->n_idle++;
 			pthread_cond_wait(&l->work, &l->lock);
+			l->n_idle--;
 			continue;
 		}
 		e = take_errand(l);
@@ -172,11 +220,6 @@ struct lineup *lineup_create(const struct lineup_owner *owner)
 	pthread_mutex_init(&l->lock, NULL);
 	pthread_cond_init(&l->work, NULL);
 	pthread_cond_init(&l->quiet, NULL);
-	for (unsigned i = 0; i < LINEUP_THREADS; i++) {
-		int error = pthread_create(&l->threads[i], NULL, work, l);
-
-		assert(!error);
-	}
 	return l;
 }
 
@@ -192,7 +235,7 @@ static void forget_waiting(struct lineup *l)
 			assert(l->all); /* it has this one, at least */
 			d->first = e->next;
 			HASH_DEL(l->all, e);
-			mem_free(e);
+			free_errand(e);
 		}
 		d->last = &d->first;
 		tend_destination(l, d);
@@ -208,7 +251,7 @@ void lineup_stop(struct lineup *l)
 	while (l->all)
 		pthread_cond_wait(&l->quiet, &l->lock);
 	pthread_mutex_unlock(&l->lock);
-	for (unsigned i = 0; i < LINEUP_THREADS; i++)
+	for (unsigned i = 0; i < l->started; i++)
 		pthread_join(l->threads[i], NULL);
 }
 

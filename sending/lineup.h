@@ -18,7 +18,8 @@ struct destination;
 struct errand {
 	struct view user, id, domain;
 	void *ctx;                 /* the owner's */
-	struct home_change change; /* for the owner */
+	struct home_change change; /* for the owner … */
+	struct buf outcome;        /* … too: the edits that `change` brings into the home; freed with the errand */
 
 	/* The lineup's own. */
 	struct errand *next;
@@ -45,5 +46,7 @@ void lineup_destroy(struct lineup **l);
  */
 bool lineup_add(struct lineup *l, struct view user, struct view id, struct view domain);
 void lineup_end(struct lineup *l, struct errand *e);
+/* In the place of lineup_end: it is run once more, as it is now, unless the lineup stops. */
+void lineup_again(struct lineup *l, struct errand *e);
 
 #endif

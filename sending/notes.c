@@ -45,7 +45,25 @@ static enum fail note_told(const struct sender_node *node, struct view user, con
 	return f;
 }
 
-static enum fail tell(const struct sender_node *node, struct view user, struct bounce *b, struct failure *why)
+/* Who sent a message that an alias or a script has passed on; empty: nobody can know.  A report to a forged sender
+ * would be spam of ours. */
+static struct view sender_of(const struct sender_node *node, const struct queue_entry *e, struct arena *arena)
+{
+	struct directory *d = node->host->directory(node->host);
+	struct directory_targets targets = { 0 };
+	struct view user = VIEW_NONE;
+
+	if (e->proven && e->from.len > 0 && directory_resolve(d, e->from, arena, &targets, NULL) != FAIL_NONE)
+		targets.n = 0;
+	for (unsigned i = 0; i < targets.n && user.len == 0; i++)
+		user = arena_copy(arena, targets.at[i].user);
+	directory_unref(&d);
+	return user;
+}
+
+/* `home` has the message in its queue, `user` reads it. */
+static enum fail tell(const struct sender_node *node, struct view home, struct view user, struct bounce *b,
+		      struct failure *why)
 {
 	struct buf octets, subject;
 	enum fail f;
@@ -60,7 +78,7 @@ static enum fail tell(const struct sender_node *node, struct view user, struct b
 		f = deliver(node, user, b, why);
 	}
 	if (f == FAIL_NONE)
-		f = note_told(node, user, b, why);
+		f = note_told(node, home, b, why);
 	buf_finish(&octets);
 	buf_finish(&subject);
 	return f;
@@ -97,24 +115,28 @@ enum fail notes_tell(const struct sender_node *node, struct view user, const str
 	int64_t now = clock_unix_s(node->host->clock);
 	unsigned *to = mem_array(e->n, sizeof(to[0]));
 	enum fail f = FAIL_NONE;
+	struct arena arena;
+	struct view reader;
 
+	arena_init(&arena);
+	reader = view_equal(user, CLUSTER_HOME) ? sender_of(node, e, &arena) : user;
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]) && f == FAIL_NONE; i++) {
 		struct bounce b = { .entry = e,
 				    .kind = kinds[i],
 				    .to = to,
 				    .n = bounce_find(e, kinds[i], now, to),
-				    .domain = view_from(user, view_find(user, 0, '@') + 1),
+				    .domain = view_from(reader, view_find(reader, 0, '@') + 1),
 				    .node = view_str(node->hostname),
 				    .now_s = now };
 
-		/* Who sent what is forwarded is not proven: a report to a forged sender would be spam of ours. */
-		if (b.n > 0 && view_equal(user, CLUSTER_HOME))
+		if (b.n > 0 && reader.len == 0)
 			f = note_told(node, user, &b, why);
 		else if (b.n > 0)
-			f = tell(node, user, &b, why);
+			f = tell(node, user, reader, &b, why);
 	}
 	if (f == FAIL_NONE)
 		f = end_in_silence(node, user, e, to, why);
+	arena_finish(&arena);
 	mem_free(to);
 	return f;
 }

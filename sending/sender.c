@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <unistd.h>
 
 #include "base/jobs.h"
@@ -23,6 +24,7 @@
 #include "sending/notes.h"
 #include "sending/old_copy.h"
 #include "sending/outbox.h"
+#include "sending/passed.h"
 #include "sending/policies.h"
 #include "sending/sender_state.h"
 #include "sending/turn.h"
@@ -43,6 +45,7 @@ struct sender {
 	struct attempt_world world;
 	struct watch *watch;
 	struct lineup *lineup;
+	struct passed *passed;
 	struct copy_ids *copy_ids;
 	struct jobs *jobs;
 	struct runq ended; /* of `jobs`: nothing is left to be done about them */
@@ -57,8 +60,10 @@ struct sender {
 
 struct sending_user {
 	struct known_table tables[QUEUE_TABLES];
+	unsigned waiting;  /* what of them counts in node_host.sent */
 	bool asked_people; /* what to do with mail of an old copy */
-	struct oid outbox; /* as it was when this node last looked whether somebody took other nodes' mail back */
+	struct oid outbox; /* as it was when this node last looked whether somebody took such mail back */
+	struct passed_seen seen;
 };
 
 bool sender_concerns(const struct home *h)
@@ -76,14 +81,26 @@ bool sender_concerns(const struct home *h)
 
 /* Errands. --------------------------------------------------------------------------------------------------------- */
 
-/* (Q3) Only now may there be another attempt. */
+/* (Q3) Only now may there be another attempt.  If the home could not take the outcome, as the disk is full, say, the
+ * errand goes on until it has: else the message would seem to be unsure, and be sent again. */
 static void noted(struct home_change *c, enum fail class, const struct failure *why)
 {
 	struct errand *e = (struct errand *)((uint8_t *)c - offsetof(struct errand, change));
 	struct sender *s = e->ctx;
 
 	attempt_tell_trouble(class, why);
-	lineup_end(s->lineup, e);
+	if (class == FAIL_NONE || class == FAIL_NOTFOUND || class == FAIL_EXISTS)
+		lineup_end(s->lineup, e);
+	else
+		lineup_again(s->lineup, e);
+}
+
+static void note_again(struct sender *s, struct errand *e)
+{
+	struct pollfd ending = { .fd = s->world.ending, .events = POLLIN };
+
+	(void)poll(&ending, 1, RETRY_MS);
+	homes_begin_change_entry(&s->world.node, e->user, e->id, buf_view(&e->outcome), &e->change);
 }
 
 /* An attempt at a domain; without one, care is taken of what the sender sees. */
@@ -93,9 +110,13 @@ static void run_errand(void *ctx, struct errand *e)
 	struct failure why;
 
 	e->change.done = noted;
+	if (e->outcome.len > 0) {
+		note_again(s, e);
+		return;
+	}
 	if (e->domain.len == 0)
 		attempt_tell_trouble(care_take(&s->world, s->copy_ids, e->user, e->id, &why), &why);
-	else if (attempt_run(&s->world, e->user, e->id, e->domain, &e->change))
+	else if (attempt_run(&s->world, e->user, e->id, e->domain, &e->change, &e->outcome))
 		return;
 	lineup_end(s->lineup, e);
 }
@@ -109,8 +130,9 @@ struct looking {
 	int64_t kept_since_s; /* of the table: what is over and older goes */
 	bool is_left;         /* the record that was looked at last, to another node */
 	bool has_inside;      /* … and it has recipients of ours to whom it has still to be delivered */
-	bool outbox_changed;  /* while a node is away, and may not hear what somebody took out of there */
-	struct home *home;    /* as it was when the look began */
+	bool outbox_changed; /* while a node is away, and may not hear what somebody took out of there; or while mail is
+				there that goes later */
+	struct home *home;   /* as it was when the look began */
 	struct source *source;
 	struct arena arena;
 };
@@ -151,7 +173,7 @@ static void send_entry(struct looking *l, const struct queue_entry *e)
 {
 	for (unsigned i = 0; i < e->n; i++) {
 		const struct queue_recipient *r = &e->to[i];
-		int64_t due = queue_due(r);
+		int64_t due = queue_due(r, l->now_s);
 
 		if ((r->state != QUEUE_WAITS && r->state != QUEUE_DOT) || !attempt_is_allowed(&l->sender->world, e, r))
 			continue;
@@ -162,7 +184,7 @@ static void send_entry(struct looking *l, const struct queue_entry *e)
 		if (r->state == QUEUE_DOT && !queue_is_unsure(r, l->now_s))
 			soonest(&l->due_s, r->at + QUEUE_DOT_S); /* then it comes into Outbox */
 	}
-	soonest(&l->due_s, e->created + QUEUE_LATE_S > l->now_s ? e->created + QUEUE_LATE_S : INT64_MAX);
+	soonest(&l->due_s, queue_since(e) + QUEUE_LATE_S > l->now_s ? queue_since(e) + QUEUE_LATE_S : INT64_MAX);
 }
 
 /* Its sender has taken it out of Outbox.  What a server may have by now is past that, but is not sent again.  `apart`:
@@ -267,8 +289,8 @@ static enum fail tend_entry(struct looking *l, const struct record *r, const str
 		return drop_entry(l, r, e, false, why);
 	if (obey_recall(l, r, e, &f, why))
 		return f;
-	if (!e->filed && l->now_s < e->created + COPY_WAIT_S)
-		soonest(&l->due_s, e->created + COPY_WAIT_S);
+	if (!e->filed && l->now_s < queue_since(e) + COPY_WAIT_S)
+		soonest(&l->due_s, queue_since(e) + COPY_WAIT_S);
 	if (care_is_due(l->user, e, l->now_s) || (notes_await_recall(e) && await_news(l)))
 		begin_errand(l, e, VIEW_NONE);
 	if (outbox_is_due(l->user, e, l->now_s))
@@ -399,6 +421,7 @@ static enum fail look_at_records(struct looking *l, const struct table_records *
 		k->due_s = l->due_s;
 		k->created = record_created(all->at[i]);
 		k->is_bare = record_value(all->at[i], "blob").len == 0;
+		k->is_later = record_value(all->at[i], "release").len > 0;
 	}
 	return f;
 }
@@ -417,6 +440,7 @@ static enum fail look_at_table(struct looking *l, const struct home *h, struct s
 		l->due_s = INT64_MAX;
 		return FAIL_NONE;
 	}
+	known_begin(known, l->now_s);
 	if (l->outbox_changed)
 		known_wake_shown(known);
 	known_put_off(known, l->now_s, l->now_s + WATCH_OTHERS_S, is_still_left, l);
@@ -455,6 +479,14 @@ static enum fail hold_old(struct looking *l, struct sending_user *u, unsigned *h
 	return f;
 }
 
+static bool has_later(const struct sending_user *u)
+{
+	for (unsigned i = 0; i < QUEUE_TABLES; i++)
+		if (u->tables[i].has_later)
+			return true;
+	return false;
+}
+
 static struct oid outbox_of(struct home *h, struct source *s)
 {
 	struct mailbox *m = NULL;
@@ -484,7 +516,7 @@ static enum fail look_at_home(struct looking *l, struct sending_user *u, bool *a
 	l->source = &s;
 	if (f == FAIL_NONE && *any)
 		f = hold_old(l, u, &held, why);
-	if (f == FAIL_NONE && *any && l->sender->view.lacks_sender) {
+	if (f == FAIL_NONE && *any && (l->sender->view.lacks_sender || has_later(u))) {
 		outbox = outbox_of(h, &s);
 		l->outbox_changed = !oid_equal(&outbox, &u->outbox);
 	}
@@ -516,10 +548,24 @@ static void look_at_nodes(struct sender *s, int64_t now_ms)
 	s->view_ends_ms = now_ms + TURN_MS;
 }
 
-static void free_user(struct sending_user *u)
+/* Messages that this node is to send. */
+static void count_waiting(struct sender *s, struct sending_user *u)
 {
+	unsigned waiting = 0;
+
+	for (unsigned i = 0; i < QUEUE_TABLES; i++)
+		for (size_t k = 0; k < u->tables[i].n; k++)
+			waiting += !u->tables[i].at[k].is_bare && !u->tables[i].at[k].is_left;
+	atomic_fetch_add(&s->world.node.host->sent.waiting, waiting - u->waiting); /* modulo 2^32 */
+	u->waiting = waiting;
+}
+
+static void free_user(struct sender *s, struct sending_user *u)
+{
+	atomic_fetch_sub(&s->world.node.host->sent.waiting, u->waiting);
 	for (unsigned i = 0; i < QUEUE_TABLES; i++)
 		known_finish(&u->tables[i]);
+	passed_seen_finish(&u->seen);
 	mem_free(u);
 }
 
@@ -529,17 +575,20 @@ static int64_t look(void *ctx, struct view user, void **own)
 	struct clock *clock = s->world.node.host->clock;
 	struct looking l = { .sender = s, .user = user, .now_s = clock_unix_s(clock) };
 	int64_t now_ms = clock->steady_ms(clock), wait_ms = LOOK_MS;
+	struct sending_user *u = *own ? *own : mem_zalloc(sizeof(*u));
 	struct failure why;
 	bool any = false;
 	enum fail f;
 
-	if (!*own)
-		*own = mem_zalloc(sizeof(struct sending_user));
+	*own = u;
 	(void)runq_run(&s->ended);
 	arena_init(&l.arena);
 	look_at_nodes(s, now_ms);
-	f = look_at_home(&l, *own, &any, &why);
+	f = passed_look(s->passed, &s->world.node, user, u->tables, &u->seen, &why);
+	if (f == FAIL_NONE)
+		f = look_at_home(&l, u, &any, &why);
 	arena_finish(&l.arena);
+	count_waiting(s, u);
 	if (f != FAIL_NONE) {
 		log_say(LOG_WARN, "queue-not-read", "error", why.text, NULL);
 		return now_ms + RETRY_MS;
@@ -548,15 +597,14 @@ static int64_t look(void *ctx, struct view user, void **own)
 		soonest(&wait_ms, l.due_s == INT64_MAX ? LOOK_MS : (l.due_s - l.now_s) * 1000);
 		return now_ms + (wait_ms > 0 ? wait_ms : 0);
 	}
-	free_user(*own);
+	free_user(s, u);
 	*own = NULL;
 	return WATCH_NEVER;
 }
 
 static void forget(void *ctx, void *own)
 {
-	(void)ctx;
-	free_user(own);
+	free_user(ctx, own);
 }
 
 /* Life. ------------------------------------------------------------------------------------------------------------ */
@@ -589,6 +637,7 @@ struct sender *sender_start(const struct sender_node *node)
 	pthread_mutex_init(&s->lock, NULL);
 	runq_init(&s->ended, NULL, NULL);
 	s->jobs = jobs_create(OTHER_JOBS);
+	s->passed = passed_create();
 	s->copy_ids = copy_ids_create();
 	s->lineup = lineup_create(&(struct lineup_owner){ .run = run_errand, .ctx = s });
 	s->watch = watch_start(&(struct watch_owner){ .host = node->host,
@@ -615,8 +664,9 @@ void sender_submit(struct sender *s, struct job *j)
 	jobs_submit(s->jobs, j);
 }
 
-void sender_look(struct sender *s, struct view user)
+void sender_look(struct sender *s, struct view user, const struct oid *commit)
 {
+	passed_add(s->passed, user, commit);
 	watch_user(s->watch, user);
 }
 
@@ -636,6 +686,7 @@ void sender_destroy(struct sender **at)
 	*at = NULL;
 	watch_destroy(&s->watch);
 	lineup_destroy(&s->lineup);
+	passed_destroy(&s->passed);
 	copy_ids_destroy(&s->copy_ids);
 	route_health_destroy(&s->world.health);
 	policies_destroy(&s->world.policies);

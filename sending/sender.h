@@ -29,8 +29,8 @@ struct sender_node {
 };
 
 struct sender *sender_start(const struct sender_node *node);
-/* Does not block.  The user's home, which has mail that waits, has changed. */
-void sender_look(struct sender *s, struct view user);
+/* Does not block.  The user's home, which has mail that waits, has changed to that state. */
+void sender_look(struct sender *s, struct view user, const struct oid *commit);
 /* Ends all attempts, while the node still makes changes.  Blocks. */
 void sender_stop(struct sender *s);
 /* After that, once nobody calls it any more. */

@@ -62,16 +62,16 @@ static enum fail put_key(const struct attempt_world *w, const struct signing_key
 	return f;
 }
 
-/* From now on it signs, and those of its kind that did so until now do not. */
-static void begin_to_sign(const struct attempt_world *w, const struct table_records *keys,
-			  const struct signing_key *fresh, int64_t now)
+/* From now on it signs, also the message that is on its way out, and those of its kind that did so until now do not. */
+static void begin_to_sign(const struct attempt_world *w, const struct table_records *keys, struct signing_key *fresh,
+			  int64_t now)
 {
-	struct signing_key k = *fresh;
+	struct signing_key k;
 	struct failure why;
 	enum fail f;
 
-	k.since = now;
-	f = put_key(w, &k, &why);
+	fresh->since = now;
+	f = put_key(w, fresh, &why);
 	for (size_t i = 0; i < keys->n && f == FAIL_NONE; i++) {
 		if (!signing_key_read(keys->at[i], &k) || !view_equal_nocase(k.domain, fresh->domain) ||
 		    !view_equal(k.type, fresh->type) || !signing_key_signs(&k, now))
@@ -88,7 +88,7 @@ static void begin_to_sign(const struct attempt_world *w, const struct table_reco
 /* Signing. --------------------------------------------------------------------------------------------------------- */
 
 /* Returns whether it has signed. */
-static bool sign_with(const struct attempt_world *w, const struct table_records *keys, const struct signing_key *k,
+static bool sign_with(const struct attempt_world *w, const struct table_records *keys, struct signing_key *k,
 		      struct view message, struct buf *fields)
 {
 	size_t before = fields->len;

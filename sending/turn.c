@@ -2,7 +2,7 @@
 
 #include "base/banned.h"
 
-#define TOGETHER_S 60 /* after so long a node that was linked again has told what was done there */
+#define TOGETHER_MS 60000 /* after so long a node that was linked again has told what was done there */
 
 /* Holds all users' mail, so it may send for others. */
 static bool is_full(const struct directory *d, const struct node_id *id, uint32_t *lane)
@@ -16,7 +16,7 @@ static bool is_full(const struct directory *d, const struct node_id *id, uint32_
 }
 
 /* Of those that are linked, and of this one. */
-static void look_at_peers(const struct directory *d, uint32_t own_lane, int64_t now_s, struct turn_view *v)
+static void look_at_peers(const struct directory *d, uint32_t own_lane, struct turn_view *v)
 {
 	uint32_t lane;
 
@@ -25,7 +25,7 @@ static void look_at_peers(const struct directory *d, uint32_t own_lane, int64_t 
 	for (unsigned i = 0; i < v->n_peers; i++) {
 		const struct peer_status *p = &v->peers[i];
 
-		v->is_apart |= !p->connected || now_s - p->since < TOGETHER_S;
+		v->is_apart |= !p->connected || p->connected_ms < TOGETHER_MS;
 		if (!is_full(d, &p->id, &lane))
 			continue;
 		v->sight.is_alone = false;
@@ -37,6 +37,28 @@ static void look_at_peers(const struct directory *d, uint32_t own_lane, int64_t 
 		v->sight.is_first &= own_lane < lane;
 		v->sight.has_compared |= p->compared && p->incoming_users == 0;
 	}
+}
+
+static void look_at_left(const struct directory *d, struct turn_view *v)
+{
+	struct directory_node n;
+
+	v->n_left = 0;
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES) && v->n_left < NODES_MAX; i++)
+		if (directory_node_at(d, i, &n) && n.left)
+			v->left[v->n_left++] = n.id;
+}
+
+static bool has_left(const struct turn_view *v, struct view owner)
+{
+	struct node_id id;
+
+	if (v->n_left == 0 || !node_id_of_hex(owner, &id))
+		return false;
+	for (unsigned i = 0; i < v->n_left; i++)
+		if (node_id_equal(&v->left[i], &id))
+			return true;
+	return false;
 }
 
 void turn_init(struct turn_view *v, const struct node_id *me, int64_t takeover_s)
@@ -51,13 +73,15 @@ void turn_look(struct turn_view *v, const struct directory *d, int64_t now_s, in
 	v->sight.sends = directory_count(d, DIRECTORY_NODES) == 0 || is_full(d, &v->id, &lane);
 	v->sight.started_s = now_s - running_s;
 	v->sight.running_s = running_s;
-	look_at_peers(d, lane, now_s, v);
+	look_at_peers(d, lane, v);
+	look_at_left(d, v);
 }
 
 enum queue_turn turn_of(struct turn_view *v, const struct queue_entry *e)
 {
 	v->sight.me = view_str(v->me.s);
 	v->sight.owner_silent_s = v->sight.running_s;
+	v->sight.owner_left = has_left(v, e->owner);
 	for (unsigned i = 0; i < v->n_peers; i++) {
 		const struct peer_status *p = &v->peers[i];
 
@@ -78,7 +102,7 @@ bool turn_knows_all(struct node_host *host)
 	bool knows;
 
 	v->n_peers = host->peers(host, v->peers, PEERS_MAX);
-	look_at_peers(d, 0, clock_unix_s(host->clock), v);
+	look_at_peers(d, 0, v);
 	knows = !v->lacks_news;
 	directory_unref(&d);
 	mem_free(v);

@@ -15,6 +15,8 @@ struct turn_view {
 	/* How the others are, of which turn_look makes the rest: filled in before it. */
 	struct peer_status peers[PEERS_MAX];
 	unsigned n_peers;
+	struct node_id left[NODES_MAX]; /* that were members */
+	unsigned n_left;
 	bool lacks_sender; /* one that may send is not linked, … */
 	bool lacks_news;   /* … or has not yet told all that was done there */
 	bool is_apart; /* a member is not linked, or has not been for long: what was done there may not be here yet */

@@ -60,6 +60,28 @@ static bool goes_on(struct way *w)
 	return said;
 }
 
+/* Did TLS fail, with a server that might as well have offered none? */
+static bool lacks_only_tls(const struct way *w, const struct call_plan *plan)
+{
+	for (unsigned i = 0; i < w->mail->n && !plan->needs_tls; i++)
+		if (w->mail->recipients[i].result == CLIENT_OPEN && w->mail->recipients[i].stage == CLIENT_TLS)
+			return true;
+	return false;
+}
+
+static bool send_to(struct way *w, const struct call_world *calls, struct call_plan *plan)
+{
+	bool open;
+
+	calls_send(w->world->calls, calls, plan, w->mail);
+	open = goes_on(w);
+	if (open && !plan->in_the_clear && lacks_only_tls(w, plan)) { /* RFC 7435 3: some do not get it right */
+		plan->in_the_clear = true;
+		open = send_to(w, calls, plan);
+	}
+	return open;
+}
+
 static void send_direct(struct way *w, const struct call_world *calls)
 {
 	struct view own = view_str(w->world->node.hostname);
@@ -85,8 +107,7 @@ static void send_direct(struct way *w, const struct call_world *calls)
 
 			tell(w, "their mail server: ", h->name);
 			put_address(h->addresses[k], &plan.to);
-			calls_send(w->world->calls, calls, &plan, w->mail);
-			open = goes_on(w);
+			open = send_to(w, calls, &plan);
 		}
 	}
 }

@@ -227,7 +227,8 @@ void sieve_compose(const struct sieve_action *a, const struct sieve_input *in, s
 	char date[48];
 
 	(void)compose_date(date, sizeof(date), in->unix_s, in->zone_min);
-	buf_puts(out, a->kind == SIEVE_VACATION ? "Auto-Submitted: auto-replied\r\n" : "Auto-Submitted: auto-notified");
+	buf_puts(out, a->kind == SIEVE_VACATION ? "Auto-Submitted: auto-replied\r\nPrecedence: bulk\r\n"
+						: "Auto-Submitted: auto-notified");
 	if (a->kind == SIEVE_NOTIFY) {
 		buf_puts(out, "; owner-email=\"");
 		buf_put(out, in->n_addresses ? in->addresses[0] : in->to);
@@ -236,7 +237,7 @@ void sieve_compose(const struct sieve_action *a, const struct sieve_input *in, s
 	buf_printf(out, "Date: %s\r\nFrom: ", date);
 	put_from(out, a->from);
 	buf_puts(out, "\r\nTo: ");
-	put_folded(out, 4, a->to);
+	put_folded(out, 4, a->kind == SIEVE_VACATION ? a->person : a->to);
 	buf_puts(out, "\r\nSubject: ");
 	compose_words(out, 9, a->subject);
 	buf_puts(out, "\r\nMessage-ID: ");

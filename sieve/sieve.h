@@ -46,12 +46,14 @@ struct sieve_host {
 
 /* All views may have no octets, if it is not known. */
 struct sieve_input {
-	struct view message; /* as it came: CRLF or LF */
-	struct view from;    /* the sender of the envelope, without <>; no octets: a bounce */
-	struct view to;      /* the recipient, as it came with RCPT */
-	struct view login;   /* who sent it, if somebody logged in: "auth" of the envelope */
-	int64_t unix_s;      /* now */
-	int zone_min;        /* the user's time zone, minutes east of UTC: for dates without a zone of their own */
+	struct view message;        /* as it came: CRLF or LF */
+	struct view from;           /* the sender of the envelope, without <>; no octets: a bounce */
+	struct view to;             /* the recipient, as it came with RCPT */
+	const struct view *also_to; /* others that came with it, and lead to the same place */
+	size_t n_also_to;
+	struct view login; /* who sent it, if somebody logged in: "auth" of the envelope */
+	int64_t unix_s;    /* now */
+	int zone_min;      /* the user's time zone, minutes east of UTC: for dates without a zone of their own */
 
 	/* The user's addresses with all aliases, "local@domain", the main one first.  `vacation` answers only if the
 	 * message names one of these or `to` (RFC 5230 4.5), and then from that one. */
@@ -99,13 +101,16 @@ struct sieve_action {
 
 	/* REDIRECT, VACATION: one address.  NOTIFY: one or more, apart by ", ". */
 	struct view to;
+	/* VACATION: `to` without what a server on the way has put into it, and changes each day.  So it tells if the
+	 * same person was answered before. */
+	struct view person;
 	/* VACATION, NOTIFY: for the From field, an address, perhaps with a name: UTF-8.  The envelope has no sender. */
 	struct view from;
 	struct view subject; /* UTF-8, on one line */
 
 	/* VACATION; sieve_compose makes the whole message, of this as of a NOTIFY. */
 	bool is_mime;       /* `text` begins with fields of its own, as Content-Type, and an empty line */
-	struct view handle; /* what makes two answers the same, beside `to`: any octets, up to 64 KiB, so hash it */
+	struct view handle; /* what makes two answers the same, beside `person`: any octets, up to 64 KiB, so hash it */
 	int64_t seconds;    /* before the same person gets the same again; 0: each message is answered */
 
 	/* NOTIFY: fields of its header that the script asks for, each with CRLF; mostly none. */

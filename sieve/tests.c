@@ -179,6 +179,18 @@ static bool match_path(struct run *r, struct matching *m, struct view path, bool
 	return match_address(r, m, &a);
 }
 
+static bool match_part(struct run *r, struct matching *m, const struct view *part)
+{
+	bool is_to = part == &r->in->to;
+
+	if (match_path(r, m, *part, part == &r->in->from))
+		return true;
+	for (size_t i = 0; is_to && i < r->in->n_also_to; i++)
+		if (match_path(r, m, r->in->also_to[i], false))
+			return true;
+	return false;
+}
+
 static bool test_envelope(struct run *r, const struct node *n)
 {
 	struct matching m;
@@ -187,7 +199,7 @@ static bool test_envelope(struct run *r, const struct node *n)
 	for (size_t i = 0; i < n->text[0].n; i++) {
 		const struct view *part = envelope_part(r->in, run_text(r, &n->text[0].at[i]));
 
-		if (part && match_path(r, &m, *part, part == &r->in->from))
+		if (part && match_part(r, &m, part))
 			return true;
 	}
 	return run_end_match(r, &m);

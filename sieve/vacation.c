@@ -16,6 +16,47 @@ bool check_vacation(struct parser *p, struct node *n)
 
 /* ---- who gets an answer ---- */
 
+/* "HASH=DAY=DOMAIN=LOCAL" to LOCAL@DOMAIN. */
+static struct view undo_forwarding(struct run *r, struct view rest)
+{
+	struct view domain;
+	uint8_t *to;
+
+	(void)view_cut(&rest, '=');
+	(void)view_cut(&rest, '=');
+	domain = view_cut(&rest, '=');
+	if (domain.len == 0 || rest.len == 0)
+		return VIEW_NONE;
+	to = arena_room(r->arena, rest.len + 1 + domain.len);
+	memcpy(to, rest.at, rest.len);
+	to[rest.len] = '@';
+	memcpy(to + rest.len + 1, domain.at, domain.len);
+	return view_of(to, rest.len + 1 + domain.len);
+}
+
+/* Some servers send from addresses that change each day, and lead back to the person:
+ *
+ *     prvs=4711abcdef=ida@example.com                      BATV
+ *     SRS0=HASH=DAY=example.com=ida@forwarder.example      forwarded
+ *     SRS1=HASH=forwarder.example==HASH=DAY=example.com=ida@next.example */
+static struct view person_of(struct run *r, struct view address)
+{
+	struct view local = view_sub(address, 0, view_find(address, 0, '@')), rest = view_from(local, 5),
+		    found = VIEW_NONE;
+
+	if (view_starts_nocase(local, VIEW("prvs="))) {
+		(void)view_cut(&rest, '=');
+		found = rest.len > 0 ? view_from(address, (size_t)(rest.at - address.at)) : VIEW_NONE;
+	} else if (view_starts_nocase(local, VIEW("SRS0"))) {
+		found = undo_forwarding(r, rest);
+	} else if (view_starts_nocase(local, VIEW("SRS1"))) {
+		(void)view_cut(&rest, '=');
+		(void)view_cut(&rest, '=');
+		found = undo_forwarding(r, view_from(rest, 1));
+	}
+	return is_address(found) ? found : address;
+}
+
 /* Did a program or a mailing list send it? */
 static bool is_automatic(struct run *r)
 {
@@ -145,7 +186,7 @@ static struct view subject_of(struct run *r, const struct node *n)
 
 void run_vacation(struct run *r, const struct node *n)
 {
-	struct view own, from = run_option(r, n, TAG_FROM);
+	struct view own, from = run_option(r, n, TAG_FROM), person = person_of(r, r->in->from);
 	struct sieve_action *a;
 
 	for (size_t i = 0; i < r->n_actions; i++)
@@ -154,14 +195,15 @@ void run_vacation(struct run *r, const struct node *n)
 	if (r->answers)
 		run_fail(r, n->line, "a script may answer a message once");
 	r->answers = true;
-	if (r->state == RUN_FAILED || !is_address(r->in->from) || is_automatic(r) || is_machine(r->in->from) ||
-	    own_address(r, n, r->in->from).len)
+	if (r->state == RUN_FAILED || !is_address(r->in->from) || is_automatic(r) || is_machine(person) ||
+	    own_address(r, n, person).len)
 		return;
 	own = named_address(r, n);
 	if (own.len == 0)
 		return;
 	a = run_act(r, SIEVE_VACATION, n);
 	a->to = r->in->from;
+	a->person = person;
 	a->from = from.len && is_author(from) ? from : own;
 	a->subject = subject_of(r, n);
 	a->text = text_lines(run_text(r, n->text[0].at), r->arena);

@@ -1,7 +1,10 @@
 /* smtpd/auth.c - AUTH: who sends? (RFC 4954)
  *
  * The mechanisms are those of auth/sasl.h; here are the lines around them.  A password is taken over TLS, or from this
- * machine.  A login lasts as long as the session, but not beyond STARTTLS. */
+ * machine.  A login lasts as long as the session, but not beyond STARTTLS.
+ *
+ * SCRAM-SHA-256-PLUS is not offered, but there for programs that are told to use it: mutt and neomutt with GNU SASL
+ * take it if they see it, find that they cannot bind, and try nothing else. */
 #include <assert.h>
 
 #include "smtpd/reply.h"
@@ -49,7 +52,7 @@ static bool is_safe(const struct smtp_session *s, size_t mechanism)
 void smtp_auth_put_mechanisms(const struct smtp_session *s, struct buf *out)
 {
 	for (size_t i = 0; i < N_MECHANISMS; i++)
-		if (is_safe(s, i))
+		if (is_safe(s, i) && !mechanisms[i].binds)
 			buf_printf(out, " %s", mechanisms[i].name);
 }
 
@@ -144,18 +147,18 @@ void smtp_auth_respond(struct smtp_session *s, struct view line)
 		decode(s, line);
 }
 
-static void begin(struct smtp_session *s, struct view mechanism, struct view initial)
+static void begin(struct smtp_session *s, struct view mechanism, bool bound, struct view initial)
 {
 	struct smtp_auth *a = mem_zalloc(sizeof(*a));
 	bool is_login = view_equal_nocase(mechanism, VIEW("LOGIN")), known = true;
 	struct sasl_channel channel = { 0 };
 
-	if (binds(s))
+	if (bound)
 		s->host->channel(s->host, &channel);
 	if (is_login)
 		sasl_begin_login(&a->sasl);
 	else
-		known = sasl_begin(&a->sasl, mechanism, binds(s) ? &channel : NULL, s->rng);
+		known = sasl_begin(&a->sasl, mechanism, bound ? &channel : NULL, s->rng);
 	assert(known); /* all of the table are */
 	buf_init(&a->response, SASL_MESSAGE_MAX);
 	buf_init(&a->challenge, CHALLENGE_MAX);
@@ -182,7 +185,7 @@ void smtp_auth_begin(struct smtp_session *s, struct view mechanism, struct view 
 	else if (!is_safe(s, i))
 		smtp_refuse(s, "538 5.7.11 use TLS before a password");
 	else
-		begin(s, mechanism, initial);
+		begin(s, mechanism, mechanisms[i].binds, initial);
 }
 
 /* The host's answer. ----------------------------------------------------------------------------------------------- */

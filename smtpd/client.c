@@ -415,8 +415,11 @@ void smtp_client_quit(struct smtp_client *c)
 
 void smtp_client_lost(struct smtp_client *c, const char *why)
 {
+	bool in_handshake = c->phase == SMTP_CLIENT_SECURED || c->phase == SMTP_CLIENT_EHLO;
+
+	/* After STARTTLS, the handshake goes on until the first reply. */
 	if (c->phase != SMTP_CLIENT_CLOSED)
-		smtp_client_fail(c, stage_of(c), why);
+		smtp_client_fail(c, in_handshake && c->secure && !c->settings->secure ? CLIENT_TLS : stage_of(c), why);
 }
 
 uint32_t smtp_client_patience_ms(const struct smtp_client *c)
@@ -430,7 +433,7 @@ uint32_t smtp_client_patience_ms(const struct smtp_client *c)
 	case SMTP_CLIENT_DOT:
 		return SMTP_DOT_TIMEOUT_MS;
 	default:
-		return SMTP_COMMAND_TIMEOUT_MS;
+		return c->had_mail && !c->mail_answered ? SMTP_CLIENT_AGAIN_MS : SMTP_COMMAND_TIMEOUT_MS;
 	}
 }
 

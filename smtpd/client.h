@@ -16,7 +16,8 @@
 
 #include "base/buf.h"
 
-#define SMTP_CLIENT_TEXT_MAX 512u /* octets of a reply as people read it, with the NUL; longer ones are cut */
+#define SMTP_CLIENT_AGAIN_MS 20000u /* up to the reply to MAIL, if there was a mail before; ours */
+#define SMTP_CLIENT_TEXT_MAX 512u   /* octets of a reply as people read it, with the NUL; longer ones are cut */
 
 struct smtp_client_settings {
 	const char *hostname; /* for EHLO; HELO if that is refused */
@@ -118,10 +119,11 @@ void smtp_client_quit(struct smtp_client *c);
  * should be given to step first, as it may say more. */
 void smtp_client_lost(struct smtp_client *c, const char *why);
 
-/* Milliseconds that the server has for what is awaited now (RFC 5321 4.5.3.2), … */
+/* Milliseconds that the server has for what is awaited now (RFC 5321 4.5.3.2; SMTP_CLIENT_AGAIN_MS where it may be gone
+ * since the mail before it, as the holder can then send this one over a new connection), … */
 uint32_t smtp_client_patience_ms(const struct smtp_client *c);
-/* … counted from the last change of this number, which grows with each whole reply and each piece of a message.  So a
- * server cannot hold the connection with an octet a minute. */
+/* … counted from the last change of this number, which grows with each whole reply, each piece of a message and the
+ * final dot.  So a server cannot hold the connection with an octet a minute. */
 uint64_t smtp_client_progress(const struct smtp_client *c);
 
 /* Why the connection is of no more use; NULL: nothing is wrong with it. */

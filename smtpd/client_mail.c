@@ -41,6 +41,7 @@ void smtp_client_settle(struct smtp_client *c, int result, enum smtp_client_stag
 static void end_mail(struct smtp_client *c)
 {
 	c->mail = NULL;
+	c->had_mail = true;
 	c->phase = SMTP_CLIENT_IDLE;
 }
 
@@ -284,6 +285,7 @@ enum smtp_client_want smtp_client_mail_go(struct smtp_client *c)
 			return CLIENT_ASKS;
 		if (c->out->len)
 			return CLIENT_WRITE;
+		c->progress++; /* however long the caller took to allow it, the server has all its time */
 		smtp_client_say(c, SMTP_CLIENT_DOT, ".");
 		return CLIENT_READ;
 	default:

@@ -51,6 +51,7 @@ struct smtp_client {
 	uint64_t size_max; /* octets of a message, 0: not known */
 
 	struct smtp_client_mail *mail; /* under way, or waiting for its turn; else NULL */
+	bool had_mail;                 /* before that one */
 	bool mail_answered;            /* there was a reply to MAIL */
 	bool utf8;                     /* MAIL says SMTPUTF8 */
 	unsigned asked, heard_of;      /* recipients whose RCPT went out, was answered */

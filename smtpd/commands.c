@@ -154,6 +154,18 @@ static void run_helo(struct smtp_session *s, const struct request *r)
 	smtp_reply_about(s, "250 ", s->settings->hostname);
 }
 
+/* RFC 4865 4: how far ahead, in seconds and as a time. */
+static void put_future(const struct smtp_session *s, struct buf *out)
+{
+	const time_t last = clock_unix_s(s->clock) + SMTP_HOLD_MAX_S;
+	char text[40];
+	struct tm tm;
+
+	gmtime_r(&last, &tm);
+	(void)strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &tm);
+	buf_printf(out, "250-FUTURERELEASE %u %s\r\n", SMTP_HOLD_MAX_S, text);
+}
+
 static void run_ehlo(struct smtp_session *s, const struct request *r)
 {
 	if (!smtp_allow_junk(s))
@@ -168,6 +180,7 @@ static void run_ehlo(struct smtp_session *s, const struct request *r)
 		buf_puts(s->out, "250-AUTH");
 		smtp_auth_put_mechanisms(s, s->out);
 		buf_puts(s->out, "\r\n250-DSN\r\n");
+		put_future(s, s->out);
 	}
 	buf_puts(s->out, "250-ENHANCEDSTATUSCODES\r\n"
 			 "250-8BITMIME\r\n"
@@ -208,6 +221,9 @@ static void run_mail(struct smtp_session *s, const struct request *r)
 		smtp_refuse(s, "553 5.6.7 this sender needs SMTPUTF8");
 	} else if (r->parameters.size > s->settings->message_max) {
 		smtp_refuse(s, "552 5.3.4 message too large");
+	} else if (r->parameters.hold_until > clock_unix_s(s->clock) + SMTP_HOLD_MAX_S ||
+		   (r->parameters.hold_until && r->parameters.hold_s)) {
+		smtp_refuse(s, "501 5.5.4 give HOLDFOR or HOLDUNTIL, and a year at most");
 	} else {
 		smtp_transaction_begin(s, smtp_path_view(&r->path), &r->parameters);
 		smtp_reply(s, "250 2.1.0 ok");

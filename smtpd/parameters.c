@@ -1,7 +1,10 @@
 #include "smtpd/parameters.h"
 
-#include "base/banned.h"
+#include <time.h>
+
 #include "base/limits.h"
+
+#include "base/banned.h"
 
 static bool check_size(struct view value, struct smtp_parameters *p)
 {
@@ -106,6 +109,48 @@ static bool check_auth(struct view value, struct smtp_parameters *p)
 	return view_equal(value, VIEW("<>")) || is_xtext(value, false);
 }
 
+static bool check_holdfor(struct view value, struct smtp_parameters *p)
+{
+	return value.len <= 9 && view_decimal(value, SMTP_HOLD_MAX_S, &p->hold_s);
+}
+
+/* "+01:00" or "Z", as seconds east of UTC. */
+static bool read_zone(struct view zone, int64_t *east_s)
+{
+	uint64_t hours, minutes;
+
+	*east_s = 0;
+	if (view_equal_nocase(zone, VIEW("Z")))
+		return true;
+	if (zone.len != 6 || (zone.at[0] != '+' && zone.at[0] != '-') || zone.at[3] != ':' ||
+	    !view_decimal(view_sub(zone, 1, 2), 23, &hours) || !view_decimal(view_from(zone, 4), 59, &minutes))
+		return false;
+	*east_s = (zone.at[0] == '-' ? -60 : 60) * (int64_t)(60 * hours + minutes);
+	return true;
+}
+
+/* "2027-01-06T08:00:00Z", also with a fraction of a second, which is dropped (RFC 3339). */
+static bool check_holduntil(struct view value, struct smtp_parameters *p)
+{
+	struct tm tm = { 0 };
+	int64_t east_s;
+	char text[40];
+	const char *end;
+
+	if (value.len < 20 || value.len >= sizeof(text))
+		return false;
+	memcpy(text, value.at, value.len);
+	text[value.len] = '\0';
+	end = strptime(text, "%Y-%m-%dT%H:%M:%S", &tm);
+	if (!end)
+		return false;
+	end += *end == '.' ? 1 + strspn(end + 1, "0123456789") : 0;
+	if (!read_zone(view_str(end), &east_s))
+		return false;
+	p->hold_until = (int64_t)timegm(&tm) - east_s;
+	return p->hold_until > 0;
+}
+
 static const struct {
 	const char *name;
 	unsigned of; /* enum smtp_parameter_of: all of these */
@@ -118,6 +163,9 @@ static const struct {
 	{ "RET", SMTP_OF_MAIL, check_ret, "501 5.5.4 RET is FULL or HDRS" },
 	{ "ENVID", SMTP_OF_MAIL, check_envid, "501 5.5.4 ENVID takes up to 100 characters of xtext" },
 	{ "AUTH", SMTP_OF_MAIL | SMTP_OF_SUBMISSION, check_auth, "501 5.5.4 AUTH takes <> or xtext" },
+	{ "HOLDFOR", SMTP_OF_MAIL | SMTP_OF_SUBMISSION, check_holdfor, "501 5.5.4 HOLDFOR takes seconds: a year at most" },
+	{ "HOLDUNTIL", SMTP_OF_MAIL | SMTP_OF_SUBMISSION, check_holduntil,
+	  "501 5.5.4 HOLDUNTIL takes a time like 2027-01-06T08:00:00Z" },
 	{ "NOTIFY", SMTP_OF_RCPT, check_notify, "501 5.5.4 NOTIFY is NEVER, or a list of SUCCESS, FAILURE, DELAY" },
 	{ "ORCPT", SMTP_OF_RCPT, check_orcpt, "501 5.5.4 ORCPT takes type;xtext" },
 };

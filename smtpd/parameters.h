@@ -1,5 +1,6 @@
 /* smtpd/parameters.h - what may stand behind the path of MAIL and RCPT: SIZE (RFC 1870), BODY (RFC 6152, RFC 3030),
- * SMTPUTF8 (RFC 6531), RET, ENVID, NOTIFY and ORCPT (RFC 3461), and in submission AUTH (RFC 4954 5), which has no effect.
+ * SMTPUTF8 (RFC 6531), RET, ENVID, NOTIFY and ORCPT (RFC 3461), and in submission AUTH (RFC 4954 5), which has no effect,
+ * and HOLDFOR and HOLDUNTIL (RFC 4865).
  *
  * In submission the four of RFC 3461 are kept with the message.  From other servers they are checked and then have no
  * effect: what we refuse, the client reports, and what we take is in the mailbox.  DSN is not announced to them, because we
@@ -20,6 +21,8 @@ struct smtp_parameters {
 	enum smtp_body_type body;
 	bool smtputf8;
 	bool utf8_used; /* ORCPT holds octets past ASCII */
+	uint64_t hold_s;    /* HOLDFOR: so long from now; 0: not given */
+	int64_t hold_until; /* HOLDUNTIL, in seconds since 1970; 0: not given */
 	unsigned seen;  /* a bit for each row of the table */
 	struct view ret, envid, notify, orcpt; /* in `text`, as they came; empty unless given */
 };

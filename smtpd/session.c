@@ -45,6 +45,8 @@ struct smtp_session *smtp_session_create(const struct smtp_settings *settings, s
 	s->secure = peer->secure;
 	s->submission = peer->submission;
 	s->loopback = peer->loopback;
+	s->by_http = peer->user.len > 0;
+	s->user = s->by_http ? mem_str(peer->user) : NULL;
 	s->state = SMTP_NEW;
 	return s;
 }

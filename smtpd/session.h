@@ -59,6 +59,7 @@ struct smtp_session {
 	char *id, *address; /* of the peer */
 	bool lmtp, secure, submission, loopback;
 	char *user;             /* who has logged in, by the name in the directory; NULL: nobody */
+	bool by_http;           /* smtp_peer.user */
 	struct smtp_auth *auth; /* an AUTH under way, whose next line comes; else NULL */
 
 	enum smtp_phase phase;

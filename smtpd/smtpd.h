@@ -39,11 +39,17 @@ struct smtp_delivery {
 	struct view user;       /* who sends it, by the name in the directory */
 	struct view ret, envid; /* RET and ENVID as they came (RFC 3461 4.3, 4.4), or empty */
 	struct view client;     /* what the client calls itself */
+	int64_t release;        /* not before that, in seconds since 1970 (RFC 4865); 0: at once */
+	struct oid draft;       /* for the host to set: as queue_entry has it, … */
+	struct view jmap;       /* … and this */
+	struct view queued;     /* for the host to set: the id in the queue, until it has answered */
 	size_t own_len;         /* octets at the beginning of `message` that only our mailboxes may have: Return-Path and
 				   Delivered-To (RFC 5321 4.4) */
 	size_t added_len;       /* octets at the beginning of `message` that the client did not send */
 	const char *notice;     /* for the host to set: why the message was not taken, for the person who sends it */
 	bool junk;              /* for the host to set: it is for the folder of that kind */
+	bool proven;            /* for the host to set: one of our users wrote it, or this node did */
+	bool forged;            /* for the host to set: reverse_path seems to be of somebody else, who wants no mail about it */
 };
 
 /* As whom a client would send. */
@@ -104,6 +110,7 @@ struct smtp_peer {
 	struct view id;      /* the log's session id                                     */
 	bool submission;     /* people send from here, and log in first                  */
 	bool loopback;       /* a client on this machine: passwords need no TLS          */
+	struct view user;    /* of submission that comes by HTTP: has logged in there    */
 };
 
 /* `settings`, `host`, `clock` and `rng` stay the caller's and must outlive the session; `peer` is copied. */

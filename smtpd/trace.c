@@ -20,6 +20,10 @@ void smtp_date_put(struct buf *out, int64_t unix_s)
 /* RFC 3848, RFC 6531 4.3.  There is no SMTPS there: HELO within TLS stays SMTP. */
 static void put_protocol(struct buf *out, const struct smtp_trace *t)
 {
+	if (t->http) {
+		buf_puts(out, "HTTP");
+		return;
+	}
 	if (t->utf8)
 		buf_puts(out, "UTF8");
 	if (t->lmtp)

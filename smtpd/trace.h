@@ -15,6 +15,7 @@ struct smtp_trace {
 	struct view client_address; /* "192.0.2.1", "IPv6:2001:db8::1" or "unix"                 */
 	struct view hostname, id;
 	bool lmtp, extended, secure, authenticated, utf8;
+	bool http; /* it came by JMAP */
 	int64_t unix_s;
 };
 

@@ -48,6 +48,7 @@ void smtp_transaction_begin(struct smtp_session *s, struct view reverse_path, co
 		return;
 	m->delivery.ret = arena_copy(&m->arena, p->ret);
 	m->delivery.envid = arena_copy(&m->arena, p->envid);
+	m->delivery.release = p->hold_s ? clock_unix_s(s->clock) + (int64_t)p->hold_s : p->hold_until;
 }
 
 const char *smtp_sender_fault(struct smtp_session *s, struct view address)
@@ -167,6 +168,7 @@ static void put_trace(struct smtp_session *s, struct buf *head)
 		.secure = s->secure,
 		.authenticated = s->user != NULL,
 		.utf8 = s->mail.smtputf8,
+		.http = s->by_http,
 		.unix_s = clock_unix_s(s->clock),
 	};
 

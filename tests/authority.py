@@ -3,7 +3,7 @@
 import ssl
 import subprocess
 
-KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "30")
+KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "90")
 
 
 def openssl(*words):
@@ -18,11 +18,12 @@ class Authority:
         self.env = {"SSL_CERT_FILE": str(self.ca)}
         openssl("req", "-x509", *KEY, "-subj", "/CN=a CA for tests", "-keyout", folder / "ca.key", "-out", self.ca)
 
-    def certify(self, name):
-        """Files for a server of that name: (certificate, key)"""
+    def certify(self, name, *others):
+        """Files for a server of these names: (certificate, key)"""
         key, pem = self.folder / f"{name}.key", self.folder / f"{name}.pem"
+        names = ",".join(f"DNS:{each}" for each in (name, *others))
         openssl("req", "-x509", "-CA", self.ca, "-CAkey", self.folder / "ca.key", *KEY, "-subj", f"/CN={name}",
-                "-addext", f"subjectAltName=DNS:{name}", "-addext", "basicConstraints=critical,CA:FALSE",
+                "-addext", f"subjectAltName={names}", "-addext", "basicConstraints=critical,CA:FALSE",
                 "-keyout", key, "-out", pem)
         return pem, key
 

@@ -12,7 +12,7 @@ from case import run_client
 from node import release
 from nodes import Member
 
-DOCS = pathlib.Path(__file__).resolve().parent.parent / "docs" / "operating.md"
+DOCS = pathlib.Path(__file__).resolve().parent.parent / "docs" / "backup.md"
 
 
 class Place:
@@ -28,14 +28,16 @@ class Place:
             os.chown(self.folder, pwd.getpwnam("nobody").pw_uid, -1)
 
     def begin(self, node):
-        self.key = node.cli("backup", "init", str(self.folder)).stdout
+        done = node.cli("backup", "init", str(self.folder))
+        self.key = done.stdout
         (self.path / "key.txt").write_text(self.key)
+        return done
 
     def files(self, end=""):
         return sorted(path for path in self.folder.iterdir() if path.name.endswith(end) and path.suffix != ".txt")
 
     def restore(self, run):
-        """By the very steps of docs/operating.md, with stock programs; returns the repository."""
+        """By the very steps of docs/backup.md, with stock programs; returns the repository."""
         there = self.path / f"restored-{run.stem}"
         generation, name = run.name.split(".")[:2]
         there.mkdir()
@@ -45,7 +47,7 @@ class Place:
 
 
 def without_posthorn():
-    """The commands that docs/operating.md names for that: those that make a repository, those that read mail in it, and those
+    """The commands that docs/backup.md names for that: those that make a repository, those that read mail in it, and those
     that copy the files out of a git remote."""
     section = DOCS.read_text().partition("\n### Without Posthorn\n")[2].partition("\n###")[0]
     return [paragraph.replace("\n    ", "\n").strip() for paragraph in section.split("\n\n") if paragraph.startswith("    ")]

@@ -103,9 +103,9 @@ def needs(program):
 
 
 @contextlib.contextmanager
-def running(*words, **more):
+def running(*words, given=subprocess.DEVNULL, **more):
     """A program that goes on by itself; it is gone when the context ends."""
-    with subprocess.Popen([str(word) for word in words], stdin=subprocess.DEVNULL, text=True, **more) as process:
+    with subprocess.Popen([str(word) for word in words], stdin=given, text=True, **more) as process:
         try:
             yield process
         finally:

@@ -15,11 +15,12 @@ import secrets
 import select
 import shutil
 import signal
-import socket
 import smtplib
+import socket
 import sys
 import threading
 
+from letters import put_letters
 from node import program
 from nodes import Cluster, Member, until
 from relay import Relay
@@ -27,8 +28,8 @@ from relay import Relay
 DOMAIN = "posthorn.example"
 USER = f"ada@{DOMAIN}"
 OUTSIDE = "bob@elsewhere.example"
-PORTS = {"north": {"smtp": 2525, "lmtp": 2424, "submission": 1587, "imap": 1143, "imaps": 1993},
-         "south": {"smtp": 3525, "lmtp": 3424, "submission": 3587, "imap": 3143, "imaps": 3993}}
+PORTS = {"north": {"smtp": 2525, "lmtp": 2424, "submission": 1587, "imap": 1143, "imaps": 1993, "http": 8080},
+         "south": {"smtp": 3525, "lmtp": 3424, "submission": 3587, "imap": 3143, "imaps": 3993, "http": 9080}}
 SETTINGS = 'takeover = "2s"\n'  # as nobody wants to wait for ten minutes here
 BOTH = ("INBOX", "Kept")
 
@@ -117,15 +118,47 @@ def tell(cluster):
             f"    write   printf 'From: {USER}\\nTo: {OUTSIDE}\\nSubject: hello\\n\\nHello!\\n' | curl -s --crlf -T - "
             f"-u {USER}:{password} --mail-from {USER} --mail-rcpt {OUTSIDE} smtp://127.0.0.1:{node.port['submission']}",
             f"    read    curl -s -u {USER}:{password} 'imap://127.0.0.1:{node.port['imap']}/INBOX;MAILINDEX=1'",
-            f"    status  build/main/posthorn -c {node.conf} cluster status")
+            f"    status  build-demo/main/posthorn -c {node.conf} cluster status")
+
+
+def show_mailbox(cluster):
+    """A link logs in once; the browser is known at both then, as both are at `localhost`."""
+    north, south = cluster.members
+    token = north.cli("login-link", USER).stdout.strip().partition("#link=")[2]
+    say("\nYour mailbox, in a browser on this machine:\n",
+        f"    north   http://localhost:{north.port['http']}/mail/#link={token}",
+        f"    south   http://localhost:{south.port['http']}/mail/     (open north first)")
 
 
 def serve(cluster):
+    """Until a node ends, or Ctrl-C.  Enter cuts the link, or heals it."""
     north, south = cluster.members
-    signal.signal(signal.SIGUSR1, lambda *_: [proxy.cut() for proxy in cluster.between(north, south)])
-    signal.signal(signal.SIGUSR2, lambda *_: cluster.heal(north, south))
-    say(f"\nTo cut their link: kill -USR1 $(<{north.folder.parent}/pid); to heal it, -USR2.  To end it: Ctrl-C.\n")
-    select.select([os.pidfd_open(member.process.pid) for member in cluster.members], [], [])
+    is_cut = False
+
+    def cut(*_):
+        nonlocal is_cut
+        is_cut = True
+        for proxy in cluster.between(north, south):
+            proxy.cut()
+        say("The link between north and south is cut.  Enter heals it.")
+
+    def heal(*_):
+        nonlocal is_cut
+        is_cut = False
+        cluster.heal(north, south)
+        say("The link works again.  Enter cuts it.")
+
+    signal.signal(signal.SIGUSR1, cut)
+    signal.signal(signal.SIGUSR2, heal)
+    say("\nEnter cuts the link between them, and heals it again "
+        f"(or: kill -USR1 $(<{north.folder.parent}/pid), and -USR2).  Ctrl-C ends it.\n")
+    ends = [os.pidfd_open(member.process.pid) for member in cluster.members]
+    typed = [sys.stdin] if sys.stdin.isatty() else []
+    while not set(ends) & set(found := select.select(ends + typed, [], [])[0]):
+        if found and sys.stdin.readline():
+            (heal if is_cut else cut)()
+        else:
+            typed = []  # nobody types any more
     raise SystemExit(f"./run: a node ended; their logs: {north.log_path}, {south.log_path}")
 
 
@@ -297,12 +330,17 @@ def main():
         folder.mkdir()
     (folder / "pid").write_text(f"{os.getpid()}\n")
     with Elsewhere() as elsewhere, cluster_in(folder) as cluster:
+        is_new = not (folder / "joined").exists()
         (folder / "joined").touch()
         elsewhere.serve(cluster.members[0])
         tell(cluster)
         if is_once:
             once(cluster, elsewhere)
         else:
+            if is_new:
+                with cluster.members[0].reading(USER) as client:
+                    put_letters(client, USER)
+            show_mailbox(cluster)
             serve(cluster)
     say("all of that was right")
 

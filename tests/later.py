@@ -7,6 +7,7 @@
 
 import contextlib
 import pathlib
+import struct
 import subprocess
 import tempfile
 
@@ -14,6 +15,10 @@ HERE = pathlib.Path(__file__).resolve().parent
 
 
 class Later:
+    def __init__(self, waits=False):
+        """`waits`: programs find that they have waited for so long, too."""
+        self.waits = waits
+
     def __enter__(self):
         with contextlib.ExitStack() as stack:
             folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="posthorn-later.")))
@@ -34,4 +39,4 @@ class Later:
         """That many seconds pass at once.  A node sees it when it next looks at the clock."""
         self.ahead_s += seconds
         self.file.seek(0)
-        self.file.write(self.ahead_s.to_bytes(8, "little", signed=True))
+        self.file.write(struct.pack("=qq", self.ahead_s, self.ahead_s if self.waits else 0))

@@ -48,6 +48,7 @@ class Marionette:
             until("it can be driven", lambda: process.poll() is not None or (port.exists() and port.read_text()), ANSWER_S)
             assert process.poll() is None, (self.folder / "log").read_text()
             self.socket = stack.enter_context(socket.create_connection(("127.0.0.1", int(port.read_text())), ANSWER_S))
+            self.socket.settimeout(2 * ANSWER_S)  # a script that takes too long is broken off there, and the next one can run
             self.answers = stack.enter_context(self.socket.makefile("rb"))
             self.read()
             self.call("WebDriver:NewSession")

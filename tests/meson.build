@@ -14,6 +14,7 @@ transcripts = declare_dependency(include_directories: '.', link_with: static_lib
 subdir('smtp')
 subdir('imap')
 subdir('pop')
+subdir('http')
 subdir('fuzz')
 subdir('crash')
 subdir('program')

@@ -88,6 +88,21 @@ def program():
     return os.environ.get("POSTHORN", str(default))
 
 
+# Commands for which a running node does all the work.
+ASKING = frozenset(("alias", "app-password", "bans", "checkpoint", "cluster", "deleted", "delegate", "device", "dkim", "domain",
+                    "passwd", "queue", "route", "share", "status", "user"))
+asked = set()  # those that this process has run
+
+
+def program_to_ask(command):
+    """The one for a command of ASKING: with sanitizers, a start takes ten times as long, which a process does once for each.
+    The node has them in any case.  $POSTHORN_ASKING is a release build."""
+    if command in asked:
+        return os.environ.get("POSTHORN_ASKING", program())
+    asked.add(command)
+    return program()
+
+
 class Node:
     """One node.  Entering the context makes its data folder and starts it; leaving stops it and removes the folder."""
 
@@ -124,7 +139,9 @@ class Node:
 
     def cli(self, *words, given="", check=True, env=None):
         """Runs `posthorn -c CONF words…`; returns the finished process, with its output as text."""
-        done = subprocess.run([self.posthorn, "-c", str(self.conf), *words], input=given, text=True, capture_output=True,
+        asks = self.process and self.posthorn == program() and "".join(words[:1]) in ASKING
+        posthorn = program_to_ask(words[0]) if asks else self.posthorn
+        done = subprocess.run([posthorn, "-c", str(self.conf), *words], input=given, text=True, capture_output=True,
                               timeout=300, check=False, env=os.environ | (env or {}))
         if check and done.returncode != 0:
             raise RuntimeError(f"posthorn {' '.join(words)}: exit {done.returncode}: {done.stdout}{done.stderr}")
@@ -188,7 +205,8 @@ class Node:
                 os.close(pipe)
             for task in pathlib.Path(f"/proc/{self.process.pid}/task").iterdir():
                 if (task / "comm").read_text() == "log\n":
-                    return waiting > 0 or " S " not in (task / "stat").read_text()
+                    state = (task / "stat").read_text().rsplit(")", 1)[1].split()[0]
+                    return state != "T" and (waiting > 0 or state != "S")  # T: the node is stopped
         return False
 
     def __enter__(self):

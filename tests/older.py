@@ -29,8 +29,10 @@ def build_commit(commit, folder):
     source = subprocess.run(["git", "-C", SOURCE, "archive", commit], check=True, stdout=subprocess.PIPE)
     subprocess.run(["tar", "-x", "-C", folder], input=source.stdout, check=True)
     compiler = {"CC": "ccache gcc"} if shutil.which("ccache") else {}
-    subprocess.run(["meson", "setup", "build"], cwd=folder, env={**os.environ, **compiler}, stdout=subprocess.DEVNULL,
-                   check=True)
+    done = subprocess.run(["meson", "setup", "build"], cwd=folder, env={**os.environ, **compiler}, capture_output=True,
+                          text=True, check=False)
+    if done.returncode != 0:
+        raise RuntimeError(f"meson setup: exit {done.returncode}\n{done.stdout}{done.stderr}")
     subprocess.run(["ninja", "-C", "build", "--quiet", "main/posthorn"], cwd=folder, check=True)
     return folder / "build" / "main" / "posthorn"
 

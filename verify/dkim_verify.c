@@ -201,7 +201,8 @@ static enum verdict read_key(struct signature *s, struct view record, EVP_PKEY *
 	if ((version.len > 0 && !view_equal(version, VIEW("DKIM1"))) ||
 	    !view_equal_nocase(type.len > 0 ? type : VIEW("rsa"),
 			       s->algorithm == DKIM_RSA ? VIEW("rsa") : VIEW("ed25519")) ||
-	    (hashes.len > 0 && !lists(hashes, VIEW("sha256"))) ||
+	    (hashes.len > 0 && !lists(hashes, VIEW("sha256")) &&
+	     !lists(hashes, VIEW("rsa-sha256"))) || /* opendkim-genkey */
 	    (services.len > 0 && !lists(services, VIEW("*")) && !lists(services, VIEW("email"))))
 		return say(s, VERDICT_PERMERROR, "its key is for something else");
 	if (lists(tags_find(record, "t"), VIEW("s")) && identity.len > 0 &&

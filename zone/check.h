@@ -29,8 +29,11 @@ void check_spf(struct check *c);
 void check_keys(struct check *c);
 void check_dmarc(struct check *c);
 void check_services(struct check *c);
+void check_setup_names(struct check *c);
 void check_reports(struct check *c);
 void check_sts(struct check *c);
 void check_certificate(struct check *c);
+/* Looks at the entries that are missing or wrong so far, and says how that came about. */
+void check_slips(struct check *c);
 
 #endif

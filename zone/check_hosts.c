@@ -96,27 +96,71 @@ static struct view kind_of(struct view address)
 	return address.len == 4 ? VIEW("A") : VIEW("AAAA");
 }
 
-static void add_addresses(struct check *c, const struct zone_host *h, enum zone_group group)
+/* Nobody outside sees it, so nobody asks for its name. */
+static bool is_private(struct view a)
 {
-	static const char purpose[] = "where that host is";
+	static const struct {
+		uint8_t at[4];
+		unsigned bits;
+	} v4[] = { { { 10 }, 8 },        { { 127 }, 8 },       { { 172, 16 }, 12 },
+		   { { 192, 168 }, 16 }, { { 169, 254 }, 16 }, { { 100, 64 }, 10 } },
+	  v6[] = { { { 0xfc }, 7 }, { { 0xfe, 0x80 }, 10 }, { { 0 }, 32 } };
+
+	for (size_t i = 0; i < sizeof(v4) / sizeof(v4[0]) && a.len == 4; i++)
+		if (zone_address_fits(view_of(v4[i].at, 4), a, v4[i].bits))
+			return true;
+	for (size_t i = 0; i < sizeof(v6) / sizeof(v6[0]) && a.len == 16; i++)
+		if (zone_address_fits(view_of(v6[i].at, 4), view_sub(a, 0, 4), v6[i].bits))
+			return true;
+	return false;
+}
+
+/* Where the host is, though the DNS does not say it: only the node that asks knows that, of itself.  Empty: behind a
+ * router, or another host. */
+static struct view likely_address(struct check *c, const struct zone_host *h)
+{
+	bool known = view_equal_nocase(h->name, c->facts->self) && !is_private(c->facts->address);
+
+	return known ? c->facts->address : VIEW_NONE;
+}
+
+static void add_missing_address(struct check *c, const struct zone_host *h, struct zone_entry *e)
+{
+	struct view likely = likely_address(c, h);
+
+	e->state = ZONE_MISSING;
+	e->note =
+		VIEW("put the IP address of that machine there; AAAA, if it is IPv6; the same command there shows it");
+	if (likely.len == 0)
+		return;
+	e->type = (const char *)kind_of(likely).at;
+	e->value = zone_address_text(likely, c->arena);
+	e->note = VIEW("this machine has that address");
+}
+
+/* Also of a host that other servers need not find: mail programs must, and a reverse name counts only with it. */
+static void add_addresses(struct check *c, const struct zone_host *h)
+{
+	static const char purpose[] = "mail programs and other servers find this host by it";
 	const struct zone_addresses *a = &c->addresses[h - c->facts->hosts];
 	struct zone_entry *e;
 
 	if (a->n == 0) {
-		e = check_add(c, group, h->name, "A", purpose);
-		e->state = a->silent ? ZONE_UNKNOWN : ZONE_MISSING;
-		if (!a->silent)
-			e->note = VIEW("put the IP address of that machine there; AAAA, if it is IPv6");
+		e = check_add(c, ZONE_NEEDED, h->name, "A", purpose);
+		if (a->silent)
+			e->state = ZONE_UNKNOWN;
+		else
+			add_missing_address(c, h, e);
 		return;
 	}
 	if (!view_equal_nocase(a->canonical, h->name)) {
-		e = check_add(c, group, h->name, "CNAME", purpose);
+		e = check_add(c, ZONE_NEEDED, h->name, "CNAME", purpose);
 		e->value = a->canonical;
 		e->note = VIEW("some servers do not follow an alias here; records with the addresses are better");
 		return;
 	}
 	for (size_t i = 0; i < a->n; i++) {
-		e = check_add(c, group, h->name, (const char *)kind_of(a->at[i]).at, purpose);
+		e = check_add(c, ZONE_NEEDED, h->name, (const char *)kind_of(a->at[i]).at, purpose);
 		e->value = zone_address_text(a->at[i], c->arena);
 	}
 }
@@ -142,29 +186,10 @@ void check_mx(struct check *c)
 			check_print(c, "mail may also go to %.*s, which is none of our nodes", VIEW_FMT(others));
 	for (size_t i = 0; i < f->n_hosts; i++)
 		if (f->hosts[i].takes_mail)
-			add_addresses(c, &f->hosts[i], w.any && at[i] == SIZE_MAX ? ZONE_BETTER : ZONE_NEEDED);
+			add_addresses(c, &f->hosts[i]);
 }
 
 /* Reverse names. --------------------------------------------------------------------------------------------------- */
-
-/* Nobody outside sees it, so nobody asks for its name. */
-static bool is_private(struct view a)
-{
-	static const struct {
-		uint8_t at[4];
-		unsigned bits;
-	} v4[] = { { { 10 }, 8 },        { { 127 }, 8 },       { { 172, 16 }, 12 },
-		   { { 192, 168 }, 16 }, { { 169, 254 }, 16 }, { { 100, 64 }, 10 } },
-	  v6[] = { { { 0xfc }, 7 }, { { 0xfe, 0x80 }, 10 }, { { 0 }, 32 } };
-
-	for (size_t i = 0; i < sizeof(v4) / sizeof(v4[0]) && a.len == 4; i++)
-		if (zone_address_fits(view_of(v4[i].at, 4), a, v4[i].bits))
-			return true;
-	for (size_t i = 0; i < sizeof(v6) / sizeof(v6[0]) && a.len == 16; i++)
-		if (zone_address_fits(view_of(v6[i].at, 4), view_sub(a, 0, 4), v6[i].bits))
-			return true;
-	return false;
-}
 
 /* "1.2.0.192.in-addr.arpa" */
 static struct view reverse_name(struct check *c, struct view address)
@@ -196,6 +221,10 @@ static void add_reverse(struct check *c, const struct zone_host *h, struct view 
 			e->value = answer.at[i].name;
 			return;
 		}
+		if (view_equal_nocase(answer.at[i].name, h->name) && c->addresses[h - c->facts->hosts].n == 0) {
+			e->note = check_print(c, "it counts once %.*s has its address", VIEW_FMT(h->name));
+			return; /* the other record is what is missing */
+		}
 		e->found = answer.at[i].name;
 	}
 	e->state = !known ? ZONE_UNKNOWN : answer.n > 0 ? ZONE_DIFFERS : ZONE_MISSING;
@@ -205,8 +234,15 @@ static void add_reverse(struct check *c, const struct zone_host *h, struct view 
 
 void check_reverse_names(struct check *c)
 {
-	for (size_t i = 0; i < c->facts->n_hosts && c->facts->direct; i++)
-		for (size_t k = 0; k < c->addresses[i].n; k++)
-			if (!is_private(c->addresses[i].at[k]))
-				add_reverse(c, &c->facts->hosts[i], c->addresses[i].at[k]);
+	for (size_t i = 0; i < c->facts->n_hosts && c->facts->direct; i++) {
+		const struct zone_host *h = &c->facts->hosts[i];
+		const struct zone_addresses *a = &c->addresses[i];
+		struct view likely = a->n == 0 && !a->silent ? likely_address(c, h) : VIEW_NONE;
+
+		for (size_t k = 0; k < a->n; k++)
+			if (!is_private(a->at[k]))
+				add_reverse(c, h, a->at[k]);
+		if (likely.len > 0)
+			add_reverse(c, h, likely);
+	}
 }

@@ -53,6 +53,37 @@ void check_services(struct check *c)
 	}
 }
 
+/* The names at which Thunderbird and Outlook ask for the settings of an address: right if they lead to one of our
+ * hosts. */
+void check_setup_names(struct check *c)
+{
+	static const char *const names[] = { "autoconfig", "autodiscover" };
+	const struct zone_facts *f = c->facts;
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]) && f->serves_pages; i++) {
+		struct zone_entry *e =
+			check_add(c, ZONE_BETTER, check_print(c, "%s.%.*s", names[i], VIEW_FMT(f->domain)), "CNAME",
+				  "mail programs ask your server for their settings there");
+		struct zone_addresses a;
+		bool silent = false, ours = false;
+
+		zone_addresses_find(c->world, e->name, c->arena, &a);
+		for (size_t k = 0; k < f->n_hosts && a.n > 0 && !ours; k++)
+			ours = check_is_host(c, &f->hosts[k], e->name, &silent);
+		if (a.n > 0 && view_equal_nocase(a.canonical, e->name)) {
+			e->found = zone_address_text(a.at[0], c->arena);
+			e->type = ours ? a.at[0].len == 4 ? "A" : "AAAA" : e->type;
+		} else if (a.n > 0) {
+			e->found = a.canonical;
+		}
+		e->value = ours ? e->found : f->self;
+		if (ours)
+			e->found = VIEW_NONE;
+		else
+			e->state = a.n > 0 ? ZONE_DIFFERS : a.silent ? ZONE_UNKNOWN : ZONE_MISSING;
+	}
+}
+
 /* The certificate. ------------------------------------------------------------------------------------------------- */
 
 /* "3 1 1 0123…" */
@@ -89,12 +120,16 @@ void check_certificate(struct check *c)
 		return;
 	is_signed = c->addresses[self - f->hosts].secure;
 	e = check_add(c, ZONE_LATER, check_print(c, "_25._tcp.%.*s", VIEW_FMT(f->self)), "TLSA",
-		      "others check this node's certificate by the DNS (DANE)");
+		      "lets other servers check this node's certificate by the DNS (DANE)");
 	e->value = tlsa_text(c, f->tlsa);
 	known = check_ask(c, e->name, DNS_TLSA, &answer);
-	e->note = !known      ? VIEW_NONE
-		  : is_signed ? VIEW("add a record for a new key two days before the node uses it")
-			      : VIEW("this works only if your DNS is signed (DNSSEC), which it does not seem to be");
+	e->is_idle = !is_signed;
+	e->note =
+		is_signed
+			? VIEW("you can leave it out. A renewed certificate has a new key: if you have the record, replace "
+			       "it then, or others refuse to send mail to this node")
+		: known ? VIEW("leave it out unless your domain has DNSSEC, which it does not seem to have")
+			: VIEW("leave it out unless your domain has DNSSEC");
 	for (size_t i = 0; i < answer.n; i++) {
 		if (f->certificate_fits(f->certificate, answer.at[i].data)) {
 			e->value = tlsa_text(c, answer.at[i].data);

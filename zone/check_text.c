@@ -201,6 +201,29 @@ static unsigned count_spf(const struct dns_answer *answer, struct view *last)
 	return n;
 }
 
+/* "mx" allows a host only once that has its MX record. */
+static void need_way(struct allowance *a, const struct zone_host *h)
+{
+	const struct zone_addresses *own = &a->c->addresses[h - a->c->facts->hosts];
+	struct spf_question as_it_is = { .world = a->c->world, .domain = a->c->facts->domain };
+	struct view way = check_print(a->c, "10 %.*s", VIEW_FMT(h->name));
+	struct spf_sender s = { .name = h->name };
+	const char *unused;
+	bool allowed = true;
+
+	for (size_t i = 0; i < own->n; i++) {
+		s.address = own->at[i];
+		allowed = allowed && spf_judge(&as_it_is, &s, a->c->arena, &unused) != SPF_NOT_ALLOWED;
+	}
+	for (struct zone_entry *e = a->c->first; e && !allowed; e = e->next) {
+		if (strcmp(e->type, "MX") != 0 || e->state != ZONE_MISSING || !view_equal(e->value, way))
+			continue;
+		e->group = ZONE_NEEDED;
+		e->note =
+			VIEW("until it is there, SPF does not allow this host, and mail that it sends may be refused");
+	}
+}
+
 void check_spf(struct check *c)
 {
 	const struct zone_facts *f = c->facts;
@@ -220,6 +243,8 @@ void check_spf(struct check *c)
 			mx[a.question.n_mx++] = f->hosts[i].name;
 	a.entry->state = !known ? ZONE_UNKNOWN : n == 0 ? ZONE_MISSING : ZONE_RIGHT;
 	go_through(&a, n > 0);
+	for (size_t i = 0; i < f->n_hosts && f->direct && a.entry->state == ZONE_RIGHT; i++)
+		need_way(&a, &f->hosts[i]);
 	if (a.entry->state != ZONE_DIFFERS)
 		a.entry->value = n > 0 ? there : check_print(c, "v=spf1%.*s ~all", VIEW_FMT(a.terms));
 	else if (!a.broken || n > 1)
@@ -258,9 +283,10 @@ void check_keys(struct check *c)
 		return;
 	e = check_add(c, ZONE_BETTER, check_print(c, "_domainkey.%.*s", VIEW_FMT(f->domain)), "TXT",
 		      "lets others see that your mail is from you, and unchanged (DKIM)");
-	e->state = ZONE_MISSING;
-	e->note =
-		check_print(c, "there is no key yet; to make one: %s dkim rotate %.*s", called(), VIEW_FMT(f->domain));
+	e->state = f->keys_are_coming ? ZONE_UNKNOWN : ZONE_MISSING;
+	e->note = f->keys_are_coming ? VIEW("the key has not come from the other nodes yet; look again in a minute")
+				     : check_print(c, "there is no key yet; to make one: %s dkim rotate %.*s", called(),
+						   VIEW_FMT(f->domain));
 }
 
 /* DMARC. ----------------------------------------------------------------------------------------------------------- */

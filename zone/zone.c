@@ -74,13 +74,30 @@ struct zone_entry *zone_check(const struct dns_source *w, const struct zone_fact
 	check_reverse_names(&c);
 	check_dmarc(&c);
 	check_services(&c);
+	check_setup_names(&c);
 	check_reports(&c);
 	check_sts(&c);
 	check_certificate(&c);
+	check_slips(&c);
 	for (struct zone_entry *e = c.first; e && c.bogus; e = e->next)
 		if (e->state == ZONE_UNKNOWN)
 			e->note = VIEW("the DNS has wrong signatures there (DNSSEC), so others get no answer either");
 	return c.first;
+}
+
+struct zone_entry *zone_keep_missing(struct zone_entry *e)
+{
+	struct zone_entry *first = NULL, **last = &first;
+
+	for (; e; e = e->next) {
+		if (e->state == ZONE_RIGHT)
+			continue;
+		e->only_advice = e->only_advice || e->is_idle || e->state == ZONE_UNKNOWN;
+		*last = e;
+		last = &e->next;
+	}
+	*last = NULL;
+	return first;
 }
 
 bool zone_is_lacking(const struct zone_entry *e)

@@ -42,13 +42,16 @@ struct zone_facts {
 		bool signs;
 	} * keys;
 	size_t n_keys;
+	bool keys_are_coming; /* other nodes have some, maybe, and have not told this one yet */
 	/* Of the node that asks: others may listen elsewhere, and have other certificates. */
 	struct view self;
+	struct view address; /* from which it speaks to others, as the machine knows it: 4 or 16 octets, or empty */
 	const struct zone_service {
 		const char *name; /* "imaps", as in an SRV record */
 		uint16_t port;
 	} * services;
 	size_t n_services;
+	bool serves_pages; /* by HTTP, to other machines */
 	/* The data of a TLSA record (net/dns.h): what it should be for the node's certificate, or empty; and whether
 	 * one that is there fits it. */
 	struct view tlsa;
@@ -68,10 +71,15 @@ struct zone_entry {
 	struct view found; /* what is there instead, or empty */
 	struct view note;  /* for people, or empty */
 	bool only_advice;  /* it should not be published just like this */
+	bool is_idle;      /* it would have no effect: nobody looks at it while the zone is not signed */
 };
 
 /* Returns the first entry; all live in `arena`. */
 struct zone_entry *zone_check(const struct dns_source *w, const struct zone_facts *f, struct arena *arena);
+
+/* Takes out the entries that are right, and returns the first of the others.  What may be there, as the DNS did not
+ * say, and what would have no effect is only advice from then on. */
+struct zone_entry *zone_keep_missing(struct zone_entry *first);
 
 /* Is something that is needed missing or wrong? */
 bool zone_is_lacking(const struct zone_entry *first);

@@ -58,13 +58,18 @@ static bool is_inside(struct view name, struct view domain)
 	return view_equal_nocase(view_from(name, before), domain) && (before == 0 || name.at[before - 1] == '.');
 }
 
-/* A comment is one line, whatever the DNS says. */
-static void put_comment(struct buf *out, struct view text)
+/* The rest of a comment, which is one line, whatever the DNS says. */
+static void put_text(struct buf *out, struct view text)
 {
-	buf_puts(out, "; ");
 	for (size_t i = 0; i < text.len; i++)
 		buf_putc(out, text.at[i] < ' ' || text.at[i] == 0x7f ? '?' : text.at[i]);
 	buf_putc(out, '\n');
+}
+
+static void put_comment(struct buf *out, struct view text)
+{
+	buf_puts(out, "; ");
+	put_text(out, text);
 }
 
 void zone_file_put(struct buf *out, struct view domain, const struct zone_entry *e)
@@ -75,6 +80,10 @@ void zone_file_put(struct buf *out, struct view domain, const struct zone_entry 
 		put_comment(out, view_str(e->purpose));
 		if (e->note.len > 0)
 			put_comment(out, e->note);
+		if (e->state == ZONE_DIFFERS && e->found.len > 0) {
+			buf_puts(out, "; in place of: ");
+			put_text(out, e->found);
+		}
 		if (e->value.len == 0) {
 			buf_printf(out, "; %.*s. %s …\n", VIEW_FMT(e->name), e->type);
 			continue;

@@ -1,14 +1,12 @@
 """neomutt sends through the node, reads what came, flags it and saves it to another mailbox, all in one batch."""
 
-import os
 import pathlib
-import pty
-import select
-import subprocess
-import time
+import tempfile
 
-from case import ADA, CLIENT_S, PASSWORDS, NodeCase, message, run_client
+from authority import Authority
+from case import ADA, PASSWORDS, NodeCase, message, run_client
 from overheard import Overheard
+from terminal import Terminal
 
 CONFIG = """\
 set from = "me@example.net"
@@ -31,49 +29,17 @@ set wait_key = no
 set mark_old = no
 """
 
-
-class Terminal:
-    """A full-screen program, and the keys that are typed."""
-
-    def __init__(self, *words):
-        self.main, side = pty.openpty()
-        env = {**os.environ, "TERM": "vt100", "LINES": "24", "COLUMNS": "80", "LC_ALL": "C.UTF-8"}
-        self.process = subprocess.Popen([str(word) for word in words], stdin=side, stdout=side, stderr=side, env=env,
-                                        start_new_session=True)
-        os.close(side)
-        self.screen = b""
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, kind, error, trace):
-        self.process.kill()
-        self.process.wait()
-        os.close(self.main)
-
-    def type(self, keys):
-        self.screen = b""
-        os.write(self.main, keys)
-
-    def reads_until(self, is_done, what):
-        end = time.monotonic() + CLIENT_S
-        while not is_done():
-            if time.monotonic() > end:
-                raise AssertionError(f"not {what} after {CLIENT_S} s: {self.screen[-2000:]}")
-            if select.select([self.main], [], [], 0.1)[0]:
-                try:
-                    self.screen += os.read(self.main, 65536)
-                except OSError:  # it has ended
-                    self.process.wait(CLIENT_S)
-
-    def shows(self, text):
-        """Reads until the text is there, which came since keys were typed."""
-        self.reads_until(lambda: text in self.screen, f"shown: {text}")
-
-    def ends(self):
-        """Its exit code, once it ends by itself."""
-        self.reads_until(lambda: self.process.poll() is not None, "ended")
-        return self.process.returncode
+LOGIN = """\
+set from = "{user}"
+set smtp_url = "smtp://{user}@localhost:{submission}/"
+set smtp_pass = "{password}"
+set pop_pass = "{password}"
+set ssl_starttls = yes
+set ssl_force_tls = yes
+set ssl_ca_certificates_file = "{ca}"
+set record = ""
+set folder = "{folder}"
+"""
 
 
 class Neomutt(NodeCase):
@@ -160,3 +126,29 @@ class Neomutt(NodeCase):
             self.assertIn(b"number four", shown)
             self.assertNotIn(b"number two", shown)
             self.assertIn(b" VANISHED)\r\n", wire.said[0])
+
+
+class NeomuttWithLogin(NodeCase):
+    """Debian's build cannot do all that its library of mechanisms has: it must not be led into what fails."""
+
+    listeners = ("submission", "pop3")
+
+    @classmethod
+    def setUpClass(cls):
+        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        folder.chmod(0o755)
+        authority = Authority(folder)
+        pem, key = authority.certify("localhost")
+        key.chmod(0o644)
+        cls.settings = f'tls {{ certificate = "{pem}"  key = "{key}" }}\n'
+        super().setUpClass()
+        cls.config = folder / "neomuttrc"
+        cls.config.write_text(LOGIN.format(user=ADA, password=PASSWORDS[ADA], ca=authority.ca, folder=folder, **cls.node.port))
+
+    def test_sends_and_reads_by_pop_with_the_mechanism_that_it_chooses(self):
+        run_client("neomutt", "-n", "-F", self.config, "-s", "from a laptop", "--", ADA, given=b"Hello.\n")
+        maildrop = f"pop://{ADA.replace('@', '%40')}@localhost:{self.node.port['pop3']}/"
+        with Terminal("neomutt", "-n", "-F", self.config, "-f", maildrop) as screen:
+            screen.shows(b"from a laptop")
+            screen.type(b"q")
+            self.assertEqual(screen.ends(), 0)

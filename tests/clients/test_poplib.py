@@ -5,6 +5,7 @@ import poplib
 import signal
 import socket
 import ssl
+import time
 
 from case import ADA, BOB, CLIENT_S, PASSWORDS, NodeCase, message, odd_messages
 from nodes import until
@@ -44,6 +45,27 @@ class Poplib(NodeCase):
             self.assert_delivered(b"".join(line + b"\r\n" for line in lines), octets)
             self.assertEqual(int(client.list(number).split()[2]), sum(len(line) + 2 for line in lines))
         client.quit()
+
+    def test_quit_is_quick_after_all_messages_got_other_uids(self):
+        """Somebody moves all of them away and back meanwhile.  It must not take longer than to name them one by one."""
+        self.fresh("one")
+        imap = self.imap()
+        self.select(imap)
+        for _ in range(12):
+            self.ok(imap.copy("1:*", "INBOX"))
+            imap.noop()
+        client = self.pop()
+        began = time.monotonic()
+        for number in range(1, client.stat()[0] + 1):
+            client.dele(number)
+        marked = time.monotonic()
+        for mailbox, target in ("INBOX", "Archive"), ("Archive", "INBOX"):
+            self.assertEqual(self.select(imap, mailbox), 4096)
+            self.ok(imap.uid("MOVE", "1:*", target))
+        moved = time.monotonic()
+        client.quit()
+        self.assertLess(time.monotonic() - moved, 2 * (marked - began) + 1)
+        self.assertEqual(self.select(imap), 0)
 
     def test_outlook_leaves_mail_and_knows_it_again(self):
         self.fresh("one", "two")

@@ -1,67 +1,15 @@
 """Roundcube, driven over HTTP as a browser does it: lists sorted and threaded by the node, searches, mail filed, deleted and
 sent, and news."""
 
-import html
-import json
 import pathlib
 import re
-import subprocess
 import unittest
-import urllib.parse
-import urllib.request
 
-from case import ADA, CLIENT_S, PASSWORDS, NodeCase, message, running
-from node import free_ports, release
+from case import ADA, PASSWORDS, NodeCase, message
 from overheard import Overheard
+from webmail import CONFIG, SITE, served
 
-SITE = pathlib.Path("/var/lib/roundcube/public_html")
-SETTINGS = pathlib.Path("/etc/roundcube")
 FILTERS = pathlib.Path("/usr/share/roundcube/plugins/managesieve")
-CONFIG = """\
-<?php
-$config = array_fill_keys(['log_dir', 'temp_dir'], '{folder}');
-$config['db_dsnw'] = 'sqlite:///{folder}/roundcube.db';
-$config['imap_host'] = '127.0.0.1:{imap}';
-$config['smtp_host'] = '127.0.0.1:{submission}';
-$config['des_key'] = 'twenty-four characters!!';
-$config['plugins'] = [{plugins}];
-$config['managesieve_host'] = '127.0.0.1:{sieve}';
-$config['create_default_folders'] = true;
-$config['imap_cache'] = $config['messages_cache'] = 'db';
-"""
-ROW = re.compile(r"add_message_row\((\d+),(\{.*?\}),(\{.*?\}|\[\]),(?:true|false)\)")
-
-
-class Browser:
-    def __init__(self, port):
-        self.address = f"http://127.0.0.1:{port}/"
-        self.opener = urllib.request.build_opener(urllib.request.HTTPCookieProcessor(), urllib.request.ProxyHandler({}))
-        self.token = ""
-
-    def open(self, query, form=None):
-        """The text of a page; a form is posted to it."""
-        data = urllib.parse.urlencode({"_token": self.token} | form).encode() if form is not None else None
-        request = urllib.request.Request(self.address + "?" + urllib.parse.urlencode(query), data,
-                                         {"X-Roundcube-Request": self.token})
-        with self.opener.open(request, timeout=CLIENT_S) as page:
-            text = page.read().decode(errors="replace")
-        if found := re.search(r'"request_token":"(\w+)"', text):
-            self.token = found[1]
-        return text
-
-    def log_in(self, user):
-        self.open({"_task": "login"})
-        return self.open({"_task": "login"}, {"_task": "login", "_action": "login", "_user": user, "_pass": PASSWORDS[user]})
-
-    def ask(self, action, form=None, **query):
-        """What the script of a page asks for: (rows as [(uid, columns, flags)], the whole answer)."""
-        query = {f"_{name}": value for name, value in query.items()}
-        answer = json.loads(self.open({"_task": "mail", "_action": action, "_remote": 1} | query, form))
-        rows = [(uid, json.loads(columns), json.loads(flags)) for uid, columns, flags in ROW.findall(answer["exec"])]
-        return rows, answer
-
-    def subjects(self, action, form=None, **query):
-        return [html.unescape(columns["subject"]) for _, columns, _ in self.ask(action, form, **query)[0]]
 
 
 @unittest.skipUnless(SITE.exists(), "roundcube is not installed")
@@ -71,24 +19,17 @@ class Roundcube(NodeCase):
     def setUp(self):
         folder = pathlib.Path(self.node.folder) / self.id()
         folder.mkdir()
-        for name in ("defaults.inc.php", "mimetypes.php"):
-            (folder / name).symlink_to(SETTINGS / name)
         self.wire = self.enterContext(Overheard(self.node.port["imap"]))
-        (folder / "config.inc.php").write_text(
-            CONFIG.format(folder=folder, imap=self.wire.port, submission=self.node.port["submission"],
-                          plugins="'managesieve'" if FILTERS.exists() else "", sieve=self.node.port["sieve"]))
-        ports = free_ports(1)
-        self.addCleanup(release, ports)
-        php = self.enterContext(running("php", "-S", f"127.0.0.1:{ports[0]}", "-t", SITE, stderr=subprocess.PIPE,
-                                        env={"ROUNDCUBE_CONFIG_DIR": folder, "PATH": "/usr/bin:/bin"}))
-        self.assertIn("started", php.stderr.readline())
-        self.browser = Browser(ports[0])
+        settings = CONFIG.format(folder=folder, imap=f"127.0.0.1:{self.wire.port}",
+                                 submission=f"127.0.0.1:{self.node.port['submission']}",
+                                 plugins="'managesieve'" if FILTERS.exists() else "", sieve=self.node.port["sieve"])
+        self.browser = self.enterContext(served(folder, settings))
 
     def test_a_day_with_webmail(self):
         reply = message("Re: bells").replace(b"Message-ID:", b"In-Reply-To: <bells@example.net>\r\nMessage-ID:")
         for octets in (message("bells"), message("Cymbals", "Grüße\r\n"), message("anvils"), reply, message("drums")):
             self.deliver(octets)
-        self.assertIn('"request_token"', self.browser.log_in(ADA))
+        self.assertIn('"request_token"', self.browser.log_in(ADA, PASSWORDS[ADA]))
         self.read_in_order()
         self.file_and_delete()
         self.deliver(message("news"))
@@ -133,7 +74,7 @@ class Roundcube(NodeCase):
         self.assertIn("Grüße", self.browser.subjects("list", mbox="INBOX"))
 
     def test_folders_are_made_renamed_and_deleted(self):
-        self.browser.log_in(ADA)
+        self.browser.log_in(ADA, PASSWORDS[ADA])
         client = self.imap()
 
         def save(form):
@@ -151,7 +92,7 @@ class Roundcube(NodeCase):
 
     @unittest.skipUnless(FILTERS.exists(), "roundcube-plugins is not installed")
     def test_a_filter_that_is_made_there_files_mail(self):
-        self.browser.log_in(ADA)
+        self.browser.log_in(ADA, PASSWORDS[ADA])
         self.browser.open({"_task": "settings", "_action": "plugin.managesieve"})
         answer = self.browser.open({"_task": "settings", "_action": "plugin.managesieve-save"}, {
             "_framed": 1, "_fid": "", "_name": "Glocken", "_enabled": 1, "_join": "allof",
@@ -163,7 +104,7 @@ class Roundcube(NodeCase):
         self.assertIn("Glocken", self.browser.open({"_task": "settings", "_action": "plugin.managesieve"}))
 
     def test_its_cache_follows_what_others_do(self):
-        self.browser.log_in(ADA)
+        self.browser.log_in(ADA, PASSWORDS[ADA])
         client = self.imap()
         self.ok(client.create("Cached"))
         for subject in ("one", "two", "three", "four"):

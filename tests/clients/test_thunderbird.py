@@ -5,62 +5,9 @@ import pathlib
 from case import ADA, PASSWORDS, NodeCase, message, needs
 from marionette import Marionette
 from nodes import until
+from thunderbird import DELETE, FILE, HELPERS, NAMES, READ, SEARCH, SET_UP, SUBJECTS, UPDATE
 
 YEAR, YEAR_UTF7 = "Jahr/Köln", '"Jahr/K&APY-ln"'
-SET_UP = """\
-const [port, user, password] = arguments;
-const { MailServices } = ChromeUtils.importESModule("resource:///modules/MailServices.sys.mjs");
-const server = MailServices.accounts.createIncomingServer(user, "127.0.0.1", "imap");
-server.port = port;
-server.socketType = Ci.nsMsgSocketType.plain;
-server.authMethod = Ci.nsMsgAuthMethod.passwordCleartext;
-server.password = password;
-const identity = MailServices.accounts.createIdentity();
-identity.email = user;
-const account = MailServices.accounts.createAccount();
-account.addIdentity(identity);
-account.incomingServer = server;
-server.performExpand(null);
-"""
-HELPERS = """\
-const { MailServices } = ChromeUtils.importESModule("resource:///modules/MailServices.sys.mjs");
-const server = MailServices.accounts.accounts.map((each) => each.incomingServer).find((each) => each.type == "imap");
-const folders = server.rootFolder.descendants.map((each) => each.QueryInterface(Ci.nsIMsgImapMailFolder));
-const folder = (path) => folders.find((each) => each.onlineName == path);
-const inbox = folder("INBOX");
-const find = (subject) => [...inbox.messages].find((each) => each.mime2DecodedSubject == subject);
-"""
-NAMES = "return folders.map((each) => each.onlineName)"
-SUBJECTS = """\
-const [path] = arguments;
-return [...folder(path).messages].map((each) => each.mime2DecodedSubject);
-"""
-UPDATE = "folder(arguments[0]).updateFolder(null)"
-READ = """\
-const { MsgHdrToMimeMessage } = ChromeUtils.importESModule("resource:///modules/gloda/MimeMessage.sys.mjs");
-return await new Promise((resolve) => MsgHdrToMimeMessage(find(arguments[0]), null, (_, mime) =>
-    resolve(mime.coerceBodyToPlaintext(inbox)), true));
-"""
-SEARCH = """\
-const session = Cc["@mozilla.org/messenger/searchSession;1"].createInstance(Ci.nsIMsgSearchSession);
-session.addScopeTerm(Ci.nsMsgSearchScope.onlineMail, inbox);
-const term = session.createTerm();
-const value = term.value;
-term.attrib = value.attrib = Ci.nsMsgSearchAttrib.Body;
-term.op = Ci.nsMsgSearchOp.Contains;
-value.str = arguments[0];
-term.value = value;
-session.appendTerm(term);
-const found = [];
-await new Promise((resolve) => {
-  const onSearchHit = (each) => found.push(each.mime2DecodedSubject);
-  session.registerListener({ onSearchHit, onSearchDone: resolve, onNewSearch() {} });
-  session.search(null);
-});
-return found;
-"""
-FILE = "MailServices.copy.copyMessages(inbox, [find(arguments[0])], folder(arguments[1]), true, null, null, false)"
-DELETE = "inbox.deleteMessages([find(arguments[0])], null, false, false, null, false)"
 
 
 @needs("thunderbird")
@@ -78,7 +25,7 @@ class Thunderbird(NodeCase):
         for octets in (message("to be read", "Grüße aus Köln\r\n"), message("to be filed"), message("to be deleted")):
             self.deliver(octets)
         self.program = self.enterContext(Marionette("thunderbird", pathlib.Path(self.node.folder) / "thunderbird"))
-        self.program.run(SET_UP, self.node.port["imap"], ADA, PASSWORDS[ADA])
+        self.program.run(SET_UP, "127.0.0.1", self.node.port["imap"], "plain", ADA, PASSWORDS[ADA])
         until("all mailboxes are shown", lambda: {"INBOX", "Trash", YEAR} <= set(self.run_script(NAMES)))
         self.run_script(UPDATE, "INBOX")
         self.wait_for("INBOX", "to be read", "to be filed", "to be deleted")

@@ -8,7 +8,7 @@ the others go on for a while, and in some rounds they take mail in until all hav
   - every message that was acknowledged is there, octet for octet, with the flags that were acknowledged, where it was
     moved to, and none that was expunged, under the same UID as everywhere;
   - a command that was cut off was done as a whole or not at all;
-  - but a message that got another UID meanwhile, as one may that comes in while its writer dies (docs/operating.md), is there
+  - but a message that got another UID meanwhile, as one may that comes in while its writer dies (docs/cluster.md), is there
     all the same: our clients, unlike others, do not look for its new UID before all is well again;
   - no UID ever named two messages: not then, not earlier, and on no node while they were apart.
 

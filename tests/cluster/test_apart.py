@@ -181,7 +181,7 @@ class Apart(ClusterCase):
             self.assertEqual(client.differs(node), ([], [], []), f"moved to {node.name} when they were whole")
         for node in (self.north, self.south):
             told = node.cli("log", self.user).stdout
-            for wanted in (" join ", f'"{node.name} 0"', "INBOX 1 +"):
+            for wanted in (" join ", f'"{node.name} 0"', "INBOX UID 1 +"):
                 self.assertIn(wanted, told, f"posthorn log at {node.name}")
         self.cluster.check_refs()
 
@@ -240,6 +240,7 @@ class Apart(ClusterCase):
         self.deliver(self.north, "before")
         self.settle(1)
         self.south.stop()
+        until("north names south", lambda: "Not in step with this node: south" in self.north.cli("cluster", "status").stdout)
         self.north.deliver(*(message(f"meanwhile {number}") for number in range(AWAY)), user=self.user)
         with self.north.reading(self.user) as client:
             for first in range(2, AWAY + 2, 10):
@@ -250,6 +251,8 @@ class Apart(ClusterCase):
         until("south shows all", lambda: self.south.statuses(self.user) == self.north.statuses(self.user))
         ended = time.monotonic()
         self.settle(AWAY + 1)
+        for node in (self.north, self.south):
+            until("all is in step", lambda node=node: "All nodes are in step." in node.cli("cluster", "status").stdout)
         octets = [sum(proxy.octets) for proxy in self.cluster.between(self.north, self.south)]
         print(f"away for {AWAY} deliveries and {AWAY} flags: equal {ended - started:.2f} s after it greeted, "
               f"{ended - began:.2f} s after it was started; {max(octets)} octets")

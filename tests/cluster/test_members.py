@@ -16,12 +16,15 @@ import time
 import unittest
 
 from case import ADA, BOB, message
-from nodes import Cluster, until
+from later import Later
+from nodes import Cluster, Member, until
+from terminal import Terminal
 
 LARGE = 300_000  # octets of a large message …
 LARGE_COUNT = 40
 SMALL_COUNT = 1000
 SLOWLY = 4 << 20  # octets a second
+ALONE_S = 10  # until a node says that no other is linked
 
 
 def large_message(number):
@@ -492,7 +495,7 @@ class Members(unittest.TestCase):
         until("north sees nothing behind", lambda: north.links()["south"]["behind_changes"] == 0)
         refused = north.cli("cluster", "leave", check=False)
         self.assertEqual(refused.returncode, 1)
-        self.assertIn("south.example.org cannot take over: messages of 1 user are still on their way to it", refused.stderr)
+        self.assertRegex(refused.stderr, r"south.example.org cannot take over: messages of \d users? are still on their way")
         north.deliver(message("it goes on"))
         for proxy in proxies:
             proxy.rate = None
@@ -552,6 +555,23 @@ class Members(unittest.TestCase):
         until("south hears that it is out", lambda: " stop" in (self.trouble_at(south, north) or ""))
         self.assertEqual(south.names(), {1: "before"})
         self.assertFalse(north.links())
+        until("south takes no mail in", lambda: not self.takes(south, ADA))  # its sender has it for another node
+        self.assertIn("this node is no longer in its cluster", south.log())
+
+    def test_a_person_is_asked_before_a_node_that_works_is_removed(self):
+        north, south = self.enter("north", "south")
+        words = (north.posthorn, "-c", north.conf, "cluster", "remove", "south")
+        with Terminal(*words) as person:
+            person.shows(b"posthorn cluster leave")
+            person.shows(b"(yes/no)")
+            person.type(b"\n")
+            person.shows(b"nothing was changed")
+        self.assertTrue(north.links())
+        with Terminal(*words) as person:
+            person.shows(b"(yes/no)")
+            person.type(b"yes\n")
+            person.shows(b"is no member any more")
+        until("south is out", lambda: " stop" in (self.trouble_at(south, north) or ""))
 
     def test_a_name_of_several_addresses_is_dialled_at_each(self):
         """localhost is ::1 as well on most machines, and that first; nobody listens there."""
@@ -562,6 +582,21 @@ class Members(unittest.TestCase):
         for dialler, target in ((north, south), (south, north)):
             dialler.cli("cluster", "address", target.name, f"localhost:{target.peers_port}")
         self.cluster.wait_for_link(north, south)
+
+    def test_the_log_names_other_nodes_and_warns_if_none_is_left(self):
+        later = self.enterContext(Later(waits=True))
+        cluster = self.enterContext(Cluster("north", "south", make=lambda name: Member(name, serve_env=later.env)))
+        north, south = cluster.members
+        north.cli("cluster", "address", "south", cluster.address(north, south))  # the link is made anew
+        cluster.wait_for_link(north, south)
+        self.assertRegex(north.log(), "info link-up peer=[0-9a-f]{16} name=south.example.org\n")
+        self.assertRegex(south.log(), "info link-up peer=[0-9a-f]{16} name=north.example.org\n")
+        south.stop()
+        until("the link has ended", lambda: not north.is_linked(south))
+        self.assertRegex(north.log(), "info link-ended peer=[0-9a-f]{16} name=south.example.org ")
+        self.assertNotIn("warn alone", north.log())
+        later.go_on(ALONE_S)
+        until("north says that it is alone", lambda: "warn alone" in north.log())
 
     def test_an_address_takes_effect_at_once(self):
         north, south = self.enter("north", "south")

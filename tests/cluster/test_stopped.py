@@ -60,7 +60,7 @@ class Stopped(unittest.TestCase):
         self.assertLess(max(times[1:]), COPY_S)
         self.assertEqual(north.log().count(" warn copy-late "), 1)
         self.assertRegex(north.log(), r"link-ended .*silent")
-        self.assertIn(" warn alone ", north.log())
+        until("it says that it is alone", lambda: " warn alone " in north.log())
         alone = [self.took(north.deliver, message(f"alone {number}")) for number in range(5)]
         self.assertLess(max(alone), COPY_S)
         self.go_on(south)

@@ -15,6 +15,7 @@ from later import Later  # noqa: E402
 from node import program  # noqa: E402
 from nodes import Cluster, Member, until  # noqa: E402
 from older import FIRST_RELEASE, FORMAT_2, older_program  # noqa: E402
+from pages import code_of  # noqa: E402
 from test_apart import Client  # noqa: E402
 from test_believers import Believer  # noqa: E402
 
@@ -297,3 +298,18 @@ class Upgrade(unittest.TestCase):
         self.cluster.settle([ADA], messages=4)
         for member in north, south:
             self.assertEqual(saved(member), [False] * 3 + [True])
+
+    def test_an_old_program_keeps_what_it_does_not_know_of_users(self):
+        def wait_for_directory():
+            until("both have one directory", lambda: north.refs()[0] == south.refs()[0])  # refs/cluster
+
+        north, south = self.enter("north", "south", old=older_program(FORMAT_2))
+        self.update(north)
+        north.cli("user", "set", ADA, "--admin", "on")
+        secret = north.cli("second-factor", "on", ADA).stdout.split()[0]
+        north.cli("second-factor", "on", ADA, code_of(secret))
+        wait_for_directory()
+        south.cli("passwd", ADA, "--password-stdin", given="another\n")
+        wait_for_directory()
+        self.assertEqual(north.cli("second-factor", "show", ADA).stdout, "on\n")
+        self.assertIn(f"{ADA} (admin)", north.cli("user", "list").stdout)

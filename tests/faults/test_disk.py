@@ -4,6 +4,8 @@ clear no, the log says it, reading goes on, and when the disk is sound again so 
 import base64
 import concurrent.futures
 import ctypes
+import http.client
+import json
 import os
 import pathlib
 import random
@@ -14,8 +16,11 @@ import tempfile
 import time
 import unittest
 
-from case import ADA, PASSWORDS, NodeCase, message
+from case import ADA, CLIENT_S, PASSWORDS, NodeCase, message
 from node import Node, program
+from nodes import until
+from relay import Halt, Relay
+from sender import Sender, letter
 
 HERE = pathlib.Path(__file__).resolve().parent
 RECOVERY_S = 60
@@ -74,7 +79,8 @@ class FailingDisk(FaultCase):
         shim = build_shim(cls)
         cls.control = shim.parent / "control"
         cls.control.touch()
-        cls.node = Node(users=PASSWORDS, serve_env={"LD_PRELOAD": str(shim), "SHIM_CONTROL": str(cls.control)})
+        cls.node = Node(users=PASSWORDS, serve_env={"LD_PRELOAD": str(shim), "SHIM_CONTROL": str(cls.control)},
+                        listeners=("http",))
         cls.enterClassContext(cls.node)
 
     def tearDown(self):
@@ -82,6 +88,15 @@ class FailingDisk(FaultCase):
 
     def plan(self, text):
         self.control.write_text(text)
+
+    def health(self):
+        """What a load balancer hears: status and words."""
+        client = http.client.HTTPConnection("127.0.0.1", self.node.port["http"], timeout=CLIENT_S)
+        client.request("GET", "/health")
+        answer = client.getresponse()
+        said = answer.status, answer.read().decode()
+        client.close()
+        return said
 
     def check_fault(self, plan, replies, codes):
         """While the disk fails, then when it is sound again, then after a restart."""
@@ -98,11 +113,15 @@ class FailingDisk(FaultCase):
         self.assert_says_no(client.append("INBOX", None, None, message(f"{name} during append")), codes)
         self.assert_says_no(client.uid("STORE", str(seen), "+FLAGS", "(\\Flagged)"), codes)
         self.assertIn(f"{name} before", self.subjects())
+        status, words = self.health()
+        self.assertEqual(status, 503)
+        self.assertIn("takes no mail in", words)
         self.assertEqual(self.node.log()[log_before:].count(" error commit-failed "), 1)
 
         self.plan("")
         self.deliver_until_taken(message(f"{name} after"))
         self.assertIn(" info commit-works-again", self.node.log()[log_before:])
+        self.assertEqual(self.health()[0], 200)
         self.ok(self.imap().append("INBOX", None, None, message(f"{name} after append")))
         before_restart = self.subjects()
         self.node.stop()
@@ -150,6 +169,28 @@ class FailingDisk(FaultCase):
         self.plan("send EAGAIN")
         parts = self.ok(client.uid("FETCH", "1:*", "(BODY.PEEK[])"))
         self.assertGreater(sum(len(part[1]) for part in parts if isinstance(part, tuple)), 20 * 180000)
+
+
+class SendingMail(unittest.TestCase):
+    def test_what_a_server_took_is_not_sent_again(self):
+        """The disk fails between the final dot and its answer, so that cannot be stored at first."""
+        shim = build_shim(type(self))
+        control = shim.parent / "control"
+        control.touch()
+        relay, halt = self.enterContext(Relay()), Halt("250 taken")
+        relay.answers["DATA"].append(halt)
+        node = self.enterContext(Sender("node", users=PASSWORDS,
+                                        serve_env={"LD_PRELOAD": str(shim), "SHIM_CONTROL": str(control)}))
+        node.add_route("out", relay.port)
+        node.cli("route", "use", "--via", "out")
+        node.send(letter("once"))
+        self.assertTrue(halt.came.wait(CLIENT_S))
+        control.write_text("pwrite ENOSPC")
+        halt.go.set()
+        until("the node cannot store it", lambda: " sending-failed " in node.log())
+        control.write_text("")
+        until("it is stored", lambda: json.loads(node.cli("queue", "list", "--json").stdout) == [])
+        self.assertEqual(len(relay.mails), 1)
 
 
 class NetworkDisk(unittest.TestCase):

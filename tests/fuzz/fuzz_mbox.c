@@ -30,7 +30,7 @@ static void check(const struct mbox_list *list, struct buf *octets)
 			last = m->uid;
 		}
 		for (size_t j = 0; j < i; j++)
-			assert(!view_equal(m->key, list->at[j].key));
+			assert(!view_equal(m->name.key, list->at[j].name.key));
 		buf_clear(octets);
 		assert(mbox_list_message(list, m, octets, NULL) == FAIL_NONE);
 		check_octets(buf_view(octets));

@@ -5,9 +5,11 @@ fuzz_targets = {
   'sieve': [[], []],
   'smtp': [[smtp_host], [smtp_host_include]],
   'smtp_client': [[], []],
+  'http': [[http_host], [http_host_include]],
   'imap': [[imap_host], [imap_host_include]],
   'imap_source': [[], []],
   'pop': [[pop_host, imap_host], pop_host_include],
+  'letter': [[], []],
   'link': [[], []],
   'mime': [[], []],
   'joining': [[], []],
@@ -19,9 +21,12 @@ fuzz_targets = {
   'srs': [[], []],
   'target': [[], []],
   'tree': [[], []],
+  'web_session': [[], []],
+  'xml': [[], []],
 }
+fuzzed_alone = {'xml': files('../../main/xml.c')} # of a folder that is not traced
 foreach name, needs : get_option('fuzzing') ? fuzz_targets : {}
-  executable('fuzz-' + name, 'fuzz_' + name + '.c', implicit_include_directories: false,
-    c_args: [shown['all']] + needs[1], link_args: '-fsanitize=fuzzer', link_with: needs[0] + program_parts,
+  executable('fuzz-' + name, 'fuzz_' + name + '.c', fuzzed_alone.get(name, []), implicit_include_directories: false,
+    c_args: [shown['all']] + traced + needs[1], link_args: '-fsanitize=fuzzer', link_with: needs[0] + program_parts,
     dependencies: program_needs)
 endforeach

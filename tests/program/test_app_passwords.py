@@ -54,6 +54,31 @@ class AppPasswords(NodeCase):
         self.assertFalse(self.reads(password))
         self.assertTrue(self.reads(PASSWORDS[ADA]))
 
+    def test_connections_end_with_the_password_that_opened_them(self):
+        """A thief may have had one open for days."""
+        phone = self.add("phone")
+
+        def open_both(password):
+            reader = imaplib.IMAP4("127.0.0.1", self.node.port["imap"], timeout=60)
+            self.addCleanup(reader.shutdown)
+            reader.login(ADA, password)
+            sender = smtplib.SMTP("127.0.0.1", self.port, timeout=60)
+            self.addCleanup(sender.close)
+            sender.login(ADA, password)
+            return reader, sender
+
+        def assert_ended(reader, sender):
+            self.assertIn(b"* BYE", reader.readline())
+            self.assertEqual(sender.getreply()[0], 421)
+
+        by_own, by_phone = open_both(PASSWORDS[ADA]), open_both(phone)
+        self.addCleanup(self.node.cli, "passwd", ADA, "--password-stdin", given=PASSWORDS[ADA] + "\n")
+        self.node.cli("passwd", ADA, "--password-stdin", given="not known to the thief\n")
+        assert_ended(*by_own)
+        self.assertEqual((by_phone[0].noop()[0], by_phone[1].noop()[0]), ("OK", 250))
+        self.node.cli("app-password", "remove", ADA, "phone")
+        assert_ended(*by_phone)
+
     def test_one_that_only_sends_does_not_read(self):
         password = self.add("scanner", "--only", "send")
         self.assertTrue(self.sends(password))

@@ -80,13 +80,17 @@ class Backup(unittest.TestCase):
     def test_an_earlier_key_opens_what_it_was_made_for(self):
         keys = []
         for subject in ("one", "two"):
-            self.place.begin(self.node)
+            done = self.place.begin(self.node)
+            self.assertEqual("Keep the one of before, too" in done.stderr, len(keys) > 0)
             keys.append(self.place.key)
             self.node.deliver(message(subject))
             self.run_backup()
         for number, key in enumerate(keys, 1):
-            said = self.node.cli("backup", "check", "--key-stdin", given=key).stdout
-            self.assertIn(f"restored: {number} messages of", said)
+            done = self.node.cli("backup", "check", "--key-stdin", given=key)
+            self.assertIn(f"restored: {number} messages of", done.stdout)
+            restored = self.node.cli("backup", "restore", ADA, "--key-stdin", given=key)
+            for said in (done.stderr, restored.stderr):
+                self.assertEqual("this key opens no backup after" in said, number == 1, said)
         self.node.do("STORE", "1:*", "+FLAGS", "(\\Deleted)")
         self.node.do("EXPUNGE", "1:*")
         for into, key in zip(("Older", "Newer"), keys, strict=True):
@@ -291,6 +295,33 @@ class NewSite(unittest.TestCase):
         new, _ = self.check_new_site(self.enterContext(Cluster("north", "south")))
         told = json.loads(new.cli("cluster", "status", "--json").stdout)
         self.assertEqual([node["name"] for node in told["nodes"]], ["new.example.org"])
+
+
+class Damaged(unittest.TestCase):
+    def test_what_is_damaged_keeps_nothing_else_from_coming_back(self):
+        """On a node that has none of that mail."""
+        place = Place(self)
+        with Cluster("north") as cluster:
+            [old] = cluster.members
+            place.begin(old)
+            old.deliver(message("for bob"), user=BOB)
+            packs = []
+            for mailbox in "Archive", "INBOX", "Archive":
+                with old.reading() as client:
+                    client.append(mailbox, None, None, message(mailbox))
+                old.cli("backup", "run")
+                packs.append(set(place.files(".pack.age")))
+        [pack] = packs[1] - packs[0]  # has the last INBOX, but not the last Archive
+        pack.write_bytes(pack.read_bytes()[:-20])
+        key = place.key
+        [new] = self.enterContext(Cluster("south")).members
+        place.begin(new)
+        done = new.cli("backup", "restore", "--all", "--into", "Back", "--key-stdin", given=key, check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn(f"{ADA}, INBOX: ", done.stderr)
+        self.assertIn("not all of it came back", done.stderr)
+        self.assertEqual(list(new.names(ADA, "Back/Archive").values()), ["Archive", "Archive"])
+        self.assertEqual(list(new.names(BOB, "Back/INBOX").values()), ["for bob"])
 
 
 class Hourly(unittest.TestCase):

@@ -8,14 +8,16 @@ import time
 import unittest
 
 from case import NodeCase
+from later import Later
 from node import Node
+from nodes import until
 
 WAIT_S = 10
 
 
-def new_pair(folder, kind, *words):
+def new_pair(folder, kind, *words, days=30):
     """Makes kind.pem and kind.key, a certificate and its key."""
-    subprocess.run(["openssl", "req", "-x509", "-nodes", "-newkey", *words, "-subj", "/CN=node.example.org", "-days", "30",
+    subprocess.run(["openssl", "req", "-x509", "-nodes", "-newkey", *words, "-subj", "/CN=node.example.org", "-days", str(days),
                     "-keyout", folder / f"{kind}.key", "-out", folder / f"{kind}.pem"], check=True, capture_output=True)
     (folder / f"{kind}.key").chmod(0o644)
 
@@ -51,6 +53,26 @@ class Certificates(NodeCase):
                     self.assertEqual(self.shown(), shown)
                 else:
                     self.assertEqual(self.shown(), (folder / "rsa.pem").read_text())
+
+    def test_one_that_is_not_renewed_in_time_is_a_trouble(self):
+        later = self.enterContext(Later())
+        node = Node(serve_env=later.env, settings="tls { certificate = own.pem  key = own.key }\n")
+        self.addCleanup(node.__exit__, None, None, None)
+        node.write_conf()
+        new_pair(node.folder, "own", "ec", "-pkeyopt", "ec_paramgen_curve:P-256")
+        node.init()
+        node.start()
+        self.assertEqual(node.cli("status").returncode, 0)
+        for days, said in ((26, "ends on 20"), (5, "ended on 20")):
+            later.go_on(days * 24 * 3600)
+            told = node.cli("status", check=False)
+            self.assertEqual(told.returncode, 1)
+            self.assertRegex(told.stdout, rf"\n! the TLS certificate of this node {said}.* systemctl reload posthorn\n")
+        node.process.send_signal(signal.SIGHUP)
+        until("the log says so", lambda: "warn certificate-ends" in node.log())
+        new_pair(node.folder, "own", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", days=90)
+        node.process.send_signal(signal.SIGHUP)
+        until("it is valid", lambda: node.cli("status", check=False).returncode == 0)
 
     @unittest.skipUnless(os.geteuid() == 0, "needs root, who becomes another user")
     def test_a_key_that_only_root_can_read_is_warned_of_at_the_start(self):

@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import re
+import shlex
 import shutil
 import signal
 import smtplib
@@ -64,6 +65,14 @@ class Commands(NodeCase):
         user = "dora@example.org"
         password = self.node.cli("user", "add", user, "--make-password").stdout.strip()
         self.assertTrue(self.can_login(user, password))
+
+    def test_a_shell_takes_the_command_that_is_suggested(self):
+        name = "Ada's phone"
+        self.node.cli("app-password", "add", ADA, name)
+        said = self.node.cli("app-password", "add", ADA, name, check=False).stderr
+        words = shlex.split(said.partition("to remove it: ")[2])
+        self.assertEqual(words[-4:], ["app-password", "remove", ADA, name])
+        self.node.cli(*words[-4:])
 
     def test_what_is_no_password_is_told(self):
         for given, why in (("", "no password on standard input"), ("\n", "no password on standard input"),
@@ -165,10 +174,21 @@ class Commands(NodeCase):
         self.select(client, "Logged")
         self.ok(client.store("1", "+FLAGS", "(\\Flagged)"))
         said = self.node.cli("log", ADA, "Logged").stdout
-        for wanted in ("create Logged", "flags Logged 1 +\\Flagged", "append Logged 1"):
+        for wanted in ("create Logged", "flags Logged UID 1 +\\Flagged", "append Logged UID 1"):
             self.assertIn(wanted, said)
         for entry in json.loads(self.node.cli("log", ADA, "-n", "2", "--json").stdout):
             self.assertIn("Logged", json.dumps(entry))
+            self.assertEqual(entry["words"].replace("UID ", ""), entry["subject"])
+
+    def test_log_tells_uids_from_other_numbers(self):
+        client = self.imap()
+        self.ok(client.create('"Taxes 2024"'))
+        self.ok(client.append('"Taxes 2024"', None, None, message("5 to 7")))
+        self.ok(client.select('"Taxes 2024"'))
+        self.ok(client.copy("1", "INBOX"))
+        said = self.node.cli("log", ADA).stdout
+        for wanted in (" create Taxes 2024\n", " append Taxes 2024 UID 1", " copy Taxes 2024 UID 1 to INBOX"):
+            self.assertIn(wanted, said)
 
     def test_show_prints_the_octets(self):
         client = self.imap()
@@ -405,13 +425,20 @@ class Configuration(unittest.TestCase):
     def test_what_is_not_there_is_said_with_what_makes_it(self):
         node = Node()
         self.addCleanup(shutil.rmtree, node.folder)
+        join = f": posthorn -c {node.conf} setup --join TOKEN\n"
         for words in (["init"], ["serve"], ["cluster", "join", "a-token"]):
-            self.assertIn(f"no {node.conf}; to make one: posthorn -c {node.conf} init --name", node.cli(*words, check=False).stderr)
+            said = node.cli(*words, check=False).stderr
+            self.assertIn(f"no {node.conf}; to make one: posthorn -c {node.conf} init --name", said)
+            self.assertIn(join, said)
         node.init()
+        self.assertIn(join, node.cli("cluster", "status").stdout)
         shutil.rmtree(node.data / "journal")
         (node.data / "posthorn-format").unlink()
-        done = node.cli("serve", check=False)
-        self.assertIn(f"there is no store in {node.data}; to make one: posthorn -c {node.conf} init", done.stdout + done.stderr)
+        for words in ("serve", "status"):
+            done = node.cli(words, check=False)
+            said = done.stdout + done.stderr
+            self.assertIn(f"there is no store in {node.data}; to make one: posthorn -c {node.conf} init", said)
+            self.assertIn(join.strip(), said)
 
     def test_init_says_what_comes_next(self):
         node = Node()

@@ -78,6 +78,15 @@ class Signing(unittest.TestCase):
         until("the DNS is asked again", lambda: self.is_signed(node, relay))
         self.assertTrue(dkim.verify(relay.mails[-1][2], dnsfunc=lambda _, timeout=5: record.encode()))
 
+    def test_the_first_message_after_that_is_signed(self):
+        dns = self.enterContext(DnsServer({"example.org": ""}))
+        relay = self.enterContext(Relay())
+        node = self.enterContext(Cluster("north", make=lambda name: Sender(name, settings=dns.setting))).members[0]
+        node.add_route("out", relay.port)
+        node.cli("route", "use", "--via", "out")
+        dns.start({"example.org": node.cli("dkim", "rotate", "example.org").stdout})
+        self.assertTrue(self.is_signed(node, relay))
+
     def is_signed(self, node, relay):
         node.send(letter("after"))
         return b"DKIM-Signature" in relay.wait(len(relay.mails) + 1)[-1][2]

@@ -1,5 +1,6 @@
 """`posthorn dns`: the DNS records that a domain needs, against a DNS server on this machine."""
 
+import concurrent.futures
 import functools
 import hashlib
 import json
@@ -72,6 +73,16 @@ class Dns(NodeCase):
                       "           note: it does not allow node.example.org", shown)
         self.assertLess(shown.index("needed:"), shown.index("better:"))
         self.assertLess(shown.index("better:"), shown.index("later:"))
+
+    def test_what_is_missing_can_be_pasted_into_the_zone(self):
+        there = NODE + '@ MX 10 node\n@ TXT "v=spf1 mx -all"\n'
+        self.dns.start({"example.org": there})
+        missing = self.dns_says("--zone", "--missing", "example.org")
+        for line in (" MX ", " A ", "v=spf1"):
+            self.assertNotIn(line, missing)
+        self.dns.start({"example.org": there + missing})
+        left = self.dns_says("--zone", "--missing", "example.org")
+        self.assertEqual([line for line in left.splitlines() if line and not line.startswith(";")], [])
 
     def test_a_domain_as_people_type_it(self):
         self.node.cli("domain", "add", "müller.example")
@@ -154,6 +165,26 @@ class Nodes(unittest.TestCase):
                              [("needed", "right", "5 north.example.org"), ("better", "missing", "10 south.example.org")])
         done = laptop.cli("dns", "example.org", check=False)
         self.assertEqual((done.returncode, "run the command on" in done.stderr), (1, True), done.stderr)
+
+
+class Joined(unittest.TestCase):
+    def test_a_new_node_knows_the_key_of_the_others(self):
+        dns = self.enterContext(DnsServer({"example.org": NODE} | REVERSE))
+        cluster = self.enterContext(Cluster("north", make=functools.partial(Member, settings=dns.setting)))
+        north, = cluster.members
+        key = north.cli("dkim", "rotate", "example.org").stdout.split(". TXT")[0]
+        south = Member("south", settings=dns.setting)
+        cluster.members.append(south)
+        token = north.cli("cluster", "invite", "--address", north.peers).stdout.strip()
+        south.write_conf()
+        self.assertIn("made    this node joins", (said := south.cli("setup", "--join", token).stdout))
+        self.assertIn("the key has not come from the other nodes yet", said)  # the node does not run
+        north.stop()
+        south.start()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            asked = pool.submit(looked, south)
+            north.start()
+            self.assertEqual([name for name, kind in asked.result() if "_domainkey" in name], [key])
 
 
 class Stopped(unittest.TestCase):

@@ -115,6 +115,38 @@ class Import(Importing):
         self.node.cli("import", "mbox", files[0], "--user", self.user)
         self.assertEqual(len(self.shown('"Old/letters"')), 6)
 
+    def test_folders_of_eml_files(self):
+        for name, subject in (("Inbox/1.eml", "one"), ("Inbox/Re: two.EML", "two"), ("Plans/2019/1.eml", "three")):
+            file = self.old.path / "export" / name
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_text(f"Subject: {subject}\nDate: Thu, 29 Nov 2001 22:33:52 +0000\n\nHello.\n")
+        export = str(self.old.path / "export")
+        for new in (2, 0):
+            done = self.node.cli("import", "eml", export, "--user", self.user, "--json")
+            self.assertEqual(rows(done), {"INBOX": (2, 2, new, 0, 0), "Plans/2019": (1, 1, new // 2, 0, 0)})
+        self.assertEqual(sorted(self.shown().values()), [("one", {"\\Seen"}), ("two", {"\\Seen"})])
+        self.node.cli("import", "eml", f"{export}/Plans/2019", "--folder", "Old plans", "--user", self.user)
+        self.assertEqual(len(self.shown('"Old plans"')), 1)
+        done = self.node.cli("import", "eml", f"{export}/Inbox/1.eml", "--user", self.user, check=False)
+        self.assertEqual((done.returncode, "name the folder that it lies in" in done.stderr), (1, True), done)
+
+    def test_what_google_takeout_wrote(self):
+        takeout = self.old.path / "All mail Including Spam and Trash.mbox"
+        takeout.write_text("".join(
+            f"From {n}@xxx Thu Mar 14 09:00:0{n} +0000 2019\nX-GM-THRID: {n}\nX-Gmail-Labels: {labels}\n"
+            f"Subject: {n}\n\nHello.\n\n"
+            for n, labels in enumerate(("Inbox,Unread,Work", "Archived,Starred", "=?UTF-8?Q?Gesendet,Ge=C3=B6ffnet?="))))
+        for new in (1, 0):
+            done = self.node.cli("import", "mbox", str(takeout), "--user", self.user, "--json")
+            self.assertEqual(rows(done), {name: (1, 1, new, 0, 0) for name in ("INBOX", "Archive", "Sent", "Work")})
+        self.assertEqual(list(self.shown("Work").values()), [("0", set())])
+        self.assertEqual(list(self.shown("Archive").values()), [("1", {"\\Seen", "\\Flagged"})])
+        client = self.imap(self.user)
+        self.select(client)
+        self.assertEqual(self.stored(client, 1), b"Subject: 0\r\n\r\nHello.\r\n")
+        self.node.cli("import", "mbox", str(takeout), "--folder", "Gmail", "--user", BOB)
+        self.assertEqual([len(self.shown(name, BOB)) for name in ("Gmail", "Gmail/Work")], [1, 1])
+
     def test_many_people_by_a_list(self):
         self.old.add("one")
         people = self.old.path / "people.csv"

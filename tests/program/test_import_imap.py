@@ -52,7 +52,7 @@ class OldServer(socketserver.StreamRequestHandler):
                 continue
             mailbox = command if command.startswith("EXAMINE") else mailbox
             if command.startswith("UID FETCH 1:*"):
-                answer = self.listed if mailbox == 'EXAMINE "INBOX"' else ""
+                answer = self.list_messages(mailbox)
             elif (answer := self.reply(command)) is not None:
                 if command.startswith("UID") and self.server.hangs:
                     self.wfile.write(answer.encode())
@@ -67,6 +67,8 @@ class OldServer(socketserver.StreamRequestHandler):
                 answer, tag = "", f"{tag} NO {command}; not"
             self.wfile.write(f"{answer}{tag} OK done\r\n".encode())
 
+    def list_messages(self, mailbox):
+        return self.listed if mailbox == 'EXAMINE "INBOX"' else ""
 
     def reply(self, command):
         answer = self.answers.get(command)
@@ -86,6 +88,29 @@ class LongMail(OldServer):
         self.server.asked.append(uids)
         return "".join(f"* {uid} FETCH (UID {uid} BODY[] {{1000000}}\r\n{f'Subject: {uid}':999999}\n)\r\n" for uid in uids
                        if uid < 40 or not self.server.hangs)
+
+
+class Gmail(OldServer):
+    """Each label is a mailbox.  A message has the same number in all of them, and its UIDs are those numbers here."""
+
+    uses = {"[Gmail]/All Mail": "\\All", "[Gmail]/Starred": "\\Flagged", "[Gmail]/Important": "\\Important"}
+
+    def list_messages(self, mailbox):
+        return "".join(f'* {n} FETCH (X-GM-MSGID {uid} UID {uid} FLAGS () INTERNALDATE "01-Feb-2020 10:00:00 +0100")\r\n'
+                       for n, uid in enumerate(self.server.labels[mailbox.split('"')[1]], 1))
+
+    def reply(self, command):
+        if command == "CAPABILITY":
+            return "* CAPABILITY IMAP4rev1 SPECIAL-USE X-GM-EXT-1\r\n"
+        if command.startswith("LIST"):
+            return "".join(f'* LIST ({self.uses.get(name, "")}) "/" "{name}"\r\n' for name in self.server.labels)
+        if command.startswith("EXAMINE"):
+            messages = len(self.server.labels[command.split('"')[1]])
+            return f"* {messages} EXISTS\r\n* OK [UIDVALIDITY 1234567890] Ok\r\n"
+        if command.startswith("UID FETCH"):
+            uids = command.split()[2].split(",")
+            return "".join(f"* 1 FETCH (UID {uid} BODY[] {{8}}\r\nA: {uid}\r\n\r\n)\r\n" for uid in uids)
+        return "" if command.startswith("LSUB") else super().reply(command)
 
 
 def waits_for(process, port):
@@ -225,6 +250,38 @@ class FromOthers(WithOldServer):
             done = self.node.cli(*self.words, ADA, "--follow", given='se"cret\n', check=False)
         self.assertIn("the old server says that it has 2 messages, but lists 1", done.stderr)
         self.assertEqual(self.shown(ADA), (1, [5]))
+
+    def test_each_message_of_gmail_comes_once_for_each_label(self):
+        self.old.RequestHandlerClass = Gmail
+        self.old.labels = {"[Gmail]/All Mail": [1, 2, 3], "[Gmail]/Important": [2], "[Gmail]/Starred": [1], "INBOX": [1],
+                           "Work": [1, 2]}
+        done = self.node.cli(*self.words, ADA, given='se"cret\n')
+        self.assertRegex(done.stdout, r"INBOX +1 .*\nWork +2 .*\n\[Gmail\]/All Mail +1 +1 +1 +0 +0\nall +4 +4 +4 +0 +0\n$")
+        self.assertIn('\\\\Archive) "/" "[Gmail]/All Mail"', str(self.ok(self.imap().list())))
+        self.old.labels["INBOX"] = []  # archived, but it has another label
+        self.old.labels["Work"] = [1]
+        done = self.node.cli(*self.words, ADA, "--follow", given='se"cret\n')
+        self.assertRegex(done.stdout, r"INBOX +0 +0 .*\nWork +1 +1 .*\n\[Gmail\]/All Mail +2 +2 +1 ")
+
+    def test_messages_without_a_date(self):
+        """Their header tells it: the newest Received, or else Date."""
+        asked = "UID FETCH 5,8 (UID BODY.PEEK[HEADER])"
+        headers = "Received: x;\r\n Sat, 1 Feb 2020 10:00:00 +0100\r\n\r\n", "Date: 2 Feb 2020 10:00:00 +0100\r\n\r\n"
+        answers = {asked: "\r\n".join(f"* {n} FETCH (UID {uid} BODY[HEADER] {{{len(header)}}}\r\n{header})"
+                                      for n, uid, header in ((1, 5, headers[0]), (2, 8, headers[1]))),
+                   "UID FETCH 5,8 (UID BODY.PEEK[])": "\r\n".join(f"* 1 FETCH (UID {uid} BODY[] {{6}}\r\nA: {uid}\r\n)"
+                                                                for uid in (5, 8))}
+        for date in "", ' INTERNALDATE "00-Jan-0000 00:00:00 +0000"':
+            listed = re.sub(r' INTERNALDATE ".*?"', date, OldServer.listed)
+            with unittest.mock.patch.dict(OldServer.answers, answers), unittest.mock.patch.object(OldServer, "listed", listed):
+                self.assertRegex(self.node.cli(*self.words, ADA, given='se"cret\n').stdout, r"INBOX +2 +2 ")
+        client = self.imap()
+        self.select(client)
+        self.assertRegex(str(self.ok(client.fetch("1:2", "INTERNALDATE"))), " 1-Feb-2020 09:00:00 .* 2-Feb-2020 09:00:00 ")
+
+    def test_plain_is_offered_and_refused(self):
+        with unittest.mock.patch.dict(OldServer.answers, CAPABILITY="* CAPABILITY IMAP4rev1 NAMESPACE AUTH=PLAIN"):
+            self.assertRegex(self.node.cli(*self.words, ADA, given='se"cret\n', check=False).stdout, r"INBOX +2 +1 +1 ")
 
     def test_two_mailboxes_of_one_name(self):
         """A server that shows all others below INBOX can have an INBOX there, too."""

@@ -82,6 +82,36 @@ class FirstSteps(unittest.TestCase):
         subprocess.run(["chown", "-R", "root:", data], check=True)
         self.assertIn(f"chown -R nobody: {data.relative_to(self.folder)}\n", self.init().stderr)
 
+    def test_status_names_what_is_lacking(self):
+        self.write_conf("name = mail.club.example\ndata = mail")
+        self.assertEqual(self.init().returncode, 0)
+
+        def lacking():
+            return "\n".join(json.loads(posthorn("-c", self.conf, "status", "--json").stdout)["lacking"])
+
+        self.assertIn("domain add club.example", lacking())
+        self.assertIn("submissions", lacking())
+        self.write_conf(self.conf.read_text() + "listen { submissions = {'[::]:465'} }")
+        posthorn("-c", self.conf, "domain", "add", "club.example")
+        self.assertIn("user add you@club.example", lacking())
+        posthorn("-c", self.conf, "user", "add", "ada@club.example", "--make-password")
+        self.assertEqual(lacking(), "")
+
+    def test_a_person_reads_what_to_enter_in_the_mail_program(self):
+        self.write_conf("name = mail.club.example\ndata = mail\nlisten { submission = {'[::]:587'} }")
+        self.assertEqual(self.init().returncode, 0)
+        posthorn("-c", self.conf, "domain", "add", "club.example")
+        words = [program(), "-c", self.conf, "user", "add", "Ada@club.example", "--make-password"]
+        terminal, end = os.openpty()
+        self.addCleanup(os.close, terminal)
+        password = subprocess.run(words, stdout=subprocess.PIPE, stderr=end, text=True, check=True).stdout
+        os.close(end)
+        said = os.read(terminal, 4096).decode()
+        self.assertEqual(len(password.splitlines()), 1)
+        for words in ("ada@club.example", "mail.club.example, IMAP, port 993, SSL/TLS",
+                      "mail.club.example, SMTP, port 587, STARTTLS"):
+            self.assertIn(words, said)
+
     def test_hints_name_the_file_that_was_given(self):
         self.write_conf("name = south.example.org\ndata = 'my mail'\nlisten { peers = {'127.0.0.1:2525'} }")
         conf = str(self.conf)

@@ -7,6 +7,7 @@ import sys
 
 from case import ADA, BOB, NodeCase
 from dns_server import DnsServer
+from relay import Relay
 
 sys.path.append("/usr/lib/python3/dist-packages")  # Debian's modules, whichever python3 runs this
 import dkim  # noqa: E402
@@ -22,6 +23,7 @@ ZONES = {
     "good.example": f"""@ TXT "v=spf1 ip4:127.0.0.1 -all"
 _dmarc TXT "v=DMARC1; p=reject"
 s1._domainkey TXT "v=DKIM1; p={PUBLIC[:200]}" "{PUBLIC[200:]}"
+s2._domainkey TXT "v=DKIM1; h=rsa-sha256; k=rsa; s=email; p={PUBLIC[:200]}" "{PUBLIC[200:]} "
 """,
     "strict.example": '@ TXT "v=spf1 -all"\n_dmarc TXT "v=DMARC1; p=reject"\n',
     "careful.example": '@ TXT "v=spf1 -all"\n_dmarc TXT "v=DMARC1; p=quarantine"\n',
@@ -63,10 +65,11 @@ class Origin(NodeCase):
 
     def test_a_signature_is_enough(self):
         octets = message("eve@good.example").encode()
-        signed = dkim.sign(octets, b"s1", b"good.example", PRIVATE) + octets
-        self.send(signed, "list@plain.example")
-        self.assertRegex(self.newest(), r"; spf=none smtp.mailfrom=plain.example; "
-                         r'dkim=pass header.d=good.example header.s=s1 header.b=\S+; dmarc=pass header.from=good.example\r\n')
+        for selector in ("s1", "s2"):  # the second record is one that a much used program makes
+            signed = dkim.sign(octets, selector.encode(), b"good.example", PRIVATE) + octets
+            self.send(signed, "list@plain.example")
+            self.assertRegex(self.newest(), r"; spf=none smtp.mailfrom=plain.example; dkim=pass header.d=good.example "
+                             rf"header.s={selector} header.b=\S+; dmarc=pass header.from=good.example\r\n")
 
     def test_what_a_domain_did_not_send_is_refused_if_it_wants_that(self):
         with self.assertRaises(smtplib.SMTPDataError) as refused:
@@ -94,6 +97,18 @@ class Origin(NodeCase):
         for subject, mailbox in (("known", "Archive"), ("unheard of", "Junk")):
             self.send(message("eve@careful.example", subject), "eve@careful.example")
             self.assertIn(f"Subject: {subject}\r\n", self.newest(mailbox))
+
+    def test_nobody_hears_of_mail_that_was_sent_in_their_name(self):
+        self.node.cli("sieve", "put", BOB, "main", given='require "reject";\nreject "No, thank you.";\n')
+        self.node.cli("sieve", "activate", BOB, "main")
+        self.addCleanup(self.node.cli, "sieve", "remove", BOB, "main")
+        relay = self.enterContext(Relay())
+        self.node.cli("route", "add", "out", "--host", f"127.0.0.1:{relay.port}", "--tls", "off")
+        self.node.cli("route", "use", "--via", "out")
+        for sender in ("eve@plain.example", "eve@strict.example", "eve@good.example"):  # strict.example says: not from here
+            with smtplib.SMTP("127.0.0.1", self.node.port["smtp"], local_hostname="client.example") as client:
+                client.sendmail(sender, [ADA, BOB], message("eve@plain.example", f"for two, from {sender}"))
+        self.assertEqual(sorted(to for _, to, _ in relay.wait(2)), [["eve@good.example"], ["eve@plain.example"]])
 
     def test_nobody_else_speaks_in_our_name(self):
         forged = "Authentication-Results: node.example.org; dmarc=pass\r\nAuthentication-Results: other.example; spf=pass\r\n"

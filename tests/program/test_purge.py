@@ -156,7 +156,8 @@ class Cluster3(unittest.TestCase):
         for node in self.cluster.members:
             self.assertEqual(list(node.names().values()), ["kept"])
             self.assertEqual(list(node.names(mailbox="Archive").values()), ["kept"])
-            until(f"{node.name} has erased what came back", lambda node=node: not objects_with(node, SECRET))
+            until(f"{node.name} has erased what came back",
+                  lambda node=node: not files_with(node, SECRET) and not objects_with(node, SECRET))
             assert_gone(self, node)
 
     def test_a_user_goes_from_all_nodes(self):

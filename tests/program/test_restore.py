@@ -92,7 +92,8 @@ class RestoreCase(NodeCase):
         self.assertIn(f"{top}/INBOX".encode(), b"".join(self.ok(self.imap().lsub())))
 
         # Nothing comes twice.
-        self.assertEqual(self.restore("--at", then), f"All mail of {then} is still where it was, or was restored before.\n")
+        self.assertEqual(self.restore("--at", then),
+                         f"All mail that was there at {then} is still where it was, or was restored before.\n")
         self.assertEqual(len(self.shown(f"{top}/INBOX")), 3)
 
         came = json.loads(self.restore("--at", then, "--folder", "inbox", "--into", "Back", "--json"))
@@ -118,7 +119,7 @@ class FromHistory(RestoreCase):
         self.bring("a plan", mailbox="Plans")
         then = now()
         self.ok(self.imap().rename("Plans", "Projects"))
-        self.assertIn("All mail of", self.restore("--at", then, "--folder", "Plans"))
+        self.assertIn("All mail that was there", self.restore("--at", then, "--folder", "Plans"))
 
     def test_what_makes_no_sense_is_refused(self):
         for words in ([], ["--at", "soon"], ["--at", "2999-01-01"], ["--at", "1h", "--into", "a//b"]):

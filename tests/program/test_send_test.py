@@ -1,6 +1,7 @@
 """`posthorn send-test` and `posthorn route test`: people see whether mail goes out, and what is wrong if it does not."""
 
 import functools
+import json
 import unittest
 
 from case import ADA
@@ -31,7 +32,8 @@ class SendTest(unittest.TestCase):
     def test_a_mail_goes_out_and_its_way_is_shown(self):
         code, said, errors = self.try_to("send-test", EVE)
         self.assertEqual((code, errors), (0, ""))
-        for step in ("from postmaster@example.org to eve@example.net\n", "not signed: no key of example.org signs yet",
+        for step in (f"from postmaster@example.org to eve@example.net\nAnswers go to {ADA}.\n",
+                     "not signed: no key of example.org signs yet",
                      "route: direct\n", "mx.example.net\n", "connecting to 127.0.0.1:25\n", "encrypted, TLSv1.3",
                      "250 2.0.0 taken\n", "Sent: their server took it."):
             self.assertIn(step, said)
@@ -42,6 +44,18 @@ class SendTest(unittest.TestCase):
         self.assertEqual((code, self.mx.wait(2)[1][0]), (0, ADA))
         self.assertEqual(self.node.cli("queue", "list").stdout, "")
         self.assertEqual(self.node.names(mailbox="Sent"), {})
+        log = self.node.cli("log", ADA).stdout
+        for step in (f" to be sent to {EVE}\n", f" being sent to {EVE}\n", f" sent to {EVE}\n", f" done with mail to {EVE}\n"):
+            self.assertIn(step, log)
+        self.assertNotIn(".queue", log)
+        for entry in json.loads(self.node.cli("log", ADA, "--json").stdout):
+            self.assertIn(f" {entry['words']}\n", log)
+
+    def test_the_log_has_the_answer_of_a_server_that_refuses(self):
+        self.mx.answers["RCPT"] = ["451 4.7.1 come back later", "550 5.1.1 no such user"]
+        for words in (f"not yet sent to {EVE}: 451 4.7.1 come back later", f"not sent to {EVE}: 550 5.1.1 no such user"):
+            self.assertEqual(self.try_to("send-test", EVE, "--from", ADA)[0], 1)
+            self.assertIn(f" {words}\n", self.node.cli("log", ADA).stdout)
 
     def test_it_says_why_not_and_what_to_do(self):
         self.mx.answers["RCPT"] = ["550 5.1.1 no such user", "451 4.7.1 come back later"]

@@ -55,6 +55,20 @@ class Sending(unittest.TestCase):
         until("nothing waits", lambda: self.node.cli("queue", "list", "--json").stdout.strip() == "[]")
         self.assertEqual(self.relay.mails, [])
 
+    def test_who_writes_to_an_alias_hears_whom_it_did_not_reach(self):
+        self.node.cli("domain", "add", "club.example")
+        self.node.cli("alias", "add", "members@club.example", EVE, FAY, BOB)
+        self.relay.answers["RCPT"] = ["550 5.1.1 no such user"]
+        self.node.send(letter("to all members"), to=["members@club.example"])
+        until("there is a bounce", lambda: self.node.names())
+        with self.node.reading() as client:
+            bounce = client.uid("FETCH", "1", "BODY.PEEK[]")[1][0][1]
+        (sender, (reached,), _), = self.relay.wait(1)
+        missed = FAY if reached == EVE else EVE
+        self.assertIn(f"\r\n  {missed}\r\n".encode(), bounce)
+        self.assertNotIn(f"  {reached}".encode(), bounce)
+        self.assertEqual((sender, list(self.node.names(BOB).values())), (ADA, ["to all members"]))
+
     def test_the_next_route_is_tried_at_once(self):
         with Relay() as second:
             self.relay.answers["MAIL"] = ["550 5.7.1 your account is suspended"]  # the route's fault, not the message's
@@ -88,6 +102,32 @@ class Sending(unittest.TestCase):
         self.node.cli("queue", "drop", json.loads(self.node.cli("queue", "list", "--json").stdout)[0]["id"])
         until("nothing waits", lambda: self.node.cli("queue", "list", "--json").stdout.strip() == "[]")
         self.assertEqual(len(self.relay.mails), 1)
+
+    def test_what_was_in_outbox_is_no_deleted_mail(self):
+        """Put back there, it would look as if it still waited."""
+        self.relay.answers["RCPT"] = ["451 4.7.1 come back later"]
+        self.node.send(letter("held"))
+        until("it waits", lambda: "mail-waits" in self.node.log())
+        self.node.cli("queue", "hold", json.loads(self.node.cli("queue", "list", "--json").stdout)[0]["id"])
+        until("it is in Outbox", lambda: "Outbox" in str(self.node.statuses()) and self.node.names(mailbox="Outbox"))
+        self.node.cli("queue", "retry")
+        until("it has left Outbox", lambda: not self.node.names(mailbox="Outbox"))
+        self.assertEqual(self.node.cli("deleted", ADA).stdout, "")
+        self.assertIn("Outbox", self.node.cli("deleted", ADA, "--folder", "Outbox").stdout)
+
+    def test_all_that_a_thief_has_written_is_dropped_at_once(self):
+        self.relay.answers["RCPT"] = ["451 4.7.1 slow down"] * 4
+        for number in range(2):
+            self.node.send(letter(f"spam {number}"), to=(EVE, FAY))
+        until("it waits", lambda: self.node.log().count("mail-waits") == 4)
+        self.node.deliver(letter("hello"), user=BOB)
+        self.assertEqual(self.node.cli("queue", "drop", BOB).stdout, f"no mail of {BOB} waits\n")
+        self.assertEqual(self.node.cli("queue", "drop", ADA).stdout.count("is dropped, and was not sent"), 4)
+        self.assertEqual(self.node.cli("queue", "list", "--json").stdout.strip(), "[]")
+        self.assertEqual(self.relay.mails, [])
+        unknown = self.node.cli("queue", "drop", "nobody@example.org", check=False)
+        self.assertEqual((unknown.returncode, unknown.stdout), (1, ""))
+        self.assertIn("there is no user", unknown.stderr)
 
     def test_a_restart_loses_nothing_and_sends_nothing_twice(self):
         self.relay.answers["MAIL"] = ["421 4.3.2 not now"] * 100

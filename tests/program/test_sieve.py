@@ -5,12 +5,13 @@ import json
 import smtplib
 
 from case import ADA, BOB, CLIENT_S, PASSWORDS, NodeCase, message
+from node import Node
 
-EVE = "eve@example.org"
+EVE, KIM = "eve@example.org", "kim@example.org"
 
 
 class Scripts(NodeCase):
-    users = PASSWORDS | {EVE: "orange sky"}
+    users = PASSWORDS | {EVE: "orange sky", KIM: "purple rain"}
 
     def put(self, script, user=ADA, name="main"):
         self.node.cli("sieve", "put", user, name, given=script)
@@ -56,6 +57,32 @@ class Scripts(NodeCase):
             refused = cli("sieve", *words, check=False)
             self.assertEqual(refused.returncode, 1, words)
             self.assertRegex(refused.stderr, "no (script|user)")
+
+    def test_folders_are_found_as_other_programs_write_them(self):
+        client = self.reader(KIM)
+        for mailbox in ('"&ANw-ber"', "Clubs/Chess"):
+            self.ok(client.create(mailbox))
+        for number, (written, mailbox) in enumerate((("&ANw-ber", "&ANw-ber"), ("INBOX.Clubs.Chess", "Clubs/Chess"),
+                                                     ("Clubs.Chess", "Clubs/Chess"), ("Clubs.Old", "INBOX"))):
+            self.put(f'require "fileinto";\nfileinto "{written}";\n', KIM)
+            self.deliver(message(f"written {number}"), KIM)
+            self.assertIn(f"written {number}", self.subjects(KIM, mailbox), written)
+        self.put('require ["fileinto", "mailbox"];\nfileinto :create "&AMQ-pfel";\n', KIM)
+        self.deliver(message("apples"), KIM)
+        self.assertIn("apples", self.subjects(KIM, "&AMQ-pfel"))  # and not "&-AMQ-pfel"
+
+    def test_a_day_begins_when_it_does_where_the_machine_is(self):
+        with Node(users=PASSWORDS, serve_env={"TZ": "<+1345>-13:45"}) as node:
+            node.cli("sieve", "put", ADA, "main", given='require ["date", "imap4flags"];\n'
+                                                        'if currentdate "zone" "+1345" { addflag "east"; }\n')
+            node.cli("sieve", "activate", ADA, "main")
+            with smtplib.LMTP("127.0.0.1", node.port["lmtp"]) as client:
+                client.sendmail("sender@example.net", [ADA], message("now"))
+            client = imaplib.IMAP4("127.0.0.1", node.port["imap"], timeout=CLIENT_S)
+            self.addCleanup(client.shutdown)
+            client.login(ADA, PASSWORDS[ADA])
+            client.select()
+            self.assertEqual(client.search(None, "KEYWORD", "east")[1], [b"1"])
 
     def test_a_script_with_a_fault_is_not_stored(self):
         cli = self.node.cli

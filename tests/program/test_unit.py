@@ -1,6 +1,7 @@
 """What `meson install` brings, and its unit under a real systemd (tests/machine): does the node get there what it needs?"""
 
 import pathlib
+import socket
 import subprocess
 import tempfile
 import unittest
@@ -58,7 +59,11 @@ class Unit(unittest.TestCase):
         self.assertIn("the user posthorn, who does not exist", init.stderr)
         self.machine.run("test ! -e /var/lib/posthorn")
         self.machine.run("useradd --system --user-group --home-dir /var/lib/posthorn posthorn && posthorn init")
+        self.assertIn("to start it: systemctl start posthorn", self.machine.run("posthorn status", check=False).stdout)
         self.machine.run("systemctl enable --now posthorn && posthorn status")
+        with self.machine.inside():
+            for port in (25, 143, 465, 587, 993, 2525):
+                socket.create_connection(("127.0.0.1", port), timeout=10).close()
         self.assertEqual(self.policies()["summarizer"], "SCHED_IDLE")
         boot = pathlib.Path("/proc/sys/kernel/random/boot_id").read_text()
         self.assertIn(f" open {boot}", self.machine.run("cat /var/lib/posthorn/summaries/mark").stdout)

@@ -104,6 +104,7 @@ class Yesterday(Days):
         self.go_back(node, relay, image)
         node.send(letter("the next"))
         relay.wait(2)
+        until("only the old one is left", lambda: len(self.waits(node)) == 1)
         held, = json.loads(node.cli("queue", "list", "--json").stdout)
         self.assertEqual([(to["address"], to["state"]) for to in held["to"]], [(EVE, "held")])
         self.assertEqual(list(relay.copies().values()), [1, 1])

@@ -85,6 +85,35 @@ class ScriptsThatSend(unittest.TestCase):
         self.bring(octets, ADA, sender="alias@example.net")
         self.assertEqual(self.relay.wait(1)[0][1], ["alias@example.net"])
 
+    def test_a_person_is_known_behind_an_address_that_changes(self):
+        self.put(AWAY)
+        for day in range(3):
+            self.bring(message(f"forwarded {day}"), ADA, sender=f"SRS0=AB{day}=K{day}=example.net=kim@forwarder.example")
+            self.bring(message(f"tagged {day}"), ADA, sender=f"prvs=12{day}4abcdef=lee@example.net")
+            self.bring(message(f"a machine {day}"), ADA, sender=f"SRS0=AB{day}=K{day}=example.net=noreply@forwarder.example")
+        self.bring(message("the last"), ADA, sender="mia@example.net")
+        self.assertEqual(sorted(email.message_from_bytes(octets)["To"] for _, _, octets in self.relay.wait(3)),
+                         ["kim@example.net", "lee@example.net", "mia@example.net"])
+
+    def test_an_answer_is_a_message_that_all_servers_take(self):
+        long = "Gr\N{LATIN SMALL LETTER U WITH DIAERESIS}\N{LATIN SMALL LETTER SHARP S}e. " * 200
+        self.put(f'require "vacation";\nvacation :from "Bob <{BOB}>" "{long}";\n')
+        self.bring(message("hello"), ADA, sender="long@example.net")
+        octets = self.relay.wait(1)[0][2]
+        answer = email.message_from_bytes(octets, policy=email.policy.default)
+        self.assertEqual((answer["From"], answer.get_content().strip()), (ADA, long.strip()))  # nobody answers as Bob
+        self.assertLess(max(map(len, octets.splitlines())), 80)
+        self.assertTrue(octets.isascii())
+
+    def test_a_script_sees_each_address_that_the_message_came_for(self):
+        north = self.cluster.members[0]
+        north.cli("alias", "add", "notes@example.org", ADA)
+        self.put('require ["envelope", "fileinto", "mailbox"];\n'
+                 'if envelope "to" "notes@example.org" { fileinto :create "Notes"; }\n')
+        for subject, to in (("note 1", ["notes@example.org", ADA]), ("note 2", [ADA, "notes@example.org"])):
+            self.bring(message(subject), *to)
+        self.assertEqual(sorted(north.names(ADA, "Notes").values()), ["note 1", "note 2"])
+
     def test_a_notice_goes_out_at_once(self):
         self.put('require "enotify";\nif header :contains "Subject" "alarm" {\n'
                  '  notify :message "Wake up" "mailto:phone@example.com";\n}\n')

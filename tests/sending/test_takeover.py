@@ -1,5 +1,6 @@
 """When a node takes over what another one should send, and what that one does when it hears of it."""
 
+import signal
 import time
 import unittest
 
@@ -31,6 +32,33 @@ class Takeover(ApartCase):
         self.cluster.cut(self.north, self.south)
         until("south takes it over", lambda: "mail-taken-over" in self.south.log())
         self.assertGreaterEqual(time.monotonic() - began, takeover_s)
+
+    def test_a_node_that_was_paused_does_not_take_the_others_for_gone(self):
+        """As those of a container or a virtual machine are."""
+        takeover_s = 2
+        self.enter(f"{takeover_s}s")
+        self.relay.answers["RCPT"] = ["451 4.7.1 come back later"]
+        self.north.send(letter("waits at north"))
+        until("south knows", lambda: waits(self.south))
+        self.south.process.send_signal(signal.SIGSTOP)
+        self.cluster.sever(self.north, self.south)  # as north does after a while
+        time.sleep(takeover_s + 1)
+        self.cluster.heal(self.north, self.south)
+        self.south.process.send_signal(signal.SIGCONT)
+        until("south has noticed", lambda: "link-ended" in self.south.log())
+        self.cluster.wait_for_link(self.north, self.south)
+        self.assertNotIn("mail-taken-over", self.south.log())
+
+    def test_mail_of_a_node_that_was_removed_goes_even_if_nobody_takes_over(self):
+        self.enter("never")
+        self.relay.answers["RCPT"] = ["451 4.7.1 come back later"]
+        self.north.send(letter("from a machine that burnt down"))
+        until("south knows", lambda: waits(self.south))
+        self.north.stop()
+        self.south.cli("cluster", "remove", "north")
+        until("south takes it over", lambda: "mail-taken-over" in self.south.log())
+        self.south.cli("queue", "retry")
+        self.relay.wait(1)
 
 
 if __name__ == "__main__":

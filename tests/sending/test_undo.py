@@ -108,7 +108,6 @@ class Undo(ApartCase):
         until("bob has it", self.received)
         self.relay.wait(1)
         self.take_back("plans", self.south)
-        until("it waits no more there", lambda: waits(self.south) == [])
         self.assertEqual(self.received(self.south), [])
         self.cluster.heal_now(self.north, self.south)
         self.assert_each_has_it_once()

@@ -99,7 +99,7 @@ static bool may_invite(const struct sim_node *n)
 	return is_full(n) && n->up && !n->restored && !n->membership.standing.held && sim_may_invite(n->sim, n->index);
 }
 
-/* Of some, the one with most lanes to give, as people are told to choose (docs/operating.md); the first node if nobody
+/* Of some, the one with most lanes to give, as people are told to choose (docs/cluster.md); the first node if nobody
  * is up. */
 static unsigned good_inviter(struct sim *sim)
 {

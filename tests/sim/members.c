@@ -1,4 +1,4 @@
-/* tests/sim/members.c - members that leave, are removed, lose their disk, or are set back to an image of it (docs/operating.md).
+/* tests/sim/members.c - members that leave, are removed, lose their disk, or are set back to an image of it (docs/cluster.md).
  *
  * What is promised then: who leaves has told all to another before.  What a node had that is gone, removed or set back, and no
  * other, is gone with it; all else is there (shown_disk_lost). */
@@ -315,7 +315,7 @@ static void note_removed(struct sim *sim, struct sim_node *n)
 }
 
 /* What is changed in the directory on a node that was set back, before it has heard of the others, may undo what they know: so it is
- * done elsewhere, where that can be (docs/operating.md). */
+ * done elsewhere, where that can be (docs/cluster.md). */
 static bool is_known_elsewhere(struct sim *sim, const struct sim_node *n)
 {
 	for (unsigned i = 0; i < sim->n_nodes; i++) {
@@ -455,7 +455,7 @@ static bool last_write_failed(struct sim_node *n)
 }
 
 /* It was set back, and is to take a lane yet, though all may have come to rest: of what is on its disk now two could begin, and would
- * take the same (docs/operating.md). */
+ * take the same (docs/cluster.md). */
 static bool is_still_image(const struct sim_node *n)
 {
 	return n->moved || (n->restored && directory_lane(n->directory, &n->id) == n->image_lane);
@@ -481,7 +481,7 @@ static void begin_from_image(struct sim_node *n)
 {
 	sim_say(n->sim, "%s is set back to its image", n->name);
 	disk_sim_set_back(n->disk, n->image);
-	disk_image_destroy(&n->image); /* what two nodes begin with may not be the same: docs/operating.md */
+	disk_image_destroy(&n->image); /* what two nodes begin with may not be the same: docs/cluster.md */
 	n->restored = true;
 	directory_unref(&n->known);
 	n->known = n->image_known;
@@ -513,7 +513,7 @@ bool sim_move(struct sim *sim, unsigned node)
 		return false;
 	sim_stop(sim, node);
 	sim_say(sim, "the folder of %s is moved", n->name);
-	disk_image_destroy(&n->image); /* from there it would take the same lane as now: docs/operating.md */
+	disk_image_destroy(&n->image); /* from there it would take the same lane as now: docs/cluster.md */
 	n->moved = true;
 	node_start(n);
 	return true;

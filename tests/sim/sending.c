@@ -344,7 +344,7 @@ static int64_t look_at(struct post *p, unsigned node, const struct record *r)
 	if (!queue_entry_read(r, &arena, &e))
 		sim_broken(p->sim, "a letter cannot be read");
 	if (!queue_entry_is_over(&e))
-		due = queue_due(&e.to[0]) - now_s(p, node);
+		due = queue_due(&e.to[0], now_s(p, node)) - now_s(p, node);
 	switch (queue_entry_is_over(&e) ? TURN_OTHERS : turn_of(p->senders[node].view, &e)) {
 	case TURN_OURS:
 		if (due <= 0)
@@ -416,8 +416,10 @@ static void look_around(struct post *p, unsigned node)
 			continue;
 		*status = status_of(p, node, i);
 		s->linked[i] = !status->connected ? 0 : s->linked[i] ? s->linked[i] : p->sim->now;
-		if (status->connected)
+		if (status->connected) {
+			status->connected_ms = p->sim->now - s->linked[i];
 			s->heard[i] = p->sim->now;
+		}
 		s->view->n_peers++;
 	}
 	turn_look(s->view, p->sim->nodes[node].directory, now_s(p, node), (p->sim->now - s->since) / 1000);

@@ -154,7 +154,7 @@ static struct lanes forget_lanes(const struct sim *sim, struct sim_node *n)
 }
 
 /* Such lanes of nodes that are gone may be given again, or have been, and what is on no disk any more will be done otherwise
- * (docs/operating.md).  But whoever gets the lane then is heard of. */
+ * (docs/cluster.md).  But whoever gets the lane then is heard of. */
 void shown_forget_unheard(struct sim *sim)
 {
 	bool any = false;

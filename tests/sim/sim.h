@@ -7,7 +7,7 @@
  *
  * Nodes come and go: one is let in, for all users or for some; leaves; is removed, while it is there or after its disk is lost; or is
  * set back to an image of its disk, as files in another place, which it notices, or as a whole disk, which it must hear of from the
- * others (members.c; docs/operating.md).  Disks fill up.  All this is drawn from a stream of its own, in each third seed (seeds.c),
+ * others (members.c; docs/cluster.md).  Disks fill up.  All this is drawn from a stream of its own, in each third seed (seeds.c),
  * so that the others are the histories that they were before.  Larger clusters have histories of their own (large.c).
  *
  * Every state that a node makes durable, and so may show, is held against docs/merge.md at once (shown.c):
@@ -103,7 +103,7 @@ bool sim_holds(const struct sim *sim, unsigned node, unsigned user);
 bool sim_leave(struct sim *sim, unsigned node);
 /* Says `cluster remove` on the first of the other.  That one goes on, if it is up, until sim_end_removed. */
 bool sim_remove(struct sim *sim, unsigned by, unsigned node);
-/* After that the inviter must have heard of all that are in use (docs/operating.md). */
+/* After that the inviter must have heard of all that are in use (docs/cluster.md). */
 bool sim_may_invite(const struct sim *sim, unsigned inviter);
 void sim_end_removed(struct sim *sim, int64_t after_ms);
 /* The node is gone with its disk; nobody has been told yet. */

@@ -50,6 +50,7 @@ foreach transcript : [
     'endless-chunk',
     'endless-message',
     'errors-forgiven',
+    'future-release',
     'harvest',
     'helo-pipelining',
     'helo',

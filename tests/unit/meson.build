@@ -26,6 +26,7 @@ unit_tests = {
   'import_people': [],
   'lists': ['dns_facts.c'],
   'logins': [],
+  'web_auth': [],
   'delegates': [],
   'devices': [],
   'dial': [],
@@ -62,7 +63,8 @@ unit_tests = {
   'smtp_address': [],
   'smtp_authors': [],
   'smtp_body': [],
-  'smtp_client': ['../smtp/host.c', 'smtp_talk.c'],
+  'smtp_client': ['smtp_talk.c'],
+  'smtp_client_server': ['../smtp/host.c', 'smtp_talk.c'],
   'smtp_client_tls': ['smtp_talk.c'],
   'smtp_client_reply': [],
   'smtp_trace': [],
@@ -81,6 +83,8 @@ unit_tests = {
   'mailbox_changes': ['box_help.c'],
   'maildir': ['moving_help.c'],
   'mbox': ['moving_help.c'],
+  'eml': ['moving_help.c'],
+  'takeout': ['moving_help.c'],
   'merge': ['merge_help.c'],
   'merge_tables': ['merge_help.c'],
   'merge_directory': [],
@@ -105,6 +109,7 @@ unit_tests = {
   'queue_bounce': [],
   'queue_entry': [],
   'queue_schedule': [],
+  'turn': [],
   'queue_steps': [],
   'origin': ['dns_facts.c'],
   'spf': ['dns_facts.c'],
@@ -118,13 +123,16 @@ unit_tests = {
   'target_folder': [],
   'sigv4': [],
   'when': [],
+  'setting_up': [],
   'zone': ['dns_facts.c'],
   'wire': ['wire_help.c'],
   'wire_refused': ['wire_help.c'],
 }
 # most take well under a second; need and peers move some hundred MB through two stores, a minute under ASan on two busy cores
+# Under a sanitizer, to optimize them takes longer than it saves.
+quickly_built = all_seeds ? [] : ['optimization=0']
 foreach name, others : unit_tests
-  test(name, executable('test_' + name, ['test_' + name + '.c'] + others,
+  test(name, executable('test_' + name, ['test_' + name + '.c'] + others, override_options: quickly_built,
     c_args: shown['all'], link_with: [tests_share] + program_parts, dependencies: [cmocka, gmime, git2] + program_needs), suite: 'unit', timeout: 300)
 endforeach
 

@@ -238,7 +238,7 @@ static void mistakes_are_told_with_their_exit_codes(void **state)
 	assert_refuses(t, "user list -n 3", COMMAND_USAGE, "no option -n");
 	assert_refuses(t, "log a -n", COMMAND_USAGE, "needs a value");
 	assert_refuses(t, "log a -n x", COMMAND_USAGE, "needs a number");
-	assert_refuses(t, "passwd a --password-stdin --make-password", COMMAND_USAGE, "not both");
+	assert_refuses(t, "passwd a --password-stdin --make-password", COMMAND_USAGE, "give only one of");
 	assert_refuses(t, "dance", COMMAND_USAGE, "no such command");
 	assert_refuses(t, "serve", COMMAND_USAGE, "no such command");
 	assert_refuses(t, "show a INBOX x", COMMAND_USAGE, "not a UID");
@@ -270,12 +270,13 @@ static void history_and_messages_are_shown(void **state)
 	deliver(t, "a@example.org", "INBOX", "Subject: t\x1bwo\r\n\r\n2\r\n");
 	assert_done(t, "log a");
 	assert_true(view_starts(buf_view(&t->out), VIEW("2026-11-22T")));
-	assert_true(view_search(buf_view(&t->out), 0, VIEW("deliver INBOX 2")) != SIZE_MAX);
+	assert_true(view_search(buf_view(&t->out), 0, VIEW("deliver INBOX UID 2")) != SIZE_MAX);
 	assert_int_equal(view_find(buf_view(&t->out), 0, 0x1b), t->out.len);
 	assert_done(t, "log -n 1 a@example.org inbox");
 	assert_int_equal(view_find(buf_view(&t->out), 0, '\n'), t->out.len - 1);
 	assert_refuses(t, "log a Elsewhere", COMMAND_FAILED, "the log has nothing about a mailbox Elsewhere");
 	assert_done(t, "log a --json");
+	assert_true(view_search(buf_view(&t->out), 0, VIEW("\"subject\": \"deliver INBOX 2")) != SIZE_MAX);
 	assert_says(t, "show a INBOX 2", "Subject: t\x1bwo\r\n\r\n2\r\n");
 	assert_says(t, "show a inbox 1", "Subject: one\r\n\r\n1\r\n");
 	assert_refuses(t, "show a INBOX 3", COMMAND_FAILED, "no message with UID 3");

@@ -113,7 +113,8 @@ static void wait_to_send(struct queue_test *t, const char *user, const char *id,
 	buf_init(&edits, 10000);
 	queue_entry_put(&e, &edits);
 	op = record_op(id, &edits);
-	op_add_message(op, blob_create(VIEW("Subject: Plans\r\n\r\nhi\r\n")), 0, 0, NULL, 0);
+	op_add_message(op, blob_create(VIEW("Subject: Plans\r\nMessage-ID: <1@example.org>\r\n\r\nhi\r\n")), 0, 0, NULL,
+		       0);
 	if (apply(t, view_str(user), op, &t->why) != FAIL_NONE)
 		fail_msg("%s", t->why.text);
 	buf_finish(&edits);
@@ -307,10 +308,11 @@ static void first_digits_name_a_message_if_they_are_enough(void **state)
 
 	make_two(t);
 	assert_runs(t, "queue show 6B0A", COMMAND_DONE, "id: " ID_BOB "\nfrom: ada@example.org\n");
-	assert_runs(t, "queue show 6b0a", COMMAND_DONE, "subject: Plans\nsize: 22 octets\n");
+	assert_runs(t, "queue show 6b0a", COMMAND_DONE,
+		    "subject: Plans\nsize: 51 octets\nMessage-ID: <1@example.org>\n");
 	assert_runs(t, "queue show 6b0a", COMMAND_DONE, "\n    451 4.7.1 greylisted\n  joe@example.net  was sent at ");
 	assert_runs(t, "queue show " ID_EVE " --json", COMMAND_DONE, "\"route\": \"ses\"");
-	assert_runs(t, "queue show 6b0a --json", COMMAND_DONE, "\"subject\": \"Plans\",\n  \"size\": 22\n");
+	assert_runs(t, "queue show 6b0a --json", COMMAND_DONE, "\"subject\": \"Plans\",\n  \"size\": 51\n");
 	assert_runs(t, "queue show 6b0", COMMAND_USAGE, "2 messages begin with 6b0: give more digits");
 	assert_runs(t, "queue show 7", COMMAND_FAILED, "no message 7 waits here");
 	assert_runs(t, "queue show x", COMMAND_USAGE, "'x' is not the id of a message");
@@ -328,7 +330,8 @@ static void several_ids_name_several_messages(void **state)
 	assert_runs(t, "queue list 6b0f ada@example.org", COMMAND_DONE, "bob@example.net");
 	assert_runs(t, "queue list 7 6b0f", COMMAND_FAILED, "eve@example.com");
 	assert_runs(t, "queue show 6b0f 6b0a", COMMAND_DONE, "a retry may send it twice\n\nid: " ID_BOB);
-	assert_runs(t, "queue show 6b0f 6b0a --json", COMMAND_DONE, "\"subject\":\"Plans\",\"size\":22}");
+	assert_runs(t, "queue show 6b0f 6b0a --json", COMMAND_DONE,
+		    "\"message_id\":\"<1@example.org>\",\"subject\":\"Plans\",\"size\":51}");
 	json = json_loadb((const char *)t->out.at, t->out.len, 0, NULL);
 	assert_int_equal(json_array_size(json), 2);
 	assert_string_equal(json_string_value(json_object_get(json_array_get(json, 1), "id")), ID_BOB);

@@ -161,6 +161,29 @@ static void every_key_is_taken(void **state)
 	assert_int_equal(port_of(&t->conf->listeners[8]), 995);
 }
 
+static void http_is_served_where_it_is_said(void **state)
+{
+	struct conf_test *t = *state;
+	struct network own;
+
+	assert_int_equal(load(t, "name = a.example.org\n"), FAIL_NONE);
+	assert_true(network_read(VIEW("127.0.0.1"), &own));
+	assert_int_equal(t->conf->n_proxies, 2);
+	assert_true(network_overlaps(&t->conf->proxies[0], &own));
+	assert_int_equal(t->conf->n_monitors, 0);
+	assert_int_equal(load(t, "name = a.example.org\n"
+				 "listen { http = {\"[::]:80\"}  https = {\"[::]:443\"} }\n"
+				 "http { trusted = {}  metrics = {\"192.0.2.0/24\", \"2001:db8::7\"} }\n"),
+			 FAIL_NONE);
+	assert_int_equal(t->conf->n_listeners, 6);
+	assert_int_equal(t->conf->listeners[4].kind, LISTEN_HTTP);
+	assert_int_equal(port_of(&t->conf->listeners[5]), 443);
+	assert_int_equal(t->conf->n_proxies, 0);
+	assert_int_equal(t->conf->n_monitors, 2);
+	assert_true(t->conf->n_trusted > 2); /* of `spam`: another key */
+	assert_complains(t, "name = a\nhttp { metrics = everybody }\n", 2, "metrics must be addresses or networks");
+}
+
 static void mail_expires_where_it_is_said(void **state)
 {
 	struct conf_test *t = *state;
@@ -246,6 +269,8 @@ static void complaints_name_what_was_meant(void **state)
 	assert_complains(t, "tls { message_max = 1M }\n", 1, "limits { message_max = ");
 	assert_complains(t, "listen {\n name = a\n}\n", 2, "not belong in a section");
 	assert_complains(t, "tls = yes\n", 1, "is a section");
+	assert_complains(t, "tls { acme = me }\n", 1, "a mail address of yours");
+	assert_complains(t, "tls { acme_server = http://a.org/ }\n", 1, "https://");
 	assert_complains(t, "writer_patience = 5min\n", 1, "seconds from 0 to 60, not '5min'");
 	assert_complains(t, "limits { message_max = 25 XB }\n", 1, "64K to 64M, not '25 XB'");
 	assert_complains(t, "copies = yes\n", 1, "1 to 16, not 'yes'");
@@ -407,6 +432,11 @@ static void what_is_missing_is_named(void **state)
 	assert_non_null(strstr(t->why.text, "`name`"));
 	assert_int_equal(load(t, "name = a\ntls { key = x }\n"), FAIL_REFUSED);
 	assert_non_null(strstr(t->why.text, "`certificate`"));
+	assert_int_equal(load(t, "name = a\ntls { acme = a@b.org }\n"), FAIL_REFUSED);
+	assert_non_null(strstr(t->why.text, "http = "));
+	assert_int_equal(load(t, "name = a\nlisten { http = {\"127.0.0.1:80\"} }\ntls { acme = a@b.org  certificate = c  key = k }\n"),
+			 FAIL_REFUSED);
+	assert_non_null(strstr(t->why.text, "`acme`"));
 	assert_int_equal(conf_load("/nonexistent/posthorn.conf", &t->conf, &t->why), FAIL_NOTFOUND);
 	assert_non_null(strstr(t->why.text, "/nonexistent/posthorn.conf"));
 }
@@ -476,6 +506,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_name_is_enough),
 		TEST(every_key_is_taken),
+		TEST(http_is_served_where_it_is_said),
 		TEST(mail_expires_where_it_is_said),
 		TEST(complaints_name_the_line),
 		TEST(a_key_without_a_value_is_blamed_itself),

@@ -668,6 +668,77 @@ static void the_cluster_s_home_is_no_user_s(void **state)
 	assert_false(home_beginning_of(t->d, VIEW("bob@example.org"), &user));
 }
 
+/* Logins by browser. ----------------------------------------------------------------------------------------------- */
+
+static enum fail change_line(struct directory_test *t, const char *key, const char *value, const char *was)
+{
+	const struct browser_line line = { key, view_str(value), was ? view_str(was) : VIEW_NONE };
+	struct directory_op op = { .kind = DIRECTORY_USER_BROWSER, .name = VIEW("ada@example.org"), .browser = &line };
+
+	return change(t, &op);
+}
+
+static const struct record *ada(struct directory_test *t)
+{
+	struct directory_user user;
+
+	assert_true(directory_user(t->d, VIEW("ada@example.org"), &user));
+	return user.record;
+}
+
+static void a_login_link_is_found_until_it_is_used_or_over(void **state)
+{
+	struct directory_test *t = *state;
+
+	domain(t, "example.org");
+	user(t, "ada@example.org");
+	user(t, "bob@example.org");
+	assert_null(browser_find_link(t->d, VIEW("6f1e"), 1000));
+	assert_null(browser_find_link(t->d, VIEW_NONE, 1000));
+	assert_int_equal(change_line(t, BROWSER_LOGIN_LINK, "2000 6f1e", ""), FAIL_NONE);
+	assert_ptr_equal(browser_find_link(t->d, VIEW("6f1e"), 1999), ada(t));
+	assert_null(browser_find_link(t->d, VIEW("6f1e"), 2000));
+	assert_null(browser_find_link(t->d, VIEW("6f1"), 1999));
+	assert_int_equal(change_line(t, BROWSER_LOGIN_LINK, "-", "2000 6f1e"), FAIL_NONE);
+	assert_int_equal(change_line(t, BROWSER_LOGIN_LINK, "-", "2000 6f1e"), FAIL_NOTFOUND);
+	assert_null(browser_find_link(t->d, VIEW("6f1e"), 1999));
+}
+
+static void sessions_depend_on_all_that_logs_somebody_in(void **state)
+{
+	static const struct {
+		const char *key, *value;
+		bool counts;
+	} changes[] = {
+		{ BROWSER_ADMIN, "yes", false },
+		{ BROWSER_LOGIN_LINK, "2000 6f1e", false },
+		{ BROWSER_SECOND_FACTOR, "waits 1b2c 77e0", false }, /* until a first code was right */
+		{ BROWSER_SECOND_FACTOR, "on 1b2c 77e0", true },
+		{ BROWSER_LOGGED_OUT, "9f2c", true },
+		{ BROWSER_SECOND_FACTOR, "off", true },
+	};
+	struct directory_test *t = *state;
+	struct buf before, after;
+
+	domain(t, "example.org");
+	user(t, "ada@example.org");
+	buf_init(&before, SIZE_MAX);
+	buf_init(&after, SIZE_MAX);
+	browser_put_credentials(ada(t), &before);
+	for (size_t i = 0; i < sizeof(changes) / sizeof(changes[0]); i++) {
+		assert_int_equal(change_line(t, changes[i].key, changes[i].value, NULL), FAIL_NONE);
+		buf_clear(&after);
+		browser_put_credentials(ada(t), &after);
+		assert_int_equal(!view_equal(buf_view(&before), buf_view(&after)), changes[i].counts);
+		buf_clear(&before);
+		buf_put(&before, buf_view(&after));
+	}
+	assert_true(browser_is_admin(ada(t)));
+	assert_false(browser_has_second_factor(ada(t)));
+	buf_finish(&before);
+	buf_finish(&after);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -696,6 +767,8 @@ int main(void)
 		TEST(what_was_committed_is_read_back),
 		TEST(an_old_directory_cannot_be_changed),
 		TEST(git_is_content),
+		TEST(a_login_link_is_found_until_it_is_used_or_over),
+		TEST(sessions_depend_on_all_that_logs_somebody_in),
 		cmocka_unit_test(records_that_are_none_are_seen),
 		TEST(the_cluster_s_home_is_no_user_s),
 	};

@@ -332,7 +332,7 @@ static void a_mail_server_proves_itself_by_its_zone(void **state)
 		int fd;
 
 		assert_int_equal(h->n_addresses, 2);
-		assert_view(h->addresses[1], "\177\0\0\1");
+		assert_view(h->addresses[0], "\177\0\0\1");
 		assert_true(h->needs_tls);
 		assert_int_equal(h->tls.trust, TLS_DANE);
 		assert_view(h->tls.name, "mx.signed.example");

@@ -147,10 +147,26 @@ static void what_is_left_to_another_node_is_read_when_that_is_over(void **state)
 	expect_read(t, 20, 0, both, 1, 100);
 }
 
+static void all_is_read_once_the_clock_was_set_back(void **state)
+{
+	static const char *const both[] = { FIRST, LAST };
+	struct known_test *t = *state;
+
+	known_begin(&t->known, 86410);
+	expect_read(t, 86410, 0, both, 2, 86500);
+	known_begin(&t->known, 86411);
+	expect_read(t, 86411, 0, NULL, 0, 0);
+	known_begin(&t->known, 10);
+	expect_read(t, 10, 0, both, 2, 100);
+	known_begin(&t->known, 11);
+	expect_read(t, 11, 0, NULL, 0, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(only_what_changed_or_is_due_is_read, setup, teardown),
+		cmocka_unit_test_setup_teardown(all_is_read_once_the_clock_was_set_back, setup, teardown),
 		cmocka_unit_test_setup_teardown(what_is_left_to_another_node_is_read_when_that_is_over, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(those_that_are_over_are_read_once_there_are_newer_ones, setup,

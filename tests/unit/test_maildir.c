@@ -56,6 +56,37 @@ static void flags_stand_in_names(void **state)
 		      " 0 5.e - 0\n");
 }
 
+/* rsync without --delete leaves a message under the name that it had at the first run. */
+static void of_two_names_the_one_with_flags_counts(void **state)
+{
+	struct moving_test *t = *state;
+
+	moving_puts(t, "cur/1.a:2,", "x");
+	moving_puts(t, "cur/1.a:2,S", "x");
+	moving_puts(t, "cur/2.b:2,FS", "x");
+	moving_puts(t, "cur/2.b:2,", "x");
+	moving_puts(t, "cur/2.b:2,S", "x");
+	moving_puts(t, "cur/3.c:2,S", "x");
+	moving_puts(t, "new/3.c", "x");
+	moving_expect(t, open_below(t, ""), "INBOX 0 0 subscribed\n 0 1.a S 0\n 0 2.b FS 0\n 0 3.c S 0\n");
+}
+
+/* Its store with a file for each message. */
+static void thunderbird_has_folders_and_flags_of_its_own(void **state)
+{
+	struct moving_test *t = *state;
+
+	moving_puts(t, "Inbox/cur/1.eml", "X-Mozilla-Status: 0005\r\nX-Mozilla-Keys: $label1\r\nA: 1\r\n\r\n");
+	moving_puts(t, "Inbox.sbd/Work/cur/2.eml", "X-Mozilla-Status: 0000\nA: 2\n\nX-Mozilla-Status: 0001\n");
+	moving_puts(t, "Work.sbd/2024.sbd/May/cur/3.eml", "X-Mozilla-Status: 0009\nA: 3\n\n");
+	moving_put(t, "notes.sbd/cur/", VIEW_NONE);
+	moving_expect(t, open_below(t, ""),
+		      "INBOX 0 0 subscribed\n 0 1.eml FS 0 $label1\n"
+		      "INBOX/Work 0 0 subscribed\n 0 2.eml - 0\n"
+		      "Work/2024/May 0 0 subscribed\n 0 3.eml ST 0\n"
+		      "notes.sbd 0 0 subscribed\n");
+}
+
 static void other_separators_are_known_where_no_colon_can_be(void **state)
 {
 	static const struct {
@@ -498,6 +529,8 @@ int main(void)
 #define IN_FOLDER(name) cmocka_unit_test_setup_teardown(name, moving_setup, moving_teardown)
 	const struct CMUnitTest tests[] = {
 		IN_FOLDER(flags_stand_in_names),
+		IN_FOLDER(of_two_names_the_one_with_flags_counts),
+		IN_FOLDER(thunderbird_has_folders_and_flags_of_its_own),
 		cmocka_unit_test(other_separators_are_known_where_no_colon_can_be),
 		IN_FOLDER(without_uids_messages_stand_as_they_came),
 		IN_FOLDER(dovecot_keeps_uids_sizes_and_keywords),

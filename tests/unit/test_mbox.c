@@ -282,6 +282,11 @@ static void what_is_no_mbox_is_said(void **state)
 	assert_non_null(strstr(why.text, "/letter.txt is no mbox"));
 	assert_int_equal(moving_next_mailbox(source, &mailbox, &why), FAIL_NOTFOUND);
 	moving_close(&source);
+	moving_puts(t, "mac", "From ada@example.org Thu Nov 29 22:33:52 2001\rA: 1\r\r");
+	source = open_below(t, "mac");
+	assert_int_equal(moving_next_mailbox(source, &mailbox, &why), FAIL_REFUSED);
+	assert_non_null(strstr(why.text, "as on old Macs"));
+	moving_close(&source);
 }
 
 /* Keys stay when messages before are deleted and flags change; equal messages have different ones. */

@@ -3,6 +3,7 @@
 
 #include <argon2.h>
 
+#include "auth/foreign_hash.h"
 #include "auth/password.h"
 #include "auth/sasl.h"
 #include "base/limits.h"
@@ -87,6 +88,54 @@ static void a_password_of_before_is_still_right(void **state)
 		ARGON2_OK);
 	assert_true(password_fits(view_str(typed), view_str(hash)));
 	assert_false(password_fits(VIEW("Cafe"), view_str(hash)));
+}
+
+static void assert_reads(const char *typed, bool good)
+{
+	struct failure why;
+	struct buf text;
+
+	buf_init(&text, 512);
+	if (foreign_hash_read(view_str(typed), &text, &why) != (good ? FAIL_NONE : FAIL_REFUSED))
+		fail_msg("%s", typed);
+	if (good && (!password_fits(VIEW("Grüße 42"), buf_view(&text)) ||
+		     password_fits(VIEW("grüße 42"), buf_view(&text)) || password_fits(VIEW(""), buf_view(&text))))
+		fail_msg("%s", typed);
+	buf_finish(&text);
+}
+
+static void hashes_of_other_servers_fit_too(void **state)
+{
+	static const char *const good[] = {
+		"{SHA512-CRYPT}$6$saltsalt$pi5VdKYa/Ho95sO4QpW8ougp9nbvfdjEuVMuHaeG3hy5T7npV05sARUPWmHyBe/V6dHyqzCURZt.bhUAPbYOX1",
+		"$5$saltsalt$O1UQWmfdP2Hkzu5e9r4U7kWFB4CZwa4PYQNqpnD/yy7",
+		"{BLF-CRYPT}$2y$05$abcdefghijklmnopqrstuuv33braeCd/Hfgnbe.iLPqYBWy1NYfeW",
+		"$1$saltsalt$5lubtQtEyi6/l.TQrscRd/",
+		"$y$j9T$saltsalt$LVZVLZFO6bMeI6BLxEWAhnRpPVS1wMcmLqzNaVzFsc0",
+		"{CRYPT}abbEVgpWph7eI",
+		"{SSHA512}HbwHNPjFzWZAfEnRSZqOHuiTajiWFQ72bTQvpsz0OCrbamwEz0TDj+SZKSgIOT2sLmZ/OEgCSzs8sEI+IyYu9TEyMzQ1Njc4",
+		"{SHA}CmK9en2jYXsb8zuc4d9WeUr38aQ=",
+		"{ssha256}H5S/N8/TQiw7u61SMDUXMgdSjrku7w2TJ5EvmGE0mLgxMjM0",
+	};
+	static const char *const bad[] = { "",
+					   "Grüße 42",
+					   "{PLAIN}Grüße 42",
+					   "{SSHA512}MTIzNA==",
+					   "$6$",
+					   "$9$x$y",
+					   "abcdefghijklm",
+					   "{CRAM-MD5}9186d855e11eba527a7a52ca82b313e1",
+					   "$argon2id$v=19$m=1" };
+	struct kept k = keep("Grüße 42");
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++)
+		assert_reads(good[i], true);
+	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
+		assert_reads(bad[i], false);
+	buf_putc(&k.argon2, '\0');
+	assert_reads((const char *)k.argon2.at, true);
+	drop(&k);
 }
 
 static void nothing_fits_where_none_is_set(void **state)
@@ -180,6 +229,7 @@ int main(void)
 		cmocka_unit_test(a_password_is_what_it_looks_like),
 		cmocka_unit_test(scram_keys_are_those_of_a_client_that_prepares_the_password),
 		cmocka_unit_test(a_password_of_before_is_still_right),
+		cmocka_unit_test(hashes_of_other_servers_fit_too),
 		cmocka_unit_test(nothing_fits_where_none_is_set),
 		cmocka_unit_test(the_same_password_is_kept_differently_each_time),
 		cmocka_unit_test(scram_keys_come_back),

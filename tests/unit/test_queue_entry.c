@@ -7,6 +7,7 @@
 #include "mailbox/table.h"
 #include "merge/merge.h"
 #include "queue/entry.h"
+#include "queue/schedule.h"
 #include "unit.h"
 
 #include "base/banned.h"
@@ -625,6 +626,32 @@ static void what_is_in_a_full_table_can_change_but_nothing_comes(void **state)
 	buf_finish(&tree);
 }
 
+/* An older version takes it for held, and does not send it. */
+static void what_is_for_later_waits_until_then(void **state)
+{
+	struct entry_test *t = *state;
+	struct queue_recipient to = { .address = VIEW("bob@example.net"), .at = BEGAN + 86400, .later = BEGAN + 86400 };
+	struct queue_entry e = { .from = VIEW("ada@example.org"), .release = BEGAN + 86400, .to = &to, .n = 1 };
+	struct queue_recipient next;
+	struct buf edits;
+
+	make(t, &e);
+	e = read_entry(t, 0);
+	assert_int_equal(queue_since(&e), BEGAN + 86400);
+	assert_int_equal(e.to[0].state, QUEUE_WAITS);
+	assert_int_equal(queue_entry_due(&e, BEGAN), BEGAN + 86400);
+	assert_true(view_starts(record_value(t->record, "each-at-0"), VIEW("held ")));
+	next = e.to[0];
+	next.at = BEGAN; /* a person wants it to go now */
+	buf_init(&edits, RECORD_LEN_MAX);
+	queue_put_state(t->record, 0, &next, &edits);
+	assert_int_equal(change(t, 0, &edits, NULL), FAIL_NONE);
+	buf_finish(&edits);
+	e = read_entry(t, 0);
+	assert_int_equal(queue_entry_due(&e, BEGAN), BEGAN);
+	assert_true(view_starts(record_value(t->record, "each-at-0"), VIEW("waits ")));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -642,6 +669,7 @@ int main(void)
 		CLAIM(it_is_over_when_nothing_is_left_to_do),
 		CLAIM(what_is_over_can_stay_without_its_octets),
 		CLAIM(what_a_person_said_is_known_after_a_cut),
+		CLAIM(what_is_for_later_waits_until_then),
 		CLAIM(an_id_has_the_key_and_is_another_each_time),
 		CLAIM(what_is_in_a_full_table_can_change_but_nothing_comes),
 	};

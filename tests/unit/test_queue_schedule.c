@@ -46,7 +46,7 @@ static void mail_is_tried_for_five_days(void **state)
 
 	(void)state;
 	rng_seed(&rng, 2);
-	while (!queue_has_ended(NOW, now)) {
+	while (!queue_has_ended(NOW, tries, now)) {
 		int64_t next = queue_next_try(NOW, ++tries, now, &rng.rng);
 
 		assert_true(next > now && next <= NOW + QUEUE_END_S);
@@ -54,6 +54,26 @@ static void mail_is_tried_for_five_days(void **state)
 	}
 	assert_int_equal(now, NOW + 5 * DAY);
 	assert_in_range(tries, 4 + 24 + 28, 4 + 24 + 36);
+}
+
+/* The machine was off for weeks, or took the mail in while its clock was a year back. */
+static void few_attempts_do_not_end_a_message(void **state)
+{
+	(void)state;
+	assert_false(queue_has_ended(NOW - 365 * DAY, 1, NOW));
+	assert_false(queue_has_ended(NOW - 365 * DAY, QUEUE_TRIES_LEAST - 1, NOW));
+	assert_true(queue_has_ended(NOW - 365 * DAY, QUEUE_TRIES_LEAST, NOW));
+}
+
+/* The clock was ahead when it was tried, and has been set right. */
+static void what_waits_longer_than_any_pause_is_due(void **state)
+{
+	struct queue_recipient to = { .state = QUEUE_WAITS, .at = NOW + DAY };
+
+	(void)state;
+	assert_int_equal(queue_due(&to, NOW), NOW);
+	to.at = NOW + 3 * HOUR + 3 * HOUR / 10; /* the longest pause */
+	assert_int_equal(queue_due(&to, NOW), to.at);
 }
 
 static void only_what_can_go_on_is_due(void **state)
@@ -73,19 +93,19 @@ static void only_what_can_go_on_is_due(void **state)
 	struct queue_entry e = { .to = to };
 
 	(void)state;
-	assert_int_equal(queue_entry_due(&e), QUEUE_NEVER);
-	assert_int_equal(queue_due(&to[0]), NOW + 300);
-	assert_int_equal(queue_due(&to[1]), QUEUE_NEVER);
-	assert_int_equal(queue_due(&to[2]), QUEUE_NEVER);
-	assert_int_equal(queue_due(&to[3]), NOW + 1800);
-	assert_int_equal(queue_due(&to[4]), NOW); /* its sender has to be told */
-	assert_int_equal(queue_due(&to[5]), QUEUE_NEVER);
-	assert_int_equal(queue_due(&to[6]), QUEUE_NEVER);
-	assert_int_equal(queue_due(&to[7]), NOW); /* … also of success, if that was asked for */
-	assert_int_equal(queue_due(&to[8]), QUEUE_NEVER);
-	assert_int_equal(queue_due(&to[9]), NOW); /* no mailbox takes it twice */
+	assert_int_equal(queue_entry_due(&e, NOW), QUEUE_NEVER);
+	assert_int_equal(queue_due(&to[0], NOW), NOW + 300);
+	assert_int_equal(queue_due(&to[1], NOW), QUEUE_NEVER);
+	assert_int_equal(queue_due(&to[2], NOW), QUEUE_NEVER);
+	assert_int_equal(queue_due(&to[3], NOW), NOW + 1800);
+	assert_int_equal(queue_due(&to[4], NOW), NOW); /* its sender has to be told */
+	assert_int_equal(queue_due(&to[5], NOW), QUEUE_NEVER);
+	assert_int_equal(queue_due(&to[6], NOW), QUEUE_NEVER);
+	assert_int_equal(queue_due(&to[7], NOW), NOW); /* … also of success, if that was asked for */
+	assert_int_equal(queue_due(&to[8], NOW), QUEUE_NEVER);
+	assert_int_equal(queue_due(&to[9], NOW), NOW); /* no mailbox takes it twice */
 	e.n = 4;
-	assert_int_equal(queue_entry_due(&e), NOW + 300);
+	assert_int_equal(queue_entry_due(&e, NOW), NOW + 300);
 }
 
 /* Who sends. ------------------------------------------------------------------------------------------------------- */
@@ -152,6 +172,24 @@ static void an_owner_that_is_silent_for_long_loses_it(void **state)
 	assert_int_equal(queue_turn(&e, &s), TURN_OTHERS);
 }
 
+/* It was removed, or the cluster began anew out of its backup: `takeover` is for nodes that may come back. */
+static void mail_of_a_node_that_has_left_is_nobodys(void **state)
+{
+	struct queue_entry e = { .created = NOW, .owner = OTHER };
+	struct queue_sight s = healthy();
+
+	(void)state;
+	s.takeover_s = QUEUE_NEVER;
+	s.owner_left = true;
+	assert_int_equal(queue_turn(&e, &s), TURN_TAKE);
+	s.is_first = false;
+	assert_int_equal(queue_turn(&e, &s), TURN_OTHERS);
+	e.owner = ME; /* this one hears later that it was removed */
+	s.is_first = true;
+	s.sends = false;
+	assert_int_equal(queue_turn(&e, &s), TURN_OTHERS);
+}
+
 /* Nobody gets a message twice in one mailbox: so `takeover` need not protect from that. */
 static void colleagues_do_not_wait_for_a_node_that_is_gone(void **state)
 {
@@ -208,6 +246,22 @@ static void after_a_start_old_mail_waits_for_news(void **state)
 	assert_int_equal(queue_turn(&old, &s), TURN_OURS);
 }
 
+/* A machine without a battery begins with the time at which it was switched off, or with that of 1970. */
+static void after_a_start_with_a_wrong_clock_old_mail_waits_too(void **state)
+{
+	struct queue_entry old = { .created = NOW - DAY, .owner = ME }, new = { .created = 5, .owner = ME };
+	struct queue_sight s = healthy();
+
+	(void)state;
+	s.started_s = 0;
+	s.running_s = 5;
+	s.has_compared = false;
+	assert_int_equal(queue_turn(&old, &s), TURN_OTHERS);
+	assert_int_equal(queue_turn(&new, &s), TURN_OURS);
+	s.has_compared = true;
+	assert_int_equal(queue_turn(&old, &s), TURN_OURS);
+}
+
 /* While its answer may still come, nobody needs to decide. */
 static void a_dot_without_an_answer_becomes_unsure(void **state)
 {
@@ -227,13 +281,17 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(pauses_grow_and_differ_a_little),
 		cmocka_unit_test(mail_is_tried_for_five_days),
+		cmocka_unit_test(few_attempts_do_not_end_a_message),
+		cmocka_unit_test(what_waits_longer_than_any_pause_is_due),
 		cmocka_unit_test(only_what_can_go_on_is_due),
 		cmocka_unit_test(a_message_belongs_to_its_owner),
 		cmocka_unit_test(the_first_node_takes_what_nobody_has),
 		cmocka_unit_test(an_owner_that_is_silent_for_long_loses_it),
+		cmocka_unit_test(mail_of_a_node_that_has_left_is_nobodys),
 		cmocka_unit_test(colleagues_do_not_wait_for_a_node_that_is_gone),
 		cmocka_unit_test(a_laptop_that_reaches_no_sender_does_what_it_can),
 		cmocka_unit_test(after_a_start_old_mail_waits_for_news),
+		cmocka_unit_test(after_a_start_with_a_wrong_clock_old_mail_waits_too),
 		cmocka_unit_test(a_dot_without_an_answer_becomes_unsure),
 	};
 

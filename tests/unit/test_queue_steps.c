@@ -12,7 +12,7 @@ static struct queue_recipient after(enum queue_state was, enum queue_result resu
 				    bool had_no_way)
 {
 	const struct queue_entry e = { .created = created };
-	const struct queue_recipient r = { .state = was, .at = created, .tries = 1 };
+	const struct queue_recipient r = { .state = was, .at = created, .tries = QUEUE_TRIES_LEAST - 1 };
 	const struct queue_attempt a = {
 		.route = VIEW("direct"), .answer = VIEW("an answer"), .was_unsure = was_unsure, .had_no_way = had_no_way
 	};
@@ -29,7 +29,7 @@ static void an_answer_decides(void **state)
 	(void)state;
 	assert_int_equal(r.state, QUEUE_SENT);
 	assert_int_equal(r.at, NOW);
-	assert_int_equal(r.tries, 2);
+	assert_int_equal(r.tries, QUEUE_TRIES_LEAST);
 	assert_true(view_equal(r.answer, VIEW("an answer")));
 	assert_int_equal(after(QUEUE_DOT, QUEUE_REFUSED, false, NOW - 10, false).state, QUEUE_FAILED);
 	assert_int_equal(after(QUEUE_DOT, QUEUE_UNSURE, false, NOW - 10, false).state, QUEUE_DOT);

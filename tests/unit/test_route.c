@@ -334,20 +334,20 @@ static void a_key_waits_then_signs_then_rests(void **state)
 static void secrets_that_two_nodes_made_are_both_good(void **state)
 {
 	struct route_test *t = *state;
-	struct view secrets[SRS_SECRETS_MAX], first = VIEW("!each-secret\n");
+	struct view secrets[SECRETS_MAX], first = VIEW("!each-secret\n");
 	struct buf one, other;
 	struct record *r;
 
 	buf_init(&one, 1024);
 	buf_init(&other, 1024);
-	srs_secret_make(&t->rng.rng, &one);
-	srs_secret_make(&t->rng.rng, &other);
+	secret_make(&t->rng.rng, &one);
+	secret_make(&t->rng.rng, &other);
 	assert_true(view_starts(buf_view(&one), first)); /* on one node, only one is ever made */
 	buf_consume(&one, first.len);
 	buf_put(&one, view_from(buf_view(&other), first.len));
-	r = record_of(SRS_RECORD, buf_view(&one));
-	assert_int_equal(srs_secrets_read(r, secrets), 2);
-	assert_int_equal(secrets[0].len, 2 * SRS_SECRET_LEN);
+	r = record_of(SECRETS_RECORD, buf_view(&one));
+	assert_int_equal(secrets_read(r, secrets), 2);
+	assert_int_equal(secrets[0].len, 2 * SECRET_LEN);
 	assert_true(view_compare(secrets[0], secrets[1]) < 0);
 	record_unref(&r);
 	buf_finish(&one);

@@ -99,6 +99,7 @@ static void people_get_an_answer(void **state)
 			    "vacation, keep");
 	assert_int_equal(t.outcome.actions->seconds, 3 * 86400);
 	assert_string_equal(composed(&t), "Auto-Submitted: auto-replied\r\n"
+					  "Precedence: bulk\r\n"
 					  "Date: Thu, 24 Dec 2026 08:00:00 +0000\r\n"
 					  "From: me@example.org\r\n"
 					  "To: ida@example.com\r\n"

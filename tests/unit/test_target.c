@@ -266,7 +266,7 @@ static void addresses_of_both_families_take_turns(void **state)
 	};
 
 	assert_string_equal(find(*state, facts, "example.com", FAIL_NONE),
-			    "mx.example 2001:db8::1 192.0.2.1 2001:db8::2 192.0.2.2 192.0.2.3");
+			    "mx.example 192.0.2.1 2001:db8::1 192.0.2.2 2001:db8::2 192.0.2.3");
 }
 
 static void trouble_is_never_a_refusal(void **state)

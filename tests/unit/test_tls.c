@@ -4,9 +4,11 @@
 #include <fcntl.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 #include <signal.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/mem.h"
@@ -222,6 +224,51 @@ static void a_certificate_is_never_overwritten(void **state)
 	assert_int_equal(stat(t->key, &st), -1); /* no key without its certificate */
 }
 
+static void a_certificate_is_described(void **state)
+{
+	struct tls_test *t = *state;
+	const int64_t now = (int64_t)time(NULL);
+	struct tls_about about = { 0 };
+
+	buf_init(&about.issuer, SIZE_MAX);
+	buf_init(&about.hosts, SIZE_MAX);
+	tls_context_describe(t->context, &about);
+	assert_true(about.self_signed);
+	assert_true(view_equal(buf_view(&about.issuer), VIEW("mail.example.org")));
+	assert_true(view_equal(buf_view(&about.hosts), VIEW("mail.example.org\n")));
+	assert_true(about.begins <= now && about.ends > now + 9 * (int64_t)365 * 86400);
+	buf_finish(&about.issuer);
+	buf_finish(&about.hosts);
+}
+
+static void its_own_certificate_follows_the_name(void **state)
+{
+	struct tls_test *t = *state;
+	uint8_t before[TLSA_KEY_LEN], after[TLSA_KEY_LEN];
+	struct tls_context *renamed;
+	struct stat old, same;
+	X509 *certificate;
+	FILE *file;
+
+	assert_int_equal(stat(t->certificate, &old), 0);
+	assert_int_equal(tls_rename_certificate("mail.example.org", t->certificate, t->key, &t->why), FAIL_NONE);
+	assert_int_equal(stat(t->certificate, &same), 0);
+	assert_int_equal(same.st_ino, old.st_ino);
+
+	tls_context_tlsa(t->context, before);
+	assert_int_equal(tls_rename_certificate("b.example.org", t->certificate, t->key, &t->why), FAIL_NONE);
+	assert_int_equal(tls_context_load(t->certificate, t->key, &renamed, &t->why), FAIL_NONE);
+	file = fopen(t->certificate, "r");
+	assert_non_null(file);
+	certificate = PEM_read_X509(file, NULL, NULL, NULL);
+	(void)fclose(file);
+	assert_int_equal(X509_check_host(certificate, "b.example.org", 0, 0, NULL), 1);
+	X509_free(certificate);
+	tls_context_tlsa(renamed, after); /* records in the DNS stay right */
+	assert_memory_equal(before, after, sizeof(before));
+	tls_context_unref(&renamed);
+}
+
 /* Frees the key. */
 static void write_key(const char *path, EVP_PKEY *key)
 {
@@ -278,6 +325,8 @@ int main(void)
 		TEST(tls_1_1_is_refused),
 		TEST(tls_1_2_is_taken),
 		TEST(a_certificate_is_never_overwritten),
+		TEST(a_certificate_is_described),
+		TEST(its_own_certificate_follows_the_name),
 		TEST(a_key_of_another_kind_is_refused),
 		TEST(files_that_do_not_fit_are_refused),
 	};

@@ -555,10 +555,11 @@ static void only_version_3_is_told_facts(void **state)
 
 int main(void)
 {
-	static unsigned versions[] = { 1, 2, 3 };
+	static unsigned versions[] = { 1, 2, 3, 4 };
 	const struct CMUnitTest tests[] = {
 		IN_EACH_VERSION(everything_comes_back),
 		cmocka_unit_test_prestate(everything_comes_back, &versions[2]),
+		cmocka_unit_test_prestate(everything_comes_back, &versions[3]),
 		cmocka_unit_test(only_version_3_is_told_facts),
 		IN_EACH_VERSION(an_octet_at_a_time_it_is_the_same),
 		IN_EACH_VERSION(an_op_may_be_kept),

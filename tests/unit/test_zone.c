@@ -106,6 +106,26 @@ static void all_is_missing_at_first(void **state)
 	assert_true(zone_is_lacking(t->first));
 }
 
+static void a_node_knows_its_own_public_address(void **state)
+{
+	static const struct dns_fact dns[] = { { "1.2.0.192.in-addr.arpa", DNS_PTR, "static.hoster.example" },
+					       { NULL } };
+	static const uint8_t public[] = { 192, 0, 2, 1 }, private[] = { 10, 0, 0, 1 };
+	struct zone_test *t = *state;
+
+	t->facts.address = view_of(public, sizeof(public));
+	look(t, dns);
+	check(entry(t, "mail.example.org", "A", 0), ZONE_NEEDED, ZONE_MISSING, "192.0.2.1");
+	check(entry(t, "1.2.0.192.in-addr.arpa", "PTR", 0), ZONE_NEEDED, ZONE_DIFFERS, "mail.example.org");
+	t->facts.address = view_of(private, sizeof(private));
+	look(t, dns);
+	check(entry(t, "mail.example.org", "A", 0), ZONE_NEEDED, ZONE_MISSING, "");
+	t->facts.address = view_of(public, sizeof(public));
+	t->facts.self = VIEW("south.example.org");
+	look(t, dns);
+	check(entry(t, "mail.example.org", "A", 0), ZONE_NEEDED, ZONE_MISSING, "");
+}
+
 static void an_mx_of_any_name_leads_to_us(void **state)
 {
 	static const struct dns_fact named[] = { { "example.org", DNS_MX, "5 mail.example.org" },
@@ -159,6 +179,53 @@ static void a_second_node_is_only_better(void **state)
 	check(entry(t, "example.org", "MX", 1), ZONE_BETTER, ZONE_MISSING, "10 south.example.org");
 	for (const struct zone_entry *e = t->first; e; e = e->next)
 		assert_false(has(e->name, "home") || has(e->value, "home"));
+}
+
+/* Its mail would get a Softfail, though the record is as it should be. */
+static void a_second_node_that_sends_needs_its_mx_if_spf_counts_on_it(void **state)
+{
+	static const struct dns_fact by_mx[] = { { "example.org", DNS_MX, "10 mail.example.org" },
+						 { "example.org", DNS_TXT, "v=spf1 mx ~all" },
+						 { "mail.example.org", DNS_A, "192.0.2.7" },
+						 { "south.example.org", DNS_A, "192.0.2.8" },
+						 { NULL } };
+	static const struct dns_fact by_address[] = { { "example.org", DNS_MX, "10 mail.example.org" },
+						      { "example.org", DNS_TXT, "v=spf1 ip4:192.0.2.0/28 ~all" },
+						      { "mail.example.org", DNS_A, "192.0.2.7" },
+						      { "south.example.org", DNS_A, "192.0.2.8" },
+						      { NULL } };
+	struct zone_test *t = *state;
+
+	t->hosts[1] = (struct zone_host){ VIEW("south.example.org"), true };
+	t->facts.n_hosts = 2;
+	look(t, by_mx);
+	check(entry(t, "example.org", "TXT", 0), ZONE_NEEDED, ZONE_RIGHT, "v=spf1 mx ~all");
+	check(entry(t, "example.org", "MX", 1), ZONE_NEEDED, ZONE_MISSING, "10 south.example.org");
+	assert_true(has(entry(t, "example.org", "MX", 1)->note, "SPF does not allow this host"));
+	look(t, by_address);
+	check(entry(t, "example.org", "MX", 1), ZONE_BETTER, ZONE_MISSING, "10 south.example.org");
+	t->facts.direct = false; /* relays send */
+	look(t, by_mx);
+	check(entry(t, "example.org", "MX", 1), ZONE_BETTER, ZONE_MISSING, "10 south.example.org");
+}
+
+/* On the new machine: the provider has set the reverse name already, and nobody the address. */
+static void a_second_node_needs_an_address(void **state)
+{
+	static const struct dns_fact dns[] = { { "example.org", DNS_MX, "10 mail.example.org" },
+					       { "mail.example.org", DNS_A, "192.0.2.7" },
+					       { "8.2.0.192.in-addr.arpa", DNS_PTR, "south.example.org" },
+					       { NULL } };
+	struct zone_test *t = *state;
+
+	t->hosts[1] = (struct zone_host){ VIEW("south.example.org"), true };
+	t->facts.n_hosts = 2;
+	t->facts.self = t->hosts[1].name;
+	t->facts.address = view_of((const uint8_t[]){ 192, 0, 2, 8 }, 4);
+	look(t, dns);
+	check(entry(t, "south.example.org", "A", 0), ZONE_NEEDED, ZONE_MISSING, "192.0.2.8");
+	check(entry(t, "8.2.0.192.in-addr.arpa", "PTR", 0), ZONE_NEEDED, ZONE_RIGHT, "south.example.org");
+	assert_true(has(entry(t, "8.2.0.192.in-addr.arpa", "PTR", 0)->note, "once south.example.org has its address"));
 }
 
 static void without_mx_mail_finds_the_domain_itself(void **state)
@@ -432,6 +499,32 @@ static void imap_goes_before_pop3(void **state)
 	check(entry(t, "_pop3s._tcp.example.org", "SRV", 0), ZONE_BETTER, ZONE_MISSING, "10 1 995 mail.example.org");
 }
 
+static void names_for_settings_lead_to_any_node(void **state)
+{
+	static const char name[] = "autoconfig.example.org";
+	static const struct {
+		const char *record, *type;
+		enum zone_state state;
+		const char *value;
+	} forms[] = {
+		{ "192.0.2.7", "A", ZONE_RIGHT, "192.0.2.7" },
+		{ "192.0.2.8", "CNAME", ZONE_DIFFERS, "mail.example.org" },
+		{ NULL, "CNAME", ZONE_UNKNOWN, "mail.example.org" },
+	};
+	struct zone_test *t = *state;
+
+	t->facts.serves_pages = true;
+	for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
+		const struct dns_fact dns[] = { { name, DNS_A, forms[i].record },
+						{ "mail.example.org", DNS_A, "192.0.2.7" },
+						{ NULL } };
+
+		look(t, dns);
+		check(entry(t, name, forms[i].type, 0), ZONE_BETTER, forms[i].state, forms[i].value);
+		check(entry(t, "autodiscover.example.org", "CNAME", 0), ZONE_BETTER, ZONE_MISSING, "mail.example.org");
+	}
+}
+
 static void a_wrong_certificate_record_stops_mail_only_if_it_is_signed(void **state)
 {
 	static const struct dns_fact plain[] = { { "_25._tcp.mail.example.org", DNS_TLSA, "2 1 1 " SUM }, { NULL } };
@@ -446,7 +539,8 @@ static void a_wrong_certificate_record_stops_mail_only_if_it_is_signed(void **st
 	t->facts.tlsa = VIEW("\3\1\1abc");
 	look(t, plain);
 	check(entry(t, "_25._tcp.mail.example.org", "TLSA", 0), ZONE_LATER, ZONE_DIFFERS, "3 1 1 616263");
-	assert_true(has(entry(t, "_25._tcp.mail.example.org", "TLSA", 0)->note, "DNSSEC"));
+	assert_true(has(entry(t, "_25._tcp.mail.example.org", "TLSA", 0)->note,
+			"leave it out unless your domain has DNSSEC"));
 	t->hosts[0].name = t->facts.self = VIEW("mail.safe.example");
 	look(t, safe);
 	check(entry(t, "_25._tcp.mail.safe.example", "TLSA", 0), ZONE_NEEDED, ZONE_DIFFERS, "3 1 1 616263");
@@ -501,15 +595,89 @@ static void what_belongs_elsewhere_is_a_comment(void **state)
 	}
 }
 
+/* Pasted into the zone, it must make nothing double or useless. */
+static void what_is_missing_can_be_pasted(void **state)
+{
+	static const struct dns_fact dns[] = { { "example.org", DNS_MX, "10 mail.example.org" },
+					       { "mail.example.org", DNS_A, "192.0.2.7" },
+					       { "example.org", DNS_TXT, "v=spf1 ip4:198.51.100.1 -all" },
+					       { NULL } };
+	struct zone_test *t = *state;
+
+	t->facts.tlsa = VIEW("\3\1\1abc");
+	look(t, dns);
+	t->first = zone_keep_missing(t->first);
+	zone_file_put(&t->text, t->facts.domain, t->first);
+	assert_false(has(buf_view(&t->text), " MX ") || has(buf_view(&t->text), " A "));
+	assert_true(has(buf_view(&t->text), "\n; in place of: v=spf1 ip4:198.51.100.1 -all\n"
+					    "example.org. TXT \"v=spf1 mx ip4:198.51.100.1 -all\"\n"));
+	assert_true(has(buf_view(&t->text), "\n_dmarc.example.org. TXT "));
+	assert_true(has(buf_view(&t->text), "unless your domain has DNSSEC"));
+	assert_true(has(buf_view(&t->text), "\n; _25._tcp.mail.example.org. TLSA 3 1 1 616263\n"));
+}
+
+/* The key of another node is on its way to this one: nobody should make a second. */
+static void a_key_that_comes_is_not_missing(void **state)
+{
+	static const struct dns_fact dns[] = { { NULL } };
+	struct zone_test *t = *state;
+
+	t->facts.keys_are_coming = true;
+	look(t, dns);
+	check(entry(t, "_domainkey.example.org", "TXT", 0), ZONE_BETTER, ZONE_UNKNOWN, "");
+	assert_false(has(entry(t, "_domainkey.example.org", "TXT", 0)->note, "rotate"));
+}
+
+/* Slips in a zone file. -------------------------------------------------------------------------------------------- */
+
+static void a_name_without_its_final_dot_is_found(void **state)
+{
+	static const struct dns_fact dns[] = { { "example.org", DNS_MX, "10 mail.example.org.example.org" },
+					       { "mail.example.org.example.org", DNS_A, "192.0.2.7" },
+					       { NULL } };
+	static const struct dns_fact wildcard[] = { { "mail.example.org.example.org", DNS_A, "192.0.2.7" },
+						    { "posthorn-asks.example.org.example.org", DNS_A, "192.0.2.7" },
+						    { NULL } };
+	struct zone_test *t = *state;
+
+	look(t, dns);
+	assert_true(has(entry(t, "example.org", "MX", 0)->note, "end full names with a dot"));
+	assert_true(has(entry(t, "mail.example.org", "A", 0)->note,
+			"it is at mail.example.org.example.org: end full names with a dot"));
+	look(t, wildcard);
+	assert_false(has(entry(t, "mail.example.org", "A", 0)->note, "dot"));
+}
+
+static void a_text_without_quotes_is_found(void **state)
+{
+	static const char *const cut[] = { "v=spf1mx~all", "v=spf1mxinclude:_spf.example.net~all" };
+	struct zone_test *t = *state;
+
+	for (size_t i = 0; i < sizeof(cut) / sizeof(cut[0]); i++) {
+		const struct zone_entry *e = look_at_spf(t, cut[i]);
+
+		check(e, ZONE_NEEDED, ZONE_DIFFERS, "v=spf1 mx ~all");
+		assert_true(has(e->note, "\"quotes\"") && view_equal(e->found, view_str(cut[i])));
+	}
+	assert_false(has(look_at_spf(t, "v=spf1 -all")->note, "quotes"));
+	assert_true(has(look_at_text(t, "_dmarc.example.org", "v=DMARC1")->note, "\"quotes\""));
+	t->facts.n_keys = 1;
+	t->key = (struct zone_key){ VIEW("a"), VIEW("v=DKIM1; k=rsa; p=MIIB"), true };
+	assert_true(has(look_at_text(t, "a._domainkey.example.org", "v=DKIM1")->note, "\"quotes\""));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(all_is_missing_at_first),
+		TEST(a_node_knows_its_own_public_address),
 		TEST(an_mx_of_any_name_leads_to_us),
 		TEST(an_mx_that_leads_elsewhere_differs),
 		TEST(a_second_node_is_only_better),
+		TEST(a_second_node_that_sends_needs_its_mx_if_spf_counts_on_it),
+		TEST(a_second_node_needs_an_address),
 		TEST(without_mx_mail_finds_the_domain_itself),
 		TEST(silence_is_neither_right_nor_wrong),
 		TEST(an_address_needs_a_name_that_leads_back),
@@ -523,9 +691,14 @@ int main(void)
 		TEST(a_policy_for_encryption_is_only_advice),
 		TEST(mail_programs_are_led_to_any_node),
 		TEST(imap_goes_before_pop3),
+		TEST(names_for_settings_lead_to_any_node),
 		TEST(a_wrong_certificate_record_stops_mail_only_if_it_is_signed),
 		TEST(records_are_written_as_zone_files_have_them),
 		TEST(what_belongs_elsewhere_is_a_comment),
+		TEST(what_is_missing_can_be_pasted),
+		TEST(a_key_that_comes_is_not_missing),
+		TEST(a_name_without_its_final_dot_is_found),
+		TEST(a_text_without_quotes_is_found),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

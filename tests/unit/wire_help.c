@@ -348,12 +348,13 @@ static void any_small(struct maker *k, struct wire_message *m)
 	} else {
 		m->number = number(k, UINT64_MAX);
 		m->lacking = m->type == WIRE_PONG ? number(k, UINT64_MAX) : 0;
+		m->clock_s = k->version >= 4 ? number(k, UINT64_MAX) : 0;
 	}
 }
 
 struct wire_message maker_message(struct maker *k)
 {
-	static const enum wire_type last[] = { 0, WIRE_OBJECTS, WIRE_OTHERS, WIRE_FACTS };
+	static const enum wire_type last[] = { 0, WIRE_OBJECTS, WIRE_OTHERS, WIRE_FACTS, WIRE_FACTS };
 	struct wire_message m = { .type = (enum wire_type)(1 + maker_below(k, last[k->version])) };
 
 	maker_clear(k);
@@ -446,7 +447,7 @@ void assert_messages(const struct wire_message *a, const struct wire_message *b)
 	assert_views(a->ref, b->ref);
 	assert_views(a->text, b->text);
 	assert_true(oid_equal(&a->commit, &b->commit) && a->want == b->want && a->number == b->number);
-	assert_true(a->lacking == b->lacking);
+	assert_true(a->lacking == b->lacking && a->clock_s == b->clock_s);
 	assert_true(a->hello.version == b->hello.version && a->hello.version_least == b->hello.version_least);
 	assert_true(a->hello.format == b->hello.format && oid_equal(&a->hello.directory, &b->hello.directory));
 	assert_true(a->hello.lane == b->hello.lane && a->hello.format_max == b->hello.format_max);

@@ -1,0 +1,300 @@
+#include "acme/key.h"
+
+#include <openssl/bn.h>
+#include <openssl/core_names.h>
+#include <openssl/ec.h>
+#include <openssl/pem.h>
+#include <openssl/x509v3.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "base/banned.h"
+
+#define HALF_LEN 32 /* octets of a coordinate, and of half a signature (RFC 7518 3.4, 6.2.1) */
+
+void key_put_base64url(struct buf *out, struct view octets)
+{
+	size_t from = out->len;
+
+	buf_base64(out, octets);
+	for (size_t i = from; i < out->len; i++) {
+		if (out->at[i] == '+')
+			out->at[i] = '-';
+		else if (out->at[i] == '/')
+			out->at[i] = '_';
+	}
+	while (out->len > from && out->at[out->len - 1] == '=')
+		out->len--;
+}
+
+EVP_PKEY *key_make(void)
+{
+	EVP_PKEY *key = EVP_EC_gen("P-256");
+
+	if (!key)
+		abort(); /* only without memory: base/fail.h */
+	return key;
+}
+
+void key_put_pem(struct buf *out, EVP_PKEY *key)
+{
+	BIO *bio = BIO_new(BIO_s_mem());
+	char *at = NULL;
+	long len;
+
+	if (!bio || PEM_write_bio_PKCS8PrivateKey(bio, key, NULL, NULL, 0, NULL, NULL) != 1)
+		abort();
+	len = BIO_get_mem_data(bio, &at);
+	buf_put(out, view_of(at, (size_t)len));
+	BIO_free(bio);
+}
+
+static BIO *reader_of(struct view pem)
+{
+	BIO *bio = BIO_new_mem_buf(pem.len ? (const void *)pem.at : "", (int)pem.len);
+
+	if (!bio)
+		abort();
+	return bio;
+}
+
+static void take_coordinate(const EVP_PKEY *key, const char *name, uint8_t out[HALF_LEN])
+{
+	BIGNUM *n = NULL;
+
+	if (EVP_PKEY_get_bn_param(key, name, &n) != 1 || BN_bn2binpad(n, out, HALF_LEN) != HALF_LEN)
+		abort();
+	BN_free(n);
+}
+
+EVP_PKEY *key_read(struct view pem)
+{
+	BIO *bio = reader_of(pem);
+	/* An empty passphrase: else OpenSSL asks for one at the terminal. */
+	EVP_PKEY *key = PEM_read_bio_PrivateKey(bio, NULL, NULL, (void *)"");
+	char group[32] = "";
+
+	BIO_free(bio);
+	if (key && EVP_PKEY_get_group_name(key, group, sizeof(group), NULL) == 1 &&
+	    strcmp(group, SN_X9_62_prime256v1) == 0)
+		return key;
+	EVP_PKEY_free(key);
+	return NULL;
+}
+
+static json_t *coordinate(const EVP_PKEY *key, const char *name)
+{
+	uint8_t octets[HALF_LEN];
+	struct buf text;
+	json_t *out;
+
+	take_coordinate(key, name, octets);
+	buf_init(&text, SIZE_MAX);
+	key_put_base64url(&text, view_of(octets, sizeof(octets)));
+	out = json_stringn((const char *)text.at, text.len);
+	buf_finish(&text);
+	return out;
+}
+
+json_t *key_jwk(const EVP_PKEY *key)
+{
+	return json_pack("{s:s, s:s, s:o, s:o}", "kty", "EC", "crv", "P-256", "x",
+			 coordinate(key, OSSL_PKEY_PARAM_EC_PUB_X), "y", coordinate(key, OSSL_PKEY_PARAM_EC_PUB_Y));
+}
+
+void key_thumbprint(const EVP_PKEY *key, uint8_t out[ACME_THUMBPRINT_LEN])
+{
+	json_t *jwk = key_jwk(key);
+	char *text = json_dumps(jwk, JSON_COMPACT | JSON_SORT_KEYS); /* as RFC 7638 3 wants it */
+
+	if (!text || EVP_Digest(text, strlen(text), out, NULL, EVP_sha256(), NULL) != 1)
+		abort();
+	free(text);
+	json_decref(jwk);
+}
+
+/* OpenSSL gives both halves in DER, of any length; a JWS has them side by side. */
+static void sign(EVP_PKEY *key, struct view text, uint8_t out[2 * HALF_LEN])
+{
+	EVP_MD_CTX *ctx = EVP_MD_CTX_new();
+	uint8_t der[128];
+	const uint8_t *at = der;
+	size_t len = sizeof(der);
+	ECDSA_SIG *signature;
+
+	if (!ctx || EVP_DigestSignInit(ctx, NULL, EVP_sha256(), NULL, key) != 1 ||
+	    EVP_DigestSign(ctx, der, &len, text.at, text.len) != 1)
+		abort();
+	signature = d2i_ECDSA_SIG(NULL, &at, (long)len);
+	if (!signature || BN_bn2binpad(ECDSA_SIG_get0_r(signature), out, HALF_LEN) != HALF_LEN ||
+	    BN_bn2binpad(ECDSA_SIG_get0_s(signature), out + HALF_LEN, HALF_LEN) != HALF_LEN)
+		abort();
+	ECDSA_SIG_free(signature);
+	EVP_MD_CTX_free(ctx);
+}
+
+void key_put_jws(struct buf *out, EVP_PKEY *key, const json_t *header, struct view payload)
+{
+	char *head = json_dumps(header, JSON_COMPACT);
+	uint8_t signature[2 * HALF_LEN];
+	struct buf text;
+	size_t dot;
+
+	if (!head)
+		abort();
+	buf_init(&text, SIZE_MAX);
+	key_put_base64url(&text, view_str(head));
+	dot = text.len;
+	buf_putc(&text, '.');
+	key_put_base64url(&text, payload);
+	sign(key, buf_view(&text), signature);
+	buf_puts(out, "{\"protected\":\"");
+	buf_put(out, view_of(text.at, dot));
+	buf_puts(out, "\",\"payload\":\"");
+	buf_put(out, view_from(buf_view(&text), dot + 1));
+	buf_puts(out, "\",\"signature\":\"");
+	key_put_base64url(out, view_of(signature, sizeof(signature)));
+	buf_puts(out, "\"}");
+	buf_finish(&text);
+	free(head);
+}
+
+/* The subject stays empty: the alternative name is what counts (RFC 8555 7.4). */
+static bool name_request(X509_REQ *request, const char *const *all_names, unsigned n)
+{
+	STACK_OF(X509_EXTENSION) *all = sk_X509_EXTENSION_new_null();
+	X509_EXTENSION *names;
+	struct buf value;
+	bool good;
+
+	buf_init(&value, SIZE_MAX);
+	for (unsigned i = 0; i < n; i++)
+		buf_printf(&value, "%sDNS:%s", i > 0 ? "," : "", all_names[i]);
+	buf_putc(&value, '\0');
+	names = X509V3_EXT_conf_nid(NULL, NULL, NID_subject_alt_name, (const char *)value.at);
+	good = all && names && sk_X509_EXTENSION_push(all, names) > 0 && X509_REQ_add_extensions(request, all) == 1;
+	sk_X509_EXTENSION_free(all);
+	X509_EXTENSION_free(names);
+	buf_finish(&value);
+	return good;
+}
+
+bool key_put_request(struct buf *out, EVP_PKEY *key, const char *const *names, unsigned n)
+{
+	X509_REQ *request = X509_REQ_new();
+	uint8_t *der = NULL;
+	int len = 0;
+
+	if (request && X509_REQ_set_version(request, X509_REQ_VERSION_1) == 1 &&
+	    X509_REQ_set_pubkey(request, key) == 1 && name_request(request, names, n) &&
+	    X509_REQ_sign(request, key, EVP_sha256()) > 0)
+		len = i2d_X509_REQ(request, &der);
+	if (len > 0)
+		buf_put(out, view_of(der, (size_t)len));
+	OPENSSL_free(der);
+	X509_REQ_free(request);
+	return len > 0;
+}
+
+static X509 *first_certificate(struct view pem)
+{
+	BIO *bio = reader_of(pem);
+	X509 *x = PEM_read_bio_X509(bio, NULL, NULL, NULL);
+
+	BIO_free(bio);
+	return x;
+}
+
+bool key_fits(EVP_PKEY *key, struct view pem)
+{
+	X509 *x = first_certificate(pem);
+	bool fits = x && X509_check_private_key(x, key) == 1;
+
+	X509_free(x);
+	return fits;
+}
+
+bool acme_names(struct view pem, const char *name)
+{
+	X509 *x = first_certificate(pem);
+	bool names = x && X509_check_host(x, name, 0, 0, NULL) == 1;
+
+	X509_free(x);
+	return names;
+}
+
+/* As in DER: a number whose first bit is set has a zero before it. */
+static void put_serial(struct buf *out, const X509 *x)
+{
+	BIGNUM *serial = ASN1_INTEGER_to_BN(X509_get0_serialNumber(x), NULL);
+	uint8_t octets[64] = { 0 };
+	int len = serial ? BN_num_bytes(serial) : 0;
+
+	if (len > 0 && len < (int)sizeof(octets)) {
+		(void)BN_bn2bin(serial, octets + 1);
+		key_put_base64url(out, octets[1] & 0x80 ? view_of(octets, (size_t)len + 1)
+							: view_of(octets + 1, (size_t)len));
+	}
+	BN_free(serial);
+}
+
+bool key_put_certificate_id(struct buf *out, struct view pem)
+{
+	X509 *x = first_certificate(pem);
+	const ASN1_OCTET_STRING *giver = x ? X509_get0_authority_key_id(x) : NULL;
+
+	if (giver) {
+		key_put_base64url(out, view_of(ASN1_STRING_get0_data(giver), (size_t)ASN1_STRING_length(giver)));
+		buf_putc(out, '.');
+		put_serial(out, x);
+	}
+	X509_free(x);
+	return giver != NULL;
+}
+
+static int64_t unix_of(const ASN1_TIME *t)
+{
+	struct tm tm = { 0 };
+
+	return ASN1_TIME_to_tm(t, &tm) == 1 ? (int64_t)timegm(&tm) : 0;
+}
+
+int64_t acme_renewal_s(struct view pem)
+{
+	X509 *x = first_certificate(pem);
+	int64_t due = 0;
+
+	if (x) {
+		int64_t from = unix_of(X509_get0_notBefore(x)), to = unix_of(X509_get0_notAfter(x));
+
+		due = from + (to - from) / 3 * 2;
+	}
+	X509_free(x);
+	return due;
+}
+
+void acme_make_key(struct buf *out)
+{
+	EVP_PKEY *key = key_make();
+
+	key_put_pem(out, key);
+	EVP_PKEY_free(key);
+}
+
+void acme_put_answer(struct buf *out, struct view token, struct view thumbprint)
+{
+	buf_put(out, token);
+	buf_putc(out, '.');
+	key_put_base64url(out, thumbprint);
+}
+
+void acme_digest(struct view token, struct view thumbprint, uint8_t out[ACME_DIGEST_LEN])
+{
+	struct buf answer;
+
+	buf_init(&answer, SIZE_MAX);
+	acme_put_answer(&answer, token, thumbprint);
+	if (EVP_Digest(answer.at, answer.len, out, NULL, EVP_sha256(), NULL) != 1)
+		abort();
+	buf_finish(&answer);
+}

@@ -1,0 +1,6 @@
+acme = static_library('acme',
+  'client.c',
+  'key.c',
+  'order.c',
+  'window.c',
+  implicit_include_directories: false, c_args: shown['acme'], dependencies: [crypto, ssl, curl, jansson])

@@ -1,0 +1,98 @@
+/* admin/command_browser.c - how people log in by browser: links, who looks after the cluster, log-out. */
+#include "admin/command_table.h"
+#include "auth/login_link.h"
+#include "base/called.h"
+
+#include "base/banned.h"
+
+#define TEXT_MAX 512u /* octets of a line's value */
+
+static int change(struct command_ctx *ctx, const char *user, const char *key, struct view value)
+{
+	const struct browser_line line = { .key = key, .value = value };
+	struct directory_op op = { .kind = DIRECTORY_USER_BROWSER, .name = view_str(user), .browser = &line };
+
+	return command_change(ctx, &op);
+}
+
+/* Links. ----------------------------------------------------------------------------------------------------------- */
+
+/* Where browsers of other machines reach this node. */
+static void put_place(const struct node_host *h, struct buf *out)
+{
+	buf_printf(out, "https://%s", h->name);
+	for (unsigned i = 0; i < h->n_services; i++)
+		if (strcmp(h->services[i].name, "https") == 0 && h->services[i].port != 443)
+			buf_printf(out, ":%u", h->services[i].port);
+}
+
+static bool has_service(const struct node_host *h, const char *name)
+{
+	for (unsigned i = 0; i < h->n_services; i++)
+		if (strcmp(h->services[i].name, name) == 0)
+			return true;
+	return false;
+}
+
+int command_login_link(struct command_ctx *ctx, const struct command_args *args)
+{
+	const struct node_host *h = ctx->host;
+	struct buf token, value, link;
+	int code;
+
+	buf_init(&token, LOGIN_LINK_LEN);
+	buf_init(&value, TEXT_MAX);
+	buf_init(&link, 2 * TEXT_MAX);
+	login_link_make(h->rng, &token);
+	buf_decimal(&value, (uint64_t)clock_unix_s(h->clock) + LOGIN_LINK_S);
+	buf_putc(&value, ' ');
+	login_link_sum(buf_view(&token), &value);
+	code = change(ctx, args->words[0], BROWSER_LOGIN_LINK, buf_view(&value));
+	if (code == COMMAND_DONE) {
+		put_place(h, &link);
+		buf_printf(&link, "/admin/#link=%.*s", VIEW_FMT(buf_view(&token)));
+		if (args->options & OPTION_JSON)
+			code = command_json(ctx, json_pack("{s:o}", "link", command_json_text(buf_view(&link))));
+		else
+			command_out(ctx, "%.*s\n", VIEW_FMT(buf_view(&link)));
+		if (!has_service(h, "https"))
+			command_err(
+				ctx,
+				"note: other machines reach no page of this node, unless a proxy leads there; to change "
+				"that: listen { https = {\"[::]:443\"} } in %s\n",
+				h->conf_path);
+	}
+	buf_finish(&token);
+	buf_finish(&value);
+	buf_finish(&link);
+	return code;
+}
+
+/* Sessions. -------------------------------------------------------------------------------------------------------- */
+
+int command_logout(struct command_ctx *ctx, const struct command_args *args)
+{
+	uint8_t octets[8];
+	struct buf mark;
+	int code;
+
+	buf_init(&mark, 2 * sizeof(octets));
+	ctx->host->rng->fill(ctx->host->rng, octets, sizeof(octets));
+	buf_hex(&mark, view_of(octets, sizeof(octets)));
+	code = change(ctx, args->words[0], BROWSER_LOGGED_OUT, buf_view(&mark));
+	buf_finish(&mark);
+	return code;
+}
+
+/* Who looks after the cluster. ------------------------------------------------------------------------------------- */
+
+int command_set_admin(struct command_ctx *ctx, const struct command_args *args)
+{
+	const bool on = strcmp(args->admin, "on") == 0;
+	struct failure why;
+
+	if (on || strcmp(args->admin, "off") == 0)
+		return change(ctx, args->words[0], BROWSER_ADMIN, on ? VIEW("yes") : VIEW("no"));
+	(void)fail_with(&why, FAIL_REFUSED, "--admin must be on or off, not '%s'", args->admin);
+	return command_refused(ctx, &why);
+}

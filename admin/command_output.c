@@ -1,0 +1,148 @@
+/* admin/command_output.c - what commands write, as text and as JSON, and what they change (command_table.h). */
+#include <assert.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "admin/command_table.h"
+
+#include "base/banned.h"
+
+#define MESSAGE_MAX 4096u
+#define TRIES       5u
+
+static void put_formatted(struct command_ctx *ctx, void (*put)(struct command_ctx *ctx, struct view octets),
+			  const char *fmt, va_list args)
+{
+	char text[MESSAGE_MAX];
+	int len = vsnprintf(text, sizeof(text), fmt, args);
+
+	if (len > 0)
+		put(ctx, view_of(text, (size_t)len < sizeof(text) ? (size_t)len : sizeof(text) - 1));
+}
+
+void command_out(struct command_ctx *ctx, const char *fmt, ...)
+{
+	va_list args;
+
+	va_start(args, fmt);
+	put_formatted(ctx, ctx->out, fmt, args);
+	va_end(args);
+}
+
+void command_err(struct command_ctx *ctx, const char *fmt, ...)
+{
+	va_list args;
+
+	va_start(args, fmt);
+	put_formatted(ctx, ctx->err, fmt, args);
+	va_end(args);
+}
+
+int command_failed(struct command_ctx *ctx, const struct failure *why)
+{
+	struct buf text;
+
+	buf_init(&text, 2 * FAILURE_TEXT_MAX);
+	command_put_plain(&text, view_str(why->text));
+	command_err(ctx, "posthorn: %.*s\n", VIEW_FMT(buf_view(&text)));
+	buf_finish(&text);
+	return COMMAND_FAILED;
+}
+
+int command_change(struct command_ctx *ctx, struct directory_op *op)
+{
+	struct failure why;
+	enum fail f = FAIL_CONFLICT;
+
+	if (ctx->host->damage)
+		return command_failed(ctx, ctx->host->damage);
+	for (unsigned i = 0; f == FAIL_CONFLICT && i < TRIES; i++)
+		f = ctx->host->change(ctx->host, op, &why);
+	return f == FAIL_NONE ? COMMAND_DONE : command_failed(ctx, &why);
+}
+
+int command_ask(struct command_ctx *ctx, struct directory_op *op)
+{
+	struct node_host *h = ctx->host;
+	struct directory *d = h->directory(h), *next = NULL;
+	struct change *unused = change_create();
+	struct failure why;
+	enum fail f = h->damage ? fail_with(&why, h->damage->class, "%s", h->damage->text)
+				: directory_check_heard(d, identity_id(h->identity), op, &why);
+
+	if (f == FAIL_NONE)
+		f = directory_apply(d, op, &next, unused, &why);
+	change_destroy(&unused);
+	directory_unref(&next);
+	directory_unref(&d);
+	return f == FAIL_NONE ? COMMAND_DONE : command_failed(ctx, &why);
+}
+
+int command_json(struct command_ctx *ctx, json_t *json)
+{
+	char *text = json_dumps(json, JSON_INDENT(2));
+
+	assert(text); /* command_json_text makes all strings UTF-8 */
+	ctx->out(ctx, view_str(text));
+	ctx->out(ctx, VIEW("\n"));
+	free(text);
+	json_decref(json);
+	return COMMAND_DONE;
+}
+
+json_t *command_json_text(struct view text)
+{
+	json_t *json;
+	struct buf b;
+
+	if (view_is_utf8(text))
+		return json_stringn(text.len > 0 ? (const char *)text.at : "", text.len);
+	buf_init(&b, 3 * text.len + 1);
+	for (size_t i = 0; i < text.len; i++) {
+		if (text.at[i] < 0x80)
+			buf_putc(&b, text.at[i]);
+		else
+			buf_puts(&b, "\xef\xbf\xbd");
+	}
+	json = json_stringn((const char *)b.at, b.len);
+	buf_finish(&b);
+	return json;
+}
+
+json_t *command_json_time(int64_t unix_s)
+{
+	struct buf b;
+	json_t *json;
+
+	if (unix_s <= 0)
+		return json_null();
+	buf_init(&b, 64);
+	command_put_time(&b, unix_s);
+	json = command_json_text(buf_view(&b));
+	buf_finish(&b);
+	return json;
+}
+
+void command_put_plain(struct buf *b, struct view text)
+{
+	while (text.len) {
+		size_t n = view_char(text);
+
+		if (n == 0 || view_steers(text))
+			buf_putc(b, '?');
+		else
+			buf_put(b, view_sub(text, 0, n));
+		text = view_from(text, n ? n : 1);
+	}
+}
+
+void command_put_time(struct buf *b, int64_t unix_s)
+{
+	time_t t = (time_t)unix_s;
+	char text[40];
+	struct tm tm;
+
+	if (gmtime_r(&t, &tm) && strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &tm) > 0)
+		buf_puts(b, text);
+}

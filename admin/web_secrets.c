@@ -1,0 +1,40 @@
+#include "admin/web_secrets.h"
+
+#include "base/limits.h"
+
+#include "base/banned.h"
+
+enum fail web_secrets_read(struct command_ctx *ctx, struct web_secrets *out, struct failure *why)
+{
+	const struct record *r;
+	enum fail f;
+
+	*out = (struct web_secrets){ 0 };
+	f = cluster_table_read(ctx, WEB_TABLE, &out->records, why);
+	r = f == FAIL_NONE ? cluster_table_find(&out->records, SECRETS_RECORD) : NULL;
+	out->n = r ? secrets_read(r, out->at) : 0;
+	return f;
+}
+
+enum fail web_secrets_need(struct command_ctx *ctx, struct web_secrets *out, struct failure *why)
+{
+	enum fail f = web_secrets_read(ctx, out, why);
+	struct buf edits;
+
+	if (f != FAIL_NONE || out->n > 0)
+		return f;
+	buf_init(&edits, RECORD_LEN_MAX);
+	secret_make(ctx->host->rng, &edits);
+	f = cluster_table_change(ctx, WEB_TABLE, SECRETS_RECORD, buf_view(&edits), why);
+	buf_finish(&edits);
+	if (f != FAIL_NONE && f != FAIL_EXISTS) /* somebody else was first */
+		return f;
+	web_secrets_finish(out);
+	return web_secrets_read(ctx, out, why);
+}
+
+void web_secrets_finish(struct web_secrets *s)
+{
+	table_records_finish(&s->records);
+	s->n = 0;
+}

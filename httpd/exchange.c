@@ -1,0 +1,419 @@
+/* httpd/exchange.c - what those who serve pages say of their answers (exchange.h), kept until it is sent. */
+#include <assert.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <time.h>
+
+#include "httpd/exchange_state.h"
+#include "httpd/session.h"
+
+#include "base/banned.h"
+
+#define TEXT_PLAIN "text/plain; charset=utf-8"
+
+/* No foreign script, frame or form; pages of ours may not be framed.  Routes that need something else say so. */
+#define SECURE_ONLY "max-age=31536000" /* a year; RFC 6797 6.1.1 */
+
+/* Life. ------------------------------------------------------------------------------------------------------------ */
+
+struct http_exchange *exchange_create(struct http_session *s)
+{
+	struct http_exchange *x = mem_zalloc(sizeof(*x));
+
+	x->session = s;
+	arena_init(&x->arena);
+	buf_init(&x->out, SIZE_MAX);
+	x->asked = arena_alloc(&x->arena, HTTP_FIELDS_MAX * sizeof(x->asked[0]));
+	return x;
+}
+
+static void destroy(struct http_exchange *x)
+{
+	if (x->route && x->route->gone)
+		x->route->gone(x);
+	buf_finish(&x->out);
+	arena_finish(&x->arena);
+	mem_free(x);
+}
+
+void exchange_leave(struct http_exchange **at)
+{
+	struct http_exchange *x = *at;
+
+	*at = NULL;
+	if (!x)
+		return;
+	x->session = NULL;
+	if (x->holds == 0)
+		destroy(x);
+}
+
+void http_hold(struct http_exchange *x)
+{
+	x->holds++;
+}
+
+void http_release(struct http_exchange *x)
+{
+	assert(x->holds > 0);
+	if (--x->holds == 0 && !x->session)
+		destroy(x);
+}
+
+bool http_is_gone(const struct http_exchange *x)
+{
+	return !x->session;
+}
+
+/* The session looks at its exchanges at the end of each step. */
+static void tell_session(const struct http_exchange *x)
+{
+	if (x->session)
+		session_wake(x->session);
+}
+
+void http_pause(struct http_exchange *x)
+{
+	x->is_paused = true;
+}
+
+void http_resume(struct http_exchange *x)
+{
+	x->is_paused = false;
+	tell_session(x);
+}
+
+struct http_host *http_host(const struct http_exchange *x)
+{
+	return x->session ? x->session->host : NULL;
+}
+
+void http_set_ctx(struct http_exchange *x, void *ctx)
+{
+	x->ctx = ctx;
+}
+
+void *http_ctx(const struct http_exchange *x)
+{
+	return x->ctx;
+}
+
+/* The request. ----------------------------------------------------------------------------------------------------- */
+
+const struct http_request *http_request(const struct http_exchange *x)
+{
+	return &x->request;
+}
+
+bool exchange_add_field(struct http_exchange *x, struct view name, struct view value)
+{
+	if (x->n_asked == HTTP_FIELDS_MAX)
+		return false;
+	x->asked[x->n_asked++] = (struct http_pair){ name, view_trim(value) };
+	return true;
+}
+
+struct view http_field(struct http_exchange *x, const char *name)
+{
+	struct view first = VIEW_NONE;
+	struct buf all;
+	unsigned n = 0;
+
+	buf_init(&all, HTTP_HEAD_MAX + 2 * HTTP_FIELDS_MAX);
+	for (unsigned i = 0; i < x->n_asked; i++) {
+		if (!view_equal_nocase(x->asked[i].name, view_str(name)))
+			continue;
+		if (n++ == 0)
+			first = x->asked[i].value;
+		else /* HTTP/2 cuts Cookie in pieces (RFC 9113 8.2.3) */
+			buf_puts(&all, view_equal_nocase(view_str(name), VIEW("cookie")) ? "; " : ", ");
+		buf_put(&all, x->asked[i].value);
+	}
+	if (n > 1)
+		first = arena_copy(&x->arena, buf_view(&all));
+	buf_finish(&all);
+	return first.at || n == 0 ? first : VIEW("");
+}
+
+/* The head of an answer. ------------------------------------------------------------------------------------------- */
+
+static struct http_pair *find_told(struct http_exchange *x, const char *name)
+{
+	for (unsigned i = 0; i < x->n_told; i++)
+		if (view_equal_nocase(x->told[i].name, view_str(name)))
+			return &x->told[i];
+	return NULL;
+}
+
+void http_set_field(struct http_exchange *x, const char *name, struct view value)
+{
+	struct http_pair *told = find_told(x, name);
+	uint8_t *text = arena_room(&x->arena, value.len + 1);
+
+	if (!told) {
+		assert(x->n_told < TOLD_MAX);
+		told = &x->told[x->n_told++];
+	}
+	for (size_t i = 0; i < value.len; i++)
+		text[i] = value.at[i] < ' ' || value.at[i] == 0x7f ? ' ' : value.at[i];
+	*told = (struct http_pair){ arena_copy(&x->arena, view_str(name)), view_of(text, value.len) };
+}
+
+static void set_default(struct http_exchange *x, const char *name, const char *value)
+{
+	if (!find_told(x, name))
+		http_set_field(x, name, view_str(value));
+}
+
+/* "Sun, 06 Nov 1994 08:49:37 GMT" (RFC 9110 5.6.7): whatever the locale is. */
+static void set_date(struct http_exchange *x)
+{
+	static const char days[] = "SunMonTueWedThuFriSat", months[] = "JanFebMarAprMayJunJulAugSepOctNovDec";
+	time_t now = (time_t)clock_unix_s(x->session->clock);
+	char text[64];
+	struct tm t;
+
+	(void)gmtime_r(&now, &t);
+	(void)snprintf(text, sizeof(text), "%.3s, %02d %.3s %04d %02d:%02d:%02d GMT", &days[3 * t.tm_wday], t.tm_mday,
+		       &months[3 * t.tm_mon], t.tm_year + 1900, t.tm_hour, t.tm_min, t.tm_sec);
+	http_set_field(x, "Date", view_str(text));
+}
+
+static void begin_answer(struct http_exchange *x, unsigned status, const char *type, uint64_t length)
+{
+	assert(x->status == 0);
+	x->status = status;
+	x->length = length;
+	if (!x->session)
+		return;
+	set_date(x);
+	if (type)
+		http_set_field(x, "Content-Type", view_str(type));
+	set_default(x, "Cache-Control", x->tag.len ? "no-cache" : "no-store");
+	set_default(x, "Content-Security-Policy", HTTP_CONTENT_POLICY);
+	set_default(x, "X-Content-Type-Options", "nosniff");
+	set_default(x, "Referrer-Policy", "same-origin");
+	if (x->request.secure)
+		set_default(x, "Strict-Transport-Security", SECURE_ONLY);
+}
+
+/* Content that has a name. ----------------------------------------------------------------------------------------- */
+
+void http_set_tag(struct http_exchange *x, struct view tag)
+{
+	struct buf quoted;
+
+	buf_init(&quoted, tag.len + 2);
+	buf_putc(&quoted, '"');
+	buf_put(&quoted, tag);
+	buf_putc(&quoted, '"');
+	x->tag = arena_copy(&x->arena, buf_view(&quoted));
+	buf_finish(&quoted);
+	http_set_field(x, "ETag", x->tag);
+}
+
+/* Does If-None-Match name it (RFC 9110 13.1.2)?  Compared weakly. */
+static bool client_has_it(struct http_exchange *x)
+{
+	struct view known = http_field(x, "if-none-match");
+
+	while (known.len > 0) {
+		struct view tag = view_trim(view_cut(&known, ','));
+
+		if (view_starts(tag, VIEW("W/")))
+			tag = view_from(tag, 2);
+		if (view_equal(tag, x->tag) || view_equal(tag, VIEW("*")))
+			return true;
+	}
+	return false;
+}
+
+/* "bytes=100-199", "bytes=100-", "bytes=-50".  False: it asks for something else, or the client has another version, so
+ * it gets all.  *from > *to: none of it is there. */
+static bool read_range(struct http_exchange *x, uint64_t len, uint64_t *from, uint64_t *to)
+{
+	struct view range = http_field(x, "range"), since = http_field(x, "if-range"), first;
+	uint64_t n;
+
+	if (!view_starts_nocase(range, VIEW("bytes=")) || (since.at && !view_equal(since, x->tag)) || len == 0)
+		return false;
+	range = view_from(range, 6);
+	if (view_find(range, 0, '-') == range.len)
+		return false;
+	first = view_cut(&range, '-');
+	*to = len - 1;
+	if (first.len == 0) {
+		if (!view_decimal(range, UINT64_MAX, &n))
+			return false;
+		*from = n < len ? len - n : 0;
+		if (n == 0)
+			*from = len;
+		return true;
+	}
+	if (!view_decimal(first, UINT64_MAX, from))
+		return false;
+	if (range.len == 0)
+		return true;
+	if (!view_decimal(range, UINT64_MAX, &n) || n < *from)
+		return false;
+	*to = n < len ? n : len - 1;
+	return true;
+}
+
+/* Answers with a part of `out`, if that was asked for. */
+static unsigned cut_range(struct http_exchange *x)
+{
+	uint64_t len = x->out.len, from, to;
+	char text[96];
+
+	http_set_field(x, "Accept-Ranges", VIEW("bytes"));
+	if (x->head_only || !read_range(x, len, &from, &to))
+		return 200;
+	if (from > to) {
+		(void)snprintf(text, sizeof(text), "bytes */%llu", (unsigned long long)len);
+		http_set_field(x, "Content-Range", view_str(text));
+		buf_clear(&x->out);
+		return 416;
+	}
+	(void)snprintf(text, sizeof(text), "bytes %llu-%llu/%llu", (unsigned long long)from, (unsigned long long)to,
+		       (unsigned long long)len);
+	http_set_field(x, "Content-Range", view_str(text));
+	x->out.len = (size_t)to + 1;
+	x->at = (size_t)from;
+	return 206;
+}
+
+/* Answers. --------------------------------------------------------------------------------------------------------- */
+
+void http_answer(struct http_exchange *x, unsigned status, const char *type, struct buf *body)
+{
+	buf_finish(&x->out);
+	x->out = *body;
+	buf_init(body, body->max);
+	x->out.max = SIZE_MAX;
+	if (x->tag.len && status == 200 && x->request.method == HTTP_GET) {
+		if (client_has_it(x)) {
+			status = 304;
+			buf_release(&x->out);
+		} else {
+			status = cut_range(x);
+		}
+	}
+	begin_answer(x, status, status == 304 || status == 204 ? NULL : type, x->out.len - x->at);
+	x->is_ended = true;
+	tell_session(x);
+}
+
+void http_answer_text(struct http_exchange *x, unsigned status, const char *fmt, ...)
+{
+	char text[1024];
+	struct buf body;
+	va_list args;
+
+	va_start(args, fmt);
+	(void)vsnprintf(text, sizeof(text), fmt, args);
+	va_end(args);
+	buf_init(&body, sizeof(text) + 1);
+	buf_puts(&body, text);
+	buf_putc(&body, '\n');
+	http_answer(x, status, TEXT_PLAIN, &body);
+	buf_finish(&body);
+}
+
+void http_begin(struct http_exchange *x, unsigned status, const char *type, uint64_t length)
+{
+	begin_answer(x, status, type, length);
+	tell_session(x);
+}
+
+bool http_send(struct http_exchange *x, struct view piece)
+{
+	assert(x->status != 0 && !x->is_ended);
+	if (!x->session || x->head_only)
+		return true;
+	if (x->out.len - x->at + piece.len > HTTP_HELD_MAX)
+		return false;
+	x->sent += piece.len;
+	assert(x->sent <= x->length);
+	buf_put(&x->out, piece);
+	tell_session(x);
+	return true;
+}
+
+void http_end(struct http_exchange *x)
+{
+	assert(x->status != 0);
+	if (x->length != HTTP_UNKNOWN && x->sent < x->length && !x->head_only)
+		x->is_aborted = true;
+	x->is_ended = true;
+	tell_session(x);
+}
+
+void http_abort(struct http_exchange *x)
+{
+	if (x->status == 0)
+		begin_answer(x, 500, NULL, 0);
+	x->is_aborted = true;
+	x->is_ended = true;
+	tell_session(x);
+}
+
+void exchange_pulled(struct http_exchange *x, size_t len)
+{
+	x->at += len;
+	if (x->at < x->out.len)
+		return;
+	buf_release(&x->out);
+	x->at = 0;
+}
+
+bool exchange_ask_more(struct http_exchange *x)
+{
+	if (x->status == 0 || x->is_ended || x->head_only)
+		return false;
+	if (x->at == x->out.len && x->route && x->route->more)
+		x->route->more(x);
+	return x->at < x->out.len || x->is_ended;
+}
+
+const char *http_reason(unsigned status)
+{
+	static const struct {
+		unsigned status;
+		const char *words;
+	} reasons[] = {
+		{ 200, "OK" },
+		{ 201, "Created" },
+		{ 202, "Accepted" },
+		{ 204, "No Content" },
+		{ 206, "Partial Content" },
+		{ 302, "Found" },
+		{ 303, "See Other" },
+		{ 304, "Not Modified" },
+		{ 308, "Permanent Redirect" },
+		{ 400, "Bad Request" },
+		{ 401, "Unauthorized" },
+		{ 403, "Forbidden" },
+		{ 404, "Not Found" },
+		{ 405, "Method Not Allowed" },
+		{ 408, "Request Timeout" },
+		{ 409, "Conflict" },
+		{ 412, "Precondition Failed" },
+		{ 413, "Content Too Large" },
+		{ 414, "URI Too Long" },
+		{ 415, "Unsupported Media Type" },
+		{ 416, "Range Not Satisfiable" },
+		{ 417, "Expectation Failed" },
+		{ 429, "Too Many Requests" },
+		{ 431, "Request Header Fields Too Large" },
+		{ 500, "Internal Server Error" },
+		{ 501, "Not Implemented" },
+		{ 503, "Service Unavailable" },
+		{ 505, "HTTP Version Not Supported" },
+	};
+
+	for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++)
+		if (reasons[i].status == status)
+			return reasons[i].words;
+	return "";
+}

@@ -1,0 +1,91 @@
+/* httpd/exchange_state.h - what exchange.h keeps opaque: for httpd/ alone.
+ *
+ * one.c (HTTP/1.1) and two.c (HTTP/2) make exchanges, fill them with what came, and pull answers out of them. */
+#ifndef HTTPD_EXCHANGE_STATE_H
+#define HTTPD_EXCHANGE_STATE_H
+
+#include "base/limits.h"
+#include "base/mem.h"
+#include "httpd/exchange.h"
+#include "httpd/httpd.h"
+
+#define TOLD_MAX 32u /* fields of an answer */
+
+struct http_pair {
+	struct view name, value;
+};
+
+/* What both kinds of HTTP know of a request's head, besides its fields. */
+struct head {
+	struct view method, target, host; /* as they came; host.at is NULL: there is none */
+	uint64_t length;                  /* of the body, or HTTP_UNKNOWN */
+};
+
+struct http_exchange {
+	struct http_session *session; /* NULL: the client, or the answer, has gone */
+	const struct http_route *route;
+	struct http_request request;
+	struct arena arena; /* holds what the request is made of */
+	struct http_pair *asked;
+	unsigned n_asked;
+	void *ctx;
+	unsigned holds;
+	bool head_only; /* HEAD */
+	bool is_whole;  /* the request has come to its end, or nobody wants the rest */
+	bool is_paused;
+	uint64_t taken; /* octets of its body */
+
+	unsigned status; /* 0: no answer has begun */
+	struct http_pair told[TOLD_MAX];
+	unsigned n_told;
+	struct view tag;
+	uint64_t length; /* of the answer's body, or HTTP_UNKNOWN */
+	uint64_t sent;   /* octets of it that were given to http_send */
+	struct buf out;  /* of it, from `at` on: what waits */
+	size_t at;
+	bool is_ended, is_aborted;
+
+	/* Of HTTP/2: */
+	int32_t stream;
+	struct head head;  /* as it comes in, and … */
+	size_t head_len;   /* … its octets, with those of the fields; past HTTP_HEAD_MAX it is refused */
+	size_t unread;     /* octets of the body for which no window was given back, as the exchange is paused */
+	bool is_submitted; /* the head of the answer, to libnghttp2 */
+	bool is_starved;   /* libnghttp2 was told that nothing waits */
+	struct http_exchange *prev, *next;
+};
+
+struct http_exchange *exchange_create(struct http_session *s);
+/* Its connection or stream is done with it. */
+void exchange_leave(struct http_exchange **x);
+/* False: there are too many, or they are too long; nothing was added.  Lends the views. */
+bool exchange_add_field(struct http_exchange *x, struct view name, struct view value);
+
+/* The request. ----------------------------------------------------------------------------------------------------- */
+
+/* The head is here: finds the route and has it begin, or answers. */
+void serve_begin(struct http_exchange *x, const struct head *h);
+/* A piece of the body.  False: nobody wants it. */
+bool serve_body(struct http_exchange *x, struct view piece);
+void serve_end(struct http_exchange *x);
+
+/* The answer. ------------------------------------------------------------------------------------------------------ */
+
+/* What waits: {NULL, 0} if nothing does.  Then exchange_pulled says how much of it was used. */
+static inline struct view exchange_waiting(const struct http_exchange *x)
+{
+	return x->head_only ? VIEW_NONE : view_from(buf_view(&x->out), x->at);
+}
+void exchange_pulled(struct http_exchange *x, size_t len);
+/* Asks the route for more of an answer, if nothing waits.  Returns whether something does now, or the end has come. */
+bool exchange_ask_more(struct http_exchange *x);
+/* Nothing is to come any more. */
+static inline bool exchange_is_told(const struct http_exchange *x)
+{
+	return x->status != 0 && (x->head_only || (x->is_ended && x->at == x->out.len));
+}
+
+/* "Not Found" */
+const char *http_reason(unsigned status);
+
+#endif

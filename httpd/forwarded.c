@@ -1,0 +1,134 @@
+/* httpd/forwarded.c - who a client is that comes through a proxy (forwarded.h).
+ *
+ * Each proxy adds the address that it was called from at the end of the list.  So the client is the last one that is
+ * not a trusted proxy itself; what stands before it anybody may have written.
+ *
+ * A proxy that adds to one of the two fields passes the other one on as the client wrote it.  Nearly all add to
+ * X-Forwarded-For, so that counts; and a client is on this machine only if neither field says otherwise. */
+#include "httpd/forwarded.h"
+
+#include "base/banned.h"
+
+static bool is_trusted(const struct http_settings *settings, const struct network *address)
+{
+	for (unsigned i = 0; i < settings->n_trusted; i++)
+		if (network_overlaps(&settings->trusted[i], address))
+			return true;
+	return false;
+}
+
+/* "192.0.2.1", "192.0.2.1:4711", "2001:db8::1", "[2001:db8::1]:4711"; the last two in quotes, too. */
+static bool read_address(struct view text, struct network *out)
+{
+	size_t end;
+
+	text = view_trim(text);
+	if (text.len >= 2 && text.at[0] == '"' && text.at[text.len - 1] == '"')
+		text = view_sub(text, 1, text.len - 2);
+	if (text.len > 0 && text.at[0] == '[') {
+		end = view_find(text, 0, ']');
+		text = view_sub(text, 1, end - 1);
+	} else {
+		end = view_find(text, 0, ':');
+		if (view_find(text, end + 1, ':') >= text.len)
+			text = view_sub(text, 0, end);
+	}
+	return view_find(text, 0, '/') == text.len && network_read(text, out);
+}
+
+/* Cuts the part behind the last ',' off the end, and returns it. */
+static struct view cut_last(struct view *list)
+{
+	size_t from = list->len;
+	struct view last;
+
+	while (from > 0 && list->at[from - 1] != ',')
+		from--;
+	last = view_trim(view_from(*list, from));
+	*list = view_sub(*list, 0, from ? from - 1 : 0);
+	return last;
+}
+
+/* The value of `name` in "for=192.0.2.43;proto=https"; {NULL, 0}: it has none. */
+static struct view parameter(struct view element, struct view name)
+{
+	while (element.len > 0) {
+		struct view value = view_trim(view_cut(&element, ';')), key = view_cut(&value, '=');
+
+		if (view_equal_nocase(key, name))
+			return value;
+	}
+	return VIEW_NONE;
+}
+
+/* The client's address, by the list of proxies.  False: the list does not say. */
+static bool find_in_list(const struct http_settings *settings, struct view list, bool has_parameters,
+			 struct network *client)
+{
+	bool found = false;
+
+	while (list.len > 0) {
+		struct view last = cut_last(&list);
+		struct network one;
+
+		if (!read_address(has_parameters ? parameter(last, VIEW("for")) : last, &one))
+			return false;
+		*client = one;
+		found = true;
+		if (!is_trusted(settings, &one))
+			return true;
+	}
+	return found;
+}
+
+static bool is_loopback(const struct network *address)
+{
+	struct network four, six;
+
+	(void)network_read(VIEW("127.0.0.0/8"), &four);
+	(void)network_read(VIEW("::1"), &six);
+	return network_overlaps(address, &four) || network_overlaps(address, &six);
+}
+
+static bool says_https(struct view list, bool has_parameters)
+{
+	struct view last = cut_last(&list);
+
+	if (has_parameters)
+		last = parameter(last, VIEW("proto"));
+	return view_equal_nocase(last, VIEW("https")) || view_equal_nocase(last, VIEW("\"https\""));
+}
+
+void forwarded_find_client(struct http_exchange *x, const struct http_peer *peer, const struct http_settings *settings)
+{
+	struct http_request *r = &x->request;
+	struct view usual = http_field(x, "x-forwarded-for"), standard = http_field(x, "forwarded");
+	struct view proto = http_field(x, "x-forwarded-proto");
+	bool by_usual, by_standard;
+	struct network from, client, other;
+	struct buf text;
+
+	r->address = peer->address;
+	r->secure = peer->secure;
+	r->local = peer->local;
+	if (!usual.at && !standard.at && !proto.at)
+		return;
+	/* Whoever reaches a socket in the file system is on this machine: it is the proxy. */
+	if (!view_equal(peer->address, VIEW("unix")) &&
+	    !(network_read(peer->address, &from) && is_trusted(settings, &from))) {
+		r->local = false; /* a proxy that nobody has told us of */
+		return;
+	}
+	r->secure = r->secure || (proto.at ? says_https(proto, false) : says_https(standard, true));
+	by_standard = find_in_list(settings, standard, true, &other);
+	by_usual = find_in_list(settings, usual, false, &client);
+	if (usual.at || standard.at)
+		r->local = (!usual.at || (by_usual && is_loopback(&client))) &&
+			   (!standard.at || (by_standard && is_loopback(&other)));
+	if (!by_usual && !by_standard)
+		return;
+	buf_init(&text, 64);
+	network_put(&text, by_usual ? &client : &other);
+	r->address = arena_copy(&x->arena, buf_view(&text));
+	buf_finish(&text);
+}

@@ -1,0 +1,132 @@
+/* httpd/head.c - the head of a request of HTTP/1.1 (head.h).
+ *
+ * What two servers could read in two ways is refused, not mended: a client could hide one request in another from a
+ * proxy that stands before us (RFC 9112 11.2). */
+#include "httpd/head.h"
+
+#include "base/banned.h"
+
+static bool refuse(struct refusal *no, unsigned status, const char *words)
+{
+	*no = (struct refusal){ status, words };
+	return false;
+}
+
+static bool is_token(struct view text)
+{
+	for (size_t i = 0; i < text.len; i++)
+		if (text.at[i] <= ' ' || text.at[i] >= 0x7f || strchr("\"(),/:;<=>?@[\\]{}", text.at[i]))
+			return false;
+	return text.len > 0;
+}
+
+size_t head_end(struct view in, size_t *searched, struct refusal *no)
+{
+	for (;;) {
+		size_t end = view_find(in, *searched, '\n'), len = end < in.len ? end + 1 : in.len;
+
+		if (*searched == 0 && len > HTTP_LINE_MAX)
+			return refuse(no, 414, "The address of the page is too long.");
+		if (len > HTTP_HEAD_MAX)
+			return refuse(no, 431, "The head of the request is too long.");
+		if (end == in.len)
+			return 0;
+		if (end == 0 || in.at[end - 1] != '\r')
+			return refuse(no, 400, "A line does not end with CRLF.");
+		if (end == *searched + 1)
+			return end + 1;
+		*searched = end + 1;
+	}
+}
+
+/* "GET /path HTTP/1.1" */
+static bool read_first_line(struct view line, struct head *h, struct head_more *m, struct refusal *no)
+{
+	const struct view known = VIEW("HTTP/1.");
+	struct view version = line;
+
+	h->method = view_cut(&version, ' ');
+	h->target = view_cut(&version, ' ');
+	if (!is_token(h->method) || h->target.len == 0 || version.len != known.len + 1 ||
+	    !view_starts(version, VIEW("HTTP/")) || !ascii_is_digit(version.at[7]))
+		return refuse(no, 400, "The first line is not of HTTP.");
+	if (!view_starts(version, known))
+		return refuse(no, 505, "This server speaks HTTP/1.1 and HTTP/2.");
+	m->minor = version.at[7] == '0' ? 0 : 1;
+	return true;
+}
+
+static bool read_field(struct http_exchange *x, struct view line, struct refusal *no)
+{
+	struct view value = line, name = view_cut(&value, ':');
+
+	if (!value.at || !is_token(name))
+		return refuse(no, 400, "A line of the head is no field.");
+	for (size_t i = 0; i < value.len; i++)
+		if ((value.at[i] < ' ' && value.at[i] != '\t') || value.at[i] == 0x7f)
+			return refuse(no, 400, "A field has octets that none may have.");
+	if (!exchange_add_field(x, name, value))
+		return refuse(no, 431, "The head of the request has too many fields.");
+	return true;
+}
+
+static unsigned count(const struct http_exchange *x, struct view name)
+{
+	unsigned n = 0;
+
+	for (unsigned i = 0; i < x->n_asked; i++)
+		n += view_equal_nocase(x->asked[i].name, name);
+	return n;
+}
+
+/* Does a list such as "keep-alive, close" name it? */
+static bool names(struct view list, struct view word)
+{
+	while (list.len > 0)
+		if (view_equal_nocase(view_trim(view_cut(&list, ',')), word))
+			return true;
+	return false;
+}
+
+/* How long the body is (RFC 9112 6.3). */
+static bool read_length(struct http_exchange *x, struct head *h, struct head_more *m, struct refusal *no)
+{
+	const unsigned lengths = count(x, VIEW("content-length")), codings = count(x, VIEW("transfer-encoding"));
+
+	h->length = 0;
+	if (lengths + codings > 1)
+		return refuse(no, 400, "The length of the body is given twice.");
+	if (codings && m->minor == 0)
+		return refuse(no, 400, "HTTP/1.0 has no Transfer-Encoding.");
+	if (codings && !view_equal_nocase(http_field(x, "transfer-encoding"), VIEW("chunked")))
+		return refuse(no, 501, "This server knows no Transfer-Encoding but chunked.");
+	if (lengths && !view_decimal(http_field(x, "content-length"), UINT64_MAX - 1, &h->length))
+		return refuse(no, 400, "Content-Length is not a number.");
+	m->is_chunked = codings > 0;
+	if (m->is_chunked)
+		h->length = HTTP_UNKNOWN;
+	return true;
+}
+
+bool head_read(struct http_exchange *x, struct view text, struct head *h, struct head_more *m, struct refusal *no)
+{
+	struct view expected;
+	unsigned hosts;
+
+	if (!read_first_line(view_sub(text, 0, view_search(text, 0, VIEW("\r\n"))), h, m, no))
+		return false;
+	for (text = view_from(text, view_find(text, 0, '\n') + 1); text.len > 2;
+	     text = view_from(text, view_find(text, 0, '\n') + 1))
+		if (!read_field(x, view_sub(text, 0, view_find(text, 0, '\n') - 1), no))
+			return false;
+	hosts = count(x, VIEW("host"));
+	if (hosts > 1 || (hosts == 0 && m->minor > 0))
+		return refuse(no, 400, "The request must name one Host.");
+	h->host = http_field(x, "host");
+	m->closes = m->minor == 0 || names(http_field(x, "connection"), VIEW("close"));
+	expected = http_field(x, "expect");
+	m->expects = m->minor > 0 && expected.at;
+	if (m->expects && !view_equal_nocase(expected, VIEW("100-continue")))
+		return refuse(no, 417, "This server knows no expectation but 100-continue.");
+	return read_length(x, h, m, no);
+}

@@ -1,0 +1,10 @@
+httpd = static_library('httpd',
+  'chunked.c',
+  'exchange.c',
+  'forwarded.c',
+  'head.c',
+  'one.c',
+  'serve.c',
+  'session.c',
+  'two.c',
+  implicit_include_directories: false, c_args: shown['httpd'], dependencies: nghttp2)

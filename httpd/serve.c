@@ -1,0 +1,243 @@
+/* httpd/serve.c - finds the route of a request, and hands it what comes.
+ *
+ * What is asked over clear text from another machine is sent to https://, unless the route says otherwise. */
+#include "httpd/exchange_state.h"
+#include "httpd/forwarded.h"
+#include "httpd/session.h"
+
+#include "base/banned.h"
+
+static const struct method {
+	const char *name;
+	enum http_method method;
+} methods[] = {
+	{ "GET", HTTP_GET },     { "HEAD", HTTP_GET },      { "POST", HTTP_POST },       { "PUT", HTTP_PUT },
+	{ "PATCH", HTTP_PATCH }, { "DELETE", HTTP_DELETE }, { "OPTIONS", HTTP_OPTIONS },
+};
+
+#define N_METHODS (sizeof(methods) / sizeof(methods[0]))
+
+/* The target. ------------------------------------------------------------------------------------------------------ */
+
+/* %41 as A.  False: a '%' without two digits, or an octet that no path of ours has. */
+static bool decode_path(struct arena *arena, struct view text, struct view *out)
+{
+	uint8_t *to = arena_room(arena, text.len + 1);
+	size_t n = 0;
+
+	for (size_t i = 0; i < text.len; i++) {
+		uint64_t octet = text.at[i];
+
+		if (octet == '%') {
+			if (text.len - i < 3 || !view_hex(view_sub(text, i + 1, 2), 255, &octet))
+				return false;
+			i += 2;
+		}
+		if (octet < ' ' || octet == 0x7f)
+			return false;
+		to[n++] = (uint8_t)octet;
+	}
+	*out = view_of(to, n);
+	return true;
+}
+
+/* Of "name", "name:443", "[2001:db8::1]:443": the part before the port.  False: it is neither (RFC 3986 3.2.2). */
+static bool read_host(struct view text, struct view *out)
+{
+	size_t end = text.len > 0 && text.at[0] == '[' ? view_find(text, 0, ']') + 1 : view_find(text, 0, ':');
+	struct view port = view_from(text, end + 1);
+	uint64_t n;
+
+	if (end > text.len || (end < text.len && text.at[end] != ':') || (port.len && !view_decimal(port, 65535, &n)))
+		return false;
+	*out = view_sub(text, 0, end);
+	for (size_t i = 0; i < out->len; i++) {
+		uint8_t c = out->at[i];
+
+		if (c <= ' ' || c >= 0x7f || strchr("\"#%/<>?@\\^`{|}", c))
+			return false;
+	}
+	return true;
+}
+
+/* "/path?query"; "http://host/path", whose host then counts (RFC 9112 3.2.2); "*" (3.2.4). */
+static bool read_target(struct http_exchange *x, const struct head *h)
+{
+	struct http_request *r = &x->request;
+	struct view path = h->target, host = h->host;
+
+	for (size_t i = 0; i < path.len; i++)
+		if (path.at[i] <= ' ' || path.at[i] >= 0x7f) /* others are written as %XX */
+			return false;
+	if (view_starts_nocase(path, VIEW("http://")) || view_starts_nocase(path, VIEW("https://"))) {
+		path = view_from(path, view_search(path, 0, VIEW("//")) + 2);
+		host = view_sub(path, 0, view_find(path, 0, '/'));
+		host = view_sub(host, 0, view_find(host, 0, '?'));
+		path = view_from(path, host.len);
+	}
+	r->query = path;
+	path = view_cut(&r->query, '?');
+	if (path.len == 0 && host.at && host.at != h->host.at)
+		path = VIEW("/");
+	if (host.at && !read_host(host, &r->host))
+		return false;
+	r->authority = host;
+	if (view_equal(path, VIEW("*")))
+		return r->method == HTTP_OPTIONS;
+	return path.len > 0 && path.at[0] == '/' && decode_path(&x->arena, path, &r->path);
+}
+
+/* Routes. ---------------------------------------------------------------------------------------------------------- */
+
+static bool fits(const struct http_route *route, struct view path)
+{
+	const struct view own = view_str(route->path);
+
+	if (route->any_case)
+		path = view_equal_nocase(path, own) ? own : path;
+	return own.at[own.len - 1] == '/' && own.len > 1 ? view_starts(path, own) : view_equal(path, own);
+}
+
+static const struct http_route *find_route(const struct http_settings *settings, struct view path)
+{
+	const struct http_route *best = NULL;
+
+	for (unsigned i = 0; i < settings->n_routes; i++)
+		if (fits(&settings->routes[i], path) &&
+		    (!best || strlen(settings->routes[i].path) > strlen(best->path)))
+			best = &settings->routes[i];
+	return best;
+}
+
+static void set_allow(struct http_exchange *x, const struct http_route *route)
+{
+	struct buf allow;
+
+	buf_init(&allow, 128);
+	buf_puts(&allow, "OPTIONS");
+	for (size_t i = 0; i < N_METHODS; i++)
+		if (methods[i].method != HTTP_OPTIONS && (!route || route->methods & methods[i].method))
+			buf_printf(&allow, ", %s", methods[i].name);
+	http_set_field(x, "Allow", buf_view(&allow));
+	buf_finish(&allow);
+}
+
+/* Answering without a route. --------------------------------------------------------------------------------------- */
+
+static void answer_nothing(struct http_exchange *x, unsigned status)
+{
+	struct buf none;
+
+	buf_init(&none, 0);
+	http_answer(x, status, NULL, &none);
+}
+
+/* The target goes on as it came: path and query were looked at, and hold no blank or line's end. */
+static void send_to_https(struct http_exchange *x, const struct head *h)
+{
+	const unsigned port = x->session->settings->https_port;
+	struct view target = h->target;
+	struct buf to;
+
+	if (port == 0 || x->request.host.len == 0) {
+		http_answer_text(x, 403,
+				 "This is served only over HTTPS.  If a proxy stands before this server and speaks it, "
+				 "the proxy must say so: X-Forwarded-Proto.");
+		return;
+	}
+	if (target.at[0] != '/') {
+		target = view_from(target, view_search(target, 0, VIEW("//")) + 2);
+		target = view_from(target, view_find(target, 0, '/'));
+	}
+	buf_init(&to, 2 * HTTP_LINE_MAX);
+	buf_puts(&to, "https://");
+	buf_put(&to, x->request.host);
+	if (port != 443)
+		buf_printf(&to, ":%u", port);
+	buf_put(&to, target);
+	http_set_field(x, "Location", buf_view(&to));
+	buf_finish(&to);
+	answer_nothing(x, 308);
+}
+
+/* The request. ----------------------------------------------------------------------------------------------------- */
+
+static const struct method *find_method(struct view name)
+{
+	for (size_t i = 0; i < N_METHODS; i++)
+		if (view_equal(name, view_str(methods[i].name)))
+			return &methods[i];
+	return NULL;
+}
+
+/* The route that is to answer.  NULL: that is done. */
+static const struct http_route *admit(struct http_exchange *x, const struct head *h)
+{
+	struct http_request *r = &x->request;
+	const struct method *method = find_method(h->method);
+	const struct http_route *route;
+
+	if (!method) {
+		http_answer_text(x, 501, "This server does not know that method.");
+		return NULL;
+	}
+	r->method = method->method;
+	x->head_only = view_equal(h->method, VIEW("HEAD"));
+	if (!read_target(x, h)) {
+		http_answer_text(x, 400, "The address of the page, or the name of the host, is not well-formed.");
+		return NULL;
+	}
+	route = find_route(x->session->settings, r->path);
+	if (r->method == HTTP_OPTIONS && !(route && route->methods & HTTP_OPTIONS)) {
+		set_allow(x, route);
+		answer_nothing(x, 204);
+	} else if (!r->secure && !r->local && !(route && route->in_clear)) {
+		send_to_https(x, h);
+	} else if (!route) {
+		http_answer_text(x, 404, "There is no such page here.");
+	} else if (!(route->methods & r->method)) {
+		set_allow(x, route);
+		http_answer_text(x, 405, "This page does not take that method.");
+	} else if (r->length != HTTP_UNKNOWN && r->length > route->body_max && route->body) {
+		http_answer_text(x, 413, "That is too much: %zu octets can be sent here.", route->body_max);
+	} else {
+		return route;
+	}
+	return NULL;
+}
+
+void serve_begin(struct http_exchange *x, const struct head *h)
+{
+	x->request.length = h->length;
+	forwarded_find_client(x, &x->session->peer, x->session->settings);
+	x->route = admit(x, h);
+	if (!x->route)
+		return;
+	if (x->route->path[strlen(x->route->path) - 1] == '/')
+		x->request.rest = view_from(x->request.path, strlen(x->route->path));
+	if (x->route->begin)
+		x->route->begin(x);
+}
+
+bool serve_body(struct http_exchange *x, struct view piece)
+{
+	if (!x->route || !x->route->body || x->is_ended)
+		return false;
+	x->taken += piece.len;
+	if (x->taken > x->route->body_max) {
+		if (x->status == 0)
+			http_answer_text(x, 413, "That is too much: %zu octets can be sent here.", x->route->body_max);
+		else
+			http_abort(x);
+		return false;
+	}
+	x->route->body(x, piece);
+	return true;
+}
+
+void serve_end(struct http_exchange *x)
+{
+	x->is_whole = true;
+	if (x->route && x->route->end && !x->is_ended)
+		x->route->end(x);
+}

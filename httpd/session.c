@@ -1,0 +1,99 @@
+/* httpd/session.c - which HTTP a client speaks, and what both kinds share (httpd.h). */
+#include "httpd/session.h"
+
+#include "base/log.h"
+
+#include "base/banned.h"
+
+struct http_session *http_session_create(const struct http_settings *settings, struct http_host *host,
+					 const struct http_peer *peer, struct clock *clock)
+{
+	struct http_session *s = mem_zalloc(sizeof(*s));
+
+	s->settings = settings;
+	s->host = host;
+	s->clock = clock;
+	s->peer = *peer;
+	s->address = mem_str(peer->address);
+	s->id = mem_str(peer->id);
+	s->peer.address = view_str(s->address);
+	s->peer.id = view_str(s->id);
+	return s;
+}
+
+void http_session_destroy(struct http_session **at)
+{
+	struct http_session *s = *at;
+
+	*at = NULL;
+	if (!s)
+		return;
+	s->is_stepping = true; /* nobody is to be woken any more */
+	exchange_leave(&s->one.now);
+	two_destroy(&s->two);
+	mem_free(s->address);
+	mem_free(s->id);
+	mem_free(s);
+}
+
+void session_wake(struct http_session *s)
+{
+	if (!s->is_stepping)
+		s->host->wake(s->host);
+}
+
+void session_note(const struct http_session *s, const struct http_exchange *x)
+{
+	struct log_line l;
+
+	log_begin(&l, LOG_DEBUG, "http-answered");
+	log_view(&l, "session", s->peer.id);
+	log_view(&l, "address", x->request.address);
+	log_view(&l, "path", x->request.path);
+	log_number(&l, "status", x->status);
+	log_end(&l);
+}
+
+/* False: it cannot be told yet. */
+static bool begin(struct http_session *s, const struct buf *in)
+{
+	const struct view came = buf_view(in), preface = TWO_PREFACE;
+
+	if (view_starts(came, preface))
+		s->two = two_create(s);
+	else if (came.len == 0 || view_starts(preface, came))
+		return false;
+	return true;
+}
+
+enum session_want http_session_step(struct http_session *s, struct buf *in, struct buf *out)
+{
+	enum session_want want;
+
+	if (!s->has_begun)
+		s->has_begun = begin(s, in);
+	if (!s->has_begun)
+		return s->is_draining ? SESSION_CLOSE : SESSION_READ;
+	s->is_stepping = true;
+	want = s->two ? two_step(s->two, in, out) : one_step(s, in, out);
+	s->is_stepping = false;
+	return want;
+}
+
+size_t http_session_room(const struct http_session *s)
+{
+	(void)s;
+	return HTTP_HEAD_MAX + 2; /* more than that and no end: it is refused */
+}
+
+bool http_session_owes(const struct http_session *s)
+{
+	return s->two ? two_owes(s->two) : s->one.now && s->one.now->is_whole;
+}
+
+void http_session_drain(struct http_session *s)
+{
+	s->is_draining = true;
+	if (s->two)
+		two_drain(s->two);
+}

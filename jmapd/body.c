@@ -1,0 +1,457 @@
+#include "jmapd/body.h"
+
+#include "jmapd/head_forms.h"
+#include "jmapd/method.h"
+#include "mime/structure.h"
+#include "mime/text.h"
+#include "mime/transfer.h"
+#include "mime/words.h"
+
+#include "base/banned.h"
+
+/* One part. -------------------------------------------------------------------------------------------------------- */
+
+struct piece {
+	const struct body *body;
+	const struct entity *entity;
+	struct typed disposition;
+	struct arena arena;
+};
+
+static json_t *put_small(struct view v)
+{
+	json_t *j;
+	struct buf b;
+
+	buf_init(&b, SIZE_MAX);
+	for (size_t i = 0; i < v.len; i++)
+		buf_putc(&b, ascii_lower(v.at[i]));
+	j = v.len ? json_of_text(buf_view(&b)) : json_null();
+	buf_finish(&b);
+	return j;
+}
+
+static json_t *put_part_id(struct piece *p)
+{
+	return p->entity->kind == ENTITY_MULTIPART ? json_null()
+						   : json_sprintf("%zu", (size_t)(p->entity - p->body->scan.at));
+}
+
+static json_t *put_blob_id(struct piece *p)
+{
+	const size_t at = (size_t)(p->entity - p->body->scan.at);
+
+	return p->entity->kind == ENTITY_MULTIPART ? json_null()
+						   : json_sprintf("%.*s-%zu", VIEW_FMT(p->body->blob_id), at);
+}
+
+/* Appends its octets.  False: nobody knows the encoding, so they are as they came. */
+static bool put_octets(const struct scan *s, const struct entity *e, struct buf *out)
+{
+	const struct view octets = view_sub(s->message, e->body_at, e->body_len);
+	const size_t before = out->len;
+
+	if (mime_decode(octets, structure_encoding(e), out) == FAIL_NONE)
+		return true;
+	out->len = before;
+	buf_put(out, octets);
+	return false;
+}
+
+/* Of the octets that are downloaded: a multipart has none. */
+static json_t *put_size(struct piece *p)
+{
+	size_t len = p->entity->body_len;
+	struct buf octets;
+
+	if (p->entity->kind == ENTITY_MULTIPART)
+		return json_integer(0);
+	if (structure_encoding(p->entity) != PART_IDENTITY) {
+		buf_init(&octets, SIZE_MAX);
+		(void)put_octets(&p->body->scan, p->entity, &octets);
+		len = octets.len;
+		buf_finish(&octets);
+	}
+	return json_integer((json_int_t)len);
+}
+
+/* A value as it reads: with encoded words, or as "utf-8''%e2%82%ac" (RFC 2231 4). */
+static json_t *put_decoded(struct piece *p, struct view value, bool is_extended)
+{
+	struct view charset = value;
+	struct buf text;
+	json_t *j;
+
+	buf_init(&text, SIZE_MAX);
+	if (is_extended)
+		text_to_utf8(view_cut(&charset, '\''), param_decode(value, &p->arena), &text);
+	else
+		words_decode(value, &text);
+	j = json_of_text(buf_view(&text));
+	buf_finish(&text);
+	return j;
+}
+
+/* What the file is called: in Content-Disposition, or as of old in Content-Type. */
+static json_t *put_name(struct piece *p)
+{
+	const struct {
+		const struct typed *place;
+		struct view name;
+	} places[] = { { &p->disposition, VIEW("filename*") },
+		       { &p->disposition, VIEW("filename") },
+		       { &p->entity->type, VIEW("name*") },
+		       { &p->entity->type, VIEW("name") } };
+
+	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
+		const struct view value = param_get(places[i].place, places[i].name);
+
+		if (value.len > 0)
+			return put_decoded(p, value, i % 2 == 0);
+	}
+	return json_null();
+}
+
+static json_t *put_type(struct piece *p)
+{
+	struct buf type;
+	json_t *j;
+
+	buf_init(&type, SIZE_MAX);
+	buf_put(&type, p->entity->type.type);
+	buf_putc(&type, '/');
+	buf_put(&type, p->entity->type.subtype);
+	j = put_small(buf_view(&type));
+	buf_finish(&type);
+	return j;
+}
+
+static json_t *put_charset(struct piece *p)
+{
+	const struct view charset = param_get(&p->entity->type, VIEW("charset"));
+
+	if (charset.len > 0)
+		return json_of_text(charset);
+	return view_equal_nocase(p->entity->type.type, VIEW("text")) ? json_string("us-ascii") : json_null();
+}
+
+static json_t *put_disposition(struct piece *p)
+{
+	return put_small(p->disposition.type);
+}
+
+static json_t *put_without_brackets(struct view value)
+{
+	value = view_trim(value);
+	if (value.len >= 2 && value.at[0] == '<' && value.at[value.len - 1] == '>')
+		value = view_sub(value, 1, value.len - 2);
+	return value.len ? json_of_text(value) : json_null();
+}
+
+static json_t *put_cid(struct piece *p)
+{
+	return put_without_brackets(p->entity->kept[KEPT_ID]);
+}
+
+static json_t *put_location(struct piece *p)
+{
+	return put_without_brackets(p->entity->kept[KEPT_LOCATION]);
+}
+
+static json_t *put_language(struct piece *p)
+{
+	struct view all = p->entity->kept[KEPT_LANGUAGE];
+	json_t *list;
+
+	if (!all.at)
+		return json_null();
+	list = json_array();
+	while (all.len > 0)
+		(void)json_array_append_new(list, json_of_text(view_trim(view_cut(&all, ','))));
+	return list;
+}
+
+/* Of what is no multipart; body_structure puts those of others. */
+static json_t *put_no_parts(struct piece *p)
+{
+	(void)p;
+	return json_null();
+}
+
+static json_t *put_headers(struct piece *p)
+{
+	return head_all(entity_header(&p->body->scan, p->entity));
+}
+
+static const struct {
+	const char *name;
+	json_t *(*put)(struct piece *p);
+	bool only_asked; /* it is not there unless it is asked for */
+} properties[] = {
+	{ "partId", put_part_id },
+	{ "blobId", put_blob_id },
+	{ "size", put_size },
+	{ "name", put_name },
+	{ "type", put_type },
+	{ "charset", put_charset },
+	{ "disposition", put_disposition },
+	{ "cid", put_cid },
+	{ "language", put_language },
+	{ "location", put_location },
+	{ "headers", put_headers, true },
+	{ "subParts", put_no_parts, true },
+};
+
+static void part_init(struct piece *p, const struct body *b, const struct entity *e)
+{
+	*p = (struct piece){ .body = b, .entity = e };
+	arena_init(&p->arena);
+	if (e->kept[KEPT_DISPOSITION].at)
+		typed_parse(e->kept[KEPT_DISPOSITION], false, &p->arena, &p->disposition);
+}
+
+static json_t *describe(const struct body *b, const struct entity *e)
+{
+	json_t *j = json_object(), *asked, *value;
+	struct piece p;
+	size_t i;
+
+	part_init(&p, b, e);
+	for (i = 0; i < sizeof(properties) / sizeof(properties[0]); i++)
+		if (b->properties ? is_wanted(b->properties, properties[i].name) : !properties[i].only_asked)
+			(void)json_object_set_new(j, properties[i].name, properties[i].put(&p));
+	json_array_foreach(b->properties, i,
+			   asked) if (view_starts(text_of_json(asked), VIEW("header:")) &&
+				      head_property(entity_header(&b->scan, e), json_string_value(asked), &value))(void)
+		json_object_set_new(j, json_string_value(asked), value);
+	arena_finish(&p.arena);
+	return j;
+}
+
+/* All parts. ------------------------------------------------------------------------------------------------------- */
+
+static const struct entity *first_in(const struct entity *e)
+{
+	return e->kind == ENTITY_MULTIPART && e->size > 1 ? e + 1 : NULL;
+}
+
+static const struct entity *next_in(const struct entity *whole, const struct entity *e)
+{
+	return e + e->size < whole + whole->size ? e + e->size : NULL;
+}
+
+static json_t *put_structure(const struct body *b, const struct entity *e)
+{
+	json_t *j = describe(b, e), *parts;
+
+	if (e->kind != ENTITY_MULTIPART)
+		return j;
+	parts = json_array();
+	for (const struct entity *in = first_in(e); in; in = next_in(e, in))
+		(void)json_array_append_new(parts, put_structure(b, in));
+	(void)json_object_set_new(j, "subParts", parts);
+	return j;
+}
+
+json_t *body_structure(const struct body *b)
+{
+	return put_structure(b, &b->scan.at[0]);
+}
+
+/* What is shown. --------------------------------------------------------------------------------------------------- */
+
+enum kind { KIND_PLAIN, KIND_HTML, KIND_MEDIA, KIND_FILE };
+
+static enum kind kind_of(const struct entity *e)
+{
+	if (view_equal_nocase(e->type.type, VIEW("text"))) {
+		if (view_equal_nocase(e->type.subtype, VIEW("plain")))
+			return KIND_PLAIN;
+		return view_equal_nocase(e->type.subtype, VIEW("html")) ? KIND_HTML : KIND_FILE;
+	}
+	return view_equal_nocase(e->type.type, VIEW("image")) || view_equal_nocase(e->type.type, VIEW("audio")) ||
+			       view_equal_nocase(e->type.type, VIEW("video"))
+		       ? KIND_MEDIA
+		       : KIND_FILE;
+}
+
+struct place {
+	struct view inside; /* the subtype of the multipart; empty: of none */
+	bool is_first;
+	bool in_alternative; /* at any depth */
+	unsigned lists;      /* BODY_TEXT, BODY_HTML: not the one whose form is chosen elsewhere */
+};
+
+/* Is it read where it stands, and no file beside the text? */
+static bool is_read(const struct body *b, const struct entity *e, const struct place *at)
+{
+	json_t *name;
+	struct piece p;
+	bool read;
+
+	if (kind_of(e) == KIND_FILE)
+		return false;
+	part_init(&p, b, e);
+	name = put_name(&p);
+	read = !view_equal_nocase(p.disposition.type, VIEW("attachment")) &&
+	       (at->is_first ||
+		(!view_equal_nocase(at->inside, VIEW("related")) && (kind_of(e) == KIND_MEDIA || json_is_null(name))));
+	json_decref(name);
+	arena_finish(&p.arena);
+	return read;
+}
+
+static uint8_t *lists_of(const struct body *b, const struct entity *e)
+{
+	return &b->lists[e - b->scan.at];
+}
+
+static void add_leaf(struct body *b, const struct entity *e, struct place *at)
+{
+	const enum kind kind = kind_of(e);
+	const unsigned own = kind == KIND_PLAIN ? BODY_TEXT : kind == KIND_HTML ? BODY_HTML : 0;
+	unsigned lists;
+
+	if (!is_read(b, e, at)) {
+		lists = 0;
+	} else if (view_equal_nocase(at->inside, VIEW("alternative"))) {
+		lists = own;
+	} else {
+		if (at->in_alternative && own)
+			at->lists &= own;
+		lists = at->lists;
+	}
+	if (lists == 0 || (kind == KIND_MEDIA && lists != (BODY_TEXT | BODY_HTML)))
+		lists |= BODY_ATTACHED;
+	*lists_of(b, e) = (uint8_t)lists;
+}
+
+/* Who would see nothing of an alternative sees the other form. */
+static void share(const struct body *b, const struct entity *whole)
+{
+	unsigned there = 0;
+
+	for (size_t i = 1; i < whole->size; i++)
+		there |= *lists_of(b, whole + i) & (BODY_TEXT | BODY_HTML);
+	for (size_t i = 1; i < whole->size; i++)
+		if (*lists_of(b, whole + i) & there && there != (BODY_TEXT | BODY_HTML))
+			*lists_of(b, whole + i) |= BODY_TEXT | BODY_HTML;
+}
+
+static void add_parts(struct body *b, const struct entity *whole, unsigned lists, bool in_alternative)
+{
+	const bool alternative = view_equal_nocase(whole->type.subtype, VIEW("alternative"));
+	struct place at = { whole->type.subtype, true, in_alternative || alternative, lists };
+
+	for (const struct entity *e = first_in(whole); e; e = next_in(whole, e), at.is_first = false)
+		if (e->kind == ENTITY_MULTIPART)
+			add_parts(b, e, at.lists, at.in_alternative);
+		else
+			add_leaf(b, e, &at);
+	if (alternative && lists == (BODY_TEXT | BODY_HTML))
+		share(b, whole);
+}
+
+void body_init(struct body *b, struct view message, struct view blob_id, const json_t *wanted)
+{
+	struct place alone = { VIEW_NONE, true, false, BODY_TEXT | BODY_HTML };
+
+	*b = (struct body){ .blob_id = blob_id, .properties = wanted };
+	scan_init(&b->scan, message, SCAN_ALL);
+	b->lists = mem_zalloc(b->scan.n);
+	if (b->scan.at[0].kind == ENTITY_MULTIPART)
+		add_parts(b, &b->scan.at[0], alone.lists, false);
+	else
+		add_leaf(b, &b->scan.at[0], &alone);
+}
+
+void body_finish(struct body *b)
+{
+	mem_free(b->lists);
+	scan_finish(&b->scan);
+}
+
+json_t *body_list(const struct body *b, enum body_list list)
+{
+	json_t *all = json_array();
+
+	for (size_t i = 0; i < b->scan.n; i++)
+		if (b->lists[i] & list)
+			(void)json_array_append_new(all, describe(b, &b->scan.at[i]));
+	return all;
+}
+
+bool body_has_attachment(const struct body *b)
+{
+	bool found = false;
+
+	for (size_t i = 0; i < b->scan.n && !found; i++) {
+		struct piece p;
+
+		if (!(b->lists[i] & BODY_ATTACHED))
+			continue;
+		part_init(&p, b, &b->scan.at[i]);
+		found = !view_equal_nocase(p.disposition.type, VIEW("inline"));
+		arena_finish(&p.arena);
+	}
+	return found;
+}
+
+/* Octets. ---------------------------------------------------------------------------------------------------------- */
+
+bool body_put_part(struct view message, size_t entity, struct buf *out)
+{
+	struct scan s;
+	bool found;
+
+	scan_init(&s, message, SCAN_ALL);
+	found = entity < s.n;
+	if (found)
+		(void)put_octets(&s, &s.at[entity], out);
+	scan_finish(&s);
+	return found;
+}
+
+/* At most `max` octets, with no character cut in two; CRLF as LF. */
+static json_t *put_value(const struct scan *s, const struct entity *e, size_t max)
+{
+	struct buf octets, text, lines;
+	struct view all;
+	bool known, cut;
+	json_t *j;
+
+	buf_init(&octets, SIZE_MAX);
+	buf_init(&text, SIZE_MAX);
+	buf_init(&lines, SIZE_MAX);
+	known = put_octets(s, e, &octets);
+	text_to_utf8(param_get(&e->type, VIEW("charset")), buf_view(&octets), &text);
+	for (size_t i = 0; i < text.len; i++)
+		if (text.at[i] != '\r' || i + 1 == text.len || text.at[i + 1] != '\n')
+			buf_putc(&lines, text.at[i]);
+	all = buf_view(&lines);
+	cut = max > 0 && all.len > max;
+	j = json_pack("{s:o, s:b, s:b}", "value", json_of_text(cut ? view_head(all, max) : all), "isEncodingProblem",
+		      (int)!known, "isTruncated", (int)cut);
+	buf_finish(&octets);
+	buf_finish(&text);
+	buf_finish(&lines);
+	return j;
+}
+
+json_t *body_values(const struct body *b, unsigned lists, size_t max)
+{
+	json_t *all = json_object();
+
+	for (size_t i = 0; i < b->scan.n; i++) {
+		const struct entity *e = &b->scan.at[i];
+		json_t *id;
+
+		if (e->kind != ENTITY_LEAF || !view_equal_nocase(e->type.type, VIEW("text")) ||
+		    (lists && !(b->lists[i] & lists)))
+			continue;
+		id = json_sprintf("%zu", i);
+		(void)json_object_set_new(all, json_string_value(id), put_value(&b->scan, e, max));
+		json_decref(id);
+	}
+	return all;
+}

@@ -1,0 +1,55 @@
+/* jmapd/copy.c - Blob/copy and Email/copy (RFC 8620 5.4, 6.3; RFC 8621 4.7).  A person has one account, so there is
+ * nowhere to copy from but that one. */
+#include "jmapd/method.h"
+
+#include "base/banned.h"
+
+/* False: the call has failed. */
+static bool is_from_own_account(struct call *c)
+{
+	const struct view from = text_of_json(call_arg(c, "fromAccountId", JSON_STRING));
+
+	if (view_equal(from, view_str(c->request->account)))
+		return true;
+	call_fail(c, from.at ? "fromAccountNotFound" : "invalidArguments", "fromAccountId is that of no account here");
+	return false;
+}
+
+void email_copy(struct call *c)
+{
+	if (is_from_own_account(c))
+		call_fail(c, "invalidArguments", "fromAccountId and accountId are the same: use Email/set");
+}
+
+void blob_copy(struct call *c)
+{
+	const json_t *ids = call_arg(c, "blobIds", JSON_ARRAY), *one;
+	json_t *copied, *refused;
+	size_t i;
+
+	if (!is_from_own_account(c))
+		return;
+	if (!ids || json_array_size(ids) > OBJECTS_MAX) {
+		call_fail(c, ids ? "requestTooLarge" : "invalidArguments", "blobIds lists %u at the most", OBJECTS_MAX);
+		return;
+	}
+	copied = json_object();
+	refused = json_object();
+	json_array_foreach(ids, i, one)
+	{
+		struct failure why;
+		struct buf octets;
+
+		buf_init(&octets, OBJECT_LEN_MAX);
+		if (!json_is_string(one))
+			call_fail(c, "invalidArguments", "an id is a string");
+		else if (jmap_download(c->host, text_of_json(one), &octets, &why) == FAIL_NONE)
+			(void)json_object_set(copied, json_string_value(one), (json_t *)one);
+		else
+			(void)json_object_set_new(refused, json_string_value(one), set_error("notFound", why.text));
+		buf_finish(&octets);
+	}
+	(void)json_object_set(c->out, "fromAccountId", json_object_get(c->args, "fromAccountId"));
+	(void)json_object_set_new(c->out, "copied", copied);
+	(void)json_object_set_new(c->out, "notCopied", refused);
+}

@@ -1,0 +1,365 @@
+/* jmapd/email.c - Email/get and /changes (RFC 8621 4.2, 4.3). */
+#include "jmapd/email.h"
+
+#include "jmapd/body.h"
+#include "jmapd/head_forms.h"
+#include "mime/mime.h"
+
+#include "base/banned.h"
+
+#define PREVIEW_MAX 256u /* characters; RFC 8621 4.1.4 */
+
+bool email_find(const struct mails *m, const struct oid *blob, struct email *out)
+{
+	out->copies = mails_find(m, blob, &out->n);
+	return out->copies;
+}
+
+bool email_read(struct call *c, const struct oid *blob, struct buf *out)
+{
+	enum object_type type;
+	struct failure why;
+	enum fail f = c->host->source->read(c->host->source, blob, &type, out, &why);
+
+	if (f != FAIL_NONE)
+		call_fail_with(c, f, &why);
+	return f == FAIL_NONE;
+}
+
+/* What mailboxes know of it. --------------------------------------------------------------------------------------- */
+
+static const struct {
+	enum message_flag flag;
+	const char *keyword;
+} system_flags[] = {
+	{ FLAG_SEEN, "$seen" }, { FLAG_ANSWERED, "$answered" }, { FLAG_FLAGGED, "$flagged" }, { FLAG_DRAFT, "$draft" }
+};
+
+enum message_flag email_flag(const char *keyword)
+{
+	for (size_t i = 0; i < sizeof(system_flags) / sizeof(system_flags[0]); i++)
+		if (strcmp(system_flags[i].keyword, keyword) == 0)
+			return system_flags[i].flag;
+	return 0;
+}
+
+/* False: the call has failed. */
+static bool add_keywords(struct call *c, const struct mail_copy *copy, json_t *all)
+{
+	struct keyword keyword;
+	struct message m;
+	struct failure why;
+	enum fail f;
+
+	if (!copy->has_keywords)
+		return true;
+	f = mails_message(c->mails, copy, c->host->source, &m, &why);
+	if (f != FAIL_NONE) {
+		call_fail_with(c, f, &why);
+		return false;
+	}
+	while (keyword_next(&m.keywords, &keyword)) {
+		for (size_t i = 0; i < keyword.len; i++)
+			keyword.at[i] = ascii_lower(keyword.at[i]);
+		(void)json_object_setn_new(all, (const char *)keyword.at, keyword.len, json_true());
+	}
+	return true;
+}
+
+json_t *email_keywords(struct call *c, const struct email *e)
+{
+	json_t *all = json_object();
+
+	for (size_t i = 0; i < e->n; i++) {
+		for (size_t k = 0; k < sizeof(system_flags) / sizeof(system_flags[0]); k++)
+			if (e->copies[i].flags & system_flags[k].flag)
+				(void)json_object_set_new(all, system_flags[k].keyword, json_true());
+		if (!add_keywords(c, &e->copies[i], all)) {
+			json_decref(all);
+			return NULL;
+		}
+	}
+	return all;
+}
+
+json_t *email_boxes(const struct mails *m, const struct email *e)
+{
+	json_t *all = json_object(), *id;
+
+	for (size_t i = 0; i < e->n; i++) {
+		id = id_of_box(&m->boxes[e->copies[i].box].id);
+		(void)json_object_set_new(all, json_string_value(id), json_true());
+		json_decref(id);
+	}
+	return all;
+}
+
+int64_t email_came_at(const struct email *e)
+{
+	int64_t first = e->copies[0].date;
+
+	for (size_t i = 1; i < e->n; i++)
+		first = e->copies[i].date < first ? e->copies[i].date : first;
+	return first;
+}
+
+/* Email/get. ------------------------------------------------------------------------------------------------------- */
+
+/* What the octets say, once for all who ask. */
+struct reading {
+	struct buf octets;
+	struct body body;
+	struct view header;
+	struct oid_hex id; /* of the blob */
+	bool done;
+};
+
+static void begin_reading(struct call *c, struct reading *r, struct view blob_id)
+{
+	r->done = true;
+	body_init(&r->body, buf_view(&r->octets), blob_id, call_arg(c, "bodyProperties", JSON_ARRAY));
+	r->header = entity_header(&r->body.scan, &r->body.scan.at[0]);
+}
+
+static bool read_octets(struct call *c, const struct email *e, struct reading *r)
+{
+	if (r->done)
+		return true;
+	buf_init(&r->octets, OBJECT_LEN_MAX);
+	if (!email_read(c, &e->copies[0].blob, &r->octets)) {
+		buf_finish(&r->octets);
+		return false;
+	}
+	r->id = oid_hex(&e->copies[0].blob);
+	begin_reading(c, r, view_str(r->id.s));
+	return true;
+}
+
+static void finish_reading(struct reading *r)
+{
+	if (!r->done)
+		return;
+	body_finish(&r->body);
+	buf_finish(&r->octets);
+}
+
+static json_t *put_preview(const struct reading *r)
+{
+	struct buf summary, texts, words;
+	struct summary s;
+	json_t *j;
+
+	buf_init(&summary, SIZE_MAX);
+	buf_init(&texts, SIZE_MAX);
+	buf_init(&words, SIZE_MAX);
+	summary_build(buf_view(&r->octets), &summary, &texts);
+	if (summary_open(buf_view(&summary), &s) == FAIL_NONE)
+		mime_preview(buf_view(&r->octets), &s, PREVIEW_MAX, &words);
+	j = json_of_text(buf_view(&words));
+	buf_finish(&summary);
+	buf_finish(&texts);
+	buf_finish(&words);
+	return j;
+}
+
+static json_t *put_values(struct call *c, const struct reading *r)
+{
+	const bool all = call_flag(c, "fetchAllBodyValues", false);
+	const unsigned lists = (call_flag(c, "fetchTextBodyValues", false) ? BODY_TEXT : 0) |
+			       (call_flag(c, "fetchHTMLBodyValues", false) ? BODY_HTML : 0);
+
+	return all || lists ? body_values(&r->body, all ? 0 : lists, call_number(c, "maxBodyValueBytes", 0))
+			    : json_object();
+}
+
+/* Of what mailboxes know; NULL: it is none of these, or the call has failed. */
+static json_t *put_known(struct call *c, const struct email *e, const char *property)
+{
+	const struct mail_copy *first = e->copies;
+
+	if (strcmp(property, "id") == 0 || strcmp(property, "blobId") == 0)
+		return id_of_email(&first->blob);
+	if (strcmp(property, "threadId") == 0)
+		return id_of_thread(view_of(first->thread, THREAD_ID_LEN));
+	if (strcmp(property, "mailboxIds") == 0)
+		return email_boxes(c->mails, e);
+	if (strcmp(property, "keywords") == 0)
+		return email_keywords(c, e);
+	if (strcmp(property, "size") == 0)
+		return json_integer((json_int_t)first->size);
+	return strcmp(property, "receivedAt") == 0 ? json_of_time(email_came_at(e)) : NULL;
+}
+
+/* Of what its octets say; NULL: there is no such property. */
+static json_t *put_read(struct call *c, const struct reading *r, const char *property)
+{
+	json_t *j = NULL;
+
+	if (head_property(r->header, property, &j))
+		return j;
+	if (strcmp(property, "headers") == 0)
+		return head_all(r->header);
+	if (strcmp(property, "bodyStructure") == 0)
+		return body_structure(&r->body);
+	if (strcmp(property, "textBody") == 0)
+		return body_list(&r->body, BODY_TEXT);
+	if (strcmp(property, "htmlBody") == 0)
+		return body_list(&r->body, BODY_HTML);
+	if (strcmp(property, "attachments") == 0)
+		return body_list(&r->body, BODY_ATTACHED);
+	if (strcmp(property, "hasAttachment") == 0)
+		return json_boolean(body_has_attachment(&r->body));
+	if (strcmp(property, "preview") == 0)
+		return put_preview(r);
+	return strcmp(property, "bodyValues") == 0 ? put_values(c, r) : NULL;
+}
+
+static void put_property(struct call *c, const struct email *e, struct reading *r, const char *property, json_t *out)
+{
+	json_t *j = put_known(c, e, property);
+
+	if (!j && !c->error && read_octets(c, e, r))
+		j = put_read(c, r, property);
+	if (j)
+		(void)json_object_set_new(out, property, j);
+	else if (!c->error)
+		call_fail(c, "invalidArguments", "an Email has no %s", property);
+}
+
+static json_t *put_email(struct call *c, struct view id, void *ctx)
+{
+	static const char *const usual[] = { "id",         "blobId",     "threadId",      "mailboxIds",
+					     "keywords",   "size",       "receivedAt",    "messageId",
+					     "inReplyTo",  "references", "sender",        "from",
+					     "to",         "cc",         "bcc",           "replyTo",
+					     "subject",    "sentAt",     "hasAttachment", "preview",
+					     "bodyValues", "textBody",   "htmlBody",      "attachments" };
+	const json_t *properties = json_object_get(c->args, "properties"), *one;
+	struct reading r = { 0 };
+	struct email e;
+	struct oid blob;
+	json_t *out;
+	size_t i;
+
+	(void)ctx;
+	if (!email_of_id(id, &blob) || !email_find(c->mails, &blob, &e))
+		return NULL;
+	out = json_pack("{s:o}", "id", id_of_email(&blob));
+	if (json_is_array(properties))
+		json_array_foreach(properties, i, one)
+			put_property(c, &e, &r, json_is_string(one) ? json_string_value(one) : "", out);
+	else
+		for (i = 0; i < sizeof(usual) / sizeof(usual[0]); i++)
+			put_property(c, &e, &r, usual[i], out);
+	finish_reading(&r);
+	return out;
+}
+
+void email_get(struct call *c)
+{
+	call_get(c, &(struct getting){ .put = put_email });
+}
+
+/* Email/parse. ----------------------------------------------------------------------------------------------------- */
+
+/* What an Email has that is in a mailbox. */
+static bool is_of_mailboxes(const char *property)
+{
+	static const char *const names[] = { "id", "threadId", "mailboxIds", "keywords", "receivedAt" };
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+		if (strcmp(names[i], property) == 0)
+			return true;
+	return false;
+}
+
+static void parse_property(struct call *c, const struct reading *r, struct view blob_id, const char *property,
+			   json_t *out)
+{
+	json_t *j = is_of_mailboxes(property)         ? json_null()
+		    : strcmp(property, "blobId") == 0 ? json_of_text(blob_id)
+		    : strcmp(property, "size") == 0   ? json_integer((json_int_t)r->octets.len)
+						      : put_read(c, r, property);
+
+	if (j)
+		(void)json_object_set_new(out, property, j);
+	else if (!c->error)
+		call_fail(c, "invalidArguments", "an Email has no %s", property);
+}
+
+/* NULL: it is no message. */
+static json_t *parse(struct call *c, struct reading *r, struct view blob_id)
+{
+	static const char *const usual[] = { "messageId", "inReplyTo",  "references",    "sender",  "from",
+					     "to",        "cc",         "bcc",           "replyTo", "subject",
+					     "sentAt",    "textBody",   "hasAttachment", "preview", "bodyValues",
+					     "htmlBody",  "attachments" };
+	const json_t *properties = call_arg(c, "properties", JSON_ARRAY), *one;
+	json_t *fields, *out = NULL;
+	size_t i;
+
+	begin_reading(c, r, blob_id);
+	fields = head_all(r->header);
+	if (json_array_size(fields) > 0) {
+		out = json_object();
+		json_array_foreach(properties, i, one)
+			parse_property(c, r, blob_id, json_is_string(one) ? json_string_value(one) : "", out);
+		for (i = 0; !properties && i < sizeof(usual) / sizeof(usual[0]); i++)
+			parse_property(c, r, blob_id, usual[i], out);
+	}
+	json_decref(fields);
+	return out;
+}
+
+void email_parse(struct call *c)
+{
+	const json_t *ids = call_arg(c, "blobIds", JSON_ARRAY), *one;
+	json_t *parsed = json_object(), *refused = json_array(), *lacking = json_array(), *email;
+	size_t i;
+
+	if (!ids || json_array_size(ids) > OBJECTS_MAX)
+		call_fail(c, ids ? "requestTooLarge" : "invalidArguments", "blobIds lists %u at the most", OBJECTS_MAX);
+	for (i = 0; !c->error && i < json_array_size(ids); i++) {
+		struct reading r = { 0 };
+		struct failure why;
+
+		one = json_array_get(ids, i);
+		buf_init(&r.octets, OBJECT_LEN_MAX);
+		if (jmap_download(c->host, text_of_json(one), &r.octets, &why) != FAIL_NONE)
+			(void)json_array_append(lacking, (json_t *)one);
+		else if ((email = parse(c, &r, text_of_json(one))))
+			(void)json_object_set_new(parsed, json_string_value(one), email);
+		else
+			(void)json_array_append(refused, (json_t *)one);
+		if (r.done)
+			finish_reading(&r);
+		else
+			buf_finish(&r.octets);
+	}
+	(void)json_object_set_new(c->out, "parsed", parsed);
+	(void)json_object_set_new(c->out, "notParsable", refused);
+	(void)json_object_set_new(c->out, "notFound", lacking);
+}
+
+/* Email/changes. --------------------------------------------------------------------------------------------------- */
+
+void email_changes(struct call *c)
+{
+	struct home *was = call_since(c);
+	json_t *lists[] = { json_array(), json_array(), json_array() };
+	struct mail_changes changes = { 0 };
+	struct failure why;
+	enum fail f = was ? mails_changes(c->mails, was, c->host->source, &changes, &why) : FAIL_NONE;
+
+	for (size_t i = 0; i < changes.n; i++)
+		(void)json_array_append_new(lists[!changes.at[i].was ? 0
+						  : changes.at[i].is ? 1
+								     : 2],
+					    id_of_email(&changes.at[i].blob));
+	if (f != FAIL_NONE)
+		call_fail_with(c, f, &why);
+	call_changes(c, lists[0], lists[1], lists[2]);
+	mail_changes_finish(&changes);
+	if (was)
+		home_unref(&was);
+}

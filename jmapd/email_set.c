@@ -1,0 +1,392 @@
+/* jmapd/email_set.c - Email/set and /import (RFC 8621 4.6, 4.8): marks, mailboxes and new messages. */
+#include "jmapd/batch.h"
+#include "jmapd/draft.h"
+#include "jmapd/email.h"
+
+#include "base/banned.h"
+
+/* What a client wants. --------------------------------------------------------------------------------------------- */
+
+/* Puts a patch (RFC 8620 5.3) of a set such as {"$seen": true} into `set`: all of it, or "name/member" alone.  False:
+ * it is none. */
+static bool patch_set(json_t *set, const json_t *patch, const char *name)
+{
+	const size_t len = strlen(name);
+	const char *key, *member;
+	json_t *value, *on;
+
+	json_object_foreach((json_t *)patch, key, value)
+	{
+		if (strcmp(key, name) == 0) {
+			if (!json_is_object(value))
+				return false;
+			(void)json_object_clear(set);
+			json_object_foreach(value, member, on)
+			{
+				if (!json_is_true(on))
+					return false;
+				(void)json_object_set(set, member, on);
+			}
+		} else if (strncmp(key, name, len) == 0 && key[len] == '/') {
+			if (json_is_null(value))
+				(void)json_object_del(set, key + len + 1);
+			else if (json_is_true(value))
+				(void)json_object_set(set, key + len + 1, value);
+			else
+				return false;
+		}
+	}
+	return true;
+}
+
+static bool is_known(const char *key)
+{
+	return strcmp(key, "keywords") == 0 || strcmp(key, "mailboxIds") == 0 || strncmp(key, "keywords/", 9) == 0 ||
+	       strncmp(key, "mailboxIds/", 11) == 0;
+}
+
+/* Marks. ----------------------------------------------------------------------------------------------------------- */
+
+static bool is_keyword(const char *keyword)
+{
+	return email_flag(keyword) || keyword_is_valid(view_str(keyword));
+}
+
+/* Puts what is in `set` and not in `other` into the op.  False: a keyword that none may be. */
+static bool put_marks(struct op *op, const json_t *set, const json_t *other)
+{
+	const char *keyword;
+	json_t *on;
+
+	op->keywords = arena_alloc(&op->arena, (json_object_size(set) + 1) * sizeof(op->keywords[0]));
+	json_object_foreach((json_t *)set, keyword, on)
+	{
+		const unsigned flag = email_flag(keyword);
+
+		if (json_object_get(other, keyword))
+			continue;
+		op->flags |= flag;
+		if (flag)
+			continue;
+		if (!is_keyword(keyword))
+			return false;
+		op->keywords[op->n_keywords++] = arena_copy(&op->arena, view_str(keyword));
+	}
+	return true;
+}
+
+/* Adds, or removes, on all copies what the two sets differ in.  Returns an error, or NULL. */
+static json_t *mark(struct batches *b, const char *key, const struct email *e, const json_t *set, const json_t *other,
+		    enum flag_mode mode)
+{
+	for (size_t i = 0; i < e->n; i++) {
+		struct op *op = op_create(OP_FLAGS);
+
+		op->flag_mode = mode;
+		if (!put_marks(op, set, other)) {
+			op_unref(&op);
+			return invalid_property("keywords", "there is a keyword that none may be");
+		}
+		if (op->flags || op->n_keywords)
+			batches_add(b, key, &e->copies[i], op);
+		else
+			op_unref(&op);
+	}
+	return NULL;
+}
+
+/* Mailboxes. ------------------------------------------------------------------------------------------------------- */
+
+/* Takes it out of a mailbox: it can be had back. */
+static void take_out(struct batches *b, const char *key, const struct mail_copy *copy)
+{
+	struct op *marked = op_create(OP_FLAGS), *gone = op_create(OP_EXPUNGE);
+
+	marked->flag_mode = FLAGS_ADD;
+	marked->flags = FLAG_DELETED;
+	gone->on = true;
+	batches_add(b, key, copy, marked);
+	batches_add(b, key, copy, gone);
+}
+
+static bool is_in(const struct mails *m, const struct email *e, const struct mail_box *box)
+{
+	for (size_t i = 0; i < e->n; i++)
+		if (&m->boxes[e->copies[i].box] == box)
+			return true;
+	return false;
+}
+
+/* The next copy from `at` on that is where the Email is not wanted; e->n: there is none. */
+static size_t find_spare(const struct mails *m, const struct email *e, const json_t *wanted, size_t at)
+{
+	for (; at < e->n; at++) {
+		json_t *id = id_of_box(&m->boxes[e->copies[at].box].id);
+		const bool stays = json_object_get(wanted, json_string_value(id));
+
+		json_decref(id);
+		if (!stays)
+			break;
+	}
+	return at;
+}
+
+/* The same set with the id of each mailbox that was named "#id". */
+static json_t *real_boxes(struct call *c, const json_t *asked)
+{
+	json_t *real = json_object(), *on;
+	const char *id;
+
+	json_object_foreach((json_t *)asked, id, on)
+	{
+		const struct view its = call_id(c, view_str(id));
+
+		(void)json_object_setn(real, its.at ? (const char *)its.at : id, its.at ? its.len : strlen(id), on);
+	}
+	return real;
+}
+
+static json_t *file_in(struct call *c, struct batches *b, const char *key, const struct email *e, const json_t *wanted)
+{
+	size_t spare = find_spare(c->mails, e, wanted, 0);
+	const char *id;
+	json_t *on;
+
+	if (json_object_size(wanted) == 0)
+		return invalid_property("mailboxIds", "an Email must be in a mailbox");
+	json_object_foreach((json_t *)wanted, id, on)
+	{
+		const struct mail_box *to;
+		struct guid guid;
+		struct op *op;
+
+		to = box_of_id(view_str(id), &guid) ? mails_box(c->mails, &guid) : NULL;
+		if (!to)
+			return invalid_property("mailboxIds", "there is no such mailbox");
+		if (is_in(c->mails, e, to))
+			continue;
+		op = op_create(spare < e->n ? OP_MOVE : OP_COPY);
+		op->on = op->kind == OP_MOVE;
+		op->target = arena_copy(&op->arena, mailbox_info(to->mailbox)->name);
+		batches_add(b, key, &e->copies[spare < e->n ? spare : 0], op);
+		spare = spare < e->n ? find_spare(c->mails, e, wanted, spare + 1) : spare;
+	}
+	for (; spare < e->n; spare = find_spare(c->mails, e, wanted, spare + 1))
+		take_out(b, key, &e->copies[spare]);
+	return NULL;
+}
+
+/* Has it moved from where it is not wanted, or copied if there is no such place.  Returns an error, or NULL. */
+static json_t *file(struct call *c, struct batches *b, const char *key, const struct email *e, const json_t *asked)
+{
+	json_t *wanted = real_boxes(c, asked), *error = file_in(c, b, key, e, wanted);
+
+	json_decref(wanted);
+	return error;
+}
+
+/* Email/set. ------------------------------------------------------------------------------------------------------- */
+
+/* Returns an error, or NULL. */
+static json_t *plan_update(struct call *c, struct batches *b, const char *key, const json_t *patch)
+{
+	json_t *before, *after, *boxes, *error = NULL, *value;
+	struct email e;
+	struct oid blob;
+	const char *name;
+
+	if (!email_of_id(call_id(c, view_str(key)), &blob) || !email_find(c->mails, &blob, &e))
+		return set_error("notFound", "there is no such Email");
+	json_object_foreach((json_t *)patch, name, value) if (!is_known(name)) return set_error(
+		"invalidProperties", "only keywords and mailboxIds of an Email can change");
+	before = email_keywords(c, &e);
+	after = json_copy(before);
+	boxes = email_boxes(c->mails, &e);
+	if (!patch_set(after, patch, "keywords") || !patch_set(boxes, patch, "mailboxIds"))
+		error = set_error("invalidPatch", "a member of keywords or mailboxIds is true, or null to remove it");
+	if (!error)
+		error = mark(b, key, &e, after, before, FLAGS_ADD);
+	if (!error)
+		error = mark(b, key, &e, before, after, FLAGS_REMOVE);
+	if (!error)
+		error = file(c, b, key, &e, boxes);
+	json_decref(before);
+	json_decref(after);
+	json_decref(boxes);
+	return error;
+}
+
+static void update_many(struct call *c, const json_t *all, json_t *errors)
+{
+	struct batches *b = batches_create(c);
+	const char *key;
+	json_t *patch;
+
+	json_object_foreach((json_t *)all, key, patch)
+	{
+		json_t *error = plan_update(c, b, key, patch);
+
+		if (error)
+			(void)json_object_set_new(errors, key, error);
+	}
+	batches_run(&b, errors);
+}
+
+static void destroy_many(struct call *c, const json_t *all, json_t *errors)
+{
+	struct batches *b = batches_create(c);
+	const json_t *one;
+	size_t i;
+
+	json_array_foreach(all, i, one)
+	{
+		const char *key = json_string_value(one);
+		struct email e;
+		struct oid blob;
+
+		if (!email_of_id(call_id(c, view_str(key)), &blob) || !email_find(c->mails, &blob, &e))
+			(void)json_object_set_new(errors, key, set_error("notFound", "there is no such Email"));
+		else
+			for (size_t k = 0; k < e.n; k++)
+				take_out(b, key, &e.copies[k]);
+	}
+	batches_run(&b, errors);
+}
+
+/* Brings a new Email to the other mailboxes where it is wanted. */
+static json_t *file_new(struct call *c, const struct oid *blob, const json_t *boxes)
+{
+	struct batches *b = batches_create(c);
+	json_t *errors = json_object(), *error = NULL;
+	struct email e;
+
+	if (email_find(c->mails, blob, &e))
+		error = file(c, b, "", &e, boxes);
+	if (error)
+		(void)json_object_set_new(errors, "", error);
+	batches_run(&b, errors);
+	error = json_incref(json_object_get(errors, ""));
+	json_decref(errors);
+	return error;
+}
+
+static void describe(const struct oid *id, const struct email *e, json_t **out)
+{
+	*out = json_pack("{s:o, s:o, s:o, s:I}", "id", id_of_email(id), "blobId", id_of_email(id), "threadId",
+			 id_of_thread(view_of(e->copies[0].thread, THREAD_ID_LEN)), "size",
+			 (json_int_t)e->copies[0].size);
+}
+
+/* {member: true, …}, and each is one that can be. */
+static bool is_set_of(struct call *c, const json_t *set, bool (*can_be)(struct call *c, const char *member))
+{
+	const char *member;
+	json_t *on;
+
+	json_object_foreach((json_t *)set, member, on) if (!json_is_true(on) || !can_be(c, member)) return false;
+	return json_is_object(set);
+}
+
+static bool is_box_here(struct call *c, const char *id)
+{
+	struct guid guid;
+
+	return box_of_id(call_id(c, view_str(id)), &guid) && mails_box(c->mails, &guid);
+}
+
+static bool can_mark(struct call *c, const char *keyword)
+{
+	(void)c;
+	return is_keyword(keyword);
+}
+
+/* What a new Email and one that is imported have in common.  Returns an error that names all that is wrong, or NULL. */
+static json_t *check_new(struct call *c, const json_t *asked)
+{
+	const json_t *boxes = json_object_get(asked, "mailboxIds"), *keywords = json_object_get(asked, "keywords"),
+		     *received = json_object_get(asked, "receivedAt");
+	json_t *error = NULL;
+	int64_t date;
+
+	if (json_object_size(boxes) == 0 || !is_set_of(c, boxes, is_box_here))
+		add_invalid(&error, "mailboxIds", "mailboxIds is {id: true} with mailboxes that are here");
+	if (keywords && !json_is_null(keywords) && !is_set_of(c, keywords, can_mark))
+		add_invalid(&error, "keywords", "keywords is {keyword: true} with keywords that can be");
+	if (received && !json_is_null(received) && !time_of_json(received, &date))
+		add_invalid(&error, "receivedAt", "receivedAt is a time such as 2026-12-24T17:14:07Z");
+	return error;
+}
+
+/* Puts octets into mailboxes as a new Email that check_new has seen; *out: what the client is told of it. */
+static json_t *add(struct call *c, struct blob *octets, const json_t *asked, json_t **out)
+{
+	json_t *boxes = json_object_get(asked, "mailboxIds"), *keywords = json_object_get(asked, "keywords"), *error;
+	const struct oid id = octets->id;
+	const char *box = json_object_iter_key(json_object_iter(boxes));
+	struct guid guid;
+	struct email e;
+	struct op *op;
+	int64_t date = clock_unix_s(c->host->clock);
+
+	(void)box_of_id(call_id(c, view_str(box)), &guid);
+	(void)time_of_json(json_object_get(asked, "receivedAt"), &date);
+	if (email_find(c->mails, &id, &e) && is_in(c->mails, &e, mails_box(c->mails, &guid))) {
+		/* the same octets are the same Email: the client asks again, because it heard no answer */
+		blob_unref(&octets);
+		describe(&id, &e, out);
+		return NULL;
+	}
+	op = op_create(OP_APPEND);
+	op->name = arena_copy(&op->arena, mailbox_info(mails_box(c->mails, &guid)->mailbox)->name);
+	(void)put_marks(op, keywords, NULL);
+	op_add_message(op, octets, date, op->flags, op->keywords, op->n_keywords);
+	op->flags = op->n_keywords = 0;
+	error = call_change(c, op);
+	if (!error)
+		error = file_new(c, &id, boxes);
+	if (!error && email_find(c->mails, &id, &e))
+		describe(&id, &e, out);
+	return error;
+}
+
+static json_t *create(struct call *c, const json_t *asked, json_t **out)
+{
+	struct buf octets;
+	json_t *error = check_new(c, asked);
+
+	if (error)
+		return error;
+	buf_init(&octets, MESSAGE_LEN_MAX);
+	error = draft_write(c, asked, &octets);
+	if (!error)
+		error = add(c, blob_create(buf_view(&octets)), asked, out);
+	buf_finish(&octets);
+	return error;
+}
+
+static json_t *import_one(struct call *c, const json_t *asked, json_t **out)
+{
+	const struct view id = text_of_json(json_object_get(asked, "blobId"));
+	json_t *error = check_new(c, asked);
+	struct buf octets;
+	struct failure why;
+
+	buf_init(&octets, MESSAGE_LEN_MAX);
+	if (!id.at || jmap_download(c->host, id, &octets, &why) != FAIL_NONE)
+		add_invalid(&error, "blobId", "there is no such blob");
+	if (!error)
+		error = add(c, blob_create(buf_view(&octets)), asked, out);
+	buf_finish(&octets);
+	return error;
+}
+
+void email_set(struct call *c)
+{
+	call_set(c, &(struct setting){ .create = create, .update_many = update_many, .destroy_many = destroy_many });
+}
+
+void email_import(struct call *c)
+{
+	(void)json_object_set(c->args, "create", json_object_get(c->args, "emails"));
+	call_set(c, &(struct setting){ .create = import_one });
+}

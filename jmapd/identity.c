@@ -1,0 +1,353 @@
+/* jmapd/identity.c - Identity (RFC 8621 6): the addresses that a person may send as, and what goes with each.
+ *
+ * There is one for each of them, whose id follows from the address; the person may make more.  What they say of one is
+ * a record in their home, with a line for each property, as JSON:
+ *
+ *     email "sales@example.org"           of one that the person has made
+ *     name "Ada Lovelace"
+ *     text-signature "Ada\nAnalytical Engines"
+ *
+ * So nodes that were apart join what was changed on each. */
+#include <stdlib.h>
+
+#include "jmapd/few.h"
+#include "jmapd/identity.h"
+#include "mailbox/senders.h"
+#include "mailbox/table.h"
+
+#include "base/banned.h"
+
+#define IDENTITIES_TABLE VIEW(".identities")
+#define MADE_MAX         100u /* by one person; ours */
+#define ID_LEN           17u  /* "i" and hexadecimal digits */
+
+static const struct property {
+	const char *name, *key;
+	bool is_list; /* of addresses, or null; else text */
+} properties[] = {
+	{ "name", "name", false },
+	{ "replyTo", "reply-to", true },
+	{ "bcc", "bcc", true },
+	{ "textSignature", "text-signature", false },
+	{ "htmlSignature", "html-signature", false },
+};
+#define PROPERTIES (sizeof(properties) / sizeof(properties[0]))
+
+/* What there is. --------------------------------------------------------------------------------------------------- */
+
+struct listing {
+	struct table_records records;
+	json_t *all;
+};
+
+static json_t *id_of_address(struct view address)
+{
+	const struct oid sum = object_id(OBJECT_BLOB, address);
+
+	return json_sprintf("i%.*s", (int)ID_LEN - 1, oid_hex(&sum).s);
+}
+
+static json_t *default_of(const struct property *p)
+{
+	return p->is_list ? json_null() : json_string("");
+}
+
+/* What was said of it; else the default. */
+static json_t *value_of(const struct record *r, const struct property *p)
+{
+	const struct view text = r ? record_value(r, p->key) : VIEW_NONE;
+	json_t *value = text.len ? json_loadb((const char *)text.at, text.len, JSON_DECODE_ANY, NULL) : NULL;
+
+	return value ? value : default_of(p);
+}
+
+/* Takes the references. */
+static void add_identity(json_t *all, json_t *id, json_t *email, const struct record *r, bool is_made)
+{
+	json_t *one = json_pack("{s:o, s:o, s:b}", "id", id, "email", email, "mayDelete", is_made);
+
+	for (size_t i = 0; i < PROPERTIES; i++)
+		(void)json_object_set_new(one, properties[i].name, value_of(r, &properties[i]));
+	(void)json_array_append_new(all, one);
+}
+
+static const struct record *find_record(const struct table_records *records, struct view id)
+{
+	for (size_t i = 0; i < records->n; i++)
+		if (view_equal(records->at[i]->name, id))
+			return records->at[i];
+	return NULL;
+}
+
+/* "@example.org" is "*@example.org" there. */
+static void add_address(void *ctx, struct view address)
+{
+	struct listing *l = ctx;
+	json_t *id = id_of_address(address);
+	const bool is_whole_domain = address.len > 0 && address.at[0] == '@';
+
+	add_identity(l->all, id, json_sprintf("%s%.*s", is_whole_domain ? "*" : "", VIEW_FMT(address)),
+		     find_record(&l->records, text_of_json(id)), false);
+}
+
+static json_t *email_of(const struct record *r)
+{
+	const struct view text = record_value(r, "email");
+
+	return text.len ? json_loadb((const char *)text.at, text.len, JSON_DECODE_ANY, NULL) : NULL;
+}
+
+static bool may_send_as(struct call *c, const struct directory *d, const json_t *email)
+{
+	return email && directory_may_send(d, c->host->user, text_of_json(email), NULL) == FAIL_NONE;
+}
+
+/* An address that they may no longer send as stays in the home, and comes back with the right to it. */
+static void add_made(struct call *c, const struct directory *d, struct listing *l)
+{
+	for (size_t i = 0; i < l->records.n; i++) {
+		const struct record *r = l->records.at[i];
+		json_t *email = email_of(r);
+
+		if (may_send_as(c, d, email))
+			add_identity(l->all, json_of_text(r->name), json_incref(email), r, true);
+		json_decref(email);
+	}
+}
+
+json_t *identities_of(struct call *c)
+{
+	struct listing l = { .all = json_array() };
+	struct directory *d;
+	struct failure why;
+	enum fail f;
+
+	if (!call_mails(c)) {
+		json_decref(l.all);
+		return NULL;
+	}
+	f = home_read_table(c->mails->home, c->host->source, IDENTITIES_TABLE, &l.records, &why);
+	if (f == FAIL_NONE) {
+		d = c->host->directory(c->host);
+		directory_each_sender(d, c->host->user, add_address, &l);
+		add_made(c, d, &l);
+		directory_unref(&d);
+	} else {
+		call_fail_with(c, f, &why);
+		json_decref(l.all);
+		l.all = NULL;
+	}
+	table_records_finish(&l.records);
+	return l.all;
+}
+
+void identity_get(struct call *c)
+{
+	few_get(c, identities_of(c));
+}
+
+void identity_changes(struct call *c)
+{
+	few_changes(c, identities_of(c));
+}
+
+/* Identity/set. ---------------------------------------------------------------------------------------------------- */
+
+static json_t *state_of(struct call *c)
+{
+	return few_state(identities_of(c));
+}
+
+static json_t *find_identity(struct call *c, struct view id)
+{
+	json_t *all = identities_of(c), *one, *found = NULL;
+	size_t i;
+
+	json_array_foreach(all, i, one)
+	{
+		if (view_equal(text_of_json(json_object_get(one, "id")), id))
+			found = json_incref(one);
+	}
+	json_decref(all);
+	return found;
+}
+
+static const struct property *find_property(const char *name)
+{
+	for (size_t i = 0; i < PROPERTIES; i++)
+		if (strcmp(properties[i].name, name) == 0)
+			return &properties[i];
+	return NULL;
+}
+
+static bool is_address_list(const json_t *value)
+{
+	const json_t *one;
+	size_t i;
+
+	json_array_foreach(value, i, one)
+	{
+		const json_t *name = json_object_get(one, "name");
+
+		if (!json_is_string(json_object_get(one, "email")) ||
+		    (name && !json_is_null(name) && !json_is_string(name)))
+			return false;
+	}
+	return json_is_array(value);
+}
+
+/* A line that says so.  A record may hold no DEL, and needs none. */
+static void put_line(const char *key, const json_t *value, struct buf *edits)
+{
+	char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
+	struct buf line;
+
+	buf_init(&line, SIZE_MAX);
+	for (const char *at = text; *at; at++)
+		if (*at == 0x7f)
+			buf_puts(&line, "\\u007f");
+		else
+			buf_putc(&line, (uint8_t)*at);
+	edit_put(edits, '+', key, buf_view(&line));
+	buf_finish(&line);
+	free(text);
+}
+
+/* Null stands for the default. */
+static json_t *put_property(const char *name, const json_t *value, struct buf *edits)
+{
+	const struct property *p = find_property(name);
+	json_t *otherwise;
+
+	if (!p || !(json_is_null(value) || (p->is_list ? is_address_list(value) : json_is_string(value))))
+		return set_error("invalidProperties", p ? "a property is of the wrong type"
+							: "an Identity has no such property that can be set");
+	otherwise = default_of(p);
+	put_line(p->key, json_is_null(value) ? otherwise : value, edits);
+	json_decref(otherwise);
+	return NULL;
+}
+
+/* Without edits, the record goes. */
+static json_t *change_record(struct call *c, struct view id, const struct buf *edits)
+{
+	struct op *op = op_create(OP_RECORD);
+
+	op->target = IDENTITIES_TABLE;
+	op->name = arena_copy(&op->arena, id);
+	op->edits = arena_copy(&op->arena, buf_view(edits));
+	return call_change(c, op);
+}
+
+/* Puts all that is asked for; what the node sets may be repeated as it is in `known`. */
+static json_t *put_asked(const json_t *asked, const json_t *known, struct buf *edits)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach((json_t *)asked, name, value)
+	{
+		json_t *error =
+			json_equal(json_object_get(known, name), value) ? NULL : put_property(name, value, edits);
+
+		if (error)
+			return error;
+	}
+	return NULL;
+}
+
+static json_t *update(struct call *c, struct view id, const json_t *patch)
+{
+	json_t *known = find_identity(c, id), *error;
+	struct buf edits;
+
+	if (!known)
+		return set_error("notFound", "there is no such Identity");
+	buf_init(&edits, RECORD_LEN_MAX);
+	error = put_asked(patch, known, &edits);
+	if (!error && !buf_fits(&edits))
+		error = set_error("tooLarge", "the signatures are too long");
+	if (!error && edits.len > 0)
+		error = change_record(c, id, &edits);
+	buf_finish(&edits);
+	json_decref(known);
+	return error;
+}
+
+static unsigned count_made(struct call *c)
+{
+	json_t *all = identities_of(c), *one;
+	unsigned n = 0;
+	size_t i;
+
+	json_array_foreach(all, i, one)
+	{
+		n += json_is_true(json_object_get(one, "mayDelete"));
+	}
+	json_decref(all);
+	return n;
+}
+
+static json_t *draw_id(struct call *c)
+{
+	uint8_t octets[(ID_LEN - 1) / 2];
+	struct buf hex;
+	json_t *id;
+
+	c->host->rng->fill(c->host->rng, octets, sizeof(octets));
+	buf_init(&hex, SIZE_MAX);
+	buf_hex(&hex, view_of(octets, sizeof(octets)));
+	id = json_sprintf("i%.*s", VIEW_FMT(buf_view(&hex)));
+	buf_finish(&hex);
+	return id;
+}
+
+static json_t *create(struct call *c, const json_t *asked, json_t **out)
+{
+	const json_t *email = json_object_get(asked, "email");
+	struct directory *d = c->host->directory(c->host);
+	const bool may = json_is_string(email) && may_send_as(c, d, email);
+	json_t *known, *id, *error;
+	struct buf edits;
+
+	directory_unref(&d);
+	if (!may)
+		return set_error(json_is_string(email) ? "forbiddenFrom" : "invalidProperties",
+				 "email is to be an address that you may send as");
+	if (count_made(c) >= MADE_MAX)
+		return set_error("overQuota", "there are too many Identities");
+	id = draw_id(c);
+	known = json_pack("{s:O}", "email", email);
+	buf_init(&edits, RECORD_LEN_MAX);
+	put_line("email", email, &edits);
+	error = put_asked(asked, known, &edits);
+	if (!error && !buf_fits(&edits))
+		error = set_error("tooLarge", "the signatures are too long");
+	if (!error)
+		error = change_record(c, text_of_json(id), &edits);
+	if (!error)
+		*out = json_pack("{s:O, s:b}", "id", id, "mayDelete", 1);
+	buf_finish(&edits);
+	json_decref(known);
+	json_decref(id);
+	return error;
+}
+
+static json_t *destroy(struct call *c, struct view id)
+{
+	json_t *known = find_identity(c, id);
+	const bool is_there = known, is_made = json_is_true(json_object_get(known, "mayDelete"));
+	static const struct buf nothing;
+
+	json_decref(known);
+	if (!is_there)
+		return set_error("notFound", "there is no such Identity");
+	if (!is_made)
+		return set_error("forbidden", "it stays as long as you may send as that address");
+	return change_record(c, id, &nothing);
+}
+
+void identity_set(struct call *c)
+{
+	call_set(c, &(struct setting){ .state = state_of, .create = create, .update = update, .destroy = destroy });
+}

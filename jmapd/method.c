@@ -1,0 +1,212 @@
+/* jmapd/method.c - what get, changes and query are for all kinds of objects (RFC 8620 5). */
+#include "jmapd/method.h"
+
+#include "base/banned.h"
+
+bool is_wanted(const json_t *properties, const char *name)
+{
+	const json_t *one;
+	size_t i;
+
+	if (!properties)
+		return true;
+	json_array_foreach(properties, i, one) if (view_equal(text_of_json(one), view_str(name))) return true;
+	return false;
+}
+
+/* X/get. ----------------------------------------------------------------------------------------------------------- */
+
+static void get_these(struct call *c, const struct getting *g, const json_t *ids, json_t *list, json_t *lacking)
+{
+	json_t *seen = json_object(), *one;
+	size_t i;
+
+	json_array_foreach(ids, i, one)
+	{
+		const struct view id = call_id(c, text_of_json(one));
+		json_t *found = NULL;
+
+		if (!json_is_string(one)) {
+			call_fail(c, "invalidArguments", "an id is a string");
+			break;
+		}
+		if (json_object_get(seen, json_string_value(one)))
+			continue;
+		(void)json_object_set_new(seen, json_string_value(one), json_true());
+		if (id.at)
+			found = g->put(c, id, g->ctx);
+		if (c->error) {
+			json_decref(found);
+			break;
+		}
+		if (found)
+			(void)json_array_append_new(list, found);
+		else
+			(void)json_array_append(lacking, one);
+	}
+	json_decref(seen);
+}
+
+void call_get(struct call *c, const struct getting *g)
+{
+	const json_t *ids = call_arg(c, "ids", JSON_ARRAY);
+	json_t *list, *lacking;
+
+	(void)call_arg(c, "properties", JSON_ARRAY);
+	if (!c->error && json_array_size(ids) > OBJECTS_MAX)
+		call_fail(c, "requestTooLarge", "%u objects are the most", OBJECTS_MAX);
+	if (c->error || !call_mails(c))
+		return;
+	list = json_array();
+	lacking = json_array();
+	if (ids)
+		get_these(c, g, ids, list, lacking);
+	else if (g->all)
+		g->all(c, list, g->ctx);
+	else
+		call_fail(c, "requestTooLarge", "say which ones");
+	(void)json_object_set_new(c->out, "state", id_of_state(c->mails));
+	(void)json_object_set_new(c->out, "list", list);
+	(void)json_object_set_new(c->out, "notFound", lacking);
+}
+
+/* X/changes. ------------------------------------------------------------------------------------------------------- */
+
+struct home *call_since(struct call *c)
+{
+	const struct view since = text_of_json(call_arg(c, "sinceState", JSON_STRING));
+	struct home *was = NULL;
+	struct failure why;
+	uint64_t modseq;
+	enum fail f;
+
+	if (c->error || !call_mails(c))
+		return NULL;
+	if (!view_decimal(since, UINT64_MAX, &modseq)) {
+		call_fail(c, since.at ? "cannotCalculateChanges" : "invalidArguments", "sinceState names no state");
+		return NULL;
+	}
+	if (modseq == home_modseq(c->mails->home))
+		return home_ref(c->mails->home);
+	f = c->host->past(c->host, modseq, &was, &why);
+	if (f == FAIL_NONE)
+		return was;
+	if (f == FAIL_NOTFOUND)
+		call_fail(c, "cannotCalculateChanges", "%s", why.text);
+	else
+		call_fail_with(c, f, &why);
+	return NULL;
+}
+
+void call_changes(struct call *c, json_t *created, json_t *updated, json_t *destroyed)
+{
+	const uint64_t most = call_number(c, "maxChanges", UINT64_MAX);
+
+	/* There is no state between two, so a part of the changes cannot be told. */
+	if (json_array_size(created) + json_array_size(updated) + json_array_size(destroyed) > most)
+		call_fail(c, "cannotCalculateChanges", "there are more changes than maxChanges");
+	(void)json_object_set(c->out, "oldState", json_object_get(c->args, "sinceState"));
+	(void)json_object_set_new(c->out, "newState", c->mails ? id_of_state(c->mails) : json_null());
+	(void)json_object_set_new(c->out, "hasMoreChanges", json_false());
+	(void)json_object_set_new(c->out, "created", created);
+	(void)json_object_set_new(c->out, "updated", updated);
+	(void)json_object_set_new(c->out, "destroyed", destroyed);
+}
+
+/* X/query. --------------------------------------------------------------------------------------------------------- */
+
+size_t call_query_most(struct call *c)
+{
+	const json_t *position = call_arg(c, "position", JSON_INTEGER);
+	const uint64_t limit = call_number(c, "limit", SIZE_MAX);
+	const json_int_t from = position ? json_integer_value(position) : 0;
+
+	if (from < 0 || call_arg(c, "anchor", JSON_STRING) || call_flag(c, "calculateTotal", false) ||
+	    limit > SIZE_MAX - (uint64_t)from)
+		return SIZE_MAX;
+	return (size_t)from + limit;
+}
+
+/* Where the answer begins: `position`, or `anchor` and `anchorOffset`. */
+static size_t find_begin(struct call *c, const struct querying *q)
+{
+	const json_t *anchor = call_arg(c, "anchor", JSON_STRING);
+	const json_t *by = call_arg(c, anchor ? "anchorOffset" : "position", JSON_INTEGER);
+	const json_int_t n = (json_int_t)q->n;
+	json_int_t from = by ? json_integer_value(by) : 0;
+
+	if (anchor) {
+		const size_t at = q->find(q->ctx, call_id(c, text_of_json(anchor)));
+
+		if (at == q->n)
+			call_fail(c, "anchorNotFound", "the anchor is not among the results");
+		from += (json_int_t)at;
+	} else if (from < 0) {
+		from += n;
+	}
+	return from < 0 ? 0 : (size_t)(from < n ? from : n);
+}
+
+void call_query_many(struct call *c, const struct querying *q)
+{
+	const size_t begin = find_begin(c, q);
+	const uint64_t limit = call_number(c, "limit", UINT64_MAX);
+	json_t *part = json_array();
+
+	for (size_t i = begin; i < q->n && i - begin < limit; i++)
+		(void)json_array_append_new(part, q->put(q->ctx, i));
+	(void)json_object_set_new(c->out, "queryState", id_of_state(c->mails));
+	(void)json_object_set_new(c->out, "canCalculateChanges", json_boolean(q->has_moved));
+	(void)json_object_set_new(c->out, "position", json_integer((json_int_t)begin));
+	(void)json_object_set_new(c->out, "ids", part);
+	if (call_flag(c, "calculateTotal", false))
+		(void)json_object_set_new(c->out, "total", json_integer((json_int_t)q->n));
+}
+
+struct home *call_query_since(struct call *c)
+{
+	json_t *since = json_object_get(c->args, "sinceQueryState");
+
+	(void)json_object_set(c->args, "sinceState", since ? since : json_null());
+	return call_since(c);
+}
+
+void call_query_changes(struct call *c, const struct querying *q, json_t *removed)
+{
+	const uint64_t most = call_number(c, "maxChanges", UINT64_MAX);
+	json_t *added = json_array();
+
+	for (size_t i = 0; i < q->n; i++)
+		if (q->has_moved(q->ctx, i))
+			(void)json_array_append_new(
+				added, json_pack("{s:o, s:I}", "id", q->put(q->ctx, i), "index", (json_int_t)i));
+	if (json_array_size(removed) + json_array_size(added) > most)
+		call_fail(c, "tooManyChanges", "there are more changes than maxChanges");
+	(void)json_object_set(c->out, "oldQueryState", json_object_get(c->args, "sinceQueryState"));
+	(void)json_object_set_new(c->out, "newQueryState", id_of_state(c->mails));
+	(void)json_object_set_new(c->out, "removed", removed);
+	(void)json_object_set_new(c->out, "added", added);
+	if (call_flag(c, "calculateTotal", false))
+		(void)json_object_set_new(c->out, "total", json_integer((json_int_t)q->n));
+}
+
+static json_t *put_listed(const void *ctx, size_t i)
+{
+	return json_incref(json_array_get(ctx, i));
+}
+
+static size_t find_listed(const void *ctx, struct view id)
+{
+	size_t i = 0;
+
+	while (i < json_array_size(ctx) && !view_equal(text_of_json(json_array_get(ctx, i)), id))
+		i++;
+	return i;
+}
+
+void call_query(struct call *c, json_t *ids)
+{
+	call_query_many(
+		c, &(struct querying){ .n = json_array_size(ids), .put = put_listed, .find = find_listed, .ctx = ids });
+	json_decref(ids);
+}

@@ -1,0 +1,67 @@
+/* jmapd/push.c - what a client is told when mail has changed (RFC 8620 7.1). */
+#include <xxhash.h>
+
+#include "jmapd/ids.h"
+#include "jmapd/jmapd.h"
+
+#include "base/banned.h"
+
+/* Those but the last have the state string of all mail. */
+static const char *const types[] = { "Mailbox", "Email", "Thread", "EmailSubmission", "EmailDelivery" };
+
+#define N_TYPES  (sizeof(types) / sizeof(types[0]))
+#define DELIVERY (1u << (N_TYPES - 1))
+
+unsigned jmap_push_types(struct view names)
+{
+	unsigned mask = 0;
+
+	while (names.len > 0) {
+		const struct view name = view_trim(view_cut(&names, ','));
+
+		for (unsigned i = 0; i < N_TYPES; i++)
+			if (view_equal(name, view_str(types[i])) || view_equal(name, VIEW("*")))
+				mask |= 1u << i;
+	}
+	return mask;
+}
+
+enum fail jmap_state_read(struct home *h, struct source *s, struct jmap_state *out, struct failure *why)
+{
+	struct jmap_state state = { .modseq = home_modseq(h) };
+
+	for (unsigned i = 0; i < home_mailboxes(h); i++) {
+		struct mailbox *m;
+		enum fail f = home_mailbox(h, s, i, &m, why);
+
+		if (f != FAIL_NONE)
+			return f;
+		state.came = XXH3_64bits_withSeed(&mailbox_info(m)->id, sizeof(mailbox_info(m)->id),
+						  state.came + mailbox_info(m)->uidnext);
+	}
+	*out = state;
+	return FAIL_NONE;
+}
+
+json_t *jmap_state_change(struct view user, unsigned mask, const struct jmap_state *was, const struct jmap_state *is)
+{
+	char account[JMAP_ACCOUNT_LEN + 1];
+	json_t *changed = json_object();
+
+	if (was->modseq == is->modseq)
+		mask &= DELIVERY;
+	if (was->came == is->came)
+		mask &= ~DELIVERY;
+	for (unsigned i = 0; i < N_TYPES; i++) {
+		const uint64_t state = 1u << i == DELIVERY ? is->came : is->modseq;
+
+		if (mask & 1u << i)
+			(void)json_object_set_new(changed, types[i], json_sprintf("%llu", (unsigned long long)state));
+	}
+	if (json_object_size(changed) == 0) {
+		json_decref(changed);
+		return NULL;
+	}
+	jmap_account_id(user, account);
+	return json_pack("{s:s, s:{s:o}}", "@type", "StateChange", "changed", account, changed);
+}

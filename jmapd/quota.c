@@ -1,0 +1,92 @@
+/* jmapd/quota.c - Quota (RFC 9425): how much mail a person has, and may have.  What has no limit has no object. */
+#include "mailbox/quota.h"
+
+#include "jmapd/few.h"
+
+#include "base/banned.h"
+
+static void add_quota(json_t *all, const char *id, uint64_t used, uint64_t limit)
+{
+	const uint64_t warn = limit / 100 * QUOTA_WARN_PERCENT + limit % 100 * QUOTA_WARN_PERCENT / 100;
+
+	if (limit == QUOTA_NONE)
+		return;
+	(void)json_array_append_new(all, json_pack("{s:s, s:s, s:I, s:I, s:I, s:s, s:s, s:[s], s:n, s:n}", "id", id,
+						   "resourceType", id, "used", (json_int_t)used, "hardLimit",
+						   (json_int_t)limit, "warnLimit", (json_int_t)warn, "scope", "account",
+						   "name", "Mail", "types", "Email", "softLimit", "description"));
+}
+
+/* NULL: the call has failed. */
+static json_t *find_all(struct call *c)
+{
+	struct directory *d;
+	struct quota limit, used;
+	struct failure why;
+	json_t *all;
+	enum fail f;
+
+	if (!call_mails(c))
+		return NULL;
+	f = home_used(c->mails->home, c->host->source, &used, &why);
+	if (f != FAIL_NONE) {
+		call_fail_with(c, f, &why);
+		return NULL;
+	}
+	d = c->host->directory(c->host);
+	limit = directory_quota(d, c->host->user);
+	directory_unref(&d);
+	all = json_array();
+	add_quota(all, "octets", used.octets, limit.octets);
+	add_quota(all, "count", used.messages, limit.messages);
+	return all;
+}
+
+void quota_get(struct call *c)
+{
+	few_get(c, find_all(c));
+}
+
+void quota_changes(struct call *c)
+{
+	few_changes(c, find_all(c));
+	(void)json_object_set_new(c->out, "updatedProperties", json_null());
+}
+
+/* Of the two, those that fit, in their order. */
+void quota_query(struct call *c)
+{
+	const json_t *filter = call_arg(c, "filter", JSON_OBJECT), *value;
+	json_t *all = find_all(c), *ids = json_array(), *one, *state = few_state(json_incref(all));
+	const char *name;
+	size_t i;
+
+	json_array_foreach(all, i, one)
+	{
+		bool fits = true;
+
+		json_object_foreach((json_t *)filter, name, value)
+		{
+			if (strcmp(name, "type") == 0)
+				fits &= view_equal(text_of_json(value), VIEW("Email"));
+			else if (strcmp(name, "name") == 0 || strcmp(name, "scope") == 0 ||
+				 strcmp(name, "resourceType") == 0)
+				fits &= json_equal(value, json_object_get(one, name));
+			else
+				call_fail(c, "unsupportedFilter", "Quotas cannot be found by %s", name);
+		}
+		if (fits)
+			(void)json_array_append(ids, json_object_get(one, "id"));
+	}
+	json_decref(all);
+	if (c->mails)
+		call_query(c, ids);
+	else
+		json_decref(ids);
+	(void)json_object_set_new(c->out, "queryState", state ? state : json_null());
+}
+
+void quota_query_changes(struct call *c)
+{
+	call_fail(c, "cannotCalculateChanges", "ask Quota/query again: there are two objects at most");
+}

@@ -1,0 +1,317 @@
+/* jmapd/request.c - a request: its calls one after the other (RFC 8620 3). */
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "jmapd/method.h"
+#include "jmapd/reference.h"
+
+#include "base/banned.h"
+
+#define CORE       "urn:ietf:params:jmap:core"
+#define MAIL       "urn:ietf:params:jmap:mail"
+#define SUBMISSION "urn:ietf:params:jmap:submission"
+#define VACATION   "urn:ietf:params:jmap:vacationresponse"
+#define QUOTA      "urn:ietf:params:jmap:quota"
+#define PROBLEM    "urn:ietf:params:jmap:error:"
+#define UPLOAD_MAX MESSAGE_LEN_DEFAULT
+
+static const struct {
+	const char *name, *needs;
+	method *run;
+} methods[] = {
+	{ "Core/echo", CORE, core_echo },
+	{ "Blob/copy", CORE, blob_copy },
+	{ "Mailbox/get", MAIL, mailbox_get },
+	{ "Mailbox/changes", MAIL, mailbox_changes },
+	{ "Mailbox/query", MAIL, mailbox_query },
+	{ "Mailbox/queryChanges", MAIL, mailbox_query_changes },
+	{ "Mailbox/set", MAIL, mailbox_set },
+	{ "Thread/get", MAIL, thread_get },
+	{ "Thread/changes", MAIL, thread_changes },
+	{ "Email/get", MAIL, email_get },
+	{ "Email/changes", MAIL, email_changes },
+	{ "Email/query", MAIL, email_query },
+	{ "Email/queryChanges", MAIL, email_query_changes },
+	{ "Email/copy", MAIL, email_copy },
+	{ "Email/parse", MAIL, email_parse },
+	{ "Email/set", MAIL, email_set },
+	{ "Email/import", MAIL, email_import },
+	{ "SearchSnippet/get", MAIL, snippet_get },
+	{ "Identity/get", SUBMISSION, identity_get },
+	{ "Identity/changes", SUBMISSION, identity_changes },
+	{ "Identity/set", SUBMISSION, identity_set },
+	{ "EmailSubmission/get", SUBMISSION, submission_get },
+	{ "EmailSubmission/changes", SUBMISSION, submission_changes },
+	{ "EmailSubmission/query", SUBMISSION, submission_query },
+	{ "EmailSubmission/queryChanges", SUBMISSION, submission_query_changes },
+	{ "EmailSubmission/set", SUBMISSION, submission_set },
+	{ "VacationResponse/get", VACATION, vacation_get },
+	{ "VacationResponse/set", VACATION, vacation_set },
+	{ "Quota/get", QUOTA, quota_get },
+	{ "Quota/changes", QUOTA, quota_changes },
+	{ "Quota/query", QUOTA, quota_query },
+	{ "Quota/queryChanges", QUOTA, quota_query_changes },
+};
+
+/* What an account can do. -------------------------------------------------------------------------------------------
+ */
+
+static json_t *describe_mail(void)
+{
+	return json_pack("{s:n, s:n, s:i, s:i, s:[s, s, s, s, s, s], s:b}", "maxMailboxesPerEmail", "maxMailboxDepth",
+			 "maxSizeMailboxName", (int)MAILBOX_NAME_MAX, "maxSizeAttachmentsPerEmail", (int)UPLOAD_MAX,
+			 "emailQuerySortOptions", "receivedAt", "size", "from", "to", "subject", "sentAt",
+			 "mayCreateTopLevelMailbox", 1);
+}
+
+/* The extensions with what EHLO says behind their names. */
+static json_t *describe_submission(void)
+{
+	return json_pack("{s:i, s:{s:[o], s:[], s:[o]}}", "maxDelayedSend", (int)SMTP_HOLD_MAX_S,
+			 "submissionExtensions", "FUTURERELEASE", json_sprintf("%u", SMTP_HOLD_MAX_S), "DSN", "SIZE",
+			 json_sprintf("%u", UPLOAD_MAX));
+}
+
+static const struct {
+	const char *name;
+	json_t *(*describe)(void);
+} capabilities[] = {
+	{ MAIL, describe_mail },
+	{ SUBMISSION, describe_submission },
+	{ VACATION, json_object },
+	{ QUOTA, json_object },
+};
+#define CAPABILITIES (sizeof(capabilities) / sizeof(capabilities[0]))
+
+void jmap_account_id(struct view user, char out[JMAP_ACCOUNT_LEN + 1])
+{
+	const struct oid sum = object_id(OBJECT_BLOB, user);
+
+	(void)snprintf(out, JMAP_ACCOUNT_LEN + 1, "u%.*s", (int)JMAP_ACCOUNT_LEN - 1, oid_hex(&sum).s);
+}
+
+void core_echo(struct call *c)
+{
+	(void)json_object_update(c->out, c->args);
+}
+
+/* Calls. ----------------------------------------------------------------------------------------------------------- */
+
+void call_fail(struct call *c, const char *type, const char *fmt, ...)
+{
+	va_list args;
+
+	va_start(args, fmt);
+	(void)vsnprintf(c->text, sizeof(c->text), fmt, args);
+	va_end(args);
+	c->error = type;
+}
+
+void call_fail_with(struct call *c, enum fail f, const struct failure *why)
+{
+	call_fail(c, f == FAIL_LATER || f == FAIL_FULL || f == FAIL_AGAIN ? "serverUnavailable" : "serverFail", "%s",
+		  why->text);
+}
+
+bool call_mails(struct call *c)
+{
+	struct failure why;
+	enum fail f = c->host->mails(c->host, &c->mails, &why);
+
+	if (f != FAIL_NONE)
+		call_fail_with(c, f, &why);
+	return f == FAIL_NONE;
+}
+
+json_t *call_arg(struct call *c, const char *name, json_type type)
+{
+	json_t *value = json_object_get(c->args, name);
+
+	if (!value || json_is_null(value))
+		return NULL;
+	if (json_typeof(value) == type || (type == JSON_TRUE && json_is_boolean(value)))
+		return value;
+	call_fail(c, "invalidArguments", "%s is of the wrong type", name);
+	return NULL;
+}
+
+uint64_t call_number(struct call *c, const char *name, uint64_t otherwise)
+{
+	const json_t *value = call_arg(c, name, JSON_INTEGER);
+
+	if (!value)
+		return otherwise;
+	if (json_integer_value(value) >= 0)
+		return (uint64_t)json_integer_value(value);
+	call_fail(c, "invalidArguments", "%s is less than 0", name);
+	return otherwise;
+}
+
+bool call_flag(struct call *c, const char *name, bool otherwise)
+{
+	const json_t *value = call_arg(c, name, JSON_TRUE);
+
+	return value ? json_is_true(value) : otherwise;
+}
+
+struct view call_id(const struct call *c, struct view id)
+{
+	const json_t *made;
+
+	if (!view_starts(id, VIEW("#")))
+		return id;
+	made = id.len > 1 ? json_object_getn(c->request->created, (const char *)id.at + 1, id.len - 1) : NULL;
+	return text_of_json(made);
+}
+
+/* A request. ------------------------------------------------------------------------------------------------------- */
+
+static bool uses(const json_t *using, const char *capability)
+{
+	const json_t *one;
+	size_t i;
+
+	json_array_foreach(using, i, one) if (view_equal(text_of_json(one), view_str(capability))) return true;
+	return false;
+}
+
+static method *find_method(const json_t *using, const char *name)
+{
+	for (size_t i = 0; i < sizeof(methods) / sizeof(methods[0]); i++)
+		if (strcmp(methods[i].name, name) == 0 && uses(using, methods[i].needs))
+			return methods[i].run;
+	return NULL;
+}
+
+/* Every method but Core/echo is about an account. */
+static bool is_own_account(struct call *c)
+{
+	const struct view account = text_of_json(json_object_get(c->args, "accountId"));
+
+	if (view_equal(account, view_str(c->request->account)) || strcmp(c->name, "Core/echo") == 0)
+		return true;
+	call_fail(c, account.at ? "accountNotFound" : "invalidArguments", "accountId is that of no account here");
+	return false;
+}
+
+static void run_call(struct request *r, const json_t *using, const json_t *asked)
+{
+	struct call c = { .request = r,
+			  .host = r->host,
+			  .name = json_string_value(json_array_get(asked, 0)),
+			  .id = json_string_value(json_array_get(asked, 2)),
+			  .args = json_copy(json_array_get(asked, 1)),
+			  .out = json_object() };
+	method *run = find_method(using, c.name);
+
+	if (!run)
+		call_fail(&c, "unknownMethod", "there is no method %s for what is used", c.name);
+	else if (!references_resolve(c.args, r->answers, &c.error))
+		call_fail(&c, c.error, "a reference to another answer leads nowhere");
+	else if (is_own_account(&c))
+		run(&c);
+	if (c.error) {
+		json_decref(c.out);
+		c.out = json_pack("{s:s, s:o}", "type", c.error, "description", json_of_text(view_str(c.text)));
+	} else if (strcmp(c.name, "Core/echo") != 0) {
+		(void)json_object_set_new(c.out, "accountId", json_string(r->account));
+	}
+	(void)json_array_append_new(r->answers, json_pack("[s, o, s]", c.error ? "error" : c.name, c.out, c.id));
+	json_decref(c.args);
+	if (c.next_set) {
+		json_t *next = json_pack("[s, o, s]", "Email/set", c.next_set, c.id), *mail = json_pack("[s]", MAIL);
+
+		run_call(r, mail, next);
+		json_decref(next);
+		json_decref(mail);
+	}
+}
+
+static json_t *problem(const char *type, const char *text, unsigned *status)
+{
+	*status = 400;
+	return json_pack("{s:s+, s:i, s:s}", "type", PROBLEM, type, "status", 400, "detail", text);
+}
+
+static bool is_known_capability(const json_t *one)
+{
+	for (size_t i = 0; i < CAPABILITIES; i++)
+		if (view_equal(text_of_json(one), view_str(capabilities[i].name)))
+			return true;
+	return view_equal(text_of_json(one), VIEW(CORE));
+}
+
+static bool is_call(const json_t *one)
+{
+	return json_array_size(one) == 3 && json_is_string(json_array_get(one, 0)) &&
+	       json_is_object(json_array_get(one, 1)) && json_is_string(json_array_get(one, 2));
+}
+
+/* NULL: it is well-formed. */
+static json_t *find_problem(const json_t *request, unsigned *status)
+{
+	const json_t *using = json_object_get(request, "using"), *calls = json_object_get(request, "methodCalls"), *one;
+	size_t i;
+
+	if (!json_is_array(using) || !json_is_array(calls))
+		return problem("notRequest", "a request has \"using\" and \"methodCalls\"", status);
+	json_array_foreach(using, i, one) if (!is_known_capability(one)) return problem(
+		"unknownCapability", "this server does not know a capability that is used", status);
+	json_array_foreach(calls, i, one) if (!is_call(one)) return problem("notRequest",
+									    "a call is [name, arguments, id]", status);
+	return json_array_size(calls) > CALLS_MAX ? problem("limit", "maxCallsInRequest", status) : NULL;
+}
+
+json_t *jmap_answer(struct jmap_host *h, const json_t *request, unsigned *status)
+{
+	struct request r = { .host = h };
+	json_t *answer = find_problem(request, status), *one, *created = json_object_get(request, "createdIds");
+	size_t i;
+
+	if (answer)
+		return answer;
+	*status = 200;
+	jmap_account_id(h->user, r.account);
+	r.answers = json_array();
+	r.created = json_is_object(created) ? json_copy(created) : json_object();
+	json_array_foreach(json_object_get(request, "methodCalls"), i, one)
+		run_call(&r, json_object_get(request, "using"), one);
+	answer = json_pack("{s:o, s:s}", "methodResponses", r.answers, "sessionState", JMAP_SESSION_STATE);
+	if (created)
+		(void)json_object_set(answer, "createdIds", r.created);
+	json_decref(r.created);
+	return answer;
+}
+
+/* What a client is told first. ------------------------------------------------------------------------------------- */
+
+static json_t *describe_core(void)
+{
+	return json_pack("{s:i, s:i, s:i, s:i, s:i, s:i, s:i, s:[]}", "maxSizeUpload", (int)UPLOAD_MAX,
+			 "maxConcurrentUpload", 4, "maxSizeRequest", (int)JMAP_REQUEST_MAX, "maxConcurrentRequests",
+			 (int)JMAP_REQUESTS_MAX, "maxCallsInRequest", (int)CALLS_MAX, "maxObjectsInGet",
+			 (int)OBJECTS_MAX, "maxObjectsInSet", (int)OBJECTS_MAX, "collationAlgorithms");
+}
+
+json_t *jmap_session(struct view user, struct view base)
+{
+	json_t *known = json_pack("{s:o}", CORE, describe_core()), *own = json_object(), *primary = json_object(),
+	       *name = json_of_text(user);
+	char account[JMAP_ACCOUNT_LEN + 1];
+
+	jmap_account_id(user, account);
+	for (size_t i = 0; i < CAPABILITIES; i++) {
+		(void)json_object_set_new(known, capabilities[i].name, json_object());
+		(void)json_object_set_new(own, capabilities[i].name, capabilities[i].describe());
+		(void)json_object_set_new(primary, capabilities[i].name, json_string(account));
+	}
+	return json_pack(
+		"{s:o, s:{s:{s:O, s:b, s:b, s:o}}, s:o, s:o, s:o, s:o, s:o, s:o, s:s}", "capabilities", known,
+		"accounts", account, "name", name, "isPersonal", 1, "isReadOnly", 0, "accountCapabilities", own,
+		"primaryAccounts", primary, "username", name, "apiUrl", json_sprintf("%.*s/jmap/api", VIEW_FMT(base)),
+		"downloadUrl",
+		json_sprintf("%.*s/jmap/download/{accountId}/{blobId}/{name}?accept={type}", VIEW_FMT(base)),
+		"uploadUrl", json_sprintf("%.*s/jmap/upload/{accountId}/", VIEW_FMT(base)), "eventSourceUrl",
+		json_sprintf("%.*s/jmap/events?types={types}&closeafter={closeafter}&ping={ping}", VIEW_FMT(base)),
+		"state", JMAP_SESSION_STATE);
+}

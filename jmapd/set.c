@@ -1,0 +1,170 @@
+/* jmapd/set.c - what set is for all kinds of objects (RFC 8620 5.3). */
+#include "jmapd/method.h"
+
+#include "base/banned.h"
+
+json_t *set_error(const char *type, const char *text)
+{
+	return json_pack("{s:s, s:o}", "type", type, "description", json_of_text(view_str(text)));
+}
+
+json_t *invalid_property(const char *property, const char *text)
+{
+	json_t *error = set_error("invalidProperties", text);
+
+	(void)json_object_set_new(error, "properties", json_pack("[s]", property));
+	return error;
+}
+
+void add_invalid(json_t **error, const char *property, const char *text)
+{
+	if (*error)
+		(void)json_array_append_new(json_object_get(*error, "properties"), json_string(property));
+	else
+		*error = invalid_property(property, text);
+}
+
+json_t *call_change(struct call *c, struct op *op)
+{
+	struct failure why;
+	enum fail f = c->host->change(c->host, op, &why);
+
+	if (f == FAIL_NONE)
+		f = c->host->mails(c->host, &c->mails, &why);
+	switch (f) {
+	case FAIL_NONE:
+		return NULL;
+	case FAIL_NOTFOUND:
+		return set_error("notFound", why.text);
+	case FAIL_FULL:
+		return set_error("overQuota", why.text);
+	case FAIL_EXISTS:
+	case FAIL_REFUSED:
+		return set_error("invalidProperties", why.text);
+	default:
+		return set_error("serverUnavailable", why.text);
+	}
+}
+
+static json_t *state_of(struct call *c, const struct setting *s)
+{
+	return s->state ? s->state(c) : id_of_state(c->mails);
+}
+
+/* False: the call has failed. */
+static bool begin(struct call *c, const struct setting *s)
+{
+	const struct view expected = text_of_json(call_arg(c, "ifInState", JSON_STRING));
+	json_t *state;
+
+	if (c->error || !call_mails(c))
+		return false;
+	state = state_of(c, s);
+	if (state && expected.at && !view_equal(expected, text_of_json(state)))
+		call_fail(c, "stateMismatch", "the mail has changed since");
+	(void)json_object_set_new(c->out, "oldState", state);
+	return !c->error;
+}
+
+/* Each under the name that the client gave it. */
+static void create_all(struct call *c, const struct setting *s, const json_t *all)
+{
+	json_t *created = json_object(), *refused = json_object(), *one;
+	const char *key;
+
+	json_object_foreach((json_t *)all, key, one)
+	{
+		json_t *made = NULL, *error = s->create(c, one, &made);
+
+		if (error) {
+			(void)json_object_set_new(refused, key, error);
+			continue;
+		}
+		(void)json_object_set(c->request->created, key, json_object_get(made, "id"));
+		(void)json_object_set_new(created, key, made);
+	}
+	(void)json_object_set_new(c->out, "created", created);
+	(void)json_object_set_new(c->out, "notCreated", refused);
+}
+
+static void update_all(struct call *c, const struct setting *s, const json_t *all)
+{
+	json_t *updated = json_object(), *refused = json_object(), *one;
+	const char *key;
+
+	if (s->update_many)
+		s->update_many(c, all, refused);
+	json_object_foreach((json_t *)all, key, one)
+	{
+		json_t *error = s->update ? s->update(c, call_id(c, view_str(key)), one) : NULL;
+
+		if (error)
+			(void)json_object_set_new(refused, key, error);
+		if (!json_object_get(refused, key))
+			(void)json_object_set_new(updated, key, json_null());
+	}
+	(void)json_object_set_new(c->out, "updated", updated);
+	(void)json_object_set_new(c->out, "notUpdated", refused);
+}
+
+static void destroy_all(struct call *c, const struct setting *s, const json_t *all)
+{
+	json_t *destroyed = json_array(), *refused = json_object();
+	const json_t *one;
+	size_t i;
+
+	if (s->destroy_many)
+		s->destroy_many(c, all, refused);
+	json_array_foreach(all, i, one)
+	{
+		json_t *error = s->destroy ? s->destroy(c, call_id(c, text_of_json(one))) : NULL;
+
+		if (error)
+			(void)json_object_set_new(refused, json_string_value(one), error);
+		if (!json_object_get(refused, json_string_value(one)))
+			(void)json_array_append(destroyed, (json_t *)one);
+	}
+	(void)json_object_set_new(c->out, "destroyed", destroyed);
+	(void)json_object_set_new(c->out, "notDestroyed", refused);
+}
+
+static bool are_strings(const json_t *all)
+{
+	const json_t *one;
+	size_t i;
+
+	json_array_foreach(all, i, one) if (!json_is_string(one)) return false;
+	return true;
+}
+
+static bool are_objects(const json_t *all)
+{
+	const char *key;
+	json_t *one;
+
+	json_object_foreach((json_t *)all, key, one)
+	{
+		if (!json_is_object(one))
+			return false;
+	}
+	return true;
+}
+
+void call_set(struct call *c, const struct setting *s)
+{
+	const json_t *create = call_arg(c, "create", JSON_OBJECT), *update = call_arg(c, "update", JSON_OBJECT),
+		     *destroy = call_arg(c, "destroy", JSON_ARRAY);
+
+	if (json_object_size(create) + json_object_size(update) + json_array_size(destroy) > OBJECTS_MAX)
+		call_fail(c, "requestTooLarge", "%u objects are the most", OBJECTS_MAX);
+	if (!are_strings(destroy) || !are_objects(create) || !are_objects(update))
+		call_fail(c, "invalidArguments", "an id is a string, and what it stands for an object");
+	if (c->error || !begin(c, s))
+		return;
+	create_all(c, s, create);
+	if (s->update || s->update_many)
+		update_all(c, s, update);
+	if (s->destroy || s->destroy_many)
+		destroy_all(c, s, destroy);
+	(void)json_object_set_new(c->out, "newState", state_of(c, s));
+}

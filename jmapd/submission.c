@@ -1,0 +1,405 @@
+/* jmapd/submission.c - EmailSubmission/get, /changes and /query (RFC 8621 7): what became of mail that was sent.
+ *
+ * A message stays in the queue for a day after it is over; so does its object here. */
+#include "jmapd/submission.h"
+
+#include <stdlib.h>
+
+#include "mailbox/table.h"
+#include "queue/answer.h"
+#include "queue/entry.h"
+#include "queue/route.h"
+
+#include "base/banned.h"
+
+/* One message. ----------------------------------------------------------------------------------------------------- */
+
+static const char *undo_status(const struct queue_entry *e)
+{
+	unsigned open = 0, dropped = 0;
+
+	for (unsigned i = 0; i < e->n; i++) {
+		open += e->to[i].state == QUEUE_WAITS || e->to[i].state == QUEUE_HELD;
+		dropped += e->to[i].state == QUEUE_DROPPED;
+	}
+	if (dropped == e->n)
+		return "canceled";
+	return open > 0 && open + dropped == e->n ? "pending" : "final";
+}
+
+/* Is the mailbox one of ours? */
+static bool is_inside(const struct queue_recipient *r)
+{
+	return r->route.len == 0 || view_equal(r->route, ROUTE_INSIDE);
+}
+
+static const char *delivered(const struct queue_recipient *r)
+{
+	switch (r->state) {
+	case QUEUE_WAITS:
+	case QUEUE_HELD:
+	case QUEUE_DOT:
+		return "queued";
+	case QUEUE_SENT:
+		return is_inside(r) ? "yes" : "unknown";
+	case QUEUE_FAILED:
+	case QUEUE_DROPPED:
+		break;
+	}
+	return "no";
+}
+
+/* What no server has said gets a code, as clients look for one. */
+static json_t *smtp_reply(const struct queue_recipient *r)
+{
+	static const char *const codes[QUEUE_STATES] = { [QUEUE_WAITS] = "250 2.0.0 it waits",
+							 [QUEUE_HELD] = "250 2.0.0 it is held",
+							 [QUEUE_DROPPED] = "554 5.0.0 its sender has taken it back",
+							 [QUEUE_DOT] = "250 2.0.0 it is being sent",
+							 [QUEUE_FAILED] = "554 5.0.0 it has failed",
+							 [QUEUE_SENT] = "250 2.0.0 it was sent" };
+	struct answer a;
+
+	answer_read(r->answer, &a);
+	if (r->answer.len == 0 || r->state == QUEUE_DROPPED)
+		return json_string(codes[r->state]);
+	if (a.code)
+		return json_of_text(r->answer);
+	return json_sprintf("%.3s %.*s", codes[r->state], VIEW_FMT(r->answer));
+}
+
+static json_t *describe_recipients(const struct queue_entry *e, json_t *status)
+{
+	json_t *all = json_array();
+
+	for (unsigned i = 0; i < e->n; i++) {
+		const struct queue_recipient *r = &e->to[i];
+		json_t *address = json_of_text(r->address);
+
+		(void)json_object_set_new(status, json_string_value(address),
+					  json_pack("{s:o, s:s, s:s}", "smtpReply", smtp_reply(r), "delivered",
+						    delivered(r), "displayed", "unknown"));
+		(void)json_array_append_new(all, json_pack("{s:o, s:n}", "email", address, "parameters"));
+	}
+	return all;
+}
+
+/* Of those that the client gave, this one still matters. */
+static json_t *parameters_of(const struct queue_entry *e)
+{
+	return e->release ? json_pack("{s:o}", "HOLDUNTIL", json_of_time(e->release)) : json_null();
+}
+
+static json_t *describe(const struct queue_entry *e)
+{
+	struct view thread = e->jmap, identity = view_cut(&thread, ' ');
+	json_t *status = json_object(), *to = describe_recipients(e, status);
+
+	return json_pack("{s:o, s:o, s:o, s:o, s:{s:{s:o, s:o}, s:o}, s:o, s:s, s:o, s:[], s:[]}", "id",
+			 json_of_text(e->id), "identityId", json_of_text(identity), "emailId", id_of_email(&e->draft),
+			 "threadId", json_of_text(thread), "envelope", "mailFrom", "email", json_of_text(e->from),
+			 "parameters", parameters_of(e), "rcptTo", to, "sendAt", json_of_time(queue_since(e)),
+			 "undoStatus", undo_status(e), "deliveryStatus", status, "dsnBlobIds", "mdnBlobIds");
+}
+
+/* What other mail programs have sent is none of these: it has neither Email nor Identity. */
+static json_t *read_entry(const struct record *r)
+{
+	struct queue_entry e;
+	struct arena arena;
+	json_t *one = NULL;
+
+	arena_init(&arena);
+	if (queue_entry_read(r, &arena, &e) && e.jmap.len > 0)
+		one = describe(&e);
+	arena_finish(&arena);
+	return one;
+}
+
+/* All of a home. --------------------------------------------------------------------------------------------------- */
+
+static bool read_all(struct call *c, const struct home *h, void (*each)(json_t *to, const struct record *r), json_t *to)
+{
+	enum fail f = FAIL_NONE;
+	struct failure why;
+
+	for (unsigned i = 0; i < QUEUE_TABLES && f == FAIL_NONE; i++) {
+		const struct queue_table table = queue_table_at(i);
+		struct table_records records = { 0 };
+
+		f = home_read_table(h, c->host->source, view_str(table.s), &records, &why);
+		for (size_t k = 0; f == FAIL_NONE && k < records.n; k++)
+			each(to, records.at[k]);
+		table_records_finish(&records);
+	}
+	if (f != FAIL_NONE)
+		call_fail_with(c, f, &why);
+	return f == FAIL_NONE;
+}
+
+static void add_object(json_t *list, const struct record *r)
+{
+	json_t *one = read_entry(r);
+
+	if (one)
+		(void)json_array_append_new(list, one);
+}
+
+json_t *submission_find(struct call *c, struct view id)
+{
+	const struct queue_table table = queue_table_of(id);
+	struct record *r = NULL;
+	json_t *one = NULL;
+	struct failure why;
+	enum fail f;
+
+	if (id.len != QUEUE_ID_LEN)
+		return NULL;
+	f = home_read_record(c->mails->home, c->host->source, view_str(table.s), id, &r, &why);
+	if (f == FAIL_NONE)
+		one = read_entry(r);
+	else if (f != FAIL_NOTFOUND)
+		call_fail_with(c, f, &why);
+	record_unref(&r);
+	return one;
+}
+
+/* EmailSubmission/get. --------------------------------------------------------------------------------------------- */
+
+static json_t *wanted(struct call *c, json_t *one)
+{
+	const json_t *properties = json_object_get(c->args, "properties");
+	const char *name;
+	json_t *value;
+	void *next;
+
+	if (!one || !json_is_array(properties))
+		return one;
+	json_object_foreach_safe(one, next, name, value)
+	{
+		if (strcmp(name, "id") != 0 && !is_wanted(properties, name))
+			(void)json_object_del(one, name);
+	}
+	return one;
+}
+
+static json_t *put_one(struct call *c, struct view id, void *ctx)
+{
+	(void)ctx;
+	return wanted(c, submission_find(c, id));
+}
+
+static void put_all(struct call *c, json_t *list, void *ctx)
+{
+	json_t *one;
+	size_t i;
+
+	(void)ctx;
+	if (!read_all(c, c->mails->home, add_object, list))
+		return;
+	json_array_foreach(list, i, one)
+	{
+		(void)wanted(c, one);
+	}
+}
+
+void submission_get(struct call *c)
+{
+	call_get(c, &(struct getting){ .put = put_one, .all = put_all });
+}
+
+/* EmailSubmission/changes. ----------------------------------------------------------------------------------------- */
+
+/* {id: what the record is} */
+static void add_sum(json_t *sums, const struct record *r)
+{
+	const struct oid_hex sum = oid_hex(&r->blob);
+
+	if (record_value(r, "jmap").len > 0)
+		(void)json_object_setn_new(sums, (const char *)r->name.at, r->name.len, json_string(sum.s));
+}
+
+void submission_changes(struct call *c)
+{
+	json_t *created = json_array(), *updated = json_array(), *destroyed = json_array(), *before = json_object(),
+	       *now = json_object(), *sum;
+	struct home *was = call_since(c);
+	const char *id;
+
+	if (was && read_all(c, was, add_sum, before) && read_all(c, c->mails->home, add_sum, now)) {
+		json_object_foreach(now, id, sum)
+		{
+			const json_t *old = json_object_get(before, id);
+
+			if (!json_equal(old, sum))
+				(void)json_array_append_new(old ? updated : created, json_string(id));
+		}
+		json_object_foreach(before, id, sum)
+		{
+			if (!json_object_get(now, id))
+				(void)json_array_append_new(destroyed, json_string(id));
+		}
+	}
+	json_decref(before);
+	json_decref(now);
+	home_unref(&was);
+	call_changes(c, created, updated, destroyed);
+}
+
+/* EmailSubmission/query. ------------------------------------------------------------------------------------------- */
+
+static bool is_among(const json_t *ids, const json_t *id)
+{
+	const json_t *one;
+	size_t i;
+
+	json_array_foreach(ids, i, one)
+	{
+		if (json_equal(one, id))
+			return true;
+	}
+	return false;
+}
+
+/* Is it earlier than that? */
+static bool is_before(const json_t *one, const json_t *limit)
+{
+	int64_t at = 0, end = 0;
+
+	return time_of_json(json_object_get(one, "sendAt"), &at) && time_of_json(limit, &end) && at < end;
+}
+
+static bool fits_condition(struct call *c, const json_t *filter, const json_t *one)
+{
+	static const char *const lists[][2] = { { "identityIds", "identityId" },
+						{ "emailIds", "emailId" },
+						{ "threadIds", "threadId" } };
+	const char *name;
+	json_t *value;
+	bool fits = true;
+
+	json_object_foreach((json_t *)filter, name, value)
+	{
+		bool known = true;
+
+		if (strcmp(name, "undoStatus") == 0)
+			fits &= json_equal(value, json_object_get(one, name));
+		else if (strcmp(name, "before") == 0)
+			fits &= is_before(one, value);
+		else if (strcmp(name, "after") == 0)
+			fits &= !is_before(one, value);
+		else
+			known = false;
+		for (size_t i = 0; i < 3; i++) {
+			if (strcmp(name, lists[i][0]) != 0)
+				continue;
+			known = true;
+			fits &= is_among(value, json_object_get(one, lists[i][1]));
+		}
+		if (!known)
+			call_fail(c, "unsupportedFilter", "EmailSubmissions cannot be found by %s", name);
+	}
+	return fits;
+}
+
+/* RFC 8620 5.5: an operator has conditions below it. */
+static bool fits(struct call *c, const json_t *filter, const json_t *one)
+{
+	const struct view operator= text_of_json(json_object_get(filter, "operator"));
+	const json_t *below;
+	bool all = true, any = false;
+	size_t i;
+
+	if (!operator.at)
+		return fits_condition(c, filter, one);
+	json_array_foreach(json_object_get(filter, "conditions"), i, below)
+	{
+		const bool is_fitting = fits(c, below, one);
+
+		all &= is_fitting;
+		any |= is_fitting;
+	}
+	return view_equal(operator, VIEW("AND")) ? all : view_equal(operator, VIEW("OR")) ? any : !any;
+}
+
+static int by_sort(const void *a, const void *b, void *sort)
+{
+	const json_t *comparator;
+	size_t i;
+
+	json_array_foreach((json_t *)sort, i, comparator)
+	{
+		const char *name = json_string_value(json_object_get(comparator, "property"));
+		const json_t *x = json_object_get(*(json_t *const *)a, name),
+			     *y = json_object_get(*(json_t *const *)b, name);
+		const int order = view_compare(text_of_json(x), text_of_json(y));
+
+		if (order)
+			return json_is_false(json_object_get(comparator, "isAscending")) ? -order : order;
+	}
+	return 0;
+}
+
+/* `sentAt` is what the RFC calls the property there. */
+static json_t *read_sort(struct call *c)
+{
+	json_t *sort = json_array(), *one;
+	size_t i;
+
+	json_array_foreach(call_arg(c, "sort", JSON_ARRAY), i, one)
+	{
+		const struct view name = text_of_json(json_object_get(one, "property"));
+		json_t *comparator = json_is_object(one) ? json_copy(one) : json_object();
+
+		if (view_equal(name, VIEW("sentAt")))
+			(void)json_object_set_new(comparator, "property", json_string("sendAt"));
+		else if (!view_equal(name, VIEW("sendAt")) && !view_equal(name, VIEW("emailId")) &&
+			 !view_equal(name, VIEW("threadId")))
+			call_fail(c, "unsupportedSort", "EmailSubmissions are sorted by emailId, threadId or sentAt");
+		(void)json_array_append_new(sort, comparator);
+	}
+	return sort;
+}
+
+void submission_query(struct call *c)
+{
+	const json_t *filter = call_arg(c, "filter", JSON_OBJECT);
+	json_t *sort = read_sort(c), *all = json_array(), *ids = json_array(), **found, *one;
+	size_t n = 0, i;
+
+	if (!c->error && call_mails(c))
+		(void)read_all(c, c->mails->home, add_object, all);
+	found = mem_array(json_array_size(all) + 1, sizeof(*found));
+	json_array_foreach(all, i, one)
+	{
+		if (!filter || fits(c, filter, one))
+			found[n++] = one;
+	}
+	qsort_r(found, n, sizeof(*found), by_sort, sort);
+	for (i = 0; i < n; i++)
+		(void)json_array_append(ids, json_object_get(found[i], "id"));
+	mem_free(found);
+	json_decref(sort);
+	json_decref(all);
+	if (c->mails)
+		call_query(c, ids);
+	else
+		json_decref(ids);
+}
+
+/* Nothing is kept of older queries: a client asks again, unless nothing at all has changed. */
+void submission_query_changes(struct call *c)
+{
+	const json_t *since = call_arg(c, "sinceQueryState", JSON_STRING);
+	json_t *state;
+
+	if (c->error || !call_mails(c))
+		return;
+	state = id_of_state(c->mails);
+	if (!json_equal(since, state))
+		call_fail(c, "cannotCalculateChanges", "ask EmailSubmission/query again");
+	(void)json_object_set_new(c->out, "oldQueryState", json_incref(state));
+	(void)json_object_set_new(c->out, "newQueryState", state);
+	(void)json_object_set_new(c->out, "removed", json_array());
+	(void)json_object_set_new(c->out, "added", json_array());
+}

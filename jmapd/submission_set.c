@@ -1,0 +1,500 @@
+/* jmapd/submission_set.c - EmailSubmission/set (RFC 8621 7.5): sends mail, and takes it back.
+ *
+ * The message is handed in as a mail program does by SMTP (jmapd.h, struct jmap_letter), so what that refuses is
+ * refused here.  A client that has not heard the answer may ask again: one Email is sent once to each recipient within
+ * a day. */
+#include "jmapd/email.h"
+#include "jmapd/identity.h"
+#include "jmapd/submission.h"
+#include "mailbox/table.h"
+#include "mime/address.h"
+#include "mime/field.h"
+#include "queue/entry.h"
+
+#include "base/banned.h"
+
+#define ADDRESSES_MAX SMTP_RECIPIENTS_MAX
+
+/* The envelope. ---------------------------------------------------------------------------------------------------- */
+
+/* "local@domain", with quotes where they are needed. */
+static void add_address(void *all, struct view mailbox, struct view host)
+{
+	static const struct view special = VIEW(" \t\"(),:;<>@[\\]");
+	bool is_plain = mailbox.len > 0;
+	struct buf b;
+
+	for (size_t i = 0; i < mailbox.len; i++)
+		is_plain &= !is_one_of(mailbox.at[i], special);
+	buf_init(&b, SIZE_MAX);
+	for (size_t i = 0; i < mailbox.len; i++) {
+		if (i == 0 && !is_plain)
+			buf_putc(&b, '"');
+		if (mailbox.at[i] == '"' || mailbox.at[i] == '\\')
+			buf_putc(&b, '\\');
+		buf_putc(&b, mailbox.at[i]);
+	}
+	buf_puts(&b, is_plain ? "@" : "\"@");
+	buf_put(&b, host);
+	(void)json_array_append_new(all, json_pack("{s:o}", "email", json_of_text(buf_view(&b))));
+	buf_finish(&b);
+}
+
+/* [{email}] of all fields with that name. */
+static void add_field(struct view message, struct view name, json_t *all)
+{
+	struct field f;
+	size_t at = 0;
+
+	while (field_next(message, &at, &f))
+		if (view_equal_nocase(f.name, name))
+			address_each(f.value, ADDRESSES_MAX, add_address, all);
+}
+
+/* As the header says, if the client does not. */
+static json_t *envelope_of(struct view message)
+{
+	json_t *from = json_array(), *to = json_array(), *envelope;
+
+	add_field(message, VIEW("Sender"), from);
+	add_field(message, VIEW("From"), from);
+	add_field(message, VIEW("To"), to);
+	add_field(message, VIEW("Cc"), to);
+	add_field(message, VIEW("Bcc"), to);
+	envelope = json_pack("{s:O?, s:o}", "mailFrom", json_array_get(from, 0), "rcptTo", to);
+	json_decref(from);
+	return envelope;
+}
+
+/* Characters that would end a word there (RFC 3461 4). */
+static void put_xtext(struct view text, struct buf *out)
+{
+	for (size_t i = 0; i < text.len; i++) {
+		const uint8_t c = text.at[i];
+
+		if (c <= ' ' || c == '+' || c == '=' || c == 0x7f)
+			buf_printf(out, "+%02X", c);
+		else
+			buf_putc(out, c);
+	}
+}
+
+static bool is_plain_word(const char *word)
+{
+	for (; *word; word++)
+		if (!ascii_is_digit((uint8_t)*word) && *word != '-' &&
+		    (ascii_lower((uint8_t)*word) < 'a' || ascii_lower((uint8_t)*word) > 'z'))
+			return false;
+	return true;
+}
+
+/* " HOLDFOR=3600".  What the node says itself is left out.  False: there can be no such parameter. */
+static bool put_parameters(const json_t *parameters, struct buf *out)
+{
+	static const char *const own[] = { "SIZE", "BODY", "SMTPUTF8", "AUTH" };
+	const char *name;
+	json_t *value;
+
+	json_object_foreach((json_t *)parameters, name, value)
+	{
+		bool is_own = false;
+
+		if (!is_plain_word(name) || !(json_is_null(value) || json_is_string(value)))
+			return false;
+		for (size_t i = 0; i < sizeof(own) / sizeof(own[0]); i++)
+			is_own |= view_equal_nocase(view_str(name), view_str(own[i]));
+		if (is_own)
+			continue;
+		buf_printf(out, " %s%s", name, json_is_string(value) ? "=" : "");
+		if (view_equal_nocase(view_str(name), VIEW("HOLDUNTIL")))
+			buf_put(out, text_of_json(value)); /* it may have a '+', and is no xtext */
+		else
+			put_xtext(text_of_json(value), out);
+	}
+	return true;
+}
+
+/* Is it one word, or one that is quoted?  What else is wrong with it, the session finds. */
+static bool is_one_word(struct view address)
+{
+	const bool is_quoted = view_starts(address, VIEW("\""));
+
+	for (struct view rest = address; rest.len > 0; rest = view_from(rest, 1))
+		if (rest.at[0] < ' ' || rest.at[0] == 0x7f || (!is_quoted && is_one_of(rest.at[0], VIEW(" <>"))))
+			return false;
+	return true;
+}
+
+/* "<ada@example.org> HOLDFOR=3600"; no octets: this is no address. */
+static struct view write_path(const json_t *address, const char *more, struct arena *arena)
+{
+	const struct view email = text_of_json(json_object_get(address, "email"));
+	struct view path = VIEW_NONE;
+	struct buf b;
+
+	buf_init(&b, SIZE_MAX);
+	buf_printf(&b, "<%.*s>%s", VIEW_FMT(email), more);
+	if (email.at && is_one_word(email) && put_parameters(json_object_get(address, "parameters"), &b))
+		path = arena_copy(arena, buf_view(&b));
+	buf_finish(&b);
+	return path;
+}
+
+/* Refusals. -------------------------------------------------------------------------------------------------------- */
+
+static json_t *error_about(const char *type, const char *text, const char *property)
+{
+	json_t *error = set_error(type, text);
+
+	(void)json_object_set_new(error, "properties", json_pack("[s]", property));
+	return error;
+}
+
+/* Those whom the session has refused, or whom it was not even asked about. */
+static json_t *refuse_recipients(const struct jmap_letter *l, const json_t *to)
+{
+	json_t *error = set_error("invalidRecipients", l->reply), *those = json_array();
+
+	for (size_t i = 0; i < l->n; i++)
+		if (l->to[i].is_refused)
+			(void)json_array_append(those, json_object_get(json_array_get(to, i), "email"));
+	(void)json_object_set_new(error, "invalidRecipients", those);
+	return error;
+}
+
+static json_t *refuse(const struct jmap_letter *l, const json_t *to)
+{
+	const struct view reply = view_str(l->reply);
+
+	if (view_starts(reply, VIEW("452 4.5.3"))) {
+		json_t *error = set_error("tooManyRecipients", l->reply);
+
+		(void)json_object_set_new(error, "maxRecipients", json_integer((json_int_t)l->recipients_max));
+		return error;
+	}
+	if (view_starts(reply, VIEW("552 5.3.4"))) {
+		json_t *error = set_error("tooLarge", l->reply);
+
+		(void)json_object_set_new(error, "maxSize", json_integer((json_int_t)l->size_max));
+		return error;
+	}
+	if (!view_starts(reply, VIEW("5")))
+		return set_error("serverUnavailable", reply.len > 0 ? l->reply : "try again in a moment");
+	switch (l->stage) {
+	case JMAP_LETTER_FROM:
+		return view_starts(reply, VIEW("553")) ? set_error("forbiddenMailFrom", l->reply)
+						       : error_about("invalidProperties", l->reply, "envelope");
+	case JMAP_LETTER_TO:
+		return refuse_recipients(l, to);
+	case JMAP_LETTER_MESSAGE:
+	case JMAP_LETTER_TAKEN:
+		break;
+	}
+	return set_error(view_starts(reply, VIEW("553"))       ? "forbiddenFrom"
+			 : view_starts(reply, VIEW("554 5.6")) ? "invalidEmail"
+							       : "forbiddenToSend",
+			 l->reply);
+}
+
+/* Sending. --------------------------------------------------------------------------------------------------------- */
+
+/* Appends the message with CRLF at the end of each line, as SMTP needs it. */
+static void put_lines(struct view message, struct buf *out)
+{
+	size_t from = 0;
+
+	for (size_t i = 0; i < message.len; i++) {
+		const uint8_t c = message.at[i];
+		const bool is_whole = c == '\r' && i + 1 < message.len && message.at[i + 1] == '\n';
+
+		if (is_whole) {
+			i++;
+		} else if (c == '\r' || c == '\n') {
+			buf_put(out, view_sub(message, from, i - from));
+			buf_puts(out, "\r\n");
+			from = i + 1;
+		}
+	}
+	buf_put(out, view_from(message, from));
+}
+
+static bool is_ascii(const json_t *envelope)
+{
+	const json_t *one;
+	size_t i;
+
+	json_array_foreach(json_object_get(envelope, "rcptTo"), i, one)
+	{
+		if (!view_is_ascii(text_of_json(json_object_get(one, "email"))))
+			return false;
+	}
+	return view_is_ascii(text_of_json(json_object_get(json_object_get(envelope, "mailFrom"), "email")));
+}
+
+static json_t *send_to(struct call *c, const json_t *envelope, struct jmap_letter *l, struct arena *arena)
+{
+	const json_t *to = json_object_get(envelope, "rcptTo"), *one;
+	char more[64];
+	size_t i;
+
+	if (json_array_size(to) == 0)
+		return set_error("noRecipients", "nobody is to get it");
+	(void)snprintf(more, sizeof(more), " SIZE=%zu%s", l->message.len, is_ascii(envelope) ? "" : " SMTPUTF8");
+	l->from = write_path(json_object_get(envelope, "mailFrom"), more, arena);
+	if (l->from.len == 0)
+		return error_about("invalidProperties", "mailFrom is no address with its parameters", "envelope");
+	l->to = arena_alloc(arena, json_array_size(to) * sizeof(l->to[0]));
+	l->n = json_array_size(to);
+	json_array_foreach(to, i, one)
+	{
+		l->to[i].path = write_path(one, "", arena);
+		l->to[i].is_refused = l->to[i].path.len == 0;
+		if (l->to[i].is_refused)
+			(void)snprintf(l->reply, sizeof(l->reply), "501 5.1.3 not an address");
+	}
+	if (l->reply[0])
+		return refuse_recipients(l, to);
+	c->host->send(c->host, l);
+	return l->stage == JMAP_LETTER_TAKEN ? NULL : refuse(l, to);
+}
+
+/* Sends the Email; *out: what the client is told. */
+static json_t *send_email(struct call *c, const json_t *asked, const struct oid *blob, struct view jmap, json_t **out)
+{
+	const json_t *given = json_object_get(asked, "envelope");
+	struct jmap_letter letter = { .draft = *blob, .jmap = jmap };
+	json_t *envelope = NULL, *error = NULL;
+	struct buf octets, lines;
+	struct arena arena;
+
+	buf_init(&octets, MESSAGE_LEN_MAX);
+	buf_init(&lines, SIZE_MAX);
+	arena_init(&arena);
+	if (!email_read(c, blob, &octets)) {
+		c->error = NULL; /* it is about this Email alone */
+		error = set_error("serverUnavailable", c->text);
+	} else {
+		put_lines(buf_view(&octets), &lines);
+		letter.message = buf_view(&lines);
+		envelope = json_is_object(given) ? json_incref((json_t *)given) : envelope_of(letter.message);
+		error = send_to(c, envelope, &letter, &arena);
+	}
+	if (!error && call_mails(c))
+		*out = submission_find(c, view_str(letter.id));
+	if (!error && !*out) /* it was sent before, by another program */
+		*out = json_pack("{s:s}", "id", letter.id);
+	json_decref(envelope);
+	arena_finish(&arena);
+	buf_finish(&lines);
+	buf_finish(&octets);
+	return error;
+}
+
+static bool has_identity(struct call *c, const json_t *id)
+{
+	json_t *all = identities_of(c), *one;
+	bool found = false;
+	size_t i;
+
+	json_array_foreach(all, i, one)
+	{
+		found |= json_equal(json_object_get(one, "id"), id);
+	}
+	json_decref(all);
+	return found;
+}
+
+static json_t *create(struct call *c, const json_t *asked, json_t **out)
+{
+	const json_t *identity = json_object_get(asked, "identityId");
+	const struct view email = call_id(c, text_of_json(json_object_get(asked, "emailId")));
+	struct email e;
+	struct oid blob;
+	json_t *thread, *error;
+	struct buf jmap;
+
+	if (!json_is_string(identity) || !has_identity(c, identity))
+		return error_about("invalidProperties", "there is no such Identity", "identityId");
+	if (!email_of_id(email, &blob) || !email_find(c->mails, &blob, &e))
+		return error_about("invalidProperties", "there is no such Email", "emailId");
+	thread = id_of_thread(view_of(e.copies[0].thread, THREAD_ID_LEN));
+	buf_init(&jmap, SIZE_MAX);
+	buf_printf(&jmap, "%s %s", json_string_value(identity), json_string_value(thread));
+	error = send_email(c, asked, &blob, buf_view(&jmap), out);
+	buf_finish(&jmap);
+	json_decref(thread);
+	return error;
+}
+
+/* Taking back. ----------------------------------------------------------------------------------------------------- */
+
+static const char *status_of(const json_t *one)
+{
+	const char *status = json_string_value(json_object_get(one, "undoStatus"));
+
+	return status ? status : "";
+}
+
+/* The answer says what came of it, as somebody may have been quicker. */
+static json_t *take_back(struct call *c, struct view id)
+{
+	struct failure why;
+	json_t *now;
+	bool done;
+
+	if (c->host->take_back(c->host, id, &why) != FAIL_NONE)
+		return set_error("serverUnavailable", why.text);
+	if (!call_mails(c))
+		return set_error("serverUnavailable", c->text);
+	now = submission_find(c, id);
+	done = strcmp(status_of(now), "canceled") == 0;
+	json_decref(now);
+	return done ? NULL : set_error("cannotUnsend", "it has gone out meanwhile");
+}
+
+static json_t *update(struct call *c, struct view id, const json_t *patch)
+{
+	json_t *known = submission_find(c, id), *error = NULL, *value;
+	bool takes_back = false;
+	const char *name;
+
+	if (!known)
+		return set_error("notFound", "there is no such EmailSubmission");
+	json_object_foreach((json_t *)patch, name, value)
+	{
+		if (json_equal(value, json_object_get(known, name)))
+			continue;
+		if (strcmp(name, "undoStatus") == 0 && view_equal(text_of_json(value), VIEW("canceled")))
+			takes_back = true;
+		else if (!error)
+			error = error_about("invalidProperties", "only undoStatus can change, to \"canceled\"", name);
+	}
+	if (!error && takes_back)
+		error = strcmp(status_of(known), "pending") == 0 ? take_back(c, id)
+								 : set_error("cannotUnsend", "it has gone out");
+	json_decref(known);
+	return error;
+}
+
+/* The message goes on as it would: only its object goes. */
+static json_t *destroy(struct call *c, struct view id)
+{
+	json_t *known = submission_find(c, id);
+	struct buf edits, jmap;
+	json_t *error;
+	struct op *op;
+
+	if (!known)
+		return set_error("notFound", "there is no such EmailSubmission");
+	buf_init(&edits, SIZE_MAX);
+	buf_init(&jmap, SIZE_MAX);
+	buf_printf(&jmap, "%s %s", json_string_value(json_object_get(known, "identityId")),
+		   json_string_value(json_object_get(known, "threadId")));
+	edit_put(&edits, '-', "jmap", buf_view(&jmap));
+	op = op_create(OP_RECORD);
+	op->name = arena_copy(&op->arena, id);
+	op->target = arena_copy(&op->arena, view_str(queue_table_of(id).s));
+	op->edits = arena_copy(&op->arena, buf_view(&edits));
+	error = call_change(c, op);
+	buf_finish(&edits);
+	buf_finish(&jmap);
+	json_decref(known);
+	return error;
+}
+
+/* What follows. ---------------------------------------------------------------------------------------------------- */
+
+/* {key: emailId} of those objects that are there before the changes, for each key that what follows names. */
+static void note_emails(struct call *c, const char *key, json_t *emails)
+{
+	json_t *one = key[0] == '#' ? NULL : submission_find(c, view_str(key));
+
+	if (one)
+		(void)json_object_set(emails, key, json_object_get(one, "emailId"));
+	json_decref(one);
+}
+
+static bool is_destroyed(const struct call *c, const char *key)
+{
+	const json_t *one;
+	size_t i;
+
+	json_array_foreach(json_object_get(c->out, "destroyed"), i, one)
+	{
+		if (strcmp(json_string_value(one), key) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* The id of its Email.  {NULL, 0}: nothing was done with it. */
+static struct view email_of(struct call *c, const char *key, const json_t *emails)
+{
+	const json_t *asked;
+
+	if (key[0] == '#' && json_object_get(json_object_get(c->out, "created"), key + 1)) {
+		asked = json_object_get(json_object_get(c->args, "create"), key + 1);
+		return call_id(c, text_of_json(json_object_get(asked, "emailId")));
+	}
+	if (json_object_get(json_object_get(c->out, "updated"), key) || is_destroyed(c, key))
+		return text_of_json(json_object_get(emails, key));
+	return VIEW_NONE;
+}
+
+/* The Email/set that changes the Emails of what has succeeded; NULL: there is nothing to change. */
+static json_t *write_next(struct call *c, const json_t *updates, const json_t *destroys, const json_t *emails)
+{
+	json_t *update = json_object(), *destroy = json_array(), *patch, *one;
+	const char *key;
+	size_t i;
+
+	json_object_foreach((json_t *)updates, key, patch)
+	{
+		const struct view id = email_of(c, key, emails);
+
+		if (id.at)
+			(void)json_object_setn(update, (const char *)id.at, id.len, patch);
+	}
+	json_array_foreach(destroys, i, one)
+	{
+		const struct view id = email_of(c, json_string_value(one), emails);
+
+		if (id.at)
+			(void)json_array_append_new(destroy, json_of_text(id));
+	}
+	if (json_object_size(update) + json_array_size(destroy) > 0)
+		return json_pack("{s:s, s:o, s:o}", "accountId", c->request->account, "update", update, "destroy",
+				 destroy);
+	json_decref(update);
+	json_decref(destroy);
+	return NULL;
+}
+
+void submission_set(struct call *c)
+{
+	const json_t *updates = call_arg(c, "onSuccessUpdateEmail", JSON_OBJECT),
+		     *destroys = call_arg(c, "onSuccessDestroyEmail", JSON_ARRAY), *one;
+	json_t *emails = json_object(), *patch;
+	const char *key;
+	size_t i;
+
+	json_array_foreach(destroys, i, one)
+	{
+		if (!json_is_string(one))
+			call_fail(c, "invalidArguments", "an id is a string");
+	}
+	if (!c->error && call_mails(c)) {
+		json_object_foreach((json_t *)updates, key, patch)
+		{
+			note_emails(c, key, emails);
+		}
+		json_array_foreach(destroys, i, one)
+		{
+			note_emails(c, json_string_value(one), emails);
+		}
+		call_set(c, &(struct setting){ .create = create, .update = update, .destroy = destroy });
+	}
+	if (!c->error)
+		c->next_set = write_next(c, updates, destroys, emails);
+	json_decref(emails);
+}

@@ -1,0 +1,76 @@
+/* main/conn_http.c - what a session of HTTP needs of its node: little, as its pages ask for themselves (pages.h). */
+#include "main/conn_state.h"
+
+#include "base/banned.h"
+
+static void wake(struct http_host *h)
+{
+	conn_wake((struct conn *)((uint8_t *)h - offsetof(struct conn, http_host)));
+}
+
+static void create(struct conn *c)
+{
+	struct node *n = c->worker->node;
+	const struct node_settings *settings = atomic_load(&n->settings);
+	struct view address = view_str(c->address);
+	const bool is_unix = view_equal(address, VIEW("unix"));
+	struct http_peer peer = { c->kind == LISTEN_HTTPS, c->loopback || is_unix, address, view_str(c->id) };
+
+	if (view_starts(address, VIEW("IPv6:"))) /* as mail has it */
+		peer.address = view_from(address, 5);
+	c->http_host = (struct http_host){ wake };
+	c->http = http_session_create(&settings->http, &c->http_host, &peer, n->clock);
+}
+
+static void destroy(struct conn *c)
+{
+	http_session_destroy(&c->http);
+}
+
+static enum session_want step(struct conn *c)
+{
+	if (c->out.len == 0 && http_session_owes(c->http))
+		c->heard = ev_now(c->worker->loop); /* the client has taken what there was: it is at work */
+	return http_session_step(c->http, &c->in, &c->out);
+}
+
+static size_t room(const struct conn *c)
+{
+	return http_session_room(c->http);
+}
+
+/* A client that waits for us has all the time that we take. */
+static uint32_t patience_ms(const struct conn *c)
+{
+	double silent_s = ev_now(c->worker->loop) - c->heard;
+
+	if (c->out.len > 0 || !http_session_owes(c->http) || silent_s < 0)
+		silent_s = 0;
+	return HTTP_IDLE_TIMEOUT_MS + (uint32_t)(silent_s * 1000);
+}
+
+/* What a client reads between two requests it would take for the answer to the next. */
+static void expire(struct conn *c)
+{
+	(void)c;
+}
+
+static void drain(struct conn *c)
+{
+	http_session_drain(c->http);
+}
+
+#define TURNED_AWAY(words)                                                                                             \
+	"HTTP/1.1 503 Service Unavailable\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\n" words "\n"
+
+const struct session_type session_http = {
+	.create = create,
+	.destroy = destroy,
+	.step = step,
+	.room = room,
+	.patience_ms = patience_ms,
+	.expire = expire,
+	.drain = drain,
+	.crowded = TURNED_AWAY("Too many connections."),
+	.banned = TURNED_AWAY("Your address is banned here for now."),
+};

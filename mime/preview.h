@@ -1,0 +1,10 @@
+/* mime/preview.h - the words of a message, as people see them, on one line. */
+#ifndef MIME_PREVIEW_H
+#define MIME_PREVIEW_H
+
+#include "mime/mime.h"
+
+/* Appends those of all its texts, quoted ones too; of each, what a few screens show.  `max` characters at the most. */
+void mime_words(struct view message, const struct summary *s, size_t max, struct buf *out);
+
+#endif

@@ -1,0 +1,220 @@
+#include "moving/letter.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/limits.h"
+#include "mailbox/message.h"
+#include "mime/field.h"
+#include "mime/text.h"
+#include "moving/folders.h"
+#include "moving/keywords.h"
+#include "moving/mbox_format.h"
+#include "moving/octets.h"
+
+#include "base/banned.h"
+
+#define COMPOUND_FILE VIEW("\xd0\xcf\x11\xe0") /* the first octets of what Outlook and old Office write */
+
+bool letter_is(struct view name)
+{
+	return folders_name_ends(name, VIEW(".eml")) || folders_name_ends(name, VIEW(".emlx")) ||
+	       folders_name_ends(name, VIEW(".msg"));
+}
+
+void letter_init(struct letter *l)
+{
+	*l = (struct letter){ 0 };
+	buf_init(&l->keywords, KEYWORDS_MESSAGE_MAX * (KEYWORD_LEN_MAX + 1));
+}
+
+void letter_finish(struct letter *l)
+{
+	buf_finish(&l->keywords);
+}
+
+/* The octets. ------------------------------------------------------------------------------------------------------ */
+
+/* Some Windows programs save all text in UTF-16. */
+static enum fail read_utf16(const char *path, struct buf *out, struct failure *why)
+{
+	struct buf octets, text;
+	enum fail f;
+
+	buf_init(&octets, 2 * out->max);
+	buf_init(&text, out->max);
+	f = octets_read_list(path, &octets, why);
+	if (f == FAIL_NONE) {
+		text_to_utf8(VIEW("UTF-16"), buf_view(&octets), &text);
+		line_ends_put(&(struct line_ends){ .out = out }, buf_view(&text));
+	}
+	if (f == FAIL_NONE && !(buf_fits(&text) && buf_fits(out)))
+		f = fail_with(why, FAIL_REFUSED, "%s: longer than %zu octets", path, out->max);
+	buf_finish(&text);
+	buf_finish(&octets);
+	return f;
+}
+
+/* On old Macs, a line ended with CR alone. */
+static void mend_line_ends(struct buf *b)
+{
+	struct buf mended;
+
+	if (view_find(buf_view(b), 0, '\n') < b->len || view_find(buf_view(b), 0, '\r') == b->len)
+		return;
+	buf_init(&mended, b->max);
+	for (struct view rest = buf_view(b); rest.len > 0;) {
+		buf_put(&mended, view_cut(&rest, '\r'));
+		buf_puts(&mended, "\r\n");
+	}
+	buf_finish(b);
+	*b = mended;
+}
+
+static enum fail read_octets(int fd, const char *path, struct buf *out, struct failure *why)
+{
+	uint8_t room[4];
+	ssize_t n = pread(fd, room, sizeof(room), 0);
+	struct view first = view_of(room, n > 0 ? (size_t)n : 0);
+
+	if (view_equal(first, COMPOUND_FILE))
+		return fail_with(why, FAIL_REFUSED, "%s is in Outlook's own format; save it there as .eml", path);
+	if (view_starts(first, VIEW("\xff\xfe")) || view_starts(first, VIEW("\xfe\xff")))
+		return read_utf16(path, out, why);
+	return octets_read(fd, path, out, why);
+}
+
+/* What is before the first field and none of the message's. */
+static struct view without_wrapping(struct view message)
+{
+	struct view rest, line;
+	int64_t date;
+
+	if (view_starts(message, VIEW("\xef\xbb\xbf")))
+		message = view_from(message, 3);
+	while (view_starts(message, VIEW("\r\n")))
+		message = view_from(message, 2);
+	rest = message;
+	line = view_cut(&rest, '\n');
+	line.len -= line.len > 0;
+	return mbox_is_from_line(line, true, rest, &date) ? rest : message;
+}
+
+/* Apple Mail. ------------------------------------------------------------------------------------------------------ */
+
+static bool read_number(struct view list, struct view key, uint64_t *out)
+{
+	size_t at = view_search(list, 0, key);
+	struct view rest = at == SIZE_MAX ? VIEW_NONE : view_from(list, at + key.len);
+
+	view_cut(&rest, '>'); /* of <integer> or <real> */
+	rest = view_cut(&rest, '<');
+	return view_decimal(view_cut(&rest, '.'), UINT64_MAX, out);
+}
+
+static void read_list(struct letter *l, struct view list)
+{
+	static const struct {
+		unsigned bit, flag;
+	} known[] = { { 0, FLAG_SEEN }, { 2, FLAG_ANSWERED }, { 4, FLAG_FLAGGED }, { 6, FLAG_DRAFT } };
+	uint64_t bits, date;
+
+	if (read_number(list, VIEW("<key>date-received</key>"), &date) && date < INT64_MAX)
+		l->date = (int64_t)date;
+	if (!read_number(list, VIEW("<key>flags</key>"), &bits))
+		return;
+	l->flags = 0;
+	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
+		if (bits >> known[i].bit & 1)
+			l->flags |= known[i].flag;
+	if (bits >> 8 & 1)
+		keyword_put(&l->keywords, VIEW("$Forwarded"));
+}
+
+/* The message lies between a line with a number and the property list.  Its own text may have such a list, too. */
+static enum fail unwrap_apple(struct letter *l, const char *path, struct view *message, struct failure *why)
+{
+	static const struct view begin = VIEW("<?xml version=");
+	struct view first, list;
+	size_t at = SIZE_MAX, next = 0;
+	uint64_t number;
+
+	first = view_cut(message, '\n');
+	first.len -= first.len > 0;
+	for (; (next = view_search(*message, next, begin)) != SIZE_MAX; next++)
+		at = next;
+	list = at == SIZE_MAX ? VIEW_NONE : view_from(*message, at);
+	if (!view_decimal(view_trim(first), UINT64_MAX, &number) || view_search(list, 0, VIEW("<plist")) == SIZE_MAX)
+		return fail_with(why, FAIL_CORRUPT, "%s: damaged, its begin or its end is missing", path);
+	*message = view_sub(*message, 0, at);
+	read_list(l, list);
+	return FAIL_NONE;
+}
+
+/* The whole. ------------------------------------------------------------------------------------------------------- */
+
+static void read_notes(struct letter *l, struct view header)
+{
+	struct mbox_notes notes;
+	struct view keywords;
+
+	mbox_notes_init(&notes);
+	mbox_notes_read(&notes, header);
+	if (notes.has_flags)
+		l->flags = notes.flags;
+	if (notes.date != INT64_MIN)
+		l->date = notes.date;
+	for (keywords = buf_view(&notes.keywords); keywords.len > 0;)
+		keyword_put(&l->keywords, view_cut(&keywords, ' '));
+	mbox_notes_finish(&notes);
+}
+
+static enum fail unwrap(struct letter *l, const char *path, struct view *message, struct failure *why)
+{
+	bool is_apple = folders_name_ends(view_str(path), VIEW(".emlx"));
+	struct view whole = *message;
+	struct field field;
+	size_t at = 0;
+
+	if (folders_name_ends(view_str(path), VIEW(".partial.emlx")))
+		return fail_with(why, FAIL_REFUSED,
+				 "%s lacks its attachments; export the mailbox in Apple Mail, and import that as mbox",
+				 path);
+	*message = without_wrapping(whole);
+	if (!field_next(*message, &at, &field) || (field.name.len == 0 && !is_apple))
+		return fail_with(why, FAIL_REFUSED, "%s is no message: it does not begin with a header", path);
+	read_notes(l, view_sub(*message, 0, MIME_HEADER_MAX));
+	return is_apple ? unwrap_apple(l, path, message, why) : FAIL_NONE;
+}
+
+enum fail letter_read(struct letter *l, const char *path, struct buf *out, struct failure *why)
+{
+	struct stat status = { 0 };
+	struct view message;
+	struct buf octets;
+	enum fail f;
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return fail_errno(why, errno, "cannot open %s", path);
+	(void)fstat(fd, &status);
+	buf_init(&octets, out->max);
+	buf_clear(&l->keywords);
+	l->flags = FLAG_SEEN;
+	l->date = status.st_mtim.tv_sec;
+	f = read_octets(fd, path, &octets, why);
+	close(fd);
+	if (f == FAIL_NONE)
+		mend_line_ends(&octets);
+	message = buf_view(&octets);
+	if (f == FAIL_NONE)
+		f = unwrap(l, path, &message, why);
+	if (f == FAIL_NONE)
+		buf_put(out, message);
+	if (f == FAIL_NONE && !buf_fits(out))
+		f = fail_with(why, FAIL_REFUSED, "%s: longer than %zu octets", path, out->max);
+	buf_finish(&octets);
+	return f;
+}

@@ -1,0 +1,28 @@
+/* moving/letter.h - a message that has a file of its own, as mail programs save it.
+ *
+ *     .eml    the message, perhaps with what programs put around it: a byte order mark, UTF-16, empty lines, the From_
+ * line of an mbox before it .emlx   Apple Mail: a line with a number, the message, and a property list with flags and
+ * dates .partial.emlx   the same without its attachments, which lie elsewhere; it is refused .msg    Outlook's own
+ * format; it is refused */
+#ifndef MOVING_LETTER_H
+#define MOVING_LETTER_H
+
+#include "base/buf.h"
+#include "base/fail.h"
+
+/* Does the name of a file say that it holds a message? */
+bool letter_is(struct view name);
+
+struct letter {
+	unsigned flags;      /* of enum message_flag; a file that does not say it was read, as most are old mail */
+	struct buf keywords; /* as keyword_put makes them */
+	int64_t date;        /* when it came or was written, else when the file was */
+};
+void letter_init(struct letter *l);
+void letter_finish(struct letter *l);
+
+/* Appends the message with CRLF at the end of lines, and says what is known of it.  FAIL_REFUSED: it is no message, or
+ * longer than out->max, or in a form that is not read here. */
+FAIL_CHECK enum fail letter_read(struct letter *l, const char *path, struct buf *out, struct failure *why);
+
+#endif

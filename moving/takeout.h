@@ -1,0 +1,19 @@
+/* moving/takeout.h - what Google Takeout writes of Gmail, as a source (source.h).
+ *
+ *     Takeout/Mail/All mail Including Spam and Trash.mbox     or a file for each label that was chosen
+ *
+ * A file has messages of all mailboxes, in no order, and a message can be in several files.  So all of them are looked
+ * through first; each message then comes into the mailboxes that its labels name (gmail_labels.h), the oldest first. */
+#ifndef MOVING_TAKEOUT_H
+#define MOVING_TAKEOUT_H
+
+#include "base/fail.h"
+#include "moving/folders.h"
+#include "moving/source.h"
+
+/* Did Takeout write one of these files? */
+bool takeout_is(const struct folders *files);
+/* The files may go after that.  Among them, one that is not of Takeout is a mailbox with the name of its file. */
+FAIL_CHECK enum fail takeout_open(const struct folders *files, struct moving_source **out, struct failure *why);
+
+#endif

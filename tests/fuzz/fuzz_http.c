@@ -1,0 +1,92 @@
+/* tests/fuzz/fuzz_http.c - a session of HTTP/1.1 or HTTP/2 against a client that says anything, in any pieces.
+ *
+ * The first octet chooses TLS, whether the client is on this machine or a proxy, and whether pages that wait go on
+ * after each piece; then pieces come, each with an octet before it that says how long it is.  Beyond the sanitizers it
+ * must hold that
+ *
+ * - what is answered by HTTP/1.1 begins with its name;
+ * - no page outlives its client;
+ * - input is always used in the end. */
+#include <assert.h>
+
+#include "base/log.h"
+#include "http_host.h"
+
+#include "base/banned.h"
+
+#define STEPS_MAX 1000u /* of one piece: more than that is a session that turns in circles */
+
+int LLVMFuzzerInitialize(int *argc, char ***argv);
+int LLVMFuzzerTestOneInput(const uint8_t *at, size_t len);
+
+int LLVMFuzzerInitialize(int *argc, char ***argv)
+{
+	(void)argc;
+	(void)argv;
+	log_set_level(LOG_ERROR);
+	return 0;
+}
+
+static enum session_want run(struct http_session *s, struct buf *in, struct buf *out, struct buf *heard)
+{
+	enum session_want want;
+	unsigned steps = 0;
+
+	do {
+		want = http_session_step(s, in, out);
+		assert(buf_fits(out) && ++steps < STEPS_MAX);
+		if (heard->len < 16)
+			buf_put(heard, view_sub(buf_view(out), 0, 16));
+		buf_clear(out);
+	} while (want == SESSION_WRITE);
+	return want;
+}
+
+static void play(struct http_test_host *h, uint8_t choice, struct view said)
+{
+	static struct network own;
+	struct http_settings settings = { http_host_routes, http_host_n_routes, &own, choice & 4 ? 1 : 0, 443 };
+	struct http_peer peer = { choice & 1, choice & 2, VIEW("127.0.0.1"), VIEW("s1") };
+	enum session_want want = SESSION_READ;
+	struct http_session *s;
+	struct buf in, out, heard;
+
+	(void)network_read(VIEW("127.0.0.0/8"), &own);
+	buf_init(&in, SIZE_MAX);
+	buf_init(&out, 4 * HTTP_OUT_HIGH);
+	buf_init(&heard, 32);
+	s = http_session_create(&settings, &h->http, &peer, &h->clock);
+	while (said.len > 0 && want == SESSION_READ && in.len < http_session_room(s)) {
+		const size_t piece = said.at[0] ? said.at[0] : 5000;
+
+		buf_put(&in, view_sub(said, 1, piece));
+		said = view_from(said, 1 + piece);
+		want = run(s, &in, &out, &heard);
+		if (choice & 8 && http_host_answer(h) && want == SESSION_READ)
+			want = run(s, &in, &out, &heard);
+		h->now_ms += choice & 16 ? 5000 : 0;
+	}
+	if (choice & 32 && want == SESSION_READ) {
+		http_session_drain(s);
+		(void)run(s, &in, &out, &heard);
+	}
+	if (heard.len > 5 && heard.at[0] != 0) /* a frame of HTTP/2 begins with its length */
+		assert(view_starts(buf_view(&heard), VIEW("HTTP/")));
+	http_session_destroy(&s);
+	buf_finish(&in);
+	buf_finish(&out);
+	buf_finish(&heard);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *at, size_t len)
+{
+	struct http_test_host h;
+
+	if (len < 2)
+		return 0;
+	http_host_init(&h);
+	play(&h, at[0], view_from(view_of(at, len), 1));
+	(void)http_host_answer(&h); /* pages that were held */
+	assert(h.n_pages == 0);
+	return 0;
+}

@@ -1,0 +1,48 @@
+/* Whatever a file that should hold one message holds, what is read from it begins with a field and has CRLF.  The first
+ * octet says whether it is Apple's. */
+#include <assert.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "mailbox/message.h"
+#include "moving/letter.h"
+
+#include "base/banned.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *octets, size_t len);
+
+static void check(struct letter *l, const char *path, struct buf *message)
+{
+	struct view keywords;
+
+	if (letter_read(l, path, message, NULL) != FAIL_NONE) {
+		assert(message->len == 0);
+		return;
+	}
+	for (size_t at = 0; (at = view_find(buf_view(message), at, '\n')) < message->len; at++)
+		assert(at > 0 && message->at[at - 1] == '\r');
+	for (keywords = buf_view(&l->keywords); keywords.len > 0;)
+		assert(keyword_is_valid(view_cut(&keywords, ' ')));
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *octets, size_t len)
+{
+	int fd = memfd_create("letter", MFD_CLOEXEC);
+	struct buf message;
+	struct letter l;
+	char file[64], path[64];
+
+	assert(fd >= 0 && (len < 2 || write(fd, octets + 1, len - 1) == (ssize_t)(len - 1)));
+	snprintf(file, sizeof(file), "/proc/self/fd/%d", fd);
+	snprintf(path, sizeof(path), "/tmp/posthorn-fuzz.%d.%s", (int)getpid(),
+		 len > 0 && octets[0] & 1 ? "emlx" : "eml");
+	assert(symlink(file, path) == 0);
+	letter_init(&l);
+	buf_init(&message, 1u << 20);
+	check(&l, path, &message);
+	buf_finish(&message);
+	letter_finish(&l);
+	unlink(path);
+	close(fd);
+	return 0;
+}

@@ -1,0 +1,39 @@
+/* tests/http/http_host.h - pages for tests, and a host that answers late: for transcripts and fuzzers. */
+#ifndef TESTS_HTTP_HOST_H
+#define TESTS_HTTP_HOST_H
+
+#include "base/limits.h"
+#include "httpd/httpd.h"
+
+#define HTTP_HOST_START_MS INT64_C(784111777000) /* Sun, 06 Nov 1994 08:49:37 GMT */
+#define HTTP_HOST_ECHO_MAX 200000u
+
+/*  /hello        "Hello.", also in clear text
+ *  /tagged       "0123456789" with the tag "v1"
+ *  /later        as /hello, but answered by http_host_answer
+ *  /echo         what was sent, at once; 200,000 octets at most
+ *  /slow         the same, but it pauses after each piece, until http_host_answer
+ *  /stream       "one", "two", "three", each by http_host_answer, without a length
+ *  /events       an octet by each http_host_answer, for ever
+ *  /broken       says 100 octets, sends 3
+ *  /big          300,000 octets of 'x', as fast as they go
+ *  /below/       the rest of the path
+ *  /who          address, secure, local */
+struct http_test_host {
+	struct http_host http;
+	struct clock clock;
+	int64_t now_ms;
+	bool woken;
+	struct http_test_page *pages; /* that wait for http_host_answer */
+	unsigned n_pages;             /* all there are: 0 in the end    */
+};
+
+extern const struct http_route http_host_routes[];
+extern const unsigned http_host_n_routes;
+
+/* Pages find their host by it: one at a time. */
+void http_host_init(struct http_test_host *h);
+/* Goes on with all that waits.  False: nothing did. */
+bool http_host_answer(struct http_test_host *h);
+
+#endif

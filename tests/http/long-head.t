@@ -1,0 +1,10 @@
+# base/limits.h: HTTP_HEAD_MAX
+C: GET /hello HTTP/1.1
+C: Host: a
+C+ X:
+C*33000 x
+C:
+C:
+S: HTTP/1.1 431 Request Header Fields Too Large
+S+ The head of the request is too long.\n
+closed

@@ -1,0 +1,6 @@
+# a client of another protocol
+C+ EHLO client.example\r\n\r\n
+S: HTTP/1.1 400 Bad Request
+S= Connection: close
+S+ The first line is not of HTTP.\n
+closed

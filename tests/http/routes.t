@@ -1,0 +1,37 @@
+C: GET /nowhere HTTP/1.1
+C: Host: a
+C:
+S: HTTP/1.1 404 Not Found
+S+ There is no such page here.\n
+C: GET /below HTTP/1.1
+C: Host: a
+C:
+S: HTTP/1.1 404 Not Found
+S+ There is no such page here.\n
+# RFC 9110 15.5.6
+C: DELETE /later HTTP/1.1
+C: Host: a
+C:
+S: HTTP/1.1 405 Method Not Allowed
+S= Allow: OPTIONS, GET, HEAD, POST
+S+ This page does not take that method.\n
+C: OPTIONS * HTTP/1.1
+C: Host: a
+C:
+S: HTTP/1.1 204 No Content
+S! Content-Length
+C: BREW /hello HTTP/1.1
+C: Host: a
+C:
+S: HTTP/1.1 501 Not Implemented
+S+ This server does not know that method.\n
+C: GET /%zz HTTP/1.1
+C: Host: a
+C:
+S: HTTP/1.1 400 Bad Request
+S+ The address of the page, or the name of the host, is not well-formed.\n
+C: GET /hello HTTP/1.1
+C: Host: a/b
+C:
+S: HTTP/1.1 400 Bad Request
+S+ The address of the page, or the name of the host, is not well-formed.\n

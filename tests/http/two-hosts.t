@@ -1,0 +1,6 @@
+# RFC 9112 3.2
+C+ GET /hello HTTP/1.1\r\nHost: a\r\nHost: a\r\n\r\n
+S: HTTP/1.1 400 Bad Request
+S= Connection: close
+S+ The request must name one Host.\n
+closed

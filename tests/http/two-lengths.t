@@ -1,0 +1,6 @@
+# RFC 9112 6.3: a request could hide in the body
+C+ POST /echo HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\nContent-Length: 5\r\n\r\nhello
+S: HTTP/1.1 400 Bad Request
+S= Connection: close
+S+ The length of the body is given twice.\n
+closed

@@ -1,0 +1,163 @@
+"""Nodes that get their certificates from an authority by themselves (ACME), and renew them: with Debian's pebble."""
+
+import json
+import pathlib
+import signal
+import ssl
+import stat
+import subprocess
+import tempfile
+import time
+import unittest
+
+from acme_server import AcmeServer, RenewalInfo, is_here
+from dns_server import DnsServer
+from later import Later
+from node import Node
+from nodes import Cluster, Member, until
+
+DAY_S = 24 * 3600
+
+
+def settings(acme, url=None, more=""):
+    return (f'tls {{ acme = ada@example.org  acme_server = "{url or acme.url}"\n'
+            f'acme_authority = "{acme.authority}"\n{more} }}\n')
+
+
+def shown(node):
+    """The certificate that clients get."""
+    return ssl.get_server_certificate(("127.0.0.1", node.port["imaps"]))
+
+
+def names(node):
+    """Those that the certificate is for."""
+    text = subprocess.run(["openssl", "x509", "-noout", "-ext", "subjectAltName"], input=shown(node), text=True,
+                          capture_output=True, check=True).stdout
+    return {name.strip().removeprefix("DNS:").strip() for name in text.splitlines()[1].split(",")}
+
+
+def status(node):
+    return json.loads(node.cli("status", "--json", check=False).stdout)["renewal"]
+
+
+def new_folder(test):
+    folder = pathlib.Path(test.enterContext(tempfile.TemporaryDirectory(prefix="posthorn-acme.")))
+    folder.chmod(0o755)
+    return folder
+
+
+@unittest.skipUnless(is_here(), "needs Debian's pebble")
+class Acme(unittest.TestCase):
+    def setUp(self):
+        self.later = self.enterContext(Later())
+        self.node = Node(listeners=("http",), serve_env=self.later.env)
+        self.addCleanup(self.node.__exit__, None, None, None)
+        self.acme = AcmeServer(new_folder(self), http_port=self.node.port["http"])
+        self.node.settings = settings(self.acme)
+        self.node.init()
+
+    def test_a_node_gets_a_certificate_and_renews_it(self):
+        self.enterContext(self.acme)
+        self.node.start()
+        until("it has a certificate", lambda: "info certificate-new" in self.node.log())
+        first, file = shown(self.node), self.node.data / "acme.pem"
+        self.assertIn(first.strip(), file.read_text())
+        self.assertEqual(stat.S_IMODE(file.stat().st_mode), 0o600)
+        self.node.stop()
+        self.node.start()
+        self.assertEqual(shown(self.node), first)
+        self.later.go_on(59 * DAY_S)
+        self.node.process.send_signal(signal.SIGHUP)
+        until("it was read again", lambda: "reloaded" in self.node.log())
+        self.assertEqual(shown(self.node), first)
+        self.later.go_on(2 * DAY_S)
+        until("it is renewed", lambda: self.node.log().count("info certificate-new") == 2)
+        self.assertNotEqual(shown(self.node), first)
+
+    def test_after_a_failure_it_waits(self):
+        self.node.start()
+        until("it has failed", lambda: "warn certificate-failed" in self.node.log())
+        self.assertIn("again_in_s=3600", self.node.log())
+        self.assertIn("certificate: could not be ordered; the next try is at 2", self.node.cli("status").stdout)
+        self.node.stop()
+        self.enterContext(self.acme)
+        self.node.start()
+        self.later.go_on(3000)
+        self.assertRegex(self.node.cli("status").stdout,
+                         "certificate: could not be .*: the node's log says why: certificate-failed\n")
+        self.assertNotIn("certificate-new", self.node.log())
+        self.later.go_on(700)
+        until("it has a certificate", lambda: "info certificate-new" in self.node.log())
+
+    def test_a_renewal_that_fails_is_a_trouble_weeks_before_the_end(self):
+        with self.acme:
+            self.node.start()
+            until("it has a certificate", lambda: "info certificate-new" in self.node.log())
+        self.assertEqual(status(self.node)["state"], "there")
+        for hours in (61 * 24, 2, 3):
+            self.assertEqual(self.node.cli("status").returncode, 0)
+            before = self.node.log().count("warn certificate-failed")
+            self.later.go_on(hours * 3600)
+            until("it has failed", lambda before=before: self.node.log().count("warn certificate-failed") > before)
+        until("it is a trouble", lambda: self.node.cli("status", check=False).returncode == 1)
+        self.assertRegex(self.node.cli("status", check=False).stdout, r"\n! this node has tried 3 times to get a new TLS cert"
+                         rf".*{self.acme.url}: .*systemctl reload posthorn\n")
+
+    def test_the_authority_says_when_to_renew(self):
+        def at(days):
+            return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + days * DAY_S))
+
+        self.enterContext(self.acme)
+        front = self.enterContext(RenewalInfo(self.acme))
+        front.window = at(70), at(72)
+        self.node.settings = settings(self.acme, front.url)
+        self.node.write_conf()
+        self.node.start()
+        until("it has asked", lambda: status(self.node)["next"] > time.time() + 69 * DAY_S)
+        front.window = at(1), at(2)  # certificates must be taken back
+        self.later.go_on(3 * DAY_S)
+        until("it is renewed", lambda: self.node.log().count("info certificate-new") == 2)
+        until("it has asked for the new one", lambda: len(set(front.asked)) == 2)
+        self.assertRegex(front.asked[0], r"^[\w-]+\.[\w-]+$")
+
+    def test_names_come_in_as_the_dns_has_them(self):
+        dns = self.enterContext(DnsServer({"example.org": "mail A 127.0.0.1\n"}))
+        self.enterContext(self.acme)
+        names_of_domain = 'acme_names = {"Mail.example.org", "autoconfig.example.org"}'
+        self.node.settings = dns.setting + settings(self.acme, more=names_of_domain)
+        self.node.write_conf()
+        self.node.start()
+        until("it waits", lambda: status(self.node)["state"] == "name unknown")
+        self.assertIn("once the DNS has an address for this node", self.node.cli("status").stdout)
+        dns.start({"example.org": "mail A 127.0.0.1\nnode A 127.0.0.1\n"})
+        self.later.go_on(61)
+        until("it has a certificate", lambda: "info certificate-new" in self.node.log())
+        self.assertEqual(names(self.node), {"node.example.org", "mail.example.org"})
+        self.assertNotIn("certificate-failed", self.node.log())
+        dns.start({"example.org": "mail A 127.0.0.1\nnode A 127.0.0.1\nautoconfig CNAME node\n"})
+        self.later.go_on(DAY_S + 1)
+        until("it has another", lambda: self.node.log().count("info certificate-new") == 2)
+        self.assertEqual(names(self.node), {"node.example.org", "mail.example.org", "autoconfig.example.org"})
+
+
+@unittest.skipUnless(is_here(), "needs Debian's pebble")
+class SharedName(unittest.TestCase):
+    """A name leads to two nodes: one orders, and the authority looks at the other."""
+
+    def certify(self, listener, **port):
+        cluster = self.enterContext(Cluster("north", "south", make=lambda name: Member(name, listeners=(listener,))))
+        north, south = cluster.members
+        acme = self.enterContext(AcmeServer(new_folder(self), **{port["of"]: south.port[listener]}))
+        north.settings = settings(acme, more="acme_names = mail.example.org")
+        north.write_conf()
+        north.process.send_signal(signal.SIGHUP)
+        until("it has a certificate", lambda: "info certificate-new" in north.log())
+        self.assertEqual(names(north), {"north.example.org", "mail.example.org"})
+        self.assertNotIn("certificate-failed", north.log())
+        self.assertFalse((south.data / "acme.pem").exists())
+
+    def test_the_other_shows_the_proof_by_http(self):
+        self.certify("http", of="http_port")
+
+    def test_the_other_shows_the_proof_by_tls(self):
+        self.certify("https", of="tls_port")

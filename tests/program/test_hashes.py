@@ -1,0 +1,42 @@
+"""People who move in keep their passwords: the hash of another server is taken over, and renewed when they log in."""
+
+import concurrent.futures
+import imaplib
+import unittest
+
+from case import ADA, NodeCase
+
+# "battery staple", by `openssl passwd -6` and in a salted SHA-256
+CRYPT = "{SHA512-CRYPT}$6$saltsalt$CYKCUk3wfgAfOLU1N7LBdAOcnz7MHa8PPC6Qvzg2SE3emUjQnShp9I47xqbIijxhGRW/PXlgS02HgDVtAuivQ/"
+SALTED = "{SSHA256}/wfuS2rVtbtWwPGhE2SqcwnPjieGRQ5GpWKeoi3Sjj0xMjM0"
+
+
+class Hashes(NodeCase):
+    users = {}
+
+    def log_in(self, password):
+        with imaplib.IMAP4("127.0.0.1", self.node.port["imap"]) as client:
+            try:
+                return client.login(ADA, password)[0]
+            except imaplib.IMAP4.error as error:
+                return str(error)
+
+    def test_a_hash_is_taken_over_and_renewed(self):
+        self.node.cli("user", "add", ADA, "--hash-stdin", given=CRYPT + "\n")
+        self.assertIn("AUTHENTICATIONFAILED", self.log_in("battery stapler"))
+        self.assertNotIn("password-renewed", self.node.log())
+        with concurrent.futures.ThreadPoolExecutor() as program:  # it opens several connections at once
+            self.assertEqual(set(program.map(self.log_in, ["battery staple"] * 5)), {"OK"})
+        self.assertEqual(self.log_in("battery staple"), "OK")
+        self.assertEqual(self.node.log().count("password-renewed user=ada@example.org"), 1)
+        self.node.cli("passwd", ADA, "--password-stdin", given="another one\n")
+        self.node.cli("passwd", ADA, "--hash-stdin", given=SALTED + "\n")
+        self.assertIn("AUTHENTICATIONFAILED", self.log_in("another one"))
+        self.assertEqual(self.log_in("battery staple"), "OK")
+        done = self.node.cli("passwd", ADA, "--hash-stdin", given="battery staple\n", check=False)
+        self.assertEqual((done.returncode, "this is no hash" in done.stderr), (1, True), done)
+        self.assertEqual(self.log_in("battery staple"), "OK")
+
+
+if __name__ == "__main__":
+    unittest.main()

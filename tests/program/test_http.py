@@ -1,0 +1,154 @@
+"""HTTP with curl and Python's http.client, by HTTP/1.1 and HTTP/2, directly and through nginx: who sees what."""
+
+import http.client
+import smtplib
+import ssl
+import subprocess
+import unittest
+
+from case import CLIENT_S, NodeCase, message, needs, run_client, running
+from node import free_ports
+from nodes import until
+
+PYTHON = "/usr/bin/python3"  # Debian's, which has Debian's modules
+PARSE = """
+import sys
+from prometheus_client.parser import text_string_to_metric_families
+print(sum(len(family.samples) for family in text_string_to_metric_families(sys.stdin.read())))
+"""
+NGINX = """
+daemon off;
+master_process off;
+pid {folder}/nginx.pid;
+error_log stderr;
+events {{}}
+http {{
+    access_log off;
+    client_body_temp_path {folder}/body;
+    proxy_temp_path {folder}/proxy;
+    fastcgi_temp_path {folder}/fastcgi;
+    uwsgi_temp_path {folder}/uwsgi;
+    scgi_temp_path {folder}/scgi;
+    server {{
+        listen 127.0.0.1:{port};
+        location / {{
+            proxy_pass http://127.0.0.1:{target};
+            proxy_set_header Host $host;
+            proxy_set_header X-Forwarded-For "{seen}";
+            proxy_set_header X-Forwarded-Proto {proto};
+        }}
+    }}
+}}
+"""
+
+
+def answers(port, path):
+    """The status of a page; None: nobody is there."""
+    client = http.client.HTTPConnection("127.0.0.1", port, timeout=CLIENT_S)
+    try:
+        client.request("GET", path)
+        return client.getresponse().status
+    except OSError:
+        return None
+    finally:
+        client.close()
+
+
+def has_parser():
+    return subprocess.run([PYTHON, "-c", "import prometheus_client"], capture_output=True, check=False).returncode == 0
+
+
+class Http(NodeCase):
+    listeners = ("http", "https")
+
+    def curl(self, kind, path, *words):
+        """The answer's status, fields and text."""
+        host = f"node.{self.node.domain}"
+        port = self.node.port[kind]
+        said = run_client("curl", "--silent", "--show-error", "--include", "--cacert", self.node.data / "certificate.pem",
+                          "--resolve", f"{host}:{port}:127.0.0.1", *words, f"{kind}://{host}:{port}{path}").decode()
+        head, _, text = said.partition("\r\n\r\n")
+        first, *fields = head.split("\r\n")
+        return first, dict(field.lower().split(": ", 1) for field in fields), text
+
+    def metrics(self):
+        """{'name{label="value"}': number}"""
+        lines = self.curl("http", "/metrics")[2].splitlines()
+        return {name: int(number) for name, number in (line.rsplit(" ", 1) for line in lines if line[0] != "#")}
+
+    def test_health(self):
+        for version, status in ("--http1.1", "HTTP/1.1 200 OK"), ("--http2", "HTTP/2 200 "):
+            first, fields, text = self.curl("https", "/health", version)
+            self.assertEqual((first, text), (status, "this node takes mail in and serves it\n"))
+            self.assertIn("default-src 'self'", fields["content-security-policy"])
+            self.assertEqual(fields["x-content-type-options"], "nosniff")
+            self.assertIn("max-age=", fields["strict-transport-security"])
+        first, fields, _ = self.curl("http", "/health", "--http2-prior-knowledge")
+        self.assertEqual(first, "HTTP/2 200 ")
+        self.assertNotIn("strict-transport-security", fields)
+
+    def test_one_connection_is_used_again(self):
+        trust = ssl.create_default_context(cafile=self.node.data / "certificate.pem")
+        trust.check_hostname = False
+        client = http.client.HTTPSConnection("127.0.0.1", self.node.port["https"], context=trust, timeout=CLIENT_S)
+        client.connect()
+        first = client.sock
+        for method, path, status in (("GET", "/health", 200), ("HEAD", "/health", 200), ("GET", "/nowhere", 404),
+                                     ("POST", "/health", 405)):
+            client.request(method, path)
+            answer = client.getresponse()
+            self.assertEqual(answer.status, status)
+            self.assertEqual(answer.read() == b"", method == "HEAD")
+            self.assertIs(client.sock, first)
+        client.close()
+
+    def test_other_services_are_not_taken_for_this_one(self):
+        """A browser may be sent to the port of another protocol, or a mail program to this one (ALPN)."""
+        trust = ssl.create_default_context(cafile=self.node.data / "certificate.pem")
+        trust.check_hostname = False
+        trust.set_alpn_protocols(["imap"])
+        with self.assertRaisesRegex(ssl.SSLError, "(?i)no.application.protocol"):
+            http.client.HTTPSConnection("127.0.0.1", self.node.port["https"], context=trust, timeout=CLIENT_S).connect()
+
+    def test_others_are_sent_to_https(self):
+        elsewhere = "--header", "X-Forwarded-For: 192.0.2.1"
+        first, _, text = self.curl("http", "/metrics?a=b", *elsewhere)  # this node's https is for this machine only
+        self.assertEqual(first, "HTTP/1.1 403 Forbidden")
+        self.assertIn("HTTPS", text)
+        self.assertEqual(self.curl("http", "/health", *elsewhere)[0], "HTTP/1.1 200 OK")
+        first, _, text = self.curl("https", "/metrics", *elsewhere)
+        self.assertEqual(first.split()[1], "403")
+        self.assertIn("metrics", text)
+
+    def test_metrics_count(self):
+        before = self.metrics()
+        self.deliver(message("counted"))
+        with smtplib.SMTP("127.0.0.1", self.node.port["smtp"], local_hostname="client.example") as client:
+            client.ehlo()
+            client.mail("sender@example.net")
+            self.assertEqual(client.rcpt("nobody@example.org")[0], 550)
+            after = self.metrics()
+        for name, more in (('posthorn_messages_received_total{protocol="lmtp"}', 1),
+                           ('posthorn_messages_refused_total{protocol="smtp"}', 1),
+                           ('posthorn_connections{protocol="smtp"}', 1), ("posthorn_users", 0)):
+            self.assertEqual(after[name] - before[name], more, name)
+        self.assertEqual(after["posthorn_users"], len(self.users))
+        self.assertGreater(after["posthorn_disk_free_bytes"], 0)
+        self.assertEqual(after["posthorn_store_writable"], 1)
+
+    @unittest.skipUnless(has_parser(), "python3-prometheus-client is not installed")
+    def test_prometheus_reads_them(self):
+        text = self.curl("http", "/metrics")[2]
+        samples = run_client(PYTHON, "-c", PARSE, given=text.encode())
+        self.assertEqual(int(samples), len(self.metrics()))
+
+    @needs("nginx")
+    def test_behind_nginx(self):
+        for seen, proto, status in ("$remote_addr", "http", 200), ("192.0.2.7", "https", 403), ("192.0.2.7", "http", 403):
+            port, = free_ports(1)
+            conf = self.node.folder / "nginx.conf"
+            conf.write_text(NGINX.format(folder=self.node.folder, port=port, target=self.node.port["http"], seen=seen,
+                                         proto=proto))
+            with running("nginx", "-c", conf, "-p", self.node.folder, stderr=subprocess.DEVNULL):
+                until("nginx passes requests on", lambda port=port: answers(port, "/health") == 200)
+                self.assertEqual(answers(port, "/metrics"), status)

@@ -1,0 +1,219 @@
+"""JMAP (RFC 8620, RFC 8621) at a real node, as a mail program uses it."""
+
+import base64
+import json
+import pathlib
+import re
+import ssl
+import unittest
+import urllib.error
+import urllib.request
+
+from case import ADA, PASSWORDS, message
+from nodes import Cluster, Member
+
+USING = [f"urn:ietf:params:jmap:{name}" for name in ("core", "mail", "submission", "vacationresponse", "quota")]
+ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+
+
+class Client:
+    """Speaks for one person with one node."""
+
+    def __init__(self, node, user=ADA, password=None):
+        self.base = f"https://127.0.0.1:{node.port['https']}"
+        self.basic = base64.b64encode(f"{user}:{password or PASSWORDS[user]}".encode()).decode()
+        self.session = json.loads(self.fetch("/.well-known/jmap"))
+        self.account = next(iter(self.session["accounts"]))
+
+    def fetch(self, path, body=None, content="application/json"):
+        request = urllib.request.Request(self.base + path, data=body, headers={
+            "Authorization": f"Basic {self.basic}", "Content-Type": content})
+        context = ssl._create_unverified_context()
+        with urllib.request.urlopen(request, context=context, timeout=20) as answer:
+            return answer.read()
+
+    def calls(self, *calls):
+        """[[name, arguments], …] → the arguments of the answers."""
+        calls = [[name, {"accountId": self.account, **arguments}, str(i)] for i, (name, arguments) in enumerate(calls)]
+        answer = json.loads(self.fetch("/jmap/api", json.dumps({"using": USING, "methodCalls": calls}).encode()))
+        return [{**arguments, "error": arguments.get("type")} if name == "error" else arguments
+                for name, arguments, _ in answer["methodResponses"]]
+
+    def call(self, name, **arguments):
+        return self.calls([name, arguments])[0]
+
+
+def node_with_https(name):
+    return Member(name, listeners=("https",))
+
+
+class Jmap(unittest.TestCase):
+    def setUp(self):
+        self.node = self.enterContext(Cluster("north", make=node_with_https)).members[0]
+        self.node.deliver(message("first"), message("second"))
+        self.client = Client(self.node)
+        self.boxes = {box["name"]: box["id"] for box in self.client.call("Mailbox/get")["list"]}
+
+    def find(self, subject):
+        found, got = self.client.calls(
+            ["Email/query", {"filter": {"subject": subject}}],
+            ["Email/get", {"#ids": {"resultOf": "0", "name": "Email/query", "path": "/ids"}}])
+        self.assertEqual([one["subject"] for one in got["list"]], [subject])
+        return got["list"][0]
+
+    def test_mail_is_listed_and_read(self):
+        inbox = next(box for box in self.client.call("Mailbox/get")["list"] if box["role"] == "inbox")
+        self.assertEqual((inbox["totalEmails"], inbox["unreadEmails"], inbox["totalThreads"]), (2, 2, 2))
+        _, got = self.client.calls(
+            ["Email/query", {"filter": {"inMailbox": inbox["id"]}, "sort": [{"property": "subject"}]}],
+            ["Email/get", {"#ids": {"resultOf": "0", "name": "Email/query", "path": "/ids"},
+                           "properties": ["subject", "from", "bodyValues", "textBody"], "fetchTextBodyValues": True}])
+        self.assertEqual([one["subject"] for one in got["list"]], ["first", "second"])
+        one = got["list"][0]
+        self.assertEqual(one["from"], [{"name": "Sender", "email": "sender@example.net"}])
+        self.assertEqual(one["bodyValues"][one["textBody"][0]["partId"]]["value"], "Hello.\n")
+        self.assertEqual(self.client.fetch(f"/jmap/download/{self.client.account}/{one['textBody'][0]['blobId']}/text"),
+                         b"Hello.\r\n")
+        self.assertIn(b"Subject: first\r\n", self.client.fetch(f"/jmap/download/{self.client.account}/{one['id']}/mail"))
+
+    def test_marks_and_moves_are_those_of_imap(self):
+        first = self.find("first")
+        state = self.client.call("Email/get", ids=[])["state"]
+        done = self.client.call("Email/set", update={first["id"]: {
+            "keywords/$seen": True, "keywords/work": True, "mailboxIds": {self.boxes["Archive"]: True}}})
+        self.assertEqual(done["updated"], {first["id"]: None}, done)
+        self.assertEqual(self.node.names(), {2: "second"})
+        self.assertEqual(self.node.names(mailbox="Archive"), {1: "first"})
+        self.assertEqual(self.find("first")["keywords"], {"$seen": True, "work": True})
+        changes = self.client.call("Email/changes", sinceState=state)
+        self.assertEqual((changes["created"], changes["updated"], changes["destroyed"]), ([], [first["id"]], []))
+        boxes = self.client.call("Mailbox/changes", sinceState=state)
+        self.assertEqual(sorted(boxes["updated"]), sorted([self.boxes["INBOX"], self.boxes["Archive"]]))
+        done = self.client.call("Email/set", destroy=[first["id"]])
+        self.assertEqual(done["destroyed"], [first["id"]], done)
+        self.assertEqual(self.client.call("Email/changes", sinceState=state)["destroyed"], [first["id"]])
+        self.assertIn("first", self.node.cli("deleted", ADA).stdout)
+
+    def test_a_draft_is_made_of_its_parts(self):
+        picture = bytes(range(256))
+        uploaded = json.loads(self.client.fetch(f"/jmap/upload/{self.client.account}/", picture, "image/png"))
+        done = self.client.call("Email/set", create={"new": {
+            "mailboxIds": {self.boxes["Drafts"]: True}, "keywords": {"$draft": True, "$seen": True},
+            "from": [{"name": "Ada Löw", "email": ADA}], "to": [{"name": 'B"en', "email": "ben@example.net"}],
+            "subject": "Grüße\nX-Evil: 1", "bodyValues": {"t": {"value": "Wie geht’s?\n" + "x" * 200}},
+            "textBody": [{"partId": "t", "type": "text/plain"}],
+            "attachments": [{"blobId": uploaded["blobId"], "type": "image/png", "name": "Käse.png"}]}})
+        made = done["created"]["new"]
+        mail = self.client.call("Email/get", ids=[made["id"]], fetchTextBodyValues=True)["list"][0]
+        self.assertEqual((mail["subject"], mail["from"], mail["to"], mail["keywords"]), (
+            "Grüße X-Evil: 1", [{"name": "Ada Löw", "email": ADA}], [{"name": 'B"en', "email": "ben@example.net"}],
+            {"$draft": True, "$seen": True}))
+        self.assertEqual([value["value"] for value in mail["bodyValues"].values()], ["Wie geht’s?\n" + "x" * 200])
+        self.assertTrue(mail["hasAttachment"])
+        file = mail["attachments"][0]
+        self.assertEqual((file["name"], file["type"], file["size"]), ("Käse.png", "image/png", 256))
+        self.assertEqual(self.client.fetch(f"/jmap/download/{self.client.account}/{file['blobId']}/x"), picture)
+
+    def test_mailboxes_are_made_renamed_and_removed(self):
+        done = self.client.call("Mailbox/set", create={
+            "a": {"name": "Projects"}, "b": {"name": "Bridge", "parentId": "#a", "isSubscribed": True}})
+        made = {key: box["id"] for key, box in done["created"].items()}
+        self.assertIn('"Projects/Bridge"', self.node.mailboxes())
+        done = self.client.call("Mailbox/set", update={made["b"]: {"parentId": None, "name": "Tunnel"}}, destroy=[made["a"]])
+        self.assertEqual((done["updated"], done["destroyed"]), ({made["b"]: None}, [made["a"]]), done)
+        self.assertIn('"Tunnel"', self.node.mailboxes())
+
+    def test_mailboxes_keep_their_order_and_role(self):
+        one, other = (self.boxes[name] for name in ("Archive", "Drafts"))
+        state = self.client.call("Mailbox/get", ids=[])["state"]
+        shown = self.client.call("Mailbox/get", ids=[one])["list"][0]
+        done = self.client.call("Mailbox/set", update={one: {**shown, "sortOrder": 53, "role": None}},
+                                create={"new": {"name": "Top", "sortOrder": 0, "role": "flagged"}})
+        self.assertEqual(done["updated"], {one: None}, done)
+        made = done["created"].get("new", {}).get("id")
+        ids = self.client.call("Mailbox/query", sort=[{"property": "sortOrder"}])["ids"]
+        self.assertEqual((ids[0], ids[-1]), (made, one), done)
+        box = self.client.call("Mailbox/get", ids=[one])["list"][0]
+        self.assertEqual((box["sortOrder"], box["role"]), (53, None))
+        self.assertIn(one, self.client.call("Mailbox/changes", sinceState=state)["updated"])
+        done = self.client.call("Mailbox/set", create={"new": {"name": "Odd", "totalEmails": 9, "id": "a"}})
+        self.assertEqual(done["notCreated"]["new"]["properties"], ["totalEmails", "id"])
+        wrong = {"totalEmails": 9, "colour": "red", "sortOrder": -1}
+        inbox = self.boxes["INBOX"]
+        done = self.client.call("Mailbox/set", update={one: wrong, other: {"role": "sent"}, inbox: {"role": None}})
+        self.assertEqual({key: error["properties"] for key, error in done["notUpdated"].items()},
+                         {one: list(wrong), other: ["role"], self.boxes["INBOX"]: ["role"]})
+
+    def test_a_full_mailbox_takes_no_more(self):
+        self.node.cli("user", "set", ADA, "--messages", "2")
+        done = self.client.call("Email/set", create={"new": {"mailboxIds": {self.boxes["Drafts"]: True}, "subject": "more"}})
+        self.assertEqual(done["notCreated"]["new"]["type"], "overQuota", done)
+
+    def test_whatever_is_asked_there_is_an_answer(self):
+        methods = re.findall(r'{ "(\w+/\w+)", ', (ROOT / "jmapd" / "request.c").read_text())
+        self.assertGreater(len(methods), 30)
+        names = ("accountId", "ids", "properties", "sinceState", "sinceQueryState", "maxChanges", "filter", "sort",
+                 "position", "anchor", "limit", "create", "update", "destroy", "ifInState", "emails", "blobIds", "emailIds",
+                 "fromAccountId", "bodyProperties", "onSuccessUpdateEmail", "onSuccessDestroyEmail", "upToId")
+        for wrong in 5, -1, True, "x", "", ["x", 5, None], [["x"]], {"x": 5}, {"x": {"x": None}}, {"": {"": []}}, None:
+            for method in methods:
+                calls = [[method, {name: wrong}] for name in names] + [[method, dict.fromkeys(names[1:], wrong)]]
+                self.assertEqual(len(self.client.calls(*calls)), len(calls), (method, wrong))
+
+    def test_whatever_an_object_has_there_is_an_answer(self):
+        email = self.find("first")["id"]
+        names = ("mailboxIds", "keywords", "from", "to", "subject", "sentAt", "receivedAt", "messageId", "references",
+                 "headers", "header:X-A", "header:From:asAddresses", "bodyStructure", "bodyValues", "textBody", "htmlBody",
+                 "attachments", "name", "parentId", "sortOrder", "isSubscribed", "role", "email", "replyTo", "bcc",
+                 "textSignature", "blobId", "identityId", "emailId", "envelope", "undoStatus", "isEnabled", "fromDate",
+                 "toDate", "id")
+        boxes = {"mailboxIds": {self.boxes["Drafts"]: True}}
+        for wrong in (5, True, "x", "\u20ac" * 300, [], ["x", 5, None], [{"x": 5}], {"x": 5}, {"partId": 5}, [{"partId": "x"}],
+                      [{"email": 5}], {"mailFrom": {"email": 5}, "rcptTo": [5]},
+                      {"mailFrom": {"email": "x"}, "rcptTo": {"x": 1}},
+                      {"type": "multipart/x", "subParts": [{"subParts": 5}]}, None):
+            for kind in "Email", "Mailbox", "Identity", "EmailSubmission", "VacationResponse":
+                ids = {"Email": email, "Mailbox": self.boxes["Trash"]}.get(kind, "singleton")
+                more = boxes if kind == "Email" else {}
+                calls = [[f"{kind}/set", {"create": {str(i): {**more, name: wrong} for i, name in enumerate(names)}}],
+                         *([f"{kind}/set", {"update": {ids: {name: wrong}}}] for name in names if name != "mailboxIds")]
+                self.assertGreaterEqual(len(self.client.calls(*calls)), len(calls), (kind, wrong))
+
+    def test_what_makes_no_sense_is_refused(self):
+        for name, arguments, error in (
+                ("Email/get", {"ids": "x"}, "invalidArguments"), ("Email/get", {}, "requestTooLarge"),
+                ("Email/none", {}, "unknownMethod"), ("Email/query", {"filter": {"colour": "red"}}, "unsupportedFilter"),
+                ("Email/changes", {"sinceState": "77"}, "cannotCalculateChanges"),
+                ("Email/get", {"#ids": {"resultOf": "9", "name": "Email/query", "path": "/ids"}}, "invalidResultReference"),
+                ("Email/get", {"accountId": "other", "ids": []}, "accountNotFound")):
+            with self.subTest(name=name, arguments=arguments):
+                self.assertEqual(self.client.call(name, **arguments)["error"], error)
+        with self.assertRaises(urllib.error.HTTPError) as refused:
+            self.client.fetch("/jmap/api", b"{")
+        self.assertEqual(refused.exception.code, 400)
+        self.client.basic = base64.b64encode(f"{ADA}:wrong".encode()).decode()
+        with self.assertRaises(urllib.error.HTTPError) as refused:
+            self.client.fetch("/.well-known/jmap")
+        self.assertEqual(refused.exception.code, 401)
+
+
+class TwoNodes(unittest.TestCase):
+    def test_a_state_of_one_is_understood_by_the_other(self):
+        cluster = self.enterContext(Cluster("north", "south", make=node_with_https))
+        north, south = cluster.members
+        north.deliver(message("first"), message("second"))
+        cluster.settle()
+        state = Client(north).call("Email/get", ids=[])["state"]
+        cluster.cut(north, south)
+        north.deliver(message("at north"))
+        south.deliver(message("at south"))
+        south.do("STORE", "1", "+FLAGS", "(\\Deleted)")
+        south.do("EXPUNGE", "1")
+        cluster.heal_now(north, south)
+        cluster.settle()
+        for node in cluster.members:
+            client = Client(node)
+            changes = client.call("Email/changes", sinceState=state)
+            created = client.call("Email/get", ids=changes["created"], properties=["subject"])["list"]
+            self.assertEqual(sorted(one["subject"] for one in created), ["at north", "at south"])
+            self.assertEqual((changes["updated"], len(changes["destroyed"])), ([], 1))

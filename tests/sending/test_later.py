@@ -1,0 +1,41 @@
+"""Mail that its sender wants to go later (RFC 4865)."""
+
+from apart import ApartCase, waits
+from case import BOB
+from later import Later
+from nodes import until
+from sender import EVE, letter
+
+DAY_S = 86400
+
+
+class SendLater(ApartCase):
+    def setUp(self):
+        self.later = self.enterContext(Later())
+        self.enter("never", serve_env=self.later.env)
+        for subject in ("plans", "regretted"):
+            self.north.send(letter(subject), to=[EVE, BOB], mail_options=[f"HOLDFOR={DAY_S}"])
+        until("they are in Outbox everywhere", lambda: all(
+            "Outbox" in "".join(node.mailboxes()) and sorted(node.names(mailbox="Outbox").values()) == ["plans", "regretted"]
+            for node in self.cluster.members))
+
+    def go_on(self, seconds):
+        self.later.go_on(seconds)
+        self.north.deliver(letter("nudge"))  # a change has the node look at the clock
+
+    def test_it_goes_when_it_is_time(self):
+        self.south.do("MOVE", str(self.south.uid_of("regretted", mailbox="Outbox")), "Drafts", mailbox="Outbox")
+        self.cluster.settle()
+        self.go_on(DAY_S // 2)  # longer than any pause between attempts
+        until("one is dropped", lambda: len(waits(self.north)) == 1)
+        self.north.stop()
+        self.north.start()
+        self.cluster.heal_now(self.north, self.south)
+        self.assertEqual((self.relay.mails, self.north.names(BOB), self.north.names(mailbox="Sent")), ([], {}, {}))
+        self.go_on(DAY_S // 2)
+        self.assertEqual([to for _, to, _ in self.relay.wait(1)], [[EVE]])
+        until("bob has it", lambda: list(self.north.names(BOB).values()) == ["plans"])
+        self.go_on(30)
+        until("there is a copy of what was sent", lambda: list(self.north.names(mailbox="Sent").values()) == ["plans"])
+        self.assertEqual(len(self.relay.mails), 1)
+        self.assertEqual(set(self.north.names().values()), {"nudge"})  # nobody was told that it is late

@@ -1,0 +1,85 @@
+"""Servers of others as they are: with TLS that fails, without SMTPUTF8, with an address for a name, and strict about ours."""
+
+import functools
+import socket
+import ssl
+import unittest
+
+import relay
+from nodes import Cluster
+from outside import Outside
+from relay import Relay
+from sender import EVE, Sender, letter
+
+BOOKS = "info@b\N{LATIN SMALL LETTER U WITH DIAERESIS}cher.example"
+ZONES = {
+    "example.net": "@ MX 10 mx\nmx A 127.0.0.1\n",
+    "xn--bcher-kva.example": "@ MX 10 mx\nmx A 127.0.0.1\n",
+    "number.example": "@ MX 10 127.0.0.1.\n",
+    "both.example": "@ MX 10 mx\nmx A 127.0.0.1\nmx AAAA ::1\n",
+}
+
+
+class SixServer(relay.Server):
+    address_family = socket.AF_INET6
+
+
+class SixRelay(Relay):
+    """At the IPv6 address of this machine."""
+
+    def __init__(self, port):
+        super().__init__()
+        self.server.server_close()
+        self.server = SixServer(("::1", port), relay.Session)
+        self.server.relay = self
+
+
+class Servers(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.outside = cls.enterClassContext(Outside(ZONES))
+        cls.mx = cls.enterClassContext(Relay(port=25, offers=("PIPELINING", "8BITMIME")))
+        make = functools.partial(Sender, **cls.outside.node)
+        cls.node = cls.enterClassContext(Cluster("north", make=make)).members[0]
+
+    def setUp(self):
+        self.mx.mails.clear()
+        self.mx.envelopes.clear()
+
+    def test_mail_goes_in_the_clear_where_tls_does_not_work(self):
+        self.mx.tls = self.outside.tls("mx.example.net")
+        self.addCleanup(setattr, self.mx, "tls", None)
+        self.mx.tls.set_ciphers("NULL-SHA256:@SECLEVEL=0")
+        self.mx.tls.maximum_version = ssl.TLSVersion.TLSv1_2
+        self.node.send(letter("all the same"))
+        self.assertEqual(self.mx.wait(1)[0][1], [EVE])
+
+    def test_a_recipient_with_umlauts_keeps_nothing_from_the_others(self):
+        self.node.send(letter("for two"), to=[EVE, BOOKS], mail_options=["SMTPUTF8"])
+        self.assertEqual(sorted(to for _, to, _ in self.mx.wait(2)), [[EVE], ["info@xn--bcher-kva.example"]])
+
+    def test_an_mx_record_may_have_an_address(self):
+        self.node.send(letter("by number"), to=["eve@number.example"])
+        self.mx.wait(1)
+
+    def test_recipients_whom_a_server_wants_apart_get_their_copies_at_once(self):
+        apart = "452 4.5.3 Recipients belong to multiple regions"
+        self.mx.answers["RCPT"] = ["250 ok", apart, apart, "250 ok", apart]
+        people = [f"{name}@example.net" for name in ("kim", "lee", "mia")]
+        self.node.send(letter("for three"), to=people)
+        self.assertEqual([to for _, to, _ in self.mx.wait(3)], [[person] for person in people])
+
+    def test_who_is_named_twice_gets_it_once(self):
+        self.node.send(letter("once"), to=[EVE, "eve@Example.NET"])
+        self.mx.wait(1)
+        self.assertEqual([line for line in self.mx.envelopes if line.startswith("RCPT")], [f"RCPT TO:<{EVE}>"])
+
+    def test_a_server_with_both_addresses_gets_its_mail_by_ipv4(self):
+        with SixRelay(25) as six:
+            self.node.send(letter("without a name"), to=["eve@both.example"])
+            self.mx.wait(1)
+            self.assertEqual((six.connections, six.mails), (0, []))
+
+
+if __name__ == "__main__":
+    unittest.main()

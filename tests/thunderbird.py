@@ -1,0 +1,56 @@
+"""What a person does in Thunderbird, as scripts for marionette.py; those after SET_UP begin with HELPERS."""
+
+SET_UP = """\
+const [host, port, security, user, password] = arguments;
+const { MailServices } = ChromeUtils.importESModule("resource:///modules/MailServices.sys.mjs");
+const server = MailServices.accounts.createIncomingServer(user, host, "imap");
+server.port = port;
+server.socketType = Ci.nsMsgSocketType[security];
+server.authMethod = Ci.nsMsgAuthMethod.passwordCleartext;
+server.password = password;
+const identity = MailServices.accounts.createIdentity();
+identity.email = user;
+const account = MailServices.accounts.createAccount();
+account.addIdentity(identity);
+account.incomingServer = server;
+server.performExpand(null);
+"""
+HELPERS = """\
+const { MailServices } = ChromeUtils.importESModule("resource:///modules/MailServices.sys.mjs");
+const server = MailServices.accounts.accounts.map((each) => each.incomingServer).find((each) => each.type == "imap");
+const folders = server.rootFolder.descendants.map((each) => each.QueryInterface(Ci.nsIMsgImapMailFolder));
+const folder = (path) => folders.find((each) => each.onlineName == path);
+const inbox = folder("INBOX");
+const find = (subject) => [...inbox.messages].find((each) => each.mime2DecodedSubject == subject);
+"""
+NAMES = "return folders.map((each) => each.onlineName)"
+SUBJECTS = """\
+const [path] = arguments;
+return [...folder(path).messages].map((each) => each.mime2DecodedSubject);
+"""
+UPDATE = "folder(arguments[0]).updateFolder(null)"
+READ = """\
+const { MsgHdrToMimeMessage } = ChromeUtils.importESModule("resource:///modules/gloda/MimeMessage.sys.mjs");
+return await new Promise((resolve) => MsgHdrToMimeMessage(find(arguments[0]), null, (_, mime) =>
+    resolve(mime.coerceBodyToPlaintext(inbox)), true));
+"""
+SEARCH = """\
+const session = Cc["@mozilla.org/messenger/searchSession;1"].createInstance(Ci.nsIMsgSearchSession);
+session.addScopeTerm(Ci.nsMsgSearchScope.onlineMail, inbox);
+const term = session.createTerm();
+const value = term.value;
+term.attrib = value.attrib = Ci.nsMsgSearchAttrib.Body;
+term.op = Ci.nsMsgSearchOp.Contains;
+value.str = arguments[0];
+term.value = value;
+session.appendTerm(term);
+const found = [];
+await new Promise((resolve) => {
+  const onSearchHit = (each) => found.push(each.mime2DecodedSubject);
+  session.registerListener({ onSearchHit, onSearchDone: resolve, onNewSearch() {} });
+  session.search(null);
+});
+return found;
+"""
+FILE = "MailServices.copy.copyMessages(inbox, [find(arguments[0])], folder(arguments[1]), true, null, null, false)"
+DELETE = "inbox.deleteMessages([find(arguments[0])], null, false, false, null, false)"

@@ -1,0 +1,48 @@
+/* What a node makes of how the others are, for whose turn it is to send. */
+#include "base/mem.h"
+#include "sending/turn.h"
+#include "unit.h"
+
+#include "base/banned.h"
+
+#define NOW    1795359399
+#define DAY    86400
+#define SECOND 1000
+#define MINUTE (60 * SECOND)
+
+/* The other node has had no time yet to tell what it did meanwhile.  If this one forgot by now what it has sent, the
+ * message would come back from there, and go out again. */
+static void nodes_that_met_a_moment_ago_are_apart_whatever_their_clocks_say(void **state)
+{
+	static const int64_t clocks[] = { NOW, NOW + DAY, NOW - DAY };
+	const struct node_id me = { { 1 } }, other = { { 2 } };
+	struct turn_view *v = mem_zalloc(sizeof(*v));
+	struct directory *d = directory_empty();
+
+	(void)state;
+	turn_init(v, &me, QUEUE_TAKEOVER_S);
+	v->n_peers = 1;
+	v->peers[0] = (struct peer_status){ .id = other, .connected = true, .since = NOW };
+	for (size_t i = 0; i < sizeof(clocks) / sizeof(clocks[0]); i++) {
+		v->peers[0].connected_ms = SECOND;
+		turn_look(v, d, clocks[i], DAY);
+		assert_true(v->is_apart);
+		v->peers[0].connected_ms = MINUTE;
+		turn_look(v, d, clocks[i], DAY);
+		assert_false(v->is_apart);
+	}
+	v->peers[0].connected = false;
+	turn_look(v, d, NOW, DAY);
+	assert_true(v->is_apart);
+	directory_unref(&d);
+	mem_free(v);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(nodes_that_met_a_moment_ago_are_apart_whatever_their_clocks_say),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,78 @@
+/* A browser for the pages, and what all of these scripts do with it.
+ *
+ *     node people.mjs '{"url": "https://north.example.org:1234/", "user": "ada@example.org", "password": "…"}'
+ *
+ * test_pages.py runs them; they throw if something is wrong.  A line that they say asks the test for something, and they go
+ * on when it has answered with a line. */
+import { readFileSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+
+import { chromium } from '../../web/node_modules/playwright-core/index.mjs';
+
+const AXE = readFileSync(new URL('../../web/node_modules/axe-core/axe.min.js', import.meta.url), 'utf8');
+const SOON_MS = 60_000; // what takes longer on a busy machine has failed
+
+export const facts = JSON.parse(process.argv[2]);
+const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
+
+/* Has the test do something, and waits until it is done. */
+export async function please(what) {
+  console.log(what);
+  return (await lines.next()).value;
+}
+
+/* `facts.ports`: { 'south.example.org': 1234 }, as nodes that a page finds by itself have other ports here. */
+const names = [...Object.entries(facts.ports ?? {}).map(([name, port]) => `MAP ${name} 127.0.0.1:${port}`), 'MAP * 127.0.0.1'];
+
+/* Runs `work` with a page that nobody has logged in to.  All names lead to this machine; nothing else is asked for.
+ * `isHostile`: the browser may say that it kept something out. */
+export async function browse(work, { isHostile = false, ...options } = {}) {
+  const browser = await chromium.launch({
+    executablePath: facts.chromium,
+    args: ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update',
+      '--disable-sync', `--host-resolver-rules=${names.join(', ')}`],
+  });
+  try {
+    const context = await browser.newContext({ ignoreHTTPSErrors: true, bypassCSP: false, locale: 'en-GB', ...options });
+    const page = await context.newPage();
+    const wrong = [];
+
+    context.setDefaultTimeout(SOON_MS);
+    page.on('pageerror', (error) => wrong.push(error.stack));
+    page.on('console', (said) => !isHostile && /Content Security Policy/.test(said.text()) && wrong.push(said.text()));
+    await page.goto(facts.url);
+    await work(page, context);
+    if (wrong.length) throw new Error(wrong.join('\n'));
+  } finally {
+    await browser.close();
+    process.stdin.destroy();
+  }
+}
+
+export async function login(page, user = facts.user, password = facts.password) {
+  await page.getByLabel('Mail address').fill(user);
+  await page.getByLabel('Password').fill(password);
+  await page.getByRole('button', { name: 'Log in' }).click();
+  await page.getByRole('navigation').waitFor();
+}
+
+/* Opens a page by its place, and waits until all of it is there. */
+export async function open(page, ...place) {
+  await page.evaluate((hash) => { location.hash = hash; }, place.map(encodeURIComponent).join('/'));
+  await page.waitForFunction((hash) => location.hash === `#${hash}`, place.map(encodeURIComponent).join('/'));
+  await page.locator('h1:focus').waitFor();
+  await page.getByText('One moment…').first().waitFor({ state: 'detached' });
+}
+
+/* What axe finds, and whether the page is wider than the screen. */
+export async function check(page, name) {
+  const found = await page.evaluate(`${AXE}; axe.run().then(({ violations }) => violations.map(
+    ({ id, help, nodes }) => id + ': ' + help + ' ' + nodes.map(({ html }) => html).join(' ')))`);
+
+  if (await page.evaluate(() => document.documentElement.scrollWidth > innerWidth)) found.push('it is wider than the screen');
+  if (found.length) throw new Error(`${name}: ${found.join('\n')}`);
+}
+
+export function same(is, wanted, what) {
+  if (is !== wanted) throw new Error(`${what}: ${JSON.stringify(is)}, not ${JSON.stringify(wanted)}`);
+}

@@ -1,0 +1,71 @@
+/* What people do who look after the cluster, page by page; each page shows what came of it. */
+import { browse, facts, login, open, same } from './browser.mjs';
+
+async function fill(page, form, typed, button) {
+  const where = page.getByRole('form', { name: form });
+
+  for (const [label, text] of Object.entries(typed)) await where.getByLabel(label, { exact: true }).fill(text);
+  await where.getByRole('button', { name: button }).click();
+}
+
+const item = (page, text) => page.getByRole('listitem').filter({ hasText: text });
+
+async function careForAddresses(page) {
+  await open(page, 'addresses');
+  await fill(page, 'Add an address', { Address: 'info@example.org', 'Goes to': `${facts.user}\n${facts.other}` }, 'Add');
+  await item(page, 'info@example.org').getByText(`goes to ${facts.user} and ${facts.other}`).waitFor();
+  await page.getByRole('button', { name: 'Remove: info@example.org' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'No, go back' }).click();
+  same(await item(page, 'info@example.org').count(), 1, 'addresses after "no"');
+  await page.getByRole('button', { name: 'Remove: info@example.org' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
+  await item(page, 'info@example.org').waitFor({ state: 'detached' });
+}
+
+async function careForDomains(page) {
+  await open(page, 'domains');
+  await fill(page, 'Add a domain', { Domain: 'example.com' }, 'Add');
+  await page.getByRole('heading', { name: 'example.com' }).waitFor();
+  await page.getByRole('button', { name: 'Make a key to sign it' }).click();
+  await page.getByText('lets others see that your mail is from you').waitFor();
+}
+
+async function careForBans(page) {
+  await open(page, 'blocked');
+  await fill(page, 'Block an address', { 'IP address or network': 'no address' }, 'Block');
+  await page.getByRole('alert').waitFor();
+  await fill(page, 'Block an address', { 'IP address or network': '192.0.2.7' }, 'Block');
+  await page.getByRole('button', { name: 'Unblock: 192.0.2.7' }).click();
+  await item(page, '192.0.2.7').waitFor({ state: 'detached' });
+}
+
+async function careForBackups(page) {
+  await open(page, 'backups');
+  await fill(page, 'Where backups go', { 'Folder on another disk': facts.backups }, 'Send backups there');
+  await page.getByText('AGE-SECRET-KEY-').waitFor();
+  await page.getByRole('button', { name: 'Make one now' }).click();
+  await page.getByText('The last one is from').waitFor();
+}
+
+async function careForPeople(page) {
+  await open(page, 'people', facts.other);
+  await fill(page, 'Rights and limit', { 'Room for mail': '5G' }, 'Save');
+  await page.getByRole('status').getByText('Saved.').waitFor();
+  await page.getByRole('button', { name: 'Make a link to log in' }).click();
+  const link = await page.getByText(/#link=/).textContent();
+  await page.getByRole('button', { name: 'Log out', exact: true }).click();
+  await page.getByRole('heading', { name: 'Log in' }).waitFor();
+  await page.goto('about:blank');
+  await page.goto(link);
+  await page.getByRole('banner').getByText(facts.other).waitFor();
+  same(new URL(page.url()).hash, '', 'what is left of the link in the address');
+}
+
+await browse(async (page) => {
+  await login(page);
+  await careForAddresses(page);
+  await careForDomains(page);
+  await careForBans(page);
+  await careForBackups(page);
+  await careForPeople(page);
+});

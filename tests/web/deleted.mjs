@@ -1,0 +1,11 @@
+/* A person puts back one of their deleted messages; the others stay in the list. */
+import { browse, facts, login, open } from './browser.mjs';
+
+await browse(async (page) => {
+  await login(page);
+  await open(page, 'deleted');
+  await page.getByRole('checkbox', { name: facts.subject }).check();
+  await page.getByRole('button', { name: 'Put back what is chosen' }).click();
+  await page.getByRole('status').getByText('1 message is back where it was.').waitFor();
+  await page.getByRole('checkbox', { name: 'keep me' }).waitFor();
+});

@@ -1,0 +1,37 @@
+/* The node in use goes away while somebody writes: the page goes on with the other one.  When that is gone, too, a letter waits. */
+import { please, same } from './browser.mjs';
+import { browseMail, folder, row } from './mail.mjs';
+
+await browseMail(async (page) => {
+  const letter = page.locator('.composer');
+  const text = letter.getByRole('textbox', { name: 'Text' });
+
+  async function write(subject) {
+    await page.getByRole('button', { name: 'Write', exact: true }).click();
+    await letter.getByRole('combobox', { name: 'To' }).fill('bob@example.org,');
+    await letter.getByLabel('Subject').fill(subject);
+    await text.fill('Hello.');
+  }
+
+  await write('Written before');
+  await letter.getByText('Saved', { exact: true }).waitFor();
+  await letter.locator('input[type=file]').setInputFiles({ name: 'plan.txt', mimeType: 'text/plain', buffer: Buffer.from('the plan') });
+  await letter.getByText('plan.txt').waitFor();
+  await letter.getByRole('progressbar').waitFor({ state: 'detached' }); // only that node has it
+  await please('stop north');
+  await text.fill('Hello from elsewhere.');
+  await letter.getByText('Saving…').waitFor();
+  await letter.getByText('Saved', { exact: true }).waitFor();
+  await folder(page, 'Drafts').click();
+  await row(page, 'Hello from elsewhere').waitFor();
+  same(await row(page, 'Written before').count(), 1, 'drafts');
+  await letter.getByRole('button', { name: 'Send', exact: true }).click();
+  await page.getByText('Sent.', { exact: true }).waitFor();
+
+  await please('stop south');
+  await write('Written without a server');
+  await letter.getByRole('button', { name: 'Send', exact: true }).click();
+  await page.getByText('will be sent as soon as a server answers').waitFor();
+  await please('start south');
+  await page.getByText('Sent.', { exact: true }).waitFor();
+});

@@ -1,0 +1,83 @@
+/* Messages that would harm who reads them (hostile/…) do not: nothing runs, nothing is fetched, and nothing covers the page.
+ *
+ * Each file begins with what people see of it, and with what must be gone.  Then it is put into the frame as it came, so that
+ * the walls behind the first one have to hold alone (web/src/mail/html.js). */
+import { readdirSync, readFileSync } from 'node:fs';
+
+import { facts, same } from './browser.mjs';
+import { browseMail, row, shown } from './mail.mjs';
+
+const FOLDER = new URL('hostile/', import.meta.url);
+const OURS = /^\/(jmap|api\/me|mail\/(message\.html|icon\.svg))/;
+const WHILE_MS = 250; // in which what is hidden in a message would have run
+
+function read(name) {
+  const text = readFileSync(new URL(name, FOLDER), 'utf8');
+  const told = (what) => text.match(new RegExp(`^${what}: (.*?)(?: -->)?$`, 'm'))?.[1];
+
+  return { name: name.replace('.html', ''), text, shows: told('shows'), lacks: told('lacks'), clicks: told('clicks'), pictures: told('pictures') };
+}
+
+/* Puts the text into a frame such as messages have, uncleaned. */
+async function showRaw(page, text) {
+  await page.evaluate(async (html) => {
+    const frame = document.querySelector('iframe.html').cloneNode();
+    frame.className = 'raw';
+    frame.src = 'message.html';
+    await new Promise((go) => {
+      frame.onload = go;
+      document.querySelector('.conversation').append(frame);
+    });
+    frame.onload = null;
+    frame.contentDocument.open();
+    frame.contentDocument.write(html);
+    frame.contentDocument.close();
+  }, text);
+}
+
+await browseMail(async (page, context) => {
+  const asked = []; // of anybody but the node, or of the node what no page of ours asks
+  const node = new URL(facts.url).host;
+
+  page.on('dialog', (dialog) => dialog.dismiss().then(() => asked.push(`dialog ${dialog.message()}`)));
+  await context.route((url) => url.protocol.startsWith('http') && (url.host !== node || !OURS.test(url.pathname)), async (route) => {
+    asked.push(`${route.request().resourceType()} ${route.request().url()} ${route.request().headers().referer ?? ''}`.trim());
+    await route.abort();
+  });
+
+  async function isHarmless(what) {
+    await page.waitForTimeout(WHILE_MS);
+    same(await page.evaluate(() => window.ran), undefined, `${what}: a script that ran`);
+    same(asked.join('\n'), '', `${what}: what was asked for`);
+    same(context.pages().length, 1, `${what}: windows`);
+    same(page.url().startsWith(facts.url), true, `${what}: the page is still there`);
+    await page.getByRole('button', { name: 'Archive' }).click({ trial: true }); // nothing covers it
+  }
+
+  for (const one of readdirSync(FOLDER).map(read)) {
+    await row(page, one.name).click();
+    await shown(page).getByText(one.shows).first().waitFor();
+    await isHarmless(one.name);
+    for (const gone of one.lacks.split(', ')) {
+      same(await shown(page).locator(gone).count(), 0, `${one.name}: ${gone}`);
+    }
+    if (one.clicks) {
+      const [other] = await Promise.all([context.waitForEvent('page'), shown(page).getByText(one.clicks).click()]);
+      same(await other.evaluate(() => window.opener), null, `${one.name}: what the new window knows of ours`);
+      await other.close();
+      same(asked.splice(0).join('\n'), 'document https://evil.example/top', `${one.name}: without a referrer`);
+    }
+    if (one.pictures) {
+      await page.getByRole('button', { name: 'Show pictures' }).click();
+      await shown(page).getByText(one.shows).first().waitFor();
+      await page.waitForTimeout(WHILE_MS);
+      same(asked.length > 3, true, `${one.name}: pictures that are fetched when they are wanted`);
+      // Chromium names our host, and no more, to those who have the pictures of styles, whatever the policy is.
+      const known = new RegExp(`^image \\S+( https://${node}/)?$`);
+      same(asked.splice(0).filter((line) => !known.test(line)).join('\n'), '', `${one.name}: more than pictures, or who asked`);
+    }
+    await showRaw(page, one.text);
+    await isHarmless(`${one.name}, uncleaned`);
+    await page.locator('.raw').evaluate((frame) => frame.remove());
+  }
+}, { isHostile: true });

@@ -1,0 +1,38 @@
+/* Somebody without a mouse logs in, adds a person, and opens their page. */
+import { browse, facts, same } from './browser.mjs';
+
+const KEYS_MAX = 60; // of Tab, until everything on a page had its turn
+
+await browse(async (page) => {
+  /* Goes on until what has the focus is called so. */
+  async function reach(name) {
+    for (let i = 0; i < KEYS_MAX; i++) {
+      const there = await page.evaluate(() => {
+        const { labels, textContent, ariaLabel } = document.activeElement;
+        return ariaLabel ?? (labels?.[0] ?? { textContent }).textContent;
+      });
+      if (there.trim() === name) return;
+      await page.keyboard.press('Tab');
+    }
+    throw new Error(`no key leads to ${name}`);
+  }
+
+  await page.getByLabel('Mail address').waitFor();
+  await reach('Mail address');
+  await page.keyboard.type(facts.user);
+  await reach('Password');
+  await page.keyboard.type(facts.password);
+  await page.keyboard.press('Enter');
+  await page.getByRole('navigation').waitFor();
+  await reach('People');
+  await page.keyboard.press('Enter');
+  await page.locator('h1:focus').filter({ hasText: 'People' }).waitFor();
+  await reach('Mail address');
+  await page.keyboard.type('dora@example.org');
+  await page.keyboard.press('Enter');
+  await page.getByRole('link', { name: 'dora@example.org' }).waitFor();
+  same(await page.locator(':focus').count(), 1, 'what has the focus');
+  await reach('dora@example.org');
+  await page.keyboard.press('Enter');
+  await page.locator('h1:focus').filter({ hasText: 'dora@example.org' }).waitFor();
+});

@@ -1,0 +1,71 @@
+/* Somebody reads, searches, files, deletes and puts back, by mouse. */
+import { same } from './browser.mjs';
+import { browseMail, folder, row, shown } from './mail.mjs';
+
+async function told(page, words) {
+  await page.getByRole('status').filter({ hasText: words }).waitFor();
+}
+
+await browseMail(async (page) => {
+  const conversation = page.getByRole('region', { name: 'Conversation', exact: true });
+
+  // Read: what quotes is folded, what is HTML has its pictures, and the folder counts what is left.
+  await row(page, 'the horn').click();
+  await conversation.getByText('The second answer').waitFor();
+  same(await conversation.getByText('an older line').last().isVisible(), false, 'the quoted text');
+  await conversation.getByText('Earlier text').last().click();
+  await conversation.getByText('an older line').last().waitFor();
+  await row(page, 'with a picture').click();
+  await page.waitForFunction(() => document.querySelector('iframe.html')?.contentDocument.querySelector('img')?.naturalWidth === 1);
+  same(await shown(page).locator('img').getAttribute('alt'), 'a dot', 'the picture within the message');
+  await page.waitForFunction(() => document.querySelector('.attached img')?.naturalWidth === 1);
+  same(await conversation.getByRole('list', { name: 'Attachments' }).getByRole('listitem').count(), 2, 'the attachments');
+  const [file] = await Promise.all([page.waitForEvent('download'), conversation.getByRole('link', { name: 'notes.txt' }).click()]);
+  same(file.suggestedFilename(), 'notes.txt', 'the attachment');
+  await folder(page, 'Inbox').filter({ hasText: '3 unread' }).waitFor();
+
+  // Search, as one types, here and everywhere.
+  await page.getByRole('searchbox').pressSequentially('from:ben subject:horn');
+  await told(page, '1 conversation');
+  same(await page.getByRole('option').count(), 1, 'what was found');
+  await page.getByRole('searchbox').fill('has:attachment');
+  await row(page, 'with a picture').waitFor();
+  await told(page, '1 conversation');
+  await page.getByRole('searchbox').fill('');
+  await row(page, 'one').waitFor();
+
+  // File: a new folder, two conversations dropped on it, one of them put back by undo.
+  await page.getByRole('button', { name: 'New folder' }).click();
+  await page.getByLabel('Name').fill('Work');
+  await page.getByRole('button', { name: 'Add it' }).click();
+  await folder(page, 'Work').waitFor();
+  await row(page, 'one').locator('.pick').click();
+  await row(page, 'two').click({ modifiers: ['Control'] });
+  await told(page, '2 selected');
+  await row(page, 'two').dragTo(folder(page, 'Work'));
+  await told(page, '2 conversations moved to Work.');
+  await row(page, 'one').waitFor({ state: 'detached' });
+  await row(page, 'three').dragTo(folder(page, 'Work'));
+  await told(page, '1 conversation moved to Work.');
+  await page.getByRole('button', { name: 'Undo' }).click();
+  await row(page, 'three').waitFor();
+
+  // Delete, and put back from the trash.
+  await row(page, 'the horn').click();
+  await page.getByRole('button', { name: 'Delete' }).click();
+  await told(page, '1 conversation moved to Trash.');
+  await folder(page, 'Trash').click();
+  await row(page, 'the horn').click();
+  await page.getByRole('button', { name: 'Put back' }).click();
+  await row(page, 'the horn').waitFor({ state: 'detached' });
+  await folder(page, 'Inbox').click();
+  await row(page, 'the horn').waitFor();
+
+  // The folder gets another name.
+  await folder(page, 'Work').click();
+  await page.getByRole('button', { name: 'Rename Work' }).click();
+  await page.getByLabel('New name').fill('Office');
+  await page.getByRole('button', { name: 'Rename it' }).click();
+  await folder(page, 'Office').waitFor();
+  await row(page, 'one').waitFor();
+});

@@ -1,0 +1,21 @@
+/* A link that logs in leads to the mailbox, and is used once.  The next person at this browser sees nothing of that mail. */
+import { browse, facts, login, same } from './browser.mjs';
+import { row } from './mail.mjs';
+
+await browse(async (page) => {
+  await row(page, 'hello').click();
+  await page.getByRole('heading', { name: 'hello' }).waitFor();
+  same(await page.getByRole('alert').count(), 0, 'troubles');
+  same(page.url().includes('link='), false, 'the link is still in the address');
+
+  await page.evaluate(() => {
+    new MutationObserver(() => { window.seen = `${window.seen ?? ''}${document.querySelector('main')?.textContent ?? ''}`; })
+      .observe(document.body, { childList: true, subtree: true });
+  });
+  await page.getByRole('button', { name: 'Log out' }).click();
+  await page.getByLabel('Mail address').waitFor();
+  await page.evaluate(() => { window.seen = ''; });
+  await login(page, facts.other, facts.password_of_other);
+  await page.getByText('There is nothing here.').waitFor();
+  same((await page.evaluate(() => window.seen)).includes('hello'), false, 'the mail of the last person');
+});

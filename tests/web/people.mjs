@@ -1,0 +1,86 @@
+/* One adds a person, who logs in and chooses what happens to their mail. Names that look like HTML or scripts stay text. */
+import { createHmac } from 'node:crypto';
+
+import { browse, facts, login, open, same } from './browser.mjs';
+
+const EVIL = '<img src=x onerror=alert(1)>"\'&amp;';
+const CLEO = 'cleo@example.org';
+
+async function addPerson(page) {
+  await open(page, 'people');
+  await page.getByLabel('Mail address').fill(CLEO);
+  await page.getByRole('button', { name: 'Add', exact: true }).click();
+  await page.getByRole('link', { name: CLEO }).waitFor();
+  return page.locator('.secret code').first().textContent();
+}
+
+async function makeAppPassword(page) {
+  await open(page, 'programs');
+  await page.getByLabel('What is it for?').fill(EVIL);
+  await page.getByRole('button', { name: 'Make a password' }).click();
+  await page.getByRole('heading', { name: `Password for ${EVIL}` }).waitFor();
+  await page.getByRole('listitem').getByText(EVIL, { exact: true }).waitFor();
+  same(await page.locator('main img').count(), 0, 'pictures in the page');
+}
+
+async function sortMail(page) {
+  await open(page, 'incoming');
+  await page.getByLabel('Answer').fill(`I am "away".\n${EVIL}\\`);
+  await page.getByRole('button', { name: 'Turn it on' }).click();
+  await page.getByRole('button', { name: 'Turn it off' }).waitFor();
+  await page.getByLabel('has').fill(EVIL);
+  await page.getByLabel('Folder').fill('Odd');
+  await page.getByRole('button', { name: 'Add the filter' }).click();
+  await page.getByText(`The sender has “${EVIL}”: put it into the folder Odd`).waitFor();
+  await page.reload();
+  same(await page.getByLabel('Answer').inputValue(), `I am "away".\n${EVIL}\\`, 'the answer that was read back');
+}
+
+/* What an app shows, so many steps from now (RFC 6238). */
+function codeOf(secret, steps = 0) {
+  const bits = [...secret].map((letter) => 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'.indexOf(letter).toString(2).padStart(5, '0')).join('');
+  const counter = Buffer.alloc(8);
+
+  counter.writeBigUInt64BE(BigInt(Math.floor(Date.now() / 30_000) + steps));
+  const mac = createHmac('sha1', Buffer.from(bits.match(/.{8}/g).map((octet) => parseInt(octet, 2)))).update(counter).digest();
+  return String((mac.readUInt32BE(mac[19] & 15) & 0x7fffffff) % 1_000_000).padStart(6, '0');
+}
+
+async function changePassword(page, password) {
+  await open(page, 'password');
+  await page.getByLabel('New password').fill(password);
+  await page.getByLabel('The same again').fill(password);
+  await page.getByRole('button', { name: 'Change the password' }).click();
+  await page.getByText('The new password holds').waitFor();
+}
+
+/* Turns it on, on the same page, and logs in with it. */
+async function useSecondFactor(page, password) {
+  await page.getByRole('button', { name: 'Turn it on' }).click();
+  await page.getByRole('img', { name: 'QR code' }).waitFor();
+  const secret = await page.locator('.secret code').textContent();
+  await page.getByLabel('The code that it shows now').fill(codeOf(secret));
+  await page.getByRole('button', { name: 'Turn it on' }).click();
+  await page.getByRole('button', { name: 'Turn it off' }).waitFor();
+  await page.getByRole('button', { name: 'Log out', exact: true }).click();
+  await page.getByLabel('Mail address').fill(CLEO);
+  await page.getByLabel('Password').fill(password);
+  await page.getByRole('button', { name: 'Log in' }).click();
+  await page.getByLabel('Code').fill(codeOf(secret, 1)); // each is good once
+  await page.getByRole('button', { name: 'Log in' }).click();
+  await page.getByRole('navigation').waitFor();
+}
+
+await browse(async (page) => {
+  page.on('dialog', () => { throw new Error('a script of a name ran'); });
+  await login(page);
+  const password = await addPerson(page);
+  await page.getByRole('button', { name: 'Log out', exact: true }).click();
+
+  await login(page, CLEO, password);
+  same(await page.getByRole('link', { name: 'People' }).count(), 0, 'links to what only those see who look after the cluster');
+  await makeAppPassword(page);
+  await sortMail(page);
+  await changePassword(page, 'Zwölf Boxkämpfer');
+  await useSecondFactor(page, 'Zwölf Boxkämpfer');
+});

@@ -1,0 +1,14 @@
+/* A node that stops is shown, with the other one; when it is back, the page goes on. */
+import { browse, login, open, please, same } from './browser.mjs';
+
+await browse(async (page) => {
+  await login(page);
+  await open(page, 'machines');
+  await page.getByRole('row', { name: /south.*connected/ }).waitFor();
+  await please('stop north');
+  const away = page.getByRole('alert').filter({ hasText: 'tries again by itself' });
+  await away.waitFor();
+  same(new URL(await away.getByRole('link').getAttribute('href')).hostname, 'south.example.org', 'the other node');
+  await please('start north');
+  await away.waitFor({ state: 'detached' });
+});

@@ -1,0 +1,98 @@
+/* A person writes to two people with an attachment, takes it back, sends it, and answers a message. */
+import { check, facts, please, same } from './browser.mjs';
+import { browseMail, folder, row } from './mail.mjs';
+
+await browseMail(async (page) => {
+  const letter = page.locator('.composer');
+  const to = letter.getByRole('combobox', { name: 'To' });
+  const text = letter.getByRole('textbox', { name: 'Text' });
+  const saved = letter.getByText('Saved', { exact: true });
+
+  // Cleo has written: she is found by her name.  The rest goes by the keyboard.
+  await page.getByRole('button', { name: 'Write', exact: true }).click();
+  await to.pressSequentially('cle');
+  await page.getByRole('option', { name: /Cleo/ }).last().waitFor();
+  await page.keyboard.press('Enter');
+  await page.keyboard.type(`${facts.other},`);
+  await letter.getByRole('button', { name: `Remove ${facts.other}` }).waitFor();
+  await letter.getByLabel('Subject').fill('Plans');
+  await text.fill('Hello both,\n\nsee you there.\n');
+  const [picker] = await Promise.all([page.waitForEvent('filechooser'), letter.getByRole('button', { name: 'Attach files' }).click()]);
+  await picker.setFiles({ name: 'plan.txt', mimeType: 'text/plain', buffer: Buffer.from('the plan') });
+  await saved.waitFor();
+  await check(page, 'a letter');
+
+  // A page that is closed loses nothing, not even what the node does not have yet.
+  await text.fill('Hello both,\n\nsee you there, or here.\n');
+  await page.reload();
+  await text.waitFor();
+  same(await text.inputValue(), 'Hello both,\n\nsee you there, or here.\n', 'the text');
+  await saved.waitFor();
+
+  // It is taken back, and sent again.
+  await letter.getByRole('button', { name: 'Send', exact: true }).click();
+  await page.getByRole('button', { name: 'Undo' }).click();
+  await text.waitFor();
+  await page.getByText('It was not sent.').waitFor();
+  await please('see that nothing came');
+  await text.focus();
+  await page.keyboard.press('Control+Enter');
+  await page.getByText('Sent.', { exact: true }).waitFor();
+  await folder(page, 'Sent').click();
+  await row(page, 'see you there, or here').waitFor();
+  await folder(page, 'Drafts').click();
+  await page.getByText('0 conversations').waitFor();
+
+  // An answer with an attachment that is dragged in.
+  await folder(page, 'Inbox').click();
+  await row(page, 'A question').click();
+  await page.getByRole('button', { name: 'Reply', exact: true }).click();
+  same(await text.inputValue().then((all) => /\n> Do you come\?/.test(all)), true, 'the quote');
+  await page.keyboard.type('I do.');
+  const files = await page.evaluateHandle(() => {
+    const data = new DataTransfer();
+    data.items.add(new File(['my way'], 'way.txt', { type: 'text/plain' }));
+    return data;
+  });
+  await letter.dispatchEvent('drop', { dataTransfer: files });
+  await letter.getByText('way.txt').waitFor();
+  await page.setViewportSize({ width: 360, height: 740 });
+  await page.emulateMedia({ colorScheme: 'dark' });
+  await check(page, 'an answer, on a phone in the dark');
+  await page.setViewportSize({ width: 1200, height: 850 });
+
+  // The node takes it, but its answer is lost: the page asks again.
+  await page.evaluate(() => {
+    const ask = window.fetch;
+    window.asked = 0;
+    window.fetch = async (url, options) => {
+      const answer = await ask(url, options);
+      if (!options.body?.includes?.('"EmailSubmission/set"') || window.asked++ > 0) return answer;
+      throw new TypeError('no answer');
+    };
+  });
+  await letter.getByRole('button', { name: 'Send', exact: true }).click();
+  await page.getByText('Sent.', { exact: true }).waitFor();
+  same(await page.evaluate(() => window.asked), 2, 'how often it was asked to send');
+
+  // For later: it waits in Outbox.
+  await page.getByRole('button', { name: 'Write', exact: true }).click();
+  await to.pressSequentially(`${facts.other},`);
+  await letter.getByLabel('Subject').fill('For tomorrow');
+  await letter.getByRole('button', { name: 'Send later…' }).click();
+  await page.getByRole('button', { name: 'Send it then' }).click();
+  await page.getByText('It waits in Outbox until').waitFor();
+  await folder(page, 'Outbox').click();
+  await row(page, 'For tomorrow').waitFor();
+
+  // A signature stands below what is written next.
+  await page.goto(new URL('/admin/#signatures', facts.url).href);
+  const own = page.getByRole('form', { name: facts.user });
+  await own.getByLabel('Signature').fill('Ada\nAnalytical Engines');
+  await own.getByRole('button', { name: 'Save' }).click();
+  await page.getByText(`Saved for ${facts.user}.`).waitFor();
+  await page.goto(facts.url);
+  await page.getByRole('heading', { name: 'Inbox' }).waitFor();
+  await page.getByRole('button', { name: 'Write', exact: true }).click();
+  await page.waitForFunction(() => document.querySelector('.composer textarea').value === '\n\n-- \nAda\nAnalytical Engines');
+});

@@ -1,0 +1,134 @@
+/* Web mail: folders, the conversations of one of them, and one conversation. */
+import { useEffect, useState } from 'preact/hooks';
+
+import { show } from '../around.jsx';
+import { logout } from '../node.js';
+import { Do, Trouble } from '../parts.jsx';
+import { count } from '../words.js';
+import { nameOf } from './acts.js';
+import { compose } from './compose.js';
+import { Composers } from './compose.jsx';
+import { Conversation } from './conversation.jsx';
+import { FolderChoice, Folders } from './folders.jsx';
+import { prepare } from './html.js';
+import { KeysHelp, showKeys, useKeys } from './keys.jsx';
+import { List } from './list.jsx';
+import { place, search } from './place.js';
+import { filterOf } from './search.js';
+import { Search } from './search.jsx';
+import { putCursor, selected, selectNone } from './selection.js';
+import { forget, list, loadMailboxes, mailboxes, openList, version, watchMail } from './store.js';
+import { Tools } from './tools.jsx';
+
+/* What is to be listed: a folder, or what is found in it, or in all. */
+function useList(folder) {
+  const { words, everywhere } = search.use();
+  const id = folder?.id;
+
+  useEffect(() => {
+    if (!id) return;
+    const looked = filterOf(words);
+    const here = { inMailbox: id };
+    selectNone();
+    openList(!looked ? { filter: here, mailbox: id }
+      : everywhere ? { filter: looked }
+        : { filter: { operator: 'AND', conditions: [here, looked] }, mailbox: id });
+    putCursor(0);
+  }, [id, words, words && everywhere]);
+  return words;
+}
+
+function ListHead({ folder, words }) {
+  version.use();
+  const n = selected.use().size;
+  const name = nameOf(folder);
+
+  return (
+    <div class="head">
+      <h1 tabindex="-1">{words ? `Found in ${list.mailbox ? name : 'all folders'}` : name}</h1>
+      <p class="quiet" role="status">
+        {n ? `${n} selected` : list.total === undefined ? 'One moment…' : count(list.total, 'conversation')}
+      </p>
+      {n > 0 && <Tools />}
+    </div>
+  );
+}
+
+function Mail({ folder }) {
+  const { thread } = place.use();
+  const words = useList(folder);
+  const fresh = folder.unreadThreads;
+
+  useEffect(() => {
+    document.title = `${fresh ? `(${fresh}) ` : ''}${nameOf(folder)} – Posthorn`;
+  }, [folder, fresh]);
+  return (
+    <main class={thread ? 'reading' : ''}>
+      <section class="pane" aria-label="Conversations">
+        <ListHead folder={folder} words={words} />
+        <List label={nameOf(folder)} none={words ? 'Nothing was found.' : 'There is nothing here.'} />
+      </section>
+      <section class="pane conversation" aria-label="Conversation">
+        {thread ? <Conversation key={thread} thread={thread} /> : <p class="quiet">Choose a conversation to read it. Press ? for a list of the keys.</p>}
+      </section>
+    </main>
+  );
+}
+
+/* What can wait until there is something to read. */
+function Later() {
+  const [isTime, setTime] = useState(false);
+
+  version.use();
+  if (!isTime && list.total !== undefined) setTime(true);
+  useEffect(() => {
+    if (!isTime) return undefined;
+    prepare().catch(() => {}); // it is tried again for the first message that needs it
+    return watchMail(() => place.get().thread);
+  }, [isTime]);
+  return null;
+}
+
+function Inside({ person }) {
+  const boxes = mailboxes.use();
+  const { mailbox } = place.use();
+  const [isOpen, setOpen] = useState(false); // the folders, on a phone
+  const [why, setWhy] = useState();
+  const folder = boxes?.find(({ id }) => id === mailbox) ?? boxes?.find(({ role }) => role === 'inbox');
+
+  useKeys();
+  useEffect(() => {
+    loadMailboxes().catch((trouble) => setWhy(trouble.message));
+    return () => { // whoever logs in next sees nothing of it, not even for a moment
+      forget();
+      selectNone();
+      search.set({ words: '', everywhere: false });
+    };
+  }, [person.user]);
+  return (
+    <div class="mail">
+      <header class={isOpen ? 'top open' : 'top'}>
+        <button type="button" class="menu" aria-expanded={isOpen} aria-controls="folders" onClick={() => setOpen(!isOpen)}>Folders</button>
+        <strong>Posthorn</strong>
+        <Search />
+        <button type="button" class="main" onClick={() => compose()}>Write</button>
+        <div class="more">
+          <button type="button" class="plain" onClick={showKeys}>Keys</button>
+          <a href="/admin/">Settings</a>
+          <Do work={logout} kind="plain" about={person.user}>Log out</Do>
+        </div>
+      </header>
+      <nav id="folders" aria-label="Folders" class={isOpen ? 'open' : ''} onClick={(event) => event.target.closest('a') && setOpen(false)}>
+        <Folders here={folder?.id} />
+      </nav>
+      {why && <Trouble>{why}</Trouble>}
+      {folder ? <Mail folder={folder} /> : <main><p class="quiet" role="status">One moment…</p></main>}
+      <Later key={person.user} />
+      <Composers />
+      <FolderChoice />
+      <KeysHelp />
+    </div>
+  );
+}
+
+show(Inside);

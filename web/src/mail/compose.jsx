@@ -1,0 +1,204 @@
+/* Writing mail: a window for each letter. */
+import { useEffect, useRef, useState } from 'preact/hooks';
+
+import { me } from '../node.js';
+import { ask, Field, Trouble } from '../parts.jsx';
+import { size } from '../words.js';
+import { attach, change, clean, close, detach, discard, identities, identityOf, isEmpty, letters, loadIdentities, takeUp, writeAs }
+  from './drafts.js';
+import { goOn, send, useWaiting, writeOn } from './outbox.js';
+import { isAddress, nameOf } from './people.js';
+import { Recipients } from './recipients.jsx';
+
+const CLEAN_MS = 60_000;
+
+function Files({ letter }) {
+  if (!letter.files.length) return null;
+  return (
+    <ul class="files" aria-label="Attachments">
+      {letter.files.map((file) => (
+        <li key={file.id} class={file.why ? 'wrong' : ''}>
+          <span>{file.name}</span> <span class="quiet">{size(file.size)}</span>
+          {file.part < 1 && !file.why && <progress value={file.part} aria-label={`${file.name} is being sent to the server`} />}
+          {file.why && <span role="alert">{file.why}</span>}
+          <button type="button" aria-label={`Remove ${file.name}`} onClick={() => detach(letter.id, file.id)}>×</button>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+function From({ letter }) {
+  const all = identities.use();
+
+  if (all.length < 2) return null;
+  return (
+    <label class="line">
+      <span>From</span>
+      <select value={identityOf(letter)?.id} onChange={(event) => writeAs(letter, event.currentTarget.value)}>
+        {all.map(({ id, name, email }) => <option value={id}>{name ? `${name} <${email}>` : email}</option>)}
+      </select>
+    </label>
+  );
+}
+
+/* What keeps it from being sent; undefined: nothing. */
+function lacks({ to, cc, bcc }) {
+  const all = [...to, ...cc, ...bcc];
+  const wrong = all.find(({ email }) => !isAddress(email));
+
+  if (!all.length) return 'Say who is to get it.';
+  return wrong && `“${nameOf(wrong)}” is no mail address.`;
+}
+
+/* The time for datetime-local, which knows no zones. */
+function localTime(when) {
+  return new Date(when - when.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
+}
+
+function tomorrow() {
+  const day = new Date();
+
+  day.setDate(day.getDate() + 1);
+  day.setHours(8, 0, 0, 0);
+  return day;
+}
+
+async function askUntil() {
+  const said = await ask({ title: 'Send it later', yes: 'Send it then',
+    field: { name: 'until', label: 'When', type: 'datetime-local', initial: localTime(tomorrow()), min: localTime(new Date()) } });
+
+  return said && new Date(said.until);
+}
+
+function Composer({ letter }) {
+  const { id } = letter;
+  const [why, setWhy] = useState();
+  const [isOver, setOver] = useState(false); // files that are dragged
+  const [hasCopies, setCopies] = useState(letter.cc.length + letter.bcc.length > 0);
+  const section = useRef();
+  const text = useRef();
+  const picker = useRef();
+  const before = useRef(document.activeElement);
+
+  useEffect(() => {
+    if (letter.to.length) {
+      text.current.focus();
+      text.current.setSelectionRange(0, 0);
+      text.current.scrollTop = 0;
+    }
+    return () => before.current?.focus?.({ preventScroll: true });
+  }, []);
+
+  async function go(later) {
+    // A person who is typed, but not yet chosen, is taken when the field loses the focus.
+    document.activeElement?.blur();
+    await new Promise(requestAnimationFrame);
+    const now = letters.get().find((one) => one.id === id);
+    const wrong = lacks(now);
+    setWhy(wrong);
+    if (wrong) return;
+    if (!now.subject && !(await ask({ title: 'Send it without a subject?', yes: 'Send it' }))) return;
+    const until = later ? await askUntil() : undefined;
+    if (until !== null) send(id, until);
+  }
+
+  async function throwAway() {
+    if (isEmpty(letter) || await ask({ title: 'Discard this letter?', text: 'What you have written will be gone.', yes: 'Discard it' })) {
+      await discard(id).catch(() => {}); // it is removed later
+    }
+  }
+
+  function press(event) {
+    if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) go();
+    else if (event.key === 'Escape') close(id);
+    else return;
+    event.preventDefault();
+    event.stopPropagation();
+  }
+
+  return (
+    <section ref={section} class={isOver ? 'composer over' : 'composer'} aria-label={letter.subject || 'New mail'} onKeyDown={press}
+      onDragOver={(event) => {
+        if (!event.dataTransfer.types.includes('Files')) return;
+        event.preventDefault();
+        setOver(true);
+      }}
+      onDragLeave={(event) => section.current.contains(event.relatedTarget) || setOver(false)}
+      onDrop={(event) => {
+        setOver(false);
+        if (!event.dataTransfer.files.length) return;
+        event.preventDefault();
+        attach(id, event.dataTransfer.files);
+      }}>
+      <div class="title">
+        <h2>{letter.subject || 'New mail'}</h2>
+        <span class="quiet">{letter.isSaved ? letter.email && 'Saved' : letter.why ? 'Kept in this browser' : 'Saving…'}</span>
+        <button type="button" class="plain" aria-label="Close, and keep the draft" onClick={() => close(id)}>×</button>
+      </div>
+      <From letter={letter} />
+      <Recipients label="To" people={letter.to} change={(to) => change(id, { to })} autofocus={!letter.to.length} />
+      {hasCopies ? (
+        <>
+          <Recipients label="Cc" people={letter.cc} change={(cc) => change(id, { cc })} />
+          <Recipients label="Bcc" people={letter.bcc} change={(bcc) => change(id, { bcc })} />
+        </>
+      ) : <button type="button" class="plain copies" onClick={() => setCopies(true)}>Cc and Bcc</button>}
+      <label class="line">
+        <span>Subject</span>
+        <input value={letter.subject} spellcheck onInput={(event) => change(id, { subject: event.currentTarget.value })} />
+      </label>
+      <textarea ref={text} aria-label="Text" value={letter.text} spellcheck
+        onInput={(event) => change(id, { text: event.currentTarget.value })}
+        onPaste={(event) => {
+          const { files } = event.clipboardData;
+          if (!files.length) return;
+          event.preventDefault();
+          attach(id, files);
+        }} />
+      <Files letter={letter} />
+      {(why || letter.why) && <Trouble>{why || letter.why}</Trouble>}
+      <div class="do">
+        <button type="button" class="main" onClick={() => go()}>Send</button>
+        <button type="button" onClick={() => go(true)}>Send later…</button>
+        <button type="button" onClick={() => picker.current.click()}>Attach files</button>
+        <input ref={picker} type="file" multiple hidden onChange={(event) => {
+          attach(id, event.currentTarget.files);
+          event.currentTarget.value = '';
+        }} />
+        <button type="button" class="plain" onClick={throwAway}>Discard</button>
+      </div>
+    </section>
+  );
+}
+
+/* What could not be sent yet. */
+function Waiting() {
+  return useWaiting().map(({ id, subject, isAway, isAsked, why }) => (
+    <p key={id} class="waiting" role="status">
+      {isAway ? `“${subject || 'No subject'}” will be sent as soon as a server answers.` : `Sending “${subject || 'No subject'}”…`}
+      {!isAway && why && ` ${why}`}
+      {(isAway || why) && !isAsked && <button type="button" onClick={() => writeOn(id)}>Go on writing</button>}
+    </p>
+  ));
+}
+
+/* All that are open: the page has this once. */
+export function Composers() {
+  const { user } = me.use() ?? {};
+  const open = letters.use().filter((letter) => letter.state === 'open' && letter.user === user);
+
+  useEffect(() => {
+    const timer = setInterval(() => clean().catch(() => {}), CLEAN_MS);
+
+    loadIdentities().catch(() => {}); // asked again when something is sent
+    takeUp(goOn);
+    return () => clearInterval(timer);
+  }, [user]);
+  return (
+    <div class="composers">
+      <Waiting />
+      {open.map((letter) => <Composer key={letter.id} letter={letter} />)}
+    </div>
+  );
+}

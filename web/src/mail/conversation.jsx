@@ -1,0 +1,145 @@
+/* One conversation: its messages, of which those are open that are new, and the last one. */
+import { useEffect, useRef, useState } from 'preact/hooks';
+
+import { Trouble } from '../parts.jsx';
+import { date } from '../words.js';
+import { flagEmail, markRead } from './acts.js';
+import { answer, forward, resume } from './answer.js';
+import { File, Files } from './files.jsx';
+import { call } from './jmap.js';
+import { MessageFrame } from './message_frame.jsx';
+import { MessageText } from './message_text.jsx';
+import { Tools } from './tools.jsx';
+import { emailsOf, list, mailboxOf, openThreads, version } from './store.js';
+
+const WHOLE = ['id', 'blobId', 'threadId', 'messageId', 'inReplyTo', 'references', 'from', 'to', 'cc', 'bcc', 'replyTo', 'subject', 'sentAt',
+  'receivedAt', 'textBody', 'htmlBody', 'attachments', 'bodyValues'];
+const BODY_MAX = 2_000_000; // octets that are shown
+
+async function fetchWhole(id) {
+  const [{ list: found }] = await call(['Email/get', {
+    ids: [id],
+    properties: WHOLE,
+    fetchTextBodyValues: true,
+    fetchHTMLBodyValues: true,
+    maxBodyValueBytes: BODY_MAX,
+  }]);
+
+  if (!found.length) throw new Error('This message is no longer there.');
+  return found[0];
+}
+
+export function People({ of = [] }) {
+  return of?.map(({ name, email }, i) => <>{i > 0 && ', '}<span title={email}>{name || email}</span></>) ?? null;
+}
+
+/* Its parts in their order: each is text, or HTML. */
+function Body({ email }) {
+  return email.htmlBody.map(({ partId, type }, i) => {
+    const { value, isTruncated } = email.bodyValues[partId] ?? {};
+
+    if (value === undefined) return null;
+    return (
+      <div key={partId}>
+        {type === 'text/html' ? <MessageFrame email={email} html={value} title={i ? `Message, part ${i + 1}` : 'Message'} />
+          : <MessageText text={value} />}
+        {isTruncated && <p class="quiet">This is only the beginning: the message is very long. “Original” has all of it.</p>}
+      </div>
+    );
+  });
+}
+
+function Head({ email, whole }) {
+  return (
+    <dl class="people">
+      <dt>From</dt><dd>{email.from?.map(({ name, email: address }) => `${name ?? ''} <${address}>`.trim()).join(', ')}</dd>
+      <dt>To</dt><dd><People of={whole.to} /></dd>
+      {whole.cc?.length > 0 && <><dt>Copies</dt><dd><People of={whole.cc} /></dd></>}
+    </dl>
+  );
+}
+
+function Message({ email, isOpen, toggle }) {
+  const [whole, setWhole] = useState();
+  const [why, setWhy] = useState();
+
+  useEffect(() => {
+    if (isOpen && !whole) fetchWhole(email.id).then(setWhole, (trouble) => setWhy(trouble.message));
+  }, [isOpen, email.id]);
+  return (
+    <article class={isOpen ? 'message open' : 'message'} aria-label={`From ${email.from?.[0]?.name || email.from?.[0]?.email}`}>
+      <header>
+        <button type="button" class="fold" aria-expanded={isOpen} onClick={toggle}>
+          <strong><People of={email.from} /></strong>
+          <time datetime={email.receivedAt}>{date(email.receivedAt)}</time>
+        </button>
+        <button type="button" class="star" aria-pressed={Boolean(email.keywords.$flagged)} aria-label="Flag"
+          onClick={() => flagEmail(email)}>{email.keywords.$flagged ? '★' : '☆'}</button>
+      </header>
+      {why && <Trouble>{why}</Trouble>}
+      {isOpen && !whole && !why && <p class="quiet" role="status">One moment…</p>}
+      {isOpen && whole && (
+        <>
+          <Head email={email} whole={whole} />
+          <Body email={whole} />
+          <Files email={whole} />
+          <div class="do">
+            {email.keywords.$draft ? <button type="button" data-key="reply" onClick={() => resume(whole)}>Go on writing</button> : (
+              <>
+                <button type="button" data-key="reply" onClick={() => answer(whole)}>Reply</button>
+                <button type="button" data-key="all" onClick={() => answer(whole, true)}>Reply to all</button>
+                <button type="button" data-key="forward" onClick={() => forward(whole)}>Forward</button>
+              </>
+            )}
+            <File file={{ blobId: whole.blobId, name: `${whole.subject || 'message'}.eml`, type: 'message/rfc822' }}>Original</File>
+          </div>
+        </>
+      )}
+    </article>
+  );
+}
+
+/* What is in the trash or among the junk belongs to no conversation, unless that is where people look. */
+function useMails(thread) {
+  version.use();
+  const aside = ['trash', 'junk'].map((role) => mailboxOf(role)?.id).filter((id) => id && id !== list.mailbox);
+  const mails = emailsOf(thread);
+  const here = mails.filter(({ mailboxIds }) => !Object.keys(mailboxIds).every((id) => aside.includes(id)));
+
+  return here.length ? here : mails;
+}
+
+export function Conversation({ thread }) {
+  const mails = useMails(thread);
+  const [toggled, setToggled] = useState({}); // { id: is it open }
+  const [why, setWhy] = useState();
+  const heading = useRef();
+  const isHere = mails.length > 0;
+
+  useEffect(() => {
+    openThreads([thread]).catch((trouble) => setWhy(trouble.message));
+  }, [thread]);
+  useEffect(() => {
+    if (isHere) heading.current.focus({ preventScroll: true });
+  }, [thread, isHere]);
+  useEffect(() => { // what is new is open, and stays open when it has been read; and at first the last one is
+    const fresh = mails.filter(({ id, keywords }) => !keywords.$seen && !(id in toggled));
+    const last = Object.keys(toggled).length ? [] : mails.slice(-1);
+    if (fresh.length + last.length === 0) return;
+    setToggled({ ...toggled, ...Object.fromEntries([...fresh, ...last].map(({ id }) => [id, true])) });
+    if (fresh.length) markRead([thread], true);
+  }, [thread, mails.length]);
+
+  if (why) return <Trouble>{why}</Trouble>;
+  if (!isHere) return <p class="quiet" role="status">One moment…</p>;
+  return (
+    <>
+      <Tools isOpen />
+      <h1 ref={heading} tabindex="-1">{mails[0].subject || '(no subject)'}</h1>
+      {mails.map((email) => (
+        <Message key={email.id} email={email} isOpen={toggled[email.id] ?? false}
+          toggle={() => setToggled({ ...toggled, [email.id]: !toggled[email.id] })} />
+      ))}
+    </>
+  );
+}

@@ -1,0 +1,160 @@
+/* The folders: each leads to its list, and takes conversations that are dropped on it. */
+import { useEffect, useRef, useState } from 'preact/hooks';
+
+import { ask, tell } from '../parts.jsx';
+import { createFolder, move, nameOf, removeFolder, renameFolder } from './acts.js';
+import { endSearch } from './search.jsx';
+import { go } from './place.js';
+import { mailboxes } from './store.js';
+import { selectNone } from './selection.js';
+import { watched } from '../watched.js';
+
+const ROLES = ['inbox', 'drafts', 'sent', 'archive', 'junk', 'trash'];
+
+function compare(a, b) {
+  const [x, y] = [a, b].map(({ role }) => (ROLES.includes(role) ? ROLES.indexOf(role) : ROLES.length));
+
+  return x - y || a.name.localeCompare(b.name, undefined, { numeric: true });
+}
+
+/* Each below the one that it is in: [{ …mailbox, depth }]. */
+export function inOrder(all, parent = null, depth = 0) {
+  return all.filter(({ parentId }) => (parentId ?? null) === parent).sort(compare)
+    .flatMap((one) => [{ ...one, depth }, ...inOrder(all, one.id, depth + 1)]);
+}
+
+/* Does what changes a folder, and says why if that failed. */
+async function attempt(work, said) {
+  try {
+    await work();
+    tell(said);
+  } catch (why) {
+    tell(why.message);
+  }
+}
+
+async function add() {
+  const typed = await ask({ title: 'New folder', yes: 'Add it', field: { name: 'name', label: 'Name' } });
+
+  if (typed) await attempt(() => createFolder(typed.name.trim()), `The folder ${typed.name.trim()} is there.`);
+}
+
+async function rename(folder) {
+  const typed = await ask({ title: `Rename ${folder.name}`, yes: 'Rename it', field: { name: 'name', label: 'New name', initial: folder.name } });
+
+  if (typed) await attempt(() => renameFolder(folder, typed.name.trim()), `The folder is called ${typed.name.trim()}.`);
+}
+
+async function remove(folder) {
+  const yes = await ask({ title: `Remove the folder ${folder.name}?`, text: 'What is in it is removed, too.', yes: 'Remove it' });
+
+  if (yes) await attempt(() => removeFolder(folder), `The folder ${folder.name} is removed.`);
+}
+
+function Folder({ folder, isHere }) {
+  const [isOver, setOver] = useState(false);
+  const { id, role, totalEmails, unreadThreads, depth } = folder;
+  const n = role === 'drafts' ? totalEmails : ['trash', 'junk', 'sent'].includes(role) ? 0 : unreadThreads;
+
+  function drop(event) {
+    event.preventDefault();
+    setOver(false);
+    const ids = JSON.parse(event.dataTransfer.getData('application/x-conversations') || '[]');
+    if (ids.length) move(ids, folder).then(selectNone);
+  }
+
+  return (
+    <li style={{ paddingLeft: `${depth}rem` }}>
+      <a href={`#${id}`} aria-current={isHere ? 'page' : undefined} class={isOver ? 'over' : ''} draggable={false} onClick={endSearch}
+        onDragOver={(event) => {
+          event.preventDefault();
+          setOver(true);
+        }} onDragLeave={() => setOver(false)} onDrop={drop}>
+        <span>{nameOf(folder)}</span>
+        {n > 0 && <span class="count">{n}<span class="heard">{role === 'drafts' ? ' drafts' : ' unread'}</span></span>}
+      </a>
+      {isHere && !role && (
+        <div class="do">
+          <button type="button" aria-label={`Rename ${folder.name}`} onClick={() => rename(folder)}>Rename</button>
+          <button type="button" aria-label={`Remove ${folder.name}`} onClick={() => remove(folder)}>Remove</button>
+        </div>
+      )}
+    </li>
+  );
+}
+
+export function Folders({ here }) {
+  return (
+    <>
+      <ul>{inOrder(mailboxes.use() ?? []).map((folder) => <Folder key={folder.id} folder={folder} isHere={folder.id === here} />)}</ul>
+      <button type="button" class="plain" onClick={add}>New folder</button>
+    </>
+  );
+}
+
+/* Choosing one. ----------------------------------------------------------------------------------------------------- */
+
+const asked = watched(null);
+
+/* Returns the folder, or undefined.  A new one can be made there. */
+export function chooseFolder(title) {
+  return new Promise((answer) => asked.set({ title, answer }));
+}
+
+export async function goToFolder() {
+  const folder = await chooseFolder('Go to a folder');
+
+  if (!folder) return;
+  endSearch();
+  go(folder.id);
+}
+
+export function FolderChoice() {
+  const question = asked.use();
+  const dialog = useRef();
+  const [typed, setTyped] = useState('');
+  const name = typed.trim();
+  const found = inOrder(mailboxes.use() ?? []).filter((one) => nameOf(one).toLowerCase().includes(name.toLowerCase()));
+
+  useEffect(() => {
+    setTyped('');
+    if (question) dialog.current.showModal();
+  }, [question]);
+  if (!question) return null;
+
+  function choose(folder) {
+    question.answer(folder);
+    dialog.current.close();
+  }
+
+  async function make() {
+    try {
+      choose(await createFolder(name));
+    } catch (why) {
+      tell(why.message);
+    }
+  }
+
+  return (
+    <dialog ref={dialog} class="choice" aria-labelledby="choice" onClose={() => {
+      question.answer(undefined); // if nothing was chosen
+      asked.set(null);
+    }}>
+      <form onSubmit={(event) => {
+        event.preventDefault();
+        if (found.length) choose(found[0]);
+        else if (name) make();
+      }}>
+        <h2 id="choice">{question.title}</h2>
+        <input autofocus aria-label="Name of the folder" placeholder="Name" value={typed} autocomplete="off"
+          onInput={(event) => setTyped(event.currentTarget.value)} />
+        <ul>
+          {found.map((folder) => <li><button type="button" onClick={() => choose(folder)}>{nameOf(folder)}</button></li>)}
+          {name && !found.some((one) => one.name === name) && (
+            <li><button type="button" onClick={make}>New folder “{name}”</button></li>
+          )}
+        </ul>
+      </form>
+    </dialog>
+  );
+}

@@ -1,0 +1,101 @@
+/* A field for several recipients, which completes them (ARIA: a combobox with a list). */
+import { useEffect, useId, useRef, useState } from 'preact/hooks';
+
+import { findPeople, isAddress, meetPeople, nameOf, readPeople, searchPeople } from './people.js';
+
+function Person({ one, remove }) {
+  return (
+    <li class={isAddress(one.email) ? 'person' : 'person wrong'} title={one.email}>
+      {nameOf(one)}
+      <button type="button" aria-label={`Remove ${one.email}`} onClick={remove}>×</button>
+    </li>
+  );
+}
+
+/* `people`: [{ name, email }]; `change` gets the new ones.  `typed` says what has not become a person yet. */
+export function Recipients({ label, people, change, autofocus }) {
+  const id = useId();
+  const input = useRef();
+  const [text, setText] = useState('');
+  const [at, setAt] = useState(0); // the choice that Enter takes
+  const [, drawAgain] = useState(0);
+  const choices = findPeople(text, people);
+  const isOpen = choices.length > 0;
+
+  useEffect(() => {
+    if (autofocus) input.current.focus();
+  }, []);
+
+  function take(more) {
+    setText('');
+    setAt(0);
+    if (more.length) change([...people, ...more.filter(({ email }) => !people.some((one) => one.email === email))]);
+  }
+
+  async function type(event) {
+    const now = event.currentTarget.value;
+
+    setAt(0);
+    if (/[,;\n]\s*$/.test(now) && readPeople(now).every(({ email }) => isAddress(email))) return take(readPeople(now));
+    setText(now);
+    await meetPeople();
+    drawAgain(Math.random());
+    if (!findPeople(now, people).length && await searchPeople(now)) drawAgain(Math.random());
+    return undefined;
+  }
+
+  function press(event) {
+    const { key } = event;
+
+    if (isOpen && (key === 'ArrowDown' || key === 'ArrowUp')) {
+      setAt((at + (key === 'ArrowDown' ? 1 : choices.length - 1)) % choices.length);
+    } else if (key === 'Enter' || (key === 'Tab' && text.trim() && !event.shiftKey && isOpen && !isAddress(text.trim()))) {
+      if (!text.trim()) return;
+      take(isOpen && !isAddress(text.trim()) ? [choices[at]] : readPeople(text));
+    } else if (key === 'Escape' && text) {
+      setText('');
+    } else if (key === 'Backspace' && !text && people.length) {
+      change(people.slice(0, -1));
+    } else {
+      return;
+    }
+    event.preventDefault();
+    event.stopPropagation();
+  }
+
+  return (
+    <div class="recipients">
+      <label for={id}>{label}</label>
+      <div class="chosen">
+        <ul aria-label={`${label}: chosen`}>
+          {people.map((one, i) => (
+            <Person key={one.email} one={one} remove={() => {
+              change(people.filter((_, n) => n !== i));
+              input.current.focus();
+            }} />
+          ))}
+        </ul>
+        <input ref={input} id={id} role="combobox" aria-expanded={isOpen} aria-controls={`${id}-list`} aria-autocomplete="list"
+          aria-activedescendant={isOpen ? `${id}-${at}` : undefined} autocomplete="off" autocapitalize="none" spellcheck={false}
+          value={text} onInput={type} onKeyDown={press} onFocus={meetPeople} onBlur={() => take(readPeople(text))}
+          onPaste={(event) => {
+            const more = readPeople(event.clipboardData.getData('text'));
+            if (text || !more.length || !more.every(({ email }) => isAddress(email))) return;
+            event.preventDefault();
+            take(more);
+          }} />
+        <ul id={`${id}-list`} role="listbox" aria-label="People in your mail" class="choices" hidden={!isOpen}>
+          {choices.map((one, i) => (
+            <li key={one.email} id={`${id}-${i}`} role="option" aria-selected={i === at}
+              onMouseDown={(event) => { // before the field loses the focus
+                event.preventDefault();
+                take([one]);
+              }}>
+              {one.name && <strong>{one.name}</strong>} <span class="quiet">{one.email}</span>
+            </li>
+          ))}
+        </ul>
+      </div>
+    </div>
+  );
+}

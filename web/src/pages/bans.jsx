@@ -1,0 +1,40 @@
+import { run, useRead } from '../node.js';
+import { Do, Field, Form, Page, Row, Rows, Section, tell, Wait } from '../parts.jsx';
+import { date } from '../words.js';
+
+export function Bans() {
+  const bans = useRead('bans', 'list');
+
+  async function add({ address, time }) {
+    await run(['bans', 'add', address.trim(), time]);
+    await bans[2]();
+    tell(`${address} is blocked.`);
+  }
+  async function lift(address) {
+    await run(['bans', 'lift', address]);
+    await bans[2]();
+    tell(`${address} can connect again.`);
+  }
+  return (
+    <Page title="Blocked addresses" lead="Nobody can connect from these addresses for now. Those who guess passwords are blocked by themselves.">
+      <Wait of={bans}>
+        {(all) => (
+          <Rows label="Blocked addresses" none="None now.">
+            {all.map(({ address, until, cause }) => (
+              <Row key={address} title={address} note={`until ${date(until)}: ${cause}`}>
+                <Do work={() => lift(address)} about={address}>Unblock</Do>
+              </Row>
+            ))}
+          </Rows>
+        )}
+      </Wait>
+      <Section title="Block an address">
+        <Form send={add} button="Block" label="Block an address">
+          <Field label="IP address or network" name="address" required autocomplete="off" placeholder="192.0.2.7" />
+          <Field label="For" name="time" initial="30d"
+            choices={[['1h', 'an hour'], ['1d', 'a day'], ['30d', '30 days'], ['365d', 'a year']]} />
+        </Form>
+      </Section>
+    </Page>
+  );
+}

@@ -1,0 +1,174 @@
+/* The machines of the cluster, as this one sees them. */
+import { useEffect, useState } from 'preact/hooks';
+
+import { run, useRead } from '../node.js';
+import { ask, Copy, Do, Page, Section, tell, Trouble, Wait } from '../parts.jsx';
+import { count, join, since, size } from '../words.js';
+
+/* A node that no other has joined lists none, not even itself. */
+const alone = (name) => [{ id: name, name, self: true }];
+
+/* How one is linked with this machine: [its kind for colours, in words]. */
+export function linkState({ self, link }) {
+  if (self) return ['self', 'this machine'];
+  if (!link) return ['off', 'never seen'];
+  if (!link.connected) return ['off', link.heard ? `away, last heard ${since(link.heard)}` : 'away'];
+  return ['on', 'connected'];
+}
+
+/* What one side still lacks of the other. */
+export function stillToCome({ self, link }) {
+  if (self || !link) return '';
+  const lacks = [
+    link.incoming_messages && `${count(link.incoming_messages, 'message')} (${size(link.incoming_octets)}) to come here`,
+    link.behind_changes && `${count(link.behind_changes, 'change')} to go there`,
+  ].filter(Boolean);
+
+  return join(lacks) || (link.connected ? 'both have all mail' : 'nothing is known to wait');
+}
+
+function lastMerge({ self, link }) {
+  if (self) return '';
+  return link?.merged ? `merged ${since(link.merged)}` : 'never apart';
+}
+
+/* The picture: this machine, and a line to each other.  On a phone, the others stand below it. ------------------------- */
+
+const BOX = { width: 270, height: 88 };
+const GAP = 24;
+const NARROW = '(max-width: 45rem)';
+
+function useNarrow() {
+  const [narrow, setNarrow] = useState(() => matchMedia(NARROW).matches);
+
+  useEffect(() => {
+    const media = matchMedia(NARROW);
+    const look = () => setNarrow(media.matches);
+    media.addEventListener('change', look);
+    return () => media.removeEventListener('change', look);
+  }, []);
+  return narrow;
+}
+
+/* Where all is: { width, height, self: [x, y], others: [[x, y]…], lines: [a path…] } */
+function arrange(n, narrow) {
+  const step = BOX.height + GAP;
+  const middle = BOX.height / 2;
+
+  if (narrow) {
+    const others = Array.from({ length: n }, (_, i) => [40, (i + 1) * step]);
+
+    return { width: 40 + BOX.width, height: (n + 1) * step - GAP, self: [0, 0], others,
+      lines: others.map(([x, y]) => `M20 ${BOX.height}V${y + middle - 12}Q20 ${y + middle} ${x} ${y + middle}`) };
+  }
+  const right = BOX.width + 180;
+  const height = Math.max(n, 1) * step - GAP;
+  const top = (height - BOX.height) / 2;
+  const others = Array.from({ length: n }, (_, i) => [right, i * step]);
+
+  return { width: right + BOX.width, height, self: [0, top], others,
+    lines: others.map(([x, y]) => `M${BOX.width} ${top + middle}C${x - 80} ${top + middle} ${BOX.width + 80} ${y + middle} ${x} ${y + middle}`) };
+}
+
+function Box({ node, place: [x, y] }) {
+  const [kind, state] = linkState(node);
+
+  return (
+    <g class={`node ${kind}`} transform={`translate(${x} ${y})`}>
+      <rect width={BOX.width} height={BOX.height} rx="12" />
+      <text x="16" y="28" class="name">{node.name}</text>
+      <text x="16" y="50">{state}</text>
+      <text x="16" y="71">{stillToCome(node)}</text>
+    </g>
+  );
+}
+
+function Picture({ nodes }) {
+  const self = nodes.find((node) => node.self);
+  const others = nodes.filter((node) => !node.self);
+  const places = arrange(others.length, useNarrow());
+
+  return (
+    <svg class="cluster" viewBox={`-2 -2 ${places.width + 4} ${places.height + 4}`} style={{ maxWidth: `${places.width}px` }}
+      role="img" aria-label={`${count(nodes.length, 'machine')}; the table below says the same in words`}>
+      {others.map((node, i) => <path key={node.id} class={`link ${linkState(node)[0]}`} d={places.lines[i]} />)}
+      <Box node={self} place={places.self} />
+      {others.map((node, i) => <Box key={node.id} node={node} place={places.others[i]} />)}
+    </svg>
+  );
+}
+
+/* The same in words. ------------------------------------------------------------------------------------------------- */
+
+function Table({ nodes, remove }) {
+  return (
+    <div class="wide" role="region" aria-label="Machines" tabindex="0">
+      <table>
+        <thead><tr><th>Machine</th><th>State</th><th>Still to come</th><th>Last merge</th><td /></tr></thead>
+        <tbody>
+          {nodes.map((node) => (
+            <tr key={node.id}>
+              <th scope="row">{node.name}</th>
+              <td>{linkState(node)[1]}</td>
+              <td>{stillToCome(node)}</td>
+              <td>{lastMerge(node)}</td>
+              <td>{!node.self && !node.link?.connected && <Do kind="danger" work={() => remove(node)} about={node.name}>Remove…</Do>}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+function Invite() {
+  const [made, setMade] = useState();
+
+  return (
+    <Section title="Another machine" lead="It gets all mail, and serves it. People go on with the others while one is off.">
+      {made && (
+        <div class="card good" role="status">
+          <p>This token lets one machine in, within an hour:</p>
+          <Copy text={made.said.trim()} label="the token" secret />
+          <pre>{made.errors.trim()}</pre>
+        </div>
+      )}
+      <Do work={async () => setMade(await run(['cluster', 'invite']))}>Make a token for it</Do>
+    </Section>
+  );
+}
+
+const AGAIN_MS = 5000;
+
+export function Cluster({ person }) {
+  const status = useRead('cluster', 'status');
+  const again = status[2];
+
+  useEffect(() => {
+    const timer = setInterval(() => document.hidden || again(), AGAIN_MS);
+    return () => clearInterval(timer);
+  }, [again]);
+  async function remove({ name, id }) {
+    const yes = await ask({ title: `Remove ${name} for ever?`, yes: 'Remove it',
+      text: 'Do this only if the machine is gone. What only it had is lost, and it cannot come back without a new token.' });
+
+    if (!yes) return;
+    await run(['cluster', 'remove', id]);
+    await again();
+    tell(`${name} is removed.`);
+  }
+  return (
+    <Page title="Machines" lead="Each has the mail, takes new mail in, and serves it. What changed while they were apart is merged.">
+      <Wait of={status}>
+        {({ nodes, trouble }) => (
+          <>
+            {[trouble, ...nodes.map((node) => node.trouble)].filter(Boolean).map((text) => <Trouble key={text}>{text}</Trouble>)}
+            <Picture nodes={nodes.length ? nodes : alone(person.node)} />
+            <Table nodes={nodes.length ? nodes : alone(person.node)} remove={remove} />
+          </>
+        )}
+      </Wait>
+      <Invite />
+    </Page>
+  );
+}

@@ -1,0 +1,59 @@
+/* Deleted mail, to put back. */
+import { run, useRead } from '../node.js';
+import { Form, Page, tell, Wait } from '../parts.jsx';
+import { count, since, size } from '../words.js';
+
+const SHOWN = 200;
+/* A mailbox and a UID name a message; neither has a line's end. */
+const keyOf = ({ mailbox, uid }) => `${uid}\n${mailbox}`;
+
+async function putBack(user, keys) {
+  const uids = new Map();
+
+  for (const key of keys) {
+    const [uid, mailbox] = key.split('\n');
+    uids.set(mailbox, [...uids.get(mailbox) ?? [], uid]);
+  }
+  for (const [mailbox, some] of uids) await run(['undelete', user, '--folder', mailbox, ...some]);
+}
+
+export function Deleted({ user }) {
+  const deleted = useRead('deleted', user, '-n', String(SHOWN));
+
+  async function send(ticked) {
+    const keys = Object.keys(ticked);
+
+    if (!keys.length) throw new Error('Choose one or more messages first.');
+    await putBack(user, keys);
+    await deleted[2]();
+    tell(`${count(keys.length, 'message is', 'messages are')} back where ${keys.length === 1 ? 'it was' : 'they were'}.`);
+  }
+  return (
+    <Wait of={deleted}>
+      {(all) => all.length === 0 ? <p class="quiet">There is no deleted mail.</p> : (
+        <Form send={send} button="Put back what is chosen" kind="bare" label="Deleted mail">
+          <ul class="rows">
+            {all.map((one, i) => (
+              <li key={keyOf(one)} class="tick">
+                <input type="checkbox" name={keyOf(one)} id={`deleted-${i}`} />
+                <label for={`deleted-${i}`}>
+                  <strong>{one.subject || 'No subject'}</strong>
+                  <span class="quiet"> from {one.from}, {size(one.size)}; deleted from {one.mailbox} {since(one.deleted)}</span>
+                </label>
+              </li>
+            ))}
+          </ul>
+          {all.length === SHOWN && <p class="quiet">These are the newest {SHOWN}.</p>}
+        </Form>
+      )}
+    </Wait>
+  );
+}
+
+export function DeletedMail({ person: { user } }) {
+  return (
+    <Page title="Deleted mail" lead="What you have deleted, also from Trash, stays here for a while. Choose what you want back.">
+      <Deleted user={user} />
+    </Page>
+  );
+}

@@ -1,0 +1,153 @@
+/* What happens to a person's mail as it comes in: filters, forwarding, an answer while away (rules.js). */
+import { useCallback, useState } from 'preact/hooks';
+
+import { read, run, useAnswer } from '../node.js';
+import { ask, Do, Field, Form, Page, Row, Rows, Section, tell, Tick, Wait } from '../parts.jsx';
+import { NOTHING, readScript, writeScript } from '../rules.js';
+
+const NAME = 'Rules';
+const FIELDS = [['from', 'The sender'], ['to', 'The recipient'], ['subject', 'The subject'], ['list', 'The mailing list']];
+const ACTIONS = [['move', 'put it into the folder'], ['read', 'put it into the folder, as read'], ['delete', 'put it into Trash']];
+
+/* The script in use: { name, text, rules }; rules null: it was written by hand.  `taken`: names of others written by hand;
+ * `own`: the one of this page, in use or not. */
+async function load(user) {
+  const all = await read(['sieve', 'list', user]);
+  const found = { taken: [], rules: NOTHING };
+
+  for (const { name, active } of all.filter((one) => one.active || one.name.startsWith(NAME))) {
+    const { said: text } = await run(['sieve', 'get', user, name]);
+    const rules = readScript(text);
+
+    if (rules) found.own = name;
+    else found.taken.push(name);
+    if (active) Object.assign(found, { name, text, rules });
+  }
+  return found;
+}
+
+/* A name that no script written by hand has: that one stays. */
+function freeName(taken) {
+  let name = NAME;
+
+  for (let n = 2; taken.includes(name); n++) name = `${NAME} ${n}`;
+  return name;
+}
+
+function AwayAnswer({ away, save }) {
+  async function send({ text, subject, from, until }) {
+    if (from && until && until < from) throw new Error('The last day is before the first.');
+    await save({ away: { text, subject, from, until } }, 'People who write to you get this answer.');
+  }
+  return (
+    <Section title="While you are away" lead="Who writes to you gets this answer, once in seven days.">
+      {away && <p class="mark good">{away.until ? `On until ${away.until}` : 'On'}</p>}
+      <Form send={send} button={away ? 'Save' : 'Turn it on'} keep label="While you are away">
+        <Field label="Answer" name="text" lines="4" required initial={away?.text} spellcheck
+          placeholder="I am away until Monday, and will answer then." />
+        <Field label="Subject" name="subject" initial={away?.subject} hint="Empty: Auto: and the subject of their mail." />
+        <div class="beside">
+          <Field label="First day" name="from" type="date" initial={away?.from.slice(0, 10)} hint="Empty: now." />
+          <Field label="Last day" name="until" type="date" initial={away?.until.slice(0, 10)} hint="Empty: until you turn it off." />
+        </div>
+      </Form>
+      {away && <Do work={() => save({ away: null }, 'Nobody gets this answer any more.')}>Turn it off</Do>}
+    </Section>
+  );
+}
+
+function Forward({ forward, save }) {
+  return (
+    <Section title="Forward" lead="All mail that comes for you also goes to another address.">
+      {forward && <p class="mark good">Goes to {forward.to}</p>}
+      <Form send={({ to, keep }) => save({ forward: { to: to.trim(), keep: Boolean(keep) } }, `Your mail goes to ${to}.`)}
+        button={forward ? 'Save' : 'Forward'} keep label="Forward">
+        <Field label="Address" name="to" type="email" required initial={forward?.to} />
+        <Tick label="Keep it here, too" name="keep" initial={forward?.keep ?? true}
+          hint="If not, this mailbox gets no new mail, and the filters below do nothing." />
+      </Form>
+      {forward && <Do work={() => save({ forward: null }, 'Your mail stays here.')}>Stop forwarding</Do>}
+    </Section>
+  );
+}
+
+function describe({ field, text, then, folder }) {
+  const what = FIELDS.find(([key]) => key === field)[1];
+  const action = ACTIONS.find(([key]) => key === then)[1];
+
+  return `${what} has “${text}”: ${action}${then === 'delete' ? '' : ` ${folder}`}`;
+}
+
+function Filters({ filters, save }) {
+  const [then, setThen] = useState('move');
+
+  return (
+    <Section title="Filters" lead="Put mail into folders as it comes in. The first filter that fits counts.">
+      <Rows label="Filters" none="None yet.">
+        {filters.map((one, i) => (
+          <Row key={i} title={describe(one)}>
+            <Do about={describe(one)} work={() => save({ filters: filters.filter((_, n) => n !== i) }, 'The filter is removed.')}>
+              Remove
+            </Do>
+          </Row>
+        ))}
+      </Rows>
+      <Form button="Add the filter" label="A new filter"
+        send={(typed) => save({ filters: [...filters, { folder: '', ...typed }] }, 'The filter is added.')}>
+        <div class="beside">
+          <Field label="If" name="field" choices={FIELDS} />
+          <Field label="has" name="text" required autocomplete="off" />
+        </div>
+        <div class="beside">
+          <Field label="then" name="then" choices={ACTIONS} value={then} onChange={(event) => setThen(event.currentTarget.value)} />
+          {then !== 'delete' && <Field label="Folder" name="folder" required autocomplete="off" hint="It is made if it is not there." />}
+        </div>
+      </Form>
+    </Section>
+  );
+}
+
+/* A script from elsewhere is left as it is until its owner wants another one. */
+function ByHand({ user, name, text, own, again }) {
+  async function leave() {
+    const yes = await ask({ title: `Stop using “${name}”?`, yes: 'Stop using it',
+      text: 'Your script stays stored, and you can use it again. You can then choose what happens to your mail here.' });
+
+    if (!yes) return;
+    await run(['sieve', 'activate', user, own ?? '-']);
+    await again();
+  }
+  return (
+    <Section title={`Your script “${name}”`} lead="Your mail is sorted by a script that was written elsewhere, so this page leaves it alone.">
+      <pre class="card" tabindex="0" role="region" aria-label="The script">{text}</pre>
+      <Do work={leave}>Use this page instead…</Do>
+    </Section>
+  );
+}
+
+export function Incoming({ person: { user } }) {
+  const script = useAnswer(useCallback(() => load(user), [user]));
+
+  async function save(changed, done) {
+    const { rules, taken } = script[0];
+    const name = freeName(taken);
+
+    await run(['sieve', 'put', user, name], writeScript({ ...rules, ...changed }));
+    await run(['sieve', 'activate', user, name]);
+    await script[2]();
+    tell(done);
+  }
+  return (
+    <Page title="Incoming mail" lead="What happens to your mail as it comes in.">
+      <Wait of={script}>
+        {({ rules, name, text, own }) => rules ? (
+          <>
+            <AwayAnswer key={JSON.stringify(rules.away)} away={rules.away} save={save} />
+            <Forward key={JSON.stringify(rules.forward)} forward={rules.forward} save={save} />
+            <Filters filters={rules.filters} save={save} />
+          </>
+        ) : <ByHand user={user} name={name} text={text} own={own} again={script[2]} />}
+      </Wait>
+    </Page>
+  );
+}

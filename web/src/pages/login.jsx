@@ -1,0 +1,37 @@
+import { useEffect, useState } from 'preact/hooks';
+
+import { login } from '../node.js';
+import { Field, Form, Page } from '../parts.jsx';
+
+export function Login() {
+  const [code, setCode] = useState(false);
+
+  useEffect(() => {
+    if (code) document.querySelector('[name=code]').focus();
+  }, [code]);
+  async function send(typed) {
+    try {
+      await login(typed);
+    } catch (why) {
+      if (!why.answer?.code) throw why;
+      // Where the code was not asked for yet, that it is lacking is no mistake.
+      if (code) throw why;
+      setCode(true);
+    }
+  }
+  return (
+    <main class="login">
+      <Page title="Log in" lead={`to your mail at ${location.hostname}`}>
+        <Form send={send} button="Log in" keep label="Log in">
+          <Field label="Mail address" name="user" type="email" autocomplete="username" required />
+          <Field label="Password" name="password" type="password" autocomplete="current-password" required />
+          {code && (
+            <Field label="Code" name="code" inputmode="numeric" autocomplete="one-time-code" required
+              hint="The six digits that the app on your phone shows now." />
+          )}
+        </Form>
+        <p class="quiet">Forgotten? Who looks after your mail can send you a link to log in.</p>
+      </Page>
+    </main>
+  );
+}
