@@ -1,0 +1,88 @@
+"""The days of the month, in the order of their names: what happens to an office's mail sooner or later.
+
+Each module has live(world), which leaves the world in order for the next one.  What an administrator types there is what
+docs/operating.md says; and what `status`, `cluster status`, `queue list` and the log say of each trouble is asserted.
+"""
+
+import contextlib
+import threading
+
+from nodes import until
+from writing import write
+
+HOUR_S = 3600
+DAY_S = 24 * HOUR_S
+PAUSE_S = 0.2  # between letters: an office is no benchmark
+
+
+def says(site, command, *texts):
+    """Waits until the command says all of that on the site; returns what it says."""
+    said = ""
+
+    def all_of_it():
+        nonlocal said
+        done = site.run(command, check=False)
+        said = done.stdout + done.stderr
+        return all(text in said for text in texts)
+
+    until(lambda: f"{site.name}: {command} says {texts}:\n{said}", all_of_it)
+    return said
+
+
+def logs(site, *texts):
+    return says(site, "journalctl --unit=posthorn --output=cat --no-pager", *texts)
+
+
+def is_well(site):
+    """Nobody has to do anything there."""
+    return all(site.run(f"posthorn {command}", check=False).returncode == 0 for command in ("status", "cluster status"))
+
+
+def wait_until_well(*sites):
+    until(lambda: "".join(site.run("posthorn status; posthorn cluster status", check=False).stdout for site in sites),
+          lambda: all(is_well(site) for site in sites))
+
+
+def linked(one, other):
+    """Waits until the one says that it is connected to the other."""
+    until(lambda: f"{one.name} and {other.name} are linked: {one.run('posthorn cluster status', check=False).stdout}",
+          lambda: any(line.startswith(other.host) and "  connected  " in line
+                      for line in one.run("posthorn cluster status", check=False).stdout.splitlines()))
+
+
+@contextlib.contextmanager
+def mail_goes_on(world, *sites):
+    """Meanwhile people write to each other and to others, by these sites, and others write to them."""
+    over = threading.Event()
+    trouble = []
+
+    def go_on():
+        ours, theirs = sorted(world.people), sorted(world.outside.people)
+        number = 0
+        while not over.is_set() or number == 0:
+            writer, friend = ours[number % len(ours)], theirs[number % len(theirs)]
+            try:
+                to = [ours[(number + 1) % len(ours)], friend]
+                write(world, writer, to, f"meanwhile {number}", sites[number % len(sites)])
+                write(world, friend, [writer, world.alias], f"meanwhile {number}, from outside")
+            except Exception as error:
+                trouble.append(error)
+                return
+            number += 1
+            over.wait(PAUSE_S)
+
+    writer = threading.Thread(target=go_on)
+    writer.start()
+    try:
+        yield
+    finally:
+        over.set()
+        writer.join()
+    if trouble:
+        raise trouble[0]
+
+
+def set_clock(world, site, ahead_s):
+    """That machine's clock is so far ahead of all others; less than nothing: it is behind."""
+    with open(site.machine.path("/usr/lib/later/ahead"), "r+b", buffering=0) as file:
+        file.write((world.clock.ahead_s + ahead_s).to_bytes(8, "little", signed=True))

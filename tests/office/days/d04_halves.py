@@ -1,0 +1,37 @@
+"""The cluster is cut in halves, and people change the same things on both sides."""
+
+from days import linked, says
+from nodes import until
+from writing import write
+
+
+def change(world, site, flag, number):
+    with world.imap(world.owner, site) as client:
+        client.select("INBOX")
+        client.store("1", "+FLAGS", flag)
+        client.create(f"made-at-{site.name}")
+        client.xatom("MOVE", str(number + 1), f"made-at-{site.name}")
+
+
+def shown(world, site):
+    """What a mail program shows of each mailbox."""
+    with world.imap(world.owner, site) as client:
+        return sorted(client.status(f'"{name}"', "(MESSAGES UIDNEXT UIDVALIDITY UNSEEN)")[1][0]
+                      for name in ("INBOX", "made-at-north", "made-at-south"))
+
+
+def live(world):
+    world.cut(world.north, world.south)
+    for number, (site, flag) in enumerate(((world.north, "\\Flagged"), (world.south, "\\Answered")), 1):
+        change(world, site, flag, number)
+        write(world, world.owner, [world.alias, *world.outside.people], f"from {site.name}, which is alone", site)
+        site.run(f"posthorn alias add sales@example.org {sorted(world.people)[number]}")
+    world.heal(world.north, world.south)
+    linked(world.north, world.south)
+    until("both show the same", lambda: shown(world, world.north) == shown(world, world.south))
+    with world.imap(world.owner) as client:
+        client.select("INBOX", readonly=True)
+        flags = client.fetch("1", "(FLAGS)")[1][0]
+    assert b"\\Flagged" in flags and b"\\Answered" in flags, flags
+    for site in (world.north, world.south):
+        says(site, "posthorn alias list", f"sales@example.org: {', '.join(sorted(world.people)[1:3])}\n")

@@ -1,0 +1,21 @@
+"""After a mistake somebody copies back the data folder of yesterday.  The node sees that, and forgets nothing for long."""
+
+from days import DAY_S, linked, logs, says, wait_until_well
+from writing import write
+
+DATA = "/var/lib/posthorn"
+
+
+def live(world):
+    site = world.south
+    site.run(f"systemctl stop posthorn && cp -a {DATA} /root/backup && systemctl start posthorn")
+    linked(site, world.north)
+    write(world, world.owner, [world.alias, *world.outside.people], "after the backup", site)
+    world.go_on(DAY_S)
+    site.run(f"systemctl stop posthorn && rm -r {DATA} && cp -a /root/backup {DATA} && systemctl start posthorn")
+    logs(site, "lane-lost")
+    linked(site, world.north)
+    write(world, world.owner, [world.alias], "after it was copied back", site)
+    wait_until_well(world.north, site)
+    says(site, "posthorn fsck", "no damage found")
+    site.run("rm -r /root/backup")

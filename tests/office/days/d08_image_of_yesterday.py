@@ -1,0 +1,22 @@
+"""An image of the whole disk is put back: the node cannot see that, so it is told before it starts."""
+
+from days import DAY_S, linked, says, wait_until_well
+from writing import write
+
+DATA = "/var/lib/posthorn"
+
+
+def live(world):
+    site = world.north
+    site.run(f"systemctl stop posthorn && cp -a {DATA} /root/image && systemctl start posthorn")
+    linked(site, world.south)
+    write(world, world.owner, [world.alias, *world.outside.people], "after the image", site)
+    world.go_on(DAY_S)
+    # The files are the same ones, as on a disk that was put back: only what is in them is old.
+    site.run(f"systemctl stop posthorn && find {DATA} -mindepth 1 -not -name node.key -delete && cp -a /root/image/. {DATA}")
+    says(site, "posthorn restored", "takes a new lane when it starts")
+    site.run("systemctl start posthorn")
+    linked(site, world.south)
+    write(world, world.owner, [world.alias], "after it was put back", site)
+    wait_until_well(site, world.south)
+    site.run("rm -r /root/image")

@@ -1,0 +1,47 @@
+"""Somebody has a password of ours, reads with it, and sends spam.  The owner gets a new one, and the thief is out."""
+
+import imaplib
+import json
+import smtplib
+
+from days import says
+from nodes import until
+from writing import letter
+
+SPAM = 20
+
+
+def spam(world, victim):
+    """Waits in the queue: the victims' server is away."""
+    for number in range(SPAM):
+        _, octets = letter(world, victim, ["rosa@example.com"], f"You have won {number}")
+        world.send(victim, ["rosa@example.com"], octets, world.south)
+
+
+def waiting(world, victim, site):
+    return json.loads(site.run(f"posthorn queue list {victim} --json").stdout)
+
+
+def live(world):
+    victim = sorted(world.people)[1]
+    world.outside.shut("example.com")
+    with world.south.inside():
+        thief = imaplib.IMAP4("127.0.0.1", 143, timeout=60)
+    thief.login(victim, world.people[victim])
+    spam(world, victim)
+    until("the spam waits", lambda: len(waiting(world, victim, world.north)) >= SPAM)
+
+    old, world.people[victim] = world.people[victim], "a new one, which nobody else knows"
+    world.north.run(f"posthorn passwd {victim} --password-stdin", given=world.people[victim] + "\n")
+    assert b"BYE" in thief.readline(), "the thief still reads"
+    with world.south.inside(), smtplib.SMTP("127.0.0.1", 587, timeout=60) as client:
+        try:
+            client.login(victim, old)
+        except smtplib.SMTPAuthenticationError:
+            pass
+        else:
+            raise AssertionError("the old password still works")
+    says(world.north, f"posthorn app-password list {victim}")
+    says(world.north, f"posthorn queue drop {victim}", "is dropped, and was not sent")
+    until("nothing of it waits", lambda: waiting(world, victim, world.south) == [])
+    world.outside.open("example.com")

@@ -1,0 +1,27 @@
+"""A clock is a day ahead, then, after a restart with an empty battery, a year behind, and is set right each time."""
+
+from days import DAY_S, HOUR_S, linked, mail_goes_on, says, set_clock, wait_until_well
+from nodes import until
+from writing import write
+
+
+def live(world):
+    site, other = world.north, world.south
+    for ahead_s in (DAY_S, -365 * DAY_S):
+        world.outside.shut("example.com")
+        set_clock(world, site, ahead_s)
+        site.run("systemctl restart posthorn")
+        linked(site, other)
+        write(world, world.owner, ["rosa@example.com"], "on a day that is not today", site)
+        says(site, "posthorn queue list", "rosa@example.com  waits until")
+        with mail_goes_on(world, site, other):
+            for here in (site, other):
+                says(here, "posthorn cluster status", "! ", "clock", "timedatectl")
+        world.outside.open("example.com")
+        set_clock(world, site, 0)
+        world.go_on(HOUR_S)
+        write(world, world.owner, [world.owner], "so that the node looks", site)  # it would do so within minutes
+        until("nothing waits", lambda: site.run("posthorn queue list").stdout == "")
+        site.run("systemctl restart posthorn")
+        linked(site, other)
+        wait_until_well(site, other)

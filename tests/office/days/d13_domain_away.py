@@ -1,0 +1,28 @@
+"""A domain cannot be reached for two days; another one refuses for good.  Their senders hear of both."""
+
+from days import DAY_S, HOUR_S, says, wait_until_well
+from nodes import until
+from writing import write
+
+
+def subjects(world, person):
+    with world.imap(person) as client:
+        client.select("INBOX", readonly=True)
+        parts = client.fetch("1:*", "(BODY.PEEK[HEADER.FIELDS (SUBJECT)])")[1]
+    return [part[1].decode().strip() for part in parts if isinstance(part, tuple)]
+
+
+def live(world):
+    world.outside.shut("example.com")
+    sender = sorted(world.people)[2]
+    write(world, sender, ["rosa@example.com"], "to a domain that is away", world.south)
+    write(world, sender, ["nobody@example.net"], "to somebody who is not there", world.south)
+    says(world.north, f"posthorn queue list {sender}", "rosa@example.com  waits until")
+    for _ in range(2 * DAY_S // (8 * HOUR_S)):
+        world.go_on(8 * HOUR_S)
+    until("the sender knows", lambda: {"Subject: Late, but still on its way: to a domain that is away",
+                                       "Subject: Not delivered: to somebody who is not there"} <= set(subjects(world, sender)))
+    world.outside.open("example.com")
+    world.south.run("posthorn queue retry")
+    until("nothing waits", lambda: world.south.run("posthorn queue list").stdout == "")
+    wait_until_well(world.north, world.south)

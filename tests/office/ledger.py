@@ -1,0 +1,196 @@
+"""What anybody sent, and what became of it: each message must reach each recipient once, come back once, or still wait.
+
+    world.ledger.sent("<1@example.org>", "ada@example.org", ["rosa@example.net"], by="neomutt")
+    world.ledger.deleted("<1@example.org>", "rosa@example.net")
+    world.ledger.refused("<2@example.org>", "ada@example.org", ["nobody@example.org"], "550 no such user")
+    account = world.ledger.account(world)
+    account.lost, account.doubled      must be empty
+
+Messages are known by Message-ID and recipient.  All that is in a mailbox counts, but for what people keep of what they wrote.
+"""
+
+import collections
+import dataclasses
+import email
+import email.policy
+import json
+import re
+import threading
+import time
+
+from nodes import SOON_S
+
+OWN = {"\\Sent", "\\Drafts"}  # mailboxes with copies that nobody sent there
+OUTBOX = "Outbox"
+LISTED = re.compile(rb'\((.*?)\) (?:"."|NIL) (.+)$')
+
+
+@dataclasses.dataclass
+class Entry:
+    sender: str
+    recipients: frozenset
+    by: str = ""
+    reason: str = ""  # why it was refused at once, if it was
+
+
+@dataclasses.dataclass
+class Account:
+    delivered: int = 0
+    bounced: int = 0
+    waiting: int = 0
+    refused: int = 0
+    letters: list = dataclasses.field(default_factory=list)  # (Message-ID, recipient, by, what became of it)
+    lost: list = dataclasses.field(default_factory=list)  # of these
+    doubled: list = dataclasses.field(default_factory=list)
+
+    def is_whole(self):
+        return not self.lost and not self.doubled
+
+    def __add__(self, other):
+        return Account(**{field.name: getattr(self, field.name) + getattr(other, field.name)
+                          for field in dataclasses.fields(self)})
+
+    def __str__(self):
+        return (f"{self.delivered} delivered, {self.bounced} bounced, {self.waiting} waiting, {self.refused} refused, "
+                f"{len(self.lost)} lost, {len(self.doubled)} doubled")
+
+
+class Ledger:
+    def __init__(self):
+        self.entries = {}
+        self.removed = set()  # (Message-ID, person)
+        self.settled = Account()  # of people who have left
+        self.lock = threading.Lock()  # people write at the same time
+
+    def sent(self, message_id, sender, recipients, by=""):
+        """A server took it for these recipients."""
+        self.note(message_id, Entry(sender, frozenset(recipients), by))
+
+    def refused(self, message_id, sender, recipients, reason, by=""):
+        """A server refused it at once for these, so it must be nowhere."""
+        self.note((message_id, "refused"), Entry(sender, frozenset(recipients), by, reason))
+
+    def deleted(self, message_id, person):
+        """They had it, and have removed it for good."""
+        with self.lock:
+            self.removed.add((message_id, person))
+
+    def note(self, key, entry):
+        with self.lock:
+            old = self.entries.get(key)
+            if old:
+                entry.recipients |= old.recipients
+            self.entries[key] = entry
+
+    def account(self, world, seconds=SOON_S):
+        """Once all is well, or after that time: what is under way may be nowhere for a moment, or there and in a queue."""
+        end = time.monotonic() + seconds
+        while True:
+            account = Count(world, self.removed).judge(self.entries) + self.settled
+            if account.is_whole() or time.monotonic() > end:
+                return account
+
+    def settle(self, world, leaver):
+        """Judges the mail to somebody who leaves now, and what came back to them: later, nobody can look into that mailbox."""
+        count = Count(world, self.removed)
+        theirs = {}
+        for key, entry in self.entries.items():
+            everybody = frozenset(world.expand(entry.recipients))
+            back = {to for to in everybody if entry.sender == leaver and count.bounces[key, to]}
+            theirs[key] = dataclasses.replace(entry, recipients=everybody & {leaver, *back})
+            entry.recipients = everybody - theirs[key].recipients
+        self.settled += count.judge(theirs)
+
+
+class Count:
+    """What is where, over all mailboxes, reports and queues."""
+
+    def __init__(self, world, removed=()):
+        self.world = world
+        self.removed = removed
+        self.found = collections.Counter()  # (Message-ID, recipient): copies
+        self.bounces = collections.Counter()
+        self.waits = waiting(world)
+        for person in (*world.people, world.shared):
+            with world.imap(person) as client:
+                self.read(person, client)
+        for person in world.outside.people:
+            with world.outside.imap(person) as client:
+                self.read(person, client)
+
+    def read(self, person, client):
+        for name, uses in mailboxes(client):
+            if uses & OWN or name.strip('"') == OUTBOX:
+                continue
+            client.select(name, readonly=True)
+            for message_id, is_report, number in heads(client):
+                self.found[message_id, person] += 1
+                if is_report:
+                    self.read_report(client.fetch(number, "(BODY.PEEK[])")[1][0][1])
+
+    def read_report(self, octets):
+        report = email.message_from_bytes(octets, policy=email.policy.default)
+        about = failed = None
+        for part in report.walk():
+            if part.get_content_type() == "message/delivery-status":
+                failed = [str(fields["Final-Recipient"]).partition(";")[2].strip().lower() for fields in part.get_payload()
+                          if str(fields["Action"]).lower() == "failed"]
+            elif part.get_content_type() == "text/rfc822-headers":
+                about = email.message_from_string(part.get_content())["Message-ID"]
+            elif part.get_content_type() == "message/rfc822":
+                about = part.get_payload(0)["Message-ID"]
+        for recipient in failed or ():
+            self.bounces[str(about).strip(), recipient] += 1
+
+    def judge(self, entries):
+        account = Account()
+        for key, entry in entries.items():
+            message_id = key[0] if entry.reason else key
+            for recipient in self.world.expand(entry.recipients):
+                self.judge_one(account, message_id, recipient, entry)
+        return account
+
+    def judge_one(self, account, message_id, recipient, entry):
+        at = message_id, recipient
+        here, back, waits = self.found[at] or int(at in self.removed), self.bounces[at], at in self.waits
+        said = (message_id, recipient, entry.by, f"{here} there, {back} bounced, {'waits' if waits else 'does not wait'}")
+        account.letters.append(said)
+        if entry.reason:
+            account.refused += 1
+            if here or back or waits:
+                account.doubled.append(said)
+        elif here + back + waits > 1:
+            account.doubled.append(said)
+        elif here + back + waits == 0:
+            account.lost.append(said)
+        account.delivered += bool(here)
+        account.bounced += bool(back)
+        account.waiting += bool(waits)
+
+
+def mailboxes(client):
+    """(name as it goes into a command, special uses) of those that can be selected."""
+    for line in client.list()[1]:
+        uses, name = LISTED.match(line).groups()
+        if b"\\Noselect" not in uses and b"\\NonExistent" not in uses:
+            yield name.decode(), set(uses.decode().split())
+
+
+def heads(client):
+    """(Message-ID, whether it is a report, number) of each message."""
+    if client.search(None, "ALL")[1] == [b""]:
+        return
+    for part in client.fetch("1:*", "(BODY.PEEK[HEADER.FIELDS (MESSAGE-ID CONTENT-TYPE)])")[1]:
+        if isinstance(part, tuple):
+            head = email.message_from_bytes(part[1])
+            yield str(head["Message-ID"]).strip(), head.get_content_type() == "multipart/report", part[0].split()[0].decode()
+
+
+def waiting(world):
+    """{(Message-ID, recipient)} of all queues, also those outside."""
+    found = set()
+    for site in world.sites:
+        for entry in json.loads(site.run("posthorn queue list --json").stdout):
+            message = json.loads(site.run(f"posthorn queue show --json {entry['id']}", check=False).stdout or "{}")
+            found |= {(message.get("message_id"), to["address"]) for to in message.get("to", ())}
+    return found | world.outside.waiting()

@@ -1,0 +1,31 @@
+"""An office for a moment (run has the whole month): two sites and a laptop, mail in all directions, and none of it is lost."""
+
+import pathlib
+import unittest
+
+from node import program
+from world import World
+from writing import write, write_spam, write_to_all
+
+BUILD = pathlib.Path(program()).resolve().parent.parent
+DAY_S = 24 * 3600
+
+
+@unittest.skipUnless((BUILD / "meson-info").exists(), f"{BUILD} is no build folder")
+class Office(unittest.TestCase):
+    def test_a_short_day(self):
+        with World(build=BUILD, short=True) as world:
+            self.assertIn("(DMARC)", write_spam(world, world.owner, world.north, "Send me your money.\n"))
+            write_to_all(world)
+            world.cut(world.north, world.south)
+            for site in (world.north, world.south):
+                write(world, world.owner, [*world.people], f"from {site.name}, which is alone", site)
+            world.heal(world.north, world.south)
+            world.go_on(DAY_S)
+            account = world.ledger.account(world)
+            self.assertEqual((account.lost, account.doubled, account.waiting), ([], [], 0))
+            self.assertEqual((account.bounced, account.refused), (1, 1))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,372 @@
+"""The world of an office: two sites and a laptop with Posthorn, wires between them, and other people's servers outside.
+
+    with World() as world:
+        world.north.run("posthorn status")      on that machine, as root
+        with world.south.inside():              sockets of this thread are made there
+            imaplib.IMAP4_SSL(…)
+        world.cut(world.north, world.south)     and heal; unplug(site) and plug(site) cut it from everybody
+        world.go_on(24 * 3600)                  a day passes at once
+
+Each machine has a systemd of its own (tests/machines.py) and is set up as README.md says, from the package.  Nothing there
+reaches anything else.  Skips the test where there can be no such machines.
+"""
+
+import concurrent.futures
+import contextlib
+import datetime
+import imaplib
+import json
+import os
+import pathlib
+import shutil
+import smtplib
+import subprocess
+import sys
+import tempfile
+import types
+import unittest
+
+import namespaces
+from authority import Authority
+from clock import Clock
+from ledger import Ledger
+from machines import new_machine
+from nodes import until
+from others import DOMAIN, NETWORK, Others, reverse
+from writing import write
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+NAMES = ("ada", "ben", "cleo", "dora", "emil", "frida", "gustav", "hanna", "ivo", "jana")
+PEOPLE = {f"{name}@{DOMAIN}": f"{name} has a long password" for name in NAMES}
+FEW = 3  # of them, if there is little time
+ALIAS = f"office@{DOMAIN}"  # of all
+SHARED = f"team@{DOMAIN}"  # the first three are its delegates
+OWNER = f"ada@{DOMAIN}"  # of the laptop
+LISTEN = 'listen { peers = {"[::]:2525"} }'
+MORE = 'listen { pop3 = {"[::]:110"}  sieve = {"[::]:4190"} }'  # docs/operating.md has these
+SENDS = 'listen { submission = {"[::]:587"}  submissions = {"[::]:465"} }'  # docs/sending.md; init writes it now
+PORTS = {"imap": 143, "imaps": 993, "submission": 587, "submissions": 465, "pop": 110, "sieve": 4190}
+CLIENT_S = 120
+LOG_LINES = 80  # that are shown of each site if something went wrong
+ATTEMPT_S = 30  # in which a server that is there has answered
+
+
+class Site:
+    """A machine with a wire to the switch."""
+
+    def __init__(self, name, number):
+        self.name = name
+        self.host = f"{name}.{DOMAIN}"
+        self.address = f"{NETWORK}.{number}"
+        self.machine = None
+
+    def start(self, stack):
+        self.machine = stack.enter_context(new_machine())
+        self.run("systemctl start systemd-journald.socket systemd-journald")  # for `journalctl -u posthorn`
+
+    def run(self, line, given=None, check=True):
+        return self.machine.run(line, given, check)
+
+    def ask(self, line):
+        """What a command says in JSON."""
+        return json.loads(self.run(line, check=False).stdout)
+
+    def links(self):
+        """The names of the nodes to which it is linked."""
+        return {node["name"] for node in self.ask("posthorn cluster status --json")["nodes"]
+                if node["link"] and node["link"]["connected"]}
+
+    def inside(self):
+        return self.machine.inside()
+
+    def server(self, world):
+        """For programs on this machine, within inside(): the site as `localhost`, which its certificate has, too."""
+        return types.SimpleNamespace(host="localhost", ca=world.authority.ca, inside=self.inside, env=world.clock.env,
+                                     now=world.now, **PORTS)
+
+    def write(self, path, text):
+        """A file there."""
+        there = self.machine.path(path)
+        there.parent.mkdir(parents=True, exist_ok=True)
+        there.unlink(missing_ok=True)  # it may be a link to elsewhere
+        there.write_text(text)
+
+
+class World:
+    """`package` is the .deb; without one, what the folder `build` has is installed.  `short`: there is little time.  `older`:
+    the program with which the cluster begins, if that is another one."""
+
+    def __init__(self, package=None, build=None, short=False, older=None):
+        self.package, self.build, self.short, self.older = package, build, short, older
+        self.north, self.south, self.laptop = (Site(name, at) for at, name in enumerate(("north", "south", "laptop"), 1))
+        self.sites = [self.north, self.south, self.laptop]
+        self.outside = Others(Site("outside", 10))
+        self.people = dict(list(PEOPLE.items())[:FEW if short else None])
+        self.alias, self.shared, self.owner = ALIAS, SHARED, OWNER
+        self.successors = {}  # {address of somebody who has left: {who gets their mail}}
+        self.ledger = Ledger()
+        self.switch = f"posthorn-{os.getpid()}-office"
+        self.unplugged, self.cuts = set(), []
+        self.listeners = f"{LISTEN}\n{MORE}"
+
+    def __enter__(self):
+        if os.geteuid() != 0:
+            raise unittest.SkipTest("needs root")
+        if why := namespaces.refusal():
+            raise unittest.SkipTest(f"no network namespaces here: {why}")
+        with contextlib.ExitStack() as stack:
+            self.folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="posthorn-office.")))
+            self.folder.chmod(0o755)
+            self.authority = Authority(self.folder)
+            self.clock = stack.enter_context(Clock())
+            self.lay_switch(stack)
+            everybody = [*self.sites, self.outside.site]
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                list(pool.map(lambda site: site.start(stack), everybody))
+            for site in everybody:
+                self.connect(site)
+            self.outside.start()
+            self.set_up()
+            self.stack = stack.pop_all()
+        return self
+
+    def __exit__(self, kind, error, trace):
+        if kind not in (None, SystemExit, KeyboardInterrupt):
+            self.tell_trouble()
+        self.stack.__exit__(kind, error, trace)
+
+    def tell_trouble(self):
+        """What somebody needs who looks for the reason."""
+        for site in self.sites:
+            for line in ("posthorn cluster status", "posthorn queue show $(posthorn queue list | grep -o '^[0-9a-f]*')",
+                         f"journalctl --unit=posthorn --output=cat | grep -v -- -login | tail --lines={LOG_LINES}"):
+                print(f"--- {site.name}: {line}", site.run(f"{line} 2>&1", check=False).stdout, sep="\n", file=sys.stderr)
+
+    # People. ----------------------------------------------------------------------------------------------------------
+
+    def login(self, person):
+        """(name, password) for mail programs."""
+        if person == SHARED:
+            return f"{SHARED}*{OWNER}", self.people[OWNER]
+        return person, self.people[person]
+
+    @contextlib.contextmanager
+    def imap(self, person, site=None):
+        """A client that is logged in."""
+        with (site or self.north).inside():
+            client = imaplib.IMAP4("127.0.0.1", 143, timeout=CLIENT_S)
+        try:
+            client.login(*self.login(person))
+            yield client
+        finally:
+            client.shutdown()
+
+    def send(self, sender, recipients, octets, site=None):
+        """As a mail program does."""
+        with ((site or self.north).inside(),
+              smtplib.SMTP("127.0.0.1", 587, local_hostname="pc.example", timeout=CLIENT_S) as client):
+            client.login(*self.login(sender))
+            return client.sendmail(sender, recipients, octets)
+
+    def expand(self, recipients):
+        """The people behind addresses."""
+        behind = {ALIAS: set(self.people), f"postmaster@{DOMAIN}": {OWNER}} | self.successors
+        return set().union(*(behind.get(address, {address}) for address in recipients))
+
+    # Wires. -----------------------------------------------------------------------------------------------------------
+
+    def lay_switch(self, stack):
+        namespaces.ip("netns", "add", self.switch)
+        stack.callback(namespaces.ip, "netns", "delete", self.switch)
+        namespaces.ip("-netns", self.switch, "link", "add", "switch", "type", "bridge")
+        namespaces.ip("-netns", self.switch, "link", "set", "switch", "up")
+
+    def connect(self, site):
+        namespaces.ip("-netns", self.switch, "link", "add", site.name, "type", "veth",
+                      "peer", "name", "wire", "netns", str(site.machine.first))
+        namespaces.ip("-netns", self.switch, "link", "set", site.name, "master", "switch", "up")
+        site.run(f"hostname {site.host} && ip link set wire up && ip address add {site.address}/24 dev wire")
+        site.write("/etc/hostname", f"{site.host}\n")
+        site.write("/etc/hosts", f"127.0.0.1 localhost\n{site.address} {site.host} {site.name}\n")
+        site.write("/etc/resolv.conf", f"nameserver {self.outside.site.address}\n")
+        self.clock.install(site)
+        site.run("systemctl start systemd-journald")
+
+    def unplug(self, site):
+        """Nothing passes any more, and nobody is told."""
+        self.unplugged.add(site)
+        namespaces.ip("-netns", self.switch, "link", "set", site.name, "down")
+
+    def plug(self, site):
+        self.unplugged.discard(site)
+        namespaces.ip("-netns", self.switch, "link", "set", site.name, "up")
+
+    def cut(self, one, other):
+        """Cuts their link; both still reach everybody else."""
+        self.cuts.append({one, other})
+        for here, there in ((one, other), (other, one)):
+            here.run(f"ip neighbour replace {there.address} lladdr {namespaces.NOBODY} dev wire nud permanent")
+
+    def heal(self, one, other):
+        self.cuts = [cut for cut in self.cuts if cut != {one, other}]
+        for here, there in ((one, other), (other, one)):
+            here.run(f"ip neighbour delete {there.address} dev wire", check=False)  # it may not have been cut
+
+    # Time. ------------------------------------------------------------------------------------------------------------
+
+    def go_on(self, seconds):
+        """So much time passes at once, between two attempts to send; links that were lost over it are back at the end."""
+        with contextlib.suppress(AssertionError):  # some wait for what is cut off
+            until("no mail is under way", lambda: not self.outside.sends_now() and
+                  not any(map(self.sends_now, (self.north, self.south))), ATTEMPT_S)
+        linked = {site: site.links() & self.reached(site) for site in self.sites}
+        self.clock.go_on(seconds)
+        self.outside.go_on()
+        until(lambda: f"there are these links again: {linked}", lambda: all(linked[site] <= site.links() for site in linked))
+
+    def mend(self):
+        """After a day that went wrong: wires, other people's servers, clocks and nodes as they are on any other day."""
+        for site in list(self.unplugged):
+            self.plug(site)
+        for cut in list(self.cuts):
+            self.heal(*cut)
+        for domain in list(self.outside.away):
+            self.outside.open(domain)
+        self.clock.go_on(0)
+        for site in self.sites:
+            site.run("systemctl reset-failed posthorn; systemctl start posthorn", check=False)
+
+    def reached(self, site):
+        """The names of the nodes to which there is a wire."""
+        return {other.host for other in self.sites if not {site, other} & self.unplugged and {site, other} not in self.cuts}
+
+    def sends_now(self, site):
+        """Whether there is mail that it should try to send by now."""
+        now = datetime.datetime.fromtimestamp(self.now(), datetime.UTC)
+        return any(to["state"] in ("waits", "dot") and datetime.datetime.fromisoformat(to["at"]) <= now
+                   for entry in site.ask("posthorn queue list --json") for to in entry["to"])
+
+    def now(self):
+        """Seconds since 1970, as all machines see it."""
+        return self.clock.now()
+
+    # README.md, step by step. -----------------------------------------------------------------------------------------
+
+    def install(self, site):
+        site.write("/usr/share/dns/root.key", f"{self.outside.anchor}\n")  # of this world's root
+        if not self.package:
+            subprocess.run(["cp", "-a", "--remove-destination", f"{self.stage}/.", site.machine.path("/")], check=True)
+            site.run("id posthorn || adduser --quiet --system --group --home /var/lib/posthorn --no-create-home posthorn")
+            site.run("systemctl daemon-reload")
+            return
+        shutil.copy(self.package, site.machine.path("/root/"))
+        site.run("rm -rf /var/lib/apt/lists/*")  # without them apt asks nobody for what is only recommended
+        site.run("cd /root && DEBIAN_FRONTEND=noninteractive apt install --yes --reinstall ./posthorn_*.deb")
+
+    def certify(self, site):
+        """A certificate that others trust, put in place as README.md has it."""
+        certificate, key = self.authority.certify(site.host, "localhost")
+        shutil.copy(certificate, site.machine.path("/etc/posthorn/certificate.pem"))
+        shutil.copy(key, site.machine.path("/root/key.pem"))
+        site.run("install -o posthorn -m 0400 /root/key.pem /etc/posthorn/key.pem")
+        self.configure(site, "tls { certificate = /etc/posthorn/certificate.pem  key = /etc/posthorn/key.pem }")
+
+    def configure(self, site, line):
+        site.run("cat >>/etc/posthorn/posthorn.conf", given=line + "\n")
+
+    def name_sites(self):
+        """What whoever rents out the machines has put into the DNS."""
+        self.outside.publish("sites", "".join(f"{site.host}. A {site.address}\n{reverse(site.address, site.host)}"
+                                              for site in self.sites))
+
+    def set_up(self):
+        self.name_sites()
+        if not self.package:
+            self.stage = self.folder / "stage"
+            install = ["meson", "install", "-C", self.build, "--no-rebuild", "--quiet", "--destdir", self.stage]
+            subprocess.run(install, check=True)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            others = pool.submit(self.outside.start_mail, self.authority)
+            list(pool.map(self.install, self.sites))
+            others.result()
+        if self.older:
+            self.begin_older()
+        self.found(self.north)
+        self.join(self.south)
+        self.join(self.laptop, f"--user {OWNER}")
+        if self.older:
+            self.upgrade()
+        self.share()
+        self.north.run(f"posthorn dkim rotate {DOMAIN}")
+        self.publish_domain()
+        self.filter_spam(self.south)
+
+    def begin_older(self):
+        """The older program takes the place of the package's, and somebody has put the MX records into the DNS."""
+        for site in self.sites:
+            shutil.copy(self.older, site.machine.path("/usr/bin/posthorn"))
+        self.listeners = LISTEN
+        self.outside.publish(DOMAIN, "".join(f"{DOMAIN}. MX 10 {site.host}.\n" for site in (self.north, self.south)))
+
+    def upgrade(self):
+        """One machine after the other, while others write to the office.  People could not send by the first release."""
+        friend = next(iter(self.outside.people))
+        for site, other in ((self.south, self.north), (self.north, self.south), (self.laptop, self.north)):
+            write(self, friend, [ALIAS], f"before the upgrade of {site.name}")
+            self.install(site)
+            self.configure(site, f"{MORE}\n{SENDS}")
+            write(self, friend, [ALIAS], f"while {site.name} is upgraded")
+            site.run("systemctl restart posthorn")
+            until(f"{site.name} is linked again", lambda site=site, other=other: other.host in site.links())
+        self.listeners = f"{LISTEN}\n{MORE}"
+
+    def found(self, site):
+        site.run(f"posthorn init --name {site.host}")
+        site.run(f"posthorn domain add {DOMAIN}")
+        for person, password in self.people.items():
+            site.run(f"posthorn user add {person} --password-stdin", given=password + "\n")
+        site.run(f"posthorn alias add postmaster {OWNER}")
+        site.run(f"posthorn alias add {ALIAS} {' '.join(self.people)}")
+        self.start(site)
+
+    def share(self):
+        """A mailbox for some of the people."""
+        self.north.run(f"posthorn user add {SHARED} --make-password")
+        for person in list(self.people)[:3]:
+            self.north.run(f"posthorn delegate add {SHARED} {person}")
+
+    def start(self, site):
+        """A node that has its users."""
+        self.configure(site, self.listeners)
+        self.certify(site)
+        site.run("systemctl start posthorn")
+        site.run("posthorn status")
+
+    def filter_spam(self, site):
+        """With Debian's rspamd, as docs/operating.md has it, if there is time."""
+        if self.short:
+            return
+        site.run("systemctl start rspamd")
+        until("rspamd answers", lambda: site.run("curl --silent http://127.0.0.1:11333/ping", check=False).stdout, CLIENT_S)
+        self.configure(site, 'spam { rspamd = "http://127.0.0.1:11333" }')
+        site.run("systemctl reload posthorn")
+
+    def publish_domain(self):
+        """What `posthorn dns` asks for, put into the DNS."""
+        asked = self.north.run(f"posthorn dns --zone {DOMAIN}", check=False)  # 1: something is missing yet
+        self.outside.publish(DOMAIN, f"$ORIGIN {DOMAIN}.\n{asked.stdout}")
+
+    def join(self, site, what=""):
+        token = self.north.run(f"posthorn cluster invite {what}").stdout.strip()
+        site.run(f"posthorn init --name {site.host}")
+        self.configure(site, self.listeners)
+        self.certify(site)
+        site.run(f"posthorn cluster join {token}")
+        site.run("systemctl start posthorn")
+        until(f"{site.name} is in the cluster", lambda: site.run("posthorn cluster status", check=False).returncode == 0)
+
+
+def package():
+    """The .deb of these sources, made by ./package."""
+    done = subprocess.run([ROOT / "package"], cwd=ROOT, capture_output=True, text=True, check=True)
+    return ROOT / done.stdout.splitlines()[-1]
