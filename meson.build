@@ -23,7 +23,7 @@ add_project_arguments(cc.get_supported_arguments('-ffile-prefix-map=' + meson.pr
 # In the same build, to optimize the other rooms takes longer than their tests then save.
 traced = get_option('fuzzing') ? ['-fsanitize=fuzzer-no-link'] : []
 not_traced = get_option('fuzzing') ? ['-O0'] : []
-not_fuzzed = ['acme', 'admin', 'auth', 'backup', 'bayes', 'jmapd', 'main', 'sending', 'zone']
+not_fuzzed = ['acme', 'admin', 'auth', 'backup', 'bayes', 'conf', 'intake', 'jmapd', 'local', 'main', 'node', 'pages', 'sending', 'zone']
 
 threads = dependency('threads')
 crypto = dependency('libcrypto')
@@ -57,6 +57,8 @@ cmocka = dependency('cmocka', required: get_option('tests'))
 # The house, from the bottom up: of each folder, those below it that it may use, or single headers of them, and the headers that
 # it offers to those above.
 # `shown/NAME` holds links to just what NAME may include, so a wrong include does not compile.
+# `serving` is what node/ uses, and so all who use node/.
+serving = ['base', 'objstore', 'mailbox', 'merge', 'net', 'mime', 'search', 'queue', 'verify', 'auth', 'replicate', 'imapd', 'smtpd', 'popd', 'httpd', 'acme', 'cluster', 'conf']
 house = [
   ['base', [], ['banned', 'buf', 'called', 'clock', 'domain', 'fail', 'jobs', 'limits', 'log', 'mem', 'near', 'network', 'privilege', 'rng', 'session', 'tags', 'text', 'view']],
   ['objstore', ['base'], ['disk', 'objstore', 'octets', 'oid', 'oid_set', 'pack_stream']],
@@ -89,7 +91,12 @@ house = [
   ['sending', ['base', 'objstore', 'mailbox', 'mime', 'net', 'auth', 'queue', 'verify', 'replicate', 'smtpd', 'cluster'], ['forward', 'sender']],
   ['backup', ['base', 'objstore', 'net/curl_handle'], ['age', 'backup', 'catalog', 'fetch', 'reader', 'target']],
   ['admin', ['base', 'objstore', 'mailbox', 'mime', 'sieve', 'net', 'queue', 'verify', 'zone', 'auth', 'replicate', 'cluster', 'backup', 'imapd/utf7'], ['backup_copy', 'backup_hourly', 'backups', 'cluster_table', 'command', 'command_table', 'control', 'history', 'import', 'queue_drop', 'second_factor', 'web_secrets']],
-  ['main', ['base', 'objstore', 'mailbox', 'merge', 'mime', 'sieve', 'search', 'net', 'verify', 'bayes', 'filter', 'auth', 'replicate', 'imapd', 'imapd/utf7', 'queue', 'smtpd', 'popd', 'sieved', 'httpd', 'jmapd', 'acme', 'moving', 'cluster', 'sending', 'backup', 'admin'], []],
+  ['conf', ['base', 'objstore', 'mailbox', 'merge', 'net', 'queue', 'verify', 'replicate', 'cluster'], ['conf', 'conf_expiry', 'conf_filters', 'conf_strangers', 'conf_text', 'host']],
+  ['node', serving, ['certifying', 'indexing', 'leaving', 'login', 'node_homes', 'node_state', 'proofs', 'sharing', 'strangers', 'upkeep', 'worker', 'worker_peers']],
+  ['intake', serving + ['node', 'sieve', 'bayes', 'filter', 'imapd/utf7', 'sending'], ['allowance', 'arrival', 'deliver', 'fullness', 'handing_in', 'learning', 'lessons', 'repeats', 'scripted', 'submit']],
+  ['pages', serving + ['node', 'intake', 'jmapd', 'admin'], ['api', 'jmap_desk', 'jmap_events', 'pages']],
+  ['local', ['base', 'objstore', 'mailbox', 'merge', 'mime', 'sieve', 'net', 'queue', 'verify', 'auth', 'replicate', 'moving', 'cluster', 'backup', 'admin', 'conf'], ['import', 'init', 'init_from', 'machine', 'script_file', 'stopped', 'unpack']],
+  ['main', serving + ['sieve', 'sieved', 'jmapd', 'sending', 'backup', 'admin', 'node', 'intake', 'pages', 'local'], []],
 ]
 show = find_program('tests/show-headers')
 shown = {}
@@ -140,6 +147,11 @@ subdir('cluster')
 subdir('sending')
 subdir('backup')
 subdir('admin')
+subdir('conf')
+subdir('node')
+subdir('intake')
+subdir('pages')
+subdir('local')
 subdir('main')
 if get_option('tests')
   subdir('tests')

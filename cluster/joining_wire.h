@@ -1,4 +1,4 @@
-/* cluster/joining_wire.h - the frames of joining, sent and received in bounded time.  For main/joining*.c alone. */
+/* cluster/joining_wire.h - the frames of joining, sent and received in bounded time.  For cluster/joining*.c alone. */
 #ifndef CLUSTER_JOINING_WIRE_H
 #define CLUSTER_JOINING_WIRE_H
 

@@ -23,8 +23,8 @@
 #include "base/log.h"
 #include "main/conn_login.h"
 #include "main/conn_state.h"
-#include "main/deliver.h"
-#include "main/strangers.h"
+#include "intake/deliver.h"
+#include "node/strangers.h"
 
 #include "base/banned.h"
 

@@ -2,7 +2,7 @@
 #ifndef MAIN_CONN_H
 #define MAIN_CONN_H
 
-#include "main/worker.h"
+#include "node/worker.h"
 
 struct conn;
 

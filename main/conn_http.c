@@ -5,7 +5,7 @@
 
 static void wake(struct http_host *h)
 {
-	conn_wake((struct conn *)((uint8_t *)h - offsetof(struct conn, http_host)));
+	conn_wake((struct conn *)((uint8_t *)h - offsetof(struct conn, page_host.http)));
 }
 
 static void create(struct conn *c)
@@ -18,8 +18,8 @@ static void create(struct conn *c)
 
 	if (view_starts(address, VIEW("IPv6:"))) /* as mail has it */
 		peer.address = view_from(address, 5);
-	c->http_host = (struct http_host){ wake };
-	c->http = http_session_create(&settings->http, &c->http_host, &peer, n->clock);
+	c->page_host = (struct page_host){ { wake }, c->worker };
+	c->http = http_session_create(&settings->http, &c->page_host.http, &peer, n->clock);
 }
 
 static void destroy(struct conn *c)

@@ -4,8 +4,8 @@
 #include "main/conn_state.h"
 #include "main/conn_user.h"
 #include "main/conn_visit.h"
-#include "main/indexing.h"
-#include "main/lessons.h"
+#include "node/indexing.h"
+#include "intake/lessons.h"
 
 #include "base/banned.h"
 

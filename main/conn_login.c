@@ -8,7 +8,7 @@
 #include "auth/password.h"
 #include "base/log.h"
 #include "mailbox/delegates.h"
-#include "main/login.h"
+#include "node/login.h"
 
 #include "base/banned.h"
 

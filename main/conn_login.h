@@ -1,4 +1,4 @@
-/* main/conn_login.h - a login, whatever the protocol is.  For main/conn*.c and main/worker.c alone.
+/* main/conn_login.h - a login, whatever the protocol is.  For main/conn*.c and main/loop.c alone.
  *
  * It goes: its turn among the logins from its address (auth/logins.h), a delay if some of them have failed, then the
  * password, in a job (argon2) unless it is known to be right.  After that the connection's type is told (`logged_in`),

@@ -1,11 +1,11 @@
 #include "base/log.h"
-#include "main/arrival.h"
+#include "intake/arrival.h"
+#include "intake/deliver.h"
+#include "intake/fullness.h"
+#include "intake/submit.h"
 #include "main/conn_login.h"
 #include "main/conn_state.h"
-#include "main/deliver.h"
-#include "main/fullness.h"
-#include "main/strangers.h"
-#include "main/submit.h"
+#include "node/strangers.h"
 
 #include "base/banned.h"
 

@@ -1,4 +1,4 @@
-/* main/conn_state.h - what a connection is made of.  For main/conn*.c and main/worker.c alone. */
+/* main/conn_state.h - what a connection is made of.  For main/conn*.c and main/loop.c alone. */
 #ifndef MAIN_CONN_STATE_H
 #define MAIN_CONN_STATE_H
 
@@ -6,8 +6,9 @@
 
 #include "httpd/httpd.h"
 #include "main/conn.h"
-#include "main/worker.h"
+#include "node/worker.h"
 #include "net/stream.h"
+#include "pages/pages.h"
 #include "popd/popd.h"
 #include "sieved/sieved.h"
 
@@ -61,7 +62,7 @@ struct conn {
 		struct imap_host imap_host;
 		struct pop_host pop_host;
 		struct sieved_host sieved_host;
-		struct http_host http_host;
+		struct page_host page_host;
 	};
 	struct worker_user *user;           /* whose mail the session shows (conn_user.h) */
 	struct visit *visits;               /* to other users' mail (conn_visit.h) */

@@ -1,5 +1,7 @@
 #include "main/conn_user.h"
 
+#include <utlist.h>
+
 #include "main/conn_login.h"
 
 #include "base/banned.h"
@@ -8,7 +10,7 @@ void conn_user_leave(struct conn *c)
 {
 	if (!c->user)
 		return;
-	worker_user_unwatch(c->user, c);
+	DL_DELETE2(*worker_user_watchers(c->user), c, watch_prev, watch_next);
 	worker_release(c->worker, &c->user);
 }
 
@@ -33,7 +35,7 @@ void conn_user_ready(struct conn *c)
 static void settle_in(struct conn *c)
 {
 	c->user = worker_use(c->worker, conn_login_user(c));
-	worker_user_watch(c->user, c);
+	DL_APPEND2(*worker_user_watchers(c->user), c, watch_prev, watch_next);
 	keeper_go_on(worker_user_keeper(c->user)); /* what could not be read may have been repaired */
 	conn_user_ready(c);
 }

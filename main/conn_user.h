@@ -1,4 +1,4 @@
-/* main/conn_user.h - connections that show a user's mail, whatever the protocol is.  For main/conn*.c and main/worker.c
+/* main/conn_user.h - connections that show a user's mail, whatever the protocol is.  For main/conn*.c and main/loop.c
  * alone.
  *
  * After a login such a connection moves to the user's worker, and the user's state is read there.  Then its type is

@@ -4,7 +4,7 @@
 #include <utlist.h>
 
 #include "base/limits.h"
-#include "main/sharing.h"
+#include "node/sharing.h"
 
 #include "base/banned.h"
 

@@ -21,28 +21,29 @@
 #include "cluster/links.h"
 #include "cluster/place.h"
 #include "cluster/purging.h"
-#include "main/allowance.h"
-#include "main/certifying.h"
-#include "main/deliver.h"
-#include "main/host.h"
-#include "main/indexing.h"
-#include "main/sharing.h"
-#include "main/leaving.h"
-#include "main/learning.h"
-#include "main/lessons.h"
+#include "intake/allowance.h"
+#include "node/certifying.h"
+#include "intake/deliver.h"
+#include "conf/host.h"
+#include "node/indexing.h"
+#include "node/sharing.h"
+#include "node/leaving.h"
+#include "intake/learning.h"
+#include "intake/lessons.h"
 #include "main/node_cluster.h"
-#include "main/jmap_desk.h"
-#include "main/jmap_events.h"
-#include "main/node_homes.h"
-#include "main/api.h"
-#include "main/pages.h"
-#include "main/proofs.h"
-#include "main/repeats.h"
-#include "main/scripted.h"
+#include "pages/jmap_desk.h"
+#include "pages/jmap_events.h"
+#include "node/node_homes.h"
+#include "pages/api.h"
+#include "pages/pages.h"
+#include "node/proofs.h"
+#include "intake/repeats.h"
+#include "intake/scripted.h"
 #include "base/privilege.h"
 #include "main/service.h"
-#include "main/upkeep.h"
-#include "main/worker.h"
+#include "node/upkeep.h"
+#include "main/conn_visit.h"
+#include "main/loop.h"
 #include "mime/mime.h"
 #include "net/accept.h"
 #include "net/listen.h"
@@ -79,67 +80,6 @@ struct serving { /* the node, and what only its main thread touches */
 
 /* What is in force. ---------------------------------------------------------------------------------------------------
  */
-
-struct conf *node_conf(struct node *n)
-{
-	struct conf *conf;
-
-	pthread_mutex_lock(&n->lock);
-	conf = conf_ref(n->conf);
-	pthread_mutex_unlock(&n->lock);
-	return conf;
-}
-
-struct directory *node_directory(struct node *n)
-{
-	struct directory *dir;
-
-	pthread_mutex_lock(&n->lock);
-	dir = directory_ref(n->directory);
-	pthread_mutex_unlock(&n->lock);
-	return dir;
-}
-
-struct tls_context *node_tls(struct node *n)
-{
-	struct tls_context *tls;
-
-	pthread_mutex_lock(&n->lock);
-	tls = tls_context_ref(n->tls);
-	pthread_mutex_unlock(&n->lock);
-	return tls;
-}
-
-void node_set_tls(struct node *n, struct tls_context *tls)
-{
-	struct tls_context *old;
-
-	pthread_mutex_lock(&n->lock);
-	old = n->tls;
-	n->tls = tls;
-	pthread_mutex_unlock(&n->lock);
-	tls_context_unref(&old);
-}
-
-unsigned node_connections(struct node *n)
-{
-	unsigned all = 0;
-
-	for (unsigned i = 0; i < LISTENER_KINDS; i++)
-		all += atomic_load(&n->connections[i]);
-	return all;
-}
-
-bool node_room(struct node *n, int64_t octets)
-{
-	const struct node_settings *settings = atomic_load(&n->settings);
-	long long now = atomic_fetch_add(&n->memory, octets) + octets;
-
-	if (octets <= 0 || now <= (long long)settings->conf->memory_max)
-		return true;
-	atomic_fetch_sub(&n->memory, octets);
-	return false;
-}
 
 /* Takes over the reference to `conf`. */
 static void put_in_force(struct node *n, struct conf *conf)
@@ -341,7 +281,7 @@ static void begin_drain(struct serving *s)
 	service_tell("STOPPING=1");
 	links_hush(s->node.links);
 	for (unsigned i = 0; i < s->node.n_workers; i++)
-		worker_drain(&s->node.workers[i]);
+		loop_drain(&s->node.workers[i]);
 	ev_break(s->loop, EVBREAK_ALL);
 }
 
@@ -643,12 +583,12 @@ static void start(struct serving *s, const struct conf *conf)
 	host_describe(&s->host, conf);
 	s->certifying = certifying_create(n);
 	for (unsigned i = 0; i < n->n_workers; i++)
-		worker_init(&n->workers[i], n, i);
+		loop_init(&n->workers[i], n, i);
 	n->host = &s->host;
 	node_start_links(n, conf, s->moved);
 	n->indexing = indexing_start(n);
 	n->learning = learning_start(n);
-	n->sharing = sharing_start(n);
+	n->sharing = sharing_start(n, visits_tell);
 	n->purging = purging_start(&(struct purging_node){ n->host, forget_past, forget_derived, n });
 	n->sender = sender_start(&(struct sender_node){ .host = n->host, .hostname = conf->name,
 						    .dns = n->host->dns,
@@ -678,7 +618,7 @@ static void stop_all(struct serving *s)
 	worker_join(&n->workers[LINKS_WORKER]);
 	links_destroy(&n->links);
 	for (unsigned i = 0; i < n->n_workers; i++)
-		worker_finish(&n->workers[i]);
+		loop_finish(&n->workers[i]);
 	lessons_stop(&n->lessons);
 	learning_destroy(&n->learning);
 	purging_destroy(&n->purging);

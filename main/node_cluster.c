@@ -4,9 +4,10 @@
 #include "cluster/joining.h"
 #include "cluster/links.h"
 #include "cluster/purging.h"
-#include "main/indexing.h"
-#include "main/jmap_events.h"
-#include "main/worker_peers.h"
+#include "main/loop.h"
+#include "node/indexing.h"
+#include "pages/jmap_events.h"
+#include "node/worker_peers.h"
 
 #include "base/banned.h"
 
@@ -24,7 +25,7 @@ static void put_in_force(struct node *n, struct directory *next)
 	directory_unref(&old);
 	exchange_directory(&n->exchange, next);
 	for (unsigned i = 0; i < n->n_workers; i++)
-		worker_check_users(&n->workers[i]); /* sessions of users and delegates that are gone end */
+		loop_check_users(&n->workers[i]); /* sessions of users and delegates that are gone end */
 	jmap_events_check(n->jmap_events, next);
 	purging_look_at_all(n->purging);
 	indexing_look_at_all(n->indexing);

@@ -3,7 +3,7 @@
 #ifndef MAIN_NODE_CLUSTER_H
 #define MAIN_NODE_CLUSTER_H
 
-#include "main/node_state.h"
+#include "node/node_state.h"
 
 /* Applies the op to the newest directory, with time, node and lane filled in, and puts the next in force when it is durable. */
 FAIL_CHECK enum fail node_change_directory(struct node *n, struct directory_op *op, struct failure *why);

@@ -1,6 +1,6 @@
 /* sending/inside.h - mail that waits for recipients of ours.  For sending/ alone.
  *
- * A node that holds only some users takes such mail from them, and cannot deliver it (main/submit.c).  A node that
+ * A node that holds only some users takes such mail from them, and cannot deliver it (intake/submit.c).  A node that
  * holds all users does it.  It may do so again after a crash, or at the same time as another one that it cannot reach:
  * no mailbox gets the message twice. */
 #ifndef SENDING_INSIDE_H

@@ -24,7 +24,7 @@ fuzz_targets = {
   'web_session': [[], []],
   'xml': [[], []],
 }
-fuzzed_alone = {'xml': files('../../main/xml.c')} # of a folder that is not traced
+fuzzed_alone = {'xml': files('../../pages/xml.c')} # of a folder that is not traced
 foreach name, needs : get_option('fuzzing') ? fuzz_targets : {}
   executable('fuzz-' + name, 'fuzz_' + name + '.c', fuzzed_alone.get(name, []), implicit_include_directories: false,
     c_args: [shown['all']] + traced + needs[1], link_args: '-fsanitize=fuzzer', link_with: needs[0] + program_parts,

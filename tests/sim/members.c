@@ -65,7 +65,7 @@ static bool is_member(const struct sim_node *n, const struct sim_node *of)
 	return of->known && node_set_has(&sim_roll(of->sim, of->known)->members, n->index);
 }
 
-/* The steps of replicate/membership.h, as main/leaving.c takes them. */
+/* The steps of replicate/membership.h, as node/leaving.c takes them. */
 static bool ask_heir(struct sim_node *n, const struct sim_node *heir, int64_t *since)
 {
 	struct link *l = n->up ? peers_link(n->peers, &heir->id) : NULL;

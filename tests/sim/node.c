@@ -401,7 +401,7 @@ void node_stop(struct sim_node *n, bool crash)
 {
 	sim_say(n->sim, "%s %s", n->name, crash ? "crashes" : "stops");
 	n->dying = true;
-	n->env.standing.leaving = false; /* its links end: main/leaving.c takes back */
+	n->env.standing.leaving = false; /* its links end: node/leaving.c takes back */
 	node_peers_refuse(n);
 	if (crash)
 		disk_sim_kill(n->disk);

@@ -1,4 +1,4 @@
-/* tests/sim/node_peers.c - the host of a node's keepers, links and membership, as main/worker_peers.c, cluster/links.c and
+/* tests/sim/node_peers.c - the host of a node's keepers, links and membership, as node/worker_peers.c, cluster/links.c and
  * main/node_cluster.c are it: keepers and links have a queue each, so that the two see each other's doings late. */
 #include <assert.h>
 

@@ -15,8 +15,8 @@
 #include "admin/control.h"
 #include "base/log.h"
 #include "mailbox/op.h"
-#include "main/init.h"
-#include "main/stopped.h"
+#include "local/init.h"
+#include "local/stopped.h"
 
 #include "base/banned.h"
 

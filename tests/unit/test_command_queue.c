@@ -8,11 +8,11 @@
 
 #include "admin/command.h"
 #include "base/log.h"
+#include "local/init.h"
+#include "local/stopped.h"
 #include "mailbox/op.h"
 #include "mailbox/state.h"
 #include "mailbox/table.h"
-#include "main/init.h"
-#include "main/stopped.h"
 #include "queue/entry.h"
 
 #include "base/banned.h"

@@ -5,7 +5,7 @@
 #include <netinet/in.h>
 #include <unistd.h>
 
-#include "main/conf.h"
+#include "conf/conf.h"
 
 #include "base/banned.h"
 

@@ -1,7 +1,7 @@
 /* Which mail has to wait, and which attempt is known again. */
 #include "unit.h"
 
-#include "main/greylist.h"
+#include "node/greylist.h"
 
 #include "base/banned.h"
 

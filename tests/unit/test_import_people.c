@@ -3,7 +3,7 @@
 
 #include <unistd.h>
 
-#include "main/import_people.h"
+#include "local/import_people.h"
 
 #include "base/banned.h"
 

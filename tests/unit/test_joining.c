@@ -17,8 +17,8 @@
 #include "cluster/joining.h"
 #include "cluster/tls_peer.h"
 #include "cluster/reach.h"
-#include "main/init.h"
-#include "main/stopped.h"
+#include "local/init.h"
+#include "local/stopped.h"
 
 #include "base/banned.h"
 

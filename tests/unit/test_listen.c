@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "main/conf.h"
+#include "conf/conf.h"
 #include "net/listen.h"
 
 #include "base/banned.h"

@@ -1,8 +1,8 @@
 /* What mail programs are told that set themselves up, and what is read of their XML. */
 #include "unit.h"
 
-#include "main/setting_up.h"
-#include "main/xml.h"
+#include "pages/setting_up.h"
+#include "pages/xml.h"
 
 #include "base/banned.h"
 

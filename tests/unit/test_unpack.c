@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "admin/archive.h"
-#include "main/unpack.h"
+#include "local/unpack.h"
 
 #include "base/banned.h"
 

@@ -2,7 +2,7 @@
  *
  * 1. What is left here has no scripts, forms, SVG or MathML, and leads nowhere but to other sites, each in a window of its own.
  * 2. It stands in a frame of its own, which may run no scripts, and cannot be covered or left (message_frame.jsx).
- * 3. The page in that frame, message.html, has a policy that lets nothing in from outside (main/page_files.c). */
+ * 3. The page in that frame, message.html, has a policy that lets nothing in from outside (pages/page_files.c). */
 import DOMPurify from 'dompurify';
 
 const RULES = {

@@ -1,0 +1,109 @@
+/* conf/conf.h - the configuration file (man/posthorn.conf.5), read into a value that does not change.
+ *
+ * Every key has a default but `name`; a key that is not known and a value that makes no sense are errors that name file
+ * and line.  A reload loads a second value and swaps it.  Paths that do not begin with '/' are relative to the file's
+ * folder. */
+#ifndef CONF_CONF_H
+#define CONF_CONF_H
+
+#include <stdbool.h>
+
+#include "base/fail.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/network.h"
+#include "conf/conf_expiry.h"
+#include "conf/conf_filters.h"
+#include "conf/conf_strangers.h"
+#include "net/listen.h"
+
+#define CONF_PATH_DEFAULT "/etc/posthorn/posthorn.conf"
+#define CONF_DATA_DEFAULT "/var/lib/posthorn"
+#define CONF_ACME_FILE    "acme.pem" /* in the data folder */
+
+/* Of struct listener. */
+enum listener_kind {
+	LISTEN_SMTP,
+	LISTEN_LMTP,
+	LISTEN_IMAP,
+	LISTEN_IMAPS,
+	LISTEN_PEERS,
+	LISTEN_SUBMISSION,
+	LISTEN_SUBMISSIONS,
+	LISTEN_POP3,
+	LISTEN_POP3S,
+	LISTEN_SIEVE,
+	LISTEN_HTTP,
+	LISTEN_HTTPS,
+	LISTENER_KINDS,
+};
+
+struct conf {
+	struct arena arena; /* holds the texts */
+	unsigned refs;      /* atomically */
+	const char *path;   /* of the file                                                           */
+	const char *name;   /* this node's host name: greeting, EHLO, Received, commits, certificate */
+	const char *data;   /* the data folder                                                       */
+	bool data_set;      /* by the file; else it is CONF_DATA_DEFAULT                             */
+	const char *user;   /* who to become when started as root                                    */
+	struct listener *listeners;
+	unsigned n_listeners;
+	const char *tls_certificate, *tls_key;
+	bool has_own_certificate; /* that `init` made */
+	const char *acme_contact;            /* mail address, or "": an authority gives the certificate; NULL: it does not */
+	const char *const *acme_names;       /* other names that the certificate is for, besides `name`              */
+	unsigned n_acme_names;
+	const char *acme_server;             /* its URL                                                              */
+	const char *acme_authority;          /* file of the CA that its own certificate is of; NULL: the machine's   */
+	const char *acme_file;               /* where that certificate and its key are                               */
+	enum log_level log;
+	unsigned workers;   /* threads with a loop; one a core unless set                            */
+	unsigned history;   /* commits of a user that are kept                                       */
+	size_t message_max; /* octets                                                                */
+	unsigned connections_max, connections_address_max;
+	unsigned recipients_max, errors_max; /* of an SMTP transaction; of a session                                */
+	size_t memory_max;                   /* octets that all messages under way may hold together                  */
+	unsigned copies;                     /* nodes that have a change before it is acknowledged, if that many are up */
+	int64_t writer_patience_ms;          /* how long another node is asked for UIDs before we give them ourselves  */
+	int64_t keep_deleted_s;              /* how long deleted mail can be had back; 0: not at all                   */
+	struct expiry expiry;                /* mail in some mailboxes goes after a time                               */
+	unsigned recipients_hour; /* outside, that a user may write to                                              */
+	int64_t undo_ms;                     /* so long what is sent can be taken back first                           */
+	int64_t takeover_s;                  /* after so long another node sends what one has that is gone; INT64_MAX: never */
+	const char *const *resolvers;        /* DNS servers, as net/dns.h takes them; none: those of the machine */
+	unsigned n_resolvers;
+	const char *oauth_introspection;     /* URL that says whose an access token is (RFC 7662); NULL: none are taken */
+	const char *oauth_client, *oauth_secret; /* the node's name there, and the file with its password; or NULL   */
+	const char *oauth_scope;             /* that a token must have; NULL: any will do                            */
+	const char *oauth_field;             /* of the answer, that has the user                                    */
+	bool judge;                          /* who sent what comes in is looked at (intake/arrival.h) … */
+	struct network *trusted;             /* … but not what comes from these                                     */
+	unsigned n_trusted;
+	struct network *proxies;             /* that say for whom they ask (httpd/httpd.h) */
+	unsigned n_proxies;
+	struct network *monitors;            /* that may see /metrics, besides this machine */
+	unsigned n_monitors;
+	struct conf_filters filters;
+	size_t peer_memory;                  /* octets of changes held for one peer that lags                          */
+	struct conf_strangers strangers;
+	bool learn;                          /* words are judged, too (intake/learning.h)                                */
+};
+
+/* Blocks on disk.  FAIL_NOTFOUND: no such file.  FAIL_REFUSED: `why` says "FILE:LINE: …", of the first error. */
+FAIL_CHECK enum fail conf_load(const char *path, struct conf **out, struct failure *why);
+struct conf *conf_ref(struct conf *c);
+void conf_unref(struct conf **c);
+
+/* Those of a kind stand together: the first of `n`. */
+const struct listener *conf_listeners(const struct conf *conf, enum listener_kind k, unsigned *n);
+
+const char *listener_kind_name(enum listener_kind k); /* as in the file: "smtp", "lmtp" … */
+
+/* Reads "50M", "8192", "25 MB": K, M and G, also with B or iB, are powers of 1024.  False: not a size, or past `max`. */
+bool conf_size(const char *text, size_t max, size_t *out);
+/* Reads "address:port", "[address]:port" or "unix:/path" into `out` but for its text and kind. */
+bool conf_address(const char *text, struct listener *out);
+/* "192.0.2.1" or "[2001:db8::1]", with that port.  False: it is neither. */
+bool conf_ip_address(struct view host, uint16_t port, struct listener *out);
+
+#endif

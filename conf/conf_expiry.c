@@ -1,0 +1,82 @@
+#include "conf/conf_expiry.h"
+
+#include "mailbox/typed.h"
+
+#include "base/banned.h"
+
+void expiry_set_default(struct expiry *out, struct arena *arena)
+{
+	static const struct expiry_rule rules[] = { { VIEW_NONE, SPECIAL_TRASH, INT64_C(30) * 86400 },
+						    { VIEW_NONE, SPECIAL_JUNK, INT64_C(30) * 86400 } };
+
+	out->rules = arena_alloc(arena, sizeof(rules));
+	memcpy(out->rules, rules, sizeof(rules));
+	out->n = sizeof(rules) / sizeof(rules[0]);
+}
+
+/* "30 days" with its unit, "never" or "off". */
+static bool read_after(struct view text, int64_t *out)
+{
+	if (view_equal_nocase(text, VIEW("never")) || view_equal_nocase(text, VIEW("off"))) {
+		*out = 0;
+		return true;
+	}
+	return typed_time(text, 0, (uint64_t)EXPIRY_MAX_S, out) && *out > 0;
+}
+
+static enum special_use use_of(struct view name)
+{
+	static const enum special_use uses[] = { SPECIAL_TRASH, SPECIAL_JUNK, SPECIAL_SENT, SPECIAL_DRAFTS,
+						 SPECIAL_ARCHIVE };
+
+	for (size_t i = 0; i < sizeof(uses) / sizeof(uses[0]); i++)
+		if (view_equal_nocase(name, view_from(view_str(special_use_name(uses[i])), 1)))
+			return uses[i];
+	return SPECIAL_NONE;
+}
+
+/* "Old letters 90 days": the name has what stands before the longest end that is a time. */
+static bool read_rule(struct view text, struct arena *arena, struct expiry_rule *out)
+{
+	for (size_t at = 1; at < text.len; at++) {
+		if (text.at[at - 1] != ' ' || !read_after(view_trim(view_from(text, at)), &out->after_s))
+			continue;
+		out->name = view_trim(view_sub(text, 0, at));
+		if (view_equal_nocase(out->name, VIEW("INBOX")))
+			out->name = VIEW("INBOX");
+		if (mailbox_name_check(out->name, NULL) != FAIL_NONE)
+			return false;
+		out->name = arena_copy(arena, out->name);
+		out->use = use_of(out->name);
+		return true;
+	}
+	return false;
+}
+
+static bool is_off(const struct conf_setting *s)
+{
+	return !s->adds && !s->listed && s->n == 1 &&
+	       (view_equal_nocase(view_str(s->values[0].text), VIEW("off")) ||
+		view_equal_nocase(view_str(s->values[0].text), VIEW("no")) ||
+		view_equal_nocase(view_str(s->values[0].text), VIEW("never")));
+}
+
+enum fail expiry_take(struct expiry *e, const struct conf_setting *s, struct arena *arena, unsigned *line,
+		      struct failure *why)
+{
+	struct expiry next = { .n = s->adds ? e->n : 0 };
+
+	next.rules = arena_alloc(arena, (next.n + s->n + 1) * sizeof(next.rules[0]));
+	if (next.n > 0)
+		memcpy(next.rules, e->rules, next.n * sizeof(next.rules[0]));
+	for (unsigned i = 0; i < s->n && !is_off(s); i++) {
+		*line = s->values[i].line;
+		if (!read_rule(view_trim(view_str(s->values[i].text)), arena, &next.rules[next.n++]))
+			return fail_with(why, FAIL_REFUSED,
+					 "%s must be off, or mailboxes, each with a time of at most 3650 days, such as "
+					 "{\"Trash 30 days\", \"News 12h\"}, not '%s'",
+					 s->key, s->values[i].text);
+	}
+	*e = next;
+	return FAIL_NONE;
+}

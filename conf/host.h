@@ -1,0 +1,13 @@
+/* conf/host.h - what the configuration says of a node, for those who manage it (cluster/host.h). */
+#ifndef CONF_HOST_H
+#define CONF_HOST_H
+
+#include "cluster/host.h"
+#include "conf/conf.h"
+
+/* The port at which other machines reach such a listener; 0: they do not. */
+uint16_t host_port(const struct conf *conf, enum listener_kind kind);
+/* Fills in names, listeners and DNS servers, which are lent from `conf`. */
+void host_describe(struct node_host *h, const struct conf *conf);
+
+#endif

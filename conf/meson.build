@@ -1,0 +1,10 @@
+conf = static_library('conf',
+  'conf.c',
+  'conf_address.c',
+  'conf_expiry.c',
+  'conf_filters.c',
+  'conf_strangers.c',
+  'conf_text.c',
+  'host.c',
+  implicit_include_directories: false, c_args: shown['conf'],
+  dependencies: [threads])

@@ -1,0 +1,655 @@
+/* intake/deliver.c - a message's way to its recipients.
+ *
+ * Each recipient is resolved to users and folders; each user and folder is an errand: an op on that user's worker. Each
+ * recipient's result is the worst of what it led to.  The message's octets are one blob, shared by all ops.  Results
+ * are written on the worker that began: errands come home as tasks.
+ *
+ * A mailbox gets the message once.  Which mailbox a folder's name leads to, only the user's state says: where the
+ * folder is not there, it is INBOX.  So errands to one user go one after the other, and each names the mailboxes that
+ * the ones before it have reached.
+ *
+ * Before any errand begins, the scripts of users who have one are run (filing.h).  What they want becomes the op of the
+ * user's first errand, which then stands for the others to that user. */
+#include "intake/deliver.h"
+
+#include "base/log.h"
+#include "cluster/links.h"
+#include "mailbox/cluster_home.h"
+#include "intake/filing.h"
+#include "intake/scripted.h"
+#include "mime/mime.h"
+#include "mime/text.h"
+#include "sending/forward.h"
+
+#include "base/banned.h"
+
+struct delivering {
+	struct worker *worker;
+	struct smtp_delivery *delivery;
+	void (*done)(void *ctx);
+	void *ctx;
+	unsigned open;           /* errands that have no answer yet, and one for the beginning */
+	unsigned filings;        /* scripts, or what they send, that have no answer yet, and one for the beginning */
+	void (*filed)(struct delivering *d); /* once there is none */
+	struct task finish;
+	struct view note;
+	int64_t date;            /* seconds since 1970 */
+	struct arena arena;
+	struct errand {
+		struct errand *next;
+		struct errand *before, *after; /* to the same user */
+		struct task task;            /* on its way to the user's worker, then home */
+		struct keeper_wait wait;
+		struct delivering *whole;
+		struct worker *worker;
+		struct worker_user *user_at; /* while the op is under way */
+		struct forwarding forwarding; /* of one without a user: `folder` is an address outside */
+		struct view user, folder;
+		struct view address;      /* as it came; of several that lead here, one */
+		struct filing *filing;    /* of the user; NULL: no script is run */
+		struct filing_way *way;   /* in there */
+		struct guid mailbox; /* that has the message, if `result` is FAIL_NONE */
+		enum fail result;
+		struct failure why;
+	} *errands;
+	struct led_to {          /* by recipient */
+		struct errand **errands;
+		unsigned n;
+	} *led_to;
+};
+
+static struct errand *errand_for(struct delivering *d, struct view user, struct view folder)
+{
+	struct errand *p, *before = NULL;
+
+	for (p = d->errands; p; p = p->next) {
+		if (!view_equal(p->user, user))
+			continue;
+		if (view_equal(p->folder, folder))
+			return p;
+		if (!before && user.len > 0)
+			before = p; /* the newest comes first */
+	}
+	p = arena_alloc(&d->arena, sizeof(*p));
+	p->whole = d;
+	p->before = before;
+	if (before)
+		before->after = p;
+	p->user = arena_copy(&d->arena, user);
+	p->folder = arena_copy(&d->arena, folder);
+	p->next = d->errands;
+	d->errands = p;
+	return p;
+}
+
+/* What is forwarded waits in the cluster's home, which nodes with some users' mail do not have. */
+static enum fail check_forwards(struct node *n, const struct directory *dir, struct failure *why)
+{
+	if (directory_holds(dir, &n->id, CLUSTER_HOME))
+		return FAIL_NONE;
+	return fail_with(why, FAIL_LATER, "the alias leads outside, and this node does not forward mail: try another one");
+}
+
+/* Has this node left its cluster, or was it removed? */
+static bool is_out(struct node *n, const struct directory *dir)
+{
+	struct directory_node me;
+
+	return (directory_node(dir, &n->id, &me) && me.left) || (n->links && links_are_refused(n->links));
+}
+
+/* Mail would stay on this node alone: the sender has it for one that holds the user. */
+static enum fail refuse_elsewhere(struct node *n, const struct directory *dir, const struct directory_targets *targets,
+				  struct failure *why)
+{
+	if (is_out(n, dir))
+		return fail_with(why, FAIL_LATER, "this node is no longer in its cluster: try another one");
+	for (unsigned i = 0; i < targets->n; i++)
+		if (targets->at[i].user.len > 0 && !directory_holds(dir, &n->id, targets->at[i].user))
+			return fail_with(why, FAIL_LATER, "this node does not hold that user's mail: try another one");
+	return FAIL_NONE;
+}
+
+static enum fail find_targets(const struct directory *dir, struct view address, struct arena *arena,
+			      struct directory_targets *out, struct failure *why)
+{
+	enum fail f = directory_resolve(dir, address, arena, out, why);
+
+	if (f == FAIL_NOTFOUND && forward_is_return(address)) { /* it says itself where it leads */
+		out->at = arena_alloc(arena, sizeof(out->at[0]));
+		out->n = out->n_outside = 1;
+		f = FAIL_NONE;
+	}
+	return f;
+}
+
+static enum fail resolve_here(struct node *n, const struct directory *dir, struct view address, struct arena *arena,
+			      struct directory_targets *out, struct failure *why)
+{
+	enum fail f = find_targets(dir, address, arena, out, why);
+
+	if (f == FAIL_NONE && out->n_outside)
+		f = check_forwards(n, dir, why);
+	return f == FAIL_NONE ? refuse_elsewhere(n, dir, out, why) : f;
+}
+
+enum fail deliver_check(struct node *n, struct view address, unsigned *mailboxes, struct failure *why)
+{
+	struct directory *dir = node_directory(n);
+	struct directory_targets targets;
+	struct arena arena;
+	enum fail f;
+
+	arena_init(&arena);
+	f = resolve_here(n, dir, address, &arena, &targets, why);
+	if (f == FAIL_NONE)
+		*mailboxes = targets.n;
+	arena_finish(&arena);
+	directory_unref(&dir);
+	return f;
+}
+
+bool deliver_is_for_others(struct node *n, struct view address)
+{
+	struct directory *dir = node_directory(n);
+	struct directory_targets targets;
+	struct directory_node me;
+	struct arena arena;
+	bool is;
+
+	arena_init(&arena);
+	is = directory_node(dir, &n->id, &me) && !me.left && me.n_grants > 0 &&
+	     find_targets(dir, address, &arena, &targets, NULL) == FAIL_NONE &&
+	     resolve_here(n, dir, address, &arena, &targets, NULL) != FAIL_NONE;
+	arena_finish(&arena);
+	directory_unref(&dir);
+	return is;
+}
+
+/* Subject and sender, for the commit's subject. */
+static struct view note_of(struct delivering *d)
+{
+	struct view message = view_of(d->delivery->message->at, d->delivery->message->len);
+	struct buf b;
+	struct view note;
+
+	buf_init(&b, 1024);
+	buf_putc(&b, '"');
+	mime_subject(view_sub(message, 0, MIME_HEADER_MAX), 100, &b);
+	buf_puts(&b, "\" from ");
+	if (d->delivery->reverse_path.len)
+		buf_put(&b, d->delivery->reverse_path);
+	else
+		buf_puts(&b, "<>");
+	note = arena_copy(&d->arena, buf_view(&b));
+	buf_finish(&b);
+	return note;
+}
+
+/* At the end, at home: what became of each recipient. ---------------------------------------------------------------- */
+
+/* Of several failures one that may pass counts, so that the sender tries again: what would not fit into a mailbox today may
+ * tomorrow. */
+static void judge_recipient(struct smtp_recipient *r, const struct led_to *led_to)
+{
+	for (unsigned i = 0; i < led_to->n; i++) {
+		const struct errand *p = led_to->errands[i];
+
+		if (p->result != FAIL_NONE &&
+		    (r->result == FAIL_NONE || r->result == FAIL_NOTFOUND || r->result == FAIL_REFUSED)) {
+			r->result = p->result;
+			r->why = p->why;
+		}
+	}
+}
+
+static void finish(struct task *t)
+{
+	struct delivering *d = (struct delivering *)((uint8_t *)t - offsetof(struct delivering, finish));
+	struct node *n = d->worker->node;
+
+	for (size_t i = 0; i < d->delivery->n; i++)
+		judge_recipient(&d->delivery->recipients[i], &d->led_to[i]);
+	for (struct errand *p = d->errands; p; p = p->next)
+		if (!p->before && p->filing)
+			filing_finish(p->filing);
+	summarizer_add(n->summarizer, d->delivery->message, d->date);
+	atomic_fetch_sub(&n->queue, 1);
+	d->done(d->ctx);
+	arena_finish(&d->arena);
+	mem_free(d);
+}
+
+static void errand_answered(struct delivering *d)
+{
+	if (--d->open > 0)
+		return;
+	d->finish.run = finish;
+	runq_post(&d->worker->q, &d->finish);
+}
+
+/* There and back. ----------------------------------------------------------------------------------------------------- */
+
+/* The first errand to a user whose script has decided stands for the others. */
+static void answer_all(struct errand *p)
+{
+	struct delivering *d = p->whole;
+	bool is_filed = p->filing && p->filing->decides;
+
+	do
+		errand_answered(d);
+	while (is_filed && (p = p->after));
+}
+
+static void errand_home(struct task *t)
+{
+	answer_all((struct errand *)((uint8_t *)t - offsetof(struct errand, task)));
+}
+
+static void copy_result(const struct errand *p)
+{
+	for (struct errand *q = p->after; q; q = q->after) {
+		q->result = p->result;
+		q->why = p->why;
+	}
+}
+
+static void errand_done(struct keeper_wait *w, enum fail class, const struct op_result *result,
+			const struct failure *why);
+
+/* The mailboxes that the errands before `p` have reached. */
+static void name_supplied(struct op *op, const struct errand *p)
+{
+	unsigned n = 0;
+
+	for (const struct errand *b = p->before; b; b = b->before)
+		n++;
+	op->supplied = arena_alloc(&op->arena, n * sizeof(struct guid));
+	for (const struct errand *b = p->before; b; b = b->before)
+		if (b->result == FAIL_NONE)
+			op->supplied[op->n_supplied++] = b->mailbox;
+}
+
+/* The same each time that the message comes to that user and folder. */
+static struct guid seed_of(const struct errand *p)
+{
+	struct guid seed;
+	struct oid sum;
+	struct buf b;
+
+	buf_init(&b, SIZE_MAX);
+	buf_printf(&b, "%.*s\n%.*s\n%.*s", VIEW_FMT(p->whole->delivery->lasting_id), VIEW_FMT(p->user),
+		   VIEW_FMT(p->folder));
+	sum = object_id(OBJECT_BLOB, buf_view(&b));
+	memcpy(seed.at, sum.at, GUID_LEN);
+	buf_finish(&b);
+	return seed;
+}
+
+static struct view folder_of(const struct errand *p)
+{
+	if (p->whole->delivery->junk)
+		return VIEW("\\Junk");
+	return p->folder.len ? p->folder : VIEW("INBOX");
+}
+
+static struct op *make_op(const struct errand *p)
+{
+	struct op *op = op_create(OP_DELIVER);
+
+	op->name = arena_copy(&op->arena, folder_of(p));
+	op->note = arena_copy(&op->arena, p->whole->note);
+	op_add_message(op, blob_ref(p->whole->delivery->message), p->whole->date, 0, NULL, 0);
+	name_supplied(op, p);
+	op->on = p->whole->delivery->lasting_id.len > 0;
+	return op;
+}
+
+/* What the user's script wants first: a message that is thrown away may still have to be remembered. */
+static struct op *take_op(struct filing *f)
+{
+	struct op *op = f->op;
+
+	f->op = NULL;
+	return op ? op : f->also[--f->n_also];
+}
+
+/* On the user's worker. */
+static void errand_run(struct errand *p)
+{
+	bool is_filed = p->filing && p->filing->decides;
+	struct op *op = is_filed ? take_op(p->filing) : make_op(p);
+	struct keeper *k;
+
+	if (op->on)
+		op->seed = seed_of(p);
+	p->wait.done = errand_done;
+	p->user_at = worker_use(p->worker, p->user);
+	k = worker_user_keeper(p->user_at);
+	keeper_submit(k, op, &p->wait);
+	while (is_filed && p->filing->n_also > 0)
+		keeper_submit(k, p->filing->also[--p->filing->n_also], NULL);
+}
+
+static void errand_arrive(struct task *t)
+{
+	errand_run((struct errand *)((uint8_t *)t - offsetof(struct errand, task)));
+}
+
+static void errand_done(struct keeper_wait *w, enum fail class, const struct op_result *result,
+			const struct failure *why)
+{
+	struct errand *p = (struct errand *)((uint8_t *)w - offsetof(struct errand, wait));
+	struct worker_user *user_at = p->user_at;
+	bool is_filed = p->filing && p->filing->decides;
+
+	if (is_filed && class == FAIL_REFUSED) { /* the mailbox that it wants cannot be made, or the like */
+		p->filing->decides = false;
+		errand_run(p);
+		worker_release(p->worker, &user_at);
+		return;
+	}
+	p->result = class;
+	if (class == FAIL_NONE)
+		p->mailbox = result->target;
+	else
+		p->why = *why;
+	if (is_filed) {
+		copy_result(p);
+	} else if (p->after) {
+		p->after->worker = p->worker;
+		errand_run(p->after);
+	}
+	worker_release(p->worker, &p->user_at);
+	if (p->worker == p->whole->worker) {
+		answer_all(p);
+		return;
+	}
+	p->task.run = errand_home;
+	runq_post(&p->whole->worker->q, &p->task);
+}
+
+static struct errand *errand_to(struct delivering *d, const struct smtp_recipient *r, const struct directory_target *to,
+				struct arena *arena)
+{
+	struct errand *p;
+
+	if (to->user.len > 0) {
+		p = errand_for(d, to->user, text_compose(to->detail, arena));
+		p->address = r->address;
+		return p;
+	}
+	p = errand_for(d, VIEW_NONE, to->address.len > 0 ? to->address : r->address);
+	p->forwarding.alias = r->address;
+	p->forwarding.to = to->address.len > 0 ? p->folder : VIEW_NONE;
+	return p;
+}
+
+static void forwarded(struct task *t)
+{
+	struct errand *p = (struct errand *)((uint8_t *)t - offsetof(struct errand, forwarding.done));
+
+	p->result = p->forwarding.result;
+	if (p->result != FAIL_NONE)
+		p->why = p->forwarding.why;
+	errand_answered(p->whole);
+}
+
+static void forward(struct errand *p)
+{
+	const struct smtp_delivery *d = p->whole->delivery;
+
+	p->forwarding.done.run = forwarded;
+	p->forwarding.home = &p->whole->worker->q;
+	p->forwarding.from = d->reverse_path;
+	p->forwarding.proven = d->proven;
+	p->forwarding.lasting_id = d->lasting_id;
+	p->forwarding.message = view_from(view_of(d->message->at, d->message->len), d->own_len);
+	sender_forward(p->whole->worker->node->sender, &p->forwarding);
+}
+
+/* Is there nothing to be done for it in the user's home? */
+static bool is_settled(const struct errand *p)
+{
+	return p->filing && p->filing->decides &&
+	       ((!p->filing->op && p->filing->n_also == 0) || p->result != FAIL_NONE);
+}
+
+static void begin_errands(struct delivering *d)
+{
+	for (struct errand *p = d->errands; p; p = p->next)
+		d->open += !is_settled(p);
+	for (struct errand *p = d->errands, *next; p; p = next) {
+		next = p->next; /* before it leaves for another thread */
+		if (p->user.len == 0)
+			forward(p);
+		if (p->before || p->user.len == 0 || is_settled(p))
+			continue;
+		p->worker = worker_of_user(d->worker->node, p->user);
+		p->task.run = errand_arrive;
+		if (p->worker == d->worker)
+			errand_arrive(&p->task);
+		else
+			runq_post(&p->worker->q, &p->task);
+	}
+	errand_answered(d);
+}
+
+/* Scripts. ------------------------------------------------------------------------------------------------------------ */
+
+static void filing_answered(struct delivering *d)
+{
+	if (--d->filings == 0)
+		d->filed(d);
+}
+
+static void filing_done(struct filing *f)
+{
+	filing_answered(f->ctx);
+}
+
+static bool is_refused(const struct errand *p)
+{
+	return p->filing && p->filing->decides && p->way->refusal.at;
+}
+
+/* Only if nobody wants it, and the other side is a server that can tell its sender. */
+static bool all_refuse(const struct delivering *d)
+{
+	if (d->delivery->user.len > 0)
+		return false;
+	for (size_t i = 0; i < d->delivery->n; i++) {
+		if (d->led_to[i].n == 0)
+			return false;
+		for (unsigned k = 0; k < d->led_to[i].n; k++)
+			if (!is_refused(d->led_to[i].errands[k]))
+				return false;
+	}
+	return d->delivery->n > 0;
+}
+
+static void refuse(struct delivering *d)
+{
+	for (struct errand *p = d->errands; p; p = p->next) {
+		p->result = fail_with(&p->why, FAIL_REFUSED, "%.*s", VIEW_FMT(p->way->refusal));
+		for (char *c = p->why.text; *c; c++)
+			*c = *c == '\r' || *c == '\n' ? ' ' : *c;
+	}
+	d->delivery->notice = d->delivery->recipients[0].why.text; /* which `finish` fills in */
+	errand_answered(d);
+}
+
+/* What could not be put into the queue, the sender has to bring again. */
+static void note_letters(struct delivering *d)
+{
+	for (struct errand *p = d->errands; p; p = p->next) {
+		struct filing *f = p->filing;
+
+		if (!f || f->result == FAIL_NONE)
+			continue;
+		if (f->result == FAIL_REFUSED) {
+			f->decides = false;
+			continue;
+		}
+		p->result = f->result;
+		p->why = f->why;
+	}
+	begin_errands(d);
+}
+
+static void scripts_ran(struct delivering *d)
+{
+	if (all_refuse(d)) {
+		refuse(d);
+		return;
+	}
+	d->filings = 1;
+	d->filed = note_letters;
+	for (struct errand *p = d->errands; p; p = p->next)
+		if (is_refused(p))
+			filing_bounce(p->filing, p->way);
+	for (struct errand *p = d->errands; p; p = p->next)
+		if (!p->before && p->filing && p->filing->letters) {
+			d->filings++;
+			filing_send(p->filing);
+		}
+	filing_answered(d);
+}
+
+static bool leads_to(const struct led_to *l, const struct errand *p)
+{
+	for (unsigned i = 0; i < l->n; i++)
+		if (l->errands[i] == p)
+			return true;
+	return false;
+}
+
+static void make_way(struct delivering *d, struct errand *p, struct filing_way *way)
+{
+	unsigned n = 0;
+
+	*way = (struct filing_way){ .address = p->address, .folder = folder_of(p) };
+	for (size_t i = 0; i < d->delivery->n; i++)
+		n += leads_to(&d->led_to[i], p);
+	way->others = arena_alloc(&d->arena, n * sizeof(way->others[0]));
+	for (size_t i = 0; i < d->delivery->n; i++)
+		if (leads_to(&d->led_to[i], p) && !view_equal(d->delivery->recipients[i].address, p->address))
+			way->others[way->n_others++] = d->delivery->recipients[i].address;
+}
+
+static struct filing *make_filing(struct delivering *d, struct errand *first)
+{
+	struct filing *f = arena_alloc(&d->arena, sizeof(*f));
+	unsigned n = 0;
+
+	for (struct errand *p = first; p; p = p->after)
+		n++;
+	*f = (struct filing){ .node = d->worker->node,
+			      .home = &d->worker->q,
+			      .done = filing_done,
+			      .ctx = d,
+			      .delivery = d->delivery,
+			      .user = first->user,
+			      .note = d->note,
+			      .date = d->date,
+			      .ways = arena_alloc(&d->arena, n * sizeof(f->ways[0])) };
+	for (struct errand *p = first; p; p = p->after) {
+		p->filing = f;
+		p->way = &f->ways[f->n_ways++];
+		make_way(d, p, p->way);
+	}
+	return f;
+}
+
+static void run_scripts(struct delivering *d)
+{
+	d->filings = 1;
+	d->filed = scripts_ran;
+	for (struct errand *p = d->errands; p; p = p->next)
+		if (!p->before && p->user.len > 0 && scripted_may_have(d->worker->node->scripted, p->user)) {
+			d->filings++;
+			filing_run(make_filing(d, p));
+		}
+	filing_answered(d);
+}
+
+static void resolve(struct delivering *d, struct directory *dir, struct smtp_recipient *r, struct led_to *led_to)
+{
+	struct directory_targets targets;
+	struct arena arena;
+
+	arena_init(&arena);
+	r->result = resolve_here(d->worker->node, dir, r->address, &arena, &targets, &r->why);
+	if (r->result == FAIL_NONE) {
+		led_to->errands = arena_alloc(&d->arena, targets.n * sizeof(struct errand *));
+		for (unsigned i = 0; i < targets.n; i++)
+			led_to->errands[led_to->n++] = errand_to(d, r, &targets.at[i], &arena);
+	}
+	arena_finish(&arena);
+}
+
+void deliver(struct worker *w, struct smtp_delivery *delivery, void (*done)(void *ctx), void *ctx)
+{
+	struct delivering *d = mem_zalloc(sizeof(*d));
+	struct directory *dir = node_directory(w->node);
+
+	d->worker = w;
+	d->delivery = delivery;
+	d->done = done;
+	d->ctx = ctx;
+	d->open = 1;
+	arena_init(&d->arena);
+	d->note = note_of(d);
+	d->date = clock_unix_s(w->node->clock);
+	atomic_fetch_add(&w->node->queue, 1);
+	d->led_to = arena_alloc(&d->arena, delivery->n * sizeof(struct led_to));
+	for (size_t i = 0; i < delivery->n; i++)
+		resolve(d, dir, &delivery->recipients[i], &d->led_to[i]);
+	directory_unref(&dir);
+	run_scripts(d);
+}
+
+/* From another thread. ------------------------------------------------------------------------------------------------ */
+
+struct awaiting {
+	struct task task;
+	struct worker *worker;
+	struct smtp_delivery *delivery;
+	pthread_mutex_t lock;
+	pthread_cond_t change;
+	bool is_done;
+};
+
+static void tell_awaiting(void *ctx)
+{
+	struct awaiting *a = ctx;
+
+	pthread_mutex_lock(&a->lock);
+	a->is_done = true;
+	pthread_cond_signal(&a->change);
+	pthread_mutex_unlock(&a->lock);
+}
+
+static void begin_awaited(struct task *t)
+{
+	struct awaiting *a = (struct awaiting *)((uint8_t *)t - offsetof(struct awaiting, task));
+
+	deliver(a->worker, a->delivery, tell_awaiting, a);
+}
+
+void deliver_and_wait(struct node *n, struct smtp_delivery *delivery)
+{
+	struct awaiting a = { .task.run = begin_awaited,
+			      .worker = worker_of_user(n, delivery->recipients[0].address),
+			      .delivery = delivery };
+
+	pthread_mutex_init(&a.lock, NULL);
+	pthread_cond_init(&a.change, NULL);
+	runq_post(&a.worker->q, &a.task);
+	pthread_mutex_lock(&a.lock);
+	while (!a.is_done)
+		pthread_cond_wait(&a.change, &a.lock);
+	pthread_mutex_unlock(&a.lock);
+	pthread_cond_destroy(&a.change);
+	pthread_mutex_destroy(&a.lock);
+}

@@ -1,0 +1,21 @@
+/* intake/deliver.h - from an accepted message to ops on its recipients' homes, and their answers back. */
+#ifndef INTAKE_DELIVER_H
+#define INTAKE_DELIVER_H
+
+#include "node/worker.h"
+
+/* Whether mail for `address` may come in: smtp_host.recipient. */
+enum fail deliver_check(struct node *n, struct view address, unsigned *mailboxes, struct failure *why);
+
+/* Whether the address is ours, but this node holds only some users and cannot deliver there: a node that holds all users
+ * must do it. */
+bool deliver_is_for_others(struct node *n, struct view address);
+
+/* Delivers for all recipients; done(ctx) comes on the worker's thread, later than this returns, when every result in `d` is
+ * final.  `d` must stay until then. */
+void deliver(struct worker *w, struct smtp_delivery *d, void (*done)(void *ctx), void *ctx);
+
+/* The same on a thread that is no worker's.  Blocks. */
+void deliver_and_wait(struct node *n, struct smtp_delivery *d);
+
+#endif

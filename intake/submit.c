@@ -1,0 +1,470 @@
+#include "intake/submit.h"
+
+#include "base/limits.h"
+#include "base/log.h"
+#include "intake/allowance.h"
+#include "intake/deliver.h"
+#include "intake/filtering.h"
+#include "intake/repeats.h"
+#include "mailbox/devices.h"
+#include "mailbox/senders.h"
+#include "node/node_homes.h"
+#include "queue/bounce.h"
+#include "queue/entry.h"
+#include "queue/route.h"
+
+#include "base/banned.h"
+
+/* Senders. --------------------------------------------------------------------------------------------------------- */
+
+static enum fail check_user(const struct directory *dir, struct smtp_sender *who, struct failure *why)
+{
+	enum fail f = directory_may_send(dir, who->login, who->address.len ? who->address : who->login, why);
+
+	if (f == FAIL_NONE)
+		who->user = arena_copy(who->arena, who->login);
+	return f;
+}
+
+enum fail submit_check_sender(struct node *n, struct view address, struct smtp_sender *who, struct failure *why)
+{
+	static const struct view ipv6 = VIEW("IPv6:");
+	struct directory *dir = node_directory(n);
+	enum fail f;
+
+	if (view_starts(address, ipv6))
+		address = view_from(address, ipv6.len);
+	if (who->login.len > 0)
+		f = check_user(dir, who, why);
+	else
+		f = directory_device(dir, address, who->address, who->arena, &who->user, why);
+	directory_unref(&dir);
+	return f;
+}
+
+/* Recipients. ------------------------------------------------------------------------------------------------------ */
+
+enum fail submit_check_recipient(struct node *n, struct view address, unsigned *mailboxes, struct failure *why)
+{
+	enum fail f = deliver_check(n, address, mailboxes, why);
+
+	if (f == FAIL_NONE || f == FAIL_NOTFOUND)
+		return f;
+	*mailboxes = 1;
+	return FAIL_NONE;
+}
+
+/* Taking it. ------------------------------------------------------------------------------------------------------- */
+
+enum place {
+	PLACE_HERE,   /* a mailbox that this node holds */
+	PLACE_INSIDE, /* one of ours that waits: for `undo`, or for another node, if only others hold it */
+	PLACE_OUTSIDE,
+};
+
+/* A message on its way: first to mailboxes of this node, then into the queue for all others.  If a mailbox cannot take
+ * it now, nobody else gets it: the client sends all of it again.  With `undo`, all wait in the queue. */
+struct submitting {
+	struct home_answer queued; /* first: a task is cast back */
+	struct worker *worker;
+	struct smtp_delivery *delivery;
+	void (*done)(void *ctx);
+	void *ctx;
+	struct smtp_delivery ours; /* its recipients that have a mailbox here */
+	size_t *which;             /* … and which these are */
+	struct view address;
+	const char *held; /* why, or NULL */
+	struct repeat repeat;
+	enum place *places; /* by recipient */
+	size_t n_inside, n_outside, n_known;
+	struct view id;    /* in the queue */
+	struct conf *conf; /* a reference */
+	struct arena arena;
+};
+
+static void finish(struct submitting *s)
+{
+	repeat_end(&s->repeat);
+	s->done(s->ctx);
+	conf_unref(&s->conf);
+	arena_finish(&s->arena);
+	mem_free(s);
+}
+
+static void queued(struct task *t)
+{
+	struct submitting *s = (struct submitting *)t;
+
+	for (size_t i = 0; i < s->delivery->n; i++) {
+		if (s->places[i] == PLACE_HERE)
+			continue;
+		s->delivery->recipients[i].result = s->queued.class;
+		s->delivery->recipients[i].why = s->queued.why;
+	}
+	finish(s);
+}
+
+static unsigned notify_of(struct view words)
+{
+	static const struct {
+		const char *word;
+		unsigned bit;
+	} bits[] = { { "NEVER", NOTIFY_NEVER },
+		     { "SUCCESS", NOTIFY_SUCCESS },
+		     { "FAILURE", NOTIFY_FAILURE },
+		     { "DELAY", NOTIFY_DELAY } };
+	unsigned notify = 0;
+
+	while (words.len) {
+		struct view word = view_cut(&words, ',');
+
+		for (size_t i = 0; i < sizeof(bits) / sizeof(bits[0]); i++)
+			if (view_equal_nocase(word, view_str(bits[i].word)))
+				notify |= bits[i].bit;
+	}
+	return notify;
+}
+
+/* This node, if it may send; else the first node that hears of it and may. */
+static struct view owner_of(struct submitting *s)
+{
+	struct node *n = s->worker->node;
+	struct directory *d = node_directory(n);
+	struct directory_node me;
+	bool sends = !directory_node(d, &n->id, &me) || me.n_grants == 0;
+
+	directory_unref(&d);
+	return sends ? arena_copy(&s->arena, view_str(node_hex(&n->id).s)) : VIEW_NONE;
+}
+
+static void told(struct task *t)
+{
+	mem_free(t);
+}
+
+/* Why mail is held: for `queue list`, and for postmaster. */
+static const char *const held_words[] = {
+	[OVERDRAWN_RECIPIENTS] = "this user writes to too many recipients within an hour",
+	[OVERDRAWN_REFUSED] = "servers refused too many recipients of this user within an hour",
+};
+
+static void put_note(struct node *n, struct view postmaster, struct view user, const char *why, struct buf *out)
+{
+	buf_puts(out, "Return-Path: <>\r\nDate: ");
+	bounce_put_date(out, clock_unix_s(n->clock));
+	buf_puts(out, " +0000\r\nMessage-ID: <");
+	queue_id_put(n->rng, VIEW_NONE, out);
+	buf_printf(out,
+		   "@%.*s>\r\nFrom: %s <%.*s>\r\nTo: %.*s\r\nSubject: Mail of %.*s is held\r\n"
+		   "MIME-Version: 1.0\r\nContent-Type: text/plain; charset=utf-8\r\n"
+		   "Auto-Submitted: auto-generated\r\n\r\n",
+		   VIEW_FMT(view_from(postmaster, view_find(postmaster, 0, '@') + 1)), n->name, VIEW_FMT(postmaster),
+		   VIEW_FMT(postmaster), VIEW_FMT(user));
+	buf_printf(out,
+		   "What %.*s writes to others outside waits: %s.\r\n"
+		   "If the password was stolen, change it: posthorn passwd %.*s\r\n"
+		   "See what waits: posthorn queue list %.*s\r\nSend it: posthorn queue retry ID\r\n",
+		   VIEW_FMT(user), why, VIEW_FMT(user), VIEW_FMT(user));
+}
+
+/* A message from the node to whoever looks after the domain. */
+static void tell_postmaster(struct submitting *s, const char *why)
+{
+	struct node *n = s->worker->node;
+	struct view user = s->delivery->user, domain = view_from(user, view_find(user, 0, '@') + 1);
+	struct directory *d = node_directory(n);
+	struct directory_targets to;
+	struct buf address, text;
+
+	buf_init(&address, 2 * USER_NAME_MAX);
+	buf_init(&text, 4096);
+	buf_printf(&address, "postmaster@%.*s", VIEW_FMT(domain));
+	put_note(n, buf_view(&address), user, why, &text);
+	if (directory_resolve(d, buf_view(&address), &s->arena, &to, NULL) == FAIL_NONE)
+		for (unsigned i = 0; i < to.n; i++) {
+			struct home_answer *a = mem_zalloc(sizeof(*a));
+			struct op *op = op_create(OP_DELIVER);
+
+			a->task.run = told;
+			a->home = &s->worker->q;
+			op->name = VIEW("INBOX");
+			op_add_message(op, blob_create(buf_view(&text)), clock_unix_s(n->clock), 0, NULL, 0);
+			if (to.at[i].user.len > 0) {
+				node_ask_home(n, to.at[i].user, op, a);
+				continue;
+			}
+			op_unref(&op);
+			mem_free(a);
+		}
+	buf_finish(&address);
+	buf_finish(&text);
+	directory_unref(&d);
+}
+
+/* NULL: it need not be held. */
+static const char *find_why_held(struct submitting *s, int64_t now)
+{
+	struct allowance *a = s->worker->node->allowance;
+	const char *why = s->held;
+	bool first = false;
+
+	if (why)
+		first = allowance_note_held(a, s->delivery->user, now);
+	else if (s->n_outside > 0)
+		why = held_words[allowance_take(a, s->delivery->user, (unsigned)s->n_outside, s->conf->recipients_hour,
+						now, &first)];
+	if (first)
+		tell_postmaster(s, why);
+	return why;
+}
+
+/* Why there must be no word of a delivery: mail for that address of ours goes outside, too. */
+static bool leads_outside(struct submitting *s, struct view address)
+{
+	struct directory *d = node_directory(s->worker->node);
+	bool leads = directory_leads_outside(d, address);
+
+	directory_unref(&d);
+	return leads;
+}
+
+/* The sender wants it to go only then; 0: at once. */
+static int64_t release_of(const struct submitting *s, int64_t now)
+{
+	return s->delivery->release > now ? s->delivery->release : 0;
+}
+
+/* What becomes of a recipient first.  Who writes too much outside may still write to colleagues. */
+static void fill_state(const struct submitting *s, enum place place, const char *held, int64_t now,
+		       struct queue_recipient *r)
+{
+	r->at = now;
+	switch (place) {
+	case PLACE_HERE:
+		r->state = QUEUE_SENT;
+		return;
+	case PLACE_INSIDE:
+		r->state = s->held ? QUEUE_HELD : QUEUE_WAITS;
+		r->answer = s->held ? view_str(s->held) : VIEW_NONE;
+		r->route = ROUTE_INSIDE;
+		break;
+	case PLACE_OUTSIDE:
+		r->state = held ? QUEUE_HELD : QUEUE_WAITS;
+		r->answer = held ? view_str(held) : VIEW_NONE;
+		break;
+	}
+	if (r->state != QUEUE_WAITS)
+		return;
+	r->later = release_of(s, now);
+	r->at = r->later ? r->later : now + s->conf->undo_ms / 1000;
+}
+
+/* Some programs name a recipient twice. */
+static bool was_named(const struct smtp_delivery *d, size_t i)
+{
+	struct view address = d->recipients[i].address;
+	size_t at = view_find(address, 0, '@');
+
+	for (size_t k = 0; k < i; k++) {
+		struct view other = d->recipients[k].address;
+
+		if (view_equal(view_head(other, at), view_head(address, at)) &&
+		    view_equal_nocase(view_from(other, at), view_from(address, at)))
+			return true;
+	}
+	return false;
+}
+
+static void fill_entry(struct submitting *s, struct view message, struct queue_entry *e)
+{
+	const struct smtp_delivery *d = s->delivery;
+	struct node *n = s->worker->node;
+	int64_t now = clock_unix_s(n->clock);
+	const char *held = find_why_held(s, now);
+
+	*e = (struct queue_entry){ .created = now,
+				   .from = d->reverse_path,
+				   .owner = owner_of(s),
+				   .envid = d->envid,
+				   .release = release_of(s, now),
+				   .draft = d->draft,
+				   .jmap = d->jmap,
+				   .until = s->repeat.key.len ? now + REPEATS_KEPT_S : 0,
+				   .ret_full = view_equal_nocase(d->ret, VIEW("FULL")),
+				   .ret_headers = view_equal_nocase(d->ret, VIEW("HDRS")),
+				   .eight_bit = !view_is_ascii(message),
+				   .utf8 = !view_is_ascii(d->reverse_path),
+				   .to = arena_alloc(&s->arena, d->n * sizeof(e->to[0])) };
+	if (e->until && e->release)
+		e->until = e->release + REPEATS_KEPT_S;
+	for (size_t i = 0; i < d->n; i++) {
+		const struct smtp_recipient *r = &d->recipients[i];
+
+		if (s->repeat.is_known[i] || was_named(d, i))
+			continue;
+		e->utf8 |= !view_is_ascii(r->address);
+		e->to[e->n] = (struct queue_recipient){ .address = r->address,
+							.orcpt = r->orcpt,
+							.notify = notify_of(r->notify) };
+		fill_state(s, s->places[i], held, now, &e->to[e->n++]);
+		if (s->places[i] == PLACE_HERE && leads_outside(s, r->address))
+			e->to[e->n - 1].route = QUEUE_ALIAS;
+	}
+}
+
+static void enqueue(struct submitting *s)
+{
+	const struct blob *taken = s->delivery->message;
+	struct view message = view_from(view_of(taken->at, taken->len), s->delivery->own_len);
+	struct op *op = op_create(OP_RECORD);
+	struct queue_entry e;
+	struct buf edits;
+
+	op->name = arena_copy(&op->arena, s->id);
+	op->target = arena_copy(&op->arena, view_str(queue_table_of(op->name).s));
+	op_add_message(op, blob_create(message), clock_unix_s(s->worker->node->clock), 0, NULL, 0);
+	fill_entry(s, message, &e);
+	buf_init(&edits, RECORD_LEN_MAX);
+	queue_entry_put(&e, &edits);
+	op->edits = arena_copy(&op->arena, buf_view(&edits));
+	buf_finish(&edits);
+	s->queued.task.run = queued;
+	s->queued.home = &s->worker->q;
+	node_ask_home(s->worker->node, s->delivery->user, op, &s->queued);
+}
+
+static void delivered(void *ctx)
+{
+	struct submitting *s = ctx;
+	const struct smtp_recipient *failed = NULL;
+
+	for (size_t i = 0; i < s->ours.n; i++) {
+		struct smtp_recipient *r = &s->delivery->recipients[s->which[i]];
+
+		r->result = s->ours.recipients[i].result;
+		r->why = s->ours.recipients[i].why;
+		failed = r->result != FAIL_NONE ? r : failed;
+	}
+	if (!failed) { /* also if nobody is outside: the sender's copy is filed from there */
+		enqueue(s);
+		return;
+	}
+	for (size_t i = 0; i < s->delivery->n && failed; i++)
+		if (s->places[i] != PLACE_HERE)
+			s->delivery->recipients[i] =
+				(struct smtp_recipient){ .address = s->delivery->recipients[i].address,
+							 .result = failed->result,
+							 .why = failed->why };
+	finish(s);
+}
+
+static void draw_id(struct submitting *s)
+{
+	struct buf id;
+
+	buf_init(&id, QUEUE_ID_LEN);
+	queue_id_put(s->worker->node->rng, s->repeat.key, &id);
+	s->id = arena_copy(&s->arena, buf_view(&id));
+	s->delivery->queued = s->id;
+	buf_finish(&id);
+}
+
+static enum place place_of(const struct submitting *s, struct view address)
+{
+	struct node *n = s->worker->node;
+	struct failure why;
+	unsigned mailboxes;
+	enum fail f = deliver_check(n, address, &mailboxes, &why);
+
+	if (f == FAIL_REFUSED)
+		return PLACE_OUTSIDE;
+	if (f == FAIL_NONE)
+		return s->conf->undo_ms > 0 || release_of(s, clock_unix_s(n->clock)) ? PLACE_INSIDE : PLACE_HERE;
+	return f == FAIL_LATER && deliver_is_for_others(n, address) ? PLACE_INSIDE : PLACE_HERE;
+}
+
+static void sort_recipients(struct submitting *s)
+{
+	const struct smtp_delivery *d = s->delivery;
+
+	s->ours = *d;
+	s->ours.proven = true;
+	s->ours.n = 0;
+	s->ours.recipients = arena_alloc(&s->arena, d->n * sizeof(s->ours.recipients[0]));
+	s->which = arena_alloc(&s->arena, d->n * sizeof(s->which[0]));
+	s->places = arena_alloc(&s->arena, d->n * sizeof(s->places[0]));
+	for (size_t i = 0; i < d->n; i++) {
+		if (s->repeat.is_known[i]) {
+			s->delivery->recipients[i].result = FAIL_NONE;
+			s->n_known++;
+			continue;
+		}
+		s->places[i] = place_of(s, d->recipients[i].address);
+		s->n_inside += s->places[i] == PLACE_INSIDE;
+		s->n_outside += s->places[i] == PLACE_OUTSIDE;
+		if (s->places[i] != PLACE_HERE)
+			continue;
+		s->which[s->ours.n] = i;
+		s->ours.recipients[s->ours.n++] = d->recipients[i];
+	}
+	if (s->n_inside > 0) /* an alias may lead to a mailbox that gets it here */
+		s->ours.lasting_id = s->id;
+}
+
+static void go_on(struct submitting *s)
+{
+	draw_id(s);
+	sort_recipients(s);
+	if (s->n_known > 0)
+		log_say(LOG_INFO, "mail-repeated", "user", arena_str(&s->arena, s->delivery->user), "meaning",
+			"the client has sent it before; nobody gets it twice", NULL);
+	if (s->n_known == s->delivery->n) {
+		s->delivery->queued = s->repeat.id;
+		finish(s);
+	} else if (s->ours.n > 0) {
+		deliver(s->worker, &s->ours, delivered, s);
+	} else {
+		enqueue(s);
+	}
+}
+
+static void filtered(void *ctx, bool settled, const char *held)
+{
+	struct submitting *s = ctx;
+
+	s->held = held;
+	if (settled)
+		finish(s);
+	else
+		go_on(s);
+}
+
+/* Filters come after this: a message is known by what the client has sent, not by what they make of it. */
+static void found(struct repeat *r)
+{
+	struct submitting *s = (struct submitting *)((uint8_t *)r - offsetof(struct submitting, repeat));
+	bool new = false;
+
+	for (size_t i = 0; i < s->delivery->n; i++)
+		new |= !r->is_known[i];
+	if (new)
+		filtering_ask_own(s->worker, s->address, s->delivery, filtered, s);
+	else
+		go_on(s);
+}
+
+void submit(struct worker *w, struct view address, struct smtp_delivery *d, void (*done)(void *ctx), void *ctx)
+{
+	struct submitting *s = mem_zalloc(sizeof(*s));
+
+	s->worker = w;
+	s->delivery = d;
+	s->address = address;
+	s->done = done;
+	s->ctx = ctx;
+	s->conf = node_conf(w->node);
+	arena_init(&s->arena);
+	s->repeat =
+		(struct repeat){ .node = w->node, .delivery = d, .home = &w->q, .found = found, .arena = &s->arena };
+	repeat_begin(&s->repeat);
+}

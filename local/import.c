@@ -1,0 +1,536 @@
+/* local/import.c - reads the mail of an old server, and hands it over to the node (import.h). */
+#include "local/import.h"
+
+#include <errno.h>
+#include <sys/wait.h>
+
+#include "admin/control.h"
+#include "admin/import.h"
+#include "auth/ask_password.h"
+#include "base/limits.h"
+#include "local/import_people.h"
+#include "local/import_table.h"
+#include "local/import_wire.h"
+#include "local/stopped.h"
+#include "moving/source.h"
+#include "objstore/octets.h"
+
+#include "base/banned.h"
+
+#define COMPLAINTS_MAX 20u /* of one person's mail that are shown one by one */
+
+/* One person, there and here. */
+struct person {
+	const char *const *old; /* paths; of an IMAP server, one name */
+	size_t n_old;
+	const char *user;
+	struct view password; /* there, or that of --master */
+};
+
+/* One person's mail on its way. */
+struct moving {
+	const struct import_call *call;
+	const struct conf *conf;
+	const char *user, *into;  /* into: --folder, or NULL */
+	struct moving_wire *wire; /* of an IMAP server */
+	struct moving_source *source;
+	struct control_talk *talk;
+	pid_t child; /* that is in the node's place while it is stopped; 0: none */
+	char of[17]; /* the source: a hash of where it is */
+	struct moving_mailbox mailbox;
+	struct buf name; /* that it is to have here */
+	struct moving_message *at;
+	size_t n, room;
+	uint32_t *wanted;
+	size_t n_wanted;
+	json_t *mailboxes; /* what the node said of each */
+	unsigned complaints;
+};
+
+static int say(const struct failure *why)
+{
+	struct buf text;
+
+	import_progress_end();
+	buf_init(&text, 2 * FAILURE_TEXT_MAX);
+	command_put_plain(&text, view_str(why->text));
+	(void)fprintf(stderr, "posthorn: %.*s\n", VIEW_FMT(buf_view(&text)));
+	buf_finish(&text);
+	return COMMAND_FAILED;
+}
+
+/* Something there cannot be read; all else goes on. */
+static void complain(struct moving *m, const struct failure *why)
+{
+	if (m->complaints++ < COMPLAINTS_MAX)
+		(void)say(why);
+}
+
+/* Telling what there is. ------------------------------------------------------------------------------------------- */
+
+/* With --folder, a mailbox goes below that; INBOX becomes it, and so does a file that was named. */
+static void choose_name(struct moving *m)
+{
+	buf_clear(&m->name);
+	if (!m->into) {
+		buf_put(&m->name, m->mailbox.name);
+		return;
+	}
+	buf_puts(&m->name, m->into);
+	if (view_equal(m->mailbox.name, VIEW("INBOX")) || m->mailbox.is_asked)
+		return;
+	buf_putc(&m->name, '/');
+	buf_put(&m->name, m->mailbox.name);
+}
+
+static enum fail tell_mailbox(struct moving *m, struct failure *why)
+{
+	const struct moving_mailbox *b = &m->mailbox;
+	json_t *json =
+		json_pack("{s:s, s:o, s:o, s:I, s:I, s:o, s:b, s:s}", "source", m->call->argv[1], "name",
+			  command_json_text(b->name), "mailbox", command_json_text(buf_view(&m->name)), "uidvalidity",
+			  (json_int_t)b->uidvalidity, "uidnext", (json_int_t)b->uidnext, "special_use",
+			  command_json_text(b->special_use), "subscribed", (int)b->subscribed, "of", m->of);
+	char *text = json_dumps(json, JSON_COMPACT);
+	enum fail f = control_tell(m->talk, IMPORT_MAILBOX, view_str(text), why);
+
+	free(text);
+	json_decref(json);
+	return f;
+}
+
+static void note_message(struct moving *m, const struct moving_message *message)
+{
+	if (m->n == m->room) {
+		m->room = m->room ? 2 * m->room : 256;
+		m->at = mem_grow(m->at, m->room, sizeof(m->at[0]));
+	}
+	m->at[m->n] = *message;
+	m->at[m->n++].keywords = VIEW_NONE; /* they live until the next message */
+}
+
+static enum fail tell_list(struct moving *m, struct failure *why)
+{
+	enum fail f = FAIL_NONE, next;
+	struct moving_message message;
+	bool whole = true;
+	struct failure one;
+	struct buf list;
+
+	buf_init(&list, CONTROL_FRAME_MAX);
+	while (f == FAIL_NONE && (next = moving_next_message(m->source, &message, &one)) != FAIL_NOTFOUND) {
+		struct import_listed listed;
+
+		if (next != FAIL_NONE) {
+			complain(m, &one);
+			whole = false;
+			continue;
+		}
+		listed = (struct import_listed){ import_key(message.key), message.uid, message.date, message.flags,
+						 message.keywords };
+		note_message(m, &message);
+		import_put(&list, &listed);
+		if (list.len + IMPORT_LISTED_MAX <= CONTROL_FRAME_MAX)
+			continue;
+		f = control_tell(m->talk, IMPORT_LIST, buf_view(&list), why);
+		buf_clear(&list);
+	}
+	if (f == FAIL_NONE && list.len)
+		f = control_tell(m->talk, IMPORT_LIST, buf_view(&list), why);
+	buf_finish(&list);
+	return f == FAIL_NONE ? control_tell(m->talk, IMPORT_END, whole ? VIEW_NONE : VIEW("?"), why) : f;
+}
+
+/* Giving what is wanted. ------------------------------------------------------------------------------------------- */
+
+/* The node's next frame, which must be of that type, or end the list. */
+static enum fail hear(struct moving *m, uint8_t wanted, uint8_t *type, struct view *content, struct failure *why)
+{
+	int code = COMMAND_DONE;
+	enum fail f = control_hear(m->talk, type, content, &code, why);
+
+	if (f == FAIL_NOTFOUND) /* it has said why */
+		return fail_with(why, FAIL_REFUSED, "the mail of %s did not all come in", m->user);
+	if (f == FAIL_NONE && *type != wanted && *type != IMPORT_END)
+		return fail_with(why, FAIL_REFUSED, "the node is of another version: restart it");
+	return f;
+}
+
+static enum fail hear_wanted(struct moving *m, struct failure *why)
+{
+	m->n_wanted = 0;
+	m->wanted = mem_grow(m->wanted, m->n + 1, sizeof(m->wanted[0]));
+	for (;;) {
+		struct view numbers;
+		uint8_t type = 0;
+		enum fail f = hear(m, IMPORT_WANTED, &type, &numbers, why);
+
+		if (f != FAIL_NONE || type == IMPORT_END)
+			return f;
+		for (; numbers.len >= 4 && m->n_wanted < m->n; numbers = view_from(numbers, 4))
+			m->wanted[m->n_wanted++] = get_be32(numbers.at);
+	}
+}
+
+static enum fail tell_octets(struct moving *m, uint32_t number, struct view octets, struct failure *why)
+{
+	uint8_t head[8];
+	enum fail f;
+
+	put_be32(head, number);
+	put_be32(head + 4, (uint32_t)octets.len);
+	f = control_tell(m->talk, IMPORT_BEGIN, view_of(head, sizeof(head)), why);
+	while (octets.len && f == FAIL_NONE) {
+		f = control_tell(m->talk, IMPORT_OCTETS, view_sub(octets, 0, CONTROL_FRAME_MAX), why);
+		octets = view_from(octets, CONTROL_FRAME_MAX);
+	}
+	return f;
+}
+
+static enum fail tell_message(struct moving *m, uint32_t number, struct buf *octets, struct failure *why)
+{
+	struct failure one;
+	uint8_t head[4];
+
+	buf_clear(octets);
+	if (number < m->n) {
+		enum fail f = moving_read(m->source, &m->at[number], octets, &one);
+
+		if (f == FAIL_NONE)
+			return tell_octets(m, number, buf_view(octets), why);
+		if (f == FAIL_LATER && m->wire) { /* a part of a mailbox would keep the rest from its UIDs */
+			*why = one;
+			return f;
+		}
+		complain(m, &one);
+	}
+	put_be32(head, number);
+	return control_tell(m->talk, IMPORT_LACKING, view_of(head, sizeof(head)), why);
+}
+
+static enum fail tell_wanted(struct moving *m, struct failure *why)
+{
+	uint32_t *uids = m->wire ? mem_array(m->n_wanted + 1, sizeof(*uids)) : NULL;
+	struct buf octets;
+	enum fail f = FAIL_NONE;
+
+	for (size_t i = 0; uids && i < m->n_wanted; i++)
+		uids[i] = m->wanted[i] < m->n ? (uint32_t)m->at[m->wanted[i]].at : 0;
+	if (uids)
+		moving_imap_expect(m->source, uids, m->n_wanted);
+	buf_init(&octets, MESSAGE_LEN_MAX);
+	for (size_t i = 0; i < m->n_wanted && f == FAIL_NONE; i++) {
+		f = tell_message(m, m->wanted[i], &octets, why);
+		import_progress(buf_view(&m->name), i + 1, m->n_wanted);
+	}
+	buf_finish(&octets);
+	mem_free(uids);
+	return f == FAIL_NONE ? control_tell(m->talk, IMPORT_END, VIEW_NONE, why) : f;
+}
+
+static enum fail note_result(struct moving *m, struct view text, struct failure *why)
+{
+	json_t *json = json_loadb((const char *)text.at, text.len, 0, NULL);
+
+	if (!json)
+		return fail_with(why, FAIL_REFUSED, "the node is of another version: restart it");
+	(void)json_array_append_new(m->mailboxes, json);
+	return FAIL_NONE;
+}
+
+static enum fail hear_result(struct moving *m, struct failure *why)
+{
+	struct view text;
+	uint8_t type;
+	enum fail f = hear(m, IMPORT_RESULT, &type, &text, why);
+
+	return f == FAIL_NONE ? note_result(m, text, why) : f;
+}
+
+/* One person. ------------------------------------------------------------------------------------------------------ */
+
+static enum fail move_mailbox(struct moving *m, struct failure *why)
+{
+	enum fail f;
+
+	m->n = 0;
+	choose_name(m);
+	if (m->mailbox.note.len) {
+		(void)fail_with(why, FAIL_NONE, "%.*s: %.*s", VIEW_FMT(buf_view(&m->name)), VIEW_FMT(m->mailbox.note));
+		(void)say(why);
+	}
+	f = tell_mailbox(m, why);
+	if (f == FAIL_NONE)
+		f = tell_list(m, why);
+	if (f == FAIL_NONE)
+		f = hear_wanted(m, why);
+	if (f == FAIL_NONE)
+		f = tell_wanted(m, why);
+	return f == FAIL_NONE ? hear_result(m, why) : f;
+}
+
+/* What the node needs to find out what is there no more. */
+static enum fail tell_names(struct moving *m, struct failure *why)
+{
+	enum fail f = FAIL_NONE;
+	struct view name;
+	struct buf line;
+
+	buf_init(&line, CONTROL_FRAME_MAX);
+	for (size_t i = 0; f == FAIL_NONE && moving_name(m->source, i, &name); i++) {
+		buf_clear(&line);
+		buf_puts(&line, m->call->argv[1]);
+		buf_putc(&line, '\n');
+		buf_put(&line, name);
+		f = control_tell(m->talk, IMPORT_THERE, buf_view(&line), why);
+	}
+	buf_finish(&line);
+	return f;
+}
+
+/* Up to the end of the command.  Before it, the node may tell of mailboxes that are there no more. */
+static enum fail hear_end(struct moving *m, struct failure *why)
+{
+	int code = COMMAND_FAILED;
+	struct view content;
+	uint8_t type;
+	enum fail f;
+
+	do {
+		f = control_hear(m->talk, &type, &content, &code, why);
+		if (f == FAIL_NONE && type == IMPORT_RESULT)
+			f = note_result(m, content, why);
+	} while (f == FAIL_NONE);
+	if (f == FAIL_NOTFOUND && code != COMMAND_DONE) /* it has said why */
+		return fail_with(why, FAIL_REFUSED, "not all was done for %s", m->user);
+	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
+}
+
+static enum fail move_all(struct moving *m, struct failure *why)
+{
+	enum fail f = m->call->args->options & OPTION_FOLLOW ? tell_names(m, why) : FAIL_NONE, next;
+
+	while (f == FAIL_NONE && (next = moving_next_mailbox(m->source, &m->mailbox, why)) != FAIL_NOTFOUND) {
+		if (next != FAIL_NONE)
+			complain(m, why);
+		else
+			f = move_mailbox(m, why);
+	}
+	if (f == FAIL_NONE)
+		f = control_tell(m->talk, IMPORT_QUIT, VIEW_NONE, why);
+	return f == FAIL_NONE ? hear_end(m, why) : f;
+}
+
+/* The words for the node: it needs to know whose mail comes, and how. */
+static enum fail open_talk(struct moving *m, struct failure *why)
+{
+	const char *words[] = { m->call->argv[0], m->call->argv[1], "-", "--user", m->user, "--follow" };
+	int n = m->call->args->options & OPTION_FOLLOW ? 6 : 5;
+	enum fail f = control_talk_open(m->conf->data, n, words, &m->talk, why);
+
+	int fd;
+
+	if (f != FAIL_NOTFOUND)
+		return f;
+	f = stopped_serve(m->conf, &fd, &m->child, why);
+	return f == FAIL_NONE ? control_talk_on(fd, n, words, &m->talk, why) : f;
+}
+
+/* The same server and name there, or the same files, whatever they hold by now. */
+static void note_source(struct moving *m, const struct person *p)
+{
+	struct buf where;
+
+	buf_init(&where, 1u << 20);
+	if (m->call->args->words[0] && strcmp(m->call->argv[1], "imap") == 0)
+		buf_puts(&where, m->call->args->words[0]);
+	for (size_t i = 0; i < p->n_old; i++) {
+		char *path = m->wire ? NULL : realpath(p->old[i], NULL);
+
+		buf_putc(&where, '\n');
+		buf_puts(&where, path ? path : p->old[i]);
+		free(path);
+	}
+	(void)snprintf(m->of, sizeof(m->of), "%016llx", (unsigned long long)import_key(buf_view(&where)));
+	buf_finish(&where);
+}
+
+static enum fail open_imap(struct moving *m, const struct person *p, struct failure *why)
+{
+	const struct command_args *args = m->call->args;
+	struct moving_login login = { .user = view_str(p->old[0]), .password = p->password };
+	enum fail f = import_wire_open(args->words[0], args->options & OPTION_ANY_CERTIFICATE, &m->wire, why);
+
+	if (args->master)
+		login.master = view_str(args->master);
+	return f == FAIL_NONE ? moving_open_imap(m->wire, &login, &m->source, why) : f;
+}
+
+static enum fail open_source(struct moving *m, const struct person *p, struct failure *why)
+{
+	const char *kind = m->call->argv[1];
+
+	if (strcmp(kind, "imap") == 0)
+		return open_imap(m, p, why);
+	if (strcmp(kind, "mbox") == 0)
+		return moving_open_mbox(p->old, p->n_old, &m->source, why);
+	if (strcmp(kind, "eml") == 0)
+		return moving_open_eml(p->old[0], &m->source, why);
+	return moving_open_maildir(p->old[0], &m->source, why);
+}
+
+static int report(const struct moving *m)
+{
+	uint64_t lacking = import_lacking(m->mailboxes);
+
+	import_progress_end();
+	if (m->call->args->options & OPTION_JSON) {
+		json_t *all = json_pack("{s:s, s:O, s:I}", "user", m->user, "mailboxes", m->mailboxes, "unreadable",
+					(json_int_t)m->complaints);
+		char *text = json_dumps(all, JSON_INDENT(2));
+
+		(void)puts(text);
+		free(text);
+		json_decref(all);
+	} else {
+		import_print(m->mailboxes);
+	}
+	if (m->complaints > COMPLAINTS_MAX)
+		(void)fprintf(stderr, "posthorn: %u more could not be read\n", m->complaints - COMPLAINTS_MAX);
+	return lacking || m->complaints ? COMMAND_FAILED : COMMAND_DONE;
+}
+
+static int move_person(const struct import_call *call, const struct conf *conf, const struct person *p)
+{
+	struct moving m = { .call = call, .conf = conf, .user = p->user, .into = call->args->folder };
+	struct failure why;
+	int code = COMMAND_DONE;
+	enum fail f = open_source(&m, p, &why);
+
+	m.mailboxes = json_array();
+	buf_init(&m.name, 64u << 10);
+	note_source(&m, p);
+	if (f == FAIL_NONE)
+		f = open_talk(&m, &why);
+	if (f == FAIL_NONE)
+		f = move_all(&m, &why);
+	if (f == FAIL_NONE || json_array_size(m.mailboxes))
+		code = report(&m);
+	if (f != FAIL_NONE)
+		code = say(&why);
+	moving_close(&m.source);
+	import_wire_close(&m.wire);
+	control_talk_close(&m.talk);
+	if (m.child > 0)
+		(void)waitpid(m.child, NULL, 0);
+	json_decref(m.mailboxes);
+	buf_finish(&m.name);
+	mem_free(m.at);
+	mem_free(m.wanted);
+	return code;
+}
+
+/* Many. ------------------------------------------------------------------------------------------------------------ */
+
+static int move_line(const struct import_call *call, const struct conf *conf, const struct import_person *p,
+		     struct view password)
+{
+	const char *words[2];
+	struct failure why;
+	int code;
+
+	if (p->old.len == 0 || p->user.len == 0) {
+		(void)fail_with(&why, FAIL_REFUSED, "%s:%u: a line needs the old place or name, a comma and the user",
+				call->args->all, p->line);
+		return say(&why);
+	}
+	words[0] = mem_str(p->old);
+	words[1] = mem_str(p->user);
+	if (!(call->args->options & OPTION_JSON))
+		(void)printf("%s\n", words[1]);
+	code = move_person(call, conf,
+			   &(struct person){ words, 1, words[1], p->password.len ? p->password : password });
+	if (code != COMMAND_DONE) {
+		(void)fail_with(&why, FAIL_REFUSED, "%s:%u: not all mail of %s came in", call->args->all, p->line,
+				words[1]);
+		(void)say(&why);
+	}
+	if (!(call->args->options & OPTION_JSON))
+		(void)puts("");
+	(void)fflush(stdout);
+	mem_free((void *)words[0]);
+	mem_free((void *)words[1]);
+	return code;
+}
+
+static int move_people(const struct import_call *call, const struct conf *conf, struct view password)
+{
+	struct import_people people;
+	struct import_person p;
+	int code = COMMAND_DONE;
+	struct failure why;
+
+	if (import_people_read(call->args->all, &people, &why) != FAIL_NONE)
+		code = say(&why);
+	else if (people.heading) {
+		(void)fail_with(&why, FAIL_NONE, "%s:%u: this line is taken for the names of the columns",
+				call->args->all, people.heading);
+		(void)say(&why);
+	}
+	while (import_people_next(&people, &p))
+		if (move_line(call, conf, &p, password) != COMMAND_DONE)
+			code = COMMAND_FAILED;
+	import_people_finish(&people);
+	return code;
+}
+
+/* That of the old server.  With --all, lines may have their own. */
+static enum fail get_password(const struct command_args *args, struct buf *out, struct failure *why)
+{
+	if (args->options & OPTION_PASSWORD_STDIN)
+		return password_from_stdin(out, why);
+	if (args->all && !args->master)
+		return FAIL_NONE;
+	return password_prompt("Password at the old server: ", false, out, why);
+}
+
+static int run_imap(const struct import_call *call, const struct conf *conf)
+{
+	const struct command_args *args = call->args;
+	const char *name = args->as ? args->as : args->owner;
+	struct buf password;
+	struct failure why;
+	int code;
+
+	buf_init(&password, PASSWORD_MAX + 1);
+	if (get_password(args, &password, &why) != FAIL_NONE)
+		code = say(&why);
+	else if (args->all)
+		code = move_people(call, conf, buf_view(&password));
+	else
+		code = move_person(call, conf, &(struct person){ &name, 1, args->owner, buf_view(&password) });
+	if (password.at)
+		explicit_bzero(password.at, password.room);
+	buf_finish(&password);
+	return code;
+}
+
+int import_run(const struct import_call *call, const struct conf *conf)
+{
+	const struct command_args *args = call->args;
+	bool is_imap = strcmp(call->argv[1], "imap") == 0;
+	struct failure why;
+
+	if (!args->all == !args->owner || (!is_imap && !args->all == !args->n)) {
+		(void)fail_with(&why, FAIL_REFUSED,
+				"say what and whose it is: %s import %s %s --user USER; or for many: --all FILE",
+				called(), call->argv[1], call->command->words);
+		(void)say(&why);
+		return COMMAND_USAGE;
+	}
+	if (is_imap)
+		return run_imap(call, conf);
+	if (args->all)
+		return move_people(call, conf, VIEW_NONE);
+	return move_person(call, conf, &(struct person){ args->words, (size_t)args->n, args->owner, VIEW_NONE });
+}

@@ -1,0 +1,30 @@
+/* local/import_people.h - the list of `posthorn import --all`: a line for each person, as an editor or a spreadsheet
+ * saves it. */
+#ifndef LOCAL_IMPORT_PEOPLE_H
+#define LOCAL_IMPORT_PEOPLE_H
+
+#include "base/buf.h"
+#include "base/fail.h"
+
+/* A line.  Without an old name or a user, it is of no use. */
+struct import_person {
+	unsigned line; /* counted from 1 */
+	struct view old, user, password;
+};
+
+struct import_people {
+	struct buf text;   /* what the views point into; wiped at the end */
+	uint8_t separator; /* between the fields of a line: ',', ';' or a tab */
+	unsigned first;    /* line of `text` */
+	unsigned heading;  /* the line that names the columns; 0: there is none */
+	struct view rest;  /* for import_people_next … */
+	unsigned line;     /* … and where it is */
+};
+
+/* Reads the list; "-" is standard input.  FAIL_REFUSED: this is no text. */
+FAIL_CHECK enum fail import_people_read(const char *path, struct import_people *out, struct failure *why);
+/* The next line that is not empty, nor the heading.  False: there are no more. */
+bool import_people_next(struct import_people *p, struct import_person *out);
+void import_people_finish(struct import_people *p);
+
+#endif

@@ -1,0 +1,103 @@
+#include "local/import_table.h"
+
+#include <unistd.h>
+
+#include "admin/command_table.h"
+
+#include "base/banned.h"
+
+#define NAME_COLUMNS 40
+#define STEP         100u /* messages, between two lines of progress */
+
+static bool is_shown; /* a line of progress, which the next output must replace */
+
+void import_progress(struct view mailbox, uint64_t done, uint64_t all)
+{
+	struct buf name;
+
+	if (!isatty(STDERR_FILENO) || (done % STEP && done < all))
+		return;
+	buf_init(&name, 4 * NAME_COLUMNS + 8);
+	command_put_plain(&name, view_head(mailbox, NAME_COLUMNS));
+	(void)fprintf(stderr, "\r\033[K%.*s: %llu of %llu", VIEW_FMT(buf_view(&name)), (unsigned long long)done,
+		      (unsigned long long)all);
+	buf_finish(&name);
+	is_shown = true;
+}
+
+void import_progress_end(void)
+{
+	if (is_shown)
+		(void)fputs("\r\033[K", stderr);
+	is_shown = false;
+}
+
+static uint64_t number(const json_t *mailbox, const char *key)
+{
+	return (uint64_t)json_integer_value(json_object_get(mailbox, key));
+}
+
+static uint64_t total(const json_t *mailboxes, const char *key)
+{
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < json_array_size(mailboxes); i++)
+		sum += number(json_array_get(mailboxes, i), key);
+	return sum;
+}
+
+uint64_t import_lacking(const json_t *mailboxes)
+{
+	return total(mailboxes, "lacking");
+}
+
+static unsigned columns(struct view text)
+{
+	unsigned n = 0;
+
+	for (size_t i = 0; i < text.len; i++)
+		n += (text.at[i] & 0xc0) != 0x80;
+	return n;
+}
+
+static void print_row(const char *name, uint64_t there, uint64_t here, uint64_t fresh, uint64_t deleted,
+		      uint64_t lacking)
+{
+	unsigned width = columns(view_str(name));
+
+	(void)printf("%s%*s %9llu %9llu %9llu %12llu %9llu\n", name,
+		     width < NAME_COLUMNS ? (int)(NAME_COLUMNS - width) : 0, "", (unsigned long long)there,
+		     (unsigned long long)here, (unsigned long long)fresh, (unsigned long long)deleted,
+		     (unsigned long long)lacking);
+}
+
+static void print_mailbox(const json_t *m)
+{
+	const char *mailbox = json_string_value(json_object_get(m, "mailbox"));
+	const char *name = json_string_value(json_object_get(m, "name"));
+	struct buf shown;
+
+	buf_init(&shown, 8192);
+	command_put_plain(&shown, view_str(name));
+	if (strcmp(name, mailbox) != 0) {
+		buf_puts(&shown, " -> ");
+		command_put_plain(&shown, view_str(mailbox));
+	}
+	if (json_is_true(json_object_get(m, "gone_there")))
+		buf_puts(&shown, " (deleted there)");
+	buf_putc(&shown, '\0');
+	print_row((const char *)shown.at, number(m, "there"), number(m, "here"), number(m, "new"),
+		  number(m, "deleted_here"), number(m, "lacking"));
+	buf_finish(&shown);
+}
+
+void import_print(const json_t *mailboxes)
+{
+	(void)printf("%-*s %9s %9s %9s %12s %9s\n", NAME_COLUMNS, "mailbox", "there", "here", "new", "deleted here",
+		     "missing");
+	for (size_t i = 0; i < json_array_size(mailboxes); i++)
+		print_mailbox(json_array_get(mailboxes, i));
+	if (json_array_size(mailboxes) > 1)
+		print_row("all", total(mailboxes, "there"), total(mailboxes, "here"), total(mailboxes, "new"),
+			  total(mailboxes, "deleted_here"), total(mailboxes, "lacking"));
+}

@@ -1,0 +1,18 @@
+/* local/import_table.h - what a person sees of an import: how far it is, and at last what is where. */
+#ifndef LOCAL_IMPORT_TABLE_H
+#define LOCAL_IMPORT_TABLE_H
+
+#include <jansson.h>
+#include <stdio.h>
+
+#include "base/view.h"
+
+/* A line that is written over and over on a terminal; nothing elsewhere. */
+void import_progress(struct view mailbox, uint64_t done, uint64_t all);
+void import_progress_end(void);
+/* The answers of the node, one for each mailbox. */
+void import_print(const json_t *mailboxes);
+/* How many messages are there and neither here nor deleted here. */
+uint64_t import_lacking(const json_t *mailboxes);
+
+#endif

@@ -1,0 +1,35 @@
+/* local/init.h - the first step on a machine: `posthorn init`. */
+#ifndef LOCAL_INIT_H
+#define LOCAL_INIT_H
+
+#include "conf/conf.h"
+
+/* What a new configuration file says. */
+struct init_conf {
+	const char *name;  /* of the host */
+	bool https, http;  /* it listens for browsers */
+	const char *acme;  /* `acme` in `tls`; NULL: no authority is asked */
+};
+
+/* Writes a small configuration file, unless there is one.  FAIL_EXISTS: there is.  A file outside etc names a data folder
+ * beside itself: posthorn-data for posthorn.conf. */
+FAIL_CHECK enum fail init_write_conf(const char *path, const struct init_conf *c, struct failure *why);
+
+/* Has a file outside etc that names no data folder name one beside itself, too, unless CONF_DATA_DEFAULT is there
+ * already; *conf is the new state of the file then.  FAIL_REFUSED: a person must write it. */
+FAIL_CHECK enum fail init_name_data(struct conf **conf, struct failure *why);
+
+/* Makes the data folder (mode 0700; started as root, it is conf->user's, who we are from then on), the store in it,
+ * the node's key (identity.h), and a self-signed certificate unless there is one.  What is there already stays.
+ * FAIL_EXISTS: nothing was left to do. */
+FAIL_CHECK enum fail init_data(const struct conf *conf, struct failure *why);
+
+/* Makes what is missing: the configuration for the host `name` (NULL: it must be there), and all that init_data makes.
+ * FAIL_EXISTS: all was there.  *conf is set then as well. */
+FAIL_CHECK enum fail init_all(const char *conf_path, const char *name, struct conf **conf, struct failure *why);
+
+/* The same in a process of its own, so that this one stays who it is; waits for a command that has the store.  Call it
+ * while there is only one thread. */
+FAIL_CHECK enum fail init_apart(const char *conf_path, struct failure *why);
+
+#endif

@@ -1,0 +1,326 @@
+/* local/init_from.c - a site out of a backup (init_from.h).
+ *
+ * (I1) The refs come last (backup/fetch.c), so until then the store is an empty one.
+ * (I2) This node takes a lane with which nobody has worked, and the old nodes leave.  So it gives other UIDs than they
+ * did since the backup.  Where UIDs were not given by lanes yet, it goes on far past them.
+ * (I3) Mail that waits to be sent may have gone out since.  The folder counts as a copy (place.h), so it is held.
+ * (I4) Two sites must not thin out each other's backups, so this one has no target. */
+#include "local/init_from.h"
+
+#include <unistd.h>
+
+#include "admin/backup_copy.h"
+#include "backup/fetch.h"
+#include "cluster/place.h"
+#include "local/stopped.h"
+#include "mailbox/cluster_home.h"
+#include "mailbox/op.h"
+#include "mailbox/renew.h"
+
+#include "base/banned.h"
+
+#define OLD_S 2
+
+struct founding {
+	struct node_host *host;
+	const struct conf *conf;
+	struct directory *directory; /* the newest */
+	size_t messages;
+};
+
+/* Fetching. -------------------------------------------------------------------------------------------------------- */
+
+static void note_ref(void *ctx, const char *name, const struct oid *id)
+{
+	(void)name;
+	(void)id;
+	*(bool *)ctx = true;
+}
+
+static enum fail check_unused(const struct conf *conf, struct failure *why)
+{
+	struct node_host *host;
+	bool used = false;
+	enum fail f = stopped_open(conf, &host, why);
+
+	if (f != FAIL_NONE)
+		return f;
+	objstore_each_ref(host->store, "refs/", note_ref, &used);
+	stopped_close(&host);
+	return used ? fail_with(why, FAIL_EXISTS,
+				"%s has users or mail already; a backup can only go into an unused folder: set `data` "
+				"in %s",
+				conf->data, conf->path)
+		    : FAIL_NONE;
+}
+
+static void tell_unopened(const struct catalog *c, const struct age_key *public)
+{
+	struct buf line;
+
+	buf_init(&line, SIZE_MAX);
+	backup_put_unopened(c, 0, public, &line);
+	(void)fwrite(line.at, 1, line.len, stderr);
+	buf_finish(&line);
+}
+
+static enum fail fetch(const struct conf *conf, const struct init_from *from, int64_t *time, struct failure *why)
+{
+	struct backup b = { .clock = clock_system(), .rng = rng_system(), .progress = from->progress };
+	struct age_key public = age_public(&from->secret);
+	const struct catalog_file *run;
+	struct catalog c = { 0 };
+	enum fail f = backup_target_open(&from->place, &b.target, why);
+
+	if (f == FAIL_NONE)
+		f = catalog_read(b.target, &c, why);
+	run = f == FAIL_NONE ? catalog_run(&c, 0, &public) : NULL;
+	if (f == FAIL_NONE && !run && catalog_run(&c, 0, NULL))
+		f = fail_with(why, FAIL_REFUSED, "the key does not fit: all backups in %s were sealed to another one",
+			      from->place.address);
+	else if (f == FAIL_NONE && !run)
+		f = fail_with(why, FAIL_NOTFOUND, "there is no backup in %s", from->place.address);
+	if (f == FAIL_NONE && run) {
+		tell_unopened(&c, &public);
+		*time = stem_time(view_str(run->run.s));
+		f = backup_fetch(&b, &c, run, &from->secret, conf->data, why);
+	}
+	catalog_finish(&c);
+	backup_target_close(&b.target);
+	return f;
+}
+
+/* (I3) The sender tells mail of before its start from new mail by whole seconds (sending/sender.c). */
+static void let_mail_be_old(int64_t time)
+{
+	struct clock *clock = clock_system();
+	int64_t passed;
+
+	while ((passed = clock_unix_s(clock) - time) >= 0 && passed <= OLD_S)
+		usleep(50000);
+}
+
+/* Who is in the cluster. ------------------------------------------------------------------------------------------- */
+
+static enum fail change(struct founding *s, struct directory_op *op, const struct node_id *maker, struct failure *why)
+{
+	struct directory *next;
+	enum fail f;
+
+	op->time = clock_unix_s(s->host->clock);
+	op->node = view_str(s->conf->name);
+	op->lane = directory_lane(s->directory, maker);
+	f = directory_change(s->directory, s->host->store, op, &next, why);
+	if (f == FAIL_NONE) {
+		directory_unref(&s->directory);
+		s->directory = next;
+	}
+	return f;
+}
+
+/* The member that has most lanes to give. */
+static bool find_giver(const struct directory *d, struct node_id *out)
+{
+	uint32_t spare[NODE_LANES_MAX];
+	unsigned most = 0;
+
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++) {
+		struct directory_node n;
+		unsigned lanes;
+
+		if (!directory_node_at(d, i, &n) || n.left || n.n_grants > 0)
+			continue;
+		lanes = directory_spare_lanes(d, &n, spare);
+		if (lanes > most)
+			*out = n.id;
+		most = lanes > most ? lanes : most;
+	}
+	return most > 0;
+}
+
+/* (I2) */
+static enum fail enter(struct founding *s, struct failure *why)
+{
+	const struct node_id *me = identity_id(s->host->identity);
+	struct directory_op op = { .kind = DIRECTORY_NODE_ADD,
+				   .name = view_str(s->conf->name),
+				   .id = *me,
+				   .key = *identity_key(s->host->identity) };
+	struct directory_op next = { .kind = DIRECTORY_NODE_LANE, .id = *me };
+	enum fail f;
+
+	if (find_giver(s->directory, &op.other))
+		return change(s, &op, &op.other, why);
+	op.kind = DIRECTORY_NODE_FOUND;
+	f = change(s, &op, me, why);
+	return f == FAIL_NONE ? change(s, &next, me, why) : f;
+}
+
+static enum fail leave_alone(struct founding *s, struct failure *why)
+{
+	const struct node_id *me = identity_id(s->host->identity);
+	enum fail f = FAIL_NONE;
+
+	for (size_t i = 0; i < directory_count(s->directory, DIRECTORY_NODES) && f == FAIL_NONE; i++) {
+		struct directory_op op = { .kind = DIRECTORY_NODE_LEAVE };
+		struct directory_node n;
+
+		if (!directory_node_at(s->directory, i, &n) || n.left || node_id_equal(&n.id, me))
+			continue;
+		op.id = n.id;
+		f = change(s, &op, me, why);
+	}
+	return f;
+}
+
+typedef enum fail home_work(struct founding *s, struct source *source, struct view user, struct home *h,
+			    struct failure *why);
+
+/* For the homes of all users who have one. */
+static enum fail each_home(struct founding *s, struct source *source, home_work *each, struct failure *why)
+{
+	enum fail f = FAIL_NONE;
+
+	for (size_t i = 0; i < directory_count(s->directory, DIRECTORY_USERS) && f == FAIL_NONE; i++) {
+		struct view user = directory_record(s->directory, DIRECTORY_USERS, i)->name;
+		struct home *home = NULL;
+		char ref[REF_NAME_MAX + 1];
+		struct oid head;
+
+		home_ref_name(user, ref);
+		if (!objstore_ref(s->host->store, ref, &head))
+			continue; /* nobody has asked for that mail yet */
+		f = home_load(source, &head, &home, why);
+		if (f == FAIL_NONE)
+			f = each(s, source, user, home, why);
+		home_unref(&home);
+	}
+	return f;
+}
+
+/* (I2) */
+static enum fail skip_given(struct founding *s, struct source *source, struct view user, struct home *h,
+			    struct failure *why)
+{
+	struct renewal by = { .time = clock_unix_s(s->host->clock),
+			      .lane = directory_lane(s->directory, identity_id(s->host->identity)),
+			      .user = user,
+			      .node = view_str(s->conf->name),
+			      .skips = true };
+	struct change *c;
+	struct home *next;
+	char ref[REF_NAME_MAX + 1];
+	enum fail f;
+
+	if (home_is_shared(h))
+		return FAIL_NONE;
+	c = change_create();
+	f = home_renew(h, source, &by, &next, c, why);
+	if (f == FAIL_NONE) {
+		home_ref_name(user, ref);
+		change_move_ref(c, ref, home_commit(h), home_commit(next));
+		f = objstore_commit(s->host->store, c, why);
+		home_unref(&next);
+	}
+	change_destroy(&c);
+	return f;
+}
+
+/* (I4) ------------------------------------------------------------------------------------------------------------- */
+
+static enum fail drop_record(struct founding *s, struct source *source, struct view name, struct failure *why)
+{
+	struct objstore *store = s->host->store;
+	struct op *op = op_create(OP_RECORD);
+	struct change *c = change_create();
+	struct home *home = NULL, *next = NULL;
+	struct op_result result = { 0 };
+	char ref[REF_NAME_MAX + 1];
+	struct oid head;
+	enum fail f = FAIL_NONE;
+
+	op->target = VIEW(".backup");
+	op->name = name;
+	op->time = clock_unix_s(s->host->clock);
+	op->author = CLUSTER_HOME;
+	op->node = view_str(s->conf->name);
+	op->lane = directory_lane(s->directory, identity_id(s->host->identity));
+	home_ref_name(CLUSTER_HOME, ref);
+	if (objstore_ref(store, ref, &head))
+		f = home_load(source, &head, &home, why);
+	if (home)
+		f = home_apply(home, source, op, &next, c, &result, why);
+	if (f == FAIL_NONE && next && result.changed) {
+		change_move_ref(c, ref, &head, home_commit(next));
+		f = objstore_commit(store, c, why);
+	}
+	arena_finish(&result.arena);
+	home_unref(&next);
+	home_unref(&home);
+	change_destroy(&c);
+	op_unref(&op);
+	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
+}
+
+/* All of it. ------------------------------------------------------------------------------------------------------- */
+
+static enum fail count(struct founding *s, struct source *source, struct view user, struct home *h, struct failure *why)
+{
+	enum fail f = FAIL_NONE;
+	struct mailbox *m;
+
+	(void)user;
+	for (unsigned i = 0; i < home_mailboxes(h) && f == FAIL_NONE; i++) {
+		f = home_mailbox(h, source, i, &m, why);
+		s->messages += f == FAIL_NONE ? mailbox_info(m)->messages : 0;
+	}
+	return f;
+}
+
+static enum fail found(struct founding *s, struct init_from_result *out, struct failure *why)
+{
+	struct source source;
+	enum fail f = s->host->damage ? fail_with(why, s->host->damage->class, "%s", s->host->damage->text) : FAIL_NONE;
+
+	source_blocking(&source, s->host->store);
+	if (f == FAIL_NONE)
+		f = enter(s, why);
+	if (f == FAIL_NONE)
+		f = leave_alone(s, why);
+	if (f == FAIL_NONE)
+		f = each_home(s, &source, skip_given, why);
+	if (f == FAIL_NONE)
+		f = drop_record(s, &source, VIEW("target"), why);
+	if (f == FAIL_NONE)
+		f = drop_record(s, &source, VIEW("last"), why);
+	if (f == FAIL_NONE)
+		f = drop_record(s, &source, VIEW("work"), why);
+	if (f == FAIL_NONE)
+		f = place_renew(s->conf->data, why); /* (I3) */
+	if (f == FAIL_NONE)
+		f = each_home(s, &source, count, why);
+	out->users = directory_count(s->directory, DIRECTORY_USERS);
+	out->messages = s->messages;
+	return f;
+}
+
+enum fail init_from_backup(const struct conf *conf, const struct init_from *from, struct init_from_result *out,
+			   struct failure *why)
+{
+	struct founding s = { .conf = conf };
+	enum fail f = check_unused(conf, why);
+
+	*out = (struct init_from_result){ 0 };
+	if (f == FAIL_NONE)
+		f = fetch(conf, from, &out->time, why);
+	if (f == FAIL_NONE)
+		f = stopped_open(conf, &s.host, why);
+	if (f != FAIL_NONE)
+		return f;
+	s.directory = s.host->directory(s.host);
+	f = found(&s, out, why);
+	directory_unref(&s.directory);
+	stopped_close(&s.host);
+	let_mail_be_old(out->time);
+	return f;
+}

@@ -1,0 +1,13 @@
+/* local/script_file.h - a Sieve script that a person has as a file: `posthorn sieve check` and `sieve put`. */
+#ifndef LOCAL_SCRIPT_FILE_H
+#define LOCAL_SCRIPT_FILE_H
+
+#include "base/buf.h"
+#include "base/fail.h"
+
+/* Appends the script, as UTF-8.  path NULL or "-": reads standard input.  FAIL_REFUSED: it is no text, or too long. */
+FAIL_CHECK enum fail script_file_read(const char *path, struct buf *out, struct failure *why);
+/* Reads it and says whether it is right; returns the exit code. */
+int script_file_check(const char *path);
+
+#endif

@@ -1,0 +1,213 @@
+#include "main/loop.h"
+
+#include <utlist.h>
+
+#include "cluster/links.h"
+#include "cluster/purging.h"
+#include "intake/scripted.h"
+#include "mailbox/purges.h"
+#include "mailbox/scripts.h"
+#include "main/conn_login.h"
+#include "main/conn_state.h"
+#include "main/conn_user.h"
+#include "node/indexing.h"
+#include "node/sharing.h"
+#include "node/upkeep.h"
+#include "pages/jmap_events.h"
+#include "pages/pages.h"
+#include "sending/sender.h"
+
+#include "base/banned.h"
+
+#define ROUNDS_MAX 16 /* of tasks that post others, before the loop looks at its sockets */
+#define AGING_S    60 /* between looks at users whom nobody uses */
+
+struct checking {
+	struct task task;
+	struct worker *worker;
+};
+
+/* News. ------------------------------------------------------------------------------------------------------------ */
+
+/* A user has a new durable state: each part of the node that cares hears of it here. */
+static void note_news(struct keeper_env *env, struct keeper *k)
+{
+	struct worker *w = (struct worker *)((uint8_t *)env - offsetof(struct worker, env));
+	struct home *h = keeper_home(k);
+
+	indexing_look(w->node->indexing, keeper_user(k));
+	if (h) {
+		scripted_note(w->node->scripted, keeper_user(k), home_active_script(h).len > 0);
+		sharing_note(w->node->sharing, keeper_user(k), h);
+		upkeep_look(w->node->upkeep, keeper_user(k), h, &w->source);
+		jmap_events_note(w->node->jmap_events, keeper_user(k), h, &w->source);
+	}
+	if (h && home_has_purges(h))
+		purging_look(w->node->purging, keeper_user(k));
+	if (h && sender_concerns(h))
+		sender_look(w->node->sender, keeper_user(k), home_commit(h));
+	worker_note_news(w, keeper_user(k));
+}
+
+static void tell_news(struct worker *w)
+{
+	struct worker_user *u;
+
+	while ((u = worker_take_news(w))) {
+		struct conn *c, *next;
+
+		DL_FOREACH_SAFE2(*worker_user_watchers(u), c, next, watch_next)
+		{
+			if (c->login)
+				conn_user_ready(c);
+			else
+				conn_news(c);
+		}
+		worker_release(w, &u);
+	}
+}
+
+/* Connections. ----------------------------------------------------------------------------------------------------- */
+
+static void take(struct acceptor *a, int fd, const struct sockaddr_storage *from)
+{
+	struct worker_listener *l = (struct worker_listener *)a;
+
+	conn_accept(l->worker, l->worker->node->listeners[l->index].kind, fd, from);
+}
+
+/* What this thread posted to itself is run at once too, without a look at all sockets in between: one delivery posts to
+ * itself some four times. */
+static void on_before_waiting(struct ev_loop *loop, ev_prepare *p, int revents)
+{
+	struct worker *w = (struct worker *)((uint8_t *)p - offsetof(struct worker, before_waiting));
+	unsigned rounds = 0, ran;
+
+	(void)revents;
+	do {
+		if (w->index == LINKS_WORKER)
+			links_flush(w->node->links);
+		tell_news(w);
+		objstore_go(w->node->store);
+		ran = runq_run(&w->q);
+	} while (ran && ++rounds < ROUNDS_MAX);
+	if (ran)
+		ev_async_send(loop, &w->wake); /* sockets had to wait long enough */
+}
+
+static void on_aging(struct ev_loop *loop, ev_timer *t, int revents)
+{
+	struct worker *w = (struct worker *)((uint8_t *)t - offsetof(struct worker, aging));
+	struct conn *c;
+
+	(void)loop;
+	(void)revents;
+	DL_FOREACH(w->conns, c)
+	conn_rest(c);
+	worker_age(w);
+}
+
+/* Draining. -------------------------------------------------------------------------------------------------------- */
+
+static void on_drain_timer(struct ev_loop *loop, ev_timer *t, int revents)
+{
+	struct worker *w = (struct worker *)((uint8_t *)t - offsetof(struct worker, drain_timer));
+	struct conn *c, *next;
+
+	(void)revents;
+	if (ev_now(loop) > w->drain_end)
+		w->cutting = true;
+	if (w->cutting)
+		DL_FOREACH_SAFE(w->conns, c, next)
+	conn_cut(c);
+	if (atomic_load(&w->node->is_quiet) && node_connections(w->node) == 0 && atomic_load(&w->node->queue) == 0 &&
+	    atomic_load(&w->node->pages) == 0 && worker_is_idle(w) &&
+	    (w->index != LINKS_WORKER || links_let_end(w->node->links)))
+		ev_break(loop, EVBREAK_ALL);
+}
+
+static void drain(struct task *t)
+{
+	struct worker *w = (struct worker *)((uint8_t *)t - offsetof(struct worker, drain));
+	struct conn *c, *next;
+
+	w->draining = true;
+	w->drain_end = ev_now(w->loop) + LOOP_DRAIN_S;
+	for (unsigned i = 0; i < w->n_listeners; i++)
+		accept_stop(&w->listeners[i].acceptor);
+	jmap_events_drain(w->node->jmap_events, w);
+	DL_FOREACH_SAFE(w->conns, c, next)
+	conn_drain(c);
+	page_hurry_logins(w);
+	ev_timer_init(&w->drain_timer, on_drain_timer, 0, 0.01);
+	ev_timer_start(w->loop, &w->drain_timer);
+}
+
+void loop_drain(struct worker *w)
+{
+	w->drain.run = drain;
+	runq_post(&w->q, &w->drain);
+}
+
+static void check_users(struct task *t)
+{
+	struct checking *c = (struct checking *)t;
+	struct worker *w = c->worker;
+	struct directory *dir = node_directory(w->node);
+	struct conn *conn, *next;
+
+	DL_FOREACH_SAFE(w->conns, conn, next)
+	{
+		struct directory_user known;
+
+		if ((conn->user && !directory_user(dir, keeper_user(worker_user_keeper(conn->user)), &known)) ||
+		    !conn_login_holds(conn, dir))
+			conn_drain(conn);
+	}
+	directory_unref(&dir);
+	mem_free(c);
+}
+
+void loop_check_users(struct worker *w)
+{
+	struct checking *c = mem_zalloc(sizeof(*c));
+
+	c->task.run = check_users;
+	c->worker = w;
+	runq_post(&w->q, &c->task);
+}
+
+/* Life. ------------------------------------------------------------------------------------------------------------ */
+
+static void listen_all(struct worker *w)
+{
+	w->listeners = mem_array(w->node->n_listeners, sizeof(w->listeners[0]));
+	for (unsigned i = 0; i < w->node->n_listeners; i++) {
+		struct worker_listener *l = &w->listeners[w->n_listeners];
+
+		if (w->node->listeners[i].kind == LISTEN_PEERS)
+			continue; /* the links' */
+		w->n_listeners++;
+		l->worker = w;
+		l->index = i;
+		l->acceptor.take = take;
+		l->acceptor.protocol = listener_kind_name(w->node->listeners[i].kind);
+		accept_start(&l->acceptor, w->loop, w->node->listeners[i].fd);
+	}
+}
+
+void loop_init(struct worker *w, struct node *node, unsigned index)
+{
+	worker_init(w, node, index, note_news);
+	ev_timer_init(&w->aging, on_aging, AGING_S, AGING_S);
+	ev_timer_start(w->loop, &w->aging);
+	ev_prepare_init(&w->before_waiting, on_before_waiting);
+	ev_prepare_start(w->loop, &w->before_waiting);
+	listen_all(w);
+}
+
+void loop_finish(struct worker *w)
+{
+	worker_finish(w);
+	mem_free(w->listeners);
+}

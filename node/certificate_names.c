@@ -1,0 +1,56 @@
+#include "node/certificate_names.h"
+
+#include "cluster/host.h"
+#include "net/dns.h"
+
+#include "base/banned.h"
+
+#define PATIENCE_MS 2000 /* for one question; ours */
+
+/* Does the DNS say that it has no address? */
+static bool is_nowhere(struct dns *dns, const char *name)
+{
+	static const enum dns_type types[] = { DNS_A, DNS_AAAA };
+	bool nowhere = true;
+	struct arena arena;
+
+	arena_init(&arena);
+	for (unsigned i = 0; nowhere && i < sizeof(types) / sizeof(types[0]); i++) {
+		struct dns_answer answer;
+
+		dns_ask(dns, view_str(name), types[i], &arena, &answer);
+		nowhere = answer.outcome == DNS_NO_NAME || answer.outcome == DNS_NO_DATA;
+	}
+	arena_finish(&arena);
+	return nowhere;
+}
+
+static void add(struct certificate_names *out, const char *name)
+{
+	for (unsigned i = 0; i < out->n; i++)
+		if (strcasecmp(out->at[i], name) == 0)
+			return;
+	out->at[out->n++] = name;
+}
+
+void certificate_names_find(struct node *n, const struct conf *conf, struct certificate_names *out)
+{
+	struct dns_settings settings = n->host->dns;
+	struct dns *dns;
+
+	settings.patience_ms = PATIENCE_MS;
+	dns = dns_create(&settings); /* nothing is remembered: people publish a record, and wait */
+	*out = (struct certificate_names){ .at = mem_array(conf->n_acme_names + 1, sizeof(out->at[0])) };
+	if (!is_nowhere(dns, n->name))
+		add(out, n->name);
+	for (unsigned i = 0; out->n > 0 && i < conf->n_acme_names; i++)
+		if (!is_nowhere(dns, conf->acme_names[i]))
+			add(out, conf->acme_names[i]);
+	dns_destroy(&dns);
+}
+
+void certificate_names_finish(struct certificate_names *names)
+{
+	mem_free((void *)names->at);
+	*names = (struct certificate_names){ 0 };
+}

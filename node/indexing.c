@@ -1,0 +1,214 @@
+#include "node/indexing.h"
+
+#include <stdatomic.h>
+
+#include "base/log.h"
+#include "cluster/watch.h"
+#include "search/index.h"
+
+#include "base/banned.h"
+
+#define SOON_MS       3000    /* after a change */
+#define RETRY_MS      60000   /* after trouble … */
+#define RETRY_MAX_MS  3600000 /* … which doubles it, up to here */
+#define TELL_AGAIN_MS 3600000
+#define GONE          VIEW("") /* in place of a user's name: looks for users that are gone */
+
+struct indexing {
+	struct node *node;
+	struct search_index *index;
+	struct watch *watch;
+	_Atomic int64_t short_told_ms; /* steady: when it was last said that the disk is short of room; 0: never */
+};
+
+/* Of a user, while there is something to do. */
+struct trouble {
+	int64_t retry_ms;
+	bool told;
+};
+
+static bool has_user(struct node *n, struct view name)
+{
+	struct directory *d = node_directory(n);
+	struct directory_user user;
+	bool there = directory_user(d, name, &user);
+
+	directory_unref(&d);
+	return there;
+}
+
+static void forget_if_gone(void *ctx, struct view user)
+{
+	struct indexing *x = ctx;
+
+	if (!has_user(x->node, user))
+		search_index_forget(x->index, user);
+}
+
+static void log_removal(struct view user)
+{
+	struct log_line l;
+
+	log_begin(&l, LOG_INFO, "search-index-removed");
+	log_view(&l, "user", user);
+	log_text(&l, "meaning", "the disk is full; it is made again when there is room");
+	log_end(&l);
+}
+
+static void give_way(void *ctx, struct view user)
+{
+	struct indexing *x = ctx;
+
+	log_removal(user);
+	search_index_forget(x->index, user);
+	watch_user(x->watch, user); /* it is made again when there is room */
+}
+
+/* On a full disk, what was deleted can only make room if what stays can be written once more beside it.  The index may
+ * have taken just that room. */
+static bool is_full(struct indexing *x)
+{
+	struct objstore_stats stats;
+
+	objstore_stats(x->node->store, &stats);
+	return stats.full;
+}
+
+static void log_trouble(struct view user, const struct failure *why)
+{
+	struct log_line l;
+
+	log_begin(&l, LOG_WARN, "search-index-incomplete");
+	log_view(&l, "user", user);
+	log_text(&l, "error", why->text);
+	log_text(&l, "meaning", "searches find all the same, but take longer; it is tried again");
+	log_end(&l);
+}
+
+/* That the disk is short of room is no user's trouble: it is said once in a while, not for each of them again and
+ * again. */
+static bool is_told(struct indexing *x, enum fail f)
+{
+	int64_t now = x->node->clock->steady_ms(x->node->clock) + 1, told = atomic_load(&x->short_told_ms);
+
+	if (f != FAIL_FULL)
+		return false;
+	return (told && now - told < TELL_AGAIN_MS) || !atomic_compare_exchange_strong(&x->short_told_ms, &told, now);
+}
+
+/* How long until the next look. */
+static int64_t note_trouble(struct indexing *x, struct trouble *t, struct view user, enum fail f,
+			    const struct failure *why)
+{
+	int64_t wait = t->retry_ms ? t->retry_ms : RETRY_MS;
+
+	if (!t->told && f != FAIL_AGAIN && !is_told(x, f))
+		log_trouble(user, why);
+	t->told |= f != FAIL_AGAIN;
+	t->retry_ms = wait * 2 < RETRY_MAX_MS ? wait * 2 : RETRY_MAX_MS;
+	return f == FAIL_AGAIN ? 0 : wait;
+}
+
+static int64_t look(void *ctx, struct view user, void **own)
+{
+	struct indexing *x = ctx;
+	struct clock *clock = x->node->clock;
+	int64_t again_s = 0, now_ms;
+	struct failure why;
+	enum fail f;
+
+	(void)pthread_setname_np(pthread_self(), "indexing");
+	if (user.len == 0) {
+		search_index_each_user(x->index, forget_if_gone, x);
+		return WATCH_NEVER;
+	}
+	if (is_full(x)) {
+		search_index_each_user(x->index, give_way, x);
+		return clock->steady_ms(clock) + RETRY_MS;
+	}
+	f = has_user(x->node, user) ? search_index_feed(x->index, x->node->store, user, &again_s, &why) : FAIL_NOTFOUND;
+	now_ms = clock->steady_ms(clock);
+	if (f != FAIL_NONE && f != FAIL_NOTFOUND) {
+		if (!*own)
+			*own = mem_zalloc(sizeof(struct trouble));
+		return now_ms + note_trouble(x, *own, user, f, &why);
+	}
+	mem_free(*own);
+	*own = NULL;
+	return again_s > 0 ? now_ms + (again_s - clock_unix_s(clock) + 1) * 1000 : WATCH_NEVER;
+}
+
+static void forget(void *ctx, void *own)
+{
+	(void)ctx;
+	mem_free(own);
+}
+
+static bool concerns(const struct home *h)
+{
+	(void)h;
+	return true;
+}
+
+struct indexing *indexing_start(struct node *n)
+{
+	struct indexing *x = mem_zalloc(sizeof(*x));
+	struct buf path;
+
+	buf_init(&path, 4096);
+	buf_printf(&path, "%s/search", n->host->data);
+	buf_putc(&path, '\0');
+	x->node = n;
+	x->index = search_index_create((const char *)path.at, n->clock);
+	x->watch = watch_start(&(struct watch_owner){
+		.host = n->host, .concerns = concerns, .look = look, .forget = forget, .ctx = x, .soon_ms = SOON_MS });
+	watch_user(x->watch, GONE);
+	buf_finish(&path);
+	return x;
+}
+
+struct search_index *indexing_index(struct indexing *x)
+{
+	return x->index;
+}
+
+void indexing_look(struct indexing *x, struct view user)
+{
+	watch_user(x->watch, user);
+}
+
+void indexing_look_at_all(struct indexing *x)
+{
+	watch_user(x->watch, GONE);
+}
+
+void indexing_count(struct indexing *x, uint64_t *messages, uint64_t *indexed)
+{
+	struct search_progress p;
+
+	search_index_count(x->index, &p);
+	*messages = p.messages;
+	*indexed = p.indexed;
+}
+
+void indexing_forget(struct indexing *x, struct view user)
+{
+	search_index_forget(x->index, user);
+	watch_user(x->watch, user);
+}
+
+void indexing_stop(struct indexing *x)
+{
+	search_index_stop(x->index);
+	watch_stop(x->watch);
+}
+
+void indexing_destroy(struct indexing **at)
+{
+	struct indexing *x = *at;
+
+	*at = NULL;
+	watch_destroy(&x->watch);
+	search_index_destroy(&x->index);
+	mem_free(x);
+}

@@ -1,0 +1,194 @@
+/* node/leaving.c - before a node leaves (leaving.h): the steps of replicate/membership.h, "Leaving". */
+#include "node/leaving.h"
+
+#include <unistd.h>
+
+#include "cluster/links.h"
+#include "mailbox/escape.h"
+#include "node/worker_peers.h"
+
+#include "base/banned.h"
+
+#define USERS_PREFIX   "refs/mail/"
+#define LOOK_US        20000 /* between looks */
+#define LOOKS_MAX      500u  /* in which no user more was found there */
+#define USERS_OPEN_MAX 256u  /* kept in memory for this at a time by a worker; ours */
+
+struct user {
+	char *name;
+	bool there;
+	struct worker_user *at; /* while it is looked at */
+	unsigned looks;
+};
+
+struct hand_over {
+	struct node *node;
+	const struct node_id *heir;
+	struct directory *directory;
+	struct user *users;
+	size_t n;
+	size_t missing;   /* that the heir did not have at the last look … */
+	const char *one;  /* … such as this one */
+	bool unlinked;
+	int64_t linked_ms; /* steady: since when the link of L1 stands */
+};
+
+static void note_user(void *ctx, const char *ref, const struct oid *id)
+{
+	struct hand_over *h = ctx;
+	struct buf name;
+
+	(void)id;
+	buf_init(&name, USER_NAME_MAX);
+	if (unescape_name(&name, view_from(view_str(ref), strlen(USERS_PREFIX))) &&
+	    directory_holds(h->directory, &h->node->id, buf_view(&name))) {
+		h->users = mem_grow(h->users, h->n + 1, sizeof(h->users[0]));
+		h->users[h->n++] = (struct user){ .name = mem_str(buf_view(&name)) };
+	}
+	buf_finish(&name);
+}
+
+/* All that have mail here, also those that the directory has no more; of those that are not ours to hold nobody is told. */
+static void begin(struct hand_over *h, struct node *n, const struct node_id *heir)
+{
+	*h = (struct hand_over){ .node = n, .heir = heir, .directory = node_directory(n) };
+	objstore_each_ref(n->store, USERS_PREFIX, note_user, h);
+}
+
+static void finish(struct hand_over *h)
+{
+	for (size_t i = 0; i < h->n; i++)
+		mem_free(h->users[i].name);
+	mem_free(h->users);
+	directory_unref(&h->directory);
+}
+
+/* (L3) of replicate/membership.h */
+static void look_at(struct hand_over *h, struct worker *w, struct user *u, unsigned slot)
+{
+	if (!u->at)
+		u->at = worker_use(w, view_str(u->name));
+	u->there = parting_look(worker_user_keeper(u->at), slot, &u->looks);
+	if (u->there) {
+		worker_release(w, &u->at);
+		return;
+	}
+	h->missing++;
+	h->one = u->name;
+}
+
+static void look(struct worker *w, void *ctx)
+{
+	struct hand_over *h = ctx;
+	unsigned slot = exchange_slot(&w->exchange, h->heir), open = 0;
+
+	h->unlinked |= slot == PEERS_MAX;
+	for (size_t i = 0; !h->unlinked && i < h->n && open < USERS_OPEN_MAX; i++) {
+		struct user *u = &h->users[i];
+
+		if (u->there || worker_of_user(h->node, view_str(u->name)) != w)
+			continue;
+		look_at(h, w, u, slot);
+		open += !u->there;
+	}
+}
+
+static void let_go(struct worker *w, void *ctx)
+{
+	struct hand_over *h = ctx;
+
+	for (size_t i = 0; i < h->n; i++)
+		if (worker_of_user(h->node, view_str(h->users[i].name)) == w)
+			worker_release(w, &h->users[i].at);
+}
+
+static size_t count_there(const struct hand_over *h)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < h->n; i++)
+		n += h->users[i].there;
+	return n;
+}
+
+static enum fail wait_for_states(struct hand_over *h, struct failure *why)
+{
+	size_t there = 0;
+	unsigned looks = 0;
+
+	do {
+		if (looks)
+			usleep(LOOK_US);
+		h->missing = 0;
+		worker_peers_ask(h->node, look, h);
+		looks = count_there(h) > there ? 1 : looks + 1;
+		there = count_there(h);
+	} while (!h->unlinked && h->missing && looks < LOOKS_MAX);
+	worker_peers_ask(h->node, let_go, h);
+	if (h->unlinked)
+		return fail_with(why, FAIL_LATER, "the link with it has ended");
+	if (h->missing)
+		return fail_with(why, FAIL_LATER, "it has not the newest state of %zu of %zu users, %s among them",
+				 h->n - there, h->n, h->one);
+	return FAIL_NONE;
+}
+
+static enum fail ask_heir(struct hand_over *h, struct failure *why)
+{
+	uint64_t users;
+	int64_t linked_ms;
+	enum fail f = links_lacking(h->node->links, h->heir, &users, &linked_ms, why);
+
+	return f == FAIL_NONE ? parting_check(&h->linked_ms, users, linked_ms, why) : f;
+}
+
+static void hold(struct worker *w, void *ctx)
+{
+	(void)ctx;
+	exchange_hold_leaving(&w->exchange, true);
+}
+
+static void go_on(struct worker *w, void *ctx)
+{
+	(void)ctx;
+	exchange_hold_leaving(&w->exchange, false);
+}
+
+static enum fail take_step(struct hand_over *h, enum parting step, struct failure *why)
+{
+	switch (step) {
+	case PARTING_ASK:
+	case PARTING_ASK_AGAIN:
+		return ask_heir(h, why);
+	case PARTING_HOLD:
+		worker_peers_ask(h->node, hold, NULL);
+		return FAIL_NONE;
+	case PARTING_STATES:
+		return wait_for_states(h, why);
+	case PARTING_LEAVE:
+		break;
+	}
+	return FAIL_NONE;
+}
+
+enum fail leaving_hand_over(struct node *n, const struct node_id *heir, struct failure *why)
+{
+	struct hand_over h;
+	enum fail f = FAIL_NONE;
+
+	if (atomic_exchange(&n->leaving, true))
+		return fail_with(why, FAIL_CONFLICT, "it is being asked already, by another `posthorn cluster leave`");
+	begin(&h, n, heir);
+	for (enum parting step = PARTING_ASK; f == FAIL_NONE && step < PARTING_LEAVE; step++)
+		f = take_step(&h, step, why);
+	if (f != FAIL_NONE)
+		leaving_take_back(n);
+	finish(&h);
+	return f;
+}
+
+void leaving_take_back(struct node *n)
+{
+	worker_peers_ask(n, go_on, NULL);
+	atomic_store(&n->leaving, false);
+}

@@ -1,0 +1,525 @@
+#include "node/login.h"
+
+#include <openssl/crypto.h>
+
+#include "auth/app_password.h"
+#include "auth/foreign_hash.h"
+#include "auth/password.h"
+#include "base/log.h"
+#include "cluster/host.h"
+#include "mailbox/delegates.h"
+#include "node/strangers.h"
+#include "node/tokens.h"
+
+#include "base/banned.h"
+
+static struct node *node_of(const struct login *l)
+{
+	return l->asker.worker->node;
+}
+
+/* The end of it. --------------------------------------------------------------------------------------------------- */
+
+void login_destroy(struct login **at)
+{
+	struct login *l = *at;
+
+	if (!l)
+		return;
+	*at = NULL;
+	if (l->password.len)
+		OPENSSL_cleanse((void *)l->password.at, l->password.len);
+	if (l->app.letters.len)
+		OPENSSL_cleanse((void *)l->app.letters.at, l->app.letters.len);
+	arena_finish(&l->arena);
+	mem_free(l);
+}
+
+/* It leaves its line, if it stands in one. */
+static void tried(struct login *l, enum login_outcome outcome)
+{
+	struct node *n = node_of(l);
+	struct login_place *p = &l->place;
+
+	if (p->line)
+		logins_tried(n->logins, p, outcome, n->clock->steady_ms(n->clock));
+	p->line = NULL;
+}
+
+/* Says which one, so that a person knows what to remove. */
+static void log_app(const struct login *l)
+{
+	struct log_line line;
+
+	log_begin(&line, LOG_INFO, "app-password");
+	log_text(&line, "session", l->asker.session);
+	log_view(&line, "user", l->person);
+	log_view(&line, "name", l->app.name);
+	log_end(&line);
+}
+
+/* A device tries an old password for weeks: that is one guess.  By SCRAM the password does not come here, so all that
+ * are wrong for one user count as one. */
+static bool is_new_guess(const struct login *l)
+{
+	const struct view secret = l->has_token ? l->password : VIEW("\0SCRAM");
+	struct guard *g = node_of(l)->guard;
+
+	if (l->has_password)
+		return l->place.line != NULL; /* else it is known to be wrong */
+	if (guard_refused(g, l->place.address, l->person, l->hashes, secret))
+		return false;
+	guard_refuse(g, l->place.address, l->person, l->hashes, secret);
+	return true;
+}
+
+/* The person may not know why the password that was right yesterday is wrong today. */
+static void log_needs_app(const struct login *l)
+{
+	struct log_line line;
+
+	log_begin(&line, LOG_WARN, "app-password-needed");
+	log_text(&line, "session", l->asker.session);
+	log_view(&line, "user", l->person);
+	log_text(&line, "cause", "second factor");
+	log_end(&line);
+}
+
+static void note_outcome(struct login *l)
+{
+	if (l->outcome == LOGIN_RIGHT) {
+		strangers_note_login(node_of(l), l->place.address);
+	} else if (l->outcome == LOGIN_WRONG && is_new_guess(l)) {
+		strangers_note_wrong_password(node_of(l), l->place.address);
+		if (l->needs_app)
+			log_needs_app(l);
+	}
+}
+
+static void decided(struct login *l)
+{
+	if (l->outcome != LOGIN_UNTRIED)
+		l->outcome = l->fits ? LOGIN_RIGHT : LOGIN_WRONG;
+	if (l->fits && l->by_app)
+		log_app(l);
+	note_outcome(l);
+	tried(l, l->outcome);
+	l->asker.done(l, FAIL_NONE);
+}
+
+/* The node shuts down, and has no time for what is slow. */
+static void put_off(struct login *l)
+{
+	tried(l, LOGIN_UNTRIED);
+	l->asker.done(l, FAIL_LATER);
+}
+
+/* The password. ---------------------------------------------------------------------------------------------------- */
+
+/* Has it lately been right? */
+static bool is_known(struct login *l)
+{
+	struct guard *g = node_of(l)->guard;
+
+	if (guard_knows(g, l->person, l->hash, l->password))
+		return true;
+	l->by_app = l->app.hash.len > 0 && guard_knows(g, l->app.key, l->app.hash, l->app.letters);
+	return l->by_app;
+}
+
+static bool has_that_hash(const struct login *l)
+{
+	struct directory *dir = node_directory(node_of(l));
+	struct directory_user now;
+	bool same = directory_user(dir, l->person, &now) && view_equal(now.password, l->hash);
+
+	directory_unref(&dir);
+	return same;
+}
+
+/* Puts a better hash, and keys for SCRAM, in the place of another server's hash.  FAIL_CONFLICT: it is gone already. */
+static enum fail replace_hash(const struct login *l)
+{
+	struct directory_op op = { .kind = DIRECTORY_USER_PASSWORD, .name = l->person };
+	struct buf hash, scram;
+	enum fail f = FAIL_CONFLICT;
+
+	buf_init(&hash, HASH_TEXT_MAX);
+	buf_init(&scram, HASH_TEXT_MAX);
+	if (has_that_hash(l))
+		f = password_derive(l->password, rng_system(), &hash, &scram, NULL);
+	op.password = buf_view(&hash);
+	op.scram = buf_view(&scram);
+	if (f == FAIL_NONE && !has_that_hash(l)) /* that took a while */
+		f = FAIL_CONFLICT;
+	if (f == FAIL_NONE)
+		f = node_of(l)->host->change(node_of(l)->host, &op, NULL);
+	buf_finish(&hash);
+	buf_finish(&scram);
+	return f;
+}
+
+/* Somebody who moved in with a hash of another server has given the password.  Mail programs log in several times at
+ * once: one login renews the hash, and the others go on with the new one.  A node that cannot change the directory
+ * leaves it to others. */
+static void renew_hash(struct login *l)
+{
+	static pthread_mutex_t one_at_a_time = PTHREAD_MUTEX_INITIALIZER;
+	struct directory_user now;
+	struct directory *dir;
+	struct log_line line;
+
+	pthread_mutex_lock(&one_at_a_time);
+	if (replace_hash(l) == FAIL_NONE) {
+		log_begin(&line, LOG_INFO, "password-renewed");
+		log_view(&line, "user", l->person);
+		log_end(&line);
+	}
+	pthread_mutex_unlock(&one_at_a_time);
+	dir = node_directory(node_of(l));
+	if (directory_user(dir, l->person, &now) && !view_equal(now.password, l->hash) &&
+	    password_fits(l->password, now.password))
+		l->hash = arena_copy(&l->arena, now.password);
+	directory_unref(&dir);
+}
+
+/* The user's own password is not hashed later because there are others: it begins like one of them only by chance. */
+static bool fits(struct login *l)
+{
+	struct guard *g = node_of(l)->guard;
+
+	l->by_app = l->app.hash.len > 0 && password_fits(l->app.letters, l->app.hash);
+	if (l->by_app)
+		guard_remember(g, l->app.key, l->app.hash, l->app.letters);
+	if (l->by_app || !password_fits(l->password, l->hash))
+		return l->by_app;
+	if (foreign_hash_is(l->hash))
+		renew_hash(l);
+	guard_remember(g, l->person, l->hash, l->password);
+	return true;
+}
+
+static void check_password(struct job *j)
+{
+	struct login *l = (struct login *)j;
+
+	l->put_off = atomic_load(&node_of(l)->draining);
+	if (l->put_off)
+		return;
+	l->fits = fits(l);
+	if (l->fits && l->asker.more) {
+		l->outcome = l->asker.more(l);
+		l->fits = l->outcome == LOGIN_RIGHT;
+		l->lacks_more = !l->fits;
+	}
+}
+
+static void password_checked(struct job *j)
+{
+	struct login *l = (struct login *)j;
+
+	if (l->put_off) {
+		put_off(l);
+		return;
+	}
+	if (!l->fits && !l->lacks_more)
+		guard_refuse(node_of(l)->guard, l->place.address, l->person, l->hashes, l->password);
+	decided(l);
+}
+
+/* Access tokens. --------------------------------------------------------------------------------------------------- */
+
+/* The provider may know the person by an address that the directory writes otherwise. */
+static bool is_persons(const struct login *l, struct view name)
+{
+	struct directory *dir = node_directory(node_of(l));
+	struct directory_user known;
+	bool same = directory_user(dir, name, &known) && view_equal(known.name, l->person);
+
+	directory_unref(&dir);
+	return same && l->exists;
+}
+
+static void ask_provider(struct job *j)
+{
+	struct login *l = (struct login *)j;
+	atomic_bool *draining = &node_of(l)->draining;
+	struct conf *conf = node_conf(node_of(l));
+	struct failure why;
+	struct buf name;
+
+	buf_init(&name, USER_NAME_MAX);
+	l->put_off = atomic_load(draining);
+	if (!l->put_off)
+		l->asked =
+			conf->oauth_introspection ? token_user(conf, l->password, draining, &name, &why) : FAIL_REFUSED;
+	l->fits = !l->put_off && l->asked == FAIL_NONE && is_persons(l, buf_view(&name));
+	if (l->asked == FAIL_LATER && !atomic_load(draining))
+		log_say(LOG_ERROR, "token-trouble", "session", l->asker.session, "error", why.text, NULL);
+	buf_finish(&name);
+	conf_unref(&conf);
+}
+
+static void provider_asked(struct job *j)
+{
+	struct login *l = (struct login *)j;
+
+	if (l->put_off || l->asked == FAIL_LATER)
+		put_off(l);
+	else
+		decided(l);
+}
+
+/* The rest. -------------------------------------------------------------------------------------------------------- */
+
+static void submit_to(struct jobs *jobs, struct login *l, void (*work)(struct job *), void (*done)(struct job *))
+{
+	l->job = (struct job){ .work = work,
+			       .done = done,
+			       .home = &l->asker.worker->q,
+			       .group = (uintptr_t)l->place.line,
+			       .number = l->asker.number };
+	jobs_submit(jobs, &l->job);
+}
+
+/* A password that is known to be right waits for no others to be hashed. */
+static void look_at_password(struct login *l)
+{
+	struct node *n = node_of(l);
+
+	l->delayed = false;
+	if (l->has_token) {
+		submit_to(n->asking, l, ask_provider, provider_asked);
+		return;
+	}
+	if (l->has_password && (l->asker.more || !is_known(l))) {
+		submit_to(n->hashing, l, check_password, password_checked);
+		return;
+	}
+	l->fits = l->fits || l->has_password;
+	decided(l);
+}
+
+/* Those whose answer is known stand in no line. -------------------------------------------------------------------- */
+
+static struct login *login_of(ev_timer *t)
+{
+	return (struct login *)((uint8_t *)t - offsetof(struct login, delay));
+}
+
+static void on_answer(struct ev_loop *loop, ev_timer *t, int revents)
+{
+	(void)loop;
+	(void)revents;
+	decided(login_of(t));
+}
+
+static void wait_for(struct login *l, double seconds, void (*then)(struct ev_loop *loop, ev_timer *t, int revents))
+{
+	ev_timer_init(&l->delay, then, seconds, 0);
+	ev_timer_start(l->asker.worker->loop, &l->delay);
+}
+
+static void answer_after(struct login *l, unsigned ms)
+{
+	l->delayed = true;
+	wait_for(l, ms / 1000.0, on_answer);
+}
+
+/* A password that was wrong a while ago is no new guess: it holds up nobody, and costs no hash. */
+static bool is_refused(const struct login *l)
+{
+	return l->has_password && guard_refused(node_of(l)->guard, l->place.address, l->person, l->hashes, l->password);
+}
+
+static bool is_answered(struct login *l)
+{
+	struct node *n = node_of(l);
+
+	if (is_refused(l)) {
+		answer_after(l, LOGIN_REFUSED_MS);
+		return true;
+	}
+	if (!l->has_password || l->asker.more ||
+	    !logins_early(n->logins, &l->place, is_known(l), n->clock->steady_ms(n->clock)))
+		return false;
+	l->fits = true;
+	answer_after(l, 0);
+	return true;
+}
+
+/* Turn and time. --------------------------------------------------------------------------------------------------- */
+
+static void on_time(struct ev_loop *loop, ev_timer *t, int revents)
+{
+	(void)loop;
+	(void)revents;
+	look_at_password(login_of(t));
+}
+
+static void on_turn(struct task *t)
+{
+	struct login *l = (struct login *)((uint8_t *)t - offsetof(struct login, place.turn));
+	struct node *n = node_of(l);
+	unsigned delay = logins_delay_ms(n->logins, &l->place, n->clock->steady_ms(n->clock));
+
+	ev_timer_stop(l->asker.worker->loop, &l->delay);
+	if (is_refused(l)) { /* one like it was tried meanwhile */
+		tried(l, LOGIN_UNTRIED);
+		answer_after(l, LOGIN_REFUSED_MS);
+	} else if (delay == 0) {
+		look_at_password(l);
+	} else if (l->asker.worker->draining) {
+		put_off(l);
+	} else {
+		l->delayed = true;
+		wait_for(l, delay / 1000.0, on_time);
+	}
+}
+
+static void on_waited_in_vain(struct ev_loop *loop, ev_timer *t, int revents)
+{
+	struct login *l = login_of(t);
+
+	(void)loop;
+	(void)revents;
+	if (!l->place.line || logins_leave(node_of(l)->logins, &l->place))
+		l->asker.done(l, FAIL_FULL);
+}
+
+void login_hurry(struct login *l)
+{
+	if (!l->delayed && !logins_leave(node_of(l)->logins, &l->place))
+		return;
+	ev_timer_stop(l->asker.worker->loop, &l->delay);
+	if (l->delayed)
+		put_off(l);
+	else
+		l->asker.done(l, FAIL_LATER);
+}
+
+static void wait_for_turn(struct login *l)
+{
+	bool waits;
+
+	l->place = (struct login_place){
+		.turn = { .run = on_turn },
+		.home = &l->asker.worker->q,
+		.address = l->asker.address,
+		.user = l->person,
+		.by_user = l->asker.by_user,
+	};
+	if (is_answered(l))
+		return;
+	waits = logins_queue(node_of(l)->logins, &l->place);
+	wait_for(l, waits ? LOGIN_WAIT_MAX_MS / 1000.0 : 0, on_waited_in_vain);
+}
+
+/* Its beginning. --------------------------------------------------------------------------------------------------- */
+
+struct view login_own_hash(const struct directory_user *person)
+{
+	return browser_has_second_factor(person->record) ? VIEW_NONE : person->password;
+}
+
+struct view login_own_scram(const struct directory_user *person)
+{
+	return browser_has_second_factor(person->record) ? VIEW_NONE : person->scram;
+}
+
+/* A node with users of its own serves them alone: what another did here would reach nobody. */
+static bool is_served(struct node *n, const struct directory *dir, struct view user)
+{
+	struct directory_node me;
+
+	return !directory_node(dir, &n->id, &me) || me.n_grants == 0 || record_has(me.record, "grant", user);
+}
+
+/* Finds the person's app password that may be this one: one that only sends does not read mail. */
+static void find_app(struct login *l, const struct record *person, struct view password)
+{
+	char letters[APP_PASSWORD_LETTERS];
+	struct app app;
+	struct buf key;
+
+	if (l->asker.is_browser || !app_password_read(password, letters))
+		return;
+	for (size_t at = 0; app_next(person, &at, &app);) {
+		if (!view_equal(app.start, view_of(letters, APP_PASSWORD_GROUP)) || (app.only_send && !l->asker.sends))
+			continue;
+		buf_init(&key, SIZE_MAX);
+		buf_put(&key, l->person);
+		buf_putc(&key, ' ');
+		buf_put(&key, app.start);
+		l->app = (struct app_login){ .name = arena_copy(&l->arena, app.name),
+					     .hash = arena_copy(&l->arena, app.hash),
+					     .letters = arena_copy(&l->arena, view_of(letters, sizeof(letters))),
+					     .key = arena_copy(&l->arena, buf_view(&key)) };
+		buf_finish(&key);
+	}
+	OPENSSL_cleanse(letters, sizeof(letters));
+}
+
+static struct view hashes_of(struct login *l)
+{
+	struct view both;
+	struct buf b;
+
+	buf_init(&b, SIZE_MAX);
+	buf_put(&b, l->hash);
+	buf_putc(&b, ' ');
+	buf_put(&b, l->app.hash);
+	both = arena_copy(&l->arena, buf_view(&b));
+	buf_finish(&b);
+	return both;
+}
+
+struct login *login_create(const struct login_asker *asker, struct view user, struct view password)
+{
+	struct login *l = mem_zalloc(sizeof(*l));
+	struct directory *dir;
+	struct directory_login known;
+
+	arena_init(&l->arena);
+	l->asker = *asker;
+	dir = node_directory(node_of(l));
+	if (directory_login(dir, user, &known)) {
+		const struct directory_user *p = &known.person;
+
+		l->exists = true;
+		l->allowed = known.allowed && is_served(node_of(l), dir, known.user);
+		l->is_guest = known.is_guest && is_served(node_of(l), dir, known.user);
+		l->created = p->created;
+		l->needs_app = !asker->is_browser && browser_has_second_factor(p->record);
+		l->user = arena_copy(&l->arena, known.user);
+		l->person = arena_copy(&l->arena, p->name);
+		l->hash = arena_copy(&l->arena, asker->is_browser ? p->password : login_own_hash(p));
+		l->scram = arena_copy(&l->arena, login_own_scram(p));
+		find_app(l, p->record, password);
+		l->hashes = hashes_of(l);
+	} else {
+		l->user = arena_copy(&l->arena, user);
+		l->person = directory_login_person(l->user);
+	}
+	directory_unref(&dir);
+	return l;
+}
+
+void login_try_password(struct login *l, struct view password)
+{
+	l->password = arena_copy(&l->arena, password);
+	l->has_password = true;
+	wait_for_turn(l);
+}
+
+void login_try_token(struct login *l, struct view token)
+{
+	l->password = arena_copy(&l->arena, token);
+	l->has_token = true;
+	wait_for_turn(l);
+}
+
+void login_try_proven(struct login *l)
+{
+	wait_for_turn(l);
+}

@@ -1,0 +1,64 @@
+#include "node/node_state.h"
+
+#include "base/banned.h"
+
+struct conf *node_conf(struct node *n)
+{
+	struct conf *conf;
+
+	pthread_mutex_lock(&n->lock);
+	conf = conf_ref(n->conf);
+	pthread_mutex_unlock(&n->lock);
+	return conf;
+}
+
+struct directory *node_directory(struct node *n)
+{
+	struct directory *dir;
+
+	pthread_mutex_lock(&n->lock);
+	dir = directory_ref(n->directory);
+	pthread_mutex_unlock(&n->lock);
+	return dir;
+}
+
+struct tls_context *node_tls(struct node *n)
+{
+	struct tls_context *tls;
+
+	pthread_mutex_lock(&n->lock);
+	tls = tls_context_ref(n->tls);
+	pthread_mutex_unlock(&n->lock);
+	return tls;
+}
+
+void node_set_tls(struct node *n, struct tls_context *tls)
+{
+	struct tls_context *old;
+
+	pthread_mutex_lock(&n->lock);
+	old = n->tls;
+	n->tls = tls;
+	pthread_mutex_unlock(&n->lock);
+	tls_context_unref(&old);
+}
+
+unsigned node_connections(struct node *n)
+{
+	unsigned all = 0;
+
+	for (unsigned i = 0; i < LISTENER_KINDS; i++)
+		all += atomic_load(&n->connections[i]);
+	return all;
+}
+
+bool node_room(struct node *n, int64_t octets)
+{
+	const struct node_settings *settings = atomic_load(&n->settings);
+	long long now = atomic_fetch_add(&n->memory, octets) + octets;
+
+	if (octets <= 0 || now <= (long long)settings->conf->memory_max)
+		return true;
+	atomic_fetch_sub(&n->memory, octets);
+	return false;
+}

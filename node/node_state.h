@@ -1,0 +1,130 @@
+/* node/node_state.h - what the parts of a serving node share. */
+#ifndef NODE_NODE_STATE_H
+#define NODE_NODE_STATE_H
+
+#include <stdatomic.h>
+
+#include "auth/guard.h"
+#include "auth/logins.h"
+#include "base/jobs.h"
+#include "cluster/identity.h"
+#include "httpd/httpd.h"
+#include "imapd/imapd.h"
+#include "mailbox/directory.h"
+#include "conf/conf.h"
+#include "mime/summarizer.h"
+#include "mime/cache.h"
+#include "net/tls.h"
+#include "objstore/objstore.h"
+#include "replicate/exchange.h"
+#include "popd/popd.h"
+#include "smtpd/smtpd.h"
+
+struct node_host;
+struct links;
+struct purging;
+struct indexing;
+struct upkeep;
+struct sender;
+struct sharing;
+struct allowance;
+struct repeats;
+struct scripted;
+struct lessons;
+struct learning;
+struct worker;
+struct web_commands;
+struct jmap_desk;
+struct jmap_events;
+
+/* Of sessions that begin from now on.  A reload makes new ones; the old stay as long as the process, for the sessions. */
+struct node_settings {
+	struct node_settings *older;
+	struct conf *conf;
+	struct smtp_settings smtp;
+	struct imap_settings imap;
+	struct pop_settings pop;
+	struct http_settings http;
+};
+
+struct node {
+	/* Set before the workers start, and not changed after that. */
+	struct objstore *store;
+	struct jobs *jobs;    /* for what waits for the disk */
+	struct jobs *hashing; /* of passwords: a queue of its own, as there may be many */
+	struct jobs *asking;  /* identity providers about tokens, which may take seconds */
+	struct jobs *commanding; /* of pages in browsers: a command may take minutes */
+	struct web_commands *web_commands; /* who runs how many of them */
+	struct jmap_desk *jmap; /* people's mail, as JMAP has it */
+	struct jmap_events *jmap_events; /* … and who wants news of it */
+	struct jobs *judging; /* of mail from other servers: the DNS is asked, which may take seconds */
+	struct summary_cache *cache;
+	struct summarizer *summarizer;
+	struct guard *guard;
+	struct logins *logins;
+	struct identity *identity;
+	struct node_id id;
+	struct links *links; /* there before the workers, gone after them */
+	struct exchange exchange; /* between them */
+	struct purging *purging;
+	struct upkeep *upkeep;
+	struct indexing *indexing; /* of mail, for searches */
+	struct sender *sender;
+	struct allowance *allowance;
+	struct repeats *repeats;
+	struct lessons *lessons; /* for rspamd */
+	struct node_host *host; /* what newcomers and commands see */
+	struct clock *clock;
+	struct rng *rng;
+	const char *name;
+	struct tls_prover prover; /* for authorities that look at port 443 (proofs.h) */
+	uint8_t secret[32]; /* of this run of the process */
+	struct node_listener {
+		enum listener_kind kind;
+		int fd;
+		const char *path; /* of a unix socket, else NULL */
+	} *listeners;
+	unsigned n_listeners;
+	struct worker *workers;
+	unsigned n_workers;
+	int64_t started_ms; /* steady */
+
+	/* Changed while serving: under the lock. */
+	pthread_mutex_t lock;
+	struct conf *conf;
+	struct directory *directory;
+	struct tls_context *tls;
+	pthread_mutex_t changing; /* one change of the directory at a time */
+
+	_Atomic(struct node_settings *) settings;
+	atomic_uint connections[LISTENER_KINDS];
+	atomic_ullong received[LISTENER_KINDS], refused[LISTENER_KINDS]; /* messages, since the start (conn_smtp.c) */
+	atomic_uint pages; /* whose answers are made elsewhere (pages.h) */
+	atomic_uint page_commands; /* of these, those that run commands */
+	atomic_uint homes, queue;
+	atomic_ullong changes, change_octets; /* that were made here since the start */
+	atomic_llong memory; /* octets of messages under way */
+	atomic_ullong next_session;
+	atomic_bool draining;
+	atomic_bool is_quiet; /* only workers change homes now: they may end */
+	atomic_bool leaving; /* leaving.h */
+	struct learning *learning; /* as long as lessons */
+	struct scripted *scripted;
+	struct sharing *sharing; /* there before the workers, gone after them */
+	struct facts *facts; /* that nodes tell each other in passing */
+	atomic_llong lists_told_s; /* unix: when the log was told of a list that does not answer */
+};
+
+/* References to what is in force now.  Any thread. */
+struct conf *node_conf(struct node *n);
+struct directory *node_directory(struct node *n);
+struct tls_context *node_tls(struct node *n);
+/* For new connections.  Takes over the reference. */
+void node_set_tls(struct node *n, struct tls_context *tls);
+
+/* Of all kinds together. */
+unsigned node_connections(struct node *n);
+/* Memory for messages under way: false if there is not that much left. */
+bool node_room(struct node *n, int64_t octets);
+
+#endif

@@ -1,0 +1,150 @@
+#include "node/quota_notice.h"
+
+#include "base/log.h"
+#include "mailbox/op.h"
+#include "node/node_homes.h"
+#include "queue/bounce.h"
+
+#include "base/banned.h"
+
+#define SETTING      "quota-warnings"
+#define TEXT_MAX     8192u
+#define FULL_PERCENT 100u
+
+struct notice {
+	struct quota limit, used;
+	uint64_t turn; /* as the setting has it */
+	bool low;      /* little room is left */
+};
+
+static enum fail look(const struct directory *d, struct view user, struct home *h, struct source *s, struct notice *out,
+		      struct failure *why)
+{
+	enum fail f = FAIL_NONE;
+
+	*out = (struct notice){ .limit = directory_quota(d, user) };
+	(void)view_decimal(home_setting(h, VIEW(SETTING)), UINT32_MAX, &out->turn);
+	if (quota_is_set(&out->limit))
+		f = home_used(h, s, &out->used, why);
+	out->low = f == FAIL_NONE && quota_is_set(&out->limit) &&
+		   quota_is_used(&out->limit, &out->used, QUOTA_WARN_PERCENT);
+	return f;
+}
+
+enum fail quota_notice_is_due(const struct directory *d, struct view user, struct home *h, struct source *s, bool *out,
+			      struct failure *why)
+{
+	struct notice n;
+	enum fail f = look(d, user, h, s, &n, why);
+
+	*out = f == FAIL_NONE && n.low != (n.turn % 2 == 1);
+	return f;
+}
+
+/* The message. ----------------------------------------------------------------------------------------------------- */
+
+static void put_used(const struct notice *n, struct buf *out)
+{
+	if (n->limit.octets != QUOTA_NONE) {
+		buf_puts(out, "You have ");
+		quota_put_size(out, n->used.octets);
+		buf_puts(out, " of mail, and there is room for ");
+		quota_put_size(out, n->limit.octets);
+		buf_puts(out, ".\r\n");
+	}
+	if (n->limit.messages != QUOTA_NONE)
+		buf_printf(out, "You have %llu messages, and there is room for %llu.\r\n",
+			   (unsigned long long)n->used.messages, (unsigned long long)n->limit.messages);
+}
+
+static void put_text(const struct notice *n, struct view user, const struct guid *id, int64_t now, struct buf *out)
+{
+	struct view domain = view_from(user, view_find(user, 0, '@') + 1);
+	bool full = quota_is_used(&n->limit, &n->used, FULL_PERCENT);
+
+	buf_puts(out, "Return-Path: <>\r\nDate: ");
+	bounce_put_date(out, now);
+	buf_puts(out, " +0000\r\nMessage-ID: <");
+	guid_put(out, id);
+	buf_printf(
+		out,
+		"@%.*s>\r\nFrom: Mail system <postmaster@%.*s>\r\nTo: <%.*s>\r\nSubject: Your mailbox is %s\r\n"
+		"MIME-Version: 1.0\r\nContent-Type: text/plain; charset=utf-8\r\nAuto-Submitted: auto-generated\r\n\r\n",
+		VIEW_FMT(domain), VIEW_FMT(domain), VIEW_FMT(user), full ? "full" : "almost full");
+	put_used(n, out);
+	buf_printf(out,
+		   "\r\n%s, no new mail comes in, and those who write to you get their mail back.\r\n"
+		   "To make room, delete mail that you do not need, and empty Trash.\r\n",
+		   full ? "Until there is room" : "When the mailbox is full");
+}
+
+/* The same on every node that warns in this turn. */
+static struct guid seed_of(struct view user, uint64_t turn)
+{
+	struct guid seed;
+	struct oid sum;
+	struct buf b;
+
+	buf_init(&b, SIZE_MAX);
+	buf_printf(&b, "quota warning\n%.*s\n%llu", VIEW_FMT(user), (unsigned long long)turn);
+	sum = object_id(OBJECT_BLOB, buf_view(&b));
+	memcpy(seed.at, sum.at, GUID_LEN);
+	buf_finish(&b);
+	return seed;
+}
+
+static enum fail warn(struct node *node, const struct notice *n, struct view user, struct failure *why)
+{
+	int64_t now = clock_unix_s(node->clock);
+	struct op *op = op_create(OP_DELIVER);
+	struct buf text;
+	unsigned came;
+	enum fail f;
+
+	op->name = VIEW("INBOX");
+	op->note = VIEW("from postmaster: the mailbox is almost full");
+	op->seed = seed_of(user, n->turn + 1);
+	op->on = true; /* it comes once */
+	buf_init(&text, TEXT_MAX);
+	put_text(n, user, &op->seed, now, &text);
+	op_add_message(op, blob_create(buf_view(&text)), now, 0, NULL, 0);
+	buf_finish(&text);
+	f = node_change_home(node, user, op, &came, why);
+	if (f == FAIL_NONE) {
+		struct log_line l;
+
+		log_begin(&l, LOG_INFO, "quota-warning");
+		log_view(&l, "user", user);
+		log_number(&l, "octets", n->used.octets);
+		log_number(&l, "messages", n->used.messages);
+		log_end(&l);
+	}
+	return f;
+}
+
+static enum fail note_turn(struct node *node, struct view user, uint64_t turn, struct failure *why)
+{
+	struct op *op = op_create(OP_SETTING);
+	struct buf value;
+	unsigned came;
+
+	buf_init(&value, 24);
+	buf_decimal(&value, turn);
+	op->name = VIEW(SETTING);
+	op->value = arena_copy(&op->arena, buf_view(&value));
+	buf_finish(&value);
+	return node_change_home(node, user, op, &came, why);
+}
+
+enum fail quota_notice_tell(struct node *node, const struct directory *d, struct view user, struct home *h,
+			    struct source *s, struct failure *why)
+{
+	struct notice n;
+	enum fail f = look(d, user, h, s, &n, why);
+
+	if (f != FAIL_NONE || n.low == (n.turn % 2 == 1))
+		return f;
+	if (n.low)
+		f = warn(node, &n, user, why);
+	return f == FAIL_NONE ? note_turn(node, user, n.turn + 1, why) : f;
+}

@@ -1,0 +1,145 @@
+#include "node/tokens.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <jansson.h>
+#include <openssl/crypto.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "net/fetch.h"
+
+#include "base/banned.h"
+
+#define ANSWER_MAX 65536u /* octets; ours: some providers list a person's groups */
+#define SECRET_MAX 1024u  /* octets; ours */
+
+/* For a form (and for both halves of the credentials: RFC 6749 2.3.1). */
+static void put_encoded(struct buf *b, struct view text)
+{
+	for (size_t i = 0; i < text.len; i++) {
+		uint8_t c = text.at[i];
+
+		if (ascii_is_digit(c) || (ascii_lower(c) >= 'a' && ascii_lower(c) <= 'z') || (c && strchr("-._~", c)))
+			buf_putc(b, c);
+		else
+			buf_printf(b, "%%%02X", c);
+	}
+}
+
+static void wipe(struct buf *b)
+{
+	if (b->at)
+		OPENSSL_cleanse(b->at, b->room);
+	buf_finish(b);
+}
+
+/* The first line of the file; it may be changed while the node runs. */
+static enum fail read_secret(const char *path, struct buf *out, struct failure *why)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	enum fail f = FAIL_NONE;
+	struct buf text;
+	struct view rest;
+	ssize_t n;
+
+	buf_init(&text, (size_t)3 * SECRET_MAX); /* UTF-16 may become so long */
+	n = fd < 0 ? -1 : read(fd, buf_reserve(&text, SECRET_MAX), SECRET_MAX);
+	if (n < 0)
+		f = fail_errno(why, errno, "cannot read %s", path);
+	text.len = n > 0 ? (size_t)n : 0;
+	if (f == FAIL_NONE && (f = text_decode(&text, why)) != FAIL_NONE)
+		fail_prefix(why, "%s", path);
+	rest = buf_view(&text);
+	if (f == FAIL_NONE)
+		put_encoded(out, view_trim(view_cut(&rest, '\n')));
+	if (fd >= 0)
+		(void)close(fd);
+	wipe(&text);
+	return f == FAIL_NONE ? f : FAIL_LATER;
+}
+
+/* "CLIENT:SECRET" */
+static enum fail put_credentials(const struct conf *conf, struct buf *out, struct failure *why)
+{
+	enum fail f = FAIL_NONE;
+
+	put_encoded(out, view_str(conf->oauth_client));
+	buf_putc(out, ':');
+	if (conf->oauth_secret)
+		f = read_secret(conf->oauth_secret, out, why);
+	buf_putc(out, '\0');
+	return f;
+}
+
+/* A token that somebody gave to another program must not open mail.  RFC 7662 2.2: scopes stand in one text, with
+ * blanks. */
+static bool has_scope(const struct conf *conf, const json_t *answer)
+{
+	const char *text = json_string_value(json_object_get(answer, "scope"));
+	struct view rest = view_str(text ? text : "");
+
+	while (conf->oauth_scope && rest.len > 0)
+		if (view_equal(view_cut(&rest, ' '), view_str(conf->oauth_scope)))
+			return true;
+	return !conf->oauth_scope;
+}
+
+/* {"active": true, "username": "ada@example.org", "scope": "mail calendar", …} */
+static enum fail read_answer(const struct conf *conf, struct view text, struct buf *out, struct failure *why)
+{
+	json_t *answer = json_loadb((const char *)text.at, text.len, 0, NULL);
+	const json_t *active = json_object_get(answer, "active");
+	const char *user = json_string_value(json_object_get(answer, conf->oauth_field));
+	enum fail f = FAIL_NONE;
+
+	if (!json_is_boolean(active))
+		f = fail_with(why, FAIL_LATER, "%s does not answer as RFC 7662 has it", conf->oauth_introspection);
+	else if (!json_is_true(active))
+		f = fail_with(why, FAIL_REFUSED, "the token is not valid");
+	else if (!has_scope(conf, answer))
+		f = fail_with(why, FAIL_REFUSED, "the token is not for mail");
+	else if (!user)
+		f = fail_with(why, FAIL_LATER, "%s does not say whose the token is: there is no field `%s`",
+			      conf->oauth_introspection, conf->oauth_field);
+	else
+		buf_puts(out, user);
+	json_decref(answer);
+	return f;
+}
+
+static bool is_set(void *stop)
+{
+	return atomic_load((atomic_bool *)stop);
+}
+
+enum fail token_user(const struct conf *conf, struct view token, atomic_bool *stop, struct buf *out,
+		     struct failure *why)
+{
+	struct buf form, credentials, answer;
+	struct fetch fetch = { .url = conf->oauth_introspection,
+			       .type = "application/json",
+			       .here = true,
+			       .is_vain = is_set,
+			       .ctx = stop };
+	enum fail f = FAIL_NONE;
+
+	buf_init(&form, SIZE_MAX);
+	buf_init(&credentials, SIZE_MAX);
+	buf_init(&answer, ANSWER_MAX);
+	buf_puts(&form, "token_type_hint=access_token&token=");
+	put_encoded(&form, token);
+	buf_putc(&form, '\0');
+	if (conf->oauth_client)
+		f = put_credentials(conf, &credentials, why);
+	fetch.form = (const char *)form.at;
+	fetch.credentials = (const char *)credentials.at;
+	if (f == FAIL_NONE && fetch_text(&fetch, &answer, why) != FAIL_NONE)
+		f = FAIL_LATER; /* also if it refuses us: the person can do nothing about that */
+	if (f == FAIL_NONE)
+		f = read_answer(conf, buf_view(&answer), out, why);
+	wipe(&form);
+	wipe(&credentials);
+	buf_finish(&answer);
+	return f;
+}

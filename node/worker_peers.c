@@ -1,0 +1,270 @@
+/* node/worker_peers.c - a worker's keepers and the other nodes (worker_peers.h). */
+#include "node/worker_peers.h"
+
+#include <assert.h>
+#include <uthash.h>
+
+#include "cluster/links.h"
+#include "mailbox/cluster_home.h"
+
+#include "base/banned.h"
+
+#define TICK_S  0.05 /* while a keeper has a deadline */
+
+/* What an exchange asks of a worker (exchange.h). -------------------------------------------------------------------- */
+
+static struct worker *worker_of(struct exchange_worker *x)
+{
+	return (struct worker *)((uint8_t *)x - offsetof(struct worker, exchange));
+}
+
+static struct keeper *next(struct exchange_worker *x, struct keeper *k)
+{
+	struct worker *w = worker_of(x);
+	struct worker_user *u = worker_next_user(w, k ? worker_find(w, keeper_user(k)) : NULL);
+
+	return u ? worker_user_keeper(u) : NULL;
+}
+
+static struct keeper *use(struct exchange_worker *x, struct view user)
+{
+	return worker_user_keeper(worker_use(worker_of(x), user));
+}
+
+static void release(struct exchange_worker *x, struct keeper *k)
+{
+	struct worker *w = worker_of(x);
+	struct worker_user *u = worker_find(w, keeper_user(k));
+
+	worker_release(w, &u);
+}
+
+static void grows_up(struct exchange_worker *x)
+{
+	ev_timer_start(worker_of(x)->loop, &worker_of(x)->growing_up);
+}
+
+/* What keepers ask. -------------------------------------------------------------------------------------------------- */
+
+static struct worker *worker_of_env(struct keeper_env *env)
+{
+	return (struct worker *)((uint8_t *)env - offsetof(struct worker, env));
+}
+
+static bool user_record(struct keeper_env *env, struct view name, struct home_beginning *out)
+{
+	struct node *n = worker_of_env(env)->node;
+	struct directory *d = node_directory(n);
+	bool known = directory_holds(d, &n->id, name) && home_beginning_of(d, name, out); /* others' homes begin elsewhere */
+
+	directory_unref(&d);
+	return known;
+}
+
+static void changed(struct keeper_env *env, const struct op *op)
+{
+	struct node *n = worker_of_env(env)->node;
+
+	atomic_fetch_add(&n->changes, 1);
+	atomic_fetch_add(&n->change_octets, op_octets(op));
+}
+
+struct worker_need {
+	struct task task;
+	struct need need;
+	struct worker *worker;
+	struct keeper_need *of;
+};
+
+static void take_need(struct task *t)
+{
+	struct worker_need *n = (struct worker_need *)t;
+	struct keeper_need *of = n->of;
+
+	mem_free(n);
+	of->done(of);
+}
+
+/* On the links' loop. */
+static void need_done(struct need *need)
+{
+	struct worker_need *n = (struct worker_need *)((uint8_t *)need - offsetof(struct worker_need, need));
+
+	n->task.run = take_need;
+	runq_post(&n->worker->q, &n->task);
+}
+
+static void need(struct keeper_env *env, struct keeper_need *of)
+{
+	struct worker_need *n = mem_zalloc(sizeof(*n));
+
+	n->need = (struct need){ .ids = of->ids, .came = of->came, .n = of->n, .done = need_done };
+	n->worker = worker_of_env(env);
+	n->of = of;
+	links_need(n->worker->node->links, &n->need);
+}
+
+/* Deadlines.  A keeper that has one is looked at with all others: few are loaded, and fewer wait. */
+static void on_tick(struct ev_loop *loop, ev_timer *t, int revents)
+{
+	struct worker *w = (struct worker *)((uint8_t *)t - offsetof(struct worker, tick));
+	struct worker_user *u = NULL;
+	bool any = false;
+
+	(void)revents;
+	while ((u = worker_next_user(w, u)))
+		any |= keeper_tick(worker_user_keeper(u));
+	if (!any)
+		ev_timer_stop(loop, t);
+}
+
+struct resting {
+	ev_timer timer;
+	struct task *task;
+};
+
+static void on_rested(struct ev_loop *loop, ev_timer *t, int revents)
+{
+	struct resting *r = (struct resting *)((uint8_t *)t - offsetof(struct resting, timer));
+	struct task *task = r->task;
+
+	(void)loop;
+	(void)revents;
+	mem_free(r);
+	task->run(task);
+}
+
+static void rest(struct keeper_env *env, struct task *t, int64_t ms)
+{
+	struct worker *w = worker_of_env(env);
+	struct resting *r = mem_alloc(sizeof(*r));
+
+	r->task = t;
+	ev_now_update(w->loop); /* it is from before the work */
+	worker_works_long(w);
+	ev_timer_init(&r->timer, on_rested, worker_takes_turn(w, t) ? (double)ms / 1000 : 0, 0);
+	ev_timer_start(w->loop, &r->timer);
+}
+
+static void on_grown_up(struct ev_loop *loop, ev_timer *t, int revents)
+{
+	struct worker *w = (struct worker *)((uint8_t *)t - offsetof(struct worker, growing_up));
+
+	(void)loop;
+	(void)revents;
+	exchange_grown_up(&w->exchange);
+}
+
+static void wants_tick(struct keeper_env *env, struct keeper *k)
+{
+	struct worker *w = worker_of_env(env);
+
+	(void)k;
+	if (!ev_is_active(&w->tick))
+		ev_timer_again(w->loop, &w->tick);
+}
+
+/* Status. ------------------------------------------------------------------------------------------------------------ */
+
+struct question {
+	pthread_mutex_t lock; /* one worker at a time */
+	pthread_cond_t done;
+	unsigned open;
+	void (*ask)(struct worker *w, void *ctx);
+	void *ctx;
+};
+
+struct asking {
+	struct task task;
+	struct worker *worker;
+	struct question *question;
+};
+
+static void answer(struct task *t)
+{
+	struct asking *a = (struct asking *)t;
+	struct question *q = a->question;
+
+	pthread_mutex_lock(&q->lock);
+	q->ask(a->worker, q->ctx);
+	if (--q->open == 0)
+		pthread_cond_signal(&q->done);
+	pthread_mutex_unlock(&q->lock);
+	mem_free(a);
+}
+
+void worker_peers_ask(struct node *n, void (*ask)(struct worker *w, void *ctx), void *ctx)
+{
+	struct question q = { PTHREAD_MUTEX_INITIALIZER, PTHREAD_COND_INITIALIZER, n->n_workers, ask, ctx };
+
+	for (unsigned i = 0; i < n->n_workers; i++) {
+		struct asking *a = mem_alloc(sizeof(*a));
+
+		*a = (struct asking){ { NULL, answer }, &n->workers[i], &q };
+		runq_post(&n->workers[i].q, &a->task);
+	}
+	pthread_mutex_lock(&q.lock);
+	while (q.open)
+		pthread_cond_wait(&q.done, &q.lock);
+	pthread_mutex_unlock(&q.lock);
+}
+
+static void count_behind(struct worker *w, void *ctx)
+{
+	struct behind *behind = ctx;
+	struct worker_user *u = NULL;
+
+	while ((u = worker_next_user(w, u))) {
+		const struct replica *r = keeper_replica(worker_user_keeper(u));
+
+		for (unsigned slot = 0; slot < PEERS_MAX; slot++) {
+			uint64_t changes, octets;
+
+			if (!replica_is_up(r, slot) || !replica_behind(r, slot, &changes, &octets))
+				continue;
+			behind[slot].changes += changes;
+			behind[slot].octets += octets;
+		}
+	}
+}
+
+void worker_peers_behind(struct node *n, struct behind out[PEERS_MAX])
+{
+	memset(out, 0, PEERS_MAX * sizeof(out[0]));
+	worker_peers_ask(n, count_behind, out);
+}
+
+/* Life. -------------------------------------------------------------------------------------------------------------- */
+
+void worker_peers_init(struct worker *w)
+{
+	struct conf *conf = node_conf(w->node);
+	struct directory *d = node_directory(w->node);
+	struct keeper_env *env = &w->env;
+
+	env->user = user_record;
+	env->rest = rest;
+	env->wants_tick = wants_tick;
+	env->changed = changed;
+	env->need = need;
+	env->copies = conf->copies;
+	env->writer_patience_ms = conf->writer_patience_ms;
+	env->keeps_deleted = conf->keep_deleted_s > 0;
+	conf_unref(&conf);
+	ev_timer_init(&w->tick, on_tick, 0, TICK_S);
+	ev_timer_init(&w->growing_up, on_grown_up, YOUNG_MS / 1000.0, 0);
+	w->exchange = (struct exchange_worker){ .exchange = &w->node->exchange,
+						.q = &w->q,
+						.env = env,
+						.next = next,
+						.use = use,
+						.release = release,
+						.grows_up = grows_up };
+	exchange_worker_init(&w->exchange, d);
+	directory_unref(&d);
+}
+
+void worker_peers_finish(struct worker *w)
+{
+	exchange_worker_finish(&w->exchange);
+}

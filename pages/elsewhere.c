@@ -1,0 +1,100 @@
+#include "pages/elsewhere.h"
+
+#include "cluster/host.h"
+#include "pages/api.h"
+#include "pages/setting_up.h"
+
+#include "base/banned.h"
+
+#define ASKED_AGAIN_S "600" /* after that many seconds browsers ask again if a page may; ours */
+
+static bool next_node(struct node *n, const struct directory *dir, size_t *at, struct directory_node *out)
+{
+	while (*at < directory_count(dir, DIRECTORY_NODES))
+		if (directory_node_at(dir, (*at)++, out) && !out->left && out->n_grants == 0 &&
+		    !node_id_equal(&out->id, &n->id))
+			return true;
+	return false;
+}
+
+/* "https://south.example.org:8443" */
+static void put_origin(struct node *n, struct view name, struct buf *out)
+{
+	const uint16_t port = setup_port(n->host->services, n->host->n_services, "https");
+
+	buf_puts(out, "https://");
+	buf_put(out, name);
+	if (port != 0 && port != 443)
+		buf_printf(out, ":%u", port);
+}
+
+json_t *elsewhere_list(struct node *n, const struct directory *dir)
+{
+	json_t *list = json_array();
+	struct directory_node other;
+	struct buf url;
+
+	buf_init(&url, SIZE_MAX);
+	for (size_t at = 0; next_node(n, dir, &at, &other);) {
+		buf_clear(&url);
+		put_origin(n, other.name, &url);
+		buf_putc(&url, '/');
+		(void)json_array_append_new(list, json_stringn((const char *)url.at, url.len));
+	}
+	buf_finish(&url);
+	return list;
+}
+
+bool elsewhere_admit(struct http_exchange *x)
+{
+	const struct view origin = http_field(x, "origin");
+	struct node *n = page_node(x);
+	struct directory_node other;
+	struct directory *dir;
+	bool known = false;
+
+	if (!view_starts(origin, VIEW("https://")))
+		return false;
+	dir = node_directory(n);
+	for (size_t at = 0; !known && next_node(n, dir, &at, &other);)
+		known = view_equal_nocase(api_host_of(origin), other.name);
+	directory_unref(&dir);
+	if (known) {
+		http_set_field(x, "Access-Control-Allow-Origin", origin);
+		http_set_field(x, "Vary", VIEW("Origin"));
+	}
+	return known;
+}
+
+bool elsewhere_answer_browser(struct http_exchange *x)
+{
+	struct buf none;
+
+	if (http_request(x)->method != HTTP_OPTIONS)
+		return false;
+	if (elsewhere_admit(x)) {
+		http_set_field(x, "Access-Control-Allow-Headers", VIEW("Authorization, Content-Type"));
+		http_set_field(x, "Access-Control-Max-Age", VIEW(ASKED_AGAIN_S));
+	}
+	buf_init(&none, 0);
+	http_answer(x, 204, NULL, &none);
+	return true;
+}
+
+void elsewhere_open_page(struct http_exchange *x)
+{
+	struct node *n = page_node(x);
+	struct directory *dir = node_directory(n);
+	struct directory_node other;
+	struct buf text;
+
+	buf_init(&text, SIZE_MAX);
+	buf_puts(&text, HTTP_CONTENT_POLICY "; connect-src 'self'");
+	for (size_t at = 0; next_node(n, dir, &at, &other);) {
+		buf_putc(&text, ' ');
+		put_origin(n, other.name, &text);
+	}
+	http_set_field(x, "Content-Security-Policy", buf_view(&text));
+	buf_finish(&text);
+	directory_unref(&dir);
+}

@@ -1,0 +1,28 @@
+# The pages for browsers (web/) are part of the program.  After a file has come or gone there: meson setup --reconfigure
+built = meson.project_source_root() / 'web' / 'built'
+page_bytes = custom_target('page_bytes.c', output: 'page_bytes.c',
+  input: run_command('sh', '-c', 'ls -d "$1"/*', 'sh', built, check: true).stdout().strip().split('\n'),
+  command: [find_program('../web/embed'), '@OUTPUT@', '@INPUT@'])
+
+pages = static_library('pages',
+  page_bytes,
+  'api.c',
+  'elsewhere.c',
+  'jmap_desk.c',
+  'jmap_events.c',
+  'jmap_letter.c',
+  'page_challenge.c',
+  'page_commands.c',
+  'page_files.c',
+  'page_health.c',
+  'page_jmap.c',
+  'page_login.c',
+  'page_metrics.c',
+  'page_setup.c',
+  'pages.c',
+  'setting_up.c',
+  'setup_words.c',
+  'web_person.c',
+  'xml.c',
+  implicit_include_directories: false, c_args: [shown['pages'], '-DPOSTHORN_VERSION="' + meson.project_version() + '"'],
+  dependencies: [threads, crypto, jansson, ev])

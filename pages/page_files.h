@@ -1,0 +1,16 @@
+/* pages/page_files.h - the files of the pages for browsers, as web/embed puts them into the program. */
+#ifndef PAGES_PAGE_FILES_H
+#define PAGES_PAGE_FILES_H
+
+#include "base/view.h"
+
+struct page_file {
+	const char *name, *type;
+	const char *tag; /* another one for other octets */
+	struct view octets;
+};
+
+extern const struct page_file page_files[];
+extern const unsigned page_n_files;
+
+#endif
