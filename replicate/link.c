@@ -763,6 +763,14 @@ bool link_lacking(const struct link *l, uint64_t *users)
 	return l->lacking_known;
 }
 
+/* The side that dialled pings a busy link too, as clocks are compared then. */
+static bool is_ping_due(const struct link *l, int64_t now)
+{
+	if (l->asked_ms && now - l->heard_ms > PING_SOON_MS)
+		return true;
+	return l->dialled && (l->rtt_us < 0 || now - l->pinged_us / 1000 > PEER_PING_MS);
+}
+
 void link_tick(struct link *l)
 {
 	int64_t now = now_ms(l), silent = now - l->heard_ms;
@@ -774,10 +782,7 @@ void link_tick(struct link *l)
 	else if (silent > PEER_SILENT_MS ||
 		 (l->asked_ms && now - l->asked_ms > PEER_ANSWER_MS && silent > PEER_ANSWER_MS))
 		link_end(l, false, "it has been silent for %d seconds", (int)(silent / 1000));
-	else if (l->slot != SLOT_NONE &&
-		 ((l->dialled && (silent > PEER_PING_MS || now - l->put_ms > PEER_PING_MS || l->rtt_us < 0 ||
-				  now - l->pinged_us / 1000 > PEER_PING_MS)) || /* clocks are compared, too */
-		  (l->asked_ms && silent > PING_SOON_MS))) /* the other side too must hear of us */
+	else if (l->slot != SLOT_NONE && is_ping_due(l, now))
 		link_ping(l);
 	serve_tick(l, now);
 	if (!l->over && l->slot != SLOT_NONE)

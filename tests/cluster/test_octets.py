@@ -22,6 +22,7 @@ CONNECTIONS = 8
 USERS = 1000  # as many as one delivery may name
 IDLE_S = 5
 IDLE_MINUTE = 100
+PING_S = 45  # PEER_PING_MS
 TEXT = "".join(f"Line {i} of a text that says little, and says it at {i * i % 977} places.\r\n" for i in range(128))
 
 
@@ -127,13 +128,18 @@ class Octets(Counting):
         print(f"a message of {len(stored[0])} octets, {deflated} deflated: {octets} octets")
         self.assertLessEqual(octets, deflated + 250)
 
-    def test_an_idle_link(self):
-        self.quiet()
-        before = self.passed()
+    def idle(self):
+        before = self.quiet()
         time.sleep(IDLE_S)
         octets = self.passed() - before
         print(f"an idle link: {octets} octets in {IDLE_S} s")
-        self.assertLessEqual(octets, IDLE_MINUTE * IDLE_S / 60)
+        return octets
+
+    def test_an_idle_link(self):
+        """Nothing passes but a PING and its PONG.  If they come while we look, the next ones are far away."""
+        if octets := self.idle():
+            self.assertLessEqual(octets, IDLE_MINUTE * PING_S / 60)
+            self.assertEqual(self.idle(), 0)
 
 
 class Reconnect(Counting):
