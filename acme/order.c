@@ -60,7 +60,9 @@ static const json_t *challenge_of(const json_t *authorization, const char *type)
 	const json_t *all = json_object_get(authorization, "challenges"), *each;
 	size_t i;
 
-	json_array_foreach(all, i, each) if (strcmp(text_in(each, "type"), type) == 0) return each;
+	json_array_foreach(all, i, each)
+		if (strcmp(text_in(each, "type"), type) == 0)
+			return each;
 	return NULL;
 }
 
@@ -124,8 +126,9 @@ static enum fail prove_all(struct client *c, const json_t *order, struct failure
 	enum fail f = FAIL_NONE;
 	size_t i;
 
-	json_array_foreach(json_object_get(order, "authorizations"), i,
-			   each) if (f == FAIL_NONE && json_is_string(each)) f = prove(c, json_string_value(each), why);
+	json_array_foreach(json_object_get(order, "authorizations"), i, each)
+		if (f == FAIL_NONE && json_is_string(each))
+			f = prove(c, json_string_value(each), why);
 	return f;
 }
 

@@ -91,8 +91,7 @@ void history_finish(struct history *h)
 {
 	struct history_commit *c, *next;
 
-	HASH_ITER(hh, h->reached, c, next)
-	{
+	HASH_ITER(hh, h->reached, c, next) {
 		HASH_DEL(h->reached, c);
 		buf_finish(&c->octets);
 		mem_free(c);

@@ -72,8 +72,7 @@ static void make_room(struct logins *ls)
 
 	if (HASH_COUNT(ls->lines) < LINES_MAX)
 		return;
-	HASH_ITER(hh, ls->lines, line, next)
-	{
+	HASH_ITER(hh, ls->lines, line, next) {
 		if (is_idle(line)) {
 			forget(ls, line);
 			return;

@@ -65,8 +65,7 @@ void story_tell(struct stories *s, struct view id, const char *fmt, ...)
 	(void)vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
 	pthread_mutex_lock(&s->lock);
-	DL_FOREACH(s->open, l)
-	{
+	DL_FOREACH(s->open, l) {
 		if (!view_equal(l->id, id) || l->lines.len + strlen(text) >= STORY_LEN_MAX)
 			continue;
 		buf_puts(&l->lines, text);

@@ -67,8 +67,7 @@ static struct watched *find_due(struct watch *w, int64_t *next_ms)
 	struct watched *u, *next;
 
 	*next_ms = WATCH_NEVER;
-	HASH_ITER(hh, w->users, u, next)
-	{
+	HASH_ITER(hh, w->users, u, next) {
 		if (u->due_ms <= now)
 			return u;
 		if (u->due_ms < *next_ms)
@@ -208,8 +207,7 @@ void watch_all(struct watch *w)
 	struct watched *u, *next;
 
 	pthread_mutex_lock(&w->lock);
-	HASH_ITER(hh, w->users, u, next)
-	{
+	HASH_ITER(hh, w->users, u, next) {
 		u->due_ms = now_ms(w) + w->owner.soon_ms;
 	}
 	pthread_cond_signal(&w->wake);
@@ -241,8 +239,7 @@ void watch_destroy(struct watch **at)
 	struct watched *u, *next;
 
 	*at = NULL;
-	HASH_ITER(hh, w->users, u, next)
-	{
+	HASH_ITER(hh, w->users, u, next) {
 		if (u->own)
 			w->owner.forget(w->owner.ctx, u->own);
 		remove_user(w, u);

@@ -74,8 +74,7 @@ static void remove_fields(const json_t *all, struct filter_answer *a)
 	const char *name;
 	json_t *which;
 
-	json_object_foreach((json_t *)all, name, which)
-	{
+	json_object_foreach((json_t *)all, name, which) {
 		/* The last one first: so the others keep their numbers. */
 		for (size_t i = json_array_size(which); i > 0; i--)
 			edit(a, (struct filter_edit){ .kind = EDIT_SET,
@@ -106,8 +105,7 @@ static void add_fields(const json_t *all, struct filter_answer *a)
 	const char *name;
 	json_t *what;
 
-	json_object_foreach((json_t *)all, name, what)
-	{
+	json_object_foreach((json_t *)all, name, what) {
 		for (size_t i = 0; i < json_array_size(what); i++)
 			add_field(name, json_array_get(what, i), a);
 		if (!json_is_array(what))

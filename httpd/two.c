@@ -210,8 +210,7 @@ static void look_at_all(struct two *t)
 {
 	struct http_exchange *x;
 
-	DL_FOREACH(t->all, x)
-	{
+	DL_FOREACH(t->all, x) {
 		if (x->status != 0 && !x->is_submitted)
 			submit(t, x);
 		if (x->is_starved && (exchange_waiting(x).len > 0 || x->is_ended)) {
@@ -291,7 +290,7 @@ void two_destroy(struct two **at)
 		return;
 	nghttp2_session_del(t->wire);
 	DL_FOREACH_SAFE(t->all, x, next)
-	exchange_leave(&(struct http_exchange *){ x });
+		exchange_leave(&(struct http_exchange *){ x });
 	mem_free(t);
 }
 
@@ -301,8 +300,8 @@ static bool may_end(const struct two *t)
 	const struct http_exchange *x;
 
 	DL_FOREACH(t->all, x)
-	if (!x->route || !x->route->endless)
-		return false;
+		if (!x->route || !x->route->endless)
+			return false;
 	return true;
 }
 
@@ -332,8 +331,8 @@ bool two_owes(const struct two *t)
 	const struct http_exchange *x;
 
 	DL_FOREACH(t->all, x)
-	if (x->is_whole)
-		return true;
+		if (x->is_whole)
+			return true;
 	return false;
 }
 

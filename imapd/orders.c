@@ -74,8 +74,8 @@ static struct order *find(const struct orders *orders, const struct guid *mailbo
 	struct order *o;
 
 	DL_FOREACH(orders->first, o)
-	if (guid_equal(&o->mailbox, mailbox) && view_equal(view_of(o->key, o->key_len), key))
-		return o;
+		if (guid_equal(&o->mailbox, mailbox) && view_equal(view_of(o->key, o->key_len), key))
+			return o;
 	return NULL;
 }
 

@@ -40,8 +40,7 @@ void allowance_destroy(struct allowance **at)
 	struct spender *s, *next;
 
 	*at = NULL;
-	HASH_ITER(hh, a->spenders, s, next)
-	{
+	HASH_ITER(hh, a->spenders, s, next) {
 		HASH_DEL(a->spenders, s);
 		mem_free(s);
 	}

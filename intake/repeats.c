@@ -176,8 +176,7 @@ static bool is_first(struct repeats *all, struct repeat *r)
 {
 	struct repeat *o;
 
-	DL_FOREACH(all->open, o)
-	{
+	DL_FOREACH(all->open, o) {
 		if (!is_same(o, r))
 			continue;
 		r->waiting = o->waiting;

@@ -35,8 +35,7 @@ void scripted_destroy(struct scripted **at)
 	*at = NULL;
 	if (!s)
 		return;
-	HASH_ITER(hh, s->users, u, next)
-	{
+	HASH_ITER(hh, s->users, u, next) {
 		HASH_DEL(s->users, u);
 		mem_free(u);
 	}

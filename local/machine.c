@@ -97,8 +97,7 @@ static bool lists(const struct machine *m, const char *const *words, const char 
 	bool found = false;
 	size_t i;
 
-	json_array_foreach(all, i, each)
-	{
+	json_array_foreach(all, i, each) {
 		const char *value = json_string_value(json_object_get(each, key));
 
 		found = found || (value && strcasecmp(value, text) == 0);
@@ -311,7 +310,8 @@ static void have_admin(struct machine *m)
 	bool there = false;
 	size_t i;
 
-	json_array_foreach(users, i, each) there = there || json_is_true(json_object_get(each, "admin"));
+	json_array_foreach(users, i, each)
+		there = there || json_is_true(json_object_get(each, "admin"));
 	json_decref(users);
 	if (!there)
 		make(m, "the right to look after the cluster by browser",
@@ -338,8 +338,8 @@ static bool join(struct machine *m)
 	bool member = false; /* a node that has left still knows the others */
 	size_t i;
 
-	json_array_foreach(json_object_get(status, "nodes"), i, each) member =
-		member || json_is_true(json_object_get(each, "self"));
+	json_array_foreach(json_object_get(status, "nodes"), i, each)
+		member = member || json_is_true(json_object_get(each, "self"));
 	json_decref(status);
 	if (member)
 		tell(THERE, "this node is in a cluster; to see it: %s cluster status", called());
@@ -373,7 +373,8 @@ static void show_all_records(struct machine *m)
 	const json_t *each;
 	size_t i;
 
-	json_array_foreach(domains, i, each) show_records(m, json_string_value(json_object_get(each, "name")));
+	json_array_foreach(domains, i, each)
+		show_records(m, json_string_value(json_object_get(each, "name")));
 	json_decref(domains);
 }
 

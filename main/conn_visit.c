@@ -325,8 +325,8 @@ static void tell(struct task *t)
 	struct conn *c, *next;
 
 	DL_FOREACH_SAFE(told->worker->conns, c, next)
-	if (shows(c, view_of(told->user, told->len)))
-		conn_news(c);
+		if (shows(c, view_of(told->user, told->len)))
+			conn_news(c);
 	mem_free(told);
 }
 

@@ -56,8 +56,7 @@ static void tell_news(struct worker *w)
 	while ((u = worker_take_news(w))) {
 		struct conn *c, *next;
 
-		DL_FOREACH_SAFE2(*worker_user_watchers(u), c, next, watch_next)
-		{
+		DL_FOREACH_SAFE2(*worker_user_watchers(u), c, next, watch_next) {
 			if (c->login)
 				conn_user_ready(c);
 			else
@@ -103,7 +102,7 @@ static void on_aging(struct ev_loop *loop, ev_timer *t, int revents)
 	(void)loop;
 	(void)revents;
 	DL_FOREACH(w->conns, c)
-	conn_rest(c);
+		conn_rest(c);
 	worker_age(w);
 }
 
@@ -119,7 +118,7 @@ static void on_drain_timer(struct ev_loop *loop, ev_timer *t, int revents)
 		w->cutting = true;
 	if (w->cutting)
 		DL_FOREACH_SAFE(w->conns, c, next)
-	conn_cut(c);
+			conn_cut(c);
 	if (atomic_load(&w->node->is_quiet) && node_connections(w->node) == 0 && atomic_load(&w->node->queue) == 0 &&
 	    atomic_load(&w->node->pages) == 0 && worker_is_idle(w) &&
 	    (w->index != LINKS_WORKER || links_let_end(w->node->links)))
@@ -137,7 +136,7 @@ static void drain(struct task *t)
 		accept_stop(&w->listeners[i].acceptor);
 	jmap_events_drain(w->node->jmap_events, w);
 	DL_FOREACH_SAFE(w->conns, c, next)
-	conn_drain(c);
+		conn_drain(c);
 	page_hurry_logins(w);
 	ev_timer_init(&w->drain_timer, on_drain_timer, 0, 0.01);
 	ev_timer_start(w->loop, &w->drain_timer);
@@ -156,8 +155,7 @@ static void check_users(struct task *t)
 	struct directory *dir = node_directory(w->node);
 	struct conn *conn, *next;
 
-	DL_FOREACH_SAFE(w->conns, conn, next)
-	{
+	DL_FOREACH_SAFE(w->conns, conn, next) {
 		struct directory_user known;
 
 		if ((conn->user && !directory_user(dir, keeper_user(worker_user_keeper(conn->user)), &known)) ||

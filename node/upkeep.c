@@ -389,8 +389,7 @@ void upkeep_destroy(struct upkeep **at)
 	struct soon *s, *next;
 
 	*at = NULL;
-	HASH_ITER(hh, u->soon, s, next)
-	{
+	HASH_ITER(hh, u->soon, s, next) {
 		HASH_DEL(u->soon, s);
 		mem_free(s);
 	}

@@ -346,8 +346,7 @@ static void forget_old(struct jmap_desk *d)
 	const int64_t now = d->node->clock->steady_ms(d->node->clock);
 	struct place *p, *next;
 
-	DL_FOREACH_SAFE(d->places, p, next)
-	{
+	DL_FOREACH_SAFE(d->places, p, next) {
 		if (p->takers > 0 || (d->n <= PEOPLE_MAX && now - p->used_ms < KEPT_MS))
 			continue;
 		DL_DELETE(d->places, p);
@@ -362,8 +361,8 @@ struct jmap_host *jmap_desk_take(struct jmap_desk *d, struct view user)
 
 	pthread_mutex_lock(&d->lock);
 	DL_FOREACH(d->places, p)
-	if (view_equal(p->host.user, user))
-		break;
+		if (view_equal(p->host.user, user))
+			break;
 	if (!p) {
 		p = create_place(d->node, user);
 		DL_APPEND(d->places, p);
@@ -409,7 +408,7 @@ void jmap_desk_destroy(struct jmap_desk **at)
 	if (!d)
 		return;
 	DL_FOREACH_SAFE(d->places, p, next)
-	destroy_place(p);
+		destroy_place(p);
 	pthread_mutex_destroy(&d->lock);
 	mem_free(d);
 }

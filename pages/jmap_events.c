@@ -177,7 +177,7 @@ void jmap_events_note(struct jmap_events *e, struct view user, struct home *h, s
 	if (l) {
 		l->state = now;
 		DL_FOREACH(l->streams, s)
-		wake(s);
+			wake(s);
 	}
 	pthread_mutex_unlock(&e->lock);
 }
@@ -197,15 +197,14 @@ void jmap_events_check(struct jmap_events *e, const struct directory *dir)
 
 	pthread_mutex_lock(&e->lock);
 	HASH_ITER(hh, e->all, l, next)
-	DL_FOREACH(l->streams, s)
-	{
-		const struct oid user = record_of(dir, s->user), person = record_of(dir, s->person);
+		DL_FOREACH(l->streams, s) {
+			const struct oid user = record_of(dir, s->user), person = record_of(dir, s->person);
 
-		if (oid_equal(&user, &s->records[0]) && oid_equal(&person, &s->records[1]))
-			continue;
-		s->must_end = true;
-		wake(s);
-	}
+			if (oid_equal(&user, &s->records[0]) && oid_equal(&person, &s->records[1]))
+				continue;
+			s->must_end = true;
+			wake(s);
+		}
 	pthread_mutex_unlock(&e->lock);
 }
 
@@ -216,9 +215,9 @@ void jmap_events_drain(struct jmap_events *e, const struct worker *w)
 
 	pthread_mutex_lock(&e->lock);
 	HASH_ITER(hh, e->all, l, next)
-	DL_FOREACH(l->streams, s)
-	if (s->worker == w)
-		end(s);
+		DL_FOREACH(l->streams, s)
+			if (s->worker == w)
+				end(s);
 	pthread_mutex_unlock(&e->lock);
 }
 

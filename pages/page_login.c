@@ -228,7 +228,7 @@ void page_hurry_logins(struct worker *worker)
 	struct page_login *l, *next;
 
 	DL_FOREACH_SAFE(worker->page_logins, l, next)
-	login_hurry(l->login);
+		login_hurry(l->login);
 }
 
 static void begin_login(struct http_exchange *x, struct api_call *call)

@@ -144,15 +144,14 @@ size_t facts_list(struct facts *f, enum fact_kind kind, int64_t now_s, struct kn
 	size_t n = 0, at;
 
 	pthread_mutex_lock(&f->lock);
-	DL_FOREACH_SAFE(f->kinds[kind], e, next)
-	{
+	DL_FOREACH_SAFE(f->kinds[kind], e, next) {
 		if (e->until_s <= now_s)
 			forget(f, e);
 	}
 	at = n = f->n[kind];
 	*out = mem_array(n + 1, sizeof(**out));
 	DL_FOREACH(f->kinds[kind], e)
-	copy_out(e, &(*out)[--at]);
+		copy_out(e, &(*out)[--at]);
 	pthread_mutex_unlock(&f->lock);
 	return n;
 }

@@ -112,8 +112,7 @@ static void forget_unseen(struct search_index *ix, struct indexed_user *u)
 	struct indexed_mailbox *m, *next;
 
 	pthread_mutex_lock(&ix->lock);
-	HASH_ITER(hh, u->mailboxes, m, next)
-	{
+	HASH_ITER(hh, u->mailboxes, m, next) {
 		if (!m->seen)
 			search_remove_mailbox(ix, m);
 		else

@@ -76,8 +76,7 @@ static void remove_user(struct search_index *ix, struct indexed_user *u)
 {
 	struct indexed_mailbox *m, *next;
 
-	HASH_ITER(hh, u->mailboxes, m, next)
-	{
+	HASH_ITER(hh, u->mailboxes, m, next) {
 		free_mailbox(m);
 	}
 	HASH_DEL(ix->users, u);
@@ -108,8 +107,7 @@ void search_index_destroy(struct search_index **at)
 	if (!ix)
 		return;
 	jobs_destroy(&ix->slow);
-	HASH_ITER(hh, ix->users, u, next)
-	{
+	HASH_ITER(hh, ix->users, u, next) {
 		remove_user(ix, u);
 	}
 	runq_finish(&ix->done);

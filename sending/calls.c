@@ -97,8 +97,7 @@ static struct line *take_old(struct calls *all, int64_t *next_ms)
 	struct line *l;
 
 	*next_ms = INT64_MAX;
-	DL_FOREACH(all->lines, l)
-	{
+	DL_FOREACH(all->lines, l) {
 		if (l->idle_until_ms == 0)
 			continue;
 		if (all->ending || l->idle_until_ms <= now) {
@@ -174,8 +173,7 @@ static struct line *find_free(const struct calls *all, struct view key, unsigned
 	struct line *l, *found = NULL;
 
 	*n = 0;
-	DL_FOREACH(all->lines, l)
-	{
+	DL_FOREACH(all->lines, l) {
 		if (!view_equal(l->key, key))
 			continue;
 		(*n)++;
@@ -202,8 +200,7 @@ static void wake_waiter(struct calls *all, struct view key)
 {
 	struct waiter *w;
 
-	DL_FOREACH(all->waiting, w)
-	{
+	DL_FOREACH(all->waiting, w) {
 		if (!view_equal(w->key, key))
 			continue;
 		DL_DELETE(all->waiting, w);

@@ -227,8 +227,7 @@ static void forget_waiting(struct lineup *l)
 {
 	struct destination *d, *next;
 
-	HASH_ITER(hh, l->destinations, d, next)
-	{
+	HASH_ITER(hh, l->destinations, d, next) {
 		while (d->first) {
 			struct errand *e = d->first;
 

@@ -49,8 +49,7 @@ void passed_destroy(struct passed **at)
 	struct states *s, *next;
 
 	*at = NULL;
-	HASH_ITER(hh, p->users, s, next)
-	{
+	HASH_ITER(hh, p->users, s, next) {
 		remove_states(p, s);
 	}
 	pthread_mutex_destroy(&p->lock);
@@ -128,8 +127,7 @@ static void forget_gone(struct walk *w)
 {
 	struct gone *g, *next;
 
-	HASH_ITER(hh, w->gone, g, next)
-	{
+	HASH_ITER(hh, w->gone, g, next) {
 		HASH_DEL(w->gone, g);
 		mem_free(g);
 	}
@@ -277,8 +275,7 @@ static enum fail note_late(const struct sender_node *node, struct view user, str
 {
 	struct taken *t, *next;
 
-	LL_FOREACH_SAFE(seen->taken, t, next)
-	{
+	LL_FOREACH_SAFE(seen->taken, t, next) {
 		bool decided = true;
 		enum fail f = note_if_late(node, user, t, &decided, why);
 
@@ -312,8 +309,7 @@ void passed_seen_finish(struct passed_seen *seen)
 {
 	struct taken *t, *next;
 
-	LL_FOREACH_SAFE(seen->taken, t, next)
-	{
+	LL_FOREACH_SAFE(seen->taken, t, next) {
 		mem_free(t);
 	}
 	seen->taken = NULL;

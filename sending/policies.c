@@ -57,8 +57,7 @@ void policies_destroy(struct policies **at)
 	struct asked *a, *next;
 
 	*at = NULL;
-	DL_FOREACH_SAFE(p->domains, a, next)
-	{
+	DL_FOREACH_SAFE(p->domains, a, next) {
 		DL_DELETE(p->domains, a);
 		mem_free(a);
 	}
@@ -74,8 +73,7 @@ static struct asked *find(struct policies *p, struct view domain, int64_t now_s)
 {
 	struct asked *a, *next, *found = NULL;
 
-	DL_FOREACH_SAFE(p->domains, a, next)
-	{
+	DL_FOREACH_SAFE(p->domains, a, next) {
 		if (view_equal(view_of(a->domain, a->len), domain)) {
 			found = a;
 		} else if (!a->busy && a->silent_until_s <= now_s) {
