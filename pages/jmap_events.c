@@ -46,7 +46,7 @@ struct jmap_stream {
 	unsigned types, ping_s; /* 0: it wants none */
 	bool once;              /* it ends after the first news */
 	bool has_begun;
-	int64_t until_s; /* unix: when the login by browser ends; 0: it does not */
+	struct web_session login; /* by browser; without an id: the client gave a password */
 	struct jmap_state told;
 	ev_timer quiet;
 
@@ -69,10 +69,12 @@ static void end(struct jmap_stream *s)
 	s->has_begun = false;
 }
 
-/* A client that reads nothing comes again. */
+/* A client that reads nothing comes again.  One whose login has ended hears nothing more. */
 static void say(struct jmap_stream *s, const struct buf *event)
 {
-	if (http_send(s->x, buf_view(event)))
+	const bool is_out = s->login.id.len > 0 && web_person_is_gone(s->node, &s->login);
+
+	if (!is_out && http_send(s->x, buf_view(event)))
 		ev_timer_again(s->worker->loop, &s->quiet);
 	else
 		end(s);
@@ -85,10 +87,6 @@ static void on_quiet(struct ev_loop *loop, ev_timer *t, int revents)
 
 	(void)loop;
 	(void)revents;
-	if (s->until_s > 0 && clock_unix_s(s->node->clock) >= s->until_s) {
-		end(s);
-		return;
-	}
 	buf_init(&event, SIZE_MAX);
 	if (s->ping_s > 0)
 		buf_printf(&event, "event: ping\ndata: {\"interval\":%u}\n\n", s->ping_s);
@@ -232,7 +230,8 @@ static bool find_person(struct jmap_stream *s)
 	if (!web_person_find_by_token(s->node, s->token, s->cookie, &person))
 		return false;
 	s->user = s->person = arena_copy(&s->arena, person.session.user);
-	s->until_s = person.session.until_s;
+	s->login.id = arena_copy(&s->arena, person.session.id);
+	s->login.until_s = person.session.until_s;
 	web_person_finish(&person);
 	return true;
 }

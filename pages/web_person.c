@@ -29,7 +29,7 @@ static bool is_signed(struct node *n, struct view cookie, struct view credential
 	return good;
 }
 
-static bool is_over(struct node *n, const struct web_session *s)
+bool web_person_is_gone(struct node *n, const struct web_session *s)
 {
 	const int64_t now = clock_unix_s(n->clock);
 
@@ -47,7 +47,7 @@ static bool find(struct node *n, struct view value, bool is_token, struct web_pe
 	arena_init(&out->arena);
 	buf_init(&credentials, SIZE_MAX);
 	good = web_session_read(value, &out->arena, &out->session) && out->session.is_token == is_token &&
-	       !is_over(n, &out->session) && directory_user(dir, out->session.user, &user);
+	       !web_person_is_gone(n, &out->session) && directory_user(dir, out->session.user, &user);
 	if (good) {
 		browser_put_credentials(user.record, &credentials);
 		out->is_admin = browser_is_admin(user.record);

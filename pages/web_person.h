@@ -1,6 +1,6 @@
 /* pages/web_person.h - who has logged in by browser, and how they stay logged in (auth/web_session.h).
  *
- * All of it blocks: the secrets are in the cluster's home. */
+ * Calls block, unless they say otherwise: the secrets are in the cluster's home. */
 #ifndef PAGES_WEB_PERSON_H
 #define PAGES_WEB_PERSON_H
 
@@ -19,6 +19,8 @@ bool web_person_find(struct node *n, struct view cookie, struct web_person *out)
 /* The same by a token that web_person_put_token has made; without one, by the cookie. */
 bool web_person_find_by_token(struct node *n, struct view token, struct view cookie, struct web_person *out);
 void web_person_finish(struct web_person *p);
+/* True: the time of the session is over, or the person has logged out of it.  Does not block. */
+bool web_person_is_gone(struct node *n, const struct web_session *s);
 
 /* Appends a token of the session: a page shows it to other nodes, where it opens mail, and nothing else.  It ends with
  * the session. */

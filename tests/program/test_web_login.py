@@ -4,9 +4,9 @@ import imaplib
 import json
 import smtplib
 
-from case import ADA, BOB, CLIENT_S, PASSWORDS, NodeCase
+from case import ADA, BOB, CLIENT_S, PASSWORDS, NodeCase, message
 from nodes import until
-from pages import Browser, code_of
+from pages import COOKIE, Browser, code_of
 
 EVE = "eve@example.org"
 
@@ -52,6 +52,18 @@ class WebLogin(NodeCase):
         self.assertEqual(other.post("/api/me", {})[0], 200)
         self.node.cli("logout", ADA)
         self.assertEqual(other.post("/api/me", {})[0], 401)
+
+    def test_who_has_logged_out_hears_no_more_news(self):
+        self.deliver(message("before"))
+        browser = self.by_link()
+        client = browser.connect()
+        self.addCleanup(client.close)
+        client.request("GET", "/jmap/events?types=Email", headers={"Cookie": f"{COOKIE}={browser.cookie}"})
+        news = client.getresponse()
+        self.assertEqual(news.readline(), b"event: state\n")
+        browser.post("/api/logout", {})
+        self.deliver(message("after"))
+        self.assertNotIn(b"event: state", news.read())
 
     def test_a_page_speaks_jmap_with_its_cookie(self):
         call = {"using": ["urn:ietf:params:jmap:core"], "methodCalls": [["Core/echo", {"hello": True}, "0"]]}
