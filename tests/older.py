@@ -16,6 +16,7 @@ from node import program
 SOURCE = pathlib.Path(__file__).resolve().parent.parent
 FIRST_RELEASE = "e6ea67489ec9da75a5b73a555bff9f63b4938943"
 FORMAT_2 = "b9c8d717dc21382b953658d5c28225601def195e"  # the last that cannot do format 3
+QUICKLY = ("--buildtype=plain", "-Dc_args=-w")  # to optimize takes longer than tests then save; without that, glibc warns
 
 
 def cache():
@@ -29,8 +30,8 @@ def build_commit(commit, folder):
     source = subprocess.run(["git", "-C", SOURCE, "archive", commit], check=True, stdout=subprocess.PIPE)
     subprocess.run(["tar", "-x", "-C", folder], input=source.stdout, check=True)
     compiler = {"CC": "ccache gcc"} if shutil.which("ccache") else {}
-    done = subprocess.run(["meson", "setup", "build"], cwd=folder, env={**os.environ, **compiler}, capture_output=True,
-                          text=True, check=False)
+    done = subprocess.run(["meson", "setup", *QUICKLY, "build"], cwd=folder, env={**os.environ, **compiler},
+                          capture_output=True, text=True, check=False)
     if done.returncode != 0:
         raise RuntimeError(f"meson setup: exit {done.returncode}\n{done.stdout}{done.stderr}")
     subprocess.run(["ninja", "-C", "build", "--quiet", "main/posthorn"], cwd=folder, check=True)
