@@ -14,6 +14,7 @@
 #define HISTORY_MAX   32768u
 #define AT_A_BOUNDARY 128 /* zlib's data_type: before a block, no bit of which has come */
 #define PIECE         16384u
+#define SHOWN_MIN     64u /* octets: see pad */
 
 struct deflated_state {
 	z_stream inflater, deflater;
@@ -126,9 +127,22 @@ static void begin_deflater(struct deflated_state *s)
 	s->deflates = true;
 }
 
+/* Thunderbird first reads only as many inflated octets as came deflated.  If these are "+ idling" and half a line, it
+ * leaves the rest unread, and shows no new mail.  So empty blocks (RFC 1951 3.2.4) make an answer as long as its first
+ * lines are in the clear. */
+static void pad(struct deflated *d, size_t began, size_t clear_len)
+{
+	static const uint8_t empty[] = { 0, 0, 0, 0xff, 0xff };
+	const size_t least = clear_len < SHOWN_MIN ? clear_len : SHOWN_MIN;
+
+	while (d->going.len - began < least)
+		buf_put(&d->going, view_of(empty, sizeof(empty)));
+}
+
 void deflated_add(struct deflated *d, struct view octets, bool flush)
 {
 	struct deflated_state *s = d->state;
+	const size_t began = d->going.len;
 
 	assert(octets.len > 0 && octets.len <= UINT32_MAX);
 	begin_deflater(s);
@@ -142,6 +156,8 @@ void deflated_add(struct deflated *d, struct view octets, bool flush)
 		(void)deflate(&s->deflater, flush ? Z_SYNC_FLUSH : Z_NO_FLUSH);
 		d->going.len += PIECE - s->deflater.avail_out;
 	} while (s->deflater.avail_out == 0);
+	if (flush)
+		pad(d, began, octets.len);
 }
 
 /* Rest. ------------------------------------------------------------------------------------------------------------ */

@@ -156,6 +156,22 @@ static void a_rest_changes_nothing_but_memory(void **state)
 	assert_int_equal(p->b.deflated->going.room, 0);
 }
 
+/* Thunderbird takes the one length for the other. */
+static void a_short_answer_does_not_get_shorter(void **state)
+{
+	const struct view news = VIEW("+ idling\r\n* 2 EXISTS\r\n* 2 RECENT\r\n");
+	struct pair *p = *state;
+	struct deflated *d = deflated_create();
+
+	for (unsigned i = 0; i < 3; i++) {
+		buf_clear(&d->going);
+		deflated_add(d, news, true);
+		assert_in_range(d->going.len, news.len, 2 * news.len);
+		move(&p->a, &p->b, news, 1000);
+	}
+	deflated_destroy(&d);
+}
+
 static void a_few_octets_that_stand_for_many_come_bit_by_bit(void **state)
 {
 	struct pair *p = *state;
@@ -200,6 +216,7 @@ int main(void)
 		cmocka_unit_test(one_that_comes_from_another_loop_is_heard),
 		PAIR(whatever_is_written_can_be_read_at_once),
 		PAIR(a_rest_changes_nothing_but_memory),
+		PAIR(a_short_answer_does_not_get_shorter),
 		PAIR(a_few_octets_that_stand_for_many_come_bit_by_bit),
 		PAIR(what_is_not_compressed_breaks_the_stream),
 	};
