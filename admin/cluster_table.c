@@ -76,7 +76,7 @@ static bool has_others(const struct directory *d, const struct node_id *me)
 	return false;
 }
 
-/* Has one of them told all that it has? */
+/* Has one of them told all that it has, and is the cluster's home here? */
 static bool has_heard(struct node_host *h)
 {
 	struct peer_status *peers = mem_array(NODES_MAX, sizeof(peers[0]));
@@ -84,7 +84,7 @@ static bool has_heard(struct node_host *h)
 	bool heard = false;
 
 	for (unsigned i = 0; i < n; i++)
-		heard = heard || (peers[i].connected && peers[i].compared && peers[i].incoming_users == 0);
+		heard = heard || (peers[i].connected && peers[i].compared && !peers[i].cluster_home_comes);
 	mem_free(peers);
 	return heard;
 }

@@ -278,6 +278,7 @@ static void describe_link(struct links *ls, struct link *l, struct peer_status *
 	s->rtt_us = stats.rtt_us;
 	s->clock_ahead_s = stats.clock_ahead_s;
 	s->compared = stats.compared;
+	s->cluster_home_comes = stats.cluster_home_comes;
 	s->incoming_users = stats.fetches + stats.fills;
 	s->incoming_messages = stats.fill_messages;
 	s->incoming_octets = stats.fill_octets;

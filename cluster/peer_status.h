@@ -24,6 +24,7 @@ struct peer_status {
 	bool compared;           /* it holds all users, and has told which of them differ here */
 	uint64_t incoming_users; /* … and what we still fetch from it */
 	uint64_t incoming_messages, incoming_octets;
+	bool cluster_home_comes; /* it has told of keys and routes that are not durable here yet */
 	int64_t rtt_us;                        /* -1: not measured */
 	int64_t clock_ahead_s;                 /* its clock, before ours; 0 also if it does not tell */
 	uint64_t sent_octets, received_octets; /* of this connection, as on the wire */

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
+#include "mailbox/cluster_home.h"
 #include "replicate/peers_state.h"
 
 #include "base/banned.h"
@@ -487,6 +488,8 @@ static void take_user(struct link *l, struct wire_message *m)
 		l->overstepped = true;
 		return;
 	}
+	if ((m->type == WIRE_HEAD || m->type == WIRE_STEPS) && view_equal(m->ref, CLUSTER_HOME))
+		l->cluster_home_comes = true;
 	r = replica_message_create(m->type, m->type == WIRE_STEPS ? &m->steps.result : &m->commit);
 	r->want = m->want;
 	if (m->type == WIRE_OTHERS)
@@ -704,6 +707,8 @@ void peers_send(struct peers *p, unsigned slot, struct view user, struct replica
 			p->o.host->stirred(p->o.host, l);
 		if (m->type != WIRE_ACK)
 			link_owed(l);
+		else if (view_equal(user, CLUSTER_HOME))
+			l->cluster_home_comes = false;
 	}
 	replica_message_destroy(&m);
 }

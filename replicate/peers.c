@@ -43,7 +43,8 @@ void link_stats(const struct link *l, struct link_stats *out)
 				    .rtt_us = l->rtt_us,
 				    .clock_ahead_s = l->clock_ahead_s,
 				    .dialled = l->dialled,
-				    .compared = l->compared };
+				    .compared = l->compared,
+				    .cluster_home_comes = l->cluster_home_comes };
 	for (const struct fetch *f = l->fetches; f; f = f->next)
 		out->fetches++;
 	for (const struct fetch *f = l->fills; f; f = f->next) {

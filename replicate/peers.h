@@ -123,6 +123,7 @@ struct link_stats {
 	uint64_t fill_messages, fill_octets;
 	bool dialled;
 	bool compared; /* the peer holds all users, and has told of all heads that differ */
+	bool cluster_home_comes; /* it has told a state of it that is not durable here yet, fetched or not */
 };
 void link_stats(const struct link *l, struct link_stats *out);
 

@@ -161,6 +161,7 @@ struct link {
 	uint8_t digests_taken;    /* bit: level */
 	bool comparing;           /* a PING is out behind our buckets: the peer's heads come before its PONG */
 	bool compared;
+	bool cluster_home_comes;  /* the peer has told a state of it, which we have not acknowledged yet */
 	struct fetch *fetches;    /* oldest first; the first one is at work */
 	struct fetch *fills;
 	struct need_list need_asked, need_waiting;
