@@ -31,6 +31,8 @@ struct acme_order {
 	unsigned n_names;
 	bool http, tls;      /* the ways in which proofs can be shown; http is taken if both can */
 	struct view account; /* the account's key, of acme_make_key */
+	struct view
+		before; /* what the last order gave: its key stays, as the DNS may name it (DANE); empty: a new one */
 	void *ctx;
 	/* From now on that proof has to be there. */
 	void (*show)(void *ctx, const struct acme_proof *proof);
@@ -41,7 +43,7 @@ struct acme_order {
 /* Appends a new key. */
 void acme_make_key(struct buf *out);
 
-/* Appends a new key and the certificate for it, followed by its chain. An account is made if the server knows none for
+/* Appends a key and the certificate for it, followed by its chain. An account is made if the server knows none for
  * that key, and its terms are agreed to. Blocks for minutes, if the server takes so long. SIGPIPE must be ignored.
  * FAIL_LATER: the server cannot be reached, or has a fault. FAIL_REFUSED: it gives no certificate; `why` has its own
  * words, and what to do. */

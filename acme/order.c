@@ -215,9 +215,11 @@ enum fail acme_get_certificate(const struct acme_order *o, struct buf *out, stru
 {
 	struct client c;
 	struct reply order = { 0 };
-	EVP_PKEY *key = key_make();
+	EVP_PKEY *key = o->before.len > 0 ? key_read(o->before) : NULL;
 	enum fail f = client_open(&c, o, why);
 
+	if (!key)
+		key = key_make();
 	if (f == FAIL_NONE)
 		f = open_account(&c, why);
 	if (f == FAIL_NONE)

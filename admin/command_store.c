@@ -136,6 +136,7 @@ static void text_certificate(struct command_ctx *ctx, const struct node_certific
 			command_put_plain(&line, view_str(c->why));
 		else
 			buf_printf(&line, "%scertificate-failed", called_log());
+		buf_puts(&line, "\n  once that is mended, to try sooner: systemctl reload posthorn");
 	}
 	buf_putc(&line, '\n');
 	ctx->out(ctx, buf_view(&line));

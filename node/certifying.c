@@ -80,24 +80,26 @@ static enum fail note_tries(struct certifying *c, const struct conf *conf, struc
 
 	c->tries = tries;
 	buf_init(&text, SIZE_MAX);
-	buf_printf(&text, "%u %lld\n", tries.failed, (long long)tries.last_s);
+	buf_printf(&text, "%u %lld %s\n", tries.failed, (long long)tries.last_s, c->node->name);
 	f = replace(conf->data, TRIES_FILE, buf_view(&text), why);
 	buf_finish(&text);
 	return f;
 }
 
-static struct tries read_tries(const char *data)
+/* What failed under another name holds up nothing. */
+static struct tries read_tries(const char *data, const char *name)
 {
 	struct tries tries = { 0 };
 	uint64_t failed, last;
 	struct buf text;
 	struct view rest;
 
-	buf_init(&text, 64);
+	buf_init(&text, FILE_MAX);
 	if (datafile_read(data, TRIES_FILE, &text, NULL) == FAIL_NONE) {
 		rest = buf_view(&text);
 		if (view_decimal(view_cut(&rest, ' '), UINT32_MAX, &failed) &&
-		    view_decimal(view_cut(&rest, '\n'), INT64_MAX, &last))
+		    view_decimal(view_cut(&rest, ' '), INT64_MAX, &last) &&
+		    view_equal(view_cut(&rest, '\n'), view_str(name)))
 			tries = (struct tries){ (unsigned)failed, (int64_t)last };
 	}
 	buf_finish(&text);
@@ -198,7 +200,7 @@ static struct acme_order describe_order(struct certifying *c, const struct conf 
 }
 
 static enum fail order(struct certifying *c, const struct conf *conf, const struct certificate_names *names,
-		       struct failure *why)
+		       struct view before, struct failure *why)
 {
 	struct acme_order o;
 	struct buf account, pem;
@@ -212,6 +214,7 @@ static enum fail order(struct certifying *c, const struct conf *conf, const stru
 		o = describe_order(c, conf, buf_view(&account));
 		o.names = names->at;
 		o.n_names = names->n;
+		o.before = before;
 		f = acme_get_certificate(&o, &pem, why);
 	}
 	if (f == FAIL_NONE)
@@ -249,14 +252,15 @@ static void note_failure(struct certifying *c, const char *text)
 	pthread_mutex_unlock(&c->lock);
 }
 
-static void try_order(struct certifying *c, const struct conf *conf, const struct certificate_names *names)
+static void try_order(struct certifying *c, const struct conf *conf, const struct certificate_names *names,
+		      struct view pem)
 {
 	const struct tries before = c->tries, now = { before.failed + 1, now_s(c) };
 	struct failure why;
 	enum fail f = note_tries(c, conf, now, &why);
 
 	if (f == FAIL_NONE)
-		f = order(c, conf, names, &why);
+		f = order(c, conf, names, pem, &why);
 	if (f == FAIL_NONE) {
 		c->ask_s = c->chosen_s = 0;
 		f = note_tries(c, conf, (struct tries){ 0, now.last_s }, &why);
@@ -351,7 +355,7 @@ static void look_and_order(struct certifying *c, const struct conf *conf, struct
 	else if (renewal > now_s(c) && !would_gain(&names, pem))
 		c->look_s = now_s(c) + LACKING_S;
 	else
-		try_order(c, conf, &names);
+		try_order(c, conf, &names, pem);
 	certificate_names_finish(&names);
 }
 
@@ -422,7 +426,7 @@ struct certifying *certifying_create(struct node *n)
 	struct conf *conf = node_conf(n);
 
 	c->node = n;
-	c->tries = read_tries(conf->data);
+	c->tries = read_tries(conf->data, n->name);
 	c->told.state = conf->acme_contact ? CERTIFICATE_COMING : CERTIFICATE_BY_HAND;
 	conf_unref(&conf);
 	pthread_mutex_init(&c->lock, NULL);

@@ -126,8 +126,8 @@ void check_certificate(struct check *c)
 	e->is_idle = !is_signed;
 	e->note =
 		is_signed
-			? VIEW("you can leave it out. A renewed certificate has a new key: if you have the record, replace "
-			       "it then, or others refuse to send mail to this node")
+			? VIEW("you can leave it out. Publish it only once this node has the certificate that it will keep: "
+			       "if the key changes, others refuse to send mail to this node")
 		: known ? VIEW("leave it out unless your domain has DNSSEC, which it does not seem to have")
 			: VIEW("leave it out unless your domain has DNSSEC");
 	for (size_t i = 0; i < answer.n; i++) {
@@ -138,8 +138,10 @@ void check_certificate(struct check *c)
 		e->found = tlsa_text(c, answer.at[i].data);
 	}
 	e->state = !known ? ZONE_UNKNOWN : answer.n > 0 ? ZONE_DIFFERS : ZONE_MISSING;
+	e->only_advice = answer.n == 0; /* whoever pastes all lines must not get it unawares */
 	if (answer.n > 0 && answer.secure) {
 		e->group = ZONE_NEEDED;
-		e->note = VIEW("others refuse to send mail to this node, because its certificate does not fit");
+		e->note = VIEW(
+			"others refuse to send mail to this node, because its certificate does not fit; replace the record, or remove it");
 	}
 }

@@ -29,6 +29,11 @@ def shown(node):
     return ssl.get_server_certificate(("127.0.0.1", node.port["imaps"]))
 
 
+def key_of(certificate):
+    return subprocess.run(["openssl", "x509", "-noout", "-pubkey"], input=certificate, text=True, capture_output=True,
+                          check=True).stdout
+
+
 def names(node):
     """Those that the certificate is for."""
     text = subprocess.run(["openssl", "x509", "-noout", "-ext", "subjectAltName"], input=shown(node), text=True,
@@ -73,6 +78,18 @@ class Acme(unittest.TestCase):
         self.later.go_on(2 * DAY_S)
         until("it is renewed", lambda: self.node.log().count("info certificate-new") == 2)
         self.assertNotEqual(shown(self.node), first)
+        self.assertEqual(key_of(shown(self.node)), key_of(first))  # a TLSA record may name it
+
+    def test_what_failed_under_another_name_holds_up_nothing(self):
+        self.node.start()
+        until("it has failed", lambda: "warn certificate-failed" in self.node.log())
+        until("it says what to do", lambda: "to try sooner: systemctl reload" in self.node.cli("status").stdout)
+        self.node.stop()
+        self.enterContext(self.acme)
+        self.node.conf.write_text(self.node.conf.read_text().replace("node.example.org", "other.example.org"))
+        self.node.start()
+        until("it has a certificate", lambda: "info certificate-new" in self.node.log())
+        self.assertEqual(names(self.node), {"other.example.org"})
 
     def test_after_a_failure_it_waits(self):
         self.node.start()

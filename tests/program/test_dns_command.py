@@ -46,6 +46,8 @@ class Dns(NodeCase):
 
     def test_the_zone_that_it_prints_makes_all_right(self):
         zone = self.dns_says("--zone", "example.org", code=1)
+        self.assertIn("\n; _25._tcp.", zone)  # only for those who want it
+        zone = zone.replace("\n; _25._tcp.", "\n_25._tcp.")
         self.dns.start({"example.org": zone})
         states = {entry["type"] + " " + entry["name"]: entry["state"]
                   for entry in json.loads(self.dns_says("--json", "example.org"))}

@@ -549,6 +549,19 @@ static void a_wrong_certificate_record_stops_mail_only_if_it_is_signed(void **st
 	check(entry(t, "_25._tcp.mail.safe.example", "TLSA", 0), ZONE_LATER, ZONE_RIGHT, "3 0 1 " SUM);
 }
 
+/* The key that it names may be gone within minutes, when the first trusted certificate comes. */
+static void a_certificate_record_is_not_published_unawares(void **state)
+{
+	static const struct dns_fact safe[] = { { "mail.safe.example", DNS_A, "192.0.2.7" }, { NULL } };
+	struct zone_test *t = *state;
+
+	t->facts.tlsa = VIEW("\3\1\1abc");
+	t->hosts[0].name = t->facts.self = VIEW("mail.safe.example");
+	look(t, safe);
+	check(entry(t, "_25._tcp.mail.safe.example", "TLSA", 0), ZONE_LATER, ZONE_MISSING, "3 1 1 616263");
+	assert_true(entry(t, "_25._tcp.mail.safe.example", "TLSA", 0)->only_advice);
+}
+
 /* The file. -------------------------------------------------------------------------------------------------------- */
 
 static void records_are_written_as_zone_files_have_them(void **state)
@@ -693,6 +706,7 @@ int main(void)
 		TEST(imap_goes_before_pop3),
 		TEST(names_for_settings_lead_to_any_node),
 		TEST(a_wrong_certificate_record_stops_mail_only_if_it_is_signed),
+		TEST(a_certificate_record_is_not_published_unawares),
 		TEST(records_are_written_as_zone_files_have_them),
 		TEST(what_belongs_elsewhere_is_a_comment),
 		TEST(what_is_missing_can_be_pasted),
