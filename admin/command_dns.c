@@ -86,9 +86,9 @@ static enum fail find_hosts(struct looking *l, struct failure *why)
 	return n > 0 ? FAIL_NONE
 		     : fail_with(
 			       why, FAIL_REFUSED,
-			       "other servers cannot find a host that is called %s; in %s, write its full name, and restart "
-			       "the node: name = mail.example.org",
-			       l->ctx->host->name, l->ctx->host->conf_path);
+			       "other servers cannot find a host that is called %s; in %s, write its full name: name = "
+			       "mail.example.org; then: %s",
+			       l->ctx->host->name, l->ctx->host->conf_path, called_restart());
 }
 
 static void find_services(struct looking *l)

@@ -457,7 +457,8 @@ static enum fail take_frame(int fd, struct buf *said, struct piece **unread, int
 	if (len > CONTROL_FRAME_MAX || !take_content(fd, head[0], len, said, unread, exit_code))
 		return fail_with(why, FAIL_LATER,
 				 "the node gives an answer that this program does not know.  It may be "
-				 "another version: restart the node");
+				 "another version; restart the node: %s",
+				 called_restart());
 	return FAIL_NONE;
 }
 

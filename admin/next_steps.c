@@ -41,33 +41,45 @@ static void put_sending(const struct node_host *h, struct buf *out)
 		buf_printf(
 			out,
 			"a port at which mail programs can send: put listen { submissions = {\"[::]:465\"} } into %s, "
-			"and restart the node\n",
-			h->conf_path);
+			"and restart the node: %s\n",
+			h->conf_path, called_restart());
+}
+
+/* Of two machines with one name, the newer one gives way. */
+static void put_namesake(const struct node_host *h, const struct directory_node *self,
+			 const struct directory_node *other, struct buf *out)
+{
+	if (other->created > self->created)
+		buf_printf(
+			out,
+			"that a newer machine, also called %s, gets a name of its own: `posthorn status` there says how\n",
+			h->name);
+	else
+		buf_printf(out,
+			   "a name of its own, as %s is another machine: set `name` in %s, and restart the node: %s; "
+			   "if that machine is gone for ever: %s cluster remove %s\n",
+			   h->name, h->conf_path, called_restart(), called(), node_hex(&other->id).s);
 }
 
 /* Other servers, and mail programs, find a machine by its full name. */
 static void put_name(const struct node_host *h, const struct directory *d, struct buf *out)
 {
-	struct directory_node n;
+	struct directory_node self, n;
 
 	if (!strchr(h->name, '.')) {
-		buf_printf(out, "a full name, such as mail.example.org: set `name` in %s, and restart the node\n",
-			   h->conf_path);
+		buf_printf(out, "a full name, such as mail.example.org: set `name` in %s, and restart the node: %s\n",
+			   h->conf_path, called_restart());
 		return;
 	}
-	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++) {
-		if (!directory_node_at(d, i, &n) || n.left)
-			continue;
-		if (!node_id_equal(&n.id, identity_id(h->identity)) && view_equal_nocase(n.name, view_str(h->name)))
-			buf_printf(
-				out,
-				"a name of its own, as %s is another machine: set `name` in %s, and restart the node\n",
-				h->name, h->conf_path);
-		else if (node_id_equal(&n.id, identity_id(h->identity)) && n.n_grants == 0 &&
-			 !view_equal_nocase(n.name, view_str(h->name)))
-			buf_printf(out, "that the other nodes know its new name: %s cluster address %s -\n", called(),
-				   node_hex(&n.id).s);
-	}
+	if (!directory_node(d, identity_id(h->identity), &self) || self.left)
+		return;
+	if (self.n_grants == 0 && !view_equal_nocase(self.name, view_str(h->name)))
+		buf_printf(out, "that the other nodes know its new name: %s cluster address %s -\n", called(),
+			   node_hex(&self.id).s);
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++)
+		if (directory_node_at(d, i, &n) && !n.left && !node_id_equal(&n.id, &self.id) &&
+		    view_equal_nocase(n.name, view_str(h->name)))
+			put_namesake(h, &self, &n, out);
 }
 
 void next_steps_put(const struct node_host *h, const struct directory *d, struct buf *out)

@@ -10,8 +10,8 @@
 #define NAME    "posthorn"
 #define SPECIAL " \t\n\"'\\$`;&|<>()*?[]{}!~#" /* to a shell */
 
-static char *text;  /* NULL: just NAME */
-static char *serve; /* `text`, and the command */
+static char *text;            /* NULL: just NAME */
+static char *serve, *restart; /* `text`, and the commands */
 
 /* In '…', with each ' as '\'' (POSIX shell). */
 void called_put_quoted(struct buf *b, struct view word)
@@ -55,6 +55,13 @@ const char *called_start(void)
 	return serve ? serve : NAME " serve";
 }
 
+const char *called_restart(void)
+{
+	if (called_has_unit())
+		return "systemctl restart " NAME;
+	return restart ? restart : NAME " stop, then " NAME " serve";
+}
+
 const char *called_log(void)
 {
 	return called_has_unit() ? "this says why: journalctl -u " NAME " | grep " : "the node's log says why: ";
@@ -66,7 +73,8 @@ void called_with(const char *conf_path)
 
 	mem_free(text);
 	mem_free(serve);
-	text = serve = NULL;
+	mem_free(restart);
+	text = serve = restart = NULL;
 	if (!conf_path)
 		return;
 	buf_init(&b, SIZE_MAX);
@@ -78,5 +86,8 @@ void called_with(const char *conf_path)
 	text = mem_str(buf_view(&b));
 	buf_puts(&b, " serve");
 	serve = mem_str(buf_view(&b));
+	buf_clear(&b);
+	buf_printf(&b, "%s stop, then %s", text, serve);
+	restart = mem_str(buf_view(&b));
 	buf_finish(&b);
 }

@@ -13,6 +13,9 @@ const char *called(void);
 /* The command that starts the node: "systemctl start posthorn" where systemd looks after it, else "posthorn serve". */
 const char *called_start(void);
 
+/* The same for a node that runs, and must read its configuration anew. */
+const char *called_restart(void);
+
 /* Does systemd look after the node with this configuration? */
 bool called_has_unit(void);
 

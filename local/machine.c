@@ -147,7 +147,9 @@ static enum fail write_conf(struct machine *m, struct failure *why)
 {
 	const struct machine_order *o = m->order;
 	struct init_conf c = { .name = o->name, .https = is_free(TLS_PORT), .http = is_free(HTTP_PORT) };
-	enum fail f = c.name ? FAIL_NONE : machine_find_name(m->domain, &m->arena, &c.name, why);
+	enum fail f = o->token ? machine_name_to_join(o->token, &m->arena, &c.name, why)
+		      : c.name ? FAIL_NONE
+			       : machine_find_name(m->domain, &m->arena, &c.name, why);
 
 	if (c.https || c.http)
 		c.acme = o->user && view_is_ascii(view_str(o->user)) ? o->user : "yes";
@@ -170,8 +172,8 @@ static enum fail have_conf(struct machine *m, struct failure *why)
 		return f;
 	if (o->name && strcasecmp(o->name, m->conf->name) != 0)
 		f = fail_with(why, FAIL_REFUSED,
-			      "%s names this machine %s: change `name` in it and restart the node, or leave out --name",
-			      o->conf_path, m->conf->name);
+			      "%s names this machine %s: leave out --name, or change `name` there and say: %s",
+			      o->conf_path, m->conf->name, called_restart());
 	else
 		tell(THERE, "%s, for %s", o->conf_path, m->conf->name);
 	conf_unref(&m->conf);

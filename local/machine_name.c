@@ -1,5 +1,6 @@
 #include "local/machine_name.h"
 
+#include <ctype.h>
 #include <limits.h>
 #include <netdb.h>
 #include <sys/socket.h>
@@ -7,10 +8,12 @@
 
 #include "base/called.h"
 #include "base/domain.h"
+#include "cluster/token.h"
 
 #include "base/banned.h"
 
-#define TYPED_MAX 512 /* octets of a line */
+#define TYPED_MAX  512 /* octets of a line */
+#define NUMBER_MAX 9u  /* in a name that is offered */
 
 /* Is that the domain, or below it? */
 static bool is_below(struct view name, struct view domain)
@@ -53,14 +56,16 @@ static const char *own_name(struct arena *arena)
 	return out;
 }
 
-/* Asks once. An empty line, or the end of the input, is `offer`. */
-static enum fail ask(const char *offer, struct arena *arena, const char **out, struct failure *why)
+/* Asks once. An empty line, or the end of the input, is `offer`; without one, `example` shows what is wanted. */
+static enum fail ask(const char *offer, const char *example, struct arena *arena, const char **out, struct failure *why)
 {
 	char line[TYPED_MAX];
 	struct view typed;
 
-	(void)fprintf(stderr, "Full name of this machine%s%s%s: ", offer ? " [" : ", such as mail.example.org",
-		      offer ? offer : "", offer ? "]" : "");
+	if (offer)
+		(void)fprintf(stderr, "Full name of this machine [%s]: ", offer);
+	else
+		(void)fprintf(stderr, "Full name of this machine, such as %s: ", example);
 	if (!fgets(line, sizeof(line), stdin)) {
 		line[0] = '\0';
 		(void)fputc('\n', stderr);
@@ -71,12 +76,26 @@ static enum fail ask(const char *offer, struct arena *arena, const char **out, s
 	if (typed.len == 0 && offer)
 		typed = view_str(offer);
 	if (typed.len == 0)
-		return fail_with(why, FAIL_REFUSED, "no name was given; add one: --name mail.example.org");
+		return fail_with(why, FAIL_REFUSED, "no name was given; add one, such as: --name %s", example);
 	if (!is_public(typed))
-		return fail_with(why, FAIL_REFUSED,
-				 "'%.*s' is no name that other machines know; give one such as mail.example.org",
-				 VIEW_FMT(typed));
+		return fail_with(why, FAIL_REFUSED, "'%.*s' is no name that other machines know; give one such as %s",
+				 VIEW_FMT(typed), offer ? offer : example);
 	*out = arena_str(arena, typed);
+	return FAIL_NONE;
+}
+
+/* `own`: the machine's, or NULL.  It does if nobody can be asked. */
+static enum fail choose(const char *own, const char *offer, const char *example, struct arena *arena, const char **out,
+			struct failure *why)
+{
+	if (isatty(STDIN_FILENO))
+		return ask(offer, example, arena, out, why);
+	if (!own)
+		return fail_with(
+			why, FAIL_REFUSED,
+			"this machine has no full name yet. Choose one, publish an A record for it, and add: --name %s",
+			offer ? offer : example);
+	*out = own;
 	return FAIL_NONE;
 }
 
@@ -85,19 +104,83 @@ enum fail machine_find_name(const char *domain, struct arena *arena, const char 
 	const char *own = own_name(arena), *offer = own;
 	char usual[TYPED_MAX];
 
-	if (own && domain && is_below(view_str(own), view_str(domain))) {
+	if (own && is_below(view_str(own), view_str(domain))) {
 		*out = own;
 		return FAIL_NONE;
 	}
-	if (domain && (size_t)snprintf(usual, sizeof(usual), "mail.%s", domain) < sizeof(usual))
+	if ((size_t)snprintf(usual, sizeof(usual), "mail.%s", domain) < sizeof(usual))
 		offer = usual;
-	if (isatty(STDIN_FILENO))
-		return ask(offer, arena, out, why);
-	if (!own)
+	return choose(own, offer, "mail.example.org", arena, out, why);
+}
+
+/* A machine that joins. -------------------------------------------------------------------------------------------- */
+
+/* The name at which the token has the inviter dialled; NULL: it has none, or is no token, which joining will say. */
+static const char *find_inviter(const char *text, struct arena *arena)
+{
+	char host[HOST_PORT_MAX + 1], port[6];
+	struct token token;
+
+	if (token_read(view_str(text), &token, NULL) != FAIL_NONE)
+		return NULL;
+	host_port_split(&token.addresses[0], host, port);
+	if (!is_public(view_str(host)) || isdigit((unsigned char)host[strlen(host) - 1]))
+		return NULL;
+	return arena_str(arena, view_str(host));
+}
+
+static bool has_address(const char *name)
+{
+	struct addrinfo *found;
+
+	if (getaddrinfo(name, NULL, NULL, &found) != 0)
+		return false;
+	freeaddrinfo(found);
+	return true;
+}
+
+/* The first of mail2, mail3 … in that domain that is not the inviter, and that the DNS does not know; NULL: there is
+ * none. */
+static const char *find_unused(const char *inviter, const char *domain, struct arena *arena)
+{
+	char name[TYPED_MAX];
+
+	for (unsigned n = 2; n <= NUMBER_MAX; n++) {
+		(void)snprintf(name, sizeof(name), "mail%u.%s", n, domain);
+		if (strcasecmp(name, inviter) != 0 && !has_address(name))
+			return arena_str(arena, view_str(name));
+	}
+	return NULL;
+}
+
+/* The machine's own name if it is in the inviter's domain, else one that is; NULL: there is none. */
+static const char *offer_beside(const char *inviter, const char *own, struct arena *arena)
+{
+	const char *above = strchr(inviter, '.') + 1, *domain = strchr(above, '.') ? above : inviter;
+
+	if (own && is_below(view_str(own), view_str(domain)) && strcasecmp(own, inviter) != 0)
+		return own;
+	return find_unused(inviter, domain, arena);
+}
+
+enum fail machine_name_to_join(const char *token, struct arena *arena, const char **name, struct failure *why)
+{
+	const char *inviter = find_inviter(token, arena), *chosen = *name;
+	enum fail f = FAIL_NONE;
+
+	if (!chosen) {
+		const char *own = own_name(arena);
+
+		f = choose(own, inviter ? offer_beside(inviter, own, arena) : own, "mail2.example.org", arena, &chosen,
+			   why);
+	}
+	if (f == FAIL_NONE && inviter && strcasecmp(chosen, inviter) == 0)
 		return fail_with(
 			why, FAIL_REFUSED,
-			"this machine has no full name yet. Choose one, publish an A record for it, and add: --name %s",
-			offer ? offer : "mail.example.org");
-	*out = own;
-	return FAIL_NONE;
+			"%s is the machine that made the token, and each needs a name of its own; say this command "
+			"again, with another name",
+			inviter);
+	if (f == FAIL_NONE)
+		*name = chosen;
+	return f;
 }

@@ -101,8 +101,12 @@ static int say_no_command(int argc, const char *const *argv, const char *near)
 		near = command_near(argc, argv);
 	if (!near)
 		return say_usage("no such command: ", argv[0]);
-	(void)fail_with(&why, FAIL_REFUSED, "no such command: %s%s%s; is it `%s %s`?", argv[0], argc > 1 ? " " : "",
-			argc > 1 ? argv[1] : "", called(), near);
+	if (strcmp(near, "serve") == 0 && called_has_unit())
+		(void)fail_with(&why, FAIL_REFUSED, "no such command: %s; is it `%s`?", argv[0],
+				strcmp(argv[0], "restart") == 0 ? called_restart() : called_start());
+	else
+		(void)fail_with(&why, FAIL_REFUSED, "no such command: %s%s%s; is it `%s %s`?", argv[0],
+				argc > 1 ? " " : "", argc > 1 ? argv[1] : "", called(), near);
 	(void)say(&why);
 	return COMMAND_USAGE;
 }

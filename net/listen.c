@@ -23,7 +23,7 @@ static enum fail fail_socket(const struct listener *l, int error, struct failure
 	uint16_t port = port_of(l);
 
 	if (error == EADDRINUSE)
-		return fail_with(why, FAIL_EXISTS, "%s is in use: another mail server listens there", l->text);
+		return fail_with(why, FAIL_EXISTS, "%s is in use: another mail server listens there, or this node runs already", l->text);
 	if (error == EEXIST)
 		return fail_with(why, FAIL_EXISTS,
 				 "cannot listen on %s: what is there is no socket, and stays as it is", l->text);

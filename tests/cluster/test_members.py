@@ -45,6 +45,21 @@ class Members(unittest.TestCase):
         self.cluster.members.append(member)
         return member
 
+    def test_of_two_machines_with_one_name_the_newer_is_told_to_change(self):
+        north, = self.enter("north")
+        token = north.cli("cluster", "invite", "--address", north.peers).stdout.strip()
+        invited = int(time.time())
+        until("it is later", lambda: int(time.time()) > invited)
+        twin = self.newcomer("north")
+        twin.init()
+        twin.cli("cluster", "join", token)
+        twin.start()
+        self.assertIn(f"a name of its own, as north.example.org is another machine: set `name` in {twin.conf}, and restart "
+                      f"the node: posthorn -c {twin.conf} stop, then", twin.cli("status", check=False).stdout)
+        said = north.cli("status", check=False).stdout
+        self.assertIn("that a newer machine, also called north.example.org, gets a name of its own", said)
+        self.assertNotIn("set `name`", said)
+
     def test_a_node_joins_before_it_runs(self):
         north, = self.enter("north")
         north.deliver(message("before"))

@@ -85,6 +85,20 @@ class Setup(unittest.TestCase):
                         person.type(key)
                         person.shows(f"for {name}".encode())
 
+    def test_a_machine_that_joins_gets_a_name_of_its_own(self):
+        first = self.new_machine("mail.example.org")
+        first.run("posthorn init --name mail.example.org && systemctl start posthorn")
+        token = first.run("posthorn cluster invite").stdout.strip()
+        self.assertIn("is it `systemctl restart posthorn`?", first.run("posthorn restart", check=False).stderr)
+        machine = self.new_machine("vps-4711")
+        failed, = self.set_up(machine, f"--join {token} --name Mail.example.org", code=1)
+        self.assertRegex(failed, "^mail.example.org is the machine that made the token")
+        machine.run("test ! -e /etc/posthorn/posthorn.conf")
+        with Terminal(*machine.words("posthorn", "setup", "--join", token)) as person:
+            person.shows(b"[mail2.example.org]")
+            person.type(b"\n")
+            person.shows(b"for mail2.example.org")
+
     def test_without_a_name_it_writes_nothing(self):
         machine = self.new_machine("thinkpad")
         said = self.set_up(machine, code=1)
