@@ -19,27 +19,41 @@ static struct oid sum_of(const json_t *json)
 	return sum;
 }
 
+/* Of {ID: SUM}. */
+static json_t *write_state(json_t *sums)
+{
+	json_t *state, *sum;
+	struct buf text;
+	const char *id;
+
+	buf_init(&text, SIZE_MAX);
+	json_object_foreach(sums, id, sum) {
+		buf_printf(&text, "%s%s:%.*s", text.len ? "," : "", id, VIEW_FMT(text_of_json(sum)));
+	}
+	state = json_of_text(buf_view(&text));
+	buf_finish(&text);
+	return state;
+}
+
 static json_t *state_of(const json_t *all)
 {
+	json_t *sums, *state;
 	const json_t *one;
 	struct oid sum;
-	struct buf text;
-	json_t *state;
 	size_t i;
 
 	if (json_array_size(all) > LISTED_MAX) {
 		sum = sum_of(all);
 		return json_string(oid_hex(&sum).s);
 	}
-	buf_init(&text, SIZE_MAX);
-	json_array_foreach(all, i, one)
-	{
+	sums = json_object();
+	json_array_foreach(all, i, one) {
 		sum = sum_of(one);
-		buf_printf(&text, "%s%s:%.*s", i ? "," : "", json_string_value(json_object_get(one, "id")),
-			   (int)SUM_LEN, oid_hex(&sum).s);
+		(void)json_object_set_new(sums, json_string_value(json_object_get(one, "id")),
+					  json_stringn(oid_hex(&sum).s, SUM_LEN));
 	}
-	state = json_of_text(buf_view(&text));
-	buf_finish(&text);
+	state = write_state(sums);
+	json_decref(sums);
 	return state;
 }
 
@@ -76,8 +90,7 @@ static json_t *put_wanted(struct call *c, json_t *object)
 	json_t *wanted = json_object(), *value;
 	const char *name;
 
-	json_object_foreach(object, name, value)
-	{
+	json_object_foreach(object, name, value) {
 		if (strcmp(name, "id") == 0 || !json_is_array(properties) || is_wanted(properties, name))
 			(void)json_object_set(wanted, name, value);
 	}
@@ -89,8 +102,7 @@ static json_t *put(struct call *c, struct view id, void *all)
 	json_t *one;
 	size_t i;
 
-	json_array_foreach((json_t *)all, i, one)
-	{
+	json_array_foreach((json_t *)all, i, one) {
 		if (view_equal(text_of_json(json_object_get(one, "id")), id))
 			return put_wanted(c, one);
 	}
@@ -102,8 +114,7 @@ static void put_all(struct call *c, json_t *list, void *all)
 	json_t *one;
 	size_t i;
 
-	json_array_foreach((json_t *)all, i, one)
-	{
+	json_array_foreach((json_t *)all, i, one) {
 		(void)json_array_append_new(list, put_wanted(c, one));
 	}
 }
@@ -119,35 +130,55 @@ void few_get(struct call *c, json_t *all)
 
 /* X/changes. ------------------------------------------------------------------------------------------------------- */
 
-void few_changes(struct call *c, json_t *all)
+/* Puts up to `most` ids into the answer's lists, and makes the same changes in `was`. */
+static void tell(struct call *c, json_t *was, json_t *is, uint64_t most)
 {
-	const json_t *since = call_arg(c, "sinceState", JSON_STRING);
-	json_t *state = all ? state_of(all) : NULL, *was = read_state(text_of_json(since)),
-	       *is = read_state(text_of_json(state)), *created = json_array(), *updated = json_array(),
-	       *destroyed = json_array(), *sum;
+	json_t *created = json_array(), *updated = json_array(), *destroyed = json_array(), *sum;
 	const char *id;
+	void *next;
 
-	if (all && !c->error && !since)
-		call_fail(c, "invalidArguments", "sinceState is missing");
-	else if (all && !c->error && (!was || !is) && !json_equal(since, state))
-		call_fail(c, "cannotCalculateChanges", "sinceState names no state that lists what there was");
-	json_object_foreach(is, id, sum)
-	{
+	json_object_foreach_safe(was, next, id, sum) {
+		if (most == 0 || json_object_get(is, id))
+			continue;
+		most--;
+		(void)json_array_append_new(destroyed, json_string(id));
+		(void)json_object_del(was, id);
+	}
+	json_object_foreach(is, id, sum) {
 		const json_t *before = json_object_get(was, id);
 
-		if (!before)
-			(void)json_array_append_new(created, json_string(id));
-		else if (!json_equal(before, sum))
-			(void)json_array_append_new(updated, json_string(id));
+		if (most == 0 || json_equal(before, sum))
+			continue;
+		most--;
+		(void)json_array_append_new(before ? updated : created, json_string(id));
+		(void)json_object_set(was, id, sum);
 	}
-	json_object_foreach(was, id, sum)
-	{
-		if (!json_object_get(is, id))
-			(void)json_array_append_new(destroyed, json_string(id));
+	(void)json_object_set_new(c->out, "created", created);
+	(void)json_object_set_new(c->out, "updated", updated);
+	(void)json_object_set_new(c->out, "destroyed", destroyed);
+}
+
+/* Between two pages, the state lists the objects as the client has them. */
+void few_changes(struct call *c, json_t *all)
+{
+	json_t *since = call_arg(c, "sinceState", JSON_STRING), *state = few_state(all);
+	json_t *was = read_state(text_of_json(since)), *is = read_state(text_of_json(state));
+	const uint64_t most = call_changes_most(c);
+
+	if (!c->error && !since)
+		call_fail(c, "invalidArguments", "sinceState is missing");
+	else if (!c->error && (!was || !is) && !json_equal(since, state))
+		call_fail(c, "cannotCalculateChanges", "sinceState names no state that lists what there was");
+	if (!c->error) {
+		bool has_more;
+
+		tell(c, was, is, most);
+		has_more = was && !json_equal(was, is);
+		(void)json_object_set(c->out, "oldState", since);
+		(void)json_object_set_new(c->out, "newState", has_more ? write_state(was) : json_incref(state));
+		(void)json_object_set_new(c->out, "hasMoreChanges", json_boolean(has_more));
 	}
 	json_decref(was);
 	json_decref(is);
-	json_decref(all);
-	call_changes(c, created, updated, destroyed);
-	(void)json_object_set_new(c->out, "newState", state ? state : json_null());
+	json_decref(state);
 }

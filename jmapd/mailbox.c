@@ -90,8 +90,9 @@ json_t *box_describe(struct call *c, const struct mail_box *box)
 					    "mayAddItems", 1, "mayRemoveItems", 1, "maySetSeen", 1, "maySetKeywords", 1,
 					    "mayCreateChild", 1, "mayRename", (int)!inbox, "mayDelete", (int)!inbox,
 					    "maySubmit", 1));
-	json_object_foreach_safe(all, next, key, value) if (json_is_array(properties) && !is_wanted(properties, key))(
-		void) json_object_del(all, key);
+	json_object_foreach_safe(all, next, key, value)
+		if (json_is_array(properties) && !is_wanted(properties, key))
+			(void)json_object_del(all, key);
 	(void)json_object_set_new(all, "id", id_of_box(&box->id));
 	return all;
 }
@@ -155,28 +156,59 @@ struct changed {
 	bool more; /* of those updated, not only how much mail there is */
 };
 
-/* False: the call has failed. */
+/* Notes in `touched`, by index, the mailboxes whose counts may have changed by what happened in other ones: a thread is
+ * unread wherever it has mail. */
+static enum fail find_touched(struct call *c, struct home *was, bool *touched, struct failure *why)
+{
+	struct mail_changes changes;
+	const enum fail f = mails_changes(c->mails, was, c->host->source, &changes, why);
+
+	for (size_t i = 0; i < changes.n; i++) {
+		size_t n = 0;
+		const struct mail_copy *const *copies =
+			mails_of_thread(c->mails, view_of(changes.at[i].thread, THREAD_ID_LEN), &n);
+
+		for (size_t k = 0; k < n; k++)
+			touched[copies[k]->box] = true;
+	}
+	mail_changes_finish(&changes);
+	return f;
+}
+
+/* Notes the mailbox at place `i` of the newer state, if it is new or has changed. */
+static enum fail note_box(struct call *c, struct home *was, unsigned i, const bool *touched, struct changed *out,
+			  struct failure *why)
+{
+	struct mailbox *old, *new;
+	const struct mail_box *box;
+	enum fail f = home_mailbox(c->mails->home, c->host->source, i, &new, why);
+	bool same;
+
+	if (f != FAIL_NONE)
+		return f;
+	box = mails_box(c->mails, &mailbox_info(new)->id);
+	f = home_find_id(was, c->host->source, &box->id, &old, why);
+	if (f == FAIL_NOTFOUND)
+		(void)json_array_append_new(out->created, id_of_box(&box->id));
+	if (f != FAIL_NONE)
+		return f == FAIL_NOTFOUND ? FAIL_NONE : f;
+	same = is_same(c, was, old, new);
+	if (!same || touched[box - c->mails->boxes] || !oid_equal(mailbox_tree(old), mailbox_tree(new)))
+		(void)json_array_append_new(out->updated, id_of_box(&box->id));
+	out->more = out->more || !same;
+	return FAIL_NONE;
+}
+
+/* Each list is in order of name.  False: the call has failed. */
 static bool find_changed(struct call *c, struct home *was, struct changed *out)
 {
+	bool *touched = mem_zalloc(c->mails->n_boxes + 1);
 	struct mailbox *old;
 	struct failure why;
-	enum fail f = FAIL_NONE;
+	enum fail f = find_touched(c, was, touched, &why);
 
-	for (unsigned i = 0; f == FAIL_NONE && i < c->mails->n_boxes; i++) {
-		const struct mail_box *box = &c->mails->boxes[i];
-		bool same;
-
-		if (!box->mailbox)
-			continue;
-		f = home_find_id(was, c->host->source, &box->id, &old, &why);
-		if (f == FAIL_NOTFOUND)
-			(void)json_array_append_new(out->created, id_of_box(&box->id));
-		same = f != FAIL_NONE || is_same(c, was, old, box->mailbox);
-		if (f == FAIL_NONE && !(same && oid_equal(mailbox_tree(old), mailbox_tree(box->mailbox))))
-			(void)json_array_append_new(out->updated, id_of_box(&box->id));
-		out->more = out->more || !same;
-		f = f == FAIL_NOTFOUND ? FAIL_NONE : f;
-	}
+	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(c->mails->home); i++)
+		f = note_box(c, was, i, touched, out, &why);
 	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(was); i++) {
 		f = home_mailbox(was, c->host->source, i, &old, &why);
 		if (f == FAIL_NONE && !mails_box(c->mails, &mailbox_info(old)->id))
@@ -184,6 +216,7 @@ static bool find_changed(struct call *c, struct home *was, struct changed *out)
 	}
 	if (f != FAIL_NONE)
 		call_fail_with(c, f, &why);
+	mem_free(touched);
 	return f == FAIL_NONE;
 }
 
@@ -191,16 +224,19 @@ void mailbox_changes(struct call *c)
 {
 	struct home *was = call_since(c);
 	struct changed changed;
+	bool only_counts;
 
 	if (!was)
 		return;
 	changed = (struct changed){ json_array(), json_array(), json_array(), false };
 	(void)find_changed(c, was, &changed);
+	only_counts = !changed.more && json_array_size(changed.updated) > 0 &&
+		      json_array_size(changed.created) + json_array_size(changed.destroyed) == 0;
 	call_changes(c, changed.created, changed.updated, changed.destroyed);
-	(void)json_object_set_new(c->out, "updatedProperties",
-				  changed.more ? json_null()
-					       : json_pack("[s, s, s, s]", "totalEmails", "unreadEmails",
-							   "totalThreads", "unreadThreads"));
+	(void)json_object_set_new(
+		c->out, "updatedProperties",
+		only_counts ? json_pack("[s, s, s, s]", "totalEmails", "unreadEmails", "totalThreads", "unreadThreads")
+			    : json_null());
 	home_unref(&was);
 }
 
@@ -212,8 +248,7 @@ static bool meets(struct call *c, const json_t *whole, const json_t *filter)
 	json_t *want;
 	bool good = true;
 
-	json_object_foreach((json_t *)filter, key, want)
-	{
+	json_object_foreach((json_t *)filter, key, want) {
 		const json_t *has = json_object_get(whole, key);
 
 		if (strcmp(key, "hasAnyRole") == 0) {
@@ -245,8 +280,9 @@ static bool fits(struct call *c, const json_t *whole, const json_t *filter, int 
 		call_fail(c, "unsupportedFilter", "the filter is not well-formed, or too deep");
 		return false;
 	}
-	json_array_foreach(json_object_get(filter, "conditions"), i,
-			   one) if (fits(c, whole, one, depth + 1) == (any || none)) return any;
+	json_array_foreach(json_object_get(filter, "conditions"), i, one)
+		if (fits(c, whole, one, depth + 1) == (any || none))
+			return any;
 	return !any;
 }
 
@@ -293,8 +329,7 @@ static bool read_order(struct call *c, struct box_order *out)
 	size_t i;
 
 	*out = (struct box_order){ .n = 0 };
-	json_array_foreach(sort, i, one)
-	{
+	json_array_foreach(sort, i, one) {
 		const struct view by = text_of_json(json_object_get(one, "property"));
 
 		if (out->n == 2 || (!view_equal(by, VIEW("name")) && !view_equal(by, VIEW("sortOrder")))) {

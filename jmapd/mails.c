@@ -297,6 +297,20 @@ struct mails *mails_create(const struct mail_orderings *o)
 	return m;
 }
 
+struct mails *mails_copy(const struct mails *m)
+{
+	struct mails *copy = mails_create(&m->orderings);
+
+	copy->home = home_ref(m->home);
+	copy->boxes = mem_array(m->n_boxes + 1, sizeof(m->boxes[0]));
+	copy->n_boxes = m->n_boxes;
+	memcpy(copy->boxes, m->boxes, m->n_boxes * sizeof(m->boxes[0]));
+	copy->copies = mem_array(m->n + 1, sizeof(m->copies[0]));
+	copy->n = m->n;
+	memcpy(copy->copies, m->copies, m->n * sizeof(m->copies[0]));
+	return copy;
+}
+
 void mails_destroy(struct mails **at)
 {
 	struct mails *m = *at;
@@ -457,6 +471,9 @@ static void note_change(struct mail_changes *c, const struct mails *m, const str
 		c->at = mem_grow(c->at, c->room, sizeof(c->at[0]));
 	}
 	c->at[c->n] = (struct mail_change){ .blob = of->blob, .was = now + went > came, .is = now > 0 };
+	for (size_t i = 0; i < now; i++)
+		if (there[i].modseq > c->at[c->n].modseq)
+			c->at[c->n].modseq = there[i].modseq;
 	if (there)
 		memcpy(c->at[c->n].thread, there->thread, THREAD_ID_LEN);
 	else
@@ -471,6 +488,15 @@ static size_t take_same(const struct list *l, size_t *at, const struct oid *blob
 	for (; *at < l->n && oid_equal(&l->at[*at].blob, blob); (*at)++)
 		n++;
 	return n;
+}
+
+static int by_modseq(const void *one, const void *other)
+{
+	const struct mail_change *a = one, *b = other;
+
+	if (a->modseq != b->modseq)
+		return a->modseq < b->modseq ? -1 : 1;
+	return memcmp(a->blob.at, b->blob.at, OID_LEN);
 }
 
 static void note_changes(struct mail_changes *c, const struct mails *m, struct difference *d)
@@ -490,6 +516,8 @@ static void note_changes(struct mail_changes *c, const struct mails *m, struct d
 
 		note_change(c, m, of, n_came, n_went);
 	}
+	if (c->n)
+		qsort(c->at, c->n, sizeof(c->at[0]), by_modseq);
 }
 
 enum fail mails_changes(const struct mails *m, struct home *was, struct source *s, struct mail_changes *out,

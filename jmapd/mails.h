@@ -47,6 +47,8 @@ struct mails {
 
 /* Of no state yet: there are no Emails. */
 struct mails *mails_create(const struct mail_orderings *o);
+/* Returns the same mail, which can go to another state by itself.  `m` must have a state. */
+struct mails *mails_copy(const struct mails *m);
 void mails_destroy(struct mails **m);
 /* In the state `h`, which is taken over: costs what differs from the last one, and a look at each copy. */
 FAIL_CHECK enum fail mails_renew(struct mails *m, struct home *h, struct source *s, struct failure *why);
@@ -75,10 +77,11 @@ const struct mail_box *mails_box(const struct mails *m, const struct guid *id);
 struct mail_change {
 	struct oid blob;
 	uint8_t thread[THREAD_ID_LEN];
-	bool was, is; /* there */
+	uint64_t modseq; /* of the last change of a copy that is there; 0: none is */
+	bool was, is;    /* there */
 };
 struct mail_changes {
-	struct mail_change *at; /* in order of blob */
+	struct mail_change *at; /* in order of modseq and blob */
 	size_t n, room;
 };
 /* From an older state to this one. */

@@ -1,6 +1,7 @@
 jmapd = static_library('jmapd',
   'batch.c',
   'body.c',
+  'changes.c',
   'copy.c',
   'download.c',
   'draft.c',

@@ -1,4 +1,4 @@
-/* jmapd/method.c - what get, changes and query are for all kinds of objects (RFC 8620 5). */
+/* jmapd/method.c - what get and query are for all kinds of objects (RFC 8620 5). */
 #include "jmapd/method.h"
 
 #include "base/banned.h"
@@ -10,7 +10,9 @@ bool is_wanted(const json_t *properties, const char *name)
 
 	if (!properties)
 		return true;
-	json_array_foreach(properties, i, one) if (view_equal(text_of_json(one), view_str(name))) return true;
+	json_array_foreach(properties, i, one)
+		if (view_equal(text_of_json(one), view_str(name)))
+			return true;
 	return false;
 }
 
@@ -21,8 +23,7 @@ static void get_these(struct call *c, const struct getting *g, const json_t *ids
 	json_t *seen = json_object(), *one;
 	size_t i;
 
-	json_array_foreach(ids, i, one)
-	{
+	json_array_foreach(ids, i, one) {
 		const struct view id = call_id(c, text_of_json(one));
 		json_t *found = NULL;
 
@@ -68,49 +69,6 @@ void call_get(struct call *c, const struct getting *g)
 	(void)json_object_set_new(c->out, "state", id_of_state(c->mails));
 	(void)json_object_set_new(c->out, "list", list);
 	(void)json_object_set_new(c->out, "notFound", lacking);
-}
-
-/* X/changes. ------------------------------------------------------------------------------------------------------- */
-
-struct home *call_since(struct call *c)
-{
-	const struct view since = text_of_json(call_arg(c, "sinceState", JSON_STRING));
-	struct home *was = NULL;
-	struct failure why;
-	uint64_t modseq;
-	enum fail f;
-
-	if (c->error || !call_mails(c))
-		return NULL;
-	if (!view_decimal(since, UINT64_MAX, &modseq)) {
-		call_fail(c, since.at ? "cannotCalculateChanges" : "invalidArguments", "sinceState names no state");
-		return NULL;
-	}
-	if (modseq == home_modseq(c->mails->home))
-		return home_ref(c->mails->home);
-	f = c->host->past(c->host, modseq, &was, &why);
-	if (f == FAIL_NONE)
-		return was;
-	if (f == FAIL_NOTFOUND)
-		call_fail(c, "cannotCalculateChanges", "%s", why.text);
-	else
-		call_fail_with(c, f, &why);
-	return NULL;
-}
-
-void call_changes(struct call *c, json_t *created, json_t *updated, json_t *destroyed)
-{
-	const uint64_t most = call_number(c, "maxChanges", UINT64_MAX);
-
-	/* There is no state between two, so a part of the changes cannot be told. */
-	if (json_array_size(created) + json_array_size(updated) + json_array_size(destroyed) > most)
-		call_fail(c, "cannotCalculateChanges", "there are more changes than maxChanges");
-	(void)json_object_set(c->out, "oldState", json_object_get(c->args, "sinceState"));
-	(void)json_object_set_new(c->out, "newState", c->mails ? id_of_state(c->mails) : json_null());
-	(void)json_object_set_new(c->out, "hasMoreChanges", json_false());
-	(void)json_object_set_new(c->out, "created", created);
-	(void)json_object_set_new(c->out, "updated", updated);
-	(void)json_object_set_new(c->out, "destroyed", destroyed);
 }
 
 /* X/query. --------------------------------------------------------------------------------------------------------- */
@@ -161,14 +119,6 @@ void call_query_many(struct call *c, const struct querying *q)
 	(void)json_object_set_new(c->out, "ids", part);
 	if (call_flag(c, "calculateTotal", false))
 		(void)json_object_set_new(c->out, "total", json_integer((json_int_t)q->n));
-}
-
-struct home *call_query_since(struct call *c)
-{
-	json_t *since = json_object_get(c->args, "sinceQueryState");
-
-	(void)json_object_set(c->args, "sinceState", since ? since : json_null());
-	return call_since(c);
 }
 
 void call_query_changes(struct call *c, const struct querying *q, json_t *removed)

@@ -30,8 +30,9 @@ struct call {
 	const char *name, *id;
 	const char *error; /* NULL: none */
 	char text[FAILURE_TEXT_MAX];
-	struct mails *mails; /* lent */
-	json_t *next_set;    /* arguments of an Email/set that follows by itself (RFC 8621 7.5); or NULL */
+	struct mails *mails;       /* lent */
+	struct mails *older_mails; /* the same, if call_since has gone back; else NULL */
+	json_t *next_set;          /* arguments of an Email/set that follows by itself (RFC 8621 7.5); or NULL */
 };
 
 typedef void method(struct call *c);
@@ -70,10 +71,13 @@ void call_get(struct call *c, const struct getting *g);
 /* Is the property wanted?  `properties`: an array, or NULL for all. */
 bool is_wanted(const json_t *properties, const char *name);
 
-/* X/changes (5.2): the state that is asked about.  NULL: there is nothing to tell, or the call has failed. */
+/* X/changes (5.2): returns the state that is asked about, a reference.  The changes from there to c->mails are wanted:
+ * that is an older state if the mail has changed between two pages.  NULL: the call has failed. */
 struct home *call_since(struct call *c);
-/* Answers with these lists, whose references it takes. */
+/* Answers with a page of these lists, whose references it takes.  Each node must put them into the same order. */
 void call_changes(struct call *c, json_t *created, json_t *updated, json_t *destroyed);
+/* Returns how many ids a page may have: unless the client says it, as many as one X/get takes. */
+uint64_t call_changes_most(struct call *c);
 
 /* X/query (5.5): of the ids that answer it, those that are asked for.  Takes the reference to `ids`. */
 void call_query(struct call *c, json_t *ids);
@@ -90,7 +94,7 @@ void call_query_many(struct call *c, const struct querying *q);
 /* So many of the first are enough for it; SIZE_MAX: it takes all to tell. */
 size_t call_query_most(struct call *c);
 
-/* X/queryChanges (5.6): the state that is asked about, as call_since. */
+/* X/queryChanges (5.6): returns the state that is asked about, a reference.  NULL: the call has failed. */
 struct home *call_query_since(struct call *c);
 /* `removed`: the ids of all that may have moved or gone.  Takes the reference. */
 void call_query_changes(struct call *c, const struct querying *q, json_t *removed);

@@ -171,7 +171,9 @@ static bool uses(const json_t *using, const char *capability)
 	const json_t *one;
 	size_t i;
 
-	json_array_foreach(using, i, one) if (view_equal(text_of_json(one), view_str(capability))) return true;
+	json_array_foreach(using, i, one)
+		if (view_equal(text_of_json(one), view_str(capability)))
+			return true;
 	return false;
 }
 
@@ -218,6 +220,7 @@ static void run_call(struct request *r, const json_t *using, const json_t *asked
 	}
 	(void)json_array_append_new(r->answers, json_pack("[s, o, s]", c.error ? "error" : c.name, c.out, c.id));
 	json_decref(c.args);
+	mails_destroy(&c.older_mails);
 	if (c.next_set) {
 		json_t *next = json_pack("[s, o, s]", "Email/set", c.next_set, c.id), *mail = json_pack("[s]", MAIL);
 
@@ -255,10 +258,13 @@ static json_t *find_problem(const json_t *request, unsigned *status)
 
 	if (!json_is_array(using) || !json_is_array(calls))
 		return problem("notRequest", "a request has \"using\" and \"methodCalls\"", status);
-	json_array_foreach(using, i, one) if (!is_known_capability(one)) return problem(
-		"unknownCapability", "this server does not know a capability that is used", status);
-	json_array_foreach(calls, i, one) if (!is_call(one)) return problem("notRequest",
-									    "a call is [name, arguments, id]", status);
+	json_array_foreach(using, i, one)
+		if (!is_known_capability(one))
+			return problem("unknownCapability", "this server does not know a capability that is used",
+				       status);
+	json_array_foreach(calls, i, one)
+		if (!is_call(one))
+			return problem("notRequest", "a call is [name, arguments, id]", status);
 	return json_array_size(calls) > CALLS_MAX ? problem("limit", "maxCallsInRequest", status) : NULL;
 }
 

@@ -43,6 +43,16 @@ class Client:
         return self.calls([name, arguments])[0]
 
 
+def pages(client, kind, state, most):
+    """The answers of X/changes, until there are no more."""
+    while True:
+        page = client.call(f"{kind}/changes", sinceState=state, maxChanges=most)
+        yield page
+        if not page["hasMoreChanges"]:
+            return
+        state = page["newState"]
+
+
 def node_with_https(name):
     return Member(name, listeners=("https",))
 
@@ -217,3 +227,36 @@ class TwoNodes(unittest.TestCase):
             created = client.call("Email/get", ids=changes["created"], properties=["subject"])["list"]
             self.assertEqual(sorted(one["subject"] for one in created), ["at north", "at south"])
             self.assertEqual((changes["updated"], len(changes["destroyed"])), ([], 1))
+
+    def test_a_client_that_knows_one_side_of_a_cut_learns_the_other(self):
+        cluster = self.enterContext(Cluster("north", "south", make=node_with_https))
+        north, south = cluster.members
+        north.deliver(message("first"), message("second"))
+        cluster.settle()
+        clients = Client(north), Client(south)
+        second, first = clients[0].call("Email/query")["ids"]
+        cluster.cut(north, south)
+        states = (clients[0].call("Email/set", update={first: {"keywords/$flagged": True}})["newState"],
+                  clients[1].call("Email/set", destroy=[second])["newState"])
+        self.assertEqual(clients[1].call("Email/changes", sinceState=states[0])["error"], "cannotCalculateChanges")
+        cluster.heal_now(north, south)
+        cluster.settle()
+        for client in clients:
+            got = [client.call("Email/changes", sinceState=state) for state in states]
+            self.assertEqual([(one["created"], one["destroyed"]) for one in got], [([], [second]), ([], [])])
+            self.assertEqual(got[1]["updated"], [first])
+
+    def test_the_other_node_has_the_next_page(self):
+        cluster = self.enterContext(Cluster("north", "south", make=node_with_https))
+        north, south = cluster.members
+        north.deliver(message("old"))
+        state = Client(north).call("Email/get", ids=[])["state"]
+        north.deliver(*(message(f"n {n}") for n in range(3)))
+        cluster.settle()
+        first = Client(north).call("Email/changes", sinceState=state, maxChanges=1)
+        cluster.cut(north, south)
+        south.deliver(message("at south"))
+        client = Client(south)
+        ids = [one for page in (first, *pages(client, "Email", first["newState"], 1)) for one in page["created"]]
+        created = client.call("Email/get", ids=ids, properties=["subject"])["list"]
+        self.assertEqual([one["subject"] for one in created], ["n 0", "n 1", "n 2", "at south"])

@@ -8,7 +8,7 @@ import unittest
 from case import ADA, message, odd_messages
 from lessons import seen, spam
 from nodes import Cluster, until
-from test_jmap import Client, node_with_https
+from test_jmap import Client, node_with_https, pages
 
 
 def follow(ids, changes):
@@ -68,6 +68,74 @@ class Changes(unittest.TestCase):
                              ({"sinceQueryState": "7"}, "cannotCalculateChanges")):
             answer = self.client.call("Email/queryChanges", **{"sinceQueryState": known["queryState"], **wrong})
             self.assertEqual(answer["error"], error)
+
+    def test_changes_come_in_pages(self):
+        self.node.deliver(*(message(f"old {n}") for n in range(4)))
+        state = self.client.call("Email/get", ids=[])["state"]
+        old = self.client.call("Email/query")["ids"]
+        self.client.call("Email/set", update=dict.fromkeys(old[:2], {"keywords/$seen": True}), destroy=old[2:])
+        self.client.call("Mailbox/set", create={name: {"name": name} for name in "abc"})
+        self.node.deliver(*(message(f"new {n}") for n in range(3)))
+        for kind, n in ("Email", 7), ("Thread", 5), ("Mailbox", 4):
+            whole = self.client.call(f"{kind}/changes", sinceState=state)
+            for most in 1, 3, n:
+                with self.subTest(kind=kind, most=most):
+                    got = list(pages(self.client, kind, state, most))
+                    self.assertEqual((len(got), got[-1]["newState"]), (-(-n // most), whole["newState"]))
+                    for name in "created", "updated", "destroyed":
+                        self.assertEqual([one for page in got for one in page[name]], whole[name])
+
+    def test_what_happens_between_two_pages_comes_after_them(self):
+        state = self.client.call("Email/get", ids=[])["state"]
+        self.node.deliver(*(message(f"n {n}") for n in range(3)))
+        ids = self.client.call("Email/changes", sinceState=state)["created"]
+        first = self.client.call("Email/changes", sinceState=state, maxChanges=1)
+        self.client.call("Email/set", update={ids[0]: {"keywords/$seen": True}}, destroy=[ids[1]])
+        got = [(page["created"], page["updated"], page["destroyed"])
+               for page in (first, *pages(self.client, "Email", first["newState"], 2))]
+        self.assertEqual(got, [(ids[:1], [], []), (ids[1:], [], []), ([], [ids[0]], [ids[1]])])
+        self.assertEqual(self.client.call("Email/query", calculateTotal=True)["total"], 2)
+
+    def test_a_page_is_no_more_than_one_get_takes(self):
+        state = self.client.call("Email/get", ids=[])["state"]
+        self.node.deliver(*(message(f"n {n}") for n in range(501)))
+        self.assertEqual([len(page["created"]) for page in pages(self.client, "Email", state, None)], [500, 1])
+
+    def test_a_page_that_makes_no_sense_is_refused(self):
+        state = self.client.call("Email/get", ids=[])["state"]
+        self.node.deliver(message("first"), message("second"))
+        between = self.client.call("Email/changes", sinceState=state, maxChanges=1)["newState"]
+        old, new, _, proof = between.split("-")
+        for wrong in f"{old}-{new}-3-{proof}", f"{old}-{old}-1-{proof}", f"{old}-7-1-{proof}", f"{old}-{new}", f"{old}-":
+            self.assertEqual(self.client.call("Email/changes", sinceState=wrong)["error"], "cannotCalculateChanges")
+        self.assertEqual(self.client.call("Thread/changes", sinceState=between)["error"], "cannotCalculateChanges")
+        self.assertEqual(self.client.call("Email/queryChanges", sinceQueryState=between)["error"], "cannotCalculateChanges")
+        for kind in "Email", "Identity":
+            since = self.client.call(f"{kind}/get", ids=[])["state"]
+            self.assertEqual(self.client.call(f"{kind}/changes", sinceState=since, maxChanges=0)["error"], "invalidArguments")
+
+    def test_identities_come_in_pages(self):
+        gone = self.client.call("Identity/set", create={"a": {"email": ADA, "name": "gone"}})["created"]["a"]["id"]
+        state = self.client.call("Identity/get")["state"]
+        done = self.client.call("Identity/set", create={name: {"email": ADA, "name": name} for name in "bc"}, destroy=[gone])
+        got = list(pages(self.client, "Identity", state, 1))
+        self.assertEqual((len(got), got[-1]["newState"], got[0]["destroyed"]), (3, done["newState"], [gone]))
+        self.assertCountEqual([one for page in got for one in page["created"]], [one["id"] for one in done["created"].values()])
+
+    def test_a_thread_that_is_read_changes_each_mailbox_that_it_is_in(self):
+        self.node.deliver(*self.thread(0, 2))
+        answer, first = self.client.call("Email/query")["ids"]
+        archive = self.boxes["Archive"]
+        self.client.call("Email/set", update={first: {"mailboxIds": {archive: True}, "keywords/$seen": True}})
+        before = self.client.call("Mailbox/get", ids=[archive])
+        self.client.call("Email/set", update={answer: {"keywords/$seen": True}})
+        after = self.client.call("Mailbox/get", ids=[archive])
+        self.assertEqual((before["list"][0]["unreadThreads"], after["list"][0]["unreadThreads"]), (1, 0))
+        changes = self.client.call("Mailbox/changes", sinceState=before["state"])
+        self.assertEqual(changes["updated"], [self.boxes["INBOX"], archive])
+        self.assertIsNone(self.client.call("Mailbox/changes", sinceState=after["state"])["updatedProperties"])
+        self.client.call("Mailbox/set", create={"a": {"name": "New"}})
+        self.assertIsNone(self.client.call("Mailbox/changes", sinceState=before["state"])["updatedProperties"])
 
     def test_mailboxes_follow_too(self):
         self.client.call("Mailbox/set", create={"a": {"name": "Work"}, "b": {"name": "Bills", "parentId": "#a"}})

@@ -1,0 +1,171 @@
+/* jmapd/changes.c - what X/changes is for all kinds of objects (RFC 8620 5.2), and how it is paged.
+ *
+ * One commit may change any number of objects, so the states of the mail cannot serve as pages.  A state between two
+ * of them is "FROM-TO-TOLD-SUM": the client has the first TOLD of the changes from the state FROM to the state TO.
+ * Both never change, so any node finds the same changes in the same order, whatever has happened to the mail since.
+ * SUM is a hash of them all, and proves it: a node that lacks a message may not know its thread. */
+#include <xxhash.h>
+
+#include "jmapd/method.h"
+
+#include "base/banned.h"
+
+static const char *const list_names[] = { "created", "updated", "destroyed" };
+#define LISTS (sizeof(list_names) / sizeof(list_names[0]))
+
+/* Where the client is. */
+struct page {
+	uint64_t from;
+	bool is_between; /* only then there are the others */
+	uint64_t to, told, sum;
+};
+
+static bool read_page(struct view state, struct page *out)
+{
+	*out = (struct page){ .is_between = view_find(state, 0, '-') < state.len };
+	if (!view_decimal(view_cut(&state, '-'), UINT64_MAX, &out->from))
+		return false;
+	return !out->is_between ||
+	       (view_decimal(view_cut(&state, '-'), UINT64_MAX, &out->to) &&
+		view_decimal(view_cut(&state, '-'), UINT32_MAX, &out->told) && view_hex(state, UINT32_MAX, &out->sum));
+}
+
+/* Returns a reference.  NULL: the call has failed. */
+static struct home *find_state(struct call *c, uint64_t modseq)
+{
+	struct home *was = NULL;
+	struct failure why;
+	enum fail f;
+
+	if (modseq == home_modseq(c->mails->home))
+		return home_ref(c->mails->home);
+	f = c->host->past(c->host, modseq, &was, &why);
+	if (f == FAIL_NONE)
+		return was;
+	if (f == FAIL_NOTFOUND)
+		call_fail(c, "cannotCalculateChanges", "%s", why.text);
+	else
+		call_fail_with(c, f, &why);
+	return NULL;
+}
+
+/* Lets the call see the mail in that state.  False: the call has failed. */
+static bool go_back(struct call *c, uint64_t modseq)
+{
+	struct failure why;
+	struct home *then;
+	enum fail f;
+
+	if (modseq == home_modseq(c->mails->home))
+		return true;
+	then = find_state(c, modseq);
+	if (!then)
+		return false;
+	c->mails = c->older_mails = mails_copy(c->mails);
+	f = mails_renew(c->mails, then, c->host->source, &why);
+	if (f != FAIL_NONE)
+		call_fail_with(c, f, &why);
+	return f == FAIL_NONE;
+}
+
+/* Reads the state in the argument `name`.  False: the call has failed. */
+static bool begin(struct call *c, const char *name, bool may_be_between, struct page *out)
+{
+	const struct view since = text_of_json(call_arg(c, name, JSON_STRING));
+
+	if (c->error || !call_mails(c))
+		return false;
+	if (!read_page(since, out) || (out->is_between && !may_be_between))
+		call_fail(c, since.at ? "cannotCalculateChanges" : "invalidArguments", "%s names no state", name);
+	return !c->error;
+}
+
+struct home *call_since(struct call *c)
+{
+	struct page page;
+	struct home *was = begin(c, "sinceState", true, &page) ? find_state(c, page.from) : NULL;
+
+	if (was && page.is_between && !go_back(c, page.to))
+		home_unref(&was);
+	return was;
+}
+
+struct home *call_query_since(struct call *c)
+{
+	struct page page;
+
+	return begin(c, "sinceQueryState", false, &page) ? find_state(c, page.from) : NULL;
+}
+
+uint64_t call_changes_most(struct call *c)
+{
+	const uint64_t most = call_number(c, "maxChanges", OBJECTS_MAX);
+
+	if (most == 0)
+		call_fail(c, "invalidArguments", "maxChanges is at least 1");
+	return most;
+}
+
+static uint32_t sum_of(json_t *const lists[LISTS])
+{
+	uint64_t sum = 0;
+
+	for (size_t k = 0; k < LISTS; k++)
+		for (size_t i = 0; i < json_array_size(lists[k]); i++) {
+			const struct view id = text_of_json(json_array_get(lists[k], i));
+
+			sum = XXH3_64bits_withSeed(id.at, id.len, sum + k);
+		}
+	return (uint32_t)sum;
+}
+
+/* Answers with `most` of the ids, behind the first `told`.  Returns how many there are in all. */
+static uint64_t put_lists(struct call *c, json_t *const lists[LISTS], uint64_t told, uint64_t most)
+{
+	uint64_t n = 0;
+
+	for (size_t k = 0; k < LISTS; k++) {
+		json_t *part = json_array();
+
+		for (size_t i = 0; i < json_array_size(lists[k]); i++, n++)
+			if (n >= told && n - told < most)
+				(void)json_array_append(part, json_array_get(lists[k], i));
+		(void)json_object_set_new(c->out, list_names[k], part);
+	}
+	return n;
+}
+
+static void put_page(struct call *c, json_t *const lists[LISTS], uint64_t most)
+{
+	json_t *since = json_object_get(c->args, "sinceState");
+	const uint32_t sum = sum_of(lists);
+	struct page page;
+	uint64_t n;
+	bool is_last;
+
+	(void)read_page(text_of_json(since), &page); /* call_since has seen it */
+	n = put_lists(c, lists, page.told, most);
+	if (page.is_between && (page.sum != sum || page.told > n)) {
+		call_fail(c, "cannotCalculateChanges", "this node finds other changes than the pages so far had");
+		return;
+	}
+	is_last = n - page.told <= most;
+	(void)json_object_set(c->out, "oldState", since);
+	(void)json_object_set_new(c->out, "newState",
+				  is_last ? id_of_state(c->mails)
+					  : json_sprintf("%llu-%llu-%llu-%x", (unsigned long long)page.from,
+							 (unsigned long long)home_modseq(c->mails->home),
+							 (unsigned long long)page.told + most, sum));
+	(void)json_object_set_new(c->out, "hasMoreChanges", json_boolean(!is_last || c->older_mails));
+}
+
+void call_changes(struct call *c, json_t *created, json_t *updated, json_t *destroyed)
+{
+	json_t *const lists[LISTS] = { created, updated, destroyed };
+	const uint64_t most = call_changes_most(c);
+
+	if (!c->error)
+		put_page(c, lists, most);
+	for (size_t k = 0; k < LISTS; k++)
+		json_decref(lists[k]);
+}
