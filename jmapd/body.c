@@ -202,6 +202,16 @@ static const struct {
 	{ "subParts", put_no_parts, true },
 };
 
+bool body_has_property(const char *name)
+{
+	struct head_name field;
+
+	for (size_t i = 0; i < sizeof(properties) / sizeof(properties[0]); i++)
+		if (strcmp(properties[i].name, name) == 0)
+			return true;
+	return view_starts(view_str(name), VIEW("header:")) && head_name_read(name, &field);
+}
+
 static void part_init(struct piece *p, const struct body *b, const struct entity *e)
 {
 	*p = (struct piece){ .body = b, .entity = e };
@@ -220,10 +230,10 @@ static json_t *describe(const struct body *b, const struct entity *e)
 	for (i = 0; i < sizeof(properties) / sizeof(properties[0]); i++)
 		if (b->properties ? is_wanted(b->properties, properties[i].name) : !properties[i].only_asked)
 			(void)json_object_set_new(j, properties[i].name, properties[i].put(&p));
-	json_array_foreach(b->properties, i,
-			   asked) if (view_starts(text_of_json(asked), VIEW("header:")) &&
-				      head_property(entity_header(&b->scan, e), json_string_value(asked), &value))(void)
-		json_object_set_new(j, json_string_value(asked), value);
+	json_array_foreach(b->properties, i, asked)
+		if (view_starts(text_of_json(asked), VIEW("header:")) &&
+		    head_property(entity_header(&b->scan, e), json_string_value(asked), &value))
+			(void)json_object_set_new(j, json_string_value(asked), value);
 	arena_finish(&p.arena);
 	return j;
 }

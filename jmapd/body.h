@@ -19,6 +19,8 @@ struct body {
 	uint8_t *lists;           /* of each entity of the scan: of enum body_list */
 };
 
+/* Does a part have a property of this name? */
+bool body_has_property(const char *name);
 /* `message` and the text of its blobId must outlive it. */
 void body_init(struct body *b, struct view message, struct view blob_id, const json_t *properties);
 void body_finish(struct body *b);

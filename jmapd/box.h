@@ -6,8 +6,7 @@
 
 #define SORT_ORDER_MAX 0x7fffffff /* RFC 8621 2 */
 
-/* The Mailbox as clients see it, a reference: only the properties that the call asks for, if it names any.  Needs
- * mails_by_thread. */
+/* The Mailbox as clients see it, a reference.  Needs mails_by_thread. */
 json_t *box_describe(struct call *c, const struct mail_box *box);
 
 /* Where the user wants it among the others: the setting "order/ID", or what suits its role. */

@@ -15,6 +15,16 @@ bool email_find(const struct mails *m, const struct oid *blob, struct email *out
 	return out->copies;
 }
 
+bool email_has_property(const char *name)
+{
+	struct head_name field;
+
+	return head_name_read(name, &field) ||
+	       is_listed("id blobId threadId mailboxIds keywords size receivedAt headers bodyStructure bodyValues "
+			 "textBody htmlBody attachments hasAttachment preview",
+			 view_str(name));
+}
+
 bool email_read(struct call *c, const struct oid *blob, struct buf *out)
 {
 	enum object_type type;
@@ -113,6 +123,29 @@ struct reading {
 	struct oid_hex id; /* of the blob */
 	bool done;
 };
+
+/* Checks the arguments of Email/get and Email/parse, whether or not an Email will need them.  False: the call has
+ * failed. */
+static bool check_arguments(struct call *c)
+{
+	const json_t *own = call_arg(c, "properties", JSON_ARRAY),
+		     *of_parts = call_arg(c, "bodyProperties", JSON_ARRAY);
+
+	for (size_t i = 0; i < json_array_size(own); i++) {
+		const char *name = json_string_value(json_array_get(own, i));
+
+		if (!name || !email_has_property(name))
+			call_fail(c, "invalidArguments", "an Email has no %s", name ? name : "such property");
+	}
+	for (size_t i = 0; i < json_array_size(of_parts); i++) {
+		const char *name = json_string_value(json_array_get(of_parts, i));
+
+		if (!name || !body_has_property(name))
+			call_fail(c, "invalidArguments", "a part has no %s", name ? name : "such property");
+	}
+	(void)call_number(c, "maxBodyValueBytes", 0);
+	return !c->error;
+}
 
 static void begin_reading(struct call *c, struct reading *r, struct view blob_id)
 {
@@ -222,8 +255,6 @@ static void put_property(struct call *c, const struct email *e, struct reading *
 		j = put_read(c, r, property);
 	if (j)
 		(void)json_object_set_new(out, property, j);
-	else if (!c->error)
-		call_fail(c, "invalidArguments", "an Email has no %s", property);
 }
 
 static json_t *put_email(struct call *c, struct view id, void *ctx)
@@ -247,7 +278,7 @@ static json_t *put_email(struct call *c, struct view id, void *ctx)
 	out = json_pack("{s:o}", "id", id_of_email(&blob));
 	if (json_is_array(properties))
 		json_array_foreach(properties, i, one)
-			put_property(c, &e, &r, json_is_string(one) ? json_string_value(one) : "", out);
+			put_property(c, &e, &r, json_string_value(one), out);
 	else
 		for (i = 0; i < sizeof(usual) / sizeof(usual[0]); i++)
 			put_property(c, &e, &r, usual[i], out);
@@ -257,7 +288,8 @@ static json_t *put_email(struct call *c, struct view id, void *ctx)
 
 void email_get(struct call *c)
 {
-	call_get(c, &(struct getting){ .put = put_email });
+	if (check_arguments(c))
+		call_get(c, &(struct getting){ .put = put_email });
 }
 
 /* Email/parse. ----------------------------------------------------------------------------------------------------- */
@@ -283,8 +315,6 @@ static void parse_property(struct call *c, const struct reading *r, struct view 
 
 	if (j)
 		(void)json_object_set_new(out, property, j);
-	else if (!c->error)
-		call_fail(c, "invalidArguments", "an Email has no %s", property);
 }
 
 /* NULL: it is no message. */
@@ -303,7 +333,7 @@ static json_t *parse(struct call *c, struct reading *r, struct view blob_id)
 	if (json_array_size(fields) > 0) {
 		out = json_object();
 		json_array_foreach(properties, i, one)
-			parse_property(c, r, blob_id, json_is_string(one) ? json_string_value(one) : "", out);
+			parse_property(c, r, blob_id, json_string_value(one), out);
 		for (i = 0; !properties && i < sizeof(usual) / sizeof(usual[0]); i++)
 			parse_property(c, r, blob_id, usual[i], out);
 	}
@@ -317,7 +347,7 @@ void email_parse(struct call *c)
 	json_t *parsed = json_object(), *refused = json_array(), *lacking = json_array(), *email;
 	size_t i;
 
-	if (!ids || json_array_size(ids) > OBJECTS_MAX)
+	if (check_arguments(c) && (!ids || json_array_size(ids) > OBJECTS_MAX))
 		call_fail(c, ids ? "requestTooLarge" : "invalidArguments", "blobIds lists %u at the most", OBJECTS_MAX);
 	for (i = 0; !c->error && i < json_array_size(ids); i++) {
 		struct reading r = { 0 };

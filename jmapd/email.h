@@ -18,6 +18,8 @@ enum message_flag email_flag(const char *keyword);
 /* receivedAt: of the copies, the first. */
 int64_t email_came_at(const struct email *e);
 json_t *email_boxes(const struct mails *m, const struct email *e);
+/* Does an Email have a property of this name? */
+bool email_has_property(const char *name);
 /* Its octets.  False: the call has failed. */
 bool email_read(struct call *c, const struct oid *blob, struct buf *out);
 

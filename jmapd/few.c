@@ -84,27 +84,15 @@ static json_t *read_state(struct view state)
 
 /* X/get. ----------------------------------------------------------------------------------------------------------- */
 
-static json_t *put_wanted(struct call *c, json_t *object)
-{
-	const json_t *properties = json_object_get(c->args, "properties");
-	json_t *wanted = json_object(), *value;
-	const char *name;
-
-	json_object_foreach(object, name, value) {
-		if (strcmp(name, "id") == 0 || !json_is_array(properties) || is_wanted(properties, name))
-			(void)json_object_set(wanted, name, value);
-	}
-	return wanted;
-}
-
 static json_t *put(struct call *c, struct view id, void *all)
 {
 	json_t *one;
 	size_t i;
 
+	(void)c;
 	json_array_foreach((json_t *)all, i, one) {
 		if (view_equal(text_of_json(json_object_get(one, "id")), id))
-			return put_wanted(c, one);
+			return json_copy(one);
 	}
 	return NULL;
 }
@@ -114,16 +102,17 @@ static void put_all(struct call *c, json_t *list, void *all)
 	json_t *one;
 	size_t i;
 
+	(void)c;
 	json_array_foreach((json_t *)all, i, one) {
-		(void)json_array_append_new(list, put_wanted(c, one));
+		(void)json_array_append_new(list, json_copy(one));
 	}
 }
 
-void few_get(struct call *c, json_t *all)
+void few_get(struct call *c, json_t *all, const char *properties)
 {
 	if (!all)
 		return;
-	call_get(c, &(struct getting){ .put = put, .all = put_all, .ctx = all });
+	call_get(c, &(struct getting){ .put = put, .all = put_all, .ctx = all, .properties = properties });
 	(void)json_object_set_new(c->out, "state", state_of(all));
 	json_decref(all);
 }

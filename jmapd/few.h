@@ -10,8 +10,9 @@
 /* Of all objects, an array, whose reference it takes; returns one.  NULL stays NULL. */
 json_t *few_state(json_t *all);
 
-/* X/get and X/changes, if these are all objects.  Both take the reference; NULL: the call has failed. */
-void few_get(struct call *c, json_t *all);
+/* X/get and X/changes, if these are all objects.  Both take the reference; NULL: the call has failed.
+ * `properties`: as in struct getting. */
+void few_get(struct call *c, json_t *all, const char *properties);
 void few_changes(struct call *c, json_t *all);
 
 #endif

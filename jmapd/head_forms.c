@@ -140,7 +140,8 @@ static json_t *as_addresses(struct view value)
 	json_t *groups = as_groups(value), *all = json_array(), *group;
 	size_t i;
 
-	json_array_foreach(groups, i, group)(void) json_array_extend(all, json_object_get(group, "addresses"));
+	json_array_foreach(groups, i, group)
+		(void)json_array_extend(all, json_object_get(group, "addresses"));
 	json_decref(groups);
 	return all;
 }
@@ -189,33 +190,91 @@ typedef json_t *form(struct view value);
 
 static const struct {
 	const char *name;
-	form *form;
+	form *read;
 } forms[] = {
-	{ "asRaw", as_raw },
-	{ "asText", as_text },
-	{ "asAddresses", as_addresses },
-	{ "asGroupedAddresses", as_groups },
-	{ "asMessageIds", as_ids },
-	{ "asDate", as_date },
-	{ "asURLs", as_ids },
+	[HEAD_RAW] = { "asRaw", as_raw },
+	[HEAD_TEXT] = { "asText", as_text },
+	[HEAD_ADDRESSES] = { "asAddresses", as_addresses },
+	[HEAD_GROUPS] = { "asGroupedAddresses", as_groups },
+	[HEAD_IDS] = { "asMessageIds", as_ids },
+	[HEAD_DATE] = { "asDate", as_date },
+	[HEAD_URLS] = { "asURLs", as_ids },
 };
 
+/* The fields of RFC 5322 and RFC 2369 have one form beside the raw one; others may have any (RFC 8621 4.1.2). */
 static const struct {
-	const char *property, *field;
-	form *form;
-} usual[] = {
-	{ "messageId", "Message-ID", as_ids },
-	{ "inReplyTo", "In-Reply-To", as_ids },
-	{ "references", "References", as_ids },
-	{ "sender", "Sender", as_addresses },
-	{ "from", "From", as_addresses },
-	{ "to", "To", as_addresses },
-	{ "cc", "Cc", as_addresses },
-	{ "bcc", "Bcc", as_addresses },
-	{ "replyTo", "Reply-To", as_addresses },
-	{ "subject", "Subject", as_text },
-	{ "sentAt", "Date", as_date },
+	const char *field;
+	enum head_form form;
+	const char *property; /* that stands for it (4.1.3); NULL: none does */
+} known[] = {
+	{ "Date", HEAD_DATE, "sentAt" },
+	{ "Message-ID", HEAD_IDS, "messageId" },
+	{ "In-Reply-To", HEAD_IDS, "inReplyTo" },
+	{ "References", HEAD_IDS, "references" },
+	{ "From", HEAD_ADDRESSES, "from" },
+	{ "Sender", HEAD_ADDRESSES, "sender" },
+	{ "Reply-To", HEAD_ADDRESSES, "replyTo" },
+	{ "To", HEAD_ADDRESSES, "to" },
+	{ "Cc", HEAD_ADDRESSES, "cc" },
+	{ "Bcc", HEAD_ADDRESSES, "bcc" },
+	{ "Subject", HEAD_TEXT, "subject" },
+	{ "Comments", HEAD_TEXT },
+	{ "Keywords", HEAD_TEXT },
+	{ "Resent-Date", HEAD_DATE },
+	{ "Resent-Message-ID", HEAD_IDS },
+	{ "Resent-From", HEAD_ADDRESSES },
+	{ "Resent-Sender", HEAD_ADDRESSES },
+	{ "Resent-Reply-To", HEAD_ADDRESSES },
+	{ "Resent-To", HEAD_ADDRESSES },
+	{ "Resent-Cc", HEAD_ADDRESSES },
+	{ "Resent-Bcc", HEAD_ADDRESSES },
+	{ "Return-Path", HEAD_RAW },
+	{ "Received", HEAD_RAW },
+	{ "List-Help", HEAD_URLS },
+	{ "List-Unsubscribe", HEAD_URLS },
+	{ "List-Subscribe", HEAD_URLS },
+	{ "List-Post", HEAD_URLS },
+	{ "List-Owner", HEAD_URLS },
+	{ "List-Archive", HEAD_URLS },
 };
+#define N_KNOWN (sizeof(known) / sizeof(known[0]))
+
+static bool can_be(const struct head_name *name)
+{
+	const enum head_form as = name->form == HEAD_GROUPS ? HEAD_ADDRESSES : name->form;
+
+	for (size_t i = 0; i < name->field.len; i++)
+		if (name->field.at[i] <= ' ' || name->field.at[i] >= 0x7f)
+			return false;
+	for (size_t i = 0; as != HEAD_RAW && i < N_KNOWN; i++)
+		if (view_equal_nocase(name->field, view_str(known[i].field)))
+			return as == known[i].form;
+	return name->field.len > 0;
+}
+
+/* "header:Name:asForm:all"; the last two may lack, and stand in this order. */
+bool head_name_read(const char *property, struct head_name *out)
+{
+	struct view rest = view_str(property), word;
+
+	for (size_t i = 0; i < N_KNOWN; i++)
+		if (known[i].property && strcmp(known[i].property, property) == 0) {
+			*out = (struct head_name){ view_str(known[i].field), known[i].form, false };
+			return true;
+		}
+	if (!view_equal(view_cut(&rest, ':'), VIEW("header")))
+		return false;
+	*out = (struct head_name){ .field = view_cut(&rest, ':') };
+	word = view_cut(&rest, ':');
+	for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++)
+		if (view_equal(word, view_str(forms[i].name))) {
+			out->form = (enum head_form)i;
+			word = view_cut(&rest, ':');
+			break;
+		}
+	out->all = view_equal(word, VIEW("all"));
+	return rest.len == 0 && (word.len == 0 || out->all) && can_be(out);
+}
 
 /* Of several fields the last one counts, or `all` do. */
 static json_t *read_fields(struct view header, struct view name, form *as, bool all)
@@ -237,33 +296,14 @@ static json_t *read_fields(struct view header, struct view name, form *as, bool 
 	return found;
 }
 
-/* "header:Name:asForm:all"; the last two may lack, and stand in this order.  False: it is something else. */
-static bool read_named(struct view header, struct view property, json_t **out)
-{
-	struct view rest = view_from(property, strlen("header:"));
-	const struct view name = view_cut(&rest, ':');
-	struct view word = view_cut(&rest, ':');
-	form *as = NULL;
-
-	for (size_t i = 0; !as && i < sizeof(forms) / sizeof(forms[0]); i++)
-		as = view_equal(word, view_str(forms[i].name)) ? forms[i].form : NULL;
-	if (as)
-		word = view_cut(&rest, ':');
-	if (name.len == 0 || rest.len > 0 || (word.len > 0 && !view_equal(word, VIEW("all"))))
-		return false;
-	*out = read_fields(header, name, as ? as : as_raw, word.len > 0);
-	return true;
-}
-
 bool head_property(struct view header, const char *property, json_t **out)
 {
-	for (size_t i = 0; i < sizeof(usual) / sizeof(usual[0]); i++) {
-		if (strcmp(usual[i].property, property) != 0)
-			continue;
-		*out = read_fields(header, view_str(usual[i].field), usual[i].form, false);
-		return true;
-	}
-	return view_starts(view_str(property), VIEW("header:")) && read_named(header, view_str(property), out);
+	struct head_name name;
+
+	if (!head_name_read(property, &name))
+		return false;
+	*out = read_fields(header, name.field, forms[name.form].read, name.all);
+	return true;
 }
 
 json_t *head_all(struct view header)

@@ -143,7 +143,7 @@ json_t *identities_of(struct call *c)
 
 void identity_get(struct call *c)
 {
-	few_get(c, identities_of(c));
+	few_get(c, identities_of(c), "name email replyTo bcc textSignature htmlSignature mayDelete");
 }
 
 void identity_changes(struct call *c)
@@ -163,8 +163,7 @@ static json_t *find_identity(struct call *c, struct view id)
 	json_t *all = identities_of(c), *one, *found = NULL;
 	size_t i;
 
-	json_array_foreach(all, i, one)
-	{
+	json_array_foreach(all, i, one) {
 		if (view_equal(text_of_json(json_object_get(one, "id")), id))
 			found = json_incref(one);
 	}
@@ -185,8 +184,7 @@ static bool is_address_list(const json_t *value)
 	const json_t *one;
 	size_t i;
 
-	json_array_foreach(value, i, one)
-	{
+	json_array_foreach(value, i, one) {
 		const json_t *name = json_object_get(one, "name");
 
 		if (!json_is_string(json_object_get(one, "email")) ||
@@ -245,8 +243,7 @@ static json_t *put_asked(const json_t *asked, const json_t *known, struct buf *e
 	const char *name;
 	json_t *value;
 
-	json_object_foreach((json_t *)asked, name, value)
-	{
+	json_object_foreach((json_t *)asked, name, value) {
 		json_t *error =
 			json_equal(json_object_get(known, name), value) ? NULL : put_property(name, value, edits);
 
@@ -280,8 +277,7 @@ static unsigned count_made(struct call *c)
 	unsigned n = 0;
 	size_t i;
 
-	json_array_foreach(all, i, one)
-	{
+	json_array_foreach(all, i, one) {
 		n += json_is_true(json_object_get(one, "mayDelete"));
 	}
 	json_decref(all);

@@ -74,25 +74,18 @@ json_t *box_describe(struct call *c, const struct mail_box *box)
 	const struct mailbox_info *info = mailbox_info(box->mailbox);
 	const struct mail_box *parent = parent_of(c->mails, info->name);
 	const bool inbox = view_equal(info->name, VIEW("INBOX"));
-	const json_t *properties = json_object_get(c->args, "properties");
 	json_t *all = json_pack(
 		"{s:o, s:o, s:o, s:I, s:i, s:i, s:i, s:i, s:b}", "name", json_of_text(last_level(info->name)),
 		"parentId", parent ? id_of_box(&parent->id) : json_null(), "role", role_of(info), "sortOrder",
 		(json_int_t)box_sort_order(c->mails->home, info), "totalEmails", (int)box->emails, "unreadEmails",
 		(int)box->unread, "totalThreads", (int)box->threads, "unreadThreads", (int)box->unread_threads,
 		"isSubscribed", (int)home_is_subscribed(c->mails->home, info->name));
-	const char *key;
-	json_t *value;
-	void *next;
 
 	(void)json_object_set_new(all, "myRights",
 				  json_pack("{s:b, s:b, s:b, s:b, s:b, s:b, s:b, s:b, s:b}", "mayReadItems", 1,
 					    "mayAddItems", 1, "mayRemoveItems", 1, "maySetSeen", 1, "maySetKeywords", 1,
 					    "mayCreateChild", 1, "mayRename", (int)!inbox, "mayDelete", (int)!inbox,
 					    "maySubmit", 1));
-	json_object_foreach_safe(all, next, key, value)
-		if (json_is_array(properties) && !is_wanted(properties, key))
-			(void)json_object_del(all, key);
 	(void)json_object_set_new(all, "id", id_of_box(&box->id));
 	return all;
 }
@@ -119,7 +112,11 @@ static void put_all(struct call *c, json_t *list, void *ctx)
 
 void mailbox_get(struct call *c)
 {
-	call_get(c, &(struct getting){ .put = put_box, .all = put_all });
+	call_get(c,
+		 &(struct getting){ .put = put_box,
+				    .all = put_all,
+				    .properties = "name parentId role sortOrder totalEmails unreadEmails totalThreads "
+						  "unreadThreads myRights isSubscribed" });
 }
 
 /* Mailbox/changes. ------------------------------------------------------------------------------------------------- */

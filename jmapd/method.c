@@ -16,6 +16,14 @@ bool is_wanted(const json_t *properties, const char *name)
 	return false;
 }
 
+bool is_listed(const char *names, struct view name)
+{
+	for (struct view rest = view_str(names); rest.len > 0;)
+		if (view_equal(view_cut(&rest, ' '), name))
+			return true;
+	return false;
+}
+
 /* X/get. ----------------------------------------------------------------------------------------------------------- */
 
 static void get_these(struct call *c, const struct getting *g, const json_t *ids, json_t *list, json_t *lacking)
@@ -48,12 +56,35 @@ static void get_these(struct call *c, const struct getting *g, const json_t *ids
 	json_decref(seen);
 }
 
+static void check_properties(struct call *c, const json_t *wanted, const char *known)
+{
+	for (size_t i = 0; i < json_array_size(wanted); i++) {
+		const struct view name = text_of_json(json_array_get(wanted, i));
+
+		if (!view_equal(name, VIEW("id")) && !is_listed(known, name))
+			call_fail(c, "invalidArguments", "the properties are: id %s", known);
+	}
+}
+
+static void keep_wanted(json_t *object, const json_t *wanted)
+{
+	const char *name;
+	json_t *value;
+	void *next;
+
+	json_object_foreach_safe(object, next, name, value) {
+		if (strcmp(name, "id") != 0 && !is_wanted(wanted, name))
+			(void)json_object_del(object, name);
+	}
+}
+
 void call_get(struct call *c, const struct getting *g)
 {
-	const json_t *ids = call_arg(c, "ids", JSON_ARRAY);
+	const json_t *ids = call_arg(c, "ids", JSON_ARRAY), *wanted = call_arg(c, "properties", JSON_ARRAY);
 	json_t *list, *lacking;
 
-	(void)call_arg(c, "properties", JSON_ARRAY);
+	if (g->properties)
+		check_properties(c, wanted, g->properties);
 	if (!c->error && json_array_size(ids) > OBJECTS_MAX)
 		call_fail(c, "requestTooLarge", "%u objects are the most", OBJECTS_MAX);
 	if (c->error || !call_mails(c))
@@ -66,6 +97,8 @@ void call_get(struct call *c, const struct getting *g)
 		g->all(c, list, g->ctx);
 	else
 		call_fail(c, "requestTooLarge", "say which ones");
+	for (size_t i = 0; g->properties && i < json_array_size(list); i++)
+		keep_wanted(json_array_get(list, i), wanted);
 	(void)json_object_set_new(c->out, "state", id_of_state(c->mails));
 	(void)json_object_set_new(c->out, "list", list);
 	(void)json_object_set_new(c->out, "notFound", lacking);

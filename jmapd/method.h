@@ -66,10 +66,15 @@ struct getting {
 	json_t *(*put)(struct call *c, struct view id, void *ctx);
 	void (*all)(struct call *c, json_t *list, void *ctx); /* NULL: refused */
 	void *ctx;
+	/* Names of all properties but the id, with blanks between.  The call then refuses others, and removes those
+	 * that are not wanted.  NULL: `put` does both. */
+	const char *properties;
 };
 void call_get(struct call *c, const struct getting *g);
 /* Is the property wanted?  `properties`: an array, or NULL for all. */
 bool is_wanted(const json_t *properties, const char *name);
+/* Is it one of these names, which have blanks between them? */
+bool is_listed(const char *names, struct view name);
 
 /* X/changes (5.2): returns the state that is asked about, a reference.  The changes from there to c->mails are wanted:
  * that is an older state if the mail has changed between two pages.  NULL: the call has failed. */

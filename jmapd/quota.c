@@ -44,7 +44,7 @@ static json_t *find_all(struct call *c)
 
 void quota_get(struct call *c)
 {
-	few_get(c, find_all(c));
+	few_get(c, find_all(c), "resourceType used hardLimit scope name types warnLimit softLimit description");
 }
 
 void quota_changes(struct call *c)
@@ -61,12 +61,10 @@ void quota_query(struct call *c)
 	const char *name;
 	size_t i;
 
-	json_array_foreach(all, i, one)
-	{
+	json_array_foreach(all, i, one) {
 		bool fits = true;
 
-		json_object_foreach((json_t *)filter, name, value)
-		{
+		json_object_foreach((json_t *)filter, name, value) {
 			if (strcmp(name, "type") == 0)
 				fits &= view_equal(text_of_json(value), VIEW("Email"));
 			else if (strcmp(name, "name") == 0 || strcmp(name, "scope") == 0 ||

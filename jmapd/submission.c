@@ -166,46 +166,27 @@ json_t *submission_find(struct call *c, struct view id)
 
 /* EmailSubmission/get. --------------------------------------------------------------------------------------------- */
 
-static json_t *wanted(struct call *c, json_t *one)
-{
-	const json_t *properties = json_object_get(c->args, "properties");
-	const char *name;
-	json_t *value;
-	void *next;
-
-	if (!one || !json_is_array(properties))
-		return one;
-	json_object_foreach_safe(one, next, name, value)
-	{
-		if (strcmp(name, "id") != 0 && !is_wanted(properties, name))
-			(void)json_object_del(one, name);
-	}
-	return one;
-}
-
 static json_t *put_one(struct call *c, struct view id, void *ctx)
 {
 	(void)ctx;
-	return wanted(c, submission_find(c, id));
+	return submission_find(c, id);
 }
 
 static void put_all(struct call *c, json_t *list, void *ctx)
 {
-	json_t *one;
-	size_t i;
-
 	(void)ctx;
-	if (!read_all(c, c->mails->home, add_object, list))
-		return;
-	json_array_foreach(list, i, one)
-	{
-		(void)wanted(c, one);
-	}
+	(void)read_all(c, c->mails->home, add_object, list);
 }
 
 void submission_get(struct call *c)
 {
-	call_get(c, &(struct getting){ .put = put_one, .all = put_all });
+	call_get(
+		c,
+		&(struct getting){
+			.put = put_one,
+			.all = put_all,
+			.properties =
+				"identityId emailId threadId envelope sendAt undoStatus deliveryStatus dsnBlobIds mdnBlobIds" });
 }
 
 /* EmailSubmission/changes. ----------------------------------------------------------------------------------------- */
@@ -227,15 +208,13 @@ void submission_changes(struct call *c)
 	const char *id;
 
 	if (was && read_all(c, was, add_sum, before) && read_all(c, c->mails->home, add_sum, now)) {
-		json_object_foreach(now, id, sum)
-		{
+		json_object_foreach(now, id, sum) {
 			const json_t *old = json_object_get(before, id);
 
 			if (!json_equal(old, sum))
 				(void)json_array_append_new(old ? updated : created, json_string(id));
 		}
-		json_object_foreach(before, id, sum)
-		{
+		json_object_foreach(before, id, sum) {
 			if (!json_object_get(now, id))
 				(void)json_array_append_new(destroyed, json_string(id));
 		}
@@ -253,8 +232,7 @@ static bool is_among(const json_t *ids, const json_t *id)
 	const json_t *one;
 	size_t i;
 
-	json_array_foreach(ids, i, one)
-	{
+	json_array_foreach(ids, i, one) {
 		if (json_equal(one, id))
 			return true;
 	}
@@ -278,8 +256,7 @@ static bool fits_condition(struct call *c, const json_t *filter, const json_t *o
 	json_t *value;
 	bool fits = true;
 
-	json_object_foreach((json_t *)filter, name, value)
-	{
+	json_object_foreach((json_t *)filter, name, value) {
 		bool known = true;
 
 		if (strcmp(name, "undoStatus") == 0)
@@ -312,8 +289,7 @@ static bool fits(struct call *c, const json_t *filter, const json_t *one)
 
 	if (!operator.at)
 		return fits_condition(c, filter, one);
-	json_array_foreach(json_object_get(filter, "conditions"), i, below)
-	{
+	json_array_foreach(json_object_get(filter, "conditions"), i, below) {
 		const bool is_fitting = fits(c, below, one);
 
 		all &= is_fitting;
@@ -327,8 +303,7 @@ static int by_sort(const void *a, const void *b, void *sort)
 	const json_t *comparator;
 	size_t i;
 
-	json_array_foreach((json_t *)sort, i, comparator)
-	{
+	json_array_foreach((json_t *)sort, i, comparator) {
 		const char *name = json_string_value(json_object_get(comparator, "property"));
 		const json_t *x = json_object_get(*(json_t *const *)a, name),
 			     *y = json_object_get(*(json_t *const *)b, name);
@@ -346,8 +321,7 @@ static json_t *read_sort(struct call *c)
 	json_t *sort = json_array(), *one;
 	size_t i;
 
-	json_array_foreach(call_arg(c, "sort", JSON_ARRAY), i, one)
-	{
+	json_array_foreach(call_arg(c, "sort", JSON_ARRAY), i, one) {
 		const struct view name = text_of_json(json_object_get(one, "property"));
 		json_t *comparator = json_is_object(one) ? json_copy(one) : json_object();
 
@@ -370,8 +344,7 @@ void submission_query(struct call *c)
 	if (!c->error && call_mails(c))
 		(void)read_all(c, c->mails->home, add_object, all);
 	found = mem_array(json_array_size(all) + 1, sizeof(*found));
-	json_array_foreach(all, i, one)
-	{
+	json_array_foreach(all, i, one) {
 		if (!filter || fits(c, filter, one))
 			found[n++] = one;
 	}

@@ -24,7 +24,7 @@ static json_t *put_thread(struct call *c, struct view id, void *ctx)
 
 void thread_get(struct call *c)
 {
-	call_get(c, &(struct getting){ .put = put_thread });
+	call_get(c, &(struct getting){ .put = put_thread, .properties = "emailIds" });
 }
 
 /* How many Emails each thread has more than before: {id: number}. */
@@ -67,8 +67,7 @@ static void answer(struct call *c, const struct mail_changes *changes)
 	const char *id;
 	json_t *more;
 
-	json_object_foreach(counts, id, more)
-	{
+	json_object_foreach(counts, id, more) {
 		const json_int_t now = (json_int_t)count_emails(c->mails, id), before = now - json_integer_value(more);
 
 		if (now > 0 || before > 0)

@@ -328,7 +328,7 @@ static json_t *find_all(struct call *c)
 
 void vacation_get(struct call *c)
 {
-	few_get(c, find_all(c));
+	few_get(c, find_all(c), "isEnabled fromDate toDate subject textBody htmlBody");
 }
 
 /* VacationResponse/set. -------------------------------------------------------------------------------------------- */
@@ -397,8 +397,7 @@ static json_t *change(struct call *c, const struct table_records *all, struct ru
 	const char *name, *fault = NULL;
 	bool is_on;
 
-	json_object_foreach((json_t *)patch, name, value)
-	{
+	json_object_foreach((json_t *)patch, name, value) {
 		fault = fault ? fault : find_fault(name, value, object);
 		(void)json_object_set(object, name, value);
 	}

@@ -189,6 +189,25 @@ class Jmap(unittest.TestCase):
                          *([f"{kind}/set", {"update": {ids: {name: wrong}}}] for name in names if name != "mailboxIds")]
                 self.assertGreaterEqual(len(self.client.calls(*calls)), len(calls), (kind, wrong))
 
+    def test_only_the_properties_that_are_asked_for_come(self):
+        self.node.cli("user", "set", ADA, "--messages", "9")
+        thread = self.find("first")["threadId"]
+        for kind in "Mailbox", "Thread", "Identity", "VacationResponse", "Quota":
+            with self.subTest(kind=kind):
+                ids = [thread] if kind == "Thread" else None
+                whole = self.client.call(f"{kind}/get", ids=ids)
+                self.assertEqual(self.client.call(f"{kind}/get", ids=ids, properties=list(whole["list"][0])), whole)
+                few = self.client.call(f"{kind}/get", ids=ids, properties=[])
+                self.assertEqual(few, {**whole, "list": [{"id": one["id"]} for one in whole["list"]]})
+
+    def test_a_property_that_there_is_not_is_refused(self):
+        for kind in "Mailbox", "Thread", "Email", "Identity", "EmailSubmission", "VacationResponse", "Quota":
+            self.assertEqual(self.client.call(f"{kind}/get", ids=[], properties=["colour"])["error"], "invalidArguments")
+        for wrong in ({"properties": ["header:From:asDate"]}, {"properties": ["header:received:asText"]},
+                      {"bodyProperties": ["subject"]}, {"maxBodyValueBytes": -1}):
+            self.assertEqual(self.client.call("Email/get", ids=[], **wrong)["error"], "invalidArguments")
+            self.assertEqual(self.client.call("Email/parse", blobIds=[], **wrong)["error"], "invalidArguments")
+
     def test_what_makes_no_sense_is_refused(self):
         for name, arguments, error in (
                 ("Email/get", {"ids": "x"}, "invalidArguments"), ("Email/get", {}, "requestTooLarge"),
