@@ -35,8 +35,7 @@ void blob_copy(struct call *c)
 	}
 	copied = json_object();
 	refused = json_object();
-	json_array_foreach(ids, i, one)
-	{
+	json_array_foreach(ids, i, one) {
 		struct failure why;
 		struct buf octets;
 
@@ -50,6 +49,6 @@ void blob_copy(struct call *c)
 		buf_finish(&octets);
 	}
 	(void)json_object_set(c->out, "fromAccountId", json_object_get(c->args, "fromAccountId"));
-	(void)json_object_set_new(c->out, "copied", copied);
-	(void)json_object_set_new(c->out, "notCopied", refused);
+	call_put_some(c, "copied", copied);
+	call_put_some(c, "notCopied", refused);
 }

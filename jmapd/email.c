@@ -366,9 +366,9 @@ void email_parse(struct call *c)
 		else
 			buf_finish(&r.octets);
 	}
-	(void)json_object_set_new(c->out, "parsed", parsed);
-	(void)json_object_set_new(c->out, "notParsable", refused);
-	(void)json_object_set_new(c->out, "notFound", lacking);
+	call_put_some(c, "parsed", parsed);
+	call_put_some(c, "notParsable", refused);
+	call_put_some(c, "notFound", lacking);
 }
 
 /* Email/changes. --------------------------------------------------------------------------------------------------- */

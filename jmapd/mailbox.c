@@ -1,16 +1,11 @@
-/* jmapd/mailbox.c - Mailbox/get, /changes and /query (RFC 8621 2). */
-
-#include <stdlib.h>
-
+/* jmapd/mailbox.c - Mailbox/get and /changes (RFC 8621 2.1, 2.2). */
 #include "jmapd/box.h"
 
 #include "base/banned.h"
 
-#define DEPTH_MAX 16 /* of filters within filters; ours */
-
 /* Names. ----------------------------------------------------------------------------------------------------------- */
 
-static struct view last_level(struct view name)
+struct view box_own_name(struct view name)
 {
 	size_t from = name.len;
 
@@ -19,9 +14,9 @@ static struct view last_level(struct view name)
 	return view_from(name, from);
 }
 
-static const struct mail_box *parent_of(const struct mails *m, struct view name)
+const struct mail_box *box_parent(const struct mails *m, struct view name)
 {
-	const size_t own = last_level(name).len;
+	const size_t own = box_own_name(name).len;
 
 	if (own == name.len)
 		return NULL;
@@ -69,23 +64,26 @@ uint64_t box_sort_order(const struct home *h, const struct mailbox_info *info)
 
 /* Mailbox/get. ----------------------------------------------------------------------------------------------------- */
 
+json_t *box_rights(bool is_inbox)
+{
+	return json_pack("{s:b, s:b, s:b, s:b, s:b, s:b, s:b, s:b, s:b}", "mayReadItems", 1, "mayAddItems", 1,
+			 "mayRemoveItems", 1, "maySetSeen", 1, "maySetKeywords", 1, "mayCreateChild", 1, "mayRename",
+			 (int)!is_inbox, "mayDelete", (int)!is_inbox, "maySubmit", 1);
+}
+
 json_t *box_describe(struct call *c, const struct mail_box *box)
 {
 	const struct mailbox_info *info = mailbox_info(box->mailbox);
-	const struct mail_box *parent = parent_of(c->mails, info->name);
+	const struct mail_box *parent = box_parent(c->mails, info->name);
 	const bool inbox = view_equal(info->name, VIEW("INBOX"));
 	json_t *all = json_pack(
-		"{s:o, s:o, s:o, s:I, s:i, s:i, s:i, s:i, s:b}", "name", json_of_text(last_level(info->name)),
+		"{s:o, s:o, s:o, s:I, s:i, s:i, s:i, s:i, s:b}", "name", json_of_text(box_own_name(info->name)),
 		"parentId", parent ? id_of_box(&parent->id) : json_null(), "role", role_of(info), "sortOrder",
 		(json_int_t)box_sort_order(c->mails->home, info), "totalEmails", (int)box->emails, "unreadEmails",
 		(int)box->unread, "totalThreads", (int)box->threads, "unreadThreads", (int)box->unread_threads,
 		"isSubscribed", (int)home_is_subscribed(c->mails->home, info->name));
 
-	(void)json_object_set_new(all, "myRights",
-				  json_pack("{s:b, s:b, s:b, s:b, s:b, s:b, s:b, s:b, s:b}", "mayReadItems", 1,
-					    "mayAddItems", 1, "mayRemoveItems", 1, "maySetSeen", 1, "maySetKeywords", 1,
-					    "mayCreateChild", 1, "mayRename", (int)!inbox, "mayDelete", (int)!inbox,
-					    "maySubmit", 1));
+	(void)json_object_set_new(all, "myRights", box_rights(inbox));
 	(void)json_object_set_new(all, "id", id_of_box(&box->id));
 	return all;
 }
@@ -124,8 +122,8 @@ void mailbox_get(struct call *c)
 /* Parents may go and come without their children. */
 static bool has_same_parent(struct call *c, struct home *was, struct view name)
 {
-	const struct mail_box *is = parent_of(c->mails, name);
-	const size_t own = last_level(name).len;
+	const struct mail_box *is = box_parent(c->mails, name);
+	const size_t own = box_own_name(name).len;
 	struct mailbox *old = NULL;
 	struct failure why;
 
@@ -147,12 +145,6 @@ static bool is_same(struct call *c, struct home *was, const struct mailbox *old,
 	       has_same_parent(c, was, name);
 }
 
-/* What became of them since. */
-struct changed {
-	json_t *created, *updated, *destroyed;
-	bool more; /* of those updated, not only how much mail there is */
-};
-
 /* Notes in `touched`, by index, the mailboxes whose counts may have changed by what happened in other ones: a thread is
  * unread wherever it has mail. */
 static enum fail find_touched(struct call *c, struct home *was, bool *touched, struct failure *why)
@@ -173,7 +165,7 @@ static enum fail find_touched(struct call *c, struct home *was, bool *touched, s
 }
 
 /* Notes the mailbox at place `i` of the newer state, if it is new or has changed. */
-static enum fail note_box(struct call *c, struct home *was, unsigned i, const bool *touched, struct changed *out,
+static enum fail note_box(struct call *c, struct home *was, unsigned i, const bool *touched, struct box_changes *out,
 			  struct failure *why)
 {
 	struct mailbox *old, *new;
@@ -196,14 +188,14 @@ static enum fail note_box(struct call *c, struct home *was, unsigned i, const bo
 	return FAIL_NONE;
 }
 
-/* Each list is in order of name.  False: the call has failed. */
-static bool find_changed(struct call *c, struct home *was, struct changed *out)
+bool box_changes(struct call *c, struct home *was, struct box_changes *out)
 {
 	bool *touched = mem_zalloc(c->mails->n_boxes + 1);
 	struct mailbox *old;
 	struct failure why;
 	enum fail f = find_touched(c, was, touched, &why);
 
+	*out = (struct box_changes){ json_array(), json_array(), json_array(), false };
 	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(c->mails->home); i++)
 		f = note_box(c, was, i, touched, out, &why);
 	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(was); i++) {
@@ -220,13 +212,12 @@ static bool find_changed(struct call *c, struct home *was, struct changed *out)
 void mailbox_changes(struct call *c)
 {
 	struct home *was = call_since(c);
-	struct changed changed;
+	struct box_changes changed;
 	bool only_counts;
 
 	if (!was)
 		return;
-	changed = (struct changed){ json_array(), json_array(), json_array(), false };
-	(void)find_changed(c, was, &changed);
+	(void)box_changes(c, was, &changed);
 	only_counts = !changed.more && json_array_size(changed.updated) > 0 &&
 		      json_array_size(changed.created) + json_array_size(changed.destroyed) == 0;
 	call_changes(c, changed.created, changed.updated, changed.destroyed);
@@ -235,190 +226,4 @@ void mailbox_changes(struct call *c)
 		only_counts ? json_pack("[s, s, s, s]", "totalEmails", "unreadEmails", "totalThreads", "unreadThreads")
 			    : json_null());
 	home_unref(&was);
-}
-
-/* Mailbox/query. --------------------------------------------------------------------------------------------------- */
-
-static bool meets(struct call *c, const json_t *whole, const json_t *filter)
-{
-	const char *key;
-	json_t *want;
-	bool good = true;
-
-	json_object_foreach((json_t *)filter, key, want) {
-		const json_t *has = json_object_get(whole, key);
-
-		if (strcmp(key, "hasAnyRole") == 0) {
-			good = good && json_is_null(json_object_get(whole, "role")) != json_is_true(want);
-		} else if (strcmp(key, "name") == 0) {
-			good = good && json_is_string(want) &&
-			       strcasestr(json_string_value(has), json_string_value(want));
-		} else if (strcmp(key, "parentId") == 0 || strcmp(key, "role") == 0 ||
-			   strcmp(key, "isSubscribed") == 0) {
-			good = good && json_equal(has, want);
-		} else {
-			call_fail(c, "unsupportedFilter", "a mailbox has no %s to look for", key);
-			break;
-		}
-	}
-	return good;
-}
-
-static bool fits(struct call *c, const json_t *whole, const json_t *filter, int depth)
-{
-	const struct view how = text_of_json(json_object_get(filter, "operator"));
-	const bool any = view_equal(how, VIEW("OR")), none = view_equal(how, VIEW("NOT"));
-	const json_t *one;
-	size_t i;
-
-	if (!how.at)
-		return meets(c, whole, filter);
-	if (depth > DEPTH_MAX || (!any && !none && !view_equal(how, VIEW("AND")))) {
-		call_fail(c, "unsupportedFilter", "the filter is not well-formed, or too deep");
-		return false;
-	}
-	json_array_foreach(json_object_get(filter, "conditions"), i, one)
-		if (fits(c, whole, one, depth + 1) == (any || none))
-			return any;
-	return !any;
-}
-
-/* The order that is asked for; none: what comes first for people, then by name. */
-struct box_order {
-	struct {
-		bool by_name, down;
-	} at[2];
-	size_t n;
-};
-
-struct sorted {
-	const struct mail_box *box;
-	const struct mailbox_info *info;
-	const struct box_order *order;
-	uint64_t rank;
-};
-
-static int compare_rank(const struct sorted *a, const struct sorted *b)
-{
-	return (a->rank > b->rank) - (a->rank < b->rank);
-}
-
-static int compare(const void *one, const void *other)
-{
-	const struct sorted *a = one, *b = other;
-
-	for (size_t i = 0; i < a->order->n; i++) {
-		const int by = a->order->at[i].by_name
-				       ? view_compare_nocase(last_level(a->info->name), last_level(b->info->name))
-				       : compare_rank(a, b);
-
-		if (by != 0)
-			return a->order->at[i].down ? -by : by;
-	}
-	return a->rank != b->rank && a->order->n == 0 ? compare_rank(a, b)
-						      : view_compare_nocase(a->info->name, b->info->name);
-}
-
-/* False: the call has failed. */
-static bool read_order(struct call *c, struct box_order *out)
-{
-	const json_t *sort = call_arg(c, "sort", JSON_ARRAY), *one;
-	size_t i;
-
-	*out = (struct box_order){ .n = 0 };
-	json_array_foreach(sort, i, one) {
-		const struct view by = text_of_json(json_object_get(one, "property"));
-
-		if (out->n == 2 || (!view_equal(by, VIEW("name")) && !view_equal(by, VIEW("sortOrder")))) {
-			call_fail(c, "unsupportedSort", "mailboxes are sorted by name and sortOrder");
-			break;
-		}
-		out->at[out->n].by_name = view_equal(by, VIEW("name"));
-		out->at[out->n++].down = json_is_false(json_object_get(one, "isAscending"));
-	}
-	return !c->error;
-}
-
-/* The ids of those that answer the query: a reference.  NULL: the call has failed. */
-static json_t *find_boxes(struct call *c)
-{
-	const json_t *filter = call_arg(c, "filter", JSON_OBJECT);
-	struct box_order order;
-	struct sorted *found;
-	json_t *ids;
-	size_t n = 0;
-
-	if (!read_order(c, &order) || !call_mails(c))
-		return NULL;
-	found = mem_array(c->mails->n_boxes + 1, sizeof(found[0]));
-	for (unsigned i = 0; i < c->mails->n_boxes; i++) {
-		const struct mail_box *box = &c->mails->boxes[i];
-		json_t *whole = box->mailbox ? box_describe(c, box) : NULL;
-
-		if (whole && fits(c, whole, filter, 0))
-			found[n++] = (struct sorted){ box, mailbox_info(box->mailbox), &order,
-						      box_sort_order(c->mails->home, mailbox_info(box->mailbox)) };
-		json_decref(whole);
-	}
-	qsort(found, n, sizeof(found[0]), compare);
-	ids = json_array();
-	for (size_t i = 0; i < n; i++)
-		(void)json_array_append_new(ids, id_of_box(&found[i].box->id));
-	mem_free(found);
-	return ids;
-}
-
-struct boxes {
-	const json_t *ids, *created, *updated;
-};
-
-static json_t *put_id(const void *ctx, size_t i)
-{
-	return json_incref(json_array_get(((const struct boxes *)ctx)->ids, i));
-}
-
-static bool has_moved(const void *ctx, size_t i)
-{
-	const struct boxes *b = ctx;
-	const char *id = json_string_value(json_array_get(b->ids, i));
-
-	return is_wanted(b->created, id) || is_wanted(b->updated, id);
-}
-
-void mailbox_query(struct call *c)
-{
-	json_t *ids = find_boxes(c);
-
-	if (!ids)
-		return;
-	call_query(c, ids);
-	(void)json_object_set_new(c->out, "canCalculateChanges", json_true());
-}
-
-void mailbox_query_changes(struct call *c)
-{
-	struct home *was = call_query_since(c);
-	json_t *ids = was ? find_boxes(c) : NULL;
-	struct changed changed;
-	struct boxes boxes;
-
-	if (ids) {
-		changed = (struct changed){ json_array(), json_array(), json_array(), false };
-		boxes = (struct boxes){ ids, changed.created, changed.updated };
-		if (find_changed(c, was, &changed)) {
-			(void)json_array_extend(changed.destroyed, changed.updated);
-			call_query_changes(c,
-					   &(struct querying){ .n = json_array_size(ids),
-							       .put = put_id,
-							       .has_moved = has_moved,
-							       .ctx = &boxes },
-					   json_incref(changed.destroyed));
-		}
-		json_decref(changed.created);
-		json_decref(changed.updated);
-		json_decref(changed.destroyed);
-		json_decref(ids);
-	}
-	if (was)
-		home_unref(&was);
 }

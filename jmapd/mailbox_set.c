@@ -1,27 +1,48 @@
 /* jmapd/mailbox_set.c - Mailbox/set (RFC 8621 2.5): mailboxes are made, renamed, moved and removed. */
+#include <stdlib.h>
+
 #include "jmapd/box.h"
 
 #include "base/banned.h"
 
 #define TEXT_MAX (MAILBOX_NAME_MAX + 1u)
 
-/* The whole name of one in `parent`; no octets: it cannot have that name. */
-static bool put_name(struct call *c, const json_t *parent, struct view own, struct buf *out)
+static const struct mail_box *find_box(struct call *c, struct view id)
 {
-	const struct mail_box *in;
 	struct guid guid;
 
-	if (own.len == 0 || view_find(own, 0, '/') < own.len)
-		return false;
+	return box_of_id(call_id(c, id), &guid) ? mails_box(c->mails, &guid) : NULL;
+}
+
+static bool is_inbox(const struct mail_box *box)
+{
+	return box && view_equal(mailbox_info(box->mailbox)->name, VIEW("INBOX"));
+}
+
+/* Appends the whole name that `box` is to have, after check_asked.  `box` NULL: a new one. */
+static void put_name(struct call *c, const struct mail_box *box, const json_t *asked, struct buf *out)
+{
+	const json_t *parent = json_object_get(asked, "parentId"), *name = json_object_get(asked, "name");
+	const struct view now = box ? mailbox_info(box->mailbox)->name : VIEW(""), own = box_own_name(now);
+
 	if (json_is_string(parent)) {
-		in = box_of_id(call_id(c, text_of_json(parent)), &guid) ? mails_box(c->mails, &guid) : NULL;
-		if (!in)
-			return false;
-		buf_put(out, mailbox_info(in->mailbox)->name);
+		buf_put(out, mailbox_info(find_box(c, text_of_json(parent))->mailbox)->name);
 		buf_putc(out, '/');
+	} else if (!parent) {
+		buf_put(out, view_sub(now, 0, now.len - own.len));
 	}
-	buf_put(out, own);
-	return buf_fits(out);
+	buf_put(out, name ? text_of_json(name) : own);
+}
+
+/* Applies an op that gives a mailbox its name, as call_change. */
+static json_t *change_name(struct call *c, struct op *op, const json_t *asked)
+{
+	json_t *error = call_change(c, op);
+
+	if (view_equal(text_of_json(json_object_get(error, "type")), VIEW("invalidProperties")))
+		(void)json_object_set_new(error, "properties",
+					  json_pack("[s]", json_object_get(asked, "name") ? "name" : "parentId"));
+	return error;
 }
 
 static json_t *subscribe(struct call *c, struct view name, const json_t *wanted)
@@ -60,8 +81,8 @@ static json_t *put_in_order(struct call *c, const struct mailbox_info *info, con
 	return call_change(c, op);
 }
 
-/* *out: what IMAP calls the role.  Returns an error if `box` cannot have it, or NULL; `box` NULL: a new one. */
-static json_t *use_of(struct call *c, const struct mail_box *box, const json_t *role, enum special_use *out)
+/* *out: what IMAP calls the role.  Returns why `box` cannot have it, or NULL; `box` NULL: a new one. */
+static const char *use_of(struct call *c, const struct mail_box *box, const json_t *role, enum special_use *out)
 {
 	struct buf name;
 	bool known;
@@ -75,12 +96,12 @@ static json_t *use_of(struct call *c, const struct mail_box *box, const json_t *
 	known = special_use_of(buf_view(&name), out);
 	buf_finish(&name);
 	if (!known)
-		return invalid_property("role", "no mailbox can be given this role");
+		return "no mailbox can be given this role";
 	for (unsigned i = 0; i < c->mails->n_boxes; i++) {
 		const struct mail_box *other = &c->mails->boxes[i];
 
 		if (other != box && other->mailbox && mailbox_info(other->mailbox)->special_use == *out)
-			return invalid_property("role", "another mailbox has this role");
+			return "another mailbox has this role";
 	}
 	return NULL;
 }
@@ -89,62 +110,125 @@ static json_t *change_role(struct call *c, const struct mail_box *box, const jso
 {
 	const struct mailbox_info *info = mailbox_info(box->mailbox);
 	enum special_use use;
-	json_t *error = use_of(c, box, role, &use);
 	struct op *op;
 
-	if (error || !role || use == info->special_use)
-		return error;
+	if (!role || use_of(c, box, role, &use) || use == info->special_use)
+		return NULL;
 	op = op_create(OP_SPECIAL_USE);
 	op->name = arena_copy(&op->arena, info->name);
 	op->special_use = use;
 	return call_change(c, op);
 }
 
-static bool can_set(const char *property)
+/* Returns why `box` cannot have this value of a property that clients may set, or NULL. */
+static const char *check_value(struct call *c, const struct mail_box *box, const char *key, const json_t *value)
 {
-	static const char *const all[] = { "name", "parentId", "isSubscribed", "role", "sortOrder" };
+	const struct view text = text_of_json(value);
+	enum special_use use;
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
-		if (strcmp(all[i], property) == 0)
-			return true;
-	return false;
+	if (is_inbox(box) && is_listed("name parentId role", view_str(key)))
+		return "INBOX keeps its name, place and role";
+	if (strcmp(key, "name") == 0)
+		return text.len > 0 && view_find(text, 0, '/') == text.len ? NULL : "a name is not empty, and has no /";
+	if (strcmp(key, "parentId") == 0)
+		return json_is_null(value) || find_box(c, text) ? NULL : "there is no such parent";
+	if (strcmp(key, "role") == 0)
+		return use_of(c, box, value, &use);
+	if (strcmp(key, "sortOrder") == 0)
+		return is_order(value) ? NULL : "sortOrder is a number from 0 to 2147483647";
+	return json_is_boolean(value) ? NULL : "isSubscribed is true or false";
+}
+
+/* Names each right that differs. */
+static void check_rights(json_t *asked, const json_t *has, json_t **error)
+{
+	const char *key;
+	json_t *value;
+
+	json_object_foreach(asked, key, value) {
+		json_t *path = json_sprintf("myRights/%s", key);
+
+		if (!json_equal(value, json_object_get(has, key)))
+			add_invalid(error, json_string_value(path), NULL);
+		json_decref(path);
+	}
+}
+
+/* What only the node sets may be there if it is as it is: clients send back what they were given (RFC 8620 5.3).
+ * `box` NULL: a new one.  Returns an error that names all that is wrong, or NULL. */
+static json_t *check_asked(struct call *c, const struct mail_box *box, const json_t *asked)
+{
+	json_t *value, *error = NULL, *has;
+	const char *key, *wrong;
+
+	mails_by_thread(c->mails);
+	has = box ? box_describe(c, box)
+		  : json_pack("{s:i, s:i, s:i, s:i, s:o}", "totalEmails", 0, "unreadEmails", 0, "totalThreads", 0,
+			      "unreadThreads", 0, "myRights", box_rights(false));
+	json_object_foreach((json_t *)asked, key, value) {
+		if (json_equal(value, json_object_get(has, key)))
+			continue;
+		if (strcmp(key, "myRights") == 0 && json_is_object(value))
+			check_rights(value, json_object_get(has, key), &error);
+		else if (!is_listed("name parentId role sortOrder isSubscribed", view_str(key)))
+			add_invalid(&error, key, NULL);
+		else if ((wrong = check_value(c, box, key, value)))
+			add_invalid(&error, key, wrong);
+	}
+	if (!box && !json_object_get(asked, "name"))
+		add_invalid(&error, "name", "a mailbox needs a name");
+	json_decref(has);
+	return error;
+}
+
+/* NULL: it has gone. */
+static const struct mail_box *find_named(struct call *c, struct view name)
+{
+	struct mailbox *found;
+	struct failure why;
+
+	return home_find(c->mails->home, c->host->source, name, &found, &why) == FAIL_NONE
+		       ? mails_box(c->mails, &mailbox_info(found)->id)
+		       : NULL;
+}
+
+/* Returns the properties that the client does not know yet, a reference. */
+static json_t *describe_new(struct call *c, const struct mail_box *box, const json_t *asked)
+{
+	json_t *all, *value;
+	const char *key;
+
+	mails_by_thread(c->mails);
+	all = box_describe(c, box);
+	json_object_foreach((json_t *)asked, key, value) {
+		if (json_equal(value, json_object_get(all, key)))
+			(void)json_object_del(all, key);
+	}
+	return all;
 }
 
 static json_t *create(struct call *c, const json_t *asked, json_t **out)
 {
-	const struct view own = text_of_json(json_object_get(asked, "name"));
-	const json_t *subscribed = json_object_get(asked, "isSubscribed"), *order = json_object_get(asked, "sortOrder");
-	struct mailbox *made;
-	struct failure why;
-	enum special_use use;
+	const json_t *subscribed = json_object_get(asked, "isSubscribed");
+	json_t *error = check_asked(c, NULL, asked);
+	const struct mail_box *made;
 	struct buf name;
-	json_t *error = use_of(c, NULL, json_object_get(asked, "role"), &use), *value;
-	const char *key;
 	struct op *op;
 
-	json_object_foreach((json_t *)asked, key, value) if (!can_set(key))
-		add_invalid(&error, key, "this property of a mailbox cannot be set");
-	if (order && !is_order(order))
-		add_invalid(&error, "sortOrder", "sortOrder is a number from 0 to 2147483647");
 	if (error)
 		return error;
-	buf_init(&name, MAILBOX_NAME_MAX);
-	if (!put_name(c, json_object_get(asked, "parentId"), own, &name)) {
-		buf_finish(&name);
-		return set_error("invalidProperties", "no mailbox can have this name or parent");
-	}
+	buf_init(&name, SIZE_MAX);
+	put_name(c, NULL, asked, &name);
 	op = op_create(OP_CREATE);
 	op->name = arena_copy(&op->arena, buf_view(&name));
-	op->special_use = use;
-	error = call_change(c, op);
+	(void)use_of(c, NULL, json_object_get(asked, "role"), &op->special_use);
+	error = change_name(c, op, asked);
 	if (!error)
-		error = subscribe(c, buf_view(&name), subscribed);
-	if (!error && home_find(c->mails->home, c->host->source, buf_view(&name), &made, &why) == FAIL_NONE)
-		error = put_in_order(c, mailbox_info(made), order);
-	if (!error && home_find(c->mails->home, c->host->source, buf_view(&name), &made, &why) == FAIL_NONE)
-		*out = json_pack("{s:o, s:i, s:i, s:i, s:i, s:b}", "id", id_of_box(&mailbox_info(made)->id),
-				 "totalEmails", 0, "unreadEmails", 0, "totalThreads", 0, "unreadThreads", 0,
-				 "isSubscribed", (int)home_is_subscribed(c->mails->home, buf_view(&name)));
+		error = subscribe(c, buf_view(&name), subscribed ? subscribed : json_true());
+	if (!error && (made = find_named(c, buf_view(&name))))
+		error = put_in_order(c, mailbox_info(made->mailbox), json_object_get(asked, "sortOrder"));
+	if (!error && (made = find_named(c, buf_view(&name))))
+		*out = describe_new(c, made, asked);
 	buf_finish(&name);
 	return error || *out ? error : set_error("serverFail", "the mailbox has gone already");
 }
@@ -152,76 +236,39 @@ static json_t *create(struct call *c, const json_t *asked, json_t **out)
 static json_t *rename_box(struct call *c, const struct mail_box *box, const json_t *patch)
 {
 	const struct view now = mailbox_info(box->mailbox)->name;
-	const json_t *parent = json_object_get(patch, "parentId"), *name = json_object_get(patch, "name");
-	size_t own = now.len;
 	json_t *error = NULL;
 	struct buf to;
 	struct op *op;
 
-	if (!parent && !name)
-		return NULL;
-	while (own > 0 && now.at[own - 1] != '/')
-		own--;
-	buf_init(&to, MAILBOX_NAME_MAX);
-	if (!parent)
-		buf_put(&to, view_sub(now, 0, own));
-	if (!put_name(c, parent, name ? text_of_json(name) : view_from(now, own), &to)) {
-		error = set_error("invalidProperties", "no mailbox can have this name or parent");
-	} else if (!view_equal(buf_view(&to), now)) {
+	buf_init(&to, SIZE_MAX);
+	put_name(c, box, patch, &to);
+	if (!view_equal(buf_view(&to), now)) {
 		op = op_create(OP_RENAME);
 		op->name = arena_copy(&op->arena, now);
 		op->target = arena_copy(&op->arena, buf_view(&to));
-		error = call_change(c, op);
+		error = change_name(c, op, patch);
 	}
 	buf_finish(&to);
 	return error;
 }
 
-static bool is_inbox(const struct mail_box *box)
-{
-	return view_equal(mailbox_info(box->mailbox)->name, VIEW("INBOX"));
-}
-
-/* What only the node sets may be there if it is as it is: clients send back what they were given (RFC 8620 5.3).
- * Returns an error that names all that is wrong, or NULL. */
-static json_t *check_patch(struct call *c, const struct mail_box *box, const json_t *patch)
-{
-	json_t *value, *error = NULL, *whole;
-	const char *key;
-
-	mails_by_thread(c->mails);
-	whole = box_describe(c, box);
-	json_object_foreach((json_t *)patch, key, value)
-	{
-		const bool fixed = strcmp(key, "role") == 0 && is_inbox(box);
-		const bool fits = strcmp(key, "sortOrder") != 0 || is_order(value);
-
-		if (!json_equal(value, json_object_get(whole, key)) && (fixed || !fits || !can_set(key)))
-			add_invalid(&error, key, "this property of a mailbox cannot be set, or not to this");
-	}
-	json_decref(whole);
-	return error;
-}
-
 static json_t *update(struct call *c, struct view id, const json_t *patch)
 {
-	const struct mail_box *box;
-	struct guid guid;
+	const struct mail_box *box = find_box(c, id);
 	json_t *error;
 
-	box = box_of_id(id, &guid) ? mails_box(c->mails, &guid) : NULL;
 	if (!box)
 		return set_error("notFound", "there is no such mailbox");
-	error = check_patch(c, box, patch);
+	error = check_asked(c, box, patch);
 	if (!error)
 		error = rename_box(c, box, patch);
-	box = mails_box(c->mails, &guid);
+	box = find_box(c, id);
 	if (!error && box && !is_inbox(box))
 		error = change_role(c, box, json_object_get(patch, "role"));
-	box = mails_box(c->mails, &guid);
+	box = find_box(c, id);
 	if (!error && box)
 		error = put_in_order(c, mailbox_info(box->mailbox), json_object_get(patch, "sortOrder"));
-	box = mails_box(c->mails, &guid);
+	box = find_box(c, id);
 	return error || !box ? error
 			     : subscribe(c, mailbox_info(box->mailbox)->name, json_object_get(patch, "isSubscribed"));
 }
@@ -239,24 +286,55 @@ static bool has_child(const struct mails *m, struct view name)
 
 static json_t *destroy(struct call *c, struct view id)
 {
-	const struct mail_box *box;
-	struct guid guid;
+	const struct mail_box *box = find_box(c, id);
 	struct op *op;
 
-	box = box_of_id(id, &guid) ? mails_box(c->mails, &guid) : NULL;
 	if (!box)
 		return set_error("notFound", "there is no such mailbox");
 	if (has_child(c->mails, mailbox_info(box->mailbox)->name))
 		return set_error("mailboxHasChild", "there are mailboxes in it");
 	if (box->emails > 0 && !call_flag(c, "onDestroyRemoveEmails", false))
-		return set_error("mailboxHasEmail", "there is mail in it");
+		return set_error("mailboxHasEmail", NULL);
 	op = op_create(OP_DELETE);
 	op->name = arena_copy(&op->arena, mailbox_info(box->mailbox)->name);
 	op->on = true;
 	return call_change(c, op);
 }
 
+struct doomed {
+	const json_t *id;
+	size_t name_len;
+};
+
+static int longest_first(const void *one, const void *other)
+{
+	const struct doomed *a = one, *b = other;
+
+	return (a->name_len < b->name_len) - (a->name_len > b->name_len);
+}
+
+/* Children go before their parents, in whichever order the client names them. */
+static void destroy_many(struct call *c, const json_t *ids, json_t *errors)
+{
+	const size_t n = json_array_size(ids);
+	struct doomed *all = mem_array(n + 1, sizeof(all[0]));
+
+	for (size_t i = 0; i < n; i++) {
+		const struct mail_box *box = find_box(c, text_of_json(json_array_get(ids, i)));
+
+		all[i] = (struct doomed){ json_array_get(ids, i), box ? mailbox_info(box->mailbox)->name.len : 0 };
+	}
+	qsort(all, n, sizeof(all[0]), longest_first);
+	for (size_t i = 0; i < n; i++) {
+		json_t *error = destroy(c, text_of_json(all[i].id));
+
+		if (error)
+			(void)json_object_set_new(errors, json_string_value(all[i].id), error);
+	}
+	mem_free(all);
+}
+
 void mailbox_set(struct call *c)
 {
-	call_set(c, &(struct setting){ .create = create, .update = update, .destroy = destroy });
+	call_set(c, &(struct setting){ .create = create, .update = update, .destroy_many = destroy_many });
 }

@@ -41,12 +41,16 @@ typedef void method(struct call *c);
 void call_fail(struct call *c, const char *type, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 /* The same for what the node could not do. */
 void call_fail_with(struct call *c, enum fail f, const struct failure *why);
-/* An error of one object (5.3): a reference. */
+/* An error of one object (5.3): a reference.  `text` is what a page shows to the person; NULL where the type and the
+ * properties say it all, to a program that has made a mistake. */
 json_t *set_error(const char *type, const char *text);
 /* The same for "invalidProperties", which names the one that is wrong. */
 json_t *invalid_property(const char *property, const char *text);
-/* Adds one to such an error, or makes it if *error is NULL; the text is that of the first. */
+/* Adds one to such an error, or makes it if *error is NULL; the first text counts. */
 void add_invalid(json_t **error, const char *property, const char *text);
+
+/* Answers with this object or array, whose reference it takes; with null if it is empty. */
+void call_put_some(struct call *c, const char *name, json_t *some);
 
 /* The newest mail, as c->mails.  False: the call has failed. */
 bool call_mails(struct call *c);

@@ -5,7 +5,7 @@
 
 json_t *set_error(const char *type, const char *text)
 {
-	return json_pack("{s:s, s:o}", "type", type, "description", json_of_text(view_str(text)));
+	return json_pack("{s:s, s:o*}", "type", type, "description", text ? json_of_text(view_str(text)) : NULL);
 }
 
 json_t *invalid_property(const char *property, const char *text)
@@ -18,10 +18,22 @@ json_t *invalid_property(const char *property, const char *text)
 
 void add_invalid(json_t **error, const char *property, const char *text)
 {
-	if (*error)
-		(void)json_array_append_new(json_object_get(*error, "properties"), json_string(property));
-	else
+	json_t *properties = json_object_get(*error, "properties");
+
+	if (!*error)
 		*error = invalid_property(property, text);
+	else if (!is_wanted(properties, property))
+		(void)json_array_append_new(properties, json_string(property));
+	if (text && !json_object_get(*error, "description"))
+		(void)json_object_set_new(*error, "description", json_of_text(view_str(text)));
+}
+
+void call_put_some(struct call *c, const char *name, json_t *some)
+{
+	const bool is_empty = json_object_size(some) + json_array_size(some) == 0;
+
+	(void)json_object_set(c->out, name, is_empty ? json_null() : some);
+	json_decref(some);
 }
 
 json_t *call_change(struct call *c, struct op *op)
@@ -66,25 +78,53 @@ static bool begin(struct call *c, const struct setting *s)
 	return !c->error;
 }
 
+/* Does it name as "#id" one of those that wait? */
+static bool needs_another(json_t *asked, const json_t *waiting)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach(asked, name, value) {
+		if (view_starts(text_of_json(value), VIEW("#")) &&
+		    json_object_get(waiting, json_string_value(value) + 1))
+			return true;
+	}
+	return false;
+}
+
+/* Returns the key of the first that needs no other; if they need each other, of the first. */
+static const char *find_next(json_t *waiting)
+{
+	const char *key;
+	json_t *one;
+
+	json_object_foreach(waiting, key, one) {
+		if (!needs_another(one, waiting))
+			return key;
+	}
+	return json_object_iter_key(json_object_iter(waiting));
+}
+
 /* Each under the name that the client gave it. */
 static void create_all(struct call *c, const struct setting *s, const json_t *all)
 {
-	json_t *created = json_object(), *refused = json_object(), *one;
-	const char *key;
+	json_t *created = json_object(), *refused = json_object(), *waiting = json_copy((json_t *)all);
 
-	json_object_foreach((json_t *)all, key, one)
-	{
-		json_t *made = NULL, *error = s->create(c, one, &made);
+	while (json_object_size(waiting) > 0) {
+		const char *key = find_next(waiting);
+		json_t *made = NULL, *error = s->create(c, json_object_get(waiting, key), &made);
 
 		if (error) {
 			(void)json_object_set_new(refused, key, error);
-			continue;
+		} else {
+			(void)json_object_set(c->request->created, key, json_object_get(made, "id"));
+			(void)json_object_set_new(created, key, made);
 		}
-		(void)json_object_set(c->request->created, key, json_object_get(made, "id"));
-		(void)json_object_set_new(created, key, made);
+		(void)json_object_del(waiting, key);
 	}
-	(void)json_object_set_new(c->out, "created", created);
-	(void)json_object_set_new(c->out, "notCreated", refused);
+	json_decref(waiting);
+	call_put_some(c, "created", created);
+	call_put_some(c, "notCreated", refused);
 }
 
 static void update_all(struct call *c, const struct setting *s, const json_t *all)
@@ -94,8 +134,7 @@ static void update_all(struct call *c, const struct setting *s, const json_t *al
 
 	if (s->update_many)
 		s->update_many(c, all, refused);
-	json_object_foreach((json_t *)all, key, one)
-	{
+	json_object_foreach((json_t *)all, key, one) {
 		json_t *error = s->update ? s->update(c, call_id(c, view_str(key)), one) : NULL;
 
 		if (error)
@@ -103,8 +142,8 @@ static void update_all(struct call *c, const struct setting *s, const json_t *al
 		if (!json_object_get(refused, key))
 			(void)json_object_set_new(updated, key, json_null());
 	}
-	(void)json_object_set_new(c->out, "updated", updated);
-	(void)json_object_set_new(c->out, "notUpdated", refused);
+	call_put_some(c, "updated", updated);
+	call_put_some(c, "notUpdated", refused);
 }
 
 static void destroy_all(struct call *c, const struct setting *s, const json_t *all)
@@ -115,8 +154,7 @@ static void destroy_all(struct call *c, const struct setting *s, const json_t *a
 
 	if (s->destroy_many)
 		s->destroy_many(c, all, refused);
-	json_array_foreach(all, i, one)
-	{
+	json_array_foreach(all, i, one) {
 		json_t *error = s->destroy ? s->destroy(c, call_id(c, text_of_json(one))) : NULL;
 
 		if (error)
@@ -124,8 +162,8 @@ static void destroy_all(struct call *c, const struct setting *s, const json_t *a
 		if (!json_object_get(refused, json_string_value(one)))
 			(void)json_array_append(destroyed, (json_t *)one);
 	}
-	(void)json_object_set_new(c->out, "destroyed", destroyed);
-	(void)json_object_set_new(c->out, "notDestroyed", refused);
+	call_put_some(c, "destroyed", destroyed);
+	call_put_some(c, "notDestroyed", refused);
 }
 
 static bool are_strings(const json_t *all)
@@ -133,7 +171,9 @@ static bool are_strings(const json_t *all)
 	const json_t *one;
 	size_t i;
 
-	json_array_foreach(all, i, one) if (!json_is_string(one)) return false;
+	json_array_foreach(all, i, one)
+		if (!json_is_string(one))
+			return false;
 	return true;
 }
 
@@ -142,8 +182,7 @@ static bool are_objects(const json_t *all)
 	const char *key;
 	json_t *one;
 
-	json_object_foreach((json_t *)all, key, one)
-	{
+	json_object_foreach((json_t *)all, key, one) {
 		if (!json_is_object(one))
 			return false;
 	}
