@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "jmapd/head_forms.h"
 #include "sieve/compose.h"
 
 #include "base/banned.h"
@@ -17,12 +18,6 @@ struct draft {
 	unsigned boundaries;
 	struct oid_hex secret; /* of boundaries: it follows from all parts, so nobody who writes one can know it */
 };
-
-static void fail(struct draft *d, const char *type, const char *text)
-{
-	if (!d->error)
-		d->error = set_error(type, text);
-}
 
 /* Fields. ---------------------------------------------------------------------------------------------------------- */
 
@@ -48,37 +43,6 @@ static void put_words(struct draft *d, size_t column, struct view text)
 	buf_finish(&line);
 }
 
-static void put_text(struct draft *d, const char *name, const json_t *value)
-{
-	if (!json_is_string(value))
-		return;
-	buf_printf(d->out, "%s: ", name);
-	put_words(d, strlen(name) + 2, text_of_json(value));
-	buf_puts(d->out, "\r\n");
-}
-
-/* Each within <>. */
-static void put_enclosed(struct draft *d, const char *name, const json_t *value, const char *between)
-{
-	const json_t *one;
-	size_t i;
-
-	buf_printf(d->out, "%s:", name);
-	json_array_foreach(value, i, one)
-	{
-		buf_printf(d->out, "%s <", i ? between : "");
-		put_plain(d, text_of_json(one));
-		buf_putc(d->out, '>');
-	}
-	buf_puts(d->out, "\r\n");
-}
-
-static void put_ids(struct draft *d, const char *name, const json_t *value)
-{
-	if (json_array_size(value) > 0)
-		put_enclosed(d, name, value, "\r\n");
-}
-
 /* A name is quoted, so that no sign in it has a meaning; or encoded. */
 static void put_name(struct draft *d, struct view name)
 {
@@ -95,40 +59,140 @@ static void put_name(struct draft *d, struct view name)
 	buf_putc(d->out, '"');
 }
 
-static void put_addresses(struct draft *d, const char *name, const json_t *value)
+static void put_addresses(struct draft *d, const json_t *value)
 {
-	const json_t *one;
-	size_t i;
-
-	if (json_array_size(value) == 0)
-		return;
-	buf_printf(d->out, "%s: ", name);
-	json_array_foreach(value, i, one)
-	{
+	for (size_t i = 0; i < json_array_size(value); i++) {
+		const json_t *one = json_array_get(value, i);
 		const struct view called = text_of_json(json_object_get(one, "name"));
-		const struct view address = text_of_json(json_object_get(one, "email"));
 
-		if (!address.at)
-			fail(d, "invalidProperties", "an address has an email");
-		buf_puts(d->out, i ? ",\r\n " : "");
+		buf_puts(d->out, i ? ",\r\n " : " ");
 		if (called.len > 0)
 			put_name(d, called);
 		buf_puts(d->out, called.len > 0 ? " <" : "<");
-		put_plain(d, address);
+		put_plain(d, text_of_json(json_object_get(one, "email")));
 		buf_putc(d->out, '>');
 	}
+}
+
+static void put_groups(struct draft *d, const json_t *value)
+{
+	const char *between = "";
+
+	for (size_t i = 0; i < json_array_size(value); i++) {
+		const struct view called = text_of_json(json_object_get(json_array_get(value, i), "name"));
+		const json_t *addresses = json_object_get(json_array_get(value, i), "addresses");
+
+		if (called.len == 0 && json_array_size(addresses) == 0)
+			continue;
+		buf_puts(d->out, between);
+		between = ",\r\n";
+		if (called.len > 0) {
+			buf_putc(d->out, ' ');
+			put_name(d, called);
+			buf_puts(d->out, view_is_ascii(called) ? ":" : " :"); /* RFC 2047 5 (3) */
+		}
+		put_addresses(d, addresses);
+		buf_puts(d->out, called.len > 0 ? ";" : "");
+	}
+}
+
+/* Each within <>. */
+static void put_enclosed(struct draft *d, const json_t *value, const char *between)
+{
+	for (size_t i = 0; i < json_array_size(value); i++) {
+		buf_printf(d->out, "%s <", i ? between : "");
+		put_plain(d, text_of_json(json_array_get(value, i)));
+		buf_putc(d->out, '>');
+	}
+}
+
+/* `value` NULL: now. */
+static void put_date(struct draft *d, const json_t *value)
+{
+	int64_t when = clock_unix_s(d->call->host->clock);
+	int zone_min = 0;
+	char date[64];
+
+	(void)date_of_json(value, &when, &zone_min);
+	buf_putc(d->out, ' ');
+	buf_put(d->out, view_of(date, compose_date(date, sizeof(date), when, zone_min)));
+}
+
+/* Folds stay; no other line end does, or it would begin a field or the body. */
+static void put_raw(struct draft *d, struct view text)
+{
+	bool is_first = true;
+
+	while (text.len > 0) {
+		const size_t end = view_search(text, 0, VIEW("\r\n"));
+		const struct view line = view_sub(text, 0, end);
+		const bool is_indented = view_starts(line, VIEW(" ")) || view_starts(line, VIEW("\t"));
+
+		if (view_trim(line).len > 0) {
+			buf_puts(d->out, !is_indented ? " " : is_first ? "" : "\r\n");
+			for (size_t i = 0; i < line.len; i++)
+				buf_putc(d->out, (line.at[i] < ' ' && line.at[i] != '\t') || line.at[i] == 0x7f
+							 ? ' '
+							 : line.at[i]);
+			is_first = false;
+		}
+		text = view_from(text, line.len + 2);
+	}
+}
+
+/* Appends a field without its line end. */
+static void begin_field(struct draft *d, const struct head_name *name, const json_t *value)
+{
+	buf_printf(d->out, "%.*s:", VIEW_FMT(name->field));
+	switch (name->form) {
+	case HEAD_RAW:
+		put_raw(d, text_of_json(value));
+		break;
+	case HEAD_TEXT:
+		buf_putc(d->out, ' ');
+		put_words(d, name->field.len + 2, text_of_json(value));
+		break;
+	case HEAD_ADDRESSES:
+		put_addresses(d, value);
+		break;
+	case HEAD_GROUPS:
+		put_groups(d, value);
+		break;
+	case HEAD_IDS:
+		put_enclosed(d, value, "\r\n");
+		break;
+	case HEAD_DATE:
+		put_date(d, value);
+		break;
+	case HEAD_URLS:
+		put_enclosed(d, value, ",\r\n");
+		break;
+	}
+}
+
+static void put_field(struct draft *d, const struct head_name *name, const json_t *value)
+{
+	if (json_is_null(value) || (json_is_array(value) && json_array_size(value) == 0))
+		return;
+	begin_field(d, name, value);
 	buf_puts(d->out, "\r\n");
 }
 
-static void put_date(struct draft *d, const char *name, const json_t *value)
+/* Appends the fields that an Email or a part gives, but for Content-Type: put_type may have more to say there. */
+static void put_fields(struct draft *d, const json_t *object)
 {
-	int64_t when = clock_unix_s(d->call->host->clock);
-	char date[64];
+	struct head_name name;
+	const char *key;
+	json_t *value;
 
-	(void)time_of_json(value, &when);
-	buf_printf(d->out, "%s: ", name);
-	buf_put(d->out, view_of(date, compose_date(date, sizeof(date), when, 0)));
-	buf_puts(d->out, "\r\n");
+	json_object_foreach((json_t *)object, key, value) {
+		if (!head_name_read(key, &name) || view_equal_nocase(name.field, VIEW("Content-Type")))
+			continue;
+		if (!name.all)
+			put_field(d, &name, value);
+		for (size_t i = 0; name.all && i < json_array_size(value); i++)
+			put_field(d, &name, json_array_get(value, i));
+	}
 }
 
 static void put_message_id(struct draft *d)
@@ -136,10 +200,6 @@ static void put_message_id(struct draft *d)
 	const struct view user = d->call->host->user;
 	uint8_t octets[16];
 
-	if (json_array_size(json_object_get(d->asked, "messageId")) > 0) {
-		put_ids(d, "Message-ID", json_object_get(d->asked, "messageId"));
-		return;
-	}
 	d->call->host->rng->fill(d->call->host->rng, octets, sizeof(octets));
 	buf_puts(d->out, "Message-ID: <");
 	buf_hex(d->out, view_of(octets, sizeof(octets)));
@@ -148,101 +208,21 @@ static void put_message_id(struct draft *d)
 	buf_puts(d->out, ">\r\n");
 }
 
-static void put_urls(struct draft *d, const char *name, const json_t *value)
+static bool is_given(const struct draft *d, struct view field)
 {
-	put_enclosed(d, name, value, ",\r\n");
-}
-
-static void put_raw(struct draft *d, const char *name, const json_t *value)
-{
-	buf_printf(d->out, "%s:", name);
-	put_plain(d, text_of_json(value));
-	buf_puts(d->out, "\r\n");
-}
-
-/* How a value is written that is given as "header:Name:asForm" (RFC 8621 4.1.2). */
-static const struct {
-	const char *name;
-	json_type type;
-	void (*put)(struct draft *d, const char *name, const json_t *value);
-} forms[] = {
-	{ "", JSON_STRING, put_raw },
-	{ "asRaw", JSON_STRING, put_raw },
-	{ "asText", JSON_STRING, put_text },
-	{ "asAddresses", JSON_ARRAY, put_addresses },
-	{ "asMessageIds", JSON_ARRAY, put_ids },
-	{ "asDate", JSON_STRING, put_date },
-	{ "asURLs", JSON_ARRAY, put_urls },
-};
-
-static void put_field(struct draft *d, const char *key, const char *name, struct view as, const json_t *value)
-{
-	size_t i = 0;
-
-	while (i < sizeof(forms) / sizeof(forms[0]) && !view_equal(as, view_str(forms[i].name)))
-		i++;
-	if (i == sizeof(forms) / sizeof(forms[0]) || json_typeof(value) != forms[i].type)
-		d->error = d->error ? d->error : invalid_property(key, "this is no form of a header field");
-	else
-		forms[i].put(d, name, value);
-}
-
-/* "header:Name:asForm:all" */
-static void put_fields(struct draft *d)
-{
-	const char *key;
-	json_t *value, *one;
-	size_t i;
-
-	json_object_foreach((json_t *)d->asked, key, value)
-	{
-		struct view rest = view_str(key), as;
-		char *name;
-
-		if (!view_equal(view_cut(&rest, ':'), VIEW("header")) || !rest.at || json_is_null(value))
-			continue;
-		name = mem_str(view_cut(&rest, ':'));
-		as = view_equal(rest, VIEW("all")) ? VIEW("") : view_cut(&rest, ':');
-		if (!view_equal(rest, VIEW("all")))
-			put_field(d, key, name, as, value);
-		else
-			json_array_foreach(value, i, one) put_field(d, key, name, as, one);
-		mem_free(name);
-	}
-}
-
-/* Is the field given as "header:Name"? */
-static bool is_given(const struct draft *d, struct view name)
-{
-	const char *key;
-	json_t *value;
-
-	json_object_foreach((json_t *)d->asked, key, value)
-	{
-		struct view rest = view_str(key);
-
-		if (view_equal(view_cut(&rest, ':'), VIEW("header")) && !json_is_null(value) &&
-		    view_equal_nocase(view_cut(&rest, ':'), name))
-			return true;
-	}
-	return false;
+	return draft_find_field(d->asked, field) || draft_find_field(draft_top_part(d->asked), field);
 }
 
 static void put_header(struct draft *d)
 {
-	static const char *const people[][2] = { { "from", "From" }, { "sender", "Sender" }, { "replyTo", "Reply-To" },
-						 { "to", "To" },     { "cc", "Cc" },         { "bcc", "Bcc" } };
-
-	if (!is_given(d, VIEW("Date")))
-		put_date(d, "Date", json_object_get(d->asked, "sentAt"));
+	if (!is_given(d, VIEW("Date"))) {
+		buf_puts(d->out, "Date:");
+		put_date(d, NULL);
+		buf_puts(d->out, "\r\n");
+	}
 	if (!is_given(d, VIEW("Message-ID")))
 		put_message_id(d);
-	for (size_t i = 0; i < sizeof(people) / sizeof(people[0]); i++)
-		put_addresses(d, people[i][1], json_object_get(d->asked, people[i][0]));
-	put_text(d, "Subject", json_object_get(d->asked, "subject"));
-	put_ids(d, "In-Reply-To", json_object_get(d->asked, "inReplyTo"));
-	put_ids(d, "References", json_object_get(d->asked, "references"));
-	put_fields(d);
+	put_fields(d, d->asked);
 	buf_puts(d->out, "MIME-Version: 1.0\r\n");
 }
 
@@ -252,23 +232,27 @@ static void put_base64(struct draft *d, struct view octets)
 {
 	const size_t line = LINE_MAX_OCTETS / 4 * 3;
 
+	buf_puts(d->out, "Content-Transfer-Encoding: base64\r\n\r\n");
 	for (; octets.len > 0; octets = view_from(octets, line)) {
 		buf_base64(d->out, view_sub(octets, 0, line));
 		buf_puts(d->out, "\r\n");
 	}
 }
 
-/* RFC 2045 6.7.  LF ends a line.  The last CRLF belongs to the boundary behind it; where none follows, it is that of
- * the text, or a draft would grow whenever it is saved. */
+/* RFC 2045 6.7.  LF or CRLF ends a line.  The CRLF before a boundary belongs to that.  Where none follows, the message
+ * must end with a CRLF all the same: if the text has none there, it is a soft one. */
 static void put_quoted(struct draft *d, struct view text)
 {
 	size_t column = 0;
 
+	buf_puts(d->out, "Content-Transfer-Encoding: quoted-printable\r\n\r\n");
 	for (size_t i = 0; i < text.len; i++) {
 		const uint8_t c = text.at[i];
-		const bool ends = i + 1 == text.len || text.at[i + 1] == '\n';
+		const bool ends = i + 1 == text.len || text.at[i + 1] == '\n' || text.at[i + 1] == '\r';
 		const bool plain = (c > ' ' && c < 0x7f && c != '=') || ((c == ' ' || c == '\t') && !ends);
 
+		if (view_starts(view_from(text, i), VIEW("\r\n")))
+			continue;
 		if (c == '\n') {
 			buf_puts(d->out, "\r\n");
 			column = 0;
@@ -284,19 +268,28 @@ static void put_quoted(struct draft *d, struct view text)
 			buf_printf(d->out, "=%02X", c);
 		column += plain ? 1 : 3;
 	}
-	if (d->boundaries > 0 || text.len == 0 || text.at[text.len - 1] != '\n')
+	if (d->boundaries > 0)
 		buf_puts(d->out, "\r\n");
+	else if (column > 0)
+		buf_puts(d->out, "=\r\n");
+}
+
+/* RFC 2045 5.1 */
+static bool is_token(struct view text)
+{
+	for (size_t i = 0; i < text.len; i++)
+		if (text.at[i] <= ' ' || text.at[i] >= 0x7f || strchr("()<>@,;:\\\"/[]?=", text.at[i]))
+			return false;
+	return text.len > 0;
 }
 
 /* "type/subtype" that can stand in a header; else `otherwise`. */
 static struct view type_of(const json_t *part, const char *otherwise)
 {
 	const struct view type = text_of_json(json_object_get(part, "type"));
-	bool good = type.len > 2 && view_find(type, 0, '/') < type.len;
+	struct view subtype = type;
 
-	for (size_t i = 0; i < type.len; i++)
-		good = good && type.at[i] > ' ' && type.at[i] < 0x7f && !strchr("()<>@,;:\\\"[]?=", type.at[i]);
-	return good ? type : view_str(otherwise);
+	return is_token(view_cut(&subtype, '/')) && is_token(subtype) ? type : view_str(otherwise);
 }
 
 static void put_file_name(struct draft *d, const char *parameter, const json_t *name)
@@ -322,23 +315,66 @@ static void put_file_name(struct draft *d, const char *parameter, const json_t *
 /* Inline, or a file beside the text. */
 static void put_disposition(struct draft *d, const json_t *part, bool is_file)
 {
-	const json_t *wanted = json_object_get(part, "disposition");
+	const struct view wanted = text_of_json(json_object_get(part, "disposition"));
 
-	if (!json_is_string(wanted) && !is_file)
+	if ((!wanted.at && !is_file) || draft_find_field(part, VIEW("Content-Disposition")))
 		return;
 	buf_puts(d->out, "Content-Disposition: ");
-	buf_puts(d->out,
-		 json_is_string(wanted) && strcmp(json_string_value(wanted), "inline") == 0 ? "inline" : "attachment");
+	buf_put(d->out, is_token(wanted) ? wanted : VIEW("attachment"));
 	put_file_name(d, "filename", json_object_get(part, "name"));
 	buf_puts(d->out, "\r\n");
+}
+
+/* Appends the fields of a part but for its type and its encoding. */
+static void put_part_fields(struct draft *d, const json_t *part, bool is_file)
+{
+	const json_t *cid = draft_get(part, "cid"), *location = draft_get(part, "location"),
+		     *languages = json_object_get(part, "language");
+
+	put_fields(d, part);
+	put_disposition(d, part, is_file);
+	if (cid) {
+		buf_puts(d->out, "Content-ID: <");
+		put_plain(d, text_of_json(cid));
+		buf_puts(d->out, ">\r\n");
+	}
+	for (size_t i = 0; i < json_array_size(languages); i++) {
+		buf_puts(d->out, i ? ", " : "Content-Language: ");
+		put_plain(d, text_of_json(json_array_get(languages, i)));
+		buf_puts(d->out, i + 1 == json_array_size(languages) ? "\r\n" : "");
+	}
+	if (location) {
+		buf_puts(d->out, "Content-Location: ");
+		put_plain(d, text_of_json(location));
+		buf_puts(d->out, "\r\n");
+	}
+}
+
+/* Appends the Content-Type of a leaf, and returns whether it is a text.  `value`: what the client has given of it in
+ * bodyValues, or VIEW_NONE.  `otherwise`: the type, if the part says none. */
+static bool put_type(struct draft *d, const json_t *part, struct view value, const char *otherwise)
+{
+	const char *own = draft_find_field(part, VIEW("Content-Type"));
+	const struct view type = own ? view_trim(text_of_json(json_object_get(part, own))) : type_of(part, otherwise);
+	const bool is_text = view_starts_nocase(type, VIEW("text/"));
+	struct view charset = text_of_json(json_object_get(part, "charset"));
+
+	buf_puts(d->out, "Content-Type:");
+	put_raw(d, type);
+	if (value.at && is_text)
+		charset = view_is_ascii(value) ? VIEW("us-ascii") : VIEW("utf-8");
+	if (is_token(charset))
+		buf_printf(d->out, "; charset=%.*s", VIEW_FMT(charset));
+	put_file_name(d, "name", json_object_get(part, "name"));
+	buf_puts(d->out, "\r\n");
+	return is_text;
 }
 
 /* RFC 8621 4.6: the error lists them. */
 static void note_lacking(struct draft *d, struct view blob_id)
 {
-	fail(d, "blobNotFound", "a part names a blob that is not here, or no blob at all");
-	if (!json_object_get(d->error, "notFound"))
-		(void)json_object_set_new(d->error, "notFound", json_array());
+	if (!d->error)
+		d->error = json_pack("{s:s, s:[]}", "type", "blobNotFound", "notFound");
 	(void)json_array_append_new(json_object_get(d->error, "notFound"), json_of_text(blob_id));
 }
 
@@ -350,7 +386,6 @@ static void put_octets(struct draft *d, struct view blob_id)
 	buf_init(&octets, MESSAGE_LEN_MAX);
 	if (jmap_download(d->call->host, blob_id, &octets, &why) != FAIL_NONE)
 		note_lacking(d, blob_id);
-	buf_puts(d->out, "Content-Transfer-Encoding: base64\r\n\r\n");
 	put_base64(d, buf_view(&octets));
 	buf_finish(&octets);
 }
@@ -359,28 +394,18 @@ static void put_octets(struct draft *d, struct view blob_id)
 static void put_leaf(struct draft *d, const json_t *part, const char *type, bool is_file)
 {
 	const char *part_id = json_string_value(json_object_get(part, "partId"));
-	const json_t *cid = json_object_get(part, "cid"), *text = NULL;
+	const json_t *given = part_id ? json_object_get(json_object_get(d->asked, "bodyValues"), part_id) : NULL;
+	const struct view value = text_of_json(json_object_get(given, "value"));
+	bool is_text;
 
-	if (part_id)
-		text = json_object_get(json_object_get(d->asked, "bodyValues"), part_id);
-	buf_puts(d->out, "Content-Type: ");
-	buf_put(d->out, type_of(part, type ? type : text ? "text/plain" : "application/octet-stream"));
-	if (text)
-		buf_puts(d->out, "; charset=utf-8");
-	put_file_name(d, "name", json_object_get(part, "name"));
-	buf_puts(d->out, "\r\n");
-	put_disposition(d, part, is_file);
-	if (json_is_string(cid)) {
-		buf_puts(d->out, "Content-ID: <");
-		put_plain(d, text_of_json(cid));
-		buf_puts(d->out, ">\r\n");
-	}
-	if (!text) {
+	put_part_fields(d, part, is_file);
+	is_text = put_type(d, part, value, type ? type : given ? "text/plain" : "application/octet-stream");
+	if (!given)
 		put_octets(d, text_of_json(json_object_get(part, "blobId")));
-		return;
-	}
-	buf_puts(d->out, "Content-Transfer-Encoding: quoted-printable\r\n\r\n");
-	put_quoted(d, text_of_json(json_object_get(text, "value")));
+	else if (is_text)
+		put_quoted(d, value);
+	else
+		put_base64(d, value);
 }
 
 /* Begins a multipart; *boundary names it. */
@@ -400,7 +425,7 @@ static void end_multi(struct draft *d, unsigned boundary)
 	buf_printf(d->out, "--%s-%u--\r\n", d->secret.s, boundary);
 }
 
-static void put_structure(struct draft *d, const json_t *part, int depth)
+static void put_structure(struct draft *d, const json_t *part, bool is_file)
 {
 	const struct view type = type_of(part, "");
 	const json_t *inside = json_object_get(part, "subParts"), *one;
@@ -408,18 +433,14 @@ static void put_structure(struct draft *d, const json_t *part, int depth)
 	size_t i;
 
 	if (!view_starts_nocase(type, VIEW("multipart/"))) {
-		put_leaf(d, part, NULL, false);
+		put_leaf(d, part, NULL, is_file);
 		return;
 	}
-	if (depth > 20) {
-		fail(d, "invalidProperties", "bodyStructure is too deep");
-		return;
-	}
+	put_part_fields(d, part, is_file);
 	begin_multi(d, type, &boundary);
-	json_array_foreach(inside, i, one)
-	{
+	json_array_foreach(inside, i, one) {
 		next_part(d, boundary);
-		put_structure(d, one, depth + 1);
+		put_structure(d, one, false);
 	}
 	end_multi(d, boundary);
 }
@@ -458,13 +479,12 @@ static void put_body(struct draft *d)
 	if (text || html)
 		put_texts(d, text, html);
 	else
-		buf_puts(d->out, "Content-Type: text/plain; charset=utf-8\r\n\r\n\r\n");
+		buf_printf(d->out, "Content-Type: text/plain\r\n\r\n%s", boundary ? "\r\n" : "");
 	if (json_array_size(files) == 0)
 		return;
-	json_array_foreach(files, i, file)
-	{
+	json_array_foreach(files, i, file) {
 		next_part(d, boundary);
-		put_leaf(d, file, NULL, true);
+		put_structure(d, file, true);
 	}
 	end_multi(d, boundary);
 }
@@ -483,17 +503,13 @@ static void find_secret(struct draft *d)
 json_t *draft_write(struct call *c, const json_t *asked, struct buf *out)
 {
 	struct draft d = { .call = c, .asked = asked, .out = out };
-	json_t *wrong = draft_check(asked);
+	const json_t *structure = draft_get(asked, "bodyStructure");
 
-	if (wrong)
-		return wrong;
 	find_secret(&d);
 	put_header(&d);
-	if (json_object_get(asked, "bodyStructure"))
-		put_structure(&d, json_object_get(asked, "bodyStructure"), 0);
+	if (structure)
+		put_structure(&d, structure, false);
 	else
 		put_body(&d);
-	if (!buf_fits(out))
-		fail(&d, "tooLarge", "the message is too large");
-	return d.error;
+	return d.error || buf_fits(out) ? d.error : set_error("tooLarge", "the message is too large");
 }

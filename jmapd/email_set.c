@@ -15,14 +15,12 @@ static bool patch_set(json_t *set, const json_t *patch, const char *name)
 	const char *key, *member;
 	json_t *value, *on;
 
-	json_object_foreach((json_t *)patch, key, value)
-	{
+	json_object_foreach((json_t *)patch, key, value) {
 		if (strcmp(key, name) == 0) {
 			if (!json_is_object(value))
 				return false;
 			(void)json_object_clear(set);
-			json_object_foreach(value, member, on)
-			{
+			json_object_foreach(value, member, on) {
 				if (!json_is_true(on))
 					return false;
 				(void)json_object_set(set, member, on);
@@ -59,8 +57,7 @@ static bool put_marks(struct op *op, const json_t *set, const json_t *other)
 	json_t *on;
 
 	op->keywords = arena_alloc(&op->arena, (json_object_size(set) + 1) * sizeof(op->keywords[0]));
-	json_object_foreach((json_t *)set, keyword, on)
-	{
+	json_object_foreach((json_t *)set, keyword, on) {
 		const unsigned flag = email_flag(keyword);
 
 		if (json_object_get(other, keyword))
@@ -137,8 +134,7 @@ static json_t *real_boxes(struct call *c, const json_t *asked)
 	json_t *real = json_object(), *on;
 	const char *id;
 
-	json_object_foreach((json_t *)asked, id, on)
-	{
+	json_object_foreach((json_t *)asked, id, on) {
 		const struct view its = call_id(c, view_str(id));
 
 		(void)json_object_setn(real, its.at ? (const char *)its.at : id, its.at ? its.len : strlen(id), on);
@@ -154,8 +150,7 @@ static json_t *file_in(struct call *c, struct batches *b, const char *key, const
 
 	if (json_object_size(wanted) == 0)
 		return invalid_property("mailboxIds", "an Email must be in a mailbox");
-	json_object_foreach((json_t *)wanted, id, on)
-	{
+	json_object_foreach((json_t *)wanted, id, on) {
 		const struct mail_box *to;
 		struct guid guid;
 		struct op *op;
@@ -197,8 +192,9 @@ static json_t *plan_update(struct call *c, struct batches *b, const char *key, c
 
 	if (!email_of_id(call_id(c, view_str(key)), &blob) || !email_find(c->mails, &blob, &e))
 		return set_error("notFound", "there is no such Email");
-	json_object_foreach((json_t *)patch, name, value) if (!is_known(name)) return set_error(
-		"invalidProperties", "only keywords and mailboxIds of an Email can change");
+	json_object_foreach((json_t *)patch, name, value)
+		if (!is_known(name))
+			return set_error("invalidProperties", "only keywords and mailboxIds of an Email can change");
 	before = email_keywords(c, &e);
 	after = json_copy(before);
 	boxes = email_boxes(c->mails, &e);
@@ -222,8 +218,7 @@ static void update_many(struct call *c, const json_t *all, json_t *errors)
 	const char *key;
 	json_t *patch;
 
-	json_object_foreach((json_t *)all, key, patch)
-	{
+	json_object_foreach((json_t *)all, key, patch) {
 		json_t *error = plan_update(c, b, key, patch);
 
 		if (error)
@@ -238,8 +233,7 @@ static void destroy_many(struct call *c, const json_t *all, json_t *errors)
 	const json_t *one;
 	size_t i;
 
-	json_array_foreach(all, i, one)
-	{
+	json_array_foreach(all, i, one) {
 		const char *key = json_string_value(one);
 		struct email e;
 		struct oid blob;
@@ -283,7 +277,9 @@ static bool is_set_of(struct call *c, const json_t *set, bool (*can_be)(struct c
 	const char *member;
 	json_t *on;
 
-	json_object_foreach((json_t *)set, member, on) if (!json_is_true(on) || !can_be(c, member)) return false;
+	json_object_foreach((json_t *)set, member, on)
+		if (!json_is_true(on) || !can_be(c, member))
+			return false;
 	return json_is_object(set);
 }
 
@@ -309,11 +305,11 @@ static json_t *check_new(struct call *c, const json_t *asked)
 	int64_t date;
 
 	if (json_object_size(boxes) == 0 || !is_set_of(c, boxes, is_box_here))
-		add_invalid(&error, "mailboxIds", "mailboxIds is {id: true} with mailboxes that are here");
+		add_invalid(&error, "mailboxIds", NULL);
 	if (keywords && !json_is_null(keywords) && !is_set_of(c, keywords, can_mark))
-		add_invalid(&error, "keywords", "keywords is {keyword: true} with keywords that can be");
+		add_invalid(&error, "keywords", NULL);
 	if (received && !json_is_null(received) && !time_of_json(received, &date))
-		add_invalid(&error, "receivedAt", "receivedAt is a time such as 2026-12-24T17:14:07Z");
+		add_invalid(&error, "receivedAt", NULL);
 	return error;
 }
 
@@ -354,6 +350,7 @@ static json_t *create(struct call *c, const json_t *asked, json_t **out)
 	struct buf octets;
 	json_t *error = check_new(c, asked);
 
+	draft_check(asked, &error);
 	if (error)
 		return error;
 	buf_init(&octets, MESSAGE_LEN_MAX);
@@ -373,7 +370,7 @@ static json_t *import_one(struct call *c, const json_t *asked, json_t **out)
 
 	buf_init(&octets, MESSAGE_LEN_MAX);
 	if (!id.at || jmap_download(c->host, id, &octets, &why) != FAIL_NONE)
-		add_invalid(&error, "blobId", "there is no such blob");
+		add_invalid(&error, "blobId", NULL);
 	if (!error)
 		error = add(c, blob_create(buf_view(&octets)), asked, out);
 	buf_finish(&octets);

@@ -117,19 +117,44 @@ static bool digits(struct view v, size_t at, size_t n, unsigned least, unsigned 
 	return true;
 }
 
-bool time_of_json(const json_t *j, int64_t *out)
+/* Reads "Z" or "+01:00" at the end of `v`, and returns its length; 0: it is neither. */
+static size_t read_zone(struct view v, int *zone_min)
+{
+	const struct view zone = view_from(v, v.len - 6);
+	int hours, minutes;
+
+	*zone_min = 0;
+	if (zone.at[5] == 'Z')
+		return 1;
+	if ((zone.at[0] != '+' && zone.at[0] != '-') || zone.at[3] != ':' || !digits(zone, 1, 2, 0, 23, &hours) ||
+	    !digits(zone, 4, 2, 0, 59, &minutes))
+		return 0;
+	*zone_min = (zone.at[0] == '-' ? -1 : 1) * (60 * hours + minutes);
+	return zone.len;
+}
+
+bool date_of_json(const json_t *j, int64_t *out, int *zone_min)
 {
 	const struct view v = text_of_json(j);
+	const size_t zone_len = v.len < 20 ? 0 : read_zone(v, zone_min);
 	struct tm t = { 0 };
 
-	if (v.len < 20 || v.at[v.len - 1] != 'Z' || v.at[4] != '-' || v.at[7] != '-' || v.at[10] != 'T' ||
-	    v.at[13] != ':' || v.at[16] != ':' || (v.len > 20 && v.at[19] != '.') ||
-	    !digits(v, 0, 4, 1, 9999, &t.tm_year) || !digits(v, 5, 2, 1, 12, &t.tm_mon) ||
-	    !digits(v, 8, 2, 1, 31, &t.tm_mday) || !digits(v, 11, 2, 0, 23, &t.tm_hour) ||
-	    !digits(v, 14, 2, 0, 59, &t.tm_min) || !digits(v, 17, 2, 0, 60, &t.tm_sec))
+	if (zone_len == 0 || v.at[4] != '-' || v.at[7] != '-' || v.at[10] != 'T' || v.at[13] != ':' ||
+	    v.at[16] != ':' || (v.len != 19 + zone_len && v.at[19] != '.') || !digits(v, 0, 4, 1, 9999, &t.tm_year) ||
+	    !digits(v, 5, 2, 1, 12, &t.tm_mon) || !digits(v, 8, 2, 1, 31, &t.tm_mday) ||
+	    !digits(v, 11, 2, 0, 23, &t.tm_hour) || !digits(v, 14, 2, 0, 59, &t.tm_min) ||
+	    !digits(v, 17, 2, 0, 60, &t.tm_sec))
 		return false;
 	t.tm_year -= 1900;
 	t.tm_mon--;
-	*out = (int64_t)timegm(&t);
+	*out = (int64_t)timegm(&t) - (int64_t)60 * *zone_min;
 	return true;
+}
+
+bool time_of_json(const json_t *j, int64_t *out)
+{
+	const struct view v = text_of_json(j);
+	int zone_min;
+
+	return v.len > 0 && v.at[v.len - 1] == 'Z' && date_of_json(j, out, &zone_min);
 }

@@ -31,5 +31,7 @@ struct view text_of_json(const json_t *j);
 /* "2026-12-24T17:14:07Z" (RFC 8620 1.4) */
 json_t *json_of_time(int64_t seconds);
 bool time_of_json(const json_t *j, int64_t *out);
+/* Reads one that may have another zone, too: "2026-12-24T18:14:07+01:00".  *zone_min: east of UTC. */
+bool date_of_json(const json_t *j, int64_t *out, int *zone_min);
 
 #endif

@@ -3,6 +3,8 @@
 
 #include "base/banned.h"
 
+#define NAMED_MAX 100u /* properties in one error; ours */
+
 json_t *set_error(const char *type, const char *text)
 {
 	return json_pack("{s:s, s:o*}", "type", type, "description", text ? json_of_text(view_str(text)) : NULL);
@@ -22,7 +24,7 @@ void add_invalid(json_t **error, const char *property, const char *text)
 
 	if (!*error)
 		*error = invalid_property(property, text);
-	else if (!is_wanted(properties, property))
+	else if (json_array_size(properties) < NAMED_MAX && !is_wanted(properties, property))
 		(void)json_array_append_new(properties, json_string(property));
 	if (text && !json_object_get(*error, "description"))
 		(void)json_object_set_new(*error, "description", json_of_text(view_str(text)));

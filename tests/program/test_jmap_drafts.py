@@ -25,7 +25,7 @@ class Drafts(unittest.TestCase):
     def test_a_text_does_not_grow_as_it_is_saved(self):
         part = {"partId": "1", "type": "text/plain"}
         for more in {}, {"htmlBody": [{"partId": "2", "type": "text/html"}]}:
-            for text in "one line\n", "two\n\nlines\n\n", "größer = =\n":
+            for text in "one line\n", "two\n\nlines\n\n", "größer = =\n", "no line end", "a blank ", "x" * 75, "":
                 with self.subTest(text=text, more=more):
                     values = {"1": {"value": text}, "2": {"value": "<p>it</p>\n"}}
                     mail = self.read(self.create(textBody=[part], bodyValues=values, **more))
@@ -38,7 +38,7 @@ class Drafts(unittest.TestCase):
             "header:X-Many:asText:all": ["one", "two"], "header:List-Help:asURLs": ["https://example.net/"]})
         mail = self.read(done, "header:X-Plain", "header:X-Evil", "header:X-Words:asText", "header:X-Ids:asMessageIds",
                          "header:Resent-To:asAddresses", "header:X-Many:asText:all", "header:List-Help:asURLs")
-        self.assertEqual(mail["header:X-Plain"], " as it is  X-Evil: 1")
+        self.assertEqual(mail["header:X-Plain"], " as it is X-Evil: 1")
         self.assertIsNone(mail["header:X-Evil"])
         self.assertEqual((mail["header:X-Words:asText"], mail["header:X-Ids:asMessageIds"]), ("Grüße", ["a@b"]))
         self.assertEqual(mail["header:Resent-To:asAddresses"], [{"name": "Zoë", "email": "zoe@example.net"}])
@@ -60,20 +60,66 @@ class Drafts(unittest.TestCase):
                                  bodyProperties=["size", "subParts"])["list"][0]["bodyStructure"]
         self.assertEqual((whole["size"], whole["subParts"][0]["subParts"]), (0, None))
 
+    def test_a_raw_field_keeps_its_folds_and_no_other_line_end(self):
+        for given, kept in (("a\r\n\tb", " a\r\n\tb"), (" a\r\n\r\nbody", " a body"), ("a\r\n \r\n b\r\n", " a\r\n b"),
+                            ("a\nX: b\rc", " a X: b c"), ("", "")):
+            self.assertEqual(self.read(self.create(**{"header:X-Raw": given}), "header:X-Raw")["header:X-Raw"], kept)
+
+    def test_times_keep_their_zone_and_addresses_their_groups(self):
+        said = {"sentAt": "2018-08-30T12:00:59-04:30", "header:To:asGroupedAddresses": [
+            {"name": None, "addresses": [{"name": None, "email": "a@example.net"}]},
+            {"name": "Bürö", "addresses": [{"name": "B", "email": "b@example.net"}, {"name": None, "email": "c@example.net"}]},
+            {"name": "nobody", "addresses": []}]}
+        mail = self.read(self.create(**said), *said)
+        self.assertEqual({name: mail[name] for name in said}, said)
+
+    def test_all_that_is_said_of_a_part_comes_back(self):
+        blob = json.loads(self.client.fetch(f"/jmap/upload/{self.client.account}/", "Käse".encode("latin-1")))["blobId"]
+        file = {"type": "text/plain", "charset": "iso-8859-1", "language": ["de", "en"], "location": "https://example.net/a",
+                "cid": "a@b", "name": "a.txt", "disposition": "inline", "header:X-Part:asText": "größer"}
+        done = self.create(bodyValues={"1": {"value": "Zoë"}, "2": {"value": "{\n}"}}, bodyStructure={
+            "type": "multipart/mixed", "header:Subject:asText": "of the part", "header:Message-ID:asMessageIds": ["c@d"],
+            "subParts": [{**file, "blobId": blob}, {"partId": "1", "header:Content-Type": "text/calendar; method=REQUEST"},
+                         {"partId": "2", "type": "application/json"}]})
+        mail, = self.client.call("Email/get", ids=[done["created"]["new"]["id"]], fetchAllBodyValues=True,
+                                 properties=["subject", "header:Message-ID:all", "bodyStructure", "bodyValues"],
+                                 bodyProperties=[*file, "blobId", "header:Content-Type:all"])["list"]
+        first, second, third = mail["bodyStructure"]["subParts"]
+        self.assertEqual((mail["subject"], mail["header:Message-ID:all"]), ("of the part", [" <c@d>"]))
+        self.assertEqual({name: first[name] for name in file}, file)
+        self.assertEqual(second["header:Content-Type:all"], [" text/calendar; method=REQUEST; charset=utf-8"])
+        self.assertEqual([one["value"] for one in mail["bodyValues"].values()], ["Käse", "Zoë"])
+        self.assertEqual((third["charset"], self.client.fetch(f"/jmap/download/{self.client.account}/{third['blobId']}/x")),
+                         (None, b"{\n}"))
+
     def test_what_makes_no_message_is_refused(self):
         text, html = {"partId": "1", "type": "text/plain"}, {"partId": "1", "type": "text/html"}
-        for wrong in (
-                {"headers": []}, {"header:Content-Type": "text/plain"}, {"header:Subject": "a", "subject": "b"},
-                {"header:X Y": "a"}, {"header:X:asDate": ["a"]}, {"textBody": [text, text]}, {"textBody": [html]},
-                {"bodyStructure": text, "textBody": [text]}, {"bodyStructure": {**text, "size": 5}},
-                {"attachments": [{"blobId": "a", "header:Content-Transfer-Encoding": "8bit"}]},
-                {"textBody": [text], "bodyValues": {"1": {"value": "a", "isTruncated": True}}}):
-            with self.subTest(wrong=wrong):
-                error = self.create(**wrong)["notCreated"]["new"]
-                self.assertEqual((error["type"], len(error["properties"])), ("invalidProperties", 1))
-                self.assertIn(error["properties"][0], wrong)
+        deep = text
+        for _ in range(30):
+            deep = {"type": "multipart/mixed", "subParts": [deep]}
+        for wrong, *paths in (
+                ({"headers": [], "subjekt": "a", "subject": 5}, "headers", "subjekt", "subject"),
+                ({"header:Content-Type": "text/plain"}, "header:Content-Type"),
+                ({"header:Subject": "a", "subject": "b"}, "subject"),
+                ({"header:X Y": "a", "header:X:asDate": ["a"]}, "header:X Y", "header:X:asDate"),
+                ({"header:From:asText": "a", "to": [{"name": "a"}], "sentAt": "today"}, "header:From:asText", "to", "sentAt"),
+                ({"textBody": [text, text]}, "textBody"), ({"textBody": [html]}, "textBody"),
+                ({"bodyStructure": text, "textBody": [text], "attachments": []}, "textBody", "attachments"),
+                ({"bodyStructure": {**text, "size": 5, "charset": "a"}}, "bodyStructure/size", "bodyStructure/charset"),
+                ({"bodyStructure": {**text, "header:x": "a"}, "header:X": "a"}, "bodyStructure/header:x"),
+                ({"bodyStructure": deep}, "bodyStructure" + "/subParts/0" * 21),
+                ({"textBody": [{"partId": "2"}], "attachments": [{}]}, "textBody/0/partId", "attachments/0/blobId"),
+                ({"textBody": [{**text, "header:Content-Type": "text/plain"}]}, "textBody/0/header:Content-Type"),
+                ({"attachments": [{"blobId": "a", "header:Content-Transfer-Encoding": "8bit"}]},
+                 "attachments/0/header:Content-Transfer-Encoding"),
+                ({"textBody": [text], "bodyValues": {"1": {"value": "a", "isTruncated": True}}}, "bodyValues/1/isTruncated")):
+            with self.subTest(paths=paths):
+                error = self.create(**{"bodyValues": {"1": {"value": "a"}}, **wrong})["notCreated"]["new"]
+                self.assertEqual(error, {"type": "invalidProperties", "properties": paths})
+        error = self.create(**{f"header:X-{n}": "a" for n in range(200)})["notCreated"]["new"]
+        self.assertEqual(error["properties"], ["headers"])
         error = self.create(attachments=[{"blobId": "none"}, {"blobId": "5"}])["notCreated"]["new"]
-        self.assertEqual((error["type"], error["notFound"]), ("blobNotFound", ["none", "5"]))
+        self.assertEqual(error, {"type": "blobNotFound", "notFound": ["none", "5"]})
 
     def test_a_text_needs_no_type(self):
         values = {"1": {"value": "plain"}, "2": {"value": "<b>rich</b>"}}
