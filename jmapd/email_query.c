@@ -8,8 +8,23 @@
 
 /* Order. ----------------------------------------------------------------------------------------------------------- */
 
-enum sort { SORT_RECEIVED, SORT_SIZE, SORT_SENT, SORT_FROM, SORT_TO, SORT_SUBJECT, SORTS };
-static const char *const sorts[SORTS] = { "receivedAt", "size", "sentAt", "from", "to", "subject" };
+enum sort {
+	SORT_RECEIVED,
+	SORT_SIZE,
+	SORT_OWN_KEYWORD,
+	SORT_ALL_KEYWORD,
+	SORT_SOME_KEYWORD,
+	SORT_SENT,
+	SORT_FROM,
+	SORT_TO,
+	SORT_SUBJECT,
+	SORTS
+};
+/* Those by a keyword have the names of conditions of a filter, and mean the same. */
+static const char *const sorts[SORTS] = {
+	"receivedAt", "size", "hasKeyword", "allInThreadHaveKeyword", "someInThreadHaveKeyword", "sentAt",
+	"from",       "to",   "subject"
+};
 
 #define SORTS_MAX 4u /* of one query; ours */
 
@@ -19,8 +34,10 @@ struct found {
 		struct {
 			enum sort by;
 			bool down;
+			const char *keyword; /* NULL: it is no sort by one */
 		} at[SORTS_MAX];
 		unsigned n;
+		bool asks_threads;
 	} * order;
 	struct {
 		int64_t number;
@@ -49,8 +66,7 @@ static bool read_order(struct call *c, struct order *out)
 	size_t i;
 
 	*out = (struct order){ .at = { { SORT_RECEIVED, true } }, .n = sort ? 0 : 1 };
-	json_array_foreach(sort, i, one)
-	{
+	json_array_foreach(sort, i, one) {
 		const struct view property = text_of_json(json_object_get(one, "property"));
 		unsigned by = 0;
 
@@ -59,6 +75,12 @@ static bool read_order(struct call *c, struct order *out)
 		if (by == SORTS || out->n == SORTS_MAX) {
 			call_fail(c, "unsupportedSort", "Emails cannot be sorted so");
 			return false;
+		}
+		if (by >= SORT_OWN_KEYWORD && by <= SORT_SOME_KEYWORD) {
+			out->at[out->n].keyword = json_string_value(json_object_get(one, "keyword"));
+			if (!out->at[out->n].keyword || !out->at[out->n].keyword[0])
+				call_fail(c, "invalidArguments", "a sort by %s names its keyword", sorts[by]);
+			out->asks_threads = out->asks_threads || by != SORT_OWN_KEYWORD;
 		}
 		out->at[out->n].by = (enum sort)by;
 		out->at[out->n++].down = json_is_false(json_object_get(one, "isAscending"));
@@ -86,12 +108,28 @@ static void read_keys(struct call *c, struct found *f, struct arena *arena)
 			f->keys[i].number = (int64_t)f->email->size;
 		else if (by == SORT_SENT)
 			f->keys[i].number = o.sent;
-		else
+		else if (by > SORT_SENT)
 			f->keys[i].text = o.text[by == SORT_FROM ? ORDERING_DISPLAYFROM
 						 : by == SORT_TO ? ORDERING_DISPLAYTO
 								 : ORDERING_SUBJECT];
 	}
 	buf_finish(&octets);
+}
+
+/* Sets that key of all, which is one by a keyword. */
+static void read_marks(struct call *c, const struct order *order, unsigned key, struct found *all, size_t n)
+{
+	json_t *condition = json_pack("{s:s}", sorts[order->at[key].by], order->at[key].keyword);
+	struct filter *filter = filter_create(c, condition);
+
+	for (size_t i = 0; filter && i < n; i++) {
+		struct email email;
+
+		email.copies = mails_beside(c->mails, all[i].email, &email.n);
+		all[i].keys[key].number = filter_fits(filter, &email);
+	}
+	filter_destroy(&filter);
+	json_decref(condition);
 }
 
 /* Puts what was found, the newest first, into another order. */
@@ -105,6 +143,9 @@ static void sort(struct call *c, const struct order *order, const struct mail_co
 		all[i] = (struct found){ .email = found[i], .order = order };
 		read_keys(c, &all[i], &arena);
 	}
+	for (unsigned i = 0; i < order->n; i++)
+		if (order->at[i].keyword)
+			read_marks(c, order, i, all, n);
 	qsort(all, n, sizeof(all[0]), compare);
 	for (size_t i = 0; i < n; i++)
 		found[i] = all[i].email;
@@ -265,7 +306,7 @@ static bool run(struct call *c, struct query *q, struct querying *out)
 		return false;
 	q->found = mem_array(c->mails->n + 1, sizeof(q->found[0]));
 	q->light = filter_is_light(filter);
-	q->threads = q->collapses || filter_asks_threads(filter);
+	q->threads = q->collapses || q->order.asks_threads || filter_asks_threads(filter);
 	if (q->light || !q->must_be_light)
 		find_all(c, filter, q);
 	*out = (struct querying){

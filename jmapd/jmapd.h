@@ -16,7 +16,7 @@
 #include "mailbox/op.h"
 #include "search/index.h"
 
-#define JMAP_SESSION_STATE "3" /* what jmap_session says changes with the program alone */
+#define JMAP_SESSION_STATE "4" /* what jmap_session says changes with the program alone */
 
 struct mails;
 struct mail_copy;

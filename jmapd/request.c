@@ -58,9 +58,10 @@ static const struct {
 
 static json_t *describe_mail(void)
 {
-	return json_pack("{s:n, s:n, s:i, s:i, s:[s, s, s, s, s, s], s:b}", "maxMailboxesPerEmail", "maxMailboxDepth",
-			 "maxSizeMailboxName", (int)MAILBOX_NAME_MAX, "maxSizeAttachmentsPerEmail", (int)UPLOAD_MAX,
-			 "emailQuerySortOptions", "receivedAt", "size", "from", "to", "subject", "sentAt",
+	return json_pack("{s:n, s:n, s:i, s:i, s:[s, s, s, s, s, s, s, s, s], s:b}", "maxMailboxesPerEmail",
+			 "maxMailboxDepth", "maxSizeMailboxName", (int)MAILBOX_NAME_MAX, "maxSizeAttachmentsPerEmail",
+			 (int)UPLOAD_MAX, "emailQuerySortOptions", "receivedAt", "size", "from", "to", "subject",
+			 "sentAt", "hasKeyword", "allInThreadHaveKeyword", "someInThreadHaveKeyword",
 			 "mayCreateTopLevelMailbox", 1);
 }
 

@@ -38,6 +38,7 @@ class Changes(unittest.TestCase):
             {"filter": inbox}, {"filter": inbox, "sort": [{"property": "receivedAt"}]},
             {"filter": inbox, "collapseThreads": True}, {"filter": {**inbox, "notKeyword": "$seen"}},
             {"filter": {"inMailboxOtherThan": [self.boxes["Trash"]], "someInThreadHaveKeyword": "$flagged"}},
+            {"sort": [{"property": "someInThreadHaveKeyword", "keyword": "$flagged"}, {"property": "receivedAt"}]},
             {"collapseThreads": True, "sort": [{"property": "subject"}]}]
         known = [self.client.call("Email/query", **query) for query in queries]
         self.assertEqual({answer["canCalculateChanges"] for answer in known}, {True})
@@ -57,6 +58,20 @@ class Changes(unittest.TestCase):
                     self.assertEqual((changes["newQueryState"], changes["total"]), (now["queryState"], len(now["ids"])))
                     known[i] = now
         self.assertEqual(self.client.call("Email/queryChanges", sinceQueryState=now["queryState"])["removed"], [])
+
+    def test_mail_is_found_and_sorted_by_the_keywords_of_its_thread(self):
+        self.node.deliver(*(one for n in range(3) for one in self.thread(n, 2)))
+        ids = self.client.call("Email/query", sort=[{"property": "receivedAt"}])["ids"]
+        self.client.call("Email/set", update={ids[i]: {"keywords/work": True} for i in (3, 4, 5)})
+        for name, having in (("hasKeyword", [3, 4, 5]), ("someInThreadHaveKeyword", [2, 3, 4, 5]),
+                             ("allInThreadHaveKeyword", [4, 5]), ("noneInThreadHaveKeyword", [0, 1])):
+            found = self.client.call("Email/query", filter={name: "Work"}, sort=[{"property": "receivedAt"}])["ids"]
+            self.assertEqual(found, [ids[i] for i in having])
+            if name != "noneInThreadHaveKeyword":
+                got = self.client.call("Email/query", sort=[{"property": name, "keyword": "work", "isAscending": False}])["ids"]
+                self.assertCountEqual(got[:len(found)], found)
+                self.assertCountEqual(got, ids)
+        self.assertEqual(self.client.call("Email/query", sort=[{"property": "hasKeyword"}])["error"], "invalidArguments")
 
     def test_changes_that_cannot_be_told_are_refused(self):
         self.node.deliver(message("first"))
