@@ -7,32 +7,51 @@
 
 /* What a client wants. --------------------------------------------------------------------------------------------- */
 
+/* Puts a member into `set`, or removes it if `on` is NULL.  `is_pointer`: "~1" stands for "/", and "~0" for "~"
+ * (RFC 6901).  `folds`: it is a keyword, and these have no case (RFC 8621 4.1.1). */
+static void put_member(json_t *set, const char *given, json_t *on, bool is_pointer, bool folds)
+{
+	struct buf name;
+
+	buf_init(&name, SIZE_MAX);
+	for (; *given; given++) {
+		if (is_pointer && given[0] == '~' && (given[1] == '0' || given[1] == '1'))
+			buf_putc(&name, *++given == '0' ? '~' : '/');
+		else
+			buf_putc(&name, folds ? ascii_lower((uint8_t)*given) : (uint8_t)*given);
+	}
+	buf_putc(&name, '\0');
+	if (on)
+		(void)json_object_set(set, (const char *)name.at, on);
+	else
+		(void)json_object_del(set, (const char *)name.at);
+	buf_finish(&name);
+}
+
 /* Puts a patch (RFC 8620 5.3) of a set such as {"$seen": true} into `set`: all of it, or "name/member" alone.  False:
  * it is none. */
 static bool patch_set(json_t *set, const json_t *patch, const char *name)
 {
+	const bool folds = strcmp(name, "keywords") == 0;
+	json_t *whole = json_object_get(patch, name), *value;
 	const size_t len = strlen(name);
-	const char *key, *member;
-	json_t *value, *on;
+	const char *key;
 
+	if (whole && !json_is_object(whole) && !json_is_null(whole))
+		return false;
+	if (whole)
+		(void)json_object_clear(set);
+	json_object_foreach(whole, key, value) {
+		if (!json_is_true(value))
+			return false;
+		put_member(set, key, value, false, folds);
+	}
 	json_object_foreach((json_t *)patch, key, value) {
-		if (strcmp(key, name) == 0) {
-			if (!json_is_object(value))
-				return false;
-			(void)json_object_clear(set);
-			json_object_foreach(value, member, on) {
-				if (!json_is_true(on))
-					return false;
-				(void)json_object_set(set, member, on);
-			}
-		} else if (strncmp(key, name, len) == 0 && key[len] == '/') {
-			if (json_is_null(value))
-				(void)json_object_del(set, key + len + 1);
-			else if (json_is_true(value))
-				(void)json_object_set(set, key + len + 1, value);
-			else
-				return false;
-		}
+		if (strncmp(key, name, len) != 0 || key[len] != '/')
+			continue;
+		if (whole || (!json_is_null(value) && !json_is_true(value)))
+			return false;
+		put_member(set, key + len + 1, json_is_true(value) ? value : NULL, true, folds);
 	}
 	return true;
 }
@@ -192,9 +211,12 @@ static json_t *plan_update(struct call *c, struct batches *b, const char *key, c
 
 	if (!email_of_id(call_id(c, view_str(key)), &blob) || !email_find(c->mails, &blob, &e))
 		return set_error("notFound", "there is no such Email");
-	json_object_foreach((json_t *)patch, name, value)
+	json_object_foreach((json_t *)patch, name, value) {
 		if (!is_known(name))
-			return set_error("invalidProperties", "only keywords and mailboxIds of an Email can change");
+			add_invalid(&error, name, "only keywords and mailboxIds of an Email can change");
+	}
+	if (error)
+		return error;
 	before = email_keywords(c, &e);
 	after = json_copy(before);
 	boxes = email_boxes(c->mails, &e);
@@ -316,7 +338,7 @@ static json_t *check_new(struct call *c, const json_t *asked)
 /* Puts octets into mailboxes as a new Email that check_new has seen; *out: what the client is told of it. */
 static json_t *add(struct call *c, struct blob *octets, const json_t *asked, json_t **out)
 {
-	json_t *boxes = json_object_get(asked, "mailboxIds"), *keywords = json_object_get(asked, "keywords"), *error;
+	json_t *boxes = json_object_get(asked, "mailboxIds"), *keywords, *error;
 	const struct oid id = octets->id;
 	const char *box = json_object_iter_key(json_object_iter(boxes));
 	struct guid guid;
@@ -334,7 +356,10 @@ static json_t *add(struct call *c, struct blob *octets, const json_t *asked, jso
 	}
 	op = op_create(OP_APPEND);
 	op->name = arena_copy(&op->arena, mailbox_info(mails_box(c->mails, &guid)->mailbox)->name);
+	keywords = json_object();
+	(void)patch_set(keywords, asked, "keywords");
 	(void)put_marks(op, keywords, NULL);
+	json_decref(keywords);
 	op_add_message(op, octets, date, op->flags, op->keywords, op->n_keywords);
 	op->flags = op->n_keywords = 0;
 	error = call_change(c, op);

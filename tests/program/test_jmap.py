@@ -104,6 +104,21 @@ class Jmap(unittest.TestCase):
         self.assertEqual(self.client.call("Email/changes", sinceState=state)["destroyed"], [first["id"]])
         self.assertIn("first", self.node.cli("deleted", ADA).stdout)
 
+    def test_keywords_have_no_case_and_may_have_a_slash(self):
+        mail = self.find("first")["id"]
+        for patch, keywords in (({"keywords": {"$Seen": True, "A/b~": True}}, ["$seen", "a/b~"]),
+                                ({"keywords/a~1B~0": None, "keywords/$FLAGGED": True}, ["$flagged", "$seen"]),
+                                ({"keywords": None}, [])):
+            self.assertEqual(self.client.call("Email/set", update={mail: patch})["updated"], {mail: None})
+            self.assertEqual(sorted(self.find("first")["keywords"]), keywords)
+            self.assertEqual(self.client.call("Mailbox/get", ids=[self.boxes["INBOX"]])["list"][0]["unreadEmails"],
+                             1 if keywords else 2)
+        done = self.client.call("Email/set", update={mail: {"keywords": {}, "keywords/a": True}})
+        self.assertEqual(done["notUpdated"][mail]["type"], "invalidPatch")
+        self.client.call("Email/set", create={
+            "new": {"mailboxIds": {self.boxes["Drafts"]: True}, "keywords": {"$Draft": True}}})
+        self.assertEqual(self.client.call("Email/query", filter={"hasKeyword": "$draft"}, calculateTotal=True)["total"], 1)
+
     def test_a_draft_is_made_of_its_parts(self):
         picture = bytes(range(256))
         uploaded = json.loads(self.client.fetch(f"/jmap/upload/{self.client.account}/", picture, "image/png"))
