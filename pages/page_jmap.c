@@ -1,6 +1,7 @@
 /* pages/page_jmap.c - JMAP by HTTP (RFC 8620 2, 3.1, 6): who asks, and which answer they get.
  *
  * Mail programs log in with each request (HTTP Basic).  Pages of ours have their cookie, or at other nodes a token. */
+#include <ctype.h>
 #include <stdlib.h>
 #include <utlist.h>
 
@@ -10,12 +11,14 @@
 #include "pages/elsewhere.h"
 #include "pages/jmap_desk.h"
 #include "pages/jmap_events.h"
+#include "pages/setting_up.h"
 #include "pages/web_person.h"
 
 #include "base/banned.h"
 
-#define TYPE_JSON "application/json"
-#define BASIC     VIEW("Basic ")
+#define TYPE_JSON   "application/json"
+#define TYPE_OCTETS "application/octet-stream"
+#define BASIC       VIEW("Basic ")
 
 struct asking {
 	struct page_login place; /* first: it is cast back */
@@ -28,7 +31,7 @@ struct asking {
 	struct view cookie, token, user;   /* one of them is there */
 	struct view person;                /* whose password it was, with `user` */
 	struct jmap_stream *stream;        /* NULL: they ask for something else */
-	char *type;                        /* of a download */
+	const char *type;                  /* of an upload or a download */
 };
 
 void page_jmap_begin(struct http_exchange *x)
@@ -59,7 +62,6 @@ void page_jmap_gone(struct http_exchange *x)
 	login_destroy(&a->place.login);
 	buf_finish(&a->body);
 	arena_finish(&a->arena);
-	mem_free(a->type);
 	mem_free(a);
 }
 
@@ -116,7 +118,7 @@ static void answer_download(struct asking *a, struct jmap_host *h, struct page_a
 		put_problem(out, 404, "there is no such blob");
 		return;
 	}
-	out->type = "application/octet-stream";
+	out->type = a->type;
 }
 
 static void answer_upload(struct asking *a, struct jmap_host *h, struct page_answer *out)
@@ -133,8 +135,7 @@ static void answer_upload(struct asking *a, struct jmap_host *h, struct page_ans
 		put_problem(out, 503, why.text);
 	else
 		api_put(out, json_pack("{s:s%, s:s, s:s, s:I}", "accountId", (const char *)account.at, account.len,
-				       "blobId", oid_hex(&id).s, "type", a->type ? a->type : "application/octet-stream",
-				       "size", (json_int_t)a->body.len));
+				       "blobId", oid_hex(&id).s, "type", a->type, "size", (json_int_t)a->body.len));
 }
 
 static void answer(struct node *n, struct page_answer *out)
@@ -166,9 +167,62 @@ static void answer(struct node *n, struct page_answer *out)
 		web_person_finish(&person);
 }
 
+/* Returns the type that the client names, if it looks like one. */
+static const char *read_type(struct asking *a, struct view type)
+{
+	char *text;
+
+	if (view_find(type, 0, '/') == type.len || !view_is_ascii(type))
+		return TYPE_OCTETS;
+	text = arena_room(&a->arena, type.len + 1);
+	memcpy(text, type.at, type.len);
+	text[type.len] = '\0';
+	return text;
+}
+
+/* RFC 6266 4 */
+static void set_file_name(struct http_exchange *x, struct view name)
+{
+	struct buf encoded, field;
+
+	buf_init(&encoded, SIZE_MAX);
+	buf_init(&field, SIZE_MAX);
+	for (size_t i = 0; i < name.len; i++) {
+		const uint8_t c = name.at[i];
+
+		if (c < 0x80 && (isalnum(c) || c == '-' || c == '.' || c == '_'))
+			buf_putc(&encoded, c);
+		else
+			buf_printf(&encoded, "%%%02X", c);
+	}
+	buf_printf(&field,
+		   encoded.len == name.len ? "attachment; filename=\"%.*s\"" : "attachment; filename*=utf-8''%.*s",
+		   VIEW_FMT(buf_view(&encoded)));
+	http_set_field(x, "Content-Disposition", name.len ? buf_view(&field) : VIEW("attachment"));
+	buf_finish(&encoded);
+	buf_finish(&field);
+}
+
+/* Strangers have written these octets, and anybody can write a link that calls them a page or a script.  So a browser
+ * must save them, not run them; and with the login of a page, they have no type at all. */
+static void prepare_download(struct http_exchange *x, struct asking *a)
+{
+	struct view name = a->rest;
+
+	(void)view_cut(&name, '/');
+	(void)view_cut(&name, '/');
+	a->type = a->user.len ? read_type(a, setup_asked(x, "accept", &a->arena)) : TYPE_OCTETS;
+	set_file_name(x, name);
+	http_set_field(x, "Content-Security-Policy", VIEW("sandbox; default-src 'none'; frame-ancestors 'none'"));
+}
+
 /* Changes wait for other jobs, so they must not hold up those threads. */
 static void begin_answer(struct http_exchange *x, struct asking *a)
 {
+	if (view_starts(a->path, VIEW("/jmap/download/")))
+		prepare_download(x, a);
+	else
+		a->type = read_type(a, http_field(x, "content-type"));
 	if (view_equal(a->path, VIEW("/jmap/events")))
 		a->stream = jmap_stream_create(x, a->user, a->person, a->token, a->cookie);
 	else if (!page_answer_slowly(x, answer, a))

@@ -11,6 +11,7 @@ import urllib.request
 
 from case import ADA, PASSWORDS, message
 from nodes import Cluster, Member
+from pages import COOKIE, Browser
 
 USING = [f"urn:ietf:params:jmap:{name}" for name in ("core", "mail", "submission", "vacationresponse", "quota")]
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
@@ -25,11 +26,14 @@ class Client:
         self.session = json.loads(self.fetch("/.well-known/jmap"))
         self.account = next(iter(self.session["accounts"]))
 
-    def fetch(self, path, body=None, content="application/json"):
+    def open(self, path, body=None, content="application/json"):
         request = urllib.request.Request(self.base + path, data=body, headers={
             "Authorization": f"Basic {self.basic}", "Content-Type": content})
         context = ssl._create_unverified_context()
-        with urllib.request.urlopen(request, context=context, timeout=20) as answer:
+        return urllib.request.urlopen(request, context=context, timeout=20)
+
+    def fetch(self, *asked):
+        with self.open(*asked) as answer:
             return answer.read()
 
     def calls(self, *calls):
@@ -138,6 +142,27 @@ class Jmap(unittest.TestCase):
         file = mail["attachments"][0]
         self.assertEqual((file["name"], file["type"], file["size"]), ("Käse.png", "image/png", 256))
         self.assertEqual(self.client.fetch(f"/jmap/download/{self.client.account}/{file['blobId']}/x"), picture)
+
+    def test_a_blob_has_the_type_and_name_that_the_client_says(self):
+        uploaded = json.loads(self.client.fetch(f"/jmap/upload/{self.client.account}/", b"<p>it</p>", "text/html"))
+        self.assertEqual((uploaded["type"], uploaded["size"]), ("text/html", 9))
+        path = f"/jmap/download/{self.client.account}/{uploaded['blobId']}/"
+        for asked, kind, name in (
+                ("a.html?accept=text%2Fhtml", "text/html", 'filename="a.html"'),
+                ("K%C3%A4se%22?accept=", "application/octet-stream", "filename*=utf-8''K%C3%A4se%22"),
+                ("a?accept=a/b%0D%0AX:%201", "a/b  X: 1", 'filename="a"')):
+            with self.client.open(path + asked) as answer:
+                self.assertEqual((answer.headers["Content-Type"], answer.headers["Content-Disposition"], answer.read()),
+                                 (kind, f"attachment; {name}", b"<p>it</p>"))
+                self.assertIn("sandbox", answer.headers["Content-Security-Policy"])
+        browser = Browser(self.node)
+        self.assertEqual(browser.post("/api/login", {"user": ADA, "password": PASSWORDS[ADA]})[0], 200)
+        page = browser.connect()
+        self.addCleanup(page.close)
+        page.request("GET", path + "a.js?accept=text/javascript",
+                     headers={"Cookie": f"{COOKIE}={browser.cookie}", "Sec-Fetch-Site": "same-origin"})
+        answer = page.getresponse()
+        self.assertEqual((answer.status, answer.getheader("Content-Type")), (200, "application/octet-stream"))
 
     def test_mailboxes_are_made_renamed_and_removed(self):
         done = self.client.call("Mailbox/set", create={
