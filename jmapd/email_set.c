@@ -2,6 +2,9 @@
 #include "jmapd/batch.h"
 #include "jmapd/draft.h"
 #include "jmapd/email.h"
+#include "mime/date.h"
+#include "mime/field.h"
+#include "mime/scan.h"
 
 #include "base/banned.h"
 
@@ -318,25 +321,24 @@ static bool can_mark(struct call *c, const char *keyword)
 	return is_keyword(keyword);
 }
 
-/* What a new Email and one that is imported have in common.  Returns an error that names all that is wrong, or NULL. */
-static json_t *check_new(struct call *c, const json_t *asked)
+/* What a new Email and one that is imported have in common.  Adds all that is wrong to *error. */
+static void check_new(struct call *c, const json_t *asked, json_t **error)
 {
 	const json_t *boxes = json_object_get(asked, "mailboxIds"), *keywords = json_object_get(asked, "keywords"),
 		     *received = json_object_get(asked, "receivedAt");
-	json_t *error = NULL;
 	int64_t date;
 
 	if (json_object_size(boxes) == 0 || !is_set_of(c, boxes, is_box_here))
-		add_invalid(&error, "mailboxIds", NULL);
+		add_invalid(error, "mailboxIds", NULL);
 	if (keywords && !json_is_null(keywords) && !is_set_of(c, keywords, can_mark))
-		add_invalid(&error, "keywords", NULL);
+		add_invalid(error, "keywords", NULL);
 	if (received && !json_is_null(received) && !time_of_json(received, &date))
-		add_invalid(&error, "receivedAt", NULL);
-	return error;
+		add_invalid(error, "receivedAt", NULL);
 }
 
-/* Puts octets into mailboxes as a new Email that check_new has seen; *out: what the client is told of it. */
-static json_t *add(struct call *c, struct blob *octets, const json_t *asked, json_t **out)
+/* Puts octets into mailboxes as a new Email that check_new has seen.  `date`: when it came, unless the client says it.
+ * *out: what the client is told of it. */
+static json_t *add(struct call *c, struct blob *octets, const json_t *asked, int64_t date, json_t **out)
 {
 	json_t *boxes = json_object_get(asked, "mailboxIds"), *keywords, *error;
 	const struct oid id = octets->id;
@@ -344,7 +346,6 @@ static json_t *add(struct call *c, struct blob *octets, const json_t *asked, jso
 	struct guid guid;
 	struct email e;
 	struct op *op;
-	int64_t date = clock_unix_s(c->host->clock);
 
 	(void)box_of_id(call_id(c, view_str(box)), &guid);
 	(void)time_of_json(json_object_get(asked, "receivedAt"), &date);
@@ -373,31 +374,58 @@ static json_t *add(struct call *c, struct blob *octets, const json_t *asked, jso
 static json_t *create(struct call *c, const json_t *asked, json_t **out)
 {
 	struct buf octets;
-	json_t *error = check_new(c, asked);
+	json_t *error = NULL;
 
+	check_new(c, asked, &error);
 	draft_check(asked, &error);
 	if (error)
 		return error;
 	buf_init(&octets, MESSAGE_LEN_MAX);
 	error = draft_write(c, asked, &octets);
 	if (!error)
-		error = add(c, blob_create(buf_view(&octets)), asked, out);
+		error = add(c, blob_create(buf_view(&octets)), asked, clock_unix_s(c->host->clock), out);
 	buf_finish(&octets);
 	return error;
+}
+
+/* Returns the time of the topmost Received field; if there is none that can be true, the present one (RFC 8621 4.8). */
+static int64_t find_received(struct call *c, struct view message)
+{
+	const int64_t now = clock_unix_s(c->host->clock);
+	int64_t date = INT64_MIN;
+	struct view header;
+	struct scan scan;
+	struct field f;
+	size_t at = 0;
+
+	scan_init(&scan, message, SCAN_FLAT);
+	header = entity_header(&scan, &scan.at[0]);
+	while (date == INT64_MIN && field_next(header, &at, &f)) {
+		struct view last = VIEW("");
+
+		if (!view_equal_nocase(f.name, VIEW("Received")))
+			continue;
+		while (f.value.len > 0)
+			last = view_cut(&f.value, ';');
+		date = date_instant(last);
+	}
+	scan_finish(&scan);
+	return date > 0 && date < now ? date : now;
 }
 
 static json_t *import_one(struct call *c, const json_t *asked, json_t **out)
 {
 	const struct view id = text_of_json(json_object_get(asked, "blobId"));
-	json_t *error = check_new(c, asked);
+	json_t *error = NULL;
 	struct buf octets;
 	struct failure why;
 
 	buf_init(&octets, MESSAGE_LEN_MAX);
 	if (!id.at || jmap_download(c->host, id, &octets, &why) != FAIL_NONE)
 		add_invalid(&error, "blobId", NULL);
+	check_new(c, asked, &error);
 	if (!error)
-		error = add(c, blob_create(buf_view(&octets)), asked, out);
+		error = add(c, blob_create(buf_view(&octets)), asked, find_received(c, buf_view(&octets)), out);
 	buf_finish(&octets);
 	return error;
 }

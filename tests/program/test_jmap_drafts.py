@@ -139,9 +139,15 @@ class Drafts(unittest.TestCase):
             "no time": ({**good, "receivedAt": "yesterday", "keywords": "a"}, ["keywords", "receivedAt"])}
         done = self.client.call("Email/import", emails={"good": good, **{name: one for name, (one, _) in wrong.items()}})
         self.assertEqual(list(done["created"]), ["good"])
-        self.assertEqual({name: (error["type"], sorted(error["properties"])) for name, error in done["notCreated"].items()},
+        self.assertEqual({name: (error["type"], error["properties"]) for name, error in done["notCreated"].items()},
                          {name: ("invalidProperties", properties) for name, (_, properties) in wrong.items()})
         self.assertEqual(self.node.names(mailbox="Drafts"), {1: "kept"})
+
+    def test_imported_mail_came_when_its_last_server_says(self):
+        fields = b"Received: by b; Thu, 24 Dec 2020 18:14:07 +0100\r\nReceived: by a;\r\n Thu, 24 Dec 2020 10:00:00 +0000\r\n"
+        blob = json.loads(self.client.fetch(f"/jmap/upload/{self.client.account}/", fields + message("old")))["blobId"]
+        done = self.client.call("Email/import", emails={"new": {**self.place, "blobId": blob}})
+        self.assertEqual((self.read(done, "receivedAt")["receivedAt"], done["notCreated"]), ("2020-12-24T17:14:07Z", None))
 
     def test_a_message_goes_into_a_mailbox_of_the_same_request(self):
         made, done = self.client.calls(
