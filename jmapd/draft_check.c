@@ -211,10 +211,9 @@ static void check_part(struct checking *k, const json_t *part, int depth)
 		refuse(k, NULL);
 		return;
 	}
-	json_object_foreach((json_t *)part, key, value) {
+	json_object_foreach((json_t *)part, key, value)
 		if (!json_is_null(value) && !is_good_property(k, part, key, value))
 			refuse(k, key);
-	}
 	if (!is_multipart(part) && !draft_get(part, "partId") && !draft_get(part, "blobId"))
 		refuse(k, "blobId");
 	check_parts(k, part, "subParts", depth + 1);

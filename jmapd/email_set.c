@@ -214,10 +214,9 @@ static json_t *plan_update(struct call *c, struct batches *b, const char *key, c
 
 	if (!email_of_id(call_id(c, view_str(key)), &blob) || !email_find(c->mails, &blob, &e))
 		return set_error("notFound", "there is no such Email");
-	json_object_foreach((json_t *)patch, name, value) {
+	json_object_foreach((json_t *)patch, name, value)
 		if (!is_known(name))
 			add_invalid(&error, name, "only keywords and mailboxIds of an Email can change");
-	}
 	if (error)
 		return error;
 	before = email_keywords(c, &e);

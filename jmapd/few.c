@@ -27,9 +27,8 @@ static json_t *write_state(json_t *sums)
 	const char *id;
 
 	buf_init(&text, SIZE_MAX);
-	json_object_foreach(sums, id, sum) {
+	json_object_foreach(sums, id, sum)
 		buf_printf(&text, "%s%s:%.*s", text.len ? "," : "", id, VIEW_FMT(text_of_json(sum)));
-	}
 	state = json_of_text(buf_view(&text));
 	buf_finish(&text);
 	return state;
@@ -90,10 +89,9 @@ static json_t *put(struct call *c, struct view id, void *all)
 	size_t i;
 
 	(void)c;
-	json_array_foreach((json_t *)all, i, one) {
+	json_array_foreach((json_t *)all, i, one)
 		if (view_equal(text_of_json(json_object_get(one, "id")), id))
 			return json_copy(one);
-	}
 	return NULL;
 }
 
@@ -103,9 +101,8 @@ static void put_all(struct call *c, json_t *list, void *all)
 	size_t i;
 
 	(void)c;
-	json_array_foreach((json_t *)all, i, one) {
+	json_array_foreach((json_t *)all, i, one)
 		(void)json_array_append_new(list, json_copy(one));
-	}
 }
 
 void few_get(struct call *c, json_t *all, const char *properties)

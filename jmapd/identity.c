@@ -163,10 +163,9 @@ static json_t *find_identity(struct call *c, struct view id)
 	json_t *all = identities_of(c), *one, *found = NULL;
 	size_t i;
 
-	json_array_foreach(all, i, one) {
+	json_array_foreach(all, i, one)
 		if (view_equal(text_of_json(json_object_get(one, "id")), id))
 			found = json_incref(one);
-	}
 	json_decref(all);
 	return found;
 }
@@ -277,9 +276,8 @@ static unsigned count_made(struct call *c)
 	unsigned n = 0;
 	size_t i;
 
-	json_array_foreach(all, i, one) {
+	json_array_foreach(all, i, one)
 		n += json_is_true(json_object_get(one, "mayDelete"));
-	}
 	json_decref(all);
 	return n;
 }

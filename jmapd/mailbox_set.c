@@ -200,10 +200,9 @@ static json_t *describe_new(struct call *c, const struct mail_box *box, const js
 
 	mails_by_thread(c->mails);
 	all = box_describe(c, box);
-	json_object_foreach((json_t *)asked, key, value) {
+	json_object_foreach((json_t *)asked, key, value)
 		if (json_equal(value, json_object_get(all, key)))
 			(void)json_object_del(all, key);
-	}
 	return all;
 }
 

@@ -72,10 +72,9 @@ static void keep_wanted(json_t *object, const json_t *wanted)
 	json_t *value;
 	void *next;
 
-	json_object_foreach_safe(object, next, name, value) {
+	json_object_foreach_safe(object, next, name, value)
 		if (strcmp(name, "id") != 0 && !is_wanted(wanted, name))
 			(void)json_object_del(object, name);
-	}
 }
 
 void call_get(struct call *c, const struct getting *g)

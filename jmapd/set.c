@@ -100,10 +100,9 @@ static const char *find_next(json_t *waiting)
 	const char *key;
 	json_t *one;
 
-	json_object_foreach(waiting, key, one) {
+	json_object_foreach(waiting, key, one)
 		if (!needs_another(one, waiting))
 			return key;
-	}
 	return json_object_iter_key(json_object_iter(waiting));
 }
 
@@ -184,10 +183,9 @@ static bool are_objects(const json_t *all)
 	const char *key;
 	json_t *one;
 
-	json_object_foreach((json_t *)all, key, one) {
+	json_object_foreach((json_t *)all, key, one)
 		if (!json_is_object(one))
 			return false;
-	}
 	return true;
 }
 

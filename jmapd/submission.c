@@ -214,10 +214,9 @@ void submission_changes(struct call *c)
 			if (!json_equal(old, sum))
 				(void)json_array_append_new(old ? updated : created, json_string(id));
 		}
-		json_object_foreach(before, id, sum) {
+		json_object_foreach(before, id, sum)
 			if (!json_object_get(now, id))
 				(void)json_array_append_new(destroyed, json_string(id));
-		}
 	}
 	json_decref(before);
 	json_decref(now);
@@ -232,10 +231,9 @@ static bool is_among(const json_t *ids, const json_t *id)
 	const json_t *one;
 	size_t i;
 
-	json_array_foreach(ids, i, one) {
+	json_array_foreach(ids, i, one)
 		if (json_equal(one, id))
 			return true;
-	}
 	return false;
 }
 
@@ -344,10 +342,9 @@ void submission_query(struct call *c)
 	if (!c->error && call_mails(c))
 		(void)read_all(c, c->mails->home, add_object, all);
 	found = mem_array(json_array_size(all) + 1, sizeof(*found));
-	json_array_foreach(all, i, one) {
+	json_array_foreach(all, i, one)
 		if (!filter || fits(c, filter, one))
 			found[n++] = one;
-	}
 	qsort_r(found, n, sizeof(*found), by_sort, sort);
 	for (i = 0; i < n; i++)
 		(void)json_array_append(ids, json_object_get(found[i], "id"));

@@ -121,6 +121,18 @@ class Drafts(unittest.TestCase):
         error = self.create(attachments=[{"blobId": "none"}, {"blobId": "5"}])["notCreated"]["new"]
         self.assertEqual(error, {"type": "blobNotFound", "notFound": ["none", "5"]})
 
+    def test_whatever_a_part_has_there_is_an_answer(self):
+        forms = "", ":asText", ":asAddresses", ":asGroupedAddresses", ":asMessageIds", ":asDate", ":asURLs"
+        names = ("partId", "blobId", "size", "name", "type", "charset", "disposition", "cid", "language", "location",
+                 "subParts", *(f"header:{field}{form}{many}" for field in ("X", "Content-Type")
+                               for form in forms for many in ("", ":all")))
+        for wrong in (5, None, "", "\r\n", "multipart/x", "\u20ac" * 30, [], [[]], ["x"], [None], [{}], {"x": 5},
+                      [{"name": 5, "email": ""}], [{"name": "x", "addresses": []}]):
+            asked = {name: {**self.place, "bodyValues": {"1": {"value": "a"}}, "bodyStructure": {"partId": "1", name: wrong}}
+                     for name in names}
+            done = self.client.call("Email/set", create=asked)
+            self.assertCountEqual([*(done["created"] or []), *(done["notCreated"] or [])], names)
+
     def test_a_text_needs_no_type(self):
         values = {"1": {"value": "plain"}, "2": {"value": "<b>rich</b>"}}
         done = self.create(textBody=[{"partId": "1"}], htmlBody=[{"partId": "2"}], bodyValues=values)
