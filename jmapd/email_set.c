@@ -436,6 +436,12 @@ void email_set(struct call *c)
 
 void email_import(struct call *c)
 {
-	(void)json_object_set(c->args, "create", json_object_get(c->args, "emails"));
+	json_t *emails = json_object_get(c->args, "emails");
+
+	if (!json_is_object(emails)) {
+		call_fail(c, "invalidArguments", "emails is missing, or no object");
+		return;
+	}
+	(void)json_object_set(c->args, "create", emails);
 	call_set(c, &(struct setting){ .create = import_one });
 }

@@ -252,7 +252,7 @@ class Jmap(unittest.TestCase):
         for name, arguments, error in (
                 ("Email/get", {"ids": "x"}, "invalidArguments"), ("Email/get", {}, "requestTooLarge"),
                 ("Email/none", {}, "unknownMethod"), ("Email/query", {"filter": {"colour": "red"}}, "unsupportedFilter"),
-                ("Email/changes", {"sinceState": "77"}, "cannotCalculateChanges"),
+                ("Email/changes", {"sinceState": "77"}, "cannotCalculateChanges"), ("Email/import", {}, "invalidArguments"),
                 ("Email/get", {"#ids": {"resultOf": "9", "name": "Email/query", "path": "/ids"}}, "invalidResultReference"),
                 ("Email/get", {"accountId": "other", "ids": []}, "accountNotFound")):
             with self.subTest(name=name, arguments=arguments):
