@@ -46,8 +46,8 @@ void batches_add(struct batches *b, const char *key, const struct mail_copy *cop
 
 	op->mailbox = b->call->mails->boxes[copy->box].id;
 	LL_FOREACH(b->all, batch)
-	if (is_same(batch->op, op))
-		break;
+		if (is_same(batch->op, op))
+			break;
 	if (batch) {
 		op_unref(&op);
 	} else {
@@ -131,8 +131,7 @@ void batches_run(struct batches **at, json_t *errors)
 
 	*at = NULL;
 	LL_SORT(b->all, by_phase);
-	LL_FOREACH_SAFE(b->all, batch, next)
-	{
+	LL_FOREACH_SAFE(b->all, batch, next) {
 		run(b, batch, errors);
 		mem_free(batch->at);
 		mem_free(batch);

@@ -115,7 +115,8 @@ static bool read_boxes(struct filter *f, struct test *t, const json_t *want)
 	t->boxes = arena_alloc(&f->arena, f->call->mails->n_boxes + 1);
 	if (json_is_string(want))
 		note_box(f, t, want);
-	json_array_foreach(want, i, one) note_box(f, t, one);
+	json_array_foreach(want, i, one)
+		note_box(f, t, one);
 	return true;
 }
 
@@ -469,7 +470,9 @@ static struct test *read_filter(struct filter *f, const json_t *json, int depth)
 	size_t i;
 
 	if (!how && json_is_object(json)) {
-		json_object_foreach((json_t *)json, name, want) if (!read_condition(f, t, name, want)) return NULL;
+		json_object_foreach((json_t *)json, name, want)
+			if (!read_condition(f, t, name, want))
+				return NULL;
 		return t;
 	}
 	t->is = view_equal(is, VIEW("OR")) ? SOME : view_equal(is, VIEW("NOT")) ? NONE : EVERY;
@@ -477,8 +480,7 @@ static struct test *read_filter(struct filter *f, const json_t *json, int depth)
 		call_fail(f->call, "unsupportedFilter", "the filter is not well-formed, or too deep");
 		return NULL;
 	}
-	json_array_foreach(parts, i, one)
-	{
+	json_array_foreach(parts, i, one) {
 		part = read_filter(f, one, depth + 1);
 		if (!part)
 			return NULL;

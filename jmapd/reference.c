@@ -39,8 +39,7 @@ static json_t *follow(json_t *at, struct view path)
 			at = member(at, key);
 		} else if (json_is_array(at) && view_equal(key, VIEW("*"))) {
 			all = json_array();
-			json_array_foreach(at, i, one)
-			{
+			json_array_foreach(at, i, one) {
 				found = follow(one, path);
 				if (!found || json_array_size(all) > FOUND_MAX) {
 					json_decref(found);
@@ -75,11 +74,11 @@ static json_t *resolve(const json_t *reference, const json_t *answers)
 
 	if (!of.at || !name.at || !path.at || (path.len > 0 && path.at[0] != '/'))
 		return NULL;
-	json_array_foreach(answers, i,
-			   answer) if (view_equal(text_of_json(json_array_get(answer, 2)),
-						  of)) return view_equal(text_of_json(json_array_get(answer, 0)), name)
-		? follow(json_array_get(answer, 1), path)
-		: NULL;
+	json_array_foreach(answers, i, answer)
+		if (view_equal(text_of_json(json_array_get(answer, 2)), of))
+			return view_equal(text_of_json(json_array_get(answer, 0)), name)
+				       ? follow(json_array_get(answer, 1), path)
+				       : NULL;
 	return NULL;
 }
 
@@ -89,8 +88,7 @@ bool references_resolve(json_t *args, const json_t *answers, const char **error)
 	json_t *value;
 	void *next;
 
-	json_object_foreach_safe(args, next, key, value)
-	{
+	json_object_foreach_safe(args, next, key, value) {
 		json_t *found;
 
 		if (key[0] != '#')

@@ -44,7 +44,8 @@ static void collect(struct wanted *w, const json_t *filter, int depth)
 	add_words(w, json_object_get(filter, "subject"), w->subject, &w->n_subject);
 	add_words(w, json_object_get(filter, "text"), w->body, &w->n_body);
 	add_words(w, json_object_get(filter, "body"), w->body, &w->n_body);
-	json_array_foreach(json_object_get(filter, "conditions"), i, one) collect(w, one, depth + 1);
+	json_array_foreach(json_object_get(filter, "conditions"), i, one)
+		collect(w, one, depth + 1);
 }
 
 /* Marks. ----------------------------------------------------------------------------------------------------------- */

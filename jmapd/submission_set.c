@@ -95,8 +95,7 @@ static bool put_parameters(const json_t *parameters, struct buf *out)
 	const char *name;
 	json_t *value;
 
-	json_object_foreach((json_t *)parameters, name, value)
-	{
+	json_object_foreach((json_t *)parameters, name, value) {
 		bool is_own = false;
 
 		if (!is_plain_word(name) || !(json_is_null(value) || json_is_string(value)))
@@ -223,8 +222,7 @@ static bool is_ascii(const json_t *envelope)
 	const json_t *one;
 	size_t i;
 
-	json_array_foreach(json_object_get(envelope, "rcptTo"), i, one)
-	{
+	json_array_foreach(json_object_get(envelope, "rcptTo"), i, one) {
 		if (!view_is_ascii(text_of_json(json_object_get(one, "email"))))
 			return false;
 	}
@@ -245,8 +243,7 @@ static json_t *send_to(struct call *c, const json_t *envelope, struct jmap_lette
 		return error_about("invalidProperties", "mailFrom is no address with its parameters", "envelope");
 	l->to = arena_alloc(arena, json_array_size(to) * sizeof(l->to[0]));
 	l->n = json_array_size(to);
-	json_array_foreach(to, i, one)
-	{
+	json_array_foreach(to, i, one) {
 		l->to[i].path = write_path(one, "", arena);
 		l->to[i].is_refused = l->to[i].path.len == 0;
 		if (l->to[i].is_refused)
@@ -296,8 +293,7 @@ static bool has_identity(struct call *c, const json_t *id)
 	bool found = false;
 	size_t i;
 
-	json_array_foreach(all, i, one)
-	{
+	json_array_foreach(all, i, one) {
 		found |= json_equal(json_object_get(one, "id"), id);
 	}
 	json_decref(all);
@@ -360,8 +356,7 @@ static json_t *update(struct call *c, struct view id, const json_t *patch)
 
 	if (!known)
 		return set_error("notFound", "there is no such EmailSubmission");
-	json_object_foreach((json_t *)patch, name, value)
-	{
+	json_object_foreach((json_t *)patch, name, value) {
 		if (json_equal(value, json_object_get(known, name)))
 			continue;
 		if (strcmp(name, "undoStatus") == 0 && view_equal(text_of_json(value), VIEW("canceled")))
@@ -419,8 +414,7 @@ static bool is_destroyed(const struct call *c, const char *key)
 	const json_t *one;
 	size_t i;
 
-	json_array_foreach(json_object_get(c->out, "destroyed"), i, one)
-	{
+	json_array_foreach(json_object_get(c->out, "destroyed"), i, one) {
 		if (strcmp(json_string_value(one), key) == 0)
 			return true;
 	}
@@ -448,15 +442,13 @@ static json_t *write_next(struct call *c, const json_t *updates, const json_t *d
 	const char *key;
 	size_t i;
 
-	json_object_foreach((json_t *)updates, key, patch)
-	{
+	json_object_foreach((json_t *)updates, key, patch) {
 		const struct view id = email_of(c, key, emails);
 
 		if (id.at)
 			(void)json_object_setn(update, (const char *)id.at, id.len, patch);
 	}
-	json_array_foreach(destroys, i, one)
-	{
+	json_array_foreach(destroys, i, one) {
 		const struct view id = email_of(c, json_string_value(one), emails);
 
 		if (id.at)
@@ -478,18 +470,15 @@ void submission_set(struct call *c)
 	const char *key;
 	size_t i;
 
-	json_array_foreach(destroys, i, one)
-	{
+	json_array_foreach(destroys, i, one) {
 		if (!json_is_string(one))
 			call_fail(c, "invalidArguments", "an id is a string");
 	}
 	if (!c->error && call_mails(c)) {
-		json_object_foreach((json_t *)updates, key, patch)
-		{
+		json_object_foreach((json_t *)updates, key, patch) {
 			note_emails(c, key, emails);
 		}
-		json_array_foreach(destroys, i, one)
-		{
+		json_array_foreach(destroys, i, one) {
 			note_emails(c, json_string_value(one), emails);
 		}
 		call_set(c, &(struct setting){ .create = create, .update = update, .destroy = destroy });
