@@ -8,7 +8,8 @@
 
 #include "base/banned.h"
 
-#define LINE_MAX_OCTETS 76u /* RFC 2045 6.7, 6.8 */
+#define LINE_MAX_OCTETS 76u  /* RFC 2045 6.7, 6.8 */
+#define LINE_LONGEST    998u /* octets without CRLF; RFC 5322 2.1.1 */
 
 struct draft {
 	struct call *call;
@@ -378,7 +379,31 @@ static void note_lacking(struct draft *d, struct view blob_id)
 	(void)json_array_append_new(json_object_get(d->error, "notFound"), json_of_text(blob_id));
 }
 
-static void put_octets(struct draft *d, struct view blob_id)
+/* Can it stand in a message as it is (RFC 2045 2.8)? */
+static bool is_lines(struct view octets)
+{
+	if (octets.len == 0 || octets.at[octets.len - 1] != '\n')
+		return false;
+	while (octets.len > 0) {
+		const struct view line = view_cut(&octets, '\n');
+
+		if (line.len == 0 || line.len > LINE_LONGEST + 1 || view_find(line, 0, '\r') != line.len - 1 ||
+		    view_find(line, 0, '\0') < line.len)
+			return false;
+	}
+	return true;
+}
+
+/* A message within another must not be encoded (RFC 2046 5.2.1): many programs would not open it. */
+static void put_message(struct draft *d, struct view octets)
+{
+	buf_puts(d->out, view_is_ascii(octets) ? "\r\n" : "Content-Transfer-Encoding: 8bit\r\n\r\n");
+	buf_put(d->out, octets);
+	if (d->boundaries > 0)
+		buf_puts(d->out, "\r\n");
+}
+
+static void put_octets(struct draft *d, struct view blob_id, bool is_message)
 {
 	struct buf octets;
 	struct failure why;
@@ -386,7 +411,10 @@ static void put_octets(struct draft *d, struct view blob_id)
 	buf_init(&octets, MESSAGE_LEN_MAX);
 	if (jmap_download(d->call->host, blob_id, &octets, &why) != FAIL_NONE)
 		note_lacking(d, blob_id);
-	put_base64(d, buf_view(&octets));
+	if (is_message && is_lines(buf_view(&octets)))
+		put_message(d, buf_view(&octets));
+	else
+		put_base64(d, buf_view(&octets));
 	buf_finish(&octets);
 }
 
@@ -401,7 +429,8 @@ static void put_leaf(struct draft *d, const json_t *part, const char *type, bool
 	put_part_fields(d, part, is_file);
 	is_text = put_type(d, part, value, type ? type : given ? "text/plain" : "application/octet-stream");
 	if (!given)
-		put_octets(d, text_of_json(json_object_get(part, "blobId")));
+		put_octets(d, text_of_json(json_object_get(part, "blobId")),
+			   view_equal_nocase(type_of(part, ""), VIEW("message/rfc822")));
 	else if (is_text)
 		put_quoted(d, value);
 	else

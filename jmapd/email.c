@@ -257,6 +257,19 @@ static void put_property(struct call *c, const struct email *e, struct reading *
 		(void)json_object_set_new(out, property, j);
 }
 
+bool email_property_is(struct call *c, const struct email *e, const char *name, const json_t *value)
+{
+	json_t *has = json_object();
+	struct reading r = { 0 };
+	bool same;
+
+	put_property(c, e, &r, name, has);
+	finish_reading(&r);
+	same = json_equal(json_object_get(has, name), value);
+	json_decref(has);
+	return same;
+}
+
 static json_t *put_email(struct call *c, struct view id, void *ctx)
 {
 	static const char *const usual[] = { "id",         "blobId",     "threadId",      "mailboxIds",

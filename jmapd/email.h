@@ -20,6 +20,8 @@ int64_t email_came_at(const struct email *e);
 json_t *email_boxes(const struct mails *m, const struct email *e);
 /* Does an Email have a property of this name? */
 bool email_has_property(const char *name);
+/* Is that its value, as Email/get gives it by default? */
+bool email_property_is(struct call *c, const struct email *e, const char *name, const json_t *value);
 /* Its octets.  False: the call has failed. */
 bool email_read(struct call *c, const struct oid *blob, struct buf *out);
 

@@ -72,7 +72,7 @@ static bool read_order(struct call *c, struct order *out)
 
 		while (by < SORTS && !view_equal(property, view_str(sorts[by])))
 			by++;
-		if (by == SORTS || out->n == SORTS_MAX) {
+		if (by == SORTS || out->n == SORTS_MAX || !is_our_collation(one)) {
 			call_fail(c, "unsupportedSort", "Emails cannot be sorted so");
 			return false;
 		}

@@ -215,7 +215,8 @@ static json_t *plan_update(struct call *c, struct batches *b, const char *key, c
 	if (!email_of_id(call_id(c, view_str(key)), &blob) || !email_find(c->mails, &blob, &e))
 		return set_error("notFound", "there is no such Email");
 	json_object_foreach((json_t *)patch, name, value)
-		if (!is_known(name))
+		if (!is_known(name) &&
+		    !(email_has_property(name) && email_property_is(c, &e, name, value))) /* RFC 8620 5.3 */
 			add_invalid(&error, name, "only keywords and mailboxIds of an Email can change");
 	if (error)
 		return error;

@@ -136,8 +136,10 @@ static bool read_order(struct call *c, struct box_order *out)
 	json_array_foreach(sort, i, one) {
 		const struct view by = text_of_json(json_object_get(one, "property"));
 
-		if (out->n == 2 || (!view_equal(by, VIEW("name")) && !view_equal(by, VIEW("sortOrder")))) {
-			call_fail(c, "unsupportedSort", "mailboxes are sorted by name and sortOrder");
+		if (out->n == 2 || !is_our_collation(one) ||
+		    (!view_equal(by, VIEW("name")) && !view_equal(by, VIEW("sortOrder")))) {
+			call_fail(c, "unsupportedSort",
+				  "mailboxes are sorted by name and sortOrder, as " COLLATION " compares");
 			break;
 		}
 		out->at[out->n].by_name = view_equal(by, VIEW("name"));

@@ -16,6 +16,13 @@ bool is_wanted(const json_t *properties, const char *name)
 	return false;
 }
 
+bool is_our_collation(const json_t *comparator)
+{
+	const json_t *named = json_object_get(comparator, "collation");
+
+	return !named || json_is_null(named) || view_equal(text_of_json(named), VIEW(COLLATION));
+}
+
 bool is_listed(const char *names, struct view name)
 {
 	for (struct view rest = view_str(names); rest.len > 0;)

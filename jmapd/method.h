@@ -88,6 +88,10 @@ void call_changes(struct call *c, json_t *created, json_t *updated, json_t *dest
 /* Returns how many ids a page may have: unless the client says it, as many as one X/get takes. */
 uint64_t call_changes_most(struct call *c);
 
+#define COLLATION "i;unicode-casemap"
+/* Does the Comparator (5.5) name no collation, or the one that there is? */
+bool is_our_collation(const json_t *comparator);
+
 /* X/query (5.5): of the ids that answer it, those that are asked for.  Takes the reference to `ids`. */
 void call_query(struct call *c, json_t *ids);
 /* The same of many objects, whose ids are made only if they are asked for. */

@@ -294,10 +294,10 @@ json_t *jmap_answer(struct jmap_host *h, const json_t *request, unsigned *status
 
 static json_t *describe_core(void)
 {
-	return json_pack("{s:i, s:i, s:i, s:i, s:i, s:i, s:i, s:[]}", "maxSizeUpload", (int)UPLOAD_MAX,
+	return json_pack("{s:i, s:i, s:i, s:i, s:i, s:i, s:i, s:[s]}", "maxSizeUpload", (int)UPLOAD_MAX,
 			 "maxConcurrentUpload", 4, "maxSizeRequest", (int)JMAP_REQUEST_MAX, "maxConcurrentRequests",
 			 (int)JMAP_REQUESTS_MAX, "maxCallsInRequest", (int)CALLS_MAX, "maxObjectsInGet",
-			 (int)OBJECTS_MAX, "maxObjectsInSet", (int)OBJECTS_MAX, "collationAlgorithms");
+			 (int)OBJECTS_MAX, "maxObjectsInSet", (int)OBJECTS_MAX, "collationAlgorithms", COLLATION);
 }
 
 json_t *jmap_session(struct view user, struct view base)

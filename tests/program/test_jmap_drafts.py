@@ -31,6 +31,29 @@ class Drafts(unittest.TestCase):
                     mail = self.read(self.create(textBody=[part], bodyValues=values, **more))
                     self.assertIn(text, [one["value"] for one in mail["bodyValues"].values()])
 
+    def test_an_attached_message_is_not_encoded(self):
+        for inner, is_plain in ((message("inside", "Grüße\r\n"), True), (message("inside", "a\0b\r\n"), False)):
+            blob = json.loads(self.client.fetch(f"/jmap/upload/{self.client.account}/", inner, "message/rfc822"))["blobId"]
+            mail = self.read(self.create(textBody=[{"partId": "1"}], bodyValues={"1": {"value": "See this."}},
+                                         attachments=[{"blobId": blob, "type": "message/rfc822"}]), "blobId", "attachments")
+            whole, part = (self.client.fetch(f"/jmap/download/{self.client.account}/{one['blobId']}/a")
+                           for one in (mail, *mail["attachments"]))
+            self.assertEqual((inner in whole, part), (is_plain, inner))
+
+    def test_an_update_may_say_again_what_cannot_change(self):
+        mail = self.read(self.create(subject="as it is"), "subject", "size", "receivedAt", "keywords")
+        done = self.client.call("Email/set", update={mail["id"]: {**mail, "keywords": {"$seen": True}, "bodyValues": {}}})
+        self.assertEqual(list(done["updated"]), [mail["id"]])
+        done = self.client.call("Email/set", update={mail["id"]: {"subject": "another", "size": mail["size"]}})
+        self.assertEqual(done["notUpdated"][mail["id"]]["properties"], ["subject"])
+
+    def test_there_is_one_collation(self):
+        known, = self.client.session["capabilities"]["urn:ietf:params:jmap:core"]["collationAlgorithms"]
+        for method, by in ("Email/query", "subject"), ("Mailbox/query", "name"):
+            self.assertIn("ids", self.client.call(method, sort=[{"property": by, "collation": known}]))
+            self.assertEqual(self.client.call(method, sort=[{"property": by, "collation": "i;octet"}])["error"],
+                             "unsupportedSort")
+
     def test_fields_of_any_name_can_be_set(self):
         done = self.create(**{
             "header:X-Plain": " as it is\r\nX-Evil: 1", "header:X-Words:asText": "Grüße", "header:X-Ids:asMessageIds": ["a@b"],
