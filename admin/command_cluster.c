@@ -153,7 +153,7 @@ static enum fail put_token(struct inviting *in, struct buf *out, struct failure 
 
 static void say_invited(struct inviting *in)
 {
-	command_err(in->ctx, "Within an hour, run on the new machine:\n"
+	command_err(in->ctx, "Within an hour, run this on the new machine; TOKEN is the last line below:\n"
 			     "  posthorn setup --join TOKEN\n"
 			     "It dials");
 	for (unsigned i = 0; i < in->n_addresses; i++)

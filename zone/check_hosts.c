@@ -82,9 +82,10 @@ static void add_way(struct check *c, struct ways *w, const struct zone_host *h, 
 	} else if (w->any) {
 		e->group = ZONE_BETTER;
 		e->state = ZONE_MISSING;
-		e->note = w->answer.n > 0
-				  ? VIEW("mail arrives without it; with it, also while the other hosts are down")
-				  : VIEW("mail arrives without it, by the address of the domain itself");
+		e->note =
+			w->answer.n > 0
+				? VIEW("add it beside the other MX records: without it, no mail arrives while the other hosts are down")
+				: VIEW("mail arrives without it, by the address of the domain itself");
 	} else {
 		e->state = w->answer.n > 0 ? ZONE_DIFFERS : ZONE_MISSING;
 		e->found = list_ways(c, w, true);

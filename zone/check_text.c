@@ -405,7 +405,9 @@ void check_sts(struct check *c)
 
 	e->value = VIEW("v=STSv1; id=1");
 	e->only_advice = true;
-	e->note = check_print(c, "only together with a policy, which a web server at mta-sts.%.*s must show",
-			      VIEW_FMT(domain));
+	e->note = check_print(
+		c,
+		"you can leave it out. It works only together with a policy, which a web server at mta-sts.%.*s must show",
+		VIEW_FMT(domain));
 	check_version(c, e, "STSv1");
 }
