@@ -174,7 +174,7 @@ enum fail machine_name_to_join(const char *token, struct arena *arena, const cha
 		f = choose(own, inviter ? offer_beside(inviter, own, arena) : own, "mail2.example.org", arena, &chosen,
 			   why);
 	}
-	if (f == FAIL_NONE && inviter && strcasecmp(chosen, inviter) == 0)
+	if (chosen && inviter && strcasecmp(chosen, inviter) == 0)
 		return fail_with(
 			why, FAIL_REFUSED,
 			"%s is the machine that made the token, and each needs a name of its own; say this command "

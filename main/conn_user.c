@@ -10,6 +10,7 @@ void conn_user_leave(struct conn *c)
 {
 	if (!c->user)
 		return;
+	/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): it takes a list of one for a longer one */
 	DL_DELETE2(*worker_user_watchers(c->user), c, watch_prev, watch_next);
 	worker_release(c->worker, &c->user);
 }
