@@ -1,6 +1,7 @@
 """What one node has learned of spam, the others know."""
 
 import functools
+import itertools
 import unittest
 
 from case import BOB
@@ -20,7 +21,7 @@ class Learning(unittest.TestCase):
                 teach(north, north.imap())
                 north.stop()  # it writes what is new: else a little later
                 north.start()
-                numbers = iter(range(900, 1000))
+                numbers = itertools.count(900)
 
                 def south_knows():
                     send(south, spam(next(numbers)))
