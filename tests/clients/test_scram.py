@@ -137,7 +137,7 @@ class Scram(NodeCase):
         self.bound(client, "p=tls-server-end-point", digest)
         self.select(client)
         with self.assertRaisesRegex(imaplib.IMAP4.error, "not this connection's"):
-            self.bound(self.connect_by_tls(), "p=tls-server-end-point", digest[:-1] + b"x")
+            self.bound(self.connect_by_tls(), "p=tls-server-end-point", digest[:-1] + bytes([digest[-1] ^ 1]))
 
     def test_bound_to_a_handshake_of_tls_1_2(self):
         client = self.connect_by_tls(ssl.TLSVersion.TLSv1_2)

@@ -154,7 +154,8 @@ class Backup(unittest.TestCase):
         self.place.begin(self.node)
         self.run_backup()
         other = subprocess.run(["age-keygen"], capture_output=True, text=True, check=True).stdout
-        for given, text in ((other, "the key does not fit"), (self.place.key[:-3] + "QQ\n", "the secret key has a mistake"),
+        mistyped = self.place.key[:-3] + ("PP\n" if self.place.key.endswith("QQ\n") else "QQ\n")
+        for given, text in ((other, "the key does not fit"), (mistyped, "the secret key has a mistake"),
                             ("", "no key")):
             done = self.node.cli("backup", "restore", ADA, "--key-stdin", given=given, check=False)
             self.assertEqual(done.returncode, 1)
