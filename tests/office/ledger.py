@@ -59,6 +59,7 @@ class Ledger:
     def __init__(self):
         self.entries = {}
         self.removed = set()  # (Message-ID, person)
+        self.reports = {}  # {(Message-ID, person): [(Message-ID, recipient) that it says have failed]}
         self.settled = Account()  # of people who have left
         self.lock = threading.Lock()  # people write at the same time
 
@@ -75,6 +76,16 @@ class Ledger:
         with self.lock:
             self.removed.add((message_id, person))
 
+    def note_reports(self, world):
+        """Reads the reports that people have now: they may delete them, as any other mail."""
+        self.reports |= Count(world).reports
+
+    def count(self, world):
+        count = Count(world, self.removed)
+        for gone in self.reports.keys() & self.removed - count.reports.keys():
+            count.bounces.update(self.reports[gone])
+        return count
+
     def note(self, key, entry):
         with self.lock:
             old = self.entries.get(key)
@@ -86,13 +97,13 @@ class Ledger:
         """Once all is well, or after that time: what is under way may be nowhere for a moment, or there and in a queue."""
         end = time.monotonic() + seconds
         while True:
-            account = Count(world, self.removed).judge(self.entries) + self.settled
+            account = self.count(world).judge(self.entries) + self.settled
             if account.is_whole() or time.monotonic() > end:
                 return account
 
     def settle(self, world, leaver):
         """Judges the mail to somebody who leaves now, and what came back to them: later, nobody can look into that mailbox."""
-        count = Count(world, self.removed)
+        count = self.count(world)
         theirs = {}
         for key, entry in self.entries.items():
             everybody = frozenset(world.expand(entry.recipients))
@@ -110,6 +121,7 @@ class Count:
         self.removed = removed
         self.found = collections.Counter()  # (Message-ID, recipient): copies
         self.bounces = collections.Counter()
+        self.reports = {}  # as in Ledger
         self.waits = waiting(world)
         for person in (*world.people, world.shared):
             with world.imap(person) as client:
@@ -126,21 +138,8 @@ class Count:
             for message_id, is_report, number in heads(client):
                 self.found[message_id, person] += 1
                 if is_report:
-                    self.read_report(client.fetch(number, "(BODY.PEEK[])")[1][0][1])
-
-    def read_report(self, octets):
-        report = email.message_from_bytes(octets, policy=email.policy.default)
-        about = failed = None
-        for part in report.walk():
-            if part.get_content_type() == "message/delivery-status":
-                failed = [str(fields["Final-Recipient"]).partition(";")[2].strip().lower() for fields in part.get_payload()
-                          if str(fields["Action"]).lower() == "failed"]
-            elif part.get_content_type() == "text/rfc822-headers":
-                about = email.message_from_string(part.get_content())["Message-ID"]
-            elif part.get_content_type() == "message/rfc822":
-                about = part.get_payload(0)["Message-ID"]
-        for recipient in failed or ():
-            self.bounces[str(about).strip(), recipient] += 1
+                    self.reports[message_id, person] = failures(client.fetch(number, "(BODY.PEEK[])")[1][0][1])
+                    self.bounces.update(self.reports[message_id, person])
 
     def judge(self, entries):
         account = Account()
@@ -166,6 +165,21 @@ class Count:
         account.delivered += bool(here)
         account.bounced += bool(back)
         account.waiting += bool(waits)
+
+
+def failures(octets):
+    """[(Message-ID, recipient)] of which this report says that they have failed."""
+    report = email.message_from_bytes(octets, policy=email.policy.default)
+    about = failed = None
+    for part in report.walk():
+        if part.get_content_type() == "message/delivery-status":
+            failed = [str(fields["Final-Recipient"]).partition(";")[2].strip().lower() for fields in part.get_payload()
+                      if str(fields["Action"]).lower() == "failed"]
+        elif part.get_content_type() == "text/rfc822-headers":
+            about = email.message_from_string(part.get_content())["Message-ID"]
+        elif part.get_content_type() == "message/rfc822":
+            about = part.get_payload(0)["Message-ID"]
+    return [(str(about).strip(), recipient) for recipient in failed or ()]
 
 
 def mailboxes(client):

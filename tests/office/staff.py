@@ -38,6 +38,7 @@ class Staff:
     def live(self):
         """Each time half of them are at the other site.  Returns how long each took: {name: seconds}."""
         self.rounds += 1
+        self.world.ledger.note_reports(self.world)
         with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
             times = pool.map(self.time_one, range(len(self.people)))
             return {person.name: took for person, took in zip(self.people, times, strict=True)}
