@@ -14,8 +14,9 @@
 
 #include "base/banned.h"
 
-#define IN_MAX       65536u
-#define ENDING_WORDS "this node stops"
+#define IN_MAX        65536u
+#define ENDING_WORDS  "this node stops"
+#define ENDING_DOT_MS 10000 /* that a node which stops still waits for the answer to a final dot; ours */
 
 struct call {
 	const struct call_world *world; /* of the mail at hand */
@@ -29,6 +30,8 @@ struct call {
 	size_t sent; /* octets of `out`, in clear text */
 	uint64_t progress;
 	int64_t since_ms; /* of that progress */
+	int64_t last_ms;  /* the node stops, and waits no longer than that; 0: it does not stop */
+	bool is_dot_out;
 	bool told_tls;
 	bool is_idle; /* it can take another mail */
 };
@@ -85,19 +88,24 @@ static enum moved pull(struct call *c, struct failure *why)
 	return n > 0 ? MOVED : GONE;
 }
 
-/* Waits until the socket is ready.  False: the time is up, or all calls end; `why` says which. */
+/* Waits until the socket is ready.  False: the time is up, or all calls end; `why` says which.
+ * The answer to a dot is still awaited for a while: without it, the mail would go out again. */
 static bool wait_for(struct call *c, short events, int64_t end_ms, struct failure *why)
 {
-	struct pollfd p[2] = { { .fd = c->fd, .events = events }, { .fd = c->world->ending, .events = POLLIN } };
-	int64_t left = end_ms - c->world->clock->steady_ms(c->world->clock);
+	struct pollfd p[2] = { { .fd = c->fd, .events = events },
+			       { .fd = c->last_ms ? -1 : c->world->ending, .events = POLLIN } };
+	struct clock *clock = c->world->clock;
+	int64_t left = (c->last_ms ? c->last_ms : end_ms) - clock->steady_ms(clock);
 	int n = poll(p, 2, left > INT32_MAX ? INT32_MAX : left > 0 ? (int)left : 0);
 
-	if (p[1].revents) {
+	if (p[1].revents && !c->is_dot_out) {
 		(void)fail_with(why, FAIL_LATER, ENDING_WORDS);
 		return false;
 	}
+	if (p[1].revents)
+		c->last_ms = clock->steady_ms(clock) + ENDING_DOT_MS;
 	if (n == 0)
-		(void)fail_with(why, FAIL_LATER, "the server did not answer in time");
+		(void)fail_with(why, FAIL_LATER, "%s", c->last_ms ? ENDING_WORDS : "the server did not answer in time");
 	return n != 0;
 }
 
@@ -195,7 +203,8 @@ static bool step(struct call *c, struct failure *why)
 	case CLIENT_ASKS:
 		if (!flush(c, why))
 			return false;
-		if (ask_for_dot(c))
+		c->is_dot_out = ask_for_dot(c);
+		if (c->is_dot_out)
 			smtp_client_dot(c->client);
 		else
 			smtp_client_cancel(c->client);
@@ -219,8 +228,8 @@ static void converse(struct call *c)
 {
 	struct failure why = { .text = "the server closed the connection" };
 
-	c->is_idle = false;
-	c->since_ms = 0;
+	c->is_idle = c->is_dot_out = false;
+	c->since_ms = c->last_ms = 0;
 	while (step(c, &why))
 		tell_tls(c);
 	if (c->is_idle || is_over(c))

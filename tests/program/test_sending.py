@@ -6,6 +6,7 @@ import email.policy
 import functools
 import json
 import smtplib
+import subprocess
 import time
 import unittest
 
@@ -159,6 +160,22 @@ class Sending(unittest.TestCase):
             self.node.start()
             self.node.cli("queue", "retry")
             self.relay.wait(5 * number + 5)
+
+    def test_a_node_that_is_stopped_waits_for_the_answer_to_its_dot(self):
+        process = self.node.process
+
+        def slowly():
+            process.terminate()
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                process.wait(2)  # a node that does not wait is gone by then
+            return "250 2.0.0 taken"
+
+        self.relay.answers["DATA"] = [slowly]
+        self.node.send(letter("once"))
+        self.relay.wait(1)
+        self.assertEqual(process.wait(), 0)
+        self.node.start()
+        self.assertEqual(json.loads(self.node.cli("queue", "list", "--json").stdout), [])
 
     def test_a_copy_is_in_sent_and_only_one(self):
         own = letter("with a copy of its own").replace(b"Subject", b"Message-ID: <1@laptop.example>\r\nSubject")
