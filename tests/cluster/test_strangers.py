@@ -273,18 +273,19 @@ class FewDescriptors(unittest.TestCase):
         until("all are taken", lambda: "accept-failed protocol=imap" in node.log())
         began, used = time.monotonic(), self.cpu_s(node)
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            asked = [pool.submit(node.cli, "status")]
+            asked = [pool.submit(node.cli, "status", check=False)]
 
             def is_kept_waiting():
                 if asked[-1].done():  # it found a descriptor: the next one has to wait
-                    asked.append(pool.submit(node.cli, "status"))
+                    asked.append(pool.submit(node.cli, "status", check=False))
                 return node.log().count("accept-failed protocol=control") >= 3
             until("it is said", is_kept_waiting)
             self.assertLess(self.cpu_s(node) - used, (time.monotonic() - began) / 2)
             for client in clients:
                 client.close()
             for status in asked:
-                self.assertIn("running", status.result().stdout)
+                self.assertIn("running for", status.result().stdout)  # one that got the last descriptor tells of that trouble
+        until("all is well again", lambda: node.cli("status", check=False).returncode == 0)
 
     def cpu_s(self, node):
         """Seconds of CPU that it has used."""
