@@ -2,6 +2,7 @@
 #include "cluster/place.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <sys/stat.h>
 
@@ -16,7 +17,7 @@
 
 /* The key is written once: in a copy it is another file, with another i-node.  An image of the whole disk looks like the
  * original; that one is told by a peer (links.c).  The change time behind the i-node is for programs of before, who compare it
- * as well: it moves whenever somebody touches the file, so it says nothing. */
+ * as well: it moves whenever somebody touches the file, so a change of it says nothing. */
 static enum fail place_of(const char *data, struct buf *out, struct failure *why)
 {
 	struct stat st;
@@ -31,6 +32,22 @@ static enum fail place_of(const char *data, struct buf *out, struct failure *why
 static bool is_same_file(struct view a, struct view b)
 {
 	return view_equal(view_cut(&a, ' '), view_cut(&b, ' '));
+}
+
+/* A copy that is put where the original was deleted often gets its i-node; but it was born after the change that is noted.
+ * False, too: the file system does not tell. */
+static bool is_younger(const char *data, struct view noted)
+{
+	uint64_t s, ns;
+	struct statx st;
+	char path[4096];
+
+	(void)view_cut(&noted, ' ');
+	(void)snprintf(path, sizeof(path), "%s/node.key", data); /* it fits: place_of */
+	if (!view_decimal(view_cut(&noted, '.'), INT64_MAX, &s) || !view_decimal(view_cut(&noted, '\n'), UINT32_MAX, &ns) ||
+	    statx(AT_FDCWD, path, 0, STATX_BTIME, &st) != 0 || !(st.stx_mask & STATX_BTIME))
+		return false;
+	return st.stx_btime.tv_sec > (int64_t)s || (st.stx_btime.tv_sec == (int64_t)s && st.stx_btime.tv_nsec > ns);
 }
 
 enum fail place_note(const char *data, struct failure *why)
@@ -68,7 +85,7 @@ enum fail place_has_moved(const char *data, bool *out, struct failure *why)
 	if (f == FAIL_NONE)
 		f = datafile_read(data, PLACE, &noted, why);
 	if (f == FAIL_NONE)
-		*out = !is_same_file(buf_view(&here), buf_view(&noted));
+		*out = !is_same_file(buf_view(&here), buf_view(&noted)) || is_younger(data, buf_view(&noted));
 	else if (f == FAIL_NOTFOUND)
 		f = place_note(data, why);
 	buf_finish(&here);

@@ -100,12 +100,32 @@ static void a_key_that_is_another_file_is_a_copy_until_that_is_noted(void **stat
 	assert_true(renewed);
 }
 
+/* rm -rf, then cp -a: file systems give the i-node that has just become free. */
+static void a_key_that_was_born_after_the_note_is_a_copy(void **state)
+{
+	struct place_test *t = *state;
+	struct statx st;
+	FILE *note;
+
+	assert_int_equal(statx(AT_FDCWD, t->key, 0, STATX_INO | STATX_BTIME, &st), 0);
+	if (!(st.stx_mask & STATX_BTIME))
+		skip();
+	note = fopen(t->note, "we");
+	assert_non_null(note);
+	assert_true(fprintf(note, "%llu %lld.000000001\n", st.stx_ino, st.stx_btime.tv_sec - 1) > 0);
+	assert_int_equal(fclose(note), 0);
+	assert_true(has_moved(t));
+	assert_int_equal(place_note(t->folder, NULL), FAIL_NONE);
+	assert_false(has_moved(t));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(a_key_that_was_touched_is_where_it_was, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_key_that_is_another_file_is_a_copy_until_that_is_noted, setup,
 						teardown),
+		cmocka_unit_test_setup_teardown(a_key_that_was_born_after_the_note_is_a_copy, setup, teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
