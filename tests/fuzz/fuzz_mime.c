@@ -149,6 +149,8 @@ static void use_texts(struct view message, const struct summary *s, struct buf *
 	if (mime_fold(VIEW("utf-8"), view_from(message, message.len / 2), out) != FAIL_NONE)
 		buf_puts(out, "needle");
 	needle = view_sub(buf_view(out), 0, 20);
+	while (!view_is_utf8(needle)) /* nobody looks for half a character */
+		needle.len--;
 	if (mime_headers_contain(message, s, needle) || mime_text_contains(message, s, needle))
 		check_index(message, needle);
 	buf_clear(out);

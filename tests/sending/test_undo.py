@@ -94,6 +94,7 @@ class Undo(ApartCase):
         self.enter_later("1s")
         self.send("plans")
         self.north.kill()
+        until("south has lost north", lambda: not self.south.is_linked(self.north))  # its silence counts from then on
         self.let_time_pass(self.south)
         until("bob has it", lambda: self.received(self.south))
         self.relay.wait(1)
