@@ -26,7 +26,7 @@ class TakenBack(ApartCase):
 
     def count_shown(self, node):
         """The records that say that a copy is in Outbox."""
-        head = next(line.split()[1] for line in node.refs() if ADA.split("@")[0] in line)
+        head = dict(line.split() for line in node.refs())[f"refs/mail/{ADA}"]
         found = subprocess.run(["git", "-c", "safe.directory=*", "-C", node.data, "grep", "-h", "^shown yes", head],
                                capture_output=True, text=True, check=False)
         return len(found.stdout.splitlines())
