@@ -101,7 +101,7 @@ static void take_both(struct merging *g, const struct leaf *const l[2], const un
 		return;
 	for (unsigned s = 0; s < 2; s++)
 		items[s] = item_of_leaf(l[s], at[s], s);
-	if (guid_equal(&items[0].m.guid, &items[1].m.guid)) {
+	if (guid_equal(&items[0].m.guid, &items[1].m.guid) && oid_equal(&items[0].m.blob, &items[1].m.blob)) {
 		add_double(g, &items[0]);
 		add_double(g, &items[1]);
 		return;
@@ -365,13 +365,19 @@ static bool was_removed(const struct merging *g, const struct pair *p)
 	return false;
 }
 
-/* What both sides agree on without looking at flags and UIDs. */
-static struct message meet(const struct pair *p)
+/* The message under `uid`, but for its flags.  J3: the sides may have one guid with other octets, and clients have seen
+ * those of one side under that UID. */
+static struct message meet(const struct pair *p, uint32_t uid)
 {
 	const struct message *a = p->of[0] ? &p->of[0]->m : NULL, *b = p->of[1] ? &p->of[1]->m : NULL;
 	struct message m = a ? *a : *b;
 
 	if (a && b) {
+		if (uid && a->uid != uid && !oid_equal(&a->blob, &b->blob)) {
+			m.blob = b->blob;
+			m.size = b->size;
+			m.date = b->date;
+		}
 		if (stamp_is_newer(b->origin, a->origin)) {
 			m.origin = b->origin;
 			m.saved = b->saved;
@@ -379,6 +385,7 @@ static struct message meet(const struct pair *p)
 		if (b->modseq > a->modseq)
 			m.modseq = b->modseq;
 	}
+	m.uid = uid;
 	return m;
 }
 
@@ -438,7 +445,7 @@ static enum fail join_pair(struct merging *g, const struct pair *p, struct failu
 	const struct message *sides[2] = { p->of[0] ? &p->of[0]->m : NULL, p->of[1] ? &p->of[1]->m : NULL };
 	const struct item *was = p->of[g->base];
 	bool same[2], shown = (sides[0] && sides[0]->uid) || (sides[1] && sides[1]->uid);
-	struct message m = meet(p);
+	struct message m = meet(p, choose_uid(g, p));
 	enum fail f;
 
 	if (was && was->m.uid)
@@ -453,7 +460,6 @@ static enum fail join_pair(struct merging *g, const struct pair *p, struct failu
 	f = join_flags(g->join, sides, &g->set, same, why);
 	if (f != FAIL_NONE)
 		return f;
-	m.uid = choose_uid(g, p);
 	note_all_left(g, p, m.uid);
 	for (unsigned s = 0; s < 2; s++)
 		if (!same[s] || sides[s]->uid != m.uid)

@@ -196,6 +196,34 @@ static void a_guid_that_is_there_twice_is_never_lost(void **state)
 	assert_box(t, 0, "Trash", "32:");
 }
 
+/* Two nodes that are apart may each write the same notice, or take the same message in: one guid, other octets. */
+static void a_uid_keeps_its_octets(void **state) /* J3 */
+{
+	struct merge_test *t = *state;
+
+	for (unsigned round = 0; round < 8; round++) { /* either state is the first of the join in some */
+		struct message shown[2], kept;
+
+		for (unsigned node = 0; node < 2; node++) {
+			t->ops -= node; /* the same seed */
+			deliver(t, node, "INBOX", node ? "written at node 1, and longer" : "written at node 0");
+			assert_int_equal(mailbox_message(box(t, node, "INBOX"), &t->memory.source,
+							 mailbox_info(box(t, node, "INBOX"))->uidnext - 1, &shown[node],
+							 NULL),
+					 FAIL_NONE);
+		}
+		const struct message *last = &shown[shown[1].uid > shown[0].uid];
+
+		hear(t, 0, 1);
+		hear(t, 1, 0);
+		assert_int_equal(mailbox_info(box(t, 0, "INBOX"))->messages, round + 1);
+		assert_int_equal(mailbox_message(box(t, 0, "INBOX"), &t->memory.source, last->uid, &kept, NULL),
+				 FAIL_NONE);
+		assert_true(oid_equal(&kept.blob, &last->blob));
+		assert_int_equal(kept.size, last->size);
+	}
+}
+
 static void a_lane_used_twice_retires_the_uid(void **state)
 {
 	struct merge_test *t = *state;
@@ -533,6 +561,7 @@ int main(void)
 		CLAIM(the_same_move_on_both_sides_arrives_once),
 		CLAIM(a_message_came_with_the_move_that_counts),
 		CLAIM(a_guid_that_is_there_twice_is_never_lost),
+		CLAIM(a_uid_keeps_its_octets),
 		CLAIM(a_lane_used_twice_retires_the_uid),
 		CLAIM(the_same_messages_and_counters_after_all_are_gone),
 		CLAIM(a_mailbox_made_on_one_side_is_kept_as_it_is),
