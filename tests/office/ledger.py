@@ -206,5 +206,6 @@ def waiting(world):
     for site in world.sites:
         for entry in json.loads(site.run("posthorn queue list --json").stdout):
             message = json.loads(site.run(f"posthorn queue show --json {entry['id']}", check=False).stdout or "{}")
-            found |= {(message.get("message_id"), to["address"]) for to in message.get("to", ())}
+            found |= {(message.get("message_id"), to["address"]) for to in message.get("to", ())
+                      if to["state"] in ("waits", "held", "dot")}
     return found | world.outside.waiting()
