@@ -93,7 +93,7 @@ house = [
   ['admin', ['base', 'objstore', 'mailbox', 'mime', 'sieve', 'net', 'queue', 'verify', 'zone', 'auth', 'replicate', 'cluster', 'backup', 'imapd/utf7'], ['backup_copy', 'backup_hourly', 'backups', 'cluster_table', 'command', 'command_table', 'control', 'history', 'import', 'queue_drop', 'second_factor', 'web_secrets']],
   ['conf', ['base', 'objstore', 'mailbox', 'merge', 'net', 'queue', 'verify', 'replicate', 'cluster'], ['conf', 'conf_expiry', 'conf_filters', 'conf_strangers', 'conf_text', 'host']],
   ['node', serving, ['certifying', 'indexing', 'leaving', 'login', 'node_homes', 'node_state', 'proofs', 'sharing', 'strangers', 'upkeep', 'worker', 'worker_peers']],
-  ['intake', serving + ['node', 'sieve', 'bayes', 'filter', 'imapd/utf7', 'sending'], ['allowance', 'arrival', 'deliver', 'fullness', 'handing_in', 'learning', 'lessons', 'repeats', 'scripted', 'submit']],
+  ['intake', serving + ['mime/date', 'node', 'sieve', 'bayes', 'filter', 'imapd/utf7', 'sending'], ['allowance', 'arrival', 'deliver', 'fullness', 'handing_in', 'learning', 'lessons', 'repeats', 'retries', 'scripted', 'submit']],
   ['pages', serving + ['node', 'intake', 'jmapd', 'admin'], ['api', 'jmap_desk', 'jmap_events', 'pages']],
   ['local', ['base', 'objstore', 'mailbox', 'merge', 'mime', 'sieve', 'net', 'queue', 'verify', 'auth', 'replicate', 'moving', 'cluster', 'backup', 'admin', 'conf'], ['import', 'init', 'init_from', 'machine', 'script_file', 'stopped', 'unpack']],
   ['main', serving + ['sieve', 'sieved', 'jmapd', 'sending', 'backup', 'admin', 'node', 'intake', 'pages', 'local'], []],

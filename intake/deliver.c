@@ -336,6 +336,17 @@ static void errand_arrive(struct task *t)
 	errand_run((struct errand *)((uint8_t *)t - offsetof(struct errand, task)));
 }
 
+static void tell_repeated(const struct errand *p)
+{
+	struct log_line l;
+
+	log_begin(&l, LOG_INFO, "mail-repeated");
+	log_view(&l, "id", p->whole->delivery->id);
+	log_view(&l, "user", p->user);
+	log_text(&l, "meaning", "the message has come before; the mailbox keeps the first copy");
+	log_end(&l);
+}
+
 static void errand_done(struct keeper_wait *w, enum fail class, const struct op_result *result,
 			const struct failure *why)
 {
@@ -349,6 +360,8 @@ static void errand_done(struct keeper_wait *w, enum fail class, const struct op_
 		worker_release(p->worker, &user_at);
 		return;
 	}
+	if (class == FAIL_NONE && !result->changed && !p->before)
+		tell_repeated(p);
 	p->result = class;
 	if (class == FAIL_NONE)
 		p->mailbox = result->target;

@@ -117,6 +117,7 @@ static void host_deliver(struct smtp_host *h, struct smtp_session *s, struct smt
 
 	(void)s;
 	c->delivery = d;
+	retry_recognize(d, clock_unix_s(c->worker->node->clock), &c->retry);
 	if (c->kind == LISTEN_SMTP)
 		arrival(c->worker, view_str(c->address), d, arrived, c);
 	else

@@ -5,6 +5,7 @@
 #include <netinet/in.h>
 
 #include "httpd/httpd.h"
+#include "intake/retries.h"
 #include "main/conn.h"
 #include "node/worker.h"
 #include "net/stream.h"
@@ -73,6 +74,7 @@ struct conn {
 	uint8_t scram_key[32];              /* the stored key that SCRAM went by */
 	struct task travel;                 /* to the user's worker */
 	struct smtp_delivery *delivery;     /* the last */
+	struct retry_id retry;              /* of that */
 };
 
 /* Is the client a person's mail program that sends? */
