@@ -57,9 +57,9 @@ static void check_name(struct world *w, struct box *b, const struct message *m)
 		memset(b->names + b->n_names, 0, (n - b->n_names) * sizeof(b->names[0]));
 		b->n_names = n;
 	}
-	if (guid_is_none(&b->names[m->uid]))
-		b->names[m->uid] = m->guid;
-	else if (!guid_equal(&b->names[m->uid], &m->guid))
+	if (guid_is_none(&b->names[m->uid].guid))
+		b->names[m->uid] = (struct named){ m->guid, m->blob };
+	else if (!guid_equal(&b->names[m->uid].guid, &m->guid) || !oid_equal(&b->names[m->uid].blob, &m->blob))
 		BREAK(w, "P1: UID %u names two messages", m->uid);
 }
 

@@ -193,6 +193,13 @@ static void do_deliver(struct world *w, unsigned i)
 	char text[40];
 
 	op->name = some_name(w);
+	if (op->kind == OP_DELIVER && w->last.mailbox.len > 0 && below(w, 4) == 0) { /* one guid, other octets */
+		op->seed = w->last.seed;
+		op->name = w->last.mailbox;
+		op->on = true;
+	}
+	w->last.seed = op->seed;
+	w->last.mailbox = op->name;
 	for (unsigned k = 0, n = 1 + below(w, 3); k < n; k++) {
 		snprintf(text, sizeof(text), "message %u", below(w, 1000000));
 		op_add_message(op, blob_create(view_str(text)), 1000, below(w, 2) ? FLAG_SEEN : 0, words, below(w, 3));

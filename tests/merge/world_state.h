@@ -28,7 +28,10 @@ struct box { /* a mailbox that some node has had */
 	struct guid id;
 	bool deleted; /* by some node */
 	uint32_t uidvalidity;
-	struct guid *names; /* by UID: the message it names */
+	struct named { /* by UID: the message it names */
+		struct guid guid;
+		struct oid blob;
+	} * names;
 	size_t n_names;
 	struct shown shown[WORLD_NODES + 1]; /* on each node; last: the wanderer's cache */
 };
@@ -65,6 +68,10 @@ struct world {
 	struct rng_seeded table_rng, sharing_rng;
 	unsigned n_records;
 	bool record_removed[RECORDS_MAX];
+	struct {
+		struct guid seed;
+		struct view mailbox;
+	} last; /* delivery: a server may bring its message again, to any node */
 	uint64_t steps_done;
 	bool verbose;
 	const char *broken;
