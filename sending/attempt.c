@@ -1,5 +1,7 @@
 #include "sending/attempt.h"
 
+#include <poll.h>
+
 #include "base/limits.h"
 #include "base/log.h"
 #include "mailbox/cluster_home.h"
@@ -136,6 +138,14 @@ static bool is_for_next_copy(const struct trying *t, const struct smtp_client_re
 	       (view_starts(view_str(r->reply), VIEW("452 4.5.3")) || view_starts(view_str(r->reply), VIEW("552")));
 }
 
+/* The other server has not asked for a pause then: the next start goes on at once. */
+static bool node_stops(const struct trying *t)
+{
+	struct pollfd ending = { .fd = t->world->ending, .events = POLLIN };
+
+	return poll(&ending, 1, 0) > 0;
+}
+
 static struct queue_recipient state_after(const struct trying *t, unsigned k)
 {
 	static const enum queue_result results[] = { [CLIENT_OPEN] = QUEUE_LATER,
@@ -155,7 +165,7 @@ static struct queue_recipient state_after(const struct trying *t, unsigned k)
 	struct queue_recipient next =
 		queue_after(&t->entry, is, &a, results[r->result], clock_unix_s(host->clock), host->rng);
 
-	if (next.state == QUEUE_WAITS && is_for_next_copy(t, r))
+	if (next.state == QUEUE_WAITS && (is_for_next_copy(t, r) || node_stops(t)))
 		next.at = clock_unix_s(host->clock);
 	return next;
 }

@@ -12,7 +12,7 @@ import unittest
 
 from case import ADA, BOB
 from nodes import Cluster, until
-from relay import Relay
+from relay import Halt, Relay
 from sender import EVE, FAY, Sender, letter
 
 
@@ -158,8 +158,17 @@ class Sending(unittest.TestCase):
             self.relay.wait(5 * number + 1 + number % 5)
             self.assertEqual(self.node.stop(), 0)
             self.node.start()
-            self.node.cli("queue", "retry")
             self.relay.wait(5 * number + 5)
+
+    def test_what_a_stop_has_cut_off_goes_at_the_next_start(self):
+        halt = Halt("354 go on")
+        self.addCleanup(halt.go.set)
+        self.relay.answers["TEXT"] = [halt]
+        self.node.send(letter("cut off"))
+        self.assertTrue(halt.came.wait(60))
+        self.assertEqual(self.node.stop(), 0)
+        self.node.start()
+        self.assertIn(b"Subject: cut off", self.relay.wait(1)[0][2])
 
     def test_a_node_that_is_stopped_waits_for_the_answer_to_its_dot(self):
         process = self.node.process
