@@ -281,6 +281,8 @@ int command_status(struct command_ctx *ctx, const struct command_args *args)
 	} else {
 		text_status(ctx, &status, &stats, &coming, &trouble);
 		text_lacking(ctx, buf_view(&lacking));
+		if (status.running && !status.draining && trouble.class == FAIL_NONE && lacking.len == 0)
+			command_out(ctx, "All is well with this node.\n");
 	}
 	buf_finish(&lacking);
 	return status.running && trouble.class == FAIL_NONE ? COMMAND_DONE : COMMAND_FAILED;
