@@ -66,6 +66,8 @@ static bool is_wanted(const struct wanted *w, const struct table_entry *e)
 		return w->entry_fits(w->ctx, e);
 	if (!w->fits)
 		return true;
+	if (view_find(e->name, 0, '%') == e->name.len) /* nothing is escaped, as in each id of the queue */
+		return w->fits(w->ctx, e->name);
 	buf_init(&name, RECORD_NAME_MAX);
 	fits = unescape_name(&name, e->name) && w->fits(w->ctx, buf_view(&name));
 	buf_finish(&name);
