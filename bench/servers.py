@@ -18,6 +18,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests"))
 import node  # noqa: E402
+from older import FIRST_RELEASE, older_program  # noqa: E402
 
 DOMAIN = "bench.example"
 PASSWORD = "secret"
@@ -235,10 +236,24 @@ class Posthorn:
         return process_tree(self.node.process.pid)
 
     def version(self):
-        return subprocess.run([node.program(), "version"], capture_output=True, text=True, check=True).stdout
+        return subprocess.run([self.node.posthorn, "version"], capture_output=True, text=True, check=True).stdout
 
     def config_text(self):
         return self.node.conf.read_text()
+
+
+class FirstRelease(Posthorn):
+    """Posthorn as it was then: it sends no mail."""
+
+    def __init__(self, name, folder):
+        self.name = name
+        self.node = node.Node(domain=DOMAIN, folder=folder, posthorn=older_program(FIRST_RELEASE, optimized=True))
+        self.where = {kind: f"127.0.0.1:{self.node.port[kind]}" for kind in ("imap", "imaps", "lmtp")}
+        self.node.init()
+
+    def add_users(self, names):
+        self.node.users = {f"{name}@{DOMAIN}": PASSWORD for name in names}
+        self.node.add_users()
 
 
 class Postfix:

@@ -25,12 +25,12 @@ def cache():
     return build / "older" if (build / "build.ninja").exists() else pathlib.Path(tempfile.gettempdir()) / "posthorn-older"
 
 
-def build_commit(commit, folder):
+def build_commit(commit, folder, options=QUICKLY):
     """Returns the path of that commit's program, which stands in `folder`, with its sources."""
     source = subprocess.run(["git", "-C", SOURCE, "archive", commit], check=True, stdout=subprocess.PIPE)
     subprocess.run(["tar", "-x", "-C", folder], input=source.stdout, check=True)
     compiler = {"CC": "ccache gcc"} if shutil.which("ccache") else {}
-    done = subprocess.run(["meson", "setup", *QUICKLY, "build"], cwd=folder, env={**os.environ, **compiler},
+    done = subprocess.run(["meson", "setup", *options, "build"], cwd=folder, env={**os.environ, **compiler},
                           capture_output=True, text=True, check=False)
     if done.returncode != 0:
         raise RuntimeError(f"meson setup: exit {done.returncode}\n{done.stdout}{done.stderr}")
@@ -39,15 +39,15 @@ def build_commit(commit, folder):
 
 
 @functools.cache
-def older_program(commit):
-    """Skips the test where the history does not reach back so far, as in a release's sources."""
+def older_program(commit, optimized=False):
+    """Skips the test where the history does not reach back so far, as in a release's sources.  `optimized`: for benchmarks."""
     has = subprocess.run(["git", "-C", SOURCE, "cat-file", "-e", f"{commit}^{{commit}}"], capture_output=True, check=False)
     if has.returncode != 0:
         raise unittest.SkipTest(f"the program of commit {commit[:7]} cannot be built: git's history is not here")
-    kept = cache() / f"posthorn-{commit}"
+    kept = cache() / f"posthorn-{commit}{'-optimized' if optimized else ''}"
     if not kept.exists():
         kept.parent.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(dir=kept.parent) as folder:
             # Another test may build it at the same time: whoever comes last replaces it by the same.
-            build_commit(commit, pathlib.Path(folder)).replace(kept)
+            build_commit(commit, pathlib.Path(folder), () if optimized else QUICKLY).replace(kept)
     return str(kept)
