@@ -293,8 +293,13 @@ static enum fail tend_entry(struct looking *l, const struct record *r, const str
 		soonest(&l->due_s, queue_since(e) + COPY_WAIT_S);
 	if (care_is_due(l->user, e, l->now_s) || (notes_await_recall(e) && await_news(l)))
 		begin_errand(l, e, VIEW_NONE);
-	if (outbox_is_due(l->user, e, l->now_s))
+	if (outbox_is_due(l->user, e, l->now_s)) {
+		int64_t due_s = queue_entry_due(e, l->now_s);
+
+		if (due_s > l->now_s) /* if that comes before the errand, it shows nothing, and nothing changes */
+			soonest(&l->due_s, due_s);
 		return FAIL_NONE;
+	}
 	if (!queue_entry_is_over(e))
 		send_entry(l, e);
 	else if (e->filed && !notes_have_recall(e) && (l->sender->view.is_apart || !notes_await_recall(e)))
