@@ -195,6 +195,10 @@ class Node:
                 time.sleep(0.001)
         return self.log_path.read_text(errors="replace")
 
+    def last_lines(self):
+        """Of the log, for a test that has failed.  One that waits logs in again and again: that says nothing."""
+        return [line for line in self.log().splitlines() if " info imap-login " not in line][-LOG_LINES_SHOWN:]
+
     def is_telling(self):
         """Whether something is left in the pipe to that thread, or it has not gone back to waiting."""
         with contextlib.suppress(OSError):
@@ -228,8 +232,7 @@ class Node:
                 raise RuntimeError(f"the node ended with {code}")
         finally:
             if failed and self.log_path.exists():
-                lines = self.log().splitlines()[-LOG_LINES_SHOWN:]
-                print(f"--- the node's log, {self.log_path}:", *lines, "---", sep="\n", file=sys.stderr)
+                print(f"--- the node's log, {self.log_path}:", *self.last_lines(), "---", sep="\n", file=sys.stderr)
             elif not self.keep:
                 shutil.rmtree(self.folder, ignore_errors=True)
             release(self.port.values())

@@ -22,7 +22,7 @@ import time
 import unittest
 
 from case import ADA, CLIENT_S, PASSWORDS
-from node import LOG_LINES_SHOWN, Node, free_ports, release
+from node import Node, free_ports, release
 from proxy import Proxy
 
 SOON_S = 60  # a sanitizer build on a busy machine is slow; what takes longer has failed
@@ -303,8 +303,7 @@ class Cluster:
         wrong = kind not in (None, KeyboardInterrupt) or any(code not in (None, 0) for code in codes.values())
         for member in self.members:
             if wrong and member.log_path.exists():
-                lines = member.log().splitlines()[-LOG_LINES_SHOWN:]
-                print(f"--- {member.log_path} of {member.name}:", *lines, "---", sep="\n", file=sys.stderr)
+                print(f"--- {member.log_path} of {member.name}:", *member.last_lines(), "---", sep="\n", file=sys.stderr)
             elif not wrong and not member.keep:
                 shutil.rmtree(member.folder, ignore_errors=True)
             release([*member.port.values(), member.peers_port])

@@ -5,8 +5,6 @@ import time
 import traceback
 import unittest
 
-LOG_LINES = 40
-
 
 class Report(unittest.TestResult):
     """A line a test as it ends, and why where it failed, with the end of its node's log."""
@@ -37,7 +35,7 @@ class Report(unittest.TestResult):
         node, cluster = getattr(test, "node", None), getattr(test, "cluster", None)
         for each in ([node] if node else []) + (cluster.members if cluster else []):
             if each.log_path.exists():
-                print(f"the log of {each.name}:", *each.log().splitlines()[-LOG_LINES:], sep="\n    ", flush=True)
+                print(f"the log of {each.name}:", *each.last_lines(), sep="\n    ", flush=True)
 
     def addFailure(self, test, err):
         self.fail(test, err)

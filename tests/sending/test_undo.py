@@ -118,6 +118,7 @@ class Undo(ApartCase):
     def test_two_nodes_that_both_deliver_it_deliver_and_forward_one_letter(self):
         self.enter_later("1s")
         self.north.cli("alias", "add", "club@example.org", BOB, FAY)
+        until("south knows the alias", lambda: "club@" in self.south.cli("alias", "list").stdout)
         self.relay.answers["RCPT"] = ["451 4.7.1 come back later"] * 9
         self.send("plans", to=["club@example.org"])
         self.cluster.cut(self.north, self.south)
