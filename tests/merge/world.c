@@ -197,6 +197,8 @@ static void do_deliver(struct world *w, unsigned i)
 		op->seed = w->last.seed;
 		op->name = w->last.mailbox;
 		op->on = true;
+		for (unsigned k = 0; k < 3; k++)
+			note(&w->again, &(struct message){ .guid = guid_derive(&op->seed, k) });
 	}
 	w->last.seed = op->seed;
 	w->last.mailbox = op->name;
@@ -567,7 +569,7 @@ static void check_messages(struct world *w)
 		mailbox_seek_uid(m, 1, &c);
 		while (mailbox_next(&c, &w->memory.source, &msg, NULL, NULL) == FAIL_NONE) {
 			note(&left, &msg);
-			if (is_dead(w, &msg.guid))
+			if (is_dead(w, &msg.guid) && !has_guid(&w->again, &msg.guid))
 				BREAK(w, "P3: UID %u of %.*s (%02x%02x) came back from the dead", msg.uid,
 				      VIEW_FMT(mailbox_info(m)->name), msg.guid.at[0], msg.guid.at[1]);
 		}
@@ -657,6 +659,7 @@ static void finish(struct world *w)
 			mem_free(w->boxes[i].shown[k].at);
 	}
 	mem_free(w->made.at);
+	mem_free(w->again.at);
 	mem_free(w->removed.at);
 	mem_free(w->buried.at);
 	mem_free(w->drafts.at);
