@@ -175,6 +175,8 @@ static void run(struct world *w, unsigned i, struct op *op)
 	if (home_apply(w->nodes[i], &w->memory.source, op, &next, c, &result, &why) == FAIL_NONE) {
 		memory_take(&w->memory, c);
 		note_made(w, &result, next, i);
+		for (unsigned k = 0; op->kind == OP_DELIVER && op->on && k < result.n; k++)
+			note(&w->again, &(struct message){ .guid = result.guids[k] });
 		note_removed(w, i, op, next);
 		note_buried(w, op, next);
 		arena_finish(&result.arena);
@@ -197,8 +199,6 @@ static void do_deliver(struct world *w, unsigned i)
 		op->seed = w->last.seed;
 		op->name = w->last.mailbox;
 		op->on = true;
-		for (unsigned k = 0; k < 3; k++)
-			note(&w->again, &(struct message){ .guid = guid_derive(&op->seed, k) });
 	}
 	w->last.seed = op->seed;
 	w->last.mailbox = op->name;
