@@ -115,7 +115,8 @@ static enum fail find_targets(const struct directory *dir, struct view address, 
 {
 	enum fail f = directory_resolve(dir, address, arena, out, why);
 
-	if (f == FAIL_NOTFOUND && forward_is_return(address)) { /* it says itself where it leads */
+	/* It says itself where it leads, also in a domain with a catch-all. */
+	if ((f == FAIL_NONE || f == FAIL_NOTFOUND) && forward_is_return(address)) {
 		out->at = arena_alloc(arena, sizeof(out->at[0]));
 		out->n = out->n_outside = 1;
 		f = FAIL_NONE;
@@ -416,6 +417,7 @@ static void forward(struct errand *p)
 	p->forwarding.home = &p->whole->worker->q;
 	p->forwarding.from = d->reverse_path;
 	p->forwarding.proven = d->proven;
+	p->forwarding.forged = d->forged;
 	p->forwarding.lasting_id = d->lasting_id;
 	p->forwarding.message = view_from(view_of(d->message->at, d->message->len), d->own_len);
 	sender_forward(p->whole->worker->node->sender, &p->forwarding);

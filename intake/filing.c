@@ -415,6 +415,8 @@ static void decide(struct filing_work *w)
 	log_decision(w);
 	if (w->n_places > 0)
 		make_op(w);
+	for (struct filing_letter *l = f->letters; l; l = l->next)
+		l->forwarding.only_copy = l->is_redirect && w->n_places == 0;
 	if (w->trouble.class == FAIL_NONE)
 		return;
 	log_trouble(f, &w->trouble);

@@ -26,7 +26,8 @@ struct filing_way {
 struct filing_letter {
 	struct forwarding forwarding;
 	struct filing *filing;
-	bool may_fail; /* the message is delivered all the same */
+	bool may_fail;    /* the message is delivered all the same */
+	bool is_redirect; /* it is the message itself */
 	struct filing_letter *next;
 };
 

@@ -103,6 +103,9 @@ bool filing_redirect(struct filing *f, struct view message, const struct sieve_o
 	l = add_letter(f, "redirect", arena_copy(&f->arena, a->to), f->delivery->reverse_path,
 		       arena_copy(&f->arena, buf_view(&b)));
 	l->forwarding.proven &= !a->header.at; /* the script may have changed who wrote it */
+	l->forwarding.forged = f->delivery->forged;
+	l->forwarding.junk = f->delivery->junk;
+	l->is_redirect = true;
 	buf_finish(&b);
 	return true;
 }

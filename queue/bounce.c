@@ -222,6 +222,11 @@ static void put_story(const struct bounce *b, const struct queue_recipient *r, s
 	buf_puts(out, "\r\n  ");
 	answer_put(out, r->address, false);
 	buf_puts(out, "\r\n");
+	if (b->entry->passed.address.len > 0) {
+		buf_puts(out, "    Mail for ");
+		answer_put(out, b->entry->passed.address, false);
+		buf_puts(out, " is passed on to this address.\r\n");
+	}
 	if (queue_is_doubtful(r))
 		buf_puts(out, "    Their server had all of it and did not answer, so it may not have arrived.\r\n");
 	if (is_about_recall(b))

@@ -17,6 +17,8 @@
  *     jmap i7a0c… T51e9…                               the ids of Identity and Thread
  *     flags 8bit utf8 full
  *     from <ada@example.org>
+ *     passed-for club@example.org                      struct queue_passed; its other members are flags
+ *     passed-from fay@example.com
  *     envid QQ314159
  *     owner 0f3a…
  *
@@ -250,6 +252,11 @@ bool queue_entry_read(const struct record *r, struct arena *arena, struct queue_
 	out->eight_bit = has_word(flags, VIEW("8bit"));
 	out->utf8 = has_word(flags, VIEW("utf8"));
 	out->proven = has_word(flags, VIEW("proven"));
+	out->passed = (struct queue_passed){ .address = record_value(r, "passed-for"),
+					     .author = record_value(r, "passed-from"),
+					     .forged = has_word(flags, VIEW("forged")),
+					     .only_copy = has_word(flags, VIEW("only")),
+					     .junk = has_word(flags, VIEW("junk")) };
 	out->ret_full = has_word(flags, VIEW("full"));
 	out->ret_headers = has_word(flags, VIEW("headers"));
 	out->to = arena_alloc(arena, out->n * sizeof(out->to[0]));
@@ -338,6 +345,12 @@ void queue_entry_put(const struct queue_entry *e, struct buf *edits)
 		edit_put(edits, '+', "draft", view_str(oid_hex(&e->draft).s));
 	if (e->jmap.len)
 		edit_put(edits, '+', "jmap", e->jmap);
+	if (e->passed.address.len)
+		edit_put(edits, '+', "passed-for", e->passed.address);
+	if (e->passed.author.len)
+		edit_put(edits, '+', "passed-from", e->passed.author);
+	buf_printf(&value, "%s%s%s", e->passed.forged ? "forged " : "", e->passed.only_copy ? "only " : "",
+		   e->passed.junk ? "junk " : "");
 	buf_printf(&value, "%s%s%s%s%s", e->eight_bit ? "8bit " : "", e->utf8 ? "utf8 " : "",
 		   e->proven ? "proven " : "", e->ret_full ? "full " : "", e->ret_headers ? "headers " : "");
 	if (value.len)

@@ -61,6 +61,15 @@ struct queue_recipient {
 	enum queue_apart apart;
 };
 
+/* How a message came that an alias or a script passes on: for the case that nobody takes it. */
+struct queue_passed {
+	struct view address; /* of ours, for which it came; empty: the entry is no such message */
+	struct view author;  /* its reverse path then */
+	bool forged;         /* that seems to be of somebody else, who wants no mail about it */
+	bool only_copy;      /* `address` is a user, whose script has kept no copy */
+	bool junk;
+};
+
 struct queue_entry {
 	struct view id;
 	int64_t created;
@@ -80,6 +89,7 @@ struct queue_entry {
 	struct oid draft; /* the Email that it was made of, if it came by JMAP; … */
 	struct view jmap; /* … and what JMAP tells of it again; empty: nothing */
 	struct oid recalled; /* the octets, if any recipient has a recall: to know them when `blob` is gone */
+	struct queue_passed passed;
 	struct queue_recipient *to;
 	unsigned n;
 };

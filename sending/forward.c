@@ -24,8 +24,8 @@ bool forward_is_return(struct view address)
 {
 	struct view local = local_part(address);
 
-	return local.len > 5 && (view_equal_nocase(view_sub(local, 0, 4), VIEW("SRS0")) ||
-				 view_equal_nocase(view_sub(local, 0, 4), VIEW("SRS1")));
+	return (view_starts_nocase(local, VIEW("SRS0")) || view_starts_nocase(local, VIEW("SRS1"))) &&
+	       view_find(local, 0, '=') < local.len;
 }
 
 /* The secrets. ----------------------------------------------------------------------------------------------------- */
@@ -112,6 +112,7 @@ static enum fail enqueue(const struct sender_node *node, const struct forwarding
 				 .proven = f->proven,
 				 .filed = true,
 				 .until = f->lasting_id.len > 0 ? now + KNOWN_S : 0,
+				 .passed = { f->alias, f->from, f->forged, f->only_copy, f->junk },
 				 .to = &to,
 				 .n = 1 };
 	struct buf id, edits;
@@ -128,24 +129,30 @@ static enum fail enqueue(const struct sender_node *node, const struct forwarding
 	return result == FAIL_EXISTS ? FAIL_NONE : result; /* it came before */
 }
 
-static void work(struct job *j)
+enum fail forward_now(const struct sender_node *node, const struct forwarding *f, struct failure *why)
 {
-	struct forwarding *f = (struct forwarding *)((uint8_t *)j - offsetof(struct forwarding, job));
-	const struct sender_node *node = sender_node_of(f->sender);
 	int64_t now = clock_unix_s(node->host->clock);
 	struct record *secrets = NULL;
 	struct rewritten r;
+	enum fail result = find_secrets(node, &secrets, why);
 
 	buf_init(&r.from, SMTP_PATH_MAX);
 	buf_init(&r.to, SMTP_PATH_MAX);
-	f->result = find_secrets(node, &secrets, &f->why);
-	if (f->result == FAIL_NONE)
-		f->result = rewrite(f, secrets, now, &r, &f->why);
-	if (f->result == FAIL_NONE)
-		f->result = enqueue(node, f, &r, now, &f->why);
+	if (result == FAIL_NONE)
+		result = rewrite(f, secrets, now, &r, why);
+	if (result == FAIL_NONE)
+		result = enqueue(node, f, &r, now, why);
 	record_unref(&secrets);
 	buf_finish(&r.from);
 	buf_finish(&r.to);
+	return result;
+}
+
+static void work(struct job *j)
+{
+	struct forwarding *f = (struct forwarding *)((uint8_t *)j - offsetof(struct forwarding, job));
+
+	f->result = forward_now(sender_node_of(f->sender), f, &f->why);
 }
 
 static void worked(struct job *j)

@@ -19,6 +19,8 @@ struct forwarding {
 	struct view from;      /* the sender, without <> */
 	struct view message;
 	bool proven;            /* a user of ours wrote it, or this node did: it is signed */
+	bool forged, junk;      /* as in struct smtp_delivery */
+	bool only_copy;         /* `alias` is a user, who gets the message if nobody else takes it (returned.h) */
 	struct view lasting_id; /* as in struct smtp_delivery; or empty */
 	enum fail result; /* FAIL_NONE: it waits, durably.  FAIL_REFUSED: a forged address, or one that is too old */
 	struct failure why;
@@ -27,6 +29,8 @@ struct forwarding {
 
 /* Begins to put it into the queue.  Does not block. */
 void sender_forward(struct sender *s, struct forwarding *f);
+/* The same in one call, which blocks; `job`, `done` and the results are not used.  For sending/ alone. */
+FAIL_CHECK enum fail forward_now(const struct sender_node *node, const struct forwarding *f, struct failure *why);
 
 /* Whether an address of ours has that form: nobody else can be called so. */
 bool forward_is_return(struct view address);

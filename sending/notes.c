@@ -7,6 +7,7 @@
 #include "mime/mime.h"
 #include "queue/bounce.h"
 #include "sending/homes.h"
+#include "sending/returned.h"
 
 #include "base/banned.h"
 
@@ -45,8 +46,7 @@ static enum fail note_told(const struct sender_node *node, struct view user, con
 	return f;
 }
 
-/* Who sent a message that an alias or a script has passed on; empty: nobody can know.  A report to a forged sender
- * would be spam of ours. */
+/* The user who wrote a message that an alias or a script has passed on; empty: it is none of ours (returned.h). */
 static struct view sender_of(const struct sender_node *node, const struct queue_entry *e, struct arena *arena)
 {
 	struct directory *d = node->host->directory(node->host);
@@ -114,7 +114,7 @@ enum fail notes_tell(const struct sender_node *node, struct view user, const str
 	static const enum bounce_kind kinds[] = { BOUNCE_FAILED, BOUNCE_SENT, BOUNCE_LATE };
 	int64_t now = clock_unix_s(node->host->clock);
 	unsigned *to = mem_array(e->n, sizeof(to[0]));
-	enum fail f = FAIL_NONE;
+	enum fail f = returned_settle(node, e, why);
 	struct arena arena;
 	struct view reader;
 
