@@ -439,6 +439,27 @@ static void filtered(void *ctx, bool settled, const char *held)
 		go_on(s);
 }
 
+/* The queue is a table, which the first release cannot read.  Asked first, so that no colleague gets the message. */
+static bool must_wait_for_upgrade(struct node *n, struct smtp_delivery *d)
+{
+	static const char words[] = "mail can be sent once all nodes are upgraded: one has an older version";
+	struct directory *directory = node_directory(n);
+	bool waits = directory_format(directory) < 2;
+
+	directory_unref(&directory);
+	if (!waits)
+		return false;
+	d->notice = words;
+	for (size_t i = 0; i < d->n; i++)
+		d->recipients[i].result = fail_with(&d->recipients[i].why, FAIL_LATER, "%s", words);
+	return true;
+}
+
+static void put_off(struct task *t)
+{
+	finish((struct submitting *)t);
+}
+
 /* Filters come after this: a message is known by what the client has sent, not by what they make of it. */
 static void found(struct repeat *r)
 {
@@ -447,10 +468,14 @@ static void found(struct repeat *r)
 
 	for (size_t i = 0; i < s->delivery->n; i++)
 		new |= !r->is_known[i];
-	if (new)
+	if (must_wait_for_upgrade(s->worker->node, s->delivery)) {
+		s->queued.task.run = put_off;
+		runq_post(&s->worker->q, &s->queued.task); /* `done` must not run before submit() returns */
+	} else if (new) {
 		filtering_ask_own(s->worker, s->address, s->delivery, filtered, s);
-	else
+	} else {
 		go_on(s);
+	}
 }
 
 void submit(struct worker *w, struct view address, struct smtp_delivery *d, void (*done)(void *ctx), void *ctx)

@@ -101,7 +101,7 @@ struct op {
 	struct view edits;            /* RECORD: text */
 	struct oid *blobs;            /* PURGE */
 	unsigned n_blobs;
-	unsigned format;              /* FIRST; FORMAT: go no further than this, or 0 */
+	unsigned format;              /* FIRST; FORMAT: go no further than this, or 0; RECORD: that of the cluster, or 0 */
 	struct op_arrival *arrivals;  /* IMPORT: in order of UID */
 	unsigned n_arrivals;
 	struct {                      /* IMPORT: of the mailbox there */

@@ -387,7 +387,9 @@ static void prepare(struct keeper *k, struct op *op)
 		op->seed = none;
 		break;
 	case OP_FORMAT:
+	case OP_RECORD:
 		op->format = k->env->format;
+		op->seed = none;
 		break;
 	default:
 		op->seed = none;

@@ -12,10 +12,11 @@ import kill9  # noqa: E402
 import kill_any  # noqa: E402
 from case import ADA, BOB, PASSWORDS, message  # noqa: E402
 from later import Later  # noqa: E402
-from node import program  # noqa: E402
+from node import free_ports, program  # noqa: E402
 from nodes import Cluster, Member, until  # noqa: E402
 from older import FIRST_RELEASE, FORMAT_2, older_program  # noqa: E402
 from pages import code_of  # noqa: E402
+from sender import EVE, Sender, letter  # noqa: E402
 from test_apart import Client  # noqa: E402
 from test_believers import Believer  # noqa: E402
 
@@ -298,6 +299,27 @@ class Upgrade(unittest.TestCase):
         self.cluster.settle([ADA], messages=4)
         for member in north, south:
             self.assertEqual(saved(member), [False] * 3 + [True])
+
+    def test_nothing_is_sent_while_the_first_release_could_not_read_the_queue(self):
+        north, south = self.enter("north", "south")
+        north.port["submission"] = free_ports(1)[0]
+        north.stop()
+        north.posthorn = self.new
+        north.write_conf()
+        self.update(north)
+        with self.assertRaises(smtplib.SMTPDataError) as refused:
+            Sender.send(north, letter("too early"), to=[BOB, EVE])
+        self.assertEqual(refused.exception.smtp_code, 451)
+        self.assertIn(b"once all nodes are upgraded", refused.exception.smtp_error)
+        north.cli("alias", "add", "club@example.org", EVE)
+        with smtplib.SMTP("127.0.0.1", north.port["smtp"], local_hostname="client.example") as client:
+            self.assertRaises(smtplib.SMTPDataError, client.sendmail, EVE, ["club@example.org"], message("to pass on"))
+        north.deliver(message("comes to both"))
+        self.cluster.settle([ADA, BOB], messages=1)
+        self.update(south)
+        self.wait_for_the_newest_format([north, south])
+        Sender.send(north, letter("in time"), to=[BOB])
+        until("the other node has it", lambda: list(south.names(BOB).values()) == ["in time"])
 
     def test_an_old_program_keeps_what_it_does_not_know_of_users(self):
         def wait_for_directory():
