@@ -5,6 +5,7 @@
 #include <stdatomic.h>
 #include <time.h>
 
+#include "admin/backup_notice.h"
 #include "admin/backups.h"
 #include "base/log.h"
 
@@ -108,6 +109,17 @@ static void note_outcome(struct backup_hourly *h, enum fail f, const struct back
 	h->retry_s = h->retry_s * 2 < RETRY_MAX_S ? h->retry_s * 2 : RETRY_MAX_S;
 }
 
+static void tell_if_late(struct backup_hourly *h, const struct backups *b, const char *trouble)
+{
+	struct backups idle = *b;
+	struct failure late, why;
+
+	idle.worked = 0;
+	if (backups_check_age(&h->ctx, &idle, &late) != FAIL_NONE &&
+	    backup_notice_send(h->ctx.host, late.text, trouble, &why) != FAIL_NONE)
+		log_say(LOG_WARN, "postmaster-not-told", "error", why.text, "meaning", "backups fail", NULL);
+}
+
 static void run(struct backup_hourly *h, const struct backups *b)
 {
 	struct backup_result result;
@@ -126,6 +138,8 @@ static void run(struct backup_hourly *h, const struct backups *b)
 	backup_target_close(&run.target);
 	note_outcome(h, f, &result, &why);
 	backups_end_work(&h->ctx);
+	if (f == FAIL_NONE ? result.lacking + result.damaged > 0 : !atomic_load(&h->ending))
+		tell_if_late(h, b, f == FAIL_NONE ? "some mail is damaged or missing on this node" : why.text);
 }
 
 static void look(struct backup_hourly *h)

@@ -7,6 +7,7 @@
 #include "admin/past.h"
 #include "admin/when.h"
 #include "base/limits.h"
+#include "mailbox/cluster_home.h"
 #include "mailbox/escape.h"
 #include "mime/mime.h"
 #include "objstore/oid_set.h"
@@ -234,6 +235,26 @@ static enum fail bring_user(struct bringing *b, struct view user, struct failure
 	return f;
 }
 
+struct removed {
+	struct command_ctx *ctx;
+	const struct directory *now;
+};
+
+/* The mail of a user who was removed has nowhere to go. */
+static void name_if_removed(void *ctx, struct view ref)
+{
+	const struct removed *r = ctx;
+	struct directory_user user;
+	struct buf name;
+
+	buf_init(&name, REF_NAME_MAX);
+	if (view_starts(ref, VIEW(OBJSTORE_MAIL)) && unescape_name(&name, view_from(ref, strlen(OBJSTORE_MAIL))) &&
+	    !view_equal(buf_view(&name), CLUSTER_HOME) && !directory_user(r->now, buf_view(&name), &user))
+		command_err(r->ctx, "note: %.*s is no user any more; to get that mail, first: %s user add %.*s\n",
+			    VIEW_FMT(buf_view(&name)), called(), VIEW_FMT(buf_view(&name)));
+	buf_finish(&name);
+}
+
 static enum fail bring_all(struct bringing *b, const struct directory *d, struct failure *why)
 {
 	enum fail f = FAIL_NONE;
@@ -245,6 +266,8 @@ static enum fail bring_all(struct bringing *b, const struct directory *d, struct
 		else if (f != FAIL_NONE && may_go_on(f))
 			note_lacking(b, NULL, why->text);
 	}
+	if (may_go_on(f))
+		backup_reader_each_ref(b->copy.reader, name_if_removed, &(struct removed){ b->ctx, d });
 	return may_go_on(f) ? FAIL_NONE : f;
 }
 
@@ -264,8 +287,9 @@ static enum fail read_words(struct bringing *b, const struct directory *d, int64
 	if (f == FAIL_NONE && args->into)
 		f = mailbox_name_check_new(view_str(args->into), why);
 	if (f == FAIL_NONE && args->n == 1 && !directory_user(d, view_str(args->words[0]), user))
-		f = fail_with(why, FAIL_NOTFOUND, "there is no user %s; to see all: %s user list", args->words[0],
-			      called());
+		f = fail_with(why, FAIL_NOTFOUND,
+			      "there is no user %s; to see all: %s user list; if it was removed, first: %s user add %s",
+			      args->words[0], called(), called(), args->words[0]);
 	if (args->message_id)
 		b->message_id = command_bare_id(view_str(args->message_id));
 	return f;

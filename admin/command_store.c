@@ -1,4 +1,5 @@
 /* admin/command_store.c - the store as a whole, and the node: checkpoint, status, stop. */
+#include "admin/backups.h"
 #include "admin/command_table.h"
 #include "admin/next_steps.h"
 
@@ -254,6 +255,16 @@ static json_t *json_renewal(const struct node_certificate *c)
 			 (int)c->failed, "error", c->why[0] ? command_json_text(view_str(c->why)) : json_null());
 }
 
+static void put_late_backups(struct command_ctx *ctx, struct buf *lacking)
+{
+	struct failure why;
+	struct backups b;
+
+	if (backups_read(ctx, &b, &why) == FAIL_NONE && backups_check_age(ctx, &b, &why) != FAIL_NONE)
+		buf_printf(lacking, "a new backup: %s\n", why.text);
+	backups_finish(&b);
+}
+
 int command_status(struct command_ctx *ctx, const struct command_args *args)
 {
 	struct node_status status = { 0 };
@@ -268,8 +279,10 @@ int command_status(struct command_ctx *ctx, const struct command_args *args)
 	count_coming(ctx, &coming);
 	trouble.class = command_check_node(ctx, directory, status.running, &trouble);
 	buf_init(&lacking, SIZE_MAX);
-	if (!ctx->host->damage)
+	if (!ctx->host->damage) {
 		next_steps_put(ctx->host, directory, &lacking);
+		put_late_backups(ctx, &lacking);
+	}
 	directory_unref(&directory);
 	if (args->options & OPTION_JSON) {
 		json_t *json = json_status(ctx, &status, &stats, &coming, &trouble);

@@ -221,13 +221,19 @@ enum fail age_read_secret(struct view text, struct age_key *out, struct failure 
 {
 	struct view word = find_word(text);
 
+	/* People save it with the words that were shown around it. */
+	while (text.len > 0 && !view_starts_nocase(word, SECRET_KIND)) {
+		if (view_starts_nocase(text, SECRET_KIND))
+			word = find_word(text);
+		text = view_from(text, 1);
+	}
 	if (read_key(SECRET_KIND, word, out))
 		return FAIL_NONE;
 	if (view_starts_nocase(word, VIEW("age1")))
 		return fail_with(why, FAIL_REFUSED,
 				 "this is the public key; the secret one begins with AGE-SECRET-KEY-1");
 	if (!view_starts_nocase(word, SECRET_KIND))
-		return fail_with(why, FAIL_REFUSED, "this is no secret key: it begins with AGE-SECRET-KEY-1");
+		return fail_with(why, FAIL_REFUSED, "this is no secret key: one begins with AGE-SECRET-KEY-1");
 	return fail_with(why, FAIL_REFUSED,
 			 "the secret key has a mistake: it has %u characters, and at least one of these is wrong",
 			 AGE_SECRET_LEN);

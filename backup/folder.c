@@ -33,9 +33,31 @@ static struct folder *folder_of(struct backup_target *t)
 	return (struct folder *)t; /* its first part */
 }
 
+/* The length of the path of the first folder on the way that the node may not pass; 0: there is none. */
+static size_t find_closed(const char *path)
+{
+	struct view all = view_str(path);
+
+	for (size_t at = view_find(all, 1, '/'); at + 1 < all.len; at = view_find(all, at + 1, '/')) {
+		char *above = mem_str(view_sub(all, 0, at));
+		bool closed = faccessat(AT_FDCWD, above, X_OK, AT_EACCESS) != 0;
+
+		mem_free(above);
+		if (closed)
+			return at;
+	}
+	return 0;
+}
+
 /* As fail_errno, with what a person can do. */
 static enum fail folder_errno(const struct folder *f, int error, struct failure *why)
 {
+	size_t closed = error == EACCES ? find_closed(f->path) : 0;
+
+	if (closed > 0)
+		return fail_with(why, FAIL_REFUSED,
+				 "the node may not enter %.*s, so it cannot reach %s: take a folder below /srv or /mnt",
+				 (int)closed, f->path, f->path);
 	if (error == ENOSPC || error == EDQUOT)
 		return fail_with(why, FAIL_FULL, "%s is full: remove something there, or use a larger disk", f->path);
 	if (error == EACCES || error == EPERM)

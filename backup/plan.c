@@ -6,9 +6,15 @@
 
 #include "base/banned.h"
 
-#define DEPTH_MAX  32u   /* of trees in trees: a mailbox has 8 levels; ours */
-#define TEXT_LEN   1024u /* octets, about, of a file that is no message */
-#define INCOMPLETE 1u    /* a mark in `seen` */
+#define DEPTH_MAX 32u   /* of trees in trees: a mailbox has 8 levels; ours */
+#define TEXT_LEN  1024u /* octets, about, of a file that is no message */
+
+/* In `seen`. */
+enum mark {
+	STORED,    /* the backup has it; nobody has looked below it yet */
+	WHOLE,     /* it and all below is in the backup, or travels */
+	INCOMPLETE /* something below is lacking */
+};
 
 void plan_init(struct plan *p, struct objstore *store, struct rng *rng)
 {
@@ -28,14 +34,17 @@ void plan_know(struct plan *p, const struct oid *id)
 {
 	bool added;
 
-	(void)oid_set_add(&p->seen, id, &added);
+	oid_set_add(&p->seen, id, &added)->mark = STORED;
 }
 
+/* Notes that all below it was looked at.  It travels, unless the backup has it. */
 static void add_item(struct plan *p, const struct oid *id, uint64_t len, bool whole)
 {
 	bool added;
 
-	oid_set_add(&p->seen, id, &added)->mark = (uint8_t)(whole ? 0 : INCOMPLETE);
+	oid_set_add(&p->seen, id, &added)->mark = (uint8_t)(whole ? WHOLE : INCOMPLETE);
+	if (!added)
+		return;
 	if (p->n == p->room) {
 		p->room = p->room ? p->room * 2 : 256;
 		p->items = mem_grow(p->items, p->room, sizeof(p->items[0]));
@@ -76,6 +85,17 @@ static enum fail read_as(struct plan *p, const struct oid *id, enum object_type 
 	return f;
 }
 
+/* Was it looked at in this run?  Then *whole takes what was found. */
+static bool was_seen(const struct plan *p, const struct oid *id, bool *whole)
+{
+	const struct oid_slot *known = oid_set_find(&p->seen, id);
+
+	if (!known || known->mark == STORED)
+		return false;
+	*whole &= known->mark == WHOLE;
+	return true;
+}
+
 /* (P1) */
 static enum fail add_tree(struct plan *p, const struct oid *id, unsigned depth, bool *whole, struct failure *why)
 {
@@ -85,21 +105,23 @@ static enum fail add_tree(struct plan *p, const struct oid *id, unsigned depth, 
 	bool bad = false, all = true;
 	enum fail f;
 
+	if (was_seen(p, id, whole))
+		return FAIL_NONE;
 	if (depth == DEPTH_MAX)
 		return fail_with(why, FAIL_CORRUPT, "the tree %s is too deep", oid_hex(id).s);
 	if (p->ends && p->ends(p->ctx))
 		return fail_with(why, FAIL_LATER, "the node is stopping");
 	buf_init(&octets, OBJECT_LEN_MAX);
 	f = read_as(p, id, OBJECT_TREE, &octets, why);
+	if (f == FAIL_CORRUPT && oid_set_find(&p->seen, id)) { /* damaged here, since the backup got it */
+		buf_clear(&octets);
+		f = FAIL_NONE;
+	}
 	rest = buf_view(&octets);
 	while (f == FAIL_NONE && tree_next(&rest, &e, &bad)) {
-		const struct oid_slot *known = oid_set_find(&p->seen, &e.id);
-
-		if (known)
-			all &= known->mark != INCOMPLETE;
-		else if (e.is_tree)
+		if (e.is_tree)
 			f = add_tree(p, &e.id, depth + 1, &all, why);
-		else
+		else if (!oid_set_find(&p->seen, &e.id))
 			add_file(p, &e, &all);
 	}
 	if (f == FAIL_NONE && bad)
@@ -118,15 +140,11 @@ enum fail plan_add(struct plan *p, const struct oid *id, struct failure *why)
 	bool whole = true;
 	enum fail f;
 
-	if (oid_set_find(&p->seen, id))
-		return FAIL_NONE;
 	buf_init(&octets, OBJECT_LEN_MAX);
 	f = read_as(p, id, OBJECT_COMMIT, &octets, why);
 	if (f == FAIL_NONE)
 		f = commit_parse(buf_view(&octets), &c, why);
-	if (f == FAIL_NONE && oid_set_find(&p->seen, &c.tree))
-		whole = oid_set_find(&p->seen, &c.tree)->mark != INCOMPLETE;
-	else if (f == FAIL_NONE)
+	if (f == FAIL_NONE)
 		f = add_tree(p, &c.tree, 0, &whole, why);
 	if (f == FAIL_NONE)
 		add_item(p, id, octets.len, whole);

@@ -1,8 +1,8 @@
 /* backup/plan.h - which objects a backup still lacks, in the order in which they travel.
  *
- * (P1) What a tree or a commit names comes before it.  So if a pack has a tree, that pack or an earlier one has all
- * below, and the next run need not look there.
- * (P2) If this node lacks something below a tree, the tree travels, but is not noted: the next run looks again.
+ * (P1) What a tree or a commit names travels before it.  Still, each run looks below trees that the backup has: a pack
+ * may be lost there, and later ones do not tell.
+ * (P2) If this node lacks something below a tree, the tree travels, but is not noted, as older versions do not look.
  *
  * Memory: 44 to 88 octets for each object that the backup has, and 28 for each that is to travel.  Blocks on disk. */
 #ifndef BACKUP_PLAN_H
@@ -19,7 +19,7 @@ struct plan_item {
 
 struct plan {
 	struct objstore *store;
-	struct oid_set seen; /* what the backup has, and what is in `items`; marked: something below is lacking */
+	struct oid_set seen; /* what the backup has, and what is in `items`; with marks of plan.c */
 	struct plan_item *items;
 	size_t n, room;
 	uint64_t octets;
@@ -30,7 +30,7 @@ struct plan {
 
 void plan_init(struct plan *p, struct objstore *store, struct rng *rng);
 void plan_finish(struct plan *p);
-/* The backup has this object, and all below. */
+/* The backup has this object. */
 void plan_know(struct plan *p, const struct oid *id);
 /* Adds the commit and what its tree reaches, but not its parents.  It must be pinned.  FAIL_CORRUPT: a tree is damaged
  * or lacking here. */

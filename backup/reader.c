@@ -244,6 +244,19 @@ bool backup_reader_ref(const struct backup_reader *r, const char *name, struct o
 	return false;
 }
 
+void backup_reader_each_ref(const struct backup_reader *r, void (*each)(void *ctx, struct view name), void *ctx)
+{
+	struct view rest = buf_view(&r->refs);
+	struct oid id;
+
+	while (rest.len > 0) {
+		struct view line = view_cut(&rest, '\n');
+
+		if (oid_of_hex(view_cut(&line, ' '), &id))
+			each(ctx, line);
+	}
+}
+
 /* Life. ------------------------------------------------------------------------------------------------------------ */
 
 enum fail backup_reader_open(struct backup *b, const struct catalog *c, const struct catalog_file *run,

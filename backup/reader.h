@@ -20,6 +20,7 @@ void backup_reader_close(struct backup_reader **r);
 
 /* As objstore_ref, of that run. */
 bool backup_reader_ref(const struct backup_reader *r, const char *name, struct oid *out);
+void backup_reader_each_ref(const struct backup_reader *r, void (*each)(void *ctx, struct view name), void *ctx);
 /* As objstore_read.  FAIL_LATER: the target cannot be reached.  FAIL_FULL: there is no room for a pack. */
 FAIL_CHECK enum fail backup_reader_read(struct backup_reader *r, const struct oid *id, enum object_type *type,
 					struct buf *out, struct failure *why);

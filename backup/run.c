@@ -2,7 +2,7 @@
  *
  * (R1) All states that a run stores are pinned before it looks at them, and until its end.
  * (R2) Packs go first, each with its list; then the refs; then the file that says that the run is there.
- * (R3) A pack is complete by itself (plan.h, P1), so after a run that broke off the next one sends only what follows.
+ * (R3) A pack counts as soon as its list is there, so after a run that broke off the next one sends only what follows.
  */
 #include "backup/lists.h"
 #include "backup/thin.h"

@@ -679,6 +679,9 @@ enum fail backup_open_s3(const struct backup_place *p, const char *secret, struc
 	if (bucket.len == 0 || !backup_is_plain(bucket) || !backup_is_plain(prefix) || view_starts(prefix, VIEW("/")))
 		return fail_with(why, FAIL_REFUSED,
 				 "%s is no s3://BUCKET/PREFIX of letters, digits, '.', '-', '_' and '/'", p->address);
+	if (view_starts(bucket, VIEW("s3")) && view_search(bucket, 0, VIEW(".amazonaws.com")) != SIZE_MAX)
+		return fail_with(why, FAIL_REFUSED, "%.*s is a host, and no bucket: leave it out, as in s3://%.*s",
+				 VIEW_FMT(bucket), VIEW_FMT(prefix));
 	if (p->endpoint && !view_starts(view_str(p->endpoint), VIEW("https://")) &&
 	    !view_starts(view_str(p->endpoint), VIEW("http://")))
 		return fail_with(why, FAIL_REFUSED, "an endpoint begins with https://: %s", p->endpoint);

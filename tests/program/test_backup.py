@@ -183,6 +183,51 @@ class Backup(unittest.TestCase):
         self.node.cli("backup", "check", "--key-stdin", given=self.place.key)
         self.assertEqual(subjects(self.place.restore(self.place.files(".run")[-1]), ADA), ["one", "two"])
 
+    def test_later_backups_are_whole_though_older_files_were_removed(self):
+        """As people do to make room, and as rules of buckets do."""
+        self.place.begin(self.node)
+        self.node.deliver(message("old"), user=BOB)
+        self.run_backup()
+        first = self.place.files()
+        self.node.deliver(message("one"))
+        with self.node.reading(BOB) as client:
+            client.create("Work")  # so later trees lead to what only the first pack has
+        self.run_backup()
+        for path in first:
+            path.unlink()
+        self.run_backup()
+        self.assertIn("restored: 2 messages of", self.node.cli("backup", "check", "--key-stdin", given=self.place.key).stdout)
+        self.assertEqual(subjects(self.place.restore(self.place.files(".run")[-1]), BOB), ["old"])
+
+    def test_the_key_may_be_saved_with_the_words_around_it(self):
+        said = self.place.begin(self.node)
+        self.run_backup()
+        for saved in (said.stderr + said.stdout, f"mail backups: {self.place.key}made in December\n"):
+            self.assertIn("restored:", self.node.cli("backup", "check", "--key-stdin", given=saved).stdout)
+
+    def test_a_user_who_was_removed_is_named_and_can_get_the_mail_back(self):
+        self.place.begin(self.node)
+        self.node.deliver(message("of Bob"), user=BOB)
+        self.run_backup()
+        self.node.cli("user", "remove", "--with-mail", BOB)
+        until("it is erased", lambda: "purged-everywhere" in self.node.log())
+        for whose in (BOB, "--all"):
+            done = self.node.cli("backup", "restore", whose, "--key-stdin", given=self.place.key, check=False)
+            self.assertEqual(done.stderr.count(" user add "), 1, done.stderr)
+            self.assertTrue(done.stderr.endswith(f" user add {BOB}\n"), done.stderr)
+        self.node.cli("user", "add", BOB, "--password-stdin", given=self.node.users[BOB] + "\n")
+        self.node.cli("backup", "restore", BOB, "--folder", "INBOX", "--into", "INBOX", "--key-stdin", given=self.place.key)
+        self.assertEqual(list(self.node.names(BOB).values()), ["of Bob"])
+
+    def test_a_place_that_cannot_work_is_explained(self):
+        done = self.node.cli("backup", "init", "--password-stdin", "--endpoint", f"http://127.0.0.1:{self.node.port['lmtp']}",
+                             "s3://s3.eu-west-1.amazonaws.com/mail/site", given="id:key\n", check=False)
+        self.assertIn("is a host, and no bucket: leave it out, as in s3://mail/site", done.stderr)
+        if os.geteuid() == 0:  # then the node is another user
+            self.place.path.chmod(0o700)
+            done = self.node.cli("backup", "init", str(self.place.folder), check=False)
+            self.assertIn(f"the node may not enter {self.place.path}, so", done.stderr)
+
     def assert_check_fails(self, pack):
         done = self.node.cli("backup", "check", check=False)
         self.assertEqual((done.returncode, "1 of 1 packs are damaged or missing" in done.stderr), (1, True), done.stderr)
@@ -410,3 +455,21 @@ class Hourly(unittest.TestCase):
         self.assertIn("! the last good backup was made 3 hours ago", done.stdout)
         until("the log says why", lambda: "backup-failed" in north.log())
         self.assertIn("mount the disk", north.cli("backup", "run", check=False).stderr)
+        self.assertIn("lacks:\n", (said := north.cli("status").stdout))
+        self.assertIn("  a new backup: the last good backup was made 3 hours ago", said)
+
+    def test_postmaster_hears_once_a_day_that_they_fail(self):
+        later = self.enterContext(Later())
+        [north] = self.enterContext(Cluster("north", make=lambda name: Member(name, serve_env=later.env))).members
+        north.cli("alias", "add", "postmaster@example.org", BOB)
+        later.go_on(DAY_S - int(time.time()) % DAY_S)  # a day begins
+        place = Place(self)
+        place.begin(north)
+        place.folder.rename(place.path / "unmounted")
+        for attempts, (hours, told) in enumerate(((1, 0), (3, 1), (2, 1), (24, 2)), 1):
+            later.go_on(hours * 3600)
+            until("it has failed", lambda attempts=attempts: north.log().count("backup-failed") == attempts)
+            until("postmaster has heard", lambda told=told: len(north.names(BOB)) >= told)
+        self.assertEqual(list(north.names(BOB).values()), ["Backups of the mail fail"] * 2)
+        with north.reading(BOB) as client:
+            self.assertIn(b"mount the disk", client.fetch("1", "BODY.PEEK[TEXT]")[1][0][1])
