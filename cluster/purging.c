@@ -25,6 +25,7 @@
 /* What is remembered of a user whose home has purges. */
 struct purged_user {
 	int64_t retry_ms; /* after the next failure */
+	int64_t ended_s;  /* when this node saw that the last one had done a purge; 0: not since its start */
 	bool told;        /* that it has to wait */
 	bool open;        /* some node had not done it yet, when this one looked */
 	bool looked;      /* once more, after the last node had */
@@ -171,13 +172,16 @@ static bool has_any(const struct case_at_hand *c)
 static enum fail end_purge(const struct case_at_hand *c, struct failure *why)
 {
 	struct purged_user *u = c->user;
+	int64_t now_s = clock_unix_s(c->purging->node.host->clock);
 	enum fail f = FAIL_NONE;
 
-	if (u->open)
+	if (u->open) {
 		log_purge(c, "purged-everywhere", "the last node has removed the mail, too");
+		u->ended_s = now_s;
+	}
 	if (!u->looked && has_any(c))
 		f = erase(c, why);
-	if (f == FAIL_NONE && clock_unix_s(c->purging->node.host->clock) >= c->purge.created + KEPT_S)
+	if (f == FAIL_NONE && now_s >= c->purge.created + KEPT_S && now_s >= u->ended_s + KEPT_S)
 		return change_home(c, op_create(OP_PURGED), why);
 	return f;
 }

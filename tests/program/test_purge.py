@@ -3,8 +3,10 @@
 import subprocess
 import unittest
 
+from backups import git
 from case import ADA, message
-from nodes import Cluster, until
+from later import Later
+from nodes import Cluster, Member, until
 
 BOB = "bob@example.org"
 EX_USAGE = 64
@@ -170,3 +172,23 @@ class Cluster3(unittest.TestCase):
         for node in self.cluster.members:
             wait_for(node, "purged-everywhere")
             assert_gone(self, node)
+
+
+class LongAway(unittest.TestCase):
+    def test_the_purge_stays_noted_so_that_all_see_its_end(self):
+        later = self.enterContext(Later())
+        cluster = self.enterContext(Cluster("north", "south", make=lambda name: Member(name, serve_env=later.env)))
+        north, south = cluster.members
+        north.deliver(secret())
+        cluster.settle()
+        cluster.cut(north, south)
+        north.cli("purge", ADA, "INBOX", "1")
+        wait_for(north, "purged ")
+        later.go_on(2 * 86400)
+        cluster.heal_now(north, south)
+        for node in cluster.members:
+            wait_for(node, "purged-everywhere")
+        north.deliver(message("next"))
+        cluster.settle(messages=1)
+        north.cli("checkpoint")
+        self.assertIn(b".purged", git(north.data, "-c", "safe.directory=*", "ls-tree", f"refs/mail/{ADA}"))
