@@ -1,71 +1,58 @@
 #include "auth/foreign_hash.h"
 
-#include <argon2.h>
-#include <crypt.h>
-#include <openssl/crypto.h>
-#include <openssl/evp.h>
-
-#include "base/limits.h"
-#include "base/mem.h"
+#include "auth/foreign_schemes.h"
 
 #include "base/banned.h"
 
 #define CRYPT_DES_LEN 13u /* octets of the oldest kind, which does not say what it is */
 
-static const struct digest {
+/* How a hash begins as it is kept.  What begins otherwise is for crypt(3). */
+static const struct scheme {
 	struct view name;
-	const char *algorithm;
-	size_t len;
-} digests[] = {
-	{ VIEW("{SHA}"), "SHA1", 20 },       { VIEW("{SSHA}"), "SHA1", 20 },     { VIEW("{SHA256}"), "SHA256", 32 },
-	{ VIEW("{SSHA256}"), "SHA256", 32 }, { VIEW("{SHA512}"), "SHA512", 64 }, { VIEW("{SSHA512}"), "SHA512", 64 },
+	scheme_check *check;
+	const EVP_MD *(*md)(void);
+	bool has_name; /* check() wants the name, too */
+} schemes[] = {
+	{ VIEW("{SHA}"), scheme_digest, EVP_sha1 },
+	{ VIEW("{SSHA}"), scheme_digest, EVP_sha1 },
+	{ VIEW("{SHA256}"), scheme_digest, EVP_sha256 },
+	{ VIEW("{SSHA256}"), scheme_digest, EVP_sha256 },
+	{ VIEW("{SHA512}"), scheme_digest, EVP_sha512 },
+	{ VIEW("{SSHA512}"), scheme_digest, EVP_sha512 },
+	{ VIEW("{SMD5}"), scheme_digest, EVP_md5 },
+	{ VIEW("{PBKDF2}"), scheme_pbkdf2, EVP_sha1 },
+	{ VIEW("{SCRAM-SHA-1}"), scheme_scram, EVP_sha1 },
+	{ VIEW("{SCRAM-SHA-256}"), scheme_scram, EVP_sha256 },
+	{ VIEW("{CRAM-MD5}"), scheme_cram_md5, EVP_md5 },
+	{ VIEW("$bcrypt-sha256$"), scheme_bcrypt_sha256, EVP_sha256 },
+	{ VIEW("$argon2"), scheme_argon2, EVP_md_null, true },
 };
 
-static const struct digest *find_digest(struct view text)
+/* Other names of these. */
+static const struct synonym {
+	struct view name, kept;
+	bool is_hex; /* unless the name says otherwise */
+} synonyms[] = {
+	{ VIEW("SHA1"), VIEW("SHA") },          { VIEW("MD5"), VIEW("SMD5") },
+	{ VIEW("LDAP-MD5"), VIEW("SMD5") },     { VIEW("PLAIN-MD5"), VIEW("SMD5"), true },
+	{ VIEW("HMAC-MD5"), VIEW("CRAM-MD5") },
+};
+
+static const struct scheme *find_scheme(struct view text)
 {
-	for (size_t i = 0; i < sizeof(digests) / sizeof(digests[0]); i++)
-		if (view_starts_nocase(text, digests[i].name))
-			return &digests[i];
+	for (size_t i = 0; i < sizeof(schemes) / sizeof(schemes[0]); i++)
+		if (view_starts_nocase(text, schemes[i].name))
+			return &schemes[i];
 	return NULL;
 }
 
-/* What is behind a digest is its salt. */
-static bool digest_fits(const struct digest *d, struct view text, struct view password)
+static enum fitting check(struct view text, struct view password)
 {
-	uint8_t made[EVP_MAX_MD_SIZE];
-	EVP_MD_CTX *ctx = EVP_MD_CTX_new();
-	unsigned len = 0;
-	struct buf kept;
-	bool good;
+	const struct scheme *s = find_scheme(text);
 
-	buf_init(&kept, HASH_TEXT_MAX);
-	good = ctx && buf_unbase64(&kept, view_from(text, d->name.len)) && kept.len >= d->len &&
-	       EVP_DigestInit_ex(ctx, EVP_get_digestbyname(d->algorithm), NULL) == 1 &&
-	       EVP_DigestUpdate(ctx, password.at, password.len) == 1 &&
-	       EVP_DigestUpdate(ctx, kept.at + d->len, kept.len - d->len) == 1 &&
-	       EVP_DigestFinal_ex(ctx, made, &len) == 1 && len == d->len && CRYPTO_memcmp(made, kept.at, len) == 0;
-	EVP_MD_CTX_free(ctx);
-	buf_finish(&kept);
-	return good;
-}
-
-/* *known: crypt(3) makes such a text. */
-static bool crypt_fits(struct view text, struct view password, bool *known)
-{
-	struct crypt_data *data = mem_zalloc(sizeof(*data));
-	char *setting = mem_str(text), *phrase = mem_str(password);
-	/* Not crypt_r, which AddressSanitizer replaces by nothing. */
-	const char *made = crypt_rn(phrase, setting, data, sizeof(*data));
-	bool fits;
-
-	*known = made && strlen(made) == text.len;
-	fits = *known && CRYPTO_memcmp(made, text.at, text.len) == 0;
-	OPENSSL_cleanse(phrase, password.len);
-	OPENSSL_cleanse(data, sizeof(*data));
-	mem_free(phrase);
-	mem_free(setting);
-	mem_free(data);
-	return fits;
+	if (!s)
+		return scheme_crypt(NULL, text, password);
+	return s->check(s->md(), view_from(text, s->has_name ? 0 : s->name.len), password);
 }
 
 bool foreign_hash_is(struct view text)
@@ -75,56 +62,82 @@ bool foreign_hash_is(struct view text)
 
 bool foreign_hash_fits(struct view text, struct view password)
 {
-	const struct digest *d = find_digest(text);
-	bool known;
-
-	return d ? digest_fits(d, text, password) : crypt_fits(text, password, &known);
+	return check(text, password) == FITS;
 }
 
-static bool is_digest(const struct digest *d, struct view text)
+/* As people have it. ----------------------------------------------------------------------------------------------- */
+
+static bool put_as_base64(struct view hex, struct buf *out)
 {
-	struct buf kept;
+	struct buf octets;
 	bool good;
 
-	buf_init(&kept, HASH_TEXT_MAX);
-	good = buf_unbase64(&kept, view_from(text, d->name.len)) && kept.len >= d->len;
-	buf_finish(&kept);
+	buf_init(&octets, HASH_TEXT_MAX);
+	good = buf_unhex(&octets, hex);
+	buf_base64(out, buf_view(&octets));
+	buf_finish(&octets);
 	return good;
 }
 
-static bool is_argon2id(struct view text)
+/* `name` stood in braces before `hash`, and may end in an encoding: "SSHA256.HEX". */
+static bool put_named(struct view name, struct view hash, struct buf *out)
 {
-	char *encoded = mem_str(text);
-	int code = argon2id_verify(encoded, "", 0);
+	struct view encoding = name;
+	const struct scheme *s;
+	bool is_hex;
 
-	mem_free(encoded);
-	return code == ARGON2_VERIFY_MISMATCH || code == ARGON2_OK;
+	name = view_cut(&encoding, '.');
+	is_hex = view_equal_nocase(encoding, VIEW("HEX"));
+	for (size_t i = 0; i < sizeof(synonyms) / sizeof(synonyms[0]); i++)
+		if (view_equal_nocase(name, synonyms[i].name) && !view_starts(hash, VIEW("$"))) {
+			name = synonyms[i].kept;
+			is_hex |= synonyms[i].is_hex && encoding.len == 0;
+		}
+	buf_printf(out, "{%.*s}", VIEW_FMT(name));
+	s = find_scheme(buf_view(out));
+	if (!s) { /* the hash says itself what it is */
+		buf_clear(out);
+		buf_put(out, hash);
+		return view_starts(hash, VIEW("$")) || hash.len == CRYPT_DES_LEN;
+	}
+	if (s->check == scheme_digest && is_hex)
+		return put_as_base64(hash, out);
+	buf_put(out, hash);
+	return true;
 }
 
-/* Is it one that can be checked, once the name of its kind is cut off? */
-static bool is_known(struct view text, bool is_named)
+static enum fail read_hash(struct view text, struct buf *out, struct failure *why)
 {
-	bool known = false;
+	bool good = view_starts(text, VIEW("$"));
 
-	if (view_starts(text, VIEW("$argon2id$")))
-		return is_argon2id(text);
-	if (view_starts(text, VIEW("$")) || (is_named && text.len == CRYPT_DES_LEN))
-		(void)crypt_fits(text, VIEW("x"), &known);
-	return known;
+	if (view_starts(text, VIEW("{"))) {
+		struct view name = view_from(view_cut(&text, '}'), 1);
+
+		if (view_equal_nocase(name, VIEW("PLAIN")) || view_starts_nocase(name, VIEW("CLEAR")))
+			return fail_with(why, FAIL_REFUSED,
+					 "this is no hash, but the password itself: give what follows {%.*s} with "
+					 "--password-stdin",
+					 VIEW_FMT(name));
+		good = put_named(name, text, out);
+	} else {
+		buf_put(out, text);
+	}
+	if (good && buf_fits(out) && check(buf_view(out), VIEW("x")) != FITS_NOTHING)
+		return FAIL_NONE;
+	return fail_with(why, FAIL_REFUSED,
+			 "this is no hash of a password that can be checked here; there are those of crypt(3) "
+			 "(such as $6$… and $2y$…), {SSHA512}, {SSHA256}, {SSHA}, $argon2id$… and more: man posthorn");
 }
 
 enum fail foreign_hash_read(struct view typed, struct buf *out, struct failure *why)
 {
-	struct view text = view_trim(typed), kind = text;
-	const struct digest *d = find_digest(text);
+	struct buf kept;
+	enum fail f;
 
-	if (!d && view_starts(text, VIEW("{")))
-		view_cut(&text, '}');
-	if (text.len == 0 || text.len >= HASH_TEXT_MAX ||
-	    !(d ? is_digest(d, text) : is_known(text, text.at != kind.at)))
-		return fail_with(why, FAIL_REFUSED,
-				 "this is no hash of a password that can be checked here; there are those of crypt(3) "
-				 "(such as $6$… and $2y$…), {SSHA512}, {SSHA256}, {SSHA} and $argon2id$…");
-	buf_put(out, text);
-	return FAIL_NONE;
+	buf_init(&kept, HASH_TEXT_MAX - 1);
+	f = read_hash(view_trim(typed), &kept, why);
+	if (f == FAIL_NONE)
+		buf_put(out, buf_view(&kept));
+	buf_finish(&kept);
+	return f;
 }

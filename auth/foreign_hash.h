@@ -1,10 +1,12 @@
 /* auth/foreign_hash.h - hashes of passwords as other mail servers keep them, so that people who move in need no new
  * one.
  *
- *     {SHA512-CRYPT}$6$…   {BLF-CRYPT}$2y$…   $5$…   $1$…   {CRYPT}…     what crypt(3) makes
- *     {SSHA512}…   {SSHA256}…   {SSHA}…   {SHA…}…                        a digest, and perhaps a salt, in Base64
- *     {ARGON2ID}$argon2id$…                                              argon2id (RFC 9106), as Posthorn keeps them,
- * too */
+ *     {SHA512-CRYPT}$6$…   {BLF-CRYPT}$2y$…   $5$…   $1$…   {CRYPT}…   what crypt(3) makes
+ *     {SSHA512}…   {SSHA256.HEX}…   {SHA}…   {SMD5}…   {PLAIN-MD5}…    a digest, and perhaps a salt
+ *     {ARGON2ID}$argon2id$…   $argon2i$…                               RFC 9106; Posthorn keeps argon2id, too
+ *     {PBKDF2}…   {SCRAM-SHA-256}…   {SCRAM-SHA-1}…   {CRAM-MD5}…      as Dovecot writes them
+ *     $bcrypt-sha256$…                                                 Passlib's, which Mailu uses
+ */
 #ifndef AUTH_FOREIGN_HASH_H
 #define AUTH_FOREIGN_HASH_H
 

@@ -116,6 +116,21 @@ static void hashes_of_other_servers_fit_too(void **state)
 		"{SSHA512}HbwHNPjFzWZAfEnRSZqOHuiTajiWFQ72bTQvpsz0OCrbamwEz0TDj+SZKSgIOT2sLmZ/OEgCSzs8sEI+IyYu9TEyMzQ1Njc4",
 		"{SHA}CmK9en2jYXsb8zuc4d9WeUr38aQ=",
 		"{ssha256}H5S/N8/TQiw7u61SMDUXMgdSjrku7w2TJ5EvmGE0mLgxMjM0",
+		"{SHA1}CmK9en2jYXsb8zuc4d9WeUr38aQ=",
+		"{SSHA256.HEX}7717564d328ccf81a89cd1ecbfb65e7a43ebaaca9ac4e027c4879544bde5e3f475387839",
+		"{SSHA512.b64}UnhAK5pcE4mBsT/7aJhquB20putnSaN5usrRgCmTcbbpyWPyW1MfftAMKmrnrl+X6zsx+kPAjfSijyBE2rHt33RFtN8=",
+		"{PLAIN-MD5}6e6c915e9dd1c200d3a8ad8b9c598ba7",
+		"{LDAP-MD5}bmyRXp3RwgDTqK2LnFmLpw==",
+		"{MD5}bmyRXp3RwgDTqK2LnFmLpw==",
+		"{MD5}$1$saltsalt$5lubtQtEyi6/l.TQrscRd/",
+		"{SMD5}zo2Xz5ZLofsV+AubcPsRzB5Y9iQ=",
+		"{CRAM-MD5}64696c1662f06b9da482c85666f9f22dc59dddf4f9224218ab1752c4a085d2dc",
+		"{PBKDF2}$1$BKBO/83FEidSVxs/$5000$92b28fa2b93699573407700795260daf7932ff1b",
+		"{ARGON2I}$argon2i$v=19$m=32768,t=4,p=1$5JLj3fjQZiewbbjR4Vl2XQ$CPPEuSN81i3yx/7nRFqPsSVd0E3c3n9/BuM5GPBQV8s",
+		"{SCRAM-SHA-1}4096,tWlmMwJCUT1wHl6RsipILg==,vcjPDSxlJUXjyImevzM8w7NvM54=,/2i2gy6EgMdsCebLhxmaiPhLRuo=",
+		"{SCRAM-SHA-256}4096,gMrN6D9CFWNaB+m2WL2gYA==,MmjhwLS1NTCph1kGBt7nB9dZIiIMJm6B7JLu9fFrZmQ=,MTOThdcpauMBOES7n/8gz+nRdo6jEo8JjDxVjAgc1c4=",
+		"$bcrypt-sha256$v=2,t=2b,r=4$q9q66NNRTQ2amwr/eFtpfO$c3OifQM/pVBHhBjAgKm3IniYnYphYbi",
+		"$bcrypt-sha256$2b,4$cRHy3IW8UsWbJbMxX5zHue$GxLy3MYDKq3JVCkslHK/wQSnAJnhk1m",
 	};
 	static const char *const bad[] = { "",
 					   "Grüße 42",
@@ -125,6 +140,11 @@ static void hashes_of_other_servers_fit_too(void **state)
 					   "$9$x$y",
 					   "abcdefghijklm",
 					   "{CRAM-MD5}9186d855e11eba527a7a52ca82b313e1",
+					   "{PBKDF2}$1$salt$0$92b28fa2b93699573407700795260daf7932ff1b",
+					   "{SCRAM-SHA-1}4096,,",
+					   "{SSHA256.HEX}77z",
+					   "$bcrypt-sha256$v=2,t=2b,r=4$",
+					   "{",
 					   "$argon2id$v=19$m=1" };
 	struct kept k = keep("Grüße 42");
 
