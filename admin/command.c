@@ -174,7 +174,7 @@ static const struct command commands[] = {
 	  "Run it again to bring what is new.", true },
 	{ "import imap", "HOST", 1, 1,
 	  OPTION_OWNER | OPTION_AS | OPTION_MASTER | OPTION_PASSWORD_STDIN | OPTION_INTO | OPTION_FOLLOW | OPTION_ALL |
-		  OPTION_ANY_CERTIFICATE | OPTION_JSON,
+		  OPTION_ANY_CERTIFICATE | OPTION_TOKEN_STDIN | OPTION_JSON,
 	  false, false, command_import, "bring mail from an IMAP server; exit 1 if any is missing here",
 	  "Asks for the password there.  HOST can have a port: old.example.org:143.  With --all, each line of the\n"
 	  "file has the name there, a comma and the user here, and can have another comma and the password there.\n"
@@ -312,6 +312,7 @@ static const struct option_word {
 	{ OPTION_INTO, "--folder", "NAME", "put the mail into this mailbox, or below it" },
 	{ OPTION_AS, "--as", "NAME", "the user's name at the old server, if it is another one" },
 	{ OPTION_MASTER, "--master", "NAME", "log in there as this one, who may read the mail of all" },
+	{ OPTION_TOKEN_STDIN, "--token-stdin", NULL, "log in there with an access token (OAuth) from standard input" },
 	{ OPTION_ANY_CERTIFICATE, "--any-certificate", NULL, "do not check who the old server is" },
 	{ OPTION_AT, "--at", "WHEN", "the mail as it was then: '2026-12-18 09:00', 2h, friday (as that day began)" },
 	{ OPTION_TARGET, "--into", "NAME", "into this mailbox; without --folder, into mailboxes below it" },

@@ -71,16 +71,31 @@ static bool decode(struct buf *line)
 	return true;
 }
 
-enum fail password_from_stdin(struct buf *out, struct failure *why)
+static enum fail read_secret(const char *what, struct buf *out, struct failure *why)
 {
 	bool got;
 
 	buf_clear(out);
 	got = read_line(STDIN_FILENO, out);
 	if (out->len == 0 || (!got && buf_fits(out)))
-		return fail_with(why, FAIL_REFUSED, "no password on standard input");
-	return decode(out) ? password_check(buf_view(out), why)
-			   : fail_with(why, FAIL_REFUSED, "the first line of standard input is not text");
+		return fail_with(why, FAIL_REFUSED, "no %s on standard input", what);
+	return decode(out) ? FAIL_NONE : fail_with(why, FAIL_REFUSED, "the first line of standard input is not text");
+}
+
+enum fail password_from_stdin(struct buf *out, struct failure *why)
+{
+	enum fail f = read_secret("password", out, why);
+
+	return f == FAIL_NONE ? password_check(buf_view(out), why) : f;
+}
+
+enum fail token_from_stdin(struct buf *out, struct failure *why)
+{
+	enum fail f = read_secret("token", out, why);
+
+	if (f == FAIL_NONE && !buf_fits(out))
+		return fail_with(why, FAIL_REFUSED, "the token is longer than %zu octets", out->max);
+	return f;
 }
 
 static void put_terminal(int tty, const char *text)

@@ -11,5 +11,7 @@ FAIL_CHECK enum fail password_prompt(const char *prompt, bool again, struct buf 
 /* The first line of standard input, in UTF-8, or in UTF-16 with a byte-order mark.  FAIL_REFUSED: none, or as
  * password_check.  Blocks. */
 FAIL_CHECK enum fail password_from_stdin(struct buf *out, struct failure *why);
+/* The same of an access token, as long as `out` takes. */
+FAIL_CHECK enum fail token_from_stdin(struct buf *out, struct failure *why);
 
 #endif

@@ -358,7 +358,9 @@ static void note_source(struct moving *m, const struct person *p)
 static enum fail open_imap(struct moving *m, const struct person *p, struct failure *why)
 {
 	const struct command_args *args = m->call->args;
-	struct moving_login login = { .user = view_str(p->old[0]), .password = p->password };
+	struct moving_login login = { .user = view_str(p->old[0]),
+				      .password = p->password,
+				      .is_token = args->options & OPTION_TOKEN_STDIN };
 	enum fail f = import_wire_open(args->words[0], args->options & OPTION_ANY_CERTIFICATE, &m->wire, why);
 
 	if (args->master)
@@ -369,14 +371,19 @@ static enum fail open_imap(struct moving *m, const struct person *p, struct fail
 static enum fail open_source(struct moving *m, const struct person *p, struct failure *why)
 {
 	const char *kind = m->call->argv[1];
+	enum fail f;
 
 	if (strcmp(kind, "imap") == 0)
 		return open_imap(m, p, why);
 	if (strcmp(kind, "mbox") == 0)
-		return moving_open_mbox(p->old, p->n_old, &m->source, why);
-	if (strcmp(kind, "eml") == 0)
-		return moving_open_eml(p->old[0], &m->source, why);
-	return moving_open_maildir(p->old[0], &m->source, why);
+		f = moving_open_mbox(p->old, p->n_old, &m->source, why);
+	else if (strcmp(kind, "eml") == 0)
+		f = moving_open_eml(p->old[0], &m->source, why);
+	else
+		f = moving_open_maildir(p->old[0], &m->source, why);
+	for (size_t i = 0; f != FAIL_NONE && i < p->n_old; i++)
+		moving_explain(p->old[i], strcmp(kind, "maildir") == 0, why);
+	return f;
 }
 
 static int report(const struct moving *m)
@@ -487,6 +494,8 @@ static int move_people(const struct import_call *call, const struct conf *conf, 
 /* That of the old server.  With --all, lines may have their own. */
 static enum fail get_password(const struct command_args *args, struct buf *out, struct failure *why)
 {
+	if (args->options & OPTION_TOKEN_STDIN)
+		return token_from_stdin(out, why);
 	if (args->options & OPTION_PASSWORD_STDIN)
 		return password_from_stdin(out, why);
 	if (args->all && !args->master)
@@ -502,7 +511,7 @@ static int run_imap(const struct import_call *call, const struct conf *conf)
 	struct failure why;
 	int code;
 
-	buf_init(&password, PASSWORD_MAX + 1);
+	buf_init(&password, args->options & OPTION_TOKEN_STDIN ? MOVING_TOKEN_MAX : PASSWORD_MAX + 1);
 	if (get_password(args, &password, &why) != FAIL_NONE)
 		code = say(&why);
 	else if (args->all)

@@ -17,10 +17,13 @@ struct moving_wire {
 	bool is_secure; /* TLS is spoken, or the server is this machine: it may hear the password */
 };
 
+#define MOVING_TOKEN_MAX (12u << 10) /* octets; Microsoft's have 2,000 to 4,000 */
+
 struct moving_login {
 	struct view user;   /* whose mail it is */
 	struct view master; /* who logs in for that user; no octets: the user does */
 	struct view password;
+	bool is_token; /* the password is an access token (XOAUTH2) */
 };
 
 /* Logs in.  The wire and what the login points at must live as long as the source.  FAIL_REFUSED: the server does not

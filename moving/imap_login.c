@@ -17,6 +17,7 @@ static void note_abilities(void *ctx, struct view response)
 
 		a->starttls |= view_equal_nocase(word, VIEW("STARTTLS"));
 		a->plain |= view_equal_nocase(word, VIEW("AUTH=PLAIN"));
+		a->tokens |= view_equal_nocase(word, VIEW("AUTH=XOAUTH2"));
 		a->no_login |= view_equal_nocase(word, VIEW("LOGINDISABLED"));
 		a->special_use |= view_equal_nocase(word, VIEW("SPECIAL-USE"));
 		a->extended_list |= view_equal_nocase(word, VIEW("LIST-EXTENDED"));
@@ -30,40 +31,64 @@ static enum fail ask_abilities(struct imap_talk *t, struct imap_abilities *a, st
 	return imap_talk_ask(t, VIEW("CAPABILITY"), note_abilities, a, why);
 }
 
-/* RFC 4616: for whom, who, password.  *told: the server has said by a code why it refuses (RFC 5530 3). */
-static enum fail login_plain(struct imap_talk *t, const struct moving_login *l, bool *told, struct failure *why)
+/* Answers the first challenge with `secret`, and ends that.  A second one is an error that wants an empty line.  *told:
+ * the server has said by a code why it refuses (RFC 5530 3). */
+static enum fail authenticate(struct imap_talk *t, struct view command, struct buf *secret, bool *told,
+			      struct failure *why)
 {
-	struct view who = l->master.len ? l->master : l->user, response;
-	struct buf plain, line;
-	enum fail f, end = FAIL_REFUSED;
+	enum fail f = imap_talk_say(t, command, why), end = FAIL_REFUSED;
+	struct view response;
+	bool answered = false;
+	struct buf line;
 
-	buf_init(&plain, COMMAND_LEN);
 	buf_init(&line, 2 * COMMAND_LEN);
-	if (l->master.len)
-		buf_put(&plain, l->user);
-	buf_putc(&plain, '\0');
-	buf_put(&plain, who);
-	buf_putc(&plain, '\0');
-	buf_put(&plain, l->password);
-	buf_base64(&line, buf_view(&plain));
+	buf_base64(&line, buf_view(secret));
 	buf_puts(&line, "\r\n");
-	f = imap_talk_say(t, VIEW("AUTHENTICATE PLAIN"), why);
 	while (f == FAIL_NONE) {
 		f = imap_talk_hear(t, &response, why);
 		if (f != FAIL_NONE || imap_talk_is_end(t, response, &end, why)) {
 			*told = f != FAIL_NONE || view_find(response, 0, '[') < response.len;
 			break;
 		}
-		if (view_starts(response, VIEW("+")))
-			f = t->wire->write(t->wire, buf_view(&line), why);
+		if (view_starts(response, VIEW("+"))) {
+			f = t->wire->write(t->wire, answered ? VIEW("\r\n") : buf_view(&line), why);
+			answered = true;
+		}
 	}
-	if (plain.at)
-		explicit_bzero(plain.at, plain.len);
-	if (line.at)
-		explicit_bzero(line.at, line.len);
-	buf_finish(&plain);
+	explicit_bzero(secret->at, secret->len);
+	explicit_bzero(line.at, line.len);
+	buf_finish(secret);
 	buf_finish(&line);
 	return f == FAIL_NONE ? end : f;
+}
+
+/* RFC 4616: for whom, who, password. */
+static enum fail login_plain(struct imap_talk *t, const struct moving_login *l, bool *told, struct failure *why)
+{
+	struct buf plain;
+
+	buf_init(&plain, COMMAND_LEN);
+	if (l->master.len)
+		buf_put(&plain, l->user);
+	buf_putc(&plain, '\0');
+	buf_put(&plain, l->master.len ? l->master : l->user);
+	buf_putc(&plain, '\0');
+	buf_put(&plain, l->password);
+	return authenticate(t, VIEW("AUTHENTICATE PLAIN"), &plain, told, why);
+}
+
+/* As Google and Microsoft want it.  A token that may read the mail of many needs no master. */
+static enum fail login_token(struct imap_talk *t, const struct moving_login *l, const struct imap_abilities *a,
+			     struct failure *why)
+{
+	struct buf text;
+	bool told;
+
+	if (!a->tokens)
+		return fail_with(why, FAIL_REFUSED, "the old server takes no tokens (AUTH=XOAUTH2); use a password");
+	buf_init(&text, COMMAND_LEN);
+	buf_printf(&text, "user=%.*s\1auth=Bearer %.*s\1\1", VIEW_FMT(l->user), VIEW_FMT(l->password));
+	return authenticate(t, VIEW("AUTHENTICATE XOAUTH2"), &text, &told, why);
 }
 
 static enum fail login_words(struct imap_talk *t, const struct moving_login *l, struct failure *why)
@@ -126,6 +151,6 @@ enum fail imap_login(struct imap_talk *t, const struct moving_login *l, struct i
 	if (f == FAIL_NONE && l->master.len && !a->plain)
 		f = fail_with(why, FAIL_REFUSED, "the old server lets nobody log in for others (AUTH=PLAIN)");
 	if (f == FAIL_NONE)
-		f = login_either_way(t, l, a, why);
+		f = l->is_token ? login_token(t, l, a, why) : login_either_way(t, l, a, why);
 	return f == FAIL_NONE ? ask_abilities(t, a, why) : f;
 }

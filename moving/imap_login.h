@@ -6,7 +6,7 @@
 
 /* What the server can do. */
 struct imap_abilities {
-	bool starttls, plain, no_login, special_use, extended_list, namespaces, gmail;
+	bool starttls, plain, tokens, no_login, special_use, extended_list, namespaces, gmail;
 };
 
 /* Hears the greeting, goes on under TLS if need be, and logs in.  FAIL_REFUSED: the server does not let us in; in its

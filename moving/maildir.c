@@ -11,7 +11,9 @@
 
 #include "base/banned.h"
 
-#define HEAD_MAX 4096u /* octets of a file in which a mail program notes flags; ours */
+#define HEAD_MAX      4096u      /* octets of a file in which a mail program notes flags; ours */
+#define NAMED_LEAST_S 788918400u /* 1995, when Maildir came: a smaller number in a name is no time */
+#define COPIED_S      3600       /* a file that is so much younger than its name is a copy; ours */
 
 struct maildir {
 	struct moving_source source;
@@ -91,6 +93,15 @@ static void read_thunderbird(struct maildir *m, struct maildir_file *file, struc
 	mbox_notes_finish(&notes);
 }
 
+/* Servers take the time of the file.  But a plain copy loses that, and then the name still says when it was written. */
+static int64_t date_of(const struct maildir_file *file, const struct stat *s)
+{
+	bool is_copy = file->time.seconds >= NAMED_LEAST_S && s->st_mtim.tv_sec > COPIED_S &&
+		       file->time.seconds < (uint64_t)(s->st_mtim.tv_sec - COPIED_S);
+
+	return is_copy ? (int64_t)file->time.seconds : s->st_mtim.tv_sec;
+}
+
 static void describe(struct maildir *m, struct maildir_file *file, const struct stat *s, struct moving_message *out)
 {
 	struct view now = view_from(view_str(file->name), strlen("new/"));
@@ -102,7 +113,7 @@ static void describe(struct maildir *m, struct maildir_file *file, const struct 
 	*out = (struct moving_message){
 		.key = file->key,
 		.uid = file->uid,
-		.date = s->st_mtim.tv_sec,
+		.date = date_of(file, s),
 		.flags = read_letters(&m->list.letters, maildir_name_read(now).letters, &m->keywords),
 		.size = file->size,
 		.at = (uint64_t)(file - m->list.at),

@@ -36,6 +36,12 @@ static bool has(struct folders *f, const char *path, const char *name)
 	return stat(folders_path(&f->arena, path, view_str(name)), &s) == 0;
 }
 
+/* Copies by zip, git or to a bucket lose folders that are empty. */
+static bool is_maildir(struct folders *f, const char *path)
+{
+	return has(f, path, "cur") || (has(f, path, "new") && !has(f, path, "new/cur"));
+}
+
 /* Is it there, but cannot be looked into? */
 static bool is_closed(struct folders *f, const char *path)
 {
@@ -59,7 +65,7 @@ static struct view level_of(struct walk *w, const char *path, const char *entry)
 {
 	struct view level = view_str(entry), end = VIEW(".sbd");
 
-	if (level.len > end.len && view_equal(view_from(level, level.len - end.len), end) && !has(w->out, path, "cur"))
+	if (level.len > end.len && view_equal(view_from(level, level.len - end.len), end) && !is_maildir(w->out, path))
 		level.len -= end.len;
 	return level;
 }
@@ -118,7 +124,7 @@ static enum fail visit(struct walk *w, const struct place *in, const char *entry
 		return FAIL_NONE;
 	here.device = s.st_dev;
 	here.inode = s.st_ino;
-	is_mailbox = has(w->out, here.path, "cur") && here.name.len > 0;
+	is_mailbox = is_maildir(w->out, here.path) && here.name.len > 0;
 	if (!is_mailbox && entry[0] == '.')
 		return FAIL_NONE;
 	if (is_mailbox && entry[0] != '.' && is_top_of_somebody(w->out, here.path)) {
@@ -156,12 +162,12 @@ static enum fail look_around(struct walk *w, const char *top, struct failure *wh
 
 	if (!d)
 		return fail_errno(why, errno, "cannot open %s", top);
-	w->has_inbox = has(w->out, top, "cur");
+	w->has_inbox = is_maildir(w->out, top);
 	while ((f = folders_next_entry(d, top, &entry, why)) == FAIL_NONE && entry) {
 		const char *name = entry->d_name;
 
 		if (name[0] == '.' && strcmp(name, ".") != 0 && strcmp(name, "..") != 0)
-			w->has_dots |= has(w->out, folders_path(&w->out->arena, top, view_str(name)), "cur");
+			w->has_dots |= is_maildir(w->out, folders_path(&w->out->arena, top, view_str(name)));
 		if (!w->has_inbox && strncmp(name, "INBOX.", 6) == 0)
 			w->dots_part = true;
 	}

@@ -13,6 +13,7 @@
 #include "moving/keywords.h"
 #include "moving/lines.h"
 #include "moving/mbox_format.h"
+#include "moving/source.h"
 
 #include "base/banned.h"
 
@@ -249,8 +250,10 @@ static enum fail take_lines(struct pass *p, struct lines *lines, struct failure 
 				"%s has lines that end as on old Macs; to make another file: tr '\\r' '\\n' < OLD > NEW",
 				p->list->path);
 		} else if (line.text.len > 0) {
-			return fail_with(why, FAIL_REFUSED, "%s is no mbox: it does not begin with a line \"From …\"",
-					 p->list->path);
+			(void)fail_with(why, FAIL_REFUSED, "%s is no mbox: it does not begin with a line \"From …\"",
+					p->list->path);
+			moving_explain(p->list->path, false, why);
+			return FAIL_REFUSED;
 		}
 		p->after_empty = line.begins && line.text.len == 0;
 	}

@@ -75,5 +75,7 @@ FAIL_CHECK enum fail moving_open_mbox(const char *const *paths, size_t n, struct
 /* A folder of messages that have a file each; folders in it are mailboxes, too (eml_find.h).  FAIL_NOTFOUND: it is not
  * there, or has no message.  FAIL_REFUSED: it is no folder. */
 FAIL_CHECK enum fail moving_open_eml(const char *path, struct moving_source **out, struct failure *why);
+/* After one of these three has failed: if the path is something else that holds mail, `why` says what to do with it. */
+void moving_explain(const char *path, bool as_maildir, struct failure *why);
 
 #endif

@@ -14,7 +14,7 @@ import time
 import urllib.parse
 
 from case import ADA, BOB, CLIENT_S, NodeCase, message, run_client
-from node import free_ports, release
+from node import Node, free_ports, release
 
 ADAS = "eyJhbGciOiJSUzI1NiJ9." + "A" * 3000 + "/+=~"  # as long as some providers make them
 ANSWERS = {
@@ -72,6 +72,17 @@ class Tokens(NodeCase):
         super().setUpClass()
         secret = pathlib.Path(cls.node.folder) / "provider"
         secret.write_bytes("\ufeffs ü:\r\n".encode())  # as Windows saves it
+
+    def test_mail_moves_in_from_a_server_that_wants_a_token(self):
+        self.deliver(message("to be moved"))
+        words = ("import", "imap", f"127.0.0.1:{self.node.port['imap']}", "--as", ADA, "--token-stdin", "--user", BOB)
+        with Node(users={BOB: "secret"}) as new:
+            refused = new.cli(*words, given="old\n", check=False)
+            self.assertEqual((refused.returncode, "AUTHENTICATIONFAILED" in refused.stderr), (1, True), refused)
+            self.assertRegex(new.cli(*words, given=f"{ADAS}\r\n").stdout, r"INBOX +([1-9]\d*) +\1 +\1 +0 +0")
+            self.assertIn("longer than", new.cli(*words, given="A" * 20000, check=False).stderr)
+            words = ("import", "imap", f"127.0.0.1:{new.port['imap']}", "--token-stdin", "--user", BOB)
+            self.assertIn("takes no tokens", self.node.cli(*words, given=ADAS, check=False).stderr)
 
     def connect(self):
         client = imaplib.IMAP4("127.0.0.1", self.node.port["imap"], timeout=CLIENT_S)

@@ -1,11 +1,14 @@
 """Mail moves in from another server: `posthorn import`."""
 
+import gzip
+import imaplib
 import os
 import subprocess
+import time
 import unittest
 
 from case import ADA, BOB, NodeCase
-from moving_in import OLD_UIDVALIDITY, Importing, Maildir, rows
+from moving_in import DAY, OLD_UIDVALIDITY, Importing, Maildir, rows
 from nodes import ClusterCase
 
 EX_USAGE = 64
@@ -160,6 +163,34 @@ class Import(Importing):
             self.assertIn("people.csv:4: not all mail of nobody@example.org came in", done.stderr)
             self.assertEqual(len(self.shown()), 1)
         self.assertEqual(len(self.shown(user=BOB)), 1)
+
+    def test_a_plain_copy_has_lost_times_and_empty_folders(self):
+        self.old.add("copied")
+        self.old.add("saved later than it came")
+        self.old.add("unread", folder="Lists")
+        os.utime(self.old.file(3))
+        os.utime(self.old.file(4), (DAY - 86400, DAY - 86400))
+        lists = self.old.folder("Lists")
+        (lists / "cur").rename(lists / "new")
+        self.assertEqual(rows(self.bring()), {"INBOX": (2, 2, 2, 0, 0), "Lists": (1, 1, 1, 0, 0)})
+        client = self.imap(self.user)
+        self.select(client)
+        dates = [time.mktime(imaplib.Internaldate2tuple(line)) for line in self.ok(client.fetch("1:2", "INTERNALDATE"))]
+        self.assertEqual(dates, [DAY + 3, DAY - 86400])
+
+    def test_what_is_of_another_kind_is_named(self):
+        self.old.add("one")
+        other = self.old.folder() / "tmp"
+        (other / "dbox/mailboxes/INBOX/dbox-Mails").mkdir(parents=True)
+        (other / "cyrus").mkdir()
+        for name, octets in (("takeout", b"PK\3\4\0"), ("mail.gz", gzip.compress(b"From ")), ("outlook", b"!BDN\0"),
+                             ("cyrus/cyrus.header", b"")):
+            (other / name).write_bytes(octets)
+        for kind, path, said in (("mbox", "takeout", "ZIP"), ("eml", "takeout", "ZIP"), ("mbox", "mail.gz", "gzip"),
+                                 ("mbox", "outlook", "readpst"), ("maildir", "dbox", "(dbox): say `import imap`"),
+                                 ("maildir", "cyrus", "Cyrus's own format"), ("eml", "..", "say `import maildir`")):
+            done = self.node.cli("import", kind, str(other / path), "--user", self.user, check=False)
+            self.assertEqual((done.returncode, said in done.stderr), (1, True), done)
 
     def test_words_that_make_no_sense(self):
         for words, code, said in ((("--user", self.user), EX_USAGE, "import maildir PATH --user USER"),

@@ -1,0 +1,46 @@
+/* moving/mistaken.c - what people name in place of a source, and what they can do with it (source.h). */
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "moving/source.h"
+
+#include "base/banned.h"
+
+static const struct clue {
+	struct view start; /* of a file; or … */
+	const char *below; /* … what a folder has in it */
+	const char *advice;
+	bool is_maildir;
+} clues[] = {
+	{ VIEW("PK\3\4"), NULL, "is a ZIP archive: unpack it, and name what comes out" },
+	{ VIEW("\x1f\x8b"), NULL, "is packed by gzip: unpack it, and name what comes out" },
+	{ VIEW("!BDN"), NULL, "is a file of Outlook: turn it into mbox files with `readpst` (package pst-utils)" },
+	{ .below = "cur", .advice = "is a Maildir: say `import maildir`", .is_maildir = true },
+	{ .below = "mailboxes/INBOX/dbox-Mails", .advice = "has Dovecot's own format (dbox): say `import imap`" },
+	{ .below = "cyrus.header", .advice = "has Cyrus's own format: say `import imap`" },
+};
+
+static bool fits(const struct clue *c, int fd)
+{
+	uint8_t start[4];
+	ssize_t n;
+
+	if (c->below)
+		return faccessat(fd, c->below, F_OK, 0) == 0;
+	n = pread(fd, start, sizeof(start), 0);
+	return n > 0 && view_starts(view_of(start, (size_t)n), c->start);
+}
+
+void moving_explain(const char *path, bool as_maildir, struct failure *why)
+{
+	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd < 0)
+		return;
+	for (size_t i = 0; i < sizeof(clues) / sizeof(clues[0]); i++)
+		if (!(as_maildir && clues[i].is_maildir) && fits(&clues[i], fd)) {
+			(void)fail_with(why, FAIL_REFUSED, "%s %s", path, clues[i].advice);
+			break;
+		}
+	close(fd);
+}
