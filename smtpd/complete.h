@@ -1,7 +1,7 @@
 /* smtpd/complete.h - what a mail program handed in becomes a message that may travel (RFC 6409 8).
  *
- * What is missing is added before it; Bcc, which is for nobody else, goes.  All other octets stay as they are, since
- * the writer may have signed them. */
+ * What is missing is added before it; Bcc, which is for nobody else, goes; a field that is too long for a line is
+ * folded.  All other octets stay as they are, since the writer may have signed them. */
 #ifndef SMTPD_COMPLETE_H
 #define SMTPD_COMPLETE_H
 
@@ -18,6 +18,13 @@ struct view smtp_complete_header(struct view message);
 
 /* Takes the fields Bcc and Resent-Bcc out of the message. */
 void smtp_complete_hide(struct buf *message);
+
+/* Folds lines of the header that are longer than RFC 5322 2.1.1 allows, as Outlook's References are.  The next server
+ * would refuse them, or cut them and so break our signature. */
+void smtp_complete_fold(struct buf *message);
+
+/* Is there no field at all before the first empty line, but text?  Behind trace fields, nobody would see it. */
+bool smtp_complete_is_bare_text(struct view message);
 
 /* Appends what the message lacks, to go before it: From, Date and Message-ID; and an empty line, if it begins with
  * text. */

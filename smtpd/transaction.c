@@ -189,6 +189,7 @@ static void complete(struct smtp_session *s, struct buf *head)
 	};
 
 	smtp_complete_hide(&m->body.octets);
+	smtp_complete_fold(&m->body.octets);
 	smtp_complete_put(head, buf_view(&m->body.octets), &missing);
 }
 
@@ -217,6 +218,8 @@ static bool make_blob(struct smtp_session *s)
 	put_trace(s, &head);
 	if (s->submission)
 		complete(s, &head);
+	else if (!s->lmtp && smtp_complete_is_bare_text(buf_view(&m->body.octets)))
+		buf_puts(&head, "\r\n");
 	assert(buf_fits(&head));
 	m->delivery.added_len = head.len;
 	room = charge(s, head.len + m->body.octets.len);

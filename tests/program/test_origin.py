@@ -110,6 +110,12 @@ class Origin(NodeCase):
                 client.sendmail(sender, [ADA, BOB], message("eve@plain.example", f"for two, from {sender}"))
         self.assertEqual(sorted(to for _, to, _ in relay.wait(2)), [["eve@good.example"], ["eve@plain.example"]])
 
+    def test_text_without_a_header_is_the_body(self):
+        self.send("The disk is full.\r\n", "eve@good.example")
+        client = self.imap()
+        client.select("INBOX", readonly=True)
+        self.assertEqual(client.fetch("*", "(BODY.PEEK[TEXT])")[1][0][1], b"The disk is full.\r\n")
+
     def test_nobody_else_speaks_in_our_name(self):
         forged = "Authentication-Results: node.example.org; dmarc=pass\r\nAuthentication-Results: other.example; spf=pass\r\n"
         self.send(message("eve@plain.example", more=forged), "eve@plain.example")

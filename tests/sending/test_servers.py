@@ -1,5 +1,6 @@
 """Servers of others as they are: with TLS that fails, without SMTPUTF8, with an address for a name, and strict about ours."""
 
+import email
 import functools
 import socket
 import ssl
@@ -13,7 +14,8 @@ from sender import EVE, Sender, letter
 
 BOOKS = "info@b\N{LATIN SMALL LETTER U WITH DIAERESIS}cher.example"
 ZONES = {
-    "example.net": "@ MX 10 mx\nmx A 127.0.0.1\n",
+    "example.net": "@ MX 10 mx\nmx A 127.0.0.1\nalias CNAME @\nbehind MX 10 other\nother CNAME mx\n",
+    "listed.example": "@ MX 10 mx\nmx A 127.0.0.1\nmx AAAA ::1\n",
     "xn--bcher-kva.example": "@ MX 10 mx\nmx A 127.0.0.1\n",
     "number.example": "@ MX 10 127.0.0.1.\n",
     "both.example": "@ MX 10 mx\nmx A 127.0.0.1\nmx AAAA ::1\n",
@@ -68,6 +70,28 @@ class Servers(unittest.TestCase):
         people = [f"{name}@example.net" for name in ("kim", "lee", "mia")]
         self.node.send(letter("for three"), to=people)
         self.assertEqual([to for _, to, _ in self.mx.wait(3)], [[person] for person in people])
+
+    def test_a_field_that_is_too_long_for_a_line_is_folded(self):
+        ids = [f"<{n:060}@example.net>" for n in range(40)]
+        subject = "many words " * 200 + "end"
+        fields = f"References: {','.join(ids)}\r\nX-Glued:{''.join(ids)}\r\nComments: {subject}\r\n"
+        self.node.send(fields.encode() + letter("a long thread"))
+        octets = self.mx.wait(1)[0][2]
+        got = {name: value.replace("\r\n", "") for name, value in email.message_from_bytes(octets).items()}
+        self.assertLessEqual(max(map(len, octets.splitlines())), 998)
+        self.assertEqual([got[name].replace(" ", "") for name in ("References", "X-Glued")], [",".join(ids), "".join(ids)])
+        self.assertEqual(got["Comments"], subject)
+        self.assertTrue(octets.endswith(letter("a long thread")))
+
+    def test_names_that_are_aliases_in_the_dns_lead_to_the_server(self):
+        self.node.send(letter("by aliases"), to=["eve@alias.example.net", "eve@behind.example.net"])
+        self.assertEqual(sorted(to for _, to, _ in self.mx.wait(2)), [["eve@alias.example.net"], ["eve@behind.example.net"]])
+
+    def test_ipv6_is_tried_if_the_ipv4_address_is_turned_away(self):
+        self.mx.answers["CONNECT"] = ["554 5.7.1 your address is in a list"]
+        with SixRelay(25) as six:
+            self.node.send(letter("the other way"), to=["eve@listed.example"])
+            six.wait(1)
 
     def test_who_is_named_twice_gets_it_once(self):
         self.node.send(letter("once"), to=[EVE, "eve@Example.NET"])

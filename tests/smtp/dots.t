@@ -24,6 +24,7 @@ M: Received: *
 M: 	by *
 M: 	for *
 M: 	Sun, *
+M: 
 M: .one
 M: ..
 M: x

@@ -18,4 +18,5 @@ M: Received: *
 M: 	by *
 M: 	for *
 M: 	Sun, *
+M: 
 M: a*b
