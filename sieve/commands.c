@@ -276,6 +276,8 @@ static bool check_require(struct parser *p, struct node *n)
 
 		while (e < EXTENSIONS_COUNT && !view_equal(s->text, extension_names[e]))
 			e++;
+		if (view_equal(s->text, VIEW("imapflags"))) /* the name in the drafts, which old scripts have */
+			e = EXT_FLAGS;
 		if (e == EXTENSIONS_COUNT)
 			return parse_refuse(p, s->line, "there is no extension \"%.*s\" here",
 					    VIEW_FMT(view_head(s->text, 60)));

@@ -58,6 +58,7 @@ static void flags_are_those_that_imap_can_store(void **state)
 	assert_outcome(
 		"require \"imap4flags\"; setflag \"\\\\seen $Label1 \\\\recent b\u00e4d\"; addflag [\"\\\\SEEN\", \"x\"];",
 		"keep \\Seen $Label1 x");
+	assert_outcome("require \"imapflags\"; addflag \"a\"; keep;", "keep a");
 	assert_outcome("require \"imap4flags\"; addflag \"a b c\"; removeflag \"B\"; keep;", "keep a c");
 	assert_outcome("require [\"imap4flags\", \"fileinto\"]; addflag \"a\"; fileinto :flags \"b\" \"Work\"; keep;",
 		       "file Work b, keep a");
