@@ -70,8 +70,9 @@ struct jmap_host {
 #define JMAP_ACCOUNT_LEN 24u
 void jmap_account_id(struct view user, char out[JMAP_ACCOUNT_LEN + 1]);
 
-/* What a client is told first (RFC 8620 2): a reference.  `base`: "https://mail.example.org", without a slash. */
-json_t *jmap_session(struct view user, struct view base);
+/* What a client is told first (RFC 8620 2): a reference.  `base`: "https://mail.example.org", without a slash.
+ * `message_max`: octets of the largest message that can be sent. */
+json_t *jmap_session(struct view user, struct view base, size_t message_max);
 
 /* Answers a request (RFC 8620 3.3): a reference.  *status is that of HTTP; not 200: the answer is a problem (3.6.1). */
 json_t *jmap_answer(struct jmap_host *h, const json_t *request, unsigned *status);

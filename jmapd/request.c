@@ -56,31 +56,33 @@ static const struct {
 /* What an account can do. -------------------------------------------------------------------------------------------
  */
 
-static json_t *describe_mail(void)
+static json_t *describe_mail(size_t message_max)
 {
+	size_t attached = message_max / 78 * 57; /* a line of Base64, and the octets in it */
+
 	return json_pack("{s:n, s:n, s:i, s:i, s:[s, s, s, s, s, s, s, s, s], s:b}", "maxMailboxesPerEmail",
 			 "maxMailboxDepth", "maxSizeMailboxName", (int)MAILBOX_NAME_MAX, "maxSizeAttachmentsPerEmail",
-			 (int)UPLOAD_MAX, "emailQuerySortOptions", "receivedAt", "size", "from", "to", "subject",
+			 (int)attached, "emailQuerySortOptions", "receivedAt", "size", "from", "to", "subject",
 			 "sentAt", "hasKeyword", "allInThreadHaveKeyword", "someInThreadHaveKeyword",
 			 "mayCreateTopLevelMailbox", 1);
 }
 
 /* The extensions with what EHLO says behind their names. */
-static json_t *describe_submission(void)
+static json_t *describe_submission(size_t message_max)
 {
 	return json_pack("{s:i, s:{s:[o], s:[], s:[o]}}", "maxDelayedSend", (int)SMTP_HOLD_MAX_S,
 			 "submissionExtensions", "FUTURERELEASE", json_sprintf("%u", SMTP_HOLD_MAX_S), "DSN", "SIZE",
-			 json_sprintf("%u", UPLOAD_MAX));
+			 json_sprintf("%zu", message_max));
 }
 
 static const struct {
 	const char *name;
-	json_t *(*describe)(void);
+	json_t *(*describe)(size_t message_max); /* NULL: there is nothing to say */
 } capabilities[] = {
 	{ MAIL, describe_mail },
 	{ SUBMISSION, describe_submission },
-	{ VACATION, json_object },
-	{ QUOTA, json_object },
+	{ VACATION, NULL },
+	{ QUOTA, NULL },
 };
 #define CAPABILITIES (sizeof(capabilities) / sizeof(capabilities[0]))
 
@@ -300,7 +302,7 @@ static json_t *describe_core(void)
 			 (int)OBJECTS_MAX, "maxObjectsInSet", (int)OBJECTS_MAX, "collationAlgorithms", COLLATION);
 }
 
-json_t *jmap_session(struct view user, struct view base)
+json_t *jmap_session(struct view user, struct view base, size_t message_max)
 {
 	json_t *known = json_pack("{s:o}", CORE, describe_core()), *own = json_object(), *primary = json_object(),
 	       *name = json_of_text(user);
@@ -309,7 +311,9 @@ json_t *jmap_session(struct view user, struct view base)
 	jmap_account_id(user, account);
 	for (size_t i = 0; i < CAPABILITIES; i++) {
 		(void)json_object_set_new(known, capabilities[i].name, json_object());
-		(void)json_object_set_new(own, capabilities[i].name, capabilities[i].describe());
+		(void)json_object_set_new(own, capabilities[i].name,
+					  capabilities[i].describe ? capabilities[i].describe(message_max)
+								   : json_object());
 		(void)json_object_set_new(primary, capabilities[i].name, json_string(account));
 	}
 	return json_pack(

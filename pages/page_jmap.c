@@ -91,12 +91,13 @@ static void answer_api(struct asking *a, struct jmap_host *h, struct page_answer
 
 static void answer_session(struct asking *a, struct jmap_host *h, struct page_answer *out)
 {
+	const struct node_settings *settings = atomic_load(&a->worker->node->settings);
 	struct buf base;
 
 	buf_init(&base, SIZE_MAX);
 	buf_puts(&base, "https://");
 	buf_put(&base, a->authority);
-	api_put(out, jmap_session(h->user, buf_view(&base)));
+	api_put(out, jmap_session(h->user, buf_view(&base), settings->smtp.message_max));
 	buf_finish(&base);
 }
 

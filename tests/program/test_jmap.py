@@ -75,6 +75,13 @@ class Jmap(unittest.TestCase):
         self.assertEqual([one["subject"] for one in got["list"]], [subject])
         return got["list"][0]
 
+    def test_the_session_says_how_large_a_message_may_be(self):
+        make = lambda name: Member(name, listeners=("https",), settings="limits { message_max = 1M }\n")  # noqa: E731
+        client = Client(self.enterContext(Cluster("small", make=make)).members[0])
+        can = client.session["accounts"][client.account]["accountCapabilities"]
+        self.assertEqual(can["urn:ietf:params:jmap:submission"]["submissionExtensions"]["SIZE"], ["1048576"])
+        self.assertEqual(can["urn:ietf:params:jmap:mail"]["maxSizeAttachmentsPerEmail"], 766251)  # Base64 makes it 1 MiB
+
     def test_mail_is_listed_and_read(self):
         inbox = next(box for box in self.client.call("Mailbox/get")["list"] if box["role"] == "inbox")
         self.assertEqual((inbox["totalEmails"], inbox["unreadEmails"], inbox["totalThreads"]), (2, 2, 2))
