@@ -1,4 +1,4 @@
-/* base/limits.h - every bound on what comes from outside, with its unit and where it is from. */
+/* base/limits.h - bounds on what comes from outside that several folders share, with unit and source. */
 #ifndef BASE_LIMITS_H
 #define BASE_LIMITS_H
 

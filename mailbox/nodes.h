@@ -6,10 +6,10 @@
  *         grant USER            a set: it holds these users alone; none: all of them
  *         key                   64 hexadecimal digits: its Ed25519 key
  *         lane N                a set: the lanes it owns
- *         format 2              homes have it from now on: all members can do it
+ *         format N              homes have it from now on: all members can do it
  *         left yes              it is no member any more
  *         name                  as in its configuration
- *         speaks 2              the highest format that it can do; none: 1
+ *         speaks N              the highest format that it can do; none: 1
  *         upgraded SECONDS      … and since when
  *         used N                a set: the lanes it worked with before
  *         works N               the lane it works with: of the stamps and UIDs that it gives

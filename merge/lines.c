@@ -1,4 +1,4 @@
-/* merge/lines.c - the lines of ".home" (docs/merge.md, "Lines").
+/* merge/lines.c - the lines of ".home" (docs/merge.md, "Lines of `.home`").
  *
  * A line on one side only goes if the other has seen its stamp: it was removed there.  Of two with one key and name the
  * one with the newer stamp stays.  Some lines are not set by a person and merge in their own way; the table says which.
