@@ -87,6 +87,13 @@ class Returned(unittest.TestCase):
         self.relay.wait(1)
         self.assertEqual(list(self.node.names().values()), ["kept anyway"])
 
+    def test_a_script_can_keep_junk_back(self):
+        self.put(f'require "spamtest";\nif not spamtest "10" {{ redirect "{FAY}"; }}')
+        self.bring("junk", JUNK)
+        octets = self.bring("good", GOOD)
+        self.assertTrue(self.relay.wait(1)[0][2].endswith(octets))
+        self.assertEqual((self.node.names(), list(self.node.names(mailbox="Junk").values())), ({}, ["junk"]))
+
     def test_a_later_report_finds_back_past_a_catch_all(self):
         self.node.cli("alias", "add", "*@example.org", ADA)
         self.node.cli("alias", "add", "club@example.org", FAY)
