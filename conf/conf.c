@@ -526,10 +526,14 @@ static enum fail take_setting(struct loading *l, const struct conf_setting *s, s
 		k++;
 	if (k == keys + N_KEYS)
 		return refuse_key(s, why);
-	if (k->take != take_listeners && k->take != take_filter && k->take != take_expiry &&
-	    (s->adds || (s->listed && k->take != take_resolvers && k->take != take_networks && k->take != take_lists &&
-			 k->take != take_names)))
+	if (k->take == take_resolvers || k->take == take_networks || k->take == take_lists || k->take == take_names) {
+		if (s->adds)
+			return fail_with(why, FAIL_REFUSED, "%s takes no +=; write the whole list: %s = { … }", k->name,
+					 k->name);
+	} else if (k->take != take_listeners && k->take != take_filter && k->take != take_expiry &&
+		   (s->adds || s->listed)) {
 		return fail_with(why, FAIL_REFUSED, "%s takes one value, without { }: %s = …", k->name, k->name);
+	}
 	return k->take(l, k, s, why);
 }
 

@@ -309,6 +309,15 @@ static bool same_listeners(const struct conf *a, const struct conf *b)
 	return i == a->n_listeners && i == b->n_listeners;
 }
 
+static bool same_resolvers(const struct conf *a, const struct conf *b)
+{
+	unsigned i = 0;
+
+	while (i < a->n_resolvers && i < b->n_resolvers && strcmp(a->resolvers[i], b->resolvers[i]) == 0)
+		i++;
+	return i == a->n_resolvers && i == b->n_resolvers;
+}
+
 /* Whether they differ in what is looked at when a node begins, and not after that. */
 static bool needs_restart(const struct conf *began, const struct conf *next)
 {
@@ -316,7 +325,8 @@ static bool needs_restart(const struct conf *began, const struct conf *next)
 	       strcmp(began->user, next->user) != 0 || !same_listeners(began, next) || began->workers != next->workers ||
 	       began->history != next->history || began->copies != next->copies ||
 	       began->writer_patience_ms != next->writer_patience_ms || began->keep_deleted_s != next->keep_deleted_s ||
-	       began->peer_memory != next->peer_memory;
+	       began->peer_memory != next->peer_memory || began->takeover_s != next->takeover_s ||
+	       !same_resolvers(began, next);
 }
 
 /* A renewal that fails is silent otherwise, until nobody can connect. */
@@ -359,7 +369,7 @@ static void on_reload(struct ev_loop *loop, ev_signal *sig, int revents)
 	}
 	if (needs_restart(s->conf, conf))
 		log_say(LOG_WARN, "reload-incomplete", "reason",
-			"log, tls and limits but peer_memory are in force; the other keys, at the next start", NULL);
+			"some changes take effect only at the next start; which: man posthorn.conf, RELOADING", NULL);
 	node_set_tls(&s->node, tls);
 	put_in_force(&s->node, conf);
 	log_say(LOG_INFO, "reloaded", "file", s->conf_path, NULL);

@@ -242,6 +242,12 @@ class Signals(NodeCase):
             self.assertLess(time.monotonic(), end, f"no {wanted} in the log")
             time.sleep(0.01)
 
+    def test_a_list_that_takes_no_more_says_so(self):
+        other = self.node.folder / "other.conf"
+        other.write_text(self.node.conf.read_text() + 'spam { trusted += {"192.0.2.7"} }\n')
+        done = subprocess.run([self.node.posthorn, "-c", other, "config", "test"], capture_output=True, text=True, check=False)
+        self.assertIn("trusted takes no +=; write the whole list", done.stderr)
+
     def test_hangup_reads_the_configuration_again(self):
         text = self.node.conf.read_text()
         self.addCleanup(self.node.conf.write_text, text)
@@ -255,7 +261,8 @@ class Signals(NodeCase):
 
         self.assertNotIn("reload-incomplete", self.node.log()[at:])
 
-        for change in (text + "copies = 1\n", text.replace(str(self.node.port["lmtp"]), str(free_ports(1)[0]))):
+        for change in (text + "copies = 1\n", text + "takeover = never\n", text.replace("127.0.0.1:1\"", "127.0.0.1:2\""),
+                       text.replace(str(self.node.port["lmtp"]), str(free_ports(1)[0]))):
             at = len(self.node.log())
             self.node.conf.write_text(change)
             self.node.process.send_signal(signal.SIGHUP)
