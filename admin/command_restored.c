@@ -20,7 +20,7 @@ struct renewing {
 	struct arena arena;
 	struct view *users;
 	size_t n_users;
-	unsigned mailboxes;
+	unsigned mailboxes, people; /* for the person who asked: without the cluster's own home */
 };
 
 static void add_user(struct renewing *r, struct view user)
@@ -91,10 +91,12 @@ static enum fail renew_user(struct renewing *r, struct view user, struct failure
 		change_move_ref(c, ref, &at, home_commit(next));
 		f = objstore_commit(h->store, c, why);
 	}
-	if (f == FAIL_NONE)
-		r->mailboxes += home_mailboxes(next);
-	else
+	if (f != FAIL_NONE) {
 		fail_prefix(why, "%.*s", VIEW_FMT(user));
+	} else if (!view_equal(user, CLUSTER_HOME)) {
+		r->mailboxes += home_mailboxes(next);
+		r->people++;
+	}
 	home_unref(&next);
 	home_unref(&home);
 	change_destroy(&c);
@@ -129,8 +131,8 @@ static int restored(struct renewing *r)
 	}
 	if (renew_all(r, &why) != FAIL_NONE || place_renew(data, &why) != FAIL_NONE)
 		return command_failed(r->ctx, &why);
-	command_out(r->ctx, "%u mailboxes of %zu users have a new UIDVALIDITY: mail programs will fetch them again.\n",
-		    r->mailboxes, r->n_users);
+	command_out(r->ctx, "%u mailboxes of %u users have a new UIDVALIDITY: mail programs will fetch them again.\n",
+		    r->mailboxes, r->people);
 	return COMMAND_DONE;
 }
 

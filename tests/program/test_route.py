@@ -4,7 +4,8 @@ import json
 import subprocess
 import unittest
 
-from case import ADA, BOB, NodeCase
+from case import ADA, BOB, PASSWORDS, NodeCase
+from node import Node
 from nodes import Cluster, Member, until
 
 EX_USAGE = 64
@@ -150,6 +151,12 @@ class Route(NodeCase):
         self.refused("a password needs --user", "add", "a", "--host", "example.net", "--password-stdin", given="x\n")
         self.assertEqual([route["name"] for route in listed(self.node)["routes"]], ["ses"])
         self.assertEqual(listed(self.node)["use"], [])
+
+    def test_the_home_does_not_count_as_a_user_when_a_node_is_set_back(self):
+        with Node(users=PASSWORDS) as node:
+            node.cli("route", "add", "out", "--host", "relay.example")
+            node.stop()
+            self.assertIn("12 mailboxes of 2 users", node.cli("restored").stdout)
 
     def test_the_home_is_no_user_s(self):
         add_ses(self.node)
