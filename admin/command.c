@@ -47,7 +47,8 @@ static const struct command commands[] = {
 	{ "user set", "USER", 1, 1, OPTION_QUOTA | OPTION_MESSAGES | OPTION_ADMIN, false, false, command_user_set,
 	  "limit how much mail a user may keep, or let a user look after the cluster by browser",
 	  "When the mailbox is full, others cannot send mail there, and are told so.  What is there stays." },
-	{ "passwd", "USER", 1, 1, PASSWORD_OPTIONS, true, false, command_passwd, "give a user a new password", NULL },
+	{ "passwd", "USER", 1, 1, PASSWORD_OPTIONS, true, false, command_passwd, "give a user a new password",
+	  "Connections that the old one opened end.  App passwords stay." },
 	{ "login-link", "USER", 1, 1, OPTION_JSON, false, false, command_login_link,
 	  "print a link with which a user logs in by browser, once, within an hour",
 	  "For the first login, and for a forgotten password.  An earlier link of that user is good no more." },
@@ -68,7 +69,7 @@ static const struct command commands[] = {
 	{ "app-password list", "USER", 1, 1, OPTION_JSON, false, false, command_app_password_list,
 	  "list a user's app passwords: when made, first letters, name", NULL },
 	{ "app-password remove", "USER NAME", 2, 2, 0, false, false, command_app_password_remove,
-	  "remove an app password: no login with it from then on", NULL },
+	  "remove an app password: its connections end, and no login with it works", NULL },
 	{ "alias add", "ADDRESS TARGET…", 2, ALIAS_TARGETS_MAX + 1, 0, false, false, command_alias_add,
 	  "send mail for an address to one or more others",
 	  "ADDRESS is in one of our domains.  *@DOMAIN takes all mail that no other name in that domain\n"
@@ -99,7 +100,7 @@ static const struct command commands[] = {
 	  "While the DNS does not show the record yet, prints it again and makes no other key." },
 	{ "dkim list", "", 0, 0, OPTION_JSON, false, false, command_dkim_list, "list the keys that sign mail", NULL },
 	{ "dns", "DOMAIN", 1, 1, OPTION_ZONE | OPTION_MISSING | OPTION_JSON, false, false, command_dns,
-	  "show the DNS records that a domain needs, and check them; exit 1 if one is wrong",
+	  "show the DNS records that a domain needs, and check them; exit 1 if a needed one is wrong",
 	  "Asks the DNS now.  Records that say the same in other words are right.  To paste what is missing into a\n"
 	  "zone file: --zone --missing.  Without --missing, --zone prints all records, also those that are there." },
 	{ "device add", "NAME", 1, 1, OPTION_IP | OPTION_FROM, false, false, command_device_add,
@@ -188,7 +189,7 @@ static const struct command commands[] = {
 	  "Deleted mail is kept for 30 days, unless the configuration says otherwise (keep_deleted)." },
 	{ "undelete", "USER [UID…]", 1, UIDS_MAX + 1, OPTION_SINCE | OPTION_UID | OPTION_FOLDER, false, false,
 	  command_undelete, "put deleted mail back where it was",
-	  "Without options, all of it.  A mailbox that was deleted is made again.  The node must run." },
+	  "Without options, all of it but Outbox.  A mailbox that was deleted is made again.  The node must run." },
 	{ "restore", "USER", 1, 1, OPTION_AT | OPTION_FOLDER | OPTION_TARGET | OPTION_DRY_RUN | OPTION_JSON, false, false,
 	  command_restore, "bring back the mail of an earlier time, beside what there is now",
 	  "What is no longer where it was then comes as new mail into a mailbox such as \"Restored 2026-12-18/INBOX\",\n"
@@ -236,8 +237,9 @@ static const struct command commands[] = {
 	  "With a user's address, all that waits of that user.  The node must run." },
 	{ "backup init", "TARGET", 1, 1, OPTION_REGION | OPTION_ENDPOINT | OPTION_PASSWORD_STDIN | OPTION_ASK, true, false,
 	  command_backup_init, "choose where backups go, and print the key that opens them",
-	  "TARGET is a folder on another disk.  From then on, the cluster makes a backup every hour.  The key is\n"
-	  "shown only now.  If there was a target, the new one takes its place; what lies there stays.\n"
+	  "TARGET is a folder on another disk, s3://BUCKET/PREFIX, sftp://USER@HOST/PATH, or a git remote.\n"
+	  "From then on, the cluster makes a backup every hour.  The node must run.  The key is shown only now.\n"
+	  "If there was a target, the new one takes its place; what lies there stays.\n"
 	  "The key is new each time: keep the one of before for earlier backups." },
 	{ "backup run", "", 0, 0, 0, false, false, command_backup_run, "make a backup now; exit 1 if it lacks anything",
 	  "Only what is new travels.  The node must run." },
@@ -251,7 +253,7 @@ static const struct command commands[] = {
 	  OPTION_KEY_STDIN | OPTION_EVERYBODY | OPTION_AT | OPTION_FOLDER | OPTION_MESSAGE_ID | OPTION_TARGET | OPTION_ASK,
 	  true, false, command_backup_restore, "bring mail back out of a backup, beside what there is now",
 	  "Asks for the key that backup init printed.  What is no longer where it was then comes as new mail into a\n"
-	  "mailbox such as \"Restored 2026-12-18/INBOX\".  The node must run, and have room for the backup." },
+	  "mailbox such as \"Restored 2026-12-18/INBOX\".  The node must run." },
 	{ "checkpoint", "", 0, 0, 0, false, false, command_checkpoint,
 	  "put all mail into packs, so that git sees all of it", NULL },
 	{ "fsck", "", 0, 0, OPTION_JSON | OPTION_REPAIR, false, false, command_fsck,
@@ -264,7 +266,7 @@ static const struct command commands[] = {
 	  "If the cluster has other members, the node takes a new lane when it starts.  If not, each mailbox\n"
 	  "gets a new UIDVALIDITY, and mail programs fetch all mail again." },
 	{ "status", "", 0, 0, OPTION_JSON, false, false, command_status,
-	  "show the node, its connections and its store; exit 1 if it does not run", NULL },
+	  "show the node, its connections and its store; exit 1 if it is stopped or in trouble", NULL },
 	{ "stop", "", 0, 0, 0, false, true, command_stop, "stop the running node, and wait until it has ended", NULL },
 	{ "version", "", 0, 0, 0, false, false, NULL, "print the version", NULL },
 };
@@ -297,9 +299,9 @@ static const struct option_word {
 	{ OPTION_REGION, "--region", "REGION", "where your account there is: eu-west-1 (Amazon), eu (mailgun)" },
 	{ OPTION_HOST, "--host", "HOST:PORT", "any other relay" },
 	{ OPTION_LOGIN, "--user", "NAME", "your user name there" },
-	{ OPTION_TLS, "--tls", "on|off", "off: only for a relay on this machine; default on" },
+	{ OPTION_TLS, "--tls", "HOW", "on (default), tls, starttls; off: only for a relay on this machine" },
 	{ OPTION_VIA, "--via", "ROUTE,…", "these routes: direct,ses; with weights: direct=3,ses" },
-	{ OPTION_CHOOSE, "--choose", "HOW", "order (default), weight or fastest" },
+	{ OPTION_CHOOSE, "--choose", "HOW", "order, weight or fastest; default: weight if --via has weights, else order" },
 	{ OPTION_ONLY, "--only", "send", "the password can send mail, but not read it" },
 	{ OPTION_IP, "--ip", "ADDRESS", "the IP address of the device, or a network such as 10.0.0.0/24" },
 	{ OPTION_FROM, "--from", "ADDRESS", "the mail address that it sends as" },

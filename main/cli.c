@@ -82,7 +82,7 @@ static int help_all(void)
 	buf_init(&b, HELP_MAX);
 	buf_puts(&b,
 		 "usage: posthorn [-c FILE] COMMAND …\n\nA mail node: takes mail in by SMTP and LMTP, keeps it as git "
-		 "objects, serves it by IMAP.\n\n");
+		 "objects, serves it, sends it.\n\n");
 	(void)command_help_group(NULL, &b);
 	buf_printf(&b,
 		   "\n  -c FILE              configuration file; default %s\n"

@@ -38,7 +38,7 @@ bool queue_has_ended(int64_t created, unsigned tries, int64_t now);
 /* What a node knows when it asks whether it should send a message. */
 struct queue_sight {
 	struct view me; /* this node, 16 hexadecimal digits */
-	bool sends;     /* it may send: `send` in its configuration */
+	bool sends;     /* it may send */
 	/* Among the nodes that may send and are linked, itself included, it has the lowest lane.  Those that only
 	 * failed to reach servers outside within the last minute do not count; those that did not try do. */
 	bool is_first;
