@@ -83,6 +83,17 @@ static enum fail tell_author(const struct sender_node *node, const struct queue_
 	return f;
 }
 
+/* The user may have been removed while the message waited. */
+static bool is_to_be_kept(const struct sender_node *node, const struct queue_entry *e)
+{
+	struct directory *d = node->host->directory(node->host);
+	struct directory_user user;
+	bool is = e->passed.only_copy && directory_user(d, e->passed.address, &user);
+
+	directory_unref(&d);
+	return is;
+}
+
 enum fail returned_settle(const struct sender_node *node, const struct queue_entry *e, struct failure *why)
 {
 	bool tells = !e->proven && !e->passed.forged && e->passed.author.len > 0;
@@ -93,7 +104,7 @@ enum fail returned_settle(const struct sender_node *node, const struct queue_ent
 		return FAIL_NONE;
 	buf_init(&octets, OBJECT_LEN_MAX);
 	f = objstore_read(node->host->store, &e->blob, NULL, &octets, why);
-	if (f == FAIL_NONE && e->passed.only_copy)
+	if (f == FAIL_NONE && is_to_be_kept(node, e))
 		f = keep(node, e, buf_view(&octets), why);
 	if (f == FAIL_NONE && tells)
 		f = tell_author(node, e, buf_view(&octets), why);

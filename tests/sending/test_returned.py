@@ -8,7 +8,7 @@ import unittest
 from case import ADA, message
 from dns_server import DnsServer
 from nodes import Cluster, until
-from relay import Relay
+from relay import Halt, Relay
 from sender import FAY, Sender
 
 GOOD, FORGED, JUNK = "eve@good.example", "eve@elsewhere.example", "eve@careful.example"
@@ -86,6 +86,18 @@ class Returned(unittest.TestCase):
         self.refused("kept anyway", GOOD)
         self.relay.wait(1)
         self.assertEqual(list(self.node.names().values()), ["kept anyway"])
+
+    def test_a_user_who_was_removed_meanwhile_gets_nothing_back(self):
+        self.put(f'redirect "{FAY}";')
+        halt = Halt(NOBODY)
+        self.addCleanup(halt.go.set)
+        self.relay.answers["RCPT"] = [halt]
+        self.bring("too late", GOOD)
+        until("it is on its way", halt.came.is_set)
+        self.node.cli("user", "remove", "--with-mail", ADA)
+        halt.go.set()
+        self.assertEqual(self.relay.wait(1)[0][:2], ("", [GOOD]))
+        self.assertNotIn("mail-kept", self.node.log())
 
     def test_a_script_can_keep_junk_back(self):
         self.put(f'require "spamtest";\nif not spamtest "10" {{ redirect "{FAY}"; }}')
