@@ -12,13 +12,9 @@
 static struct guid seed_of(int64_t now_s)
 {
 	char text[64];
-	struct guid seed;
-	struct oid sum;
 
 	(void)snprintf(text, sizeof(text), "backups are late %lld", (long long)(now_s / DAY_S));
-	sum = object_id(OBJECT_BLOB, view_str(text));
-	memcpy(seed.at, sum.at, GUID_LEN);
-	return seed;
+	return guid_of_text(view_str(text));
 }
 
 static void put_header(struct view domain, const struct guid *id, int64_t now_s, struct buf *out)

@@ -275,14 +275,12 @@ static void name_supplied(struct op *op, const struct errand *p)
 static struct guid seed_of(const struct errand *p)
 {
 	struct guid seed;
-	struct oid sum;
 	struct buf b;
 
 	buf_init(&b, SIZE_MAX);
 	buf_printf(&b, "%.*s\n%.*s\n%.*s", VIEW_FMT(p->whole->delivery->lasting_id), VIEW_FMT(p->user),
 		   VIEW_FMT(p->folder));
-	sum = object_id(OBJECT_BLOB, buf_view(&b));
-	memcpy(seed.at, sum.at, GUID_LEN);
+	seed = guid_of_text(buf_view(&b));
 	buf_finish(&b);
 	return seed;
 }

@@ -169,13 +169,11 @@ static void put_notice(const struct filing *f, struct view script, const struct 
 static struct guid seed_of(const struct filing *f)
 {
 	struct guid seed;
-	struct oid sum;
 	struct buf b;
 
 	buf_init(&b, USER_NAME_MAX + 64);
 	buf_printf(&b, "sieve-failed %.*s %lld", VIEW_FMT(f->user), (long long)(f->date / TOLD_S));
-	sum = object_id(OBJECT_BLOB, buf_view(&b));
-	memcpy(seed.at, sum.at, GUID_LEN);
+	seed = guid_of_text(buf_view(&b));
 	buf_finish(&b);
 	return seed;
 }

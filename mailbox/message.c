@@ -50,6 +50,15 @@ void guid_put(struct buf *b, const struct guid *g)
 	buf_hex(b, view_of(g->at, GUID_LEN));
 }
 
+struct guid guid_of_text(struct view text)
+{
+	struct oid sum = object_id(OBJECT_BLOB, text);
+	struct guid g;
+
+	memcpy(g.at, sum.at, GUID_LEN);
+	return g;
+}
+
 /* Hexadecimal digits, lower case, each with a mark by which it is told from what is none: `marks` is what all that were
  * read have in common.  Without a branch: half of random digits are letters, which no processor can foretell, and every
  * walk reads guids. */

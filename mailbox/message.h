@@ -28,6 +28,8 @@ bool guid_is_none(const struct guid *g);
 /* The i-th guid that follows from `seed`: the same on every node that applies the same op. */
 struct guid guid_derive(const struct guid *seed, uint32_t i);
 void guid_put(struct buf *b, const struct guid *g); /* 32 hexadecimal digits */
+/* The same for the same text, on every node: a seed for an op that two nodes may both make. */
+struct guid guid_of_text(struct view text);
 bool guid_of_hex(struct view hex, struct guid *out);
 
 /* The name of one local change: a Lamport counter of the user's, and the lane of the node that made it (lanes.h). */

@@ -82,13 +82,11 @@ static void put_text(const struct notice *n, struct view user, const struct guid
 static struct guid seed_of(struct view user, uint64_t turn)
 {
 	struct guid seed;
-	struct oid sum;
 	struct buf b;
 
 	buf_init(&b, SIZE_MAX);
 	buf_printf(&b, "quota warning\n%.*s\n%llu", VIEW_FMT(user), (unsigned long long)turn);
-	sum = object_id(OBJECT_BLOB, buf_view(&b));
-	memcpy(seed.at, sum.at, GUID_LEN);
+	seed = guid_of_text(buf_view(&b));
 	buf_finish(&b);
 	return seed;
 }

@@ -74,15 +74,13 @@ struct guid bounce_seed(const struct bounce *b)
 {
 	struct buf text;
 	struct guid seed;
-	struct oid sum;
 
 	buf_init(&text, 64 + 8 * SMTP_RECIPIENTS_MAX);
 	buf_put(&text, b->entry->id);
 	buf_printf(&text, " %d", (int)b->kind);
 	for (unsigned i = 0; i < b->n; i++)
 		buf_printf(&text, " %u", b->to[i]);
-	sum = object_id(OBJECT_BLOB, buf_view(&text));
-	memcpy(seed.at, sum.at, GUID_LEN);
+	seed = guid_of_text(buf_view(&text));
 	buf_finish(&text);
 	return seed;
 }
