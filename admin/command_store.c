@@ -294,7 +294,8 @@ int command_status(struct command_ctx *ctx, const struct command_args *args)
 	} else {
 		text_status(ctx, &status, &stats, &coming, &trouble);
 		text_lacking(ctx, buf_view(&lacking));
-		if (status.running && !status.draining && trouble.class == FAIL_NONE && lacking.len == 0)
+		if (status.running && !status.draining && trouble.class == FAIL_NONE && lacking.len == 0 &&
+		    (status.certificate.state == CERTIFICATE_BY_HAND || status.certificate.state == CERTIFICATE_THERE))
 			command_out(ctx, "All is well with this node.\n");
 	}
 	buf_finish(&lacking);
