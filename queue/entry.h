@@ -83,6 +83,8 @@ struct queue_entry {
 	bool eight_bit, utf8;
 	bool proven;      /* in the cluster's home: a user of ours or a node wrote it, so we sign it */
 	bool filed;       /* a copy is in Sent, or the sender keeps one */
+	bool no_copy;     /* a device or a node wrote it: no copy goes into Sent or Outbox */
+	bool auto_reply;  /* a vacation reply or a Sieve notification: if it fails, it is discarded */
 	struct oid copy;  /* that copy's octets, if a node filed it; else none */
 	int64_t until;    /* though it is over, it stays until then, so that people and repeats find it; 0: it goes */
 	bool shown;       /* a copy is in Outbox: whoever takes it out takes the message back */

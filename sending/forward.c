@@ -115,18 +115,14 @@ static enum fail enqueue(const struct sender_node *node, const struct forwarding
 				 .passed = { f->alias, f->from, f->forged, f->only_copy, f->junk },
 				 .to = &to,
 				 .n = 1 };
-	struct buf id, edits;
+	struct buf id;
 	enum fail result;
 
 	buf_init(&id, QUEUE_ID_LEN);
 	put_id(node, f, r, &id);
-	buf_init(&edits, RECORD_LEN_MAX);
-	queue_entry_put(&e, &edits);
-	result = homes_change(node, CLUSTER_HOME, view_str(queue_table_of(buf_view(&id)).s), buf_view(&id),
-			      buf_view(&edits), f->message, why);
+	result = homes_add_entry(node, CLUSTER_HOME, buf_view(&id), &e, f->message, why);
 	buf_finish(&id);
-	buf_finish(&edits);
-	return result == FAIL_EXISTS ? FAIL_NONE : result; /* it came before */
+	return result;
 }
 
 enum fail forward_now(const struct sender_node *node, const struct forwarding *f, struct failure *why)

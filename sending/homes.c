@@ -1,8 +1,8 @@
 #include "sending/homes.h"
 
+#include "base/limits.h"
 #include "mailbox/op.h"
 #include "mailbox/table.h"
-#include "queue/entry.h"
 
 #include "base/banned.h"
 
@@ -52,6 +52,20 @@ enum fail homes_change(const struct sender_node *node, struct view user, struct 
 	unsigned came;
 
 	return node->host->change_home(node->host, user, make_op(node, table, name, edits, beside), &came, why);
+}
+
+enum fail homes_add_entry(const struct sender_node *node, struct view user, struct view id, const struct queue_entry *e,
+			  struct view message, struct failure *why)
+{
+	struct queue_table table = queue_table_of(id);
+	struct buf edits;
+	enum fail f;
+
+	buf_init(&edits, RECORD_LEN_MAX);
+	queue_entry_put(e, &edits);
+	f = homes_change(node, user, view_str(table.s), id, buf_view(&edits), message, why);
+	buf_finish(&edits);
+	return f == FAIL_EXISTS ? FAIL_NONE : f;
 }
 
 enum fail homes_change_entry(const struct sender_node *node, struct view user, struct view id, struct view edits,

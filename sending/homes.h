@@ -5,6 +5,7 @@
 
 #include "mailbox/mailbox.h"
 #include "mailbox/record.h"
+#include "queue/entry.h"
 #include "sending/sender.h"
 
 /* The newest state of a home, which `s` reads.  FAIL_NOTFOUND: there is none here. */
@@ -18,7 +19,10 @@ FAIL_CHECK enum fail homes_read_record(const struct sender_node *node, struct vi
  * empty.  Durable when it returns. */
 FAIL_CHECK enum fail homes_change(const struct sender_node *node, struct view user, struct view table, struct view name,
 				  struct view edits, struct view beside, struct failure *why);
-/* The same for the record of a message that waits. */
+/* Adds a queue entry with that id, unless there is one. */
+FAIL_CHECK enum fail homes_add_entry(const struct sender_node *node, struct view user, struct view id,
+				     const struct queue_entry *e, struct view message, struct failure *why);
+/* As homes_change, for the record of a message that waits. */
 FAIL_CHECK enum fail homes_change_entry(const struct sender_node *node, struct view user, struct view id,
 					struct view edits, struct failure *why);
 /* The same without waiting: c->done tells what became of it. */

@@ -49,18 +49,19 @@ struct view inside_route(struct node_host *host, struct view address)
 	return leads ? QUEUE_ALIAS : ROUTE_INSIDE;
 }
 
-/* With the fields that only our mailboxes have (RFC 5321 4.4). */
-static void make_message(const struct smtp_client_mail *m, struct smtp_delivery *d)
+void inside_deliver(const struct sender_node *node, struct smtp_delivery *d, struct view message)
 {
 	struct buf head;
 
 	buf_init(&head, 2 * SMTP_PATH_MAX + 100);
-	buf_printf(&head, "Return-Path: <%.*s>\r\n", VIEW_FMT(m->reverse_path));
-	if (m->n == 1)
-		buf_printf(&head, "Delivered-To: %.*s\r\n", VIEW_FMT(m->recipients[0].address));
+	buf_printf(&head, "Return-Path: <%.*s>\r\n", VIEW_FMT(d->reverse_path));
+	if (d->n == 1)
+		buf_printf(&head, "Delivered-To: %.*s\r\n", VIEW_FMT(d->recipients[0].address));
 	d->own_len = head.len;
-	d->message = blob_create2(buf_view(&head), m->message);
+	d->message = blob_create2(buf_view(&head), message);
 	buf_finish(&head);
+	node->deliver(node->host, d);
+	blob_unref(&d->message);
 }
 
 static void note_result(const struct smtp_recipient *from, struct smtp_client_recipient *to)
@@ -94,11 +95,9 @@ static void deliver(struct way *w)
 
 	for (unsigned i = 0; i < m->n; i++)
 		d.recipients[i] = (struct smtp_recipient){ .address = m->recipients[i].address };
-	make_message(m, &d);
-	w->world->node.deliver(w->world->node.host, &d);
+	inside_deliver(&w->world->node, &d, m->message);
 	for (unsigned i = 0; i < m->n; i++)
 		note_result(&d.recipients[i], &m->recipients[i]);
-	blob_unref(&d.message);
 }
 
 /* Also here it is noted first that they may have it: so nobody is told that a message was taken back in time, and then

@@ -15,6 +15,10 @@ bool inside_is_here(struct node_host *host, struct view address);
 /* The route to be noted once it was delivered there: QUEUE_ALIAS, if it went on to others outside. */
 struct view inside_route(struct node_host *host, struct view address);
 
+/* Delivers `message` to the recipients of `d`, and fills in their results.  Adds Return-Path and Delivered-To
+ * (RFC 5321 4.4); the caller leaves d->message unset.  Blocks. */
+void inside_deliver(const struct sender_node *node, struct smtp_delivery *d, struct view message);
+
 /* As way_go, for recipients of ours: their mail goes into their mailboxes, and to no server. */
 void inside_go(struct way *w);
 

@@ -3,33 +3,31 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "mailbox/cluster_home.h"
-#include "mailbox/op.h"
 #include "mime/mime.h"
 #include "queue/bounce.h"
+#include "sending/attempt.h"
 #include "sending/homes.h"
+#include "sending/notice.h"
 #include "sending/returned.h"
 
 #include "base/banned.h"
 
 #define SUBJECT_MAX 200u
 
-/* A message in the user's INBOX.  Two nodes that make the same one make one message of it: its guid follows from the
- * seed. */
-static enum fail deliver(const struct sender_node *node, struct view user, const struct bounce *b, struct failure *why)
+/* `user` has the message in its queue. */
+static enum fail send_report(const struct sender_node *node, struct view user, struct view to, const struct bounce *b,
+			     struct failure *why)
 {
-	struct op *op = op_create(OP_DELIVER);
+	struct notice notice = { .to = to, .seed = bounce_seed(b), .account = user };
 	struct buf text;
-	unsigned came;
+	enum fail f;
 
-	buf_init(&text, OBJECT_LEN_MAX);
-	buf_puts(&text, "Return-Path: <>\r\n");
+	buf_init(&text, BOUNCE_LEN_MAX);
 	bounce_put(b, &text);
-	op->name = VIEW("INBOX");
-	op->note = VIEW("from postmaster");
-	op->seed = bounce_seed(b);
-	op_add_message(op, blob_create(buf_view(&text)), b->now_s, 0, NULL, 0);
+	notice.text = buf_view(&text);
+	f = notice_send(node, &notice, why);
 	buf_finish(&text);
-	return node->host->change_home(node->host, user, op, &came, why);
+	return f;
 }
 
 static enum fail note_told(const struct sender_node *node, struct view user, const struct bounce *b,
@@ -46,23 +44,26 @@ static enum fail note_told(const struct sender_node *node, struct view user, con
 	return f;
 }
 
-/* The user who wrote a message that an alias or a script has passed on; empty: it is none of ours (returned.h). */
-static struct view sender_of(const struct sender_node *node, const struct queue_entry *e, struct arena *arena)
+/* Returns who gets DSNs: the reverse path (RFC 5321 6.1), or the user who sent the message if that address of ours
+ * does not exist.  Empty: a remote client wrote it, and returned.h applies. */
+static struct view report_address(const struct sender_node *node, struct view user, const struct queue_entry *e)
 {
-	struct directory *d = node->host->directory(node->host);
-	struct directory_targets targets = { 0 };
-	struct view user = VIEW_NONE;
+	struct directory_targets targets;
+	struct directory *d;
+	struct arena arena;
+	bool is_unknown;
 
-	if (e->proven && e->from.len > 0 && directory_resolve(d, e->from, arena, &targets, NULL) != FAIL_NONE)
-		targets.n = 0;
-	for (unsigned i = 0; i < targets.n && user.len == 0; i++)
-		user = arena_copy(arena, targets.at[i].user);
+	if (view_equal(user, CLUSTER_HOME))
+		return e->proven ? e->from : VIEW_NONE;
+	d = node->host->directory(node->host);
+	arena_init(&arena);
+	is_unknown = directory_resolve(d, e->from, &arena, &targets, NULL) == FAIL_NOTFOUND;
+	arena_finish(&arena);
 	directory_unref(&d);
-	return user;
+	return is_unknown ? user : e->from;
 }
 
-/* `home` has the message in its queue, `user` reads it. */
-static enum fail tell(const struct sender_node *node, struct view home, struct view user, struct bounce *b,
+static enum fail tell(const struct sender_node *node, struct view user, struct view to, struct bounce *b,
 		      struct failure *why)
 {
 	struct buf octets, subject;
@@ -75,10 +76,10 @@ static enum fail tell(const struct sender_node *node, struct view home, struct v
 		mime_subject(buf_view(&octets), SUBJECT_MAX, &subject);
 		b->message = buf_view(&octets);
 		b->subject = buf_view(&subject);
-		f = deliver(node, user, b, why);
+		f = send_report(node, user, to, b, why);
 	}
 	if (f == FAIL_NONE)
-		f = note_told(node, home, b, why);
+		f = note_told(node, user, b, why);
 	buf_finish(&octets);
 	buf_finish(&subject);
 	return f;
@@ -115,17 +116,14 @@ enum fail notes_tell(const struct sender_node *node, struct view user, const str
 	int64_t now = clock_unix_s(node->host->clock);
 	unsigned *to = mem_array(e->n, sizeof(to[0]));
 	enum fail f = returned_settle(node, e, why);
-	struct arena arena;
-	struct view reader;
+	struct view reader = report_address(node, user, e);
 
-	arena_init(&arena);
-	reader = view_equal(user, CLUSTER_HOME) ? sender_of(node, e, &arena) : user;
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]) && f == FAIL_NONE; i++) {
 		struct bounce b = { .entry = e,
 				    .kind = kinds[i],
 				    .to = to,
 				    .n = bounce_find(e, kinds[i], now, to),
-				    .domain = view_from(reader, view_find(reader, 0, '@') + 1),
+				    .domain = attempt_domain(reader),
 				    .node = view_str(node->hostname),
 				    .now_s = now };
 
@@ -136,7 +134,6 @@ enum fail notes_tell(const struct sender_node *node, struct view user, const str
 	}
 	if (f == FAIL_NONE)
 		f = end_in_silence(node, user, e, to, why);
-	arena_finish(&arena);
 	mem_free(to);
 	return f;
 }
@@ -191,19 +188,19 @@ static enum fail deliver_recall(const struct sender_node *node, struct view user
 		b->message = buf_view(&octets);
 		b->subject = buf_view(&subject);
 	}
-	f = deliver(node, user, b, why);
+	f = send_report(node, user, user, b, why);
 	buf_finish(&octets);
 	buf_finish(&subject);
 	return f;
 }
 
-/* The user who wrote it hears of it; nobody does of what was forwarded. */
+/* A recall is the user's own affair, so the user hears of it, whatever the reverse path.  Nobody does for a forward. */
 static enum fail tell_of_recall(const struct sender_node *node, struct view user, const struct queue_entry *e,
 				enum bounce_kind kind, struct failure *why)
 {
 	struct bounce b = { .entry = e,
 			    .kind = kind,
-			    .domain = view_from(user, view_find(user, 0, '@') + 1),
+			    .domain = attempt_domain(user),
 			    .node = view_str(node->hostname),
 			    .now_s = clock_unix_s(node->host->clock) };
 	unsigned *to = mem_array(e->n, sizeof(to[0]));

@@ -80,7 +80,9 @@ static enum fail show(const struct attempt_world *w, struct view user, const str
 
 bool outbox_is_due(struct view user, const struct queue_entry *e, int64_t now_s)
 {
-	return !view_equal(user, CLUSTER_HOME) /* nobody reads there */ && is_to_be_shown(e, now_s) != e->shown;
+	bool has_reader = !view_equal(user, CLUSTER_HOME) && !e->no_copy;
+
+	return (has_reader && is_to_be_shown(e, now_s)) != e->shown;
 }
 
 enum fail outbox_tend(const struct attempt_world *w, struct view user, const struct home *h, struct source *s,

@@ -48,7 +48,9 @@ struct sender {
 	struct passed *passed;
 	struct copy_ids *copy_ids;
 	struct jobs *jobs;
-	struct runq ended; /* of `jobs`: nothing is left to be done about them */
+	/* Apart from `jobs`, for which a notice to an alias waits.  Under `lock`; NULL once the sender has stopped. */
+	struct jobs *notices;
+	struct runq ended; /* of `notices`: they are only freed */
 	int pipe[2];
 	pthread_mutex_t lock;
 	int64_t started_ms; /* steady */
@@ -586,7 +588,6 @@ static int64_t look(void *ctx, struct view user, void **own)
 	enum fail f;
 
 	*own = u;
-	(void)runq_run(&s->ended);
 	arena_init(&l.arena);
 	look_at_nodes(s, now_ms);
 	f = passed_look(s->passed, &s->world.node, user, u->tables, &u->seen, &why);
@@ -642,6 +643,7 @@ struct sender *sender_start(const struct sender_node *node)
 	pthread_mutex_init(&s->lock, NULL);
 	runq_init(&s->ended, NULL, NULL);
 	s->jobs = jobs_create(OTHER_JOBS);
+	s->notices = jobs_create(1);
 	s->passed = passed_create();
 	s->copy_ids = copy_ids_create();
 	s->lineup = lineup_create(&(struct lineup_owner){ .run = run_errand, .ctx = s });
@@ -669,19 +671,39 @@ void sender_submit(struct sender *s, struct job *j)
 	jobs_submit(s->jobs, j);
 }
 
+bool sender_submit_notice(struct sender *s, struct job *j)
+{
+	bool runs;
+
+	(void)runq_run(&s->ended);
+	j->home = &s->ended;
+	pthread_mutex_lock(&s->lock);
+	runs = s->notices != NULL;
+	if (runs)
+		jobs_submit(s->notices, j);
+	pthread_mutex_unlock(&s->lock);
+	return runs;
+}
+
 void sender_look(struct sender *s, struct view user, const struct oid *commit)
 {
 	passed_add(s->passed, user, commit);
 	watch_user(s->watch, user);
 }
 
+/* `jobs` go on: a session that is draining may still bring mail to be forwarded. */
 void sender_stop(struct sender *s)
 {
+	struct jobs *notices;
+
 	close(s->pipe[1]); /* so the other end is readable */
 	watch_stop(s->watch);
 	lineup_stop(s->lineup);
-	jobs_destroy(&s->jobs);
-	(void)runq_run(&s->ended);
+	pthread_mutex_lock(&s->lock);
+	notices = s->notices;
+	s->notices = NULL;
+	pthread_mutex_unlock(&s->lock);
+	jobs_destroy(&notices);
 }
 
 void sender_destroy(struct sender **at)
@@ -689,6 +711,8 @@ void sender_destroy(struct sender **at)
 	struct sender *s = *at;
 
 	*at = NULL;
+	jobs_destroy(&s->jobs);
+	(void)runq_run(&s->ended);
 	watch_destroy(&s->watch);
 	lineup_destroy(&s->lineup);
 	passed_destroy(&s->passed);

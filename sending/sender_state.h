@@ -11,5 +11,7 @@ const struct attempt_world *sender_world(const struct sender *s);
 const struct sender_node *sender_node_of(const struct sender *s);
 /* Runs the job on one of the sender's threads, which may wait for homes. */
 void sender_submit(struct sender *s, struct job *j);
+/* Runs the job on the thread for notices, and sets its home.  False: the sender has stopped. */
+bool sender_submit_notice(struct sender *s, struct job *j);
 
 #endif
