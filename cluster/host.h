@@ -123,6 +123,10 @@ struct node_host {
 	/* Connects to the relay of that route, and logs in there; no mail goes out.  The steps are told to `stories` by the
 	 * name `id`.  Not FAIL_NONE: says what is wrong, and what to do. */
 	enum fail (*test_route)(struct node_host *h, struct view route, struct view id, struct failure *why);
+	/* Delivers a message that the node wrote (CRLF, no Return-Path) to any address, or queues it, durably: see
+	 * sending/notice.h.  Within a day, further calls with the same seed do nothing.  Not on a worker's thread. */
+	enum fail (*send_notice)(struct node_host *h, struct view to, struct view text, const struct guid *seed,
+				 struct failure *why);
 	/* The other members, `room` at most; returns how many. */
 	unsigned (*peers)(struct node_host *h, struct peer_status *out, unsigned room);
 	/* Asks the other members for objects that are lacking here, or damaged; came[i]: it is here now. */

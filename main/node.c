@@ -47,6 +47,7 @@
 #include "mime/mime.h"
 #include "net/accept.h"
 #include "net/listen.h"
+#include "sending/notice.h"
 #include "sending/sender.h"
 
 #include "base/banned.h"
@@ -189,6 +190,14 @@ static void host_take_back(struct node_host *h)
 static enum fail host_test_route(struct node_host *h, struct view route, struct view id, struct failure *why)
 {
 	return sender_test_route(serving_of(h)->node.sender, route, id, why);
+}
+
+static enum fail host_send_notice(struct node_host *h, struct view to, struct view text, const struct guid *seed,
+				  struct failure *why)
+{
+	const struct notice notice = { .to = to, .text = text, .seed = *seed, .remember = true };
+
+	return sender_send_notice(serving_of(h)->node.sender, &notice, why);
 }
 
 static enum fail host_part(struct node_host *h, struct failure *why)
@@ -589,6 +598,7 @@ static void start(struct serving *s, const struct conf *conf)
 		.part = host_part,
 		.stories = stories_create(),
 		.test_route = host_test_route,
+		.send_notice = host_send_notice,
 	};
 	host_describe(&s->host, conf);
 	s->certifying = certifying_create(n);
