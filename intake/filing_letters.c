@@ -7,6 +7,7 @@
 #include "mime/field.h"
 #include "mime/mime.h"
 #include "queue/bounce.h"
+#include "sending/notice.h"
 #include "smtpd/authors.h"
 
 #include "base/banned.h"
@@ -150,7 +151,7 @@ static void put_notice(const struct filing *f, struct view script, const struct 
 {
 	struct view domain = domain_of(f->user);
 
-	buf_puts(b, "Return-Path: <>\r\nDate: ");
+	buf_puts(b, "Date: ");
 	bounce_put_date(b, f->date);
 	buf_printf(b,
 		   " +0000\r\nFrom: %s <postmaster@%.*s>\r\nTo: %.*s\r\nSubject: Your mail filter does not work\r\n"
@@ -181,20 +182,18 @@ static struct guid seed_of(const struct filing *f)
 void filing_tell_user(struct filing *f, const struct home *home, struct source *s, const struct failure *trouble)
 {
 	struct filing_thing told = filing_thing_of("failed", VIEW_NONE);
-	struct op *op;
+	struct notice notice = { .to = f->user, .seed = seed_of(f), .account = f->user };
+	/* The script may fail on the notice, too. */
+	bool is_notice = f->delivery->proven && f->delivery->reverse_path.len == 0;
 	struct buf text;
 
-	if (f->n_also == SIEVE_REMEMBERED_MAX || filing_remembers(home, s, &told, f->date))
+	if (is_notice || f->n_also == SIEVE_REMEMBERED_MAX || filing_remembers(home, s, &told, f->date))
 		return;
 	buf_init(&text, LETTER_MAX);
 	put_notice(f, home_active_script(home), trouble, &text);
-	op = op_create(OP_DELIVER);
-	op->name = VIEW("INBOX");
-	op->on = true;
-	op->seed = seed_of(f);
-	op_add_message(op, blob_create(buf_view(&text)), f->date, 0, NULL, 0);
+	notice.text = buf_view(&text);
+	sender_post_notice(f->node->sender, &notice);
 	buf_finish(&text);
-	f->also[f->n_also++] = op;
 	filing_also(f, home, s, &told, TOLD_S);
 }
 

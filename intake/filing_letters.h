@@ -16,7 +16,7 @@ void filing_answer(struct filing *f, const struct home *home, struct source *s, 
 void filing_notify(struct filing *f, const struct sieve_input *in, const struct sieve_action *a);
 /* Adds an op that remembers the thing for so long from now on. */
 void filing_also(struct filing *f, const struct home *home, struct source *s, struct filing_thing *t, int64_t seconds);
-/* Tells the user in INBOX that the script failed, unless the user was told within a day. */
+/* Tells the user that the script failed, unless the user was told within a day. */
 void filing_tell_user(struct filing *f, const struct home *home, struct source *s, const struct failure *trouble);
 
 #endif

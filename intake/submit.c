@@ -12,6 +12,7 @@
 #include "queue/bounce.h"
 #include "queue/entry.h"
 #include "queue/route.h"
+#include "sending/notice.h"
 
 #include "base/banned.h"
 
@@ -137,11 +138,6 @@ static struct view owner_of(struct submitting *s)
 	return sends ? arena_copy(&s->arena, view_str(node_hex(&n->id).s)) : VIEW_NONE;
 }
 
-static void told(struct task *t)
-{
-	mem_free(t);
-}
-
 /* Why mail is held: for `queue list`, and for postmaster. */
 static const char *const held_words[] = {
 	[OVERDRAWN_RECIPIENTS] = "this user writes to too many recipients within an hour",
@@ -150,7 +146,7 @@ static const char *const held_words[] = {
 
 static void put_note(struct node *n, struct view postmaster, struct view user, const char *why, struct buf *out)
 {
-	buf_puts(out, "Return-Path: <>\r\nDate: ");
+	buf_puts(out, "Date: ");
 	bounce_put_date(out, clock_unix_s(n->clock));
 	buf_puts(out, " +0000\r\nMessage-ID: <");
 	queue_id_put(n->rng, VIEW_NONE, out);
@@ -172,33 +168,19 @@ static void tell_postmaster(struct submitting *s, const char *why)
 {
 	struct node *n = s->worker->node;
 	struct view user = s->delivery->user, domain = view_from(user, view_find(user, 0, '@') + 1);
-	struct directory *d = node_directory(n);
-	struct directory_targets to;
+	struct notice notice = { .account = user };
 	struct buf address, text;
 
 	buf_init(&address, 2 * USER_NAME_MAX);
 	buf_init(&text, 4096);
 	buf_printf(&address, "postmaster@%.*s", VIEW_FMT(domain));
 	put_note(n, buf_view(&address), user, why, &text);
-	if (directory_resolve(d, buf_view(&address), &s->arena, &to, NULL) == FAIL_NONE)
-		for (unsigned i = 0; i < to.n; i++) {
-			struct home_answer *a = mem_zalloc(sizeof(*a));
-			struct op *op = op_create(OP_DELIVER);
-
-			a->task.run = told;
-			a->home = &s->worker->q;
-			op->name = VIEW("INBOX");
-			op_add_message(op, blob_create(buf_view(&text)), clock_unix_s(n->clock), 0, NULL, 0);
-			if (to.at[i].user.len > 0) {
-				node_ask_home(n, to.at[i].user, op, a);
-				continue;
-			}
-			op_unref(&op);
-			mem_free(a);
-		}
+	notice.to = buf_view(&address);
+	notice.text = buf_view(&text);
+	notice.seed = guid_of_text(notice.text);
+	sender_post_notice(n->sender, &notice);
 	buf_finish(&address);
 	buf_finish(&text);
-	directory_unref(&d);
 }
 
 /* NULL: it need not be held. */

@@ -1,6 +1,7 @@
 #include "node/quota_notice.h"
 
 #include "base/log.h"
+#include "cluster/host.h"
 #include "mailbox/op.h"
 #include "node/node_homes.h"
 #include "queue/bounce.h"
@@ -62,7 +63,7 @@ static void put_text(const struct notice *n, struct view user, const struct guid
 	struct view domain = view_from(user, view_find(user, 0, '@') + 1);
 	bool full = quota_is_used(&n->limit, &n->used, FULL_PERCENT);
 
-	buf_puts(out, "Return-Path: <>\r\nDate: ");
+	buf_puts(out, "Date: ");
 	bounce_put_date(out, now);
 	buf_puts(out, " +0000\r\nMessage-ID: <");
 	guid_put(out, id);
@@ -93,21 +94,14 @@ static struct guid seed_of(struct view user, uint64_t turn)
 
 static enum fail warn(struct node *node, const struct notice *n, struct view user, struct failure *why)
 {
-	int64_t now = clock_unix_s(node->clock);
-	struct op *op = op_create(OP_DELIVER);
+	struct guid seed = seed_of(user, n->turn + 1);
 	struct buf text;
-	unsigned came;
 	enum fail f;
 
-	op->name = VIEW("INBOX");
-	op->note = VIEW("from postmaster: the mailbox is almost full");
-	op->seed = seed_of(user, n->turn + 1);
-	op->on = true; /* it comes once */
 	buf_init(&text, TEXT_MAX);
-	put_text(n, user, &op->seed, now, &text);
-	op_add_message(op, blob_create(buf_view(&text)), now, 0, NULL, 0);
+	put_text(n, user, &seed, clock_unix_s(node->clock), &text);
+	f = node->host->send_notice(node->host, user, buf_view(&text), &seed, why);
 	buf_finish(&text);
-	f = node_change_home(node, user, op, &came, why);
 	if (f == FAIL_NONE) {
 		struct log_line l;
 
