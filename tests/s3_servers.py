@@ -4,6 +4,7 @@ import contextlib
 import hashlib
 import http.server
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -18,6 +19,7 @@ from nodes import until
 
 BUCKET = "backups"
 START_S = 60
+FROM_CONDA = pathlib.Path(__file__).resolve().parent.parent / "build-servers" / "bin"  # tests/prepare
 
 
 class Server:
@@ -29,9 +31,10 @@ class Server:
     ports_n = 1
 
     def __enter__(self):
-        self.program = shutil.which(self.name)
+        self.program = shutil.which(self.name, path=f"{FROM_CONDA}:{os.environ['PATH']}")
         if not self.program:
-            raise unittest.SkipTest(f"needs {self.name}")
+            why = "run tests/prepare" if shutil.which("micromamba") else "Debian lacks it, and there is no micromamba to install it"
+            raise unittest.SkipTest(f"needs {self.name}: {why}")
         with contextlib.ExitStack() as stack:
             self.folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="posthorn-s3.")))
             self.ports = free_ports(self.ports_n)

@@ -12,6 +12,7 @@ import unittest
 
 from node import free_ports, release, wait_for_greeting
 
+UNPACKED = pathlib.Path(__file__).resolve().parent.parent / "build-old-servers" / "usr" / "sbin"  # .ci/unpack
 PASSWORD = "cold storage"
 CONFIGURATION = """
 ListenAddress 127.0.0.1
@@ -58,7 +59,7 @@ class SshServer:
     """`user` may log in with the key at `key`; if this is root, with PASSWORD, too, and `small` is a disk of 1 MiB."""
 
     def __enter__(self):
-        program = shutil.which("sshd", path=f"{os.environ['PATH']}:/usr/sbin")
+        program = shutil.which("sshd", path=f"{UNPACKED}:{os.environ['PATH']}:/usr/sbin")
         if not program or not shutil.which("ssh-keygen"):
             raise unittest.SkipTest("needs OpenSSH's sshd")
         with contextlib.ExitStack() as stack:

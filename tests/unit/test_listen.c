@@ -130,7 +130,7 @@ static void permission_denied_is_called_that(void **state)
 
 	(void)state;
 	if (geteuid() == 0)
-		skip();
+		skip_because("root is never denied this");
 	assert_non_null(mkdtemp(folder));
 	(void)snprintf(text, sizeof(text), "unix:%s/lmtp", folder);
 	assert_true(conf_address(text, &l));
@@ -171,7 +171,7 @@ static void a_low_port_is_roots(void **state)
 
 	(void)state;
 	if (geteuid() == 0)
-		skip();
+		skip_because("root is never denied this");
 	assert_true(conf_address(l.text, &l));
 	assert_int_equal(listen_open(&l, &l, 1, &fd, &why), FAIL_REFUSED);
 }

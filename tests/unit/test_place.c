@@ -109,7 +109,7 @@ static void a_key_that_was_born_after_the_note_is_a_copy(void **state)
 
 	assert_int_equal(statx(AT_FDCWD, t->key, 0, STATX_INO | STATX_BTIME, &st), 0);
 	if (!(st.stx_mask & STATX_BTIME))
-		skip();
+		skip_because("the file system keeps no birth times");
 	note = fopen(t->note, "we");
 	assert_non_null(note);
 	assert_true(fprintf(note, "%llu %lld.000000001\n", st.stx_ino, st.stx_btime.tv_sec - 1) > 0);

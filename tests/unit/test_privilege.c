@@ -28,7 +28,7 @@ static int in_child(int (*what)(void))
 static void need_root(void)
 {
 	if (geteuid() != 0)
-		skip();
+		skip_because("needs root");
 }
 
 static int drop_and_try(void)

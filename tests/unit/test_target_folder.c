@@ -195,7 +195,7 @@ static void a_full_disk_keeps_what_it_has(void **state)
 	if (unshare(geteuid() == 0 ? CLONE_NEWNS : CLONE_NEWNS | CLONE_NEWUSER) != 0 ||
 	    mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
 	    mount("posthorn", t->path, "tmpfs", 0, "size=1m") != 0)
-		skip();
+		skip_because("cannot mount a small file system");
 	assert_int_equal(backup_target_begin(t->target, &t->why), FAIL_NONE);
 	assert_int_equal(put(t, "a", 500000, FAIL_NONE), FAIL_NONE);
 	assert_int_equal(put(t, "b", 600000, FAIL_NONE), FAIL_FULL);

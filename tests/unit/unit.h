@@ -18,4 +18,11 @@
 		_fail(__FILE__, __LINE__);   \
 	} while (0)
 
+/* tests/tally shows the reason. */
+#define skip_because(reason)                         \
+	do {                                         \
+		print_message("skipped: %s\n", reason); \
+		skip();                              \
+	} while (0)
+
 #endif
