@@ -1,5 +1,5 @@
 project('posthorn', 'c',
-  version: '0.1.0',
+  version: '0.2.0',
   license: 'ISC',
   meson_version: '>=1.0',
   default_options: ['c_std=c17', 'warning_level=2', 'werror=true', 'buildtype=debugoptimized', 'b_pie=true', 'b_ndebug=false', 'b_lundef=false'])
@@ -60,7 +60,7 @@ cmocka = dependency('cmocka', required: get_option('tests'))
 # `serving` is what node/ uses, and so all who use node/.
 serving = ['base', 'objstore', 'mailbox', 'merge', 'net', 'mime', 'search', 'queue', 'verify', 'auth', 'replicate', 'imapd', 'smtpd', 'popd', 'httpd', 'acme', 'cluster', 'conf']
 house = [
-  ['base', [], ['banned', 'buf', 'called', 'clock', 'domain', 'fail', 'jobs', 'limits', 'log', 'mem', 'near', 'network', 'privilege', 'rng', 'session', 'tags', 'text', 'view']],
+  ['base', [], ['banned', 'buf', 'called', 'clock', 'domain', 'fail', 'jobs', 'limits', 'log', 'mem', 'near', 'network', 'periodic', 'privilege', 'rng', 'session', 'tags', 'text', 'units', 'version', 'view']],
   ['objstore', ['base'], ['disk', 'objstore', 'octets', 'oid', 'oid_set', 'pack_stream']],
   ['mailbox', ['base', 'objstore'],
     ['acl', 'address', 'apps', 'browsers', 'cluster_home', 'delegates', 'devices', 'directory', 'escape', 'expiry', 'imports', 'lanes', 'mailbox', 'message', 'nodes', 'op', 'purges', 'quota', 'record', 'renew', 'scripts', 'senders', 'typed',
@@ -90,7 +90,7 @@ house = [
     ['addresses', 'bans', 'datafile', 'host', 'identity', 'invitations', 'joining', 'links', 'peer_status', 'place', 'purging', 'reach', 'story', 'token', 'watch']],
   ['sending', ['base', 'objstore', 'mailbox', 'mime', 'net', 'auth', 'queue', 'verify', 'replicate', 'smtpd', 'cluster'], ['forward', 'notice', 'sender']],
   ['backup', ['base', 'objstore', 'net/curl_handle'], ['age', 'backup', 'catalog', 'fetch', 'reader', 'target']],
-  ['admin', ['base', 'objstore', 'mailbox', 'mime', 'sieve', 'net', 'queue', 'verify', 'zone', 'auth', 'replicate', 'cluster', 'backup', 'imapd/utf7'], ['backup_copy', 'backup_hourly', 'backups', 'cluster_table', 'command', 'command_table', 'control', 'history', 'import', 'queue_drop', 'second_factor', 'web_secrets']],
+  ['admin', ['base', 'objstore', 'mailbox', 'mime', 'sieve', 'net', 'queue', 'verify', 'zone', 'auth', 'replicate', 'cluster', 'backup', 'imapd/utf7'], ['backup_copy', 'backup_hourly', 'backups', 'cluster_table', 'command', 'command_table', 'control', 'health', 'health_monitor', 'history', 'import', 'queue_drop', 'second_factor', 'web_secrets']],
   ['conf', ['base', 'objstore', 'mailbox', 'merge', 'net', 'queue', 'verify', 'replicate', 'cluster'], ['conf', 'conf_expiry', 'conf_filters', 'conf_strangers', 'conf_text', 'host']],
   ['node', serving, ['certifying', 'indexing', 'leaving', 'login', 'node_homes', 'node_state', 'proofs', 'sharing', 'strangers', 'upkeep', 'worker', 'worker_peers']],
   ['intake', serving + ['mime/date', 'node', 'sieve', 'bayes', 'filter', 'imapd/utf7', 'sending'], ['allowance', 'arrival', 'deliver', 'fullness', 'handing_in', 'learning', 'lessons', 'repeats', 'retries', 'scripted', 'submit']],

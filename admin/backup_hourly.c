@@ -1,13 +1,11 @@
 #include "admin/backup_hourly.h"
 
-#include <assert.h>
 #include <pthread.h>
 #include <stdatomic.h>
-#include <time.h>
 
-#include "admin/backup_notice.h"
 #include "admin/backups.h"
 #include "base/log.h"
+#include "base/periodic.h"
 
 #include "base/banned.h"
 
@@ -20,13 +18,14 @@
 
 struct backup_hourly {
 	struct command_ctx ctx; /* nobody reads what a command would say */
-	pthread_t thread;
+	struct periodic *thread;
 	pthread_mutex_t lock;
-	pthread_cond_t wake;
+	bool has_looked;
 	atomic_bool ending;
 	int64_t told_s;  /* when it last said that it is at work */
 	int64_t retry_s; /* after the next failure */
 	int64_t not_before_s;
+	struct node_backup failure; /* under the lock */
 };
 
 static int64_t now_s(const struct backup_hourly *h)
@@ -109,15 +108,19 @@ static void note_outcome(struct backup_hourly *h, enum fail f, const struct back
 	h->retry_s = h->retry_s * 2 < RETRY_MAX_S ? h->retry_s * 2 : RETRY_MAX_S;
 }
 
-static void tell_if_late(struct backup_hourly *h, const struct backups *b, const char *trouble)
+static void note_failure(struct backup_hourly *h, const struct backups *b, const char *why)
 {
-	struct backups idle = *b;
-	struct failure late, why;
+	pthread_mutex_lock(&h->lock);
+	h->failure.good_s = b->good;
+	(void)snprintf(h->failure.why, sizeof(h->failure.why), "%s", why);
+	pthread_mutex_unlock(&h->lock);
+}
 
-	idle.worked = 0;
-	if (backups_check_age(&h->ctx, &idle, &late) != FAIL_NONE &&
-	    backup_notice_send(h->ctx.host, late.text, trouble, &why) != FAIL_NONE)
-		log_say(LOG_WARN, "postmaster-not-told", "error", why.text, "meaning", "backups fail", NULL);
+void backup_hourly_status(struct backup_hourly *h, struct node_backup *out)
+{
+	pthread_mutex_lock(&h->lock);
+	*out = h->failure;
+	pthread_mutex_unlock(&h->lock);
 }
 
 static void run(struct backup_hourly *h, const struct backups *b)
@@ -136,17 +139,24 @@ static void run(struct backup_hourly *h, const struct backups *b)
 		f = backups_run(&h->ctx, &run, &result, &why);
 	}
 	backup_target_close(&run.target);
+	if (f != FAIL_NONE)
+		note_failure(h, b, why.text);
+	else if (result.lacking + result.damaged > 0)
+		note_failure(h, b, "some mail is damaged or missing on this node");
 	note_outcome(h, f, &result, &why);
 	backups_end_work(&h->ctx);
-	if (f == FAIL_NONE ? result.lacking + result.damaged > 0 : !atomic_load(&h->ending))
-		tell_if_late(h, b, f == FAIL_NONE ? "some mail is damaged or missing on this node" : why.text);
 }
 
-static void look(struct backup_hourly *h)
+static void look(void *ctx)
 {
+	struct backup_hourly *h = ctx;
 	struct failure why;
 	struct backups b;
 
+	if (!h->has_looked) { /* the first look waits a turn, for the peers to tell of their backups */
+		h->has_looked = true;
+		return;
+	}
 	if (backups_read(&h->ctx, &b, &why) != FAIL_NONE)
 		return; /* there are none, or this node does not know them */
 	if (is_due(h, &b))
@@ -156,56 +166,33 @@ static void look(struct backup_hourly *h)
 
 /* The thread. ------------------------------------------------------------------------------------------------------ */
 
-static void *work(void *ctx)
-{
-	struct backup_hourly *h = ctx;
-	struct timespec until;
-
-	(void)pthread_setname_np(pthread_self(), "backup");
-	pthread_mutex_lock(&h->lock);
-	while (!atomic_load(&h->ending)) {
-		(void)clock_gettime(CLOCK_MONOTONIC, &until);
-		until.tv_sec += LOOK_S;
-		(void)pthread_cond_timedwait(&h->wake, &h->lock, &until);
-		if (atomic_load(&h->ending))
-			break;
-		pthread_mutex_unlock(&h->lock);
-		look(h);
-		pthread_mutex_lock(&h->lock);
-	}
-	pthread_mutex_unlock(&h->lock);
-	return NULL;
-}
-
-struct backup_hourly *backup_hourly_start(struct node_host *host)
+struct backup_hourly *backup_hourly_create(struct node_host *host)
 {
 	struct backup_hourly *h = mem_zalloc(sizeof(*h));
-	pthread_condattr_t steady;
-	int failed;
 
 	h->ctx = (struct command_ctx){ .host = host, .out = say_nothing, .err = say_nothing };
 	h->retry_s = RETRY_S;
 	pthread_mutex_init(&h->lock, NULL);
-	pthread_condattr_init(&steady);
-	pthread_condattr_setclock(&steady, CLOCK_MONOTONIC);
-	pthread_cond_init(&h->wake, &steady);
-	pthread_condattr_destroy(&steady);
-	failed = pthread_create(&h->thread, NULL, work, h);
-	assert(!failed);
 	return h;
 }
 
-void backup_hourly_stop(struct backup_hourly **at)
+void backup_hourly_start(struct backup_hourly *h)
+{
+	h->thread = periodic_start("backup", LOOK_S, look, h);
+}
+
+void backup_hourly_stop(struct backup_hourly *h)
+{
+	atomic_store(&h->ending, true);
+	periodic_stop(h->thread);
+}
+
+void backup_hourly_destroy(struct backup_hourly **at)
 {
 	struct backup_hourly *h = *at;
 
 	*at = NULL;
-	pthread_mutex_lock(&h->lock);
-	atomic_store(&h->ending, true);
-	pthread_cond_signal(&h->wake);
-	pthread_mutex_unlock(&h->lock);
-	pthread_join(h->thread, NULL);
-	pthread_cond_destroy(&h->wake);
+	periodic_destroy(&h->thread);
 	pthread_mutex_destroy(&h->lock);
 	mem_free(h);
 }

@@ -293,6 +293,5 @@ enum fail backups_check_age(struct command_ctx *ctx, const struct backups *b, st
 	if (now - b->worked < BACKUPS_WORK_LOST_S)
 		return fail_with(why, FAIL_LATER, "%s %lld hours ago; one is being made now", what,
 				 (long long)(now - last) / 3600);
-	return fail_with(why, FAIL_LATER, "%s %lld hours ago; to see why: %s backup run", what,
-			 (long long)(now - last) / 3600, called());
+	return fail_with(why, FAIL_LATER, "%s %lld hours ago", what, (long long)(now - last) / 3600);
 }

@@ -268,7 +268,7 @@ static const struct command commands[] = {
 	{ "status", "", 0, 0, OPTION_JSON, false, false, command_status,
 	  "show the node, its connections and its store; exit 1 if it is stopped or in trouble", NULL },
 	{ "stop", "", 0, 0, 0, false, true, command_stop, "stop the running node, and wait until it has ended", NULL },
-	{ "version", "", 0, 0, 0, false, false, NULL, "print the version", NULL },
+	{ "version", "", 0, 0, 0, false, false, NULL, "print the version, the commit and the storage formats that it reads", NULL },
 };
 
 #define N_COMMANDS (sizeof(commands) / sizeof(commands[0]))

@@ -1,9 +1,12 @@
 /* admin/command_cluster_status.c - the nodes of the cluster, and how far they are. */
 #include "admin/backups.h"
+#include "admin/health.h"
+#include "admin/node_report.h"
+#include "base/units.h"
+#include "base/version.h"
 
 #include "base/banned.h"
 
-#define SILENT_MAX_S 86400 /* a node that holds everybody's mail, and was not heard of for a day, needs a person */
 #define CELL_MAX     256u  /* octets of one cell */
 #define STATE_MAX    24u   /* of what stands in the column of the state */
 #define TABLE_MAX    (256u << 10)
@@ -13,129 +16,83 @@ struct member {
 	struct directory_node node;
 	const struct peer_status *peer; /* NULL: ourselves, or nobody knows */
 	bool self;
-	char trouble[FAILURE_TEXT_MAX];
+	json_t *report; /* node_report.h; NULL: none is known */
 };
 
 struct cluster {
 	struct command_ctx *ctx;
-	struct directory *directory;
-	struct peer_status *peers;
-	unsigned n_peers;
-	struct node_status status;
+	struct health health;
 	struct member *members; /* those that have not left */
 	size_t n_members;
-	int64_t now;
-	struct failure trouble; /* the whole node's; FAIL_NONE: it has none */
 	struct backups backups; /* if there are any */
 	bool has_backups;
-	struct failure late; /* the last good one is too old; FAIL_NONE: it is not */
 };
 
 static void put_ago(struct buf *b, int64_t seconds)
 {
-	if (seconds < 120)
-		buf_printf(b, "%lld s", (long long)(seconds < 0 ? 0 : seconds));
-	else if (seconds < 7200)
-		buf_printf(b, "%lld min", (long long)(seconds / 60));
-	else if (seconds < 172800)
-		buf_printf(b, "%lld h", (long long)(seconds / 3600));
-	else
-		buf_printf(b, "%lld d", (long long)(seconds / 86400));
+	buf_puts(b, seconds < -PEER_CLOCK_S ? "unknown" : units_duration(seconds).s);
 }
 
-/* What needs a person. --------------------------------------------------------------------------------------------- */
+/* Errors. ---------------------------------------------------------------------------------------------------------- */
 
-/* A node with users of its own, a laptop, may be away for as long as it likes. */
-static bool is_silent(const struct cluster *c, const struct member *m)
+/* Returns the first error that is about the member, or NULL. */
+static const struct health_finding *find_error(const struct cluster *c, const struct member *m)
 {
-	int64_t heard = m->peer->heard;
+	for (const struct health_finding *f = c->health.at; f < c->health.at + c->health.n; f++) {
+		bool about = strcmp(f->subject, node_hex(&m->node.id).s) == 0;
 
-	if (m->peer->connected || m->node.n_grants > 0)
-		return false;
-	if (heard == 0)
-		heard = c->now - c->status.uptime_ms / 1000; /* not since we began */
-	return c->now - heard > SILENT_MAX_S;
+		if (f->severity == HEALTH_ERROR && about)
+			return f;
+	}
+	return NULL;
 }
 
-/* Which of the two is wrong, a person sees at once. */
-static void tell_clock(struct member *m)
+static const struct health_finding *find_check(const struct cluster *c, enum health_check check)
 {
-	int64_t ahead = m->peer->clock_ahead_s;
-	char by[40];
-	struct buf b;
-
-	buf_init(&b, sizeof(by) - 1);
-	put_ago(&b, ahead < 0 ? -ahead : ahead);
-	(void)snprintf(by, sizeof(by), "%.*s", VIEW_FMT(buf_view(&b)));
-	buf_finish(&b);
-	(void)snprintf(m->trouble, sizeof(m->trouble),
-		       "its clock is %s %s the clock here; set the one that is wrong: timedatectl", by,
-		       ahead < 0 ? "behind" : "ahead of");
+	for (size_t i = 0; i < c->health.n; i++)
+		if (c->health.at[i].check == check)
+			return &c->health.at[i];
+	return NULL;
 }
 
-static void find_trouble(const struct cluster *c, struct member *m)
+/* A stopped node can show the cluster, too, so that is no failure of this command. */
+static bool has_error(const struct cluster *c)
 {
-	if (m->peer && m->peer->trouble[0])
-		(void)snprintf(m->trouble, sizeof(m->trouble), "%s", m->peer->trouble);
-	else if (m->peer && (m->peer->clock_ahead_s > PEER_CLOCK_S || m->peer->clock_ahead_s < -PEER_CLOCK_S))
-		tell_clock(m);
-	else if (m->peer && is_silent(c, m))
-		(void)snprintf(m->trouble, sizeof(m->trouble),
-			       "has sent nothing for a day; if it is gone for ever: %s cluster remove %s", called(),
-			       node_hex(&m->node.id).s);
-}
-
-static bool has_trouble(const struct cluster *c)
-{
-	bool any = c->trouble.class != FAIL_NONE || c->late.class != FAIL_NONE;
-
-	for (size_t i = 0; i < c->n_members; i++)
-		any |= c->members[i].trouble[0] != '\0';
-	return any;
+	for (size_t i = 0; i < c->health.n; i++)
+		if (c->health.at[i].severity == HEALTH_ERROR && c->health.at[i].check != HEALTH_NOT_RUNNING)
+			return true;
+	return false;
 }
 
 /* Gathering. ------------------------------------------------------------------------------------------------------- */
 
 static const struct peer_status *find_peer(const struct cluster *c, const struct node_id *id)
 {
-	for (unsigned i = 0; i < c->n_peers; i++)
-		if (node_id_equal(&c->peers[i].id, id))
-			return &c->peers[i];
+	for (unsigned i = 0; i < c->health.n_peers; i++)
+		if (node_id_equal(&c->health.peers[i].id, id))
+			return &c->health.peers[i];
 	return NULL;
-}
-
-/* A node that holds only some users does not know. */
-static void look_at_backups(struct cluster *c)
-{
-	struct failure why;
-
-	c->has_backups = backups_read(c->ctx, &c->backups, &why) == FAIL_NONE;
-	if (c->has_backups)
-		c->late.class = backups_check_age(c->ctx, &c->backups, &c->late);
 }
 
 static void gather(struct cluster *c)
 {
 	struct node_host *h = c->ctx->host;
+	struct failure why;
 	size_t n;
 
-	c->directory = h->directory(h);
-	c->now = clock_unix_s(h->clock);
-	h->status(h, &c->status);
-	c->trouble.class = command_check_node(c->ctx, c->directory, c->status.running, &c->trouble);
-	look_at_backups(c);
-	c->peers = mem_array(NODES_MAX, sizeof(c->peers[0]));
-	c->n_peers = h->peers ? h->peers(h, c->peers, NODES_MAX) : 0;
-	n = directory_count(c->directory, DIRECTORY_NODES);
+	health_gather(c->ctx, HEALTH_ON_DEMAND, &c->health);
+	c->has_backups = backups_read(c->ctx, &c->backups, &why) == FAIL_NONE; /* a laptop does not know */
+	n = directory_count(c->health.directory, DIRECTORY_NODES);
 	c->members = mem_array(n + 1, sizeof(c->members[0]));
 	for (size_t i = 0; i < n; i++) {
 		struct member *m = &c->members[c->n_members];
 
-		if (!directory_node_at(c->directory, i, &m->node) || m->node.left)
+		if (!directory_node_at(c->health.directory, i, &m->node) || m->node.left)
 			continue;
 		m->self = node_id_equal(&m->node.id, identity_id(h->identity));
 		m->peer = m->self ? NULL : find_peer(c, &m->node.id);
-		find_trouble(c, m);
+		m->report = m->self ? json_pack("{s:s, s:s}", "version", version_name, "commit", version_commit)
+				    : node_report_read(h, &m->node.id);
 		c->n_members++;
 	}
 }
@@ -144,22 +101,13 @@ static void finish(struct cluster *c)
 {
 	if (c->has_backups)
 		backups_finish(&c->backups);
-	directory_unref(&c->directory);
-	mem_free(c->peers);
+	for (size_t i = 0; i < c->n_members; i++)
+		json_decref(c->members[i].report);
+	health_finish(&c->health);
 	mem_free(c->members);
 }
 
 /* A table. --------------------------------------------------------------------------------------------------------- */
-
-static void put_octets(struct buf *b, uint64_t n)
-{
-	if (n < 10240)
-		buf_printf(b, "%llu B", (unsigned long long)n);
-	else if (n < 10u << 20)
-		buf_printf(b, "%llu KiB", (unsigned long long)(n >> 10));
-	else
-		buf_printf(b, "%llu MiB", (unsigned long long)(n >> 20));
-}
 
 static void cell_node(const struct cluster *c, const struct member *m, struct buf *b)
 {
@@ -177,7 +125,7 @@ static void cell_lanes(const struct cluster *c, const struct member *m, struct b
 {
 	uint32_t spare[NODE_LANES_MAX];
 
-	buf_printf(b, "%u+%u", m->node.lane, directory_spare_lanes(c->directory, &m->node, spare));
+	buf_printf(b, "%u+%u", m->node.lane, directory_spare_lanes(c->health.directory, &m->node, spare));
 }
 
 /* What is too long for a column stands below the table. */
@@ -193,13 +141,13 @@ static void cell_state(const struct cluster *c, const struct member *m, struct b
 	else if (m->peer)
 		command_put_plain(b, is_long(m) ? VIEW("see below") : view_str(m->peer->state));
 	else
-		buf_puts(b, c->status.running ? "unknown" : "-");
+		buf_puts(b, c->health.status.running ? "unknown" : "-");
 }
 
 static void cell_since(const struct cluster *c, const struct member *m, struct buf *b)
 {
 	if (m->peer && m->peer->since > 0)
-		put_ago(b, c->now - m->peer->since);
+		put_ago(b, c->health.now_s - m->peer->since);
 }
 
 static void cell_heard(const struct cluster *c, const struct member *m, struct buf *b)
@@ -207,7 +155,7 @@ static void cell_heard(const struct cluster *c, const struct member *m, struct b
 	if (m->peer && m->peer->heard_ms_ago >= 0)
 		put_ago(b, m->peer->heard_ms_ago / 1000);
 	else if (m->peer && m->peer->heard > 0)
-		put_ago(b, c->now - m->peer->heard);
+		put_ago(b, c->health.now_s - m->peer->heard);
 }
 
 static void cell_behind(const struct cluster *c, const struct member *m, struct buf *b)
@@ -216,7 +164,7 @@ static void cell_behind(const struct cluster *c, const struct member *m, struct 
 	if (!m->peer)
 		return;
 	buf_printf(b, "%llu, ", (unsigned long long)m->peer->behind_changes);
-	put_octets(b, m->peer->behind_octets);
+	buf_puts(b, units_size(m->peer->behind_octets).s);
 }
 
 static void cell_incoming(const struct cluster *c, const struct member *m, struct buf *b)
@@ -225,7 +173,7 @@ static void cell_incoming(const struct cluster *c, const struct member *m, struc
 	if (!m->peer)
 		return;
 	buf_printf(b, "%llu, ", (unsigned long long)m->peer->incoming_messages);
-	put_octets(b, m->peer->incoming_octets);
+	buf_puts(b, units_size(m->peer->incoming_octets).s);
 }
 
 static void cell_rtt(const struct cluster *c, const struct member *m, struct buf *b)
@@ -255,7 +203,7 @@ static void cell_join(const struct cluster *c, const struct member *m, struct bu
 {
 	if (!m->peer || m->peer->joined == 0)
 		return;
-	put_ago(b, c->now - m->peer->joined);
+	put_ago(b, c->health.now_s - m->peer->joined);
 	buf_puts(b, " ago: ");
 	command_put_plain(b, view_str(m->peer->join));
 }
@@ -354,12 +302,6 @@ static void text_notes(const struct cluster *c)
 		if (is_long(&c->members[i]))
 			put_note(&lines, "  ", &c->members[i], c->members[i].peer->state);
 	c->ctx->out(c->ctx, buf_view(&lines));
-	buf_clear(&lines);
-	command_tell_trouble(c->ctx, &c->trouble);
-	for (size_t i = 0; i < c->n_members; i++)
-		if (c->members[i].trouble[0] && !c->members[i].peer->refuses) /* that is the whole node's */
-			put_note(&lines, "! ", &c->members[i], c->members[i].trouble);
-	c->ctx->out(c->ctx, buf_view(&lines));
 	buf_finish(&lines);
 }
 
@@ -378,7 +320,7 @@ static void text_step(const struct cluster *c)
 	unsigned late = 0;
 	struct buf b;
 
-	if (!c->status.running || c->n_members < 2)
+	if (!c->health.status.running || c->n_members < 2)
 		return;
 	buf_init(&b, TABLE_MAX);
 	for (size_t i = 0; i < c->n_members; i++) {
@@ -397,18 +339,47 @@ static void text_step(const struct cluster *c)
 /* Which format homes have; and which nodes must be updated before they can have a newer one. */
 static void text_format(const struct cluster *c)
 {
-	unsigned format = directory_format(c->directory), awaited = 0;
+	unsigned format = directory_format(c->health.directory), awaited = 0;
 	struct buf b;
 
 	buf_init(&b, TABLE_MAX);
 	buf_printf(&b, "Mail is kept in format %u", format);
 	for (size_t i = 0; format < FORMAT_MAX && i < c->n_members; i++) {
-		if (!directory_awaits(c->directory, &c->members[i].node, c->now))
+		if (!directory_awaits(c->health.directory, &c->members[i].node, c->health.now_s))
 			continue;
 		buf_puts(&b, awaited++ ? ", " : ", until these nodes are updated: ");
 		command_put_plain(&b, c->members[i].node.name);
 	}
 	buf_puts(&b, ".\n");
+	c->ctx->out(c->ctx, buf_view(&b));
+	buf_finish(&b);
+}
+
+/* Returns the text of that key in the member's report, or NULL. */
+static const char *reported(const struct member *m, const char *key)
+{
+	return json_string_value(json_object_get(m->report, key));
+}
+
+static void text_versions(const struct cluster *c)
+{
+	struct buf b;
+
+	buf_init(&b, TABLE_MAX);
+	for (const struct member *m = c->members; m < c->members + c->n_members; m++) {
+		const char *version = reported(m, "version"), *commit = reported(m, "commit");
+
+		command_put_plain(&b, m->node.name);
+		if (version && commit) {
+			buf_puts(&b, " runs version ");
+			command_put_plain(&b, view_str(version));
+			buf_puts(&b, ", commit ");
+			command_put_plain(&b, view_str(commit));
+		} else {
+			buf_puts(&b, " has not reported its version (0.1.0 and laptops do not)");
+		}
+		buf_printf(&b, m->node.speaks > 1 ? "; reads formats 1 to %u.\n" : "; reads format %u.\n", m->node.speaks);
+	}
 	c->ctx->out(c->ctx, buf_view(&b));
 	buf_finish(&b);
 }
@@ -419,13 +390,11 @@ static void text_backups(const struct cluster *c)
 
 	if (c->has_backups && c->backups.good > 0) {
 		buf_init(&line, 256);
-		buf_puts(&line, "The last good backup was made ");
-		put_ago(&line, c->now - c->backups.good);
-		buf_puts(&line, " ago.\n");
+		buf_printf(&line, "The last good backup was made %s ago.\n",
+			   units_duration(c->health.now_s - c->backups.good).s);
 		c->ctx->out(c->ctx, buf_view(&line));
 		buf_finish(&line);
 	}
-	command_tell_trouble(c->ctx, &c->late);
 }
 
 static void text_cluster(const struct cluster *c)
@@ -433,12 +402,12 @@ static void text_cluster(const struct cluster *c)
 	text_table(c);
 	text_step(c);
 	text_format(c);
-	if (!c->status.running)
-		command_out(c->ctx,
-			    "This node does not run; the table shows what its directory says.  To start it: %s\n",
-			    called_start());
+	text_versions(c);
+	if (!c->health.status.running)
+		command_out(c->ctx, "This node does not run; the table shows what its directory says.\n");
 	text_notes(c);
 	text_backups(c);
+	health_print(&c->health);
 }
 
 static void text_alone(const struct cluster *c)
@@ -448,8 +417,10 @@ static void text_alone(const struct cluster *c)
 			    "this node is not in a cluster; to begin one: %s cluster invite; to join one: %s setup "
 			    "--join TOKEN\n",
 			    called(), called());
-	text_notes(c);
+	command_out(c->ctx, "This node runs version %s, commit %s; reads formats 1 to %u.\n", version_name, version_commit,
+		    FORMAT_MAX);
 	text_backups(c);
+	health_print(&c->health);
 }
 
 /* JSON. ------------------------------------------------------------------------------------------------------------ */
@@ -518,29 +489,30 @@ static json_t *json_member(const struct cluster *c, const struct member *m)
 	set(json, "self", json_boolean(m->self));
 	set(json, "format", json_integer(m->node.speaks));
 	set(json, "lane", json_integer(m->node.lane));
-	set(json, "lanes", json_lanes(lanes, directory_own_lanes(c->directory, &m->node, lanes)));
+	set(json, "lanes", json_lanes(lanes, directory_own_lanes(c->health.directory, &m->node, lanes)));
 	set(json, "used", json_lanes(lanes, directory_used_lanes(&m->node, lanes)));
 	set(json, "addresses", json_lines(m->node.record, "address"));
 	set(json, "users", m->node.n_grants > 0 ? json_lines(m->node.record, "grant") : json_null());
 	set(json, "link", m->peer ? json_peer(m->peer) : json_null());
-	set(json, "trouble", m->trouble[0] ? command_json_text(view_str(m->trouble)) : json_null());
+	set(json, "trouble", health_sentence_json(find_error(c, m)));
+	set(json, "version", json_pack("s?", reported(m, "version")));
+	set(json, "commit", json_pack("s?", reported(m, "commit")));
 	return json;
 }
 
 static void print_json(const struct cluster *c)
 {
 	json_t *json = json_object(), *nodes = json_array();
-	bool troubled = c->trouble.class != FAIL_NONE;
 
 	for (size_t i = 0; i < c->n_members; i++)
 		(void)json_array_append_new(nodes, json_member(c, &c->members[i]));
-	set(json, "running", json_boolean(c->status.running));
-	set(json, "format", json_integer(directory_format(c->directory)));
-	set(json, "trouble", troubled ? command_json_text(view_str(c->trouble.text)) : json_null());
+	set(json, "running", json_boolean(c->health.status.running));
+	set(json, "format", json_integer(directory_format(c->health.directory)));
+	set(json, "trouble", health_sentence_json(health_node_error(&c->health)));
 	set(json, "nodes", nodes);
 	set(json, "backup", c->has_backups ? command_json_time(c->backups.good) : json_null());
-	set(json, "backup_trouble",
-	    c->late.class != FAIL_NONE ? command_json_text(view_str(c->late.text)) : json_null());
+	set(json, "backup_trouble", health_sentence_json(find_check(c, HEALTH_BACKUP_LATE)));
+	set(json, "health", health_json(&c->health));
 	(void)command_json(c->ctx, json);
 }
 
@@ -556,7 +528,7 @@ int command_cluster_status(struct command_ctx *ctx, const struct command_args *a
 		text_cluster(&c);
 	else
 		text_alone(&c);
-	if (has_trouble(&c))
+	if (has_error(&c))
 		code = COMMAND_FAILED;
 	finish(&c);
 	return code;

@@ -117,15 +117,35 @@ static enum fail renew_all(struct renewing *r, struct failure *why)
 	return f;
 }
 
+enum fail command_check_lane(struct command_ctx *ctx, struct directory *d, struct failure *why)
+{
+	const struct node_id *id = identity_id(ctx->host->identity);
+	uint32_t next;
+
+	if (directory_lane_next(d, id, &next))
+		return FAIL_NONE;
+	if (directory_members(d) > 1 && directory_format(d) < FORMAT_MAX)
+		return fail_with(why, FAIL_REFUSED,
+				 "it gets one once all nodes are updated; to see which are not: %s cluster status", called());
+	if (directory_members(d) > 1)
+		return fail_with(why, FAIL_REFUSED,
+				 "run on another node: posthorn cluster remove %s; then begin here with an empty folder, and join",
+				 node_hex(id).s);
+	return fail_with(why, FAIL_REFUSED, "run: %s stop; %s restored; then start the node", called(), called());
+}
+
 static int restored(struct renewing *r)
 {
 	const char *data = r->ctx->host->data;
 	struct failure why;
 
 	if (directory_members(r->directory) > 1) {
-		if (place_forget(data, &why) != FAIL_NONE ||
-		    command_check_lane(r->ctx, r->directory, &why) != FAIL_NONE)
+		if (place_forget(data, &why) != FAIL_NONE)
 			return command_failed(r->ctx, &why);
+		if (command_check_lane(r->ctx, r->directory, &why) != FAIL_NONE) {
+			fail_prefix(&why, COMMAND_NO_LANE);
+			return command_failed(r->ctx, &why);
+		}
 		command_out(r->ctx, "This node takes a new lane when it starts.\n");
 		return COMMAND_DONE;
 	}

@@ -1,7 +1,7 @@
 /* admin/command_store.c - the store as a whole, and the node: checkpoint, status, stop. */
-#include "admin/backups.h"
 #include "admin/command_table.h"
-#include "admin/next_steps.h"
+#include "admin/health.h"
+#include "base/version.h"
 
 #include "base/banned.h"
 
@@ -32,19 +32,15 @@ static void count_user(void *ctx, const char *name, const struct oid *id)
 	c->users += name[strlen(OBJSTORE_PARTIAL)] != '%'; /* that one is no user's: replicate/need.c */
 }
 
-static void count_coming(struct command_ctx *ctx, struct coming *out)
+static void count_coming(const struct health *h, struct coming *out)
 {
-	struct peer_status *peers = mem_array(NODES_MAX, sizeof(*peers));
-	unsigned n = ctx->host->peers ? ctx->host->peers(ctx->host, peers, NODES_MAX) : 0;
-
 	*out = (struct coming){ 0 };
-	objstore_each_ref(ctx->host->store, OBJSTORE_PARTIAL, count_user, out);
-	for (unsigned i = 0; i < n; i++) {
-		out->messages += peers[i].incoming_messages;
-		out->octets += peers[i].incoming_octets;
-		out->linked += peers[i].connected;
+	objstore_each_ref(h->ctx->host->store, OBJSTORE_PARTIAL, count_user, out);
+	for (unsigned i = 0; i < h->n_peers; i++) {
+		out->messages += h->peers[i].incoming_messages;
+		out->octets += h->peers[i].incoming_octets;
+		out->linked += h->peers[i].connected;
 	}
-	mem_free(peers);
 }
 
 /* Room. ------------------------------------------------------------------------------------------------------------ */
@@ -88,28 +84,6 @@ static json_t *json_room(const struct objstore_stats *st)
 	return room;
 }
 
-/* What is lacking. ------------------------------------------------------------------------------------------------- */
-
-static void text_lacking(struct command_ctx *ctx, struct view lines)
-{
-	if (lines.len > 0)
-		command_out(ctx, "This node still lacks:\n");
-	while (lines.len > 0) {
-		struct view line = view_cut(&lines, '\n');
-
-		command_out(ctx, "  %.*s\n", VIEW_FMT(line));
-	}
-}
-
-static json_t *json_lacking(struct view lines)
-{
-	json_t *array = json_array();
-
-	while (lines.len > 0)
-		(void)json_array_append_new(array, command_json_text(view_cut(&lines, '\n')));
-	return array;
-}
-
 /* The node. -------------------------------------------------------------------------------------------------------- */
 
 /* What the node does by itself. */
@@ -131,29 +105,21 @@ static void text_certificate(struct command_ctx *ctx, const struct node_certific
 		buf_putc(&line, ' ');
 		command_put_time(&line, c->next_s);
 	}
-	if (c->state == CERTIFICATE_FAILS) {
-		buf_puts(&line, ": ");
-		if (c->why[0])
-			command_put_plain(&line, view_str(c->why));
-		else
-			buf_printf(&line, "%scertificate-failed", called_log());
-		buf_puts(&line, "\n  once that is mended, to try sooner: systemctl reload posthorn");
-	}
 	buf_putc(&line, '\n');
 	ctx->out(ctx, buf_view(&line));
 	buf_finish(&line);
 }
 
 static void text_status(struct command_ctx *ctx, const struct node_status *s, const struct objstore_stats *st,
-			const struct coming *coming, const struct failure *trouble)
+			const struct coming *coming)
 {
 	if (s->running)
 		command_out(ctx, "running for %lld s%s, workers %u\n", (long long)(s->uptime_ms / 1000),
 			    s->draining ? " (draining)" : "", s->workers);
 	else
-		command_out(ctx, "not running; to start it: %s%s\n", called_start(),
-			    called_has_unit() ? "; if that fails, this says why: journalctl -u posthorn -n 5" : "");
-	command_out(ctx, "version %s\nname %s\ndata %s\n", POSTHORN_VERSION, ctx->host->name, ctx->host->data);
+		command_out(ctx, "not running\n");
+	command_out(ctx, "version %s, commit %s\nname %s\ndata %s\n", version_name, version_commit, ctx->host->name,
+		    ctx->host->data);
 	if (s->running) {
 		command_out(ctx, "connections:");
 		for (unsigned i = 0; i < s->n_protocols; i++)
@@ -172,13 +138,9 @@ static void text_status(struct command_ctx *ctx, const struct node_status *s, co
 		    (unsigned long long)st->journal_objects, (unsigned long long)st->journal_octets,
 		    (unsigned long long)st->packs, (unsigned long long)st->pack_objects,
 		    (unsigned long long)st->pack_octets);
-	command_out(ctx, "changes %llu in batches %llu, failed syncs %llu%s\n", (unsigned long long)st->changes,
-		    (unsigned long long)st->batches, (unsigned long long)st->failed_syncs,
-		    st->read_only && !st->full ? "; THE LAST WRITE FAILED: this node takes no mail in until a write "
-						 "works"
-					       : "");
+	command_out(ctx, "changes %llu in batches %llu, failed syncs %llu\n", (unsigned long long)st->changes,
+		    (unsigned long long)st->batches, (unsigned long long)st->failed_syncs);
 	text_room(ctx, st);
-	command_tell_trouble(ctx, trouble);
 }
 
 static json_t *json_store(const struct objstore_stats *st)
@@ -223,7 +185,7 @@ static json_t *json_certificate(struct node_host *h)
 }
 
 static json_t *json_status(struct command_ctx *ctx, const struct node_status *s, const struct objstore_stats *st,
-			   const struct coming *coming, const struct failure *trouble)
+			   const struct coming *coming, const struct health_finding *error)
 {
 	json_t *connections = json_object();
 
@@ -231,14 +193,13 @@ static json_t *json_status(struct command_ctx *ctx, const struct node_status *s,
 		(void)json_object_set_new(connections, s->protocols[i].name, json_integer(s->protocols[i].connections));
 	(void)json_object_set_new(connections, "peers", json_integer(coming->linked));
 	return json_pack("{s:b, s:b, s:s, s:o, s:o, s:I, s:i, s:i, s:i, s:o, s:o, s:o, s:o, s:{s:I, s:I}, s:o}",
-			 "running", (int)s->running, "draining", (int)s->draining, "version", POSTHORN_VERSION, "name",
+			 "running", (int)s->running, "draining", (int)s->draining, "version", version_name, "name",
 			 command_json_text(view_str(ctx->host->name)), "data",
 			 command_json_text(view_str(ctx->host->data)), "uptime_s", (json_int_t)(s->uptime_ms / 1000),
 			 "workers", (int)s->workers, "users", (int)s->homes, "queue", (int)s->queue, "connections",
 			 connections, "to_come", json_coming(coming), "store", json_store(st), "room", json_room(st),
 			 "search_index", "messages", (json_int_t)s->messages, "indexed", (json_int_t)s->indexed,
-			 "trouble",
-			 trouble->class == FAIL_NONE ? json_null() : command_json_text(view_str(trouble->text)));
+			 "trouble", health_sentence_json(error));
 }
 
 /* What the node does about it by itself. */
@@ -255,51 +216,41 @@ static json_t *json_renewal(const struct node_certificate *c)
 			 (int)c->failed, "error", c->why[0] ? command_json_text(view_str(c->why)) : json_null());
 }
 
-static void put_late_backups(struct command_ctx *ctx, struct buf *lacking)
+/* The findings that the field "lacking" has: steps of the setup, and a late backup. */
+static json_t *json_lacking(const struct health *h)
 {
-	struct failure why;
-	struct backups b;
+	json_t *array = json_array();
 
-	if (backups_read(ctx, &b, &why) == FAIL_NONE && backups_check_age(ctx, &b, &why) != FAIL_NONE)
-		buf_printf(lacking, "a new backup: %s\n", why.text);
-	backups_finish(&b);
+	for (const struct health_finding *f = h->at; f < h->at + h->n; f++)
+		if ((f->check >= HEALTH_NODE_NAME && f->check <= HEALTH_NO_SUBMISSION) || f->check == HEALTH_BACKUP_LATE)
+			(void)json_array_append_new(array, health_sentence_json(f));
+	return array;
 }
 
 int command_status(struct command_ctx *ctx, const struct command_args *args)
 {
-	struct node_status status = { 0 };
-	struct objstore_stats stats;
 	struct coming coming;
-	struct buf lacking;
-	struct directory *directory = ctx->host->directory(ctx->host);
-	struct failure trouble;
+	struct health h;
+	bool good;
 
-	ctx->host->status(ctx->host, &status);
-	objstore_stats(ctx->host->store, &stats);
-	count_coming(ctx, &coming);
-	trouble.class = command_check_node(ctx, directory, status.running, &trouble);
-	buf_init(&lacking, SIZE_MAX);
-	if (!ctx->host->damage) {
-		next_steps_put(ctx->host, directory, &lacking);
-		put_late_backups(ctx, &lacking);
-	}
-	directory_unref(&directory);
+	health_gather(ctx, HEALTH_ON_DEMAND, &h);
+	count_coming(&h, &coming);
 	if (args->options & OPTION_JSON) {
-		json_t *json = json_status(ctx, &status, &stats, &coming, &trouble);
+		json_t *json = json_status(ctx, &h.status, &h.store, &coming, health_node_error(&h));
 
-		(void)json_object_set_new(json, "renewal", json_renewal(&status.certificate));
-		(void)json_object_set_new(json, "lacking", json_lacking(buf_view(&lacking)));
+		(void)json_object_set_new(json, "commit", json_string(version_commit));
+		(void)json_object_set_new(json, "renewal", json_renewal(&h.status.certificate));
+		(void)json_object_set_new(json, "lacking", json_lacking(&h));
 		(void)json_object_set_new(json, "certificate", json_certificate(ctx->host));
+		(void)json_object_set_new(json, "health", health_json(&h));
 		(void)command_json(ctx, json);
 	} else {
-		text_status(ctx, &status, &stats, &coming, &trouble);
-		text_lacking(ctx, buf_view(&lacking));
-		if (status.running && !status.draining && trouble.class == FAIL_NONE && lacking.len == 0 &&
-		    (status.certificate.state == CERTIFICATE_BY_HAND || status.certificate.state == CERTIFICATE_THERE))
-			command_out(ctx, "All is well with this node.\n");
+		text_status(ctx, &h.status, &h.store, &coming);
+		health_print(&h);
 	}
-	buf_finish(&lacking);
-	return status.running && trouble.class == FAIL_NONE ? COMMAND_DONE : COMMAND_FAILED;
+	good = h.status.running && !health_node_error(&h);
+	health_finish(&h);
+	return good ? COMMAND_DONE : COMMAND_FAILED;
 }
 
 int command_stop(struct command_ctx *ctx, const struct command_args *args)

@@ -133,16 +133,10 @@ int command_ask(struct command_ctx *ctx, struct directory_op *op);
 int command_failed(struct command_ctx *ctx, const struct failure *why);
 /* The same, but returns COMMAND_USAGE if the words made no sense (FAIL_REFUSED). */
 int command_refused(struct command_ctx *ctx, const struct failure *why);
-/* Why this node takes no mail in, whoever it is for, or takes it in for nobody else to hear of; and what mends that.
- * FAIL_NONE: it does, or would if it ran. */
-FAIL_CHECK enum fail command_check_service(struct command_ctx *ctx, struct directory *d, bool running,
-					   struct failure *why);
-/* The same, or what will keep mail programs away soon. */
-FAIL_CHECK enum fail command_check_node(struct command_ctx *ctx, struct directory *d, bool running, struct failure *why);
-/* A line of that, unless it is FAIL_NONE. */
-void command_tell_trouble(struct command_ctx *ctx, const struct failure *trouble);
-/* Whether it has another lane, should the one that it works with be lost.  FAIL_REFUSED: none; says what mends that. */
+/* Whether the node has another lane, should the one that it works with be lost.  FAIL_REFUSED: none; `why` has only the
+ * fix, and COMMAND_NO_LANE says what is wrong. */
 FAIL_CHECK enum fail command_check_lane(struct command_ctx *ctx, struct directory *d, struct failure *why);
+#define COMMAND_NO_LANE "this data folder is a copy, and this node has no lane left for changes"
 /* Puts it out, a member a line; consumes the reference. */
 int command_json(struct command_ctx *ctx, json_t *json);
 /* A JSON string; octets that are not UTF-8 become U+FFFD. */

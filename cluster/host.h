@@ -37,6 +37,12 @@ struct node_certificate {
 	char why[FAILURE_TEXT_MAX]; /* the last has failed, and what to do; "": see the log */
 };
 
+/* The last automatic backup that this node tried, if it failed. */
+struct node_backup {
+	char why[FAILURE_TEXT_MAX]; /* "": it did not */
+	int64_t good_s;             /* unix: the last good backup then; a different one has settled the matter */
+};
+
 struct node_status {
 	bool running;
 	int64_t uptime_ms;
@@ -51,6 +57,7 @@ struct node_status {
 	bool draining;
 	uint64_t messages, indexed; /* of users here, and of these in the search index */
 	struct node_certificate certificate;
+	struct node_backup backup;
 };
 
 /* Where mail programs and other people's servers can reach it: not what listens only to this machine. */
@@ -70,6 +77,22 @@ struct node_sent {
 	atomic_ullong taken, refused;
 	atomic_uint waiting; /* messages that it has yet to send, now */
 };
+
+/* A setting that decides what becomes of mail, and should therefore be equal on all nodes. */
+struct node_limit {
+	const char *key; /* "limits.message_max" */
+	char value[200];
+};
+
+/* What the health checks need of the configuration in force. */
+struct node_policy {
+	struct node_limit limits[8];
+	unsigned n_limits;
+	const char *const *ignored; /* names of checks; they live as long as the host */
+	unsigned n_ignored;
+};
+
+struct health_monitor;
 
 struct node_host {
 	struct objstore *store;
@@ -91,6 +114,7 @@ struct node_host {
 	 * durable and in force.  As directory_apply and objstore_commit. */
 	enum fail (*change)(struct node_host *h, struct directory_op *op, struct failure *why);
 	void (*status)(struct node_host *h, struct node_status *out);
+	void (*policy)(struct node_host *h, struct node_policy *out);
 	/* Begins to drain; the process ends after that.  NULL on a stopped node. */
 	void (*stop)(struct node_host *h);
 	/* A stopped node's directory could not be read, for this reason, and stands empty: what needs it says so, what
@@ -127,6 +151,10 @@ struct node_host {
 	 * sending/notice.h.  Within a day, further calls with the same seed do nothing.  Not on a worker's thread. */
 	enum fail (*send_notice)(struct node_host *h, struct view to, struct view text, const struct guid *seed,
 				 struct failure *why);
+	/* Returns what became of the last use of that relay.  FAIL_REFUSED: it refused our login.  FAIL_LATER: it could not
+	 * be used for another reason.  Does not block. */
+	enum fail (*check_route)(struct node_host *h, struct view route, struct failure *why);
+	struct health_monitor *health; /* admin/health_monitor.h */
 	/* The other members, `room` at most; returns how many. */
 	unsigned (*peers)(struct node_host *h, struct peer_status *out, unsigned room);
 	/* Asks the other members for objects that are lacking here, or damaged; came[i]: it is here now. */

@@ -145,6 +145,20 @@ static enum fail take_contact(struct loading *l, const struct key *k, const stru
 	return FAIL_NONE;
 }
 
+/* The health checks report a name that they do not know. */
+static enum fail take_checks(struct loading *l, const struct key *k, const struct conf_setting *s, struct failure *why)
+{
+	const char **all = arena_alloc(&l->c->arena, (s->n + 1) * sizeof(all[0]));
+
+	(void)k;
+	(void)why;
+	for (unsigned i = 0; i < s->n; i++)
+		all[i] = arena_str(&l->c->arena, view_trim(view_str(s->values[i].text)));
+	l->c->health_ignored = all;
+	l->c->n_health_ignored = s->n;
+	return FAIL_NONE;
+}
+
 /* Authorities want them in ASCII and small letters. */
 static enum fail take_names(struct loading *l, const struct key *k, const struct conf_setting *s, struct failure *why)
 {
@@ -460,6 +474,7 @@ static const struct key keys[] = {
 	{ "spam", "milters", take_filter, 0 },
 	{ "spam", "filter_patience", take_filter, 0 },
 	{ "spam", "filter_down", take_filter, 0 },
+	{ "health", "ignore", take_checks, 0 },
 	{ "http", "trusted", take_networks, IN(proxies), IN(n_proxies) },
 	{ "http", "metrics", take_networks, IN(monitors), IN(n_monitors) },
 	{ "limits", "message_max", take_size, IN(message_max), 64u << 10, MESSAGE_LEN_MAX }, /* RFC 5321 4.5.3.1.7 */
@@ -526,7 +541,8 @@ static enum fail take_setting(struct loading *l, const struct conf_setting *s, s
 		k++;
 	if (k == keys + N_KEYS)
 		return refuse_key(s, why);
-	if (k->take == take_resolvers || k->take == take_networks || k->take == take_lists || k->take == take_names) {
+	if (k->take == take_resolvers || k->take == take_networks || k->take == take_lists || k->take == take_names ||
+	    k->take == take_checks) {
 		if (s->adds)
 			return fail_with(why, FAIL_REFUSED, "%s takes no +=; write the whole list: %s = { … }", k->name,
 					 k->name);

@@ -86,6 +86,8 @@ struct conf {
 	struct conf_filters filters;
 	size_t peer_memory;                  /* octets of changes held for one peer that lags                          */
 	struct conf_strangers strangers;
+	const char *const *health_ignored;   /* names of health checks that are switched off */
+	unsigned n_health_ignored;
 	bool learn;                          /* words are judged, too (intake/learning.h)                                */
 };
 

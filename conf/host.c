@@ -1,6 +1,11 @@
 #include "conf/host.h"
 
 #include <arpa/inet.h>
+#include <assert.h>
+#include <stdarg.h>
+#include <stdlib.h>
+
+#include "base/units.h"
 
 #include "base/banned.h"
 
@@ -50,4 +55,63 @@ void host_describe(struct node_host *h, const struct conf *conf)
 	for (unsigned kind = 0; kind < LISTENER_KINDS; kind++)
 		if (kind != LISTEN_PEERS)
 			add_service(h, conf, (enum listener_kind)kind);
+}
+
+static __attribute__((format(printf, 3, 4))) void add_limit(struct node_policy *p, const char *key, const char *fmt,
+							    ...)
+{
+	struct node_limit *l = &p->limits[p->n_limits++];
+	va_list args;
+
+	assert(p->n_limits <= sizeof(p->limits) / sizeof(p->limits[0]));
+	l->key = key;
+	va_start(args, fmt);
+	(void)vsnprintf(l->value, sizeof(l->value), fmt, args);
+	va_end(args);
+}
+
+static int compare_rules(const void *a, const void *b)
+{
+	return strcmp(a, b);
+}
+
+/* The rules in force, sorted, so that their order in the file makes no difference. */
+static void add_expiry(struct node_policy *p, const struct expiry *e)
+{
+	char(*rules)[sizeof(p->limits[0].value)] = mem_array(e->n + 1, sizeof(rules[0]));
+	struct buf all;
+	unsigned n = 0;
+
+	for (unsigned i = 0; i < e->n; i++) {
+		const struct expiry_rule *r = &e->rules[i];
+		struct view name = r->use == SPECIAL_NONE ? r->name : view_from(view_str(special_use_name(r->use)), 1);
+		bool counts = r->after_s > 0;
+
+		for (unsigned k = i + 1; k < e->n; k++)
+			counts &= e->rules[k].use != r->use ||
+				  (r->use == SPECIAL_NONE && !view_equal(e->rules[k].name, r->name));
+		if (counts)
+			(void)snprintf(rules[n++], sizeof(rules[0]), "%.*s %s", VIEW_FMT(name),
+				       units_duration(r->after_s).s);
+	}
+	qsort(rules, n, sizeof(rules[0]), compare_rules);
+	buf_init(&all, SIZE_MAX);
+	for (unsigned i = 0; i < n; i++)
+		buf_printf(&all, "%s%s", i ? ", " : "", rules[i]);
+	add_limit(p, "expire", "{%.*s}", VIEW_FMT(buf_view(&all)));
+	buf_finish(&all);
+	mem_free(rules);
+}
+
+void host_policy(const struct conf *began, const struct conf *conf, struct node_policy *out)
+{
+	*out = (struct node_policy){ .ignored = conf->health_ignored, .n_ignored = conf->n_health_ignored };
+	add_limit(out, "limits.message_max", "%s (%zu bytes)", units_size(conf->message_max).s, conf->message_max);
+	add_limit(out, "limits.recipients", "%u", conf->recipients_max);
+	add_limit(out, "limits.recipients_hour", "%u", conf->recipients_hour);
+	add_limit(out, "limits.messages_address", "%u", conf->strangers.messages);
+	add_limit(out, "limits.wrong_passwords", "%u", conf->strangers.wrong_passwords);
+	add_limit(out, "limits.refused_mail", "%u", conf->strangers.refused_mail);
+	add_limit(out, "keep_deleted", "%s", units_duration(began->keep_deleted_s).s);
+	add_expiry(out, &conf->expiry);
 }

@@ -93,6 +93,11 @@ static void status(struct node_host *h, struct node_status *out)
 			out->protocols[out->n_protocols++].name = listener_kind_name(i);
 }
 
+static void policy(struct node_host *h, struct node_policy *out)
+{
+	host_policy(stopped_of(h)->conf, stopped_of(h)->conf, out);
+}
+
 static struct tls_context *load_certificate(struct node_host *h)
 {
 	const struct conf *conf = stopped_of(h)->conf;
@@ -215,6 +220,7 @@ enum fail stopped_open(const struct conf *conf, struct node_host **out, struct f
 		.change = change_directory,
 		.change_home_alone = change_home_alone,
 		.status = status,
+		.policy = policy,
 		.identity = identity,
 		.adopt = adopt,
 		.join_directory = join_directory,

@@ -15,6 +15,7 @@
 #include "auth/password.h"
 #include "base/clock.h"
 #include "base/limits.h"
+#include "base/version.h"
 #include "auth/ask_password.h"
 #include "local/import.h"
 #include "local/init.h"
@@ -147,7 +148,7 @@ static int help_command(const struct command *c)
 static int run_version(struct cli *cli)
 {
 	(void)cli;
-	(void)printf("posthorn %s\n", POSTHORN_VERSION);
+	(void)printf("posthorn %s\ncommit %s\nformats 1 to %u\n", version_name, version_commit, FORMAT_MAX);
 	return COMMAND_DONE;
 }
 

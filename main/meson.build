@@ -14,7 +14,7 @@ mainlib = static_library('mainlib',
   'node.c',
   'node_cluster.c',
   'service.c',
-  implicit_include_directories: false, c_args: [shown['main'], '-DPOSTHORN_VERSION="' + meson.project_version() + '"'],
+  implicit_include_directories: false, c_args: shown['main'],
   dependencies: [threads, crypto, ev])
 
 program_parts = [mainlib, local, pages, intake, node, conf, admin, backup, sending, cluster, moving, acme, imapd, popd, sieved, httpd, jmapd, smtpd, replicate, auth, queue, zone, bayes, filter, verify, search, sieve, mime, net, merge, mailbox, objstore, base]

@@ -16,6 +16,7 @@
 #include "admin/command.h"
 #include "admin/backup_hourly.h"
 #include "admin/control.h"
+#include "admin/health_monitor.h"
 #include "base/called.h"
 #include "base/log.h"
 #include "cluster/links.h"
@@ -218,11 +219,24 @@ static void host_status(struct node_host *h, struct node_status *out)
 		.draining = atomic_load(&n->draining),
 	};
 	indexing_count(n->indexing, &out->messages, &out->indexed);
+	backup_hourly_status(serving_of(h)->backups, &out->backup);
 	certifying_status(serving_of(h)->certifying, &out->certificate);
 	for (unsigned i = 0; i < LISTENER_KINDS; i++)
 		if (i != LISTEN_PEERS)
 			out->protocols[out->n_protocols++] =
 				(struct node_protocol){ listener_kind_name(i), atomic_load(&n->connections[i]) };
+}
+
+static void host_current_policy(struct node_host *h, struct node_policy *out)
+{
+	struct serving *s = serving_of(h);
+
+	host_policy(s->conf, atomic_load(&s->node.settings)->conf, out);
+}
+
+static enum fail host_check_route(struct node_host *h, struct view route, struct failure *why)
+{
+	return sender_check_route(serving_of(h)->node.sender, route, why);
 }
 
 static struct tls_context *host_tls(struct node_host *h)
@@ -384,6 +398,7 @@ static void on_reload(struct ev_loop *loop, ev_signal *sig, int revents)
 	log_say(LOG_INFO, "reloaded", "file", s->conf_path, NULL);
 	ev_feed_event(s->loop, &s->certificate, EV_TIMER); /* it may be the old one */
 	certifying_wake(s->certifying);
+	health_monitor_wake(s->host.health);
 }
 
 static void watch_signals(struct serving *s)
@@ -581,6 +596,8 @@ static void start(struct serving *s, const struct conf *conf)
 		.directory = host_directory,
 		.change = host_change,
 		.status = host_status,
+		.policy = host_current_policy,
+		.check_route = host_check_route,
 		.stop = host_stop,
 		.identity = n->identity,
 		.facts = n->facts,
@@ -605,6 +622,7 @@ static void start(struct serving *s, const struct conf *conf)
 	for (unsigned i = 0; i < n->n_workers; i++)
 		loop_init(&n->workers[i], n, i);
 	n->host = &s->host;
+	s->backups = backup_hourly_create(n->host);
 	node_start_links(n, conf, s->moved);
 	n->indexing = indexing_start(n);
 	n->learning = learning_start(n);
@@ -617,10 +635,12 @@ static void start(struct serving *s, const struct conf *conf)
 						    .refused = host_note_refused,
 						    .deliver = host_bring });
 	n->upkeep = upkeep_start(n);
+	health_monitor_create(n->host);
 	for (unsigned i = 0; i < n->n_workers; i++)
 		worker_start(&n->workers[i]);
-	s->backups = backup_hourly_start(n->host);
+	backup_hourly_start(s->backups);
 	certifying_start(s->certifying);
+	health_monitor_start(s->host.health);
 	s->forgetting = forgetting_start(n, s->loop, conf->keep_deleted_s);
 	s->control.take = take_control;
 	s->control.protocol = "control";
@@ -658,7 +678,9 @@ static void stop_all(struct serving *s)
 	jmap_desk_destroy(&n->jmap);
 	jmap_events_destroy(&n->jmap_events);
 	jobs_destroy(&n->jobs);
+	health_monitor_destroy(&s->host.health);
 	summarizer_destroy(&n->summarizer);
+	backup_hourly_destroy(&s->backups);
 	certifying_destroy(&s->certifying);
 	logins_destroy(&n->logins);
 	allowance_destroy(&n->allowance);
@@ -736,7 +758,8 @@ int node_serve(const struct conf *given, const char *conf_path)
 		service_tell("READY=1");
 		ev_run(s->loop, 0);
 		wait_for_commands(s);
-		backup_hourly_stop(&s->backups);
+		health_monitor_stop(s->host.health);
+		backup_hourly_stop(s->backups);
 		certifying_stop(s->certifying);
 		links_end_newcomers(s->node.links); /* they change all homes */
 		purging_stop(s->node.purging);

@@ -6,6 +6,7 @@
 #ifndef NET_DNS_H
 #define NET_DNS_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -62,8 +63,9 @@ struct dns_settings {
 	unsigned n_servers;
 	const char *const *others;
 	unsigned n_others;
-	const char *anchors;  /* file with the keys that are trusted, DNSKEY or DS; NULL: the root's */
-	unsigned patience_ms; /* 0: DNS_PATIENCE_MS */
+	const char *anchors;          /* file with the keys that are trusted, DNSKEY or DS; NULL: the root's */
+	unsigned patience_ms;         /* 0: DNS_PATIENCE_MS */
+	const atomic_bool *cancelled; /* once set, questions end as DNS_TROUBLE within moments; lent, may be NULL */
 };
 
 struct dns;

@@ -22,13 +22,16 @@ static const char *const root_anchors[] = {
 	". IN DS 38696 8 2 683D2D0ACB8C9B712A1948B27F741219298D0A450D612C483AF444A4C0FB2B16",
 };
 
+#define CANCEL_MS 50 /* between two looks at `cancelled` */
+
 struct dns_route {
 	struct dns_route *nearby; /* the machine's own servers, which may know names that the world does not; or NULL */
 	struct ub_ctx *ctx;
 	pthread_mutex_t lock;
 	pthread_cond_t change; /* there are answers, or nobody reads */
 	bool reading;
-	unsigned refs; /* atomically */
+	const atomic_bool *cancelled; /* or NULL */
+	unsigned refs;                /* atomically */
 };
 
 struct question {
@@ -91,6 +94,7 @@ struct dns_route *dns_route_create(const struct dns_settings *s, enum dns_way wa
 	pthread_cond_init(&r->change, &steady);
 	pthread_condattr_destroy(&steady);
 	pthread_mutex_init(&r->lock, NULL);
+	r->cancelled = s->cancelled;
 	r->refs = 1;
 	return r;
 }
@@ -157,11 +161,12 @@ static bool wait_for_answer(struct question *q, int64_t deadline)
 	bool done;
 
 	pthread_mutex_lock(&r->lock);
-	while (!q->done && (left = deadline - clock_system()->steady_ms(clock_system())) > 0) {
+	while (!q->done && (left = deadline - clock_system()->steady_ms(clock_system())) > 0 &&
+	       !(r->cancelled && atomic_load(r->cancelled))) {
 		if (r->reading)
 			wait_for_reader(r, deadline);
 		else
-			read_for_all(r, left);
+			read_for_all(r, r->cancelled && left > CANCEL_MS ? CANCEL_MS : left);
 	}
 	done = q->done;
 	pthread_mutex_unlock(&r->lock);

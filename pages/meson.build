@@ -24,5 +24,5 @@ pages = static_library('pages',
   'setup_words.c',
   'web_person.c',
   'xml.c',
-  implicit_include_directories: false, c_args: [shown['pages'], '-DPOSTHORN_VERSION="' + meson.project_version() + '"'],
+  implicit_include_directories: false, c_args: shown['pages'],
   dependencies: [threads, crypto, jansson, ev])

@@ -1,6 +1,6 @@
 /* pages/page_health.c - whether the node takes mail in and serves it: for load balancers, and for whoever watches it.
  * It judges as `posthorn status` does, and says the same words. */
-#include "admin/command_table.h"
+#include "admin/health.h"
 #include "pages/pages.h"
 
 #include "base/banned.h"
@@ -8,17 +8,17 @@
 static void make(struct node *n, struct page_answer *out)
 {
 	struct command_ctx ctx = { .host = n->host };
-	struct directory *d = node_directory(n);
-	struct failure why;
-	enum fail f = command_check_service(&ctx, d, true, &why);
+	struct health h;
 
-	directory_unref(&d);
+	health_gather(&ctx, HEALTH_SERVICE, &h);
 	out->type = "text/plain; charset=utf-8";
-	if (f == FAIL_NONE && atomic_load(&n->draining))
-		f = fail_with(&why, FAIL_LATER, "this node is being stopped");
-	out->status = f == FAIL_NONE ? 200 : 503;
-	buf_puts(&out->body, f == FAIL_NONE ? "this node takes mail in and serves it" : why.text);
-	buf_putc(&out->body, '\n');
+	out->status = h.n > 0 || h.status.draining ? 503 : 200;
+	if (h.n > 0)
+		buf_printf(&out->body, "%s; %s\n", h.at[0].problem, h.at[0].fix);
+	else
+		buf_puts(&out->body, h.status.draining ? "this node is being stopped\n"
+						       : "this node takes mail in and serves it\n");
+	health_finish(&h);
 }
 
 void page_health(struct http_exchange *x)

@@ -5,6 +5,7 @@
 #include "admin/second_factor.h"
 #include "auth/login_link.h"
 #include "base/log.h"
+#include "base/version.h"
 #include "cluster/host.h"
 #include "node/login.h"
 #include "node/strangers.h"
@@ -38,7 +39,7 @@ static json_t *describe_person(struct node *n, struct view name, bool by_link)
 		person = json_pack("{s:o, s:b, s:b, s:b, s:s, s:s, s:o}", "user", command_json_text(user.name), "admin",
 				   (int)browser_is_admin(user.record), "second_factor",
 				   (int)browser_has_second_factor(user.record), "by_link", (int)by_link, "node",
-				   n->host->name, "version", POSTHORN_VERSION, "elsewhere", elsewhere_list(n, dir));
+				   n->host->name, "version", version_name, "elsewhere", elsewhere_list(n, dir));
 	directory_unref(&dir);
 	return person;
 }

@@ -1,6 +1,7 @@
 /* pages/page_metrics.c - numbers for Prometheus, in its text format 0.0.4.  Names end with their unit, and with _total
  * where they only grow, as its documentation recommends. */
-#include "cluster/host.h"
+#include "admin/health.h"
+#include "base/version.h"
 #include "pages/pages.h"
 
 #include "base/banned.h"
@@ -28,16 +29,24 @@ static void put_metric(struct buf *b, const char *name, const char *type, const 
 	buf_printf(b, "# HELP posthorn_%s %s\n# TYPE posthorn_%s %s\n", name, help, name, type);
 }
 
-/* name{key="value"} number */
-static void put_labelled(struct buf *b, const char *name, const char *key, const char *value, uint64_t number)
+/* key="value" */
+static void put_label(struct buf *b, const char *key, const char *value)
 {
-	buf_printf(b, "posthorn_%s{%s=\"", name, key);
+	buf_printf(b, "%s=\"", key);
 	for (; *value; value++) {
 		if (*value == '"' || *value == '\\')
 			buf_putc(b, '\\');
 		buf_putc(b, (uint8_t)(*value == '\n' ? ' ' : *value));
 	}
-	buf_printf(b, "\"} %llu\n", (unsigned long long)number);
+	buf_putc(b, '"');
+}
+
+/* name{key="value"} number */
+static void put_labelled(struct buf *b, const char *name, const char *key, const char *value, uint64_t number)
+{
+	buf_printf(b, "posthorn_%s{", name);
+	put_label(b, key, value);
+	buf_printf(b, "} %llu\n", (unsigned long long)number);
 }
 
 static void put_one(struct buf *b, const char *name, const char *type, const char *help, uint64_t number)
@@ -78,7 +87,7 @@ static void put_node(struct buf *b, struct node *n)
 
 	n->host->status(n->host, &status);
 	put_metric(b, "info", "gauge", "The version that runs.");
-	put_labelled(b, "info", "version", POSTHORN_VERSION, 1);
+	put_labelled(b, "info", "version", version_name, 1);
 	put_one(b, "uptime_seconds", "gauge", "Time since the node began to serve.", (uint64_t)status.uptime_ms / 1000);
 	put_one(b, "users", "gauge", "People in the directory.", directory_count(d, DIRECTORY_USERS));
 	put_metric(b, "connections", "gauge", "Open connections of clients.");
@@ -133,6 +142,35 @@ static void put_links(struct buf *b, struct node *n)
 	mem_free(peers);
 }
 
+static void put_health(struct buf *b, struct node *n)
+{
+	struct command_ctx ctx = { .host = n->host };
+	unsigned counts[HEALTH_SEVERITIES] = { 0 };
+	struct health h;
+
+	health_gather(&ctx, HEALTH_BACKGROUND, &h);
+	put_metric(b, "health_check_failing", "gauge", "1 for each entry in the health list of `posthorn status`.");
+	for (const struct health_finding *f = h.at; f < h.at + h.n; f++) {
+		const char *const labels[][2] = { { "check", f->name },
+						  { "severity", health_severity_name(f->severity) },
+						  { "node", f->node },
+						  { "subject", f->subject } };
+
+		buf_puts(b, "posthorn_health_check_failing");
+		for (size_t i = 0; i < sizeof(labels) / sizeof(labels[0]); i++) {
+			buf_putc(b, i == 0 ? '{' : ',');
+			put_label(b, labels[i][0], labels[i][1]);
+		}
+		buf_puts(b, "} 1\n");
+		counts[f->severity]++;
+	}
+	put_metric(b, "health_findings", "gauge", "Entries in that list; all is well if all are 0.");
+	for (unsigned s = 0; s < HEALTH_SEVERITIES; s++)
+		put_labelled(b, "health_findings", "severity", health_severity_name((enum health_severity)s),
+			     counts[s]);
+	health_finish(&h);
+}
+
 static void make(struct node *n, struct page_answer *out)
 {
 	out->type = "text/plain; version=0.0.4; charset=utf-8";
@@ -140,6 +178,7 @@ static void make(struct node *n, struct page_answer *out)
 	put_mail(&out->body, n);
 	put_store(&out->body, n);
 	put_links(&out->body, n);
+	put_health(&out->body, n);
 }
 
 void page_metrics(struct http_exchange *x)

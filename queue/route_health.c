@@ -17,6 +17,8 @@ struct way {
 	int64_t paused_until_ms;
 	int32_t took_ms[HEALTH_MESSAGES]; /* or FAILED */
 	unsigned known, next;
+	enum fail outcome;
+	char *reason; /* for `outcome`, or NULL */
 	size_t len;
 	uint8_t name[WAY_MAX];
 };
@@ -33,6 +35,7 @@ struct route_health *route_health_create(void)
 static void forget(struct route_health *h, struct way *w)
 {
 	HASH_DEL(h->ways, w);
+	mem_free(w->reason);
 	mem_free(w);
 }
 
@@ -121,6 +124,22 @@ void route_note_failed(struct route_health *h, struct view route, struct view do
 	w->failures++;
 	if (w->failures >= PAUSE_AFTER)
 		w->paused_until_ms = now_ms + pause_after(w->failures);
+}
+
+void route_note_outcome(struct route_health *h, struct view relay, enum fail class, const char *reason)
+{
+	struct way *w = use(h, relay, VIEW_NONE);
+
+	mem_free(w->reason);
+	w->outcome = class;
+	w->reason = class == FAIL_NONE ? NULL : mem_str(view_str(reason));
+}
+
+enum fail route_last_outcome(const struct route_health *h, struct view relay, struct failure *why)
+{
+	const struct way *w = find(h, relay, VIEW_NONE);
+
+	return w && w->reason ? fail_with(why, w->outcome, "%s", w->reason) : FAIL_NONE;
 }
 
 struct route_state route_state_of(const struct route_health *h, struct view route, struct view domain)

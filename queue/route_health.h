@@ -8,6 +8,7 @@
 #ifndef QUEUE_ROUTE_HEALTH_H
 #define QUEUE_ROUTE_HEALTH_H
 
+#include "base/fail.h"
 #include "base/rng.h"
 #include "queue/route.h"
 
@@ -26,6 +27,12 @@ void route_health_destroy(struct route_health **h);
 void route_note_sent(struct route_health *h, struct view route, struct view domain, int64_t took_ms);
 /* The route failed. */
 void route_note_failed(struct route_health *h, struct view route, struct view domain, int64_t now_ms);
+
+/* Keeps why a relay could not be used, for the health checks: FAIL_REFUSED if it refused our login, FAIL_LATER for any
+ * other reason, FAIL_NONE once it works. */
+void route_note_outcome(struct route_health *h, struct view relay, enum fail class, const char *reason);
+/* Returns what route_note_outcome was told last; FAIL_NONE if nothing. */
+FAIL_CHECK enum fail route_last_outcome(const struct route_health *h, struct view relay, struct failure *why);
 
 struct route_state {
 	unsigned failures;       /* in a row                                        */

@@ -24,6 +24,7 @@ enum fact_kind {
 	FACT_SEEN,      /* about a sender and a recipient: greylisting */
 	FACT_CHALLENGE, /* about a token that an authority wants answered: a certificate is ordered (acme/acme.h) */
 	FACT_SPENT,     /* about what was good once, or until now: a code of a second factor, a browser's session */
+	FACT_REPORT,    /* a piece of what a node says about itself (admin/node_report.h) */
 	FACT_KINDS,
 };
 

@@ -38,6 +38,8 @@ void sender_destroy(struct sender **s);
 
 /* As test_route in cluster/host.h.  Blocks. */
 FAIL_CHECK enum fail sender_test_route(struct sender *s, struct view route, struct view id, struct failure *why);
+/* As check_route there. */
+FAIL_CHECK enum fail sender_check_route(struct sender *s, struct view route, struct failure *why);
 
 /* As dns_ask (net/dns.h): one memory of answers does for the whole node.  Until sender_destroy. */
 void sender_ask_dns(struct sender *s, struct view name, enum dns_type type, struct arena *arena,

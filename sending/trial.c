@@ -36,7 +36,7 @@ enum fail sender_test_route(struct sender *s, struct view name, struct view id, 
 				    .stories = w->node.host->stories,
 				    .id = id };
 	struct record *r = NULL;
-	enum smtp_client_stage stage;
+	enum smtp_client_stage stage = CLIENT_GREETING;
 	struct call_plan plan;
 	struct failure trouble;
 	struct route route;
@@ -47,9 +47,21 @@ enum fail sender_test_route(struct sender *s, struct view name, struct view id, 
 	if (f == FAIL_NONE) {
 		plan = way_plan(&route);
 		f = call_test(&calls, &plan, &stage, &trouble);
+		way_note_relay(w, r->name, stage, f == FAIL_NONE ? NULL : trouble.text);
 		if (f != FAIL_NONE)
 			f = explain(&plan, stage, trouble.text, why);
 	}
 	record_unref(&r);
+	return f;
+}
+
+enum fail sender_check_route(struct sender *s, struct view route, struct failure *why)
+{
+	const struct attempt_world *w = sender_world(s);
+	enum fail f;
+
+	pthread_mutex_lock(w->lock);
+	f = route_last_outcome(w->health, route, why);
+	pthread_mutex_unlock(w->lock);
 	return f;
 }

@@ -171,6 +171,23 @@ static bool has_worked(const struct smtp_client_mail *m)
 	return false;
 }
 
+void way_note_relay(const struct attempt_world *world, struct view relay, enum smtp_client_stage stage,
+		    const char *failure)
+{
+	enum fail class = stage == CLIENT_AUTH ? FAIL_REFUSED : FAIL_LATER;
+
+	pthread_mutex_lock(world->lock);
+	route_note_outcome(world->health, relay, failure ? class : FAIL_NONE, failure);
+	pthread_mutex_unlock(world->lock);
+}
+
+static void note_relay(const struct way *w)
+{
+	const struct smtp_client_recipient *r = &w->mail->recipients[0];
+
+	way_note_relay(w->world, w->route, r->stage, has_worked(w->mail) ? NULL : r->reply);
+}
+
 static void note_health(struct way *w, int64_t began_ms)
 {
 	struct clock *clock = w->world->node.host->clock;
@@ -209,6 +226,8 @@ static void try_routes(struct way *w, const struct call_world *calls)
 			send_direct(w, calls);
 		else
 			send_by_relay(w, calls);
+		if (!view_equal(w->route, ROUTE_DIRECT))
+			note_relay(w);
 		note_health(w, began_ms);
 		open = i + 1 < n && goes_on(w);
 	}

@@ -31,4 +31,8 @@ struct call_plan way_plan(const struct route *route);
 /* All recipients of the mail get results.  Blocks. */
 void way_go(struct way *w);
 
+/* Notes for sender_check_route how a use of the relay ended: with `failure` at that stage, or well if it is NULL. */
+void way_note_relay(const struct attempt_world *world, struct view relay, enum smtp_client_stage stage,
+		    const char *failure);
+
 #endif

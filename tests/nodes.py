@@ -134,6 +134,11 @@ class Member(Node):
         told = json.loads(self.cli("cluster", "status", "--json", check=False).stdout)
         return {node["name"].split(".")[0]: node["link"] for node in told["nodes"] if not node["self"]}
 
+    def health(self):
+        """The health list: {name: finding}; a finding of another node is under "NODE: name"."""
+        findings = json.loads(self.cli("status", "--json", check=False).stdout)["health"]
+        return {f"{each['node']}: {each['name']}" if each["node"] else each["name"]: each for each in findings}
+
     def is_linked(self, other):
         link = self.links().get(other.name)
         return link is not None and link["connected"]

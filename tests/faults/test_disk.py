@@ -11,6 +11,7 @@ import pathlib
 import random
 import re
 import smtplib
+import shutil
 import subprocess
 import tempfile
 import time
@@ -254,6 +255,20 @@ class MountedDisk(FaultCase):
         cls.node = Node(users=PASSWORDS, folder=cls.folder / "node", settings=cls.settings)
         cls.node.data = cls.mount / "data"
         cls.enterClassContext(cls.node)
+
+
+class AlmostFullDisk(MountedDisk):
+    @classmethod
+    def setUpClass(cls):
+        cls.make_mount_point()
+        cls.mounted("-t", "tmpfs", "-o", f"size={cls.SIZE_MB}m,mode=0755", "posthorn")
+        cls.start_node()
+
+    def test_status_warns_before_it_is_full(self):
+        self.assertNotIn("[disk-low]", self.node.cli("status").stdout)
+        with open(self.mount / "filler", "wb") as filler:
+            os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(self.mount).free - (60 << 20))
+        self.assertRegex(self.node.cli("status").stdout, r"warning \[disk-low\]: .* will soon be full: \d+ MiB of 700 MiB are free")
 
 
 class FullDisk(MountedDisk):

@@ -83,7 +83,7 @@ class Acme(unittest.TestCase):
     def test_what_failed_under_another_name_holds_up_nothing(self):
         self.node.start()
         until("it has failed", lambda: "warn certificate-failed" in self.node.log())
-        until("it says what to do", lambda: "to try sooner: systemctl reload" in self.node.cli("status").stdout)
+        until("it says what to do", lambda: "then run: systemctl reload" in self.node.cli("status").stdout)
         self.node.stop()
         self.enterContext(self.acme)
         self.node.conf.write_text(self.node.conf.read_text().replace("node.example.org", "other.example.org"))
@@ -117,7 +117,7 @@ class Acme(unittest.TestCase):
             self.later.go_on(hours * 3600)
             until("it has failed", lambda before=before: self.node.log().count("warn certificate-failed") > before)
         until("it is a trouble", lambda: self.node.cli("status", check=False).returncode == 1)
-        self.assertRegex(self.node.cli("status", check=False).stdout, r"\n! this node has tried 3 times to get a new TLS cert"
+        self.assertRegex(self.node.cli("status", check=False).stdout, r"\nerror \[certificate-not-renewed\]: this node has tried 3 times to get a new TLS cert"
                          rf".*{self.acme.url}: .*systemctl reload posthorn\n")
 
     def test_the_authority_says_when_to_renew(self):

@@ -452,11 +452,11 @@ class Hourly(unittest.TestCase):
         later.go_on(3 * 3600)
         done = north.cli("cluster", "status", check=False)
         self.assertEqual(done.returncode, 1)
-        self.assertIn("! the last good backup was made 3 hours ago", done.stdout)
+        self.assertIn("error [backup-late]: the last good backup was made 3 hours ago", done.stdout)
         until("the log says why", lambda: "backup-failed" in north.log())
         self.assertIn("mount the disk", north.cli("backup", "run", check=False).stderr)
-        self.assertIn("lacks:\n", (said := north.cli("status").stdout))
-        self.assertIn("  a new backup: the last good backup was made 3 hours ago", said)
+        self.assertIn("error [backup-late]: the last good backup was made 3 hours ago", said := north.cli("status").stdout)
+        self.assertRegex(said, r"warning \[backup-failed\]: .*mount the disk")
 
     def test_postmaster_hears_once_a_day_that_they_fail(self):
         later = self.enterContext(Later())
@@ -470,6 +470,6 @@ class Hourly(unittest.TestCase):
             later.go_on(hours * 3600)
             until("it has failed", lambda attempts=attempts: north.log().count("backup-failed") == attempts)
             until("postmaster has heard", lambda told=told: len(north.names(BOB)) >= told)
-        self.assertEqual(list(north.names(BOB).values()), ["Backups of the mail fail"] * 2)
+        self.assertEqual(list(north.names(BOB).values()), ["The mail server needs attention: backup-late and 1 more"] * 2)
         with north.reading(BOB) as client:
             self.assertIn(b"mount the disk", client.fetch("1", "BODY.PEEK[TEXT]")[1][0][1])

@@ -326,12 +326,12 @@ class Signals(NodeCase):
 
     def test_stop_waits_until_the_node_is_gone(self):
         node = self.enterContext(Node(users=PASSWORDS))
-        self.assertTrue(node.cli("status").stdout.endswith("\nAll is well with this node.\n"))
+        self.assertNotIn("[not-running]", node.cli("status").stdout)
         node.cli("stop")
         self.assertEqual(node.process.wait(1), 0)
         node.process = None
         done = node.cli("status", check=False)
-        self.assertEqual((done.returncode, "All is well" in done.stdout), (1, False))
+        self.assertEqual((done.returncode, "\nerror [not-running]: " in done.stdout), (1, True))
 
     def test_a_store_that_another_process_has_for_a_moment_is_waited_for(self):
         node = self.enterContext(Node(users=PASSWORDS))

@@ -3,37 +3,36 @@ import { useRead } from '../node.js';
 import { at, Page, Trouble } from '../parts.jsx';
 import { count, date, since, size } from '../words.js';
 
-/* The node names the command that helps; the page that does the same: */
+/* The page on which a health check is fixed, by the beginning of its name. */
 const HELP = [
-  ['domain add', 'domains', 'Add a domain'], ['user add', 'people', 'Add a person'], ['backup', 'backups', 'See backups'],
-  ['cluster', 'machines', 'See the machines'], ['is not connected', 'machines', 'See the machines'], ['certificate', 'certificate', 'See the certificate'],
-  ['queue', 'waiting', 'See waiting mail'],
+  ['no-domain', 'domains', 'Add a domain'], ['dns', 'domains', 'See the domains'], ['no-user', 'people', 'Add a user'],
+  ['backup', 'backups', 'See backups'], ['peer', 'machines', 'See the nodes'], ['certificate', 'certificate', 'See the certificate'],
+  ['queue', 'waiting', 'See the queue'],
 ];
 
-function Need({ text }) {
-  const help = HELP.find(([word]) => text.includes(word));
+const sentence = (text) => text[0].toUpperCase() + text.slice(1);
 
-  return <li><span>{text}</span>{help && <a href={at(help[1])}>{help[2]}</a>}</li>;
+function Finding({ name, severity, node, problem, fix }) {
+  const help = !node && HELP.find(([prefix]) => name.startsWith(prefix));
+
+  return (
+    <li>
+      <span><b>{sentence(severity)}{node && ` on ${node}`}:</b> {problem}.{'\n'}<small class="quiet">Fix: {fix} [{name}]</small></span>
+      {help && <a href={at(help[1])}>{help[2]}</a>}
+    </li>
+  );
 }
 
-/* One that holds only some people's mail, as a laptop, may be away as long as it likes. */
-function tellAway({ name, users, self, link }) {
-  return !self && users === null && !link?.connected && `${name} is not connected. The other machines go on, and it gets what it missed.`;
-}
+function Health({ status: { health, name } }) {
+  const urgent = health.filter(({ severity }) => severity !== 'advice').length;
 
-function Needs({ status, cluster }) {
-  const lacking = status.lacking.map((text) => `This machine lacks ${text}`);
-  const texts = [status.trouble, ...lacking, cluster.trouble, cluster.backup_trouble,
-    ...cluster.nodes.map((node) => node.trouble || tellAway(node))];
-  const needs = [...new Set(texts.filter(Boolean))];
-
-  return needs.length ? (
-    <div class="card bad">
-      <h2>{count(needs.length, 'thing needs', 'things need')} you</h2>
-      <ul class="needs">{needs.map((text) => <Need key={text} text={text} />)}</ul>
+  return health.length ? (
+    <div class={urgent ? 'card bad' : 'card'}>
+      <h2>{urgent ? `${count(urgent, 'thing needs', 'things need')} you` : 'Mail works, but the setup could be better'}</h2>
+      <ul class="needs">{health.map((finding) => <Finding key={`${finding.name} ${finding.node} ${finding.subject}`} {...finding} />)}</ul>
     </div>
   ) : (
-    <div class="card good"><h2>All is well</h2><p>{status.name} takes mail in and serves it.</p></div>
+    <div class="card good"><h2>All is well</h2><p>{name} accepts mail and serves it.</p></div>
   );
 }
 
@@ -54,7 +53,7 @@ function Cards({ status, cluster, waiting }) {
       <Card to="backups" title="Backup" value={cluster.backup ? since(cluster.backup) : 'none'}
         note={cluster.backup ? date(cluster.backup) : 'other machines are no backup'} />
       {certificate && (
-        <Card to="certificate" title="Certificate" value={certificate.self_signed ? 'its own' : `ends ${since(certificate.ends)}`}
+        <Card to="certificate" title="Certificate" value={certificate.self_signed ? 'self-signed' : `ends ${since(certificate.ends)}`}
           note={certificate.self_signed ? 'so mail programs warn of it' : `from ${certificate.issuer}`} />
       )}
       <Card to="machines" title="Room on the disk" value={size(status.room.free)} note="is free" />
@@ -73,7 +72,7 @@ export function Overview() {
       {why && <Trouble>{why}</Trouble>}
       {status[0] && cluster[0] && queue[0] ? (
         <>
-          <Needs status={status[0]} cluster={cluster[0]} />
+          <Health status={status[0]} />
           <Cards status={status[0]} cluster={cluster[0]} waiting={queue[0].length} />
           <p class="quiet">Posthorn {status[0].version} on {status[0].name}, started {since(new Date(Date.now() - 1000 * status[0].uptime_s))}</p>
         </>

@@ -1,0 +1,289 @@
+#include "admin/dns_check.h"
+
+#include <stdlib.h>
+
+#include "admin/cluster_table.h"
+#include "admin/our_domain.h"
+#include "admin/preset.h"
+#include "base/limits.h"
+#include "mailbox/typed.h"
+#include "net/own_address.h"
+#include "queue/route.h"
+
+#include "base/banned.h"
+
+#define PATIENCE_MS  5000 /* for one question: a person waits */
+#define SILENCES_MAX 2    /* questions in a row without an answer; then no more are asked */
+
+/* What one check knows. */
+struct looking {
+	struct command_ctx *ctx;
+	struct arena *arena;
+	struct zone_facts facts;
+	struct tls_context *tls;
+	struct dns *dns;
+	unsigned silences;
+	uint8_t address[16]; /* facts.address */
+};
+
+/* The hosts. ------------------------------------------------------------------------------------------------------- */
+
+/* As the DNS has it. */
+static struct view host_name(struct looking *l, struct view name)
+{
+	struct view typed = typed_name(name, l->arena), ascii, utf8;
+
+	return address_domain_forms(typed, l->arena, &ascii, &utf8) ? ascii : typed;
+}
+
+/* "localhost" and "mail" mean nothing to others. */
+static bool is_public(struct view name)
+{
+	return view_find(name, 0, '.') < name.len && !view_starts(name, VIEW("localhost."));
+}
+
+/* Members that hold all users.  One that other nodes cannot dial is behind a router, and takes no mail from outside. */
+static size_t add_members(struct looking *l, const struct directory *d, struct zone_host *out)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++) {
+		struct directory_node m;
+		struct view name;
+
+		if (!directory_node_at(d, i, &m) || m.left || m.n_grants > 0)
+			continue;
+		name = host_name(l, m.name);
+		if (is_public(name))
+			out[n++] = (struct zone_host){ name, m.n_addresses > 0 };
+	}
+	return n;
+}
+
+static int compare_hosts(const void *a, const void *b)
+{
+	return view_compare(((const struct zone_host *)a)->name, ((const struct zone_host *)b)->name);
+}
+
+static enum fail find_hosts(struct looking *l, struct failure *why)
+{
+	struct directory *d = l->ctx->host->directory(l->ctx->host);
+	struct zone_host *hosts = arena_alloc(l->arena, (directory_count(d, DIRECTORY_NODES) + 1) * sizeof(hosts[0]));
+	size_t n = add_members(l, d, hosts), reached = 0;
+
+	l->facts.self = host_name(l, view_str(l->ctx->host->name));
+	if (n == 0 && directory_count(d, DIRECTORY_NODES) == 0 && is_public(l->facts.self))
+		hosts[n++].name = l->facts.self;
+	qsort(hosts, n, sizeof(hosts[0]), compare_hosts);
+	for (size_t i = 0; i < n; i++)
+		reached += hosts[i].takes_mail;
+	for (size_t i = 0; i < n && reached == 0; i++)
+		hosts[i].takes_mail = true; /* none listens for other nodes, so nothing is known of that */
+	directory_unref(&d);
+	l->facts.hosts = hosts;
+	l->facts.n_hosts = n;
+	return n > 0 ? FAIL_NONE
+		     : fail_with(
+			       why, FAIL_REFUSED,
+			       "other servers cannot find a host that is called %s; in %s, write its full name: name = "
+			       "mail.example.org; then: %s",
+			       l->ctx->host->name, l->ctx->host->conf_path, called_restart());
+}
+
+static void find_services(struct looking *l)
+{
+	/* By the names of the configuration, and of SRV records. */
+	static const struct {
+		const char *service, *name;
+	} public[] = {
+		{ "imap", "imap" },
+		{ "imaps", "imaps" },
+		{ "submission", "submission" },
+		{ "submissions", "submissions" },
+		{ "pop3", "pop3" },
+		{ "pop3s", "pop3s" },
+		{ "sieve", "sieve" },
+		{ "https", "autodiscover" }, /* Outlook's */
+	};
+	const struct node_host *h = l->ctx->host;
+	struct zone_service *out = arena_alloc(l->arena, (h->n_services + 1) * sizeof(out[0]));
+
+	l->facts.services = out;
+	for (unsigned i = 0; i < h->n_services; i++) {
+		l->facts.serves_pages = l->facts.serves_pages || strcmp(h->services[i].name, "https") == 0;
+		for (size_t k = 0; k < sizeof(public) / sizeof(public[0]); k++)
+			if (strcmp(h->services[i].name, public[k].service) == 0)
+				out[l->facts.n_services++] =
+					(struct zone_service){ public[k].name, h->services[i].port };
+	}
+}
+
+static bool fits_certificate(void *ctx, struct view tlsa)
+{
+	return tls_context_fits(ctx, tlsa);
+}
+
+static void find_certificate(struct looking *l)
+{
+	uint8_t *tlsa = arena_alloc(l->arena, TLSA_KEY_LEN);
+
+	l->tls = l->ctx->host->tls(l->ctx->host);
+	if (!l->tls)
+		return;
+	tls_context_tlsa(l->tls, tlsa);
+	l->facts.tlsa = view_of(tlsa, TLSA_KEY_LEN);
+	l->facts.certificate = l->tls;
+	l->facts.certificate_fits = fits_certificate;
+}
+
+/* Routes and keys. ------------------------------------------------------------------------------------------------- */
+
+/* A relay on the node's own machine sends from there. */
+static void add_relay(struct looking *l, const struct table_records *routes, struct view name, struct zone_relay *out)
+{
+	const struct record *r = cluster_table_find(routes, name);
+	struct route route;
+
+	if (!r || !route_read(r, &route) || route.tls == ROUTE_OFF) {
+		l->facts.direct = true;
+		return;
+	}
+	for (size_t i = 0; i < l->facts.n_relays; i++)
+		if (view_equal(out[i].name, name))
+			return;
+	out[l->facts.n_relays] = (struct zone_relay){ .name = arena_copy(l->arena, name) };
+	out[l->facts.n_relays].include = view_str(preset_spf(route.preset, &out[l->facts.n_relays].own_sender));
+	l->facts.n_relays++;
+}
+
+static enum fail find_relays(struct looking *l, struct failure *why)
+{
+	struct table_records routes = { 0 }, uses = { 0 };
+	enum fail f = cluster_table_read(l->ctx, ROUTES_TABLE, &routes, why);
+	struct zone_relay *relays;
+	bool others = false;
+	struct via via;
+
+	if (f == FAIL_NONE)
+		f = cluster_table_read(l->ctx, VIA_TABLE, &uses, why);
+	relays = arena_alloc(l->arena, (routes.n + 1) * sizeof(relays[0]));
+	l->facts.relays = relays;
+	for (size_t i = 0; i < uses.n && f == FAIL_NONE; i++) {
+		if (!via_read(uses.at[i], &via))
+			continue;
+		others = others || view_equal(via.domain, VIA_OTHERS);
+		for (unsigned k = 0; k < via.n; k++)
+			add_relay(l, &routes, via.routes[k].name, relays);
+	}
+	l->facts.direct = l->facts.direct || !others;
+	table_records_finish(&routes);
+	table_records_finish(&uses);
+	return f;
+}
+
+/* Also one that signed until lately: messages with its signature are still on their way. */
+static enum fail find_keys(struct looking *l, struct failure *why)
+{
+	int64_t now = clock_unix_s(l->ctx->host->clock);
+	struct table_records records = { 0 };
+	enum fail f = cluster_table_read(l->ctx, DKIM_TABLE, &records, why);
+	struct zone_key *keys = arena_alloc(l->arena, (records.n + 1) * sizeof(keys[0]));
+	struct signing_key k;
+
+	l->facts.keys = keys;
+	for (size_t i = 0; i < records.n && f == FAIL_NONE; i++) {
+		struct zone_key *out = &keys[l->facts.n_keys];
+
+		if (!signing_key_read(records.at[i], &k) || !view_equal_nocase(k.domain, l->facts.domain) ||
+		    (k.until != 0 && k.until + KEY_RECORD_S < now))
+			continue;
+		out->selector = arena_copy(l->arena, k.selector);
+		out->signs = signing_key_signs(&k, now);
+		f = our_key_record(&k, l->arena, &out->record, why);
+		l->facts.n_keys++;
+	}
+	table_records_finish(&records);
+	return f;
+}
+
+static enum fail find_facts(struct looking *l, const char *word, struct failure *why)
+{
+	enum fail f = our_domain_find(l->ctx, word, l->arena, &l->facts.domain, why);
+
+	l->facts.keys_are_coming = f == FAIL_NONE && !cluster_table_await(l->ctx, DKIM_TABLE);
+	if (f == FAIL_NONE)
+		f = find_relays(l, why);
+	if (f == FAIL_NONE)
+		f = find_keys(l, why);
+	if (f == FAIL_NONE)
+		f = find_hosts(l, why);
+	if (f != FAIL_NONE)
+		return f;
+	l->facts.address = own_address(l->address);
+	find_services(l);
+	find_certificate(l);
+	return FAIL_NONE;
+}
+
+/* The DNS. --------------------------------------------------------------------------------------------------------- */
+
+/* Nobody reads any more, or the node stops and waits for us. */
+static bool is_over(struct looking *l)
+{
+	struct node_status status;
+
+	if (l->ctx->gone && l->ctx->gone(l->ctx))
+		return true;
+	l->ctx->host->status(l->ctx->host, &status);
+	return status.draining;
+}
+
+static void ask(void *ctx, struct view name, enum dns_type type, struct arena *arena, struct dns_answer *out)
+{
+	struct looking *l = ctx;
+
+	if (l->silences >= SILENCES_MAX || is_over(l)) {
+		*out = (struct dns_answer){ .outcome = DNS_TROUBLE, .canonical = name };
+		return;
+	}
+	dns_ask(l->dns, name, type, arena, out);
+	l->silences = out->outcome == DNS_TROUBLE ? l->silences + 1 : 0;
+}
+
+/* Nothing is remembered from an earlier command: people change a record, and look again. */
+static struct zone_entry *look(struct looking *l, const atomic_bool *cancelled)
+{
+	const struct dns_source world = { ask, l };
+	struct dns_settings settings = l->ctx->host->dns;
+	struct zone_entry *first;
+
+	settings.patience_ms = PATIENCE_MS;
+	settings.cancelled = cancelled;
+	l->dns = dns_create(&settings);
+	first = zone_check(&world, &l->facts, l->arena);
+	dns_destroy(&l->dns);
+	return first;
+}
+
+enum fail dns_check_run(struct command_ctx *ctx, const char *word, const atomic_bool *cancelled, struct dns_check *out,
+			struct failure *why)
+{
+	struct looking l = { .ctx = ctx, .arena = &out->arena };
+	enum fail f;
+
+	*out = (struct dns_check){ 0 };
+	arena_init(&out->arena);
+	f = find_facts(&l, word, why);
+	if (f == FAIL_NONE) {
+		out->domain = l.facts.domain;
+		out->first = look(&l, cancelled);
+		out->silent = l.silences >= SILENCES_MAX;
+	}
+	tls_context_unref(&l.tls);
+	return f;
+}
+
+void dns_check_finish(struct dns_check *c)
+{
+	arena_finish(&c->arena);
+}

@@ -1,0 +1,296 @@
+#include "admin/health.h"
+
+#include <assert.h>
+#include <stdarg.h>
+
+#include "admin/health_checks.h"
+
+#include "base/banned.h"
+
+#define SENTENCE_MAX 800u /* bytes; with its prefix, a line of the daily mail stays below RFC 5322's 998 */
+#define SUBJECTS_MAX 20u  /* findings of one check that are listed; the rest is counted */
+
+static const struct {
+	const char *name;
+	enum health_severity severity;
+	enum health_scope scope;
+} checks[HEALTH_CHECKS] = {
+	[HEALTH_DIRECTORY_DAMAGED] = { "directory-damaged", HEALTH_ERROR, HEALTH_OF_NODE },
+	[HEALTH_NOT_A_MEMBER] = { "not-a-member", HEALTH_ERROR, HEALTH_OF_NODE },
+	[HEALTH_DATA_COPIED] = { "data-copied", HEALTH_ERROR, HEALTH_OF_NODE },
+	[HEALTH_DISK_FULL] = { "disk-full", HEALTH_ERROR, HEALTH_OF_NODE },
+	[HEALTH_WRITE_FAILED] = { "write-failed", HEALTH_ERROR, HEALTH_OF_NODE },
+
+	[HEALTH_NOT_RUNNING] = { "not-running", HEALTH_ERROR, HEALTH_OF_NODE },
+	[HEALTH_STOPPING] = { "stopping", HEALTH_ADVICE, HEALTH_OF_NODE },
+	[HEALTH_DISK_LOW] = { "disk-low", HEALTH_WARNING, HEALTH_OF_NODE },
+	[HEALTH_CERTIFICATE_EXPIRING] = { "certificate-expiring", HEALTH_ERROR, HEALTH_OF_NODE },
+	[HEALTH_CERTIFICATE_NOT_RENEWED] = { "certificate-not-renewed", HEALTH_ERROR, HEALTH_OF_NODE },
+	[HEALTH_CERTIFICATE_ORDER_FAILED] = { "certificate-order-failed", HEALTH_WARNING, HEALTH_OF_NODE },
+	[HEALTH_CERTIFICATE_SELF_SIGNED] = { "certificate-self-signed", HEALTH_ADVICE, HEALTH_OF_NODE },
+	[HEALTH_IGNORE_UNKNOWN] = { "ignore-unknown", HEALTH_ADVICE, HEALTH_OF_NODE },
+
+	[HEALTH_NODE_NAME] = { "node-name", HEALTH_WARNING, HEALTH_OF_NODE },
+	[HEALTH_NO_DOMAIN] = { "no-domain", HEALTH_ADVICE, HEALTH_OF_CLUSTER },
+	[HEALTH_NO_USER] = { "no-user", HEALTH_ADVICE, HEALTH_OF_CLUSTER },
+	[HEALTH_NO_SUBMISSION] = { "no-submission", HEALTH_ADVICE, HEALTH_OF_NODE },
+	[HEALTH_POSTMASTER] = { "postmaster", HEALTH_WARNING, HEALTH_OF_CLUSTER },
+	[HEALTH_DNS] = { "dns", HEALTH_WARNING, HEALTH_OF_CLUSTER },
+	[HEALTH_DNS_UNKNOWN] = { "dns-unknown", HEALTH_ADVICE, HEALTH_OF_NODE },
+
+	[HEALTH_QUEUE_HELD] = { "queue-held", HEALTH_WARNING, HEALTH_OF_CLUSTER },
+	[HEALTH_QUEUE_STALLED] = { "queue-stalled", HEALTH_WARNING, HEALTH_OF_CLUSTER },
+	[HEALTH_QUEUE_IN_DOUBT] = { "queue-in-doubt", HEALTH_WARNING, HEALTH_OF_CLUSTER },
+	[HEALTH_QUEUE_UNREADABLE] = { "queue-unreadable", HEALTH_WARNING, HEALTH_OF_NODE },
+	[HEALTH_RELAY_LOGIN] = { "relay-login", HEALTH_WARNING, HEALTH_OF_NODE },
+	[HEALTH_RELAY_UNREACHABLE] = { "relay-unreachable", HEALTH_WARNING, HEALTH_OF_NODE },
+
+	[HEALTH_PEER_FAULT] = { "peer-fault", HEALTH_ERROR, HEALTH_OF_CLUSTER },
+	[HEALTH_PEER_CLOCK] = { "peer-clock", HEALTH_ERROR, HEALTH_OF_CLUSTER },
+	[HEALTH_PEER_LOST] = { "peer-lost", HEALTH_ERROR, HEALTH_OF_CLUSTER },
+	[HEALTH_PEER_DISCONNECTED] = { "peer-disconnected", HEALTH_WARNING, HEALTH_OF_CLUSTER },
+	[HEALTH_LIMITS_DIFFER] = { "limits-differ", HEALTH_WARNING, HEALTH_OF_CLUSTER },
+	[HEALTH_BACKUP_NONE] = { "backup-none", HEALTH_ADVICE, HEALTH_OF_CLUSTER },
+	[HEALTH_BACKUP_FAILED] = { "backup-failed", HEALTH_WARNING, HEALTH_OF_NODE },
+	[HEALTH_BACKUP_LATE] = { "backup-late", HEALTH_ERROR, HEALTH_OF_CLUSTER },
+};
+
+/* These need the directory of domains, users and nodes. */
+static void (*const directory_checks[])(struct health *h) = {
+	health_check_setup, health_check_queue,   health_check_relays,
+	health_check_peers, health_check_backups, health_check_dns,
+};
+
+const char *health_severity_name(enum health_severity s)
+{
+	static const char *const names[HEALTH_SEVERITIES] = { "error", "warning", "advice" };
+
+	return names[s];
+}
+
+/* Reporting. ------------------------------------------------------------------------------------------------------- */
+
+/* Sentences quote other servers and the DNS, and go to terminals and into mail. */
+static const char *keep_plain(struct health *h, struct view text)
+{
+	struct buf plain;
+	const char *kept;
+
+	buf_init(&plain, SENTENCE_MAX);
+	command_put_plain(&plain, view_sub(text, 0, text.len < SENTENCE_MAX ? text.len : SENTENCE_MAX));
+	kept = arena_str(&h->arena, buf_view(&plain));
+	buf_finish(&plain);
+	return kept;
+}
+
+static __attribute__((format(printf, 2, 0))) const char *keep_formatted(struct health *h, const char *fmt, va_list args)
+{
+	char text[SENTENCE_MAX];
+
+	(void)vsnprintf(text, sizeof(text), fmt, args);
+	return keep_plain(h, view_str(text));
+}
+
+static struct health_finding *append(struct health *h)
+{
+	if (h->n == h->room) {
+		h->room = h->room ? 2 * h->room : 8;
+		h->at = mem_grow(h->at, h->room, sizeof(h->at[0]));
+	}
+	return &h->at[h->n++];
+}
+
+struct health_finding *health_report(struct health *h, enum health_check check, struct view subject, const char *fmt,
+				     ...)
+{
+	struct health_finding *f = append(h);
+	va_list args;
+
+	*f = (struct health_finding){ .check = check,
+				      .name = checks[check].name,
+				      .severity = checks[check].severity,
+				      .scope = checks[check].scope,
+				      .node = "",
+				      .subject = keep_plain(h, subject) };
+	va_start(args, fmt);
+	f->problem = keep_formatted(h, fmt, args);
+	va_end(args);
+	return f;
+}
+
+void health_fix(struct health *h, struct health_finding *f, const char *fmt, ...)
+{
+	va_list args;
+
+	va_start(args, fmt);
+	f->fix = keep_formatted(h, fmt, args);
+	va_end(args);
+}
+
+static const char *keep_member(struct health *h, const json_t *object, const char *key)
+{
+	const char *text = json_string_value(json_object_get(object, key));
+
+	return keep_plain(h, view_str(text ? text : ""));
+}
+
+void health_adopt(struct health *h, const char *peer, const json_t *finding)
+{
+	*append(h) = (struct health_finding){ .check = HEALTH_CHECKS,
+					      .name = keep_member(h, finding, "name"),
+					      .severity = HEALTH_WARNING,
+					      .scope = HEALTH_OF_CLUSTER,
+					      .node = keep_plain(h, view_str(peer)),
+					      .subject = keep_member(h, finding, "subject"),
+					      .problem = keep_member(h, finding, "problem"),
+					      .fix = keep_member(h, finding, "fix"),
+					      .lasting = json_is_true(json_object_get(finding, "lasting")) };
+}
+
+/* Gathering. ------------------------------------------------------------------------------------------------------- */
+
+bool health_is_ignored(const struct node_policy *p, enum health_check check)
+{
+	for (unsigned i = 0; i < p->n_ignored && checks[check].severity != HEALTH_ERROR; i++)
+		if (view_equal_nocase(view_str(p->ignored[i]), view_str(checks[check].name)))
+			return true;
+	return false;
+}
+
+static void check_ignored_names(struct health *h)
+{
+	for (unsigned i = 0; i < h->policy.n_ignored; i++) {
+		struct view name = view_str(h->policy.ignored[i]);
+		bool known = false;
+
+		for (unsigned c = 0; c < HEALTH_CHECKS && !known; c++)
+			known = checks[c].severity != HEALTH_ERROR && view_equal_nocase(name, view_str(checks[c].name));
+		if (!known)
+			health_fix(h,
+				   health_report(h, HEALTH_IGNORE_UNKNOWN, name,
+						 "health { ignore } names '%.*s', which is no warning or advice",
+						 VIEW_FMT(name)),
+				   "correct the name in %s; errors cannot be ignored", h->ctx->host->conf_path);
+	}
+}
+
+/* Drops what is ignored, shortens long runs of one check, and orders the rest by severity. */
+static void arrange(struct health *h)
+{
+	struct health_finding *all = h->at;
+	unsigned total[HEALTH_CHECKS + 1] = { 0 }, seen[HEALTH_CHECKS + 1] = { 0 };
+	size_t n = h->n;
+
+	h->at = NULL;
+	h->n = h->room = 0;
+	for (size_t i = 0; i < n; i++)
+		total[all[i].check]++;
+	for (unsigned severity = 0; severity < HEALTH_SEVERITIES; severity++) {
+		for (const struct health_finding *f = all; f < all + n; f++) {
+			bool own = f->check != HEALTH_CHECKS;
+
+			assert(f->fix);
+			if (f->severity != severity || (own && health_is_ignored(&h->policy, f->check)))
+				continue;
+			if (!own || ++seen[f->check] <= SUBJECTS_MAX)
+				*append(h) = *f;
+			else if (seen[f->check] == SUBJECTS_MAX + 1)
+				health_fix(h,
+					   health_report(h, f->check, VIEW("…"), "%u more of this kind are not listed",
+							 total[f->check] - SUBJECTS_MAX),
+					   "fix those above, and the next ones appear");
+		}
+	}
+	mem_free(all);
+}
+
+void health_gather(struct command_ctx *ctx, enum health_depth depth, struct health *out)
+{
+	struct node_host *host = ctx->host;
+	size_t n_nodes;
+
+	*out = (struct health){ .ctx = ctx,
+				.directory = host->directory(host),
+				.now_s = clock_unix_s(host->clock),
+				.background = depth != HEALTH_ON_DEMAND };
+	arena_init(&out->arena);
+	host->status(host, &out->status);
+	host->policy(host, &out->policy);
+	objstore_stats(host->store, &out->store);
+	n_nodes = directory_count(out->directory, DIRECTORY_NODES);
+	out->peers = arena_alloc(&out->arena, (n_nodes + 1) * sizeof(out->peers[0]));
+	out->n_peers = host->peers && n_nodes > 0 ? host->peers(host, out->peers, (unsigned)n_nodes) : 0;
+	health_check_service(out);
+	if (depth != HEALTH_SERVICE) {
+		health_check_node(out);
+		health_check_certificate(out);
+		check_ignored_names(out);
+		for (size_t i = 0; i < sizeof(directory_checks) / sizeof(directory_checks[0]) && !host->damage; i++)
+			directory_checks[i](out);
+	}
+	arrange(out);
+}
+
+void health_finish(struct health *h)
+{
+	directory_unref(&h->directory);
+	mem_free(h->at);
+	arena_finish(&h->arena);
+}
+
+const struct health_finding *health_node_error(const struct health *h)
+{
+	for (size_t i = 0; i < h->n; i++)
+		if (h->at[i].severity == HEALTH_ERROR && h->at[i].scope == HEALTH_OF_NODE &&
+		    h->at[i].check != HEALTH_NOT_RUNNING)
+			return &h->at[i];
+	return NULL;
+}
+
+/* Showing. --------------------------------------------------------------------------------------------------------- */
+
+void health_put_finding(const struct health_finding *f, const char *line_end, struct buf *out)
+{
+	buf_printf(out, "%s [%s]%s%s: %s%s", health_severity_name(f->severity), f->name, f->node[0] ? " on " : "",
+		   f->node, f->problem, line_end);
+	buf_printf(out, "  fix: %s%s", f->fix, line_end);
+}
+
+void health_print(const struct health *h)
+{
+	struct buf text;
+
+	buf_init(&text, SIZE_MAX);
+	for (size_t i = 0; i < h->n; i++)
+		health_put_finding(&h->at[i], "\n", &text);
+	if (h->n == 0)
+		buf_puts(&text, "All is well with this node.\n");
+	h->ctx->out(h->ctx, buf_view(&text));
+	buf_finish(&text);
+}
+
+static json_t *text_or_null(const char *text)
+{
+	return text[0] ? json_string(text) : json_null();
+}
+
+json_t *health_finding_json(const struct health_finding *f)
+{
+	return json_pack("{s:s, s:s, s:o, s:o, s:s, s:s}", "name", f->name, "severity",
+			 health_severity_name(f->severity), "node", text_or_null(f->node), "subject",
+			 text_or_null(f->subject), "problem", f->problem, "fix", f->fix);
+}
+
+json_t *health_json(const struct health *h)
+{
+	json_t *array = json_array();
+
+	for (size_t i = 0; i < h->n; i++)
+		(void)json_array_append_new(array, health_finding_json(&h->at[i]));
+	return array;
+}
+
+json_t *health_sentence_json(const struct health_finding *f)
+{
+	return f ? json_sprintf("%s; %s", f->problem, f->fix) : json_null();
+}

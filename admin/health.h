@@ -1,0 +1,127 @@
+/* admin/health.h - the one list of health checks (docs/operating.md, "Health checks").
+ *
+ * `status`, `cluster status`, /metrics, the overview page and the daily mail to postmaster all show the list that
+ * health_gather makes, and "All is well" means that it is empty.  To add a check, give it a name in `enum health_check`
+ * and a row in `checks` (health.c), and report it from one of the functions in health_checks.h.  Then describe it in
+ * docs/operating.md.
+ *
+ * Gathering blocks on disk and on the links' loop, never on the network. */
+#ifndef ADMIN_HEALTH_H
+#define ADMIN_HEALTH_H
+
+#include "admin/command_table.h"
+
+#define HEALTH_LASTING_S 3600 /* an error or warning that is this old is mailed to postmaster; ours */
+
+enum health_severity {
+	HEALTH_ERROR,   /* mail is refused or at risk now; the only severity that changes an exit code */
+	HEALTH_WARNING, /* it needs an administrator soon */
+	HEALTH_ADVICE,  /* the setup could be better; never mailed */
+};
+#define HEALTH_SEVERITIES (HEALTH_ADVICE + 1u)
+
+enum health_scope {
+	HEALTH_OF_NODE,    /* only this node can see it, so it tells its peers (node_report.h) */
+	HEALTH_OF_CLUSTER, /* any node sees it for itself */
+};
+
+enum health_check {
+	/* The node accepts no mail: these make /health fail. */
+	HEALTH_DIRECTORY_DAMAGED,
+	HEALTH_NOT_A_MEMBER,
+	HEALTH_DATA_COPIED,
+	HEALTH_DISK_FULL,
+	HEALTH_WRITE_FAILED,
+	/* The node. */
+	HEALTH_NOT_RUNNING,
+	HEALTH_STOPPING,
+	HEALTH_DISK_LOW,
+	HEALTH_CERTIFICATE_EXPIRING,
+	HEALTH_CERTIFICATE_NOT_RENEWED,
+	HEALTH_CERTIFICATE_ORDER_FAILED,
+	HEALTH_CERTIFICATE_SELF_SIGNED,
+	HEALTH_IGNORE_UNKNOWN,
+	/* Its setup. */
+	HEALTH_NODE_NAME,
+	HEALTH_NO_DOMAIN,
+	HEALTH_NO_USER,
+	HEALTH_NO_SUBMISSION,
+	HEALTH_POSTMASTER,
+	HEALTH_DNS,
+	HEALTH_DNS_UNKNOWN,
+	/* Outbound mail. */
+	HEALTH_QUEUE_HELD,
+	HEALTH_QUEUE_STALLED,
+	HEALTH_QUEUE_IN_DOUBT,
+	HEALTH_QUEUE_UNREADABLE,
+	HEALTH_RELAY_LOGIN,
+	HEALTH_RELAY_UNREACHABLE,
+	/* The cluster. */
+	HEALTH_PEER_FAULT,
+	HEALTH_PEER_CLOCK,
+	HEALTH_PEER_LOST,
+	HEALTH_PEER_DISCONNECTED,
+	HEALTH_LIMITS_DIFFER,
+	HEALTH_BACKUP_NONE,
+	HEALTH_BACKUP_FAILED,
+	HEALTH_BACKUP_LATE,
+	HEALTH_CHECKS,
+};
+
+/* A check that fails.  The texts are single lines of printable UTF-8, and live as long as the list. */
+struct health_finding {
+	enum health_check check; /* HEALTH_CHECKS: a peer's finding */
+	const char *name;        /* "disk-low" */
+	enum health_severity severity;
+	enum health_scope scope;
+	const char *node;    /* the peer that reported it; "": this node found it */
+	const char *subject; /* the domain, route or node that it is about; or "" */
+	const char *problem, *fix;
+	bool lasting; /* it is known to be at least HEALTH_LASTING_S old */
+};
+
+struct health {
+	struct health_finding *at; /* errors first, then warnings, then advice */
+	size_t n;
+
+	/* What the checks look at, as it was when the list was made. */
+	struct command_ctx *ctx;
+	struct directory *directory;
+	struct node_status status;
+	struct node_policy policy;
+	struct objstore_stats store;
+	struct peer_status *peers;
+	unsigned n_peers;
+	int64_t now_s;
+	bool background; /* nobody waits for the list: costly results may be older */
+
+	size_t room;
+	struct arena arena;
+};
+
+enum health_depth {
+	HEALTH_SERVICE,    /* only whether the node accepts mail: cheap enough for a request without a login */
+	HEALTH_BACKGROUND, /* all checks, for periodic use */
+	HEALTH_ON_DEMAND,  /* all checks, for a person who waits; also has failing DNS records looked up again */
+};
+
+/* Runs the checks.  What cannot be read is itself a finding, so this does not fail. */
+void health_gather(struct command_ctx *ctx, enum health_depth depth, struct health *out);
+void health_finish(struct health *h);
+
+const char *health_severity_name(enum health_severity s); /* "error", "warning", "advice" */
+
+/* Returns the first error of this node other than HEALTH_NOT_RUNNING, or NULL. */
+const struct health_finding *health_node_error(const struct health *h);
+
+/* Appends two lines: the severity, the name and the problem; then the fix. */
+void health_put_finding(const struct health_finding *f, const char *line_end, struct buf *out);
+/* Prints the list, or that all is well. */
+void health_print(const struct health *h);
+/* Returns an object with name, severity, node, subject, problem and fix; or an array of these. */
+json_t *health_finding_json(const struct health_finding *f);
+json_t *health_json(const struct health *h);
+/* Returns the problem and the fix as one string; null for NULL. */
+json_t *health_sentence_json(const struct health_finding *f);
+
+#endif

@@ -1,0 +1,124 @@
+/* admin/health_cluster.c - health checks of the other nodes, and of the backups. */
+#include "admin/backups.h"
+#include "admin/health_checks.h"
+#include "admin/node_report.h"
+#include "base/units.h"
+
+#include "base/banned.h"
+
+#define LOST_S 86400 /* a node that holds all users and is silent for this long needs an administrator; ours */
+
+static void check_link(struct health *h, const struct peer_status *p, const struct directory_node *member)
+{
+	struct view id = arena_copy(&h->arena, view_str(node_hex(&p->id).s));
+	int64_t silent_s = p->heard ? h->now_s - p->heard : h->status.uptime_ms / 1000;
+	struct health_finding *f = NULL;
+
+	if (p->trouble[0] && !p->refuses)
+		health_fix(h, health_report(h, HEALTH_PEER_FAULT, id, "%s: %s", p->name, p->trouble),
+			   "read the log of both nodes; `posthorn status` there may say more");
+	if (p->clock_ahead_s > PEER_CLOCK_S || p->clock_ahead_s < -PEER_CLOCK_S)
+		health_fix(h,
+			   health_report(h, HEALTH_PEER_CLOCK, id, "%s: its clock is %s %s the clock here", p->name,
+					 units_duration(p->clock_ahead_s < 0 ? -p->clock_ahead_s : p->clock_ahead_s).s,
+					 p->clock_ahead_s < 0 ? "behind" : "ahead of"),
+			   "set the one that is wrong: timedatectl set-ntp true");
+	if (p->connected || p->refuses || member->n_grants > 0)
+		return; /* a laptop may be away for as long as it likes */
+	if (silent_s > LOST_S)
+		f = health_report(h, HEALTH_PEER_LOST, id, "%s: has sent nothing for a day", p->name);
+	else
+		f = health_report(h, HEALTH_PEER_DISCONNECTED, id, "%s is not connected (%s)", p->name, p->state);
+	f->lasting = silent_s > HEALTH_LASTING_S && h->status.uptime_ms / 1000 > HEALTH_LASTING_S;
+	health_fix(h, f,
+		   "check that it runs and can be reached; it then catches up.  If it is gone for ever: %s cluster "
+		   "remove %.*s",
+		   called(), VIEW_FMT(id));
+}
+
+static void compare_limits(struct health *h, const struct peer_status *p, const json_t *theirs)
+{
+	for (const struct node_limit *l = h->policy.limits; l < h->policy.limits + h->policy.n_limits; l++) {
+		const char *there = json_string_value(json_object_get(theirs, l->key));
+		char subject[sizeof(p->name) + 64];
+
+		if (!there || strcmp(there, l->value) == 0)
+			continue;
+		(void)snprintf(subject, sizeof(subject), "%s %s", node_hex(&p->id).s, l->key);
+		health_fix(
+			h,
+			health_report(h, HEALTH_LIMITS_DIFFER, view_str(subject),
+				      "%s differs: %s on %s, %s on %s, so mail is treated by the node that it reaches",
+				      l->key, l->value, h->ctx->host->name, there, p->name),
+			"set the same value in posthorn.conf on both nodes, and restart the one that you changed");
+	}
+}
+
+static void check_report(struct health *h, const struct peer_status *p)
+{
+	json_t *report = node_report_read(h->ctx->host, &p->id);
+	const json_t *findings = json_object_get(report, "health");
+
+	compare_limits(h, p, json_object_get(report, "limits"));
+	for (size_t i = 0; i < json_array_size(findings); i++)
+		health_adopt(h, p->name, json_array_get(findings, i));
+	json_decref(report);
+}
+
+void health_check_peers(struct health *h)
+{
+	for (const struct peer_status *p = h->peers; p < h->peers + h->n_peers; p++) {
+		struct directory_node member;
+
+		if (!directory_node(h->directory, &p->id, &member) || member.left)
+			continue;
+		check_link(h, p, &member);
+		if (p->connected)
+			check_report(h, p);
+	}
+}
+
+static void check_runs(struct health *h, const struct backups *b)
+{
+	const struct node_backup *last = &h->status.backup;
+	struct health_finding *f;
+	struct failure late;
+
+	late.class = backups_check_age(h->ctx, b, &late);
+	if (late.class != FAIL_NONE) {
+		f = health_report(h, HEALTH_BACKUP_LATE, VIEW_NONE, "%s", late.text);
+		f->lasting = true;
+		health_fix(h, f, "make one now, which shows what fails: %s backup run", called());
+	} else if (b->good == 0) {
+		health_fix(h, health_report(h, HEALTH_BACKUP_NONE, VIEW_NONE, "there is no backup yet"),
+			   "wait for the first automatic one, or make it now: %s backup run", called());
+	}
+	if (last->why[0] && last->good_s == b->good) {
+		f = health_report(h, HEALTH_BACKUP_FAILED, VIEW_NONE, "the last backup failed: %s", last->why);
+		f->lasting = late.class != FAIL_NONE;
+		health_fix(h, f, "remove the cause, then run: %s backup run", called());
+	}
+}
+
+void health_check_backups(struct health *h)
+{
+	struct failure why;
+	struct backups b;
+	enum fail f = backups_read(h->ctx, &b, &why);
+
+	if (f == FAIL_NONE)
+		check_runs(h, &b);
+	else if (f == FAIL_NOTFOUND)
+		health_fix(
+			h,
+			health_report(
+				h, HEALTH_BACKUP_NONE, VIEW_NONE,
+				"no backup is set up; other nodes are no substitute, as they delete what you delete"),
+			"choose a target on another disk or machine: %s backup init /srv/backup", called());
+	else if (f != FAIL_REFUSED) /* a laptop does not know */
+		health_fix(h,
+			   health_report(h, HEALTH_BACKUP_FAILED, VIEW_NONE, "the backup settings cannot be read: %s",
+					 why.text),
+			   "run: %s fsck --repair", called());
+	backups_finish(&b);
+}

@@ -1,0 +1,239 @@
+#include "admin/health_dns.h"
+
+#include <pthread.h>
+#include <uthash.h>
+
+#include "admin/dns_check.h"
+#include "admin/health_checks.h"
+#include "admin/health_monitor.h"
+#include "base/periodic.h"
+#include "mailbox/cluster_home.h"
+
+#include "base/banned.h"
+
+#define LOOK_S        10    /* for new domains, and for those that are due */
+#define GOOD_AGAIN_S  21600 /* after this long, a domain whose records were right is checked again; … */
+#define BAD_AGAIN_S   900   /* … another after this long, … */
+#define ASKED_GOOD_S  60    /* … and after these if a person asks for the status; all ours */
+#define ASKED_BAD_S   2
+#define RECORDS_MAX_B 500u /* bytes that name the wrong records of a domain */
+
+struct verdict {
+	UT_hash_handle hh;
+	char *domain;
+	int64_t checked_ms; /* steady */
+	char *wrong;        /* "MX example.org is missing, …"; "": none is */
+	bool unknown;       /* the DNS did not answer for a needed record */
+};
+
+struct dns_watch {
+	struct command_ctx ctx;
+	struct periodic *thread;
+	atomic_bool stopping, asked;
+	pthread_mutex_t lock;
+	struct verdict *verdicts;
+};
+
+static int64_t now_ms(const struct dns_watch *w)
+{
+	return w->ctx.host->clock->steady_ms(w->ctx.host->clock);
+}
+
+/* Results. --------------------------------------------------------------------------------------------------------- */
+
+static struct verdict *find(const struct dns_watch *w, struct view domain)
+{
+	struct verdict *v;
+
+	HASH_FIND(hh, w->verdicts, domain.at, domain.len, v);
+	return v;
+}
+
+/* `wrong` without bytes keeps what was known, if the DNS did not answer. */
+static void keep(struct dns_watch *w, struct view domain, struct view wrong, bool unknown)
+{
+	struct verdict *v;
+
+	pthread_mutex_lock(&w->lock);
+	v = find(w, domain);
+	if (!v) {
+		v = mem_zalloc(sizeof(*v));
+		v->domain = mem_str(domain);
+		HASH_ADD_KEYPTR(hh, w->verdicts, v->domain, domain.len, v);
+	}
+	if (!v->wrong || wrong.len > 0 || !unknown) {
+		mem_free(v->wrong);
+		v->wrong = mem_str(wrong);
+	}
+	v->unknown = unknown;
+	v->checked_ms = now_ms(w);
+	pthread_mutex_unlock(&w->lock);
+}
+
+void dns_watch_note(struct dns_watch *w, struct view domain, const struct zone_entry *first)
+{
+	bool unknown = false;
+	struct buf wrong;
+
+	buf_init(&wrong, RECORDS_MAX_B);
+	for (const struct zone_entry *e = first; e; e = e->next) {
+		if (e->group != ZONE_NEEDED)
+			continue;
+		unknown |= e->state == ZONE_UNKNOWN && e->found.len == 0;
+		if (e->state == ZONE_MISSING || e->state == ZONE_DIFFERS)
+			buf_printf(&wrong, "%s%s %.*s is %s", wrong.len ? ", " : "", e->type, VIEW_FMT(e->name),
+				   e->state == ZONE_MISSING ? "missing" : "wrong");
+	}
+	keep(w, domain, buf_view(&wrong), unknown);
+	buf_finish(&wrong);
+}
+
+/* The thread. ------------------------------------------------------------------------------------------------------ */
+
+/* A node that only listens on loopback and names no resolver is a trial: nobody expects it to query the Internet. */
+static bool is_wanted(const struct node_host *host, const struct directory *d, const struct node_policy *p)
+{
+	return (host->n_services > 0 || host->dns.n_servers > 0) && !health_is_ignored(p, HEALTH_DNS) &&
+	       directory_holds(d, identity_id(host->identity), CLUSTER_HOME);
+}
+
+static struct view ascii_name(const struct directory *d, size_t i, struct arena *arena)
+{
+	struct view name = directory_record(d, DIRECTORY_DOMAINS, i)->name, ascii, utf8;
+
+	return address_domain_forms(name, arena, &ascii, &utf8) ? ascii : name;
+}
+
+static bool is_due(struct dns_watch *w, struct view domain, bool asked)
+{
+	const struct verdict *v;
+	bool due = true;
+
+	pthread_mutex_lock(&w->lock);
+	v = find(w, domain);
+	if (v && (v->wrong[0] || v->unknown))
+		due = (now_ms(w) - v->checked_ms) / 1000 >= (asked ? ASKED_BAD_S : BAD_AGAIN_S);
+	else if (v)
+		due = (now_ms(w) - v->checked_ms) / 1000 >= (asked ? ASKED_GOOD_S : GOOD_AGAIN_S);
+	pthread_mutex_unlock(&w->lock);
+	return due;
+}
+
+/* Returns false if the resolver does not answer.  health_check_setup reports a node whose name is of no use. */
+static bool check_domain(struct dns_watch *w, struct view domain, struct arena *arena)
+{
+	struct dns_check check;
+	struct failure why;
+	enum fail f = dns_check_run(&w->ctx, arena_str(arena, domain), &w->stopping, &check, &why);
+	bool answers = !check.silent;
+
+	if (f == FAIL_NONE)
+		dns_watch_note(w, domain, check.first);
+	else
+		keep(w, domain, VIEW_NONE, false);
+	dns_check_finish(&check);
+	return answers;
+}
+
+static void check_due_domains(void *ctx)
+{
+	struct dns_watch *w = ctx;
+	struct node_host *host = w->ctx.host;
+	struct directory *d = host->directory(host);
+	bool asked = atomic_exchange(&w->asked, false), answers = true;
+	struct node_policy policy;
+	struct arena arena;
+	size_t n;
+
+	host->policy(host, &policy);
+	n = is_wanted(host, d, &policy) ? directory_count(d, DIRECTORY_DOMAINS) : 0;
+	arena_init(&arena);
+	for (size_t i = 0; i < n && !atomic_load(&w->stopping); i++) {
+		struct view domain = ascii_name(d, i, &arena);
+
+		if (is_due(w, domain, asked) && answers)
+			answers = check_domain(w, domain, &arena);
+		else if (is_due(w, domain, asked))
+			keep(w, domain, VIEW_NONE, true);
+		arena_reset(&arena);
+	}
+	arena_finish(&arena);
+	directory_unref(&d);
+}
+
+static bool is_stopping(struct command_ctx *ctx)
+{
+	return atomic_load(&((struct dns_watch *)((uint8_t *)ctx - offsetof(struct dns_watch, ctx)))->stopping);
+}
+
+struct dns_watch *dns_watch_start(struct node_host *host)
+{
+	struct dns_watch *w = mem_zalloc(sizeof(*w));
+
+	w->ctx = (struct command_ctx){ .host = host, .gone = is_stopping };
+	pthread_mutex_init(&w->lock, NULL);
+	w->thread = periodic_start("dns-check", LOOK_S, check_due_domains, w);
+	return w;
+}
+
+void dns_watch_stop(struct dns_watch *w)
+{
+	atomic_store(&w->stopping, true);
+	periodic_stop(w->thread);
+}
+
+void dns_watch_destroy(struct dns_watch **at)
+{
+	struct dns_watch *w = *at;
+	struct verdict *v = w->verdicts, *next;
+
+	*at = NULL;
+	HASH_CLEAR(hh, w->verdicts);
+	for (; v; v = next) {
+		next = v->hh.next;
+		mem_free(v->domain);
+		mem_free(v->wrong);
+		mem_free(v);
+	}
+	periodic_destroy(&w->thread);
+	pthread_mutex_destroy(&w->lock);
+	mem_free(w);
+}
+
+/* The check. ------------------------------------------------------------------------------------------------------- */
+
+static void report_domain(struct health *h, struct view domain, const struct verdict *v)
+{
+	if (v && v->wrong[0])
+		health_fix(h,
+			   health_report(h, HEALTH_DNS, domain,
+					 "DNS records that mail for %.*s needs are not right: %s", VIEW_FMT(domain),
+					 v->wrong),
+			   "publish the records that this shows: %s dns %.*s", called(), VIEW_FMT(domain));
+	else if (!v || v->unknown)
+		health_fix(h,
+			   health_report(h, HEALTH_DNS_UNKNOWN, domain, "the DNS records of %.*s %s", VIEW_FMT(domain),
+					 v ? "cannot be checked, because the resolver does not answer"
+					   : "are being checked"),
+			   "check them now: %s dns %.*s", called(), VIEW_FMT(domain));
+}
+
+void health_check_dns(struct health *h)
+{
+	struct node_host *host = h->ctx->host;
+	struct dns_watch *w = host->health ? health_monitor_dns(host->health) : NULL;
+
+	if (!w || !is_wanted(host, h->directory, &h->policy))
+		return;
+	pthread_mutex_lock(&w->lock);
+	for (size_t i = 0; i < directory_count(h->directory, DIRECTORY_DOMAINS); i++) {
+		struct view domain = ascii_name(h->directory, i, &h->arena);
+
+		report_domain(h, domain, find(w, domain));
+	}
+	pthread_mutex_unlock(&w->lock);
+	if (!h->background) {
+		atomic_store(&w->asked, true);
+		periodic_wake(w->thread);
+	}
+}

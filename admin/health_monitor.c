@@ -1,0 +1,134 @@
+#include "admin/health_monitor.h"
+
+#include "admin/health_dns.h"
+#include "admin/health_mail.h"
+#include "admin/health_queue.h"
+#include "admin/node_report.h"
+#include "base/periodic.h"
+
+#include "base/banned.h"
+
+#define CHECK_S 5
+
+/* A finding of the last run. */
+struct seen {
+	char *key;
+	int64_t since_ms; /* steady */
+};
+
+struct health_monitor {
+	struct command_ctx ctx;
+	struct periodic *thread;
+	atomic_bool stopping;
+	struct dns_watch *dns;
+	struct queue_census *queue;
+	struct seen *seen;
+	size_t n_seen;
+	struct health_mail mail;
+};
+
+static char *key_of(const struct health_finding *f)
+{
+	struct buf b;
+	char *key;
+
+	buf_init(&b, SIZE_MAX);
+	buf_printf(&b, "%s\n%s\n%s", f->name, f->node, f->subject);
+	key = mem_str(buf_view(&b));
+	buf_finish(&b);
+	return key;
+}
+
+static void forget_seen(struct health_monitor *m)
+{
+	for (size_t i = 0; i < m->n_seen; i++)
+		mem_free(m->seen[i].key);
+	mem_free(m->seen);
+}
+
+/* Marks the findings that every run has seen for HEALTH_LASTING_S. */
+static void mark_lasting(struct health_monitor *m, struct health *h)
+{
+	int64_t now_ms = m->ctx.host->clock->steady_ms(m->ctx.host->clock);
+	struct seen *seen = mem_array(h->n + 1, sizeof(seen[0]));
+
+	for (size_t i = 0; i < h->n; i++) {
+		seen[i] = (struct seen){ key_of(&h->at[i]), now_ms };
+		for (size_t k = 0; k < m->n_seen; k++)
+			if (strcmp(m->seen[k].key, seen[i].key) == 0)
+				seen[i].since_ms = m->seen[k].since_ms;
+		h->at[i].lasting |= (now_ms - seen[i].since_ms) / 1000 >= HEALTH_LASTING_S;
+	}
+	forget_seen(m);
+	m->seen = seen;
+	m->n_seen = h->n;
+}
+
+static void run_checks(void *ctx)
+{
+	struct health_monitor *m = ctx;
+	struct health h;
+
+	health_gather(&m->ctx, HEALTH_BACKGROUND, &h);
+	if (!atomic_load(&m->stopping)) {
+		mark_lasting(m, &h);
+		if (h.n_peers > 0)
+			node_report_publish(&h, health_mail_is_possible(&h));
+		health_mail_tend(&m->mail, &h);
+	}
+	health_finish(&h);
+}
+
+static bool is_stopping(struct command_ctx *ctx)
+{
+	return atomic_load(&ctx->host->health->stopping);
+}
+
+void health_monitor_create(struct node_host *host)
+{
+	struct health_monitor *m = mem_zalloc(sizeof(*m));
+
+	m->ctx = (struct command_ctx){ .host = host, .gone = is_stopping };
+	m->queue = queue_census_create();
+	m->dns = dns_watch_start(host);
+	host->health = m;
+}
+
+void health_monitor_start(struct health_monitor *m)
+{
+	m->thread = periodic_start("health", CHECK_S, run_checks, m);
+}
+
+void health_monitor_wake(struct health_monitor *m)
+{
+	periodic_wake(m->thread);
+}
+
+void health_monitor_stop(struct health_monitor *m)
+{
+	atomic_store(&m->stopping, true);
+	periodic_stop(m->thread);
+	dns_watch_stop(m->dns);
+}
+
+void health_monitor_destroy(struct health_monitor **at)
+{
+	struct health_monitor *m = *at;
+
+	*at = NULL;
+	periodic_destroy(&m->thread);
+	dns_watch_destroy(&m->dns);
+	queue_census_destroy(&m->queue);
+	forget_seen(m);
+	mem_free(m);
+}
+
+struct dns_watch *health_monitor_dns(struct health_monitor *m)
+{
+	return m->dns;
+}
+
+struct queue_census *health_monitor_queue(struct health_monitor *m)
+{
+	return m->queue;
+}

@@ -1,0 +1,28 @@
+/* admin/health_monitor.h - runs the health checks of a serving node every few seconds.
+ *
+ * It tells the peers the errors and warnings of this node (node_report.h), and has the
+ * lasting ones mailed to postmaster (health_mail.h). */
+#ifndef ADMIN_HEALTH_MONITOR_H
+#define ADMIN_HEALTH_MONITOR_H
+
+#include "cluster/host.h"
+
+struct dns_watch;
+struct queue_census;
+
+/* Sets host->health, before the node serves requests. */
+void health_monitor_create(struct node_host *host);
+/* Starts the periodic checks, once the node can make changes. */
+void health_monitor_start(struct health_monitor *m);
+/* Runs the checks at once, because the configuration has changed.  Does not block. */
+void health_monitor_wake(struct health_monitor *m);
+/* Ends the threads, while the node still makes changes.  Blocks for a moment. */
+void health_monitor_stop(struct health_monitor *m);
+/* After that, once nobody gathers the list any more. */
+void health_monitor_destroy(struct health_monitor **m);
+
+/* Return what the costly checks remember; lent. */
+struct dns_watch *health_monitor_dns(struct health_monitor *m);
+struct queue_census *health_monitor_queue(struct health_monitor *m);
+
+#endif

@@ -1,0 +1,210 @@
+/* admin/health_node.c - health checks of the node itself: membership, disk and certificate. */
+#include <sys/statvfs.h>
+
+#include "admin/health_checks.h"
+#include "base/units.h"
+#include "cluster/place.h"
+
+#include "base/banned.h"
+
+#define DISK_LOW_PERCENT 10u                   /* of the file system; ours … */
+#define DISK_AMPLE       (UINT64_C(50) << 30u) /* … unless this many bytes are free */
+#define ORDERS_FAILED    3u                    /* in a row: what passes within hours is no error */
+
+/* Whether it accepts mail. ----------------------------------------------------------------------------------------- */
+
+static void check_membership(struct health *h)
+{
+	const struct node_id *id = identity_id(h->ctx->host->identity);
+	struct directory_node me;
+	struct failure why;
+
+	if (directory_check_own(h->directory, id, &why) != FAIL_NONE) {
+		health_fix(h, health_report(h, HEALTH_NOT_A_MEMBER, VIEW_NONE, "%s", why.text),
+			   "restore the node's own key, or start with an empty data directory and join again");
+		return;
+	}
+	if (directory_node(h->directory, id, &me) && me.left) {
+		health_fix(h,
+			   health_report(h, HEALTH_NOT_A_MEMBER, VIEW_NONE,
+					 "this node has left the cluster and gets no more changes"),
+			   "stop it: %s stop", called());
+		return;
+	}
+	/* Only the peers that refuse its links tell a removed node that it is one. */
+	for (const struct peer_status *p = h->peers; p < h->peers + h->n_peers; p++)
+		if (p->refuses)
+			health_fix(h,
+				   health_report(h, HEALTH_NOT_A_MEMBER, view_str(node_hex(&p->id).s),
+						 "%s says that this node is not a member of the cluster", p->name),
+				   "if this node was removed, stop it: %s stop.  If %s was away while nodes were "
+				   "replaced, have it join again with a token from here: %s cluster invite",
+				   called(), p->name, called());
+}
+
+/* A copy takes a new lane within moments, once another node has been asked.  A node that was always alone has none. */
+static void check_copy(struct health *h)
+{
+	const char *data = h->ctx->host->data;
+	struct failure why;
+	bool copy;
+
+	if ((h->status.running ? place_is_forgotten : place_has_moved)(data, &copy, &why) != FAIL_NONE) {
+		health_fix(h, health_report(h, HEALTH_DATA_COPIED, VIEW_NONE, "%s", why.text),
+			   "check the disk, and the owner of the files in %s", data);
+		return;
+	}
+	if (!copy || directory_count(h->directory, DIRECTORY_NODES) <= 1)
+		return;
+	if (command_check_lane(h->ctx, h->directory, &why) != FAIL_NONE)
+		health_fix(h, health_report(h, HEALTH_DATA_COPIED, VIEW_NONE, COMMAND_NO_LANE), "%s", why.text);
+	else if (h->status.running)
+		health_fix(h,
+			   health_report(h, HEALTH_DATA_COPIED, VIEW_NONE,
+					 "this data folder is a copy, and this node will take a new lane soon"),
+			   "wait a moment.  If it does not, %slane-not-changed", called_log());
+}
+
+static void check_writes(struct health *h)
+{
+	const char *data = h->ctx->host->data;
+
+	if (h->store.read_only && h->store.full)
+		health_fix(
+			h,
+			health_report(h, HEALTH_DISK_FULL, VIEW_NONE, "the disk is full, so this node accepts no mail"),
+			"delete some mail, which still works and frees space at once, or enlarge the disk");
+	else if (h->store.read_only)
+		health_fix(
+			h,
+			health_report(h, HEALTH_WRITE_FAILED, VIEW_NONE,
+				      "the last write to %s failed, so this node accepts no mail until a write works",
+				      data),
+			"see if the disk has free space: df -h %s  If it has, %scommit-failed", data, called_log());
+}
+
+void health_check_service(struct health *h)
+{
+	const struct failure *damage = h->ctx->host->damage;
+
+	if (damage) {
+		health_fix(h, health_report(h, HEALTH_DIRECTORY_DAMAGED, VIEW_NONE, "%s", damage->text),
+			   "run: %s fsck --repair", called());
+		return;
+	}
+	check_membership(h);
+	check_copy(h);
+	check_writes(h);
+}
+
+/* The process and its disk. ---------------------------------------------------------------------------------------- */
+
+static void check_free_space(struct health *h)
+{
+	const char *data = h->ctx->host->data;
+	struct statvfs fs;
+	uint64_t size, left;
+
+	if (h->store.full || statvfs(data, &fs) != 0)
+		return; /* health_check_service reports both */
+	size = (uint64_t)fs.f_blocks * fs.f_frsize;
+	left = (uint64_t)fs.f_bavail * fs.f_frsize;
+	if (left < DISK_AMPLE && left < size / 100 * DISK_LOW_PERCENT)
+		health_fix(h,
+			   health_report(h, HEALTH_DISK_LOW, VIEW_NONE,
+					 "the disk of %s will soon be full: %s of %s are free", data,
+					 units_size(left).s, units_size(size).s),
+			   "delete mail or other files, or enlarge the disk");
+}
+
+void health_check_node(struct health *h)
+{
+	if (!h->status.running)
+		health_fix(h, health_report(h, HEALTH_NOT_RUNNING, VIEW_NONE, "this node is not running"),
+			   "start it: %s%s", called_start(),
+			   called_has_unit() ? "; if that fails, this says why: journalctl -u posthorn -n 5" : "");
+	if (h->status.draining)
+		health_fix(h, health_report(h, HEALTH_STOPPING, VIEW_NONE, "this node is being stopped"),
+			   "when it has stopped, start it: %s", called_start());
+	check_free_space(h);
+}
+
+/* The certificate. ------------------------------------------------------------------------------------------------- */
+
+/* The old certificate is good for weeks, so nobody would notice otherwise. */
+static void check_orders(struct health *h, const struct node_certificate *c)
+{
+	bool often = c->failed >= ORDERS_FAILED;
+	struct health_finding *f;
+
+	if (c->state != CERTIFICATE_FAILS)
+		return;
+	f = health_report(h, often ? HEALTH_CERTIFICATE_NOT_RENEWED : HEALTH_CERTIFICATE_ORDER_FAILED, VIEW_NONE,
+			  "this node has tried %u time%s to get a new TLS certificate: %s%s", c->failed,
+			  c->failed == 1 ? "" : "s", c->why[0] ? "" : called_log(),
+			  c->why[0] ? c->why : "certificate-failed");
+	f->lasting = often;
+	health_fix(h, f, "remove the cause, then run: systemctl reload posthorn");
+}
+
+static void check_expiry(struct health *h, const struct tls_context *tls)
+{
+	struct health_finding *f;
+	struct failure end;
+
+	if (tls_context_check_end(tls, h->now_s, &end) == FAIL_NONE)
+		return;
+	f = health_report(h, HEALTH_CERTIFICATE_EXPIRING, VIEW_NONE, "%s", end.text);
+	f->lasting = h->status.certificate.state == CERTIFICATE_BY_HAND;
+	health_fix(h, f, "%s",
+		   f->lasting ? "renew it, then run: systemctl reload posthorn"
+			      : "the node orders a new one by itself");
+}
+
+static bool is_self_signed(const struct tls_context *tls)
+{
+	struct tls_about about = { 0 };
+
+	buf_init(&about.issuer, SIZE_MAX);
+	buf_init(&about.hosts, SIZE_MAX);
+	tls_context_describe(tls, &about);
+	buf_finish(&about.issuer);
+	buf_finish(&about.hosts);
+	return about.self_signed;
+}
+
+static void check_trust(struct health *h, const struct tls_context *tls)
+{
+	const struct node_host *host = h->ctx->host;
+	enum certificate_state state = h->status.certificate.state;
+	struct health_finding *f;
+
+	if (state == CERTIFICATE_UNKNOWN)
+		health_fix(h,
+			   health_report(h, HEALTH_CERTIFICATE_ORDER_FAILED, VIEW_NONE,
+					 "no TLS certificate can be ordered, because the DNS has no address for %s",
+					 host->name),
+			   "publish an A or AAAA record for that name; the node checks once a minute");
+	if (!is_self_signed(tls))
+		return;
+	f = health_report(h, HEALTH_CERTIFICATE_SELF_SIGNED, VIEW_NONE,
+			  "the TLS certificate is self-signed, so mail clients and browsers warn about it");
+	if (state == CERTIFICATE_BY_HAND)
+		health_fix(h, f, "to get one from Let's Encrypt, set tls { acme = yes } and listen { http } in %s",
+			   host->conf_path);
+	else
+		health_fix(h, f, "wait: the node orders a trusted one by itself");
+}
+
+void health_check_certificate(struct health *h)
+{
+	struct node_host *host = h->ctx->host;
+	struct tls_context *tls = host->tls ? host->tls(host) : NULL;
+
+	check_orders(h, &h->status.certificate);
+	if (!tls)
+		return;
+	check_expiry(h, tls);
+	check_trust(h, tls);
+	tls_context_unref(&tls);
+}

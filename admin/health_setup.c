@@ -1,0 +1,111 @@
+/* admin/health_setup.c - health checks of what a node needs before users can read and send mail with it. */
+#include "admin/health_checks.h"
+#include "admin/next_steps.h"
+#include "base/limits.h"
+
+#include "base/banned.h"
+
+/* The domain above the host: example.org for mail.example.org. */
+static const char *likely_domain(const struct node_host *host)
+{
+	const char *dot = strchr(host->name, '.');
+
+	return dot && strchr(dot + 1, '.') ? dot + 1 : host->name;
+}
+
+static void check_postmaster(struct health *h, struct view domain)
+{
+	char address[sizeof("postmaster@") + SMTP_DOMAIN_MAX];
+	struct directory_targets targets;
+	struct failure why;
+	enum fail f;
+
+	(void)snprintf(address, sizeof(address), "postmaster@%.*s", VIEW_FMT(domain));
+	f = directory_resolve(h->directory, view_str(address), &h->arena, &targets, &why);
+	if (f != FAIL_NONE)
+		health_fix(h,
+			   health_report(h, HEALTH_POSTMASTER, domain,
+					 "%s leads nowhere, so nobody reads reports and notices: %s", address,
+					 f == FAIL_NOTFOUND ? "its alias names no existing user" : why.text),
+			   "point it at a user: %s alias add %s USER", called(), address);
+}
+
+static void check_users(struct health *h)
+{
+	size_t n_domains = directory_count(h->directory, DIRECTORY_DOMAINS);
+
+	if (n_domains == 0)
+		health_fix(h, health_report(h, HEALTH_NO_DOMAIN, VIEW_NONE, "there is no domain to receive mail for"),
+			   "add one: %s domain add %s", called(), likely_domain(h->ctx->host));
+	else if (directory_count(h->directory, DIRECTORY_USERS) == 0)
+		health_fix(h, health_report(h, HEALTH_NO_USER, VIEW_NONE, "there is no user to read and send mail"),
+			   "add one: %s user add you@%.*s", called(),
+			   VIEW_FMT(directory_record(h->directory, DIRECTORY_DOMAINS, 0)->name));
+	else
+		for (size_t i = 0; i < n_domains; i++)
+			check_postmaster(h, directory_record(h->directory, DIRECTORY_DOMAINS, i)->name);
+}
+
+/* Where another mail server receives the mail (no `smtp`), that server takes submissions, too. */
+static void check_submission(struct health *h)
+{
+	const struct node_host *host = h->ctx->host;
+
+	if (next_steps_port(host, "smtp") && !next_steps_port(host, "submission") &&
+	    !next_steps_port(host, "submissions"))
+		health_fix(h,
+			   health_report(h, HEALTH_NO_SUBMISSION, VIEW_NONE,
+					 "there is no port at which mail clients can send"),
+			   "put listen { submissions = {\"[::]:465\"} } into %s, and restart the node: %s",
+			   host->conf_path, called_restart());
+}
+
+/* Of two nodes with one name, the newer one gives way. */
+static void report_namesake(struct health *h, const struct directory_node *self, const struct directory_node *other)
+{
+	const struct node_host *host = h->ctx->host;
+	struct health_finding *f =
+		health_report(h, HEALTH_NODE_NAME, view_str(node_hex(&other->id).s), "%s node is also called %s",
+			      other->created > self->created ? "a newer" : "an older", host->name);
+
+	if (other->created > self->created)
+		health_fix(h, f, "give that node a name of its own: `posthorn status` there says how");
+	else
+		health_fix(h, f,
+			   "give this node a name of its own: set `name` in %s, and restart the node: %s; if the other "
+			   "is gone for ever: %s cluster remove %s",
+			   host->conf_path, called_restart(), called(), node_hex(&other->id).s);
+}
+
+/* Other servers and mail clients find a node by its full name. */
+static void check_name(struct health *h)
+{
+	const struct node_host *host = h->ctx->host;
+	struct directory_node self, n;
+
+	if (!strchr(host->name, '.')) {
+		health_fix(h,
+			   health_report(h, HEALTH_NODE_NAME, VIEW_NONE,
+					 "this node lacks a full name, such as mail.example.org"),
+			   "set `name` in %s, and restart the node: %s", host->conf_path, called_restart());
+		return;
+	}
+	if (!directory_node(h->directory, identity_id(host->identity), &self) || self.left)
+		return;
+	if (self.n_grants == 0 && !view_equal_nocase(self.name, view_str(host->name)))
+		health_fix(h,
+			   health_report(h, HEALTH_NODE_NAME, VIEW_NONE,
+					 "the other nodes do not know this node's new name"),
+			   "tell them: %s cluster address %s -", called(), node_hex(&self.id).s);
+	for (size_t i = 0; i < directory_count(h->directory, DIRECTORY_NODES); i++)
+		if (directory_node_at(h->directory, i, &n) && !n.left && !node_id_equal(&n.id, &self.id) &&
+		    view_equal_nocase(n.name, view_str(host->name)))
+			report_namesake(h, &self, &n);
+}
+
+void health_check_setup(struct health *h)
+{
+	check_name(h);
+	check_users(h);
+	check_submission(h);
+}
