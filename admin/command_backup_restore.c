@@ -101,13 +101,13 @@ static enum fail find_there(struct bringing *b, struct view folder, struct oid_s
 {
 	char *user = mem_str(b->bring.user);
 	struct home *now = NULL;
-	enum fail f = command_pin_home(b->ctx, user, &b->now.source, &now, why);
+	enum fail f = command_pin_home(b->ctx, user, PIN_RESTORE, &b->now.source, &now, why);
 
 	if (f == FAIL_NONE)
 		f = note_there(b, now, folder, there, why);
 	if (f == FAIL_NONE)
 		f = note_there(b, now, buf_view(&b->bring.into), there, why);
-	command_unpin_home(b->ctx, &now);
+	command_unpin_home(b->ctx, PIN_RESTORE, &now);
 	mem_free(user);
 	return f == FAIL_NOTFOUND ? FAIL_NONE : f; /* nobody has asked for that mail yet */
 }

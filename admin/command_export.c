@@ -136,10 +136,10 @@ static int export_mail(struct command_ctx *ctx, const struct command_args *args,
 		e.folder = view_str(args->folder);
 	archive_begin(&e.archive, ctx);
 	buf_init(&e.octets, OBJECT_LEN_MAX);
-	f = command_pin_home(ctx, args->words[0], e.source, &e.home, &why);
+	f = command_pin_home(ctx, args->words[0], PIN_EXPORT, e.source, &e.home, &why);
 	if (f == FAIL_NONE)
 		f = put_all(&e, put, &why);
-	command_unpin_home(ctx, &e.home);
+	command_unpin_home(ctx, PIN_EXPORT, &e.home);
 	buf_finish(&e.octets);
 	archive_finish(&e.archive);
 	if (f != FAIL_NONE)

@@ -243,28 +243,28 @@ enum fail command_home(struct command_ctx *ctx, const char *user, struct source 
 	return f == FAIL_NONE ? home_load(s, &head, out, why) : f;
 }
 
-enum fail command_pin_home(struct command_ctx *ctx, const char *user, struct source *s, struct home **out,
-			   struct failure *why)
+enum fail command_pin_home(struct command_ctx *ctx, const char *user, enum pin_owner owner, struct source *s,
+			   struct home **out, struct failure *why)
 {
 	struct objstore *store = ctx->host->store;
 	char ref[REF_NAME_MAX + 1];
 	struct oid head;
 	enum fail f = command_head(ctx, user, ref, &head, why);
 
-	if (f == FAIL_NONE && !objstore_pin_ref(store, ref, &head))
+	if (f == FAIL_NONE && !objstore_pin_ref(store, ref, owner, &head))
 		f = fail_with(why, FAIL_NOTFOUND, "%s has no mail here any more", user);
 	if (f != FAIL_NONE)
 		return f;
 	f = home_load(s, &head, out, why);
 	if (f != FAIL_NONE)
-		objstore_unpin(store, &head);
+		objstore_unpin(store, &head, owner);
 	return f;
 }
 
-void command_unpin_home(struct command_ctx *ctx, struct home **h)
+void command_unpin_home(struct command_ctx *ctx, enum pin_owner owner, struct home **h)
 {
 	if (*h)
-		objstore_unpin(ctx->host->store, home_commit(*h));
+		objstore_unpin(ctx->host->store, home_commit(*h), owner);
 	home_unref(h);
 }
 

@@ -214,13 +214,14 @@ int command_restore(struct command_ctx *ctx, const struct command_args *args)
 	r.array = args->options & OPTION_JSON ? json_array() : NULL;
 	f = check(&r, d, &why);
 	if (f == FAIL_NONE)
-		f = command_pin_home(ctx, args->words[0], command_source(&r.source, ctx), &r.past.now, &why);
+		f = command_pin_home(ctx, args->words[0], PIN_RESTORE, command_source(&r.source, ctx), &r.past.now,
+				     &why);
 	if (f == FAIL_NONE)
 		f = restore_all(&r, &why);
 	if (f == FAIL_NONE && r.array)
 		(void)command_json(ctx, json_incref(r.array));
 	json_decref(r.array);
-	command_unpin_home(ctx, &r.past.now);
+	command_unpin_home(ctx, PIN_RESTORE, &r.past.now);
 	bring_end(&r.bring);
 	directory_unref(&d);
 	return f == FAIL_NONE ? COMMAND_DONE : command_refused(ctx, &why);

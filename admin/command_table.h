@@ -163,9 +163,10 @@ FAIL_CHECK enum fail command_home(struct command_ctx *ctx, const char *user, str
 				  struct failure *why);
 
 /* The same, and keeps all that it names until command_unpin_home, whatever is deleted meanwhile. */
-FAIL_CHECK enum fail command_pin_home(struct command_ctx *ctx, const char *user, struct source *s, struct home **out,
+FAIL_CHECK enum fail command_pin_home(struct command_ctx *ctx, const char *user, enum pin_owner owner,
+				      struct source *s, struct home **out,
 				      struct failure *why);
-void command_unpin_home(struct command_ctx *ctx, struct home **h); /* takes NULL */
+void command_unpin_home(struct command_ctx *ctx, enum pin_owner owner, struct home **h); /* takes NULL */
 
 /* A message in a list for people. */
 struct command_mail {

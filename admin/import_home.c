@@ -233,7 +233,7 @@ static void pin_batch(struct import *i)
 	mem_free(ids);
 	i->pins = mem_grow(i->pins, i->n_pins + 1, sizeof(i->pins[0]));
 	i->pins[i->n_pins++] = id;
-	objstore_pin(i->ctx->host->store, &id);
+	objstore_pin(i->ctx->host->store, &id, PIN_IMPORT);
 }
 
 enum fail import_store_rest(struct import *i, struct failure *why)
@@ -560,7 +560,7 @@ void import_clear(struct import *i)
 				.home = i->home };
 
 	while (i->n_pins)
-		objstore_unpin(i->ctx->host->store, &i->pins[--i->n_pins]);
+		objstore_unpin(i->ctx->host->store, &i->pins[--i->n_pins], PIN_IMPORT);
 	mem_free(i->pins);
 	mem_free(i->at);
 	change_destroy(&i->batch);

@@ -10,7 +10,6 @@
 
 #include "base/banned.h"
 
-#define KEPT_S   86400
 #define LINE_LEN (16u + 1 + 2 * OID_LEN + 1) /* octets: key, blank, blob, line feed */
 
 static struct oid_hex record_name(const struct import *i)
@@ -118,8 +117,8 @@ void import_kept_note(struct import *i)
 	if (list.len && buf_fits(&list) && import_store_rest(i, &why) == FAIL_NONE) {
 		op_add_message(op, blob_create(buf_view(&list)), 0, 0, NULL, 0);
 		(void)!import_change(i, op, &why); /* else all comes again */
-		while (i->n_pins)
-			objstore_unpin_later(i->ctx->host->store, &i->pins[--i->n_pins], KEPT_S);
+		for (size_t k = 0; k < i->n_pins; k++)
+			objstore_pin_until_deadline(i->ctx->host->store, &i->pins[k], PIN_IMPORT_KEPT);
 	} else {
 		op_unref(&op);
 	}

@@ -181,7 +181,7 @@ static enum fail look_back(struct past *p, struct looking_back *b, struct failur
 		c = history_next(&b->history);
 		if (!c->passed && c->time <= p->at) {
 			c->passed = true;
-			objstore_pin(b->history.store, &c->id);
+			objstore_pin(b->history.store, &c->id, PIN_RESTORE);
 			b->then = mem_grow(b->then, b->n_then + 1, sizeof(b->then[0]));
 			b->then[b->n_then++] = c->id;
 		}
@@ -486,7 +486,7 @@ enum fail past_read(struct past *p, struct failure *why)
 	if (p->n_messages > 0)
 		qsort(p->messages, p->n_messages, sizeof(p->messages[0]), by_place);
 	for (unsigned i = 0; i < b.n_then; i++)
-		objstore_unpin(b.history.store, &b.then[i]);
+		objstore_unpin(b.history.store, &b.then[i], PIN_RESTORE);
 	mem_free(b.then);
 	history_finish(&b.history);
 	oid_set_finish(&b.cut);

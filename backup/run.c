@@ -58,13 +58,13 @@ static void pin_tips(struct run *r)
 	objstore_each_ref(s, "refs/cluster", add_tip, r);
 	objstore_each_ref(s, OBJSTORE_MAIL, add_tip, r);
 	for (size_t i = 0; i < r->n_tips; i++)
-		objstore_pin(s, &r->tips[i].id);
+		objstore_pin(s, &r->tips[i].id, PIN_BACKUP);
 }
 
 static void let_go(struct run *r)
 {
 	for (size_t i = 0; i < r->n_tips; i++) {
-		objstore_unpin(r->backup->store, &r->tips[i].id);
+		objstore_unpin(r->backup->store, &r->tips[i].id, PIN_BACKUP);
 		mem_free(r->tips[i].ref);
 	}
 	mem_free(r->tips);

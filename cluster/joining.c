@@ -100,11 +100,11 @@ static enum fail send_directory(struct joining_wire *w, struct node_host *h, str
 	struct oid commit = *directory_commit(d);
 	enum fail f;
 
-	objstore_pin(h->store, &commit);
+	objstore_pin(h->store, &commit, PIN_REQUEST);
 	oid_set_init(&s.sent, rng_u64(h->rng));
 	f = send_object(&s, &commit, 0, why);
 	oid_set_finish(&s.sent);
-	objstore_unpin(h->store, &commit);
+	objstore_unpin(h->store, &commit, PIN_REQUEST);
 	directory_unref(&d);
 	return f;
 }

@@ -19,6 +19,7 @@
 #define SOON_MS      100   /* changes that come together are looked at once */
 #define RETRY_MS     500   /* after the first failure, then twice as long … */
 #define RETRY_MAX_MS 60000 /* … up to this */
+#define PINNED_MS    2000  /* … or to this while a pin is in the way: such an attempt costs nothing */
 #define NEVER_MS     INT64_MAX
 #define KEPT_S       86400 /* a record, after the purge is done everywhere */
 
@@ -248,7 +249,7 @@ static void log_waiting(const struct case_at_hand *c, const struct outcome *o)
 {
 	struct log_line l;
 
-	log_begin(&l, o->fail == FAIL_LATER ? LOG_INFO : LOG_WARN, "purge-waits");
+	log_begin(&l, o->fail == FAIL_LATER || o->fail == FAIL_AGAIN ? LOG_INFO : LOG_WARN, "purge-waits");
 	log_text(&l, "user", c->user->name);
 	log_text(&l, "error", o->why.text);
 	log_text(&l, "meaning", "it is tried again");
@@ -275,12 +276,13 @@ static int64_t look(void *ctx, struct view name, void **own)
 	home_ref_name(name, c.ref);
 	look_at_home(&c, &o);
 	if (o.fail != FAIL_NONE) {
-		int64_t wait = u->retry_ms;
+		int64_t most = o.fail == FAIL_AGAIN ? PINNED_MS : RETRY_MAX_MS;
+		int64_t wait = u->retry_ms < most ? u->retry_ms : most;
 
 		if (!u->told)
 			log_waiting(&c, &o);
 		u->told = true;
-		u->retry_ms = wait * 2 < RETRY_MAX_MS ? wait * 2 : RETRY_MAX_MS;
+		u->retry_ms = wait * 2;
 		return now_ms(p) + wait;
 	}
 	u->told = false;

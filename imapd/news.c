@@ -13,7 +13,7 @@ void news_finish(struct imap_session *s)
 	struct news *n = &s->news, kept = { .home = n->home, .modseq = n->modseq, .recent = n->recent };
 
 	if (n->next)
-		objstore_unpin_view(s->shown.store, mailbox_tree(n->next));
+		objstore_unpin(s->shown.store, mailbox_tree(n->next), PIN_SESSION);
 	mailbox_unref(&n->next);
 	mem_free(n->ghosts);
 	ranges_finish(&n->gone);
@@ -203,7 +203,7 @@ static enum fail begin(struct imap_session *s, bool hold, struct buf *out, struc
 	}
 	if (fail != FAIL_NONE)
 		return fail;
-	objstore_pin_view(s->shown.store, mailbox_tree(next));
+	objstore_pin(s->shown.store, mailbox_tree(next), PIN_SESSION);
 	s->news.next = mailbox_ref(next);
 	home_ref(home);
 	home_unref(&s->news.home);

@@ -10,7 +10,7 @@ void shown_open(struct shown *v, struct source *s, struct mailbox *state)
 {
 	*v = (struct shown){ .state = mailbox_ref(state), .store = s->store };
 	arena_init(&v->ghost_texts);
-	objstore_pin_view(v->store, mailbox_tree(state));
+	objstore_pin(v->store, mailbox_tree(state), PIN_SESSION);
 }
 
 void shown_close(struct shown *v)
@@ -18,14 +18,14 @@ void shown_close(struct shown *v)
 	if (!v->state)
 		return;
 	shown_drop_ghosts(v);
-	objstore_unpin_view(v->store, mailbox_tree(v->state));
+	objstore_unpin(v->store, mailbox_tree(v->state), PIN_SESSION);
 	mailbox_unref(&v->state);
 }
 
 void shown_move(struct shown *v, struct mailbox *state)
 {
-	objstore_pin_view(v->store, mailbox_tree(state));
-	objstore_unpin_view(v->store, mailbox_tree(v->state));
+	objstore_pin(v->store, mailbox_tree(state), PIN_SESSION);
+	objstore_unpin(v->store, mailbox_tree(v->state), PIN_SESSION);
 	mailbox_ref(state);
 	mailbox_unref(&v->state);
 	v->state = state;
@@ -36,7 +36,7 @@ void shown_look(struct shown *v, int64_t now_ms)
 	if (!v->state || now_ms < v->look_ms)
 		return;
 	v->look_ms = now_ms + LOOK_MS;
-	objstore_look_at_view(v->store, mailbox_tree(v->state));
+	objstore_renew_pin(v->store, mailbox_tree(v->state), PIN_SESSION);
 }
 
 void shown_add_ghosts(struct shown *v, const struct message *gone, unsigned n)

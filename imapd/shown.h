@@ -6,7 +6,7 @@
  *
  * (V1) A client's sequence numbers are those of the state's messages and the ghosts together, in order of UID.
  * (V2) The state's tree stays pinned in the store while it is shown.  A ghost's octets may go at any time; those of other messages
- *      that were expunged since, once the client has been silent for a while (objstore_pin_view).
+ *      that were expunged since, once the client has been silent for a while (PIN_SESSION).
  *
  * How one state gives way to the next is told in imapd/news.h. */
 #ifndef IMAPD_SHOWN_H

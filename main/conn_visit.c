@@ -41,7 +41,7 @@ static struct home *visit_home(struct imap_host *h)
 static void forget_home(struct objstore *store, struct visited *v)
 {
 	if (v->home)
-		objstore_unpin_view(store, home_tree(v->home));
+		objstore_unpin(store, home_tree(v->home), PIN_SHARED);
 	home_unref(&v->home);
 }
 
@@ -69,12 +69,12 @@ static enum fail visit_look(struct imap_host *h, struct failure *why)
 	home_ref_name(h->owner, ref);
 	if (v->home && objstore_ref(w->node->store, ref, &now) && oid_equal(&now, home_commit(v->home)))
 		return FAIL_NONE;
-	if (!objstore_pin_ref(w->node->store, ref, &now))
+	if (!objstore_pin_ref(w->node->store, ref, PIN_REQUEST, &now))
 		return fail_with(why, FAIL_NOTFOUND, "no mail of %s here", v->name);
 	f = home_load(&w->source, &now, &home, why);
 	if (f == FAIL_NONE)
-		objstore_pin_trees(w->node->store, home_tree(home));
-	objstore_unpin(w->node->store, &now);
+		objstore_pin(w->node->store, home_tree(home), PIN_SHARED);
+	objstore_unpin(w->node->store, &now, PIN_REQUEST);
 	if (f != FAIL_NONE)
 		return f;
 	forget_home(w->node->store, v);

@@ -13,6 +13,7 @@
 #include "node/indexing.h"
 #include "node/sharing.h"
 #include "node/upkeep.h"
+#include "pages/jmap_desk.h"
 #include "pages/jmap_events.h"
 #include "pages/pages.h"
 #include "sending/sender.h"
@@ -104,6 +105,7 @@ static void on_aging(struct ev_loop *loop, ev_timer *t, int revents)
 	DL_FOREACH(w->conns, c)
 		conn_rest(c);
 	worker_age(w);
+	jmap_desk_age(w->node->jmap);
 }
 
 /* Draining. -------------------------------------------------------------------------------------------------------- */

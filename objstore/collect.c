@@ -33,10 +33,6 @@
 #define REST_MS    45
 #define HURRY_FULL 16u /* … unless the journal has that many full segments */
 
-/* Until a sweep gives up the messages of a view at which nobody looks. */
-#define SILENT_S       300
-#define SILENT_SHORT_S 60
-
 /* What a collection gives back besides segments. */
 enum sweep {
 	SWEEP_NOTHING,
@@ -69,6 +65,7 @@ void collector_init(struct collector *c)
 {
 	*c = (struct collector){ .lost = false };
 	pthread_mutex_init(&c->lock, NULL);
+	pthread_mutex_init(&c->trouble_lock, NULL);
 }
 
 void collector_finish(struct collector *c)
@@ -76,6 +73,7 @@ void collector_finish(struct collector *c)
 	forget_walked(c);
 	oid_set_finish(&c->cut);
 	oid_set_finish(&c->tips);
+	pthread_mutex_destroy(&c->trouble_lock);
 	pthread_mutex_destroy(&c->lock);
 }
 
@@ -112,31 +110,30 @@ enum fail collector_open(struct objstore *s, struct failure *why)
 	return result == FAIL_NOTFOUND ? FAIL_NONE : result;
 }
 
-/* Without threads of its own, the store does not depend on the time of day. */
-static int64_t silence_s(struct objstore *s)
-{
-	if (s->manual)
-		return INT64_MAX;
-	return objstore_is_short(s) ? SILENT_SHORT_S : SILENT_S;
-}
-
-void roots_take_locked(struct objstore *s, struct roots *r)
+/* commit_lock is held. */
+static void roots_take_locked(struct objstore *s, bool urgent, struct roots *r)
 {
 	refs_snapshot_take(s->refs, &r->refs);
-	r->pins = pins_list(&s->pins, clock_steady_us(clock_system()) / 1000000, silence_s(s), &r->n_pins);
+	r->urgent = urgent;
+	r->pins = pins_list(&s->pins, urgent, &r->n_pins);
 	r->sequence = s->journal.sequence;
 }
 
 void roots_take(struct objstore *s, struct roots *r)
 {
 	pthread_mutex_lock(&s->commit_lock);
-	roots_take_locked(s, r);
+	roots_take_locked(s, false, r);
 	pthread_mutex_unlock(&s->commit_lock);
 }
 
 static bool is_mail(const struct refs_snapshot_entry *ref)
 {
 	return strncmp(ref->name, OBJSTORE_MAIL, strlen(OBJSTORE_MAIL)) == 0;
+}
+
+static bool is_partial(const struct refs_snapshot_entry *ref)
+{
+	return strncmp(ref->name, OBJSTORE_PARTIAL, strlen(OBJSTORE_PARTIAL)) == 0;
 }
 
 /* Does an erasure end its history at the tip? */
@@ -152,13 +149,17 @@ static void mark_logs(struct mark *m, const struct roots *r, unsigned most)
 			mark_log(m, &r->refs.at[i].id, most);
 }
 
+/* A partial ref stays for as long as the peer is away, so in a sweep it keeps no messages: a fetch that is under way has
+ * pins of its own.  Nothing takes its trees for whole, as these refs sort after all others. */
 static void mark_history(struct mark *m, const struct refs_snapshot_entry *ref)
 {
 	unsigned history = m->history;
 
 	if (ends_at_tip(m, ref))
 		m->history = 1;
+	m->no_messages = m->older && is_partial(ref);
 	mark_from(m, &ref->id, ref->name);
+	m->no_messages = false;
 	m->history = history;
 }
 
@@ -177,7 +178,7 @@ void mark_kept(struct mark *m, const struct roots *r)
 		if (c->tips.slots[i].used)
 			mark_from(m, &c->tips.slots[i].id, "packed-refs");
 	mark_logs(m, r, logged);
-	mark_hollow_pins(m, r->pins, r->n_pins);
+	mark_expired_pins(m, r->pins, r->n_pins);
 }
 
 void roots_finish(struct roots *r)
@@ -197,7 +198,7 @@ static bool is_to_be_full(const struct objstore *s)
 }
 
 /* *any: there are full segments.  If the youngest batches could not be put into one, those wait. */
-static enum fail begin(struct objstore *s, struct roots *r, bool *any, struct failure *why)
+static enum fail begin(struct objstore *s, bool urgent, struct roots *r, bool *any, struct failure *why)
 {
 	struct journal *j = &s->journal;
 	struct spare_want want = { .mail = true };
@@ -215,7 +216,7 @@ static enum fail begin(struct objstore *s, struct roots *r, bool *any, struct fa
 		result = FAIL_NONE;
 	}
 	*any = journal_begin_collecting(j);
-	roots_take_locked(s, r);
+	roots_take_locked(s, urgent, r);
 	pthread_mutex_unlock(&s->commit_lock);
 	return result;
 }
@@ -264,42 +265,37 @@ static struct walked *mark_all(struct collector *c, struct mark *m, const struct
 	return table;
 }
 
-static void mark_tips(struct mark *m, const struct roots *r, bool partial)
+static void mark_tips(struct mark *m, const struct roots *r)
 {
 	for (size_t i = 0; i < r->refs.n; i++)
-		if ((strncmp(r->refs.at[i].name, OBJSTORE_PARTIAL, strlen(OBJSTORE_PARTIAL)) == 0) == partial)
+		if (!is_partial(&r->refs.at[i]))
 			mark_from(m, &r->refs.at[i].id, r->refs.at[i].name);
 }
 
-/* Gives up the messages of silent views, once all that refs reach is marked.  A newest state is none of them: sessions to come will
- * show it, too. */
-static void hollow_silent(struct mark *m, struct roots *r)
+/* Expires the pins that are due, once all that refs reach is marked.  A pin of a newest state keeps nothing extra, and
+ * stays: its holder may still need it when the ref has moved on. */
+static void expire_pins(struct mark *m, struct roots *r)
 {
-	for (size_t i = 0; i < r->n_pins && !m->blind && !m->erasure; i++) {
-		struct pinned *p = &r->pins[i];
-
-		if (p->silent && !p->hollow && !oid_set_find(&m->seen, &p->id))
-			p->hollow = pins_hollow(&m->store->pins, &p->id);
-	}
+	for (size_t i = 0; i < r->n_pins && !m->blind; i++)
+		if (!oid_set_find(&m->seen, &r->pins[i].id))
+			pins_expire(&m->store->pins, &r->pins[i], r->urgent);
 }
 
 /* Marks what refs and pins reach now, and only then what older commits do. */
-static void mark_live(struct collector *c, struct mark *m, struct roots *r)
+static void mark_live(struct mark *m, struct roots *r)
 {
 	unsigned history = m->history;
-	size_t reached;
 
 	m->history = 1;
 	if (m->erasure)
 		m->erasure->passing = false;
-	mark_tips(m, r, false);
+	mark_tips(m, r);
 	if (m->erasure)
 		m->erasure->passing = true;
-	mark_tips(m, r, true);
-	hollow_silent(m, r);
-	reached = m->seen.n;
+	expire_pins(m, r);
 	mark_pins(m, r->pins, r->n_pins);
-	c->pinned = m->seen.n > reached;
+	if (!m->erasure && pins_note_sweep(&m->store->pins, r->pins, r->n_pins, r->urgent))
+		housekeepers_sweep(m->store, r->urgent);
 	m->cut.n = 0;
 	m->history = history;
 	m->older = true;
@@ -320,7 +316,7 @@ static struct walked *mark_undeleted(struct collector *c, struct mark *m, const 
 		if (is_mail(ref))
 			mark_older(m, &ref->id);
 		else
-			mark_from(m, &ref->id, ref->name);
+			mark_history(m, ref);
 		note_walked(&table, ref, m->cut.at ? m->cut.at + from : NULL, m->cut.n - from);
 	}
 	return table;
@@ -331,7 +327,7 @@ static struct walked *mark_swept(struct collector *c, struct mark *m, struct roo
 	unsigned logged = m->history;
 	struct walked *walked;
 
-	mark_live(c, m, r);
+	mark_live(m, r);
 	if (sweep == SWEEP_HISTORY && !m->blind) /* below damage, all looks deleted */
 		walked = mark_undeleted(c, m, r);
 	else
@@ -344,7 +340,7 @@ static struct walked *mark_for(struct collector *c, struct mark *m, struct roots
 {
 	struct walked *walked = sweep == SWEEP_NOTHING ? mark_all(c, m, r) : mark_swept(c, m, r, sweep);
 
-	mark_hollow_pins(m, r->pins, r->n_pins);
+	mark_expired_pins(m, r->pins, r->n_pins);
 	return walked;
 }
 
@@ -355,8 +351,7 @@ static enum fail check_erasure(const struct mark *m, struct failure *why)
 	if (!e)
 		return FAIL_NONE;
 	if (!oid_is_none(&e->named))
-		return fail_with(why, FAIL_LATER, "a session, or work with another node, still needs object %s",
-				 oid_hex(&e->named).s);
+		return fail_with(why, FAIL_AGAIN, "object %s is pinned", oid_hex(&e->named).s);
 	if (m->blind)
 		return fail_with(why, FAIL_CORRUPT,
 				 "damage hides what names the objects; repair it first: posthorn fsck --repair");
@@ -562,7 +557,8 @@ static enum fail collect_locked(struct objstore *s, enum sweep sweep, struct fai
 	struct failure later;
 	struct mark m;
 	bool any;
-	enum fail begun = begin(s, &roots, &any, &later), result = FAIL_NONE;
+	bool urgent = c->erasure ? c->erasure->urgent : sweep && objstore_is_short(s);
+	enum fail begun = begin(s, urgent, &roots, &any, &later), result = FAIL_NONE;
 
 	if (spares_are_short(&s->journal))
 		spares_lend(&s->journal);
@@ -586,8 +582,43 @@ static enum fail collect_locked(struct objstore *s, enum sweep sweep, struct fai
 	return result;
 }
 
-static enum fail finish(struct objstore *s, enum fail result, struct failure *why)
+static int64_t steady_s(void)
 {
+	return clock_steady_us(clock_system()) / 1000000;
+}
+
+/* Only a sweep ends a series of failures: a collection does less, and may work where a sweep does not. */
+static void note_outcome(struct collector *c, bool swept, enum fail result, const struct failure *why)
+{
+	pthread_mutex_lock(&c->trouble_lock);
+	if (result) {
+		if (c->failures++ == 0)
+			c->failing_s = steady_s();
+		c->why = *why;
+	} else if (swept) {
+		c->failures = 0;
+	}
+	pthread_mutex_unlock(&c->trouble_lock);
+}
+
+void objstore_trouble(struct objstore *s, struct objstore_trouble *out)
+{
+	struct collector *c = s->collector;
+
+	*out = (struct objstore_trouble){ .pin.owner = NULL };
+	pins_trouble(&s->pins, out);
+	pthread_mutex_lock(&c->trouble_lock);
+	out->collector.failures = c->failures;
+	if (c->failures > 0) {
+		out->collector.for_s = steady_s() - c->failing_s;
+		out->collector.why = c->why;
+	}
+	pthread_mutex_unlock(&c->trouble_lock);
+}
+
+static enum fail finish(struct objstore *s, bool swept, enum fail result, struct failure *why)
+{
+	note_outcome(s->collector, swept, result, why);
 	pthread_mutex_unlock(&s->collector->lock);
 	if (result && !__atomic_load_n(&s->journal.closing, __ATOMIC_RELAXED))
 		log_say(LOG_ERROR, "collection-failed", "error", why->text, NULL);
@@ -597,7 +628,7 @@ static enum fail finish(struct objstore *s, enum fail result, struct failure *wh
 enum fail collect(struct objstore *s, struct failure *why)
 {
 	pthread_mutex_lock(&s->collector->lock);
-	return finish(s, collect_locked(s, SWEEP_NOTHING, why), why);
+	return finish(s, false, collect_locked(s, SWEEP_NOTHING, why), why);
 }
 
 /* How much of history is deleted mail is known only when all is in packs. */
@@ -614,7 +645,7 @@ enum fail objstore_sweep(struct objstore *s, struct failure *why)
 	result = c->heavy ? FAIL_NONE : collect_locked(s, SWEEP_PACKS, why);
 	if (!result && c->heavy)
 		result = collect_locked(s, SWEEP_HISTORY, why);
-	return finish(s, result, why);
+	return finish(s, true, result, why);
 }
 
 enum fail collect_erasing(struct objstore *s, struct erasure *e, struct failure *why)

@@ -14,8 +14,11 @@ struct collector {
 	struct erasure *erasure; /* what is being erased, or NULL */
 	bool lost;             /* something could not be read: look everywhere, each time */
 	unsigned awaited;      /* atomically: calls of collect_now */
-	bool pinned;           /* the last sweep found what nothing but a pin reaches, … */
-	bool heavy;            /* … and many deleted messages in history, which is to give way */
+	bool heavy;            /* the last sweep found many deleted messages in history, which is to give way */
+	pthread_mutex_t trouble_lock; /* over these three, which others read during a collection: */
+	unsigned failures;     /* of collections, in a row, … */
+	int64_t failing_s;     /* … since when (steady), … */
+	struct failure why;    /* … and of the last one */
 	int64_t rested_us;     /* steady: when it last let others go first … */
 	uint64_t batches;      /* … and how many they had written by then */
 };
@@ -31,8 +34,8 @@ FAIL_CHECK enum fail collect(struct objstore *s, struct failure *why);
 FAIL_CHECK enum fail collect_now(struct objstore *s, struct failure *why);
 
 /* Collects everything but the objects of `e`, and writes the packs that have one of them anew.  The collector's lock is
- * held.  FAIL_REFUSED: a ref's newest state names e->named.  FAIL_LATER: a pin does, or the disk failed.  FAIL_CORRUPT:
- * damage hides what names them. */
+ * held.  FAIL_AGAIN: e->pin reaches e->named.  FAIL_LATER: the disk failed.
+ * FAIL_CORRUPT: damage hides what names them. */
 FAIL_CHECK enum fail collect_erasing(struct objstore *s, struct erasure *e, struct failure *why);
 
 /* To be called now and then: lets those who write meanwhile go first. */
@@ -46,9 +49,9 @@ struct roots {
 	struct refs_snapshot refs;
 	struct pinned *pins;
 	size_t n_pins;
+	bool urgent; /* the short deadlines of pins apply */
 	uint64_t sequence;
 };
-void roots_take_locked(struct objstore *s, struct roots *r); /* commit_lock is held */
 void roots_take(struct objstore *s, struct roots *r);
 /* Marks what is to stay where packs are written anew: what refs and pins reach, and what packed-refs says they reach, as git may
  * be reading it. */

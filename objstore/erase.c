@@ -11,6 +11,7 @@
 #include "objstore/collect.h"
 
 #include <limits.h>
+#include <xxhash.h>
 
 #include "objstore/spares.h"
 
@@ -95,14 +96,51 @@ static void add_past(struct objstore *s, const char *ref, struct erasure *e)
 	mark_finish(&m);
 }
 
+/* Tells one erasure from another; never 0. */
+static uint64_t key_of(const struct objstore_erasure *what)
+{
+	uint64_t of_ref = what->ref ? XXH3_64bits(what->ref, strlen(what->ref)) : 0;
+
+	return XXH3_64bits_withSeed(what->ids, what->n * sizeof(what->ids[0]), of_ref) | 1;
+}
+
+static enum fail blocked_by(const char *owner, struct failure *why)
+{
+	return fail_with(why, FAIL_AGAIN, "the mail is still in use: %s", owner ? owner : "an expired pin");
+}
+
+static void start_over(struct erasure *e)
+{
+	e->named = e->pin = (struct oid){ { 0 } };
+	for (size_t i = 0; i < e->ids.room; i++)
+		e->ids.slots[i].mark = 0;
+}
+
+/* Idle pins give way only if a pin is in the way at all.  One that is still in the way then gets its short deadline. */
+static enum fail erase_despite_pins(struct objstore *s, struct erasure *e, uint64_t key, struct failure *why)
+{
+	enum fail result = erase(s, e, why);
+
+	if (result == FAIL_AGAIN) {
+		start_over(e);
+		e->urgent = true;
+		result = erase(s, e, why);
+	}
+	return result == FAIL_AGAIN ? blocked_by(pins_note_erasure(&s->pins, &e->pin, key), why) : result;
+}
+
 enum fail objstore_erase(struct objstore *s, const struct objstore_erasure *what, size_t *n_kept, struct failure *why)
 {
 	struct collector *c = s->collector;
 	struct erasure e = { .ref = what->ref, .past = what->past };
+	const char *blocker = pins_blocking_erasure(&s->pins, key_of(what));
 	struct failure own;
 	enum fail result;
 	bool added;
 
+	*n_kept = 0;
+	if (blocker)
+		return blocked_by(blocker, why);
 	oid_set_init(&e.ids, rng_u64(s->rng));
 	for (size_t i = 0; i < what->n; i++)
 		oid_set_add(&e.ids, &what->ids[i], &added);
@@ -110,14 +148,9 @@ enum fail objstore_erase(struct objstore *s, const struct objstore_erasure *what
 	pthread_mutex_lock(&c->lock);
 	if (what->ref)
 		add_past(s, what->ref, &e);
-	result = erase(s, &e, why ? why : &own);
-	if (result == FAIL_LATER && pins_end_lent(&s->pins)) { /* one of them may be in the way */
-		e.named = (struct oid){ { 0 } };
-		result = erase(s, &e, why ? why : &own);
-	}
+	result = erase_despite_pins(s, &e, key_of(what), why ? why : &own);
 	pthread_mutex_unlock(&c->lock);
 	__atomic_sub_fetch(&c->awaited, 1, __ATOMIC_RELAXED);
-	*n_kept = 0;
 	for (size_t i = 0; i < what->n; i++)
 		*n_kept += oid_set_find(&e.ids, &what->ids[i])->mark;
 	oid_set_finish(&e.ids);

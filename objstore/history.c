@@ -104,9 +104,9 @@ void mark_log(struct mark *m, const struct oid *tip, unsigned most)
 
 		if (!load_commit(m, &id, &c))
 			continue;
-		mark_object(m, &id);
+		mark_object_alone(m, &id);
 		if (is_here(m->store, &c.tree))
-			mark_object(m, &c.tree); /* (H2) */
+			mark_object_alone(m, &c.tree); /* (H2) */
 		for (unsigned k = 0; k < c.n_parents && chain.commits.n < most; k++)
 			chain_add(&chain, &c.parents[k]);
 	}

@@ -5,7 +5,8 @@
  * is put off until nobody has written for QUIET_S, but no further than FULL_MAX segments, nor while the disk has no room.
  *
  * What was deleted is looked for SWEEP_S later, at once if room is short, and no more than a small part of the time; once after each
- * start too, as nobody knows what was deleted before it.  What a session still shows then is looked for again. */
+ * start too, as nobody knows what was deleted before it.  What a pin keeps then is looked for again when the pin is
+ * released or its deadline passes, and not before.  A sweep that fails is repeated at growing intervals. */
 #include <assert.h>
 #include <time.h>
 
@@ -21,6 +22,7 @@
 #define SWEEP_S       30
 #define TELL_AGAIN_S  3600
 #define SWEEP_SHORT_S 1
+#define RETRY_MAX_S   60
 #define SWEEP_REST    20 /* a sweep is followed by a pause of so many times its processor time: on a busy machine it mostly waits */
 
 static int64_t now_s(void)
@@ -99,15 +101,20 @@ static int64_t worked_ms(void)
 	return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
 }
 
+static int64_t next_alarm_s(const struct housekeeper *k)
+{
+	return k->sweep_s && (!k->pins_s || k->sweep_s < k->pins_s) ? k->sweep_s : k->pins_s;
+}
+
 static bool wait_until_due(struct housekeeper *k)
 {
 	bool ending;
 
 	pthread_mutex_lock(&k->lock);
-	while (!k->due && !k->ending && !(k->sweep_s && now_s() >= k->sweep_s)) {
-		struct timespec until = { .tv_sec = k->sweep_s };
+	while (!k->due && !k->ending && !(next_alarm_s(k) && now_s() >= next_alarm_s(k))) {
+		struct timespec until = { .tv_sec = next_alarm_s(k) };
 
-		if (k->sweep_s)
+		if (until.tv_sec)
 			pthread_cond_timedwait(&k->wake, &k->lock, &until);
 		else
 			pthread_cond_wait(&k->wake, &k->lock);
@@ -157,23 +164,43 @@ static void collect_in_time(struct objstore *s)
 		(void)rest(&s->collecting); /* on a full disk each message that is refused asks for another */
 }
 
-void housekeepers_sweep(struct objstore *s, bool at_once)
+static void sweep_by(struct housekeeper *k, int64_t at_s, bool rests)
 {
-	struct housekeeper *k = &s->collecting;
-	int64_t at = now_s() + (at_once ? SWEEP_SHORT_S : SWEEP_S);
-
-	if (at_once)
-		(void)pins_end_lent(&s->pins);
-	if (s->manual)
-		return;
 	pthread_mutex_lock(&k->lock);
-	if (!at_once && at < k->rests_s)
-		at = k->rests_s;
-	if (!k->sweep_s || at < k->sweep_s) {
-		k->sweep_s = at;
+	if (rests && at_s < k->rests_s)
+		at_s = k->rests_s;
+	if (!k->sweep_s || at_s < k->sweep_s) {
+		k->sweep_s = at_s;
 		pthread_cond_signal(&k->wake);
 	}
 	pthread_mutex_unlock(&k->lock);
+}
+
+void housekeepers_sweep(struct objstore *s, bool at_once)
+{
+	if (!s->manual)
+		sweep_by(&s->collecting, now_s() + (at_once ? SWEEP_SHORT_S : SWEEP_S), !at_once);
+}
+
+static void await_pins(struct housekeeper *k, int64_t deadline_s)
+{
+	k->pins_s = deadline_s == PIN_NEVER ? 0 : deadline_s;
+}
+
+/* The pin may have been renewed: then there is nothing to sweep yet. */
+static void check_pins(struct objstore *s)
+{
+	struct housekeeper *k = &s->collecting;
+	int64_t deadline;
+	bool is_short;
+
+	if (!k->pins_s || now_s() < k->pins_s)
+		return;
+	is_short = objstore_is_short(s);
+	deadline = pins_next_deadline(&s->pins, is_short);
+	await_pins(k, deadline > now_s() ? deadline : 0);
+	if (deadline <= now_s())
+		sweep_by(k, now_s(), !is_short);
 }
 
 static bool begin_sweep(struct housekeeper *k)
@@ -188,30 +215,43 @@ static bool begin_sweep(struct housekeeper *k)
 	return begins;
 }
 
-/* Failing is said, and tried again when something else is deleted, or refused. */
 static void sweep_in_time(struct objstore *s)
 {
 	struct housekeeper *k = &s->collecting;
 	int64_t worked = worked_ms();
 	struct failure why;
+	enum fail result;
 
 	if (!begin_sweep(k))
 		return;
-	(void)!objstore_sweep(s, &why);
+	result = objstore_sweep(s, &why); /* which logs a failure */
 	worked = worked_ms() - worked;
 	pthread_mutex_lock(&k->lock);
 	k->rests_s = now_s() + worked * SWEEP_REST / 1000;
 	pthread_mutex_unlock(&k->lock);
-	if (s->collector->pinned)
-		housekeepers_sweep(s, false);
-	wake(&s->spares); /* the reserve may have been lent */
+	await_pins(k, result ? 0 : pins_next_deadline(&s->pins, objstore_is_short(s)));
+	wake(&s->spares); /* the reserve may have been used */
+}
+
+/* Nothing else may come that asks for another collection. */
+static void retry_after_failure(struct objstore *s)
+{
+	struct objstore_trouble trouble;
+	int64_t wait_s;
+
+	objstore_trouble(s, &trouble);
+	wait_s = trouble.collector.for_s < RETRY_MAX_S ? trouble.collector.for_s + 1 : RETRY_MAX_S;
+	if (trouble.collector.failures > 0)
+		sweep_by(&s->collecting, now_s() + wait_s, true);
 }
 
 static void tidy(struct objstore *s)
 {
 	collect_in_time(s);
 	commit_has_room(s);
+	check_pins(s);
 	sweep_in_time(s);
+	retry_after_failure(s);
 }
 
 static void *loop(void *housekeeper)

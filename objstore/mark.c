@@ -107,8 +107,8 @@ bool mark_load(struct mark *m, const struct oid *id, enum object_type *type)
 static void mark_tree_entries(struct mark *m, const struct oid *id, const char *name);
 
 /* How an object was come by.  A tree that calls another tree a file must not keep that from being looked below.  And whether it
- * is part of what an older commit lacks (K3). */
-enum { AS_FILE = 1, AS_TREE = 2, IS_LACKING = 4, IS_OLDER = 8 };
+ * is part of what an older commit lacks (K3), or was marked without what it names. */
+enum { AS_FILE = 1, AS_TREE = 2, IS_LACKING = 4, IS_OLDER = 8, IS_ALONE = 16 };
 
 /* True if it was not come by in this way before; *listed: but in the other. */
 static bool first_time(struct mark *m, const struct oid *id, uint8_t as, bool *listed)
@@ -154,6 +154,25 @@ void mark_object(struct mark *m, const struct oid *id)
 	slot->mark |= AS_FILE | AS_TREE | (added && m->older ? IS_OLDER : 0);
 	if (added && journal_has(&m->store->journal, id) && load(m, id, &type, NULL) == YOUNG)
 		oid_list_add(&m->young[type], id);
+}
+
+void mark_object_alone(struct mark *m, const struct oid *id)
+{
+	struct oid_slot *slot;
+
+	if (oid_set_find(&m->seen, id))
+		return;
+	mark_object(m, id);
+	slot = oid_set_find(&m->seen, id);
+	if (slot)
+		slot->mark |= IS_ALONE;
+}
+
+static bool is_looked_below(const struct mark *m, const struct oid *id)
+{
+	const struct oid_slot *slot = oid_set_find(&m->seen, id);
+
+	return slot && !(slot->mark & IS_ALONE);
 }
 
 enum mark_kind mark_kind_of(const struct mark *m, const struct oid *id)
@@ -221,10 +240,13 @@ static void mark_tree_entries(struct mark *m, const struct oid *id, const char *
 	bool bad = false;
 
 	while (tree_next(&rest, &e, &bad)) {
+		size_t seen = m->seen.n;
+
 		if (e.is_tree)
 			oid_list_add(&m->below, &e.id);
-		else
+		else if (!m->no_messages || !mark_is_message(&e))
 			mark_blob(m, &e.id, name);
+		m->messages += m->seen.n > seen && mark_is_message(&e);
 	}
 	if (bad)
 		blind(m, id, name, "a tree of another shape than ours");
@@ -417,6 +439,7 @@ static void mark_pin(struct mark *m, const struct oid *id)
 	if (where == NOWHERE) {
 		blind(m, id, "pin", why.text);
 	} else if (type != OBJECT_COMMIT) {
+		m->messages += type == OBJECT_BLOB;
 		mark_trees(m, id, "pin");
 	} else if (commit_parse(buf_view(&m->octets), &c, &why)) {
 		blind(m, id, "pin", why.text);
@@ -428,16 +451,51 @@ static void mark_pin(struct mark *m, const struct oid *id)
 	}
 }
 
-void mark_pins(struct mark *m, const struct pinned *pins, size_t n)
+static bool erasure_is_blocked(const struct mark *m)
 {
-	for (size_t i = 0; i < n; i++)
-		if (!pins[i].hollow)
-			mark_pin(m, &pins[i].id);
+	return m->erasure && !oid_is_none(&m->erasure->named);
+}
+
+void mark_pins(struct mark *m, struct pinned *pins, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		size_t messages = m->messages;
+		bool blocked = erasure_is_blocked(m);
+
+		if (pins[i].keeps != KEEPS_ALL)
+			continue;
+		mark_pin(m, &pins[i].id);
+		pins[i].blocking |= m->messages > messages && !m->blind;
+		if (!blocked && erasure_is_blocked(m))
+			m->erasure->pin = pins[i].id;
+	}
 }
 
 bool mark_is_message(const struct tree_entry *e)
 {
 	return !e->is_tree && !(e->name.len && e->name.at[0] == '.');
+}
+
+static bool is_to_be_erased(const struct mark *m, const struct oid *id)
+{
+	const struct oid_slot *slot = m->erasure ? oid_set_find(&m->erasure->ids, id) : NULL;
+
+	return slot && !slot->mark;
+}
+
+/* Notes what the tree or commit in m->octets names, but for messages. */
+static void list_without_messages(struct mark *m, enum object_type type)
+{
+	struct view rest = buf_view(&m->octets);
+	struct tree_entry e;
+	struct commit c;
+	bool bad = false;
+
+	if (type == OBJECT_COMMIT && commit_parse(rest, &c, NULL) == FAIL_NONE && !is_to_be_erased(m, &c.tree))
+		oid_list_add(&m->below, &c.tree);
+	while (type == OBJECT_TREE && tree_next(&rest, &e, &bad))
+		if (!mark_is_message(&e))
+			oid_list_add(e.is_tree ? &m->below : &m->fresh, &e.id);
 }
 
 static void mark_without_messages(struct mark *m, const struct oid *top)
@@ -447,28 +505,26 @@ static void mark_without_messages(struct mark *m, const struct oid *top)
 	while (m->below.n) {
 		struct oid id = m->below.at[--m->below.n];
 		enum object_type type;
-		struct tree_entry e;
-		struct view rest;
-		bool bad = false;
 
-		if (oid_set_find(&m->seen, &id) || !mark_load(m, &id, &type) || type != OBJECT_TREE)
+		if (is_looked_below(m, &id) || !mark_load(m, &id, &type) || type == OBJECT_BLOB)
 			continue;
 		oid_list_add(&m->fresh, &id);
-		for (rest = buf_view(&m->octets); tree_next(&rest, &e, &bad);)
-			if (!mark_is_message(&e))
-				oid_list_add(e.is_tree ? &m->below : &m->fresh, &e.id);
+		list_without_messages(m, type);
 	}
 	for (size_t i = 0; i < m->fresh.n; i++)
 		mark_object(m, &m->fresh.at[i]);
 }
 
-void mark_hollow_pins(struct mark *m, const struct pinned *pins, size_t n)
+/* An expired pin holds up no erasure. */
+void mark_expired_pins(struct mark *m, const struct pinned *pins, size_t n)
 {
 	bool older = m->older;
 
 	m->older = false;
+	if (m->erasure)
+		m->erasure->below = true;
 	for (size_t i = 0; i < n; i++)
-		if (pins[i].hollow && !is_erased_itself(m, &pins[i].id))
+		if (pins[i].keeps == KEEPS_TREES && !is_to_be_erased(m, &pins[i].id))
 			mark_without_messages(m, &pins[i].id);
 	m->older = older;
 }

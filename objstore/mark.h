@@ -31,9 +31,11 @@ struct erasure {
 	struct oid_set ids; /* marked: a ref's newest state names it, so it stays */
 	const char *ref;    /* whose history ends at its tip, or NULL */
 	bool past;          /* all that nothing names goes as well */
-	bool passing;       /* what is marked now are pins, or refs that stand while something is fetched … */
+	bool passing;       /* what is marked now are pins … */
 	bool below;         /* … and what they name */
 	struct oid named;   /* one that these name; none: there is no such */
+	struct oid pin;     /* the pin that names it */
+	bool urgent;        /* the short deadlines of pins apply */
 };
 
 struct mark {
@@ -44,10 +46,12 @@ struct mark {
 	struct oid_set seen;
 	struct oid_list young[4];         /* by type: what the journal holds and a pack is to */
 	struct oid_list cut;              /* commits whose parents are not kept */
+	size_t messages;                  /* that were marked */
 	size_t unreadable;                /* objects */
 	bool partial;                     /* blobs may be lacking: OBJSTORE_PARTIAL */
 	bool blind;                       /* trees or commits among them: what is below was not seen */
 	bool older;                       /* what is marked from now on is history */
+	bool no_messages;                 /* the messages in trees are not marked */
 	/* Its own: */
 	struct chain_link {
 		struct oid child, parent;
@@ -65,15 +69,18 @@ void mark_finish(struct mark *m);
 
 /* Marks all that `id` reaches, and of a chain of commits as many as the store keeps.  `name` is for the log. */
 void mark_from(struct mark *m, const struct oid *id, const char *name);
-/* Marks what is pinned, but no history, after all refs: most of it is in one's. */
-void mark_pins(struct mark *m, const struct pinned *pins, size_t n);
-/* The same for what is hollow, without its messages; after all else, as nothing may take such a tree for whole. */
-void mark_hollow_pins(struct mark *m, const struct pinned *pins, size_t n);
+/* Marks what is pinned, but no history, after all refs: most of it is in one's.  Sets `blocking` in the pins that were the
+ * first to reach a message. */
+void mark_pins(struct mark *m, struct pinned *pins, size_t n);
+/* Marks the trees that expired pins still keep; after all else, as nothing may take such a tree for whole. */
+void mark_expired_pins(struct mark *m, const struct pinned *pins, size_t n);
 /* A file whose name begins with a dot is text that every state has anew. */
 bool mark_is_message(const struct tree_entry *e);
 
-/* Marks one object of an older commit, and nothing that it names. */
+/* Marks one object of an older commit; the caller marks what it names. */
 void mark_object(struct mark *m, const struct oid *id);
+/* The same, if what it names is not marked. */
+void mark_object_alone(struct mark *m, const struct oid *id);
 /* How it was marked. */
 enum mark_kind {
 	MARK_NONE,

@@ -10,6 +10,7 @@
 #define OBJSTORE_OBJSTORE_H
 
 #include "base/buf.h"
+#include "base/clock.h"
 #include "base/fail.h"
 #include "base/jobs.h"
 #include "base/mem.h"
@@ -21,7 +22,7 @@ struct objstore;
 
 /* Refs that begin so say that objects which other refs reach may be lacking, as they are being fetched, or came when what
  * names them was old already.  While there is one, a collection looks below packed trees too, and does not complain of blobs
- * that it does not find.  refs/partial/NAME says of refs/…/NAME that blobs are lacking. */
+ * that it does not find.  refs/partial/NAME says of refs/…/NAME that blobs are lacking.  They keep no deleted messages. */
 #define OBJSTORE_PARTIAL "refs/partial/"
 
 /* Refs that begin so hold mail: trees of messages, and of texts whose names begin with a dot. */
@@ -43,6 +44,7 @@ struct objstore_options {
 	bool serves;              /* for long: stock git is told to change nothing in the folder, and what it
 	                             did to refs is undone, as by objstore_checkpoint                       */
 	bool manual;              /* no thread of its own: the owner calls objstore_step (simulator, tests)  */
+	struct clock *clock;      /* with `manual`, for the deadlines of pins; NULL: time stands still       */
 };
 
 /* Lays out an empty store in an existing empty folder.  Blocks.  FAIL_EXISTS: there is one already. */
@@ -72,24 +74,50 @@ bool objstore_ref(struct objstore *s, const char *name, struct oid *out);
 void objstore_each_ref(struct objstore *s, const char *prefix,
 		       void (*each)(void *ctx, const char *name, const struct oid *id), void *ctx);
 
-/* Keeps a commit or a tree and all trees and blobs below it through collections, until unpinned as often as pinned: for views of
- * old states.  `id` must be reached by a ref or a pin at that moment, so pin before the change that moves away from it is
- * submitted; or it must be new in a change that is yet to be submitted. */
-void objstore_pin(struct objstore *s, const struct oid *id);
-void objstore_unpin(struct objstore *s, const struct oid *id);
-/* Pins what a ref names now, whatever moves it meanwhile.  False: there is no such ref. */
-bool objstore_pin_ref(struct objstore *s, const char *ref, struct oid *out);
-/* The same after so long, or as soon as room is short, or something of it is to be erased: for what can be had again. */
-void objstore_unpin_later(struct objstore *s, const struct oid *id, unsigned seconds);
+/* Pins. ----------------------------------------------------------------------------------------------------------- */
 
-/* As objstore_pin, for a tree that somebody looks at now and then: say so each time.  If nobody has for five minutes, or for one
- * while room is short, the next sweep gives up its messages, and keeps its trees and the texts whose names begin with a dot.
- * From then on, what nothing else reaches of its messages may be gone. */
-void objstore_pin_view(struct objstore *s, const struct oid *id);
-void objstore_look_at_view(struct objstore *s, const struct oid *id);
-void objstore_unpin_view(struct objstore *s, const struct oid *id);
-/* A view whose messages the next sweep may give up. */
-void objstore_pin_trees(struct objstore *s, const struct oid *id);
+/* Who holds a pin.  The owner decides its deadline, and what the pin still keeps afterwards (the table in pins.c).  Only a
+ * pin that no ref reaches can expire, and its holder still releases it. */
+enum pin_owner {
+	/* These never expire, so changes may be built on them.  They must not wait for a client or a peer. */
+	PIN_ACCOUNT, /* the newest states of an account that is in memory */
+	PIN_MERGE,   /* what a peer's change is applied to */
+	PIN_REQUEST, /* for the duration of a request, or of a short read */
+	PIN_IMPORT,
+	PIN_RESTORE,
+	/* Readers.  Once expired, they keep trees and the texts whose names begin with a dot, but no deleted message.  A purge
+	 * of the pinned object itself takes these too. */
+	PIN_SESSION,
+	PIN_SHARED,
+	PIN_SEARCH_INDEX,
+	PIN_EXPORT,
+	PIN_BACKUP,
+	PIN_FETCH, /* our state that a peer's is compared with */
+	PIN_PEER,  /* our state that a peer is fetching */
+	/* Caches.  Once expired, they keep nothing: call objstore_pin_if_held before each use. */
+	PIN_REPLICA, /* older states at which a peer's changes may begin */
+	PIN_JMAP_CACHE,
+	/* For objstore_pin_until_deadline. */
+	PIN_UPLOAD,
+	PIN_IMPORT_KEPT,
+	PIN_OWNERS
+};
+
+#define PIN_UPLOAD_S 3600 /* RFC 8620 6.1 */
+
+/* Keeps an object and all trees and blobs below it through collections, until it is unpinned as often as pinned, or the pin
+ * expires.  `id` must be reached by a ref or by a pin that cannot expire, so pin before the change that moves away from it is
+ * submitted; or it must be new in a change that is yet to be submitted. */
+void objstore_pin(struct objstore *s, const struct oid *id, enum pin_owner owner);
+void objstore_unpin(struct objstore *s, const struct oid *id, enum pin_owner owner);
+/* Pins what a ref names now, whatever moves it meanwhile.  False: there is no such ref. */
+bool objstore_pin_ref(struct objstore *s, const char *ref, enum pin_owner owner, struct oid *out);
+/* Pins `id` for `owner` if `holder` has pinned it and that pin has not expired.  False: parts of it may be gone. */
+bool objstore_pin_if_held(struct objstore *s, const struct oid *id, enum pin_owner holder, enum pin_owner owner);
+/* As objstore_pin, for a pin that nobody releases. */
+void objstore_pin_until_deadline(struct objstore *s, const struct oid *id, enum pin_owner owner);
+/* Notes that the pin is in use, which restarts its idle timeout. */
+void objstore_renew_pin(struct objstore *s, const struct oid *id, enum pin_owner owner);
 
 /* Changing. ------------------------------------------------------------------------------------------------------- */
 
@@ -181,7 +209,8 @@ struct objstore_erasure {
  * of a ref names stay; *n_kept of `ids`.  History that names the others is cut (format.md, "What is kept").  After a crash
  * or a failure, a second call finishes the work.  Objects that are not there are no failure.  If they come again, as from
  * another node, they are stored like any other.  Blocks for long.
- * FAIL_LATER: a pin reaches one, or a ref of OBJSTORE_PARTIAL does, or the disk failed.
+ * FAIL_AGAIN: a pin reaches one.  It expires soon, and until then another call costs nothing.
+ * FAIL_LATER: the disk failed.
  * FAIL_FULL: there is no room for a piece of a pack.
  * FAIL_CORRUPT: damage hides what names them, or a damaged file may have them: repair it, then call again. */
 FAIL_CHECK enum fail objstore_erase(struct objstore *s, const struct objstore_erasure *what, size_t *n_kept,
@@ -201,6 +230,23 @@ struct objstore_stats {
 	} room;
 };
 void objstore_stats(struct objstore *s, struct objstore_stats *out);
+
+/* What keeps the store from freeing space or erasing, and for how long it has. */
+struct objstore_trouble {
+	struct {
+		const char *owner; /* NULL: no pin holds up a purge or a full disk */
+		int64_t for_s;
+		bool purge;
+	} pin;
+	struct {
+		unsigned failures; /* of collections in a row; 0: the last one worked */
+		int64_t for_s;
+		struct failure why;
+	} collector;
+};
+/* Does not block. */
+void objstore_trouble(struct objstore *s, struct objstore_trouble *out);
+
 /* Is the disk full, or nearly, so that nothing should be kept that may go?  Does not block. */
 bool objstore_is_short(struct objstore *s);
 

@@ -246,7 +246,7 @@ enum fail objstore_open(const struct objstore_options *o, struct objstore **out,
 	s->history = o->history ? o->history : HISTORY;
 	s->manual = o->manual;
 	s->refs = refs_create();
-	pins_init(&s->pins);
+	pins_init(&s->pins, o->manual ? o->clock : clock_system());
 	s->collector = mem_zalloc(sizeof(*s->collector));
 	collector_init(s->collector);
 	init_locks(s);
@@ -353,58 +353,43 @@ void objstore_each_ref(struct objstore *s, const char *prefix,
 	refs_each(s->refs, prefix, each, ctx);
 }
 
-void objstore_pin(struct objstore *s, const struct oid *id)
+void objstore_pin(struct objstore *s, const struct oid *id, enum pin_owner owner)
 {
-	pins_add(&s->pins, id);
+	pins_add(&s->pins, id, owner);
 }
 
-bool objstore_pin_ref(struct objstore *s, const char *ref, struct oid *out)
+bool objstore_pin_ref(struct objstore *s, const char *ref, enum pin_owner owner, struct oid *out)
 {
 	struct oid now;
 
 	while (objstore_ref(s, ref, out)) {
-		objstore_pin(s, out);
+		objstore_pin(s, out, owner);
 		if (objstore_ref(s, ref, &now) && oid_equal(&now, out))
 			return true; /* so the ref reached it when it was pinned */
-		objstore_unpin(s, out);
+		objstore_unpin(s, out, owner);
 	}
 	return false;
 }
 
-void objstore_unpin(struct objstore *s, const struct oid *id)
+bool objstore_pin_if_held(struct objstore *s, const struct oid *id, enum pin_owner holder, enum pin_owner owner)
 {
-	pins_remove(&s->pins, id);
+	return pins_add_if_held(&s->pins, id, holder, owner);
 }
 
-static int64_t now_s(void)
+void objstore_pin_until_deadline(struct objstore *s, const struct oid *id, enum pin_owner owner)
 {
-	return clock_steady_us(clock_system()) / 1000000;
+	pins_add_unattended(&s->pins, id, owner);
 }
 
-void objstore_unpin_later(struct objstore *s, const struct oid *id, unsigned seconds)
+void objstore_renew_pin(struct objstore *s, const struct oid *id, enum pin_owner owner)
 {
-	pins_lend(&s->pins, id, now_s() + seconds);
+	pins_renew(&s->pins, id, owner);
 }
 
-void objstore_pin_view(struct objstore *s, const struct oid *id)
+void objstore_unpin(struct objstore *s, const struct oid *id, enum pin_owner owner)
 {
-	pins_add_view(&s->pins, id, now_s());
-}
-
-void objstore_pin_trees(struct objstore *s, const struct oid *id)
-{
-	pins_add_view(&s->pins, id, INT32_MIN);
-}
-
-void objstore_look_at_view(struct objstore *s, const struct oid *id)
-{
-	pins_look(&s->pins, id, now_s());
-}
-
-void objstore_unpin_view(struct objstore *s, const struct oid *id)
-{
-	if (pins_remove_view(&s->pins, id))
-		housekeepers_sweep(s, false); /* its trees may go now */
+	if (pins_remove(&s->pins, id, owner))
+		housekeepers_sweep(s, objstore_is_short(s));
 }
 
 static void count_packs(struct objstore *s, struct objstore_stats *out)

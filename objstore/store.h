@@ -33,6 +33,7 @@ struct housekeeper {
 	bool ending, due;
 	int64_t sweep_s; /* steady: when it looks for what was deleted; 0: there is no need */
 	int64_t rests_s; /* steady: not before that */
+	int64_t pins_s;  /* its work's own, steady: when a pin that kept deleted mail may expire; 0: none will */
 	int64_t told_s; /* its work's own, steady: when a lack of them was last said; 0: never */
 };
 

@@ -14,7 +14,6 @@
 #include "base/banned.h"
 
 #define KEPT_MS     300000 /* after the last request of a person; ours */
-#define UPLOAD_S    3600   /* RFC 8620 6.1 */
 #define UPLOADS_MAX 256u   /* of a person; ours */
 #define PEOPLE_MAX  64u    /* whose mail is kept; ours */
 
@@ -27,7 +26,7 @@ struct place {
 	unsigned takers;      /* this and what follows: under the desk's lock */
 	int64_t used_ms;
 	struct mails *mails; /* NULL: nobody has asked yet */
-	struct oid pinned;   /* the state that `mails` has */
+	struct oid pinned;   /* the state that `mails` has: PIN_REQUEST during a request, else PIN_JMAP_CACHE */
 	struct upload {
 		struct oid id;
 		int64_t until_s;
@@ -67,9 +66,9 @@ static enum fail host_mails(struct jmap_host *h, struct mails **out, struct fail
 	enum fail f = FAIL_NONE;
 
 	home_ref_name(h->user, ref);
-	if (!objstore_pin_ref(store, ref, &head)) {
+	if (!objstore_pin_ref(store, ref, PIN_REQUEST, &head)) {
 		f = begin_home(p, why);
-		if (f == FAIL_NONE && !objstore_pin_ref(store, ref, &head))
+		if (f == FAIL_NONE && !objstore_pin_ref(store, ref, PIN_REQUEST, &head))
 			f = fail_with(why, FAIL_NOTFOUND, "there is no mail here");
 		if (f != FAIL_NONE)
 			return f;
@@ -78,12 +77,12 @@ static enum fail host_mails(struct jmap_host *h, struct mails **out, struct fail
 	if (f == FAIL_NONE)
 		f = mails_renew(p->mails, home, h->source, why);
 	if (f != FAIL_NONE) {
-		objstore_unpin(store, &head);
+		objstore_unpin(store, &head, PIN_REQUEST);
 		return f;
 	}
 	p->pinned = head;
 	if (!oid_is_none(&was))
-		objstore_unpin(store, &was);
+		objstore_unpin(store, &was, PIN_REQUEST);
 	*out = p->mails;
 	return FAIL_NONE;
 }
@@ -290,16 +289,15 @@ enum fail jmap_desk_upload(struct jmap_desk *d, struct jmap_host *h, struct view
 	*id = blob->id;
 	change_add_blob(c, blob);
 	blob_unref(&blob);
-	objstore_pin(d->node->store, id);
+	objstore_pin(d->node->store, id, PIN_REQUEST);
 	f = objstore_commit(d->node->store, c, why);
 	change_destroy(&c);
 	if (f == FAIL_NONE) {
-		objstore_unpin_later(d->node->store, id, UPLOAD_S);
+		objstore_pin_until_deadline(d->node->store, id, PIN_UPLOAD);
 		p->uploads[p->n_uploads++ % UPLOADS_MAX] =
-			(struct upload){ .id = *id, .until_s = clock_unix_s(h->clock) + UPLOAD_S };
-	} else {
-		objstore_unpin(d->node->store, id);
+			(struct upload){ .id = *id, .until_s = clock_unix_s(h->clock) + PIN_UPLOAD_S };
 	}
+	objstore_unpin(d->node->store, id, PIN_REQUEST);
 	return f;
 }
 
@@ -309,10 +307,39 @@ static void destroy_place(struct place *p)
 {
 	mails_destroy(&p->mails);
 	if (!oid_is_none(&p->pinned))
-		objstore_unpin(p->node->store, &p->pinned);
+		objstore_unpin(p->node->store, &p->pinned, PIN_JMAP_CACHE);
 	pthread_mutex_destroy(&p->lock);
 	mem_free(p->user);
 	mem_free(p);
+}
+
+static struct mails *create_mails(struct place *p)
+{
+	return mails_create(&(struct mail_orderings){ read_ordering, p });
+}
+
+/* Updating `mails` compares its state with the newest.  If that state has expired, all is read again. */
+static void begin_request(struct place *p)
+{
+	struct objstore *store = p->node->store;
+	const struct oid cached = p->pinned;
+
+	if (oid_is_none(&cached))
+		return;
+	if (!objstore_pin_if_held(store, &cached, PIN_JMAP_CACHE, PIN_REQUEST)) {
+		mails_destroy(&p->mails);
+		p->mails = create_mails(p);
+		p->pinned = (struct oid){ { 0 } };
+	}
+	objstore_unpin(store, &cached, PIN_JMAP_CACHE);
+}
+
+static void end_request(struct place *p)
+{
+	if (oid_is_none(&p->pinned))
+		return;
+	objstore_pin(p->node->store, &p->pinned, PIN_JMAP_CACHE);
+	objstore_unpin(p->node->store, &p->pinned, PIN_REQUEST);
 }
 
 static struct place *create_place(struct node *n, struct view user)
@@ -323,7 +350,7 @@ static struct place *create_place(struct node *n, struct view user)
 	p->user = mem_str(user);
 	pthread_mutex_init(&p->lock, NULL);
 	source_blocking(&p->source, n->store);
-	p->mails = mails_create(&(struct mail_orderings){ read_ordering, p });
+	p->mails = create_mails(p);
 	p->host = (struct jmap_host){ .user = view_str(p->user),
 				      .source = &p->source,
 				      .clock = n->clock,
@@ -376,6 +403,7 @@ struct jmap_host *jmap_desk_take(struct jmap_desk *d, struct view user)
 	forget_old(d);
 	pthread_mutex_unlock(&d->lock);
 	pthread_mutex_lock(&p->lock);
+	begin_request(p);
 	return &p->host;
 }
 
@@ -383,10 +411,18 @@ void jmap_desk_give_back(struct jmap_desk *d, struct jmap_host *h)
 {
 	struct place *p = (struct place *)h;
 
+	end_request(p);
 	pthread_mutex_unlock(&p->lock);
 	pthread_mutex_lock(&d->lock);
 	p->takers--;
 	p->used_ms = d->node->clock->steady_ms(d->node->clock);
+	pthread_mutex_unlock(&d->lock);
+}
+
+void jmap_desk_age(struct jmap_desk *d)
+{
+	pthread_mutex_lock(&d->lock);
+	forget_old(d);
 	pthread_mutex_unlock(&d->lock);
 }
 

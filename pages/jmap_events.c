@@ -283,14 +283,14 @@ static void read_state(struct jmap_stream *s)
 	struct oid head;
 
 	home_ref_name(s->user, ref);
-	if (!objstore_pin_ref(store, ref, &head))
+	if (!objstore_pin_ref(store, ref, PIN_REQUEST, &head))
 		return;
 	source_blocking(&source, store);
 	if (home_load(&source, &head, &home, &why) == FAIL_NONE) {
 		(void)!jmap_state_read(home, &source, &now, &why);
 		home_unref(&home);
 	}
-	objstore_unpin(store, &head);
+	objstore_unpin(store, &head, PIN_REQUEST);
 	pthread_mutex_lock(&e->lock);
 	if (s->of->state.modseq == 0) /* else there were news, which are newer */
 		s->of->state = now;

@@ -4,17 +4,28 @@
 
 #include "base/banned.h"
 
-struct fetched *fetched_create(struct objstore *store, const struct oid *commit, const struct oid *held)
+static struct fetched *create(struct objstore *store, const struct oid *commit, const struct oid *held, enum pin_owner owner)
 {
 	struct fetched *f = mem_zalloc(sizeof(*f));
 
 	f->commit = *commit;
 	f->held = *held;
 	f->store = store;
+	f->owner = owner;
 	if (!oid_is_none(held))
-		objstore_pin(store, held);
+		objstore_pin(store, held, f->owner);
 	f->objects = change_create();
 	return f;
+}
+
+struct fetched *fetched_create(struct objstore *store, const struct oid *commit, const struct oid *held)
+{
+	return create(store, commit, held, PIN_FETCH);
+}
+
+struct fetched *fetched_create_for_merge(struct objstore *store, const struct oid *commit, const struct oid *held)
+{
+	return create(store, commit, held, PIN_MERGE);
 }
 
 void fetched_destroy(struct fetched **at)
@@ -25,13 +36,34 @@ void fetched_destroy(struct fetched **at)
 	if (!f)
 		return;
 	if (!oid_is_none(&f->held))
-		objstore_unpin(f->store, &f->held);
+		objstore_unpin(f->store, &f->held, f->owner);
 	for (size_t i = 0; i < f->n_ahead; i++)
-		objstore_unpin(f->store, &f->ahead[i]);
+		objstore_unpin(f->store, &f->ahead[i], f->owner);
 	mem_free(f->ahead);
 	change_destroy(&f->objects);
 	mem_free(f->slots);
 	mem_free(f);
+}
+
+/* 0 is `held`, the others are those ahead. */
+static const struct oid *pinned_at(const struct fetched *f, size_t i)
+{
+	return i == 0 ? &f->held : &f->ahead[i - 1];
+}
+
+bool fetched_pin_for_merge(struct fetched *f)
+{
+	size_t first = oid_is_none(&f->held), end = first;
+	bool all;
+
+	while (end <= f->n_ahead && objstore_pin_if_held(f->store, pinned_at(f, end), PIN_FETCH, PIN_MERGE))
+		end++;
+	all = end > f->n_ahead;
+	for (size_t i = first; i < end; i++)
+		objstore_unpin(f->store, pinned_at(f, i), all ? PIN_FETCH : PIN_MERGE);
+	if (all)
+		f->owner = PIN_MERGE;
+	return all;
 }
 
 /* The id's slot, or the free one where it would be: ids are hashes already. */
@@ -140,7 +172,7 @@ struct oid fetched_put_ahead(struct fetched *f, struct change *to)
 	buf_finish(&list);
 	f->ahead = mem_grow(f->ahead, f->n_ahead + 1, sizeof(f->ahead[0]));
 	f->ahead[f->n_ahead++] = id;
-	objstore_pin(f->store, &id);
+	objstore_pin(f->store, &id, f->owner);
 	return id;
 }
 

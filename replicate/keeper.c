@@ -77,10 +77,8 @@ static void flight_destroy(struct flight *p)
 	change_destroy(&p->change);
 	fetched_destroy(&p->fetched);
 	if (p->theirs)
-		objstore_unpin(p->keeper->env->store, home_commit(p->theirs));
-	while (p->n_made_from)
-		objstore_unpin(p->keeper->env->store, &p->made_from[--p->n_made_from]);
-	mem_free(p->made_from);
+		objstore_unpin(p->keeper->env->store, home_commit(p->theirs), PIN_MERGE);
+	step_bases_release(&p->made_from, p->keeper->env->store);
 	home_unref(&p->theirs);
 	home_unref(&p->after);
 	op_unref(&p->op);
@@ -637,14 +635,14 @@ static void send_message(struct replica_host *h, unsigned slot, struct replica_m
 	k->env->send(k->env, k, slot, m);
 }
 
-static void pin(struct replica_host *h, const struct oid *commit)
+static void pin(struct replica_host *h, const struct oid *commit, enum pin_owner owner)
 {
-	objstore_pin(((struct keeper *)((uint8_t *)h - offsetof(struct keeper, replica_host)))->env->store, commit);
+	objstore_pin(((struct keeper *)((uint8_t *)h - offsetof(struct keeper, replica_host)))->env->store, commit, owner);
 }
 
-static void unpin(struct replica_host *h, const struct oid *commit)
+static void unpin(struct replica_host *h, const struct oid *commit, enum pin_owner owner)
 {
-	objstore_unpin(((struct keeper *)((uint8_t *)h - offsetof(struct keeper, replica_host)))->env->store, commit);
+	objstore_unpin(((struct keeper *)((uint8_t *)h - offsetof(struct keeper, replica_host)))->env->store, commit, owner);
 }
 
 struct keeper *keeper_create(struct keeper_env *env, struct view user)

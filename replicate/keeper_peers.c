@@ -30,9 +30,9 @@ struct keeper_peer *keeper_peer(struct keeper *k, unsigned slot)
 static void note_theirs(struct keeper *k, struct keeper_peer *p, struct home *theirs)
 {
 	if (theirs)
-		objstore_pin(k->env->store, home_commit(theirs));
+		objstore_pin(k->env->store, home_commit(theirs), PIN_REPLICA);
 	if (p->theirs)
-		objstore_unpin(k->env->store, home_commit(p->theirs));
+		objstore_unpin(k->env->store, home_commit(p->theirs), PIN_REPLICA);
 	home_unref(&p->theirs);
 	p->theirs = theirs ? home_ref(theirs) : NULL;
 }
@@ -135,9 +135,33 @@ struct home *keeper_known_state(struct keeper *k, const struct oid *commit)
 
 /* STEPS. ------------------------------------------------------------------------------------------------------------- */
 
+void step_bases_release(struct step_bases *b, struct objstore *store)
+{
+	while (b->n)
+		objstore_unpin(store, &b->at[--b->n], PIN_MERGE);
+	mem_free(b->at);
+	b->at = NULL;
+}
+
+/* Returns the state, and adds it to `b`.  NULL: it is not known, or its pin has expired; what the steps lead to is fetched. */
+static struct home *pin_base(struct keeper *k, struct step_bases *b, const struct oid *commit)
+{
+	struct objstore *store = k->env->store;
+	struct home *h = keeper_known_state(k, commit);
+
+	if (!h || (b->n && oid_equal(&b->at[b->n - 1], commit)))
+		return h;
+	if (!objstore_pin_if_held(store, commit, PIN_ACCOUNT, PIN_MERGE) &&
+	    !objstore_pin_if_held(store, commit, PIN_REPLICA, PIN_MERGE))
+		return NULL;
+	b->at = mem_grow(b->at, b->n + 1, sizeof(b->at[0]));
+	b->at[b->n++] = *commit;
+	return h;
+}
+
 static enum fail apply_join(struct taking *t, struct home *from, const struct oid *with, struct home **out, struct failure *why)
 {
-	struct home *other = keeper_known_state(t->keeper, with);
+	struct home *other = pin_base(t->keeper, &t->made_from, with);
 	struct join_report report;
 
 	if (!other)
@@ -221,13 +245,19 @@ static void say_refused(struct keeper *k, unsigned slot, const struct failure *w
 	log_end(&line);
 }
 
-static struct taking *taking_create(struct keeper *k, unsigned slot, struct replica_message *m, struct home *base)
+/* NULL: the steps cannot begin here. */
+static struct taking *taking_create(struct keeper *k, unsigned slot, struct replica_message *m)
 {
-	struct taking *t = mem_zalloc(sizeof(*t));
+	struct step_bases made_from = { 0 };
+	struct home *base = pin_base(k, &made_from, &m->base);
+	struct taking *t;
 
+	if (!base)
+		return NULL;
 	name_author(k, m);
+	t = mem_zalloc(sizeof(*t));
 	*t = (struct taking){ .keeper = k, .slot = slot, .steps = m, .base = home_ref(base), .change = change_create() };
-	objstore_pin(k->env->store, home_commit(base));
+	t->made_from = made_from;
 	t->states = mem_array(m->n, sizeof(t->states[0]));
 	return t;
 }
@@ -243,7 +273,7 @@ static void taking_destroy(struct taking **at)
 	while (t->n_states)
 		home_unref(&t->states[--t->n_states]);
 	mem_free(t->states);
-	objstore_unpin(t->keeper->env->store, home_commit(t->base));
+	step_bases_release(&t->made_from, t->keeper->env->store);
 	home_unref(&t->base);
 	home_unref(&t->theirs);
 	change_destroy(&t->change);
@@ -255,20 +285,17 @@ static enum fail take_steps(struct keeper *k, struct incoming *i)
 {
 	const struct replica_message *m = i->message;
 	struct fetched_source room;
-	struct home *base;
 	struct failure why;
 	enum fail f;
 
 	if (is_known(k, i->slot, &m->commit))
 		return FAIL_NONE;
+	if (!i->taking)
+		i->taking = taking_create(k, i->slot, i->message);
 	if (!i->taking) {
-		base = keeper_known_state(k, &m->base);
-		if (!base) {
-			(void)replica_heard(k->replica, i->slot, &m->commit);
-			lacks(k, i->slot, &m->commit);
-			return FAIL_NONE;
-		}
-		i->taking = taking_create(k, i->slot, i->message, base);
+		(void)replica_heard(k->replica, i->slot, &m->commit);
+		lacks(k, i->slot, &m->commit);
+		return FAIL_NONE;
 	}
 	i->taking->source = keeper_source(k, &room);
 	f = apply_steps(i->taking, &why);
@@ -414,7 +441,7 @@ void keeper_fetched(struct keeper *k, unsigned slot, struct fetched *f, bool who
 {
 	assert(k->fetching);
 	k->fetching = false;
-	if (whole && replica_is_up(k->replica, slot)) {
+	if (whole && replica_is_up(k->replica, slot) && fetched_pin_for_merge(f)) {
 		enqueue(k, slot, NULL, f);
 	} else {
 		k->missed = true;

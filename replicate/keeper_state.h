@@ -4,6 +4,14 @@
 
 #include "replicate/keeper.h"
 
+/* Earlier states that a peer's steps begin at, or join.  What the steps lead to names their trees and messages, so they are
+ * pinned (PIN_MERGE) until it is durable. */
+struct step_bases {
+	struct oid *at;
+	unsigned n;
+};
+void step_bases_release(struct step_bases *b, struct objstore *store);
+
 /* A change of the state, from its coming to its answer. */
 struct flight {
 	struct flight *next;
@@ -26,8 +34,7 @@ struct flight {
 	struct fetched *fetched; /* holds objects that are read before they are durable */
 	unsigned slot;           /* of the peer that brought `theirs` */
 	struct home *theirs;     /* its state; NULL: the change is our own */
-	struct oid *made_from;   /* states of before that its steps began at, and joined: pinned */
-	unsigned n_made_from;
+	struct step_bases made_from;
 };
 
 struct flights {
@@ -61,7 +68,8 @@ struct taking {
 	struct home *theirs;
 	struct fetched *fetched;
 	const struct replica_message *steps; /* NULL: it was fetched */
-	struct home *base;    /* pinned: where they begin … */
+	struct step_bases made_from;
+	struct home *base;    /* where they begin … */
 	struct home **states; /* … and after each that is done */
 	unsigned n_states;
 	struct applying *applying; /* the next, of which some pieces are done */
@@ -74,7 +82,7 @@ struct keeper_peer {
 	bool refused;        /* it told what was not believed, and still waits for an answer */
 	struct oid lacked;   /* its head, which is still to be fetched; zeros: none */
 	struct oid filling;  /* a state that is owed an ACK once its messages are here; zeros: none */
-	struct home *theirs; /* the last state that it told, pinned: its next steps may begin there; NULL: none */
+	struct home *theirs; /* the last state that it told (PIN_REPLICA): its next steps may begin there; NULL: none */
 };
 
 struct keeper {
@@ -166,7 +174,7 @@ void keeper_forget_unheard(struct keeper *k);
 /* Our state has moved, or our lane has, not because of the peer in `slot`: what others told may be believed now. */
 void keeper_ask_refused(struct keeper *k, unsigned slot);
 /* Where steps may begin.  While messages are being fetched, and ever after, states of before are none: they may name messages
- * that were removed since, and will not come. */
+ * that were removed since, and will not come.  Its pin may have expired. */
 struct home *keeper_known_state(struct keeper *k, const struct oid *commit);
 
 /* keeper_theirs.c: goes over to their state, joins it with ours, or sees that ours has all of it. */

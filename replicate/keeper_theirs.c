@@ -6,25 +6,6 @@
 /* Changes by which a peer may be ahead: clocks must not run out of numbers. */
 #define CLOCK_LEAP_MAX (UINT64_C(1) << 32)
 
-static void pin_source(struct flight *p, struct objstore *store, const struct oid *commit)
-{
-	p->made_from[p->n_made_from++] = *commit;
-	objstore_pin(store, commit);
-}
-
-/* What steps lead to names trees of where they began, and of what they joined.  Our trail may forget these before it is
- * durable. */
-static void pin_sources(struct taking *t, struct flight *p)
-{
-	const struct replica_message *m = t->steps;
-
-	p->made_from = mem_array(m->n + 1, sizeof(p->made_from[0]));
-	pin_source(p, t->keeper->env->store, home_commit(t->base));
-	for (unsigned i = 0; i < m->n; i++)
-		if (m->steps[i].kind == STEP_JOIN)
-			pin_source(p, t->keeper->env->store, &m->steps[i].other);
-}
-
 static void launch(struct taking *t, struct home *after)
 {
 	struct keeper *k = t->keeper;
@@ -35,9 +16,9 @@ static void launch(struct taking *t, struct home *after)
 	p->after = after;
 	p->slot = t->slot;
 	p->theirs = home_ref(t->theirs);
-	objstore_pin(k->env->store, home_commit(p->theirs)); /* until it has landed: keeper_note_theirs */
-	if (t->steps)
-		pin_sources(t, p);
+	objstore_pin(k->env->store, home_commit(p->theirs), PIN_MERGE); /* until it has landed: keeper_note_theirs */
+	p->made_from = t->made_from;
+	t->made_from = (struct step_bases){ 0 };
 	p->fetched = t->fetched;
 	if (t->fetched)
 		k->fetched_flying = t->fetched;

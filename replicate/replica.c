@@ -9,6 +9,7 @@
 struct trail_entry {
 	struct oid commit;
 	struct home *home; /* pinned; NULL: steps cannot begin here any more */
+	enum pin_owner owner;
 	struct wire_step step; /* how it came from the entry before; the first entry's is not known */
 	size_t octets;
 };
@@ -21,6 +22,7 @@ struct follow { /* of a linked peer that holds the user */
 	bool beside;   /* … or rather the one that the entry behind it joined */
 	bool flying;   /* STEPS or HEAD are out (R2) */
 	uint64_t sent; /* up to here, if it was steps or our head */
+	struct oid offered; /* the head that it was told and has not answered: pinned; zeros: none */
 	bool told;     /* our head, and there is nothing to do until it answers */
 	bool late;     /* an answer has waited for it in vain, and `has` is what it was */
 	bool said;     /* `has` holds */
@@ -116,8 +118,23 @@ static struct trail_entry *entry_at(const struct replica *r, uint64_t position)
 static void forget_home(struct replica *r, struct trail_entry *e)
 {
 	if (e->home)
-		r->host->unpin(r->host, &e->commit);
+		r->host->unpin(r->host, &e->commit, e->owner);
 	home_unref(&e->home);
+}
+
+/* A newer state is durable: the deadline of this one begins. */
+static void supersede(struct replica *r, struct trail_entry *e)
+{
+	r->host->pin(r->host, &e->commit, PIN_REPLICA);
+	r->host->unpin(r->host, &e->commit, e->owner);
+	e->owner = PIN_REPLICA;
+}
+
+static void end_offer(struct replica *r, struct follow *f)
+{
+	if (!oid_is_none(&f->offered))
+		r->host->unpin(r->host, &f->offered, PIN_PEER);
+	f->offered = (struct oid){ { 0 } };
 }
 
 static void entry_finish(struct replica *r, struct trail_entry *e)
@@ -152,6 +169,8 @@ void replica_destroy(struct replica **at)
 	if (!r)
 		return;
 	forget_trail(r);
+	for (unsigned i = 0; i < r->n_follows; i++)
+		end_offer(r, &r->follows[i]);
 	mem_free(r->entries);
 	mem_free(r->follows);
 	mem_free(r);
@@ -180,8 +199,8 @@ static void push(struct replica *r, struct home *after, struct op *op, struct ho
 
 	make_room(r);
 	e = &r->trail[r->n++];
-	*e = (struct trail_entry){ .commit = *home_commit(after), .home = home_ref(after) };
-	r->host->pin(r->host, &e->commit);
+	*e = (struct trail_entry){ .commit = *home_commit(after), .home = home_ref(after), .owner = PIN_ACCOUNT };
+	r->host->pin(r->host, &e->commit, e->owner);
 	e->octets = sizeof(*e);
 	if (op) {
 		e->step = (struct wire_step){ .kind = STEP_OP, .op = op_ref(op) };
@@ -244,8 +263,9 @@ static void trim(struct replica *r)
 }
 
 /* The peer is taken for equal: if it is not, it tells its head, or does not know the base of our first steps, and says so. */
-static void begin_follow(const struct replica *r, struct follow *f)
+static void begin_follow(struct replica *r, struct follow *f)
 {
+	end_offer(r, f);
 	*f = (struct follow){ .slot = f->slot, .known = r->n > 0, .assumed = true, .at = r->durable };
 }
 
@@ -348,6 +368,9 @@ static void send_head(struct replica *r, struct follow *f, bool want)
 	struct replica_message *m = replica_message_create(WIRE_HEAD, &entry_at(r, r->durable)->commit);
 
 	m->want = want;
+	end_offer(r, f);
+	f->offered = m->commit;
+	r->host->pin(r->host, &f->offered, PIN_PEER);
 	f->flying = true;
 	f->told = true;
 	f->left_ms = 0;
@@ -435,6 +458,8 @@ static void pay(struct replica *r)
 void replica_durable(struct replica *r, uint64_t position)
 {
 	assert(position >= r->durable && position <= replica_tip(r));
+	for (uint64_t at = r->durable < r->first ? r->first : r->durable; at < position; at++)
+		supersede(r, entry_at(r, at));
 	r->durable = position;
 	pay(r);
 	for (unsigned i = 0; i < r->n_follows; i++)
@@ -461,7 +486,7 @@ void replica_up(struct replica *r, unsigned slot)
 		r->follows = mem_grow(r->follows, r->n_follows + 1, sizeof(r->follows[0]));
 		memmove(&r->follows[i + 1], &r->follows[i], (r->n_follows - i) * sizeof(r->follows[0]));
 		r->n_follows++;
-		r->follows[i].slot = slot;
+		r->follows[i] = (struct follow){ .slot = slot };
 	}
 	begin_follow(r, &r->follows[i]);
 }
@@ -471,6 +496,7 @@ void replica_down(struct replica *r, unsigned slot)
 	unsigned i = follow_at(r, slot), kept = 0;
 
 	if (follow_of(r, slot)) {
+		end_offer(r, &r->follows[i]);
 		r->n_follows--;
 		memmove(&r->follows[i], &r->follows[i + 1], (r->n_follows - i) * sizeof(r->follows[0]));
 	}
@@ -516,6 +542,7 @@ bool replica_heard(struct replica *r, unsigned slot, const struct oid *commit)
 	if (!f)
 		return find(r, commit, &at, &beside);
 	f->flying = f->told = false; /* whatever it was, the peer has looked beyond it */
+	end_offer(r, f);
 	f->ahead = !find(r, commit, &at, &beside);
 	if (f->ahead) {
 		f->known = false;
@@ -541,8 +568,10 @@ void replica_acked(struct replica *r, unsigned slot, const struct oid *commit)
 			send_head(r, f, false); /* it is the answer to what has left the trail */
 		return;
 	}
-	if (f->flying && (at >= f->sent || !f->known))
+	if (f->flying && (at >= f->sent || !f->known)) {
 		f->flying = f->told = false;
+		end_offer(r, f);
+	}
 	stand(f, at, beside);
 	go_on(r, f);
 	trim(r);

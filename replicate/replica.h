@@ -37,10 +37,11 @@ struct replica;
 struct replica_host {
 	/* Takes the message over. */
 	void (*send)(struct replica_host *h, unsigned slot, struct replica_message *m);
-	/* As objstore_pin, for all states that may still be asked for: those on their way to the disk, the newest, and older ones at
-	 * which a peer stands.  Our ref may go over to a peer's state that has none of them in its history. */
-	void (*pin)(struct replica_host *h, const struct oid *commit);
-	void (*unpin)(struct replica_host *h, const struct oid *commit);
+	/* As objstore_pin, for all states that may still be asked for: the newest and those on their way to the disk (PIN_ACCOUNT),
+	 * older ones (PIN_REPLICA), and the head that a peer was told and may be fetching (PIN_PEER).  Our ref may go over to a
+	 * peer's state that has none of them in its history. */
+	void (*pin)(struct replica_host *h, const struct oid *commit, enum pin_owner owner);
+	void (*unpin)(struct replica_host *h, const struct oid *commit, enum pin_owner owner);
 };
 
 struct replica *replica_create(struct replica_host *host);
@@ -71,7 +72,7 @@ void replica_cut(struct replica *r);
 /* The ops on the trail that are in no state which a peer told and ours has taken in: newest last. */
 void replica_each_unheard(const struct replica *r, void (*each)(void *ctx, struct op *op), void *ctx);
 
-/* A state that steps may begin at, or be joined with: lent; NULL if it is not kept. */
+/* A state that steps may begin at, or be joined with: lent; NULL if it is not kept.  Its pin may have expired. */
 struct home *replica_state(const struct replica *r, const struct oid *commit);
 /* Whether the state is one of those that led to ours; and the position from which on ours has taken it in. */
 bool replica_find(const struct replica *r, const struct oid *commit, uint64_t *position);

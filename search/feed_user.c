@@ -184,8 +184,8 @@ static enum fail load_pinned(struct source *source, const struct oid *commit, st
 	enum fail fail = home_load(source, commit, out, why);
 
 	if (fail == FAIL_NONE)
-		objstore_pin_trees(source->store, home_tree(*out));
-	objstore_unpin(source->store, commit);
+		objstore_pin(source->store, home_tree(*out), PIN_SEARCH_INDEX);
+	objstore_unpin(source->store, commit, PIN_REQUEST);
 	return fail;
 }
 
@@ -204,7 +204,7 @@ static enum fail feed_home(struct search_index *ix, struct indexed_user *u, stru
 		fail = count_mailboxes(ix, u, h, &source, why);
 		if (fail == FAIL_NONE)
 			fail = feed_mailboxes(ix, u, h, last, &source, again_s, why);
-		objstore_unpin_view(store, home_tree(h));
+		objstore_unpin(store, home_tree(h), PIN_SEARCH_INDEX);
 	}
 	if (fail != FAIL_AGAIN)
 		u->commit = *commit;
@@ -251,7 +251,7 @@ enum fail search_index_feed(struct search_index *ix, struct objstore *store, str
 		return fail_with(why, FAIL_AGAIN, "the search index is being closed");
 	*again_s = 0;
 	home_ref_name(user, ref);
-	if (objstore_pin_ref(store, ref, &commit))
+	if (objstore_pin_ref(store, ref, PIN_REQUEST, &commit))
 		fail = feed_home(ix, u, store, &commit, again_s, why);
 	else
 		fail = fail_with(why, FAIL_NOTFOUND, "the user has no mail here");

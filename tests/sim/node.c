@@ -83,7 +83,8 @@ static bool open_store(struct sim_node *n)
 				      .rng = &n->rng.rng,
 				      .segment_len = n->sim->o.large ? SEGMENT_LEN_LARGE : SEGMENT_LEN,
 				      .history = 64, /* more than are ever on their way */
-				      .manual = true };
+				      .manual = true,
+				      .clock = &n->clock.clock };
 	struct failure why;
 
 	o.disk->read_nowait = read_nowait;

@@ -620,7 +620,7 @@ void sim_collect(struct sim *sim, unsigned node)
 	if (!n->up)
 		return;
 	sim_say(sim, "%s packs", n->name);
-	if (objstore_checkpoint(n->store, &why) != FAIL_NONE)
+	if ((sim_below(sim, 2) ? objstore_sweep : objstore_checkpoint)(n->store, &why) != FAIL_NONE) /* a sweep expires pins */
 		sim_say(sim, "%s does not: %s", n->name, why.text);
 	look_after(sim, n, false);
 }

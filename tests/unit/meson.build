@@ -75,6 +75,7 @@ unit_tests = {
   'objstore_git2': [],
   'objstore_threads': [],
   'objstore_pack': [],
+  'objstore_pins': [],
   'objstore_room': [],
   'stock_git': [],
   'disk': [],

@@ -365,7 +365,7 @@ static struct oid bring(struct store_test *t, struct view octets, bool pinned)
 	change_add_blob(c, b);
 	id = change_add(c, OBJECT_TREE, buf_view(&list));
 	if (pinned)
-		objstore_pin(t->store, &id);
+		objstore_pin(t->store, &id, PIN_REQUEST);
 	assert_int_equal(objstore_commit(t->store, c, NULL), FAIL_NONE);
 	assert_true(objstore_has(t->store, &b->id));
 	buf_finish(&list);
@@ -383,23 +383,10 @@ static void objects_without_a_ref_stay_as_long_as_a_pin(void **state)
 	assert_int_equal(objstore_checkpoint(t->store, NULL), FAIL_NONE);
 	assert_true(objstore_has(t->store, &pinned));
 	assert_false(objstore_has(t->store, &loose));
-	objstore_unpin(t->store, &pinned);
+	objstore_unpin(t->store, &pinned, PIN_REQUEST);
 	(void)bring(t, VIEW("more"), false);
 	store_reopen(t); /* the journal ends in a batch that moves no ref */
 	store_expect(t->store, REF, "1", VIEW("hello"));
-}
-
-static void what_is_unpinned_later_stays_that_long(void **state)
-{
-	struct store_test *t = *state;
-	struct oid at = { 0 }, hour = bring(t, VIEW("hour"), true), moment = bring(t, VIEW("moment"), true);
-
-	objstore_unpin_later(t->store, &hour, 3600);
-	objstore_unpin_later(t->store, &moment, 0);
-	assert_int_equal(store_put(t->store, REF, &at, "1", VIEW("hello")), FAIL_NONE);
-	assert_int_equal(objstore_checkpoint(t->store, NULL), FAIL_NONE);
-	assert_true(objstore_has(t->store, &hour));
-	assert_false(objstore_has(t->store, &moment));
 }
 
 int main(void)
@@ -422,7 +409,6 @@ int main(void)
 		TEST(an_unknown_object_is_not_found),
 		TEST(threads_that_commit_for_themselves_agree),
 		TEST(objects_without_a_ref_stay_as_long_as_a_pin),
-		TEST(what_is_unpinned_later_stays_that_long),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

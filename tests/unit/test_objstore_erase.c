@@ -234,11 +234,11 @@ static void all_that_a_ref_ever_named_can_go(void **state)
 	first = at;
 	assert_int_equal(objstore_checkpoint(t->store, NULL), FAIL_NONE);
 	put(t->store, REF, &at, &young);
-	objstore_pin(t->store, &at);
+	objstore_pin(t->store, &at, PIN_REQUEST);
 	put(t->store, REF, &at, &next);
 	assert_int_equal(objstore_checkpoint(t->store, NULL), FAIL_NONE); /* the first is in no history now */
 	assert_true(count_files(t->disk, &old) > 0);
-	assert_int_equal(objstore_erase(t->store, &what, &n_kept, NULL), FAIL_LATER);
+	assert_int_equal(objstore_erase(t->store, &what, &n_kept, NULL), FAIL_AGAIN);
 	store_reopen(t); /* without pins */
 	assert_int_equal(objstore_erase(t->store, &what, &n_kept, NULL), FAIL_NONE);
 	assert_int_equal(count_files(t->disk, &old) + count_files(t->disk, &young), 0);
@@ -258,16 +258,16 @@ static void what_is_pinned_has_to_wait(void **state)
 	fill(&t->rng.rng, &next);
 	put(t->store, REF, &at, &secret);
 	first = at;
-	objstore_pin(t->store, &first);
+	objstore_pin(t->store, &first, PIN_REQUEST);
 	put(t->store, REF, &at, &next);
-	assert_int_equal(try_to_erase(t->store, &secret.id), FAIL_LATER);
+	assert_int_equal(try_to_erase(t->store, &secret.id), FAIL_AGAIN);
 	assert_true(objstore_has(t->store, &secret.id));
-	objstore_unpin(t->store, &first);
+	objstore_unpin(t->store, &first, PIN_REQUEST);
 	erase(t->store, &secret.id);
 	assert_int_equal(count_files(t->disk, &secret), 0);
 }
 
-static void what_is_to_be_unpinned_later_does_not_wait(void **state)
+static void an_upload_does_not_hold_it_up(void **state)
 {
 	struct store_test *t = *state;
 	struct message secret, next;
@@ -276,14 +276,13 @@ static void what_is_to_be_unpinned_later_does_not_wait(void **state)
 	fill(&t->rng.rng, &secret);
 	fill(&t->rng.rng, &next);
 	put(t->store, REF, &at, &secret);
-	objstore_pin(t->store, &at);
-	objstore_unpin_later(t->store, &at, 3600);
+	objstore_pin_until_deadline(t->store, &at, PIN_UPLOAD);
 	put(t->store, REF, &at, &next);
 	erase(t->store, &secret.id);
 	assert_int_equal(count_files(t->disk, &secret), 0);
 }
 
-static void what_is_being_fetched_has_to_wait(void **state)
+static void an_interrupted_fetch_does_not_hold_it_up(void **state)
 {
 	struct store_test *t = *state;
 	struct message secret, next;
@@ -294,12 +293,13 @@ static void what_is_being_fetched_has_to_wait(void **state)
 	fill(&t->rng.rng, &next);
 	put(t->store, OBJSTORE_PARTIAL "a@example.org", &partial, &secret);
 	put(t->store, REF, &at, &next);
-	assert_int_equal(try_to_erase(t->store, &secret.id), FAIL_LATER);
+	erase(t->store, &secret.id);
+	assert_int_equal(count_files(t->disk, &secret), 0);
+	assert_true(objstore_has(t->store, &partial));
 	change_move_ref(c, OBJSTORE_PARTIAL "a@example.org", &partial, &none);
 	assert_int_equal(objstore_commit(t->store, c, NULL), FAIL_NONE);
 	change_destroy(&c);
-	erase(t->store, &secret.id);
-	assert_int_equal(count_files(t->disk, &secret), 0);
+	check(t->store);
 }
 
 /* A commit tells who wrote and the subject. */
@@ -583,8 +583,8 @@ int main(void)
 		TEST(the_history_of_one_ref_can_end_while_another_keeps_the_octets),
 		TEST(all_that_a_ref_ever_named_can_go),
 		TEST(what_is_pinned_has_to_wait),
-		TEST(what_is_to_be_unpinned_later_does_not_wait),
-		TEST(what_is_being_fetched_has_to_wait),
+		TEST(an_upload_does_not_hold_it_up),
+		TEST(an_interrupted_fetch_does_not_hold_it_up),
 		TEST(a_commit_can_be_erased_too),
 		TEST(damage_is_told_and_once_it_is_repaired_all_is_erased),
 		TEST(other_packs_stay_as_they_are),

@@ -91,17 +91,17 @@ static void what_no_ref_reaches_goes(void **state)
 	store_reopen(t);
 	assert_int_equal(store_put(t->store, REF, &at, "1", VIEW("pinned")), FAIL_NONE);
 	first = at;
-	objstore_pin(t->store, &first);
-	objstore_pin(t->store, &old->id); /* before it is there */
+	objstore_pin(t->store, &first, PIN_REQUEST);
+	objstore_pin(t->store, &old->id, PIN_REQUEST); /* before it is there */
 	checkpoint(t);
-	objstore_unpin(t->store, &old->id);
+	objstore_unpin(t->store, &old->id, PIN_REQUEST);
 	assert_int_equal(store_put(t->store, REF, &at, "1", VIEW("old")), FAIL_NONE);
 	assert_int_equal(store_put(t->store, REF, &at, "1", VIEW("new")), FAIL_NONE);
 	checkpoint(t);
 	assert_false(objstore_has(t->store, &old->id));
 	assert_true(objstore_has(t->store, &pinned->id));
 	assert_true(objstore_has(t->store, &first));
-	objstore_unpin(t->store, &first);
+	objstore_unpin(t->store, &first, PIN_REQUEST);
 	store_expect(t->store, REF, "1", VIEW("new"));
 	blob_unref(&old);
 	blob_unref(&pinned);

@@ -88,140 +88,13 @@ static void what_is_pinned_stays(void **state)
 
 	old = put(t, REF, &at, LONG_LEN);
 	first = at;
-	objstore_pin(t->store, &first);
+	objstore_pin(t->store, &first, PIN_REQUEST);
 	put(t, REF, &at, LONG_LEN);
 	sweep(t);
 	assert_true(objstore_has(t->store, &old));
-	objstore_unpin(t->store, &first);
+	objstore_unpin(t->store, &first, PIN_REQUEST);
 	sweep(t);
 	assert_false(objstore_has(t->store, &old));
-}
-
-static struct oid add_tree(struct change *c, const struct tree_entry *entries, size_t n)
-{
-	struct buf octets;
-	struct oid id;
-
-	buf_init(&octets, TREE_LEN_MAX);
-	for (size_t i = 0; i < n; i++)
-		tree_put(&octets, &entries[i]);
-	id = change_add(c, OBJECT_TREE, buf_view(&octets));
-	buf_finish(&octets);
-	return id;
-}
-
-/* What is in a mailbox. */
-struct content {
-	struct oid tree, text, leaf, message;
-};
-
-/* The ref's state becomes a mailbox with a message that does not deflate, and with a text. */
-static struct content put_mailbox(struct store_test *t, struct oid *at)
-{
-	struct change *c = change_create();
-	struct commit commit = { .author = VIEW("a <a> 1 +0000"),
-				 .committer = VIEW("a <a> 1 +0000"),
-				 .message = VIEW("deliver\n") };
-	uint8_t octets[LONG_LEN];
-	struct content in;
-	struct buf buf;
-	struct oid new;
-
-	t->rng.rng.fill(&t->rng.rng, octets, sizeof(octets));
-	in.message = change_add(c, OBJECT_BLOB, view_of(octets, sizeof(octets)));
-	in.text = change_add(c, OBJECT_BLOB, view_of(octets, 100));
-	in.leaf = add_tree(c, &(struct tree_entry){ false, VIEW("1"), in.message }, 1);
-	in.tree = add_tree(
-		c, (struct tree_entry[]){ { false, VIEW(".mailbox"), in.text }, { true, VIEW("00"), in.leaf } }, 2);
-	commit.tree = add_tree(c, &(struct tree_entry){ true, VIEW("INBOX"), in.tree }, 1);
-	if (!oid_is_none(at))
-		commit.parents[commit.n_parents++] = *at;
-	buf_init(&buf, COMMIT_LEN_MAX);
-	commit_put(&buf, &commit);
-	new = change_add(c, OBJECT_COMMIT, buf_view(&buf));
-	buf_finish(&buf);
-	change_move_ref(c, REF, at, &new);
-	assert_int_equal(objstore_commit(t->store, c, NULL), FAIL_NONE);
-	*at = new;
-	change_destroy(&c);
-	return in;
-}
-
-static void assert_has(struct store_test *t, const struct content *in, bool message)
-{
-	assert_true(objstore_has(t->store, &in->tree));
-	assert_true(objstore_has(t->store, &in->text));
-	assert_true(objstore_has(t->store, &in->leaf));
-	assert_int_equal(objstore_has(t->store, &in->message), message);
-}
-
-static void a_view_that_is_given_up_keeps_all_but_its_messages(void **state)
-{
-	struct store_test *t = *state;
-	struct oid at = { 0 };
-	struct content old = put_mailbox(t, &at), new;
-
-	objstore_pin_view(t->store, &old.tree);
-	new = put_mailbox(t, &at);
-	sweep(t);
-	assert_has(t, &old, true);
-	assert_true(pins_hollow(&t->store->pins, &old.tree));
-	sweep(t);
-	assert_has(t, &old, false);
-	assert_has(t, &new, true);
-	assert_false(t->store->collector->lost);
-	put(t, OTHER, &(struct oid){ 0 }, LONG_LEN);
-	assert_int_equal(objstore_checkpoint(t->store, NULL), FAIL_NONE);
-	sweep(t);
-	assert_has(t, &old, false);
-	assert_false(t->store->collector->pinned);
-	free(store_shell(t, "git fsck --strict --full"));
-	objstore_unpin_view(t->store, &old.tree);
-	put_mailbox(t, &at);
-	sweep(t);
-	assert_false(objstore_has(t->store, &old.leaf));
-	assert_false(objstore_has(t->store, &new.message));
-}
-
-/* At a time, of views that are silent after a minute. */
-static struct pinned only_pin(struct pins *p, int64_t now_s)
-{
-	size_t n;
-	struct pinned *list = pins_list(p, now_s, 60, &n), one = list[0];
-
-	assert_int_equal(n, 1);
-	mem_free(list);
-	return one;
-}
-
-static void a_view_is_silent_once_nobody_has_looked_for_long(void **state)
-{
-	struct oid id = { { 1 } };
-	struct pins p;
-	size_t n;
-
-	(void)state;
-	pins_init(&p);
-	pins_add_view(&p, &id, 100);
-	assert_false(only_pin(&p, 159).silent);
-	assert_true(only_pin(&p, 160).silent);
-	pins_look(&p, &id, 160);
-	assert_false(only_pin(&p, 219).silent);
-	pins_add(&p, &id); /* somebody else needs all of it */
-	assert_false(only_pin(&p, 1000).silent);
-	assert_false(pins_hollow(&p, &id));
-	pins_remove(&p, &id);
-	assert_false(only_pin(&p, 1000).hollow);
-	assert_true(pins_hollow(&p, &id));
-	pins_look(&p, &id, 1000);
-	assert_true(only_pin(&p, 1000).hollow); /* what was given up does not come back */
-	assert_true(pins_remove_view(&p, &id));
-	pins_add_view(&p, &id, INT32_MIN); /* nobody will look: objstore_pin_trees */
-	assert_true(only_pin(&p, 1).silent);
-	assert_false(pins_remove_view(&p, &id));
-	mem_free(pins_list(&p, 1000, 60, &n));
-	assert_int_equal(n, 0);
-	pins_finish(&p);
 }
 
 static void a_journal_that_is_emptied_early_has_one_spare_segment(void **state)
@@ -292,8 +165,6 @@ int main(void)
 		TEST(deleted_mail_comes_back_and_the_log_stays),
 		TEST(history_keeps_a_little_that_was_deleted),
 		TEST(what_is_pinned_stays),
-		TEST(a_view_that_is_given_up_keeps_all_but_its_messages),
-		cmocka_unit_test(a_view_is_silent_once_nobody_has_looked_for_long),
 		TEST(a_journal_that_is_emptied_early_has_one_spare_segment),
 		TEST(on_a_full_disk_mail_is_refused_and_deleting_works),
 	};

@@ -19,7 +19,7 @@ struct rep_test {
 		unsigned slot;
 		struct replica_message *message;
 	} sent[SENT_MAX]; /* not looked at yet */
-	unsigned n_sent, pins;
+	unsigned n_sent, pins[PIN_OWNERS];
 };
 
 static void send_message(struct replica_host *h, unsigned slot, struct replica_message *m)
@@ -30,16 +30,16 @@ static void send_message(struct replica_host *h, unsigned slot, struct replica_m
 	t->sent[t->n_sent++] = (struct sent){ slot, m };
 }
 
-static void pin(struct replica_host *h, const struct oid *commit)
+static void pin(struct replica_host *h, const struct oid *commit, enum pin_owner owner)
 {
 	(void)commit;
-	((struct rep_test *)h)->pins++;
+	((struct rep_test *)h)->pins[owner]++;
 }
 
-static void unpin(struct replica_host *h, const struct oid *commit)
+static void unpin(struct replica_host *h, const struct oid *commit, enum pin_owner owner)
 {
 	(void)commit;
-	assert_true(((struct rep_test *)h)->pins-- > 0);
+	assert_true(((struct rep_test *)h)->pins[owner]-- > 0);
 }
 
 /* The next state of that home: made by `lane`, on no trail.  A reference; *op too. */
@@ -114,7 +114,8 @@ static int teardown(void **state)
 
 	forget_sent(t);
 	replica_destroy(&t->replica);
-	assert_int_equal(t->pins, 0);
+	for (enum pin_owner o = 0; o < PIN_OWNERS; o++)
+		assert_int_equal(t->pins[o], 0);
 	home_unref(&t->home);
 	memory_finish(&t->memory);
 	mem_free(t);
@@ -567,7 +568,8 @@ static void states_at_which_peers_stand_are_pinned(void **state)
 	step(t, 1);
 	durable(t);
 	assert_non_null(replica_state(t->replica, &first));
-	assert_int_equal(t->pins, 1 + TRAIL_HOMES_MAX);
+	assert_int_equal(t->pins[PIN_ACCOUNT], 1);
+	assert_int_equal(t->pins[PIN_REPLICA], TRAIL_HOMES_MAX);
 	forget_sent(t);
 	ack(t, 0);
 	step(t, 20);
@@ -579,13 +581,28 @@ static void states_at_which_peers_stand_are_pinned(void **state)
 static void states_on_their_way_to_the_disk_are_pinned(void **state)
 {
 	struct rep_test *t = *state;
-	unsigned before = t->pins;
+	unsigned before = t->pins[PIN_ACCOUNT];
 
 	step(t, 20);
-	assert_int_equal(t->pins, before + 20);
+	assert_int_equal(t->pins[PIN_ACCOUNT], before + 20);
 	replica_durable(t->replica, replica_tip(t->replica) - 10);
-	assert_int_equal(t->pins, 1 + 10); /* the newest that is durable, and what flies */
+	assert_int_equal(t->pins[PIN_ACCOUNT], 1 + 10); /* the newest that is durable, and what flies */
 	replica_cut(t->replica);
+}
+
+static void a_head_is_pinned_until_the_peer_answers_or_goes(void **state)
+{
+	struct rep_test *t = *state;
+
+	replica_up(t->replica, 0);
+	replica_tell(t->replica, 0, false);
+	assert_int_equal(t->pins[PIN_PEER], 1);
+	ack(t, 0);
+	assert_int_equal(t->pins[PIN_PEER], 0);
+	replica_tell(t->replica, 0, false);
+	replica_down(t->replica, 0);
+	assert_int_equal(t->pins[PIN_PEER], 0);
+	forget_sent(t);
 }
 
 static void alone_a_node_keeps_next_to_nothing(void **state)
@@ -658,6 +675,7 @@ int main(void)
 		CLAIM(a_trail_may_go_once_all_peers_have_it),
 		CLAIM(states_at_which_peers_stand_are_pinned),
 		CLAIM(states_on_their_way_to_the_disk_are_pinned),
+		CLAIM(a_head_is_pinned_until_the_peer_answers_or_goes),
 		CLAIM(alone_a_node_keeps_next_to_nothing),
 		CLAIM(a_large_message_is_told_as_a_head),
 	};
