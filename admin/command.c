@@ -148,7 +148,7 @@ static const struct command commands[] = {
 	{ "cluster join", "TOKEN", 1, 1, OPTION_ADDRESS, false, false, command_cluster_join,
 	  "make this machine part of a cluster; it must have no users yet", NULL },
 	{ "cluster status", "", 0, 0, OPTION_JSON, false, false, command_cluster_status,
-	  "show the nodes and what they still lack; exit 1 if you must act", NULL },
+	  "show the nodes, their versions and the health checks; exit 1 on any error", NULL },
 	{ "cluster address", "NODE HOST:PORT", 2, 2, 0, false, false, command_cluster_address,
 	  "set where this machine dials a node; with -, unset it",
 	  "NODE is a name or the first digits of an id.  For this node itself, sets where all other nodes\n"
@@ -266,7 +266,7 @@ static const struct command commands[] = {
 	  "If the cluster has other members, the node takes a new lane when it starts.  If not, each mailbox\n"
 	  "gets a new UIDVALIDITY, and mail programs fetch all mail again." },
 	{ "status", "", 0, 0, OPTION_JSON, false, false, command_status,
-	  "show the node, its connections and its store; exit 1 if it is stopped or in trouble", NULL },
+	  "show the node, its store and the health checks; exit 1 on an error of this node", NULL },
 	{ "stop", "", 0, 0, 0, false, true, command_stop, "stop the running node, and wait until it has ended", NULL },
 	{ "version", "", 0, 0, 0, false, false, NULL, "print the version, the commit and the storage formats that it reads", NULL },
 };

@@ -15,8 +15,10 @@ static void check_link(struct health *h, const struct peer_status *p, const stru
 	struct health_finding *f = NULL;
 
 	if (p->trouble[0] && !p->refuses)
-		health_fix(h, health_report(h, HEALTH_PEER_FAULT, id, "%s: %s", p->name, p->trouble),
-			   "read the log of both nodes; `posthorn status` there may say more");
+		health_fix(
+			h, health_report(h, HEALTH_UID_REUSED, id, "%s: %s", p->name, p->trouble),
+			"nothing is lost, as both messages have new UIDs; to clear this entry, restart this node: %s",
+			called_restart());
 	if (p->clock_ahead_s > PEER_CLOCK_S || p->clock_ahead_s < -PEER_CLOCK_S)
 		health_fix(h,
 			   health_report(h, HEALTH_PEER_CLOCK, id, "%s: its clock is %s %s the clock here", p->name,

@@ -21,7 +21,7 @@ static void check_membership(struct health *h)
 
 	if (directory_check_own(h->directory, id, &why) != FAIL_NONE) {
 		health_fix(h, health_report(h, HEALTH_NOT_A_MEMBER, VIEW_NONE, "%s", why.text),
-			   "restore the node's own key, or start with an empty data directory and join again");
+			   "do one of the two, then start the node: %s", called_start());
 		return;
 	}
 	if (directory_node(h->directory, id, &me) && me.left) {

@@ -16,8 +16,8 @@ from node import program
 SOURCE = pathlib.Path(__file__).resolve().parent.parent
 FIRST_RELEASE = "e6ea67489ec9da75a5b73a555bff9f63b4938943"
 FORMAT_2 = "b9c8d717dc21382b953658d5c28225601def195e"  # the last that cannot do format 3
+FORMAT_3 = "1f074091d09a4218e7e68c52a2624fc68833a013"  # the last that called itself 0.1.0
 QUICKLY = ("--buildtype=plain", "-Dc_args=-w")  # to optimize takes longer than tests then save; without that, glibc warns
-FORMAT_3 = "1f074091d09a4218e7e68c52a2624fc68833a013"
 
 
 def cache():

@@ -594,7 +594,8 @@ static void status_fails_when_a_node_needs_a_person(void **state)
 	assert_int_equal(join(t), FAIL_NONE);
 	t->north.host->peers = one_peer;
 	told = (struct peer_status){
-		.id = *identity_id(t->south.host->identity), .connected = true, .rtt_us = 700, .state = "connected"
+		.id = *identity_id(t->south.host->identity), .connected = true, .rtt_us = 700, .state = "connected",
+		.name = "south.example.org"
 	};
 	assert_int_equal(run(&t->north, "cluster status"), COMMAND_DONE);
 	assert_true(says(&t->north.out, "700 us"));
@@ -609,7 +610,7 @@ static void status_fails_when_a_node_needs_a_person(void **state)
 	assert_int_equal(run(&t->north, "cluster status"), COMMAND_DONE);
 	(void)snprintf(told.trouble, sizeof(told.trouble), "its clock\033[2J");
 	assert_int_equal(run(&t->north, "cluster status"), COMMAND_FAILED);
-	assert_true(says(&t->north.out, "! south.example.org: its clock?[2J"));
+	assert_true(says(&t->north.out, "error [uid-reused]: south.example.org: its clock?[2J"));
 	assert_int_equal(run(&t->north, "cluster status --json"), COMMAND_FAILED);
 }
 
