@@ -54,10 +54,10 @@ class Members(unittest.TestCase):
         twin.init()
         twin.cli("cluster", "join", token)
         twin.start()
-        self.assertIn(f"a name of its own, as north.example.org is another machine: set `name` in {twin.conf}, and restart "
-                      f"the node: posthorn -c {twin.conf} stop, then", twin.cli("status", check=False).stdout)
+        self.assertIn(f"an older node is also called north.example.org\n  fix: give this node a name of its own: set `name` in "
+                      f"{twin.conf}, and restart the node: posthorn -c {twin.conf} stop, then", twin.cli("status", check=False).stdout)
         said = north.cli("status", check=False).stdout
-        self.assertIn("that a newer machine, also called north.example.org, gets a name of its own", said)
+        self.assertIn("a newer node is also called north.example.org\n  fix: give that node a name of its own", said)
         self.assertNotIn("set `name`", said)
 
     def test_a_node_joins_before_it_runs(self):

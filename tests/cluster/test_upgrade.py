@@ -212,7 +212,7 @@ class Upgrade(unittest.TestCase):
         for words in (["status"], ["cluster", "status"]):
             told = laptop.cli(*words, check=False)
             self.assertEqual(told.returncode, 1, told.stdout)
-            self.assertRegex(told.stdout, r"\n! .* once all nodes are updated")
+            self.assertRegex(told.stdout, r"\nerror \[data-copied\]: .*\n.* once all nodes are updated")
         self.update(north)
         self.wait_for_the_newest_format([north, laptop])
         until("it has a lane", lambda: laptop.cli("status", check=False).returncode == 0)

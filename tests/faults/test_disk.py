@@ -116,7 +116,7 @@ class FailingDisk(FaultCase):
         self.assertIn(f"{name} before", self.subjects())
         status, words = self.health()
         self.assertEqual(status, 503)
-        self.assertIn("takes no mail in", words)
+        self.assertIn("accepts no mail", words)
         self.assertEqual(self.node.log()[log_before:].count(" error commit-failed "), 1)
 
         self.plan("")

@@ -101,7 +101,7 @@ class Acme(unittest.TestCase):
         self.node.start()
         self.later.go_on(3000)
         self.assertRegex(self.node.cli("status").stdout,
-                         "certificate: could not be .*: the node's log says why: certificate-failed\n")
+                         r"warning \[certificate-order-failed\]: .*: the node's log says why: certificate-failed\n")
         self.assertNotIn("certificate-new", self.node.log())
         self.later.go_on(700)
         until("it has a certificate", lambda: "info certificate-new" in self.node.log())
@@ -117,8 +117,8 @@ class Acme(unittest.TestCase):
             self.later.go_on(hours * 3600)
             until("it has failed", lambda before=before: self.node.log().count("warn certificate-failed") > before)
         until("it is a trouble", lambda: self.node.cli("status", check=False).returncode == 1)
-        self.assertRegex(self.node.cli("status", check=False).stdout, r"\nerror \[certificate-not-renewed\]: this node has tried 3 times to get a new TLS cert"
-                         rf".*{self.acme.url}: .*systemctl reload posthorn\n")
+        self.assertRegex(self.node.cli("status", check=False).stdout, r"\nerror \[certificate-not-renewed\]: this node has tried 3 "
+                         rf"times to get a new TLS cert.*{self.acme.url}: .*\n.*systemctl reload posthorn\n")
 
     def test_the_authority_says_when_to_renew(self):
         def at(days):

@@ -65,7 +65,7 @@ def fill_up(world, site):
     said = refuse(world, site)
     assert "452" in said or "451" in said, said
     for command in ("status", "cluster status"):
-        says(site, f"posthorn {command}", "! ", "the disk is full", "Delete some mail")
+        says(site, f"posthorn {command}", "error [disk-full]", "the disk is full", "delete some mail")
     logs(site, "disk-full")
     with world.imap(world.owner, site) as client:
         client.select("INBOX", readonly=True)

@@ -16,7 +16,7 @@ def live(world):
         says(site, "posthorn queue list", "rosa@example.com  waits until")
         with mail_goes_on(world, site, other):
             for here in (site, other):
-                says(here, "posthorn cluster status", "! ", "clock", "timedatectl")
+                says(here, "posthorn cluster status", "error [peer-clock]", "clock", "timedatectl")
         world.outside.open("example.com")
         set_clock(world, site, 0)
         world.go_on(HOUR_S)
