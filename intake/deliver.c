@@ -416,6 +416,8 @@ static void forward(struct errand *p)
 	p->forwarding.from = d->reverse_path;
 	p->forwarding.proven = d->proven;
 	p->forwarding.forged = d->forged;
+	p->forwarding.junk = d->junk;
+	p->forwarding.by_alias = true;
 	p->forwarding.lasting_id = d->lasting_id;
 	p->forwarding.message = view_from(view_of(d->message->at, d->message->len), d->own_len);
 	sender_forward(p->whole->worker->node->sender, &p->forwarding);

@@ -253,12 +253,13 @@ bool queue_entry_read(const struct record *r, struct arena *arena, struct queue_
 	out->utf8 = has_word(flags, VIEW("utf8"));
 	out->proven = has_word(flags, VIEW("proven"));
 	out->no_copy = has_word(flags, VIEW("nocopy"));
-	out->auto_reply = has_word(flags, VIEW("reply"));
 	out->passed = (struct queue_passed){ .address = record_value(r, "passed-for"),
 					     .author = record_value(r, "passed-from"),
 					     .forged = has_word(flags, VIEW("forged")),
 					     .only_copy = has_word(flags, VIEW("only")),
-					     .junk = has_word(flags, VIEW("junk")) };
+					     .junk = has_word(flags, VIEW("junk")),
+					     .by_alias = has_word(flags, VIEW("alias")),
+					     .postmaster_has_it = has_word(flags, VIEW("postmaster")) };
 	out->ret_full = has_word(flags, VIEW("full"));
 	out->ret_headers = has_word(flags, VIEW("headers"));
 	out->to = arena_alloc(arena, out->n * sizeof(out->to[0]));
@@ -353,7 +354,8 @@ void queue_entry_put(const struct queue_entry *e, struct buf *edits)
 		edit_put(edits, '+', "passed-from", e->passed.author);
 	buf_printf(&value, "%s%s%s", e->passed.forged ? "forged " : "", e->passed.only_copy ? "only " : "",
 		   e->passed.junk ? "junk " : "");
-	buf_printf(&value, "%s%s", e->no_copy ? "nocopy " : "", e->auto_reply ? "reply " : "");
+	buf_printf(&value, "%s%s%s", e->no_copy ? "nocopy " : "", e->passed.by_alias ? "alias " : "",
+		   e->passed.postmaster_has_it ? "postmaster " : "");
 	buf_printf(&value, "%s%s%s%s%s", e->eight_bit ? "8bit " : "", e->utf8 ? "utf8 " : "",
 		   e->proven ? "proven " : "", e->ret_full ? "full " : "", e->ret_headers ? "headers " : "");
 	if (value.len)

@@ -68,6 +68,8 @@ struct queue_passed {
 	bool forged;         /* that seems to be of somebody else, who wants no mail about it */
 	bool only_copy;      /* `address` is a user, whose script has kept no copy */
 	bool junk;
+	bool by_alias;          /* `address` was an alias then; older versions do not say */
+	bool postmaster_has_it; /* `address` leads to a mailbox of postmaster, too */
 };
 
 struct queue_entry {
@@ -84,7 +86,6 @@ struct queue_entry {
 	bool proven;      /* in the cluster's home: a user of ours or a node wrote it, so we sign it */
 	bool filed;       /* a copy is in Sent, or the sender keeps one */
 	bool no_copy;     /* a device or a node wrote it: no copy goes into Sent or Outbox */
-	bool auto_reply;  /* a vacation reply or a Sieve notification: if it fails, it is discarded */
 	struct oid copy;  /* that copy's octets, if a node filed it; else none */
 	int64_t until;    /* though it is over, it stays until then, so that people and repeats find it; 0: it goes */
 	bool shown;       /* a copy is in Outbox: whoever takes it out takes the message back */

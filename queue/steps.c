@@ -6,6 +6,8 @@
 
 #include "base/banned.h"
 
+#define UNCLAIMED VIEW("not delivered, and postmaster has no mailbox here that takes it: ")
+
 void queue_put_taken(const struct record *r, const struct queue_entry *e, struct view me, int64_t now,
 		     struct buf *edits)
 {
@@ -63,6 +65,28 @@ void queue_put_held(const struct record *r, const struct queue_entry *e, struct 
 		next.answer = why;
 		queue_put_state(r, i, &next, edits);
 	}
+}
+
+void queue_put_unclaimed(const struct record *r, const struct queue_entry *e, unsigned i, int64_t now,
+			 struct buf *edits)
+{
+	struct queue_recipient next = e->to[i];
+	struct buf answer;
+
+	buf_init(&answer, UNCLAIMED.len + next.answer.len);
+	if (!view_starts(next.answer, UNCLAIMED))
+		buf_put(&answer, UNCLAIMED);
+	buf_put(&answer, next.answer);
+	next.state = QUEUE_HELD;
+	next.at = now;
+	next.answer = buf_view(&answer);
+	queue_put_state(r, i, &next, edits);
+	buf_finish(&answer);
+}
+
+bool queue_is_unclaimed(const struct queue_recipient *r)
+{
+	return r->state == QUEUE_HELD && view_starts(r->answer, UNCLAIMED);
 }
 
 void queue_put_dot(const struct record *r, const struct queue_entry *e, unsigned i, struct view route, int64_t now,

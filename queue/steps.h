@@ -23,6 +23,11 @@ void queue_put_recalled(const struct record *r, const struct queue_entry *e, int
 /* A person must say whether it goes on, for this reason; also where a server may have it. */
 void queue_put_held(const struct record *r, const struct queue_entry *e, struct view why, int64_t now,
 		    struct buf *edits);
+/* Recipient i has failed, and nobody can be told or given the message: it is held for the administrator. */
+void queue_put_unclaimed(const struct record *r, const struct queue_entry *e, unsigned i, int64_t now,
+			 struct buf *edits);
+/* True if the recipient is held for that reason. */
+bool queue_is_unclaimed(const struct queue_recipient *r);
 /* From now on a server may have it for recipient i: before the final dot. */
 void queue_put_dot(const struct record *r, const struct queue_entry *e, unsigned i, struct view route, int64_t now,
 		   struct buf *edits);

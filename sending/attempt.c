@@ -330,6 +330,8 @@ static void send_mail(struct trying *t)
 	t->way.domain = t->domain;
 	t->way.mail = &t->mail;
 	t->way.is_proven = is_proven(t);
+	t->way.is_forged = t->entry.passed.forged;
+	t->way.is_junk = t->entry.passed.junk;
 	t->way.may_end = may_end;
 	t->way.ctx = t;
 	t->way.routes = &t->notes->routes;

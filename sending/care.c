@@ -28,7 +28,7 @@ static enum fail mend(const struct attempt_world *w, struct copy_ids *ids, struc
 	enum fail f = outbox_tend(w, user, h, s, e, now_s, &changed, why);
 
 	if (f == FAIL_NONE && notes_are_due(e, now_s))
-		f = notes_tell(&w->node, user, e, why);
+		f = notes_tell(&w->node, user, r, e, why);
 	if (f == FAIL_NONE && notes_have_recall(e))
 		return notes_tell_recall(&w->node, user, r, e, why); /* the rest comes after that change */
 	if (f == FAIL_NONE && notes_await_recall(e) && turn_knows_all(w->node.host))

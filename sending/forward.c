@@ -1,17 +1,21 @@
 #include "sending/forward.h"
 
 #include "base/limits.h"
+#include "base/log.h"
 #include "mailbox/cluster_home.h"
 #include "mailbox/table.h"
 #include "queue/signing.h"
 #include "sending/attempt.h"
 #include "sending/homes.h"
+#include "sending/inside.h"
+#include "sending/postmaster.h"
 #include "sending/sender_state.h"
 #include "verify/srs.h"
 
 #include "base/banned.h"
 
-#define KNOWN_S 86400 /* so long it is known that a message has come before */
+#define KNOWN_S     86400 /* so long it is known that a message has come before */
+#define JUNK_ANSWER VIEW("5.7.1 it was scored as Junk, which is not forwarded")
 
 static struct view local_part(struct view address)
 {
@@ -54,6 +58,8 @@ static enum fail find_secrets(const struct sender_node *node, struct record **ou
 
 struct rewritten {
 	struct buf from, to;
+	struct view domain; /* of the alias; RCPT may name "postmaster" without one */
+	bool postmaster_has_it;
 };
 
 static enum fail rewrite(const struct forwarding *f, const struct record *secrets, int64_t now, struct rewritten *out,
@@ -69,7 +75,7 @@ static enum fail rewrite(const struct forwarding *f, const struct record *secret
 			buf_put(&out->from, f->from);
 			return FAIL_NONE;
 		}
-		return n > 0 ? srs_forward(all[0], f->from, attempt_domain(f->alias), now, &out->from, why) : r;
+		return n > 0 ? srs_forward(all[0], f->from, out->domain, now, &out->from, why) : r;
 	}
 	if (f->from.len > 0)
 		return fail_with(why, FAIL_REFUSED, "this address takes only reports on mail that was forwarded");
@@ -99,6 +105,23 @@ static void put_id(const struct sender_node *node, const struct forwarding *f, c
 	buf_finish(&text);
 }
 
+static bool is_withheld(const struct sender_node *node, const struct forwarding *f, struct view to)
+{
+	return f->junk && !node->forwards_junk(node->host) && !inside_has(node->host, to);
+}
+
+static void log_withheld(struct view id, const struct queue_entry *e)
+{
+	struct log_line l;
+
+	log_begin(&l, LOG_INFO, "mail-refused");
+	log_view(&l, "id", id);
+	log_view(&l, "from", e->from);
+	log_view(&l, "to", e->to->address);
+	log_view(&l, "answer", e->to->answer);
+	log_end(&l);
+}
+
 static enum fail enqueue(const struct sender_node *node, const struct forwarding *f, const struct rewritten *r,
 			 int64_t now, struct failure *why)
 {
@@ -112,26 +135,43 @@ static enum fail enqueue(const struct sender_node *node, const struct forwarding
 				 .proven = f->proven,
 				 .filed = true,
 				 .until = f->lasting_id.len > 0 ? now + KNOWN_S : 0,
-				 .passed = { f->alias, f->from, f->forged, f->only_copy, f->junk },
+				 .passed = { .address = f->alias,
+					     .author = f->from,
+					     .forged = f->forged,
+					     .only_copy = f->only_copy,
+					     .junk = f->junk,
+					     .by_alias = f->by_alias,
+					     .postmaster_has_it = r->postmaster_has_it },
 				 .to = &to,
 				 .n = 1 };
 	struct buf id;
 	enum fail result;
 
+	if (is_withheld(node, f, to.address)) {
+		to.state = QUEUE_FAILED;
+		to.answer = JUNK_ANSWER;
+	}
 	buf_init(&id, QUEUE_ID_LEN);
 	put_id(node, f, r, &id);
 	result = homes_add_entry(node, CLUSTER_HOME, buf_view(&id), &e, f->message, why);
+	if (result == FAIL_NONE && to.state == QUEUE_FAILED)
+		log_withheld(buf_view(&id), &e);
 	buf_finish(&id);
 	return result;
 }
 
-enum fail forward_now(const struct sender_node *node, const struct forwarding *f, struct failure *why)
+static enum fail forward_now(const struct sender_node *node, const struct forwarding *f, struct failure *why)
 {
 	int64_t now = clock_unix_s(node->host->clock);
 	struct record *secrets = NULL;
-	struct rewritten r;
+	struct directory *d = node->host->directory(node->host);
+	struct rewritten r = { .postmaster_has_it = f->by_alias && f->to.len > 0 && postmaster_receives(d, f->alias) };
+	struct arena arena;
 	enum fail result = find_secrets(node, &secrets, why);
 
+	arena_init(&arena);
+	r.domain = attempt_domain(postmaster_of(d, f->alias, &arena).address);
+	directory_unref(&d);
 	buf_init(&r.from, SMTP_PATH_MAX);
 	buf_init(&r.to, SMTP_PATH_MAX);
 	if (result == FAIL_NONE)
@@ -141,6 +181,7 @@ enum fail forward_now(const struct sender_node *node, const struct forwarding *f
 	record_unref(&secrets);
 	buf_finish(&r.from);
 	buf_finish(&r.to);
+	arena_finish(&arena);
 	return result;
 }
 

@@ -1,5 +1,8 @@
 /* sending/forward.h - mail for an alias of ours that leads outside: it waits in the cluster's home, and is sent from an
- * address of ours that holds the sender's (verify/srs.h).  A bounce to such an address goes on to the sender. */
+ * address of ours that holds the sender's (verify/srs.h).  A bounce to such an address goes on to the sender.
+ *
+ * Junk does not leave our domains, unless `forward_junk` is set: receivers would hold it against our servers.  It
+ * enters the queue as failed, and is kept like any forward that cannot be bounced (returned.h). */
 #ifndef SENDING_FORWARD_H
 #define SENDING_FORWARD_H
 
@@ -20,6 +23,7 @@ struct forwarding {
 	struct view message;
 	bool proven;            /* a user of ours wrote it, or this node did: it is signed */
 	bool forged, junk;      /* as in struct smtp_delivery */
+	bool by_alias;          /* no script sends it */
 	bool only_copy;         /* `alias` is a user, who gets the message if nobody else takes it (returned.h) */
 	struct view lasting_id; /* as in struct smtp_delivery; or empty */
 	enum fail result; /* FAIL_NONE: it waits, durably.  FAIL_REFUSED: a forged address, or one that is too old */
@@ -29,8 +33,6 @@ struct forwarding {
 
 /* Begins to put it into the queue.  Does not block. */
 void sender_forward(struct sender *s, struct forwarding *f);
-/* The same in one call, which blocks; `job`, `done` and the results are not used.  For sending/ alone. */
-FAIL_CHECK enum fail forward_now(const struct sender_node *node, const struct forwarding *f, struct failure *why);
 
 /* Whether an address of ours has that form: nobody else can be called so. */
 bool forward_is_return(struct view address);

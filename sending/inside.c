@@ -90,6 +90,8 @@ static void deliver(struct way *w)
 				   .id = w->id,
 				   .lasting_id = w->id,
 				   .proven = w->is_proven,
+				   .forged = w->is_forged,
+				   .junk = w->is_junk,
 				   .recipients = arena_alloc(w->arena, m->n * sizeof(d.recipients[0])),
 				   .n = m->n };
 

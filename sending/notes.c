@@ -110,14 +110,19 @@ bool notes_are_due(const struct queue_entry *e, int64_t now_s)
 	return due;
 }
 
-enum fail notes_tell(const struct sender_node *node, struct view user, const struct queue_entry *e, struct failure *why)
+enum fail notes_tell(const struct sender_node *node, struct view user, const struct record *r,
+		     const struct queue_entry *e, struct failure *why)
 {
 	static const enum bounce_kind kinds[] = { BOUNCE_FAILED, BOUNCE_SENT, BOUNCE_LATE };
 	int64_t now = clock_unix_s(node->host->clock);
-	unsigned *to = mem_array(e->n, sizeof(to[0]));
-	enum fail f = returned_settle(node, e, why);
 	struct view reader = report_address(node, user, e);
+	unsigned *to;
+	bool held;
+	enum fail f = returned_settle(node, user, r, e, &held, why);
 
+	if (held)
+		return f;
+	to = mem_array(e->n, sizeof(to[0]));
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]) && f == FAIL_NONE; i++) {
 		struct bounce b = { .entry = e,
 				    .kind = kinds[i],

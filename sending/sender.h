@@ -24,6 +24,8 @@ struct sender_node {
 	int64_t takeover_s; /* after so long another node sends what one has that is gone; QUEUE_NEVER */
 	/* A server has refused a recipient of the user's mail for good.  Any thread; does not block. */
 	void (*refused)(struct node_host *host, struct view user);
+	/* True if Junk may be forwarded to other domains.  Any thread; does not block. */
+	bool (*forwards_junk)(struct node_host *host);
 	/* Delivers to recipients of ours, whose results are final when it returns.  Blocks. */
 	void (*deliver)(struct node_host *host, struct smtp_delivery *d);
 };

@@ -14,8 +14,8 @@
 struct way {
 	const struct attempt_world *world;
 	struct arena *arena;
-	struct view id, domain; /* of the message, and of its recipients */
-	bool is_proven;         /* as in struct smtp_delivery */
+	struct view id, domain;             /* of the message, and of its recipients */
+	bool is_proven, is_forged, is_junk; /* as in struct smtp_delivery */
 	struct smtp_client_mail *mail;
 	struct view route;          /* by which it went last … */
 	bool is_fixed;              /* … and may only go (Q2) */

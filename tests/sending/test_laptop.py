@@ -132,6 +132,20 @@ class Laptop(LaptopCase):
         self.assertEqual(self.received(BOB), ["once"])
 
 
+class Notices(LaptopCase):
+    def test_postmaster_hears_of_mail_that_was_held_offline(self):
+        self.enter(settings="limits { recipients_hour = 1 }\n")
+        self.north.cli("alias", "add", "postmaster@example.org", BOB, FAY)
+        until("the laptop knows it", lambda: "postmaster" in self.laptop.cli("alias", "list").stdout)
+        self.go_offline()
+        self.laptop.send(letter("to two"), to=[EVE, "gus@example.net"])
+        until("the notice is queued", lambda: len(waits(self.laptop)) == 2 and self.outbox())
+        self.assertEqual(self.outbox(), ["to two"])
+        self.cluster.heal_now(self.laptop, self.north)
+        self.assertEqual(self.relay.wait(1)[0][:2], ("", [FAY]))
+        until("bob has it", lambda: self.received(BOB) == [f"Mail of {ADA} is held"])
+
+
 class Undo(LaptopCase):
     def test_its_user_has_a_letter_after_that_time_though_it_is_offline(self):
         later = self.enterContext(Later())

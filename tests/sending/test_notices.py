@@ -85,3 +85,16 @@ class Notices(unittest.TestCase):
         sender, to, octets = self.relay.wait(1)[0]
         self.assertEqual((sender, to), ("", [ADMIN]))
         self.assertIn(f"\r\nSubject: {HELD}\r\n".encode(), octets)
+
+    def test_a_notice_that_postmaster_elsewhere_refuses_is_held(self):
+        self.node.cli("alias", "add", "postmaster@example.org", ADMIN)
+        self.relay.answers["RCPT"] = [NOBODY]
+        self.exceed_rate_limit()
+        until("the notice is held", lambda: f"{ADMIN}  is held" in self.node.cli("queue", "list").stdout)
+        self.assertEqual([line for line in self.relay.envelopes if "RCPT" in line], [f"RCPT TO:<{ADMIN}>"])
+
+    def test_a_bounce_that_a_script_rejects_goes_to_postmaster(self):
+        self.put_script(BOB, 'require "reject"; reject "No mail, please.";')
+        self.send_refused(BOB)
+        until("postmaster has it", lambda: self.subjects(ADA) == [BOUNCE] and not waits(self.node))
+        self.assertEqual((self.subjects(BOB), self.relay.mails), ([], []))
