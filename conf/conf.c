@@ -466,6 +466,7 @@ static const struct key keys[] = {
 	{ "oauth", "field", take_text, IN(oauth_field) },
 	{ "spam", "check", take_yes, IN(judge) },
 	{ "spam", "learn", take_yes, IN(learn) },
+	{ "spam", "forward_junk", take_yes, IN(forward_junk) },
 	{ "spam", "trusted", take_networks, IN(trusted), IN(n_trusted) },
 	{ "spam", "lists", take_lists, 0 },
 	{ "spam", "greylist", take_seconds, IN(strangers.greylist_ms), 0, GREYLIST_MAX },

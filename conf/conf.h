@@ -89,6 +89,7 @@ struct conf {
 	const char *const *health_ignored;   /* names of health checks that are switched off */
 	unsigned n_health_ignored;
 	bool learn;                          /* words are judged, too (intake/learning.h)                                */
+	bool forward_junk;                   /* mail scored as Junk is forwarded to other domains, too                   */
 };
 
 /* Blocks on disk.  FAIL_NOTFOUND: no such file.  FAIL_REFUSED: `why` says "FILE:LINE: …", of the first error. */

@@ -138,6 +138,15 @@ static void host_note_refused(struct node_host *h, struct view user)
 	allowance_note_refused(serving_of(h)->node.allowance, user, clock_unix_s(h->clock));
 }
 
+static bool host_forwards_junk(struct node_host *h)
+{
+	struct conf *conf = node_conf(&serving_of(h)->node);
+	bool forwards = conf->forward_junk;
+
+	conf_unref(&conf);
+	return forwards;
+}
+
 static void host_bring(struct node_host *h, struct smtp_delivery *d)
 {
 	deliver_and_wait(&serving_of(h)->node, d);
@@ -633,6 +642,7 @@ static void start(struct serving *s, const struct conf *conf)
 						    .is_copy = s->moved,
 						    .takeover_s = conf->takeover_s,
 						    .refused = host_note_refused,
+						    .forwards_junk = host_forwards_junk,
 						    .deliver = host_bring });
 	n->upkeep = upkeep_start(n);
 	health_monitor_create(n->host);
