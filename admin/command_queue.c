@@ -90,13 +90,15 @@ static json_t *json_recipient(const struct queue_recipient *r, int64_t now)
 
 static json_t *json_entry(const struct queue_found *f, int64_t now)
 {
+	struct view alias = f->entry.passed.address;
 	json_t *to = json_array();
 
 	for (unsigned i = 0; i < f->entry.n; i++)
 		(void)json_array_append_new(to, json_recipient(&f->entry.to[i], now));
-	return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "id", command_json_text(f->entry.id), "user",
+	return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "id", command_json_text(f->entry.id), "user",
 			 command_json_text(f->user), "from", command_json_text(f->entry.from), "created",
-			 command_json_time(f->entry.created), "node", command_json_text(f->entry.owner), "to", to);
+			 command_json_time(f->entry.created), "node", command_json_text(f->entry.owner),
+			 "forwarded_for", alias.len ? command_json_text(alias) : json_null(), "to", to);
 }
 
 static void put_recipient(const struct listing *l, const struct queue_recipient *r, struct buf *b)
@@ -196,34 +198,22 @@ static enum fail each_named(struct command_ctx *ctx, const char *word,
 			    void (*each)(void *arg, const struct queue_found *f), void *arg, struct failure *why)
 {
 	struct named named = { 0 };
-	char *user = NULL;
 	enum fail f;
 
 	arena_init(&named.arena);
 	f = find_named(ctx, word, &named, why);
-	if (f == FAIL_NONE) {
-		user = mem_str(named.user);
-		f = queue_each(ctx, user, named.id, each, arg, why);
-	}
-	mem_free(user);
+	if (f == FAIL_NONE)
+		f = queue_each_in(ctx, named.user, named.id, each, arg, why);
 	arena_finish(&named.arena);
 	return f;
 }
 
-/* Lists what a user has, or the one message; a word like "ada" can be both, and is a user then. */
+/* Lists what a user or an alias has, or the one message; a word like "ada" can be both, and is a user then. */
 static enum fail list_word(struct listing *l, const char *word, struct failure *why)
 {
-	char ref[REF_NAME_MAX + 1];
-	struct failure trouble;
-	struct oid head;
-	enum fail f = command_head(l->ctx, word, ref, &head, why);
+	enum fail f = queue_each_of(l->ctx, word, list_one, l, why);
 
-	if (f == FAIL_NONE)
-		return queue_each(l->ctx, word, VIEW_NONE, list_one, l, why);
-	if (!is_id(word))
-		return f;
-	f = each_named(l->ctx, word, list_one, l, &trouble);
-	return f == FAIL_NONE ? f : fail_with(why, f, "%s", trouble.text);
+	return f == FAIL_NOTFOUND && is_id(word) ? each_named(l->ctx, word, list_one, l, why) : f;
 }
 
 int command_queue_list(struct command_ctx *ctx, const struct command_args *args)
@@ -347,6 +337,10 @@ static void show_one(void *arg, const struct queue_found *f)
 	buf_init(&b, 4 * RECORD_LEN_MAX);
 	buf_printf(&b, "%sid: %.*s\nfrom: ", l->shown ? "\n" : "", VIEW_FMT(f->entry.id));
 	command_put_plain(&b, f->entry.from.len ? f->entry.from : VIEW("<>"));
+	if (f->entry.passed.address.len > 0) {
+		buf_puts(&b, "\nforwarded for: ");
+		command_put_plain(&b, f->entry.passed.address);
+	}
 	buf_puts(&b, "\naccepted: ");
 	queue_put_time(f->entry.created, l->now, &b);
 	buf_putc(&b, '\n');
@@ -439,6 +433,14 @@ static bool is_granted(enum wish wish, enum queue_state was)
 	return was == QUEUE_WAITS || was == QUEUE_HELD || (was == QUEUE_DROPPED && wish == WISH_DROP);
 }
 
+/* Junk that is held for postmaster is only forwarded if its id is given.  Else it fails anew, and so is offered to
+ * postmaster again. */
+static enum queue_state state_wished(const struct changing *c, const struct queue_entry *e,
+				     const struct queue_recipient *r)
+{
+	return c->sparing && e->passed.junk && queue_is_unclaimed(r) ? QUEUE_FAILED : wished[c->wish];
+}
+
 /* The edits that grant the wish for this entry, as the record is now. */
 static void put_edits(const struct changing *c, const struct record *r, const struct queue_entry *e, struct buf *edits)
 {
@@ -451,7 +453,7 @@ static void put_edits(const struct changing *c, const struct record *r, const st
 
 		if (!is_changed(c, &next))
 			continue;
-		next.state = wished[c->wish];
+		next.state = state_wished(c, e, &next);
 		next.at = clock_unix_s(c->ctx->host->clock);
 		queue_put_state(r, i, &next, edits);
 		queue_put_recall(r, i, recalls[c->wish], edits);
@@ -495,7 +497,7 @@ static void tell_outcome(struct changing *c, struct view user, const struct queu
 		buf_clear(&words);
 		put_outcome(c, &e->to[i], away, &words);
 		if (c->list.json) {
-			enum queue_state now = changes ? wished[c->wish] : was;
+			enum queue_state now = changes ? state_wished(c, e, &e->to[i]) : was;
 
 			(void)json_array_append_new(to, json_outcome(&e->to[i], now, done, buf_view(&words)));
 		} else if (!c->all) {
@@ -515,29 +517,15 @@ static void tell_outcome(struct changing *c, struct view user, const struct queu
 		flush(&c->list); /* the next one may take seconds */
 }
 
-static enum fail read_again(struct command_ctx *ctx, const char *user, struct view id, struct record **out,
-			    struct failure *why)
-{
-	struct command_source patient;
-	struct source *source = command_source(&patient, ctx);
-	struct home *h = NULL;
-	enum fail f = command_home(ctx, user, source, &h, why);
-
-	if (f == FAIL_NONE)
-		f = home_read_record(h, source, view_str(queue_table_of(id).s), id, out, why);
-	home_unref(&h);
-	return f;
-}
-
 /* The change is done, and its node has heard of it.  If that had given the message to a server just before, this
  * counts. */
-static void note_race(struct changing *c, const char *user, struct arena *arena, struct queue_entry *e)
+static void note_race(struct changing *c, struct view user, struct arena *arena, struct queue_entry *e)
 {
 	struct record *r = NULL;
 	struct queue_entry now;
 	struct failure why;
 
-	if (read_again(c->ctx, user, e->id, &r, &why) == FAIL_NONE && queue_entry_read(r, arena, &now))
+	if (queue_read(c->ctx, user, e->id, &r, &why) == FAIL_NONE && queue_entry_read(r, arena, &now))
 		for (unsigned i = 0; i < e->n && i < now.n; i++)
 			if (now.to[i].state > QUEUE_DROPPED)
 				e->to[i].state = now.to[i].state;
@@ -584,7 +572,7 @@ static void tell_all(struct changing *c)
 	buf_finish(&kinds);
 }
 
-static enum fail put_changes(struct changing *c, const char *user, struct view id, const struct buf *edits,
+static enum fail put_changes(struct changing *c, struct view user, struct view id, const struct buf *edits,
 			     struct failure *why)
 {
 	struct node_host *h = c->ctx->host;
@@ -594,11 +582,11 @@ static enum fail put_changes(struct changing *c, const char *user, struct view i
 	op->name = arena_copy(&op->arena, id);
 	op->target = arena_copy(&op->arena, view_str(queue_table_of(id).s));
 	op->edits = arena_copy(&op->arena, buf_view(edits));
-	return h->change_home(h, view_str(user), op, &came, why);
+	return h->change_home(h, user, op, &came, why);
 }
 
 /* It was dropped, and the node that sends it has not heard of that: so its sender is to hear whether it went. */
-static void note_apart(struct changing *c, const char *user, const struct queue_entry *e)
+static void note_apart(struct changing *c, struct view user, const struct queue_entry *e)
 {
 	struct failure why;
 	struct buf edits;
@@ -612,7 +600,7 @@ static void note_apart(struct changing *c, const char *user, const struct queue_
 	buf_finish(&edits);
 }
 
-static void tell(struct changing *c, const char *user, const struct record *r, struct arena *arena,
+static void tell(struct changing *c, struct view user, const struct record *r, struct arena *arena,
 		 struct queue_entry *e, bool changed)
 {
 	bool calls_back = c->wish != WISH_RETRY;
@@ -625,18 +613,18 @@ static void tell(struct changing *c, const char *user, const struct record *r, s
 		note_apart(c, user, e);
 	if (c->all)
 		count_tried(c, e, away.len > 0);
-	tell_outcome(c, view_str(user), e, buf_view(&away));
+	tell_outcome(c, user, e, buf_view(&away));
 	buf_finish(&away);
 }
 
 /* FAIL_EXISTS: it was changed meanwhile.  Nobody is told before it is done. */
-static enum fail try_change(struct changing *c, const char *user, struct view id, struct failure *why)
+static enum fail try_change(struct changing *c, struct view user, struct view id, struct failure *why)
 {
 	struct record *r = NULL;
 	struct queue_entry e;
 	struct arena arena;
 	struct buf edits;
-	enum fail f = read_again(c->ctx, user, id, &r, why);
+	enum fail f = queue_read(c->ctx, user, id, &r, why);
 
 	arena_init(&arena);
 	buf_init(&edits, 2 * RECORD_LEN_MAX);
@@ -656,12 +644,10 @@ static enum fail try_change(struct changing *c, const char *user, struct view id
 
 static enum fail change(struct changing *c, struct view user, struct view id, struct failure *why)
 {
-	char *name = mem_str(user);
 	enum fail f = FAIL_EXISTS;
 
 	for (unsigned i = 0; i < TRIES && f == FAIL_EXISTS; i++)
-		f = try_change(c, name, id, why);
-	mem_free(name);
+		f = try_change(c, user, id, why);
 	return f;
 }
 
@@ -692,7 +678,7 @@ static enum fail change_named(struct changing *c, const char *word, struct failu
 	return f;
 }
 
-/* One message, or all of a user: that is a whole address, which no id looks like. */
+/* One message, or all of a user or an alias: that is a whole address, which no id looks like. */
 static enum fail change_word(struct changing *c, const char *word, struct failure *why)
 {
 	uint64_t before = c->list.shown;
@@ -701,7 +687,7 @@ static enum fail change_word(struct changing *c, const char *word, struct failur
 	if (!strchr(word, '@'))
 		return change_named(c, word, why);
 	c->sparing = c->wish == WISH_RETRY;
-	f = queue_each(c->ctx, word, VIEW_NONE, change_each, c, why);
+	f = queue_each_of(c->ctx, word, change_each, c, why);
 	c->sparing = false;
 	if (f == FAIL_NONE && c->list.shown == before && !c->list.json)
 		buf_printf(&c->list.out, "no mail of %s waits\n", word);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "mailbox/cluster_home.h"
 #include "mailbox/escape.h"
 #include "mailbox/table.h"
 #include "queue/answer.h"
@@ -143,34 +144,110 @@ static enum fail look_in_all(struct walk *w, struct failure *why)
 	return worst;
 }
 
-static enum fail look_in_one(struct walk *w, const char *name, struct failure *why)
+static enum fail find_head(struct command_ctx *ctx, struct view account, struct oid *head, struct failure *why)
 {
 	char ref[REF_NAME_MAX + 1];
-	struct buf user;
-	struct oid head;
-	enum fail f = command_head(w->ctx, name, ref, &head, why);
 
-	if (f != FAIL_NONE)
-		return f;
-	buf_init(&user, REF_NAME_MAX);
-	(void)unescape_name(&user, view_from(view_str(ref), strlen(OBJSTORE_MAIL)));
-	w->user = buf_view(&user);
-	f = look_in_home(w, &head, why);
-	buf_finish(&user);
+	home_ref_name(account, ref);
+	if (!objstore_ref(ctx->host->store, ref, head))
+		return fail_with(why, FAIL_NOTFOUND, "%.*s has no mail here", VIEW_FMT(account));
+	return FAIL_NONE;
+}
+
+static enum fail look_in_one(struct walk *w, struct failure *why)
+{
+	struct oid head;
+	enum fail f = find_head(w->ctx, w->user, &head, why);
+
+	return f == FAIL_NONE ? look_in_home(w, &head, why) : f;
+}
+
+/* Without an account, in all. */
+enum fail queue_each_in(struct command_ctx *ctx, struct view account, struct view id,
+			void (*each)(void *arg, const struct queue_found *f), void *arg, struct failure *why)
+{
+	struct walk w = { .ctx = ctx, .id = id, .user = account, .each = each, .arg = arg };
+	enum fail f;
+
+	arena_init(&w.arena);
+	(void)command_source(&w.source, ctx);
+	f = account.len > 0 ? look_in_one(&w, why) : look_in_all(&w, why);
+	mem_free((void *)w.batch);
+	arena_finish(&w.arena);
 	return f;
 }
 
 enum fail queue_each(struct command_ctx *ctx, const char *user, struct view id,
 		     void (*each)(void *arg, const struct queue_found *f), void *arg, struct failure *why)
 {
-	struct walk w = { .ctx = ctx, .id = id, .each = each, .arg = arg };
-	enum fail f;
+	char ref[REF_NAME_MAX + 1];
+	struct buf account;
+	struct oid head;
+	enum fail f = user ? command_head(ctx, user, ref, &head, why) : FAIL_NONE;
 
-	arena_init(&w.arena);
-	(void)command_source(&w.source, ctx);
-	f = user ? look_in_one(&w, user, why) : look_in_all(&w, why);
-	mem_free((void *)w.batch);
-	arena_finish(&w.arena);
+	if (f != FAIL_NONE)
+		return f;
+	buf_init(&account, REF_NAME_MAX);
+	if (user)
+		(void)unescape_name(&account, view_from(view_str(ref), strlen(OBJSTORE_MAIL)));
+	f = queue_each_in(ctx, buf_view(&account), id, each, arg, why);
+	buf_finish(&account);
+	return f;
+}
+
+/* Passes on the forwards of one address. */
+struct forwards {
+	struct view address;
+	void (*each)(void *arg, const struct queue_found *f);
+	void *arg;
+	bool any;
+};
+
+static void select_forward(void *arg, const struct queue_found *f)
+{
+	struct forwards *of = arg;
+	const struct queue_entry *e = &f->entry;
+
+	if (!e->passed.by_alias || !(view_equal_nocase(e->passed.address, of->address) ||
+				     (e->proven && view_equal_nocase(e->from, of->address))))
+		return;
+	of->any = true;
+	of->each(of->arg, f);
+}
+
+enum fail queue_each_of(struct command_ctx *ctx, const char *address,
+			void (*each)(void *arg, const struct queue_found *f), void *arg, struct failure *why)
+{
+	struct directory *d = ctx->host->directory(ctx->host);
+	struct forwards of = { .address = view_str(address), .each = each, .arg = arg };
+	bool is_alias = directory_leads_outside(d, of.address);
+	struct directory_user user;
+	struct failure trouble;
+	enum fail f = queue_each(ctx, address, VIEW_NONE, each, arg, why), forwards;
+
+	if (directory_user(d, of.address, &user))
+		of.address = user.name;
+	forwards = queue_each_in(ctx, CLUSTER_HOME, VIEW_NONE, select_forward, &of, &trouble);
+	directory_unref(&d);
+	if (forwards != FAIL_NONE && forwards != FAIL_NOTFOUND)
+		return fail_with(why, forwards, "%s", trouble.text);
+	return f == FAIL_NOTFOUND && (is_alias || of.any) ? FAIL_NONE : f;
+}
+
+enum fail queue_read(struct command_ctx *ctx, struct view account, struct view id, struct record **out,
+		     struct failure *why)
+{
+	struct command_source patient;
+	struct source *source = command_source(&patient, ctx);
+	struct home *h = NULL;
+	struct oid head;
+	enum fail f = find_head(ctx, account, &head, why);
+
+	if (f == FAIL_NONE)
+		f = home_load(source, &head, &h, why);
+	if (f == FAIL_NONE)
+		f = home_read_record(h, source, view_str(queue_table_of(id).s), id, out, why);
+	home_unref(&h);
 	return f;
 }
 

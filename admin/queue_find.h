@@ -18,6 +18,20 @@ struct queue_found {
 FAIL_CHECK enum fail queue_each(struct command_ctx *ctx, const char *user, struct view id,
 				void (*each)(void *arg, const struct queue_found *f), void *arg, struct failure *why);
 
+/* The same in the account of exactly that name, as queue_found has it: also the system account, which has forwarded
+ * mail and notices. */
+FAIL_CHECK enum fail queue_each_in(struct command_ctx *ctx, struct view account, struct view id,
+				   void (*each)(void *arg, const struct queue_found *f), void *arg,
+				   struct failure *why);
+/* Calls each() for the messages of an address: those that the user has sent, also to an alias that leads outside, and
+ * those that the alias forwards.  What a Sieve script redirects is somebody else's mail, and not among them. */
+FAIL_CHECK enum fail queue_each_of(struct command_ctx *ctx, const char *address,
+				   void (*each)(void *arg, const struct queue_found *f), void *arg,
+				   struct failure *why);
+/* The record of one message in such an account, as it is now: a reference. */
+FAIL_CHECK enum fail queue_read(struct command_ctx *ctx, struct view account, struct view id, struct record **out,
+				struct failure *why);
+
 /* Appends what becomes of the recipient: "waits until 14:20: their server asks us to come back later (451)". */
 void queue_put_words(const struct queue_recipient *r, int64_t now, struct buf *b);
 /* Appends "14:20", or "2026-11-22 14:20" if that is not today. */

@@ -2,14 +2,19 @@
 
 import email
 import email.policy
+import functools
+import json
+import signal
 import smtplib
 import unittest
 
-from case import ADA, message
+from apart import waits
+from case import ADA, BOB, message
 from dns_server import DnsServer
+from later import Later
 from nodes import Cluster, until
 from relay import Halt, Relay
-from sender import FAY, Sender
+from sender import EVE, FAY, Sender, letter
 
 GOOD, FORGED, JUNK = "eve@good.example", "eve@elsewhere.example", "eve@careful.example"
 ZONES = {
@@ -18,10 +23,13 @@ ZONES = {
     "careful.example": '@ TXT "v=spf1 -all"\n_dmarc TXT "v=DMARC1; p=quarantine"\n',
     "example.net": "",
 }
-NOBODY = "550 5.1.1 no such user"
+NOBODY, LATER = "550 5.1.1 no such user", "451 4.7.1 come back later"
+CLUB, POSTMASTER = "club@example.org", "postmaster@example.org"
 
 
-class Returned(unittest.TestCase):
+class ForwardingCase(unittest.TestCase):
+    serve_env = None
+
     @classmethod
     def setUpClass(cls):
         cls.dns = cls.enterClassContext(DnsServer(ZONES))
@@ -29,7 +37,8 @@ class Returned(unittest.TestCase):
     def setUp(self):
         self.relay = self.enterContext(Relay())
         settings = self.dns.setting + "spam { trusted = {} }\n"
-        self.node = self.enterContext(Cluster("north", make=lambda name: Sender(name, settings=settings))).members[0]
+        make = functools.partial(Sender, settings=settings, serve_env=self.serve_env)
+        self.node = self.enterContext(Cluster("north", make=make)).members[0]
         self.node.add_route("out", self.relay.port)
         self.node.cli("route", "use", "--via", "out")
 
@@ -52,6 +61,18 @@ class Returned(unittest.TestCase):
         until("nothing waits", lambda: self.node.cli("queue", "list", "--json").stdout.strip() == "[]")
         return octets
 
+    def subjects(self, user=ADA, mailbox="INBOX"):
+        return sorted(self.node.names(user, mailbox).values())
+
+    def newest(self, user=ADA):
+        with self.node.reading(user) as client:
+            return client.fetch("*", "BODY.PEEK[]")[1][0][1]
+
+    def states(self):
+        return [to["state"] for entry in waits(self.node) for to in entry["to"]]
+
+
+class Returned(ForwardingCase):
     def test_the_sender_hears_what_became_of_mail_for_an_alias(self):
         self.node.cli("alias", "add", "club@example.org", FAY)
         self.refused("a question", GOOD, "club@example.org")
@@ -113,6 +134,168 @@ class Returned(unittest.TestCase):
         self.bring("it failed", "", self.relay.wait(1)[0][0])
         self.assertEqual(self.relay.wait(2)[1][:2], ("", [GOOD]))
         self.assertEqual(self.node.names(), {})
+
+
+class KeptForPostmaster(ForwardingCase):
+    """Ada is the oldest user, and so postmaster."""
+
+    def setUp(self):
+        super().setUp()
+        self.node.cli("alias", "add", CLUB, FAY)
+
+    def test_a_refused_forward_that_may_not_be_bounced(self):
+        self.refused("a bounce", "", CLUB)
+        octets = self.refused("forged", FORGED, CLUB)
+        self.assertEqual((self.subjects(), self.relay.mails), (["a bounce", "forged"], []))
+        kept = self.newest()
+        self.assertIn(f"\r\nX-Original-To: {CLUB}\r\nX-Not-Delivered-To: {FAY}; {NOBODY}\r\n".encode(), kept)
+        self.assertTrue(kept.endswith(octets))
+
+    def test_one_copy_for_all_members_of_an_alias(self):
+        self.node.cli("alias", "add", "team@example.org", EVE, FAY)
+        self.node.cli("alias", "add", "board@example.org", ADA, FAY)
+        self.refused("for the team", FORGED, "team@example.org", times=2)
+        self.refused("for the board", FORGED, "board@example.org")
+        self.assertEqual(self.subjects(), ["for the board", "for the team"])
+
+    def test_a_bounce_that_is_refused_too(self):
+        octets = self.refused("a question", GOOD, CLUB, times=2)
+        self.assertEqual(self.subjects(), ["Not delivered: a question"])
+        self.assertIn(octets, self.newest())
+
+    def test_a_vacation_reply_that_is_refused_is_not_kept(self):
+        self.put(f'require "vacation"; vacation :addresses "{ADA}" "I am away.";')
+        self.relay.answers["RCPT"] = [NOBODY]
+        with smtplib.SMTP("127.0.0.1", self.node.port["smtp"], local_hostname="client.example") as client:
+            client.sendmail(GOOD, [ADA], letter("hello", sender=GOOD, to=ADA))
+        self.node.cli("queue", "retry")
+        until("it is refused", lambda: "mail-refused" in self.node.log() and not waits(self.node))
+        self.assertEqual(self.subjects(), ["hello"])
+
+    def test_an_alias_that_became_a_user_meanwhile(self):
+        self.relay.answers["RCPT"] = [LATER, NOBODY]
+        self.bring("forged", FORGED, CLUB)
+        until("it is deferred", lambda: "(451)" in self.node.cli("queue", "list").stdout)
+        self.node.cli("alias", "remove", CLUB)
+        self.node.cli("user", "add", CLUB, "--password-stdin", given="a long secret\n")
+        self.node.cli("queue", "retry")
+        until("postmaster has it", lambda: self.subjects() == ["forged"])
+
+    def test_junk_is_not_forwarded(self):
+        self.bring("junk", JUNK, CLUB)
+        until("postmaster has it", lambda: self.subjects(mailbox="Junk") == ["junk"] and not waits(self.node))
+        self.assertEqual(self.relay.envelopes, [])
+
+    def test_junk_stays_junk_when_a_script_redirects_it_to_an_alias(self):
+        self.node.cli("alias", "add", POSTMASTER, BOB)
+        self.put(f'redirect "{CLUB}";')
+        self.bring("junk", JUNK)
+        until("postmaster has it", lambda: self.subjects(BOB, "Junk") == ["junk"] and not waits(self.node))
+        self.assertEqual(self.relay.envelopes, [])
+
+    def test_junk_is_forwarded_if_that_is_configured(self):
+        self.node.settings = self.node.settings.replace("spam {", "spam { forward_junk = yes ")
+        self.node.write_conf()
+        self.node.process.send_signal(signal.SIGHUP)
+        until("it has reloaded", lambda: "reloaded" in self.node.log())
+        self.bring("junk", JUNK, CLUB)
+        self.assertEqual(self.relay.wait(1)[0][1], [FAY])
+
+    def test_without_a_mailbox_of_postmaster_it_is_held(self):
+        self.node.cli("alias", "add", POSTMASTER, EVE)
+        self.relay.answers["RCPT"] = [NOBODY] * 2
+        self.bring("forged", FORGED, CLUB)
+        self.bring("junk", JUNK, CLUB)
+        until("both are held", lambda: self.states() == ["held"] * 2)
+        self.assertIn("postmaster has no mailbox here", self.node.cli("queue", "list").stdout)
+        self.node.cli("alias", "add", POSTMASTER, BOB)
+        self.node.cli("queue", "retry")
+        until("the queue is empty", lambda: not waits(self.node))
+        self.assertEqual((self.subjects(BOB), self.subjects(BOB, "Junk"), self.relay.mails), (["forged"], ["junk"], []))
+
+    def test_held_junk_is_forwarded_by_its_id(self):
+        self.put('require "reject"; reject "Not for me.";')
+        self.bring("junk", JUNK, CLUB)
+        until("it is held", lambda: self.states() == ["held"])
+        self.node.cli("queue", "retry", waits(self.node)[0]["id"])
+        self.assertEqual(self.relay.wait(1)[0][1], [FAY])
+
+    def test_postmaster_without_a_domain_can_lead_outside(self):
+        self.node.cli("alias", "add", POSTMASTER, EVE)
+        self.bring("a complaint", GOOD, "Postmaster")
+        self.assertRegex(self.relay.wait(1)[0][0], r"^SRS0=.*@example\.org$")
+
+
+class Expired(ForwardingCase):
+    def setUp(self):
+        self.later = self.enterContext(Later(waits=True))
+        self.serve_env = self.later.env
+        super().setUp()
+
+    def test_a_forward_that_is_deferred_for_days_is_kept(self):
+        self.node.cli("alias", "add", CLUB, FAY)
+        self.relay.answers["RCPT"] = [LATER] * 1000
+        self.bring("forged", FORGED, CLUB)
+        self.later.go_on(6 * 86400)
+        until("it has failed", lambda: self.node.cli("queue", "retry") and not waits(self.node))
+        self.assertEqual(self.subjects(), ["forged"])
+
+
+class Stopping(ForwardingCase):
+    def test_a_forward_that_arrives_while_the_node_stops_is_queued(self):
+        self.node.cli("alias", "add", CLUB, FAY)
+        client = smtplib.SMTP("127.0.0.1", self.node.port["lmtp"], local_hostname="client.example")
+        self.addCleanup(client.close)
+        for command in ("LHLO client.example", f"MAIL FROM:<{GOOD}>", f"RCPT TO:<{CLUB}>", "DATA"):
+            client.docmd(command)
+        client.send(message("the last one"))
+        self.node.process.send_signal(signal.SIGTERM)
+        until("it is stopping", lambda: "stopping" in self.node.log())
+        self.assertEqual(client.docmd(".")[0], 250)
+        self.assertEqual(self.node.stop(), 0)
+        self.node.start()
+        self.assertIn(b"Subject: the last one", self.relay.wait(1)[0][2])
+
+
+class QueueCommands(ForwardingCase):
+    def setUp(self):
+        super().setUp()
+        self.node.cli("alias", "add", CLUB, FAY)
+
+    def wait_until_deferred(self, n):
+        until("all are deferred", lambda: self.node.cli("queue", "list").stdout.count("(451)") == n)
+
+    def test_forwards_and_notices_are_managed_by_their_ids(self):
+        self.put(f'redirect "{FAY}";')
+        self.relay.answers["RCPT"] = [NOBODY, LATER, LATER, LATER]
+        self.bring("bounced", GOOD, CLUB)
+        self.wait_until_deferred(1)
+        self.bring("forwarded", GOOD, CLUB)
+        self.bring("redirected", GOOD)
+        self.wait_until_deferred(3)
+        ids = [line.split()[0] for line in self.node.cli("queue", "list").stdout.splitlines() if line[0] != " "]
+        shown = {one["subject"]: one for one in json.loads(self.node.cli("queue", "show", "--json", *ids).stdout)}
+        self.assertEqual({subject: one["forwarded_for"] for subject, one in shown.items()},
+                         {"Not delivered: bounced": None, "forwarded": CLUB, "redirected": ADA})
+        self.node.cli("queue", "hold", *ids)
+        self.assertEqual(self.states(), ["held"] * 3)
+        self.node.cli("queue", "drop", shown["redirected"]["id"])
+        self.node.cli("queue", "retry", shown["forwarded"]["id"])
+        self.assertEqual(self.relay.wait(1)[0][1], [FAY])
+        self.node.cli("queue", "retry")
+        self.assertEqual(self.relay.wait(2)[1][:2], ("", [GOOD]))
+        until("the queue is empty", lambda: not waits(self.node))
+        self.assertEqual(len(self.relay.mails), 2)
+
+    def test_forwards_are_managed_by_their_sender_or_their_alias(self):
+        self.relay.answers["RCPT"] = [LATER] * 2
+        self.node.send(letter("of a thief"), to=[CLUB])
+        self.bring("of a customer", GOOD, CLUB)
+        self.wait_until_deferred(2)
+        self.assertEqual(len(json.loads(self.node.cli("queue", "list", "--json", CLUB).stdout)), 2)
+        self.assertEqual(self.node.cli("queue", "drop", ADA).stdout, f"{FAY}  is dropped, and was not sent\n")
+        self.node.cli("queue", "retry", "Club@Example.org")
+        self.assertIn(b"Subject: of a customer", self.relay.wait(1)[0][2])
 
 
 if __name__ == "__main__":
