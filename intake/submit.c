@@ -268,6 +268,8 @@ static void fill_entry(struct submitting *s, struct view message, struct queue_e
 				   .from = d->reverse_path,
 				   .owner = owner_of(s),
 				   .envid = d->envid,
+				   .filed = d->by_device,
+				   .no_copy = d->by_device,
 				   .release = release_of(s, now),
 				   .draft = d->draft,
 				   .jmap = d->jmap,

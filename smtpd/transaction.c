@@ -61,6 +61,7 @@ const char *smtp_sender_fault(struct smtp_session *s, struct view address)
 
 	if (f == FAIL_NONE) {
 		s->mail.delivery.user = who.user;
+		s->mail.delivery.by_device = !s->user;
 		return NULL;
 	}
 	if (f == FAIL_NOTFOUND)

@@ -8,7 +8,9 @@ import unittest
 
 from case import ADA, BOB, PASSWORDS
 from namespaces import inside, ip, refusal
-from node import Node, free_ports, release
+from node import free_ports, release
+from nodes import Member, until
+from relay import Relay
 
 WHY_NOT = refusal()
 PRINTER, OTHER = "10.203.1.7", "10.203.1.8"
@@ -28,14 +30,14 @@ class Devices(unittest.TestCase):
         ports = free_ports(1)
         self.addCleanup(release, ports)
         self.port = ports[0]
-        self.node = self.enterContext(Node(users=PASSWORDS, settings=(
+        self.node = self.enterContext(Member("north", settings=(
             f'listen {{ submission = {{"{PRINTER}:{self.port}"}} }}\n')))
         self.node.cli("alias", "add", SENDER, ADA)
         self.node.cli("device", "add", "printer", "--ip", PRINTER, "--from", SENDER)
 
-    def send(self, message, *, sender=SENDER, address=PRINTER):
+    def send(self, message, *, sender=SENDER, address=PRINTER, to=BOB):
         with smtplib.SMTP(PRINTER, self.port, source_address=(address, 0), timeout=60) as client:
-            client.sendmail(sender, [BOB], message)
+            client.sendmail(sender, [to], message)
 
     def test_a_printer_sends_as_itself_until_it_is_removed(self):
         self.send("Subject: a page\r\n\r\n")
@@ -58,6 +60,27 @@ class Devices(unittest.TestCase):
         self.node.cli("device", "remove", "printer")
         with self.assertRaises(smtplib.SMTPSenderRefused):
             self.send("Subject: no\r\n\r\n")
+
+    def send_outside(self, answer, sender):
+        relay = self.enterContext(Relay())
+        self.node.cli("route", "add", "out", "--host", f"127.0.0.1:{relay.port}", "--tls", "off")
+        self.node.cli("route", "use", "--via", "out")
+        relay.answers["RCPT"] = [answer]
+        self.send(f"From: {SENDER}\r\nSubject: a scan\r\n\r\n", sender=sender, to="eve@example.net")
+
+    def test_its_mail_is_copied_neither_into_sent_nor_into_outbox(self):
+        self.send_outside("451 4.7.1 come back later", SENDER)
+        until("it is deferred", lambda: "(451)" in self.node.cli("queue", "list").stdout)
+        (entry,) = json.loads(self.node.cli("queue", "list", "--json").stdout)
+        self.node.cli("queue", "retry")
+        until("nothing is left to do", lambda: "size: " not in self.node.cli("queue", "show", entry["id"], check=False).stdout)
+        self.assertEqual(self.node.names(mailbox="Sent"), {})
+        self.assertNotIn("Outbox", str(self.node.statuses()))
+
+    def test_its_mail_is_kept_for_postmaster_if_it_cannot_be_bounced(self):
+        self.node.cli("alias", "add", "postmaster@example.org", BOB)
+        self.send_outside("550 5.1.1 no such user", "")
+        until("postmaster has it", lambda: list(self.node.names(BOB).values()) == ["a scan"])
 
     def test_this_machine_and_everybody_are_refused_with_words(self):
         for address, words in (("127.0.0.1", "this machine itself"), ("0.0.0.0/0", "too wide")):
