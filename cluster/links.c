@@ -178,6 +178,7 @@ static void joined(struct exchange *x, unsigned slot, struct view user, const st
 static void directory_moved(struct exchange *x)
 {
 	links_dial_all(links_of_exchange(x));
+	links_check_refusals(links_of_exchange(x));
 }
 
 struct redialling {
@@ -565,6 +566,7 @@ struct links *links_start(const struct links_node *node)
 	node->exchange->joined = joined;
 	node->exchange->directory_moved = directory_moved;
 	membership_begin(&ls->membership);
+	links_load_refusals(ls);
 	ls->facts.run = tell_facts;
 	if (node->facts)
 		facts_watch(node->facts, on_facts, ls);

@@ -78,8 +78,8 @@ void links_need(struct links *ls, struct need *n);
 /* DATA/addresses was changed: reads it (this blocks), and dials anew where that makes a difference. */
 void links_redial(struct links *ls);
 
-/* Does a node that holds all users say that this one is no member, while there is a link with nobody?  Then nobody
- * hears of what is taken in here.  It is over with the next link. */
+/* Does a node that holds all users say that this one is no member, while no other such node is linked?  Then nobody
+ * hears of what is taken in here.  It outlasts a restart, and is over with the next such link. */
 bool links_are_refused(const struct links *ls);
 
 /* Waits for an answer of the loop: not from workers. */

@@ -10,7 +10,6 @@
 
 #include "base/banned.h"
 
-#define NEWCOMER_MS  5000 /* so long at most others have not heard of a node that has joined */
 #define WAIT_FIRST_S 0.2  /* after the first failure; twice as long after each more … */
 #define WAIT_MAX_S   30.0 /* … up to this */
 #define GREATER_S    0.3  /* the node with the greater id lets the other dial first */
@@ -141,8 +140,8 @@ void links_note_up(struct links *ls, const struct node_id *id)
 		return;
 	m->dialling = false;
 	m->tries = 0;
-	m->refuses = m->is_sure = false;
 	m->state[0] = '\0';
+	links_note_accepted(ls, m);
 }
 
 /* The time in which this node did not run says nothing of the others: its container may have been paused. */
@@ -185,10 +184,8 @@ void links_note_failed(struct links *ls, const struct node_id *id, bool refuses,
 	if (m->state[0] == '\0')
 		m->lost = clock_unix_s(ls->node.clock);
 	snprintf(m->state, sizeof(m->state), "%s", why);
-	if (refuses && !m->refuses)
-		m->refused_ms = ls->node.clock->steady_ms(ls->node.clock);
-	m->refuses |= refuses; /* it may be off the next time */
-	m->is_sure |= refuses && ls->node.clock->steady_ms(ls->node.clock) - m->refused_ms >= NEWCOMER_MS;
+	if (refuses)
+		links_note_refusal(ls, m);
 	wait = WAIT_FIRST_S * (1u << (m->tries < 10 ? m->tries : 10));
 	if (wait > WAIT_MAX_S)
 		wait = WAIT_MAX_S;
@@ -202,25 +199,6 @@ void links_note_failed(struct links *ls, const struct node_id *id, bool refuses,
 	ev_timer_start(ls->loop, &ls->tick);
 }
 
-/* A node with the mail of some users may not have heard of this one yet. */
-static void note_refused(struct links *ls)
-{
-	struct directory *d = links_directory(ls);
-	struct directory_node n;
-	bool refused = false;
-
-	for (unsigned i = 0; i < ls->n_members; i++)
-		refused |= ls->members[i].is_sure && directory_node(d, &ls->members[i].id, &n) && !n.left &&
-			   n.n_grants == 0;
-	directory_unref(&d);
-	atomic_store(&ls->refused, refused && !peers_any(ls->peers));
-}
-
-bool links_are_refused(const struct links *ls)
-{
-	return atomic_load(&ls->refused);
-}
-
 void links_tick(struct links *ls)
 {
 	struct link_conn *c, *next;
@@ -232,7 +210,7 @@ void links_tick(struct links *ls)
 	links_drop_redialled(ls);
 	peers_tick(ls->peers);
 	links_dial_all(ls);
-	note_refused(ls);
+	links_check_refusals(ls);
 }
 
 void links_note_join(struct links *ls, unsigned slot, struct view user, const struct join_report *report)

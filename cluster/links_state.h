@@ -33,9 +33,9 @@ struct link_member {
 	struct node_id id;
 	bool dialling;              /* resolving, connecting or shaking hands */
 	bool redial;                /* its address was changed: the link, or the next one, is made anew */
-	bool refuses;               /* it did not take this node for a member, and there was no link since; … */
-	int64_t refused_ms;         /* … steady: the first time … */
-	bool is_sure;               /* … and once more, when it must have heard of this node, if that is one */
+	bool refuses;               /* it did not take this node for a member, and there was no link since */
+	bool knew_us;               /* it was a member when this node started, or was linked since: a refusal counts at once */
+	int64_t refused_ms;         /* steady: its first refusal; 0: there was none */
 	unsigned tries;             /* that failed in a row */
 	double next;                /* ev_now: not before that */
 	int64_t lost;               /* seconds since 1970: the last link; 0: there was none */
@@ -78,6 +78,8 @@ struct links {
 	int64_t alone_since;        /* steady, when a peer was last linked, or none had to be */
 	bool told_alone;            /* the log says that none has been since */
 	atomic_bool refused;        /* see links_are_refused */
+	bool refusals_changed;      /* DATA/refused is out of date … */
+	bool saves_refusals;        /* … or is being written */
 	struct membership_host membership_host;
 	struct membership membership;
 };
@@ -100,6 +102,15 @@ struct link_conn *links_conn_of(struct links *ls, const struct link *l);
 void links_octets(int fd, uint64_t *sent, uint64_t *received);
 /* Ends the connections with members that are to be dialled anew. */
 void links_drop_redialled(struct links *ls);
+
+/* links_refusals.c: whether this node was removed. */
+/* At the start; blocks. */
+void links_load_refusals(struct links *ls);
+/* The member has refused this node's key, or a link with it is up. */
+void links_note_refusal(struct links *ls, struct link_member *m);
+void links_note_accepted(struct links *ls, struct link_member *m);
+/* Decides anew, as links and the directory may have changed. */
+void links_check_refusals(struct links *ls);
 
 /* links_members.c: who is to be dialled, and what is known of them. */
 struct link_member *links_member(struct links *ls, const struct node_id *id);

@@ -90,20 +90,28 @@ static enum fail check_forwards(struct node *n, const struct directory *dir, str
 	return fail_with(why, FAIL_LATER, "the alias leads outside, and this node does not forward mail: try another one");
 }
 
-/* Has this node left its cluster, or was it removed? */
-static bool is_out(struct node *n, const struct directory *dir)
+static enum fail check_member(struct node *n, const struct directory *dir, struct failure *why)
 {
 	struct directory_node me;
 
-	return (directory_node(dir, &n->id, &me) && me.left) || (n->links && links_are_refused(n->links));
+	if ((directory_node(dir, &n->id, &me) && me.left) || (n->links && links_are_refused(n->links)))
+		return fail_with(why, FAIL_LATER, "this node is no longer in its cluster: try another one");
+	return FAIL_NONE;
+}
+
+enum fail deliver_check_member(struct node *n, struct failure *why)
+{
+	struct directory *dir = node_directory(n);
+	enum fail f = check_member(n, dir, why);
+
+	directory_unref(&dir);
+	return f;
 }
 
 /* Mail would stay on this node alone: the sender has it for one that holds the user. */
 static enum fail refuse_elsewhere(struct node *n, const struct directory *dir, const struct directory_targets *targets,
 				  struct failure *why)
 {
-	if (is_out(n, dir))
-		return fail_with(why, FAIL_LATER, "this node is no longer in its cluster: try another one");
 	for (unsigned i = 0; i < targets->n; i++)
 		if (targets->at[i].user.len > 0 && !directory_holds(dir, &n->id, targets->at[i].user))
 			return fail_with(why, FAIL_LATER, "this node does not hold that user's mail: try another one");
@@ -127,8 +135,10 @@ static enum fail find_targets(const struct directory *dir, struct view address, 
 static enum fail resolve_here(struct node *n, const struct directory *dir, struct view address, struct arena *arena,
 			      struct directory_targets *out, struct failure *why)
 {
-	enum fail f = find_targets(dir, address, arena, out, why);
+	enum fail f = check_member(n, dir, why); /* first: its directory is stale, so it must not say "no such user" */
 
+	if (f == FAIL_NONE)
+		f = find_targets(dir, address, arena, out, why);
 	if (f == FAIL_NONE && out->n_outside)
 		f = check_forwards(n, dir, why);
 	return f == FAIL_NONE ? refuse_elsewhere(n, dir, out, why) : f;

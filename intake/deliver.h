@@ -4,6 +4,9 @@
 
 #include "node/worker.h"
 
+/* FAIL_LATER if this node has left its cluster or was removed: mail that it accepted would reach nobody. */
+FAIL_CHECK enum fail deliver_check_member(struct node *n, struct failure *why);
+
 /* Whether mail for `address` may come in: smtp_host.recipient. */
 enum fail deliver_check(struct node *n, struct view address, unsigned *mailboxes, struct failure *why);
 

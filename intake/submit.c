@@ -47,8 +47,11 @@ enum fail submit_check_sender(struct node *n, struct view address, struct smtp_s
 
 enum fail submit_check_recipient(struct node *n, struct view address, unsigned *mailboxes, struct failure *why)
 {
-	enum fail f = deliver_check(n, address, mailboxes, why);
+	enum fail f = deliver_check_member(n, why);
 
+	if (f != FAIL_NONE)
+		return f;
+	f = deliver_check(n, address, mailboxes, why);
 	if (f == FAIL_NONE || f == FAIL_NOTFOUND)
 		return f;
 	*mailboxes = 1;

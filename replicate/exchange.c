@@ -88,6 +88,7 @@ static void take_standing(struct exchange_worker *w, const struct standing *s)
 	w->env->standing.held = s->held;
 	w->env->standing.behind = s->behind;
 	w->env->standing.laneless = s->laneless;
+	w->env->standing.removed = s->removed;
 	if (!s->held && w->env->young)
 		w->grows_up(w);
 	each_keeper(w, s->laneless ? directory_moved : go_on, 0);

@@ -25,6 +25,8 @@ enum fail standing_check(const struct standing *s, struct failure *why)
 		return fail_with(why, FAIL_AGAIN, "this node is about to leave its cluster");
 	if (s->held)
 		return fail_with(why, FAIL_AGAIN, "this node asks others first what they know of it");
+	if (s->removed) /* after `held`: a link may be about to come up */
+		return fail_with(why, FAIL_LATER, "this node is no longer in its cluster: use another one");
 	return FAIL_NONE;
 }
 
@@ -307,6 +309,12 @@ void membership_link_down(struct membership *m)
 {
 	if (now_ms(m) < m->young_until && !peers_any_compared(m->peers) && !m->parted)
 		hold(m);
+}
+
+void membership_note_removed(struct membership *m, bool removed)
+{
+	m->standing.removed = removed;
+	m->host->stands(m->host, &m->standing);
 }
 
 void membership_directory_moved(struct membership *m)

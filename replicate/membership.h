@@ -15,6 +15,11 @@
  *       peer is linked, a copy takes a lane after a writer's patience.  But a copy that a peer told of it waits, and
  *       refuses changes, as long as there is another member that holds all users.
  *
+ * And a node may have been removed in its absence:
+ *
+ *  (B5) While a member that holds all users refuses this node's key, and no other such member is linked, the node
+ *       makes no change: nobody would hear of it.
+ *
  * `struct membership` belongs to the thread of the links.  The program (cluster/links.c) and the simulator (tests/sim/)
  * are its hosts. Nothing here blocks, but what says so. */
 #ifndef REPLICATE_MEMBERSHIP_H
@@ -39,6 +44,7 @@ struct standing {
 	bool behind;   /* … and that takes so long that nobody waits for it */
 	bool laneless; /* its lane is lost, and there is no other (B3) */
 	bool left;     /* its cluster: nobody else would hear of them */
+	bool removed;  /* so says another member, and no other is linked (B5) */
 };
 
 /* Whether the node may make a change now.  FAIL_AGAIN: it will know soon, and changes wait.  FAIL_LATER: it may not,
@@ -50,7 +56,7 @@ FAIL_CHECK enum fail standing_check(const struct standing *s, struct failure *wh
 struct membership_host {
 	/* The newest directory: a reference. */
 	struct directory *(*directory)(struct membership_host *h);
-	/* `held`, `behind` or `laneless` have changed: to all keepers. */
+	/* `held`, `behind`, `laneless` or `removed` have changed: to all keepers. */
 	void (*stands)(struct membership_host *h, const struct standing *s);
 	/* Begins to note that the lane is lost, should this node end before it has another.  membership_lane_noted
 	 * follows, perhaps before this returns. */
@@ -96,6 +102,8 @@ void membership_link_up(struct membership *m);
 void membership_compared(struct membership *m);
 void membership_link_ends(struct membership *m, const struct link *l);
 void membership_link_down(struct membership *m);
+/* (B5) begins or ends. */
+void membership_note_removed(struct membership *m, bool removed);
 /* Another directory is in force. */
 void membership_directory_moved(struct membership *m);
 /* A peer knows changes of `lane`, this node's own, that are not here. */

@@ -292,6 +292,18 @@ static void it_refuses_changes_while_who_told_is_away(void **state)
 	assert_new_lane(image, had);
 }
 
+static void it_refuses_changes_while_it_is_said_to_be_removed(void **state)
+{
+	struct failure why;
+
+	(void)state;
+	wait_s(100);
+	membership_note_removed(&test->membership, true);
+	assert_int_equal(standing_check(&test->standing, &why), FAIL_LATER);
+	membership_note_removed(&test->membership, false);
+	assert_int_equal(standing_check(&test->standing, &why), FAIL_NONE);
+}
+
 static void it_goes_on_when_there_is_no_other_member_any_more(void **state)
 {
 	uint32_t image = own_lane();
@@ -366,6 +378,7 @@ int main(void)
 		CLAIM(nor_before_it_has_that_of_an_older_program),
 		CLAIM(it_does_not_wait_for_what_the_peer_changes_afterwards),
 		CLAIM(it_refuses_changes_while_who_told_is_away),
+		CLAIM(it_refuses_changes_while_it_is_said_to_be_removed),
 		CLAIM(it_goes_on_when_there_is_no_other_member_any_more),
 		CLAIM(it_leaves_a_lane_of_which_it_hears_that_it_had_it),
 		CLAIM(who_hears_that_it_is_no_member_has_told),
