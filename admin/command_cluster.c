@@ -448,14 +448,19 @@ int command_cluster_leave(struct command_ctx *ctx, const struct command_args *ar
 
 /* This node may not have heard yet that its homes are shared.  Until they are, nobody but the founder gives UIDs in them
  * (docs/merge.md, "UIDs"), and it may be the one that is removed: so this comes first, as nobody can remove it twice. */
-static int share_homes(struct command_ctx *ctx)
+static enum fail share_homes(struct node_host *h, struct failure *why)
 {
-	struct node_host *h = ctx->host;
+	return h->share_homes ? h->share_homes(h, why) : FAIL_NONE;
+}
+
+/* While the node that was just removed refused this one, no home could change (membership.h, B5). */
+static int share_homes_again(struct command_ctx *ctx)
+{
+	struct peer_status peer;
 	struct failure why;
 
-	if (h->share_homes && h->share_homes(h, &why) != FAIL_NONE)
-		return command_failed(ctx, &why);
-	return COMMAND_DONE;
+	(void)ctx->host->peers(ctx->host, &peer, 1); /* returns once the links have seen the new directory */
+	return share_homes(ctx->host, &why) == FAIL_NONE ? COMMAND_DONE : command_failed(ctx, &why);
 }
 
 /* The command line asks the person, if there is something to ask (main/cli.c). */
@@ -480,7 +485,7 @@ int command_cluster_remove(struct command_ctx *ctx, const struct command_args *a
 	struct directory *d = h->directory(h);
 	struct directory_node n;
 	struct failure why;
-	int shared, changed;
+	int shared = COMMAND_DONE, changed;
 	enum fail f = directory_node_named(d, view_str(args->words[0]), &n, &why);
 	char *name = f == FAIL_NONE ? mem_str(n.name) : NULL;
 
@@ -499,8 +504,10 @@ int command_cluster_remove(struct command_ctx *ctx, const struct command_args *a
 		mem_free(name);
 		return COMMAND_DONE;
 	}
-	shared = share_homes(ctx);
+	f = share_homes(h, &why);
 	changed = command_change(ctx, &op); /* all the same: mail of one user that cannot be read keeps nobody a member */
+	if (f != FAIL_NONE)
+		shared = share_homes_again(ctx);
 	if (changed == COMMAND_DONE)
 		command_err(ctx,
 			    "%s is no member any more.  If it still runs, stop it: what it takes in from now on, no other node "
