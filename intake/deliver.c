@@ -20,6 +20,7 @@
 #include "mime/mime.h"
 #include "mime/text.h"
 #include "sending/forward.h"
+#include "sending/postmaster.h"
 
 #include "base/banned.h"
 
@@ -33,6 +34,7 @@ struct delivering {
 	void (*filed)(struct delivering *d); /* once there is none */
 	struct task finish;
 	struct view note;
+	bool reaches_postmaster; /* by an alias that leads outside, too */
 	int64_t date;            /* seconds since 1970 */
 	struct arena arena;
 	struct errand {
@@ -428,6 +430,7 @@ static void forward(struct errand *p)
 	p->forwarding.forged = d->forged;
 	p->forwarding.junk = d->junk;
 	p->forwarding.by_alias = true;
+	p->forwarding.postmaster_has_it = p->whole->reaches_postmaster;
 	p->forwarding.lasting_id = d->lasting_id;
 	p->forwarding.message = view_from(view_of(d->message->at, d->message->len), d->own_len);
 	sender_forward(p->whole->worker->node->sender, &p->forwarding);
@@ -606,6 +609,7 @@ static void resolve(struct delivering *d, struct directory *dir, struct smtp_rec
 	arena_init(&arena);
 	r->result = resolve_here(d->worker->node, dir, r->address, &arena, &targets, &r->why);
 	if (r->result == FAIL_NONE) {
+		d->reaches_postmaster |= targets.n_outside > 0 && postmaster_is_among(dir, r->address, &targets);
 		led_to->errands = arena_alloc(&d->arena, targets.n * sizeof(struct errand *));
 		for (unsigned i = 0; i < targets.n; i++)
 			led_to->errands[led_to->n++] = errand_to(d, r, &targets.at[i], &arena);

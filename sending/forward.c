@@ -59,7 +59,6 @@ static enum fail find_secrets(const struct sender_node *node, struct record **ou
 struct rewritten {
 	struct buf from, to;
 	struct view domain; /* of the alias; RCPT may name "postmaster" without one */
-	bool postmaster_has_it;
 };
 
 static enum fail rewrite(const struct forwarding *f, const struct record *secrets, int64_t now, struct rewritten *out,
@@ -141,7 +140,7 @@ static enum fail enqueue(const struct sender_node *node, const struct forwarding
 					     .only_copy = f->only_copy,
 					     .junk = f->junk,
 					     .by_alias = f->by_alias,
-					     .postmaster_has_it = r->postmaster_has_it },
+					     .postmaster_has_it = f->postmaster_has_it },
 				 .to = &to,
 				 .n = 1 };
 	struct buf id;
@@ -165,7 +164,7 @@ static enum fail forward_now(const struct sender_node *node, const struct forwar
 	int64_t now = clock_unix_s(node->host->clock);
 	struct record *secrets = NULL;
 	struct directory *d = node->host->directory(node->host);
-	struct rewritten r = { .postmaster_has_it = f->by_alias && f->to.len > 0 && postmaster_receives(d, f->alias) };
+	struct rewritten r;
 	struct arena arena;
 	enum fail result = find_secrets(node, &secrets, why);
 

@@ -24,6 +24,7 @@ struct forwarding {
 	bool proven;            /* a user of ours wrote it, or this node did: it is signed */
 	bool forged, junk;      /* as in struct smtp_delivery */
 	bool by_alias;          /* no script sends it */
+	bool postmaster_has_it; /* as in struct queue_passed */
 	bool only_copy;         /* `alias` is a user, who gets the message if nobody else takes it (returned.h) */
 	struct view lasting_id; /* as in struct smtp_delivery; or empty */
 	enum fail result; /* FAIL_NONE: it waits, durably.  FAIL_REFUSED: a forged address, or one that is too old */

@@ -35,19 +35,17 @@ struct postmaster postmaster_of(const struct directory *d, struct view address, 
 	return p;
 }
 
-bool postmaster_receives(const struct directory *d, struct view address)
+bool postmaster_is_among(const struct directory *d, struct view address, const struct directory_targets *targets)
 {
-	struct directory_targets targets = { 0 };
 	struct postmaster p;
 	struct arena arena;
-	bool receives = false;
+	bool is = false;
 
 	arena_init(&arena);
 	p = postmaster_of(d, address, &arena);
-	if (directory_resolve(d, address, &arena, &targets, NULL) == FAIL_NONE)
-		for (unsigned i = 0; i < targets.n; i++)
-			for (unsigned k = 0; k < p.n_users; k++)
-				receives |= view_equal(targets.at[i].user, p.users[k].user);
+	for (unsigned i = 0; i < targets->n; i++)
+		for (unsigned k = 0; k < p.n_users; k++)
+			is |= view_equal(targets->at[i].user, p.users[k].user);
 	arena_finish(&arena);
-	return receives;
+	return is;
 }

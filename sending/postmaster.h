@@ -1,5 +1,4 @@
-/* sending/postmaster.h - finds the postmaster who is responsible for an address.  For sending/ alone.  Nothing here
- * blocks. */
+/* sending/postmaster.h - finds the postmaster who is responsible for an address.  Nothing here blocks. */
 #ifndef SENDING_POSTMASTER_H
 #define SENDING_POSTMASTER_H
 
@@ -15,7 +14,7 @@ struct postmaster {
  * `arena` and `d`. */
 struct postmaster postmaster_of(const struct directory *d, struct view address, struct arena *arena);
 
-/* True if mail for the address reaches a mailbox of its postmaster. */
-bool postmaster_receives(const struct directory *d, struct view address);
+/* True if the targets of the address include a mailbox of its postmaster. */
+bool postmaster_is_among(const struct directory *d, struct view address, const struct directory_targets *targets);
 
 #endif
