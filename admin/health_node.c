@@ -34,12 +34,13 @@ static void check_membership(struct health *h)
 	/* Only the peers that refuse its links tell a removed node that it is one. */
 	for (const struct peer_status *p = h->peers; p < h->peers + h->n_peers; p++)
 		if (p->refuses)
-			health_fix(h,
-				   health_report(h, HEALTH_NOT_A_MEMBER, view_str(node_hex(&p->id).s),
-						 "%s says that this node is not a member of the cluster", p->name),
-				   "if this node was removed, stop it: %s stop.  If %s was away while nodes were "
-				   "replaced, have it join again with a token from here: %s cluster invite",
-				   called(), p->name, called());
+			health_fix(
+				h,
+				health_report(h, HEALTH_NOT_A_MEMBER, view_str(node_hex(&p->id).s),
+					      "%s says that this node is not a member of the cluster", p->name),
+				"if this node was removed, stop it: %s stop.  If %s was away while nodes were "
+				"replaced, have it join again with a token from here: %s cluster invite.  If it is gone for ever: %s cluster remove %s",
+				called(), p->name, called(), called(), p->name);
 }
 
 /* A copy takes a new lane within moments, once another node has been asked.  A node that was always alone has none. */
