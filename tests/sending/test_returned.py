@@ -238,7 +238,29 @@ class Expired(ForwardingCase):
         self.bring("forged", FORGED, CLUB)
         self.later.go_on(6 * 86400)
         until("it has failed", lambda: self.node.cli("queue", "retry") and not waits(self.node))
-        self.assertEqual(self.subjects(), ["forged"])
+        self.assertEqual(self.subjects().count("forged"), 1)  # beside it, postmaster may have heard of the stalled queue
+
+
+class Partitioned(unittest.TestCase):
+    def test_two_nodes_that_both_fail_to_forward_keep_one_copy(self):
+        relay = self.enterContext(Relay())
+        cluster = self.enterContext(Cluster("north", "south", make=functools.partial(Sender, settings='takeover = "1s"\n')))
+        north, south = cluster.members
+        north.add_route("out", relay.port)
+        north.cli("route", "use", "--via", "out")
+        north.cli("alias", "add", CLUB, FAY)
+        relay.answers["RCPT"] = [LATER, NOBODY, NOBODY]
+        with smtplib.LMTP("127.0.0.1", north.port["lmtp"], local_hostname="client.example") as client:
+            client.sendmail("", [CLUB], message("a bounce"))
+        until("south knows that it is deferred", lambda: "(451)" in south.cli("queue", "list").stdout)
+        cluster.cut(north, south)
+        until("south has taken it over", lambda: "mail-taken-over" in south.log())
+        for node in cluster.members:
+            node.cli("queue", "retry")
+            until("it is kept there", lambda node=node: "mail-kept" in node.log())
+        cluster.heal_now(north, south)
+        cluster.settle(messages=1)
+        self.assertEqual(list(south.names().values()), ["a bounce"])
 
 
 class Stopping(ForwardingCase):
