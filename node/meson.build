@@ -1,6 +1,7 @@
 node = static_library('node',
   'certificate_names.c',
   'certifying.c',
+  'clock_record.c',
   'greylist.c',
   'indexing.c',
   'leaving.c',

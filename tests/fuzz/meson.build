@@ -1,5 +1,6 @@
 # A libFuzzer target a parser; name: [other libraries, compiler arguments].
 fuzz_targets = {
+  'clock_record': [[], []],
   'dkim': [[], []],
   'sieved': [[imap_host], [imap_host_include]],
   'sieve': [[], []],

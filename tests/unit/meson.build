@@ -12,6 +12,7 @@ unit_tests = {
   'place': [],
   'listen': [],
   'joining': [],
+  'clock_trust': [],
   'command': [],
   'command_queue': [],
   'tls': [],
