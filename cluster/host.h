@@ -107,6 +107,7 @@ struct node_host {
 	/* Its certificate for clients, which is in use: a reference.  NULL: it cannot be read. */
 	struct tls_context *(*tls)(struct node_host *h);
 	struct clock *clock;
+	struct clock_trust *trust; /* in that clock (base/clock_trust.h); NULL on a stopped node */
 	struct rng *rng;
 	/* The newest directory: a reference. */
 	struct directory *(*directory)(struct node_host *h);

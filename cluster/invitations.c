@@ -3,6 +3,7 @@
 
 #include <openssl/sha.h>
 
+#include "base/clock_trust.h"
 #include "cluster/datafile.h"
 #include "mailbox/escape.h"
 
@@ -55,7 +56,8 @@ static bool is_over(const struct line *l, int64_t now)
 {
 	uint64_t expires;
 
-	return !view_decimal(l->expires, INT64_MAX, &expires) || (int64_t)expires <= now;
+	return !view_decimal(l->expires, INT64_MAX, &expires) || (int64_t)expires <= now ||
+	       clock_is_future((int64_t)expires - INVITATION_LIFE_S, now);
 }
 
 static void put_line(struct buf *b, const struct line *l)

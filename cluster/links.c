@@ -542,6 +542,7 @@ struct links *links_start(const struct links_node *node)
 							  .jobs = node->jobs,
 							  .home = node->q,
 							  .clock = node->clock,
+							  .trust = node->trust,
 							  .me = node->id,
 							  .facts = node->facts,
 							  .out_max = node->peer_memory,
@@ -558,6 +559,7 @@ struct links *links_start(const struct links_node *node)
 					      .peers = ls->peers,
 					      .store = node->store,
 					      .clock = node->clock,
+					      .trust = node->trust,
 					      .me = node->id,
 					      .patience_ms = node->patience_ms,
 					      .copy = node->copy };

@@ -33,6 +33,7 @@ struct links_node {
 	struct objstore *store;
 	struct jobs *jobs;
 	struct clock *clock;
+	struct clock_trust *trust;
 	struct rng *rng;
 	struct exchange *exchange;
 	struct facts *facts;  /* that nodes tell each other in passing */

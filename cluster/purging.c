@@ -10,6 +10,7 @@
  */
 #include "cluster/purging.h"
 
+#include "base/clock_trust.h"
 #include "base/log.h"
 #include "cluster/watch.h"
 #include "mailbox/purges.h"
@@ -173,12 +174,13 @@ static bool has_any(const struct case_at_hand *c)
 static enum fail end_purge(const struct case_at_hand *c, struct failure *why)
 {
 	struct purged_user *u = c->user;
-	int64_t now_s = clock_unix_s(c->purging->node.host->clock);
+	struct clock_trust *trust = c->purging->node.host->trust;
+	int64_t now_s = clock_trust_for_age(trust, KEPT_S);
 	enum fail f = FAIL_NONE;
 
 	if (u->open) {
 		log_purge(c, "purged-everywhere", "the last node has removed the mail, too");
-		u->ended_s = now_s;
+		u->ended_s = clock_unix_s(clock_trust_for_stamps(trust));
 	}
 	if (!u->looked && has_any(c))
 		f = erase(c, why);

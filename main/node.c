@@ -24,6 +24,7 @@
 #include "cluster/purging.h"
 #include "intake/allowance.h"
 #include "node/certifying.h"
+#include "node/clock_record.h"
 #include "intake/deliver.h"
 #include "conf/host.h"
 #include "node/indexing.h"
@@ -601,6 +602,7 @@ static void start(struct serving *s, const struct conf *conf)
 		.store = n->store,
 		.tls = host_tls,
 		.clock = n->clock,
+		.trust = clock_record_load(conf->data, n->store, n->clock),
 		.rng = n->rng,
 		.directory = host_directory,
 		.change = host_change,
@@ -628,9 +630,9 @@ static void start(struct serving *s, const struct conf *conf)
 	};
 	host_describe(&s->host, conf);
 	s->certifying = certifying_create(n);
+	n->host = &s->host;
 	for (unsigned i = 0; i < n->n_workers; i++)
 		loop_init(&n->workers[i], n, i);
-	n->host = &s->host;
 	s->backups = backup_hourly_create(n->host);
 	node_start_links(n, conf, s->moved);
 	n->indexing = indexing_start(n);
@@ -698,6 +700,7 @@ static void stop_all(struct serving *s)
 	repeats_destroy(&n->repeats);
 	scripted_destroy(&n->scripted);
 	guard_destroy(&n->guard);
+	clock_trust_destroy(&s->host.trust);
 }
 
 /* Also after a beginning that failed halfway. */

@@ -1,6 +1,7 @@
 #include "main/node_cluster.h"
 
 #include "base/log.h"
+#include "cluster/host.h"
 #include "cluster/joining.h"
 #include "cluster/links.h"
 #include "cluster/purging.h"
@@ -134,6 +135,7 @@ void node_start_links(struct node *n, const struct conf *conf, bool copy)
 				   .store = n->store,
 				   .jobs = n->jobs,
 				   .clock = n->clock,
+				   .trust = n->host->trust,
 				   .rng = n->rng,
 				   .exchange = &n->exchange,
 				   .facts = n->facts,

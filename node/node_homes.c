@@ -2,6 +2,7 @@
 
 #include <ev.h>
 
+#include "base/clock_trust.h"
 #include "base/log.h"
 #include "cluster/host.h"
 #include "node/worker.h"
@@ -16,6 +17,7 @@
 #define LOOK_MS     10000 /* between two looks at whether it is short */
 #define TICK_MS     100
 #define OPEN_MAX    64u
+#define ALL_TIME    (INT64_C(1) << 40) /* seconds since 1970: later than any clock, however wrong */
 
 /* One op on one home, submitted on its worker. */
 struct asking_one {
@@ -247,9 +249,9 @@ static void note_forgotten_early(struct asking_one *one, enum fail class, const 
 /* Nodes that forget on one day forget the same: the second changes nothing. */
 static int64_t forget_before(const struct forgetting *f)
 {
-	int64_t now = clock_unix_s(f->node->clock), kept = f->keep_s * f->parts / SHORT_PARTS;
+	int64_t kept = f->keep_s * f->parts / SHORT_PARTS;
 
-	return kept ? (now - kept) / f->step_s * f->step_s : now + 1;
+	return kept ? (clock_trust_for_age(f->node->host->trust, kept) - kept) / f->step_s * f->step_s : ALL_TIME;
 }
 
 static void forget_next(struct forgetting *f, const struct directory *d)

@@ -6,18 +6,21 @@
 #include <uthash.h>
 
 #include "base/log.h"
+#include "cluster/host.h"
 #include "mailbox/expiry.h"
 #include "mailbox/op.h"
+#include "node/clock_record.h"
 #include "node/node_homes.h"
 #include "node/quota_notice.h"
 
 #include "base/banned.h"
 
 #define DAY_S   86400
-#define PARTS   30    /* users are looked at so many times before the first mail of theirs expires, … */
-#define SOON_S  3600  /* … and the first of them within that time after the start */
-#define AWAY_S  10    /* a node that should act may be busy for so long */
-#define LOOK_MS 10000 /* at most, until it is seen that the configuration or the users are others */
+#define PARTS   30     /* users are looked at so many times before the first mail of theirs expires, … */
+#define SOON_S  3600   /* … and the first of them within that time after the start */
+#define AWAY_S  10     /* a node that should act may be busy for so long */
+#define LOOK_MS 10000  /* at most, until it is seen that the configuration or the users are others */
+#define SAVE_MS 600000 /* between two saves of the clock record: after a crash, so much counts as downtime */
 
 struct soon {
 	UT_hash_handle hh;
@@ -32,8 +35,9 @@ struct upkeep {
 	pthread_cond_t wake;
 	struct soon *soon; /* uthash by name, in their order: each user once */
 	bool ending;
-	size_t next;    /* user of the round: past the last, the first comes again */
-	int64_t due_ms; /* steady: when */
+	size_t next;      /* user of the round: past the last, the first comes again */
+	int64_t due_ms;   /* steady: when */
+	int64_t saved_ms; /* steady: when the clock record was saved */
 };
 
 static int64_t now_ms(const struct upkeep *u)
@@ -91,8 +95,9 @@ static enum fail set(const struct visit *v, struct view name, struct view value,
 	return change(v, op, why);
 }
 
-static enum fail begin_expiry(const struct visit *v, const struct mailbox_info *info, int64_t now, struct failure *why)
+static enum fail begin_expiry(const struct visit *v, const struct mailbox_info *info, struct failure *why)
 {
+	int64_t now = clock_unix_s(clock_trust_for_stamps(v->upkeep->node->host->trust));
 	char name[EXPIRY_NAME_MAX];
 	struct buf value;
 	enum fail f;
@@ -135,20 +140,31 @@ static enum fail remove_expired(const struct visit *v, const struct mailbox_info
 	return f;
 }
 
+/* True if expiry has not begun, or began by a clock that was ahead. */
+static bool must_begin(const struct visit *v, const struct expired *found)
+{
+	struct clock_trust *trust = v->upkeep->node->host->trust;
+
+	return found->since == 0 || (clock_is_future(found->since, clock_unix_s(clock_trust_for_stamps(trust))) &&
+				     !clock_trust_doubt(trust).is_disputed);
+}
+
 static enum fail expire_mailbox(struct visit *v, struct mailbox *m, struct failure *why)
 {
 	const struct mailbox_info *info = mailbox_info(m);
-	int64_t after_s = expiry_of(v->expiry, info), now = clock_unix_s(v->upkeep->node->clock);
+	int64_t after_s = expiry_of(v->expiry, info), now;
 	struct expired found;
 	struct arena arena;
 	enum fail f;
 
 	if (after_s == 0 || info->messages == 0)
 		return FAIL_NONE;
+	after_s += v->patience_s;
+	now = clock_trust_for_age(v->upkeep->node->host->trust, after_s);
 	arena_init(&arena);
-	f = expiry_find(v->home, m, &v->source, after_s + v->patience_s, now, &arena, &found, why);
-	if (f == FAIL_NONE && found.since == 0)
-		f = begin_expiry(v, info, now, why);
+	f = expiry_find(v->home, m, &v->source, after_s, now, &arena, &found, why);
+	if (f == FAIL_NONE && must_begin(v, &found))
+		f = begin_expiry(v, info, why);
 	else if (f == FAIL_NONE && found.n > 0)
 		f = remove_expired(v, info, &found, why);
 	arena_finish(&arena);
@@ -313,14 +329,33 @@ static void turn(struct upkeep *u)
 	directory_unref(&d);
 }
 
+static void save_clock(struct upkeep *u)
+{
+	clock_record_save(u->node->host->data, u->node->host->trust);
+	u->saved_ms = now_ms(u);
+}
+
+/* Under the lock. */
+static void save_clock_if_due(struct upkeep *u)
+{
+	if (now_ms(u) - u->saved_ms < SAVE_MS && !clock_trust_has_news(u->node->host->trust))
+		return;
+	pthread_mutex_unlock(&u->lock);
+	save_clock(u);
+	pthread_mutex_lock(&u->lock);
+}
+
 static void *run(void *ctx)
 {
 	struct upkeep *u = ctx;
 
 	pthread_mutex_lock(&u->lock);
-	while (!u->ending)
+	while (!u->ending) {
 		turn(u);
+		save_clock_if_due(u);
+	}
 	pthread_mutex_unlock(&u->lock);
+	save_clock(u);
 	return NULL;
 }
 
@@ -331,6 +366,7 @@ struct upkeep *upkeep_start(struct node *n)
 	int error;
 
 	u->node = n;
+	save_clock(u);
 	u->next = (size_t)rng_below(n->rng, 1u << 20); /* where it begins, if a node is started each day */
 	u->due_ms = now_ms(u) + (int64_t)rng_below(n->rng, SOON_S * 1000);
 	pthread_mutex_init(&u->lock, NULL);

@@ -4,7 +4,9 @@
  * A thread looks at each user once a day, more often if mail expires within less than 30 days, and soon after a change
  * that crossed the line.  Of several nodes, the one that gives UIDs in the user's INBOX acts; each other one only on
  * what that one has left undone for a day.  So as a rule one does it, and nobody has to agree with anybody.  If two do,
- * the changes merge. */
+ * the changes merge.
+ *
+ * The same thread saves the clock record (clock_record.h). */
 #ifndef NODE_UPKEEP_H
 #define NODE_UPKEEP_H
 

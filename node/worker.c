@@ -5,6 +5,8 @@
 #include <uthash.h>
 #include <utlist.h>
 
+#include "base/clock_trust.h"
+#include "cluster/host.h"
 #include "node/worker_peers.h"
 
 #include "base/banned.h"
@@ -298,8 +300,8 @@ void worker_init(struct worker *w, struct node *node, unsigned index,
 	w->orders = orders_create();
 	assert(w->loop);
 	runq_init(&w->q, wake, w);
-	w->env = (struct keeper_env){ node->store, node->jobs, &w->q, node->clock, node->rng, view_str(node->name),
-				      changed };
+	w->env = (struct keeper_env){ node->store, node->jobs, &w->q, clock_trust_for_stamps(node->host->trust),
+				      node->rng, view_str(node->name), changed };
 	worker_peers_init(w);
 	w->source = (struct source){ .read = read_source, .keep = keep_octets, .store = node->store };
 	buf_init(&w->kept.octets, OBJECT_LEN_MAX);

@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/clock_trust.h"
 #include "base/log.h"
 #include "mailbox/cluster_home.h"
 #include "replicate/peers_state.h"
@@ -259,6 +260,8 @@ static void leave_slot(struct link *l)
 	if (l->slot == SLOT_NONE)
 		return;
 	p->slots[l->slot] = NULL;
+	if (p->o.trust)
+		clock_trust_forget_peer(p->o.trust, l->slot);
 	p->o.host->link_down(p->o.host, l->slot);
 	l->slot = SLOT_NONE;
 	reach_changed(p);
@@ -554,9 +557,16 @@ static uint64_t our_clock(const struct link *l)
 	return (uint64_t)clock_unix_s(l->peers->o.clock);
 }
 
-static bool is_wrong(int64_t ahead_s)
+static int64_t our_epoch_s(const struct link *l)
 {
-	return ahead_s > PEER_CLOCK_S || ahead_s < -PEER_CLOCK_S;
+	return (int64_t)our_clock(l) - now_ms(l) / 1000;
+}
+
+/* Returns our clock, for a PING or PONG. */
+static uint64_t tell_clock(struct link *l)
+{
+	l->told_epoch_s = our_epoch_s(l);
+	return our_clock(l);
 }
 
 /* Said when it begins, and when it is over: nothing else shows a wrong clock but the dates of mail. */
@@ -567,13 +577,15 @@ static void note_clock(struct link *l, uint64_t clock_s)
 
 	if (clock_s == 0)
 		return;
+	if (l->peers->o.trust) /* a laptop has no vote: it may be stolen */
+		clock_trust_note_peer(l->peers->o.trust, l->slot, clock_s, !l->member.limited);
 	l->clock_ahead_s = (int64_t)(clock_s - our_clock(l));
-	if (is_wrong(before) == is_wrong(l->clock_ahead_s))
+	if (clock_differs(before) == clock_differs(l->clock_ahead_s))
 		return;
-	log_begin(&line, is_wrong(l->clock_ahead_s) ? LOG_WARN : LOG_INFO,
-		  is_wrong(l->clock_ahead_s) ? "clocks-differ" : "clocks-agree");
+	log_begin(&line, clock_differs(l->clock_ahead_s) ? LOG_WARN : LOG_INFO,
+		  clock_differs(l->clock_ahead_s) ? "clocks-differ" : "clocks-agree");
 	peers_log_node(&line, l->peers->o.host, &l->id);
-	if (is_wrong(l->clock_ahead_s)) {
+	if (clock_differs(l->clock_ahead_s)) {
 		uint64_t by = l->clock_ahead_s < 0 ? -(uint64_t)l->clock_ahead_s : (uint64_t)l->clock_ahead_s;
 
 		log_number(&line, l->clock_ahead_s < 0 ? "behind_s" : "ahead_s", by);
@@ -616,7 +628,7 @@ static void take_one(struct link *l, struct wire_message *m)
 		link_put(l, &(struct wire_message){ .type = WIRE_PONG,
 						    .number = m->number,
 						    .lacking = resume_lacking(l->peers),
-						    .clock_s = our_clock(l) });
+						    .clock_s = tell_clock(l) });
 		break;
 	case WIRE_PONG:
 		note_clock(l, m->clock_s);
@@ -751,7 +763,7 @@ void link_ping(struct link *l)
 		return;
 	l->pinged = true;
 	l->pinged_us = clock_steady_us(l->peers->o.clock);
-	link_put(l, &(struct wire_message){ .type = WIRE_PING, .number = ++l->pings, .clock_s = our_clock(l) });
+	link_put(l, &(struct wire_message){ .type = WIRE_PING, .number = ++l->pings, .clock_s = tell_clock(l) });
 }
 
 void link_ask_lacking(struct link *l)
@@ -759,7 +771,7 @@ void link_ask_lacking(struct link *l)
 	l->lacking_known = false;
 	link_put(l, &(struct wire_message){ .type = WIRE_PING,
 					    .number = LACKING_PINGS + ++l->lacking_pings,
-					    .clock_s = our_clock(l) });
+					    .clock_s = tell_clock(l) });
 }
 
 bool link_lacking(const struct link *l, uint64_t *users)
@@ -768,10 +780,13 @@ bool link_lacking(const struct link *l, uint64_t *users)
 	return l->lacking_known;
 }
 
-/* The side that dialled pings a busy link too, as clocks are compared then. */
+/* The side that dialled pings a busy link too, as clocks are compared then.  Either side does when its clock has
+ * jumped. */
 static bool is_ping_due(const struct link *l, int64_t now)
 {
 	if (l->asked_ms && now - l->heard_ms > PING_SOON_MS)
+		return true;
+	if (l->peers->o.trust && l->told_epoch_s && clock_differs(our_epoch_s(l) - l->told_epoch_s))
 		return true;
 	return l->dialled && (l->rtt_us < 0 || now - l->pinged_us / 1000 > PEER_PING_MS);
 }

@@ -1,6 +1,7 @@
 /* replicate/membership.c - what a node may do as a member (membership.h). */
 #include "replicate/membership.h"
 
+#include "base/clock_trust.h"
 #include "base/log.h"
 #include "replicate/keeper.h"
 #include "replicate/peers.h"
@@ -143,6 +144,19 @@ static void hold_for_others(struct membership *m)
  * which format it can do, itself and the laptops that it is linked with; the lane with which such a laptop works now,
  * for nobody takes over a laptop's directory; and lanes for who has few. */
 
+/* True if the next format waits for a node.  A laptop is waited for by the trusted clock. */
+static bool format_waits(const struct membership *m, const struct directory *d)
+{
+	return directory_awaits_any(d, m->trust ? clock_trust_for_age(m->trust, FORMAT_PATIENCE_S)
+						: clock_unix_s(m->clock));
+}
+
+/* DIRECTORY_NODE_SPEAKS raises the format by the wall clock, which may have stopped waiting too early. */
+static bool may_note_format(const struct membership *m, const struct directory *d)
+{
+	return format_waits(m, d) == directory_awaits_any(d, clock_unix_s(m->clock));
+}
+
 static bool laptop_has_news(struct membership *m, const struct directory *d, struct directory_op *op)
 {
 	for (unsigned slot = 0; slot < PEERS_MAX; slot++) {
@@ -152,7 +166,7 @@ static bool laptop_has_news(struct membership *m, const struct directory *d, str
 		if (!l || !directory_node(d, link_id(l), &n) || n.left || n.n_grants == 0)
 			continue;
 		*op = (struct directory_op){ .id = n.id, .speaks = link_format_max(l), .to = link_lane(l) };
-		if (n.speaks < op->speaks) {
+		if (n.speaks < op->speaks && may_note_format(m, d)) {
 			op->kind = DIRECTORY_NODE_SPEAKS;
 			return true;
 		}
@@ -180,8 +194,7 @@ static bool has_duty(struct membership *m, const struct directory *d, struct dir
 	if (m->speaks == 1 || !directory_node(d, &m->me, &me) || me.left || me.n_grants > 0)
 		return false;
 	*op = (struct directory_op){ .kind = DIRECTORY_NODE_SPEAKS, .id = m->me };
-	if (me.speaks < FORMAT_MAX ||
-	    (directory_format(d) < FORMAT_MAX && !directory_awaits_any(d, clock_unix_s(m->clock))))
+	if (me.speaks < FORMAT_MAX || (directory_format(d) < FORMAT_MAX && !format_waits(m, d)))
 		return true;
 	if (laptop_has_news(m, d, op))
 		return true;

@@ -74,6 +74,7 @@ struct membership {
 	struct peers *peers;
 	struct objstore *store;
 	struct clock *clock;
+	struct clock_trust *trust; /* NULL: `clock` is trusted */
 	struct node_id me;
 	int64_t patience_ms; /* the writer's */
 	unsigned speaks;     /* 0: FORMAT_MAX; less, to be as an older node is */

@@ -65,6 +65,7 @@ struct peers_options {
 	bool as_is;          /* nothing is deflated: for many nodes in one process */
 	unsigned version;    /* 0: WIRE_VERSION; less, to be as an older node is */
 	struct facts *facts; /* told in passing; NULL: none are */
+	struct clock_trust *trust; /* is told the peers' clocks; may be NULL */
 };
 
 /* Adds to a line which node it is about: `peer=ID`, and `name=NAME` if it is a member. */

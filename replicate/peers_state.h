@@ -136,6 +136,7 @@ struct link {
 	uint64_t pings;           /* … and its number: so many there were */
 	int64_t rtt_us;
 	int64_t clock_ahead_s;    /* the peer's clock, before ours */
+	int64_t told_epoch_s;     /* our clock less the steady one, when the peer was last told the time */
 	uint64_t lacking_pings;   /* that asked how much is lacking there … */
 	bool lacking_known;       /* … and the last of them was answered: */
 	uint64_t lacking;

@@ -1,6 +1,7 @@
 /* tests/later.c - clocks that are ahead by as many seconds as a file says, for a node that is started with LD_PRELOAD
- * (later.py), or for all programs of a machine (office/clock.py).  The file has two numbers: one for the time of day,
- * and one for what programs wait for.  If the second is 0, waits take as long as ever. */
+ * (later.py), or for all programs of a machine (office/clock.py).  The file has three numbers: one for the time of
+ * day, one for what programs wait for, and one for the time since the machine booted.  If the second is 0, waits take
+ * as long as ever, as on a machine that was suspended.  If the first alone changes, the clock was set. */
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -20,7 +21,7 @@
 #define SECOND_NS      INT64_C(1000000000)
 
 struct ahead {
-	int64_t day_s, waits_s;
+	int64_t day_s, waits_s, boot_s;
 };
 
 static const volatile struct ahead *ahead;
@@ -45,6 +46,8 @@ int clock_gettime(clockid_t id, struct timespec *now)
 		now->tv_sec += ahead->day_s;
 	else if (!failed && ahead && id == CLOCK_MONOTONIC)
 		now->tv_sec += ahead->waits_s;
+	else if (!failed && ahead && id == CLOCK_BOOTTIME)
+		now->tv_sec += ahead->boot_s;
 	return failed;
 }
 

@@ -2,7 +2,8 @@
 
     with Later() as later:
         Node(serve_env=later.env) …
-        later.go_on(3600)
+        later.go_on(3600)         an hour passes
+        later.set_wrong(3600)     no time passes, but the time of day is an hour ahead
 """
 
 import contextlib
@@ -26,7 +27,7 @@ class Later:
             subprocess.run(["cc", "-Wall", "-Wextra", "-Werror", "-D_GNU_SOURCE", "-O1", "-shared", "-fPIC", "-o",
                             folder / "later.so", HERE / "later.c"], check=True)
             self.file = stack.enter_context(open(folder / "ahead", "w+b", buffering=0))
-            self.ahead_s = 0
+            self.ahead_s = self.wrong_s = 0
             self.go_on(0)
             self.env = {"LD_PRELOAD": str(folder / "later.so"), "LATER_FILE": self.file.name}
             self.ends = stack.pop_all()
@@ -39,4 +40,9 @@ class Later:
         """That many seconds pass at once.  A node sees it when it next looks at the clock."""
         self.ahead_s += seconds
         self.file.seek(0)
-        self.file.write(struct.pack("=qq", self.ahead_s, self.ahead_s if self.waits else 0))
+        self.file.write(struct.pack("=qqq", self.ahead_s + self.wrong_s, self.ahead_s if self.waits else 0, self.ahead_s))
+
+    def set_wrong(self, seconds):
+        """The time of day is so far ahead of the true time; negative: behind; 0: it is right again."""
+        self.wrong_s = seconds
+        self.go_on(0)

@@ -181,9 +181,9 @@ class Upgrade(unittest.TestCase):
         until("only the laptop is waited for",
               lambda: self.format_at(north) == "Mail is kept in format 1, until these nodes are updated: laptop.example.org.")
         later = self.enterContext(Later())
-        later.go_on(PATIENCE_S)
         north.serve_env |= later.env
         self.run_as(north, self.new)
+        later.go_on(PATIENCE_S + 60)
         self.wait_for_the_newest_format([north])
         north.deliver(message("a month later"))
         self.cluster.heal(north, laptop)
