@@ -198,7 +198,7 @@ static enum fail find_keys(struct looking *l, struct failure *why)
 		    (k.until != 0 && k.until + KEY_RECORD_S < now))
 			continue;
 		out->selector = arena_copy(l->arena, k.selector);
-		out->signs = signing_key_signs(&k, now);
+		out->signs = signing_key_signs(&k);
 		f = our_key_record(&k, l->arena, &out->record, why);
 		l->facts.n_keys++;
 	}

@@ -1,5 +1,6 @@
 #include "intake/submit.h"
 
+#include "base/clock_trust.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "intake/allowance.h"
@@ -214,9 +215,16 @@ static bool leads_outside(struct submitting *s, struct view address)
 }
 
 /* The sender wants it to go only then; 0: at once. */
-static int64_t release_of(const struct submitting *s, int64_t now)
+static int64_t release_of(const struct submitting *s)
 {
-	return s->delivery->release > now ? s->delivery->release : 0;
+	const struct smtp_delivery *d = s->delivery;
+	struct node *n = s->worker->node;
+	int64_t behind_s;
+
+	if (d->release == 0 || d->release <= clock_trust_for_deadline(n->host->trust))
+		return 0;
+	behind_s = -clock_trust_doubt(n->host->trust).jump_s; /* else it would go at once when the clock is set */
+	return d->hold_s > 0 && behind_s > 0 ? d->release + behind_s : d->release;
 }
 
 /* What becomes of a recipient first.  Who writes too much outside may still write to colleagues. */
@@ -240,7 +248,7 @@ static void fill_state(const struct submitting *s, enum place place, const char 
 	}
 	if (r->state != QUEUE_WAITS)
 		return;
-	r->later = release_of(s, now);
+	r->later = release_of(s);
 	r->at = r->later ? r->later : now + s->conf->undo_ms / 1000;
 }
 
@@ -273,7 +281,7 @@ static void fill_entry(struct submitting *s, struct view message, struct queue_e
 				   .envid = d->envid,
 				   .filed = d->by_device,
 				   .no_copy = d->by_device,
-				   .release = release_of(s, now),
+				   .release = release_of(s),
 				   .draft = d->draft,
 				   .jmap = d->jmap,
 				   .until = s->repeat.key.len ? now + REPEATS_KEPT_S : 0,
@@ -366,7 +374,7 @@ static enum place place_of(const struct submitting *s, struct view address)
 	if (f == FAIL_REFUSED)
 		return PLACE_OUTSIDE;
 	if (f == FAIL_NONE)
-		return s->conf->undo_ms > 0 || release_of(s, clock_unix_s(n->clock)) ? PLACE_INSIDE : PLACE_HERE;
+		return s->conf->undo_ms > 0 || release_of(s) ? PLACE_INSIDE : PLACE_HERE;
 	return f == FAIL_LATER && deliver_is_for_others(n, address) ? PLACE_INSIDE : PLACE_HERE;
 }
 

@@ -1,6 +1,7 @@
 /* queue/schedule.c - when mail is tried again, and which node sends it (schedule.h). */
 #include "queue/schedule.h"
 
+#include "base/clock_trust.h"
 #include "queue/route.h"
 
 #include "base/banned.h"
@@ -27,6 +28,18 @@ int64_t queue_next_try(int64_t created, unsigned tries, int64_t now, struct rng 
 	int64_t at = now + pause - pause / 10 + (int64_t)rng_below(rng, (uint64_t)(pause / 5) + 1);
 
 	return now < end && at > end ? end : at;
+}
+
+int64_t queue_entry_now(const struct queue_entry *e, int64_t now, int64_t trusted)
+{
+	bool goes_by_now = clock_is_future(e->created, trusted) && e->release > e->created;
+
+	if (e->release <= trusted || goes_by_now)
+		return now;
+	for (unsigned i = 0; i < e->n; i++)
+		if (e->to[i].state == QUEUE_WAITS && e->to[i].at == e->to[i].later)
+			return trusted;
+	return now;
 }
 
 int64_t queue_due(const struct queue_recipient *r, int64_t now)
@@ -66,6 +79,8 @@ int64_t queue_entry_due(const struct queue_entry *e, int64_t now)
 
 bool queue_has_ended(int64_t created, unsigned tries, int64_t now)
 {
+	if (clock_is_future(created, now))
+		return tries >= QUEUE_TRIES_ALL;
 	return tries >= QUEUE_TRIES_LEAST && now - created >= QUEUE_END_S;
 }
 

@@ -16,11 +16,16 @@
 #define QUEUE_START_S     (10 * 60)   /* a node that started waits so long for another one to compare with */
 #define QUEUE_PAUSE_MAX_S (4 * 3600)  /* no pause between two attempts is that long */
 #define QUEUE_TRIES_LEAST 12u         /* attempts before a message may fail because its time is over: half a day */
+#define QUEUE_TRIES_ALL   64u         /* attempts that take longer than QUEUE_END_S */
 #define QUEUE_NEVER       INT64_MAX
 
 /* When to try again after `tries` attempts, the last of them now: 5, 10, 20, 40 minutes, hourly for a day, then every 3
  * hours, each a tenth more or less by chance.  A message that would end before that is tried once more when it ends. */
 int64_t queue_next_try(int64_t created, unsigned tries, int64_t now, struct rng *rng);
+
+/* Returns the time by which the message is judged: `now`, but `trusted` (clock_trust_for_deadline) while it is
+ * scheduled for later than that.  What was scheduled after a jump of the clock goes by that clock. */
+int64_t queue_entry_now(const struct queue_entry *e, int64_t now, int64_t trusted);
 
 /* When there is next something to do about the recipient, if nothing happens before: QUEUE_NEVER if it is held, or
  * nothing is left to do.  What waits for longer than any pause was tried while a clock was ahead: that is due now. */
@@ -31,8 +36,8 @@ bool queue_is_unsure(const struct queue_recipient *r, int64_t now);
 int64_t queue_entry_due(const struct queue_entry *e, int64_t now);
 
 /* After an attempt that did not succeed yet: has it been tried for long enough?  Days in which the machine was off, or
- * a clock that was wrong, do not count for attempts.  Do not ask while there is no route at all: then mail waits, and
- * nothing ends. */
+ * a clock that was wrong, do not count for attempts.  If `created` is in the future, they alone count.  Do not ask
+ * while there is no route at all: then mail waits, and nothing ends. */
 bool queue_has_ended(int64_t created, unsigned tries, int64_t now);
 
 /* What a node knows when it asks whether it should send a message. */

@@ -66,9 +66,9 @@ bool signing_key_waits(const struct signing_key *k)
 	return k->since == 0 && k->until == 0;
 }
 
-bool signing_key_signs(const struct signing_key *k, int64_t now)
+bool signing_key_signs(const struct signing_key *k)
 {
-	return k->since > 0 && k->since <= now && (k->until == 0 || now < k->until);
+	return k->since > 0 && k->until == 0;
 }
 
 unsigned secrets_read(const struct record *r, struct view out[SECRETS_MAX])

@@ -35,8 +35,9 @@ bool signing_key_read(const struct record *r, struct signing_key *out);
 /* Appends its name; and the edits (mailbox/table.h) that make a record of it, whatever the record was before. */
 void signing_key_put_name(const struct signing_key *k, struct buf *name);
 void signing_key_put(const struct signing_key *k, struct buf *edits);
-bool signing_key_waits(const struct signing_key *k);              /* for its record in the DNS */
-bool signing_key_signs(const struct signing_key *k, int64_t now); /* messages of its domain */
+bool signing_key_waits(const struct signing_key *k); /* for its record in the DNS */
+/* True from its activation to its retirement, whatever the clocks showed then. */
+bool signing_key_signs(const struct signing_key *k);
 
 /* Reads the secrets, 64 hexadecimal digits each, that with which to write first.  Returns how many there are. */
 unsigned secrets_read(const struct record *r, struct view out[SECRETS_MAX]);

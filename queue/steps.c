@@ -124,7 +124,7 @@ struct queue_recipient queue_after(const struct queue_entry *e, const struct que
 		next.state = QUEUE_DOT;
 	else
 		next.at = queue_next_try(queue_since(e), next.tries, now, rng);
-	if (queue_has_ended(queue_since(e), next.tries, now) && !a->had_no_way)
+	if (queue_has_ended(queue_since(e), next.tries, now - a->doubt_s) && !a->had_no_way)
 		next.state = QUEUE_FAILED;
 	return next;
 }

@@ -43,6 +43,7 @@ struct queue_attempt {
 	struct view route, answer;
 	bool was_unsure; /* a server may have had it before */
 	bool had_no_way; /* no server could be reached: then mail waits, and nothing ends */
+	int64_t doubt_s; /* so much of the message's age may be a jump of the clock, or downtime */
 };
 
 /* What the recipient, who is `r` now, is after an attempt that ended now.  Another node may have gone further

@@ -2,6 +2,7 @@
 
 #include <poll.h>
 
+#include "base/clock_trust.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "mailbox/cluster_home.h"
@@ -50,6 +51,13 @@ bool attempt_is_allowed(const struct attempt_world *w, const struct queue_entry 
 	       (view_equal(r->route, ROUTE_INSIDE) && inside_is_here(w->node.host, r->address));
 }
 
+int64_t attempt_now(const struct attempt_world *w, const struct queue_entry *e)
+{
+	int64_t now = clock_unix_s(w->node.host->clock);
+
+	return e->release ? queue_entry_now(e, now, clock_trust_for_deadline(w->node.host->trust)) : now;
+}
+
 /* The home. -------------------------------------------------------------------------------------------------------- */
 
 static enum fail change(struct trying *t, struct view edits, struct failure *why)
@@ -74,7 +82,7 @@ static enum fail read_entry(struct trying *t, struct failure *why)
 
 static bool is_due(const struct trying *t, const struct queue_recipient *r)
 {
-	int64_t now = clock_unix_s(t->world->node.host->clock);
+	int64_t now = attempt_now(t->world, &t->entry);
 
 	return (r->state == QUEUE_WAITS || r->state == QUEUE_DOT) && queue_due(r, now) <= now &&
 	       view_equal_nocase(attempt_domain(r->address), t->domain) && attempt_is_allowed(t->world, &t->entry, r);
@@ -156,11 +164,13 @@ static struct queue_recipient state_after(const struct trying *t, unsigned k)
 	struct node_host *host = t->world->node.host;
 	const struct smtp_client_recipient *r = &t->mail.recipients[k]; /* its address went with the record before */
 	const struct queue_recipient *is = &t->entry.to[t->which[k]];
+	int64_t aged = clock_trust_for_age(host->trust, QUEUE_END_S);
 	bool is_delivered = t->is_inside && r->result == CLIENT_TAKEN;
 	const struct queue_attempt a = { .route = is_delivered ? inside_route(host, is->address) : t->way.route,
 					 .answer = view_str(r->reply),
 					 .was_unsure = t->way.is_fixed,
-					 .had_no_way = is_without_way(t, r) };
+					 .had_no_way = is_without_way(t, r),
+					 .doubt_s = clock_unix_s(host->clock) - aged };
 
 	struct queue_recipient next =
 		queue_after(&t->entry, is, &a, results[r->result], clock_unix_s(host->clock), host->rng);

@@ -33,6 +33,8 @@ bool attempt_run(const struct attempt_world *w, struct view user, struct view id
 /* May this node bring the message to that recipient?  What another node sends, or none yet, it may only deliver to
  * mailboxes that it holds. */
 bool attempt_is_allowed(const struct attempt_world *w, const struct queue_entry *e, const struct queue_recipient *r);
+/* Returns the time by which the message is judged (queue_entry_now). */
+int64_t attempt_now(const struct attempt_world *w, const struct queue_entry *e);
 /* For noted->done: names trouble in the log. */
 void attempt_tell_trouble(enum fail class, const struct failure *why);
 

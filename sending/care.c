@@ -1,5 +1,6 @@
 #include "sending/care.h"
 
+#include "base/clock_trust.h"
 #include "mailbox/table.h"
 #include "sending/copies.h"
 #include "sending/homes.h"
@@ -11,7 +12,9 @@
 
 static bool is_to_be_filed(const struct queue_entry *e, int64_t now_s)
 {
-	return !e->filed && (queue_is_taken_back(e) || now_s >= queue_since(e) + COPY_WAIT_S);
+	bool is_misdated = clock_is_future(e->created, now_s) && queue_entry_is_over(e);
+
+	return !e->filed && (queue_is_taken_back(e) || is_misdated || now_s >= queue_since(e) + COPY_WAIT_S);
 }
 
 bool care_is_due(struct view user, const struct queue_entry *e, int64_t now_s)
@@ -23,7 +26,7 @@ bool care_is_due(struct view user, const struct queue_entry *e, int64_t now_s)
 static enum fail mend(const struct attempt_world *w, struct copy_ids *ids, struct view user, struct home *h,
 		      struct source *s, const struct record *r, const struct queue_entry *e, struct failure *why)
 {
-	int64_t now_s = clock_unix_s(w->node.host->clock);
+	int64_t now_s = attempt_now(w, e);
 	bool changed = false;
 	enum fail f = outbox_tend(w, user, h, s, e, now_s, &changed, why);
 

@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include "base/clock_trust.h"
 #include "base/jobs.h"
 #include "base/limits.h"
 #include "base/log.h"
@@ -39,6 +40,7 @@
 #define KEPT_MAX       256u  /* messages of a table that are over and stay to be known again */
 #define KEPT_APART_S   86400 /* so long at least stays what is over while a node is away */
 #define LOOK_APART_S   3600  /* between two looks at whether that node is there again */
+#define WATCH_CLOCK_S  5     /* between two looks at whether the clock is trusted again */
 #define WATCH_OTHERS_S 5     /* between two looks at whether another node still sends what it has */
 
 struct sender {
@@ -251,7 +253,8 @@ static void put_end(const struct looking *l, const struct record *r, const struc
 /* Nothing is left to do.  It may stay a while, but without its octets: who purges a message wants it gone. */
 static void end_entry(struct looking *l, const struct record *r, const struct queue_entry *e)
 {
-	bool is_apart = l->sender->view.is_apart, stays = l->now_s < e->until || is_apart;
+	bool is_apart = l->sender->view.is_apart;
+	bool stays = is_apart || clock_trust_for_deadline(l->sender->world.node.host->trust) < e->until;
 	struct home_change *c;
 	struct buf edits;
 
@@ -342,6 +345,8 @@ static enum fail look_at_entry(struct looking *l, const struct record *r, struct
 
 	if (!queue_entry_read(r, &l->arena, &e))
 		return FAIL_NONE; /* `queue list` names it */
+	if (e.release)
+		l->now_s = attempt_now(&l->sender->world, &e);
 	if (copies_may_be_two(&e, l->now_s, &l->due_s) && turn_of(&l->sender->view, &e) == TURN_OURS)
 		(void)lineup_add(l->sender->lineup, l->user, e.id, VIEW_NONE);
 	/* Only to be known again: any node may remove it. */
@@ -411,6 +416,7 @@ static struct node_id owner_of(const struct record *r)
 static enum fail look_at_records(struct looking *l, const struct table_records *all, const size_t *which,
 				 struct known_table *known, struct failure *why)
 {
+	const int64_t now_s = l->now_s;
 	enum fail f = FAIL_NONE;
 
 	for (size_t i = 0; i < all->n && f == FAIL_NONE; i++) {
@@ -419,6 +425,9 @@ static enum fail look_at_records(struct looking *l, const struct table_records *
 		l->due_s = INT64_MAX;
 		l->is_left = l->has_inside = false;
 		f = look_at_entry(l, all->at[i], why);
+		if (clock_differs(l->now_s - now_s)) /* it was judged by the trusted time */
+			l->due_s = now_s + WATCH_CLOCK_S;
+		l->now_s = now_s;
 		if (f != FAIL_NONE)
 			break;
 		k->is_left = l->is_left;

@@ -74,7 +74,7 @@ static void begin_to_sign(const struct attempt_world *w, const struct table_reco
 	f = put_key(w, fresh, &why);
 	for (size_t i = 0; i < keys->n && f == FAIL_NONE; i++) {
 		if (!signing_key_read(keys->at[i], &k) || !view_equal_nocase(k.domain, fresh->domain) ||
-		    !view_equal(k.type, fresh->type) || !signing_key_signs(&k, now))
+		    !view_equal(k.type, fresh->type) || !signing_key_signs(&k))
 			continue;
 		k.until = now;
 		f = put_key(w, &k, &why);
@@ -99,7 +99,7 @@ static bool sign_with(const struct attempt_world *w, const struct table_records 
 
 	if (f == FAIL_NONE && signing_key_waits(k) && is_published(w, k, key))
 		begin_to_sign(w, keys, k, now);
-	if (f == FAIL_NONE && signing_key_signs(k, now))
+	if (f == FAIL_NONE && signing_key_signs(k))
 		f = dkim_sign(message, k->domain, k->selector, key, now, fields, &why);
 	if (f != FAIL_NONE)
 		log_say(LOG_WARN, "not-signed", "error", why.text, NULL);

@@ -41,6 +41,7 @@ struct smtp_delivery {
 	struct view ret, envid; /* RET and ENVID as they came (RFC 3461 4.3, 4.4), or empty */
 	struct view client;     /* what the client calls itself */
 	int64_t release;        /* not before that, in seconds since 1970 (RFC 4865); 0: at once */
+	int64_t hold_s;         /* `release` was given as so many seconds from now (HOLDFOR); else 0 */
 	struct oid draft;       /* for the host to set: as queue_entry has it, … */
 	struct view jmap;       /* … and this */
 	struct view queued;     /* for the host to set: the id in the queue, until it has answered */

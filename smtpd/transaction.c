@@ -49,6 +49,7 @@ void smtp_transaction_begin(struct smtp_session *s, struct view reverse_path, co
 	m->delivery.ret = arena_copy(&m->arena, p->ret);
 	m->delivery.envid = arena_copy(&m->arena, p->envid);
 	m->delivery.release = p->hold_s ? clock_unix_s(s->clock) + (int64_t)p->hold_s : p->hold_until;
+	m->delivery.hold_s = (int64_t)p->hold_s;
 }
 
 const char *smtp_sender_fault(struct smtp_session *s, struct view address)

@@ -65,6 +65,29 @@ static void few_attempts_do_not_end_a_message(void **state)
 	assert_true(queue_has_ended(NOW - 365 * DAY, QUEUE_TRIES_LEAST, NOW));
 }
 
+static void mail_from_the_future_ends_by_its_attempts(void **state)
+{
+	(void)state;
+	assert_false(queue_has_ended(NOW + 365 * DAY, QUEUE_TRIES_ALL - 1, NOW));
+	assert_true(queue_has_ended(NOW + 365 * DAY, QUEUE_TRIES_ALL, NOW));
+}
+
+static void scheduled_mail_goes_by_the_trusted_time(void **state)
+{
+	const int64_t ahead = NOW + 365 * DAY;
+	struct queue_recipient to = { .state = QUEUE_WAITS, .at = NOW + HOUR, .later = NOW + HOUR };
+	struct queue_entry e = { .created = NOW, .release = NOW + HOUR, .to = &to, .n = 1 };
+
+	(void)state;
+	assert_int_equal(queue_entry_now(&e, ahead, NOW), NOW);
+	assert_int_equal(queue_entry_now(&e, ahead, NOW + HOUR), ahead);
+	to.at = ahead; /* queue retry */
+	assert_int_equal(queue_entry_now(&e, ahead, NOW), ahead);
+	e.created = ahead; /* scheduled after the jump, which may have been a long power-off */
+	e.release = to.at = to.later = ahead + HOUR;
+	assert_int_equal(queue_entry_now(&e, ahead, NOW), ahead);
+}
+
 /* The clock was ahead when it was tried, and has been set right. */
 static void what_waits_longer_than_any_pause_is_due(void **state)
 {
@@ -282,6 +305,8 @@ int main(void)
 		cmocka_unit_test(pauses_grow_and_differ_a_little),
 		cmocka_unit_test(mail_is_tried_for_five_days),
 		cmocka_unit_test(few_attempts_do_not_end_a_message),
+		cmocka_unit_test(mail_from_the_future_ends_by_its_attempts),
+		cmocka_unit_test(scheduled_mail_goes_by_the_trusted_time),
 		cmocka_unit_test(what_waits_longer_than_any_pause_is_due),
 		cmocka_unit_test(only_what_can_go_on_is_due),
 		cmocka_unit_test(a_message_belongs_to_its_owner),

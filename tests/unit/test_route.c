@@ -319,9 +319,7 @@ static void a_key_waits_then_signs_then_rests(void **state)
 		assert_true(view_equal(seen.domain, key.domain) && view_equal(seen.selector, key.selector));
 		assert_true(view_equal(seen.type, key.type) && view_equal(seen.pem, key.pem));
 		assert_int_equal(signing_key_waits(&seen), step == 0);
-		assert_false(signing_key_signs(&seen, 999));
-		assert_int_equal(signing_key_signs(&seen, 1000), step > 0);
-		assert_int_equal(signing_key_signs(&seen, 2000), step == 1);
+		assert_int_equal(signing_key_signs(&seen), step == 1);
 		record_unref(&r);
 	}
 	r = record_create(VIEW("example.org/p1"), 1795359399, (struct stamp){ 3, 0 });
