@@ -54,7 +54,7 @@ enum fail backup_find_run(const struct catalog *c, int64_t at, const struct age_
 	return fail_with(why, FAIL_NOTFOUND, "there is no backup as old as that; to see all: %s backup list", called());
 }
 
-void backup_put_unopened(const struct catalog *c, int64_t at, const struct age_key *public, struct buf *out)
+static void put_unopened(const struct catalog *c, int64_t at, const struct age_key *public, struct buf *out)
 {
 	const struct catalog_file *opened = catalog_run(c, at, public), *newest = catalog_run(c, at, NULL);
 
@@ -65,6 +65,29 @@ void backup_put_unopened(const struct catalog *c, int64_t at, const struct age_k
 	buf_puts(out, ", but there are newer ones, up to ");
 	command_put_time(out, stem_time(view_str(newest->run.s)));
 	buf_printf(out, ".  For these, use the key that a later `%s backup init` printed.\n", called());
+}
+
+static void put_misdated(const struct catalog *c, const struct age_key *public, struct buf *out)
+{
+	const struct catalog_file *chosen = catalog_run(c, 0, public);
+
+	for (const struct catalog_file *f = c->at; chosen && f < c->at + c->n; f++) {
+		if (!catalog_is_run(f) || !stem_has_key(&f->generation, public) || !catalog_is_future(c, &f->run))
+			continue;
+		buf_puts(out, "note: the backup of ");
+		command_put_time(out, stem_time(view_str(f->run.s)));
+		buf_puts(out, " is dated in the future, so a clock was or is wrong; using the one of ");
+		command_put_time(out, stem_time(view_str(chosen->run.s)));
+		buf_puts(out, ".\n");
+		return;
+	}
+}
+
+void backup_put_choice_notes(const struct catalog *c, int64_t at, const struct age_key *public, struct buf *out)
+{
+	put_unopened(c, at, public, out);
+	if (at == 0)
+		put_misdated(c, public, out);
 }
 
 static enum fail open_store(struct backup *b, struct backup_copy *c, struct failure *why)
@@ -88,7 +111,7 @@ static enum fail begin(struct backup *b, int64_t at, const struct age_key *secre
 	buf_printf(&path, "%s/" FOLDER, b->data);
 	*out = (struct backup_copy){ .path = mem_str(buf_view(&path)), .folder = -1 };
 	buf_finish(&path);
-	f = catalog_read(b->target, &out->catalog, why);
+	f = catalog_read(b->target, clock_unix_s(b->clock), &out->catalog, why);
 	if (f == FAIL_NONE)
 		f = backup_find_run(&out->catalog, at, &public, run, why);
 	if (f == FAIL_NONE)

@@ -32,7 +32,8 @@ void backup_copy_close(struct backup_copy *c);
 /* The run of that time and that key, as above. */
 FAIL_CHECK enum fail backup_find_run(const struct catalog *c, int64_t at, const struct age_key *public,
 				     const struct catalog_file **out, struct failure *why);
-/* Appends a line if there are newer backups that the key does not open, though none after `at` (0: at any time). */
-void backup_put_unopened(const struct catalog *c, int64_t at, const struct age_key *public, struct buf *out);
+/* Appends a line if there are newer backups that the key does not open, though none after `at` (0: at any time); and
+ * one if a backup is dated in the future. */
+void backup_put_choice_notes(const struct catalog *c, int64_t at, const struct age_key *public, struct buf *out);
 
 #endif

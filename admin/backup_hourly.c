@@ -22,9 +22,11 @@ struct backup_hourly {
 	pthread_mutex_t lock;
 	bool has_looked;
 	atomic_bool ending;
-	int64_t told_s;  /* when it last said that it is at work */
-	int64_t retry_s; /* after the next failure */
-	int64_t not_before_s;
+	int64_t told_s;             /* when it last said that it is at work */
+	int64_t retry_s;            /* after the next failure */
+	int64_t ran_s;              /* of this node's last run, … */
+	int64_t pause_s;            /* … and for how long it makes none after that */
+	struct age_key key;         /* of its target: another one has no pause */
 	struct node_backup failure; /* under the lock */
 };
 
@@ -59,6 +61,16 @@ static unsigned find_turn(const struct backup_hourly *h, const struct backups *b
 	return view_equal(b->by, view_str(node_hex(me).s)) ? 0 : before;
 }
 
+/* Nodes whose clocks differ find each other's backups late, or dated in the future.  The pause keeps them from making
+ * one after the other without end. */
+static bool is_pausing(const struct backup_hourly *h, const struct backups *b)
+{
+	int64_t now = now_s(h);
+
+	return memcmp(&h->key, &b->mail, sizeof(h->key)) == 0 && !clock_is_future(h->ran_s, now) &&
+	       now < h->ran_s + h->pause_s;
+}
+
 static bool is_due(const struct backup_hourly *h, const struct backups *b)
 {
 	bool ours = view_equal(b->worker, view_str(node_hex(identity_id(h->ctx.host->identity)).s));
@@ -66,7 +78,7 @@ static bool is_due(const struct backup_hourly *h, const struct backups *b)
 
 	if (!ours && b->worked > 0 && now - b->worked < BACKUPS_WORK_LOST_S)
 		return false;
-	return now >= due + (int64_t)find_turn(h, b) * TURN_S && now >= h->not_before_s;
+	return !is_pausing(h, b) && (b->is_age_unknown || now >= due + (int64_t)find_turn(h, b) * TURN_S);
 }
 
 /* A run. ----------------------------------------------------------------------------------------------------------- */
@@ -101,10 +113,13 @@ static void note_outcome(struct backup_hourly *h, enum fail f, const struct back
 	else if (!atomic_load(&h->ending))
 		log_say(LOG_WARN, "backup-failed", "error", why->text, "meaning", "it is tried again", NULL);
 	if (f == FAIL_NONE && r->lacking + r->damaged == 0) {
+		h->ran_s = r->time;
+		h->pause_s = HOUR_S;
 		h->retry_s = RETRY_S;
 		return;
 	}
-	h->not_before_s = now_s(h) + h->retry_s;
+	h->ran_s = now_s(h);
+	h->pause_s = h->retry_s;
 	h->retry_s = h->retry_s * 2 < RETRY_MAX_S ? h->retry_s * 2 : RETRY_MAX_S;
 }
 
@@ -133,6 +148,7 @@ static void run(struct backup_hourly *h, const struct backups *b)
 	run.ends = has_ended;
 	run.ctx = h;
 	h->told_s = 0;
+	h->key = b->mail;
 	backups_tell_work(&h->ctx, &h->told_s);
 	if (f == FAIL_NONE) {
 		backup_target_watch(run.target, has_ended, h);

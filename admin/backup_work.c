@@ -58,13 +58,13 @@ void backup_work_end_line(struct backup_work *w)
 	w->showing = false;
 }
 
-void backup_work_tell_unopened(struct backup_work *w, const struct catalog *c, int64_t at)
+void backup_work_tell_choice(struct backup_work *w, const struct catalog *c, int64_t at)
 {
 	struct age_key public = age_public(&w->secret);
 	struct buf line;
 
 	buf_init(&line, SIZE_MAX);
-	backup_put_unopened(c, at, &public, &line);
+	backup_put_choice_notes(c, at, &public, &line);
 	if (line.len > 0) {
 		backup_work_end_line(w);
 		command_err(w->ctx, "%.*s", VIEW_FMT(buf_view(&line)));

@@ -22,8 +22,8 @@ FAIL_CHECK enum fail backup_work_begin(struct backup_work *w, struct command_ctx
 bool backup_work_is_ended(void *ctx);
 /* Ends the line that shows progress, so that other words begin on their own. */
 void backup_work_end_line(struct backup_work *w);
-/* Tells the person if the key that was given opens only older backups than there are (backup_put_unopened). */
-void backup_work_tell_unopened(struct backup_work *w, const struct catalog *c, int64_t at);
+/* Tells the person why the backup that is used may not be the expected one (backup_put_choice_notes). */
+void backup_work_tell_choice(struct backup_work *w, const struct catalog *c, int64_t at);
 /* Also after it could not begin. */
 void backup_work_end(struct backup_work *w);
 

@@ -99,6 +99,16 @@ static void read_moment(const struct record *r, struct arena *arena, int64_t *at
 	*node = arena_copy(arena, record_value(r, "node"));
 }
 
+/* Times in the future are those of a wrong clock. */
+static void drop_future(struct backups *b, int64_t now)
+{
+	b->is_age_unknown = clock_is_future(b->good ? b->good : b->since, now);
+	if (b->is_age_unknown)
+		b->good = 0;
+	if (clock_is_future(b->worked, now))
+		b->worked = 0;
+}
+
 enum fail backups_read(struct command_ctx *ctx, struct backups *out, struct failure *why)
 {
 	const struct record *target;
@@ -116,6 +126,7 @@ enum fail backups_read(struct command_ctx *ctx, struct backups *out, struct fail
 	if (f == FAIL_NONE) {
 		read_moment(cluster_table_find(&all, LAST), &out->arena, &out->good, &out->by);
 		read_moment(cluster_table_find(&all, WORK), &out->arena, &out->worked, &out->worker);
+		drop_future(out, clock_unix_s(ctx->host->clock));
 	}
 	table_records_finish(&all);
 	if (f != FAIL_NONE)
@@ -211,7 +222,7 @@ void backups_tell_work(struct command_ctx *ctx, int64_t *told_s)
 	int64_t now = clock_unix_s(ctx->host->clock);
 	struct failure why;
 
-	if (now - *told_s < TELL_S)
+	if (now >= *told_s && now - *told_s < TELL_S)
 		return;
 	*told_s = now;
 	if (note_moment(ctx, WORK, now, &why) != FAIL_NONE)
@@ -236,6 +247,7 @@ enum fail backups_open(struct command_ctx *ctx, const struct backups *b, struct 
 				.data = ctx->host->data,
 				.node = ctx->host->name,
 				.clock = ctx->host->clock,
+				.trust = ctx->host->trust,
 				.rng = ctx->host->rng };
 	return backup_target_open(&b->place, &out->target, why);
 }
@@ -288,6 +300,8 @@ enum fail backups_check_age(struct command_ctx *ctx, const struct backups *b, st
 	int64_t last = b->good ? b->good : b->since, now = clock_unix_s(ctx->host->clock);
 	const char *what = b->good ? "the last good backup was made" : "there is no good backup yet; they were set up";
 
+	if (b->is_age_unknown)
+		return fail_with(why, FAIL_LATER, "the age of the last backup is unknown: it is dated in the future");
 	if (now - last < BACKUPS_LATE_S)
 		return FAIL_NONE;
 	if (now - b->worked < BACKUPS_WORK_LOST_S)

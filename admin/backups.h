@@ -15,7 +15,8 @@ struct backups {
 	struct backup_place place;
 	struct age_key mail, lists; /* struct backup */
 	int64_t since;              /* when it was set up */
-	int64_t good;               /* the last run that lacked nothing; 0: none yet */
+	int64_t good;               /* the last run that lacked nothing; 0: none yet, or unknown */
+	bool is_age_unknown;        /* that run, or else the setup, is dated in the future */
 	struct view by;             /* the node that did it: 16 digits of its id */
 	int64_t worked;             /* when a node last said that it makes one now; 0: none does … */
 	struct view worker;         /* … and which */
@@ -40,7 +41,7 @@ void backups_tell_work(struct command_ctx *ctx, int64_t *told_s);
 /* … and that it does no more. */
 void backups_end_work(struct command_ctx *ctx);
 #define BACKUPS_WORK_LOST_S 1800 /* after so long in silence a node is not at work any more */
-/* Is the last good run older than it should be?  Says so, and what to do. */
+/* Fails if the last good run is older than it should be, or its age is unknown. */
 FAIL_CHECK enum fail backups_check_age(struct command_ctx *ctx, const struct backups *b, struct failure *why);
 
 #endif

@@ -146,6 +146,7 @@ static json_t *json_run(const struct catalog *c, const struct catalog_file *run)
 	(void)json_object_set_new(json, "time", command_json_text(buf_view(&time)));
 	(void)json_object_set_new(json, "octets", json_integer((json_int_t)octets));
 	(void)json_object_set_new(json, "complete", json_boolean(run->kind == BACKUP_RUN));
+	(void)json_object_set_new(json, "future", json_boolean(catalog_is_future(c, &run->run)));
 	(void)json_object_set_new(json, "file", command_json_text(view_str(run->name)));
 	buf_finish(&time);
 	return json;
@@ -159,8 +160,9 @@ static void put_run(struct command_ctx *ctx, const struct catalog *c, const stru
 
 	buf_init(&time, 64);
 	command_put_time(&time, stem_time(view_str(run->run.s)));
-	command_out(ctx, "%.*s  %12llu octets%s\n", VIEW_FMT(buf_view(&time)), (unsigned long long)octets,
-		    run->kind == BACKUP_RUN ? "" : "  (lacks some mail)");
+	command_out(ctx, "%.*s  %12llu octets%s%s\n", VIEW_FMT(buf_view(&time)), (unsigned long long)octets,
+		    run->kind == BACKUP_RUN ? "" : "  (lacks some mail)",
+		    catalog_is_future(c, &run->run) ? "  (dated in the future)" : "");
 	buf_finish(&time);
 }
 
@@ -173,7 +175,7 @@ int command_backup_list(struct command_ctx *ctx, const struct command_args *args
 	enum fail f = backup_work_begin(&work, ctx, &why);
 
 	if (f == FAIL_NONE)
-		f = catalog_read(work.backup.target, &c, &why);
+		f = catalog_read(work.backup.target, clock_unix_s(ctx->host->clock), &c, &why);
 	backup_work_end(&work);
 	for (size_t i = c.n; i > 0 && f == FAIL_NONE; i--) { /* newest first */
 		if (!catalog_is_run(&c.at[i - 1]))

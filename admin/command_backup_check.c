@@ -13,7 +13,7 @@ static enum fail check_files(struct backup_work *w, struct failure *why)
 	const struct catalog_file *run;
 	struct catalog c = { 0 };
 	struct backup_checked checked = { 0 };
-	enum fail f = catalog_read(w->backup.target, &c, why);
+	enum fail f = catalog_read(w->backup.target, clock_unix_s(w->backup.clock), &c, why);
 
 	if (f == FAIL_NONE)
 		f = backup_find_run(&c, 0, &w->backup.mail, &run, why);
@@ -103,7 +103,7 @@ static enum fail check_copy(struct backup_work *w, struct failure *why)
 	if (f != FAIL_NONE)
 		return f;
 	backup_work_end_line(w);
-	backup_work_tell_unopened(w, &copy.catalog, 0);
+	backup_work_tell_choice(w, &copy.catalog, 0);
 	f = objstore_fsck(copy.store, report, NULL, &c, why);
 	if (f == FAIL_CORRUPT)
 		f = fail_with(why, f, "%zu objects of the backup are damaged or missing", c.damaged);

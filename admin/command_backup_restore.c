@@ -335,7 +335,7 @@ int command_backup_restore(struct command_ctx *ctx, const struct command_args *a
 		if (f == FAIL_NONE)
 			f = backup_copy_open_parts(&work.backup, at, &work.secret, &b.copy, &why);
 		if (f == FAIL_NONE) {
-			backup_work_tell_unopened(&work, &b.copy.catalog, at);
+			backup_work_tell_choice(&work, &b.copy.catalog, at);
 			f = bring_asked(&b, d, &user, &why);
 			backup_copy_close(&b.copy);
 		}

@@ -11,7 +11,7 @@
 
 #include "backup/age.h"
 #include "backup/catalog.h"
-#include "base/clock.h"
+#include "base/clock_trust.h"
 #include "objstore/objstore.h"
 
 struct backup {
@@ -22,6 +22,7 @@ struct backup {
 	const char *data;     /* the node's folder, in which lists are kept at hand */
 	const char *node;     /* its name */
 	struct clock *clock;
+	struct clock_trust *trust; /* says how old runs are; NULL: none is removed */
 	struct rng *rng;
 	bool (*ends)(void *ctx);                                     /* is it to break off?  May be NULL */
 	void (*progress)(void *ctx, uint64_t done, uint64_t octets); /* of messages; may be NULL */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "base/clock_trust.h"
 #include "base/mem.h"
 #include "objstore/octets.h"
 
@@ -11,7 +12,7 @@
 
 #define TIME_LEN 16u /* octets of "20261224t012300z" */
 
-static const char *const kinds[BACKUP_KINDS] = { "pack.age", "list.age", "refs.age", "run", "incomplete" };
+static const char *const kinds[BACKUP_KINDS] = { "pack.age", "list.age", "refs.age", "serial", "run", "incomplete" };
 
 uint32_t stem_tag(const struct age_key *public)
 {
@@ -69,7 +70,7 @@ struct backup_name backup_name_of(const struct stem *generation, const struct st
 {
 	struct backup_name out;
 
-	if (kind == BACKUP_PACK || kind == BACKUP_LIST)
+	if (kind == BACKUP_PACK || kind == BACKUP_LIST || kind == BACKUP_SERIAL)
 		(void)snprintf(out.s, sizeof(out.s), "%s.%s.%04u.%s", generation->s, run->s, number, kinds[kind]);
 	else
 		(void)snprintf(out.s, sizeof(out.s), "%s.%s.%s", generation->s, run->s, kinds[kind]);
@@ -104,7 +105,19 @@ static bool read_name(const struct backup_file *f, struct catalog_file *out)
 	return out->kind < BACKUP_KINDS;
 }
 
-enum fail catalog_read(struct backup_target *t, struct catalog *out, struct failure *why)
+static void number_runs(struct catalog *c)
+{
+	for (const struct catalog_file *f = c->at; f < c->at + c->n; f++) {
+		const struct catalog_file *run = f->kind == BACKUP_SERIAL ? catalog_run_of(c, f) : NULL;
+
+		if (run)
+			c->at[run - c->at].number = f->number;
+		if (f->kind == BACKUP_SERIAL && f->number > c->last_serial)
+			c->last_serial = f->number;
+	}
+}
+
+enum fail catalog_read(struct backup_target *t, int64_t now, struct catalog *out, struct failure *why)
 {
 	enum fail f = backup_target_list(t, &out->files, why);
 
@@ -114,6 +127,8 @@ enum fail catalog_read(struct backup_target *t, struct catalog *out, struct fail
 	for (size_t i = 0; i < out->files.n; i++)
 		if (read_name(&out->files.at[i], &out->at[out->n]))
 			out->n++;
+	out->now = now;
+	number_runs(out);
 	return FAIL_NONE;
 }
 
@@ -139,23 +154,52 @@ const struct catalog_file *catalog_beside(const struct catalog *c, const struct 
 	return catalog_find(c, backup_name_of(&f->generation, &f->run, f->number, kind).s);
 }
 
+const struct catalog_file *catalog_run_of(const struct catalog *c, const struct catalog_file *f)
+{
+	const struct catalog_file *run = catalog_beside(c, f, BACKUP_RUN);
+
+	return run ? run : catalog_beside(c, f, BACKUP_PART);
+}
+
+bool catalog_is_future(const struct catalog *c, const struct stem *stem)
+{
+	return clock_is_future(stem_time(view_str(stem->s)), c->now);
+}
+
+/* Orders by date, with dates in the future first. */
+static bool is_dated_later(const struct catalog *c, const struct stem *a, const struct stem *b)
+{
+	if (catalog_is_future(c, a) != catalog_is_future(c, b))
+		return catalog_is_future(c, b);
+	return strcmp(a->s, b->s) > 0;
+}
+
 const struct stem *catalog_newest(const struct catalog *c, const struct age_key *public)
 {
-	for (size_t i = c->n; i > 0; i--)
-		if (stem_has_key(&c->at[i - 1].generation, public))
-			return &c->at[i - 1].generation;
-	return NULL;
+	const struct stem *found = NULL;
+
+	for (const struct catalog_file *f = c->at; f < c->at + c->n; f++)
+		if ((!found || !stem_equal(&f->generation, found)) && stem_has_key(&f->generation, public) &&
+		    (!found || is_dated_later(c, &f->generation, found)))
+			found = &f->generation;
+	return found;
 }
 
 const struct catalog_file *catalog_run(const struct catalog *c, int64_t at, const struct age_key *public)
 {
-	const struct catalog_file *found = NULL;
+	const struct catalog_file *by_date = NULL, *by_serial = NULL;
 
-	for (const struct catalog_file *f = c->at; f < c->at + c->n; f++)
-		if (catalog_is_run(f) && (!public || stem_has_key(&f->generation, public)) &&
-		    (at == 0 || stem_time(view_str(f->run.s)) <= at) && (!found || strcmp(f->run.s, found->run.s) > 0))
-			found = f;
-	return found;
+	for (const struct catalog_file *f = c->at; f < c->at + c->n; f++) {
+		if (!catalog_is_run(f) || (public && !stem_has_key(&f->generation, public)) ||
+		    (at != 0 && stem_time(view_str(f->run.s)) > at))
+			continue;
+		if (!by_date || is_dated_later(c, &f->run, &by_date->run))
+			by_date = f;
+		if (!by_serial || f->number > by_serial->number ||
+		    (f->number == by_serial->number && is_dated_later(c, &f->run, &by_serial->run)))
+			by_serial = f;
+	}
+	return at == 0 && by_date && by_date->number > 0 ? by_serial : by_date;
 }
 
 uint64_t catalog_packs(const struct catalog *c, const struct stem *generation, const struct stem *run, unsigned *n)

@@ -1,8 +1,9 @@
 /* backup/run.c - one run: what the target has, what it lacks, packs, refs (backup.h).
  *
  * (R1) All states that a run stores are pinned before it looks at them, and until its end.
- * (R2) Packs go first, each with its list; then the refs; then the file that says that the run is there.
- * (R3) A pack counts as soon as its list is there, so after a run that broke off the next one sends only what follows.
+ * (R2) Packs go first, each with its list; then the refs and the serial number; then the file that says that the run is
+ * there. (R3) A pack counts as soon as its list is there, so after a run that broke off the next one sends only what
+ * follows.
  */
 #include "backup/lists.h"
 #include "backup/thin.h"
@@ -101,7 +102,7 @@ static enum fail look_at_target(struct run *r, struct failure *why)
 {
 	struct backup *b = r->backup;
 	const struct stem *newest;
-	enum fail f = catalog_read(b->target, &r->catalog, why);
+	enum fail f = catalog_read(b->target, r->result.time, &r->catalog, why);
 
 	if (f != FAIL_NONE)
 		return f;
@@ -194,6 +195,17 @@ static enum fail send_refs(struct run *r, struct sent *out, struct failure *why)
 	return f;
 }
 
+static enum fail send_serial(struct run *r, struct failure *why)
+{
+	struct backup_name name = backup_name_of(&r->generation, &r->stem, r->catalog.last_serial + 1, BACKUP_SERIAL);
+	struct sent sent;
+	enum fail f = send_octets(r->backup, name.s, NULL, VIEW("posthorn serial 1\n"), &sent, why);
+
+	if (f == FAIL_NONE)
+		r->result.octets += sent.len;
+	return f;
+}
+
 static enum fail send_end(struct run *r, const struct sent *refs, struct failure *why)
 {
 	bool whole = r->result.lacking + r->result.damaged == 0;
@@ -225,7 +237,9 @@ static void remove_old(struct run *r)
 {
 	struct failure trouble;
 
-	if (r->result.lacking + r->result.damaged == 0 && thin_out(r->backup, &r->catalog, &trouble) != FAIL_NONE)
+	if (!r->backup->trust || r->result.lacking + r->result.damaged > 0)
+		return;
+	if (thin_out(r->backup, &r->catalog, &trouble) != FAIL_NONE)
 		log_say(LOG_WARN, "backup-not-thinned-out", "error", trouble.text, "meaning",
 			"old backups stay until the next run", NULL);
 }
@@ -249,6 +263,8 @@ enum fail backup_run(struct backup *b, struct backup_result *out, struct failure
 		f = send_packs(&r, why);
 	if (f == FAIL_NONE)
 		f = send_refs(&r, &refs, why);
+	if (f == FAIL_NONE)
+		f = send_serial(&r, why);
 	if (f == FAIL_NONE)
 		f = send_end(&r, &refs, why);
 	if (f == FAIL_NONE)

@@ -3,10 +3,13 @@
  * (T1) Of the runs of a day or a month the newest stays.  None that lacks something takes the place of a whole one, and
  * none that is sealed to another key, as two sites may have one target.
  * (T2) First the file goes by which a run is there, so that none is there in part.
- * (T3) Another node may be at work in a generation that has no run yet.  So one only goes after a week without news. */
+ * (T3) Another node may be at work in a generation that has no run yet.  So one only goes after a week without news.
+ * (T4) Ages are those of base/clock_trust.h.  A run that was made after one with a later date never takes the place of
+ * a run that is in order, nor loses its own to one: one of the two clocks was wrong. */
 #include "backup/thin.h"
 
 #include <assert.h>
+#include <limits.h>
 #include <time.h>
 
 #include "base/mem.h"
@@ -36,12 +39,18 @@ static int64_t time_of(const struct catalog_file *f)
 	return stem_time(view_str(f->run.s));
 }
 
-/* (T1) `next`: when the next run was made that could take its place; 0: there is none. */
-static bool stays(int64_t at, int64_t next, int64_t now)
+/* (T4) */
+static bool is_older(struct backup *b, int64_t at, int64_t age_s)
 {
-	if (next == 0 || now - at <= DAY_S)
+	return clock_trust_for_age(b->trust, age_s) - at > age_s;
+}
+
+/* (T1) `next`: when the next run was made that could take its place; 0: there is none. */
+static bool stays(struct backup *b, int64_t at, int64_t next)
+{
+	if (next == 0 || !is_older(b, at, DAY_S))
 		return true;
-	return !are_of_one(at, next, now - at <= DAYS_S);
+	return !are_of_one(at, next, !is_older(b, at, DAYS_S));
 }
 
 static const char *key_of(const struct catalog_file *f)
@@ -89,9 +98,17 @@ static enum fail remove_run(struct backup *b, const struct catalog *c, struct ca
 	return f == FAIL_NONE && refs ? remove_file(b, refs, why) : f;
 }
 
+/* What is known of the runs of one key that are dated later than the one at hand. */
+struct later_runs {
+	unsigned least_serial;
+	struct next_run {
+		int64_t any, whole; /* the earliest dates; 0: there is none */
+	} in_order, out_of_order;   /* (T4) */
+};
+
 static enum fail remove_runs(struct backup *b, struct catalog *c, struct failure *why)
 {
-	int64_t now = clock_unix_s(b->clock), next = 0, next_whole = 0;
+	struct later_runs later = { 0 };
 	enum fail f = FAIL_NONE;
 	size_t n;
 	struct catalog_file **runs = find_runs(c, &n);
@@ -101,21 +118,38 @@ static enum fail remove_runs(struct backup *b, struct catalog *c, struct failure
 		struct catalog_file *run = runs[--n];
 		bool whole = run->kind == BACKUP_RUN;
 		int64_t at = time_of(run);
+		struct next_run *next;
 
-		if (last && strcmp(key_of(last), key_of(run)) != 0)
-			next = next_whole = 0;
+		if (!last || strcmp(key_of(last), key_of(run)) != 0)
+			later = (struct later_runs){ .least_serial = UINT_MAX };
 		last = run;
-		if (!stays(at, whole ? next_whole : next, now))
+		next = run->number > later.least_serial ? &later.out_of_order : &later.in_order;
+		if (!stays(b, at, whole ? next->whole : next->any))
 			f = remove_run(b, c, run, why);
-		next = at;
-		next_whole = whole ? at : next_whole;
+		*next = (struct next_run){ .any = at, .whole = whole ? at : next->whole };
+		if (run->number < later.least_serial)
+			later.least_serial = run->number;
 	}
 	mem_free(runs);
 	return f;
 }
 
+/* Those of runs that were just removed, or broke off, or were removed by an older version. */
+static enum fail remove_serials(struct backup *b, struct catalog *c, struct failure *why)
+{
+	enum fail f = FAIL_NONE;
+
+	for (struct catalog_file *file = c->at; file < c->at + c->n && f == FAIL_NONE; file++) {
+		const struct catalog_file *run = file->kind == BACKUP_SERIAL ? catalog_run_of(c, file) : NULL;
+
+		if (file->kind == BACKUP_SERIAL && (run ? !catalog_is_run(run) : is_older(b, time_of(file), UNUSED_S)))
+			f = remove_file(b, file, why);
+	}
+	return f;
+}
+
 /* (T3) */
-static bool is_used(const struct catalog *c, const struct stem *generation, const struct stem *newest, int64_t now)
+static bool is_used(struct backup *b, const struct catalog *c, const struct stem *generation, const struct stem *newest)
 {
 	if (newest && stem_equal(generation, newest))
 		return true;
@@ -123,7 +157,7 @@ static bool is_used(const struct catalog *c, const struct stem *generation, cons
 		const struct catalog_file *f = &c->at[i];
 
 		if (f->kind < BACKUP_KINDS && stem_equal(&f->generation, generation) &&
-		    (catalog_is_run(f) || now - time_of(f) < UNUSED_S))
+		    (catalog_is_run(f) || !is_older(b, time_of(f), UNUSED_S)))
 			return true;
 	}
 	return false;
@@ -132,14 +166,13 @@ static bool is_used(const struct catalog *c, const struct stem *generation, cons
 static enum fail remove_generations(struct backup *b, struct catalog *c, struct failure *why)
 {
 	const struct stem *newest = catalog_newest(c, &b->mail), *last = NULL;
-	int64_t now = clock_unix_s(b->clock);
 	enum fail f = FAIL_NONE;
 	bool used = true;
 
 	assert(c->at); /* catalog_read */
 	for (size_t i = 0; i < c->n && f == FAIL_NONE; i++) {
 		if (!last || !stem_equal(last, &c->at[i].generation))
-			used = is_used(c, &c->at[i].generation, newest, now);
+			used = is_used(b, c, &c->at[i].generation, newest);
 		last = &c->at[i].generation;
 		if (!used && c->at[i].kind < BACKUP_KINDS)
 			f = remove_file(b, &c->at[i], why);
@@ -151,5 +184,7 @@ enum fail thin_out(struct backup *b, struct catalog *c, struct failure *why)
 {
 	enum fail f = remove_runs(b, c, why);
 
+	if (f == FAIL_NONE)
+		f = remove_serials(b, c, why);
 	return f == FAIL_NONE ? remove_generations(b, c, why) : f;
 }

@@ -54,12 +54,12 @@ static enum fail check_unused(const struct conf *conf, struct failure *why)
 		    : FAIL_NONE;
 }
 
-static void tell_unopened(const struct catalog *c, const struct age_key *public)
+static void tell_choice(const struct catalog *c, const struct age_key *public)
 {
 	struct buf line;
 
 	buf_init(&line, SIZE_MAX);
-	backup_put_unopened(c, 0, public, &line);
+	backup_put_choice_notes(c, 0, public, &line);
 	(void)fwrite(line.at, 1, line.len, stderr);
 	buf_finish(&line);
 }
@@ -73,7 +73,7 @@ static enum fail fetch(const struct conf *conf, const struct init_from *from, in
 	enum fail f = backup_target_open(&from->place, &b.target, why);
 
 	if (f == FAIL_NONE)
-		f = catalog_read(b.target, &c, why);
+		f = catalog_read(b.target, clock_unix_s(b.clock), &c, why);
 	run = f == FAIL_NONE ? catalog_run(&c, 0, &public) : NULL;
 	if (f == FAIL_NONE && !run && catalog_run(&c, 0, NULL))
 		f = fail_with(why, FAIL_REFUSED, "the key does not fit: all backups in %s were sealed to another one",
@@ -81,7 +81,7 @@ static enum fail fetch(const struct conf *conf, const struct init_from *from, in
 	else if (f == FAIL_NONE && !run)
 		f = fail_with(why, FAIL_NOTFOUND, "there is no backup in %s", from->place.address);
 	if (f == FAIL_NONE && run) {
-		tell_unopened(&c, &public);
+		tell_choice(&c, &public);
 		*time = stem_time(view_str(run->run.s));
 		f = backup_fetch(&b, &c, run, &from->secret, conf->data, why);
 	}

@@ -393,6 +393,7 @@ class Hourly(unittest.TestCase):
         self.assertGreaterEqual(time_of(kept), time_of(last))
         self.assertEqual([run.stem for run in place.files(".run")],
                          [refs.name.removesuffix(".refs.age") for refs in place.files(".refs.age")])
+        self.assertEqual([time_of(run) for run in place.files(".run")], [time_of(file) for file in place.files(".serial")])
         self.assertEqual(len(subjects(place.restore(kept), ADA)), 5)
 
     def test_none_takes_the_place_of_one_with_another_key(self):
