@@ -19,7 +19,7 @@ static void check_link(struct health *h, const struct peer_status *p, const stru
 			h, health_report(h, HEALTH_UID_REUSED, id, "%s: %s", p->name, p->trouble),
 			"nothing is lost, as both messages have new UIDs; to clear this entry, restart this node: %s",
 			called_restart());
-	if (p->clock_ahead_s > PEER_CLOCK_S || p->clock_ahead_s < -PEER_CLOCK_S)
+	if (clock_differs(p->clock_ahead_s))
 		health_fix(h,
 			   health_report(h, HEALTH_PEER_CLOCK, id, "%s: its clock is %s %s the clock here", p->name,
 					 units_duration(p->clock_ahead_s < 0 ? -p->clock_ahead_s : p->clock_ahead_s).s,

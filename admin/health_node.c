@@ -1,7 +1,9 @@
-/* admin/health_node.c - health checks of the node itself: membership, disk and certificate. */
+/* admin/health_node.c - health checks of the node itself: membership, disk, clock and certificate. */
+#include <stdlib.h>
 #include <sys/statvfs.h>
 
 #include "admin/health_checks.h"
+#include "base/clock_trust.h"
 #include "base/units.h"
 #include "cluster/place.h"
 
@@ -118,6 +120,23 @@ static void check_free_space(struct health *h)
 			   "delete mail or other files, or enlarge the disk");
 }
 
+static void check_clock(struct health *h)
+{
+	struct clock_doubt doubt = clock_trust_doubt(h->ctx->host->trust);
+	struct health_finding *f;
+
+	if (doubt.jump_s == 0)
+		return;
+	f = health_report(h, HEALTH_CLOCK_JUMPED, VIEW_NONE,
+			  "the clock has jumped %s by %s; scheduled mail is not released by it",
+			  doubt.jump_s > 0 ? "ahead" : "back", units_duration(llabs(doubt.jump_s)).s);
+	if (doubt.is_disputed)
+		health_fix(h, f, "other nodes disagree with it; set it: timedatectl set-ntp true");
+	else
+		health_fix(h, f, "if it is wrong, set it: timedatectl set-ntp true; otherwise it is trusted in %s",
+			   units_duration(doubt.settles_in_s).s);
+}
+
 void health_check_node(struct health *h)
 {
 	if (!h->status.running)
@@ -128,6 +147,8 @@ void health_check_node(struct health *h)
 		health_fix(h, health_report(h, HEALTH_STOPPING, VIEW_NONE, "this node is being stopped"),
 			   "when it has stopped, start it: %s", called_start());
 	check_free_space(h);
+	if (h->ctx->host->trust)
+		check_clock(h);
 }
 
 /* The certificate. ------------------------------------------------------------------------------------------------- */
