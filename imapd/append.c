@@ -17,6 +17,7 @@ struct append {
 	struct buf *octets;                /* of the literal that is coming */
 	int64_t room;                      /* that the host gave */
 	struct uid_range *replaced;
+	struct quota freed; /* by expunging it */
 	bool found, whole;                   /* the mailbox was; all of the command is here */
 	struct imap_append_message *message; /* whose parts are read from URLs, and … */
 	struct imap_append_part *part;       /* … which is next */
@@ -98,6 +99,7 @@ static enum run find(struct imap_session *s, struct append *a)
 				      : fail_with(&why, FAIL_NOTFOUND, "There is no such message");
 		if (fail != FAIL_NONE)
 			return session_fail(s, fail, &why);
+		a->freed = (struct quota){ old.size, 1 };
 	}
 	a->found = true;
 	return RUN_DONE;
@@ -121,7 +123,7 @@ static bool has_room(struct append *a, uint64_t octets)
 }
 
 /* The messages that came so far, and the one that is announced. */
-static enum run check_quota(struct imap_session *s)
+static enum run check_quota(struct imap_session *s, const struct append *a)
 {
 	struct quota more = { 0 };
 
@@ -129,7 +131,7 @@ static enum run check_quota(struct imap_session *s)
 		more.octets += octets_of(m);
 		more.messages++;
 	}
-	return quota_check_append(s, s->command.append.mailbox, &more);
+	return quota_check_append(s, s->command.append.mailbox, more, a->freed);
 }
 
 static enum run refuse_empty(struct imap_session *s)
@@ -155,7 +157,7 @@ enum run append_decide(struct imap_session *s, struct buf *out)
 	a = begin(s);
 	if ((run = find(s, a)) != RUN_DONE || s->answer.len > 0)
 		return run;
-	if ((run = check_quota(s)) != RUN_DONE || s->answer.len > 0)
+	if ((run = check_quota(s, a)) != RUN_DONE || s->answer.len > 0)
 		return run;
 	if (!has_room(a, part->len))
 		return session_no(s, "[UNAVAILABLE] The server is short of memory; try later");
@@ -302,7 +304,7 @@ enum run imap_run_append(struct imap_session *s, struct buf *out)
 		return run;
 	if ((run = read_urls(s, a)) != RUN_DONE || s->answer.len > 0)
 		return run;
-	if ((run = check_quota(s)) != RUN_DONE || s->answer.len > 0)
+	if ((run = check_quota(s, a)) != RUN_DONE || s->answer.len > 0)
 		return run;
 	return submit(s, a);
 }

@@ -156,7 +156,8 @@ static enum run submit(struct imap_session *s, struct carrying *c)
 		return s->command.uid ? session_ok(s, "There were no such messages")
 				      : session_no(s, "[EXPUNGEISSUED] These messages are gone");
 	others_enter_target(s);
-	if ((run = quota_check_append(s, s->command.copy.mailbox, &more)) != RUN_DONE || s->answer.len > 0)
+	if ((run = quota_check_append(s, s->command.copy.mailbox, more, (struct quota){ 0 })) != RUN_DONE ||
+	    s->answer.len > 0)
 		return run;
 	c->op = NULL;
 	c->stage = CARRY_WAIT;

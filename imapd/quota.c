@@ -36,14 +36,13 @@ enum fail imap_parse_setquota(struct imap_parser *p)
 
 /* What there is. --------------------------------------------------------------------------------------------------- */
 
-/* Without limits, `used` is not looked at. */
-static enum fail look(struct imap_session *s, struct quota *limit, struct quota *used, struct failure *why)
+static enum fail read_usage(struct imap_session *s, struct quota_usage *out, struct failure *why)
 {
-	*limit = (struct quota){ QUOTA_NONE, QUOTA_NONE };
-	*used = (struct quota){ 0 };
+	struct quota limit = { QUOTA_NONE, QUOTA_NONE };
+
 	if (s->host->quota)
-		s->host->quota(s->host, limit);
-	return quota_is_set(limit) ? home_used(s->host->home(s->host), s->host->source(s->host), used, why) : FAIL_NONE;
+		s->host->quota(s->host, &limit);
+	return quota_usage_read(limit, s->host->home(s->host), s->host->source(s->host), out, why);
 }
 
 static void put_resource(struct buf *out, const char *name, uint64_t used, uint64_t limit)
@@ -71,37 +70,37 @@ static void put_quota(struct buf *out, const struct quota *limit, const struct q
 /* RFC 9208 4.1.1.  Somebody with whom only mailboxes are shared does not hear how much mail there is. */
 enum run imap_run_getquota(struct imap_session *s, struct buf *out)
 {
-	struct quota limit, used;
+	struct quota_usage usage;
 	struct failure why;
-	enum fail fail = look(s, &limit, &used, &why);
+	enum fail fail = read_usage(s, &usage, &why);
 
 	if (fail != FAIL_NONE)
 		return session_fail(s, fail, &why);
-	if (s->host->guest || !quota_is_set(&limit) || !view_equal(s->command.quota_root, VIEW(ROOT)))
+	if (s->host->guest || !quota_is_set(&usage.limit) || !view_equal(s->command.quota_root, VIEW(ROOT)))
 		return session_no(s, "[NONEXISTENT] There is no such quota root");
-	put_quota(out, &limit, &used);
+	put_quota(out, &usage.limit, &usage.used);
 	return session_ok(s, "Done");
 }
 
 /* RFC 9208 4.1.2. */
 enum run imap_run_getquotaroot(struct imap_session *s, struct buf *out)
 {
-	struct quota limit, used;
+	struct quota_usage usage;
 	struct mailbox *mailbox;
 	struct failure why;
 	enum fail fail = home_find(session_home(s), s->host->source(s->host), s->command.mailbox, &mailbox, &why);
 	bool limited;
 
 	if (fail == FAIL_NONE)
-		fail = look(s, &limit, &used, &why);
+		fail = read_usage(s, &usage, &why);
 	if (fail != FAIL_NONE)
 		return session_fail(s, fail, &why);
-	limited = quota_is_set(&limit) && !s->host->guest;
+	limited = quota_is_set(&usage.limit) && !s->host->guest;
 	buf_puts(out, "* QUOTAROOT ");
 	session_put_name(s, out, mailbox_info(mailbox)->name);
 	buf_puts(out, limited ? " \"" ROOT "\"\r\n" : "\r\n");
 	if (limited)
-		put_quota(out, &limit, &used);
+		put_quota(out, &usage.limit, &usage.used);
 	return session_ok(s, "Done");
 }
 
@@ -114,40 +113,31 @@ enum run imap_run_setquota(struct imap_session *s, struct buf *out)
 
 /* What is refused. ------------------------------------------------------------------------------------------------- */
 
-static enum run check(struct imap_session *s, const struct quota *limit, const struct quota *used,
-		      const struct quota *more)
+static enum run refuse(struct imap_session *s)
 {
-	if (quota_has_room(limit, used, more))
-		return RUN_DONE;
 	return session_no(s, s->host->guest
 				     ? "[OVERQUOTA] The owner of this mailbox has no room for more"
 				     : "[OVERQUOTA] Your mailbox is full: delete what you do not need, and empty "
 				       "Trash");
 }
 
-static uint64_t with_grace(uint64_t limit)
+enum run quota_check_append(struct imap_session *s, struct view name, struct quota adds, struct quota frees)
 {
-	return limit > QUOTA_NONE / 2
-		       ? limit
-		       : limit + limit / 100 * QUOTA_GRACE_PERCENT + limit % 100 * QUOTA_GRACE_PERCENT / 100;
-}
-
-enum run quota_check_append(struct imap_session *s, struct view name, const struct quota *more)
-{
-	struct quota limit, used;
+	struct quota_change change = { .adds = adds };
+	struct quota_usage usage;
 	struct mailbox *mailbox;
 	struct failure why;
-	enum fail fail = look(s, &limit, &used, &why);
+	enum fail fail = read_usage(s, &usage, &why);
 
-	if (fail == FAIL_NONE && !quota_is_set(&limit))
+	if (fail == FAIL_NONE && !quota_is_set(&usage.limit))
 		return RUN_DONE;
 	if (fail == FAIL_NONE)
 		fail = home_find(session_home(s), s->host->source(s->host), name, &mailbox, &why);
 	if (fail != FAIL_NONE)
 		return session_fail_target(s, fail, &why);
-	if (mailbox_info(mailbox)->special_use == SPECIAL_DRAFTS || mailbox_info(mailbox)->special_use == SPECIAL_SENT)
-		limit = (struct quota){ with_grace(limit.octets), with_grace(limit.messages) };
-	return check(s, &limit, &used, more);
+	change.into = mailbox_info(mailbox)->special_use;
+	quota_release(&usage, frees);
+	return quota_admit(&usage, &change, NULL) == FAIL_NONE ? RUN_DONE : refuse(s);
 }
 
 /* Adds up those of a run of UIDs. */
@@ -172,28 +162,32 @@ static enum fail add_up(struct mailbox *m, struct source *source, const struct u
 enum run quota_check_copy(struct imap_session *s, const struct uid_range *uids, unsigned n)
 {
 	struct source *source = s->host->source(s->host);
-	struct quota limit, used, more;
-	struct mailbox *from;
+	struct quota_change change = { 0 };
+	struct quota_usage usage;
+	struct mailbox *from, *to;
 	struct failure why;
-	enum fail fail = look(s, &limit, &used, &why);
+	enum fail fail = read_usage(s, &usage, &why);
 
-	if (fail == FAIL_NONE && !quota_is_set(&limit))
+	if (fail == FAIL_NONE && !quota_is_set(&usage.limit))
 		return RUN_DONE;
 	if (fail == FAIL_NONE)
-		fail = home_find(session_home(s), source, s->command.copy.mailbox, &from, &why);
+		fail = home_find(session_home(s), source, s->command.copy.mailbox, &to, &why);
 	if (fail == FAIL_NOTFOUND)
 		return RUN_DONE; /* the op says so */
 	if (fail == FAIL_NONE)
 		fail = home_find_id(session_home(s), source, &s->mailbox, &from, &why);
 	if (fail != FAIL_NONE)
 		return session_fail(s, fail, &why);
-	more = (struct quota){ mailbox_info(from)->octets, mailbox_info(from)->messages };
-	if (quota_has_room(&limit, &used, &more))
+	change.into = mailbox_info(to)->special_use;
+	change.adds = (struct quota){ mailbox_info(from)->octets, mailbox_info(from)->messages };
+	if (quota_admit(&usage, &change, NULL) == FAIL_NONE)
 		return RUN_DONE;
-	more = (struct quota){ 0 };
+	change.adds = (struct quota){ 0 };
 	for (unsigned i = 0; i < n && fail == FAIL_NONE; i++)
-		fail = add_up(from, source, &uids[i], &more, &why);
-	return fail == FAIL_NONE ? check(s, &limit, &used, &more) : session_fail(s, fail, &why);
+		fail = add_up(from, source, &uids[i], &change.adds, &why);
+	if (fail != FAIL_NONE)
+		return session_fail(s, fail, &why);
+	return quota_admit(&usage, &change, NULL) == FAIL_NONE ? RUN_DONE : refuse(s);
 }
 
 enum fail quota_deleted(struct imap_session *s, struct mailbox *mailbox, uint64_t *out, struct failure *why)

@@ -6,12 +6,10 @@
 #include "imapd/session.h"
 #include "mailbox/quota.h"
 
-/* Programs save drafts, and copies of what was sent, without being asked.  These pass until so much more is used, in
- * percent of the limit: the person could not do anything about a refusal but lose the text. */
-#define QUOTA_GRACE_PERCENT 10u
-
-/* RUN_DONE: there is room for `more` in the mailbox, or the command has its answer, [OVERQUOTA]. */
-FAIL_CHECK enum run quota_check_append(struct imap_session *s, struct view mailbox, const struct quota *more);
+/* Asks quota_admit whether `adds` fits into the mailbox, once `frees` is gone.  RUN_DONE: it does, or the command has
+ * its answer, [OVERQUOTA]. */
+FAIL_CHECK enum run quota_check_append(struct imap_session *s, struct view mailbox, struct quota adds,
+				       struct quota frees);
 /* The same for copies of these messages of the selected mailbox. */
 FAIL_CHECK enum run quota_check_copy(struct imap_session *s, const struct uid_range *uids, unsigned n);
 

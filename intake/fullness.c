@@ -20,7 +20,7 @@ struct asking {
 	struct worker_user *user_at;
 	struct limited *users;
 	unsigned n, next, rounds;
-	struct quota more;
+	struct quota_change change;
 	bool full;
 	void (*done)(void *ctx, bool full);
 	void *ctx;
@@ -64,15 +64,15 @@ static void measure(void *ctx)
 	struct asking *a = ctx;
 	struct worker *w = a->worker;
 	struct home *h = keeper_home(worker_user_keeper(a->user_at));
-	struct quota used;
-	enum fail f = h ? home_used(h, &w->source, &used, NULL) : FAIL_NOTFOUND;
+	struct quota_usage usage;
+	enum fail f = h ? quota_usage_read(a->users[a->next].limit, h, &w->source, &usage, NULL) : FAIL_NOTFOUND;
 
 	if (f == FAIL_AGAIN && a->rounds++ < ROUNDS_MAX) {
 		keeper_warm(&w->env, &w->source, measure, a);
 		return;
 	}
 	worker_release(w, &a->user_at);
-	if (f != FAIL_NONE || quota_has_room(&a->users[a->next].limit, &used, &a->more)) {
+	if (f != FAIL_NONE || quota_admit(&usage, &a->change, NULL) == FAIL_NONE) {
 		go_home(a, false); /* trouble is no reason to refuse mail for good */
 		return;
 	}
@@ -134,13 +134,13 @@ static enum fullness look_at_once(const struct asking *a)
 		a->n == 1 && worker_of_user(w->node, a->users->user) == w ? worker_find(w, a->users->user) : NULL;
 	struct home *h = u ? keeper_home(worker_user_keeper(u)) : NULL;
 	unsigned n_missing = w->source.n_missing;
-	struct quota used;
-	enum fail f = h ? home_used(h, &w->source, &used, NULL) : FAIL_AGAIN;
+	struct quota_usage usage;
+	enum fail f = h ? quota_usage_read(a->users->limit, h, &w->source, &usage, NULL) : FAIL_AGAIN;
 
 	w->source.n_missing = n_missing;
 	if (f != FAIL_NONE)
 		return FULLNESS_ASKED;
-	return quota_has_room(&a->users->limit, &used, &a->more) ? FULLNESS_ROOM : FULLNESS_FULL;
+	return quota_admit(&usage, &a->change, NULL) == FAIL_NONE ? FULLNESS_ROOM : FULLNESS_FULL;
 }
 
 enum fullness fullness_ask(struct worker *w, struct view address, uint64_t octets, void (*done)(void *ctx, bool full),
@@ -150,7 +150,7 @@ enum fullness fullness_ask(struct worker *w, struct view address, uint64_t octet
 	enum fullness answer = FULLNESS_ROOM;
 
 	a->home = w;
-	a->more = (struct quota){ .octets = octets ? octets : 1, .messages = 1 };
+	a->change.adds = (struct quota){ .octets = octets ? octets : 1, .messages = 1 };
 	a->done = done;
 	a->ctx = ctx;
 	arena_init(&a->arena);

@@ -164,6 +164,13 @@ static json_t *real_boxes(struct call *c, const json_t *asked)
 	return real;
 }
 
+static const struct mail_box *find_box(const struct mails *m, const char *id)
+{
+	struct guid guid;
+
+	return box_of_id(view_str(id), &guid) ? mails_box(m, &guid) : NULL;
+}
+
 static json_t *file_in(struct call *c, struct batches *b, const char *key, const struct email *e, const json_t *wanted)
 {
 	size_t spare = find_spare(c->mails, e, wanted, 0);
@@ -173,11 +180,9 @@ static json_t *file_in(struct call *c, struct batches *b, const char *key, const
 	if (json_object_size(wanted) == 0)
 		return invalid_property("mailboxIds", "an Email must be in a mailbox");
 	json_object_foreach((json_t *)wanted, id, on) {
-		const struct mail_box *to;
-		struct guid guid;
+		const struct mail_box *to = find_box(c->mails, id);
 		struct op *op;
 
-		to = box_of_id(view_str(id), &guid) ? mails_box(c->mails, &guid) : NULL;
 		if (!to)
 			return invalid_property("mailboxIds", "there is no such mailbox");
 		if (is_in(c->mails, e, to))
@@ -202,10 +207,66 @@ static json_t *file(struct call *c, struct batches *b, const char *key, const st
 	return error;
 }
 
+/* Quota. ----------------------------------------------------------------------------------------------------------- */
+
+/* Asks the quota for the copies that `file` would add to `e`, which has none if it is new.  All of them count in
+ * *usage, or none.  Returns an error, or NULL. */
+static json_t *admit(struct call *c, struct quota_usage *usage, const struct email *e, uint64_t size,
+		     const json_t *asked)
+{
+	json_t *wanted = real_boxes(c, asked), *on;
+	size_t spare = find_spare(c->mails, e, wanted, 0);
+	struct quota_usage after = *usage;
+	struct failure why;
+	enum fail f = FAIL_NONE;
+	const char *id;
+
+	json_object_foreach(wanted, id, on) {
+		const struct mail_box *to = find_box(c->mails, id);
+		struct quota_change copy = { .adds = { size, 1 } };
+
+		if (f != FAIL_NONE || !to || is_in(c->mails, e, to))
+			continue;
+		copy.into = mailbox_info(to->mailbox)->special_use;
+		if (spare < e->n) /* a move */
+			spare = find_spare(c->mails, e, wanted, spare + 1);
+		else
+			f = quota_admit(&after, &copy, &why);
+	}
+	json_decref(wanted);
+	if (f != FAIL_NONE)
+		return set_error("overQuota", why.text);
+	*usage = after;
+	return NULL;
+}
+
+/* Takes the Emails that this call destroys out of *usage: create and destroy are how JMAP replaces a draft. */
+static void count_destroyed(struct call *c, struct quota_usage *usage)
+{
+	json_t *counted = json_object(), *one;
+	struct quota freed = { 0 };
+	size_t i;
+
+	json_array_foreach(json_object_get(c->args, "destroy"), i, one) {
+		struct email e;
+		struct oid blob;
+
+		if (!email_of_id(text_of_json(one), &blob) || !email_find(c->mails, &blob, &e) ||
+		    json_object_get(counted, oid_hex(&blob).s))
+			continue;
+		(void)json_object_set(counted, oid_hex(&blob).s, json_true());
+		freed.octets += e.n * e.copies[0].size;
+		freed.messages += e.n;
+	}
+	json_decref(counted);
+	quota_release(usage, freed);
+}
+
 /* Email/set. ------------------------------------------------------------------------------------------------------- */
 
 /* Returns an error, or NULL. */
-static json_t *plan_update(struct call *c, struct batches *b, const char *key, const json_t *patch)
+static json_t *plan_update(struct call *c, struct batches *b, struct quota_usage *usage, const char *key,
+			   const json_t *patch)
 {
 	json_t *before, *after, *boxes, *error = NULL, *value;
 	struct email e;
@@ -226,6 +287,8 @@ static json_t *plan_update(struct call *c, struct batches *b, const char *key, c
 	if (!patch_set(after, patch, "keywords") || !patch_set(boxes, patch, "mailboxIds"))
 		error = set_error("invalidPatch", "a member of keywords or mailboxIds is true, or null to remove it");
 	if (!error)
+		error = admit(c, usage, &e, e.copies[0].size, boxes);
+	if (!error)
 		error = mark(b, key, &e, after, before, FLAGS_ADD);
 	if (!error)
 		error = mark(b, key, &e, before, after, FLAGS_REMOVE);
@@ -239,12 +302,16 @@ static json_t *plan_update(struct call *c, struct batches *b, const char *key, c
 
 static void update_many(struct call *c, const json_t *all, json_t *errors)
 {
-	struct batches *b = batches_create(c);
+	struct quota_usage usage;
+	struct batches *b;
 	const char *key;
 	json_t *patch;
 
+	if (json_object_size(all) == 0 || !call_quota(c, &usage))
+		return;
+	b = batches_create(c);
 	json_object_foreach((json_t *)all, key, patch) {
-		json_t *error = plan_update(c, b, key, patch);
+		json_t *error = plan_update(c, b, &usage, key, patch);
 
 		if (error)
 			(void)json_object_set_new(errors, key, error);
@@ -338,7 +405,8 @@ static void check_new(struct call *c, const json_t *asked, json_t **error)
 
 /* Puts octets into mailboxes as a new Email that check_new has seen.  `date`: when it came, unless the client says it.
  * *out: what the client is told of it. */
-static json_t *add(struct call *c, struct blob *octets, const json_t *asked, int64_t date, json_t **out)
+static json_t *add(struct call *c, struct quota_usage *usage, struct blob *octets, const json_t *asked, int64_t date,
+		   json_t **out)
 {
 	json_t *boxes = json_object_get(asked, "mailboxIds"), *keywords, *error;
 	const struct oid id = octets->id;
@@ -354,6 +422,11 @@ static json_t *add(struct call *c, struct blob *octets, const json_t *asked, int
 		blob_unref(&octets);
 		describe(&id, &e, out);
 		return NULL;
+	}
+	error = admit(c, usage, &(struct email){ 0 }, octets->len, boxes);
+	if (error) {
+		blob_unref(&octets);
+		return error;
 	}
 	op = op_create(OP_APPEND);
 	op->name = arena_copy(&op->arena, mailbox_info(mails_box(c->mails, &guid)->mailbox)->name);
@@ -373,6 +446,7 @@ static json_t *add(struct call *c, struct blob *octets, const json_t *asked, int
 
 static json_t *create(struct call *c, const json_t *asked, json_t **out)
 {
+	struct quota_usage usage;
 	struct buf octets;
 	json_t *error = NULL;
 
@@ -380,10 +454,13 @@ static json_t *create(struct call *c, const json_t *asked, json_t **out)
 	draft_check(asked, &error);
 	if (error)
 		return error;
+	if (!call_quota(c, &usage))
+		return set_error("serverUnavailable", c->text);
+	count_destroyed(c, &usage);
 	buf_init(&octets, MESSAGE_LEN_MAX);
 	error = draft_write(c, asked, &octets);
 	if (!error)
-		error = add(c, blob_create(buf_view(&octets)), asked, clock_unix_s(c->host->clock), out);
+		error = add(c, &usage, blob_create(buf_view(&octets)), asked, clock_unix_s(c->host->clock), out);
 	buf_finish(&octets);
 	return error;
 }
@@ -418,14 +495,17 @@ static json_t *import_one(struct call *c, const json_t *asked, json_t **out)
 	const struct view id = text_of_json(json_object_get(asked, "blobId"));
 	json_t *error = NULL;
 	struct buf octets;
+	struct quota_usage usage;
 	struct failure why;
 
+	if (!call_quota(c, &usage))
+		return set_error("serverUnavailable", c->text);
 	buf_init(&octets, MESSAGE_LEN_MAX);
 	if (!id.at || jmap_download(c->host, id, &octets, &why) != FAIL_NONE)
 		add_invalid(&error, "blobId", NULL);
 	check_new(c, asked, &error);
 	if (!error)
-		error = add(c, blob_create(buf_view(&octets)), asked, find_received(c, buf_view(&octets)), out);
+		error = add(c, &usage, blob_create(buf_view(&octets)), asked, find_received(c, buf_view(&octets)), out);
 	buf_finish(&octets);
 	return error;
 }

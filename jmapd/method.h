@@ -11,6 +11,7 @@
 
 #include "jmapd/ids.h"
 #include "jmapd/jmapd.h"
+#include "mailbox/quota.h"
 
 #define OBJECTS_MAX 500u /* of a get or set; RFC 8620 2 */
 #define CALLS_MAX   64u  /* of one request */
@@ -54,6 +55,8 @@ void call_put_some(struct call *c, const char *name, json_t *some);
 
 /* The newest mail, as c->mails.  False: the call has failed. */
 bool call_mails(struct call *c);
+/* Reads the quota usage of c->mails.  False: the call has failed. */
+bool call_quota(struct call *c, struct quota_usage *out);
 
 /* The argument, or NULL; it has failed if it is there and of another type than `type`, but for null. */
 json_t *call_arg(struct call *c, const char *name, json_type type);

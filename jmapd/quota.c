@@ -17,28 +17,29 @@ static void add_quota(json_t *all, const char *id, uint64_t used, uint64_t limit
 						   "name", "Mail", "types", "Email", "softLimit", "description"));
 }
 
+bool call_quota(struct call *c, struct quota_usage *out)
+{
+	struct directory *d = c->host->directory(c->host);
+	struct failure why;
+	enum fail f = quota_usage_read(directory_quota(d, c->host->user), c->mails->home, c->host->source, out, &why);
+
+	directory_unref(&d);
+	if (f != FAIL_NONE)
+		call_fail_with(c, f, &why);
+	return f == FAIL_NONE;
+}
+
 /* NULL: the call has failed. */
 static json_t *find_all(struct call *c)
 {
-	struct directory *d;
-	struct quota limit, used;
-	struct failure why;
+	struct quota_usage usage;
 	json_t *all;
-	enum fail f;
 
-	if (!call_mails(c))
+	if (!call_mails(c) || !call_quota(c, &usage))
 		return NULL;
-	f = home_used(c->mails->home, c->host->source, &used, &why);
-	if (f != FAIL_NONE) {
-		call_fail_with(c, f, &why);
-		return NULL;
-	}
-	d = c->host->directory(c->host);
-	limit = directory_quota(d, c->host->user);
-	directory_unref(&d);
 	all = json_array();
-	add_quota(all, "octets", used.octets, limit.octets);
-	add_quota(all, "count", used.messages, limit.messages);
+	add_quota(all, "octets", usage.used.octets, usage.limit.octets);
+	add_quota(all, "count", usage.used.messages, usage.limit.messages);
 	return all;
 }
 

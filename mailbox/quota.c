@@ -70,15 +70,72 @@ enum fail home_used(struct home *h, struct source *s, struct quota *out, struct 
 	return worst;
 }
 
-static bool fits(uint64_t limit, uint64_t used, uint64_t more)
+enum fail quota_usage_read(struct quota limit, struct home *h, struct source *s, struct quota_usage *out,
+			   struct failure *why)
 {
-	return limit == QUOTA_NONE || (used <= limit && more <= limit - used);
+	struct quota used = { 0 };
+	enum fail f = quota_is_set(&limit) ? home_used(h, s, &used, why) : FAIL_NONE;
+
+	if (f == FAIL_NONE)
+		*out = (struct quota_usage){ limit, used };
+	return f;
 }
 
-bool quota_has_room(const struct quota *limit, const struct quota *used, const struct quota *more)
+/* The rule. -------------------------------------------------------------------------------------------------------- */
+
+static uint64_t limit_for(uint64_t limit, enum special_use into)
 {
-	return fits(limit->octets, used->octets, more->octets) && fits(limit->messages, used->messages, more->messages);
+	if ((into != SPECIAL_DRAFTS && into != SPECIAL_SENT) || limit > QUOTA_NONE / 2)
+		return limit;
+	return limit + limit / 100 * QUOTA_GRACE_PERCENT + limit % 100 * QUOTA_GRACE_PERCENT / 100;
 }
+
+void quota_release(struct quota_usage *usage, struct quota freed)
+{
+	usage->used.octets -= freed.octets < usage->used.octets ? freed.octets : usage->used.octets;
+	usage->used.messages -= freed.messages < usage->used.messages ? freed.messages : usage->used.messages;
+}
+
+/* Saturates: `adds` may be any SIZE that a client announces. */
+static uint64_t sum(uint64_t used, uint64_t adds)
+{
+	return adds > QUOTA_NONE - used ? QUOTA_NONE : used + adds;
+}
+
+static enum fail refuse_storage(const struct quota_usage *usage, uint64_t adds, struct failure *why)
+{
+	struct buf text;
+	enum fail f;
+
+	buf_init(&text, SIZE_MAX);
+	quota_put_size(&text, usage->used.octets);
+	buf_puts(&text, " of ");
+	quota_put_size(&text, usage->limit.octets);
+	buf_puts(&text, " used, no room for ");
+	quota_put_size(&text, adds);
+	f = fail_with(why, FAIL_FULL, "over quota: %.*s more", VIEW_FMT(buf_view(&text)));
+	buf_finish(&text);
+	return f;
+}
+
+enum fail quota_admit(struct quota_usage *usage, const struct quota_change *change, struct failure *why)
+{
+	const struct quota after = {
+		.octets = sum(usage->used.octets, change->adds.octets),
+		.messages = sum(usage->used.messages, change->adds.messages),
+	};
+
+	if (change->adds.messages > 0 && after.octets > limit_for(usage->limit.octets, change->into))
+		return refuse_storage(usage, change->adds.octets, why);
+	if (change->adds.messages > 0 && after.messages > limit_for(usage->limit.messages, change->into))
+		return fail_with(why, FAIL_FULL, "over quota: %llu of %llu messages used, no room for %llu more",
+				 (unsigned long long)usage->used.messages, (unsigned long long)usage->limit.messages,
+				 (unsigned long long)change->adds.messages);
+	usage->used = after;
+	return FAIL_NONE;
+}
+
+/* Reporting. ------------------------------------------------------------------------------------------------------- */
 
 static bool is_used(uint64_t limit, uint64_t used, unsigned percent)
 {
@@ -94,7 +151,7 @@ bool quota_is_used(const struct quota *limit, const struct quota *used, unsigned
 void quota_put_size(struct buf *out, uint64_t octets)
 {
 	static const char *const units[] = { "KB", "MB", "GB", "TB" };
-	uint64_t tenths = (octets * 10 + 512) / 1024; /* of the unit; what people have is far below 2^60 */
+	uint64_t tenths = octets / 1024 * 10 + (octets % 1024 * 10 + 512) / 1024; /* of the unit */
 	unsigned unit = 0;
 
 	for (; tenths >= 10240 && unit + 1 < sizeof(units) / sizeof(units[0]); unit++)

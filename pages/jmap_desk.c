@@ -6,7 +6,6 @@
 #include "cluster/host.h"
 #include "intake/lessons.h"
 #include "jmapd/mails.h"
-#include "mailbox/quota.h"
 #include "mime/mime.h"
 #include "node/indexing.h"
 #include "pages/jmap_letter.h"
@@ -114,27 +113,6 @@ static enum fail host_past(struct jmap_host *h, uint64_t modseq, struct home **o
 	return f == FAIL_NONE ? fail_with(why, FAIL_NOTFOUND, "this node does not know that state, or no longer") : f;
 }
 
-/* Copies count as often as they are there (mailbox/quota.h). */
-static enum fail check_room(struct place *p, const struct op *op, struct failure *why)
-{
-	struct directory *dir = node_directory(p->node);
-	const struct quota limit = directory_quota(dir, p->host.user);
-	struct quota used, more = { 0 };
-	enum fail f;
-
-	directory_unref(&dir);
-	for (unsigned i = 0; i < op->n_messages; i++, more.messages++)
-		more.octets += op->messages[i].blob->len;
-	for (unsigned i = 0; op->kind == OP_COPY && i < op->n_uids; i++)
-		more.messages += op->uids[i].last - op->uids[i].first + 1;
-	if (more.messages == 0 || !quota_is_set(&limit))
-		return FAIL_NONE;
-	f = home_used(p->mails->home, &p->source, &used, why);
-	return f != FAIL_NONE || quota_has_room(&limit, &used, &more)
-		       ? f
-		       : fail_with(why, FAIL_FULL, "the mailbox is full");
-}
-
 /* The UIDs that an op names: *n of them, to be freed. */
 static uint32_t *list_uids(const struct op *op, unsigned *n)
 {
@@ -170,12 +148,7 @@ static enum fail change_and_learn(struct place *p, struct op *op, struct failure
 static enum fail host_change(struct jmap_host *h, struct op *op, struct failure *why)
 {
 	struct place *p = (struct place *)h;
-	enum fail f = check_room(p, op, why);
 
-	if (f != FAIL_NONE) {
-		op_unref(&op);
-		return f;
-	}
 	for (unsigned i = 0; i < op->n_messages; i++)
 		summarizer_add(p->node->summarizer, op->messages[i].blob, op->messages[i].date);
 	return change_and_learn(p, op, why);

@@ -90,18 +90,42 @@ static void what_is_used_is_what_the_mailboxes_hold(void **state)
 	assert_int_equal(used.messages, 2);
 }
 
+static enum fail admit(struct quota limit, struct quota used, struct quota adds, enum special_use into)
+{
+	return quota_admit(&(struct quota_usage){ limit, used }, &(struct quota_change){ adds, into }, NULL);
+}
+
+static void admitted_mail_counts_and_refused_mail_does_not(void **state)
+{
+	struct quota_usage usage = { .limit = { 102400, 10 }, .used = { 92160, 1 } };
+	const struct quota_change change = { .adds = { 7680, 1 } };
+	struct failure why;
+
+	(void)state;
+	assert_int_equal(quota_admit(&usage, &change, &why), FAIL_NONE);
+	assert_int_equal(quota_admit(&usage, &change, &why), FAIL_FULL);
+	assert_string_equal(why.text, "over quota: 97.5 KB of 100 KB used, no room for 7.5 KB more");
+	quota_release(&usage, change.adds);
+	assert_int_equal(quota_admit(&usage, &change, &why), FAIL_NONE);
+	assert_int_equal(usage.used.messages, 2);
+}
+
 static void there_is_room_up_to_the_limit(void **state)
 {
 	struct quota limit = { 1000, 10 }, used = { 900, 9 }, over = { 2000, 1 };
 
 	(void)state;
-	assert_true(quota_has_room(&limit, &used, &(struct quota){ 100, 1 }));
-	assert_false(quota_has_room(&limit, &used, &(struct quota){ 101, 1 }));
-	assert_false(quota_has_room(&limit, &used, &(struct quota){ 100, 2 }));
-	assert_false(quota_has_room(&limit, &used, &(struct quota){ UINT64_MAX, 1 }));
-	assert_false(quota_has_room(&limit, &over, &(struct quota){ 0, 0 }));
+	assert_int_equal(admit(limit, used, (struct quota){ 100, 1 }, SPECIAL_NONE), FAIL_NONE);
+	assert_int_equal(admit(limit, used, (struct quota){ 101, 1 }, SPECIAL_NONE), FAIL_FULL);
+	assert_int_equal(admit(limit, used, (struct quota){ 100, 2 }, SPECIAL_TRASH), FAIL_FULL);
+	assert_int_equal(admit(limit, used, (struct quota){ 200, 2 }, SPECIAL_DRAFTS), FAIL_NONE);
+	assert_int_equal(admit(limit, used, (struct quota){ 201, 2 }, SPECIAL_SENT), FAIL_FULL);
+	assert_int_equal(admit(limit, used, (struct quota){ 200, 3 }, SPECIAL_SENT), FAIL_FULL);
+	assert_int_equal(admit(limit, used, (struct quota){ UINT64_MAX, 1 }, SPECIAL_NONE), FAIL_FULL);
+	assert_int_equal(admit(limit, over, (struct quota){ 1, 1 }, SPECIAL_NONE), FAIL_FULL);
+	assert_int_equal(admit(limit, over, (struct quota){ 0, 0 }, SPECIAL_NONE), FAIL_NONE);
 	limit.octets = QUOTA_NONE;
-	assert_true(quota_has_room(&limit, &used, &(struct quota){ UINT64_MAX, 1 }));
+	assert_int_equal(admit(limit, used, (struct quota){ UINT64_MAX, 1 }, SPECIAL_NONE), FAIL_NONE);
 	limit = (struct quota){ 1000, QUOTA_NONE };
 	assert_true(quota_is_used(&limit, &used, 90));
 	assert_false(quota_is_used(&limit, &(struct quota){ 899, 1000000 }, 90));
@@ -134,6 +158,7 @@ static void sizes_are_short(void **state)
 	assert_size(UINT64_C(1500) << 20, "1.5 GB");
 	assert_size(UINT64_C(500) << 20, "500 MB");
 	assert_size(UINT64_C(3) << 40, "3 TB");
+	assert_size(UINT64_C(1) << 62, "4194304 TB");
 }
 
 int main(void)
@@ -142,6 +167,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_user_has_a_limit_of_their_own_or_the_domains, setup, teardown),
 		cmocka_unit_test_setup_teardown(what_is_used_is_what_the_mailboxes_hold, setup, teardown),
 		cmocka_unit_test(there_is_room_up_to_the_limit),
+		cmocka_unit_test(admitted_mail_counts_and_refused_mail_does_not),
 		cmocka_unit_test(sizes_are_short),
 	};
 
