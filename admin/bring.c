@@ -2,6 +2,7 @@
 
 #include <time.h>
 
+#include "admin/quota_check.h"
 #include "base/limits.h"
 
 #include "base/banned.h"
@@ -74,8 +75,12 @@ static enum fail make_target(struct bring *b, struct failure *why)
 enum fail bring_flush(struct bring *b, struct failure *why)
 {
 	struct op *op = b->op;
-	enum fail f = op && !b->made ? make_target(b, why) : FAIL_NONE;
+	const struct quota adds = { b->octets, op ? op->n_messages : 0 };
+	enum fail f = op ? quota_check_command(b->ctx, b->user, op->name, adds, why) : FAIL_NONE;
 
+	b->over_quota = f == FAIL_FULL;
+	if (op && f == FAIL_NONE && !b->made)
+		f = make_target(b, why);
 	b->op = NULL;
 	b->octets = 0;
 	if (op && f == FAIL_NONE)

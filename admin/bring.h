@@ -20,6 +20,7 @@ struct bring {
 	struct op *op;   /* takes messages until it is full; or NULL */
 	size_t octets;   /* of these */
 	bool made;
+	bool over_quota; /* the last FAIL_FULL came from the user's quota, not from the disk */
 };
 
 void bring_begin(struct bring *b, struct command_ctx *ctx, struct view user);
@@ -31,7 +32,7 @@ FAIL_CHECK enum fail bring_into(struct bring *b, const struct command_args *args
 /* A message comes in with its date, flags and keywords (as in struct message), without \Deleted. */
 FAIL_CHECK enum fail bring_message(struct bring *b, struct view octets, int64_t date, unsigned flags,
 				   struct view keywords, struct failure *why);
-/* All that came is durable when this returns. */
+/* All that came is durable when this returns.  FAIL_FULL, here and above: over quota, or the disk is full. */
 FAIL_CHECK enum fail bring_flush(struct bring *b, struct failure *why);
 /* "3 messages of INBOX are in Restored 2026-12-18/INBOX" */
 void bring_put_words(const struct bring *b, struct view folder, size_t n, bool would, struct buf *out);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "admin/command_table.h"
+#include "admin/quota_check.h"
 #include "admin/when.h"
 #include "base/limits.h"
 #include "mime/mime.h"
@@ -331,11 +332,16 @@ static enum fail put_back(struct search *s, struct view user, struct failure *wh
 
 	qsort(s->found, s->n, sizeof(s->found[0]), by_mailbox);
 	for (size_t i = 0, end; i < s->n && f == FAIL_NONE; i = end) {
+		struct quota adds = { 0 };
 		unsigned came = 0;
 
-		for (end = i + 1; end < s->n && guid_equal(&s->found[end].id, &s->found[i].id);)
-			end++;
-		f = h->change_home(h, user, undelete_op(s, &s->found[i], end - i), &came, why);
+		for (end = i; end < s->n && guid_equal(&s->found[end].id, &s->found[i].id); end++) {
+			adds.octets += s->found[end].size;
+			adds.messages++;
+		}
+		f = quota_check_command(s->ctx, user, s->found[i].mailbox, adds, why);
+		if (f == FAIL_NONE)
+			f = h->change_home(h, user, undelete_op(s, &s->found[i], end - i), &came, why);
 		if (f == FAIL_NONE)
 			tell_back(s, &s->found[i], came);
 	}

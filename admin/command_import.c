@@ -185,8 +185,11 @@ static enum fail run_mailbox(struct import *i, struct buf *frame, struct failure
 		if (f != FAIL_NONE)
 			import_kept_note(i);
 	}
-	if (f == FAIL_NONE)
+	if (f == FAIL_NONE) {
 		f = import_finish(i, why);
+		if (f == FAIL_FULL) /* once the quota is raised, nothing need be fetched again */
+			import_kept_note(i);
+	}
 	if (f == FAIL_NONE)
 		f = import_kept_forget(i, why);
 	if (f == FAIL_NONE)

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "admin/import_folders.h"
+#include "admin/quota_check.h"
 #include "base/limits.h"
 #include "mailbox/imports.h"
 #include "mailbox/table.h"
@@ -362,19 +363,35 @@ static struct op *import_op(struct import *i, size_t *next, unsigned most)
 	return op;
 }
 
+/* A mailbox gets all of its new messages or none, so that it can keep the UIDs of the old server. */
+static enum fail check_quota(struct import *i, struct failure *why)
+{
+	struct quota adds = { 0 };
+
+	for (size_t k = 0; k < i->n; k++) {
+		adds.octets += i->at[k].stored ? i->at[k].size : 0;
+		adds.messages += i->at[k].stored;
+	}
+	return quota_check_command(i->ctx, i->user, i->here, adds, why);
+}
+
 /* All at once, into a mailbox that never had a message.  FAIL_EXISTS: it has got one now. */
 static enum fail bring_all(struct import *i, struct failure *why)
 {
 	size_t next = 0;
-	struct op *op = import_op(i, &next, UINT32_MAX);
+	struct op *op;
+	enum fail f = check_quota(i, why);
 
+	if (f != FAIL_NONE)
+		return f;
+	op = import_op(i, &next, UINT32_MAX);
 	op->on = true;
 	return import_change(i, op, why);
 }
 
 static enum fail bring_more(struct import *i, struct failure *why)
 {
-	enum fail f = FAIL_NONE;
+	enum fail f = check_quota(i, why);
 
 	for (size_t next = 0; next < i->n && f == FAIL_NONE;) {
 		struct op *op = import_op(i, &next, ADDED_AT_ONCE);

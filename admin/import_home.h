@@ -63,7 +63,7 @@ static inline bool import_follows(const struct import *i)
 FAIL_CHECK enum fail import_compare(struct import *i, struct failure *why);
 /* The octets of a new one have come. */
 FAIL_CHECK enum fail import_store(struct import *i, struct import_message *m, struct view octets, struct failure *why);
-/* Brings all that came into the home, and follows what changed there. */
+/* Brings all that came into the home, and follows what changed there.  FAIL_FULL: over quota. */
 FAIL_CHECK enum fail import_finish(struct import *i, struct failure *why);
 /* Forgets the mailbox at hand. */
 void import_clear(struct import *i);

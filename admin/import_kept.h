@@ -6,7 +6,7 @@
 
 /* After import_compare: stores what is still here, as if it came. */
 FAIL_CHECK enum fail import_kept_take(struct import *i, struct failure *why);
-/* The import of the mailbox at hand ends before import_finish: notes what came. */
+/* The import of the mailbox at hand ends before its messages are in: notes what came. */
 void import_kept_note(struct import *i);
 /* All has come in. */
 FAIL_CHECK enum fail import_kept_forget(struct import *i, struct failure *why);

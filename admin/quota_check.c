@@ -1,0 +1,46 @@
+#include "admin/quota_check.h"
+
+#include "base/banned.h"
+
+#define SHOWN_MAX 60u /* bytes of a mailbox name in an error */
+
+/* An account that has no state on this node yet is empty. */
+static enum fail read_usage(struct command_ctx *ctx, struct view user, struct view name, struct quota_usage *usage,
+			    enum special_use *into, struct failure *why)
+{
+	struct command_source source;
+	struct home *home = NULL;
+	struct mailbox *mailbox;
+	char *user_name = mem_str(user);
+	enum fail f = command_home(ctx, user_name, command_source(&source, ctx), &home, why);
+
+	if (f == FAIL_NONE)
+		f = quota_usage_read(usage->limit, home, &source.source, usage, why);
+	if (f == FAIL_NONE)
+		f = home_find(home, &source.source, name, &mailbox, why);
+	if (f == FAIL_NONE)
+		*into = mailbox_info(mailbox)->special_use;
+	home_unref(&home);
+	mem_free(user_name);
+	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
+}
+
+enum fail quota_check_command(struct command_ctx *ctx, struct view user, struct view mailbox, struct quota adds,
+			      struct failure *why)
+{
+	struct directory *d = ctx->host->directory(ctx->host);
+	struct quota_usage usage = { .limit = directory_quota(d, user) };
+	struct quota_change change = { .adds = adds };
+	struct failure over;
+	enum fail f;
+
+	directory_unref(&d);
+	if (!quota_is_set(&usage.limit))
+		return FAIL_NONE;
+	f = read_usage(ctx, user, mailbox, &usage, &change.into, why);
+	if (f != FAIL_NONE || quota_admit(&usage, &change, &over) == FAIL_NONE)
+		return f;
+	return fail_with(why, FAIL_FULL,
+			 "%s in %.*s; delete mail or raise the limit (%s user set %.*s), then try again", over.text,
+			 VIEW_FMT(view_head(mailbox, SHOWN_MAX)), called(), VIEW_FMT(user));
+}

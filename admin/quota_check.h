@@ -1,0 +1,13 @@
+/* admin/quota_check.h - the quota rule (mailbox/quota.h) for commands that add mail: import, undelete and restore. */
+#ifndef ADMIN_QUOTA_CHECK_H
+#define ADMIN_QUOTA_CHECK_H
+
+#include "admin/command_table.h"
+#include "mailbox/quota.h"
+
+/* Checks that `adds` fits into the user's account, in a mailbox that need not exist yet.  Blocks.
+ * FAIL_FULL: over quota; `why` gives the numbers and the command that raises the limit. */
+FAIL_CHECK enum fail quota_check_command(struct command_ctx *ctx, struct view user, struct view mailbox,
+					 struct quota adds, struct failure *why);
+
+#endif
