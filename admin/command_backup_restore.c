@@ -261,6 +261,8 @@ static enum fail bring_all(struct bringing *b, const struct directory *d, struct
 
 	for (size_t i = 0; i < directory_count(d, DIRECTORY_USERS) && may_go_on(f); i++) {
 		f = bring_user(b, directory_record(d, DIRECTORY_USERS, i)->name, why);
+		if (f == FAIL_FULL && b->bring.over_quota) /* other users have their own */
+			f = FAIL_REFUSED;
 		if (f == FAIL_NOTFOUND) /* made since then */
 			command_err(b->ctx, "note: %s\n", why->text);
 		else if (f != FAIL_NONE && may_go_on(f))
