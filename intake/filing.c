@@ -7,6 +7,7 @@
 #include "intake/filing_letters.h"
 #include "intake/filing_memory.h"
 #include "mailbox/cluster_home.h"
+#include "mailbox/quota.h"
 #include "mailbox/scripts.h"
 #include "mime/text.h"
 #include "sieve/sieve.h"
@@ -338,6 +339,29 @@ static void keep_all(struct filing_work *w)
 		add_place(w, &as_it_came, &keep, (struct op_place){ .name = w->filing->ways[i].folder });
 }
 
+/* RCPT admitted one copy for each address.  If the script's further copies exceed the quota, that is a runtime error,
+ * and the implicit keep applies (RFC 5228 2.10.6). */
+static void check_quota(struct filing_work *w)
+{
+	struct directory *d;
+	struct quota_change change = { .adds.messages = w->n_places };
+	struct quota_usage usage;
+	enum fail f;
+
+	if (w->n_places <= w->filing->n_ways)
+		return;
+	for (unsigned i = 0; i < w->n_places; i++)
+		change.adds.octets += w->places[i].message.blob->len;
+	d = node_directory(w->filing->node);
+	f = quota_usage_read(directory_quota(d, w->filing->user), w->home, &w->source, &usage, NULL);
+	directory_unref(&d);
+	if (f != FAIL_NONE || quota_admit(&usage, &change, &w->trouble) == FAIL_NONE)
+		return;
+	while (w->n_places > 0)
+		blob_unref(&w->places[--w->n_places].message.blob);
+	keep_all(w);
+}
+
 /* Where it went, for people who miss a message. */
 static void log_decision(const struct filing_work *w)
 {
@@ -412,6 +436,7 @@ static void decide(struct filing_work *w)
 		keep_all(w);
 	for (unsigned i = 0; parsed == FAIL_NONE && i < f->n_ways; i++)
 		run_for(w, &f->ways[i]);
+	check_quota(w);
 	log_decision(w);
 	if (w->n_places > 0)
 		make_op(w);
