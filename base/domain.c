@@ -32,3 +32,13 @@ bool domain_is_valid(struct view domain)
 			return false;
 	return true;
 }
+
+bool domain_is_numeric(struct view domain)
+{
+	struct view label = VIEW_NONE;
+	uint64_t n;
+
+	while (domain.len > 0)
+		label = view_cut(&domain, '.');
+	return view_decimal(label, UINT32_MAX, &n);
+}
