@@ -70,7 +70,6 @@ enum fail directory_device(const struct directory *d, struct view client, struct
 	struct view whole = as, from = VIEW_NONE;
 	struct network at, network;
 	struct device device;
-	bool leads;
 
 	if (!network_read(client, &at))
 		return fail_with(why, FAIL_NOTFOUND, "there are no devices without an IP address");
@@ -83,8 +82,7 @@ enum fail directory_device(const struct directory *d, struct view client, struct
 			if (!network_read(device.network, &network) || !network_overlaps(&network, &at))
 				continue;
 			from = device.from;
-			if ((as.len > 0 && !view_equal(from, whole)) ||
-			    directory_leads_to(d, from, r->name, &leads, NULL) != FAIL_NONE || !leads)
+			if ((as.len > 0 && !view_equal(from, whole)) || !directory_leads_to(d, from, r->name))
 				continue;
 			*user = arena_copy(arena, r->name);
 			return FAIL_NONE;

@@ -10,7 +10,7 @@
  *                             quota-storage, quota-messages (quota.h),
  *                             admin, logged-out, login-link, second-factor (browsers.h)
  *       aliases/
- *         info@example.org    created, target …          each mail goes to every target
+ *         info@example.org    created, target …          each mail goes to every target; `*@domain` keeps the local part
  *         @example.org        created, target …          what nobody else takes in that domain
  *         postmaster          created, target …          mail for a bare postmaster
  *       nodes/                the members of the cluster, once there are any (nodes.h)
@@ -90,13 +90,31 @@ struct directory_targets {
 	unsigned n, n_outside;
 };
 
-/* Where mail for `address` (without <>) goes.  Aliases name aliases to ALIAS_DEPTH_MAX, loops are cut, and targets of
- * ours that are gone are left out. FAIL_NOTFOUND: the domain is ours, and nobody takes it.  FAIL_REFUSED: not ours, or
- * not an address. FAIL_LATER: aliases are nested too deeply, or fan out to more than ALIAS_TARGETS_MAX. */
+/* Where mail for `address` (without <>) goes.  Aliases name aliases to any depth, loops are cut, and targets of ours
+ * that are gone are left out.  FAIL_NOTFOUND: the domain is ours, and nobody takes it.  FAIL_REFUSED: not ours, or not
+ * an address. */
 FAIL_CHECK enum fail directory_resolve(const struct directory *d, struct view address, struct arena *arena,
 				       struct directory_targets *out, struct failure *why);
 /* Does mail for that address of ours go to somebody outside, too? */
 bool directory_leads_outside(const struct directory *d, struct view address);
+/* True if the address leads to nothing but aliases that name each other: no user that is added later can change that. */
+bool directory_is_closed_loop(const struct directory *d, struct view address);
+/* True if this target of an alias is `*@domain`, which stands for the recipient's own local part in that domain. */
+bool directory_is_wildcard(const struct directory *d, struct view target);
+
+/* As address_read, and gives the address the form that the directory has: with its domain, if there is only one. */
+FAIL_CHECK enum fail directory_read_address(const struct directory *d, struct view text, struct arena *arena,
+					    struct address *out, struct failure *why);
+
+enum directory_match {
+	DIRECTORY_MATCH_NONE, /* ours, and nothing takes it; or not an address */
+	DIRECTORY_MATCH_USER,
+	DIRECTORY_MATCH_ALIAS,
+	DIRECTORY_MATCH_CATCH_ALL,
+	DIRECTORY_MATCH_OUTSIDE,
+};
+/* Returns what takes mail for the address in the first step, without expanding any alias. */
+enum directory_match directory_match(const struct directory *d, struct view address);
 
 /* The tables, in order of name.  There can be no others: an older node would not merge them, and so never agree with a newer one
  * (docs/merge.md).  What is new goes into lines of records. */

@@ -82,6 +82,9 @@ enum fail directory_read_domain(struct directory_apply *a, struct failure *why)
 	const struct record *known;
 	uint8_t *lower;
 
+	if (view_find(name, 0, '@') < name.len)
+		return fail_with(why, FAIL_REFUSED, "'%.*s' is not the name of a domain; give the part after the @",
+				 VIEW_FMT(name));
 	if (!domain_is_valid(name))
 		return fail_with(why, FAIL_REFUSED, "'%.*s' is not the name of a domain", VIEW_FMT(name));
 	lower = arena_alloc(&a->arena, name.len);
@@ -104,24 +107,13 @@ static void say(struct directory_apply *a, const char *what)
 	buf_put(&a->subject, a->name.whole);
 }
 
-/* No top-level domain is a number (RFC 3696 2). */
-static bool is_ip_address(struct view domain)
-{
-	struct view label = VIEW_NONE;
-	uint64_t n;
-
-	while (domain.len > 0)
-		label = view_cut(&domain, '.');
-	return view_decimal(label, UINT32_MAX, &n);
-}
-
 static enum fail domain_add(struct directory_apply *a, struct failure *why)
 {
 	enum fail f = directory_read_domain(a, why);
 
 	if (f != FAIL_NONE)
 		return f;
-	if (is_ip_address(a->name.whole))
+	if (domain_is_numeric(a->name.whole))
 		return fail_with(why, FAIL_REFUSED, "%.*s is an address, not a domain", VIEW_FMT(a->name.whole));
 	if (has_domain(a, a->name.whole))
 		return fail_with(why, FAIL_EXISTS, "%.*s is one of our domains already", VIEW_FMT(a->name.whole));
@@ -289,7 +281,10 @@ static enum fail read_target(struct directory_apply *a, struct view target, stru
 	*text = target;
 	if (f == FAIL_NONE && directory_complete(a->next, &a->arena, out))
 		*text = out->whole;
-	if (f == FAIL_NONE && (out->local.len == 0 || out->domain.len == 0))
+	if (f == FAIL_NONE && out->local.len == 0)
+		f = fail_with(why, FAIL_REFUSED, "%.*s cannot be a target; give the whole address, or *%.*s to keep the local part",
+			      VIEW_FMT(target), VIEW_FMT(target));
+	if (f == FAIL_NONE && out->domain.len == 0)
 		f = fail_with(why, FAIL_REFUSED, "%.*s cannot be a target; give the whole address", VIEW_FMT(target));
 	if (f == FAIL_NONE && !domain_is_valid(out->domain))
 		f = fail_with(why, FAIL_REFUSED, "'%.*s' is not the name of a domain", VIEW_FMT(out->domain));
@@ -320,7 +315,8 @@ static enum fail add_target(struct directory_apply *a, struct record **alias, un
 		return FAIL_NONE;
 	next = count_targets(*alias) < ALIAS_TARGETS_MAX ? record_with(*alias, "target", text, a->stamp) : NULL;
 	if (!next)
-		return fail_with(why, FAIL_REFUSED, "an alias can have at most %u targets", ALIAS_TARGETS_MAX);
+		return fail_with(why, FAIL_REFUSED, "an alias can have at most %u targets; for more, give it other aliases as targets",
+				 ALIAS_TARGETS_MAX);
 	record_unref(alias);
 	*alias = next;
 	return FAIL_NONE;
@@ -334,7 +330,9 @@ static enum fail alias_add(struct directory_apply *a, struct failure *why)
 	if (f != FAIL_NONE)
 		return f;
 	if (directory_find(a->next, DIRECTORY_USERS, a->name.whole))
-		return fail_with(why, FAIL_EXISTS, "%.*s is a user, so it cannot be an alias too",
+		return fail_with(why, FAIL_EXISTS,
+				 "%.*s is a user, so it cannot be an alias too; the alias comes first, then its targets.  To "
+				 "forward a user's mail, use a Sieve script with redirect",
 				 VIEW_FMT(a->name.whole));
 	if (a->op->n_targets == 0)
 		return fail_with(why, FAIL_REFUSED, "an alias needs at least one target");

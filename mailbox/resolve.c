@@ -1,123 +1,47 @@
 /* mailbox/resolve.c - who gets the mail for an address (directory.h has the order).
  *
- * Aliases are a graph that people draw, so it may have loops and meet itself again.  Each alias is opened once for an
- * address: that cuts loops, and bounds the work by the number of aliases there are. */
+ * Aliases are a graph that people draw, so it may have loops and meet itself again.  Each alias is expanded once for an
+ * address, or, if it has a wildcard target, once for each local part: that cuts loops and bounds the work by the size
+ * of the directory.  There is no other bound, on depth or on recipients.  A merge can join aliases that were each
+ * within one, and a limit here would then defer their mail until it bounces. */
+#include <uthash.h>
+
 #include "base/limits.h"
 #include "mailbox/directory_state.h"
 
 #include "base/banned.h"
 
-struct resolve {
-	const struct directory *d;
-	struct arena *arena;
-	struct directory_targets *out;
-	unsigned room; /* for targets */
-	const struct record **opened;
-	size_t n_opened, room_opened;
+/* Looking up one address. ------------------------------------------------------------------------------------------ */
+
+struct match {
+	enum directory_match kind;
+	const struct record *record; /* of the user or alias */
+	struct view detail;          /* the address's own, if it was found without it */
 };
 
-static enum fail resolve_address(struct resolve *r, const struct address *a, struct view text, struct view inherited,
-				 unsigned depth, struct failure *why);
-
-/* Most addresses have one target, so there is room for few at first; what the arena held before goes with it. */
-static void make_room(struct resolve *r)
+static bool match_name(const struct directory *d, struct view name, struct match *out)
 {
-	unsigned room = r->room ? 4 * r->room : 1;
-	struct directory_target *at;
+	const struct record *user = directory_find(d, DIRECTORY_USERS, name);
 
-	if (r->out->n < r->room)
-		return;
-	at = arena_alloc(r->arena, room * sizeof(at[0]));
-	if (r->out->n > 0)
-		memcpy(at, r->out->at, r->out->n * sizeof(at[0]));
-	r->out->at = at;
-	r->room = room;
-}
-
-static enum fail add_target(struct resolve *r, const struct directory_target *t, struct failure *why)
-{
-	struct directory_targets *out = r->out;
-
-	for (unsigned i = 0; i < out->n; i++) {
-		const struct directory_target *seen = &out->at[i];
-
-		if (view_equal(seen->user, t->user) &&
-		    (t->user.len > 0 ? view_equal(seen->detail, t->detail) : view_equal(seen->address, t->address)))
-			return FAIL_NONE;
-	}
-	if (out->n == ALIAS_TARGETS_MAX)
-		return fail_with(why, FAIL_LATER, "aliases lead to more than %u mailboxes", ALIAS_TARGETS_MAX);
-	make_room(r);
-	out->at[out->n++] = *t;
-	out->n_outside += t->user.len == 0;
-	return FAIL_NONE;
-}
-
-/* True: the alias has not been opened before. */
-static bool open_once(struct resolve *r, const struct record *alias)
-{
-	for (size_t i = 0; i < r->n_opened; i++)
-		if (r->opened[i] == alias)
-			return false;
-	if (r->n_opened == r->room_opened) {
-		r->room_opened = r->room_opened ? r->room_opened * 2 : 16;
-		r->opened = mem_grow(r->opened, r->room_opened, sizeof(r->opened[0]));
-	}
-	r->opened[r->n_opened++] = alias;
-	return true;
-}
-
-static enum fail open_alias(struct resolve *r, const struct record *alias, struct view detail, unsigned depth,
-			    struct failure *why)
-{
-	enum fail f = FAIL_NONE;
-
-	if (!open_once(r, alias))
-		return FAIL_NONE;
-	if (depth == ALIAS_DEPTH_MAX)
-		return fail_with(why, FAIL_LATER, "aliases are nested more than %u deep, at %.*s", ALIAS_DEPTH_MAX,
-				 VIEW_FMT(alias->name));
-	for (size_t i = 0; i < alias->n && f == FAIL_NONE; i++) {
-		struct address a;
-
-		if (view_equal(alias->lines[i].key, VIEW("target")) &&
-		    address_read(alias->lines[i].value, r->arena, &a, NULL) == FAIL_NONE) {
-			(void)directory_complete(r->d, r->arena, &a);
-			f = resolve_address(r, &a, alias->lines[i].value, detail, depth + 1, why);
-		}
-	}
-	return f;
-}
-
-/* The user or alias of that very name.  *found: there is one. */
-static enum fail try_name(struct resolve *r, struct view name, struct view text, struct view detail, unsigned depth,
-			  bool *found, struct failure *why)
-{
-	const struct record *user = directory_find(r->d, DIRECTORY_USERS, name);
-	const struct record *alias = user ? NULL : directory_find(r->d, DIRECTORY_ALIASES, name);
-
-	*found = user || alias;
-	if (user)
-		return add_target(r, &(struct directory_target){ user->name, detail, text }, why);
-	return alias ? open_alias(r, alias, detail, depth, why) : FAIL_NONE;
+	out->kind = user ? DIRECTORY_MATCH_USER : DIRECTORY_MATCH_ALIAS;
+	out->record = user ? user : directory_find(d, DIRECTORY_ALIASES, name);
+	return out->record != NULL;
 }
 
 /* The same without the detail. */
-static enum fail try_base(struct resolve *r, const struct address *a, struct view text, struct view inherited,
-			  unsigned depth, bool *found, struct failure *why)
+static bool match_base(const struct directory *d, const struct address *a, struct arena *arena, struct match *out)
 {
-	struct view base = address_base(a->local), detail = address_detail(a->spelled);
-	size_t base_len = base.len;
+	const struct view base = address_base(a->local);
 	uint8_t *name;
 
-	if (base_len == a->local.len || base_len == 0)
-		return FAIL_NONE;
-	name = arena_alloc(r->arena, base_len + 1 + a->domain.len);
-	memcpy(name, base.at, base_len);
-	name[base_len] = '@';
-	memcpy(name + base_len + 1, a->domain.at, a->domain.len);
-	return try_name(r, view_of(name, base_len + 1 + a->domain.len), text, detail.len > 0 ? detail : inherited,
-			depth, found, why);
+	if (base.len == a->local.len || base.len == 0 || a->domain.len == 0)
+		return false;
+	name = arena_alloc(arena, base.len + 1 + a->domain.len);
+	memcpy(name, base.at, base.len);
+	name[base.len] = '@';
+	memcpy(name + base.len + 1, a->domain.at, a->domain.len);
+	out->detail = address_detail(a->spelled);
+	return match_name(d, view_of(name, base.len + 1 + a->domain.len), out);
 }
 
 static const struct record *older(const struct record *a, const struct record *b)
@@ -150,68 +74,229 @@ static const struct record *first_user(const struct directory *d, struct view do
 	return here ? here : anywhere;
 }
 
-static enum fail try_postmaster(struct resolve *r, const struct address *a, struct view text, struct view detail,
-				bool *found, struct failure *why)
+static bool is_outside(const struct directory *d, const struct address *a)
 {
-	const struct record *user;
-
-	if (!view_equal(address_base(a->local), VIEW("postmaster")))
-		return FAIL_NONE;
-	user = first_user(r->d, a->domain);
-	*found = user != NULL;
-	return user ? add_target(r, &(struct directory_target){ user->name, detail, text }, why) : FAIL_NONE;
+	return a->domain.len > 0 && !directory_find(d, DIRECTORY_DOMAINS, a->domain);
 }
 
-static bool is_ours(const struct directory *d, struct view domain)
+static struct match match_address(const struct directory *d, const struct address *a, struct arena *arena)
 {
-	return directory_find(d, DIRECTORY_DOMAINS, domain) != NULL;
+	const struct record *r = NULL;
+	struct match m = { 0 };
+
+	if (is_outside(d, a))
+		return (struct match){ DIRECTORY_MATCH_OUTSIDE };
+	if (match_name(d, a->whole, &m) || match_base(d, a, arena, &m))
+		return m;
+	if (a->domain.len > 0)
+		r = directory_find(d, DIRECTORY_ALIASES, view_from(a->whole, a->local.len));
+	if (r)
+		return (struct match){ DIRECTORY_MATCH_CATCH_ALL, r };
+	if (view_equal(address_base(a->local), VIEW("postmaster")))
+		r = first_user(d, a->domain);
+	return (struct match){ r ? DIRECTORY_MATCH_USER : DIRECTORY_MATCH_NONE, r };
 }
 
-/* What nobody of ours takes adds nothing.  An address outside is a target: whoever asked has made sure that it is an
- * alias which names it. */
-static enum fail resolve_address(struct resolve *r, const struct address *a, struct view text, struct view inherited,
-				 unsigned depth, struct failure *why)
+enum fail directory_read_address(const struct directory *d, struct view text, struct arena *arena, struct address *out,
+			      struct failure *why)
 {
-	const struct record *catch_all;
-	bool found = false;
-	enum fail f;
+	enum fail f = address_read(text, arena, out, why);
 
-	if (a->domain.len > 0 && !is_ours(r->d, a->domain))
-		return add_target(r, &(struct directory_target){ VIEW_NONE, VIEW_NONE, text }, why);
-	f = try_name(r, a->whole, text, inherited, depth, &found, why);
-	if (f == FAIL_NONE && !found && a->domain.len > 0)
-		f = try_base(r, a, text, inherited, depth, &found, why);
-	if (f != FAIL_NONE || found)
-		return f;
-	catch_all =
-		a->domain.len == 0 ? NULL : directory_find(r->d, DIRECTORY_ALIASES, view_from(a->whole, a->local.len));
-	if (catch_all)
-		return open_alias(r, catch_all, inherited, depth, why);
-	return try_postmaster(r, a, text, inherited, &found, why);
+	if (f == FAIL_NONE && !directory_find(d, DIRECTORY_ALIASES, out->whole))
+		(void)directory_complete(d, arena, out);
+	return f;
 }
 
-enum fail directory_resolve(const struct directory *d, struct view address, struct arena *arena,
-			    struct directory_targets *out, struct failure *why)
+enum directory_match directory_match(const struct directory *d, struct view address)
 {
-	struct directory_targets targets = { 0 };
-	struct resolve r = { .d = d, .arena = arena, .out = &targets };
+	enum directory_match kind = DIRECTORY_MATCH_NONE;
+	struct arena arena;
 	struct address a;
-	enum fail f = address_read(address, arena, &a, why);
+
+	arena_init(&arena);
+	if (directory_read_address(d, address, &arena, &a, NULL) == FAIL_NONE)
+		kind = match_address(d, &a, &arena).kind;
+	arena_finish(&arena);
+	return kind;
+}
+
+/* Wildcard targets. ------------------------------------------------------------------------------------------------ */
+
+bool directory_is_wildcard(const struct directory *d, struct view target)
+{
+	struct directory_user user;
+
+	return view_starts(target, VIEW("*@")) && !directory_user(d, target, &user);
+}
+
+static bool has_wildcard(const struct directory *d, const struct record *alias)
+{
+	for (size_t i = 0; i < alias->n; i++)
+		if (view_equal(alias->lines[i].key, VIEW("target")) && directory_is_wildcard(d, alias->lines[i].value))
+			return true;
+	return false;
+}
+
+/* `local` in the domain of `wildcard`, quoted if it is no dot-atom (RFC 5321 4.1.2). */
+static struct view substitute(struct view wildcard, struct view local, struct arena *arena)
+{
+	const char *quote = address_local_is_valid(local) ? "" : "\"";
+	struct view address;
+	struct buf b;
+
+	buf_init(&b, SIZE_MAX);
+	buf_puts(&b, quote);
+	for (size_t i = 0; i < local.len; i++) {
+		if (local.at[i] == '"' || local.at[i] == '\\')
+			buf_putc(&b, '\\');
+		buf_putc(&b, local.at[i]);
+	}
+	buf_puts(&b, quote);
+	buf_put(&b, view_from(wildcard, 1));
+	address = arena_copy(arena, buf_view(&b));
+	buf_finish(&b);
+	return address;
+}
+
+/* Expanding. ------------------------------------------------------------------------------------------------------- */
+
+/* An alias whose targets are being visited. */
+struct expansion {
+	const struct record *alias;
+	size_t line;              /* the next one */
+	struct view local;        /* of the address that led here, as it was written */
+	struct view detail;       /* for targets without their own */
+	struct expansion *parent; /* NULL: the address that was asked for led here */
+};
+
+struct seen {
+	UT_hash_handle hh;
+	uint8_t key[];
+};
+
+struct resolve {
+	const struct directory *d;
+	struct arena *arena; /* holds the targets, the expansions and what was seen */
+	struct directory_targets targets;
+	unsigned room;
+	struct expansion *open; /* the innermost */
+	struct seen *seen;      /* aliases and targets */
+	bool met_unknown;       /* an address of ours that names no user or alias */
+};
+
+/* True the first time that it is called with this pair. */
+static bool is_new(struct resolve *r, struct view name, struct view qualifier)
+{
+	const size_t len = name.len + 1 + qualifier.len;
+	struct seen *entry = arena_alloc(r->arena, sizeof(*entry) + len), *earlier;
+
+	memcpy(entry->key, name.at, name.len);
+	if (qualifier.len > 0)
+		memcpy(entry->key + name.len + 1, qualifier.at, qualifier.len);
+	HASH_FIND(hh, r->seen, entry->key, (unsigned)len, earlier);
+	if (!earlier)
+		HASH_ADD_KEYPTR(hh, r->seen, entry->key, (unsigned)len, entry);
+	return !earlier;
+}
+
+/* Most addresses have one target, so there is room for few at first; what the arena held before goes with it. */
+static void make_room(struct resolve *r)
+{
+	unsigned room = r->room ? 4 * r->room : 1;
+	struct directory_target *at;
+
+	if (r->targets.n < r->room)
+		return;
+	at = arena_alloc(r->arena, room * sizeof(at[0]));
+	if (r->targets.n > 0)
+		memcpy(at, r->targets.at, r->targets.n * sizeof(at[0]));
+	r->targets.at = at;
+	r->room = room;
+}
+
+static void add_target(struct resolve *r, struct directory_target t)
+{
+	if (r->open && !is_new(r, t.user.len > 0 ? t.user : t.address, t.detail))
+		return;
+	make_room(r);
+	r->targets.at[r->targets.n++] = t;
+	r->targets.n_outside += t.user.len == 0;
+}
+
+static void open_alias(struct resolve *r, const struct record *alias, const struct address *a, struct view detail)
+{
+	struct expansion *e;
+
+	if (!is_new(r, alias->name, has_wildcard(r->d, alias) ? a->local : VIEW_NONE))
+		return;
+	e = arena_alloc(r->arena, sizeof(*e));
+	*e = (struct expansion){ .alias = alias, .local = a->spelled, .detail = detail, .parent = r->open };
+	r->open = e;
+}
+
+/* An address of ours that nobody takes adds nothing. */
+static void visit(struct resolve *r, const struct address *a, struct view text, struct view inherited)
+{
+	const struct match m = match_address(r->d, a, r->arena);
+	const struct view detail = m.detail.len > 0 ? m.detail : inherited;
+
+	r->met_unknown |= m.kind == DIRECTORY_MATCH_NONE || m.kind == DIRECTORY_MATCH_CATCH_ALL;
+	if (m.kind == DIRECTORY_MATCH_OUTSIDE)
+		add_target(r, (struct directory_target){ VIEW_NONE, VIEW_NONE, text });
+	else if (m.kind == DIRECTORY_MATCH_USER)
+		add_target(r, (struct directory_target){ m.record->name, detail, text });
+	else if (m.kind != DIRECTORY_MATCH_NONE)
+		open_alias(r, m.record, a, detail);
+}
+
+static void visit_line(struct resolve *r, const struct expansion *e, const struct record_line *line)
+{
+	struct view text = line->value;
+	struct address a;
+
+	if (!view_equal(line->key, VIEW("target")))
+		return;
+	if (directory_is_wildcard(r->d, text))
+		text = substitute(text, e->local, r->arena);
+	if (directory_read_address(r->d, text, r->arena, &a, NULL) == FAIL_NONE)
+		visit(r, &a, text, e->detail);
+}
+
+/* Depth first, without recursion: aliases may be nested to any depth.  Fails as directory_resolve. */
+static enum fail expand(struct resolve *r, struct view address, struct failure *why)
+{
+	struct address a;
+	enum fail f = directory_read_address(r->d, address, r->arena, &a, why);
 
 	if (f != FAIL_NONE)
 		return f;
 	if (a.local.len == 0)
 		return fail_with(why, FAIL_REFUSED, "'%.*s' is not a mail address", VIEW_FMT(a.whole));
-	if (!directory_find(d, DIRECTORY_ALIASES, a.whole))
-		(void)directory_complete(d, arena, &a);
-	if (a.domain.len > 0 && !is_ours(d, a.domain))
+	if (is_outside(r->d, &a))
 		return fail_with(why, FAIL_REFUSED, "%.*s is not one of our domains", VIEW_FMT(a.domain));
-	f = resolve_address(&r, &a, arena_copy(arena, address), VIEW_NONE, 0, why);
-	mem_free(r.opened);
-	if (f == FAIL_NONE && targets.n == 0)
-		f = fail_with(why, FAIL_NOTFOUND, "there is no user or alias %.*s here", VIEW_FMT(a.whole));
+	visit(r, &a, arena_copy(r->arena, address), VIEW_NONE);
+	while (r->open) {
+		struct expansion *e = r->open;
+
+		if (e->line < e->alias->n)
+			visit_line(r, e, &e->alias->lines[e->line++]);
+		else
+			r->open = e->parent;
+	}
+	HASH_CLEAR(hh, r->seen);
+	if (r->targets.n == 0)
+		return fail_with(why, FAIL_NOTFOUND, "there is no user or alias %.*s here", VIEW_FMT(a.whole));
+	return FAIL_NONE;
+}
+
+enum fail directory_resolve(const struct directory *d, struct view address, struct arena *arena,
+			    struct directory_targets *out, struct failure *why)
+{
+	struct resolve r = { .d = d, .arena = arena };
+	enum fail f = expand(&r, address, why);
+
 	if (f == FAIL_NONE)
-		*out = targets;
+		*out = r.targets;
 	return f;
 }
 
@@ -225,4 +310,16 @@ bool directory_leads_outside(const struct directory *d, struct view address)
 	leads = directory_resolve(d, address, &arena, &to, NULL) == FAIL_NONE && to.n_outside > 0;
 	arena_finish(&arena);
 	return leads;
+}
+
+bool directory_is_closed_loop(const struct directory *d, struct view address)
+{
+	struct arena arena;
+	struct resolve r = { .d = d, .arena = &arena };
+	bool is_loop;
+
+	arena_init(&arena);
+	is_loop = expand(&r, address, NULL) == FAIL_NOTFOUND && !r.met_unknown;
+	arena_finish(&arena);
+	return is_loop;
 }

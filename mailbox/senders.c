@@ -28,20 +28,18 @@ bool sender_next(const struct record *user, size_t *at, struct sender_allowed *o
 	return false;
 }
 
-enum fail directory_leads_to(const struct directory *d, struct view address, struct view user, bool *leads,
-			     struct failure *why)
+bool directory_leads_to(const struct directory *d, struct view address, struct view user)
 {
 	struct directory_targets targets;
 	struct arena arena;
-	enum fail f;
+	bool leads = false;
 
-	*leads = false;
 	arena_init(&arena);
-	f = directory_resolve(d, address, &arena, &targets, why);
-	for (unsigned i = 0; f == FAIL_NONE && i < targets.n; i++)
-		*leads |= view_equal(targets.at[i].user, user);
+	if (directory_resolve(d, address, &arena, &targets, NULL) == FAIL_NONE)
+		for (unsigned i = 0; i < targets.n; i++)
+			leads |= view_equal(targets.at[i].user, user);
 	arena_finish(&arena);
-	return f == FAIL_LATER ? f : FAIL_NONE;
+	return leads;
 }
 
 /* Is `a` the address that was allowed, with any +detail, or in the domain that was? */
@@ -76,13 +74,9 @@ static bool is_allowed(const struct directory *d, struct view user, struct view 
 
 enum fail directory_may_send(const struct directory *d, struct view user, struct view address, struct failure *why)
 {
-	bool leads;
-	enum fail f = directory_leads_to(d, address, user, &leads, why);
-
-	if (f != FAIL_NONE)
-		return f;
 	/* A name without a domain means nobody to those who get it. */
-	if (view_find(address, 0, '@') < address.len && (leads || is_allowed(d, user, address)))
+	if (view_find(address, 0, '@') < address.len &&
+	    (directory_leads_to(d, address, user) || is_allowed(d, user, address)))
 		return FAIL_NONE;
 	return fail_with(why, FAIL_REFUSED,
 			 "you cannot send as %.*s; you can as %.*s, with any +detail, or as an alias that leads there",
@@ -90,15 +84,33 @@ enum fail directory_may_send(const struct directory *d, struct view user, struct
 }
 
 /* By its targets: `@example.org` is no address itself. */
-static bool alias_leads_to(const struct directory *d, const struct record *alias, struct view user)
+static bool catch_all_leads_to(const struct directory *d, const struct record *alias, struct view user)
 {
-	bool leads = false;
-
-	for (size_t i = 0; i < alias->n && !leads; i++)
+	for (size_t i = 0; i < alias->n; i++)
 		if (view_equal(alias->lines[i].key, VIEW("target")) &&
-		    directory_leads_to(d, alias->lines[i].value, user, &leads, NULL) != FAIL_NONE)
-			leads = false;
-	return leads;
+		    !directory_is_wildcard(d, alias->lines[i].value) &&
+		    directory_leads_to(d, alias->lines[i].value, user))
+			return true;
+	return false;
+}
+
+/* A catch-all with a wildcard target gives the user an address with their own local part in its domain. */
+static void each_of_catch_all(const struct directory *d, const struct record *alias, struct view user,
+			      void (*each)(void *ctx, struct view address), void *ctx)
+{
+	struct buf same;
+
+	if (catch_all_leads_to(d, alias, user)) {
+		each(ctx, alias->name);
+		return;
+	}
+	buf_init(&same, SIZE_MAX);
+	buf_put(&same, view_sub(user, 0, view_find(user, 0, '@')));
+	buf_put(&same, alias->name);
+	if (directory_match(d, buf_view(&same)) == DIRECTORY_MATCH_CATCH_ALL &&
+	    directory_leads_to(d, buf_view(&same), user))
+		each(ctx, buf_view(&same));
+	buf_finish(&same);
 }
 
 static void each_alias(const struct directory *d, struct view user, void (*each)(void *ctx, struct view address),
@@ -106,9 +118,13 @@ static void each_alias(const struct directory *d, struct view user, void (*each)
 {
 	for (size_t i = 0; i < directory_count(d, DIRECTORY_ALIASES); i++) {
 		const struct record *alias = directory_record(d, DIRECTORY_ALIASES, i);
+		const size_t at = view_find(alias->name, 0, '@');
 
 		/* A name without a domain is nobody's who sends. */
-		if (view_find(alias->name, 0, '@') < alias->name.len && alias_leads_to(d, alias, user))
+		if (at == 0)
+			each_of_catch_all(d, alias, user, each, ctx);
+		else if (at < alias->name.len && !view_equal(alias->name, user) &&
+			 directory_leads_to(d, alias->name, user))
 			each(ctx, alias->name);
 	}
 }
@@ -116,10 +132,8 @@ static void each_alias(const struct directory *d, struct view user, void (*each)
 /* Is it an address that each_alias names, or the user's own? */
 static bool is_named_already(const struct directory *d, struct view user, struct view address)
 {
-	bool leads = view_equal(address, user);
-
-	return leads || (address.len > 0 && address.at[0] != '@' &&
-			 directory_leads_to(d, address, user, &leads, NULL) == FAIL_NONE && leads);
+	return view_equal(address, user) ||
+	       (address.len > 0 && address.at[0] != '@' && directory_leads_to(d, address, user));
 }
 
 void directory_each_sender(const struct directory *d, struct view user, void (*each)(void *ctx, struct view address),
@@ -217,11 +231,9 @@ enum fail directory_sender_add(struct directory_apply *a, struct failure *why)
 		f = read_address(a, &address, why);
 	if (f != FAIL_NONE)
 		return f;
-	f = directory_may_send(a->next, user->name, address, why);
-	if (f != FAIL_REFUSED)
-		return f ? f
-			 : fail_with(why, FAIL_EXISTS, "%.*s can send as %.*s already", VIEW_FMT(user->name),
-				     VIEW_FMT(address));
+	if (directory_may_send(a->next, user->name, address, NULL) == FAIL_NONE)
+		return fail_with(why, FAIL_EXISTS, "%.*s can send as %.*s already", VIEW_FMT(user->name),
+				 VIEW_FMT(address));
 	next = with(a, user, address);
 	if (!next)
 		return fail_with(why, FAIL_REFUSED, "there is no room for another sender of %.*s",

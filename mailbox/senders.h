@@ -20,11 +20,10 @@ struct sender_allowed {
 /* Reads what the user was allowed next, from line *at on, which moves on.  False: there is no more. */
 bool sender_next(const struct record *user, size_t *at, struct sender_allowed *out);
 
-/* Does mail for the address reach the user?  FAIL_LATER: its aliases are nested too deeply. */
-FAIL_CHECK enum fail directory_leads_to(const struct directory *d, struct view address, struct view user, bool *leads,
-					struct failure *why);
+/* Does mail for the address reach the user? */
+bool directory_leads_to(const struct directory *d, struct view address, struct view user);
 
-/* FAIL_REFUSED: the user cannot send as that address; `why` is for them.  FAIL_LATER as above. */
+/* FAIL_REFUSED: the user cannot send as that address; `why` is for them. */
 FAIL_CHECK enum fail directory_may_send(const struct directory *d, struct view user, struct view address,
 					struct failure *why);
 

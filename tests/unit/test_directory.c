@@ -244,7 +244,7 @@ static void targets_that_are_gone_are_left_out(void **state)
 	assert_goes(t, "all@example.org", "notfound");
 }
 
-static void deep_nesting_is_put_off(void **state)
+static void aliases_nest_to_any_depth(void **state)
 {
 	struct directory_test *t = *state;
 	char name[40], target[40];
@@ -252,15 +252,35 @@ static void deep_nesting_is_put_off(void **state)
 	domain(t, "example.org");
 	user(t, "a@example.org");
 	alias(t, "n0@example.org", "a@example.org");
-	for (unsigned i = 1; i <= ALIAS_DEPTH_MAX; i++) {
+	for (unsigned i = 1; i <= 50; i++) {
 		(void)snprintf(name, sizeof(name), "n%u@example.org", i);
 		(void)snprintf(target, sizeof(target), "n%u@example.org", i - 1);
 		alias(t, name, target);
 	}
-	(void)snprintf(name, sizeof(name), "n%u@example.org", ALIAS_DEPTH_MAX - 1);
 	assert_goes(t, name, "a@example.org");
-	(void)snprintf(name, sizeof(name), "n%u@example.org", ALIAS_DEPTH_MAX);
-	assert_goes(t, name, "later");
+}
+
+static void a_wildcard_target_keeps_the_local_part(void **state)
+{
+	struct directory_test *t = *state;
+
+	domain(t, "example.org");
+	domain(t, "example.com");
+	user(t, "a@example.org");
+	user(t, "b@example.org");
+	alias(t, "*@example.com", "*@example.org");
+	alias(t, "both@example.org", "a@example.com b@example.com");
+	assert_goes(t, "A+Shop@example.com", "a@example.org:Shop");
+	assert_goes(t, "both@example.com", "a@example.org b@example.org");
+	assert_goes(t, "max@example.com", "notfound");
+	alias(t, "*@example.org", "*@example.com");
+	assert_goes(t, "max@example.com", "notfound");
+	alias(t, "*@example.org", "*@old.example.net");
+	assert_goes(t, "Max+x@example.com", ">Max+x@old.example.net");
+	assert_goes(t, "\"a b\\\"c\"@example.org", ">\"a b\\\"c\"@old.example.net");
+	assert_goes(t, "a@example.com", "a@example.org");
+	user(t, "*@example.org"); /* as earlier releases allowed */
+	assert_goes(t, "a@example.com", "*@example.org");
 }
 
 static void a_catch_all_takes_what_nobody_else_does(void **state)
@@ -750,7 +770,8 @@ int main(void)
 		TEST(detail_goes_along),
 		TEST(aliases_fan_out_and_loops_are_cut),
 		TEST(targets_that_are_gone_are_left_out),
-		TEST(deep_nesting_is_put_off),
+		TEST(aliases_nest_to_any_depth),
+		TEST(a_wildcard_target_keeps_the_local_part),
 		TEST(a_catch_all_takes_what_nobody_else_does),
 		TEST(postmaster_is_always_somebody),
 		TEST(any_octets_are_an_address_or_none),
