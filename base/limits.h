@@ -245,7 +245,6 @@
 #define API_COMMANDS_OF_ONE_MAX  4u          /* … and one person; ours                                            */
 #define PURGE_MAX                4096u       /* messages in one purge; ours: they fit a record                     */
 #define ALIAS_TARGETS_MAX        1000u       /* of one alias; ours                                                */
-#define ALIAS_DEPTH_MAX          10u         /* aliases that name aliases; ours                                   */
 #define RECORD_LEN_MAX           (512u << 10) /* octets of one record; ours: an alias with 1,000 targets        */
 
 #endif
