@@ -257,7 +257,7 @@ static void run_rcpt(struct smtp_session *s, const struct request *r)
 	}
 	result = s->host->recipient(s->host, recipient, &mailboxes, &why);
 	if (result == FAIL_NONE && (s->mail.delivery.n >= s->settings->recipients_max ||
-				    s->mail.mailboxes + mailboxes > SMTP_MAILBOXES_MAX)) {
+				    (s->mail.delivery.n > 0 && s->mail.mailboxes + mailboxes > SMTP_MAILBOXES_MAX))) {
 		smtp_reply(s, "452 4.5.3 too many recipients, send them another copy");
 		return;
 	}
