@@ -14,6 +14,7 @@ struct command_ctx {
 	struct node_host *host;
 	struct view input; /* the password, where the command needs one */
 	bool tty;          /* errors go to a terminal: progress may be shown */
+	bool strict;       /* notes are not shown, as in the browser: a likely mistake is refused (command_doubt) */
 	void (*out)(struct command_ctx *ctx, struct view octets);
 	void (*err)(struct command_ctx *ctx, struct view octets);
 	bool (*gone)(struct command_ctx *ctx); /* nobody reads any more; may be NULL */

@@ -59,13 +59,6 @@ static enum fail read_asked(struct search *s, const struct command_args *args, s
 	return when_read(view_str(args->since), clock_unix_s(s->ctx->host->clock), &s->since, why);
 }
 
-bool command_is_folder(struct view asked, struct view name)
-{
-	bool inbox = mailbox_name_is_inbox(name) && mailbox_name_is_inbox(asked);
-
-	return asked.len == 0 || view_equal(view_from(name, inbox ? 5 : 0), view_from(asked, inbox ? 5 : 0));
-}
-
 static bool is_asked(const struct search *s, uint32_t uid)
 {
 	for (unsigned i = 0; i < s->n_uids; i++)

@@ -1,9 +1,11 @@
 /* admin/command_directory.c - domains, users, passwords, aliases. */
+#include "admin/alias_check.h"
 #include "admin/command_table.h"
 #include "admin/next_steps.h"
 #include "auth/foreign_hash.h"
 #include "auth/password.h"
 #include "mailbox/mailbox.h"
+#include "mailbox/typed.h"
 
 #include "base/banned.h"
 
@@ -12,13 +14,6 @@
 #define TRIES       5u
 #define NO_SCRAM    VIEW("-") /* no keys, also in the place of earlier ones */
 #define SHORT       8u        /* characters; a shorter password is soon guessed (NIST SP 800-63B 5.1.1.2) */
-
-static int change_named(struct command_ctx *ctx, enum directory_op_kind kind, const char *name)
-{
-	struct directory_op op = { .kind = kind, .name = view_str(name) };
-
-	return command_change(ctx, &op);
-}
 
 static json_t *with_quota(struct command_ctx *ctx, enum directory_table t, const struct record *r, json_t *json)
 {
@@ -80,14 +75,29 @@ static json_t *json_named(const struct record *r)
 
 /* Domains. --------------------------------------------------------------------------------------------------------- */
 
+static int change_domain(struct command_ctx *ctx, enum directory_op_kind kind, const char *name)
+{
+	struct directory_op op = { .kind = kind, .name = view_str(name) };
+	struct directory *before = ctx->host->directory(ctx->host);
+	int code = command_change(ctx, &op);
+
+	if (code == COMMAND_DONE)
+		alias_note_domain_change(ctx, before);
+	if (code == COMMAND_DONE && kind == DIRECTORY_DOMAIN_ADD && directory_count(before, DIRECTORY_DOMAINS) == 1 &&
+	    directory_count(before, DIRECTORY_USERS) > 0)
+		command_err(ctx, "note: with two domains, users must log in with their whole address\n");
+	directory_unref(&before);
+	return code;
+}
+
 int command_domain_add(struct command_ctx *ctx, const struct command_args *args)
 {
-	return change_named(ctx, DIRECTORY_DOMAIN_ADD, args->words[0]);
+	return change_domain(ctx, DIRECTORY_DOMAIN_ADD, args->words[0]);
 }
 
 int command_domain_remove(struct command_ctx *ctx, const struct command_args *args)
 {
-	return change_named(ctx, DIRECTORY_DOMAIN_REMOVE, args->words[0]);
+	return change_domain(ctx, DIRECTORY_DOMAIN_REMOVE, args->words[0]);
 }
 
 /* As it is kept, and as people read it. */
@@ -187,8 +197,12 @@ static int change_password(struct command_ctx *ctx, const struct command_args *a
 int command_user_add(struct command_ctx *ctx, const struct command_args *args)
 {
 	struct directory_op op = { .kind = DIRECTORY_USER_ADD, .name = view_str(args->words[0]) };
-	int code = change_password(ctx, args, &op);
+	struct view rest = typed_trim(op.name);
+	int code;
 
+	if (view_equal(view_cut(&rest, '@'), VIEW("*")))
+		return command_error(ctx, "a user named * is no catch-all; to make one: %s alias add '*@DOMAIN' USER", called());
+	code = change_password(ctx, args, &op);
 	if (code == COMMAND_DONE && ctx->tty && !(args->options & OPTION_ASK))
 		next_steps_tell_user(ctx, args->words[0]);
 	return code;
@@ -234,38 +248,6 @@ static bool find_mail(struct command_ctx *ctx, const char *name, char *ref)
 	return found;
 }
 
-/* A catch-all, "@example.org", as people write it. */
-static void put_alias_name(struct buf *b, struct view name)
-{
-	if (view_starts(name, VIEW("@")))
-		buf_putc(b, '*');
-	command_put_plain(b, name);
-}
-
-/* Names the aliases whose mail came to somebody before, and comes to nobody now. */
-static void note_orphans(struct command_ctx *ctx, const struct directory *before)
-{
-	struct directory *now = ctx->host->directory(ctx->host);
-	struct directory_targets targets;
-	struct arena arena;
-	struct buf name;
-
-	arena_init(&arena);
-	buf_init(&name, 2 * USER_NAME_MAX);
-	for (size_t i = 0; i < directory_count(now, DIRECTORY_ALIASES); i++) {
-		buf_clear(&name);
-		put_alias_name(&name, directory_record(now, DIRECTORY_ALIASES, i)->name);
-		if (directory_resolve(now, buf_view(&name), &arena, &targets, NULL) == FAIL_NOTFOUND &&
-		    directory_resolve(before, buf_view(&name), &arena, &targets, NULL) == FAIL_NONE)
-			command_err(ctx, "note: the alias %.*s leads nowhere now; to remove it: %s alias remove %.*s\n",
-				    VIEW_FMT(buf_view(&name)), called(), VIEW_FMT(buf_view(&name)));
-		arena_reset(&arena);
-	}
-	buf_finish(&name);
-	arena_finish(&arena);
-	directory_unref(&now);
-}
-
 /* On a stopped node nobody holds the user's state in memory, so the ref can just go. */
 static int remove_mail_here(struct command_ctx *ctx, const char *ref)
 {
@@ -276,13 +258,10 @@ static int remove_mail_here(struct command_ctx *ctx, const char *ref)
 
 static int remove_user(struct command_ctx *ctx, const char *name)
 {
-	struct directory *before = ctx->host->directory(ctx->host);
-	int code = change_named(ctx, DIRECTORY_USER_REMOVE, name);
+	struct directory_op op = { .kind = DIRECTORY_USER_REMOVE, .name = view_str(name) };
+	int code = alias_check_remove(ctx, &op);
 
-	if (code == COMMAND_DONE)
-		note_orphans(ctx, before);
-	directory_unref(&before);
-	return code;
+	return code == COMMAND_DONE ? command_change(ctx, &op) : code;
 }
 
 /* Of a user who is there, or who was removed before and left mail. */
@@ -319,27 +298,6 @@ int command_user_remove(struct command_ctx *ctx, const struct command_args *args
 
 /* Aliases. --------------------------------------------------------------------------------------------------------- */
 
-/* Says what of the targets does not get mail as things are. */
-static void note_targets(struct command_ctx *ctx, const struct command_args *args)
-{
-	struct directory *d = ctx->host->directory(ctx->host);
-	struct arena arena;
-
-	arena_init(&arena);
-	for (int i = 1; i < args->n; i++) {
-		struct directory_targets targets;
-		enum fail f = directory_resolve(d, view_str(args->words[i]), &arena, &targets, NULL);
-
-		if (f == FAIL_NOTFOUND)
-			command_err(ctx, "note: there is no user or alias %s yet\n", args->words[i]);
-		else if (f == FAIL_REFUSED)
-			command_err(ctx, "note: %s is not in our domains: mail for %s is forwarded there\n",
-				    args->words[i], args->words[0]);
-	}
-	arena_finish(&arena);
-	directory_unref(&d);
-}
-
 static int change_alias(struct command_ctx *ctx, const struct command_args *args, enum directory_op_kind kind)
 {
 	struct view *targets = mem_array((size_t)args->n, sizeof(targets[0]));
@@ -353,18 +311,16 @@ static int change_alias(struct command_ctx *ctx, const struct command_args *args
 
 	for (int i = 1; i < args->n; i++)
 		targets[i - 1] = view_str(args->words[i]);
-	code = command_change(ctx, &op);
+	code = kind == DIRECTORY_ALIAS_ADD ? alias_check_add(ctx, &op) : alias_check_remove(ctx, &op);
+	if (code == COMMAND_DONE)
+		code = command_change(ctx, &op);
 	mem_free(targets);
 	return code;
 }
 
 int command_alias_add(struct command_ctx *ctx, const struct command_args *args)
 {
-	int code = change_alias(ctx, args, DIRECTORY_ALIAS_ADD);
-
-	if (code == COMMAND_DONE)
-		note_targets(ctx, args);
-	return code;
+	return change_alias(ctx, args, DIRECTORY_ALIAS_ADD);
 }
 
 int command_alias_remove(struct command_ctx *ctx, const struct command_args *args)
@@ -376,7 +332,7 @@ static void text_alias(struct buf *b, const struct record *r)
 {
 	const char *before = ": ";
 
-	put_alias_name(b, r->name);
+	alias_put_name(b, r);
 	for (size_t i = 0; i < r->n; i++) {
 		if (!view_equal(r->lines[i].key, VIEW("target")))
 			continue;
@@ -393,7 +349,7 @@ static json_t *json_alias(const struct record *r)
 	struct buf name;
 
 	buf_init(&name, 2 * USER_NAME_MAX);
-	put_alias_name(&name, r->name);
+	alias_put_name(&name, r);
 	(void)json_object_set_new(json, "name", command_json_text(buf_view(&name)));
 	buf_finish(&name);
 	for (size_t i = 0; i < r->n; i++)

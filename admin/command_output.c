@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "admin/command_table.h"
+#include "admin/typos.h"
 
 #include "base/banned.h"
 
@@ -39,15 +40,60 @@ void command_err(struct command_ctx *ctx, const char *fmt, ...)
 	va_end(args);
 }
 
-int command_failed(struct command_ctx *ctx, const struct failure *why)
+static void put_line(struct command_ctx *ctx, const char *prefix, const char *line)
 {
 	struct buf text;
 
-	buf_init(&text, 2 * FAILURE_TEXT_MAX);
-	command_put_plain(&text, view_str(why->text));
-	command_err(ctx, "posthorn: %.*s\n", VIEW_FMT(buf_view(&text)));
+	buf_init(&text, MESSAGE_MAX);
+	command_put_plain(&text, view_str(line));
+	command_err(ctx, "%s: %.*s\n", prefix, VIEW_FMT(buf_view(&text)));
 	buf_finish(&text);
+}
+
+int command_failed(struct command_ctx *ctx, const struct failure *why)
+{
+	put_line(ctx, "posthorn", why->text);
 	return COMMAND_FAILED;
+}
+
+static int report(struct command_ctx *ctx, bool is_error, const char *fmt, va_list args)
+{
+	char line[MESSAGE_MAX / 2];
+
+	(void)vsnprintf(line, sizeof(line), fmt, args);
+	put_line(ctx, is_error ? "posthorn" : "note", line);
+	return is_error ? COMMAND_FAILED : COMMAND_DONE;
+}
+
+int command_error(struct command_ctx *ctx, const char *fmt, ...)
+{
+	va_list args;
+	int code;
+
+	va_start(args, fmt);
+	code = report(ctx, true, fmt, args);
+	va_end(args);
+	return code;
+}
+
+int command_doubt(struct command_ctx *ctx, const char *fmt, ...)
+{
+	va_list args;
+	int code;
+
+	va_start(args, fmt);
+	code = report(ctx, ctx->strict, fmt, args);
+	va_end(args);
+	return code;
+}
+
+static int op_failed(struct command_ctx *ctx, const struct directory_op *op, struct failure *why)
+{
+	struct directory *d = ctx->host->directory(ctx->host);
+
+	typos_explain(d, op, why);
+	directory_unref(&d);
+	return command_failed(ctx, why);
 }
 
 int command_change(struct command_ctx *ctx, struct directory_op *op)
@@ -59,24 +105,36 @@ int command_change(struct command_ctx *ctx, struct directory_op *op)
 		return command_failed(ctx, ctx->host->damage);
 	for (unsigned i = 0; f == FAIL_CONFLICT && i < TRIES; i++)
 		f = ctx->host->change(ctx->host, op, &why);
-	return f == FAIL_NONE ? COMMAND_DONE : command_failed(ctx, &why);
+	return f == FAIL_NONE ? COMMAND_DONE : op_failed(ctx, op, &why);
+}
+
+int command_preview(struct command_ctx *ctx, const struct directory_op *op, struct directory **next)
+{
+	struct node_host *h = ctx->host;
+	struct change *unused;
+	struct directory *d;
+	struct failure why;
+	enum fail f;
+
+	if (h->damage)
+		return command_failed(ctx, h->damage);
+	d = h->directory(h);
+	unused = change_create();
+	f = directory_check_heard(d, identity_id(h->identity), op, &why);
+	if (f == FAIL_NONE)
+		f = directory_apply(d, op, next, unused, &why);
+	change_destroy(&unused);
+	directory_unref(&d);
+	return f == FAIL_NONE ? COMMAND_DONE : op_failed(ctx, op, &why);
 }
 
 int command_ask(struct command_ctx *ctx, struct directory_op *op)
 {
-	struct node_host *h = ctx->host;
-	struct directory *d = h->directory(h), *next = NULL;
-	struct change *unused = change_create();
-	struct failure why;
-	enum fail f = h->damage ? fail_with(&why, h->damage->class, "%s", h->damage->text)
-				: directory_check_heard(d, identity_id(h->identity), op, &why);
+	struct directory *next = NULL;
+	int code = command_preview(ctx, op, &next);
 
-	if (f == FAIL_NONE)
-		f = directory_apply(d, op, &next, unused, &why);
-	change_destroy(&unused);
 	directory_unref(&next);
-	directory_unref(&d);
-	return f == FAIL_NONE ? COMMAND_DONE : command_failed(ctx, &why);
+	return code;
 }
 
 int command_json(struct command_ctx *ctx, json_t *json)

@@ -129,6 +129,13 @@ void command_err(struct command_ctx *ctx, const char *fmt, ...) __attribute__((f
 int command_change(struct command_ctx *ctx, struct directory_op *op);
 /* Says on standard error why the op could not be applied, if it could not; changes nothing. */
 int command_ask(struct command_ctx *ctx, struct directory_op *op);
+/* The same, and *next is the directory as the op would leave it: a reference. */
+int command_preview(struct command_ctx *ctx, const struct directory_op *op, struct directory **next);
+/* Prints an error; returns COMMAND_FAILED. */
+int command_error(struct command_ctx *ctx, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Reports a likely mistake that a script may make on purpose: as a note, returning COMMAND_DONE; or, if ctx->strict, as an
+ * error, returning COMMAND_FAILED.  Call it before anything is changed. */
+int command_doubt(struct command_ctx *ctx, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Says on standard error why it could not be done; returns COMMAND_FAILED. */
 int command_failed(struct command_ctx *ctx, const struct failure *why);
 /* The same, but returns COMMAND_USAGE if the words made no sense (FAIL_REFUSED). */
@@ -180,8 +187,11 @@ struct command_mail {
 /* Puts it out as a line: time, mailbox, UID, size, sender and subject. */
 void command_put_mail(struct command_ctx *ctx, struct source *s, const struct command_mail *m);
 json_t *command_json_mail(struct source *s, const struct command_mail *m, const char *time_key);
-/* Is that the mailbox that was asked for?  Without octets, any is.  INBOX in any case. */
+/* Is that the mailbox that was asked for?  Without octets, any is.  INBOX in any case, accents composed or not. */
 bool command_is_folder(struct view asked, struct view name);
+/* As home_find, for a name as it was typed: its accents may be decomposed. */
+FAIL_CHECK enum fail command_find_mailbox(struct home *h, struct source *s, struct view typed, struct mailbox **out,
+					  struct failure *why);
 
 /* Adds the UIDs that a word names: "5", "5,7", "5:9".  FAIL_REFUSED: it names none. */
 FAIL_CHECK enum fail command_add_uids(const char *word, struct uid_range **uids, unsigned *n, struct failure *why);

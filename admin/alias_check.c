@@ -1,0 +1,261 @@
+#include "admin/alias_check.h"
+
+#include "admin/typos.h"
+#include "base/domain.h"
+#include "mailbox/devices.h"
+#include "mailbox/senders.h"
+#include "mailbox/typed.h"
+
+#include "base/banned.h"
+
+void alias_put_name(struct buf *out, const struct record *alias)
+{
+	if (view_starts(alias->name, VIEW("@")))
+		buf_putc(out, '*');
+	command_put_plain(out, alias->name);
+}
+
+/* Reads the target on line *at or the next one after it, and moves past it.  False: there is none. */
+static bool next_target(const struct record *alias, size_t *at, struct view *out)
+{
+	for (; *at < alias->n; ++*at)
+		if (view_equal(alias->lines[*at].key, VIEW("target"))) {
+			*out = alias->lines[(*at)++].value;
+			return true;
+		}
+	return false;
+}
+
+bool alias_leads_nowhere(const struct directory *d, const struct record *alias)
+{
+	const bool is_catch_all = view_starts(alias->name, VIEW("@"));
+	struct directory_targets targets;
+	struct arena arena;
+	struct view target;
+	bool nowhere = true;
+
+	arena_init(&arena);
+	if (!is_catch_all)
+		nowhere = directory_resolve(d, alias->name, &arena, &targets, NULL) == FAIL_NOTFOUND;
+	for (size_t at = 0; is_catch_all && nowhere && next_target(alias, &at, &target);)
+		nowhere = !directory_is_wildcard(d, target) &&
+			  directory_resolve(d, target, &arena, &targets, NULL) == FAIL_NOTFOUND;
+	arena_finish(&arena);
+	return nowhere;
+}
+
+/* Adding. ---------------------------------------------------------------------------------------------------------- */
+
+struct adding {
+	struct command_ctx *ctx;
+	const struct directory *d; /* with the alias */
+	struct view typed;         /* its name */
+	struct address name;
+	struct arena arena;
+};
+
+static bool has_star(struct view local)
+{
+	return view_find(local, 0, '*') < local.len;
+}
+
+static int check_wildcard(struct adding *a, const struct address *target)
+{
+	if (view_equal(target->domain, a->name.domain))
+		return command_error(
+			a->ctx,
+			"the target %.*s keeps the local part, so mail would come back to this alias; give "
+			"another domain, or a user",
+			VIEW_FMT(target->whole));
+	if (directory_members(a->d) > 1)
+		command_err(
+			a->ctx,
+			"note: nodes of release 0.1.0 take the * in %.*s literally; upgrade them before mail comes\n",
+			VIEW_FMT(target->whole));
+	return COMMAND_DONE;
+}
+
+static int check_outside(struct adding *a, struct view text, const struct address *target)
+{
+	const char *meant = typos_in_our_domain(a->d, text, &a->arena);
+	const enum directory_match match = meant ? directory_match(a->d, view_str(meant)) : DIRECTORY_MATCH_NONE;
+
+	if (match == DIRECTORY_MATCH_USER || match == DIRECTORY_MATCH_ALIAS)
+		return command_doubt(a->ctx, "%.*s is not in our domains, so mail would leave; did you mean %s?",
+				     VIEW_FMT(text), meant);
+	if (view_find(target->domain, 0, '.') == target->domain.len || domain_is_numeric(target->domain))
+		return command_doubt(
+			a->ctx, "%.*s is no domain on the Internet; give a whole address, such as %.*s@example.net",
+			VIEW_FMT(target->domain), VIEW_FMT(target->local));
+	command_err(a->ctx, "note: %.*s is not in our domains: mail for %.*s is forwarded there\n", VIEW_FMT(text),
+		    VIEW_FMT(a->typed));
+	return COMMAND_DONE;
+}
+
+/* A name that only the catch-all takes is in order if that is a way to the old server, unless it looks mistyped. */
+static int check_unknown(struct adding *a, struct view text, enum directory_match match)
+{
+	const char *meant = typos_similar_name(a->d, text, &a->arena);
+
+	if (meant && !view_equal(view_str(meant), a->name.whole))
+		return command_doubt(a->ctx, "there is no user or alias %.*s yet; did you mean %s?", VIEW_FMT(text),
+				     meant);
+	if (match == DIRECTORY_MATCH_CATCH_ALL && directory_leads_outside(a->d, text))
+		return COMMAND_DONE;
+	return command_doubt(a->ctx, "there is no user or alias %.*s yet; correct the address, or add that user",
+			     VIEW_FMT(text));
+}
+
+static int check_target(struct adding *a, struct view text)
+{
+	const enum directory_match match = directory_match(a->d, text);
+	struct address target;
+
+	if (directory_read_address(a->d, text, &a->arena, &target, NULL) != FAIL_NONE || match == DIRECTORY_MATCH_USER)
+		return COMMAND_DONE;
+	if (directory_is_wildcard(a->d, target.whole) && !view_starts(text, VIEW("\"")))
+		return check_wildcard(a, &target);
+	if (has_star(target.local) && !view_starts(text, VIEW("\"")))
+		return command_error(a->ctx,
+				     "%.*s cannot be a target: * stands only for a whole local part, as in *@%.*s",
+				     VIEW_FMT(text), VIEW_FMT(target.domain));
+	if (view_equal(target.whole, a->name.whole))
+		return command_doubt(
+			a->ctx,
+			"%.*s is an alias and has no mailbox, so it keeps no copy as its own target; give a user",
+			VIEW_FMT(text));
+	if (match == DIRECTORY_MATCH_OUTSIDE)
+		return check_outside(a, text, &target);
+	return match == DIRECTORY_MATCH_ALIAS ? COMMAND_DONE : check_unknown(a, text, match);
+}
+
+static int check_alias(struct adding *a, const struct directory_op *op)
+{
+	const bool is_catch_all = view_starts(a->typed, VIEW("*@")) || view_starts(a->typed, VIEW("@"));
+	int code = COMMAND_DONE;
+
+	if (directory_read_address(a->d, a->typed, &a->arena, &a->name, NULL) != FAIL_NONE)
+		return COMMAND_DONE;
+	if (!is_catch_all && has_star(a->name.local))
+		return command_error(a->ctx, "%.*s cannot be an alias: * is no pattern; for a catch-all, give *@%.*s",
+				     VIEW_FMT(a->typed), VIEW_FMT(a->name.domain));
+	if (!is_catch_all && directory_is_closed_loop(a->d, a->typed))
+		return command_error(a->ctx,
+				     "mail for %.*s would only go round a loop of aliases; give a user or an outside "
+				     "address as a target",
+				     VIEW_FMT(a->typed));
+	for (unsigned i = 0; i < op->n_targets && code == COMMAND_DONE; i++)
+		code = check_target(a, typed_trim(op->targets[i]));
+	return code;
+}
+
+int alias_check_add(struct command_ctx *ctx, const struct directory_op *op)
+{
+	struct adding a = { .ctx = ctx, .typed = typed_trim(op->name) };
+	struct directory *next;
+	int code = command_preview(ctx, op, &next);
+
+	if (code != COMMAND_DONE)
+		return code;
+	a.d = next;
+	arena_init(&a.arena);
+	code = check_alias(&a, op);
+	arena_finish(&a.arena);
+	directory_unref(&next);
+	return code;
+}
+
+/* Removing. -------------------------------------------------------------------------------------------------------- */
+
+static int tell_orphan(struct command_ctx *ctx, const struct record *alias)
+{
+	int code = COMMAND_DONE;
+	struct buf name;
+
+	buf_init(&name, SIZE_MAX);
+	alias_put_name(&name, alias);
+	if (ctx->strict)
+		code = command_error(ctx,
+				     "the alias %.*s would lead nowhere; first remove it, or give it another target",
+				     VIEW_FMT(buf_view(&name)));
+	else
+		command_err(ctx, "note: the alias %.*s leads nowhere now; to remove it: %s alias remove %.*s\n",
+			    VIEW_FMT(buf_view(&name)), called(), VIEW_FMT(buf_view(&name)));
+	buf_finish(&name);
+	return code;
+}
+
+static int check_aliases(struct command_ctx *ctx, const struct directory *before, const struct directory *after)
+{
+	int code = COMMAND_DONE;
+
+	for (size_t i = 0; i < directory_count(after, DIRECTORY_ALIASES) && code == COMMAND_DONE; i++) {
+		const struct record *alias = directory_record(after, DIRECTORY_ALIASES, i);
+
+		if (alias_leads_nowhere(after, alias) && !alias_leads_nowhere(before, alias))
+			code = tell_orphan(ctx, alias);
+	}
+	return code;
+}
+
+/* A device may send only while its address leads to the user who has it. */
+static int check_devices(struct command_ctx *ctx, const struct directory *before, const struct directory *after)
+{
+	int code = COMMAND_DONE;
+
+	for (size_t i = 0; i < directory_count(before, DIRECTORY_USERS); i++) {
+		const struct record *user = directory_record(before, DIRECTORY_USERS, i);
+		struct device device;
+
+		for (size_t at = 0; code == COMMAND_DONE && device_next(user, &at, &device);)
+			if (directory_leads_to(before, device.from, user->name) &&
+			    !directory_leads_to(after, device.from, user->name))
+				code = command_doubt(ctx,
+						     "the device '%.*s' cannot send once %.*s no longer leads to %.*s; "
+						     "remove the device, and add it with another address",
+						     VIEW_FMT(device.name), VIEW_FMT(device.from),
+						     VIEW_FMT(user->name));
+	}
+	return code;
+}
+
+int alias_check_remove(struct command_ctx *ctx, const struct directory_op *op)
+{
+	struct directory *before, *after;
+	int code = command_preview(ctx, op, &after);
+
+	if (code != COMMAND_DONE)
+		return code;
+	before = ctx->host->directory(ctx->host);
+	code = check_aliases(ctx, before, after);
+	if (code == COMMAND_DONE)
+		code = check_devices(ctx, before, after);
+	directory_unref(&before);
+	directory_unref(&after);
+	return code;
+}
+
+/* Domains. --------------------------------------------------------------------------------------------------------- */
+
+void alias_note_domain_change(struct command_ctx *ctx, const struct directory *before)
+{
+	struct directory *after = ctx->host->directory(ctx->host);
+
+	for (size_t i = 0; i < directory_count(after, DIRECTORY_ALIASES); i++) {
+		const struct record *alias = directory_record(after, DIRECTORY_ALIASES, i);
+		struct view target;
+
+		for (size_t at = 0; next_target(alias, &at, &target);) {
+			const bool is_outside = directory_match(after, target) == DIRECTORY_MATCH_OUTSIDE;
+
+			if (is_outside != (directory_match(before, target) == DIRECTORY_MATCH_OUTSIDE))
+				command_err(
+					ctx, "note: %.*s, a target of %.*s, %s\n", VIEW_FMT(target),
+					VIEW_FMT(alias->name),
+					is_outside
+						? "is outside now: its mail is forwarded there"
+						: "is ours now: it gets no mail until you add it as a user or alias");
+		}
+	}
+	directory_unref(&after);
+}
