@@ -288,6 +288,7 @@ static void run(struct run *r, struct page_answer *out)
 
 	r->ctx = (struct command_ctx){ .host = r->node->host,
 				       .input = api_text(r->call, "input"),
+				       .strict = true,
 				       .out = put_said,
 				       .err = put_errors,
 				       .gone = is_ending };
