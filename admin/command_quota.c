@@ -6,40 +6,98 @@
 #include "base/banned.h"
 
 #define LIMIT_LEN 24u /* octets, of a number with its NUL */
+/* Bytes.  A smaller number without a unit was meant to have one: a server takes messages of this size (RFC 5321
+ * 4.5.3.1.7). */
+#define BARE_SIZE_MIN (64u << 10)
+#define SMALL_MESSAGE 1024u /* bytes */
 
-static bool is_word(const char *value)
-{
-	return strcmp(value, "none") == 0 || strcmp(value, "default") == 0;
-}
-
-/* What the directory is to hold, into `number` if that is one; NULL: nothing was given. */
+/* Reads the value of an option as the directory is to hold it, into `number` if it is one.  NULL: not given. */
 static enum fail read_limit(const char *option, const char *value, bool is_size, char *number, struct view *out,
 			    struct failure *why)
 {
+	static const struct view words[] = { VIEW("none"), VIEW("default") };
+	const struct view text = value ? typed_trim(view_str(value)) : VIEW_NONE;
 	uint64_t n = 0;
-	bool good;
+	const bool is_bare = view_decimal(text, INT64_MAX, &n);
 
-	if (!value || is_word(value)) {
-		*out = value ? view_str(value) : VIEW_NONE;
+	*out = VIEW_NONE;
+	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+		if (view_equal_nocase(text, words[i]))
+			*out = words[i];
+	if (!value || out->len > 0)
 		return FAIL_NONE;
-	}
-	good = is_size ? typed_size(view_str(value), INT64_MAX, &n) : view_decimal(view_str(value), INT64_MAX, &n);
-	if (!good || n == 0)
-		return fail_with(why, FAIL_REFUSED, "%s must be %s, none or default, not '%s'", option,
-				 is_size ? "a size such as 5G" : "a number", value);
+	if (!is_bare && !(is_size && typed_size(text, INT64_MAX, &n)))
+		return fail_with(
+			why, FAIL_REFUSED, "%s must be %s, none or default, not '%s'", option,
+			is_size ? "a whole number with a unit, such as 5G or 1500M" : "a number, such as 10000", value);
+	if (n == 0)
+		return fail_with(why, FAIL_REFUSED, "%s 0 would refuse all mail; for no limit, give none", option);
 	(void)snprintf(number, LIMIT_LEN, "%llu", (unsigned long long)n);
+	if (is_size && is_bare && n < BARE_SIZE_MIN)
+		return fail_with(
+			why, FAIL_REFUSED,
+			"%s %s is %s bytes, which would refuse almost all mail; add a unit, such as %sM or %sG", option,
+			number, number, number, number);
 	*out = view_str(number);
 	return FAIL_NONE;
 }
 
+/* What the user has.  False: that is not known here. */
+static bool find_used(struct command_ctx *ctx, enum directory_table t, const struct record *r, struct quota *out)
+{
+	char *user = mem_str(r->name);
+	struct command_source source;
+	struct home *home = NULL;
+	bool found = t == DIRECTORY_USERS &&
+		     command_home(ctx, user, command_source(&source, ctx), &home, NULL) == FAIL_NONE &&
+		     home_used(home, &source.source, out, NULL) == FAIL_NONE;
+
+	home_unref(&home);
+	mem_free(user);
+	return found;
+}
+
+/* Notes the users whose limits were lowered since `before`, and who have no room for a message now. */
+static void note_full(struct command_ctx *ctx, const struct directory *before)
+{
+	struct directory *d = ctx->host->directory(ctx->host);
+
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_USERS); i++) {
+		const struct record *user = directory_record(d, DIRECTORY_USERS, i);
+		const struct quota was = directory_quota(before, user->name);
+		struct quota_usage usage = { .limit = directory_quota(d, user->name) };
+		struct failure why;
+
+		if ((usage.limit.octets < was.octets || usage.limit.messages < was.messages) &&
+		    find_used(ctx, DIRECTORY_USERS, user, &usage.used) &&
+		    quota_admit(&usage, &(struct quota_change){ .adds = { SMALL_MESSAGE, 1 } }, &why) != FAIL_NONE)
+			command_err(ctx, "note: %.*s gets no more mail until some is deleted: %s\n",
+				    VIEW_FMT(user->name), why.text);
+	}
+	directory_unref(&d);
+}
+
+static int change_limits(struct command_ctx *ctx, struct directory_op *op)
+{
+	struct directory *before = ctx->host->directory(ctx->host);
+	int code = command_change(ctx, op);
+
+	if (code == COMMAND_DONE)
+		note_full(ctx, before);
+	directory_unref(&before);
+	return code;
+}
+
+/* All values are read first, so that a refused command changes nothing. */
 static int set(struct command_ctx *ctx, const struct command_args *args, enum directory_op_kind kind)
 {
 	struct directory_op op = { .kind = kind, .name = view_str(args->words[0]) };
 	char storage[LIMIT_LEN], messages[LIMIT_LEN];
 	struct failure why;
 	enum fail f = FAIL_NONE;
+	int code;
 
-	if (!args->quota && !args->messages)
+	if (!args->quota && !args->messages && !args->admin)
 		f = fail_with(&why, FAIL_REFUSED,
 			      kind == DIRECTORY_USER_SET ? "give --quota SIZE, --messages N or --admin on|off"
 							 : "give --quota SIZE or --messages N");
@@ -47,17 +105,14 @@ static int set(struct command_ctx *ctx, const struct command_args *args, enum di
 		f = read_limit("--quota", args->quota, true, storage, &op.quota_storage, &why);
 	if (f == FAIL_NONE)
 		f = read_limit("--messages", args->messages, false, messages, &op.quota_messages, &why);
-	return f == FAIL_NONE ? command_change(ctx, &op) : command_refused(ctx, &why);
+	if (f != FAIL_NONE)
+		return command_refused(ctx, &why);
+	code = args->admin ? command_set_admin(ctx, args) : COMMAND_DONE;
+	return code == COMMAND_DONE && (args->quota || args->messages) ? change_limits(ctx, &op) : code;
 }
 
 int command_user_set(struct command_ctx *ctx, const struct command_args *args)
 {
-	if (args->admin) {
-		int code = command_set_admin(ctx, args);
-
-		if (code != COMMAND_DONE || (!args->quota && !args->messages))
-			return code;
-	}
 	return set(ctx, args, DIRECTORY_USER_SET);
 }
 
@@ -82,21 +137,6 @@ static struct quota limit_of(struct command_ctx *ctx, enum directory_table t, co
 	limit = directory_quota(d, r->name);
 	directory_unref(&d);
 	return limit;
-}
-
-/* What the user has.  False: that is not known here. */
-static bool find_used(struct command_ctx *ctx, enum directory_table t, const struct record *r, struct quota *out)
-{
-	char *user = mem_str(r->name);
-	struct command_source source;
-	struct home *home = NULL;
-	bool found = t == DIRECTORY_USERS &&
-		     command_home(ctx, user, command_source(&source, ctx), &home, NULL) == FAIL_NONE &&
-		     home_used(home, &source.source, out, NULL) == FAIL_NONE;
-
-	home_unref(&home);
-	mem_free(user);
-	return found;
 }
 
 static void put_messages(struct buf *b, const struct quota *limit, const struct quota *used, const char *before)

@@ -72,9 +72,9 @@ class Quota(NodeCase):
     def test_an_alias_is_refused_only_if_all_are_full(self):
         self.node.cli("alias", "add", "all@example.org", ADA, "full@example.org")
         self.node.cli("user", "add", "full@example.org", "--make-password")
-        self.node.cli("user", "set", "full@example.org", "--quota", "1", "--messages", "5")
-        self.assertEqual(rcpt(self.node, "full@example.org", 10)[0], FULL)
-        self.assertEqual(rcpt(self.node, "all@example.org", 10)[0], 250)
+        self.node.cli("user", "set", "full@example.org", "--quota", "1K", "--messages", "5")
+        self.assertEqual(rcpt(self.node, "full@example.org", 2000)[0], FULL)
+        self.assertEqual(rcpt(self.node, "all@example.org", 2000)[0], 250)
 
     def test_who_writes_to_a_colleague_hears_at_once(self):
         self.node.cli("user", "add", "small@example.org", "--make-password")
