@@ -1,6 +1,7 @@
 /* admin/command_bans.c - addresses that all nodes turn away for a while. */
 #include "admin/command_table.h"
 #include "cluster/bans.h"
+#include "mailbox/typed.h"
 
 #include "base/banned.h"
 
@@ -77,31 +78,6 @@ static int show(struct command_ctx *ctx, const struct command_args *args, const 
 	return args->options & OPTION_JSON ? command_json(ctx, to_json(ban)) : COMMAND_DONE;
 }
 
-/* "90d", "12h", "30 min", "2 weeks". */
-static bool read_time(struct view text, int64_t *out)
-{
-	const struct {
-		uint8_t letter;
-		int64_t seconds;
-	} units[] = { { 'm', 60 }, { 'h', 3600 }, { 'd', 86400 }, { 'w', 7 * 86400 } };
-	size_t digits = 0;
-	struct view unit;
-	uint64_t n;
-
-	while (digits < text.len && ascii_is_digit(text.at[digits]))
-		digits++;
-	unit = view_trim(view_from(text, digits));
-	if (unit.len == 0 || !view_decimal(view_sub(text, 0, digits), BAN_MAX_S, &n) || n == 0)
-		return false;
-	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
-		if (ascii_lower(unit.at[0]) != units[i].letter || (int64_t)n > BAN_MAX_S / units[i].seconds)
-			continue;
-		*out = (int64_t)n * units[i].seconds;
-		return true;
-	}
-	return false;
-}
-
 static enum fail read_network(struct view text, struct network *out, struct failure *why)
 {
 	if (network_read(text, out))
@@ -136,7 +112,8 @@ int command_bans_add(struct command_ctx *ctx, const struct command_args *args)
 	struct failure why;
 	enum fail f = read_network(view_str(args->words[0]), &ban.network, &why);
 
-	if (f == FAIL_NONE && args->n > 1 && !read_time(view_str(args->words[1]), &seconds))
+	if (f == FAIL_NONE && args->n > 1 &&
+	    (!typed_time(view_str(args->words[1]), 0, BAN_MAX_S, &seconds) || seconds == 0))
 		f = fail_with(&why, FAIL_REFUSED, "'%.60s' is no time up to a year; give one such as 12h or 90d",
 			      args->words[1]);
 	if (f == FAIL_NONE)

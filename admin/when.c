@@ -9,11 +9,12 @@
 
 #include <time.h>
 
+#include "mailbox/typed.h"
+
 #include "base/banned.h"
 
 #define MINUTE_S 60
 #define HOUR_S   3600
-#define DAY_S    86400
 
 struct reading {
 	struct view rest;
@@ -84,41 +85,6 @@ static int find_name(struct view word, const char *const *names, int n)
 
 /* A while ago. ----------------------------------------------------------------------------------------------------- */
 
-static int64_t seconds_of(struct view unit)
-{
-	static const struct {
-		const char *name;
-		int64_t seconds;
-	} units[] = {
-		{ "s", 1 },
-		{ "sec", 1 },
-		{ "secs", 1 },
-		{ "second", 1 },
-		{ "seconds", 1 },
-		{ "m", MINUTE_S },
-		{ "min", MINUTE_S },
-		{ "mins", MINUTE_S },
-		{ "minute", MINUTE_S },
-		{ "minutes", MINUTE_S },
-		{ "h", HOUR_S },
-		{ "hr", HOUR_S },
-		{ "hrs", HOUR_S },
-		{ "hour", HOUR_S },
-		{ "hours", HOUR_S },
-		{ "d", DAY_S },
-		{ "day", DAY_S },
-		{ "days", DAY_S },
-		{ "w", 7 * DAY_S },
-		{ "week", 7 * DAY_S },
-		{ "weeks", 7 * DAY_S },
-	};
-
-	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
-		if (view_equal_nocase(unit, view_str(units[i].name)))
-			return units[i].seconds;
-	return 0;
-}
-
 /* "2h", "1 day 2 hours ago". */
 static bool read_ago(struct view text, int64_t *out)
 {
@@ -136,7 +102,7 @@ static bool read_ago(struct view text, int64_t *out)
 		if (!take_number(&text, &n, &digits))
 			return false;
 		skip_blanks(&text);
-		seconds = seconds_of(take_word(&text));
+		seconds = typed_time_unit(take_word(&text));
 		if (seconds == 0)
 			return false;
 		all += n * seconds;

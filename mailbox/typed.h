@@ -25,6 +25,8 @@ void typed_password(struct view utf8, struct buf *out);
 /* Reads "50M", "8192", "25 MB": K, M, G and T, also with B or iB, are powers of 1024.  False: not a size, or past
  * `max`. */
 bool typed_size(struct view text, uint64_t max, uint64_t *out);
+/* Returns the seconds in a unit of time such as "h" or "weeks"; 0: it is none.  A month has 30 days, a year 365. */
+unsigned typed_time_unit(struct view word);
 /* Reads "30 days", "4 weeks", "12h", "10min" as seconds; a bare number is of `bare_s` seconds each, or, if that is 0,
  * no time.  False: not a time, or past `max_s`. */
 bool typed_time(struct view text, unsigned bare_s, uint64_t max_s, int64_t *out);

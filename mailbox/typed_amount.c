@@ -41,27 +41,34 @@ bool typed_size(struct view text, uint64_t max, uint64_t *out)
 	return true;
 }
 
-bool typed_time(struct view text, unsigned bare_s, uint64_t max_s, int64_t *out)
+unsigned typed_time_unit(struct view word)
 {
-	const struct {
-		struct view name;
+	static const struct {
+		const char *spellings;
 		unsigned seconds;
 	} units[] = {
-		{ VIEW(""), bare_s },         { VIEW("d"), DAY_S },     { VIEW("day"), DAY_S },
-		{ VIEW("days"), DAY_S },      { VIEW("w"), 7 * DAY_S }, { VIEW("week"), 7 * DAY_S },
-		{ VIEW("weeks"), 7 * DAY_S }, { VIEW("h"), 3600 },      { VIEW("hour"), 3600 },
-		{ VIEW("hours"), 3600 },      { VIEW("m"), 60 },        { VIEW("min"), 60 },
-		{ VIEW("minute"), 60 },       { VIEW("minutes"), 60 },  { VIEW("s"), 1 },
-		{ VIEW("sec"), 1 },           { VIEW("second"), 1 },    { VIEW("seconds"), 1 },
+		{ "s sec secs second seconds", 1 },   { "m min mins minute minutes", 60 },
+		{ "h hr hrs hour hours", 3600 },      { "d day days", DAY_S },
+		{ "w wk wks week weeks", 7 * DAY_S }, { "mo month months", 30 * DAY_S },
+		{ "y yr year years", 365 * DAY_S },
 	};
-	size_t digits = count_digits(text);
-	uint64_t n;
 
 	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
-		if (units[i].seconds > 0 && view_equal_nocase(typed_trim(view_from(text, digits)), units[i].name) &&
-		    view_decimal(view_sub(text, 0, digits), max_s / units[i].seconds, &n)) {
-			*out = (int64_t)(n * units[i].seconds);
-			return true;
-		}
-	return false;
+		for (struct view rest = view_str(units[i].spellings); rest.len > 0;)
+			if (view_equal_nocase(word, view_cut(&rest, ' ')))
+				return units[i].seconds;
+	return 0;
+}
+
+bool typed_time(struct view text, unsigned bare_s, uint64_t max_s, int64_t *out)
+{
+	const size_t digits = count_digits(text);
+	const struct view unit = typed_trim(view_from(text, digits));
+	const unsigned seconds = unit.len > 0 ? typed_time_unit(unit) : bare_s;
+	uint64_t n;
+
+	if (seconds == 0 || !view_decimal(view_sub(text, 0, digits), max_s / seconds, &n))
+		return false;
+	*out = (int64_t)(n * seconds);
+	return true;
 }
