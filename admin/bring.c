@@ -4,6 +4,7 @@
 
 #include "admin/quota_check.h"
 #include "base/limits.h"
+#include "mime/text.h"
 
 #include "base/banned.h"
 
@@ -28,17 +29,20 @@ enum fail bring_into(struct bring *b, const struct command_args *args, int64_t t
 	time_t at = (time_t)time;
 	struct tm day;
 	char text[32];
+	struct arena arena;
 
+	arena_init(&arena);
 	buf_clear(&b->into);
 	b->made = false;
 	if (args->into)
-		buf_puts(&b->into, args->into);
+		buf_put(&b->into, text_compose(view_str(args->into), &arena));
 	else if (localtime_r(&at, &day) && strftime(text, sizeof(text), "Restored %Y-%m-%d", &day) > 0)
 		buf_puts(&b->into, text);
 	if (!args->into || !args->folder) {
 		buf_putc(&b->into, '/');
 		buf_put(&b->into, folder);
 	}
+	arena_finish(&arena);
 	return mailbox_name_check_new(buf_view(&b->into), why);
 }
 

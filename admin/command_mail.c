@@ -279,7 +279,7 @@ static enum fail read_message(struct command_ctx *ctx, const char *const *words,
 	enum fail f = command_home(ctx, words[0], source, &home, why);
 
 	if (f == FAIL_NONE)
-		f = home_find(home, source, view_str(words[1]), &mailbox, why);
+		f = command_find_mailbox(home, source, view_str(words[1]), &mailbox, why);
 	if (f == FAIL_NONE) {
 		f = mailbox_message(mailbox, source, uid, &message, why);
 		if (f == FAIL_NOTFOUND)

@@ -79,7 +79,7 @@ static enum fail look_in_home(struct search *s, struct home *h, const char *name
 	struct mailbox *m;
 	int64_t time;
 	bool any = false;
-	enum fail f = home_find(h, source, view_str(name), &m, why);
+	enum fail f = command_find_mailbox(h, source, view_str(name), &m, why);
 
 	if (f == FAIL_NONE)
 		return look_in_mailbox(s, m, uids, n, why);

@@ -13,6 +13,7 @@
 #include "base/limits.h"
 #include "mailbox/imports.h"
 #include "mailbox/table.h"
+#include "mime/text.h"
 
 #include "base/banned.h"
 
@@ -74,6 +75,7 @@ struct view import_good_name(struct import *i, struct view name)
 	struct view good;
 	struct buf b;
 
+	name = text_compose(name, &i->arena);
 	if (mailbox_name_check_new(name, NULL) == FAIL_NONE)
 		return name;
 	buf_init(&b, 4 * MAILBOX_NAME_MAX + name.len);

@@ -97,7 +97,7 @@ FAIL_CHECK enum fail import_find_here(struct import *i, struct mailbox **out, st
 /* Its messages.  None if it is not there. */
 FAIL_CHECK enum fail import_read_here(struct import *i, struct import_heres *out, struct failure *why);
 struct import_here *import_find_guid(const struct import_heres *h, uint64_t guid);
-/* The nearest name that a mailbox can have. */
+/* The nearest name that a mailbox can have, with composed accents as IMAP clients send them. */
 struct view import_good_name(struct import *i, struct view name);
 /* Changes flags here that were changed there, and deletes what was deleted there, if it is told to. */
 FAIL_CHECK enum fail import_take_over_changes(struct import *i, const struct import_heres *here, struct failure *why);
