@@ -13,6 +13,8 @@
 #define HELP_MAX         65536u
 #define ROUTE_DOMAINS_MAX 1000u
 #define SECOND_FACTOR_WORDS 2 /* "123 456" */
+/* Options that look as if they could be repeated.  Of others, the last value counts. */
+#define ONCE_OPTIONS (OPTION_IP | OPTION_VIA | OPTION_HOST | OPTION_FOLDER | OPTION_MESSAGE_ID | OPTION_OWNER)
 #define PASSWORD_OPTIONS (OPTION_PASSWORD_STDIN | OPTION_MAKE_PASSWORD | OPTION_HASH_STDIN | OPTION_ASK)
 
 static const struct command commands[] = {
@@ -74,7 +76,8 @@ static const struct command commands[] = {
 	  "send mail for an address to one or more others",
 	  "ADDRESS is in one of our domains.  *@DOMAIN takes all mail that no other name in that domain\n"
 	  "takes.  postmaster takes mail to a bare postmaster.  If the alias exists, the new targets are\n"
-	  "added to the old ones." },
+	  "added to the old ones.  The target *@DOMAIN keeps the local part: with *@example.org *@old.example.net,\n"
+	  "mail for max@example.org goes to max@old.example.net." },
 	{ "alias list", "", 0, 0, OPTION_JSON, false, false, command_alias_list, "list aliases and their targets",
 	  NULL },
 	{ "alias remove", "ADDRESS [TARGET…]", 1, ALIAS_TARGETS_MAX + 1, 0, false, false, command_alias_remove,
@@ -526,6 +529,9 @@ static enum fail take_value(const struct option_word *o, const char *value, stru
 		return add_value(o, value, out->addresses, &out->n_addresses, NODE_ADDRESSES_MAX, why);
 	if (o->option == OPTION_UID)
 		return add_value(o, value, out->uids, &out->n_uids, UIDS_MAX, why);
+	if (place && *place && strcmp(*place, value) != 0 && o->option & ONCE_OPTIONS)
+		return fail_with(why, FAIL_REFUSED, "%s may be given only once; %s", o->word,
+				 o->option == OPTION_VIA ? "put commas between routes" : "run the command once for each");
 	if (place)
 		*place = value;
 	else if (!view_decimal(view_str(value), UINT32_MAX, &out->count))
@@ -558,7 +564,11 @@ enum fail command_parse(const struct command *c, int argc, const char *const *ar
 		if (!o->value)
 			continue;
 		value = strchr(argv[i], '=');
-		if (take_value(o, value ? value + 1 : ++i < argc ? argv[i] : NULL, out, why) != FAIL_NONE)
+		if (value)
+			value++;
+		else if (i + 1 < argc && !find_option(c, argv[i + 1]))
+			value = argv[++i];
+		if (take_value(o, value, out, why) != FAIL_NONE)
 			return FAIL_REFUSED;
 	}
 	if (out->options & OPTION_HELP)

@@ -1,5 +1,6 @@
 /* admin/command_cluster.c - who is in the cluster: inviting, joining, leaving. */
 #include "admin/command_table.h"
+#include "admin/typos.h"
 #include "cluster/invitations.h"
 #include "cluster/joining.h"
 #include "cluster/reach.h"
@@ -8,12 +9,23 @@
 
 /* Addresses. ------------------------------------------------------------------------------------------------------- */
 
+static enum fail read_typed(const char *text, struct host_port *out, struct failure *why)
+{
+	char host[HOST_PORT_MAX + 1], port[6];
+	enum fail f = host_port_read(view_str(text), out, why);
+
+	if (f != FAIL_NONE)
+		return f;
+	host_port_split(out, host, port);
+	return typos_check_host(view_str(host), why);
+}
+
 static enum fail read_addresses(const struct command_args *args, struct host_port *out, struct failure *why)
 {
 	enum fail f = FAIL_NONE;
 
 	for (unsigned i = 0; f == FAIL_NONE && i < args->n_addresses; i++)
-		f = host_port_read(view_str(args->addresses[i]), &out[i], why);
+		f = read_typed(args->addresses[i], &out[i], why);
 	return f;
 }
 
@@ -265,7 +277,7 @@ int command_cluster_join(struct command_ctx *ctx, const struct command_args *arg
 static enum fail read_address(const char *text, struct host_port *out, unsigned *n, struct failure *why)
 {
 	*n = strcmp(text, "-") != 0;
-	return *n > 0 ? host_port_read(view_str(text), out, why) : FAIL_NONE;
+	return *n > 0 ? read_typed(text, out, why) : FAIL_NONE;
 }
 
 /* This node's own, for all the others: that one, or what its configuration says, whose name they hear of, too. */

@@ -1,8 +1,23 @@
 /* admin/command_devices.c - printers and the like, which send without a login. */
 #include "admin/command_table.h"
+#include "base/network.h"
 #include "mailbox/devices.h"
+#include "mailbox/typed.h"
 
 #include "base/banned.h"
+
+/* "10.0.0.7/24", as `ip address` shows one host, lets the whole network send. */
+static int check_network(struct command_ctx *ctx, struct view text)
+{
+	const struct view address = view_sub(text, 0, view_find(text, 0, '/'));
+	struct network host, network;
+
+	if (!network_read(text, &network) || !network_read(address, &host) ||
+	    memcmp(host.at, network.at, sizeof(host.at)) == 0)
+		return COMMAND_DONE;
+	return command_doubt(ctx, "%.*s lets every host of that network send; for the device alone, give %.*s",
+			     VIEW_FMT(text), VIEW_FMT(address));
+}
 
 int command_device_add(struct command_ctx *ctx, const struct command_args *args)
 {
@@ -14,9 +29,12 @@ int command_device_add(struct command_ctx *ctx, const struct command_args *args)
 		(void)command_failed(ctx, &why);
 		return COMMAND_USAGE;
 	}
-	op.network = view_str(args->ip);
-	op.from = view_str(args->from);
-	return command_change(ctx, &op);
+	op.network = typed_trim(view_str(args->ip));
+	op.from = typed_trim(view_str(args->from));
+	if (view_starts(op.from, VIEW("*@")))
+		return command_error(ctx, "a device sends as one address; give one such as scanner%.*s",
+				     VIEW_FMT(view_from(op.from, 1)));
+	return check_network(ctx, op.network) == COMMAND_DONE ? command_change(ctx, &op) : COMMAND_FAILED;
 }
 
 int command_device_remove(struct command_ctx *ctx, const struct command_args *args)

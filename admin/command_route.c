@@ -3,6 +3,7 @@
 
 #include "admin/cluster_table.h"
 #include "admin/preset.h"
+#include "admin/typos.h"
 #include "base/domain.h"
 #include "base/limits.h"
 #include "base/near.h"
@@ -12,6 +13,8 @@
 #include "base/banned.h"
 
 #define PORT_DEFAULT 587 /* RFC 6409 3.1 */
+#define PORT_TLS     465 /* RFC 8314 7.3 */
+#define PORT_SMTP    25
 
 /* What one command looks at. */
 struct routing {
@@ -112,10 +115,10 @@ static enum fail read_host(struct routing *r, struct route *out, struct failure 
 		out->host = arena_copy(&r->arena, view_str(host));
 		out->port = (uint16_t)number;
 	}
-	out->tls =
-		out->port == 465 || out->port == 2465 ? ROUTE_TLS : ROUTE_STARTTLS; /* RFC 8314 7.3; Amazon's second */
+	out->tls = out->port == PORT_TLS || out->port == 2465 ? ROUTE_TLS
+							      : ROUTE_STARTTLS; /* RFC 8314 7.3; Amazon's second */
 	out->preset = preset_of_host(out->host);
-	return FAIL_NONE;
+	return typos_check_host(out->host, why);
 }
 
 static enum fail read_tls(struct routing *r, struct route *out, struct failure *why)
@@ -132,6 +135,27 @@ static enum fail read_tls(struct routing *r, struct route *out, struct failure *
 			"--tls off is only for a relay on this machine, such as 127.0.0.1:25: on the way to %.*s, "
 			"others could read the mail",
 			VIEW_FMT(out->host));
+	return FAIL_NONE;
+}
+
+/* Providers call STARTTLS "TLS", and list their IMAP and POP3 ports next to the one for SMTP. */
+static enum fail check_port(const struct route *route, struct failure *why)
+{
+	const unsigned port = route->port;
+
+	if (port == 110 || port == 143 || port == 993 || port == 995)
+		return fail_with(why, FAIL_REFUSED, "port %u is for reading mail; a relay takes mail on port %u or %u",
+				 port, PORT_DEFAULT, PORT_TLS);
+	if (route->tls == ROUTE_TLS && (port == PORT_DEFAULT || port == PORT_SMTP))
+		return fail_with(
+			why, FAIL_REFUSED,
+			"port %u uses STARTTLS, not TLS from the start; leave out --tls, or give --host %.*s:%u", port,
+			VIEW_FMT(route->host), PORT_TLS);
+	if (route->tls == ROUTE_STARTTLS && port == PORT_TLS)
+		return fail_with(
+			why, FAIL_REFUSED,
+			"port %u uses TLS from the start, not STARTTLS; leave out --tls, or give --host %.*s:%u", port,
+			VIEW_FMT(route->host), PORT_DEFAULT);
 	return FAIL_NONE;
 }
 
@@ -176,10 +200,12 @@ static enum fail read_route(struct routing *r, struct route *out, bool *by_token
 		f = read_way(r, out, by_token, why);
 	if (f == FAIL_NONE && args->tls)
 		f = read_tls(r, out, why);
+	if (f == FAIL_NONE)
+		f = check_port(out, why);
 	if (f != FAIL_NONE)
 		return f;
 	if (args->login) {
-		out->user = view_str(args->login);
+		out->user = typed_trim(view_str(args->login));
 		*by_token = false;
 	}
 	if (args->login && (!record_may_hold(out->user) || view_equal(out->user, VIEW("-"))))
@@ -349,6 +375,10 @@ static enum fail read_domain(struct routing *r, const char *word, struct view *o
 				 VIEW_FMT(name));
 	if (!domain_is_valid(name))
 		return fail_with(why, FAIL_REFUSED, "'%s' is not the name of a domain", word);
+	if (view_find(name, 0, '.') == name.len)
+		command_err(r->ctx,
+			    "note: this rule is for mail to @%.*s alone; give whole domains, such as %.*s.com\n",
+			    VIEW_FMT(name), VIEW_FMT(name));
 	if (address_domain_forms(name, &r->arena, &ascii, &utf8))
 		*out = ascii;
 	if (is_ours(r->ctx, *out))

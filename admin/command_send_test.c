@@ -3,6 +3,8 @@
 
 #include "admin/cluster_table.h"
 #include "admin/queue_find.h"
+#include "admin/typos.h"
+#include "base/domain.h"
 #include "base/limits.h"
 #include "cluster/story.h"
 #include "mailbox/address.h"
@@ -52,11 +54,13 @@ static enum fail read_recipient(struct trial *t, const struct directory *d, cons
 {
 	struct directory_targets targets;
 	struct address address;
-	enum fail f = address_read(typed_trim(view_str(word)), &t->arena, &address, why);
+	enum fail f = typos_check_form(view_str(word), why);
 
+	if (f == FAIL_NONE)
+		f = address_read(view_str(word), &t->arena, &address, why);
 	if (f != FAIL_NONE)
 		return f;
-	if (address.local.len == 0 || address.domain.len == 0)
+	if (!address_local_is_valid(address.local) || !domain_is_valid(address.domain))
 		return fail_with(why, FAIL_REFUSED, "'%s' is not a whole address, such as ada@example.net", word);
 	t->to = address.whole;
 	if (directory_resolve(d, t->to, &t->arena, &targets, NULL) == FAIL_REFUSED)
@@ -100,12 +104,12 @@ static void find_readers(struct trial *t, const struct directory_targets *target
 static enum fail read_sender(struct trial *t, const struct directory *d, const char *word, struct failure *why)
 {
 	struct directory_targets targets = { 0 };
-	enum fail f = FAIL_NONE;
+	struct address from;
+	enum fail f =
+		word ? directory_read_address(d, view_str(word), &t->arena, &from, why) : take_postmaster(t, d, why);
 
-	if (word)
-		t->from = typed_name(typed_trim(view_str(word)), &t->arena);
-	else
-		f = take_postmaster(t, d, why);
+	if (f == FAIL_NONE && word)
+		t->from = from.whole;
 	if (f == FAIL_NONE)
 		f = directory_resolve(d, t->from, &t->arena, &targets, why);
 	find_readers(t, &targets);

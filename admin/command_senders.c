@@ -1,6 +1,7 @@
 /* admin/command_senders.c - as whom users may send, beside their own addresses. */
 #include "admin/command_table.h"
 #include "mailbox/senders.h"
+#include "mailbox/typed.h"
 
 #include "base/banned.h"
 
@@ -11,9 +12,25 @@ static int change(struct command_ctx *ctx, enum directory_op_kind kind, const st
 	return command_change(ctx, &op);
 }
 
+/* That is in order for noreply@, so it is no error. */
+static void note_no_replies(struct command_ctx *ctx, struct view address)
+{
+	struct directory *d = ctx->host->directory(ctx->host);
+
+	if (!view_starts(address, VIEW("@")) && !view_starts(address, VIEW("*@")) &&
+	    directory_match(d, address) == DIRECTORY_MATCH_NONE)
+		command_err(ctx, "note: there is no user or alias %.*s, so replies to it are refused\n",
+			    VIEW_FMT(address));
+	directory_unref(&d);
+}
+
 int command_sender_add(struct command_ctx *ctx, const struct command_args *args)
 {
-	return change(ctx, DIRECTORY_SENDER_ADD, args);
+	int code = change(ctx, DIRECTORY_SENDER_ADD, args);
+
+	if (code == COMMAND_DONE)
+		note_no_replies(ctx, typed_trim(view_str(args->words[1])));
+	return code;
 }
 
 int command_sender_remove(struct command_ctx *ctx, const struct command_args *args)

@@ -16,6 +16,7 @@ struct sharing {
 	struct view mailbox;
 	struct acl_person person;
 	unsigned rights; /* 0: none any more */
+	bool changed;
 };
 
 static enum fail change_home(struct sharing *s, struct op *op, struct failure *why)
@@ -63,12 +64,14 @@ static enum fail change_once(struct sharing *s, bool *done, struct failure *why)
 	struct op *op = NULL;
 	enum fail f = load_home(s, command_source(&source, s->ctx), &home, why);
 
-	if (f == FAIL_NONE && (f = home_find(home, &source.source, s->mailbox, &mailbox, why)) == FAIL_NOTFOUND)
+	if (f == FAIL_NONE &&
+	    (f = command_find_mailbox(home, &source.source, s->mailbox, &mailbox, why)) == FAIL_NOTFOUND)
 		(void)fail_with(why, FAIL_NOTFOUND, "%s has no mailbox %.*s", s->owner,
 				VIEW_FMT(view_head(s->mailbox, 200)));
 	if (f == FAIL_NONE)
 		f = find_change(s, home, &mailbox_info(mailbox)->id, &op, why);
 	*done = f == FAIL_NONE && !op;
+	s->changed |= op != NULL;
 	if (op)
 		f = change_home(s, op, why);
 	home_unref(&home);
@@ -121,9 +124,35 @@ static int change(struct command_ctx *ctx, const struct command_args *args, unsi
 		return command_failed(ctx, ctx->host->damage);
 	s.directory = ctx->host->directory(ctx->host);
 	done = find_people(&s, args, &why) && change_all(&s, &why) == FAIL_NONE;
+	if (done && rights == 0 && !s.changed)
+		command_err(ctx,
+			    "note: %s did not share that mailbox with %.*s; to see what is shared: %s share list\n",
+			    s.owner, VIEW_FMT(s.person.name), called());
 	mem_free(s.owner);
 	directory_unref(&s.directory);
 	return done ? COMMAND_DONE : command_failed(ctx, &why);
+}
+
+/* These words consist of rights letters by chance: "read" would allow expunging and changing rights. */
+static bool is_english(struct view letters)
+{
+	struct view words = VIEW("all create delete edit list read readwrite write");
+
+	while (words.len > 0)
+		if (view_equal(letters, view_cut(&words, ' ')))
+			return true;
+	return false;
+}
+
+static int grant(struct command_ctx *ctx, const struct command_args *args, unsigned rights)
+{
+	int code = change(ctx, args, rights);
+
+	if (code == COMMAND_DONE && !(rights & ACL_LOOKUP))
+		command_err(
+			ctx,
+			"note: without the right l, mail clients do not list the mailbox; to read it: --rights lrs\n");
+	return code;
 }
 
 int command_share_add(struct command_ctx *ctx, const struct command_args *args)
@@ -132,11 +161,11 @@ int command_share_add(struct command_ctx *ctx, const struct command_args *args)
 	struct failure why;
 	unsigned rights;
 
-	if (acl_read_rights(letters, &rights) && rights)
-		return change(ctx, args, rights);
+	if (!is_english(letters) && acl_read_rights(letters, &rights) && rights)
+		return grant(ctx, args, rights);
 	(void)fail_with(
 		&why, FAIL_REFUSED,
-		"--rights takes letters, such as lrs: l list, r read, s mark as read, w set flags, "
+		"--rights takes letters, such as lrs to read or lrswite to change mail too: l list, r read, s mark as read, w set flags, "
 		"i put mail in, t mark as deleted, e remove what is marked, k make mailboxes below, x delete it, "
 		"a change these rights");
 	return command_refused(ctx, &why);

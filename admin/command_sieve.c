@@ -114,6 +114,9 @@ int command_sieve_put(struct command_ctx *ctx, const struct command_args *args)
 	struct scripts s;
 	enum fail f = open_scripts(&s, ctx, args->words[0], &why);
 
+	if (f == FAIL_NONE && view_equal(name, VIEW("-")))
+		f = fail_with(&why, FAIL_REFUSED,
+			      "a script named - could not be activated; give it a name, such as main");
 	if (f == FAIL_NONE)
 		f = script_check_new(&s.all, name, ctx->input, &why);
 	if (f == FAIL_NONE)

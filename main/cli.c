@@ -638,6 +638,9 @@ static int run_sieve_put(struct cli *cli)
 	buf_init(&text, SIZE_MAX);
 	if (script_file_read(cli->args.n > 2 ? cli->args.words[2] : NULL, &text, &why) != FAIL_NONE) {
 		code = say(&why);
+	} else if (cli->args.n == 2 && text.len == 0 && access(cli->args.words[1], F_OK) == 0) {
+		code = say_usage("standard input is empty; to store a file, give the script's name before it: sieve put USER NAME ",
+				 cli->args.words[1]);
 	} else {
 		cli->input = buf_view(&text);
 		code = run_on_node(cli);
