@@ -5,10 +5,7 @@
 
 #include "base/banned.h"
 
-#define LIMIT_LEN 24u /* octets, of a number with its NUL */
-/* Bytes.  A smaller number without a unit was meant to have one: a server takes messages of this size (RFC 5321
- * 4.5.3.1.7). */
-#define BARE_SIZE_MIN (64u << 10)
+#define LIMIT_LEN     24u   /* octets, of a number with its NUL */
 #define SMALL_MESSAGE 1024u /* bytes */
 
 /* Reads the value of an option as the directory is to hold it, into `number` if it is one.  NULL: not given. */
@@ -33,7 +30,7 @@ static enum fail read_limit(const char *option, const char *value, bool is_size,
 	if (n == 0)
 		return fail_with(why, FAIL_REFUSED, "%s 0 would refuse all mail; for no limit, give none", option);
 	(void)snprintf(number, LIMIT_LEN, "%llu", (unsigned long long)n);
-	if (is_size && is_bare && n < BARE_SIZE_MIN)
+	if (is_size && is_bare && n < QUOTA_USABLE_MIN)
 		return fail_with(
 			why, FAIL_REFUSED,
 			"%s %s is %s bytes, which would refuse almost all mail; add a unit, such as %sM or %sG", option,

@@ -36,6 +36,8 @@ static const struct {
 	[HEALTH_NO_USER] = { "no-user", HEALTH_ADVICE, HEALTH_OF_CLUSTER },
 	[HEALTH_NO_SUBMISSION] = { "no-submission", HEALTH_ADVICE, HEALTH_OF_NODE },
 	[HEALTH_POSTMASTER] = { "postmaster", HEALTH_WARNING, HEALTH_OF_CLUSTER },
+	[HEALTH_ALIAS] = { "alias", HEALTH_WARNING, HEALTH_OF_CLUSTER },
+	[HEALTH_QUOTA_TINY] = { "quota-tiny", HEALTH_WARNING, HEALTH_OF_CLUSTER },
 	[HEALTH_DNS] = { "dns", HEALTH_WARNING, HEALTH_OF_CLUSTER },
 	[HEALTH_DNS_UNKNOWN] = { "dns-unknown", HEALTH_ADVICE, HEALTH_OF_NODE },
 
@@ -58,8 +60,8 @@ static const struct {
 
 /* These need the directory of domains, users and nodes. */
 static void (*const directory_checks[])(struct health *h) = {
-	health_check_setup, health_check_queue,   health_check_relays,
-	health_check_peers, health_check_backups, health_check_dns,
+	health_check_setup, health_check_directory, health_check_queue, health_check_relays,
+	health_check_peers, health_check_backups,   health_check_dns,
 };
 
 const char *health_severity_name(enum health_severity s)

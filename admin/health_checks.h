@@ -18,9 +18,10 @@ bool health_is_ignored(const struct node_policy *p, enum health_check check);
 void health_check_service(struct health *h); /* health_node.c */
 void health_check_node(struct health *h);
 void health_check_certificate(struct health *h);
-void health_check_setup(struct health *h); /* health_setup.c */
-void health_check_dns(struct health *h);   /* health_dns.c */
-void health_check_queue(struct health *h); /* health_queue.c */
+void health_check_setup(struct health *h);     /* health_setup.c */
+void health_check_directory(struct health *h); /* health_directory.c */
+void health_check_dns(struct health *h);       /* health_dns.c */
+void health_check_queue(struct health *h);     /* health_queue.c */
 void health_check_relays(struct health *h);
 void health_check_peers(struct health *h); /* health_cluster.c */
 void health_check_backups(struct health *h);

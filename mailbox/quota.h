@@ -22,6 +22,9 @@
 #define QUOTA_MESSAGES_KEY "quota-messages"
 #define QUOTA_NONE         UINT64_MAX
 #define QUOTA_WARN_PERCENT 90u
+/* Bytes.  A lower limit is a mistake, as a rule a missing unit: servers take messages of this size (RFC
+ * 5321 4.5.3.1.7). */
+#define QUOTA_USABLE_MIN (64u << 10)
 /* Drafts and Sent may exceed the limit by this much: clients save there unasked, so a refusal would lose a text. */
 #define QUOTA_GRACE_PERCENT 10u
 
