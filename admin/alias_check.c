@@ -1,5 +1,6 @@
 #include "admin/alias_check.h"
 
+#include "admin/node_report.h"
 #include "admin/typos.h"
 #include "base/domain.h"
 #include "mailbox/devices.h"
@@ -59,19 +60,37 @@ static bool has_star(struct view local)
 	return view_find(local, 0, '*') < local.len;
 }
 
+/* True for another node that forwards mail and has sent no report: every release that sends one knows wildcards. */
+static bool may_be_old(struct node_host *host, const struct directory_node *node)
+{
+	json_t *report;
+
+	if (node->left || node->n_grants > 0 || node_id_equal(&node->id, identity_id(host->identity)))
+		return false;
+	report = node_report_read(host, &node->id);
+	if (!report)
+		return true;
+	json_decref(report);
+	return false;
+}
+
 static int check_wildcard(struct adding *a, const struct address *target)
 {
+	struct directory_node node;
+
 	if (view_equal(target->domain, a->name.domain))
 		return command_error(
 			a->ctx,
 			"the target %.*s keeps the local part, so mail would come back to this alias; give "
 			"another domain, or a user",
 			VIEW_FMT(target->whole));
-	if (directory_members(a->d) > 1)
-		command_err(
-			a->ctx,
-			"note: nodes of release 0.1.0 take the * in %.*s literally; upgrade them before mail comes\n",
-			VIEW_FMT(target->whole));
+	for (size_t i = 0; i < directory_count(a->d, DIRECTORY_NODES); i++)
+		if (directory_node_at(a->d, i, &node) && may_be_old(a->ctx->host, &node))
+			return command_error(
+				a->ctx,
+				"%.*s has not reported its version, and release 0.1.0 would send this mail to a literal *; "
+				"upgrade that node, and try again while both run and are connected",
+				VIEW_FMT(node.name));
 	return COMMAND_DONE;
 }
 
