@@ -1,0 +1,89 @@
+"""Aliases that are large, that keep the local part, that a merge joins, and that an earlier release stored."""
+
+import json
+import smtplib
+import unittest
+
+from case import ADA, BOB, message
+from nodes import Cluster, until
+from older import FORMAT_3, older_program
+from relay import Relay
+from sender import Sender, letter
+
+NO_DNS = 'resolver = {"127.0.0.1:1"}\n'
+
+
+def members(first, n):
+    """Addresses of Bob's with a detail each: all are recipients of their own, and all lead to one INBOX."""
+    return [f"bob+{number}@example.org" for number in range(first, first + n)]
+
+
+def bring(node, to, subject):
+    with smtplib.SMTP("127.0.0.1", node.port["smtp"], local_hostname="mx.example.net") as client:
+        client.sendmail("sender@example.net", [to], message(subject))
+
+
+def findings(node, name):
+    status = json.loads(node.cli("status", "--json", check=False).stdout)
+    return [finding["subject"] for finding in status["health"] if finding["name"] == name]
+
+
+def make(name):
+    return Sender(name, settings=NO_DNS)
+
+
+class Aliases(unittest.TestCase):
+    def test_a_wildcard_target_keeps_the_local_part(self):
+        with Relay() as relay, Cluster("north", "south", make=make) as cluster:
+            north = cluster.members[0]
+            north.add_route("out", relay.port)
+            north.cli("route", "use", "--via", "out")
+            north.cli("domain", "add", "example.com")
+            until("south has reported its version",
+                  lambda: north.cli("alias", "add", "*@example.com", "*@example.org", check=False).returncode == 0)
+            north.cli("alias", "add", "*@example.org", "*@old.example.net")
+            bring(north, "ada@example.com", "here")
+            bring(north, "Max+shop@example.com", "there")
+            self.assertEqual(list(north.names().values()), ["here"])
+            self.assertEqual(relay.wait(1)[0][1], ["Max+shop@old.example.net"])
+            north.send(letter("by my other address", sender="ada@example.com"))
+            with self.assertRaises(smtplib.SMTPDataError):
+                north.send(letter("by another's", sender="bob@example.com"))
+            self.assertEqual(findings(north, "alias"), [])
+
+    def test_a_merge_may_join_large_aliases_and_an_alias_with_a_user(self):
+        with Cluster("north", "south", make=make) as cluster:
+            north, south = cluster.members
+            north.cli("alias", "add", "inner@example.org", *members(0, 700))
+            north.cli("alias", "add", "all@example.org", "inner@example.org")
+            until("south has both", lambda: "all@" in south.cli("alias", "list").stdout)
+            cluster.cut(north, south)
+            north.cli("alias", "add", "all@example.org", *members(700, 700))
+            south.cli("alias", "add", "all@example.org", *members(1400, 700), ADA)
+            north.cli("alias", "add", "cleo@example.org", ADA)
+            south.cli("user", "add", "cleo@example.org", "--make-password")
+            cluster.heal_now(north, south)
+            until("they have merged", lambda: ADA in north.cli("alias", "list").stdout.splitlines()[0])
+            bring(north, "all@example.org", "to 2101 recipients")
+            for user in (ADA, BOB):
+                self.assertEqual(list(north.names(user).values()), ["to 2101 recipients"])
+            self.assertEqual(findings(north, "alias"), ["cleo@example.org"])
+
+    def test_what_an_earlier_release_stored_works_or_is_reported(self):
+        def one_old(name):
+            return Sender(name, posthorn=older_program(FORMAT_3), settings=NO_DNS) if name == "north" else make(name)
+
+        with Cluster("north", "south", make=one_old) as cluster:
+            north, south = cluster.members
+            north.cli("domain", "add", "example.com")
+            north.cli("alias", "add", "*@example.com", "*@example.org")
+            north.cli("alias", "add", "inner@example.org", *members(0, 1000))
+            north.cli("alias", "add", "all@example.org", "inner@example.org", ADA)
+            north.cli("user", "add", "cleo@example.org", "--make-password")
+            north.cli("user", "set", "cleo@example.org", "--quota", "5")
+            until("south reports the quota", lambda: findings(south, "quota-tiny") == ["cleo@example.org"])
+            bring(south, "all@example.com", "to 1001 recipients")
+            self.assertEqual(list(south.names().values()), ["to 1001 recipients"])
+            refused = south.cli("alias", "add", "*@example.org", "*@old.example.net", check=False)
+            self.assertEqual(refused.returncode, 1)
+            self.assertRegex(refused.stderr, "north.* upgrade")
