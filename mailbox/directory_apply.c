@@ -245,13 +245,19 @@ static enum fail user_password(struct directory_apply *a, struct failure *why)
 
 /* Aliases. --------------------------------------------------------------------------------------------------------- */
 
+/* Cheap, so that adding a thousand targets does not parse each of them a thousand times. */
+static bool may_be_same(struct view held, const struct address *target)
+{
+	return view_starts_nocase(held, target->local) || view_starts(held, VIEW("\"")) || !view_is_ascii(held);
+}
+
 /* The target of `alias` that is the same address as `target`, as it is spelled there; empty if there is none. */
 static struct view same_target(struct directory_apply *a, const struct record *alias, const struct address *target)
 {
 	struct address other;
 
 	for (size_t i = 0; i < alias->n; i++)
-		if (view_equal(alias->lines[i].key, VIEW("target")) &&
+		if (view_equal(alias->lines[i].key, VIEW("target")) && may_be_same(alias->lines[i].value, target) &&
 		    address_read(alias->lines[i].value, &a->arena, &other, NULL) == FAIL_NONE) {
 			(void)directory_complete(a->next, &a->arena, &other);
 			if (view_equal(other.whole, target->whole))
