@@ -20,10 +20,11 @@ size_t typed_blank(struct view utf8)
 
 struct view typed_trim(struct view utf8)
 {
-	const char *from = (const char *)utf8.at, *end = from + utf8.len;
+	const char *from = (const char *)utf8.at, *end;
 
 	if (utf8.len == 0 || !view_is_utf8(utf8))
 		return utf8;
+	end = from + utf8.len;
 	while (from < end && is_blank(g_utf8_get_char(from)))
 		from = g_utf8_next_char(from);
 	while (end > from && is_blank(g_utf8_get_char(g_utf8_prev_char(end))))
