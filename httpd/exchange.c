@@ -9,7 +9,9 @@
 
 #include "base/banned.h"
 
-#define TEXT_PLAIN "text/plain; charset=utf-8"
+#define TEXT_PLAIN    "text/plain; charset=utf-8"
+#define RETRY_AFTER_S "10"
+#define OVERHEAD      2048u /* bytes that the route and libnghttp2 keep for an exchange, roughly */
 
 /* No foreign script, frame or form; pages of ours may not be framed.  Routes that need something else say so. */
 #define SECURE_ONLY "max-age=31536000" /* a year; RFC 6797 6.1.1 */
@@ -22,18 +24,41 @@ struct http_exchange *exchange_create(struct http_session *s)
 
 	x->session = s;
 	arena_init(&x->arena);
+	buf_init(&x->body, SIZE_MAX);
+	buf_init(&x->ahead, SIZE_MAX);
 	buf_init(&x->out, SIZE_MAX);
+	x->since_ms = session_now_ms(s);
 	x->asked = arena_alloc(&x->arena, HTTP_FIELDS_MAX * sizeof(x->asked[0]));
 	return x;
 }
 
+static void release_out(struct http_exchange *x)
+{
+	if (!x->is_static)
+		buf_finish(&x->out);
+	buf_init(&x->out, SIZE_MAX);
+	x->is_static = false;
+	x->at = 0;
+}
+
 static void destroy(struct http_exchange *x)
 {
+	if (x->producer && x->producer->destroy)
+		x->producer->destroy(x->producer);
 	if (x->route && x->route->gone)
 		x->route->gone(x);
-	buf_finish(&x->out);
+	if (x->body.at)
+		explicit_bzero(x->body.at, x->body.len); /* it may hold a password */
+	buf_finish(&x->body);
+	buf_finish(&x->ahead);
+	release_out(x);
 	arena_finish(&x->arena);
 	mem_free(x);
+}
+
+size_t exchange_memory(const struct http_exchange *x)
+{
+	return OVERHEAD + sizeof(*x) + x->arena.used + x->body.len + x->ahead.len + (x->is_static ? 0 : x->out.len);
 }
 
 void exchange_leave(struct http_exchange **at)
@@ -65,6 +90,11 @@ bool http_is_gone(const struct http_exchange *x)
 	return !x->session;
 }
 
+bool http_is_answered(const struct http_exchange *x)
+{
+	return !x->session || x->status != 0;
+}
+
 /* The session looks at its exchanges at the end of each step. */
 static void tell_session(const struct http_exchange *x)
 {
@@ -74,13 +104,23 @@ static void tell_session(const struct http_exchange *x)
 
 void http_pause(struct http_exchange *x)
 {
-	x->is_paused = true;
+	x->is_paused = !x->is_ended;
 }
 
 void http_resume(struct http_exchange *x)
 {
 	x->is_paused = false;
+	x->received = 0;
+	if (x->session)
+		x->since_ms = session_now_ms(x->session);
 	tell_session(x);
+}
+
+/* What is left of the request's body is discarded from here on. */
+static void end_answer(struct http_exchange *x)
+{
+	x->is_ended = true;
+	http_resume(x);
 }
 
 struct http_host *http_host(const struct http_exchange *x)
@@ -103,6 +143,11 @@ void *http_ctx(const struct http_exchange *x)
 const struct http_request *http_request(const struct http_exchange *x)
 {
 	return &x->request;
+}
+
+struct buf *http_body(struct http_exchange *x)
+{
+	return &x->body;
 }
 
 bool exchange_add_field(struct http_exchange *x, struct view name, struct view value)
@@ -193,6 +238,8 @@ static void begin_answer(struct http_exchange *x, unsigned status, const char *t
 	set_default(x, "Content-Security-Policy", HTTP_CONTENT_POLICY);
 	set_default(x, "X-Content-Type-Options", "nosniff");
 	set_default(x, "Referrer-Policy", "same-origin");
+	if (status == 429 || status == 503)
+		set_default(x, "Retry-After", RETRY_AFTER_S);
 	if (x->request.secure)
 		set_default(x, "Strict-Transport-Security", SECURE_ONLY);
 }
@@ -285,23 +332,36 @@ static unsigned cut_range(struct http_exchange *x)
 
 /* Answers. --------------------------------------------------------------------------------------------------------- */
 
-void http_answer(struct http_exchange *x, unsigned status, const char *type, struct buf *body)
+/* Answers with what `out` holds. */
+static void answer_whole(struct http_exchange *x, unsigned status, const char *type)
 {
-	buf_finish(&x->out);
-	x->out = *body;
-	buf_init(body, body->max);
-	x->out.max = SIZE_MAX;
 	if (x->tag.len && status == 200 && x->request.method == HTTP_GET) {
 		if (client_has_it(x)) {
 			status = 304;
-			buf_release(&x->out);
+			release_out(x);
 		} else {
 			status = cut_range(x);
 		}
 	}
 	begin_answer(x, status, status == 304 || status == 204 ? NULL : type, x->out.len - x->at);
-	x->is_ended = true;
-	tell_session(x);
+	end_answer(x);
+}
+
+void http_answer(struct http_exchange *x, unsigned status, const char *type, struct buf *body)
+{
+	release_out(x);
+	x->out = *body;
+	buf_init(body, body->max);
+	x->out.max = SIZE_MAX;
+	answer_whole(x, status, type);
+}
+
+void http_answer_static(struct http_exchange *x, unsigned status, const char *type, struct view body)
+{
+	release_out(x);
+	x->out = (struct buf){ .at = (uint8_t *)body.at, .len = body.len };
+	x->is_static = true;
+	answer_whole(x, status, type);
 }
 
 void http_answer_text(struct http_exchange *x, unsigned status, const char *fmt, ...)
@@ -326,6 +386,12 @@ void http_begin(struct http_exchange *x, unsigned status, const char *type, uint
 	tell_session(x);
 }
 
+void http_set_producer(struct http_exchange *x, struct http_producer *p)
+{
+	assert(!x->producer);
+	x->producer = p;
+}
+
 bool http_send(struct http_exchange *x, struct view piece)
 {
 	assert(x->status != 0 && !x->is_ended);
@@ -345,8 +411,7 @@ void http_end(struct http_exchange *x)
 	assert(x->status != 0);
 	if (x->length != HTTP_UNKNOWN && x->sent < x->length && !x->head_only)
 		x->is_aborted = true;
-	x->is_ended = true;
-	tell_session(x);
+	end_answer(x);
 }
 
 void http_abort(struct http_exchange *x)
@@ -354,25 +419,22 @@ void http_abort(struct http_exchange *x)
 	if (x->status == 0)
 		begin_answer(x, 500, NULL, 0);
 	x->is_aborted = true;
-	x->is_ended = true;
-	tell_session(x);
+	end_answer(x);
 }
 
 void exchange_pulled(struct http_exchange *x, size_t len)
 {
 	x->at += len;
-	if (x->at < x->out.len)
-		return;
-	buf_release(&x->out);
-	x->at = 0;
+	if (x->at == x->out.len)
+		release_out(x);
 }
 
 bool exchange_ask_more(struct http_exchange *x)
 {
 	if (x->status == 0 || x->is_ended || x->head_only)
 		return false;
-	if (x->at == x->out.len && x->route && x->route->more)
-		x->route->more(x);
+	if (x->at == x->out.len && x->producer)
+		x->producer->more(x->producer);
 	return x->at < x->out.len || x->is_ended;
 }
 

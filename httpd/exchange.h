@@ -1,6 +1,6 @@
 /* httpd/exchange.h - a request and its answer, as those see them who serve pages.
  *
- * A route names a path, its methods and up to five functions.  The session calls `begin` when the head of a request is
+ * A route names a path, its methods and up to four functions.  The session calls `begin` when the head of a request is
  * there, `body` with each piece of what follows, `end` when that was all.  Each of them may answer, or begin work
  * elsewhere and answer later.  All calls here are for the thread of the session, and none of them blocks.  What is said
  * to a client that has gone is dropped.
@@ -12,7 +12,8 @@
  *     static const struct http_route routes[] = { { .path = "/hello", .methods = HTTP_GET, .begin = hello } };
  *
  * Answers get Date, Cache-Control (no-store), and fields that keep browsers from running or framing what is foreign;
- * http_set_field replaces them.  HTTP/1.1 and HTTP/2 are the same here, and so are GET and HEAD. */
+ * 429 and 503 get Retry-After.  http_set_field replaces them.  HTTP/1.1 and HTTP/2 are the same here, and so are GET
+ * and HEAD. */
 #ifndef HTTPD_EXCHANGE_H
 #define HTTPD_EXCHANGE_H
 
@@ -39,11 +40,10 @@ struct http_route {
 	bool any_case;    /* "/HEALTH" is the same */
 	bool in_clear;    /* served without TLS to other machines, too; else they are sent to https:// */
 	bool endless;     /* its answers may go on for ever: they are cut when the node stops */
-	size_t body_max;  /* octets of a request's body that `body` takes */
-	void (*begin)(struct http_exchange *x); /* these may be NULL */
-	void (*body)(struct http_exchange *x, struct view piece);
+	size_t body_max;  /* bytes of a request's body; 0: any body is discarded */
+	void (*begin)(struct http_exchange *x);                   /* these may be NULL */
+	void (*body)(struct http_exchange *x, struct view piece); /* NULL: the body is collected for http_body */
 	void (*end)(struct http_exchange *x);
-	void (*more)(struct http_exchange *x); /* after http_begin: all that was sent is on its way, there is room */
 	void (*gone)(
 		struct http_exchange *x); /* the exchange is over, whoever ended it: frees what http_set_ctx noted */
 };
@@ -67,6 +67,9 @@ const struct http_request *http_request(const struct http_exchange *x);
 /* The value of a request's field, without blanks around it; several are joined (RFC 9110 5.3).  None: {NULL, 0}. */
 struct view http_field(struct http_exchange *x, const char *name);
 
+/* Returns the request's body, from `end` on, for a route without a `body` function. */
+struct buf *http_body(struct http_exchange *x);
+
 /* Whose session it is (httpd.h); NULL: the client has gone. */
 struct http_host *http_host(const struct http_exchange *x);
 
@@ -88,6 +91,8 @@ void http_set_tag(struct http_exchange *x, struct view tag);
 
 /* All at once.  Takes the octets of `body` over, which is empty then. */
 void http_answer(struct http_exchange *x, unsigned status, const char *type, struct buf *body);
+/* The same without a copy, for content that lasts as long as the process. */
+void http_answer_static(struct http_exchange *x, unsigned status, const char *type, struct view body);
 /* A sentence for a person. */
 void http_answer_text(struct http_exchange *x, unsigned status, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
@@ -97,6 +102,13 @@ void http_begin(struct http_exchange *x, unsigned status, const char *type, uint
 /* False: the client reads too slowly, and HTTP_HELD_MAX octets wait for it.  Nothing was taken. */
 bool http_send(struct http_exchange *x, struct view piece);
 void http_end(struct http_exchange *x);
+/* Supplies the pieces at the pace at which the client reads them: embed it. */
+struct http_producer {
+	/* Nothing is left to send: call http_send, now or later.  May be called again before that. */
+	void (*more)(struct http_producer *p);
+	void (*destroy)(struct http_producer *p); /* the exchange is over; may be NULL */
+};
+void http_set_producer(struct http_exchange *x, struct http_producer *p);
 /* The rest cannot be had: the client sees that its answer is not whole. */
 void http_abort(struct http_exchange *x);
 
@@ -107,8 +119,11 @@ void http_hold(struct http_exchange *x);
 void http_release(struct http_exchange *x);
 /* Is nobody there any more? */
 bool http_is_gone(const struct http_exchange *x);
-/* No more of the body is asked for until http_resume: for those who cannot put it away as fast as it comes.  What
- * HTTP/2 has sent ahead still comes, HTTP_WINDOW octets at most. */
+/* True if no answer may be given any more: the client has gone, or the session has refused the request meanwhile. */
+bool http_is_answered(const struct http_exchange *x);
+/* Stops reading the body: neither `body` nor `end` is called until http_resume.  A route pauses in `begin` to
+ * authenticate the client first, which also delays "100 Continue", and in `body` for back-pressure.  What HTTP/2 has
+ * sent ahead, at most HTTP_WINDOW bytes, waits in the exchange.  A complete answer ends the pause. */
 void http_pause(struct http_exchange *x);
 void http_resume(struct http_exchange *x);
 

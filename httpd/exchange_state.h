@@ -33,7 +33,12 @@ struct http_exchange {
 	bool head_only; /* HEAD */
 	bool is_whole;  /* the request has come to its end, or nobody wants the rest */
 	bool is_paused;
-	uint64_t taken; /* octets of its body */
+	bool is_end_due;   /* the request ended during a pause: the route's `end` is still to be called */
+	uint64_t taken;    /* octets of its body */
+	struct buf body;   /* for http_body */
+	struct buf ahead;  /* of the body: arrived during a pause */
+	int64_t since_ms;  /* steady: when the request began or was last resumed */
+	uint64_t received; /* bytes of the body since then */
 
 	unsigned status; /* 0: no answer has begun */
 	struct http_pair told[TOLD_MAX];
@@ -43,21 +48,27 @@ struct http_exchange {
 	uint64_t sent;   /* octets of it that were given to http_send */
 	struct buf out;  /* of it, from `at` on: what waits */
 	size_t at;
+	bool is_static; /* `out` is borrowed */
+	struct http_producer *producer;
 	bool is_ended, is_aborted;
 
 	/* Of HTTP/2: */
 	int32_t stream;
-	struct head head;  /* as it comes in, and … */
-	size_t head_len;   /* … its octets, with those of the fields; past HTTP_HEAD_MAX it is refused */
-	size_t unread;     /* octets of the body for which no window was given back, as the exchange is paused */
-	bool is_submitted; /* the head of the answer, to libnghttp2 */
-	bool is_starved;   /* libnghttp2 was told that nothing waits */
+	struct head head;   /* as it comes in, and … */
+	size_t head_len;    /* … its octets, with those of the fields; past HTTP_HEAD_MAX it is refused */
+	size_t unread;      /* octets of the body for which no window was given back, as the exchange is paused */
+	bool has_head;      /* all of it has arrived */
+	int64_t blocked_ms; /* steady: since when flow control has kept the answer from being sent; 0: it does not */
+	bool is_submitted;  /* the head of the answer, to libnghttp2 */
+	bool is_starved;    /* libnghttp2 was told that nothing waits */
 	struct http_exchange *prev, *next;
 };
 
 struct http_exchange *exchange_create(struct http_session *s);
 /* Its connection or stream is done with it. */
 void exchange_leave(struct http_exchange **x);
+/* Returns roughly how many bytes of memory it holds. */
+size_t exchange_memory(const struct http_exchange *x);
 /* False: there are too many, or they are too long; nothing was added.  Lends the views. */
 bool exchange_add_field(struct http_exchange *x, struct view name, struct view value);
 
@@ -68,6 +79,16 @@ void serve_begin(struct http_exchange *x, const struct head *h);
 /* A piece of the body.  False: nobody wants it. */
 bool serve_body(struct http_exchange *x, struct view piece);
 void serve_end(struct http_exchange *x);
+/* Hands the route what arrived during a pause, if the pause is over. */
+void serve_resume(struct http_exchange *x);
+/* True if the body arrives more slowly than HTTP_BODY_RATE_MIN, beyond HTTP_BODY_GRACE_MS. */
+bool serve_is_too_slow(const struct http_exchange *x);
+
+/* True if the next move is the server's or the request is complete: the client need not send anything. */
+static inline bool exchange_is_owed(const struct http_exchange *x)
+{
+	return x->is_whole || x->is_paused;
+}
 
 /* The answer. ------------------------------------------------------------------------------------------------------ */
 
@@ -77,12 +98,19 @@ static inline struct view exchange_waiting(const struct http_exchange *x)
 	return x->head_only ? VIEW_NONE : view_from(buf_view(&x->out), x->at);
 }
 void exchange_pulled(struct http_exchange *x, size_t len);
-/* Asks the route for more of an answer, if nothing waits.  Returns whether something does now, or the end has come. */
+/* Asks the producer for more of an answer, if nothing waits.  Returns whether something does now, or the end has come.
+ */
 bool exchange_ask_more(struct http_exchange *x);
 /* Nothing is to come any more. */
 static inline bool exchange_is_told(const struct http_exchange *x)
 {
 	return x->status != 0 && (x->head_only || (x->is_ended && x->at == x->out.len));
+}
+
+/* True if the next move is the client's: to send more of the request, or to read more of the answer. */
+static inline bool exchange_awaits_client(const struct http_exchange *x)
+{
+	return !exchange_is_owed(x) || exchange_waiting(x).len > 0;
 }
 
 /* "Not Found" */

@@ -46,8 +46,14 @@ enum session_want http_session_step(struct http_session *s, struct buf *in, stru
 /* Octets of input that it takes. */
 size_t http_session_room(const struct http_session *s);
 
-/* Has a request come whole whose answer is not yet made?  Then the client need not say anything. */
+/* Returns roughly how many bytes of memory its requests and answers hold. */
+size_t http_session_memory(const struct http_session *s);
+
+/* True if a request is complete or paused, and not yet answered.  Then the client need not say anything. */
 bool http_session_owes(const struct http_session *s);
+/* True if the client has yet to finish a request or to read an answer.  Timeouts of single requests are checked in
+ * http_session_step: call it every few seconds meanwhile. */
+bool http_session_awaits_client(const struct http_session *s);
 /* Ends once what was asked is answered. */
 void http_session_drain(struct http_session *s);
 

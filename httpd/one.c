@@ -8,11 +8,6 @@
 
 #include "base/banned.h"
 
-static int64_t now_ms(struct http_session *s)
-{
-	return s->clock->steady_ms(s->clock);
-}
-
 /* Answers for the session itself; the connection ends (O1). */
 static void refuse(struct http_session *s, const struct refusal *no)
 {
@@ -37,7 +32,7 @@ static void begin_exchange(struct http_session *s)
 	one->now->request.secure = s->peer.secure;
 }
 
-static void take_head(struct http_session *s, struct view text, struct buf *out)
+static void take_head(struct http_session *s, struct view text)
 {
 	struct http_exchange *x = s->one.now;
 	struct head h = { 0 };
@@ -52,20 +47,30 @@ static void take_head(struct http_session *s, struct view text, struct buf *out)
 	s->one.closes = m.closes;
 	s->one.is_chunked = m.is_chunked;
 	s->one.left = h.length;
-	s->one.since_ms = now_ms(s);
+	s->one.expects = m.expects && h.length != 0;
 	serve_begin(x, &h);
-	if (h.length == 0) {
+	if (h.length == 0)
 		serve_end(x);
-	} else if (m.expects && x->status != 0) {
-		x->is_whole = true; /* the client sends no body after such an answer */
-		s->one.closes = true;
-	} else if (m.expects) {
+}
+
+/* Asks for the body once the route wants it (RFC 9110 10.1.1).  A client may tire of waiting, and send it unasked. */
+static void answer_expectation(struct one *one, const struct buf *in, struct buf *out)
+{
+	struct http_exchange *x = one->now;
+
+	if (!one->expects || x->is_paused)
+		return;
+	one->expects = false;
+	if (x->status == 0) {
 		buf_puts(out, "HTTP/1.1 100 Continue\r\n\r\n");
+	} else if (in->len == 0) {
+		x->is_whole = true; /* the client sends no body after such an answer */
+		one->closes = true;
 	}
 }
 
 /* False: it has not come whole. */
-static bool look_for_head(struct http_session *s, struct buf *in, struct buf *out)
+static bool look_for_head(struct http_session *s, struct buf *in)
 {
 	struct one *one = &s->one;
 	struct refusal no = { 0 };
@@ -76,8 +81,8 @@ static bool look_for_head(struct http_session *s, struct buf *in, struct buf *ou
 	len = head_end(buf_view(in), &one->searched, &no);
 	if (len == 0 && no.status == 0) {
 		if (in->len == 0 || one->since_ms == 0)
-			one->since_ms = in->len ? now_ms(s) : 0;
-		if (in->len == 0 || now_ms(s) - one->since_ms <= HTTP_HEAD_TIMEOUT_MS)
+			one->since_ms = in->len ? session_now_ms(s) : 0;
+		if (in->len == 0 || session_now_ms(s) - one->since_ms <= HTTP_HEAD_TIMEOUT_MS)
 			return false;
 		no = (struct refusal){ 408, "The request took too long to come." };
 	}
@@ -87,7 +92,7 @@ static bool look_for_head(struct http_session *s, struct buf *in, struct buf *ou
 		refuse(s, &no);
 		return true;
 	}
-	take_head(s, view_sub(buf_view(in), 0, len), out);
+	take_head(s, view_sub(buf_view(in), 0, len));
 	buf_consume(in, len);
 	return true;
 }
@@ -97,12 +102,12 @@ static bool look_for_head(struct http_session *s, struct buf *in, struct buf *ou
 static void give_piece(struct http_session *s, struct view piece)
 {
 	struct one *one = &s->one;
+	const struct http_route *route = one->now->route;
 
-	one->came += piece.len;
 	if (piece.len == 0 || serve_body(one->now, piece))
 		return;
 	one->dropped += piece.len;
-	if (one->dropped > HTTP_DROPPED_MAX)
+	if (one->dropped > HTTP_DROPPED_MAX + (route ? route->body_max : 0)) /* (O2) */
 		refuse(s, &(struct refusal){ 413, "That is too much." });
 }
 
@@ -130,29 +135,16 @@ static size_t take_piece(struct http_session *s, struct view in)
 	return used;
 }
 
-/* A client that sends an octet now and then would keep its place for days. */
-static bool is_too_slow(struct http_session *s)
-{
-	const int64_t may_ms = HTTP_BODY_GRACE_MS + (int64_t)(s->one.came / HTTP_BODY_RATE_MIN * 1000);
-
-	return now_ms(s) - s->one.since_ms > may_ms;
-}
-
 /* True: something of it was there. */
 static bool take_body(struct http_session *s, struct buf *in)
 {
 	struct http_exchange *x = s->one.now;
 	size_t used = 0, more;
 
-	if (x->is_paused) {
-		s->one.since_ms = now_ms(s);
-		s->one.came = 0;
-		return false;
-	}
 	while (!x->is_whole && !x->is_paused && (more = take_piece(s, view_from(buf_view(in), used))) > 0)
 		used += more;
 	buf_consume(in, used);
-	if (!x->is_whole && !x->is_paused && is_too_slow(s))
+	if (serve_is_too_slow(x))
 		refuse(s, &(struct refusal){ 408, "The request took too long to come." });
 	return used > 0;
 }
@@ -248,8 +240,10 @@ enum session_want one_step(struct http_session *s, struct buf *in, struct buf *o
 
 		if (!one->now && (one->closes || s->is_draining))
 			return SESSION_CLOSE;
-		if (!one->now && !look_for_head(s, in, out))
+		if (!one->now && !look_for_head(s, in))
 			return SESSION_READ;
+		serve_resume(one->now);
+		answer_expectation(one, in, out);
 		moved = take_body(s, in);
 		moved = put_answer(s, out) || moved;
 		if (is_cut_short(s))

@@ -198,7 +198,7 @@ static const struct http_route *admit(struct http_exchange *x, const struct head
 	} else if (!(route->methods & r->method)) {
 		set_allow(x, route);
 		http_answer_text(x, 405, "This page does not take that method.");
-	} else if (r->length != HTTP_UNKNOWN && r->length > route->body_max && route->body) {
+	} else if (r->length != HTTP_UNKNOWN && r->length > route->body_max && route->body_max > 0) {
 		http_answer_text(x, 413, "That is too much: %zu octets can be sent here.", route->body_max);
 	} else {
 		return route;
@@ -221,7 +221,8 @@ void serve_begin(struct http_exchange *x, const struct head *h)
 
 bool serve_body(struct http_exchange *x, struct view piece)
 {
-	if (!x->route || !x->route->body || x->is_ended)
+	x->received += piece.len;
+	if (!x->route || x->route->body_max == 0 || x->is_ended)
 		return false;
 	x->taken += piece.len;
 	if (x->taken > x->route->body_max) {
@@ -231,13 +232,39 @@ bool serve_body(struct http_exchange *x, struct view piece)
 			http_abort(x);
 		return false;
 	}
-	x->route->body(x, piece);
+	if (!x->route->body)
+		buf_put(&x->body, piece);
+	else if (x->is_paused || x->ahead.len > 0)
+		buf_put(&x->ahead, piece);
+	else
+		x->route->body(x, piece);
 	return true;
 }
 
 void serve_end(struct http_exchange *x)
 {
 	x->is_whole = true;
+	x->is_end_due = true;
+	serve_resume(x);
+}
+
+void serve_resume(struct http_exchange *x)
+{
+	if (!x->is_paused && x->ahead.len > 0) {
+		if (!x->is_ended)
+			x->route->body(x, buf_view(&x->ahead));
+		buf_release(&x->ahead);
+	}
+	if (x->is_paused || !x->is_end_due)
+		return;
+	x->is_end_due = false;
 	if (x->route && x->route->end && !x->is_ended)
 		x->route->end(x);
+}
+
+bool serve_is_too_slow(const struct http_exchange *x)
+{
+	const int64_t allowed_ms = HTTP_BODY_GRACE_MS + (int64_t)(x->received / HTTP_BODY_RATE_MIN * 1000);
+
+	return !exchange_is_owed(x) && session_now_ms(x->session) - x->since_ms > allowed_ms;
 }

@@ -86,9 +86,35 @@ size_t http_session_room(const struct http_session *s)
 	return HTTP_HEAD_MAX + 2; /* more than that and no end: it is refused */
 }
 
+/* HTTP/1.1 has a list of one. */
+static const struct http_exchange *exchanges(const struct http_session *s)
+{
+	return s->two ? two_exchanges(s->two) : s->one.now;
+}
+
 bool http_session_owes(const struct http_session *s)
 {
-	return s->two ? two_owes(s->two) : s->one.now && s->one.now->is_whole;
+	for (const struct http_exchange *x = exchanges(s); x; x = x->next)
+		if (exchange_is_owed(x))
+			return true;
+	return false;
+}
+
+bool http_session_awaits_client(const struct http_session *s)
+{
+	for (const struct http_exchange *x = exchanges(s); x; x = x->next)
+		if (exchange_awaits_client(x))
+			return true;
+	return false;
+}
+
+size_t http_session_memory(const struct http_session *s)
+{
+	size_t bytes = 0;
+
+	for (const struct http_exchange *x = exchanges(s); x; x = x->next)
+		bytes += exchange_memory(x);
+	return bytes;
 }
 
 void http_session_drain(struct http_session *s)

@@ -15,8 +15,8 @@ struct one {
 	struct chunked chunked;
 	uint64_t left;     /* octets of the body, unless it is chunked */
 	uint64_t dropped;  /* … that nobody wanted */
-	int64_t since_ms;  /* steady: when the head or the body began, or was gone on with; 0: neither is read */
-	uint64_t came;     /* octets of the body since then */
+	int64_t since_ms;  /* steady: when the head began; 0: none is read */
+	bool expects;      /* the client waits for "100 Continue" */
 	unsigned minor;    /* HTTP/1.minor, of the request */
 	bool is_told;      /* the head of the answer is out */
 	bool tells_chunks; /* the answer's length is not known beforehand */
@@ -35,6 +35,11 @@ struct http_session {
 	struct two *two; /* NULL: HTTP/1.1 */
 };
 
+static inline int64_t session_now_ms(const struct http_session *s)
+{
+	return s->clock->steady_ms(s->clock);
+}
+
 /* An answer has changed: has the session stepped, unless that is under way. */
 void session_wake(struct http_session *s);
 /* A line for the log, once an exchange is over. */
@@ -47,7 +52,8 @@ enum session_want one_step(struct http_session *s, struct buf *in, struct buf *o
 struct two *two_create(struct http_session *s);
 void two_destroy(struct two **t);
 enum session_want two_step(struct two *t, struct buf *in, struct buf *out);
-bool two_owes(const struct two *t);
+/* Returns the first of its exchanges, which are linked by `next`. */
+const struct http_exchange *two_exchanges(const struct two *t);
 void two_drain(struct two *t);
 
 #endif

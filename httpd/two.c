@@ -80,6 +80,7 @@ static void begin_exchange(struct http_exchange *x, bool has_body)
 {
 	struct head *h = &x->head;
 
+	x->has_head = true;
 	if (!h->host.at)
 		h->host = http_field(x, "host");
 	if (!has_body)
@@ -118,7 +119,7 @@ static int on_data(nghttp2_session *wire, uint8_t flags, int32_t stream, const u
 	(void)flags;
 	if (x)
 		(void)serve_body(x, view_of(at, len));
-	if (!x || !x->is_paused)
+	if (!x || (!x->is_paused && x->ahead.len == 0))
 		return nghttp2_session_consume(wire, stream, len);
 	x->unread += len;
 	return 0;
@@ -133,6 +134,8 @@ static int on_close(nghttp2_session *wire, int32_t stream, uint32_t error, void 
 	if (!x)
 		return 0;
 	(void)nghttp2_session_set_stream_user_data(wire, stream, NULL);
+	(void)nghttp2_session_consume_connection(wire,
+						 x->unread); /* or the connection's window would shrink for good */
 	session_note(t->session, x);
 	DL_DELETE(t->all, x);
 	exchange_leave(&x);
@@ -158,6 +161,7 @@ static ssize_t read_answer(nghttp2_session *wire, int32_t stream, uint8_t *to, s
 	if (piece.len > 0)
 		memcpy(to, piece.at, piece.len);
 	exchange_pulled(x, piece.len);
+	x->blocked_ms = 0;
 	if (!exchange_is_told(x))
 		return (ssize_t)piece.len;
 	if (x->is_aborted)
@@ -211,17 +215,46 @@ static void look_at_all(struct two *t)
 	struct http_exchange *x;
 
 	DL_FOREACH(t->all, x) {
-		if (x->status != 0 && !x->is_submitted)
-			submit(t, x);
-		if (x->is_starved && (exchange_waiting(x).len > 0 || x->is_ended)) {
-			x->is_starved = false;
-			(void)nghttp2_session_resume_data(t->wire, x->stream);
-		}
 		if (x->unread > 0 && !x->is_paused) {
 			(void)nghttp2_session_consume(t->wire, x->stream, x->unread);
 			x->unread = 0;
 		}
+		serve_resume(x);
+		if (x->status != 0 && !x->is_submitted)
+			submit(t, x);
+		if (x->is_submitted && !x->is_starved)
+			(void)exchange_ask_more(
+				x); /* without a window the library would not ask, and the stall would not show */
+		if (x->is_starved && (exchange_waiting(x).len > 0 || x->is_ended)) {
+			x->is_starved = false;
+			(void)nghttp2_session_resume_data(t->wire, x->stream);
+		}
 	}
+}
+
+/* Ends streams that the client has stalled: PINGs or other streams may keep their connection alive for ever.  Called
+ * when all is sent that flow control allows.  True: there is something new to send. */
+static bool expire_streams(struct two *t)
+{
+	const int64_t now_ms = session_now_ms(t->session);
+	struct http_exchange *x;
+	bool any = false;
+
+	DL_FOREACH(t->all, x) {
+		if (x->blocked_ms == 0 && exchange_waiting(x).len > 0)
+			x->blocked_ms = now_ms;
+		if (x->blocked_ms != 0 && now_ms - x->blocked_ms > HTTP_IDLE_TIMEOUT_MS) {
+			x->blocked_ms = 0;
+			(void)nghttp2_submit_rst_stream(t->wire, NGHTTP2_FLAG_NONE, x->stream, NGHTTP2_CANCEL);
+			any = true;
+		} else if (!x->has_head && now_ms - x->since_ms > HTTP_HEAD_TIMEOUT_MS) {
+			t->is_broken = true; /* no other frame may come before the rest of it (RFC 9113 6.10) */
+		} else if (x->status == 0 && serve_is_too_slow(x)) {
+			http_answer_text(x, 408, "The request took too long to come.");
+			any = true;
+		}
+	}
+	return any;
 }
 
 /* True: there may be more. */
@@ -319,21 +352,16 @@ enum session_want two_step(struct two *t, struct buf *in, struct buf *out)
 		look_at_all(t);
 		if (out->len >= HTTP_OUT_HIGH)
 			return SESSION_WRITE;
-	} while (put_output(t, out));
+	} while (put_output(t, out) || expire_streams(t));
 	if (t->is_broken || (!nghttp2_session_want_read(t->wire) && !nghttp2_session_want_write(t->wire)) ||
 	    (t->session->is_draining && may_end(t)))
 		return SESSION_CLOSE;
 	return SESSION_READ;
 }
 
-bool two_owes(const struct two *t)
+const struct http_exchange *two_exchanges(const struct two *t)
 {
-	const struct http_exchange *x;
-
-	DL_FOREACH(t->all, x)
-		if (x->is_whole)
-			return true;
-	return false;
+	return t->all;
 }
 
 void two_drain(struct two *t)

@@ -6,6 +6,8 @@
  *
  * - what is answered by HTTP/1.1 begins with its name;
  * - no page outlives its client;
+ * - a route sees nothing of a body while it has paused (http_host.c, /private);
+ * - a session holds no more than its streams' heads and the largest bodies that their routes take;
  * - input is always used in the end. */
 #include <assert.h>
 
@@ -35,6 +37,7 @@ static enum session_want run(struct http_session *s, struct buf *in, struct buf 
 	do {
 		want = http_session_step(s, in, out);
 		assert(buf_fits(out) && ++steps < STEPS_MAX);
+		assert(http_session_memory(s) <= (size_t)HTTP_STREAMS_MAX * (HTTP_HOST_ECHO_MAX + 4 * HTTP_HEAD_MAX));
 		if (heard->len < 16)
 			buf_put(heard, view_sub(buf_view(out), 0, 16));
 		buf_clear(out);

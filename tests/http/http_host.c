@@ -11,6 +11,7 @@
 
 /* What a page keeps while its exchange lasts. */
 struct http_test_page {
+	struct http_producer producer; /* first: it is cast back */
 	struct http_exchange *x;
 	void (*go_on)(struct http_test_page *p);
 	bool waits;
@@ -67,13 +68,8 @@ static void hello(struct http_exchange *x)
 
 static void tagged(struct http_exchange *x)
 {
-	struct buf body;
-
-	buf_init(&body, 100);
-	buf_puts(&body, "0123456789");
 	http_set_tag(x, VIEW("v1"));
-	http_answer(x, 200, "text/plain", &body);
-	buf_finish(&body);
+	http_answer_static(x, 200, "text/plain", VIEW("0123456789"));
 }
 
 /* As a job would: it holds the exchange, whose client may go meanwhile. */
@@ -118,6 +114,32 @@ static void slow_body(struct http_exchange *x, struct view piece)
 	wait_for_host(page_of(x), read_on);
 }
 
+/* As a route that authenticates: "Authorization: right" may send its body. */
+static void check_login(struct http_test_page *p)
+{
+	if (view_equal(http_field(p->x, "authorization"), VIEW("right")))
+		http_resume(p->x);
+	else
+		http_answer_text(p->x, 401, "Log in first.");
+}
+
+static void private_begin(struct http_exchange *x)
+{
+	http_pause(x);
+	wait_for_host(begin_page(x), check_login);
+}
+
+static void private_body(struct http_exchange *x, struct view piece)
+{
+	assert(!page_of(x)->waits);
+	echo_body(x, piece);
+}
+
+static void collected(struct http_exchange *x)
+{
+	http_answer(x, 200, "application/octet-stream", http_body(x));
+}
+
 static void say_next(struct http_test_page *p)
 {
 	static const char *const words[] = { "one", "two", "three" };
@@ -154,20 +176,24 @@ static void broken(struct http_exchange *x)
 	http_end(x);
 }
 
-static void big(struct http_exchange *x)
+static void big_more(struct http_producer *producer)
 {
-	(void)begin_page(x);
-	http_begin(x, 200, "text/plain", BIG);
-}
-
-static void big_more(struct http_exchange *x)
-{
+	struct http_test_page *p = (struct http_test_page *)producer;
 	uint8_t piece[BIG / 100];
 
 	memset(piece, 'x', sizeof(piece));
-	assert(http_send(x, view_of(piece, sizeof(piece))));
-	if (++page_of(x)->step == 100)
-		http_end(x);
+	assert(http_send(p->x, view_of(piece, sizeof(piece))));
+	if (++p->step == 100)
+		http_end(p->x);
+}
+
+static void big(struct http_exchange *x)
+{
+	struct http_test_page *p = begin_page(x);
+
+	p->producer.more = big_more;
+	http_begin(x, 200, "text/plain", BIG);
+	http_set_producer(x, &p->producer);
 }
 
 static void below(struct http_exchange *x)
@@ -201,10 +227,18 @@ const struct http_route http_host_routes[] = {
 	  .body = slow_body,
 	  .end = echo_end,
 	  .gone = gone },
+	{ .path = "/private",
+	  .methods = HTTP_POST,
+	  .body_max = HTTP_HOST_ECHO_MAX,
+	  .begin = private_begin,
+	  .body = private_body,
+	  .end = echo_end,
+	  .gone = gone },
+	{ .path = "/collected", .methods = HTTP_POST, .body_max = HTTP_HOST_COLLECTED_MAX, .end = collected },
 	{ .path = "/stream", .methods = HTTP_GET, .begin = stream, .gone = gone },
 	{ .path = "/events", .methods = HTTP_GET, .endless = true, .begin = events, .gone = gone },
 	{ .path = "/broken", .methods = HTTP_GET, .begin = broken },
-	{ .path = "/big", .methods = HTTP_GET, .begin = big, .more = big_more, .gone = gone },
+	{ .path = "/big", .methods = HTTP_GET, .begin = big, .gone = gone },
 	{ .path = "/below/", .methods = HTTP_GET, .begin = below },
 	{ .path = "/who", .methods = HTTP_GET, .in_clear = true, .begin = who },
 };

@@ -5,14 +5,17 @@
 #include "base/limits.h"
 #include "httpd/httpd.h"
 
-#define HTTP_HOST_START_MS INT64_C(784111777000) /* Sun, 06 Nov 1994 08:49:37 GMT */
-#define HTTP_HOST_ECHO_MAX 200000u
+#define HTTP_HOST_START_MS      INT64_C(784111777000) /* Sun, 06 Nov 1994 08:49:37 GMT */
+#define HTTP_HOST_ECHO_MAX      200000u
+#define HTTP_HOST_COLLECTED_MAX 10u
 
 /*  /hello        "Hello.", also in clear text
  *  /tagged       "0123456789" with the tag "v1"
  *  /later        as /hello, but answered by http_host_answer
  *  /echo         what was sent, at once; 200,000 octets at most
  *  /slow         the same, but it pauses after each piece, until http_host_answer
+ *  /private      as /echo, once http_host_answer has found "Authorization: right"; else 401
+ *  /collected    as /echo, by http_body; 10 bytes at most
  *  /stream       "one", "two", "three", each by http_host_answer, without a length
  *  /events       an octet by each http_host_answer, for ever
  *  /broken       says 100 octets, sends 3

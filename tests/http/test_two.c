@@ -9,7 +9,7 @@
 
 #include "base/banned.h"
 
-#define STREAMS 8
+#define STREAMS 16
 
 struct reply {
 	unsigned status;
@@ -27,6 +27,7 @@ struct two_test {
 	struct reply replies[STREAMS]; /* stream 1, 3, … */
 	struct buf in, out;
 	bool by_octet;
+	const char *login; /* of requests from now on */
 };
 
 /* The client. ------------------------------------------------------------------------------------------------------ */
@@ -75,6 +76,8 @@ static ssize_t read_body(nghttp2_session *s, int32_t stream, uint8_t *to, size_t
 	(void)s;
 	(void)stream;
 	(void)ctx;
+	if (!body->at)
+		return NGHTTP2_ERR_DEFERRED;
 	memcpy(to, piece.at, piece.len);
 	*body = view_from(*body, piece.len);
 	if (body->len == 0)
@@ -82,7 +85,7 @@ static ssize_t read_body(nghttp2_session *s, int32_t stream, uint8_t *to, size_t
 	return (ssize_t)piece.len;
 }
 
-/* `body` must last until it is sent; NULL: there is none. */
+/* `body` must last until it is sent; NULL: there is none; VIEW_NONE: it never comes. */
 static struct reply *ask(struct two_test *t, const char *method, const char *path, struct view *body)
 {
 	nghttp2_data_provider from = { .source.ptr = body, .read_callback = read_body };
@@ -91,7 +94,7 @@ static struct reply *ask(struct two_test *t, const char *method, const char *pat
 		{ (uint8_t *)":path", (uint8_t *)path, 5, strlen(path), 0 },
 		{ (uint8_t *)":scheme", (uint8_t *)"https", 7, 5, 0 },
 		{ (uint8_t *)":authority", (uint8_t *)"a:443", 10, 5, 0 },
-		{ (uint8_t *)"cookie", (uint8_t *)"a=b", 6, 3, 0 },
+		{ (uint8_t *)"authorization", (uint8_t *)t->login, 13, strlen(t->login), 0 },
 	};
 	int32_t stream = nghttp2_submit_request(t->client, NULL, head, 5, body ? &from : NULL, NULL);
 
@@ -143,6 +146,7 @@ static int begin(void **state, bool by_octet)
 	log_set_level(LOG_ERROR);
 	http_host_init(&t->host);
 	t->by_octet = by_octet;
+	t->login = "right";
 	t->settings = (struct http_settings){ http_host_routes, http_host_n_routes, NULL, 0, 443 };
 	t->session = http_session_create(&t->settings, &t->host.http, &peer, &t->host.clock);
 	buf_init(&t->in, SIZE_MAX);
@@ -281,6 +285,109 @@ static void a_node_that_stops_answers_first(void **state)
 	assert_int_equal(t->want, SESSION_CLOSE);
 }
 
+static char *text_of(size_t len)
+{
+	char *text = mem_alloc(len + 1);
+
+	memset(text, 'y', len);
+	text[len] = '\0';
+	return text;
+}
+
+static void a_body_waits_for_the_login(void **state)
+{
+	struct two_test *t = *state;
+	char *text = text_of(150000);
+	struct view body = view_str(text);
+	struct reply *r = ask(t, "POST", "/private", &body);
+
+	talk(t);
+	assert_int_equal(r->status, 0);
+	assert_in_range(http_session_memory(t->session), 150000, 170000);
+	assert_false(http_session_awaits_client(t->session));
+	assert_true(http_host_answer(&t->host));
+	talk(t);
+	assert_reply(r, 200, text);
+	assert_int_equal(http_session_memory(t->session), 0);
+	mem_free(text);
+}
+
+/* Twelve bodies are more than the connection's window, and each is given up while its login is checked. */
+static void bodies_before_the_login_stay_within_the_window(void **state)
+{
+	struct two_test *t = *state;
+	char *text = text_of(150000);
+	struct view bodies[13];
+	struct reply *r;
+
+	for (unsigned i = 0; i < 13; i++)
+		bodies[i] = view_str(text);
+	for (unsigned i = 0; i < 12; i++)
+		(void)ask(t, "POST", "/private", &bodies[i]);
+	talk(t);
+	assert_in_range(http_session_memory(t->session), HTTP_WINDOWS / 2, HTTP_WINDOWS + 12 * 16384);
+	for (int32_t i = 0; i < 12; i++)
+		assert_int_equal(nghttp2_submit_rst_stream(t->client, 0, 2 * i + 1, NGHTTP2_CANCEL), 0);
+	talk(t);
+	r = ask(t, "POST", "/echo", &bodies[12]);
+	talk(t);
+	assert_reply(r, 200, text);
+	mem_free(text);
+}
+
+static void a_wrong_login_ends_its_stream_alone(void **state)
+{
+	struct two_test *t = *state;
+	struct view first = VIEW("abc"), second = first;
+	struct reply *right = ask(t, "POST", "/private", &first), *wrong;
+
+	t->login = "wrong";
+	wrong = ask(t, "POST", "/private", &second);
+	talk(t);
+	assert_true(http_host_answer(&t->host));
+	talk(t);
+	assert_reply(right, 200, "abc");
+	assert_reply(wrong, 401, "Log in first.\n");
+}
+
+static void let_time_pass(struct two_test *t, int64_t ms)
+{
+	t->host.now_ms += ms;
+	assert_int_equal(nghttp2_submit_ping(t->client, 0, NULL), 0);
+	talk(t);
+}
+
+static void a_stalled_body_times_out(void **state)
+{
+	struct two_test *t = *state;
+	struct view never = VIEW_NONE;
+	struct reply *r = ask(t, "POST", "/echo", &never);
+
+	talk(t);
+	assert_true(http_session_awaits_client(t->session));
+	let_time_pass(t, HTTP_BODY_GRACE_MS);
+	assert_int_equal(r->status, 0);
+	let_time_pass(t, 1);
+	assert_reply(r, 408, "The request took too long to come.\n");
+}
+
+static void an_answer_without_a_window_times_out(void **state)
+{
+	struct two_test *t = *state;
+	const nghttp2_settings_entry closed = { NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, 0 };
+	struct reply *r;
+
+	assert_int_equal(nghttp2_submit_settings(t->client, 0, &closed, 1), 0);
+	r = ask(t, "GET", "/big", NULL);
+	talk(t);
+	assert_true(http_session_awaits_client(t->session));
+	let_time_pass(t, HTTP_IDLE_TIMEOUT_MS);
+	assert_false(r->is_closed);
+	let_time_pass(t, 1);
+	assert_int_equal(r->error, NGHTTP2_CANCEL);
+	assert_int_equal(t->host.n_pages, 0);
+}
+
 #define TWICE(name)                                                                                                    \
 	cmocka_unit_test_setup_teardown(name, setup, teardown),                                                        \
 	{                                                                                                              \
@@ -290,9 +397,12 @@ static void a_node_that_stops_answers_first(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TWICE(requests_do_not_wait_for_each_other), TWICE(long_bodies_go_both_ways),
-		TWICE(a_stream_ends_when_its_page_says_so), TWICE(an_answer_that_is_cut_short_is_an_error),
-		TWICE(too_much_is_refused_at_once),         TWICE(a_node_that_stops_answers_first),
+		TWICE(requests_do_not_wait_for_each_other),  TWICE(long_bodies_go_both_ways),
+		TWICE(a_stream_ends_when_its_page_says_so),  TWICE(an_answer_that_is_cut_short_is_an_error),
+		TWICE(too_much_is_refused_at_once),          TWICE(a_node_that_stops_answers_first),
+		TWICE(a_body_waits_for_the_login),           TWICE(bodies_before_the_login_stay_within_the_window),
+		TWICE(a_wrong_login_ends_its_stream_alone),  TWICE(a_stalled_body_times_out),
+		TWICE(an_answer_without_a_window_times_out),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
