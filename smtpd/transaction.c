@@ -224,9 +224,12 @@ static bool make_blob(struct smtp_session *s)
 		buf_puts(&head, "\r\n");
 	assert(buf_fits(&head));
 	m->delivery.added_len = head.len;
-	room = charge(s, head.len + m->body.octets.len);
-	if (room)
+	room = charge(s, head.len);
+	if (room) {
 		m->delivery.message = blob_create2(buf_view(&head), buf_view(&m->body.octets));
+		m->charged += m->body.octets.max; /* the copy takes over the body's reservation */
+		m->body.octets.max = 0;
+	}
 	buf_finish(&head);
 	smtp_body_finish(&m->body);
 	return room;
