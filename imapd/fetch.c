@@ -147,9 +147,18 @@ static void note_trouble(struct imap_session *s, struct fetch *f, enum fail fail
 	log_end(&line);
 }
 
+/* A response can be longer than its message: it may name the same part many times. */
+static bool borrow_for_response(struct imap_session *s, const struct fetch *f, size_t len)
+{
+	const uint64_t borrowed = f->wants_octets ? f->message.size : 0;
+
+	return len <= borrowed || session_borrow(s, len - borrowed);
+}
+
 /* Puts the message at hand.  RUN_DONE: it is out, or it cannot be. */
 static enum run put_one(struct imap_session *s, struct fetch *f, struct buf *out)
 {
+	const size_t start = out->len;
 	enum fetch_trouble trouble;
 	struct failure why;
 	enum fail fail;
@@ -169,7 +178,12 @@ static enum run put_one(struct imap_session *s, struct fetch *f, struct buf *out
 		reading_rest(&f->reading);
 		return RUN_MORE; /* there is room once this has been sent */
 	}
-	if (fail != FAIL_NONE)
+	if (session_is_full(out))
+		reading_release(&f->reading); /* the client may take long to read it */
+	if (!borrow_for_response(s, f, out->len - start)) {
+		out->len = start;
+		f->no_room = true;
+	} else if (fail != FAIL_NONE)
 		note_trouble(s, f, fail, trouble, &why);
 	else if (f->sets_seen && !(f->message.flags & FLAG_SEEN))
 		ranges_add(&f->seen, f->message.uid);

@@ -27,6 +27,8 @@ void reading_init(struct reading *r, struct imap_session *s);
 void reading_finish(struct reading *r);
 /* Goes on to another message; keeps memory that is not large. */
 void reading_begin(struct reading *r, const struct message *m);
+/* Lets go of the message's large buffers, once it is out. */
+void reading_release(struct reading *r);
 /* Before the command rests: the cache's memory goes with the step. */
 void reading_rest(struct reading *r);
 /* Each reads what is not there yet.  FAIL_AGAIN: it is named in source->missing.  FAIL_NOTFOUND: it was expunged, and its

@@ -53,6 +53,11 @@ void reading_finish(struct reading *r)
 void reading_begin(struct reading *r, const struct message *m)
 {
 	r->message = m;
+	reading_release(r);
+}
+
+void reading_release(struct reading *r)
+{
 	reading_rest(r);
 	put_octets_away(r);
 	empty(&r->built_summary);

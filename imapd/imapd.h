@@ -108,6 +108,9 @@ bool imap_session_op_done(struct imap_session *s, unsigned number, enum fail cla
 /* There is a newer durable state.  True: step now, to show it (IDLE); else the next command will. */
 bool imap_session_wants_news(const struct imap_session *s);
 
+/* Returns the bytes of an incomplete command that it holds. */
+size_t imap_session_memory(const struct imap_session *s);
+
 uint32_t imap_session_patience_ms(const struct imap_session *s);
 void imap_session_expire(struct imap_session *s, struct buf *out); /* BYE */
 void imap_session_drain(struct imap_session *s);                   /* BYE at the next step that may close */

@@ -734,6 +734,11 @@ bool imap_session_wants_news(const struct imap_session *s)
 	return s->idling && s->state == STATE_SELECTED;
 }
 
+size_t imap_session_memory(const struct imap_session *s)
+{
+	return s->reader.handed_out ? 0 : s->reader.text.len;
+}
+
 uint32_t imap_session_patience_ms(const struct imap_session *s)
 {
 	return s->state == STATE_NOT_AUTHENTICATED ? IMAP_LOGIN_TIMEOUT_MS : IMAP_IDLE_TIMEOUT_MS;
