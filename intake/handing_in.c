@@ -102,9 +102,12 @@ static void host_submit(struct smtp_host *host, struct smtp_session *s, struct s
 	submit(h->worker, h->address, d, submitted, h);
 }
 
+/* The caller has reserved memory for the message: a second reservation might never fit beside the first. */
 static bool host_room(struct smtp_host *h, int64_t octets)
 {
-	return node_room(of_host(h)->worker->node, octets);
+	(void)h;
+	(void)octets;
+	return true;
 }
 
 static void begin(struct task *t)

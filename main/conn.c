@@ -8,7 +8,8 @@
  *  (N1) While the session waits for an answer, it is neither stepped nor destroyed: a connection that breaks meanwhile is
  *       only marked, and ends when the answer comes.
  *  (N2) Input behind STARTTLS is thrown away before the handshake (RFC 3207 6; RFC 9051 6.2.1).
- *  (N3) `in` holds at most what the session has room for; `out` little more than IMAP_OUT_HIGH. */
+ *  (N3) `in` holds at most what the session has room for; `out` little more than IMAP_OUT_HIGH, or a message for
+ *       which memory is reserved.  Both count against the node's memory budget (conn_memory.h). */
 #include "main/conn.h"
 
 #include <arpa/inet.h>
@@ -175,7 +176,7 @@ static void settle(struct conn *c)
 		watch_for_next(c, all_sent);
 		return;
 	}
-	if (all_sent && (c->closing || c->eof || c->worker->cutting)) {
+	if ((all_sent && (c->closing || c->eof || c->worker->cutting)) || !conn_memory_count(c)) {
 		conn_destroy(c);
 		return;
 	}
@@ -294,6 +295,13 @@ static void on_patience(struct ev_loop *loop, ev_timer *t, int revents)
 	}
 }
 
+void conn_abort(struct conn *c)
+{
+	c->type->expire(c);
+	(void)flush(c);
+	conn_destroy(c);
+}
+
 void conn_answered(struct conn *c)
 {
 	assert(c->waiting);
@@ -402,6 +410,7 @@ static void conn_destroy(struct conn *c)
 	ev_timer_stop(c->worker->loop, &c->patience);
 	ev_timer_stop(c->worker->loop, &c->delay);
 	c->type->destroy(c);
+	conn_memory_stop(c);
 	stream_close(&c->stream);
 	if (c->counted_address)
 		guard_disconnect(n->guard, view_str(c->address));
@@ -421,6 +430,7 @@ void conn_depart(struct conn *c)
 	stream_watch(&c->stream, 0);
 	ev_timer_stop(loop, &c->patience);
 	ev_timer_stop(loop, &c->delay);
+	conn_memory_stop(c);
 }
 
 void conn_arrive(struct conn *c, struct worker *w)

@@ -18,7 +18,7 @@ static void create(struct conn *c)
 
 	if (view_starts(address, VIEW("IPv6:"))) /* as mail has it */
 		peer.address = view_from(address, 5);
-	c->page_host = (struct page_host){ { wake }, c->worker };
+	c->page_host = (struct page_host){ .http = { wake }, .worker = c->worker };
 	c->http = http_session_create(&settings->http, &c->page_host.http, &peer, n->clock);
 }
 
@@ -31,6 +31,7 @@ static enum session_want step(struct conn *c)
 {
 	if (c->out.len == 0 && http_session_owes(c->http))
 		c->heard = ev_now(c->worker->loop); /* the client has taken what there was: it is at work */
+	c->has_logged_in = c->page_host.has_logged_in;
 	return http_session_step(c->http, &c->in, &c->out);
 }
 
@@ -39,12 +40,23 @@ static size_t room(const struct conn *c)
 	return http_session_room(c->http);
 }
 
+static size_t memory(const struct conn *c)
+{
+	return http_session_memory(c->http);
+}
+
+/* Input that no request has used yet is the start of a head. */
+static bool awaits_client(const struct conn *c)
+{
+	return http_session_awaits_client(c->http) || (c->in.len > 0 && !http_session_owes(c->http));
+}
+
 /* A client that waits for us has all the time that we take. */
 static uint32_t patience_ms(const struct conn *c)
 {
 	double silent_s = ev_now(c->worker->loop) - c->heard;
 
-	if (c->out.len > 0 || !http_session_owes(c->http) || silent_s < 0)
+	if (c->out.len > 0 || c->again || !http_session_owes(c->http) || silent_s < 0)
 		silent_s = 0;
 	return HTTP_IDLE_TIMEOUT_MS + (uint32_t)(silent_s * 1000);
 }
@@ -60,14 +72,17 @@ static void drain(struct conn *c)
 	http_session_drain(c->http);
 }
 
-#define TURNED_AWAY(words)                                                                                             \
-	"HTTP/1.1 503 Service Unavailable\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\n" words "\n"
+#define TURNED_AWAY(words)                                                                                                   \
+	"HTTP/1.1 503 Service Unavailable\r\nContent-Type: text/plain\r\nRetry-After: 60\r\nConnection: close\r\n\r\n" words \
+	"\n"
 
 const struct session_type session_http = {
 	.create = create,
 	.destroy = destroy,
 	.step = step,
 	.room = room,
+	.memory = memory,
+	.awaits_client = awaits_client,
 	.patience_ms = patience_ms,
 	.expire = expire,
 	.drain = drain,

@@ -134,7 +134,7 @@ static void host_keep_summary(struct imap_host *h, const struct summary_entry *e
 
 static bool host_room(struct imap_host *h, int64_t octets)
 {
-	return node_room(conn_of(h)->worker->node, octets);
+	return conn_memory_reserve(conn_of(h), octets);
 }
 
 static bool host_person(struct imap_host *h, struct view text, struct buf *name, int64_t *created)
@@ -245,6 +245,11 @@ static size_t room(const struct conn *c)
 	return imap_session_room(c->imap);
 }
 
+static size_t memory(const struct conn *c)
+{
+	return imap_session_memory(c->imap);
+}
+
 static uint32_t patience_ms(const struct conn *c)
 {
 	return imap_session_patience_ms(c->imap);
@@ -280,6 +285,7 @@ const struct session_type session_imap = {
 	.destroy = destroy,
 	.step = step,
 	.room = room,
+	.memory = memory,
 	.patience_ms = patience_ms,
 	.expire = expire,
 	.secured = secured,

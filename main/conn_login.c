@@ -147,6 +147,7 @@ static void done(struct login *l, enum fail class)
 	else if (l->fits && !view_equal(l->person, l->user))
 		allowed = admit_delegate(c);
 	allowed = allowed && note_proof(c);
+	c->has_logged_in = allowed;
 	c->type->logged_in(c, allowed ? FAIL_NONE : FAIL_REFUSED);
 }
 

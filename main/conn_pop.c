@@ -100,7 +100,7 @@ static void host_submit(struct pop_host *h, struct pop_session *s, struct op *op
 
 static bool host_room(struct pop_host *h, int64_t octets)
 {
-	return node_room(conn_of(h)->worker->node, octets);
+	return conn_memory_reserve(conn_of(h), octets);
 }
 
 /* As a connection drives it. --------------------------------------------------------------------------------------- */

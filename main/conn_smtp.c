@@ -135,7 +135,7 @@ static void host_submit(struct smtp_host *h, struct smtp_session *s, struct smtp
 
 static bool host_room(struct smtp_host *h, int64_t octets)
 {
-	return node_room(conn_of(h)->worker->node, octets);
+	return conn_memory_reserve(conn_of(h), octets);
 }
 
 static void host_login(struct smtp_host *h, struct smtp_session *s, struct view user, struct view password)

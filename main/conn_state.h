@@ -7,6 +7,7 @@
 #include "httpd/httpd.h"
 #include "intake/retries.h"
 #include "main/conn.h"
+#include "main/conn_memory.h"
 #include "node/worker.h"
 #include "net/stream.h"
 #include "pages/pages.h"
@@ -21,6 +22,8 @@ struct session_type {
 	void (*destroy)(struct conn *c);
 	enum session_want (*step)(struct conn *c); /* eats c->in, makes c->out */
 	size_t (*room)(const struct conn *c);      /* octets of input that it takes; NULL: as many as are read at once */
+	size_t (*memory)(const struct conn *c);    /* bytes that the session holds besides reservations; may be NULL */
+	bool (*awaits_client)(const struct conn *c); /* of sessions that never say SESSION_WAIT; else NULL */
 	uint32_t (*patience_ms)(const struct conn *c);
 	void (*expire)(struct conn *c);  /* the client has been silent for too long */
 	void (*secured)(struct conn *c); /* TLS has begun */
@@ -46,10 +49,11 @@ struct conn {
 	ev_timer patience, delay;
 	double heard;                       /* when input last came */
 	struct buf in, out;
+	struct conn_memory memory;
 	bool running, waiting, closing, eof, again;
 	enum session_want changing;         /* SESSION_STARTTLS or SESSION_DEFLATE, once all is sent; else SESSION_READ */
 	bool resting;                       /* until `delay` is over, or something else happens */
-	bool loopback, counted_address;
+	bool loopback, counted_address, has_logged_in;
 	uint64_t number;                    /* of the session: later ones have greater numbers */
 	char id[20];
 	char address[INET6_ADDRSTRLEN + 8];
@@ -85,6 +89,8 @@ static inline bool conn_is_submission(const struct conn *c)
 
 /* Has the session stepped soon, from the loop: for those that do not wait for their answers. */
 void conn_wake(struct conn *c);
+/* Closes it at once, with a farewell if the socket takes one.  Not while the session waits for an answer. */
+void conn_abort(struct conn *c);
 /* The answer that the session waited for has been handed in. */
 void conn_answered(struct conn *c);
 /* Leaves its worker's loop; and enters another's, on that worker's thread. */

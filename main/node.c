@@ -23,6 +23,7 @@
 #include "cluster/place.h"
 #include "cluster/purging.h"
 #include "intake/allowance.h"
+#include "node/budget.h"
 #include "node/certifying.h"
 #include "node/clock_record.h"
 #include "intake/deliver.h"
@@ -584,6 +585,7 @@ static void start(struct serving *s, const struct conf *conf)
 	n->judging = jobs_create(JUDGE_THREADS);
 	n->commanding = jobs_create(API_COMMANDS_MAX);
 	n->web_commands = web_commands_create();
+	n->budget = budget_create();
 	n->jmap = jmap_desk_create(n);
 	n->jmap_events = jmap_events_create();
 	n->summarizer = summarizer_create(n->cache);
@@ -696,6 +698,7 @@ static void stop_all(struct serving *s)
 	certifying_destroy(&s->certifying);
 	logins_destroy(&n->logins);
 	allowance_destroy(&n->allowance);
+	budget_destroy(&n->budget);
 	facts_destroy(&n->facts);
 	repeats_destroy(&n->repeats);
 	scripted_destroy(&n->scripted);

@@ -2,6 +2,8 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <linux/sockios.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -100,17 +102,20 @@ static enum stream_result read_plain(struct stream *s, struct buf *in, size_t ro
 	if (n < 0)
 		return lost(why);
 	in->len += (size_t)n;
+	s->moved += (size_t)n;
 	return n > 0 ? STREAM_MOVED : STREAM_CLOSED;
 }
 
 static enum stream_result read_raw(struct stream *s, struct buf *in, size_t room, struct failure *why)
 {
+	const size_t before = in->len;
 	enum stream_result r;
 
 	if (!s->tls)
 		return read_plain(s, in, room, why);
 	s->to_read = EV_READ;
 	r = of_tls(tls_read(s->tls, in, room, why), &s->to_read);
+	s->moved += in->len - before;
 	s->drained = r == STREAM_WAITS || !tls_pending(s->tls);
 	return r;
 }
@@ -149,10 +154,12 @@ static enum stream_result write_plain(struct stream *s, struct buf *out, struct 
 	while (s->sent < out->len) {
 		ssize_t n = send(s->fd, out->at + s->sent, out->len - s->sent, MSG_NOSIGNAL);
 
-		if (n >= 0)
+		if (n >= 0) {
 			s->sent += (size_t)n;
-		else if (errno != EINTR)
+			s->moved += (size_t)n;
+		} else if (errno != EINTR) {
 			return lost(why);
+		}
 	}
 	s->sent = 0;
 	buf_clear(out);
@@ -161,10 +168,15 @@ static enum stream_result write_plain(struct stream *s, struct buf *out, struct 
 
 static enum stream_result write_raw(struct stream *s, struct buf *out, struct failure *why)
 {
+	const size_t before = out->len;
+	enum stream_result r;
+
 	if (!s->tls)
 		return write_plain(s, out, why);
 	s->to_write = EV_WRITE;
-	return out->len ? of_tls(tls_write(s->tls, out, why), &s->to_write) : STREAM_MOVED;
+	r = out->len ? of_tls(tls_write(s->tls, out, why), &s->to_write) : STREAM_MOVED;
+	s->moved += before - out->len;
+	return r;
 }
 
 /* A slice at a time: then others of the loop have their turn.  The last one is flushed, or the other side would wait
@@ -204,6 +216,13 @@ void stream_drop(struct stream *s, struct buf *out)
 		buf_clear(&s->deflated->going);
 		s->deflated->taken = 0;
 	}
+}
+
+size_t stream_unsent(const struct stream *s)
+{
+	int queued;
+
+	return ioctl(s->fd, SIOCOUTQ, &queued) == 0 ? (size_t)queued : 0;
 }
 
 void stream_deflate(struct stream *s)

@@ -26,6 +26,7 @@ struct stream {
 	ev_io readable, writable;  /* the owner's callbacks */
 	int to_read, to_write;     /* EV_READ or EV_WRITE: what the next of each needs */
 	size_t sent;               /* in clear text: octets at the front of what is written that are on their way */
+	uint64_t moved;            /* bytes read and written so far, as compressed, before TLS */
 	bool drained;              /* there was no more to read; the loop tells when there is */
 };
 
@@ -51,6 +52,10 @@ enum stream_result stream_read(struct stream *s, struct buf *in, size_t room, st
 enum stream_result stream_write(struct stream *s, struct buf *out, struct failure *why);
 /* Drops what stream_write has not sent.  Nothing can be written after that. */
 void stream_drop(struct stream *s, struct buf *out);
+
+/* Returns the bytes that were written, but still wait in the socket's buffer.  A slow reader can take minutes to make
+ * enough room there for the loop to tell. */
+size_t stream_unsent(const struct stream *s);
 
 /* Has the loop tell of these events (EV_READ, EV_WRITE; 0: none) and of no others.  Give it `to_read`, `to_write` or
  * both. */

@@ -1,4 +1,5 @@
 node = static_library('node',
+  'budget.c',
   'certificate_names.c',
   'certifying.c',
   'clock_record.c',

@@ -51,14 +51,3 @@ unsigned node_connections(struct node *n)
 		all += atomic_load(&n->connections[i]);
 	return all;
 }
-
-bool node_room(struct node *n, int64_t octets)
-{
-	const struct node_settings *settings = atomic_load(&n->settings);
-	long long now = atomic_fetch_add(&n->memory, octets) + octets;
-
-	if (octets <= 0 || now <= (long long)settings->conf->memory_max)
-		return true;
-	atomic_fetch_sub(&n->memory, octets);
-	return false;
-}

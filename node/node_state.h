@@ -28,6 +28,7 @@ struct upkeep;
 struct sender;
 struct sharing;
 struct allowance;
+struct budget;
 struct repeats;
 struct scripted;
 struct lessons;
@@ -60,6 +61,7 @@ struct node {
 	struct jobs *judging; /* of mail from other servers: the DNS is asked, which may take seconds */
 	struct summary_cache *cache;
 	struct summarizer *summarizer;
+	struct budget *budget; /* of memory */
 	struct guard *guard;
 	struct logins *logins;
 	struct identity *identity;
@@ -103,7 +105,6 @@ struct node {
 	atomic_uint page_commands; /* of these, those that run commands */
 	atomic_uint homes, queue;
 	atomic_ullong changes, change_octets; /* that were made here since the start */
-	atomic_llong memory; /* octets of messages under way */
 	atomic_ullong next_session;
 	atomic_bool draining;
 	atomic_bool is_quiet; /* only workers change homes now: they may end */
@@ -124,7 +125,5 @@ void node_set_tls(struct node *n, struct tls_context *tls);
 
 /* Of all kinds together. */
 unsigned node_connections(struct node *n);
-/* Memory for messages under way: false if there is not that much left. */
-bool node_room(struct node *n, int64_t octets);
 
 #endif

@@ -12,6 +12,7 @@ extern const unsigned page_n_routes;
 struct page_host {
 	struct http_host http;
 	struct worker *worker; /* on which the session stays */
+	bool has_logged_in;    /* a request of the session was authenticated */
 };
 
 struct page_answer {

@@ -1,0 +1,203 @@
+#include "node/budget.h"
+
+#include <assert.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "node/node_state.h"
+
+#include "base/banned.h"
+
+#define SHORT_MS  2000  /* after a refusal */
+#define LOGGED_MS 60000 /* between two log lines about refusals */
+#define RETRY_MS  20    /* between two tries of budget_await */
+
+struct budget {
+	pthread_mutex_t lock;
+	size_t small, large;       /* bytes in reservations of up to BUDGET_SMALL_MAX, and in the others */
+	size_t anonymous, buffers; /* bytes in buffers of connections before login, and after */
+	unsigned spools;
+	uint64_t spooled;                    /* bytes claimed by them */
+	int64_t short_until_ms, log_from_ms; /* steady */
+};
+
+struct budget *budget_create(void)
+{
+	struct budget *b = mem_zalloc(sizeof(*b));
+
+	pthread_mutex_init(&b->lock, NULL);
+	return b;
+}
+
+void budget_destroy(struct budget **at)
+{
+	struct budget *b = *at;
+
+	*at = NULL;
+	if (!b)
+		return;
+	pthread_mutex_destroy(&b->lock);
+	mem_free(b);
+}
+
+static size_t limit_of(struct node *n)
+{
+	const struct node_settings *settings = atomic_load(&n->settings);
+
+	return settings->conf->memory_max;
+}
+
+static size_t used(const struct budget *b)
+{
+	return b->small + b->large + b->anonymous + b->buffers;
+}
+
+/* Under the lock. */
+static void note_refusal(struct node *n)
+{
+	const int64_t now_ms = n->clock->steady_ms(n->clock);
+	struct budget *b = n->budget;
+	struct log_line line;
+
+	b->short_until_ms = now_ms + SHORT_MS;
+	if (now_ms < b->log_from_ms)
+		return;
+	b->log_from_ms = now_ms + LOGGED_MS;
+	log_begin(&line, LOG_WARN, "memory-short");
+	log_number(&line, "limit_bytes", limit_of(n));
+	log_number(&line, "message_bytes", b->small + b->large);
+	log_number(&line, "buffer_bytes", b->anonymous + b->buffers);
+	log_end(&line);
+}
+
+enum budget_pressure budget_pressure(struct node *n)
+{
+	struct budget *b = n->budget;
+	enum budget_pressure pressure = BUDGET_AMPLE;
+
+	pthread_mutex_lock(&b->lock);
+	if (n->clock->steady_ms(n->clock) < b->short_until_ms)
+		pressure = BUDGET_SHORT;
+	else if (used(b) > limit_of(n) / 2)
+		pressure = BUDGET_TIGHT;
+	pthread_mutex_unlock(&b->lock);
+	return pressure;
+}
+
+/* Messages. -------------------------------------------------------------------------------------------------------- */
+
+static size_t *sum_for(struct budget *b, size_t reservation)
+{
+	return reservation <= BUDGET_SMALL_MAX ? &b->small : &b->large;
+}
+
+/* True if a reservation may be added to what `b` counts. */
+static bool admits(const struct budget *b, size_t limit, size_t reservation)
+{
+	if (reservation <= BUDGET_SMALL_MAX)
+		return used(b) + reservation <= limit || b->small + reservation <= limit / 8; /* (B1) */
+	if (used(b) + reservation <= limit - limit / 8)
+		return true;
+	return b->large == 0 && b->small <= limit / 4 && reservation <= OBJECT_LEN_MAX; /* (B2) */
+}
+
+static bool resize(struct node *n, size_t *held, size_t to)
+{
+	struct budget *b = n->budget;
+	bool fits;
+
+	if (to == *held)
+		return true;
+	pthread_mutex_lock(&b->lock);
+	*sum_for(b, *held) -= *held;
+	fits = to < *held || admits(b, limit_of(n), to);
+	if (fits)
+		*held = to;
+	*sum_for(b, *held) += *held;
+	if (!fits)
+		note_refusal(n);
+	pthread_mutex_unlock(&b->lock);
+	return fits;
+}
+
+bool budget_reserve(struct node *n, size_t *held, int64_t bytes)
+{
+	assert(bytes >= 0 || (size_t)-bytes <= *held);
+	return resize(n, held, *held + (size_t)bytes);
+}
+
+/* Polls, since each refusal keeps the budget short, and so has stalled connections closed. */
+bool budget_await(struct node *n, size_t *held, size_t total)
+{
+	const int64_t deadline_ms = n->clock->steady_ms(n->clock) + BUDGET_WAIT_MS;
+	const size_t most = limit_of(n) / 2 > OBJECT_LEN_MAX ? limit_of(n) / 2 : OBJECT_LEN_MAX;
+
+	if (total > most)
+		total = most;
+	while (*held < total && !resize(n, held, total)) {
+		if (atomic_load(&n->draining) || n->clock->steady_ms(n->clock) >= deadline_ms)
+			return false;
+		(void)usleep(RETRY_MS * 1000);
+	}
+	return true;
+}
+
+void budget_release(struct node *n, size_t *held)
+{
+	(void)resize(n, held, 0);
+}
+
+/* Buffers of connections. ------------------------------------------------------------------------------------------ */
+
+static size_t *share_for(struct budget *b, const struct budget_buffers *buffers)
+{
+	return buffers->is_anonymous ? &b->anonymous : &b->buffers;
+}
+
+bool budget_count_buffers(struct node *n, struct budget_buffers *counted, struct budget_buffers now)
+{
+	struct budget *b = n->budget;
+	bool is_over, fits;
+
+	if (now.bytes == 0 && counted->bytes == 0)
+		return true;
+	pthread_mutex_lock(&b->lock);
+	*share_for(b, counted) -= counted->bytes;
+	is_over = now.bytes > counted->bytes &&
+		  *share_for(b, &now) + now.bytes > limit_of(n) / (now.is_anonymous ? 4 : 2); /* (B3), (B4) */
+	fits = !is_over || now.bytes <= (now.is_anonymous ? BUDGET_ANONYMOUS_SURE : BUDGET_BUFFERS_SURE);
+	if (fits)
+		*counted = now;
+	*share_for(b, counted) += counted->bytes;
+	if (is_over)
+		note_refusal(n);
+	pthread_mutex_unlock(&b->lock);
+	return fits;
+}
+
+/* Temporary files. ------------------------------------------------------------------------------------------------- */
+
+bool budget_claim_spool(struct node *n, uint64_t bytes, uint64_t disk_free)
+{
+	struct budget *b = n->budget;
+	bool fits;
+
+	pthread_mutex_lock(&b->lock);
+	fits = b->spools < BUDGET_SPOOLS_MAX && b->spooled + bytes <= disk_free / 4;
+	if (fits) {
+		b->spools++;
+		b->spooled += bytes;
+	}
+	pthread_mutex_unlock(&b->lock);
+	return fits;
+}
+
+void budget_release_spool(struct node *n, uint64_t bytes)
+{
+	struct budget *b = n->budget;
+
+	pthread_mutex_lock(&b->lock);
+	b->spools--;
+	b->spooled -= bytes;
+	pthread_mutex_unlock(&b->lock);
+}
