@@ -1,5 +1,6 @@
 /* jmapd/download.c - octets behind a blobId (RFC 8620 6.2). */
 #include "jmapd/body.h"
+#include "jmapd/memory.h"
 #include "jmapd/method.h"
 
 #include "base/banned.h"
@@ -22,23 +23,41 @@ static enum fail go_into(struct buf *octets, struct view number, struct failure 
 	return FAIL_NONE;
 }
 
+/* The size of a message of the user, or of an upload. */
+static enum fail find_blob(struct jmap_host *h, const struct oid *blob, uint64_t *size, struct failure *why)
+{
+	const struct mail_copy *copy;
+	struct mails *mails;
+	size_t n;
+	const enum fail f = h->mails(h, &mails, why);
+
+	if (f != FAIL_NONE)
+		return f;
+	copy = mails_find(mails, blob, &n);
+	if (copy)
+		*size = copy->size;
+	return copy || h->has_uploaded(h, blob, size) ? FAIL_NONE
+						      : fail_with(why, FAIL_NOTFOUND, "there is no such blob");
+}
+
 enum fail jmap_download(struct jmap_host *h, struct view blob_id, struct buf *out, struct failure *why)
 {
 	enum object_type type;
-	struct mails *mails;
 	struct buf octets;
 	struct view parts;
 	struct oid blob;
-	size_t n;
+	uint64_t size = 0;
 	enum fail f;
 
 	if (!blob_of_id(blob_id, &blob, &parts))
 		return fail_with(why, FAIL_NOTFOUND, "this is no id of a blob");
-	f = h->mails(h, &mails, why);
+	f = find_blob(h, &blob, &size, why);
 	if (f != FAIL_NONE)
 		return f;
-	if (!mails_find(mails, &blob, &n) && !h->has_uploaded(h, &blob))
-		return fail_with(why, FAIL_NOTFOUND, "there is no such blob");
+	if (jmap_reserve(h, parts.at ? DECODING_TIMES * size : size, why) != FAIL_NONE) {
+		h->memory->was_refused = true;
+		return FAIL_LATER;
+	}
 	if (!parts.at)
 		return h->source->read(h->source, &blob, &type, out, why);
 	buf_init(&octets, OBJECT_LEN_MAX);

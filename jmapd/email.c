@@ -3,6 +3,7 @@
 
 #include "jmapd/body.h"
 #include "jmapd/head_forms.h"
+#include "jmapd/memory.h"
 #include "mime/mime.h"
 
 #include "base/banned.h"
@@ -29,8 +30,12 @@ bool email_read(struct call *c, const struct oid *blob, struct buf *out)
 {
 	enum object_type type;
 	struct failure why;
-	enum fail f = c->host->source->read(c->host->source, blob, &type, out, &why);
+	size_t n;
+	const struct mail_copy *copy = mails_find(c->mails, blob, &n);
+	enum fail f = jmap_reserve(c->host, copy ? DECODING_TIMES * copy->size : 0, &why);
 
+	if (f == FAIL_NONE)
+		f = c->host->source->read(c->host->source, blob, &type, out, &why);
 	if (f != FAIL_NONE)
 		call_fail_with(c, f, &why);
 	return f == FAIL_NONE;
@@ -374,6 +379,10 @@ void email_parse(struct call *c)
 			(void)json_object_set_new(parsed, json_string_value(one), email);
 		else
 			(void)json_array_append(refused, (json_t *)one);
+		if (c->host->memory->was_refused)
+			call_fail_with(c, FAIL_LATER, &why);
+		else
+			call_count_answer(c, json_object_get(parsed, json_string_value(one)));
 		if (r.done)
 			finish_reading(&r);
 		else

@@ -39,11 +39,20 @@ struct jmap_letter {
 	size_t size_max, recipients_max;
 };
 
+/* The memory of one request. */
+struct jmap_memory {
+	/* Raises the request's reservation to `total` bytes.  May block.  False: the node is short of memory. */
+	bool (*reserve)(struct jmap_memory *m, size_t total);
+	size_t request_bytes, answer_bytes; /* held until the request is answered */
+	bool was_refused;                   /* jmap_download has failed for lack of memory */
+};
+
 /* What a request needs of its node, for one person. */
 struct jmap_host {
-	struct view user;      /* whose mail it is */
-	struct view address;   /* of their client, as smtpd.h has it */
-	struct source *source; /* that waits */
+	struct view user;           /* whose mail it is */
+	struct view address;        /* of their client, as smtpd.h has it */
+	struct source *source;      /* that waits */
+	struct jmap_memory *memory; /* of the request */
 	struct clock *clock;
 	struct rng *rng;
 	/* Their mail in its newest durable state; it is lent until the next call. */
@@ -62,8 +71,8 @@ struct jmap_host {
 	void (*send)(struct jmap_host *h, struct jmap_letter *l);
 	/* Takes it back from those who cannot have it yet, by its id in the queue. */
 	enum fail (*take_back)(struct jmap_host *h, struct view id, struct failure *why);
-	/* Has this person uploaded these octets lately?  Then `source` has them. */
-	bool (*has_uploaded)(struct jmap_host *h, const struct oid *blob);
+	/* Has this person uploaded these octets lately?  Then `source` has them, and *size is their number. */
+	bool (*has_uploaded)(struct jmap_host *h, const struct oid *blob, uint64_t *size);
 };
 
 /* The id of a person's account: no other has it. */
@@ -92,7 +101,8 @@ unsigned jmap_push_types(struct view names);
 /* A StateChange (7.1) for these types: a reference.  NULL: none of them has changed. */
 json_t *jmap_state_change(struct view user, unsigned types, const struct jmap_state *was, const struct jmap_state *is);
 
-/* Appends the octets behind a blobId: of a message, a part of one, or what was uploaded.  FAIL_NOTFOUND. */
+/* Appends the octets behind a blobId: of a message, a part of one, or what was uploaded.  FAIL_NOTFOUND.
+ * FAIL_LATER: h->memory refused. */
 FAIL_CHECK enum fail jmap_download(struct jmap_host *h, struct view blob_id, struct buf *out, struct failure *why);
 
 #endif

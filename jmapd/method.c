@@ -1,6 +1,8 @@
 /* jmapd/method.c - what get and query are for all kinds of objects (RFC 8620 5). */
 #include "jmapd/method.h"
 
+#include "jmapd/memory.h"
+
 #include "base/banned.h"
 
 bool is_wanted(const json_t *properties, const char *name)
@@ -51,6 +53,8 @@ static void get_these(struct call *c, const struct getting *g, const json_t *ids
 		(void)json_object_set_new(seen, json_string_value(one), json_true());
 		if (id.at)
 			found = g->put(c, id, g->ctx);
+		if (!c->error)
+			call_count_answer(c, found);
 		if (c->error) {
 			json_decref(found);
 			break;

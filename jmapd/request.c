@@ -2,6 +2,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "jmapd/memory.h"
 #include "jmapd/method.h"
 #include "jmapd/reference.h"
 
@@ -96,6 +97,7 @@ void jmap_account_id(struct view user, char out[JMAP_ACCOUNT_LEN + 1])
 void core_echo(struct call *c)
 {
 	(void)json_object_update(c->out, c->args);
+	call_count_answer(c, c->out);
 }
 
 /* Calls. ----------------------------------------------------------------------------------------------------------- */
@@ -208,14 +210,21 @@ static void run_call(struct request *r, const json_t *using, const json_t *asked
 			  .args = json_copy(json_array_get(asked, 1)),
 			  .out = json_object() };
 	method *run = find_method(using, c.name);
+	struct jmap_memory *memory = r->host->memory;
+	const size_t answer_bytes = memory->answer_bytes;
 
+	memory->was_refused = false;
 	if (!run)
 		call_fail(&c, "unknownMethod", "there is no method %s for what is used", c.name);
 	else if (!references_resolve(c.args, r->answers, &c.error))
 		call_fail(&c, c.error, "a reference to another answer leads nowhere");
 	else if (is_own_account(&c))
 		run(&c);
+	if (memory->was_refused &&
+	    !c.error) /* it took a blob for missing, and may have done the rest (RFC 8620 3.6.2) */
+		call_fail(&c, "serverPartialFail", "the server is short of memory; try again in a moment");
 	if (c.error) {
+		memory->answer_bytes = answer_bytes;
 		json_decref(c.out);
 		c.out = json_pack("{s:s, s:o}", "type", c.error, "description", json_of_text(view_str(c.text)));
 	} else if (strcmp(c.name, "Core/echo") != 0) {

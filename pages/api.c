@@ -5,6 +5,7 @@
 #include "admin/command_table.h"
 #include "base/mem.h"
 #include "pages/elsewhere.h"
+#include "pages/web_person.h"
 
 #include "base/banned.h"
 
@@ -45,19 +46,10 @@ static bool is_json(struct http_exchange *x)
 
 static void begin(struct http_exchange *x, bool may_ask)
 {
-	struct buf *body;
-
-	if (!may_ask) {
+	if (!may_ask)
 		api_refuse(x, 403, "this request comes from a page of another site");
-		return;
-	}
-	if (!is_json(x)) {
+	else if (!is_json(x))
 		api_refuse(x, 403, "a request must have the Content-Type " TYPE_JSON);
-		return;
-	}
-	body = mem_zalloc(sizeof(*body));
-	buf_init(body, API_REQUEST_MAX);
-	http_set_ctx(x, body);
 }
 
 void api_begin(struct http_exchange *x)
@@ -71,25 +63,49 @@ void api_begin_elsewhere(struct http_exchange *x)
 		begin(x, api_is_from_our_page(x) || elsewhere_admit(x));
 }
 
+struct session_check {
+	struct node *node;
+	struct view token, cookie; /* the exchange's */
+	void (*refuse)(struct http_exchange *x);
+	bool is_valid;
+};
+
+static void check_session(void *ctx)
+{
+	struct session_check *c = ctx;
+	struct web_person person;
+
+	c->is_valid = web_person_find_by_token(c->node, c->token, c->cookie, &person);
+	if (c->is_valid)
+		web_person_finish(&person);
+}
+
+static void session_checked(struct http_exchange *x, void *ctx)
+{
+	struct session_check *c = ctx;
+
+	if (http_is_answered(x)) {
+		/* nothing is left to do */
+	} else if (c->is_valid) {
+		page_note_login(x);
+		http_resume(x);
+	} else {
+		c->refuse(x);
+	}
+	mem_free(c);
+}
+
+void api_require_session(struct http_exchange *x, struct view token, struct view cookie,
+			 void (*refuse)(struct http_exchange *x))
+{
+	struct session_check *c = mem_zalloc(sizeof(*c));
+
+	*c = (struct session_check){ .node = page_node(x), .token = token, .cookie = cookie, .refuse = refuse };
+	http_pause(x);
+	page_work(x, check_session, session_checked, c);
+}
+
 /* What they send. -------------------------------------------------------------------------------------------------- */
-
-void api_body(struct http_exchange *x, struct view piece)
-{
-	if (http_ctx(x))
-		buf_put(http_ctx(x), piece);
-}
-
-void api_gone(struct http_exchange *x)
-{
-	struct buf *body = http_ctx(x);
-
-	if (!body)
-		return;
-	if (body->at)
-		explicit_bzero(body->at, body->len); /* it may hold a password */
-	buf_finish(body);
-	mem_free(body);
-}
 
 struct view api_cookie(struct http_exchange *x)
 {
@@ -129,12 +145,10 @@ struct view api_address(struct http_exchange *x, struct arena *arena)
 
 struct api_call *api_read(struct http_exchange *x)
 {
-	const struct buf *body = http_ctx(x);
+	const struct buf *body = http_body(x);
 	struct api_call *call;
 	json_t *json;
 
-	if (!body)
-		return NULL;
 	json = json_loadb(body->len ? (const char *)body->at : "", body->len, 0, NULL);
 	if (!json_is_object(json)) {
 		json_decref(json);
@@ -202,16 +216,18 @@ void api_answer_slowly(struct http_exchange *x, struct api_call *call,
 
 /* Answers. --------------------------------------------------------------------------------------------------------- */
 
+static int put_text(const char *text, size_t len, void *body)
+{
+	buf_put(body, view_of(text, len));
+	return 0;
+}
+
 void api_put(struct page_answer *out, json_t *json)
 {
-	char *text = json_dumps(json, JSON_COMPACT);
-
-	if (!text) /* only a bug makes JSON of what is not UTF-8 */
-		abort();
 	out->type = TYPE_JSON;
 	buf_clear(&out->body);
-	buf_puts(&out->body, text);
-	free(text);
+	if (json_dump_callback(json, put_text, &out->body, JSON_COMPACT) != 0)
+		abort(); /* only a bug makes JSON of what is not UTF-8 */
 	json_decref(json);
 }
 

@@ -4,8 +4,7 @@
  * only if it is of the type application/json, which such a page may not send unasked, and if it comes from a page of
  * this host, as far as the browser says (Origin, Sec-Fetch-Site).
  *
- * A route has api_begin, api_body and api_gone.  Its `end` takes the call with api_read, and hands it on with
- * api_answer:
+ * A route's `begin` is api_begin.  Its `end` takes the call with api_read, and hands it on with api_answer:
  *
  *     static void make(struct node *n, struct api_call *call, struct page_answer *out)
  *     {
@@ -37,8 +36,13 @@ void api_begin(struct http_exchange *x);
 /* The same for what pages of the cluster's other nodes may ask, too; HTTP_OPTIONS must be among its methods.  There the
  * cookie does not count. */
 void api_begin_elsewhere(struct http_exchange *x);
-void api_body(struct http_exchange *x, struct view piece);
-void api_gone(struct http_exchange *x);
+/* In `begin`: reads no body until the token or the cookie is known to be that of a session.  If it is not, `refuse`
+ * must answer.  The views must last as long as the exchange. */
+void api_require_session(struct http_exchange *x, struct view token, struct view cookie,
+			 void (*refuse)(struct http_exchange *x));
+
+#define API_NO_SESSION "you are not logged in, or no longer" /* with 401 */
+#define API_OPEN_MAX   16384u /* bytes of a body that is read without a session: a login, escaped; ours */
 
 #define API_COOKIE "__Host-posthorn" /* only this host can have set it, by TLS (RFC 6265bis 4.1.3.2) */
 

@@ -29,6 +29,7 @@ struct place {
 	struct upload {
 		struct oid id;
 		int64_t until_s;
+		uint64_t size;
 	} uploads[UPLOADS_MAX];
 	unsigned n_uploads; /* ever; the oldest goes first */
 	struct place *prev, *next;
@@ -241,13 +242,15 @@ static void host_ask_index(struct jmap_host *h, struct search_question *q)
 
 /* Uploads. --------------------------------------------------------------------------------------------------------- */
 
-static bool host_has_uploaded(struct jmap_host *h, const struct oid *blob)
+static bool host_has_uploaded(struct jmap_host *h, const struct oid *blob, uint64_t *size)
 {
 	const struct place *p = (struct place *)h;
 
 	for (unsigned i = 0; i < UPLOADS_MAX; i++)
-		if (oid_equal(&p->uploads[i].id, blob) && p->uploads[i].until_s > clock_unix_s(h->clock))
+		if (oid_equal(&p->uploads[i].id, blob) && p->uploads[i].until_s > clock_unix_s(h->clock)) {
+			*size = p->uploads[i].size;
 			return true;
+		}
 	return false;
 }
 
@@ -267,8 +270,9 @@ enum fail jmap_desk_upload(struct jmap_desk *d, struct jmap_host *h, struct view
 	change_destroy(&c);
 	if (f == FAIL_NONE) {
 		objstore_pin_until_deadline(d->node->store, id, PIN_UPLOAD);
-		p->uploads[p->n_uploads++ % UPLOADS_MAX] =
-			(struct upload){ .id = *id, .until_s = clock_unix_s(h->clock) + PIN_UPLOAD_S };
+		p->uploads[p->n_uploads++ % UPLOADS_MAX] = (struct upload){
+			.id = *id, .until_s = clock_unix_s(h->clock) + PIN_UPLOAD_S, .size = octets.len
+		};
 	}
 	objstore_unpin(d->node->store, id, PIN_REQUEST);
 	return f;

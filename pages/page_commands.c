@@ -306,7 +306,7 @@ static void make_run(struct node *n, struct api_call *call, struct page_answer *
 	struct run r = { .node = n, .call = call, .person = &person };
 
 	if (!web_person_find(n, call->cookie, &person)) {
-		api_put_error(out, 401, "you are not logged in, or no longer");
+		api_put_error(out, 401, API_NO_SESSION);
 		return;
 	}
 	buf_init(&r.said, API_ANSWER_MAX);
@@ -324,6 +324,18 @@ static void make_run(struct node *n, struct api_call *call, struct page_answer *
 	buf_finish(&r.said);
 	buf_finish(&r.errors);
 	web_person_finish(&person);
+}
+
+static void refuse_run(struct http_exchange *x)
+{
+	api_refuse(x, 401, API_NO_SESSION);
+}
+
+void page_run_begin(struct http_exchange *x)
+{
+	api_begin(x);
+	if (!http_is_answered(x))
+		api_require_session(x, VIEW_NONE, api_cookie(x), refuse_run);
 }
 
 void page_run(struct http_exchange *x)

@@ -38,8 +38,6 @@ static void set_message_policy(struct http_exchange *x)
 
 static void answer_file(struct http_exchange *x, struct view name)
 {
-	struct buf body;
-
 	for (unsigned i = 0; i < page_n_files; i++) {
 		const struct page_file *file = &page_files[i];
 
@@ -49,11 +47,8 @@ static void answer_file(struct http_exchange *x, struct view name)
 			set_message_policy(x);
 		if (view_equal(name, MAIL))
 			elsewhere_open_page(x);
-		buf_init(&body, SIZE_MAX);
-		buf_put(&body, file->octets);
 		http_set_tag(x, view_str(file->tag));
-		http_answer(x, 200, file->type, &body);
-		buf_finish(&body);
+		http_answer_static(x, 200, file->type, file->octets);
 		return;
 	}
 	http_answer_text(x, 404, "There is no such page here.");

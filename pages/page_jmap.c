@@ -1,10 +1,13 @@
 /* pages/page_jmap.c - JMAP by HTTP (RFC 8620 2, 3.1, 6): who asks, and which answer they get.
  *
- * Mail programs log in with each request (HTTP Basic).  Pages of ours have their cookie, or at other nodes a token. */
+ * Mail programs log in with each request (HTTP Basic).  Pages of ours have their cookie, or at other nodes a token.
+ * No body is read before that login has been checked.  Long bodies go through temporary files, both ways (spool.h), and
+ * what a request needs in memory while it is answered is reserved first (node/budget.h). */
 #include <ctype.h>
 #include <stdlib.h>
 #include <utlist.h>
 
+#include "node/budget.h"
 #include "node/login.h"
 #include "node/strangers.h"
 #include "pages/api.h"
@@ -12,6 +15,7 @@
 #include "pages/jmap_desk.h"
 #include "pages/jmap_events.h"
 #include "pages/setting_up.h"
+#include "pages/transfer.h"
 #include "pages/web_person.h"
 
 #include "base/banned.h"
@@ -19,13 +23,16 @@
 #define TYPE_JSON   "application/json"
 #define TYPE_OCTETS "application/octet-stream"
 #define BASIC       VIEW("Basic ")
+#define NO_LOGIN    "log in first"
+#define TOO_LARGE   "the request is too large"
+#define JSON_GROWTH 8u /* bytes of memory that a byte of JSON takes once parsed, roughly */
 
 struct asking {
 	struct page_login place; /* first: it is cast back */
 	struct http_exchange *x;
 	struct worker *worker;
-	struct arena arena; /* of the views */
-	struct buf body;
+	struct arena arena;                /* of the views */
+	struct spool *body;                /* NULL: the route takes none */
 	struct view path, rest, authority; /* of the request */
 	struct view address;               /* of the client, as mail has it */
 	struct view cookie, token, user;   /* one of them is there */
@@ -34,23 +41,12 @@ struct asking {
 	const char *type;                  /* of an upload or a download */
 };
 
-void page_jmap_begin(struct http_exchange *x)
-{
-	struct asking *a;
-
-	if (elsewhere_answer_browser(x))
-		return;
-	(void)elsewhere_admit(x);
-	a = mem_zalloc(sizeof(*a));
-	arena_init(&a->arena);
-	buf_init(&a->body, MESSAGE_LEN_DEFAULT);
-	http_set_ctx(x, a);
-}
-
-void page_jmap_body(struct http_exchange *x, struct view piece)
-{
-	buf_put(&((struct asking *)http_ctx(x))->body, piece);
-}
+/* The memory of a request, while it is answered. */
+struct reservation {
+	struct jmap_memory memory; /* first: it is cast back */
+	struct node *node;
+	size_t *held;
+};
 
 void page_jmap_gone(struct http_exchange *x)
 {
@@ -60,7 +56,7 @@ void page_jmap_gone(struct http_exchange *x)
 		return;
 	jmap_stream_destroy(&a->stream);
 	login_destroy(&a->place.login);
-	buf_finish(&a->body);
+	spool_destroy(&a->body);
 	arena_finish(&a->arena);
 	mem_free(a);
 }
@@ -68,24 +64,60 @@ void page_jmap_gone(struct http_exchange *x)
 /* Answers. --------------------------------------------------------------------------------------------------------- */
 
 /* RFC 7807; 400: RFC 8620 3.6.1. */
+static json_t *problem(unsigned status, const char *text)
+{
+	return json_pack("{s:s, s:i, s:s}", "type",
+			 status == 400 ? "urn:ietf:params:jmap:error:notJSON" : "about:blank", "status", (int)status,
+			 "detail", text);
+}
+
 static void put_problem(struct page_answer *out, unsigned status, const char *text)
 {
 	out->status = status;
-	api_put(out, json_pack("{s:s, s:i, s:s}", "type",
-			       status == 400 ? "urn:ietf:params:jmap:error:notJSON" : "about:blank", "status",
-			       (int)status, "detail", text));
+	api_put(out, problem(status, text));
+}
+
+static void refuse(struct http_exchange *x, unsigned status, const char *text)
+{
+	api_answer_now(x, status, problem(status, text));
+}
+
+static bool reserve(struct jmap_memory *m, size_t total)
+{
+	const struct reservation *r = (struct reservation *)m;
+
+	return budget_await(r->node, r->held, total);
+}
+
+/* Returns the request's body, with `times` its length reserved for the work on it.  False: `out` has the answer. */
+static bool open_body(struct asking *a, struct jmap_memory *m, size_t times, struct view *body, struct page_answer *out)
+{
+	struct failure why;
+
+	m->request_bytes = times * (size_t)spool_len(a->body);
+	if (spool_view(a->body, body, &why) != FAIL_NONE) {
+		put_problem(out, 503, why.text);
+		return false;
+	}
+	if (!m->reserve(m, m->request_bytes)) {
+		put_problem(out, 503, PAGE_NO_MEMORY);
+		return false;
+	}
+	return true;
 }
 
 static void answer_api(struct asking *a, struct jmap_host *h, struct page_answer *out)
 {
-	json_t *request = json_loadb(a->body.len ? (const char *)a->body.at : "", a->body.len, 0, NULL);
+	struct view body;
+	json_t *request;
 
-	if (a->body.len > JMAP_REQUEST_MAX)
-		put_problem(out, 413, "the request is too large");
-	else if (!request)
-		put_problem(out, 400, "this is no JSON");
-	else
+	if (!open_body(a, h->memory, JSON_GROWTH, &body, out))
+		return;
+	request = json_loadb(body.len ? (const char *)body.at : "", body.len, 0, NULL);
+	if (request)
 		api_put(out, jmap_answer(h, request, &out->status));
+	else
+		put_problem(out, 400, "this is no JSON");
 	json_decref(request);
 }
 
@@ -115,46 +147,52 @@ static void answer_download(struct asking *a, struct jmap_host *h, struct page_a
 	struct view rest = a->rest, account = view_cut(&rest, '/'), blob = view_cut(&rest, '/');
 	struct failure why;
 
-	if (!is_own_account(h, account) || jmap_download(h, blob, &out->body, &why) != FAIL_NONE) {
+	if (is_own_account(h, account) && jmap_download(h, blob, &out->body, &why) == FAIL_NONE)
+		out->type = a->type;
+	else if (h->memory->was_refused)
+		put_problem(out, 503, PAGE_NO_MEMORY);
+	else
 		put_problem(out, 404, "there is no such blob");
-		return;
-	}
-	out->type = a->type;
 }
 
 static void answer_upload(struct asking *a, struct jmap_host *h, struct page_answer *out)
 {
-	struct view rest = a->rest, account = view_cut(&rest, '/');
+	struct view rest = a->rest, account = view_cut(&rest, '/'), body;
 	struct failure why;
 	struct oid id;
 
-	if (!is_own_account(h, account))
+	if (!is_own_account(h, account)) {
 		put_problem(out, 404, "there is no such account");
-	else if (!buf_fits(&a->body))
-		put_problem(out, 413, "the upload is too large");
-	else if (jmap_desk_upload(a->worker->node->jmap, h, buf_view(&a->body), &id, &why) != FAIL_NONE)
+		return;
+	}
+	/* A body that had to stay in memory has its reservation, and a second one might never fit beside it. */
+	if (!open_body(a, h->memory, spool_is_on_disk(a->body) ? 1 : 0, &body, out))
+		return;
+	if (jmap_desk_upload(a->worker->node->jmap, h, body, &id, &why) != FAIL_NONE)
 		put_problem(out, 503, why.text);
 	else
 		api_put(out, json_pack("{s:s%, s:s, s:s, s:I}", "accountId", (const char *)account.at, account.len,
-				       "blobId", oid_hex(&id).s, "type", a->type, "size", (json_int_t)a->body.len));
+				       "blobId", oid_hex(&id).s, "type", a->type, "size", (json_int_t)body.len));
 }
 
-static void answer(struct node *n, struct page_answer *out)
+static bool is_api(const struct asking *a)
 {
-	struct asking *a = out->ctx;
-	struct web_person person = { 0 };
-	struct jmap_host *h;
+	return view_equal(a->path, VIEW("/jmap/api"));
+}
 
-	if (a->user.len == 0 && !web_person_find_by_token(n, a->token, a->cookie, &person)) {
-		put_problem(out, 401, "log in first");
+static void answer_for(struct asking *a, struct view user, struct page_answer *out)
+{
+	struct node *n = a->worker->node;
+	struct reservation reservation = { .memory.reserve = reserve, .node = n, .held = &out->reserved };
+	struct jmap_host *h = jmap_desk_take(n->jmap, user);
+
+	if (!h) {
+		put_problem(out, 429, "there are too many requests of yours at once");
 		return;
 	}
-	h = jmap_desk_take(n->jmap, a->user.len ? a->user : person.session.user);
-	if (h)
-		h->address = a->address;
-	if (!h)
-		put_problem(out, 429, "there are too many requests of yours at once");
-	else if (view_equal(a->path, VIEW("/jmap/api")))
+	h->address = a->address;
+	h->memory = &reservation.memory;
+	if (is_api(a))
 		answer_api(a, h, out);
 	else if (view_starts(a->path, VIEW("/jmap/download/")))
 		answer_download(a, h, out);
@@ -162,10 +200,34 @@ static void answer(struct node *n, struct page_answer *out)
 		answer_upload(a, h, out);
 	else
 		answer_session(a, h, out);
-	if (h)
-		jmap_desk_give_back(n->jmap, h);
-	if (a->user.len == 0)
+	h->memory = NULL;
+	jmap_desk_give_back(n->jmap, h);
+}
+
+static bool is_user(struct node *n, struct view name)
+{
+	struct directory *dir = node_directory(n);
+	struct directory_user user;
+	const bool exists = directory_user(dir, name, &user);
+
+	directory_unref(&dir);
+	return exists;
+}
+
+/* The session may have ended, or the user may have been removed, while the body came in. */
+static void answer(struct node *n, struct page_answer *out)
+{
+	struct asking *a = out->ctx;
+	struct web_person person;
+
+	if (a->user.len > 0 && is_user(n, a->user)) {
+		answer_for(a, a->user, out);
+	} else if (a->user.len == 0 && web_person_find_by_token(n, a->token, a->cookie, &person)) {
+		answer_for(a, person.session.user, out);
 		web_person_finish(&person);
+	} else {
+		put_problem(out, 401, NO_LOGIN);
+	}
 }
 
 /* Returns the type that the client names, if it looks like one. */
@@ -217,9 +279,21 @@ static void prepare_download(struct http_exchange *x, struct asking *a)
 	http_set_field(x, "Content-Security-Policy", VIEW("sandbox; default-src 'none'; frame-ancestors 'none'"));
 }
 
-/* Changes wait for other jobs, so they must not hold up those threads. */
-static void begin_answer(struct http_exchange *x, struct asking *a)
+void page_jmap_body(struct http_exchange *x, struct view piece)
 {
+	struct asking *a = http_ctx(x);
+
+	if (is_api(a) && spool_len(a->body) + piece.len > JMAP_REQUEST_MAX)
+		refuse(x, 413, TOO_LARGE);
+	else
+		transfer_receive(x, a->body, piece, refuse);
+}
+
+/* Changes wait for other jobs, so they must not hold up those threads. */
+void page_jmap_end(struct http_exchange *x)
+{
+	struct asking *a = http_ctx(x);
+
 	if (view_starts(a->path, VIEW("/jmap/download/")))
 		prepare_download(x, a);
 	else
@@ -250,12 +324,13 @@ static void login_done(struct login *l, enum fail class)
 	struct node *n = a->worker->node;
 
 	DL_DELETE(a->worker->page_logins, &a->place);
-	if (http_is_gone(x)) {
-		/* nobody is there to be answered */
+	if (http_is_answered(x)) {
+		/* nothing is left to do */
 	} else if (class == FAIL_NONE && l->outcome == LOGIN_RIGHT && l->allowed) {
 		a->user = arena_copy(&a->arena, l->user);
 		a->person = arena_copy(&a->arena, l->person);
-		begin_answer(x, a);
+		page_note_login(x);
+		http_resume(x);
 	} else if (class == FAIL_LATER || class == FAIL_FULL) {
 		http_answer_text(x, 503, "Try again in a moment.");
 	} else {
@@ -283,6 +358,7 @@ static void begin_login(struct asking *a, struct view basic)
 	} else {
 		password = buf_view(&plain);
 		user = view_cut(&password, ':');
+		http_pause(a->x);
 		http_hold(a->x);
 		atomic_fetch_add(&a->worker->node->pages, 1);
 		DL_APPEND(a->worker->page_logins, &a->place);
@@ -294,14 +370,17 @@ static void begin_login(struct asking *a, struct view basic)
 	buf_finish(&plain);
 }
 
-void page_jmap_end(struct http_exchange *x)
+static void refuse_session(struct http_exchange *x)
+{
+	refuse(x, 401, NO_LOGIN);
+}
+
+static struct asking *create_asking(struct http_exchange *x)
 {
 	const struct http_request *r = http_request(x);
-	const struct view basic = http_field(x, "authorization");
-	struct asking *a = http_ctx(x);
+	struct asking *a = mem_zalloc(sizeof(*a));
 
-	if (!a)
-		return;
+	arena_init(&a->arena);
 	a->x = x;
 	a->worker = page_worker(x);
 	a->path = r->path;
@@ -310,10 +389,28 @@ void page_jmap_end(struct http_exchange *x)
 	a->cookie = api_cookie(x);
 	a->address = api_address(x, &a->arena);
 	a->token = api_token(x);
-	if (view_starts_nocase(basic, BASIC))
+	if (r->method == HTTP_POST)
+		a->body = spool_create(a->worker, r->length == HTTP_UNKNOWN ? JMAP_BODY_MAX : r->length);
+	http_set_ctx(x, a);
+	return a;
+}
+
+void page_jmap_begin(struct http_exchange *x)
+{
+	const struct view basic = http_field(x, "authorization");
+	const uint64_t length = http_request(x)->length;
+	struct asking *a;
+
+	if (elsewhere_answer_browser(x))
+		return;
+	(void)elsewhere_admit(x);
+	a = create_asking(x);
+	if (is_api(a) && length != HTTP_UNKNOWN && length > JMAP_REQUEST_MAX)
+		refuse(x, 413, TOO_LARGE);
+	else if (view_starts_nocase(basic, BASIC))
 		begin_login(a, view_from(basic, BASIC.len));
 	else if (a->token.len > 0 || (a->cookie.len > 0 && api_is_from_our_page(x)))
-		begin_answer(x, a);
+		api_require_session(x, a->token, a->cookie, refuse_session);
 	else
 		ask_for_login(x);
 }

@@ -15,8 +15,6 @@
 
 #include "base/banned.h"
 
-#define NOBODY "you are not logged in, or no longer"
-
 static void log_person(const char *event, struct view user, const struct api_call *call)
 {
 	struct log_line line;
@@ -51,7 +49,7 @@ static void put_person(struct node *n, struct view name, bool by_link, struct pa
 	if (person)
 		api_put(out, person);
 	else
-		api_put_error(out, 401, NOBODY);
+		api_put_error(out, 401, API_NO_SESSION);
 }
 
 static void make_me(struct node *n, struct api_call *call, struct page_answer *out)
@@ -61,7 +59,7 @@ static void make_me(struct node *n, struct api_call *call, struct page_answer *o
 	json_t *json;
 
 	if (!web_person_find_by_token(n, call->token, call->cookie, &person)) {
-		api_put_error(out, 401, NOBODY);
+		api_put_error(out, 401, API_NO_SESSION);
 		return;
 	}
 	buf_init(&token, SIZE_MAX);
@@ -71,7 +69,7 @@ static void make_me(struct node *n, struct api_call *call, struct page_answer *o
 		(void)json_object_set_new(json, "token", command_json_text(buf_view(&token)));
 		api_put(out, json);
 	} else {
-		api_put_error(out, 401, NOBODY);
+		api_put_error(out, 401, API_NO_SESSION);
 	}
 	buf_finish(&token);
 	web_person_finish(&person);

@@ -81,34 +81,17 @@ static void lead_to_tls(struct http_exchange *x)
 
 void page_autodiscover(struct http_exchange *x)
 {
-	struct buf *body;
-
-	if (!http_request(x)->secure) {
+	if (!http_request(x)->secure)
 		lead_to_tls(x);
-		return;
-	}
-	if (http_request(x)->method == HTTP_GET) {
+	else if (http_request(x)->method == HTTP_GET)
 		answer_query(x, "text/xml; charset=utf-8", setup_put_autodiscover);
-		return;
-	}
-	body = mem_zalloc(sizeof(*body));
-	buf_init(body, AUTODISCOVER_MAX);
-	http_set_ctx(x, body);
-}
-
-void page_autodiscover_body(struct http_exchange *x, struct view piece)
-{
-	if (http_ctx(x))
-		buf_put(http_ctx(x), piece);
 }
 
 void page_autodiscover_end(struct http_exchange *x)
 {
-	struct buf *body = http_ctx(x), address;
+	struct buf *body = http_body(x), address;
 	struct failure why;
 
-	if (!body)
-		return;
 	buf_init(&address, AUTODISCOVER_MAX);
 	if (text_decode(body, &why) == FAIL_NONE && xml_find_text(buf_view(body), "EMailAddress", &address) &&
 	    address.len > 0)
@@ -116,13 +99,4 @@ void page_autodiscover_end(struct http_exchange *x)
 	else
 		http_answer_text(x, 400, "This must be XML with the mail address in an element EMailAddress.");
 	buf_finish(&address);
-}
-
-void page_autodiscover_gone(struct http_exchange *x)
-{
-	struct buf *body = http_ctx(x);
-
-	if (body)
-		buf_finish(body);
-	mem_free(body);
 }

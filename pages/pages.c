@@ -1,27 +1,22 @@
 #include "pages/pages.h"
 
+#include "node/budget.h"
 #include "node/worker.h"
 #include "pages/api.h"
+#include "pages/transfer.h"
 
 #include "base/banned.h"
 
-#define API(name, run)                                                                                                 \
+/* Routes that read their body without a login. */
+#define API_OPEN(name, how, start, run)                                                                                \
 	{                                                                                                              \
-		.path = "/api/" name, .methods = HTTP_POST, .body_max = API_REQUEST_MAX, .begin = api_begin,           \
-		.body = api_body, .end = (run), .gone = api_gone                                                       \
+		.path = "/api/" name, .methods = (how), .body_max = API_OPEN_MAX, .begin = (start), .end = (run)       \
 	}
 
-/* Also for pages of other nodes (pages/elsewhere.h). */
-#define API_ELSEWHERE(name, run)                                                                                       \
+#define JMAP(where, how, max)                                                                                          \
 	{                                                                                                              \
-		.path = "/api/" name, .methods = HTTP_POST | HTTP_OPTIONS, .body_max = API_REQUEST_MAX,                \
-		.begin = api_begin_elsewhere, .body = api_body, .end = (run), .gone = api_gone                         \
-	}
-
-#define JMAP(where, how)                                                                                               \
-	{                                                                                                              \
-		.path = (where), .methods = (how) | HTTP_OPTIONS, .body_max = MESSAGE_LEN_DEFAULT,                     \
-		.begin = page_jmap_begin, .body = page_jmap_body, .end = page_jmap_end, .gone = page_jmap_gone         \
+		.path = (where), .methods = (how) | HTTP_OPTIONS, .body_max = (max), .begin = page_jmap_begin,         \
+		.body = page_jmap_body, .end = page_jmap_end, .gone = page_jmap_gone                                   \
 	}
 
 const struct http_route page_routes[] = {
@@ -30,14 +25,18 @@ const struct http_route page_routes[] = {
 	{ .path = "/admin/", .methods = HTTP_GET, .begin = page_file },
 	{ .path = "/mail", .methods = HTTP_GET, .begin = page_mail_front },
 	{ .path = "/mail/", .methods = HTTP_GET, .begin = page_mail_file },
-	API("login", page_login),
-	API_ELSEWHERE("logout", page_logout),
-	API_ELSEWHERE("me", page_me),
-	API("run", page_run),
-	JMAP("/.well-known/jmap", HTTP_GET),
-	JMAP("/jmap/api", HTTP_POST),
-	JMAP("/jmap/download/", HTTP_GET),
-	JMAP("/jmap/upload/", HTTP_POST),
+	API_OPEN("login", HTTP_POST, api_begin, page_login),
+	API_OPEN("logout", HTTP_POST | HTTP_OPTIONS, api_begin_elsewhere, page_logout),
+	API_OPEN("me", HTTP_POST | HTTP_OPTIONS, api_begin_elsewhere, page_me),
+	{ .path = "/api/run",
+	  .methods = HTTP_POST,
+	  .body_max = API_REQUEST_MAX,
+	  .begin = page_run_begin,
+	  .end = page_run },
+	JMAP("/.well-known/jmap", HTTP_GET, 0),
+	JMAP("/jmap/api", HTTP_POST, JMAP_BODY_MAX),
+	JMAP("/jmap/download/", HTTP_GET, 0),
+	JMAP("/jmap/upload/", HTTP_POST, JMAP_BODY_MAX),
 	{ .path = "/jmap/events",
 	  .methods = HTTP_GET | HTTP_OPTIONS,
 	  .endless = true,
@@ -60,20 +59,9 @@ const struct http_route page_routes[] = {
 	  .in_clear = true,
 	  .body_max = AUTODISCOVER_MAX,
 	  .begin = page_autodiscover,
-	  .body = page_autodiscover_body,
-	  .end = page_autodiscover_end,
-	  .gone = page_autodiscover_gone },
+	  .end = page_autodiscover_end },
 };
 const unsigned page_n_routes = sizeof(page_routes) / sizeof(page_routes[0]);
-
-struct making {
-	struct job job;
-	struct node *node;
-	struct http_exchange *x;
-	void (*make)(struct node *n, struct page_answer *out);
-	struct page_answer answer;
-	bool is_command;
-};
 
 struct worker *page_worker(const struct http_exchange *x)
 {
@@ -85,11 +73,89 @@ struct node *page_node(const struct http_exchange *x)
 	return page_worker(x)->node;
 }
 
+void page_note_login(struct http_exchange *x)
+{
+	((struct page_host *)http_host(x))->has_logged_in = true;
+}
+
+/* Work on other threads. ------------------------------------------------------------------------------------------- */
+
+struct working {
+	struct job job; /* first: it is cast back */
+	struct node *node;
+	struct http_exchange *x;
+	void (*work)(void *ctx);
+	void (*done)(struct http_exchange *x, void *ctx);
+	void *ctx;
+};
+
+static void do_work(struct job *j)
+{
+	const struct working *w = (struct working *)j;
+
+	w->work(w->ctx);
+}
+
+static void end_work(struct job *j)
+{
+	struct working *w = (struct working *)j;
+
+	w->done(w->x, w->ctx);
+	http_release(w->x);
+	atomic_fetch_sub(&w->node->pages, 1);
+	mem_free(w);
+}
+
+void page_work(struct http_exchange *x, void (*work)(void *ctx), void (*done)(struct http_exchange *x, void *ctx),
+	       void *ctx)
+{
+	struct worker *worker = page_worker(x);
+	struct working *w = mem_zalloc(sizeof(*w));
+
+	*w = (struct working){ .job = { .work = do_work,
+					.done = end_work,
+					.home = &worker->q,
+					.group = (uint64_t)(uintptr_t)page_routes },
+			       .node = worker->node,
+			       .x = x,
+			       .work = work,
+			       .done = done,
+			       .ctx = ctx };
+	http_hold(x);
+	atomic_fetch_add(&w->node->pages, 1);
+	jobs_submit(w->node->jobs, &w->job);
+}
+
+/* Answers that are made there. ------------------------------------------------------------------------------------- */
+
+struct making {
+	struct job job;
+	struct node *node;
+	struct http_exchange *x;
+	void (*make)(struct node *n, struct page_answer *out);
+	struct page_answer answer;
+	struct worker *worker;
+	struct spool *spool; /* has the body, if that is long */
+	bool is_command;
+};
+
+static void spool_answer(struct making *m)
+{
+	struct failure why;
+
+	m->spool = spool_create(m->worker, m->answer.body.len);
+	if (spool_take(m->spool, &m->answer.body, &m->answer.reserved, &why) != FAIL_NONE)
+		api_put_error(&m->answer, 503, PAGE_NO_MEMORY);
+}
+
 static void make(struct job *j)
 {
 	struct making *m = (struct making *)j;
 
 	m->make(m->node, &m->answer);
+	if (m->answer.body.len > SPOOL_PIECE)
+		spool_answer(m);
+	budget_release(m->node, &m->answer.reserved);
 	if (m->is_command)
 		atomic_fetch_sub(&m->node->page_commands, 1);
 }
@@ -100,7 +166,11 @@ static void made(struct job *j)
 
 	if (m->answer.cookie.len > 0)
 		http_set_field(m->x, "Set-Cookie", buf_view(&m->answer.cookie));
-	http_answer(m->x, m->answer.status, m->answer.type, &m->answer.body);
+	if (m->spool && spool_len(m->spool) > 0)
+		transfer_send(m->x, m->answer.status, m->answer.type, &m->spool);
+	else
+		http_answer(m->x, m->answer.status, m->answer.type, &m->answer.body);
+	spool_destroy(&m->spool);
 	http_release(m->x);
 	atomic_fetch_sub(&m->node->pages, 1);
 	buf_finish(&m->answer.body);
@@ -117,6 +187,7 @@ static struct making *begin(struct http_exchange *x, void (*make_answer)(struct 
 	*m = (struct making){
 		.job = { .work = make, .done = made, .home = &w->q, .group = (uint64_t)(uintptr_t)page_routes },
 		.node = w->node,
+		.worker = w,
 		.x = x,
 		.make = make_answer,
 		.answer = { .status = 200, .ctx = ctx }

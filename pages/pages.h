@@ -20,10 +20,18 @@ struct page_answer {
 	const char *type;
 	struct buf body;   /* empty: is to be filled */
 	struct buf cookie; /* of Set-Cookie; empty: none is sent */
+	size_t reserved;   /* bytes of the memory budget that `make` has taken; they are given back for it */
 	void *ctx;
 };
 
-/* Has `make` make the answer on another thread, where it may wait for disk and links.  out->ctx is `ctx`. */
+#define PAGE_NO_MEMORY "the server is short of memory; try again in a moment" /* with 503 */
+
+/* Runs `work` on another thread, where it may wait for the disk, and then `done` here, even if the client has gone. */
+void page_work(struct http_exchange *x, void (*work)(void *ctx), void (*done)(struct http_exchange *x, void *ctx),
+	       void *ctx);
+
+/* Has `make` make the answer on another thread, where it may wait for disk and links.  out->ctx is `ctx`.
+ * A long answer waits for its client in a temporary file (spool.h). */
 void page_answer_later(struct http_exchange *x, void (*make)(struct node *n, struct page_answer *out), void *ctx);
 /* The same for what may take minutes, which holds up nothing else.  It is done whole, even if the client goes.  False:
  * the node is being stopped, and `make` is not called. */
@@ -31,6 +39,8 @@ bool page_answer_slowly(struct http_exchange *x, void (*make)(struct node *n, st
 /* The node that a page is of, and the worker on whose thread it is, while its client is there. */
 struct worker *page_worker(const struct http_exchange *x);
 struct node *page_node(const struct http_exchange *x);
+/* Notes that the client has authenticated: its connection no longer counts as anonymous (node/budget.h). */
+void page_note_login(struct http_exchange *x);
 
 /* A login that a page waits for, in its worker's list: embed it. */
 struct page_login {
@@ -51,7 +61,10 @@ void page_login(struct http_exchange *x);
 void page_logout(struct http_exchange *x);
 void page_me(struct http_exchange *x);
 /* POST /api/run: a command, as on the command line. */
+void page_run_begin(struct http_exchange *x);
 void page_run(struct http_exchange *x);
+
+#define JMAP_BODY_MAX MESSAGE_LEN_DEFAULT /* bytes: maxSizeUpload */
 
 /* JMAP (RFC 8620): /jmap/… */
 void page_jmap_begin(struct http_exchange *x);
@@ -73,8 +86,6 @@ void page_metrics(struct http_exchange *x);
 void page_autoconfig(struct http_exchange *x);
 void page_profile(struct http_exchange *x);
 void page_autodiscover(struct http_exchange *x);
-void page_autodiscover_body(struct http_exchange *x, struct view piece);
 void page_autodiscover_end(struct http_exchange *x);
-void page_autodiscover_gone(struct http_exchange *x);
 
 #endif

@@ -1,0 +1,47 @@
+#include "jmapd/memory.h"
+
+#include "base/banned.h"
+
+#define VALUE_BYTES  32u /* that a value is counted with besides its text */
+#define ANSWER_TIMES 2u  /* the answer is in memory as JSON values, and then as text too */
+
+enum fail jmap_reserve(struct jmap_host *h, uint64_t bytes, struct failure *why)
+{
+	struct jmap_memory *m = h->memory;
+
+	if (m->reserve(m, m->request_bytes + ANSWER_TIMES * m->answer_bytes + (size_t)bytes))
+		return FAIL_NONE;
+	return fail_with(why, FAIL_LATER, "the server is short of memory; try again in a moment");
+}
+
+/* Adds to *bytes, and stops beyond ANSWER_MAX: result references can name one value any number of times. */
+static void measure(json_t *json, size_t *bytes)
+{
+	const char *key;
+	json_t *value;
+	size_t i;
+
+	if (!json || *bytes > ANSWER_MAX)
+		return;
+	*bytes += VALUE_BYTES + json_string_length(json);
+	json_array_foreach(json, i, value)
+		measure(value, bytes);
+	json_object_foreach(json, key, value) {
+		*bytes += strlen(key);
+		measure(value, bytes);
+	}
+}
+
+void call_count_answer(struct call *c, json_t *json)
+{
+	struct jmap_memory *m = c->host->memory;
+	struct failure why;
+
+	measure(json, &m->answer_bytes);
+	if (m->answer_bytes > ANSWER_MAX)
+		call_fail(c, "requestTooLarge",
+			  "the answer would exceed %u MiB; ask for fewer objects, or set maxBodyValueBytes",
+			  ANSWER_MAX >> 20);
+	else if (jmap_reserve(c->host, 0, &why) != FAIL_NONE)
+		call_fail_with(c, FAIL_LATER, &why);
+}
