@@ -252,7 +252,7 @@ class MountedDisk(FaultCase):
     def start_node(cls):
         """Its data is there, its log elsewhere.  It is unmounted when the node is gone."""
         cls.addClassCleanup(subprocess.run, ["umount", cls.mount], check=True)
-        cls.node = Node(users=PASSWORDS, folder=cls.folder / "node", settings=cls.settings)
+        cls.node = Node(users=PASSWORDS, folder=cls.folder / "node", settings=cls.settings, listeners=cls.listeners)
         cls.node.data = cls.mount / "data"
         cls.enterClassContext(cls.node)
 

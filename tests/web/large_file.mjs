@@ -1,0 +1,33 @@
+/* A user attaches a large file, which the node reads only after it has checked the session; then another one, after the
+ * session has ended. */
+import { please } from './browser.mjs';
+import { browseMail } from './mail.mjs';
+
+const SIZE = 20 << 20;
+
+await browseMail(async (page) => {
+  const letter = page.locator('.composer');
+
+  /* The file is made in the page: it would take long to pass it there. */
+  async function attach(name) {
+    const dataTransfer = await page.evaluateHandle(([called, size]) => {
+      const data = new DataTransfer();
+
+      data.items.add(new File([new Uint8Array(size).fill(7)], called, { type: 'application/pdf' }));
+      return data;
+    }, [name, SIZE]);
+
+    await letter.dispatchEvent('drop', { dataTransfer });
+  }
+
+  await page.getByRole('button', { name: 'Write', exact: true }).click();
+  await letter.getByLabel('Subject').fill('Large');
+  await attach('first.pdf');
+  await please('wait for the draft');
+
+  await please('end the session');
+  const upload = page.waitForResponse((response) => response.url().includes('/jmap/upload/'));
+  await attach('second.pdf');
+  if ((await upload).status() !== 401) throw new Error('the upload was not refused');
+  await page.getByRole('button', { name: 'Log in' }).waitFor();
+});
