@@ -47,10 +47,6 @@ static void destroy(struct http_exchange *x)
 		x->producer->destroy(x->producer);
 	if (x->route && x->route->gone)
 		x->route->gone(x);
-	if (x->body.at)
-		explicit_bzero(x->body.at, x->body.len); /* it may hold a password */
-	buf_finish(&x->body);
-	buf_finish(&x->ahead);
 	release_out(x);
 	arena_finish(&x->arena);
 	mem_free(x);
@@ -69,6 +65,11 @@ void exchange_leave(struct http_exchange **at)
 	if (!x)
 		return;
 	x->session = NULL;
+	/* At once: an exchange may be held for as long as a login waits, and nobody counts its memory any more. */
+	if (x->body.at)
+		explicit_bzero(x->body.at, x->body.len); /* it may hold a password */
+	buf_finish(&x->body);
+	buf_finish(&x->ahead);
 	if (x->holds == 0)
 		destroy(x);
 }

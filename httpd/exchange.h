@@ -67,7 +67,7 @@ const struct http_request *http_request(const struct http_exchange *x);
 /* The value of a request's field, without blanks around it; several are joined (RFC 9110 5.3).  None: {NULL, 0}. */
 struct view http_field(struct http_exchange *x, const char *name);
 
-/* Returns the request's body, from `end` on, for a route without a `body` function. */
+/* Returns the request's body, within `end`, for a route without a `body` function. */
 struct buf *http_body(struct http_exchange *x);
 
 /* Whose session it is (httpd.h); NULL: the client has gone. */

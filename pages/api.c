@@ -166,6 +166,23 @@ struct api_call *api_read(struct http_exchange *x)
 	return call;
 }
 
+struct api_call *api_read_open(struct http_exchange *x)
+{
+	static const char *const keys[] = { "user", "password", "code", "link" };
+	struct api_call *call = api_read(x);
+	json_t *kept;
+
+	if (!call)
+		return NULL;
+	kept = json_object();
+	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
+		if (json_is_string(json_object_get(call->asked, keys[i])))
+			(void)json_object_set(kept, keys[i], json_object_get(call->asked, keys[i]));
+	json_decref(call->asked);
+	call->asked = kept;
+	return call;
+}
+
 void api_call_destroy(struct api_call **at)
 {
 	struct api_call *call = *at;

@@ -59,6 +59,9 @@ struct api_call {
 
 /* NULL: it was no JSON object, and the client was told so. */
 struct api_call *api_read(struct http_exchange *x);
+/* The same without a session: keeps only the strings of a login.  Parsed JSON can take 80 times its length, and a login
+ * may wait for long. */
+struct api_call *api_read_open(struct http_exchange *x);
 void api_call_destroy(struct api_call **call);
 
 /* Has `make` answer on another thread (page_answer_later).  Takes the call; does nothing with NULL. */

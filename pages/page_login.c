@@ -77,7 +77,7 @@ static void make_me(struct node *n, struct api_call *call, struct page_answer *o
 
 void page_me(struct http_exchange *x)
 {
-	api_answer(x, api_read(x), make_me);
+	api_answer(x, api_read_open(x), make_me);
 }
 
 /* By a link. ------------------------------------------------------------------------------------------------------- */
@@ -254,7 +254,7 @@ static void begin_login(struct http_exchange *x, struct api_call *call)
 
 void page_login(struct http_exchange *x)
 {
-	struct api_call *call = api_read(x);
+	struct api_call *call = api_read_open(x);
 
 	if (!call)
 		return;
@@ -290,5 +290,5 @@ static void make_logout(struct node *n, struct api_call *call, struct page_answe
 
 void page_logout(struct http_exchange *x)
 {
-	api_answer(x, api_read(x), make_logout);
+	api_answer(x, api_read_open(x), make_logout);
 }

@@ -24,6 +24,7 @@ MIB = 1 << 20
 CLIENTS = 20
 LIMIT = 64 * MIB
 LITTLE = 24 * MIB  # what CLIENTS may cost together if nothing of theirs is kept in memory
+HASHING = 19 * MIB  # of one password, while it is checked
 TLS = ssl._create_unverified_context()
 
 
@@ -186,6 +187,25 @@ class BeforeLogin(MemoryCase):
         for _ in range(CLIENTS):
             self.open_streams({":method": "GET", ":path": "/mail/mail.js"}, 5)
         self.assert_grown_less_than(LIMIT // 2)
+
+    def test_logins_that_wait_for_their_turn(self):
+        """Each stream is reset at once, so no connection answers for what the login still holds."""
+        client = self.connect("https")
+        client.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0, b""))
+        head = {":scheme": "https", ":authority": "north.example.org", ":method": "POST", "content-type": "application/json"}
+        heard = b""
+        for i in range(200):
+            stream = 2 * i + 1
+            if i % 2:
+                body = json.dumps({"user": ADA, "password": f"wrong {i}", "more": [{}] * 3900}).encode()
+                request = frame(1, 4, stream, fields({":path": "/api/login", **head})) + frame(0, 1, stream, body)
+            else:
+                request = frame(1, 4, stream, fields({":path": self.upload_path, **head, "authorization": basic(f"wrong {i}")}))
+                request += frame(0, 0, stream, bytes(16000)) * 4
+            client.sendall(request + frame(3, 0, stream, struct.pack(">I", 8)) + frame(6, 0, 0, b"ping%4d" % i))
+            while b"ping%4d" % i not in heard:
+                heard += client.recv(65536) or self.fail("the connection was closed")
+        self.assertLess(self.memory() - self.before, LITTLE + 2 * HASHING)
 
     def test_literals(self):
         for _ in range(CLIENTS):
