@@ -146,6 +146,13 @@ void health_check_node(struct health *h)
 	if (h->status.draining)
 		health_fix(h, health_report(h, HEALTH_STOPPING, VIEW_NONE, "this node is being stopped"),
 			   "when it has stopped, start it: %s", called_start());
+	if (h->status.short_of_memory)
+		health_fix(
+			h,
+			health_report(
+				h, HEALTH_MEMORY_SHORT, VIEW_NONE,
+				"clients were refused within the last 10 minutes, because the memory limit was reached"),
+			"raise limits { memory } in the configuration, and reload the node");
 	check_free_space(h);
 	if (h->ctx->host->trust)
 		check_clock(h);

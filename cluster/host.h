@@ -55,6 +55,7 @@ struct node_status {
 	unsigned homes; /* users whose state is in memory                    */
 	unsigned queue; /* messages that were taken in and are not durable yet */
 	bool draining;
+	bool short_of_memory; /* it has refused a client for that lately (node/budget.h) */
 	uint64_t messages, indexed; /* of users here, and of these in the search index */
 	struct node_certificate certificate;
 	struct node_backup backup;

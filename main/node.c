@@ -228,6 +228,7 @@ static void host_status(struct node_host *h, struct node_status *out)
 		.homes = atomic_load(&n->homes),
 		.queue = atomic_load(&n->queue),
 		.draining = atomic_load(&n->draining),
+		.short_of_memory = budget_has_refused(n),
 	};
 	indexing_count(n->indexing, &out->messages, &out->indexed);
 	backup_hourly_status(serving_of(h)->backups, &out->backup);

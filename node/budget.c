@@ -8,17 +8,18 @@
 
 #include "base/banned.h"
 
-#define SHORT_MS  2000  /* after a refusal */
-#define LOGGED_MS 60000 /* between two log lines about refusals */
-#define RETRY_MS  20    /* between two tries of budget_await */
+#define SHORT_MS   2000   /* after something did not fit */
+#define REFUSED_MS 600000 /* after a refusal */
+#define LOGGED_MS  60000  /* between two log lines about refusals */
+#define RETRY_MS   20     /* between two tries of budget_await */
 
 struct budget {
 	pthread_mutex_t lock;
 	size_t small, large;       /* bytes in reservations of up to BUDGET_SMALL_MAX, and in the others */
 	size_t anonymous, buffers; /* bytes in buffers of connections before login, and after */
 	unsigned spools;
-	uint64_t spooled;                    /* bytes claimed by them */
-	int64_t short_until_ms, log_from_ms; /* steady */
+	uint64_t spooled;                                      /* bytes claimed by them */
+	int64_t short_until_ms, refused_until_ms, log_from_ms; /* steady */
 };
 
 struct budget *budget_create(void)
@@ -52,22 +53,40 @@ static size_t used(const struct budget *b)
 	return b->small + b->large + b->anonymous + b->buffers;
 }
 
-/* Under the lock. */
-static void note_refusal(struct node *n)
+static int64_t now_ms(struct node *n)
 {
-	const int64_t now_ms = n->clock->steady_ms(n->clock);
+	return n->clock->steady_ms(n->clock);
+}
+
+/* Always returns false. */
+static bool refuse(struct node *n)
+{
 	struct budget *b = n->budget;
 	struct log_line line;
 
-	b->short_until_ms = now_ms + SHORT_MS;
-	if (now_ms < b->log_from_ms)
-		return;
-	b->log_from_ms = now_ms + LOGGED_MS;
-	log_begin(&line, LOG_WARN, "memory-short");
-	log_number(&line, "limit_bytes", limit_of(n));
-	log_number(&line, "message_bytes", b->small + b->large);
-	log_number(&line, "buffer_bytes", b->anonymous + b->buffers);
-	log_end(&line);
+	pthread_mutex_lock(&b->lock);
+	b->refused_until_ms = now_ms(n) + REFUSED_MS;
+	if (now_ms(n) >= b->log_from_ms) {
+		b->log_from_ms = now_ms(n) + LOGGED_MS;
+		log_begin(&line, LOG_WARN, "memory-short");
+		log_number(&line, "limit_bytes", limit_of(n));
+		log_number(&line, "message_bytes", b->small + b->large);
+		log_number(&line, "buffer_bytes", b->anonymous + b->buffers);
+		log_end(&line);
+	}
+	pthread_mutex_unlock(&b->lock);
+	return false;
+}
+
+bool budget_has_refused(struct node *n)
+{
+	struct budget *b = n->budget;
+	bool has_refused;
+
+	pthread_mutex_lock(&b->lock);
+	has_refused = now_ms(n) < b->refused_until_ms;
+	pthread_mutex_unlock(&b->lock);
+	return has_refused;
 }
 
 enum budget_pressure budget_pressure(struct node *n)
@@ -76,7 +95,7 @@ enum budget_pressure budget_pressure(struct node *n)
 	enum budget_pressure pressure = BUDGET_AMPLE;
 
 	pthread_mutex_lock(&b->lock);
-	if (n->clock->steady_ms(n->clock) < b->short_until_ms)
+	if (now_ms(n) < b->short_until_ms)
 		pressure = BUDGET_SHORT;
 	else if (used(b) > limit_of(n) / 2)
 		pressure = BUDGET_TIGHT;
@@ -115,7 +134,7 @@ static bool resize(struct node *n, size_t *held, size_t to)
 		*held = to;
 	*sum_for(b, *held) += *held;
 	if (!fits)
-		note_refusal(n);
+		b->short_until_ms = now_ms(n) + SHORT_MS;
 	pthread_mutex_unlock(&b->lock);
 	return fits;
 }
@@ -123,20 +142,20 @@ static bool resize(struct node *n, size_t *held, size_t to)
 bool budget_reserve(struct node *n, size_t *held, int64_t bytes)
 {
 	assert(bytes >= 0 || (size_t)-bytes <= *held);
-	return resize(n, held, *held + (size_t)bytes);
+	return resize(n, held, *held + (size_t)bytes) || refuse(n);
 }
 
-/* Polls, since each refusal keeps the budget short, and so has stalled connections closed. */
+/* Polls, since each try keeps the budget short, and so has stalled connections closed. */
 bool budget_await(struct node *n, size_t *held, size_t total)
 {
-	const int64_t deadline_ms = n->clock->steady_ms(n->clock) + BUDGET_WAIT_MS;
+	const int64_t deadline_ms = now_ms(n) + BUDGET_WAIT_MS;
 	const size_t most = limit_of(n) / 2 > OBJECT_LEN_MAX ? limit_of(n) / 2 : OBJECT_LEN_MAX;
 
 	if (total > most)
 		total = most;
 	while (*held < total && !resize(n, held, total)) {
-		if (atomic_load(&n->draining) || n->clock->steady_ms(n->clock) >= deadline_ms)
-			return false;
+		if (atomic_load(&n->draining) || now_ms(n) >= deadline_ms)
+			return refuse(n);
 		(void)usleep(RETRY_MS * 1000);
 	}
 	return true;
@@ -170,9 +189,9 @@ bool budget_count_buffers(struct node *n, struct budget_buffers *counted, struct
 		*counted = now;
 	*share_for(b, counted) += counted->bytes;
 	if (is_over)
-		note_refusal(n);
+		b->short_until_ms = now_ms(n) + SHORT_MS;
 	pthread_mutex_unlock(&b->lock);
-	return fits;
+	return fits || refuse(n);
 }
 
 /* Temporary files. ------------------------------------------------------------------------------------------------- */

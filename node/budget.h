@@ -53,8 +53,10 @@ void budget_release_spool(struct node *n, uint64_t bytes);
 enum budget_pressure {
 	BUDGET_AMPLE,
 	BUDGET_TIGHT, /* more than half of the limit is in use */
-	BUDGET_SHORT, /* memory was refused within the last two seconds */
+	BUDGET_SHORT, /* a client was refused, or had to wait, within the last two seconds */
 };
 enum budget_pressure budget_pressure(struct node *n);
+/* True if a client was refused within the last ten minutes: for the health checks. */
+bool budget_has_refused(struct node *n);
 
 #endif

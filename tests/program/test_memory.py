@@ -269,7 +269,9 @@ class Transfers(MemoryCase):
         email = self.store(octets)
         self.assertEqual(self.client.fetch(self.download_path(email["attachments"][0])), attachment)
         self.assertRegex(self.fetch("BODY.PEEK[]")[1], rb"\* 1 FETCH")
+        self.assertNotIn("[memory-short]", self.node.cli("status").stdout)
         self.assertRegex(self.retrieve()[1], rb"-ERR \[SYS/TEMP\] .*short of memory")
+        self.assertIn("warning [memory-short]", self.node.cli("status").stdout)
         self.assert_mail_is_accepted()
 
     def test_a_fetch_counts_all_that_it_sends(self):
