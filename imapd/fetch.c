@@ -19,7 +19,6 @@ struct fetch {
 	struct resync resync;
 	struct walk walk;
 	bool has;      /* `message` is still to be put */
-	bool borrowed; /* memory for it */
 	struct message message;
 	uint32_t seq;
 	struct reading reading;
@@ -147,14 +146,6 @@ static void note_trouble(struct imap_session *s, struct fetch *f, enum fail fail
 	log_end(&line);
 }
 
-/* A response can be longer than its message: it may name the same part many times. */
-static bool borrow_for_response(struct imap_session *s, const struct fetch *f, size_t len)
-{
-	const uint64_t borrowed = f->wants_octets ? f->message.size : 0;
-
-	return len <= borrowed || session_borrow(s, len - borrowed);
-}
-
 /* Puts the message at hand.  RUN_DONE: it is out, or it cannot be. */
 static enum run put_one(struct imap_session *s, struct fetch *f, struct buf *out)
 {
@@ -163,11 +154,10 @@ static enum run put_one(struct imap_session *s, struct fetch *f, struct buf *out
 	struct failure why;
 	enum fail fail;
 
-	if (f->wants_octets && !f->borrowed && !session_borrow(s, f->message.size)) {
+	if (f->wants_octets && !session_borrow(s, f->message.size)) {
 		f->no_room = true;
 		return RUN_DONE;
 	}
-	f->borrowed = true;
 	fail = fetch_put(&f->reading, f->items, f->n, f->seq, out, &trouble, &why);
 	if (fail == FAIL_AGAIN) {
 		reading_rest(&f->reading);
@@ -180,7 +170,7 @@ static enum run put_one(struct imap_session *s, struct fetch *f, struct buf *out
 	}
 	if (session_is_full(out))
 		reading_release(&f->reading); /* the client may take long to read it */
-	if (!borrow_for_response(s, f, out->len - start)) {
+	if (!session_borrow(s, out->len - start)) { /* a response may name the same part many times */
 		out->len = start;
 		f->no_room = true;
 	} else if (fail != FAIL_NONE)
@@ -212,7 +202,6 @@ static enum run put_all(struct imap_session *s, struct fetch *f, struct buf *out
 			if (f->changed && f->message.modseq <= c->changed_since)
 				continue;
 			f->has = true;
-			f->borrowed = false;
 			reading_begin(&f->reading, &f->message);
 		}
 		if ((run = put_one(s, f, out)) != RUN_DONE)

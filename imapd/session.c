@@ -62,11 +62,11 @@ static void give_back(struct imap_session *s)
 
 bool session_borrow(struct imap_session *s, uint64_t octets)
 {
-	if (octets <= IMAP_OUT_HIGH)
+	if (octets <= IMAP_OUT_HIGH || (int64_t)octets <= s->lent)
 		return true;
-	if (!s->host->room(s->host, (int64_t)octets))
+	if (!s->host->room(s->host, (int64_t)octets - s->lent))
 		return false;
-	s->lent += (int64_t)octets;
+	s->lent = (int64_t)octets;
 	return true;
 }
 

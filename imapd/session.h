@@ -127,7 +127,7 @@ FAIL_CHECK enum run session_submit_all(struct imap_session *s, struct op *const 
 /* A new op, on the selected mailbox if there is one; and the messages that it is for. */
 struct op *session_op(const struct imap_session *s, enum op_kind kind);
 void session_op_uids(struct op *op, const struct uid_range *uids, unsigned n);
-/* Asks the host for memory before `octets` of a message are put out; it is given back once they are on their way.
+/* Raises the session's reservation to `octets`, for output; it ends at the next step that finds little output waiting.
  * False: the node is short of it. */
 bool session_borrow(struct imap_session *s, uint64_t octets);
 /* Is there nothing to expunge, as far as anybody was promised? */

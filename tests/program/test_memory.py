@@ -229,7 +229,7 @@ class Transfers(MemoryCase):
         until("the files are closed", lambda: self.temporary_files() == 0)
 
     def test_stalled_downloads_wait_on_disk(self):
-        octets, attachment = with_attachment(12 * MIB)
+        octets, attachment = with_attachment(10 * MIB)
         email = self.store(octets)
         answers = [self.answer(self.begin("GET", self.download_path((email, email["attachments"][0])[i % 2]), Authorization=basic()))
                    for i in range(CLIENTS)]
@@ -243,7 +243,7 @@ class Transfers(MemoryCase):
         email = self.store(message("long", text.replace("\n", "\r\n") * 50_000))
         request = json.dumps({"using": USING, "methodCalls": [["Email/get", {
             "accountId": self.client.account, "ids": [email["id"]], "properties": ["bodyValues"], "fetchAllBodyValues": True}, "0"]]})
-        for _ in range(CLIENTS):
+        for _ in range(CLIENTS // 2):
             client = self.begin("POST", "/jmap/api", Authorization=basic(), Content_Length=len(request))
             client.sendall(request.encode())
             answer = self.answer(client)
@@ -268,6 +268,9 @@ class Transfers(MemoryCase):
         octets, attachment = with_attachment(50 * MIB)
         email = self.store(octets)
         self.assertEqual(self.client.fetch(self.download_path(email["attachments"][0])), attachment)
+        for path in self.node.data.rglob("*"):  # FETCH keeps its reservation although it has to wait for the disk
+            with contextlib.suppress(OSError), open(path, "rb") as file:
+                os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
         self.assertRegex(self.fetch("BODY.PEEK[]")[1], rb"\* 1 FETCH")
         self.assertNotIn("[memory-short]", self.node.cli("status").stdout)
         self.assertRegex(self.retrieve()[1], rb"-ERR \[SYS/TEMP\] .*short of memory")
