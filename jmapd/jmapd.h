@@ -25,8 +25,8 @@ struct mail_copy;
 struct jmap_letter {
 	struct view from; /* "<ada@example.org> HOLDFOR=3600" */
 	struct jmap_recipient {
-		struct view path; /* "<eve@example.net>" */
-		bool is_refused;  /* the answer */
+		struct view path;  /* "<eve@example.net>" */
+		char refusal[160]; /* the answer: "550 5.1.1 no such user"; empty: accepted, or not asked */
 	} * to;
 	size_t n;
 	struct view message;

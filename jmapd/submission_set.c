@@ -149,13 +149,31 @@ static json_t *error_about(const char *type, const char *text, const char *prope
 	return error;
 }
 
+/* Returns an error whose description has a line for each refused recipient: "eve@example.org: 550 5.1.1 …". */
+static json_t *error_per_recipient(const char *type, const struct jmap_letter *l, const json_t *to)
+{
+	struct buf lines;
+	json_t *error;
+
+	buf_init(&lines, SIZE_MAX);
+	for (size_t i = 0; i < l->n; i++) {
+		const struct view address = text_of_json(json_object_get(json_array_get(to, i), "email"));
+
+		if (l->to[i].refusal[0])
+			buf_printf(&lines, "%s%.*s: %s", lines.len ? "\n" : "", VIEW_FMT(address), l->to[i].refusal);
+	}
+	error = json_pack("{s:s, s:o}", "type", type, "description", json_of_text(buf_view(&lines)));
+	buf_finish(&lines);
+	return error;
+}
+
 /* Those whom the session has refused, or whom it was not even asked about. */
 static json_t *refuse_recipients(const struct jmap_letter *l, const json_t *to)
 {
-	json_t *error = set_error("invalidRecipients", l->reply), *those = json_array();
+	json_t *error = error_per_recipient("invalidRecipients", l, to), *those = json_array();
 
 	for (size_t i = 0; i < l->n; i++)
-		if (l->to[i].is_refused)
+		if (l->to[i].refusal[0])
 			(void)json_array_append(those, json_object_get(json_array_get(to, i), "email"));
 	(void)json_object_set_new(error, "invalidRecipients", those);
 	return error;
@@ -177,6 +195,8 @@ static json_t *refuse(const struct jmap_letter *l, const json_t *to)
 		(void)json_object_set_new(error, "maxSize", json_integer((json_int_t)l->size_max));
 		return error;
 	}
+	if (view_starts(reply, VIEW("4")) && l->stage == JMAP_LETTER_TO)
+		return error_per_recipient("serverUnavailable", l, to);
 	if (!view_starts(reply, VIEW("5")))
 		return set_error("serverUnavailable", reply.len > 0 ? l->reply : "try again in a moment");
 	switch (l->stage) {
@@ -232,6 +252,7 @@ static bool is_ascii(const json_t *envelope)
 static json_t *send_to(struct call *c, const json_t *envelope, struct jmap_letter *l, struct arena *arena)
 {
 	const json_t *to = json_object_get(envelope, "rcptTo"), *one;
+	bool is_malformed = false;
 	char more[64];
 	size_t i;
 
@@ -244,12 +265,13 @@ static json_t *send_to(struct call *c, const json_t *envelope, struct jmap_lette
 	l->to = arena_alloc(arena, json_array_size(to) * sizeof(l->to[0]));
 	l->n = json_array_size(to);
 	json_array_foreach(to, i, one) {
-		l->to[i].path = write_path(one, "", arena);
-		l->to[i].is_refused = l->to[i].path.len == 0;
-		if (l->to[i].is_refused)
-			(void)snprintf(l->reply, sizeof(l->reply), "501 5.1.3 not an address");
+		l->to[i] = (struct jmap_recipient){ .path = write_path(one, "", arena) };
+		if (l->to[i].path.len == 0) {
+			l->to[i] = (struct jmap_recipient){ .refusal = "501 5.1.3 not an address" };
+			is_malformed = true;
+		}
 	}
-	if (l->reply[0])
+	if (is_malformed)
 		return refuse_recipients(l, to);
 	c->host->send(c->host, l);
 	return l->stage == JMAP_LETTER_TAKEN ? NULL : refuse(l, to);

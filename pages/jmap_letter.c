@@ -1,5 +1,7 @@
 #include "pages/jmap_letter.h"
 
+#include <stdio.h>
+
 #include "admin/queue_drop.h"
 #include "intake/handing_in.h"
 
@@ -43,9 +45,12 @@ static bool name_recipients(struct handing_in *h, struct jmap_letter *l)
 	for (size_t i = 0; i < l->n; i++) {
 		const struct view reply = say(h, "RCPT TO:", l->to[i].path);
 
-		l->to[i].is_refused = !take_reply(l, reply);
-		good &= !l->to[i].is_refused;
-		if (l->to[i].is_refused && !view_starts(reply, VIEW("5")))
+		if (take_reply(l, reply))
+			continue;
+		good = false;
+		(void)snprintf(l->to[i].refusal, sizeof(l->to[i].refusal), "%.*s",
+			       VIEW_FMT(view_head(reply, sizeof(l->to[i].refusal) - 1)));
+		if (!view_starts(reply, VIEW("5")))
 			break;
 	}
 	return good;

@@ -181,6 +181,9 @@ class Sending(SendingCase):
         self.assertLessEqual({"x> <y", "a\r\nDATA"}, set(refused["invalidRecipients"]))
         refused = self.refusal(email, envelope={"mailFrom": {"email": ADA}, "rcptTo": [*to, {"email": "nobody@example.org"}]})
         self.assertEqual(refused["invalidRecipients"], ["nobody@example.org"])
+        refused = self.refusal(email, envelope={"mailFrom": {"email": ADA}, "rcptTo": [
+            {"email": "nobody@example.org"}, *to, {"email": "eve@example..net"}]})
+        self.assertRegex(refused["description"], r"\Anobody@example.org: 550 5.1.1 .*\neve@example..net: 501 .*\Z")
         self.assertEqual(self.refusal(self.save(**{"from": [{"email": BOB}]}),
                                       envelope={"mailFrom": {"email": ADA}, "rcptTo": to})["type"], "forbiddenFrom")
         self.assertEqual(self.refusal("0" * 40)["properties"], ["emailId"])
