@@ -1,9 +1,10 @@
 /* What stands around all pages: the login before them, and word of a node that does not answer. */
 import { render } from 'preact';
+import { useEffect } from 'preact/hooks';
 
-import { away, login, me, watchNode } from './node.js';
+import { away, login, me, Refused, watchNode } from './node.js';
 import { Login } from './pages/login.jsx';
-import { Question, Told, Trouble } from './parts.jsx';
+import { clearErrors, Errors, Question, showError, Told, Trouble } from './parts.jsx';
 import { watched } from './watched.js';
 
 const linkTrouble = watched('');
@@ -23,12 +24,16 @@ function App({ inside: Inside }) {
   const person = me.use();
   const isAway = away.use();
 
+  useEffect(() => {
+    if (person) clearErrors(); // those of the previous login
+  }, [person?.user]);
   return (
     <>
       {isAway && <Away elsewhere={person?.elsewhere} />}
       {why && <Trouble>{why}</Trouble>}
       {person ? <Inside person={person} /> : person === null && <Login />}
       <Question />
+      <div class="errors">{person && <Errors />}</div>
       <Told />
     </>
   );
@@ -44,9 +49,16 @@ async function loginByLink() {
   await login({ link }).catch((why) => linkTrouble.set(why.message));
 }
 
+/* The last resort for actions that nobody awaits, such as those of keys and of drag and drop. */
+function showUnhandled(event) {
+  if (event.reason instanceof Refused) event.preventDefault(); // expected; any other error is a bug, and is logged too
+  if (event.reason?.message) showError(event.reason);
+}
+
 /* Shows `inside` to those who are logged in. */
 export async function show(inside) {
   addEventListener('hashchange', loginByLink);
+  addEventListener('unhandledrejection', showUnhandled);
   await loginByLink();
   watchNode();
   render(<App inside={inside} />, document.getElementById('app'));

@@ -51,8 +51,15 @@ export function Wait({ of: [data, why], children }) {
   );
 }
 
-export function Trouble({ children }) {
-  return <p class="trouble" role="alert">{children}</p>;
+/* An error message.  With `dismiss`, it has a button that calls this function. */
+export function Trouble({ dismiss, children }) {
+  if (!dismiss) return <p class="trouble" role="alert">{children}</p>;
+  return (
+    <div class="trouble dismissible">
+      <p role="alert">{children}</p>
+      <button type="button" onClick={dismiss}>Dismiss</button>
+    </div>
+  );
 }
 
 /* Lists: a card a thing, which is a link if it leads somewhere. */
@@ -80,7 +87,7 @@ const OFFERED_MS = 12000;
 const told = watched(null);
 let toldTimer;
 
-/* `offer`: what people can still do about it, such as { name: 'Undo', work }. */
+/* Reports a success for a few seconds; errors go to showError().  `offer`: a follow-up action, such as { name: 'Undo', work }. */
 export function tell(text, offer) {
   clearTimeout(toldTimer);
   told.set({ text, offer });
@@ -103,6 +110,29 @@ export function Told() {
   );
 }
 
+const ERRORS_MAX = 5; // shown at once; the oldest gives way
+const errors = watched([]);
+
+/* Shows an error that has no place of its own on the page, until the user dismisses it. */
+export function showError({ message }) {
+  errors.set([...errors.get().filter((text) => text !== message), message].slice(-ERRORS_MAX));
+}
+
+/* Withdraws the report of a success that was shown before the server had confirmed it. */
+export function untell() {
+  told.set(null);
+}
+
+export function clearErrors() {
+  errors.set([]);
+}
+
+export function Errors() {
+  return errors.use().map((text) => (
+    <Trouble key={text} dismiss={() => errors.set(errors.get().filter((other) => other !== text))}>{text}</Trouble>
+  ));
+}
+
 /* Doing something. -------------------------------------------------------------------------------------------------- */
 
 /* A button that is gone with what it removed leaves people who use the keyboard at the heading, not nowhere. */
@@ -114,6 +144,9 @@ function keepFocus() {
 function useWork(work) {
   const [busy, setBusy] = useState(false);
   const [why, setWhy] = useState();
+  const isMounted = useRef(true);
+
+  useEffect(() => () => { isMounted.current = false; }, []);
 
   async function start(...given) {
     if (busy) return;
@@ -122,7 +155,8 @@ function useWork(work) {
     try {
       await work(...given);
     } catch (trouble) {
-      setWhy(trouble.message);
+      if (isMounted.current) setWhy(trouble.message);
+      else showError(trouble); // the button has left the page meanwhile
     }
     setBusy(false);
     requestAnimationFrame(keepFocus);

@@ -1,5 +1,5 @@
 /* What people do with conversations: file, mark, delete; and take it back. */
-import { ask, tell } from '../parts.jsx';
+import { ask, showError, tell, untell } from '../parts.jsx';
 import { count } from '../words.js';
 import { call, check } from './jmap.js';
 import {
@@ -25,7 +25,8 @@ async function update(updates) {
     forget();
   } catch (why) {
     forget();
-    tell(why.message);
+    untell();
+    showError(why);
     askAgain(updates.map(([id]) => id)).catch(() => {});
     throw why;
   }
@@ -159,6 +160,6 @@ export async function remove(ids) {
   });
   if (!yes) return undefined;
   await changeMail(() => inParts(mails, async (some) => (
-    check((await call(['Email/set', { destroy: some.map(({ id }) => id) }]))[0])))).then(() => tell(`${count(ids.length, 'conversation')} deleted.`), (why) => tell(why.message));
+    check((await call(['Email/set', { destroy: some.map(({ id }) => id) }]))[0])))).then(() => tell(`${count(ids.length, 'conversation')} deleted.`), showError);
   return undefined;
 }

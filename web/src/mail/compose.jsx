@@ -4,10 +4,10 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { me } from '../node.js';
 import { ask, Field, Trouble } from '../parts.jsx';
 import { size } from '../words.js';
-import { attach, change, clean, close, detach, discard, identities, identityOf, isEmpty, letters, loadIdentities, takeUp, writeAs }
-  from './drafts.js';
+import { attach, change, clean, close, detach, discard, identities, identityOf, isEmpty, letters, loadIdentities, takeUp, update,
+  writeAs } from './drafts.js';
 import { goOn, send, useWaiting, writeOn } from './outbox.js';
-import { isAddress, nameOf } from './people.js';
+import { isAddress } from './people.js';
 import { Recipients } from './recipients.jsx';
 
 const CLEAN_MS = 60_000;
@@ -48,7 +48,7 @@ function lacks({ to, cc, bcc }) {
   const wrong = all.find(({ email }) => !isAddress(email));
 
   if (!all.length) return 'Say who is to get it.';
-  return wrong && `“${nameOf(wrong)}” is no mail address.`;
+  return wrong && `“${wrong.email}” is no mail address.`;
 }
 
 /* The time for datetime-local, which knows no zones. */
@@ -71,8 +71,19 @@ async function askUntil() {
   return said && new Date(said.until);
 }
 
+function SendError({ letter: { id, sendError: { text, recipients } } }) {
+  const advice = `Correct or remove ${recipients.length > 1 ? 'these addresses' : 'this address'}, then send the message again.`;
+
+  return (
+    <Trouble dismiss={() => update(id, { sendError: undefined })}>
+      {`The message was not sent.\n${text}${recipients.length ? `\n${advice}` : ''}`}
+    </Trouble>
+  );
+}
+
 function Composer({ letter }) {
   const { id } = letter;
+  const refused = letter.sendError?.recipients;
   const [why, setWhy] = useState();
   const [isOver, setOver] = useState(false); // files that are dragged
   const [hasCopies, setCopies] = useState(letter.cc.length + letter.bcc.length > 0);
@@ -136,12 +147,13 @@ function Composer({ letter }) {
         <span class="quiet">{letter.isSaved ? letter.email && 'Saved' : letter.why ? 'Kept in this browser' : 'Saving…'}</span>
         <button type="button" class="plain" aria-label="Close, and keep the draft" onClick={() => close(id)}>×</button>
       </div>
+      {letter.sendError && <SendError letter={letter} />}
       <From letter={letter} />
-      <Recipients label="To" people={letter.to} change={(to) => change(id, { to })} autofocus={!letter.to.length} />
+      <Recipients label="To" people={letter.to} refused={refused} change={(to) => change(id, { to })} autofocus={!letter.to.length} />
       {hasCopies ? (
         <>
-          <Recipients label="Cc" people={letter.cc} change={(cc) => change(id, { cc })} />
-          <Recipients label="Bcc" people={letter.bcc} change={(bcc) => change(id, { bcc })} />
+          <Recipients label="Cc" people={letter.cc} refused={refused} change={(cc) => change(id, { cc })} />
+          <Recipients label="Bcc" people={letter.bcc} refused={refused} change={(bcc) => change(id, { bcc })} />
         </>
       ) : <button type="button" class="plain copies" onClick={() => setCopies(true)}>Cc and Bcc</button>}
       <label class="line">
@@ -174,11 +186,11 @@ function Composer({ letter }) {
 
 /* What could not be sent yet. */
 function Waiting() {
-  return useWaiting().map(({ id, subject, isAway, isAsked, why }) => (
+  return useWaiting().map(({ id, subject, isAway, isAsked, sendError }) => (
     <p key={id} class="waiting" role="status">
       {isAway ? `“${subject || 'No subject'}” will be sent as soon as a server answers.` : `Sending “${subject || 'No subject'}”…`}
-      {!isAway && why && ` ${why}`}
-      {(isAway || why) && !isAsked && <button type="button" onClick={() => writeOn(id)}>Go on writing</button>}
+      {!isAway && sendError && ` ${sendError.text}`}
+      {(isAway || sendError) && !isAsked && <button type="button" onClick={() => writeOn(id)}>Go on writing</button>}
     </p>
   ));
 }

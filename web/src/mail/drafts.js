@@ -7,6 +7,7 @@
  *      so a version that the node had stored already is not there twice.
  * (D2) A version that this node does not know yet, as another one has it, is removed later. */
 import { away, beforeLogout, me } from '../node.js';
+import { showError } from '../parts.jsx';
 import { elsewhere } from '../reach.js';
 import { watched } from '../watched.js';
 import { call, check, upload } from './jmap.js';
@@ -15,7 +16,8 @@ import { forget, keep, kept } from './keep.js';
 /* All that are being written or sent: {
  *   id, user, state: 'open', 'sending' or 'sent', from (an Identity's id), to, cc, bcc, subject, text, inReplyTo, references, answers,
  *   files: [{ id, name, type, size, blobId, first, blob, part, why }], messageId,
- *   email: the stored draft's id; said: what it says; attempt: what was asked last; isSaved; why: it could not be stored } */
+ *   email: the stored draft's id; said: what it says; attempt: what was asked last; isSaved; why: it could not be stored;
+ *   sendError: { text, recipients }, why it could not be sent; it stays until the user dismisses it or sends again } */
 export const letters = watched([]);
 
 const PAUSE_MS = 2000; // after the last key
@@ -249,7 +251,9 @@ export function isEmpty({ email, to, cc, bcc, subject, text, first, files }) {
 /* Closes it: the draft stays on the node.  If that does not answer, this browser keeps the letter, and hands it on later. */
 export async function close(id) {
   const letter = find(id);
+  const pending = letter.files.find(({ blobId }) => !blobId);
 
+  if (pending) return showError(new Error(`${pending.name} has not been uploaded, so the draft would lack it. Wait for it, or remove it.`));
   if (isEmpty(letter) || (letter.isSaved && !letter.attempt)) return drop(id);
   put(id, { state: 'closing' });
   return save(id).catch((why) => {

@@ -1,7 +1,7 @@
 /* The folders: each leads to its list, and takes conversations that are dropped on it. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 
-import { ask, tell } from '../parts.jsx';
+import { ask, showError, tell, Trouble } from '../parts.jsx';
 import { createFolder, move, nameOf, removeFolder, renameFolder } from './acts.js';
 import { endSearch } from './search.jsx';
 import { go } from './place.js';
@@ -29,7 +29,7 @@ async function attempt(work, said) {
     await work();
     tell(said);
   } catch (why) {
-    tell(why.message);
+    showError(why);
   }
 }
 
@@ -113,11 +113,13 @@ export function FolderChoice() {
   const question = asked.use();
   const dialog = useRef();
   const [typed, setTyped] = useState('');
+  const [error, setError] = useState();
   const name = typed.trim();
   const found = inOrder(mailboxes.use() ?? []).filter((one) => nameOf(one).toLowerCase().includes(name.toLowerCase()));
 
   useEffect(() => {
     setTyped('');
+    setError();
     if (question) dialog.current.showModal();
   }, [question]);
   if (!question) return null;
@@ -131,7 +133,7 @@ export function FolderChoice() {
     try {
       choose(await createFolder(name));
     } catch (why) {
-      tell(why.message);
+      setError(why.message);
     }
   }
 
@@ -148,6 +150,7 @@ export function FolderChoice() {
         <h2 id="choice">{question.title}</h2>
         <input autofocus aria-label="Name of the folder" placeholder="Name" value={typed} autocomplete="off"
           onInput={(event) => setTyped(event.currentTarget.value)} />
+        {error && <Trouble>{error}</Trouble>}
         <ul>
           {found.map((folder) => <li><button type="button" onClick={() => choose(folder)}>{nameOf(folder)}</button></li>)}
           {name && !found.some((one) => one.name === name) && (

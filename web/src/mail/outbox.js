@@ -5,7 +5,7 @@
  *      and one Email goes once to each recipient (intake/repeats.h).
  * (O3) What was taken back gets another Message-ID, or the node would take it for a repeat. */
 import { away } from '../node.js';
-import { tell } from '../parts.jsx';
+import { showError, tell } from '../parts.jsx';
 import { date } from '../words.js';
 import { bringFiles, checkOwner, drop, find, identityOf, letters, loadIdentities, noteSent, places, remove, save, update } from './drafts.js';
 import { call, check } from './jmap.js';
@@ -58,16 +58,24 @@ async function takeBack(id) {
   reopen(id);
 }
 
-function reopen(id, why) {
+/* Returns the `sendError` of a letter (drafts.js) for a failed attempt to send it. */
+function sendErrorOf({ message, answer }) {
+  const recipients = answer?.invalidRecipients ?? [];
+  const unnamed = recipients.filter((address) => !message.includes(address)); // older nodes give only the reason
+
+  return { text: unnamed.length ? `${unnamed.join(', ')}: ${message}` : message, recipients };
+}
+
+function reopen(id, sendError) {
   update(id, {
-    state: 'open', submission: undefined, until: undefined, said: undefined, why,
+    state: 'open', submission: undefined, until: undefined, said: undefined, sendError,
     messageId: find(id).messageId.replace(/^[^@]*/, crypto.randomUUID()),
   });
   save(id).catch(() => {});
 }
 
 function offerUndo(id) {
-  const { until } = find(id);
+  const { until, subject } = find(id);
   const gone = setTimeout(() => drop(id), (HOLD_S + 2) * 1000);
 
   tell(until ? `It waits in Outbox until ${date(until)}.` : 'Sent.', {
@@ -75,7 +83,7 @@ function offerUndo(id) {
     async work() {
       clearTimeout(gone);
       await takeBack(id).then(() => tell('It was not sent.'), (why) => {
-        tell(why.message);
+        showError(new Error(`“${subject || 'No subject'}” could not be taken back: ${why.message}`));
         drop(id);
       });
     },
@@ -98,14 +106,14 @@ export async function goOn(id) {
       if (!isSending(id)) break;
       update(id, { isAsked: true });
       const submission = await submit(id);
-      update(id, { state: 'sent', submission, why: undefined });
+      update(id, { state: 'sent', submission, sendError: undefined });
     } catch (why) {
       const isBusy = why.answer?.type === 'serverUnavailable'; // it says that it has not taken the letter
       if (!why.lost && !isBusy) {
-        if (isSending(id)) reopen(id, why.message);
+        if (isSending(id)) reopen(id, sendErrorOf(why));
         break;
       }
-      update(id, { why: why.message, ...(isBusy && { isAsked }) });
+      update(id, { sendError: sendErrorOf(why), ...(isBusy && { isAsked }) });
       await new Promise((again) => setTimeout(again, AGAIN_MS));
     }
   }
@@ -117,7 +125,7 @@ export async function goOn(id) {
 
 /* `until`: a Date, for later. */
 export function send(id, until) {
-  update(id, { state: 'sending', isAsked: false, until: until && `${until.toISOString().slice(0, 19)}Z` });
+  update(id, { state: 'sending', isAsked: false, sendError: undefined, until: until && `${until.toISOString().slice(0, 19)}Z` });
   goOn(id);
 }
 

@@ -3,17 +3,17 @@ import { useEffect, useId, useRef, useState } from 'preact/hooks';
 
 import { findPeople, isAddress, meetPeople, nameOf, readPeople, searchPeople } from './people.js';
 
-function Person({ one, remove }) {
+function Person({ one, isRefused, remove }) {
   return (
-    <li class={isAddress(one.email) ? 'person' : 'person wrong'} title={one.email}>
-      {nameOf(one)}
+    <li class={isAddress(one.email) && !isRefused ? 'person' : 'person wrong'} title={one.email}>
+      {isRefused ? one.email : nameOf(one)}
       <button type="button" aria-label={`Remove ${one.email}`} onClick={remove}>×</button>
     </li>
   );
 }
 
-/* `people`: [{ name, email }]; `change` gets the new ones.  `typed` says what has not become a person yet. */
-export function Recipients({ label, people, change, autofocus }) {
+/* `people`: [{ name, email }]; `change` gets the new ones.  `refused`: the addresses that the server has refused. */
+export function Recipients({ label, people, refused = [], change, autofocus }) {
   const id = useId();
   const input = useRef();
   const [text, setText] = useState('');
@@ -69,7 +69,7 @@ export function Recipients({ label, people, change, autofocus }) {
       <div class="chosen">
         <ul aria-label={`${label}: chosen`}>
           {people.map((one, i) => (
-            <Person key={one.email} one={one} remove={() => {
+            <Person key={one.email} one={one} isRefused={refused.includes(one.email)} remove={() => {
               change(people.filter((_, n) => n !== i));
               input.current.focus();
             }} />
