@@ -6,6 +6,9 @@
 
 #include "base/banned.h"
 
+#define STRIKE_MARK "~~"
+#define PRESCAN_MAX 1024u /* octets in which a charset is looked for; HTML 13.2.3.2 */
+
 void html_init(struct html_reader *h)
 {
 	*h = (struct html_reader){ .state = HTML_TEXT };
@@ -21,6 +24,38 @@ bool html_is_type(struct view header)
 		if (kept_of(f.name) == KEPT_TYPE)
 			return view_starts_nocase(view_trim(f.value), VIEW("text/html"));
 	return false;
+}
+
+/* Returns the value of "charset=" in the text of a tag; empty: there is none. */
+static struct view charset_in(struct view tag)
+{
+	size_t len = 0;
+
+	while (tag.len > 0 && !view_starts_nocase(tag, VIEW("charset")))
+		tag = view_from(tag, 1);
+	tag = view_from(tag, strlen("charset"));
+	while (tag.len > 0 && is_one_of(tag.at[0], VIEW("= \t\r\n\"'")))
+		tag = view_from(tag, 1);
+	while (len < tag.len && !is_one_of(tag.at[len], VIEW(" \t\r\n\"';/")))
+		len++;
+	return view_sub(tag, 0, len);
+}
+
+struct view html_charset(struct view declared, struct view octets)
+{
+	struct view rest = view_sub(octets, 0, PRESCAN_MAX);
+
+	if (declared.len > 0 ||
+	    (view_is_utf8(octets) && view_find(octets, 0, '\033') == octets.len)) /* ESC: ISO 2022 */
+		return declared;
+	while (rest.len > 0) {
+		struct view tag = view_cut(&rest, '>');
+
+		(void)view_cut(&tag, '<');
+		if (view_starts_nocase(tag, VIEW("meta")) && charset_in(tag).len > 0)
+			return charset_in(tag);
+	}
+	return declared;
 }
 
 /* Characters. ------------------------------------------------------------------------------------------------------ */
@@ -41,8 +76,15 @@ static void put_seen(struct html_reader *h, struct view v, struct buf *text)
 {
 	if (h->blank && h->begun)
 		buf_putc(text, ' ');
-	h->blank = false;
+	else if (h->raised && h->after_digit && (ascii_is_digit(v.at[0]) || v.at[0] == '-'))
+		buf_putc(text, '^');
+	if (h->strike == HTML_STRIKE_DUE) {
+		buf_puts(text, STRIKE_MARK);
+		h->strike = HTML_STRUCK;
+	}
+	h->blank = h->raised = false;
 	h->begun = true;
+	h->after_digit = ascii_is_digit(v.at[v.len - 1]);
 	buf_put(text, v);
 }
 
@@ -181,6 +223,47 @@ static bool stands_apart(const struct html_word *tag)
 	return is_any(tag, tags);
 }
 
+/* Notes what the tag does to text for display. */
+static void note_formatting(struct html_reader *h, struct buf *text)
+{
+	static const char *const raising[] = { "sup", NULL }, *const striking[] = { "del", "s", "strike", NULL };
+
+	if (h->closing && view_equal(view_of(h->tag.at, h->tag.len), view_of(h->block.at, h->block.len))) {
+		h->blank = true;
+		h->block.len = 0;
+	}
+	if (is_any(&h->tag, raising))
+		h->raised = !h->closing;
+	if (!is_any(&h->tag, striking))
+		return;
+	if (h->closing && h->strike == HTML_STRUCK)
+		buf_puts(text, STRIKE_MARK);
+	if (h->closing)
+		h->strike = HTML_UNSTRUCK;
+	else if (h->strike == HTML_UNSTRUCK)
+		h->strike = HTML_STRIKE_DUE;
+}
+
+/* Reads an octet of an attribute's value, to find a style that makes its element a block. */
+static void read_style(struct html_reader *h, uint8_t c)
+{
+	static const char *const style[] = { "style", NULL };
+	/* Cut to HTML_TAG_MAX. */
+	static const char *const blocks[] = { "display:bloc", "display:flex", "display:grid",
+					      "display:list", "display:tabl", NULL };
+
+	if (!is_any(&h->attribute, style) || is_space(c))
+		return;
+	if (c == ';')
+		h->declaration.len = 0;
+	else
+		add_letter(&h->declaration, c);
+	if (is_any(&h->declaration, blocks)) {
+		h->blank = true;
+		h->block = h->tag;
+	}
+}
+
 static void begin_tag(struct html_reader *h, uint8_t c, bool closing)
 {
 	h->tag.len = 0;
@@ -208,6 +291,7 @@ static void begin_value(struct html_reader *h, uint8_t quote)
 {
 	h->state = HTML_VALUE;
 	h->quote = quote;
+	h->declaration.len = 0;
 	h->wanted = is_wanted(h);
 }
 
@@ -226,6 +310,8 @@ static void read_value(struct html_reader *h, uint8_t c, struct buf *aside)
 		h->name_len = 0;
 	} else if (h->wanted && aside) {
 		buf_putc(aside, c);
+	} else if (h->for_display) {
+		read_style(h, c);
 	}
 }
 
@@ -313,13 +399,15 @@ static bool read_open(struct html_reader *h, uint8_t c, struct buf *text)
 	return true;
 }
 
-static void read_tag_name(struct html_reader *h, uint8_t c, struct buf *aside)
+static void read_tag_name(struct html_reader *h, uint8_t c, struct buf *text, struct buf *aside)
 {
 	if (!is_space(c) && c != '/' && c != '>') {
 		add_letter(&h->tag, c);
 		return;
 	}
 	h->blank |= stands_apart(&h->tag);
+	if (h->for_display)
+		note_formatting(h, text);
 	h->state = HTML_BETWEEN;
 	read_tag(h, c, aside);
 }
@@ -380,7 +468,7 @@ static bool read_markup(struct html_reader *h, uint8_t c, struct buf *text, stru
 	case HTML_CLOSE:
 		return read_open(h, c, text);
 	case HTML_TAG:
-		read_tag_name(h, c, aside);
+		read_tag_name(h, c, text, aside);
 		break;
 	case HTML_DECLARATION:
 		read_declaration(h, c);

@@ -48,6 +48,13 @@ struct html_reader {
 	uint8_t name[HTML_NAME_MAX + 1];
 	uint8_t name_len;
 	bool begun, blank; /* there was text; and a blank behind it */
+	/* Set it after html_init for text that is shown, not searched.  What only the formatting kept apart is then
+	 * spelled out: "10^2", "~~50~~ 40", and a blank around an element whose style attribute makes it a block. */
+	bool for_display;
+	struct html_word declaration; /* of a style attribute, without blanks */
+	struct html_word block;       /* the last tag that its style has made a block */
+	bool after_digit, raised;     /* the text so far ends with a digit; a superscript begins */
+	enum { HTML_UNSTRUCK, HTML_STRIKE_DUE, HTML_STRUCK } strike;
 };
 
 void html_init(struct html_reader *h);
@@ -59,5 +66,9 @@ void html_finish(struct html_reader *h, struct buf *text, struct buf *aside);
 
 /* Does the header of a part say that it is HTML? */
 bool html_is_type(struct view header);
+
+/* Returns the charset to decode the HTML in `octets` with: `declared`, that of its MIME header, if there is one; else
+ * the one that a <meta> element near its start names, unless the text is evidently UTF-8. */
+struct view html_charset(struct view declared, struct view octets);
 
 #endif

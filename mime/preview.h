@@ -4,7 +4,8 @@
 
 #include "mime/mime.h"
 
-/* Appends those of all its texts, quoted ones too; of each, what a few screens show.  `max` characters at the most. */
+/* Appends those of all its texts, with quoted lines, link targets and alt texts; of each, what a few screens show.
+ * `max` characters at the most. */
 void mime_words(struct view message, const struct summary *s, size_t max, struct buf *out);
 
 #endif

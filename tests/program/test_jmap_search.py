@@ -49,6 +49,12 @@ class Search(unittest.TestCase):
         until("all mail is in the index", lambda: (all_ := json.loads(
             self.node.cli("status", "--json").stdout)["search_index"])["indexed"] == all_["messages"] > 0)
 
+    def test_snippets_show_link_targets_and_alt_texts(self):
+        self.node.deliver(b'Content-Type: text/html\r\n\r\n<a href="https://example.net/egret">12</a><img alt="ibis">7\r\n')
+        condition = {"body": "egret ibis"}
+        snippet, = self.client.call("SearchSnippet/get", filter=condition, emailIds=self.query(condition))["list"]
+        self.assertEqual(snippet["preview"], "12 7 https://example.net/<mark>egret</mark> <mark>ibis</mark>")
+
     def test_words_are_found_as_by_imap(self):
         with self.node.reading() as client:
             _, lines = client.uid("FETCH", "1:*", "(EMAILID)")

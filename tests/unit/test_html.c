@@ -36,11 +36,12 @@ static const struct {
 	{ "<a / href/ =a href==b>x", "x", "=b\n" },
 };
 
-static void read_in(struct view html, bool characters, struct buf *text, struct buf *aside)
+static void read_in(struct view html, bool characters, bool for_display, struct buf *text, struct buf *aside)
 {
 	struct html_reader h;
 
 	html_init(&h);
+	h.for_display = for_display;
 	while (html.len > 0) {
 		size_t n = characters ? view_char(html) : html.len;
 
@@ -58,7 +59,7 @@ static void html_is_what_people_see(void **state)
 
 		buf_init(&text, 1000);
 		buf_init(&aside, 1000);
-		read_in(view_str(cases[i / 2].html), i % 2, &text, &aside);
+		read_in(view_str(cases[i / 2].html), i % 2, false, &text, &aside);
 		buf_putc(&text, '\0');
 		buf_putc(&aside, '\0');
 		assert_string_equal(text.at, cases[i / 2].text);
@@ -68,9 +69,49 @@ static void html_is_what_people_see(void **state)
 	}
 }
 
+static void text_for_display_spells_out_formatting(void **state)
+{
+	static const char *const pairs[][2] = {
+		{ "10<sup>2</sup> 10<SUP>-3</SUP> 1<sup>st</sup> m<sup>2</sup> 1<sup></sup>2", "10^2 10^-3 1st m2 12" },
+		{ "<del>50</del><ins>40</ins> <s> <b>a</b> b </s>c<strike></strike>", "~~50~~40 ~~a b~~ c" },
+		{ "1<span style='color: red; DISPLAY : block'>2</span>3<span>4</span>5", "1 2 345" },
+		{ "1<a style=display:table-cell>2</a><b style='display:inline' title='display:block'>3</b>4",
+		  "1 2 34" },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < 2 * sizeof(pairs) / sizeof(*pairs); i++) {
+		struct buf text;
+
+		buf_init(&text, 1000);
+		read_in(view_str(pairs[i / 2][0]), i % 2, true, &text, NULL);
+		buf_putc(&text, '\0');
+		assert_string_equal(text.at, pairs[i / 2][1]);
+		buf_finish(&text);
+	}
+}
+
+static void a_meta_element_names_the_charset_if_the_header_does_not(void **state)
+{
+	static const char *const rows[][3] = {
+		/* declared, HTML, charset */
+		{ "", "<html><META CharSet = 'koi8-r'/>\xf3", "koi8-r" },
+		{ "", "<meta name=a><meta content=\"text/html; charset=iso-2022-jp\">\033$B", "iso-2022-jp" },
+		{ "latin2", "<meta charset=koi8-r>\xf3", "latin2" },
+		{ "", "<meta charset=koi8-r>ü", "" },
+		{ "", "<a charset=koi8-r>\xf3<meta charset", "" },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+		assert_true(view_equal(html_charset(view_str(rows[i][0]), view_str(rows[i][1])), view_str(rows[i][2])));
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = { cmocka_unit_test(html_is_what_people_see) };
+	const struct CMUnitTest tests[] = { cmocka_unit_test(html_is_what_people_see),
+					    cmocka_unit_test(text_for_display_spells_out_formatting),
+					    cmocka_unit_test(a_meta_element_names_the_charset_if_the_header_does_not) };
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
