@@ -112,6 +112,7 @@ foreach transcript : [
     'pending-append',
     'pipelined',
     'preview',
+    'preview-meaning',
     'qresync-errors',
     'qresync-example',
     'qresync-fetch',
