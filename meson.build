@@ -83,7 +83,7 @@ house = [
   ['popd', ['base', 'objstore', 'mailbox', 'auth'], ['popd']],
   ['sieved', ['base', 'objstore', 'mailbox', 'sieve', 'auth'], ['sieved']],
   ['httpd', ['base'], ['exchange', 'httpd']],
-  ['jmapd', ['base', 'objstore', 'mailbox', 'mime', 'mime/address', 'mime/date', 'mime/param', 'mime/preview', 'mime/scan', 'mime/structure', 'mime/transfer', 'mime/words', 'sieve/compose', 'search', 'queue/answer', 'queue/entry', 'queue/route'], ['jmapd', 'mails']],
+  ['jmapd', ['base', 'objstore', 'mailbox', 'mime', 'mime/address', 'mime/date', 'mime/html', 'mime/html_names', 'mime/param', 'mime/preview', 'mime/scan', 'mime/structure', 'mime/transfer', 'mime/words', 'sieve/compose', 'search', 'queue/answer', 'queue/entry', 'queue/route'], ['jmapd', 'mails']],
   ['acme', ['base', 'net/curl_handle'], ['acme']],
   ['moving', ['base', 'objstore/oid', 'mailbox/lanes', 'mailbox/message', 'mime/field', 'mime/mime', 'mime/text', 'mime/words', 'imapd/date', 'imapd/utf7'], ['imap', 'source']],
   ['cluster', ['base', 'objstore', 'mailbox', 'merge', 'net', 'replicate'],

@@ -2,6 +2,7 @@
 
 #include "jmapd/head_forms.h"
 #include "jmapd/method.h"
+#include "mime/html.h"
 #include "mime/structure.h"
 #include "mime/text.h"
 #include "mime/transfer.h"
@@ -426,7 +427,7 @@ bool body_put_part(struct view message, size_t entity, struct buf *out)
 static json_t *put_value(const struct scan *s, const struct entity *e, size_t max)
 {
 	struct buf octets, text, lines;
-	struct view all;
+	struct view all, charset = param_get(&e->type, VIEW("charset"));
 	bool known, cut;
 	json_t *j;
 
@@ -434,7 +435,9 @@ static json_t *put_value(const struct scan *s, const struct entity *e, size_t ma
 	buf_init(&text, SIZE_MAX);
 	buf_init(&lines, SIZE_MAX);
 	known = put_octets(s, e, &octets);
-	text_to_utf8(param_get(&e->type, VIEW("charset")), buf_view(&octets), &text);
+	if (kind_of(e) == KIND_HTML)
+		charset = html_charset(charset, buf_view(&octets));
+	text_to_utf8(charset, buf_view(&octets), &text);
 	for (size_t i = 0; i < text.len; i++)
 		if (text.at[i] != '\r' || i + 1 == text.len || text.at[i + 1] != '\n')
 			buf_putc(&lines, text.at[i]);
