@@ -109,12 +109,12 @@ async function loadPage(into, page) {
   await loadThreads([...new Set(found)]);
 }
 
-/* The first page in sight that is not here. */
+/* The first page in sight that is not here.  An empty list has a page, too: it may have got mail. */
 function missing() {
   const [first, last] = inSight;
 
   for (let page = Math.floor(first / PAGE); page * PAGE <= last; page++) {
-    if (!list.pages.has(page) && (list.total === undefined || page * PAGE < list.total)) return page;
+    if (!list.pages.has(page) && (list.total === undefined || page === 0 || page * PAGE < list.total)) return page;
   }
   return undefined;
 }
