@@ -1,28 +1,39 @@
 /* What a composer begins with that answers a message, or passes it on. */
 import { me } from '../node.js';
 import { date } from '../words.js';
+import { filesOf, sourceOf, untruncated, valueOf } from './body.js';
 import { compose } from './compose.js';
-import { filesOf } from './files.jsx';
-import { clean } from './html.js';
+import { htmlOfText, joinHtml, splitBodies } from './draft_body.js';
+import { quote, textOfHtml } from './html_text.js';
+import { fitsInRequest } from './jmap.js';
 
-const BREAKS = 'address, article, blockquote, br, div, dt, h1, h2, h3, h4, h5, h6, hr, li, p, pre, section, table, tr';
+/* Returns the plain text of `parts`, which is the textBody or the htmlBody of `email`. */
+async function textOf(email, parts) {
+  const texts = await Promise.all(parts.filter(({ partId }) => email.bodyValues[partId]).map((part) => (
+    part.type === 'text/html' ? textOfHtml(valueOf(email, part)) : valueOf(email, part))));
 
-/* The text of a message of which there is only HTML. */
-async function textOf(html) {
-  const { page } = await clean(html);
-
-  for (const style of page.querySelectorAll('head, style')) style.remove();
-  for (const element of page.querySelectorAll(BREAKS)) element.after('\n');
-  return page.textContent.replace(/[^\S\n]+/g, ' ').replace(/ ?\n ?/g, '\n').replace(/\n{3,}/g, '\n\n').trim();
+  return texts.map((text, i) => (i < texts.length - 1 ? text.trimEnd() : text)).join('\n\n');
 }
 
-async function words(email) {
-  const parts = await Promise.all(email.textBody.map(({ partId, type }) => {
-    const value = email.bodyValues[partId]?.value ?? '';
-    return type === 'text/html' ? textOf(value) : value.trimEnd();
+/* Returns { text, html, files }: all that a message says.  `html` is undefined if it has only plain text. */
+async function contentOf(shown) {
+  const email = await untruncated(shown);
+  const files = filesOf(email);
+  const own = await textOf(email, email.textBody);
+  const text = own.trim() ? own : await textOf(email, email.htmlBody);
+
+  if (!email.htmlBody.some(({ type }) => type === 'text/html')) return { text, files };
+  const html = joinHtml(email.htmlBody.flatMap((part) => {
+    const file = files.find(({ partId }) => partId === part.partId);
+
+    if (!file) return part.type === 'text/html' ? valueOf(email, part) : htmlOfText(valueOf(email, part));
+    if (file.isInline || !file.type.startsWith('image/')) return [];
+    // An image between two texts, as Apple Mail sends it, keeps its place.
+    Object.assign(file, { cid: crypto.randomUUID(), isInline: true });
+    return `<div><img src="cid:${file.cid}" style="max-width: 100%"></div>`;
   }));
 
-  return parts.join('\n');
+  return { text, html, files };
 }
 
 /* "Re: Re: hello" → "hello" */
@@ -41,11 +52,13 @@ function others(people, not = []) {
   return people.filter(({ email }) => !seen.has(email.toLowerCase()) && seen.add(email.toLowerCase()));
 }
 
-export async function answer(email, toAll = false) {
+export async function answer(shown, toAll = false) {
+  const email = await untruncated(shown);
   const writer = email.replyTo?.length ? email.replyTo : email.from ?? [];
   // Who answers their own message goes on writing to the same people.
   const to = others(writer).length ? others(writer) : email.to ?? [];
-  const quoted = (await words(email)).split('\n').map((line) => (line.startsWith('>') ? `>${line}` : `> ${line}`.trimEnd())).join('\n');
+  // The text alternative may say something else than the HTML that the user has read.
+  const quoted = quote((await textOf(email, email.htmlBody)).trimEnd());
 
   compose({
     to,
@@ -58,37 +71,36 @@ export async function answer(email, toAll = false) {
   });
 }
 
-function files(email) {
-  return filesOf(email).map(({ blobId, name, type, size }) => ({ blobId, name, type, size }));
-}
-
 export async function forward(email) {
-  const lines = [
-    ['From', (email.from ?? []).map(named).join(', ')],
+  const people = (list) => (list ?? []).map(named).join(', ');
+  const fields = [
+    ['From', people(email.from)],
     ['Date', date(email.sentAt ?? email.receivedAt)],
-    ['Subject', email.subject ?? ''],
-    ['To', (email.to ?? []).map(named).join(', ')],
-  ];
-  const text = await words(email);
+    ['Subject', email.subject],
+    ['To', people(email.to)],
+    ['Cc', people(email.cc)],
+  ].filter(([, value]) => value);
+  const head = `\n\n---------- Forwarded message ----------\n${fields.map(([name, value]) => `${name}: ${value}\n`).join('')}`;
+  const { text, html, files } = await contentOf(email);
+  const letter = { subject: `Fwd: ${bare(email.subject)}`, answers: { id: email.id, keyword: '$forwarded' } };
 
-  compose({
-    subject: `Fwd: ${bare(email.subject)}`,
-    answers: { id: email.id, keyword: '$forwarded' },
-    text: `\n\n---------- Forwarded message ----------\n${lines.map(([name, value]) => `${name}: ${value}\n`).join('')}\n${text}\n`,
-    attachments: files(email),
-  });
+  if (!fitsInRequest({ text, html })) compose({ ...letter, text: head, attachments: [sourceOf(email)] });
+  else if (html === undefined) compose({ ...letter, text: `${head}\n${text.trimEnd()}\n`, attachments: files });
+  else compose({ ...letter, text: head, original: { html, text }, attachments: files });
 }
 
 /* Goes on writing a draft. */
 export async function resume(email) {
+  const { text, html, files } = await contentOf(email);
+
   compose({
     draft: email,
     to: email.to ?? [],
     cc: email.cc ?? [],
     subject: email.subject ?? '',
-    text: await words(email),
+    ...(html === undefined ? { text } : splitBodies({ html, text })),
     inReplyTo: email.inReplyTo,
     references: email.references,
-    attachments: files(email),
+    attachments: files,
   });
 }

@@ -6,6 +6,8 @@ import { ask, Field, Trouble } from '../parts.jsx';
 import { size } from '../words.js';
 import { attach, change, clean, close, detach, discard, identities, identityOf, isEmpty, letters, loadIdentities, takeUp, update,
   writeAs } from './drafts.js';
+import { isEmbedded, plainTextOf } from './draft_body.js';
+import { MessageFrame } from './message_frame.jsx';
 import { goOn, send, useWaiting, writeOn } from './outbox.js';
 import { isAddress } from './people.js';
 import { Recipients } from './recipients.jsx';
@@ -13,10 +15,12 @@ import { Recipients } from './recipients.jsx';
 const CLEAN_MS = 60_000;
 
 function Files({ letter }) {
-  if (!letter.files.length) return null;
+  const listed = letter.files.filter((file) => !isEmbedded(letter, file)).map((file) => ({ ...file, name: file.name ?? 'attachment' }));
+
+  if (!listed.length) return null;
   return (
     <ul class="files" aria-label="Attachments">
-      {letter.files.map((file) => (
+      {listed.map((file) => (
         <li key={file.id} class={file.why ? 'wrong' : ''}>
           <span>{file.name}</span> <span class="quiet">{size(file.size)}</span>
           {file.part < 1 && !file.why && <progress value={file.part} aria-label={`${file.name} is being sent to the server`} />}
@@ -25,6 +29,26 @@ function Files({ letter }) {
         </li>
       ))}
     </ul>
+  );
+}
+
+/* The HTML that is sent unchanged below the typed text (draft_body.js). */
+function Original({ letter }) {
+  async function convert() {
+    const yes = await ask({ title: 'Edit it as plain text?', yes: 'Convert it',
+      text: 'The formatting will be lost, and inline pictures will become attachments.' });
+
+    if (yes) change(letter.id, { text: plainTextOf(letter), original: undefined });
+  }
+
+  return (
+    <div class="below">
+      <p>
+        <span class="quiet">Sent unchanged, below your text:</span>
+        <button type="button" class="plain" onClick={convert}>Edit as plain text…</button>
+      </p>
+      <MessageFrame html={letter.original.html} files={letter.files} title="Included message" kind="original" />
+    </div>
   );
 }
 
@@ -93,11 +117,9 @@ function Composer({ letter }) {
   const before = useRef(document.activeElement);
 
   useEffect(() => {
-    if (letter.to.length) {
-      text.current.focus();
-      text.current.setSelectionRange(0, 0);
-      text.current.scrollTop = 0;
-    }
+    if (letter.to.length) text.current.focus({ preventScroll: true });
+    text.current.setSelectionRange(0, 0);
+    text.current.scrollTop = 0;
     return () => before.current?.focus?.({ preventScroll: true });
   }, []);
 
@@ -168,6 +190,7 @@ function Composer({ letter }) {
           event.preventDefault();
           attach(id, files);
         }} />
+      {letter.original && <Original letter={letter} />}
       <Files letter={letter} />
       {(why || letter.why) && <Trouble>{why || letter.why}</Trouble>}
       <div class="do">

@@ -1,49 +1,35 @@
 /* One conversation: its messages, of which those are open that are new, and the last one. */
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 
 import { Trouble } from '../parts.jsx';
 import { date } from '../words.js';
 import { flagEmail, markRead } from './acts.js';
 import { answer, forward, resume } from './answer.js';
+import { fetchEmail, filesOf, sourceOf, valueOf } from './body.js';
 import { File, Files } from './files.jsx';
-import { call } from './jmap.js';
 import { MessageFrame } from './message_frame.jsx';
 import { MessageText } from './message_text.jsx';
 import { Tools } from './tools.jsx';
 import { emailsOf, list, mailboxOf, openThreads, version } from './store.js';
 
-const WHOLE = ['id', 'blobId', 'threadId', 'messageId', 'inReplyTo', 'references', 'from', 'to', 'cc', 'bcc', 'replyTo', 'subject', 'sentAt',
-  'receivedAt', 'textBody', 'htmlBody', 'attachments', 'bodyValues'];
 const BODY_MAX = 2_000_000; // octets that are shown
-
-async function fetchWhole(id) {
-  const [{ list: found }] = await call(['Email/get', {
-    ids: [id],
-    properties: WHOLE,
-    fetchTextBodyValues: true,
-    fetchHTMLBodyValues: true,
-    maxBodyValueBytes: BODY_MAX,
-  }]);
-
-  if (!found.length) throw new Error('This message is no longer there.');
-  return found[0];
-}
 
 export function People({ of = [] }) {
   return of?.map(({ name, email }, i) => <>{i > 0 && ', '}<span title={email}>{name || email}</span></>) ?? null;
 }
 
 /* Its parts in their order: each is text, or HTML. */
-function Body({ email }) {
-  return email.htmlBody.map(({ partId, type }, i) => {
-    const { value, isTruncated } = email.bodyValues[partId] ?? {};
+function Body({ email, files }) {
+  return email.htmlBody.map((part, i) => {
+    const { partId, type } = part;
+    const value = valueOf(email, part);
 
     if (value === undefined) return null;
     return (
       <div key={partId}>
-        {type === 'text/html' ? <MessageFrame email={email} html={value} title={i ? `Message, part ${i + 1}` : 'Message'} />
+        {type === 'text/html' ? <MessageFrame html={value} files={files} title={i ? `Message, part ${i + 1}` : 'Message'} />
           : <MessageText text={value} />}
-        {isTruncated && <p class="quiet">This is only the beginning: the message is very long. “Original” has all of it.</p>}
+        {email.bodyValues[partId].isTruncated && <p class="quiet">This is only the beginning: the message is very long. “Original” has all of it.</p>}
       </div>
     );
   });
@@ -62,9 +48,10 @@ function Head({ email, whole }) {
 function Message({ email, isOpen, toggle }) {
   const [whole, setWhole] = useState();
   const [why, setWhy] = useState();
+  const files = useMemo(() => whole && filesOf(whole), [whole]);
 
   useEffect(() => {
-    if (isOpen && !whole) fetchWhole(email.id).then(setWhole, (trouble) => setWhy(trouble.message));
+    if (isOpen && !whole) fetchEmail(email.id, BODY_MAX).then(setWhole, (trouble) => setWhy(trouble.message));
   }, [isOpen, email.id]);
   return (
     <article class={isOpen ? 'message open' : 'message'} aria-label={`From ${email.from?.[0]?.name || email.from?.[0]?.email}`}>
@@ -76,13 +63,13 @@ function Message({ email, isOpen, toggle }) {
         <button type="button" class="star" aria-pressed={Boolean(email.keywords.$flagged)} aria-label="Flag"
           onClick={() => flagEmail(email)}>{email.keywords.$flagged ? '★' : '☆'}</button>
       </header>
-      {why && <Trouble>{why}</Trouble>}
+      {why && !whole && <Trouble>{why}</Trouble>}
       {isOpen && !whole && !why && <p class="quiet" role="status">One moment…</p>}
       {isOpen && whole && (
         <>
           <Head email={email} whole={whole} />
-          <Body email={whole} />
-          <Files email={whole} />
+          <Body email={whole} files={files} />
+          <Files files={files} />
           <div class="do">
             {email.keywords.$draft ? <button type="button" data-key="reply" onClick={() => resume(whole)}>Go on writing</button> : (
               <>
@@ -91,7 +78,7 @@ function Message({ email, isOpen, toggle }) {
                 <button type="button" data-key="forward" onClick={() => forward(whole)}>Forward</button>
               </>
             )}
-            <File file={{ blobId: whole.blobId, name: `${whole.subject || 'message'}.eml`, type: 'message/rfc822' }}>Original</File>
+            <File file={sourceOf(whole)}>Original</File>
           </div>
         </>
       )}

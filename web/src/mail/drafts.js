@@ -10,12 +10,14 @@ import { away, beforeLogout, me } from '../node.js';
 import { showError } from '../parts.jsx';
 import { elsewhere } from '../reach.js';
 import { watched } from '../watched.js';
+import { bodyOf, storedFiles } from './draft_body.js';
 import { call, check, upload } from './jmap.js';
 import { forget, keep, kept } from './keep.js';
 
 /* All that are being written or sent: {
  *   id, user, state: 'open', 'sending' or 'sent', from (an Identity's id), to, cc, bcc, subject, text, inReplyTo, references, answers,
- *   files: [{ id, name, type, size, blobId, first, blob, part, why }], messageId,
+ *   original (draft_body.js), files: [{ id, name, type, contentType, size, cid, location, isInline, blobId, first, blob, part, why }],
+ *   messageId, author: the From and Reply-To that a stored draft came with,
  *   email: the stored draft's id; said: what it says; attempt: what was asked last; isSaved; why: it could not be stored;
  *   sendError: { text, recipients }, why it could not be sent; it stays until the user dismisses it or sends again } */
 export const letters = watched([]);
@@ -68,8 +70,11 @@ export async function loadIdentities() {
 
 export function identityOf(letter) {
   const all = identities.get();
+  const withAddress = (address) => all.find(({ email }) => email.toLowerCase() === address?.toLowerCase());
+  const author = letter.author?.from[0].email;
 
-  return all.find(({ id }) => id === letter.from) ?? all.find(({ email }) => email === letter.user) ?? all[0];
+  return all.find(({ id }) => id === letter.from) ?? withAddress(author) ?? withAddress(author?.replace(/.*@/, '*@'))
+    ?? withAddress(letter.user) ?? all[0];
 }
 
 const signatureOf = (identity) => (identity?.textSignature ? `\n\n-- \n${identity.textSignature.trimEnd()}` : '');
@@ -80,7 +85,7 @@ export function writeAs(letter, from) {
   const at = old ? letter.text.indexOf(old) : -1;
   const text = at >= 0 ? letter.text.slice(0, at) + next + letter.text.slice(at + old.length) : letter.text;
 
-  change(letter.id, { from, text });
+  change(letter.id, { from, text, author: undefined });
 }
 
 /* Changes. ---------------------------------------------------------------------------------------------------------- */
@@ -135,6 +140,7 @@ export function begin({ draft, attachments = [], text = '', ...given }) {
     id: crypto.randomUUID(), user, state: 'open', to: [], cc: [], bcc: draft?.bcc ?? identityOf({ user })?.bcc ?? [], subject: '', ...given,
     files: attachments.map((file) => ({ ...file, id: crypto.randomUUID(), first: file.blobId, part: 1 })),
     messageId: draft?.messageId?.[0] ?? newMessageId(), email: draft?.id, isSaved: true,
+    author: draft?.from?.length ? { from: draft.from, replyTo: draft.replyTo } : undefined,
   };
 
   if (open) return open.id;
@@ -149,33 +155,30 @@ export function begin({ draft, attachments = [], text = '', ...given }) {
 /* On the node. ------------------------------------------------------------------------------------------------------ */
 
 function say(letter) {
-  const { to, cc, bcc, subject, text, inReplyTo, references, messageId } = letter;
+  const { to, cc, bcc, subject, inReplyTo, references, messageId } = letter;
   const identity = identityOf(letter);
 
   return {
     from: [{ name: identity?.name || null, email: identity?.email.replace(/^\*/, letter.user.split('@')[0]) ?? letter.user }],
     ...(identity?.replyTo?.length && { replyTo: identity.replyTo }),
+    ...letter.author,
     to, cc, bcc, subject, inReplyTo, references, messageId: [messageId],
-    bodyValues: { text: { value: text } },
-    textBody: [{ partId: 'text', type: 'text/plain' }],
-    attachments: letter.files.filter(({ blobId }) => blobId)
-      .map(({ blobId, name, type }) => ({ blobId, name, type: type || 'application/octet-stream', disposition: 'attachment' })),
+    ...bodyOf(letter),
   };
 }
 
 /* What it says, whichever octets its files are read from. */
 function wordsOf(letter) {
-  return JSON.stringify({ ...say(letter), attachments: letter.files.map(({ id, blobId }) => [id, Boolean(blobId)]) });
+  return JSON.stringify(say({ ...letter, files: letter.files.map((file) => ({ ...file, blobId: file.blobId && file.id })) }));
 }
 
-/* Files of a draft are parts of it: each version has its own. */
-async function renameFiles(id, email) {
-  const files = find(id)?.files ?? [];
-
-  if (!files.some(({ blobId }) => blobId)) return;
+/* Files of a draft are parts of it: each version has its own.  `fileIds`: the files that `email` was stored with, in its order. */
+async function renameFiles(id, email, fileIds = []) {
+  if (!fileIds.length) return;
   const [{ list: [stored] }] = await call(['Email/get', { ids: [email], properties: ['attachments'], bodyProperties: ['blobId'] }]);
-  let n = 0;
-  const names = new Map(files.filter(({ blobId }) => blobId).map((file) => [file.id, stored?.attachments[n++]?.blobId]));
+  const names = new Map(fileIds.map((fileId, i) => [fileId, stored?.attachments[i]?.blobId]));
+
+  if (!find(id)) return;
   put(id, { files: find(id).files.map((file) => ({ ...file, blobId: names.get(file.id) ?? file.blobId })) });
 }
 
@@ -193,6 +196,7 @@ async function storeOnce(id) {
   const attempt = letter.attempt ?? {
     words: wordsOf(letter),
     old: letter.email,
+    fileIds: storedFiles(letter).map((file) => file.id),
     email: {
       ...say(letter), sentAt: `${new Date().toISOString().slice(0, 19)}Z`,
       mailboxIds: { [drafts]: true }, keywords: { $draft: true, $seen: true },
@@ -203,7 +207,7 @@ async function storeOnce(id) {
   const [answer] = await call(['Email/set', { create: { draft: attempt.email } }]);
   const email = check(answer).created.draft.id;
   put(id, { email, said: attempt.words, attempt: undefined, why: undefined });
-  await renameFiles(id, email);
+  await renameFiles(id, email, attempt.fileIds);
   // Only now: its files are parts of the old version, and (D1) needs them.
   if (attempt.old && attempt.old !== email) await remove(attempt.old).catch(() => {}); // else with the next one
 }
@@ -244,8 +248,8 @@ export function save(id) {
 }
 
 /* Is there anything that somebody has written? */
-export function isEmpty({ email, to, cc, bcc, subject, text, first, files }) {
-  return !email && !to.length && !cc.length && !bcc.length && !subject && text === first && !files.length;
+export function isEmpty({ email, to, cc, bcc, subject, text, first, original, files }) {
+  return !email && !original && !to.length && !cc.length && !bcc.length && !subject && text === first && !files.length;
 }
 
 /* Closes it: the draft stays on the node.  If that does not answer, this browser keeps the letter, and hands it on later. */

@@ -7,16 +7,6 @@ const SAVED_MS = 60_000; // so long the browser may take to store a file
 const PICTURE = /^image\/(png|jpeg|gif|webp|avif|bmp)$/;
 const PICTURE_MAX = 10_000_000; // octets; what is larger is only shown when it is asked for
 
-/* All parts that are neither the text nor a picture within it. */
-export function filesOf(email) {
-  const html = email.htmlBody.map(({ partId }) => email.bodyValues[partId]?.value ?? '').join('');
-  const isWithin = ({ cid }) => cid && [cid, encodeURIComponent(cid)].some((id) => html.includes(`cid:${id}`));
-  const beside = [...email.htmlBody, ...email.textBody].filter(({ partId }) => !email.bodyValues[partId]);
-  const all = new Map([...beside, ...email.attachments].map((part) => [part.partId, part]));
-
-  return [...all.values()].filter((part) => !isWithin(part));
-}
-
 /* The browser fetches files from the node that the page came from; if another one is in use, the page does. */
 async function save(event, { blobId, name, type }) {
   if (!elsewhere()) return;
@@ -32,13 +22,14 @@ export function File({ file, children }) {
   );
 }
 
-export function Files({ email }) {
-  const files = filesOf(email).map((file) => ({ ...file, name: file.name ?? 'attachment' }));
+/* Lists the `files` of a message (body.js), but for those that its HTML shows. */
+export function Files({ files }) {
+  const listed = files.filter(({ isInline }) => !isInline).map((file) => ({ ...file, name: file.name ?? 'attachment' }));
 
-  if (!files.length) return null;
+  if (!listed.length) return null;
   return (
     <ul class="attached" aria-label="Attachments">
-      {files.map((file) => (
+      {listed.map((file) => (
         <li>
           <File file={file}>
             {PICTURE.test(file.type) && file.size < PICTURE_MAX && (

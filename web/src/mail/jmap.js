@@ -103,6 +103,11 @@ export async function call(...calls) {
   return calls.map((_, i) => answers.find(([, , id]) => id === String(i))[1]);
 }
 
+/* True if `value` fits into one request, with a tenth to spare for the rest. */
+export function fitsInRequest(value) {
+  return new Blob([JSON.stringify(value)]).size < 0.9 * session.get().capabilities[CORE].maxSizeRequest;
+}
+
 /* Of an answer to …/set: throws if anything was not done. */
 export function check(answer) {
   for (const not of [answer.notCreated, answer.notUpdated, answer.notDestroyed]) {

@@ -2,16 +2,18 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { Trouble } from '../parts.jsx';
+import { count } from '../words.js';
 import { compose } from './compose.js';
 import { clean } from './html.js';
 import { fetchBlob } from './jmap.js';
 
 const HEIGHT_MAX = 50000; // px; what is longer scrolls in its frame
-/* What a message may change, and what it may not: it has to be found where it is. */
+/* What a message may change, and what it may not: it has to be found where it is.  An image with a height would be distorted if it
+ * were narrowed. */
 const DEFAULTS = `
-  html { background: #fff; color: #1c2326; font: 16px/1.5 system-ui, sans-serif; }
-  body { margin: 0; padding: 12px; overflow-wrap: break-word; }
-  img { max-width: 100%; }
+  html { font-family: system-ui, sans-serif; overflow-wrap: break-word; }
+  body:where(:not([marginwidth], [marginheight], [leftmargin], [topmargin])) { margin: 12px; }
+  img:where(:not([height], [style*="height" i]), [style*="height:auto" i], [style*="height: auto" i]) { max-width: 100%; }
 `;
 const LIMITS = `
   :root:root:root, :root:root:root > body {
@@ -20,62 +22,103 @@ const LIMITS = `
   }
 `;
 
-/* The pictures within the message, which it names by "cid:…": { id: URL }. */
-async function fetchInner(email) {
-  const parts = email.attachments.filter(({ cid, type }) => cid && type.startsWith('image/'));
+const blobIdsOf = (files) => files.map(({ blobId }) => blobId).join();
 
-  return new Map(await Promise.all(parts.map(async ({ cid, blobId, name, type }) => (
-    [cid, URL.createObjectURL(await fetchBlob(blobId, name ?? 'picture', type))]))));
+/* Fetches the inline images among `files`.  `urls` of the result maps Content-IDs to URLs; `failed` counts the others. */
+async function fetchInline(files) {
+  const results = await Promise.allSettled(files.filter(({ isInline }) => isInline).map(async ({ cid, blobId, name, type }) => {
+    const blob = await fetchBlob(blobId, name ?? 'picture', type.startsWith('image/') ? type : 'application/octet-stream');
+
+    return [cid, URL.createObjectURL(blob)];
+  }));
+  const fetched = results.map(({ value }) => value).filter(Boolean);
+
+  return { urls: new Map(fetched), failed: results.length - fetched.length, blobIds: blobIdsOf(files) };
 }
 
-/* Shows `page`, an <html> element, in the frame. */
-function fill({ contentDocument: shown }, page) {
+/* Shows `page`, an <html> element, in the frame.  The doctype, or the lack of one, selects the layout rules (quirks mode) that the
+ * message was written for; only the parser can set them.  The document keeps its Content Security Policy. */
+function fill({ contentDocument: shown }, page, doctype) {
   const [defaults, limits] = [DEFAULTS, LIMITS].map((text) => Object.assign(shown.createElement('style'), { textContent: text }));
 
+  shown.open();
+  shown.write(`${doctype}<html>`);
+  shown.close();
   shown.replaceChild(shown.adoptNode(page), shown.documentElement);
   shown.documentElement.prepend(defaults);
   shown.documentElement.append(limits);
+  // Link colours belong to the document in which they are set.
+  for (const name of ['link', 'vlink', 'alink']) {
+    const colour = shown.body?.getAttribute(name);
+
+    if (!colour) continue;
+    shown.body.removeAttribute(name);
+    shown.body.setAttribute(name, colour);
+  }
 }
 
 /* As high as what is in it; it is made small first, so that what is as high as the frame does not grow with it. */
 function fit(frame) {
-  const root = frame.contentDocument?.documentElement;
+  const root = frame.contentDocument?.scrollingElement ?? frame.contentDocument?.documentElement;
 
   if (!root) return;
   frame.style.height = '0';
-  frame.style.height = `${Math.min(root.scrollHeight, HEIGHT_MAX)}px`;
+  const edges = frame.offsetHeight - root.clientHeight; // its border, and a horizontal scroll bar
+
+  frame.style.height = `${Math.min(root.scrollHeight + Math.max(edges, 0), HEIGHT_MAX)}px`;
 }
 
 /* "mailto:ada@example.org?subject=Hello" */
 function write(href) {
-  const url = new URL(href);
-  const people = (text) => (text ?? '').split(',').filter(Boolean).map((email) => ({ email: decodeURIComponent(email).trim() }));
+  const url = new URL(href.replaceAll('+', '%2B')); // "+" is no space here (RFC 6068 5)
+  const people = (text) => (text ?? '').split(',').filter(Boolean).map((email) => ({ email: email.trim() }));
 
   compose({
-    to: people(url.pathname),
+    to: people(decodeURIComponent(url.pathname)),
     cc: people(url.searchParams.get('cc')),
     subject: url.searchParams.get('subject') ?? '',
     text: url.searchParams.get('body') ?? '',
   });
 }
 
-export function MessageFrame({ email, html, title }) {
+/* Shows `html` with the inline images among `files` (body.js). */
+export function MessageFrame({ html, files, title, kind = 'html' }) {
   const [pictures, setPictures] = useState(false);
   const [remote, setRemote] = useState(0);
-  const [isMissing, setMissing] = useState(false);
+  const [error, setError] = useState();
+  const [attempt, setAttempt] = useState(0);
   const frame = useRef();
-  const inner = useRef();
+  const filled = useRef(); // the frame that has its content: fill() makes it fire "load" again
+  const inline = useRef();
 
-  useEffect(() => () => inner.current?.then((urls) => urls.forEach((url) => URL.revokeObjectURL(url)), () => {}), []);
+  const release = () => inline.current?.then(({ urls }) => urls.forEach((url) => URL.revokeObjectURL(url)));
+
+  useEffect(() => release, []);
+  // Each version of a draft has its own parts: an image may have gone with the old version while it was being fetched.
+  useEffect(() => {
+    const blobIds = blobIdsOf(files);
+
+    inline.current?.then((fetched) => {
+      if (!fetched.failed || fetched.blobIds === blobIds) return;
+      release();
+      inline.current = undefined;
+      setAttempt((n) => n + 1);
+    });
+  }, [blobIdsOf(files)]);
 
   async function show() {
-    setMissing(!frame.current.contentDocument); // the browser shows there that it did not get message.html
-    inner.current ??= fetchInner(email);
-    const found = await inner.current.catch(() => new Map());
-    const { page, remote: n } = await clean(html, { pictures, inner: found });
-    if (!frame.current?.contentDocument) return; // it has been closed
+    const loaded = frame.current;
+
+    if (filled.current === loaded) return;
+    filled.current = loaded;
+    if (!frame.current.contentDocument) throw new Error(`${location.hostname} does not answer, so this cannot be shown now.`);
+    inline.current ??= fetchInline(files);
+    const { urls, failed } = await inline.current;
+    const { page, doctype, remote: n } = await clean(html, { pictures, inline: urls });
+    if (frame.current !== loaded) return; // it has been closed or replaced
+    setError(failed ? `${count(failed, 'picture')} of this message could not be loaded. Open it again to retry.` : undefined);
     setRemote(n);
-    fill(frame.current, page);
+    fill(frame.current, page, doctype);
     fit(frame.current);
     const { contentDocument: shown } = frame.current;
     shown.addEventListener('load', () => frame.current && fit(frame.current), true); // of each picture
@@ -107,9 +150,11 @@ export function MessageFrame({ email, html, title }) {
           <button type="button" onClick={() => setPictures(true)}>Show pictures</button>
         </p>
       )}
-      {isMissing && <Trouble>{location.hostname} does not answer, so this cannot be shown now.</Trouble>}
-      <iframe key={pictures} ref={frame} title={title} class="html" src={pictures ? 'message.html?pictures' : 'message.html'}
-        sandbox="allow-same-origin allow-popups allow-popups-to-escape-sandbox" referrerpolicy="no-referrer" onLoad={show} />
+      {error && <Trouble>{error}</Trouble>}
+      <iframe key={`${pictures} ${attempt}`} ref={frame} title={title} class={kind}
+        src={pictures ? 'message.html?pictures' : 'message.html'}
+        sandbox="allow-same-origin allow-popups allow-popups-to-escape-sandbox" referrerpolicy="no-referrer"
+        onLoad={() => show().catch((why) => setError(why.message))} />
     </>
   );
 }
