@@ -2,6 +2,7 @@
 #include "admin/health_checks.h"
 #include "admin/next_steps.h"
 #include "base/limits.h"
+#include "base/units.h"
 
 #include "base/banned.h"
 
@@ -103,9 +104,21 @@ static void check_name(struct health *h)
 			report_namesake(h, &self, &n);
 }
 
+/* "Trash 6m" is easily meant as months. */
+static void check_retention(struct health *h)
+{
+	if (h->policy.shortest_retention_s < 3600)
+		health_fix(h,
+			   health_report(h, HEALTH_RETENTION_SHORT, VIEW_NONE,
+					 "`expire` or `keep_deleted` removes mail after only %s",
+					 units_duration(h->policy.shortest_retention_s).s),
+			   "check the unit in %s: m means minutes, and months is written out", h->ctx->host->conf_path);
+}
+
 void health_check_setup(struct health *h)
 {
 	check_name(h);
 	check_users(h);
 	check_submission(h);
+	check_retention(h);
 }

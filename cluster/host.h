@@ -89,6 +89,7 @@ struct node_limit {
 struct node_policy {
 	struct node_limit limits[8];
 	unsigned n_limits;
+	int64_t shortest_retention_s; /* of `keep_deleted` and `expire`; INT64_MAX: neither removes mail later */
 	const char *const *ignored; /* names of checks; they live as long as the host */
 	unsigned n_ignored;
 };

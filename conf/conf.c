@@ -226,12 +226,11 @@ static enum fail take_seconds(struct loading *l, const struct key *k, const stru
 
 static enum fail take_days(struct loading *l, const struct key *k, const struct conf_setting *s, struct failure *why)
 {
-	if (typed_retention(view_str(s->values[0].text), DAY_S, k->most * DAY_S, field_of(l, k)))
+	if (typed_time(view_str(s->values[0].text), DAY_S, k->most * DAY_S, field_of(l, k)))
 		return FAIL_NONE;
-	return fail_with(
-		why, FAIL_REFUSED,
-		"%s must be a time such as \"30 days\" or 12h, at most %llu days, or 0; not '%s'.  For m, write min or months",
-		k->name, (unsigned long long)k->most, s->values[0].text);
+	return fail_with(why, FAIL_REFUSED,
+			 "%s must be a time such as \"30 days\" or 12h, at most %llu days, or 0; not '%s'", k->name,
+			 (unsigned long long)k->most, s->values[0].text);
 }
 
 static enum fail take_takeover(struct loading *l, const struct key *k, const struct conf_setting *s,

@@ -21,7 +21,7 @@ static bool read_after(struct view text, int64_t *out)
 		*out = 0;
 		return true;
 	}
-	return typed_retention(text, 0, (uint64_t)EXPIRY_MAX_S, out) && *out > 0;
+	return typed_time(text, 0, (uint64_t)EXPIRY_MAX_S, out) && *out > 0;
 }
 
 static enum special_use use_of(struct view name)
@@ -74,7 +74,7 @@ enum fail expiry_take(struct expiry *e, const struct conf_setting *s, struct are
 		if (!read_rule(view_trim(view_str(s->values[i].text)), arena, &next.rules[next.n++]))
 			return fail_with(why, FAIL_REFUSED,
 					 "%s must be off, or mailboxes, each with a time of at most 3650 days, such as "
-					 "{\"Trash 30 days\", \"News 12h\"}, not '%s'.  For m, write min or months",
+					 "{\"Trash 30 days\", \"News 12h\"}, not '%s'",
 					 s->key, s->values[i].text);
 	}
 	*e = next;

@@ -90,6 +90,8 @@ static void add_expiry(struct node_policy *p, const struct expiry *e)
 		for (unsigned k = i + 1; k < e->n; k++)
 			counts &= e->rules[k].use != r->use ||
 				  (r->use == SPECIAL_NONE && !view_equal(e->rules[k].name, r->name));
+		if (counts && r->after_s < p->shortest_retention_s)
+			p->shortest_retention_s = r->after_s;
 		if (counts)
 			(void)snprintf(rules[n++], sizeof(rules[0]), "%.*s %s", VIEW_FMT(name),
 				       units_duration(r->after_s).s);
@@ -106,6 +108,7 @@ static void add_expiry(struct node_policy *p, const struct expiry *e)
 void host_policy(const struct conf *began, const struct conf *conf, struct node_policy *out)
 {
 	*out = (struct node_policy){ .ignored = conf->health_ignored, .n_ignored = conf->n_health_ignored };
+	out->shortest_retention_s = began->keep_deleted_s > 0 ? began->keep_deleted_s : INT64_MAX;
 	add_limit(out, "limits.message_max", "%s (%zu bytes)", units_size(conf->message_max).s, conf->message_max);
 	add_limit(out, "limits.recipients", "%u", conf->recipients_max);
 	add_limit(out, "limits.recipients_hour", "%u", conf->recipients_hour);

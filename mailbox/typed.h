@@ -30,7 +30,5 @@ unsigned typed_time_unit(struct view word);
 /* Reads "30 days", "4 weeks", "12h", "10min" as seconds; a bare number is of `bare_s` seconds each, or, if that is 0,
  * no time.  False: not a time, or past `max_s`. */
 bool typed_time(struct view text, unsigned bare_s, uint64_t max_s, int64_t *out);
-/* The same for how long mail is kept, where "6m" may mean months as well as minutes, and so is no time. */
-bool typed_retention(struct view text, unsigned bare_s, uint64_t max_s, int64_t *out);
 
 #endif

@@ -72,9 +72,3 @@ bool typed_time(struct view text, unsigned bare_s, uint64_t max_s, int64_t *out)
 	*out = (int64_t)(n * seconds);
 	return true;
 }
-
-bool typed_retention(struct view text, unsigned bare_s, uint64_t max_s, int64_t *out)
-{
-	return !view_equal_nocase(typed_trim(view_from(text, count_digits(text))), VIEW("m")) &&
-	       typed_time(text, bare_s, max_s, out);
-}

@@ -145,6 +145,10 @@ class OneNode(HealthCase):
         north.cli("queue", "drop", json.loads(north.cli("queue", "list", "--json").stdout)[0]["id"])
         self.await_list(north, "relay-unreachable")
 
+    def test_minutes_that_were_meant_as_months(self):
+        [north] = self.start("north", settings=USUAL + 'expire = {"Trash 6m"}\n')
+        self.assertIn("after only 6 min", self.await_list(north, "retention-short")["retention-short"]["problem"])
+
     def test_postmaster_that_leads_nowhere(self):
         [north] = self.start("north")
         north.cli("alias", "add", "postmaster@example.org", "admin@example.net")

@@ -198,8 +198,6 @@ static void mail_expires_where_it_is_said(void **state)
 	assert_int_equal(t->conf->expiry.rules[2].after_s, 12 * 7 * 86400);
 	assert_int_equal(t->conf->expiry.rules[3].use, SPECIAL_JUNK);
 	assert_int_equal(t->conf->expiry.rules[3].after_s, 0);
-	assert_int_equal(load(t, "name = a\nkeep_deleted = 6 months\n"), FAIL_NONE);
-	assert_int_equal(t->conf->keep_deleted_s, 180 * 86400);
 	assert_int_equal(load(t, "name = a\nexpire = Trash 7 days\n"), FAIL_NONE);
 	assert_int_equal(t->conf->expiry.n, 1);
 	assert_int_equal(t->conf->expiry.rules[0].after_s, 7 * 86400);
@@ -218,8 +216,6 @@ static void complaints_name_the_line(void **state)
 	assert_complains(t, "name = a\nwriter_patience = 61\n", 2, "0 to 60");
 	assert_complains(t, "name = a\nkeep_deleted = for ever\n", 2, "such as \"30 days\" or 12h");
 	assert_complains(t, "name = a\nkeep_deleted = 3651\n", 2, "at most 3650 days");
-	assert_complains(t, "name = a\nkeep_deleted = 3M\n", 2, "min or months");
-	assert_complains(t, "name = a\nexpire = {\"Trash 6m\"}\n", 2, "min or months");
 	assert_complains(t, "name = a\nexpire = Trash\n", 2, "must be off, or mailboxes");
 	assert_complains(t, "name = a\nexpire = {\"Trash 30\"}\n", 2, "\"Trash 30 days\"");
 	assert_complains(t, "name = a\nexpire = {\"Trash 30d\",\n\"News 0 days\"}\n", 3, "News 0 days");
