@@ -14,9 +14,11 @@ from test_pages import MODULES, Flow, make, url_of
 
 LAYOUTS = pathlib.Path(__file__).parent / "layouts"
 
-CONTROLS = """<form><a href="#title">Tasks</a><br><input type=checkbox checked> paid <input type=checkbox> shipped <input type=hidden value=secret>
+CONTROLS = """<form><a href="#title">Tasks</a><br><input type=checkbox checked> paid <input type=checkbox> shipped
+<input type=hidden value=secret>
 <select><option>small<option selected>large</select> <button>Confirm</button></form>
-<video src="https://example.net/film.mp4"><p id=title>no video</p></video><noscript><p>no script</p></noscript><xmp><b>as is</b></xmp>
+<video src="https://example.net/film.mp4"><p id=title>no video</p></video>
+<noscript><p>no script</p></noscript><xmp><b>as is</b></xmp>
 <math alttext="x^2"><msup><mi>x</mi><mn>2</mn></msup></math>
 <svg width=30 height=30><title>a square</title><rect width=30 height=30 /></svg>"""
 
@@ -28,24 +30,29 @@ META_CHARSET = (f"From: ben@example.net\r\nTo: {ADA}\r\nSubject: charset in the 
 
 # subject: (HTML, its text)
 QUOTES = {
-    "cells": ("<table><caption>Order</caption><tr><th>Item<th>Qty<th width=9><th>Sum<tr><td rowspan=2>Ink<br>blue<td>12<td><td>7"
-              "<tr><td>3<td><td>4<tr><td colspan=3>Total<td>11</table>after",
+    "cells": ("<table><caption>Order</caption><tr><th>Item<th>Qty<th width=9><th>Sum"
+              "<tr><td rowspan=2>Ink<br>blue<td>12<td><td>7<tr><td>3<td><td>4<tr><td colspan=3>Total<td>11</table>after",
               "Order\nItem | Qty | Sum\nInk; blue | 12 | 7\n| 3 | 4\nTotal | | 11\n\nafter"),
-    "layout": ("<table><tr><td><td><table><tr><td><p>one<p>two<td>three</table><tr><td><td>four</table>", "one\n\ntwo\n\nthree\nfour"),
-    "lists": ("<ol start=26 type=a><li>z<li>next<ul><li>inner</ul></ol><ol reversed><li>two<li>one</ol><ol type=I><li value=14>last</ol>",
+    "layout": ("<table><tr><td><td><table><tr><td><p>one<p>two<td>three</table><tr><td><td>four</table>",
+               "one\n\ntwo\n\nthree\nfour"),
+    "lists": ("<ol start=26 type=a><li>z<li>next<ul><li>inner</ul></ol><ol reversed><li>two<li>one</ol>"
+              "<ol type=I><li value=14>last</ol>",
               "z. z\naa. next\n    * inner\n\n2. two\n1. one\n\nXIV. last"),
-    "breaks": ("one<div>two<br></div><div><br></div><div>three<br>four</div><pre>a  1\n  b 2</pre><blockquote>said<br>before</blockquote>",
+    "breaks": ("one<div>two<br></div><div><br></div><div>three<br>four</div><pre>a  1\n  b 2</pre>"
+               "<blockquote>said<br>before</blockquote>",
                "one\ntwo\n\nthree\nfour\n\na  1\n  b 2\n\n> said\n> before"),
     "links": ('<a href="https://example.net/a?b&amp;c">Pay</a>, <a href="https://example.net/">example.net</a> '
               '<a href="https://example.net/x"><img src="cid:none" alt="Logo"></a>1<img alt="">2',
               "Pay <https://example.net/a?b&c>, example.net [Logo] <https://example.net/x>12"),
-    "styles": ("<style>.gone{display:none} .row span{display:block} .old{text-decoration:line-through}</style><p class=gone>hidden</p>"
+    "styles": ("<style>.gone{display:none} .row span{display:block} .old{text-decoration:line-through}</style>"
+               "<p class=gone>hidden</p>"
                "<div class=row><span>12</span><span>7</span></div>10<sup>2</sup> <span class=old>50 </span>40 <b>bo</b>ld "
                "<span style='padding-right:9px'>1</span>2",
                "12\n7\n10^2 ~~50~~ 40 bold 1 2"),
 }
 
-PASS = ('<!DOCTYPE html>\n<html><head><!--[if mso]><body><![endif]--><style>td { color: navy }</style></head><body bgcolor="ivory">'
+PASS = ('<!DOCTYPE html>\n<html><head><!--[if mso]><body><![endif]--><style>td { color: navy }</style></head>'
+        '<body bgcolor="ivory">'
         '<table><tr><td>31</td><td>4</td><td>56.00</td></tr></table>\n<p>Grüße</p><img src="cid:code@example.net" alt="code">'
         '<img src="https://example.net/logo.png"></body></html>\n')
 PASS_TEXT = "31 | 4 | 56.00\n\nGrüße\n\n[code]"
@@ -64,14 +71,15 @@ def boarding_pass(subject, **people):
     new = mail(subject, **people)
     new.set_content(PASS, subtype="html", charset="iso-8859-1", cte="quoted-printable")
     new.add_related(DOT, "image", "gif", cid="<code@example.net>", filename="code.gif", disposition="inline")
-    new.add_attachment(INVITATION, "text", "calendar", filename="trip.ics", params={"charset": "iso-8859-1", "method": "REQUEST"})
+    new.add_attachment(INVITATION, "text", "calendar", filename="trip.ics",
+                       params={"charset": "iso-8859-1", "method": "REQUEST"})
     return new.as_bytes()
 
 
 def inline_images():
     new = mail("inline images")
-    new.set_content('<img src="CID:a%40b" alt="untyped"><p style="background: url(cid:c@d)">styled</p><a href="cid:e@f">Terms</a>',
-                    subtype="html")
+    new.set_content('<img src="CID:a%40b" alt="untyped"><p style="background: url(cid:c@d)">styled</p>'
+                    '<a href="cid:e@f">Terms</a>', subtype="html")
     new.add_related(DOT, "application", "octet-stream", cid="<a@b>", filename="a.gif")
     new.add_related(DOT, "image", "gif", cid="<c@d>", filename="c.gif")
     new.add_related(b"%PDF", "application", "pdf", cid="<e@f>", filename="terms.pdf")
@@ -115,8 +123,8 @@ class BrowserCase(unittest.TestCase):
 
     def assert_has_the_files_of_the_pass(self, received):
         self.assertEqual([part.get_content_type() for part in received.walk()],
-                         ["multipart/mixed", "multipart/alternative", "text/plain", "multipart/related", "text/html", "image/gif",
-                          "text/calendar"])
+                         ["multipart/mixed", "multipart/alternative", "text/plain", "multipart/related", "text/html",
+                          "image/gif", "text/calendar"])
         image, invitation = list(received.walk())[-2:]
         self.assertEqual((image["Content-ID"], image.get_content_disposition(), image.get_content()),
                          ("<code@example.net>", "inline", DOT))
@@ -144,7 +152,8 @@ class Fidelity(BrowserCase):
         self.node.deliver(boarding_pass("boarding pass"), boarding_pass("shortened"), pieces(), html("long", LONG),
                           mail("plain").as_bytes() + b"Only text.\r\n")
         with self.node.reading() as client:
-            client.append("Drafts", r"(\Draft \Seen)", None, boarding_pass("written elsewhere", sender="Office <office@example.org>", to=BOB))
+            client.append("Drafts", r"(\Draft \Seen)", None,
+                          boarding_pass("written elsewhere", sender="Office <office@example.org>", to=BOB))
         Flow("forward", url_of(self.node), other=BOB).run()
 
         reopened = self.received("Fwd: boarding pass")
@@ -157,7 +166,8 @@ class Fidelity(BrowserCase):
         self.assert_has_the_files_of_the_pass(reopened)
 
         foreign = self.received("written elsewhere")
-        self.assertEqual((foreign["From"], body(foreign, "html"), body(foreign, "plain")), ("Office <office@example.org>", PASS, PASS_TEXT))
+        self.assertEqual((foreign["From"], body(foreign, "html"), body(foreign, "plain")),
+                         ("Office <office@example.org>", PASS, PASS_TEXT))
         self.assert_has_the_files_of_the_pass(foreign)
 
         joined = self.received("Fwd: pieces")
