@@ -118,7 +118,7 @@ static enum verdict try_route(const struct dns *d, struct dns_route *r)
 
 	if (result && result->secure)
 		v = SIGNED;
-	else if (error == 0 && (!result || (result->rcode == 2 && !result->bogus)))
+	else if (error == UB_SOCKET || (error == 0 && (!result || (result->rcode == 2 && !result->bogus))))
 		v = SILENT;
 	ub_resolve_free(result);
 	return v;

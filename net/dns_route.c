@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <pthread.h>
+#include <sys/eventfd.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -22,11 +23,12 @@ static const char *const root_anchors[] = {
 	". IN DS 38696 8 2 683D2D0ACB8C9B712A1948B27F741219298D0A450D612C483AF444A4C0FB2B16",
 };
 
-#define CANCEL_MS 50 /* between two looks at `cancelled` */
+#define DESCRIPTORS_SPARE 12u /* that a context and its thread open at once, with a margin */
+#define CANCEL_MS         50  /* between two looks at `cancelled` */
 
 struct dns_route {
 	struct dns_route *nearby; /* the machine's own servers, which may know names that the world does not; or NULL */
-	struct ub_ctx *ctx;
+	struct ub_ctx *ctx;       /* NULL: there were no file descriptors for it, and every question fails */
 	pthread_mutex_t lock;
 	pthread_cond_t change; /* there are answers, or nobody reads */
 	bool reading;
@@ -71,22 +73,43 @@ static void go(struct ub_ctx *ctx, const struct dns_settings *s, enum dns_way wa
 		(void)ub_ctx_resolvconf(ctx, NULL);
 }
 
+/* libunbound's event library ends the process if it gets no file descriptor. */
+static bool has_spare_descriptors(void)
+{
+	int fds[DESCRIPTORS_SPARE];
+	unsigned n = 0;
+
+	while (n < DESCRIPTORS_SPARE && (fds[n] = eventfd(0, EFD_CLOEXEC)) >= 0)
+		n++;
+	for (unsigned i = 0; i < n; i++)
+		(void)close(fds[i]);
+	return n == DESCRIPTORS_SPARE;
+}
+
+/* Returns NULL if the process is short of file descriptors. */
+static struct ub_ctx *create_context(const struct dns_settings *s, enum dns_way way)
+{
+	struct ub_ctx *ctx = has_spare_descriptors() ? ub_ctx_create() : NULL;
+
+	if (!ctx)
+		return NULL;
+	(void)ub_ctx_debugout(ctx, NULL);
+	(void)ub_ctx_async(ctx, 1);
+	/* Names of private addresses are known to servers nearby. */
+	(void)ub_ctx_set_option(ctx, "unblock-lan-zones:", "yes");
+	(void)ub_ctx_set_option(ctx, "insecure-lan-zones:", "yes");
+	if (way != DNS_UNCHECKED)
+		add_anchors(ctx, s->anchors);
+	go(ctx, s, way);
+	return ctx;
+}
+
 struct dns_route *dns_route_create(const struct dns_settings *s, enum dns_way way)
 {
 	struct dns_route *r = mem_zalloc(sizeof(*r));
 	pthread_condattr_t steady;
 
-	r->ctx = ub_ctx_create();
-	if (!r->ctx)
-		abort(); /* only without memory: base/fail.h */
-	(void)ub_ctx_debugout(r->ctx, NULL);
-	(void)ub_ctx_async(r->ctx, 1);
-	/* Names of private addresses are known to servers nearby. */
-	(void)ub_ctx_set_option(r->ctx, "unblock-lan-zones:", "yes");
-	(void)ub_ctx_set_option(r->ctx, "insecure-lan-zones:", "yes");
-	if (way != DNS_UNCHECKED)
-		add_anchors(r->ctx, s->anchors);
-	go(r->ctx, s, way);
+	r->ctx = create_context(s, way);
 	if (way == DNS_DIRECTLY)
 		r->nearby = dns_route_create(s, DNS_UNCHECKED);
 	pthread_condattr_init(&steady);
@@ -187,7 +210,7 @@ static void wait_for_hand_over(struct question *q)
 static int ask(struct dns_route *r, const char *name, int type, int64_t deadline, struct ub_result **result)
 {
 	struct question q = { .route = r };
-	int id, error = ub_resolve_async(r->ctx, name, type, 1, &q, take_answer, &id);
+	int id = 0, error = r->ctx ? ub_resolve_async(r->ctx, name, type, 1, &q, take_answer, &id) : UB_SOCKET;
 
 	*result = NULL;
 	if (error != 0)
