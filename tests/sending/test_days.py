@@ -7,6 +7,7 @@ import json
 import subprocess
 import unittest
 
+from case import BOB
 from later import Later
 from node import free_ports, release
 from nodes import Cluster, until
@@ -41,6 +42,7 @@ class Outage(Days):
         for name, port in zip(("first", "second"), ports, strict=True):
             node.add_route(name, port)
         node.cli("route", "use", "--via", "first,second")
+        node.cli("alias", "add", "postmaster@example.org", BOB)
         for day in range(DAYS):
             node.send(letter(f"of day {day}"))
             for _ in range(24 * HOUR_S // STEP_S):
@@ -54,6 +56,7 @@ class Outage(Days):
             self.assertEqual(list(relay.copies().values()), [1] * DAYS)
         told = collections.Counter(name for name in node.names().values() if name != NUDGE)
         self.assertEqual(told, {f"Late, but still on its way: of day {day}": 1 for day in range(DAYS)})
+        self.assertEqual(set(node.names(BOB).values()), {"The mail server needs attention: queue-stalled"})
 
     def wait_for_tries(self, node):
         """Until none is due."""
