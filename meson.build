@@ -61,7 +61,7 @@ cmocka = dependency('cmocka', required: get_option('tests'))
 serving = ['base', 'objstore', 'mailbox', 'merge', 'net', 'mime', 'search', 'queue', 'verify', 'auth', 'replicate', 'imapd', 'smtpd', 'popd', 'httpd', 'acme', 'cluster', 'conf']
 house = [
   ['base', [], ['banned', 'buf', 'called', 'clock', 'clock_trust', 'domain', 'fail', 'jobs', 'limits', 'log', 'mem', 'near', 'network', 'periodic', 'privilege', 'rng', 'session', 'tags', 'text', 'units', 'version', 'view']],
-  ['objstore', ['base'], ['disk', 'objstore', 'octets', 'oid', 'oid_set', 'pack_stream']],
+  ['objstore', ['base'], ['disk', 'objstore', 'octets', 'oid', 'oid_set', 'pack_stream', 'repair']],
   ['mailbox', ['base', 'objstore'],
     ['acl', 'address', 'apps', 'browsers', 'cluster_home', 'delegates', 'devices', 'directory', 'escape', 'expiry', 'imports', 'lanes', 'mailbox', 'message', 'nodes', 'op', 'purges', 'quota', 'record', 'renew', 'scripts', 'senders', 'typed',
       'deleted', 'directory_state', 'pending', 'state', 'table', 'tree']], # the last six for merge/ and replicate/walk.c

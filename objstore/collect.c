@@ -194,7 +194,8 @@ static bool is_to_be_full(const struct objstore *s)
 {
 	const struct segment *current = s->journal.current;
 
-	return current && (current->next > current->first || s->collector->erasure);
+	return current && (current->next > current->first || s->collector->erasure ||
+			   __atomic_load_n(&current->damaged, __ATOMIC_RELAXED));
 }
 
 /* *any: there are full segments.  If the youngest batches could not be put into one, those wait. */
@@ -341,6 +342,8 @@ static struct walked *mark_for(struct collector *c, struct mark *m, struct roots
 	struct walked *walked = sweep == SWEEP_NOTHING ? mark_all(c, m, r) : mark_swept(c, m, r, sweep);
 
 	mark_expired_pins(m, r->pins, r->n_pins);
+	if (m->blind && !m->erasure)
+		mark_collected_segments(m);
 	return walked;
 }
 

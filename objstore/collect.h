@@ -38,6 +38,10 @@ FAIL_CHECK enum fail collect_now(struct objstore *s, struct failure *why);
  * FAIL_CORRUPT: damage hides what names them. */
 FAIL_CHECK enum fail collect_erasing(struct objstore *s, struct erasure *e, struct failure *why);
 
+/* Marks every object in the segments that are being collected: an unreadable tree or commit may reference any of them,
+ * and they are needed again once it is repaired (each_object.c). */
+void mark_collected_segments(struct mark *m);
+
 /* To be called now and then: lets those who write meanwhile go first. */
 void collector_rest(struct objstore *s);
 

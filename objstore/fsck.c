@@ -28,6 +28,7 @@ struct fsck {
 	struct oid_set clean;   /* trees */
 	struct oid_set told;    /* of the ref that is being walked */
 	const char *ref;
+	struct damage_ids found; /* what objstore_known_damage is to remember */
 	bool newest;  /* walking the commit that the ref names */
 	bool doubted; /* … an older one that may be gone in part: mark.c (K4) */
 	bool partial; /* blobs of this ref are still being fetched: OBJSTORE_PARTIAL */
@@ -48,17 +49,26 @@ struct frame {
 
 static void tell(struct fsck *f, const struct oid *id, const char *ref, const char *path, const char *what)
 {
-	const struct objstore_damage d = { *id, ref, path, what, false };
+	const struct objstore_damage d = { .id = *id, .ref = ref, .path = path, .what = what,
+					   .history = ref[0] && !f->newest };
 
+	if (!oid_is_none(id))
+		damage_ids_add(&f->found, id);
 	f->reports++;
 	f->report(f->ctx, &d);
 }
 
+static const struct oid none;
+
 static void tell_file(struct fsck *f, const char *what)
 {
-	static const struct oid none;
-
 	tell(f, &none, "", "", what);
+}
+
+/* For damage that opening the store does not find again. */
+static void remember_file(struct fsck *f)
+{
+	damage_ids_add(&f->found, &none);
 }
 
 static void tell_ref(void *ctx, const char *what)
@@ -104,7 +114,16 @@ static void check_range(void *ctx, uint64_t from, uint64_t to, const char *what)
 
 	snprintf(text, sizeof(text), "%s: %s, octets %llu to %llu", c->segment->path, what, (unsigned long long)from,
 		 (unsigned long long)to);
+	remember_file(c->fsck);
 	tell_file(c->fsck, text);
+}
+
+static void tell_segment(struct fsck *f, const struct segment *s, const char *what)
+{
+	char text[160];
+
+	snprintf(text, sizeof(text), "%s: %s", s->path, what);
+	tell_file(f, text);
 }
 
 static void check_segment(struct fsck *f, const struct segment *s)
@@ -113,14 +132,14 @@ static void check_segment(struct fsck *f, const struct segment *s)
 	const struct scan scan = { .ctx = &c, .object = check_object, .damage = check_range, .check = true };
 	struct segment seen = *s, header = *s;
 
+	header.damaged = false;
 	f->store->disk->forget(f->store->disk, s->file);
-	if (segment_read_header(f->store->disk, &header, NULL) || header.state != SEGMENT_LIVE ||
-	    header.life != s->life) {
-		char text[160];
-
-		snprintf(text, sizeof(text), "%s: its header cannot be read", s->path);
-		tell_file(f, text);
-	}
+	if (s->state != SEGMENT_LIVE)
+		tell_segment(f, s, "its header cannot be read, nor its first batch; stop the node, and move the file away");
+	else if (segment_read_header(f->store->disk, &header, NULL) || header.state != SEGMENT_LIVE || header.life != s->life)
+		tell_segment(f, s, "its header cannot be read");
+	else if (header.damaged)
+		tell_segment(f, s, header.life ? "it is cut off" : "its header cannot be read");
 	if (s->state == SEGMENT_LIVE) {
 		segment_scan(f->store->disk, &seen, s->next, true, &scan);
 		if (seen.next < s->next)
@@ -150,26 +169,28 @@ static void tell_pack(struct fsck *f, struct pack *p, const char *suffix, const 
 {
 	char text[PACK_PATH_MAX + 160];
 
-	pack_note_damaged(p);
 	snprintf(text, sizeof(text), "%s: %s", pack_path(&p->name, suffix).s, what);
 	tell_file(f, text);
 }
 
-static bool ends_in(const struct oid *sum, const uint8_t *end)
-{
-	return memcmp(sum->at, end, OID_LEN) == 0;
-}
-
-/* From the file: what is in memory may be older than what is on the device. */
-static enum fail sum_file(struct fsck *f, struct disk_file *file, uint64_t len, struct oid *sum, struct oid *end)
+/* True if the file has `len` bytes, and ends in the SHA-1 of the rest, which is *sum.  It is opened by name and read from
+ * the device: an open file may have been deleted, and what is in memory may be older. */
+static bool file_is_sound(struct fsck *f, const char *path, uint64_t len, struct oid *sum)
 {
 	struct disk *d = f->store->disk;
-	uint8_t *octets = mem_alloc(CHUNK_LEN);
+	struct disk_file *file;
 	struct object_hash h;
-	enum fail result = FAIL_NONE;
+	struct oid end;
+	uint64_t found;
+	uint8_t *octets;
+	enum fail result = d->open(d, path, DISK_READ, &file, NULL);
 
+	if (result)
+		return false;
+	octets = mem_alloc(CHUNK_LEN);
 	d->forget(d, file);
 	sha1_begin(&h);
+	result = d->length(d, file, &found, NULL);
 	for (uint64_t at = 0; at < len - TRAILER && !result;) {
 		uint64_t left = len - TRAILER - at;
 		size_t n = left < CHUNK_LEN ? (size_t)left : CHUNK_LEN;
@@ -181,21 +202,26 @@ static enum fail sum_file(struct fsck *f, struct disk_file *file, uint64_t len, 
 	}
 	*sum = object_hash_end(&h);
 	if (!result)
-		result = d->read(d, file, end->at, TRAILER, len - TRAILER, NULL);
+		result = d->read(d, file, end.at, TRAILER, len - TRAILER, NULL);
+	d->close(d, &file);
 	mem_free(octets);
-	return result;
+	return !result && found == len && oid_equal(sum, &end);
 }
 
 static void check_sums(struct fsck *f, struct pack *p)
 {
-	struct oid sum, end;
+	struct oid sum;
 
-	if (sum_file(f, p->idx_file, p->idx.len, &sum, &end) || !oid_equal(&sum, &end))
+	if (!file_is_sound(f, pack_path(&p->name, "idx").s, p->idx.len, &sum) ||
+	    memcmp(sum.at, p->idx.at + p->idx.len - OID_LEN, OID_LEN) != 0) {
+		pack_index_note_stale(p);
 		tell_pack(f, p, "idx", "its sum differs");
-	if (sum_file(f, p->file, p->len, &sum, &end) || !oid_equal(&sum, &end))
+	}
+	if (!file_is_sound(f, pack_path(&p->name, "pack").s, p->len, &sum) || !pack_index_is_of(p->idx, &sum)) {
+		pack_note_damaged(p);
+		remember_file(f);
 		tell_pack(f, p, "pack", "its sum differs");
-	else if (!ends_in(&end, p->idx.at + p->idx.len - 2 * OID_LEN))
-		tell_pack(f, p, "idx", "it is of another pack");
+	}
 }
 
 static void check_pack(struct fsck *f, struct pack *p)
@@ -203,6 +229,7 @@ static void check_pack(struct fsck *f, struct pack *p)
 	struct buf b;
 
 	buf_init(&b, OBJECT_LEN_MAX);
+	pack_note_sound(p);
 	if (!pack_is_leaving(p))
 		check_sums(f, p);
 	for (uint32_t i = 0; i < p->n; i++) {
@@ -227,7 +254,7 @@ static void check_name(void *ctx, const char *name)
 	struct files *files = ctx;
 	struct view v = view_str(name);
 	struct oid id;
-	char text[128];
+	char text[256];
 
 	if (v.len != 10 + OID_HEX_LEN || !view_equal(view_from(v, 5 + OID_HEX_LEN), VIEW(".pack")) ||
 	    !oid_of_hex(view_sub(v, 5, OID_HEX_LEN), &id))
@@ -237,7 +264,10 @@ static void check_name(void *ctx, const char *name)
 			return;
 	if (pack_can_be_opened(files->fsck->store->disk, &id))
 		return;
-	snprintf(text, sizeof(text), PACK_FOLDER "/%s: it has no idx that can be read", name);
+	snprintf(text, sizeof(text),
+		 PACK_FOLDER "/%s: it cannot be read; check its permissions and the disk.  If no object is missing, remove it",
+		 name);
+	remember_file(files->fsck);
 	tell_file(files->fsck, text);
 }
 
@@ -298,7 +328,8 @@ static enum fail load(struct fsck *f, const struct oid *id, enum object_type wan
 /* Each once, without its places. */
 static void tell_coming(struct fsck *f, const struct oid *id)
 {
-	const struct objstore_damage d = { *id, f->ref, "", "it is still being fetched", true };
+	const struct objstore_damage d = { .id = *id, .ref = f->ref, .path = "", .what = "it is still being fetched",
+					   .coming = true };
 	bool added;
 
 	oid_set_add(&f->coming, id, &added);
@@ -488,6 +519,8 @@ enum fail objstore_fsck(struct objstore *s, void (*report)(void *ctx, const stru
 		result = check_packs(&f, why);
 	if (!result)
 		check_refs(&f);
+	if (!result)
+		damage_replace(s, &f.found);
 	pthread_mutex_unlock(&s->collector->lock);
 	buf_finish(&f.path);
 	mem_free(f.frames);

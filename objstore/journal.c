@@ -71,11 +71,18 @@ static enum fail open_segment(struct journal *j, struct segment *s, struct failu
 	result = segment_read_header(d, s, why);
 	if (result)
 		return result;
-	if (s->state == SEGMENT_UNKNOWN)
-		log_say(LOG_ERROR, "journal-damaged", "segment", s->path, "what", "its header cannot be read", NULL);
+	if (s->state == SEGMENT_UNKNOWN || s->damaged)
+		log_say(LOG_ERROR, "journal-damaged", "segment", s->path, "what",
+			s->life || s->len == 0 ? "it is cut off" : "its header cannot be read", NULL);
 	if (s->state == SEGMENT_LIVE && s->life >= j->life)
 		j->life = s->life + 1;
 	return FAIL_NONE;
+}
+
+/* A spare of another size, or a file that is too short for a batch. */
+static bool is_useless(const struct journal *j, const struct segment *s)
+{
+	return (s->state == SEGMENT_SPARE && s->len > j->segment_len) || s->len <= BLOCK_LEN;
 }
 
 static enum fail open_segments(struct journal *j, struct failure *why)
@@ -91,8 +98,7 @@ static enum fail open_segments(struct journal *j, struct failure *why)
 
 		if (s)
 			result = open_segment(j, s, why);
-		if (s && !result && s->state == SEGMENT_SPARE && s->len > j->segment_len &&
-		    j->disk->remove(j->disk, s->path, NULL) == FAIL_NONE)
+		if (s && !result && is_useless(j, s) && j->disk->remove(j->disk, s->path, NULL) == FAIL_NONE)
 			segment_destroy(j, &j->segments[i]);
 	}
 	return result;
@@ -102,6 +108,8 @@ static int by_life(const void *a, const void *b)
 {
 	const struct segment *x = *(struct segment *const *)a, *y = *(struct segment *const *)b;
 
+	if (x->first != y->first) /* the same order, also for a segment whose life was lost with its header */
+		return x->first > y->first ? 1 : -1;
 	return (x->life > y->life) - (x->life < y->life);
 }
 
@@ -175,6 +183,8 @@ static void replay_all(struct journal *j, struct replay *r)
 		if (live[i]->next > j->sequence)
 			j->sequence = live[i]->next;
 	}
+	j->must_rotate = n > 0 && live[n - 1]->damaged;
+	j->oldest = n > 0 ? live[0]->first : 0;
 	mem_free(live);
 }
 
@@ -361,6 +371,16 @@ enum fail journal_append(struct journal *j, struct batch *b, struct failure *why
 	return FAIL_NONE;
 }
 
+void journal_seal(struct journal *j, struct batch *b)
+{
+	size_t len = batch_len(0, 0);
+
+	if (j->failures || j->must_rotate || journal_room(j) < len || j->current->next == j->current->first)
+		return;
+	batch_begin(b, len);
+	(void)!journal_append(j, b, NULL); /* without it, the journal is as after a crash */
+}
+
 /* Reading --------------------------------------------------------------------------------------------------------- */
 
 static enum fail read_one(struct journal *j, const struct oid *id, bool nowait, bool kept, enum object_type *type,
@@ -418,6 +438,21 @@ unsigned journal_count_full(struct journal *j)
 		n += j->segments[i] && j->segments[i]->state == SEGMENT_LIVE && j->segments[i] != j->current;
 	pthread_mutex_unlock(&j->lock);
 	return n;
+}
+
+bool journal_is_damaged(struct journal *j)
+{
+	bool any = false;
+
+	pthread_mutex_lock(&j->lock);
+	for (uint32_t i = 0; i < j->n_slots; i++) {
+		const struct segment *s = j->segments[i];
+
+		any |= s && (s->state == SEGMENT_UNKNOWN ||
+			     (s->state == SEGMENT_LIVE && __atomic_load_n(&s->damaged, __ATOMIC_RELAXED)));
+	}
+	pthread_mutex_unlock(&j->lock);
+	return any;
 }
 
 static bool set_collecting(struct segment *s, bool to)

@@ -27,6 +27,7 @@ struct journal {
 	struct rng *rng;
 	size_t segment_len, piece_len;
 	struct index *index;
+	uint64_t oldest; /* sequence at which the journal began when it was opened; 0: it had no live segment */
 	/* The committer's: */
 	struct segment *current; /* the newest, which is appended to; NULL before the first */
 	uint64_t sequence;       /* of the next batch */
@@ -67,6 +68,9 @@ FAIL_CHECK enum fail journal_rotate(struct journal *j, const struct spare_want *
 /* Writes and syncs the batch, which gets the next sequence; then its objects are in the index. */
 FAIL_CHECK enum fail journal_append(struct journal *j, struct batch *b, struct failure *why);
 
+/* Appends an empty batch before closing, so that damage in the last real one is not taken for a torn write. */
+void journal_seal(struct journal *j, struct batch *b);
+
 /* FAIL_NOTFOUND, FAIL_REFUSED, FAIL_CORRUPT, FAIL_AGAIN as objstore_read. */
 FAIL_CHECK enum fail journal_read(struct journal *j, const struct oid *id, bool nowait, enum object_type *type,
 				  struct buf *out, struct failure *why);
@@ -75,6 +79,8 @@ bool journal_has(struct journal *j, const struct oid *id);
 /* Reads `id` if it is in a segment that is not being collected: only there may a new change rely on it. */
 FAIL_CHECK enum fail journal_read_kept(struct journal *j, const struct oid *id, struct buf *out, struct failure *why);
 
+/* True if damage was met in a segment that is still in use. */
+bool journal_is_damaged(struct journal *j);
 /* Live segments besides the current one. */
 unsigned journal_count_full(struct journal *j);
 

@@ -17,6 +17,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "objstore/collect.h"
+#include "objstore/repair.h"
 
 #include "base/banned.h"
 
@@ -80,6 +81,7 @@ void mark_finish(struct mark *m)
 static void unreadable(struct mark *m, const struct oid *id, const char *name, const char *why)
 {
 	log_say(LOG_ERROR, "object-lost", "id", oid_hex(id).s, "ref", name, "error", why, NULL);
+	objstore_note_damage(m->store, id);
 	m->unreadable++;
 }
 

@@ -172,26 +172,21 @@ static enum fail mend_all(struct objstore *s, struct failure *why)
 	return result;
 }
 
-static bool any_damaged(struct objstore *s)
-{
-	struct pack_list *l = packs_hold(&s->packs);
-	bool any = false;
-
-	for (size_t i = 0; i < l->n; i++)
-		any |= pack_is_damaged(l->at[i]);
-	packs_let_go(&l);
-	return any;
-}
-
 enum fail objstore_mend(struct objstore *s, struct failure *why)
 {
+	struct oid restored;
+	bool restoring = objstore_ref(s, RESTORE_REF, &restored);
 	struct failure own;
 	enum fail result;
 
 	if (!why)
 		why = &own;
 	result = collect_now(s, why);
-	if (result || !any_damaged(s))
+	if (!result && restoring)
+		result = restore_end(s, &restored, why);
+	if (!result && restoring)
+		result = collect_now(s, why); /* or git would still see the ref */
+	if (result || !packs_any_damaged(&s->packs))
 		return result;
 	pthread_mutex_lock(&s->collector->lock);
 	result = mend_all(s, why);

@@ -257,6 +257,7 @@ bool objstore_is_short(struct objstore *s);
 struct objstore_damage {
 	struct oid id;
 	const char *ref, *path, *what;
+	bool history; /* only older states of the ref need it */
 	bool coming; /* no damage: a blob that OBJSTORE_PARTIAL explains; told once, without a path */
 };
 FAIL_CHECK enum fail objstore_fsck(struct objstore *s,

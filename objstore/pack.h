@@ -11,13 +11,16 @@
 #include "objstore/oid.h"
 
 #define PACK_FOLDER "objects/pack"
+#define PACK_HEADER_LEN 12u /* bytes before the first entry */
 
 struct pack {
 	unsigned refs; /* atomically */
 	struct disk *disk;
-	struct disk_file *file, *idx_file;
+	struct disk_file *file;
 	uint64_t len;
 	struct view idx; /* all of it, in memory of our own: nobody waits for the disk to find an object, nor dies of a bad sector */
+	struct buf idx_bytes; /* holds `idx` */
+	bool idx_stale;  /* atomically: the idx file is damaged or missing, and `idx` is to replace it */
 	uint32_t n;      /* objects */
 	struct oid name; /* in its files' names; also what it ends in */
 	bool damaged;    /* that was seen since it was opened; atomically */
@@ -37,7 +40,8 @@ struct packs {
 	struct pack_list *list;
 };
 
-/* Opens all there are; removes what a crash left half made.  A pack that cannot be opened is logged and left out. */
+/* Opens all there are; removes what a crash left half made.  A damaged or missing idx is rebuilt in memory.  A pack that
+ * cannot be read is logged and left out. */
 FAIL_CHECK enum fail packs_open(struct packs *p, struct disk *d, struct failure *why);
 void packs_close(struct packs *p);
 /* The same for what is there now, as git may have added packs.  The caller sees to it that nobody writes one.
@@ -63,6 +67,8 @@ void pack_remove_files(struct disk *d, const struct oid *name);
 /* As objstore_read. */
 FAIL_CHECK enum fail packs_read(struct packs *p, const struct oid *id, bool nowait, enum object_type *type,
 				struct buf *out, struct failure *why);
+/* True if damage was met in one of them, or an idx file is still to be replaced. */
+bool packs_any_damaged(struct packs *p);
 bool packs_have(struct packs *p, const struct oid *id);
 
 /* Whether objects are moving away from it, and whether that one is still there. */
@@ -90,6 +96,8 @@ struct pack_entry {
 	uint64_t base; /* of a delta: where what it is made from begins */
 };
 
+/* Reads the kind and length at the start of an entry.  Returns how many bytes they take; 0 if they are damaged. */
+size_t pack_parse_header(struct view entry, unsigned *kind, uint64_t *len);
 /* Appends what the entry that begins at octet `at` holds, which is not checked against an id. */
 FAIL_CHECK enum fail pack_read_entry(const struct pack *p, uint64_t at, bool nowait, struct pack_entry *e, struct buf *out,
 				     struct failure *why);
@@ -97,8 +105,32 @@ FAIL_CHECK enum fail pack_read_entry(const struct pack *p, uint64_t at, bool now
 FAIL_CHECK enum fail pack_read_delta(const struct pack *p, uint32_t i, bool nowait, enum object_type *type, struct buf *out,
 				     struct failure *why);
 
+/* Computes the id of the object that the delta at byte `at` yields. */
+FAIL_CHECK enum fail pack_delta_id(const struct pack *p, uint64_t at, struct oid *out, struct failure *why);
+
+/* The idx as bytes (pack_index.c). */
+struct pack_row {
+	struct oid id;
+	uint32_t crc;
+	uint64_t offset;
+};
+
+/* Sorts the rows, and writes their idx into the empty buffer. */
+void pack_index_put(struct buf *b, struct pack_row *rows, uint32_t n, const struct oid *pack_sum);
+/* Checks the checksum and the tables; *n: objects.  FAIL_CORRUPT. */
+FAIL_CHECK enum fail pack_index_check(struct view idx, uint32_t *n, struct failure *why);
+/* True if the checked idx was written for the pack with this checksum. */
+bool pack_index_is_of(struct view idx, const struct oid *pack_sum);
+/* Builds p->idx from p->file (pack_scan.c).  Fails only if the file cannot be read. */
+FAIL_CHECK enum fail pack_scan(struct pack *p, struct failure *why);
+/* Notes that the idx file differs from p->idx. */
+void pack_index_note_stale(struct pack *p);
+/* Replaces each such file atomically, and logs it.  The caller sees to it that nobody adds or drops a pack. */
+void packs_save_indexes(struct packs *p);
+
 /* Notes that some of its octets are not what they were; pack_read does so itself. */
 void pack_note_damaged(struct pack *p);
+void pack_note_sound(struct pack *p); /* fsck has found no damage */
 bool pack_is_damaged(const struct pack *p);
 
 /* Writing one. */

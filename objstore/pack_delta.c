@@ -134,21 +134,45 @@ static enum fail take_made(const struct chain *c, const struct oid *id, enum obj
 	return FAIL_NONE;
 }
 
+/* The object is in c->at[0] afterwards. */
+static enum fail resolve(struct chain *c, const struct pack *p, uint64_t at, bool nowait, struct failure *why)
+{
+	enum fail result = read_chain(c, p, at, nowait, why);
+
+	if (!result && !apply_chain(c))
+		result = fail_with(why, FAIL_CORRUPT, "a delta does not fit what it is made from");
+	return result;
+}
+
+static void chain_free(struct chain *c)
+{
+	for (size_t k = 0; k < c->n; k++)
+		buf_finish(&c->at[k]);
+	mem_free(c->at);
+}
+
 enum fail pack_read_delta(const struct pack *p, uint32_t i, bool nowait, enum object_type *type, struct buf *out,
 			  struct failure *why)
 {
 	struct chain c = { 0 };
 	struct oid id = pack_id_at(p, i);
-	enum fail result = read_chain(&c, p, pack_offset_at(p, i), nowait, why);
+	enum fail result = resolve(&c, p, pack_offset_at(p, i), nowait, why);
 
-	if (!result && !apply_chain(&c))
-		result = fail_with(why, FAIL_CORRUPT, "a delta does not fit what it is made from");
 	if (!result)
 		result = take_made(&c, &id, type, out, why);
 	if (result && why)
 		fail_prefix(why, "object %s, pack-%s", oid_hex(&id).s, oid_hex(&p->name).s);
-	for (size_t k = 0; k < c.n; k++)
-		buf_finish(&c.at[k]);
-	mem_free(c.at);
+	chain_free(&c);
+	return result;
+}
+
+enum fail pack_delta_id(const struct pack *p, uint64_t at, struct oid *out, struct failure *why)
+{
+	struct chain c = { 0 };
+	enum fail result = resolve(&c, p, at, false, why);
+
+	if (!result)
+		*out = object_id((enum object_type)c.type, buf_view(&c.at[0]));
+	chain_free(&c);
 	return result;
 }

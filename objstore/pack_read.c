@@ -12,14 +12,12 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "objstore/octets.h"
-#include "objstore/pack.h"
+#include "objstore/store.h"
 
 #include "base/banned.h"
 
 #define IDX_IDS      (8u + 256u * 4u) /* after magic, version, fan-out */
-#define IDX_ENTRY    (OID_LEN + 4u + 4u)
 #define TRAILER      OID_LEN
-#define PACK_HEADER  12u
 #define READ_AHEAD   6144u /* octets: most trees, and half of the messages, in one read */
 #define ENTRY_HEADER 10u   /* octets at most before the zlib stream, with lengths as ours */
 
@@ -127,24 +125,6 @@ bool pack_find(const struct pack *p, const struct oid *id, uint32_t *out)
 	return false;
 }
 
-static enum fail check_idx(struct pack *p, struct failure *why)
-{
-	static const uint8_t start[8] = { 0xff, 't', 'O', 'c', 0, 0, 0, 2 };
-	uint32_t last = 0;
-
-	if (p->idx.len < IDX_IDS + 2 * OID_LEN || memcmp(p->idx.at, start, sizeof(start)) != 0)
-		return fail_with(why, FAIL_CORRUPT, "not an idx of version 2");
-	for (unsigned i = 0; i < 256; i++) {
-		if (fan(p, i) < last)
-			return fail_with(why, FAIL_CORRUPT, "the idx's fan-out is damaged");
-		last = fan(p, i);
-	}
-	p->n = last;
-	if ((p->idx.len - IDX_IDS - 2 * OID_LEN) / IDX_ENTRY < p->n)
-		return fail_with(why, FAIL_CORRUPT, "the idx is cut off");
-	return FAIL_NONE;
-}
-
 struct pack *pack_ref(struct pack *p)
 {
 	__atomic_add_fetch(&p->refs, 1, __ATOMIC_RELAXED);
@@ -155,41 +135,52 @@ void pack_unref(struct pack *p)
 {
 	if (__atomic_sub_fetch(&p->refs, 1, __ATOMIC_ACQ_REL))
 		return;
-	mem_free((void *)(uintptr_t)p->idx.at);
-	p->disk->close(p->disk, &p->idx_file);
+	buf_finish(&p->idx_bytes);
 	p->disk->close(p->disk, &p->file);
 	mem_free(p);
 }
 
+/* Git before 1.8.5 did not name a pack by its checksum. */
+static bool idx_fits(const struct pack *p)
+{
+	struct oid sum;
+
+	return pack_index_is_of(p->idx, &p->name) ||
+	       (p->disk->read(p->disk, p->file, sum.at, TRAILER, p->len - TRAILER, NULL) == FAIL_NONE &&
+		pack_index_is_of(p->idx, &sum));
+}
+
 static enum fail load_idx(struct pack *p, struct failure *why)
 {
-	uint64_t len;
-	enum fail result = p->disk->length(p->disk, p->idx_file, &len, why);
-	uint8_t *to;
+	enum fail result = file_read(p->disk, pack_path(&p->name, "idx").s, &p->idx_bytes, why);
 
-	if (result)
-		return result;
-	to = mem_alloc((size_t)len + 1); /* an empty one is damaged, as check_idx says */
-	p->idx = view_of(to, (size_t)len);
-	return p->disk->read(p->disk, p->idx_file, to, (size_t)len, 0, why);
+	p->idx = buf_view(&p->idx_bytes);
+	if (!result)
+		result = pack_index_check(p->idx, &p->n, why);
+	if (!result && !idx_fits(p))
+		result = fail_with(why, FAIL_CORRUPT, "it belongs to another pack");
+	return result;
 }
 
 static enum fail open_files(struct pack *p, struct failure *why)
 {
 	struct disk *d = p->disk;
+	struct failure damage;
 	enum fail result = d->open(d, pack_path(&p->name, "pack").s, DISK_READ, &p->file, why);
 
 	if (!result)
 		result = d->length(d, p->file, &p->len, why);
-	if (!result && p->len < PACK_HEADER + TRAILER)
-		result = fail_with(why, FAIL_CORRUPT, "the pack is cut off");
-	if (!result)
-		result = d->open(d, pack_path(&p->name, "idx").s, DISK_READ, &p->idx_file, why);
-	if (!result)
-		result = load_idx(p, why);
-	return result ? result : check_idx(p, why);
+	if (!result && p->len < PACK_HEADER_LEN + TRAILER)
+		result = fail_with(why, FAIL_REFUSED, "the pack is cut off, and holds no object");
+	if (result || load_idx(p, &damage) == FAIL_NONE)
+		return result;
+	log_say(LOG_WARN, damage.class == FAIL_NOTFOUND ? "pack-without-idx" : "pack-index-damaged", "pack",
+		pack_path(&p->name, "pack").s, "error", damage.text, "meaning", "the index is rebuilt from the pack", NULL);
+	pack_index_note_stale(p);
+	return pack_scan(p, why);
 }
 
+/* FAIL_REFUSED: the file is too short to hold anything. */
 static enum fail pack_open(struct disk *d, const struct oid *name, struct pack **out, struct failure *why)
 {
 	struct pack *p = mem_zalloc(sizeof(*p));
@@ -198,6 +189,7 @@ static enum fail pack_open(struct disk *d, const struct oid *name, struct pack *
 	p->refs = 1;
 	p->disk = d;
 	p->name = *name;
+	buf_init(&p->idx_bytes, SIZE_MAX / 2);
 	result = open_files(p, why);
 	if (result) {
 		fail_prefix(why, "pack-%s", oid_hex(name).s);
@@ -235,18 +227,18 @@ static enum fail read_at(const struct reading *r, void *to, size_t len, uint64_t
 	return (r->nowait ? d->read_nowait : d->read)(d, r->pack->file, to, len, at, why);
 }
 
-/* Type and length at the front of an entry; returns how many octets they take, 0 if they are damaged. */
-static size_t parse_entry(const uint8_t *at, size_t have, unsigned *type, uint64_t *len)
+size_t pack_parse_header(struct view entry, unsigned *kind, uint64_t *len)
 {
+	const uint8_t *at = entry.at;
 	unsigned shift = 4;
 	size_t i = 1;
 
-	if (have == 0)
+	if (entry.len == 0)
 		return 0;
-	*type = at[0] >> 4 & 7;
+	*kind = at[0] >> 4 & 7;
 	*len = at[0] & 15;
 	for (uint8_t octet = at[0]; octet & 0x80; shift += 7) {
-		if (i == have || i == ENTRY_HEADER - 1 || shift > 56)
+		if (i == entry.len || i == ENTRY_HEADER - 1 || shift > 56)
 			return 0;
 		octet = at[i++];
 		*len |= (uint64_t)(octet & 0x7f) << shift;
@@ -319,7 +311,7 @@ static enum fail read_entry(struct reading *r, uint32_t i, enum object_type *typ
 {
 	uint64_t len;
 	unsigned kind;
-	size_t header = parse_entry(r->start, r->have, &kind, &len);
+	size_t header = pack_parse_header(view_of(r->start, r->have), &kind, &len);
 	struct view stream;
 	enum fail result;
 
@@ -344,6 +336,11 @@ static enum fail read_entry(struct reading *r, uint32_t i, enum object_type *typ
 void pack_note_damaged(struct pack *p)
 {
 	__atomic_store_n(&p->damaged, true, __ATOMIC_RELAXED);
+}
+
+void pack_note_sound(struct pack *p)
+{
+	__atomic_store_n(&p->damaged, false, __ATOMIC_RELAXED);
 }
 
 bool pack_is_damaged(const struct pack *p)
@@ -379,7 +376,7 @@ static enum fail start_reading(struct reading *r, const struct pack *p, uint64_t
 
 static bool is_inside(const struct pack *p, uint64_t at)
 {
-	return at >= PACK_HEADER && at < pack_end(p);
+	return at >= PACK_HEADER_LEN && at < pack_end(p);
 }
 
 static enum fail read_object(const struct pack *p, uint32_t i, bool nowait, enum object_type *type, struct buf *out,
@@ -428,7 +425,7 @@ static size_t parse_base(const struct reading *r, size_t from, unsigned kind, ui
 static enum fail inflate_entry(struct reading *r, struct pack_entry *e, struct buf *out, struct failure *why)
 {
 	uint64_t len;
-	size_t header = parse_entry(r->start, r->have, &e->kind, &len), base = 0;
+	size_t header = pack_parse_header(view_of(r->start, r->have), &e->kind, &len), base = 0;
 	bool delta = e->kind == PACK_DELTA_AT || e->kind == PACK_DELTA_OF;
 	struct view stream;
 	enum fail result;
@@ -575,12 +572,23 @@ bool packs_have(struct packs *p, const struct oid *id)
 	return have;
 }
 
+bool packs_any_damaged(struct packs *p)
+{
+	struct pack_list *l = packs_hold(p);
+	bool any = false;
+
+	for (size_t i = 0; i < l->n; i++)
+		any |= pack_is_damaged(l->at[i]) || __atomic_load_n(&l->at[i]->idx_stale, __ATOMIC_RELAXED);
+	packs_let_go(&l);
+	return any;
+}
+
 /* At the start ---------------------------------------------------------------------------------------------------- */
 
 struct names {
 	struct found {
 		struct oid name;
-		bool pack, idx, leaving;
+		bool pack, leaving;
 	} * at;
 	size_t n;
 	char (*tmp)[PACK_PATH_MAX];
@@ -614,7 +622,7 @@ static void note_name(void *ctx, const char *name)
 	if (view_equal(rest, VIEW(".pack")))
 		found_of(names, &id)->pack = true;
 	if (view_equal(rest, VIEW(".idx")))
-		found_of(names, &id)->idx = true;
+		(void)found_of(names, &id);
 	if (view_equal(rest, VIEW(".leaving")))
 		found_of(names, &id)->leaving = true;
 }
@@ -631,23 +639,23 @@ static bool is_listed(const struct packs *p, const struct oid *name)
 static bool open_found(struct packs *p, const struct found *f)
 {
 	struct failure why;
+	enum fail result;
 
-	if (f->pack && is_listed(p, &f->name))
-		return true;
-	if (f->pack && f->idx) {
-		if (packs_add(p, &f->name, &why)) {
-			log_say(LOG_ERROR, "pack-damaged", "error", why.text, NULL);
-			return false;
-		}
-		p->list->at[0]->gone = f->leaving ? p->list->at[0]->len - TRAILER : 0;
-	} else if (f->pack) {
-		log_say(LOG_ERROR, "pack-without-idx", "pack", pack_path(&f->name, "pack").s, "do", "git index-pack",
-			NULL);
-	} else {
+	if (!f->pack) {
 		(void)!p->disk->remove(p->disk, pack_path(&f->name, "idx").s, NULL);
 		(void)!p->disk->remove(p->disk, pack_path(&f->name, "leaving").s, NULL);
+		return true;
 	}
-	return !f->pack || f->idx;
+	if (is_listed(p, &f->name))
+		return true;
+	result = packs_add(p, &f->name, &why);
+	if (result)
+		log_say(LOG_ERROR, "pack-damaged", "error", why.text, NULL);
+	else
+		p->list->at[0]->gone = f->leaving ? p->list->at[0]->len - TRAILER : 0;
+	if (result == FAIL_REFUSED)
+		pack_remove_files(p->disk, &f->name);
+	return result == FAIL_NONE || result == FAIL_REFUSED;
 }
 
 /* `bad`: a pack that cannot be opened, or a leftover that cannot be removed. */

@@ -18,12 +18,6 @@
 #define FLUSH_LEN  (1u << 20)
 #define LEVEL      1
 
-struct entry {
-	struct oid id;
-	uint32_t crc;
-	uint64_t offset;
-};
-
 struct pack_writer {
 	struct disk *disk;
 	struct disk_file *file;
@@ -31,7 +25,7 @@ struct pack_writer {
 	struct object_hash hash;
 	struct buf out; /* not written yet */
 	uint64_t written;
-	struct entry *entries;
+	struct pack_row *entries;
 	uint32_t n, n_max;
 	enum fail result; /* of the first thing that failed */
 	struct failure why;
@@ -85,7 +79,7 @@ static void flush(struct pack_writer *w)
 static void note_entry(struct pack_writer *w, const struct oid *id, size_t from, uint32_t crc)
 {
 	assert(w->n < w->n_max && buf_fits(&w->out));
-	w->entries[w->n++] = (struct entry){ *id, crc, w->written + from };
+	w->entries[w->n++] = (struct pack_row){ *id, crc, w->written + from };
 	if (w->out.len >= FLUSH_LEN)
 		flush(w);
 }
@@ -106,60 +100,6 @@ void pack_writer_copy(struct pack_writer *w, const struct oid *id, struct view e
 	note_entry(w, id, from, crc);
 }
 
-static int by_id(const void *a, const void *b)
-{
-	return memcmp(((const struct entry *)a)->id.at, ((const struct entry *)b)->id.at, OID_LEN);
-}
-
-static void put_fan_out(struct buf *b, const struct pack_writer *w)
-{
-	uint32_t i = 0;
-
-	for (unsigned first = 0; first < 256; first++) {
-		while (i < w->n && w->entries[i].id.at[0] <= first)
-			i++;
-		put32(b, i);
-	}
-}
-
-static void put_offsets(struct buf *b, const struct pack_writer *w)
-{
-	uint32_t large = 0;
-
-	for (uint32_t i = 0; i < w->n; i++)
-		put32(b, w->entries[i].offset < 0x80000000u ? (uint32_t)w->entries[i].offset : 0x80000000u | large++);
-	for (uint32_t i = 0; i < w->n; i++) {
-		uint8_t octets[8];
-
-		if (w->entries[i].offset < 0x80000000u)
-			continue;
-		put_be64(octets, w->entries[i].offset);
-		buf_put(b, view_of(octets, sizeof(octets)));
-	}
-}
-
-static void put_idx(struct buf *b, struct pack_writer *w, const struct oid *pack_sum)
-{
-	struct object_hash h;
-	struct oid sum;
-
-	if (w->n)
-		qsort(w->entries, w->n, sizeof(w->entries[0]), by_id);
-	buf_put(b, VIEW("\377tOc"));
-	put32(b, 2);
-	put_fan_out(b, w);
-	for (uint32_t i = 0; i < w->n; i++)
-		buf_put(b, view_of(w->entries[i].id.at, OID_LEN));
-	for (uint32_t i = 0; i < w->n; i++)
-		put32(b, w->entries[i].crc);
-	put_offsets(b, w);
-	buf_put(b, view_of(pack_sum->at, OID_LEN));
-	sha1_begin(&h);
-	object_hash_add(&h, buf_view(b));
-	sum = object_hash_end(&h);
-	buf_put(b, view_of(sum.at, OID_LEN));
-}
-
 static enum fail write_idx(struct pack_writer *w, const struct oid *pack_sum, struct failure *why)
 {
 	struct disk *d = w->disk;
@@ -170,7 +110,7 @@ static enum fail write_idx(struct pack_writer *w, const struct oid *pack_sum, st
 	if (result)
 		return result;
 	buf_init(&b, SIZE_MAX / 2);
-	put_idx(&b, w, pack_sum);
+	pack_index_put(&b, w->entries, w->n, pack_sum);
 	result = d->write(d, f, buf_view(&b), 0, why);
 	if (!result)
 		result = d->sync(d, f, why);

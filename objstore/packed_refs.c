@@ -2,7 +2,7 @@
  *
  * posthorn-refs is written first.  So packed-refs is behind it after a crash between the two, and ahead of it only if
  * an older program has collected, which knows packed-refs alone: then its sequence is higher.  Git drops the sequence
- * when it writes. */
+ * when it writes.  A file whose checksum is right counts before a damaged one. */
 #include "objstore/packed_refs.h"
 
 #include "base/log.h"
@@ -19,6 +19,7 @@ struct file {
 	struct buf text; /* empty: there is no such file */
 	uint64_t sequence;
 	bool numbered; /* it has one */
+	enum packed_sum sum;
 };
 
 struct files {
@@ -33,6 +34,7 @@ static enum fail read_file(struct disk *d, const char *path, struct file *out, s
 	buf_init(&out->text, LENGTH_MAX);
 	result = file_read(d, path, &out->text, why);
 	out->numbered = result == FAIL_NONE && refs_packed_sequence(buf_view(&out->text), &out->sequence);
+	out->sum = refs_packed_sum(buf_view(&out->text));
 	return result == FAIL_NOTFOUND ? FAIL_NONE : result;
 }
 
@@ -70,9 +72,19 @@ static void finish(struct files *f)
 	buf_finish(&f->packed.text);
 }
 
+/* True if only packed-refs is intact.  An older release writes no checksum, but then it writes a higher sequence. */
+static bool kept_is_damaged(const struct files *f)
+{
+	return f->packed.sum == PACKED_SUM_RIGHT && f->kept.sum != PACKED_SUM_RIGHT &&
+	       (f->kept.sum == PACKED_SUM_WRONG || !f->kept.numbered || f->kept.sequence <= f->packed.sequence);
+}
+
 static bool kept_counts(const struct files *f)
 {
-	return f->kept.numbered && !(f->packed.numbered && f->packed.sequence > f->kept.sequence);
+	bool packed_is_newer =
+		f->packed.numbered && f->packed.sum != PACKED_SUM_WRONG && f->packed.sequence > f->kept.sequence;
+
+	return f->kept.numbered && !kept_is_damaged(f) && !packed_is_newer;
 }
 
 /* False: a line is damaged. */
@@ -92,6 +104,10 @@ enum fail packed_refs_read(struct disk *d, struct refs *r, uint64_t *sequence, s
 	struct files f;
 	enum fail result = read_files(d, &f, why);
 
+	if (!result && (kept_is_damaged(&f) || f.kept.sum == PACKED_SUM_WRONG))
+		log_say(LOG_ERROR, "packed-refs-damaged", "error", KEPT " is damaged or missing", "meaning",
+			kept_is_damaged(&f) ? "it is rebuilt from " PACKED : PACKED " is no better; run posthorn fsck",
+			NULL);
 	if (!result && kept_counts(&f)) {
 		*sequence = f.kept.sequence;
 		if (!parse(&f.kept, r) && f.packed.numbered && f.packed.sequence == f.kept.sequence)

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <pthread.h>
 #include <uthash.h>
+#include <xxhash.h>
 
 #include "base/limits.h"
 #include "base/mem.h"
@@ -12,6 +13,8 @@
 
 #define PACKED_START "# pack-refs with: peeled fully-peeled sorted "
 #define PACKED_WORD  "posthorn-sequence="
+#define SUM_WORD     "posthorn-sum="
+#define FIRST_MAX    160u /* bytes of the first line */
 
 struct ref {
 	UT_hash_handle hh;
@@ -185,17 +188,40 @@ bool ref_name_ok(struct view name)
 	return true;
 }
 
+static void put_first_line(struct buf *b, uint64_t sequence, struct view lines)
+{
+	buf_printf(b, PACKED_START PACKED_WORD "%llu " SUM_WORD "%016llx ", (unsigned long long)sequence,
+		   (unsigned long long)XXH3_64bits_withSeed(lines.at, lines.len, sequence));
+}
+
 void refs_put_packed(struct buf *b, const struct refs_snapshot *s, uint64_t sequence)
 {
-	buf_puts(b, PACKED_START PACKED_WORD);
-	buf_decimal(b, sequence);
-	buf_puts(b, " \n");
-	for (size_t i = 0; i < s->n; i++) {
-		buf_puts(b, oid_hex(&s->at[i].id).s);
-		buf_putc(b, ' ');
-		buf_puts(b, s->at[i].name);
-		buf_putc(b, '\n');
-	}
+	struct buf lines;
+
+	buf_init(&lines, b->max);
+	for (size_t i = 0; i < s->n; i++)
+		buf_printf(&lines, "%s %s\n", oid_hex(&s->at[i].id).s, s->at[i].name);
+	put_first_line(b, sequence, buf_view(&lines));
+	buf_putc(b, '\n');
+	buf_put(b, buf_view(&lines));
+	buf_finish(&lines);
+}
+
+enum packed_sum refs_packed_sum(struct view text)
+{
+	struct view lines = text, first = view_cut(&lines, '\n');
+	uint64_t sequence = 0;
+	struct buf expected;
+	bool right;
+
+	if (view_search(first, 0, VIEW(SUM_WORD)) == SIZE_MAX)
+		return PACKED_SUM_NONE;
+	(void)refs_packed_sequence(text, &sequence);
+	buf_init(&expected, FIRST_MAX);
+	put_first_line(&expected, sequence, lines);
+	right = view_equal(first, buf_view(&expected));
+	buf_finish(&expected);
+	return right ? PACKED_SUM_RIGHT : PACKED_SUM_WRONG;
 }
 
 bool refs_packed_sequence(struct view text, uint64_t *out)

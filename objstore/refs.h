@@ -34,12 +34,15 @@ struct refs_snapshot {
 void refs_snapshot_take(struct refs *r, struct refs_snapshot *out);
 void refs_snapshot_finish(struct refs_snapshot *s);
 
-/* packed-refs as it was when all batches below `sequence`, and no others, had moved their refs.  The number stands in
- * its first line, where git skips words that it does not know. */
+/* packed-refs as it was when all batches below `sequence`, and no others, had moved their refs.  The number and a
+ * checksum stand in its first line, where git skips words that it does not know. */
 void refs_put_packed(struct buf *b, const struct refs_snapshot *s, uint64_t sequence);
 /* FAIL_CORRUPT, with the number of the first line that is not that; all the others are in `r` then, and the number too.
  */
 FAIL_CHECK enum fail refs_parse_packed(struct refs *r, struct view text, uint64_t *sequence, struct failure *why);
+/* NONE: git has written the file, or an older release. */
+enum packed_sum { PACKED_SUM_NONE, PACKED_SUM_RIGHT, PACKED_SUM_WRONG };
+enum packed_sum refs_packed_sum(struct view text);
 /* False: there is none, as git has written it, or nobody. */
 bool refs_packed_sequence(struct view text, uint64_t *out);
 

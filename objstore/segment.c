@@ -83,6 +83,8 @@ static bool all_zeros(const uint8_t *at, size_t len)
 	return true;
 }
 
+static bool recover_header(struct disk *d, struct segment *s);
+
 enum fail segment_read_header(struct disk *d, struct segment *s, struct failure *why)
 {
 	uint8_t block[BLOCK_LEN];
@@ -101,12 +103,15 @@ enum fail segment_read_header(struct disk *d, struct segment *s, struct failure 
 		s->life = get_le64(best + 24);
 		s->first = s->next = get_le64(best + 32);
 		s->end = BLOCK_LEN;
+		s->damaged |= s->len < get_le64(best + 40);
 	} else if (header_is_newer(copies[0]) || header_is_newer(copies[1])) {
 		return fail_with(why, FAIL_REFUSED,
 				 "%s has format %u, but this program knows only %u: install a newer posthorn", s->path,
 				 get_le32(copies[header_is_newer(copies[0]) ? 0 : 1] + 8), FORMAT_VERSION);
 	} else if (all_zeros(copies[0], HEADER_LEN) && all_zeros(copies[1], HEADER_LEN)) {
 		s->state = SEGMENT_SPARE;
+	} else if (!recover_header(d, s) && (all_zeros(copies[0], HEADER_LEN) || all_zeros(copies[1], HEADER_LEN))) {
+		s->state = SEGMENT_SPARE; /* no batch follows, and one copy says so */
 	}
 	return FAIL_NONE;
 }
@@ -335,6 +340,30 @@ static bool find_batch(struct scanner *c, uint64_t at, struct found *out)
 		return false;
 	out->content_sound =
 		get_le64(c->octets + 16) == XXH3_64bits_withSeed(c->octets + start, out->len - start, seed);
+	return true;
+}
+
+/* Takes seed and sequence from the first batch, whose sum confirms them.  The life is lost, and becomes 0.  No later
+ * block will do: it may be part of a message, whose sender could choose the seed. */
+static bool recover_header(struct disk *d, struct segment *s)
+{
+	struct scanner c = { .disk = d, .segment = s };
+	struct found f;
+	bool found;
+
+	if (s->len < 2 * BLOCK_LEN)
+		return false;
+	load(&c, BLOCK_LEN, BLOCK_LEN);
+	s->seed = magic_of(get_le64(c.octets));
+	found = find_batch(&c, BLOCK_LEN, &f);
+	mem_free(c.octets);
+	if (!found)
+		return false;
+	s->state = SEGMENT_LIVE;
+	s->damaged = true;
+	s->life = 0;
+	s->first = s->next = f.sequence;
+	s->end = BLOCK_LEN;
 	return true;
 }
 

@@ -37,7 +37,8 @@ struct segment {
 	bool damaged;    /* atomically: something acknowledged in it could not be read */
 };
 
-/* Reads the header and sets state, seed, life, first.  FAIL_REFUSED: a newer format. */
+/* Reads the header and sets state, seed, life, first.  Sets `damaged` if the file is cut off, or if the header is
+ * damaged and the first batch has taken its place.  FAIL_REFUSED: a newer format. */
 FAIL_CHECK enum fail segment_read_header(struct disk *d, struct segment *s, struct failure *why);
 /* Writes the header of the life that `s` tells, and syncs it. */
 FAIL_CHECK enum fail segment_write_header(struct disk *d, struct segment *s, struct failure *why);

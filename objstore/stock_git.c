@@ -215,6 +215,7 @@ void stock_git_tell(struct objstore *s)
 {
 	struct failure why;
 
+	packs_save_indexes(&s->packs);
 	if (put_right(s, &why))
 		log_say(LOG_WARN, "git-not-told", "error", why.text, "meaning",
 			"git may show old mail of the data folder, or change something there", NULL);

@@ -11,8 +11,8 @@ FAIL_CHECK enum fail stock_git_instruct(struct disk *d, struct failure *why);
 FAIL_CHECK enum fail stock_git_check(struct objstore *s, void (*tell)(void *ctx, const char *what), void *ctx,
 				     struct failure *why);
 
-/* Writes settings and hooks, and undoes such moves.  What fails is logged.  The collector's lock is held, or not needed
- * yet. */
+/* Writes settings, hooks and rebuilt pack indexes, and undoes such moves.  What fails is logged.  The collector's lock
+ * is held, or not needed yet. */
 void stock_git_tell(struct objstore *s);
 
 #endif

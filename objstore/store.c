@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "objstore/collect.h"
 #include "objstore/packed_refs.h"
+#include "objstore/repair.h"
 #include "objstore/spares.h"
 #include "objstore/stock_git.h"
 
@@ -16,6 +17,7 @@
 
 #define FORMAT_FILE     "posthorn-format"
 #define FORMAT_WORDS    "posthorn store "
+#define HEAD_TEXT       "ref: refs/heads/none\n"
 #define SEGMENT_LEN     (128u << 20)
 #define PIECE_MAX       (32u << 20) /* octets of a segment of the reserve */
 #define PIECE_MIN       (4u << 20)
@@ -26,7 +28,7 @@
 enum fail file_write_as(struct disk *d, unsigned how, const char *folder, const char *path, struct view octets,
 			struct failure *why)
 {
-	char tmp[64];
+	char tmp[PACK_PATH_MAX + sizeof(".tmp")];
 	struct disk_file *f;
 	enum fail result;
 
@@ -89,17 +91,41 @@ static enum fail make_folders(struct disk *d, struct failure *why)
 	return result ? result : d->sync_folder(d, "objects", why);
 }
 
+static enum fail write_head(struct disk *d, struct failure *why)
+{
+	return file_write(d, ".", "HEAD", VIEW(HEAD_TEXT), why);
+}
+
+static enum fail write_format(struct disk *d, struct failure *why)
+{
+	return file_write(d, ".", FORMAT_FILE, VIEW(FORMAT_WORDS "1\n"), why);
+}
+
+static void note_file(void *found, const char *name)
+{
+	(void)name;
+	*(bool *)found = true;
+}
+
+/* True if a store has been used here, whatever has become of its format file. */
+static bool was_used(struct disk *d)
+{
+	bool found = false;
+
+	return d->list(d, JOURNAL_FOLDER, note_file, &found, NULL) == FAIL_NONE && found;
+}
+
 static enum fail make_files(struct disk *d, struct failure *why)
 {
 	static const struct refs_snapshot none;
-	enum fail result = file_write(d, ".", "HEAD", VIEW("ref: refs/heads/none\n"), why);
+	enum fail result = write_head(d, why);
 
 	if (!result)
 		result = stock_git_instruct(d, why);
 	if (!result)
 		result = packed_refs_write(d, &none, 0, why);
 	if (!result)
-		result = file_write(d, ".", FORMAT_FILE, VIEW(FORMAT_WORDS "1\n"), why); /* with it, the store is there */
+		result = write_format(d, why); /* with it, the store is there */
 	return result;
 }
 
@@ -111,10 +137,10 @@ enum fail objstore_init(struct disk *d, struct failure *why)
 	if (result)
 		return result;
 	result = d->open(d, FORMAT_FILE, DISK_READ, &f, why);
-	if (result == FAIL_NONE) {
+	if (result == FAIL_NONE)
 		d->close(d, &f);
+	if (result == FAIL_NONE || was_used(d))
 		return fail_with(why, FAIL_EXISTS, "there is a store already");
-	}
 	if (result != FAIL_NOTFOUND)
 		return result;
 	result = make_folders(d, why);
@@ -122,6 +148,14 @@ enum fail objstore_init(struct disk *d, struct failure *why)
 }
 
 /* Opening --------------------------------------------------------------------------------------------------------- */
+
+static void log_rebuilt(const char *file, enum fail written, const struct failure *why)
+{
+	if (written)
+		log_say(LOG_WARN, "file-not-rebuilt", "file", file, "error", why->text, NULL);
+	else
+		log_say(LOG_WARN, "file-rebuilt", "file", file, "meaning", "it was damaged or missing", NULL);
+}
 
 static enum fail check_format(struct disk *d, struct failure *why)
 {
@@ -142,10 +176,47 @@ static enum fail check_format(struct disk *d, struct failure *why)
 	else if (!result && version > FORMAT_VERSION)
 		result = fail_with(why, FAIL_REFUSED,
 				   "the store has format %llu, but this program knows only %u: install a newer "
-				   "posthorn",
+				   "posthorn.  If no newer one has run here, " FORMAT_FILE " is damaged: remove it",
 				   (unsigned long long)version, FORMAT_VERSION);
 	buf_finish(&b);
+	if ((result == FAIL_NOTFOUND || result == FAIL_CORRUPT) && was_used(d)) { /* segments have their version, too */
+		log_rebuilt(FORMAT_FILE, write_format(d, why), why);
+		result = FAIL_NONE;
+	}
 	return result;
+}
+
+/* Git needs HEAD and the empty directories; copying tools drop those. */
+static void restore_layout(struct disk *d)
+{
+	struct failure why;
+	struct buf head;
+
+	if (make_folders(d, &why))
+		log_say(LOG_WARN, "file-not-rebuilt", "error", why.text, NULL);
+	buf_init(&head, SMALL_FILE_MAX);
+	if (file_read(d, "HEAD", &head, NULL) || !view_equal(buf_view(&head), VIEW(HEAD_TEXT)))
+		log_rebuilt("HEAD", write_head(d, &why), &why);
+	buf_finish(&head);
+}
+
+/* The journal must go on where the refs files end.  `packed` is their sequence; `no_refs`: they had none. */
+static enum fail check_continuity(struct objstore *s, uint64_t packed, bool no_refs, struct failure *why)
+{
+	static const struct oid in_a_file;
+	uint64_t oldest = s->journal.oldest;
+
+	if (packed == 0 && no_refs && oldest > 1) /* a collection would delete all mail */
+		return fail_with(why, FAIL_CORRUPT,
+				 "posthorn-refs and packed-refs are both empty or missing.  Move the data directory away; "
+				 "then join the cluster again, or restore a backup: posthorn init --from TARGET");
+	if (packed > 1 && (oldest == 0 || oldest > packed)) { /* peers send the changes again */
+		log_say(LOG_ERROR, "journal-damaged", "what",
+			"a segment is missing, with changes since the last checkpoint", "remedy",
+			"on a single node, stop it and run: posthorn restored", NULL);
+		objstore_note_damage(s, &in_a_file);
+	}
+	return FAIL_NONE;
 }
 
 static enum fail read_packed_refs(struct objstore *s, uint64_t *sequence, struct failure *why)
@@ -192,13 +263,17 @@ static enum fail recover(struct objstore *s, const struct objstore_options *o, s
 {
 	struct disk *d = s->disk;
 	struct journal_lens lens = { o->segment_len, o->piece_len };
-	uint64_t packed;
+	uint64_t packed = 0;
+	bool no_refs;
 	enum fail result = d->lock(d, why);
 
 	if (!result)
 		result = check_format(d, why);
 	if (!result)
+		restore_layout(d);
+	if (!result)
 		result = read_packed_refs(s, &packed, why);
+	no_refs = refs_count(s->refs) == 0;
 	if (!lens.segment)
 		lens = (struct journal_lens){ SEGMENT_LEN, lens.piece ? lens.piece : choose_piece(d) };
 	if (!result)
@@ -209,6 +284,10 @@ static enum fail recover(struct objstore *s, const struct objstore_options *o, s
 		result = d->sync_folder(d, PACK_FOLDER, why);
 	if (!result)
 		result = collector_open(s, why);
+	if (!result)
+		damage_load(s);
+	if (!result)
+		result = check_continuity(s, packed, no_refs, why);
 	return result;
 }
 
@@ -249,6 +328,7 @@ enum fail objstore_open(const struct objstore_options *o, struct objstore **out,
 	pins_init(&s->pins, o->manual ? o->clock : clock_system());
 	s->collector = mem_zalloc(sizeof(*s->collector));
 	collector_init(s->collector);
+	damage_init(&s->damage);
 	init_locks(s);
 	result = recover(s, o, why ? why : &own);
 	if (result) {
@@ -272,6 +352,8 @@ static void stop(struct objstore *s)
 	pthread_join(s->committer, NULL);
 	__atomic_store_n(&s->journal.closing, true, __ATOMIC_RELAXED);
 	housekeepers_stop(s);
+	if (s->batches)
+		journal_seal(&s->journal, &s->batch);
 }
 
 void objstore_close(struct objstore **at)
@@ -286,6 +368,8 @@ void objstore_close(struct objstore **at)
 	else
 		while (commit_some(s))
 			;
+	damage_save(s);
+	damage_finish(&s->damage);
 	journal_close(&s->journal);
 	packs_close(&s->packs);
 	collector_finish(s->collector);
@@ -322,7 +406,10 @@ static enum fail read_any(struct objstore *s, const struct oid *id, bool nowait,
 	if (result != FAIL_NOTFOUND && result != FAIL_CORRUPT && result != FAIL_LATER)
 		return result;
 	other = packs_read(&s->packs, id, nowait, type, out, result == FAIL_NOTFOUND ? why : NULL);
-	return other == FAIL_NOTFOUND ? result : other;
+	result = other == FAIL_NOTFOUND ? result : other;
+	if (result == FAIL_CORRUPT || result == FAIL_LATER)
+		objstore_note_damage(s, id);
+	return result;
 }
 
 enum fail objstore_read(struct objstore *s, const struct oid *id, enum object_type *type, struct buf *out,

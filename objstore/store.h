@@ -2,6 +2,7 @@
 #ifndef OBJSTORE_STORE_H
 #define OBJSTORE_STORE_H
 
+#include "objstore/damage.h"
 #include "objstore/journal.h"
 #include "objstore/objstore.h"
 #include "objstore/pack.h"
@@ -46,6 +47,7 @@ struct objstore {
 	struct pins pins;
 	struct packs packs;
 	struct collector *collector; /* collect.h */
+	struct damage_record damage;
 	struct queue queue;
 	bool crowded; /* under queue.lock: mail waits for a collection */
 	pthread_t committer;
@@ -83,6 +85,11 @@ void housekeepers_wake(struct objstore *s);
 void housekeepers_sweep(struct objstore *s, bool at_once);
 /* With options.manual: does what is due in the caller's thread. */
 void housekeepers_work(struct objstore *s);
+
+/* Exists while restored objects may not be packed yet (restore.c).  No user's name escapes to this one. */
+#define RESTORE_REF OBJSTORE_PARTIAL "%restore"
+/* Removes it, unless it has moved on from `packed`, where it stood before a collection. */
+FAIL_CHECK enum fail restore_end(struct objstore *s, const struct oid *packed, struct failure *why);
 
 /* Writes a whole file: beside it, synced, renamed; and syncs `folder`, which it is in. */
 FAIL_CHECK enum fail file_write(struct disk *d, const char *folder, const char *path, struct view octets,

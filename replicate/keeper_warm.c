@@ -6,6 +6,7 @@
 #include "replicate/keeper_state.h"
 
 #include "base/log.h"
+#include "objstore/repair.h"
 
 #include "base/banned.h"
 
@@ -102,8 +103,11 @@ static enum fail read_own(struct source *s, const struct oid *id, enum object_ty
 		return FAIL_NONE;
 	}
 	f = keeper_read(k->env, s, id, type, out, why);
-
-	return f == FAIL_NOTFOUND ? fail_with(why, FAIL_CORRUPT, "object %s is lacking", oid_hex(id).s) : f;
+	if (f != FAIL_NOTFOUND)
+		return f;
+	if (!s->may_be_gone)
+		objstore_note_damage(s->store, id);
+	return fail_with(why, FAIL_CORRUPT, "object %s is lacking", oid_hex(id).s);
 }
 
 void keeper_source_begin(struct keeper *k)

@@ -1,7 +1,10 @@
 /* Damage that is made good: a sound copy comes, is read instead of the damaged one, is packed, and the damaged one goes. */
 #include "unit.h"
 
+#include <unistd.h>
+
 #include "base/limits.h"
+#include "objstore/repair.h"
 #include "store_help.h"
 
 #include "base/banned.h"
@@ -210,6 +213,101 @@ static void an_idx_with_flipped_bits_is_written_anew(void **state)
 	free(store_shell(t, "git fsck --strict --full --no-dangling"));
 }
 
+static void restore(struct store_test *t, enum object_type type, struct view bytes)
+{
+	struct restorer r = { .store = t->store };
+
+	assert_int_equal(restorer_add(&r, type, bytes, NULL), FAIL_NONE);
+	assert_int_equal(restorer_flush(&r, NULL), FAIL_NONE);
+}
+
+static void a_damaged_pack_without_its_idx_loses_only_the_damaged_object(void **state)
+{
+	struct store_test *t = *state;
+	uint8_t octets[64];
+	struct view message = damaged_in_a_pack(t, octets);
+	char path[256];
+
+	store_find_file(t, "objects/pack", ".idx", path, sizeof(path));
+	assert_int_equal(unlink(path), 0);
+	store_reopen(t);
+	store_expect(t->store, REF, "1", VIEW("another"));
+	assert_int_equal(read_blob(t, message), FAIL_NOTFOUND);
+	assert_int_equal(objstore_known_damage(t->store), DAMAGE_OBJECTS);
+	assert_true(fsck(t).damaged > 0);
+	restore(t, OBJECT_BLOB, message);
+	store_reopen(t); /* before it is packed */
+	assert_int_equal(objstore_mend(t->store, NULL), FAIL_NONE);
+	assert_int_equal(fsck(t).damaged, 0);
+	assert_int_equal(objstore_known_damage(t->store), DAMAGE_NONE);
+	free(store_shell(t, "git fsck --strict --full --no-dangling"));
+}
+
+static enum fail no_room(struct disk *d, struct disk_file *f, struct view octets, uint64_t at, struct failure *why)
+{
+	(void)d;
+	(void)f;
+	(void)octets;
+	(void)at;
+	return fail_with(why, FAIL_FULL, "No space left on device");
+}
+
+static void on_a_full_disk_the_rebuilt_idx_is_used_from_memory(void **state)
+{
+	struct store_test *t = *state;
+	struct objstore_options o = t->options;
+	struct oid at = { 0 };
+	struct disk real;
+	char path[256];
+
+	assert_int_equal(store_put(t->store, REF, &at, "1", VIEW("a message")), FAIL_NONE);
+	assert_int_equal(objstore_checkpoint(t->store, NULL), FAIL_NONE);
+	objstore_close(&t->store);
+	store_find_file(t, "objects/pack", ".idx", path, sizeof(path));
+	store_flip(path, NULL, 400);
+	o.rng = &t->rng.rng;
+	o.serves = true;
+	assert_int_equal(disk_open_folder(t->path, &o.disk, NULL), FAIL_NONE);
+	real = *o.disk;
+	o.disk->write = no_room;
+	assert_int_equal(objstore_open(&o, &t->store, NULL), FAIL_NONE);
+	store_expect(t->store, REF, "1", VIEW("a message"));
+	assert_int_equal(objstore_known_damage(t->store), DAMAGE_FILES);
+	o.disk->write = real.write;
+	assert_int_equal(objstore_checkpoint(t->store, NULL), FAIL_NONE);
+	assert_int_equal(objstore_known_damage(t->store), DAMAGE_NONE);
+	assert_int_equal(fsck(t).damaged, 0);
+}
+
+/* The message is in a segment of its own, which is not damaged; only the damaged commit leads to it. */
+static void a_collection_keeps_what_a_damaged_commit_may_reference(void **state)
+{
+	struct store_test *t = *state;
+	uint8_t *filler = mem_zalloc(700000);
+	struct oid at = { 0 }, other = { 0 };
+	struct buf commit;
+	char path[256], *segment;
+
+	assert_int_equal(store_put(t->store, "refs/mail/b", &other, "1", view_of(filler, 700000)), FAIL_NONE);
+	assert_int_equal(store_put(t->store, REF, &at, "1", VIEW("the only copy")), FAIL_NONE);
+	assert_int_equal(store_put(t->store, "refs/mail/b", &other, "1", view_of(filler, 600000)), FAIL_NONE);
+	assert_int_equal(store_put(t->store, REF, &at, "1", VIEW("later")), FAIL_NONE);
+	buf_init(&commit, COMMIT_LEN_MAX);
+	assert_int_equal(objstore_read(t->store, &at, NULL, &commit, NULL), FAIL_NONE);
+	buf_putc(&commit, '\0');
+	segment = store_shell(t, "grep -l later journal/* | tr -d '\\n'");
+	snprintf(path, sizeof(path), "%s/%s", t->path, segment);
+	free(segment);
+	store_flip(path, (const char *)commit.at, 0);
+	assert_int_equal(objstore_checkpoint(t->store, NULL), FAIL_NONE);
+	restore(t, OBJECT_COMMIT, view_of(commit.at, commit.len - 1));
+	assert_int_equal(objstore_mend(t->store, NULL), FAIL_NONE);
+	assert_int_equal(read_blob(t, VIEW("the only copy")), FAIL_NONE);
+	assert_int_equal(fsck(t).damaged, 0);
+	buf_finish(&commit);
+	mem_free(filler);
+}
+
 static void blobs_that_are_on_their_way_are_no_damage(void **state)
 {
 	struct store_test *t = *state;
@@ -256,6 +354,9 @@ int main(void)
 		TEST(damage_that_nothing_live_needs_goes),
 		TEST(damage_that_nobody_makes_good_stays_and_is_told),
 		TEST(an_idx_with_flipped_bits_is_written_anew),
+		TEST(a_damaged_pack_without_its_idx_loses_only_the_damaged_object),
+		TEST(on_a_full_disk_the_rebuilt_idx_is_used_from_memory),
+		TEST(a_collection_keeps_what_a_damaged_commit_may_reference),
 		TEST(blobs_that_are_on_their_way_are_no_damage),
 		TEST(what_is_on_its_way_for_one_ref_is_lacking_for_another),
 	};

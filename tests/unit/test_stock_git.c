@@ -156,6 +156,30 @@ static void a_folder_that_git_has_packed_is_read(void **state)
 	run(t, "git fsck --strict --full --no-dangling");
 }
 
+/* Deltas name their base by offset, or by id. */
+static void the_index_of_gits_pack_is_rebuilt_as_git_wrote_it(void **state)
+{
+	static const char *const ways[] = { "true", "false" };
+	struct store_test *t = *state;
+	struct oid at = { 0 };
+	char command[400];
+
+	put_texts(t, &at, 0, 40);
+	assert_int_equal(objstore_checkpoint(t->store, NULL), FAIL_NONE);
+	for (size_t i = 0; i < sizeof(ways) / sizeof(ways[0]); i++) {
+		snprintf(command, sizeof(command),
+			 "rm -r hooks; printf '" BEFORE
+			 "' > config; git -c repack.useDeltaBaseOffset=%s repack -qadf --window=50; "
+			 "git verify-pack -v objects/pack/*.idx | grep -q 'chain length = 1' && "
+			 "mv -f objects/pack/*.idx gits-idx",
+			 ways[i]);
+		run(t, command);
+		store_reopen(t);
+		assert_int_equal(objstore_checkpoint(t->store, NULL), FAIL_NONE);
+		run(t, "cmp gits-idx objects/pack/*.idx");
+	}
+}
+
 /* Two ways to move a ref behind the store's back: the file that git goes by first, and packed-refs, which it writes
  * anew. */
 static void moved_refs_are_told_and_put_right(void **state)
@@ -233,9 +257,14 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, store_setup, store_teardown)
 	const struct CMUnitTest tests[] = {
-		TEST(nothing_that_git_does_changes_a_ref),          TEST(what_git_cleans_up_stays),
-		TEST(a_folder_that_git_has_packed_is_read),         TEST(moved_refs_are_told_and_put_right),
-		TEST(a_folder_of_before_is_guarded_once_it_serves), TEST(the_newer_of_both_files_counts),
+		TEST(nothing_that_git_does_changes_a_ref),
+		TEST(what_git_cleans_up_stays),
+		TEST(a_folder_that_git_has_packed_is_read),
+		TEST(moved_refs_are_told_and_put_right),
+		TEST(the_index_of_gits_pack_is_rebuilt_as_git_wrote_it),
+		TEST(moved_refs_are_told_and_put_right),
+		TEST(a_folder_of_before_is_guarded_once_it_serves),
+		TEST(the_newer_of_both_files_counts),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,88 @@
+/* objstore/each_object.c - finds objects without following refs, for when damage has cut the way to them. */
+#include "base/limits.h"
+#include "objstore/collect.h"
+#include "objstore/repair.h"
+
+#include "base/banned.h"
+
+/* Scans the live segments, or only those that are being collected.  The collector's lock is held. */
+static void scan_journal(struct objstore *s, bool collected_only, const struct scan *scan)
+{
+	struct segment *copies;
+	size_t n;
+
+	pthread_mutex_lock(&s->commit_lock);
+	copies = journal_copies(&s->journal, &n);
+	pthread_mutex_unlock(&s->commit_lock);
+	for (size_t i = 0; i < n; i++)
+		if (copies[i].state == SEGMENT_LIVE && (copies[i].collecting || !collected_only))
+			segment_scan(s->disk, &copies[i], copies[i].next, true, scan);
+	mem_free(copies);
+}
+
+static void mark_record(void *mark, const struct oid *id, enum object_type type, struct place at, bool sound)
+{
+	(void)type;
+	(void)at;
+	if (sound)
+		mark_object(mark, id);
+}
+
+void mark_collected_segments(struct mark *m)
+{
+	scan_journal(m->store, true, &(struct scan){ .ctx = m, .object = mark_record });
+}
+
+/* Commits. --------------------------------------------------------------------------------------------------------- */
+
+struct commit_search {
+	struct objstore *store;
+	void (*each)(void *ctx, const struct oid *id, const struct commit *c);
+	void *ctx;
+	struct buf bytes; /* too small for most other objects, which are then not inflated */
+};
+
+static void try_object(struct commit_search *search, const struct oid *id)
+{
+	enum object_type type;
+	struct commit commit;
+
+	buf_clear(&search->bytes);
+	if (objstore_read(search->store, id, &type, &search->bytes, NULL) == FAIL_NONE && type == OBJECT_COMMIT &&
+	    commit_parse(buf_view(&search->bytes), &commit, NULL) == FAIL_NONE)
+		search->each(search->ctx, id, &commit);
+}
+
+static void try_record(void *ctx, const struct oid *id, enum object_type type, struct place at, bool sound)
+{
+	(void)at;
+	if (sound && type == OBJECT_COMMIT)
+		try_object(ctx, id);
+}
+
+static void search_packs(struct commit_search *search)
+{
+	struct pack_list *l = packs_hold(&search->store->packs);
+
+	for (size_t k = 0; k < l->n; k++) {
+		for (uint32_t i = 0; i < l->at[k]->n; i++) {
+			struct oid id = pack_id_at(l->at[k], i);
+
+			try_object(search, &id);
+		}
+	}
+	packs_let_go(&l);
+}
+
+void objstore_each_commit(struct objstore *s, void (*each)(void *ctx, const struct oid *id, const struct commit *c),
+			  void *ctx)
+{
+	struct commit_search search = { .store = s, .each = each, .ctx = ctx };
+
+	buf_init(&search.bytes, COMMIT_LEN_MAX);
+	pthread_mutex_lock(&s->collector->lock); /* nothing is dropped meanwhile */
+	scan_journal(s, false, &(struct scan){ .ctx = &search, .object = try_record });
+	search_packs(&search);
+	pthread_mutex_unlock(&s->collector->lock);
+	buf_finish(&search.bytes);
+}
