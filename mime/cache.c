@@ -3,7 +3,7 @@
  * In its folder:
  *     data.mdb, lock.mdb   LMDB; key: what it is (1: 's' a summary, 't' its texts, 'o' an ordering), the message's date (7, big-endian,
  *                          2^55 added, what is more cut off), its blob's id (20);
- *                          value: XXH3-64 of what follows (8, big-endian), the summary or the texts
+ *                          value: XXH3-64 of what follows, seeded by the key (8, big-endian), the summary or the texts
  *     mark                 one line, told below
  *
  * LMDB writes without sync here.  A process may then be killed at any instant and lose nothing, as its writes are with
@@ -11,14 +11,17 @@
  * it maps.  So the mark says how far the files may be trusted.  It is durable before the first write that it speaks
  * for:
  *
- *  (C1) "PHC3 clean SIZE SECONDS NANOSECONDS": synced and closed, with data.mdb of that size and time of change.  If they
+ *  (C1) "PHC4 clean SIZE SECONDS NANOSECONDS": synced and closed, with data.mdb of that size and time of change.  If they
  *       still agree, the files are as they were.
- *  (C2) "PHC3 open BOOT": open, or left open, under that boot of the machine.  If it still runs, no power cut came between,
- *       but the process died of something: another process, which may crash or hang over it, reads all of it first.
+ *  (C2) "PHC4 open BOOT": open, or left open, under that boot of the machine.  If it still runs, no power cut came between,
+ *       but the process died of something: the pages are checked first (cache_check.h).
  *  (C3) Anything else: the files are removed.
  *
- * So a page that is damaged in place is either met by that reader, or crashes this program once and is met then.  One that cannot
- * be read, or is behind the end of a file that somebody has cut off, crashes nobody (mapped.h): the files are made anew.
+ * A failing disk changes pages behind that mark, so:
+ *
+ *  (C4) LMDB writes only to a file whose pages were checked since it was opened, and since anybody else wrote to it.  A
+ *       large file is checked by the first put, so that the node starts at once.
+ *  (C5) A reader that meets a damaged page does not crash (mapped.h), and a value counts only if its sum fits its key.
  *
  * The kernel reads ahead in the map: read page by page from a cold disk, the summaries of 100,000 messages take seconds
  * of a loop.  A reader's cursor looks at the page that it is on before it looks from the top.
@@ -35,10 +38,7 @@
 #include <inttypes.h>
 #include <lmdb.h>
 #include <pthread.h>
-#include <signal.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 #include <xxhash.h>
@@ -46,6 +46,7 @@
 #include "base/banned.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "mime/cache_check.h"
 #include "mime/mapped.h"
 
 #define MAP_LEN_FIRST   ((size_t)64 << 20) /* octets */
@@ -56,11 +57,12 @@
 #define FOLDER_MODE     0700
 #define FILE_MODE       0600
 #define MARK_LEN_MAX    128u
-#define VERIFY_TIME_MAX 120u /* seconds */
+#define CHECKED_AT_OPEN ((off_t)256 << 20) /* bytes; a larger file is checked later (C4) */
 #define READERS_WAIT_MAX 2   /* seconds, for readers to end */
 #define LOCK_LEN        (64u << 10) /* octets: more than that many readers need */
 
 #define UNREADABLE "a page cannot be read"
+#define DAMAGED    "damaged"
 
 enum kind { KIND_ORDERING = 'o', KIND_SUMMARY = 's', KIND_TEXTS = 't' }; /* as keys begin */
 
@@ -69,7 +71,8 @@ struct summary_cache {
 	MDB_env *env; /* NULL: there was no room for it, or the like; under `writing` */
 	MDB_dbi entries;
 	size_t map_len;
-	bool damaged; /* LMDB said so: the next opening starts anew; under `writing` */
+	struct timespec checked; /* data.mdb's time of change when it was known to be sound (C4); under `writing` */
+	bool told_damage;        /* atomically: a wrong sum was logged */
 	pthread_mutex_t writing;
 
 	pthread_mutex_t lock; /* of what follows */
@@ -116,7 +119,7 @@ static void boot_id(char out[40])
 
 static void write_clean(const struct stat *st, char out[MARK_LEN_MAX])
 {
-	snprintf(out, MARK_LEN_MAX, "PHC3 clean %jd %jd %ld\n", (intmax_t)st->st_size, (intmax_t)st->st_mtim.tv_sec,
+	snprintf(out, MARK_LEN_MAX, "PHC4 clean %jd %jd %ld\n", (intmax_t)st->st_size, (intmax_t)st->st_mtim.tv_sec,
 		 st->st_mtim.tv_nsec);
 }
 
@@ -125,7 +128,7 @@ static void write_open(char out[MARK_LEN_MAX])
 	char boot[40];
 
 	boot_id(boot);
-	snprintf(out, MARK_LEN_MAX, "PHC3 open %s\n", boot);
+	snprintf(out, MARK_LEN_MAX, "PHC4 open %s\n", boot);
 }
 
 static bool sync_folder(const char *folder)
@@ -176,110 +179,44 @@ static enum trust read_mark(const char *folder)
 	return strcmp(line, expected) == 0 && strlen(expected) > 36 ? TRUST_AFTER_READING : TRUST_NONE;
 }
 
-/* ---- reading all of it, in another process (C2) ---- */
+/* ---- checking ---- */
 
-/* Keys rise, so that no page can lead back to itself; the octets of each value are touched. */
-static bool entries_are_sound(MDB_txn *txn)
+static struct stat stat_data(const char *folder)
 {
-	uint8_t last[KEY_LEN] = { 0 };
-	MDB_cursor *cursor;
-	MDB_val key, value;
-	MDB_dbi dbi;
-	bool first = true;
-	int error;
+	struct stat st = { 0 };
 
-	if (mdb_dbi_open(txn, NULL, 0, &dbi) || mdb_cursor_open(txn, dbi, &cursor))
-		return false;
-	while ((error = mdb_cursor_get(cursor, &key, &value, MDB_NEXT)) == 0) {
-		if (key.mv_size != KEY_LEN || value.mv_size < SUM_LEN)
-			return false;
-		if (!first && memcmp(key.mv_data, last, KEY_LEN) <= 0)
-			return false;
-		memcpy(last, key.mv_data, KEY_LEN);
-		first = false;
-		(void)XXH3_64bits(value.mv_data, value.mv_size);
-	}
-	return error == MDB_NOTFOUND;
+	(void)stat(file_in(folder, "data.mdb").s, &st);
+	return st;
 }
 
-/* LMDB keeps the pages it may use again in a tree of its own: lists of numbers, largest first. */
-static bool free_pages_are_sound(MDB_txn *txn, size_t last_page)
+/* Without `pages`, only as far as opening it needs. */
+static bool check_file(struct summary_cache *c, bool pages)
 {
-	MDB_cursor *cursor;
-	MDB_val key, value;
-	size_t last_key = 0;
-	int error;
+	struct timespec changed = stat_data(c->path).st_mtim;
+	int fd = open(file_in(c->path, "data.mdb").s, O_RDONLY | O_CLOEXEC);
+	bool sound = fd >= 0 && (pages ? cache_check_pages(fd, KEY_LEN) : cache_check_header(fd));
 
-	if (mdb_cursor_open(txn, 0, &cursor))
-		return false;
-	while ((error = mdb_cursor_get(cursor, &key, &value, MDB_NEXT)) == 0) {
-		size_t number, n, above = last_page + 1;
-
-		if (key.mv_size != sizeof(number) || value.mv_size < sizeof(n))
-			return false;
-		memcpy(&number, key.mv_data, sizeof(number));
-		memcpy(&n, value.mv_data, sizeof(n));
-		if (number <= last_key || n > value.mv_size / sizeof(n) - 1)
-			return false;
-		last_key = number;
-		for (size_t i = 1; i <= n; i++) {
-			size_t page;
-
-			memcpy(&page, (const uint8_t *)value.mv_data + i * sizeof(page), sizeof(page));
-			if (page >= above || page < 2)
-				return false;
-			above = page;
-		}
-	}
-	return error == MDB_NOTFOUND;
+	if (fd >= 0)
+		close(fd);
+	if (sound && pages)
+		c->checked = changed;
+	return sound;
 }
 
-static bool all_is_sound(const char *folder)
+/* (C4) */
+static bool may_be_written(struct summary_cache *c)
 {
-	struct stat st;
-	MDB_envinfo info;
-	MDB_env *env;
-	MDB_txn *txn;
+	struct timespec changed = stat_data(c->path).st_mtim;
 
-	if (stat(file_in(folder, "data.mdb").s, &st) != 0 || mdb_env_create(&env) ||
-	    mdb_env_set_mapsize(env, (size_t)st.st_size + MAP_LEN_FIRST) ||
-	    mdb_env_open(env, folder, MDB_RDONLY | MDB_NOLOCK | MDB_NOTLS, FILE_MODE) ||
-	    mdb_txn_begin(env, NULL, MDB_RDONLY, &txn) || mdb_env_info(env, &info))
-		return false;
-	return entries_are_sound(txn) && free_pages_are_sound(txn, info.me_last_pgno);
+	return (changed.tv_sec && changed.tv_sec == c->checked.tv_sec && changed.tv_nsec == c->checked.tv_nsec) ||
+	       check_file(c, true);
 }
 
-static void verify_and_exit(const char *folder)
+static void on_lmdb_assertion(MDB_env *env, const char *text)
 {
-	static const int fatal[] = { SIGSEGV, SIGBUS, SIGABRT, SIGFPE, SIGILL, SIGALRM };
-	const struct rlimit none = { 0, 0 };
-	int nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC);
-	sigset_t all;
-
-	setrlimit(RLIMIT_CORE, &none);
-	if (nowhere >= 0)
-		dup2(nowhere, STDERR_FILENO);
-	for (size_t i = 0; i < sizeof(fatal) / sizeof(*fatal); i++)
-		signal(fatal[i], SIG_DFL);
-	sigemptyset(&all);
-	sigprocmask(SIG_SETMASK, &all, NULL);
-	alarm(VERIFY_TIME_MAX);
-	_exit(all_is_sound(folder) ? 0 : 1);
-}
-
-static bool verify(const char *folder)
-{
-	pid_t child = fork();
-	int status;
-
-	if (child < 0)
-		return false;
-	if (child == 0)
-		verify_and_exit(folder);
-	while (waitpid(child, &status, 0) < 0)
-		if (errno != EINTR)
-			return false;
-	return WIFEXITED(status) && WEXITSTATUS(status) == 0;
+	(void)env;
+	(void)text;
+	mapped_give_up();
 }
 
 /* ---- opening and closing ---- */
@@ -339,7 +276,7 @@ static int open_env(struct summary_cache *c)
 	c->map_len = map_len_for(c->path);
 	if ((error = mdb_env_create(&c->env)))
 		return error;
-	if ((error = mdb_env_set_mapsize(c->env, c->map_len)) ||
+	if ((error = mdb_env_set_assert(c->env, on_lmdb_assertion)) || (error = mdb_env_set_mapsize(c->env, c->map_len)) ||
 	    (error = mdb_env_set_maxreaders(c->env, READERS_MAX)) ||
 	    (error = mdb_env_open(c->env, c->path, MDB_NOSYNC | MDB_NOTLS, FILE_MODE)) ||
 	    (error = mdb_txn_begin(c->env, NULL, 0, &txn)))
@@ -374,22 +311,16 @@ static void discard(const char *folder, const char *reason)
 }
 
 /* Leaves only what may be trusted. */
-static void discard_distrusted(const char *folder)
+static void discard_distrusted(struct summary_cache *c)
 {
-	switch (read_mark(folder)) {
-	case TRUST_FULLY:
-		break;
-	case TRUST_NOTHING_THERE:
-		remove_files(folder);
-		break;
-	case TRUST_AFTER_READING:
-		if (!verify(folder))
-			discard(folder, "damaged");
-		break;
-	case TRUST_NONE:
-		discard(folder, "changed, or left open when the machine stopped");
-		break;
-	}
+	enum trust trust = read_mark(c->path);
+
+	if (trust == TRUST_NOTHING_THERE)
+		remove_files(c->path);
+	else if (trust == TRUST_NONE)
+		discard(c->path, "changed, left open when the machine stopped, or of another release");
+	else if (!check_file(c, trust == TRUST_AFTER_READING || stat_data(c->path).st_size <= CHECKED_AT_OPEN))
+		discard(c->path, DAMAGED);
 }
 
 /* LMDB writes to a map of that file, and where there was no room for a page of it we would be killed. */
@@ -466,6 +397,7 @@ static int make_anew(struct summary_cache *c)
 	pthread_mutex_unlock(&c->lock);
 	if (!reason || !idle)
 		return idle ? 0 : EBUSY;
+	(void)make_lock_file(c->path); /* closing writes to it, and somebody may have cut it off */
 	end_idle(c);
 	mdb_env_close(c->env);
 	c->env = NULL;
@@ -498,7 +430,7 @@ struct summary_cache *summary_cache_open(const char *path)
 	pthread_mutex_init(&c->writing, NULL);
 	pthread_mutex_init(&c->lock, NULL);
 	pthread_cond_init(&c->no_reader, NULL);
-	discard_distrusted(path);
+	discard_distrusted(c);
 	error = open_if_closed(c);
 	if (error) {
 		(void)fail_lmdb(&why, error, path);
@@ -516,8 +448,6 @@ static void close_files(struct summary_cache *c)
 	mdb_env_close(c->env);
 	if (c->useless) {
 		discard(c->path, c->useless);
-	} else if (c->damaged) {
-		discard(c->path, "LMDB found it damaged");
 	} else if (synced && stat(file_in(c->path, "data.mdb").s, &st) == 0) {
 		write_clean(&st, mark);
 		if (!put_mark(c->path, mark))
@@ -532,6 +462,8 @@ void summary_cache_close(struct summary_cache **cache)
 	if (!c)
 		return;
 	*cache = NULL;
+	if (c->env)
+		(void)make_lock_file(c->path); /* as in make_anew */
 	end_idle(c);
 	if (c->env)
 		close_files(c);
@@ -633,11 +565,16 @@ static void put_key(enum kind kind, const struct summary_key *key, uint8_t out[K
 	memcpy(out + sizeof(word), key->blob.at, OID_LEN);
 }
 
+static uint64_t sum_of(const uint8_t key[KEY_LEN], struct view content)
+{
+	return XXH3_64bits_withSeed(content.at, content.len, XXH3_64bits(key, KEY_LEN));
+}
+
 struct getting {
 	MDB_cursor *cursor;
 	uint8_t key[KEY_LEN];
 	struct view *out;
-	bool found;
+	bool found, wrong_sum;
 };
 
 static void look_up(void *ctx)
@@ -651,7 +588,8 @@ static void look_up(void *ctx)
 		return;
 	content = view_of((const uint8_t *)value.mv_data + SUM_LEN, value.mv_size - SUM_LEN);
 	memcpy(&sum, value.mv_data, SUM_LEN);
-	g->found = XXH64_hashFromCanonical(&sum) == XXH3_64bits(content.at, content.len);
+	g->found = XXH64_hashFromCanonical(&sum) == sum_of(g->key, content);
+	g->wrong_sum = !g->found;
 	if (g->found)
 		*g->out = content;
 }
@@ -663,6 +601,9 @@ static bool get(struct summary_reader *r, enum kind kind, const struct summary_k
 	put_key(kind, key, g.key);
 	if (r->cursor && !mapped_try(look_up, &g))
 		give_up(r->cache, UNREADABLE);
+	if (g.wrong_sum && !__atomic_exchange_n(&r->cache->told_damage, true, __ATOMIC_RELAXED))
+		log_say(LOG_WARN, "summary-cache-damaged", "path", r->cache->path, "meaning",
+			"damaged entries are built again from their messages", NULL);
 	return g.found;
 }
 
@@ -706,7 +647,7 @@ static int put(struct summary_cache *c, MDB_txn *txn, enum kind kind, const stru
 	error = mdb_put(txn, c->entries, &at, &value, MDB_RESERVE);
 	if (error)
 		return error;
-	XXH64_canonicalFromHash(&sum, XXH3_64bits(content.at, content.len));
+	XXH64_canonicalFromHash(&sum, sum_of(octets, content));
 	memcpy(value.mv_data, &sum, SUM_LEN);
 	memcpy((uint8_t *)value.mv_data + SUM_LEN, content.at, content.len);
 	return 0;
@@ -750,6 +691,7 @@ static int put_all(struct summary_cache *c, const struct summary_entry *entries,
 	}
 	if (p.txn)
 		mdb_txn_abort(p.txn);
+	c->checked = stat_data(c->path).st_mtim;
 	return p.error;
 }
 
@@ -775,9 +717,14 @@ enum fail summary_cache_put(struct summary_cache *c, const struct summary_entry 
 
 	pthread_mutex_lock(&c->writing);
 	error = open_if_closed(c);
+	if (!error && !may_be_written(c)) {
+		give_up(c, DAMAGED);
+		error = open_if_closed(c);
+	}
 	while (!error && (error = put_all(c, entries, n)) == MDB_MAP_FULL)
 		error = grow(c);
-	c->damaged |= error == MDB_CORRUPTED || error == MDB_PAGE_NOTFOUND || error == MDB_PANIC;
+	if (error == MDB_CORRUPTED || error == MDB_PAGE_NOTFOUND || error == MDB_PANIC)
+		give_up(c, DAMAGED);
 	pthread_mutex_unlock(&c->writing);
 	return error ? fail_lmdb(why, error, c->path) : FAIL_NONE;
 }

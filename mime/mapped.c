@@ -10,21 +10,34 @@
 
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 static _Thread_local sigjmp_buf *way_out;
+static struct sigaction before[NSIG];
 
-/* Elsewhere the same page is met again, and then ends the process, as it would have. */
-static void on_bad_page(int number)
+void mapped_give_up(void)
 {
 	if (way_out)
 		siglongjmp(*way_out, 1);
-	signal(number, SIG_DFL);
+}
+
+/* Elsewhere the fault happens again, and goes to whoever had the signal before. */
+static void on_bad_page(int number, siginfo_t *info, void *context)
+{
+	bool was_sent = info->si_code <= 0;
+
+	(void)context;
+	if (!was_sent)
+		mapped_give_up();
+	(void)sigaction(number, &before[number], NULL);
+	if (was_sent)
+		(void)raise(number);
 }
 
 static void catch_bad_pages(void)
 {
-	const struct sigaction action = { .sa_handler = on_bad_page, .sa_flags = SA_NODEFER | SA_ONSTACK };
-	int error = sigaction(SIGBUS, &action, NULL);
+	const struct sigaction action = { .sa_sigaction = on_bad_page,
+					  .sa_flags = SA_SIGINFO | SA_NODEFER | SA_ONSTACK };
+	int bus = sigaction(SIGBUS, &action, &before[SIGBUS]), segv = sigaction(SIGSEGV, &action, &before[SIGSEGV]);
 
-	assert(error == 0);
+	assert(bus == 0 && segv == 0);
 }
 
 bool mapped_try(void (*work)(void *ctx), void *ctx)

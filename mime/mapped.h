@@ -1,6 +1,5 @@
-/* mime/mapped.h - reading memory that is a file's.  Where the disk cannot read a page of it, or somebody has cut the
- * file off, there is no error to be returned: the kernel sends SIGBUS, which ends the process unless it is caught here.
- */
+/* mime/mapped.h - reading memory that is a file's.  A page that the disk cannot read, or that was cut off, gives no
+ * error but SIGBUS; a damaged page can send its reader anywhere, which gives SIGSEGV.  Both are caught here. */
 #ifndef MIME_MAPPED_H
 #define MIME_MAPPED_H
 
@@ -8,5 +7,7 @@
 
 /* Runs work(ctx).  False: it met such a page, and went no further: what it had taken is not given back. */
 bool mapped_try(void (*work)(void *ctx), void *ctx);
+/* Ends the work of this thread in the same way.  Returns if there is none. */
+void mapped_give_up(void);
 
 #endif

@@ -1,4 +1,4 @@
 mime = static_library('mime',
-  'subject.c', 'address.c', 'base64.c', 'base_subject.c', 'cache.c', 'charset.c', 'date.c', 'field.c', 'html.c', 'html_names.c', 'mapped.c', 'ordering.c', 'param.c', 'preview.c', 'scan.c', 'search.c',
+  'subject.c', 'address.c', 'base64.c', 'base_subject.c', 'cache.c', 'cache_check.c', 'charset.c', 'date.c', 'field.c', 'html.c', 'html_names.c', 'mapped.c', 'ordering.c', 'param.c', 'preview.c', 'scan.c', 'search.c',
   'structure.c', 'summary.c', 'summarizer.c', 'text.c', 'transfer.c', 'words.c',
   implicit_include_directories: false, c_args: shown['mime'], dependencies: [glib, lmdb, threads, xxhash])

@@ -278,7 +278,7 @@ static void overwrite(struct test *t, const char *name, off_t at, const void *oc
 
 static void left_open_in_another_boot_it_is_made_anew(void **state)
 {
-	static const char other[] = "PHC3 open 00000000-0000-0000-0000-000000000000\n";
+	static const char other[] = "PHC4 open 00000000-0000-0000-0000-000000000000\n";
 	struct test *t = *state;
 	struct summary_cache *c;
 
@@ -375,6 +375,33 @@ static void damage_after_a_kill_is_met(void **state)
 	}
 }
 
+/* As a failing disk does it: the mark still fits.  The first bytes of a page say where everything else on it is. */
+static void a_flipped_bit_behind_a_clean_mark_is_met(void **state)
+{
+	struct test *t = *state;
+	char path[128];
+
+	in_folder(t, "data.mdb", path);
+	for (unsigned round = 0; round < 160; round++) {
+		unsigned page = round < 80 ? round % 2 : round * 7919u;
+		struct stat st;
+		uint8_t byte;
+		off_t at;
+		int fd;
+
+		assert_usable(t);
+		fd = open(path, O_RDWR);
+		assert_int_equal(fstat(fd, &st), 0);
+		at = (off_t)(page % (unsigned)(st.st_size / 4096)) * 4096 + (round < 80 ? round * 2 : 8 + round % 16);
+		assert_int_equal(pread(fd, &byte, 1, at), 1);
+		byte ^= (uint8_t)(1u << round % 7);
+		assert_int_equal(pwrite(fd, &byte, 1, at), 1);
+		assert_int_equal(futimens(fd, (struct timespec[]){ st.st_atim, st.st_mtim }), 0);
+		close(fd);
+	}
+	assert_usable(t);
+}
+
 /* Somebody cuts the file off under us: nothing is found, nobody crashes, and the next put makes it anew. */
 static void a_file_that_is_cut_off_is_made_anew(void **state)
 {
@@ -402,7 +429,6 @@ static void a_file_that_is_cut_off_is_made_anew(void **state)
 	}
 	put(c, 0, 100, 700);
 	assert_int_equal(truncate(path, 0), 0);
-	assert_int_equal(summary_cache_put(c, &e, 1, NULL), FAIL_LATER);
 	assert_int_equal(summary_cache_put(c, &e, 1, NULL), FAIL_NONE);
 	summary_cache_close(&c);
 	assert_usable(t);
@@ -555,6 +581,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(an_earlier_version_is_made_anew, make, destroy),
 		cmocka_unit_test_setup_teardown(damage_after_a_clean_close_is_met, make, destroy),
 		cmocka_unit_test_setup_teardown(damage_after_a_kill_is_met, make, destroy),
+		cmocka_unit_test_setup_teardown(a_flipped_bit_behind_a_clean_mark_is_met, make, destroy),
 		cmocka_unit_test_setup_teardown(a_flipped_bit_in_a_value_is_not_given_out, make, destroy),
 		cmocka_unit_test_setup_teardown(what_waits_at_the_end_is_left_out, make, destroy),
 		cmocka_unit_test_setup_teardown(one_that_cannot_be_opened_is_opened_by_a_later_put, make, destroy),
