@@ -144,6 +144,11 @@ static void forget(void *ctx, void *own)
 	mem_free(own);
 }
 
+static void on_damage(void *ctx, struct view user)
+{
+	indexing_look(ctx, user);
+}
+
 static bool concerns(const struct home *h)
 {
 	(void)h;
@@ -160,6 +165,7 @@ struct indexing *indexing_start(struct node *n)
 	buf_putc(&path, '\0');
 	x->node = n;
 	x->index = search_index_create((const char *)path.at, n->clock);
+	search_index_watch(x->index, on_damage, x);
 	x->watch = watch_start(&(struct watch_owner){
 		.host = n->host, .concerns = concerns, .look = look, .forget = forget, .ctx = x, .soon_ms = SOON_MS });
 	watch_user(x->watch, GONE);

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/log.h"
 #include "objstore/octets.h"
 #include "search/index_state.h"
 #include "search/segment.h"
@@ -50,6 +51,12 @@ struct feeding {
 };
 
 /* Parts. ----------------------------------------------------------------------------------------------------------- */
+
+static void log_damage(const struct feeding *f)
+{
+	log_say(LOG_WARN, "search-index-damaged", "user", f->m->user->name, "meaning",
+		"it is rebuilt; until then, searches read the messages", NULL);
+}
 
 static void drop_file(struct feeding *f, uint32_t number)
 {
@@ -272,6 +279,8 @@ static enum fail merge_parts(struct feeding *f, unsigned first, unsigned end, st
 	}
 	if (left > 0)
 		fail = write_part(f, &w, why);
+	if (fail == FAIL_CORRUPT)
+		log_damage(f);
 	if (fail == FAIL_NONE || fail == FAIL_CORRUPT) /* what is damaged is made anew, the next time */
 		while (end > first)
 			remove_part(f, --end);
@@ -484,6 +493,8 @@ static void begin(struct feeding *f)
 			drop_file(f, m->files[i]);
 			damaged = true;
 		}
+	if (damaged)
+		log_damage(f);
 	pthread_mutex_lock(&f->ix->lock);
 	m->useful &= !damaged;
 	m->damaged = false;

@@ -117,6 +117,12 @@ void search_index_destroy(struct search_index **at)
 	mem_free(ix);
 }
 
+void search_index_watch(struct search_index *ix, void (*on_damage)(void *ctx, struct view user), void *ctx)
+{
+	ix->on_damage = on_damage;
+	ix->damage_ctx = ctx;
+}
+
 void search_index_stop(struct search_index *ix)
 {
 	pthread_mutex_lock(&ix->lock);
@@ -379,6 +385,8 @@ static void note_damage(struct search_index *ix, const struct search_question *q
 	if (m)
 		m->damaged = true;
 	pthread_mutex_unlock(&ix->lock);
+	if (m && ix->on_damage)
+		ix->on_damage(ix->damage_ctx, q->user);
 }
 
 void search_index_ask(struct search_index *ix, struct search_question *q)

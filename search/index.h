@@ -19,6 +19,10 @@ struct search_index;
 struct search_index *search_index_create(const char *folder, struct clock *clock);
 void search_index_destroy(struct search_index **ix);
 
+/* Has on_damage() called, on the asking thread, when a question meets a damaged file: feed that user again soon.  Call
+ * it before anybody asks. */
+void search_index_watch(struct search_index *ix, void (*on_damage)(void *ctx, struct view user), void *ctx);
+
 /* Asking. ---------------------------------------------------------------------------------------------------------- */
 
 /* Ascending and apart. */

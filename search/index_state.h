@@ -62,6 +62,8 @@ struct search_index {
 	struct indexed_user *users, *feeding;
 	atomic_bool stop; /* what is being fed */
 	bool ending;
+	void (*on_damage)(void *ctx, struct view user); /* may be NULL */
+	void *damage_ctx;
 	struct jobs *slow; /* a thread at low priority */
 	struct runq done;  /* of its jobs */
 };

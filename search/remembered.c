@@ -6,6 +6,7 @@
  *
  *     commit 2 ID
  *     MAILBOXID UIDVALIDITY TREE INDEXED DEAD DEAD_UNTIL SEGMENT…
+ *     sum CHECKSUM
  *
  * That counts if just these segments are there: in a copy of a folder that was in use, others may be.  "2" is the
  * version of the segments (segment_file.h): where it is another one, they are made anew. */
@@ -14,6 +15,7 @@
 #include <unistd.h>
 
 #include "search/index_state.h"
+#include "search/segment_file.h"
 
 #include "base/banned.h"
 
@@ -36,6 +38,28 @@ static void put_mailbox(struct buf *out, const struct indexed_mailbox *m)
 	buf_putc(out, '\n');
 }
 
+/* The last line, about all the text before it. */
+struct sum_line {
+	char s[sizeof("sum 0123456789abcdef\n")];
+};
+
+static struct sum_line sum_line(struct view text)
+{
+	struct sum_line line;
+
+	(void)snprintf(line.s, sizeof(line.s), "sum %016llx\n", (unsigned long long)segment_sum(text));
+	return line;
+}
+
+/* Returns the text without that line; nothing if it is wrong. */
+static struct view verified(struct view text)
+{
+	size_t len = sizeof(struct sum_line) - 1;
+	struct view before = view_sub(text, 0, text.len > len ? text.len - len : 0);
+
+	return view_equal(view_from(text, before.len), view_str(sum_line(before).s)) ? before : VIEW_NONE;
+}
+
 void search_remember(const struct search_index *ix, const struct indexed_user *u)
 {
 	char fresh[SEARCH_PATH_MAX], path[SEARCH_PATH_MAX];
@@ -47,6 +71,7 @@ void search_remember(const struct search_index *ix, const struct indexed_user *u
 	for (const struct indexed_mailbox *m = u->mailboxes; m; m = m->hh.next)
 		if (m->whole && m->useful)
 			put_mailbox(&text, m);
+	buf_puts(&text, sum_line(buf_view(&text)).s);
 	path_of(ix, u, "new", fresh);
 	path_of(ix, u, SEARCH_STATE, path);
 	fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
@@ -127,7 +152,7 @@ void search_recall(const struct search_index *ix, struct indexed_user *u)
 		text.len += n > 0 ? (size_t)n : 0;
 	}
 	close(fd);
-	left = buf_view(&text);
+	left = verified(buf_view(&text));
 	commit = view_cut(&left, '\n');
 	if (view_starts(commit, VIEW(BEGIN)) && oid_of_hex(view_from(commit, strlen(BEGIN)), &u->commit))
 		while (left.len > 0 && take_mailbox(u, view_cut(&left, '\n')))

@@ -25,6 +25,8 @@ static enum fail read_octets(int fd, uint64_t at, size_t len, struct buf *out, s
 
 		if (n < 0 && errno == EINTR)
 			continue;
+		if (n < 0 && errno == EIO)
+			return fail_with(why, FAIL_CORRUPT, "search index: the disk cannot read a file");
 		if (n < 0)
 			return fail_errno(why, errno, "search index");
 		if (n == 0)
