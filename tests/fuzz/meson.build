@@ -1,6 +1,7 @@
 # A libFuzzer target a parser; name: [other libraries, compiler arguments].
 fuzz_targets = {
   'clock_record': [[], []],
+  'cache': [[], []],
   'dkim': [[], []],
   'sieved': [[imap_host], [imap_host_include]],
   'sieve': [[], []],
@@ -18,6 +19,7 @@ fuzz_targets = {
   'maildir': [[], []],
   'mbox': [[], []],
   'milter': [[], []],
+  'pack': [[], []],
   'peer': [[], []],
   'srs': [[], []],
   'target': [[], []],
