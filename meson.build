@@ -95,7 +95,7 @@ house = [
   ['node', serving, ['budget', 'certifying', 'clock_record', 'indexing', 'leaving', 'login', 'node_homes', 'node_state', 'proofs', 'sharing', 'strangers', 'upkeep', 'worker', 'worker_peers']],
   ['intake', serving + ['mime/date', 'node', 'sieve', 'bayes', 'filter', 'imapd/utf7', 'sending'], ['allowance', 'arrival', 'deliver', 'fullness', 'handing_in', 'learning', 'lessons', 'repeats', 'retries', 'scripted', 'submit']],
   ['pages', serving + ['node', 'intake', 'jmapd', 'admin'], ['api', 'jmap_desk', 'jmap_events', 'pages']],
-  ['local', ['base', 'objstore', 'mailbox', 'merge', 'mime', 'sieve', 'net', 'queue', 'verify', 'auth', 'replicate', 'moving', 'cluster', 'backup', 'admin', 'conf'], ['import', 'init', 'init_from', 'machine', 'script_file', 'stopped', 'unpack']],
+  ['local', ['base', 'objstore', 'mailbox', 'merge', 'mime', 'sieve', 'net', 'queue', 'verify', 'auth', 'replicate', 'moving', 'cluster', 'backup', 'admin', 'conf'], ['import', 'init', 'init_from', 'machine', 'own_certificate', 'script_file', 'stopped', 'unpack']],
   ['main', serving + ['sieve', 'sieved', 'jmapd', 'sending', 'backup', 'admin', 'node', 'intake', 'pages', 'local'], []],
 ]
 show = find_program('tests/show-headers')

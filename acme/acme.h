@@ -42,6 +42,8 @@ struct acme_order {
 
 /* Appends a new key. */
 void acme_make_key(struct buf *out);
+/* True if `pem` still is such a key. */
+bool acme_is_key(struct view pem);
 
 /* Appends a key and the certificate for it, followed by its chain. An account is made if the server knows none for
  * that key, and its terms are agreed to. Blocks for minutes, if the server takes so long. SIGPIPE must be ignored.

@@ -281,6 +281,15 @@ void acme_make_key(struct buf *out)
 	EVP_PKEY_free(key);
 }
 
+bool acme_is_key(struct view pem)
+{
+	EVP_PKEY *key = pem.len > 0 ? key_read(pem) : NULL;
+	bool is_key = key != NULL;
+
+	EVP_PKEY_free(key);
+	return is_key;
+}
+
 void acme_put_answer(struct buf *out, struct view token, struct view thumbprint)
 {
 	buf_put(out, token);

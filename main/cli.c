@@ -21,6 +21,7 @@
 #include "local/init.h"
 #include "local/init_from.h"
 #include "local/machine.h"
+#include "local/own_certificate.h"
 #include "main/node.h"
 #include "local/script_file.h"
 #include "base/privilege.h"
@@ -256,7 +257,7 @@ static int run_serve(struct cli *cli)
 	if (conf_load(cli->conf_path, &conf, &why) != FAIL_NONE)
 		return say(&why);
 	note_whole_path(cli->conf_path);
-	code = node_serve(conf, cli->conf_path);
+	code = own_certificate_repair(&conf, &why) == FAIL_NONE ? node_serve(conf, cli->conf_path) : say(&why);
 	conf_unref(&conf);
 	return code;
 }

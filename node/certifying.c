@@ -110,8 +110,12 @@ static enum fail read_account(const char *data, struct buf *out, struct failure 
 {
 	enum fail f = datafile_read(data, ACCOUNT_FILE, out, why);
 
-	if (f != FAIL_NOTFOUND)
+	if (f == FAIL_NONE ? acme_is_key(buf_view(out)) : f != FAIL_NOTFOUND)
 		return f;
+	if (f == FAIL_NONE)
+		log_say(LOG_WARN, "file-rebuilt", "file", ACCOUNT_FILE, "meaning",
+			"it was damaged; a new account is made", NULL);
+	buf_clear(out);
 	acme_make_key(out);
 	return replace(data, ACCOUNT_FILE, buf_view(out), why);
 }
