@@ -2,11 +2,14 @@
 #include "cluster/addresses.h"
 
 #include "base/called.h"
+#include "base/log.h"
 #include "cluster/datafile.h"
+#include "mailbox/directory.h"
 
 #include "base/banned.h"
 
 #define FILE_NAME "addresses"
+#define MEMBERS   "members"
 #define FILE_MAX  (ADDRESSES_MAX * (2 * NODE_ID_LEN + HOST_PORT_MAX + 2))
 
 static bool take_line(struct addresses *a, struct view line)
@@ -18,6 +21,12 @@ static bool take_line(struct addresses *a, struct view line)
 		return false;
 	a->n++;
 	return true;
+}
+
+static void put_lines(struct buf *text, const struct addresses *a)
+{
+	for (unsigned i = 0; i < a->n; i++)
+		buf_printf(text, "%s %s\n", node_hex(&a->at[i].id).s, a->at[i].address.text);
 }
 
 enum fail addresses_load(const char *data, struct addresses *out, struct failure *why)
@@ -93,11 +102,59 @@ enum fail addresses_set(const char *data, const struct node_id *id, const struct
 	f = addresses_load(data, &a, why);
 	if (f == FAIL_NONE)
 		f = edit(&a, id, address, why);
-	for (unsigned i = 0; f == FAIL_NONE && i < a.n; i++)
-		buf_printf(&text, "%s %s\n", node_hex(&a.at[i].id).s, a.at[i].address.text);
+	if (f == FAIL_NONE)
+		put_lines(&text, &a);
 	if (f == FAIL_NONE)
 		f = datafile_replace(data, FILE_NAME, buf_view(&text), why);
 	buf_finish(&text);
 	datafile_unlock(&lock);
 	return f;
+}
+
+/* The members' own addresses. -------------------------------------------------------------------------------------- */
+
+static void put_members(struct buf *text, const struct directory *d, const struct node_id *me)
+{
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++) {
+		struct directory_node n;
+
+		if (!directory_node_at(d, i, &n) || n.left || node_id_equal(&n.id, me))
+			continue;
+		for (unsigned k = 0; k < n.n_addresses; k++)
+			buf_printf(text, "%s %.*s\n", node_hex(&n.id).s, VIEW_FMT(n.addresses[k]));
+	}
+}
+
+void addresses_note_members(const char *data, const struct directory *d, const struct node_id *me)
+{
+	struct buf text, old;
+	struct failure why;
+
+	buf_init(&text, FILE_MAX);
+	buf_init(&old, FILE_MAX);
+	put_members(&text, d, me);
+	(void)!datafile_read(data, MEMBERS, &old, NULL);
+	if (!view_equal(buf_view(&text), buf_view(&old)) && datafile_replace(data, MEMBERS, buf_view(&text), &why))
+		log_say(LOG_WARN, "members-not-noted", "error", why.text, NULL);
+	buf_finish(&old);
+	buf_finish(&text);
+}
+
+void addresses_of_members(const char *data, const struct directory *d, const struct node_id *me, struct addresses *out)
+{
+	struct addresses overrides = { .n = 0 };
+	struct view rest;
+	struct buf text;
+
+	(void)!addresses_load(data, &overrides, NULL); /* the running node reports a damaged file */
+	*out = overrides;
+	buf_init(&text, FILE_MAX);
+	if (d)
+		put_members(&text, d, me);
+	else
+		(void)!datafile_read(data, MEMBERS, &text, NULL);
+	for (rest = buf_view(&text); rest.len > 0;)
+		if (take_line(out, view_cut(&rest, '\n')) && addresses_find(&overrides, &out->at[out->n - 1].id))
+			out->n--;
+	buf_finish(&text);
 }

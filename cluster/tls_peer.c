@@ -28,7 +28,8 @@ struct known { /* of a context */
 };
 
 struct other { /* of a connection */
-	struct key_hash expected; /* dialled: of the key that must be there */
+	bool pinned;              /* dialled, and … */
+	struct key_hash expected; /* … the key with this hash must be there */
 	struct node_key key;
 };
 
@@ -78,7 +79,7 @@ static const char *why_not(struct tls *tls, const X509 *certificate)
 	if (memcmp(other->key.at, known->own.at, sizeof(known->own.at)) == 0)
 		return "the other side has this node's own key";
 	hash = key_hash_of(&other->key);
-	if (tls->dialled && memcmp(hash.at, other->expected.at, sizeof(hash.at)) != 0)
+	if (other->pinned && memcmp(hash.at, other->expected.at, sizeof(hash.at)) != 0)
 		return "another node answers there than the one that was dialled";
 	if (purpose == TLS_MEMBER && !known->is_member(known->ctx, &other->key))
 		return "the other side is no member of this cluster";
@@ -179,7 +180,9 @@ static struct tls *dial(struct tls_context *ctx, int fd, enum tls_purpose purpos
 	struct tls *tls = create(ctx, fd);
 
 	tls->dialled = true;
-	other_of(tls)->expected = *expected;
+	other_of(tls)->pinned = expected != NULL;
+	if (expected)
+		other_of(tls)->expected = *expected;
 	SSL_set_connect_state(tls->ssl);
 	if (SSL_set_alpn_protos(tls->ssl, protocols[purpose].at, (unsigned)protocols[purpose].len) != 0)
 		abort(); /* 0 is its success */
@@ -188,9 +191,9 @@ static struct tls *dial(struct tls_context *ctx, int fd, enum tls_purpose purpos
 
 struct tls *tls_peer_dial(struct tls_context *ctx, int fd, const struct node_key *expected)
 {
-	const struct key_hash hash = key_hash_of(expected);
+	const struct key_hash hash = expected ? key_hash_of(expected) : (struct key_hash){ 0 };
 
-	return dial(ctx, fd, TLS_MEMBER, &hash);
+	return dial(ctx, fd, TLS_MEMBER, expected ? &hash : NULL);
 }
 
 struct tls *tls_peer_dial_join(struct tls_context *ctx, int fd, const struct key_hash *expected)

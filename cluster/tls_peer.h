@@ -27,7 +27,8 @@ struct tls_context *tls_peer_context(const struct identity *me,
 
 /* On a socket that was accepted.  `fd` is non-blocking and stays the caller's. */
 struct tls *tls_peer_accept(struct tls_context *ctx, int fd);
-/* On a socket that we connected, or are connecting, to a member: its key must be this one. */
+/* On a socket that we connected, or are connecting, to a member: its key must be this one.  NULL: `is_member` alone
+ * decides. */
 struct tls *tls_peer_dial(struct tls_context *ctx, int fd, const struct node_key *expected);
 /* The same to join, by the hash of the inviter's key. */
 struct tls *tls_peer_dial_join(struct tls_context *ctx, int fd, const struct key_hash *expected);

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/privilege.h"
 #include "cluster/place.h"
+#include "cluster/rescue.h"
 #include "mailbox/cluster_home.h"
 #include "conf/host.h"
 #include "replicate/membership.h"
@@ -229,6 +230,7 @@ enum fail stopped_open(const struct conf *conf, struct node_host **out, struct f
 	s->conf = conf;
 	host_describe(&s->host, conf);
 	if (directory_load(store, &s->newest, &s->damage) != FAIL_NONE) {
+		rescue_advise(&s->damage);
 		s->newest = directory_empty();
 		s->host.damage = &s->damage;
 	}

@@ -22,6 +22,7 @@
 #include "cluster/links.h"
 #include "cluster/place.h"
 #include "cluster/purging.h"
+#include "cluster/rescue.h"
 #include "intake/allowance.h"
 #include "node/budget.h"
 #include "node/certifying.h"
@@ -486,7 +487,9 @@ static enum fail open_store(struct serving *s, const struct conf *conf, struct f
 	enum fail f = open_objects(&s->node, conf, why);
 
 	if (f == FAIL_NONE)
-		f = directory_load(s->node.store, &s->node.directory, why);
+		f = identity_open(conf->data, &s->node.identity, why);
+	if (f == FAIL_NONE)
+		f = rescue_load_directory(s->node.store, s->node.identity, conf->data, &s->node.directory, why);
 	if (f != FAIL_NONE)
 		return f;
 	buf_init(&path, 4096);
@@ -543,8 +546,6 @@ static enum fail begin(struct serving *s, struct conf *conf, struct failure *why
 		f = privilege_check_data(conf->data, conf->user, why);
 	if (f == FAIL_NONE)
 		f = open_store(s, conf, why);
-	if (f == FAIL_NONE)
-		f = identity_open(conf->data, &n->identity, why);
 	if (f == FAIL_NONE)
 		f = directory_check_own(n->directory, identity_id(n->identity), why);
 	if (f == FAIL_NONE)

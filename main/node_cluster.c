@@ -1,6 +1,7 @@
 #include "main/node_cluster.h"
 
 #include "base/log.h"
+#include "cluster/addresses.h"
 #include "cluster/host.h"
 #include "cluster/joining.h"
 #include "cluster/links.h"
@@ -19,6 +20,7 @@ static void put_in_force(struct node *n, struct directory *next)
 {
 	struct directory *old;
 
+	addresses_note_members(n->host->data, next, &n->id);
 	pthread_mutex_lock(&n->lock);
 	old = n->directory;
 	n->directory = next;
@@ -156,6 +158,7 @@ void node_start_links(struct node *n, const struct conf *conf, bool copy)
 	for (unsigned i = 0; i < n->n_listeners; i++)
 		if (n->listeners[i].kind == LISTEN_PEERS)
 			listeners[node.n_listeners++] = n->listeners[i].fd;
+	addresses_note_members(conf->data, n->directory, &n->id);
 	n->links = links_start(&node);
 	mem_free(listeners);
 }
