@@ -63,7 +63,7 @@ house = [
   ['base', [], ['banned', 'buf', 'called', 'clock', 'clock_trust', 'domain', 'fail', 'jobs', 'limits', 'log', 'mem', 'near', 'network', 'periodic', 'privilege', 'rng', 'session', 'tags', 'text', 'units', 'version', 'view']],
   ['objstore', ['base'], ['disk', 'objstore', 'octets', 'oid', 'oid_set', 'pack_stream', 'repair']],
   ['mailbox', ['base', 'objstore'],
-    ['acl', 'address', 'apps', 'browsers', 'cluster_home', 'delegates', 'devices', 'directory', 'escape', 'expiry', 'imports', 'lanes', 'mailbox', 'message', 'nodes', 'op', 'purges', 'quota', 'record', 'renew', 'scripts', 'senders', 'typed',
+    ['acl', 'address', 'apps', 'browsers', 'cluster_home', 'delegates', 'devices', 'directory', 'escape', 'expiry', 'imports', 'lanes', 'mailbox', 'message', 'nodes', 'op', 'purges', 'quota', 'record', 'renew', 'salvage', 'scripts', 'senders', 'typed',
       'deleted', 'directory_state', 'pending', 'state', 'table', 'tree']], # the last six for merge/ and replicate/walk.c
   ['merge', ['base', 'objstore', 'mailbox'], ['merge']],
   ['net', ['base'], ['accept', 'deflated', 'dial', 'dns', 'fetch', 'host_port', 'listen', 'own_address', 'port_holder', 'stream', 'tls', 'tls_demand', 'tls_state']],
