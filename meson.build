@@ -87,7 +87,7 @@ house = [
   ['acme', ['base', 'net/curl_handle'], ['acme']],
   ['moving', ['base', 'objstore/oid', 'mailbox/lanes', 'mailbox/message', 'mime/field', 'mime/mime', 'mime/text', 'mime/words', 'imapd/date', 'imapd/utf7'], ['imap', 'source']],
   ['cluster', ['base', 'objstore', 'mailbox', 'merge', 'net', 'replicate'],
-    ['addresses', 'bans', 'datafile', 'host', 'identity', 'invitations', 'joining', 'links', 'peer_status', 'place', 'purging', 'reach', 'rescue', 'story', 'token', 'watch']],
+    ['addresses', 'bans', 'datafile', 'host', 'identity', 'invitations', 'joining', 'links', 'peer_status', 'place', 'purging', 'reach', 'rescue', 'story', 'takeover', 'token', 'watch']],
   ['sending', ['base', 'objstore', 'mailbox', 'mime', 'net', 'auth', 'queue', 'verify', 'replicate', 'smtpd', 'cluster'], ['forward', 'notice', 'postmaster', 'sender']],
   ['backup', ['base', 'objstore', 'net/curl_handle'], ['age', 'backup', 'catalog', 'fetch', 'reader', 'target']],
   ['admin', ['base', 'objstore', 'mailbox', 'mime', 'sieve', 'net', 'queue', 'verify', 'zone', 'auth', 'replicate', 'cluster', 'backup', 'imapd/utf7'], ['backup_copy', 'backup_hourly', 'backups', 'cluster_table', 'command', 'command_table', 'control', 'health', 'health_monitor', 'history', 'import', 'queue_drop', 'second_factor', 'web_secrets']],

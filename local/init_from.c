@@ -12,6 +12,7 @@
 #include "admin/backup_copy.h"
 #include "backup/fetch.h"
 #include "cluster/place.h"
+#include "cluster/takeover.h"
 #include "local/stopped.h"
 #include "mailbox/cluster_home.h"
 #include "mailbox/op.h"
@@ -100,78 +101,7 @@ static void let_mail_be_old(int64_t time)
 		usleep(50000);
 }
 
-/* Who is in the cluster. ------------------------------------------------------------------------------------------- */
-
-static enum fail change(struct founding *s, struct directory_op *op, const struct node_id *maker, struct failure *why)
-{
-	struct directory *next;
-	enum fail f;
-
-	op->time = clock_unix_s(s->host->clock);
-	op->node = view_str(s->conf->name);
-	op->lane = directory_lane(s->directory, maker);
-	f = directory_change(s->directory, s->host->store, op, &next, why);
-	if (f == FAIL_NONE) {
-		directory_unref(&s->directory);
-		s->directory = next;
-	}
-	return f;
-}
-
-/* The member that has most lanes to give. */
-static bool find_giver(const struct directory *d, struct node_id *out)
-{
-	uint32_t spare[NODE_LANES_MAX];
-	unsigned most = 0;
-
-	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++) {
-		struct directory_node n;
-		unsigned lanes;
-
-		if (!directory_node_at(d, i, &n) || n.left || n.n_grants > 0)
-			continue;
-		lanes = directory_spare_lanes(d, &n, spare);
-		if (lanes > most)
-			*out = n.id;
-		most = lanes > most ? lanes : most;
-	}
-	return most > 0;
-}
-
-/* (I2) */
-static enum fail enter(struct founding *s, struct failure *why)
-{
-	const struct node_id *me = identity_id(s->host->identity);
-	struct directory_op op = { .kind = DIRECTORY_NODE_ADD,
-				   .name = view_str(s->conf->name),
-				   .id = *me,
-				   .key = *identity_key(s->host->identity) };
-	struct directory_op next = { .kind = DIRECTORY_NODE_LANE, .id = *me };
-	enum fail f;
-
-	if (find_giver(s->directory, &op.other))
-		return change(s, &op, &op.other, why);
-	op.kind = DIRECTORY_NODE_FOUND;
-	f = change(s, &op, me, why);
-	return f == FAIL_NONE ? change(s, &next, me, why) : f;
-}
-
-static enum fail leave_alone(struct founding *s, struct failure *why)
-{
-	const struct node_id *me = identity_id(s->host->identity);
-	enum fail f = FAIL_NONE;
-
-	for (size_t i = 0; i < directory_count(s->directory, DIRECTORY_NODES) && f == FAIL_NONE; i++) {
-		struct directory_op op = { .kind = DIRECTORY_NODE_LEAVE };
-		struct directory_node n;
-
-		if (!directory_node_at(s->directory, i, &n) || n.left || node_id_equal(&n.id, me))
-			continue;
-		op.id = n.id;
-		f = change(s, &op, me, why);
-	}
-	return f;
-}
+/* The accounts. ---------------------------------------------------------------------------------------------------- */
 
 typedef enum fail home_work(struct founding *s, struct source *source, struct view user, struct home *h,
 			    struct failure *why);
@@ -284,9 +214,7 @@ static enum fail found(struct founding *s, struct init_from_result *out, struct 
 
 	source_blocking(&source, s->host->store);
 	if (f == FAIL_NONE)
-		f = enter(s, why);
-	if (f == FAIL_NONE)
-		f = leave_alone(s, why);
+		f = cluster_take_over(s->host, &s->directory, why); /* (I2) */
 	if (f == FAIL_NONE)
 		f = each_home(s, &source, skip_given, why);
 	if (f == FAIL_NONE)
