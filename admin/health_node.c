@@ -6,6 +6,7 @@
 #include "base/clock_trust.h"
 #include "base/units.h"
 #include "cluster/place.h"
+#include "objstore/repair.h"
 
 #include "base/banned.h"
 
@@ -137,6 +138,21 @@ static void check_clock(struct health *h)
 			   units_duration(doubt.settles_in_s).s);
 }
 
+static void check_damage(struct health *h)
+{
+	enum known_damage damage = objstore_known_damage(h->ctx->host->store);
+	struct health_finding *f;
+
+	if (damage == DAMAGE_NONE || h->ctx->host->damage)
+		return;
+	if (damage == DAMAGE_OBJECTS)
+		f = health_report(h, HEALTH_DATA_DAMAGED, VIEW_NONE,
+				  "stored data is damaged or missing, and cannot be read");
+	else
+		f = health_report(h, HEALTH_FILE_DAMAGED, VIEW_NONE, "a file of the store is damaged or missing");
+	health_fix(h, f, "check the disk, and run: %s fsck --repair", called());
+}
+
 void health_check_node(struct health *h)
 {
 	if (!h->status.running)
@@ -156,6 +172,7 @@ void health_check_node(struct health *h)
 	check_free_space(h);
 	if (h->ctx->host->trust)
 		check_clock(h);
+	check_damage(h);
 }
 
 /* The certificate. ------------------------------------------------------------------------------------------------- */
