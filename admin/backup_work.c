@@ -35,11 +35,19 @@ bool backup_work_is_ended(void *at)
 
 enum fail backup_work_begin(struct backup_work *w, struct command_ctx *ctx, struct failure *why)
 {
+	return backup_work_begin_at(w, ctx, NULL, why);
+}
+
+enum fail backup_work_begin_at(struct backup_work *w, struct command_ctx *ctx, const struct backup_place *place,
+			       struct failure *why)
+{
 	enum fail f;
 
 	*w = (struct backup_work){ .ctx = ctx };
 	f = ctx->input.len > 0 ? age_read_secret(ctx->input, &w->secret, why) : FAIL_NONE;
-	if (f == FAIL_NONE)
+	if (place) /* no key opens the target's lists then, so packs are fetched until the object is found */
+		w->settings = (struct backups){ .place = *place, .lists = w->secret };
+	else if (f == FAIL_NONE)
 		f = backups_read(ctx, &w->settings, why);
 	if (f == FAIL_NONE)
 		f = backups_open(ctx, &w->settings, &w->backup, why);

@@ -18,6 +18,9 @@ struct backup_work {
 
 /* FAIL_NOTFOUND: no target was chosen yet.  FAIL_REFUSED: the input is no key.  Also as backup_target_open. */
 FAIL_CHECK enum fail backup_work_begin(struct backup_work *w, struct command_ctx *ctx, struct failure *why);
+/* The same, for reading from a target that the user has named; NULL: the cluster's. */
+FAIL_CHECK enum fail backup_work_begin_at(struct backup_work *w, struct command_ctx *ctx,
+					  const struct backup_place *place, struct failure *why);
 /* For backup_target_watch, with a struct backup_work as ctx.  Is the node stopping, or the person gone? */
 bool backup_work_is_ended(void *ctx);
 /* Ends the line that shows progress, so that other words begin on their own. */

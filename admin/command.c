@@ -259,11 +259,14 @@ static const struct command commands[] = {
 	  "mailbox such as \"Restored 2026-12-18/INBOX\".  The node must run." },
 	{ "checkpoint", "", 0, 0, 0, false, false, command_checkpoint,
 	  "put all mail into packs, so that git sees all of it", NULL },
-	{ "fsck", "", 0, 0, OPTION_JSON | OPTION_REPAIR, false, false, command_fsck,
-	  "check all that is stored; exit 1 if anything is damaged",
+	{ "fsck", "", 0, 0,
+	  OPTION_JSON | OPTION_REPAIR | OPTION_ADDRESS | OPTION_KEY_STDIN | OPTION_FROM_BACKUP | OPTION_ENDPOINT |
+		  OPTION_REGION | OPTION_SECRET_FILE | OPTION_ACCEPT_LOSS | OPTION_ASK,
+	  true, false, command_fsck, "check all that is stored; exit 1 if anything is damaged",
 	  "Names user, mailbox and UID of what is damaged.  Takes as long as reading the whole store.  With\n"
-	  "--repair, gets what is damaged or missing from other nodes, checks all again, and names what is\n"
-	  "still damaged; exit 1 if there is any." },
+	  "--repair, fetches what is damaged or missing from other nodes, and with --key-stdin from the backup;\n"
+	  "then names what is still damaged, and what to do about it.  The node may be running or stopped.\n"
+	  "--address names a node to fetch from, and --from the backup, if the damage hides where they are." },
 	{ "restored", "", 0, 0, 0, false, false, command_restored,
 	  "tell a stopped node that its data folder is an older copy",
 	  "If the cluster has other members, the node takes a new lane when it starts.  If not, each mailbox\n"
@@ -292,7 +295,8 @@ static const struct option_word {
 	{ OPTION_WITH_MAIL, "--with-mail", NULL, "remove the mail too, on all nodes" },
 	{ OPTION_USER, "--user", "USER", "the new node holds only this user's mail; may be repeated" },
 	{ OPTION_INIT, "--init", NULL, "first make what is missing, as init does, with this machine's host name" },
-	{ OPTION_REPAIR, "--repair", NULL, "get what is damaged from other nodes; the node must run" },
+	{ OPTION_REPAIR, "--repair", NULL, "fetch what is damaged from other nodes or the backup" },
+	{ OPTION_ACCEPT_LOSS, "--accept-loss", NULL, "give up what has no copy, and keep the rest; a stopped single node only" },
 	{ OPTION_ADDRESS, "--address", "HOST:PORT", "where other nodes dial this node; may be repeated" },
 	{ OPTION_SINCE, "--since", "WHEN", "only what was deleted since then: 2026-12-18, yesterday, 2h" },
 	{ OPTION_UID, "--uid", "N", "only the message with this UID; may be repeated" },
@@ -586,10 +590,10 @@ bool command_wants_password(const struct command *c, const struct command_args *
 {
 	bool has_login = !(c->options & OPTION_LOGIN) || args->login || args->preset;
 
+	if (c->run == command_backup_check || c->run == command_fsck)
+		return args->options & OPTION_KEY_STDIN;
 	if (c->options & OPTION_ENDPOINT) /* a folder has none */
 		return args->options & OPTION_PASSWORD_STDIN;
-	if (c->run == command_backup_check)
-		return args->options & OPTION_KEY_STDIN;
 	return c->password && has_login && !(args->options & OPTION_MAKE_PASSWORD);
 }
 

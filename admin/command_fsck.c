@@ -1,16 +1,19 @@
-/* admin/command_fsck.c - checks all that is stored; with --repair, has other nodes give what is damaged or missing.
+/* admin/command_fsck.c - checks all that is stored; with --repair, fetches what is damaged or missing from other nodes or
+ * the backup, on a running node or a stopped one.
  *
  * What could be repaired is what a second check does not find any more: the first is told as it goes, of the last only what is
  * left.  A tree that came shows what is missing below it, so it is asked, mended and checked again as long as something comes. */
-#include "admin/command_table.h"
+#include "admin/fsck_repair.h"
 #include "base/limits.h"
 #include "mailbox/escape.h"
+#include "objstore/repair.h"
 
 #include "base/banned.h"
 
 #define PROGRESS_EVERY_MS 200
 #define ROUNDS_MAX        16u  /* of asking; a path of trees is not deeper */
 #define AT_ONCE           256u /* objects asked for */
+#define KEY_LOST          "node.key: the cluster does not know this key, so the file was damaged or replaced"
 
 /* One check of everything. */
 struct check {
@@ -156,7 +159,7 @@ static void report(void *ctx, const struct objstore_damage *d)
 		c->reports = mem_grow(c->reports, c->room, sizeof(c->reports[0]));
 	}
 	c->reports[c->n++] =
-		(struct objstore_damage){ d->id, copy(c, d->ref), copy(c, d->path), copy(c, d->what), false };
+		(struct objstore_damage){ d->id, copy(c, d->ref), copy(c, d->path), copy(c, d->what), d->history, false };
 	end_progress(c);
 	if (c->told)
 		tell_text(c->ctx, "", d);
@@ -187,6 +190,10 @@ static enum fail check_all(struct check *c, struct failure *why)
 	enum fail f = objstore_fsck(c->ctx->host->store, report, progress, c, why);
 
 	end_progress(c);
+	if ((f == FAIL_NONE || f == FAIL_CORRUPT) && !c->ctx->host->repair && fsck_key_is_lost(c->ctx->host)) {
+		report(c, &(struct objstore_damage){ .ref = "", .path = "", .what = KEY_LOST });
+		f = fail_with(why, FAIL_CORRUPT, KEY_LOST);
+	}
 	return f;
 }
 
@@ -218,14 +225,16 @@ static void sort(struct check *c)
 		qsort(c->reports, c->n, sizeof(c->reports[0]), by_place);
 }
 
-/* Asks for each object that was reported, of a sorted check; returns how many came. */
-static size_t ask(struct check *c)
+/* Asks for each object that was reported, of a sorted check; *any: at least one came. */
+static enum fail ask(struct fsck_sources *sources, const struct check *c, bool *any, struct failure *why)
 {
 	struct oid ids[AT_ONCE];
 	bool came[AT_ONCE];
-	size_t all = 0, i = 0;
+	enum fail f = FAIL_NONE;
+	size_t i = 0;
 
-	while (i < c->n) {
+	*any = false;
+	while (i < c->n && f == FAIL_NONE) {
 		unsigned n = 0;
 
 		for (; i < c->n && n < AT_ONCE; i++)
@@ -233,37 +242,109 @@ static size_t ask(struct check *c)
 				ids[n++] = c->reports[i].id;
 		memset(came, 0, sizeof(came));
 		if (n)
-			c->ctx->host->repair(c->ctx->host, ids, came, n);
+			f = fsck_sources_fetch(sources, ids, came, n, why);
 		for (unsigned k = 0; k < n; k++)
-			all += came[k];
-	}
-	return all;
-}
-
-/* What is left is in `left`, sorted. */
-static enum fail repair(struct check *first, struct check *left, struct failure *why)
-{
-	struct command_ctx *ctx = first->ctx;
-	struct check *last = first;
-	enum fail f = FAIL_NONE;
-
-	check_begin(left, ctx, false);
-	sort(first);
-	for (unsigned round = 0; round < ROUNDS_MAX; round++) {
-		size_t came = ask(last);
-
-		f = objstore_mend(ctx->host->store, why);
-		if (f != FAIL_NONE)
-			return f;
-		check_finish(left);
-		check_begin(left, ctx, false);
-		f = check_all(left, why);
-		sort(left);
-		if (f != FAIL_CORRUPT || came == 0)
-			break;
-		last = left;
+			*any |= came[k];
 	}
 	return f;
+}
+
+/* Rewrites damaged files, and checks everything again, also after a failure: `f` is that of the step before. */
+static enum fail mend_and_check(struct check *left, enum fail f, struct failure *why)
+{
+	struct command_ctx *ctx = left->ctx;
+	struct failure later;
+	enum fail mended = objstore_mend(ctx->host->store, f == FAIL_NONE ? why : &later), checked;
+
+	f = f == FAIL_NONE ? mended : f;
+	check_finish(left);
+	check_begin(left, ctx, false);
+	checked = check_all(left, f == FAIL_NONE ? why : &later);
+	sort(left);
+	return f == FAIL_NONE && checked != FAIL_CORRUPT ? checked : f;
+}
+
+static enum fail fetch_copies(struct fsck_sources *sources, const struct check *first, struct check *left,
+			      struct failure *why)
+{
+	enum fail f = FAIL_NONE;
+	bool any = true;
+
+	for (unsigned round = 0; round < ROUNDS_MAX && f == FAIL_NONE && any && (round == 0 || left->n); round++)
+		f = mend_and_check(left, ask(sources, round ? left : first, &any, why), why);
+	return f;
+}
+
+/* True if a ref's newest state needs the object. */
+static bool is_current(const struct objstore_damage *d)
+{
+	return d->ref[0] && !d->history;
+}
+
+static const struct objstore_damage *first_current(const struct check *c)
+{
+	for (size_t i = 0; i < c->n; i++)
+		if (is_current(&c->reports[i]))
+			return &c->reports[i];
+	return NULL;
+}
+
+/* In order of name, which puts the directory before the accounts. */
+static const char *next_damaged_ref(const struct check *c, const char *after)
+{
+	const char *next = NULL;
+
+	for (size_t i = 0; i < c->n; i++) {
+		const struct objstore_damage *d = &c->reports[i];
+
+		if (is_current(d) && strcmp(d->ref, after) > 0 && (!next || strcmp(d->ref, next) < 0))
+			next = d->ref;
+	}
+	return next;
+}
+
+static enum fail accept_loss(struct check *left, struct failure *why)
+{
+	const char *ref = "";
+	enum fail f = FAIL_NONE;
+
+	while (f == FAIL_NONE && (ref = next_damaged_ref(left, ref)))
+		f = fsck_salvage(left->ctx, ref, why);
+	if (f == FAIL_NONE && fsck_key_is_lost(left->ctx->host))
+		f = fsck_adopt_key(left->ctx->host, why);
+	return mend_and_check(left, f, why);
+}
+
+/* No newest state needs what is left, but it would keep the collector from freeing space: history ends before it. */
+static enum fail cut_history(struct check *left, struct failure *why)
+{
+	struct oid *ids = mem_array(left->n + 1, sizeof(ids[0]));
+	struct objstore_erasure what = { .ids = ids };
+	enum fail f = FAIL_NONE;
+	size_t kept;
+
+	for (size_t i = 0; i < left->n; i++)
+		if (!oid_is_none(&left->reports[i].id))
+			ids[what.n++] = left->reports[i].id;
+	if (what.n)
+		f = mend_and_check(left, objstore_erase(left->ctx->host->store, &what, &kept, why), why);
+	if (what.n && f == FAIL_NONE)
+		command_err(left->ctx, "Only older states needed the lost objects; history now starts after them.\n");
+	mem_free(ids);
+	return f;
+}
+
+/* The damage that remains is in `left`, sorted, and is no failure. */
+static enum fail repair(struct fsck_sources *sources, const struct command_args *args, struct check *first,
+			struct check *left, struct failure *why)
+{
+	enum fail f;
+
+	sort(first);
+	f = fetch_copies(sources, first, left, why);
+	if (f == FAIL_NONE && args->options & OPTION_ACCEPT_LOSS && left->n)
+		f = accept_loss(left, why);
+	return f == FAIL_NONE && !first_current(left) ? cut_history(left, why) : f;
 }
 
 static bool is_left(const struct check *left, const struct objstore_damage *d)
@@ -320,6 +401,8 @@ static void tell_summary(struct command_ctx *ctx, const struct check *c, bool te
 			    (unsigned long long)c->coming);
 }
 
+/* What to do next. ------------------------------------------------------------------------------------------------- */
+
 static bool has_others(struct command_ctx *ctx)
 {
 	struct directory *d = ctx->host->directory(ctx->host);
@@ -329,39 +412,154 @@ static bool has_others(struct command_ctx *ctx)
 	return others;
 }
 
-int command_fsck(struct command_ctx *ctx, const struct command_args *args)
+/* Appends the command that removes a lost message.  False: the object is not a message in a mailbox. */
+static bool put_purge(struct buf *b, const struct objstore_damage *d)
 {
-	bool text = !(args->options & OPTION_JSON), repairs = args->options & OPTION_REPAIR;
-	struct check first, left;
-	struct failure why;
-	bool mended = false;
-	enum fail f;
+	struct place p;
+	bool is_message;
 
-	if (repairs && !ctx->host->repair) {
-		command_err(ctx,
-			    "posthorn: fsck: --repair asks other nodes, so this node must run; start it first: %s "
-			    "serve\n",
-			    called());
-		return COMMAND_FAILED;
+	read_place(d, &p);
+	is_message = p.uid > 0 && p.mailbox.len > 0;
+	if (is_message) {
+		buf_printf(b, "     %s purge ", called());
+		called_put_quoted(b, buf_view(&p.user));
+		buf_putc(b, ' ');
+		called_put_quoted(b, buf_view(&p.mailbox));
+		buf_printf(b, " %llu\n", (unsigned long long)p.uid);
 	}
+	forget_place(&p);
+	return is_message;
+}
+
+static void put_last_resort(struct buf *b, const struct check *left)
+{
+	bool only_messages = first_current(left) != NULL;
+	struct buf purges;
+
+	buf_init(&purges, SIZE_MAX / 2);
+	for (size_t i = 0; i < left->n; i++)
+		if (is_current(&left->reports[i]))
+			only_messages &= put_purge(&purges, &left->reports[i]);
+	if (only_messages) {
+		buf_puts(b, " - If there is no copy, remove the messages while the node runs, then repair again:\n");
+		buf_put(b, buf_view(&purges));
+	} else if (has_others(left->ctx)) {
+		buf_printf(b,
+			   " - If there is no copy, replace this node: stop it, move %s away, remove it at another\n"
+			   "   node with `cluster remove`, and join again with `cluster invite` there and `setup --join` here.\n",
+			   left->ctx->host->data);
+	} else {
+		buf_printf(b,
+			   " - If there is no copy, stop the node, keep a copy of %s, and go on with what is readable:\n"
+			   "     %s fsck --repair --accept-loss\n",
+			   left->ctx->host->data, called());
+	}
+	buf_finish(&purges);
+}
+
+static void tell_next_steps(const struct check *left, const struct command_args *args)
+{
+	struct command_ctx *ctx = left->ctx;
+	struct buf b;
+
+	buf_init(&b, SIZE_MAX / 2);
+	buf_puts(&b, "What to do next:\n");
+	if (!first_current(left))
+		buf_puts(&b, " - If you have a copy of node.key, put it back.\n");
+	if (first_current(left) && (has_others(ctx) || ctx->host->damage))
+		buf_printf(&b, " - If another node may have a copy, start it, then run: %s fsck --repair%s\n", called(),
+			   ctx->host->repair ? "" : " [--address HOST:PORT]");
+	if (first_current(left) && !(args->options & OPTION_KEY_STDIN))
+		buf_printf(&b, " - If there is a backup: %s fsck --repair --key-stdin%s < KEY-FILE\n", called(),
+			   ctx->host->damage ? " --from TARGET" : "");
+	put_last_resort(&b, left);
+	ctx->err(ctx, buf_view(&b));
+	buf_finish(&b);
+}
+
+/* Running it. ------------------------------------------------------------------------------------------------------ */
+
+static enum fail check_options(const struct command_ctx *ctx, uint64_t options, struct failure *why)
+{
+	if (options & ~(uint64_t)(OPTION_JSON | OPTION_ASK) && !(options & OPTION_REPAIR))
+		return fail_with(why, FAIL_REFUSED, "fsck: only --json works without --repair");
+	if (options & OPTION_FROM_BACKUP && !(options & OPTION_KEY_STDIN))
+		return fail_with(why, FAIL_REFUSED, "fsck: --from needs the key that opens the backup: add --key-stdin");
+	if (options & (OPTION_ENDPOINT | OPTION_REGION | OPTION_SECRET_FILE) && !(options & OPTION_FROM_BACKUP))
+		return fail_with(why, FAIL_REFUSED, "fsck: --endpoint, --region and --secret-file need --from");
+	if (options & (OPTION_ACCEPT_LOSS | OPTION_ADDRESS | OPTION_SECRET_FILE) && ctx->host->repair)
+		return fail_with(why, FAIL_LATER,
+				 "fsck: --accept-loss, --address and --secret-file are for a stopped node; stop it first: %s stop",
+				 called());
+	return FAIL_NONE;
+}
+
+static int repair_and_tell(struct fsck_sources *sources, const struct command_args *args, struct check *first)
+{
+	struct failure why;
+	struct check left;
+	enum fail f;
+	bool clean;
+
+	check_begin(&left, first->ctx, false);
+	f = repair(sources, args, first, &left, &why);
+	if (first->told)
+		tell_repaired(first, &left);
+	else
+		tell_json(first, &left);
+	if (f != FAIL_NONE)
+		(void)command_failed(first->ctx, &why);
+	else if (first_current(&left) || fsck_key_is_lost(first->ctx->host))
+		tell_next_steps(&left, args);
+	clean = f == FAIL_NONE && left.n == 0;
+	check_finish(&left);
+	return clean ? COMMAND_DONE : COMMAND_FAILED;
+}
+
+/* `sources` NULL: nothing is repaired. */
+static int check_and_tell(struct command_ctx *ctx, const struct command_args *args, struct fsck_sources *sources)
+{
+	bool text = !(args->options & OPTION_JSON);
+	struct failure why;
+	struct check first;
+	enum fail f;
+	int code;
+
 	check_begin(&first, ctx, text);
 	f = check_all(&first, &why);
 	if (f == FAIL_NONE || f == FAIL_CORRUPT)
 		tell_summary(ctx, &first, text);
-	if (text && !repairs && first.n && has_others(ctx))
-		command_err(ctx, "To get them from other nodes: %s fsck --repair\n", called());
-	if (repairs && f == FAIL_CORRUPT) {
-		mended = true;
-		f = repair(&first, &left, &why);
-		if (text)
-			tell_repaired(&first, &left);
+	if (sources && f == FAIL_CORRUPT) {
+		code = repair_and_tell(sources, args, &first);
+	} else {
+		if (sources && f == FAIL_NONE && objstore_known_damage(ctx->host->store) != DAMAGE_NONE)
+			f = objstore_mend(ctx->host->store, &why); /* a repair was interrupted */
+		if (!text)
+			tell_json(&first, NULL);
+		else if (first.n)
+			command_err(ctx, "To repair it: %s fsck --repair\n", called());
+		if (f != FAIL_NONE && f != FAIL_CORRUPT)
+			(void)command_failed(ctx, &why);
+		code = f == FAIL_NONE ? COMMAND_DONE : COMMAND_FAILED;
 	}
-	if (!text)
-		tell_json(&first, mended ? &left : NULL);
-	if (f != FAIL_NONE && f != FAIL_CORRUPT)
-		(void)command_failed(ctx, &why);
-	if (mended)
-		check_finish(&left);
 	check_finish(&first);
-	return f == FAIL_NONE ? COMMAND_DONE : COMMAND_FAILED;
+	return code;
+}
+
+int command_fsck(struct command_ctx *ctx, const struct command_args *args)
+{
+	struct fsck_sources *sources = NULL;
+	struct failure why;
+	enum fail f = check_options(ctx, args->options, &why);
+	int code;
+
+	if (f == FAIL_NONE && args->options & OPTION_ASK)
+		return COMMAND_DONE;
+	if (f == FAIL_NONE && args->options & OPTION_REPAIR)
+		f = fsck_sources_open(ctx, args, &sources, &why);
+	if (f != FAIL_NONE)
+		return command_refused(ctx, &why);
+	code = check_and_tell(ctx, args, sources);
+	fsck_sources_close(&sources);
+	return code;
 }

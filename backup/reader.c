@@ -205,7 +205,7 @@ enum fail backup_reader_read(struct backup_reader *r, const struct oid *id, enum
 	size_t len = out->len, n = r->catalog->n;
 	enum fail f = objstore_read(r->backup->store, id, type, out, why);
 
-	if (f != FAIL_NOTFOUND && f != FAIL_CORRUPT)
+	if (f == FAIL_NONE || f == FAIL_REFUSED)
 		return f;
 	out->len = len;
 	f = read_here(r, id, type, out, why);

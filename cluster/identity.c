@@ -87,8 +87,8 @@ static enum fail read_key(const char *data, EVP_PKEY **out, struct failure *why)
 		*out = PEM_read_bio_PrivateKey(bio, NULL, NULL, (void *)"");
 	if (f == FAIL_NONE && (!*out || EVP_PKEY_get_id(*out) != EVP_PKEY_ED25519))
 		f = fail_with(why, FAIL_REFUSED,
-			      "%s/%s holds no Ed25519 key: put back the one that was there; a node without its key "
-			      "is another node",
+			      "%s/%s holds no Ed25519 key: put back a copy of it.  If there is none, remove the file: the "
+			      "node makes a new key, and is another node for its cluster",
 			      data, FILE_NAME);
 	ERR_clear_error();
 	BIO_free(bio);

@@ -280,8 +280,8 @@ enum fail directory_check_own(const struct directory *d, const struct node_id *i
 	return fail_with(
 		why, FAIL_REFUSED,
 		"the cluster does not know this node, %s.  If the data folder was copied without its file node.key, "
-		"put that file back; if not, begin with an empty folder, and join",
-		node_hex(id).s);
+		"put that file back; if not, this says what to do: %s fsck --repair",
+		node_hex(id).s, called());
 }
 
 enum fail directory_check_heard(const struct directory *d, const struct node_id *id, const struct directory_op *op,

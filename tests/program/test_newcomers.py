@@ -119,7 +119,7 @@ class FirstSteps(unittest.TestCase):
                             (["user", "add", "a@example.org", "--make-password"], "domain add example.org"),
                             (["cluster", "status"], "cluster invite"), (["cluster", "remove", "x"], "cluster status"),
                             (["cluster", "invite"], "cluster invite --address 127.0.0.1:2525"),
-                            (["fsck", "--repair"], "serve"), (["log", "a@example.org"], "user list")):
+                            (["log", "a@example.org"], "user list")):
             with self.subTest(words):
                 done = posthorn(f"-c{conf}", *words)
                 self.assertIn(f"posthorn -c {conf} {hint}", done.stdout + done.stderr)

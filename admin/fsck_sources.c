@@ -1,0 +1,133 @@
+/* admin/fsck_sources.c - copies of damaged objects, from other nodes and from the backup (fsck_repair.h). */
+#include <signal.h>
+
+#include "admin/backup_copy.h"
+#include "admin/backup_work.h"
+#include "admin/fsck_repair.h"
+#include "base/limits.h"
+#include "cluster/rescue.h"
+#include "objstore/repair.h"
+
+#include "base/banned.h"
+
+struct fsck_sources {
+	struct command_ctx *ctx;
+	const struct command_args *args;
+	struct rescue *rescue; /* NULL: the node runs, and has links */
+	bool opened;           /* the next two: only when the other nodes lack something */
+	struct backup_work work;
+	struct backup_copy copy;
+};
+
+static enum fail open_rescue(struct fsck_sources *s, struct failure *why)
+{
+	struct node_host *h = s->ctx->host;
+	struct directory *d = h->directory(h);
+	enum fail f = FAIL_NONE;
+
+	(void)signal(SIGPIPE, SIG_IGN); /* as a running node does: TLS and backup targets need it */
+	s->rescue = rescue_create(h->store, h->identity, h->data, h->damage ? NULL : d);
+	directory_unref(&d);
+	for (unsigned i = 0; i < s->args->n_addresses && f == FAIL_NONE; i++) {
+		struct host_port address;
+
+		f = host_port_read(view_str(s->args->addresses[i]), &address, why);
+		if (f == FAIL_NONE)
+			rescue_add_address(s->rescue, &address);
+	}
+	return f;
+}
+
+enum fail fsck_sources_open(struct command_ctx *ctx, const struct command_args *args, struct fsck_sources **out,
+			    struct failure *why)
+{
+	struct fsck_sources *s = mem_zalloc(sizeof(*s));
+	struct age_key key;
+	enum fail f;
+
+	s->ctx = ctx;
+	s->args = args;
+	s->copy.folder = -1;
+	f = ctx->host->repair ? FAIL_NONE : open_rescue(s, why);
+	if (f == FAIL_NONE && args->options & OPTION_KEY_STDIN) {
+		f = age_read_secret(ctx->input, &key, why); /* now, rather than after a check that takes hours */
+		age_forget(&key);
+	}
+	if (f == FAIL_NONE)
+		*out = s;
+	else
+		fsck_sources_close(&s);
+	return f;
+}
+
+void fsck_sources_close(struct fsck_sources **at)
+{
+	struct fsck_sources *s = *at;
+
+	*at = NULL;
+	if (!s)
+		return;
+	backup_copy_close(&s->copy);
+	if (s->opened)
+		backup_work_end(&s->work);
+	rescue_destroy(&s->rescue);
+	mem_free(s);
+}
+
+static enum fail open_backup(struct fsck_sources *s, struct failure *why)
+{
+	const struct command_args *args = s->args;
+	const struct backup_place place = { .address = args->from_backup,
+					    .endpoint = args->endpoint,
+					    .region = args->region,
+					    .secret_file = args->secret_file };
+	enum fail f = backup_work_begin_at(&s->work, s->ctx, place.address ? &place : NULL, why);
+
+	s->opened = true;
+	if (f != FAIL_NONE && !place.address && !s->work.settings.place.address)
+		return fail_with(
+			why, FAIL_NOTFOUND,
+			"this node cannot tell where its backup is; name the target: %s fsck --repair --key-stdin "
+			"--from TARGET",
+			called());
+	return f == FAIL_NONE ? backup_copy_open_parts(&s->work.backup, 0, &s->work.secret, &s->copy, why) : f;
+}
+
+static enum fail fetch_from_backup(struct fsck_sources *s, const struct oid *ids, bool *came, unsigned n,
+				   struct failure *why)
+{
+	struct restorer restorer = { .store = s->ctx->host->store };
+	enum fail f = FAIL_NONE, flushed;
+	struct buf bytes;
+
+	buf_init(&bytes, OBJECT_LEN_MAX);
+	for (unsigned i = 0; i < n && f == FAIL_NONE; i++) {
+		enum object_type type;
+
+		if (came[i])
+			continue;
+		if (!s->opened && (f = open_backup(s, why)) != FAIL_NONE)
+			break;
+		buf_clear(&bytes);
+		f = backup_reader_read(s->copy.reader, &ids[i], &type, &bytes, why);
+		came[i] = f == FAIL_NONE;
+		if (came[i])
+			f = restorer_add(&restorer, type, buf_view(&bytes), why);
+		else if (f == FAIL_NOTFOUND)
+			f = FAIL_NONE;
+	}
+	buf_finish(&bytes);
+	flushed = restorer_flush(&restorer, f == FAIL_NONE ? why : NULL);
+	return f == FAIL_NONE ? flushed : f;
+}
+
+enum fail fsck_sources_fetch(struct fsck_sources *s, struct oid *ids, bool *came, unsigned n, struct failure *why)
+{
+	enum fail f = FAIL_NONE;
+
+	if (s->rescue)
+		f = rescue_fetch(s->rescue, ids, came, n, why);
+	else
+		s->ctx->host->repair(s->ctx->host, ids, came, n);
+	return f == FAIL_NONE && s->args->options & OPTION_KEY_STDIN ? fetch_from_backup(s, ids, came, n, why) : f;
+}
