@@ -6,10 +6,15 @@
  *   2. walk from them (mark.c);  3. write pack and idx, and read from them too;  4. write shallow and packed-refs;
  *   5. drop the segments from the index, blank them, use them again.
  *
+ * Where there is no space for that pack, step 4 comes first.  Then a sweep frees what it can, and steps 3 and 5 are done
+ * for one segment at a time, each in the space that the one before has freed.
+ *
  * (L1) A segment is dropped only when all that refs and pins reached at step 1 is in synced packs, or in younger
  * segments. (L2) packed-refs tells the sequence of the first batch that it does not have.  Moves of earlier batches, in
  * segments that a crash kept from being dropped, are not replayed over it. (L3) What is reached but cannot be read
- * keeps the segments that are damaged: their evidence, and perhaps their octets, are all there is. */
+ * keeps the segments that are damaged: their evidence, and perhaps their octets, are all there is.  (L4) Halfway through
+ * the segments, a packed tree may name what only the journal has, against (K2) of mark.c.  So if the journal still has
+ * batches from before packed-refs, the next collection looks below packed trees too. */
 #include "objstore/collect.h"
 
 #include <assert.h>
@@ -20,6 +25,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "objstore/packed_refs.h"
+#include "objstore/reserve.h"
 #include "objstore/spares.h"
 #include "objstore/stock_git.h"
 
@@ -86,7 +92,16 @@ void collector_note_tips(struct collector *c, const struct refs_snapshot *refs)
 		oid_set_add(&c->tips, &refs->at[i].id, &added);
 }
 
-enum fail collector_open(struct objstore *s, struct failure *why)
+/* (L4) */
+static bool has_batches_before(const struct journal *j, uint64_t sequence)
+{
+	for (uint32_t i = 0; i < j->n_slots; i++)
+		if (j->segments[i] && j->segments[i]->state == SEGMENT_LIVE && j->segments[i]->first < sequence)
+			return true;
+	return false;
+}
+
+enum fail collector_open(struct objstore *s, uint64_t packed, struct failure *why)
 {
 	struct view rest, line;
 	struct buf b;
@@ -94,6 +109,7 @@ enum fail collector_open(struct objstore *s, struct failure *why)
 	bool added, bad = false;
 	enum fail result;
 
+	s->collector->unfinished = has_batches_before(&s->journal, packed);
 	oid_set_init(&s->collector->cut, rng_u64(s->rng));
 	buf_init(&b, SHALLOW_MAX);
 	result = file_read(s->disk, SHALLOW, &b, why);
@@ -419,9 +435,8 @@ void collector_rest(struct objstore *s)
 
 /* Writes those of a type; one that cannot be read is taken out of the list, and *again set: the pack tells their number
  * at its front. */
-static void write_type(struct objstore *s, struct pack_writer *w, struct mark *m, enum object_type type, bool *again)
+static void write_type(struct objstore *s, struct pack_writer *w, struct mark *m, struct oid_list *l, bool *again)
 {
-	struct oid_list *l = &m->young[type];
 	size_t kept = 0;
 
 	for (size_t i = 0; i < l->n; i++) {
@@ -442,27 +457,119 @@ static void write_type(struct objstore *s, struct pack_writer *w, struct mark *m
 	l->n = kept;
 }
 
-static enum fail write_pack(struct objstore *s, struct mark *m, struct oid *name, bool *any, struct failure *why)
+/* `young`: lists by type, as in struct mark. */
+static enum fail write_pack(struct objstore *s, struct mark *m, struct oid_list *young, struct failure *why)
 {
 	struct pack_writer *w;
+	struct oid name;
+	enum fail result;
 	bool again;
 
 	do {
-		size_t n = m->young[OBJECT_COMMIT].n + m->young[OBJECT_TREE].n + m->young[OBJECT_BLOB].n;
+		size_t n = young[OBJECT_COMMIT].n + young[OBJECT_TREE].n + young[OBJECT_BLOB].n;
 
-		*any = n > 0;
-		if (!*any)
+		if (n == 0)
 			return FAIL_NONE;
 		if (n > UINT32_MAX)
 			return fail_with(why, FAIL_REFUSED, "%zu objects for one pack", n);
 		again = false;
 		w = pack_writer_create(s->disk, (uint32_t)n);
 		for (int type = OBJECT_COMMIT; type <= OBJECT_BLOB; type++)
-			write_type(s, w, m, (enum object_type)type, &again);
+			write_type(s, w, m, &young[type], &again);
 		if (again)
 			pack_writer_give_up(&w);
 	} while (again);
-	return pack_writer_end(&w, name, why);
+	result = pack_writer_end(&w, &name, why);
+	return result ? result : packs_add(&s->packs, &name, why);
+}
+
+/* One segment at a time. */
+
+struct segment_share {
+	struct segment *segment;
+	struct oid_list young[OBJECT_BLOB + 1];
+	size_t n;
+};
+
+/* The segments that are being collected; the caller frees the array. */
+static struct segment_share *list_shares(struct journal *j, size_t *n)
+{
+	struct segment_share *shares;
+
+	pthread_mutex_lock(&j->lock);
+	shares = mem_array(j->n_slots + 1, sizeof(*shares));
+	*n = 0;
+	for (uint32_t i = 0; i < j->n_slots; i++)
+		if (j->segments[i] && __atomic_load_n(&j->segments[i]->collecting, __ATOMIC_RELAXED))
+			shares[(*n)++].segment = j->segments[i];
+	pthread_mutex_unlock(&j->lock);
+	return shares;
+}
+
+/* Returns the segment that has the object; NULL: a younger one has it, or the index names several. */
+static struct segment_share *share_of(struct journal *j, struct segment_share *shares, size_t n, const struct oid *id)
+{
+	struct place held[INDEX_CANDIDATES_MAX];
+	unsigned n_held = index_find(j->index, id, held);
+	struct segment_share *found = NULL;
+
+	for (size_t i = 0; i < n && n_held == 1; i++)
+		if (shares[i].segment->slot == held[0].slot)
+			found = &shares[i];
+	index_give_back(j->index, held, n_held);
+	return found;
+}
+
+/* Moves the young objects to their segments' shares; those without one stay. */
+static void share_out(struct mark *m, struct segment_share *shares, size_t n)
+{
+	for (int type = OBJECT_COMMIT; type <= OBJECT_BLOB; type++) {
+		struct oid_list *l = &m->young[type];
+		size_t kept = 0;
+
+		for (size_t i = 0; i < l->n; i++) {
+			struct segment_share *share = share_of(&m->store->journal, shares, n, &l->at[i]);
+
+			if (share) {
+				oid_list_add(&share->young[type], &l->at[i]);
+				share->n++;
+			} else {
+				l->at[kept++] = l->at[i];
+			}
+		}
+		l->n = kept;
+	}
+}
+
+static int by_objects(const void *a, const void *b)
+{
+	const struct segment_share *x = a, *y = b;
+
+	return (x->n > y->n) - (x->n < y->n);
+}
+
+/* The emptiest first: it frees most for what has to be written. */
+static enum fail pack_by_segment(struct objstore *s, struct mark *m, struct failure *why)
+{
+	size_t n;
+	struct segment_share *shares = list_shares(&s->journal, &n);
+	enum fail result;
+
+	share_out(m, shares, n);
+	qsort(shares, n, sizeof(*shares), by_objects);
+	result = write_pack(s, m, m->young, why);
+	for (size_t i = 0; i < n; i++) {
+		if (!result)
+			result = write_pack(s, m, shares[i].young, why);
+		if (!result) {
+			journal_drop_collected(&s->journal, shares[i].segment, m->unreadable > 0); /* (L1), (L3) */
+			reserve_refill(&s->journal);
+		}
+		for (int type = OBJECT_COMMIT; type <= OBJECT_BLOB; type++)
+			oid_list_finish(&shares[i].young[type]);
+	}
+	mem_free(shares);
+	return result;
 }
 
 /* 4. -------------------------------------------------------------------------------------------------------------- */
@@ -491,25 +598,27 @@ static enum fail write_shallow(struct objstore *s, struct mark *m, struct oid_se
 	return result;
 }
 
-/* 5. -------------------------------------------------------------------------------------------------------------- */
-
-static enum fail pack_and_publish(struct objstore *s, struct mark *m, const struct roots *r, struct oid_set *cut,
-				  struct failure *why)
+static enum fail publish(struct objstore *s, struct mark *m, const struct roots *r, struct failure *why)
 {
-	struct oid name;
-	bool any;
+	struct collector *c = s->collector;
+	struct oid_set cut;
 	enum fail result;
 
-	leave_out_packed(s, m);
-	result = write_pack(s, m, &name, &any, why);
-	if (!result && any)
-		result = packs_add(&s->packs, &name, why);
-	if (!result)
-		result = write_shallow(s, m, cut, why);
+	oid_set_init(&cut, c->cut.secret);
+	result = write_shallow(s, m, &cut, why);
 	if (!result)
 		result = packed_refs_write(s->disk, &r->refs, r->sequence, why); /* (L2) */
-	return result;
+	if (result) {
+		oid_set_finish(&cut);
+		return result;
+	}
+	oid_set_finish(&c->cut);
+	c->cut = cut;
+	collector_note_tips(c, &r->refs);
+	return FAIL_NONE;
 }
+
+/* 5. -------------------------------------------------------------------------------------------------------------- */
 
 static void log_done(const struct mark *m)
 {
@@ -523,32 +632,80 @@ static void log_done(const struct mark *m)
 	log_end(&l);
 }
 
-static enum fail collect_roots(struct objstore *s, struct roots *r, struct mark *m, enum sweep sweep,
-				struct failure *why)
+static enum fail reclaim_packs(struct objstore *s, const struct mark *m, enum sweep sweep, struct failure *why)
+{
+	if (sweep == SWEEP_ERASED)
+		return erase_from_packs(s, m, why);
+	return sweep && !m->blind ? sweep_packs(s, m, &s->collector->heavy, why) : FAIL_NONE;
+}
+
+static enum fail collect_at_once(struct objstore *s, const struct roots *r, struct mark *m, enum sweep sweep,
+				 struct failure *why)
+{
+	enum fail result = write_pack(s, m, m->young, why);
+
+	if (!result)
+		result = publish(s, m, r, why);
+	journal_end_collecting(&s->journal, result == FAIL_NONE, m->unreadable > 0); /* (L1), (L3) */
+	reserve_refill(&s->journal);
+	return result ? result : reclaim_packs(s, m, sweep, why);
+}
+
+/* Either half may free the space that the other lacks, so one is done even if the other fails.  The small files come
+ * first, and show at little cost whether there is any. */
+static enum fail collect_in_steps(struct objstore *s, const struct roots *r, struct mark *m, enum sweep sweep,
+				  struct failure *why)
+{
+	enum fail result, reclaimed;
+	struct failure of_packs;
+
+	s->collector->unfinished = true; /* (L4) */
+	result = reclaimed = publish(s, m, r, why);
+	if (!result) {
+		reclaimed = reclaim_packs(s, m, sweep, &of_packs);
+		result = pack_by_segment(s, m, why);
+	}
+	journal_end_collecting(&s->journal, false, false); /* those that are left */
+	if (!result && reclaimed)
+		*why = of_packs;
+	return result ? result : reclaimed;
+}
+
+bool collector_lacked_space(struct objstore *s)
 {
 	struct collector *c = s->collector;
-	struct walked *walked;
-	struct oid_set cut;
-	enum fail result;
+	bool lacked;
 
-	oid_set_init(&cut, c->cut.secret);
-	walked = mark_for(c, m, r, sweep);
-	result = check_erasure(m, why);
-	if (!result)
-		result = pack_and_publish(s, m, r, &cut, why);
-	journal_end_collecting(&s->journal, result == FAIL_NONE, m->unreadable > 0); /* (L1), (L3) */
+	pthread_mutex_lock(&c->trouble_lock);
+	lacked = c->collections.n > 0 && c->collections.last.class == FAIL_FULL;
+	pthread_mutex_unlock(&c->trouble_lock);
+	return lacked;
+}
+
+static enum fail collect_roots(struct objstore *s, struct roots *r, struct mark *m, enum sweep sweep,
+			       struct failure *why)
+{
+	struct collector *c = s->collector;
+	struct walked *walked = mark_for(c, m, r, sweep);
+	enum fail result = check_erasure(m, why);
+
+	if (result) {
+		journal_end_collecting(&s->journal, false, false);
+	} else {
+		leave_out_packed(s, m);
+		if (journal_octets(&s->journal) <= reserve_budget(&s->journal) && !collector_lacked_space(s))
+			result = collect_at_once(s, r, m, sweep, why);
+		else
+			result = collect_in_steps(s, r, m, sweep, why);
+	}
 	c->lost = m->unreadable > 0;
 	forget_walked(c);
 	c->walked = walked;
 	if (result || c->lost)
 		forget_walked(c);
 	if (!result) {
-		oid_set_finish(&c->cut);
-		c->cut = cut;
-		collector_note_tips(c, &r->refs);
+		c->unfinished = false;
 		log_done(m);
-	} else {
-		oid_set_finish(&cut);
 	}
 	return result;
 }
@@ -563,20 +720,14 @@ static enum fail collect_locked(struct objstore *s, enum sweep sweep, struct fai
 	bool urgent = c->erasure ? c->erasure->urgent : sweep && objstore_is_short(s);
 	enum fail begun = begin(s, urgent, &roots, &any, &later), result = FAIL_NONE;
 
-	if (spares_are_short(&s->journal))
-		spares_lend(&s->journal);
 	if (any || sweep) {
-		mark_init(&m, s, sweep || c->lost);
+		mark_init(&m, s, sweep || c->lost || c->unfinished);
 		result = collect_roots(s, &roots, &m, sweep, why);
-		if (!result && sweep == SWEEP_ERASED)
-			result = erase_from_packs(s, &m, why);
-		else if (!result && sweep && !m.blind)
-			result = sweep_packs(s, &m, &c->heavy, why);
 		mark_finish(&m);
 	}
 	if (!result && sweep != SWEEP_ERASED)
 		result = merge_packs(s, why);
-	spares_settle(&s->journal);
+	reserve_refill(&s->journal);
 	if (!result && begun) {
 		*why = later;
 		result = begun;
@@ -590,38 +741,36 @@ static int64_t steady_s(void)
 	return clock_steady_us(clock_system()) / 1000000;
 }
 
-/* Only a sweep ends a series of failures: a collection does less, and may work where a sweep does not. */
-static void note_outcome(struct collector *c, bool swept, enum fail result, const struct failure *why)
+void collector_note(struct collector *c, struct failure_run *run, enum fail result, const struct failure *why)
 {
 	pthread_mutex_lock(&c->trouble_lock);
-	if (result) {
-		if (c->failures++ == 0)
-			c->failing_s = steady_s();
-		c->why = *why;
-	} else if (swept) {
-		c->failures = 0;
-	}
+	if (result)
+		*run = (struct failure_run){ run->n + 1, run->n ? run->since_s : steady_s(), *why };
+	else
+		run->n = 0;
 	pthread_mutex_unlock(&c->trouble_lock);
+}
+
+static struct objstore_failing failing_of(const struct failure_run *run)
+{
+	return (struct objstore_failing){ run->n, run->n ? steady_s() - run->since_s : 0, run->last };
 }
 
 void objstore_trouble(struct objstore *s, struct objstore_trouble *out)
 {
 	struct collector *c = s->collector;
 
-	*out = (struct objstore_trouble){ .pin.owner = NULL };
-	pins_trouble(&s->pins, out);
 	pthread_mutex_lock(&c->trouble_lock);
-	out->collector.failures = c->failures;
-	if (c->failures > 0) {
-		out->collector.for_s = steady_s() - c->failing_s;
-		out->collector.why = c->why;
-	}
+	*out = (struct objstore_trouble){ .collector = failing_of(&c->collections), .erasure = failing_of(&c->erasures) };
 	pthread_mutex_unlock(&c->trouble_lock);
+	pins_trouble(&s->pins, out);
 }
 
+/* Only a sweep ends a run of failures: a collection does less, and may work where a sweep does not. */
 static enum fail finish(struct objstore *s, bool swept, enum fail result, struct failure *why)
 {
-	note_outcome(s->collector, swept, result, why);
+	if (result || swept)
+		collector_note(s->collector, &s->collector->collections, result, why);
 	pthread_mutex_unlock(&s->collector->lock);
 	if (result && !__atomic_load_n(&s->journal.closing, __ATOMIC_RELAXED))
 		log_say(LOG_ERROR, "collection-failed", "error", why->text, NULL);

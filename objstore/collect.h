@@ -4,6 +4,13 @@
 
 #include "objstore/mark.h"
 
+/* Failures in a row. */
+struct failure_run {
+	unsigned n;
+	int64_t since_s; /* steady */
+	struct failure last;
+};
+
 /* What a collection knows from the one before. */
 struct collector {
 	pthread_mutex_t lock;  /* one collection or fsck at a time */
@@ -13,20 +20,19 @@ struct collector {
 	unsigned history;      /* … as much is kept of each */
 	struct erasure *erasure; /* what is being erased, or NULL */
 	bool lost;             /* something could not be read: look everywhere, each time */
+	bool unfinished;       /* packed trees may name what only the journal has: look everywhere (L4) */
 	unsigned awaited;      /* atomically: calls of collect_now */
 	bool heavy;            /* the last sweep found many deleted messages in history, which is to give way */
-	pthread_mutex_t trouble_lock; /* over these three, which others read during a collection: */
-	unsigned failures;     /* of collections, in a row, … */
-	int64_t failing_s;     /* … since when (steady), … */
-	struct failure why;    /* … and of the last one */
+	pthread_mutex_t trouble_lock; /* over the next two, which others read during a collection */
+	struct failure_run collections, erasures;
 	int64_t rested_us;     /* steady: when it last let others go first … */
 	uint64_t batches;      /* … and how many they had written by then */
 };
 
 void collector_init(struct collector *c);
 void collector_finish(struct collector *c);
-/* Reads shallow.  Damage is logged. */
-FAIL_CHECK enum fail collector_open(struct objstore *s, struct failure *why);
+/* Reads shallow.  Damage is logged.  `packed`: the sequence that packed-refs tells. */
+FAIL_CHECK enum fail collector_open(struct objstore *s, uint64_t packed, struct failure *why);
 
 /* In the background: those who write meanwhile go first. */
 FAIL_CHECK enum fail collect(struct objstore *s, struct failure *why);
@@ -41,6 +47,11 @@ FAIL_CHECK enum fail collect_erasing(struct objstore *s, struct erasure *e, stru
 /* Marks every object in the segments that are being collected: an unreadable tree or commit may reference any of them,
  * and they are needed again once it is repaired (each_object.c). */
 void mark_collected_segments(struct mark *m);
+
+/* Adds a failure to one of the collector's runs, or ends it with FAIL_NONE. */
+void collector_note(struct collector *c, struct failure_run *run, enum fail result, const struct failure *why);
+/* True if the last collection failed for lack of space. */
+bool collector_lacked_space(struct objstore *s);
 
 /* To be called now and then: lets those who write meanwhile go first. */
 void collector_rest(struct objstore *s);

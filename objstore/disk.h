@@ -56,7 +56,20 @@ struct disk {
 	 * system. */
 	FAIL_CHECK enum fail (*lock)(struct disk *d, struct failure *why);
 	void (*close_disk)(struct disk **d);
+
+	/* Set by whoever holds space back on this disk, for the calls below; may be NULL.  Frees `len` bytes of it, or what is
+	 * left.  `contested`: another writer has taken what was lent before.  False: no more is lent. */
+	bool (*lend)(void *lender, uint64_t len, bool contested);
+	void *lender;
 };
+
+/* As open with DISK_CREATE, write and rename, for housekeeping: on a full disk they take the space that they need from the
+ * reserve, a little at a time and just before it is used, so that other writers get next to nothing of it. */
+FAIL_CHECK enum fail disk_create_reserved(struct disk *d, const char *path, unsigned how, struct disk_file **out,
+					  struct failure *why);
+FAIL_CHECK enum fail disk_write_reserved(struct disk *d, struct disk_file *f, struct view octets, uint64_t at,
+					 struct failure *why);
+FAIL_CHECK enum fail disk_rename_reserved(struct disk *d, const char *from, const char *to, struct failure *why);
 
 /* The machine's own, over the folder `path`, which must exist. */
 FAIL_CHECK enum fail disk_open_folder(const char *path, struct disk **out, struct failure *why);

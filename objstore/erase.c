@@ -13,6 +13,7 @@
 #include <limits.h>
 #include <xxhash.h>
 
+#include "objstore/reserve.h"
 #include "objstore/spares.h"
 
 #include "base/banned.h"
@@ -22,20 +23,25 @@ static bool is_to_go(const struct oid_slot *slot)
 	return slot->used && !slot->mark;
 }
 
+/* On a full disk the space of a segment that is removed may not be there for its successor. */
+static enum fail renew_spares(struct journal *j, struct failure *why)
+{
+	if (spares_are_short(j))
+		(void)!reserve_wipe(j, NULL); /* what it could not overwrite is removed */
+	return spares_remove_used(j, why);
+}
+
 /* Files that nobody has in a list may have them too: what git has added, and what could not be removed. */
 static enum fail erase_from_files(struct objstore *s, struct erasure *e, struct failure *why)
 {
 	enum fail result = packs_look_again(&s->packs, why);
 
+	if (!result && spares_are_short(&s->journal))
+		result = renew_spares(&s->journal, why); /* the journal needs a clean one to go on in */
 	if (!result)
 		result = collect_erasing(s, e, why);
-	if (result == FAIL_FULL) { /* the room of those may do */
-		result = spares_remove_used(&s->journal, why);
-		if (!result)
-			result = collect_erasing(s, e, why);
-	}
 	if (!result)
-		result = spares_remove_used(&s->journal, why);
+		result = renew_spares(&s->journal, why);
 	return result;
 }
 
@@ -139,6 +145,8 @@ enum fail objstore_erase(struct objstore *s, const struct objstore_erasure *what
 	bool added;
 
 	*n_kept = 0;
+	if (!why)
+		why = &own;
 	if (blocker)
 		return blocked_by(blocker, why);
 	oid_set_init(&e.ids, rng_u64(s->rng));
@@ -148,7 +156,8 @@ enum fail objstore_erase(struct objstore *s, const struct objstore_erasure *what
 	pthread_mutex_lock(&c->lock);
 	if (what->ref)
 		add_past(s, what->ref, &e);
-	result = erase_despite_pins(s, &e, key_of(what), why ? why : &own);
+	result = erase_despite_pins(s, &e, key_of(what), why);
+	collector_note(c, &c->erasures, result == FAIL_AGAIN ? FAIL_NONE : result, why);
 	pthread_mutex_unlock(&c->lock);
 	__atomic_sub_fetch(&c->awaited, 1, __ATOMIC_RELAXED);
 	for (size_t i = 0; i < what->n; i++)

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "objstore/collect.h"
+#include "objstore/reserve.h"
 #include "objstore/spares.h"
 
 #include "base/banned.h"
@@ -52,6 +53,7 @@ static void keep_spares(struct objstore *s)
 	struct failure why;
 
 	keep_spare(s);
+	reserve_refill(&s->journal);
 	(void)!spares_make_ahead(&s->journal, true, &why); /* there is one yet; a lack of it will be said */
 }
 
@@ -87,6 +89,7 @@ void housekeepers_work(struct objstore *s)
 
 	s->due = false;
 	keep_spare(s);
+	reserve_refill(&s->journal);
 	if (s->journal.piece_len)
 		(void)!spares_make_ahead(&s->journal, false, &why);
 	(void)collect_full(s);
@@ -151,6 +154,8 @@ static void collect_in_time(struct objstore *s)
 	uint64_t batches;
 	unsigned full;
 
+	if (collector_lacked_space(s) && spares_are_short(&s->journal))
+		return; /* each attempt may lose some of the reserve: retry_after_failure makes the next */
 	do {
 		full = journal_count_full(&s->journal);
 		batches = batches_so_far(s);

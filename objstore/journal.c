@@ -503,6 +503,19 @@ void journal_end_collecting(struct journal *j, bool done, bool keep_damaged)
 	mem_free(gone);
 }
 
+void journal_drop_collected(struct journal *j, struct segment *s, bool keep_damaged)
+{
+	bool *gone;
+
+	if (keep_damaged && __atomic_load_n(&s->damaged, __ATOMIC_RELAXED))
+		return;
+	gone = mem_array(INDEX_SLOTS_MAX, sizeof(bool));
+	gone[s->slot] = true;
+	index_remove(j->index, gone);
+	spares_retire(j, s);
+	mem_free(gone);
+}
+
 uint64_t journal_octets(struct journal *j)
 {
 	uint64_t octets = 0;

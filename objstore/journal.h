@@ -37,7 +37,7 @@ struct journal {
 	pthread_mutex_t lock;
 	struct segment *segments[INDEX_SLOTS_MAX];
 	uint32_t n_slots; /* those from there on were never used */
-	bool filling;     /* a spare one is being made: nobody makes a second instead of waiting for it … */
+	bool filling;     /* a spare one is being made or resized: nobody makes a second instead of waiting for it … */
 	pthread_cond_t made; /* … here */
 	unsigned spare_wanted; /* how many do */
 	bool renewing;    /* what was used is not used again, but removed (spares_set_renewing) */
@@ -45,7 +45,6 @@ struct journal {
 	uint32_t number; /* of the next file */
 	uint64_t life;   /* of the next life */
 	bool closing;    /* whoever fills a spare gives up */
-	uint64_t lent;   /* atomically: octets of the reserve that a collection may use up */
 };
 
 /* Reads all segments back, in the order of their lives: fills the index, tells move() of each ref move whose batch is
@@ -88,6 +87,8 @@ unsigned journal_count_full(struct journal *j);
 bool journal_begin_collecting(struct journal *j);
 /* They are done with: out of the index, and spare or removed.  Segments that are damaged stay if `keep_damaged`. */
 void journal_end_collecting(struct journal *j, bool done, bool keep_damaged);
+/* The same for one of them, ahead of the others. */
+void journal_drop_collected(struct journal *j, struct segment *s, bool keep_damaged);
 
 uint64_t journal_octets(struct journal *j);
 /* Octets of the files, whatever is in them: of those that are held back, and of the others. */

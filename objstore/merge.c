@@ -19,6 +19,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "objstore/collect.h"
+#include "objstore/reserve.h"
 #include "objstore/spares.h"
 
 #include "base/banned.h"
@@ -41,14 +42,6 @@ struct merge {
 	struct part *parts;
 	size_t n, room;
 };
-
-/* On a disk that does not tell, we just try. */
-static uint64_t free_octets(struct disk *d)
-{
-	struct disk_room room;
-
-	return d->room(d, &room, NULL) ? UINT64_MAX : room.free;
-}
 
 static int by_len(const void *a, const void *b)
 {
@@ -269,7 +262,7 @@ enum fail merge_packs(struct objstore *s, struct failure *why)
 	enum fail result = FAIL_NONE;
 
 	if (l->n >= PACKS_MAX) {
-		m.packs = choose(l, free_octets(s->disk) / 2, &m.n_packs);
+		m.packs = choose(l, reserve_budget(&s->journal), &m.n_packs);
 		if (m.n_packs > 1)
 			result = merge_chosen(&m, why);
 	}
@@ -296,7 +289,7 @@ static enum fail say_leaving(struct merge *m, struct pack *p, struct failure *wh
 
 	if (pack_is_leaving(p))
 		return FAIL_NONE;
-	result = d->open(d, pack_path(&p->name, "leaving").s, DISK_CREATE, &f, why);
+	result = disk_create_reserved(d, pack_path(&p->name, "leaving").s, DISK_READ, &f, why);
 	if (result && result != FAIL_EXISTS)
 		return result;
 	if (!result)
@@ -315,20 +308,21 @@ static void wait_for_readers(struct packs *packs, const struct pack *p)
 }
 
 /* All from that octet on is elsewhere, or deleted.  The file stays longer by what a pack ends in, as readers expect. */
-static enum fail cut(struct packs *packs, struct pack *p, uint64_t from, struct failure *why)
+static enum fail cut(struct objstore *s, struct pack *p, uint64_t from, struct failure *why)
 {
 	struct disk *d = p->disk;
 	struct disk_file *f;
 	enum fail result;
 
 	__atomic_store_n(&p->gone, from, __ATOMIC_RELEASE);
-	wait_for_readers(packs, p);
+	wait_for_readers(&s->packs, p);
 	result = d->open(d, pack_path(&p->name, "pack").s, DISK_WRITE, &f, why);
 	if (result)
 		return result;
 	result = d->cut(d, f, from + TRAILER, why);
 	if (!result)
 		result = d->sync(d, f, why); /* or the room is not free yet */
+	reserve_refill(&s->journal);
 	d->close(d, &f);
 	return result;
 }
@@ -343,13 +337,13 @@ static enum fail move_piece(struct merge *m, size_t from, size_t to, struct fail
 		result = packs_add(&m->store->packs, &name, why);
 	if (!result)
 		result = say_leaving(m, m->packs[0], why);
-	return result ? result : cut(&m->store->packs, m->packs[0], m->parts[from].offset, why);
+	return result ? result : cut(m->store, m->packs[0], m->parts[from].offset, why);
 }
 
-/* Where a piece begins that ends at `to` and takes no more than half of what is free. */
+/* Where a piece begins that ends at `to` and takes no more than there is space for. */
 static size_t piece_start(const struct merge *m, size_t to)
 {
-	uint64_t len = 0, most = free_octets(m->store->disk) / 2;
+	uint64_t len = 0, most = reserve_budget(&m->store->journal);
 
 	do
 		len += m->parts[--to].len;
@@ -432,6 +426,40 @@ static struct pack **hold_each(struct packs *packs, size_t *n)
 	return all;
 }
 
+/* Its space is free once its file is closed. */
+static void let_go_of(struct objstore *s, struct pack *p)
+{
+	pack_unref(p);
+	reserve_refill(&s->journal);
+}
+
+struct candidate {
+	struct pack *pack;
+	struct content content;
+};
+
+static int by_deleted_share(const void *a, const void *b)
+{
+	const struct candidate *x = a, *y = b;
+	double of_x = (double)x->content.deleted / (double)x->pack->len;
+	double of_y = (double)y->content.deleted / (double)y->pack->len;
+
+	return (of_x < of_y) - (of_x > of_y);
+}
+
+/* Those first that free most for what has to be written; the caller frees the array, and lets go of each. */
+static struct candidate *list_candidates(struct objstore *s, const struct mark *m, size_t *n)
+{
+	struct pack **packs = hold_each(&s->packs, n);
+	struct candidate *all = mem_array(*n + 1, sizeof(*all));
+
+	for (size_t i = 0; i < *n; i++)
+		all[i] = (struct candidate){ packs[i], look_into(packs[i], m) };
+	mem_free(packs);
+	qsort(all, *n, sizeof(*all), by_deleted_share);
+	return all;
+}
+
 enum fail sweep_packs(struct objstore *s, const struct mark *m, bool *heavy, struct failure *why)
 {
 	bool is_short = spares_are_short(&s->journal);
@@ -439,19 +467,20 @@ enum fail sweep_packs(struct objstore *s, const struct mark *m, bool *heavy, str
 	uint64_t octets = 0;
 	enum fail result = FAIL_NONE;
 	size_t n;
-	struct pack **all = hold_each(&s->packs, &n);
+	struct candidate *all = list_candidates(s, m, &n);
 
 	for (size_t i = 0; i < n; i++) {
-		struct content c = look_into(all[i], m);
+		struct pack *p = all[i].pack;
+		const struct content *c = &all[i].content;
 
-		octets += all[i]->len;
-		sum.history += c.history;
-		sum.kept += c.kept;
-		if (!result && (pack_is_leaving(all[i]) || is_much(s, c.deleted, is_short ? 0 : all[i]->len)))
-			result = rewrite_pack(s, all[i], m, why);
+		octets += p->len;
+		sum.history += c->history;
+		sum.kept += c->kept;
+		if (!result && (pack_is_leaving(p) || is_much(s, c->deleted, is_short ? 0 : p->len)))
+			result = rewrite_pack(s, p, m, why);
 		else
-			sum.deleted += c.deleted;
-		pack_unref(all[i]);
+			sum.deleted += c->deleted;
+		let_go_of(s, p);
 	}
 	mem_free(all);
 	*heavy = is_much(s, sum.kept, octets);
@@ -481,7 +510,7 @@ enum fail erase_from_packs(struct objstore *s, const struct mark *m, struct fail
 	for (size_t i = 0; i < n; i++) {
 		if (!result && has_erased(all[i], m))
 			result = rewrite_pack(s, all[i], m, why);
-		pack_unref(all[i]);
+		let_go_of(s, all[i]);
 	}
 	mem_free(all);
 	return result;

@@ -238,11 +238,11 @@ struct objstore_trouble {
 		int64_t for_s;
 		bool purge;
 	} pin;
-	struct {
-		unsigned failures; /* of collections in a row; 0: the last one worked */
+	struct objstore_failing {
+		unsigned failures; /* in a row; 0: the last attempt worked */
 		int64_t for_s;
 		struct failure why;
-	} collector;
+	} collector, erasure; /* an erasure that waits for a pin has not failed */
 };
 /* Does not block. */
 void objstore_trouble(struct objstore *s, struct objstore_trouble *out);

@@ -45,7 +45,7 @@ static enum fail create_tmp(struct disk *d, const char *path, struct disk_file *
 
 	if (result && result != FAIL_NOTFOUND)
 		return result;
-	return d->open(d, path, DISK_CREATE | DISK_WRITE, out, why);
+	return disk_create_reserved(d, path, DISK_WRITE, out, why);
 }
 
 struct pack_writer *pack_writer_create(struct disk *d, uint32_t n)
@@ -70,7 +70,7 @@ static void flush(struct pack_writer *w)
 {
 	object_hash_add(&w->hash, buf_view(&w->out));
 	if (!w->result)
-		w->result = w->disk->write(w->disk, w->file, buf_view(&w->out), w->written, &w->why);
+		w->result = disk_write_reserved(w->disk, w->file, buf_view(&w->out), w->written, &w->why);
 	w->written += w->out.len;
 	buf_clear(&w->out);
 }
@@ -111,7 +111,7 @@ static enum fail write_idx(struct pack_writer *w, const struct oid *pack_sum, st
 		return result;
 	buf_init(&b, SIZE_MAX / 2);
 	pack_index_put(&b, w->entries, w->n, pack_sum);
-	result = d->write(d, f, buf_view(&b), 0, why);
+	result = disk_write_reserved(d, f, buf_view(&b), 0, why);
 	if (!result)
 		result = d->sync(d, f, why);
 	d->close(d, &f);
@@ -122,12 +122,12 @@ static enum fail write_idx(struct pack_writer *w, const struct oid *pack_sum, st
 /* The idx first: a pack without one would be a loss, an idx without a pack is nothing. */
 static enum fail name_files(struct disk *d, const struct oid *name, struct failure *why)
 {
-	enum fail result = d->rename(d, IDX_TMP, pack_path(name, "idx").s, why);
+	enum fail result = disk_rename_reserved(d, IDX_TMP, pack_path(name, "idx").s, why);
 
 	if (!result)
 		result = d->sync_folder(d, PACK_FOLDER, why);
 	if (!result)
-		result = d->rename(d, PACK_TMP, pack_path(name, "pack").s, why);
+		result = disk_rename_reserved(d, PACK_TMP, pack_path(name, "pack").s, why);
 	return result ? result : d->sync_folder(d, PACK_FOLDER, why);
 }
 
@@ -164,7 +164,7 @@ enum fail pack_writer_end(struct pack_writer **at, struct oid *name, struct fail
 	flush(w);
 	sum = object_hash_end(&w->hash);
 	if (!w->result)
-		w->result = d->write(d, w->file, view_of(sum.at, OID_LEN), w->written, &w->why);
+		w->result = disk_write_reserved(d, w->file, view_of(sum.at, OID_LEN), w->written, &w->why);
 	if (!w->result)
 		w->result = d->sync(d, w->file, &w->why);
 	if (!w->result)

@@ -6,10 +6,13 @@
  *
  * The reserve is RESERVE_PIECES short spare segments.  Where the file system may still give their room to others, they
  * are filled with what it cannot store in less.  They are for changes that bring no messages, such as flags, moves and
- * deletions, and for collections: so deleting works on a full disk, and gives its octets back there.
+ * deletions, and for collections: so deleting works on a full disk, and gives its octets back there.  A
+ * collection cuts them short as it needs their space (reserve.c).
  *
  * (R1) A change that brings messages is taken only while the reserve is whole, or could be made whole from what is
- * free. (R2) A segment for messages is made only if all that lives in the journal can still be packed beside it. */
+ * free. (R2) A segment for messages is made only if all that lives in the journal can still be packed beside it.
+ * (R3) A change that brings messages is taken only while the fullest segment could be packed in the space that is free
+ * or can be lent: others may have taken what (R2) counted on, and then segments are collected one at a time. */
 #include "objstore/spares.h"
 
 #include <errno.h>
@@ -75,9 +78,18 @@ static void reap_locked(struct journal *j)
 struct tally {
 	unsigned held, others; /* spare segments */
 	uint64_t held_octets, others_octets;
-	uint64_t live;  /* octets that were written and not collected yet */
-	uint64_t lives; /* that segments have had */
+	uint64_t lendable; /* bytes of spare segments */
+	uint64_t live;     /* octets that were written and not collected yet … */
+	uint64_t fullest;  /* … and those of one segment */
+	uint64_t lives;    /* that segments have had */
 };
+
+uint64_t spares_least_len(const struct journal *j)
+{
+	uint64_t len = j->piece_len / TINY_SHARE / BLOCK_LEN * BLOCK_LEN;
+
+	return len > 2 * BLOCK_LEN ? len : 2 * BLOCK_LEN;
+}
 
 static struct tally tally_locked(const struct journal *j)
 {
@@ -88,6 +100,10 @@ static struct tally tally_locked(const struct journal *j)
 
 		if (s && s->state == SEGMENT_LIVE)
 			t.live += s->end;
+		if (s && s->state == SEGMENT_LIVE && s->end > t.fullest)
+			t.fullest = s->end;
+		if (s && s->state == SEGMENT_SPARE && j->piece_len && s->len > spares_least_len(j))
+			t.lendable += s->len - spares_least_len(j);
 		if (!s || s->state != SEGMENT_SPARE || (j->renewing && s->used))
 			continue;
 		*(s->held ? &t.held : &t.others) += 1;
@@ -116,29 +132,37 @@ void spares_begin(struct journal *j)
 	for (uint32_t i = 0; i < j->n_slots; i++) {
 		struct segment *s = j->segments[i];
 
-		if (s && s->state == SEGMENT_SPARE && s->len == j->piece_len)
+		if (s && s->state == SEGMENT_SPARE && s->len <= j->piece_len)
 			s->held = reserve_lacks_locked(j);
 	}
 }
 
 /* Room ------------------------------------------------------------------------------------------------------------ */
 
-/* Octets that are free, and not lent to a collection.  Without a reserve, and on a disk that does not tell, we just
- * try. */
+/* Without a reserve, and on a disk that does not tell, we just try. */
 static uint64_t free_octets(struct journal *j)
 {
-	uint64_t lent = __atomic_load_n(&j->lent, __ATOMIC_RELAXED);
 	struct disk_room room;
 
-	if (!j->piece_len || j->disk->room(j->disk, &room, NULL))
-		return UINT64_MAX;
-	return room.free > lent ? room.free - lent : 0;
+	return !j->piece_len || j->disk->room(j->disk, &room, NULL) ? UINT64_MAX : room.free;
 }
 
 /* Octets that the reserve lacks. */
 static uint64_t reserve_lacks(const struct journal *j, const struct tally *t)
 {
-	return t->held < RESERVE_PIECES ? (RESERVE_PIECES - t->held) * j->piece_len : 0;
+	return t->held_octets < RESERVE_PIECES * j->piece_len ? RESERVE_PIECES * j->piece_len - t->held_octets : 0;
+}
+
+uint64_t spares_reserve_lacks(struct journal *j)
+{
+	struct tally t = tally(j);
+
+	return reserve_lacks(j, &t);
+}
+
+uint64_t spares_lendable(struct journal *j)
+{
+	return tally(j).lendable;
 }
 
 static enum fail no_room(struct failure *why)
@@ -149,9 +173,12 @@ static enum fail no_room(struct failure *why)
 enum fail spares_allow_mail(struct journal *j, struct failure *why)
 {
 	struct tally t = tally(j);
-	uint64_t lacks = reserve_lacks(j, &t);
+	uint64_t lacks = reserve_lacks(j, &t);          /* (R1) */
+	uint64_t to_collect = t.fullest + j->piece_len; /* (R3); the journal goes on in a piece meanwhile */
 
-	return lacks && free_octets(j) < lacks ? no_room(why) : FAIL_NONE; /* (R1) */
+	if (to_collect > t.lendable + lacks)
+		lacks = to_collect - t.lendable;
+	return lacks && free_octets(j) < lacks ? no_room(why) : FAIL_NONE;
 }
 
 bool spares_are_short(struct journal *j)
@@ -199,7 +226,8 @@ static struct segment *find_locked(struct journal *j, const struct spare_want *w
 		struct segment *s = j->segments[i];
 
 		if (s && s->state == SEGMENT_SPARE && s->len >= want->len + BLOCK_LEN && !(want->mail && s->held) &&
-		    !(j->renewing && s->used) && (!best || best->held) && index_is_idle(j->index, i))
+		    !(j->renewing && s->used) && (!best || (best->held && (!s->held || s->len >= best->len))) &&
+		    index_is_idle(j->index, i))
 			best = s;
 	}
 	return best;
@@ -211,7 +239,8 @@ struct segment *spares_take(struct journal *j, const struct spare_want *want)
 
 	pthread_mutex_lock(&j->lock);
 	reap_locked(j);
-	s = find_locked(j, want);
+	while (!(s = find_locked(j, want)) && j->filling) /* it may be borrowed */
+		pthread_cond_wait(&j->made, &j->lock);
 	if (s) {
 		s->life = j->life++;
 		s->state = SEGMENT_TAKEN;
@@ -367,6 +396,26 @@ static bool begin_filling_ahead(struct journal *j, bool *held)
 	return begins;
 }
 
+bool spares_make_held(struct journal *j)
+{
+	struct failure why;
+	bool lacks = tally(j).held > 0 || spares_are_short(j); /* else it is the first reserve, and there is no hurry */
+	bool made = true;
+
+	while (lacks && made) {
+		pthread_mutex_lock(&j->lock);
+		while (j->filling)
+			pthread_cond_wait(&j->made, &j->lock);
+		lacks = j->filling = reserve_lacks_locked(j);
+		pthread_mutex_unlock(&j->lock);
+		if (lacks) {
+			made = make(j, j->piece_len, true, false, &why) == FAIL_NONE;
+			end_filling(j);
+		}
+	}
+	return made;
+}
+
 enum fail spares_make_ahead(struct journal *j, bool gently, struct failure *why)
 {
 	static const struct spare_want mail = { .mail = true };
@@ -387,25 +436,27 @@ enum fail spares_make_ahead(struct journal *j, bool gently, struct failure *why)
 
 /* Giving room back ------------------------------------------------------------------------------------------------- */
 
-/* Takes a spare segment away from everybody, if there are more than that many; those that are held back last. */
-static struct segment *withdraw(struct journal *j, unsigned held, unsigned others)
+unsigned spares_borrow(struct journal *j, bool (*suits)(const struct journal *j, const struct segment *s),
+		       struct segment **out, unsigned most)
 {
-	struct segment *found = NULL;
-	struct tally t;
+	unsigned n = 0;
 
 	pthread_mutex_lock(&j->lock);
-	t = tally_locked(j);
-	for (uint32_t i = 0; i < j->n_slots && !found; i++) {
+	j->spare_wanted++;
+	while (j->filling)
+		pthread_cond_wait(&j->made, &j->lock);
+	j->spare_wanted--;
+	for (uint32_t i = 0; i < j->n_slots && n < most; i++) {
 		struct segment *s = j->segments[i];
 
-		if (s && s->state == SEGMENT_SPARE &&
-		    (s->held ? t.others <= others && t.held > held : t.others > others))
-			found = s;
+		if (s && s->state == SEGMENT_SPARE && suits(j, s) && index_is_idle(j->index, i)) {
+			s->state = SEGMENT_TAKEN;
+			out[n++] = s;
+		}
 	}
-	if (found)
-		found->state = SEGMENT_TAKEN;
+	j->filling = n > 0;
 	pthread_mutex_unlock(&j->lock);
-	return found;
+	return n;
 }
 
 static void leave(struct journal *j, struct segment *s, enum segment_state to)
@@ -416,34 +467,37 @@ static void leave(struct journal *j, struct segment *s, enum segment_state to)
 	pthread_mutex_unlock(&j->lock);
 }
 
-/* Returns the octets of what was removed. */
-static uint64_t remove_spares(struct journal *j, unsigned held, unsigned others)
+void spares_give_back(struct journal *j, struct segment **borrowed, unsigned n)
 {
-	uint64_t octets = 0;
+	for (unsigned i = 0; i < n; i++)
+		leave(j, borrowed[i], SEGMENT_SPARE);
+	if (n > 0)
+		end_filling(j);
+}
+
+static bool is_not_held(const struct journal *j, const struct segment *s)
+{
+	(void)j;
+	return !s->held;
+}
+
+bool spares_remove_extra(struct journal *j)
+{
 	struct segment *s;
-	bool gone = true;
+	bool gone;
 
-	while (gone && (s = withdraw(j, held, others))) {
-		gone = j->disk->remove(j->disk, s->path, NULL) == FAIL_NONE;
-		octets += gone ? s->len : 0;
-		leave(j, s, gone ? SEGMENT_GONE : SEGMENT_SPARE);
-	}
-	return octets;
+	if (!spares_borrow(j, is_not_held, &s, 1))
+		return false;
+	gone = j->disk->remove(j->disk, s->path, NULL) == FAIL_NONE;
+	leave(j, s, gone ? SEGMENT_GONE : SEGMENT_SPARE);
+	end_filling(j);
+	return gone;
 }
 
-void spares_lend(struct journal *j)
+/* A segment joins a reserve that lacks one as it is, so that its space is never free for others to take. */
+static bool joins_reserve(struct journal *j, struct segment *s, const struct tally *t)
 {
-	__atomic_add_fetch(&j->lent, remove_spares(j, 1, 0), __ATOMIC_RELAXED);
-}
-
-void spares_settle(struct journal *j)
-{
-	__atomic_store_n(&j->lent, 0, __ATOMIC_RELAXED);
-}
-
-void spares_trim(struct journal *j)
-{
-	(void)remove_spares(j, RESERVE_PIECES, 1);
+	return j->piece_len && t->held < RESERVE_PIECES && (s->len <= j->piece_len || spares_are_short(j));
 }
 
 /* Blanking and removing block, so nobody is kept waiting for the lock meanwhile; the segment is nobody else's. */
@@ -456,10 +510,12 @@ void spares_retire(struct journal *j, struct segment *s)
 	bool held, keep;
 	enum fail result;
 
-	held = s->len == j->piece_len && t.held < RESERVE_PIECES;
+	held = joins_reserve(j, s, &t);
 	keep = held || j->renewing ||
 	       (t.others < SPARES_MAX && choose_len(j, &mail, &len, NULL) == FAIL_NONE && s->len == len);
 	result = keep ? segment_blank(j->disk, s, &why) : j->disk->remove(j->disk, s->path, &why);
+	if (!result && held && s->len > j->piece_len && j->disk->cut(j->disk, s->file, j->piece_len, NULL) == FAIL_NONE)
+		s->len = j->piece_len;
 	if (result) /* harmless: read back at the next start, it is collected once more */
 		log_say(LOG_WARN, "journal-retire-failed", "segment", s->path, "error", why.text, NULL);
 	__atomic_store_n(&s->collecting, false, __ATOMIC_RELAXED);
@@ -477,14 +533,22 @@ void spares_set_renewing(struct journal *j, bool to)
 	pthread_mutex_unlock(&j->lock);
 }
 
+static struct segment *find_used_locked(const struct journal *j, enum segment_state state)
+{
+	for (uint32_t i = 0; i < j->n_slots; i++)
+		if (j->segments[i] && j->segments[i]->state == state && j->segments[i]->used)
+			return j->segments[i];
+	return NULL;
+}
+
 static struct segment *withdraw_used(struct journal *j)
 {
-	struct segment *found = NULL;
+	struct segment *found;
 
 	pthread_mutex_lock(&j->lock);
-	for (uint32_t i = 0; i < j->n_slots && !found; i++)
-		if (j->segments[i] && j->segments[i]->state == SEGMENT_SPARE && j->segments[i]->used)
-			found = j->segments[i];
+	while (j->filling && find_used_locked(j, SEGMENT_TAKEN)) /* it may be borrowed */
+		pthread_cond_wait(&j->made, &j->lock);
+	found = find_used_locked(j, SEGMENT_SPARE);
 	if (found)
 		found->state = SEGMENT_TAKEN;
 	pthread_mutex_unlock(&j->lock);

@@ -10,6 +10,7 @@
 #include "objstore/collect.h"
 #include "objstore/packed_refs.h"
 #include "objstore/repair.h"
+#include "objstore/reserve.h"
 #include "objstore/spares.h"
 #include "objstore/stock_git.h"
 
@@ -36,15 +37,15 @@ enum fail file_write_as(struct disk *d, unsigned how, const char *folder, const 
 	result = d->remove(d, tmp, why);
 	if (result && result != FAIL_NOTFOUND)
 		return result;
-	result = d->open(d, tmp, DISK_CREATE | DISK_WRITE | how, &f, why);
+	result = disk_create_reserved(d, tmp, DISK_WRITE | how, &f, why);
 	if (result)
 		return result;
-	result = d->write(d, f, octets, 0, why);
+	result = disk_write_reserved(d, f, octets, 0, why);
 	if (!result)
 		result = d->sync(d, f, why);
 	d->close(d, &f);
 	if (!result)
-		result = d->rename(d, tmp, path, why);
+		result = disk_rename_reserved(d, tmp, path, why);
 	if (result)
 		(void)!d->remove(d, tmp, NULL);
 	return result ? result : d->sync_folder(d, folder, why);
@@ -279,11 +280,13 @@ static enum fail recover(struct objstore *s, const struct objstore_options *o, s
 	if (!result)
 		result = journal_open(&s->journal, d, s->rng, &lens, packed, replay_move, s, why);
 	if (!result)
+		reserve_offer(&s->journal);
+	if (!result)
 		result = packs_open(&s->packs, d, why);
 	if (!result) /* what a killed process had renamed and not synced */
 		result = d->sync_folder(d, PACK_FOLDER, why);
 	if (!result)
-		result = collector_open(s, why);
+		result = collector_open(s, packed, why);
 	if (!result)
 		damage_load(s);
 	if (!result)

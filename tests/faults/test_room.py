@@ -2,15 +2,17 @@
 without anybody's help, also if the node is killed meanwhile.  And on a disk with plenty of room what was deleted comes
 back too."""
 
+import base64
 import concurrent.futures
 import imaplib
 import itertools
 import json
 import random
 import smtplib
+import sys
 import time
 
-from case import ADA, BOB, message
+from case import ADA, BOB, message, running
 from nodes import until
 from test_disk import MountedDisk
 
@@ -24,6 +26,11 @@ KILLS = 6
 def small(rng, subject):
     """3 kB that deflate by a quarter."""
     return message(subject, "".join(f"{rng.randbytes(78).translate(PRINTABLE).decode()}\r\n" for _ in range(LINES)))
+
+
+def lines(rng, size):
+    """A body that deflates to that many bytes."""
+    return base64.encodebytes(rng.randbytes(size)).decode().replace("\n", "\r\n")
 
 
 def room(node):
@@ -248,6 +255,56 @@ class WatchedDisk(MountedDisk):
         self.assertEqual(self.select(silent), 0)
         for trouble in ("object-lost", "object-lacking", "object-unreadable", "imap-fetch-failed", "imap-search-failed"):
             self.assertNotIn(trouble, self.node.log())
+
+
+class CrowdedDisk(MountedDisk):
+    """Another program takes every byte as soon as it is free."""
+
+    setUpClass = SmallDisk.__dict__["setUpClass"]
+    SIZE_MB = 60
+    TAKER = """
+import os, sys
+file, piece = os.open(sys.argv[1], os.O_WRONLY | os.O_CREAT), bytes(1 << 16)
+while True:
+    try:
+        os.write(file, piece)
+    except OSError:
+        pass
+"""
+
+    def fill_up(self):
+        """Returns the messages that were accepted."""
+        rng, taken = random.Random(6), []
+        while self.try_delivery(octets := message(f"large {len(taken)}", lines(rng, 400_000)))[0] == 250:
+            taken.append(octets)
+        return taken
+
+    def delete(self, client, uids):
+        self.ok(client.uid("STORE", ",".join(map(str, uids)), "+FLAGS.SILENT", "(\\Deleted)"))
+        self.ok(client.expunge())
+
+    def until_stored(self, most):
+        until(lambda: f"{most} bytes at most: {room(self.node)}",
+              lambda: (now := room(self.node))["mail"] + now["history"] + now["deleted"] <= most, ROOM_S)
+
+    def test_deleted_mail_is_freed(self):
+        taken = self.fill_up()
+        client = self.imap()
+        self.select(client)
+        uids, full = self.uids(client), room(self.node)["mail"]
+        with running(sys.executable, "-c", self.TAKER, self.mount / "filler"):
+            until("it has all space", lambda: room(self.node)["free"] < 1 << 20)
+            self.delete(client, [uid for uid in uids if uid % 4])
+            self.until_stored(full // 2)
+        # It keeps what it has.
+        self.delete(client, uids[:-8])
+        self.until_stored(full // 8)
+        self.assertEqual(self.uids(client), [uid for uid in uids[-8:] if uid % 4 == 0])
+        for uid in self.uids(client):
+            self.assertTrue(self.stored(client, uid).endswith(taken[uid - 1]))
+        (self.mount / "filler").unlink()
+        self.deliver_until_taken(message("after all"))
+        self.node.cli("fsck")
 
 
 class LargeDisk(MountedDisk):

@@ -77,6 +77,7 @@ unit_tests = {
   'objstore_threads': [],
   'objstore_pack': [],
   'objstore_pins': [],
+  'objstore_reserve': [],
   'objstore_room': [],
   'stock_git': [],
   'disk': [],

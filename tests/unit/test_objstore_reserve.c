@@ -1,0 +1,268 @@
+/* Collections on a disk whose free space another program takes. */
+#include "unit.h"
+
+#include "base/limits.h"
+#include "objstore/collect.h"
+#include "store_help.h"
+
+#include "base/banned.h"
+
+#define PIECE_LEN   (1u << 20)
+#define SEGMENT_LEN (2u << 20)
+#define MESSAGE_LEN 300000u
+#define USERS       40u /* with a message each: three times the reserve */
+
+/* The other program takes every eighth piece that is cut off a file. */
+static struct {
+	struct disk real;
+	uint64_t free;
+	unsigned cuts;
+	bool takes_removed; /* … and all of a file that is removed */
+	int packs_left;     /* that can be written; negative: any number */
+} disk;
+
+static uint64_t len_of(struct disk *d, struct disk_file *f)
+{
+	uint64_t len;
+
+	assert_int_equal(d->length(d, f, &len, NULL), FAIL_NONE);
+	return len;
+}
+
+static enum fail take_space(struct disk *d, struct disk_file *f, uint64_t end, struct failure *why)
+{
+	uint64_t more = end > len_of(d, f) ? end - len_of(d, f) : 0;
+
+	if (more > disk.free)
+		return fail_with(why, FAIL_FULL, "no space");
+	disk.free -= more;
+	return FAIL_NONE;
+}
+
+static enum fail crowded_write(struct disk *d, struct disk_file *f, struct view octets, uint64_t at,
+			       struct failure *why)
+{
+	enum fail result = take_space(d, f, at + octets.len, why);
+
+	return result ? result : disk.real.write(d, f, octets, at, why);
+}
+
+static enum fail crowded_reserve(struct disk *d, struct disk_file *f, uint64_t len, bool *kept, struct failure *why)
+{
+	enum fail result = take_space(d, f, len, why);
+
+	return result ? result : disk.real.reserve(d, f, len, kept, why);
+}
+
+static enum fail crowded_cut(struct disk *d, struct disk_file *f, uint64_t len, struct failure *why)
+{
+	if (++disk.cuts % 8 != 0 && len < len_of(d, f))
+		disk.free += len_of(d, f) - len;
+	return disk.real.cut(d, f, len, why);
+}
+
+static enum fail crowded_remove(struct disk *d, const char *path, struct failure *why)
+{
+	struct disk_file *f;
+
+	if (!disk.takes_removed && d->open(d, path, DISK_READ, &f, NULL) == FAIL_NONE) {
+		disk.free += len_of(d, f);
+		d->close(d, &f);
+	}
+	return disk.real.remove(d, path, why);
+}
+
+static enum fail crowded_open(struct disk *d, const char *path, unsigned how, struct disk_file **out,
+			      struct failure *why)
+{
+	if (how & DISK_CREATE && strstr(path, "new-pack") && disk.packs_left-- == 0)
+		return fail_with(why, FAIL_LATER, "the disk fails");
+	return disk.real.open(d, path, how, out, why);
+}
+
+static enum fail crowded_room(struct disk *d, struct disk_room *out, struct failure *why)
+{
+	(void)d;
+	(void)why;
+	*out = (struct disk_room){ disk.free, 100u << 20 };
+	return FAIL_NONE;
+}
+
+static void crowd(struct store_test *t)
+{
+	disk.real = *t->disk;
+	disk.free = disk.cuts = 0;
+	disk.takes_removed = true;
+	disk.packs_left = -1;
+	t->disk->open = crowded_open;
+	t->disk->remove = crowded_remove;
+	t->disk->write = crowded_write;
+	t->disk->reserve = crowded_reserve;
+	t->disk->cut = crowded_cut;
+	t->disk->room = crowded_room;
+}
+
+struct user {
+	char ref[40];
+	struct oid at;
+	uint8_t message[MESSAGE_LEN];
+};
+
+static void ignore(struct task *t)
+{
+	(void)t;
+}
+
+/* Without the collection that objstore_commit would do. */
+static void commit_only(struct store_test *t, struct change *c)
+{
+	struct runq home;
+
+	runq_init(&home, NULL, NULL);
+	c->home = &home;
+	c->task.run = ignore;
+	objstore_submit(t->store, c);
+	assert_true(commit_some(t->store));
+	runq_wait(&home);
+	runq_finish(&home);
+	assert_int_equal(c->result, FAIL_NONE);
+	change_destroy(&c);
+}
+
+/* Leaves all messages in the journal; the caller frees the users. */
+static struct user *deliver(struct store_test *t)
+{
+	struct user *users = mem_array(USERS, sizeof(*users));
+
+	t->options.piece_len = PIECE_LEN;
+	t->options.segment_len = SEGMENT_LEN;
+	store_reopen(t);
+	housekeepers_work(t->store);
+	for (struct user *u = users; u < users + USERS; u++) {
+		struct change *c;
+
+		snprintf(u->ref, sizeof(u->ref), "refs/mail/%u@example.org", (unsigned)(u - users));
+		t->rng.rng.fill(&t->rng.rng, u->message, MESSAGE_LEN);
+		c = store_change(u->ref, &u->at, "1", view_of(u->message, MESSAGE_LEN));
+		u->at = c->new;
+		commit_only(t, c);
+	}
+	return users;
+}
+
+static void delete_user(struct store_test *t, struct user *u)
+{
+	struct change *c = change_create();
+
+	change_move_ref(c, u->ref, &u->at, &(struct oid){ { 0 } });
+	commit_only(t, c);
+	u->at = (struct oid){ { 0 } };
+}
+
+static void expect_all(struct store_test *t, const struct user *users)
+{
+	for (const struct user *u = users; u < users + USERS; u++)
+		if (!oid_is_none(&u->at))
+			store_expect(t->store, u->ref, "1", view_of(u->message, MESSAGE_LEN));
+	free(store_shell(t, "git fsck --strict --full"));
+}
+
+static struct objstore_stats stats(struct store_test *t)
+{
+	struct objstore_stats s;
+
+	objstore_stats(t->store, &s);
+	return s;
+}
+
+static void sweep(struct store_test *t)
+{
+	struct failure why = { 0 };
+
+	if (objstore_sweep(t->store, &why))
+		fail_msg("%s", why.text);
+}
+
+static void a_journal_longer_than_the_reserve_is_collected(void **state)
+{
+	struct store_test *t = *state;
+	struct user *users = deliver(t);
+
+	crowd(t);
+	disk.takes_removed = false;
+	sweep(t);
+	assert_int_equal(stats(t).journal_objects, 0);
+	expect_all(t, users);
+	mem_free(users);
+}
+
+static void deleted_mail_is_freed_though_nothing_comes_back(void **state)
+{
+	struct store_test *t = *state;
+	struct user *users = deliver(t);
+
+	assert_int_equal(objstore_checkpoint(t->store, NULL), FAIL_NONE);
+	crowd(t);
+	for (unsigned i = 0; i < USERS; i++)
+		if (i % 10 != 0)
+			delete_user(t, &users[i]);
+	sweep(t);
+	assert_in_range(stats(t).pack_octets, 0, (USERS / 10 + 1) * MESSAGE_LEN);
+	expect_all(t, users);
+	mem_free(users);
+}
+
+static void the_reserve_is_whole_again_before_mail_is_accepted(void **state)
+{
+	struct store_test *t = *state;
+	struct user *users = deliver(t);
+
+	assert_int_equal(objstore_checkpoint(t->store, NULL), FAIL_NONE);
+	crowd(t);
+	disk.takes_removed = false;
+	for (unsigned i = 1; i < USERS; i++)
+		delete_user(t, &users[i]);
+	sweep(t);
+	assert_int_equal(stats(t).room.held, RESERVE_PIECES * PIECE_LEN);
+	assert_int_equal(store_put(t->store, users[1].ref, &users[1].at, "1", VIEW("new")), FAIL_NONE);
+	mem_free(users);
+}
+
+/* The first user's tree is in the segment that is packed first; the message was written once more, into a later one. */
+static void a_collection_that_stopped_halfway_loses_nothing(void **state)
+{
+	struct store_test *t = *state;
+	struct user *users = deliver(t);
+	struct objstore_trouble trouble;
+	struct change *c = change_create();
+
+	for (unsigned i = 1; i < 5; i++)
+		delete_user(t, &users[i]);
+	(void)change_add(c, OBJECT_BLOB, view_of(users[0].message, MESSAGE_LEN));
+	commit_only(t, c);
+	crowd(t);
+	disk.takes_removed = false;
+	disk.packs_left = 1;
+	assert_int_equal(objstore_checkpoint(t->store, NULL), FAIL_LATER);
+	objstore_trouble(t->store, &trouble);
+	assert_int_equal(trouble.collector.failures, 1);
+	assert_string_equal(trouble.collector.why.text, "the disk fails");
+	assert_int_equal(stats(t).packs, 1);
+	store_reopen(t);
+	assert_int_equal(objstore_checkpoint(t->store, NULL), FAIL_NONE);
+	expect_all(t, users);
+	mem_free(users);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, store_setup, store_teardown)
+	const struct CMUnitTest tests[] = {
+		TEST(a_journal_longer_than_the_reserve_is_collected),
+		TEST(deleted_mail_is_freed_though_nothing_comes_back),
+		TEST(the_reserve_is_whole_again_before_mail_is_accepted),
+		TEST(a_collection_that_stopped_halfway_loses_nothing),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
