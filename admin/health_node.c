@@ -13,6 +13,8 @@
 #define DISK_LOW_PERCENT 10u                   /* of the file system; ours … */
 #define DISK_AMPLE       (UINT64_C(50) << 30u) /* … unless this many bytes are free */
 #define ORDERS_FAILED    3u                    /* in a row: what passes within hours is no error */
+#define FAILING_S        60                    /* of the collector or a purge: what passes sooner needs nobody; ours */
+#define OVERDUE_S        300                   /* of a pin; those that can expire do so after a minute */
 
 /* Whether it accepts mail. ----------------------------------------------------------------------------------------- */
 
@@ -153,6 +155,41 @@ static void check_damage(struct health *h)
 	health_fix(h, f, "check the disk, and run: %s fsck --repair", called());
 }
 
+static void check_failing(struct health *h, enum health_check check, const struct objstore_failing *run,
+			  const char *what)
+{
+	struct health_finding *f;
+
+	if (run->failures < 2 || run->for_s < FAILING_S)
+		return;
+	f = health_report(h, check, VIEW_NONE, "%s for %s: %s", what, units_duration(run->for_s).s, run->why.text);
+	f->lasting = run->for_s >= HEALTH_LASTING_S;
+	if (run->why.class == FAIL_FULL)
+		health_fix(
+			h, f,
+			"stop whatever else fills the disk of %s, or free some MiB there; the node retries by itself",
+			h->ctx->host->data);
+	else
+		health_fix(h, f, "check the disk, then run: %s fsck --repair", called());
+}
+
+static void check_housekeeping(struct health *h)
+{
+	struct objstore_trouble t;
+	struct health_finding *f;
+
+	objstore_trouble(h->ctx->host->store, &t);
+	check_failing(h, HEALTH_COLLECTION_FAILING, &t.collector, "the space of deleted mail could not be freed");
+	check_failing(h, HEALTH_PURGE_FAILING, &t.erasure, "purged mail could not be erased");
+	if (!t.pin.owner || t.pin.for_s < OVERDUE_S)
+		return;
+	f = health_report(h, HEALTH_PIN_OVERDUE, view_str(t.pin.owner), "%s has been kept for %s by an unfinished %s",
+			  t.pin.purge ? "purged mail" : "deleted mail on a nearly full disk",
+			  units_duration(t.pin.for_s).s, t.pin.owner);
+	f->lasting = t.pin.for_s >= HEALTH_LASTING_S;
+	health_fix(h, f, "if it is a command, end it; else restart the node");
+}
+
 void health_check_node(struct health *h)
 {
 	if (!h->status.running)
@@ -170,6 +207,7 @@ void health_check_node(struct health *h)
 				"clients were refused within the last 10 minutes, because the memory limit was reached"),
 			"raise limits { memory } in the configuration, and reload the node");
 	check_free_space(h);
+	check_housekeeping(h);
 	if (h->ctx->host->trust)
 		check_clock(h);
 	check_damage(h);
