@@ -36,7 +36,7 @@ static const struct pin_rule {
 } rules[PIN_OWNERS] = {
 	/* clang-format off */
 	/* owner               name                      expired        idle          if urgent  blocking */
-	[PIN_ACCOUNT]      = { "account",                KEEPS_ALL,     NO_LIMIT,     NO_LIMIT,  NO_LIMIT },
+	[PIN_ACCOUNT]      = { "account update",         KEEPS_ALL,     NO_LIMIT,     NO_LIMIT,  NO_LIMIT },
 	[PIN_MERGE]        = { "merge",                  KEEPS_ALL,     NO_LIMIT,     NO_LIMIT,  NO_LIMIT },
 	[PIN_REQUEST]      = { "request",                KEEPS_ALL,     NO_LIMIT,     NO_LIMIT,  NO_LIMIT },
 	[PIN_IMPORT]       = { "import",                 KEEPS_ALL,     NO_LIMIT,     NO_LIMIT,  NO_LIMIT },

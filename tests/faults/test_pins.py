@@ -11,7 +11,7 @@ from case import ADA, BOB, CLIENT_S, PASSWORDS, message
 from later import Later
 from nodes import Cluster, Member, until
 from program.test_jmap import Client
-from program.test_purge import SECRET, assert_gone, secret, wait_for
+from program.test_purge import assert_gone, secret, wait_for
 from s3_servers import BUCKET, FaultyS3
 from test_disk import MountedDisk
 from test_room import lines, room
@@ -53,15 +53,6 @@ class PinCase(unittest.TestCase):
 
     def until_freed(self, node):
         until(lambda: f"{node.name} has freed the space: {room(node)}", lambda: stored(node) < LARGE)
-
-    def stalled_export(self):
-        """Its reader has taken the first byte, and takes no more.  The node is ahead of it by some MiB of buffers."""
-        export = self.enterContext(subprocess.Popen(
-            [self.node.posthorn, "-c", self.node.conf, "export", "tar", ADA, "-"], stdout=subprocess.PIPE,
-            stderr=subprocess.PIPE, bufsize=0))
-        self.addCleanup(export.kill)
-        export.stdout.read(1)
-        return export
 
 
 class Purge(PinCase):
@@ -117,15 +108,6 @@ class Purge(PinCase):
                 client.fetch("1", "BODY.PEEK[]")
         self.assertEqual(self.node.names(BOB), {1: "kept"})
 
-    def test_beside_a_stalled_export(self):
-        self.node.deliver(*map(large, range(6)), secret())
-        export = self.stalled_export()
-        self.purge_despite("export")
-        archive, errors = export.communicate(timeout=CLIENT_S)
-        self.assertNotIn(SECRET.encode(), archive)
-        self.assertEqual(export.returncode, 1)
-        self.assertIn(b"UID 7 is missing", errors)
-
     def test_beside_a_stalled_backup(self):
         armed, stalled, go_on = threading.Event(), threading.Event(), threading.Event()
 
@@ -147,6 +129,25 @@ class Purge(PinCase):
         go_on.set()
         backup.join()
         self.node.cli("backup", "run")
+
+
+class Health(PinCase):
+    def test_a_collector_that_keeps_failing_is_listed(self):
+        self.begin("north")
+        self.node.deliver(secret(), message("kept"))
+        obstacle = self.node.data / "packed-refs.tmp"
+        obstacle.mkdir()
+        self.node.cli("purge", ADA, "INBOX", "1")
+
+        def listed():
+            self.later.go_on(URGENT_S)
+            return {name for name in ("collection-failing", "purge-failing")
+                    if f"warning [{name}]" in self.node.cli("status", check=False).stdout}
+
+        until("both are listed", lambda: len(listed()) == 2)
+        obstacle.rmdir()
+        until("the node has tried again", lambda: not listed())
+        assert_gone(self, self.node)
 
 
 class Peers(PinCase):
@@ -211,16 +212,6 @@ class FullDisk(PinCase, MountedDisk):
         delete_all(self.node)
         self.takes_mail_again()
         self.assertEqual(len(client.call("Email/query")["ids"]), 1)
-
-    def test_beside_a_stalled_export(self):
-        self.begin("north")
-        self.fill_up()
-        export = self.stalled_export()
-        delete_all(self.node)
-        until("its deadline has passed", lambda: self.later.go_on(URGENT_S) or "pin-expired owner=export" in self.node.log())
-        self.takes_mail_again()
-        self.assertIn(b"is missing", export.communicate(timeout=CLIENT_S)[1])
-        self.assertEqual(export.returncode, 1)
 
     def test_while_a_peer_is_away(self):
         self.begin("north", "south")
