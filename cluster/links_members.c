@@ -94,6 +94,14 @@ static void dial_member(struct links *ls, const struct directory_node *n, struct
 	dial_start(ls->dialler, &d->call);
 }
 
+/* ev_now is the wall clock: a time past the longest wait is from before it was set back. */
+static bool is_time_to_dial(const struct links *ls, const struct link_member *m)
+{
+	double left = m->next - ev_now(ls->loop);
+
+	return left <= 0 || left > 2 * WAIT_MAX_S;
+}
+
 void links_dial_all(struct links *ls)
 {
 	struct directory *d = links_directory(ls);
@@ -107,7 +115,7 @@ void links_dial_all(struct links *ls)
 		if (!directory_node_at(d, i, &n) || n.left || node_id_equal(&n.id, &ls->node.id))
 			continue;
 		m = links_member(ls, &n.id);
-		if (m && !m->dialling && !peers_link(ls->peers, &n.id) && ev_now(ls->loop) >= m->next)
+		if (m && !m->dialling && !peers_link(ls->peers, &n.id) && is_time_to_dial(ls, m))
 			dial_member(ls, &n, m);
 	}
 	directory_unref(&d);
