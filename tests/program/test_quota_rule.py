@@ -190,7 +190,8 @@ class UserLimits(Ways):
         self.assertEqual((list(done["updated"]), done["notUpdated"][emails[1]]["type"]), (emails[:1], "overQuota"))
 
     def test_sieve_keeps_one_copy_if_more_do_not_fit(self):
-        self.node.cli("sieve", "put", ADA, "copies", given='require "fileinto"; fileinto "Archive"; fileinto "Junk";')
+        script = 'require "fileinto"; if header :contains "Subject" "sample" { fileinto "Archive"; fileinto "Junk"; }'
+        self.node.cli("sieve", "put", ADA, "copies", given=script)
         self.node.cli("sieve", "activate", ADA, "copies")
         self.addCleanup(self.node.cli, "sieve", "remove", ADA, "copies")
         for room, gains in ((3 * SIZE, [0, 1, 1]), (SIZE + 1000, [2, 0, 0])):  # 2: the message, and a notice
