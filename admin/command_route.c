@@ -118,7 +118,7 @@ static enum fail read_host(struct routing *r, struct route *out, struct failure 
 	out->tls = out->port == PORT_TLS || out->port == 2465 ? ROUTE_TLS
 							      : ROUTE_STARTTLS; /* RFC 8314 7.3; Amazon's second */
 	out->preset = preset_of_host(out->host);
-	return typos_check_host(out->host, why);
+	return FAIL_NONE;
 }
 
 static enum fail read_tls(struct routing *r, struct route *out, struct failure *why)
@@ -200,6 +200,8 @@ static enum fail read_route(struct routing *r, struct route *out, bool *by_token
 		f = read_way(r, out, by_token, why);
 	if (f == FAIL_NONE && args->tls)
 		f = read_tls(r, out, why);
+	if (f == FAIL_NONE)
+		f = typos_check_host(out->host, why);
 	if (f == FAIL_NONE)
 		f = check_port(out, why);
 	if (f != FAIL_NONE)
