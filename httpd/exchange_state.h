@@ -35,6 +35,7 @@ struct http_exchange {
 	bool is_paused;
 	bool is_end_due;   /* the request ended during a pause: the route's `end` is still to be called */
 	uint64_t taken;    /* octets of its body */
+	uint64_t dropped;  /* bytes of it that nobody wanted */
 	struct buf body;   /* for http_body */
 	struct buf ahead;  /* of the body: arrived during a pause */
 	int64_t since_ms;  /* steady: when the request began or was last resumed */
@@ -48,8 +49,8 @@ struct http_exchange {
 	uint64_t sent;   /* octets of it that were given to http_send */
 	struct buf out;  /* of it, from `at` on: what waits */
 	size_t at;
-	bool is_static; /* `out` is borrowed */
 	struct http_producer *producer;
+	bool is_static; /* `out` is borrowed */
 	bool is_ended, is_aborted;
 
 	/* Of HTTP/2: */
@@ -57,8 +58,8 @@ struct http_exchange {
 	struct head head;   /* as it comes in, and … */
 	size_t head_len;    /* … its octets, with those of the fields; past HTTP_HEAD_MAX it is refused */
 	size_t unread;      /* octets of the body for which no window was given back, as the exchange is paused */
-	bool has_head;      /* all of it has arrived */
 	int64_t blocked_ms; /* steady: since when flow control has kept the answer from being sent; 0: it does not */
+	bool has_head;      /* all of it has arrived */
 	bool is_submitted;  /* the head of the answer, to libnghttp2 */
 	bool is_starved;    /* libnghttp2 was told that nothing waits */
 	struct http_exchange *prev, *next;
@@ -76,8 +77,11 @@ bool exchange_add_field(struct http_exchange *x, struct view name, struct view v
 
 /* The head is here: finds the route and has it begin, or answers. */
 void serve_begin(struct http_exchange *x, const struct head *h);
-/* A piece of the body.  False: nobody wants it. */
-bool serve_body(struct http_exchange *x, struct view piece);
+/* A piece of the body. */
+void serve_body(struct http_exchange *x, struct view piece);
+/* A body that nobody wants is discarded, since many clients read no answer while they send.  True: that has gone on
+ * for longer than any body that the route takes. */
+bool serve_has_dropped_enough(const struct http_exchange *x);
 void serve_end(struct http_exchange *x);
 /* Hands the route what arrived during a pause, if the pause is over. */
 void serve_resume(struct http_exchange *x);

@@ -101,13 +101,9 @@ static bool look_for_head(struct http_session *s, struct buf *in)
 
 static void give_piece(struct http_session *s, struct view piece)
 {
-	struct one *one = &s->one;
-	const struct http_route *route = one->now->route;
-
-	if (piece.len == 0 || serve_body(one->now, piece))
-		return;
-	one->dropped += piece.len;
-	if (one->dropped > HTTP_DROPPED_MAX + (route ? route->body_max : 0)) /* (O2) */
+	if (piece.len > 0)
+		serve_body(s->one.now, piece);
+	if (serve_has_dropped_enough(s->one.now)) /* (O2) */
 		refuse(s, &(struct refusal){ 413, "That is too much." });
 }
 

@@ -219,9 +219,9 @@ void serve_begin(struct http_exchange *x, const struct head *h)
 		x->route->begin(x);
 }
 
-bool serve_body(struct http_exchange *x, struct view piece)
+/* False: nobody wants it. */
+static bool take_piece(struct http_exchange *x, struct view piece)
 {
-	x->received += piece.len;
 	if (!x->route || x->route->body_max == 0 || x->is_ended)
 		return false;
 	x->taken += piece.len;
@@ -239,6 +239,18 @@ bool serve_body(struct http_exchange *x, struct view piece)
 	else
 		x->route->body(x, piece);
 	return true;
+}
+
+void serve_body(struct http_exchange *x, struct view piece)
+{
+	x->received += piece.len;
+	if (!take_piece(x, piece))
+		x->dropped += piece.len;
+}
+
+bool serve_has_dropped_enough(const struct http_exchange *x)
+{
+	return x->dropped > HTTP_DROPPED_MAX + (x->route ? x->route->body_max : 0);
 }
 
 void serve_end(struct http_exchange *x)

@@ -14,7 +14,6 @@ struct one {
 	bool is_chunked;
 	struct chunked chunked;
 	uint64_t left;     /* octets of the body, unless it is chunked */
-	uint64_t dropped;  /* … that nobody wanted */
 	int64_t since_ms;  /* steady: when the head began; 0: none is read */
 	bool expects;      /* the client waits for "100 Continue" */
 	unsigned minor;    /* HTTP/1.minor, of the request */

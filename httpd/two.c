@@ -118,7 +118,7 @@ static int on_data(nghttp2_session *wire, uint8_t flags, int32_t stream, const u
 
 	(void)flags;
 	if (x)
-		(void)serve_body(x, view_of(at, len));
+		serve_body(x, view_of(at, len));
 	if (!x || (!x->is_paused && x->ahead.len == 0))
 		return nghttp2_session_consume(wire, stream, len);
 	x->unread += len;
@@ -195,20 +195,6 @@ static void submit(struct two *t, struct http_exchange *x)
 		t->is_broken = true;
 }
 
-/* A client whose request has its answer need not send the rest of it (RFC 9113 8.1). */
-static int on_sent(nghttp2_session *wire, const nghttp2_frame *frame, void *ctx)
-{
-	const struct http_exchange *x;
-
-	if ((frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA) ||
-	    !(frame->hd.flags & NGHTTP2_FLAG_END_STREAM))
-		return 0;
-	x = exchange_of(ctx, frame->hd.stream_id);
-	return x && !x->is_whole
-		       ? nghttp2_submit_rst_stream(wire, NGHTTP2_FLAG_NONE, frame->hd.stream_id, NGHTTP2_NO_ERROR)
-		       : 0;
-}
-
 /* Tells the library what was said since. */
 static void look_at_all(struct two *t)
 {
@@ -232,29 +218,40 @@ static void look_at_all(struct two *t)
 	}
 }
 
+static void reset(struct two *t, const struct http_exchange *x, uint32_t error)
+{
+	(void)nghttp2_submit_rst_stream(t->wire, NGHTTP2_FLAG_NONE, x->stream, error);
+}
+
+/* True if the answer is out, and the rest of the request is not worth waiting for (RFC 9113 8.1).  The stream is not
+ * reset at once: curl would report that, and not the answer. */
+static bool is_needless(const struct two *t, const struct http_exchange *x)
+{
+	return !x->is_whole && nghttp2_session_get_stream_local_close(t->wire, x->stream) == 1 &&
+	       (serve_has_dropped_enough(x) || serve_is_too_slow(x) || t->session->is_draining);
+}
+
 /* Ends streams that the client has stalled: PINGs or other streams may keep their connection alive for ever.  Called
- * when all is sent that flow control allows.  True: there is something new to send. */
-static bool expire_streams(struct two *t)
+ * when all is sent that flow control allows. */
+static void expire_streams(struct two *t)
 {
 	const int64_t now_ms = session_now_ms(t->session);
 	struct http_exchange *x;
-	bool any = false;
 
 	DL_FOREACH(t->all, x) {
 		if (x->blocked_ms == 0 && exchange_waiting(x).len > 0)
 			x->blocked_ms = now_ms;
 		if (x->blocked_ms != 0 && now_ms - x->blocked_ms > HTTP_IDLE_TIMEOUT_MS) {
-			x->blocked_ms = 0;
-			(void)nghttp2_submit_rst_stream(t->wire, NGHTTP2_FLAG_NONE, x->stream, NGHTTP2_CANCEL);
-			any = true;
+			reset(t, x, NGHTTP2_CANCEL);
 		} else if (!x->has_head && now_ms - x->since_ms > HTTP_HEAD_TIMEOUT_MS) {
 			t->is_broken = true; /* no other frame may come before the rest of it (RFC 9113 6.10) */
 		} else if (x->status == 0 && serve_is_too_slow(x)) {
 			http_answer_text(x, 408, "The request took too long to come.");
-			any = true;
+			submit(t, x);
 		}
+		if (is_needless(t, x))
+			reset(t, x, NGHTTP2_NO_ERROR);
 	}
-	return any;
 }
 
 /* True: there may be more. */
@@ -291,7 +288,6 @@ static void make_wire(struct two *t)
 	nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, on_begin_headers);
 	nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
 	nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, on_frame);
-	nghttp2_session_callbacks_set_on_frame_send_callback(callbacks, on_sent);
 	nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
 	nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_close);
 	nghttp2_option_set_no_auto_window_update(options, 1);
@@ -348,11 +344,16 @@ enum session_want two_step(struct two *t, struct buf *in, struct buf *out)
 		t->is_broken = true;
 	}
 	buf_consume(in, used < 0 ? in->len : (size_t)used);
-	do {
+	for (;;) {
 		look_at_all(t);
 		if (out->len >= HTTP_OUT_HIGH)
 			return SESSION_WRITE;
-	} while (put_output(t, out) || expire_streams(t));
+		if (put_output(t, out))
+			continue;
+		expire_streams(t);
+		if (!put_output(t, out))
+			break;
+	}
 	if (t->is_broken || (!nghttp2_session_want_read(t->wire) && !nghttp2_session_want_write(t->wire)) ||
 	    (t->session->is_draining && may_end(t)))
 		return SESSION_CLOSE;

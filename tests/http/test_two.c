@@ -350,6 +350,19 @@ static void a_wrong_login_ends_its_stream_alone(void **state)
 	assert_reply(wrong, 401, "Log in first.\n");
 }
 
+static void a_refused_body_is_not_read_for_ever(void **state)
+{
+	struct two_test *t = *state;
+	char *text = text_of(2 * HTTP_DROPPED_MAX);
+	struct view body = view_str(text);
+	struct reply *r = ask(t, "POST", "/nowhere", &body);
+
+	talk(t);
+	assert_reply(r, 404, "There is no such page here.\n");
+	assert_in_range(body.len, HTTP_DROPPED_MAX - HTTP_WINDOW, HTTP_DROPPED_MAX);
+	mem_free(text);
+}
+
 static void let_time_pass(struct two_test *t, int64_t ms)
 {
 	t->host.now_ms += ms;
@@ -368,6 +381,8 @@ static void a_stalled_body_times_out(void **state)
 	let_time_pass(t, HTTP_BODY_GRACE_MS);
 	assert_int_equal(r->status, 0);
 	let_time_pass(t, 1);
+	assert_int_equal(r->status, 408);
+	let_time_pass(t, HTTP_BODY_GRACE_MS + 1); /* the rest of the body would be discarded for so long */
 	assert_reply(r, 408, "The request took too long to come.\n");
 }
 
@@ -397,11 +412,17 @@ static void an_answer_without_a_window_times_out(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TWICE(requests_do_not_wait_for_each_other),  TWICE(long_bodies_go_both_ways),
-		TWICE(a_stream_ends_when_its_page_says_so),  TWICE(an_answer_that_is_cut_short_is_an_error),
-		TWICE(too_much_is_refused_at_once),          TWICE(a_node_that_stops_answers_first),
-		TWICE(a_body_waits_for_the_login),           TWICE(bodies_before_the_login_stay_within_the_window),
-		TWICE(a_wrong_login_ends_its_stream_alone),  TWICE(a_stalled_body_times_out),
+		TWICE(requests_do_not_wait_for_each_other),
+		TWICE(long_bodies_go_both_ways),
+		TWICE(a_stream_ends_when_its_page_says_so),
+		TWICE(an_answer_that_is_cut_short_is_an_error),
+		TWICE(too_much_is_refused_at_once),
+		TWICE(a_node_that_stops_answers_first),
+		TWICE(a_body_waits_for_the_login),
+		TWICE(bodies_before_the_login_stay_within_the_window),
+		TWICE(a_wrong_login_ends_its_stream_alone),
+		cmocka_unit_test_setup_teardown(a_refused_body_is_not_read_for_ever, setup, teardown),
+		TWICE(a_stalled_body_times_out),
 		TWICE(an_answer_without_a_window_times_out),
 	};
 

@@ -15,7 +15,7 @@ import struct
 import unittest
 import urllib.error
 
-from case import ADA, BOB, CLIENT_S, PASSWORDS, message
+from case import ADA, BOB, CLIENT_S, PASSWORDS, message, needs, run_client
 from nodes import Cluster, Member, until
 from pages import COOKIE, Browser
 from test_jmap import USING, Client
@@ -25,6 +25,7 @@ CLIENTS = 20
 LIMIT = 64 * MIB
 LITTLE = 24 * MIB  # what CLIENTS may cost together if nothing of theirs is kept in memory
 HASHING = 19 * MIB  # of one password, while it is checked
+LOGIN = f'a LOGIN {ADA} "{PASSWORDS[ADA]}"'
 TLS = ssl._create_unverified_context()
 
 
@@ -112,7 +113,7 @@ class MemoryCase(unittest.TestCase):
         return client, next(line for line in heard if re.match(reply, line))
 
     def fetch(self, items):
-        return self.say("imap", [f'a LOGIN {ADA} "{PASSWORDS[ADA]}"', "b EXAMINE INBOX", f"c FETCH 1 ({items})"], rb"\* 1 FETCH|c ")
+        return self.say("imap", [LOGIN, "b EXAMINE INBOX", f"c FETCH 1 ({items})"], rb"\* 1 FETCH|c ")
 
     def retrieve(self):
         return self.say("pop3", [f"USER {ADA}", f"PASS {PASSWORDS[ADA]}", "RETR 1"], rb"\+OK \d+ octets|-ERR")
@@ -145,11 +146,9 @@ class MemoryCase(unittest.TestCase):
 
 class BeforeLogin(MemoryCase):
     def test_uploads_are_refused_before_their_body(self):
-        for i in range(CLIENTS):
-            login = ({}, {"Authorization": basic("wrong")}, {"Authorization": "Bearer wrong"}, {"Cookie": f"{COOKIE}=wrong"})[i % 4]
-            if i % 4 == 1 and i > 1:
-                continue  # each wrong password takes seconds
-            length = {"Transfer_Encoding": "chunked"} if i % 3 == 0 else {"Content_Length": 45 * MIB}
+        quick = [{}, {"Authorization": "Bearer wrong"}, {"Cookie": f"{COOKIE}=wrong"}]  # a wrong password takes seconds
+        for i, login in enumerate([{"Authorization": basic("wrong")}, *quick * 4]):
+            length = {"Transfer_Encoding": "chunked"} if i % 2 else {"Content_Length": 45 * MIB}
             client = self.begin("POST", self.upload_path, **login, **length)
             client.sendall(b"%x\r\n" % (45 * MIB) + bytes(10 * MIB))
             self.assertEqual(self.answer(client).status, 401)
@@ -165,6 +164,13 @@ class BeforeLogin(MemoryCase):
                 client = self.begin("POST", path, Content_Type="application/json", Content_Length=length, Expect="100-continue")
                 self.assertEqual(client.recv(12), b"HTTP/1.1 %d" % status)
 
+    @needs("curl")
+    def test_curl_sees_that_its_password_is_wrong(self):
+        for version in ("--http1.1", "--http2"):
+            said = run_client("curl", "-sk", version, "--noproxy", "*", "-u", f"{ADA}:wrong", "--data-binary", "@-",
+                              self.client.base + self.upload_path, given=bytes(5 * MIB), check=False)
+            self.assertEqual(said.stdout, b"Log in first.\n", version)
+
     def open_streams(self, head, flags):
         """A hundred streams of HTTP/2 on a connection that has no window for answers."""
         client = self.connect("https")
@@ -178,7 +184,8 @@ class BeforeLogin(MemoryCase):
 
     def test_streams_with_long_heads(self):
         for _ in range(CLIENTS):
-            self.open_streams({":method": "POST", ":path": "/api/login", "content-type": "application/json", "x": "y" * 16000}, 4)
+            self.open_streams({":method": "POST", ":path": "/api/login", "content-type": "application/json",
+                               "x": "y" * 16000}, 4)
         self.assertIn('reason="no memory for its buffers"', self.node.log())
         self.assert_grown_less_than(LIMIT // 2)
         self.assert_mail_is_accepted()
@@ -217,7 +224,8 @@ class BeforeLogin(MemoryCase):
 class Transfers(MemoryCase):
     def test_stalled_uploads_wait_on_disk(self):
         body = random.randbytes(5 * MIB)
-        clients = [self.begin("POST", self.upload_path, Authorization=basic(), Content_Length=len(body)) for _ in range(CLIENTS)]
+        clients = [self.begin("POST", self.upload_path, Authorization=basic(), Content_Length=len(body))
+                   for _ in range(CLIENTS)]
         for client in clients:
             client.sendall(body[:-1])
         self.assert_grown_less_than(LITTLE)
@@ -231,8 +239,8 @@ class Transfers(MemoryCase):
     def test_stalled_downloads_wait_on_disk(self):
         octets, attachment = with_attachment(10 * MIB)
         email = self.store(octets)
-        answers = [self.answer(self.begin("GET", self.download_path((email, email["attachments"][0])[i % 2]), Authorization=basic()))
-                   for i in range(CLIENTS)]
+        paths = [self.download_path(email), self.download_path(email["attachments"][0])] * (CLIENTS // 2)
+        answers = [self.answer(self.begin("GET", path, Authorization=basic())) for path in paths]
         self.assertEqual([answer.status for answer in answers], [200] * CLIENTS)
         self.assert_grown_less_than(LITTLE)
         self.assertTrue(answers[0].read().endswith(octets))
@@ -242,7 +250,8 @@ class Transfers(MemoryCase):
         text = "x" * 78 + "\n"
         email = self.store(message("long", text.replace("\n", "\r\n") * 50_000))
         request = json.dumps({"using": USING, "methodCalls": [["Email/get", {
-            "accountId": self.client.account, "ids": [email["id"]], "properties": ["bodyValues"], "fetchAllBodyValues": True}, "0"]]})
+            "accountId": self.client.account, "ids": [email["id"]], "properties": ["bodyValues"],
+            "fetchAllBodyValues": True}, "0"]]})
         for _ in range(CLIENTS // 2):
             client = self.begin("POST", "/jmap/api", Authorization=basic(), Content_Length=len(request))
             client.sendall(request.encode())
@@ -252,7 +261,8 @@ class Transfers(MemoryCase):
         self.assertEqual(value["value"], text * 50_000)
 
     def test_a_response_has_a_limit(self):
-        twice = [["Core/echo", {f"#{key}": {"resultOf": str(i), "name": "Core/echo", "path": ""} for key in "ab"}] for i in range(40)]
+        twice = [["Core/echo", {f"#{key}": {"resultOf": str(i), "name": "Core/echo", "path": ""} for key in "ab"}]
+                 for i in range(40)]
         answers = self.client.calls(["Core/echo", {"text": "x" * MIB}], *twice)
         self.assertEqual([answer.get("error") for answer in answers[5:8]], [None, "requestTooLarge", "invalidResultReference"])
 
@@ -289,9 +299,9 @@ class Transfers(MemoryCase):
         email = self.store(octets)
         self.assertRegex(self.fetch("BINARY.PEEK[2]")[1], rb"\* 1 FETCH")
         self.assertRegex(self.retrieve()[1], rb"\+OK")
-        self.assertRegex(self.say("imap", [f'a LOGIN {ADA} "{PASSWORDS[ADA]}"', f"b APPEND INBOX {{{12 * MIB}}}"], rb"\+|b ")[1], rb"\+")
+        self.assertRegex(self.say("imap", [LOGIN, f"b APPEND INBOX {{{12 * MIB}}}"], rb"\+|b ")[1], rb"\+")
         sender = self.begin_data(12 * MIB)
-        idle = self.say("imap", [f'a LOGIN {ADA} "{PASSWORDS[ADA]}"'], rb"a ")[0]
+        idle = self.say("imap", [LOGIN], rb"a ")[0]
         self.assert_grown_less_than(LIMIT)
 
         def upload():

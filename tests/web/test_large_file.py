@@ -12,7 +12,8 @@ from test_pages import MODULES, Flow, make, url_of
 @unittest.skipUnless(MODULES.is_dir(), "playwright-core is not installed: npm ci --prefix web")
 class LargeFile(unittest.TestCase):
     def test_it_is_attached_with_a_session_and_refused_without(self):
-        (node,) = self.enterContext(Cluster("north", make=lambda name: make(name, settings="limits { memory = 64M }\n"))).members
+        cluster = Cluster("north", make=lambda name: make(name, settings="limits { memory = 64M }\n"))
+        (node,) = self.enterContext(cluster).members
 
         def has_draft():
             with node.reading(mailbox="Drafts", readonly=True) as client:
