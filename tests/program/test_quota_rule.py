@@ -4,9 +4,11 @@ import itertools
 import json
 import smtplib
 import time
+import unittest
 
+from backups import Place
 from case import ADA, BOB, PASSWORDS, NodeCase, message
-from nodes import until
+from nodes import Cluster, until
 from test_jmap import Client
 
 SIZE = 5000  # bytes of text in each message; header fields add less than 1000
@@ -226,3 +228,23 @@ class DomainLimits(Ways):
 
     def test_every_way_in_gets_the_same_answer(self):
         self.check_all((("INBOX", {"room": SIZE // 2}, False),))
+
+
+class Backups(unittest.TestCase):
+    def test_one_full_account_keeps_no_other_from_being_restored(self):
+        place = Place(self)
+        with Cluster("north") as cluster:
+            [old] = cluster.members
+            for user in (ADA, BOB):
+                old.deliver(sample(), user=user)
+            place.begin(old)
+            old.cli("backup", "run")
+        key = place.key
+        [new] = self.enterContext(Cluster("south")).members
+        place.begin(new)
+        new.cli("user", "set", ADA, "--quota", "4K")
+        done = new.cli("backup", "restore", "--all", "--into", "Back", "--key-stdin", given=key, check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn(f"{ADA}: over quota", done.stderr)
+        self.assertEqual(len(new.names(BOB, "Back/INBOX")), 1)
+        self.assertNotIn("Back/INBOX", str(new.mailboxes(ADA)))
