@@ -504,7 +504,9 @@ static void on_tick(struct ev_loop *loop, ev_timer *t, int revents)
 
 	(void)loop;
 	(void)revents;
-	membership_tick(&ls->membership);
+	membership_tick(&ls->membership); /* also while stopping: held changes keep their worker from ending */
+	if (ls->stopping)
+		return;
 	links_tick(ls);
 	tell_alone(ls);
 }
@@ -587,7 +589,6 @@ static void begin_stop(struct task *t)
 	struct links *ls = (struct links *)((uint8_t *)t - offsetof(struct links, stop));
 
 	ls->stopping = true;
-	ev_timer_stop(ls->loop, &ls->tick);
 }
 
 void links_stop(struct links *ls)
@@ -610,6 +611,7 @@ void links_destroy(struct links **at)
 	*at = NULL;
 	if (ls->node.facts)
 		facts_watch(ls->node.facts, NULL, NULL);
+	ev_timer_stop(ls->loop, &ls->tick);
 	dialler_destroy(&ls->dialler);
 	while (runq_run(ls->node.q)) /* what was asked at last */
 		;
