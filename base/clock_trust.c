@@ -391,7 +391,8 @@ static bool read_record(struct clock_trust *t, struct view text)
 	for (; text.len > 0 && t->n_history < HISTORY_MAX; t->n_history++) {
 		struct past_epoch *past = &t->history[t->n_history];
 
-		if (!take_line(&text, "epoch", &past->epoch) || !take_line(&text, "until", &past->until))
+		if (!take_line(&text, "epoch", &past->epoch) || !take_line(&text, "until", &past->until) ||
+		    (t->n_history > 0 && past->epoch <= past[-1].epoch))
 			return false;
 	}
 	return text.len == 0 && t->n_history > 0;
