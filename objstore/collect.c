@@ -719,6 +719,7 @@ static enum fail collect_locked(struct objstore *s, enum sweep sweep, struct fai
 	bool any;
 	bool urgent = c->erasure ? c->erasure->urgent : sweep && objstore_is_short(s);
 	enum fail begun = begin(s, urgent, &roots, &any, &later), result = FAIL_NONE;
+	bool was_short = spares_are_short(&s->journal);
 
 	if (any || sweep) {
 		mark_init(&m, s, sweep || c->lost || c->unfinished);
@@ -727,6 +728,8 @@ static enum fail collect_locked(struct objstore *s, enum sweep sweep, struct fai
 	}
 	if (!result && sweep != SWEEP_ERASED)
 		result = merge_packs(s, why);
+	while (was_short && !result && spares_remove_extra(&s->journal))
+		; /* or segments made ahead of need keep the disk short of space */
 	reserve_refill(&s->journal);
 	if (!result && begun) {
 		*why = later;
