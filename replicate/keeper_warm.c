@@ -105,7 +105,7 @@ static enum fail read_own(struct source *s, const struct oid *id, enum object_ty
 	f = keeper_read(k->env, s, id, type, out, why);
 	if (f != FAIL_NOTFOUND)
 		return f;
-	if (!s->may_be_gone)
+	if (!s->may_be_gone && !k->env->links) /* a linked peer's change may name an old state that was collected */
 		objstore_note_damage(s->store, id);
 	return fail_with(why, FAIL_CORRUPT, "object %s is lacking", oid_hex(id).s);
 }
