@@ -457,8 +457,7 @@ static void write_type(struct objstore *s, struct pack_writer *w, struct mark *m
 	l->n = kept;
 }
 
-/* `young`: lists by type, as in struct mark. */
-static enum fail write_pack(struct objstore *s, struct mark *m, struct oid_list *young, struct failure *why)
+enum fail collector_write_pack(struct objstore *s, struct mark *m, struct oid_list *young, struct failure *why)
 {
 	struct pack_writer *w;
 	struct oid name;
@@ -481,95 +480,6 @@ static enum fail write_pack(struct objstore *s, struct mark *m, struct oid_list 
 	} while (again);
 	result = pack_writer_end(&w, &name, why);
 	return result ? result : packs_add(&s->packs, &name, why);
-}
-
-/* One segment at a time. */
-
-struct segment_share {
-	struct segment *segment;
-	struct oid_list young[OBJECT_BLOB + 1];
-	size_t n;
-};
-
-/* The segments that are being collected; the caller frees the array. */
-static struct segment_share *list_shares(struct journal *j, size_t *n)
-{
-	struct segment_share *shares;
-
-	pthread_mutex_lock(&j->lock);
-	shares = mem_array(j->n_slots + 1, sizeof(*shares));
-	*n = 0;
-	for (uint32_t i = 0; i < j->n_slots; i++)
-		if (j->segments[i] && __atomic_load_n(&j->segments[i]->collecting, __ATOMIC_RELAXED))
-			shares[(*n)++].segment = j->segments[i];
-	pthread_mutex_unlock(&j->lock);
-	return shares;
-}
-
-/* Returns the segment that has the object; NULL: a younger one has it, or the index names several. */
-static struct segment_share *share_of(struct journal *j, struct segment_share *shares, size_t n, const struct oid *id)
-{
-	struct place held[INDEX_CANDIDATES_MAX];
-	unsigned n_held = index_find(j->index, id, held);
-	struct segment_share *found = NULL;
-
-	for (size_t i = 0; i < n && n_held == 1; i++)
-		if (shares[i].segment->slot == held[0].slot)
-			found = &shares[i];
-	index_give_back(j->index, held, n_held);
-	return found;
-}
-
-/* Moves the young objects to their segments' shares; those without one stay. */
-static void share_out(struct mark *m, struct segment_share *shares, size_t n)
-{
-	for (int type = OBJECT_COMMIT; type <= OBJECT_BLOB; type++) {
-		struct oid_list *l = &m->young[type];
-		size_t kept = 0;
-
-		for (size_t i = 0; i < l->n; i++) {
-			struct segment_share *share = share_of(&m->store->journal, shares, n, &l->at[i]);
-
-			if (share) {
-				oid_list_add(&share->young[type], &l->at[i]);
-				share->n++;
-			} else {
-				l->at[kept++] = l->at[i];
-			}
-		}
-		l->n = kept;
-	}
-}
-
-static int by_objects(const void *a, const void *b)
-{
-	const struct segment_share *x = a, *y = b;
-
-	return (x->n > y->n) - (x->n < y->n);
-}
-
-/* The emptiest first: it frees most for what has to be written. */
-static enum fail pack_by_segment(struct objstore *s, struct mark *m, struct failure *why)
-{
-	size_t n;
-	struct segment_share *shares = list_shares(&s->journal, &n);
-	enum fail result;
-
-	share_out(m, shares, n);
-	qsort(shares, n, sizeof(*shares), by_objects);
-	result = write_pack(s, m, m->young, why);
-	for (size_t i = 0; i < n; i++) {
-		if (!result)
-			result = write_pack(s, m, shares[i].young, why);
-		if (!result) {
-			journal_drop_collected(&s->journal, shares[i].segment, m->unreadable > 0); /* (L1), (L3) */
-			reserve_refill(&s->journal);
-		}
-		for (int type = OBJECT_COMMIT; type <= OBJECT_BLOB; type++)
-			oid_list_finish(&shares[i].young[type]);
-	}
-	mem_free(shares);
-	return result;
 }
 
 /* 4. -------------------------------------------------------------------------------------------------------------- */
@@ -642,7 +552,7 @@ static enum fail reclaim_packs(struct objstore *s, const struct mark *m, enum sw
 static enum fail collect_at_once(struct objstore *s, const struct roots *r, struct mark *m, enum sweep sweep,
 				 struct failure *why)
 {
-	enum fail result = write_pack(s, m, m->young, why);
+	enum fail result = collector_write_pack(s, m, m->young, why);
 
 	if (!result)
 		result = publish(s, m, r, why);
@@ -663,7 +573,7 @@ static enum fail collect_in_steps(struct objstore *s, const struct roots *r, str
 	result = reclaimed = publish(s, m, r, why);
 	if (!result) {
 		reclaimed = reclaim_packs(s, m, sweep, &of_packs);
-		result = pack_by_segment(s, m, why);
+		result = collector_pack_by_segment(s, m, why);
 	}
 	journal_end_collecting(&s->journal, false, false); /* those that are left */
 	if (!result && reclaimed)

@@ -53,6 +53,11 @@ void collector_note(struct collector *c, struct failure_run *run, enum fail resu
 /* True if the last collection failed for lack of space. */
 bool collector_lacked_space(struct objstore *s);
 
+/* Writes the objects as a new pack.  `young`: lists by type, as in struct mark; unreadable objects leave them. */
+FAIL_CHECK enum fail collector_write_pack(struct objstore *s, struct mark *m, struct oid_list *young, struct failure *why);
+/* Writes m->young as a pack for each segment, and drops each segment as soon as its pack is there. */
+FAIL_CHECK enum fail collector_pack_by_segment(struct objstore *s, struct mark *m, struct failure *why);
+
 /* To be called now and then: lets those who write meanwhile go first. */
 void collector_rest(struct objstore *s);
 
