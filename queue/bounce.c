@@ -401,7 +401,8 @@ static void put_lines(struct buf *out, struct view text)
 
 static void put_message_part(const struct bounce *b, bool global, struct buf *out)
 {
-	bool whole = b->entry->ret_full && b->kind == BOUNCE_FAILED && b->message.len <= BOUNCE_QUOTED_MAX;
+	bool whole = b->is_last_copy ||
+		     (b->entry->ret_full && b->kind == BOUNCE_FAILED && b->message.len <= BOUNCE_QUOTED_MAX);
 	struct view quoted = whole ? b->message : find_header(b->message);
 
 	buf_printf(out, "Content-Type: %s\r\n%s\r\n",

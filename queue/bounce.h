@@ -37,6 +37,7 @@ struct bounce {
 	struct view subject; /* of the message, decoded (mime_subject); or empty */
 	struct view message; /* its octets, lines with CRLF or LF */
 	int64_t now_s;
+	bool is_last_copy; /* no mailbox has the message: it is quoted whole, and `out` needs room for that, too */
 };
 
 /* The seed of the op that delivers it: two nodes that tell the same of the same recipients make one message. */

@@ -69,15 +69,15 @@ static enum fail bounce_to_remote_sender(const struct returning *t, struct failu
 			    .domain = attempt_domain(t->postmaster.address),
 			    .node = view_str(t->node->hostname),
 			    .message = t->message,
-			    .now_s = clock_unix_s(t->node->host->clock) };
+			    .now_s = clock_unix_s(t->node->host->clock),
+			    .is_last_copy = !t->is_from_script };
 	struct notice notice = { .to = t->entry->passed.author, .seed = bounce_seed(&b) };
 	struct buf subject, text;
 	enum fail f;
 
 	as_it_came.from = notice.to;
-	as_it_came.ret_full = !t->is_from_script;
 	buf_init(&subject, 8 * SUBJECT_MAX);
-	buf_init(&text, BOUNCE_LEN_MAX);
+	buf_init(&text, OBJECT_LEN_MAX);
 	mime_subject(t->message, SUBJECT_MAX, &subject);
 	b.subject = buf_view(&subject);
 	bounce_put(&b, &text);

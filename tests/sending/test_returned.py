@@ -163,6 +163,14 @@ class KeptForPostmaster(ForwardingCase):
         self.assertEqual(self.subjects(), ["Not delivered: a question"])
         self.assertIn(octets, self.newest())
 
+    def test_a_large_message_survives_in_a_bounce_that_is_refused(self):
+        octets = letter("scans", sender=GOOD, to=CLUB) + b"a line of a long attachment\r\n" * 40_000 + b"the end\r\n"
+        self.relay.answers["RCPT"] = [NOBODY] * 2
+        with smtplib.SMTP("127.0.0.1", self.node.port["smtp"], local_hostname="client.example") as client:
+            client.sendmail(GOOD, [CLUB], octets)
+        until("postmaster has the bounce", lambda: self.subjects() == ["Not delivered: scans"])
+        self.assertTrue(octets in self.newest())
+
     def test_a_vacation_reply_that_is_refused_is_not_kept(self):
         self.put(f'require "vacation"; vacation :addresses "{ADA}" "I am away.";')
         self.relay.answers["RCPT"] = [NOBODY]
