@@ -1,6 +1,5 @@
 #include "admin/backup_hourly.h"
 
-#include <pthread.h>
 #include <stdatomic.h>
 
 #include "admin/backups.h"
@@ -19,15 +18,13 @@
 struct backup_hourly {
 	struct command_ctx ctx; /* nobody reads what a command would say */
 	struct periodic *thread;
-	pthread_mutex_t lock;
 	bool has_looked;
 	atomic_bool ending;
-	int64_t told_s;             /* when it last said that it is at work */
-	int64_t retry_s;            /* after the next failure */
-	int64_t ran_s;              /* of this node's last run, … */
-	int64_t pause_s;            /* … and for how long it makes none after that */
-	struct age_key key;         /* of its target: another one has no pause */
-	struct node_backup failure; /* under the lock */
+	int64_t told_s;     /* when it last said that it is at work */
+	int64_t retry_s;    /* after the next failure */
+	int64_t ran_s;      /* of this node's last run, … */
+	int64_t pause_s;    /* … and for how long it makes none after that */
+	struct age_key key; /* of its target: another one has no pause */
 };
 
 static int64_t now_s(const struct backup_hourly *h)
@@ -123,21 +120,6 @@ static void note_outcome(struct backup_hourly *h, enum fail f, const struct back
 	h->retry_s = h->retry_s * 2 < RETRY_MAX_S ? h->retry_s * 2 : RETRY_MAX_S;
 }
 
-static void note_failure(struct backup_hourly *h, const struct backups *b, const char *why)
-{
-	pthread_mutex_lock(&h->lock);
-	h->failure.good_s = b->good;
-	(void)snprintf(h->failure.why, sizeof(h->failure.why), "%s", why);
-	pthread_mutex_unlock(&h->lock);
-}
-
-void backup_hourly_status(struct backup_hourly *h, struct node_backup *out)
-{
-	pthread_mutex_lock(&h->lock);
-	*out = h->failure;
-	pthread_mutex_unlock(&h->lock);
-}
-
 static void run(struct backup_hourly *h, const struct backups *b)
 {
 	struct backup_result result;
@@ -155,10 +137,7 @@ static void run(struct backup_hourly *h, const struct backups *b)
 		f = backups_run(&h->ctx, &run, &result, &why);
 	}
 	backup_target_close(&run.target);
-	if (f != FAIL_NONE)
-		note_failure(h, b, why.text);
-	else if (result.lacking + result.damaged > 0)
-		note_failure(h, b, "some mail is damaged or missing on this node");
+	backups_note_outcome(&h->ctx, b, f, &result, &why);
 	note_outcome(h, f, &result, &why);
 	backups_end_work(&h->ctx);
 }
@@ -188,7 +167,6 @@ struct backup_hourly *backup_hourly_create(struct node_host *host)
 
 	h->ctx = (struct command_ctx){ .host = host, .out = say_nothing, .err = say_nothing };
 	h->retry_s = RETRY_S;
-	pthread_mutex_init(&h->lock, NULL);
 	return h;
 }
 
@@ -209,6 +187,5 @@ void backup_hourly_destroy(struct backup_hourly **at)
 
 	*at = NULL;
 	periodic_destroy(&h->thread);
-	pthread_mutex_destroy(&h->lock);
 	mem_free(h);
 }

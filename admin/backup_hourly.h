@@ -12,8 +12,6 @@ struct backup_hourly;
 struct backup_hourly *backup_hourly_create(struct node_host *host);
 /* Starts its thread, once the node can make changes. */
 void backup_hourly_start(struct backup_hourly *h);
-/* Any thread; does not block. */
-void backup_hourly_status(struct backup_hourly *h, struct node_backup *out);
 /* Breaks off a run, while the node still makes changes.  Blocks for a moment. */
 void backup_hourly_stop(struct backup_hourly *h);
 void backup_hourly_destroy(struct backup_hourly **h);

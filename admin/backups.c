@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "admin/cluster_table.h"
+#include "admin/health_monitor.h"
 #include "base/limits.h"
 #include "base/log.h"
 
@@ -293,6 +294,19 @@ enum fail backups_run(struct command_ctx *ctx, struct backup *b, struct backup_r
 	if (f != FAIL_NONE || out->lacking + out->damaged > 0)
 		return f;
 	return note_moment(ctx, LAST, out->time, why);
+}
+
+void backups_note_outcome(struct command_ctx *ctx, const struct backups *b, enum fail f,
+			  const struct backup_result *result, const struct failure *why)
+{
+	struct backup_outcome outcome = { .good_s = b->good };
+
+	if (f != FAIL_NONE)
+		outcome.failure = *why;
+	else if (result->lacking + result->damaged > 0)
+		(void)fail_with(&outcome.failure, FAIL_CORRUPT, "some mail is damaged or missing on this node");
+	if (ctx->host->health)
+		health_monitor_note_backup(ctx->host->health, &outcome);
 }
 
 enum fail backups_check_age(struct command_ctx *ctx, const struct backups *b, struct failure *why)

@@ -35,6 +35,10 @@ FAIL_CHECK enum fail backups_open(struct command_ctx *ctx, const struct backups 
  * others from then on. */
 FAIL_CHECK enum fail backups_run(struct command_ctx *ctx, struct backup *b, struct backup_result *out,
 				 struct failure *why);
+/* Tells the health checks how a run or a check ended that began with `b`.  `result` is read only if `f` is FAIL_NONE.
+ */
+void backups_note_outcome(struct command_ctx *ctx, const struct backups *b, enum fail f,
+			  const struct backup_result *result, const struct failure *why);
 /* Tells the other nodes that this one makes a backup now: again and again, as long as it is called.  *told_s is 0 at
  * first. */
 void backups_tell_work(struct command_ctx *ctx, int64_t *told_s);

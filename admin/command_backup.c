@@ -1,4 +1,7 @@
 /* admin/command_backup.c - backups: choosing where they go, and making one now. */
+#include <limits.h>
+#include <stdlib.h>
+
 #include "admin/backup_work.h"
 #include "admin/cluster_table.h"
 #include "base/limits.h"
@@ -9,7 +12,9 @@
 
 static enum fail check_address(const struct command_ctx *ctx, const char *address, struct failure *why)
 {
-	struct view data = view_str(ctx->host->data), path = view_str(address);
+	char real_data[PATH_MAX], real_path[PATH_MAX];
+	struct view data = view_str(realpath(ctx->host->data, real_data) ? real_data : ctx->host->data);
+	struct view path = view_str(address[0] == '/' && realpath(address, real_path) ? real_path : address);
 
 	if (view_starts(path, data) && (path.len == data.len || path.at[data.len] == '/'))
 		return fail_with(why, FAIL_REFUSED,
@@ -114,7 +119,7 @@ static int tell(struct command_ctx *ctx, const struct backup_result *r)
 
 int command_backup_run(struct command_ctx *ctx, const struct command_args *args)
 {
-	struct backup_result result;
+	struct backup_result result = { 0 };
 	struct backup_work work;
 	struct failure why;
 	enum fail f = cluster_table_check(ctx, &why);
@@ -128,6 +133,8 @@ int command_backup_run(struct command_ctx *ctx, const struct command_args *args)
 		f = backups_run(ctx, &work.backup, &result, &why);
 		backups_end_work(ctx);
 	}
+	if (!backup_work_is_ended(&(struct backup_work){ .ctx = ctx }))
+		backups_note_outcome(ctx, &work.settings, f, &result, &why);
 	backup_work_end(&work);
 	return f == FAIL_NONE ? tell(ctx, &result) : command_failed(ctx, &why);
 }

@@ -134,6 +134,8 @@ int command_backup_check(struct command_ctx *ctx, const struct command_args *arg
 		f = check_files(&work, &why);
 	if (f == FAIL_NONE && args->options & OPTION_KEY_STDIN)
 		f = check_copy(&work, &why);
+	if (f == FAIL_CORRUPT)
+		backups_note_outcome(ctx, &work.settings, f, NULL, &why);
 	backup_work_end(&work);
 	return f == FAIL_NONE ? COMMAND_DONE : command_failed(ctx, &why);
 }

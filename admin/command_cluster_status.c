@@ -376,7 +376,7 @@ static void text_versions(const struct cluster *c)
 			buf_puts(&b, ", commit ");
 			command_put_plain(&b, view_str(commit));
 		} else {
-			buf_puts(&b, " has not reported its version (0.1.0 and laptops do not)");
+			buf_puts(&b, " has not reported its version (it is not connected, is a laptop, or runs 0.1.0)");
 		}
 		buf_printf(&b, m->node.speaks > 1 ? "; reads formats 1 to %u.\n" : "; reads format %u.\n", m->node.speaks);
 	}

@@ -24,8 +24,12 @@ static void note_loss(void *ctx, enum salvage_loss loss, struct view path)
 {
 	struct salvage_run *r = ctx;
 
-	buf_printf(&r->losses, "%s: %s%s", loss == SALVAGE_REVERTED ? "reverted to an earlier version" : "dropped",
-		   r->ref, path.len ? "/" : "");
+	buf_printf(
+		&r->losses, "%s: %s%s",
+		loss == SALVAGE_REVERTED
+			? "reverted to an earlier version, which lacks the latest changes and may lack the newest mail"
+			: "dropped",
+		r->ref, path.len ? "/" : "");
 	command_put_plain(&r->losses, path);
 	buf_putc(&r->losses, '\n');
 }

@@ -1,6 +1,7 @@
 /* admin/health_cluster.c - health checks of the other nodes, and of the backups. */
 #include "admin/backups.h"
 #include "admin/health_checks.h"
+#include "admin/health_monitor.h"
 #include "admin/node_report.h"
 #include "base/units.h"
 
@@ -42,17 +43,19 @@ static void compare_limits(struct health *h, const struct peer_status *p, const 
 {
 	for (const struct node_limit *l = h->policy.limits; l < h->policy.limits + h->policy.n_limits; l++) {
 		const char *there = json_string_value(json_object_get(theirs, l->key));
+		const char *effect = view_starts(view_str(l->key), VIEW("limits."))
+					     ? "mail may be refused by one node and accepted by the other"
+					     : "the shorter time deletes mail on both";
 		char subject[sizeof(p->name) + 64];
 
 		if (!there || strcmp(there, l->value) == 0)
 			continue;
 		(void)snprintf(subject, sizeof(subject), "%s %s", node_hex(&p->id).s, l->key);
-		health_fix(
-			h,
-			health_report(h, HEALTH_LIMITS_DIFFER, view_str(subject),
-				      "%s differs: %s on %s, %s on %s, so mail is treated by the node that it reaches",
-				      l->key, l->value, h->ctx->host->name, there, p->name),
-			"set the same value in posthorn.conf on both nodes, and restart the one that you changed");
+		health_fix(h,
+			   health_report(h, HEALTH_LIMITS_DIFFER, view_str(subject),
+					 "%s differs: %s on %s, %s on %s, so %s", l->key, l->value, h->ctx->host->name,
+					 there, p->name, effect),
+			   "set the same value in posthorn.conf on both nodes, and restart the one that you changed");
 	}
 }
 
@@ -82,7 +85,8 @@ void health_check_peers(struct health *h)
 
 static void check_runs(struct health *h, const struct backups *b)
 {
-	const struct node_backup *last = &h->status.backup;
+	struct health_monitor *monitor = h->ctx->host->health;
+	struct backup_outcome last = monitor ? health_monitor_backup(monitor) : (struct backup_outcome){ 0 };
 	struct health_finding *f;
 	struct failure late;
 
@@ -95,8 +99,8 @@ static void check_runs(struct health *h, const struct backups *b)
 		health_fix(h, health_report(h, HEALTH_BACKUP_NONE, VIEW_NONE, "there is no backup yet"),
 			   "wait for the first automatic one, or make it now: %s backup run", called());
 	}
-	if (last->why[0] && last->good_s == b->good) {
-		f = health_report(h, HEALTH_BACKUP_FAILED, VIEW_NONE, "the last backup failed: %s", last->why);
+	if (last.failure.class != FAIL_NONE && last.good_s == b->good) {
+		f = health_report(h, HEALTH_BACKUP_FAILED, VIEW_NONE, "the last backup failed: %s", last.failure.text);
 		f->lasting = late.class != FAIL_NONE;
 		health_fix(h, f, "remove the cause, then run: %s backup run", called());
 	}

@@ -1,5 +1,7 @@
 #include "admin/health_monitor.h"
 
+#include <pthread.h>
+
 #include "admin/health_dns.h"
 #include "admin/health_mail.h"
 #include "admin/health_queue.h"
@@ -25,6 +27,8 @@ struct health_monitor {
 	struct seen *seen;
 	size_t n_seen;
 	struct health_mail mail;
+	pthread_mutex_t lock; /* over `backup` */
+	struct backup_outcome backup;
 };
 
 static char *key_of(const struct health_finding *f)
@@ -89,6 +93,7 @@ void health_monitor_create(struct node_host *host)
 	struct health_monitor *m = mem_zalloc(sizeof(*m));
 
 	m->ctx = (struct command_ctx){ .host = host, .gone = is_stopping };
+	pthread_mutex_init(&m->lock, NULL);
 	m->queue = queue_census_create();
 	m->dns = dns_watch_start(host);
 	host->health = m;
@@ -120,6 +125,7 @@ void health_monitor_destroy(struct health_monitor **at)
 	dns_watch_destroy(&m->dns);
 	queue_census_destroy(&m->queue);
 	forget_seen(m);
+	pthread_mutex_destroy(&m->lock);
 	mem_free(m);
 }
 
@@ -131,4 +137,21 @@ struct dns_watch *health_monitor_dns(struct health_monitor *m)
 struct queue_census *health_monitor_queue(struct health_monitor *m)
 {
 	return m->queue;
+}
+
+void health_monitor_note_backup(struct health_monitor *m, const struct backup_outcome *outcome)
+{
+	pthread_mutex_lock(&m->lock);
+	m->backup = *outcome;
+	pthread_mutex_unlock(&m->lock);
+}
+
+struct backup_outcome health_monitor_backup(struct health_monitor *m)
+{
+	struct backup_outcome outcome;
+
+	pthread_mutex_lock(&m->lock);
+	outcome = m->backup;
+	pthread_mutex_unlock(&m->lock);
+	return outcome;
 }

@@ -25,4 +25,14 @@ void health_monitor_destroy(struct health_monitor **m);
 struct dns_watch *health_monitor_dns(struct health_monitor *m);
 struct queue_census *health_monitor_queue(struct health_monitor *m);
 
+/* How this node's last backup, or check of one, ended. */
+struct backup_outcome {
+	struct failure failure; /* FAIL_NONE: well */
+	int64_t good_s;         /* unix: the last good backup before it; a different one has settled the matter */
+};
+
+/* Both from any thread. */
+void health_monitor_note_backup(struct health_monitor *m, const struct backup_outcome *outcome);
+struct backup_outcome health_monitor_backup(struct health_monitor *m);
+
 #endif

@@ -43,8 +43,8 @@ static void check_membership(struct health *h)
 				h,
 				health_report(h, HEALTH_NOT_A_MEMBER, view_str(node_hex(&p->id).s),
 					      "%s says that this node is not a member of the cluster", p->name),
-				"if this node was removed, stop it: %s stop.  If %s was away while nodes were "
-				"replaced, have it join again with a token from here: %s cluster invite.  If it is gone for ever: %s cluster remove %s",
+				"if this node was removed, stop it, and do nothing else here: %s stop.  Otherwise %s was away while nodes were "
+				"replaced; have it join again with a token from here: %s cluster invite; or, if it is gone for ever: %s cluster remove %s",
 				called(), p->name, called(), called(), p->name);
 }
 

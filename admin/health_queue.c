@@ -13,6 +13,7 @@
 #include "base/units.h"
 #include "queue/route.h"
 #include "queue/schedule.h"
+#include "queue/steps.h"
 
 #include "base/banned.h"
 
@@ -31,7 +32,7 @@ struct tally {
 
 struct queue_counts {
 	int64_t now_s;
-	struct tally held, stalled, in_doubt;
+	struct tally held, unclaimed, stalled, in_doubt;
 	struct failure unreadable;
 };
 
@@ -72,10 +73,12 @@ static void count_entry(void *arg, const struct queue_found *found)
 {
 	struct queue_counts *c = arg;
 	const struct queue_entry *e = &found->entry;
-	const struct queue_recipient *held = NULL, *stalled = NULL, *in_doubt = NULL;
+	const struct queue_recipient *held = NULL, *unclaimed = NULL, *stalled = NULL, *in_doubt = NULL;
 
 	for (const struct queue_recipient *r = e->to; r < e->to + e->n; r++) {
-		if (r->state == QUEUE_HELD)
+		if (queue_is_unclaimed(r))
+			unclaimed = r;
+		else if (r->state == QUEUE_HELD)
 			held = r;
 		else if (queue_is_unsure(r, c->now_s))
 			in_doubt = r;
@@ -84,6 +87,7 @@ static void count_entry(void *arg, const struct queue_found *found)
 			stalled = r;
 	}
 	add(&c->held, held, held ? held->at : 0);
+	add(&c->unclaimed, unclaimed, unclaimed ? unclaimed->at : 0);
 	add(&c->in_doubt, in_doubt, in_doubt ? in_doubt->at : 0);
 	add(&c->stalled, stalled, queue_since(e));
 }
@@ -154,6 +158,11 @@ void health_check_queue(struct health *h)
 		health_fix(h, report(h, HEALTH_QUEUE_HELD, &c.held, "held"),
 			   "see %s queue list; release with `queue retry ID`, or discard with `queue drop ID`",
 			   called());
+	if (c.unclaimed.messages)
+		health_fix(
+			h, report(h, HEALTH_QUEUE_UNDELIVERABLE, &c.unclaimed, "held as undeliverable"),
+			"give postmaster a mailbox here: %s alias add postmaster@DOMAIN USER; then run `queue retry`",
+			called());
 	if (c.stalled.messages)
 		health_fix(h, report(h, HEALTH_QUEUE_STALLED, &c.stalled, "stalled"),
 			   "see the reasons with %s queue list; when they are fixed, run `queue retry`", called());
@@ -175,18 +184,19 @@ static void check_relay(struct health *h, struct view name)
 	enum fail f = host->check_route(host, name, &why);
 
 	if (f == FAIL_REFUSED)
-		health_fix(h,
-			   health_report(h, HEALTH_RELAY_LOGIN, name,
-					 "the relay %.*s refuses our user name or password: %s", VIEW_FMT(name),
-					 why.text),
-			   "add the route again with the right login, then run: %s route test %.*s", called(),
-			   VIEW_FMT(name));
+		health_fix(
+			h,
+			health_report(h, HEALTH_RELAY_LOGIN, name,
+				      "the relay %.*s refuses our user name or password: %s", VIEW_FMT(name), why.text),
+			"add the route again with the right login, then run: %s route test %.*s; `queue retry` then sends what is deferred",
+			called(), VIEW_FMT(name));
 	else if (f != FAIL_NONE)
-		health_fix(h,
-			   health_report(h, HEALTH_RELAY_UNREACHABLE, name,
-					 "mail to the relay %.*s is deferred in the queue: %s", VIEW_FMT(name),
-					 why.text),
-			   "check its host name and port: %s route test %.*s", called(), VIEW_FMT(name));
+		health_fix(
+			h,
+			health_report(h, HEALTH_RELAY_UNREACHABLE, name,
+				      "mail to the relay %.*s is deferred in the queue: %s", VIEW_FMT(name), why.text),
+			"check its host name and port: %s route test %.*s; `queue retry` then sends what is deferred",
+			called(), VIEW_FMT(name));
 }
 
 void health_check_relays(struct health *h)

@@ -225,9 +225,10 @@ static enum fail open_kind(const struct backup_place *p, const char *secret, str
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
 		if (view_starts(address, view_str(kinds[i].begins)))
 			return kinds[i].open(p, secret, out, why);
-	return fail_with(why, FAIL_REFUSED,
-			 "a target is a folder (/srv/backup), s3://BUCKET/PREFIX, sftp://USER@HOST/PATH, or a git "
-			 "remote (https://HOST/PATH.git, ssh://USER@HOST/PATH.git, /PATH.git)");
+	return fail_with(
+		why, FAIL_REFUSED,
+		"a target is a folder with its absolute path (/srv/backup), s3://BUCKET/PREFIX, sftp://USER@HOST/PATH, or a git "
+		"remote (https://HOST/PATH.git, ssh://USER@HOST/PATH.git, /PATH.git)");
 }
 
 enum fail backup_target_open(const struct backup_place *p, struct backup_target **out, struct failure *why)

@@ -37,12 +37,6 @@ struct node_certificate {
 	char why[FAILURE_TEXT_MAX]; /* the last has failed, and what to do; "": see the log */
 };
 
-/* The last automatic backup that this node tried, if it failed. */
-struct node_backup {
-	char why[FAILURE_TEXT_MAX]; /* "": it did not */
-	int64_t good_s;             /* unix: the last good backup then; a different one has settled the matter */
-};
-
 struct node_status {
 	bool running;
 	int64_t uptime_ms;
@@ -58,7 +52,6 @@ struct node_status {
 	bool short_of_memory; /* it has refused a client for that lately (node/budget.h) */
 	uint64_t messages, indexed; /* of users here, and of these in the search index */
 	struct node_certificate certificate;
-	struct node_backup backup;
 };
 
 /* Where mail programs and other people's servers can reach it: not what listens only to this machine. */

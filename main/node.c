@@ -123,7 +123,12 @@ static struct directory *host_directory(struct node_host *h)
 
 static enum fail host_change(struct node_host *h, struct directory_op *op, struct failure *why)
 {
-	return node_change_directory(&serving_of(h)->node, op, why);
+	struct node *n = &serving_of(h)->node;
+	bool is_membership = op->kind >= DIRECTORY_NODE_FOUND && op->kind <= DIRECTORY_NODE_ADDRESS;
+
+	if (!is_membership && links_are_refused(n->links)) /* a change of membership may end the refusal */
+		return fail_with(why, FAIL_LATER, "this node is no longer in its cluster, so no other node would get the change");
+	return node_change_directory(n, op, why);
 }
 
 static enum fail host_adopt(struct node_host *h, struct change *c, struct failure *why)
@@ -232,7 +237,6 @@ static void host_status(struct node_host *h, struct node_status *out)
 		.short_of_memory = budget_has_refused(n),
 	};
 	indexing_count(n->indexing, &out->messages, &out->indexed);
-	backup_hourly_status(serving_of(h)->backups, &out->backup);
 	certifying_status(serving_of(h)->certifying, &out->certificate);
 	for (unsigned i = 0; i < LISTENER_KINDS; i++)
 		if (i != LISTEN_PEERS)

@@ -145,6 +145,24 @@ class OneNode(HealthCase):
         north.cli("queue", "drop", json.loads(north.cli("queue", "list", "--json").stdout)[0]["id"])
         self.await_list(north, "relay-unreachable")
 
+    def test_a_backup_by_hand_that_fails_or_is_damaged(self):
+        [north] = self.start("north")
+        place = Place(self)
+        (place.path / "link").symlink_to(north.data)
+        self.assertIn("would be lost with it", north.cli("backup", "init", str(place.path / "link"), check=False).stderr)
+        place.begin(north)
+        north.cli("backup", "run")
+        place.folder.rename(place.path / "unmounted")
+        north.cli("backup", "run", check=False)
+        self.assertIn("mount the disk", north.health()["backup-failed"]["problem"])
+        (place.path / "unmounted").rename(place.folder)
+        north.cli("backup", "run")
+        self.assertEqual(north.health(), {})
+        pack = next(place.folder.glob("*.pack.age"))
+        pack.write_bytes(pack.read_bytes()[:-1] + b"!!")
+        north.cli("backup", "check", check=False)
+        self.assertIn("damaged or missing", north.health()["backup-failed"]["problem"])
+
     def test_minutes_that_were_meant_as_months(self):
         [north] = self.start("north", settings=USUAL + 'expire = {"Trash 6m"}\n')
         self.assertIn("after only 6 min", self.await_list(north, "retention-short")["retention-short"]["problem"])

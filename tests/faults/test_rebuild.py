@@ -181,7 +181,8 @@ class WithoutACopy(SingleNode):
 
     def test_the_newest_commit_of_an_account(self):
         before = self.node.statuses()
-        self.assertIn(f"reverted to an earlier version: {HOME}\n", self.accept_loss(HOME))
+        self.assertIn(f"reverted to an earlier version, which lacks the latest changes and may lack the newest mail: {HOME}\n",
+                      self.accept_loss(HOME))
         self.assert_well(range(1, MESSAGES))
         validities = [set(re.findall(rb"UIDVALIDITY \d+", b"".join(s))) for s in (before, self.node.statuses())]
         self.assertEqual(validities[0] & validities[1], set())
