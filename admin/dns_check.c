@@ -28,10 +28,10 @@ struct looking {
 
 /* The hosts. ------------------------------------------------------------------------------------------------------- */
 
-/* As the DNS has it. */
+/* As the DNS has it; a copy, since the directory may be replaced during the lookups. */
 static struct view host_name(struct looking *l, struct view name)
 {
-	struct view typed = typed_name(name, l->arena), ascii, utf8;
+	struct view typed = typed_name(arena_copy(l->arena, name), l->arena), ascii, utf8;
 
 	return address_domain_forms(typed, l->arena, &ascii, &utf8) ? ascii : typed;
 }
