@@ -102,10 +102,17 @@ static __attribute__((format(printf, 2, 0))) const char *keep_formatted(struct h
 	return keep_plain(h, view_str(text));
 }
 
+static void begin_list(struct health *h)
+{
+	h->n = 0;
+	h->room = 8;
+	h->at = mem_array(h->room, sizeof(h->at[0]));
+}
+
 static struct health_finding *append(struct health *h)
 {
 	if (h->n == h->room) {
-		h->room = h->room ? 2 * h->room : 8;
+		h->room *= 2;
 		h->at = mem_grow(h->at, h->room, sizeof(h->at[0]));
 	}
 	return &h->at[h->n++];
@@ -192,8 +199,7 @@ static void arrange(struct health *h)
 	unsigned total[HEALTH_CHECKS + 1] = { 0 }, seen[HEALTH_CHECKS + 1] = { 0 };
 	size_t n = h->n;
 
-	h->at = NULL;
-	h->n = h->room = 0;
+	begin_list(h);
 	for (size_t i = 0; i < n; i++)
 		total[all[i].check]++;
 	for (unsigned severity = 0; severity < HEALTH_SEVERITIES; severity++) {
@@ -225,6 +231,7 @@ void health_gather(struct command_ctx *ctx, enum health_depth depth, struct heal
 				.now_s = clock_unix_s(host->clock),
 				.background = depth != HEALTH_ON_DEMAND };
 	arena_init(&out->arena);
+	begin_list(out);
 	host->status(host, &out->status);
 	host->policy(host, &out->policy);
 	objstore_stats(host->store, &out->store);
