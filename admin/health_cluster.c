@@ -42,7 +42,7 @@ static void check_link(struct health *h, const struct peer_status *p, const stru
 static void compare_limits(struct health *h, const struct peer_status *p, const json_t *theirs)
 {
 	for (const struct node_limit *l = h->policy.limits; l < h->policy.limits + h->policy.n_limits; l++) {
-		const char *there = json_string_value(json_object_get(theirs, l->key));
+		const char *there = json_string_value(json_array_get(theirs, (size_t)(l - h->policy.limits)));
 		const char *effect = view_starts(view_str(l->key), VIEW("limits."))
 					     ? "mail may be refused by one node and accepted by the other"
 					     : "the shorter time deletes mail on both";

@@ -62,14 +62,13 @@ json_t *node_report_read(struct node_host *host, const struct node_id *node)
 /* Returns the text, to be freed with free(3).  The least severe findings are left out if it would be too long. */
 static char *compose(const struct health *h, bool mails)
 {
-	json_t *limits = json_object(), *findings = json_array();
+	json_t *limits = json_array(), *findings = json_array();
 	json_t *report = json_pack("{s:s, s:s, s:b, s:o, s:o}", "version", version_name, "commit", version_commit,
 				   "mails", (int)mails, "limits", limits, "health", findings);
 	char *text;
 
 	for (unsigned i = 0; i < h->policy.n_limits; i++)
-		(void)json_object_set_new(limits, h->policy.limits[i].key,
-					  command_json_text(view_str(h->policy.limits[i].value)));
+		(void)json_array_append_new(limits, command_json_text(view_str(h->policy.limits[i].value)));
 	for (const struct health_finding *f = h->at; f < h->at + h->n; f++) {
 		json_t *finding;
 

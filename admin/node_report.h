@@ -1,11 +1,12 @@
 /* admin/node_report.h - what a running node tells its peers about itself (docs/replication.md, "In passing"):
  *
  *     { "version": "0.2.0+20261226.1430", "commit": "1f074091", "mails": true,
- *       "limits": { "limits.message_max": "50 MiB (52428800 bytes)", … }, "health": [ its own errors and warnings ] }
+ *       "limits": [ "50M", … in the order of node_policy ], "health": [ its own errors and warnings ] }
  *
- * The JSON text travels as facts of the kind FACT_REPORT.  A fact holds FACT_TEXT_MAX bytes, so the text is cut into
- * numbered pieces that share one rank; the first piece that is not full ends it.  Nodes of 0.1.0 neither publish nor
- * pass on reports, and nobody takes facts from a laptop.  Nothing here blocks. */
+ * Every new link carries it, so it is kept short.  The JSON text travels as facts of the kind FACT_REPORT.  A fact
+ * holds FACT_TEXT_MAX bytes, so the text is cut into numbered pieces that share one rank; the first piece that is not
+ * full ends it.  Nodes of 0.1.0 neither publish nor pass on reports, and nobody takes facts from a laptop.  Nothing
+ * here blocks. */
 #ifndef ADMIN_NODE_REPORT_H
 #define ADMIN_NODE_REPORT_H
 

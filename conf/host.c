@@ -70,6 +70,16 @@ static __attribute__((format(printf, 3, 4))) void add_limit(struct node_policy *
 	va_end(args);
 }
 
+/* Exactly, as the file would have it: "50M". */
+static void add_size(struct node_policy *p, const char *key, size_t bytes)
+{
+	unsigned unit = 0;
+
+	for (; unit < 2 && bytes % 1024 == 0; unit++)
+		bytes /= 1024;
+	add_limit(p, key, "%zu%s", bytes, (const char *[]){ "", "K", "M" }[unit]);
+}
+
 static int compare_rules(const void *a, const void *b)
 {
 	return strcmp(a, b);
@@ -105,11 +115,12 @@ static void add_expiry(struct node_policy *p, const struct expiry *e)
 	mem_free(rules);
 }
 
+/* Peers compare the limits by position: a new one goes last. */
 void host_policy(const struct conf *began, const struct conf *conf, struct node_policy *out)
 {
 	*out = (struct node_policy){ .ignored = conf->health_ignored, .n_ignored = conf->n_health_ignored };
 	out->shortest_retention_s = began->keep_deleted_s > 0 ? began->keep_deleted_s : INT64_MAX;
-	add_limit(out, "limits.message_max", "%s (%zu bytes)", units_size(conf->message_max).s, conf->message_max);
+	add_size(out, "limits.message_max", conf->message_max);
 	add_limit(out, "limits.recipients", "%u", conf->recipients_max);
 	add_limit(out, "limits.recipients_hour", "%u", conf->recipients_hour);
 	add_limit(out, "limits.messages_address", "%u", conf->strangers.messages);

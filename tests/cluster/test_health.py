@@ -182,7 +182,7 @@ class TwoNodes(HealthCase):
         reconfigure(north, 'limits { message_max = 1M }\nexpire = {"Junk 720h", "Trash 1h", "trash 30 days"}\n')
         for node in (north, south):
             problem = self.await_list(node, "limits-differ")["limits-differ"]["problem"]
-            self.assertRegex(problem, r"^limits\.message_max differs: .*\b1 MiB \(1048576 bytes\) on north")
+            self.assertRegex(problem, r"^limits\.message_max differs: .*\b1M on north")
             self.assertEqual(node.cli("cluster", "status").stdout.count("[limits-differ]"), 1)
         reconfigure(south, "limits { message_max = 1024K }\n")
         self.await_list(north)
