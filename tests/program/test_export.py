@@ -135,7 +135,7 @@ class Export(NodeCase):
         (self.folder / "piped.tar").write_bytes(self.export("tar", ADA, "-").stdout)
         for name in ("mail.tar", "piped.tar"):
             with tarfile.open(self.folder / name) as archive:
-                archive.extractall(self.folder / "two", filter="data")
+                archive.extractall(self.folder / "two")
             compared = [filecmp.dircmp(self.folder / "one", self.folder / "two" / "Maildir")]
             for pair in compared:
                 self.assertEqual((pair.left_only, pair.right_only, pair.diff_files, pair.funny_files), ([], [], [], []))

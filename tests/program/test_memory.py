@@ -24,6 +24,7 @@ MIB = 1 << 20
 CLIENTS = 20
 LIMIT = 64 * MIB
 LITTLE = 24 * MIB  # what CLIENTS may cost together if nothing of theirs is kept in memory
+STREAMS_MOST = 48 * MIB  # a quarter of LIMIT is counted; small allocations take twice their size under ASan
 HASHING = 19 * MIB  # of one password, while it is checked
 LOGIN = f'a LOGIN {ADA} "{PASSWORDS[ADA]}"'
 TLS = ssl._create_unverified_context()
@@ -74,7 +75,8 @@ class MemoryCase(unittest.TestCase):
         return int(re.search(r"RssAnon:\s+(\d+)", status)[1]) * 1024
 
     def assert_grown_less_than(self, most):
-        until(f"the node holds less than {most // MIB} MiB more", lambda: self.memory() - self.before < most)
+        until(lambda: f"the node holds less than {most // MIB} MiB more, not {(self.memory() - self.before) // MIB}",
+              lambda: self.memory() - self.before < most)
 
     def temporary_files(self):
         links = []
@@ -187,13 +189,13 @@ class BeforeLogin(MemoryCase):
             self.open_streams({":method": "POST", ":path": "/api/login", "content-type": "application/json",
                                "x": "y" * 16000}, 4)
         self.assertIn('reason="no memory for its buffers"', self.node.log())
-        self.assert_grown_less_than(LIMIT // 2)
+        self.assert_grown_less_than(STREAMS_MOST)
         self.assert_mail_is_accepted()
 
     def test_streams_that_read_no_page(self):
         for _ in range(CLIENTS):
             self.open_streams({":method": "GET", ":path": "/mail/mail.js"}, 5)
-        self.assert_grown_less_than(LIMIT // 2)
+        self.assert_grown_less_than(STREAMS_MOST)
 
     def test_logins_that_wait_for_their_turn(self):
         """Each stream is reset at once, so no connection answers for what the login still holds."""

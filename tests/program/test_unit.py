@@ -59,7 +59,7 @@ class Unit(unittest.TestCase):
         self.assertIn("the user posthorn, who does not exist", init.stderr)
         self.machine.run("test ! -e /var/lib/posthorn")
         self.machine.run("useradd --system --user-group --home-dir /var/lib/posthorn posthorn && posthorn init")
-        self.assertIn("to start it: systemctl start posthorn", self.machine.run("posthorn status", check=False).stdout)
+        self.assertIn("fix: start it: systemctl start posthorn", self.machine.run("posthorn status", check=False).stdout)
         self.machine.run("systemctl enable --now posthorn && posthorn status")
         with self.machine.inside():
             for port in (25, 143, 465, 587, 993, 2525):

@@ -30,7 +30,7 @@ class WebLogin(NodeCase):
         browser = Browser(self.node)
         status, me = browser.post("/api/login", {"link": token})
         self.assertEqual(status, 200, me)
-        version = self.node.cli("version").stdout.split()[-1]
+        version = self.node.cli("version").stdout.split()[1]
         self.assertEqual(me, {"user": ADA, "admin": False, "second_factor": False, "by_link": True, "elsewhere": [],
                               "node": "node.example.org", "version": version})
         for attribute in "Path=/", "Secure", "HttpOnly", "SameSite=Strict":
