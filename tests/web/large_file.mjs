@@ -25,7 +25,11 @@ await browseMail(async (page) => {
   await attach('first.pdf');
   await please('wait for the draft');
 
-  await please('end the session');
+  // The session ends once the upload has begun: if the page heard of that first, it would offer no composer.
+  await page.route('**/jmap/upload/**', async (route) => {
+    await please('end the session');
+    await route.continue();
+  }, { times: 1 });
   const upload = page.waitForResponse((response) => response.url().includes('/jmap/upload/'));
   await attach('second.pdf');
   if ((await upload).status() !== 401) throw new Error('the upload was not refused');
