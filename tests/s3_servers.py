@@ -33,7 +33,7 @@ class Server:
     def __enter__(self):
         self.program = shutil.which(self.name, path=f"{FROM_CONDA}:{os.environ['PATH']}")
         if not self.program:
-            why = "run tests/prepare" if shutil.which("micromamba") else "Debian lacks it, and there is no micromamba to install it"
+            why = "run tests/prepare" if shutil.which("micromamba") else "there is no micromamba to install it"
             raise unittest.SkipTest(f"needs {self.name}: {why}")
         with contextlib.ExitStack() as stack:
             self.folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="posthorn-s3.")))

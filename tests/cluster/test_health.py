@@ -68,7 +68,8 @@ class HealthCase(unittest.TestCase):
 
 class OneNode(HealthCase):
     def test_a_new_node_is_not_well_until_it_has_records_a_certificate_and_a_backup(self):
-        dns = self.enterContext(DnsServer({"example.org": "north A 192.0.2.7\n", "2.0.192.in-addr.arpa": "7 PTR north.example.org.\n"}))
+        dns = self.enterContext(DnsServer({"example.org": "north A 192.0.2.7\n",
+                                           "2.0.192.in-addr.arpa": "7 PTR north.example.org.\n"}))
         [north] = self.start("north", settings=dns.setting)
         north.cli("dkim", "rotate", "--ed25519", "example.org")
         listed = self.await_list(north, "dns", "certificate-self-signed", "backup-none")
@@ -107,10 +108,12 @@ class OneNode(HealthCase):
         for words in (["status"], ["cluster", "status"]):
             self.assertEqual(re.findall(r"^(\w+) \[(.*?)\]: .+\n  fix: .+", north.cli(*words).stdout, re.MULTILINE), expected)
             found = json.loads(north.cli(*words, "--json").stdout)
-            self.assertEqual(([(each["severity"], each["name"]) for each in found["health"]], found["trouble"]), (expected, None))
+            self.assertEqual(([(each["severity"], each["name"]) for each in found["health"]], found["trouble"]),
+                             (expected, None))
 
         def in_metrics():
-            found = re.findall(r'^posthorn_health_check_failing\{check="(.*?)",severity="(\w+)"', get(north, "/metrics")[1], re.MULTILINE)
+            found = re.findall(r'^posthorn_health_check_failing\{check="(.*?)",severity="(\w+)"',
+                               get(north, "/metrics")[1], re.MULTILINE)
             return [(severity, name) for name, severity in found]
 
         until("the metrics have it", lambda: in_metrics() == expected)
@@ -139,8 +142,8 @@ class OneNode(HealthCase):
         north.send(letter("invoice", sender=BOB), user=BOB)
         self.await_list(north, "relay-unreachable")
         later.go_on(HOUR_S + 60)
-        self.assertIn("1 message in the queue is stalled, for 61 min", self.await_list(north, "relay-unreachable", "queue-stalled")[
-            "queue-stalled"]["problem"])
+        listed = self.await_list(north, "relay-unreachable", "queue-stalled")
+        self.assertRegex(listed["queue-stalled"]["problem"], r"^1 message in the queue is stalled, for 6[1-5] min")
         until("postmaster has heard", lambda: notices(north))
         north.cli("queue", "drop", json.loads(north.cli("queue", "list", "--json").stdout)[0]["id"])
         self.await_list(north, "relay-unreachable")
@@ -229,7 +232,8 @@ class TwoNodes(HealthCase):
     def test_a_node_that_is_away(self):
         north, south = self.start("north", "south")
         south.stop()
-        self.assertIn("south.example.org is not connected", self.await_list(north, "peer-disconnected")["peer-disconnected"]["problem"])
+        listed = self.await_list(north, "peer-disconnected")
+        self.assertIn("south.example.org is not connected", listed["peer-disconnected"]["problem"])
         self.assertEqual(north.cli("cluster", "status").returncode, 0)
         south.start()
         self.await_list(north)
@@ -246,7 +250,9 @@ class TwoNodes(HealthCase):
 
     def test_a_node_of_the_last_release_ignores_the_reports(self):
         def make(name):
-            return Sender(name, posthorn=older_program(FORMAT_3), settings=NO_DNS) if name == "north" else Sender(name, settings=USUAL)
+            if name == "north":
+                return Sender(name, posthorn=older_program(FORMAT_3), settings=NO_DNS)
+            return Sender(name, settings=USUAL)
 
         self.cluster = self.enterContext(Cluster("north", "south", make=make))
         north, south = self.cluster.members

@@ -117,7 +117,8 @@ class Acme(unittest.TestCase):
             self.later.go_on(hours * 3600)
             until("it has failed", lambda before=before: self.node.log().count("warn certificate-failed") > before)
         until("it is a trouble", lambda: self.node.cli("status", check=False).returncode == 1)
-        self.assertRegex(self.node.cli("status", check=False).stdout, r"\nerror \[certificate-not-renewed\]: this node has tried 3 "
+        self.assertRegex(self.node.cli("status", check=False).stdout,
+                         r"\nerror \[certificate-not-renewed\]: this node has tried 3 "
                          rf"times to get a new TLS cert.*{self.acme.url}: .*\n.*systemctl reload posthorn\n")
 
     def test_the_authority_says_when_to_renew(self):

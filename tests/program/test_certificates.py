@@ -67,7 +67,8 @@ class Certificates(NodeCase):
             later.go_on(days * 24 * 3600)
             told = node.cli("status", check=False)
             self.assertEqual(told.returncode, 1)
-            self.assertRegex(told.stdout, rf"\nerror \[certificate-expiring\]: the TLS certificate of this node {said}.*\n.* systemctl reload posthorn\n")
+            self.assertRegex(told.stdout, rf"\nerror \[certificate-expiring\]: the TLS certificate of this node {said}.*"
+                                          r"\n.* systemctl reload posthorn\n")
         node.process.send_signal(signal.SIGHUP)
         until("the log says so", lambda: "warn certificate-ends" in node.log())
         new_pair(node.folder, "own", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", days=90)

@@ -12,7 +12,8 @@ def live(world):
     says(world.north, "posthorn cluster status", "see below")
     world.go_on(DAY_S + 3600)
     for here, there in ((world.north, world.south), (world.south, world.north)):
-        says(here, "posthorn cluster status", f"error [peer-lost]: {there.host}", "has sent nothing for a day", "posthorn cluster remove")
+        says(here, "posthorn cluster status", f"error [peer-lost]: {there.host}", "has sent nothing for a day",
+             "posthorn cluster remove")
     says(world.south, "posthorn queue list", "waits until")
     world.plug(world.south)
     world.south.run("posthorn queue retry")
