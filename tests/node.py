@@ -27,6 +27,10 @@ START_S = 60  # a sanitizer build on a busy machine is slow; a longer silence is
 STOP_S = 60
 LOG_LINES_SHOWN = 40
 
+silent_resolver = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+silent_resolver.bind(("127.0.0.1", 0))
+NO_DNS = f'resolver = {{"127.0.0.1:{silent_resolver.getsockname()[1]}"}}\n'
+
 
 claims = {}  # port: the socket by whose abstract name this process holds it
 
@@ -132,8 +136,8 @@ class Node:
         listen = "\n".join(f'\t{kind} = {{"{address}"}}' for kind, address in listeners.items())
         # Started as root it goes on as somebody else: the user posthorn, who need not be there, unless told otherwise.
         user = 'user = "nobody"\n' if os.geteuid() == 0 else ""
-        # Nothing may leave this machine: what a test does not give a route asks a DNS server that is not there.
-        resolver = "" if "resolver" in self.settings or self.posthorn != program() else 'resolver = {"127.0.0.1:1"}\n'
+        # Nothing may leave this machine: what a test does not give a route asks a DNS server that never answers.
+        resolver = "" if "resolver" in self.settings or self.posthorn != program() else NO_DNS
         return (f'name = "{self.name}.{self.domain}"\ndata = "{self.data}"\n{user}{resolver}{self.settings}'
                 f"listen {{\n{listen}\n}}\n")
 

@@ -5,12 +5,11 @@ import smtplib
 import unittest
 
 from case import ADA, BOB, message
+from node import NO_DNS
 from nodes import Cluster, until
 from older import FORMAT_3, older_program
 from relay import Relay
 from sender import Sender, letter
-
-NO_DNS = 'resolver = {"127.0.0.1:1"}\n'
 
 
 def members(first, n):

@@ -15,7 +15,7 @@ from backups import Place
 from case import ADA, BOB
 from dns_server import DnsServer
 from later import Later
-from node import free_ports, program
+from node import NO_DNS, free_ports, program
 from nodes import Cluster, until
 from older import FORMAT_3, older_program
 from relay import Relay
@@ -24,7 +24,6 @@ from sender import Sender, letter
 HOUR_S, DAY_S = 3600, 86400
 # What every node of these tests has, unless the test is about it.
 USUAL = 'health { ignore = {backup-none, certificate-self-signed, dns} }\n'
-NO_DNS = 'resolver = {"127.0.0.1:1"}\n'
 ATTENTION = "The mail server needs attention: "
 
 

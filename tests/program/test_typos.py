@@ -7,6 +7,7 @@ import time
 import unicodedata
 
 from case import ADA, BOB, NodeCase, message
+from node import NO_DNS
 from pages import Browser
 
 # The command, its exit code, and what the error must say.
@@ -68,7 +69,7 @@ DOUBTED = (
 
 class Typos(NodeCase):
     listeners = ("https",)
-    settings = 'resolver = {"127.0.0.1:1"}\n'
+    settings = NO_DNS
 
     def browser(self):
         self.node.cli("user", "set", BOB, "--admin", "on")
