@@ -37,7 +37,8 @@ static const struct {
 	[HEALTH_CERTIFICATE_SELF_SIGNED] = { "certificate-self-signed", HEALTH_ADVICE, HEALTH_OF_NODE },
 	[HEALTH_IGNORE_UNKNOWN] = { "ignore-unknown", HEALTH_ADVICE, HEALTH_OF_NODE },
 
-	[HEALTH_NODE_NAME] = { "node-name", HEALTH_WARNING, HEALTH_OF_NODE },
+	/* Not told to the peers: a namesake would read it as its own. */
+	[HEALTH_NODE_NAME] = { "node-name", HEALTH_WARNING, HEALTH_OF_CLUSTER },
 	[HEALTH_NO_DOMAIN] = { "no-domain", HEALTH_ADVICE, HEALTH_OF_CLUSTER },
 	[HEALTH_NO_USER] = { "no-user", HEALTH_ADVICE, HEALTH_OF_CLUSTER },
 	[HEALTH_NO_SUBMISSION] = { "no-submission", HEALTH_ADVICE, HEALTH_OF_NODE },
