@@ -19,7 +19,7 @@ import time
 import unittest
 
 from case import ADA, BOB, PASSWORDS, NodeCase, message
-from node import Node, free_ports, greets, program, wait_for_greeting
+from node import NO_DNS, Node, free_ports, greets, program, wait_for_greeting
 from nodes import until
 
 WAIT_S = 30
@@ -261,7 +261,7 @@ class Signals(NodeCase):
 
         self.assertNotIn("reload-incomplete", self.node.log()[at:])
 
-        for change in (text + "copies = 1\n", text + "takeover = never\n", text.replace("127.0.0.1:1\"", "127.0.0.1:2\""),
+        for change in (text + "copies = 1\n", text + "takeover = never\n", text.replace(NO_DNS, ""),
                        text.replace(str(self.node.port["lmtp"]), str(free_ports(1)[0]))):
             at = len(self.node.log())
             self.node.conf.write_text(change)
