@@ -243,6 +243,17 @@ static void check_housekeeping(struct health *h)
 	health_fix(h, f, "look for collection-failed or damage in the log; else restart the node");
 }
 
+static void check_redaction(struct health *h)
+{
+	if (h->status.redaction.class != FAIL_NONE)
+		health_fix(h,
+			   health_report(h, HEALTH_CREDENTIALS_KEPT, VIEW_NONE,
+					 "this node's files may still have other users' password hashes: %s",
+					 h->status.redaction.text),
+			   "check the disk and the permissions of %s, then restart the node: %s", h->ctx->host->data,
+			   called_restart());
+}
+
 static void check_filters(struct health *h)
 {
 	const char *effect = h->status.filters_needed ? "is deferred" : "is accepted without it";
@@ -290,6 +301,7 @@ void health_check_node(struct health *h)
 	check_free_space(h);
 	check_hold_disk(h);
 	check_housekeeping(h);
+	check_redaction(h);
 	if (h->ctx->host->trust)
 		check_clock(h);
 	check_damage(h);

@@ -21,6 +21,7 @@
 #include "queue/outbound/notice.h"
 #include "queue/outbound/sender.h"
 #include "replicate/cluster/links.h"
+#include "replicate/cluster/redaction.h"
 
 #include "lib/base/banned.h"
 
@@ -133,6 +134,7 @@ static void host_status(struct node_host *h, struct node_status *out)
 	list_health_status(n, out);
 	filter_health_status(n, out);
 	thinning_status(serving_of(h)->thinning, &out->disk_use);
+	redaction_status(n->redaction, &out->redaction);
 	certifying_status(serving_of(h)->certifying, &out->certificate);
 	for (unsigned i = 0; i < LISTENER_KINDS; i++)
 		if (i != LISTEN_PEERS)

@@ -91,6 +91,7 @@ struct node_status {
 	unsigned n_filter_faults;
 	bool filters_needed; /* mail is deferred while a filter fails */
 	struct node_disk_use disk_use;
+	struct failure redaction; /* why other users' credentials are not erased (redaction.h); FAIL_NONE: none failed */
 };
 
 /* Where mail programs and other people's servers can reach it: not what listens only to this machine. */

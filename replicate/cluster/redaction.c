@@ -18,6 +18,8 @@ struct redaction {
 	pthread_mutex_t *lock;
 	struct periodic *job;
 	uint64_t arrivals; /* of whole directories; under `lock` */
+	pthread_mutex_t status_lock; /* protects `failure`; never held across disk access, unlike `lock` */
+	struct failure failure;      /* of the last attempt */
 };
 
 static bool is_done(const char *data)
@@ -152,14 +154,37 @@ static enum fail erase_if_due(struct redaction *r, struct failure *why)
 	return f;
 }
 
+static void set_failure(struct redaction *r, const struct failure *why)
+{
+	pthread_mutex_lock(&r->status_lock);
+	r->failure = *why;
+	pthread_mutex_unlock(&r->status_lock);
+}
+
+/* A failure at the start lasts until a peer has sent a projection. */
+static bool has_whole_directory(const struct redaction *r)
+{
+	struct directory *d = r->host->directory(r->host);
+	struct directory_node me;
+	bool has = directory_node(d, identity_id(r->host->identity), &me) && me.n_grants > 0 &&
+		   directory_exceeds_projection(d, &me);
+
+	directory_unref(&d);
+	return has;
+}
+
 static void run_erasure(void *ctx)
 {
 	struct redaction *r = ctx;
 	struct failure why;
 	enum fail f = erase_if_due(r, &why);
 
-	if (f != FAIL_NONE && f != FAIL_AGAIN)
+	if (f == FAIL_NONE && !has_whole_directory(r))
+		set_failure(r, &(struct failure){ FAIL_NONE });
+	if (f != FAIL_NONE && f != FAIL_AGAIN) {
 		log_failure(&why);
+		set_failure(r, &why);
+	}
 	if (f != FAIL_NONE)
 		periodic_next_in(r->job, f == FAIL_AGAIN ? PINNED_MS : RETRY_MS);
 }
@@ -170,6 +195,9 @@ struct redaction *redaction_start(struct node_host *host, pthread_mutex_t *lock,
 
 	r->host = host;
 	r->lock = lock;
+	pthread_mutex_init(&r->status_lock, NULL);
+	if (has_whole_directory(r)) /* redaction_replace_directory has failed */
+		(void)fail_with(&r->failure, FAIL_LATER, "the user directory could not be replaced at startup");
 	scheduler_add(scheduler, (struct periodic_job){ .name = "redaction", .run = run_erasure }, r, &r->job);
 	return r;
 }
@@ -179,8 +207,17 @@ void redaction_wake(struct redaction *r)
 	periodic_wake(r->job);
 }
 
+void redaction_status(struct redaction *r, struct failure *out)
+{
+	pthread_mutex_lock(&r->status_lock);
+	*out = r->failure;
+	pthread_mutex_unlock(&r->status_lock);
+}
+
 void redaction_destroy(struct redaction **r)
 {
+	if (*r)
+		pthread_mutex_destroy(&(*r)->status_lock);
 	mem_free(*r);
 	*r = NULL;
 }

@@ -25,6 +25,8 @@ FAIL_CHECK enum fail redaction_note_fetched(struct redaction *r, const char *dat
 struct redaction *redaction_start(struct node_host *host, pthread_mutex_t *lock, struct scheduler *scheduler);
 /* Reports that the directory has changed.  Does not block. */
 void redaction_wake(struct redaction *r);
+/* Sets *out to why the last attempt failed; its class is FAIL_NONE if it did not.  Does not block. */
+void redaction_status(struct redaction *r, struct failure *out);
 /* Call it after the scheduler has stopped. */
 void redaction_destroy(struct redaction **r);
 

@@ -8,6 +8,7 @@ import subprocess
 
 from case import ADA, BOB, message
 from nodes import Member, until
+from support.clock_offset import Later
 from support.laptop_case import LaptopCase, old_member
 
 CREDENTIALS = rb"^(?:password|scram-sha-256|each-app-password|login-link|second-factor) (.{20,}) \S+$"
@@ -112,6 +113,25 @@ class Credentials(LaptopCase):
         until("it has erased them", lambda: "credentials-erased" in self.laptop.log())
         self.assertEqual(found_on(self.laptop, bobs | later), set())
         self.assertEqual(list(self.laptop.names().values()), ["for the old laptop"])
+
+    def test_a_failed_erasure_is_reported_until_it_works(self):
+        later = self.enterContext(Later(waits=True))
+        self.begin(Member("laptop", serve_env=later.env), "north")
+        self.laptop.stop()
+        record = self.laptop.data / "redacted"
+        record.unlink(missing_ok=True)
+        record.mkdir()  # so the end of the erasure cannot be recorded
+        self.laptop.start()
+        finding = until("the laptop warns", lambda: self.laptop.health().get("credentials-not-erased"))
+        self.assertIn("redacted", finding["problem"])
+        record.rmdir()
+
+        def is_cleared():
+            later.go_on(60)
+            return "credentials-not-erased" not in self.laptop.health()
+
+        until("a retry has worked", is_cleared)
+        self.assertEqual(record.read_text(), "yes\n")
 
     def test_a_laptop_that_is_upgraded_first_drops_them_while_offline(self):
         self.begin(old_member("laptop"), "north", make=old_member)
