@@ -71,6 +71,7 @@ static const struct {
 	[HEALTH_PEER_LOST] = { "peer-lost", HEALTH_ERROR, HEALTH_OF_CLUSTER },
 	[HEALTH_PEER_DISCONNECTED] = { "peer-disconnected", HEALTH_WARNING, HEALTH_OF_CLUSTER },
 	[HEALTH_OFFLINE] = { "offline", HEALTH_ADVICE, HEALTH_OF_NODE },
+	[HEALTH_POSTPONED] = { "changes-postponed", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_LIMITS_DIFFER] = { "limits-differ", HEALTH_WARNING, HEALTH_OF_CLUSTER },
 	[HEALTH_BACKUP_NONE] = { "backup-none", HEALTH_ADVICE, HEALTH_OF_CLUSTER },
 	[HEALTH_BACKUP_FAILED] = { "backup-failed", HEALTH_WARNING, HEALTH_OF_NODE },
@@ -174,6 +175,14 @@ void health_adopt(struct health *h, const char *peer, const json_t *finding)
 					      .problem = keep_member(h, finding, "problem"),
 					      .fix = keep_member(h, finding, "fix"),
 					      .lasting = json_is_true(json_object_get(finding, "lasting")) };
+}
+
+bool health_json_is(const json_t *finding, enum health_check check, const char *subject)
+{
+	const char *its_name = json_string_value(json_object_get(finding, "name"));
+	const char *its_subject = json_string_value(json_object_get(finding, "subject"));
+
+	return its_name && its_subject && strcmp(its_name, checks[check].name) == 0 && strcmp(its_subject, subject) == 0;
 }
 
 /* Gathering. ------------------------------------------------------------------------------------------------------- */

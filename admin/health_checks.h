@@ -12,6 +12,8 @@ struct health_finding *health_report(struct health *h, enum health_check check, 
 void health_fix(struct health *h, struct health_finding *f, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 /* Adds what a peer has reported in health_finding_json's form, with `lasting`.  Its errors are warnings here. */
 void health_adopt(struct health *h, const char *peer, const json_t *finding);
+/* True if a finding in that form is of this check and subject. */
+bool health_json_is(const json_t *finding, enum health_check check, const char *subject);
 /* True if the configuration disables the check. */
 bool health_is_ignored(const struct node_policy *p, enum health_check check);
 /* True if this node is limited to some users. */

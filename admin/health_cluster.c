@@ -103,6 +103,31 @@ static void check_prefetch(struct health *h, const struct peer_status *p)
 			   p->name);
 }
 
+static void check_postponed(struct health *h, const struct peer_status *p)
+{
+	if (p->postponed[0])
+		health_fix(h,
+			   health_report(h, HEALTH_POSTPONED, view_str(node_hex(&p->id).s),
+					 "changes and sent mail wait on %s, because %s has not accepted its state of %s",
+					 p->name, h->ctx->host->name, p->postponed),
+			   "reconnect the nodes that `posthorn cluster status` shows as disconnected on %s, or remove "
+			   "those that are lost; the changes then arrive",
+			   h->ctx->host->name);
+}
+
+/* Of a server's findings, a laptop shows only those about its own changes. */
+static void check_postponed_by(struct health *h, const struct peer_status *server)
+{
+	json_t *report = node_report_read(h->ctx->host, &server->id);
+	const json_t *findings = json_object_get(report, "health");
+	struct node_hex me = node_hex(identity_id(h->ctx->host->identity));
+
+	for (size_t i = 0; i < json_array_size(findings); i++)
+		if (health_json_is(json_array_get(findings, i), HEALTH_POSTPONED, me.s))
+			health_adopt(h, server->name, json_array_get(findings, i));
+	json_decref(report);
+}
+
 void health_check_peers(struct health *h)
 {
 	const bool is_laptop = health_is_laptop(h);
@@ -116,7 +141,10 @@ void health_check_peers(struct health *h)
 			continue;
 		check_link(h, p, &member);
 		check_prefetch(h, p);
-		if (p->connected && !is_laptop)
+		check_postponed(h, p);
+		if (p->connected && is_laptop)
+			check_postponed_by(h, p);
+		else if (p->connected)
 			check_report(h, p);
 	}
 }

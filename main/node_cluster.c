@@ -121,7 +121,7 @@ static void newcomer(void *ctx, struct tls *tls, int fd)
 	joining_serve(tls, fd, n->host);
 }
 
-static void behind(void *ctx, struct behind out[PEERS_MAX])
+static void behind(void *ctx, struct peer_accounts out[PEERS_MAX])
 {
 	worker_peers_behind(ctx, out);
 }

@@ -8,6 +8,7 @@
 #include "lib/base/clock_trust.h"
 #include "replicate/cluster/host.h"
 #include "node/worker_peers.h"
+#include "replicate/keeper_limited.h"
 
 #include "lib/base/banned.h"
 
@@ -71,6 +72,12 @@ static void let_go(struct worker *w, struct worker_user *u)
 	forget_user(w, u);
 }
 
+/* Only the actor knows of a postponed state, and the health check asks it. */
+static bool may_unload(const struct keeper *k)
+{
+	return keeper_is_idle(k) && !keeper_has_postponed(k);
+}
+
 /* Keeps KEEPERS_IDLE_MAX users that nobody uses, and what they hold within its bound; the one unused for longest goes first.
  * Those that are still at work go to the end of the list, a few at each call. */
 static void shrink_idle(struct worker *w)
@@ -80,7 +87,7 @@ static void shrink_idle(struct worker *w)
 	while (busy < BUSY_SKIPS_MAX && (w->n_idle > KEEPERS_IDLE_MAX || w->idle_held > KEEPERS_IDLE_HELD_MAX)) {
 		struct worker_user *u = w->idle;
 
-		if (keeper_is_idle(u->keeper)) {
+		if (may_unload(u->keeper)) {
 			let_go(w, u);
 			continue;
 		}
@@ -101,7 +108,7 @@ void worker_age(struct worker *w)
 	DL_FOREACH_SAFE(w->idle, u, next) {
 		if (ev_now(w->loop) - u->released < KEEPERS_IDLE_S)
 			return;
-		if (keeper_is_idle(u->keeper) && replica_is_had(keeper_replica(u->keeper)))
+		if (may_unload(u->keeper) && replica_is_had(keeper_replica(u->keeper)))
 			let_go(w, u);
 	}
 	if (w->n_idle == 0 && before > 0)

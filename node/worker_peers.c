@@ -9,6 +9,7 @@
 #include "node/lost_bodies.h"
 #include "node/worker_call.h"
 #include "replicate/cluster/links.h"
+#include "replicate/keeper_limited.h"
 
 #include "lib/base/banned.h"
 
@@ -205,24 +206,29 @@ void worker_peers_ask(struct node *n, void (*ask)(struct worker *w, void *ctx), 
 
 static void count_behind(struct worker *w, void *ctx)
 {
-	struct behind *behind = ctx;
+	struct peer_accounts *peers = ctx;
 	struct worker_user *u = NULL;
 
 	while ((u = worker_next_user(w, u))) {
-		const struct replica *r = keeper_replica(worker_user_keeper(u));
+		const struct keeper *k = worker_user_keeper(u);
+		const struct replica *r = keeper_replica(k);
 
 		for (unsigned slot = 0; slot < PEERS_MAX; slot++) {
+			const char *why = keeper_why_postponed(k, slot);
 			uint64_t changes, octets;
 
+			if (why)
+				snprintf(peers[slot].postponed, sizeof(peers[slot].postponed), "%.*s: %s",
+					 VIEW_FMT(keeper_user(k)), why);
 			if (!replica_is_up(r, slot) || !replica_behind(r, slot, &changes, &octets))
 				continue;
-			behind[slot].changes += changes;
-			behind[slot].octets += octets;
+			peers[slot].behind.changes += changes;
+			peers[slot].behind.octets += octets;
 		}
 	}
 }
 
-void worker_peers_behind(struct node *n, struct behind out[PEERS_MAX])
+void worker_peers_behind(struct node *n, struct peer_accounts out[PEERS_MAX])
 {
 	memset(out, 0, PEERS_MAX * sizeof(out[0]));
 	worker_peers_ask(n, count_behind, out);

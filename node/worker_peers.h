@@ -13,6 +13,6 @@ void worker_peers_finish(struct worker *w);
 void worker_peers_ask(struct node *n, void (*ask)(struct worker *w, void *ctx), void *ctx);
 
 /* What the users that are loaded have and a linked peer has not, by slot.  As worker_peers_ask. */
-void worker_peers_behind(struct node *n, struct behind out[PEERS_MAX]);
+void worker_peers_behind(struct node *n, struct peer_accounts out[PEERS_MAX]);
 
 #endif

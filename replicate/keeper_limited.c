@@ -1,6 +1,8 @@
 /* replicate/keeper_limited.c - what an account actor accepts from limited peers (docs/internals/replication.md,
  * "Limited nodes").  The rules are in mailbox/safeguard.h; this file decides when they apply, and when a state must
  * wait. */
+#include "replicate/keeper_limited.h"
+
 #include "lib/base/log.h"
 #include "mailbox/purges.h"
 #include "mailbox/safeguard.h"
@@ -8,6 +10,8 @@
 #include "replicate/keeper_state.h"
 
 #include "lib/base/banned.h"
+
+#define POSTPONED_MS 5000 /* a shorter wait is normal while servers exchange changes; ours */
 
 /* Steps. ----------------------------------------------------------------------------------------------------------- */
 
@@ -126,6 +130,61 @@ static enum fail check_may_amend(const struct taking *t, const struct safeguard_
 	return fail_with(why, FAIL_LATER, "it must be amended, and this node cannot make changes now");
 }
 
+/* Status. ---------------------------------------------------------------------------------------------------------- */
+
+struct postponed {
+	struct lanes seen; /* of the state; it is no longer postponed once ours covers that, by whichever peer */
+	int64_t since_ms;  /* monotonic */
+	struct failure why;
+};
+
+void postponed_destroy(struct postponed **p)
+{
+	if (*p)
+		lanes_finish(&(*p)->seen);
+	mem_free(*p);
+	*p = NULL;
+}
+
+static bool is_postponed(const struct keeper *k, const struct postponed *p)
+{
+	return p && !(k->tip && lanes_cover(home_seen(k->tip), &p->seen));
+}
+
+static void note_postponed(const struct taking *t, const struct failure *why)
+{
+	struct keeper *k = t->keeper;
+	struct postponed **at = &keeper_peer(k, t->slot)->postponed;
+	int64_t since_ms = is_postponed(k, *at) ? (*at)->since_ms : k->env->clock->steady_ms(k->env->clock);
+
+	postponed_destroy(at);
+	*at = mem_zalloc(sizeof(**at));
+	(*at)->since_ms = since_ms;
+	(*at)->why = *why;
+	lanes_raise(&(*at)->seen, home_seen(t->theirs));
+}
+
+bool keeper_has_postponed(const struct keeper *k)
+{
+	for (unsigned i = 0; i < k->n_peers; i++)
+		if (is_postponed(k, k->peers[i].postponed))
+			return true;
+	return false;
+}
+
+/* Other users' laptops get the text too, in the node's report, and a refusal may name a mailbox. */
+const char *keeper_why_postponed(const struct keeper *k, unsigned slot)
+{
+	for (unsigned i = 0; i < k->n_peers; i++) {
+		const struct postponed *p = k->peers[i].postponed;
+
+		if (k->peers[i].slot == slot && is_postponed(k, p) &&
+		    k->env->clock->steady_ms(k->env->clock) - p->since_ms >= POSTPONED_MS)
+			return p->why.class == FAIL_LATER ? p->why.text : "it is invalid (see steps-not-applied in the log)";
+	}
+	return NULL;
+}
+
 /* The check. ------------------------------------------------------------------------------------------------------- */
 
 static void report_amended(struct keeper *k, const struct safeguard_report *report)
@@ -181,7 +240,7 @@ static enum fail safeguard(struct taking *t, struct home *after, const struct oi
 	return f;
 }
 
-enum fail keeper_check_limited(struct taking *t, struct home *after, struct home **amended, struct failure *why)
+static enum fail check_state(struct taking *t, struct home *after, struct home **amended, struct failure *why)
 {
 	struct keeper *k = t->keeper;
 	const struct oid_set *unproven = t->fetched && t->fetched->unproven.n > 0 ? &t->fetched->unproven : NULL;
@@ -194,4 +253,13 @@ enum fail keeper_check_limited(struct taking *t, struct home *after, struct home
 		return safeguard(t, after, unproven, amended, why);
 	return home_has_purges(after) ? fail_with(why, FAIL_LATER, "it has a purge, of an account that is unknown here")
 				      : FAIL_NONE;
+}
+
+enum fail keeper_check_limited(struct taking *t, struct home *after, struct home **amended, struct failure *why)
+{
+	enum fail f = check_state(t, after, amended, why);
+
+	if (f != FAIL_NONE && f != FAIL_AGAIN)
+		note_postponed(t, why);
+	return f;
 }

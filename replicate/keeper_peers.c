@@ -49,6 +49,7 @@ static void forget_peer(struct keeper *k, unsigned slot)
 	struct keeper_peer *p = keeper_peer(k, slot);
 
 	forget_theirs(k, p);
+	postponed_destroy(&p->postponed);
 	k->n_peers--;
 	memmove(p, p + 1, (size_t)(&k->peers[k->n_peers] - p) * sizeof(*p));
 }

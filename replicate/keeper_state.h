@@ -88,6 +88,7 @@ struct keeper_peer {
 	struct oid lacked;   /* its head, which is still to be fetched; zeros: none */
 	struct oid filling;  /* a state that is owed an ACK once its messages are here; zeros: none */
 	struct home *theirs; /* the last state that it told (PIN_REPLICA): its next steps may begin there; NULL: none */
+	struct postponed *postponed; /* its last state that keeper_check_limited did not accept; NULL: none */
 };
 
 struct keeper {
@@ -221,6 +222,7 @@ void keeper_do_thin_duty(struct keeper *k);
 FAIL_CHECK enum fail keeper_go_to(struct taking *t, struct failure *why);
 
 /* keeper_limited.c */
+void postponed_destroy(struct postponed **p);
 /* False: the peer is limited, so the result of this op must be fetched instead. */
 bool keeper_may_replay(const struct keeper *k, unsigned slot, const struct op *op);
 /* Checks `after`, the peer's state or its merge with ours, before it becomes ours.  *amended: NULL, or a reference to the

@@ -1,6 +1,6 @@
 uses = ['lib/base', 'objstore', 'mailbox', 'mailbox/mime', 'merge']
 public = ['backlog.h', 'delta.h', 'derive.h', 'exchange.h', 'fetched.h', 'gossip.h', 'hold.h', 'hold_walk.h',
-  'keeper.h', 'membership.h', 'peers.h', 'projections.h', 'replica.h', 'wire.h']
+  'keeper.h', 'keeper_limited.h', 'membership.h', 'peers.h', 'projections.h', 'replica.h', 'wire.h']
 
 replicate = static_library('replicate',
   'access.c',

@@ -377,7 +377,7 @@ static void ask_status(struct question *q)
 unsigned links_status(struct links *ls, struct peer_status *out, unsigned room)
 {
 	unsigned slots[NODES_MAX];
-	struct behind behind[PEERS_MAX];
+	struct peer_accounts accounts[PEERS_MAX];
 	struct question q = { .links = ls,
 			      .ask = ask_status,
 			      .status = out,
@@ -385,12 +385,13 @@ unsigned links_status(struct links *ls, struct peer_status *out, unsigned room)
 			      .room = room < NODES_MAX ? room : NODES_MAX };
 
 	ask_and_wait(&q);
-	ls->node.behind(ls->node.ctx, behind);
+	ls->node.behind(ls->node.ctx, accounts);
 	for (unsigned i = 0; i < q.n; i++) {
 		if (slots[i] == PEERS_MAX)
 			continue;
-		out[i].behind_changes += behind[slots[i]].changes;
-		out[i].behind_octets = behind[slots[i]].octets;
+		out[i].behind_changes += accounts[slots[i]].behind.changes;
+		out[i].behind_octets = accounts[slots[i]].behind.octets;
+		memcpy(out[i].postponed, accounts[slots[i]].postponed, sizeof(out[i].postponed));
 	}
 	return q.n;
 }

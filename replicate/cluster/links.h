@@ -24,6 +24,12 @@ struct behind {
 	uint64_t changes, octets;
 };
 
+/* What the loaded accounts know of a linked peer. */
+struct peer_accounts {
+	struct behind behind;
+	char postponed[FAILURE_TEXT_MAX]; /* as in peer_status */
+};
+
 /* What the links need from the node. */
 struct links_node {
 	struct node_id id;
@@ -55,7 +61,7 @@ struct links_node {
 	/* Handles a node that asks to join (joining.h).  The links keep ownership of `tls` and `fd`. */
 	void (*newcomer)(void *ctx, struct tls *tls, int fd);
 	/* Returns the replication lag of each slot. */
-	void (*behind)(void *ctx, struct behind out[PEERS_MAX]);
+	void (*behind)(void *ctx, struct peer_accounts out[PEERS_MAX]);
 	/* Returns the changes made on this node since its start. */
 	struct behind (*changes)(void *ctx);
 };

@@ -33,6 +33,7 @@ struct peer_status {
 	char join[PEER_TEXT_MAX];              /* what that did */
 	char trouble[FAILURE_TEXT_MAX];        /* what needs a person; "": nothing */
 	char fetch_failure[FAILURE_TEXT_MAX];  /* why this thin node cannot fetch ahead from it; "": it can */
+	char postponed[FAILURE_TEXT_MAX];      /* "USER: why" a state of this limited node is not accepted; "": all are */
 };
 
 #endif
