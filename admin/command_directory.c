@@ -36,6 +36,14 @@ static void text_foreign_user(struct buf *b, const struct record *r)
 	buf_puts(b, " (not on this node)\n");
 }
 
+/* Marks what the record of such a user does not tell as unknown. */
+static json_t *as_foreign(json_t *user)
+{
+	(void)json_object_set_new(user, "password", json_null());
+	(void)json_object_set_new(user, "admin", json_null());
+	return user;
+}
+
 /* Calls each() for the records of a table and puts out what it writes, as lines or, with --json, as an array. */
 static int list(struct command_ctx *ctx, const struct command_args *args, enum directory_table t,
 		void (*text)(struct buf *b, const struct record *r), json_t *(*json)(const struct record *r))
@@ -52,10 +60,11 @@ static int list(struct command_ctx *ctx, const struct command_args *args, enum d
 	buf_init(&b, LIST_MAX);
 	for (size_t i = 0; i < directory_count(d, t); i++) {
 		const struct record *r = directory_record(d, t, i);
+		const bool is_foreign = t == DIRECTORY_USERS && is_foreign_user(ctx, d, r);
 
 		if (args->options & OPTION_JSON)
-			(void)json_array_append_new(array, with_quota(ctx, t, r, json(r)));
-		else if (t == DIRECTORY_USERS && is_foreign_user(ctx, d, r))
+			(void)json_array_append_new(array, with_quota(ctx, t, r, is_foreign ? as_foreign(json(r)) : json(r)));
+		else if (is_foreign)
 			text_foreign_user(&b, r);
 		else
 			text(&b, r);

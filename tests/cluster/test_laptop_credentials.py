@@ -54,6 +54,9 @@ class Credentials(LaptopCase):
         bobs |= credentials(self.north, BOB)
         self.assertEqual(len(bobs), 5)
         self.assertIn(f"{BOB} (not on this node)\n", self.laptop.cli("user", "list").stdout)
+        listed = json.loads(self.laptop.cli("user", "list", "--json").stdout)
+        self.assertEqual({each["name"]: (each["password"], each["admin"]) for each in listed},
+                         {ADA: (True, False), BOB: (None, None)})
         with self.assertRaisesRegex(imaplib.IMAP4.error, "AUTHENTICATIONFAILED"):
             self.laptop.imap(BOB)
         adas = credentials(self.north, ADA)
