@@ -2,7 +2,7 @@
  *
  * Messages are compared by content, so one that was moved, undeleted or renumbered is not missing.  A missing message
  * returns to its UID in the mailbox's deleted mail.  If that place is gone or taken, it goes into a deleted mailbox of
- * the same name. */
+ * the same name.  An account has at most DELETED_MAILBOXES_MAX of those, so the last one takes the mail of all others. */
 #include "lib/base/limits.h"
 #include "mailbox/safeguard_state.h"
 
@@ -10,12 +10,14 @@
 
 #define TOLERANCE_PARTS 30   /* a deletion may be dated back by this fraction of the retention, */
 #define TOLERANCE_MAX_S 3600 /* and by this much at most: delay and clock skew cause no amendment */
+#define OVERFLOW_NAME   VIEW("Deleted mailboxes")
 
 struct retaining {
 	struct amending *a;
 	struct holders holders[2];         /* that differ: of the old state, and of the new one */
 	struct held_messages messages[2];  /* likewise */
 	struct deleted_mailboxes *deleted; /* the new state's, once they are being changed */
+	size_t n_overflow;                 /* messages for the last deleted mailbox; at the start of messages[0] */
 };
 
 /* Returns the deletion time that something is retained with. */
@@ -202,14 +204,15 @@ static enum fail restore_in_place(struct amending *a, const struct mailbox *live
 }
 
 /* The mailbox gets an id of its own, because its UIDs are new. */
-static enum fail restore_apart(struct retaining *r, const struct held_message *missing, size_t n, struct failure *why)
+static enum fail restore_apart(struct retaining *r, struct view name, const struct held_message *missing, size_t n,
+			       struct failure *why)
 {
 	struct amending *a = r->a;
 	const struct mailbox_info *from = &missing->holder->mailbox->info;
 	struct deleted_mailbox entry = { .id = guid_derive(&a->by->seed, r->deleted->n),
 					 .deleted = a->stamp,
-					 .name = from->name };
-	struct mailbox *m = mailbox_create(from->name, &entry.id, from->uidvalidity, a->stamp);
+					 .name = name };
+	struct mailbox *m = mailbox_create(name, &entry.id, from->uidvalidity, a->stamp);
 	struct edit *edits = mem_array(n, sizeof(edits[0]));
 	enum fail f;
 
@@ -253,7 +256,13 @@ static enum fail restore(struct retaining *r, struct held_message *missing, size
 	if (f != FAIL_NONE || n == 0)
 		return f;
 	f = read_deleted(r, why);
-	return f == FAIL_NONE ? restore_apart(r, missing, n, why) : f;
+	if (f != FAIL_NONE)
+		return f;
+	if (r->deleted->n + 1 < DELETED_MAILBOXES_MAX)
+		return restore_apart(r, missing->holder->mailbox->info.name, missing, n, why);
+	memmove(r->messages[0].at + r->n_overflow, missing, n * sizeof(missing[0]));
+	r->n_overflow += n;
+	return FAIL_NONE;
 }
 
 static enum fail restore_all(struct retaining *r, struct failure *why)
@@ -266,27 +275,48 @@ static enum fail restore_all(struct retaining *r, struct failure *why)
 			;
 		f = restore(r, missing->at + first, end - first, why);
 	}
-	if (f != FAIL_NONE || !r->deleted)
-		return f;
-	if (r->deleted->n > DELETED_MAILBOXES_MAX)
-		return fail_with(why, FAIL_REFUSED, "more than %u deleted mailboxes would have to be retained",
-				 DELETED_MAILBOXES_MAX);
-	return home_put_deleted(r->a->next, r->deleted, r->a->change, why);
+	return f;
 }
 
-enum fail amending_retain(struct amending *a, struct failure *why)
+/* If the new state has no space for one more deleted mailbox, removes its oldest, and sets *again: the mail of that one
+ * is then missing too. */
+static enum fail restore_overflow(struct retaining *r, bool *again, struct failure *why)
+{
+	*again = r->deleted->n >= DELETED_MAILBOXES_MAX;
+	if (!*again)
+		return restore_apart(r, OVERFLOW_NAME, r->messages[0].at, r->n_overflow, why);
+	r->a->report.retained -= (unsigned)r->n_overflow; /* the next pass counts them */
+	while (r->deleted->n >= DELETED_MAILBOXES_MAX)
+		deleted_mailboxes_remove_oldest(r->deleted);
+	return FAIL_NONE;
+}
+
+static enum fail retain_pass(struct amending *a, bool *again, struct failure *why)
 {
 	struct retaining r = { .a = a };
 	enum fail f = compare(&r, why);
 
+	*again = false;
 	if (f == FAIL_NONE) {
 		find_missing(&r);
 		f = restore_all(&r, why);
 	}
+	if (f == FAIL_NONE && r.n_overflow > 0)
+		f = restore_overflow(&r, again, why);
+	if (f == FAIL_NONE && r.deleted)
+		f = home_put_deleted(a->next, r.deleted, a->change, why);
 	for (unsigned i = 0; i < 2; i++) {
 		mem_free(r.messages[i].at);
 		holders_finish(&r.holders[i]);
 	}
 	deleted_mailboxes_destroy(&r.deleted);
 	return f;
+}
+
+enum fail amending_retain(struct amending *a, struct failure *why)
+{
+	bool again;
+	enum fail f = retain_pass(a, &again, why);
+
+	return f == FAIL_NONE && again ? retain_pass(a, &again, why) : f;
 }

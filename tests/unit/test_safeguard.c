@@ -1,6 +1,7 @@
 /* The amendments that a server makes to a limited node's state (mailbox/safeguard.h). */
 #include "box_help.h"
 
+#include "lib/base/limits.h"
 #include "mailbox/purges.h"
 #include "mailbox/safeguard.h"
 
@@ -198,6 +199,79 @@ static void deleted_mail_is_forgotten_only_when_it_is_due(void **state)
 	assert_retains(c, 0);
 }
 
+/* Applies that kind of op to `n` numbered mailboxes, in few commits. */
+static void run_many(struct box_test *t, enum op_kind kind, unsigned first, unsigned n)
+{
+	for (unsigned i = first; i < first + n;) {
+		struct oid before = *home_commit(t->home);
+		struct change *change = change_create();
+
+		do {
+			struct op *op = op_create(kind);
+			struct op_result result;
+			struct home *next;
+			char name[16];
+
+			(void)snprintf(name, sizeof(name), "Box %u", i);
+			op->name = op->author = op->node = view_str(name);
+			op->time = THEN;
+			op->seed = guid_derive(&(struct guid){ { (uint8_t)kind } }, i);
+			if (kind == OP_APPEND)
+				op_add_message(op, blob_create(op->name), THEN, 0, NULL, 0);
+			assert_int_equal(home_apply(t->home, &t->source, op, &next, change, &result, &t->why), FAIL_NONE);
+			arena_finish(&result.arena);
+			op_unref(&op);
+			home_unref(&t->home);
+			t->home = next;
+		} while (++i < first + n && i % 256 != 0);
+		change_move_ref(change, t->ref, &before, home_commit(t->home));
+		assert_int_equal(objstore_commit(t->store->store, change, NULL), FAIL_NONE);
+		change_destroy(&change);
+	}
+}
+
+/* Makes mailboxes with one message each, and has the limited node delete them without retention. */
+static void delete_many(struct checking *c, unsigned first, unsigned n)
+{
+	run_many(c->t, OP_CREATE, first, n);
+	run_many(c->t, OP_APPEND, first, n);
+	server_has_it(c);
+	run_many(c->t, OP_DELETE, first, n);
+	c->by.seed.at[0]++;
+	assert_int_equal(check(c), FAIL_NONE);
+}
+
+static void assert_all_places_hold(struct checking *c, unsigned n_messages)
+{
+	struct deleted_mailboxes *all;
+	unsigned found = 0;
+
+	assert_int_equal(home_deleted(c->t->home, &c->t->source, &all, NULL), FAIL_NONE);
+	assert_int_equal(deleted_mailboxes_count(all), DELETED_MAILBOXES_MAX);
+	for (unsigned i = 0; i < DELETED_MAILBOXES_MAX; i++) {
+		struct mailbox *m;
+		int64_t time;
+
+		assert_int_equal(deleted_mailbox(all, i, &c->t->source, &m, &time, NULL), FAIL_NONE);
+		found += mailbox_info(m)->messages;
+	}
+	assert_int_equal(found, n_messages);
+	deleted_mailboxes_destroy(&all);
+}
+
+static void the_mail_of_too_many_deleted_mailboxes_is_retained_together(void **state)
+{
+	struct checking *c = *state;
+
+	c->t->store->options.segment_len = 16u << 20; /* the amendment is one change */
+	store_reopen(c->t->store);
+	source_blocking(&c->t->source, c->t->store->store);
+	delete_many(c, 0, DELETED_MAILBOXES_MAX + 10);
+	assert_all_places_hold(c, DELETED_MAILBOXES_MAX + 10);
+	delete_many(c, DELETED_MAILBOXES_MAX + 10, 3);
+	assert_all_places_hold(c, DELETED_MAILBOXES_MAX + 13);
+}
+
 static void a_draft_is_retained_too(void **state)
 {
 	struct checking *c = *state;
@@ -310,6 +384,7 @@ int main(void)
 		CLAIM(what_is_not_kept_is_retained),
 		CLAIM(a_deletion_counts_from_its_arrival),
 		CLAIM(deleted_mail_is_forgotten_only_when_it_is_due),
+		CLAIM(the_mail_of_too_many_deleted_mailboxes_is_retained_together),
 		CLAIM(a_draft_is_retained_too),
 		CLAIM(a_purge_of_all_mail_is_declined),
 		CLAIM(a_servers_purge_is_neither_cancelled_nor_changed),
