@@ -1,11 +1,13 @@
 """A laptop replaces its dead link after a suspend or a change of network."""
 
+import signal
 import unittest
 
 from case import ADA, message
 from namespaces import NETWORK, NamespaceCluster, ip, refusal
-from nodes import until
+from nodes import Member, until
 from support.clock_offset import Later
+from support.laptop_case import LaptopCase
 
 WHY_NOT = refusal()
 
@@ -62,3 +64,28 @@ class Roaming(unittest.TestCase):
         self.later.go_on(30)
         self.ended("this host was suspended")
         self.replicate("after")
+
+
+class Suspend(LaptopCase):
+    def test_it_redials_although_the_server_dropped_the_link_unnoticed(self):
+        """As in a suspend, the process stands still, and only the wall clock and the time since boot go on."""
+        later = self.enterContext(Later())
+        self.begin(Member("laptop", serve_env=later.env), "north")
+        self.cluster.cut(self.laptop, self.north)
+        way = self.cluster.proxy(self.laptop, self.north)  # the server cannot dial a laptop
+        way.heal()
+        self.laptop.cli("cluster", "address", "north", self.cluster.address(self.laptop, self.north))
+        self.deliver("before")
+
+        self.laptop.process.send_signal(signal.SIGSTOP)
+        try:
+            way.abandon()
+            until("the server has dropped the link", lambda: not self.north.is_linked(self.laptop))
+            self.north.deliver(message("meanwhile"))
+            way.heal()
+            later.go_on(8 * 3600)
+            logged = len(self.laptop.log())
+        finally:
+            self.laptop.process.send_signal(signal.SIGCONT)
+        until("the laptop has the mail", lambda: "meanwhile" in self.laptop.names().values())
+        self.assertIn("this host was suspended", self.laptop.log()[logged:])  # and not a timeout
