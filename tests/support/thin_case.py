@@ -45,11 +45,12 @@ def deleted(node):
 
 
 class ThinCase(unittest.TestCase):
-    def begin(self, server_settings="", thin_settings="", grants=(ADA,), old_mail=None):
+    def begin(self, server_settings="", thin_settings="", grants=(ADA,), old_mail=None, server_data=None):
         """`old_mail`: a message that the last release stores first, and so whole."""
         self.later = self.enterContext(Later(waits=True))
         self.north = Member("north", settings=server_settings, serve_env=self.later.env,
                             posthorn=older_program(FORMAT_3) if old_mail else None)
+        self.north.data = server_data or self.north.data
         self.cluster = self.enterContext(Cluster("north", make=lambda _: self.north))
         if old_mail:
             append(self.north, old_mail)
