@@ -60,7 +60,7 @@ struct survey {
 
 static void survey_init(struct survey *s, struct command_ctx *ctx)
 {
-	*s = (struct survey){ .ctx = ctx, .now_s = clock_unix_s(ctx->host->clock) };
+	*s = (struct survey){ .ctx = ctx, .now_s = hold_now_s(ctx->host->clock, ctx->host->trust) };
 	ctx->host->policy(ctx->host, &s->policy);
 	source_blocking(&s->source, ctx->host->store);
 }

@@ -12,6 +12,7 @@
 #include "node/thinning_list.h"
 #include "objstore/promise.h"
 #include "replicate/cluster/datafile.h"
+#include "replicate/hold_walk.h"
 
 #include "lib/base/banned.h"
 
@@ -221,7 +222,7 @@ static void thin_out(struct thinning *t, const struct conf *conf, bool is_over)
 	struct thinning_list list = { .store = t->node->store, .policy = &conf->hold };
 	bool shrinks = confirm_accounts(t, &list) && list.n_confirmed > 0 && !t->has_shrunk;
 
-	list.now_s = clock_unix_s(t->node->clock);
+	list.now_s = hold_now_s(t->node->clock, t->node->host->trust);
 	if ((shrinks || (is_over && may_help(t, &list))) && !periodic_is_stopping(t->job)) {
 		evict(t, &list, shrinks);
 		(void)measure(t, hold_disk_bound(&conf->hold));

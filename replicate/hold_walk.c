@@ -60,3 +60,8 @@ enum fail hold_each_message(struct source *s, struct mailbox *mailbox,
 		f = each(ctx, &m, why);
 	return f;
 }
+
+int64_t hold_now_s(struct clock *clock, struct clock_trust *trust)
+{
+	return trust ? clock_trust_for_deadline(trust) : clock_unix_s(clock);
+}

@@ -2,6 +2,7 @@
 #ifndef REPLICATE_HOLD_WALK_H
 #define REPLICATE_HOLD_WALK_H
 
+#include "lib/base/clock_trust.h"
 #include "replicate/hold.h"
 
 /* A message that is stored whole, or a piece of a message in parts. */
@@ -26,5 +27,9 @@ FAIL_CHECK enum fail hold_each_body(struct source *s, const struct message *m, e
 FAIL_CHECK enum fail hold_each_message(struct source *s, struct mailbox *mailbox,
 				       enum fail (*each)(void *ctx, const struct message *m, struct failure *why),
 				       void *ctx, struct failure *why);
+
+/* Returns the time for hold_wants: the wall clock, unless that has jumped ahead or is ahead of the servers'.  So a wrong
+ * clock makes no mail look old.  `trust` may be NULL.  Does not block. */
+int64_t hold_now_s(struct clock *clock, struct clock_trust *trust);
 
 #endif

@@ -11,6 +11,7 @@
 #include "mailbox/mime/summarizer.h"
 #include "objstore/evict.h"
 #include "objstore/promise.h"
+#include "replicate/hold_walk.h"
 #include "replicate/peers_state.h"
 
 #include "lib/base/banned.h"
@@ -40,6 +41,7 @@ struct prefetch {
 	uint64_t drops;                /* the budget's count at the last restart */
 	bool has_begun;                /* all accounts have been listed since the last restart */
 	unsigned generation;           /* of the summary cache at that time */
+	int64_t latest_plan_s;         /* the latest time that a plan has used since then */
 	int64_t retry_ms;              /* monotonic time of the next restart; 0: none is due */
 	int64_t backoff_ms;
 	struct failure failure;                  /* the latest; FAIL_NONE: a retry has worked since */
@@ -218,10 +220,12 @@ static void plan_next(struct prefetch *f)
 	f->account->is_stale = false;
 	f->n_stale--;
 	f->plan = (struct prefetch_plan){ .store = p->o.store,
-					  .now_s = clock_unix_s(p->o.clock),
+					  .now_s = hold_now_s(p->o.clock, p->o.trust),
 					  .ref = f->account->ref,
 					  .since = f->account->planned,
 					  .has_items = f->account->n_items > 0 };
+	if (f->plan.now_s > f->latest_plan_s)
+		f->latest_plan_s = f->plan.now_s;
 	if (p->o.summarizer && p->hold.is_thin)
 		f->plan.cache = summarizer_cache(p->o.summarizer);
 	arena_init(&f->plan.names);
@@ -292,7 +296,7 @@ void prefetch_restart(struct prefetch *f)
 	f->stale = NULL;
 	f->n_stale = 0;
 	f->is_obsolete = true;
-	f->retry_ms = 0;
+	f->retry_ms = f->latest_plan_s = 0;
 	f->has_failed = false;
 	f->has_begun = peers_is_thin(f->peers);
 	if (!f->has_begun)
@@ -367,6 +371,8 @@ void prefetch_tick(struct prefetch *f)
 	if (!f->has_begun || f->is_working || f->stale || f->n > 0 || !bodies_are_idle(p->bodies))
 		return;
 	prefetch_note_result(f, NULL);
+	if (clock_is_future(f->latest_plan_s, hold_now_s(p->o.clock, p->o.trust)))
+		prefetch_note_miss(f); /* a wrong clock has made new mail look old */
 	if (may_refetch(f))
 		prefetch_note_miss(f); /* with its backoff, in case they are dropped again */
 	if ((f->retry_ms && now_ms(f) >= f->retry_ms) || f->generation != cache_generation(p) || !peers_is_thin(p))
