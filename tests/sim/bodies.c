@@ -10,9 +10,11 @@
  * whole, so those entries return with it, *expired*: their bodies were not forgotten too early. */
 #include "bodies.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "mailbox/orphans.h"
+#include "mailbox/receipts.h"
 #include "mailbox/state.h"
 #include "objstore/promise.h"
 
@@ -190,6 +192,59 @@ struct missing bodies_missing(struct sim_node *n, const struct message *m)
 			look_for(n, &e.id, &missing);
 	buf_finish(&tree);
 	return missing;
+}
+
+/* Tracing. --------------------------------------------------------------------------------------------------------- */
+
+static void put_entry(void *text, const struct message *m)
+{
+	buf_printf(text, " %u:%.8s@", m->uid, oid_hex(&m->blob).s);
+	put_stamp_text(text, m->origin);
+	if (m->deleted.clock == 0)
+		return;
+	buf_puts(text, ",X=");
+	put_stamp_text(text, m->deleted);
+}
+
+static void say_mailbox(struct sim_node *n, struct mailbox *m, const struct stamp *deleted)
+{
+	const struct mailbox_info *info = mailbox_info(m);
+	struct buf text;
+
+	buf_init(&text, SIZE_MAX);
+	if (deleted) {
+		buf_puts(&text, ",X=");
+		put_stamp_text(&text, *deleted);
+	}
+	each_in_mailbox(n, m, put_entry, &text);
+	if (text.len > 0)
+		printf("\t\t%.*s/%02x%02x%.*s\n", VIEW_FMT(info->name), info->id.at[0], info->id.at[1],
+		       VIEW_FMT(buf_view(&text)));
+	buf_finish(&text);
+}
+
+void bodies_say_state(struct sim_node *n, struct home *h)
+{
+	struct deleted_mailboxes *deleted = NULL;
+	struct node_id node;
+	struct mailbox *m;
+	int64_t time;
+
+	printf("\t\t%s, %s, keeps deleted mail: %s\n", n->hold.is_thin ? "thin" : "complete",
+	       n->grants ? "limited" : "full", n->env.keeps_deleted ? "yes" : "no");
+	for (unsigned i = 0; i < home_settings(h); i++)
+		if (receipt_node(home_setting_name(h, i), &node))
+			printf("\t\t%.*s %.*s\n", VIEW_FMT(home_setting_name(h, i)),
+			       VIEW_FMT(home_setting(h, home_setting_name(h, i))));
+	for (unsigned i = 0; i < home_mailboxes(h); i++)
+		if (home_mailbox(h, &n->source, i, &m, NULL) == FAIL_NONE)
+			say_mailbox(n, m, NULL);
+	if (home_deleted(h, &n->source, &deleted, NULL) != FAIL_NONE)
+		return;
+	for (unsigned i = 0; i < deleted_mailboxes_count(deleted); i++)
+		if (deleted_mailbox(deleted, i, &n->source, &m, &time, NULL) == FAIL_NONE)
+			say_mailbox(n, m, &deleted->at[i].deleted);
+	deleted_mailboxes_destroy(&deleted);
 }
 
 /* The ledger. ------------------------------------------------------------------------------------------------------ */

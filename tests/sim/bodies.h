@@ -21,6 +21,9 @@ struct missing bodies_missing(struct sim_node *n, const struct message *m);
 /* Aborts unless `bytes` are the message with this id. */
 void bodies_check_bytes(struct sim_node *n, const struct oid *blob, struct view bytes);
 
+/* Prints the receipts of a state, and each entry as UID:MESSAGE@ORIGIN[,X=DELETION]. */
+void bodies_say_state(struct sim_node *n, struct home *h);
+
 /* The node has a new durable state; and that state was made by an op of its own. */
 void bodies_note_state(struct sim_node *n, unsigned user);
 void bodies_note_own_op(struct sim_node *n);

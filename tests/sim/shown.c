@@ -5,7 +5,7 @@
 #include "../merge/private.h"
 #include "mailbox/acl.h"
 #include "mailbox/state.h"
-#include "state.h"
+#include "bodies.h"
 
 #include "lib/base/banned.h"
 
@@ -486,6 +486,8 @@ void shown_state(struct sim *sim, struct sim_node *n, unsigned user, const struc
 	}
 	if (sim->o.verbose)
 		say_state(sim, n, h);
+	if (sim->o.verbose && sim->o.thin)
+		bodies_say_state(n, h);
 	for (size_t i = 0; i < sim->n_boxes; i++) {
 		struct shown *s = sim->boxes[i].user == user ? shown_on(&sim->boxes[i], n->index) : NULL;
 
