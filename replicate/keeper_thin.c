@@ -56,6 +56,18 @@ bool keeper_ask_confirmation(struct keeper *k)
 
 /* Deleted mail. ---------------------------------------------------------------------------------------------------- */
 
+/* Only servers do.  Another node's full disk or short retention must not cost them their deleted mail. */
+static bool may_forget(const struct keeper_env *env)
+{
+	return !is_thin(env) && !env->limited;
+}
+
+/* True if the node keeps deleted mail only until the thin nodes have seen the deletion. */
+static bool forgets_on_receipt(const struct keeper_env *env)
+{
+	return may_forget(env) && !env->keeps_deleted;
+}
+
 bool keeper_must_keep_deleted(const struct keeper *k)
 {
 	struct directory_node holder;
@@ -127,7 +139,7 @@ bool keeper_spare_unseen(struct keeper *k, struct flight *p)
 
 	if (p->op->kind != OP_FORGET)
 		return false;
-	if (is_thin(k->env)) /* its full disk or short retention must not cost the servers their deleted mail */
+	if (!may_forget(k->env))
 		p->op->before = 0;
 	if (p->sparing && p->sparing->home != k->tip)
 		sparing_destroy(&p->sparing);
@@ -154,7 +166,7 @@ void keeper_plan_thin_duty(struct keeper *k, unsigned slot)
 {
 	bool may_be_receipt = slot < PEERS_MAX && k->env->thin_links >> slot & 1;
 
-	if (k->thin_duty_at || !(is_thin(k->env) || (may_be_receipt && !k->env->keeps_deleted)))
+	if (k->thin_duty_at || !(is_thin(k->env) || (may_be_receipt && forgets_on_receipt(k->env))))
 		return;
 	k->thin_duty_at = k->env->clock->steady_ms(k->env->clock) + THIN_DUTY_MS;
 	keeper_wants_tick(k);
@@ -168,7 +180,7 @@ void keeper_do_thin_duty(struct keeper *k)
 
 	if (k->env->clock->steady_ms(k->env->clock) < k->thin_duty_at || !k->durable)
 		return;
-	if (!is_thin(k->env) && !k->env->keeps_deleted) {
+	if (forgets_on_receipt(k->env)) {
 		op = op_create(OP_FORGET);
 		op->before = FORGET_ALL;
 	} else if (is_thin(k->env) && receipt_make(k->durable, &k->source, &k->env->me, &op, &why) == FAIL_AGAIN) {
