@@ -31,6 +31,7 @@ struct safeguard {
 
 struct safeguard_report {
 	unsigned retained;      /* messages and mailboxes (G1, G2) */
+	unsigned revived;       /* of these, deleted messages of which the new state had no entry left */
 	unsigned purges;        /* (G3) */
 	struct orphans dropped; /* (G4); the caller frees it.  Its names live as long as `is` */
 };

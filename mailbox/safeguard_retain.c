@@ -122,9 +122,11 @@ static void find_missing(struct retaining *r)
 		const struct held_message *was = &gone->at[i];
 		const struct held_message *is = held_messages_find(&r->messages[1], &was->message.blob);
 
-		if (!is_retained(r->a->by, was->deleted_time, is ? is->deleted_time : INT64_MIN) &&
-		    !oid_set_find(&r->a->purged, &was->message.blob))
-			gone->at[n++] = *was;
+		if (is_retained(r->a->by, was->deleted_time, is ? is->deleted_time : INT64_MIN) ||
+		    oid_set_find(&r->a->purged, &was->message.blob))
+			continue;
+		r->a->report.revived += !is && was->deleted_time != NOT_DELETED;
+		gone->at[n++] = *was;
 	}
 	gone->n = n;
 	if (n > 0)

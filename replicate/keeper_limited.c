@@ -121,8 +121,10 @@ static enum fail check_may_amend(const struct taking *t, const struct safeguard_
 
 	if (f != FAIL_NONE)
 		return f;
-	/* A server may have forgotten that mail, and a thin node would bring it back without its bodies. */
-	if (report->retained > 0 && objstore_is_promisor(k->env->store) && relays_changes(t, true))
+	/* A server may have forgotten that mail, and a thin node would bring it back without its bodies.  For deleted
+	 * mail, this node's own receipt has allowed that (T1). */
+	if (objstore_is_promisor(k->env->store) &&
+	    (report->revived > 0 || (report->retained > 0 && relays_changes(t, true))))
 		return fail_with(why, FAIL_LATER, "it lacks mail that a server may have forgotten");
 	keeper_ask_again_later(k); /* the peer is told the amendment then, or asked for its state again */
 	if (standing_check(&k->env->standing, NULL) == FAIL_NONE && !(k->env->young && awaits_other_peer(t)))

@@ -167,6 +167,7 @@ static void what_is_not_kept_is_retained(void **state)
 	expunge(c, false);
 	delete_plans(c, false);
 	assert_retains(c, 2);
+	assert_int_equal(c->report.revived, 0);
 	assert_deleted_at(c, THEN);
 	assert_messages(c->t, INBOX, "2:");
 }
@@ -192,6 +193,7 @@ static void deleted_mail_is_forgotten_only_when_it_is_due(void **state)
 	forget_all(c);
 	c->by.time += DAY_S;
 	assert_retains(c, 2);
+	assert_int_equal(c->report.revived, 2);
 	assert_deleted_at(c, THEN);
 	server_has_it(c);
 	forget_all(c);
