@@ -578,7 +578,7 @@ void keeper_message(struct keeper *k, unsigned slot, struct replica_message *m)
 		replica_others(k->replica, m->slots, &m->commit, k->env->clock->steady_ms(k->env->clock));
 	} else {
 		if (m->complete && k->env->trusts(k->env, slot))
-			replica_confirmed(k->replica, slot, &m->commit);
+			replica_confirmed(k->replica, slot, &m->commit, k->env->clock->steady_ms(k->env->clock));
 		replica_acked(k->replica, slot, &m->commit);
 	}
 	replica_message_destroy(&m);

@@ -6,7 +6,8 @@
 
 #include "lib/base/banned.h"
 
-#define THIN_DUTY_MS 2000 /* delay that batches deletions into one receipt */
+#define THIN_DUTY_MS    2000  /* delay that batches deletions into one receipt */
+#define CONFIRMATION_MS 10000 /* how long a complete ACK counts: the server may find damage after it */
 
 static bool is_noted_thin(const struct keeper_env *env)
 {
@@ -30,7 +31,9 @@ uint64_t keeper_position(const struct keeper *k)
 
 bool keeper_bodies_are_confirmed(const struct keeper *k, uint64_t position)
 {
-	return is_noted_thin(k->env) && !k->stale && replica_is_confirmed(k->replica, position);
+	int64_t since_ms = k->env->clock->steady_ms(k->env->clock) - CONFIRMATION_MS;
+
+	return is_noted_thin(k->env) && !k->stale && replica_is_confirmed(k->replica, position, since_ms);
 }
 
 static bool is_server(const struct keeper *k, unsigned slot)

@@ -31,6 +31,7 @@ struct follow { /* of a linked peer that holds the user */
 	bool ahead;    /* it told one that ours has not */
 	int64_t left_ms; /* since when it is left to others to tell it what it lacks (R3); 0: it is not */
 	uint64_t confirmed; /* it has this state with all bodies; 0: none */
+	int64_t confirmed_ms; /* when it last said that it lacks no body */
 	uint64_t named;  /* of `has`, what others were told */
 };
 
@@ -589,20 +590,23 @@ void replica_acked(struct replica *r, unsigned slot, const struct oid *commit)
 	trim(r);
 }
 
-void replica_confirmed(struct replica *r, unsigned slot, const struct oid *commit)
+void replica_confirmed(struct replica *r, unsigned slot, const struct oid *commit, int64_t now_ms)
 {
 	struct follow *f = follow_of(r, slot);
 	uint64_t at;
 	bool beside;
 
-	if (f && find(r, commit, &at, &beside) && !beside && at > f->confirmed)
-		f->confirmed = at;
+	if (!f || !find(r, commit, &at, &beside) || beside)
+		return;
+	f->confirmed = at > f->confirmed ? at : f->confirmed;
+	f->confirmed_ms = now_ms;
 }
 
-bool replica_is_confirmed(const struct replica *r, uint64_t position)
+bool replica_is_confirmed(const struct replica *r, uint64_t position, int64_t since_ms)
 {
-	for (unsigned i = 0; i < r->n_follows; i++)
-		if (position > 0 && r->follows[i].confirmed >= position && !is_thin(r, &r->follows[i]))
+	for (unsigned i = 0; i < r->n_follows && position > 0; i++)
+		if (r->follows[i].confirmed >= position && r->follows[i].confirmed_ms >= since_ms &&
+		    !is_thin(r, &r->follows[i]))
 			return true;
 	return false;
 }

@@ -491,6 +491,21 @@ static void a_thin_peer_is_no_copy_and_is_not_waited_for(void **state)
 	forget_sent(t);
 }
 
+static void a_complete_ack_expires_unless_it_is_repeated(void **state)
+{
+	struct rep_test *t = *state;
+	const uint64_t tip = replica_tip(t->replica);
+
+	replica_up(t->replica, 0);
+	replica_confirmed(t->replica, 0, home_commit(t->home), 1000);
+	assert_true(replica_is_confirmed(t->replica, tip, 1000));
+	replica_acked(t->replica, 0, home_commit(t->home)); /* the server has found damage */
+	assert_false(replica_is_confirmed(t->replica, tip, 1001));
+	replica_confirmed(t->replica, 0, home_commit(t->home), 2000);
+	assert_true(replica_is_confirmed(t->replica, tip, 1001));
+	forget_sent(t);
+}
+
 static void a_complete_ack_confirms_its_state_and_earlier_ones(void **state)
 {
 	struct rep_test *t = *state;
@@ -498,19 +513,19 @@ static void a_complete_ack_confirms_its_state_and_earlier_ones(void **state)
 
 	replica_up(t->replica, 0);
 	replica_acked(t->replica, 0, home_commit(t->home));
-	assert_false(replica_is_confirmed(t->replica, 0));
-	assert_false(replica_is_confirmed(t->replica, first));
-	replica_confirmed(t->replica, 0, home_commit(t->home));
+	assert_false(replica_is_confirmed(t->replica, 0, 0));
+	assert_false(replica_is_confirmed(t->replica, first, 0));
+	replica_confirmed(t->replica, 0, home_commit(t->home), 0);
 	step(t, 1);
 	durable(t);
-	assert_true(replica_is_confirmed(t->replica, first));
-	assert_false(replica_is_confirmed(t->replica, replica_tip(t->replica)));
-	replica_confirmed(t->replica, 0, home_commit(t->home));
-	assert_true(replica_is_confirmed(t->replica, first));
-	assert_true(replica_is_confirmed(t->replica, replica_tip(t->replica)));
+	assert_true(replica_is_confirmed(t->replica, first, 0));
+	assert_false(replica_is_confirmed(t->replica, replica_tip(t->replica), 0));
+	replica_confirmed(t->replica, 0, home_commit(t->home), 0);
+	assert_true(replica_is_confirmed(t->replica, first, 0));
+	assert_true(replica_is_confirmed(t->replica, replica_tip(t->replica), 0));
 	replica_down(t->replica, 0);
 	replica_up(t->replica, 0); /* it may have been restored meanwhile */
-	assert_false(replica_is_confirmed(t->replica, first));
+	assert_false(replica_is_confirmed(t->replica, first, 0));
 	forget_sent(t);
 }
 
@@ -716,6 +731,7 @@ int main(void)
 		CLAIM(an_unknown_head_stops_us_until_more_is_known),
 		CLAIM(whoever_waits_for_more_is_told_before_all_is_forgotten),
 		CLAIM(a_thin_peer_is_no_copy_and_is_not_waited_for),
+		CLAIM(a_complete_ack_expires_unless_it_is_repeated),
 		CLAIM(a_complete_ack_confirms_its_state_and_earlier_ones),
 		CLAIM(what_a_peer_lacks_is_counted),
 		CLAIM(the_trail_is_bounded_and_a_peer_behind_it_told_our_head),
