@@ -9,7 +9,10 @@ test('seeds', sim, args: all_seeds ? ['1', '500'] : ['1', '50'], suite: ['sim', 
 test('more seeds', sim, args: all_seeds ? ['501', '1000'] : ['51', '100'], suite: ['sim', 'seeds'], timeout: 1200, priority: 2)
 test('thin nodes', sim, args: ['--thin', '1', all_seeds ? '300' : '30'], suite: ['sim', 'seeds'], timeout: 1200, priority: 1)
 test('a body that only one thin peer has', sim, args: ['--thin', '607', '607'], suite: ['sim', 'seeds'], timeout: 300)
+foreach seed : ['1190', '1262', '1290', '2046', '2062']
+  test('a limited node that keeps no deleted mail, seed ' + seed, sim, args: ['--thin', seed, seed], suite: ['sim', 'seeds'], timeout: 300)
+endforeach
 test('large clusters', sim, args: ['--large', '1', all_seeds ? '100' : '10'], suite: ['sim', 'seeds'], timeout: 1200, priority: 1)
-scenarios = executable('scenarios', 'play.c', 'scenarios_mailboxes.c', 'scenarios_messages.c', 'scenarios_trouble.c',
+scenarios = executable('scenarios', 'play.c', 'scenarios_mailboxes.c', 'scenarios_messages.c', 'scenarios_thin.c', 'scenarios_trouble.c',
   c_args: shown['all'], link_with: [sim_parts, tests_share] + sim_needs, dependencies: [cmocka, threads, crypto, xxhash, deflate, zlib])
 test('scenarios', scenarios, suite: 'sim', timeout: 300)

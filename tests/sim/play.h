@@ -17,10 +17,11 @@ struct scenario {
 	void (*run)(struct sim *sim);
 	unsigned nodes, users; /* in the beginning */
 	bool old;              /* nodes know format 1 alone, in which there are sixteen lanes */
+	bool thin;             /* south is thin */
 };
 
 /* Each ends with one that has no name. */
-extern const struct scenario message_scenarios[], mailbox_scenarios[], trouble_scenarios[];
+extern const struct scenario message_scenarios[], mailbox_scenarios[], trouble_scenarios[], thin_scenarios[];
 
 /* Clients. --------------------------------------------------------------------------------------------------------- */
 
