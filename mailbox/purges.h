@@ -23,7 +23,7 @@ struct purge {
 	/* The trees and pieces that they are stored in, on any node (parts.h).  Other mail may share these. */
 	struct oid *pieces;
 	unsigned n_pieces;
-	bool unlisted; /* there are more, so everything unreachable must be erased */
+	bool unlisted; /* there are more, so all of the account's garbage must be erased */
 };
 
 /* Parses a purge record.  The ids are allocated in `arena`; the name is borrowed from the record. */

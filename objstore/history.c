@@ -72,15 +72,6 @@ static bool keep(struct mark *m, const struct oid *id)
 	return good;
 }
 
-/* True if the commit exists.  It is then parsed into *c, which points into m->octets. */
-static bool load_commit(struct mark *m, const struct oid *id, struct commit *c)
-{
-	enum object_type type;
-
-	return mark_load(m, id, &type) && type == OBJECT_COMMIT &&
-	       commit_parse(buf_view(&m->octets), c, NULL) == FAIL_NONE;
-}
-
 void mark_older(struct mark *m, const struct oid *tip)
 {
 	struct chain chain;
@@ -91,7 +82,7 @@ void mark_older(struct mark *m, const struct oid *tip)
 		bool whole = chain.commits.n < m->history && !oid_set_find(&m->store->collector->cut, &id);
 		struct commit c;
 
-		if (!load_commit(m, &id, &c) || c.n_parents == 0)
+		if (!mark_load_commit(m, &id, &c) || c.n_parents == 0)
 			continue;
 		for (unsigned k = 0; k < c.n_parents && whole; k++)
 			whole = keep(m, &c.parents[k]);
@@ -112,7 +103,7 @@ void mark_log(struct mark *m, const struct oid *tip, unsigned most)
 		struct oid id = chain.commits.at[i];
 		struct commit c;
 
-		if (!load_commit(m, &id, &c))
+		if (!mark_load_commit(m, &id, &c))
 			continue;
 		mark_object_alone(m, &id);
 		if (is_here(m->store, &c.tree))

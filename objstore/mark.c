@@ -115,6 +115,14 @@ bool mark_load(struct mark *m, const struct oid *id, enum object_type *type)
 	return load(m, id, type, NULL) != NOWHERE;
 }
 
+bool mark_load_commit(struct mark *m, const struct oid *id, struct commit *c)
+{
+	enum object_type type;
+
+	return mark_load(m, id, &type) && type == OBJECT_COMMIT &&
+	       commit_parse(buf_view(&m->octets), c, NULL) == FAIL_NONE;
+}
+
 static void mark_tree_entries(struct mark *m, const struct oid *id, const char *name);
 
 /* How an object was come by.  A tree that calls another tree a file must not keep that from being looked below.  And whether it
@@ -186,7 +194,7 @@ void mark_as_live(struct mark *m, const struct oid *id)
 	(void)marks_add(&m->seen, id, &added);
 }
 
-static bool is_looked_below(const struct mark *m, const struct oid *id)
+bool mark_is_looked_below(const struct mark *m, const struct oid *id)
 {
 	const uint8_t *mark = marks_find(&m->seen, id);
 
@@ -572,7 +580,7 @@ static void mark_without_messages(struct mark *m, const struct oid *top)
 		struct oid id = m->below.at[--m->below.n];
 		enum object_type type;
 
-		if (is_looked_below(m, &id) || !mark_load(m, &id, &type) || type == OBJECT_BLOB)
+		if (mark_is_looked_below(m, &id) || !mark_load(m, &id, &type) || type == OBJECT_BLOB)
 			continue;
 		oid_list_add(&m->fresh, &id);
 		list_without_messages(m, type);

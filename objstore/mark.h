@@ -31,7 +31,7 @@ struct erasure {
 	struct oid_set ids; /* marked: a ref's newest state names it, so it stays */
 	const char *ref;    /* whose history ends at its tip, or NULL */
 	struct view author; /* whose unreachable commits go as well, unless it is empty */
-	bool past;          /* all that nothing names goes as well */
+	bool past;          /* so does all garbage that may be the author's (garbage.h) */
 	bool passing;       /* what is marked now are pins … */
 	bool below;         /* … and what they name */
 	struct oid named;   /* one that these name; none: there is no such */
@@ -57,6 +57,7 @@ struct mark {
 	bool blind;                       /* trees or commits among them: what is below was not seen */
 	bool older;                       /* what is marked from now on is history */
 	bool no_messages;                 /* the messages in trees are not marked */
+	bool attributed;                  /* the owners of unmarked objects have been recorded (garbage.h) */
 	/* Its own: */
 	struct chain_link {
 		struct oid child, parent;
@@ -105,8 +106,12 @@ enum mark_kind {
 	MARK_OLDER_FILE /* … and as a file of a tree that is there too */
 };
 enum mark_kind mark_kind_of(const struct mark *m, const struct oid *id);
+/* True if the object was marked, and not by mark_object_alone. */
+bool mark_is_looked_below(const struct mark *m, const struct oid *id);
 /* Reads `id` into m->octets; false: it cannot be had. */
 bool mark_load(struct mark *m, const struct oid *id, enum object_type *type);
+/* The same for a commit, which is parsed into *c; that points into m->octets. */
+bool mark_load_commit(struct mark *m, const struct oid *id, struct commit *c);
 
 /* history.c, after all tips and pins were marked: */
 /* Marks those commits before `tip` that name no messages but marked ones. */

@@ -231,7 +231,7 @@ struct objstore_erasure {
 	size_t n;
 	const char *ref; /* its history and its log end at its newest state; NULL: of none */
 	struct view author; /* commits with this author name go too if nothing reaches them; empty: none do */
-	bool past;       /* with `ref`: all that its older states named goes too, with all else that nothing names any more */
+	bool past;       /* with `ref`: all that its older states named goes too, and all garbage that may be `author`'s */
 };
 
 /* Erases objects: once it returns FAIL_NONE, their octets are in no file of the store.  But those that the newest state

@@ -145,9 +145,12 @@ enum fail packs_add(struct packs *p, const struct oid *name, struct failure *why
 	if (result)
 		return result;
 	l = list_with(p->list, &pack, 1);
-	for (size_t i = 1; i < l->n; i++)
-		if (oid_equal(&l->at[i]->name, name))
-			remove_at(l, i);
+	for (size_t i = 1; i < l->n; i++) {
+		if (!oid_equal(&l->at[i]->name, name))
+			continue;
+		remove_at(l, i);
+		(void)!p->disk->remove(p->disk, pack_path(name, "owners").s, NULL); /* (G3) in garbage.c */
+	}
 	publish_list(p, l);
 	pack_unref(pack);
 	return FAIL_NONE;
@@ -174,6 +177,7 @@ static void remove_companions(struct disk *d, const struct oid *name)
 	(void)!d->remove(d, pack_path(name, "idx").s, NULL);
 	(void)!d->remove(d, pack_path(name, "leaving").s, NULL);
 	(void)!d->remove(d, pack_path(name, "promisor").s, NULL);
+	(void)!d->remove(d, pack_path(name, "owners").s, NULL);
 }
 
 static void remove_files(struct disk *d, const struct oid *name)
@@ -316,7 +320,7 @@ static void note_file(void *ctx, const char *name)
 	rest = view_from(v, start.len + OID_HEX_LEN);
 	if (view_equal(rest, VIEW(".pack")))
 		flag_name(files, &id, HAS_PACK);
-	if (view_equal(rest, VIEW(".idx")) || view_equal(rest, VIEW(".promisor")))
+	if (view_equal(rest, VIEW(".idx")) || view_equal(rest, VIEW(".promisor")) || view_equal(rest, VIEW(".owners")))
 		flag_name(files, &id, 0);
 	if (view_equal(rest, VIEW(".leaving")))
 		flag_name(files, &id, HAS_MARKER);

@@ -16,6 +16,7 @@
 #include <stdlib.h>
 
 #include "lib/base/limits.h"
+#include "objstore/garbage.h"
 #include "objstore/reserve.h"
 
 #include "lib/base/banned.h"
@@ -158,6 +159,8 @@ static enum fail copy_extents(struct repack *r, const struct pack_extent *extent
 
 enum fail repack_copy(struct repack *r, const struct pack_extent *extents, size_t n, struct failure *why)
 {
+	if (r->live)
+		garbage_record_owners(r->live, false);
 	return copy_extents(r, extents, n, false, why);
 }
 
@@ -290,6 +293,8 @@ enum fail repack_move(struct repack *r, struct pack *p, const struct pack_extent
 	struct objstore *s = r->store;
 	enum fail result = FAIL_NONE;
 
+	if (r->live)
+		garbage_record_owners(r->live, true);
 	if (!packs_contain(&s->packs, p)) /* an identical pack has been written since the caller listed it */
 		return FAIL_NONE;
 	if (collector_is_closing(s))

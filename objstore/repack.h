@@ -6,6 +6,8 @@
 
 #include "objstore/collect.h"
 
+#define PACK_COMMIT_ENTRY_MAX 4096u /* bytes in a pack; no commit of an account is longer */
+
 /* Where an entry lies.  It ends at the offset of the next. */
 struct pack_extent {
 	struct pack *pack;

@@ -4,15 +4,15 @@
 #include <stdlib.h>
 
 #include "lib/base/limits.h"
+#include "objstore/garbage.h"
 #include "objstore/repack.h"
 #include "objstore/reserve.h"
 #include "objstore/spares.h"
 
 #include "lib/base/banned.h"
 
-#define DELETED_SHARE    8u    /* a pack is rewritten when 1/n of it is deleted … */
-#define LEAST_SHARE      32u   /* … and 1/n of a reserve piece or a full pack; that alone if space is low */
-#define COMMIT_ENTRY_MAX 4096u /* bytes in a pack; no commit of an account is longer */
+#define DELETED_SHARE 8u  /* a pack is rewritten when 1/n of it is deleted … */
+#define LEAST_SHARE   32u /* … and 1/n of a reserve piece or a full pack; that alone if space is low */
 
 /* Bytes of a pack that are not current mail. */
 struct content {
@@ -152,7 +152,7 @@ static bool is_commit_by(const struct pack_extent *e, struct view author, struct
 	struct commit c;
 
 	buf_clear(bytes);
-	return e->len <= COMMIT_ENTRY_MAX && pack_read(e->pack, e->row, false, &type, bytes, NULL) == FAIL_NONE &&
+	return e->len <= PACK_COMMIT_ENTRY_MAX && pack_read(e->pack, e->row, false, &type, bytes, NULL) == FAIL_NONE &&
 	       type == OBJECT_COMMIT && commit_parse(buf_view(bytes), &c, NULL) == FAIL_NONE &&
 	       view_equal(view_cut(&c.author, ' '), author);
 }
@@ -176,11 +176,6 @@ static void add_unreachable_commits(struct pack *p, struct mark *m)
 	mem_free(all);
 }
 
-static bool has_garbage(struct pack *p, const struct mark *m)
-{
-	return pack_is_leaving(p) || look_into(p, m).deleted > 0;
-}
-
 enum fail erase_from_packs(struct objstore *s, struct mark *m, struct failure *why)
 {
 	enum fail result = FAIL_NONE;
@@ -193,9 +188,11 @@ enum fail erase_from_packs(struct objstore *s, struct mark *m, struct failure *w
 		collector_drain(s, m);
 	}
 	oid_set_init(&holders, rng_u64(s->rng));
+	if (m->erasure->past)
+		garbage_find_packs(m, &holders);
 	find_holders(s, &m->erasure->ids, &holders);
 	for (size_t i = 0; i < n; i++) {
-		if (!result && (oid_set_find(&holders, &all[i]->name) || (m->erasure->past && has_garbage(all[i], m))))
+		if (!result && oid_set_find(&holders, &all[i]->name))
 			result = rewrite_pack(s, all[i], m, why);
 		let_go_of(s, all[i]);
 		collector_drain(s, m);

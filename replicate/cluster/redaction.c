@@ -13,6 +13,8 @@
 #define PINNED_MS 2000  /* retry delay while a pin is in the way */
 #define RETRY_MS  60000 /* retry delay after other failures */
 
+#define DIRECTORY_AUTHOR "posthorn" /* of its commits */
+
 struct redaction {
 	struct node_host *host;
 	pthread_mutex_t *lock;
@@ -129,7 +131,7 @@ static enum fail drop_fetched_directory(struct objstore *store, struct failure *
 
 static enum fail erase_if_due(struct redaction *r, struct failure *why)
 {
-	const struct objstore_erasure past = { .ref = DIRECTORY_REF, .past = true };
+	const struct objstore_erasure past = { .ref = DIRECTORY_REF, .author = VIEW(DIRECTORY_AUTHOR), .past = true };
 	uint64_t arrivals;
 	size_t n_kept;
 	enum fail f;

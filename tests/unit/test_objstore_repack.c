@@ -195,6 +195,125 @@ static void a_purge_erases_the_commit_that_delivered_the_message(void **state)
 	expect_no_damage(t->store);
 }
 
+/* Removing a user -------------------------------------------------------------------------------------------------- */
+
+#define ADAS 3u /* messages */
+
+static void erase_account(struct sim_store *t, struct test_account *a)
+{
+	struct objstore_erasure what = { .ref = a->ref, .author = view_str(a->author), .past = true };
+	size_t kept;
+
+	for (unsigned i = 0; i < ACCOUNT_MAX; i++)
+		if (!oid_is_none(&a->ids[i]))
+			account_remove(t->store, a, i, i + 1);
+	must(objstore_checkpoint, t->store);
+	packs_written = 0;
+	assert_int_equal(objstore_erase(t->store, &what, &kept, NULL), FAIL_NONE);
+}
+
+/* Deletes a message, and lets the commits and trees that named it be swept.  It is too small a part of its pack to go too. */
+static struct oid orphan_message(struct sim_store *t, struct test_account *a, unsigned i)
+{
+	struct oid id = a->ids[i], named_by = a->tip;
+
+	account_remove(t->store, a, i, i + 1);
+	for (unsigned round = 0; objstore_has(t->store, &named_by); round++) {
+		assert_in_range(round, 0, 100);
+		account_add(t->store, a, ACCOUNT_MAX - 1, ACCOUNT_MAX);
+		account_remove(t->store, a, ACCOUNT_MAX - 1, ACCOUNT_MAX);
+		must(objstore_sweep, t->store);
+	}
+	assert_true(objstore_has(t->store, &id));
+	return id;
+}
+
+/* Gives Ada a few messages among Bob's many, and leaves a deleted message of Bob's in most packs. */
+static void fill_with_garbage(struct sim_store *t)
+{
+	t->store->history = 2;
+	account_add(t->store, &t->bob, 0, 10);
+	account_add(t->store, &t->ada, 0, ADAS);
+	account_add(t->store, &t->bob, 10, 600);
+	must(objstore_checkpoint, t->store);
+	for (unsigned i = 100; i < 600; i += 25)
+		account_remove(t->store, &t->bob, i, i + 1);
+	must(objstore_sweep, t->store);
+	assert_true(stats_of(t->store).room.deleted > 10 * TEST_MESSAGE_LEN);
+}
+
+static void a_removal_leaves_the_garbage_of_others_alone(void **state)
+{
+	struct sim_store *t = *state;
+	struct oid bobs, adas, live;
+
+	fill_with_garbage(t);
+	bobs = orphan_message(t, &t->bob, 312);
+	adas = orphan_message(t, &t->ada, 0);
+	live = t->ada.ids[1];
+	sim_open(t, PACK_LEN);
+	t->store->history = 2;
+	disk_sim_fill(t->sim, 16 * PACK_LEN);
+	erase_account(t, &t->ada);
+	assert_in_range(packs_written, 1, 4 * PACK_LEN);
+	assert_false(objstore_has(t->store, &adas));
+	assert_false(objstore_has(t->store, &live));
+	assert_true(objstore_has(t->store, &bobs));
+	account_expect(t->store, &t->bob);
+	expect_no_damage(t->store);
+}
+
+static void damage_records(struct objstore *s)
+{
+	for (size_t i = 0; i < s->packs.list->n; i++) {
+		struct pack_path path = pack_path(&s->packs.list->at[i]->name, "owners");
+		struct buf file;
+
+		buf_init(&file, PACK_LEN);
+		if (file_read(s->disk, path.s, &file, NULL) == FAIL_NONE) {
+			for (size_t at = 4; at + 8 < file.len; at += 8)
+				file.at[at] ^= 1; /* another owner */
+			assert_int_equal(file_write(s->disk, PACK_FOLDER, path.s, buf_view(&file), NULL), FAIL_NONE);
+		}
+		buf_finish(&file);
+	}
+}
+
+static void garbage_without_an_intact_record_is_erased(void **state)
+{
+	struct sim_store *t = *state;
+	struct oid id;
+
+	fill_with_garbage(t);
+	id = orphan_message(t, &t->bob, 312);
+	damage_records(t->store);
+	erase_account(t, &t->ada);
+	assert_false(objstore_has(t->store, &id));
+	account_expect(t->store, &t->bob);
+}
+
+/* Bob's deleted message arrives again, for Ada. */
+static void a_record_ends_when_its_object_returns(void **state)
+{
+	struct sim_store *t = *state;
+	struct oid id;
+
+	fill_with_garbage(t);
+	id = orphan_message(t, &t->bob, 312);
+	t->ada.number = t->bob.number;
+	account_add(t->store, &t->ada, 312, 313);
+	t->ada.number = 0;
+	for (unsigned i = 0; i < 8; i++)
+		account_remove(t->store, &t->bob, 40 + i, 41 + i); /* so that the sweep has work */
+	must(objstore_sweep, t->store);
+	assert_true(oid_equal(&id, &t->ada.ids[312]));
+	(void)orphan_message(t, &t->ada, 312);
+	erase_account(t, &t->ada);
+	assert_false(objstore_has(t->store, &id));
+}
+
+/* Splitting -------------------------------------------------------------------------------------------------------- */
+
 /* Leaves one pack, as an older release does, and reopens the store with a lower maximum. */
 static void make_oversized(struct sim_store *t, unsigned messages)
 {
@@ -519,6 +638,9 @@ int main(void)
 		ON_SIM(a_purge_rewrites_a_few_packs_in_the_space_of_a_few),
 		ON_SIM(a_purge_leaves_the_packs_of_trees_alone),
 		ON_SIM(a_purge_erases_the_commit_that_delivered_the_message),
+		ON_SIM(a_removal_leaves_the_garbage_of_others_alone),
+		ON_SIM(garbage_without_an_intact_record_is_erased),
+		ON_SIM(a_record_ends_when_its_object_returns),
 		ON_SIM(a_split_needs_the_space_of_a_piece),
 		ON_SIM(a_purge_of_other_mail_leaves_an_oversized_pack_alone),
 		ON_SIM(a_message_that_returns_during_a_split_is_kept),
