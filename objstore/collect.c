@@ -266,8 +266,10 @@ static void note_walked(struct walked **table, const struct refs_snapshot_entry 
 
 	w->name = mem_str(view_str(ref->name));
 	w->tip = ref->id;
-	for (size_t i = 0; i < n; i++)
-		oid_list_add(&w->cut, &cut[i]);
+	if (n > 0) { /* at its exact size: there is one for each account */
+		w->cut = (struct oid_list){ mem_array(n, sizeof(*cut)), n, n };
+		memcpy(w->cut.at, cut, n * sizeof(*cut));
+	}
 	HASH_ADD_KEYPTR(hh, *table, w->name, strlen(w->name), w);
 }
 
