@@ -9,8 +9,9 @@
 
 #include "lib/base/banned.h"
 
-#define LEVEL      6      /* git's default: these packs are sent over the network */
-#define STORED_MAX 65535u /* bytes in a stored block; RFC 1951 3.2.4 */
+#define LEVEL        6      /* git's default: these packs are sent over the network */
+#define DEFLATED_MIN 512u   /* bytes; ours: smaller objects hardly shrink, and each call has a large fixed cost */
+#define STORED_MAX   65535u /* bytes in a stored block; RFC 1951 3.2.4 */
 
 struct pack_stream {
 	struct libdeflate_compressor *deflate;
@@ -105,7 +106,7 @@ void pack_stream_add(struct pack_stream *s, enum object_type type, struct view o
 
 	assert(s->lacking > 0);
 	s->lacking--;
-	pack_put_entry(out, s->deflate, type, octets);
+	pack_put_entry(out, octets.len >= DEFLATED_MIN ? s->deflate : NULL, type, octets);
 	sum_up(s, out, from);
 }
 

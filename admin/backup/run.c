@@ -3,6 +3,8 @@
  * (R1) All states that a run stores are pinned before it reads them, and until it ends.
  * (R2) The upload order is: packs, each followed by its list; the refs; the serial number; the run marker.
  * (R3) A pack counts as soon as its list is stored, so the run after an interrupted one uploads only the rest. */
+#include <malloc.h>
+
 #include "admin/backup/lists.h"
 #include "admin/backup/prune.h"
 
@@ -294,6 +296,7 @@ enum fail backup_run(struct backup *b, struct backup_result *out, struct failure
 	let_go(&r);
 	plan_finish(&r.plan);
 	catalog_finish(&r.catalog);
+	(void)malloc_trim(0); /* the pins of all accounts would stay resident in this thread's arena */
 	if (f == FAIL_NONE)
 		*out = r.result;
 	return f;
