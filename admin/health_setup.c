@@ -22,6 +22,8 @@ static void check_postmaster(struct health *h, struct view domain)
 	enum fail f;
 
 	(void)snprintf(address, sizeof(address), "postmaster@%.*s", VIEW_FMT(domain));
+	if (directory_match(h->directory, view_str(address)) == DIRECTORY_MATCH_USER)
+		return; /* finding out which user may scan all users */
 	f = directory_resolve(h->directory, view_str(address), &h->arena, &targets, &why);
 	if (f != FAIL_NONE)
 		health_fix(h,

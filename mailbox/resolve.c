@@ -15,7 +15,7 @@
 
 struct match {
 	enum directory_match kind;
-	const struct record *record; /* of the user or alias */
+	const struct record *record; /* of the user or alias; NULL for the default postmaster (first_user) */
 	struct view detail;          /* the address's own, if it was found without it */
 };
 
@@ -57,7 +57,7 @@ static const struct record *older(const struct record *a, const struct record *b
 	return x.lane <= y.lane ? a : b;
 }
 
-/* The oldest user of the domain, or of all; NULL without any user. */
+/* The oldest user of the domain, or of all; NULL without any user.  Scans all users. */
 static const struct record *first_user(const struct directory *d, struct view domain)
 {
 	const struct record *here = NULL, *anywhere = NULL;
@@ -91,9 +91,9 @@ static struct match match_address(const struct directory *d, const struct addres
 		r = directory_find(d, DIRECTORY_ALIASES, view_from(a->whole, a->local.len));
 	if (r)
 		return (struct match){ DIRECTORY_MATCH_CATCH_ALL, r };
-	if (view_equal(address_base(a->local), VIEW("postmaster")))
-		r = first_user(d, a->domain);
-	return (struct match){ r ? DIRECTORY_MATCH_USER : DIRECTORY_MATCH_NONE, r };
+	if (view_equal(address_base(a->local), VIEW("postmaster")) && directory_count(d, DIRECTORY_USERS) > 0)
+		return (struct match){ DIRECTORY_MATCH_USER };
+	return (struct match){ DIRECTORY_MATCH_NONE };
 }
 
 enum fail directory_read_address(const struct directory *d, struct view text, struct arena *arena, struct address *out,
@@ -236,9 +236,11 @@ static void open_alias(struct resolve *r, const struct record *alias, const stru
 /* An address of ours that nobody takes adds nothing. */
 static void visit(struct resolve *r, const struct address *a, struct view text, struct view inherited)
 {
-	const struct match m = match_address(r->d, a, r->arena);
+	struct match m = match_address(r->d, a, r->arena);
 	const struct view detail = m.detail.len > 0 ? m.detail : inherited;
 
+	if (m.kind == DIRECTORY_MATCH_USER && !m.record)
+		m.record = first_user(r->d, a->domain);
 	r->met_unknown |= m.kind == DIRECTORY_MATCH_NONE || m.kind == DIRECTORY_MATCH_CATCH_ALL;
 	if (m.kind == DIRECTORY_MATCH_OUTSIDE)
 		add_target(r, (struct directory_target){ VIEW_NONE, VIEW_NONE, text });
