@@ -78,13 +78,22 @@ static bool may_unload(const struct keeper *k)
 	return keeper_is_idle(k) && !keeper_has_postponed(k);
 }
 
+/* Returns how many bytes of recent changes this worker's idle accounts may keep for peers. */
+static size_t idle_held_max(const struct worker *w)
+{
+	const struct node_settings *settings = atomic_load(&w->node->settings);
+	size_t share = settings->conf->memory_max / w->node->n_workers;
+
+	return share < KEEPERS_IDLE_HELD_MAX ? share : KEEPERS_IDLE_HELD_MAX;
+}
+
 /* Keeps KEEPERS_IDLE_MAX users that nobody uses, and what they hold within its bound; the one unused for longest goes first.
  * Those that are still at work go to the end of the list, a few at each call. */
 static void shrink_idle(struct worker *w)
 {
 	unsigned busy = 0;
 
-	while (busy < BUSY_SKIPS_MAX && (w->n_idle > KEEPERS_IDLE_MAX || w->idle_held > KEEPERS_IDLE_HELD_MAX)) {
+	while (busy < BUSY_SKIPS_MAX && (w->n_idle > KEEPERS_IDLE_MAX || w->idle_held > idle_held_max(w))) {
 		struct worker_user *u = w->idle;
 
 		if (may_unload(u->keeper)) {
