@@ -8,7 +8,10 @@
  *     sum CHECKSUM
  *
  * A mailbox's line is valid only if exactly these segments exist; a copy of a live directory may have others.
- * VERSION is that of the segments (segment_file.h); segments of another version are rebuilt. */
+ * VERSION is that of the segments (segment_file.h); segments of another version are rebuilt.
+ *
+ * The file is overwritten in place, since the checksum reveals a torn write.  Renaming a new file over it would cost an
+ * inode for each run, and makes ext4 start a write to the disk. */
 #include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
@@ -21,10 +24,9 @@
 #define READ_LEN 16384u
 #define BEGIN    "commit " SEGMENT_VERSION " "
 
-static void path_of(const struct search_index *ix, const struct indexed_user *u, const char *name,
-		    char out[SEARCH_PATH_MAX])
+static void path_of(const struct search_index *ix, const struct indexed_user *u, char out[SEARCH_PATH_MAX])
 {
-	(void)snprintf(out, SEARCH_PATH_MAX, "%s/%s/%s", ix->folder, u->name, name);
+	(void)snprintf(out, SEARCH_PATH_MAX, "%s/%s/" SEARCH_STATE, ix->folder, u->name);
 }
 
 static void put_mailbox(struct buf *out, const struct indexed_mailbox *m)
@@ -61,7 +63,7 @@ static struct view verified(struct view text)
 
 void search_checkpoint_write(const struct search_index *ix, const struct indexed_user *u)
 {
-	char fresh[SEARCH_PATH_MAX], path[SEARCH_PATH_MAX];
+	char path[SEARCH_PATH_MAX];
 	struct buf text;
 	int fd;
 
@@ -71,15 +73,12 @@ void search_checkpoint_write(const struct search_index *ix, const struct indexed
 		if (m->whole && m->useful)
 			put_mailbox(&text, m);
 	buf_puts(&text, sum_line(buf_view(&text)).s);
-	path_of(ix, u, "new", fresh);
-	path_of(ix, u, SEARCH_STATE, path);
-	fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	path_of(ix, u, path);
+	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	if (fd >= 0) { /* otherwise there is no index, or the next process repeats some work */
-		bool written = write(fd, text.at, text.len) == (ssize_t)text.len;
-
+		if (write(fd, text.at, text.len) != (ssize_t)text.len || ftruncate(fd, (off_t)text.len) != 0)
+			(void)unlink(path);
 		close(fd);
-		if (!written || rename(fresh, path) != 0)
-			(void)unlink(fresh);
 	}
 	buf_finish(&text);
 }
@@ -154,7 +153,7 @@ void search_checkpoint_read(const struct search_index *ix, struct indexed_user *
 	struct view left, commit;
 	struct buf text;
 
-	path_of(ix, u, SEARCH_STATE, path);
+	path_of(ix, u, path);
 	buf_init(&text, SIZE_MAX);
 	search_read_file(path, &text);
 	left = verified(buf_view(&text));
