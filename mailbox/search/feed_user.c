@@ -75,6 +75,7 @@ void search_load_user(struct search_index *ix, struct indexed_user *u)
 {
 	static const struct oid none = { 0 };
 
+	search_note_use(ix, u);
 	if (u->loaded)
 		return;
 	u->loaded = true;
@@ -376,6 +377,7 @@ static void end_feeding(struct search_index *ix, bool complete, int64_t again_s)
 	search_set_progress(ix, u, search_count_user(u));
 	search_catalog_note(ix, u);
 	ix->feeding = NULL;
+	search_note_use(ix, u); /* lookups may have pushed it off the list meanwhile */
 	pthread_cond_broadcast(&ix->idle);
 	pthread_mutex_unlock(&ix->lock);
 }

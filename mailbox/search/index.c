@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
+#include <utlist.h>
 
 #include "mailbox/escape.h"
 #include "mailbox/search/index_state.h"
@@ -84,13 +85,55 @@ struct indexed_user *search_add_user(struct search_index *ix, struct view escape
 	return u;
 }
 
-void search_free_user(struct search_index *ix, struct indexed_user *u)
+static void leave_recently_used(struct search_index *ix, struct indexed_user *u)
+{
+	if (!u->prev)
+		return;
+	DL_DELETE(ix->recently_used, u);
+	u->prev = NULL;
+	ix->n_recently_used--;
+}
+
+static void unload_user(struct indexed_user *u)
 {
 	struct indexed_mailbox *m, *next;
 
 	HASH_ITER(hh, u->mailboxes, m, next) {
 		free_mailbox(m);
 	}
+	u->loaded = false;
+}
+
+/* True if the checkpoint has all that is known about the user. */
+static bool is_saved(const struct search_index *ix, const struct indexed_user *u)
+{
+	if (u == ix->feeding || u->unsaved || oid_is_none(&u->complete))
+		return false;
+	for (const struct indexed_mailbox *m = u->mailboxes; m; m = m->hh.next)
+		if (m->damaged || m->promised_s)
+			return false;
+	return true;
+}
+
+/* A user with unsaved state stays loaded, and returns to the list with its next use. */
+void search_note_use(struct search_index *ix, struct indexed_user *u)
+{
+	struct indexed_user *oldest;
+
+	leave_recently_used(ix, u);
+	DL_APPEND(ix->recently_used, u);
+	if (++ix->n_recently_used <= SEARCH_LOADED_MAX)
+		return;
+	oldest = ix->recently_used;
+	leave_recently_used(ix, oldest);
+	if (is_saved(ix, oldest))
+		unload_user(oldest);
+}
+
+void search_free_user(struct search_index *ix, struct indexed_user *u)
+{
+	leave_recently_used(ix, u);
+	unload_user(u);
 	search_set_progress(ix, u, (struct search_progress){ 0 });
 	HASH_DEL(ix->users, u);
 	mem_free(u);

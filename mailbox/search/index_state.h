@@ -10,7 +10,9 @@
  * (I1) A segment listed in `files` is complete and matches the mailbox: each UID names the message that was indexed.
  *      This stays true because no UID names two messages.  A copied data directory may break it, so the files found at
  *      startup are compared with the mailbox before use, unless the account has not changed since they were written.
- * (I2) Only search_index_feed and search_index_forget change files, one at a time per user. */
+ * (I2) Only search_index_feed and search_index_forget change files, one at a time per user.
+ * (I3) Only recently used accounts have their mailboxes in memory.  The others are as after a restart: a fixed record
+ *      here, and the rest in the checkpoint. */
 #ifndef MAILBOX_SEARCH_INDEX_STATE_H
 #define MAILBOX_SEARCH_INDEX_STATE_H
 
@@ -30,11 +32,12 @@ struct indexed_user {
 	struct oid commit; /* the last state indexed; owned by the indexing thread */
 
 	/* Under the lock: */
-	bool loaded;                     /* `mailboxes` lists the user's files */
-	struct oid complete;             /* `commit`, if all of its messages were indexed; otherwise zeros */
-	int64_t again_s;                 /* the result of that run */
-	struct search_progress progress; /* after the last run */
-	unsigned unsaved;                /* runs since the checkpoint was written */
+	bool loaded;                      /* `mailboxes` lists the user's files */
+	struct indexed_user *prev, *next; /* in `recently_used`; prev is NULL outside it */
+	struct oid complete;              /* `commit`, if all of its messages were indexed; otherwise zeros */
+	int64_t again_s;                  /* the result of that run */
+	struct search_progress progress;  /* after the last run */
+	unsigned unsaved;                 /* runs since the checkpoint was written */
 
 	size_t len;
 	char name[]; /* also the directory name; NUL-terminated */
@@ -73,6 +76,8 @@ struct search_index {
 	pthread_mutex_t lock;
 	pthread_cond_t idle; /* signalled when `feeding` changes */
 	struct indexed_user *users, *feeding;
+	struct indexed_user *recently_used; /* loaded users, the least recently used first (I3) */
+	unsigned n_recently_used;
 	struct home *recent; /* of the last update of an account with many mailboxes; only for the feeding thread */
 	struct search_progress progress; /* the sum over all users */
 	unsigned catalog_lines;
@@ -87,6 +92,8 @@ struct search_index {
 	struct runq done;  /* completions of its jobs */
 };
 
+#define SEARCH_LOADED_MAX 1024u /* users whose mailboxes stay in memory, unless they have unsaved state; ours */
+
 #define SEARCH_PATH_MAX 4096u
 /* Writes the path of a segment to `out`.  Number 0 stands for the file being written. */
 void search_path(const struct search_index *ix, const struct indexed_mailbox *m, uint32_t number,
@@ -97,8 +104,10 @@ struct indexed_user *search_find_user(struct search_index *ix, struct view name)
 struct indexed_mailbox *search_find_mailbox(struct indexed_user *u, const struct guid *id); /* `u` may be NULL */
 /* Returns the entry for a directory name, and creates it if necessary. */
 struct indexed_user *search_add_user(struct search_index *ix, struct view escaped);
-/* Lists the user's files and reads the checkpoint, unless that has been done. */
+/* Lists the user's files and reads the checkpoint, unless that has been done.  May unload another user. */
 void search_load_user(struct search_index *ix, struct indexed_user *u);
+/* Notes the use of a loaded user, and unloads the least recently used one beyond SEARCH_LOADED_MAX (I3). */
+void search_note_use(struct search_index *ix, struct indexed_user *u);
 /* Frees the user's entry, and keeps the files. */
 void search_free_user(struct search_index *ix, struct indexed_user *u);
 /* Counts the messages of a loaded user. */

@@ -8,6 +8,7 @@
 
 #include "../imap/host.h"
 #include "mailbox/mime/mime.h"
+#include "mailbox/search/index_state.h"
 #include "mailbox/search/segment.h"
 
 #include "lib/base/banned.h"
@@ -375,6 +376,46 @@ static void an_unchanged_account_is_searched_without_being_fed(void **state)
 	assert_int_equal(resume(t), 0);
 }
 
+/* Uses the index for as many other users as stay loaded. */
+static void use_other_users(struct search_index *ix)
+{
+	for (unsigned i = 0; i < SEARCH_LOADED_MAX; i++) {
+		char name[40];
+
+		(void)snprintf(name, sizeof(name), "other%u", i);
+		search_load_user(ix, search_add_user(ix, view_str(name)));
+	}
+}
+
+static void an_unused_account_leaves_memory_and_keeps_its_index(void **state)
+{
+	struct test *t = *state;
+	struct search_question q;
+	struct search_text text;
+	struct indexed_user *u;
+
+	deliver(t);
+	feed(t);
+	u = t->node.index->users;
+	use_other_users(t->node.index);
+	assert_null(u->mailboxes);
+	ask(t, &q, &text);
+	assert_true(is_in(&text.may, 3) && is_in(&q.known, 4) && !is_in(&text.may, 4));
+	search_question_finish(&q);
+
+	use_other_users(t->node.index);
+	assert_null(u->mailboxes);
+	deliver_one(t, 99);
+	feed_again(t);
+	ask(t, &q, &text);
+	assert_true(is_in(&text.may, 3) && is_in(&q.known, MESSAGES + 1));
+	search_question_finish(&q);
+
+	u->mailboxes->damaged = true; /* which no checkpoint records */
+	use_other_users(t->node.index);
+	assert_non_null(u->mailboxes);
+}
+
 static void the_deadline_of_expunged_mail_survives_a_restart(void **state)
 {
 	struct test *t = *state;
@@ -560,6 +601,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(short_terms_are_decided_without_reading, setup, teardown),
 		cmocka_unit_test_setup_teardown(an_unchanged_account_is_searched_without_being_fed, setup, teardown),
 		cmocka_unit_test_setup_teardown(the_deadline_of_expunged_mail_survives_a_restart, setup, teardown),
+		cmocka_unit_test_setup_teardown(an_unused_account_leaves_memory_and_keeps_its_index, setup, teardown),
 		cmocka_unit_test_setup_teardown(the_catalog_is_compacted, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_segment_of_other_messages_is_not_believed, setup, teardown),
 		cmocka_unit_test_setup_teardown(an_index_of_an_earlier_version_is_made_anew, setup, teardown),
