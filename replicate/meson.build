@@ -1,12 +1,13 @@
 uses = ['lib/base', 'objstore', 'mailbox', 'mailbox/mime', 'merge']
-public = ['backlog.h', 'delta.h', 'derive.h', 'exchange.h', 'fetched.h', 'gossip.h', 'hold.h', 'hold_walk.h',
-  'keeper.h', 'keeper_limited.h', 'membership.h', 'peers.h', 'projections.h', 'replica.h', 'wire.h']
+public = ['backlog.h', 'columns.h', 'delta.h', 'derive.h', 'exchange.h', 'fetched.h', 'gossip.h', 'hold.h',
+  'hold_walk.h', 'keeper.h', 'keeper_limited.h', 'membership.h', 'peers.h', 'projections.h', 'replica.h', 'wire.h']
 
 replicate = static_library('replicate',
   'access.c',
   'backlog.c',
   'bodies.c',
   'code.c',
+  'columns.c',
   'compression.c',
   'delta.c',
   'derive.c',

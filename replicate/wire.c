@@ -119,32 +119,37 @@ static void take_pong(struct wire_context *c, struct reader *r, struct wire_mess
 	take_clock(c, r, m);
 }
 
+/* From version 6 on, the buckets are packed: most are empty unless there are hundreds of users. */
+static bool is_packed(const struct wire_context *c, const struct wire_digest *d)
+{
+	return c->version >= 6 && d->level == 1;
+}
+
 static void put_digest(struct wire_context *c, struct buf *b, const struct wire_message *m)
 {
 	unsigned n = m->digest.level ? WIRE_BUCKETS : 1;
+	uint64_t sums[WIRE_BUCKETS];
 
-	(void)c;
 	assert(m->digest.level <= 1);
 	buf_putc(b, (uint8_t)m->digest.level);
-	for (unsigned i = 0; i < n; i++) {
-		uint64_t sum = htole64(m->digest.sums[i]);
-
-		buf_put(b, view_of(&sum, sizeof(sum)));
-	}
+	for (unsigned i = 0; i < n; i++)
+		sums[i] = htole64(m->digest.sums[i]);
+	if (is_packed(c, &m->digest))
+		context_put_packed(c, b, view_of(sums, n * sizeof(sums[0])));
+	else
+		buf_put(b, view_of(sums, n * sizeof(sums[0])));
 }
 
 static void take_digest(struct wire_context *c, struct reader *r, struct wire_message *m)
 {
-	unsigned n;
+	struct view sums;
+	size_t len;
 
-	(void)c;
 	m->digest.level = code_take_octet(r, 1);
-	n = m->digest.level ? WIRE_BUCKETS : 1;
-	for (unsigned i = 0; i < n && !r->bad; i++) {
-		struct view sum = code_take_octets(r, sizeof(uint64_t));
-
-		m->digest.sums[i] = sum.len ? get_le64(sum.at) : 0;
-	}
+	len = (m->digest.level ? WIRE_BUCKETS : 1) * sizeof(uint64_t);
+	sums = is_packed(c, &m->digest) ? context_take_packed(c, r, len) : code_take_octets(r, len);
+	for (size_t i = 0; i < sums.len / sizeof(uint64_t); i++)
+		m->digest.sums[i] = get_le64(sums.at + i * sizeof(uint64_t));
 }
 
 /* Heads. ----------------------------------------------------------------------------------------------------------- */
@@ -354,23 +359,32 @@ static void take_object(struct wire_context *c, struct reader *r, struct wire_ob
 		reader_refuse(r, "a delta is invalid");
 }
 
-static size_t piece_len(const struct wire_object *o)
+/* From version 5 on, the bytes of all pieces follow their fields.  From version 6 on, those of trees come last. */
+enum section { SECTION_PLAIN, SECTION_TREES };
+
+static bool is_in(const struct wire_context *c, enum section section, const struct wire_object *o)
 {
-	return o->lacking ? 0 : o->octets.len;
+	return !o->lacking && (section == SECTION_TREES) == (c->version >= 6 && o->type == OBJECT_TREE && !o->is_delta);
 }
 
-/* From version 5 on, runs of pieces are deflated together: headers and trees have much in common.  Returns the end of
- * the run that begins at `first`, and its bytes. */
-static unsigned end_of_run(const struct wire_message *m, unsigned first, size_t *len)
+/* Runs of pieces are deflated together: headers and trees have much in common.  Returns the end of the section's run that
+ * begins at `first`, and its bytes. */
+static unsigned end_of_run(const struct wire_context *c, const struct wire_message *m, enum section section, unsigned first,
+			   size_t *len)
 {
 	unsigned end = first;
 
-	for (*len = 0; end < m->n && *len + piece_len(&m->objects[end]) <= WIRE_PIECE_MAX; end++)
-		*len += piece_len(&m->objects[end]);
+	for (*len = 0; end < m->n; end++) {
+		size_t more = is_in(c, section, &m->objects[end]) ? m->objects[end].octets.len : 0;
+
+		if (*len + more > WIRE_PIECE_MAX)
+			break;
+		*len += more;
+	}
 	return end;
 }
 
-static void put_runs(struct wire_context *c, struct buf *b, const struct wire_message *m)
+static void put_runs(struct wire_context *c, struct buf *b, const struct wire_message *m, enum section section)
 {
 	struct buf run;
 	size_t len;
@@ -378,23 +392,35 @@ static void put_runs(struct wire_context *c, struct buf *b, const struct wire_me
 	buf_init(&run, WIRE_PIECE_MAX);
 	for (unsigned i = 0; i < m->n && buf_fits(b);) {
 		buf_clear(&run);
-		for (unsigned end = end_of_run(m, i, &len); i < end; i++)
-			buf_put(&run, view_of(m->objects[i].octets.at, piece_len(&m->objects[i])));
-		context_put_packed(c, b, buf_view(&run));
+		for (unsigned end = end_of_run(c, m, section, i, &len); i < end; i++)
+			if (is_in(c, section, &m->objects[i]))
+				buf_put(&run, m->objects[i].octets);
+		if (section == SECTION_PLAIN)
+			context_put_packed(c, b, buf_view(&run));
+		else if (len > 0)
+			context_put_trees(c, b, buf_view(&run));
 	}
 	buf_finish(&run);
 }
 
-static void take_runs(struct wire_context *c, struct reader *r, struct wire_message *m)
+static void take_runs(struct wire_context *c, struct reader *r, struct wire_message *m, enum section section)
 {
 	for (unsigned i = 0; i < m->n && !r->bad;) {
 		size_t len;
-		unsigned end = end_of_run(m, i, &len);
-		struct view run = arena_copy(&m->arena, context_take_packed(c, r, len));
+		unsigned end = end_of_run(c, m, section, i, &len);
+		struct view run = VIEW_NONE;
 
+		if (section == SECTION_PLAIN)
+			run = arena_copy(&m->arena, context_take_packed(c, r, len));
+		else if (len > 0)
+			run = context_take_trees(c, r, len, &m->arena);
 		for (; i < end; i++) {
-			m->objects[i].octets = view_sub(run, 0, m->objects[i].octets.len);
-			run = view_from(run, m->objects[i].octets.len);
+			struct wire_object *o = &m->objects[i];
+
+			if (!is_in(c, section, o))
+				continue;
+			o->octets = view_sub(run, 0, o->octets.len);
+			run = view_from(run, o->octets.len);
 		}
 	}
 }
@@ -410,7 +436,9 @@ static void put_objects(struct wire_context *c, struct buf *b, const struct wire
 			context_put_packed(c, b, m->objects[i].octets);
 	}
 	if (c->version >= 5)
-		put_runs(c, b, m);
+		put_runs(c, b, m, SECTION_PLAIN);
+	if (c->version >= 6)
+		put_runs(c, b, m, SECTION_TREES);
 }
 
 static void take_objects(struct wire_context *c, struct reader *r, struct wire_message *m)
@@ -425,7 +453,9 @@ static void take_objects(struct wire_context *c, struct reader *r, struct wire_m
 			o->octets = arena_copy(&m->arena, context_take_packed(c, r, o->octets.len));
 	}
 	if (c->version >= 5)
-		take_runs(c, r, m);
+		take_runs(c, r, m, SECTION_PLAIN);
+	if (c->version >= 6)
+		take_runs(c, r, m, SECTION_TREES);
 }
 
 /* Frames. ---------------------------------------------------------------------------------------------------------- */
@@ -442,7 +472,7 @@ static const struct wire_kind {
 	[WIRE_PING] = { "PING", put_ping, take_ping, 2 * VARINT_LEN_MAX },
 	[WIRE_PONG] = { "PONG", put_pong, take_pong, 3 * VARINT_LEN_MAX },
 	[WIRE_REACH] = { "REACH", put_reach, take_reach, LANES_LEN_MAX },
-	[WIRE_DIGEST] = { "DIGEST", put_digest, take_digest, 1 + WIRE_BUCKETS * 8 },
+	[WIRE_DIGEST] = { "DIGEST", put_digest, take_digest, 2 + WIRE_BUCKETS * 8 },
 	[WIRE_HEAD] = { "HEAD", put_head, take_head, 3 + USER_NAME_MAX + OID_LEN + 1 },
 	[WIRE_STEPS] = { "STEPS", put_steps, take_steps, WIRE_FRAME_MAX - 1 },
 	[WIRE_ACK] = { "ACK", put_head, take_head, 4 + USER_NAME_MAX + OID_LEN },

@@ -9,14 +9,14 @@
  * begins anew with each link.  Whatever is not canonical, too long or out of order is FAIL_REFUSED, and the link ends.
  * Nothing here blocks.
  *
- * There are five versions.  Version 1 knows lanes 0 to 15 and ops up to `share`; version 2 any lane and op; version 3 is
- * version 2 with FACTS; in version 4, PING and PONG also have the sender's time; version 5 serves thin nodes (hold.h). */
+ * There are six versions.  Version 1 knows lanes 0 to 15 and ops up to `share`; 2 any lane and op; 3 adds FACTS; in 4, PING
+ * and PONG also have the sender's time; 5 serves thin nodes (hold.h); 6 has shorter trees (columns.h) and digests. */
 #ifndef REPLICATE_WIRE_H
 #define REPLICATE_WIRE_H
 
 #include "mailbox/op.h"
 
-#define WIRE_VERSION 5u /* we speak WIRE_VERSION_LEAST … WIRE_VERSION */
+#define WIRE_VERSION 6u /* we speak WIRE_VERSION_LEAST … WIRE_VERSION */
 #define WIRE_VERSION_LEAST 1u
 #define WIRE_RANGE_MIN 1024u /* bytes: the least `max` of a want */
 

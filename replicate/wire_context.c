@@ -4,6 +4,8 @@
 #include <libdeflate.h>
 #include <xxhash.h>
 
+#include "replicate/columns.h"
+
 #include "lib/base/banned.h"
 
 #define LEVEL       6   /* of deflate: half an MiB in some 6 ms … */
@@ -263,6 +265,42 @@ struct view context_take_packed(struct wire_context *c, struct reader *r, size_t
 	if (packed == 0)
 		return code_take_octets(r, len);
 	return inflate(c, r, code_take_octets(r, packed), len);
+}
+
+/* The length of the names; 0: the trees follow, packed.  Otherwise the names follow, packed, and the ids as a text. */
+void context_put_trees(struct wire_context *c, struct buf *b, struct view trees)
+{
+	struct buf names, ids;
+
+	buf_init(&names, trees.len);
+	buf_init(&ids, trees.len);
+	if (columns_split(trees, &names, &ids)) {
+		b->refused |= !spend(c, trees.len - names.len);
+		code_put_varint(b, names.len);
+		context_put_packed(c, b, buf_view(&names));
+		code_put_text(b, buf_view(&ids), trees.len);
+	} else {
+		code_put_varint(b, 0);
+		context_put_packed(c, b, trees);
+	}
+	buf_finish(&ids);
+	buf_finish(&names);
+}
+
+struct view context_take_trees(struct wire_context *c, struct reader *r, size_t len, struct arena *arena)
+{
+	size_t names_len = (size_t)code_take_varint(r, len);
+	struct view packed = context_take_packed(c, r, names_len ? names_len : len), result;
+	struct buf trees;
+
+	if (names_len == 0)
+		return arena_copy(arena, packed);
+	buf_init(&trees, len);
+	if (!spend(c, len - names_len) || !columns_join(packed, code_take_text(r, len), len, &trees))
+		reader_refuse(r, "the columns of its trees are invalid");
+	result = arena_copy(arena, buf_view(&trees));
+	buf_finish(&trees);
+	return result;
 }
 
 /* Blobs. ----------------------------------------------------------------------------------------------------------- */

@@ -84,6 +84,10 @@ void context_put_packed(struct wire_context *c, struct buf *b, struct view octet
 /* Lies in the frame or in c->plain, until the next one is taken. */
 struct view context_take_packed(struct wire_context *c, struct reader *r, size_t len);
 
+/* The same for consecutive trees, as columns if they can be split (columns.h).  The result lies in `arena`. */
+void context_put_trees(struct wire_context *c, struct buf *b, struct view trees);
+struct view context_take_trees(struct wire_context *c, struct reader *r, size_t len, struct arena *arena);
+
 void context_put_blob(struct wire_context *c, struct buf *b, const struct blob *blob);
 /* A reference; NULL: refused. */
 struct blob *context_take_blob(struct wire_context *c, struct reader *r);

@@ -18,6 +18,7 @@ fuzz_targets = {
   'import_people': [[], []],
   'pop': [[pop_host, imap_host], pop_host_include],
   'letter': [[], []],
+  'columns': [[], []],
   'delta': [[], []],
   'link': [[], []],
   'mime': [[], []],

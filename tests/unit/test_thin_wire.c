@@ -1,7 +1,8 @@
-/* What thin nodes and slow links need of replicate/: the policy, deltas, the frames of version 5, and patience. */
+/* What thin nodes and slow links need of replicate/: the policy, deltas, frames of versions 5 and 6, and patience. */
 #include "peers_help.h"
 
 #include "lib/base/limits.h"
+#include "replicate/columns.h"
 #include "replicate/delta.h"
 
 #include "lib/base/banned.h"
@@ -109,6 +110,122 @@ static void a_named_message_goes_on_only_to_thin_peers(void **state)
 	op_unref(&step.op);
 }
 
+#define ENTRIES 1000u
+
+/* Entries as of real mail, whose sizes, dates and flags vary. */
+static void make_entries(struct buf *out)
+{
+	buf_init(out, WIRE_PIECE_MAX);
+	for (unsigned i = 0; i < ENTRIES; i++) {
+		struct oid id = object_id(OBJECT_BLOB, view_of(&i, sizeof(i)));
+		struct oid guid = object_id(OBJECT_BLOB, view_of(id.at, OID_LEN));
+
+		buf_printf(out, "100644 %08x.%.32s,S=%u,D=%u,O=%u.0,M=%u", i + 1, oid_hex(&guid).s,
+			   2000u + (id.at[0] * 251u << id.at[1] % 5), 1790000000u + i * 2000u + id.at[2] * 7u, i * 2,
+			   i << 21);
+		if (id.at[3] % 8)
+			buf_printf(out, ",F=%u.0", i * 2 + 1);
+		buf_puts(out, id.at[3] % 8 ? ":2,S" : ":2,");
+		buf_putc(out, 0);
+		buf_put(out, view_of(id.at, OID_LEN));
+	}
+}
+
+static struct wire_object piece_of(enum object_type type, struct view bytes)
+{
+	return (struct wire_object){ .type = type, .len = bytes.len, .octets = bytes };
+}
+
+/* Returns the length of the frame. */
+static size_t pass_objects(unsigned version, struct wire_object *objects, unsigned n)
+{
+	struct wire_message got = { 0 };
+	size_t len =
+		pass(version, false, &(struct wire_message){ .type = WIRE_OBJECTS, .objects = objects, .n = n }, &got);
+
+	assert_int_equal(got.n, n);
+	for (unsigned i = 0; i < got.n; i++)
+		assert_true(view_equal(got.objects[i].octets, objects[i].octets));
+	wire_message_finish(&got);
+	return len;
+}
+
+static void version_6_sends_trees_in_fewer_bytes_also_among_other_objects(void **state)
+{
+	struct wire_object objects[] = { piece_of(OBJECT_BLOB, VIEW("text")),
+					 { 0 },
+					 { .lacking = true },
+					 piece_of(OBJECT_TREE, VIEW("delta")),
+					 piece_of(OBJECT_TREE, VIEW_NONE) };
+	struct buf entries;
+
+	(void)state;
+	make_entries(&entries);
+	objects[1] = piece_of(OBJECT_TREE, buf_view(&entries));
+	objects[3].is_delta = true;
+	assert_in_range(pass_objects(6, objects, 5), 36 * ENTRIES, pass_objects(5, objects, 5) * 8 / 10);
+	buf_finish(&entries);
+}
+
+static void trees_that_are_cut_or_fill_several_runs_arrive_intact(void **state)
+{
+	struct wire_object objects[8];
+	struct buf entries;
+
+	(void)state;
+	make_entries(&entries);
+	for (unsigned i = 0; i < 8; i++)
+		objects[i] = piece_of(OBJECT_TREE, buf_view(&entries));
+	(void)pass_objects(6, objects, 8);
+	for (size_t len = 1; len < 300; len++) {
+		objects[0].octets = view_sub(buf_view(&entries), 0, len);
+		objects[1].octets = view_sub(buf_view(&entries), len, 200);
+		(void)pass_objects(6, objects, 2);
+	}
+	buf_finish(&entries);
+}
+
+static void columns_that_do_not_match_are_refused(void **state)
+{
+	struct buf entries, names, ids, out;
+
+	(void)state;
+	make_entries(&entries);
+	buf_init(&names, SIZE_MAX);
+	buf_init(&ids, SIZE_MAX);
+	buf_init(&out, SIZE_MAX);
+	assert_true(columns_split(buf_view(&entries), &names, &ids));
+	assert_false(columns_join(buf_view(&names), buf_view(&ids), entries.len - 1, &out));
+	assert_false(columns_join(buf_view(&names), buf_view(&ids), entries.len + 1, &out));
+	assert_false(columns_join(view_sub(buf_view(&names), 0, names.len - 1), buf_view(&ids), entries.len, &out));
+	assert_false(columns_join(buf_view(&names), view_from(buf_view(&ids), 1), entries.len, &out));
+	buf_putc(&ids, 0);
+	assert_false(columns_join(buf_view(&names), buf_view(&ids), entries.len, &out));
+	assert_int_equal(out.len, 0);
+	buf_finish(&entries);
+	buf_finish(&names);
+	buf_finish(&ids);
+	buf_finish(&out);
+}
+
+static void empty_buckets_cost_little_from_version_6_on(void **state)
+{
+	struct wire_message m = { .type = WIRE_DIGEST, .digest = { .level = 1, .sums[77] = 0x0123456789abcdef } };
+	struct wire_message got = { 0 };
+
+	(void)state;
+	assert_int_equal(pass(5, false, &m, &got), 4 + sizeof(m.digest.sums));
+	wire_message_finish(&got);
+	assert_in_range(pass(6, false, &m, &got), 1, 60);
+	assert_memory_equal(got.digest.sums, m.digest.sums, sizeof(m.digest.sums));
+	wire_message_finish(&got);
+	for (unsigned i = 0; i < WIRE_BUCKETS; i++)
+		memcpy(&m.digest.sums[i], object_id(OBJECT_BLOB, view_of(&i, sizeof(i))).at, sizeof(m.digest.sums[i]));
+	assert_int_equal(pass(6, false, &m, &got), 5 + sizeof(m.digest.sums));
+	assert_memory_equal(got.digest.sums, m.digest.sums, sizeof(m.digest.sums));
+	wire_message_finish(&got);
+}
+
 /* At 7 kB/s, a frame of 500 kB takes more than a minute. */
 static void a_long_frame_on_a_slow_link_is_no_silence(void **state)
 {
@@ -139,6 +256,10 @@ int main(void)
 		cmocka_unit_test(a_changed_entry_costs_a_few_bytes),
 		cmocka_unit_test(only_version_5_has_forms_of_wants),
 		cmocka_unit_test(a_named_message_goes_on_only_to_thin_peers),
+		cmocka_unit_test(version_6_sends_trees_in_fewer_bytes_also_among_other_objects),
+		cmocka_unit_test(trees_that_are_cut_or_fill_several_runs_arrive_intact),
+		cmocka_unit_test(columns_that_do_not_match_are_refused),
+		cmocka_unit_test(empty_buckets_cost_little_from_version_6_on),
 		cmocka_unit_test_setup_teardown(a_long_frame_on_a_slow_link_is_no_silence, world_setup, world_teardown),
 	};
 
