@@ -216,6 +216,16 @@ class Traffic(Thin):
         self.assertEqual(self.read(laptop, 1, "1", "Archive"), b"The text of large.")
         self.assertGreater(self.status(laptop)["total"]["wanted"], 0)
 
+    def test_the_text_of_a_large_message_costs_a_second_at_56_kbit(self):
+        self.append("Archive", with_attachment("large", 20 * MB))
+        laptop = self.prepare("hold { skip = {Archive} }\n")
+        self.proxy.rate = 7000
+        self.join(laptop)
+        self.idle(laptop, 1)
+        before = self.passed()
+        self.assertEqual(self.read(laptop, 1, "1", "Archive"), b"The text of large.")
+        self.assertLess(self.passed() - before, self.proxy.rate)
+
     def test_an_interrupted_read_continues(self):
         large = with_attachment("large", 4 * MB)
         self.append("INBOX", large)
