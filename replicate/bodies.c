@@ -7,7 +7,9 @@
  * (B2) A peer answers in order, so a reader waits for all that was asked before.  A link therefore has no more in
  *      flight than it delivers in about a second, and nothing is prefetched while a reader waits or trees are fetched.
  * (B3) Of the readers' wants, the one with the fewest bytes to come is next.
- * (B4) No deadline applies while bytes arrive.  A silent link ends, and its wants go to the next. */
+ * (B4) No deadline applies while bytes arrive.  A silent link ends, and its wants go to the next.
+ * (B5) While the data directory is a tenth above its bound, new reads wait for the eviction.  If one wait is in vain,
+ *      none follows until the directory is below that again. */
 #include "replicate/bodies.h"
 
 #include <uthash.h>
@@ -15,6 +17,7 @@
 
 #include "lib/base/log.h"
 #include "mailbox/mime/outline.h"
+#include "objstore/evict.h"
 #include "replicate/peers_state.h"
 
 #include "lib/base/banned.h"
@@ -27,6 +30,7 @@
 #define COST_MIN       1024u      /* bytes that a want counts for, also if its size is unknown */
 #define UNSTORED_MAX   (8u << 20) /* bytes that wait for the disk before prefetching pauses */
 #define STALLED_MS     60000      /* without a byte of an answer */
+#define EVICTION_MS    20000      /* that readers wait for an eviction; ours: below clients' timeouts */
 #define FRAME_WANTS    (WINDOW_MAX / COST_MIN)
 
 struct body_key {
@@ -61,6 +65,8 @@ struct bodies {
 	struct body_want *storing;        /* the job's */
 	uint64_t total, unstored;         /* bytes of all wants, and of the last two lists */
 	struct need *needs;
+	struct need *deferred; /* (B5) oldest first */
+	int64_t deferred_ms;   /* monotonic: the end of their wait; 0: the directory was below the limit */
 	struct job job;
 	struct failure why; /* of the job */
 };
@@ -189,7 +195,7 @@ static void answer_needs(struct bodies *b, bool has_disk_failed)
 	}
 }
 
-void bodies_need(struct bodies *b, struct need *n)
+static void begin_need(struct bodies *b, struct need *n)
 {
 	for (unsigned i = 0; i < n->n && (!n->outlines || b->peers->o.summarizer); i++) {
 		const struct oid *message = n->outlines ? &n->outlines[i] : NULL;
@@ -203,6 +209,40 @@ void bodies_need(struct bodies *b, struct need *n)
 			n->came[i] = message || n->are_promised; /* otherwise the stored copy may be damaged */
 	}
 	LL_PREPEND(b->needs, n);
+}
+
+/* (B5) Without a server, nothing is dropped, and nothing can be fetched. */
+static bool awaits_eviction(struct bodies *b)
+{
+	if (objstore_prefetch_budget(b->peers->o.store).for_new > 0) {
+		b->deferred_ms = 0;
+		return false;
+	}
+	if (!bodies_supplier(b->peers, 0))
+		return false;
+	if (!b->deferred_ms)
+		b->deferred_ms = now_ms(b) + EVICTION_MS;
+	return now_ms(b) < b->deferred_ms;
+}
+
+static void begin_deferred(struct bodies *b)
+{
+	if (!b->deferred || awaits_eviction(b))
+		return;
+	while (b->deferred) {
+		struct need *n = b->deferred;
+
+		LL_DELETE(b->deferred, n);
+		begin_need(b, n);
+	}
+}
+
+void bodies_need(struct bodies *b, struct need *n)
+{
+	if (n->are_promised && !n->outlines)
+		LL_APPEND(b->deferred, n);
+	else
+		begin_need(b, n);
 	bodies_run(b);
 }
 
@@ -437,6 +477,7 @@ void bodies_run(struct bodies *b)
 {
 	struct link *l;
 
+	begin_deferred(b);
 	drop_hopeless(b);
 	l = b->urgent ? bodies_supplier(b->peers, b->urgent->tried) : NULL;
 	if (l && l->window.n_urgent == 0)
@@ -449,7 +490,7 @@ void bodies_run(struct bodies *b)
 
 bool bodies_are_idle(const struct bodies *b)
 {
-	return !b->table;
+	return !b->table && !b->deferred;
 }
 
 uint64_t bodies_backlog(const struct bodies *b, uint64_t *bytes)

@@ -17,6 +17,7 @@ from nodes import Cluster, Member, until
 KB = 1024
 MB = KB * KB
 BOUND = 6 * MB
+EVICTION_S = 20  # for which a read waits
 EXCEEDED = "hold-disk-exceeded"
 
 
@@ -149,11 +150,24 @@ class ThinDisk(unittest.TestCase):
         until("it is dropped", lambda: hold_status(self.laptop)["disk"]["dropped_bytes"] >= BOUND)
         self.wait_until_idle(21, complete=20)
 
-    def test_nothing_is_dropped_while_the_server_knows_of_damage(self):
-        append(self.north, with_file("large", size=BOUND))
+    def damage_the_server(self):
         self.assertEqual(self.north.stop(), 0)
         (self.north.data / "damaged").write_bytes(b"\1" * 20)  # the id of an object that cannot be read
         self.north.start()
+
+    def test_reads_far_above_the_bound_wait_for_an_eviction_but_not_for_ever(self):
+        append(self.north, with_file("large", size=MB * 3), with_file("next"), age_s=200 * 86400)
+        self.damage_the_server()  # so no eviction helps
+        self.join(hold("2M"))
+        self.wait_until_idle(2)
+        began = time.monotonic()
+        self.assertIsNotNone(read(self.laptop, "large"))
+        self.assertEqual(read(self.laptop, "next"), with_file("next"))
+        self.assertGreater(time.monotonic() - began, EVICTION_S - 1)
+
+    def test_nothing_is_dropped_while_the_server_knows_of_damage(self):
+        append(self.north, with_file("large", size=BOUND))
+        self.damage_the_server()
         self.join(hold())
         self.wait_until_idle(1)
         self.assertIsNotNone(read(self.laptop, "large"))
