@@ -182,7 +182,8 @@ bool health_json_is(const json_t *finding, enum health_check check, const char *
 	const char *its_name = json_string_value(json_object_get(finding, "name"));
 	const char *its_subject = json_string_value(json_object_get(finding, "subject"));
 
-	return its_name && its_subject && strcmp(its_name, checks[check].name) == 0 && strcmp(its_subject, subject) == 0;
+	return its_name && its_subject && strcmp(its_name, checks[check].name) == 0 &&
+	       strcmp(its_subject, subject) == 0;
 }
 
 /* Gathering. ------------------------------------------------------------------------------------------------------- */

@@ -106,13 +106,14 @@ static void check_prefetch(struct health *h, const struct peer_status *p)
 static void check_postponed(struct health *h, const struct peer_status *p)
 {
 	if (p->postponed[0])
-		health_fix(h,
-			   health_report(h, HEALTH_POSTPONED, view_str(node_hex(&p->id).s),
-					 "changes and sent mail wait on %s, because %s has not accepted its state of %s",
-					 p->name, h->ctx->host->name, p->postponed),
-			   "reconnect the nodes that `posthorn cluster status` shows as disconnected on %s, or remove "
-			   "those that are lost; the changes then arrive",
-			   h->ctx->host->name);
+		health_fix(
+			h,
+			health_report(h, HEALTH_POSTPONED, view_str(node_hex(&p->id).s),
+				      "changes and sent mail wait on %s, because %s has not accepted its state of %s",
+				      p->name, h->ctx->host->name, p->postponed),
+			"reconnect the nodes that `posthorn cluster status` shows as disconnected on %s, or remove "
+			"those that are lost; the changes then arrive",
+			h->ctx->host->name);
 }
 
 /* Of a server's findings, a laptop shows only those about its own changes. */

@@ -2,7 +2,8 @@
  *
  * Messages are compared by content, so one that was moved, undeleted or renumbered is not missing.  A missing message
  * returns to its UID in the mailbox's deleted mail.  If that place is gone or taken, it goes into a deleted mailbox of
- * the same name.  An account has at most DELETED_MAILBOXES_MAX of those, so the last one takes the mail of all others. */
+ * the same name.  An account has at most DELETED_MAILBOXES_MAX of those, so the last one takes the mail of all others.
+ */
 #include "lib/base/limits.h"
 #include "mailbox/safeguard_state.h"
 

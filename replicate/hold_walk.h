@@ -28,8 +28,8 @@ FAIL_CHECK enum fail hold_each_message(struct source *s, struct mailbox *mailbox
 				       enum fail (*each)(void *ctx, const struct message *m, struct failure *why),
 				       void *ctx, struct failure *why);
 
-/* Returns the time for hold_wants: the wall clock, unless that has jumped ahead or is ahead of the servers'.  So a wrong
- * clock makes no mail look old.  `trust` may be NULL.  Does not block. */
+/* Returns the time for hold_wants: the wall clock, unless that has jumped ahead or is ahead of the servers'.  So a
+ * wrong clock makes no mail look old.  `trust` may be NULL.  Does not block. */
 int64_t hold_now_s(struct clock *clock, struct clock_trust *trust);
 
 #endif

@@ -182,7 +182,8 @@ const char *keeper_why_postponed(const struct keeper *k, unsigned slot)
 
 		if (k->peers[i].slot == slot && is_postponed(k, p) &&
 		    k->env->clock->steady_ms(k->env->clock) - p->since_ms >= POSTPONED_MS)
-			return p->why.class == FAIL_LATER ? p->why.text : "it is invalid (see steps-not-applied in the log)";
+			return p->why.class == FAIL_LATER ? p->why.text
+							  : "it is invalid (see steps-not-applied in the log)";
 	}
 	return NULL;
 }

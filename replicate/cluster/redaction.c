@@ -19,7 +19,7 @@ struct redaction {
 	struct node_host *host;
 	pthread_mutex_t *lock;
 	struct periodic *job;
-	uint64_t arrivals; /* of whole directories; under `lock` */
+	uint64_t arrivals;           /* of whole directories; under `lock` */
 	pthread_mutex_t status_lock; /* protects `failure`; never held across disk access, unlike `lock` */
 	struct failure failure;      /* of the last attempt */
 };

@@ -220,7 +220,8 @@ static void run_many(struct box_test *t, enum op_kind kind, unsigned first, unsi
 			op->seed = guid_derive(&(struct guid){ { (uint8_t)kind } }, i);
 			if (kind == OP_APPEND)
 				op_add_message(op, blob_create(op->name), THEN, 0, NULL, 0);
-			assert_int_equal(home_apply(t->home, &t->source, op, &next, change, &result, &t->why), FAIL_NONE);
+			assert_int_equal(home_apply(t->home, &t->source, op, &next, change, &result, &t->why),
+					 FAIL_NONE);
 			arena_finish(&result.arena);
 			op_unref(&op);
 			home_unref(&t->home);
