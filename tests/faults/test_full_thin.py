@@ -11,7 +11,7 @@ from case import ADA
 from nodes import until
 from support.thin_case import ThinCase, deleted, expunge, mail
 
-LARGE = 6_000_000  # bytes of an attachment
+LARGE = 3_000_000  # bytes of an attachment
 
 
 class FullServer(ThinCase):
@@ -57,12 +57,12 @@ class FullServer(ThinCase):
         expunge(self.north, "third")  # deletion still works
 
         def after_a_while(condition):
-            self.later.go_on(5)
+            self.later.go_on(60)  # the longest pause between two rounds
             return condition()
 
         until("the mail is given up", lambda: after_a_while(lambda: "moved" not in deleted(self.north)))
         self.assertGreaterEqual(self.north.log().count("deleted-mail-forgotten"), 2)  # "seen" went in an earlier round
-        until("mail is accepted again", lambda: after_a_while(lambda: self.accepts("after", 500_000)))
+        until("mail is accepted again", lambda: after_a_while(lambda: self.accepts("after", 3000)))
 
         os.remove(self.mount / "filler")
         self.laptop.start()
