@@ -212,7 +212,7 @@ static void erase_account(struct sim_store *t, struct test_account *a)
 	assert_int_equal(objstore_erase(t->store, &what, &kept, NULL), FAIL_NONE);
 }
 
-/* Deletes a message, and lets the commits and trees that named it be swept.  It is too small a part of its pack to go too. */
+/* Deletes a message, and sweeps until no commit names it.  It is too small a part of its pack to be swept too. */
 static struct oid orphan_message(struct sim_store *t, struct test_account *a, unsigned i)
 {
 	struct oid id = a->ids[i], named_by = a->tip;
