@@ -20,6 +20,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/fiber.h"
 #include "lib/base/log.h"
+#include "lib/base/resumable.h"
 #include "lib/net/dns_record.h"
 #include "lib/net/dns_route.h"
 
@@ -35,6 +36,8 @@
 #define LOOK_PLAIN_MS   600000  /* without DNSSEC */
 #define LOOK_TROUBLE_MS 60000   /* after a failed query */
 #define LOOK_SILENT_MS  10000   /* if no route answered; all ours */
+#define BACKLOG_MAX     32u     /* queries sent after the latest one that was answered; ours */
+#define STALLED_MS      50      /* without an answer for so long, the open queries are slow rather than queued; ours */
 
 enum verdict {
 	SILENT,   /* no answer                                        */
@@ -57,6 +60,8 @@ struct dns {
 	bool choosing;           /* a caller is choosing a route */
 	enum verdict verdict;    /* on that route */
 	int64_t chosen_ms, again_ms;
+	uint64_t sent, answered; /* serial numbers of queries: the highest of each kind */
+	int64_t answered_ms;
 	/* Owned by the choosing caller: */
 	enum verdict settled; /* the last verdict other than SILENT */
 	bool keyless;         /* (D1) holds, … */
@@ -318,6 +323,37 @@ static void note_trouble(struct dns *d)
 	pthread_mutex_unlock(&d->lock);
 }
 
+/* Returns the serial number of a query that is about to be sent. */
+static uint64_t note_query(struct dns *d)
+{
+	uint64_t serial;
+
+	pthread_mutex_lock(&d->lock);
+	serial = ++d->sent;
+	pthread_mutex_unlock(&d->lock);
+	return serial;
+}
+
+static void note_answer(struct dns *d, uint64_t serial)
+{
+	pthread_mutex_lock(&d->lock);
+	if (serial > d->answered) {
+		d->answered = serial;
+		d->answered_ms = now_ms();
+	}
+	pthread_mutex_unlock(&d->lock);
+}
+
+bool dns_is_congested(struct dns *d)
+{
+	bool is_congested;
+
+	pthread_mutex_lock(&d->lock);
+	is_congested = d->sent - d->answered >= BACKLOG_MAX && now_ms() - d->answered_ms < STALLED_MS;
+	pthread_mutex_unlock(&d->lock);
+	return is_congested;
+}
+
 bool dns_is_validating(struct dns *d)
 {
 	bool validating;
@@ -409,12 +445,16 @@ void dns_ask(struct dns *d, struct view name, enum dns_type type, struct arena *
 	struct dns_route *r;
 	int error = UB_SYNTAX;
 	int64_t deadline;
+	uint64_t serial;
 
 	*out = (struct dns_answer){ .outcome = DNS_TEMPFAIL, .trouble = "timed out" };
 	if (ascii) {
 		out->canonical = plain_name(ascii, arena);
 		r = take_route(d, &(struct query){ ascii, (int)type }, &deadline);
+		serial = note_query(d);
 		error = dns_route_ask(r, ascii, type, deadline, &result);
+		if (result)
+			note_answer(d, serial);
 		dns_route_unref(&r);
 	}
 	if (error == UB_SYNTAX) {
@@ -426,4 +466,24 @@ void dns_ask(struct dns *d, struct view name, enum dns_type type, struct arena *
 	ub_resolve_free(result);
 	if (out->outcome == DNS_TEMPFAIL || out->outcome == DNS_BOGUS)
 		note_trouble(d);
+}
+
+struct lookup {
+	struct dns *dns;
+	struct view name;
+	enum dns_type type;
+	struct arena *arena;
+	struct dns_answer *out;
+};
+
+static void await_answer(void *arg)
+{
+	const struct lookup *l = arg;
+
+	dns_ask(l->dns, l->name, l->type, l->arena, l->out);
+}
+
+void dns_await(struct dns *d, struct view name, enum dns_type type, struct arena *arena, struct dns_answer *out)
+{
+	resumable_wait(await_answer, &(struct lookup){ d, name, type, arena, out });
 }

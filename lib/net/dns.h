@@ -80,6 +80,11 @@ void dns_destroy(struct dns **d);
 
 /* Looks up `name`, which may be UTF-8 and may end with a dot. Always fills `out`; the answer lives in `arena`. */
 void dns_ask(struct dns *d, struct view name, enum dns_type type, struct arena *arena, struct dns_answer *out);
+/* As dns_ask, for a resumable job (lib/base/resumable.h), which holds no thread meanwhile. */
+void dns_await(struct dns *d, struct view name, enum dns_type type, struct arena *arena, struct dns_answer *out);
+/* True while the resolver is answering, but has a backlog that further queries would only lengthen.  Queries that hang
+ * are no backlog.  Does not block. */
+bool dns_is_congested(struct dns *d);
 
 /* Returns the ASCII form of `name`: xn--mller-kva.example for müller.example. NULL: the name is invalid. */
 const char *dns_ascii_name(struct view name, struct arena *arena);

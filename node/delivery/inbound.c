@@ -53,28 +53,13 @@ static bool is_trusted(const struct conf *conf, struct view address)
 
 /* In a resumable job. ---------------------------------------------------------------------------------------------- */
 
-struct lookup {
-	struct dns *dns;
-	struct view name;
-	enum dns_type type;
-	struct arena *arena;
-	struct dns_answer *out;
-};
-
-static void await_answer(void *arg)
-{
-	const struct lookup *l = arg;
-
-	dns_ask(l->dns, l->name, l->type, l->arena, l->out);
-}
-
 static void ask(void *ctx, struct view name, enum dns_type type, struct arena *arena, struct dns_answer *out)
 {
 	const struct arriving *a = ctx;
 	struct node *n = a->worker->node;
 
 	if (n->clock->steady_ms(n->clock) < a->until_ms && !atomic_load(&n->draining))
-		resumable_wait(await_answer, &(struct lookup){ n->dns, name, type, arena, out });
+		dns_await(n->dns, name, type, arena, out);
 	else
 		*out = (struct dns_answer){ .outcome = DNS_TEMPFAIL, .trouble = "timed out" };
 }
