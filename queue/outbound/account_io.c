@@ -7,7 +7,7 @@
 
 #include "lib/base/banned.h"
 
-static enum fail load(struct source *s, struct view user, struct home **out, struct failure *why)
+enum fail account_io_load_from(struct source *s, struct view user, struct home **out, struct failure *why)
 {
 	enum fail f = home_load_user(s, user, out, why);
 
@@ -18,7 +18,7 @@ static enum fail read_record(struct source *s, struct view user, struct view tab
 			     struct record **out, struct failure *why)
 {
 	struct home *h = NULL;
-	enum fail f = load(s, user, &h, why);
+	enum fail f = account_io_load_from(s, user, &h, why);
 
 	if (f == FAIL_NONE)
 		f = home_read_record(h, s, table, name, out, why);
@@ -30,7 +30,7 @@ enum fail account_io_load(struct node_host *host, struct view user, struct sourc
 			  struct failure *why)
 {
 	source_blocking(s, host->store);
-	return load(s, user, out, why);
+	return account_io_load_from(s, user, out, why);
 }
 
 enum fail account_io_read_record(struct node_host *host, struct view user, struct view table, struct view name,
@@ -50,12 +50,6 @@ enum fail account_io_read_message(struct node_host *host, const struct oid *stor
 	source_blocking(&s, host->store);
 	return content_read(&s, stored, out, why);
 }
-
-/* A source for fibers. */
-struct waiting_source {
-	struct source source; /* first: it is cast back */
-	struct jobs *jobs;
-};
 
 struct object_read {
 	struct objstore *store;
@@ -83,12 +77,18 @@ static enum fail read_or_wait(struct source *s, const struct oid *id, enum objec
 	return r.result;
 }
 
+void account_io_waiting_source(const struct attempt_env *env, struct waiting_source *out)
+{
+	*out = (struct waiting_source){ .source = { .read = read_or_wait, .store = env->node.host->store },
+					.jobs = env->jobs };
+}
+
 enum fail account_io_await_record(const struct attempt_env *env, struct view user, struct view table, struct view name,
 				  struct record **out, struct failure *why)
 {
-	struct waiting_source s = { .source = { .read = read_or_wait, .store = env->node.host->store },
-				    .jobs = env->jobs };
+	struct waiting_source s;
 
+	account_io_waiting_source(env, &s);
 	return read_record(&s.source, user, table, name, out, why);
 }
 
@@ -96,13 +96,14 @@ enum fail account_io_await_record(const struct attempt_env *env, struct view use
 bool account_io_has_message(const struct attempt_env *env, const struct queue_entry *e)
 {
 	struct objstore *store = env->node.host->store;
-	struct waiting_source s = { .source = { .read = read_or_wait, .store = store }, .jobs = env->jobs };
+	struct waiting_source s;
 	struct piece_list pieces = { 0 };
 	struct buf tree;
 	bool has_all;
 
 	if (oid_equal(&e->stored, &e->blob))
 		return objstore_has(store, &e->blob);
+	account_io_waiting_source(env, &s);
 	buf_init(&tree, TREE_LEN_MAX);
 	has_all = content_open(&s.source, &e->stored, &pieces, &tree, NULL) == FAIL_NONE;
 	for (size_t i = 0; i < pieces.n && has_all; i++)

@@ -39,4 +39,13 @@ FAIL_CHECK enum fail account_io_change_entry(const struct sender_node *node, str
 void account_io_begin_change_entry(const struct sender_node *node, struct view user, struct view id, struct view edits,
 				   struct home_change *c);
 
+/* A source for fibers: it leaves reads from the disk to a job. */
+struct waiting_source {
+	struct source source; /* first: it is cast back */
+	struct jobs *jobs;
+};
+void account_io_waiting_source(const struct attempt_env *env, struct waiting_source *out);
+/* As account_io_load, through a given source. */
+FAIL_CHECK enum fail account_io_load_from(struct source *s, struct view user, struct home **out, struct failure *why);
+
 #endif

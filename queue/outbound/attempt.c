@@ -10,6 +10,7 @@
 #include "queue/outbound/local.h"
 #include "queue/outbound/outbox.h"
 #include "queue/outbound/outgoing.h"
+#include "queue/outbound/parsed_entries.h"
 #include "queue/outbound/route_try.h"
 #include "queue/outbound/routing_cache.h"
 #include "queue/schedule.h"
@@ -93,21 +94,18 @@ static enum fail keep_excerpt(struct trying *t, struct record *whole, const stru
 static enum fail read_entry(struct trying *t, void (*choose)(struct trying *t, const struct queue_entry *e),
 			    struct failure *why)
 {
-	struct queue_table table = queue_table_of(t->id);
-	struct record *whole = NULL;
-	struct queue_entry e;
+	struct parsed_entry *whole;
 	struct arena scratch;
-	enum fail f = account_io_await_record(t->world, t->user, view_str(table.s), t->id, &whole, why);
+	enum fail f = parsed_entries_read(t->world, t->user, t->id, &whole, why);
 
+	if (f != FAIL_NONE)
+		return f;
+	if (choose)
+		choose(t, &whole->entry);
 	arena_init(&scratch);
-	if (f == FAIL_NONE && !queue_entry_read(whole, &scratch, &e))
-		f = fail_with(why, FAIL_CORRUPT, "a queued message has a damaged record");
-	if (f == FAIL_NONE && choose)
-		choose(t, &e);
-	if (f == FAIL_NONE)
-		f = keep_excerpt(t, whole, &e, &scratch, why);
+	f = keep_excerpt(t, whole->record, &whole->entry, &scratch, why);
 	arena_finish(&scratch);
-	record_unref(&whole);
+	parsed_entry_unref(&whole);
 	return f;
 }
 

@@ -12,6 +12,7 @@ struct dead_hosts;
 struct routing_cache;
 struct outbox_index;
 struct outgoing_forms;
+struct parsed_entries;
 struct slots;
 struct sts_cache;
 
@@ -26,6 +27,7 @@ struct attempt_env {
 	struct connection_pool *calls;
 	struct dead_hosts *dead_hosts;
 	struct routing_cache *notes;
+	struct parsed_entries *entries;
 	struct outbox_index *outboxes;
 	struct outgoing_forms *forms;
 	struct jobs *jobs, *large_jobs; /* see sized_job.h */

@@ -8,16 +8,27 @@
 
 #include "lib/base/banned.h"
 
-#define STARTING_MAX 8u /* attempts that start per iteration of the loop, so that a burst does not delay its I/O */
+#define STARTING_MAX 4u /* (A5) attempts that start per iteration of a loop */
 
 struct destination {
 	struct destination *prev, *next;
-	struct destination **list; /* the one of the run queue that it is in; NULL: it has no task that may start */
+	struct destination **list;     /* the one of the run queue that it is in; NULL: it has no task that may start */
+	struct message_share *message; /* the owner of `list`, if that is a message */
 	struct errand *pending;
 	unsigned running;
 	UT_hash_handle hh;
 	size_t len;
 	uint8_t domain[];
+};
+
+/* Exists while the message has tasks. */
+struct message_share {
+	struct message_share *prev, *next;
+	struct destination *idle; /* without an attempt in progress, and with a task of this message next */
+	unsigned tasks;
+	bool has_started; /* an attempt */
+	UT_hash_handle hh;
+	uint8_t key[]; /* user and message id */
 };
 
 /* Exists while the account has attempts in progress. */
@@ -34,8 +45,11 @@ struct runqueue {
 	pthread_cond_t quiet;
 	struct errand *all;               /* by user, message and domain, until they end */
 	struct destination *destinations; /* by domain, while they have tasks */
-	/* Destinations with a task that may start: without an attempt in progress, with one, and the empty domain. */
-	struct destination *idle, *busy, *no_domain;
+	struct message_share *messages;   /* by key */
+	/* Messages with idle destinations: those that have not started an attempt, and those that have. */
+	struct message_share *fresh, *started;
+	/* Other destinations with a task that may start: with an attempt in progress, and the empty domain. */
+	struct destination *busy, *no_domain;
 	struct account_share *shares; /* by user */
 	unsigned attempts;            /* in progress */
 	unsigned starting;            /* of those: their fibers have not run yet */
@@ -74,6 +88,33 @@ static struct account_share *find_share(struct runqueue *l, struct view user)
 	return a;
 }
 
+static void attach_message(struct runqueue *l, struct errand *e)
+{
+	const size_t len = e->user.len + 1 + e->id.len;
+
+	HASH_FIND(hh, l->messages, e->text, len, e->message);
+	if (!e->message) {
+		e->message = mem_zalloc(sizeof(*e->message) + len);
+		memcpy(e->message->key, e->text, len);
+		HASH_ADD_KEYPTR(hh, l->messages, e->message->key, len, e->message);
+	}
+	e->message->tasks++;
+}
+
+static void detach_message(struct runqueue *l, struct message_share *m)
+{
+	if (--m->tasks > 0)
+		return;
+	assert(!m->idle && l->messages);
+	HASH_DEL(l->messages, m);
+	mem_free(m);
+}
+
+static struct message_share **list_of_message(struct runqueue *l, const struct message_share *m)
+{
+	return m->has_started ? &l->started : &l->fresh;
+}
+
 /* (A3) */
 static bool is_exhausted(const struct runqueue *l, const struct account_share *a)
 {
@@ -87,29 +128,61 @@ static struct destination **list_for(struct runqueue *l, const struct destinatio
 	if (d->len == 0)
 		return d->running < RUNQUEUE_NO_DOMAIN_MAX ? &l->no_domain : NULL;
 	if (d->running == 0)
-		return &l->idle;
+		return &d->pending->message->idle;
 	return d->running < RUNQUEUE_PER_DOMAIN_MAX ? &l->busy : NULL; /* (A1) */
 }
 
-static void move_to_list(struct destination *d, struct destination **list)
+static void leave_list(struct runqueue *l, struct destination *d)
+{
+	if (d->list)
+		DL_DELETE(*d->list, d);
+	if (d->message && !d->message->idle)
+		DL_DELETE(*list_of_message(l, d->message), d->message);
+	d->list = NULL;
+	d->message = NULL;
+}
+
+static void move_to_list(struct runqueue *l, struct destination *d, struct destination **list)
 {
 	if (d->list == list)
 		return;
-	if (d->list)
-		DL_DELETE(*d->list, d);
-	if (list)
-		DL_APPEND(*list, d);
+	leave_list(l, d);
+	if (!list)
+		return;
+	if (list == &d->pending->message->idle)
+		d->message = d->pending->message;
+	if (d->message && !*list)
+		DL_APPEND(*list_of_message(l, d->message), d->message);
+	DL_APPEND(*list, d);
 	d->list = list;
 }
 
 /* Updates the lists after the destination's tasks have changed. */
 static void tend_destination(struct runqueue *l, struct destination *d)
 {
-	move_to_list(d, list_for(l, d));
+	move_to_list(l, d, list_for(l, d));
 	if (d->pending || d->running > 0)
 		return;
 	HASH_DEL(l->destinations, d);
 	mem_free(d);
+}
+
+/* (A4) */
+static struct message_share *next_message(const struct runqueue *l)
+{
+	if (!l->fresh || (l->started && l->turns % 3 == 2))
+		return l->started;
+	return l->turns % 3 == 1 ? l->fresh->prev : l->fresh;
+}
+
+/* Moves a message that has had its turn to the end. */
+static void end_turn(struct runqueue *l, struct message_share *m)
+{
+	if (m->idle) {
+		DL_DELETE(*list_of_message(l, m), m);
+		DL_APPEND(l->started, m);
+	}
+	m->has_started = true;
 }
 
 static struct destination *next_destination(const struct runqueue *l)
@@ -118,8 +191,8 @@ static struct destination *next_destination(const struct runqueue *l)
 		return l->no_domain;
 	if (l->starting == STARTING_MAX)
 		return NULL;
-	if (l->idle && l->attempts < l->owner.attempts_max)
-		return l->turns % 2 ? l->idle->prev : l->idle;           /* (A4) */
+	if ((l->fresh || l->started) && l->attempts < l->owner.attempts_max)
+		return next_message(l)->idle;
 	return l->attempts < l->owner.attempts_max / 2 ? l->busy : NULL; /* (A2) */
 }
 
@@ -134,6 +207,7 @@ static void start(struct runqueue *l, struct errand *e, struct destination *to, 
 		l->attempts++;
 		l->starting++;
 		l->turns++;
+		end_turn(l, e->message);
 	}
 	fiber_start(share ? l->owner.attempts[l->turns % l->owner.n_loops] : l->owner.others, run_task, e);
 }
@@ -152,7 +226,7 @@ static void dispatch(struct runqueue *l)
 			DL_APPEND(share->parked, e);
 		else
 			start(l, e, d, share);
-		move_to_list(d, NULL);
+		leave_list(l, d);
 		tend_destination(l, d);
 	}
 }
@@ -226,6 +300,7 @@ bool runqueue_add(struct runqueue *l, struct view user, struct view id, struct v
 		e->ctx = l->owner.ctx;
 		e->queue = l;
 		HASH_ADD_KEYPTR(hh, l->all, e->text, len, e);
+		attach_message(l, e);
 		put_last(l, e);
 	}
 	pthread_mutex_unlock(&l->lock);
@@ -250,6 +325,7 @@ void runqueue_end(struct runqueue *l, struct errand *e)
 {
 	pthread_mutex_lock(&l->lock);
 	HASH_DEL(l->all, e);
+	detach_message(l, e->message);
 	if (!l->all)
 		pthread_cond_signal(&l->quiet);
 	pthread_mutex_unlock(&l->lock);
@@ -279,6 +355,8 @@ static void run_task(void *arg)
 	struct destination *to = e->to;
 	struct account_share *share = e->share;
 
+	if (share && l->owner.pace)
+		l->owner.pace(l->owner.ctx);
 	pthread_mutex_lock(&l->lock);
 	l->starting -= share != NULL;
 	dispatch(l);
@@ -314,6 +392,7 @@ static void discard(struct runqueue *l, struct errand **tasks)
 	DL_FOREACH_SAFE(*tasks, e, next) {
 		assert(l->all); /* it contains at least this task */
 		HASH_DEL(l->all, e);
+		detach_message(l, e->message);
 		free_errand(e);
 	}
 	*tasks = NULL;
@@ -328,6 +407,7 @@ void runqueue_stop(struct runqueue *l)
 	for (struct account_share *a = l->shares; a; a = a->hh.next)
 		discard(l, &a->parked);
 	HASH_ITER(hh, l->destinations, d, next) {
+		leave_list(l, d);
 		discard(l, &d->pending);
 		tend_destination(l, d);
 	}
@@ -341,7 +421,7 @@ void runqueue_destroy(struct runqueue **at)
 	struct runqueue *l = *at;
 
 	*at = NULL;
-	assert(!l->all && !l->destinations && !l->shares);
+	assert(!l->all && !l->destinations && !l->shares && !l->messages);
 	pthread_cond_destroy(&l->quiet);
 	pthread_mutex_destroy(&l->lock);
 	mem_free(l);

@@ -7,8 +7,11 @@
  * (A1) A destination has at most RUNQUEUE_PER_DOMAIN_MAX attempts in progress.
  * (A2) Once half of `attempts_max` are in progress, only destinations without an attempt start one.
  * (A3) One account has at most three quarters of `attempts_max`.
- * (A4) The oldest and the newest of the waiting destinations start alternately.  So a new message does not wait behind
- *      one with a thousand domains, and none of those starves. */
+ * (A4) Messages take turns at starting an attempt: the oldest that has started none, the newest of those, and the next
+ *      of the others.  So a new message waits neither behind one with a thousand domains nor behind a thousand
+ *      messages, and none of those starves.
+ * (A5) Attempts start only as fast as the loops and the resolver serve them.  A burst thus waits here, where (A4) lets
+ *      new mail pass, and not in their queues. */
 #ifndef QUEUE_OUTBOUND_RUNQUEUE_H
 #define QUEUE_OUTBOUND_RUNQUEUE_H
 
@@ -30,6 +33,7 @@ struct errand {
 	/* Private. */
 	struct errand *prev, *next;
 	struct runqueue *queue;
+	struct message_share *message;
 	struct destination *to;      /* while it runs */
 	struct account_share *share; /* while it runs, if it is an attempt */
 	bool has_begun;
@@ -40,6 +44,8 @@ struct errand {
 struct runqueue_owner {
 	/* Runs a task in a fiber.  The owner calls runqueue_end for it then or later, on any thread. */
 	void (*run)(void *ctx, struct errand *e);
+	/* (A5) Waits briefly in an attempt's fiber, before the attempt counts as started.  May be NULL. */
+	void (*pace)(void *ctx);
 	void *ctx;
 	struct fiber_loop *const *attempts; /* run the tasks with a destination, in turn */
 	unsigned n_loops;                   /* in `attempts` */

@@ -23,6 +23,7 @@
 #include "queue/outbound/outbox.h"
 #include "queue/outbound/outgoing.h"
 #include "queue/outbound/ownership.h"
+#include "queue/outbound/parsed_entries.h"
 #include "queue/outbound/pool.h"
 #include "queue/outbound/routing_cache.h"
 #include "queue/outbound/runqueue.h"
@@ -41,6 +42,8 @@
 #define REST_MS         100   /* between two scans of an account */
 #define TURN_MS         1000  /* how long the peers' status is cached */
 #define RETRY_MS        5000  /* after an account could not be read or changed */
+#define PACE_MS         5     /* between checks whether the resolver has caught up */
+#define PACE_MAX_MS     100   /* then an attempt starts anyway */
 #define KEPT_MAX        256u  /* complete entries per table that are kept for deduplication */
 #define KEPT_APART_S    86400 /* how long at least a complete entry is kept while a node is away */
 #define LOOK_APART_S    3600  /* between checks whether that node is back */
@@ -128,6 +131,15 @@ static void run_errand(void *ctx, struct errand *e)
 	else if (attempt_run(&s->world, e->user, e->id, e->domain, &e->change, &e->outcome))
 		return;
 	runqueue_end(s->lineup, e);
+}
+
+/* (A5) */
+static void await_resolver(void *ctx)
+{
+	const struct sender *s = ctx;
+
+	for (int ms = 0; ms < PACE_MAX_MS && dns_is_congested(s->world.node.dns); ms += PACE_MS)
+		(void)fiber_poll(NULL, 0, PACE_MS);
 }
 
 /* Scanning. -------------------------------------------------------------------------------------------------------- */
@@ -670,6 +682,7 @@ struct sender *sender_start(const struct sender_node *node)
 		.policies = sts_cache_create(),
 		.dead_hosts = dead_hosts_create(node->host->clock),
 		.notes = routing_cache_create(),
+		.entries = parsed_entries_create(),
 		.outboxes = outbox_index_create(),
 		.forms = outgoing_forms_create(),
 		.jobs = jobs_create(JOB_THREADS),
@@ -687,6 +700,7 @@ struct sender *sender_start(const struct sender_node *node)
 	s->passed = missed_states_create();
 	s->copy_ids = copy_ids_create();
 	s->lineup = runqueue_create(&(struct runqueue_owner){ .run = run_errand,
+							      .pace = await_resolver,
 							      .ctx = s,
 							      .attempts = s->outbound_loops,
 							      .n_loops = OUTBOUND_LOOPS,
@@ -780,6 +794,7 @@ void sender_destroy(struct sender **at)
 	slots_destroy(&s->world.local_deliveries);
 	dead_hosts_destroy(&s->world.dead_hosts);
 	routing_cache_destroy(&s->world.notes);
+	parsed_entries_destroy(&s->world.entries);
 	outbox_index_destroy(&s->world.outboxes);
 	tls_context_unref(&s->world.tls);
 	runq_finish(&s->ended);

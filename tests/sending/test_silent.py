@@ -58,6 +58,15 @@ class Silent(unittest.TestCase):
         self.assertEqual(self.node.stop(), 0)
         self.assertNotIn("mail-waits", self.node.log())  # an interrupted attempt is no attempt
 
+    def test_one_message_for_many_domains_reaches_each_once(self):
+        self.start()
+        self.node.send(letter("circular"), to=addresses("greeting", 99) + [HEALTHY])
+        self.healthy.wait(1)
+        self.await_waiting("greeting", 99)
+        self.silence.release()
+        until("all are sent", lambda: self.node.queued() == [])
+        self.assertEqual((len(self.silence.messages), len(self.healthy.mails)), (99, 1))
+
     def test_every_kind_of_silence_at_once(self):
         self.start()
         for kind in KINDS:

@@ -199,6 +199,42 @@ static void a_new_destination_overtakes_a_burst(void **state)
 	office_close(&o);
 }
 
+static void add_circular(struct office *o, const char *id)
+{
+	char domain[32];
+
+	for (unsigned i = 0; i < 500; i++) {
+		(void)snprintf(domain, sizeof(domain), "slow%s%u", id, i);
+		assert_true(runqueue_add(o->lineup, VIEW("ada"), view_str(id), view_str(domain)));
+	}
+}
+
+/* A fiber: no job starts before it returns. */
+static void add_between_circulars(void *office)
+{
+	struct office *o = office;
+
+	add_circular(o, "A");
+	assert_true(runqueue_add(o->lineup, VIEW("ada"), VIEW("B"), VIEW("fast")));
+	assert_true(runqueue_add(o->lineup, VIEW("ada"), VIEW("B"), VIEW("faster")));
+	add_circular(o, "C");
+}
+
+/* (A4) */
+static void messages_take_turns(void **state)
+{
+	struct office o;
+
+	(void)state;
+	office_open(&o);
+	open_gate(&o);
+	fiber_start(o.loop, add_between_circulars, &o);
+	wait_for(&o, &o.others, 2);
+	assert_in_range(o.slow_before_other, 0, 12);
+	wait_for(&o, &o.slow, 1000);
+	office_close(&o);
+}
+
 static void nothing_is_done_twice_at_a_time(void **state)
 {
 	struct office o;
@@ -247,6 +283,7 @@ int main(void)
 		cmocka_unit_test(one_account_leaves_room_for_others),
 		cmocka_unit_test(only_attempts_count_against_the_limit),
 		cmocka_unit_test(a_new_destination_overtakes_a_burst),
+		cmocka_unit_test(messages_take_turns),
 		cmocka_unit_test(nothing_is_done_twice_at_a_time),
 		cmocka_unit_test(what_has_begun_ends_before_a_stop),
 	};
