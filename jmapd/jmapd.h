@@ -43,6 +43,10 @@ struct jmap_host {
 	enum fail (*mails)(struct jmap_host *h, struct email_index **out, struct failure *why);
 	/* Gets a reference to the older state with this MODSEQ.  FAIL_NOTFOUND: this node does not have that state. */
 	enum fail (*past)(struct jmap_host *h, uint64_t modseq, struct home **out, struct failure *why);
+	/* Called around each method call that may change the account.  The first waits until no other such call runs.
+	 */
+	void (*begin_write)(struct jmap_host *h);
+	void (*end_write)(struct jmap_host *h);
 	/* Takes ownership of `op`, applies it, and blocks until it is durable. */
 	enum fail (*change)(struct jmap_host *h, struct op *op, struct failure *why);
 	/* Returns a reference to the directory, which has the user's sender addresses and other settings. */
@@ -55,7 +59,7 @@ struct jmap_host {
 	void (*read_outline)(struct jmap_host *h, const struct mail_copy *c, struct buf *out);
 	/* On a thin node: asks other nodes for outlines, and keeps those that come. */
 	void (*fetch_outlines)(struct jmap_host *h, struct outline_request *r);
-	/* Submits the message.  Meanwhile, other requests may bring the result of `mails` up to date. */
+	/* Submits the message.  The user's other requests may run meanwhile. */
 	void (*send)(struct jmap_host *h, struct smtp_submission *l);
 	/* Cancels delivery of the queue entry `id` to the recipients that cannot have received it yet. */
 	enum fail (*take_back)(struct jmap_host *h, struct view id, struct failure *why);
@@ -74,8 +78,6 @@ json_t *jmap_session(struct view user, struct view base, size_t message_max);
 /* Runs a request (RFC 8620 3.3) and returns a new reference to the response.  *status is the HTTP status; unless it is
  * 200, the response is a problem details object (3.6.1). */
 json_t *jmap_run_request(struct jmap_host *h, const json_t *request, unsigned *status);
-/* True if the request calls a method that can change the account.  The request need not be valid. */
-bool jmap_request_writes(const json_t *request);
 
 /* Push (RFC 8620 7). ----------------------------------------------------------------------------------------------- */
 

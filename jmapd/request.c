@@ -16,7 +16,7 @@
 #define PROBLEM    "urn:ietf:params:jmap:error:"
 #define UPLOAD_MAX MESSAGE_LEN_DEFAULT
 
-static const struct {
+static const struct method_entry {
 	const char *name, *needs;
 	method *run;
 	bool writes;
@@ -182,11 +182,11 @@ static bool uses(const json_t *using, const char *capability)
 	return false;
 }
 
-static method *find_method(const json_t *using, const char *name)
+static const struct method_entry *find_method(const json_t *using, const char *name)
 {
 	for (size_t i = 0; i < sizeof(methods) / sizeof(methods[0]); i++)
 		if (strcmp(methods[i].name, name) == 0 && uses(using, methods[i].needs))
-			return methods[i].run;
+			return &methods[i];
 	return NULL;
 }
 
@@ -201,6 +201,15 @@ static bool is_own_account(struct call *c)
 	return false;
 }
 
+static void run_method(const struct method_entry *m, struct call *c)
+{
+	if (m->writes)
+		c->host->begin_write(c->host);
+	m->run(c);
+	if (m->writes)
+		c->host->end_write(c->host);
+}
+
 static void run_call(struct request *r, const json_t *using, const json_t *asked)
 {
 	struct call c = { .request = r,
@@ -209,17 +218,17 @@ static void run_call(struct request *r, const json_t *using, const json_t *asked
 			  .id = json_string_value(json_array_get(asked, 2)),
 			  .args = json_copy(json_array_get(asked, 1)),
 			  .out = json_object() };
-	method *run = find_method(using, c.name);
+	const struct method_entry *m = find_method(using, c.name);
 	struct jmap_memory *memory = r->host->memory;
 	const size_t answer_bytes = memory->answer_bytes;
 
 	memory->was_refused = false;
-	if (!run)
+	if (!m)
 		call_fail(&c, "unknownMethod", "unknown method %s, or its capability is not in \"using\"", c.name);
 	else if (!references_resolve(c.args, r->answers, &c.error))
 		call_fail(&c, c.error, "a result reference cannot be resolved");
 	else if (is_own_account(&c))
-		run(&c);
+		run_method(m, &c);
 	if (memory->was_refused &&
 	    !c.error) /* a blob was treated as missing; the rest may have been done (RFC 8620 3.6.2) */
 		call_fail(&c, "serverPartialFail", "the server is low on memory; try again later");
@@ -298,21 +307,6 @@ json_t *jmap_run_request(struct jmap_host *h, const json_t *request, unsigned *s
 		(void)json_object_set(answer, "createdIds", r.created);
 	json_decref(r.created);
 	return answer;
-}
-
-bool jmap_request_writes(const json_t *request)
-{
-	const json_t *call;
-	size_t i;
-
-	json_array_foreach(json_object_get(request, "methodCalls"), i, call) {
-		const struct view name = text_of_json(json_array_get(call, 0));
-
-		for (size_t k = 0; k < sizeof(methods) / sizeof(methods[0]); k++)
-			if (methods[k].writes && view_equal(name, view_str(methods[k].name)))
-				return true;
-	}
-	return false;
 }
 
 /* The Session object. ---------------------------------------------------------------------------------------------- */

@@ -25,6 +25,13 @@
 #define UNTHREADED_MAX 64u    /* Emails of an account whose outlines are watched for; ours */
 #define PEOPLE_MAX     64u    /* cached accounts; ours */
 
+/* One state of an account's mail, used by one request at a time (D4). */
+struct snapshot {
+	struct email_index *mails;
+	struct oid pinned; /* the state that `mails` has: PIN_REQUEST while it is in use, else PIN_JMAP_CACHE */
+	bool is_in_use;
+};
+
 struct place {
 	struct jmap_host host; /* first: a host is cast back */
 	struct node *node;
@@ -37,11 +44,9 @@ struct place {
 	struct fiber_cond returned, written;
 	int64_t used_ms;
 	/* Owned by the running request: */
-	unsigned begun;            /* requests that may refer to `mails`: the running one, and suspended ones */
-	bool is_download;          /* it does not refer to `mails` while it reads a body */
-	struct email_index *mails; /* NULL: no request yet */
-	struct oid pinned;         /* the state that `mails` has: PIN_REQUEST during a request, else PIN_JMAP_CACHE */
-	struct oid unthreaded[UNTHREADED_MAX]; /* Emails in `mails` whose threads this thin node did not know */
+	struct snapshot *current;              /* its own */
+	struct snapshot *cached;               /* the next request starts from it */
+	struct oid unthreaded[UNTHREADED_MAX]; /* cached Emails whose threads this thin node did not know */
 	unsigned n_unthreaded;
 	struct upload {
 		struct oid id;
@@ -101,15 +106,14 @@ static void end_turn(struct place *p)
 struct suspended_request {
 	struct view address;
 	struct jmap_memory *memory;
-	bool is_download;
+	struct snapshot *snapshot;
 };
 
-/* Lets the user's other requests run, until resume_request.  They may update `mails`, but do not replace it. */
+/* Lets the user's other requests run, until resume_request. */
 static struct suspended_request suspend_request(struct place *p)
 {
-	const struct suspended_request s = { p->host.address, p->host.memory, p->is_download };
+	const struct suspended_request s = { p->host.address, p->host.memory, p->current };
 
-	p->is_download = false;
 	end_turn(p);
 	return s;
 }
@@ -119,7 +123,7 @@ static void resume_request(struct place *p, const struct suspended_request *s)
 	take_turn(p);
 	p->host.address = s->address;
 	p->host.memory = s->memory;
-	p->is_download = s->is_download;
+	p->current = s->snapshot;
 }
 
 static void await_write(void *place)
@@ -134,9 +138,11 @@ static void await_write(void *place)
 	pthread_mutex_unlock(&d->lock);
 }
 
-void jmap_desk_begin_write(struct jmap_desk *d, struct jmap_host *h)
+/* (D2) */
+static void host_begin_write(struct jmap_host *h)
 {
 	struct place *p = (struct place *)h;
+	struct jmap_desk *d = p->node->jmap;
 	struct suspended_request s;
 	bool is_first;
 
@@ -151,9 +157,10 @@ void jmap_desk_begin_write(struct jmap_desk *d, struct jmap_host *h)
 	resume_request(p, &s);
 }
 
-void jmap_desk_end_write(struct jmap_desk *d, struct jmap_host *h)
+static void host_end_write(struct jmap_host *h)
 {
 	struct place *p = (struct place *)h;
+	struct jmap_desk *d = p->node->jmap;
 
 	pthread_mutex_lock(&d->lock);
 	p->has_writer = false;
@@ -178,9 +185,9 @@ static enum fail host_mails(struct jmap_host *h, struct email_index **out, struc
 {
 	struct place *p = (struct place *)h;
 	struct objstore *store = p->node->store;
-	const struct oid was = p->pinned;
+	const struct oid was = p->current->pinned;
 	char ref[REF_NAME_MAX + 1];
-	struct source trees; /* fetches nothing, so the turn is kept (D3) */
+	struct source trees; /* fetches nothing, so no request sees a partial update */
 	struct home *home;
 	struct oid head;
 	enum fail f = FAIL_NONE;
@@ -194,17 +201,17 @@ static enum fail host_mails(struct jmap_host *h, struct email_index **out, struc
 			return f;
 	}
 	source_blocking(&trees, store);
-	f = home_load_after(&trees, &head, p->mails->home, &home, why);
+	f = home_load_after(&trees, &head, p->current->mails->home, &home, why);
 	if (f == FAIL_NONE)
-		f = email_index_update(p->mails, home, &trees, why);
+		f = email_index_update(p->current->mails, home, &trees, why);
 	if (f != FAIL_NONE) {
 		objstore_unpin(store, &head, PIN_REQUEST);
 		return f;
 	}
-	p->pinned = head;
+	p->current->pinned = head;
 	if (!oid_is_none(&was))
 		objstore_unpin(store, &was, PIN_REQUEST);
-	*out = p->mails;
+	*out = p->current->mails;
 	return FAIL_NONE;
 }
 
@@ -215,7 +222,7 @@ static enum fail host_past(struct jmap_host *h, uint64_t modseq, struct home **o
 	struct history history = { .store = p->node->store };
 	struct history_commit *c;
 	struct source trees; /* an expired state is not asked of other nodes */
-	enum fail f = history_reach(&history, &p->pinned, &c, why);
+	enum fail f = history_reach(&history, &p->current->pinned, &c, why);
 
 	source_blocking(&trees, p->node->store);
 	while (f == FAIL_NONE && (c = history_next(&history)) && c->clock >= modseq_clock(modseq)) {
@@ -257,7 +264,7 @@ static uint32_t *list_uids(const struct op *op, unsigned *n)
 static enum fail change_and_learn(struct place *p, struct op *op, struct failure *why)
 {
 	struct lessons *lessons = p->node->lessons;
-	struct lesson *lesson = lesson_begin(lessons, p->mails->home, op);
+	struct lesson *lesson = lesson_begin(lessons, p->current->mails->home, op);
 	struct op_result done = { 0 };
 	unsigned came;
 	enum fail f;
@@ -302,13 +309,9 @@ static enum fail host_take_back(struct jmap_host *h, struct view id, struct fail
 /* (D3) */
 static bool fetch_body(struct place *p, const struct oid *id)
 {
-	struct suspended_request s;
-	bool came;
+	const struct suspended_request s = suspend_request(p);
+	const bool came = jmap_fetch_body(p->node, id);
 
-	if (!p->is_download)
-		return jmap_fetch_body(p->node, id);
-	s = suspend_request(p);
-	came = jmap_fetch_body(p->node, id);
 	resume_request(p, &s);
 	return came;
 }
@@ -327,20 +330,14 @@ static enum fail read_object(struct source *s, const struct oid *id, enum object
 	return f == FAIL_NOTFOUND ? hold_fail_absent(why) : f;
 }
 
+/* (D3) */
 static void host_fetch_outlines(struct jmap_host *h, struct outline_request *r)
 {
-	jmap_fetch_outlines(((struct place *)h)->node, r);
-}
-
-enum fail jmap_desk_download(struct jmap_host *h, struct view blob_id, struct buf *out, struct failure *why)
-{
 	struct place *p = (struct place *)h;
-	enum fail f;
+	const struct suspended_request s = suspend_request(p);
 
-	p->is_download = true;
-	f = jmap_download(h, blob_id, out, why);
-	p->is_download = false;
-	return f;
+	jmap_fetch_outlines(p->node, r);
+	resume_request(p, &s);
 }
 
 /* Summaries. ------------------------------------------------------------------------------------------------------- */
@@ -474,18 +471,40 @@ enum fail jmap_desk_upload(struct jmap_desk *d, struct jmap_host *h, struct view
 
 /* The account cache. ----------------------------------------------------------------------------------------------- */
 
-static void destroy_place(struct place *p)
+static struct snapshot *create_snapshot(struct place *p)
 {
-	email_index_destroy(&p->mails);
-	if (!oid_is_none(&p->pinned))
-		objstore_unpin(p->node->store, &p->pinned, PIN_JMAP_CACHE);
-	mem_free(p->user);
-	mem_free(p);
+	struct snapshot *s = mem_zalloc(sizeof(*s));
+
+	s->mails = email_index_create(&(struct mail_orderings){ read_ordering, p });
+	return s;
 }
 
-static struct email_index *create_mails(struct place *p)
+/* Returns a copy of a snapshot that is in use, with a pin of its own. */
+static struct snapshot *clone_snapshot(struct place *p, const struct snapshot *from)
 {
-	return email_index_create(&(struct mail_orderings){ read_ordering, p });
+	struct snapshot *s;
+
+	if (oid_is_none(&from->pinned))
+		return create_snapshot(p);
+	s = mem_alloc(sizeof(*s));
+	*s = (struct snapshot){ .mails = email_index_clone(from->mails), .pinned = from->pinned };
+	objstore_pin(p->node->store, &s->pinned, PIN_REQUEST);
+	return s;
+}
+
+static void destroy_snapshot(struct place *p, struct snapshot *s)
+{
+	email_index_destroy(&s->mails);
+	if (!oid_is_none(&s->pinned))
+		objstore_unpin(p->node->store, &s->pinned, s->is_in_use ? PIN_REQUEST : PIN_JMAP_CACHE);
+	mem_free(s);
+}
+
+static void destroy_place(struct place *p)
+{
+	destroy_snapshot(p, p->cached);
+	mem_free(p->user);
+	mem_free(p);
 }
 
 static bool has_new_outlines(const struct place *p)
@@ -496,28 +515,46 @@ static bool has_new_outlines(const struct place *p)
 	return false;
 }
 
-/* Updating `mails` compares its state with the newest.  If that state has expired, or outlines have arrived that decide
- * threads, all is read again. */
-static void begin_request(struct place *p)
+/* Updating a snapshot compares its state with the newest.  If that state has expired, or outlines have arrived that
+ * decide threads, all is read again. */
+static void revalidate_cached(struct place *p)
 {
 	struct objstore *store = p->node->store;
-	const struct oid cached = p->pinned;
+	const struct oid *state = &p->cached->pinned;
 
-	if (p->begun++ > 0 || oid_is_none(&cached))
+	if (oid_is_none(state))
 		return;
-	if (has_new_outlines(p) || !objstore_pin_if_held(store, &cached, PIN_JMAP_CACHE, PIN_REQUEST)) {
-		p->n_unthreaded = 0;
-		email_index_destroy(&p->mails);
-		p->mails = create_mails(p);
-		p->pinned = (struct oid){ { 0 } };
+	if (!has_new_outlines(p) && objstore_pin_if_held(store, state, PIN_JMAP_CACHE, PIN_REQUEST)) {
+		objstore_unpin(store, state, PIN_JMAP_CACHE);
+		return;
 	}
-	objstore_unpin(store, &cached, PIN_JMAP_CACHE);
+	p->n_unthreaded = 0;
+	destroy_snapshot(p, p->cached);
+	p->cached = create_snapshot(p);
+}
+
+static void begin_request(struct place *p)
+{
+	if (p->cached->is_in_use)
+		p->cached = clone_snapshot(p, p->cached); /* (D4) */
+	else
+		revalidate_cached(p);
+	p->current = p->cached;
+	p->current->is_in_use = true;
 }
 
 static void end_request(struct place *p)
 {
-	if (--p->begun == 0 && !oid_is_none(&p->pinned))
-		objstore_pass_pin(p->node->store, &p->pinned, PIN_REQUEST, PIN_JMAP_CACHE);
+	struct snapshot *s = p->current;
+
+	p->current = NULL;
+	if (s != p->cached) {
+		destroy_snapshot(p, s);
+		return;
+	}
+	s->is_in_use = false;
+	if (!oid_is_none(&s->pinned))
+		objstore_pass_pin(p->node->store, &s->pinned, PIN_REQUEST, PIN_JMAP_CACHE);
 }
 
 static struct place *create_place(struct node *n, struct view user)
@@ -527,13 +564,15 @@ static struct place *create_place(struct node *n, struct view user)
 	p->node = n;
 	p->user = mem_str(user);
 	p->source = (struct source){ .read = read_object, .store = n->store };
-	p->mails = create_mails(p);
+	p->cached = create_snapshot(p);
 	p->host = (struct jmap_host){ .user = view_str(p->user),
 				      .source = &p->source,
 				      .clock = n->clock,
 				      .rng = n->rng,
 				      .mails = host_mails,
 				      .past = host_past,
+				      .begin_write = host_begin_write,
+				      .end_write = host_end_write,
 				      .change = host_change,
 				      .directory = host_directory,
 				      .ask_index = host_ask_index,

@@ -4,8 +4,9 @@
  * Requests of one user take turns at the cache; different users run concurrently.
  *
  * (D1) A request gives up its turn while a submission waits, for content filters or other nodes, so that reads pass.
- * (D2) Requests that change the account never overlap, so none invalidates another's `ifInState`.
- * (D3) A download gives up its turn while a thin node fetches the body, which may take minutes.
+ * (D2) Method calls that change the account never overlap, so none invalidates another's `ifInState`.
+ * (D3) A request gives up its turn while a thin node fetches a body or outlines, which may take minutes.
+ * (D4) A request that gives up its turn keeps its view of the account unchanged; the next request gets a copy.
  *
  * Unless noted, call from a resumable job (lib/base/resumable.h): a request that waits then holds no thread. */
 #ifndef NODE_HTTP_JMAP_ACCOUNTS_H
@@ -30,15 +31,8 @@ void jmap_desk_destroy(struct jmap_desk **d);
  * JMAP_REQUESTS_MAX requests.  FAIL_FULL: the node has REQUESTS_JMAP_MAX. */
 FAIL_CHECK enum fail jmap_desk_take(struct jmap_desk *d, struct view user, struct jmap_host **out, struct failure *why);
 void jmap_desk_give_back(struct jmap_desk *d, struct jmap_host *h);
-/* (D2) A request that may change the account calls these around its method calls.  The first waits until the user has
- * no other such request. */
-void jmap_desk_begin_write(struct jmap_desk *d, struct jmap_host *h);
-void jmap_desk_end_write(struct jmap_desk *d, struct jmap_host *h);
 /* Frees the caches of users who have made no request for five minutes.  Does not block. */
 void jmap_desk_age(struct jmap_desk *d);
-
-/* Runs jmap_download for a request that does nothing else (D3). */
-FAIL_CHECK enum fail jmap_desk_download(struct jmap_host *h, struct view blob_id, struct buf *out, struct failure *why);
 
 /* Stores an uploaded blob for an hour, visible only to this user. */
 FAIL_CHECK enum fail jmap_desk_upload(struct jmap_desk *d, struct jmap_host *h, struct view octets, struct oid *id,

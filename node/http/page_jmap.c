@@ -101,19 +101,6 @@ static bool open_body(struct asking *a, struct jmap_memory *m, size_t times, str
 	return true;
 }
 
-static json_t *run_request(struct jmap_desk *d, struct jmap_host *h, const json_t *request, unsigned *status)
-{
-	const bool writes = jmap_request_writes(request);
-	json_t *response;
-
-	if (writes)
-		jmap_desk_begin_write(d, h);
-	response = jmap_run_request(h, request, status);
-	if (writes)
-		jmap_desk_end_write(d, h);
-	return response;
-}
-
 static void answer_api(struct asking *a, struct jmap_host *h, struct page_answer *out)
 {
 	struct view body;
@@ -123,7 +110,7 @@ static void answer_api(struct asking *a, struct jmap_host *h, struct page_answer
 		return;
 	request = json_loadb(body.len ? (const char *)body.at : "", body.len, 0, NULL);
 	if (request)
-		api_put(out, run_request(a->worker->node->jmap, h, request, &out->status));
+		api_put(out, jmap_run_request(h, request, &out->status));
 	else
 		put_problem(out, 400, "the request is not valid JSON");
 	json_decref(request);
@@ -149,7 +136,7 @@ static void answer_download(struct asking *a, struct jmap_host *h, struct page_a
 {
 	struct view rest = a->rest, account = view_cut(&rest, '/'), blob = view_cut(&rest, '/');
 	struct failure why;
-	const enum fail f = is_own_account(h, account) ? jmap_desk_download(h, blob, &out->body, &why) : FAIL_NOTFOUND;
+	const enum fail f = is_own_account(h, account) ? jmap_download(h, blob, &out->body, &why) : FAIL_NOTFOUND;
 
 	if (f == FAIL_NONE)
 		out->type = a->type;

@@ -1,8 +1,10 @@
 """What the clients of a thin node see (online: everything; offline: every listing, and temporary errors)."""
 
+import concurrent.futures
 import json
 import poplib
 import shutil
+import signal
 import unittest
 import urllib.error
 
@@ -80,6 +82,23 @@ class Online(unittest.TestCase):
             self.assertEqual(client.uid("FETCH", "1", "(BINARY.PEEK[2])")[1][0][1], FILE)
             self.assertEqual(client.uid("FETCH", "1", "(BINARY.PEEK[3.1])")[0], "NO")  # nobody has read it
         until("the indexer has caught up", lambda: self.indexed()["indexed"] == 1, seconds=120)
+
+    def test_a_jmap_request_that_waits_for_a_body_lets_others_pass(self):
+        client = Client(self.laptop)
+        old, = client.call("Email/query", filter={"subject": "old"})["ids"]
+        pool = self.enterContext(concurrent.futures.ThreadPoolExecutor(1))
+        self.addCleanup(self.north.process.send_signal, signal.SIGCONT)
+        self.north.suspend()
+        # One turn covers both calls until the second waits.  So whoever sees the keyword has passed that request.
+        waiting = pool.submit(client.calls, ["Email/set", {"update": {old: {"keywords/$flagged": True}}}],
+                              ["Email/get", {"ids": [old], "fetchTextBodyValues": True}])
+        until("the keyword is set", lambda: client.call("Email/query", filter={"hasKeyword": "$flagged"})["ids"])
+        self.assertIn(old, client.call("Email/set", update={old: {"keywords/$seen": True}})["updated"])
+        self.assertFalse(waiting.done())
+        self.north.process.send_signal(signal.SIGCONT)
+        email, = waiting.result()[1]["list"]  # of the state in which the call began
+        self.assertEqual(email["keywords"], {"$flagged": True})
+        self.assertEqual([body["value"] for body in email["bodyValues"].values()], ["An old story.\n"])
 
     def test_lost_outlines_are_fetched_again_without_bodies(self):
         self.laptop.stop()
