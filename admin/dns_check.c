@@ -241,7 +241,7 @@ static void ask(void *ctx, struct view name, enum dns_type type, struct arena *a
 		*out = (struct dns_answer){ .outcome = DNS_TEMPFAIL, .canonical = name };
 		return;
 	}
-	dns_ask(l->dns, name, type, arena, out);
+	dns_await(l->dns, name, type, arena, out);
 	l->silences = out->outcome == DNS_TEMPFAIL ? l->silences + 1 : 0;
 }
 

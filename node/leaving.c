@@ -3,6 +3,7 @@
 
 #include <unistd.h>
 
+#include "lib/base/resumable.h"
 #include "replicate/cluster/links.h"
 #include "mailbox/escape.h"
 #include "node/worker_peers.h"
@@ -10,7 +11,7 @@
 #include "lib/base/banned.h"
 
 #define USERS_PREFIX   "refs/mail/"
-#define LOOK_US        20000 /* between looks */
+#define LOOK_MS        20    /* between looks */
 #define LOOKS_MAX      500u  /* in which no user more was found there */
 #define USERS_OPEN_MAX 256u  /* kept in memory for this at a time by a worker; ours */
 
@@ -118,7 +119,7 @@ static enum fail wait_for_states(struct hand_over *h, struct failure *why)
 
 	do {
 		if (looks)
-			usleep(LOOK_US);
+			resumable_sleep(LOOK_MS);
 		h->missing = 0;
 		worker_peers_ask(h->node, look, h);
 		looks = count_there(h) > there ? 1 : looks + 1;

@@ -14,7 +14,7 @@ static const struct limiter_limits limits[REQUEST_KINDS] = {
 	[REQUEST_TOKEN] = { "token checks", REQUESTS_TOKENS_MAX, REQUESTS_TOKENS_MAX },
 	[REQUEST_JMAP] = { "JMAP requests", REQUESTS_JMAP_MAX, JMAP_REQUESTS_MAX },
 	[REQUEST_COMMAND] = { "web commands", REQUESTS_COMMANDS_MAX, API_COMMANDS_OF_ONE_MAX },
-	[REQUEST_SLOW_COMMAND] = { "slow web commands", API_COMMANDS_MAX, API_COMMANDS_OF_ONE_MAX },
+	[REQUEST_SLOW_COMMAND] = { "slow web commands", REQUESTS_SLOW_MAX, REQUESTS_SLOW_PER_USER_MAX },
 	[REQUEST_CONTROL] = { "commands", REQUESTS_CONTROL_MAX, REQUESTS_CONTROL_PER_COMMAND_MAX },
 };
 
@@ -24,9 +24,10 @@ struct requests *requests_create(struct clock *clock)
 
 	r->check_loop = fiber_loop_create("checks");
 	r->page_loop = fiber_loop_create("pages");
+	r->command_loop = fiber_loop_create("commands");
 	r->checks = resumable_pool_create(POOL_THREADS, r->check_loop);
 	r->pages = resumable_pool_create(POOL_THREADS, r->page_loop);
-	r->slow_commands = jobs_create(limits[REQUEST_SLOW_COMMAND].total);
+	r->slow_commands = resumable_pool_create(REQUESTS_SLOW_MAX, r->command_loop);
 	for (unsigned i = 0; i < REQUEST_KINDS; i++)
 		r->limiters[i] = limiter_create(&limits[i], clock);
 	return r;
@@ -39,9 +40,10 @@ void requests_destroy(struct requests **at)
 	*at = NULL;
 	if (!r)
 		return;
-	jobs_destroy(&r->slow_commands);
+	resumable_pool_destroy(&r->slow_commands);
 	resumable_pool_destroy(&r->pages);
 	resumable_pool_destroy(&r->checks);
+	fiber_loop_destroy(&r->command_loop);
 	fiber_loop_destroy(&r->page_loop);
 	fiber_loop_destroy(&r->check_loop);
 	for (unsigned i = 0; i < REQUEST_KINDS; i++)

@@ -14,8 +14,10 @@
 #define REQUESTS_TOKENS_MAX               512u  /* access tokens at the identity provider */
 #define REQUESTS_JMAP_MAX                 2048u /* JMAP_REQUESTS_MAX per user */
 #define REQUESTS_COMMANDS_MAX             512u  /* local commands from web pages; API_COMMANDS_OF_ONE_MAX per user */
-#define REQUESTS_CONTROL_MAX              256u  /* commands from the command line */
-#define REQUESTS_CONTROL_PER_COMMAND_MAX  16u   /* the commands that wait for other hosts cannot take all 256 */
+#define REQUESTS_SLOW_MAX                 256u  /* web commands that wait for other hosts, or take minutes */
+#define REQUESTS_SLOW_PER_USER_MAX        64u
+#define REQUESTS_CONTROL_MAX              256u /* commands from the command line */
+#define REQUESTS_CONTROL_PER_COMMAND_MAX  64u  /* the commands that wait for other hosts cannot take all 256 */
 
 /* Descriptors for calls to filters and the identity provider: libcurl takes a socket and a socket pair for each. */
 #define REQUESTS_FILES (3 * (REQUESTS_INBOUND_MAX + REQUESTS_SUBMISSIONS_MAX + REQUESTS_TOKENS_MAX))
@@ -26,7 +28,7 @@ enum request_kind {
 	REQUEST_TOKEN,        /* no key: logins are queued per address (lib/auth/logins.h) */
 	REQUEST_JMAP,         /* key: the user */
 	REQUEST_COMMAND,      /* key: the user */
-	REQUEST_SLOW_COMMAND, /* key: the user; API_COMMANDS_MAX in all */
+	REQUEST_SLOW_COMMAND, /* key: the user */
 	REQUEST_CONTROL,      /* key: the command's name */
 };
 #define REQUEST_KINDS (REQUEST_CONTROL + 1u)
@@ -34,9 +36,9 @@ enum request_kind {
 struct requests {
 	struct resumable_pool *checks; /* of messages and tokens: they wait for the DNS, filters and the provider */
 	struct resumable_pool *pages;  /* JMAP, logins and commands by HTTP: they wait for commits, peers and memory */
-	struct jobs *slow_commands;    /* a thread for each REQUEST_SLOW_COMMAND: they use blocking libraries */
+	struct resumable_pool *slow_commands; /* can start a thread for each, so none queues behind a backup or fsck */
 	struct limiter *limiters[REQUEST_KINDS];
-	struct fiber_loop *check_loop, *page_loop;
+	struct fiber_loop *check_loop, *page_loop, *command_loop;
 };
 
 struct requests *requests_create(struct clock *clock);

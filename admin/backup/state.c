@@ -12,6 +12,7 @@
 #include "admin/health_monitor.h"
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
+#include "lib/base/resumable.h"
 #include "lib/base/units.h"
 #include "objstore/promise.h"
 
@@ -24,7 +25,7 @@
 #define NICE    10             /* mail has priority */
 #define TELL_S  600            /* heartbeat interval of a running backup */
 #define FOLDER  "backup-lists" /* locked during a backup */
-#define LOOK_US 100000
+#define LOOK_MS 100
 
 /* String fields, which may be absent. */
 static const struct {
@@ -303,7 +304,7 @@ static enum fail wait_for_turn(struct command_ctx *ctx, struct backup *b, int *f
 				"A backup is already running on this node; the next one starts when it has finished.\n");
 		}
 		told = true;
-		usleep(LOOK_US);
+		resumable_sleep(LOOK_MS);
 	}
 	return FAIL_NONE;
 }

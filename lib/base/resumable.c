@@ -15,9 +15,10 @@
 
 struct coroutine {
 	struct fiber_stack stack;
-	struct fiber_stack *thread; /* of the current step */
-	struct job *job;            /* NULL: idle; if it is resumed in that state, it ends */
-	void (*wait)(void *arg);    /* set while the job is suspended */
+	struct fiber_stack *thread;  /* of the current step */
+	struct resumable_pool *pool; /* of the next wait and step */
+	struct job *job;             /* NULL: idle; if it is resumed in that state, it ends */
+	void (*wait)(void *arg);     /* set while the job is suspended */
 	void *arg;
 	struct coroutine *next_idle;
 };
@@ -100,6 +101,7 @@ static struct coroutine *acquire_coroutine(struct resumable_pool *pool, struct j
 		fiber_stack_init(&c->stack, coroutine_main);
 	}
 	c->job = j;
+	c->pool = pool;
 	return c;
 }
 
@@ -128,7 +130,7 @@ static void wait_and_requeue(void *arg)
 
 	c->wait(c->arg);
 	c->wait = NULL;
-	jobs_submit(r->pool->jobs, &r->step);
+	jobs_submit(c->pool->jobs, &r->step);
 }
 
 static void run_step(struct job *step)
@@ -139,7 +141,7 @@ static void run_step(struct job *step)
 		r->coroutine = acquire_coroutine(r->pool, r->job);
 	resume(r->coroutine);
 	if (r->coroutine->wait) {
-		fiber_start(r->pool->loop, wait_and_requeue, r);
+		fiber_start(r->coroutine->pool->loop, wait_and_requeue, r);
 		return;
 	}
 	release_coroutine(r->pool, r->coroutine);
@@ -169,6 +171,25 @@ __attribute__((noinline)) void resumable_wait(void (*wait)(void *arg), void *arg
 	c->wait = wait;
 	c->arg = arg;
 	suspend(c);
+}
+
+static void wait_for_nothing(void *unused)
+{
+	(void)unused;
+}
+
+void resumable_run_in(struct resumable_pool *pool, void (*work)(void *arg), void *arg)
+{
+	struct coroutine *c = current;
+	struct resumable_pool *home;
+
+	assert(c);
+	home = c->pool;
+	c->pool = pool;
+	resumable_wait(wait_for_nothing, NULL);
+	work(arg);
+	c->pool = home;
+	resumable_wait(wait_for_nothing, NULL);
 }
 
 static void sleep_ms(void *ms)

@@ -24,6 +24,8 @@ void resumable_submit(struct resumable_pool *pool, struct job *j);
 
 /* Runs `wait(arg)` in a fiber while the calling job is suspended.  Any other caller runs `wait` itself. */
 void resumable_wait(void (*wait)(void *arg), void *arg);
+/* Runs `work(arg)` as part of the calling job, but on the threads and the loop of `pool`. */
+void resumable_run_in(struct resumable_pool *pool, void (*work)(void *arg), void *arg);
 /* Sleeps, by resumable_wait. */
 void resumable_sleep(int ms);
 

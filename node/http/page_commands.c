@@ -23,7 +23,7 @@ static const struct allowed {
 	enum who who;
 	bool changes;    /* a modifying command: logged with its user */
 	bool logs_in;    /* changes the credentials of the user in the first argument */
-	bool is_slow;    /* blocks on other hosts, or for minutes: it gets a thread of its own */
+	bool is_slow;    /* waits for other hosts, or takes minutes: it has a pool and a limit of its own */
 	unsigned logged; /* leading arguments that are safe to log; 0: all */
 } allowed[] = {
 	{ "alias add", ADMINS, .changes = true },
@@ -235,13 +235,6 @@ static void execute(void *arg)
 	r->exit_code = command_run(&r->ctx, r->n_words, r->words);
 }
 
-static void await_slow_command(void *arg)
-{
-	const struct run *r = arg;
-
-	fiber_offload(r->node->requests->slow_commands, 0, execute, arg);
-}
-
 static void run(struct run *r, struct page_answer *out)
 {
 	r->ctx = (struct command_ctx){ .host = r->node->host,
@@ -251,7 +244,7 @@ static void run(struct run *r, struct page_answer *out)
 				       .err = put_errors,
 				       .gone = is_ending };
 	if (r->allowed->is_slow)
-		resumable_wait(await_slow_command, r);
+		resumable_run_in(r->node->requests->slow_commands, execute, r);
 	else
 		execute(r);
 	if (r->allowed->changes)

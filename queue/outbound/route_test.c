@@ -1,6 +1,7 @@
 /* queue/outbound/route_test.c - tests a relay: connects, logs in, and explains any failure. */
 #include <stdio.h>
 
+#include "lib/base/resumable.h"
 #include "mailbox/system_account.h"
 #include "queue/outbound/account_io.h"
 #include "queue/outbound/connection.h"
@@ -29,7 +30,7 @@ static enum fail explain(const struct connection_plan *plan, enum smtp_client_st
 		said);
 }
 
-enum fail sender_test_route(struct sender *s, struct view name, struct view id, struct failure *why)
+static enum fail test_route(struct sender *s, struct view name, struct view id, struct failure *why)
 {
 	const struct attempt_env *w = sender_attempt_env(s);
 	struct connection_env calls = route_try_connection_env(w, id);
@@ -55,6 +56,28 @@ enum fail sender_test_route(struct sender *s, struct view name, struct view id, 
 	}
 	record_unref(&r);
 	return f;
+}
+
+struct route_test {
+	struct sender *sender;
+	struct view name, id;
+	struct failure *why;
+	enum fail result;
+};
+
+static void await_test(void *arg)
+{
+	struct route_test *t = arg;
+
+	t->result = test_route(t->sender, t->name, t->id, t->why);
+}
+
+enum fail sender_test_route(struct sender *s, struct view name, struct view id, struct failure *why)
+{
+	struct route_test t = { .sender = s, .name = name, .id = id, .why = why };
+
+	resumable_wait(await_test, &t);
+	return t.result;
 }
 
 enum fail sender_check_route(struct sender *s, struct view route, struct failure *why)

@@ -52,7 +52,7 @@ void sender_stop(struct sender *s);
 /* Frees the sender, after sender_stop and once it has no callers. */
 void sender_destroy(struct sender **s);
 
-/* As test_route in replicate/cluster/host.h.  Blocks. */
+/* As test_route in replicate/cluster/host.h.  Waits (lib/base/resumable.h). */
 FAIL_CHECK enum fail sender_test_route(struct sender *s, struct view route, struct view id, struct failure *why);
 /* As check_route in replicate/cluster/host.h. */
 FAIL_CHECK enum fail sender_check_route(struct sender *s, struct view route, struct failure *why);

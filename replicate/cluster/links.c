@@ -13,7 +13,7 @@
 
 #define ALONE_MS  10000
 #define RETRY_S   0.005 /* while too much waits for workers */
-#define LOOK_US   50000 /* between looks at what a peer has said … */
+#define LOOK_MS   50    /* between looks at what a peer has said … */
 #define LOOKS_MAX 200   /* … so often */
 
 struct directory *links_directory(const struct links *ls)
@@ -442,7 +442,7 @@ enum fail links_lacking(struct links *ls, const struct node_id *peer, uint64_t *
 	ask_and_wait(&q);
 	q.ask = look_lacking;
 	for (unsigned i = 0; i < LOOKS_MAX && !q.known; i++) {
-		usleep(LOOK_US);
+		resumable_sleep(LOOK_MS);
 		ask_and_wait(&q);
 	}
 	*users = q.users;
@@ -479,7 +479,7 @@ void links_await_facts(struct links *ls)
 	q.ask = look_heard;
 	ask_and_wait(&q);
 	for (unsigned i = 0; i < LOOKS_MAX && !q.known; i++) {
-		usleep(LOOK_US);
+		resumable_sleep(LOOK_MS);
 		ask_and_wait(&q);
 	}
 }
@@ -517,7 +517,7 @@ enum fail links_tell_directory(struct links *ls, struct failure *why)
 		ask_and_wait(&q);
 		known = q.known;
 		if (!known)
-			usleep(LOOK_US);
+			resumable_sleep(LOOK_MS);
 	}
 	return known ? FAIL_NONE : fail_with(why, FAIL_LATER, "no other node could be notified");
 }

@@ -4,10 +4,11 @@
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
-#include <time.h>
 #include <utlist.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/mem.h"
+#include "lib/base/resumable.h"
 
 #include "lib/base/banned.h"
 
@@ -18,26 +19,21 @@ struct trace_listener {
 	struct trace_listener *prev, *next;
 	struct view id;
 	struct buf lines;
+	struct fiber_cond told;
 	struct arena arena;
 };
 
 struct stories {
 	atomic_uint listeners; /* lets trace_printf skip the lock when there are none */
 	pthread_mutex_t lock;
-	pthread_cond_t told;
 	struct trace_listener *open;
 };
 
 struct stories *stories_create(void)
 {
 	struct stories *s = mem_zalloc(sizeof(*s));
-	pthread_condattr_t steady;
 
 	pthread_mutex_init(&s->lock, NULL);
-	pthread_condattr_init(&steady);
-	pthread_condattr_setclock(&steady, CLOCK_MONOTONIC);
-	pthread_cond_init(&s->told, &steady);
-	pthread_condattr_destroy(&steady);
 	return s;
 }
 
@@ -48,7 +44,6 @@ void stories_destroy(struct stories **at)
 	*at = NULL;
 	if (!s)
 		return;
-	pthread_cond_destroy(&s->told);
 	pthread_mutex_destroy(&s->lock);
 	mem_free(s);
 }
@@ -70,8 +65,8 @@ void trace_printf(struct stories *s, struct view id, const char *fmt, ...)
 			continue;
 		buf_puts(&l->lines, text);
 		buf_putc(&l->lines, '\n');
+		fiber_cond_signal(&l->told);
 	}
-	pthread_cond_broadcast(&s->told);
 	pthread_mutex_unlock(&s->lock);
 }
 
@@ -90,18 +85,26 @@ struct trace_listener *trace_subscribe(struct stories *s, struct view id)
 	return l;
 }
 
+struct awaited_lines {
+	struct trace_listener *listener;
+	int64_t deadline_ms;
+};
+
+static void await_lines(void *arg)
+{
+	const struct awaited_lines *a = arg;
+	struct trace_listener *l = a->listener;
+
+	pthread_mutex_lock(&l->all->lock);
+	if (l->lines.len == 0)
+		(void)fiber_cond_wait(&l->told, &l->all->lock, a->deadline_ms);
+	pthread_mutex_unlock(&l->all->lock);
+}
+
 void trace_read(struct trace_listener *l, unsigned wait_ms, struct buf *out)
 {
-	struct timespec end;
-	int error = 0;
-
-	clock_gettime(CLOCK_MONOTONIC, &end);
-	end.tv_nsec += (long)(wait_ms % 1000) * 1000000;
-	end.tv_sec += wait_ms / 1000 + end.tv_nsec / 1000000000;
-	end.tv_nsec %= 1000000000;
+	resumable_wait(await_lines, &(struct awaited_lines){ l, clock_system()->steady_ms(clock_system()) + wait_ms });
 	pthread_mutex_lock(&l->all->lock);
-	while (l->lines.len == 0 && error == 0)
-		error = pthread_cond_timedwait(&l->all->told, &l->all->lock, &end);
 	buf_put(out, buf_view(&l->lines));
 	buf_clear(&l->lines);
 	pthread_mutex_unlock(&l->all->lock);

@@ -19,7 +19,7 @@ void trace_printf(struct stories *s, struct view id, const char *fmt, ...) __att
 struct trace_listener;
 /* Subscribes to future lines about message `id`. */
 struct trace_listener *trace_subscribe(struct stories *s, struct view id);
-/* Moves the unread lines to `out`.  If there are none, waits up to `wait_ms` for some. */
+/* Moves the unread lines to `out`.  If there are none, waits (lib/base/resumable.h) up to `wait_ms` for some. */
 void trace_read(struct trace_listener *l, unsigned wait_ms, struct buf *out);
 void trace_unsubscribe(struct trace_listener **l);
 

@@ -11,8 +11,8 @@ from support.hanging import MARK
 from support.waiting_case import POOL_THREADS, PatientClient, WaitingCase
 
 JMAP_PER_USER = 4
-SLOW_COMMANDS, SLOW_COMMANDS_PER_USER = 16, 4
-CONTROL_PER_COMMAND = 16
+SLOW_COMMANDS, SLOW_COMMANDS_PER_USER = 256, 64
+CONTROL_PER_COMMAND = 64
 JSON_DEPTH = 2040  # Jansson accepts 2,048 levels
 
 
@@ -90,27 +90,48 @@ class Requests(WaitingCase):
 
     def add_silent_route(self):
         """Returns the listener of the route `silent`, which never greets."""
-        relay = self.enterContext(socket.create_server(("127.0.0.1", 0), backlog=128))
+        relay = self.enterContext(socket.create_server(("127.0.0.1", 0), backlog=2 * SLOW_COMMANDS))
         self.node.cli("route", "add", "silent", "--host", f"127.0.0.1:{relay.getsockname()[1]}")
         return relay
 
     def test_slow_web_commands_leave_room_for_others(self):
-        self.add_silent_route()
+        relay = self.add_silent_route()
+        relay.settimeout(CLIENT_S)
         admins = self.add_users(SLOW_COMMANDS // SLOW_COMMANDS_PER_USER + 1)
         for admin in admins:
             self.node.cli("user", "set", admin, "--admin", "on")
         *busy, last = (self.browser(admin, PASSWORDS[ADA]) for admin in admins)
-        pool = self.enterContext(concurrent.futures.ThreadPoolExecutor(2 * SLOW_COMMANDS))
+        pool = self.enterContext(concurrent.futures.ThreadPoolExecutor(SLOW_COMMANDS))
         self.addCleanup(self.node.stop)
+        threads = self.threads()
         for browser in busy:
-            tests = [pool.submit(browser.run, "route", "test", "silent") for _ in range(SLOW_COMMANDS_PER_USER + 1)]
-            self.assertEqual(first_done(tests).result()[0], 429)
+            for _ in range(SLOW_COMMANDS_PER_USER):
+                pool.submit(browser.run, "route", "test", "silent")
+                self.enterContext(relay.accept()[0])
+            self.assertEqual(browser.run("route", "test", "silent")[0], 429)
+        self.assertLess(self.threads() - threads, SLOW_COMMANDS // 4)
         self.assertEqual(last.run("route", "test", "silent"), (429, {
             "error": "Too many slow web commands are in progress on this node; try again later."}))
         self.assertEqual(busy[0].run("user", "list")[1]["exit"], 0)
         self.assert_others_are_served()
         self.assertIn("warning [overloaded]", self.node.cli("status").stdout)
         self.assertEqual(len(re.findall(r" warn\w* overloaded ", self.node.log())), 1)
+        self.assertEqual(self.node.stop(), 0)
+
+    def test_dns_checks_and_test_messages_that_hang_delay_no_command(self):
+        silent = self.add_silent_route()
+        silent.settimeout(CLIENT_S)
+        self.node.cli("domain", "add", f"{MARK}.example")
+        self.node.cli("user", "set", ADA, "--admin", "on")
+        browser = self.browser(ADA, PASSWORDS[ADA])
+        pool = self.enterContext(concurrent.futures.ThreadPoolExecutor(2))
+        self.addCleanup(self.node.stop)
+        pool.submit(browser.run, "dns", f"{MARK}.example")
+        self.dns.gate.wait_for(1)
+        self.node.cli("route", "use", "--via", "silent")
+        pool.submit(browser.run, "send-test", "eve@client.example")
+        self.enterContext(silent.accept()[0])
+        self.assertEqual(browser.run("backup", "list")[0], 200)
         self.assertEqual(self.node.stop(), 0)
 
     def test_status_answers_while_commands_hang(self):
