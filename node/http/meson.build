@@ -3,11 +3,9 @@ uses = ['lib/base', 'lib/net', 'lib/auth', 'lib/acme', 'objstore', 'mailbox', 'm
   'admin', 'node/conf', 'node', 'node/delivery', 'queue/outbound/change.h']
 public = ['api.h', 'jmap_accounts.h', 'jmap_events.h', 'pages.h']
 
-# The web interface (web/) is compiled in.  After adding or removing a file there, run: meson setup --reconfigure
-built = meson.project_source_root() / 'web' / 'built'
-page_bytes = custom_target('page_bytes.c', output: 'page_bytes.c',
-  input: run_command('sh', '-c', 'ls -d "$1"/*', 'sh', built, check: true).stdout().strip().split('\n'),
-  command: [find_program('../../web/embed'), '@OUTPUT@', '@INPUT@'])
+# The web interface (web/) is compiled in.
+page_bytes = custom_target('page_bytes.c', output: 'page_bytes.c', depfile: 'page_bytes.d',
+  command: [find_program('../../web/embed'), meson.project_source_root() / 'web' / 'built', '@OUTPUT@', '@DEPFILE@'])
 
 http = static_library('http',
   page_bytes,

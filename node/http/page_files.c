@@ -36,6 +36,33 @@ static void set_message_policy(struct http_exchange *x)
 	http_set_field(x, "X-DNS-Prefetch-Control", VIEW("off"));
 }
 
+/* True if Accept-Encoding names gzip with a weight above zero (RFC 9110 12.5.3). */
+static bool accepts_gzip(struct http_exchange *x)
+{
+	for (struct view codings = http_field(x, "accept-encoding"); codings.len > 0;) {
+		struct view weight = view_cut(&codings, ',');
+
+		if (!view_equal_nocase(view_trim(view_cut(&weight, ';')), VIEW("gzip")))
+			continue;
+		weight = view_trim(weight);
+		return weight.len < strlen("q=0") || !view_starts_nocase(VIEW("q=0.000"), weight);
+	}
+	return false;
+}
+
+static void send_file(struct http_exchange *x, const struct page_file *file)
+{
+	const struct page_representation *chosen = accepts_gzip(x) ? &file->gzipped : &file->plain;
+
+	if (chosen == &file->gzipped)
+		http_set_field(x, "Content-Encoding", VIEW("gzip"));
+	if (file->is_immutable)
+		http_set_field(x, "Cache-Control", VIEW("max-age=31536000, immutable"));
+	http_add_field(x, "Vary", VIEW("Accept-Encoding"));
+	http_set_etag(x, view_str(chosen->tag));
+	http_answer_static(x, 200, file->type, chosen->content);
+}
+
 static void answer_file(struct http_exchange *x, struct view name)
 {
 	for (unsigned i = 0; i < page_n_files; i++) {
@@ -47,8 +74,7 @@ static void answer_file(struct http_exchange *x, struct view name)
 			set_message_policy(x);
 		if (view_equal(name, MAIL))
 			failover_set_content_policy(x);
-		http_set_etag(x, view_str(file->tag));
-		http_answer_static(x, 200, file->type, file->octets);
+		send_file(x, file);
 		return;
 	}
 	http_answer_text(x, 404, "There is no such page here.");

@@ -4,10 +4,15 @@
 
 #include "lib/base/view.h"
 
+struct page_representation {
+	const char *tag; /* ETag: changes with the content */
+	struct view content;
+};
+
 struct page_file {
 	const char *name, *type;
-	const char *tag; /* ETag: changes with the content */
-	struct view octets;
+	bool is_immutable; /* the name changes with the content */
+	struct page_representation plain, gzipped;
 };
 
 extern const struct page_file page_files[];
