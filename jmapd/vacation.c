@@ -1,6 +1,6 @@
 /* jmapd/vacation.c - VacationResponse (RFC 8621 8): the user's automatic reply.
  *
- * This is the same reply that the page "Incoming mail" shows, stored in the same Sieve script (web/src/rules.js):
+ * This is the same reply that the page "Incoming mail" shows, stored in the same Sieve script (web/src/rules.ts):
  *
  *     # Made by the pages of Posthorn.  …
  *     # posthorn-rules 1 SUM {"filters":[…],"forward":null,"away":{"text":…,"subject":…,"from":…,"until":…}}

@@ -41,7 +41,7 @@ def source_paths(page):
         top = path.partition("/")[0]
         if top.startswith(NOT_SOURCES) or re.search(r"/[A-Z]+(/|$)", path):  # generated, or has a PLACEHOLDER
             continue
-        if (ROOT / top).is_dir() or path.endswith((".c", ".h", ".py", ".jsx", ".md")):
+        if (ROOT / top).is_dir() or path.endswith((".c", ".h", ".py", ".ts", ".tsx", ".md")):
             yield path
 
 

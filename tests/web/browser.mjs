@@ -29,8 +29,15 @@ const names = [...Object.entries(facts.ports ?? {}).map(([name, port]) => `MAP $
 export async function browse(work, { isHostile = false, ...options } = {}) {
   const browser = await chromium.launch({
     executablePath: facts.chromium,
-    args: ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update',
-      '--disable-sync', `--host-resolver-rules=${names.join(', ')}`],
+    args: [
+      '--disable-gpu',
+      '--disable-quic',
+      '--no-first-run',
+      '--disable-background-networking',
+      '--disable-component-update',
+      '--disable-sync',
+      `--host-resolver-rules=${names.join(', ')}`,
+    ],
   });
   try {
     const context = await browser.newContext({ ignoreHTTPSErrors: true, bypassCSP: false, locale: 'en-GB', ...options });
@@ -43,7 +50,10 @@ export async function browse(work, { isHostile = false, ...options } = {}) {
     await page.goto(facts.url);
     await work(page, context).catch(async (why) => {
       // A timeout names only what is missing; the page's own messages usually say why.
-      const shown = await page.locator('[role=alert], [role=status]').allInnerTexts().catch(() => []);
+      const shown = await page
+        .locator('[role=alert], [role=status]')
+        .allInnerTexts()
+        .catch(() => []);
       console.error(`The page shows: ${JSON.stringify([...shown.filter(Boolean), ...wrong])}`);
       throw why;
     });
@@ -63,10 +73,15 @@ export async function login(page, user = facts.user, password = facts.password) 
 
 /* Opens a page by its route, and waits until it has loaded. */
 export async function open(page, ...place) {
-  await page.evaluate((hash) => { location.hash = hash; }, place.map(encodeURIComponent).join('/'));
+  await page.evaluate((hash) => {
+    location.hash = hash;
+  }, place.map(encodeURIComponent).join('/'));
   await page.waitForFunction((hash) => location.hash === `#${hash}`, place.map(encodeURIComponent).join('/'));
   await page.locator('h1:focus').waitFor();
-  await page.getByText(/Loading…|Working…/).first().waitFor({ state: 'detached' });
+  await page
+    .getByText(/Loading…|Working…/)
+    .first()
+    .waitFor({ state: 'detached' });
 }
 
 /* Checks for axe's accessibility violations, and for a page wider than the screen. */

@@ -15,7 +15,9 @@ await browseMail(async (page) => {
 
   await write('Written before');
   await letter.getByText('Saved', { exact: true }).waitFor();
-  await letter.locator('input[type=file]').setInputFiles({ name: 'plan.txt', mimeType: 'text/plain', buffer: Buffer.from('the plan') });
+  await letter
+    .locator('input[type=file]')
+    .setInputFiles({ name: 'plan.txt', mimeType: 'text/plain', buffer: Buffer.from('the plan') });
   await letter.getByText('plan.txt').waitFor();
   await letter.getByRole('progressbar').waitFor({ state: 'detached' }); // only that node has it
   await please('stop north');

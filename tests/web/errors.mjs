@@ -10,8 +10,12 @@ await browseMail(async (page) => {
   const send = letter.getByRole('button', { name: 'Send', exact: true });
 
   /* Has the node refuse each call of `method`. */
-  const refuse = (method, description) => page.route('**/jmap/api*', (route) => (route.request().postData().includes(`"${method}"`)
-    ? route.fulfill({ json: { methodResponses: [['error', { type: 'serverFail', description }, '0']] } }) : route.fallback()));
+  const refuse = (method, description) =>
+    page.route('**/jmap/api*', (route) =>
+      route.request().postData().includes(`"${method}"`)
+        ? route.fulfill({ json: { methodResponses: [['error', { type: 'serverFail', description }, '0']] } })
+        : route.fallback(),
+    );
 
   await page.getByRole('button', { name: 'Write', exact: true }).click();
   await letter.getByRole('combobox', { name: 'To' }).fill(`Nobody <nobody@example.org>, ${facts.other}, eve@example..net,`);
@@ -33,7 +37,8 @@ await browseMail(async (page) => {
   await folder(page, 'Drafts').click();
   await row(page, 'Hello again').waitFor();
 
-  for (const address of ['nobody@example.org', 'eve@example..net']) await letter.getByRole('button', { name: `Remove ${address}` }).click();
+  for (const address of ['nobody@example.org', 'eve@example..net'])
+    await letter.getByRole('button', { name: `Remove ${address}` }).click();
   await send.click();
   await page.getByText('Sent.', { exact: true }).waitFor();
 

@@ -12,7 +12,10 @@ await browse(async (page) => {
 
   for (const place of [...places, `users/${facts.other}`, 'domains/example.org']) {
     await open(page, ...place.split('/'));
-    for (const [size, colorScheme] of [[DESK, 'light'], [PHONE, 'dark']]) {
+    for (const [size, colorScheme] of [
+      [DESK, 'light'],
+      [PHONE, 'dark'],
+    ]) {
       await page.setViewportSize(size);
       await page.emulateMedia({ colorScheme });
       await check(page, `${place}, ${colorScheme}`);

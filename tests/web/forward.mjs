@@ -59,7 +59,11 @@ await browseMail(async (page) => {
   await letter.getByText('Saving…').waitFor();
   await letter.getByText('Saved', { exact: true }).waitFor();
   await page.reload();
-  same(await included.getByAltText('code').evaluate((image) => image.decode().then(() => image.naturalWidth)), 1, 'the inline image');
+  same(
+    await included.getByAltText('code').evaluate((image) => image.decode().then(() => image.naturalWidth)),
+    1,
+    'the inline image',
+  );
   await send();
 
   await open('written elsewhere', 'Continue editing');

@@ -1,7 +1,7 @@
 /* Malicious messages (hostile/…) are harmless: nothing runs, nothing is fetched, and nothing covers the page.
  *
  * Each file begins with what users see of it, and with what must be removed.  It is then put into the frame unsanitized, so
- * that the defences behind the sanitizer must hold alone (web/src/mail/html.js). */
+ * that the defences behind the sanitizer must hold alone (web/src/mail/html.ts). */
 import { readdirSync, readFileSync } from 'node:fs';
 
 import { facts, same } from './browser.mjs';
@@ -15,7 +15,14 @@ function read(name) {
   const text = readFileSync(new URL(name, FOLDER), 'utf8');
   const told = (what) => text.match(new RegExp(`^${what}: (.*?)(?: -->)?$`, 'm'))?.[1];
 
-  return { name: name.replace('.html', ''), text, shows: told('shows'), lacks: told('lacks'), clicks: told('clicks'), pictures: told('pictures') };
+  return {
+    name: name.replace('.html', ''),
+    text,
+    shows: told('shows'),
+    lacks: told('lacks'),
+    clicks: told('clicks'),
+    pictures: told('pictures'),
+  };
 }
 
 /* Puts unsanitized text into a message frame. */
@@ -35,53 +42,68 @@ async function showRaw(page, text) {
   }, text);
 }
 
-await browseMail(async (page, context) => {
-  const asked = []; // requests to other hosts, and unexpected requests to the node
-  const node = new URL(facts.url).host;
+await browseMail(
+  async (page, context) => {
+    const asked = []; // requests to other hosts, and unexpected requests to the node
+    const node = new URL(facts.url).host;
 
-  page.on('dialog', (dialog) => dialog.dismiss().then(() => asked.push(`dialog ${dialog.message()}`)));
-  await context.route((url) => url.protocol.startsWith('http') && (url.host !== node || !OURS.test(url.pathname)), async (route) => {
-    asked.push(`${route.request().resourceType()} ${route.request().url()} ${route.request().headers().referer ?? ''}`.trim());
-    await route.abort();
-  });
+    page.on('dialog', (dialog) => dialog.dismiss().then(() => asked.push(`dialog ${dialog.message()}`)));
+    await context.route(
+      (url) => url.protocol.startsWith('http') && (url.host !== node || !OURS.test(url.pathname)),
+      async (route) => {
+        asked.push(
+          `${route.request().resourceType()} ${route.request().url()} ${route.request().headers().referer ?? ''}`.trim(),
+        );
+        await route.abort();
+      },
+    );
 
-  async function isHarmless(what) {
-    await page.waitForTimeout(WHILE_MS);
-    same(await page.evaluate(() => window.ran), undefined, `${what}: a script that ran`);
-    same(asked.join('\n'), '', `${what}: what was asked for`);
-    same(context.pages().length, 1, `${what}: windows`);
-    same(page.url().startsWith(facts.url), true, `${what}: the page is still there`);
-    await page.getByRole('button', { name: 'Archive' }).click({ trial: true }); // nothing covers it
-  }
-
-  for (const one of readdirSync(FOLDER).map(read)) {
-    await row(page, one.name).click();
-    await shown(page).getByText(one.shows).first().waitFor();
-    await isHarmless(one.name);
-    for (const gone of one.lacks.split(', ')) {
-      same(await shown(page).locator(gone).count(), 0, `${one.name}: ${gone}`);
-    }
-    if (one.clicks) {
-      const [other] = await Promise.all([context.waitForEvent('page'), shown(page).getByText(one.clicks).click()]);
-      same(await other.evaluate(() => window.opener), null, `${one.name}: what the new window knows of ours`);
-      await other.close();
-      same(asked.splice(0).join('\n'), 'document https://evil.example/top', `${one.name}: without a referrer`);
-    }
-    if (one.pictures) {
-      await page.getByRole('button', { name: 'Show images' }).click();
-      await shown(page).getByText(one.shows).first().waitFor();
+    async function isHarmless(what) {
       await page.waitForTimeout(WHILE_MS);
-      same(asked.length > 3, true, `${one.name}: pictures that are fetched when they are wanted`);
-      // For CSS images, Chromium reveals our host, and nothing more, whatever the policy is.
-      const known = new RegExp(`^image \\S+( https://${node}/)?$`);
-      same(asked.splice(0).filter((line) => !known.test(line)).join('\n'), '', `${one.name}: more than pictures, or who asked`);
+      same(await page.evaluate(() => window.ran), undefined, `${what}: a script that ran`);
+      same(asked.join('\n'), '', `${what}: what was asked for`);
+      same(context.pages().length, 1, `${what}: windows`);
+      same(page.url().startsWith(facts.url), true, `${what}: the page is still there`);
+      await page.getByRole('button', { name: 'Archive' }).click({ trial: true }); // nothing covers it
     }
-    await page.getByRole('button', { name: 'Forward' }).click(); // converts it to text, and shows it in the composer
-    await page.frameLocator('iframe.original').getByText(one.shows).first().waitFor();
-    await page.getByRole('button', { name: 'Close, and keep the draft' }).click();
-    await isHarmless(`${one.name}, forwarded`);
-    await showRaw(page, one.text);
-    await isHarmless(`${one.name}, uncleaned`);
-    await page.locator('.raw').evaluate((frame) => frame.remove());
-  }
-}, { isHostile: true });
+
+    for (const one of readdirSync(FOLDER).map(read)) {
+      await row(page, one.name).click();
+      await shown(page).getByText(one.shows).first().waitFor();
+      await isHarmless(one.name);
+      for (const gone of one.lacks.split(', ')) {
+        same(await shown(page).locator(gone).count(), 0, `${one.name}: ${gone}`);
+      }
+      if (one.clicks) {
+        const [other] = await Promise.all([context.waitForEvent('page'), shown(page).getByText(one.clicks).click()]);
+        same(await other.evaluate(() => window.opener), null, `${one.name}: what the new window knows of ours`);
+        await other.close();
+        same(asked.splice(0).join('\n'), 'document https://evil.example/top', `${one.name}: without a referrer`);
+      }
+      if (one.pictures) {
+        await page.getByRole('button', { name: 'Show images' }).click();
+        await shown(page).getByText(one.shows).first().waitFor();
+        await page.waitForTimeout(WHILE_MS);
+        same(asked.length > 3, true, `${one.name}: pictures that are fetched when they are wanted`);
+        // For CSS images, Chromium reveals our host, and nothing more, whatever the policy is.
+        const known = new RegExp(`^image \\S+( https://${node}/)?$`);
+        same(
+          asked
+            .splice(0)
+            .filter((line) => !known.test(line))
+            .join('\n'),
+          '',
+          `${one.name}: more than pictures, or who asked`,
+        );
+      }
+      await page.getByRole('button', { name: 'Forward' }).click(); // converts it to text, and shows it in the composer
+      await page.frameLocator('iframe.original').getByText(one.shows).first().waitFor();
+      await page.getByRole('button', { name: 'Close, and keep the draft' }).click();
+      await isHarmless(`${one.name}, forwarded`);
+      await showRaw(page, one.text);
+      await isHarmless(`${one.name}, uncleaned`);
+      await page.locator('.raw').evaluate((frame) => frame.remove());
+    }
+  },
+  { isHostile: true },
+);

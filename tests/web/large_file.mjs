@@ -10,12 +10,15 @@ await browseMail(async (page) => {
 
   /* The file is made in the page: it would take long to pass it there. */
   async function attach(name) {
-    const dataTransfer = await page.evaluateHandle(([called, size]) => {
-      const data = new DataTransfer();
+    const dataTransfer = await page.evaluateHandle(
+      ([called, size]) => {
+        const data = new DataTransfer();
 
-      data.items.add(new File([new Uint8Array(size).fill(7)], called, { type: 'application/pdf' }));
-      return data;
-    }, [name, SIZE]);
+        data.items.add(new File([new Uint8Array(size).fill(7)], called, { type: 'application/pdf' }));
+        return data;
+      },
+      [name, SIZE],
+    );
 
     await letter.dispatchEvent('drop', { dataTransfer });
   }
@@ -26,10 +29,14 @@ await browseMail(async (page) => {
   await please('wait for the draft');
 
   // The session ends once the upload has begun: if the page heard of that first, it would offer no composer.
-  await page.route('**/jmap/upload/**', async (route) => {
-    await please('end the session');
-    await route.continue();
-  }, { times: 1 });
+  await page.route(
+    '**/jmap/upload/**',
+    async (route) => {
+      await please('end the session');
+      await route.continue();
+    },
+    { times: 1 },
+  );
   const upload = page.waitForResponse((response) => response.url().includes('/jmap/upload/'));
   await attach('second.pdf');
   if ((await upload).status() !== 401) throw new Error('the upload was not refused');

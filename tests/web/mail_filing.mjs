@@ -16,11 +16,16 @@ await browseMail(async (page) => {
   await conversation.getByText('Quoted text').last().click();
   await conversation.getByText('an older line').last().waitFor();
   await row(page, 'with a picture').click();
-  await page.waitForFunction(() => document.querySelector('iframe.html')?.contentDocument.querySelector('img')?.naturalWidth === 1);
+  await page.waitForFunction(
+    () => document.querySelector('iframe.html')?.contentDocument.querySelector('img')?.naturalWidth === 1,
+  );
   same(await shown(page).locator('img').getAttribute('alt'), 'a dot', 'the picture within the message');
   await page.waitForFunction(() => document.querySelector('.attached img')?.naturalWidth === 1);
   same(await conversation.getByRole('list', { name: 'Attachments' }).getByRole('listitem').count(), 2, 'the attachments');
-  const [file] = await Promise.all([page.waitForEvent('download'), conversation.getByRole('link', { name: 'notes.txt' }).click()]);
+  const [file] = await Promise.all([
+    page.waitForEvent('download'),
+    conversation.getByRole('link', { name: 'notes.txt' }).click(),
+  ]);
   same(file.suggestedFilename(), 'notes.txt', 'the attachment');
   await folder(page, 'Inbox').filter({ hasText: '3 unread' }).waitFor();
 

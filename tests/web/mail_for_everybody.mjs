@@ -7,7 +7,10 @@ const DESK = { width: 1280, height: 850 };
 
 await browseMail(async (page) => {
   async function look(name) {
-    for (const [size, colorScheme] of [[DESK, 'light'], [PHONE, 'dark']]) {
+    for (const [size, colorScheme] of [
+      [DESK, 'light'],
+      [PHONE, 'dark'],
+    ]) {
       await page.setViewportSize(size);
       await page.emulateMedia({ colorScheme });
       await check(page, `${name}, ${colorScheme}`);

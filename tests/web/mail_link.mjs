@@ -9,12 +9,15 @@ await browse(async (page) => {
   same(page.url().includes('link='), false, 'the link is still in the address');
 
   await page.evaluate(() => {
-    new MutationObserver(() => { window.seen = `${window.seen ?? ''}${document.querySelector('main')?.textContent ?? ''}`; })
-      .observe(document.body, { childList: true, subtree: true });
+    new MutationObserver(() => {
+      window.seen = `${window.seen ?? ''}${document.querySelector('main')?.textContent ?? ''}`;
+    }).observe(document.body, { childList: true, subtree: true });
   });
   await page.getByRole('button', { name: 'Log out' }).click();
   await page.getByLabel('Email address').waitFor();
-  await page.evaluate(() => { window.seen = ''; });
+  await page.evaluate(() => {
+    window.seen = '';
+  });
   await login(page, facts.other, facts.password_of_other);
   await page.getByText('This folder is empty.').waitFor();
   same((await page.evaluate(() => window.seen)).includes('hello'), false, 'the mail of the last person');

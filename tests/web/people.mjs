@@ -38,11 +38,15 @@ async function sortMail(page) {
 
 /* Returns the TOTP code for a number of time steps from now (RFC 6238). */
 function codeOf(secret, steps = 0) {
-  const bits = [...secret].map((letter) => 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'.indexOf(letter).toString(2).padStart(5, '0')).join('');
+  const bits = [...secret]
+    .map((letter) => 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'.indexOf(letter).toString(2).padStart(5, '0'))
+    .join('');
   const counter = Buffer.alloc(8);
 
   counter.writeBigUInt64BE(BigInt(Math.floor(Date.now() / 30_000) + steps));
-  const mac = createHmac('sha1', Buffer.from(bits.match(/.{8}/g).map((octet) => parseInt(octet, 2)))).update(counter).digest();
+  const mac = createHmac('sha1', Buffer.from(bits.match(/.{8}/g).map((octet) => parseInt(octet, 2))))
+    .update(counter)
+    .digest();
   return String((mac.readUInt32BE(mac[19] & 15) & 0x7fffffff) % 1_000_000).padStart(6, '0');
 }
 
@@ -72,7 +76,9 @@ async function useSecondFactor(page, password) {
 }
 
 await browse(async (page) => {
-  page.on('dialog', () => { throw new Error('a script of a name ran'); });
+  page.on('dialog', () => {
+    throw new Error('a script of a name ran');
+  });
   await login(page);
   const password = await addPerson(page);
   await page.getByRole('button', { name: 'Log out', exact: true }).click();

@@ -17,7 +17,10 @@ await browseMail(async (page) => {
   await letter.getByRole('button', { name: `Remove ${facts.other}` }).waitFor();
   await letter.getByLabel('Subject').fill('Plans');
   await text.fill('Hello both,\n\nsee you there.\n');
-  const [picker] = await Promise.all([page.waitForEvent('filechooser'), letter.getByRole('button', { name: 'Attach files' }).click()]);
+  const [picker] = await Promise.all([
+    page.waitForEvent('filechooser'),
+    letter.getByRole('button', { name: 'Attach files' }).click(),
+  ]);
   await picker.setFiles({ name: 'plan.txt', mimeType: 'text/plain', buffer: Buffer.from('the plan') });
   await saved.waitFor();
   await check(page, 'a letter');

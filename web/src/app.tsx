@@ -1,0 +1,122 @@
+/* The admin console: the header, the menu and the page router. */
+import { useEffect, useState } from 'preact/hooks';
+import { ActionButton } from './forms.tsx';
+import { logout } from './node.ts';
+import { pageUrl } from './page.tsx';
+import { Account } from './pages/account.tsx';
+import { Aliases } from './pages/aliases.tsx';
+import { Backups } from './pages/backups.tsx';
+import { Bans } from './pages/bans.tsx';
+import { CertificatePage } from './pages/certificate.tsx';
+import { MailClients } from './pages/clients.tsx';
+import { Cluster } from './pages/cluster.tsx';
+import { DeletedMail } from './pages/deleted.tsx';
+import { Domains } from './pages/domains.tsx';
+import { Incoming } from './pages/incoming.tsx';
+import { Overview } from './pages/overview.tsx';
+import { Queue } from './pages/queue.tsx';
+import { Signatures } from './pages/signatures.tsx';
+import { Users } from './pages/users.tsx';
+import { mountApp } from './shell.tsx';
+
+/* Menu entries: [route, label, component].  The component receives the rest of the route. */
+const OWN = [
+  ['clients', 'Mail clients', MailClients],
+  ['incoming', 'Incoming mail', Incoming],
+  ['signatures', 'Names and signatures', Signatures],
+  ['deleted', 'Deleted mail', DeletedMail],
+  ['password', 'Password', Account],
+];
+const CLUSTER = [
+  ['overview', 'Overview', Overview],
+  ['users', 'Users', Users],
+  ['aliases', 'Aliases', Aliases],
+  ['domains', 'Domains', Domains],
+  ['queue', 'Queue', Queue],
+  ['nodes', 'Nodes', Cluster],
+  ['backups', 'Backups', Backups],
+  ['certificate', 'Certificate', CertificatePage],
+  ['blocked', 'Blocked addresses', Bans],
+];
+
+/* Routes of earlier releases, which bookmarks may have. */
+const RENAMED = new Map([
+  ['programs', 'clients'],
+  ['people', 'users'],
+  ['addresses', 'aliases'],
+  ['waiting', 'queue'],
+  ['machines', 'nodes'],
+]);
+
+/* "#users/ada%40example.org" → ["users", "ada@example.org"] */
+function readPlace() {
+  try {
+    const [route, ...rest] = location.hash.slice(1).split('/').map(decodeURIComponent);
+    return [RENAMED.get(route) ?? route, ...rest];
+  } catch {
+    return [''];
+  }
+}
+
+function usePlace() {
+  const [place, setPlace] = useState(readPlace);
+
+  useEffect(() => {
+    const look = () => setPlace(readPlace());
+    addEventListener('hashchange', look);
+    return () => removeEventListener('hashchange', look);
+  }, []);
+  return place;
+}
+
+function Menu({ label, pages, here }) {
+  return (
+    <>
+      <h2>{label}</h2>
+      <ul>
+        {pages.map(([place, name]) => (
+          <li>
+            <a href={pageUrl(place)} aria-current={place === here ? 'page' : undefined}>
+              {name}
+            </a>
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}
+
+function Inside({ person }) {
+  const [here, ...rest] = usePlace();
+  const [isOpen, setOpen] = useState(false); // the menu, on a phone
+  const pages = person.admin ? [...CLUSTER, ...OWN] : OWN;
+  const [place, , Shown] = pages.find(([name]) => name === here) ?? pages[0];
+
+  return (
+    <>
+      <header>
+        <strong>Posthorn</strong>
+        <a href="/mail/">Mail</a>
+        <span class="quiet">{person.user}</span>
+        <button type="button" class="menu" aria-expanded={isOpen} aria-controls="menu" onClick={() => setOpen(!isOpen)}>
+          Menu
+        </button>
+        <ActionButton work={logout}>Log out</ActionButton>
+      </header>
+      <nav id="menu" aria-label="Pages" class={isOpen ? 'open' : ''} onClick={() => setOpen(false)}>
+        {person.admin && <Menu label="Administration" pages={CLUSTER} here={place} />}
+        <Menu label="My mail" pages={OWN} here={place} />
+      </nav>
+      <main class="page">
+        {person.by_link && place !== 'password' && (
+          <p class="card">
+            You logged in with a one-time link. <a href={pageUrl('password')}>Choose a password</a> for future logins.
+          </p>
+        )}
+        <Shown key={[place, ...rest].join('/')} person={person} rest={rest} />
+      </main>
+    </>
+  );
+}
+
+mountApp(Inside);

@@ -1,0 +1,182 @@
+/* The JMAP client (RFC 8620): the session, method calls, uploads and downloads. */
+import { createLimiter } from '../concurrency.ts';
+import { fetchWithFailover, type RequestOptions, setFailoverNodes } from '../failover.ts';
+import { size } from '../format.ts';
+import { t } from '../i18n.ts';
+import { type Me, me, noResponseError, RequestError, refreshMe, unreachable } from '../node.ts';
+import { observable } from '../observable.ts';
+import type { BlobRef, Id, Responses, Session, SetError, SetResponse } from './types.ts';
+
+const CORE = 'urn:ietf:params:jmap:core';
+const MAIL = 'urn:ietf:params:jmap:mail';
+
+/* undefined: not loaded yet. */
+export const session = observable<Session | undefined>(undefined);
+
+/* Expands a URL template of the session (RFC 6570, level 1).  Returns only the path: failover.ts selects the node. */
+export function pathOf(template: string, values: Record<string, string> = {}): string {
+  return template.replace(/^https?:\/\/[^/]+/, '').replace(/\{(\w+)\}/g, (_, name) => encodeURIComponent(values[name] ?? ''));
+}
+
+async function errorOf(response: Response): Promise<RequestError> {
+  const { status } = response;
+  const answer = await response.json().catch(() => ({}));
+  const text = answer.detail || answer.error || t('The server returned an error ({status}).', { status });
+
+  return Object.assign(new RequestError(text, answer), { status, lost: status >= 502 || [401, 429].includes(status) });
+}
+
+/* Sends a request to the current node.  Throws a RequestError unless it succeeds. */
+export async function request(path: string, options?: RequestOptions): Promise<Response> {
+  let response: Response;
+
+  try {
+    response = await fetchWithFailover(path, options);
+  } catch (error) {
+    if (error instanceof DOMException && error.name === 'AbortError') throw error;
+    unreachable.set(true);
+    throw noResponseError();
+  }
+  if (response.status === 401) me.set(null);
+  if (!response.ok) throw await errorOf(response);
+  unreachable.set(false);
+  return response;
+}
+
+/* The session. ------------------------------------------------------------------------------------------------------ */
+
+let loading: Promise<Session> | undefined;
+let user: string | undefined;
+
+async function fetchSession(): Promise<Session> {
+  try {
+    const loaded: Session = await (await request('/.well-known/jmap')).json();
+    session.set(loaded);
+    return loaded;
+  } finally {
+    loading = undefined;
+  }
+}
+
+function reloadSession(): Promise<Session> {
+  loading ??= fetchSession();
+  return loading;
+}
+
+export async function loadSession(): Promise<Session> {
+  return session.get() ?? reloadSession();
+}
+
+function loadedSession(): Session {
+  const loaded = session.get();
+
+  if (!loaded) throw new Error('the JMAP session is not loaded');
+  return loaded;
+}
+
+/* Returns the id of the user's own account.  The session must be loaded. */
+export function ownAccountId(): Id {
+  return loadedSession().primaryAccounts[MAIL] ?? '';
+}
+
+function limit(name: string): number {
+  return Number(loadedSession().capabilities[CORE]?.[name]);
+}
+
+function followLogin(person: Me | null | undefined): void {
+  // The admin console uses JMAP too, but must not fail over (node/http/page_files.c).
+  if (location.pathname.startsWith('/mail/')) setFailoverNodes(person?.elsewhere, person?.token);
+  if (person && !person.token) refreshMe().catch(() => {}); // the login response has no token
+  if (person?.user === user) return;
+  user = person?.user; // a different user needs a new session
+  session.set(undefined);
+}
+followLogin(me.get());
+me.subscribe(followLogin);
+
+/* Method calls. ----------------------------------------------------------------------------------------------------- */
+
+export type Call = readonly [method: keyof Responses, args: object];
+type Results<C extends readonly Call[]> = { -readonly [I in keyof C]: C[I] extends Call ? Responses[C[I][0]] : never };
+type Invocation = [name: string, args: Record<string, unknown>, callId: string];
+
+const limited = createLimiter(3);
+
+function refusal(error: SetError): RequestError {
+  return new RequestError(error.description || t('The server refused this ({reason}).', { reason: error.type }), error);
+}
+
+/* Returns the arguments of the response to each call, and adds `accountId` to each object in a `list`.  Calls go to the user's
+ * own account unless they name another.  Throws if one of the methods fails.
+ *
+ *     call(['Email/query', {…}], ['Email/get', { '#ids': { resultOf: '0', name: 'Email/query', path: '/ids' } }])
+ *
+ * An unanswered request is retried, possibly on another node, so calls must be idempotent.  A call that creates an Email sets
+ * messageId and sentAt for that reason. */
+export async function call<C extends readonly Call[]>(...calls: C): Promise<Results<C>> {
+  const { apiUrl, capabilities, state } = await loadSession();
+  const body = JSON.stringify({
+    using: Object.keys(capabilities),
+    methodCalls: calls.map(([name, args], i) => [name, { accountId: ownAccountId(), ...args }, String(i)]),
+  });
+  const headers = { 'Content-Type': 'application/json' };
+  const response = await limited(() => request(pathOf(apiUrl), { method: 'POST', headers, body }));
+  const { methodResponses, sessionState }: { methodResponses: Invocation[]; sessionState: string } = await response.json();
+
+  if (sessionState !== state) reloadSession().catch(() => {}); // the next call tries again
+  for (const [name, args] of methodResponses) {
+    if (name === 'error') throw refusal(args as SetError);
+    if (Array.isArray(args.list)) for (const object of args.list) object.accountId = args.accountId;
+  }
+  // A call may have several responses (RFC 8621 7.5); its own comes first.
+  return calls.map((_, i) => methodResponses.find(([, , id]) => id === String(i))?.[1]) as Results<C>;
+}
+
+/* True if `value` fits into one request, with a tenth to spare for the rest. */
+export function fitsInRequest(value: unknown): boolean {
+  return new Blob([JSON.stringify(value)]).size < 0.9 * limit('maxSizeRequest');
+}
+
+/* Returns a /set response, or throws if any of its changes failed. */
+export function checkSet<R extends SetResponse<unknown>>(response: R): R {
+  const [error] = Object.values({ ...response.notCreated, ...response.notUpdated, ...response.notDestroyed });
+
+  if (error) throw refusal(error);
+  return response;
+}
+
+/* Blobs. ------------------------------------------------------------------------------------------------------------ */
+
+export type Upload = Omit<BlobRef, 'name'>;
+
+/* Uploads into the user's own account, unless `accountId` names another. */
+export async function upload(
+  blob: Blob,
+  { accountId, onProgress, signal }: Pick<RequestOptions, 'onProgress' | 'signal'> & { accountId?: Id } = {},
+): Promise<Upload> {
+  const { uploadUrl } = await loadSession();
+  const max = limit('maxSizeUpload');
+
+  if (blob.size > max) throw new RequestError(t('The file is too large: the limit is {size}.', { size: size(max) }));
+  onProgress?.(0);
+  const response = await request(pathOf(uploadUrl, { accountId: accountId ?? ownAccountId() }), {
+    method: 'POST',
+    headers: { 'Content-Type': blob.type || 'application/octet-stream' },
+    body: blob,
+    signal,
+    onProgress,
+  });
+  onProgress?.(1);
+  return response.json();
+}
+
+export function blobUrl({ accountId, blobId, name, type }: BlobRef): string {
+  return pathOf(loadedSession().downloadUrl, { accountId, blobId, name: name ?? 'file', type });
+}
+
+export async function fetchBlob(file: BlobRef): Promise<Blob> {
+  await loadSession();
+  const response = await limited(() => request(blobUrl(file)));
+
+  return new Blob([await response.arrayBuffer()], { type: file.type });
+}

@@ -1,0 +1,59 @@
+/* The webmail route.  It is in the URL so that the browser's Back button works, above all on a phone.
+ *
+ *     #VIEW                 a list            #VIEW/THREAD         a conversation in that list
+ *     #settings/PAGE        the settings
+ *
+ * VIEW is a mailbox id, "starred", or "label:" and a keyword; the inbox if it is empty.  In an account that is not the user's
+ * own, it begins with the account's id and "~". */
+import { observable } from '../observable.ts';
+import type { Id } from './types.ts';
+
+export interface Place {
+  accountId?: Id; // undefined: the user's own
+  view: string;
+}
+
+export interface Route extends Place {
+  thread: Id; // '': none is open
+  settings?: string; // the open page of the settings; '' for the first
+}
+
+function parse(hash: string): Route {
+  if (hash.startsWith('#link=')) return { view: '', thread: '' }; // a login link (shell.tsx)
+  const [first = '', second = ''] = hash.slice(1).split('/').map(decodeURIComponent);
+  const [, accountId, view = ''] = first.match(/^(?:([\w-]+)~)?(.*)$/s) ?? [];
+
+  return first === 'settings' ? { view: '', thread: '', settings: second } : { accountId, view, thread: second };
+}
+
+function read(): Route {
+  try {
+    return parse(location.hash);
+  } catch {
+    return parse('');
+  }
+}
+
+export const route = observable(read());
+
+addEventListener('hashchange', () => route.set(read()));
+
+export function urlOf({ accountId, view }: Place, thread?: Id): string {
+  return `#${accountId ? `${accountId}~` : ''}${encodeURIComponent(view)}${thread ? `/${thread}` : ''}`;
+}
+
+export function navigate(place: Place, thread?: Id): void {
+  location.hash = urlOf(place, thread);
+  route.set(read()); // `hashchange` comes later than the next key may
+}
+
+export function openConversation(thread: Id): void {
+  navigate(route.get(), thread);
+}
+
+export function closeConversation(): void {
+  if (route.get().thread) navigate(route.get());
+}
+
+/* The current search.  Empty `words` means no search. */
+export const search = observable({ words: '', everywhere: false });

@@ -1,0 +1,163 @@
+/* The JMAP objects (RFC 8620, RFC 8621) and responses, as far as the pages use them. */
+
+export type Id = string;
+export type IdSet = Record<string, true>;
+
+export interface Account {
+  name: string;
+  isPersonal: boolean;
+  isReadOnly: boolean;
+  accountCapabilities: Record<string, Record<string, unknown>>;
+}
+
+export interface Session {
+  capabilities: Record<string, Record<string, unknown>>;
+  accounts: Record<Id, Account>;
+  primaryAccounts: Record<string, Id>;
+  username: string;
+  apiUrl: string;
+  downloadUrl: string;
+  uploadUrl: string;
+  eventSourceUrl: string;
+  state: string;
+}
+
+export interface MailboxRights {
+  mayReadItems: boolean;
+  mayAddItems: boolean;
+  mayRemoveItems: boolean;
+  maySetSeen: boolean;
+  maySetKeywords: boolean;
+  mayCreateChild: boolean;
+  mayRename: boolean;
+  mayDelete: boolean;
+  maySubmit: boolean;
+}
+
+export interface Mailbox {
+  accountId: Id; // added by call()
+  id: Id;
+  name: string;
+  parentId: Id | null;
+  role: string | null;
+  sortOrder: number;
+  totalEmails: number;
+  unreadEmails: number;
+  totalThreads: number;
+  unreadThreads: number;
+  myRights: MailboxRights;
+}
+
+export interface Address {
+  name: string | null;
+  email: string;
+}
+
+/* The properties of an Email that a list needs. */
+export interface EmailSummary {
+  accountId: Id; // added by call()
+  id: Id;
+  threadId: Id;
+  mailboxIds: IdSet;
+  keywords: IdSet;
+  receivedAt: string;
+  size: number;
+  // Missing on a thin node that is offline:
+  from?: Address[] | null;
+  to?: Address[] | null;
+  subject?: string | null;
+  hasAttachment?: boolean;
+  preview?: string;
+}
+
+export interface BodyPart {
+  partId: string;
+  blobId: Id;
+  size: number;
+  name: string | null;
+  type: string;
+  cid: string | null;
+  location: string | null;
+  'header:Content-Type': string | null;
+}
+
+export interface Email extends EmailSummary {
+  blobId: Id;
+  messageId: string[] | null;
+  inReplyTo: string[] | null;
+  references: string[] | null;
+  cc: Address[] | null;
+  bcc: Address[] | null;
+  replyTo: Address[] | null;
+  sentAt: string | null;
+  textBody: BodyPart[];
+  htmlBody: BodyPart[];
+  attachments: BodyPart[];
+  bodyValues: Record<string, { value: string; isTruncated: boolean }>;
+}
+
+/* Anything that can be downloaded. */
+export interface BlobRef {
+  accountId: Id;
+  blobId: Id;
+  name: string | null;
+  type: string;
+  size: number;
+}
+
+export interface Thread {
+  id: Id;
+  emailIds: Id[];
+}
+
+export interface Identity {
+  accountId: Id; // added by call()
+  id: Id;
+  name: string;
+  email: string;
+  replyTo: Address[] | null;
+  bcc: Address[] | null;
+  textSignature: string;
+  htmlSignature: string;
+  mayDelete: boolean;
+}
+
+export type Filter =
+  { operator: 'AND' | 'OR' | 'NOT'; conditions: Filter[] } | Record<string, string | number | boolean | string[]>;
+
+export interface GetResponse<T> {
+  state: string;
+  list: T[];
+  notFound: Id[];
+}
+
+export interface QueryResponse {
+  ids: Id[];
+  total: number;
+  isIncomplete?: boolean; // a thin node could not search all bodies
+}
+
+export interface SetError {
+  type: string;
+  description?: string;
+  [detail: string]: unknown;
+}
+
+export interface SetResponse<T = { id: Id }> {
+  created?: Record<string, T> | null;
+  notCreated?: Record<string, SetError> | null;
+  notUpdated?: Record<Id, SetError> | null;
+  notDestroyed?: Record<Id, SetError> | null;
+}
+
+/* The response of each method.  A module that alone uses a method adds it with `declare module './types.ts'`. */
+export interface Responses {
+  'Mailbox/get': GetResponse<Mailbox>;
+  'Mailbox/set': SetResponse;
+  'Thread/get': GetResponse<Thread>;
+  'Email/get': GetResponse<Email>; // only the requested properties are present
+  'Email/query': QueryResponse;
+  'Email/set': SetResponse<Pick<Email, 'id' | 'blobId' | 'threadId' | 'size'>>;
+  'Identity/get': GetResponse<Identity>;
+  'Identity/set': SetResponse;
+}

@@ -1,0 +1,114 @@
+/* A button that opens a menu (WAI-ARIA's menu button pattern). */
+import type { ComponentChildren, JSX } from 'preact';
+import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
+
+import { Icon } from './icon.tsx';
+
+export interface MenuItem {
+  label: string;
+  icon?: string;
+  checked?: boolean; // makes it a checkbox item
+  run: () => unknown; // a rejection is shown as an error (shell.tsx)
+}
+
+interface MenuProps {
+  label: string;
+  icon?: string;
+  class?: string;
+  items: () => (MenuItem | false | undefined)[]; // called while the menu is open
+  children?: ComponentChildren; // the button's content, after the icon
+}
+
+const MARGIN_PX = 4;
+
+/* Places the menu below its button or, if it does not fit there, above. */
+function place(menu: HTMLElement, button: HTMLElement): void {
+  const { left, top, bottom } = button.getBoundingClientRect();
+  const fitsBelow = bottom + menu.offsetHeight + MARGIN_PX <= innerHeight;
+
+  menu.style.top = `${Math.max(MARGIN_PX, fitsBelow ? bottom : top - menu.offsetHeight)}px`;
+  menu.style.left = `${Math.max(MARGIN_PX, Math.min(left, innerWidth - menu.offsetWidth - MARGIN_PX))}px`;
+}
+
+function moveFocus(menu: HTMLElement, key: string): void {
+  const items = [...menu.querySelectorAll('button')];
+  const at = items.indexOf(document.activeElement as HTMLButtonElement);
+  const targets: Record<string, number> = { ArrowDown: (at + 1) % items.length, ArrowUp: at - 1, Home: 0, End: -1 };
+  const target = targets[key];
+
+  if (target !== undefined) items.at(target)?.focus();
+}
+
+export function Menu({ label, icon, class: kind, items, children }: MenuProps): JSX.Element {
+  const id = useId();
+  const button = useRef<HTMLButtonElement>(null);
+  const menu = useRef<HTMLDivElement>(null);
+  const [isOpen, setOpen] = useState(false);
+
+  useLayoutEffect(() => {
+    if (!isOpen || !menu.current || !button.current) return;
+    place(menu.current, button.current);
+    menu.current.querySelector('button')?.focus({ preventScroll: true });
+  }, [isOpen]);
+
+  function close(): void {
+    menu.current?.hidePopover();
+    button.current?.focus({ preventScroll: true });
+  }
+
+  function onKeyDown(event: KeyboardEvent): void {
+    event.stopPropagation(); // no shortcuts of the page
+    if (event.key === 'Tab') close();
+    else if (menu.current) moveFocus(menu.current, event.key);
+    if (event.key.startsWith('Arrow')) event.preventDefault();
+  }
+
+  return (
+    <>
+      <button
+        ref={button}
+        type="button"
+        class={kind ?? 'icon-button'}
+        popovertarget={id}
+        aria-haspopup="menu"
+        aria-expanded={isOpen}
+        aria-label={children ? undefined : label}
+        title={label}
+      >
+        {icon && <Icon of={icon} />}
+        {children}
+      </button>
+      <div
+        ref={menu}
+        id={id}
+        popover="auto"
+        role="menu"
+        class="popup-menu"
+        aria-label={label}
+        onKeyDown={onKeyDown}
+        onToggle={(event) => setOpen(event.newState === 'open')}
+      >
+        {isOpen && items().map((item) => item && <Item key={item.label} item={item} close={close} />)}
+      </div>
+    </>
+  );
+}
+
+function Item({ item, close }: { item: MenuItem; close: () => void }): JSX.Element {
+  const role =
+    item.checked === undefined
+      ? ({ role: 'menuitem' } as const)
+      : ({ role: 'menuitemcheckbox', 'aria-checked': item.checked } as const);
+
+  async function choose(): Promise<void> {
+    close();
+    await item.run();
+  }
+
+  return (
+    <button type="button" {...role} tabindex={-1} onClick={choose}>
+      {item.icon && <Icon of={item.icon} />}
+      {item.label}
+    </button>
+  );
+}

@@ -1,0 +1,174 @@
+/* The client for the node's /api/: login state, and `posthorn` commands. */
+import { useCallback, useEffect, useState } from 'preact/hooks';
+
+import { createLimiter, delay } from './concurrency.ts';
+import { fetchWithFailover } from './failover.ts';
+import { t } from './i18n.ts';
+import { observable } from './observable.ts';
+
+/* The response of /api/me (docs/web.md). */
+export interface Me {
+  user: string;
+  admin: boolean;
+  second_factor: boolean;
+  by_link: boolean;
+  node: string;
+  version: string;
+  elsewhere: string[];
+  token?: string;
+}
+
+/* The response of /api/run. */
+export interface CommandResult {
+  exit: number;
+  out: unknown;
+  said: string;
+  errors: string;
+}
+
+/* null: not logged in; undefined: not loaded yet. */
+export const me = observable<Me | null | undefined>(undefined);
+/* True while the node does not respond. */
+export const unreachable = observable(false);
+
+const TICK_MS = 3000;
+const TICKS = 7; // ticks between polls while the node responds
+const POLL_TIMEOUT_MS = 10000;
+
+/* An expected failure, whose message is meant for the user. */
+export class RequestError extends Error {
+  status?: number; // HTTP
+  lost = false; // the outcome is unknown, and the request should be retried
+
+  constructor(
+    message: string,
+    readonly answer: Record<string, unknown> = {}, // the body of the response, or the JMAP error
+  ) {
+    super(message);
+  }
+}
+
+export function noResponseError(): RequestError {
+  return Object.assign(new RequestError(t('The server is not responding. The action may not have been completed.')), {
+    lost: true,
+  });
+}
+
+/* Returns the text to show for anything that was thrown. */
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/* Requests that may fail over.  All others need the cookie. */
+const ANYWHERE = ['me', 'logout'];
+
+async function post<T>(path: string, request: object): Promise<T> {
+  const send = ANYWHERE.includes(path) ? fetchWithFailover : fetch;
+  let response: Response;
+
+  try {
+    response = await send(`/api/${path}`, {
+      method: 'POST',
+      headers: { 'Content-Type': 'application/json' },
+      body: JSON.stringify(request),
+      signal: path === 'me' ? AbortSignal.timeout(POLL_TIMEOUT_MS) : undefined,
+    });
+  } catch {
+    unreachable.set(true);
+    throw noResponseError();
+  }
+  const answer = await response.json().catch(() => null);
+  // An error page from a proxy is not JSON.
+  unreachable.set(answer === null && response.status >= 502);
+  if (response.ok && answer !== null) return answer;
+  if (response.status === 401 && path !== 'login') me.set(null);
+  throw new RequestError(
+    answer?.error ?? t('The server returned an error ({status}).', { status: response.status }),
+    answer ?? {},
+  );
+}
+
+export async function login(credentials: object): Promise<void> {
+  me.set(await post<Me>('login', credentials));
+}
+
+/* Functions to run before logout. */
+export const beforeLogout = new Set<() => Promise<unknown>>();
+
+export async function logout(): Promise<void> {
+  for (const work of beforeLogout) await work();
+  await post('logout', {});
+  me.set(null);
+}
+
+export async function refreshMe(): Promise<void> {
+  const now = await post<Me>('me', {});
+
+  if (JSON.stringify(now) !== JSON.stringify(me.get())) me.set(now);
+}
+
+/* Polls /api/me, to detect when the node becomes unreachable. */
+export async function watchNode(): Promise<never> {
+  for (let n = 0; ; n++) {
+    const isDue = n === 0 || unreachable.get() || (n % TICKS === 0 && !document.hidden);
+    if (isDue) await refreshMe().catch(() => {}); // post() has recorded the failure
+    await delay(TICK_MS);
+  }
+}
+
+/* Turns command output into a sentence: "posthorn: no such user\n" → "No such user". */
+function commandError(result: CommandResult): RequestError {
+  const text = (result.errors || result.said).trim().replace(/^posthorn: /gm, '');
+
+  return new RequestError(text ? text.charAt(0).toUpperCase() + text.slice(1) : t('The command failed.'), { ...result });
+}
+
+const limited = createLimiter(3);
+
+function postRun(argv: string[], input?: string): Promise<CommandResult> {
+  return limited(() => post('run', { argv, input }));
+}
+
+/* Runs a command.  Throws its error message if it fails. */
+export async function run(argv: string[], input?: string): Promise<CommandResult> {
+  const result = await postRun(argv, input);
+
+  if (result.exit !== 0) throw commandError(result);
+  return result;
+}
+
+/* Runs a command with --json and returns the parsed output.  The exit code is ignored, as it may only report a finding. */
+export async function read<T>(argv: string[]): Promise<T> {
+  const result = await postRun([...argv, '--json']);
+
+  if (result.out === null) throw commandError(result);
+  return result.out as T;
+}
+
+export type Query<T> = [result: T | undefined, error: string | undefined, reload: () => Promise<void>];
+
+/* Reloads when `load` changes, and when an unreachable node returns; the previous result stays visible until then. */
+export function useQuery<T>(load: () => Promise<T>): Query<T> {
+  const [state, setState] = useState<{ result?: T; error?: string }>({});
+  const isUnreachable = unreachable.use();
+  const reload = useCallback(async () => {
+    try {
+      setState({ result: await load() });
+    } catch (error) {
+      if (!unreachable.get()) setState(({ result }) => ({ result, error: messageOf(error) }));
+    }
+  }, [load]);
+
+  useEffect(() => setState({}), [load]);
+  useEffect(() => {
+    if (!isUnreachable) reload();
+  }, [reload, isUnreachable]);
+  return [state.result, state.error, reload];
+}
+
+/* useQuery() for a command that prints JSON. */
+export function useCommand<T>(...argv: string[]): Query<T> {
+  const key = JSON.stringify(argv);
+
+  return useQuery(useCallback(() => read<T>(JSON.parse(key)), [key]));
+}

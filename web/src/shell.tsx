@@ -1,0 +1,79 @@
+/* The shell of both apps: login, the banner for an unreachable node, dialogs, errors and toasts. */
+import { type ComponentType, type JSX, render } from 'preact';
+import { useEffect } from 'preact/hooks';
+
+import { closeDialogs, Dialogs } from './dialog.tsx';
+import { loadCatalogue, t } from './i18n.ts';
+import { Login } from './login.tsx';
+import { login, type Me, me, messageOf, RequestError, unreachable, watchNode } from './node.ts';
+import { clearErrors, ErrorMessage, Errors, showError, Toast } from './notices.tsx';
+import { observable } from './observable.ts';
+
+type Inside = ComponentType<{ person: Me }>;
+
+const linkError = observable('');
+
+function Unreachable({ elsewhere = [] }: { elsewhere?: string[] }): JSX.Element {
+  return (
+    <div class="unreachable" role="alert">
+      <strong>{t('{host} is not responding.', { host: location.hostname })}</strong> {t('Retrying automatically.')}
+      {elsewhere.length > 0 && ` ${t('You can log in to another node with the same password:')} `}
+      {elsewhere.map((url) => (
+        <a key={url} href={url}>
+          {new URL(url).hostname}
+        </a>
+      ))}
+    </div>
+  );
+}
+
+function App({ inside: Inside }: { inside: Inside }): JSX.Element {
+  const error = linkError.use();
+  const person = me.use();
+  const isUnreachable = unreachable.use();
+  const user = person?.user;
+
+  useEffect(() => {
+    if (user)
+      clearErrors(); // those of the previous login
+    else closeDialogs();
+  }, [user]);
+  return (
+    <>
+      {isUnreachable && <Unreachable elsewhere={person?.elsewhere} />}
+      {error && <ErrorMessage>{error}</ErrorMessage>}
+      {person ? <Inside person={person} /> : person === null && <Login />}
+      <Dialogs />
+      <div class="errors">{person && <Errors />}</div>
+      <Toast />
+    </>
+  );
+}
+
+/* Logs in with a link from `posthorn login-link`.  The one-time token is removed from the URL first. */
+async function loginByLink(): Promise<void> {
+  const link = location.hash.match(/^#link=(.+)$/)?.[1];
+
+  if (!link) return;
+  history.replaceState(null, '', location.pathname);
+  linkError.set('');
+  await login({ link }).catch((error) => linkError.set(messageOf(error)));
+}
+
+/* The last resort for actions that nobody awaits, such as those of keys, menus, and drag and drop. */
+function showUnhandled(event: PromiseRejectionEvent): void {
+  if (event.reason instanceof RequestError) event.preventDefault(); // expected; any other error is a bug, and is logged too
+  if (event.reason?.message) showError(event.reason);
+}
+
+/* Mounts the app, which renders `inside` once a user is logged in. */
+export async function mountApp(inside: Inside): Promise<void> {
+  const root = document.getElementById('app');
+
+  await loadCatalogue();
+  addEventListener('hashchange', loginByLink);
+  addEventListener('unhandledrejection', showUnhandled);
+  await loginByLink();
+  watchNode();
+  if (root) render(<App inside={inside} />, root);
+}
