@@ -2,7 +2,13 @@
 import { t } from '../i18n.ts';
 import { RequestError } from '../node.ts';
 import { call } from './jmap.ts';
-import type { BlobRef, BodyPart, Email, EmailSummary } from './types.ts';
+import type { BlobRef, BodyPart, Email, EmailSummary, Id } from './types.ts';
+
+declare module './types.ts' {
+  interface Responses {
+    'Email/parse': { parsed: Record<Id, Email> | null; notFound: Id[] | null };
+  }
+}
 
 /* A part that is not a text of the body. */
 export interface MailFile extends BlobRef {
@@ -12,6 +18,8 @@ export interface MailFile extends BlobRef {
   location?: string | null;
   isInline?: boolean; // the HTML shows it as an image
 }
+
+export const DISPLAYED_MAX = 2_000_000; // bytes of each body value
 
 const PROPERTIES = [
   'id',
@@ -37,7 +45,11 @@ const PROPERTIES = [
   'bodyValues',
 ];
 const CONTENT_TYPE = 'header:Content-Type';
-const PART_PROPERTIES = ['partId', 'blobId', 'size', 'name', 'type', 'cid', 'location', CONTENT_TYPE];
+const BODY_ARGUMENTS = {
+  bodyProperties: ['partId', 'blobId', 'size', 'name', 'type', 'cid', 'location', CONTENT_TYPE],
+  fetchTextBodyValues: true,
+  fetchHTMLBodyValues: true,
+};
 
 /* Fetches an Email with its body values, each cut off at `maxBodyValueBytes` if that is given. */
 export async function fetchEmail(
@@ -46,19 +58,23 @@ export async function fetchEmail(
 ): Promise<Email> {
   const [{ list }] = await call([
     'Email/get',
-    {
-      accountId,
-      ids: [id],
-      properties: PROPERTIES,
-      bodyProperties: PART_PROPERTIES,
-      fetchTextBodyValues: true,
-      fetchHTMLBodyValues: true,
-      maxBodyValueBytes,
-    },
+    { accountId, ids: [id], properties: PROPERTIES, ...BODY_ARGUMENTS, maxBodyValueBytes },
   ]);
 
   if (!list[0]) throw new RequestError(t('This message no longer exists.'));
   return list[0];
+}
+
+/* Parses a blob, such as an attached message, for display.  The result has no id, mailboxes or keywords. */
+export async function parseEmail({ accountId, blobId }: Pick<BlobRef, 'accountId' | 'blobId'>): Promise<Email> {
+  const [{ parsed, notFound }] = await call([
+    'Email/parse',
+    { accountId, blobIds: [blobId], properties: PROPERTIES, ...BODY_ARGUMENTS, maxBodyValueBytes: DISPLAYED_MAX },
+  ]);
+  const email = parsed?.[blobId];
+
+  if (!email) throw new RequestError(notFound ? t('This message no longer exists.') : t('This file is not a message.'));
+  return { ...email, accountId, mailboxIds: {}, keywords: {} };
 }
 
 /* Returns `email` with no body value cut off. */
