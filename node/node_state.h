@@ -40,6 +40,7 @@ struct worker;
 struct requests;
 struct jmap_desk;
 struct jmap_events;
+struct push;
 
 /* Of sessions that begin from now on.  A reload makes new ones; the old stay as long as the process, for the sessions. */
 struct node_settings {
@@ -60,6 +61,7 @@ struct node {
 	struct requests *requests; /* that wait for the DNS, filters, peers and the like */
 	struct jmap_desk *jmap; /* people's mail, as JMAP has it */
 	struct jmap_events *jmap_events; /* … and who wants news of it */
+	struct push *push; /* Web Push */
 	struct summary_cache *cache;
 	struct summarizer *summarizer;
 	struct budget *budget; /* of memory */

@@ -1,4 +1,4 @@
-/* lib/net/fetch.c - fetches a small text by HTTPS with libcurl (fetch.h). */
+/* lib/net/fetch.c - small HTTPS requests with libcurl (fetch.h). */
 #include "lib/net/fetch.h"
 
 #include "lib/base/units.h"
@@ -38,22 +38,97 @@ bool fetch_accepts_url(const char *url, bool here)
 	return view_starts(view_str(url), VIEW("https://")) || (here && is_here(url));
 }
 
-static CURL *prepare(const struct fetch *f, struct curl_handle_cancel *patience, struct buf *body)
-{
-	CURL *curl = curl_handle(NULL, f->ca_file);
+struct transfer {
+	const struct fetch *fetch;
+	CURL *curl;
+	struct curl_slist *places, *headers;
+	struct curl_handle_cancel cancel;
+	unsigned admitted, refused; /* addresses, by the guard */
+	char error[CURL_ERROR_SIZE];
+};
 
-	curl_handle_set(curl, CURLOPT_URL, f->url);
-	curl_handle_set(curl, CURLOPT_PROTOCOLS_STR, f->here && is_here(f->url) ? "http" : "https");
-	if (f->form)
-		curl_handle_set(curl, CURLOPT_POSTFIELDS, f->form);
-	if (f->credentials) {
-		curl_handle_set(curl, CURLOPT_HTTPAUTH, (long)CURLAUTH_BASIC);
-		curl_handle_set(curl, CURLOPT_USERPWD, f->credentials);
+/* CURLOPT_OPENSOCKETFUNCTION.  Checking here, after the lookup, leaves no gap for a name that changes its address. */
+static curl_socket_t open_guarded_socket(void *ctx, curlsocktype purpose, struct curl_sockaddr *to)
+{
+	struct transfer *t = ctx;
+
+	(void)purpose;
+	if (!address_guard_admits_socket(t->fetch->guard, &to->addr)) {
+		t->refused++;
+		return CURL_SOCKET_BAD;
 	}
-	curl_handle_set_cancel(curl, patience);
-	curl_handle_set(curl, CURLOPT_TIMEOUT_MS, (long)FETCH_TIMEOUT_MS);
-	curl_handle_collect_body(curl, body);
-	return curl;
+	t->admitted++;
+	return socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
+}
+
+static void set_request(struct transfer *t)
+{
+	const struct fetch *f = t->fetch;
+
+	curl_handle_set(t->curl, CURLOPT_URL, f->url);
+	for (const char *const *field = f->headers; field && *field; field++)
+		t->headers = curl_slist_append(t->headers, *field);
+	curl_handle_set(t->curl, CURLOPT_HTTPHEADER, t->headers);
+	if (f->body.at) {
+		curl_handle_set(t->curl, CURLOPT_POSTFIELDSIZE, (long)f->body.len);
+		curl_handle_set(t->curl, CURLOPT_POSTFIELDS, f->body.at);
+	} else if (f->form) {
+		curl_handle_set(t->curl, CURLOPT_POSTFIELDS, f->form);
+	}
+	if (f->credentials) {
+		curl_handle_set(t->curl, CURLOPT_HTTPAUTH, (long)CURLAUTH_BASIC);
+		curl_handle_set(t->curl, CURLOPT_USERPWD, f->credentials);
+	}
+}
+
+/* The handle is new, so it reuses no connection that the guard has not seen. */
+static void transfer_init(struct transfer *t, const struct fetch *f, struct buf *body)
+{
+	*t = (struct transfer){ .fetch = f,
+				.curl = curl_handle(NULL, f->ca_file),
+				.places = places_of(f),
+				.cancel = { f->is_vain, f->ctx } };
+	set_request(t);
+	curl_handle_set(t->curl, CURLOPT_PROTOCOLS_STR, f->here && !f->guard && is_here(f->url) ? "http" : "https");
+	curl_handle_set(t->curl, CURLOPT_RESOLVE, t->places);
+	if (f->guard) {
+		curl_handle_set(t->curl, CURLOPT_DISALLOW_USERNAME_IN_URL, 1L);
+		curl_handle_set(t->curl, CURLOPT_OPENSOCKETFUNCTION, open_guarded_socket);
+		curl_handle_set(t->curl, CURLOPT_OPENSOCKETDATA, t);
+	}
+	curl_handle_set_cancel(t->curl, &t->cancel);
+	curl_handle_set(t->curl, CURLOPT_TIMEOUT_MS, (long)FETCH_TIMEOUT_MS);
+	curl_handle_collect_body(t->curl, body);
+}
+
+static void transfer_finish(struct transfer *t)
+{
+	curl_easy_cleanup(t->curl);
+	curl_slist_free_all(t->places);
+	curl_slist_free_all(t->headers);
+}
+
+/* A response whose body overflows its buffer counts as a response. */
+static enum fail perform(struct transfer *t, const struct buf *body, struct failure *why)
+{
+	const CURLcode code = curl_handle_perform(t->curl, t->error);
+
+	if (code == CURLE_OK || !buf_fits(body))
+		return FAIL_NONE;
+	if (t->refused > 0 && t->admitted == 0)
+		return fail_with(why, FAIL_REFUSED, "the host has no public address");
+	if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_UNSUPPORTED_PROTOCOL ||
+	    code == CURLE_URL_MALFORMAT || code == CURLE_LOGIN_DENIED)
+		return fail_with(why, FAIL_REFUSED, "%s", t->error);
+	return fail_with(why, FAIL_LATER, "%s", t->error);
+}
+
+static unsigned status_of(CURL *curl)
+{
+	long status = 0;
+
+	(void)curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
+	return (unsigned)status;
 }
 
 static bool is_of_type(CURL *curl, const char *type)
@@ -66,43 +141,55 @@ static bool is_of_type(CURL *curl, const char *type)
 	return view_equal_nocase(view_trim(view_cut(&rest, ';')), view_str(type));
 }
 
-static enum fail judge(CURL *curl, CURLcode code, const char *words, const struct fetch *f, const struct buf *body,
-		       struct failure *why)
+static enum fail check_text(const struct transfer *t, const struct buf *body, struct failure *why)
 {
-	long status = 0;
+	const struct fetch *f = t->fetch;
+	const unsigned status = status_of(t->curl);
 
 	if (!buf_fits(body))
-		return fail_with(why, FAIL_REFUSED, "%s: response larger than %s", f->url, units_size(body->max).s);
-	if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_URL_MALFORMAT)
-		return fail_with(why, FAIL_REFUSED, "%s: %s", f->url, words);
-	if (code != CURLE_OK)
-		return fail_with(why, FAIL_LATER, "%s: %s", f->url, words);
-	(void)curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
+		return fail_with(why, FAIL_REFUSED, "response larger than %s", units_size(body->max).s);
 	if (status != 200 && !(f->takes_errors && status / 100 == 4))
-		return fail_with(why, status >= 500 ? FAIL_LATER : FAIL_REFUSED, "%s: HTTP status %ld", f->url, status);
-	if (f->type && !is_of_type(curl, f->type))
-		return fail_with(why, FAIL_REFUSED, "%s: content type is not %s", f->url, f->type);
+		return fail_with(why, status >= 500 ? FAIL_LATER : FAIL_REFUSED, "HTTP status %u", status);
+	if (f->type && !is_of_type(t->curl, f->type))
+		return fail_with(why, FAIL_REFUSED, "content type is not %s", f->type);
 	return FAIL_NONE;
 }
 
 enum fail fetch_text(const struct fetch *f, struct buf *out, struct failure *why)
 {
-	struct curl_handle_cancel patience = { f->is_vain, f->ctx };
-	char words[CURL_ERROR_SIZE] = "";
-	struct curl_slist *places;
+	struct transfer t;
 	struct buf body;
-	CURL *curl;
 	enum fail result;
 
 	buf_init(&body, out->max - out->len);
-	curl = prepare(f, &patience, &body);
-	places = places_of(f);
-	curl_handle_set(curl, CURLOPT_RESOLVE, places);
-	result = judge(curl, curl_handle_perform(curl, words), words, f, &body, why);
+	transfer_init(&t, f, &body);
+	result = perform(&t, &body, why);
+	if (result == FAIL_NONE)
+		result = check_text(&t, &body, why);
 	if (result == FAIL_NONE)
 		buf_put(out, buf_view(&body));
-	curl_easy_cleanup(curl);
-	curl_slist_free_all(places);
+	else
+		fail_prefix(why, "%s", f->url);
+	transfer_finish(&t);
+	buf_finish(&body);
+	return result;
+}
+
+enum fail fetch_status(const struct fetch *f, struct fetch_status *out, struct failure *why)
+{
+	curl_off_t retry_after_s = 0;
+	struct transfer t;
+	struct buf body;
+	enum fail result;
+
+	buf_init(&body, 0); /* its first byte ends the transfer */
+	transfer_init(&t, f, &body);
+	result = perform(&t, &body, why);
+	if (result == FAIL_NONE) {
+		(void)curl_easy_getinfo(t.curl, CURLINFO_RETRY_AFTER, &retry_after_s);
+		*out = (struct fetch_status){ status_of(t.curl), retry_after_s > 0 ? retry_after_s : 0 };
+	}
+	transfer_finish(&t);
 	buf_finish(&body);
 	return result;
 }

@@ -1,4 +1,4 @@
-/* lib/net/fetch.h - fetches a small text by HTTPS from an untrusted server.
+/* lib/net/fetch.h - small HTTPS requests to untrusted servers.
  *
  * Only https (or, if the caller allows it, http to loopback); no redirects, proxy or cookies. The certificate must
  * match the host. Safe from any thread; waits (lib/base/fiber.h) for at most FETCH_TIMEOUT_MS. SIGPIPE must be ignored.
@@ -8,6 +8,7 @@
 
 #include "lib/base/buf.h"
 #include "lib/base/fail.h"
+#include "lib/net/address_guard.h"
 
 #define FETCH_TIMEOUT_MS  30000 /* ours; RFC 8461 3.3 proposes a minute */
 #define FETCH_DESCRIPTORS 4u    /* at most: a socket for each IP version, and libcurl's socket pair */
@@ -18,6 +19,11 @@ struct fetch {
 	const char *ca_file; /* trusted CAs; NULL: the system trust store, as for mail (lib/net/tls.h) */
 	/* The host's addresses, for port 443: "192.0.2.1,2001:db8::1". NULL: use the system resolver. */
 	const char *addresses;
+	/* Required if a user or a sender chose the URL: each address is checked as it is about to be connected, and the
+	 * URL may not have a user name.  A node passes &conf->outbound_guard. */
+	const struct address_guard *guard;
+	const char *const *headers; /* further header fields, such as "TTL: 60", up to a NULL; may be NULL */
+	struct view body;           /* POST body, whose Content-Type is in `headers`; VIEW_NONE: see `form` */
 	const char *form;        /* POST body, as application/x-www-form-urlencoded; NULL: GET */
 	const char *credentials; /* "USER:PASSWORD" (RFC 7617); NULL: none */
 	bool here;               /* http is allowed if the host is 127.0.0.1 or [::1] */
@@ -31,7 +37,16 @@ struct fetch {
 bool fetch_accepts_url(const char *url, bool here);
 
 /* Appends the response body to `out`. FAIL_LATER: the server is unreachable, or reports an internal error.
- * FAIL_REFUSED: the response is not a text of the required type that fits `out`, or the certificate is invalid. */
+ * FAIL_REFUSED: the response is not a text of the required type that fits `out`, the certificate is invalid, or the
+ * guard admits none of the host's addresses. */
 FAIL_CHECK enum fail fetch_text(const struct fetch *f, struct buf *out, struct failure *why);
+
+struct fetch_status {
+	unsigned code;         /* any, 301 and 500 too */
+	int64_t retry_after_s; /* from Retry-After; 0: none */
+};
+/* Makes the request, and reads only the head of the response.  Fails as fetch_text does if there is no response; `why`
+ * does not quote the URL, which may be a secret. */
+FAIL_CHECK enum fail fetch_status(const struct fetch *f, struct fetch_status *out, struct failure *why);
 
 #endif

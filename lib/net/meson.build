@@ -1,9 +1,10 @@
 uses = ['lib/base']
-public = ['accept.h', 'deflated.h', 'dial.h', 'dns.h', 'fetch.h', 'host_port.h', 'listen.h', 'own_address.h',
-  'network_watch.h', 'port_holder.h', 'stream.h', 'tls.h', 'tls_demand.h', 'tls_state.h']
+public = ['accept.h', 'address_guard.h', 'deflated.h', 'dial.h', 'dns.h', 'fetch.h', 'host_port.h', 'listen.h',
+  'own_address.h', 'network_watch.h', 'port_holder.h', 'stream.h', 'tls.h', 'tls_demand.h', 'tls_state.h']
 
 net = static_library('net',
   'accept.c',
+  'address_guard.c',
   'curl_fiber.c',
   'curl_handle.c',
   'deflated.c',

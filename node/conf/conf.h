@@ -17,6 +17,7 @@
 #include "node/conf/conf_hold.h"
 #include "node/conf/conf_origins.h"
 #include "node/conf/conf_client_policy.h"
+#include "lib/net/address_guard.h"
 #include "lib/net/dial.h"
 #include "lib/net/listen.h"
 
@@ -92,6 +93,7 @@ struct conf {
 	struct network *monitors;            /* that may see /metrics, besides this machine */
 	unsigned n_monitors;
 	struct conf_origins origins;         /* whose scripts may use JMAP */
+	struct address_guard outbound_guard; /* for requests to URLs that users or senders choose */
 	struct conf_filters filters;
 	size_t peer_memory;                  /* octets of changes held for one peer that lags                          */
 	struct hold_policy hold;             /* the bodies that a thin node keeps                                      */

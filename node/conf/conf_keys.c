@@ -502,6 +502,7 @@ static const struct key keys[] = {
 	{ "http", "trusted", take_networks, IN(proxies), IN(n_proxies) },
 	{ "http", "metrics", take_networks, IN(monitors), IN(n_monitors) },
 	{ "http", "origins", take_origins, IN(origins) },
+	{ "http", "allow_outbound", take_networks, IN(outbound_guard.allowed), IN(outbound_guard.n_allowed) },
 	{ "limits", "message_max", take_size, IN(message_max), 64u << 10, MESSAGE_LEN_MAX }, /* RFC 5321 4.5.3.1.7 */
 	{ "limits", "memory", take_size, IN(memory_max), MESSAGE_LEN_MAX, (uint64_t)64 << 30 },
 	{ "limits", "peer_memory", take_size, IN(peer_memory), 1u << 20, 1u << 30 },
