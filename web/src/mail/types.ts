@@ -32,6 +32,7 @@ export interface MailboxRights {
   mayRename: boolean;
   mayDelete: boolean;
   maySubmit: boolean;
+  mayShare: boolean;
 }
 
 export interface Mailbox {
@@ -46,6 +47,7 @@ export interface Mailbox {
   totalThreads: number;
   unreadThreads: number;
   myRights: MailboxRights;
+  shareWith?: Record<Id, MailboxRights> | null; // by Principal; null if private, or without mayShare
 }
 
 export interface Address {
