@@ -4,6 +4,7 @@
 #include "jmapd/header_forms.h"
 #include "jmapd/memory.h"
 #include "jmapd/overview.h"
+#include "jmapd/sender_checks.h"
 #include "mailbox/mime/mime.h"
 
 #include "lib/base/banned.h"
@@ -22,7 +23,7 @@ bool email_has_property(const char *name)
 
 	return header_property_parse(name, &field) ||
 	       is_listed("id blobId threadId mailboxIds keywords size receivedAt headers bodyStructure bodyValues "
-			 "textBody htmlBody attachments hasAttachment preview",
+			 "textBody htmlBody attachments hasAttachment preview " SENDER_CHECK_PROPERTIES,
 			 view_str(name));
 }
 
@@ -298,7 +299,9 @@ static json_t *put_read(struct call *c, struct reading *r, const char *property)
 		return json_boolean(body_has_attachment(&r->body));
 	if (strcmp(property, "preview") == 0)
 		return put_preview(r);
-	return strcmp(property, "bodyValues") == 0 ? put_values(c, r) : NULL;
+	if (strcmp(property, "bodyValues") == 0)
+		return put_values(c, r);
+	return sender_check_property(c->host, r->header, property);
 }
 
 static void put_property(struct call *c, const struct email *e, struct reading *r, const char *property, json_t *out)
@@ -311,15 +314,23 @@ static void put_property(struct call *c, const struct email *e, struct reading *
 		(void)json_object_set_new(out, property, j);
 }
 
-bool email_property_is(struct call *c, const struct email *e, const char *name, const json_t *value)
+json_t *email_property(struct call *c, const struct email *e, const char *name)
 {
-	json_t *has = json_object();
+	json_t *has = json_object(), *value;
 	struct reading r = { 0 };
-	bool same;
 
 	put_property(c, e, &r, name, has);
 	finish_reading(&r);
-	same = json_equal(json_object_get(has, name), value);
+	value = json_incref(json_object_get(has, name));
+	json_decref(has);
+	return value;
+}
+
+bool email_property_is(struct call *c, const struct email *e, const char *name, const json_t *value)
+{
+	json_t *has = email_property(c, e, name);
+	const bool same = json_equal(has, value);
+
 	json_decref(has);
 	return same;
 }
@@ -380,7 +391,7 @@ static bool is_of_mailboxes(const char *property)
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		if (strcmp(names[i], property) == 0)
 			return true;
-	return false;
+	return is_listed(SENDER_CHECK_PROPERTIES, view_str(property));
 }
 
 static void parse_property(struct call *c, struct reading *r, struct view blob_id, const char *property, json_t *out)

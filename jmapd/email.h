@@ -20,6 +20,8 @@ int64_t email_received_at(const struct email *e);
 json_t *email_mailbox_ids(const struct email_index *m, const struct email *e);
 /* True if `name` is an Email property. */
 bool email_has_property(const char *name);
+/* Returns a new reference to a property, as Email/get returns it by default.  NULL: the call has failed. */
+json_t *email_property(struct call *c, const struct email *e, const char *name);
 /* True if the property has `value`, as Email/get returns it by default. */
 bool email_property_is(struct call *c, const struct email *e, const char *name, const json_t *value);
 /* Appends the raw message.  False: the call has failed. */

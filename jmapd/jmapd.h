@@ -18,6 +18,7 @@
 
 #define JMAP_SESSION_STATE "4" /* the Session object changes only between program versions */
 
+struct auth_record;
 struct email_index;
 struct mail_copy;
 struct outline_request;
@@ -61,6 +62,10 @@ struct jmap_host {
 	void (*fetch_outlines)(struct jmap_host *h, struct outline_request *r);
 	/* Submits the message.  The user's other requests may run meanwhile. */
 	void (*send)(struct jmap_host *h, struct smtp_submission *l);
+	/* Finds the Authentication-Results that a node of this cluster wrote. */
+	struct auth_record (*find_auth_record)(struct jmap_host *h, struct view header);
+	/* Posts a form to an https URL on a public address.  The user's other requests may run meanwhile. */
+	enum fail (*post_form)(struct jmap_host *h, const char *url, const char *form, struct failure *why);
 	/* Cancels delivery of the queue entry `id` to the recipients that cannot have received it yet. */
 	enum fail (*take_back)(struct jmap_host *h, struct view id, struct failure *why);
 	/* True if the user uploaded this blob recently.  `source` can then read it; *size is its length in bytes. */

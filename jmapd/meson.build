@@ -2,7 +2,7 @@ uses = ['lib/base', 'objstore', 'mailbox', 'mailbox/mime', 'mailbox/search', 'fi
   'mailbox/mime/address.h', 'mailbox/mime/date.h', 'mailbox/mime/html.h', 'mailbox/mime/html_names.h',
   'mailbox/mime/param.h', 'mailbox/mime/preview.h', 'mailbox/mime/scan.h', 'mailbox/mime/structure.h',
   'mailbox/mime/transfer.h', 'mailbox/mime/words.h', 'queue/answer.h', 'queue/entry.h', 'queue/route.h',
-  'smtpd/submit.h']
+  'smtpd/submit.h', 'lib/mailauth/auth_record.h']
 public = ['email_index.h', 'jmapd.h']
 
 jmapd = static_library('jmapd',
@@ -33,6 +33,7 @@ jmapd = static_library('jmapd',
   'quota.c',
   'reference.c',
   'request.c',
+  'sender_checks.c',
   'set.c',
   'small_types.c',
   'snippet.c',

@@ -38,6 +38,7 @@ static const struct method_entry {
 	{ "Email/parse", MAIL, email_parse },
 	{ "Email/set", MAIL, email_set, .writes = true },
 	{ "Email/import", MAIL, email_import, .writes = true },
+	{ "Email/unsubscribe", MAIL, email_unsubscribe },
 	{ "SearchSnippet/get", MAIL, snippet_get },
 	{ "Identity/get", SUBMISSION, identity_get },
 	{ "Identity/changes", SUBMISSION, identity_changes },

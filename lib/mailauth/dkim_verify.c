@@ -146,6 +146,11 @@ static bool has_good_length(const struct signature *s)
 	return length.len == 0 || view_decimal(length, UINT64_MAX, &n);
 }
 
+static struct view prefix_of(struct view tags, struct arena *arena)
+{
+	return view_head(without_blanks(tags_find(tags, "b"), arena), PREFIX_LEN);
+}
+
 /* VERDICT_PASS: the signature is fit to be verified. */
 static enum verdict read_signature(struct signature *s, int64_t now)
 {
@@ -153,7 +158,7 @@ static enum verdict read_signature(struct signature *s, int64_t now)
 
 	s->result->domain = tags_find(s->tags, "d");
 	s->result->selector = tags_find(s->tags, "s");
-	s->result->signature = view_head(without_blanks(tags_find(s->tags, "b"), s->arena), PREFIX_LEN);
+	s->result->signature = prefix_of(s->tags, s->arena);
 	if (!view_equal(tags_find(s->tags, "v"), VIEW("1")) || s->result->domain.len == 0 ||
 	    s->result->selector.len == 0 || s->result->signature.len == 0 || tags_find(s->tags, "bh").len == 0)
 		return say(s, VERDICT_NEUTRAL, "required tag missing");
@@ -455,4 +460,25 @@ unsigned dkim_verify(const struct dns_source *dns, struct view message, int64_t 
 		check(&s, fields, n, rest, unix_s);
 	}
 	return found;
+}
+
+bool dkim_lists_fields(struct view header, struct view prefix, const char *const *names)
+{
+	bool is_found = false, lists_all = true;
+	struct view field, tags;
+	struct arena arena;
+
+	arena_init(&arena);
+	while (canonical_cut_field(&header, &field)) {
+		if (!view_equal_nocase(canonical_name(field), VIEW("DKIM-Signature")))
+			continue;
+		tags = unfold(view_from(field, view_find(field, 0, ':') + 1), &arena);
+		if (!view_equal(prefix_of(tags, &arena), prefix))
+			continue;
+		is_found = true;
+		for (size_t i = 0; names[i]; i++)
+			lists_all &= lists(tags_find(tags, "h"), view_str(names[i]));
+	}
+	arena_finish(&arena);
+	return is_found && lists_all;
 }

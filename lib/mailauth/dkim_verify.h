@@ -22,4 +22,8 @@ struct dkim_result {
 unsigned dkim_verify(const struct dns_source *dns, struct view message, int64_t unix_s, struct arena *arena,
 		     struct dkim_result out[DKIM_SIGNATURES_MAX]);
 
+/* True if h= lists all `names` in the signature whose dkim_result.signature is `prefix`.  Anybody can add a signature
+ * with the same prefix, so each such signature must list them.  `names` ends with NULL. */
+bool dkim_lists_fields(struct view header, struct view prefix, const char *const *names);
+
 #endif

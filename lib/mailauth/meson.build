@@ -1,8 +1,9 @@
 uses = ['lib/base', 'lib/net/dns.h']
-public = ['auth_results.h', 'dkim.h', 'dkim_verify.h', 'dmarc.h', 'dmarc_record.h', 'iprev.h', 'spf.h', 'srs.h',
-  'verdict.h']
+public = ['auth_record.h', 'auth_results.h', 'dkim.h', 'dkim_verify.h', 'dmarc.h', 'dmarc_record.h', 'iprev.h', 'spf.h',
+  'srs.h', 'verdict.h']
 
 mailauth = static_library('mailauth',
+  'auth_record.c',
   'auth_results.c',
   'canonical.c',
   'dkim_key.c',

@@ -5,6 +5,7 @@
 #include "filter/score/rules.h"
 #include "lib/base/log.h"
 #include "lib/base/network.h"
+#include "lib/mailauth/auth_record.h"
 #include "lib/net/dns.h"
 #include "mailbox/mime/field.h"
 #include "node/client_policy.h"
@@ -174,6 +175,21 @@ static bool is_ours(const struct our_names *names, struct view field)
 		if (auth_results_is_field_of(field, names->at[i]))
 			return true;
 	return false;
+}
+
+struct auth_record inbound_find_auth_record(struct node *n, struct view header)
+{
+	struct directory *dir = node_directory(n);
+	struct auth_record record;
+	struct our_names names;
+	struct arena arena;
+
+	arena_init(&arena);
+	names = find_names(n, dir, &arena);
+	record = auth_record_find(header, names.at, names.n);
+	arena_finish(&arena);
+	directory_unref(&dir);
+	return record;
 }
 
 /* Copies the received header without forged copies of our result fields, and returns its original length. */

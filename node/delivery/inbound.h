@@ -9,11 +9,16 @@
 
 #include "node/worker.h"
 
+struct auth_record;
+
 /* DNS timeout, from the end of the message; ours: servers wait for ten minutes (RFC 5321 4.5.3.2.6). */
 #define INBOUND_DNS_TIMEOUT_MS 10000
 
 /* As deliver (node/delivery/deliver.h), but first checks the message, which came from the client at `address`.  `d` and
  * `address` must stay valid until `done`. */
 void arrival(struct worker *w, struct view address, struct smtp_delivery *d, void (*done)(void *ctx), void *ctx);
+
+/* Finds the results that a node of this cluster recorded in the header of a stored message. */
+struct auth_record inbound_find_auth_record(struct node *n, struct view header);
 
 #endif

@@ -3,13 +3,16 @@
 #include <utlist.h>
 
 #include "jmapd/email_index.h"
+#include "lib/mailauth/auth_record.h"
 #include "mailbox/history.h"
 #include "mailbox/mime/excerpt.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/mime/outline.h"
+#include "node/delivery/inbound.h"
 #include "node/delivery/inject.h"
 #include "node/delivery/rspamd_train.h"
 #include "node/http/jmap_fetch.h"
+#include "node/http/jmap_post.h"
 #include "node/indexing.h"
 #include "node/node_accounts.h"
 #include "node/requests.h"
@@ -299,6 +302,22 @@ static void host_send(struct jmap_host *h, struct smtp_submission *l)
 	resume_request(p, &s);
 }
 
+static struct auth_record host_find_auth_record(struct jmap_host *h, struct view header)
+{
+	return inbound_find_auth_record(((struct place *)h)->node, header);
+}
+
+/* (D1) */
+static enum fail host_post_form(struct jmap_host *h, const char *url, const char *form, struct failure *why)
+{
+	struct place *p = (struct place *)h;
+	const struct suspended_request s = suspend_request(p);
+	const enum fail f = jmap_post_form(p->node, h->user, url, form, why);
+
+	resume_request(p, &s);
+	return f;
+}
+
 static enum fail host_take_back(struct jmap_host *h, struct view id, struct failure *why)
 {
 	return queue_cancel(((struct place *)h)->node->host, h->user, id, why);
@@ -580,6 +599,8 @@ static struct place *create_place(struct node *n, struct view user)
 				      .read_outline = host_read_outline,
 				      .fetch_outlines = host_fetch_outlines,
 				      .send = host_send,
+				      .find_auth_record = host_find_auth_record,
+				      .post_form = host_post_form,
 				      .take_back = host_take_back,
 				      .has_uploaded = host_has_uploaded };
 	return p;

@@ -3,7 +3,7 @@
  *
  * Requests of one user take turns at the cache; different users run concurrently.
  *
- * (D1) A request gives up its turn while a submission waits, for content filters or other nodes, so that reads pass.
+ * (D1) A request gives up its turn while a submission or an unsubscription waits for other hosts, so that reads pass.
  * (D2) Method calls that change the account never overlap, so none invalidates another's `ifInState`.
  * (D3) A request gives up its turn while a thin node fetches a body or outlines, which may take minutes.
  * (D4) A request that gives up its turn keeps its view of the account unchanged; the next request gets a copy.

@@ -1,6 +1,6 @@
 uses = ['lib/base', 'lib/net', 'lib/auth', 'lib/acme', 'objstore', 'mailbox', 'mailbox/mime', 'mailbox/search',
   'merge', 'replicate', 'replicate/cluster', 'filter/score', 'smtpd', 'imapd', 'popd', 'httpd', 'queue', 'jmapd',
-  'admin', 'node/conf', 'node', 'node/delivery', 'queue/outbound/change.h']
+  'admin', 'node/conf', 'node', 'node/delivery', 'queue/outbound/change.h', 'lib/mailauth/auth_record.h']
 public = ['api.h', 'jmap_accounts.h', 'jmap_events.h', 'pages.h']
 
 # The web interface (web/) is compiled in.
@@ -19,6 +19,7 @@ http = static_library('http',
   'jmap_accounts.c',
   'jmap_events.c',
   'jmap_fetch.c',
+  'jmap_post.c',
   'page_autoconfig.c',
   'page_challenge.c',
   'page_commands.c',

@@ -1,6 +1,7 @@
 # A libFuzzer target a parser; name: [other libraries, compiler arguments].
 fuzz_targets = {
   'account_index': [[], []],
+  'auth_record': [[], []],
   'clock_record': [[], []],
   'backup_listing': [[], []],
   'cache': [[], []],

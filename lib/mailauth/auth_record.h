@@ -1,0 +1,28 @@
+/* lib/mailauth/auth_record.h - reads back the Authentication-Results field (auth_results.h) of a stored message.
+ *
+ * Fields in our name are removed only from mail that is checked, so mail from a trusted client may have a forged one.
+ * Ours stands above the Received field that was added with it, where no sender can put a field.  A success therefore
+ * counts only above all Received fields.  A failure counts anywhere: forging it gains nothing.
+ *
+ * Pure, and linear in the length of the header. */
+#ifndef LIB_MAILAUTH_AUTH_RECORD_H
+#define LIB_MAILAUTH_AUTH_RECORD_H
+
+#include "lib/base/view.h"
+
+/* Points into the header. */
+struct auth_record {
+	struct view header;
+	struct view results; /* the value of our topmost field; empty: there is none */
+	bool is_last_hop;    /* no Received field stands above it */
+};
+
+/* Finds the topmost field in the name of one of the `n` hosts. */
+struct auth_record auth_record_find(struct view header, const struct view *hosts, size_t n);
+
+bool auth_record_failed_dmarc(const struct auth_record *r);
+
+/* True if one DKIM signature that passed covers the last instance of each of these fields.  `names` ends with NULL. */
+bool auth_record_signs(const struct auth_record *r, const char *const *names);
+
+#endif
