@@ -2,7 +2,7 @@
 import { t } from '../i18n.ts';
 import { RequestError } from '../node.ts';
 import { call } from './jmap.ts';
-import type { BlobRef, BodyPart, Email, EmailSummary, Id } from './types.ts';
+import type { BlobRef, BodyPart, Email, EmailSummary, GetResponse, Id } from './types.ts';
 
 declare module './types.ts' {
   interface Responses {
@@ -43,7 +43,9 @@ const PROPERTIES = [
   'htmlBody',
   'attachments',
   'bodyValues',
+  'header:List-Unsubscribe:asURLs',
 ];
+const SENDER_CHECKS = ['failedDmarc', 'oneClickUnsubscribeUrl']; // docs/web.md
 const CONTENT_TYPE = 'header:Content-Type';
 const BODY_ARGUMENTS = {
   bodyProperties: ['partId', 'blobId', 'size', 'name', 'type', 'cid', 'location', CONTENT_TYPE],
@@ -56,10 +58,12 @@ export async function fetchEmail(
   { accountId, id }: Pick<EmailSummary, 'accountId' | 'id'>,
   maxBodyValueBytes?: number,
 ): Promise<Email> {
-  const [{ list }] = await call([
-    'Email/get',
-    { accountId, ids: [id], properties: PROPERTIES, ...BODY_ARGUMENTS, maxBodyValueBytes },
-  ]);
+  const get = (properties: string[]): Promise<readonly [GetResponse<Email>]> =>
+    call(['Email/get', { accountId, ids: [id], properties, ...BODY_ARGUMENTS, maxBodyValueBytes }]);
+  const [{ list }] = await get([...PROPERTIES, ...SENDER_CHECKS]).catch((error: unknown) => {
+    if (error instanceof RequestError && error.answer.type === 'invalidArguments') return get(PROPERTIES); // an older node
+    throw error;
+  });
 
   if (!list[0]) throw new RequestError(t('This message no longer exists.'));
   return list[0];

@@ -5,18 +5,25 @@
  * 3. The document in that frame, message.html, has a Content Security Policy that loads nothing remote (node/http/page_files.c).
  *
  * Only what can run or load is removed.  Whatever carries meaning or layout is kept, or replaced by an inert equivalent. */
-import DOMPurify from 'dompurify';
+import DOMPurify, { type Config, type DOMPurify as Purifier, type UponSanitizeAttributeHookEvent } from 'dompurify';
 
+import { t } from '../i18n.ts';
 import { cidOf } from './body.ts';
+import { FORM_CONTROLS, replaceControls, SUBSTITUTES } from './reader/substitutes.ts';
 
 /* DOMPurify tests the value of every attribute against ALLOWED_URI_REGEXP, unless it is told that the attribute holds no URL. */
 const PLAIN_ATTRIBUTES = `
-  abbr align alink axis bgcolor border bordercolor bottommargin cellpadding cellspacing char charoff checked clear color cols colspan
-  compact coords datetime dir face frame headers height hidden high hreflang hspace lang leftmargin link low marginheight marginwidth
-  max media min noshade nowrap open optimum reversed rightmargin rows rowspan rules scope selected shape size span start text topmargin
-  translate type valign vlink vspace width wrap`
+  abbr align alink axis behavior bgcolor border bordercolor bottommargin cellpadding cellspacing char charoff checked clear color cols
+  colspan compact coords datetime dir direction face frame headers height hidden high hreflang hspace lang leftmargin link low
+  marginheight marginwidth max media min multiple noshade nowrap open optimum reversed rightmargin rows rowspan rules scope
+  scrollamount scrolldelay selected shape size span start text topmargin translate type valign vlink vspace width wrap`
   .trim()
   .split(/\s+/);
+
+const ALLOWED_URL = /^(?:(?:https?|ftps?|mailto|tel|callto|sms|sips?|xmpp|geo|webcal|cid):|\/\/|#)/i;
+
+/* An image without a source has another size than one that fails to load. */
+const BROKEN_IMAGE = 'data:,';
 
 const RULES = {
   WHOLE_DOCUMENT: true, // style sheets are in the head
@@ -44,140 +51,118 @@ const RULES = {
     'is',
     'slot',
   ],
-  ALLOWED_URI_REGEXP: /^(?:(?:https?|ftps?|mailto|tel|callto|sms|sips?|xmpp|geo|webcal|cid):|\/\/|#)/i,
-};
+  ALLOWED_URI_REGEXP: ALLOWED_URL,
+} satisfies Config;
 
 /* DOMPurify hooks. -------------------------------------------------------------------------------------------------- */
 
 const RENAMED = 'user-content-';
 const FORM = document.createElement('form');
+const URL_ATTRIBUTES = ['href', 'src', 'background'];
+
+/* The URL of each message's <base> element, which is removed. */
+const bases = new WeakMap<Document, string>();
 
 /* Prefixes an id or name that would shadow a property of a document or form.  Others stay: style sheets and links use them. */
-function safeName(name) {
+function safeName(name: string): string {
   return name in document || name in FORM ? RENAMED + name : name;
 }
 
-function create(page, tag, properties) {
-  return Object.assign(page.ownerDocument.createElement(tag), properties);
-}
-
-/* As an image, SVG runs nothing and loads nothing. */
-function imageOfSvg(svg) {
-  const image = create(svg, 'img', { alt: [...svg.querySelectorAll('title, text')].map((text) => text.textContent).join(' ') });
-
-  for (const name of ['class', 'style', 'width', 'height'])
-    if (svg.hasAttribute(name)) image.setAttribute(name, svg.getAttribute(name));
-  image.src = `data:image/svg+xml,${encodeURIComponent(new XMLSerializer().serializeToString(svg).toWellFormed())}`;
-  return [image];
-}
-
-const fallbackOf = (element) => [...element.childNodes];
-const preformatted = (element) => [create(element, 'pre', { textContent: element.textContent })];
-
-/* What takes the place of elements that DOMPurify removes with their content.  DOMPurify visits these nodes next. */
-const SUBSTITUTES = new Map(
-  Object.entries({
-    svg: imageOfSvg,
-    math: (math) => [`[${math.getAttribute('alttext') || 'formula not shown'}]`],
-    audio: fallbackOf,
-    video: fallbackOf,
-    noscript: fallbackOf,
-    listing: preformatted,
-    plaintext: preformatted,
-    xmp: preformatted,
-  }),
-);
+const isElement = (node: Node): node is Element => node.nodeType === Node.ELEMENT_NODE;
 
 /* DOMPurify removes a whole element whose text and markup both look like tags.  That would hit each style sheet of Outlook, which
  * is wrapped in "<!-- -->", and a cell that has a comment beside "Ben &lt;ben@example.net&gt;". */
-function beforeElement(node, { tagName }) {
-  if (node.nodeType !== Node.ELEMENT_NODE) return;
-  if (SUBSTITUTES.has(tagName)) {
-    const substitute = node.ownerDocument.createDocumentFragment();
+function beforeElement(node: Node, { tagName }: { tagName: string }): void {
+  if (!isElement(node)) return;
+  const substitute = SUBSTITUTES.get(tagName);
 
-    for (const child of SUBSTITUTES.get(tagName)(node)) substitute.append(child);
+  if (substitute) {
+    const fragment = node.ownerDocument.createDocumentFragment();
+
+    for (const child of substitute(node)) fragment.append(child);
     node.replaceChildren();
-    node.after(substitute);
+    node.after(fragment); // DOMPurify visits these nodes next
   } else if (tagName === 'style') {
-    node.textContent = node.textContent.replace(/<!--|-->/g, ' ').replace(/<(?=[/\w!])/g, '\\3c ');
+    node.textContent = (node.textContent ?? '').replace(/<!--|-->/g, ' ').replace(/<(?=[/\w!])/g, '\\3c ');
+  } else if (tagName === 'base') {
+    const url = node.getAttribute('href')?.trim() ?? '';
+
+    if (/^https?:/i.test(url) && !bases.has(node.ownerDocument)) bases.set(node.ownerDocument, url);
   } else if (!node.firstElementChild) {
     for (const child of [...node.childNodes]) if (child.nodeType === Node.COMMENT_NODE) child.remove();
   }
 }
 
-function beforeAttribute(_, attribute) {
-  if (attribute.attrName === 'id' || attribute.attrName === 'name') attribute.attrValue = safeName(attribute.attrValue);
+/* A link that may not be followed still looks like a link, and an image that cannot be loaded like a broken one. */
+function usableUrl(element: Element, name: string, given: string): string {
+  const base = bases.get(element.ownerDocument);
+  const url = base && !given.startsWith('#') && URL.canParse(given, base) ? new URL(given, base).href : given;
+
+  if (ALLOWED_URL.test(url)) return url;
+  if (element.localName === 'a' && name === 'href') return /^www\./i.test(url) ? `http://${url}` : '#';
+  return element.localName === 'img' && url && !url.startsWith('data:') ? BROKEN_IMAGE : url;
+}
+
+function beforeAttribute(element: Element, attribute: UponSanitizeAttributeHookEvent): void {
+  const { attrName, attrValue } = attribute;
+
+  if (attrName === 'id' || attrName === 'name') attribute.attrValue = safeName(attrValue);
+  else if (URL_ATTRIBUTES.includes(attrName)) attribute.attrValue = usableUrl(element, attrName, attrValue);
 }
 
 /* The workspace. ---------------------------------------------------------------------------------------------------- */
 
-let workspace;
+interface Workspace {
+  hidden: Document;
+  purifier: Purifier;
+}
+
+let workspace: Promise<Workspace> | undefined;
 
 /* Makes an invisible frame with message.html, and a DOMPurify in it: the policy of the main page would reject inline styles. */
-function makeWorkspace() {
+async function makeWorkspace(): Promise<Workspace> {
   const frame = Object.assign(document.createElement('iframe'), { className: 'workspace', src: 'message.html' });
 
   frame.setAttribute('sandbox', 'allow-same-origin');
-  return new Promise((loaded, fail) => {
-    frame.onload = () => (frame.contentDocument ? loaded() : fail(new Error('The server is not responding.')));
+  await new Promise((resolve) => {
+    frame.onload = resolve;
     document.body.append(frame);
-  }).then(
-    () => {
-      const purifier = DOMPurify(frame.contentWindow);
+  });
+  const hidden = frame.contentDocument;
+  if (!hidden?.defaultView) {
+    frame.remove();
+    workspace = undefined;
+    throw new Error(t('The server is not responding.'));
+  }
+  const purifier = DOMPurify(hidden.defaultView);
 
-      purifier.addHook('uponSanitizeElement', beforeElement);
-      purifier.addHook('uponSanitizeAttribute', beforeAttribute);
-      return { frame, purifier };
-    },
-    (why) => {
-      frame.remove();
-      workspace = undefined;
-      throw why;
-    },
-  );
+  purifier.addHook('uponSanitizeElement', beforeElement);
+  purifier.addHook('uponSanitizeAttribute', beforeAttribute);
+  return { hidden, purifier };
 }
 
 /* Preloads what sanitize() needs, so that it still works after a failover. */
-export function loadSanitizer() {
+export function loadSanitizer(): Promise<Workspace> {
   workspace ??= makeWorkspace();
   return workspace;
 }
 
+/* Runs `work` while `page` is laid out in the workspace, whose policy loads nothing remote. */
+function whileLaidOut<T>({ hidden }: Workspace, page: HTMLElement, work: () => T): T {
+  const empty = hidden.documentElement;
+
+  hidden.replaceChild(hidden.adoptNode(page), empty);
+  try {
+    return work();
+  } finally {
+    hidden.replaceChild(empty, page);
+  }
+}
+
 /* After DOMPurify. -------------------------------------------------------------------------------------------------- */
 
-/* Returns what an <input> shows. */
-function textOfInput({ type, checked, value, alt, placeholder }) {
-  if (type === 'checkbox') return checked ? '☑' : '☐';
-  if (type === 'radio') return checked ? '◉' : '○';
-  if (type === 'hidden' || type === 'password') return '';
-  return value || alt || placeholder;
-}
-
-/* For each form control: the tag of its replacement, and its text if that is not its content. */
-const CONTROLS = {
-  form: ['div'],
-  button: ['span'],
-  input: ['span', textOfInput],
-  select: ['span', (select) => [...select.selectedOptions].map(({ text }) => text).join(', ')],
-  textarea: ['pre', ({ value }) => value],
-};
-
-/* Replaces a form control by what it says, so that nothing can be typed or submitted. */
-function replaceControl(control) {
-  const [tag, textOf] = CONTROLS[control.localName];
-  const inert = create(control, tag);
-
-  for (const name of ['id', 'class', 'style', 'dir', 'lang', 'hidden']) {
-    if (control.hasAttribute(name)) inert.setAttribute(name, control.getAttribute(name));
-  }
-  if (tag === 'span') inert.style.display ||= 'inline-block';
-  if (textOf) inert.append(textOf(control));
-  else while (control.firstChild) inert.append(control.firstChild);
-  control.replaceWith(inert);
-}
-
 /* A link leads within the message, or opens a window that does not learn where the user came from. */
-function secureLink(link) {
+function secureLink(link: Element): void {
   const href = link.getAttribute('href') ?? '';
 
   if (href.startsWith('#')) {
@@ -193,59 +178,70 @@ const CSS_URL = /url\(\s*(?:"([^"\n]*)"|'([^'\n]*)'|([^"'()\s]+))\s*\)/gi;
 const CSS_IMPORT = /@import(?:"[^"\n]*"|'[^'\n]*'|\([^()]*\)|[^;])*;?/gi; // its URL may contain ";"
 const CSS_ID = /#([\w-]+)/g;
 
-/* Returns { page, doctype, remote }: an <html> element, the markup of its doctype, and the number of its remote images, which are
- * left out unless `pictures`.  `inline` maps the Content-IDs of inline images to their URLs. */
-export async function sanitize(html, { pictures = false, inline = new Map() } = {}) {
-  const page = (await loadSanitizer()).purifier.sanitize(html, RULES);
-  const { doctype } = page.ownerDocument;
-  let remote = 0;
+/* Returns the URL to load in place of `url`; undefined: none. */
+type Resolve = (url: string) => string | undefined;
 
-  /* Returns the URL to load in place of `url`; undefined: none. */
-  function resolve(url) {
-    if (cidOf(url)) return inline.get(cidOf(url));
-    if (!REMOTE.test(url)) return url;
-    remote++;
-    return pictures ? url : undefined;
-  }
+function resolveCss(css: string, resolve: Resolve): string {
+  return css.replace(CSS_IMPORT, '').replace(CSS_URL, (whole, double?: string, single?: string, bare?: string) => {
+    const url = double ?? single ?? bare ?? '';
+    const resolved = resolve(url);
 
-  const resolveCss = (css) =>
-    css.replace(CSS_IMPORT, '').replace(CSS_URL, (whole, double, single, bare) => {
-      const url = double ?? single ?? bare;
-      const resolved = resolve(url);
+    if (resolved === url) return whole;
+    return resolved ? `url("${resolved}")` : 'none';
+  });
+}
 
-      if (resolved === url) return whole;
-      return resolved ? `url("${resolved}")` : 'none';
-    });
-
-  for (const control of page.querySelectorAll(Object.keys(CONTROLS).join())) replaceControl(control);
-  for (const link of page.querySelectorAll('a, area')) secureLink(link);
+function resolveImages(page: HTMLElement, resolve: Resolve): void {
   for (const name of ['src', 'background']) {
     for (const element of page.querySelectorAll(`[${name}]`)) {
-      const url = resolve(element.getAttribute(name));
+      const given = element.getAttribute(name);
 
-      if (url) element.setAttribute(name, url);
-      else element.removeAttribute(name);
+      if (given) element.setAttribute(name, resolve(given) ?? BROKEN_IMAGE);
     }
   }
   for (const element of [page, ...page.querySelectorAll('[style]')]) {
-    if (element.hasAttribute('style')) element.setAttribute('style', resolveCss(element.getAttribute('style')));
+    const style = element.getAttribute('style');
+
+    if (style) element.setAttribute('style', resolveCss(style, resolve));
   }
-  for (const sheet of page.querySelectorAll('style')) {
-    sheet.textContent = resolveCss(sheet.textContent).replace(CSS_ID, (_, id) => `#${safeName(id)}`);
-  }
-  return { page, doctype: doctype ? new XMLSerializer().serializeToString(doctype) : '', remote };
+  for (const sheet of page.querySelectorAll('style'))
+    sheet.textContent = resolveCss(sheet.textContent ?? '', resolve).replace(CSS_ID, (_, id: string) => `#${safeName(id)}`);
+}
+
+export interface Sanitized {
+  page: HTMLElement; // an <html> element
+  doctype: string; // as markup
+  hasRemote: boolean; // it refers to remote images
+}
+
+interface SanitizeOptions {
+  loadsRemote?: boolean;
+  inline?: ReadonlyMap<string, string>; // the URLs of inline images, by Content-ID
+}
+
+export async function sanitize(html: string, { loadsRemote = false, inline }: SanitizeOptions = {}): Promise<Sanitized> {
+  const space = await loadSanitizer();
+  const page = space.purifier.sanitize(html, RULES) as HTMLElement;
+  const { doctype } = page.ownerDocument;
+  let hasRemote = false;
+
+  for (const link of page.querySelectorAll('a, area')) secureLink(link);
+  resolveImages(page, (url) => {
+    const cid = cidOf(url);
+
+    if (cid !== undefined) return inline?.get(cid);
+    if (!REMOTE.test(url)) return url;
+    hasRemote = true;
+    return loadsRemote ? url : undefined;
+  });
+  if (page.querySelector(FORM_CONTROLS)) whileLaidOut(space, page, () => replaceControls(page));
+  return { page, doctype: doctype ? new XMLSerializer().serializeToString(doctype) : '', hasRemote };
 }
 
 /* Lays the sanitized `html` out invisibly, without its images, and returns read(body), which may use computed styles. */
-export async function inspect(html, read) {
+export async function inspect(html: string, read: (body: HTMLElement) => string): Promise<string> {
   const { page } = await sanitize(html);
-  const { contentDocument: hidden } = (await loadSanitizer()).frame;
-  const empty = hidden.documentElement;
+  const body = page.querySelector('body');
 
-  hidden.replaceChild(hidden.adoptNode(page), empty);
-  try {
-    return hidden.body ? read(hidden.body) : '';
-  } finally {
-    hidden.replaceChild(empty, page);
-  }
+  return body ? whileLaidOut(await loadSanitizer(), page, () => read(body)) : '';
 }

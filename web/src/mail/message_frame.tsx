@@ -1,62 +1,54 @@
 /* The sandboxed frame for untrusted HTML messages: the second defence (html.ts). */
+import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { plural } from '../i18n.ts';
+
+import { plural, t } from '../i18n.ts';
+import { messageOf } from '../node.ts';
 import { ErrorMessage } from '../notices.tsx';
-import { sanitize } from './html.ts';
-import { fetchBlob, ownAccountId } from './jmap.ts';
-import { compose } from './open_composer.ts';
+import type { MailFile } from './body.ts';
+import { type Sanitized, sanitize } from './html.ts';
+import { fetchBlob } from './jmap.ts';
+import { keepFitted } from './reader/frame_size.ts';
+import { addStyles, foldQuotes, type Look, lookOf } from './reader/frame_style.ts';
+import { highlightIn, useSplitter } from './reader/highlight.tsx';
+import { composeOnMailto } from './reader/mailto.ts';
 
-const HEIGHT_MAX = 50000; // px; longer messages scroll inside the frame
-/* A message may override DEFAULTS but not LIMITS, which keep it visible and in place.  An image with a fixed height is not
- * narrowed, as that would distort it. */
-const DEFAULTS = `
-  html { font-family: system-ui, sans-serif; overflow-wrap: break-word; }
-  body:where(:not([marginwidth], [marginheight], [leftmargin], [topmargin])) { margin: 12px; }
-  img:where(:not([height], [style*="height" i]), [style*="height:auto" i], [style*="height: auto" i]) { max-width: 100%; }
-`;
-const LIMITS = `
-  :root:root:root, :root:root:root > body {
-    display: block !important; position: static !important; float: none !important; transform: none !important;
-    height: auto !important; min-height: 0 !important; max-height: none !important; visibility: visible !important;
-  }
-`;
-
-const blobIdsOf = (files) => files.map(({ blobId }) => blobId).join();
-
-/* Fetches the inline images among `files`.  `urls` of the result maps Content-IDs to URLs; `failed` counts the others. */
-async function fetchInline(files) {
-  const results = await Promise.allSettled(
-    files
-      .filter(({ isInline }) => isInline)
-      .map(async ({ accountId, cid, blobId, name, type }) => {
-        const blob = await fetchBlob({
-          accountId: accountId ?? ownAccountId(),
-          blobId,
-          name,
-          type: type.startsWith('image/') ? type : 'application/octet-stream',
-        });
-
-        return [cid, URL.createObjectURL(blob)];
-      }),
-  );
-  const fetched = results.map(({ value }) => value).filter(Boolean);
-
-  return { urls: new Map(fetched), failed: results.length - fetched.length, blobIds: blobIdsOf(files) };
+interface InlineImages {
+  urls: Map<string, string>; // by Content-ID
+  failed: number;
 }
 
-/* Shows `page`, an <html> element, in the frame.  The doctype, or the lack of one, selects the layout rules (quirks mode) that the
- * message was written for; only the parser can set them.  The document keeps its Content Security Policy. */
-function fill({ contentDocument: shown }, page, doctype) {
-  const [defaults, limits] = [DEFAULTS, LIMITS].map((text) =>
-    Object.assign(shown.createElement('style'), { textContent: text }),
-  );
+async function fetchInlineImages(files: MailFile[]): Promise<InlineImages> {
+  const results = await Promise.allSettled(
+    files.map(async (file): Promise<[string, string]> => {
+      const blob = await fetchBlob({ ...file, type: safeImageType(file.type) });
 
+      return [file.cid ?? '', await urlOf(blob)];
+    }),
+  );
+  const fetched = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
+
+  return { urls: new Map(fetched), failed: results.length - fetched.length };
+}
+
+function safeImageType(type: string): string {
+  return /^image\/(?:[a-z]+|svg\+xml)$/.test(type) ? type : 'application/octet-stream';
+}
+
+/* SVG that is opened in a tab of its own runs scripts, and a blob: URL would give them the origin of the page. */
+async function urlOf(image: Blob): Promise<string> {
+  return image.type === 'image/svg+xml'
+    ? `data:image/svg+xml,${encodeURIComponent(await image.text())}`
+    : URL.createObjectURL(image);
+}
+
+/* The doctype, or the lack of one, selects the layout rules (quirks mode) that the message was written for; only the parser can
+ * set them.  The document keeps its Content Security Policy. */
+function fill(shown: Document, { page, doctype }: Sanitized): void {
   shown.open();
   shown.write(`${doctype}<html>`);
   shown.close();
   shown.replaceChild(shown.adoptNode(page), shown.documentElement);
-  shown.documentElement.prepend(defaults);
-  shown.documentElement.append(limits);
   // Link colours belong to the document in which they are set.
   for (const name of ['link', 'vlink', 'alink']) {
     const colour = shown.body?.getAttribute(name);
@@ -67,128 +59,98 @@ function fill({ contentDocument: shown }, page, doctype) {
   }
 }
 
-/* Fits the frame to its content.  It is collapsed first, so that content with a relative height does not grow with it. */
-function fit(frame) {
-  const root = frame.contentDocument?.scrollingElement ?? frame.contentDocument?.documentElement;
+/* Passes keystrokes to the page, so that shortcuts work inside the frame. */
+function forwardKey(frame: HTMLIFrameElement, event: KeyboardEvent): void {
+  const { key, shiftKey, ctrlKey, metaKey, altKey } = event;
+  const copy = new KeyboardEvent('keydown', { key, shiftKey, ctrlKey, metaKey, altKey, bubbles: true, cancelable: true });
 
-  if (!root) return;
-  frame.style.height = '0';
-  const edges = frame.offsetHeight - root.clientHeight; // its border, and a horizontal scroll bar
-
-  frame.style.height = `${Math.min(root.scrollHeight + Math.max(edges, 0), HEIGHT_MAX)}px`;
+  if (!frame.dispatchEvent(copy)) event.preventDefault();
 }
 
-/* "mailto:ada@example.org?subject=Hello" */
-function write(href) {
-  const url = new URL(href.replaceAll('+', '%2B')); // "+" is no space here (RFC 6068 5)
-  const people = (text) =>
-    (text ?? '')
-      .split(',')
-      .filter(Boolean)
-      .map((email) => ({ email: email.trim() }));
-
-  compose({
-    to: people(decodeURIComponent(url.pathname)),
-    cc: people(url.searchParams.get('cc')),
-    subject: url.searchParams.get('subject') ?? '',
-    text: url.searchParams.get('body') ?? '',
-  });
+interface FrameProps {
+  html: string;
+  files: MailFile[]; // has the inline images
+  title: string;
+  kind?: string; // the class of the frame
+  loadsRemote?: boolean;
+  foldsQuotes?: boolean;
+  onRemote?: () => void; // the message has remote images
 }
 
-/* Shows `html` with the inline images among `files` (body.ts). */
-export function MessageFrame({ html, files, title, kind = 'html' }) {
-  const [pictures, setPictures] = useState(false);
-  const [remote, setRemote] = useState(0);
-  const [error, setError] = useState();
-  const [attempt, setAttempt] = useState(0);
-  const frame = useRef();
-  const filled = useRef(); // the frame that has its content: fill() makes it fire "load" again
-  const inline = useRef();
+function Frame({ html, files, title, kind = 'html', loadsRemote = false, foldsQuotes, onRemote }: FrameProps): JSX.Element {
+  const frame = useRef<HTMLIFrameElement>(null);
+  const [isLoaded, setLoaded] = useState(false);
+  const [look, setLook] = useState<Look>();
+  const [error, setError] = useState<string>();
+  const split = useSplitter();
 
-  const release = () => inline.current?.then(({ urls }) => urls.forEach((url) => URL.revokeObjectURL(url)));
+  async function show(element: HTMLIFrameElement, inline: InlineImages, signal: AbortSignal): Promise<void> {
+    const sanitized = await sanitize(html, { loadsRemote, inline: inline.urls });
+    const shown = element.contentDocument;
+    const found = lookOf(sanitized.page);
 
-  useEffect(() => release, []);
-  // Each version of a draft has its own parts: an image may have gone with the old version while it was being fetched.
-  useEffect(() => {
-    const blobIds = blobIdsOf(files);
-
-    inline.current?.then((fetched) => {
-      if (!fetched.failed || fetched.blobIds === blobIds) return;
-      release();
-      inline.current = undefined;
-      setAttempt((n) => n + 1);
-    });
-  }, [blobIdsOf(files)]);
-
-  async function show() {
-    const loaded = frame.current;
-
-    if (filled.current === loaded) return;
-    filled.current = loaded;
-    if (!frame.current.contentDocument)
-      throw new Error(`${location.hostname} is not responding, so the message cannot be displayed.`);
-    inline.current ??= fetchInline(files);
-    const { urls, failed } = await inline.current;
-    const { page, doctype, remote: n } = await sanitize(html, { pictures, inline: urls });
-    if (frame.current !== loaded) return; // it has been closed or replaced
-    setError(
-      failed
-        ? `${plural('{n} image', '{n} images', failed)} in this message could not be loaded. Open it again to retry.`
-        : undefined,
-    );
-    setRemote(n);
-    fill(frame.current, page, doctype);
-    fit(frame.current);
-    const { contentDocument: shown } = frame.current;
-    shown.addEventListener('load', () => frame.current && fit(frame.current), true); // of each image
-    shown.addEventListener('click', (event) => {
-      const link = event.target.closest?.('a[href^="mailto:" i]');
-      if (!link) return;
-      event.preventDefault();
-      write(link.href);
-    });
-    // Forward keystrokes, so that shortcuts work inside the frame.
-    shown.addEventListener('keydown', (event) => {
-      const same = new KeyboardEvent('keydown', {
-        key: event.key,
-        shiftKey: event.shiftKey,
-        ctrlKey: event.ctrlKey,
-        metaKey: event.metaKey,
-        altKey: event.altKey,
-        bubbles: true,
-        cancelable: true,
-      });
-      if (!frame.current.dispatchEvent(same)) event.preventDefault();
-    });
+    if (signal.aborted) return;
+    if (!shown) throw new Error(t('{host} is not responding, so the message cannot be displayed.', { host: location.hostname }));
+    addStyles(sanitized.page, found);
+    fill(shown, sanitized);
+    if (foldsQuotes && shown.body) foldQuotes(shown.body, found);
+    shown.addEventListener('click', composeOnMailto);
+    shown.addEventListener('keydown', (event) => forwardKey(element, event));
+    keepFitted(element, signal);
+    setLook(found);
+    if (sanitized.hasRemote) onRemote?.();
+    if (inline.failed)
+      setError(
+        plural(
+          '{n} image in this message could not be loaded. Open the message again to retry.',
+          '{n} images in this message could not be loaded. Open the message again to retry.',
+          inline.failed,
+        ),
+      );
   }
 
   useEffect(() => {
-    const again = () => frame.current && fit(frame.current);
-    addEventListener('resize', again);
-    return () => removeEventListener('resize', again);
-  }, []);
+    const element = frame.current;
+
+    if (!isLoaded || !element) return undefined;
+    const stop = new AbortController();
+    const images = fetchInlineImages(files.filter(({ isInline }) => isInline));
+
+    images.then((inline) => show(element, inline, stop.signal)).catch((thrown) => setError(messageOf(thrown)));
+    return () => {
+      stop.abort();
+      images.then(({ urls }) => {
+        for (const url of urls.values()) URL.revokeObjectURL(url);
+      });
+    };
+  }, [isLoaded]);
+  useEffect(() => {
+    const body = frame.current?.contentDocument?.body;
+
+    if (look && body) highlightIn(body, split);
+  }, [look, split]);
 
   return (
     <>
-      {remote > 0 && !pictures && (
-        <p class="remote">
-          Remote images are blocked, so that the sender cannot track when you read this message.
-          <button type="button" onClick={() => setPictures(true)}>
-            Show images
-          </button>
-        </p>
-      )}
       {error && <ErrorMessage>{error}</ErrorMessage>}
-      <iframe
-        key={`${pictures} ${attempt}`}
-        ref={frame}
-        title={title}
-        class={kind}
-        src={pictures ? 'message.html?pictures' : 'message.html'}
-        sandbox="allow-same-origin allow-popups allow-popups-to-escape-sandbox"
-        referrerpolicy="no-referrer"
-        onLoad={() => show().catch((why) => setError(why.message))}
-      />
+      <div class={`message-frame ${look ?? ''}`} aria-busy={!look && !error}>
+        <div>
+          <iframe
+            ref={frame}
+            title={title}
+            class={kind}
+            src={loadsRemote ? 'message.html?pictures' : 'message.html'}
+            sandbox="allow-same-origin allow-popups allow-popups-to-escape-sandbox"
+            referrerpolicy="no-referrer"
+            onLoad={() => setLoaded(true)}
+          />
+        </div>
+      </div>
     </>
   );
+}
+
+/* Shows `html` with the inline images among `files` (body.ts).  Remote images need a document with another policy. */
+export function MessageFrame(props: FrameProps): JSX.Element {
+  return <Frame key={`${props.loadsRemote} ${props.files.map(({ blobId }) => blobId).join()}`} {...props} />;
 }

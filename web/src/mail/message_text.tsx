@@ -1,41 +1,45 @@
-/* Plain text messages: links are clickable, and a trailing quote is collapsed. */
+/* A plain text message: paragraphs in their own direction, links, and quotes as bars. */
+import type { ComponentChild, JSX } from 'preact';
+import { useMemo } from 'preact/hooks';
 
-const LINK = /\b(https?:\/\/[^\s<>"]+[^\s<>".,;:!?)\]}'])/gi;
-const QUOTED = /(?:\n[^\n]{0,200}:[ \t]*)?(?:\n[ \t]*)*(?:\n>[^\n]*|\n[ \t]*(?=\n>))+\s*$/;
+import { t } from '../i18n.ts';
+import { type Splitter, useSplitter, withMarks } from './reader/highlight.tsx';
+import { composeOnMailto } from './reader/mailto.ts';
+import { type Block, blocksOf, isLongQuote, splitLinks } from './reader/text_blocks.ts';
 
-function withLinks(text) {
-  return text.split(LINK).map((part, i) =>
-    i % 2 ? (
-      <a href={part} target="_blank" rel="noopener noreferrer">
-        {part}
-      </a>
+function withLinks(paragraph: string, split: Splitter): ComponentChild[] {
+  return splitLinks(paragraph).map((piece, i) =>
+    typeof piece === 'string' ? (
+      withMarks(piece, split)
     ) : (
-      part
+      <a key={i} href={piece.href} target="_blank" rel="noopener noreferrer" onClick={composeOnMailto}>
+        {withMarks(piece.text, split)}
+      </a>
     ),
   );
 }
 
-/* Returns [new text, trailing quote]. */
-export function splitQuote(text) {
-  const whole = `\n${text.replace(/\r\n?/g, '\n')}`;
-  const quoted = whole.match(QUOTED)?.[0] ?? '';
-  const fresh = whole.slice(1, whole.length - quoted.length);
+function renderBlock(block: Block, split: Splitter, mayFold: boolean): JSX.Element {
+  if (typeof block === 'string') return <div dir="auto">{withLinks(block, split)}</div>;
+  const quote = <blockquote dir={block.direction}>{block.blocks.map((inner) => renderBlock(inner, split, false))}</blockquote>;
 
-  return fresh.trim() ? [fresh.trimEnd(), quoted.replace(/^\n+/, '')] : [whole.slice(1).trimEnd(), ''];
+  if (!mayFold || !isLongQuote(block.text)) return quote;
+  return (
+    <details open={split(block.text).length > 1}>
+      <summary>{t('Quoted text')}</summary>
+      {quote}
+    </details>
+  );
 }
 
-export function MessageText({ text }) {
-  const [fresh, quoted] = splitQuote(text);
+/* With `foldsQuotes`, long quotes are folded, unless the message says nothing else. */
+export function MessageText({ text, foldsQuotes = false }: { text: string; foldsQuotes?: boolean }): JSX.Element {
+  const split = useSplitter();
 
-  return (
-    <div class="text">
-      <div>{withLinks(fresh)}</div>
-      {quoted && (
-        <details>
-          <summary>Quoted text</summary>
-          <div class="quoted">{withLinks(quoted)}</div>
-        </details>
-      )}
-    </div>
-  );
+  return useMemo(() => {
+    const blocks = blocksOf(text);
+    const mayFold = foldsQuotes && blocks.some((block) => typeof block === 'string' && block.trim());
+
+    return <div class="text">{blocks.map((block) => renderBlock(block, split, mayFold))}</div>;
+  }, [text, foldsQuotes, split]);
 }

@@ -96,6 +96,10 @@ export interface Email extends EmailSummary {
   htmlBody: BodyPart[];
   attachments: BodyPart[];
   bodyValues: Record<string, { value: string; isTruncated: boolean }>;
+  'header:List-Unsubscribe:asURLs'?: string[] | null;
+  // Missing on an older node, and for a message that is in no mailbox:
+  failedDmarc?: boolean;
+  oneClickUnsubscribeUrl?: string | null;
 }
 
 /* Anything that can be downloaded. */
