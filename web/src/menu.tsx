@@ -7,6 +7,8 @@ import { Icon } from './icon.tsx';
 export interface MenuItem {
   label: string;
   icon?: string;
+  hint?: string; // shown at the end of the line
+  class?: string;
   checked?: boolean; // makes it a checkbox item
   run: () => unknown; // a rejection is shown as an error (shell.tsx)
 }
@@ -106,9 +108,10 @@ function Item({ item, close }: { item: MenuItem; close: () => void }): JSX.Eleme
   }
 
   return (
-    <button type="button" {...role} tabindex={-1} onClick={choose}>
+    <button type="button" {...role} class={item.class} tabindex={-1} onClick={choose}>
       {item.icon && <Icon of={item.icon} />}
       {item.label}
+      {item.hint && <small>{item.hint}</small>}
     </button>
   );
 }
