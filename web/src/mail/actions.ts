@@ -1,199 +1,231 @@
-/* Actions on conversations: move, flag, delete and undo. */
-
-import { showDialog } from '../dialog.tsx';
-import { plural } from '../i18n.ts';
+/* Changes to the conversations of the list: keywords, moves, deletion, and undo.  The page shows a change before the node confirms
+ * it.  A failure is shown as an error, and does not reject. */
+import { plural, t } from '../i18n.ts';
 import { hideToast, showError, showToast } from '../notices.tsx';
+import { nameOf } from './folders/tree.ts';
 import { call, checkSet } from './jmap.ts';
+import type { Label } from './labels/labels.ts';
+import { inBatches } from './queries.ts';
 import {
   applyOptimistic,
   changeMail,
-  emails,
   emailsOf,
-  inBatches,
+  findMailbox,
+  keywordPath,
   list,
-  loadMailboxes,
-  mailboxes,
   mailboxOf,
   openThreads,
+  type Patch,
   refetchEmails,
+  targetOf,
 } from './store.ts';
+import { copyEmails, removeEmails } from './transfer.ts';
+import type { EmailSummary, Id, Mailbox, MailboxRights } from './types.ts';
+import { withoutDiscarded } from './view.ts';
 
-/* Returns the patch that undoes `patch`. */
-function inverse(email, patch) {
-  return Object.fromEntries(
-    Object.keys(patch).map((path) => {
-      const [set, member] = path.split('/');
-      return [path, email[set][member] ?? null];
+type Patches = Map<Id, Patch>;
+
+/* Undo. ------------------------------------------------------------------------------------------------------------- */
+
+let lastUndo: (() => Promise<boolean>) | undefined;
+
+/* Reports a change in a toast that offers to undo it.  `revert` resolves to false if it has failed. */
+export function offerUndo(text: string, revert: () => Promise<boolean>): void {
+  lastUndo = revert;
+  showToast(text, { name: t('Undo'), work: undo });
+}
+
+export function forgetUndo(): void {
+  lastUndo = undefined;
+}
+
+export async function undo(): Promise<void> {
+  const revert = lastUndo;
+
+  forgetUndo();
+  if (!revert) showToast(t('There is nothing to undo.'));
+  else if (await revert()) showToast(t('Undone.'));
+}
+
+/* Patches. ---------------------------------------------------------------------------------------------------------- */
+
+/* Runs `work` on the node, and shows the effect of `patches` meanwhile.  False: it has failed. */
+export async function commit(accountId: Id, patches: Patches, work: () => Promise<unknown>): Promise<boolean> {
+  const settle = applyOptimistic(accountId, patches);
+
+  try {
+    await changeMail(() => work().finally(settle));
+    return true;
+  } catch (error) {
+    forgetUndo();
+    hideToast();
+    showError(error);
+    refetchEmails([...patches.keys()], accountId).catch(() => {}); // the next refresh corrects them
+    return false;
+  }
+}
+
+function update(accountId: Id, patches: Patches): Promise<boolean> {
+  return commit(accountId, patches, () =>
+    inBatches([...patches], async (batch) => {
+      const [response] = await call(['Email/set', { accountId, update: Object.fromEntries(batch) }]);
+      checkSet(response);
     }),
   );
 }
 
-/* Applies [[Email id, patch], …].  The page shows the change before the node confirms it. */
-async function update(updates) {
-  const forget = applyOptimistic(updates);
+function currentValue(email: EmailSummary, path: string): true | null {
+  const [set, member] = targetOf(email, path);
 
-  try {
-    await changeMail(() =>
-      inBatches(updates, async (some) => {
-        checkSet((await call(['Email/set', { update: Object.fromEntries(some) }]))[0]);
-      }),
-    );
-    forget();
-  } catch (why) {
-    forget();
-    hideToast();
-    showError(why);
-    refetchEmails(updates.map(([id]) => id)).catch(() => {});
-    throw why;
+  return set[member] === true || null;
+}
+
+/* Applies patchOf(email) to Emails of one account.  With `report`, shows a toast that offers undo. */
+async function change(emails: EmailSummary[], patchOf: (email: EmailSummary) => Patch, report?: string): Promise<void> {
+  const accountId = emails[0]?.accountId;
+  const patches: Patches = new Map();
+  const inverses: Patches = new Map();
+
+  for (const email of emails) {
+    const effective = Object.entries(patchOf(email)).filter(([path, value]) => value !== currentValue(email, path));
+    if (!effective.length) continue;
+    patches.set(email.id, Object.fromEntries(effective));
+    inverses.set(email.id, Object.fromEntries(effective.map(([path]) => [path, currentValue(email, path)])));
   }
+  if (!accountId || !patches.size) return;
+  if (report) offerUndo(report, () => update(accountId, inverses));
+  await update(accountId, patches);
 }
 
-/* Applies patchOf(email), which may be {}, to each Email.  With `said`, shows a toast that offers undo. */
-async function change(mails, patchOf, said) {
-  const updates = mails.map((email) => [email.id, patchOf(email)]).filter(([, patch]) => Object.keys(patch).length);
-  const back = updates.map(([id, patch]) => [id, inverse(emails.get(id), patch)]);
+/* Resolves to the Emails of each thread. */
+async function conversations(ids: Id[]): Promise<EmailSummary[][]> {
+  const { accountId } = list;
 
-  if (!updates.length) return;
-  if (said)
-    showToast(said, {
-      name: 'Undo',
-      work: () =>
-        update(back).then(
-          () => showToast('Undone.'),
-          () => {},
-        ),
-    });
-  lastBack = said ? back : lastBack;
-  await update(updates).catch(() => {}); // update() has shown the error
+  await openThreads(ids, accountId);
+  return ids.map((id) => emailsOf(id, accountId));
 }
 
-let lastBack;
+/* Keywords. --------------------------------------------------------------------------------------------------------- */
 
-/* Undoes the last change that offered undo. */
-export async function undo() {
-  const back = lastBack;
-
-  lastBack = undefined;
-  if (!back) return showToast('There is nothing to undo.');
-  await update(back).then(
-    () => showToast('Undone.'),
-    () => {},
-  );
+export function hasRight(email: EmailSummary, right: keyof MailboxRights): boolean {
+  return Object.keys(email.mailboxIds).every((id) => findMailbox(id, email.accountId)?.myRights[right] !== false);
 }
 
-/* Flags. ------------------------------------------------------------------------------------------------------------ */
+const mayTag = (email: EmailSummary): boolean => hasRight(email, 'maySetKeywords');
 
-const all = async (ids) => {
-  await openThreads(ids);
-  return ids.flatMap(emailsOf);
-};
+export async function markRead(ids: Id[], isRead: boolean): Promise<void> {
+  const emails = (await conversations(ids)).flat().filter((email) => hasRight(email, 'maySetSeen'));
 
-export async function markRead(ids, read) {
-  await change(await all(ids), (email) => (Boolean(email.keywords.$seen) === read ? {} : { 'keywords/$seen': read || null }));
+  await change(emails, () => ({ 'keywords/$seen': isRead || null }));
 }
 
-/* Toggles the flag of conversations.  Only the last Email is flagged, so that other clients show one flag. */
-export async function flag(ids) {
-  const mails = await all(ids);
-  const on = !mails.some((email) => email.keywords.$flagged);
-  const which = on ? ids.map((id) => emailsOf(id).at(-1)) : mails;
+/* Only the last Email of a conversation gets a star, so that other clients show one flag. */
+export async function setStar(ids: Id[], isStarred: boolean): Promise<void> {
+  const threads = (await conversations(ids)).map((emails) => withoutDiscarded(emails).filter(mayTag));
+  const unstarred = threads.filter((emails) => !emails.some(({ keywords }) => keywords.$flagged));
 
-  await change(which, (email) => (Boolean(email.keywords.$flagged) === on ? {} : { 'keywords/$flagged': on || null }));
+  await change(isStarred ? unstarred.flatMap((emails) => emails.slice(-1)) : threads.flat(), () => ({
+    'keywords/$flagged': isStarred || null,
+  }));
 }
 
-export async function flagEmail(email) {
+/* Toggles the star of one Email. */
+export async function flagEmail(email: EmailSummary): Promise<void> {
   await change([email], () => ({ 'keywords/$flagged': email.keywords.$flagged ? null : true }));
+}
+
+export async function setLabel(ids: Id[], { keyword, name }: Label, isSet: boolean): Promise<void> {
+  const report = isSet
+    ? plural('{n} conversation labelled {name}.', '{n} conversations labelled {name}.', ids.length, { name })
+    : plural('{name} removed from {n} conversation.', '{name} removed from {n} conversations.', ids.length, { name });
+
+  await change((await conversations(ids)).flat().filter(mayTag), () => ({ [keywordPath(keyword)]: isSet || null }), report);
 }
 
 /* Folders. ---------------------------------------------------------------------------------------------------------- */
 
-/* Returns the Emails that a move affects: those in the current folder or, in a search of all folders, all but sent mail. */
-async function movable(ids) {
-  const here = list.mailbox;
-  const sent = mailboxOf('sent')?.id;
-
-  return (await all(ids)).filter((email) => (here ? email.mailboxIds[here] : !email.mailboxIds[sent]));
+/* The Emails that a move affects, and the mailboxes that each of them leaves. */
+export interface Departure {
+  accountId: Id;
+  emails: EmailSummary[];
+  sourcesOf: (email: EmailSummary) => Id[];
 }
 
-function patchTo(email, target) {
-  const patch = Object.fromEntries(
-    Object.keys(email.mailboxIds)
-      .filter((id) => id !== target)
-      .map((id) => [`mailboxIds/${id}`, null]),
+/* In a folder, a move takes the Emails of that folder.  In other lists, it takes all but the user's own replies and drafts. */
+export async function departureOf(ids: Id[]): Promise<Departure> {
+  const { accountId, mailbox } = list;
+  const authored = ['sent', 'drafts'].map((role) => mailboxOf(role, accountId)?.id);
+  const threads = await conversations(ids);
+
+  function sourcesOf({ mailboxIds }: EmailSummary): Id[] {
+    const all = Object.keys(mailboxIds);
+    const filed = all.filter((id) => (mailbox ? id === mailbox : !authored.includes(id)));
+
+    return mailbox || filed.length ? filed : all;
+  }
+
+  function leaving(emails: EmailSummary[]): EmailSummary[] {
+    if (mailbox) return emails.filter(({ mailboxIds }) => mailboxIds[mailbox]);
+    const shown = withoutDiscarded(emails);
+    const received = shown.filter(({ mailboxIds }) => Object.keys(mailboxIds).some((id) => !authored.includes(id)));
+    return received.length ? received : shown;
+  }
+
+  return { accountId, emails: threads.flatMap(leaving), sourcesOf };
+}
+
+function leavePatch(sources: Id[]): Patch {
+  return Object.fromEntries(sources.map((id) => [`mailboxIds/${id}`, null]));
+}
+
+export function leavePatches({ emails, sourcesOf }: Departure): Patches {
+  return new Map(emails.map((email) => [email.id, leavePatch(sourcesOf(email))]));
+}
+
+/* The originals are removed only once all copies exist. */
+async function moveToAccount(departure: Departure, target: Mailbox, report: string): Promise<void> {
+  const { accountId, emails, sourcesOf } = departure;
+  let copies: EmailSummary[] = [];
+
+  offerUndo(report, () =>
+    commit(accountId, new Map(), async () => {
+      await copyEmails(copies, accountId, (_, index) => emails.slice(index, index + 1).flatMap(sourcesOf));
+      await removeEmails(copies, () => [target.id]);
+    }),
   );
-
-  return email.mailboxIds[target] ? patch : { ...patch, [`mailboxIds/${target}`]: true };
-}
-
-export function nameOf(mailbox) {
-  return mailbox.role === 'inbox' ? 'Inbox' : mailbox.name;
-}
-
-export async function move(ids, target) {
-  const { id } = target;
-
-  await change(
-    await movable(ids),
-    (email) => patchTo(email, id),
-    `${plural('{n} conversation', '{n} conversations', ids.length)} moved to ${nameOf(target)}.`,
-  );
-}
-
-/* Returns the folder with `role`, creating it if necessary. */
-async function folderFor(role, name) {
-  const found = mailboxOf(role) ?? mailboxes.get().find((one) => one.name === name && !one.parentId);
-
-  return found ?? createFolder(name);
-}
-
-export async function createFolder(name, parentId = null) {
-  const [answer] = await call(['Mailbox/set', { create: { new: { name, parentId } } }]);
-  const { id } = checkSet(answer).created.new;
-
-  await loadMailboxes();
-  return mailboxes.get().find((one) => one.id === id);
-}
-
-export async function renameFolder({ id }, name) {
-  checkSet((await call(['Mailbox/set', { update: { [id]: { name } } }]))[0]);
-  await loadMailboxes();
-}
-
-/* Deletes a folder and its messages. */
-export async function removeFolder({ id }) {
-  checkSet((await call(['Mailbox/set', { destroy: [id], onDestroyRemoveEmails: true }]))[0]);
-  await loadMailboxes();
-}
-
-export async function archive(ids) {
-  await move(ids, await folderFor('archive', 'Archive'));
-}
-
-export async function moveToInbox(ids) {
-  await move(ids, mailboxOf('inbox'));
-}
-
-export async function junk(ids) {
-  const isJunk = list.mailbox === mailboxOf('junk')?.id;
-
-  if (isJunk) await moveToInbox(ids);
-  else await move(ids, await folderFor('junk', 'Junk'));
-}
-
-/* Moves conversations to Trash or, in Trash, deletes them permanently. */
-export async function remove(ids) {
-  const trash = await folderFor('trash', 'Trash');
-
-  if (list.mailbox !== trash.id) return move(ids, trash);
-  const mails = await movable(ids);
-  const yes = await showDialog({
-    title: `Delete ${plural('{n} conversation', '{n} conversations', ids.length)} permanently?`,
-    text: 'For a few days you can still restore messages under “Deleted mail” in your settings.',
-    yes: 'Delete',
+  await commit(accountId, leavePatches(departure), async () => {
+    copies = await copyEmails(emails, target.accountId, () => [target.id]);
+    await removeEmails(emails, sourcesOf);
   });
-  if (!yes) return undefined;
-  await changeMail(() =>
-    inBatches(mails, async (some) => checkSet((await call(['Email/set', { destroy: some.map(({ id }) => id) }]))[0])),
-  ).then(() => showToast(`${plural('{n} conversation', '{n} conversations', ids.length)} deleted.`), showError);
-  return undefined;
+}
+
+/* `target` may be in another account. */
+export async function move(ids: Id[], target: Mailbox): Promise<void> {
+  const departure = await departureOf(ids);
+  const { accountId, emails, sourcesOf } = departure;
+  const report = plural('{n} conversation moved to {folder}.', '{n} conversations moved to {folder}.', ids.length, {
+    folder: nameOf(target),
+  });
+
+  if (target.accountId !== accountId) await moveToAccount(departure, target, report);
+  else await change(emails, (email) => ({ ...leavePatch(sourcesOf(email)), [`mailboxIds/${target.id}`]: true }), report);
+}
+
+export async function copy(ids: Id[], target: Mailbox): Promise<void> {
+  const { accountId, emails } = await departureOf(ids);
+  const report = plural('{n} conversation copied to {folder}.', '{n} conversations copied to {folder}.', ids.length, {
+    folder: nameOf(target),
+  });
+
+  if (target.accountId === accountId) await change(emails, () => ({ [`mailboxIds/${target.id}`]: true }), report);
+  else if (await commit(accountId, new Map(), () => copyEmails(emails, target.accountId, () => [target.id]))) showToast(report);
+}
+
+/* Deletes without a way back through Trash. */
+export async function destroy(ids: Id[]): Promise<void> {
+  const departure = await departureOf(ids);
+
+  forgetUndo();
+  if (await commit(departure.accountId, leavePatches(departure), () => removeEmails(departure.emails, departure.sourcesOf)))
+    showToast(plural('{n} conversation deleted.', '{n} conversations deleted.', ids.length));
 }

@@ -1,168 +1,125 @@
-/* Webmail: the folder list, the conversation list and the reading pane. */
-import { useEffect, useState } from 'preact/hooks';
-import { ActionButton } from '../forms.tsx';
-import { plural } from '../i18n.ts';
-import { logout } from '../node.ts';
-import { ErrorMessage } from '../notices.tsx';
+/* Webmail: the sidebar, the conversation list and the reading pane. */
+import { FolderX, MailOpen } from 'lucide-static';
+import type { JSX } from 'preact';
+import { useEffect, useLayoutEffect } from 'preact/hooks';
+
+import { rich, t } from '../i18n.ts';
+import { lazy } from '../lazy.ts';
+import { type Me, useQuery } from '../node.ts';
+import { Await, Loading } from '../page.tsx';
 import { mountApp } from '../shell.tsx';
-import { nameOf } from './actions.ts';
+import { BottomBar } from './bottom_bar.tsx';
 import { Composers } from './compose.tsx';
 import { Conversation } from './conversation.tsx';
-import { FolderChoice, Folders } from './folders.tsx';
-import { loadSanitizer } from './html.ts';
+import { isDrawerOpen } from './frame.ts';
+import { session } from './jmap.ts';
+import { useLabels } from './labels/labels.ts';
+import { DrawerButton, ListHeader } from './list/header.tsx';
 import { List } from './list.tsx';
-import { route, search } from './location.ts';
-import { compose } from './open_composer.ts';
-import { filterOf } from './search.ts';
-import { Search } from './search.tsx';
-import { selected, selectNone, setCursor } from './selection.ts';
-import { ShortcutsHelp, showShortcuts, useShortcuts } from './shortcuts.tsx';
-import { list, loadMailboxes, mailboxes, openList, resetStore, version, watchMail } from './store.ts';
-import { Toolbar } from './toolbar.tsx';
+import { accountErrors, loadAccount, startMail } from './live.ts';
+import { route } from './location.ts';
+import { Failure, Placeholder } from './placeholder.tsx';
+import { useShortcuts } from './shortcuts.tsx';
+import { Sidebar } from './sidebar/sidebar.tsx';
+import { mailboxes } from './store.ts';
+import { type View, viewOf } from './view.ts';
 
-/* Opens the list for the folder or the current search.  Returns the search text. */
-function useList(folder) {
-  const { words, everywhere } = search.use();
-  const id = folder?.id;
+const HELP_KEY = '?';
 
-  useEffect(() => {
-    if (!id) return;
-    const looked = filterOf(words);
-    const here = { inMailbox: id };
-    selectNone();
-    openList(
-      !looked
-        ? { filter: here, mailbox: id }
-        : everywhere
-          ? { filter: looked }
-          : { filter: { operator: 'AND', conditions: [here, looked] }, mailbox: id },
-    );
-    setCursor(0);
-  }, [id, words, words && everywhere]);
-  return words;
-}
+const loadSettings = lazy(() => import('./settings/settings.tsx'));
 
-function ListHead({ folder, words }) {
-  version.use();
-  const n = selected.use().size;
-  const name = nameOf(folder);
-
+function AppBar(): JSX.Element {
   return (
-    <div class="head">
-      <h1 tabindex="-1">{words ? `Found in ${list.mailbox ? name : 'all folders'}` : name}</h1>
-      <p class="quiet" role="status">
-        {n
-          ? `${n} selected`
-          : list.total === undefined
-            ? 'Loading…'
-            : plural('{n} conversation', '{n} conversations', list.total)}
-      </p>
-      {n > 0 && <Toolbar />}
+    <div class="title-bar phone-only">
+      <DrawerButton />
+      <strong>{t('Posthorn')}</strong>
     </div>
   );
 }
 
-function Mail({ folder }) {
-  const { thread } = route.use();
-  const words = useList(folder);
-  const fresh = folder.unreadThreads;
+function SettingsPane({ page }: { page: string }): JSX.Element {
+  return (
+    <div class="pane whole">
+      <AppBar />
+      <div class="pane-scroller">
+        <Await of={useQuery(loadSettings)}>{({ Settings }) => <Settings page={page} />}</Await>
+      </div>
+    </div>
+  );
+}
+
+function Panes({ view, thread }: { view: View; thread: string }): JSX.Element {
+  const unread = view.folder?.unreadThreads;
 
   useEffect(() => {
-    document.title = `${fresh ? `(${fresh}) ` : ''}${nameOf(folder)} – Posthorn`;
-  }, [folder, fresh]);
+    document.title = `${unread ? `(${unread}) ` : ''}${view.title} – Posthorn`;
+  }, [view.title, unread]);
   return (
-    <main class={thread ? 'reading' : ''}>
-      <section class="pane" aria-label="Conversations">
-        <ListHead folder={folder} words={words} />
-        <List label={nameOf(folder)} none={words ? 'No results.' : 'This folder is empty.'} />
+    <>
+      <section class="pane list-pane" aria-label={t('Conversations')}>
+        <ListHeader view={view} />
+        <List view={view} />
       </section>
-      <section class="pane conversation" aria-label="Conversation">
+      <section key={`${view.accountId}/${thread}`} class="pane conversation" aria-label={t('Conversation')}>
         {thread ? (
-          <Conversation key={thread} thread={thread} />
+          <Conversation thread={thread} />
         ) : (
-          <p class="quiet">Select a conversation to read it. Press ? for keyboard shortcuts.</p>
+          <Placeholder icon={MailOpen} hint={rich('Press {key} for keyboard shortcuts.', { key: <kbd>{HELP_KEY}</kbd> })}>
+            {t('Select a conversation to read it.')}
+          </Placeholder>
         )}
       </section>
-    </main>
+    </>
   );
 }
 
-/* Starts background work once the first list has loaded. */
-function Later() {
-  const [isTime, setTime] = useState(false);
+/* Stands in for the panes while the route has no view. */
+function NoView(): JSX.Element {
+  const { accountId } = route.get();
+  const errors = accountErrors.use();
+  const error = errors[accountId ?? ''] ?? errors[''];
+  const isLoaded = mailboxes.get() && (!accountId || accountId in errors || !session.get()?.accounts[accountId]);
 
-  version.use();
-  if (!isTime && list.total !== undefined) setTime(true);
-  useEffect(() => {
-    if (!isTime) return undefined;
-    loadSanitizer().catch(() => {}); // retried for the first message that needs it
-    return watchMail(() => route.get().thread);
-  }, [isTime]);
-  return null;
-}
-
-function Inside({ person }) {
-  const boxes = mailboxes.use();
-  const { view: mailbox } = route.use();
-  const [isOpen, setOpen] = useState(false); // the folders, on a phone
-  const [why, setWhy] = useState();
-  const folder = boxes?.find(({ id }) => id === mailbox) ?? boxes?.find(({ role }) => role === 'inbox');
-
-  useShortcuts();
-  useEffect(() => {
-    loadMailboxes().catch((trouble) => setWhy(trouble.message));
-    return () => {
-      // the next user must never see this user's mail
-      resetStore();
-      selectNone();
-      search.set({ words: '', everywhere: false });
-    };
-  }, [person.user]);
   return (
-    <div class="mail">
-      <header class={isOpen ? 'top open' : 'top'}>
-        <button type="button" class="menu" aria-expanded={isOpen} aria-controls="folders" onClick={() => setOpen(!isOpen)}>
-          Folders
-        </button>
-        <strong>Posthorn</strong>
-        <Search />
-        <button type="button" class="main" onClick={() => compose()}>
-          Write
-        </button>
-        <div class="more">
-          <button type="button" class="plain" onClick={showShortcuts}>
-            Shortcuts
-          </button>
-          <a href="/admin/">Settings</a>
-          <ActionButton work={logout} kind="plain" about={person.user}>
-            Log out
-          </ActionButton>
-        </div>
-      </header>
-      <nav
-        id="folders"
-        aria-label="Folders"
-        class={isOpen ? 'open' : ''}
-        onClick={(event) => event.target.closest('a') && setOpen(false)}
-      >
-        <Folders here={folder?.id} />
-      </nav>
-      {why && <ErrorMessage>{why}</ErrorMessage>}
-      {folder ? (
-        <Mail folder={folder} />
-      ) : (
-        <main>
-          <p class="quiet" role="status">
-            Loading…
-          </p>
-        </main>
-      )}
-      <Later key={person.user} />
-      <Composers />
-      <FolderChoice />
-      <ShortcutsHelp />
+    <div class="pane whole">
+      <AppBar />
+      {error && <Failure cause={error} retry={() => loadAccount(errors[''] ? undefined : accountId)} />}
+      {!error && (isLoaded ? <Placeholder icon={FolderX}>{t('This folder no longer exists.')}</Placeholder> : <Loading />)}
     </div>
   );
 }
 
-mountApp(Inside);
+function Content(): JSX.Element {
+  route.use();
+  mailboxes.use();
+  useLabels();
+  const { settings, thread } = route.get();
+  const view = mailboxes.get() && session.get() && viewOf(route.get());
+
+  if (settings !== undefined) return <SettingsPane page={settings} />;
+  return view ? <Panes view={view} thread={thread} /> : <NoView />;
+}
+
+function Mail({ person }: { person: Me }): JSX.Element {
+  const isDrawerShown = isDrawerOpen.use();
+  const { thread } = route.use();
+
+  useLayoutEffect(startMail, []);
+  useShortcuts();
+  useLayoutEffect(() => {
+    if (isDrawerShown) document.querySelector<HTMLElement>('.sidebar .phone-only')?.focus();
+  }, [isDrawerShown]);
+  return (
+    <div class={`mail${thread ? ' reading' : ''}${isDrawerShown ? ' drawer-open' : ''}`}>
+      <Sidebar person={person} />
+      <div class="drawer-backdrop" aria-hidden="true" onClick={() => isDrawerOpen.set(false)} />
+      <main>
+        <Content />
+      </main>
+      <BottomBar />
+      <Composers />
+    </div>
+  );
+}
+
+mountApp(({ person }) => <Mail key={person.user} person={person} />);

@@ -1,198 +1,170 @@
 /* The virtualized conversation list: only visible rows are rendered and fetched (store.ts). */
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { me } from '../node.ts';
-import { ErrorMessage } from '../notices.tsx';
-import { openConversation, route } from './location.ts';
-import { cursor, selected, selectTo, setCursor, targetThreads, toggle } from './selection.ts';
-import { emails, emailsOf, list, mailboxOf, setVisibleRange, version } from './store.ts';
+import { SearchX } from 'lucide-static';
+import type { JSX, RefObject } from 'preact';
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 
-const ROW_REM = 4.75;
-const SPARE = 6; // rows rendered outside the viewport
+import { t } from '../i18n.ts';
+import { dayHeading } from './list/dates.ts';
+import { type Geometry, geometryOf } from './list/geometry.ts';
+import { Row } from './list/row.tsx';
+import { route } from './location.ts';
+import { Failure, Placeholder } from './placeholder.tsx';
+import { preferences } from './preferences.ts';
+import { cursor, focusList, selected } from './selection.ts';
+import { findEmail, list, refreshList, setVisibleRange, threadAt, version } from './store.ts';
+import type { View } from './view.ts';
 
-const days = new Intl.DateTimeFormat(undefined, { day: 'numeric', month: 'short' });
-const years = new Intl.DateTimeFormat(undefined, { dateStyle: 'short' });
-const hours = new Intl.DateTimeFormat(undefined, { timeStyle: 'short' });
+const ROW_REM = 3.5;
+const COMPACT_ROW_REM = 2.25;
+const HEADING_REM = 1.75;
+const SPARE_ROWS = 6; // rendered on each side of the viewport
+const SKELETON_ROWS = 8;
+const SCROLL_STEP_PX = 64; // scrolling by less renders nothing
 
-/* Returns the time for today, the day for this year, otherwise the full date. */
-function when(text) {
-  const then = new Date(text),
-    now = new Date();
+type Box = RefObject<HTMLDivElement | null>;
 
-  if (then.toDateString() === now.toDateString()) return hours.format(then);
-  return (then.getFullYear() === now.getFullYear() ? days : years).format(then);
-}
-
-function first({ name, email }) {
-  return email === me.get()?.user ? 'me' : name || email;
-}
-
-/* "Ada, Ben (3)"; for sent mail: "To: Cleo" */
-function names(head, mails) {
-  const isSent = list.mailbox && [mailboxOf('sent')?.id, mailboxOf('drafts')?.id].includes(list.mailbox);
-  const people = isSent ? (head.to ?? []) : mails.flatMap(({ from }) => from ?? []);
-  const all = [...new Set(people.map(first))].join(', ') || '(nobody)';
-
-  return `${isSent ? 'To: ' : ''}${all}${mails.length > 1 ? ` (${mails.length})` : ''}`;
-}
-
-/* An SVG, because not every system has a font with a paper clip. */
-function Clip() {
-  return (
-    <svg class="clip" viewBox="0 0 16 16">
-      <path d="M13 7 7.5 12.5a3 3 0 0 1-4.3-4.3L9 2.5a2 2 0 0 1 2.9 2.9L6.3 11a1 1 0 0 1-1.4-1.4L10 4.5" />
-    </svg>
-  );
-}
-
-function Row({ at, isCursor, isPicked, isOpen }) {
-  const head = emails.get(list.heads[at]);
-  const style = { top: `${at * ROW_REM}rem`, height: `${ROW_REM}rem` };
-  const common = {
-    id: `row-${at}`,
-    role: 'option',
-    style,
-    'aria-posinset': at + 1,
-    'aria-setsize': list.total,
-    'aria-selected': isPicked || isOpen,
-  };
-
-  if (!head) return <div {...common} class="row" aria-label="Loading…" />;
-  const mails = emailsOf(head.threadId);
-  const whole = mails.length ? mails : [head];
-  const unread = whole.some(({ keywords }) => !keywords.$seen);
-  const flagged = whole.some(({ keywords }) => keywords.$flagged);
-
-  function click(event) {
-    if (event.shiftKey) selectTo(at);
-    else if (event.ctrlKey || event.metaKey || event.target.closest('.pick')) toggle(at);
-    else {
-      selected.set(new Set());
-      setCursor(at);
-      openConversation(head.threadId);
-    }
-  }
-
-  function drag(event) {
-    const ids = isPicked ? targetThreads() : [head.threadId];
-
-    event.dataTransfer.setData('application/x-conversations', JSON.stringify(ids));
-    event.dataTransfer.effectAllowed = 'move';
-  }
-
-  return (
-    <div
-      {...common}
-      class={`row${unread ? ' unread' : ''}${isCursor ? ' cursor' : ''}${isPicked ? ' picked' : ''}`}
-      draggable
-      onClick={click}
-      onDragStart={drag}
-    >
-      <span class="pick" aria-hidden="true" />
-      <span class="visually-hidden">
-        {unread && 'Unread. '}
-        {flagged && 'Flagged. '}
-        {head.hasAttachment && 'With attachment. '}
-      </span>
-      <span class="from">{names(head, whole)}</span>
-      <time datetime={head.receivedAt}>{when(head.receivedAt)}</time>
-      <span class="subject">{head.subject === undefined ? '(not available offline)' : head.subject || '(no subject)'}</span>
-      <span class="signs" aria-hidden="true">
-        {head.hasAttachment && <Clip />}
-        {flagged && ' ★'}
-      </span>
-      <span class="preview">{head.preview}</span>
-    </div>
-  );
-}
-
-function remPx() {
-  return parseFloat(getComputedStyle(document.documentElement).fontSize);
-}
-
-/* Returns [first, last] of the visible rows. */
-function useSight(box) {
-  const [sight, setSight] = useState([0, 20]);
+/* Returns the scroll position, roughly, and the height of the box. */
+function useViewport(box: Box): { top: number; height: number } {
+  const [top, setTop] = useState(0);
+  const [height, setHeight] = useState(innerHeight);
 
   useLayoutEffect(() => {
-    const see = () => {
-      const row = ROW_REM * remPx();
-      const { scrollTop, clientHeight } = box.current;
-      const now = [Math.floor(scrollTop / row), Math.ceil((scrollTop + clientHeight) / row)];
-      setSight((last) => (last[0] === now[0] && last[1] === now[1] ? last : now));
-    };
-    const watcher = new ResizeObserver(see);
-    watcher.observe(box.current);
-    box.current.addEventListener('scroll', see, { passive: true });
-    return () => watcher.disconnect();
-  }, []);
-  return sight;
+    const element = box.current;
+    if (!element) return undefined;
+    const resizes = new ResizeObserver(() => setHeight(element.clientHeight));
+    resizes.observe(element);
+    element.onscroll = () => setTop(element.scrollTop - (element.scrollTop % SCROLL_STEP_PX));
+    return () => resizes.disconnect();
+  }, [box]);
+  return { top, height };
 }
 
-export function List({ label, none }) {
-  const box = useRef();
-  const [begin, end] = useSight(box);
-  version.use();
-  const at = cursor.use();
-  const picked = selected.use();
-  const { thread } = route.use();
-  const total = list.total ?? 0;
-  const rows = [];
+/* Keeps the visible rows, above all the one at the cursor, in place when headings appear above them. */
+function useScrollAnchor(box: Box, geometry: Geometry): void {
+  const previous = useRef(geometry);
 
-  useEffect(() => setVisibleRange(begin, end), [begin, end, list]);
-  useEffect(() => {
-    // scroll the cursor into view
-    const row = ROW_REM * remPx();
+  useLayoutEffect(() => {
+    const before = previous.current;
+
+    previous.current = geometry;
+    if (!box.current?.scrollTop) return;
     const { scrollTop, clientHeight } = box.current;
-    if (at * row < scrollTop) box.current.scrollTop = at * row;
-    else if ((at + 1) * row > scrollTop + clientHeight) box.current.scrollTop = (at + 1) * row - clientHeight;
-  }, [at]);
-  useEffect(() => {
-    box.current.scrollTop = 0;
-  }, [list.filter]);
-  useEffect(() => {
-    // take the focus, so that the arrow keys work at once
-    if (document.activeElement === document.body) box.current.focus({ preventScroll: true });
-  }, []);
+    const first = before.indexAt(scrollTop);
+    const isCursorVisible = cursor.get() >= first && cursor.get() <= before.indexAt(scrollTop + clientHeight);
+    const anchor = isCursorVisible ? cursor.get() : first;
+    const shift = geometry.topOf(anchor) - before.topOf(anchor);
+    if (shift) box.current.scrollTop += shift;
+  }, [box, geometry]);
+}
 
-  for (let i = Math.max(0, begin - SPARE); i < Math.min(total, end + SPARE); i++) {
-    const id = emails.get(list.heads[i])?.threadId;
-    rows.push(
-      <Row
-        key={i}
-        at={i}
-        isCursor={i === at}
-        isPicked={picked.has(id)}
-        isOpen={!picked.size && id !== undefined && id === thread}
-      />,
+/* Scrolls a row into view, with the heading of its day. */
+function reveal(box: HTMLElement, geometry: Geometry, index: number): void {
+  const top = geometry.topOf(index) - (geometry.startsDay(index) ? geometry.headingHeight : 0);
+  const bottom = geometry.topOf(index) + geometry.rowHeight;
+
+  if (top < box.scrollTop) box.scrollTop = top;
+  else if (bottom > box.scrollTop + box.clientHeight) box.scrollTop = bottom - box.clientHeight;
+}
+
+/* Scrolls with the cursor, unless a click has moved it: that row must stay where it is. */
+function useRevealedCursor(box: Box, geometry: Geometry): void {
+  useLayoutEffect(
+    () =>
+      cursor.subscribe((index) => {
+        if (box.current && !box.current.querySelector(`#row-${index}:hover`)) reveal(box.current, geometry, index);
+      }),
+    [box, geometry],
+  );
+}
+
+function Skeleton({ top }: { top: number }): JSX.Element {
+  return <div class="row skeleton" style={{ top: `${top}px` }} aria-hidden="true" />;
+}
+
+function Rows({ geometry, first, last }: { geometry: Geometry; first: number; last: number }): JSX.Element[] {
+  const indexes = Array.from({ length: last - first + 1 }, (_, i) => first + i);
+  const selection = selected.get();
+
+  return indexes.flatMap((index) => {
+    const row = list.rows[index];
+    const head = row && findEmail(row.emailId);
+    const top = geometry.topOf(index);
+
+    if (!head) return <Skeleton key={`skeleton-${index}`} top={top} />;
+    const heading = (
+      <div key={`day-${index}`} class="day" style={{ top: `${top - geometry.headingHeight}px` }} aria-hidden="true">
+        {dayHeading(new Date(row.day))}
+      </div>
     );
-  }
+    return [
+      ...(geometry.startsDay(index) ? [heading] : []),
+      <Row
+        key={index}
+        head={head}
+        index={index}
+        top={top}
+        isCursor={index === cursor.get()}
+        isSelected={selection.has(head.threadId)}
+        isOpen={head.threadId === route.get().thread}
+      />,
+    ];
+  });
+}
+
+export function List({ view }: { view: View }): JSX.Element {
+  const box = useRef<HTMLDivElement>(null);
+  const isCompact = preferences.use().density === 'compact';
+  const rem = useMemo(() => Number.parseFloat(getComputedStyle(document.documentElement).fontSize), []);
+  const rowHeight = rem * (isCompact ? COMPACT_ROW_REM : ROW_REM);
+
+  version.use();
+  cursor.use();
+  selected.use();
+  const { thread } = route.use();
+  const current = list;
+  const length = list.total ?? (list.error ? 0 : SKELETON_ROWS);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the rows change in place, and `version` tells when
+  const geometry = useMemo(() => geometryOf(list.rows, length, rowHeight, rem * HEADING_REM), [version.get(), length, rowHeight]);
+  const { top, height } = useViewport(box);
+  const first = Math.max(0, geometry.indexAt(top) - SPARE_ROWS);
+  const last = Math.min(length - 1, geometry.indexAt(top + height) + SPARE_ROWS);
+  const isCursorShown = cursor.get() >= first && cursor.get() <= last && threadAt(cursor.get());
+
+  useScrollAnchor(box, geometry);
+  useRevealedCursor(box, geometry);
+  useLayoutEffect(() => current && box.current?.scrollTo(0, 0), [current]);
+  useLayoutEffect(() => current && setVisibleRange(first, last), [current, first, last]);
+  useLayoutEffect(() => {
+    if (!thread && document.activeElement === document.body) focusList(); // so that the arrow keys work at once
+  }, [thread]);
+
   return (
-    <>
-      {list.why && <ErrorMessage>{list.why}</ErrorMessage>}
+    <div class="list-area">
+      {list.error && <Failure cause={list.error} retry={refreshList} />}
       {list.isIncomplete && (
-        <p class="quiet" role="status">
-          Some messages are not stored on this computer, and their text was not searched.
+        <p class="list-note" role="status">
+          {t('Some messages are not stored on this computer, and their text was not searched.')}
         </p>
       )}
       <div
         ref={box}
         id="list"
-        class="list"
+        class={`list${isCompact ? ' compact' : ''}${selected.get().size ? ' selecting' : ''}`}
+        style={{ '--row': `${rowHeight}px`, '--day': `${geometry.headingHeight}px` }}
         role="listbox"
-        tabindex="0"
-        aria-label={label}
+        tabIndex={0}
+        aria-label={view.title}
+        aria-busy={list.total === undefined}
         aria-multiselectable="true"
-        aria-activedescendant={rows.some(({ key }) => key === at) ? `row-${at}` : undefined}
+        aria-activedescendant={isCursorShown ? `row-${cursor.get()}` : undefined}
       >
-        <div role="presentation" style={{ height: `${total * ROW_REM}rem` }}>
-          {rows}
+        <div role="presentation" style={{ height: `${geometry.height}px` }}>
+          <Rows geometry={geometry} first={first} last={last} />
         </div>
-        {list.total === 0 && (
-          <p class="quiet" role="presentation">
-            {none}
-          </p>
-        )}
       </div>
-    </>
+      {list.total === 0 && (
+        <Placeholder icon={list.isSearch ? SearchX : view.icon}>{list.isSearch ? t('No results.') : view.emptyText}</Placeholder>
+      )}
+    </div>
   );
 }

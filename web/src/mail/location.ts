@@ -3,8 +3,8 @@
  *     #VIEW                 a list            #VIEW/THREAD         a conversation in that list
  *     #settings/PAGE        the settings
  *
- * VIEW is a mailbox id, "starred", or "label:" and a keyword; the inbox if it is empty.  In an account that is not the user's
- * own, it begins with the account's id and "~". */
+ * VIEW is a mailbox id, "starred", "snoozed", or "label:" and a keyword; the inbox if it is empty.  In an account that is not
+ * the user's own, it begins with the account's id and "~". */
 import { observable } from '../observable.ts';
 import type { Id } from './types.ts';
 
@@ -45,6 +45,12 @@ export function urlOf({ accountId, view }: Place, thread?: Id): string {
 export function navigate(place: Place, thread?: Id): void {
   location.hash = urlOf(place, thread);
   route.set(read()); // `hashchange` comes later than the next key may
+}
+
+/* Opens another conversation in place of the open one, which Back should not return to.  undefined: none. */
+export function replaceConversation(thread: Id | undefined): void {
+  location.replace(urlOf(route.get(), thread));
+  route.set(read());
 }
 
 export function openConversation(thread: Id): void {

@@ -1,57 +1,75 @@
 /* The selection and the keyboard cursor in the conversation list. */
 import { observable } from '../observable.ts';
-import { list, loadRange, threadAt } from './store.ts';
+import { route } from './location.ts';
+import { list, threadAt, threadsInRange } from './store.ts';
+import type { Id } from './types.ts';
 
-export const selected = observable(new Set()); // ids of threads
+export const selected = observable<ReadonlySet<Id>>(new Set()); // ids of threads
 export const cursor = observable(0); // an index into the list
 
 let anchor = 0; // where a range begins
+let generation = 0; // a range that loads slowly must not replace a later selection
 
-export function setCursor(at) {
-  cursor.set(Math.max(0, Math.min(at, (list.total ?? 1) - 1)));
-  anchor = cursor.get();
+function clamp(index: number): number {
+  return Math.max(0, Math.min(index, (list.total ?? 1) - 1));
 }
 
-export function toggle(at) {
-  const now = new Set(selected.get());
-  const id = threadAt(at);
-
-  if (id && !now.delete(id)) now.add(id);
-  selected.set(now);
-  cursor.set(at);
-  anchor = at;
+function select(ids: Iterable<Id>): void {
+  generation++;
+  selected.set(new Set(ids));
 }
 
-/* Selects the range from the anchor to `at`. */
-export async function selectTo(at) {
-  const [first, last] = [Math.min(anchor, at), Math.max(anchor, at)];
+async function selectRange(first: number, last: number): Promise<void> {
+  const begun = ++generation;
+  const ids = await threadsInRange(first, last);
 
-  cursor.set(at);
-  await loadRange(first, last);
-  selected.set(
-    new Set(
-      list.heads
-        .slice(first, last + 1)
-        .map((_, i) => threadAt(first + i))
-        .filter(Boolean),
-    ),
-  );
+  if (begun === generation) select(ids);
 }
 
-export async function selectAll() {
-  if (!list.total) return;
-  await loadRange(0, list.total - 1);
-  selected.set(new Set(list.heads.map((_, i) => threadAt(i)).filter(Boolean)));
+export function setCursor(index: number): void {
+  anchor = clamp(index);
+  cursor.set(anchor);
 }
 
-export function selectNone() {
-  if (selected.get().size) selected.set(new Set());
+export function toggle(index: number): void {
+  const ids = new Set(selected.get());
+  const id = threadAt(index);
+
+  if (id && !ids.delete(id)) ids.add(id);
+  select(ids);
+  setCursor(index);
 }
 
-/* Returns the threads that a command applies to: the selection, or else the open conversation, or else the one at the cursor. */
-export function targetThreads(open) {
+/* Selects the range from the anchor to `index`. */
+export async function selectTo(index: number): Promise<void> {
+  const end = clamp(index);
+
+  cursor.set(end);
+  await selectRange(Math.min(anchor, end), Math.max(anchor, end));
+}
+
+export async function selectAll(): Promise<void> {
+  if (list.total) await selectRange(0, list.total - 1);
+}
+
+export function selectNone(): void {
+  select([]);
+}
+
+export function deselect(ids: Id[]): void {
+  const gone = new Set(ids);
+
+  select([...selected.get()].filter((id) => !gone.has(id)));
+}
+
+/* Returns the threads that a key applies to: the selection, or else the open conversation, or else the one at the cursor. */
+export function targetThreads(): Id[] {
   if (selected.get().size) return [...selected.get()];
-  const id = open || threadAt(cursor.get());
+  const id = route.get().thread || threadAt(cursor.get());
 
   return id ? [id] : [];
+}
+
+export function focusList(): void {
+  document.getElementById('list')?.focus({ preventScroll: true });
 }

@@ -1,191 +1,223 @@
 /* Keyboard shortcuts, and the help dialog that `?` opens. */
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { Fragment, type JSX } from 'preact';
+import { useLayoutEffect } from 'preact/hooks';
 
-import { observable } from '../observable.ts';
+import { showModal } from '../dialog.tsx';
+import { Checkbox } from '../forms.tsx';
+import { t } from '../i18n.ts';
 import { undo } from './actions.ts';
-import { goToFolder } from './folders.tsx';
-import { closeConversation, openConversation, route, search } from './location.ts';
+import { commands } from './commands.ts';
+import { otherAccountIds, placeOf } from './folders/tree.ts';
+import { chooseFolder } from './folders.tsx';
+import { isDrawerOpen, startSearch, stopSearch } from './frame.ts';
+import { ownAccountId } from './jmap.ts';
+import { closeConversation, navigate, openConversation, route, search } from './location.ts';
 import { compose } from './open_composer.ts';
-import { endSearch } from './search.tsx';
-import { cursor, selectAll, selected, selectNone, selectTo, setCursor, toggle } from './selection.ts';
-import { indexOfThread, list, threadAt } from './store.ts';
-import { commands, focusList } from './toolbar.tsx';
+import { cursor, focusList, selectAll, selected, selectNone, selectTo, setCursor, targetThreads, toggle } from './selection.ts';
+import { indexOfThread, threadAt } from './store.ts';
 
-const PAGE = 8; // rows per PageDown
+type Shortcut = [key: string, description: string, action: () => unknown];
+
+const PAGE_STEP = 8; // rows per PageDown
 
 /* Single-character shortcuts can be disabled, because speech input may trigger them by accident. */
-const OFF = 'posthorn-letters-off';
-const help = observable(false);
+const DISABLED_KEY = 'posthorn-letters-off';
 
-/* Moves the cursor.  If a conversation is open, opens the one at the new position. */
-function step(by) {
-  const { thread } = route.get();
-  const at = thread ? indexOfThread(thread) : -1;
-
-  setCursor((at < 0 ? cursor.get() : at) + by);
-  if (thread && threadAt(cursor.get())) openConversation(threadAt(cursor.get()));
-}
-
-function open() {
+function openAtCursor(): void {
   const id = threadAt(cursor.get());
 
   if (id) openConversation(id);
 }
 
-/* Closes the conversation, or else clears the selection, or else ends the search. */
-function leave() {
-  if (route.get().thread) {
-    closeConversation();
-  } else if (selected.get().size) {
-    selectNone();
-  } else if (search.get().words) {
-    endSearch();
-  }
+/* Moves the cursor.  If a conversation is open, opens the one at the new position. */
+function step(rows: number): void {
+  const { thread } = route.get();
+  const index = thread ? indexOfThread(thread) : -1;
+
+  setCursor((index < 0 ? cursor.get() : index) + rows);
+  if (thread) openAtCursor();
+}
+
+/* Closes the drawer, or else the conversation, or else clears the selection, or else ends the search. */
+function leave(): void {
+  if (isDrawerOpen.get()) isDrawerOpen.set(false);
+  else if (route.get().thread) closeConversation();
+  else if (selected.get().size) selectNone();
+  else if (search.get().words) stopSearch();
   focusList();
 }
 
-function press(name) {
-  const buttons = document.querySelectorAll(`.message.open [data-key="${name}"]`);
-
-  buttons[buttons.length - 1]?.click();
+/* Clicks the last button of the open conversation that has this data-key. */
+function press(name: string): void {
+  [...document.querySelectorAll<HTMLElement>(`.conversation [data-key="${name}"]`)].at(-1)?.click();
 }
 
-/* Shortcuts of the list: [key, description, action]. */
-const LIST = [
-  ['ArrowDown', 'next conversation', () => step(1)],
-  ['ArrowUp', 'previous conversation', () => step(-1)],
-  ['PageDown', 'page down', () => step(PAGE)],
-  ['PageUp', 'page up', () => step(-PAGE)],
-  ['Home', 'newest conversation', () => step(-Infinity)],
-  ['End', 'oldest conversation', () => step(Infinity)],
-  ['Shift+ArrowDown', 'select down', () => selectTo(Math.min(cursor.get() + 1, (list.total || 1) - 1))],
-  ['Shift+ArrowUp', 'select up', () => selectTo(Math.max(cursor.get() - 1, 0))],
-  [' ', 'select or deselect', () => toggle(cursor.get())],
-  ['Ctrl+a', 'select all', selectAll],
-  ['Enter', 'open', open],
-  ['Delete', 'delete', commands.remove],
-];
+function command(name: keyof typeof commands): () => unknown {
+  return () => {
+    const ids = targetThreads();
 
-/* Global shortcuts. */
-const ANYWHERE = [
-  ['j', 'next conversation', () => step(1)],
-  ['k', 'previous conversation', () => step(-1)],
-  ['o', 'open', open],
-  ['x', 'select or deselect', () => toggle(cursor.get())],
-  ['e', 'archive', commands.archive],
-  ['#', 'delete', commands.remove],
-  ['!', 'mark as junk or not junk', commands.junk],
-  ['v', 'move to a folder', commands.move],
-  ['s', 'flag or unflag', commands.flag],
-  ['u', 'mark as read or unread', commands.read],
-  ['z', 'undo', undo],
-  ['c', 'write', () => compose()],
-  ['r', 'reply', () => press('reply')],
-  ['a', 'reply to all', () => press('all')],
-  ['f', 'forward', () => press('forward')],
-  ['p', 'print', () => route.get().thread && print()],
-  ['g', 'go to a folder', goToFolder],
-  ['/', 'search', () => document.getElementById('search').focus()],
-  ['?', 'this list', () => help.set(true)],
-];
-
-const LEAVE = ['Escape', 'back', leave];
-
-const NAMES = {
-  ArrowDown: '↓',
-  ArrowUp: '↑',
-  ' ': 'Space',
-  'Shift+ArrowDown': 'Shift ↓',
-  'Shift+ArrowUp': 'Shift ↑',
-  'Ctrl+a': 'Ctrl A',
-};
-
-function find(event) {
-  const inList = event.target.closest?.('#list');
-  const control = event.ctrlKey || event.metaKey;
-  const name = `${control ? 'Ctrl+' : ''}${event.shiftKey && event.key.length > 1 ? 'Shift+' : ''}${event.key}`;
-  const letters = localStorage.getItem(OFF) ? [] : ANYWHERE;
-
-  return [LEAVE, ...(inList ? LIST : []), ...letters].find(([key]) => key === name);
+    return ids.length && commands[name](ids)?.run();
+  };
 }
 
-function onKey(event) {
+async function goToFolder(): Promise<void> {
+  const folder = await chooseFolder(t('Go to a folder'), { accountIds: [ownAccountId(), ...otherAccountIds()] });
+
+  if (!folder) return;
+  stopSearch();
+  navigate(placeOf(folder));
+}
+
+function listShortcuts(): Shortcut[] {
+  return [
+    ['ArrowDown', t('Next conversation'), () => step(1)],
+    ['ArrowUp', t('Previous conversation'), () => step(-1)],
+    ['PageDown', t('Page down'), () => step(PAGE_STEP)],
+    ['PageUp', t('Page up'), () => step(-PAGE_STEP)],
+    ['Home', t('Newest conversation'), () => step(-Infinity)],
+    ['End', t('Oldest conversation'), () => step(Infinity)],
+    ['Shift+ArrowDown', t('Select downwards'), () => selectTo(cursor.get() + 1)],
+    ['Shift+ArrowUp', t('Select upwards'), () => selectTo(cursor.get() - 1)],
+    [' ', t('Select or deselect'), () => toggle(cursor.get())],
+    ['Ctrl+a', t('Select all'), selectAll],
+    ['Enter', t('Open'), openAtCursor],
+    ['Delete', t('Delete'), command('delete')],
+  ];
+}
+
+/* These work wherever conversations are shown. */
+function conversationShortcuts(): Shortcut[] {
+  return [
+    ['r', t('Reply'), () => press('reply')],
+    ['a', t('Reply all'), () => press('all')],
+    ['f', t('Forward'), () => press('forward')],
+    ['e', t('Archive'), command('archive')],
+    ['#', t('Delete'), command('delete')],
+    ['!', t('Mark as junk or not junk'), command('junk')],
+    ['v', t('Move to a folder'), command('move')],
+    ['l', t('Add or remove a label'), command('label')],
+    ['b', t('Snooze'), command('snooze')],
+    ['s', t('Add or remove the star'), command('star')],
+    ['u', t('Mark as read or unread'), command('read')],
+    ['p', t('Print'), () => route.get().thread && print()],
+    ['j', t('Next conversation'), () => step(1)],
+    ['k', t('Previous conversation'), () => step(-1)],
+    ['o', t('Open'), openAtCursor],
+    ['x', t('Select or deselect'), () => toggle(cursor.get())],
+    ['/', t('Search'), startSearch],
+  ];
+}
+
+function globalShortcuts(): Shortcut[] {
+  return [
+    ['c', t('Compose'), () => compose()],
+    ['g', t('Go to a folder'), goToFolder],
+    ['z', t('Undo'), undo],
+    ['?', t('Keyboard shortcuts'), showShortcuts],
+    ['Escape', t('Back'), leave],
+  ];
+}
+
+function findShortcut(event: KeyboardEvent, target: Element): Shortcut | undefined {
+  const control = event.ctrlKey || event.metaKey ? 'Ctrl+' : '';
+  const name = `${control}${event.shiftKey && event.key.length > 1 ? 'Shift+' : ''}${event.key}`;
+  const characters = [...globalShortcuts(), ...(route.get().settings === undefined ? conversationShortcuts() : [])];
+  const enabled = localStorage.getItem(DISABLED_KEY) ? characters.filter(([key]) => key.length > 1) : characters;
+
+  return [...(target.closest('#list') ? listShortcuts() : []), ...enabled].find(([key]) => key === name);
+}
+
+function onKeyDown(event: KeyboardEvent): void {
+  const target = event.target instanceof Element ? event.target : document.body;
+
   if (event.defaultPrevented || event.altKey || event.isComposing) return;
-  if (event.target.closest?.('dialog, .composer, textarea, select, input:not([type="checkbox"])')) {
-    if (event.key === 'Escape' && event.target.id === 'search') {
-      endSearch();
+  if (target.closest('dialog, .composer, [contenteditable="true"], textarea, select, input:not([type="checkbox"])')) {
+    if (event.key === 'Escape' && target.id === 'search') {
+      stopSearch();
       focusList();
     }
     return;
   }
-  const found = find(event);
-  if (!found) return;
+  const [, , action] = findShortcut(event, target) ?? [];
+  if (!action) return;
   event.preventDefault();
-  found[2]();
+  action();
 }
 
-export function useShortcuts() {
-  useEffect(() => {
-    addEventListener('keydown', onKey);
-    return () => removeEventListener('keydown', onKey);
+export function useShortcuts(): void {
+  useLayoutEffect(() => {
+    addEventListener('keydown', onKeyDown);
+    return () => removeEventListener('keydown', onKeyDown);
   }, []);
 }
 
-function Keys({ title, of }) {
+function keyName(key: string): string {
+  const names: Record<string, string> = {
+    ArrowDown: '↓',
+    ArrowUp: '↑',
+    ' ': t('key|Space'),
+    Shift: t('key|Shift'),
+    Ctrl: t('key|Ctrl'),
+    Enter: t('key|Enter'),
+    Delete: t('key|Delete'),
+    Home: t('key|Home'),
+    End: t('key|End'),
+    PageUp: t('key|PgUp'),
+    PageDown: t('key|PgDn'),
+    Escape: t('key|Esc'),
+  };
+
+  return key
+    .split('+')
+    .map((part) => names[part] ?? part)
+    .join(' ');
+}
+
+function ShortcutTable({ title, shortcuts }: { title: string; shortcuts: Shortcut[] }): JSX.Element {
   return (
     <section>
       <h3>{title}</h3>
       <dl>
-        {of.map(([key, what]) => (
-          <>
+        {shortcuts.map(([key, description]) => (
+          <Fragment key={key}>
             <dt>
-              <kbd>{NAMES[key] ?? key}</kbd>
+              <kbd>{keyName(key)}</kbd>
             </dt>
-            <dd>{what}</dd>
-          </>
+            <dd>{description}</dd>
+          </Fragment>
         ))}
       </dl>
     </section>
   );
 }
 
-export function showShortcuts() {
-  help.set(true);
+function setDisabled(isDisabled: boolean): void {
+  if (isDisabled) localStorage.setItem(DISABLED_KEY, 'yes');
+  else localStorage.removeItem(DISABLED_KEY);
 }
 
-export function ShortcutsHelp() {
-  const isOpen = help.use();
-  const dialog = useRef();
-  const [off, setOff] = useState(Boolean(localStorage.getItem(OFF)));
-
-  useEffect(() => {
-    if (isOpen) dialog.current.showModal();
-  }, [isOpen]);
-  if (!isOpen) return null;
-  return (
-    <dialog ref={dialog} class="keys" aria-labelledby="keys" onClose={() => help.set(false)}>
-      <form method="dialog">
-        <h2 id="keys">Keyboard shortcuts</h2>
-        <div class="beside">
-          <Keys title="Everywhere" of={[...ANYWHERE, LEAVE]} />
-          <Keys title="In the list" of={LIST} />
+export async function showShortcuts(): Promise<void> {
+  await showModal({
+    title: t('Keyboard shortcuts'),
+    kind: 'shortcuts',
+    render: (close) => (
+      <>
+        <div class="shortcut-tables">
+          <ShortcutTable title={t('Conversations')} shortcuts={conversationShortcuts()} />
+          <ShortcutTable title={t('In the list')} shortcuts={listShortcuts()} />
+          <ShortcutTable title={t('Everywhere')} shortcuts={globalShortcuts()} />
         </div>
-        <label>
-          <input
-            type="checkbox"
-            checked={off}
-            onChange={(event) => {
-              setOff(event.currentTarget.checked);
-              if (event.currentTarget.checked) localStorage.setItem(OFF, 'yes');
-              else localStorage.removeItem(OFF);
-            }}
-          />{' '}
-          Disable single-character shortcuts
-        </label>
+        <Checkbox
+          label={t('Disable single-character shortcuts')}
+          initial={localStorage.getItem(DISABLED_KEY) !== null}
+          onChange={(event) => setDisabled(event.currentTarget.checked)}
+        />
         <div class="actions">
-          <button autofocus>Close</button>
+          <button type="button" autofocus onClick={() => close()}>
+            {t('Close')}
+          </button>
         </div>
-      </form>
-    </dialog>
-  );
+      </>
+    ),
+  });
 }

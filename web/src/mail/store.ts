@@ -1,251 +1,381 @@
-/* The client-side cache: all mailboxes, and the parts of one conversation list that have been displayed.
+/* The client-side cache: the mailboxes of all accounts, and the parts of one conversation list that have been displayed.
  *
- * A list may have 100,000 conversations.  `list.total` gives its length; rows are fetched in pages of PAGE as they become
- * visible.  After a change, the visible pages are fetched again, and the old rows stay until then. */
-import { me } from '../node.ts';
+ * A list may have 100,000 conversations.  `list.total` gives its length; rows are fetched in pages as they become visible.  After
+ * a change, the visible pages are fetched again, and the old rows stay until then.
+ *
+ * Ids are derived from content, so the same Email or thread id can occur in several accounts.  Functions that take ids refer to
+ * the account of the list, unless they are given another. */
+import { me, messageOf } from '../node.ts';
 import { observable } from '../observable.ts';
-import { watchChanges } from './changes.ts';
-import { call } from './jmap.ts';
+import { call, ownAccountId, session } from './jmap.ts';
+import {
+  type Conversations,
+  fetchBareHeads,
+  fetchPage,
+  fetchSnippets,
+  fetchSummaries,
+  fetchThreads,
+  type Heads,
+  inBatches,
+  PAGE_ROWS,
+  type Page,
+  type Snippet,
+} from './queries.ts';
+import type { EmailSummary, Filter, Id, Mailbox } from './types.ts';
 
-const PAGE = 40;
-const GET_MAX = 500; // Emails per /get or /set call
-const LIGHT = ['threadId', 'mailboxIds', 'keywords', 'from', 'to', 'subject', 'receivedAt', 'hasAttachment', 'size'];
-
-/* The user's mailboxes, from Mailbox/get; undefined: not loaded yet. */
-export const mailboxes = observable(undefined);
-/* Incremented whenever `list`, `emails` or `threads` change. */
-export const version = observable(0);
-
-export const emails = new Map(); // id → its light properties, and `preview` if it heads a conversation of the list
-export const threads = new Map(); // id → ids of its Emails, oldest first
-
-/* `mailbox`: the id of the listed mailbox; undefined for all.  `heads[i]`: the id of the Email that represents conversation i. */
-export let list = newList({});
-
-let inSight = [0, 0];
-let changes = Promise.resolve(); // the queue of pending changes
-let epoch = 0; // counts completed changes; a response from an earlier epoch is stale
-const foreseen = new Set(); // optimistic updates: each maps Email ids to patches
-
-function newList({ filter, mailbox }) {
-  return { filter, mailbox, heads: [], pages: new Set(), total: undefined, why: undefined };
+export interface ListQuery {
+  accountId: Id;
+  filter?: Filter; // undefined: the list is empty
+  mailbox?: Id; // set if the list is confined to one mailbox
+  isSearch?: boolean;
+  properties?: string[]; // further ones that its rows show
+  holds?: (email: EmailSummary) => boolean; // false for an Email that a change takes out of the list
 }
 
-export function notifyChange() {
+export interface Row {
+  emailId: Id; // the head
+  threadId: Id;
+  day: number; // the local midnight before it arrived, in ms since 1970
+}
+
+interface List extends ListQuery {
+  rows: (Row | undefined)[]; // sparse
+  pages: Set<number>; // those that are up to date
+  snippets: Map<Id, Snippet>;
+  total?: number; // undefined: not loaded yet
+  error?: string;
+  isIncomplete?: boolean;
+}
+
+/* Paths below `keywords` and `mailboxIds` (RFC 8620 5.3). */
+export type Patch = Record<string, true | null>;
+
+interface AccountCache {
+  emails: Map<Id, EmailSummary>;
+  threads: Map<Id, Id[]>; // Email ids, oldest first
+  unconfirmed: Set<Map<Id, Patch>>; // optimistic updates
+}
+
+/* The mailboxes of all accounts that have been loaded; undefined: none yet. */
+export const mailboxes = observable<Mailbox[] | undefined>(undefined);
+/* The keywords that have been found in the user's own account. */
+export const keywordsInUse = observable<ReadonlySet<string>>(new Set());
+/* Incremented whenever `list`, an Email or a thread changes. */
+export const version = observable(0);
+
+export let list = createList({ accountId: '' });
+
+const caches = new Map<Id, AccountCache>();
+let visible = { first: 0, last: 0 };
+let changes: Promise<unknown> = Promise.resolve(); // the queue of pending changes
+let epoch = 0; // counts completed changes; a response from an earlier epoch is stale
+
+function createList(query: ListQuery): List {
+  return { ...query, rows: [], pages: new Set(), snippets: new Map() };
+}
+
+function cacheOf(accountId: Id): AccountCache {
+  const cache = caches.get(accountId) ?? { emails: new Map(), threads: new Map(), unconfirmed: new Set() };
+
+  caches.set(accountId, cache);
+  return cache;
+}
+
+function notifyChange(): void {
   version.set(version.get() + 1);
 }
 
-export function mailboxOf(role) {
-  return mailboxes.get()?.find((one) => one.role === role);
+/* Clears the cache, for the next user. */
+export function resetStore(): void {
+  caches.clear();
+  list = createList({ accountId: '' });
+  mailboxes.set(undefined);
+  keywordsInUse.set(new Set());
 }
 
-export async function loadMailboxes() {
-  const user = me.get()?.user;
-  const [{ list: found }] = await call(['Mailbox/get', {}]);
+/* Mailboxes. -------------------------------------------------------------------------------------------------------- */
 
-  if (me.get()?.user === user) mailboxes.set(found);
+/* Returns the mailboxes of an account, by default the user's own. */
+export function mailboxesOf(accountId?: Id): Mailbox[] {
+  return mailboxes.get()?.filter((mailbox) => mailbox.accountId === (accountId ?? ownAccountId())) ?? [];
+}
+
+export function mailboxOf(role: string, accountId?: Id): Mailbox | undefined {
+  return mailboxes.get()?.find((mailbox) => mailbox.role === role && mailbox.accountId === (accountId ?? ownAccountId()));
+}
+
+export function findMailbox(id: Id | undefined, accountId = list.accountId): Mailbox | undefined {
+  return mailboxes.get()?.find((mailbox) => mailbox.id === id && mailbox.accountId === accountId);
+}
+
+export function setMailboxes(accountId: Id, loaded: Mailbox[]): void {
+  mailboxes.set([...(mailboxes.get() ?? []).filter((mailbox) => mailbox.accountId !== accountId), ...loaded]);
+}
+
+let mailboxRequests = 0;
+const newestResponses = new Map<Id, number>(); // by account: the number of the request
+
+/* Loads the mailboxes of an account, by default the user's own. */
+export async function loadMailboxes(ofAccount?: Id): Promise<void> {
+  const user = me.get()?.user;
+  const request = ++mailboxRequests;
+  const [{ list: loaded }] = await call(['Mailbox/get', ofAccount ? { accountId: ofAccount } : {}]);
+
+  if (me.get()?.user !== user) return;
+  const accountId = ofAccount ?? ownAccountId();
+  if (request < (newestResponses.get(accountId) ?? 0)) return;
+  newestResponses.set(accountId, request);
+  setMailboxes(accountId, loaded);
 }
 
 /* Conversations. ---------------------------------------------------------------------------------------------------- */
 
-function keep(found) {
-  for (const email of found) {
-    let now = { ...emails.get(email.id), ...email };
-    for (const patches of foreseen) if (patches.has(email.id)) now = patched(now, patches.get(email.id));
-    emails.set(email.id, now);
+function patched(email: EmailSummary, patch: Patch = {}): EmailSummary {
+  const result = { ...email, keywords: { ...email.keywords }, mailboxIds: { ...email.mailboxIds } };
+
+  for (const [path, value] of Object.entries(patch)) {
+    const [set, member] = targetOf(result, path);
+    if (value) set[member] = value;
+    else delete set[member];
   }
+  return result;
 }
 
-/* Calls `work` on `all` in batches of GET_MAX. */
-export async function inBatches(all, work) {
-  for (let i = 0; i < all.length; i += GET_MAX) await work(all.slice(i, i + GET_MAX));
+/* Returns the path that patches a keyword (RFC 6901). */
+export function keywordPath(keyword: string): string {
+  return `keywords/${keyword.replaceAll('~', '~0').replaceAll('/', '~1')}`;
 }
 
-/* Fetches the Emails of these threads: all of them, or only those not cached. */
-async function loadThreads(ids, onlyMissing = false) {
-  await inBatches(ids, async (some) => {
-    const [{ list: found }] = await call(['Thread/get', { ids: some }]);
-    const all = found.flatMap(({ emailIds }) => emailIds);
+/* Returns the set and the member that a path of a Patch refers to. */
+export function targetOf(email: EmailSummary, path: string): [set: Record<string, true>, member: string] {
+  const [property, member = ''] = path.split('/');
 
-    await inBatches(onlyMissing ? all.filter((id) => !emails.has(id)) : all, async (part) => {
-      keep((await call(['Email/get', { ids: part, properties: LIGHT }]))[0].list);
-    });
-    for (const id of some) threads.delete(id);
-    for (const { id, emailIds } of found) threads.set(id, emailIds);
+  return [property === 'keywords' ? email.keywords : email.mailboxIds, member.replaceAll('~1', '/').replaceAll('~0', '~')];
+}
+
+export function noteKeywords(keywords: string[]): void {
+  const known = keywordsInUse.get();
+
+  if (keywords.some((keyword) => !known.has(keyword))) keywordsInUse.set(new Set([...known, ...keywords]));
+}
+
+function keepEmails(cache: AccountCache, emails: EmailSummary[]): void {
+  for (const email of emails) {
+    let merged = { ...cache.emails.get(email.id), ...email };
+    for (const patches of cache.unconfirmed) merged = patched(merged, patches.get(email.id));
+    cache.emails.set(email.id, merged);
+  }
+  if (session.get() && cache === caches.get(ownAccountId())) noteKeywords(emails.flatMap(({ keywords }) => Object.keys(keywords)));
+}
+
+function keepThreads(cache: AccountCache, { threads, emails }: Conversations): void {
+  keepEmails(cache, emails);
+  for (const { id, emailIds } of threads) cache.threads.set(id, emailIds);
+}
+
+/* Fetches threads, whether they are cached or not. */
+export async function loadThreads(ids: Id[], accountId = list.accountId): Promise<void> {
+  const cache = cacheOf(accountId);
+
+  await inBatches(ids, async (batch) => {
+    let begun: number;
+    let loaded: Conversations;
+
+    do {
+      begun = epoch;
+      loaded = await fetchThreads(accountId, batch);
+    } while (begun !== epoch);
+    for (const id of batch) cache.threads.delete(id);
+    keepThreads(cache, loaded);
   });
   notifyChange();
-}
-
-/* Fetches rows from `position` on.  Returns their thread ids; none if the response is stale. */
-async function loadHeads(into, position, limit, properties) {
-  const begun = epoch;
-  const [query, { list: found }] = await call(
-    [
-      'Email/query',
-      {
-        filter: into.filter,
-        sort: [{ property: 'receivedAt', isAscending: false }],
-        collapseThreads: true,
-        position,
-        limit,
-        calculateTotal: true,
-      },
-    ],
-    ['Email/get', { '#ids': { resultOf: '0', name: 'Email/query', path: '/ids' }, properties }],
-  );
-
-  if (into !== list || begun !== epoch) return [];
-  keep(found);
-  into.total = query.total;
-  into.isIncomplete = query.isIncomplete;
-  into.heads.length = Math.min(into.heads.length, query.total);
-  query.ids.forEach((id, i) => {
-    into.heads[position + i] = id;
-  });
-  if (foreseen.size) tidyList();
-  return found.map(({ threadId }) => threadId);
-}
-
-async function loadPage(into, page) {
-  const { pages } = into; // refresh() replaces the set
-  const found = await loadHeads(into, page * PAGE, PAGE, [...LIGHT, 'preview']);
-
-  if (!found.length && into.total !== 0) return;
-  pages.add(page);
-  notifyChange();
-  await loadThreads([...new Set(found)]);
-}
-
-/* Returns the first visible page that is not cached.  An empty list has one page, because mail may have arrived. */
-function missing() {
-  const [first, last] = inSight;
-
-  for (let page = Math.floor(first / PAGE); page * PAGE <= last; page++) {
-    if (!list.pages.has(page) && (list.total === undefined || page === 0 || page * PAGE < list.total)) return page;
-  }
-  return undefined;
-}
-
-let filling = false;
-
-/* Fetches one page at a time, so that pages scrolled past quickly are skipped. */
-async function fill() {
-  if (filling || !list.filter) return;
-  filling = true;
-  try {
-    for (let page; (page = missing()) !== undefined; ) {
-      await loadPage(list, page);
-    }
-    list.why = undefined;
-  } catch (why) {
-    list.why = why.message;
-    notifyChange();
-  }
-  filling = false;
-}
-
-/* Clears the cache, for the next user. */
-export function resetStore() {
-  mailboxes.set(undefined);
-  emails.clear();
-  threads.clear();
-  list = newList({});
-}
-
-/* Sets the visible rows, and fetches them. */
-export function setVisibleRange(first, last) {
-  inSight = [first, last];
-  fill();
-}
-
-/* openList({ filter, mailbox }) */
-export function openList(of) {
-  list = newList(of);
-  inSight = [0, 0];
-  notifyChange();
-  fill();
-}
-
-/* Fetches the missing rows of a range, for a selection that extends beyond the viewport. */
-export async function loadRange(first, last) {
-  const into = list;
-
-  for (let at = first; at <= last && into === list; at++) {
-    if (into.heads[at] === undefined) await loadHeads(into, at, GET_MAX, LIGHT);
-  }
-}
-
-/* Returns the thread id of a row; undefined: not loaded yet. */
-export function threadAt(place) {
-  return emails.get(list.heads[place])?.threadId;
-}
-
-export function indexOfThread(thread) {
-  return list.heads.findIndex((id) => emails.get(id)?.threadId === thread);
-}
-
-export function emailsOf(thread) {
-  return (threads.get(thread) ?? []).map((id) => emails.get(id)).filter(Boolean);
 }
 
 /* Fetches the threads that are not cached. */
-export async function openThreads(ids) {
+export async function openThreads(ids: Id[], accountId = list.accountId): Promise<void> {
+  const { threads } = cacheOf(accountId);
   const missing = ids.filter((id) => !threads.has(id));
 
-  if (missing.length) await loadThreads(missing, true);
+  if (missing.length) await loadThreads(missing, accountId);
+}
+
+export function findEmail(id: Id, accountId = list.accountId): EmailSummary | undefined {
+  return cacheOf(accountId).emails.get(id);
+}
+
+/* Returns the cached Emails of a thread, oldest first. */
+export function emailsOf(thread: Id, accountId = list.accountId): EmailSummary[] {
+  const { threads, emails } = cacheOf(accountId);
+
+  return (threads.get(thread) ?? []).flatMap((id) => emails.get(id) ?? []);
+}
+
+/* The list. --------------------------------------------------------------------------------------------------------- */
+
+function keepRows(position: number, { query, heads }: Heads): void {
+  const byId = new Map(heads.map((head) => [head.id, head]));
+
+  list.total = query.total;
+  list.isIncomplete = query.isIncomplete;
+  list.rows.length = Math.min(list.rows.length, query.total);
+  query.ids.forEach((emailId, i) => {
+    const head = byId.get(emailId);
+    list.rows[position + i] = head && { emailId, threadId: head.threadId, day: new Date(head.receivedAt).setHours(0, 0, 0, 0) };
+  });
+}
+
+/* Removes the rows that optimistic updates have taken out of the list. */
+function dropLeavers(): void {
+  const { holds, total } = list;
+  const { unconfirmed } = cacheOf(list.accountId);
+
+  if (!holds || total === undefined || !unconfirmed.size) return;
+  const rows: List['rows'] = [];
+  let dropped = 0;
+  list.rows.forEach((row, index) => {
+    const emails = row ? emailsOf(row.threadId) : [];
+    if (emails.length && !emails.some(holds)) dropped++;
+    else rows[index - dropped] = row;
+  });
+  list.rows = rows;
+  list.total = total - dropped;
+}
+
+function keepPage(number: number, page: Page): void {
+  const cache = cacheOf(list.accountId);
+
+  keepEmails(cache, page.heads);
+  keepThreads(cache, page);
+  keepRows(number * PAGE_ROWS, page);
+  dropLeavers();
+  list.pages.add(number);
+  list.error = undefined;
+  notifyChange();
+}
+
+async function loadSnippets({ accountId, filter, snippets }: List, emailIds: Id[]): Promise<void> {
+  const missing = emailIds.filter((id) => !snippets.has(id));
+
+  if (!filter || !missing.length) return;
+  for (const snippet of await fetchSnippets(accountId, filter, missing)) snippets.set(snippet.emailId, snippet);
+  notifyChange();
+}
+
+/* Returns the first visible page that is not up to date.  An empty list has one page, because mail may have arrived. */
+function missingPage({ pages, total = 0 }: List): number | undefined {
+  const lastRow = Math.max(0, Math.min(visible.last, total - 1));
+
+  for (let page = Math.floor(Math.min(visible.first, lastRow) / PAGE_ROWS); page * PAGE_ROWS <= lastRow; page++)
+    if (!pages.has(page)) return page;
+  return undefined;
+}
+
+const filling = new WeakSet<List>();
+
+/* Fetches one page at a time, so that pages scrolled past quickly are skipped. */
+async function fill(): Promise<void> {
+  const target = list;
+
+  if (filling.has(target) || !target.filter) return;
+  filling.add(target);
+  try {
+    for (let number = missingPage(target); number !== undefined; number = missingPage(target)) {
+      const { pages } = target; // refreshList() replaces the set
+      const begun = epoch;
+      const page = await fetchPage(target.accountId, target.filter, number * PAGE_ROWS, target.properties);
+
+      if (target !== list) return;
+      if (begun !== epoch) continue;
+      keepPage(number, page);
+      if (pages !== target.pages) target.pages.delete(number);
+      if (target.isSearch) loadSnippets(target, page.query.ids).catch(() => {}); // the rows show their previews instead
+    }
+  } catch (error) {
+    target.error = messageOf(error);
+    notifyChange();
+  } finally {
+    filling.delete(target);
+  }
+}
+
+/* `firstPage`: if it has been fetched already. */
+export function openList(query: ListQuery, firstPage?: Page): void {
+  list = createList(query);
+  visible = { first: 0, last: 0 };
+  if (!query.filter) list.total = 0;
+  if (firstPage) keepPage(0, firstPage);
+  else notifyChange();
+  fill();
+}
+
+/* Sets the visible rows, and fetches them. */
+export function setVisibleRange(first: number, last: number): void {
+  visible = { first, last };
+  fill();
+}
+
+export function refreshList(): void {
+  list.pages = new Set();
+  fill();
+}
+
+/* Returns the thread ids of a range of rows, which may extend beyond the viewport. */
+export async function threadsInRange(first: number, last: number): Promise<Id[]> {
+  const target = list;
+  const ids: Id[] = [];
+
+  while (target.filter && first + ids.length <= last) {
+    const index = first + ids.length;
+    const row = target.rows[index];
+
+    if (row && target.pages.has(Math.floor(index / PAGE_ROWS))) {
+      ids.push(row.threadId);
+      continue;
+    }
+    const { query, heads } = await fetchBareHeads(target.accountId, target.filter, index);
+    if (target !== list) return [];
+    if (!heads.length) break;
+    const threadIds = new Map(heads.map(({ id, threadId }) => [id, threadId]));
+    ids.push(...query.ids.slice(0, last - index + 1).flatMap((id) => threadIds.get(id) ?? []));
+  }
+  return ids;
+}
+
+/* Returns the thread id of a row; undefined: not loaded yet. */
+export function threadAt(index: number): Id | undefined {
+  return list.rows[index]?.threadId;
+}
+
+/* Returns -1 if the thread is in none of the loaded rows. */
+export function indexOfThread(thread: Id): number {
+  return list.rows.findIndex((row) => row?.threadId === thread);
 }
 
 /* Changes. ---------------------------------------------------------------------------------------------------------- */
 
-/* Returns `email` with a patch applied (RFC 8620 5.3). */
-function patched(email, patch) {
-  const now = { ...email, keywords: { ...email.keywords }, mailboxIds: { ...email.mailboxIds } };
+/* Applies patches to the cache before the node confirms them.  Returns a function to call on success or failure, after which
+ * the node's data applies again. */
+export function applyOptimistic(accountId: Id, patches: Map<Id, Patch>): () => void {
+  const { emails, unconfirmed } = cacheOf(accountId);
 
-  for (const [path, value] of Object.entries(patch)) {
-    const [set, member] = path.split('/');
-    if (value === null) delete now[set][member];
-    else now[set][member] = value;
+  for (const [id, patch] of patches) {
+    const email = emails.get(id);
+    if (email) emails.set(id, patched(email, patch));
   }
-  return now;
-}
-
-/* Removes the conversations that are no longer in the listed mailbox. */
-function tidyList() {
-  const box = list.mailbox;
-
-  if (!box) return;
-  const heads = [];
-  let gone = 0;
-  list.heads.forEach((id, at) => {
-    // skips rows that are not loaded
-    const head = emails.get(id);
-    if (head && ![head, ...emailsOf(head.threadId)].some(({ mailboxIds }) => mailboxIds[box])) gone++;
-    else heads[at - gone] = id;
-  });
-  list.heads = heads;
-  list.total -= gone;
-}
-
-/* Applies [[Email id, patch], …] to the cache before the node confirms.  Returns a function to call on success or failure, after
- * which the node's data applies again. */
-export function applyOptimistic(updates) {
-  const patches = new Map(updates);
-
-  for (const [id, patch] of updates) emails.set(id, patched(emails.get(id), patch));
-  foreseen.add(patches);
-  tidyList();
+  unconfirmed.add(patches);
+  dropLeavers();
   notifyChange();
-  return () => foreseen.delete(patches);
+  return () => unconfirmed.delete(patches);
 }
 
 /* Fetches Emails again whose cached state may be wrong. */
-export async function refetchEmails(ids) {
-  await inBatches(ids, async (some) => keep((await call(['Email/get', { ids: some, properties: LIGHT }]))[0].list));
+export async function refetchEmails(ids: Id[], accountId = list.accountId): Promise<void> {
+  keepEmails(cacheOf(accountId), await fetchSummaries(accountId, ids));
   notifyChange();
 }
 
-/* Runs `work`, which changes mail on the node, after all earlier changes; then refreshes the lists. */
-export async function changeMail(work) {
+/* Runs `work`, which changes mail on the node, after all earlier changes; then refreshes the list and its mailboxes. */
+export async function changeMail<T>(work: () => Promise<T>): Promise<T> {
   const done = changes.then(work);
 
   changes = done.catch(() => {});
@@ -253,22 +383,7 @@ export async function changeMail(work) {
     return await done;
   } finally {
     epoch++;
-    refresh();
+    refreshList();
+    if (list.accountId) loadMailboxes(list.accountId).catch(() => {}); // the page already shows that the node is unreachable
   }
-}
-
-function refresh() {
-  list.pages = new Set();
-  fill();
-  loadMailboxes().catch(() => {}); // the page already shows that the node is unreachable
-}
-
-/* Keeps the cache up to date.  Returns a function that stops watching. */
-export function watchMail(shown) {
-  return watchChanges(() => {
-    const thread = shown();
-
-    refresh();
-    if (thread) loadThreads([thread]).catch(() => {});
-  });
 }

@@ -1,81 +1,89 @@
-/* The conversation toolbar, and the commands that it shares with the keyboard shortcuts. */
-import { ActionButton } from '../forms.tsx';
-import { archive, flag, junk, markRead, move, moveToInbox, remove } from './actions.ts';
-import { chooseFolder } from './folders.tsx';
+/* The toolbar of the open conversation, and that of the selection. */
+import { ArrowLeft, EllipsisVertical, Plus, Tag } from 'lucide-static';
+import type { ComponentChildren, JSX } from 'preact';
+import { useRef } from 'preact/hooks';
+
+import { t } from '../i18n.ts';
+import { IconButton } from '../icon.tsx';
+import { Menu, type MenuItem } from '../menu.tsx';
+import { setLabel } from './actions.ts';
+import { type Command, commands, emailsIn, hasLabel, takeOut } from './commands.ts';
+import { editLabel } from './labels/dialogs.tsx';
+import { allLabels } from './labels/labels.ts';
 import { closeConversation, route } from './location.ts';
-import { selectAll, selectNone, targetThreads } from './selection.ts';
-import { emailsOf, list, mailboxOf } from './store.ts';
+import { selected } from './selection.ts';
+import { snoozeConversations, snoozeMenu } from './snooze_menu.tsx';
+import { mailboxes, version } from './store.ts';
+import type { Id } from './types.ts';
 
-export function focusList() {
-  document.getElementById('list')?.focus({ preventScroll: true });
+function labelItems(ids: Id[]): MenuItem[] {
+  async function create(): Promise<void> {
+    const label = await editLabel();
+    if (label) await setLabel(ids, label, true);
+  }
+
+  return [
+    ...allLabels(emailsIn(ids)).map((label) => ({
+      label: label.name,
+      icon: Tag,
+      class: `label-${label.colour}`,
+      checked: hasLabel(ids, label),
+      run: () => setLabel(ids, label, !hasLabel(ids, label)),
+    })),
+    { label: t('New label…'), icon: Plus, run: create },
+  ];
 }
 
-/* Runs work(ids) on the selection, the open conversation, or the row at the cursor. */
-async function on(work) {
-  const ids = targetThreads(route.get().thread);
-
-  if (ids.length) await work(ids);
+interface ToolbarProps {
+  isOpen?: boolean; // for the open conversation; otherwise for the selection
+  leading?: ComponentChildren; // buttons that come first
+  more?: (MenuItem | false | undefined)[]; // further items of the overflow menu
 }
 
-/* As on(), for actions that remove conversations from the list: also closes the open one. */
-async function takeOut(work) {
-  await on(async (ids) => {
-    const left = work(ids);
-    if (ids.includes(route.get().thread)) closeConversation();
-    selectNone();
-    focusList();
-    await left;
-  });
-}
+/* Buttons give way as the bar narrows (toolbar.css), and the overflow menu offers those that are hidden. */
+export function Toolbar({ isOpen, leading, more = [] }: ToolbarProps): JSX.Element {
+  const bar = useRef<HTMLFieldSetElement>(null);
+  const { thread } = route.use();
+  const selection = selected.use();
+  const ids = isOpen ? [thread] : [...selection];
 
-export const commands = {
-  archive: () => takeOut(archive),
-  remove: () => takeOut(remove),
-  junk: () => takeOut(junk),
-  putBack: () => takeOut(moveToInbox),
-  async move() {
-    const folder = await chooseFolder('Move to');
-    if (folder) await takeOut((ids) => move(ids, folder));
-  },
-  flag: () => on(flag),
-  async read() {
-    const ids = targetThreads(route.get().thread);
-    const unread = ids.flatMap(emailsOf).some(({ keywords }) => !keywords.$seen);
-    await on((which) => markRead(which, unread));
-    if (!unread && route.get().thread) closeConversation(); // otherwise it would be marked as read again
-  },
-};
+  version.use();
+  mailboxes.use();
+  const restore = commands.restore(ids);
+  const snooze = commands.snooze(ids);
+  const label = commands.label(ids);
+  const isShown = (name: string): boolean => bar.current?.querySelector(`.command-${name}`)?.checkVisibility() ?? false;
 
-export function Toolbar({ isOpen }) {
-  const isIn = (role) => list.mailbox !== undefined && list.mailbox === mailboxOf(role)?.id;
+  function button(name: string, command: Command | undefined): ComponentChildren {
+    return command && <IconButton class={`command-${name}`} icon={command.icon} label={command.label} onClick={command.run} />;
+  }
+
+  function overflow(): (MenuItem | false | undefined)[] {
+    const hidden = Object.entries(commands).filter(([name]) => !isShown(name));
+
+    return [...hidden.map(([, offer]) => offer(ids)), ...more];
+  }
 
   return (
-    <div class="actions tools" role="group" aria-label="Actions">
-      {isOpen && (
-        <button
-          type="button"
-          class="return"
-          onClick={() => {
-            closeConversation();
-            focusList();
-          }}
-        >
-          ← Back
-        </button>
+    <fieldset ref={bar} class={isOpen ? 'toolbar for-conversation' : 'toolbar for-selection'} aria-label={t('Actions')}>
+      {isOpen && <IconButton class="toolbar-back" icon={ArrowLeft} label={t('Back')} onClick={closeConversation} />}
+      {leading}
+      <span class="toolbar-gap" />
+      {restore ? button('restore', restore) : button('archive', commands.archive(ids))}
+      {button('delete', commands.delete(ids))}
+      {button('junk', commands.junk(ids))}
+      {button('read', commands.read(ids))}
+      {snooze && (
+        <Menu
+          class="icon-button command-snooze"
+          icon={snooze.icon}
+          label={snooze.label}
+          items={() => snoozeMenu((until) => takeOut(ids, () => snoozeConversations(ids, until)))}
+        />
       )}
-      {isIn('trash') && <ActionButton work={commands.putBack}>Move to Inbox</ActionButton>}
-      {!isIn('archive') && !isIn('trash') && <ActionButton work={commands.archive}>Archive</ActionButton>}
-      <ActionButton work={commands.remove}>Delete</ActionButton>
-      <ActionButton work={commands.junk}>{isIn('junk') ? 'Not junk' : 'Junk'}</ActionButton>
-      <ActionButton work={commands.move}>Move…</ActionButton>
-      <ActionButton work={commands.read}>{isOpen ? 'Mark as unread' : 'Read or unread'}</ActionButton>
-      {isOpen ? (
-        <button type="button" onClick={() => print()}>
-          Print
-        </button>
-      ) : (
-        <ActionButton work={selectAll}>Select all</ActionButton>
-      )}
-    </div>
+      {button('move', commands.move(ids))}
+      {label && <Menu class="icon-button command-label" icon={label.icon} label={t('Label as')} items={() => labelItems(ids)} />}
+      <Menu icon={EllipsisVertical} label={t('More actions')} items={overflow} />
+    </fieldset>
   );
 }

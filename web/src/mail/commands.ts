@@ -1,0 +1,185 @@
+/* The commands on conversations, which the toolbar, the keys, the rows, swipes and drops share.  Each takes thread ids. */
+import {
+  Archive,
+  Clock,
+  Copy,
+  FolderInput,
+  Inbox,
+  Mail,
+  MailOpen,
+  OctagonAlert,
+  ShieldCheck,
+  Star,
+  StarOff,
+  Tag,
+  Trash2,
+} from 'lucide-static';
+
+import { showDialog } from '../dialog.tsx';
+import { plural, t } from '../i18n.ts';
+import { copy, destroy, markRead, move, setLabel, setStar } from './actions.ts';
+import { type FilingRole, filingFolder, findFilingFolder } from './folders/create.ts';
+import { mayCreateTopLevel, otherAccountIds } from './folders/tree.ts';
+import { chooseFolder } from './folders.tsx';
+import { ownAccountId } from './jmap.ts';
+import { chooseLabel } from './labels/dialogs.tsx';
+import type { Label } from './labels/labels.ts';
+import { closeConversation, replaceConversation, route } from './location.ts';
+import { deselect, focusList, setCursor } from './selection.ts';
+import { chooseSnoozeTime, snoozeConversations } from './snooze_menu.tsx';
+import { emailsOf, findMailbox, indexOfThread, list, mailboxesOf, mailboxOf, threadAt } from './store.ts';
+import type { EmailSummary, Id, Mailbox, MailboxRights } from './types.ts';
+import { withoutDiscarded } from './view.ts';
+
+export interface Command {
+  label: string;
+  icon: string;
+  run: () => Promise<void>;
+}
+
+type Offer = (ids: Id[]) => Command | undefined; // undefined: not possible here
+
+function isIn(role: string): boolean {
+  return findMailbox(list.mailbox)?.role === role;
+}
+
+/* True if the user has a right in the listed folder or, in a list of several, in any of the account. */
+export function may(right: keyof MailboxRights): boolean {
+  const folder = findMailbox(list.mailbox);
+
+  return (folder ? [folder] : mailboxesOf(list.accountId)).some(({ myRights }) => myRights[right]);
+}
+
+function mayFileIn(role: FilingRole): boolean {
+  const folder = findFilingFolder(list.accountId, role);
+
+  if (!may('mayRemoveItems')) return false;
+  return folder ? folder.myRights.mayAddItems && folder.id !== list.mailbox : mayCreateTopLevel(list.accountId);
+}
+
+/* Returns the cached Emails of these threads. */
+export function emailsIn(ids: Id[]): EmailSummary[] {
+  return ids.flatMap((id) => emailsOf(id));
+}
+
+export function hasLabel(ids: Id[], { keyword }: Label): boolean {
+  return ids.every((id) => emailsOf(id).some(({ keywords }) => keywords[keyword] === true));
+}
+
+/* Opens the conversation below the open one or, at the end of the list, the one above. */
+function openNext(leaving: Set<Id>): void {
+  const index = indexOfThread(route.get().thread);
+  const stays = (id: Id | undefined): boolean => id === undefined || !leaving.has(id);
+  let below = index;
+  let above = index;
+
+  while (!stays(threadAt(below))) below++;
+  while (!stays(threadAt(above))) above--;
+  replaceConversation(index < 0 ? undefined : (threadAt(below) ?? threadAt(above)));
+  setCursor(threadAt(below) ? above + 1 : above);
+}
+
+/* Runs `work`, which takes conversations out of the list, and moves on from them at once. */
+export async function takeOut(ids: Id[], work: () => Promise<void>): Promise<void> {
+  if (ids.includes(route.get().thread)) openNext(new Set(ids));
+  deselect(ids);
+  if (!route.get().thread) focusList();
+  await work();
+}
+
+/* Moves conversations to a folder, or copies them if the user may not remove them here. */
+export async function fileIn(ids: Id[], target: Mailbox): Promise<void> {
+  if (may('mayRemoveItems')) await takeOut(ids, () => move(ids, target));
+  else await copy(ids, target);
+}
+
+export function acceptsMail({ accountId, id, role, myRights }: Mailbox): boolean {
+  return myRights.mayAddItems && role !== 'snoozed' && !(accountId === list.accountId && id === list.mailbox);
+}
+
+async function fileInRole(ids: Id[], role: FilingRole): Promise<void> {
+  await fileIn(ids, await filingFolder(list.accountId, role));
+}
+
+function chooseTarget(title: string): Promise<Mailbox | undefined> {
+  return chooseFolder(title, {
+    accountIds: [...new Set([list.accountId, ownAccountId(), ...otherAccountIds()])],
+    accepts: acceptsMail,
+  });
+}
+
+async function deleteForGood(ids: Id[]): Promise<void> {
+  const agreed = await showDialog({
+    title: plural('Delete {n} conversation permanently?', 'Delete {n} conversations permanently?', ids.length),
+    text: list.accountId === ownAccountId() && t('For a few days you can still restore messages under “Deleted mail” in your settings.'),
+    yes: t('Delete'),
+  });
+
+  if (agreed) await takeOut(ids, () => destroy(ids));
+}
+
+function toInbox(ids: Id[], label: string, icon: string): Command | undefined {
+  const inbox = mailboxOf('inbox', list.accountId);
+
+  return inbox && acceptsMail(inbox) && may('mayRemoveItems') ? { label, icon, run: () => fileIn(ids, inbox) } : undefined;
+}
+
+function offerIf(isPossible: boolean, label: string, icon: string, run: () => Promise<void>): Command | undefined {
+  return isPossible ? { label, icon, run } : undefined;
+}
+
+export const commands = {
+  archive: (ids) => offerIf(mayFileIn('archive'), t('Archive'), Archive, () => fileInRole(ids, 'archive')),
+
+  restore: (ids) => (['archive', 'trash', 'snoozed'].some(isIn) ? toInbox(ids, t('Move to Inbox'), Inbox) : undefined),
+
+  delete: (ids) =>
+    offerIf(may('mayRemoveItems'), t('Delete'), Trash2, () => (mayFileIn('trash') ? fileInRole(ids, 'trash') : deleteForGood(ids))),
+
+  junk: (ids) =>
+    isIn('junk')
+      ? toInbox(ids, t('Not junk'), ShieldCheck)
+      : offerIf(mayFileIn('junk'), t('Mark as junk'), OctagonAlert, () => fileInRole(ids, 'junk')),
+
+  move: (ids) =>
+    offerIf(may('mayRemoveItems'), t('Move to…'), FolderInput, async () => {
+      const target = await chooseTarget(t('Move to'));
+      if (target) await fileIn(ids, target);
+    }),
+
+  copy: (ids) =>
+    offerIf(true, t('Copy to…'), Copy, async () => {
+      const target = await chooseTarget(t('Copy to'));
+      if (target) await copy(ids, target);
+    }),
+
+  snooze: (ids) =>
+    offerIf(list.accountId === ownAccountId() && !['drafts', 'trash', 'junk'].some(isIn), t('Snooze'), Clock, async () => {
+      const until = await chooseSnoozeTime();
+      if (until) await takeOut(ids, () => snoozeConversations(ids, until));
+    }),
+
+  label: (ids) =>
+    offerIf(may('maySetKeywords'), t('Label as…'), Tag, async () => {
+      const label = await chooseLabel(emailsIn(ids), (candidate) => hasLabel(ids, candidate));
+      if (label) await setLabel(ids, label, !hasLabel(ids, label));
+    }),
+
+  star(ids) {
+    const isStarred = ids.every((id) => withoutDiscarded(emailsOf(id)).some(({ keywords }) => keywords.$flagged));
+
+    return isStarred
+      ? offerIf(may('maySetKeywords'), t('Remove star'), StarOff, () => setStar(ids, false))
+      : offerIf(may('maySetKeywords'), t('Add star'), Star, () => setStar(ids, true));
+  },
+
+  read(ids) {
+    const isRead = ids.every((id) => emailsOf(id).length && withoutDiscarded(emailsOf(id)).every(({ keywords }) => keywords.$seen));
+
+    if (!isRead) return offerIf(may('maySetSeen'), t('Mark as read'), MailOpen, () => markRead(ids, true));
+    return offerIf(may('maySetSeen'), t('Mark as unread'), Mail, async () => {
+      if (ids.includes(route.get().thread)) closeConversation(); // otherwise it would be marked as read again
+      await markRead(ids, false);
+    });
+  },
+} satisfies Record<string, Offer>;

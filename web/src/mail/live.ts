@@ -1,0 +1,185 @@
+/* Keeps the store filled while a user is logged in: follows the route, and the changes that the node reports. */
+import { prefetchChunks } from '../lazy.ts';
+import { messageOf } from '../node.ts';
+import { observable } from '../observable.ts';
+import { forgetUndo } from './actions.ts';
+import { bulkChanges } from './bulk.ts';
+import { watchChanges } from './changes.ts';
+import { otherAccountIds } from './folders/tree.ts';
+import { loadSession, ownAccountId, session } from './jmap.ts';
+import { route, search } from './location.ts';
+import { loadPreferences, preferences } from './preferences.ts';
+import { fetchInbox, type Page } from './queries.ts';
+import { loadQuota, quota } from './quota.ts';
+import { filterOf } from './search.ts';
+import { selectNone, setCursor } from './selection.ts';
+import {
+  type ListQuery,
+  list,
+  loadMailboxes,
+  loadThreads,
+  mailboxes,
+  openList,
+  refreshList,
+  resetStore,
+  setMailboxes,
+  version,
+} from './store.ts';
+import type { Id } from './types.ts';
+import { queryOf, viewOf } from './view.ts';
+
+/* For each account whose mailboxes have been requested: why that failed, or '' if it did not.  The key '' is the user's own. */
+export const accountErrors = observable<Record<Id, string>>({});
+
+const PAINT_MS = 50;
+
+const ignore = (): void => {}; // for background requests: the next change repeats them
+
+/* Loads the mailboxes of an account, by default the user's own, and records the outcome. */
+export async function loadAccount(accountId?: Id): Promise<void> {
+  const error = await loadMailboxes(accountId).then(() => '', messageOf);
+
+  accountErrors.set({ ...accountErrors.get(), [accountId ?? '']: error });
+}
+
+function wantedQuery(): ListQuery {
+  const view = viewOf(route.get());
+  const { words, everywhere } = search.get();
+  const terms = filterOf(words);
+
+  if (!view) return { accountId: route.get().accountId ?? ownAccountId() };
+  const query = queryOf(view);
+  if (!terms) return query;
+  if (everywhere) return { accountId: view.accountId, filter: terms, isSearch: true };
+  return { ...query, filter: query.filter && { operator: 'AND', conditions: [query.filter, terms] }, isSearch: true };
+}
+
+/* Opens the list that the route and the search call for, unless it is open.  `inbox`: its first page, if that is at hand. */
+function followRoute(inbox?: Page): void {
+  if (!mailboxes.get() || !session.get()) return;
+  const query = wantedQuery();
+  const { accountId, view } = route.get();
+
+  if (query.accountId === list.accountId && JSON.stringify(query.filter) === JSON.stringify(list.filter)) return;
+  openList(query, accountId || view || query.isSearch ? undefined : inbox);
+  selectNone();
+  setCursor(0);
+}
+
+/* Loads the accounts that are new in the session, and forgets those that have left it. */
+function followSession(): void {
+  const accounts = session.get()?.accounts;
+
+  if (!accounts) return;
+  for (const accountId of new Set(mailboxes.get()?.map((mailbox) => mailbox.accountId)))
+    if (!accounts[accountId]) setMailboxes(accountId, []);
+  for (const accountId of otherAccountIds())
+    if (!mailboxes.get()?.some((mailbox) => mailbox.accountId === accountId)) loadAccount(accountId);
+}
+
+async function refreshAccount(accountId: Id): Promise<void> {
+  const isOwn = accountId === ownAccountId();
+  const { thread } = route.get();
+
+  if (accountId === list.accountId) refreshList();
+  await Promise.allSettled([
+    loadAccount(isOwn ? undefined : accountId),
+    accountId === list.accountId && thread && loadThreads([thread]),
+    isOwn && loadQuota(),
+  ]);
+}
+
+/* Refreshes the accounts that change, one at a time, so that a burst of changes costs few requests. */
+function followChanges(signal: AbortSignal): void {
+  const stale = new Set<Id>();
+  let isRefreshing = false;
+
+  async function refreshStale(): Promise<void> {
+    if (isRefreshing) return;
+    isRefreshing = true;
+    for (const accountId of stale) {
+      if (bulkChanges.get() || signal.aborted) break;
+      stale.delete(accountId);
+      await refreshAccount(accountId);
+    }
+    isRefreshing = false;
+  }
+
+  function onChange(accountId: Id, types: string[]): void {
+    if (signal.aborted) return;
+    if (types.includes('Preferences') && accountId === ownAccountId()) loadPreferences().catch(ignore);
+    stale.add(accountId);
+    refreshStale();
+  }
+
+  function onBulkChange(): void {
+    stale.add(list.accountId);
+    refreshStale();
+  }
+
+  const stops = [watchChanges(onChange), bulkChanges.subscribe(onBulkChange)];
+  onAbort(signal, stops);
+}
+
+function onAbort(signal: AbortSignal, stops: (() => void)[]): void {
+  for (const stop of stops) signal.addEventListener('abort', stop);
+}
+
+/* Starts the work that must not delay the first list, once that has been painted. */
+function afterFirstList(signal: AbortSignal): void {
+  const unsubscribe = version.subscribe(() => {
+    if (list.total === undefined && !list.error) return;
+    unsubscribe();
+    setTimeout(start, PAINT_MS);
+  });
+
+  function start(): void {
+    if (signal.aborted) return;
+    followSession();
+    followChanges(signal);
+    prefetchChunks();
+    onAbort(signal, [session.subscribe(followSession)]);
+  }
+
+  onAbort(signal, [unsubscribe]);
+}
+
+/* Resolves to undefined if the route begins elsewhere. */
+async function preloadInbox(): Promise<Awaited<ReturnType<typeof fetchInbox>> | undefined> {
+  const { accountId, view } = route.get();
+
+  return accountId || view ? undefined : loadSession().then(() => fetchInbox(ownAccountId()));
+}
+
+async function load(signal: AbortSignal): Promise<void> {
+  const preloading = preloadInbox().catch(() => undefined); // the plain requests below report the cause
+
+  loadPreferences().catch(ignore);
+  const inbox = await preloading;
+  if (signal.aborted) return;
+  afterFirstList(signal);
+  if (inbox) setMailboxes(ownAccountId(), inbox.mailboxes);
+  followRoute(inbox?.page);
+  onAbort(
+    signal,
+    [route, search, mailboxes].map(({ subscribe }) => subscribe(() => followRoute())),
+  );
+  if (!inbox) await loadAccount();
+}
+
+/* Starts loading the user's mail.  Returns a function that stops, and forgets it: the next user must never see it. */
+export function startMail(): () => void {
+  const stop = new AbortController();
+
+  load(stop.signal);
+  return () => {
+    stop.abort();
+    resetStore();
+    selectNone();
+    forgetUndo();
+    search.set({ ...search.get(), words: '' });
+    preferences.set({});
+    quota.set(undefined);
+    accountErrors.set({});
+  };
+}

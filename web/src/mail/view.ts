@@ -1,0 +1,76 @@
+/* What the list shows for a route: a folder, the starred mail, or the mail with a label. */
+import { Clock, Star, Tag } from 'lucide-static';
+
+import { t } from '../i18n.ts';
+import { iconOf, nameOf } from './folders/tree.ts';
+import { ownAccountId } from './jmap.ts';
+import { labelOf } from './labels/labels.ts';
+import type { Place } from './location.ts';
+import { findMailbox, type ListQuery, list, mailboxesOf, mailboxOf } from './store.ts';
+import type { EmailSummary, Id, Mailbox } from './types.ts';
+
+export interface View {
+  accountId: Id;
+  title: string;
+  icon: string;
+  emptyText: string;
+  folder?: Mailbox;
+  keyword?: string;
+}
+
+function folderView(folder: Mailbox): View {
+  return { accountId: folder.accountId, title: nameOf(folder), icon: iconOf(folder), emptyText: t('This folder is empty.'), folder };
+}
+
+/* The user's own mailboxes must be loaded.  undefined: there is no such folder, or its account is not loaded yet. */
+export function viewOf({ accountId = ownAccountId(), view }: Place): View | undefined {
+  if (view === 'starred')
+    return { accountId, title: t('Starred'), icon: Star, emptyText: t('No starred conversations.'), keyword: '$flagged' };
+  if (view === 'snoozed') {
+    const folder = mailboxOf('snoozed', accountId); // created by the first snooze
+    return { accountId, title: t('Snoozed'), icon: Clock, emptyText: t('No snoozed conversations.'), folder };
+  }
+  if (view.startsWith('label:')) {
+    const { keyword, name } = labelOf(view.slice('label:'.length));
+    return { accountId, title: name, icon: Tag, emptyText: t('No conversations have this label.'), keyword };
+  }
+  const folder = view ? findMailbox(view, accountId) : mailboxOf('inbox', accountId);
+  return folder && folderView(folder);
+}
+
+/* Returns the ids of Trash and Junk, whose mail appears only in these folders. */
+export function discardedMailboxIds(accountId: Id): Id[] {
+  return mailboxesOf(accountId)
+    .filter(({ role }) => role === 'trash' || role === 'junk')
+    .map(({ id }) => id);
+}
+
+export function isOutside(mailboxIds: Id[], email: EmailSummary): boolean {
+  return Object.keys(email.mailboxIds).some((id) => !mailboxIds.includes(id));
+}
+
+/* Returns those Emails of a thread that the list counts. */
+export function withoutDiscarded(emails: EmailSummary[]): EmailSummary[] {
+  const hidden = discardedMailboxIds(list.accountId).filter((id) => id !== list.mailbox);
+  const shown = emails.filter((email) => isOutside(hidden, email));
+
+  return shown.length ? shown : emails;
+}
+
+export function queryOf({ accountId, folder, keyword }: View): ListQuery {
+  if (folder)
+    return {
+      accountId,
+      mailbox: folder.id,
+      filter: { inMailbox: folder.id },
+      properties: folder.role === 'snoozed' ? ['snoozed'] : [],
+      holds: ({ mailboxIds }) => folder.id in mailboxIds,
+    };
+  if (!keyword) return { accountId };
+  const discarded = discardedMailboxIds(accountId);
+  return {
+    accountId,
+    filter: { hasKeyword: keyword, inMailboxOtherThan: discarded },
+    holds: (email) => email.keywords[keyword] === true && isOutside(discarded, email),
+  };
+}
