@@ -70,6 +70,8 @@ export interface EmailSummary {
   subject?: string | null;
   hasAttachment?: boolean;
   preview?: string;
+  /* In Snoozed: when it returns.  Elsewhere: when it returned, which the sort `snoozedUntil` uses in place of receivedAt. */
+  snoozed?: { until: string } | null;
 }
 
 export interface BodyPart {
