@@ -8,8 +8,6 @@
  *     text-signature "Ada\nAnalytical Engines"
  *
  * Changes made on both sides of a partition are therefore merged. */
-#include <stdlib.h>
-
 #include "jmapd/identity.h"
 #include "jmapd/small_types.h"
 #include "mailbox/senders.h"
@@ -193,21 +191,15 @@ static bool is_address_list(const json_t *value)
 	return json_is_array(value);
 }
 
-/* Appends an edit that sets `key`.  DEL is escaped, since a record must not contain it. */
+/* Appends an edit that sets `key`. */
 static void put_line(const char *key, const json_t *value, struct buf *edits)
 {
-	char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
 	struct buf line;
 
 	buf_init(&line, SIZE_MAX);
-	for (const char *at = text; *at; at++)
-		if (*at == 0x7f)
-			buf_puts(&line, "\\u007f");
-		else
-			buf_putc(&line, (uint8_t)*at);
+	put_record_json(&line, value);
 	table_put_edit(edits, '+', key, buf_view(&line));
 	buf_finish(&line);
-	free(text);
 }
 
 /* Null stands for the default. */
@@ -228,12 +220,7 @@ static json_t *put_property(const char *name, const json_t *value, struct buf *e
 /* Applies `edits` to the record; empty edits delete it. */
 static json_t *change_record(struct call *c, struct view id, const struct buf *edits)
 {
-	struct op *op = op_create(OP_RECORD);
-
-	op->target = IDENTITIES_TABLE;
-	op->name = arena_copy(&op->arena, id);
-	op->edits = arena_copy(&op->arena, buf_view(edits));
-	return call_change(c, op);
+	return call_change(c, op_create_record(IDENTITIES_TABLE, id, buf_view(edits)));
 }
 
 /* Appends edits for the requested properties.  Server-set properties are accepted if they equal those in `known`. */

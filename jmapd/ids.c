@@ -1,6 +1,7 @@
 #include "jmapd/ids.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <time.h>
 
 #include "lib/base/banned.h"
@@ -157,4 +158,16 @@ bool time_of_json(const json_t *j, int64_t *out)
 	int zone_min;
 
 	return v.len > 0 && v.at[v.len - 1] == 'Z' && date_of_json(j, out, &zone_min);
+}
+
+void put_record_json(struct buf *out, const json_t *value)
+{
+	char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
+
+	for (const char *at = text; *at; at++)
+		if (*at == 0x7f)
+			buf_puts(out, "\\u007f");
+		else
+			buf_putc(out, (uint8_t)*at);
+	free(text);
 }

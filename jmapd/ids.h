@@ -26,6 +26,8 @@ bool blob_of_id(struct view id, struct oid *blob, struct view *parts);
 
 /* Returns `text` as a JSON string.  Invalid UTF-8 becomes U+FFFD. */
 json_t *json_of_text(struct view text);
+/* Appends JSON as the value of a line in a record (mailbox/record.h), which must not contain DEL. */
+void put_record_json(struct buf *out, const json_t *value);
 /* Returns the text of a JSON string; {NULL, 0} for any other value. */
 struct view text_of_json(const json_t *j);
 /* These format and parse a UTCDate, "2026-12-24T17:14:07Z" (RFC 8620 1.4). */

@@ -16,7 +16,7 @@
 #include "mailbox/op.h"
 #include "mailbox/search/index.h"
 
-#define JMAP_SESSION_STATE "4" /* the Session object changes only between program versions */
+#define JMAP_SESSION_STATE "5" /* the Session object changes only between program versions */
 
 struct auth_record;
 struct email_index;
@@ -90,6 +90,7 @@ json_t *jmap_run_request(struct jmap_host *h, const json_t *request, unsigned *s
 struct jmap_state {
 	uint64_t modseq; /* identifies the account state */
 	uint64_t came;   /* changes whenever messages are added to a mailbox */
+	uint64_t preferences; /* changes whenever the Preferences do */
 };
 FAIL_CHECK enum fail jmap_state_read(struct home *h, struct source *s, struct jmap_state *out, struct failure *why);
 

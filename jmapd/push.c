@@ -3,13 +3,15 @@
 
 #include "jmapd/ids.h"
 #include "jmapd/jmapd.h"
+#include "jmapd/preferences.h"
 
 #include "lib/base/banned.h"
 
-/* All types except the last use the account's state string. */
-static const char *const types[] = { "Mailbox", "Email", "Thread", "EmailSubmission", "EmailDelivery" };
+/* All types except the last two use the account's state string. */
+static const char *const types[] = { "Mailbox", "Email", "Thread", "EmailSubmission", "Preferences", "EmailDelivery" };
 
 #define N_TYPES  (sizeof(types) / sizeof(types[0]))
+#define PREFERENCES (1u << (N_TYPES - 2))
 #define DELIVERY (1u << (N_TYPES - 1))
 
 unsigned jmap_push_types(struct view names)
@@ -28,7 +30,7 @@ unsigned jmap_push_types(struct view names)
 
 enum fail jmap_state_read(struct home *h, struct source *s, struct jmap_state *out, struct failure *why)
 {
-	struct jmap_state state = { .modseq = home_modseq(h) };
+	struct jmap_state state = { .modseq = home_modseq(h), .preferences = preferences_version(h) };
 
 	for (unsigned i = 0; i < home_mailboxes(h); i++) {
 		struct mailbox *m;
@@ -52,8 +54,10 @@ json_t *jmap_state_change(struct view user, unsigned mask, const struct jmap_sta
 		mask &= DELIVERY;
 	if (was->came == is->came)
 		mask &= ~DELIVERY;
+	if (was->modseq != 0 && was->preferences == is->preferences)
+		mask &= ~PREFERENCES;
 	for (unsigned i = 0; i < N_TYPES; i++) {
-		const uint64_t state = 1u << i == DELIVERY ? is->came : is->modseq;
+		const uint64_t state = 1u << i == DELIVERY ? is->came : 1u << i == PREFERENCES ? is->preferences : is->modseq;
 
 		if (mask & 1u << i)
 			(void)json_object_set_new(changed, types[i], json_sprintf("%llu", (unsigned long long)state));

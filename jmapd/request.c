@@ -4,6 +4,7 @@
 
 #include "jmapd/memory.h"
 #include "jmapd/method.h"
+#include "jmapd/preferences.h"
 #include "jmapd/reference.h"
 
 #include "lib/base/banned.h"
@@ -54,6 +55,8 @@ static const struct method_entry {
 	{ "Quota/changes", QUOTA, quota_changes },
 	{ "Quota/query", QUOTA, quota_query },
 	{ "Quota/queryChanges", QUOTA, quota_query_changes },
+	{ "Preferences/get", CAPABILITY_PREFERENCES, preferences_get },
+	{ "Preferences/set", CAPABILITY_PREFERENCES, preferences_set, .writes = true },
 };
 
 /* Account capabilities. -------------------------------------------------------------------------------------------- */
@@ -85,6 +88,7 @@ static const struct {
 	{ SUBMISSION, describe_submission },
 	{ VACATION, NULL },
 	{ QUOTA, NULL },
+	{ CAPABILITY_PREFERENCES, preferences_describe },
 };
 #define CAPABILITIES (sizeof(capabilities) / sizeof(capabilities[0]))
 

@@ -146,6 +146,8 @@ struct op {
 };
 
 struct op *op_create(enum op_kind kind);
+/* Returns an OP_RECORD with copies of the arguments. */
+struct op *op_create_record(struct view table, struct view name, struct view edits);
 struct op *op_ref(struct op *op);
 void op_unref(struct op **op);
 /* Octets that it holds, blobs included. */

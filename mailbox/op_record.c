@@ -17,6 +17,16 @@ void table_put_edit(struct buf *edits, char kind, const char *key, struct view v
 	buf_putc(edits, '\n');
 }
 
+struct op *op_create_record(struct view table, struct view name, struct view edits)
+{
+	struct op *op = op_create(OP_RECORD);
+
+	op->target = arena_copy(&op->arena, table);
+	op->name = arena_copy(&op->arena, name);
+	op->edits = arena_copy(&op->arena, edits);
+	return op;
+}
+
 static enum fail refuse_edit(struct failure *why)
 {
 	return fail_with(why, FAIL_REFUSED, "invalid record edit");
