@@ -9,26 +9,26 @@ const COLUMNS_MAX = 50; // that one cell may span
 
 /* Collects text, with white space collapsed as CSS does it. */
 class Writer {
-  #pieces = [];
+  #pieces: string[] = [];
   #newlines = 0; // at the end of the text so far
   #wanted = 0; // line breaks before the next text
   #hasSpace = false;
 
-  space() {
+  space(): void {
     this.#hasSpace = true;
   }
 
   /* Asks for at least `n` line breaks before the next text. */
-  separate(n) {
+  separate(n: number): void {
     this.#wanted = Math.max(this.#wanted, n);
   }
 
-  lineBreak() {
+  lineBreak(): void {
     this.#wanted = Math.min(Math.max(this.#wanted, this.#newlines) + 1, 2);
   }
 
   /* Appends text as it is. */
-  write(text) {
+  write(text: string): void {
     if (!text) return;
     if (this.#pieces.length && this.#wanted > this.#newlines) this.#pieces.push('\n'.repeat(this.#wanted - this.#newlines));
     else if (this.#pieces.length && this.#hasSpace && !this.#newlines) this.#pieces.push(' ');
@@ -38,7 +38,7 @@ class Writer {
     this.#hasSpace = false;
   }
 
-  writeCollapsed(text) {
+  writeCollapsed(text: string): void {
     const words = text.replace(/[ \t\r\n\f]+/g, ' ');
 
     if (words.startsWith(' ')) this.space();
@@ -46,12 +46,12 @@ class Writer {
     if (words.endsWith(' ')) this.space();
   }
 
-  toString() {
+  toString(): string {
     return this.#pieces
       .join('')
       .replaceAll('\u00a0', ' ')
       .split('\n')
-      .map((line) => line.trimEnd())
+      .map((line) => (line === '-- ' ? line : line.trimEnd())) // RFC 3676 4.3
       .join('\n')
       .replace(/^\n+/, '')
       .trimEnd();
@@ -59,14 +59,14 @@ class Writer {
 }
 
 /* Returns `text` with "> " before each line. */
-export function quote(text) {
+export function quote(text: string): string {
   return text
     .split('\n')
     .map((line) => (line.startsWith('>') ? `>${line}` : `> ${line}`.trimEnd()))
     .join('\n');
 }
 
-const isShown = (element) => getComputedStyle(element).display !== 'none';
+const isShown = (element: Element | null): boolean => element !== null && getComputedStyle(element).display !== 'none';
 
 /* Lists. ------------------------------------------------------------------------------------------------------------ */
 
@@ -86,18 +86,18 @@ const ROMAN = Object.entries({
   i: 1,
 });
 
-function roman(n) {
-  const [digits, value] = ROMAN.find(([, least]) => least <= n) ?? [];
+function roman(n: number): string {
+  const [digits, value = 0] = ROMAN.find(([, least]) => least <= n) ?? [];
 
   return digits ? digits + roman(n - value) : '';
 }
 
-function alphabetic(n) {
+function alphabetic(n: number): string {
   return n > 0 ? alphabetic(Math.floor((n - 1) / 26)) + String.fromCharCode(97 + ((n - 1) % 26)) : '';
 }
 
-function marker(type, n) {
-  const cased = (text) => (type.startsWith('upper') ? text.toUpperCase() : text);
+function marker(type: string, n: number): string {
+  const cased = (text: string): string => (type.startsWith('upper') ? text.toUpperCase() : text);
 
   if (type === 'none') return '';
   if (/^(disc|circle|square|disclosure|")/.test(type)) return '* ';
@@ -106,24 +106,25 @@ function marker(type, n) {
   return `${n}. `;
 }
 
-const listOf = (item) => item.parentElement.closest('ol, ul, menu') ?? item.parentElement;
-const nextOrdinals = new WeakMap(); // list → number of its next item
+const listOf = (item: Element): Element => item.parentElement?.closest('ol, ul, menu') ?? item.parentElement ?? item;
+const nextOrdinals = new WeakMap<Element, number>(); // list → number of its next item
 
 /* Returns the number of a list item (HTML 4.4.8).  Call it once for each item, in document order. */
-function takeOrdinal(item) {
+function takeOrdinal(item: Element): number {
   const list = listOf(item);
-  const integer = (element, name) => [parseInt(element.getAttribute(name), 10)].find(Number.isFinite);
+  const isReversed = list.matches('ol[reversed]');
+  const integer = (element: Element, name: string): number | undefined => [parseInt(element.getAttribute(name) ?? '', 10)].find(Number.isFinite);
   const n =
     integer(item, 'value') ??
     nextOrdinals.get(list) ??
     integer(list, 'start') ??
-    (list.reversed ? [...list.querySelectorAll('li')].filter((other) => listOf(other) === list && isShown(other)).length : 1);
+    (isReversed ? [...list.querySelectorAll('li')].filter((other) => listOf(other) === list && isShown(other)).length : 1);
 
-  nextOrdinals.set(list, n + (list.reversed ? -1 : 1));
+  nextOrdinals.set(list, n + (isReversed ? -1 : 1));
   return n;
 }
 
-function textOfItem(item, style) {
+function textOfItem(item: Element, style: CSSStyleDeclaration): string {
   const mark = marker(style.listStyleType, takeOrdinal(item));
 
   return mark + contentOf(item).replace(/\n(?=.)/g, `\n${' '.repeat(mark.length)}`);
@@ -132,19 +133,19 @@ function textOfItem(item, style) {
 /* Tables. ----------------------------------------------------------------------------------------------------------- */
 
 /* Returns the texts of the cells by row and column.  A cell that spans several stands in its first, so columns stay aligned. */
-function gridOf(table) {
-  const coveredUntil = []; // for each column, the first row that no cell from above reaches into
-  let section;
+function gridOf(table: HTMLTableElement): string[][] {
+  const coveredUntil: number[] = []; // for each column, the first row that no cell from above reaches into
+  let section: Element | null = null;
 
   return [...table.rows]
     .filter((row) => isShown(row) && isShown(row.parentElement))
     .map((row, y) => {
-      const texts = [];
+      const texts: string[] = [];
 
       if (section !== row.parentElement) coveredUntil.length = 0;
       section = row.parentElement;
       for (const cell of [...row.cells].filter(isShown)) {
-        while (coveredUntil[texts.length] > y) texts.push('');
+        while ((coveredUntil[texts.length] ?? 0) > y) texts.push('');
         for (let i = 0; i < Math.min(cell.colSpan, COLUMNS_MAX); i++) {
           coveredUntil[texts.length] = y + (cell.rowSpan || Infinity);
           texts.push(i ? '' : contentOf(cell).trim());
@@ -155,7 +156,7 @@ function gridOf(table) {
 }
 
 /* A table of data has a line for each row.  The cells of a table that only arranges blocks follow each other. */
-function textOfTable(table) {
+function textOfTable(table: HTMLTableElement): string {
   const rows = gridOf(table).filter((row) => row.some(Boolean));
   const used = new Set(rows.flatMap((row) => row.flatMap((text, x) => (text ? [x] : [])))); // others are spacers
   const isLayout = rows.every((row) => row.filter(Boolean).length < 2);
@@ -177,17 +178,22 @@ function textOfTable(table) {
 
 /* Elements. --------------------------------------------------------------------------------------------------------- */
 
+/* The elements belong to another window, so `instanceof` would not recognize them. */
+const isTable = (element: Element): element is HTMLTableElement => element.localName === 'table';
+const isElement = (node: Node): node is Element => node.nodeType === Node.ELEMENT_NODE;
+const altOf = (element: Element): string => (element.localName === 'img' && element.getAttribute('alt')?.trim()) || '';
+
 /* Returns the target of a link, unless its text says the same. */
-function targetOf(link) {
-  const bare = (url) => url.trim().replace(/^(https?:\/\/|mailto:|tel:)|\/$/gi, '');
+function targetOf(link: Element): string {
+  const bare = (url: string): string => url.trim().replace(/^(https?:\/\/|mailto:|tel:)|\/$/gi, '');
   const href = link.getAttribute('href') ?? '';
 
   return /^(#|cid:)/i.test(href) || bare(href) === bare(link.textContent) ? '' : href;
 }
 
 /* Returns the function that marks up the text of `element`, if its style changes what the text means. */
-function markupOf(element, style) {
-  const script = (sign) => (text) => sign + (/^[\p{L}\p{N}]+$|^.$/u.test(text) ? text : `(${text})`);
+function markupOf(element: Element, style: CSSStyleDeclaration): ((text: string) => string) | undefined {
+  const script = (sign: string) => (text: string) => sign + (/^[\p{L}\p{N}]+$|^.$/u.test(text) ? text : `(${text})`);
 
   if (style.textDecorationLine.includes('line-through')) return (text) => `~~${text}~~`;
   if (element.localName === 'sup' && /^(st|nd|rd|th|[®™©])$/.test(element.textContent)) return undefined; // "1st"
@@ -200,65 +206,70 @@ function markupOf(element, style) {
 }
 
 /* Returns the text of an element that is converted as a whole; undefined: its children are simply written. */
-function wholeText(element, style) {
-  if (element.localName === 'img') return element.alt.trim() && `[${element.alt.trim()}]`;
+function wholeText(element: Element, style: CSSStyleDeclaration): string | undefined {
+  if (element.localName === 'img') return altOf(element) && `[${altOf(element)}]`;
   if (element.localName === 'hr') return '----------';
-  if (element.localName === 'table') return textOfTable(element);
+  if (isTable(element)) return textOfTable(element);
   if (element.localName === 'blockquote') return contentOf(element).replace(/^.+/s, quote);
   if (style.display === 'list-item') return textOfItem(element, style);
   return undefined;
 }
 
-function writeContent(out, element, style) {
+function writeContent(out: Writer, element: Element, style: CSSStyleDeclaration): void {
   const markup = markupOf(element, style);
   const whole = wholeText(element, style);
 
-  if (whole === undefined && !markup) return writeChildren(out, element, style);
+  if (whole === undefined && !markup) {
+    writeChildren(out, element, style);
+    return;
+  }
   const text = whole ?? contentOf(element);
   const source = whole === undefined ? element.textContent : '';
 
   if (/^\s/.test(source)) out.space();
   out.write(text && markup ? markup(text) : text);
   if (/\s/.test(source.at(-1) ?? '')) out.space();
-  return undefined;
 }
 
-/* Keeps an element apart from what stands on one side of it: `block` is "Top" or "Bottom", `inline` is "Left" or "Right". */
-function writeEdge(out, element, style, block, inline) {
-  const px = (name) => parseFloat(style[name]) || 0;
+/* Keeps an element apart from what stands on one side of it. */
+function writeEdge(out: Writer, element: Element, style: CSSStyleDeclaration, block: 'top' | 'bottom', inline: 'left' | 'right'): void {
+  const px = (name: string): number => parseFloat(style.getPropertyValue(name)) || 0;
 
   if (!/^(inline|contents|ruby|table-cell)/.test(style.display)) {
-    out.separate(element.localName === 'table' || px(`margin${block}`) >= PARAGRAPH_PX ? 2 : 1);
-  } else if (/^(inline-|table-cell)/.test(style.display) || element.alt || px(`margin${inline}`) + px(`padding${inline}`) > 0) {
+    out.separate(element.localName === 'table' || px(`margin-${block}`) >= PARAGRAPH_PX ? 2 : 1);
+  } else if (/^(inline-|table-cell)/.test(style.display) || altOf(element) || px(`margin-${inline}`) + px(`padding-${inline}`) > 0) {
     out.space();
   }
 }
 
-function writeElement(out, element) {
+function writeElement(out: Writer, element: Element): void {
   const style = getComputedStyle(element);
   const target = element.localName === 'a' && targetOf(element);
 
   if (style.display === 'none') return;
-  if (element.localName === 'br') return out.lineBreak();
-  writeEdge(out, element, style, 'Top', 'Left');
+  if (element.localName === 'br') {
+    out.lineBreak();
+    return;
+  }
+  writeEdge(out, element, style, 'top', 'left');
   writeContent(out, element, style);
   if (target) {
     out.space();
     out.write(`<${target}>`);
   }
-  writeEdge(out, element, style, 'Bottom', 'Right');
+  writeEdge(out, element, style, 'bottom', 'right');
 }
 
-function writeChildren(out, element, { whiteSpace, visibility }) {
+function writeChildren(out: Writer, element: Element, { whiteSpace, visibility }: CSSStyleDeclaration): void {
   for (const child of element.childNodes) {
-    if (child.nodeType === Node.ELEMENT_NODE) writeElement(out, child);
+    if (isElement(child)) writeElement(out, child);
     else if (child.nodeType !== Node.TEXT_NODE || visibility !== 'visible') continue;
-    else if (/^(pre|break-spaces)/.test(whiteSpace)) out.write(child.data);
-    else out.writeCollapsed(child.data);
+    else if (/^(pre|break-spaces)/.test(whiteSpace)) out.write(child.nodeValue ?? '');
+    else out.writeCollapsed(child.nodeValue ?? '');
   }
 }
 
-function contentOf(element) {
+function contentOf(element: Element): string {
   const out = new Writer();
 
   writeChildren(out, element, getComputedStyle(element));
@@ -266,6 +277,6 @@ function contentOf(element) {
 }
 
 /* Returns the plain text of `html`. */
-export function textOfHtml(html) {
+export function textOfHtml(html: string): Promise<string> {
   return inspect(html, contentOf);
 }

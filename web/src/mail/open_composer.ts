@@ -1,8 +1,26 @@
-/* Opens the composer: compose({ to, cc, bcc, subject, text, original, inReplyTo, references, attachments, answers, draft }) */
-import { openDraft } from './drafts.ts';
+/* Opens the composer, whose code (compose/) is loaded on demand. */
+import { lazy } from '../lazy.ts';
+import { observable } from '../observable.ts';
+import type { NewMessage } from './compose/types.ts';
 
-/* `to`, `cc`, `bcc`: [{ name, email }]; `original`: see draft_body.ts; `attachments`: as from filesOf() in body.ts; `answers`: {
- * id, keyword }, the Email that gets $answered or $forwarded on sending; `draft`: the stored draft to resume. */
-export function compose(given = {}) {
-  return openDraft(given);
+/* undefined: not loaded yet. */
+export const composerModule = observable<typeof import('./compose/index.ts') | undefined>(undefined);
+
+export const loadComposer = lazy(
+  async () => {
+    const loaded = composerModule.get() ?? (await import('./compose/index.ts'));
+
+    composerModule.set(loaded);
+    return loaded;
+  },
+  { prefetch: true },
+);
+
+export async function compose(message: NewMessage = {}): Promise<void> {
+  await (await loadComposer()).compose(message);
+}
+
+/* `url`: "mailto:ada@example.org?subject=Hello" */
+export async function composeMailto(url: string): Promise<void> {
+  await compose((await loadComposer()).parseMailto(url));
 }

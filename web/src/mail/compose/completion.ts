@@ -1,0 +1,137 @@
+/* Address completion: everyone the user has written to, their colleagues, and those who have written to them. */
+import { fold } from '../../format.ts';
+import { me } from '../../node.ts';
+import { observable } from '../../observable.ts';
+import { loadColleagues, searchColleagues } from '../contacts.ts';
+import { call } from '../jmap.ts';
+import type { Address, Email, Filter } from '../types.ts';
+import { isAddress } from './addresses.ts';
+
+declare module '../types.ts' {
+  interface Responses {
+    'Recipient/query': { list: (Address & { count: number })[]; nextPosition: number | null };
+  }
+}
+
+interface Contact extends Address {
+  score: number;
+  words: string; // folded, each after a space
+}
+
+const SHOWN = 8;
+const RECENT = 250; // messages of the inbox
+const FOUND_MAX = 20; // messages of a search
+const SCORES = { recipient: 3, colleague: 2, sender: 0.01 };
+
+/* Changes whenever contacts are added. */
+export const contactsVersion = observable(0);
+
+const known = new Map<string, Contact>(); // by address in lower case
+const searched = new Set<string>();
+let user = me.get()?.user;
+let isLoaded = false;
+
+me.subscribe((person) => {
+  if (person?.user === user) return;
+  user = person?.user;
+  isLoaded = false;
+  known.clear();
+  searched.clear();
+});
+
+/* The first name that is seen for an address stays, so the newest must come first. */
+function add(addresses: (Address & { count?: number })[], score: number): void {
+  for (const { name, email, count = 1 } of addresses.filter((address) => isAddress(address.email))) {
+    const old = known.get(email.toLowerCase());
+    const text = fold(`${old?.words ?? ''} ${name ?? ''} ${email}`);
+    const words = new Set([...text.split(' '), ...text.split(/[\s.@_+<>"'(),-]+/)]);
+
+    known.set(email.toLowerCase(), {
+      name: old?.name || name,
+      email: old?.email ?? email,
+      score: (old?.score ?? 0) + score * count,
+      words: ` ${[...words].join(' ')}`,
+    });
+  }
+  contactsVersion.set(contactsVersion.get() + 1);
+}
+
+/* Adds what `source` yields, unless the user has logged out meanwhile. */
+async function addFrom(source: Promise<Address[]>, score: number): Promise<void> {
+  const requester = user;
+  const addresses = await source;
+
+  if (requester === user) add(addresses, score);
+}
+
+async function addressesIn(filter: Filter, limit: number, fields: ('from' | 'to' | 'cc')[]): Promise<Address[]> {
+  const [, { list }] = await call(
+    ['Email/query', { filter, limit, sort: [{ property: 'receivedAt', isAscending: false }] }],
+    ['Email/get', { '#ids': { resultOf: '0', name: 'Email/query', path: '/ids' }, properties: fields }],
+  );
+
+  return list.flatMap((email: Email) => fields.flatMap((field) => email[field] ?? []));
+}
+
+async function recentSenders(): Promise<Address[]> {
+  const [{ list }] = await call(['Mailbox/get', { properties: ['role'] }]);
+  const inbox = list.find(({ role }) => role === 'inbox');
+
+  return inbox ? addressesIn({ inMailbox: inbox.id }, RECENT, ['from']) : [];
+}
+
+async function addRecipients(position: number): Promise<void> {
+  const requester = user;
+  const [{ list, nextPosition }] = await call(['Recipient/query', { position }]);
+
+  if (requester !== user) return;
+  add(list, SCORES.recipient);
+  if (nextPosition !== null) await addRecipients(nextPosition);
+}
+
+/* Loads the contacts, once per user.  Completion is a convenience, so a failure only makes the next call try again. */
+export async function loadContacts(): Promise<void> {
+  if (isLoaded) return;
+  isLoaded = true;
+  try {
+    await Promise.all([addRecipients(0), addFrom(loadColleagues(), SCORES.colleague), addFrom(recentSenders(), SCORES.sender)]);
+  } catch {
+    isLoaded = false;
+  }
+}
+
+export function rememberRecipients(addresses: Address[]): void {
+  add(addresses, SCORES.recipient);
+}
+
+/* Returns the best contacts that have a word beginning with each typed word, except those in `chosen`. */
+export function matchContacts(typed: string, chosen: Address[]): Address[] {
+  const wanted = fold(typed).match(/[^\s,"<>]+/g) ?? [];
+  const except = new Set(chosen.map(({ email }) => email.toLowerCase()));
+
+  if (!wanted.length) return [];
+  return [...known.values()]
+    .filter(({ words, email }) => wanted.every((word) => words.includes(` ${word}`)) && !except.has(email.toLowerCase()))
+    .sort((a, b) => b.score - a.score)
+    .slice(0, SHOWN)
+    .map(({ name, email }) => ({ name, email }));
+}
+
+/* Asks the node for contacts that loadContacts() does not get: colleagues in a large domain, and people in older mail. */
+export async function searchContacts(typed: string): Promise<void> {
+  const text = typed.trim().toLowerCase();
+  const filter: Filter = { operator: 'OR', conditions: [{ from: text }, { to: text }, { cc: text }] };
+  const isNew = ({ email }: Address): boolean => !known.has(email.toLowerCase());
+
+  if (text.length < 2 || searched.has(text)) return;
+  searched.add(text);
+  try {
+    await addFrom(
+      searchColleagues(fold(text).replace(/\s.*/, '')).then((found) => found.filter(isNew)),
+      SCORES.colleague,
+    );
+    if (!matchContacts(text, []).length) await addFrom(addressesIn(filter, FOUND_MAX, ['from', 'to', 'cc']), SCORES.sender);
+  } catch {
+    searched.delete(text);
+  }
+}

@@ -1,0 +1,188 @@
+/* The composer of one draft. */
+import { ChevronUp, Clock, Maximize2, Minimize2, Minus, Paperclip, Trash2, X } from 'lucide-static';
+import type { JSX } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+
+import { showDialog } from '../../dialog.tsx';
+import { plural, t } from '../../i18n.ts';
+import { IconButton } from '../../icon.tsx';
+import { ErrorMessage } from '../../notices.tsx';
+import { Attachments, Text } from './body.tsx';
+import { closeDraft, discardDraft, isSaved } from './drafts.ts';
+import { toggleFormat } from './edits.ts';
+import { attach } from './files.ts';
+import { Header } from './header.tsx';
+import { send } from './outbox.ts';
+import { askSendTime, confirmSend, recipientError } from './send_checks.ts';
+import { findDraft, isUntouched, updateDraft } from './state.ts';
+import type { Draft, SendError } from './types.ts';
+
+export const titleOf = ({ subject }: Draft): string => subject.trim() || t('New message');
+
+function saveStatus(draft: Draft): string {
+  if (draft.saveError) return t('Kept in this browser');
+  if (!isSaved(draft)) return t('Saving…');
+  return draft.stored ? t('Saved') : '';
+}
+
+function describe({ text, recipients }: SendError): string {
+  const advice = plural(
+    'Correct or remove this address, then send the message again.',
+    'Correct or remove these addresses, then send the message again.',
+    recipients.length,
+  );
+
+  return [t('The message was not sent.'), text, ...(recipients.length ? [advice] : [])].join('\n');
+}
+
+async function confirmDiscard(draft: Draft): Promise<void> {
+  const question = { title: t('Discard this draft?'), text: t('Your text will be lost.'), yes: t('Discard') };
+
+  if (isUntouched(draft) || (await showDialog(question))) await discardDraft(draft.id);
+}
+
+function focusText(composer: HTMLElement | null): void {
+  const text = composer?.querySelector<HTMLElement>('textarea, .rich-text');
+
+  text?.focus({ preventScroll: true });
+  if (!(text instanceof HTMLTextAreaElement)) return;
+  text.setSelectionRange(0, 0);
+  text.scrollTop = 0;
+}
+
+function CloseButton({ id }: { id: string }): JSX.Element {
+  return <IconButton icon={X} label={t('Close, and keep the draft')} onClick={() => closeDraft(id)} />;
+}
+
+export function MinimizedComposer({ draft }: { draft: Draft }): JSX.Element {
+  const restore = (): void => updateDraft(draft.id, { isMinimized: false });
+
+  return (
+    <section class="composer minimized" aria-label={t('Draft: {subject}', { subject: titleOf(draft) })}>
+      <div class="composer-title">
+        <button type="button" class="plain" onClick={restore}>
+          <span>{titleOf(draft)}</span>
+        </button>
+        <IconButton icon={ChevronUp} label={t('Continue editing')} onClick={restore} />
+        <CloseButton id={draft.id} />
+      </div>
+    </section>
+  );
+}
+
+function Actions({ draft, onSend }: { draft: Draft; onSend: (isLater: boolean) => unknown }): JSX.Element {
+  const picker = useRef<HTMLInputElement>(null);
+
+  return (
+    <div class="composer-actions">
+      <button type="button" class="main" onClick={() => onSend(false)}>
+        {t('Send')}
+      </button>
+      <IconButton icon={Clock} label={t('Send later…')} onClick={() => onSend(true)} />
+      <IconButton icon={Paperclip} label={t('Attach files')} onClick={() => picker.current?.click()} />
+      <input
+        ref={picker}
+        type="file"
+        multiple
+        hidden
+        onChange={({ currentTarget }) => {
+          attach(draft.id, currentTarget.files ?? []);
+          currentTarget.value = '';
+        }}
+      />
+      <button type="button" class="plain" aria-pressed={draft.html === undefined} onClick={() => toggleFormat(draft)}>
+        {t('Plain text')}
+      </button>
+      <IconButton icon={Trash2} class="last" label={t('Discard')} onClick={() => confirmDiscard(draft)} />
+    </div>
+  );
+}
+
+export function Composer({ draft, isInline = false }: { draft: Draft; isInline?: boolean }): JSX.Element {
+  const { id, sendError, saveError } = draft;
+  const section = useRef<HTMLElement>(null);
+  const [hasTriedToSend, setTriedToSend] = useState(false);
+  const [isDropTarget, setDropTarget] = useState(false);
+  const [isLarge, setLarge] = useState(false);
+  const error = (hasTriedToSend && recipientError(draft)) || saveError;
+
+  // Before the first paint, so that no keystroke is lost.
+  useLayoutEffect(() => {
+    const opener = document.activeElement;
+    const element = section.current;
+
+    if (!draft.to.length) element?.querySelector('input')?.focus({ preventScroll: true });
+    else if (!draft.subject) element?.querySelector<HTMLElement>('.composer-line > input')?.focus({ preventScroll: true });
+    else focusText(element);
+    if (isInline) element?.scrollIntoView({ block: 'nearest' });
+    return () => {
+      if (opener instanceof HTMLElement && element?.contains(document.activeElement)) opener.focus({ preventScroll: true });
+    };
+  }, []);
+
+  async function onSend(isLater: boolean): Promise<void> {
+    // A recipient that is still being typed is added when its field loses the focus.
+    section.current?.querySelector<HTMLElement>('.composer-actions .main')?.focus();
+    const current = findDraft(id);
+
+    setTriedToSend(true);
+    if (!current || recipientError(current) || !(await confirmSend(current))) return;
+    const until = isLater ? await askSendTime() : undefined;
+
+    if (until || !isLater) send(id, until);
+  }
+
+  async function onKeyDown(event: KeyboardEvent): Promise<void> {
+    const isSend = event.key === 'Enter' && (event.ctrlKey || event.metaKey);
+
+    event.stopPropagation(); // no shortcuts of the page
+    if (event.isComposing || !(isSend || event.key === 'Escape')) return;
+    event.preventDefault();
+    await (isSend ? onSend(false) : closeDraft(id));
+  }
+
+  function onDragOver(event: DragEvent): void {
+    if (!event.dataTransfer?.types.includes('Files')) return;
+    event.preventDefault();
+    setDropTarget(true);
+  }
+
+  function onDrop(event: DragEvent): void {
+    if (event.defaultPrevented || !event.dataTransfer?.files.length) return;
+    event.preventDefault();
+    attach(id, event.dataTransfer.files);
+  }
+
+  return (
+    <section
+      ref={section}
+      class={['composer', isInline && 'inline', isLarge && 'large', isDropTarget && 'drop-target'].filter(Boolean).join(' ')}
+      aria-label={t('Draft: {subject}', { subject: titleOf(draft) })}
+      onKeyDown={onKeyDown}
+      onDragOver={onDragOver}
+      onDragLeave={() => setDropTarget(false)}
+      onDropCapture={() => setDropTarget(false)}
+      onDrop={onDrop}
+    >
+      <div class="composer-title">
+        <h2>{titleOf(draft)}</h2>
+        <span class="quiet">{saveStatus(draft)}</span>
+        {!isInline && <IconButton icon={Minus} label={t('Minimise')} onClick={() => updateDraft(id, { isMinimized: true })} />}
+        <IconButton
+          icon={isLarge ? Minimize2 : Maximize2}
+          class="wide-only"
+          label={t('Full screen')}
+          pressed={isLarge}
+          onClick={() => setLarge(!isLarge)}
+        />
+        <CloseButton id={id} />
+      </div>
+      {sendError && <ErrorMessage dismiss={() => updateDraft(id, { sendError: undefined })}>{describe(sendError)}</ErrorMessage>}
+      <Header draft={draft} />
+      <Text draft={draft} />
+      <Attachments draft={draft} />
+      {error && <ErrorMessage>{error}</ErrorMessage>}
+      <Actions draft={draft} onSend={onSend} />
+    </section>
+  );
+}

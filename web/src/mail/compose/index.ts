@@ -1,0 +1,5 @@
+/* What the page uses of the composer (open_composer.ts). */
+export { Dock, Inline } from './dock.tsx';
+export { parseMailto } from './mailto.ts';
+export { compose } from './open.ts';
+export { forward, forwardAsAttachment, reply, resume } from './responses.ts';

@@ -1,0 +1,166 @@
+/* Submits drafts, after a short delay for undo or at a scheduled time.
+ *
+ * (O1) The node holds the message, so it is sent even if the page is closed.
+ * (O2) An unanswered request is retried, on any node, until it is answered.  It names the same Email, and an Email is sent to
+ *      each recipient only once (node/delivery/submit_dedup.h).
+ * (O3) A cancelled message gets a new Message-ID; otherwise the node would treat it as a duplicate. */
+import { delay } from '../../concurrency.ts';
+import { date } from '../../format.ts';
+import { t } from '../../i18n.ts';
+import { messageOf, RequestError } from '../../node.ts';
+import { showError, showToast } from '../../notices.tsx';
+import { loadIdentities } from '../identities.ts';
+import { call, checkSet } from '../jmap.ts';
+import type { Id, SetResponse } from '../types.ts';
+import { rememberRecipients } from './completion.ts';
+import { checkOwner, editDraft, hasErrorType, isLost, saveDraft } from './drafts.ts';
+import { finishUploads } from './files.ts';
+import { specialMailboxes } from './mailboxes.ts';
+import { identityOf, senderOf } from './mime.ts';
+import { markSent, removeVersion } from './stale.ts';
+import { dropDraft, findDraft, updateDraft } from './state.ts';
+import type { Draft, SendError } from './types.ts';
+
+declare module '../types.ts' {
+  interface Responses {
+    'EmailSubmission/set': SetResponse;
+  }
+}
+
+const HOLD_S = 10; // the undo window
+const RETRY_MS = 3000;
+
+/* Returns the patch that moves an Email from Drafts to Sent, or back. */
+async function filingPatch(accountId: Id, isSent: boolean): Promise<object> {
+  const { drafts, sent } = await specialMailboxes(accountId);
+
+  return { [`mailboxIds/${drafts}`]: !isSent || null, [`mailboxIds/${sent}`]: isSent || null, 'keywords/$draft': !isSent || null };
+}
+
+async function submit(draft: Draft): Promise<Id | undefined> {
+  const { accountId, until, to, cc, bcc } = draft;
+  const envelope = {
+    mailFrom: { email: senderOf(draft).email, parameters: until ? { HOLDUNTIL: until } : { HOLDFOR: String(HOLD_S) } },
+    rcptTo: [...new Set([...to, ...cc, ...bcc].map(({ email }) => email))].map((email) => ({ email })),
+  };
+
+  checkOwner(draft);
+  await loadIdentities(accountId);
+  const [response] = await call([
+    'EmailSubmission/set',
+    {
+      accountId,
+      create: { message: { identityId: identityOf(draft)?.id, emailId: draft.stored?.id, envelope } },
+      onSuccessUpdateEmail: until ? null : { '#message': await filingPatch(accountId, true) },
+    },
+  ]);
+
+  return checkSet(response).created?.message?.id;
+}
+
+async function finishSending({ answers, until, stored, to, cc, bcc }: Draft): Promise<void> {
+  rememberRecipients([...to, ...cc, ...bcc]);
+  if (stored && until)
+    await removeVersion(stored); // it is in Outbox, and the node moves it to Sent after delivery
+  else if (stored) markSent(stored);
+  if (answers)
+    await call(['Email/set', { accountId: answers.accountId, update: { [answers.id]: { [`keywords/${answers.keyword}`]: true } } }]);
+}
+
+function sendErrorOf(error: unknown): SendError {
+  const text = messageOf(error);
+  const refused = error instanceof RequestError && error.answer.invalidRecipients;
+  const recipients = Array.isArray(refused) ? refused.map(String) : [];
+  const unnamed = recipients.filter((address) => !text.includes(address)); // older nodes give only the reason
+
+  return { text: unnamed.length ? `${unnamed.join(', ')}: ${text}` : text, recipients };
+}
+
+function reopen({ id, messageId }: Draft, sendError?: SendError): void {
+  updateDraft(id, { state: 'open', isMinimized: false, submission: undefined, until: undefined, sendError });
+  editDraft(id, { messageId: messageId.replace(/^[^@]*/, crypto.randomUUID()) }); // (O3)
+  saveDraft(id).catch(() => {}); // the composer shows the error
+}
+
+async function cancel({ accountId, submission = '', until, stored }: Draft): Promise<void> {
+  const [response] = await call(['EmailSubmission/set', { accountId, update: { [submission]: { undoStatus: 'canceled' } } }]);
+
+  checkSet(response);
+  if (stored && !until) await call(['Email/set', { accountId, update: { [stored.id]: await filingPatch(accountId, false) } }]);
+}
+
+function offerUndo(draft: Draft): void {
+  const { id, until, subject } = draft;
+  const expiry = setTimeout(() => dropDraft(id), (HOLD_S + 2) * 1000);
+
+  async function undo(): Promise<void> {
+    clearTimeout(expiry);
+    try {
+      await cancel(draft);
+      reopen(draft);
+      showToast(t('Sending was cancelled.'));
+    } catch (error) {
+      showError(t('“{subject}” could not be cancelled: {reason}', { subject: subject || t('No subject'), reason: messageOf(error) }));
+      await dropDraft(id);
+    }
+  }
+
+  showToast(until ? t('Scheduled: the message stays in Outbox until {time}.', { time: date(until) }) : t('Sent.'), {
+    name: t('Undo'),
+    work: undo,
+  });
+}
+
+/* Returns the draft, unless the user has resumed editing it. */
+function stillSending(id: string): Draft | undefined {
+  const draft = findDraft(id);
+
+  return draft?.state === 'sending' ? draft : undefined;
+}
+
+async function trySending({ id, isSubmitted }: Draft): Promise<void> {
+  try {
+    await finishUploads(id);
+    await saveDraft(id);
+    const saved = stillSending(id);
+
+    if (!saved) return;
+    updateDraft(id, { isSubmitted: true });
+    updateDraft(id, { submission: await submit(saved), state: 'sent', sendError: undefined });
+  } catch (error) {
+    const isBusy = hasErrorType(error, 'serverUnavailable'); // the node has not accepted the message
+    const draft = stillSending(id);
+
+    if (!draft) return;
+    if (!isBusy && !isLost(error)) return reopen(draft, sendErrorOf(error));
+    updateDraft(id, { sendError: sendErrorOf(error), ...(isBusy && { isSubmitted }) });
+    await delay(RETRY_MS);
+  }
+}
+
+const running = new Set<string>();
+
+/* Retries the submission until the node accepts or rejects it. */
+export async function resumeSend(id: string): Promise<void> {
+  if (running.has(id)) return;
+  running.add(id);
+  for (let draft = stillSending(id); draft; draft = stillSending(id)) await trySending(draft);
+  running.delete(id);
+  const draft = findDraft(id);
+
+  if (draft?.state !== 'sent') return;
+  offerUndo(draft);
+  await finishSending(draft).catch(() => {}); // the message is submitted either way
+}
+
+/* `until`: the time to send it at; undefined: now. */
+export function send(id: string, until?: Date): void {
+  editDraft(id, {}); // a new version has the current date
+  updateDraft(id, {
+    state: 'sending',
+    isSubmitted: false,
+    sendError: undefined,
+    until: until && `${until.toISOString().slice(0, 19)}Z`,
+  });
+  resumeSend(id);
+}

@@ -1,0 +1,182 @@
+/* Prepares the composer for a reply, a forward or a stored draft. */
+import { date } from '../../format.ts';
+import { t } from '../../i18n.ts';
+import { RequestError } from '../../node.ts';
+import { filesOf, type MailFile, partText, sourceOf, untruncated } from '../body.ts';
+import { quote, textOfHtml } from '../html_text.ts';
+import { identityFor, isOwnAddress, isSameAddress, loadIdentities, sendingAccountFor } from '../identities.ts';
+import type { Address, Email, Identity } from '../types.ts';
+import { distinct, formatAddress } from './addresses.ts';
+import { fileOfPart } from './files.ts';
+import { importHtml } from './import_html.ts';
+import { ATTRIBUTION, blockquote, EMPTY_LINE, FORWARD, htmlOfLine, htmlOfText } from './markup.ts';
+import { type DraftStart, openDraft, openSigned, prefersPlainText } from './open.ts';
+import { dropDraft, isUntouched, localDrafts, updateDraft } from './state.ts';
+
+const EDITABLE_MAX = 2_000_000; // characters of HTML; the editor is too slow with more
+const REPLY_PREFIX = /^\s*(?:(?:re|aw|sv|antw)\s*(?:\[\d+\])?\s*:\s*)+/i;
+const FORWARD_PREFIX = /^\s*(?:(?:fwd?|wg|tr|rv)\s*:\s*)+/i;
+
+const hasHtml = ({ htmlBody }: Email): boolean => htmlBody.some(({ type }) => type === 'text/html');
+
+/* Returns the text of what the user has read: the message's own text alternative may say something else. */
+async function textOf(email: Email): Promise<string> {
+  const texts: string[] = [];
+
+  for (const part of email.htmlBody) {
+    const value = partText(email, part);
+
+    if (value !== undefined) texts.push(part.type === 'text/html' ? await textOfHtml(value) : value);
+  }
+  return texts.map((text, i) => (i < texts.length - 1 ? text.trimEnd() : text)).join('\n\n');
+}
+
+/* Returns the body as one piece of HTML, and the files, of which it shows those with `isInline`. */
+async function htmlOf(email: Email): Promise<{ html: string; files: MailFile[] }> {
+  const files = filesOf(email);
+  let html = '';
+
+  for (const part of email.htmlBody) {
+    const value = partText(email, part);
+    const file = files.find(({ partId }) => partId === part.partId);
+
+    if (value !== undefined) {
+      html += part.type === 'text/html' ? await importHtml(value) : htmlOfText(value.trimEnd());
+    } else if (file && !file.isInline && file.type.startsWith('image/')) {
+      // An image between two texts, as Apple Mail sends it, keeps its place.
+      Object.assign(file, { cid: `${crypto.randomUUID()}@inline`, isInline: true });
+      html += `<div><img src="cid:${file.cid}" alt="" style="max-width: 100%"></div>`;
+    }
+  }
+  return { html, files };
+}
+
+const formatList = (addresses?: Address[] | null): string => (addresses ?? []).map(formatAddress).join(', ');
+
+/* Returns what all responses to `email` have in common.  A composer that was opened for another by mistake is closed. */
+async function startOf(email: Email, keyword: '$answered' | '$forwarded'): Promise<[DraftStart, Identity | undefined]> {
+  const { accountId, id, threadId: thread } = email;
+  const identity = await identityFor(email).catch(() => undefined); // offline: the account's own address
+
+  for (const draft of localDrafts.get()) if (draft.place?.thread === thread && isUntouched(draft)) dropDraft(draft.id);
+  return [
+    {
+      accountId: sendingAccountFor(accountId),
+      from: identity && { name: identity.name || null, email: identity.email },
+      place: { accountId, thread },
+      answers: { accountId, id, keyword },
+    },
+    identity,
+  ];
+}
+
+function recipientsOf(email: Email, toAll: boolean, identity?: Identity): Pick<DraftStart, 'to' | 'cc' | 'redirect'> {
+  const isOwn = ({ email: address }: Address): boolean =>
+    isOwnAddress(address) || isOwnAddress(address, email.accountId) || isSameAddress(address, identity?.email ?? '');
+  const others = (addresses?: Address[] | null): Address[] => distinct(addresses ?? []).filter((address) => !isOwn(address));
+  const sender = email.from?.[0];
+  const replyTo = others(email.replyTo);
+  const authors = replyTo.length ? replyTo : others(email.from);
+  // A reply to the user's own message goes to its recipients, and one to a note to themselves goes back to them.
+  const to = [authors, others(email.to), others(email.cc), email.from ?? []].find((list) => list.length) ?? [];
+  const isRedirected = sender && replyTo.some((address) => !isSameAddress(address.email, sender.email));
+
+  return {
+    to,
+    cc: toAll ? distinct(others([...(email.to ?? []), ...(email.cc ?? [])]), to) : [],
+    redirect: isRedirected ? { sender, replyTo } : undefined,
+  };
+}
+
+export async function reply(shown: Email, toAll: boolean): Promise<void> {
+  const email = await untruncated(shown);
+  const quoted = prefersPlainText() ? undefined : await htmlOf(email);
+  const [common, identity] = await startOf(email, '$answered');
+  const attribution = t('On {date}, {sender} wrote:', {
+    date: date(email.sentAt ?? email.receivedAt),
+    sender: formatList(email.from),
+  });
+  const start = {
+    ...common,
+    ...recipientsOf(email, toAll, identity),
+    subject: `Re: ${(email.subject ?? '').replace(REPLY_PREFIX, '')}`,
+    inReplyTo: email.messageId,
+    references: [...(email.references ?? email.inReplyTo ?? []), ...(email.messageId ?? [])], // RFC 5322 3.6.4
+  };
+
+  if (!quoted || quoted.html.length > EDITABLE_MAX)
+    return openSigned(start, identity, { text: `\n\n${attribution}\n${quote((await textOf(email)).trimEnd())}\n` });
+  const files = quoted.files.filter(({ isInline }) => isInline).map((file) => fileOfPart(file, start.accountId));
+  const html = `<div class="${ATTRIBUTION}">${EMPTY_LINE}${htmlOfLine(attribution)}</div>${blockquote(quoted.html)}`;
+
+  return openSigned({ ...start, files }, identity, { text: '', html });
+}
+
+async function startOfForward(email: Email, files: MailFile[]): Promise<[DraftStart, Identity | undefined]> {
+  const [start, identity] = await startOf(email, '$forwarded');
+  const subject = `Fwd: ${(email.subject ?? '').replace(FORWARD_PREFIX, '')}`;
+
+  return [{ ...start, subject, files: files.map((file) => fileOfPart(file, start.accountId)) }, identity];
+}
+
+export async function forwardAsAttachment(email: Email): Promise<void> {
+  await openSigned(...(await startOfForward(email, [sourceOf(email)])), { text: '', html: prefersPlainText() ? undefined : '' });
+}
+
+function forwardHeader({ from, to, cc, subject, sentAt, receivedAt }: Email): string[] {
+  return [
+    `---------- ${t('Forwarded message')} ----------`,
+    from?.length ? t('From: {addresses}', { addresses: formatList(from) }) : '',
+    t('Date: {date}', { date: date(sentAt ?? receivedAt) }),
+    subject ? t('Subject: {subject}', { subject }) : '',
+    to?.length ? t('To: {addresses}', { addresses: formatList(to) }) : '',
+    cc?.length ? t('Cc: {addresses}', { addresses: formatList(cc) }) : '',
+  ].filter(Boolean);
+}
+
+/* A message with HTML is forwarded with it, even for a user who prefers plain text. */
+export async function forward(shown: Email): Promise<void> {
+  const email = await untruncated(shown);
+  const { html, files } = await htmlOf(email);
+  const header = forwardHeader(email);
+
+  if (html.length > EDITABLE_MAX) return forwardAsAttachment(email);
+  const below =
+    prefersPlainText() && !hasHtml(email)
+      ? { text: `\n\n${header.join('\n')}\n\n${(await textOf(email)).trimEnd()}\n` }
+      : { text: '', html: `<div class="${FORWARD}">${['', ...header, ''].map(htmlOfLine).join('')}${html}</div>` };
+
+  return openSigned(...(await startOfForward(email, files)), below);
+}
+
+/* Resumes editing a stored draft, in the format that it has. */
+export async function resume(shown: Email): Promise<void> {
+  const email = await untruncated(shown);
+  const { accountId, id, inReplyTo, references, threadId: thread } = email;
+  const { html, files } = hasHtml(email) ? await htmlOf(email) : { html: undefined, files: filesOf(email) };
+  const text = html === undefined ? await textOf(email) : '';
+
+  await loadIdentities(accountId);
+  const open = localDrafts.get().find(({ stored, state }) => state === 'open' && stored?.id === id);
+
+  if (open) return updateDraft(open.id, { isMinimized: false });
+  if (sendingAccountFor(accountId) !== accountId)
+    throw new RequestError(t('This draft belongs to an account that you cannot send from.'));
+  return openDraft({
+    accountId,
+    stored: { accountId, id },
+    place: inReplyTo ? { accountId, thread } : undefined,
+    from: email.from?.[0],
+    replyTo: email.replyTo,
+    to: email.to ?? [],
+    cc: email.cc ?? [],
+    bcc: email.bcc ?? [],
+    subject: email.subject ?? '',
+    inReplyTo,
+    references,
+    messageId: email.messageId?.[0],
+    text,
+    html,
+    files: files.map((file) => fileOfPart(file, accountId)),
+  });
+}

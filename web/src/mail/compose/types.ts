@@ -1,0 +1,77 @@
+/* A message that is being written. */
+import type { Address, Id } from '../types.ts';
+
+export interface ThreadRef {
+  accountId: Id;
+  thread: Id;
+}
+
+export interface EmailRef {
+  accountId: Id;
+  id: Id;
+}
+
+export interface DraftFile {
+  id: string;
+  name: string | null;
+  type: string;
+  size: number;
+  contentType?: string; // as in MailFile
+  cid?: string | null;
+  location?: string | null;
+  isInline?: boolean; // an image of the HTML, which is sent only while the HTML shows it
+  blobId?: Id; // in the draft's account; undefined: not there yet
+  blob?: Blob; // the content, if the browser has it
+  source?: { accountId: Id; blobId: Id }; // the blob that it was taken from
+  progress?: number; // of its upload, from 0 to 1
+  error?: string;
+}
+
+export interface Body {
+  text: string; // unused if there is HTML
+  html?: string; // a fragment that import_html.ts has cleaned; undefined: the message is plain text
+}
+
+/* What a message says, and to whom. */
+export interface Content extends Body {
+  accountId: Id; // stores and sends it
+  identityId?: Id;
+  from?: Address; // overrides the identity's
+  replyTo?: Address[] | null; // likewise
+  to: Address[];
+  cc: Address[];
+  bcc: Address[];
+  subject: string;
+  inReplyTo?: string[] | null;
+  references?: string[] | null;
+  files: DraftFile[];
+  messageId: string;
+}
+
+export interface SendError {
+  text: string;
+  recipients: string[]; // those that were refused
+}
+
+export interface Draft extends Content {
+  id: string;
+  user: string;
+  state: 'open' | 'closing' | 'sending' | 'sent';
+  place?: ThreadRef; // the conversation that shows its composer
+  isMinimized?: boolean;
+  answers?: EmailRef & { keyword: '$answered' | '$forwarded' }; // gets the keyword when the draft is sent
+  redirect?: { sender: Address; replyTo: Address[] }; // the Reply-To of the answered message is not its sender
+
+  revision: number; // counts the user's changes
+  savedRevision: number;
+  stored?: EmailRef; // the version on the node
+  attempt?: { revision: number; accountId: Id; email: object; fileIds: string[] }; // a save that has had no response
+  saveError?: string;
+
+  until?: string; // the scheduled time
+  isSubmitted?: boolean; // a node may have accepted it
+  submission?: Id;
+  sendError?: SendError; // shown until the user dismisses it or sends again
+}
+
+export type NewMessage = Partial<Pick<Content, 'accountId' | 'to' | 'cc' | 'bcc' | 'subject' | 'text' | 'inReplyTo'>>;

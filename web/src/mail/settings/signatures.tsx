@@ -1,0 +1,99 @@
+/* The name, signature and Reply-To of each JMAP Identity (RFC 8621 6). */
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+
+import { Field, Form } from '../../forms.tsx';
+import { t } from '../../i18n.ts';
+import { RequestError, useQuery } from '../../node.ts';
+import { showToast } from '../../notices.tsx';
+import { Await, Page, Section } from '../../page.tsx';
+import { formatAddress, isAddress, parseAddresses } from '../compose/addresses.ts';
+import { Editor } from '../compose/editor.tsx';
+import { signatureContent } from '../compose/signature.ts';
+import { textOfHtml } from '../html_text.ts';
+import { reloadIdentities, sendingAccounts } from '../identities.ts';
+import { call, checkSet, loadSession } from '../jmap.ts';
+import type { Address, Identity } from '../types.ts';
+
+interface Entry {
+  identity: Identity;
+  signature: string;
+}
+
+const SIGNATURE_MAX = 400_000; // characters, with its images; an Identity holds 512 KiB
+
+async function loadEntries(): Promise<Entry[]> {
+  await loadSession();
+  const all = (await Promise.all(sendingAccounts().map(reloadIdentities))).flat();
+
+  return Promise.all(all.map(async (identity) => ({ identity, signature: await signatureContent(identity) })));
+}
+
+function addressesOf(typed: string): Address[] | null {
+  const addresses = parseAddresses(typed);
+  const invalid = addresses.find(({ email }) => !isAddress(email));
+
+  if (invalid) throw new RequestError(t('“{address}” is not a valid email address.', { address: invalid.email }));
+  return addresses.length ? addresses : null;
+}
+
+function IdentityForm({ identity, signature }: Entry): JSX.Element {
+  const { accountId, id, name, email, replyTo } = identity;
+  const [html, setHtml] = useState(signature);
+
+  async function save(typed: { name: string; replyTo: string }): Promise<void> {
+    if (html.length > SIGNATURE_MAX) throw new RequestError(t('The signature is too large. Use a smaller image.'));
+    const textSignature = await textOfHtml(html);
+    const htmlSignature = textSignature || html.includes('<img') ? html : '';
+    const patch = { name: typed.name.trim(), textSignature, htmlSignature, replyTo: addressesOf(typed.replyTo) };
+    const [response] = await call(['Identity/set', { accountId, update: { [id]: patch } }]);
+
+    checkSet(response);
+    await reloadIdentities(accountId);
+    showToast(t('Saved for {address}.', { address: email }));
+  }
+
+  return (
+    <Section title={email}>
+      <Form send={save} button={t('Save')} keep label={email}>
+        <Field label={t('Your name')} name="name" initial={name} autocomplete="name" hint={t('Recipients see it next to your address.')} />
+        <div class="field signature-field">
+          <strong aria-hidden="true">{t('Signature')}</strong>
+          <div>
+            <Editor label={t('Signature')} html={html} onChange={setHtml} />
+          </div>
+          <small>{t('Added below your text.')}</small>
+        </div>
+        <Field
+          label={t('Reply-To')}
+          name="replyTo"
+          initial={replyTo?.map(formatAddress).join(', ')}
+          hint={t('Leave it empty to get replies at the address above.')}
+        />
+      </Form>
+    </Section>
+  );
+}
+
+/* compose.tsx takes the link from the URL. */
+function MailtoSection(): JSX.Element | null {
+  if (!navigator.registerProtocolHandler) return null;
+  return (
+    <Section title={t('Email links')} lead={t('Your browser can open the email links of other sites here.')}>
+      <button type="button" onClick={() => navigator.registerProtocolHandler('mailto', `${location.origin}/mail/?mailto=%s`)}>
+        {t('Open email links here')}
+      </button>
+    </Section>
+  );
+}
+
+export function Signatures(): JSX.Element {
+  return (
+    <Page title={t('Names and signatures')} lead={t('The name and signature that webmail uses for each of your sender addresses.')}>
+      <Await of={useQuery(loadEntries)}>
+        {(entries) => entries.map((entry) => <IdentityForm key={`${entry.identity.accountId} ${entry.identity.id}`} {...entry} />)}
+      </Await>
+      <MailtoSection />
+    </Page>
+  );
+}
