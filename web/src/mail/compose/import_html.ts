@@ -3,7 +3,6 @@
  * The fragment runs nothing, and has no style sheet that could restyle the user's own text: the rules are moved into the
  * elements that they select.  It still names remote and inline images; editable.ts keeps the editor from loading them. */
 import { sanitize } from '../html.ts';
-import { cidUrls } from './markup.ts';
 
 const INLINED_MAX = 2_000_000; // characters; further rules are dropped
 const RULES_MAX = 2000;
@@ -94,8 +93,13 @@ function contentOf(page: Element): string {
   return block.outerHTML;
 }
 
+/* Escapes no more than it must: some mail clients do not decode these URLs (RFC 2392). */
+function urlOfCid(cid: string): string {
+  return `cid:${cid.replace(/[ %"'()&<>\\]/g, (sign) => `%${sign.charCodeAt(0).toString(16)}`)}`;
+}
+
 export async function importHtml(html: string): Promise<string> {
-  const { page } = await sanitize(html, { pictures: true, inline: cidUrls(html) });
+  const { page } = await sanitize(html, { loadsRemote: true, inline: { get: urlOfCid } });
 
   for (const link of page.querySelectorAll('[target]')) {
     link.removeAttribute('target');
