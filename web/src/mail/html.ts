@@ -216,7 +216,7 @@ export interface Sanitized {
 
 interface SanitizeOptions {
   loadsRemote?: boolean;
-  inline?: ReadonlyMap<string, string>; // the URLs of inline images, by Content-ID
+  inline?: Pick<ReadonlyMap<string, string>, 'get'>; // the URLs of inline images, by Content-ID
 }
 
 export async function sanitize(html: string, { loadsRemote = false, inline }: SanitizeOptions = {}): Promise<Sanitized> {
