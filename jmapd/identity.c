@@ -17,6 +17,7 @@
 
 #define IDENTITIES_TABLE VIEW(".identities")
 #define MADE_MAX         100u /* user-created Identities per account; ours */
+#define NAME_SHOWN_MAX   256u /* bytes of a name that is shown to other users; ours */
 #define ID_LEN           17u  /* "i" and hexadecimal digits */
 
 static const struct property {
@@ -137,6 +138,26 @@ json_t *identities_of(struct call *c)
 	}
 	table_records_finish(&l.records);
 	return l.all;
+}
+
+json_t *identity_name(struct source *s, struct view user)
+{
+	json_t *id = id_of_address(user), *name = NULL;
+	struct record *r = NULL;
+	struct home *home = NULL;
+	struct failure why;
+
+	if (home_load_user(s, user, &home, &why) == FAIL_NONE && home &&
+	    home_read_record(home, s, IDENTITIES_TABLE, text_of_json(id), &r, &why) == FAIL_NONE)
+		name = value_of(r, &properties[0]);
+	if (json_string_length(name) == 0 || json_string_length(name) > NAME_SHOWN_MAX) {
+		json_decref(name);
+		name = NULL;
+	}
+	record_unref(&r);
+	home_unref(&home);
+	json_decref(id);
+	return name;
 }
 
 void identity_get(struct call *c)

@@ -2,6 +2,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "jmapd/completion.h"
 #include "jmapd/memory.h"
 #include "jmapd/method.h"
 #include "jmapd/preferences.h"
@@ -44,6 +45,8 @@ static const struct method_entry {
 	{ "Identity/get", SUBMISSION, identity_get },
 	{ "Identity/changes", SUBMISSION, identity_changes },
 	{ "Identity/set", SUBMISSION, identity_set, .writes = true },
+	{ "Colleague/query", SUBMISSION, colleague_query },
+	{ "Recipient/query", SUBMISSION, recipient_query },
 	{ "EmailSubmission/get", SUBMISSION, submission_get },
 	{ "EmailSubmission/changes", SUBMISSION, submission_changes },
 	{ "EmailSubmission/query", SUBMISSION, submission_query },

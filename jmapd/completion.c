@@ -1,0 +1,199 @@
+#include "jmapd/completion.h"
+
+#include "jmapd/header_forms.h"
+#include "jmapd/identity.h"
+#include "jmapd/memory.h"
+#include "jmapd/overview.h"
+#include "mailbox/mime/address.h"
+#include "mailbox/mime/mime.h"
+
+#include "lib/base/banned.h"
+
+#define COLLEAGUES_MAX      500u   /* per call; ours: each name is read from another account */
+#define PAGE_EMAILS_MAX     10000u /* ours */
+#define PAGE_RECIPIENTS_MAX 1000u  /* a page ends with the Email that reaches this; ours: each may need a header */
+#define FIELD_ADDRESSES_MAX 1000u  /* read of one header field; ours */
+
+/* Colleagues. ------------------------------------------------------------------------------------------------------ */
+
+static struct view domain_of(struct view address)
+{
+	return view_from(address, view_find(address, 0, '@') + 1);
+}
+
+static bool contains_nocase(struct view text, struct view wanted)
+{
+	while (text.len > wanted.len && !view_starts_nocase(text, wanted))
+		text = view_from(text, 1);
+	return view_starts_nocase(text, wanted);
+}
+
+struct colleagues {
+	struct directory *directory;
+	struct source local; /* a thin node does not fetch an account for a name */
+	struct view domain, text;
+	uint64_t limit;
+	json_t *list;
+	bool has_more;
+};
+
+static void add_colleagues(struct colleagues *found, enum directory_table table)
+{
+	const struct directory *d = found->directory;
+	const bool is_user = table == DIRECTORY_USERS;
+
+	for (size_t i = 0; i < directory_count(d, table) && !found->has_more; i++) {
+		const struct view address = directory_record(d, table, i)->name;
+
+		/* A catch-all is not an address, and an alias with the name of a user has been listed. */
+		if (!view_equal(domain_of(address), found->domain) || !contains_nocase(address, found->text) ||
+		    (!is_user && (address.at[0] == '@' || directory_match(d, address) != DIRECTORY_MATCH_ALIAS)))
+			continue;
+		found->has_more = json_array_size(found->list) == found->limit;
+		if (!found->has_more)
+			(void)json_array_append_new(
+				found->list,
+				json_pack("{s:o?, s:o}", "name", is_user ? identity_name(&found->local, address) : NULL,
+					  "email", json_of_text(address)));
+	}
+}
+
+void colleague_query(struct call *c)
+{
+	const json_t *text = call_arg(c, "text", JSON_STRING);
+	const uint64_t limit = call_number(c, "limit", COLLEAGUES_MAX);
+	struct colleagues found = { .domain = domain_of(c->host->user),
+				    .text = text ? text_of_json(text) : VIEW(""),
+				    .limit = limit < COLLEAGUES_MAX ? limit : COLLEAGUES_MAX };
+
+	if (c->error)
+		return;
+	found.directory = c->host->directory(c->host);
+	found.list = json_array();
+	source_blocking(&found.local, c->host->source->store);
+	add_colleagues(&found, DIRECTORY_USERS);
+	add_colleagues(&found, DIRECTORY_ALIASES);
+	directory_unref(&found.directory);
+	call_count_answer(c, found.list);
+	(void)json_object_set_new(c->out, "list", found.list);
+	(void)json_object_set_new(c->out, "hasMore", json_boolean(found.has_more));
+}
+
+/* Recipients. ------------------------------------------------------------------------------------------------------ */
+
+struct recipients {
+	json_t *by_address; /* {address in lower case: {name, email, count}} */
+	bool has_new;       /* the current Email has added one */
+	struct buf texts, key;
+	struct overview overview;
+};
+
+static json_t *find_recipient(const struct recipients *r)
+{
+	return r->key.len > 0 ? json_object_getn(r->by_address, (const char *)r->key.at, r->key.len) : NULL;
+}
+
+static void count_address(void *recipients, struct view mailbox, struct view host)
+{
+	struct recipients *r = recipients;
+	json_t *count, *entry;
+
+	if (mailbox.len == 0 || host.len == 0)
+		return;
+	buf_clear(&r->key);
+	buf_printf(&r->key, "%.*s@%.*s", VIEW_FMT(mailbox), VIEW_FMT(host));
+	count = json_object_get(find_recipient(r), "count");
+	if (count) {
+		(void)json_integer_set(count, json_integer_value(count) + 1);
+		return;
+	}
+	entry = json_pack("{s:n, s:o, s:i}", "name", "email", json_of_text(buf_view(&r->key)), "count", 1);
+	r->has_new |= json_object_setn_new(r->by_address, (const char *)r->key.at, r->key.len, entry) == 0;
+}
+
+/* Copies the names and the spelling of a header field to the recipients that have no name yet. */
+static void name_recipients(struct recipients *r, struct view header, const char *property)
+{
+	json_t *addresses = NULL, *address;
+	size_t i;
+
+	(void)header_property_get(header, property, &addresses);
+	json_array_foreach(addresses, i, address) {
+		json_t *entry = NULL;
+
+		buf_clear(&r->key);
+		if (mime_fold(VIEW("utf-8"), text_of_json(json_object_get(address, "email")), &r->key) == FAIL_NONE)
+			entry = find_recipient(r);
+		if (json_is_null(json_object_get(entry, "name")))
+			(void)json_object_update(entry, address);
+	}
+	json_decref(addresses);
+}
+
+/* The addresses come from the cached search texts, which are case-folded.  Only a new one needs the header. */
+static void add_recipients(struct jmap_host *h, const struct mail_copy *copy, struct recipients *r)
+{
+	static const char *const properties[] = { "to", "cc", "bcc" };
+	struct summary_texts texts;
+	struct failure why;
+
+	buf_clear(&r->texts);
+	h->read_texts(h, copy, &r->texts);
+	if (summary_texts_open(buf_view(&r->texts), &texts) != FAIL_NONE)
+		return; /* a thin node lacks the message */
+	r->has_new = false;
+	for (enum summary_text field = SUMMARY_TO; field <= SUMMARY_BCC; field++)
+		for (struct view lines = texts.text[field]; lines.len > 0;)
+			address_each(view_cut(&lines, '\n'), FIELD_ADDRESSES_MAX, count_address, r);
+	if (!r->has_new || overview_read_local(h, copy, false, &r->overview, &why) != FAIL_NONE)
+		return;
+	for (size_t i = 0; i < sizeof(properties) / sizeof(properties[0]); i++)
+		name_recipients(r, overview_message(&r->overview), properties[i]);
+}
+
+/* Reads one page from `position` in mails.by_date on, and returns the position after it. */
+static size_t read_page(struct call *c, size_t position, struct recipients *r)
+{
+	const struct email_index *m = c->mails;
+
+	for (unsigned n = 0;
+	     position < m->n && n < PAGE_EMAILS_MAX && json_object_size(r->by_address) < PAGE_RECIPIENTS_MAX;
+	     position++) {
+		const struct mail_copy *copy = m->by_date[position];
+
+		if (mailbox_info(m->boxes[copy->box].mailbox)->special_use != SPECIAL_SENT)
+			continue;
+		add_recipients(c->host, copy, r);
+		n++;
+	}
+	return position;
+}
+
+void recipient_query(struct call *c)
+{
+	const uint64_t position = call_number(c, "position", 0);
+	struct recipients r = { 0 };
+	json_t *list, *entry;
+	const char *key;
+	size_t next;
+
+	if (c->error || !call_mails(c))
+		return;
+	r.by_address = json_object();
+	buf_init(&r.texts, SIZE_MAX);
+	buf_init(&r.key, SIZE_MAX);
+	overview_init(&r.overview);
+	email_index_build_by_date(c->mails);
+	next = read_page(c, position, &r);
+	list = json_array();
+	json_object_foreach(r.by_address, key, entry)
+		(void)json_array_append(list, entry);
+	call_count_answer(c, list);
+	(void)json_object_set_new(c->out, "list", list);
+	(void)json_object_set_new(c->out, "nextPosition",
+				  next < c->mails->n ? json_integer((json_int_t)next) : json_null());
+	overview_finish(&r.overview);
+	buf_finish(&r.key);
+	buf_finish(&r.texts);
+	json_decref(r.by_address);
+}

@@ -1,0 +1,12 @@
+/* jmapd/completion.h - the sources of a client's address completion (docs/web.md).  Internal to jmapd/. */
+#ifndef JMAPD_COMPLETION_H
+#define JMAPD_COMPLETION_H
+
+#include "jmapd/method.h"
+
+/* Colleague/query: the users and aliases of the account's own domain.  Other domains may belong to strangers. */
+method colleague_query;
+/* Recipient/query: the recipients of the messages in Sent, a page at a time and newest first. */
+method recipient_query;
+
+#endif
