@@ -8,6 +8,8 @@
 
 /* The page fetches attachments itself, from any node, and shows them by blob: URLs.  Workers come from 'self' alone. */
 #define BLOB_POLICY "; img-src 'self' blob: data:; media-src blob:; worker-src 'self'"
+/* The editor of formatted mail needs style attributes.  Style sheets, which could restyle the page, stay forbidden. */
+#define EDITOR_POLICY "; style-src-attr 'unsafe-inline'"
 
 static bool next_node(struct node *n, const struct directory *dir, size_t *at, struct directory_node *out)
 {
@@ -71,7 +73,7 @@ void failover_set_content_policy(struct http_exchange *x)
 	struct buf text;
 
 	buf_init(&text, SIZE_MAX);
-	buf_puts(&text, HTTP_CONTENT_POLICY BLOB_POLICY "; connect-src 'self'");
+	buf_puts(&text, HTTP_CONTENT_POLICY BLOB_POLICY EDITOR_POLICY "; connect-src 'self'");
 	for (size_t at = 0; next_node(n, dir, &at, &other);) {
 		buf_putc(&text, ' ');
 		put_origin(n, other.name, &text);

@@ -15,7 +15,6 @@ import { Domains } from './pages/domains.tsx';
 import { Incoming } from './pages/incoming.tsx';
 import { Overview } from './pages/overview.tsx';
 import { Queue } from './pages/queue.tsx';
-import { Signatures } from './pages/signatures.tsx';
 import { Users } from './pages/users.tsx';
 import { mountApp } from './shell.tsx';
 
@@ -23,7 +22,6 @@ import { mountApp } from './shell.tsx';
 const OWN = [
   ['clients', 'Mail clients', MailClients],
   ['incoming', 'Incoming mail', Incoming],
-  ['signatures', 'Names and signatures', Signatures],
   ['deleted', 'Deleted mail', DeletedMail],
   ['password', 'Password', Account],
 ];

@@ -18,26 +18,16 @@ async function openRequestedMailto(): Promise<void> {
   await composeMailto(url);
 }
 
-async function openClickedMailto(event: MouseEvent): Promise<void> {
-  const link = event.target instanceof Element && event.target.closest<HTMLAnchorElement>('a[href^="mailto:" i]');
-
-  if (!link || event.defaultPrevented) return;
-  event.preventDefault();
-  await composeMailto(link.href);
-}
-
 /* Renders the drafts that no conversation shows.  The page has one instance. */
 export function Composers(): JSX.Element | null {
   const user = me.use()?.user;
   const loaded = composerModule.use();
 
   useEffect(() => {
-    if (!user) return undefined;
+    if (!user) return;
     loadIdentities().catch(() => {}); // retried when a composer opens
     loadLocal(user).then((drafts) => drafts.length && loadComposer());
     openRequestedMailto();
-    addEventListener('click', openClickedMailto);
-    return () => removeEventListener('click', openClickedMailto);
   }, [user]);
   return loaded && user ? <loaded.Dock key={user} user={user} /> : null;
 }
