@@ -1,190 +1,191 @@
-/* The reading pane.  Unread messages and the last message are expanded. */
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { date } from '../format.ts';
+/* The reading pane: the toolbar, the subject, and a card for each message. */
+import { ChevronsDownUp, ChevronsUpDown, Forward, Printer, Reply, ReplyAll } from 'lucide-static';
+import type { JSX } from 'preact';
+import { useCallback, useEffect, useMemo, useRef, useState } from 'preact/hooks';
+
+import { t } from '../i18n.ts';
+import { Icon } from '../icon.tsx';
+import type { MenuItem } from '../menu.tsx';
+import { useQuery } from '../node.ts';
 import { ErrorMessage } from '../notices.tsx';
-import { flagEmail, markRead } from './actions.ts';
-import { File, Files } from './attachments.tsx';
-import { fetchEmail, filesOf, partText, sourceOf } from './body.ts';
-import { MessageFrame } from './message_frame.tsx';
-import { MessageText } from './message_text.tsx';
-import { forward, reply, resume } from './reply.ts';
+import { Loading } from '../page.tsx';
+import { markRead } from './actions.ts';
+import { DISPLAYED_MAX, fetchEmail } from './body.ts';
+import { InlineComposers } from './compose.tsx';
+import { call } from './jmap.ts';
+import { inBatches } from './queries.ts';
+import { type Load, MessageCard } from './reader/card.tsx';
+import { Highlighted } from './reader/highlight.tsx';
+import { forward, reply } from './reply.ts';
 import { emailsOf, list, mailboxOf, openThreads, version } from './store.ts';
 import { Toolbar } from './toolbar.tsx';
-
-const BODY_MAX = 2_000_000; // bytes displayed
-
-export function AddressList({ of = [] }) {
-  return (
-    of?.map(({ name, email }, i) => (
-      <>
-        {i > 0 && ', '}
-        <span title={email}>{name || email}</span>
-      </>
-    )) ?? null
-  );
-}
-
-/* Renders the text and HTML parts in order. */
-function Body({ email, files }) {
-  return email.htmlBody.map((part, i) => {
-    const { partId, type } = part;
-    const value = partText(email, part);
-
-    if (value === undefined) return null;
-    return (
-      <div key={partId}>
-        {type === 'text/html' ? (
-          <MessageFrame html={value} files={files} title={i ? `Message, part ${i + 1}` : 'Message'} />
-        ) : (
-          <MessageText text={value} />
-        )}
-        {email.bodyValues[partId].isTruncated && (
-          <p class="quiet">This message is too long to show in full. Download “Original” for the whole message.</p>
-        )}
-      </div>
-    );
-  });
-}
-
-function Head({ email, whole }) {
-  return (
-    <dl class="people">
-      <dt>From</dt>
-      <dd>{email.from?.map(({ name, email: address }) => `${name ?? ''} <${address}>`.trim()).join(', ')}</dd>
-      <dt>To</dt>
-      <dd>
-        <AddressList of={whole.to} />
-      </dd>
-      {whole.cc?.length > 0 && (
-        <>
-          <dt>Cc</dt>
-          <dd>
-            <AddressList of={whole.cc} />
-          </dd>
-        </>
-      )}
-    </dl>
-  );
-}
-
-function Message({ email, isOpen, toggle }) {
-  const [whole, setWhole] = useState();
-  const [why, setWhy] = useState();
-  const files = useMemo(() => whole && filesOf(whole), [whole]);
-
-  useEffect(() => {
-    if (isOpen && !whole) fetchEmail(email, BODY_MAX).then(setWhole, (trouble) => setWhy(trouble.message));
-  }, [isOpen, email.id]);
-  return (
-    <article class={isOpen ? 'message open' : 'message'} aria-label={`From ${email.from?.[0]?.name || email.from?.[0]?.email}`}>
-      <header>
-        <button type="button" class="fold" aria-expanded={isOpen} onClick={toggle}>
-          <strong>
-            <AddressList of={email.from} />
-          </strong>
-          <time datetime={email.receivedAt}>{date(email.receivedAt)}</time>
-        </button>
-        <button
-          type="button"
-          class="star"
-          aria-pressed={Boolean(email.keywords.$flagged)}
-          aria-label="Flag"
-          onClick={() => flagEmail(email)}
-        >
-          {email.keywords.$flagged ? '★' : '☆'}
-        </button>
-      </header>
-      {why && !whole && <ErrorMessage>{why}</ErrorMessage>}
-      {isOpen && !whole && !why && (
-        <p class="quiet" role="status">
-          Loading…
-        </p>
-      )}
-      {isOpen && whole && (
-        <>
-          <Head email={email} whole={whole} />
-          {/* Above the body, whose height changes as it loads: a button that moves loses clicks. */}
-          <div class="actions">
-            {email.keywords.$draft ? (
-              <button type="button" data-key="reply" onClick={() => resume(whole)}>
-                Continue editing
-              </button>
-            ) : (
-              <>
-                <button type="button" data-key="reply" onClick={() => reply(whole)}>
-                  Reply
-                </button>
-                <button type="button" data-key="all" onClick={() => reply(whole, true)}>
-                  Reply to all
-                </button>
-                <button type="button" data-key="forward" onClick={() => forward(whole)}>
-                  Forward
-                </button>
-              </>
-            )}
-            <File file={sourceOf(whole)}>Original</File>
-          </div>
-          <Body email={whole} files={files} />
-          <Files files={files} />
-        </>
-      )}
-    </article>
-  );
-}
+import type { Email, EmailSummary, Id } from './types.ts';
 
 /* Returns the Emails of a thread.  Those in Trash or Junk are hidden, unless that folder is open. */
-function useMails(thread) {
+function useEmails(thread: Id): EmailSummary[] {
   version.use();
-  const aside = ['trash', 'junk'].map((role) => mailboxOf(role)?.id).filter((id) => id && id !== list.mailbox);
-  const mails = emailsOf(thread);
-  const here = mails.filter(({ mailboxIds }) => !Object.keys(mailboxIds).every((id) => aside.includes(id)));
+  const hidden = ['trash', 'junk'].map((role) => mailboxOf(role, list.accountId)?.id).filter((id) => id !== list.mailbox);
+  const all = emailsOf(thread);
+  const visible = all.filter(({ mailboxIds }) => !Object.keys(mailboxIds).every((id) => hidden.includes(id)));
 
-  return here.length ? here : mails;
+  return visible.length ? visible : all;
 }
 
-export function Conversation({ thread }) {
-  const mails = useMails(thread);
-  const [toggled, setToggled] = useState({}); // { id: is it open }
-  const [why, setWhy] = useState();
-  const heading = useRef();
-  const isHere = mails.length > 0;
+/* Returns a function that fetches each message once. */
+function useLoad(): Load {
+  return useMemo(() => {
+    const loaded = new Map<Id, Promise<Email>>();
+
+    return (summary) => {
+      const email = loaded.get(summary.id) ?? fetchEmail(summary, DISPLAYED_MAX);
+
+      loaded.set(summary.id, email);
+      email.catch(() => loaded.delete(summary.id));
+      return email;
+    };
+  }, []);
+}
+
+/* The list knows the preview of only one message in each conversation. */
+function usePreviews(collapsed: EmailSummary[]): ReadonlyMap<Id, string | undefined> {
+  const [previews, setPreviews] = useState(new Map<Id, string | undefined>());
+  const missing = collapsed.filter(({ id, preview }) => preview === undefined && !previews.has(id)).map(({ id }) => id);
 
   useEffect(() => {
-    openThreads([thread]).catch((trouble) => setWhy(trouble.message));
-  }, [thread]);
-  useEffect(() => {
-    if (isHere) heading.current.focus({ preventScroll: true });
-  }, [thread, isHere]);
-  useEffect(() => {
-    // expand unread messages, and initially the last one; they stay expanded once read
-    const fresh = mails.filter(({ id, keywords }) => !keywords.$seen && !(id in toggled));
-    const last = Object.keys(toggled).length ? [] : mails.slice(-1);
-    if (fresh.length + last.length === 0) return;
-    setToggled({ ...toggled, ...Object.fromEntries([...fresh, ...last].map(({ id }) => [id, true])) });
-    if (fresh.length) markRead([thread], true);
-  }, [thread, mails.length]);
+    inBatches(missing, async (ids) => {
+      const [{ list: found }] = await call(['Email/get', { accountId: list.accountId, ids, properties: ['preview'] }]);
 
-  if (why) return <ErrorMessage>{why}</ErrorMessage>;
-  if (!isHere)
-    return (
-      <p class="quiet" role="status">
-        Loading…
-      </p>
-    );
+      setPreviews((known) => new Map([...known, ...found.map(({ id, preview }) => [id, preview] as const)]));
+    }).catch(() => {}); // expanding the message shows the error
+  }, [missing.join()]);
+  return previews;
+}
+
+type Expansion = [isExpanded: (id: Id) => boolean, setExpanded: (ids: Id[], isExpanded: boolean) => void];
+
+/* A message starts expanded if it is unread, the last one, or the one that a search found. */
+function useExpansion(emails: EmailSummary[]): Expansion {
+  const initial = useRef(new Map<Id, boolean>()).current;
+  const [chosen, setChosen] = useState<Record<Id, boolean>>({});
+  const last = emails.findLast(({ keywords }) => !keywords.$draft);
+
+  for (const email of emails.filter(({ id }) => !initial.has(id))) {
+    const isFound = Boolean(list.isSearch) && list.rows.some((row) => row?.emailId === email.id);
+
+    initial.set(email.id, !email.keywords.$seen || Boolean(email.keywords.$draft) || email === last || isFound);
+  }
+  return [
+    (id) => chosen[id] ?? initial.get(id) ?? false,
+    (ids, isExpanded) => setChosen((known) => ({ ...known, ...Object.fromEntries(ids.map((id) => [id, isExpanded])) })),
+  ];
+}
+
+/* Waits until the cards have been rendered and have their content. */
+async function settled(pane: HTMLElement | null): Promise<void> {
+  do await new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)));
+  while (pane?.isConnected && pane.querySelector('[aria-busy="true"]'));
+}
+
+/* The shortcuts press these buttons by their `data-key`. */
+function ReplyButtons({ target, load }: { target: EmailSummary; load: Load }): JSX.Element {
+  const buttons: [key: string, label: string, icon: string, work: (email: Email) => unknown][] = [
+    ['reply', t('Reply'), Reply, reply],
+    ['all', t('Reply all'), ReplyAll, (email) => reply(email, true)],
+    ['forward', t('Forward'), Forward, forward],
+  ];
+
+  return (
+    <>
+      {buttons.map(([key, label, icon, work]) => (
+        <button
+          key={key}
+          type="button"
+          class="reply-button plain"
+          data-key={key}
+          aria-label={label}
+          title={label}
+          onClick={() => load(target).then(work)}
+        >
+          <Icon of={icon} />
+          <span>{label}</span>
+        </button>
+      ))}
+    </>
+  );
+}
+
+function Thread({ thread, emails }: { thread: Id; emails: EmailSummary[] }): JSX.Element {
+  const pane = useRef<HTMLDivElement>(null);
+  const load = useLoad();
+  const [isExpanded, setExpanded] = useExpansion(emails);
+  const previews = usePreviews(emails.filter(({ id }) => !isExpanded(id)));
+  const [printed, setPrinted] = useState<Id[]>(); // undefined: all
+  const ids = emails.map(({ id }) => id);
+  const target = emails.findLast(({ keywords }) => !keywords.$draft);
+
+  useEffect(() => {
+    pane.current?.querySelector('h1')?.focus({ preventScroll: true });
+    pane.current?.querySelector('.message + .message.open:not(.open ~ *)')?.scrollIntoView({ block: 'nearest' });
+  }, []);
+  useEffect(() => {
+    if (emails.some(({ keywords }) => !keywords.$seen)) markRead([thread], true);
+  }, [ids.join()]);
+
+  async function printMessages(chosen: Id[]): Promise<void> {
+    setExpanded(chosen, true);
+    setPrinted(chosen);
+    await settled(pane.current);
+    addEventListener('afterprint', () => setPrinted(undefined), { once: true });
+    if (pane.current) print();
+  }
+
+  const expansion: MenuItem = ids.every(isExpanded)
+    ? { label: t('Collapse all'), icon: ChevronsDownUp, run: () => setExpanded(ids, false) }
+    : { label: t('Expand all'), icon: ChevronsUpDown, run: () => setExpanded(ids, true) };
+  const printing: MenuItem = { label: t('Print'), icon: Printer, run: () => printMessages(ids) };
+
+  return (
+    <>
+      <Toolbar
+        isOpen
+        leading={target && <ReplyButtons target={target} load={load} />}
+        more={ids.length > 1 ? [expansion, printing] : [printing]}
+      />
+      <div ref={pane} class="thread">
+        <h1 tabindex={-1} dir="auto">
+          <Highlighted text={emails[0]?.subject || t('(no subject)')} />
+        </h1>
+        {emails.map((email) => (
+          <MessageCard
+            key={email.id}
+            summary={email}
+            preview={email.preview ?? previews.get(email.id)}
+            isExpanded={isExpanded(email.id)}
+            isPrinted={printed?.includes(email.id) ?? true}
+            load={load}
+            toggle={() => setExpanded([email.id], !isExpanded(email.id))}
+            print={() => printMessages([email.id])}
+          />
+        ))}
+        <InlineComposers thread={thread} accountId={list.accountId} />
+      </div>
+    </>
+  );
+}
+
+export function Conversation({ thread }: { thread: Id }): JSX.Element {
+  const emails = useEmails(thread);
+  const { accountId } = list;
+  const [isLoaded, error] = useQuery(useCallback(() => openThreads([thread]).then(() => true), [thread, accountId]));
+
+  if (emails.length) return <Thread key={`${accountId} ${thread}`} thread={thread} emails={emails} />;
   return (
     <>
       <Toolbar isOpen />
-      <h1 ref={heading} tabindex="-1">
-        {mails[0].subject || '(no subject)'}
-      </h1>
-      {mails.map((email) => (
-        <Message
-          key={email.id}
-          email={email}
-          isOpen={toggled[email.id] ?? false}
-          toggle={() => setToggled({ ...toggled, [email.id]: !toggled[email.id] })}
-        />
-      ))}
+      <div class="thread">
+        {error && <ErrorMessage>{error}</ErrorMessage>}
+        {!error && (isLoaded ? <p class="quiet">{t('This conversation no longer exists.')}</p> : <Loading />)}
+      </div>
     </>
   );
 }

@@ -1,0 +1,188 @@
+/* One message of a conversation: a header line and, if it is expanded, the body. */
+import {
+  ChevronDown,
+  Code,
+  Download,
+  EllipsisVertical,
+  Forward,
+  Paperclip,
+  Printer,
+  Reply,
+  ReplyAll,
+  Star,
+} from 'lucide-static';
+import type { JSX } from 'preact';
+import { useCallback, useId, useState } from 'preact/hooks';
+
+import { date } from '../../format.ts';
+import { locale, t } from '../../i18n.ts';
+import { Avatar, Icon, IconButton } from '../../icon.tsx';
+import { Menu, type MenuItem } from '../../menu.tsx';
+import { useQuery } from '../../node.ts';
+import { ErrorMessage } from '../../notices.tsx';
+import { Loading } from '../../page.tsx';
+import { flagEmail } from '../actions.ts';
+import { saveFile } from '../attachments.tsx';
+import { sourceOf } from '../body.ts';
+import { loadColleagues } from '../contacts.ts';
+import { loadIdentities } from '../identities.ts';
+import { forward, forwardAsAttachment, reply, resume } from '../reply.ts';
+import type { Address, Email, EmailSummary } from '../types.ts';
+import { HeaderFields, nameOf, recipientSummary } from './addresses.tsx';
+import { SenderBanners } from './banners.tsx';
+import { Highlighted } from './highlight.tsx';
+import { MessageBody } from './message_body.tsx';
+import { showSource } from './source.tsx';
+import { offersUnsubscribe, Unsubscribe } from './unsubscribe.tsx';
+
+export type Load = (email: EmailSummary) => Promise<Email>;
+
+interface CardProps {
+  summary: EmailSummary;
+  preview?: string;
+  isExpanded: boolean;
+  isPrinted: boolean;
+  load: Load;
+  toggle: () => void;
+  print: () => Promise<void>;
+}
+
+interface Content {
+  email: Email;
+  colleagues: Address[];
+}
+
+/* The body waits for all that the warnings depend on, so that none comes after the text has been read. */
+async function loadContent(summary: EmailSummary, load: Load): Promise<Content> {
+  const [email, colleagues] = await Promise.all([load(summary), loadColleagues(), loadIdentities().catch(() => [])]);
+
+  return { email, colleagues };
+}
+
+/* "18:14" today, "24 Dec, 18:14" this year, else "24 Dec 2025". */
+function shortTime(time: string): string {
+  const [then, now] = [new Date(time), new Date()];
+
+  if (then.toDateString() === now.toDateString()) return then.toLocaleTimeString(locale, { timeStyle: 'short' });
+  if (then.getFullYear() !== now.getFullYear()) return then.toLocaleDateString(locale, { dateStyle: 'medium' });
+  return then.toLocaleString(locale, { day: 'numeric', month: 'short', hour: 'numeric', minute: '2-digit' });
+}
+
+function menuItems({ summary, load, print }: CardProps): (MenuItem | false)[] {
+  const on = (work: (email: Email) => unknown) => (): Promise<unknown> => load(summary).then(work);
+  const isSent = !summary.keywords.$draft;
+
+  return [
+    isSent && { label: t('Reply'), icon: Reply, run: on(reply) },
+    isSent && { label: t('Reply all'), icon: ReplyAll, run: on((email) => reply(email, true)) },
+    isSent && { label: t('Forward'), icon: Forward, run: on(forward) },
+    isSent && { label: t('Forward as attachment'), icon: Paperclip, run: on(forwardAsAttachment) },
+    { label: t('Print message'), icon: Printer, run: print },
+    { label: t('View source'), icon: Code, run: on((email) => showSource(sourceOf(email))) },
+    { label: t('Download original'), icon: Download, run: on((email) => saveFile(sourceOf(email))) },
+  ];
+}
+
+function Sender({ summary, preview, isExpanded, toggle }: CardProps): JSX.Element {
+  const author = summary.from?.[0];
+
+  return (
+    <button type="button" class="sender" aria-expanded={isExpanded} onClick={toggle}>
+      <Avatar name={author?.name} email={author?.email ?? ''} />
+      <strong dir="auto">
+        <Highlighted text={nameOf(author)} />
+      </strong>
+      {summary.keywords.$draft && <span class="mark bad">{t('Draft')}</span>}
+      {isExpanded && author?.name && (
+        <span class="address" dir="ltr">
+          {author.email}
+        </span>
+      )}
+      {!isExpanded && (
+        <span class="preview">
+          <bdi>
+            <Highlighted text={preview ?? ''} />
+          </bdi>
+        </span>
+      )}
+    </button>
+  );
+}
+
+export function MessageCard(props: CardProps): JSX.Element {
+  const { summary, isExpanded, isPrinted, load } = props;
+  const detailsId = useId();
+  const [showsDetails, setDetails] = useState(false);
+  const [content, error, retry] = useQuery(
+    useCallback(async () => (isExpanded ? loadContent(summary, load) : undefined), [summary.id, isExpanded]),
+  );
+  const email = isExpanded ? content?.email : undefined;
+  const isLoading = isExpanded && !email && !error;
+
+  return (
+    <article
+      class={`message ${isExpanded ? 'open' : ''} ${isPrinted ? '' : 'not-printed'}`}
+      aria-label={t('From {sender}', { sender: nameOf(summary.from?.[0]) })}
+      aria-busy={isLoading}
+    >
+      <header>
+        <Sender {...props} />
+        {isExpanded && (
+          <button
+            type="button"
+            class="recipients-summary plain"
+            title={t('Details')}
+            aria-expanded={showsDetails}
+            aria-controls={email && detailsId}
+            onClick={() => setDetails(!showsDetails)}
+          >
+            <span>{recipientSummary(email ?? summary)}</span>
+            <span class="visually-hidden">{t('Details')}</span>
+            <Icon of={ChevronDown} />
+          </button>
+        )}
+        <span class="trailing">
+          {email && offersUnsubscribe(email) && <Unsubscribe email={email} keywords={summary.keywords} />}
+          {!isExpanded && summary.hasAttachment && <Icon of={Paperclip} />}
+          <time datetime={summary.receivedAt} title={date(summary.receivedAt)}>
+            {shortTime(summary.receivedAt)}
+          </time>
+          <IconButton
+            icon={Star}
+            class="message-star"
+            label={t('Star')}
+            pressed={Boolean(summary.keywords.$flagged)}
+            onClick={() => flagEmail(summary)}
+          />
+          <Menu label={t('Message options')} icon={EllipsisVertical} items={() => menuItems(props)} />
+        </span>
+      </header>
+      {isExpanded && (
+        <div class="message-content">
+          {isLoading && <Loading />}
+          {error && !email && (
+            <div class="actions">
+              <ErrorMessage>{error}</ErrorMessage>
+              <button type="button" onClick={retry}>
+                {t('Try again')}
+              </button>
+            </div>
+          )}
+          {email && content && (
+            <>
+              <HeaderFields email={email} id={detailsId} isFolded={!showsDetails} />
+              {summary.keywords.$draft ? (
+                <button type="button" class="main resume" onClick={() => resume(email)}>
+                  {t('Continue editing')}
+                </button>
+              ) : (
+                <SenderBanners email={email} colleagues={content.colleagues} />
+              )}
+              <MessageBody email={email} title={t('Message')} />
+            </>
+          )}
+        </div>
+      )}
+    </article>
+  );
+}

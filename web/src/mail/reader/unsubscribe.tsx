@@ -1,0 +1,102 @@
+/* Leaving a mailing list: by a request from the node (RFC 8058), or else by mail or on the list's page (RFC 2369). */
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+
+import { showModal } from '../../dialog.tsx';
+import { useWork } from '../../forms.tsx';
+import { t } from '../../i18n.ts';
+import { ErrorMessage, showToast } from '../../notices.tsx';
+import { call } from '../jmap.ts';
+import { changeMail } from '../store.ts';
+import type { Email, EmailSummary } from '../types.ts';
+import { nameOf } from './addresses.tsx';
+import { composeMailto } from './mailto.ts';
+
+declare module '../types.ts' {
+  interface Responses {
+    'Email/unsubscribe': object;
+  }
+}
+
+function urlOf(email: Email, scheme: RegExp): URL | undefined {
+  const urls = email['header:List-Unsubscribe:asURLs']?.map((url) => url.replace(/\s/g, ''));
+  const found = urls?.find((url) => scheme.test(url) && URL.canParse(url));
+
+  return found ? new URL(found) : undefined;
+}
+
+const mailtoOf = (email: Email): URL | undefined => urlOf(email, /^mailto:/i);
+const pageOf = (email: Email): URL | undefined => urlOf(email, /^https?:/i);
+
+/* An answer to forged mail would only confirm the address. */
+export function offersUnsubscribe(email: Email): boolean {
+  return !email.failedDmarc && Boolean(mailtoOf(email) ?? pageOf(email));
+}
+
+async function postUnsubscribe({ accountId, id }: Email): Promise<void> {
+  await call(['Email/unsubscribe', { accountId, id }]);
+  // The keyword is only a reminder, which a read-only folder refuses.
+  changeMail(() => call(['Email/set', { accountId, update: { [id]: { 'keywords/$unsubscribed': true } } }])).catch(() => {});
+}
+
+function Choices({ email, close }: { email: Email; close: (isDone?: boolean) => void }): JSX.Element {
+  const [isBusy, error, post] = useWork(() => postUnsubscribe(email).then(() => close(true)));
+  const [mailto, page] = [mailtoOf(email), pageOf(email)];
+  const isOneClick = Boolean(email.oneClickUnsubscribeUrl) && !error;
+
+  function write(url: URL): void {
+    close();
+    composeMailto(url.href, email);
+  }
+
+  return (
+    <>
+      <p>
+        {isOneClick
+          ? t('The sender will be asked to stop sending you mail from this list.')
+          : t('To leave this list, follow the sender’s own procedure.')}
+      </p>
+      {error && <ErrorMessage>{t('The request to unsubscribe failed: {reason}', { reason: error })}</ErrorMessage>}
+      <div class="actions">
+        <button type="button" onClick={() => close()}>
+          {t('Cancel')}
+        </button>
+        {isOneClick && (
+          <button type="button" class="main" aria-disabled={isBusy} onClick={() => post()}>
+            {isBusy ? t('Working…') : t('Unsubscribe')}
+          </button>
+        )}
+        {!isOneClick && page && (
+          <a href={page.href} target="_blank" rel="noopener noreferrer" onClick={() => setTimeout(close)}>
+            {t('Unsubscribe at {host}', { host: page.hostname })}
+          </a>
+        )}
+        {!isOneClick && mailto && (
+          <button type="button" class="main" onClick={() => write(mailto)}>
+            {t('Unsubscribe by mail')}
+          </button>
+        )}
+      </div>
+    </>
+  );
+}
+
+export function Unsubscribe({ email, keywords }: { email: Email } & Pick<EmailSummary, 'keywords'>): JSX.Element {
+  const [isDone, setDone] = useState(false);
+
+  async function ask(): Promise<void> {
+    const title = t('Unsubscribe from {sender}?', { sender: nameOf(email.from?.[0]) });
+
+    if (!(await showModal<boolean>({ title, render: (close) => <Choices email={email} close={close} /> }))) return;
+    setDone(true);
+    showToast(t('You have been unsubscribed.'));
+  }
+
+  return isDone || keywords.$unsubscribed ? (
+    <span class="unsubscribe quiet">{t('Unsubscribed')}</span>
+  ) : (
+    <button type="button" class="unsubscribe plain" onClick={ask}>
+      {t('Unsubscribe')}
+    </button>
+  );
+}
