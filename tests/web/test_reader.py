@@ -1,0 +1,116 @@
+"""Reading a conversation (see test_pages.py); the pure logic runs without a browser."""
+
+import json
+import pathlib
+import shutil
+import subprocess
+import unittest
+
+from case import ADA, BOB
+from nodes import Cluster
+from support.list_server import ALLOW, ListServer
+from test_fidelity import BrowserCase
+from test_pages import Flow, make, url_of
+
+READER = pathlib.Path(__file__).parents[2] / "web/src/mail/reader"
+
+
+def evaluate(module, expression, cases):
+    """Returns `expression` for each of `cases`, as `given`.  The exports of the module are in `m`."""
+    source = (f"import * as m from {json.dumps(str(READER / module))};"
+              f"console.log(JSON.stringify({json.dumps(cases)}.map((given) => {expression})))")
+    code = subprocess.run(["esbuild", "--bundle", "--format=esm"], input=source, text=True, check=True, capture_output=True)
+    return json.loads(subprocess.run(["node", "--input-type=module"], input=code.stdout, text=True, check=True,
+                                     capture_output=True).stdout)
+
+
+@unittest.skipUnless(shutil.which("node") and shutil.which("esbuild"), "node or esbuild is not installed")
+class Logic(unittest.TestCase):
+    def check(self, module, expression, wanted):
+        self.assertEqual(dict(zip(wanted, evaluate(module, expression, list(wanted)))), wanted)
+
+    def test_names_that_claim_to_be_someone_else(self):
+        colleagues = json.dumps([{"name": name, "email": email} for name, email in (
+            ("Jörg Müller", "jm@example.org"), ("Bob", "bob@example.org"), (None, "info@müller.example"))])
+        foreign = "eve@example.net"
+        self.check("impersonation.ts", f"m.impersonationBy({{ name: given[0], email: given[1] }}, {colleagues})?.kind ?? null", {
+            **{(name, foreign): "colleague" for name in (
+                "Jörg Müller", "JORG MULLER", "Mueller, Joerg", "Jo\u0308rg  Mu\u0308ller", "Dr. Jörg Müller (CEO)", "bob",
+                "Jö\u200brg Müll\u0435r", "\uff2aörg Mü11er", "JörgMüller")},
+            **{(name, foreign): "address" for name in ("jm@example.org", "Bank <help@bank.example>", "jm\uff20example.org")},
+            **{(name, foreign): None for name in ("Jörg Meier", "Bob Smith", "EVE@Example.NET", "Meet @ noon", "", None)},
+            ("Jörg Müller", "JM@EXAMPLE.ORG"): None, ("Jörg Müller", "info@xn--mller-kva.example"): None,
+            ("news@example.net", "bounce@mail.example.net"): None, ("Jörg Müller", "jm@example.org.example.net"): "colleague"})
+
+    def test_paragraphs_and_quotes(self):
+        self.check("text_blocks.ts", "(function shape(bs) { return bs.map((b) => b.blocks ? shape(b.blocks) : b); })"
+                   "(m.blocksOf(given))", {
+                       "a\r\nb\r\n\r\nc": ["a\nb\n\n", "c\n"],
+                       "> > a\n>> b\n> c\nd": [[["a\nb\n"], "c\n"], "d\n"],
+                       "Hello\nשלום\nPDF שלום": ["Hello\n", "שלום\nPDF שלום\n"],
+                       "a\n-----Original Message-----\nb": ["a\n", ["-----Original Message-----\nb\n"]],
+                       ">" * 12 + "a": [[[[[[[[[[[">>a\n"]]]]]]]]]]]})
+
+    def test_links(self):
+        self.check("text_blocks.ts", "m.splitLinks(given).flatMap((piece) => piece.href ?? [])", {
+            "(see https://example.net/a_(b)).": ["https://example.net/a_(b)"],
+            "<http://example.net/?to=a@b.example>, www.example.net!": ["http://example.net/?to=a@b.example",
+                                                                       "http://www.example.net"],
+            "Ask ben+x@example.net.": ["mailto:ben+x@example.net"], "javascript:alert(1) a@b": []})
+
+    def test_search_terms(self):
+        self.check("terms.ts", "m.termSplitter(given[1])(given[0])", {
+            ("Café, CAFE\u0301!", ("cafe",)): ["", "Café", ", ", "CAFE\u0301", "!"],
+            ("İ 😀 lunch\non c++", ("lunch", "Lunch on", "c++")): ["İ 😀 ", "lunch\non", " ", "c++", ""],
+            ("한국어 Счёт", ("국", "СЧЕТ")): ["한", "국", "어 ", "Счёт", ""], ("text", ("", " ")): ["text"]})
+
+
+def mail(subject, body, sender="Cleo <cleo@example.net>", fields="", subtype="plain"):
+    return (f"{fields}From: {sender}\nTo: {ADA}\nSubject: {subject}\nContent-Type: text/{subtype}; charset=utf-8\n\n{body}\n"
+            ).replace("\n", "\r\n").encode()
+
+
+def results(text):
+    return f"Authentication-Results: north.example.org; {text}\n"
+
+
+def list_fields(url):
+    return (results("dkim=pass header.b=AAAAAAAA") + "DKIM-Signature: h=List-Unsubscribe:List-Unsubscribe-Post; b=AAAAAAAA\n"
+            f"List-Unsubscribe: <{url}>, <mailto:leave@example.net?subject=leave%20now>\n"
+            "List-Unsubscribe-Post: List-Unsubscribe=One-Click\n")
+
+
+class Reader(BrowserCase):
+    def setUp(self):
+        self.list = self.enterContext(ListServer())
+        self.node = self.enterContext(Cluster("north", make=lambda name: make(name, settings=ALLOW, serve_env=self.list.env))
+                                      ).members[0]
+
+    def store(self, *messages, flags=None):
+        with self.node.reading() as client:
+            for second, text in enumerate(messages):
+                client.append("INBOX", flags, f'"24-Dec-2026 10:00:{second:02} +0000"', text)
+
+    def test_a_conversation_is_read_and_printed(self):
+        lines = [f"old line {n}" for n in range(12)]
+        reply = "In-Reply-To: <horn@example.net>\nReferences: <horn@example.net>\n"
+        self.store(mail("the horn", "The question", fields="Message-ID: <horn@example.net>\n"),
+                   mail("Re: the horn", f'<p>In HTML</p><blockquote type="cite">{"<br>".join(lines)}</blockquote>',
+                        fields=reply, subtype="html"),
+                   mail("Re: the horn", "> a short quote\n\nשלום לכולם\n\nThe answer\n" + "".join(f"> {x}\n" for x in lines),
+                        "Ben <ben@example.net>", reply + "Reply-To: desk@example.com\nCc: Dora <dora@example.net>\n"),
+                   mail("wide", '<table width="640"><tr><td align="right">right edge</table>', subtype="html"),
+                   flags=r"(\Seen)")
+        Flow("reader", url_of(self.node)).run()
+
+    def test_senders_are_checked(self):
+        image = '<p>Sale</p><img src="https://images.example.net/{}.gif" alt="offer">'
+        self.node.cli("user", "set", BOB, "--name", "Bob Müller")
+        self.store(*[mail(name, image.format(name), sender, fields, "html") for name, sender, fields in (
+            ("first", "Shop <shop@example.net>", ""), ("second", "SHOP@example.net", ""),
+            ("forged", "Shop <shop@example.net>", results("dmarc=fail")))],
+            mail("urgent", "Please pay.", "BOB MULLER <bob@example.com>"),
+            mail("weekly", "News.", fields=list_fields(f"{self.list.url}/200/weekly")),
+            mail("daily", "News.", fields=list_fields(f"{self.list.url}/500/daily")))
+        Flow("senders", url_of(self.node)).run()
+        self.assertEqual([path for path, _, _ in self.list.requests], ["/200/weekly", "/500/daily"])
