@@ -80,6 +80,13 @@ function useExpansion(emails: EmailSummary[]): Expansion {
   ];
 }
 
+let printOpenThread: (() => Promise<void>) | undefined;
+
+/* Prints the open conversation, with all its messages expanded. */
+export async function printConversation(): Promise<void> {
+  await printOpenThread?.();
+}
+
 /* Waits until the cards have been rendered and have their content. */
 async function settled(pane: HTMLElement | null): Promise<void> {
   do await new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)));
@@ -139,10 +146,17 @@ function Thread({ thread, emails }: { thread: Id; emails: EmailSummary[] }): JSX
     if (pane.current) print();
   }
 
+  useEffect(() => {
+    printOpenThread = () => printMessages(ids);
+    return () => {
+      printOpenThread = undefined;
+    };
+  });
+
   const expansion: MenuItem = ids.every(isExpanded)
     ? { label: t('Collapse all'), icon: ChevronsDownUp, run: () => setExpanded(ids, false) }
     : { label: t('Expand all'), icon: ChevronsUpDown, run: () => setExpanded(ids, true) };
-  const printing: MenuItem = { label: t('Print'), icon: Printer, run: () => printMessages(ids) };
+  const printing: MenuItem = { label: t('Print'), icon: Printer, run: printConversation };
 
   return (
     <>
