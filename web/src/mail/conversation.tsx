@@ -11,7 +11,7 @@ import { ErrorMessage } from '../notices.tsx';
 import { Loading } from '../page.tsx';
 import { markRead } from './actions.ts';
 import { DISPLAYED_MAX, fetchEmail } from './body.ts';
-import { InlineComposers } from './compose.tsx';
+import { InlineComposers, useIsAnswering } from './compose.tsx';
 import { call } from './jmap.ts';
 import { inBatches } from './queries.ts';
 import { type Load, MessageCard } from './reader/card.tsx';
@@ -21,12 +21,16 @@ import { emailsOf, list, mailboxOf, openThreads, version } from './store.ts';
 import { Toolbar } from './toolbar.tsx';
 import type { Email, EmailSummary, Id } from './types.ts';
 
-/* Returns the Emails of a thread.  Those in Trash or Junk are hidden, unless that folder is open. */
+/* Returns the Emails of a thread.  Those in Trash or Junk are hidden, unless that folder is open; so are drafts while
+ * a composer shows them. */
 function useEmails(thread: Id): EmailSummary[] {
   version.use();
   const hidden = ['trash', 'junk'].map((role) => mailboxOf(role, list.accountId)?.id).filter((id) => id !== list.mailbox);
   const all = emailsOf(thread);
-  const visible = all.filter(({ mailboxIds }) => !Object.keys(mailboxIds).every((id) => hidden.includes(id)));
+  const isAnswering = useIsAnswering({ thread, accountId: list.accountId });
+  const visible = all.filter(
+    ({ mailboxIds, keywords }) => !(isAnswering && keywords.$draft) && !Object.keys(mailboxIds).every((id) => hidden.includes(id)),
+  );
 
   return visible.length ? visible : all;
 }

@@ -9,7 +9,7 @@ import DOMPurify, { type Config, type DOMPurify as Purifier, type UponSanitizeAt
 
 import { t } from '../i18n.ts';
 import { cidOf } from './body.ts';
-import { FORM_CONTROLS, replaceControls, SUBSTITUTES } from './reader/substitutes.ts';
+import { FORM_CONTROLS, measureControls, replaceControls, SUBSTITUTES } from './reader/substitutes.ts';
 
 /* DOMPurify tests the value of every attribute against ALLOWED_URI_REGEXP, unless it is told that the attribute holds no URL. */
 const PLAIN_ATTRIBUTES = `
@@ -208,6 +208,18 @@ function resolveImages(page: HTMLElement, resolve: Resolve): void {
     sheet.textContent = resolveCss(sheet.textContent ?? '', resolve).replace(CSS_ID, (_, id: string) => `#${safeName(id)}`);
 }
 
+/* The controls are measured in a copy that has no images. */
+function disableForms(space: Workspace, page: HTMLElement): void {
+  if (!page.querySelector(FORM_CONTROLS)) return;
+  const copy = page.cloneNode(true) as HTMLElement;
+
+  resolveImages(copy, () => undefined);
+  replaceControls(
+    page,
+    whileLaidOut(space, copy, () => measureControls(copy)),
+  );
+}
+
 export interface Sanitized {
   page: HTMLElement; // an <html> element
   doctype: string; // as markup
@@ -234,7 +246,7 @@ export async function sanitize(html: string, { loadsRemote = false, inline }: Sa
     hasRemote = true;
     return loadsRemote ? url : undefined;
   });
-  if (page.querySelector(FORM_CONTROLS)) whileLaidOut(space, page, () => replaceControls(page));
+  disableForms(space, page);
   return { page, doctype: doctype ? new XMLSerializer().serializeToString(doctype) : '', hasRemote };
 }
 

@@ -11,6 +11,7 @@ import { otherAccountIds, placeOf } from './folders/tree.ts';
 import { chooseFolder } from './folders.tsx';
 import { isDrawerOpen, startSearch, stopSearch } from './frame.ts';
 import { ownAccountId } from './jmap.ts';
+import { printConversation } from './conversation.tsx';
 import { closeConversation, navigate, openConversation, route, search } from './location.ts';
 import { compose } from './open_composer.ts';
 import { cursor, focusList, selectAll, selected, selectNone, selectTo, setCursor, targetThreads, toggle } from './selection.ts';
@@ -99,7 +100,7 @@ function conversationShortcuts(): Shortcut[] {
     ['b', t('Snooze'), command('snooze')],
     ['s', t('Add or remove the star'), command('star')],
     ['u', t('Mark as read or unread'), command('read')],
-    ['p', t('Print'), () => route.get().thread && print()],
+    ['p', t('Print'), printConversation],
     ['j', t('Next conversation'), () => step(1)],
     ['k', t('Previous conversation'), () => step(-1)],
     ['o', t('Open'), openAtCursor],

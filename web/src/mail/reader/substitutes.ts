@@ -100,18 +100,21 @@ function boxOf(control: HTMLElement): string {
     ${control.localName === 'input' || control.localName === 'select' ? 'white-space: pre;' : ''}`;
 }
 
-/* Replaces each form control by a box that looks like it, so that nothing can be typed or submitted.  `page` must be laid out. */
-export function replaceControls(page: HTMLElement): void {
-  const measured = [...page.querySelectorAll<HTMLElement>(FORM_CONTROLS)].map((control) => ({ control, box: boxOf(control) }));
+/* Returns the box of each form control.  `page` must be laid out. */
+export function measureControls(page: HTMLElement): string[] {
+  return [...page.querySelectorAll<HTMLElement>(FORM_CONTROLS)].map(boxOf);
+}
 
-  for (const { control, box } of measured) {
+/* Replaces each form control by a box that looks like it, so that nothing can be typed or submitted. */
+export function replaceControls(page: HTMLElement, boxes: string[]): void {
+  page.querySelectorAll(FORM_CONTROLS).forEach((control, i) => {
     const inert = create(control, control.localName === 'form' ? 'div' : 'span');
     const text = textOf(control);
 
     copyAttributes(control, inert, ['id', 'class', 'dir', 'lang', 'hidden']);
-    inert.setAttribute('style', `${control.getAttribute('style') ?? ''}; ${box}`);
+    inert.setAttribute('style', `${control.getAttribute('style') ?? ''}; ${boxes[i]}`);
     if (text !== undefined) inert.append(text);
     else while (control.firstChild) inert.append(control.firstChild);
     control.replaceWith(inert);
-  }
+  });
 }

@@ -7,10 +7,10 @@ import { useWork } from '../../forms.tsx';
 import { t } from '../../i18n.ts';
 import { ErrorMessage, showToast } from '../../notices.tsx';
 import { call } from '../jmap.ts';
+import { composeMailto } from '../open_composer.ts';
 import { changeMail } from '../store.ts';
 import type { Email, EmailSummary } from '../types.ts';
 import { nameOf } from './addresses.tsx';
-import { composeMailto } from './mailto.ts';
 
 declare module '../types.ts' {
   interface Responses {
@@ -44,9 +44,9 @@ function Choices({ email, close }: { email: Email; close: (isDone?: boolean) => 
   const [mailto, page] = [mailtoOf(email), pageOf(email)];
   const isOneClick = Boolean(email.oneClickUnsubscribeUrl) && !error;
 
-  function write(url: URL): void {
+  async function write(url: URL): Promise<void> {
     close();
-    composeMailto(url.href, email);
+    await composeMailto(url.href);
   }
 
   return (
