@@ -40,7 +40,9 @@ export async function browse(work, { isHostile = false, ...options } = {}) {
     ],
   });
   try {
-    const context = await browser.newContext({ ignoreHTTPSErrors: true, bypassCSP: false, locale: 'en-GB', ...options });
+    // With a service worker, page.route() would miss the requests for the app's files.
+    const usual = { ignoreHTTPSErrors: true, bypassCSP: false, locale: 'en-GB', serviceWorkers: 'block' };
+    const context = await browser.newContext({ ...usual, ...options });
     const page = await context.newPage();
     const wrong = [];
 

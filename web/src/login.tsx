@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
-import { Field, Form, type FormValues } from './forms.tsx';
+import { Checkbox, Field, Form, type FormValues } from './forms.tsx';
 import { t } from './i18n.ts';
 import { login, RequestError } from './node.ts';
 import { Page } from './page.tsx';
@@ -16,7 +16,7 @@ export function Login(): JSX.Element {
 
   async function send(typed: FormValues): Promise<void> {
     try {
-      await login(typed);
+      await login({ ...typed, remember: Boolean(typed.remember) });
     } catch (error) {
       // A missing code is an error only once the form has asked for it.
       if (needsCode || !(error instanceof RequestError && error.answer.code)) throw error;
@@ -40,6 +40,7 @@ export function Login(): JSX.Element {
               hint={t('The six-digit code from your authenticator app.')}
             />
           )}
+          <Checkbox label={t('Stay logged in')} name="remember" hint={t('For 30 days. Not on a shared computer.')} />
         </Form>
         <p class="quiet">{t('Forgot your password? Your administrator can send you a login link.')}</p>
       </Page>

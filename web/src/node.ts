@@ -2,6 +2,7 @@
 import { useCallback, useEffect, useState } from 'preact/hooks';
 
 import { createLimiter, delay } from './concurrency.ts';
+import { eraseOtherSessions, forgetUser, savedLogin } from './device_storage.ts';
 import { fetchWithFailover } from './failover.ts';
 import { t } from './i18n.ts';
 import { observable } from './observable.ts';
@@ -12,6 +13,8 @@ export interface Me {
   admin: boolean;
   second_factor: boolean;
   by_link: boolean;
+  session: string; // its id
+  expires: string;
   node: string;
   version: string;
   elsewhere: string[];
@@ -30,6 +33,8 @@ export interface CommandResult {
 export const me = observable<Me | null | undefined>(undefined);
 /* True while the node does not respond. */
 export const unreachable = observable(false);
+/* True while the device has no network at all. */
+export const offline = observable(!navigator.onLine);
 
 const TICK_MS = 3000;
 const TICKS = 7; // ticks between polls while the node responds
@@ -49,9 +54,11 @@ export class RequestError extends Error {
 }
 
 export function noResponseError(): RequestError {
-  return Object.assign(new RequestError(t('The server is not responding. The action may not have been completed.')), {
-    lost: true,
-  });
+  const text = offline.get()
+    ? t('This device is offline. Try again when it is connected.')
+    : t('The server is not responding. The action may not have been completed.');
+
+  return Object.assign(new RequestError(text), { lost: true });
 }
 
 /* Returns the text to show for anything that was thrown. */
@@ -95,23 +102,36 @@ export async function login(credentials: object): Promise<void> {
 /* Functions to run before logout. */
 export const beforeLogout = new Set<() => Promise<unknown>>();
 
+/* Erases the mail on this device first, so that even a logout without a network does that. */
 export async function logout(): Promise<void> {
+  forgetUser();
   for (const work of beforeLogout) await work();
   await post('logout', {});
   me.set(null);
 }
 
 export async function refreshMe(): Promise<void> {
-  const now = await post<Me>('me', {});
+  const answer = await post<Me>('me', {});
+  const now = { ...me.get(), ...answer }; // after a failover, an older node may omit fields
 
   if (JSON.stringify(now) !== JSON.stringify(me.get())) me.set(now);
 }
 
-/* Polls /api/me, to detect when the node becomes unreachable. */
+function followNetwork(): void {
+  offline.set(!navigator.onLine);
+  refreshMe().catch(() => {}); // post() has recorded the failure
+}
+
+/* Polls /api/me, to detect when the node becomes unreachable.  If it is from the start, the saved login is used. */
 export async function watchNode(): Promise<never> {
+  me.subscribe(eraseOtherSessions);
+  eraseOtherSessions(me.get());
+  addEventListener('online', followNetwork);
+  addEventListener('offline', followNetwork);
   for (let n = 0; ; n++) {
     const isDue = n === 0 || unreachable.get() || (n % TICKS === 0 && !document.hidden);
     if (isDue) await refreshMe().catch(() => {}); // post() has recorded the failure
+    if (me.get() === undefined && unreachable.get()) me.set(savedLogin()?.me);
     await delay(TICK_MS);
   }
 }

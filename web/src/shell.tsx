@@ -2,16 +2,26 @@
 import { type ComponentType, type JSX, render } from 'preact';
 import { useEffect } from 'preact/hooks';
 
+import { hasSavedLogin } from './device_storage.ts';
 import { closeDialogs, Dialogs } from './dialog.tsx';
 import { loadCatalogue, t } from './i18n.ts';
 import { Login } from './login.tsx';
-import { login, type Me, me, messageOf, RequestError, unreachable, watchNode } from './node.ts';
+import { login, type Me, me, messageOf, offline, RequestError, unreachable, watchNode } from './node.ts';
 import { clearErrors, ErrorMessage, Errors, showError, Toast } from './notices.tsx';
 import { observable } from './observable.ts';
 
 type Inside = ComponentType<{ person: Me }>;
 
 const linkError = observable('');
+
+function Offline(): JSX.Element {
+  return (
+    <div class="unreachable offline" role="alert">
+      <strong>{t('This device is offline.')}</strong>{' '}
+      {hasSavedLogin() ? t('You can read saved mail, but not change it.') : t('The page continues when it is connected.')}
+    </div>
+  );
+}
 
 function Unreachable({ elsewhere = [] }: { elsewhere?: string[] }): JSX.Element {
   return (
@@ -31,6 +41,7 @@ function App({ inside: Inside }: { inside: Inside }): JSX.Element {
   const error = linkError.use();
   const person = me.use();
   const isUnreachable = unreachable.use();
+  const isOffline = offline.use();
   const user = person?.user;
 
   useEffect(() => {
@@ -40,7 +51,7 @@ function App({ inside: Inside }: { inside: Inside }): JSX.Element {
   }, [user]);
   return (
     <>
-      {isUnreachable && <Unreachable elsewhere={person?.elsewhere} />}
+      {isUnreachable && (isOffline ? <Offline /> : <Unreachable elsewhere={person?.elsewhere} />)}
       {error && <ErrorMessage>{error}</ErrorMessage>}
       {person ? <Inside person={person} /> : person === null && <Login />}
       <Dialogs />

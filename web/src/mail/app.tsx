@@ -18,6 +18,7 @@ import { DrawerButton, ListHeader } from './list/header.tsx';
 import { List } from './list.tsx';
 import { accountErrors, loadAccount, startMail } from './live.ts';
 import { route } from './location.ts';
+import { startDevice } from './offline/start.ts';
 import { Failure, Placeholder } from './placeholder.tsx';
 import { useShortcuts } from './shortcuts.tsx';
 import { Sidebar } from './sidebar/sidebar.tsx';
@@ -122,4 +123,5 @@ function Mail({ person }: { person: Me }): JSX.Element {
   );
 }
 
+startDevice();
 mountApp(({ person }) => <Mail key={person.user} person={person} />);

@@ -1,14 +1,17 @@
 /* The JMAP client (RFC 8620): the session, method calls, uploads and downloads. */
 import { createLimiter } from '../concurrency.ts';
+import { hasSavedLogin, savedLogin } from '../device_storage.ts';
 import { fetchWithFailover, type RequestOptions, setFailoverNodes } from '../failover.ts';
 import { size } from '../format.ts';
 import { t } from '../i18n.ts';
 import { type Me, me, noResponseError, RequestError, refreshMe, unreachable } from '../node.ts';
 import { observable } from '../observable.ts';
+import type { Invocation } from './offline/local_query.ts';
 import type { BlobRef, Id, Responses, Session, SetError, SetResponse } from './types.ts';
 
 const CORE = 'urn:ietf:params:jmap:core';
 const MAIL = 'urn:ietf:params:jmap:mail';
+const UNKNOWN_CAPABILITY = 'urn:ietf:params:jmap:error:unknownCapability';
 
 /* undefined: not loaded yet. */
 export const session = observable<Session | undefined>(undefined);
@@ -53,6 +56,11 @@ async function fetchSession(): Promise<Session> {
     const loaded: Session = await (await request('/.well-known/jmap')).json();
     session.set(loaded);
     return loaded;
+  } catch (error) {
+    const saved = unreachable.get() ? savedLogin()?.session : undefined;
+    if (!saved) throw error;
+    session.set(saved);
+    return saved;
   } finally {
     loading = undefined;
   }
@@ -98,12 +106,57 @@ me.subscribe(followLogin);
 
 export type Call = readonly [method: keyof Responses, args: object];
 type Results<C extends readonly Call[]> = { -readonly [I in keyof C]: C[I] extends Call ? Responses[C[I][0]] : never };
-type Invocation = [name: string, args: Record<string, unknown>, callId: string];
 
 const limited = createLimiter(3);
 
 function refusal(error: SetError): RequestError {
   return new RequestError(error.description || t('The server refused this ({reason}).', { reason: error.type }), error);
+}
+
+type SavedMail = typeof import('./offline/saved_mail.ts');
+
+/* Fetches from the node and saves the result, if the user keeps mail on this device.  Falls back to what was saved while the
+ * node is unreachable. */
+async function withSavedMail<T>(
+  fetchIt: () => Promise<T>,
+  save: (saved: SavedMail, result: T) => Promise<void>,
+  restore: (saved: SavedMail) => Promise<T | undefined>,
+): Promise<T> {
+  const requester = user;
+  const saved = hasSavedLogin() ? await import('./offline/saved_mail.ts').catch(() => undefined) : undefined;
+  const fallBack = async (): Promise<T | undefined> => (saved && unreachable.get() ? restore(saved) : undefined);
+
+  if (!saved) return fetchIt();
+  try {
+    const restored = await fallBack();
+    if (restored) return restored;
+    const result = await fetchIt();
+    if (user === requester) save(saved, result);
+    return result;
+  } catch (error) {
+    const restored = await fallBack();
+    if (!restored) throw error;
+    return restored;
+  }
+}
+
+async function post(methodCalls: Invocation[], mayRetry = true): Promise<Invocation[]> {
+  const { apiUrl, capabilities, state } = await loadSession();
+  const body = JSON.stringify({ using: Object.keys(capabilities), methodCalls });
+  const headers = { 'Content-Type': 'application/json' };
+
+  try {
+    const response = await limited(() => request(pathOf(apiUrl), { method: 'POST', headers, body }));
+    const { methodResponses, sessionState }: { methodResponses: Invocation[]; sessionState: string } = await response.json();
+
+    if (sessionState !== state) reloadSession().catch(() => {}); // the next call tries again
+    return methodResponses;
+  } catch (error) {
+    // After a failover, the node may be of an older version.
+    if (!mayRetry || !(error instanceof RequestError && error.answer.type === UNKNOWN_CAPABILITY)) throw error;
+    await reloadSession();
+    return post(methodCalls, false);
+  }
 }
 
 /* Returns the arguments of the response to each call, and adds `accountId` to each object in a `list`.  Calls go to the user's
@@ -114,16 +167,14 @@ function refusal(error: SetError): RequestError {
  * An unanswered request is retried, possibly on another node, so calls must be idempotent.  A call that creates an Email sets
  * messageId and sentAt for that reason. */
 export async function call<C extends readonly Call[]>(...calls: C): Promise<Results<C>> {
-  const { apiUrl, capabilities, state } = await loadSession();
-  const body = JSON.stringify({
-    using: Object.keys(capabilities),
-    methodCalls: calls.map(([name, args], i) => [name, { accountId: ownAccountId(), ...args }, String(i)]),
-  });
-  const headers = { 'Content-Type': 'application/json' };
-  const response = await limited(() => request(pathOf(apiUrl), { method: 'POST', headers, body }));
-  const { methodResponses, sessionState }: { methodResponses: Invocation[]; sessionState: string } = await response.json();
+  await loadSession();
+  const methodCalls = calls.map(([name, args], i): Invocation => [name, { accountId: ownAccountId(), ...args }, String(i)]);
+  const methodResponses = await withSavedMail(
+    () => post(methodCalls),
+    (saved, responses) => saved.saveResponses(methodCalls, responses),
+    (saved) => saved.answerCalls(methodCalls),
+  );
 
-  if (sessionState !== state) reloadSession().catch(() => {}); // the next call tries again
   for (const [name, args] of methodResponses) {
     if (name === 'error') throw refusal(args as SetError);
     if (Array.isArray(args.list)) for (const object of args.list) object.accountId = args.accountId;
@@ -176,7 +227,11 @@ export function blobUrl({ accountId, blobId, name, type }: BlobRef): string {
 
 export async function fetchBlob(file: BlobRef): Promise<Blob> {
   await loadSession();
-  const response = await limited(() => request(blobUrl(file)));
+  const content = await withSavedMail(
+    async () => (await limited(() => request(blobUrl(file)))).blob(),
+    (saved, blob) => saved.saveBlob(file, blob),
+    (saved) => saved.savedBlob(file),
+  );
 
-  return new Blob([await response.arrayBuffer()], { type: file.type });
+  return new Blob([content], { type: file.type });
 }

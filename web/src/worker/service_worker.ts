@@ -1,0 +1,15 @@
+/* The service worker of webmail: starts the app without a network, and announces new mail while no page is open. */
+import { announce, openMessage } from './announce.ts';
+import { cacheApp, dropOldVersions, respond } from './app_cache.ts';
+
+declare const self: ServiceWorkerGlobalScope;
+
+self.addEventListener('install', (event) => event.waitUntil(cacheApp().then(() => self.skipWaiting())));
+self.addEventListener('activate', (event) => event.waitUntil(dropOldVersions().then(() => self.clients.claim())));
+self.addEventListener('fetch', (event) => {
+  const response = respond(event.request);
+
+  if (response) event.respondWith(response);
+});
+self.addEventListener('push', (event) => event.waitUntil(announce(event.data?.json() ?? {})));
+self.addEventListener('notificationclick', (event) => event.waitUntil(openMessage(event.notification)));
