@@ -255,6 +255,8 @@ void command_put_quota(struct command_ctx *ctx, enum directory_table t, const st
 json_t *command_json_quota(struct command_ctx *ctx, enum directory_table t, const struct record *r);
 int command_login_link(struct command_ctx *ctx, const struct command_args *args);
 int command_logout(struct command_ctx *ctx, const struct command_args *args);
+int command_session_end(struct command_ctx *ctx, const struct command_args *args);
+int command_session_list(struct command_ctx *ctx, const struct command_args *args);
 /* The part of user set that args->admin asks for. */
 int command_set_admin(struct command_ctx *ctx, const struct command_args *args);
 int command_second_factor_off(struct command_ctx *ctx, const struct command_args *args);

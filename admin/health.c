@@ -42,6 +42,7 @@ static const struct {
 	[HEALTH_CERTIFICATE_NAME_MISSING] = { "certificate-name-missing", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_CERTIFICATE_SELF_SIGNED] = { "certificate-self-signed", HEALTH_ADVICE, HEALTH_OF_NODE },
 	[HEALTH_OAUTH_FAILING] = { "oauth-failing", HEALTH_WARNING, HEALTH_OF_NODE },
+	[HEALTH_PUSH_FAILING] = { "push-failing", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_FILTER_FAILING] = { "filter-failing", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_IGNORE_UNKNOWN] = { "ignore-unknown", HEALTH_ADVICE, HEALTH_OF_NODE },
 

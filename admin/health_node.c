@@ -297,6 +297,12 @@ void health_check_node(struct health *h)
 			   health_report(h, HEALTH_OAUTH_FAILING, VIEW_NONE,
 					 "the last access token could not be checked at the identity provider"),
 			   "see token-trouble in the log, and check oauth { } in the configuration");
+	if (h->status.push.class != FAIL_NONE)
+		health_fix(h,
+			   health_report(h, HEALTH_PUSH_FAILING, VIEW_NONE, "the last push messages have failed: %s",
+					 h->status.push.text),
+			   "see push-failed in the log; check the clock, and that this node may connect to port 443 of "
+			   "other hosts");
 	check_filters(h);
 	check_free_space(h);
 	check_hold_disk(h);

@@ -25,6 +25,7 @@ enum fact_kind {
 	FACT_CHALLENGE, /* a pending ACME challenge, by token (lib/acme/acme.h) */
 	FACT_SPENT,     /* a used two-factor code, or a revoked browser session */
 	FACT_REPORT,    /* part of a node's report about itself (admin/node_report.h) */
+	FACT_PUSHED,    /* up to which change of an account push messages were sent (node/push/announce.h) */
 	FACT_KINDS,
 };
 

@@ -83,6 +83,7 @@ struct node_status {
 	bool short_of_memory; /* it has refused a client for that lately (node/budget.h) */
 	const char *overloaded; /* the kind of requests that has reached its limit lately (node/requests.h), or NULL */
 	bool provider_failing; /* it could not check an access token lately (node/login.h) */
+	struct failure push; /* why push messages have failed lately (node/push/push.h); FAIL_NONE: they have not */
 	uint64_t messages, indexed; /* of users here, and of these in the search index */
 	struct node_certificate certificate;
 	struct node_list_fault list_faults[ADDRESS_LISTS_MAX];
