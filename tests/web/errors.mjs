@@ -49,7 +49,7 @@ await browseMail(async (page) => {
   await page.getByRole('button', { name: 'Reply', exact: true }).waitFor();
   await refuse('Mailbox/set', 'no folder can be made');
   await refuse('Email/set', 'no message can be changed');
-  await page.getByRole('button', { name: 'Archive' }).click();
+  await page.getByRole('button', { name: 'Archive', exact: true }).click();
   await page.getByRole('alert').filter({ hasText: 'no folder can be made' }).waitFor();
   await page.getByRole('button', { name: 'Dismiss' }).click();
   await page.keyboard.press('e');

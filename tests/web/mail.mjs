@@ -24,3 +24,24 @@ export function folder(page, name) {
 export function shown(page) {
   return page.frameLocator('iframe.html');
 }
+
+/* Waits for a toast, or for another status with these words. */
+export function status(page, words) {
+  return page.getByRole('status').filter({ hasText: words }).waitFor();
+}
+
+/* Opens a menu by its button, and chooses an item. */
+export async function choose(page, menu, item) {
+  await page.getByRole('button', { name: menu, exact: menu !== 'Account menu' }).click();
+  await page.getByRole('menu').getByText(item, { exact: true }).click();
+}
+
+/* Clicks a button of the open dialog. */
+export async function answer(page, name) {
+  await page.getByRole('dialog').getByRole('button', { name, exact: true }).click();
+}
+
+/* Runs `work`, and waits until the node has answered a request that contains `text`: the page shows changes earlier. */
+export async function stored(page, text, work) {
+  await Promise.all([page.waitForResponse((response) => response.request().postData()?.includes(text) ?? false), work()]);
+}

@@ -1,6 +1,6 @@
 /* A user reads, searches, moves, deletes and restores messages with the mouse. */
 import { same } from './browser.mjs';
-import { browseMail, folder, row, shown } from './mail.mjs';
+import { browseMail, choose, folder, row, shown } from './mail.mjs';
 
 async function told(page, words) {
   await page.getByRole('status').filter({ hasText: words }).waitFor();
@@ -68,7 +68,7 @@ await browseMail(async (page) => {
 
   // Rename the folder.
   await folder(page, 'Work').click();
-  await page.getByRole('button', { name: 'Rename Work' }).click();
+  await choose(page, 'Options for Work', 'Rename…');
   await page.getByLabel('New name').fill('Office');
   await page.getByRole('button', { name: 'Rename', exact: true }).click();
   await folder(page, 'Office').waitFor();

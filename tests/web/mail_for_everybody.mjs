@@ -22,9 +22,9 @@ await browseMail(async (page) => {
   await row(page, 'coloured').click(); // on a phone
   await shown(page).getByText('Hello').waitFor();
   await look('a conversation');
-  await page.getByRole('button', { name: '← Back' }).click();
+  await page.getByRole('button', { name: 'Back' }).click();
   await row(page, 'plain').waitFor();
-  await page.getByRole('button', { name: 'Folders' }).click();
+  await page.getByRole('button', { name: 'Folders', exact: true }).click();
   await look('folders');
   await page.keyboard.press('?');
   await look('keys');

@@ -1,6 +1,5 @@
 /* A keyboard user reads, moves and searches messages. */
-import { same } from './browser.mjs';
-import { browseMail, folder, row } from './mail.mjs';
+import { browseMail, folder, row, stored } from './mail.mjs';
 
 await browseMail(async (page) => {
   const press = async (...keys) => {
@@ -22,9 +21,10 @@ await browseMail(async (page) => {
   await press('e');
   await told('1 conversation moved to Archive.');
   await row(page, 'second').waitFor({ state: 'detached' });
-  await press('z');
+  await page.getByRole('heading', { name: 'first' }).waitFor();
+  await press('z', 'Escape');
   await row(page, 'second').waitFor();
-  same(await page.evaluate(() => document.activeElement.id), 'list', 'what has the focus');
+  await page.locator('#list:focus').waitFor();
 
   await press('Home', 'Shift+ArrowDown', 'Shift+ArrowDown');
   await told('3 selected');
@@ -49,6 +49,6 @@ await browseMail(async (page) => {
   await folder(page, 'Papers').filter({ hasText: '2 unread' }).waitFor();
   await press('Escape');
   await row(page, 'first').waitFor();
-  await press('Home', '#');
+  await stored(page, 'Email/set', () => press('Home', '#'));
   await told('1 conversation moved to Trash.');
 });

@@ -1,6 +1,6 @@
 /* A login link opens the mailbox, and works once.  The browser's next user sees none of that mail. */
 import { browse, facts, login, same } from './browser.mjs';
-import { row } from './mail.mjs';
+import { choose, row } from './mail.mjs';
 
 await browse(async (page) => {
   await row(page, 'hello').click();
@@ -13,7 +13,7 @@ await browse(async (page) => {
       window.seen = `${window.seen ?? ''}${document.querySelector('main')?.textContent ?? ''}`;
     }).observe(document.body, { childList: true, subtree: true });
   });
-  await page.getByRole('button', { name: 'Log out' }).click();
+  await choose(page, 'Account menu', 'Log out');
   await page.getByLabel('Email address').waitFor();
   await page.evaluate(() => {
     window.seen = '';

@@ -1,0 +1,80 @@
+"""Web mail's sidebar, list and toolbar in a real browser (see test_pages.py)."""
+
+import datetime
+import imaplib
+import shutil
+import unittest
+
+from case import ADA, BOB, message
+from nodes import Cluster
+from test_pages import MODULES, Flow, make, url_of
+
+NOON = datetime.datetime(2020, 3, 31, 12, tzinfo=datetime.UTC)
+
+
+def fill(node, mailbox, subjects, user=ADA, flags="", per_day=10):
+    """Appends messages in one command (RFC 3502).  The first subject is the newest."""
+    with node.reading(user) as client:
+        client.create(mailbox)
+        command = f'fill APPEND "{mailbox}"'.encode()
+        for n, subject in enumerate(subjects):
+            date = imaplib.Time2Internaldate(NOON - datetime.timedelta(days=n // per_day, minutes=n % per_day))
+            text = message(subject)
+            command += f" ({flags}) {date} {{{len(text)}+}}\r\n".encode() + text
+        client.send(command + b"\r\n")
+        while not (line := client.readline()).startswith(b"fill "):
+            pass
+        assert line.startswith(b"fill OK"), line
+
+
+def subjects(node, mailbox="INBOX", *keys, user=ADA):
+    """Returns the subjects of the messages that an IMAP search finds."""
+    names = node.names(user, mailbox)
+    with node.reading(user, mailbox, readonly=True) as client:
+        return {names[int(uid)] for uid in client.uid("SEARCH", *keys or ["ALL"])[1][0].split()}
+
+
+@unittest.skipUnless(shutil.which("chromium") and shutil.which("node"), "chromium or node is not installed")
+@unittest.skipUnless(MODULES.is_dir(), "playwright-core is not installed: npm ci --prefix web")
+class Organising(unittest.TestCase):
+    def setUp(self):
+        self.node = self.enterContext(Cluster("north", make=make)).members[0]
+
+    def test_folders_labels_stars_and_snooze(self):
+        fill(self.node, "INBOX", ["apple", "banana", "cherry", "damson"])
+        fill(self.node, "Old", ["tagged elsewhere"], flags="$label1 NonJunk")
+        Flow("organising", url_of(self.node)).run()
+        self.assertEqual(subjects(self.node, "INBOX", "KEYWORD", "b=c3=bcro_nord"), {"apple", "banana", "cherry"})
+        self.assertEqual(subjects(self.node, "INBOX", "FLAGGED"), {"banana"})
+        self.assertEqual(subjects(self.node, "INBOX", "UNSEEN"), set())
+        self.assertEqual(subjects(self.node, "Snoozed"), {"damson"})
+        self.assertEqual(subjects(self.node, "Old", "KEYWORD", "NonJunk", "UNKEYWORD", "$label1"), {"tagged elsewhere"})
+        names = {status.split(b" (")[0].strip(b'"') for status in self.node.statuses()}
+        self.assertEqual({name for name in names if b"P" in name}, {b"Old/Plans"})
+
+    def test_a_long_list(self):
+        fill(self.node, "INBOX", [f"number {n:03}" for n in range(200)])
+        fill(self.node, "Trash", [f"rubbish {n}" for n in range(510)])
+        self.node.do("COPY", str(self.node.uid_of("number 100")), "Trash")
+        Flow("long_list", url_of(self.node)).run(deliver=lambda: self.node.deliver(message("just arrived")))
+        self.assertEqual(subjects(self.node, "Trash"), set())
+        self.assertEqual(subjects(self.node, "Archive"), {"number 000", "number 001", "number 003"})
+        self.assertIn("number 100", subjects(self.node))
+
+    def test_a_phone(self):
+        fill(self.node, "INBOX", ["archived", "deleted", "nudged", "found"])
+        Flow("phone", url_of(self.node)).run()
+        self.assertEqual([subjects(self.node, name) for name in ("Archive", "Trash", "INBOX")],
+                         [{"archived"}, {"deleted"}, {"nudged", "found"}])
+
+    def test_shared_folders(self):
+        fill(self.node, "INBOX", ["mine"], flags="\\Flagged")
+        fill(self.node, "Notices", ["read only"], user=BOB)
+        fill(self.node, "Team", ["theirs"], user=BOB)
+        self.node.cli("share", "add", BOB, "Notices", ADA, "--rights", "lr")
+        self.node.cli("share", "add", BOB, "Team", ADA, "--rights", "lrswite")
+        Flow("shared_folders", url_of(self.node), other=BOB).run(append=lambda: fill(self.node, "Team", ["live"], user=BOB))
+        self.assertEqual(subjects(self.node), {"theirs", "read only"})
+        self.assertEqual(subjects(self.node, "Team", user=BOB), {"mine", "live"})
+        self.assertEqual(subjects(self.node, "Team", "FLAGGED", user=BOB), {"mine"})
+        self.assertEqual(subjects(self.node, "Notices", "UNSEEN", user=BOB), {"read only"})
