@@ -7,7 +7,7 @@ await browseMail(async (page) => {
   const text = letter.getByRole('textbox', { name: 'Text' });
 
   async function write(subject) {
-    await page.getByRole('button', { name: 'Write', exact: true }).click();
+    await page.getByRole('button', { name: 'Compose', exact: true }).click();
     await letter.getByRole('combobox', { name: 'To' }).fill('bob@example.org,');
     await letter.getByLabel('Subject').fill(subject);
     await text.fill('Hello.');
@@ -35,6 +35,6 @@ await browseMail(async (page) => {
   await letter.getByRole('button', { name: 'Send', exact: true }).click();
   await page.getByText('will be sent as soon as a server responds').waitFor();
   await please('start south');
-  await page.locator('.waiting').waitFor({ state: 'detached' }); // "Sent." may still be there for the first message
+  await page.locator('.pending-send').waitFor({ state: 'detached' }); // "Sent." may still be there for the first message
   await page.getByText('Sent.', { exact: true }).waitFor();
 });

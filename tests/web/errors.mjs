@@ -17,7 +17,7 @@ await browseMail(async (page) => {
         : route.fallback(),
     );
 
-  await page.getByRole('button', { name: 'Write', exact: true }).click();
+  await page.getByRole('button', { name: 'Compose', exact: true }).click();
   await letter.getByRole('combobox', { name: 'To' }).fill(`Nobody <nobody@example.org>, ${facts.other}, eve@example..net,`);
   await letter.getByLabel('Subject').fill('Refused');
   await letter.getByRole('textbox', { name: 'Text' }).fill('Hello.');
@@ -32,7 +32,7 @@ await browseMail(async (page) => {
   const said = await alert.innerText();
   same(/nobody@example\.org: 550 5\.1\.1 no such user.*\neve@example\.\.net: 501 /.test(said), true, said);
   same(said.includes(facts.other), false, 'an address that was accepted');
-  same(await letter.locator('.person.wrong').count(), 2, 'marked addresses');
+  same(await letter.locator('.recipient.invalid').count(), 2, 'marked addresses');
   await check(page, 'a refused message');
   await folder(page, 'Drafts').click();
   await row(page, 'Hello again').waitFor();

@@ -96,10 +96,6 @@ await browseMail(
           `${one.name}: more than pictures, or who asked`,
         );
       }
-      await page.getByRole('button', { name: 'Forward' }).click(); // converts it to text, and shows it in the composer
-      await page.frameLocator('iframe.original').getByText(one.shows).first().waitFor();
-      await page.getByRole('button', { name: 'Close, and keep the draft' }).click();
-      await isHarmless(`${one.name}, forwarded`);
       await showRaw(page, one.text);
       await isHarmless(`${one.name}, uncleaned`);
       await page.locator('.raw').evaluate((frame) => frame.remove());

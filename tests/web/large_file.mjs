@@ -23,7 +23,7 @@ await browseMail(async (page) => {
     await letter.dispatchEvent('drop', { dataTransfer });
   }
 
-  await page.getByRole('button', { name: 'Write', exact: true }).click();
+  await page.getByRole('button', { name: 'Compose', exact: true }).click();
   await letter.getByLabel('Subject').fill('Large');
   await attach('first.pdf');
   await please('wait for the draft');

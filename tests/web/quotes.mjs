@@ -1,4 +1,4 @@
-/* The quote in a reply says what the message says.  `facts.quotes`: { subject: the text that is quoted }. */
+/* The quote in a plain-text reply says what the message says.  `facts.quotes`: { subject: the text that is quoted }. */
 import { facts, same } from './browser.mjs';
 import { browseMail, row } from './mail.mjs';
 
@@ -13,5 +13,6 @@ await browseMail(async (page) => {
 
     same(text.split(' wrote:\n')[1].replace(/^> ?/gm, '').trimEnd(), wanted, subject);
     await letter.getByRole('button', { name: 'Close, and keep the draft' }).click();
+    await letter.waitFor({ state: 'detached' });
   }
 });

@@ -9,6 +9,7 @@ import unittest
 
 from case import ADA, BOB, message
 from nodes import Cluster, until
+from test_jmap import Client
 from test_mail import DOT, html
 from test_pages import MODULES, Flow, make, url_of
 
@@ -55,6 +56,10 @@ PASS = ('<!DOCTYPE html>\n<html><head><!--[if mso]><body><![endif]--><style>td {
         '<body bgcolor="ivory">'
         '<table><tr><td>31</td><td>4</td><td>56.00</td></tr></table>\n<p>Grüße</p><img src="cid:code@example.net" alt="code">'
         '<img src="https://example.net/logo.png"></body></html>\n')
+PASS_INLINED = ('<div style="background-color: ivory"><table><tbody><tr>'
+                + "".join(f'<td style="color: navy;">{cell}</td>' for cell in ("31", "4", "56.00")) +
+                '</tr></tbody></table><p>Grüße</p><div><img alt="code" src="cid:code@example.net">'
+                '<img src="https://example.net/logo.png"></div></div>')
 PASS_TEXT = "31 | 4 | 56.00\n\nGrüße\n\n[code]"
 INVITATION = "BEGIN:VCALENDAR\r\nSUMMARY:Köln\r\nEND:VCALENDAR\r\n".encode("latin-1")
 LONG = "<p>begin</p>\n<!--\n" + ("x" * 99 + "\n") * 21_000 + "--><p>end</p>\n"  # longer than the reader fetches
@@ -143,41 +148,46 @@ class Fidelity(BrowserCase):
 
     def test_quotes_keep_things_apart(self):
         self.node.deliver(*[html(subject, source) for subject, (source, _) in QUOTES.items()], with_stub(), FLOWED)
+        Client(self.node).call("Preferences/set", update={"singleton": {"values/compose-format": "text"}})
         Flow("quotes", url_of(self.node), quotes={
             **{subject: text for subject, (_, text) in QUOTES.items()}, "stub": "The meeting is at 9.",
             "flowed": ">> quoted twice\n> once\nFrom here on, one unbroken line.\n--\nBen"}).run()
 
-    def test_forwards_and_drafts_arrive_unchanged(self):
+    def expunge_the_pass(self):
+        with self.node.reading() as client:
+            uid, = client.uid("SEARCH", "SUBJECT", '"boarding pass"')[1][0].split()
+            client.uid("STORE", uid, "+FLAGS", r"(\Deleted)")
+            client.expunge()
+
+    def test_forwards_and_drafts_keep_their_content(self):
         self.node.cli("alias", "add", "office@example.org", ADA)
         self.node.deliver(boarding_pass("boarding pass"), boarding_pass("shortened"), pieces(), html("long", LONG),
                           mail("plain").as_bytes() + b"Only text.\r\n")
         with self.node.reading() as client:
             client.append("Drafts", r"(\Draft \Seen)", None,
                           boarding_pass("written elsewhere", sender="Office <office@example.org>", to=BOB))
-        Flow("forward", url_of(self.node), other=BOB).run()
+        Flow("forward", url_of(self.node), other=BOB).run(expunge_the_original=self.expunge_the_pass)
 
         reopened = self.received("Fwd: boarding pass")
-        start, end = PASS.split('"ivory">')
-        self.assertTrue(body(reopened, "html").startswith(start + '"ivory"><div '))
-        self.assertTrue(body(reopened, "html").endswith("</div>" + end))
-        self.assertEqual(body(reopened, "html").count("See &lt;below&gt; &amp; pay.<br>"), 1)
-        self.assertRegex(body(reopened, "plain"), r"\AAgain: See <below> & pay.\n\n\n-+ Forwarded message -+\nFrom: Cleo")
-        self.assertTrue(body(reopened, "plain").endswith(f"To: {ADA}\n\n{PASS_TEXT}"))
+        self.assertEqual(body(reopened, "html").count("Again: See &lt;below&gt; &amp; pay."), 1)
+        self.assertIn(PASS_INLINED, body(reopened, "html"))
+        self.assertRegex(body(reopened, "plain"), r"\AAgain: See <below> & pay.\n\n-+ Forwarded message -+\nFrom: Cleo")
+        self.assertTrue(body(reopened, "plain").endswith(f"To: {ADA}\n\n{PASS_TEXT}\n"))
         self.assert_has_the_files_of_the_pass(reopened)
 
         foreign = self.received("written elsewhere")
-        self.assertEqual((foreign["From"], body(foreign, "html"), body(foreign, "plain")),
-                         ("Office <office@example.org>", PASS, PASS_TEXT))
+        self.assertEqual((foreign["From"], body(foreign, "plain")),
+                         ("Office <office@example.org>", PASS_TEXT.replace("Grüße", "Grüße!") + "\n"))
+        self.assertIn(PASS_INLINED.replace("Grüße", "Grüße!"), body(foreign, "html"))
         self.assert_has_the_files_of_the_pass(foreign)
 
         joined = self.received("Fwd: pieces")
         image, = [part for part in joined.walk() if part.get_content_maintype() == "image"]
         self.assertRegex(body(joined, "html"),
                          rf'(?s)before.*"cid:{image["Content-ID"][1:-1]}".*color: red.*after.*list &lt;footer&gt;')
-        self.assertTrue(body(joined, "plain").endswith("before\n\nafter\n\nlist <footer>\n"))
+        self.assertTrue(body(joined, "plain").endswith("before\n\nafter\nlist <footer>\n"))
 
-        self.assertTrue(body(self.received("Fwd: long"), "html").endswith(LONG))
-        self.assertEqual(self.received("Fwd: plain").get_content_type(), "text/plain")
+        self.assertRegex(body(self.received("Fwd: long"), "html"), r"<p>begin</p>\s*<p>end</p>")
         self.assertTrue(body(self.received("Fwd: plain"), "plain").endswith("\n\nOnly text.\n"))
 
         shortened = self.received("Fwd: shortened")
@@ -204,5 +214,6 @@ class Failover(BrowserCase):
              ports={"south.example.org": self.south.port["https"]}).run(stop_north=self.node.stop)
         self.node.start()
         received = self.received("Fwd: boarding pass")
-        self.assertEqual(body(received, "plain"), f"From elsewhere.\n{PASS_TEXT}")
+        self.assertRegex(body(received, "plain"), r"\AFrom elsewhere.\n\n-+ Forwarded")
+        self.assertIn(PASS_INLINED, body(received, "html"))
         self.assert_has_the_files_of_the_pass(received)

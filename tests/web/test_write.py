@@ -41,7 +41,7 @@ class Writing(unittest.TestCase):
                          [("plan.txt", "the plan")])
         answer, = until("the answer has come", lambda: self.letters(self.north, "Re: A question"))
         self.assertEqual(answer["In-Reply-To"], "<question@example.org>")
-        self.assertTrue(answer.get_body().get_content().startswith("I do."))
+        self.assertTrue(answer.get_body(("plain",)).get_content().startswith("I do.\r\n\r\nOn "))
         self.assertEqual([part.get_filename() for part in answer.iter_attachments()], ["way.txt"])
         self.assertEqual(self.letters(self.north, "For tomorrow"), [])
 

@@ -9,7 +9,9 @@ await browseMail(async (page) => {
   const saved = letter.getByText('Saved', { exact: true });
 
   // Cleo has written before, so her name is completed.  The rest uses the keyboard.
-  await page.getByRole('button', { name: 'Write', exact: true }).click();
+  await page.getByRole('button', { name: 'Compose', exact: true }).click();
+  await letter.getByRole('button', { name: 'Plain text' }).click();
+  await letter.locator('textarea').waitFor();
   await to.pressSequentially('cle');
   await letter.getByRole('option', { name: /Cleo/ }).waitFor(); // her row in the inbox is an option, too
   await page.keyboard.press('Enter');
@@ -50,7 +52,7 @@ await browseMail(async (page) => {
   await folder(page, 'Inbox').click();
   await row(page, 'A question').click();
   await page.getByRole('button', { name: 'Reply', exact: true }).click();
-  same(await text.inputValue().then((all) => /\n> Do you come\?/.test(all)), true, 'the quote');
+  await text.locator('blockquote').getByText('Do you come?').waitFor();
   await page.keyboard.type('I do.');
   const files = await page.evaluateHandle(() => {
     const data = new DataTransfer();
@@ -76,12 +78,12 @@ await browseMail(async (page) => {
   });
   await letter.getByRole('button', { name: 'Send', exact: true }).click();
   await page.waitForFunction(() => window.asked > 1); // "Sent." may still be there for the first message
-  await page.locator('.waiting').waitFor({ state: 'detached' });
+  await page.locator('.pending-send').waitFor({ state: 'detached' });
   await page.getByText('Sent.', { exact: true }).waitFor();
   same(await page.evaluate(() => window.asked), 2, 'how often it was asked to send');
 
   // Scheduled send: the message stays in Outbox.
-  await page.getByRole('button', { name: 'Write', exact: true }).click();
+  await page.getByRole('button', { name: 'Compose', exact: true }).click();
   await to.pressSequentially(`${facts.other},`);
   await letter.getByLabel('Subject').fill('For tomorrow');
   await letter.getByRole('button', { name: 'Send later…' }).click();
@@ -91,13 +93,14 @@ await browseMail(async (page) => {
   await row(page, 'For tomorrow').waitFor();
 
   // A signature appears below the next message.
-  await page.goto(new URL('/admin/#signatures', facts.url).href);
+  await page.goto(`${facts.url}#settings/signatures`);
   const own = page.getByRole('form', { name: facts.user });
-  await own.getByLabel('Signature').fill('Ada\nAnalytical Engines');
+  await own.getByRole('textbox', { name: 'Signature' }).fill('Ada\nAnalytical Engines');
   await own.getByRole('button', { name: 'Save' }).click();
   await page.getByText(`Saved for ${facts.user}.`).waitFor();
   await page.goto(facts.url);
   await page.getByRole('heading', { name: 'Inbox' }).waitFor();
-  await page.getByRole('button', { name: 'Write', exact: true }).click();
-  await page.waitForFunction(() => document.querySelector('.composer textarea').value === '\n\n-- \nAda\nAnalytical Engines');
+  await page.getByRole('button', { name: 'Compose', exact: true }).click();
+  await letter.getByRole('button', { name: 'Plain text' }).click();
+  same(await letter.locator('textarea').inputValue(), '\n\n-- \nAda\nAnalytical Engines', 'the signature');
 });
