@@ -51,10 +51,10 @@ static void add_colleagues(struct colleagues *found, enum directory_table table)
 			continue;
 		found->has_more = json_array_size(found->list) == found->limit;
 		if (!found->has_more)
-			(void)json_array_append_new(
-				found->list,
-				json_pack("{s:o?, s:o}", "name", is_user ? identity_name(&found->local, address) : NULL,
-					  "email", json_of_text(address)));
+			(void)json_array_append_new(found->list,
+						    json_pack("{s:o?, s:o}", "name",
+							      is_user ? identity_name(&found->local, address) : NULL,
+							      "email", json_of_text(address)));
 	}
 }
 

@@ -34,7 +34,11 @@ await browseMail(async (page) => {
   }
   await transfer(to, 'paste', { 'text/plain': `"Brown, Bob" <${facts.other}>;\r\nsales@example.org` });
   await chips('To').nth(1).waitFor();
-  same((await chips('To').allTextContents()).map((chip) => chip.trim()).join('|'), `Brown, Bob ${facts.other}|sales@example.org`, 'chips');
+  same(
+    (await chips('To').allTextContents()).map((chip) => chip.trim()).join('|'),
+    `Brown, Bob ${facts.other}|sales@example.org`,
+    'chips',
+  );
 
   await subject.fill('Formatted');
   await keyboard.press('Tab');
@@ -60,7 +64,11 @@ await browseMail(async (page) => {
   // The quote says "attached", which is not asked about.
   await answer('invoice', 'Reply all');
   same(await composer.evaluate((element) => element.closest('.composer-dock')), null, 'the dock around a reply');
-  await composer.getByRole('note').filter({ hasText: 'from cleo@example.net' }).filter({ hasText: 'desk@example.org' }).waitFor();
+  await composer
+    .getByRole('note')
+    .filter({ hasText: 'from cleo@example.net' })
+    .filter({ hasText: 'desk@example.org' })
+    .waitFor();
   await showsImage(text, 'code');
   await keyboard.type('Paid.');
   await check(page, 'a reply');
@@ -82,7 +90,10 @@ await browseMail(async (page) => {
 
   await folder(page, 'Inbox').click();
   await answer('blind copy', 'Reply');
-  await composer.getByRole('combobox', { name: 'From' }).locator('option:checked', { hasText: 'sales@' }).waitFor({ state: 'attached' });
+  await composer
+    .getByRole('combobox', { name: 'From' })
+    .locator('option:checked', { hasText: 'sales@' })
+    .waitFor({ state: 'attached' });
   await composer.getByRole('combobox', { name: 'From' }).selectOption({ label: facts.user });
   await showsImage(text, 'logo');
 });

@@ -15,7 +15,8 @@ await browseMail(
     const { composer, button, text, compose, answer } = composerOf(page);
     const node = new URL(facts.url).host;
     const requests = []; // also those that the Content Security Policy has stopped
-    const looks = () => page.evaluate(() => JSON.stringify([document.styleSheets.length, document.body.getBoundingClientRect()]));
+    const looks = () =>
+      page.evaluate(() => JSON.stringify([document.styleSheets.length, document.body.getBoundingClientRect()]));
     const before = await looks();
 
     page.on('dialog', (dialog) => dialog.dismiss().then(() => requests.push(`dialog ${dialog.message()}`)));
@@ -36,7 +37,9 @@ await browseMail(
       const found = await text.evaluate(
         (root, selector) => [
           ...[...root.querySelectorAll(selector)].map((element) => element.cloneNode().outerHTML),
-          ...[...root.querySelectorAll('*')].map((element) => getComputedStyle(element).position).filter((is) => is !== 'static'),
+          ...[...root.querySelectorAll('*')]
+            .map((element) => getComputedStyle(element).position)
+            .filter((is) => is !== 'static'),
           ...(window.ran ? [`a script: ${window.ran}`] : []),
         ],
         FORBIDDEN,

@@ -26,7 +26,7 @@ export function Composers(): JSX.Element | null {
   useEffect(() => {
     if (!user) return;
     loadIdentities().catch(() => {}); // retried when a composer opens
-    loadLocal(user).then((drafts) => drafts.length && loadComposer());
+    loadLocal(user).then((drafts) => (drafts.length ? loadComposer() : undefined));
     openRequestedMailto();
   }, [user]);
   return loaded && user ? <loaded.Dock key={user} user={user} /> : null;

@@ -113,7 +113,8 @@ const nextOrdinals = new WeakMap<Element, number>(); // list → number of its n
 function takeOrdinal(item: Element): number {
   const list = listOf(item);
   const isReversed = list.matches('ol[reversed]');
-  const integer = (element: Element, name: string): number | undefined => [parseInt(element.getAttribute(name) ?? '', 10)].find(Number.isFinite);
+  const integer = (element: Element, name: string): number | undefined =>
+    [parseInt(element.getAttribute(name) ?? '', 10)].find(Number.isFinite);
   const n =
     integer(item, 'value') ??
     nextOrdinals.get(list) ??
@@ -232,12 +233,22 @@ function writeContent(out: Writer, element: Element, style: CSSStyleDeclaration)
 }
 
 /* Keeps an element apart from what stands on one side of it. */
-function writeEdge(out: Writer, element: Element, style: CSSStyleDeclaration, block: 'top' | 'bottom', inline: 'left' | 'right'): void {
+function writeEdge(
+  out: Writer,
+  element: Element,
+  style: CSSStyleDeclaration,
+  block: 'top' | 'bottom',
+  inline: 'left' | 'right',
+): void {
   const px = (name: string): number => parseFloat(style.getPropertyValue(name)) || 0;
 
   if (!/^(inline|contents|ruby|table-cell)/.test(style.display)) {
     out.separate(element.localName === 'table' || px(`margin-${block}`) >= PARAGRAPH_PX ? 2 : 1);
-  } else if (/^(inline-|table-cell)/.test(style.display) || altOf(element) || px(`margin-${inline}`) + px(`padding-${inline}`) > 0) {
+  } else if (
+    /^(inline-|table-cell)/.test(style.display) ||
+    altOf(element) ||
+    px(`margin-${inline}`) + px(`padding-${inline}`) > 0
+  ) {
     out.space();
   }
 }

@@ -177,7 +177,9 @@ export function Composer({ draft, isInline = false }: { draft: Draft; isInline?:
         />
         <CloseButton id={id} />
       </div>
-      {sendError && <ErrorMessage dismiss={() => updateDraft(id, { sendError: undefined })}>{describe(sendError)}</ErrorMessage>}
+      {sendError && (
+        <ErrorMessage dismiss={() => updateDraft(id, { sendError: undefined })}>{describe(sendError)}</ErrorMessage>
+      )}
       <Header draft={draft} />
       <Text draft={draft} />
       <Attachments draft={draft} />

@@ -80,7 +80,11 @@ export function Dock({ user }: { user: string }): JSX.Element {
       {drafts.map((draft) => {
         if (draft.state === 'sending') return <PendingSend key={draft.id} draft={draft} />;
         if (!isOpen(draft) || belongsTo(draft, openThread.get())) return null;
-        return draft.isMinimized ? <MinimizedComposer key={draft.id} draft={draft} /> : <Composer key={draft.id} draft={draft} />;
+        return draft.isMinimized ? (
+          <MinimizedComposer key={draft.id} draft={draft} />
+        ) : (
+          <Composer key={draft.id} draft={draft} />
+        );
       })}
     </div>
   );

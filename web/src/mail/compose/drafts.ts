@@ -26,13 +26,15 @@ const saves = new Map<string, Promise<void>>();
 /* True if the request may succeed when it is repeated. */
 export const isLost = (error: unknown): boolean => error instanceof RequestError && error.lost;
 
-export const hasErrorType = (error: unknown, type: string): boolean => error instanceof RequestError && error.answer.type === type;
+export const hasErrorType = (error: unknown, type: string): boolean =>
+  error instanceof RequestError && error.answer.type === type;
 
 export const isSaved = ({ revision, savedRevision, attempt }: Draft): boolean => revision === savedRevision && !attempt;
 
 /* Throws unless the owner of the draft is still logged in. */
 export function checkOwner({ user }: Draft): void {
-  if (me.get()?.user !== user) throw Object.assign(new RequestError(t('Log in as {user} to continue.', { user })), { lost: true });
+  if (me.get()?.user !== user)
+    throw Object.assign(new RequestError(t('Log in as {user} to continue.', { user })), { lost: true });
 }
 
 export function scheduleSave(id: string, ms: number): void {

@@ -32,7 +32,12 @@ async function convertToText(draft: Draft, html: string): Promise<void> {
 
 export async function toggleFormat(draft: Draft): Promise<void> {
   if (draft.html !== undefined) await convertToText(draft, draft.html);
-  else editDraft(draft.id, { html: htmlOfText(draft.text), text: '', files: draft.files.map((file) => ({ ...file, isInline: false })) });
+  else
+    editDraft(draft.id, {
+      html: htmlOfText(draft.text),
+      text: '',
+      files: draft.files.map((file) => ({ ...file, isInline: false })),
+    });
 }
 
 /* Also changes the signature and the automatic Bcc.  An identity of another account takes the draft there. */

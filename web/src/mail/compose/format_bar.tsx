@@ -54,7 +54,9 @@ function pickImages(onImages: (files: File[]) => unknown): void {
   input.click();
 }
 
-const buttonsOf = (bar: HTMLElement | null): HTMLElement[] => [...(bar?.querySelectorAll<HTMLElement>(':scope > button') ?? [])];
+const buttonsOf = (bar: HTMLElement | null): HTMLElement[] => [
+  ...(bar?.querySelectorAll<HTMLElement>(':scope > button') ?? []),
+];
 
 /* The bar is one tab stop; the arrow keys move within it. */
 function moveFocus(event: KeyboardEvent & { currentTarget: HTMLElement }): void {

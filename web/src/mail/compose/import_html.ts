@@ -39,7 +39,10 @@ function cascadeOf(page: Element): { selector: string; declarations: string }[] 
 
   return rules
     .flatMap(({ selectorText, style }) =>
-      (selectorText.match(/(?:\([^()]*\)|\[[^\]]*\]|[^,])+/g) ?? []).map((selector) => ({ selector, declarations: style.cssText })),
+      (selectorText.match(/(?:\([^()]*\)|\[[^\]]*\]|[^,])+/g) ?? []).map((selector) => ({
+        selector,
+        declarations: style.cssText,
+      })),
     )
     .slice(0, RULES_MAX)
     .map((rule) => ({ ...rule, weight: specificity(rule.selector) }))

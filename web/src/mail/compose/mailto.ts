@@ -11,7 +11,8 @@ function decode(text: string): string {
 export function parseMailto(url: string): NewMessage {
   const [, path = '', query = ''] = url.trim().match(/^mailto:([^?#]*)\??([^#]*)/i) ?? [];
   const fields = [`to=${path}`, ...query.split('&')].map((field) => field.split(/=(.*)/s).map(decode));
-  const values = (wanted: string): string[] => fields.flatMap(([name, value]) => (name?.toLowerCase() === wanted && value) || []);
+  const values = (wanted: string): string[] =>
+    fields.flatMap(([name, value]) => (name?.toLowerCase() === wanted && value) || []);
   const parent = values('in-reply-to')[0]?.match(/<([^\s<>]+)>/)?.[1];
 
   return {

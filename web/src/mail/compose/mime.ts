@@ -9,17 +9,24 @@
  *         attachments
  *
  * A multipart that would have one part is left out. */
-import { findIdentity, findWildcard, identitiesOf } from '../identities.ts';
+
 import { textOfHtml } from '../html_text.ts';
+import { findIdentity, findWildcard, identitiesOf } from '../identities.ts';
 import type { Address, Identity } from '../types.ts';
 import { shownCids } from './markup.ts';
 import type { Content, Draft, DraftFile } from './types.ts';
 
-export function identityOf({ accountId, identityId, from }: Pick<Content, 'accountId' | 'identityId' | 'from'>): Identity | undefined {
+export function identityOf({
+  accountId,
+  identityId,
+  from,
+}: Pick<Content, 'accountId' | 'identityId' | 'from'>): Identity | undefined {
   const all = identitiesOf(accountId);
 
   return (
-    all.find(({ id }) => id === identityId) ?? (from && (findIdentity(all, from.email) ?? findWildcard(all, from.email))) ?? all[0]
+    all.find(({ id }) => id === identityId) ??
+    (from && (findIdentity(all, from.email) ?? findWildcard(all, from.email))) ??
+    all[0]
   );
 }
 
@@ -74,7 +81,9 @@ async function bodyOf(draft: Draft): Promise<object> {
   const alternative = multipart('alternative', { partId: 'text', type: 'text/plain' }, page ? [related] : []);
 
   return {
-    bodyValues: page ? { text: { value: `${await textOfHtml(page)}\n` }, html: { value: page } } : { text: { value: draft.text } },
+    bodyValues: page
+      ? { text: { value: `${await textOfHtml(page)}\n` }, html: { value: page } }
+      : { text: { value: draft.text } },
     bodyStructure: multipart('mixed', alternative, partsOf(attachmentsOf(draft), 'attachment')),
   };
 }

@@ -34,7 +34,11 @@ const RETRY_MS = 3000;
 async function filingPatch(accountId: Id, isSent: boolean): Promise<object> {
   const { drafts, sent } = await specialMailboxes(accountId);
 
-  return { [`mailboxIds/${drafts}`]: !isSent || null, [`mailboxIds/${sent}`]: isSent || null, 'keywords/$draft': !isSent || null };
+  return {
+    [`mailboxIds/${drafts}`]: !isSent || null,
+    [`mailboxIds/${sent}`]: isSent || null,
+    'keywords/$draft': !isSent || null,
+  };
 }
 
 async function submit(draft: Draft): Promise<Id | undefined> {
@@ -64,7 +68,10 @@ async function finishSending({ answers, until, stored, to, cc, bcc }: Draft): Pr
     await removeVersion(stored); // it is in Outbox, and the node moves it to Sent after delivery
   else if (stored) markSent(stored);
   if (answers)
-    await call(['Email/set', { accountId: answers.accountId, update: { [answers.id]: { [`keywords/${answers.keyword}`]: true } } }]);
+    await call([
+      'Email/set',
+      { accountId: answers.accountId, update: { [answers.id]: { [`keywords/${answers.keyword}`]: true } } },
+    ]);
 }
 
 function sendErrorOf(error: unknown): SendError {
@@ -100,7 +107,9 @@ function offerUndo(draft: Draft): void {
       reopen(draft);
       showToast(t('Sending was cancelled.'));
     } catch (error) {
-      showError(t('“{subject}” could not be cancelled: {reason}', { subject: subject || t('No subject'), reason: messageOf(error) }));
+      showError(
+        t('“{subject}” could not be cancelled: {reason}', { subject: subject || t('No subject'), reason: messageOf(error) }),
+      );
       await dropDraft(id);
     }
   }

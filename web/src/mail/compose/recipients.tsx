@@ -23,7 +23,11 @@ function Chip({ address, isRefused, onEdit, onRemove }: ChipProps): JSX.Element 
   const { name, email } = address;
 
   return (
-    <li class={isAddress(email) && !isRefused ? 'recipient' : 'recipient invalid'} title={formatAddress(address)} onDblClick={onEdit}>
+    <li
+      class={isAddress(email) && !isRefused ? 'recipient' : 'recipient invalid'}
+      title={formatAddress(address)}
+      onDblClick={onEdit}
+    >
       {name && name !== email && <bdi class="recipient-name">{name}</bdi>} <bdi class="recipient-email">{email}</bdi>
       <IconButton icon={X} label={t('Remove {name}', { name: email })} onClick={onRemove} />
     </li>

@@ -2,7 +2,7 @@
 
 const WORDS = [
   /attach(?:ed|ments?|ing)?|enclos(?:ed|ing|ures?)|PFA/,
-  /(?:datei|mail)?anh(?:ang|änge|aenge)[ns]?|angeh(?:ä|ae)ngt\p{L}*|anbei|beigef(?:ü|ue)gt\p{L}*|beiliegend\p{L}*/,
+  /(?:datei|mail)?anh(?:ang|änge|aenge)[ns]?|angeh(?:ä|ae)ngt\p{L}*|anbei|beigef(?:ü|ue)gt\p{L}*|beiliegend\p{L}*/u,
   /(?:als|in der|in den|siehe) anlagen?|hänge .{0,60}? an(?=[.,!])/,
   /ci[- ](?:joint|inclus|annexé)e?s?|pi[eè]ces?[- ]jointes?|(?:fichier|document)s? joints?|je (?:(?:te|vous) )?joins|en (?:PJ|annexe)/,
   /adjunt(?:[oa]s?|amos|ad[oa]s?|é|ando)|anex(?:[oa]s?|ad[oa]s?)/,

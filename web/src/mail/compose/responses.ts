@@ -120,7 +120,10 @@ async function startOfForward(email: Email, files: MailFile[]): Promise<[DraftSt
 }
 
 export async function forwardAsAttachment(email: Email): Promise<void> {
-  await openSigned(...(await startOfForward(email, [sourceOf(email)])), { text: '', html: prefersPlainText() ? undefined : '' });
+  await openSigned(...(await startOfForward(email, [sourceOf(email)])), {
+    text: '',
+    html: prefersPlainText() ? undefined : '',
+  });
 }
 
 function forwardHeader({ from, to, cc, subject, sentAt, receivedAt }: Email): string[] {

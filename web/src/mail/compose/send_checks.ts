@@ -24,7 +24,9 @@ function forgottenAttachment(draft: Draft): string | undefined {
   for (const block of content.querySelectorAll(`blockquote, .${SIGNATURE}, .${ATTRIBUTION}, .${FORWARD}`)) block.remove();
   for (const block of content.querySelectorAll('div, p, li, td, br')) block.before(' ');
   if (attachmentsOf(draft).length || content.querySelector('img')) return undefined;
-  return announcedAttachment(`${inReplyTo || answers ? '' : subject}\n${html === undefined ? ownText(text) : content.textContent}`);
+  return announcedAttachment(
+    `${inReplyTo || answers ? '' : subject}\n${html === undefined ? ownText(text) : content.textContent}`,
+  );
 }
 
 /* Asks about what may have been forgotten.  Resolves to true if the message is to be sent. */
@@ -57,7 +59,13 @@ export async function askSendTime(): Promise<Date | undefined> {
   const answer = await showDialog({
     title: t('Send later'),
     yes: t('Schedule'),
-    field: { name: 'until', label: t('When'), type: 'datetime-local', initial: localTime(tomorrow), min: localTime(new Date()) },
+    field: {
+      name: 'until',
+      label: t('When'),
+      type: 'datetime-local',
+      initial: localTime(tomorrow),
+      min: localTime(new Date()),
+    },
   });
 
   return answer?.until ? new Date(answer.until) : undefined;

@@ -70,5 +70,7 @@ async function upgrade({ from, email, isAsked, original, files, answers, ...rest
 export async function loadLocal(user: string): Promise<Draft[]> {
   const all = await run<(Draft | OldDraft)[]>('readonly', (store) => store.getAll()).catch(() => []);
 
-  return Promise.all(all.filter((draft) => draft.user === user).map((draft) => ('accountId' in draft ? draft : upgrade(draft))));
+  return Promise.all(
+    all.filter((draft) => draft.user === user).map((draft) => ('accountId' in draft ? draft : upgrade(draft))),
+  );
 }

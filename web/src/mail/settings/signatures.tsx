@@ -56,7 +56,13 @@ function IdentityForm({ identity, signature }: Entry): JSX.Element {
   return (
     <Section title={email}>
       <Form send={save} button={t('Save')} keep label={email}>
-        <Field label={t('Your name')} name="name" initial={name} autocomplete="name" hint={t('Recipients see it next to your address.')} />
+        <Field
+          label={t('Your name')}
+          name="name"
+          initial={name}
+          autocomplete="name"
+          hint={t('Recipients see it next to your address.')}
+        />
         <div class="field signature-field">
           <strong aria-hidden="true">{t('Signature')}</strong>
           <div>
@@ -89,9 +95,14 @@ function MailtoSection(): JSX.Element | null {
 
 export function Signatures(): JSX.Element {
   return (
-    <Page title={t('Names and signatures')} lead={t('The name and signature that webmail uses for each of your sender addresses.')}>
+    <Page
+      title={t('Names and signatures')}
+      lead={t('The name and signature that webmail uses for each of your sender addresses.')}
+    >
       <Await of={useQuery(loadEntries)}>
-        {(entries) => entries.map((entry) => <IdentityForm key={`${entry.identity.accountId} ${entry.identity.id}`} {...entry} />)}
+        {(entries) =>
+          entries.map((entry) => <IdentityForm key={`${entry.identity.accountId} ${entry.identity.id}`} {...entry} />)
+        }
       </Await>
       <MailtoSection />
     </Page>
