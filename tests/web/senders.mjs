@@ -14,11 +14,16 @@ await browseMail(async (page, context) => {
   }
 
   const hasImage = () =>
-    page.waitForFunction(() => document.querySelector('iframe.html')?.contentDocument?.querySelector('img')?.naturalWidth === 1);
+    page.waitForFunction(
+      () => document.querySelector('iframe.html')?.contentDocument?.querySelector('img')?.naturalWidth === 1,
+    );
 
   await context.route('https://images.example.net/**', (route) => {
     loaded.add(new URL(route.request().url()).pathname);
-    return route.fulfill({ contentType: 'image/svg+xml', body: '<svg xmlns="http://www.w3.org/2000/svg" width="1" height="1"/>' });
+    return route.fulfill({
+      contentType: 'image/svg+xml',
+      body: '<svg xmlns="http://www.w3.org/2000/svg" width="1" height="1"/>',
+    });
   });
 
   await open('first');

@@ -10,6 +10,7 @@ from case import ADA, BOB
 from nodes import Cluster
 from support.list_server import ALLOW, ListServer
 from test_fidelity import BrowserCase
+from test_jmap import Client
 from test_pages import Flow, make, url_of
 
 READER = pathlib.Path(__file__).parents[2] / "web/src/mail/reader"
@@ -31,14 +32,15 @@ class Logic(unittest.TestCase):
 
     def test_names_that_claim_to_be_someone_else(self):
         colleagues = json.dumps([{"name": name, "email": email} for name, email in (
-            ("Jörg Müller", "jm@example.org"), ("Bob", "bob@example.org"), (None, "info@müller.example"))])
+            ("Jörg Müller", "jm@example.org"), ("Bob", "bob@example.org"), (None, "info@müller.example"),
+            (None, "ada.lovelace@example.org"))])
         foreign = "eve@example.net"
         self.check("impersonation.ts", f"m.impersonationBy({{ name: given[0], email: given[1] }}, {colleagues})?.kind ?? null", {
             **{(name, foreign): "colleague" for name in (
                 "Jörg Müller", "JORG MULLER", "Mueller, Joerg", "Jo\u0308rg  Mu\u0308ller", "Dr. Jörg Müller (CEO)", "bob",
-                "Jö\u200brg Müll\u0435r", "\uff2aörg Mü11er", "JörgMüller")},
+                "Jö\u200brg Müll\u0435r", "\uff2aörg Mü11er", "JörgMüller", "Ada Lovelace")},
             **{(name, foreign): "address" for name in ("jm@example.org", "Bank <help@bank.example>", "jm\uff20example.org")},
-            **{(name, foreign): None for name in ("Jörg Meier", "Bob Smith", "EVE@Example.NET", "Meet @ noon", "", None)},
+            **{(name, foreign): None for name in ("Jörg Meier", "Bob Smith", "EVE@Example.NET", "Meet @ noon", "Info", "", None)},
             ("Jörg Müller", "JM@EXAMPLE.ORG"): None, ("Jörg Müller", "info@xn--mller-kva.example"): None,
             ("news@example.net", "bounce@mail.example.net"): None, ("Jörg Müller", "jm@example.org.example.net"): "colleague"})
 
@@ -105,7 +107,8 @@ class Reader(BrowserCase):
 
     def test_senders_are_checked(self):
         image = '<p>Sale</p><img src="https://images.example.net/{}.gif" alt="offer">'
-        self.node.cli("user", "set", BOB, "--name", "Bob Müller")
+        bob = Client(self.node, BOB)
+        bob.call("Identity/set", update={bob.call("Identity/get")["list"][0]["id"]: {"name": "Bob Müller"}})
         self.store(*[mail(name, image.format(name), sender, fields, "html") for name, sender, fields in (
             ("first", "Shop <shop@example.net>", ""), ("second", "SHOP@example.net", ""),
             ("forged", "Shop <shop@example.net>", results("dmarc=fail")))],

@@ -29,7 +29,8 @@ function useEmails(thread: Id): EmailSummary[] {
   const all = emailsOf(thread);
   const isAnswering = useIsAnswering({ thread, accountId: list.accountId });
   const visible = all.filter(
-    ({ mailboxIds, keywords }) => !(isAnswering && keywords.$draft) && !Object.keys(mailboxIds).every((id) => hidden.includes(id)),
+    ({ mailboxIds, keywords }) =>
+      !(isAnswering && keywords.$draft) && !Object.keys(mailboxIds).every((id) => hidden.includes(id)),
   );
 
   return visible.length ? visible : all;

@@ -90,7 +90,8 @@ function Frame({ html, files, title, kind = 'html', loadsRemote = false, foldsQu
     const found = lookOf(sanitized.page);
 
     if (signal.aborted) return;
-    if (!shown) throw new Error(t('{host} is not responding, so the message cannot be displayed.', { host: location.hostname }));
+    if (!shown)
+      throw new Error(t('{host} is not responding, so the message cannot be displayed.', { host: location.hostname }));
     addStyles(sanitized.page, found);
     fill(shown, sanitized);
     if (foldsQuotes && shown.body) foldQuotes(shown.body, found);

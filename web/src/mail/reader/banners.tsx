@@ -40,7 +40,7 @@ function impersonationWarning(author: Address, colleagues: readonly Address[]): 
   return (
     found &&
     rich('Be careful: {name} is the name of a colleague ({real}), but this message comes from the outside address {address}.', {
-      name: isolated(found.colleague.name ?? ''),
+      name: isolated(found.colleague.name ?? author.name ?? ''),
       real: isolated(found.colleague.email),
       address,
     })

@@ -7,7 +7,8 @@ import { isLongQuote } from './text_blocks.ts';
 export type Look = 'designed' | 'coloured' | 'plain';
 
 export function lookOf(page: HTMLElement): Look {
-  const setsColour = (element: Element): boolean => /(?:^|[;\s])(?:color|background)/i.test(element.getAttribute('style') ?? '');
+  const setsColour = (element: Element): boolean =>
+    /(?:^|[;\s])(?:color|background)/i.test(element.getAttribute('style') ?? '');
 
   if (page.querySelector('table, style')) return 'designed';
   return page.querySelector('img, [color], [bgcolor], [background], [text], [link]') ||
@@ -71,6 +72,7 @@ function quotesIn(body: HTMLElement, look: Look): HTMLElement[][] {
 
 /* Folds the long quotes, unless the message says nothing else.  `body` must be displayed. */
 export function foldQuotes(body: HTMLElement, look: Look): void {
+  // biome-ignore lint/performance/useDomNodeTextContent: the lines as they are displayed count
   const textOf = (elements: HTMLElement[]): string => elements.map(({ innerText }) => innerText).join('\n');
   const lengthOf = (elements: HTMLElement[]): number => textOf(elements).replace(/\s/g, '').length;
   const quotes = quotesIn(body, look).filter((quote) => isLongQuote(textOf(quote)));

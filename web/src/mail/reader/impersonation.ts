@@ -35,9 +35,10 @@ function wordsOf(name: string): string[] {
     .filter(Boolean);
 }
 
-/* A full name may come in any order, and with a title.  A single word is too common for that. */
-function isNameOf(words: string[], { name }: Address): boolean {
-  const own = wordsOf(name ?? '');
+/* A full name may come in any order, and with a title.  A single word is too common for that.  An address such as
+ * "ada.lovelace@" stands in for a missing name. */
+function isNameOf(words: string[], { name, email }: Address): boolean {
+  const own = wordsOf(name ?? email.match(/^\p{L}{2,}\.\p{L}{2,}(?=@)/u)?.[0] ?? '');
 
   return own.length > 0 && (own.join('') === words.join('') || (own.length > 1 && own.every((word) => words.includes(word))));
 }
@@ -46,7 +47,9 @@ function isNameOf(words: string[], { name }: Address): boolean {
 export function domainOf(address: string): string {
   const domain = address.slice(address.lastIndexOf('@') + 1).toLowerCase();
 
-  return /^[\p{L}\p{M}\p{N}.-]+$/u.test(domain) && URL.canParse(`http://${domain}`) ? new URL(`http://${domain}`).hostname : domain;
+  return /^[\p{L}\p{M}\p{N}.-]+$/u.test(domain) && URL.canParse(`http://${domain}`)
+    ? new URL(`http://${domain}`).hostname
+    : domain;
 }
 
 function areRelated(a: string, b: string): boolean {
@@ -65,5 +68,7 @@ export function impersonationBy({ name, email }: Address, colleagues: readonly A
   const words = wordsOf(name);
   const colleague = colleagues.find((candidate) => isNameOf(words, candidate));
 
-  return colleague && !colleagues.some((other) => domainOf(other.email) === domain) ? { kind: 'colleague', colleague } : undefined;
+  return colleague && !colleagues.some((other) => domainOf(other.email) === domain)
+    ? { kind: 'colleague', colleague }
+    : undefined;
 }

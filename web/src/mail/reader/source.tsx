@@ -29,7 +29,6 @@ function Source({ file, close }: { file: BlobRef; close: () => void }): JSX.Elem
 
   return (
     <>
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
       <section dir="ltr" tabindex={0} aria-label={t('Source')}>
         <Await of={source}>{(text) => <pre>{text}</pre>}</Await>
       </section>
