@@ -68,7 +68,10 @@ await browse(
 
     await please('deliver');
     await row(page, 'just arrived').waitFor();
-    await page.getByText('Today', { exact: true }).or(page.getByText('Yesterday', { exact: true })).waitFor();
+    await page
+      .getByText('Today', { exact: true })
+      .or(page.getByText('Yesterday', { exact: true }))
+      .waitFor();
 
     await stored(page, 'Preferences/set', () => choose(page, 'Account menu', 'Compact list'));
     await page.reload();

@@ -111,7 +111,9 @@ function chooseTarget(title: string): Promise<Mailbox | undefined> {
 async function deleteForGood(ids: Id[]): Promise<void> {
   const agreed = await showDialog({
     title: plural('Delete {n} conversation permanently?', 'Delete {n} conversations permanently?', ids.length),
-    text: list.accountId === ownAccountId() && t('For a few days you can still restore messages under “Deleted mail” in your settings.'),
+    text:
+      list.accountId === ownAccountId() &&
+      t('For a few days you can still restore messages under “Deleted mail” in your settings.'),
     yes: t('Delete'),
   });
 
@@ -134,7 +136,9 @@ export const commands = {
   restore: (ids) => (['archive', 'trash', 'snoozed'].some(isIn) ? toInbox(ids, t('Move to Inbox'), Inbox) : undefined),
 
   delete: (ids) =>
-    offerIf(may('mayRemoveItems'), t('Delete'), Trash2, () => (mayFileIn('trash') ? fileInRole(ids, 'trash') : deleteForGood(ids))),
+    offerIf(may('mayRemoveItems'), t('Delete'), Trash2, () =>
+      mayFileIn('trash') ? fileInRole(ids, 'trash') : deleteForGood(ids),
+    ),
 
   junk: (ids) =>
     isIn('junk')
@@ -174,7 +178,9 @@ export const commands = {
   },
 
   read(ids) {
-    const isRead = ids.every((id) => emailsOf(id).length && withoutDiscarded(emailsOf(id)).every(({ keywords }) => keywords.$seen));
+    const isRead = ids.every(
+      (id) => emailsOf(id).length && withoutDiscarded(emailsOf(id)).every(({ keywords }) => keywords.$seen),
+    );
 
     if (!isRead) return offerIf(may('maySetSeen'), t('Mark as read'), MailOpen, () => markRead(ids, true));
     return offerIf(may('maySetSeen'), t('Mark as unread'), Mail, async () => {

@@ -123,8 +123,10 @@ export function List({ view }: { view: View }): JSX.Element {
   const { thread } = route.use();
   const current = list;
   const length = list.total ?? (list.error ? 0 : SKELETON_ROWS);
-  // biome-ignore lint/correctness/useExhaustiveDependencies: the rows change in place, and `version` tells when
-  const geometry = useMemo(() => geometryOf(list.rows, length, rowHeight, rem * HEADING_REM), [version.get(), length, rowHeight]);
+  const geometry = useMemo(
+    () => geometryOf(list.rows, length, rowHeight, rem * HEADING_REM),
+    [version.get(), length, rowHeight],
+  );
   const { top, height } = useViewport(box);
   const first = Math.max(0, geometry.indexAt(top) - SPARE_ROWS);
   const last = Math.min(length - 1, geometry.indexAt(top + height) + SPARE_ROWS);
@@ -163,7 +165,9 @@ export function List({ view }: { view: View }): JSX.Element {
         </div>
       </div>
       {list.total === 0 && (
-        <Placeholder icon={list.isSearch ? SearchX : view.icon}>{list.isSearch ? t('No results.') : view.emptyText}</Placeholder>
+        <Placeholder icon={list.isSearch ? SearchX : view.icon}>
+          {list.isSearch ? t('No results.') : view.emptyText}
+        </Placeholder>
       )}
     </div>
   );

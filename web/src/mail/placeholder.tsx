@@ -4,7 +4,15 @@ import type { ComponentChildren, JSX } from 'preact';
 import { t } from '../i18n.ts';
 import { Icon } from '../icon.tsx';
 
-export function Placeholder({ icon, hint, children }: { icon: string; hint?: ComponentChildren; children: string }): JSX.Element {
+export function Placeholder({
+  icon,
+  hint,
+  children,
+}: {
+  icon: string;
+  hint?: ComponentChildren;
+  children: string;
+}): JSX.Element {
   return (
     <div class="placeholder">
       <Icon of={icon} />

@@ -165,7 +165,8 @@ function keepEmails(cache: AccountCache, emails: EmailSummary[]): void {
     for (const patches of cache.unconfirmed) merged = patched(merged, patches.get(email.id));
     cache.emails.set(email.id, merged);
   }
-  if (session.get() && cache === caches.get(ownAccountId())) noteKeywords(emails.flatMap(({ keywords }) => Object.keys(keywords)));
+  if (session.get() && cache === caches.get(ownAccountId()))
+    noteKeywords(emails.flatMap(({ keywords }) => Object.keys(keywords)));
 }
 
 function keepThreads(cache: AccountCache, { threads, emails }: Conversations): void {

@@ -82,7 +82,9 @@ export function Toolbar({ isOpen, leading, more = [] }: ToolbarProps): JSX.Eleme
         />
       )}
       {button('move', commands.move(ids))}
-      {label && <Menu class="icon-button command-label" icon={label.icon} label={t('Label as')} items={() => labelItems(ids)} />}
+      {label && (
+        <Menu class="icon-button command-label" icon={label.icon} label={t('Label as')} items={() => labelItems(ids)} />
+      )}
       <Menu icon={EllipsisVertical} label={t('More actions')} items={overflow} />
     </fieldset>
   );

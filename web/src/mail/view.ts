@@ -19,7 +19,13 @@ export interface View {
 }
 
 function folderView(folder: Mailbox): View {
-  return { accountId: folder.accountId, title: nameOf(folder), icon: iconOf(folder), emptyText: t('This folder is empty.'), folder };
+  return {
+    accountId: folder.accountId,
+    title: nameOf(folder),
+    icon: iconOf(folder),
+    emptyText: t('This folder is empty.'),
+    folder,
+  };
 }
 
 /* The user's own mailboxes must be loaded.  undefined: there is no such folder, or its account is not loaded yet. */

@@ -92,7 +92,11 @@ export function emptyCommand(folder: Mailbox): MenuItem | undefined {
   const label = folder.role === 'trash' ? t('Empty Trash') : t('Empty Junk');
 
   async function run(): Promise<void> {
-    const text = plural('{n} message will be deleted permanently.', '{n} messages will be deleted permanently.', folder.totalEmails);
+    const text = plural(
+      '{n} message will be deleted permanently.',
+      '{n} messages will be deleted permanently.',
+      folder.totalEmails,
+    );
 
     if (!(await showDialog({ title: label, text, yes: t('Delete') }))) return;
     await emptyFolder(folder);

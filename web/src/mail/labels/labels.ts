@@ -94,7 +94,11 @@ export async function saveLabel(typedName: string, colour: Colour, keyword?: str
   if (!name) throw new RequestError(t('A label needs a name.'));
   if (others.some((label) => label.name.toLowerCase() === name.toLowerCase()))
     throw new RequestError(t('The label {name} already exists.', { name }));
-  const label = { name, colour, keyword: keyword ?? keywordFor(name, (taken) => others.some((other) => other.keyword === taken)) };
+  const label = {
+    name,
+    colour,
+    keyword: keyword ?? keywordFor(name, (taken) => others.some((other) => other.keyword === taken)),
+  };
   await setPreference(PREFIX + label.keyword, JSON.stringify({ name, colour }));
   return label;
 }

@@ -82,7 +82,12 @@ function PointerAction({ class: kind, title, run, children }: PointerActionProps
 }
 
 function HoverActions({ ids }: { ids: Id[] }): JSX.Element {
-  const offered = [commands.restore(ids) ?? commands.archive(ids), commands.delete(ids), commands.read(ids), commands.snooze(ids)];
+  const offered = [
+    commands.restore(ids) ?? commands.archive(ids),
+    commands.delete(ids),
+    commands.read(ids),
+    commands.snooze(ids),
+  ];
 
   return (
     <span class="row-actions">

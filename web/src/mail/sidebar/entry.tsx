@@ -82,12 +82,12 @@ export function Entry(props: EntryProps): JSX.Element {
           onDrop={onDrop}
         >
           <Icon of={icon} />
-          <span class="entry-name">
-            {name}
-          </span>
+          <span class="entry-name">{name}</span>
           {count && count.n > 0 && (
             <>
-              <span class="entry-count" aria-hidden="true">{numbers.format(count.n)}</span>
+              <span class="entry-count" aria-hidden="true">
+                {numbers.format(count.n)}
+              </span>
               <span class="visually-hidden">{count.text}</span>
             </>
           )}
