@@ -13,6 +13,7 @@ import { markRead } from './actions.ts';
 import { DISPLAYED_MAX, fetchEmail } from './body.ts';
 import { InlineComposers, useIsAnswering } from './compose.tsx';
 import { call } from './jmap.ts';
+import { LabelChips } from './labels/chips.tsx';
 import { inBatches } from './queries.ts';
 import { type Load, MessageCard } from './reader/card.tsx';
 import { Highlighted } from './reader/highlight.tsx';
@@ -174,6 +175,7 @@ function Thread({ thread, emails }: { thread: Id; emails: EmailSummary[] }): JSX
         <h1 tabindex={-1} dir="auto">
           <Highlighted text={emails[0]?.subject || t('(no subject)')} />
         </h1>
+        <LabelChips emails={emails} />
         {emails.map((email) => (
           <MessageCard
             key={email.id}
