@@ -136,7 +136,7 @@ json_t *call_change(struct call *c, struct op *op);
 
 method core_echo, mailbox_get, mailbox_changes, mailbox_query, mailbox_set, thread_get, thread_changes, email_get,
 	email_changes, email_query, email_set, email_import;
-method mailbox_query_changes, email_query_changes, email_copy, email_parse, blob_copy, snippet_get;
+method mailbox_keywords, mailbox_query_changes, email_query_changes, email_copy, email_parse, blob_copy, snippet_get;
 method email_unsubscribe;
 method identity_get, identity_changes, identity_set;
 method submission_get, submission_changes, submission_query, submission_query_changes, submission_set;

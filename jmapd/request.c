@@ -30,6 +30,7 @@ static const struct method_entry {
 	{ "Mailbox/query", MAIL, mailbox_query },
 	{ "Mailbox/queryChanges", MAIL, mailbox_query_changes },
 	{ "Mailbox/set", MAIL, mailbox_set, .writes = true },
+	{ "Mailbox/keywords", CAPABILITY_PREFERENCES, mailbox_keywords },
 	{ "Thread/get", MAIL, thread_get },
 	{ "Thread/changes", MAIL, thread_changes },
 	{ "Email/get", MAIL, email_get },

@@ -7,6 +7,7 @@ import { bulkChanges } from './bulk.ts';
 import { watchChanges } from './changes.ts';
 import { otherAccountIds } from './folders/tree.ts';
 import { loadSession, ownAccountId, session } from './jmap.ts';
+import { discoverLabels } from './labels/discovery.ts';
 import { route, search } from './location.ts';
 import { loadPreferences, preferences } from './preferences.ts';
 import { fetchInbox, type Page } from './queries.ts';
@@ -138,6 +139,7 @@ function afterFirstList(signal: AbortSignal): void {
     followSession();
     followChanges(signal);
     prefetchChunks();
+    discoverLabels(signal).catch(ignore);
     onAbort(signal, [session.subscribe(followSession)]);
   }
 
