@@ -112,6 +112,11 @@ function beforeAttribute(element: Element, attribute: UponSanitizeAttributeHookE
 
 /* The workspace. ---------------------------------------------------------------------------------------------------- */
 
+interface Page {
+  page: HTMLElement; // an <html> element
+  doctype: string; // as markup
+}
+
 interface Workspace {
   hidden: Document;
   purifier: Purifier;
@@ -147,15 +152,30 @@ export function loadSanitizer(): Promise<Workspace> {
   return workspace;
 }
 
-/* Runs `work` while `page` is laid out in the workspace, whose policy loads nothing remote. */
-function whileLaidOut<T>({ hidden }: Workspace, page: HTMLElement, work: () => T): T {
-  const empty = hidden.documentElement;
+/* Makes `page` the content of a frame's document.  The doctype, or the lack of one, selects the layout rules (quirks mode) that
+ * the message was written for; only the parser can set them.  The document keeps its Content Security Policy. */
+export function fillDocument(target: Document, { page, doctype }: Page): void {
+  target.open();
+  target.write(`${doctype}<html>`);
+  target.close();
+  target.replaceChild(target.adoptNode(page), target.documentElement);
+  // Link colours belong to the document in which they are set.
+  for (const name of ['link', 'vlink', 'alink']) {
+    const colour = target.body?.getAttribute(name);
 
-  hidden.replaceChild(hidden.adoptNode(page), empty);
+    if (!colour) continue;
+    target.body.removeAttribute(name);
+    target.body.setAttribute(name, colour);
+  }
+}
+
+/* Runs `work` while `content` is laid out in the workspace, whose policy loads nothing remote. */
+function whileLaidOut<T>({ hidden }: Workspace, content: Page, work: () => T): T {
+  fillDocument(hidden, content);
   try {
     return work();
   } finally {
-    hidden.replaceChild(empty, page);
+    content.page.replaceWith(hidden.createElement('html'));
   }
 }
 
@@ -209,20 +229,18 @@ function resolveImages(page: HTMLElement, resolve: Resolve): void {
 }
 
 /* The controls are measured in a copy that has no images. */
-function disableForms(space: Workspace, page: HTMLElement): void {
+function disableForms(space: Workspace, { page, doctype }: Page): void {
   if (!page.querySelector(FORM_CONTROLS)) return;
   const copy = page.cloneNode(true) as HTMLElement;
 
   resolveImages(copy, () => undefined);
   replaceControls(
     page,
-    whileLaidOut(space, copy, () => measureControls(copy)),
+    whileLaidOut(space, { page: copy, doctype }, () => measureControls(copy)),
   );
 }
 
-export interface Sanitized {
-  page: HTMLElement; // an <html> element
-  doctype: string; // as markup
+interface Sanitized extends Page {
   hasRemote: boolean; // it refers to remote images
 }
 
@@ -234,7 +252,8 @@ interface SanitizeOptions {
 export async function sanitize(html: string, { loadsRemote = false, inline }: SanitizeOptions = {}): Promise<Sanitized> {
   const space = await loadSanitizer();
   const page = space.purifier.sanitize(html, RULES) as HTMLElement;
-  const { doctype } = page.ownerDocument;
+  const declared = page.ownerDocument.doctype;
+  const doctype = declared ? new XMLSerializer().serializeToString(declared) : '';
   let hasRemote = false;
 
   for (const link of page.querySelectorAll('a, area')) secureLink(link);
@@ -246,14 +265,14 @@ export async function sanitize(html: string, { loadsRemote = false, inline }: Sa
     hasRemote = true;
     return loadsRemote ? url : undefined;
   });
-  disableForms(space, page);
-  return { page, doctype: doctype ? new XMLSerializer().serializeToString(doctype) : '', hasRemote };
+  disableForms(space, { page, doctype });
+  return { page, doctype, hasRemote };
 }
 
 /* Lays the sanitized `html` out invisibly, without its images, and returns read(body), which may use computed styles. */
 export async function inspect(html: string, read: (body: HTMLElement) => string): Promise<string> {
-  const { page } = await sanitize(html);
-  const body = page.querySelector('body');
+  const sanitized = await sanitize(html);
+  const body = sanitized.page.querySelector('body');
 
-  return body ? whileLaidOut(await loadSanitizer(), page, () => read(body)) : '';
+  return body ? whileLaidOut(await loadSanitizer(), sanitized, () => read(body)) : '';
 }

@@ -6,7 +6,7 @@ import { plural, t } from '../i18n.ts';
 import { messageOf } from '../node.ts';
 import { ErrorMessage } from '../notices.tsx';
 import type { MailFile } from './body.ts';
-import { type Sanitized, sanitize } from './html.ts';
+import { fillDocument, sanitize } from './html.ts';
 import { fetchBlob } from './jmap.ts';
 import { keepFitted } from './reader/frame_size.ts';
 import { addStyles, foldQuotes, type Look, lookOf } from './reader/frame_style.ts';
@@ -40,23 +40,6 @@ async function urlOf(image: Blob): Promise<string> {
   return image.type === 'image/svg+xml'
     ? `data:image/svg+xml,${encodeURIComponent(await image.text())}`
     : URL.createObjectURL(image);
-}
-
-/* The doctype, or the lack of one, selects the layout rules (quirks mode) that the message was written for; only the parser can
- * set them.  The document keeps its Content Security Policy. */
-function fill(shown: Document, { page, doctype }: Sanitized): void {
-  shown.open();
-  shown.write(`${doctype}<html>`);
-  shown.close();
-  shown.replaceChild(shown.adoptNode(page), shown.documentElement);
-  // Link colours belong to the document in which they are set.
-  for (const name of ['link', 'vlink', 'alink']) {
-    const colour = shown.body?.getAttribute(name);
-
-    if (!colour) continue;
-    shown.body.removeAttribute(name);
-    shown.body.setAttribute(name, colour);
-  }
 }
 
 /* Passes keystrokes to the page, so that shortcuts work inside the frame. */
@@ -93,7 +76,7 @@ function Frame({ html, files, title, kind = 'html', loadsRemote = false, foldsQu
     if (!shown)
       throw new Error(t('{host} is not responding, so the message cannot be displayed.', { host: location.hostname }));
     addStyles(sanitized.page, found);
-    fill(shown, sanitized);
+    fillDocument(shown, sanitized);
     if (foldsQuotes && shown.body) foldQuotes(shown.body, found);
     shown.addEventListener('click', composeOnMailto);
     shown.addEventListener('keydown', (event) => forwardKey(element, event));

@@ -90,7 +90,8 @@ function textOf(control: Element): string | undefined {
 function boxOf(control: HTMLElement): string {
   const style = getComputedStyle(control);
 
-  if (control.localName === 'form') return style.display === 'none' ? 'display: none' : '';
+  if (control.matches(':is(table, thead, tbody, tfoot, tr) > form')) return 'display: none';
+  if (control.localName === 'form') return `display: ${style.display}; margin-block: ${style.marginBlock}`;
   const { width, height } = control.getBoundingClientRect();
   const copied = BOX_PROPERTIES.map((name) => `${name}: ${style.getPropertyValue(name)};`).join('');
   const isTick = (control.getAttribute('type') ?? '').toLowerCase() in TICKS;
@@ -113,7 +114,8 @@ export function replaceControls(page: HTMLElement, boxes: string[]): void {
 
     copyAttributes(control, inert, ['id', 'class', 'dir', 'lang', 'hidden']);
     inert.setAttribute('style', `${control.getAttribute('style') ?? ''}; ${boxes[i]}`);
-    if (text !== undefined) inert.append(text);
+    if (text !== undefined)
+      inert.append(text || '\u00a0'); // an empty box has another baseline
     else while (control.firstChild) inert.append(control.firstChild);
     control.replaceWith(inert);
   });
