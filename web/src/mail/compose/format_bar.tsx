@@ -63,7 +63,7 @@ function moveFocus(event: KeyboardEvent & { currentTarget: HTMLElement }): void 
   const buttons = buttonsOf(event.currentTarget);
   const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
 
-  if (step) buttons.at((buttons.findIndex((button) => button === event.target) + step) % buttons.length)?.focus();
+  if (step) buttons.at((buttons.findIndex((button) => button.matches(':focus')) + step) % buttons.length)?.focus();
 }
 
 export function FormatBar({ squire, onImages }: { squire?: Squire; onImages: (files: File[]) => unknown }): JSX.Element {
