@@ -5,13 +5,14 @@ import { browseMail } from './mail.mjs';
 
 await browseMail(async (page) => {
   const { text, to, answer, send } = composerOf(page);
+  const inboxOf = (user) => page.getByRole('group', { name: user }).getByRole('link', { name: 'Inbox' });
 
-  await page.goto(`${facts.url}#${facts.delegated}`);
+  await inboxOf(facts.team).click();
   await answer('for the team', 'Reply all');
   await showsImage(text, 'code');
   await send();
 
-  await page.goto(`${facts.url}#${facts.shared}`);
+  await inboxOf(facts.other).click();
   await answer('in a shared folder', 'Forward');
   await showsImage(text, 'code');
   await to.fill(`${facts.other},`);

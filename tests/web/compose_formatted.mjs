@@ -62,7 +62,7 @@ await browseMail(async (page) => {
   await send();
 
   // The quote says "attached", which is not asked about.
-  await answer('invoice', 'Reply all');
+  await answer('invoice', 'Reply');
   same(await composer.evaluate((element) => element.closest('.composer-dock')), null, 'the dock around a reply');
   await composer
     .getByRole('note')
@@ -71,6 +71,8 @@ await browseMail(async (page) => {
     .waitFor();
   await showsImage(text, 'code');
   await keyboard.type('Paid.');
+  await page.getByRole('button', { name: 'Reply all', exact: true }).click(); // extends this reply
+  await chips('Cc').waitFor();
   await check(page, 'a reply');
   await send();
 

@@ -5,6 +5,9 @@ import { browseMail, row } from './mail.mjs';
 await browseMail(async (page) => {
   const letter = page.locator('.composer');
 
+  await page.goto(`${facts.url}#settings/general`);
+  await page.getByLabel('Write messages as').selectOption('Plain text');
+  await page.goto(`${facts.url}#`);
   for (const [subject, wanted] of Object.entries(facts.quotes)) {
     await row(page, subject).click();
     await page.getByRole('heading', { name: subject }).waitFor();

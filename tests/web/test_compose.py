@@ -5,10 +5,9 @@ import email
 import email.policy
 import pathlib
 
-from case import ADA, BOB, PASSWORDS
+from case import ADA, BOB
 from nodes import Cluster
 from test_fidelity import BrowserCase, body, boarding_pass, mail
-from test_jmap import Client
 from test_mail import DOT, HOSTILE
 from test_pages import Flow, make, url_of
 
@@ -91,13 +90,7 @@ class Compose(BrowserCase):
         with self.node.reading(BOB) as client:
             client.append("INBOX", None, None, boarding_pass("in a shared folder", to=BOB))
             client.setacl("INBOX", ADA, "lr")
-
-        def inbox(user):
-            client = Client(self.node, user, self.node.users.get(user) or PASSWORDS[user])
-            box, = [box for box in client.call("Mailbox/get")["list"] if box["role"] == "inbox"]
-            return f"{client.account}~{box['id']}"
-
-        Flow("compose_accounts", url_of(self.node), other=BOB, delegated=inbox(team), shared=inbox(BOB)).run()
+        Flow("compose_accounts", url_of(self.node), other=BOB, team=team).run()
         reply = self.sent("Re: for the team", team)
         self.assertEqual((reply["From"], reply["To"], reply["Cc"], types(reply)[-1]), (team, BOB, None, "image/gif"))
         forward = self.sent("Fwd: in a shared folder")

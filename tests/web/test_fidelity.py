@@ -9,7 +9,6 @@ import unittest
 
 from case import ADA, BOB, message
 from nodes import Cluster, until
-from test_jmap import Client
 from test_mail import DOT, html
 from test_pages import MODULES, Flow, make, url_of
 
@@ -148,7 +147,6 @@ class Fidelity(BrowserCase):
 
     def test_quotes_keep_things_apart(self):
         self.node.deliver(*[html(subject, source) for subject, (source, _) in QUOTES.items()], with_stub(), FLOWED)
-        Client(self.node).call("Preferences/set", update={"singleton": {"values/compose-format": "text"}})
         Flow("quotes", url_of(self.node), quotes={
             **{subject: text for subject, (_, text) in QUOTES.items()}, "stub": "The meeting is at 9.",
             "flowed": ">> quoted twice\n> once\nFrom here on, one unbroken line.\n--\nBen"}).run()

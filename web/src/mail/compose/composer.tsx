@@ -50,6 +50,15 @@ function focusText(composer: HTMLElement | null): void {
   text.scrollTop = 0;
 }
 
+/* Brings the user to a composer that is already open. */
+export function revealComposer(id: string): void {
+  const composer = document.getElementById(`composer-${id}`);
+
+  updateDraft(id, { isMinimized: false });
+  composer?.scrollIntoView({ block: 'nearest' });
+  focusText(composer);
+}
+
 function CloseButton({ id }: { id: string }): JSX.Element {
   return <IconButton icon={X} label={t('Close, and keep the draft')} onClick={() => closeDraft(id)} />;
 }
@@ -73,8 +82,14 @@ export function MinimizedComposer({ draft }: { draft: Draft }): JSX.Element {
 function Actions({ draft, onSend }: { draft: Draft; onSend: (isLater: boolean) => unknown }): JSX.Element {
   const picker = useRef<HTMLInputElement>(null);
 
+  function switchFormat({ currentTarget }: MouseEvent & { currentTarget: HTMLElement }): Promise<void> {
+    if (document.activeElement?.matches('textarea, .rich-text')) currentTarget.focus(); // that element is replaced
+    return toggleFormat(draft);
+  }
+
   return (
-    <div class="composer-actions">
+    // The focus stays until the click: a recipient that becomes a chip could move the button from under the pointer.
+    <div class="composer-actions" onMouseDownCapture={(event) => event.preventDefault()}>
       <button type="button" class="main" onClick={() => onSend(false)}>
         {t('Send')}
       </button>
@@ -90,7 +105,7 @@ function Actions({ draft, onSend }: { draft: Draft; onSend: (isLater: boolean) =
           currentTarget.value = '';
         }}
       />
-      <button type="button" class="plain" aria-pressed={draft.html === undefined} onClick={() => toggleFormat(draft)}>
+      <button type="button" class="plain" aria-pressed={draft.html === undefined} onClick={switchFormat}>
         {t('Plain text')}
       </button>
       <IconButton icon={Trash2} class="last" label={t('Discard')} onClick={() => confirmDiscard(draft)} />
@@ -156,6 +171,7 @@ export function Composer({ draft, isInline = false }: { draft: Draft; isInline?:
   return (
     <section
       ref={section}
+      id={`composer-${id}`}
       class={['composer', isInline && 'inline', isLarge && 'large', isDropTarget && 'drop-target'].filter(Boolean).join(' ')}
       aria-label={t('Draft: {subject}', { subject: titleOf(draft) })}
       onKeyDown={onKeyDown}

@@ -7,11 +7,14 @@ import { quote, textOfHtml } from '../html_text.ts';
 import { identityFor, isOwnAddress, isSameAddress, loadIdentities, sendingAccountFor } from '../identities.ts';
 import type { Address, Email, Identity } from '../types.ts';
 import { distinct, formatAddress } from './addresses.ts';
+import { revealComposer } from './composer.tsx';
+import { editDraft } from './drafts.ts';
 import { fileOfPart } from './files.ts';
 import { importHtml } from './import_html.ts';
 import { ATTRIBUTION, blockquote, EMPTY_LINE, FORWARD, htmlOfLine, htmlOfText } from './markup.ts';
 import { type DraftStart, openDraft, openSigned, prefersPlainText } from './open.ts';
-import { dropDraft, isUntouched, localDrafts, updateDraft } from './state.ts';
+import { dropDraft, isUntouched, localDrafts } from './state.ts';
+import type { Draft } from './types.ts';
 
 const EDITABLE_MAX = 2_000_000; // characters of HTML; the editor is too slow with more
 const REPLY_PREFIX = /^\s*(?:(?:re|aw|sv|antw)\s*(?:\[\d+\])?\s*:\s*)+/i;
@@ -70,9 +73,9 @@ async function startOf(email: Email, keyword: '$answered' | '$forwarded'): Promi
   ];
 }
 
-function recipientsOf(email: Email, toAll: boolean, identity?: Identity): Pick<DraftStart, 'to' | 'cc' | 'redirect'> {
+function recipientsOf(email: Email, toAll: boolean, own?: Address): Pick<DraftStart, 'to' | 'cc' | 'redirect'> {
   const isOwn = ({ email: address }: Address): boolean =>
-    isOwnAddress(address) || isOwnAddress(address, email.accountId) || isSameAddress(address, identity?.email ?? '');
+    isOwnAddress(address) || isOwnAddress(address, email.accountId) || isSameAddress(address, own?.email ?? '');
   const others = (addresses?: Address[] | null): Address[] => distinct(addresses ?? []).filter((address) => !isOwn(address));
   const sender = email.from?.[0];
   const replyTo = others(email.replyTo);
@@ -88,7 +91,18 @@ function recipientsOf(email: Email, toAll: boolean, identity?: Identity): Pick<D
   };
 }
 
+/* Returns to the reply that the user has begun; "Reply all" adds the other recipients to it. */
+function continueReply({ id, to, cc, from }: Draft, email: Email, toAll: boolean): void {
+  if (toAll) editDraft(id, { cc: distinct([...cc, ...(recipientsOf(email, true, from).cc ?? [])], to) });
+  revealComposer(id);
+}
+
 export async function reply(shown: Email, toAll: boolean): Promise<void> {
+  const begun = localDrafts
+    .get()
+    .find(({ state, answers }) => state === 'open' && answers?.id === shown.id && answers.keyword === '$answered');
+
+  if (begun && !isUntouched(begun)) return continueReply(begun, shown, toAll);
   const email = await untruncated(shown);
   const quoted = prefersPlainText() ? undefined : await htmlOf(email);
   const [common, identity] = await startOf(email, '$answered');
@@ -162,7 +176,7 @@ export async function resume(shown: Email): Promise<void> {
   await loadIdentities(accountId);
   const open = localDrafts.get().find(({ stored, state }) => state === 'open' && stored?.id === id);
 
-  if (open) return updateDraft(open.id, { isMinimized: false });
+  if (open) return revealComposer(open.id);
   if (sendingAccountFor(accountId) !== accountId)
     throw new RequestError(t('This draft belongs to an account that you cannot send from.'));
   return openDraft({
