@@ -3,6 +3,7 @@
 #define IMAPD_FETCH_H
 
 #include "imapd/session.h"
+#include "mailbox/mime/thread_table.h"
 
 /* What is read of one message while its response is put together. */
 struct reading {
@@ -22,6 +23,7 @@ struct reading {
 	struct summary summary;
 	struct summary_texts texts;
 	struct ordering ordering;
+	struct thread_table threads;
 	bool has_summary, has_texts, has_ordering;
 };
 
@@ -38,6 +40,7 @@ void reading_rest(struct reading *r);
 FAIL_CHECK enum fail reading_summary(struct reading *r, struct failure *why);
 FAIL_CHECK enum fail reading_texts(struct reading *r, struct failure *why);
 FAIL_CHECK enum fail reading_ordering(struct reading *r, struct failure *why);
+FAIL_CHECK enum fail reading_thread(struct reading *r, uint8_t out[THREAD_ID_LEN], struct failure *why);
 FAIL_CHECK enum fail reading_header(struct reading *r, struct view *out, struct failure *why);
 /* What a text search looks at: the excerpt, or with `only_local` at least the skeleton (mime/outline.h). */
 FAIL_CHECK enum fail reading_searchable(struct reading *r, struct view *bytes, struct summary *summary,

@@ -52,6 +52,7 @@ void reading_finish(struct reading *r)
 	buf_finish(&r->within);
 	buf_finish(&r->excerpt);
 	buf_finish(&r->range);
+	thread_table_finish(&r->threads);
 }
 
 void reading_begin(struct reading *r, const struct message *m)
@@ -215,6 +216,20 @@ enum fail reading_ordering(struct reading *r, struct failure *why)
 	}
 	fail = ordering_open(buf_view(&r->built_ordering), &r->ordering);
 	r->has_ordering = fail == FAIL_NONE;
+	return fail;
+}
+
+enum fail reading_thread(struct reading *r, uint8_t out[THREAD_ID_LEN], struct failure *why)
+{
+	struct imap_host *host = r->session->host;
+	const uint64_t key = thread_table_key(&r->message->blob);
+	enum fail fail = thread_table_read(&r->threads, host->home(host), host->source(host), key, why);
+
+	if (fail != FAIL_NONE || thread_table_find(&r->threads, key, out))
+		return fail;
+	fail = reading_ordering(r, why);
+	if (fail == FAIL_NONE)
+		memcpy(out, r->ordering.thread.at, THREAD_ID_LEN);
 	return fail;
 }
 
@@ -540,13 +555,14 @@ static void put_of_entry(struct putting *p)
 /* RFC 8474 5.2 */
 static enum fail put_thread(struct putting *p)
 {
-	enum fail fail = reading_ordering(p->reading, p->why);
+	uint8_t thread[THREAD_ID_LEN];
+	enum fail fail = reading_thread(p->reading, thread, p->why);
 
 	if (fail != FAIL_NONE)
 		return fail;
 	put_label(p);
 	buf_puts(p->out, "(T");
-	buf_hex(p->out, p->reading->ordering.thread);
+	buf_hex(p->out, view_of(thread, sizeof(thread)));
 	buf_putc(p->out, ')');
 	return FAIL_NONE;
 }

@@ -172,14 +172,14 @@ static enum query_hint candidate_hint(void *ctx, unsigned slot)
 }
 
 /* A THREADID is "T" and the thread's id in hexadecimal, as FETCH returns it. */
-static bool is_in_thread(const struct ordering *o, struct view thread_id)
+static bool is_in_thread(const uint8_t thread[THREAD_ID_LEN], struct view thread_id)
 {
 	struct buf id;
 	bool match;
 
 	buf_init(&id, THREAD_ID_LEN);
 	match = view_starts(thread_id, VIEW("T")) && buf_unhex(&id, view_from(thread_id, 1)) &&
-		view_equal(buf_view(&id), o->thread);
+		view_equal(buf_view(&id), view_of(thread, THREAD_ID_LEN));
 	buf_finish(&id);
 	return match;
 }
@@ -212,12 +212,13 @@ static enum fail candidate_test(void *ctx, const struct query_node *node, bool *
 {
 	const struct imap_search_key *key = node->arg;
 	struct search_candidate *c = ctx;
+	uint8_t thread[THREAD_ID_LEN];
 	enum fail fail = FAIL_NONE;
 
 	if (key->kind != KEY_THREADID)
 		*match = metadata_matches(node, c->reading);
-	else if ((fail = reading_ordering(c->reading, why)) == FAIL_NONE)
-		*match = is_in_thread(&c->reading->ordering, key->text);
+	else if ((fail = reading_thread(c->reading, thread, why)) == FAIL_NONE)
+		*match = is_in_thread(thread, key->text);
 	return fail;
 }
 

@@ -27,23 +27,28 @@ struct list {
 	uint32_t box;
 };
 
-static void add(struct list *l, const struct message *m)
+static void add_copy(struct list *l, const struct mail_copy *c)
 {
-	if (m->flags & FLAG_DELETED)
-		return;
 	if (l->n == l->room) {
 		l->room = l->room ? 2 * l->room : 64;
 		l->at = mem_grow(l->at, l->room, sizeof(l->at[0]));
 	}
-	l->at[l->n++] = (struct mail_copy){ .blob = m->blob,
-					    .stored = *message_stored(m),
-					    .date = m->date,
-					    .size = m->size,
-					    .modseq = m->modseq,
-					    .uid = m->uid,
-					    .box = l->box,
-					    .flags = m->flags,
-					    .has_keywords = m->keywords.len > 0 };
+	l->at[l->n++] = *c;
+}
+
+static void add(struct list *l, const struct message *m)
+{
+	if (m->flags & FLAG_DELETED)
+		return;
+	add_copy(l, &(struct mail_copy){ .blob = m->blob,
+					 .stored = *message_stored(m),
+					 .date = m->date,
+					 .size = m->size,
+					 .modseq = m->modseq,
+					 .uid = m->uid,
+					 .box = l->box,
+					 .flags = m->flags,
+					 .has_keywords = m->keywords.len > 0 });
 }
 
 static enum fail add_all(struct list *l, struct mailbox *m, struct source *s, struct failure *why)
@@ -187,6 +192,8 @@ static void find_thread(const struct email_index *m, const struct mail_copy *c, 
 	struct ordering ordering;
 	struct buf octets;
 
+	if (thread_table_find(&m->thread_table, thread_table_key(&c->blob), out))
+		return;
 	buf_init(&octets, ORDERING_LEN_MAX);
 	m->orderings.read(m->orderings.ctx, c, &octets);
 	if (ordering_open(buf_view(&octets), &ordering) == FAIL_NONE)
@@ -308,6 +315,39 @@ static void count(struct email_index *m)
 	}
 }
 
+/* A merge can bring the thread id of an Email that this node has threaded differently. */
+static void follow_thread_table(struct email_index *m)
+{
+	for (size_t i = 0; i < m->n; i++) {
+		struct mail_copy *c = &m->copies[i];
+		uint8_t thread[THREAD_ID_LEN];
+
+		if (!thread_table_find(&m->thread_table, thread_table_key(&c->blob), thread) ||
+		    memcmp(c->thread, thread, THREAD_ID_LEN) == 0)
+			continue;
+		memcpy(c->thread, thread, THREAD_ID_LEN);
+		mem_free((void *)m->by_thread);
+		m->by_thread = NULL;
+		m->has_counted = false;
+	}
+}
+
+static enum fail update_thread_table(struct email_index *m, const struct home *h, struct source *s, struct failure *why)
+{
+	struct thread_table table = { 0 };
+	enum fail f;
+
+	if (thread_table_is_of(&m->thread_table, h))
+		return FAIL_NONE;
+	f = thread_table_read_all(&table, h, s, why);
+	thread_table_finish(f == FAIL_NONE ? &m->thread_table : &table);
+	if (f != FAIL_NONE)
+		return f;
+	m->thread_table = table;
+	follow_thread_table(m);
+	return FAIL_NONE;
+}
+
 enum fail email_index_update(struct email_index *m, struct home *h, struct source *s, struct failure *why)
 {
 	struct difference d = { .with_forms = true };
@@ -326,6 +366,8 @@ enum fail email_index_update(struct email_index *m, struct home *h, struct sourc
 		if (was || boxes[i].mailbox)
 			f = compare(&d, i, was, boxes[i].mailbox, s, why);
 	}
+	if (f == FAIL_NONE)
+		f = update_thread_table(m, h, s, why);
 	if (f == FAIL_NONE) {
 		join(m, &d);
 		set_boxes(m, boxes, n);
@@ -355,6 +397,7 @@ struct email_index *email_index_clone(const struct email_index *m)
 	struct email_index_mailbox *boxes = mem_array(m->n_boxes + 1, sizeof(m->boxes[0]));
 
 	copy->home = home_ref(m->home);
+	thread_table_copy(&copy->thread_table, &m->thread_table);
 	memcpy(boxes, m->boxes, m->n_boxes * sizeof(m->boxes[0]));
 	set_boxes(copy, boxes, m->n_boxes);
 	copy->copies = mem_array(m->n + 1, sizeof(m->copies[0]));
@@ -372,6 +415,7 @@ void email_index_destroy(struct email_index **at)
 		return;
 	if (m->home)
 		home_unref(&m->home);
+	thread_table_finish(&m->thread_table);
 	mem_free(m->boxes);
 	mem_free(m->by_id);
 	mem_free(m->copies);

@@ -6,7 +6,7 @@
 #define JMAPD_EMAIL_INDEX_H
 
 #include "mailbox/mailbox.h"
-#include "mailbox/mime/ordering.h"
+#include "mailbox/mime/thread_table.h"
 
 struct mail_copy {
 	struct oid blob;   /* the Email's identity */
@@ -32,6 +32,7 @@ struct mail_orderings {
 struct email_index {
 	struct home *home; /* a reference; NULL: none yet */
 	struct mail_orderings orderings;
+	struct thread_table thread_table; /* all records are read */
 	struct email_index_mailbox {
 		struct guid id;
 		struct mailbox *mailbox; /* borrowed from `home` */

@@ -55,6 +55,7 @@
 #include "main/serving.h"
 #include "node/maintenance.h"
 #include "node/thinning.h"
+#include "node/thread_files.h"
 #include "main/conn_shared.h"
 #include "main/loop.h"
 #include "mailbox/mime/mime.h"
@@ -373,6 +374,7 @@ static enum fail begin(struct serving *s, struct conf *conf, struct failure *why
 
 static void forget_past(void *ctx, struct view user)
 {
+	thread_files_remove(((struct node *)ctx)->threading, user);
 	struct node *n = ctx;
 
 	node_forget_past(n, user);
@@ -451,6 +453,7 @@ static void start(struct serving *s, const struct conf *conf)
 	s->thinning = thinning_create(n);
 	n->host = &s->host;
 	s->host.accounts = account_index_create(n->host, loop_account_traits);
+	n->threading = thread_files_create(n);
 	for (unsigned i = 0; i < n->n_workers; i++)
 		loop_init(&n->workers[i], n, i);
 	n->projections = projections_create(&n->id);
@@ -521,6 +524,7 @@ static void stop_all(struct serving *s)
 	jobs_destroy(&n->jobs);
 	health_monitor_destroy(&s->host.health);
 	requests_destroy(&n->requests);
+	thread_files_destroy(&n->threading);
 	summarizer_destroy(&n->summarizer);
 	message_ids_destroy(&s->purged);
 	backup_hourly_destroy(&s->backups);

@@ -64,6 +64,7 @@ struct node {
 	struct push *push; /* Web Push */
 	struct summary_cache *cache;
 	struct summarizer *summarizer;
+	struct threader_host *threading; /* thread_files.h */
 	struct budget *budget; /* of memory */
 	struct guard *guard;
 	_Atomic int64_t provider_failing_until_ms; /* steady; login_provider_is_failing */

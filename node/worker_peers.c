@@ -248,6 +248,7 @@ void worker_peers_init(struct worker *w)
 	env->changed = changed;
 	env->count_pieces = count_pieces;
 	env->need = need;
+	env->threading = w->node->threading;
 	env->copies = conf->copies;
 	env->writer_patience_ms = conf->writer_patience_ms;
 	env->keeps_deleted = conf->keep_deleted_s > 0;

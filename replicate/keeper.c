@@ -5,6 +5,7 @@
 #include <utlist.h>
 
 #include "lib/base/log.h"
+#include "mailbox/mime/threader.h"
 
 #include "lib/base/banned.h"
 
@@ -438,21 +439,28 @@ static struct flight *flight_of(struct keeper *k, struct op *op, struct keeper_w
 	return p;
 }
 
+void keeper_put_first(struct keeper *k, struct op *op)
+{
+	struct flight *first = flight_of(k, op, NULL);
+
+	first->next = k->waiting.first;
+	k->waiting.first = first;
+	if (!first->next)
+		k->waiting.last = &first->next;
+}
+
 /* The next op; before this node's first one in a home of an older format, the op that changes that. */
 static struct flight *next_waiting(struct keeper *k)
 {
-	struct flight *p = k->waiting.first, *first;
+	struct flight *p = k->waiting.first;
 	struct op *op;
 
 	if (p->applying || p->op->kind == OP_FORMAT || p->op->kind == OP_FORGET)
 		return p;
 	op = home_format(k->tip) < k->env->format ? op_create(OP_FORMAT) : keeper_thin_prelude(k, p);
-	if (!op)
-		return p;
-	first = flight_of(k, op, NULL);
-	first->next = p;
-	k->waiting.first = first;
-	return first;
+	if (op)
+		keeper_put_first(k, op);
+	return k->waiting.first;
 }
 
 /* False: it must wait for the disk, or let others in. */
@@ -462,7 +470,7 @@ static bool apply_next(struct keeper *k)
 
 	if (p->applying && (p->from != k->tip || p->op->lane != k->env->lane))
 		drop_pieces(p);
-	if (!p->applying && (keeper_cut_messages(k, p) || keeper_spare_unseen(k, p)))
+	if (!p->applying && (keeper_thread_messages(k, p) || keeper_cut_messages(k, p) || keeper_spare_unseen(k, p)))
 		return false;
 	if (!p->applying)
 		begin_pieces(k, p);
@@ -737,6 +745,7 @@ void keeper_destroy(struct keeper **at)
 		DL_DELETE2(k->env->ticking, k, tick_prev, tick_next);
 	keeper_forget_peers(k);
 	keeper_forget_unheard(k);
+	threader_destroy(&k->threader);
 	lane_set_unref(&k->reachable);
 	replica_destroy(&k->replica);
 	home_unref(&k->settled);

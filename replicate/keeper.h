@@ -39,6 +39,7 @@
 
 struct keeper;
 struct orphans;
+struct threader_host;
 
 /* Objects that are lacking here, or damaged, and are asked of peers. */
 struct keeper_need {
@@ -117,6 +118,7 @@ struct keeper_env {
 	void (*joined)(struct keeper_env *env, struct keeper *k, unsigned slot, const struct join_report *report);
 	/* Asks peers, one after the other; `n` is the callee's until done.  NULL: there are none. */
 	void (*need)(struct keeper_env *env, struct keeper_need *n);
+	const struct threader_host *threading; /* NULL: all messages keep their computed thread ids */
 	unsigned n_fetching;    /* keepers for which a fetch is under way */
 	struct keeper *ticking; /* those that have a deadline */
 	struct keeper_asked {

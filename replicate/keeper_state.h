@@ -20,6 +20,7 @@ struct flight {
 	struct keeper_wait *wait;
 	size_t piece_bytes;      /* as counted by keeper_count_pieces */
 	bool is_cut;             /* its large messages were given to a job (keeper_cut_messages) */
+	bool is_threaded;        /* its messages were given to the threader (keeper_thread_messages) */
 	struct applying *applying; /* the op, of which some pieces may be done, … */
 	const struct home *from;   /* … to this state, … */
 	struct change *making;     /* … into this change */
@@ -144,6 +145,7 @@ struct keeper {
 	bool is_new;                       /* it made the first state, and has not adopted a peer's since */
 	int64_t arrival_ends;              /* steady: the deadline of keeper_is_arriving; 0: no login waits */
 	int64_t thin_duty_at;              /* steady: keeper_do_thin_duty is due; 0: it is not */
+	struct threader *threader;         /* NULL: no reply has come yet */
 	bool ticking;
 	struct keeper *tick_prev, *tick_next; /* in env->ticking */
 	struct writer_habit habits[WRITER_HABITS];
@@ -153,6 +155,8 @@ struct keeper {
 void flights_append(struct flights *l, struct flight *p);
 void flights_remove(struct flights *l, struct flight *p);
 void flight_launch(struct keeper *k, struct flight *p);
+/* Takes the op over, and puts it ahead of all that wait. */
+void keeper_put_first(struct keeper *k, struct op *op);
 /* The source that sees what flies as well. */
 struct source *keeper_source(struct keeper *k, struct fetched_source *room);
 void keeper_answer_landed(struct keeper *k);
@@ -172,6 +176,10 @@ FAIL_CHECK enum fail keeper_apply(struct keeper *k, struct applying *a, struct s
 bool keeper_cut_messages(struct keeper *k, struct flight *p);
 /* Sets the memory that the flight's own pieces take. */
 void keeper_count_pieces(struct flight *p, size_t bytes);
+
+/* keeper_threads.c: has the thread ids of the next op's replies decided.  True: a job does so, nothing is applied
+ * meanwhile, and keeper_go_on follows. */
+bool keeper_thread_messages(struct keeper *k, struct flight *p);
 
 /* keeper_peers.c: takes in what peers told.  False: it waits for the disk, or for what flies. */
 bool keeper_take_in(struct keeper *k);

@@ -1,6 +1,6 @@
 uses = ['lib/base', 'objstore', 'mailbox']
 public = ['base64.h', 'cache.h', 'convert.h', 'encode.h', 'excerpt.h', 'field.h', 'lines.h', 'mime.h', 'ordering.h',
-  'outline.h', 'pieces.h', 'summarizer.h', 'text.h']
+  'outline.h', 'pieces.h', 'summarizer.h', 'text.h', 'thread_index.h', 'thread_table.h', 'threader.h']
 
 mime = static_library('mime',
   'address.c',
@@ -34,6 +34,9 @@ mime = static_library('mime',
   'summarizer.c',
   'summary.c',
   'text.c',
+  'thread_index.c',
+  'thread_table.c',
+  'threader.c',
   'transfer.c',
   'words.c',
   kwargs: module, dependencies: [glib, lmdb, lz4, threads, xxhash])

@@ -133,6 +133,27 @@ static void find_references(const struct view *fields, struct references *r, str
 		add_reference(r, id);
 }
 
+bool ordering_has_references(struct view header)
+{
+	struct view fields[W_FIELDS] = { VIEW_NONE };
+
+	find_fields(header, fields);
+	return fields[W_IN_REPLY_TO].at || fields[W_REFERENCES].at;
+}
+
+uint64_t ordering_in_reply_to(struct view header)
+{
+	struct view fields[W_FIELDS] = { VIEW_NONE };
+	struct buf scratch;
+	uint64_t id;
+
+	find_fields(header, fields);
+	buf_init(&scratch, (size_t)4 * MIME_HEADER_MAX);
+	id = next_id(&fields[W_IN_REPLY_TO], &scratch);
+	buf_finish(&scratch);
+	return id;
+}
+
 /* Texts. ----------------------------------------------------------------------------------------------------------- */
 
 /* Collapses each run of whitespace to one space. */

@@ -28,7 +28,7 @@ struct ordering {
 	int64_t sent;        /* the Date field, seconds since 1970; INT64_MIN: missing or invalid */
 	uint64_t id;         /* of the Message-ID                        */
 	uint64_t subject;    /* of the whole base subject                */
-	struct view thread;  /* THREAD_ID_LEN bytes: equal for all messages of a thread, on every node */
+	struct view thread;  /* THREAD_ID_LEN bytes: the computed thread id, which thread_table.h may override */
 	bool is_reply;       /* "Re:", "Fwd:" or similar was removed */
 	uint32_t references; /* number of referenced ids, oldest first; see ordering_reference */
 	struct view reference_octets;
@@ -45,6 +45,11 @@ void ordering_build(struct view header, struct buf *out);
 /* Parses an ordering.  FAIL_CORRUPT: not an ordering of this version. */
 FAIL_CHECK enum fail ordering_open(struct view octets, struct ordering *out);
 uint64_t ordering_reference(const struct ordering *o, uint32_t i);
+
+/* True if the header has an In-Reply-To or References field. */
+bool ordering_has_references(struct view header);
+/* Returns the first id in In-Reply-To, or 0.  An ordering lacks it if the message has References. */
+uint64_t ordering_in_reply_to(struct view header);
 
 /* Returns the base subject (RFC 5256 2.1) of an unfolded subject in title case.  Sets `is_reply` if a reply or forward
  * marker was removed. */

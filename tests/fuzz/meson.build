@@ -3,6 +3,7 @@ fuzz_targets = {
   'account_index': [[], []],
   'auth_record': [[], []],
   'clock_record': [[], []],
+  'thread_index': [[], []],
   'backup_listing': [[], []],
   'cache': [[], []],
   'convert': [[], []],

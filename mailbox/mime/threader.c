@@ -1,0 +1,387 @@
+#include "mailbox/mime/threader.h"
+
+#include "mailbox/mime/thread_index.h"
+#include "mailbox/pending.h"
+#include "mailbox/state.h"
+
+#include "lib/base/banned.h"
+
+#define CATCH_UP_MS                                                                                                    \
+	5000 /* a reply waits this long for mail whose headers are in no cache; the next goes on from there */
+#define REWIND_MS  60000 /* between attempts to read the messages that were missing */
+#define SAVE_MIN   1024u /* messages that are cheap to look at again; a smaller account has no file */
+#define SAVE_SHARE 32u   /* … or this fraction of the index, so that saving costs a constant per message */
+
+struct threader {
+	const struct threader_host *host;
+	struct view user;
+	struct thread_index *index;
+	struct thread_table table;
+	struct home
+		*indexed; /* a state that is all in the index; NULL: each mailbox must be compared with its cursor */
+	bool is_loaded;
+	size_t n_unsaved;   /* messages looked at since the index was loaded or saved */
+	int64_t rewound_ms; /* steady */
+};
+
+/* One call of threader_decide. */
+struct threading {
+	struct threader *t;
+	struct source source;
+	struct home *home;
+	struct buf header, ordering; /* scratch */
+	int64_t end_ms;              /* of the catch-up */
+	bool is_late;
+	enum fail failed; /* in the catch-up */
+	struct failure *why;
+};
+
+static bool adds_messages(const struct op *op)
+{
+	return op->kind == OP_DELIVER || op->kind == OP_APPEND;
+}
+
+static struct view bytes_of(const struct op_message *m)
+{
+	return view_of(m->blob->at, m->blob->len);
+}
+
+bool threader_concerns(const struct op *op)
+{
+	for (unsigned i = 0; adds_messages(op) && i < op->n_messages; i++)
+		if (ordering_has_references(bytes_of(&op->messages[i])))
+			return true;
+	return op->n_arrivals > 0;
+}
+
+static int64_t steady_ms(const struct threader *t)
+{
+	return t->host->clock->steady_ms(t->host->clock);
+}
+
+struct threader *threader_create(const struct threader_host *host, struct view user, uint64_t seed)
+{
+	struct threader *t = mem_zalloc(sizeof(*t));
+
+	*t = (struct threader){ .host = host, .user = user, .index = thread_index_create(seed) };
+	t->rewound_ms = steady_ms(t);
+	return t;
+}
+
+void threader_destroy(struct threader **at)
+{
+	struct threader *t = *at;
+
+	*at = NULL;
+	if (!t)
+		return;
+	home_unref(&t->indexed);
+	thread_table_finish(&t->table);
+	thread_index_destroy(&t->index);
+	mem_free(t);
+}
+
+/* Headers. --------------------------------------------------------------------------------------------------------- */
+
+static bool has_whole_header(struct view bytes)
+{
+	return bytes.len >= MIME_HEADER_MAX || memmem(bytes.at, bytes.len, "\n\r\n", 3) ||
+	       memmem(bytes.at, bytes.len, "\n\n", 2);
+}
+
+/* Reads bytes that begin with the message's header into g->header. */
+static enum fail read_header(struct threading *g, const struct oid *stored, struct failure *why)
+{
+	struct piece_list pieces = { 0 };
+	enum fail f;
+
+	buf_clear(&g->header);
+	f = content_open(&g->source, stored, &pieces, &g->header, why);
+	for (size_t i = 0; f == FAIL_NONE && i < pieces.n && (i == 0 || !has_whole_header(buf_view(&g->header))); i++)
+		f = piece_read(&g->source, &pieces.at[i], &g->header, why);
+	piece_list_finish(&pieces);
+	return f;
+}
+
+/* The views in `out` last until the next ordering is built or read. */
+static bool build_ordering(struct threading *g, struct view header, struct ordering *out)
+{
+	buf_clear(&g->ordering);
+	ordering_build(header, &g->ordering);
+	return ordering_open(buf_view(&g->ordering), out) == FAIL_NONE;
+}
+
+/* False: this node cannot read the message now. */
+static bool read_ordering(struct threading *g, const struct message *m, struct ordering *out)
+{
+	struct summary_reader reader;
+	struct view cached;
+
+	buf_clear(&g->ordering);
+	summary_reader_begin(g->t->host->cache, &reader);
+	if (summary_reader_get_ordering(&reader, &m->blob, &cached))
+		buf_put(&g->ordering, cached);
+	summary_reader_end(&reader);
+	if (ordering_open(buf_view(&g->ordering), out) == FAIL_NONE)
+		return true;
+	return read_header(g, message_stored(m), NULL) == FAIL_NONE && build_ordering(g, buf_view(&g->header), out);
+}
+
+static struct thread_entry entry_of(const struct oid *message, const struct ordering *o)
+{
+	struct thread_entry e = { .message = thread_table_key(message), .name = thread_index_name(o->id, o->subject) };
+
+	memcpy(e.thread, o->thread.at, THREAD_ID_LEN);
+	return e;
+}
+
+/* Catching up with the account. ------------------------------------------------------------------------------------ */
+
+/* False: this node cannot read the message now. */
+static bool index_message(struct threading *g, const struct message *m)
+{
+	struct thread_entry e;
+	struct ordering o;
+
+	g->t->n_unsaved++;
+	if (thread_index_find_message(g->t->index, thread_table_key(&m->blob)))
+		return true;
+	if (!read_ordering(g, m, &o))
+		return false;
+	e = entry_of(&m->blob, &o);
+	thread_index_add(g->t->index, &e);
+	g->is_late = steady_ms(g->t) >= g->end_ms;
+	return true;
+}
+
+static enum fail index_new_uids(struct threading *g, struct mailbox *mailbox)
+{
+	struct thread_cursor *cursor = thread_index_cursor(g->t->index, mailbox_info(mailbox));
+	struct mailbox_cursor at;
+	struct message m;
+	enum fail f = FAIL_NONE;
+
+	if (cursor->next == mailbox_info(mailbox)->uidnext)
+		return FAIL_NONE;
+	mailbox_seek_uid(mailbox, cursor->next, &at);
+	while (!g->is_late && (f = mailbox_next(&at, &g->source, &m, NULL, g->why)) == FAIL_NONE) {
+		if (!index_message(g, &m) && !cursor->gap)
+			cursor->gap = m.uid;
+		cursor->next = m.uid + 1;
+	}
+	if (f != FAIL_NOTFOUND)
+		return f;
+	cursor->next = mailbox_info(mailbox)->uidnext;
+	return FAIL_NONE;
+}
+
+static enum fail index_pending(struct threading *g, struct mailbox *mailbox)
+{
+	const struct pending *pending;
+	enum fail f = mailbox_pending(mailbox, &g->source, &pending, g->why);
+
+	for (size_t i = 0; f == FAIL_NONE && i < pending->n && !g->is_late; i++) {
+		struct message m;
+
+		pending_message(&pending->at[i], &m);
+		(void)index_message(g, &m); /* it is tried again when it has a UID */
+	}
+	return f;
+}
+
+static void index_mailbox(void *ctx, struct mailbox *mailbox)
+{
+	struct threading *g = ctx;
+	enum fail f = index_new_uids(g, mailbox);
+
+	if (f == FAIL_NONE)
+		f = index_pending(g, mailbox);
+	if (f != FAIL_NONE)
+		g->failed = f;
+}
+
+static enum fail catch_up(struct threading *g)
+{
+	struct threader *t = g->t;
+	const size_t n_before = t->n_unsaved;
+	enum fail f;
+
+	g->end_ms = steady_ms(t) + CATCH_UP_MS;
+	if (steady_ms(t) - t->rewound_ms >= REWIND_MS) {
+		t->rewound_ms = steady_ms(t);
+		if (thread_index_rewind(t->index))
+			home_unref(&t->indexed);
+	}
+	f = home_changed(g->home, t->indexed, &g->source, index_mailbox, g, g->why);
+	if (f == FAIL_NONE)
+		f = g->failed;
+	home_unref(&t->indexed);
+	/* A state holds the trees that were read through it, so it is not kept after a long walk. */
+	if (f == FAIL_NONE && !g->is_late && t->n_unsaved - n_before < SAVE_MIN)
+		t->indexed = home_ref(g->home);
+	return f;
+}
+
+/* The saved index. ------------------------------------------------------------------------------------------------- */
+
+static void count_messages(void *total, struct mailbox *mailbox)
+{
+	*(size_t *)total += mailbox_info(mailbox)->messages;
+}
+
+/* An index that is mostly of deleted mail is built anew. */
+static void load_index(struct threading *g)
+{
+	struct threader *t = g->t;
+	size_t total = 0;
+	struct buf file;
+
+	buf_init(&file, THREAD_INDEX_FILE_MAX);
+	t->host->load(t->host, t->user, &file);
+	if (thread_index_parse(t->index, buf_view(&file)) &&
+	    home_changed(g->home, NULL, &g->source, count_messages, &total, NULL) == FAIL_NONE &&
+	    thread_index_count(t->index) > 2 * total + SAVE_MIN) {
+		thread_index_clear(t->index);
+		t->n_unsaved = SAVE_MIN;
+	}
+	buf_finish(&file);
+	t->is_loaded = true;
+}
+
+static void save_index_if_due(struct threader *t)
+{
+	struct buf file;
+
+	if (t->n_unsaved < SAVE_MIN || t->n_unsaved < thread_index_count(t->index) / SAVE_SHARE)
+		return;
+	buf_init(&file, THREAD_INDEX_FILE_MAX);
+	thread_index_put(t->index, &file);
+	t->host->save(t->host, t->user, buf_view(&file));
+	buf_finish(&file);
+	t->n_unsaved = 0;
+}
+
+/* Deciding. -------------------------------------------------------------------------------------------------------- */
+
+/* (T1) */
+static const struct thread_entry *find_parent(const struct threader *t, const struct ordering *o, struct view header)
+{
+	const struct thread_entry *parent =
+		thread_index_find_name(t->index, thread_index_name(ordering_in_reply_to(header), o->subject));
+
+	for (uint32_t i = o->references; !parent && i-- > 0;)
+		parent = thread_index_find_name(t->index, thread_index_name(ordering_reference(o, i), o->subject));
+	return parent;
+}
+
+/* The table overrides the index, which has the computed id of mail that another node has threaded. */
+static enum fail thread_of(struct threading *g, const struct thread_entry *e, uint8_t out[THREAD_ID_LEN])
+{
+	enum fail f = thread_table_read(&g->t->table, g->home, &g->source, e->message, g->why);
+
+	if (f == FAIL_NONE && !thread_table_find(&g->t->table, e->message, out))
+		memcpy(out, e->thread, THREAD_ID_LEN);
+	return f;
+}
+
+static enum fail decide_message(struct threading *g, const struct oid *message, struct view header,
+				struct thread_edits *out)
+{
+	struct threader *t = g->t;
+	const struct thread_entry *known;
+	struct thread_entry e;
+	struct ordering o;
+	enum fail f;
+
+	if (!build_ordering(g, header, &o))
+		return FAIL_NONE;
+	e = entry_of(message, &o);
+	f = thread_table_read(&t->table, g->home, &g->source, e.message, g->why);
+	if (f != FAIL_NONE)
+		return f;
+	if (!thread_table_find(&t->table, e.message, e.thread) && !thread_table_is_full(&t->table, e.message)) {
+		known = thread_index_find_message(t->index, e.message); /* (T2) */
+		if (!known && o.references > 0)
+			known = find_parent(t, &o, header);
+		if (known && (f = thread_of(g, known, e.thread)) != FAIL_NONE)
+			return f;
+		if (memcmp(e.thread, o.thread.at, THREAD_ID_LEN) != 0) /* (T3) */
+			thread_edits_add(out, e.message, e.thread);
+	}
+	thread_index_add(t->index, &e);
+	return FAIL_NONE;
+}
+
+static enum fail decide_op(struct threading *g, const struct op *op, struct thread_edits *out)
+{
+	enum fail f = FAIL_NONE;
+
+	for (unsigned i = 0; i < op->n_messages && f == FAIL_NONE; i++)
+		f = decide_message(g, &op->messages[i].blob->id, bytes_of(&op->messages[i]), out);
+	for (unsigned i = 0; i < op->n_arrivals && f == FAIL_NONE; i++) {
+		const struct op_arrival *a = &op->arrivals[i];
+
+		f = read_header(g, oid_is_none(&a->parts) ? &a->blob : &a->parts, g->why);
+		if (f == FAIL_NONE)
+			f = decide_message(g, &a->blob, buf_view(&g->header), out);
+	}
+	return f;
+}
+
+/* Indexes messages that needed no decision. */
+static void index_op(struct threading *g, const struct op *op)
+{
+	for (unsigned i = 0; adds_messages(op) && i < op->n_messages; i++) {
+		struct thread_entry e;
+		struct ordering o;
+
+		if (!build_ordering(g, bytes_of(&op->messages[i]), &o))
+			continue;
+		e = entry_of(&op->messages[i].blob->id, &o);
+		thread_index_add(g->t->index, &e);
+	}
+}
+
+/* If a mailbox is damaged, the parent may still be in another. */
+static enum fail decide_in_state(struct threading *g, struct op *const *earlier, size_t n, const struct op *op,
+				 struct thread_edits *out)
+{
+	enum fail caught_up, f;
+
+	if (!g->t->is_loaded)
+		load_index(g);
+	caught_up = catch_up(g);
+	save_index_if_due(g->t);
+	for (size_t i = 0; i < n; i++)
+		index_op(g, earlier[i]);
+	f = decide_op(g, op, out);
+	return f != FAIL_NONE ? f : caught_up;
+}
+
+enum fail threader_decide(struct threader *t, struct op *const *earlier, size_t n, const struct op *op,
+			  struct thread_edits *out, struct failure *why)
+{
+	struct threading g = { .t = t, .why = why };
+	char ref[REF_NAME_MAX + 1];
+	struct oid commit;
+	enum fail f = FAIL_NONE;
+	bool exists;
+
+	home_ref_name(t->user, ref);
+	source_blocking(&g.source, t->host->store);
+	buf_init(&g.header, OBJECT_LEN_MAX);
+	buf_init(&g.ordering, ORDERING_LEN_MAX);
+	exists = objstore_pin_ref(t->host->store, ref, PIN_REQUEST, &commit);
+	if (exists)
+		f = home_load_after(&g.source, &commit, t->indexed, &g.home, why);
+	else
+		g.home = home_empty(); /* its first state is not durable yet */
+	if (f == FAIL_NONE)
+		f = decide_in_state(&g, earlier, n, op, out);
+	home_unref(&g.home);
+	if (exists)
+		objstore_unpin(t->host->store, &commit, PIN_REQUEST);
+	buf_finish(&g.ordering);
+	buf_finish(&g.header);
+	return f;
+}

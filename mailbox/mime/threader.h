@@ -1,0 +1,40 @@
+/* mailbox/mime/threader.h - decides the thread ids of the messages that enter one account (RFC 8621 3, RFC 8474 5.2).
+ *
+ * (T1) A message joins the thread of the nearest message that it names in In-Reply-To or References, if the account has
+ *      that message and its base subject is the same.  Otherwise it has the id computed from its header (ordering.h).
+ * (T2) That is decided once.  A message that the account has, or has a decision for, keeps its id.
+ * (T3) Only an id that differs from the computed one is stored (thread_table.h), before the message is.
+ *
+ * Nothing is fetched from other nodes: a thin node knows its mail from outlines.  One thread at a time. */
+#ifndef MAILBOX_MIME_THREADER_H
+#define MAILBOX_MIME_THREADER_H
+
+#include "mailbox/mime/cache.h"
+#include "mailbox/mime/thread_table.h"
+
+/* The services of the node.  The calls may block, and come from any thread. */
+struct threader_host {
+	struct objstore *store;
+	struct summary_cache *cache;
+	struct clock *clock;
+	/* Appends the index that was saved for the user, if there is one. */
+	void (*load)(const struct threader_host *h, struct view user, struct buf *out);
+	void (*save)(const struct threader_host *h, struct view user, struct view index);
+};
+
+struct threader;
+
+/* True if the op may bring a reply.  Looks only at the names of header fields; does not block. */
+bool threader_concerns(const struct op *op);
+
+/* `host` and `user` are borrowed; `seed` is random.  Neither call blocks. */
+struct threader *threader_create(const struct threader_host *host, struct view user, uint64_t seed);
+void threader_destroy(struct threader **t);
+
+/* Decides for the messages of `op`, and adds to `out` what must be stored first.  `earlier`: the n ops before it that
+ * may not be durable yet.  Blocks: reads the account's mail that is new since the last call.  After a failure, the
+ * remaining messages have their computed ids. */
+FAIL_CHECK enum fail threader_decide(struct threader *t, struct op *const *earlier, size_t n, const struct op *op,
+				     struct thread_edits *out, struct failure *why);
+
+#endif
