@@ -163,7 +163,8 @@ static json_t *check_values(json_t *was, json_t *is)
 			return invalid_property("values", "a preference needs a key, and a string as its value");
 		if (strlen(key) <= KEY_MAX && json_string_length(value) <= VALUE_MAX)
 			continue;
-		(void)snprintf(text, sizeof(text), "a preference is too long; the limits are %u bytes for a key and %u for a value",
+		(void)snprintf(text, sizeof(text),
+			       "a preference is too long; the limits are %u bytes for a key and %u for a value",
 			       KEY_MAX, VALUE_MAX);
 		return set_error("tooLarge", text);
 	}

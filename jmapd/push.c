@@ -10,9 +10,9 @@
 /* All types except the last two use the account's state string. */
 static const char *const types[] = { "Mailbox", "Email", "Thread", "EmailSubmission", "Preferences", "EmailDelivery" };
 
-#define N_TYPES  (sizeof(types) / sizeof(types[0]))
+#define N_TYPES     (sizeof(types) / sizeof(types[0]))
 #define PREFERENCES (1u << (N_TYPES - 2))
-#define DELIVERY (1u << (N_TYPES - 1))
+#define DELIVERY    (1u << (N_TYPES - 1))
 
 unsigned jmap_push_types(struct view names)
 {
@@ -57,7 +57,9 @@ json_t *jmap_state_change(struct view user, unsigned mask, const struct jmap_sta
 	if (was->modseq != 0 && was->preferences == is->preferences)
 		mask &= ~PREFERENCES;
 	for (unsigned i = 0; i < N_TYPES; i++) {
-		const uint64_t state = 1u << i == DELIVERY ? is->came : 1u << i == PREFERENCES ? is->preferences : is->modseq;
+		const uint64_t state = 1u << i == DELIVERY      ? is->came
+				       : 1u << i == PREFERENCES ? is->preferences
+								: is->modseq;
 
 		if (mask & 1u << i)
 			(void)json_object_set_new(changed, types[i], json_sprintf("%llu", (unsigned long long)state));
