@@ -7,6 +7,7 @@
 #include "imapd/names.h"
 #include "imapd/shared_namespace.h"
 #include "imapd/status.h"
+#include "mailbox/snooze.h"
 
 #include "lib/base/banned.h"
 
@@ -74,11 +75,16 @@ static enum fail read_uses(struct imap_session *s, struct list *l, struct failur
 	return FAIL_NONE;
 }
 
+static bool is_snoozed(const struct name *name)
+{
+	return name->mailbox != NAMES_NO_MAILBOX && snooze_is_mailbox(name->name, name->use);
+}
+
 static bool is_chosen(unsigned select, const struct name *name)
 {
 	if ((select & LIST_SELECT_SUBSCRIBED) && !name->subscribed)
 		return false;
-	if ((select & LIST_SELECT_SPECIAL_USE) && name->use == SPECIAL_NONE)
+	if ((select & LIST_SELECT_SPECIAL_USE) && name->use == SPECIAL_NONE && !is_snoozed(name))
 		return false;
 	if (select & (LIST_SELECT_SUBSCRIBED | LIST_SELECT_SPECIAL_USE))
 		return true;
@@ -113,13 +119,15 @@ static void put_attribute(struct buf *out, const char *attribute)
 	buf_puts(out, attribute);
 }
 
-static void put_attributes(struct buf *out, bool has_children, bool subscribed, enum special_use use)
+static void put_attributes(struct buf *out, const struct name *name, bool subscribed)
 {
-	put_attribute(out, has_children ? "\\HasChildren" : "\\HasNoChildren");
+	put_attribute(out, name->has_children ? "\\HasChildren" : "\\HasNoChildren");
 	if (subscribed)
 		put_attribute(out, "\\Subscribed");
-	if (use != SPECIAL_NONE)
-		put_attribute(out, special_use_name(use));
+	if (name->use != SPECIAL_NONE)
+		put_attribute(out, special_use_name(name->use));
+	if (is_snoozed(name))
+		put_attribute(out, "\\Snoozed");
 }
 
 static void put_list(struct imap_session *s, const struct name *name, struct buf *out)
@@ -134,7 +142,7 @@ static void put_list(struct imap_session *s, const struct name *name, struct buf
 		if (!c->extended) /* for clients that know no other; it is implied (RFC 5258 3) */
 			put_attribute(out, "\\Noselect");
 	}
-	put_attributes(out, name->has_children, name->subscribed && tells_subscribed, name->use);
+	put_attributes(out, name, name->subscribed && tells_subscribed);
 	buf_puts(out, ") \"/\" ");
 	session_put_name(s, out, name->name);
 	if (recursive && name->child_chosen && (c->select & LIST_SELECT_SUBSCRIBED))
@@ -210,7 +218,7 @@ void list_put_name(struct imap_session *s, const struct name *name, const char *
 		put_attribute(out, "\\NonExistent");
 	if (attribute)
 		put_attribute(out, attribute);
-	put_attributes(out, name->has_children, name->subscribed, name->use);
+	put_attributes(out, name, name->subscribed);
 	buf_puts(out, ") \"/\" ");
 	session_put_name(s, out, name->name);
 	if (old_name.len) {

@@ -5,6 +5,7 @@
 #include "jmapd/memory.h"
 #include "jmapd/overview.h"
 #include "jmapd/sender_checks.h"
+#include "jmapd/snoozed.h"
 #include "mailbox/mime/mime.h"
 
 #include "lib/base/banned.h"
@@ -22,9 +23,10 @@ bool email_has_property(const char *name)
 	struct header_property field;
 
 	return header_property_parse(name, &field) ||
-	       is_listed("id blobId threadId mailboxIds keywords size receivedAt headers bodyStructure bodyValues "
-			 "textBody htmlBody attachments hasAttachment preview " SENDER_CHECK_PROPERTIES,
-			 view_str(name));
+	       is_listed(
+		       "id blobId threadId mailboxIds keywords size receivedAt snoozed headers bodyStructure bodyValues "
+		       "textBody htmlBody attachments hasAttachment preview " SENDER_CHECK_PROPERTIES,
+		       view_str(name));
 }
 
 bool email_read(struct call *c, const struct oid *blob, struct buf *out)
@@ -273,6 +275,8 @@ static json_t *put_known(struct call *c, const struct email *e, const char *prop
 		return email_mailbox_ids(c->mails, e);
 	if (strcmp(property, "keywords") == 0)
 		return email_keywords(c, e);
+	if (strcmp(property, "snoozed") == 0)
+		return snoozed_get(c->mails, e);
 	if (strcmp(property, "size") == 0)
 		return json_integer((json_int_t)first->size);
 	return strcmp(property, "receivedAt") == 0 ? json_of_time(email_received_at(e)) : NULL;
@@ -386,7 +390,7 @@ void email_get(struct call *c)
 /* True for properties that only an Email in a mailbox has. */
 static bool is_of_mailboxes(const char *property)
 {
-	static const char *const names[] = { "id", "threadId", "mailboxIds", "keywords", "receivedAt" };
+	static const char *const names[] = { "id", "threadId", "mailboxIds", "keywords", "receivedAt", "snoozed" };
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		if (strcmp(names[i], property) == 0)

@@ -348,6 +348,21 @@ static enum fail update_thread_table(struct email_index *m, const struct home *h
 	return FAIL_NONE;
 }
 
+static enum fail update_snoozes(struct email_index *m, const struct home *h, struct source *s, struct failure *why)
+{
+	struct snoozes read;
+	enum fail f;
+
+	if (snoozes_are_of(&m->snoozes, h))
+		return FAIL_NONE;
+	f = snoozes_read(h, s, &read, why);
+	if (f != FAIL_NONE)
+		return f;
+	snoozes_finish(&m->snoozes);
+	m->snoozes = read;
+	return FAIL_NONE;
+}
+
 enum fail email_index_update(struct email_index *m, struct home *h, struct source *s, struct failure *why)
 {
 	struct difference d = { .with_forms = true };
@@ -368,6 +383,8 @@ enum fail email_index_update(struct email_index *m, struct home *h, struct sourc
 	}
 	if (f == FAIL_NONE)
 		f = update_thread_table(m, h, s, why);
+	if (f == FAIL_NONE)
+		f = update_snoozes(m, h, s, why);
 	if (f == FAIL_NONE) {
 		join(m, &d);
 		set_boxes(m, boxes, n);
@@ -398,6 +415,7 @@ struct email_index *email_index_clone(const struct email_index *m)
 
 	copy->home = home_ref(m->home);
 	thread_table_copy(&copy->thread_table, &m->thread_table);
+	snoozes_copy(&copy->snoozes, &m->snoozes);
 	memcpy(boxes, m->boxes, m->n_boxes * sizeof(m->boxes[0]));
 	set_boxes(copy, boxes, m->n_boxes);
 	copy->copies = mem_array(m->n + 1, sizeof(m->copies[0]));
@@ -416,6 +434,7 @@ void email_index_destroy(struct email_index **at)
 	if (m->home)
 		home_unref(&m->home);
 	thread_table_finish(&m->thread_table);
+	snoozes_finish(&m->snoozes);
 	mem_free(m->boxes);
 	mem_free(m->by_id);
 	mem_free(m->copies);
@@ -607,6 +626,40 @@ static void note_changes(struct mail_changes *c, const struct email_index *m, st
 		qsort(c->at, c->n, sizeof(c->at[0]), by_modseq);
 }
 
+/* Counts an Email as changed if it has a time in `some` that `others` lacks. */
+static void compare_snoozes(struct difference *d, const struct email_index *m, const struct snoozes *some,
+			    const struct snoozes *others)
+{
+	for (const struct snooze *line = some->at; line && line < some->at + some->n; line++) {
+		const struct snooze *other = snoozes_find(others, &line->message, line->kind);
+		const struct mail_copy *copy;
+		size_t n;
+
+		if (line != snoozes_find(some, &line->message, line->kind) || (other && other->until == line->until) ||
+		    !(copy = email_index_find(m, &line->message, &n)))
+			continue;
+		add_copy(&d->came, copy);
+		add_copy(&d->went, copy);
+	}
+}
+
+static enum fail note_snoozes(struct difference *d, const struct email_index *m, const struct home *was,
+			      struct source *s, struct failure *why)
+{
+	struct snoozes old;
+	enum fail f;
+
+	if (snoozes_are_of(&m->snoozes, was))
+		return FAIL_NONE;
+	f = snoozes_read(was, s, &old, why);
+	if (f != FAIL_NONE)
+		return f;
+	compare_snoozes(d, m, &old, &m->snoozes);
+	compare_snoozes(d, m, &m->snoozes, &old);
+	snoozes_finish(&old);
+	return FAIL_NONE;
+}
+
 enum fail email_index_changes(const struct email_index *m, struct home *was, struct source *s, struct mail_changes *out,
 			      struct failure *why)
 {
@@ -633,6 +686,8 @@ enum fail email_index_changes(const struct email_index *m, struct home *was, str
 		if (f == FAIL_NOTFOUND)
 			f = compare(&d, i, NULL, m->boxes[i].mailbox, s, why);
 	}
+	if (f == FAIL_NONE)
+		f = note_snoozes(&d, m, was, s, why);
 	if (f == FAIL_NONE)
 		note_changes(out, m, &d);
 	finish(&d);

@@ -7,6 +7,7 @@
 
 #include "mailbox/mailbox.h"
 #include "mailbox/mime/thread_table.h"
+#include "mailbox/snooze.h"
 
 struct mail_copy {
 	struct oid blob;   /* the Email's identity */
@@ -33,6 +34,7 @@ struct email_index {
 	struct home *home; /* a reference; NULL: none yet */
 	struct mail_orderings orderings;
 	struct thread_table thread_table; /* all records are read */
+	struct snoozes snoozes;
 	struct email_index_mailbox {
 		struct guid id;
 		struct mailbox *mailbox; /* borrowed from `home` */

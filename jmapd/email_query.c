@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "jmapd/filter.h"
+#include "jmapd/snoozed.h"
 #include "mailbox/mime/ordering.h"
 
 #include "lib/base/banned.h"
@@ -10,6 +11,7 @@
 
 enum sort {
 	SORT_RECEIVED,
+	SORT_SNOOZED,
 	SORT_SIZE,
 	SORT_OWN_KEYWORD,
 	SORT_ALL_KEYWORD,
@@ -22,8 +24,8 @@ enum sort {
 };
 /* The keyword sorts have the same names and meanings as filter conditions. */
 static const char *const sorts[SORTS] = {
-	"receivedAt", "size", "hasKeyword", "allInThreadHaveKeyword", "someInThreadHaveKeyword", "sentAt",
-	"from",       "to",   "subject"
+	"receivedAt", "snoozedUntil", "size", "hasKeyword", "allInThreadHaveKeyword", "someInThreadHaveKeyword",
+	"sentAt",     "from",         "to",   "subject"
 };
 
 #define SORTS_MAX 4u /* comparators per query; ours */
@@ -104,6 +106,8 @@ static void read_keys(struct call *c, struct found *f, struct arena *arena)
 		}
 		if (by == SORT_RECEIVED)
 			f->keys[i].number = f->email->date;
+		else if (by == SORT_SNOOZED)
+			f->keys[i].number = snoozed_sort_key(c->mails, f->email);
 		else if (by == SORT_SIZE)
 			f->keys[i].number = (int64_t)f->email->size;
 		else if (by == SORT_SENT)
@@ -231,10 +235,10 @@ struct query {
 	size_t n_moved, room;
 };
 
-/* True for the order of mails.by_date, or its reverse. */
+/* True for the order of mails.by_date, or its reverse, but for snoozed Emails. */
 static bool is_by_date(const struct order *o)
 {
-	return o->n == 0 || (o->n == 1 && o->at[0].by == SORT_RECEIVED);
+	return o->n == 0 || (o->n == 1 && o->at[0].by <= SORT_SNOOZED);
 }
 
 /* Collects the matching Emails by date, then sorts and collapses them as requested. */
@@ -244,12 +248,14 @@ static void find_all(struct call *c, struct filter *filter, struct query *q)
 	const size_t most = is_by_date(&q->order) ? q->most : SIZE_MAX;
 	struct threads threads = { 0 };
 	size_t n = c->mails->n;
-	const struct mail_copy **few = filter_narrow(filter, &n), **all = few;
+	const struct mail_copy **few = filter_narrow(filter, &n), **all = few, **reordered = NULL;
 
 	if (!few) {
 		email_index_build_by_date(c->mails);
 		all = c->mails->by_date;
 	}
+	if (q->order.n == 1 && q->order.at[0].by == SORT_SNOOZED && (reordered = snoozed_reorder(c->mails, all, n)))
+		all = reordered;
 	for (size_t i = 0; i < n && q->n < most && !c->error; i++) {
 		const struct mail_copy *copy = all[up ? n - 1 - i : i];
 		struct email email;
@@ -261,6 +267,7 @@ static void find_all(struct call *c, struct filter *filter, struct query *q)
 			q->found[q->n++] = copy;
 	}
 	mem_free((void *)threads.at);
+	mem_free((void *)reordered);
 	mem_free((void *)few);
 	if (!is_by_date(&q->order))
 		sort(c, &q->order, q->found, q->n);

@@ -2,6 +2,7 @@
 #include "jmapd/batch.h"
 #include "jmapd/draft.h"
 #include "jmapd/email.h"
+#include "jmapd/snoozed.h"
 #include "mailbox/mime/date.h"
 #include "mailbox/mime/field.h"
 #include "mailbox/mime/scan.h"
@@ -62,7 +63,7 @@ static bool patch_set(json_t *set, const json_t *patch, const char *name)
 static bool is_known(const char *key)
 {
 	return strcmp(key, "keywords") == 0 || strcmp(key, "mailboxIds") == 0 || strncmp(key, "keywords/", 9) == 0 ||
-	       strncmp(key, "mailboxIds/", 11) == 0;
+	       strncmp(key, "mailboxIds/", 11) == 0 || strcmp(key, "snoozed") == 0;
 }
 
 /* Keywords. -------------------------------------------------------------------------------------------------------- */
@@ -266,8 +267,8 @@ static void count_destroyed(struct call *c, struct quota_usage *usage)
 /* Email/set. ------------------------------------------------------------------------------------------------------- */
 
 /* Returns an error, or NULL. */
-static json_t *plan_update(struct call *c, struct batches *b, struct quota_usage *usage, const char *key,
-			   const json_t *patch)
+static json_t *plan_update(struct call *c, struct batches *b, struct snoozing *snoozing, struct quota_usage *usage,
+			   const char *key, const json_t *patch)
 {
 	json_t *before, *after, *boxes, *error = NULL, *value;
 	struct email e;
@@ -279,7 +280,7 @@ static json_t *plan_update(struct call *c, struct batches *b, struct quota_usage
 	json_object_foreach((json_t *)patch, name, value)
 		if (!is_known(name) &&
 		    !(email_has_property(name) && email_property_is(c, &e, name, value))) /* RFC 8620 5.3 */
-			add_invalid(&error, name, "only keywords and mailboxIds of an Email can change");
+			add_invalid(&error, name, "only keywords, mailboxIds and snoozed of an Email can change");
 	if (error)
 		return error;
 	before = email_keywords(c, &e);
@@ -288,6 +289,8 @@ static json_t *plan_update(struct call *c, struct batches *b, struct quota_usage
 	if (!patch_set(after, patch, "keywords") || !patch_set(boxes, patch, "mailboxIds"))
 		error = set_error("invalidPatch",
 				  "a member of keywords or mailboxIds must be true, or null to remove it");
+	if (!error && (value = json_object_get(patch, "snoozed")))
+		error = snoozing_add(snoozing, key, &e, value, boxes);
 	if (!error)
 		error = admit(c, usage, &e, e.copies[0].size, boxes);
 	if (!error)
@@ -304,6 +307,7 @@ static json_t *plan_update(struct call *c, struct batches *b, struct quota_usage
 
 static void update_many(struct call *c, const json_t *all, json_t *errors)
 {
+	struct snoozing *snoozing;
 	struct quota_usage usage;
 	struct batches *b;
 	const char *key;
@@ -312,12 +316,14 @@ static void update_many(struct call *c, const json_t *all, json_t *errors)
 	if (json_object_size(all) == 0 || !call_quota(c, &usage))
 		return;
 	b = batches_create(c);
+	snoozing = snoozing_create(c);
 	json_object_foreach((json_t *)all, key, patch) {
-		json_t *error = plan_update(c, b, &usage, key, patch);
+		json_t *error = plan_update(c, b, snoozing, &usage, key, patch);
 
 		if (error)
 			(void)json_object_set_new(errors, key, error);
 	}
+	snoozing_run(&snoozing, errors);
 	batches_run(&b, errors);
 }
 

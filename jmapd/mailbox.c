@@ -29,6 +29,8 @@ static json_t *role_of(const struct mailbox_info *info)
 
 	if (view_equal(info->name, VIEW("INBOX")))
 		return json_string("inbox");
+	if (snooze_is_mailbox(info->name, info->special_use))
+		return json_string("snoozed");
 	if (!name[0])
 		return json_null();
 	for (size_t i = 0; name[i + 1] && i < sizeof(role) - 1; i++)

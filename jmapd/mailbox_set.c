@@ -176,6 +176,14 @@ static void check_rights(json_t *asked, const json_t *has, json_t **error)
 	}
 }
 
+/* The role "snoozed" comes with the name (mailbox/snooze.h). */
+static bool creates_snoozed(const json_t *asked)
+{
+	return view_equal(text_of_json(json_object_get(asked, "role")), VIEW("snoozed")) &&
+	       snooze_is_mailbox(text_of_json(json_object_get(asked, "name")), SPECIAL_NONE) &&
+	       !json_is_string(json_object_get(asked, "parentId"));
+}
+
 /* Returns an error that names every invalid property, or NULL.  Server-set properties are accepted if unchanged, since
  * clients send back what they fetched (RFC 8620 5.3).  `box` is NULL for a new mailbox. */
 static json_t *check_asked(struct call *c, const struct email_index_mailbox *box, const json_t *asked)
@@ -188,7 +196,8 @@ static json_t *check_asked(struct call *c, const struct email_index_mailbox *box
 		  : json_pack("{s:i, s:i, s:i, s:i, s:o}", "totalEmails", 0, "unreadEmails", 0, "totalThreads", 0,
 			      "unreadThreads", 0, "myRights", jmap_mailbox_rights(false));
 	json_object_foreach((json_t *)asked, key, value) {
-		if (json_equal(value, json_object_get(has, key)))
+		if (json_equal(value, json_object_get(has, key)) ||
+		    (!box && strcmp(key, "role") == 0 && creates_snoozed(asked)))
 			continue;
 		if (strcmp(key, "myRights") == 0 && json_is_object(value))
 			check_rights(value, json_object_get(has, key), &error);

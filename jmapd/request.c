@@ -7,6 +7,7 @@
 #include "jmapd/method.h"
 #include "jmapd/preferences.h"
 #include "jmapd/reference.h"
+#include "jmapd/snoozed.h"
 
 #include "lib/base/banned.h"
 
@@ -69,10 +70,10 @@ static json_t *describe_mail(size_t message_max)
 {
 	size_t attached = message_max / 78 * 57; /* a Base64 line of 78 bytes encodes 57 */
 
-	return json_pack("{s:n, s:n, s:i, s:i, s:[s, s, s, s, s, s, s, s, s], s:b}", "maxMailboxesPerEmail",
+	return json_pack("{s:n, s:n, s:i, s:i, s:[s, s, s, s, s, s, s, s, s, s], s:b}", "maxMailboxesPerEmail",
 			 "maxMailboxDepth", "maxSizeMailboxName", (int)MAILBOX_NAME_MAX, "maxSizeAttachmentsPerEmail",
 			 (int)attached, "emailQuerySortOptions", "receivedAt", "size", "from", "to", "subject",
-			 "sentAt", "hasKeyword", "allInThreadHaveKeyword", "someInThreadHaveKeyword",
+			 "sentAt", "hasKeyword", "allInThreadHaveKeyword", "someInThreadHaveKeyword", "snoozedUntil",
 			 "mayCreateTopLevelMailbox", 1);
 }
 
@@ -93,6 +94,7 @@ static const struct {
 	{ VACATION, NULL },
 	{ QUOTA, NULL },
 	{ CAPABILITY_PREFERENCES, preferences_describe },
+	{ CAPABILITY_SNOOZE, NULL },
 };
 #define CAPABILITIES (sizeof(capabilities) / sizeof(capabilities[0]))
 

@@ -5,6 +5,7 @@
 #include "mailbox/acl.h"
 #include "mailbox/purges.h"
 #include "mailbox/scripts.h"
+#include "mailbox/snooze.h"
 #include "main/conn_login.h"
 #include "main/conn_state.h"
 #include "main/conn_user.h"
@@ -15,6 +16,7 @@
 #include "node/indexing.h"
 #include "node/maintenance.h"
 #include "node/sharing.h"
+#include "node/waking.h"
 #include "queue/outbound/sender.h"
 #include "replicate/cluster/account_index.h"
 #include "replicate/cluster/links.h"
@@ -35,7 +37,8 @@ struct checking {
 unsigned loop_account_traits(const struct home *h)
 {
 	return (sender_concerns(h) ? ACCOUNT_HAS_QUEUE : 0u) | (home_has_purges(h) ? ACCOUNT_HAS_PURGES : 0u) |
-	       (acl_entries(h) > 0 ? ACCOUNT_SHARES : 0u) | (home_names_are_composed(h) ? 0u : ACCOUNT_NEEDS_REPAIR);
+	       (acl_entries(h) > 0 ? ACCOUNT_SHARES : 0u) | (home_names_are_composed(h) ? 0u : ACCOUNT_NEEDS_REPAIR) |
+	       (home_has_snoozes(h) ? ACCOUNT_SNOOZES : 0u);
 }
 
 /* Notifies each interested part of the node that an account has a new durable state. */
@@ -54,6 +57,8 @@ static void note_news(struct keeper_env *env, struct keeper *k)
 	}
 	if (traits & ACCOUNT_HAS_PURGES)
 		purging_look(w->node->purging, keeper_user(k));
+	if (traits & ACCOUNT_SNOOZES)
+		watch_user(w->node->waking, keeper_user(k));
 	if (traits & ACCOUNT_HAS_QUEUE)
 		sender_look(w->node->sender, keeper_user(k), home_commit(h));
 	worker_note_news(w, keeper_user(k));

@@ -56,6 +56,7 @@
 #include "node/maintenance.h"
 #include "node/thinning.h"
 #include "node/thread_files.h"
+#include "node/waking.h"
 #include "main/conn_shared.h"
 #include "main/loop.h"
 #include "mailbox/mime/mime.h"
@@ -478,6 +479,7 @@ static void start(struct serving *s, const struct conf *conf)
 						    .forwards_junk = host_forwards_junk,
 						    .deliver = host_bring });
 	n->upkeep = upkeep_start(n, s->scheduler);
+	n->waking = waking_start(n);
 	health_monitor_create(n->host, s->scheduler);
 	for (unsigned i = 0; i < n->n_workers; i++)
 		worker_start(&n->workers[i]);
@@ -509,6 +511,7 @@ static void stop_all(struct serving *s)
 	redaction_destroy(&n->redaction);
 	projections_destroy(&n->projections);
 	upkeep_destroy(&n->upkeep);
+	watch_destroy(&n->waking);
 	indexing_destroy(&n->indexing);
 	sharing_destroy(&n->sharing);
 	sender_destroy(&n->sender);
@@ -617,6 +620,7 @@ int node_serve(const struct conf *given, const char *conf_path)
 		wait_for_commands(s);
 		scheduler_stop(s->scheduler);
 		links_end_newcomers(s->node.links); /* they change all homes */
+		watch_stop(s->node.waking);
 		purging_stop(s->node.purging);
 		indexing_stop(s->node.indexing);
 		sharing_stop(s->node.sharing);

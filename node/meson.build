@@ -2,7 +2,7 @@ uses = ['lib/base', 'lib/net', 'lib/auth', 'lib/acme', 'objstore', 'mailbox', 'm
   'merge', 'replicate', 'replicate/cluster', 'filter/score', 'smtpd', 'imapd', 'popd', 'httpd', 'queue', 'node/conf']
 public = ['acme_challenge.h', 'acme_renew.h', 'budget.h', 'client_policy.h', 'clock_record.h', 'dnsbl_health.h',
   'indexing.h', 'leaving.h', 'login.h', 'maintenance.h', 'node_accounts.h', 'node_state.h', 'requests.h', 'sharing.h',
-  'thinning.h', 'thread_files.h', 'worker.h', 'worker_call.h', 'worker_peers.h']
+  'thinning.h', 'thread_files.h', 'waking.h', 'worker.h', 'worker_call.h', 'worker_peers.h']
 
 node = static_library('node',
   'acme_challenge.c',
@@ -29,6 +29,7 @@ node = static_library('node',
   'thinning.c',
   'thinning_list.c',
   'thread_files.c',
+  'waking.c',
   'worker.c',
   'worker_call.c',
   'worker_peers.c',

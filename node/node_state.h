@@ -77,6 +77,7 @@ struct node {
 	struct projections *projections; /* of the directory, for limited members */
 	struct redaction *redaction;
 	struct upkeep *upkeep;
+	struct watch *waking; /* of snoozed mail (waking.h) */
 	struct indexing *indexing; /* of mail, for searches */
 	struct dns *dns; /* the resolver: one cache for inbound and outbound mail */
 	struct sender *sender;

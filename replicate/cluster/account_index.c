@@ -13,7 +13,7 @@
 #include "lib/base/banned.h"
 
 #define FILE_NAME    "account-index"
-#define HEADER       "posthorn account index 1\n"
+#define HEADER       "posthorn account index 2\n"
 #define FILE_LEN_MAX (256u << 20) /* bytes; ours: 12 million accounts */
 #define ACCOUNTS_MIN 100u         /* ours: a smaller site reads all accounts at startup, and so finds damage sooner */
 

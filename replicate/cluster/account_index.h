@@ -17,7 +17,8 @@ enum account_trait {
 	ACCOUNT_HAS_PURGES = 1 << 1,
 	ACCOUNT_SHARES = 1 << 2,
 	ACCOUNT_NEEDS_REPAIR = 1 << 3, /* of mailbox names */
-	ACCOUNT_UNREADABLE = 1 << 7,   /* such an account is not saved, so the next start reads it */
+	ACCOUNT_SNOOZES = 1 << 4,
+	ACCOUNT_UNREADABLE = 1 << 7, /* such an account is not saved, so the next start reads it */
 };
 
 struct account_index;
