@@ -1,11 +1,12 @@
 /* The JMAP requests that fill the cache (store.ts), each in as few round trips as possible. */
 import { RequestError } from '../node.ts';
-import { call } from './jmap.ts';
+import { call, session } from './jmap.ts';
 import type { EmailSummary, Filter, GetResponse, Id, Mailbox, QueryResponse, Thread } from './types.ts';
 
 export const PAGE_ROWS = 40;
 export const BATCH_MAX = 500; // objects per /get or /set
 
+const SNOOZE = 'urn:posthorn:jmap:snooze';
 const SUMMARY = ['threadId', 'mailboxIds', 'keywords', 'from', 'to', 'subject', 'receivedAt', 'hasAttachment', 'size'];
 
 /* HTML-escaped text, with <mark> around the hits (RFC 8621 5); null: no hit. */
@@ -48,9 +49,16 @@ function resultOf(index: number, name: string, path: string): object {
 
 type Pair<A, B> = readonly [readonly [A, object], readonly [B, object]];
 
-/* The calls for some heads.  `index`: the position of the first in its request. */
-function headCalls(index: number, accountId: Id, query: object, properties: string[]): Pair<'Email/query', 'Email/get'> {
-  const sort = [{ property: 'receivedAt', isAscending: false }];
+/* Returns the time by which a head is sorted: when it arrived or, in the inbox, when it returned from Snoozed. */
+export function listTimeOf({ receivedAt, snoozed }: EmailSummary): string {
+  return snoozed && snoozed.until > receivedAt ? snoozed.until : receivedAt;
+}
+
+/* The calls for some heads.  `index`: the position of the first in its request.  With the property `snoozed`, they are in the
+ * order of listTimeOf. */
+function headCalls(index: number, accountId: Id, query: object, wanted: string[]): Pair<'Email/query', 'Email/get'> {
+  const properties = wanted.filter((name) => name !== 'snoozed' || session.get()?.capabilities[SNOOZE]); // an older node
+  const sort = [{ property: properties.includes('snoozed') ? 'snoozedUntil' : 'receivedAt', isAscending: false }];
 
   return [
     ['Email/query', { accountId, sort, collapseThreads: true, calculateTotal: true, ...query }],
@@ -131,10 +139,15 @@ export async function fetchPage(accountId: Id, filter: Filter, position: number,
   return { query, heads, ...(await fetchLongThreads(accountId, threadIds)) };
 }
 
-/* Fetches up to BATCH_MAX heads, with only threadId and receivedAt. */
-export async function fetchBareHeads(accountId: Id, filter: Filter, position: number): Promise<Heads> {
+/* Fetches up to BATCH_MAX heads, with only threadId, receivedAt and `properties`. */
+export async function fetchBareHeads(
+  accountId: Id,
+  filter: Filter,
+  position: number,
+  properties: string[] = [],
+): Promise<Heads> {
   const range = { filter, position, limit: BATCH_MAX };
-  const [query, { list: heads }] = await call(...headCalls(0, accountId, range, ['threadId', 'receivedAt']));
+  const [query, { list: heads }] = await call(...headCalls(0, accountId, range, ['threadId', 'receivedAt', ...properties]));
 
   return { query, heads };
 }
@@ -146,7 +159,7 @@ export async function fetchInbox(accountId: Id): Promise<{ mailboxes: Mailbox[];
     ['Mailbox/get', {}],
     ['Mailbox/query', { filter: { role: 'inbox' } }],
     ['Core/echo', { accountId: undefined, '#inMailbox': resultOf(1, 'Mailbox/query', '/ids/0') }],
-    ...pageCalls(3, accountId, { '#filter': resultOf(2, 'Core/echo', '') }),
+    ...pageCalls(3, accountId, { '#filter': resultOf(2, 'Core/echo', '') }, ['snoozed']),
   );
 
   return { mailboxes, page: pageOf(...page) };

@@ -17,6 +17,7 @@ import {
   fetchThreads,
   type Heads,
   inBatches,
+  listTimeOf,
   PAGE_ROWS,
   type Page,
   type Snippet,
@@ -221,7 +222,11 @@ function keepRows(position: number, { query, heads }: Heads): void {
   list.rows.length = Math.min(list.rows.length, query.total);
   query.ids.forEach((emailId, i) => {
     const head = byId.get(emailId);
-    list.rows[position + i] = head && { emailId, threadId: head.threadId, day: new Date(head.receivedAt).setHours(0, 0, 0, 0) };
+    list.rows[position + i] = head && {
+      emailId,
+      threadId: head.threadId,
+      day: new Date(listTimeOf(head)).setHours(0, 0, 0, 0),
+    };
   });
 }
 
@@ -333,7 +338,7 @@ export async function threadsInRange(first: number, last: number): Promise<Id[]>
       ids.push(row.threadId);
       continue;
     }
-    const { query, heads } = await fetchBareHeads(target.accountId, target.filter, index);
+    const { query, heads } = await fetchBareHeads(target.accountId, target.filter, index, target.properties);
     if (target !== list) return [];
     if (!heads.length) break;
     const threadIds = new Map(heads.map(({ id, threadId }) => [id, threadId]));

@@ -69,7 +69,7 @@ export function queryOf({ accountId, folder, keyword }: View): ListQuery {
       accountId,
       mailbox: folder.id,
       filter: { inMailbox: folder.id },
-      properties: folder.role === 'snoozed' ? ['snoozed'] : [],
+      properties: folder.role === 'snoozed' || folder.role === 'inbox' ? ['snoozed'] : [],
       holds: ({ mailboxIds }) => folder.id in mailboxIds,
     };
   if (!keyword) return { accountId };

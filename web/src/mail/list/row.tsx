@@ -10,6 +10,7 @@ import { me } from '../../node.ts';
 import { type Command, commands } from '../commands.ts';
 import { LabelChips } from '../labels/chips.tsx';
 import { openConversation } from '../location.ts';
+import { listTimeOf } from '../queries.ts';
 import { selected, selectNone, selectTo, setCursor, toggle } from '../selection.ts';
 import { emailsOf, findMailbox, list } from '../store.ts';
 import type { Address, EmailSummary, Id } from '../types.ts';
@@ -103,8 +104,11 @@ function HoverActions({ ids }: { ids: Id[] }): JSX.Element {
   );
 }
 
-/* The time of arrival or, in Snoozed, of return. */
-function Time({ head: { receivedAt, snoozed } }: { head: EmailSummary }): JSX.Element {
+/* The time of arrival or of return from Snoozed. */
+function Time({ head }: { head: EmailSummary }): JSX.Element {
+  const { snoozed } = head;
+  const time = list.properties?.includes('snoozed') ? listTimeOf(head) : head.receivedAt;
+
   if (snoozed && findMailbox(list.mailbox)?.role === 'snoozed')
     return (
       <time class="row-snoozed" dateTime={snoozed.until}>
@@ -112,8 +116,8 @@ function Time({ head: { receivedAt, snoozed } }: { head: EmailSummary }): JSX.El
       </time>
     );
   return (
-    <time dateTime={receivedAt} title={date(receivedAt)}>
-      {rowTime(new Date(receivedAt))}
+    <time class={time === head.receivedAt ? undefined : 'row-snoozed'} dateTime={time} title={date(head.receivedAt)}>
+      {rowTime(new Date(time))}
     </time>
   );
 }
