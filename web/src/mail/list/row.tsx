@@ -151,11 +151,13 @@ function Summary({ head, index }: { head: EmailSummary; index: number }): JSX.El
       </span>
       <span class="row-text">
         <LabelChips emails={emails} max={LABELS_MAX} />
-        <span class="subject" dir="auto">
-          {snippet?.subject ? highlighted(snippet.subject) : subjectOf(head)}
-        </span>
-        <span class="preview" dir="auto">
-          {snippet?.preview ? highlighted(snippet.preview) : head.preview}
+        <span class="row-words">
+          <span class="subject" dir="auto">
+            {snippet?.subject ? highlighted(snippet.subject) : subjectOf(head)}
+          </span>
+          <span class="preview" dir="auto">
+            {snippet?.preview ? highlighted(snippet.preview) : head.preview}
+          </span>
         </span>
       </span>
       <span class="row-time">
