@@ -4,9 +4,10 @@ uses = ['lib/base', 'lib/net', 'lib/auth', 'lib/mailauth', 'lib/dnscheck', 'objs
 public = ['backup/checkout.h', 'backup/schedule.h', 'backup/state.h', 'cluster_table.h', 'command.h', 'command_help.h',
   'command_table.h', 'control.h', 'export/tar_extract.h', 'health.h', 'health_monitor.h', 'import/imap_connection.h',
   'import/oauth.h', 'import/protocol.h', 'import/report.h', 'import/user_columns.h', 'import/user_list.h',
-  'script_file.h', 'two_factor.h', 'web_secrets.h']
-private = ['backup/job.h', 'export/export.h', 'export/tar_write.h', 'import/account.h', 'import/folders.h',
-  'import/origin.h', 'import/record.h', 'import/resume.h', 'restore/point_in_time.h', 'restore/restore_append.h']
+  'export/download.h', 'import/upload.h', 'script_file.h', 'two_factor.h', 'web_secrets.h']
+private = ['backup/job.h', 'export/export.h', 'export/tar_write.h', 'export/zip_write.h', 'import/account.h',
+  'import/folders.h', 'import/origin.h', 'import/record.h', 'import/resume.h', 'restore/point_in_time.h',
+  'restore/restore_append.h']
 
 admin = static_library('admin',
   'alias_check.c',
@@ -80,6 +81,7 @@ admin = static_library('admin',
   'export/mbox.c',
   'export/tar_extract.c',
   'export/tar_write.c',
+  'export/zip_write.c',
   'import/account.c',
   'import/changes.c',
   'import/command.c',
@@ -91,6 +93,7 @@ admin = static_library('admin',
   'import/record.c',
   'import/report.c',
   'import/resume.c',
+  'import/upload.c',
   'import/user_columns.c',
   'import/user_list.c',
   'restore/command.c',

@@ -1,14 +1,16 @@
 /* admin/export/command.c - streams a user's mail as a tar archive, which the command line extracts
- * (admin/export/tar_extract.h). */
+ * (admin/export/tar_extract.h), or as a ZIP archive (download.h). */
 #include <stdarg.h>
 
+#include "admin/export/download.h"
 #include "admin/export/export.h"
 #include "lib/base/limits.h"
 
 #include "lib/base/banned.h"
 
-#define WORDS_MAX 1000u  /* bytes in a warning about a mailbox */
-#define SEEN_MAX  16384u /* messages whose trees may be in memory */
+#define WORDS_MAX     1000u      /* bytes in a warning about a mailbox */
+#define OMISSIONS_MAX (1u << 20) /* bytes of EXPORT_OMISSIONS_FILE */
+#define SEEN_MAX      16384u     /* messages whose trees may be in memory */
 
 void export_report_omission(struct export *e, struct view mailbox, const char *fmt, ...)
 {
@@ -20,12 +22,15 @@ void export_report_omission(struct export *e, struct view mailbox, const char *f
 	(void)vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
 	buf_init(&line, 4 * MAILBOX_NAME_MAX + 4 * WORDS_MAX);
-	buf_puts(&line, "posthorn: ");
+	buf_puts(&line, e->zip ? "" : "posthorn: ");
 	command_put_plain(&line, mailbox);
 	buf_puts(&line, ": ");
 	command_put_plain(&line, view_str(text));
 	buf_putc(&line, '\n');
-	e->ctx->err(e->ctx, buf_view(&line));
+	if (e->zip)
+		buf_put(&e->omissions, buf_view(&line));
+	else
+		e->ctx->err(e->ctx, buf_view(&line));
 	buf_finish(&line);
 	e->lacks = true;
 }
@@ -159,4 +164,38 @@ int command_export_mbox(struct command_ctx *ctx, const struct command_args *args
 int command_export_tar(struct command_ctx *ctx, const struct command_args *args)
 {
 	return export_mail(ctx, args, "Maildir/", export_maildir);
+}
+
+static void end_download(struct export *e)
+{
+	if (e->lacks) {
+		zip_file(e->zip, VIEW(EXPORT_OMISSIONS_FILE));
+		zip_put(e->zip, buf_view(&e->omissions));
+		if (!buf_fits(&e->omissions))
+			zip_put(e->zip, VIEW("… and more\n"));
+	}
+	zip_end(e->zip);
+}
+
+enum fail export_download(struct command_ctx *ctx, const char *user, struct failure *why)
+{
+	struct zip_writer zip;
+	struct export e = { .ctx = ctx, .zip = &zip };
+	struct command_source patient;
+	enum fail f;
+
+	e.source = command_source(&patient, ctx);
+	zip_init(&zip, ctx);
+	buf_init(&e.octets, OBJECT_LEN_MAX);
+	buf_init(&e.omissions, OMISSIONS_MAX);
+	f = command_pin_home(ctx, user, PIN_EXPORT, e.source, &e.home, why);
+	if (f == FAIL_NONE)
+		f = put_mailboxes(&e, export_mbox, why);
+	if (f == FAIL_NONE)
+		end_download(&e);
+	command_unpin_home(ctx, PIN_EXPORT, &e.home);
+	buf_finish(&e.omissions);
+	buf_finish(&e.octets);
+	zip_finish(&zip);
+	return f;
 }

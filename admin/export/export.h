@@ -1,9 +1,11 @@
-/* admin/export/export.h - exports a user's mail as Maildir or mbox files in a tar archive (tar_write.h).  Blocks. */
+/* admin/export/export.h - exports a user's mail as Maildir or mbox files in a tar archive (tar_write.h), or as mbox
+ * files in a ZIP archive (download.h).  Blocks. */
 #ifndef ADMIN_EXPORT_EXPORT_H
 #define ADMIN_EXPORT_EXPORT_H
 
 #include "admin/command_table.h"
 #include "admin/export/tar_write.h"
+#include "admin/export/zip_write.h"
 
 struct export
 {
@@ -12,10 +14,12 @@ struct export
 	struct home *home;  /* pinned: a snapshot for the whole export */
 	struct view folder; /* only this mailbox; empty: all */
 	struct tar_writer archive;
-	const char *top;   /* prefix of all names: "", or a directory with its '/' */
-	struct buf octets; /* the current message */
-	uint64_t messages; /* exported so far */
-	bool lacks;        /* something was omitted, and reported */
+	struct zip_writer *zip; /* takes the place of `archive`, for mbox only; NULL: none */
+	struct buf omissions;   /* the reports, if there is a `zip` */
+	const char *top;        /* prefix of all names: "", or a directory with its '/' */
+	struct buf octets;      /* the current message */
+	uint64_t messages;      /* exported so far */
+	bool lacks;             /* something was omitted, and reported */
 };
 
 /* Reports that part of the mailbox is not exported, and why. */
@@ -43,8 +47,8 @@ FAIL_CHECK enum fail export_maildir(struct export *e, struct mailbox *m, struct 
 /* Writes the top-level files of a Maildir: subscriptions and special-use.  Call it before export_maildir. */
 void export_maildir_top(struct export *e);
 
-/* Writes the mailbox as an mbox file, one archive member per message, for the reader to concatenate.  "Work/2026"
- * becomes Work.sbd/2026, as in Thunderbird. */
+/* Writes the mailbox as an mbox file.  A tar archive gets one member per message, for the reader to concatenate.
+ * "Work/2026" becomes Work.sbd/2026, as in Thunderbird. */
 FAIL_CHECK enum fail export_mbox(struct export *e, struct mailbox *m, struct failure *why);
 
 #endif

@@ -98,6 +98,24 @@ static void put_message(struct buf *b, struct view message)
 	buf_putc(b, '\n');
 }
 
+static void begin_file(struct export *e, struct view name)
+{
+	if (e->zip)
+		zip_file(e->zip, name);
+	else
+		tar_file(&e->archive, name, 0, 0);
+}
+
+static void append_to_file(struct export *e, struct view name, int64_t date, struct view text)
+{
+	if (e->zip) {
+		zip_put(e->zip, text);
+		return;
+	}
+	tar_file(&e->archive, name, date, text.len);
+	tar_put(&e->archive, text);
+}
+
 enum fail export_mbox(struct export *e, struct mailbox *m, struct failure *why)
 {
 	const struct mailbox_info *info = mailbox_info(m);
@@ -110,7 +128,7 @@ enum fail export_mbox(struct export *e, struct mailbox *m, struct failure *why)
 	buf_init(&name, 8 * MAILBOX_NAME_MAX);
 	buf_init(&text, 2 * OBJECT_LEN_MAX + FIELDS_MAX);
 	put_name(&name, info->name);
-	tar_file(&e->archive, buf_view(&name), 0, 0); /* an empty mailbox gets a file too */
+	begin_file(e, buf_view(&name)); /* an empty mailbox gets a file too */
 	while ((f = export_next(e, &c, &msg, why)) == FAIL_NONE) {
 		if (!export_read(e, info->name, &msg))
 			continue;
@@ -122,8 +140,7 @@ enum fail export_mbox(struct export *e, struct mailbox *m, struct failure *why)
 		first = false;
 		put_flags(&text, &msg);
 		put_message(&text, buf_view(&e->octets));
-		tar_file(&e->archive, buf_view(&name), msg.date, text.len);
-		tar_put(&e->archive, buf_view(&text));
+		append_to_file(e, buf_view(&name), msg.date, buf_view(&text));
 	}
 	buf_finish(&name);
 	buf_finish(&text);

@@ -191,17 +191,36 @@ struct import_local_message *import_find_guid(const struct import_local_list *h,
 	return h->n ? bsearch(&wanted, h->at, h->n, sizeof(wanted), by_guid) : NULL;
 }
 
+struct import_message *import_add(struct import *i, const struct import_listed *listed)
+{
+	struct import_message *m;
+
+	if (i->n == i->room) {
+		i->room = i->room ? 2 * i->room : 256;
+		i->at = mem_grow(i->at, i->room, sizeof(i->at[0]));
+	}
+	m = &i->at[i->n++];
+	*m = (struct import_message){ .listed = *listed };
+	m->listed.keywords = listed->keywords.len ? arena_copy(&i->arena, listed->keywords) : VIEW_NONE;
+	return m;
+}
+
+bool import_match(struct import *i, struct import_message *m)
+{
+	m->was = imported_find(&i->was, m->listed.key);
+	if (m->was)
+		m->was->listed = true;
+	return m->was;
+}
+
 enum fail import_compare(struct import *i, struct failure *why)
 {
 	enum fail f = import_load(i, why);
 
 	if (f == FAIL_NONE)
 		f = import_origin_find(i, why);
-	for (size_t k = 0; f == FAIL_NONE && k < i->n; k++) {
-		i->at[k].was = imported_find(&i->was, i->at[k].listed.key);
-		if (i->at[k].was)
-			i->at[k].was->listed = true;
-	}
+	for (size_t k = 0; f == FAIL_NONE && k < i->n; k++)
+		(void)import_match(i, &i->at[k]);
 	return f;
 }
 
@@ -405,12 +424,15 @@ static struct op *import_op(struct import *i, size_t *next, unsigned most)
 static enum fail check_quota(struct import *i, struct failure *why)
 {
 	struct quota adds = { 0 };
+	enum fail f;
 
 	for (size_t k = 0; k < i->n; k++) {
 		adds.octets += i->at[k].stored ? i->at[k].size : 0;
 		adds.messages += i->at[k].stored;
 	}
-	return quota_check_command(i->ctx, i->user, i->home, i->here, adds, why);
+	f = quota_check_command(i->ctx, i->user, i->home, i->here, adds, why);
+	i->is_over_quota = f == FAIL_FULL;
+	return f;
 }
 
 /* Adds all messages at once to a mailbox that never had any.  FAIL_EXISTS: it has received one meanwhile. */
@@ -637,4 +659,12 @@ void import_clear(struct import *i)
 	arena_finish(&i->arena);
 	*i = blank;
 	arena_init(&i->arena);
+}
+
+void import_end(struct import *i)
+{
+	import_clear(i);
+	arena_finish(&i->arena);
+	home_unref(&i->home);
+	table_records_finish(&i->records);
 }

@@ -39,6 +39,7 @@ struct import {
 	bool moved;             /* it was renamed in the source */
 	bool is_partial;        /* not all of its messages could be listed */
 	bool had_kept;          /* an earlier import of it was interrupted */
+	bool is_over_quota;     /* the cause of a FAIL_FULL */
 	bool gone;              /* it no longer exists in the source */
 	uint32_t uidvalidity, uidnext;
 	enum special_use special_use;
@@ -66,8 +67,17 @@ static inline bool import_follows(const struct import *i)
 	return i->follows && !i->is_partial && !i->is_borrowed;
 }
 
+/* Loads the account of i->user, and creates it if it was never used. */
+FAIL_CHECK enum fail import_begin(struct import *i, const struct directory *d, struct failure *why);
+/* Frees all that `i` holds. */
+void import_end(struct import *i);
+
+/* Adds a message of the current mailbox, with a copy of its keywords.  The result is valid until the next call. */
+struct import_message *import_add(struct import *i, const struct import_listed *listed);
 /* Determines which messages are new. */
 FAIL_CHECK enum fail import_compare(struct import *i, struct failure *why);
+/* Does the same for a message that was added after import_compare.  False: it is new. */
+bool import_match(struct import *i, struct import_message *m);
 /* Stores the content of a new message. */
 FAIL_CHECK enum fail import_store(struct import *i, struct import_message *m, struct view octets, struct failure *why);
 /* Adds the received messages to the account, and applies the source's changes.  FAIL_FULL: over quota. */

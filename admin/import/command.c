@@ -51,16 +51,11 @@ static enum fail take_mailbox(struct import *i, struct view text, struct failure
 static enum fail add_listed(struct import *i, struct view list, struct failure *why)
 {
 	while (list.len) {
-		struct import_message m = { 0 };
+		struct import_listed listed;
 
-		if (!import_listed_next(&list, &m.listed) || i->n == LIST_MAX)
+		if (!import_listed_next(&list, &listed) || i->n == LIST_MAX)
 			return refuse_frame(why);
-		if (i->n == i->room) {
-			i->room = i->room ? 2 * i->room : 256;
-			i->at = mem_grow(i->at, i->room, sizeof(i->at[0]));
-		}
-		m.listed.keywords = m.listed.keywords.len ? arena_copy(&i->arena, m.listed.keywords) : VIEW_NONE;
-		i->at[i->n++] = m;
+		(void)import_add(i, &listed);
 	}
 	return FAIL_NONE;
 }
@@ -225,7 +220,7 @@ static enum fail find_first_here(struct import *i, int64_t created, struct failu
 }
 
 /* An account is created on first use; OP_FORMAT triggers that and changes nothing else. */
-static enum fail begin(struct import *i, const struct directory *d, struct failure *why)
+enum fail import_begin(struct import *i, const struct directory *d, struct failure *why)
 {
 	struct home_beginning from = { 0 };
 	unsigned came;
@@ -284,7 +279,7 @@ static enum fail import(struct import *i, const struct command_args *args, struc
 	if (f == FAIL_NONE) {
 		i->user = user.name;
 		i->follows = args->options & OPTION_FOLLOW;
-		f = begin(i, d, why);
+		f = import_begin(i, d, why);
 	}
 	if (f == FAIL_NONE)
 		f = run_all(i, why);
@@ -302,9 +297,6 @@ int command_import(struct command_ctx *ctx, const struct command_args *args)
 	arena_init(&i.arena);
 	if (import(&i, args, &why) != FAIL_NONE)
 		code = command_failed(ctx, &why);
-	import_clear(&i);
-	arena_finish(&i.arena);
-	home_unref(&i.home);
-	table_records_finish(&i.records);
+	import_end(&i);
 	return code;
 }

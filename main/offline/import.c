@@ -72,22 +72,6 @@ static void complain(struct moving *m, const struct failure *why)
 
 /* Listing the source. ---------------------------------------------------------------------------------------------- */
 
-/* Sets m->name.  With --folder, mailboxes go below that folder; INBOX, or a file named explicitly, becomes the
- * folder. */
-static void choose_name(struct moving *m)
-{
-	buf_clear(&m->name);
-	if (!m->into) {
-		buf_put(&m->name, m->mailbox.name);
-		return;
-	}
-	buf_puts(&m->name, m->into);
-	if (view_equal(m->mailbox.name, VIEW("INBOX")) || m->mailbox.is_asked)
-		return;
-	buf_putc(&m->name, '/');
-	buf_put(&m->name, m->mailbox.name);
-}
-
 static enum fail tell_mailbox(struct moving *m, struct failure *why)
 {
 	const struct import_source_mailbox *b = &m->mailbox;
@@ -259,7 +243,8 @@ static enum fail move_mailbox(struct moving *m, struct failure *why)
 	enum fail f;
 
 	m->n = 0;
-	choose_name(m);
+	buf_clear(&m->name);
+	import_source_put_target(&m->mailbox, m->into ? view_str(m->into) : VIEW_NONE, &m->name);
 	if (m->mailbox.note.len) {
 		(void)fail_with(why, FAIL_NONE, "%.*s: %.*s", VIEW_FMT(buf_view(&m->name)), VIEW_FMT(m->mailbox.note));
 		(void)say(why);

@@ -1,5 +1,7 @@
 /* admin/import/sources/eml.c - directories with one file per message, as a source (source.h).  One mailbox's list is in
  * memory at a time. */
+#include "admin/import/sources/eml.h"
+
 #include "admin/import/sources/eml_find.h"
 #include "admin/import/sources/eml_list.h"
 #include "admin/import/sources/source.h"
@@ -72,22 +74,30 @@ static void close_emls(struct import_source *s)
 	mem_free(e);
 }
 
-enum fail import_source_open_eml(const char *path, struct import_source **out, struct failure *why)
+struct import_source *eml_open(struct folders *folders)
 {
 	static const struct import_source_ops reader = { next_mailbox, next_message, read_message, name, close_emls };
 	struct emls *e = mem_zalloc(sizeof(*e));
-	enum fail f;
 
 	e->source.reader = &reader;
 	e->source.skipped = &e->folders.skipped;
-	folders_init(&e->folders);
-	f = eml_find(path, &e->folders, why);
-	folders_finalize(&e->folders);
-	if (f == FAIL_NONE && e->folders.n == 0)
-		f = skipped_fail(&e->folders.skipped, path, "it contains no .eml or .emlx file", why);
+	e->folders = *folders;
+	*folders = (struct folders){ 0 };
+	return &e->source;
+}
+
+enum fail import_source_open_eml(const char *path, struct import_source **out, struct failure *why)
+{
+	struct folders folders;
+	enum fail f;
+
+	folders_init(&folders);
+	f = eml_find(path, &folders, why);
+	folders_finalize(&folders);
+	if (f == FAIL_NONE && folders.n == 0)
+		f = skipped_fail(&folders.skipped, path, "it contains no .eml or .emlx file", why);
 	if (f == FAIL_NONE)
-		*out = &e->source;
-	else
-		close_emls(&e->source);
+		*out = eml_open(&folders);
+	folders_finish(&folders);
 	return f;
 }

@@ -196,7 +196,7 @@ static void add_members(struct folders *out, const char *path, struct view level
 }
 
 /* Directories that enclose all mailboxes are left out of their names. */
-static enum fail find_in_archive(const char *path, struct folders *out, struct failure *why)
+enum fail eml_find_in_archive(const char *path, struct folders *out, struct failure *why)
 {
 	struct extraction e = { .is_wanted = is_letter, .unwanted_reason = NOT_EML };
 	struct view wrapper;
@@ -226,6 +226,6 @@ enum fail eml_find(const char *path, struct folders *out, struct failure *why)
 	if (stat(path, &s) != 0 || S_ISDIR(s.st_mode))
 		return find_in_directory(path, out, why);
 	if (packing_of(sniff_path(path, head)) != PACKING_NONE)
-		return find_in_archive(path, out, why);
+		return eml_find_in_archive(path, out, why);
 	return fail_with(why, FAIL_REFUSED, "%s is a file; name the directory that contains it", path);
 }

@@ -16,6 +16,7 @@ struct extractor {
 	const char *path;
 	int64_t time; /* of the archive */
 	size_t room;  /* capacity of job->members */
+	size_t seen;  /* members, wanted or not */
 };
 
 /* Returns the name without empty, "." and ".." components: "./a/../b" becomes "a/b". */
@@ -72,6 +73,23 @@ static enum fail spool_member(struct extractor *x, struct spooled *member, struc
 	return f;
 }
 
+static const char *member_path(struct extractor *x, struct view name)
+{
+	if (name.len > 0 && !x->into->upload)
+		return folders_path(&x->into->arena, x->path, name);
+	return arena_str(&x->into->arena, name.len > 0 ? name : view_str(x->path));
+}
+
+static enum fail check_limits(struct extractor *x, const struct unpacker_member *found, struct failure *why)
+{
+	struct import_upload *upload = x->into->upload;
+
+	if (upload && (++x->seen > UPLOAD_MEMBERS_MAX || found->name.len > UPLOAD_NAME_MAX))
+		return fail_with(why, FAIL_FULL, "%s has too many files, or names that are too long", x->path);
+	import_upload_count(upload, 3 * found->name.len); /* as name, path and mailbox */
+	return import_upload_check(upload, why);
+}
+
 static enum fail take_member(struct extractor *x, const struct unpacker_member *found, struct failure *why)
 {
 	struct arena *arena = &x->into->arena;
@@ -83,7 +101,7 @@ static enum fail take_member(struct extractor *x, const struct unpacker_member *
 
 	if (f != FAIL_NONE)
 		return f;
-	member.path = member.name.len ? folders_path(arena, x->path, member.name) : arena_str(arena, view_str(x->path));
+	member.path = member_path(x, member.name);
 	if (found->is_link)
 		skipped_add(&x->into->skipped, member.path, "a link or special file", false);
 	else if (is_hidden)
@@ -98,20 +116,30 @@ static enum fail take_member(struct extractor *x, const struct unpacker_member *
 	return FAIL_NONE;
 }
 
+static int open_archive(const struct folders *into, const char *path)
+{
+	if (!into->upload)
+		return open(path, O_RDONLY | O_CLOEXEC);
+	return lseek(into->upload->fd, 0, SEEK_SET) < 0 ? -1 : fcntl(into->upload->fd, F_DUPFD_CLOEXEC, 0);
+}
+
 enum fail extract_archive(struct folders *into, const char *path, struct extraction *e, struct failure *why)
 {
 	struct extractor x = { .into = into, .job = e, .path = path };
 	struct unpacker_member found;
 	struct stat status;
 	enum fail f;
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	int fd = open_archive(into, path);
 
 	if (fd < 0)
 		return fail_errno(why, errno, "cannot open %s", path);
 	x.time = fstat(fd, &status) == 0 ? status.st_mtim.tv_sec : 0;
 	f = unpacker_open(fd, path, PACKING_ARCHIVE, &x.unpacker, why);
-	while (f == FAIL_NONE && (f = unpacker_next(x.unpacker, &found, why)) == FAIL_NONE)
-		f = take_member(&x, &found, why);
+	while (f == FAIL_NONE && (f = unpacker_next(x.unpacker, &found, why)) == FAIL_NONE) {
+		f = check_limits(&x, &found, why);
+		if (f == FAIL_NONE)
+			f = take_member(&x, &found, why);
+	}
 	unpacker_close(&x.unpacker);
 	close(fd);
 	return f == FAIL_NOTFOUND ? FAIL_NONE : f;

@@ -15,7 +15,8 @@ struct extraction {
 	size_t n;
 };
 
-/* Reads the whole file.  FAIL_CORRUPT: it is damaged.  FAIL_FULL: there is no space for its content. */
+/* Reads the whole file, or into->upload.  FAIL_CORRUPT: it is damaged.  FAIL_FULL: there is no space for its content.
+ */
 FAIL_CHECK enum fail extract_archive(struct folders *into, const char *path, struct extraction *e, struct failure *why);
 
 #endif

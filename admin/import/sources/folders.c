@@ -166,6 +166,7 @@ void folders_add_folder(struct folders *f, struct folder folder)
 	}
 	folder.name = name_of(f, folder.name);
 	folder.path = arena_str(&f->arena, view_str(folder.path));
+	folder.upload = f->upload;
 	f->at[f->n++] = folder;
 }
 

@@ -7,6 +7,7 @@
 #include "admin/import/sources/skipped.h"
 #include "admin/import/sources/source.h"
 #include "admin/import/sources/spool.h"
+#include "admin/import/sources/upload.h"
 #include "lib/base/buf.h"
 #include "lib/base/fail.h"
 #include "lib/base/mem.h"
@@ -21,6 +22,7 @@ struct folder {
 	const struct spooled *spooled; /* its files, if it was extracted from an archive; else NULL */
 	size_t n_spooled;
 	const struct failure *unreadable; /* why it cannot be opened, if that is known already; else NULL */
+	struct import_upload *upload;     /* that of its struct folders */
 };
 
 struct folders {
@@ -30,6 +32,7 @@ struct folders {
 	size_t next; /* for folders_next_mailbox */
 	struct spool spool;
 	struct skipped_files skipped;
+	struct import_upload *upload; /* the only file; paths are then for display only.  NULL: they name files */
 };
 
 /* Returns "FOLDER/NAME", allocated in the arena. */

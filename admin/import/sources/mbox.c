@@ -1,5 +1,7 @@
 /* admin/import/sources/mbox.c - mbox files as a source (source.h).  One file's list of messages is in memory at a
  * time. */
+#include "admin/import/sources/mbox.h"
+
 #include <assert.h>
 
 #include "admin/import/sources/mbox_find.h"
@@ -79,30 +81,37 @@ static void close_mbox(struct import_source *s)
 	mem_free(m);
 }
 
-enum fail import_source_open_mbox(const char *const *paths, size_t n, struct import_source **out, struct failure *why)
+enum fail mbox_open(struct folders *files, struct import_source **out, struct failure *why)
 {
 	static const struct import_source_ops reader = { next_mailbox, next_message, read_message, name, close_mbox };
-	struct mbox *m = mem_zalloc(sizeof(*m));
+	struct mbox *m;
+
+	if (takeout_detect(files))
+		return takeout_open(files, out, why);
+	m = mem_zalloc(sizeof(*m));
+	m->source.reader = &reader;
+	m->source.skipped = &m->folders.skipped;
+	m->folders = *files;
+	*files = (struct folders){ 0 };
+	*out = &m->source;
+	return FAIL_NONE;
+}
+
+enum fail import_source_open_mbox(const char *const *paths, size_t n, struct import_source **out, struct failure *why)
+{
+	struct folders files;
 	enum fail f;
 
 	assert(n > 0);
-	m->source.reader = &reader;
-	m->source.skipped = &m->folders.skipped;
-	folders_init(&m->folders);
-	f = mbox_find(paths, n, &m->folders, why);
-	folders_finalize(&m->folders);
-	if (f == FAIL_NONE && m->folders.n == 0)
-		f = skipped_fail(&m->folders.skipped, paths[0], "it contains no mbox", why);
-	if (f == FAIL_NONE && takeout_detect(&m->folders)) {
-		f = takeout_open(&m->folders, out, why);
-		close_mbox(&m->source);
-		return f;
-	}
+	folders_init(&files);
+	f = mbox_find(paths, n, &files, why);
+	folders_finalize(&files);
+	if (f == FAIL_NONE && files.n == 0)
+		f = skipped_fail(&files.skipped, paths[0], "it contains no mbox", why);
+	if (f == FAIL_NONE && !takeout_detect(&files))
+		f = subscriptions_read(&files, paths[0], '/', why);
 	if (f == FAIL_NONE)
-		f = subscriptions_read(&m->folders, paths[0], '/', why);
-	if (f == FAIL_NONE)
-		*out = &m->source;
-	else
-		close_mbox(&m->source);
+		f = mbox_open(&files, out, why);
+	folders_finish(&files);
 	return f;
 }

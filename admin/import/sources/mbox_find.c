@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "admin/import/sources/decompress.h"
+#include "admin/import/sources/eml_file.h"
 #include "admin/import/sources/extract.h"
 #include "admin/import/sources/sniff.h"
 #include "lib/base/limits.h"
@@ -42,8 +43,7 @@ static void add_file(struct mbox_tree *t, struct folder folder)
 
 /* Names. ----------------------------------------------------------------------------------------------------------- */
 
-/* Strips the suffix that programs add to a mailbox name: "Sent.mbox", "Sent.sbd". */
-static struct view without_ending(struct view name)
+struct view mbox_name_without_ending(struct view name)
 {
 	static const struct view endings[] = { VIEW(".mbox"), VIEW(".mbx"), VIEW(".sbd") };
 
@@ -164,9 +164,9 @@ static void add_mailboxes(struct mbox_tree *t, struct view above)
 
 		buf_clear(&name);
 		for (struct view rest = above; rest.len > 0;)
-			folders_put_levels(&name, without_ending(view_cut(&rest, '/')), '/');
+			folders_put_levels(&name, mbox_name_without_ending(view_cut(&rest, '/')), '/');
 		for (struct view rest = folder.name; rest.len > 0;)
-			folders_put_levels(&name, without_ending(view_cut(&rest, '/')), '/');
+			folders_put_levels(&name, mbox_name_without_ending(view_cut(&rest, '/')), '/');
 		folder.name = buf_view(&name);
 		folders_add_folder(t->out, folder);
 	}
@@ -180,7 +180,7 @@ static void add_mailboxes(struct mbox_tree *t, struct view above)
  * an mbox counts as one, so that reading it reports the damage, and --follow does not take it for deleted. */
 static bool is_mbox(struct view path, struct view head)
 {
-	const struct view name = folders_basename(path), stem = without_ending(name);
+	const struct view name = folders_basename(path), stem = mbox_name_without_ending(name);
 
 	if (head.len == 0)
 		return view_find(stem, 0, '.') == stem.len;
@@ -189,11 +189,17 @@ static bool is_mbox(struct view path, struct view head)
 	return stem.len < name.len || view_equal(name, VIEW("mbox")) || sniff_content(head) == CONTENT_MBOX;
 }
 
+/* Nobody has said what an uploaded archive holds, and a message file may begin with a From_ line. */
+static bool is_uploaded_mbox(struct view path, struct view head)
+{
+	return !eml_file_has_suffix(path) && is_mbox(path, head);
+}
+
 /* Adds the mailboxes in an archive below the path `above`.  `stem` names the content of a compressed file. */
 static enum fail add_archive(struct folders *out, const char *path, struct view above, struct view stem, bool is_asked,
 			     struct failure *why)
 {
-	struct extraction e = { .is_wanted = is_mbox, .unwanted_reason = NOT_MBOX };
+	struct extraction e = { .is_wanted = out->upload ? is_uploaded_mbox : is_mbox, .unwanted_reason = NOT_MBOX };
 	struct mbox_tree t = { .out = out };
 	enum fail f = extract_archive(out, path, &e, why);
 
@@ -321,7 +327,8 @@ static enum fail add_path(struct folders *out, const char *path, bool is_one_of_
 		return add_directory(out, path, why);
 	if (packing_of(sniff_path(path, head)) != PACKING_NONE)
 		return add_archive(out, path, VIEW_NONE, without_packing(name), true, why);
-	folders_add_folder(out, (struct folder){ .name = without_ending(name), .path = path, .is_asked = true });
+	folders_add_folder(out,
+			   (struct folder){ .name = mbox_name_without_ending(name), .path = path, .is_asked = true });
 	return FAIL_NONE;
 }
 
@@ -335,4 +342,11 @@ enum fail mbox_find(const char *const *paths, size_t n, struct folders *out, str
 	for (size_t i = 0; i < n && f == FAIL_NONE; i++)
 		f = add_path(out, paths[i], n_generic > 1, why);
 	return f;
+}
+
+enum fail mbox_find_in_upload(struct folders *out, struct failure *why)
+{
+	const char *name = out->upload->name;
+
+	return add_archive(out, name, VIEW_NONE, without_packing(view_str(name)), true, why);
 }

@@ -22,6 +22,7 @@
 #include "lib/base/banned.h"
 
 #define FIELDS_MAX (1u << 20)  /* bytes of header fields that are examined per message; ours */
+#define KEY_LEN    32u         /* bytes of a digest as text */
 #define PIECE_LEN  (64u << 10) /* bytes that are recoded at a time; ours */
 
 /* Classifying a message's lines. ----------------------------------------------------------------------------------- */
@@ -207,6 +208,7 @@ static void end_message(struct pass *p)
 	take_labels(p);
 	m->flags = p->notes.flags;
 	m->keywords = arena_copy(&p->list->arena, buf_view(&p->notes.keywords));
+	import_upload_count(p->list->upload, sizeof(*m) + KEY_LEN + m->keywords.len + m->mailboxes.len);
 	parts_digest(&p->parts, m->name.digest);
 	if (m->len > 0 && !is_internal && !p->notes.is_expunged)
 		add(p->list, m);
@@ -250,13 +252,16 @@ static enum fail take_lines(struct pass *p, struct lines *lines, struct failure 
 	while (lines_next(lines, &line)) {
 		if (begins_message(p, &line, &date)) {
 			end_message(p);
+			if (import_upload_check(p->list->upload, why) != FAIL_NONE)
+				return FAIL_FULL;
 			begin_message(p, &line, date);
 		} else if (p->begun > 0) {
 			take_line(p, &line);
 		} else if (without_preamble(line.text).len > 0) {
 			(void)fail_with(why, FAIL_REFUSED,
 					"%s is not an mbox: it does not begin with a \"From …\" line", p->list->path);
-			import_source_explain(p->list->path, false, why);
+			if (!p->list->upload)
+				import_source_explain(p->list->path, false, why);
 			return FAIL_REFUSED;
 		}
 	}
@@ -374,6 +379,8 @@ static enum fail recode_file(struct mbox_list *l, struct failure *why)
 
 	if (!recoder_init(&recoder, sniff_range(l->fd, l->begin, l->end, head)))
 		return FAIL_NONE;
+	if (l->upload)
+		copy = (struct spool){ .directory = l->upload->directory, .len_max = l->upload->unpacked_max };
 	f = spool_recoded(l, &recoder, &copy, why);
 	if (f != FAIL_NONE) {
 		spool_finish(&copy);
@@ -418,6 +425,7 @@ enum fail mbox_list_read(struct mbox_list *l, const struct folder *file, struct 
 
 	mbox_list_finish(l);
 	begin(l, file->path);
+	l->upload = file->upload;
 	f = file->unreadable ? fail_with(why, file->unreadable->class, "%s", file->unreadable->text)
 			     : open_file(l, file->spooled, why);
 	if (f == FAIL_NONE)

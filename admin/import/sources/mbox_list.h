@@ -24,6 +24,7 @@ struct mbox_message {
 struct mbox_list {
 	struct arena arena;
 	const char *path;
+	struct import_upload *upload; /* see struct folders */
 	int fd;
 	uint64_t begin, end; /* of the mbox in `fd`, which may be a spool */
 	int64_t time;        /* of its last change, in seconds since 1970 */

@@ -1,6 +1,6 @@
 uses = ['lib/base', 'imapd/date.h', 'imapd/utf7.h', 'mailbox/lanes.h', 'mailbox/message.h', 'mailbox/mime/field.h',
   'mailbox/mime/mime.h', 'mailbox/mime/text.h', 'mailbox/mime/words.h', 'objstore/oid.h']
-public = ['imap.h', 'skipped.h', 'source.h']
+public = ['imap.h', 'skipped.h', 'source.h', 'upload.h']
 
 import_sources = static_library('import_sources',
   'decompress.c',
@@ -43,5 +43,6 @@ import_sources = static_library('import_sources',
   'subscriptions.c',
   'takeout.c',
   'uidlist.c',
+  'upload.c',
   'wrong_format.c',
   kwargs: module, dependencies: [libarchive, zlib, xxhash])

@@ -23,6 +23,16 @@ bool import_source_mailbox_name(const struct import_source *s, size_t i, struct 
 	return s->reader->name(s, i, out);
 }
 
+void import_source_put_target(const struct import_source_mailbox *m, struct view folder, struct buf *out)
+{
+	buf_put(out, folder);
+	if (folder.len > 0 && (view_equal(m->name, VIEW("INBOX")) || m->is_asked))
+		return;
+	if (folder.len > 0)
+		buf_putc(out, '/');
+	buf_put(out, m->name);
+}
+
 void import_source_close(struct import_source **s)
 {
 	if (*s)

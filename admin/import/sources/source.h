@@ -66,6 +66,9 @@ FAIL_CHECK enum fail import_source_read(struct import_source *s, const struct im
 					struct failure *why);
 /* Returns the name of the mailbox at index `i`.  False: `i` is out of range. */
 bool import_source_mailbox_name(const struct import_source *s, size_t i, struct view *out);
+/* Appends the local name for a mailbox that is imported into `folder`, which may be empty.  Mailboxes go below that
+ * folder; INBOX, or a file named explicitly, becomes the folder. */
+void import_source_put_target(const struct import_source_mailbox *m, struct view folder, struct buf *out);
 void import_source_close(struct import_source **s); /* takes NULL */
 
 /* Opens a user's Maildir in any layout, or the home directory that contains it.  FAIL_NOTFOUND: there is none. */

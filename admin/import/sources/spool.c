@@ -13,18 +13,18 @@
 #define CHECK_EVERY (16u << 20)  /* bytes between checks of the free space; ours */
 #define FREE_MIN    (256u << 20) /* bytes of free space that are left to others; ours */
 
-static const char *directory(void)
+static const char *directory(const struct spool *s)
 {
-	const char *chosen = secure_getenv("TMPDIR");
+	const char *chosen = s->directory ? s->directory : secure_getenv("TMPDIR");
 
 	return chosen && chosen[0] ? chosen : "/var/tmp"; /* /tmp is often in memory */
 }
 
-static enum fail cannot_write(int error, struct failure *why)
+static enum fail cannot_write(const struct spool *s, int error, struct failure *why)
 {
 	/* FAIL_NOTFOUND would say that the mail is gone. */
-	if (fail_errno(why, error, "cannot write a temporary file in %s (set TMPDIR to use another directory)",
-		       directory()) == FAIL_FULL)
+	if (fail_errno(why, error, "cannot write a temporary file in %s%s", directory(s),
+		       s->directory ? "" : " (set TMPDIR to use another directory)") == FAIL_FULL)
 		return FAIL_FULL;
 	if (why)
 		why->class = FAIL_LATER;
@@ -35,10 +35,10 @@ static enum fail open_spool(struct spool *s, struct failure *why)
 {
 	char path[PATH_MAX];
 
-	(void)snprintf(path, sizeof(path), "%s/posthorn-import.XXXXXX", directory());
+	(void)snprintf(path, sizeof(path), "%s/posthorn-import.XXXXXX", directory(s));
 	s->fd = mkostemp(path, O_CLOEXEC);
 	if (s->fd < 0)
-		return cannot_write(errno, why);
+		return cannot_write(s, errno, why);
 	(void)unlink(path);
 	s->is_open = true;
 	return FAIL_NONE;
@@ -57,15 +57,17 @@ enum fail spool_put(struct spool *s, struct view bytes, struct failure *why)
 
 	if (f != FAIL_NONE)
 		return f;
+	if (s->len_max > 0 && s->len + bytes.len > s->len_max)
+		return fail_with(why, FAIL_FULL, "the unpacked mail is too large for the free disk space");
 	if (s->len % CHECK_EVERY + bytes.len >= CHECK_EVERY && is_disk_almost_full(s))
-		return cannot_write(ENOSPC, why);
+		return cannot_write(s, ENOSPC, why);
 	while (bytes.len > 0) {
 		ssize_t n = write(s->fd, bytes.at, bytes.len);
 
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n < 0)
-			return cannot_write(errno, why);
+			return cannot_write(s, errno, why);
 		s->len += (uint64_t)n;
 		bytes = view_from(bytes, (size_t)n);
 	}

@@ -14,6 +14,8 @@ struct spool {
 	bool is_open;
 	int fd;
 	uint64_t len;
+	const char *directory; /* NULL: the default */
+	uint64_t len_max;      /* 0: no limit */
 };
 
 /* A file's content within a spool. */
@@ -25,7 +27,7 @@ struct spooled {
 	uint64_t at, end;
 };
 
-/* Appends bytes.  FAIL_FULL: the disk is almost full; the node may need the rest. */
+/* Appends bytes.  FAIL_FULL: beyond `len_max`, or the disk is almost full; the node may need the rest. */
 FAIL_CHECK enum fail spool_put(struct spool *s, struct view bytes, struct failure *why);
 void spool_finish(struct spool *s);
 

@@ -1,0 +1,13 @@
+/* admin/export/download.h - a user's mail as one ZIP archive, for a download in the browser. */
+#ifndef ADMIN_EXPORT_DOWNLOAD_H
+#define ADMIN_EXPORT_DOWNLOAD_H
+
+#include "admin/command.h"
+
+#define EXPORT_OMISSIONS_FILE "MISSING.txt"
+
+/* Writes the archive to ctx->out: an mbox for each mailbox, laid out as in Thunderbird.  Messages that cannot be read
+ * are listed in a last file, EXPORT_OMISSIONS_FILE.  Blocks.  After a failure the archive has no end. */
+FAIL_CHECK enum fail export_download(struct command_ctx *ctx, const char *user, struct failure *why);
+
+#endif

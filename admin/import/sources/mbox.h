@@ -1,0 +1,10 @@
+/* admin/import/sources/mbox.h - makes a source (source.h) of mbox files that have been found (mbox_find.h). */
+#ifndef ADMIN_IMPORT_SOURCES_MBOX_H
+#define ADMIN_IMPORT_SOURCES_MBOX_H
+
+#include "admin/import/sources/folders.h"
+
+/* Takes ownership of `files`, which must be finalized, and leaves it empty.  Fails only for Google Takeout. */
+FAIL_CHECK enum fail mbox_open(struct folders *files, struct import_source **out, struct failure *why);
+
+#endif
