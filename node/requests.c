@@ -15,6 +15,7 @@ static const struct limiter_limits limits[REQUEST_KINDS] = {
 	[REQUEST_JMAP] = { "JMAP requests", REQUESTS_JMAP_MAX, JMAP_REQUESTS_MAX },
 	[REQUEST_COMMAND] = { "web commands", REQUESTS_COMMANDS_MAX, API_COMMANDS_OF_ONE_MAX },
 	[REQUEST_SLOW_COMMAND] = { "slow web commands", REQUESTS_SLOW_MAX, REQUESTS_SLOW_PER_USER_MAX },
+	[REQUEST_MAIL_TRANSFER] = { "imports and exports", REQUESTS_TRANSFERS_MAX, REQUESTS_TRANSFERS_PER_USER_MAX },
 	[REQUEST_CONTROL] = { "commands", REQUESTS_CONTROL_MAX, REQUESTS_CONTROL_PER_COMMAND_MAX },
 };
 
@@ -27,7 +28,7 @@ struct requests *requests_create(struct clock *clock)
 	r->command_loop = fiber_loop_create("commands");
 	r->checks = resumable_pool_create(POOL_THREADS, r->check_loop);
 	r->pages = resumable_pool_create(POOL_THREADS, r->page_loop);
-	r->slow_commands = resumable_pool_create(REQUESTS_SLOW_MAX, r->command_loop);
+	r->slow_commands = resumable_pool_create(REQUESTS_SLOW_MAX + REQUESTS_TRANSFERS_MAX, r->command_loop);
 	for (unsigned i = 0; i < REQUEST_KINDS; i++)
 		r->limiters[i] = limiter_create(&limits[i], clock);
 	return r;

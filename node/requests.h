@@ -16,6 +16,8 @@
 #define REQUESTS_COMMANDS_MAX             512u  /* local commands from web pages; API_COMMANDS_OF_ONE_MAX per user */
 #define REQUESTS_SLOW_MAX                 256u  /* web commands that wait for other hosts, or take minutes */
 #define REQUESTS_SLOW_PER_USER_MAX        64u
+#define REQUESTS_TRANSFERS_MAX            16u /* imports and exports by users: each may hold a message in memory */
+#define REQUESTS_TRANSFERS_PER_USER_MAX   2u
 #define REQUESTS_CONTROL_MAX              256u /* commands from the command line */
 #define REQUESTS_CONTROL_PER_COMMAND_MAX  64u  /* the commands that wait for other hosts cannot take all 256 */
 
@@ -23,13 +25,14 @@
 #define REQUESTS_FILES (3 * (REQUESTS_INBOUND_MAX + REQUESTS_SUBMISSIONS_MAX + REQUESTS_TOKENS_MAX))
 
 enum request_kind {
-	REQUEST_INBOUND,      /* no key: connections are limited per address */
-	REQUEST_SUBMISSION,   /* key: the user */
-	REQUEST_TOKEN,        /* no key: logins are queued per address (lib/auth/logins.h) */
-	REQUEST_JMAP,         /* key: the user */
-	REQUEST_COMMAND,      /* key: the user */
-	REQUEST_SLOW_COMMAND, /* key: the user */
-	REQUEST_CONTROL,      /* key: the command's name */
+	REQUEST_INBOUND,       /* no key: connections are limited per address */
+	REQUEST_SUBMISSION,    /* key: the user */
+	REQUEST_TOKEN,         /* no key: logins are queued per address (lib/auth/logins.h) */
+	REQUEST_JMAP,          /* key: the user */
+	REQUEST_COMMAND,       /* key: the user */
+	REQUEST_SLOW_COMMAND,  /* key: the user */
+	REQUEST_MAIL_TRANSFER, /* key: the user */
+	REQUEST_CONTROL,       /* key: the command's name */
 };
 #define REQUEST_KINDS (REQUEST_CONTROL + 1u)
 

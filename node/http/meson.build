@@ -1,6 +1,7 @@
 uses = ['lib/base', 'lib/net', 'lib/auth', 'lib/acme', 'objstore', 'mailbox', 'mailbox/mime', 'mailbox/search',
   'merge', 'replicate', 'replicate/cluster', 'filter/score', 'smtpd', 'imapd', 'popd', 'httpd', 'queue', 'jmapd',
-  'admin', 'node/conf', 'node', 'node/delivery', 'queue/outbound/change.h', 'lib/mailauth/auth_record.h']
+  'admin/import/sources', 'admin', 'node/conf', 'node', 'node/delivery', 'queue/outbound/change.h',
+  'lib/mailauth/auth_record.h']
 public = ['api.h', 'jmap_accounts.h', 'jmap_events.h', 'pages.h']
 
 # The web interface (web/) is compiled in.
@@ -27,9 +28,11 @@ http = static_library('http',
   'page_health.c',
   'page_jmap.c',
   'page_login.c',
+  'page_mail_transfer.c',
   'page_metrics.c',
   'pages.c',
   'spool.c',
+  'stream.c',
   'transfer.c',
   'web_user.c',
   'xml.c',

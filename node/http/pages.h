@@ -64,6 +64,16 @@ void page_me(struct http_exchange *x);
 void page_run_begin(struct http_exchange *x);
 void page_run(struct http_exchange *x);
 
+#define IMPORT_UPLOAD_MAX ((size_t)16 << 30) /* bytes of a file that a user imports; ours */
+
+/* GET /api/export, POST /api/import: the user's own mail, as files. */
+void page_export_begin(struct http_exchange *x);
+void page_export(struct http_exchange *x);
+void page_import_begin(struct http_exchange *x);
+void page_import_body(struct http_exchange *x, struct view piece);
+void page_import(struct http_exchange *x);
+void page_mail_transfer_gone(struct http_exchange *x);
+
 #define JMAP_BODY_MAX MESSAGE_LEN_DEFAULT /* bytes: maxSizeUpload */
 
 /* JMAP (RFC 8620): /jmap/… */

@@ -190,6 +190,17 @@ enum fail spool_view(struct spool *s, struct view *out, struct failure *why)
 	return FAIL_NONE;
 }
 
+enum fail spool_file(struct spool *s, int *fd, struct failure *why)
+{
+	const enum fail f = spool_flush(s, why);
+
+	if (f == FAIL_NONE && s->fd < 0)
+		return fail_with(why, FAIL_FULL, "no temporary file is available");
+	if (f == FAIL_NONE)
+		*fd = s->fd;
+	return f;
+}
+
 /* Closing. --------------------------------------------------------------------------------------------------------- */
 
 static void close_in_job(struct job *j)

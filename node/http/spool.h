@@ -36,5 +36,7 @@ FAIL_CHECK enum fail spool_take(struct spool *s, struct buf *body, size_t *reser
 FAIL_CHECK enum fail spool_read(struct spool *s, uint64_t offset, struct buf *out, struct failure *why);
 /* Returns the whole body, which lasts as long as the spool; nothing may be added after that.  Blocks. */
 FAIL_CHECK enum fail spool_view(struct spool *s, struct view *out, struct failure *why);
+/* As spool_view, but lends a file that holds the whole body.  FAIL_FULL: no file is available. */
+FAIL_CHECK enum fail spool_file(struct spool *s, int *fd, struct failure *why);
 
 #endif

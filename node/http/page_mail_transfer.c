@@ -1,0 +1,309 @@
+/* node/http/page_mail_transfer.c - a user's export and import of mail (docs/web.md).
+ *
+ * Both need the session cookie and a request from the same origin, and act on that session's user alone.  They take
+ * minutes, and a thread and temporary files meanwhile, so a request is admitted before its body is read. */
+#include <ctype.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <sys/statvfs.h>
+#include <time.h>
+
+#include "admin/command_table.h"
+#include "admin/export/download.h"
+#include "admin/import/upload.h"
+#include "lib/base/log.h"
+#include "node/http/api.h"
+#include "node/http/autoconfig.h"
+#include "node/http/stream.h"
+#include "node/http/transfer.h"
+#include "node/http/web_user.h"
+#include "node/requests.h"
+
+#include "lib/base/banned.h"
+
+#define PROGRESS_MS         250 /* between two reports; ours */
+#define UNREADABLE_NAMED    20u /* files and messages whose error is reported; ours */
+#define UNPACKED_DISK_SHARE 8u  /* an archive may unpack to this fraction of the free disk space; ours */
+#define NO_DISK             "the server has no disk space for this file"
+
+struct mail_transfer {
+	struct command_ctx ctx; /* first: it is cast back */
+	struct node *node;
+	struct arena arena; /* holds the views */
+	struct view cookie, address;
+	struct view user; /* set once the request is admitted */
+	unsigned refusal; /* an HTTP status, with `why`; 0: none */
+	struct failure why;
+	struct stream *stream;
+
+	/* Of an import: */
+	struct spool *body;
+	struct view file_name;
+	struct upload_import import;
+	int64_t reported_ms;
+	json_t *errors;
+	uint64_t unreadable;
+};
+
+/* Admission. ------------------------------------------------------------------------------------------------------- */
+
+static struct limiter *limiter_of(const struct mail_transfer *t)
+{
+	return t->node->requests->limiters[REQUEST_MAIL_TRANSFER];
+}
+
+static void admit(void *ctx)
+{
+	struct mail_transfer *t = ctx;
+	struct web_user person;
+
+	if (!web_user_find(t->node, t->cookie, &person)) {
+		t->refusal = 401;
+		(void)fail_with(&t->why, FAIL_REFUSED, API_NO_SESSION);
+		return;
+	}
+	if (limiter_acquire(limiter_of(t), person.session.user, &t->why) == FAIL_NONE)
+		t->user = arena_copy(&t->arena, person.session.user);
+	else
+		t->refusal = 429;
+	web_user_finish(&person);
+}
+
+static void admitted(struct http_exchange *x, void *ctx)
+{
+	const struct mail_transfer *t = ctx;
+
+	if (http_is_answered(x))
+		return;
+	if (t->refusal) {
+		api_refuse(x, t->refusal, t->why.text);
+		return;
+	}
+	page_note_login(x);
+	http_resume(x);
+}
+
+static void put_output(struct command_ctx *ctx, struct view bytes)
+{
+	stream_put(((struct mail_transfer *)ctx)->stream, bytes);
+}
+
+static bool is_closed(struct command_ctx *ctx)
+{
+	return stream_is_closed(((struct mail_transfer *)ctx)->stream);
+}
+
+static void begin_transfer(struct http_exchange *x)
+{
+	struct mail_transfer *t;
+
+	if (!api_is_same_origin(x)) {
+		api_refuse(x, 403, "cross-site requests are not allowed");
+		return;
+	}
+	t = mem_zalloc(sizeof(*t));
+	arena_init(&t->arena);
+	t->node = page_node(x);
+	t->ctx = (struct command_ctx){ .host = t->node->host, .out = put_output, .gone = is_closed };
+	t->cookie = arena_copy(&t->arena, api_cookie(x));
+	t->address = api_address(x, &t->arena);
+	http_set_ctx(x, t);
+	http_pause(x);
+	page_work(x, admit, admitted, t);
+}
+
+void page_export_begin(struct http_exchange *x)
+{
+	begin_transfer(x);
+}
+
+void page_import_begin(struct http_exchange *x)
+{
+	if (!view_equal_nocase(http_field(x, "content-type"), VIEW("application/octet-stream"))) /* as in api.h */
+		api_refuse(x, 403, "a request must have the Content-Type application/octet-stream");
+	else if (http_request(x)->length == HTTP_UNKNOWN)
+		api_refuse(x, 411, "a request must have a Content-Length");
+	else
+		begin_transfer(x);
+}
+
+void page_mail_transfer_gone(struct http_exchange *x)
+{
+	struct mail_transfer *t = http_ctx(x);
+
+	if (!t)
+		return;
+	if (t->user.len > 0)
+		limiter_release(limiter_of(t), t->user);
+	spool_destroy(&t->body);
+	arena_finish(&t->arena);
+	mem_free(t);
+}
+
+static void log_transfer(const struct mail_transfer *t, const char *event, const char *error)
+{
+	struct log_line line;
+
+	log_begin(&line, LOG_INFO, event);
+	log_view(&line, "user", t->user);
+	log_view(&line, "address", t->address);
+	if (error)
+		log_text(&line, "error", error);
+	log_end(&line);
+}
+
+/* Export. ---------------------------------------------------------------------------------------------------------- */
+
+static enum fail write_archive(struct stream *s, void *ctx, struct failure *why)
+{
+	struct mail_transfer *t = ctx;
+	enum fail f;
+
+	t->stream = s;
+	f = export_download(&t->ctx, arena_str(&t->arena, t->user), why);
+	log_transfer(t, "web-export", f == FAIL_NONE ? NULL : why->text);
+	return f;
+}
+
+/* "mail-ada@example.org-2026-12-24.zip" */
+static struct view archive_name(struct mail_transfer *t)
+{
+	const time_t now = (time_t)clock_unix_s(t->node->host->clock);
+	struct view name;
+	struct tm day;
+	struct buf b;
+
+	buf_init(&b, SIZE_MAX);
+	buf_puts(&b, "mail-");
+	for (size_t i = 0; i < t->user.len; i++) {
+		const uint8_t c = t->user.at[i];
+
+		buf_putc(&b, c < 0x80 && (isalnum(c) || c == '@' || c == '.' || c == '-') ? c : '_');
+	}
+	if (localtime_r(&now, &day))
+		buf_printf(&b, "-%04d-%02d-%02d", day.tm_year + 1900, day.tm_mon + 1, day.tm_mday);
+	buf_puts(&b, ".zip");
+	name = arena_copy(&t->arena, buf_view(&b));
+	buf_finish(&b);
+	return name;
+}
+
+void page_export(struct http_exchange *x)
+{
+	struct mail_transfer *t = http_ctx(x);
+
+	stream_answer(x, &(struct stream_writer){ "application/zip", archive_name(t), write_archive, t });
+}
+
+/* Import. ---------------------------------------------------------------------------------------------------------- */
+
+/* Sends a line of the response, taking the reference to `json`. */
+static void put_line(struct mail_transfer *t, json_t *json)
+{
+	char *text = json_dumps(json, JSON_COMPACT);
+
+	stream_put(t->stream, view_str(text));
+	stream_put(t->stream, VIEW("\n"));
+	free(text);
+	json_decref(json);
+}
+
+static void report_progress(struct upload_import *u, struct view mailbox, uint64_t done, uint64_t total)
+{
+	struct mail_transfer *t = (struct mail_transfer *)u->ctx;
+	struct clock *clock = t->node->host->clock;
+	const int64_t now_ms = clock->steady_ms(clock);
+
+	if (done > 1 && now_ms - t->reported_ms < PROGRESS_MS)
+		return;
+	t->reported_ms = now_ms;
+	put_line(t, json_pack("{s:o, s:I, s:I}", "folder", command_json_text(mailbox), "done", (json_int_t)done,
+			      "total", (json_int_t)total));
+}
+
+static void note_unreadable(struct upload_import *u, const char *text)
+{
+	struct mail_transfer *t = (struct mail_transfer *)u->ctx;
+
+	if (t->unreadable++ < UNREADABLE_NAMED)
+		(void)json_array_append_new(t->errors, command_json_text(view_str(text)));
+}
+
+static void put_result(struct mail_transfer *t, enum upload_outcome outcome, const char *cause)
+{
+	static const char *const names[] = {
+		[UPLOAD_DONE] = "done",           [UPLOAD_NOT_MAIL] = "not-mail",
+		[UPLOAD_TOO_LARGE] = "too-large", [UPLOAD_OVER_QUOTA] = "over-quota",
+		[UPLOAD_FAILED] = "failed",
+	};
+	const struct upload_import *u = &t->import;
+
+	put_line(t, json_pack("{s:s, s:o, s:I, s:I, s:I, s:I, s:O}", "outcome", names[outcome], "error",
+			      outcome == UPLOAD_FAILED ? command_json_text(view_str(cause)) : json_null(), "imported",
+			      (json_int_t)u->imported, "duplicates", (json_int_t)u->duplicates, "removed",
+			      (json_int_t)u->removed, "unreadable", (json_int_t)t->unreadable, "errors", t->errors));
+}
+
+static uint64_t free_space(const char *directory)
+{
+	struct statvfs disk;
+
+	return statvfs(directory, &disk) == 0 ? (uint64_t)disk.f_bavail * disk.f_frsize : 0;
+}
+
+static enum fail write_import(struct stream *s, void *ctx, struct failure *why)
+{
+	struct mail_transfer *t = ctx;
+	struct import_upload file = { .len = spool_len(t->body),
+				      .name = t->file_name.len > 0 ? arena_str(&t->arena, t->file_name) : "upload",
+				      .time = clock_unix_s(t->node->host->clock) };
+	enum upload_outcome outcome;
+	struct conf *conf;
+
+	if (spool_file(t->body, &file.fd, why) != FAIL_NONE)
+		return fail_with(why, FAIL_FULL, NO_DISK);
+	conf = node_conf(t->node);
+	file.directory = conf->data;
+	file.unpacked_max = free_space(conf->data) / UNPACKED_DISK_SHARE + 1;
+	t->stream = s;
+	t->errors = json_array();
+	outcome = import_upload(&t->import, &file, why);
+	log_transfer(t, "web-import", outcome == UPLOAD_DONE ? NULL : why->text);
+	put_result(t, outcome, why->text);
+	json_decref(t->errors);
+	conf_unref(&conf);
+	return FAIL_NONE;
+}
+
+static struct spool *body_of(struct http_exchange *x)
+{
+	struct mail_transfer *t = http_ctx(x);
+
+	if (!t->body)
+		t->body = spool_create(page_worker(x), http_request(x)->length);
+	return t->body;
+}
+
+void page_import_body(struct http_exchange *x, struct view piece)
+{
+	struct spool *body = body_of(x);
+
+	if (spool_len(body) > SPOOL_PIECE && !spool_is_on_disk(body))
+		api_refuse(x, 503, NO_DISK);
+	else
+		transfer_receive(x, body, piece, api_refuse);
+}
+
+void page_import(struct http_exchange *x)
+{
+	struct mail_transfer *t = http_ctx(x);
+
+	(void)body_of(x);
+	t->file_name = view_head(autoconfig_query_param(x, "name", &t->arena), NAME_MAX);
+	t->import = (struct upload_import){ .ctx = &t->ctx,
+					    .user = t->user,
+					    .folder = autoconfig_query_param(x, "folder", &t->arena),
+					    .progress = report_progress,
+					    .unreadable = note_unreadable };
+	stream_answer(x, &(struct stream_writer){ .type = "application/x-ndjson", .write = write_import, .ctx = t });
+}

@@ -1,0 +1,170 @@
+"""A user's own import and export: /api/import and /api/export."""
+
+import base64
+import contextlib
+import gzip
+import http.client
+import io
+import json
+import random
+import unittest
+import urllib.parse
+import zipfile
+
+from case import message
+from nodes import Cluster, until
+from support.web_session import COOKIE, Browser
+from test_jmap import Client, node_with_https
+
+MBOX = (b"From a@example.net Thu Nov 29 22:33:52 2001\nFrom: a@example.net\nSubject: one\nStatus: RO\nX-Status: F\n"
+        b"X-Keywords: work\n\n>From here on.\n\n"
+        b"From b@example.net Fri Nov 30 08:00:00 2001\nFrom: b@example.net\nSubject: two\n\nHello.\n")
+
+
+def zipped(files):
+    archive = io.BytesIO()
+    with zipfile.ZipFile(archive, "w", zipfile.ZIP_DEFLATED) as writer:
+        for name, content in files.items():
+            writer.writestr(name, content)
+    return archive.getvalue()
+
+
+def counts(result):
+    return result["outcome"], result["imported"], result["duplicates"], result["removed"]
+
+
+class User:
+    def __init__(self, cluster, name):
+        self.node, self.name = cluster.members[0], cluster.add_user(f"{name}@example.org")
+        self.browser = Browser(self.node)
+        self.browser.post("/api/login", {"user": self.name, "password": "secret"})
+
+    def request(self, method, path, body=None, **fields):
+        """Returns the connection to read the response from."""
+        client = self.browser.connect()
+        client.request(method, path, body, {"Cookie": f"{COOKIE}={self.browser.cookie}", "Sec-Fetch-Site": "same-origin",
+                                            "Content-Type": "application/octet-stream"} |
+                       {name.replace("_", "-"): value for name, value in fields.items()})
+        return client
+
+    def fetch(self, *request, **fields):
+        """Returns the response and its body.  A slot is released only after its response, so 429 is retried."""
+        def attempt():
+            with contextlib.closing(self.request(*request, **fields)) as client:
+                response = client.getresponse()
+                outcome[:] = response, response.read()
+            return response.status != 429
+
+        outcome = []
+        until("the request is admitted", attempt)
+        return outcome
+
+    def upload(self, content, name, folder=""):
+        query = urllib.parse.urlencode({"name": name, "folder": folder}, quote_via=urllib.parse.quote)
+        return json.loads(self.fetch("POST", f"/api/import?{query}", content)[1].splitlines()[-1])
+
+    def mail(self):
+        """Returns what import and export must keep."""
+        client = Client(self.node, self.name, "secret")
+        folders = {folder["id"]: folder["name"] for folder in client.call("Mailbox/get")["list"]}
+        emails = client.call("Email/get", ids=client.call("Email/query")["ids"],
+                             properties=["subject", "mailboxIds", "keywords", "receivedAt", "preview"])["list"]
+        return sorted((email["subject"], folders[folder], sorted(email["keywords"]), email["receivedAt"], email["preview"])
+                      for email in emails for folder in email["mailboxIds"])
+
+
+class Transfer(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.enterClassContext(Cluster("north", make=node_with_https))
+        cls.node = cls.cluster.members[0]
+
+    def setUp(self):
+        self.user = User(self.cluster, self.id().rsplit(".", 1)[1].removeprefix("test_")[:30])
+
+    def test_an_mbox_keeps_dates_and_flags_and_comes_once(self):
+        user = self.user
+        self.assertEqual(counts(user.upload(MBOX, "old.mbox", "Old")), ("done", 2, 0, 0))
+        self.assertEqual(user.mail(), [("one", "Old", ["$flagged", "$seen", "work"], "2001-11-29T22:33:52Z", "From here on."),
+                                       ("two", "Old", [], "2001-11-30T08:00:00Z", "Hello.")])
+        for name, content in (("copy", MBOX), ("crlf", MBOX.replace(b"\n", b"\r\n")), ("old.gz", gzip.compress(MBOX)),
+                              ("utf-16", MBOX.decode().encode("utf-16"))):
+            with self.subTest(name):
+                self.assertEqual(counts(user.upload(content, name, "Old")), ("done", 0, 2, 0))
+        self.node.do("MOVE", str(self.node.uid_of("one", user.name, "Old")), "INBOX", user=user.name, mailbox="Old")
+        self.assertEqual(counts(user.upload(MBOX, "old.mbox", "Old")), ("done", 0, 1, 1))
+        with self.node.reading(user.name) as client:
+            client.delete("Old")
+        self.assertEqual(counts(user.upload(MBOX, "old.mbox", "Old")), ("done", 2, 0, 0))
+
+    def test_messages_come_alone_or_in_an_archive(self):
+        self.assertEqual(counts(self.user.upload(b"\xef\xbb\xbf" + message("one"), "One.EML")), ("done", 1, 0, 0))
+        result = self.user.upload(zipped({"1.eml": message("one"), "ü.eml": b"\x89PNG\r\n",
+                                          "2.eml": b"From x Thu Nov 29 22:33:52 2001\r\n" + message("two")}), "a.zip", "INBOX")
+        self.assertEqual((counts(result), result["errors"]),
+                         (("done", 1, 1, 0), ["ü.eml is not a message: it does not begin with a header"]))
+        self.assertEqual(sorted(self.node.names(self.user.name).values()), ["one", "two"])
+
+    def test_other_files_are_refused(self):
+        secret = self.node.folder / "secret.mbox"
+        secret.write_bytes(MBOX)
+        for name, content in (("empty", b""), ("a.pdf", b"%PDF-1.7\n"), ("a.docx", zipped({"word/document.xml": "<w/>"})),
+                              (str(secret), b"text\n")):
+            with self.subTest(name):
+                self.assertEqual(counts(self.user.upload(content, name, "New")), ("not-mail", 0, 0, 0))
+        self.assertIn("truncated", self.user.upload(zipped({"a": MBOX})[:-30], "a.zip")["error"])
+        self.assertEqual(self.user.upload(zipped({"a/" * 3000 + "b": MBOX}), "a.zip")["outcome"], "too-large")
+        self.assertEqual(self.user.mail(), [])
+
+    def test_the_quota_applies(self):
+        self.node.cli("user", "set", self.user.name, "--messages", "1")
+        self.assertEqual(counts(self.user.upload(MBOX, "old.mbox", "INBOX")), ("over-quota", 0, 0, 0))
+        self.node.cli("user", "set", self.user.name, "--messages", "2")
+        self.assertEqual(counts(self.user.upload(MBOX, "old.mbox", "INBOX")), ("done", 2, 0, 0))
+        self.assertEqual(counts(self.user.upload(MBOX, "old.mbox", "INBOX")), ("done", 0, 2, 0))
+
+    def test_an_export_can_be_imported(self):
+        self.node.deliver(message("new"), user=self.user.name)
+        self.user.upload(MBOX, "old.mbox", "Büro/2001")
+        response, archive = self.user.fetch("GET", "/api/export")
+        self.assertRegex(response.getheader("Content-Disposition"),
+                         rf'^attachment; filename="mail-{self.user.name}-\d{{4}}-\d\d-\d\d\.zip"$')
+        files = zipfile.ZipFile(io.BytesIO(archive))
+        self.assertEqual({file.filename for file in files.infolist() if files.read(file)}, {"INBOX", "Büro.sbd/2001"})
+        self.assertEqual(counts(self.user.upload(archive, "mail.zip")), ("done", 0, 3, 0))
+        other = User(self.cluster, "heir")
+        self.assertEqual(counts(other.upload(archive, "mail.zip")), ("done", 3, 0, 0))
+        self.assertEqual(other.mail(), self.user.mail())
+
+    def test_only_the_users_own_page_may_ask(self):
+        for request in ("GET", "/api/export"), ("POST", "/api/import", MBOX):
+            self.assertEqual(self.user.fetch(*request, Cookie="")[0].status, 401)
+            self.assertEqual(self.user.fetch(*request, Sec_Fetch_Site="cross-site")[0].status, 403)
+        self.assertEqual(self.user.fetch("POST", "/api/import", MBOX, Content_Type="text/plain")[0].status, 403)
+        self.assertEqual(self.user.mail(), [])
+        self.assertEqual(self.user.fetch("HEAD", "/api/export")[0].status, 200)
+
+    def test_an_export_waits_for_its_reader(self):
+        """The archive exceeds the socket buffers, so an export that is not read keeps its slot."""
+        noise = base64.encodebytes(random.Random(1).randbytes(1 << 20))
+        mbox = b"".join(b"From x Thu Nov 29 22:33:52 2001\nSubject: %d\n\n%s\n" % (n, noise) for n in range(16))
+        self.assertEqual(counts(self.user.upload(mbox, "large", "INBOX")), ("done", 16, 0, 0))
+        waiting = []
+
+        def start():
+            client = self.enterContext(contextlib.closing(self.user.request("GET", "/api/export")))
+            response = client.getresponse()
+            if response.status == 200:
+                waiting.append((client, response))
+            return response.status
+
+        until("two exports wait", lambda: start() and len(waiting) == 2)
+        self.assertEqual(start(), 429)
+        waiting[0][1].close()
+        waiting[0][0].close()
+        until("the abandoned export has ended", lambda: start() == 200)
+        self.assertEqual(zipfile.ZipFile(io.BytesIO(waiting[1][1].read())).read("INBOX").count(noise), 16)
+        self.node.stop()
+        self.addCleanup(self.node.start)
+        with self.assertRaises((http.client.IncompleteRead, OSError)):
+            waiting[2][1].read()
