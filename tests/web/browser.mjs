@@ -70,7 +70,7 @@ export async function login(page, user = facts.user, password = facts.password) 
   await page.getByLabel('Email address').fill(user);
   await page.getByLabel('Password').fill(password);
   await page.getByRole('button', { name: 'Log in' }).click();
-  await page.getByRole('navigation').waitFor();
+  await page.getByRole('navigation').first().waitFor();
 }
 
 /* Opens a page by its route, and waits until it has loaded. */

@@ -57,8 +57,9 @@ async function careForPeople(page) {
   await page.getByRole('heading', { name: 'Log in' }).waitFor();
   await page.goto('about:blank');
   await page.goto(link);
-  await page.getByRole('banner').getByText(facts.other).waitFor();
-  same(new URL(page.url()).hash, '', 'what is left of the link in the address');
+  await page.getByText('You logged in with a one-time link. Choose a password').waitFor();
+  await page.getByRole('button', { name: facts.other }).waitFor();
+  same(new URL(page.url()).hash, '#settings/password', 'what is left of the link in the address');
 }
 
 await browse(async (page) => {

@@ -1,7 +1,7 @@
 /* An administrator adds a user, who logs in and changes their mail settings. Names that look like HTML or scripts stay text. */
 import { createHmac } from 'node:crypto';
 
-import { browse, facts, login, open, same } from './browser.mjs';
+import { browse, login, open, same } from './browser.mjs';
 
 const EVIL = '<img src=x onerror=alert(1)>"\'&amp;';
 const CLEO = 'cleo@example.org';
@@ -15,7 +15,7 @@ async function addPerson(page) {
 }
 
 async function makeAppPassword(page) {
-  await open(page, 'clients');
+  await open(page, 'settings', 'clients');
   await page.getByLabel('Device or client').fill(EVIL);
   await page.getByRole('button', { name: 'Create password' }).click();
   await page.getByRole('heading', { name: `Password for ${EVIL}` }).waitFor();
@@ -23,17 +23,23 @@ async function makeAppPassword(page) {
   same(await page.locator('main img').count(), 0, 'pictures in the page');
 }
 
-async function sortMail(page) {
-  await open(page, 'incoming');
-  await page.getByLabel('Message').fill(`I am "away".\n${EVIL}\\`);
+async function setVacation(page) {
+  await open(page, 'settings', 'forwarding');
+  await page.getByLabel('Message', { exact: true }).fill(`I am "away".\n${EVIL}\\`);
   await page.getByRole('button', { name: 'Turn on' }).click();
-  await page.getByRole('button', { name: 'Turn off' }).waitFor();
-  await page.getByLabel('contains').fill(EVIL);
-  await page.getByLabel('Folder').fill('Odd');
-  await page.getByRole('button', { name: 'Add filter' }).click();
-  await page.getByText(`The sender contains “${EVIL}”: move it to the folder Odd`).waitFor();
+  await page.getByRole('button', { name: 'Turn off' }).click();
+  await page.getByRole('button', { name: 'Turn on' }).waitFor();
   await page.reload();
-  same(await page.getByLabel('Message').inputValue(), `I am "away".\n${EVIL}\\`, 'the answer that was read back');
+  same(
+    await page.getByLabel('Message', { exact: true }).inputValue(),
+    `I am "away".\n${EVIL}\\`,
+    'the reply that was read back',
+  );
+}
+
+async function logOutOfMail(page) {
+  await page.getByRole('button', { name: CLEO }).click();
+  await page.getByRole('menuitem', { name: 'Log out' }).click();
 }
 
 /* Returns the TOTP code for a number of time steps from now (RFC 6238). */
@@ -51,7 +57,7 @@ function codeOf(secret, steps = 0) {
 }
 
 async function changePassword(page, password) {
-  await open(page, 'password');
+  await open(page, 'settings', 'password');
   await page.getByLabel('New password').fill(password);
   await page.getByLabel('Repeat password').fill(password);
   await page.getByRole('button', { name: 'Change password' }).click();
@@ -66,13 +72,13 @@ async function useSecondFactor(page, password) {
   await page.getByLabel('Code from the app').fill(codeOf(secret));
   await page.getByRole('button', { name: 'Turn on' }).click();
   await page.getByRole('button', { name: 'Turn off' }).waitFor();
-  await page.getByRole('button', { name: 'Log out', exact: true }).click();
+  await logOutOfMail(page);
   await page.getByLabel('Email address').fill(CLEO);
   await page.getByLabel('Password').fill(password);
   await page.getByRole('button', { name: 'Log in' }).click();
   await page.getByLabel('Code').fill(codeOf(secret, 1)); // each code works once
   await page.getByRole('button', { name: 'Log in' }).click();
-  await page.getByRole('navigation').waitFor();
+  await page.getByRole('navigation', { name: 'Settings' }).waitFor();
 }
 
 await browse(async (page) => {
@@ -84,9 +90,9 @@ await browse(async (page) => {
   await page.getByRole('button', { name: 'Log out', exact: true }).click();
 
   await login(page, CLEO, password);
-  same(await page.getByRole('link', { name: 'Users' }).count(), 0, 'links to what only those see who look after the cluster');
+  await page.waitForURL('**/mail/#settings/general'); // the console is for administrators
   await makeAppPassword(page);
-  await sortMail(page);
+  await setVacation(page);
   await changePassword(page, 'Zwölf Boxkämpfer');
   await useSecondFactor(page, 'Zwölf Boxkämpfer');
 });

@@ -3,28 +3,18 @@ import { useEffect, useState } from 'preact/hooks';
 import { ActionButton } from './forms.tsx';
 import { logout } from './node.ts';
 import { pageUrl } from './page.tsx';
-import { Account } from './pages/account.tsx';
 import { Aliases } from './pages/aliases.tsx';
 import { Backups } from './pages/backups.tsx';
 import { Bans } from './pages/bans.tsx';
 import { CertificatePage } from './pages/certificate.tsx';
-import { MailClients } from './pages/clients.tsx';
 import { Cluster } from './pages/cluster.tsx';
-import { DeletedMail } from './pages/deleted.tsx';
 import { Domains } from './pages/domains.tsx';
-import { Incoming } from './pages/incoming.tsx';
 import { Overview } from './pages/overview.tsx';
 import { Queue } from './pages/queue.tsx';
 import { Users } from './pages/users.tsx';
 import { mountApp } from './shell.tsx';
 
 /* Menu entries: [route, label, component].  The component receives the rest of the route. */
-const OWN = [
-  ['clients', 'Mail clients', MailClients],
-  ['incoming', 'Incoming mail', Incoming],
-  ['deleted', 'Deleted mail', DeletedMail],
-  ['password', 'Password', Account],
-];
 const CLUSTER = [
   ['overview', 'Overview', Overview],
   ['users', 'Users', Users],
@@ -39,12 +29,23 @@ const CLUSTER = [
 
 /* Routes of earlier releases, which bookmarks may have. */
 const RENAMED = new Map([
-  ['programs', 'clients'],
   ['people', 'users'],
   ['addresses', 'aliases'],
   ['waiting', 'queue'],
   ['machines', 'nodes'],
 ]);
+
+/* Routes of earlier releases whose pages are now among the settings of webmail. */
+const MOVED = new Map([
+  ['clients', 'clients'],
+  ['programs', 'clients'],
+  ['incoming', 'filters'],
+  ['signatures', 'signatures'],
+  ['deleted', 'deleted'],
+  ['password', 'password'],
+]);
+
+const SETTINGS_URL = '/mail/#settings/';
 
 /* "#users/ada%40example.org" → ["users", "ada@example.org"] */
 function readPlace() {
@@ -87,9 +88,13 @@ function Menu({ label, pages, here }) {
 function Inside({ person }) {
   const [here, ...rest] = usePlace();
   const [isOpen, setOpen] = useState(false); // the menu, on a phone
-  const pages = person.admin ? [...CLUSTER, ...OWN] : OWN;
-  const [place, , Shown] = pages.find(([name]) => name === here) ?? pages[0];
+  const [place, , Shown] = CLUSTER.find(([name]) => name === here) ?? CLUSTER[0];
+  const settingsPage = MOVED.get(here) ?? (person.admin ? undefined : person.by_link ? 'password' : 'general');
 
+  useEffect(() => {
+    if (settingsPage) location.replace(SETTINGS_URL + settingsPage);
+  }, [settingsPage]);
+  if (settingsPage) return null;
   return (
     <>
       <header>
@@ -102,13 +107,12 @@ function Inside({ person }) {
         <ActionButton work={logout}>Log out</ActionButton>
       </header>
       <nav id="menu" aria-label="Pages" class={isOpen ? 'open' : ''} onClick={() => setOpen(false)}>
-        {person.admin && <Menu label="Administration" pages={CLUSTER} here={place} />}
-        <Menu label="My mail" pages={OWN} here={place} />
+        <Menu label="Administration" pages={CLUSTER} here={place} />
       </nav>
       <main class="page">
-        {person.by_link && place !== 'password' && (
+        {person.by_link && (
           <p class="card">
-            You logged in with a one-time link. <a href={pageUrl('password')}>Choose a password</a> for future logins.
+            You logged in with a one-time link. <a href={`${SETTINGS_URL}password`}>Choose a password</a> for future logins.
           </p>
         )}
         <Shown key={[place, ...rest].join('/')} person={person} rest={rest} />

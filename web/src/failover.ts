@@ -33,6 +33,11 @@ export function setFailoverNodes(urls: string[] = [], sessionToken?: string): vo
   otherOrigins = token ? urls.map((url) => new URL(url).origin).filter((origin) => origin !== location.origin) : [];
 }
 
+/* Returns the origin of the current node, or '' if it is the node that served the page. */
+export function failoverOrigin(): string {
+  return current.origin;
+}
+
 /* Returns the host name of the current node, or '' if it is the node that served the page. */
 export function failoverHost(): string {
   return current.origin && new URL(current.origin).hostname;

@@ -8,6 +8,7 @@ import { watchChanges } from './changes.ts';
 import { otherAccountIds } from './folders/tree.ts';
 import { loadSession, ownAccountId, session } from './jmap.ts';
 import { discoverLabels } from './labels/discovery.ts';
+import { followLanguage } from './language.ts';
 import { route, search } from './location.ts';
 import { loadPreferences, preferences } from './preferences.ts';
 import { fetchInbox, type Page } from './queries.ts';
@@ -156,7 +157,7 @@ async function preloadInbox(): Promise<Awaited<ReturnType<typeof fetchInbox>> | 
 async function load(signal: AbortSignal): Promise<void> {
   const preloading = preloadInbox().catch(() => undefined); // the plain requests below report the cause
 
-  loadPreferences().catch(ignore);
+  loadPreferences().then(followLanguage).catch(ignore);
   const inbox = await preloading;
   if (signal.aborted) return;
   afterFirstList(signal);

@@ -1,73 +1,86 @@
-/* Restoring deleted mail. */
+/* Restoring a user's deleted mail, for the settings and for the admin console. */
+import type { JSX } from 'preact';
+import { useId } from 'preact/hooks';
 
 import { relativeTime, size } from '../format.ts';
-import { Form } from '../forms.tsx';
-import { plural } from '../i18n.ts';
-import { run, useCommand } from '../node.ts';
+import { Form, type FormValues } from '../forms.tsx';
+import { plural, t } from '../i18n.ts';
+import { RequestError, run, useCommand } from '../node.ts';
 import { showToast } from '../notices.tsx';
-import { Await, Page } from '../page.tsx';
+import { Await } from '../page.tsx';
 
-const SHOWN = 200;
-/* A mailbox and a UID identify a message; neither contains a newline. */
-const keyOf = ({ mailbox, uid }) => `${uid}\n${mailbox}`;
-
-async function putBack(user, keys) {
-  const uids = new Map();
-
-  for (const key of keys) {
-    const [uid, mailbox] = key.split('\n');
-    uids.set(mailbox, [...(uids.get(mailbox) ?? []), uid]);
-  }
-  for (const [mailbox, some] of uids) await run(['undelete', user, '--folder', mailbox, ...some]);
+interface DeletedMessage {
+  mailbox: string;
+  uid: number;
+  subject?: string;
+  from?: string;
+  size: number;
+  deleted: string;
 }
 
-export function Deleted({ user }) {
-  const deleted = useCommand('deleted', user, '-n', String(SHOWN));
+const SHOWN_MAX = 200;
 
-  async function send(ticked) {
-    const keys = Object.keys(ticked);
+function keyOf({ mailbox, uid }: DeletedMessage): string {
+  return `${uid} ${mailbox}`;
+}
 
-    if (!keys.length) throw new Error('Select one or more messages first.');
-    await putBack(user, keys);
-    await deleted[2]();
-    showToast(`${plural('{n} message', '{n} messages', keys.length)} restored.`);
+async function restore(user: string, messages: DeletedMessage[]): Promise<void> {
+  for (const folder of new Set(messages.map(({ mailbox }) => mailbox))) {
+    const uids = messages.filter(({ mailbox }) => mailbox === folder).map(({ uid }) => String(uid));
+    await run(['undelete', user, '--folder', folder, ...uids]);
   }
+}
+
+function Entry({ message }: { message: DeletedMessage }): JSX.Element {
+  const id = useId();
+  const { subject, from = '', mailbox, deleted } = message;
+
+  return (
+    <li class="checkbox">
+      <input type="checkbox" name={keyOf(message)} id={id} />
+      <label for={id}>
+        <strong dir="auto">{subject || t('No subject')}</strong>{' '}
+        <span class="quiet">
+          {t('From {sender}, {size}; deleted from {folder} {time}', {
+            sender: from,
+            size: size(message.size),
+            folder: mailbox === 'INBOX' ? t('Inbox') : mailbox,
+            time: relativeTime(deleted),
+          })}
+        </span>
+      </label>
+    </li>
+  );
+}
+
+export function Deleted({ user }: { user: string }): JSX.Element {
+  const deleted = useCommand<DeletedMessage[]>('deleted', user, '-n', String(SHOWN_MAX));
+  const [messages = [], , reload] = deleted;
+
+  async function send(ticked: FormValues): Promise<void> {
+    const chosen = messages.filter((message) => ticked[keyOf(message)]);
+
+    if (!chosen.length) throw new RequestError(t('Select one or more messages first.'));
+    await restore(user, chosen).finally(reload);
+    showToast(plural('{n} message restored.', '{n} messages restored.', chosen.length));
+  }
+
   return (
     <Await of={deleted}>
       {(all) =>
         all.length === 0 ? (
-          <p class="quiet">There is no deleted mail.</p>
+          <p class="quiet">{t('There is no deleted mail.')}</p>
         ) : (
-          <Form send={send} button="Restore selected" kind="bare" label="Deleted mail">
+          <Form send={send} button={t('Restore selected')} kind="bare deleted-mail" label={t('Deleted mail')}>
             <ul class="rows">
-              {all.map((one, i) => (
-                <li key={keyOf(one)} class="checkbox">
-                  <input type="checkbox" name={keyOf(one)} id={`deleted-${i}`} />
-                  <label for={`deleted-${i}`}>
-                    <strong>{one.subject || 'No subject'}</strong>
-                    <span class="quiet">
-                      {' '}
-                      from {one.from}, {size(one.size)}; deleted from {one.mailbox} {relativeTime(one.deleted)}
-                    </span>
-                  </label>
-                </li>
+              {all.map((message) => (
+                <Entry key={keyOf(message)} message={message} />
               ))}
             </ul>
-            {all.length === SHOWN && <p class="quiet">These are the newest {SHOWN}.</p>}
+            {all.length === SHOWN_MAX && <p class="quiet">{t('These are the newest {n}.', { n: SHOWN_MAX })}</p>}
           </Form>
         )
       }
     </Await>
-  );
-}
-
-export function DeletedMail({ person: { user } }) {
-  return (
-    <Page
-      title="Deleted mail"
-      lead="Deleted messages, including those deleted from Trash, are kept for a while. Select the messages to restore."
-    >
-      <Deleted user={user} />
-    </Page>
   );
 }

@@ -6,7 +6,7 @@ import { ActionButton, Field, Form } from '../forms.tsx';
 import { run, useCommand } from '../node.ts';
 import { ErrorMessage, showToast } from '../notices.tsx';
 import { Await, Page, pageUrl, Row, Rows, Section } from '../page.tsx';
-import { AppPasswords } from './clients.tsx';
+import { AppPasswords } from './app_passwords.tsx';
 import { Credentials, createLoginLink } from './credentials.tsx';
 import { Deleted } from './deleted.tsx';
 

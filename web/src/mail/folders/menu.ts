@@ -2,20 +2,22 @@
 import { Eraser, FolderInput, FolderPlus, FolderRoot, MailOpen, Pencil, Trash2, Users } from 'lucide-static';
 
 import { showDialog } from '../../dialog.tsx';
+import { failoverOrigin } from '../../failover.ts';
 import { plural, t } from '../../i18n.ts';
 import { lazy } from '../../lazy.ts';
 import type { MenuItem } from '../../menu.tsx';
-import { RequestError } from '../../node.ts';
+import { me, RequestError } from '../../node.ts';
 import { showToast } from '../../notices.tsx';
 import { emptyFolder, markFolderRead } from '../bulk.ts';
 import { folderChoices } from '../folders.tsx';
-import { call, checkSet } from '../jmap.ts';
+import { call, checkSet, ownAccountId } from '../jmap.ts';
 import { pick } from '../picker.tsx';
 import { loadMailboxes } from '../store.ts';
 import type { Id, Mailbox } from '../types.ts';
 import { createFolder } from './create.ts';
-import { mayCreateTopLevel, nameOf, subtreeOf } from './tree.ts';
+import { imapNameOf, mayCreateTopLevel, nameOf, subtreeOf } from './tree.ts';
 
+const loadFilterScript = lazy(() => import('../settings/script.ts'));
 const loadSharing = lazy(() => import('../share.tsx'));
 
 async function changeFolders(accountId: Id, change: object): Promise<void> {
@@ -23,6 +25,17 @@ async function changeFolders(accountId: Id, change: object): Promise<void> {
 
   await loadMailboxes(accountId);
   checkSet(response);
+}
+
+/* Renames or moves a folder.  Filters name their folders, so they have to follow; after a failover they are out of reach. */
+async function relocate(folder: Mailbox, change: Partial<Mailbox>): Promise<void> {
+  const { accountId, id } = folder;
+  const oldName = imapNameOf(folder);
+  const user = me.get()?.user;
+
+  await changeFolders(accountId, { update: { [id]: change } });
+  if (!user || accountId !== ownAccountId() || failoverOrigin()) return;
+  await (await loadFilterScript()).redirectFilters(user, oldName, imapNameOf({ ...folder, ...change }));
 }
 
 export async function addFolder(accountId: Id, parent?: Mailbox): Promise<void> {
@@ -37,7 +50,8 @@ export async function addFolder(accountId: Id, parent?: Mailbox): Promise<void> 
   showToast(t('Folder {name} created.', { name }));
 }
 
-async function rename({ accountId, id, name: oldName }: Mailbox): Promise<void> {
+async function rename(folder: Mailbox): Promise<void> {
+  const oldName = folder.name;
   const typed = await showDialog<{ name: string }>({
     title: t('Rename {name}', { name: oldName }),
     yes: t('Rename'),
@@ -48,12 +62,12 @@ async function rename({ accountId, id, name: oldName }: Mailbox): Promise<void> 
   if (name === undefined || name === oldName) return;
   if (!name) throw new RequestError(t('A folder needs a name.'));
   if (name.includes('/')) throw new RequestError(t('The name of a folder cannot contain “/”.'));
-  await changeFolders(accountId, { update: { [id]: { name } } });
+  await relocate(folder, { name });
   showToast(t('Folder renamed to {name}.', { name }));
 }
 
 async function move(folder: Mailbox): Promise<void> {
-  const { accountId, id, name } = folder;
+  const { accountId, name } = folder;
   const excluded = new Set([folder.parentId, ...subtreeOf(folder).map((below) => below.id)]);
   const parents = folderChoices([accountId], (parent) => parent.myRights.mayCreateChild && !excluded.has(parent.id));
   const top = { value: null, key: '', name: t('Top level'), icon: FolderRoot };
@@ -64,7 +78,7 @@ async function move(folder: Mailbox): Promise<void> {
   });
 
   if (parent === undefined) return;
-  await changeFolders(accountId, { update: { [id]: { parentId: parent?.id ?? null } } });
+  await relocate(folder, { parentId: parent?.id ?? null });
   showToast(t('Folder {name} moved.', { name }));
 }
 

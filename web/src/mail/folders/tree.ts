@@ -49,6 +49,13 @@ export function pathOf(folder: Mailbox): string {
   return parent ? `${pathOf(parent)} / ${nameOf(folder)}` : nameOf(folder);
 }
 
+/* "INBOX/Projects/2026", as IMAP and Sieve name the folder. */
+export function imapNameOf({ accountId, parentId, name }: Mailbox): string {
+  const parent = findMailbox(parentId ?? undefined, accountId);
+
+  return parent ? `${imapNameOf(parent)}/${name}` : name;
+}
+
 export function iconOf({ role }: Mailbox): string {
   return ROLE_ICONS.get(role) ?? Folder;
 }

@@ -6,7 +6,7 @@ import { ActionButton } from '../../forms.tsx';
 import { t } from '../../i18n.ts';
 import { type Me, me, run, useCommand } from '../../node.ts';
 import { showToast } from '../../notices.tsx';
-import { Await, Row, Rows, Section } from '../../page.tsx';
+import { Await, Page, Row, Rows } from '../../page.tsx';
 
 /* From `session list`. */
 interface WebSession {
@@ -26,7 +26,9 @@ function nameOf({ browser, system }: WebSession): string {
 function noteOf({ address, created, last_seen, expires }: WebSession, isCurrent: boolean): string {
   const used = isCurrent ? [] : [t('Last active {time}', { time: relativeTime(last_seen) })];
 
-  return [address, ...used, t('Logged in {date}', { date: date(created) }), t('Expires {date}', { date: date(expires) })].join(' · ');
+  return [address, ...used, t('Logged in {date}', { date: date(created) }), t('Expires {date}', { date: date(expires) })].join(
+    ' · ',
+  );
 }
 
 function SessionList({ person }: { person: Me }): JSX.Element {
@@ -45,7 +47,10 @@ function SessionList({ person }: { person: Me }): JSX.Element {
     return (
       <Row key={one.id} title={nameOf(one)} note={noteOf(one, isCurrent)} mark={isCurrent && t('This browser')} markKind="good">
         {!isCurrent && (
-          <ActionButton about={nameOf(one)} work={() => end(['session', 'end', person.user, one.id], t('The session has ended.'))}>
+          <ActionButton
+            about={nameOf(one)}
+            work={() => end(['session', 'end', person.user, one.id], t('The session has ended.'))}
+          >
             {t('End session')}
           </ActionButton>
         )}
@@ -73,11 +78,11 @@ export function Sessions(): JSX.Element | null {
 
   if (!person) return null;
   return (
-    <Section
+    <Page
       title={t('Sessions')}
       lead={t('You are logged in to these browsers. If you do not recognise one, end its session and change your password.')}
     >
       <SessionList person={person} />
-    </Section>
+    </Page>
   );
 }

@@ -1,0 +1,30 @@
+/* Every page of the settings passes axe and fits a phone.  The language follows the user to another browser. */
+import { browse, check, facts, login, open, same } from './browser.mjs';
+
+await browse(
+  async (page) => {
+    await login(page);
+    await open(page, 'settings', 'general');
+    const links = await page.getByRole('navigation', { name: 'Settings' }).getByRole('link').all();
+    const routes = await Promise.all(links.map(async (link) => (await link.getAttribute('href')).split('/')[1]));
+
+    for (const route of routes.reverse()) {
+      await open(page, 'settings', route);
+      await page.locator(`a[href="#settings/${route}"][aria-current]`).waitFor();
+      await check(page, route);
+      same(
+        await page.locator('.pane-scroller').evaluate((pane) => pane.scrollWidth > pane.clientWidth),
+        false,
+        `${route} overflows`,
+      );
+    }
+
+    await page.getByLabel('Language').selectOption('Deutsch');
+    await page.locator('html[lang=de]').waitFor();
+    await page.evaluate(() => localStorage.clear());
+    await page.goto('about:blank');
+    await page.goto(facts.url);
+    await page.locator('html[lang=de]').waitFor();
+  },
+  { viewport: { width: 390, height: 844 }, colorScheme: 'dark' },
+);

@@ -1,0 +1,35 @@
+"""The settings of web mail in a real browser (see test_pages.py)."""
+
+import shutil
+import unittest
+import zipfile
+
+from case import ADA
+from nodes import Cluster
+from test_pages import MODULES, Flow, make, url_of
+
+
+@unittest.skipUnless(shutil.which("chromium") and shutil.which("node"), "chromium or node is not installed")
+@unittest.skipUnless(MODULES.is_dir(), "playwright-core is not installed: npm ci --prefix web")
+class Settings(unittest.TestCase):
+    def setUp(self):
+        self.node = self.enterContext(Cluster("north", make=make)).members[0]
+
+    def test_filters_are_written_and_reordered(self):
+        def deliver(subject):
+            self.node.deliver(f"From: =?utf-8?q?M=C3=BCller?= <m@example.net>\r\nX-Priority: 1\r\nSubject: {subject}\r\n\r\n".encode())
+
+        Flow("settings_filters", url_of(self.node, "mail/")).run(deliver=deliver)
+        self.assertEqual(list(self.node.names(mailbox="Clients").values()), ["before", "after"])
+        with self.node.reading(mailbox="Clients") as client:
+            self.assertEqual([client.search(None, key)[1] for key in ("FLAGGED", "SEEN")], [[b"2"], [b"2"]])
+
+    def test_mail_is_imported_and_downloaded(self):
+        Flow("settings_transfer", url_of(self.node, "mail/"), downloads=str(self.node.folder)).run()
+        self.assertEqual(sorted(self.node.names(mailbox="Sent").values()), ["one", "three", "two"])
+        [archive] = self.node.folder.glob(f"mail-{ADA}-*.zip")
+        with zipfile.ZipFile(archive) as files:
+            self.assertEqual(files.read("Sent").count(b"\nSubject: "), 3)
+
+    def test_every_page_fits_and_the_language_follows_the_user(self):
+        Flow("settings_pages", url_of(self.node, "mail/")).run()

@@ -1,0 +1,135 @@
+/* The vacation reply, and the forwarding of all mail. */
+import type { JSX } from 'preact';
+
+import { ActionButton, Checkbox, Field, Form } from '../../forms.tsx';
+import { locale, t } from '../../i18n.ts';
+import { type Me, RequestError } from '../../node.ts';
+import { showToast } from '../../notices.tsx';
+import { Page, Section } from '../../page.tsx';
+import type { Vacation } from '../../rules.ts';
+import { type RulesProps, WithRules } from './with_rules.tsx';
+
+const days = new Intl.DateTimeFormat(locale, { dateStyle: 'long', timeZone: 'UTC' });
+
+function dayOf(time = ''): string {
+  return time.slice(0, 'YYYY-MM-DD'.length);
+}
+
+function stateOf({ from, until }: Vacation): string {
+  const now = new Date();
+  const today = Date.UTC(now.getFullYear(), now.getMonth(), now.getDate());
+  const [first, last] = [Date.parse(dayOf(from)), Date.parse(dayOf(until))];
+
+  if (last < today) return t('Ended on {day}', { day: days.format(last) });
+  if (first > today) return t('Starts on {day}', { day: days.format(first) });
+  return Number.isNaN(last) ? t('On') : t('On until {day}', { day: days.format(last) });
+}
+
+function VacationReply({ rules: { away, idle }, save }: RulesProps): JSX.Element {
+  const shown = away ?? idle;
+
+  async function send({ text, subject, from, until }: Vacation): Promise<void> {
+    // A mail client may have set a time of day, which the form does not show.
+    const keepTime = (day: string, stored = ''): string => (day === dayOf(stored) ? stored : day);
+
+    if (!text.trim()) throw new RequestError(t('The reply needs a text.'));
+    if (from && until && until < from) throw new RequestError(t('The last day is before the first.'));
+    await save({
+      away: { text, subject, from: keepTime(from, shown?.from), until: keepTime(until, shown?.until) },
+      idle: undefined,
+    });
+    showToast(t('The vacation reply is saved.'));
+  }
+
+  async function turnOff(): Promise<void> {
+    await save({ away: null, idle: shown });
+    showToast(t('The vacation reply is off.'));
+  }
+
+  return (
+    <Section title={t('Vacation reply')} lead={t('Each sender receives this reply at most once every seven days.')}>
+      {away && (
+        <div class="actions">
+          <span class="mark good state">{stateOf(away)}</span>
+          <ActionButton work={turnOff}>{t('Turn off')}</ActionButton>
+        </div>
+      )}
+      <Form send={send} button={away ? t('Save') : t('Turn on')} keep label={t('Vacation reply')}>
+        <Field
+          label={t('Message')}
+          name="text"
+          lines={4}
+          required
+          initial={shown?.text}
+          spellcheck
+          dir="auto"
+          placeholder={t('I am away until Monday, and will answer then.')}
+        />
+        <Field
+          label={t('Subject')}
+          name="subject"
+          initial={shown?.subject}
+          dir="auto"
+          hint={t('Default: “Auto:” followed by the original subject.')}
+        />
+        <div class="beside">
+          <Field label={t('First day')} name="from" type="date" initial={dayOf(shown?.from)} hint={t('Default: today.')} />
+          <Field
+            label={t('Last day')}
+            name="until"
+            type="date"
+            initial={dayOf(shown?.until)}
+            hint={t('Default: until you turn it off.')}
+          />
+        </div>
+      </Form>
+    </Section>
+  );
+}
+
+function ForwardAll({ rules: { forward }, save }: RulesProps): JSX.Element {
+  async function send({ to, keep }: { to: string; keep?: string }): Promise<void> {
+    await save({ forward: { to: to.trim(), keep: Boolean(keep) } });
+    showToast(t('Your mail is forwarded to {address}.', { address: to }));
+  }
+
+  async function stop(): Promise<void> {
+    await save({ forward: null });
+    showToast(t('Forwarding is off.'));
+  }
+
+  return (
+    <Section title={t('Forwarding')} lead={t('Forward all your incoming mail to another address.')}>
+      {forward && (
+        <div class="actions">
+          <span class="mark good state">{t('Forwarding to {address}', { address: forward.to })}</span>
+          <ActionButton work={stop}>{t('Stop forwarding')}</ActionButton>
+        </div>
+      )}
+      <Form send={send} button={forward ? t('Save') : t('Forward')} keep label={t('Forwarding')}>
+        <Field label={t('Address')} name="to" type="email" required initial={forward?.to} />
+        <Checkbox
+          label={t('Keep a copy')}
+          name="keep"
+          initial={forward?.keep ?? true}
+          hint={t('Without a copy, this mailbox receives no new mail and your filters do not apply.')}
+        />
+      </Form>
+    </Section>
+  );
+}
+
+export function Forwarding({ person }: { person: Me }): JSX.Element {
+  return (
+    <Page title={t('Forwarding and vacation')}>
+      <WithRules user={person.user}>
+        {(props) => (
+          <>
+            <VacationReply {...props} />
+            <ForwardAll {...props} />
+          </>
+        )}
+      </WithRules>
+    </Page>
+  );
+}

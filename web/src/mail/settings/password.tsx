@@ -1,0 +1,113 @@
+/* The user's password and two-factor authentication. */
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { encode } from 'uqr';
+
+import { showDialog } from '../../dialog.tsx';
+import { ActionButton, Copyable, Field, Form } from '../../forms.tsx';
+import { t } from '../../i18n.ts';
+import { type Me, RequestError, read, refreshMe, run } from '../../node.ts';
+import { showToast } from '../../notices.tsx';
+import { Page, Section } from '../../page.tsx';
+
+interface TotpKey {
+  address: string; // otpauth://…
+  secret: string;
+}
+
+/* Black on white in both themes, as scanners expect. */
+function QrCode({ text }: { text: string }): JSX.Element {
+  const { data, size } = encode(text, { border: 3 });
+  const dark = data.flatMap((row, y) => row.flatMap((isDark, x) => (isDark ? [`M${x} ${y}h1v1h-1z`] : [])));
+
+  return (
+    <svg class="qr" viewBox={`0 0 ${size} ${size}`} role="img" aria-label={t('QR code for your authenticator app')}>
+      <rect width={size} height={size} fill="#fff" />
+      <path d={dark.join('')} fill="#000" />
+    </svg>
+  );
+}
+
+function Enrolment({ totp, confirm }: { totp: TotpKey; confirm: (values: { code: string }) => Promise<void> }): JSX.Element {
+  return (
+    <div class="card enrolment">
+      <p>{t('Scan this code with an authenticator app, such as Aegis, Google Authenticator or your password manager.')}</p>
+      <QrCode text={totp.address} />
+      <p>{t('Or enter this key manually:')}</p>
+      <Copyable text={totp.secret} label={t('the key')} secret />
+      <Form send={confirm} button={t('Turn on')} kind="bare" label={t('Two-factor authentication')}>
+        <Field label={t('Code from the app')} name="code" inputmode="numeric" autocomplete="one-time-code" required />
+      </Form>
+    </div>
+  );
+}
+
+function SecondFactor({ person: { user, second_factor: isOn } }: { person: Me }): JSX.Element {
+  const [totp, setTotp] = useState<TotpKey>();
+
+  async function confirm({ code }: { code: string }): Promise<void> {
+    await run(['second-factor', 'on', user, code.replace(/\s/g, '')]);
+    await refreshMe();
+    setTotp(undefined);
+    showToast(t('Two-factor authentication is on.'));
+  }
+
+  async function turnOff(): Promise<void> {
+    const agreed = await showDialog({
+      title: t('Turn off two-factor authentication?'),
+      yes: t('Turn off'),
+      text: t('Your password alone will be enough to log in, including from mail clients.'),
+    });
+
+    if (!agreed) return;
+    await run(['second-factor', 'off', user]);
+    await refreshMe();
+    showToast(t('Two-factor authentication is off.'));
+  }
+
+  return (
+    <Section
+      title={t('Two-factor authentication')}
+      lead={t(
+        'Logging in requires a code from your phone as well as your password. Mail clients then need app passwords: create one for each client first.',
+      )}
+    >
+      {isOn && (
+        <div class="actions">
+          <span class="mark good state">{t('On')}</span>
+          <ActionButton work={turnOff}>{t('Turn off…')}</ActionButton>
+        </div>
+      )}
+      {!isOn && !totp && (
+        <ActionButton work={async () => setTotp(await read<TotpKey>(['second-factor', 'on', user]))}>
+          {t('Turn on')}
+        </ActionButton>
+      )}
+      {!isOn && totp && <Enrolment totp={totp} confirm={confirm} />}
+    </Section>
+  );
+}
+
+export function Password({ person }: { person: Me }): JSX.Element {
+  async function change({ password, again }: { password: string; again: string }): Promise<void> {
+    if (password !== again) throw new RequestError(t('The passwords do not match. Type the same password twice.'));
+    await run(['passwd', person.user, '--password-stdin'], password);
+    await refreshMe();
+    showToast(t('Password changed.'));
+  }
+
+  return (
+    <Page
+      title={t('Password and two-factor')}
+      lead={t('Your password is used to log in here, and by mail clients that have no app password.')}
+    >
+      {person.by_link && <p class="card">{t('You logged in with a one-time link. Choose a password for future logins.')}</p>}
+      <Form send={change} button={t('Change password')} label={t('Your password')}>
+        <input hidden readonly autocomplete="username" value={person.user} />
+        <Field label={t('New password')} name="password" type="password" autocomplete="new-password" required />
+        <Field label={t('Repeat password')} name="again" type="password" autocomplete="new-password" required />
+      </Form>
+      <SecondFactor person={person} />
+    </Page>
+  );
+}
