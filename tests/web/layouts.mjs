@@ -7,7 +7,7 @@ import { browseMail, row, shown } from './mail.mjs';
 const FOLDER = new URL('layouts/', import.meta.url);
 
 /* Runs in the browser: returns a line for each element, with its box and its style. */
-function describe(body) {
+function describe(body, selector) {
   const properties = [
     'color',
     'background-color',
@@ -22,7 +22,7 @@ function describe(body) {
     'border-top-color',
   ];
 
-  return [...body.querySelectorAll('*')].map((element) => {
+  return [...body.querySelectorAll(selector)].map((element) => {
     const { x, y, width, height } = element.getBoundingClientRect();
     const style = getComputedStyle(element);
 
@@ -54,10 +54,11 @@ await browseMail(
         height: 2000,
       });
       await direct.setContent(readFileSync(new URL(name, FOLDER), 'utf8'));
-      const wanted = await direct.locator('body').evaluate(describe);
-      const found = await shown(page).locator('body').evaluate(describe);
+      const selector = name === 'forms.html' ? 'td, p, b' : '*'; // controls and frames are replaced
+      const wanted = await direct.locator('body').evaluate(describe, selector);
+      const found = await shown(page).locator('body').evaluate(describe, selector);
 
-      wanted.forEach((line, i) => same(found[i], line, `${name}, element ${i}`));
+      for (const [i, line] of wanted.entries()) same(found[i], line, `${name}, element ${i}`);
       same(
         await shown(page)
           .locator('html')

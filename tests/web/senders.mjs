@@ -58,7 +58,7 @@ await browseMail(async (page, context) => {
   await open('weekly');
   await button('Unsubscribe').click();
   await dialog.getByRole('button', { name: 'Unsubscribe' }).click();
-  await card.getByText('Unsubscribed').waitFor();
+  await card.getByText('You have unsubscribed').waitFor();
 
   await open('daily');
   await button('Unsubscribe').click();

@@ -4,14 +4,17 @@ import json
 import pathlib
 import shutil
 import subprocess
+import sys
 import unittest
 
 from case import ADA, BOB
 from nodes import Cluster
 from support.list_server import ALLOW, ListServer
 from test_fidelity import BrowserCase
-from test_jmap import Client
 from test_pages import Flow, make, url_of
+
+sys.path.append(str(pathlib.Path(__file__).parents[1] / "program"))
+from test_jmap import Client  # noqa: E402
 
 READER = pathlib.Path(__file__).parents[2] / "web/src/mail/reader"
 

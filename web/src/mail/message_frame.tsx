@@ -54,13 +54,12 @@ interface FrameProps {
   html: string;
   files: MailFile[]; // has the inline images
   title: string;
-  kind?: string; // the class of the frame
   loadsRemote?: boolean;
   foldsQuotes?: boolean;
   onRemote?: () => void; // the message has remote images
 }
 
-function Frame({ html, files, title, kind = 'html', loadsRemote = false, foldsQuotes, onRemote }: FrameProps): JSX.Element {
+function Frame({ html, files, title, loadsRemote = false, foldsQuotes, onRemote }: FrameProps): JSX.Element {
   const frame = useRef<HTMLIFrameElement>(null);
   const [isLoaded, setLoaded] = useState(false);
   const [look, setLook] = useState<Look>();
@@ -122,7 +121,7 @@ function Frame({ html, files, title, kind = 'html', loadsRemote = false, foldsQu
           <iframe
             ref={frame}
             title={title}
-            class={kind}
+            class="html"
             src={loadsRemote ? 'message.html?pictures' : 'message.html'}
             sandbox="allow-same-origin allow-popups allow-popups-to-escape-sandbox"
             referrerpolicy="no-referrer"

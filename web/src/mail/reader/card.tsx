@@ -33,7 +33,7 @@ import { SenderBanners } from './banners.tsx';
 import { Highlighted } from './highlight.tsx';
 import { MessageBody } from './message_body.tsx';
 import { showSource } from './source.tsx';
-import { offersUnsubscribe, Unsubscribe } from './unsubscribe.tsx';
+import { ListBanner } from './unsubscribe.tsx';
 
 export type Load = (email: EmailSummary) => Promise<Email>;
 
@@ -142,7 +142,6 @@ export function MessageCard(props: CardProps): JSX.Element {
           </button>
         )}
         <span class="trailing">
-          {email && offersUnsubscribe(email) && <Unsubscribe email={email} keywords={summary.keywords} />}
           {!isExpanded && summary.hasAttachment && <Icon of={Paperclip} />}
           <time datetime={summary.receivedAt} title={date(summary.receivedAt)}>
             {shortTime(summary.receivedAt)}
@@ -178,6 +177,7 @@ export function MessageCard(props: CardProps): JSX.Element {
               ) : (
                 <SenderBanners email={email} colleagues={content.colleagues} />
               )}
+              <ListBanner email={email} keywords={summary.keywords} />
               <MessageBody email={email} title={t('Message')} />
             </>
           )}

@@ -68,7 +68,7 @@ export function RemoteImagesBanner({ email, isAllowed, isShown, setShown }: Remo
         </>
       }
     >
-      {isShown ? t('Images are shown in this message.') : t('Remote images are blocked to prevent tracking.')}
+      {isShown ? t('Images are shown in this message.') : t('Remote images are blocked.')}
     </Banner>
   );
 }

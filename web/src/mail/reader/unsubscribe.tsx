@@ -1,4 +1,5 @@
 /* Leaving a mailing list: by a request from the node (RFC 8058), or else by mail or on the list's page (RFC 2369). */
+import { Newspaper } from 'lucide-static';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
@@ -11,6 +12,7 @@ import { composeMailto } from '../open_composer.ts';
 import { changeMail } from '../store.ts';
 import type { Email, EmailSummary } from '../types.ts';
 import { nameOf } from './addresses.tsx';
+import { Banner } from './banners.tsx';
 
 declare module '../types.ts' {
   interface Responses {
@@ -27,11 +29,6 @@ function urlOf(email: Email, scheme: RegExp): URL | undefined {
 
 const mailtoOf = (email: Email): URL | undefined => urlOf(email, /^mailto:/i);
 const pageOf = (email: Email): URL | undefined => urlOf(email, /^https?:/i);
-
-/* An answer to forged mail would only confirm the address. */
-export function offersUnsubscribe(email: Email): boolean {
-  return !email.failedDmarc && Boolean(mailtoOf(email) ?? pageOf(email));
-}
 
 async function postUnsubscribe({ accountId, id }: Email): Promise<void> {
   await call(['Email/unsubscribe', { accountId, id }]);
@@ -81,7 +78,7 @@ function Choices({ email, close }: { email: Email; close: (isDone?: boolean) => 
   );
 }
 
-export function Unsubscribe({ email, keywords }: { email: Email } & Pick<EmailSummary, 'keywords'>): JSX.Element {
+export function ListBanner({ email, keywords }: { email: Email } & Pick<EmailSummary, 'keywords'>): JSX.Element | null {
   const [isDone, setDone] = useState(false);
 
   async function ask(): Promise<void> {
@@ -89,14 +86,22 @@ export function Unsubscribe({ email, keywords }: { email: Email } & Pick<EmailSu
 
     if (!(await showModal<boolean>({ title, render: (close) => <Choices email={email} close={close} /> }))) return;
     setDone(true);
-    showToast(t('You have been unsubscribed.'));
+    showToast(t('Unsubscribed.'));
   }
 
-  return isDone || keywords.$unsubscribed ? (
-    <span class="unsubscribe quiet">{t('Unsubscribed')}</span>
-  ) : (
-    <button type="button" class="unsubscribe plain" onClick={ask}>
-      {t('Unsubscribe')}
-    </button>
+  // An answer to forged mail would only confirm the address.
+  if (email.failedDmarc || !(mailtoOf(email) ?? pageOf(email))) return null;
+  if (isDone || keywords.$unsubscribed) return <Banner icon={Newspaper}>{t('You have unsubscribed from this list.')}</Banner>;
+  return (
+    <Banner
+      icon={Newspaper}
+      actions={
+        <button type="button" onClick={ask}>
+          {t('Unsubscribe')}
+        </button>
+      }
+    >
+      {t('Sent by a mailing list.')}
+    </Banner>
   );
 }
