@@ -1,11 +1,13 @@
 /* mailbox/directory_index.c - the directory's indexes (directory_index.h).
  *
- * A table's index is a sorted set of (term, record) pairs.  The terms of a user are the keys of some rare lines.  The
- * terms of an alias are the local parts of its targets, without detail.  Domains are left out, because their forms
- * depend on the table of domains; the terms of a record depend on that record alone. */
+ * A table's index is a sorted set of (term, record) pairs.  The terms of a user are the keys of some rare lines, and
+ * the names of the user's delegates.  The terms of an alias are the local parts of its targets, without detail.  Their
+ * domains are left out, because their forms depend on the table of domains; the terms of a record depend on that record
+ * alone. */
 #include "mailbox/directory_index.h"
 
 #include "lib/base/user_input.h"
+#include "mailbox/delegates.h"
 #include "mailbox/devices.h"
 #include "mailbox/directory_state.h"
 
@@ -65,6 +67,12 @@ static struct view line_term(enum directory_table t, const struct record *r, con
 	if (t == DIRECTORY_USERS && (view_equal(line->key, VIEW(DEVICE_KEY)) || view_equal(line->key, VIEW(APP_KEY)) ||
 				     view_equal(line->key, VIEW(BROWSER_LOGIN_LINK))))
 		return line->key;
+	if (t == DIRECTORY_USERS && view_equal(line->key, VIEW(DELEGATE_KEY))) {
+		struct view delegate = line->value;
+
+		(void)view_cut(&delegate, ' ');
+		return delegate;
+	}
 	if (t == DIRECTORY_ALIASES && view_equal(line->key, VIEW("target"))) /* a wildcard keeps the local part */
 		return address_term(view_starts(line->value, VIEW("*@")) ? r->name : line->value, arena);
 	return VIEW_NONE;
@@ -123,6 +131,11 @@ static struct record *next_with_term(const struct sorted_set *index, struct view
 const struct record *directory_next_user_with(const struct directory *d, const char *key, size_t *at)
 {
 	return next_with_term(&d->tables[DIRECTORY_USERS].index, view_str(key), at);
+}
+
+const struct record *directory_next_user_with_delegate(const struct directory *d, struct view delegate, size_t *at)
+{
+	return next_with_term(&d->tables[DIRECTORY_USERS].index, delegate, at);
 }
 
 const struct record *directory_next_alias_to(const struct directory *d, struct view address, size_t *at)

@@ -11,6 +11,9 @@
  * with *at = 0.  NULL: there are no more. */
 const struct record *directory_next_user_with(const struct directory *d, const char *key, size_t *at);
 
+/* Lends the next user who has a line for this delegate, valid or not (delegates.h).  Used as the function above. */
+const struct record *directory_next_user_with_delegate(const struct directory *d, struct view delegate, size_t *at);
+
 /* Lends the next alias, in order of name, that may have `address` as a target.  All that have it are among them,
  * however they spell it; so are aliases with the same local part in another domain.  Used as the function above. */
 const struct record *directory_next_alias_to(const struct directory *d, struct view address, size_t *at);
