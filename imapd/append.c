@@ -256,7 +256,7 @@ static enum run submit(struct imap_session *s, struct append *a)
 	a->submitted = true;
 	op->name = arena_copy(&op->arena, s->command.append.mailbox);
 	for (struct imap_append_message *m = a->first; m; m = m->next) {
-		op_add_message(op, join_parts(m), m->dated ? m->date : clock_unix_s(s->clock), m->flags.system & rights_flags(a->rights),
+		op_add_message(op, join_parts(m), m->dated ? m->date : clock_unix_s(s->clock), m->flags.system & acl_flags(a->rights),
 			       m->flags.keywords, a->rights & ACL_WRITE ? m->flags.n_keywords : 0);
 		for (struct imap_append_part *p = m->first; p; p = p->next)
 			buf_release(&p->octets);

@@ -41,7 +41,7 @@ static unsigned drop_pending(const struct op_result *r, uint32_t *from, uint32_t
 /* RFC 4314 4: copies have no flags for which the right is lacking.  Those that wait for a UID keep them. */
 static struct op *take_flags(struct imap_session *s, const struct op_result *r, const uint32_t *to, unsigned n)
 {
-	unsigned rights = rights_on(s, &r->target), flags = rights_flags(rights);
+	unsigned rights = rights_on(s, &r->target), flags = acl_flags(rights);
 	struct view keywords = VIEW_NONE;
 	struct ranges uids = { 0 };
 	struct mailbox *target;

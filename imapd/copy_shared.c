@@ -84,7 +84,7 @@ static void add_message(struct carrying *c, const struct message *m)
 
 	for (; c->rights & ACL_WRITE && n < KEYWORDS_MESSAGE_MAX && keyword_next(&keywords, &spelt[n]); n++)
 		names[n] = view_of(spelt[n].at, spelt[n].len);
-	op_add_message(c->op, blob_create(buf_view(&c->octets)), m->date, m->flags & rights_flags(c->rights), names, n);
+	op_add_message(c->op, blob_create(buf_view(&c->octets)), m->date, m->flags & acl_flags(c->rights), names, n);
 	c->numbers = mem_grow(c->numbers, c->op->n_messages, sizeof(*c->numbers));
 	c->numbers[c->op->n_messages - 1] = m->uid;
 	ranges_add(&c->found, m->uid);

@@ -273,7 +273,7 @@ void news_put_flags(const struct imap_session *s, const struct mailbox_info *inf
 	buf_puts(out, "* FLAGS (");
 	wire_put_all_flags(out, FLAGS_SYSTEM, info->keywords);
 	buf_puts(out, ")\r\n* OK [PERMANENTFLAGS (");
-	wire_put_all_flags(out, rights_flags(rights), rights & ACL_WRITE ? info->keywords : VIEW_NONE);
+	wire_put_all_flags(out, acl_flags(rights), rights & ACL_WRITE ? info->keywords : VIEW_NONE);
 	if (rights & ACL_WRITE && mailbox_has_room_for_keyword(info))
 		buf_puts(out, " \\*");
 	buf_puts(out, ")] Flags permitted\r\n");

@@ -50,8 +50,8 @@ static const struct need {
 	{ "FETCH", 0, ACL_READ, 0 },
 	{ "STORE", 0, ACL_READ, 0 }, /* rights for each flag: imapd/store.c */
 	{ "COPY", ACL_INSERT, ACL_READ, 0 },
-	{ "MOVE", ACL_INSERT, ACL_READ | ACL_MARK | ACL_EXPUNGE, 0 },
-	{ "REPLACE", ACL_INSERT, ACL_READ | ACL_MARK | ACL_EXPUNGE, 0 },
+	{ "MOVE", ACL_INSERT, ACL_TO_MOVE, 0 },
+	{ "REPLACE", ACL_INSERT, ACL_TO_MOVE, 0 },
 	{ "UIDBATCHES", 0, ACL_READ, 0 },
 	{ "SETACL", ACL_ADMINISTER, 0, 0 },
 	{ "DELETEACL", ACL_ADMINISTER, 0, 0 },
@@ -126,12 +126,6 @@ unsigned rights_on(const struct imap_session *s, const struct guid *mailbox)
 	return acl_rights(s->rights.base, mailbox, s->host->guest);
 }
 
-unsigned rights_flags(unsigned rights)
-{
-	return (rights & ACL_SEEN ? FLAG_SEEN : 0u) | (rights & ACL_MARK ? FLAG_DELETED : 0u) |
-	       (rights & ACL_WRITE ? FLAGS_SYSTEM & ~(unsigned)(FLAG_SEEN | FLAG_DELETED) : 0u);
-}
-
 static bool names(const struct imap_flags *flags, struct view keyword)
 {
 	for (unsigned i = 0; flags && i < flags->n_keywords; i++)
@@ -199,22 +193,13 @@ static enum fail check_above(struct imap_session *s, unsigned rights, bool *may,
 {
 	const struct imap_command *c = &s->command;
 	struct view name = c->family == IMAP_RENAME ? c->rename.to : c->create.mailbox;
-	struct mailbox *above;
+	unsigned has = 0;
+	enum fail fail = FAIL_NONE;
 
-	*may = false;
-	if (c->family == IMAP_RENAME && view_equal_nocase(c->rename.from, VIEW("INBOX")))
-		return FAIL_NONE;
-	for (size_t end = name.len; end-- > 0;) {
-		enum fail fail = name.at[end] == '/' ? home_find(s->rights.base, s->host->source(s->host),
-								 view_sub(name, 0, end), &above, why)
-						     : FAIL_NOTFOUND;
-
-		if (fail == FAIL_NONE)
-			*may = (rights_on(s, &mailbox_info(above)->id) & rights) == rights;
-		if (fail != FAIL_NOTFOUND)
-			return fail;
-	}
-	return FAIL_NONE;
+	if (c->family != IMAP_RENAME || !view_equal_nocase(c->rename.from, VIEW("INBOX")))
+		fail = acl_rights_above(s->rights.base, s->host->source(s->host), name, s->host->guest, &has, why);
+	*may = acl_has(has, rights);
+	return fail;
 }
 
 static enum run check(struct imap_session *s, bool *refused, struct buf *out)

@@ -3,7 +3,7 @@
  * The owner has all rights.  A guest is a user with whom the owner shares some mailboxes (mailbox/acl.h).  A guest's
  * session sees the account as filtered by acl_account_view, so the other mailboxes do not exist for any command.  The
  * table in rights.c lists the rights that are checked before each command runs.  The commands themselves check the
- * rights for individual flags, with rights_on and rights_flags. */
+ * rights for individual flags, with rights_on and acl_flags. */
 #ifndef IMAPD_RIGHTS_H
 #define IMAPD_RIGHTS_H
 
@@ -32,8 +32,6 @@ void rights_finish(struct rights *r);
 bool rights_are_stale(const struct imap_session *s);
 /* Returns the rights of the session's user on the mailbox. */
 unsigned rights_on(const struct imap_session *s, const struct guid *mailbox);
-/* Returns the system flags that these rights allow to change. */
-unsigned rights_flags(unsigned rights);
 /* Sets *out to a new reference to the account state, with only the mailboxes that LIST may show. */
 FAIL_CHECK enum fail rights_listed(struct imap_session *s, struct home **out, struct failure *why);
 /* Makes `op` remove `flags`, and the space-separated `keywords` that are not in `but` (may be NULL). */

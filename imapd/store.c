@@ -45,7 +45,7 @@ static struct op *op_of(struct imap_session *s, const struct together_part *p)
 /* A guest may change some flags only: the others stay as they are (RFC 4314 4).  Their STORE runs alone. */
 static unsigned ops_of_guest(struct imap_session *s, const struct together_part *p, struct op *ops[2])
 {
-	unsigned rights = rights_on(s, &s->mailbox), flags = rights_flags(rights);
+	unsigned rights = rights_on(s, &s->mailbox), flags = acl_flags(rights);
 	struct view keywords = rights & ACL_WRITE ? mailbox_info(s->shown.state)->keywords : VIEW_NONE;
 
 	ops[0] = op_of(s, p);
@@ -66,7 +66,7 @@ static unsigned ops_of_guest(struct imap_session *s, const struct together_part 
 /* May the guest change any of the flags that the command names? */
 static bool guest_may(const struct imap_session *s, const struct imap_store *c)
 {
-	unsigned rights = rights_on(s, &s->mailbox), flags = rights_flags(rights);
+	unsigned rights = rights_on(s, &s->mailbox), flags = acl_flags(rights);
 
 	if (c->mode == FLAGS_REPLACE)
 		return flags == FLAGS_SYSTEM || (flags && !c->if_unchanged); /* it may be two changes */

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <utlist.h>
 
+#include "jmapd/access.h"
+
 #include "lib/base/banned.h"
 
 struct batch {
@@ -88,20 +90,22 @@ static void name_messages(struct batch *batch, const json_t *errors)
 	}
 }
 
-static void run(struct batches *b, struct batch *batch, json_t *errors)
+/* Takes the reference to `error`, which may be NULL. */
+static void fail_all(const struct batch *batch, json_t *error, json_t *errors)
 {
-	json_t *error;
-
-	name_messages(batch, errors);
-	if (batch->op->n_uids == 0) {
-		op_unref(&batch->op);
-		return;
-	}
-	error = call_change(b->call, batch->op);
 	for (size_t i = 0; error && i < batch->n; i++)
 		if (!json_object_get(errors, batch->at[i].key))
 			(void)json_object_set(errors, batch->at[i].key, error);
 	json_decref(error);
+}
+
+static void run(struct batches *b, struct batch *batch, json_t *errors)
+{
+	name_messages(batch, errors);
+	if (batch->op->n_uids == 0)
+		op_unref(&batch->op);
+	else
+		fail_all(batch, call_change(b->call, batch->op), errors);
 }
 
 /* Returns the op's rank in the order of application: \Deleted and the expunge come last. */
@@ -131,6 +135,8 @@ void batches_run(struct batches **at, json_t *errors)
 
 	*at = NULL;
 	LL_SORT(b->all, by_phase);
+	LL_FOREACH(b->all, batch)
+		fail_all(batch, call_check_op(b->call, batch->op), errors);
 	LL_FOREACH_SAFE(b->all, batch, next) {
 		run(b, batch, errors);
 		mem_free(batch->at);

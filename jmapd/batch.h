@@ -2,7 +2,7 @@
  * so one commit and one wait for the disk.  Internal to jmapd/.
  *
  * All changes are planned against one account state, then applied in this order: flags, copies, moves, removals.  Once
- * a change to an Email fails, later steps skip that Email. */
+ * a change to an Email fails, later steps skip that Email.  If one is forbidden, all steps do. */
 #ifndef JMAPD_BATCH_H
 #define JMAPD_BATCH_H
 

@@ -170,3 +170,16 @@ void call_changes(struct call *c, json_t *created, json_t *updated, json_t *dest
 	for (size_t k = 0; k < LISTS; k++)
 		json_decref(lists[k]);
 }
+
+void call_no_changes(struct call *c, json_t *state)
+{
+	json_t *since = call_arg(c, "sinceState", JSON_STRING);
+
+	if (!since)
+		call_fail(c, "invalidArguments", "sinceState is missing");
+	for (size_t k = 0; k < LISTS; k++)
+		(void)json_object_set_new(c->out, list_names[k], json_array());
+	(void)json_object_set(c->out, "oldState", since);
+	(void)json_object_set_new(c->out, "newState", state);
+	(void)json_object_set_new(c->out, "hasMoreChanges", json_false());
+}

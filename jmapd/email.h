@@ -24,6 +24,9 @@ bool email_has_property(const char *name);
 json_t *email_property(struct call *c, const struct email *e, const char *name);
 /* True if the property has `value`, as Email/get returns it by default. */
 bool email_property_is(struct call *c, const struct email *e, const char *name, const json_t *value);
+/* Stores a message from another account, with the mailboxIds, keywords and receivedAt of `asked`.  Returns a new
+ * SetError, or NULL; *out is then the Email's entry in `created`. */
+json_t *email_add_copy(struct call *c, struct view message, const json_t *asked, json_t **out);
 /* Appends the raw message.  False: the call has failed. */
 bool email_read(struct call *c, const struct oid *blob, struct buf *out);
 

@@ -1,4 +1,5 @@
 /* jmapd/email_set.c - Email/set and /import (RFC 8621 4.6, 4.8): keywords, mailboxes and new messages. */
+#include "jmapd/access.h"
 #include "jmapd/batch.h"
 #include "jmapd/draft.h"
 #include "jmapd/email.h"
@@ -237,7 +238,7 @@ static json_t *admit(struct call *c, struct quota_usage *usage, const struct ema
 	}
 	json_decref(wanted);
 	if (f != FAIL_NONE)
-		return set_error("overQuota", why.text);
+		return set_error("overQuota", c->host->guest ? GUEST_OVER_QUOTA : why.text);
 	*usage = after;
 	return NULL;
 }
@@ -411,20 +412,87 @@ static void check_new(struct call *c, const json_t *asked, json_t **error)
 		add_invalid(error, "receivedAt", NULL);
 }
 
+/* Takes the reference to `message`.  Keywords that a guest may not set are dropped (RFC 4314 4). */
+static json_t *append(struct call *c, const struct email_index_mailbox *box, struct blob *message, const json_t *asked,
+		      int64_t date)
+{
+	const unsigned rights = call_rights(c, c->mails->home, &box->id);
+	struct op *op = op_create(OP_APPEND);
+	json_t *keywords = json_object();
+
+	op->name = arena_copy(&op->arena, mailbox_info(box->mailbox)->name);
+	(void)patch_set(keywords, asked, "keywords");
+	(void)put_marks(op, keywords, NULL);
+	json_decref(keywords);
+	(void)time_of_json(json_object_get(asked, "receivedAt"), &date);
+	op_add_message(op, message, date, op->flags & acl_flags(rights), op->keywords,
+		       acl_has(rights, ACL_WRITE) ? op->n_keywords : 0);
+	op->flags = op->n_keywords = 0;
+	return call_change(c, op);
+}
+
+/* Removes from `boxes` those that already have the Email.  Returns an error if the user may not add to another. */
+static json_t *keep_lacking(struct call *c, const struct oid *blob, json_t *boxes)
+{
+	const char *id;
+	struct email e;
+	json_t *on;
+	void *next;
+
+	json_object_foreach_safe(boxes, next, id, on) {
+		const struct email_index_mailbox *box = find_box(c->mails, id);
+
+		if (email_find(c->mails, blob, &e) && is_in(c->mails, &e, box))
+			(void)json_object_del(boxes, id);
+		else if (!acl_has(call_rights(c, c->mails->home, &box->id), ACL_INSERT))
+			return permission_error();
+	}
+	return NULL;
+}
+
+/* As `add`, but appends to each mailbox, since a guest may be unable to read the first copy.  An identical Email stays
+ * in its mailboxes. */
+static json_t *add_to_each(struct call *c, struct quota_usage *usage, struct blob *message, const json_t *asked,
+			   int64_t date, json_t **out)
+{
+	json_t *boxes = real_boxes(c, json_object_get(asked, "mailboxIds")), *on;
+	json_t *error = keep_lacking(c, &message->id, boxes);
+	const char *id;
+	struct email e;
+
+	if (!error)
+		error = admit(c, usage, &(struct email){ 0 }, message->len, boxes);
+	json_object_foreach(boxes, id, on) {
+		const struct email_index_mailbox *box = find_box(c->mails, id);
+
+		if (!error)
+			error = box ? append(c, box, blob_ref(message), asked, date)
+				    : invalid_property("mailboxIds", "there is no such mailbox");
+	}
+	if (!error && email_find(c->mails, &message->id, &e))
+		describe(&message->id, &e, out);
+	else if (!error)
+		*out = json_pack("{s:o, s:o, s:n, s:I}", "id", id_of_email(&message->id), "blobId",
+				 id_of_email(&message->id), "threadId", "size", (json_int_t)message->len);
+	json_decref(boxes);
+	blob_unref(&message);
+	return error;
+}
+
 /* Stores a message as a new Email, after check_new.  `date`: the default for receivedAt.  *out: the Email's entry in
  * `created`. */
 static json_t *add(struct call *c, struct quota_usage *usage, struct blob *octets, const json_t *asked, int64_t date,
 		   json_t **out)
 {
-	json_t *boxes = json_object_get(asked, "mailboxIds"), *keywords, *error;
+	json_t *boxes = json_object_get(asked, "mailboxIds"), *error;
 	const struct oid id = octets->id;
 	const char *box = json_object_iter_key(json_object_iter(boxes));
 	struct guid guid;
 	struct email e;
-	struct op *op;
 
+	if (c->host->guest)
+		return add_to_each(c, usage, octets, asked, date, out);
 	(void)box_of_id(call_id(c, view_str(box)), &guid);
-	(void)time_of_json(json_object_get(asked, "receivedAt"), &date);
 	if (email_find(c->mails, &id, &e) && is_in(c->mails, &e, email_index_find_mailbox(c->mails, &guid))) {
 		/* Identical bytes are the same Email: the client is retrying after a lost response. */
 		blob_unref(&octets);
@@ -436,15 +504,7 @@ static json_t *add(struct call *c, struct quota_usage *usage, struct blob *octet
 		blob_unref(&octets);
 		return error;
 	}
-	op = op_create(OP_APPEND);
-	op->name = arena_copy(&op->arena, mailbox_info(email_index_find_mailbox(c->mails, &guid)->mailbox)->name);
-	keywords = json_object();
-	(void)patch_set(keywords, asked, "keywords");
-	(void)put_marks(op, keywords, NULL);
-	json_decref(keywords);
-	op_add_message(op, octets, date, op->flags, op->keywords, op->n_keywords);
-	op->flags = op->n_keywords = 0;
-	error = call_change(c, op);
+	error = append(c, email_index_find_mailbox(c->mails, &guid), octets, asked, date);
 	if (!error)
 		error = file_new(c, &id, boxes);
 	if (!error && email_find(c->mails, &id, &e))
@@ -464,7 +524,8 @@ static json_t *create(struct call *c, const json_t *asked, json_t **out)
 		return error;
 	if (!call_quota(c, &usage))
 		return set_error("serverUnavailable", c->text);
-	count_destroyed(c, &usage);
+	if (!c->host->guest) /* who may lack the right to destroy them */
+		count_destroyed(c, &usage);
 	buf_init(&octets, MESSAGE_LEN_MAX);
 	error = draft_write(c, asked, &octets);
 	if (!error)
@@ -522,6 +583,19 @@ static json_t *import_one(struct call *c, const json_t *asked, json_t **out)
 		error = add(c, &usage, blob_create(buf_view(&octets)), asked, find_received(c, buf_view(&octets)), out);
 	buf_finish(&octets);
 	return error;
+}
+
+json_t *email_add_copy(struct call *c, struct view message, const json_t *asked, json_t **out)
+{
+	struct quota_usage usage;
+	json_t *error = NULL;
+
+	check_new(c, asked, &error);
+	if (error)
+		return error;
+	if (!call_quota(c, &usage))
+		return set_error("serverUnavailable", c->text);
+	return add_to_each(c, &usage, blob_create(message), asked, clock_unix_s(c->host->clock), out);
 }
 
 void email_set(struct call *c)

@@ -1,6 +1,6 @@
 /* jmapd/jmapd.h - JMAP for mail (RFC 8620, RFC 8621): turns a JSON request into a JSON response.
  *
- * A request is a list of method calls, run in order.  Each call reads one state of the user's account and changes it by
+ * A request is a list of method calls, run in order.  Each call reads one state of an account and changes it by
  * ops, as the other protocols do.  Ids and state strings are the same on every node: an Email is named by its blob, a
  * mailbox by its guid, a state by its MODSEQ.
  *
@@ -12,14 +12,15 @@
 #include <jansson.h>
 
 #include "lib/base/rng.h"
+#include "mailbox/acl.h"
 #include "mailbox/directory.h"
 #include "mailbox/op.h"
+#include "mailbox/quota.h"
 #include "mailbox/search/index.h"
-
-#define JMAP_SESSION_STATE "5" /* the Session object changes only between program versions */
 
 struct auth_record;
 struct email_index;
+struct jmap_login;
 struct mail_copy;
 struct outline_request;
 struct smtp_submission;
@@ -32,9 +33,13 @@ struct jmap_memory {
 	bool was_refused;                   /* jmap_download has failed for lack of memory */
 };
 
-/* The services that a request needs from its node, for one user. */
+/* The services that a request needs from its node, for one account. */
 struct jmap_host {
-	struct view user;           /* the account's owner */
+	struct view user; /* the account's owner */
+	/* The user who is a guest in the account; NULL for its owner and delegates.  A guest's `mails` and `past` have
+	 * only what is shared (acl_guest_view). */
+	const struct acl_person *guest;
+	struct jmap_login *login;   /* of the request */
 	struct view address;        /* the client's address, as in smtpd.h */
 	struct source *source;      /* blocking */
 	struct jmap_memory *memory; /* of the request */
@@ -48,7 +53,13 @@ struct jmap_host {
 	 */
 	void (*begin_write)(struct jmap_host *h);
 	void (*end_write)(struct jmap_host *h);
-	/* Takes ownership of `op`, applies it, and blocks until it is durable. */
+	/* Runs work(arg), which may open another account.  Other requests may use this account meanwhile. */
+	void (*suspend_for)(struct jmap_host *h, void (*work)(void *arg), void *arg);
+	/* Reads the quota usage of the whole account, in the state that `mails` gave last. */
+	enum fail (*quota)(struct jmap_host *h, struct quota_usage *out, struct failure *why);
+	/* True if the user may apply `op` to that state. */
+	bool (*permits)(struct jmap_host *h, const struct op *op);
+	/* Takes ownership of `op`, applies it, and blocks until it is durable.  FAIL_REFUSED unless it is permitted. */
 	enum fail (*change)(struct jmap_host *h, struct op *op, struct failure *why);
 	/* Returns a reference to the directory, which has the user's sender addresses and other settings. */
 	struct directory *(*directory)(struct jmap_host *h);
@@ -68,28 +79,76 @@ struct jmap_host {
 	enum fail (*post_form)(struct jmap_host *h, const char *url, const char *form, struct failure *why);
 	/* Cancels delivery of the queue entry `id` to the recipients that cannot have received it yet. */
 	enum fail (*take_back)(struct jmap_host *h, struct view id, struct failure *why);
+	/* Stores a blob for an hour.  A guest's uploads and the owner's are invisible to each other. */
+	enum fail (*upload)(struct jmap_host *h, struct view content, struct oid *id, struct failure *why);
 	/* True if the user uploaded this blob recently.  `source` can then read it; *size is its length in bytes. */
 	bool (*has_uploaded)(struct jmap_host *h, const struct oid *blob, uint64_t *size);
 };
+
+/* Accounts and logins. --------------------------------------------------------------------------------------------- */
 
 /* Length of the unique id of a user's account. */
 #define JMAP_ACCOUNT_LEN 24u
 void jmap_account_id(struct view user, char out[JMAP_ACCOUNT_LEN + 1]);
 
-/* Returns a new Session object (RFC 8620 2).  `base`: "https://mail.example.org", without a trailing slash.
- * `message_max`: the size limit for sent messages, in bytes. */
-json_t *jmap_session(struct view user, struct view base, size_t message_max);
+/* In order of decreasing access. */
+enum jmap_access {
+	JMAP_OWNER,
+	JMAP_DELEGATE, /* mailbox/delegates.h */
+	JMAP_GUEST,    /* mailbox/acl.h */
+};
+
+struct jmap_account {
+	struct view owner;
+	char id[JMAP_ACCOUNT_LEN + 1];
+	enum jmap_access access;
+	bool is_read_only;
+};
+
+/* The accounts of a session: the user's own, then the others by owner. */
+struct jmap_accounts {
+	struct arena arena;
+	struct jmap_account *at;
+	size_t n, capacity;
+	char state[24]; /* of the Session object; the same on all nodes that have these accounts */
+};
+
+/* A list is built by _init, _add for each other account, and _complete. */
+void jmap_accounts_init(struct jmap_accounts *all, struct view user);
+void jmap_accounts_add(struct jmap_accounts *all, struct view owner, enum jmap_access access, bool is_read_only);
+void jmap_accounts_complete(struct jmap_accounts *all);
+void jmap_accounts_finish(struct jmap_accounts *all);
+/* Returns the owner's account, or NULL. */
+const struct jmap_account *jmap_accounts_find(const struct jmap_accounts *all, struct view owner);
+
+/* The user who makes a request. */
+struct jmap_login {
+	struct view user;
+	struct view person; /* who authenticated: the same, or the WHO of USER*WHO */
+	struct jmap_memory *memory;
+	size_t message_max; /* the size limit for sent messages, in bytes */
+	/* Lists the accounts that the user can access now. */
+	void (*list)(struct jmap_login *l, struct jmap_accounts *out);
+	/* Opens one of them; may block.  Any other open account must be suspended.  account->owner is valid until
+	 * `close`.  FAIL_NOTFOUND: the user has no access to such an account on this node. */
+	enum fail (*open)(struct jmap_login *l, struct view id, struct jmap_account *account, struct jmap_host **out,
+			  struct failure *why);
+	void (*close)(struct jmap_login *l, struct jmap_host *h);
+};
+
+/* Returns a new Session object (RFC 8620 2).  `base`: "https://mail.example.org", without a trailing slash. */
+json_t *jmap_session(struct jmap_login *login, struct view base);
 
 /* Runs a request (RFC 8620 3.3) and returns a new reference to the response.  *status is the HTTP status; unless it is
  * 200, the response is a problem details object (3.6.1). */
-json_t *jmap_run_request(struct jmap_host *h, const json_t *request, unsigned *status);
+json_t *jmap_run_request(struct jmap_login *login, const json_t *request, unsigned *status);
 
 /* Push (RFC 8620 7). ----------------------------------------------------------------------------------------------- */
 
 /* The account state that a client knows. */
 struct jmap_state {
-	uint64_t modseq; /* identifies the account state */
-	uint64_t came;   /* changes whenever messages are added to a mailbox */
+	uint64_t modseq;      /* identifies the account state */
+	uint64_t came;        /* changes whenever messages are added to a mailbox */
 	uint64_t preferences; /* changes whenever the Preferences do */
 };
 FAIL_CHECK enum fail jmap_state_read(struct home *h, struct source *s, struct jmap_state *out, struct failure *why);
@@ -98,6 +157,11 @@ FAIL_CHECK enum fail jmap_state_read(struct home *h, struct source *s, struct jm
 unsigned jmap_push_types(struct view names);
 /* Returns a new StateChange (7.1) for these types, or NULL if none of them has changed. */
 json_t *jmap_state_change(struct view user, unsigned types, const struct jmap_state *was, const struct jmap_state *is);
+
+/* Returns the mask of the types that are announced for an account with this access. */
+unsigned jmap_push_types_for(enum jmap_access access);
+/* Returns a new StateChange which says that the session has changed, or NULL if `types` do not ask for that. */
+json_t *jmap_session_change(const struct jmap_accounts *accounts, unsigned types);
 
 /* Appends the content of a blob: a message, a body part or an upload.  FAIL_NOTFOUND: no such blob.  FAIL_LATER:
  * h->memory refused the reservation, or the node is thin and offline. */

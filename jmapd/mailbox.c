@@ -1,6 +1,8 @@
 /* jmapd/mailbox.c - Mailbox/get and /changes (RFC 8621 2.1, 2.2). */
 #include "jmapd/mailbox.h"
 
+#include "jmapd/mailbox_rights.h"
+
 #include "lib/base/banned.h"
 
 /* Names. ----------------------------------------------------------------------------------------------------------- */
@@ -60,18 +62,10 @@ uint64_t jmap_mailbox_sort_order(const struct home *h, const struct mailbox_info
 
 /* Mailbox/get. ----------------------------------------------------------------------------------------------------- */
 
-json_t *jmap_mailbox_rights(bool is_inbox)
-{
-	return json_pack("{s:b, s:b, s:b, s:b, s:b, s:b, s:b, s:b, s:b}", "mayReadItems", 1, "mayAddItems", 1,
-			 "mayRemoveItems", 1, "maySetSeen", 1, "maySetKeywords", 1, "mayCreateChild", 1, "mayRename",
-			 (int)!is_inbox, "mayDelete", (int)!is_inbox, "maySubmit", 1);
-}
-
 json_t *jmap_mailbox_describe(struct call *c, const struct email_index_mailbox *box)
 {
 	const struct mailbox_info *info = mailbox_info(box->mailbox);
 	const struct email_index_mailbox *parent = jmap_mailbox_parent(c->mails, info->name);
-	const bool inbox = view_equal(info->name, VIEW("INBOX"));
 	json_t *all = json_pack("{s:o, s:o, s:o, s:I, s:i, s:i, s:i, s:i, s:b}", "name",
 				json_of_text(jmap_mailbox_leaf_name(info->name)), "parentId",
 				parent ? id_of_box(&parent->id) : json_null(), "role", role_of(info), "sortOrder",
@@ -80,8 +74,19 @@ json_t *jmap_mailbox_describe(struct call *c, const struct email_index_mailbox *
 				"unreadThreads", (int)box->unread_threads, "isSubscribed",
 				(int)home_is_subscribed(c->mails->home, info->name));
 
-	(void)json_object_set_new(all, "myRights", jmap_mailbox_rights(inbox));
+	(void)json_object_set_new(all, "myRights", jmap_mailbox_rights(c, box));
 	(void)json_object_set_new(all, "id", id_of_box(&box->id));
+	return all;
+}
+
+/* Clients that do not use the capability get shareWith only if they name it. */
+static json_t *describe_shared(struct call *c, const struct email_index_mailbox *box)
+{
+	const json_t *wanted = call_arg(c, "properties", JSON_ARRAY);
+	json_t *all = jmap_mailbox_describe(c, box);
+
+	if (wanted ? is_wanted(wanted, "shareWith") : c->request->uses_sharing)
+		(void)json_object_set_new(all, "shareWith", jmap_mailbox_share_with(c, &box->id));
 	return all;
 }
 
@@ -93,7 +98,7 @@ static json_t *put_box(struct call *c, struct view id, void *ctx)
 	(void)ctx;
 	email_index_build_threads(c->mails);
 	box = box_of_id(id, &guid) ? email_index_find_mailbox(c->mails, &guid) : NULL;
-	return box ? jmap_mailbox_describe(c, box) : NULL;
+	return box ? describe_shared(c, box) : NULL;
 }
 
 static void put_all(struct call *c, json_t *list, void *ctx)
@@ -102,7 +107,7 @@ static void put_all(struct call *c, json_t *list, void *ctx)
 	email_index_build_threads(c->mails);
 	for (unsigned i = 0; i < c->mails->n_boxes; i++)
 		if (c->mails->boxes[i].mailbox)
-			(void)json_array_append_new(list, jmap_mailbox_describe(c, &c->mails->boxes[i]));
+			(void)json_array_append_new(list, describe_shared(c, &c->mails->boxes[i]));
 }
 
 void mailbox_get(struct call *c)
@@ -111,7 +116,7 @@ void mailbox_get(struct call *c)
 		 &(struct getting){ .put = put_box,
 				    .all = put_all,
 				    .properties = "name parentId role sortOrder totalEmails unreadEmails totalThreads "
-						  "unreadThreads myRights isSubscribed" });
+						  "unreadThreads myRights isSubscribed shareWith" });
 }
 
 /* Mailbox/changes. ------------------------------------------------------------------------------------------------- */
@@ -140,7 +145,7 @@ static bool is_same(struct call *c, struct home *was, const struct mailbox *old,
 	       jmap_mailbox_sort_order(was, mailbox_info(old)) ==
 		       jmap_mailbox_sort_order(c->mails->home, mailbox_info(new)) &&
 	       home_is_subscribed(was, name) == home_is_subscribed(c->mails->home, name) &&
-	       has_same_parent(c, was, name);
+	       has_same_parent(c, was, name) && jmap_mailbox_has_same_rights(c, was, mailbox_info(new));
 }
 
 /* Marks in `touched`, by index, the mailboxes whose counts may have changed through other mailboxes: a thread counts as

@@ -11,8 +11,6 @@ struct view jmap_mailbox_leaf_name(struct view name);
 /* Returns the parent of the mailbox with this full name, or NULL. */
 const struct email_index_mailbox *jmap_mailbox_parent(const struct email_index *m, struct view name);
 
-/* Returns a new myRights object. */
-json_t *jmap_mailbox_rights(bool is_inbox);
 /* Returns a new Mailbox object.  Call email_index_build_threads first. */
 json_t *jmap_mailbox_describe(struct call *c, const struct email_index_mailbox *box);
 

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "jmapd/mailbox.h"
+#include "jmapd/mailbox_rights.h"
 #include "mailbox/mime/text.h"
 
 #include "lib/base/banned.h"
@@ -194,9 +195,9 @@ static json_t *check_asked(struct call *c, const struct email_index_mailbox *box
 	email_index_build_threads(c->mails);
 	has = box ? jmap_mailbox_describe(c, box)
 		  : json_pack("{s:i, s:i, s:i, s:i, s:o}", "totalEmails", 0, "unreadEmails", 0, "totalThreads", 0,
-			      "unreadThreads", 0, "myRights", jmap_mailbox_rights(false));
+			      "unreadThreads", 0, "myRights", jmap_mailbox_rights(c, NULL));
 	json_object_foreach((json_t *)asked, key, value) {
-		if (json_equal(value, json_object_get(has, key)) ||
+		if (json_equal(value, json_object_get(has, key)) || is_share_with(key) ||
 		    (!box && strcmp(key, "role") == 0 && creates_snoozed(asked)))
 			continue;
 		if (strcmp(key, "myRights") == 0 && json_is_object(value))
@@ -209,7 +210,13 @@ static json_t *check_asked(struct call *c, const struct email_index_mailbox *box
 	if (!box && !json_object_get(asked, "name"))
 		add_invalid(&error, "name", "a mailbox needs a name");
 	json_decref(has);
-	return error;
+	return error ? error : jmap_mailbox_check_sharing(c, box ? &box->id : NULL, asked);
+}
+
+/* Otherwise a new mailbox inherits its parent's grants. */
+static bool is_shared_at_creation(const json_t *asked)
+{
+	return json_is_object(json_object_get(asked, "shareWith"));
 }
 
 /* Returns the properties that the client does not know yet, a reference. */
@@ -226,9 +233,23 @@ static json_t *describe_new(struct call *c, const struct email_index_mailbox *bo
 	return all;
 }
 
-static json_t *create(struct call *c, const json_t *asked, json_t **out)
+/* Sets the properties that OP_CREATE does not.  A guest's mailbox keeps the defaults, which the response reports. */
+static json_t *set_up(struct call *c, struct view name, const json_t *asked)
 {
 	const json_t *subscribed = json_object_get(asked, "isSubscribed");
+	const bool is_guest = c->host->guest;
+	json_t *error = is_guest ? NULL : subscribe(c, name, subscribed ? subscribed : json_true());
+	const struct email_index_mailbox *made;
+
+	if (!error && !is_guest && (made = email_index_find_named(c->mails, name)))
+		error = put_in_order(c, mailbox_info(made->mailbox), json_object_get(asked, "sortOrder"));
+	if (!error && is_shared_at_creation(asked) && (made = email_index_find_named(c->mails, name)))
+		error = jmap_mailbox_share(c, made->id, asked);
+	return error;
+}
+
+static json_t *create(struct call *c, const json_t *asked, json_t **out)
+{
 	json_t *error = check_asked(c, NULL, asked);
 	const struct email_index_mailbox *made;
 	struct buf name;
@@ -243,9 +264,7 @@ static json_t *create(struct call *c, const json_t *asked, json_t **out)
 	(void)use_of(c, NULL, json_object_get(asked, "role"), &op->special_use);
 	error = change_name(c, op, asked);
 	if (!error)
-		error = subscribe(c, buf_view(&name), subscribed ? subscribed : json_true());
-	if (!error && (made = email_index_find_named(c->mails, buf_view(&name))))
-		error = put_in_order(c, mailbox_info(made->mailbox), json_object_get(asked, "sortOrder"));
+		error = set_up(c, buf_view(&name), asked);
 	if (!error && (made = email_index_find_named(c->mails, buf_view(&name))))
 		*out = describe_new(c, made, asked);
 	buf_finish(&name);
@@ -260,8 +279,8 @@ static void run_batch(struct call *c, struct op *batch)
 		json_decref(call_change(c, batch));
 }
 
-/* Adds the steps that create the mailbox, and {its name: `key`} to `planned`.  Skips a mailbox that has a role or is
- * likely to be refused. */
+/* Adds the steps that create the mailbox, and {its name: `key`} to `planned`.  Skips a mailbox that has a role, is
+ * shared, or is likely to be refused. */
 static void plan_creation(struct call *c, const char *key, const json_t *asked, json_t *planned, struct op **batch)
 {
 	json_t *error = check_asked(c, NULL, asked);
@@ -270,7 +289,7 @@ static void plan_creation(struct call *c, const char *key, const json_t *asked, 
 	struct view name;
 
 	json_decref(error);
-	if (error || json_is_string(json_object_get(asked, "role")))
+	if (error || json_is_string(json_object_get(asked, "role")) || is_shared_at_creation(asked))
 		return;
 	buf_init(&buffer, SIZE_MAX);
 	put_name(c, NULL, asked, &buffer);
@@ -313,7 +332,8 @@ static void create_many(struct call *c, json_t *ready, json_t *made)
 	json_t *planned, *value;
 	const char *key;
 
-	if (json_object_size(ready) < 2 || !op_batch_pays_off(c->mails->home, 2 * json_object_size(ready)))
+	if (c->host->guest || json_object_size(ready) < 2 ||
+	    !op_batch_pays_off(c->mails->home, 2 * json_object_size(ready)))
 		return;
 	planned = json_object();
 	json_object_foreach(ready, key, value)
@@ -366,8 +386,10 @@ static json_t *update(struct call *c, struct view id, const json_t *patch)
 	if (!error && box)
 		error = put_in_order(c, mailbox_info(box->mailbox), json_object_get(patch, "sortOrder"));
 	box = find_box(c, id);
-	return error || !box ? error
-			     : subscribe(c, mailbox_info(box->mailbox)->name, json_object_get(patch, "isSubscribed"));
+	if (!error && box)
+		error = subscribe(c, mailbox_info(box->mailbox)->name, json_object_get(patch, "isSubscribed"));
+	box = find_box(c, id);
+	return error || !box ? error : jmap_mailbox_share(c, box->id, patch);
 }
 
 /* Returns why the mailbox cannot be destroyed, or NULL. */

@@ -17,10 +17,12 @@
 #define CALLS_MAX   64u  /* per request */
 
 struct request {
-	struct jmap_host *host;
-	char account[JMAP_ACCOUNT_LEN + 1];
-	json_t *created; /* {creation id: id} (RFC 8620 5.3) */
-	json_t *answers; /* [[name, arguments, id], …] */
+	struct jmap_login *login;
+	struct jmap_host *host;      /* the open account; NULL: none */
+	struct jmap_account account; /* if `host` is set */
+	bool uses_sharing;           /* the client knows mayShare and shareWith */
+	json_t *created;             /* {creation id: id} (RFC 8620 5.3) */
+	json_t *answers;             /* [[name, arguments, id], …] */
 };
 
 struct call {
@@ -55,7 +57,7 @@ void call_put_or_null(struct call *c, const char *name, json_t *some);
 
 /* Sets c->mails to the account's newest state.  False: the call has failed. */
 bool call_mails(struct call *c);
-/* Reads the quota usage of c->mails.  False: the call has failed. */
+/* Reads the account's quota usage, after call_mails.  False: the call has failed. */
 bool call_quota(struct call *c, struct quota_usage *out);
 
 /* Returns an argument, or NULL if it is missing or null.  Fails the call if the argument has another type. */
@@ -88,6 +90,8 @@ bool is_listed(const char *names, struct view name);
 struct home *call_since(struct call *c);
 /* Responds with one page of these lists, and takes their references.  Their order must be the same on every node. */
 void call_changes(struct call *c, json_t *created, json_t *updated, json_t *destroyed);
+/* Responds that nothing has changed, except the state.  Takes the reference to `state`. */
+void call_no_changes(struct call *c, json_t *state);
 /* Returns the page size in ids: maxChanges, or by default the limit of one X/get. */
 uint64_t call_changes_limit(struct call *c);
 
@@ -134,10 +138,17 @@ void call_set(struct call *c, const struct setting *s);
 /* Takes ownership of `op`, applies it, and refreshes c->mails.  Returns a new SetError, or NULL on success. */
 json_t *call_change(struct call *c, struct op *op);
 
+/* These return a new Account object (RFC 8620 2), and the session's state. */
+json_t *describe_account(const struct jmap_login *login, const struct jmap_account *account);
+json_t *session_state(struct jmap_login *login);
+
 method core_echo, mailbox_get, mailbox_changes, mailbox_query, mailbox_set, thread_get, thread_changes, email_get,
 	email_changes, email_query, email_set, email_import;
 method mailbox_keywords, mailbox_query_changes, email_query_changes, email_copy, email_parse, blob_copy, snippet_get;
 method email_unsubscribe;
+method principal_get, principal_changes, principal_query, principal_query_changes, principal_set;
+method share_notification_get, share_notification_changes, share_notification_query, share_notification_query_changes,
+	share_notification_set;
 method identity_get, identity_changes, identity_set;
 method submission_get, submission_changes, submission_query, submission_query_changes, submission_set;
 method vacation_get, vacation_set, quota_get, quota_changes, quota_query, quota_query_changes;

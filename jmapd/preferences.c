@@ -33,9 +33,10 @@ uint64_t preferences_version(const struct home *h)
 	return version;
 }
 
-json_t *preferences_describe(size_t message_max)
+json_t *preferences_describe(const struct jmap_login *login, const struct jmap_account *account)
 {
-	(void)message_max;
+	(void)login;
+	(void)account;
 	return json_pack("{s:i, s:i, s:i, s:i}", "maxKeys", (int)KEYS_MAX, "maxSizeKey", (int)KEY_MAX, "maxSizeValue",
 			 (int)VALUE_MAX, "maxSizeValues", (int)TOTAL_MAX);
 }

@@ -13,6 +13,9 @@ static const char *const types[] = { "Mailbox", "Email", "Thread", "EmailSubmiss
 #define N_TYPES     (sizeof(types) / sizeof(types[0]))
 #define PREFERENCES (1u << (N_TYPES - 2))
 #define DELIVERY    (1u << (N_TYPES - 1))
+#define SESSION     (1u << N_TYPES)
+
+#define SESSION_TYPE "ShareNotification" /* share_notification.c */
 
 unsigned jmap_push_types(struct view names)
 {
@@ -24,8 +27,27 @@ unsigned jmap_push_types(struct view names)
 		for (unsigned i = 0; i < N_TYPES; i++)
 			if (view_equal(name, view_str(types[i])) || view_equal(name, VIEW("*")))
 				mask |= 1u << i;
+		if (view_equal(name, VIEW(SESSION_TYPE)) || view_equal(name, VIEW("*")))
+			mask |= SESSION;
 	}
 	return mask;
+}
+
+unsigned jmap_push_types_for(enum jmap_access access)
+{
+	const unsigned mail = jmap_push_types(VIEW("Mailbox,Email,Thread,EmailDelivery"));
+
+	if (access == JMAP_OWNER)
+		return jmap_push_types(VIEW("*"));
+	return access == JMAP_DELEGATE ? mail | jmap_push_types(VIEW("EmailSubmission")) : mail;
+}
+
+json_t *jmap_session_change(const struct jmap_accounts *accounts, unsigned mask)
+{
+	if (!(mask & SESSION))
+		return NULL;
+	return json_pack("{s:s, s:{s:{s:s}}}", "@type", "StateChange", "changed", accounts->at[0].id, SESSION_TYPE,
+			 accounts->state);
 }
 
 enum fail jmap_state_read(struct home *h, struct source *s, struct jmap_state *out, struct failure *why)

@@ -19,11 +19,9 @@ static void add_quota(json_t *all, const char *id, uint64_t used, uint64_t limit
 
 bool call_quota(struct call *c, struct quota_usage *out)
 {
-	struct directory *d = c->host->directory(c->host);
 	struct failure why;
-	enum fail f = quota_usage_read(directory_quota(d, c->host->user), c->mails->home, c->host->source, out, &why);
+	const enum fail f = c->host->quota(c->host, out, &why);
 
-	directory_unref(&d);
 	if (f != FAIL_NONE)
 		call_fail_with(c, f, &why);
 	return f == FAIL_NONE;

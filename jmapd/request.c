@@ -2,10 +2,11 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "jmapd/access.h"
 #include "jmapd/completion.h"
 #include "jmapd/memory.h"
-#include "jmapd/method.h"
 #include "jmapd/preferences.h"
+#include "jmapd/principal.h"
 #include "jmapd/reference.h"
 #include "jmapd/snoozed.h"
 
@@ -16,6 +17,9 @@
 #define SUBMISSION "urn:ietf:params:jmap:submission"
 #define VACATION   "urn:ietf:params:jmap:vacationresponse"
 #define QUOTA      "urn:ietf:params:jmap:quota"
+#define PRINCIPALS "urn:ietf:params:jmap:principals"
+#define OWNER      PRINCIPALS ":owner"
+#define MAIL_SHARE MAIL ":share"
 #define PROBLEM    "urn:ietf:params:jmap:error:"
 #define UPLOAD_MAX MESSAGE_LEN_DEFAULT
 
@@ -26,6 +30,16 @@ static const struct method_entry {
 } methods[] = {
 	{ "Core/echo", CORE, core_echo },
 	{ "Blob/copy", CORE, blob_copy, .writes = true },
+	{ "Principal/get", PRINCIPALS, principal_get },
+	{ "Principal/changes", PRINCIPALS, principal_changes },
+	{ "Principal/query", PRINCIPALS, principal_query },
+	{ "Principal/queryChanges", PRINCIPALS, principal_query_changes },
+	{ "Principal/set", PRINCIPALS, principal_set },
+	{ "ShareNotification/get", PRINCIPALS, share_notification_get },
+	{ "ShareNotification/changes", PRINCIPALS, share_notification_changes },
+	{ "ShareNotification/query", PRINCIPALS, share_notification_query },
+	{ "ShareNotification/queryChanges", PRINCIPALS, share_notification_query_changes },
+	{ "ShareNotification/set", PRINCIPALS, share_notification_set },
 	{ "Mailbox/get", MAIL, mailbox_get },
 	{ "Mailbox/changes", MAIL, mailbox_changes },
 	{ "Mailbox/query", MAIL, mailbox_query },
@@ -66,44 +80,48 @@ static const struct method_entry {
 
 /* Account capabilities. -------------------------------------------------------------------------------------------- */
 
-static json_t *describe_mail(size_t message_max)
+static json_t *describe_mail(const struct jmap_login *login, const struct jmap_account *account)
 {
-	size_t attached = message_max / 78 * 57; /* a Base64 line of 78 bytes encodes 57 */
+	size_t attached = login->message_max / 78 * 57; /* a Base64 line of 78 bytes encodes 57 */
 
 	return json_pack("{s:n, s:n, s:i, s:i, s:[s, s, s, s, s, s, s, s, s, s], s:b}", "maxMailboxesPerEmail",
 			 "maxMailboxDepth", "maxSizeMailboxName", (int)MAILBOX_NAME_MAX, "maxSizeAttachmentsPerEmail",
 			 (int)attached, "emailQuerySortOptions", "receivedAt", "size", "from", "to", "subject",
 			 "sentAt", "hasKeyword", "allInThreadHaveKeyword", "someInThreadHaveKeyword", "snoozedUntil",
-			 "mayCreateTopLevelMailbox", 1);
+			 "mayCreateTopLevelMailbox", account->access != JMAP_GUEST);
 }
 
 /* Lists the SMTP extensions with their EHLO parameters. */
-static json_t *describe_submission(size_t message_max)
+static json_t *describe_submission(const struct jmap_login *login, const struct jmap_account *account)
 {
+	(void)account;
 	return json_pack("{s:i, s:{s:[o], s:[], s:[o]}}", "maxDelayedSend", (int)SMTP_HOLD_MAX_S,
 			 "submissionExtensions", "FUTURERELEASE", json_sprintf("%u", SMTP_HOLD_MAX_S), "DSN", "SIZE",
-			 json_sprintf("%zu", message_max));
+			 json_sprintf("%zu", login->message_max));
+}
+
+static json_t *describe_principals(const struct jmap_login *login, const struct jmap_account *account)
+{
+	(void)account;
+	return json_pack("{s:o}", "currentUserPrincipalId", id_of_principal(login->user));
 }
 
 static const struct {
 	const char *name;
-	json_t *(*describe)(size_t message_max); /* NULL: an empty object */
+	/* NULL: an empty object. */
+	json_t *(*describe)(const struct jmap_login *login, const struct jmap_account *account);
+	enum jmap_access down_to; /* the least access that has the capability */
 } capabilities[] = {
-	{ MAIL, describe_mail },
-	{ SUBMISSION, describe_submission },
-	{ VACATION, NULL },
-	{ QUOTA, NULL },
-	{ CAPABILITY_PREFERENCES, preferences_describe },
-	{ CAPABILITY_SNOOZE, NULL },
+	{ MAIL, describe_mail, JMAP_GUEST },
+	{ MAIL_SHARE, NULL, JMAP_GUEST },
+	{ PRINCIPALS, describe_principals, JMAP_OWNER },
+	{ SUBMISSION, describe_submission, JMAP_DELEGATE },
+	{ VACATION, NULL, JMAP_DELEGATE },
+	{ QUOTA, NULL, JMAP_DELEGATE },
+	{ CAPABILITY_PREFERENCES, preferences_describe, JMAP_OWNER },
+	{ CAPABILITY_SNOOZE, NULL, JMAP_DELEGATE },
 };
 #define CAPABILITIES (sizeof(capabilities) / sizeof(capabilities[0]))
-
-void jmap_account_id(struct view user, char out[JMAP_ACCOUNT_LEN + 1])
-{
-	const struct oid sum = object_id(OBJECT_BLOB, user);
-
-	(void)snprintf(out, JMAP_ACCOUNT_LEN + 1, "u%.*s", (int)JMAP_ACCOUNT_LEN - 1, oid_hex(&sum).s);
-}
 
 void core_echo(struct call *c)
 {
@@ -202,14 +220,15 @@ static const struct method_entry *find_method(const json_t *using, const char *n
 }
 
 /* Every method except Core/echo requires an accountId. */
-static bool is_own_account(struct call *c)
+static bool open_account(struct call *c)
 {
 	const struct view account = text_of_json(json_object_get(c->args, "accountId"));
 
-	if (view_equal(account, view_str(c->request->account)) || strcmp(c->name, "Core/echo") == 0)
-		return true;
-	call_fail(c, account.at ? "accountNotFound" : "invalidArguments", "accountId is missing or unknown");
-	return false;
+	if (strcmp(c->name, "Core/echo") == 0)
+		return call_open_account(c, VIEW_NONE);
+	if (!account.at)
+		call_fail(c, "invalidArguments", "accountId is missing");
+	return account.at && call_open_account(c, account);
 }
 
 static void run_method(const struct method_entry *m, struct call *c)
@@ -224,13 +243,12 @@ static void run_method(const struct method_entry *m, struct call *c)
 static void run_call(struct request *r, const json_t *using, const json_t *asked)
 {
 	struct call c = { .request = r,
-			  .host = r->host,
 			  .name = json_string_value(json_array_get(asked, 0)),
 			  .id = json_string_value(json_array_get(asked, 2)),
 			  .args = json_copy(json_array_get(asked, 1)),
 			  .out = json_object() };
 	const struct method_entry *m = find_method(using, c.name);
-	struct jmap_memory *memory = r->host->memory;
+	struct jmap_memory *memory = r->login->memory;
 	const size_t answer_bytes = memory->answer_bytes;
 
 	memory->was_refused = false;
@@ -238,7 +256,7 @@ static void run_call(struct request *r, const json_t *using, const json_t *asked
 		call_fail(&c, "unknownMethod", "unknown method %s, or its capability is not in \"using\"", c.name);
 	else if (!references_resolve(c.args, r->answers, &c.error))
 		call_fail(&c, c.error, "a result reference cannot be resolved");
-	else if (is_own_account(&c))
+	else if (open_account(&c) && call_check_access(&c, m->writes))
 		run_method(m, &c);
 	if (memory->was_refused &&
 	    !c.error) /* a blob was treated as missing; the rest may have been done (RFC 8620 3.6.2) */
@@ -248,7 +266,7 @@ static void run_call(struct request *r, const json_t *using, const json_t *asked
 		json_decref(c.out);
 		c.out = json_pack("{s:s, s:o}", "type", c.error, "description", json_of_text(view_str(c.text)));
 	} else if (strcmp(c.name, "Core/echo") != 0) {
-		(void)json_object_set_new(c.out, "accountId", json_string(r->account));
+		(void)json_object_set_new(c.out, "accountId", json_string(r->account.id));
 	}
 	(void)json_array_append_new(r->answers, json_pack("[s, o, s]", c.error ? "error" : c.name, c.out, c.id));
 	json_decref(c.args);
@@ -273,7 +291,7 @@ static bool is_known_capability(const json_t *one)
 	for (size_t i = 0; i < CAPABILITIES; i++)
 		if (view_equal(text_of_json(one), view_str(capabilities[i].name)))
 			return true;
-	return view_equal(text_of_json(one), VIEW(CORE));
+	return view_equal(text_of_json(one), VIEW(CORE)) || view_equal(text_of_json(one), VIEW(OWNER));
 }
 
 static bool is_call(const json_t *one)
@@ -299,21 +317,22 @@ static json_t *find_problem(const json_t *request, unsigned *status)
 	return json_array_size(calls) > CALLS_MAX ? problem("limit", "maxCallsInRequest", status) : NULL;
 }
 
-json_t *jmap_run_request(struct jmap_host *h, const json_t *request, unsigned *status)
+json_t *jmap_run_request(struct jmap_login *login, const json_t *request, unsigned *status)
 {
-	struct request r = { .host = h };
+	const json_t *using = json_object_get(request, "using");
+	struct request r = { .login = login, .uses_sharing = uses(using, MAIL_SHARE) || uses(using, PRINCIPALS) };
 	json_t *answer = find_problem(request, status), *one, *created = json_object_get(request, "createdIds");
 	size_t i;
 
 	if (answer)
 		return answer;
 	*status = 200;
-	jmap_account_id(h->user, r.account);
 	r.answers = json_array();
 	r.created = json_is_object(created) ? json_copy(created) : json_object();
 	json_array_foreach(json_object_get(request, "methodCalls"), i, one)
-		run_call(&r, json_object_get(request, "using"), one);
-	answer = json_pack("{s:o, s:s}", "methodResponses", r.answers, "sessionState", JMAP_SESSION_STATE);
+		run_call(&r, using, one);
+	request_close_account(&r);
+	answer = json_pack("{s:o, s:o}", "methodResponses", r.answers, "sessionState", session_state(login));
 	if (created)
 		(void)json_object_set(answer, "createdIds", r.created);
 	json_decref(r.created);
@@ -330,27 +349,57 @@ static json_t *describe_core(void)
 			 (int)OBJECTS_MAX, "maxObjectsInSet", (int)OBJECTS_MAX, "collationAlgorithms", COLLATION);
 }
 
-json_t *jmap_session(struct view user, struct view base, size_t message_max)
+json_t *describe_account(const struct jmap_login *login, const struct jmap_account *account)
 {
-	json_t *known = json_pack("{s:o}", CORE, describe_core()), *own = json_object(), *primary = json_object(),
-	       *name = json_of_text(user);
-	char account[JMAP_ACCOUNT_LEN + 1];
+	json_t *has = json_object();
+	char own[JMAP_ACCOUNT_LEN + 1];
 
-	jmap_account_id(user, account);
+	for (size_t i = 0; i < CAPABILITIES; i++)
+		if (account->access <= capabilities[i].down_to)
+			(void)json_object_set_new(has, capabilities[i].name,
+						  capabilities[i].describe ? capabilities[i].describe(login, account)
+									   : json_object());
+	jmap_account_id(login->user, own);
+	(void)json_object_set_new(
+		has, OWNER,
+		json_pack("{s:s, s:o}", "accountIdForPrincipal", own, "principalId", id_of_principal(account->owner)));
+	return json_pack("{s:o, s:b, s:b, s:o}", "name", json_of_text(account->owner), "isPersonal",
+			 account->access == JMAP_OWNER, "isReadOnly", account->is_read_only, "accountCapabilities",
+			 has);
+}
+
+json_t *session_state(struct jmap_login *login)
+{
+	struct jmap_accounts all;
+	json_t *state;
+
+	login->list(login, &all);
+	state = json_string(all.state);
+	jmap_accounts_finish(&all);
+	return state;
+}
+
+json_t *jmap_session(struct jmap_login *login, struct view base)
+{
+	json_t *known = json_pack("{s:o}", CORE, describe_core()), *accounts = json_object(), *primary = json_object();
+	struct jmap_accounts all;
+	json_t *session;
+
+	login->list(login, &all);
 	for (size_t i = 0; i < CAPABILITIES; i++) {
 		(void)json_object_set_new(known, capabilities[i].name, json_object());
-		(void)json_object_set_new(own, capabilities[i].name,
-					  capabilities[i].describe ? capabilities[i].describe(message_max)
-								   : json_object());
-		(void)json_object_set_new(primary, capabilities[i].name, json_string(account));
+		(void)json_object_set_new(primary, capabilities[i].name, json_string(all.at[0].id));
 	}
-	return json_pack(
-		"{s:o, s:{s:{s:O, s:b, s:b, s:o}}, s:o, s:o, s:o, s:o, s:o, s:o, s:s}", "capabilities", known,
-		"accounts", account, "name", name, "isPersonal", 1, "isReadOnly", 0, "accountCapabilities", own,
-		"primaryAccounts", primary, "username", name, "apiUrl", json_sprintf("%.*s/jmap/api", VIEW_FMT(base)),
-		"downloadUrl",
+	for (size_t i = 0; i < all.n; i++)
+		(void)json_object_set_new(accounts, all.at[i].id, describe_account(login, &all.at[i]));
+	session = json_pack(
+		"{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:s}", "capabilities", known, "accounts", accounts,
+		"primaryAccounts", primary, "username", json_of_text(login->user), "apiUrl",
+		json_sprintf("%.*s/jmap/api", VIEW_FMT(base)), "downloadUrl",
 		json_sprintf("%.*s/jmap/download/{accountId}/{blobId}/{name}?accept={type}", VIEW_FMT(base)),
 		"uploadUrl", json_sprintf("%.*s/jmap/upload/{accountId}/", VIEW_FMT(base)), "eventSourceUrl",
 		json_sprintf("%.*s/jmap/events?types={types}&closeafter={closeafter}&ping={ping}", VIEW_FMT(base)),
-		"state", JMAP_SESSION_STATE);
+		"state", all.state);
+	jmap_accounts_finish(&all);
+	return session;
 }

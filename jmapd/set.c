@@ -1,6 +1,8 @@
 /* jmapd/set.c - the generic X/set method (RFC 8620 5.3). */
 #include "jmapd/method.h"
 
+#include "jmapd/access.h"
+
 #include "lib/base/banned.h"
 
 #define NAMED_MAX 100u /* properties in one error; ours */
@@ -38,13 +40,38 @@ void call_put_or_null(struct call *c, const char *name, json_t *some)
 	json_decref(some);
 }
 
+/* The host's own text may name private mailboxes, such as a parent, or give the owner's usage. */
+static const char *text_for_guest(enum fail f)
+{
+	switch (f) {
+	case FAIL_NOTFOUND:
+		return "there is no such mailbox";
+	case FAIL_FULL:
+		return "there is not enough storage";
+	case FAIL_EXISTS:
+		return "a mailbox with this name already exists";
+	case FAIL_REFUSED:
+		return "a name or a keyword is invalid, or a limit is reached";
+	default:
+		return "the shared account is unavailable; try again later";
+	}
+}
+
 json_t *call_change(struct call *c, struct op *op)
 {
+	json_t *forbidden = call_check_op(c, op);
 	struct failure why;
-	enum fail f = c->host->change(c->host, op, &why);
+	enum fail f;
 
+	if (forbidden) {
+		op_unref(&op);
+		return forbidden;
+	}
+	f = c->host->change(c->host, op, &why);
 	if (f == FAIL_NONE)
 		f = c->host->mails(c->host, &c->mails, &why);
+	if (f != FAIL_NONE && c->host->guest)
+		(void)fail_with(&why, f, "%s", text_for_guest(f));
 	switch (f) {
 	case FAIL_NONE:
 		return NULL;

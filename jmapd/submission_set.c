@@ -462,7 +462,7 @@ static json_t *write_next(struct call *c, const json_t *updates, const json_t *d
 			(void)json_array_append_new(destroy, json_of_text(id));
 	}
 	if (json_object_size(update) + json_array_size(destroy) > 0)
-		return json_pack("{s:s, s:o, s:o}", "accountId", c->request->account, "update", update, "destroy",
+		return json_pack("{s:s, s:o, s:o}", "accountId", c->request->account.id, "update", update, "destroy",
 				 destroy);
 	json_decref(update);
 	json_decref(destroy);

@@ -165,21 +165,21 @@ static bool is_for(const struct line *l, const struct acl_person *person)
 	return view_equal(l->grant.who, person->name) && l->grant.since >= person->created;
 }
 
-static struct line_range grants_of(const struct home *h, const struct guid *mailbox)
+static struct line_range entries_of(const struct home *h, const char *kind, const struct guid *mailbox)
 {
-	struct line_range grants;
+	struct line_range entries;
 	struct buf prefix;
 
 	buf_init(&prefix, SIZE_MAX);
-	put_name(&prefix, GRANTS, mailbox, VIEW(""));
-	grants = home_line_range(h, "setting", buf_view(&prefix));
+	put_name(&prefix, kind, mailbox, VIEW(""));
+	entries = home_line_range(h, "setting", buf_view(&prefix));
 	buf_finish(&prefix);
-	return grants;
+	return entries;
 }
 
 bool acl_next(const struct home *h, const struct guid *mailbox, unsigned *at, struct acl_grant *out)
 {
-	const struct line_range grants = grants_of(h, mailbox);
+	const struct line_range grants = entries_of(h, GRANTS, mailbox);
 	struct line line;
 
 	if (*at < grants.first)
@@ -216,14 +216,28 @@ bool acl_shares_any(const struct home *h, const struct acl_person *person)
 	return false;
 }
 
-void acl_each_grantee(const struct home *h, void (*each)(void *ctx, struct view who), void *ctx)
+void acl_each_grant(const struct home *h, void (*each)(void *ctx, const struct acl_grant *grant), void *ctx)
 {
 	const struct line_range grants = home_line_range(h, "setting", VIEW(GRANTS));
 	struct line line;
 
 	for (unsigned i = grants.first; i < grants.end; i++)
-		if (read_line(home_line_at(h, i), &line))
-			each(ctx, line.grant.who);
+		if (read_line(home_line_at(h, i), &line) && counts(h, &line))
+			each(ctx, &line.grant);
+}
+
+const struct oid *acl_version(const struct home *h)
+{
+	return &h->settings;
+}
+
+bool acl_parse_setting_name(struct view name, struct guid *mailbox, bool *is_grant)
+{
+	*is_grant = view_starts(name, VIEW(GRANTS));
+	if (!*is_grant && !view_starts(name, VIEW(REMOVALS)))
+		return false;
+	(void)view_cut(&name, '/');
+	return guid_of_hex(view_cut(&name, '/'), mailbox);
 }
 
 unsigned acl_entries(const struct home *h)
@@ -293,7 +307,7 @@ struct op *acl_op_revoke(const struct guid *mailbox, struct view who, const stru
 /* Revocations are kept: another node's state may revive the mailbox, and with it a grant that predates them. */
 void acl_forget(struct home *h, const struct guid *mailbox)
 {
-	const struct line_range grants = grants_of(h, mailbox);
+	const struct line_range grants = entries_of(h, GRANTS, mailbox);
 
 	for (unsigned i = grants.end; i-- > grants.first;)
 		home_set_line(h, "setting", home_line_at(h, i)->name, VIEW_NONE, (struct stamp){ 0 });
@@ -372,6 +386,93 @@ enum fail acl_account_view(struct home *h, struct source *s, const struct acl_pe
 		*out = home_ref(view);
 	home_unref(&view);
 	return worst;
+}
+
+/* Appends what a guest with these rights can know of the mailbox. */
+static void put_visible(struct buf *out, const struct home *h, const struct mailbox *m, unsigned rights)
+{
+	struct acl_grant grant;
+
+	guid_put(out, &m->info.id);
+	buf_printf(out, " %u %u %.*s\n", rights, (unsigned)m->info.special_use, VIEW_FMT(m->info.name));
+	if (rights & ACL_READ)
+		buf_put(out, view_of(m->tree.at, OID_LEN));
+	for (unsigned at = 0; rights & ACL_ADMINISTER && acl_next(h, &m->info.id, &at, &grant);)
+		buf_printf(out, "%u %.*s\n", grant.rights, VIEW_FMT(grant.who));
+}
+
+enum fail acl_guest_state(struct home *h, struct source *s, const struct acl_person *person, uint64_t *out,
+			  struct failure *why)
+{
+	const struct line_range grants = home_line_range(h, "setting", VIEW(GRANTS));
+	enum fail f = FAIL_NONE;
+	struct buf visible;
+	struct oid sum;
+
+	buf_init(&visible, SIZE_MAX);
+	buf_put(&visible, person->name);
+	for (unsigned i = grants.first; i < grants.end && f == FAIL_NONE; i++) {
+		struct mailbox *m;
+		struct line line;
+
+		if (!read_line(home_line_at(h, i), &line) || !(line.grant.rights & ACL_LOOKUP) ||
+		    !is_for(&line, person) || !counts(h, &line))
+			continue;
+		f = home_find_id(h, s, &line.mailbox, &m, why);
+		if (f == FAIL_NONE)
+			put_visible(&visible, h, m, line.grant.rights);
+		else if (f == FAIL_NOTFOUND) /* before format 3, grants outlive their mailbox */
+			f = FAIL_NONE;
+	}
+	sum = object_id(OBJECT_BLOB, buf_view(&visible));
+	buf_finish(&visible);
+	if (f != FAIL_NONE)
+		return f;
+	*out = 1;
+	for (unsigned i = 0; i < sizeof(*out) - 1; i++)
+		*out = *out << 8 | sum.at[i];
+	return FAIL_NONE;
+}
+
+static void copy_entries(struct home *view, const struct home *h, const char *kind, const struct guid *mailbox)
+{
+	const struct line_range entries = entries_of(h, kind, mailbox);
+
+	for (unsigned i = entries.first; i < entries.end; i++)
+		home_put_line(view, home_line_at(h, i));
+}
+
+static void hide_messages(struct home *view, const struct mailbox_info *info)
+{
+	struct mailbox *empty = mailbox_create(info->name, &info->id, 1, (struct stamp){ 1, 0 });
+
+	empty->info.special_use = info->special_use;
+	home_put_mailbox(view, empty);
+	mailbox_unref(&empty);
+}
+
+enum fail acl_guest_view(struct home *h, struct source *s, const struct acl_person *person, struct home **out,
+			 struct failure *why)
+{
+	struct home *view = NULL;
+	enum fail f = acl_account_view(h, s, person, ACL_LOOKUP, NULL, &view, why);
+
+	if (f != FAIL_NONE)
+		return f;
+	view->n_tables = 0;
+	for (unsigned i = 0; i < home_mailboxes(view); i++) {
+		const struct mailbox_info *info = &home_entry_at(view, i)->mailbox->info; /* `h` keeps it */
+
+		copy_entries(view, h, GRANTS, &info->id);
+		copy_entries(view, h, REMOVALS, &info->id);
+		if (!(acl_rights(h, &info->id, person) & ACL_READ))
+			hide_messages(view, info);
+	}
+	f = acl_guest_state(view, s, person, &view->modseq, why);
+	if (f == FAIL_NONE)
+		*out = home_ref(view);
+	home_unref(&view);
+	return f;
 }
 
 struct home *acl_add_shared_mailboxes(struct home *h, const struct acl_others *others, unsigned n)

@@ -11,7 +11,7 @@
  *       is absorbed into a shared one, nor a mailbox whose grant was revoked on another node.
  *  (A2) A grant does not apply to a user created after it, who may be someone else with the same name.
  *
- * Nothing here blocks. */
+ * Nothing here blocks, except the source. */
 #ifndef MAILBOX_ACL_H
 #define MAILBOX_ACL_H
 
@@ -31,6 +31,17 @@ enum acl_right {                        /* RFC 4314 2.1, in output order */
 		 ACL_ADMINISTER = 1024, /* a */
 		 ACL_ALL = 2047,
 };
+
+#define ACL_TO_REMOVE (ACL_MARK | ACL_EXPUNGE)   /* a message from a mailbox */
+#define ACL_TO_MOVE   (ACL_READ | ACL_TO_REMOVE) /* on the source; the target needs ACL_INSERT */
+
+static inline bool acl_has(unsigned rights, unsigned needed)
+{
+	return (rights & needed) == needed;
+}
+
+/* Returns the system flags that these rights allow to change.  Keywords need ACL_WRITE. */
+unsigned acl_flags(unsigned rights);
 
 #define ACL_ENTRIES_MAX 1000u /* grants and revocations per account; ours */
 
@@ -56,8 +67,16 @@ bool acl_next(const struct home *h, const struct guid *mailbox, unsigned *at, st
 unsigned acl_rights(const struct home *h, const struct guid *mailbox, const struct acl_person *person);
 /* True if any mailbox is shared with the user. */
 bool acl_shares_any(const struct home *h, const struct acl_person *person);
-/* Calls each() for every grantee, whether or not the grant is valid; possibly more than once. */
-void acl_each_grantee(const struct home *h, void (*each)(void *ctx, struct view who), void *ctx);
+/* Gets the user's rights on the nearest existing ancestor of the mailbox `name`; 0 if there is none.  Fails as the
+ * source does. */
+FAIL_CHECK enum fail acl_rights_above(struct home *h, struct source *s, struct view name,
+				      const struct acl_person *person, unsigned *out, struct failure *why);
+/* True if the user's rights allow the op.  A kind of op that no right covers is never allowed.  `s` must block. */
+bool acl_permits(struct home *h, struct source *s, const struct acl_person *person, const struct op *op);
+/* Calls each() for every valid grant of the account. */
+void acl_each_grant(const struct home *h, void (*each)(void *ctx, const struct acl_grant *grant), void *ctx);
+/* Returns an id that two stored states share only if they have the same grants. */
+const struct oid *acl_version(const struct home *h);
 /* Returns the number of ACL entries. */
 unsigned acl_entries(const struct home *h);
 /* True if the limit on entries forbids setting these rights.  Revoking, with rights 0, is always allowed. */
@@ -76,6 +95,16 @@ FAIL_CHECK enum fail acl_account_view(struct home *h, struct source *s, const st
 				      unsigned rights, const struct guid *inbox, struct home **out,
 				      struct failure *why);
 
+/* Builds an account that can be shown to `person` without further checks.  It has the mailboxes that they may list,
+ * with those mailboxes' ACLs; one that they may not read is empty.  It has no other settings and no tables.  Its MODSEQ
+ * is that of acl_guest_state.  Fails as acl_account_view. */
+FAIL_CHECK enum fail acl_guest_view(struct home *h, struct source *s, const struct acl_person *person,
+				    struct home **out, struct failure *why);
+/* Computes a nonzero hash of what `person` can see of the account.  Unlike the account's MODSEQ, it does not reveal
+ * changes to private mail.  Fails as the source does. */
+FAIL_CHECK enum fail acl_guest_state(struct home *h, struct source *s, const struct acl_person *person, uint64_t *out,
+				     struct failure *why);
+
 /* acl_add_shared_mailboxes returns an account that also has other users' mailboxes, for listing.  Their names get a
  * prefix. */
 struct acl_others {
@@ -83,6 +112,9 @@ struct acl_others {
 	struct view prefix;
 };
 struct home *acl_add_shared_mailboxes(struct home *h, const struct acl_others *others, unsigned n);
+
+/* For mailbox/acl_op.c.  Parses the name of a grant or a revocation.  False: it names another setting. */
+bool acl_parse_setting_name(struct view name, struct guid *mailbox, bool *is_grant);
 
 /* For mailbox/op_mailboxes.c.  Removes the grants of a deleted mailbox. */
 void acl_forget(struct home *h, const struct guid *mailbox);

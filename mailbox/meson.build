@@ -7,6 +7,7 @@ public = ['acl.h', 'address.h', 'app_passwords.h', 'delegates.h', 'deleted.h', '
 
 mailbox = static_library('mailbox',
   'acl.c',
+  'acl_op.c',
   'address.c',
   'app_passwords.c',
   'delegates.c',

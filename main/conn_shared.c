@@ -267,14 +267,30 @@ static void awaited(struct job *j)
 	conn_answered(c);
 }
 
+struct sharer_callback {
+	void (*each)(void *ctx, struct view user);
+	void *ctx;
+};
+
+static void report_sharer(void *ctx, struct view owner, unsigned rights)
+{
+	const struct sharer_callback *callback = ctx;
+
+	(void)rights;
+	callback->each(callback->ctx, owner);
+}
+
 bool visit_each_sharer(struct imap_host *h, void (*each)(void *ctx, struct view user), void *ctx)
 {
 	struct conn *c = (struct conn *)((uint8_t *)h - offsetof(struct conn, imap_host));
 	struct node *n = c->worker->node;
+	const struct acl_person person = { keeper_user(worker_user_keeper(c->user)), 0 }; /* each visit checks A2 */
 	struct awaiting *a;
 
-	if (sharing_each(n->sharing, keeper_user(worker_user_keeper(c->user)), each, ctx))
+	if (sharing_is_complete(n->sharing)) {
+		sharing_each_owner(n->sharing, &person, report_sharer, &(struct sharer_callback){ each, ctx });
 		return true;
+	}
 	a = mem_alloc(sizeof(*a));
 	*a = (struct awaiting){ { .work = await, .done = awaited, .home = &c->worker->q }, c };
 	jobs_submit(n->asking, &a->job); /* the pool for jobs that may take seconds */

@@ -435,7 +435,7 @@ static void start(struct serving *s, const struct conf *conf)
 	n->requests = requests_create(n->clock);
 	n->budget = budget_create();
 	n->jmap = jmap_desk_create(n);
-	n->jmap_events = jmap_events_create();
+	n->jmap_events = jmap_events_create(n);
 	n->summarizer = summarizer_create(n->cache);
 	s->scheduler = scheduler_create();
 	n->lessons = lessons_start(n, s->scheduler);
@@ -462,7 +462,7 @@ static void start(struct serving *s, const struct conf *conf)
 	node_start_links(n, conf, s->moved);
 	n->indexing = indexing_start(n);
 	n->learning = learning_start(n, s->scheduler);
-	n->sharing = sharing_start(n, visits_tell);
+	n->sharing = sharing_start(n, &(struct sharing_listener){ visits_tell, jmap_events_note_shares });
 	s->purged = message_ids_create(n->store, n->rng);
 	n->purging = purging_start(&(struct purging_node){ n->host, forget_past, forget_derived, n, s->purged });
 	dns = n->host->dns;

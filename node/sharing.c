@@ -2,67 +2,143 @@
 
 #include <assert.h>
 #include <uthash.h>
+#include <utlist.h>
 
-#include "mailbox/acl.h"
+#include "lib/base/resumable.h"
 #include "replicate/cluster/account_index.h"
 
 #include "lib/base/banned.h"
 
-struct owner {
+/* A valid grant with the right "l".  It is on the lists of its owner and its grantee; one owner's shares are adjacent
+ * on the grantee's. */
+struct share {
+	struct share_owner *owner;
+	struct grantee *grantee;
+	unsigned rights;
+	int64_t since;
+	struct share *prev, *next; /* of the grantee */
+	struct share *next_of_owner;
+};
+
+struct share_owner {
 	UT_hash_handle hh;
-	uint64_t clock;    /* of the indexed state */
-	struct buf people; /* NUL-terminated names */
+	uint64_t clock;     /* of the indexed state */
+	struct oid version; /* acl_version of that state */
+	struct share *shares;
+	size_t len;
+	uint8_t name[];
+};
+
+struct grantee {
+	UT_hash_handle hh;
+	struct share *shares; /* never empty */
 	size_t len;
 	uint8_t name[];
 };
 
 struct sharing {
 	struct node *node;
-	void (*tell)(struct node *n, struct view user);
+	struct sharing_listener listener;
 	pthread_t thread; /* reads each account that shares something, once */
 	atomic_bool ending;
 	pthread_mutex_t lock;
-	pthread_cond_t completed;
+	struct fiber_cond completed;
 	bool complete; /* the scan is done */
-	struct owner *owners;
+	struct share_owner *owners;
+	struct grantee *grantees;
 	struct visited **visited; /* one table per worker */
 };
 
-static void add_person(void *ctx, struct view who)
-{
-	struct buf *people = ctx;
+/* The index; under the lock. --------------------------------------------------------------------------------------- */
 
-	buf_put(people, who);
-	buf_putc(people, '\0');
+struct indexed_owner {
+	struct sharing *sharing;
+	struct share_owner *owner;
+};
+
+static void add_share(void *ctx, const struct acl_grant *grant)
+{
+	const struct indexed_owner *to = ctx;
+	struct share *share;
+	struct grantee *g;
+
+	if (!(grant->rights & ACL_LOOKUP))
+		return;
+	HASH_FIND(hh, to->sharing->grantees, grant->who.at, grant->who.len, g);
+	if (!g) {
+		g = mem_zalloc(sizeof(*g) + grant->who.len);
+		g->len = grant->who.len;
+		memcpy(g->name, grant->who.at, g->len);
+		HASH_ADD(hh, to->sharing->grantees, name, g->len, g);
+	}
+	share = mem_alloc(sizeof(*share));
+	*share = (struct share){ .owner = to->owner, .grantee = g, .rights = grant->rights, .since = grant->since };
+	DL_APPEND(g->shares, share);
+	LL_PREPEND2(to->owner->shares, share, next_of_owner);
 }
 
-static void forget_owner(struct sharing *s, struct owner *o)
+static struct share_owner *add_owner(struct sharing *s, struct view user, const struct home *h)
 {
+	struct share_owner *o = mem_zalloc(sizeof(*o) + user.len);
+
+	o->version = *acl_version(h);
+	o->len = user.len;
+	memcpy(o->name, user.at, user.len);
+	acl_each_grant(h, add_share, &(struct indexed_owner){ s, o });
+	HASH_ADD(hh, s->owners, name, o->len, o);
+	return o;
+}
+
+static void forget_share(struct sharing *s, struct share *share)
+{
+	struct grantee *g = share->grantee;
+
+	DL_DELETE(g->shares, share);
+	mem_free(share);
+	if (g->shares)
+		return;
+	assert(s->grantees);
+	HASH_DEL(s->grantees, g);
+	mem_free(g);
+}
+
+static void forget_owner(struct sharing *s, struct share_owner *o)
+{
+	struct share *share, *next;
+
+	LL_FOREACH_SAFE2(o->shares, share, next, next_of_owner)
+	forget_share(s, share);
 	HASH_DEL(s->owners, o);
-	buf_finish(&o->people);
 	mem_free(o);
 }
 
-/* Under the lock. */
+static void notify_grantees(const struct sharing *s, const struct share_owner *o)
+{
+	for (const struct share *share = o->shares; share; share = share->next_of_owner)
+		s->listener.grantee_affected(s->node, view_of(share->grantee->name, share->grantee->len));
+}
+
 static void note(struct sharing *s, struct view user, const struct home *h)
 {
-	struct owner *o;
+	struct share_owner *o;
 
 	HASH_FIND(hh, s->owners, user.at, user.len, o);
 	if (o && o->clock > home_clock(h))
 		return;
-	if (o)
+	if (o && !oid_equal(&o->version, acl_version(h))) {
+		notify_grantees(s, o);
 		forget_owner(s, o);
+		o = NULL;
+	}
 	if (acl_entries(h) == 0)
 		return;
-	o = mem_zalloc(sizeof(*o) + user.len);
+	if (!o)
+		o = add_owner(s, user, h);
 	o->clock = home_clock(h);
-	o->len = user.len;
-	memcpy(o->name, user.at, user.len);
-	buf_init(&o->people, SIZE_MAX);
-	acl_each_grantee(h, add_person, &o->people);
-	HASH_ADD(hh, s->owners, name, o->len, o);
+	notify_grantees(s, o);
 }
+
+/* Updates and lookups. --------------------------------------------------------------------------------------------- */
 
 void sharing_note(struct sharing *s, struct view user, const struct home *h)
 {
@@ -73,40 +149,40 @@ void sharing_note(struct sharing *s, struct view user, const struct home *h)
 		note(s, user, h);
 	pthread_mutex_unlock(&s->lock);
 	if (shares)
-		s->tell(s->node, user);
+		s->listener.owner_changed(s->node, user);
 }
 
-static bool has_person(const struct owner *o, struct view person)
+void sharing_each_owner(struct sharing *s, const struct acl_person *person,
+			void (*each)(void *ctx, struct view owner, unsigned rights), void *ctx)
 {
-	struct view people = buf_view(&o->people);
-
-	while (people.len > 0)
-		if (view_equal(view_cut(&people, '\0'), person))
-			return true;
-	return false;
-}
-
-bool sharing_each(struct sharing *s, struct view person, void (*each)(void *ctx, struct view user), void *ctx)
-{
+	struct found_owner {
+		struct view name;
+		unsigned rights;
+		struct found_owner *next;
+	} *found = NULL;
+	const struct share_owner *last = NULL;
 	struct arena arena;
-	struct view *found = NULL;
-	bool complete;
-	size_t n = 0;
+	struct grantee *g;
 
 	arena_init(&arena);
 	pthread_mutex_lock(&s->lock);
-	complete = s->complete;
-	for (const struct owner *o = s->owners; o; o = o->hh.next)
-		if (has_person(o, person)) {
-			found = mem_grow(found, n + 1, sizeof(*found));
-			found[n++] = arena_copy(&arena, view_of(o->name, o->len));
+	HASH_FIND(hh, s->grantees, person->name.at, person->name.len, g);
+	for (const struct share *share = g ? g->shares : NULL; share; share = share->next) {
+		if (share->since < person->created) /* acl.h, A2 */
+			continue;
+		if (!found || share->owner != last) {
+			struct found_owner *f = arena_alloc(&arena, sizeof(*f));
+
+			last = share->owner;
+			*f = (struct found_owner){ arena_copy(&arena, view_of(last->name, last->len)), 0, found };
+			found = f;
 		}
+		found->rights |= share->rights;
+	}
 	pthread_mutex_unlock(&s->lock);
-	for (size_t i = 0; i < n && complete; i++)
-		each(ctx, found[i]);
-	mem_free(found);
+	for (; found; found = found->next)
+		each(ctx, found->name, found->rights);
 	arena_finish(&arena);
-	return complete;
 }
 
 /* The initial scan. ------------------------------------------------------------------------------------------------ */
@@ -135,29 +211,46 @@ static void *find_owners(void *ctx)
 	(void)account_index_each(s->node->host->accounts, ACCOUNT_SHARES, look, s);
 	pthread_mutex_lock(&s->lock);
 	s->complete = true;
-	pthread_cond_broadcast(&s->completed);
+	fiber_cond_broadcast(&s->completed);
 	pthread_mutex_unlock(&s->lock);
 	return NULL;
 }
 
-void sharing_wait(struct sharing *s)
+bool sharing_is_complete(struct sharing *s)
 {
+	bool complete;
+
+	pthread_mutex_lock(&s->lock);
+	complete = s->complete;
+	pthread_mutex_unlock(&s->lock);
+	return complete;
+}
+
+static void await_scan(void *sharing)
+{
+	struct sharing *s = sharing;
+
 	pthread_mutex_lock(&s->lock);
 	while (!s->complete)
-		pthread_cond_wait(&s->completed, &s->lock);
+		(void)fiber_cond_wait(&s->completed, &s->lock, FIBER_FOREVER);
 	pthread_mutex_unlock(&s->lock);
 }
 
-struct sharing *sharing_start(struct node *n, void (*tell)(struct node *n, struct view user))
+void sharing_wait(struct sharing *s)
+{
+	if (!sharing_is_complete(s))
+		resumable_wait(await_scan, s);
+}
+
+struct sharing *sharing_start(struct node *n, const struct sharing_listener *listener)
 {
 	struct sharing *s = mem_zalloc(sizeof(*s));
 	int error;
 
 	s->node = n;
-	s->tell = tell;
+	s->listener = *listener;
 	s->visited = mem_array(n->n_workers, sizeof(*s->visited));
 	pthread_mutex_init(&s->lock, NULL);
-	pthread_cond_init(&s->completed, NULL);
 	error = pthread_create(&s->thread, NULL, find_owners, s);
 	assert(error == 0);
 	return s;
@@ -181,7 +274,6 @@ void sharing_destroy(struct sharing **at)
 	*at = NULL;
 	while (s->owners)
 		forget_owner(s, s->owners);
-	pthread_cond_destroy(&s->completed);
 	pthread_mutex_destroy(&s->lock);
 	mem_free(s->visited);
 	mem_free(s);

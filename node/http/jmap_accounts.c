@@ -3,8 +3,8 @@
 #include <utlist.h>
 
 #include "jmapd/email_index.h"
+#include "lib/base/log.h"
 #include "lib/mailauth/auth_record.h"
-#include "mailbox/history.h"
 #include "mailbox/mime/excerpt.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/mime/outline.h"
@@ -12,6 +12,7 @@
 #include "node/delivery/inject.h"
 #include "node/delivery/rspamd_train.h"
 #include "node/http/jmap_fetch.h"
+#include "node/http/jmap_history.h"
 #include "node/http/jmap_post.h"
 #include "node/indexing.h"
 #include "node/node_accounts.h"
@@ -30,6 +31,7 @@
 
 /* One state of an account's mail, used by one request at a time (D4). */
 struct snapshot {
+	struct home *whole; /* the account, of which a guest's `mails` have a part; NULL: none yet */
 	struct email_index *mails;
 	struct oid pinned; /* the state that `mails` has: PIN_REQUEST while it is in use, else PIN_JMAP_CACHE */
 	bool is_in_use;
@@ -40,6 +42,7 @@ struct place {
 	struct node *node;
 	struct source source;
 	char *user;
+	struct acl_person guest; /* if host.guest is set; owns the name */
 	/* Under jmap_desk.lock: */
 	unsigned takers;     /* the user's requests */
 	unsigned contenders; /* of those: the running request, and those that wait for their turn */
@@ -107,6 +110,7 @@ static void end_turn(struct place *p)
 
 /* The fields of the host that belong to one request. */
 struct suspended_request {
+	struct jmap_login *login;
 	struct view address;
 	struct jmap_memory *memory;
 	struct snapshot *snapshot;
@@ -115,7 +119,7 @@ struct suspended_request {
 /* Lets the user's other requests run, until resume_request. */
 static struct suspended_request suspend_request(struct place *p)
 {
-	const struct suspended_request s = { p->host.address, p->host.memory, p->current };
+	const struct suspended_request s = { p->host.login, p->host.address, p->host.memory, p->current };
 
 	end_turn(p);
 	return s;
@@ -124,9 +128,20 @@ static struct suspended_request suspend_request(struct place *p)
 static void resume_request(struct place *p, const struct suspended_request *s)
 {
 	take_turn(p);
+	p->host.login = s->login;
 	p->host.address = s->address;
 	p->host.memory = s->memory;
 	p->current = s->snapshot;
+}
+
+/* (D5) */
+static void host_suspend_for(struct jmap_host *h, void (*work)(void *arg), void *arg)
+{
+	struct place *p = (struct place *)h;
+	const struct suspended_request s = suspend_request(p);
+
+	work(arg);
+	resume_request(p, &s);
 }
 
 static void await_write(void *place)
@@ -184,14 +199,35 @@ static enum fail begin_home(struct place *p, struct failure *why)
 	return p->node->host->change_home(p->node->host, p->host.user, op, &came, why);
 }
 
+/* Moves the snapshot to the commit `head`.  Fetches nothing, so no request sees a partial update. */
+static enum fail update_snapshot(struct place *p, struct snapshot *s, const struct oid *head, struct failure *why)
+{
+	struct home *whole = NULL, *view = NULL;
+	struct source trees;
+	enum fail f;
+
+	if (s->whole && oid_equal(home_commit(s->whole), head))
+		return FAIL_NONE;
+	source_blocking(&trees, p->node->store);
+	f = home_load_after(&trees, head, s->whole, &whole, why);
+	if (f == FAIL_NONE && p->host.guest)
+		f = acl_guest_view(whole, &trees, p->host.guest, &view, why);
+	if (f == FAIL_NONE)
+		f = email_index_update(s->mails, view ? view : home_ref(whole), &trees, why);
+	if (f == FAIL_NONE) {
+		home_unref(&s->whole);
+		s->whole = home_ref(whole);
+	}
+	home_unref(&whole);
+	return f;
+}
+
 static enum fail host_mails(struct jmap_host *h, struct email_index **out, struct failure *why)
 {
 	struct place *p = (struct place *)h;
 	struct objstore *store = p->node->store;
 	const struct oid was = p->current->pinned;
 	char ref[REF_NAME_MAX + 1];
-	struct source trees; /* fetches nothing, so no request sees a partial update */
-	struct home *home;
 	struct oid head;
 	enum fail f = FAIL_NONE;
 
@@ -203,10 +239,7 @@ static enum fail host_mails(struct jmap_host *h, struct email_index **out, struc
 		if (f != FAIL_NONE)
 			return f;
 	}
-	source_blocking(&trees, store);
-	f = home_load_after(&trees, &head, p->current->mails->home, &home, why);
-	if (f == FAIL_NONE)
-		f = email_index_update(p->current->mails, home, &trees, why);
+	f = update_snapshot(p, p->current, &head, why);
 	if (f != FAIL_NONE) {
 		objstore_unpin(store, &head, PIN_REQUEST);
 		return f;
@@ -218,33 +251,11 @@ static enum fail host_mails(struct jmap_host *h, struct email_index **out, struc
 	return FAIL_NONE;
 }
 
-/* Searches the history for the state with this modseq. */
 static enum fail host_past(struct jmap_host *h, uint64_t modseq, struct home **out, struct failure *why)
 {
 	struct place *p = (struct place *)h;
-	struct history history = { .store = p->node->store };
-	struct history_commit *c;
-	struct source trees; /* an expired state is not asked of other nodes */
-	enum fail f = history_reach(&history, &p->current->pinned, &c, why);
 
-	source_blocking(&trees, p->node->store);
-	while (f == FAIL_NONE && (c = history_next(&history)) && c->clock >= modseq_clock(modseq)) {
-		if (c->clock == modseq_clock(modseq) && home_load(&trees, &c->id, out, why) == FAIL_NONE) {
-			if (home_modseq(*out) == modseq) {
-				history_finish(&history);
-				return FAIL_NONE;
-			}
-			home_unref(out);
-		}
-		for (unsigned i = 0; i < c->commit.n_parents && f == FAIL_NONE; i++) {
-			struct history_commit *parent;
-
-			f = history_reach(&history, &c->commit.parents[i], &parent, why);
-			f = f == FAIL_NOTFOUND ? FAIL_NONE : f;
-		}
-	}
-	history_finish(&history);
-	return f == FAIL_NONE ? fail_with(why, FAIL_NOTFOUND, "this state is unknown to this node, or has expired") : f;
+	return jmap_history_find(p->node->store, &p->current->pinned, h->guest, modseq, out, why);
 }
 
 /* Returns the *n UIDs that an op names.  The caller frees them. */
@@ -267,7 +278,7 @@ static uint32_t *list_uids(const struct op *op, unsigned *n)
 static enum fail change_and_learn(struct place *p, struct op *op, struct failure *why)
 {
 	struct lessons *lessons = p->node->lessons;
-	struct lesson *lesson = lesson_begin(lessons, p->current->mails->home, op);
+	struct lesson *lesson = lesson_begin(lessons, p->current->whole, op);
 	struct op_result done = { 0 };
 	unsigned came;
 	enum fail f;
@@ -279,16 +290,45 @@ static enum fail change_and_learn(struct place *p, struct op *op, struct failure
 	return f;
 }
 
+static bool host_permits(struct jmap_host *h, const struct op *op)
+{
+	return !h->guest || acl_permits(((struct place *)h)->current->whole, h->source, h->guest, op);
+}
+
 static enum fail host_change(struct jmap_host *h, struct op *op, struct failure *why)
 {
 	struct place *p = (struct place *)h;
 
-	return change_and_learn(p, op, why);
+	if (host_permits(h, op))
+		return change_and_learn(p, op, why);
+	op_unref(&op);
+	return fail_with(why, FAIL_REFUSED, "permission denied");
 }
 
 static struct directory *host_directory(struct jmap_host *h)
 {
 	return node_directory(((struct place *)h)->node);
+}
+
+static enum fail host_quota(struct jmap_host *h, struct quota_usage *out, struct failure *why)
+{
+	struct directory *d = host_directory(h);
+	const struct quota limit = directory_quota(d, h->user);
+
+	directory_unref(&d);
+	return quota_usage_read(limit, ((struct place *)h)->current->whole, h->source, out, why);
+}
+
+/* The submission's own log lines name only the account. */
+static void log_delegate(struct view user, struct view delegate)
+{
+	struct log_line line;
+
+	log_begin(&line, LOG_INFO, "delegate");
+	log_text(&line, "session", "jmap");
+	log_view(&line, "user", user);
+	log_view(&line, "delegate", delegate);
+	log_end(&line);
 }
 
 /* (D1) */
@@ -298,6 +338,8 @@ static void host_send(struct jmap_host *h, struct smtp_submission *l)
 	const struct jmap_reservation *r = (struct jmap_reservation *)h->memory;
 	const struct suspended_request s = suspend_request(p);
 
+	if (!view_equal(s.login->person, h->user))
+		log_delegate(h->user, s.login->person);
 	inject_message(p->node, h->user, s.address, *r->held, l);
 	resume_request(p, &s);
 }
@@ -464,8 +506,7 @@ static bool host_has_uploaded(struct jmap_host *h, const struct oid *blob, uint6
 	return false;
 }
 
-enum fail jmap_desk_upload(struct jmap_desk *d, struct jmap_host *h, struct view octets, struct oid *id,
-			   struct failure *why)
+static enum fail host_upload(struct jmap_host *h, struct view octets, struct oid *id, struct failure *why)
 {
 	struct place *p = (struct place *)h;
 	struct change *c = change_create();
@@ -475,16 +516,16 @@ enum fail jmap_desk_upload(struct jmap_desk *d, struct jmap_host *h, struct view
 	*id = blob->id;
 	change_add_blob(c, blob);
 	blob_unref(&blob);
-	objstore_pin(d->node->store, id, PIN_REQUEST);
-	f = node_commit(d->node, h->user, c, why);
+	objstore_pin(p->node->store, id, PIN_REQUEST);
+	f = node_commit(p->node, h->user, c, why);
 	change_destroy(&c);
 	if (f == FAIL_NONE) {
-		objstore_pin_until_deadline(d->node->store, id, PIN_REQUEST, PIN_UPLOAD);
+		objstore_pin_until_deadline(p->node->store, id, PIN_REQUEST, PIN_UPLOAD);
 		p->uploads[p->n_uploads++ % UPLOADS_MAX] = (struct upload){
 			.id = *id, .until_s = clock_unix_s(h->clock) + PIN_UPLOAD_S, .size = octets.len
 		};
 	}
-	objstore_unpin(d->node->store, id, PIN_REQUEST);
+	objstore_unpin(p->node->store, id, PIN_REQUEST);
 	return f;
 }
 
@@ -506,7 +547,9 @@ static struct snapshot *clone_snapshot(struct place *p, const struct snapshot *f
 	if (oid_is_none(&from->pinned))
 		return create_snapshot(p);
 	s = mem_alloc(sizeof(*s));
-	*s = (struct snapshot){ .mails = email_index_clone(from->mails), .pinned = from->pinned };
+	*s = (struct snapshot){ .whole = home_ref(from->whole),
+				.mails = email_index_clone(from->mails),
+				.pinned = from->pinned };
 	objstore_pin(p->node->store, &s->pinned, PIN_REQUEST);
 	return s;
 }
@@ -514,6 +557,7 @@ static struct snapshot *clone_snapshot(struct place *p, const struct snapshot *f
 static void destroy_snapshot(struct place *p, struct snapshot *s)
 {
 	email_index_destroy(&s->mails);
+	home_unref(&s->whole);
 	if (!oid_is_none(&s->pinned))
 		objstore_unpin(p->node->store, &s->pinned, s->is_in_use ? PIN_REQUEST : PIN_JMAP_CACHE);
 	mem_free(s);
@@ -523,6 +567,7 @@ static void destroy_place(struct place *p)
 {
 	destroy_snapshot(p, p->cached);
 	mem_free(p->user);
+	mem_free((void *)p->guest.name.at);
 	mem_free(p);
 }
 
@@ -576,15 +621,18 @@ static void end_request(struct place *p)
 		objstore_pass_pin(p->node->store, &s->pinned, PIN_REQUEST, PIN_JMAP_CACHE);
 }
 
-static struct place *create_place(struct node *n, struct view user)
+static struct place *create_place(struct node *n, struct view user, const struct acl_person *guest)
 {
 	struct place *p = mem_zalloc(sizeof(*p));
 
 	p->node = n;
 	p->user = mem_str(user);
+	if (guest)
+		p->guest = (struct acl_person){ view_str(mem_str(guest->name)), guest->created };
 	p->source = (struct source){ .read = read_object, .store = n->store };
 	p->cached = create_snapshot(p);
 	p->host = (struct jmap_host){ .user = view_str(p->user),
+				      .guest = guest ? &p->guest : NULL,
 				      .source = &p->source,
 				      .clock = n->clock,
 				      .rng = n->rng,
@@ -592,6 +640,9 @@ static struct place *create_place(struct node *n, struct view user)
 				      .past = host_past,
 				      .begin_write = host_begin_write,
 				      .end_write = host_end_write,
+				      .suspend_for = host_suspend_for,
+				      .quota = host_quota,
+				      .permits = host_permits,
 				      .change = host_change,
 				      .directory = host_directory,
 				      .ask_index = host_ask_index,
@@ -602,6 +653,7 @@ static struct place *create_place(struct node *n, struct view user)
 				      .find_auth_record = host_find_auth_record,
 				      .post_form = host_post_form,
 				      .take_back = host_take_back,
+				      .upload = host_upload,
 				      .has_uploaded = host_has_uploaded };
 	return p;
 }
@@ -621,19 +673,23 @@ static void forget_old(struct jmap_desk *d)
 	}
 }
 
-enum fail jmap_desk_take(struct jmap_desk *d, struct view user, struct jmap_host **out, struct failure *why)
+static bool is_place_of(const struct place *p, struct view user, const struct acl_person *guest)
 {
-	const enum fail f = limiter_acquire(d->node->requests->limiters[REQUEST_JMAP], user, why);
+	if (!view_equal(p->host.user, user) || !guest != !p->host.guest)
+		return false;
+	return !guest || (view_equal(guest->name, p->guest.name) && guest->created == p->guest.created);
+}
+
+struct jmap_host *jmap_desk_take(struct jmap_desk *d, struct view user, const struct acl_person *guest)
+{
 	struct place *p;
 
-	if (f != FAIL_NONE)
-		return f;
 	pthread_mutex_lock(&d->lock);
 	DL_FOREACH(d->places, p)
-		if (view_equal(p->host.user, user))
+		if (is_place_of(p, user, guest))
 			break;
 	if (!p) {
-		p = create_place(d->node, user);
+		p = create_place(d->node, user, guest);
 		DL_APPEND(d->places, p);
 		d->n++;
 	}
@@ -642,8 +698,7 @@ enum fail jmap_desk_take(struct jmap_desk *d, struct view user, struct jmap_host
 	pthread_mutex_unlock(&d->lock);
 	take_turn(p);
 	begin_request(p);
-	*out = &p->host;
-	return FAIL_NONE;
+	return &p->host;
 }
 
 void jmap_desk_give_back(struct jmap_desk *d, struct jmap_host *h)
@@ -651,7 +706,6 @@ void jmap_desk_give_back(struct jmap_desk *d, struct jmap_host *h)
 	struct place *p = (struct place *)h;
 
 	end_request(p);
-	limiter_release(d->node->requests->limiters[REQUEST_JMAP], h->user);
 	end_turn(p);
 	pthread_mutex_lock(&d->lock);
 	p->takers--;

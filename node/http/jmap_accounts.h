@@ -1,12 +1,14 @@
 /* node/http/jmap_accounts.h - the cache of JMAP account views (jmapd/email_index.h), kept for a while after a user's
  * last request.
  *
- * Requests of one user take turns at the cache; different users run concurrently.
+ * An account has one view for its owner and delegates, and one for each guest.  Requests take turns at a view;
+ * different views are used concurrently.
  *
  * (D1) A request gives up its turn while a submission or an unsubscription waits for other hosts, so that reads pass.
- * (D2) Method calls that change the account never overlap, so none invalidates another's `ifInState`.
+ * (D2) Method calls that change one view never overlap, so none invalidates another's `ifInState`.
  * (D3) A request gives up its turn while a thin node fetches a body or outlines, which may take minutes.
  * (D4) A request that gives up its turn keeps its view of the account unchanged; the next request gets a copy.
+ * (D5) A request has the turn at no more than one view, so requests to each other's accounts cannot deadlock.
  *
  * Unless noted, call from a resumable job (lib/base/resumable.h): a request that waits then holds no thread. */
 #ifndef NODE_HTTP_JMAP_ACCOUNTS_H
@@ -27,15 +29,11 @@ struct jmap_reservation {
 struct jmap_desk *jmap_desk_create(struct node *n);
 void jmap_desk_destroy(struct jmap_desk **d);
 
-/* Acquires the user's account for one request, until jmap_desk_give_back.  FAIL_LATER: the user already has
- * JMAP_REQUESTS_MAX requests.  FAIL_FULL: the node has REQUESTS_JMAP_MAX. */
-FAIL_CHECK enum fail jmap_desk_take(struct jmap_desk *d, struct view user, struct jmap_host **out, struct failure *why);
+/* Acquires the user's account, until jmap_desk_give_back.  `guest`: as in struct jmap_host.  The caller has checked the
+ * access (jmap_access.h), and sets the host's `login`, `address` and `memory`. */
+struct jmap_host *jmap_desk_take(struct jmap_desk *d, struct view user, const struct acl_person *guest);
 void jmap_desk_give_back(struct jmap_desk *d, struct jmap_host *h);
 /* Frees the caches of users who have made no request for five minutes.  Does not block. */
 void jmap_desk_age(struct jmap_desk *d);
-
-/* Stores an uploaded blob for an hour, visible only to this user. */
-FAIL_CHECK enum fail jmap_desk_upload(struct jmap_desk *d, struct jmap_host *h, struct view octets, struct oid *id,
-				      struct failure *why);
 
 #endif

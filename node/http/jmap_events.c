@@ -2,7 +2,7 @@
  *
  * A stream belongs to the worker that has its connection, while the account may belong to another.  They share a locked
  * table of the users that have streams.  Only the stream's own worker writes to the client; other threads post a task
- * to it. */
+ * to it.  The states of other users' accounts depend on who looks, so the stream reads them itself, in a job. */
 #include "node/http/jmap_events.h"
 
 #include <stdlib.h>
@@ -10,7 +10,10 @@
 #include <utlist.h>
 
 #include "jmapd/jmapd.h"
+#include "mailbox/delegates.h"
+#include "mailbox/directory_index.h"
 #include "node/http/autoconfig.h"
+#include "node/http/jmap_shared_states.h"
 #include "node/http/pages.h"
 #include "node/http/web_user.h"
 
@@ -31,13 +34,14 @@ struct listened {
 };
 
 struct jmap_events {
+	struct node *node;
 	pthread_mutex_t lock;
 	struct listened *all; /* uthash by user */
 	atomic_uint n;        /* entries in `all` */
 };
 
 struct jmap_stream {
-	struct job job; /* first: the job that identifies the user */
+	struct job job; /* first: identifies the user, and later reads the shared states */
 	struct task news;
 	struct node *node;
 	struct worker *worker;
@@ -48,13 +52,18 @@ struct jmap_stream {
 	bool once;              /* ends after the first state event */
 	bool has_begun;
 	struct web_session login; /* the browser session; no id if the client gave a password */
+	bool is_reading;          /* `job` is under way */
 	struct jmap_state told;
+	struct jmap_shared_states *shared_told; /* NULL: none */
+	struct jmap_shared_states *shared_read; /* the result of `job` */
 	ev_timer quiet;
 
 	/* Under the lock of the table: */
 	struct listened *of;   /* NULL: not in the table */
 	struct oid records[2]; /* of user and person, in the directory */
 	bool is_posted;        /* `news` is queued */
+	bool may_have_shared;  /* the user had other accounts when they were last read, or they are being read */
+	bool is_shared_stale;  /* they must be read again */
 	bool must_end;
 	bool is_gone; /* the exchange is over: `news` frees the stream */
 	struct jmap_stream *prev, *next;
@@ -97,11 +106,13 @@ static void on_quiet(struct ev_loop *loop, ev_timer *t, int revents)
 	buf_finish(&event);
 }
 
-static void put_id(const struct jmap_state *state, struct buf *out)
+static void put_id(const struct jmap_state *state, const struct jmap_shared_states *shared, struct buf *out)
 {
 	buf_printf(out, "%llu-%llx", (unsigned long long)state->modseq, (unsigned long long)state->came);
+	jmap_shared_states_put_id(shared, out);
 }
 
+/* Sends what differs between the client's states, and `now` and any newly read shared states. */
 static void tell(struct jmap_stream *s, const struct jmap_state *now)
 {
 	json_t *change = jmap_state_change(s->user, s->types, &s->told, now);
@@ -109,12 +120,18 @@ static void tell(struct jmap_stream *s, const struct jmap_state *now)
 	char *text;
 
 	s->told = *now;
+	if (!s->is_reading && s->shared_read) {
+		jmap_shared_states_diff(s->shared_told, s->shared_read, s->types, &change);
+		jmap_shared_states_destroy(&s->shared_told);
+		s->shared_told = s->shared_read;
+		s->shared_read = NULL;
+	}
 	if (!change)
 		return;
 	text = json_dumps(change, JSON_COMPACT);
 	buf_init(&event, SIZE_MAX);
 	buf_puts(&event, "event: state\nid: ");
-	put_id(now, &event);
+	put_id(now, s->shared_told, &event);
 	buf_printf(&event, "\ndata: %s\n\n", text);
 	say(s, &event);
 	if (s->once)
@@ -126,28 +143,6 @@ static void tell(struct jmap_stream *s, const struct jmap_state *now)
 
 /* Notifications. --------------------------------------------------------------------------------------------------- */
 
-static void hear(struct task *t)
-{
-	struct jmap_stream *s = (struct jmap_stream *)((uint8_t *)t - offsetof(struct jmap_stream, news));
-	struct jmap_events *e = s->node->jmap_events;
-	struct jmap_state now;
-	bool must_end;
-
-	pthread_mutex_lock(&e->lock);
-	s->is_posted = false;
-	must_end = s->must_end;
-	now = s->of ? s->of->state : s->told;
-	pthread_mutex_unlock(&e->lock);
-	if (s->is_gone) {
-		arena_finish(&s->arena);
-		mem_free(s);
-	} else if (must_end) {
-		end(s);
-	} else if (s->has_begun) {
-		tell(s, &now);
-	}
-}
-
 /* Under the lock. */
 static void wake(struct jmap_stream *s)
 {
@@ -155,6 +150,123 @@ static void wake(struct jmap_stream *s)
 		return;
 	s->is_posted = true;
 	runq_post(&s->worker->q, &s->news);
+}
+
+/* Under the lock. */
+static void wake_for_shared(struct jmap_stream *s)
+{
+	s->is_shared_stale = true;
+	wake(s);
+}
+
+/* The exchange, and so the stream, lasts until `done` calls release_job. */
+static void submit_job(struct jmap_stream *s, void (*work)(struct job *j), void (*done)(struct job *j))
+{
+	s->job = (struct job){ .work = work, .done = done, .home = &s->worker->q };
+	s->is_reading = true;
+	http_hold(s->x);
+	atomic_fetch_add(&s->node->pages, 1);
+	jobs_submit(s->node->jobs, &s->job);
+}
+
+/* May free the stream. */
+static void release_job(struct jmap_stream *s)
+{
+	struct node *n = s->node;
+
+	http_release(s->x);
+	atomic_fetch_sub(&n->pages, 1);
+}
+
+static void read_shared(struct job *j)
+{
+	struct jmap_stream *s = (struct jmap_stream *)j;
+
+	s->shared_read = jmap_shared_states_create(s->node, s->user, s->person, s->shared_told);
+}
+
+/* Catches up with the notifications that came during the job. */
+static void finish_reading(struct jmap_stream *s)
+{
+	pthread_mutex_lock(&s->node->jmap_events->lock);
+	s->may_have_shared = !jmap_shared_states_are_empty(s->shared_told);
+	if (s->is_shared_stale)
+		wake(s);
+	pthread_mutex_unlock(&s->node->jmap_events->lock);
+}
+
+static void on_shared_read(struct job *j)
+{
+	struct jmap_stream *s = (struct jmap_stream *)j;
+
+	s->is_reading = false;
+	if (s->has_begun && !http_is_gone(s->x)) {
+		tell(s, &s->told);
+		finish_reading(s);
+	}
+	release_job(s);
+}
+
+static void free_stream(struct jmap_stream *s)
+{
+	jmap_shared_states_destroy(&s->shared_told);
+	jmap_shared_states_destroy(&s->shared_read);
+	arena_finish(&s->arena);
+	mem_free(s);
+}
+
+static void hear(struct task *t)
+{
+	struct jmap_stream *s = (struct jmap_stream *)((uint8_t *)t - offsetof(struct jmap_stream, news));
+	struct jmap_events *e = s->node->jmap_events;
+	bool must_end, must_read;
+	struct jmap_state now;
+
+	pthread_mutex_lock(&e->lock);
+	s->is_posted = false;
+	must_end = s->must_end;
+	must_read = s->is_shared_stale && !s->is_reading;
+	s->is_shared_stale &= !must_read;
+	s->may_have_shared |= must_read;
+	now = s->of ? s->of->state : s->told;
+	pthread_mutex_unlock(&e->lock);
+	if (s->is_gone) {
+		free_stream(s);
+	} else if (must_end) {
+		end(s);
+	} else if (s->has_begun) {
+		if (must_read)
+			submit_job(s, read_shared, on_shared_read);
+		tell(s, &now);
+	}
+}
+
+void jmap_events_note_shares(struct node *n, struct view user)
+{
+	struct jmap_events *e = n->jmap_events;
+	struct jmap_stream *s;
+	struct listened *l;
+
+	if (atomic_load(&e->n) == 0)
+		return;
+	pthread_mutex_lock(&e->lock);
+	HASH_FIND(hh, e->all, user.at, user.len, l);
+	if (l)
+		DL_FOREACH(l->streams, s)
+			wake_for_shared(s);
+	pthread_mutex_unlock(&e->lock);
+}
+
+static void notify_delegates(struct node *n, struct view user)
+{
+	struct directory *dir = node_directory(n);
+	struct directory_user known;
+	struct delegate delegate;
+
+	if (directory_user(dir, user, &known))
+		for (size_t at = 0; delegate_next(dir, known.record, &at, &delegate);)
+			jmap_events_note_shares(n, delegate.name);
+	directory_unref(&dir);
 }
 
 void jmap_events_note(struct jmap_events *e, struct view user, struct home *h, struct source *source)
@@ -166,6 +278,7 @@ void jmap_events_note(struct jmap_events *e, struct view user, struct home *h, s
 
 	if (atomic_load(&e->n) == 0)
 		return;
+	notify_delegates(e->node, user);
 	pthread_mutex_lock(&e->lock);
 	HASH_FIND(hh, e->all, user.at, user.len, l);
 	pthread_mutex_unlock(&e->lock);
@@ -199,6 +312,8 @@ void jmap_events_check(struct jmap_events *e, const struct directory *dir)
 		DL_FOREACH(l->streams, s) {
 			const struct oid user = record_of(dir, s->user), person = record_of(dir, s->person);
 
+			if (s->may_have_shared || directory_next_user_with_delegate(dir, s->user, &(size_t){ 0 }))
+				wake_for_shared(s);
 			if (oid_equal(&user, &s->records[0]) && oid_equal(&person, &s->records[1]))
 				continue;
 			s->must_end = true;
@@ -268,6 +383,7 @@ static void enter(struct jmap_stream *s)
 	DL_APPEND(l->streams, s);
 	l->n++;
 	s->of = l;
+	s->may_have_shared = true;
 	pthread_mutex_unlock(&e->lock);
 }
 
@@ -275,23 +391,8 @@ static void enter(struct jmap_stream *s)
 static void read_state(struct jmap_stream *s)
 {
 	struct jmap_events *e = s->node->jmap_events;
-	struct objstore *store = s->node->store;
-	struct jmap_state now = { 0 };
-	char ref[REF_NAME_MAX + 1];
-	struct source source;
-	struct failure why;
-	struct home *home;
-	struct oid head;
+	const struct jmap_state now = jmap_read_account_state(s->node->store, s->user, NULL);
 
-	home_ref_name(s->user, ref);
-	if (!objstore_pin_ref(store, ref, PIN_REQUEST, &head))
-		return;
-	source_blocking(&source, store);
-	if (home_load(&source, &head, &home, &why) == FAIL_NONE) {
-		(void)!jmap_state_read(home, &source, &now, &why);
-		home_unref(&home);
-	}
-	objstore_unpin(store, &head, PIN_REQUEST);
 	pthread_mutex_lock(&e->lock);
 	if (s->of->state.modseq == 0) /* else a notification has set a newer state */
 		s->of->state = now;
@@ -306,6 +407,7 @@ static void prepare(struct job *j)
 		return;
 	enter(s);
 	read_state(s);
+	read_shared(j);
 }
 
 /* A client with a Last-Event-ID gets an event if it has missed a change.  Other clients get the current state or, with
@@ -326,13 +428,16 @@ static void begin(struct jmap_stream *s)
 	ev_timer_init(&s->quiet, on_quiet, 0, s->ping_s ? s->ping_s : PING_MAX_S);
 	ev_timer_again(s->worker->loop, &s->quiet);
 	buf_init(&id, SIZE_MAX);
-	put_id(&now, &id);
-	if (s->last.len > 0 ? view_equal(s->last, buf_view(&id)) : s->once)
+	put_id(&now, s->shared_read, &id);
+	if (s->last.len > 0 ? view_equal(s->last, buf_view(&id)) : s->once) {
 		s->told = now;
-	else
-		tell(s, &now);
+		s->shared_told = s->shared_read;
+		s->shared_read = NULL;
+	}
+	tell(s, &now);
 	if (must_end)
 		end(s);
+	finish_reading(s);
 	buf_finish(&id);
 }
 
@@ -340,8 +445,8 @@ static void prepared(struct job *j)
 {
 	struct jmap_stream *s = (struct jmap_stream *)j;
 	struct http_exchange *x = s->x;
-	struct node *n = s->node;
 
+	s->is_reading = false;
 	if (http_is_gone(x))
 		; /* the client has disconnected */
 	else if (!s->of)
@@ -350,8 +455,7 @@ static void prepared(struct job *j)
 		http_answer_text(x, 503, "This node is shutting down; try again in a moment.");
 	else
 		begin(s);
-	http_release(x);
-	atomic_fetch_sub(&n->pages, 1);
+	release_job(s);
 }
 
 /* False: the query is invalid, and an error response was sent. */
@@ -380,8 +484,7 @@ struct jmap_stream *jmap_stream_create(struct http_exchange *x, struct view user
 	struct worker *w = page_worker(x);
 	struct jmap_stream *s = mem_zalloc(sizeof(*s));
 
-	*s = (struct jmap_stream){ .job = { .work = prepare, .done = prepared, .home = &w->q },
-				   .news = { .run = hear },
+	*s = (struct jmap_stream){ .news = { .run = hear },
 				   .node = w->node,
 				   .worker = w,
 				   .x = x,
@@ -391,11 +494,8 @@ struct jmap_stream *jmap_stream_create(struct http_exchange *x, struct view user
 				   .cookie = cookie,
 				   .last = http_field(x, "last-event-id") };
 	arena_init(&s->arena);
-	if (read_query(s)) {
-		http_hold(x);
-		atomic_fetch_add(&w->node->pages, 1);
-		jobs_submit(w->node->jobs, &s->job);
-	}
+	if (read_query(s))
+		submit_job(s, prepare, prepared);
 	return s;
 }
 
@@ -425,18 +525,17 @@ void jmap_stream_destroy(struct jmap_stream **at)
 	s->is_gone = true;
 	is_posted = s->is_posted;
 	pthread_mutex_unlock(&e->lock);
-	if (is_posted)
-		return;
-	arena_finish(&s->arena);
-	mem_free(s);
+	if (!is_posted)
+		free_stream(s);
 }
 
 /* The table. ------------------------------------------------------------------------------------------------------- */
 
-struct jmap_events *jmap_events_create(void)
+struct jmap_events *jmap_events_create(struct node *n)
 {
 	struct jmap_events *e = mem_zalloc(sizeof(*e));
 
+	e->node = n;
 	pthread_mutex_init(&e->lock, NULL);
 	return e;
 }

@@ -14,11 +14,13 @@
 #include "node/http/base_url.h"
 #include "node/http/cors.h"
 #include "node/http/credentials.h"
+#include "node/http/jmap_access.h"
 #include "node/http/jmap_accounts.h"
 #include "node/http/jmap_events.h"
 #include "node/http/transfer.h"
 #include "node/http/web_user.h"
 #include "node/login.h"
+#include "node/sharing.h"
 
 #include "lib/base/banned.h"
 
@@ -101,42 +103,31 @@ static bool open_body(struct asking *a, struct jmap_memory *m, size_t times, str
 	return true;
 }
 
-static void answer_api(struct asking *a, struct jmap_host *h, struct page_answer *out)
+static void answer_api(struct asking *a, struct jmap_login *login, struct page_answer *out)
 {
 	struct view body;
 	json_t *request;
 
-	if (!open_body(a, h->memory, JSON_GROWTH, &body, out))
+	if (!open_body(a, login->memory, JSON_GROWTH, &body, out))
 		return;
 	request = json_loadb(body.len ? (const char *)body.at : "", body.len, 0, NULL);
 	if (request)
-		api_put(out, jmap_run_request(h, request, &out->status));
+		api_put(out, jmap_run_request(login, request, &out->status));
 	else
 		put_problem(out, 400, "the request is not valid JSON");
 	json_decref(request);
 }
 
-static void answer_session(struct asking *a, struct jmap_host *h, struct page_answer *out)
+static void answer_session(struct asking *a, struct jmap_login *login, struct page_answer *out)
 {
-	const struct node_settings *settings = atomic_load(&a->worker->node->settings);
-
-	api_put(out, jmap_session(h->user, a->base_url, settings->smtp.message_max));
+	sharing_wait(a->worker->node->sharing);
+	api_put(out, jmap_session(login, a->base_url));
 }
 
-static bool is_own_account(struct jmap_host *h, struct view account)
+static void answer_download(struct asking *a, struct jmap_host *h, struct view blob, struct page_answer *out)
 {
-	char own[JMAP_ACCOUNT_LEN + 1];
-
-	jmap_account_id(h->user, own);
-	return view_equal(account, view_str(own));
-}
-
-/* "ACCOUNT/BLOB/NAME" */
-static void answer_download(struct asking *a, struct jmap_host *h, struct page_answer *out)
-{
-	struct view rest = a->rest, account = view_cut(&rest, '/'), blob = view_cut(&rest, '/');
 	struct failure why;
-	const enum fail f = is_own_account(h, account) ? jmap_download(h, blob, &out->body, &why) : FAIL_NOTFOUND;
+	const enum fail f = jmap_download(h, blob, &out->body, &why);
 
 	if (f == FAIL_NONE)
 		out->type = a->type;
@@ -148,24 +139,44 @@ static void answer_download(struct asking *a, struct jmap_host *h, struct page_a
 		put_problem(out, 404, "there is no such blob");
 }
 
-static void answer_upload(struct asking *a, struct jmap_host *h, struct page_answer *out)
+static void answer_upload(struct asking *a, struct jmap_host *h, const struct jmap_account *account,
+			  struct page_answer *out)
 {
-	struct view rest = a->rest, account = view_cut(&rest, '/'), body;
 	struct failure why;
+	struct view body;
 	struct oid id;
 
-	if (!is_own_account(h, account)) {
-		put_problem(out, 404, "there is no such account");
+	if (account->is_read_only) {
+		put_problem(out, 403, "this account is shared with you only for reading");
 		return;
 	}
 	/* A body that had to stay in memory has its reservation, and a second one might never fit beside it. */
 	if (!open_body(a, h->memory, spool_is_on_disk(a->body) ? 1 : 0, &body, out))
 		return;
-	if (jmap_desk_upload(a->worker->node->jmap, h, body, &id, &why) != FAIL_NONE)
+	if (h->upload(h, body, &id, &why) != FAIL_NONE)
 		put_problem(out, 503, why.text);
 	else
-		api_put(out, json_pack("{s:s%, s:s, s:s, s:I}", "accountId", (const char *)account.at, account.len,
-				       "blobId", oid_hex(&id).s, "type", a->type, "size", (json_int_t)body.len));
+		api_put(out, json_pack("{s:s, s:s, s:s, s:I}", "accountId", account->id, "blobId", oid_hex(&id).s,
+				       "type", a->type, "size", (json_int_t)body.len));
+}
+
+/* The path ends in "ACCOUNT/" for an upload, and in "ACCOUNT/BLOB/NAME" for a download. */
+static void answer_transfer(struct asking *a, struct jmap_login *login, bool is_upload, struct page_answer *out)
+{
+	struct view rest = a->rest;
+	struct jmap_account account;
+	struct jmap_host *h;
+	struct failure why;
+
+	if (login->open(login, view_cut(&rest, '/'), &account, &h, &why) != FAIL_NONE) {
+		put_problem(out, 404, why.text);
+		return;
+	}
+	if (is_upload)
+		answer_upload(a, h, &account, out);
+	else
+		answer_download(a, h, view_cut(&rest, '/'), out);
+	login->close(login, h);
 }
 
 static bool is_api(const struct asking *a)
@@ -173,30 +184,26 @@ static bool is_api(const struct asking *a)
 	return view_equal(a->path, VIEW("/jmap/api"));
 }
 
-static void answer_for(struct asking *a, struct view user, struct page_answer *out)
+static void answer_for(struct asking *a, struct view user, struct view person, struct page_answer *out)
 {
 	struct node *n = a->worker->node;
 	struct jmap_reservation reservation = { .memory.reserve = reserve, .node = n, .held = &out->reserved };
-	struct jmap_host *h;
+	struct jmap_node_login l = { { .user = user, .person = person, .memory = &reservation.memory }, n, a->address };
+	const bool is_upload = view_starts(a->path, VIEW("/jmap/upload/"));
 	struct failure why;
-	const enum fail f = jmap_desk_take(n->jmap, user, &h, &why);
+	const enum fail f = jmap_access_begin(&l, &why);
 
 	if (f != FAIL_NONE) {
 		put_problem(out, f == FAIL_FULL ? 503 : 429, why.text);
 		return;
 	}
-	h->address = a->address;
-	h->memory = &reservation.memory;
 	if (is_api(a))
-		answer_api(a, h, out);
-	else if (view_starts(a->path, VIEW("/jmap/download/")))
-		answer_download(a, h, out);
-	else if (view_starts(a->path, VIEW("/jmap/upload/")))
-		answer_upload(a, h, out);
+		answer_api(a, &l.login, out);
+	else if (is_upload || view_starts(a->path, VIEW("/jmap/download/")))
+		answer_transfer(a, &l.login, is_upload, out);
 	else
-		answer_session(a, h, out);
-	h->memory = NULL;
-	jmap_desk_give_back(n->jmap, h);
+		answer_session(a, &l.login, out);
+	jmap_access_end(&l);
 }
 
 static bool is_user(struct node *n, struct view name)
@@ -216,9 +223,9 @@ static void answer(struct node *n, struct page_answer *out)
 	struct web_user person;
 
 	if (a->user.len > 0 && is_user(n, a->user)) {
-		answer_for(a, a->user, out);
+		answer_for(a, a->user, a->person, out);
 	} else if (a->user.len == 0 && web_user_find_by_token(n, a->token, a->cookie, &person)) {
-		answer_for(a, person.session.user, out);
+		answer_for(a, person.session.user, person.session.user, out);
 		web_user_finish(&person);
 	} else {
 		put_problem(out, 401, NO_LOGIN);

@@ -1,0 +1,358 @@
+/* jmapd/principal.c - Principal (RFC 9670 2): the users of the directory, with whom mailboxes can be shared.
+ *
+ * Domains may belong to different organisations, so users of other domains are not listed.  They are found by their
+ * whole address, as by IMAP's SETACL. */
+#include "jmapd/principal.h"
+
+#include "lib/base/user_input.h"
+
+#include "lib/base/banned.h"
+
+#define DEPTH_MAX 16u /* nesting of filters; ours */
+#define TYPE      "individual"
+
+json_t *id_of_principal(struct view user)
+{
+	struct buf text;
+	json_t *id;
+
+	buf_init(&text, SIZE_MAX);
+	buf_putc(&text, 'p');
+	buf_hex(&text, user);
+	id = json_of_text(buf_view(&text));
+	buf_finish(&text);
+	return id;
+}
+
+bool principal_of_id(const struct directory *d, struct view id, struct directory_user *out)
+{
+	struct buf name;
+	json_t *canonical = NULL;
+	bool found;
+
+	buf_init(&name, USER_NAME_MAX);
+	if (view_starts(id, VIEW("p")) && buf_unhex(&name, view_from(id, 1)) && directory_user(d, buf_view(&name), out))
+		canonical = id_of_principal(out->name);
+	found = canonical && view_equal(text_of_json(canonical), id);
+	json_decref(canonical);
+	buf_finish(&name);
+	return found;
+}
+
+/* The directory, and the accounts that the user can access. */
+struct principals {
+	struct directory *directory;
+	struct jmap_accounts accounts;
+};
+
+static void principals_init(struct principals *p, struct call *c)
+{
+	p->directory = c->host->directory(c->host);
+	c->request->login->list(c->request->login, &p->accounts);
+}
+
+static void principals_finish(struct principals *p)
+{
+	directory_unref(&p->directory);
+	jmap_accounts_finish(&p->accounts);
+}
+
+static struct view domain_of(struct view user)
+{
+	return view_from(user, view_find(user, 0, '@'));
+}
+
+static bool is_colleague(const struct principals *p, struct view user)
+{
+	return view_equal(domain_of(user), domain_of(p->accounts.at[0].owner)) ||
+	       jmap_accounts_find(&p->accounts, user);
+}
+
+static json_t *principals_state(const struct principals *p)
+{
+	return json_sprintf("%.16s-%s", oid_hex(directory_commit(p->directory)).s, p->accounts.state);
+}
+
+static json_t *current_state(struct call *c)
+{
+	struct principals p;
+	json_t *state;
+
+	principals_init(&p, c);
+	state = principals_state(&p);
+	principals_finish(&p);
+	return state;
+}
+
+/* Principal/get, /changes and /set. -------------------------------------------------------------------------------- */
+
+static json_t *describe(const struct call *c, const struct principals *p, struct view user)
+{
+	const struct jmap_account *account = jmap_accounts_find(&p->accounts, user);
+	json_t *accounts =
+		account ? json_pack("{s:o}", account->id, describe_account(c->request->login, account)) : json_null();
+
+	return json_pack("{s:o, s:s, s:o, s:o, s:n, s:n, s:{}, s:o}", "id", id_of_principal(user), "type", TYPE, "name",
+			 json_of_text(user), "email", json_of_text(user), "description", "timeZone", "capabilities",
+			 "accounts", accounts);
+}
+
+static json_t *put_one(struct call *c, struct view id, void *ctx)
+{
+	const struct principals *p = ctx;
+	struct directory_user user;
+
+	return principal_of_id(p->directory, id, &user) ? describe(c, p, user.name) : NULL;
+}
+
+static void put_all(struct call *c, json_t *list, void *ctx)
+{
+	const struct principals *p = ctx;
+
+	for (size_t i = 0; i < directory_count(p->directory, DIRECTORY_USERS) && !c->error; i++) {
+		const struct view user = directory_record(p->directory, DIRECTORY_USERS, i)->name;
+
+		if (is_colleague(p, user))
+			(void)json_array_append_new(list, describe(c, p, user));
+		if (json_array_size(list) > OBJECTS_MAX)
+			call_fail(c, "requestTooLarge", "there are over %u Principals; use Principal/query",
+				  OBJECTS_MAX);
+	}
+}
+
+void principal_get(struct call *c)
+{
+	struct principals p;
+
+	principals_init(&p, c);
+	call_get(c, &(struct getting){ .put = put_one,
+				       .all = put_all,
+				       .ctx = &p,
+				       .properties = "type name description email timeZone capabilities accounts" });
+	(void)json_object_set_new(c->out, "state", principals_state(&p));
+	principals_finish(&p);
+}
+
+/* Older directories are not kept, which RFC 9670 2.2 allows for. */
+void principal_changes(struct call *c)
+{
+	json_t *state = current_state(c);
+
+	if (json_is_string(json_object_get(c->args, "sinceState")) &&
+	    !json_equal(json_object_get(c->args, "sinceState"), state))
+		call_fail(c, "cannotCalculateChanges", "the users have changed; repeat Principal/get");
+	call_no_changes(c, state);
+}
+
+static json_t *refuse_destroy(struct call *c, struct view id)
+{
+	(void)c;
+	(void)id;
+	return set_error("forbidden", "users are managed by an administrator");
+}
+
+static json_t *refuse_create(struct call *c, const json_t *asked, json_t **out)
+{
+	(void)asked;
+	(void)out;
+	return refuse_destroy(c, VIEW_NONE);
+}
+
+static json_t *refuse_update(struct call *c, struct view id, const json_t *patch)
+{
+	(void)patch;
+	return refuse_destroy(c, id);
+}
+
+void principal_set(struct call *c)
+{
+	call_set(c, &(struct setting){ .create = refuse_create,
+				       .update = refuse_update,
+				       .destroy = refuse_destroy,
+				       .state = current_state });
+}
+
+/* Filters. --------------------------------------------------------------------------------------------------------- */
+
+static bool is_text_condition(const char *name)
+{
+	return is_listed("email name text", view_str(name));
+}
+
+/* Returns the text in the form of the directory's names. */
+static json_t *normalize(struct view text)
+{
+	struct arena arena;
+	struct buf lower;
+	json_t *normal;
+
+	arena_init(&arena);
+	buf_init(&lower, SIZE_MAX);
+	text = typed_name(typed_trim(text), &arena);
+	for (size_t i = 0; i < text.len; i++)
+		buf_putc(&lower, ascii_lower(text.at[i]));
+	normal = json_of_text(buf_view(&lower));
+	buf_finish(&lower);
+	arena_finish(&arena);
+	return normal;
+}
+
+/* Returns the value of a condition in the form that `meets` compares; NULL: it is not supported. */
+static json_t *prepare_value(const struct principals *p, const char *name, json_t *value)
+{
+	if (strcmp(name, "accountIds") == 0 && json_is_array(value)) {
+		json_t *prepared = json_object(); /* the owners' names */
+
+		for (size_t i = 0; i < p->accounts.n; i++) {
+			const struct view owner = p->accounts.at[i].owner;
+
+			if (is_wanted(value, p->accounts.at[i].id))
+				(void)json_object_setn_new(prepared, (const char *)owner.at, owner.len, json_true());
+		}
+		return prepared;
+	}
+	if (!json_is_string(value) || !is_listed("email name text type timeZone", view_str(name)))
+		return NULL;
+	return is_text_condition(name) ? normalize(text_of_json(value)) : json_incref(value);
+}
+
+/* Checks a filter, and replaces its values by prepare_value.  False: it is not supported. */
+static bool prepare_filter(const struct principals *p, json_t *filter, unsigned depth)
+{
+	const struct view how = text_of_json(json_object_get(filter, "operator"));
+	const char *name;
+	json_t *value;
+	size_t i;
+
+	if (!json_is_object(filter) || depth > DEPTH_MAX)
+		return false;
+	if (how.at) {
+		json_array_foreach(json_object_get(filter, "conditions"), i, value)
+			if (!prepare_filter(p, value, depth + 1))
+				return false;
+		return is_listed("AND OR NOT", how);
+	}
+	json_object_foreach(filter, name, value)
+		if (json_object_set_new(filter, name, prepare_value(p, name, value)) != 0)
+			return false;
+	return true;
+}
+
+static bool meets(const char *name, const json_t *value, struct view user)
+{
+	const struct view text = text_of_json(value);
+
+	if (json_is_object(value))
+		return json_object_getn(value, (const char *)user.at, user.len);
+	if (is_text_condition(name))
+		return text.len == 0 || view_search(user, 0, text) != SIZE_MAX;
+	return strcmp(name, "type") == 0 && view_equal(text, VIEW(TYPE));
+}
+
+static bool matches(json_t *filter, struct view user)
+{
+	const struct view how = text_of_json(json_object_get(filter, "operator"));
+	const bool any = view_equal(how, VIEW("OR")), none = view_equal(how, VIEW("NOT"));
+	const char *name;
+	json_t *value;
+	size_t i;
+
+	if (how.at) {
+		json_array_foreach(json_object_get(filter, "conditions"), i, value)
+			if (matches(value, user) == (any || none))
+				return any;
+		return !any;
+	}
+	json_object_foreach(filter, name, value)
+		if (!meets(name, value, user))
+			return false;
+	return true;
+}
+
+/* Principal/query. ------------------------------------------------------------------------------------------------- */
+
+struct results {
+	struct view *users;
+	size_t n;
+	bool is_descending;
+};
+
+static json_t *put_result(const void *ctx, size_t i)
+{
+	const struct results *r = ctx;
+
+	return id_of_principal(r->users[r->is_descending ? r->n - 1 - i : i]);
+}
+
+static size_t find_result(const void *ctx, struct view id)
+{
+	const struct results *r = ctx;
+	bool found = false;
+	size_t i;
+
+	for (i = 0; i < r->n && !found; i += !found) {
+		json_t *one = put_result(r, i);
+
+		found = view_equal(text_of_json(one), id);
+		json_decref(one);
+	}
+	return i;
+}
+
+/* Returns the text that a simple filter searches for; empty if there is none. */
+static struct view searched_text(json_t *filter)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach(filter, name, value)
+		if (is_text_condition(name) && json_is_string(value))
+			return text_of_json(value);
+	return VIEW("");
+}
+
+/* Lists the matching users by name.  Without a sort, those whose name starts with the text come first, for
+ * completion. */
+static void find_users(const struct principals *p, json_t *filter, bool is_sorted, struct results *out)
+{
+	const size_t n = directory_count(p->directory, DIRECTORY_USERS);
+	const struct view text = searched_text(filter);
+
+	out->users = mem_array(n + 1, sizeof(out->users[0]));
+	for (int pass = 0; pass < 2; pass++)
+		for (size_t i = 0; i < n; i++) {
+			const struct view user = directory_record(p->directory, DIRECTORY_USERS, i)->name;
+
+			if ((is_sorted || view_starts(user, text)) == (pass == 0) && matches(filter, user) &&
+			    (is_colleague(p, user) || view_equal(user, text)))
+				out->users[out->n++] = user;
+		}
+}
+
+void principal_query(struct call *c)
+{
+	const json_t *comparator = json_array_get(call_arg(c, "sort", JSON_ARRAY), 0);
+	json_t *filter = json_deep_copy(call_arg(c, "filter", JSON_OBJECT));
+	struct results r = { .is_descending = json_is_false(json_object_get(comparator, "isAscending")) };
+	struct principals p;
+
+	principals_init(&p, c);
+	if (comparator && !is_listed("name email", text_of_json(json_object_get(comparator, "property"))))
+		call_fail(c, "unsupportedSort", "Principals can only be sorted by name or email");
+	if (filter && !prepare_filter(&p, filter, 0))
+		call_fail(c, "unsupportedFilter",
+			  "the conditions are accountIds, email, name, text, type and timeZone");
+	if (!c->error && call_mails(c)) {
+		find_users(&p, filter, comparator, &r);
+		call_query_many(c, &(struct querying){ .n = r.n, .put = put_result, .find = find_result, .ctx = &r });
+		(void)json_object_set_new(c->out, "queryState", principals_state(&p));
+	}
+	mem_free(r.users);
+	json_decref(filter);
+	principals_finish(&p);
+}
+
+void principal_query_changes(struct call *c)
+{
+	call_fail(c, "cannotCalculateChanges", "query changes are not tracked for Principals; repeat Principal/query");
+}
