@@ -409,6 +409,21 @@ bool body_has_attachment(const struct body *b)
 	return found;
 }
 
+void body_put_folded_names(const struct body *b, struct buf *out)
+{
+	for (size_t i = 0; i < b->scan.n; i++) {
+		struct piece p;
+		json_t *name;
+
+		part_init(&p, b, &b->scan.at[i]);
+		name = put_name(&p);
+		if (json_is_string(name) && mime_fold(VIEW("utf-8"), text_of_json(name), out) == FAIL_NONE)
+			buf_putc(out, '\n');
+		json_decref(name);
+		arena_finish(&p.arena);
+	}
+}
+
 /* Content. --------------------------------------------------------------------------------------------------------- */
 
 bool body_put_part(struct view message, size_t entity, struct buf *out)

@@ -31,6 +31,8 @@ json_t *body_structure(const struct body *b);
 json_t *body_list(const struct body *b, enum body_list list);
 /* True if there is an attachment whose disposition is not inline. */
 bool body_has_attachment(const struct body *b);
+/* Appends the file name of each part that has one, as mime_fold returns it, and a LF after each. */
+void body_put_folded_names(const struct body *b, struct buf *out);
 /* Appends a range of the message, which an outline lacks.  False: it cannot be read. */
 typedef bool body_reader(void *ctx, uint32_t at, uint32_t len, struct buf *out);
 /* Returns {partId: {value, isEncodingProblem, isTruncated}} for the text parts in `lists` (0: all text parts).  Each

@@ -15,6 +15,8 @@ struct test {
 	int64_t number;   /* a flag, or a boolean */
 	struct view name; /* of a keyword, in lower case */
 	bool *boxes;      /* by mailbox index: the condition names the mailbox */
+	struct query_term *terms;
+	unsigned n_terms;
 };
 
 struct filter {
@@ -304,6 +306,34 @@ static bool has_attachment(struct filter *f, const struct test *t, const struct 
 	return has == t->number;
 }
 
+/* The terms stay out of the node, because the index does not have names that RFC 2231 encodes. */
+static bool read_file_name(struct filter *f, struct query_node *node, struct test *t, const json_t *want)
+{
+	(void)node;
+	t->n_terms = query_terms_parse(text_of_json(want), &f->arena, &t->terms);
+	return true;
+}
+
+static bool has_file_name(struct filter *f, const struct test *t, const struct email *e)
+{
+	struct body body;
+	struct buf names;
+	bool has;
+
+	(void)e;
+	if (!read_overview(f, false))
+		return false;
+	overview_parse(&f->overview, VIEW(""), NULL, &body);
+	buf_init(&names, SIZE_MAX);
+	body_put_folded_names(&body, &names);
+	has = names.len > 0;
+	for (unsigned i = 0; i < t->n_terms && has; i++)
+		has = view_search(buf_view(&names), 0, t->terms[i].folded) != SIZE_MAX;
+	buf_finish(&names);
+	body_finish(&body);
+	return has;
+}
+
 /* Conditions. ------------------------------------------------------------------------------------------------------ */
 
 static const struct condition conditions[] = {
@@ -328,6 +358,7 @@ static const struct condition conditions[] = {
 	{ "body", JSON_STRING, QUERY_BODY, read_words },
 	{ "text", JSON_STRING, QUERY_TEXT, read_words },
 	{ "hasAttachment", JSON_TRUE, QUERY_CUSTOM, read_boolean, has_attachment, QUERY_COST_STRUCTURE },
+	{ "attachmentName", JSON_STRING, QUERY_CUSTOM, read_file_name, has_file_name, QUERY_COST_STRUCTURE }, /* ours */
 };
 #define N_CONDITIONS (sizeof(conditions) / sizeof(conditions[0]))
 
@@ -519,8 +550,8 @@ static unsigned rarest_word(const struct filter *f)
 	unsigned best = QUERY_UNINDEXED;
 	size_t least = SIZE_MAX;
 
-	for (unsigned at = nodes[0].first; at > 0 && nodes[at].required; at = nodes[at].sibling)
-		for (unsigned i = 0; i < nodes[at].n_terms; i++) {
+	for (unsigned at = 1; at < f->query.n; at++)
+		for (unsigned i = 0; nodes[at].required && i < nodes[at].n_terms; i++) {
 			const unsigned slot = nodes[at].terms[i].slot;
 			size_t n = 0;
 
