@@ -1,7 +1,7 @@
 /* The state of the frame on a phone, where the sidebar is a drawer and the search field replaces the app bar. */
 import { observable } from '../observable.ts';
 import { closeConversation } from './location.ts';
-import { endSearch } from './search.tsx';
+import { endSearch } from './search/state.ts';
 
 export const isDrawerOpen = observable(false);
 export const isSearchOpen = observable(false);

@@ -9,11 +9,12 @@ import { otherAccountIds } from './folders/tree.ts';
 import { loadSession, ownAccountId, session } from './jmap.ts';
 import { discoverLabels } from './labels/discovery.ts';
 import { followLanguage } from './language.ts';
-import { route, search } from './location.ts';
+import { route } from './location.ts';
 import { loadPreferences, preferences } from './preferences.ts';
 import { fetchInbox, type Page } from './queries.ts';
 import { loadQuota, quota } from './quota.ts';
-import { filterOf } from './search.ts';
+import { highlightedTerms } from './reader/highlight.tsx';
+import { currentSearch, endSearch, search } from './search/state.ts';
 import { selectNone, setCursor } from './selection.ts';
 import {
   type ListQuery,
@@ -46,13 +47,12 @@ export async function loadAccount(accountId?: Id): Promise<void> {
 
 function wantedQuery(): ListQuery {
   const view = viewOf(route.get());
-  const { words, everywhere } = search.get();
-  const terms = filterOf(words);
 
   if (!view) return { accountId: route.get().accountId ?? ownAccountId() };
   const query = queryOf(view);
+  const { filter: terms, namesFolder } = currentSearch(view.accountId);
   if (!terms) return query;
-  if (everywhere) return { accountId: view.accountId, filter: terms, isSearch: true };
+  if (search.get().everywhere || namesFolder) return { accountId: view.accountId, filter: terms, isSearch: true };
   return { ...query, filter: query.filter && { operator: 'AND', conditions: [query.filter, terms] }, isSearch: true };
 }
 
@@ -64,6 +64,7 @@ function followRoute(inbox?: Page): void {
 
   if (query.accountId === list.accountId && JSON.stringify(query.filter) === JSON.stringify(list.filter)) return;
   openList(query, accountId || view || query.isSearch ? undefined : inbox);
+  highlightedTerms.set(currentSearch(query.accountId).highlights);
   selectNone();
   setCursor(0);
 }
@@ -180,7 +181,7 @@ export function startMail(): () => void {
     resetStore();
     selectNone();
     forgetUndo();
-    search.set({ ...search.get(), words: '' });
+    endSearch();
     preferences.set({});
     quota.set(undefined);
     accountErrors.set({});

@@ -60,6 +60,3 @@ export function openConversation(thread: Id): void {
 export function closeConversation(): void {
   if (route.get().thread) navigate(route.get());
 }
-
-/* The current search.  Empty `words` means no search. */
-export const search = observable({ words: '', everywhere: false });

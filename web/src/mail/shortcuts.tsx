@@ -12,8 +12,9 @@ import { otherAccountIds, placeOf } from './folders/tree.ts';
 import { chooseFolder } from './folders.tsx';
 import { isDrawerOpen, startSearch, stopSearch } from './frame.ts';
 import { ownAccountId } from './jmap.ts';
-import { closeConversation, navigate, openConversation, route, search } from './location.ts';
+import { closeConversation, navigate, openConversation, route } from './location.ts';
 import { compose } from './open_composer.ts';
+import { search } from './search/state.ts';
 import { cursor, focusList, selectAll, selected, selectNone, selectTo, setCursor, targetThreads, toggle } from './selection.ts';
 import { indexOfThread, threadAt } from './store.ts';
 

@@ -11,8 +11,8 @@ import { emptyCommand, folderMenu } from '../folders/menu.ts';
 import { accountName } from '../folders/tree.ts';
 import { isDrawerOpen, isSearchOpen, stopSearch } from '../frame.ts';
 import { ownAccountId } from '../jmap.ts';
-import { search } from '../location.ts';
-import { Search } from '../search.tsx';
+import { Search, SearchScope } from '../search/field.tsx';
+import { search } from '../search/state.ts';
 import { selectAll, selected, selectNone } from '../selection.ts';
 import { list, version } from '../store.ts';
 import { Toolbar } from '../toolbar.tsx';
@@ -77,6 +77,7 @@ export function ListHeader({ view }: { view: View }): JSX.Element {
         <p role="status">{statusText(count)}</p>
         {count ? <Toolbar /> : <FolderActions view={view} />}
       </div>
+      <SearchScope view={view} />
     </div>
   );
 }

@@ -1,59 +1,130 @@
-/* The search field, which searches as the user types. */
-import { useRef } from 'preact/hooks';
+/* The search field, which searches as the user types, and the line below it with the scope and any warnings. */
+import { CircleHelp, Search as SearchIcon } from 'lucide-static';
+import type { JSX } from 'preact';
+import { useEffect, useRef } from 'preact/hooks';
 
-import { search } from './location.ts';
+import { showModal } from '../../dialog.tsx';
+import { t } from '../../i18n.ts';
+import { Icon, IconButton } from '../../icon.tsx';
+import { focusList } from '../selection.ts';
+import type { View } from '../view.ts';
+import { currentSearch, search } from './state.ts';
+import type { Problem } from './syntax.ts';
 
-const PAUSE_MS = 200; // debounce delay
+const DEBOUNCE_MS = 200;
 
-export function Search() {
-  const { words, everywhere } = search.use();
-  const field = useRef();
-  const timer = useRef();
+function showHelp(): Promise<void> {
+  const examples = [
+    ['from:ada  to:ben  cc:me', t('Sender or recipient')],
+    ['subject:"annual report"', t('Exact words, here in the subject')],
+    ['invoice OR receipt', t('Either word')],
+    ['-from:ada', t('Excludes what matches')],
+    ['in:archive  label:work', t('Folder or label')],
+    ['has:attachment  filename:pdf', t('Attachments')],
+    ['larger:5M  smaller:100K', t('Size of the message')],
+    ['is:unread  is:starred', t('Unread or starred')],
+    ['after:2026-01  before:2026-12-24', t('Date of arrival')],
+  ];
 
-  function look() {
-    clearTimeout(timer.current);
-    search.set({ ...search.get(), words: field.current.value });
+  return showModal({
+    title: t('Search operators'),
+    kind: 'search-help',
+    render: (close) => (
+      <>
+        <dl>
+          {examples.map(([example, meaning]) => (
+            <div key={example}>
+              <dt>
+                <code>{example}</code>
+              </dt>
+              <dd>{meaning}</dd>
+            </div>
+          ))}
+        </dl>
+        <div class="actions">
+          <button type="button" onClick={() => close()}>
+            {t('Close')}
+          </button>
+        </div>
+      </>
+    ),
+  });
+}
+
+export function Search(): JSX.Element {
+  const field = useRef<HTMLInputElement>(null);
+  const timer = useRef<number | undefined>(undefined);
+
+  function apply(): void {
+    search.set({ ...search.get(), words: field.current?.value ?? '' });
   }
 
+  function follow({ words }: { words: string }): void {
+    clearTimeout(timer.current);
+    if (field.current && field.current.value !== words) field.current.value = words;
+  }
+
+  useEffect(() => search.subscribe(follow), []);
   return (
-    <form
-      class="search"
-      role="search"
-      onSubmit={(event) => {
-        event.preventDefault();
-        look();
-        document.getElementById('list')?.focus();
-      }}
-    >
-      <input
-        ref={field}
-        id="search"
-        type="search"
-        aria-label="Search mail"
-        placeholder="Search"
-        defaultValue={words}
-        autocomplete="off"
-        title="from:ada  to:ben  subject:horn  has:attachment  is:unread  before:2026-12-24  after:2026-01"
-        onInput={() => {
-          clearTimeout(timer.current);
-          timer.current = setTimeout(look, PAUSE_MS);
+    <search class="search">
+      <form
+        onSubmit={(event) => {
+          event.preventDefault();
+          apply();
+          focusList();
         }}
-      />
-      <label class="where">
+      >
+        <Icon of={SearchIcon} />
         <input
-          type="checkbox"
-          checked={everywhere}
-          onChange={(event) => search.set({ ...search.get(), everywhere: event.currentTarget.checked })}
+          ref={field}
+          id="search"
+          type="search"
+          aria-label={t('Search mail')}
+          placeholder={t('Search mail')}
+          defaultValue={search.get().words}
+          autocomplete="off"
+          autocapitalize="none"
+          spellcheck={false}
+          onInput={() => {
+            clearTimeout(timer.current);
+            timer.current = setTimeout(apply, DEBOUNCE_MS);
+          }}
         />
-        in all folders
-      </label>
-    </form>
+      </form>
+      <IconButton icon={CircleHelp} label={t('Search operators')} onClick={showHelp} />
+    </search>
   );
 }
 
-export function endSearch() {
-  const field = document.getElementById('search');
+function describe({ operator, value }: Problem): string {
+  if (value === undefined) return t('Unknown operator “{operator}:”. It is searched for as text.', { operator });
+  if (operator === 'in') return t('There is no folder “{name}”.', { name: value });
+  if (operator === 'label') return t('There is no label “{name}”.', { name: value });
+  return t('“{value}” is not a valid value for “{operator}:”.', { operator, value });
+}
 
-  if (field) field.value = '';
-  search.set({ ...search.get(), words: '' });
+export function SearchScope({ view }: { view: View }): JSX.Element | undefined {
+  const { words, everywhere } = search.use();
+  const { filter, problems, namesFolder } = currentSearch(view.accountId);
+
+  if (!filter) return undefined;
+  return (
+    <div class="search-scope">
+      {!namesFolder && (
+        <div class="actions">
+          <button type="button" aria-pressed={everywhere} onClick={() => search.set({ words, everywhere: true })}>
+            {t('All folders')}
+          </button>
+          <button type="button" aria-pressed={!everywhere} onClick={() => search.set({ words, everywhere: false })}>
+            {t('Only {folder}', { folder: view.title })}
+          </button>
+        </div>
+      )}
+      <div role="status">
+        {[...new Set(problems.map(describe))].map((text) => (
+          <p key={text}>{text}</p>
+        ))}
+      </div>
+    </div>
+  );
 }
