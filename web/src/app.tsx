@@ -1,7 +1,24 @@
-/* The admin console: the header, the menu and the page router. */
+/* The admin console: the sidebar and the page router. */
+import {
+  AtSign,
+  Ban,
+  DatabaseBackup,
+  Gauge,
+  Globe,
+  Mail,
+  Menu,
+  Send,
+  Server,
+  ShieldCheck,
+  Users as UsersIcon,
+} from 'lucide-static';
+import type { ComponentType, JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+
 import { ActionButton } from './forms.tsx';
-import { logout } from './node.ts';
+import { rich, t } from './i18n.ts';
+import { Icon } from './icon.tsx';
+import { logout, type Me } from './node.ts';
 import { pageUrl } from './page.tsx';
 import { Aliases } from './pages/aliases.tsx';
 import { Backups } from './pages/backups.tsx';
@@ -11,21 +28,32 @@ import { Cluster } from './pages/cluster.tsx';
 import { Domains } from './pages/domains.tsx';
 import { Overview } from './pages/overview.tsx';
 import { Queue } from './pages/queue.tsx';
+import type { PageProps } from './pages/types.ts';
 import { Users } from './pages/users.tsx';
 import { mountApp } from './shell.tsx';
 
-/* Menu entries: [route, label, component].  The component receives the rest of the route. */
-const CLUSTER = [
-  ['overview', 'Overview', Overview],
-  ['users', 'Users', Users],
-  ['aliases', 'Aliases', Aliases],
-  ['domains', 'Domains', Domains],
-  ['queue', 'Queue', Queue],
-  ['nodes', 'Nodes', Cluster],
-  ['backups', 'Backups', Backups],
-  ['certificate', 'Certificate', CertificatePage],
-  ['blocked', 'Blocked addresses', Bans],
-];
+interface Entry {
+  route: string;
+  label: string;
+  icon: string;
+  component: ComponentType<PageProps>;
+}
+
+const PRODUCT = 'Posthorn';
+
+function entries(): [Entry, ...Entry[]] {
+  return [
+    { route: 'overview', label: t('Overview'), icon: Gauge, component: Overview },
+    { route: 'users', label: t('Users'), icon: UsersIcon, component: Users },
+    { route: 'aliases', label: t('Aliases'), icon: AtSign, component: Aliases },
+    { route: 'domains', label: t('Domains'), icon: Globe, component: Domains },
+    { route: 'queue', label: t('Queue'), icon: Send, component: Queue },
+    { route: 'nodes', label: t('Nodes'), icon: Server, component: Cluster },
+    { route: 'backups', label: t('Backups'), icon: DatabaseBackup, component: Backups },
+    { route: 'certificate', label: t('Certificates'), icon: ShieldCheck, component: CertificatePage },
+    { route: 'blocked', label: t('Blocked addresses'), icon: Ban, component: Bans },
+  ];
+}
 
 /* Routes of earlier releases, which bookmarks may have. */
 const RENAMED = new Map([
@@ -48,77 +76,90 @@ const MOVED = new Map([
 const SETTINGS_URL = '/mail/#settings/';
 
 /* "#users/ada%40example.org" → ["users", "ada@example.org"] */
-function readPlace() {
+function readPath(): string[] {
   try {
-    const [route, ...rest] = location.hash.slice(1).split('/').map(decodeURIComponent);
+    const [route = '', ...rest] = location.hash.slice(1).split('/').map(decodeURIComponent);
     return [RENAMED.get(route) ?? route, ...rest];
   } catch {
-    return [''];
+    return [];
   }
 }
 
-function usePlace() {
-  const [place, setPlace] = useState(readPlace);
+function usePath(): string[] {
+  const [path, setPath] = useState(readPath);
 
   useEffect(() => {
-    const look = () => setPlace(readPlace());
-    addEventListener('hashchange', look);
-    return () => removeEventListener('hashchange', look);
+    const update = (): void => setPath(readPath());
+    addEventListener('hashchange', update);
+    return () => removeEventListener('hashchange', update);
   }, []);
-  return place;
+  return path;
 }
 
-function Menu({ label, pages, here }) {
+function Sidebar({ current, user }: { current: string; user: string }): JSX.Element {
+  const [isOpen, setOpen] = useState(false); // on a phone
+
   return (
-    <>
-      <h2>{label}</h2>
-      <ul>
-        {pages.map(([place, name]) => (
-          <li>
-            <a href={pageUrl(place)} aria-current={place === here ? 'page' : undefined}>
-              {name}
-            </a>
-          </li>
+    <header class={isOpen ? 'sidebar open' : 'sidebar'}>
+      <div class="brand">
+        <img class="logo" src="icon.svg" alt="" />
+        <strong>{PRODUCT}</strong>
+        <button type="button" class="plain" aria-expanded={isOpen} aria-controls="menu" onClick={() => setOpen(!isOpen)}>
+          <Icon of={Menu} />
+          {t('Menu')}
+        </button>
+      </div>
+      <nav id="menu" aria-label={t('Administration')}>
+        {entries().map(({ route, label, icon }) => (
+          <a
+            key={route}
+            href={pageUrl(route)}
+            aria-current={route === current ? 'page' : undefined}
+            onClick={() => setOpen(false)}
+          >
+            <Icon of={icon} />
+            {label}
+          </a>
         ))}
-      </ul>
-    </>
+      </nav>
+      <div class="account">
+        <a href="/mail/">
+          <Icon of={Mail} />
+          {t('Mail')}
+        </a>
+        <small>{user}</small>
+        <ActionButton work={logout}>{t('Log out')}</ActionButton>
+      </div>
+    </header>
   );
 }
 
-function Inside({ person }) {
-  const [here, ...rest] = usePlace();
-  const [isOpen, setOpen] = useState(false); // the menu, on a phone
-  const [place, , Shown] = CLUSTER.find(([name]) => name === here) ?? CLUSTER[0];
-  const settingsPage = MOVED.get(here) ?? (person.admin ? undefined : person.by_link ? 'password' : 'general');
+function Console({ person }: { person: Me }): JSX.Element | null {
+  const [first = '', ...rest] = usePath();
+  const all = entries();
+  const { route, component: Shown } = all.find((entry) => entry.route === first) ?? all[0];
+  const userPage = person.by_link ? 'password' : 'general';
+  const settingsPage = MOVED.get(first) ?? (person.admin ? undefined : userPage);
 
   useEffect(() => {
     if (settingsPage) location.replace(SETTINGS_URL + settingsPage);
   }, [settingsPage]);
   if (settingsPage) return null;
   return (
-    <>
-      <header>
-        <strong>Posthorn</strong>
-        <a href="/mail/">Mail</a>
-        <span class="quiet">{person.user}</span>
-        <button type="button" class="menu" aria-expanded={isOpen} aria-controls="menu" onClick={() => setOpen(!isOpen)}>
-          Menu
-        </button>
-        <ActionButton work={logout}>Log out</ActionButton>
-      </header>
-      <nav id="menu" aria-label="Pages" class={isOpen ? 'open' : ''} onClick={() => setOpen(false)}>
-        <Menu label="Administration" pages={CLUSTER} here={place} />
-      </nav>
+    <div class="console">
+      <Sidebar current={route} user={person.user} />
       <main class="page">
         {person.by_link && (
           <p class="card">
-            You logged in with a one-time link. <a href={`${SETTINGS_URL}password`}>Choose a password</a> for future logins.
+            {rich('You logged in with a one-time link. {choose} for future logins.', {
+              choose: <a href={`${SETTINGS_URL}password`}>{t('Choose a password')}</a>,
+            })}
           </p>
         )}
-        <Shown key={[place, ...rest].join('/')} person={person} rest={rest} />
+        <Shown key={[route, ...rest].join('/')} person={person} rest={rest} />
       </main>
-    </>
+    </div>
   );
 }
 
-mountApp(Inside);
+mountApp(Console);

@@ -1,52 +1,63 @@
+/* The banned IP addresses. */
+import type { JSX } from 'preact';
+
 import { date } from '../format.ts';
-import { ActionButton, Field, Form } from '../forms.tsx';
+import { ActionButton, Field, Form, type FormValues } from '../forms.tsx';
+import { t } from '../i18n.ts';
 import { run, useCommand } from '../node.ts';
 import { showToast } from '../notices.tsx';
 import { Await, Page, Row, Rows, Section } from '../page.tsx';
 
-export function Bans() {
-  const bans = useCommand('bans', 'list');
+interface Ban {
+  address: string;
+  until: string;
+  cause: string;
+}
 
-  async function add({ address, time }) {
+export function Bans(): JSX.Element {
+  const bans = useCommand<Ban[]>('bans', 'list');
+  const [, , reload] = bans;
+
+  async function add({ address = '', time = '' }: FormValues): Promise<void> {
     await run(['bans', 'add', address.trim(), time]);
-    await bans[2]();
-    showToast(`${address} is blocked.`);
+    await reload();
+    showToast(t('{address} is blocked.', { address }));
   }
-  async function lift(address) {
+  async function lift(address: string): Promise<void> {
     await run(['bans', 'lift', address]);
-    await bans[2]();
-    showToast(`${address} can connect again.`);
+    await reload();
+    showToast(t('{address} can connect again.', { address }));
   }
   return (
     <Page
-      title="Blocked addresses"
-      lead="Connections from these addresses are refused. Clients that guess passwords are blocked automatically."
+      title={t('Blocked addresses')}
+      lead={t('Connections from these addresses are refused. Clients that guess passwords are blocked automatically.')}
     >
       <Await of={bans}>
         {(all) => (
-          <Rows label="Blocked addresses" none="No addresses are blocked.">
+          <Rows label={t('Blocked addresses')} none={t('No addresses are blocked.')}>
             {all.map(({ address, until, cause }) => (
-              <Row key={address} title={address} note={`until ${date(until)}: ${cause}`}>
+              <Row key={address} title={address} note={t('until {time}: {cause}', { time: date(until), cause })}>
                 <ActionButton work={() => lift(address)} about={address}>
-                  Unblock
+                  {t('Unblock')}
                 </ActionButton>
               </Row>
             ))}
           </Rows>
         )}
       </Await>
-      <Section title="Block an address">
-        <Form send={add} button="Block" label="Block an address">
-          <Field label="IP address or network" name="address" required autocomplete="off" placeholder="192.0.2.7" />
+      <Section title={t('Block an address')}>
+        <Form send={add} button={t('Block')} label={t('Block an address')}>
+          <Field label={t('IP address or network')} name="address" required autocomplete="off" placeholder="192.0.2.7" />
           <Field
-            label="For"
+            label={t('duration|For')}
             name="time"
             initial="30d"
             choices={[
-              ['1h', 'an hour'],
-              ['1d', 'a day'],
-              ['30d', '30 days'],
-              ['365d', 'a year'],
+              ['1h', t('an hour')],
+              ['1d', t('a day')],
+              ['30d', t('30 days')],
+              ['365d', t('a year')],
             ]}
           />
         </Form>

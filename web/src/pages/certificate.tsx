@@ -1,61 +1,68 @@
+/* This node's TLS certificate. */
+import type { JSX } from 'preact';
+
 import { date, join, relativeTime } from '../format.ts';
+import { t } from '../i18n.ts';
 import { useCommand } from '../node.ts';
 import { ErrorMessage } from '../notices.tsx';
 import { Await, Page } from '../page.tsx';
+import type { Status } from './types.ts';
 
-/* Describes the automatic renewal, from `renewal` in posthorn status. */
-function describe({ state, next }, own) {
-  const day = next && date(1000 * next);
+function describeRenewal({ state, next }: Status['renewal'], isSelfSigned: boolean): string {
+  const time = next && date(new Date(1000 * next));
 
-  if (state === 'there') return `This node renews it automatically${day ? `, next on ${day}` : ''}.`;
-  if (state !== 'by hand') return `This node orders a certificate from a CA${day ? `, next on ${day}` : ''}.`;
-  return own
-    ? 'To get a certificate from a CA, set acme in the tls section: see posthorn.conf(5).'
-    : 'It is not renewed automatically: replace it before it expires.';
+  if (state === 'there')
+    return time ? t('This node renews it automatically, next on {time}.', { time }) : t('This node renews it automatically.');
+  if (state !== 'by hand')
+    return time
+      ? t('This node orders a certificate from a CA, next on {time}.', { time })
+      : t('This node orders a certificate from a CA.');
+  return isSelfSigned
+    ? t('To get a certificate from a CA, enable ACME in the configuration of this node.')
+    : t('It is not renewed automatically: replace it before it expires.');
 }
 
-function Certificate({ certificate: { hosts, issuer, begins, ends, self_signed: own }, renewal, trouble }) {
-  const why = renewal.error ?? (trouble?.includes('certificate') && trouble);
+function Details({ status: { certificate, renewal, trouble } }: { status: Status }): JSX.Element {
+  if (!certificate)
+    return (
+      <ErrorMessage>
+        {t('The certificate cannot be read.')} {trouble}
+      </ErrorMessage>
+    );
+  const { hosts, issuer, begins, ends, self_signed: isSelfSigned } = certificate;
+  const error = renewal.error ?? (trouble?.includes('certificate') && trouble);
 
   return (
     <>
-      <div class={`card ${own ? 'bad' : 'good'}`}>
-        <h2>{own ? 'Self-signed' : 'Issued by a CA'}</h2>
+      <div class={`card ${isSelfSigned ? 'bad' : 'good'}`}>
+        <h2>{isSelfSigned ? t('Self-signed') : t('Issued by a CA')}</h2>
         <p>
-          {own ? 'Mail clients and browsers show a warning for this certificate.' : `The issuer is ${issuer}.`}{' '}
-          {describe(renewal, own)}
+          {isSelfSigned
+            ? t('Mail clients and browsers show a warning for this certificate.')
+            : t('The issuer is {issuer}.', { issuer })}{' '}
+          {describeRenewal(renewal, isSelfSigned)}
         </p>
       </div>
-      {why && <ErrorMessage>{why}</ErrorMessage>}
+      {error && <ErrorMessage>{error}</ErrorMessage>}
       <dl>
-        <dt>Host names</dt>
+        <dt>{t('Host names')}</dt>
         <dd>{join(hosts)}</dd>
-        <dt>Valid from</dt>
+        <dt>{t('Valid from')}</dt>
         <dd>{date(begins)}</dd>
-        <dt>Expires</dt>
-        <dd>
-          {date(ends)}, {relativeTime(ends)}
-        </dd>
+        <dt>{t('Expires')}</dt>
+        <dd>{`${date(ends)}, ${relativeTime(ends)}`}</dd>
       </dl>
     </>
   );
 }
 
-export function CertificatePage() {
+export function CertificatePage(): JSX.Element {
   return (
     <Page
-      title="Certificate"
-      lead="The TLS certificate identifies this node to mail clients and browsers. Each node has its own."
+      title={t('Certificates')}
+      lead={t('The TLS certificate identifies this node to mail clients and browsers. Each node has its own.')}
     >
-      <Await of={useCommand('status')}>
-        {(status) =>
-          status.certificate ? (
-            <Certificate {...status} />
-          ) : (
-            <ErrorMessage>The certificate cannot be read. {status.trouble}</ErrorMessage>
-          )
-        }
-      </Await>
+      <Await of={useCommand<Status>('status')}>{(status) => <Details status={status} />}</Await>
     </Page>
   );
 }

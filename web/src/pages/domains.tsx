@@ -1,42 +1,53 @@
+/* The domains, and the DNS records of each. */
+import type { JSX } from 'preact';
+
 import { showDialog } from '../dialog.tsx';
-import { ActionButton, Copyable, Field, Form } from '../forms.tsx';
+import { ActionButton, Copyable, Field, Form, type FormValues } from '../forms.tsx';
+import { t } from '../i18n.ts';
 import { run, useCommand } from '../node.ts';
 import { ErrorMessage, showToast } from '../notices.tsx';
 import { Await, Page, pageUrl, Row, Rows, Section } from '../page.tsx';
+import type { PageProps } from './types.ts';
 
-const GROUPS = {
-  needed: ['Required', 'Without these records, mail does not arrive, or your mail is treated as spam.'],
-  better: ['Recommended', 'With these records, more servers trust your mail.'],
-  later: ['Optional', 'Add these once the other records are correct.'],
-};
-const STATES = {
-  right: ['correct', 'good'],
-  missing: ['missing', 'bad'],
-  differs: ['differs', 'bad'],
-  unknown: ['unknown', ''],
-};
+interface DnsRecord {
+  group: 'needed' | 'better' | 'later';
+  state: 'right' | 'missing' | 'differs' | 'unknown';
+  purpose: string;
+  name: string;
+  type: string;
+  value?: string | null;
+  found?: string | null;
+  note?: string | null;
+}
 
-function DnsRecord({ state, purpose, name, type, value, found, note }) {
-  const [mark, kind] = STATES[state];
+function RecordRow({ record: { state, purpose, name, type, value, found, note } }: { record: DnsRecord }): JSX.Element {
+  const text = { right: t('correct'), missing: t('missing'), differs: t('differs'), unknown: t('unknown') }[state];
+  const kind = { right: 'good', missing: 'bad', differs: 'bad', unknown: '' }[state];
 
   return (
     <li class="record">
       <div class="what">
-        <strong>{type}</strong> <span class={`mark ${kind}`}>{mark}</span>
+        <strong>{type}</strong> <span class={`mark ${kind}`}>{text}</span>
         <div class="quiet">{purpose}</div>
-        {state !== 'right' && (
+        {state === 'right' ? (
+          <code>{name}</code>
+        ) : (
           <dl>
-            <dt>Name</dt>
+            <dt>{t('Name')}</dt>
             <dd>
-              <Copyable text={name} label={`the name ${name}`} />
+              <Copyable text={name} label={t('the name {name}', { name })} />
             </dd>
-            <dt>Value</dt>
+            <dt>{t('Value')}</dt>
             <dd>
-              {value ? <Copyable text={value} label={`the value of ${type} ${name}`} /> : 'the public IP address of that host'}
+              {value ? (
+                <Copyable text={value} label={t('the value of {type} {name}', { type, name })} />
+              ) : (
+                t('the public IP address of that host')
+              )}
             </dd>
             {found && (
               <>
-                <dt>Found</dt>
+                <dt>{t('Found')}</dt>
                 <dd>
                   <code>{found}</code>
                 </dd>
@@ -44,99 +55,118 @@ function DnsRecord({ state, purpose, name, type, value, found, note }) {
             )}
           </dl>
         )}
-        {state === 'right' && <code>{name}</code>}
         {note && <p>{note}</p>}
       </div>
     </li>
   );
 }
 
-function Domain({ domain }) {
-  const records = useCommand('dns', domain);
+function Records({ records }: { records: DnsRecord[] }): JSX.Element[] {
+  const groups = [
+    {
+      group: 'needed',
+      title: t('Required'),
+      lead: t('Without these records, mail does not arrive, or your mail is treated as spam.'),
+    },
+    { group: 'better', title: t('Recommended'), lead: t('With these records, more servers trust your mail.') },
+    { group: 'later', title: t('Optional'), lead: t('Add these once the other records are correct.') },
+  ];
 
-  async function remove() {
-    const yes = await showDialog({ title: `Remove ${domain}?`, yes: 'Remove', text: 'Mail for this domain will be rejected.' });
+  return groups.map(({ group, title, lead }) => (
+    <Section key={group} title={title} lead={lead}>
+      <ul class="rows">
+        {records
+          .filter((record) => record.group === group)
+          .map((record, i) => (
+            <RecordRow key={i} record={record} />
+          ))}
+      </ul>
+    </Section>
+  ));
+}
 
-    if (!yes) return;
-    await run(['domain', 'remove', domain]);
-    showToast(`${domain} was removed.`);
+function Domain({ name }: { name: string }): JSX.Element {
+  const query = useCommand<DnsRecord[]>('dns', name);
+  const [, , reload] = query;
+
+  async function remove(): Promise<void> {
+    const text = t('Mail for this domain will be rejected.');
+
+    if (!(await showDialog({ title: t('Remove {name}?', { name }), yes: t('Remove'), text }))) return;
+    await run(['domain', 'remove', name]);
+    showToast(t('{name} was removed.', { name }));
     location.hash = pageUrl('domains');
   }
-  async function makeKey() {
-    await run(['dkim', 'rotate', domain]);
-    await records[2]();
-    showToast('DKIM key created. Signing starts once its DNS record is published.');
+  async function createKey(): Promise<void> {
+    await run(['dkim', 'rotate', name]);
+    await reload();
+    showToast(t('DKIM key created. Signing starts once its DNS record is published.'));
   }
   return (
     <Page
-      title={domain}
-      back={['domains', 'Domains']}
-      lead="Other servers use these DNS records to deliver and authenticate your mail. Add the missing ones at your DNS provider."
+      title={name}
+      back={['domains', t('Domains')]}
+      lead={t(
+        'Other servers use these DNS records to deliver and authenticate your mail. Add the missing ones at your DNS provider.',
+      )}
     >
-      <Await of={records}>
-        {(all) => (
+      <Await of={query}>
+        {(records) => (
           <>
-            {all.every(({ state }) => state === 'unknown') && (
-              <ErrorMessage>DNS lookups failed, so the published records are unknown.</ErrorMessage>
+            {records.every(({ state }) => state === 'unknown') && (
+              <ErrorMessage>{t('DNS lookups failed, so the published records are unknown.')}</ErrorMessage>
             )}
-            {Object.entries(GROUPS).map(([group, [title, lead]]) => (
-              <Section key={group} title={title} lead={lead}>
-                <ul class="rows">
-                  {all
-                    .filter((one) => one.group === group)
-                    .map((one) => (
-                      <DnsRecord {...one} />
-                    ))}
-                </ul>
-              </Section>
-            ))}
-            {!all.some(({ name }) => name.includes('._domainkey.')) && (
+            <Records records={records} />
+            {!records.some((record) => record.name.includes('._domainkey.')) && (
               <p>
-                Mail from this domain is not signed yet. <ActionButton work={makeKey}>Create a DKIM key</ActionButton>
+                {t('Mail from this domain is not signed yet.')}{' '}
+                <ActionButton work={createKey}>{t('Create a DKIM key')}</ActionButton>
               </p>
             )}
           </>
         )}
       </Await>
       <div class="actions">
-        <ActionButton work={records[2]} kind="main">
-          Check again
+        <ActionButton work={reload} kind="main">
+          {t('Check again')}
         </ActionButton>
         <ActionButton work={remove} kind="danger">
-          Remove this domain…
+          {t('Remove this domain…')}
         </ActionButton>
       </div>
     </Page>
   );
 }
 
-function All() {
-  const domains = useCommand('domain', 'list');
+async function addDomain({ domain = '' }: FormValues): Promise<void> {
+  await run(['domain', 'add', domain.trim()]);
+  location.hash = pageUrl('domains', domain.trim().toLowerCase());
+}
 
-  async function add({ domain }) {
-    await run(['domain', 'add', domain.trim()]);
-    location.hash = pageUrl('domains', domain.trim().toLowerCase());
-  }
+function DomainList(): JSX.Element {
   return (
-    <Page title="Domains" lead="The domains that this cluster receives mail for. Select a domain to check its DNS records.">
-      <Await of={domains}>
-        {(all) => (
-          <Rows label="Domains" none="None yet: add yours.">
-            {all.map(({ name }) => (
+    <Page
+      title={t('Domains')}
+      lead={t('The domains that this cluster receives mail for. Select a domain to check its DNS records.')}
+    >
+      <Await of={useCommand<{ name: string }[]>('domain', 'list')}>
+        {(domains) => (
+          <Rows label={t('Domains')} none={t('No domains yet: add yours.')}>
+            {domains.map(({ name }) => (
               <Row key={name} title={name} href={pageUrl('domains', name)} />
             ))}
           </Rows>
         )}
       </Await>
-      <Section title="Add a domain">
-        <Form send={add} button="Add" label="Add a domain">
-          <Field label="Domain" name="domain" required autocomplete="off" placeholder="example.org" />
+      <Section title={t('Add a domain')}>
+        <Form send={addDomain} button={t('Add')} label={t('Add a domain')}>
+          <Field label={t('Domain')} name="domain" required autocomplete="off" placeholder="example.org" />
         </Form>
       </Section>
     </Page>
   );
 }
 
-export function Domains({ rest: [domain] }) {
-  return domain ? <Domain domain={domain} /> : <All />;
+export function Domains({ rest: [name] }: PageProps): JSX.Element {
+  return name ? <Domain name={name} /> : <DomainList />;
 }

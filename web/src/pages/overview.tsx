@@ -1,69 +1,69 @@
 /* The administrator's start page: health checks and key figures. */
+import type { JSX } from 'preact';
 
 import { date, relativeTime, size } from '../format.ts';
-import { plural } from '../i18n.ts';
+import { plural, t } from '../i18n.ts';
 import { useCommand } from '../node.ts';
 import { ErrorMessage } from '../notices.tsx';
-import { Page, pageUrl } from '../page.tsx';
+import { Loading, Page, pageUrl } from '../page.tsx';
+import type { ClusterStatus, Finding, QueueEntry, Status } from './types.ts';
 
-/* The page on which a health check is fixed, by the beginning of its name. */
-const HELP = [
-  ['no-domain', 'domains', 'Add a domain'],
-  ['dns', 'domains', 'See the domains'],
-  ['no-user', 'users', 'Add a user'],
-  ['backup', 'backups', 'See backups'],
-  ['peer', 'nodes', 'See the nodes'],
-  ['certificate', 'certificate', 'See the certificate'],
-  ['queue', 'queue', 'See the queue'],
-];
+/* Returns the page on which a health check is fixed, by the beginning of its name. */
+function helpFor(name: string): { page: string; label: string } | undefined {
+  return [
+    { prefix: 'no-domain', page: 'domains', label: t('Add a domain') },
+    { prefix: 'dns', page: 'domains', label: t('See the domains') },
+    { prefix: 'no-user', page: 'users', label: t('Add a user') },
+    { prefix: 'backup', page: 'backups', label: t('See backups') },
+    { prefix: 'peer', page: 'nodes', label: t('See the nodes') },
+    { prefix: 'certificate', page: 'certificate', label: t('See the certificate') },
+    { prefix: 'queue', page: 'queue', label: t('See the queue') },
+  ].find(({ prefix }) => name.startsWith(prefix));
+}
 
-const sentence = (text) => text[0].toUpperCase() + text.slice(1);
-
-function Finding({ name, severity, node, problem, fix }) {
-  const help = !node && HELP.find(([prefix]) => name.startsWith(prefix));
+function FindingRow({ finding: { name, severity, node, problem, fix } }: { finding: Finding }): JSX.Element {
+  const help = node ? undefined : helpFor(name);
+  const level = { error: t('Error'), warning: t('Warning'), advice: t('Advice') }[severity];
 
   return (
     <li>
       <span>
-        <b>
-          {sentence(severity)}
-          {node && ` on ${node}`}:
-        </b>{' '}
-        {problem}.{'\n'}
-        <small class="quiet">
-          Fix: {fix} [{name}]
-        </small>
+        <b>{node ? t('{severity} on {node}:', { severity: level, node }) : t('{severity}:', { severity: level })}</b>
+        {` ${problem}.\n`}
+        <small>{t('Fix: {fix} [{name}]', { fix, name })}</small>
       </span>
-      {help && <a href={pageUrl(help[1])}>{help[2]}</a>}
+      {help && <a href={pageUrl(help.page)}>{help.label}</a>}
     </li>
   );
 }
 
-function Health({ status: { health, name } }) {
+function Health({ status: { health, name } }: { status: Status }): JSX.Element {
   const urgent = health.filter(({ severity }) => severity !== 'advice').length;
 
-  return health.length ? (
+  if (!health.length)
+    return (
+      <div class="card good">
+        <h2>{t('Healthy')}</h2>
+        <p>{t('{node} is accepting and serving mail.', { node: name })}</p>
+      </div>
+    );
+  return (
     <div class={urgent ? 'card bad' : 'card'}>
       <h2>
         {urgent
-          ? `${plural('{n} problem needs', '{n} problems need', urgent)} attention`
-          : 'Mail works, but the setup could be better'}
+          ? plural('{n} problem needs attention', '{n} problems need attention', urgent)
+          : t('Mail works, but the setup could be better')}
       </h2>
-      <ul class="needs">
+      <ul class="findings">
         {health.map((finding) => (
-          <Finding key={`${finding.name} ${finding.node} ${finding.subject}`} {...finding} />
+          <FindingRow key={`${finding.name} ${finding.node} ${finding.subject}`} finding={finding} />
         ))}
       </ul>
-    </div>
-  ) : (
-    <div class="card good">
-      <h2>Healthy</h2>
-      <p>{name} is accepting and serving mail.</p>
     </div>
   );
 }
 
-function Card({ to, title, value, note }) {
+function Card({ to, title, value, note }: { to: string; title: string; value: string | number; note: string }): JSX.Element {
   return (
     <a class="card" href={pageUrl(to)}>
       <span class="quiet">{title}</span>
@@ -73,7 +73,7 @@ function Card({ to, title, value, note }) {
   );
 }
 
-function Cards({ status, cluster, waiting }) {
+function Cards({ status, cluster, queued }: { status: Status; cluster: ClusterStatus; queued: number }): JSX.Element {
   const others = cluster.nodes.filter((node) => !node.self);
   const connected = others.filter((node) => node.link?.connected).length;
   const { certificate } = status;
@@ -82,54 +82,60 @@ function Cards({ status, cluster, waiting }) {
     <div class="cards">
       <Card
         to="nodes"
-        title="Nodes"
-        value={`${connected + 1} of ${others.length + 1}`}
-        note={others.length ? 'online' : 'add a second node for failover'}
+        title={t('Nodes')}
+        value={t('{part} of {total}', { part: connected + 1, total: others.length + 1 })}
+        note={others.length ? t('online') : t('add a second node for failover')}
       />
-      <Card to="queue" title="Queue" value={waiting} note={waiting ? 'not yet delivered' : 'all mail has been delivered'} />
+      <Card
+        to="queue"
+        title={t('Queue')}
+        value={queued}
+        note={queued ? t('not yet delivered') : t('all mail has been delivered')}
+      />
       <Card
         to="backups"
-        title="Backup"
-        value={cluster.backup ? relativeTime(cluster.backup) : 'none'}
-        note={cluster.backup ? date(cluster.backup) : 'replication is not a backup'}
+        title={t('Backup')}
+        value={cluster.backup ? relativeTime(cluster.backup) : t('backup|none')}
+        note={cluster.backup ? date(cluster.backup) : t('replication is not a backup')}
       />
       {certificate && (
         <Card
           to="certificate"
-          title="Certificate"
-          value={certificate.self_signed ? 'self-signed' : `expires ${relativeTime(certificate.ends)}`}
-          note={certificate.self_signed ? 'mail clients show a warning' : `from ${certificate.issuer}`}
+          title={t('Certificate')}
+          value={certificate.self_signed ? t('self-signed') : t('expires {time}', { time: relativeTime(certificate.ends) })}
+          note={
+            certificate.self_signed ? t('mail clients show a warning') : t('issued by {issuer}', { issuer: certificate.issuer })
+          }
         />
       )}
-      <Card to="nodes" title="Disk space" value={size(status.room.free)} note="free" />
+      <Card to="nodes" title={t('Disk space')} value={size(status.room.free)} note={t('disk space|free')} />
     </div>
   );
 }
 
-export function Overview() {
-  const status = useCommand('status');
-  const cluster = useCommand('cluster', 'status');
-  const queue = useCommand('queue', 'list');
-  const why = status[1] ?? cluster[1] ?? queue[1];
+export function Overview(): JSX.Element {
+  const [status, statusError] = useCommand<Status>('status');
+  const [cluster, clusterError] = useCommand<ClusterStatus>('cluster', 'status');
+  const [queue, queueError] = useCommand<QueueEntry[]>('queue', 'list');
+  const error = statusError ?? clusterError ?? queueError;
 
   return (
-    <Page title="Overview">
-      {why && <ErrorMessage>{why}</ErrorMessage>}
-      {status[0] && cluster[0] && queue[0] ? (
+    <Page title={t('Overview')}>
+      {error && <ErrorMessage>{error}</ErrorMessage>}
+      {status && cluster && queue ? (
         <>
-          <Health status={status[0]} />
-          <Cards status={status[0]} cluster={cluster[0]} waiting={queue[0].length} />
+          <Health status={status} />
+          <Cards status={status} cluster={cluster} queued={queue.length} />
           <p class="quiet">
-            Posthorn {status[0].version} on {status[0].name}, started{' '}
-            {relativeTime(new Date(Date.now() - 1000 * status[0].uptime_s))}
+            {t('Posthorn {version} on {node}, started {time}', {
+              version: status.version,
+              node: status.name,
+              time: relativeTime(new Date(Date.now() - 1000 * status.uptime_s)),
+            })}
           </p>
         </>
       ) : (
-        !why && (
-          <p class="quiet" role="status">
-            Loading…
-          </p>
-        )
+        !error && <Loading />
       )}
     </Page>
   );

@@ -1,91 +1,92 @@
 /* The administrator's page for one user. */
+import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+
 import { showDialog } from '../dialog.tsx';
 import { quotaText } from '../format.ts';
-import { ActionButton, Field, Form } from '../forms.tsx';
+import { ActionButton, Field, Form, type FormValues } from '../forms.tsx';
+import { t } from '../i18n.ts';
 import { run, useCommand } from '../node.ts';
 import { ErrorMessage, showToast } from '../notices.tsx';
 import { Await, Page, pageUrl, Row, Rows, Section } from '../page.tsx';
 import { AppPasswords } from './app_passwords.tsx';
-import { Credentials, createLoginLink } from './credentials.tsx';
+import { Credentials, createLoginLink, type NewCredentials, runWithPassword } from './credentials.tsx';
 import { Deleted } from './deleted.tsx';
+import type { Alias, User } from './types.ts';
 
-const KEPT_MAIL = 'Their mail is kept, and is available again if you add the same address later.';
+function Password({ user }: { user: string }): JSX.Element {
+  const [credentials, setCredentials] = useState<NewCredentials>();
 
-function Login({ user }) {
-  const [made, setMade] = useState();
-
-  async function change({ password }) {
-    const { said } = await run(['passwd', user, password ? '--password-stdin' : '--make-password'], password || undefined);
-    setMade({ user, password: password ? '' : said.trim() });
-    showToast('Password changed.');
+  async function change({ password }: FormValues): Promise<void> {
+    setCredentials({ user, password: await runWithPassword(['passwd', user], password) });
+    showToast(t('Password changed.'));
+  }
+  async function logOut(): Promise<void> {
+    await run(['logout', user]);
+    showToast(t('Logged out.'));
   }
   return (
-    <Section title="Password">
-      {made && <Credentials {...made} />}
-      <Form send={change} button="Change password" label="Password">
+    <Section title={t('Password')}>
+      {credentials && <Credentials {...credentials} />}
+      <Form send={change} button={t('Change password')} label={t('Password')}>
         <Field
-          label="New password"
+          label={t('New password')}
           name="password"
           type="password"
           autocomplete="new-password"
-          hint="Leave it empty to generate a password. App passwords stay valid."
+          hint={t('Leave it empty to generate a password. App passwords stay valid.')}
         />
       </Form>
       <div class="actions">
-        <ActionButton work={async () => setMade({ user, link: await createLoginLink(user) })}>Create a login link</ActionButton>
-        <ActionButton work={() => run(['logout', user]).then(() => showToast('Logged out.'))}>
-          Log out of all browsers
+        <ActionButton work={async () => setCredentials({ user, link: await createLoginLink(user) })}>
+          {t('Create a login link')}
         </ActionButton>
+        <ActionButton work={logOut}>{t('Log out of all browsers')}</ActionButton>
       </div>
     </Section>
   );
 }
 
-function Rights({ user, admin, quota, again }) {
-  async function change(typed) {
-    const limit = typed.limit.trim();
-
-    await run(['user', 'set', user, '--quota', limit || 'default', '--admin', typed.admin]);
-    await again();
-    showToast('Saved.');
+function RoleAndQuota({ user, reload }: { user: User; reload: () => Promise<void> }): JSX.Element {
+  async function change({ limit = '', admin = 'off' }: FormValues): Promise<void> {
+    await run(['user', 'set', user.name, '--quota', limit.trim() || 'default', '--admin', admin]);
+    await reload();
+    showToast(t('Saved.'));
   }
   return (
-    <Section title="Role and quota">
-      <Form send={change} button="Save" keep label="Role and quota">
+    <Section title={t('Role and quota')}>
+      <Form send={change} button={t('Save')} keep label={t('Role and quota')}>
         <Field
-          label="Administrator"
+          label={t('Administrator')}
           name="admin"
-          initial={admin ? 'on' : 'off'}
+          initial={user.admin ? 'on' : 'off'}
           choices={[
-            ['off', 'No: can access only their own account'],
-            ['on', 'Yes: can view and change all settings'],
+            ['off', t('No: can access only their own account')],
+            ['on', t('Yes: can view and change all settings')],
           ]}
         />
         <Field
-          label="Mail quota"
+          label={t('Mail quota')}
           name="limit"
-          placeholder="domain default"
-          initial={quotaText(quota)}
-          hint="For example 5G or 500M, or none for no limit. Leave it empty for the default of the domain."
+          placeholder={t('domain default')}
+          initial={quotaText(user.quota)}
+          hint={t('For example 5G or 500M, or none for no limit. Leave it empty for the default of the domain.')}
         />
       </Form>
     </Section>
   );
 }
 
-function Aliases({ user }) {
-  const aliases = useCommand('alias', 'list');
-
+function Aliases({ user }: { user: string }): JSX.Element {
   return (
-    <Section title="Aliases">
-      <Await of={aliases}>
-        {(all) => (
-          <Rows label="Aliases" none="No alias delivers to this user.">
-            {all
-              .filter((one) => one.targets.includes(user))
-              .map((one) => (
-                <Row key={one.name} title={one.name} href={pageUrl('aliases')} />
+    <Section title={t('Aliases')}>
+      <Await of={useCommand<Alias[]>('alias', 'list')}>
+        {(aliases) => (
+          <Rows label={t('Aliases')} none={t('No alias delivers to this user.')}>
+            {aliases
+              .filter(({ targets }) => targets.includes(user))
+              .map(({ name }) => (
+                <Row key={name} title={name} href={pageUrl('aliases')} />
               ))}
           </Rows>
         )}
@@ -94,45 +95,47 @@ function Aliases({ user }) {
   );
 }
 
-async function remove(user) {
-  const yes = await showDialog({
-    title: `Remove ${user}?`,
-    text: `The user can no longer log in, and new mail for them is rejected. ${KEPT_MAIL}`,
+async function remove(name: string): Promise<void> {
+  const answer = await showDialog({
+    title: t('Remove {name}?', { name }),
+    text: t(
+      'The user can no longer log in, and new mail for them is rejected. Their mail is kept, and is available again if you add the same address later.',
+    ),
     tick: {
       name: 'mail',
-      label: 'Also delete all their mail',
-      hint: 'On all nodes. It can then be restored only from a backup.',
+      label: t('Also delete all their mail'),
+      hint: t('On all nodes. It can then be restored only from a backup.'),
     },
-    yes: 'Remove',
+    yes: t('Remove'),
   });
 
-  if (!yes) return;
-  await run(['user', 'remove', user, ...(yes.mail ? ['--with-mail'] : [])]);
-  showToast(`${user} was removed.`);
+  if (!answer) return;
+  await run(['user', 'remove', name, ...(answer.mail ? ['--with-mail'] : [])]);
+  showToast(t('{name} was removed.', { name }));
   location.hash = pageUrl('users');
 }
 
-export function User({ user, self }) {
-  const people = useCommand('user', 'list');
-  const one = people[0]?.find(({ name }) => name === user);
+export function UserPage({ name, isSelf }: { name: string; isSelf: boolean }): JSX.Element {
+  const [users, error, reload] = useCommand<User[]>('user', 'list');
+  const user = users?.find((other) => other.name === name);
 
   return (
-    <Page title={user} back={['users', 'Users']}>
-      {people[0] && !one && <ErrorMessage>No such user.</ErrorMessage>}
-      {people[1] && <ErrorMessage>{people[1]}</ErrorMessage>}
-      {one && (
+    <Page title={name} back={['users', t('Users')]}>
+      {users && !user && <ErrorMessage>{t('No such user.')}</ErrorMessage>}
+      {error && <ErrorMessage>{error}</ErrorMessage>}
+      {user && (
         <>
-          <Login user={user} />
-          <Rights key={JSON.stringify(one)} user={user} admin={one.admin} quota={one.quota} again={people[2]} />
-          <Aliases user={user} />
-          <AppPasswords user={user} />
-          <Section title="Deleted mail">
-            <Deleted user={user} />
+          <Password user={name} />
+          <RoleAndQuota key={JSON.stringify(user)} user={user} reload={reload} />
+          <Aliases user={name} />
+          <AppPasswords user={name} />
+          <Section title={t('Deleted mail')}>
+            <Deleted user={name} />
           </Section>
-          {user !== self && (
-            <Section title="Remove">
-              <ActionButton work={() => remove(user)} kind="danger">
-                Remove this user…
+          {!isSelf && (
+            <Section title={t('Remove')}>
+              <ActionButton work={() => remove(name)} kind="danger">
+                {t('Remove this user…')}
               </ActionButton>
             </Section>
           )}

@@ -1,58 +1,66 @@
+/* The user list. */
+import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+
 import { size } from '../format.ts';
-import { Field, Form } from '../forms.tsx';
-import { run, useCommand } from '../node.ts';
+import { Field, Form, type FormValues } from '../forms.tsx';
+import { t } from '../i18n.ts';
+import { useCommand } from '../node.ts';
 import { showToast } from '../notices.tsx';
 import { Await, Page, pageUrl, Row, Rows, Section } from '../page.tsx';
-import { Credentials, createLoginLink } from './credentials.tsx';
-import { User } from './user.tsx';
+import { Credentials, createLoginLink, type NewCredentials, runWithPassword } from './credentials.tsx';
+import type { PageProps, User } from './types.ts';
+import { UserPage } from './user.tsx';
 
-function describe({ quota, password }) {
-  if (!password) return 'no password set';
-  if (!quota?.storage) return null;
+function describe({ quota, password }: User): string | undefined {
+  if (password === false) return t('no password set');
+  if (!quota?.storage) return undefined;
+  const total = size(quota.storage);
+
   return quota.storage_used === undefined
-    ? `quota ${size(quota.storage)}`
-    : `${size(quota.storage_used)} of ${size(quota.storage)}`;
+    ? t('quota {size}', { size: total })
+    : t('{part} of {total}', { part: size(quota.storage_used), total });
 }
 
-function Everybody() {
-  const people = useCommand('user', 'list');
-  const [added, setAdded] = useState();
+function UserList(): JSX.Element {
+  const users = useCommand<User[]>('user', 'list');
+  const [, , reload] = users;
+  const [added, setAdded] = useState<NewCredentials>();
 
-  async function add({ user, password }) {
-    setAdded();
-    const { said } = await run(['user', 'add', user, password ? '--password-stdin' : '--make-password'], password || undefined);
-    await people[2]();
-    showToast(`User ${user} added.`);
-    setAdded({ user, password: password ? '' : said.trim(), link: await createLoginLink(user) });
+  async function add({ user = '', password: typed }: FormValues): Promise<void> {
+    setAdded(undefined);
+    const password = await runWithPassword(['user', 'add', user], typed);
+    await reload();
+    showToast(t('User {user} added.', { user }));
+    setAdded({ user, password, link: await createLoginLink(user) });
   }
   return (
-    <Page title="Users" lead="Select a user to change their password, quota or other settings.">
-      <Await of={people}>
+    <Page title={t('Users')} lead={t('Select a user to change their password, quota or other settings.')}>
+      <Await of={users}>
         {(all) => (
-          <Rows label="Users" none="No users yet.">
-            {all.map((one) => (
+          <Rows label={t('Users')} none={t('No users yet.')}>
+            {all.map((user) => (
               <Row
-                key={one.name}
-                title={one.name}
-                href={pageUrl('users', one.name)}
-                note={describe(one)}
-                mark={one.admin && 'administrator'}
+                key={user.name}
+                title={user.name}
+                href={pageUrl('users', user.name)}
+                note={describe(user)}
+                mark={user.admin && t('administrator')}
               />
             ))}
           </Rows>
         )}
       </Await>
-      <Section title="Add a user">
+      <Section title={t('Add a user')}>
         {added && <Credentials {...added} />}
-        <Form send={add} button="Add" label="Add a user">
-          <Field label="Email address" name="user" type="email" required autocomplete="off" />
+        <Form send={add} button={t('Add')} label={t('Add a user')}>
+          <Field label={t('Email address')} name="user" type="email" required autocomplete="off" />
           <Field
-            label="Password"
+            label={t('Password')}
             name="password"
             type="password"
             autocomplete="new-password"
-            hint="Leave it empty to generate a password."
+            hint={t('Leave it empty to generate a password.')}
           />
         </Form>
       </Section>
@@ -60,6 +68,6 @@ function Everybody() {
   );
 }
 
-export function Users({ rest: [user], person }) {
-  return user ? <User user={user} self={person.user} /> : <Everybody />;
+export function Users({ rest: [name], person }: PageProps): JSX.Element {
+  return name ? <UserPage name={name} isSelf={name === person.user} /> : <UserList />;
 }

@@ -1,0 +1,75 @@
+/* The JSON output of the commands that several pages of the admin console read. */
+import type { Me } from '../node.ts';
+
+export interface PageProps {
+  person: Me;
+  rest: string[]; // of the route, after the page's name
+}
+
+export interface Finding {
+  name: string;
+  severity: 'error' | 'warning' | 'advice';
+  node?: string | null;
+  subject?: string | null;
+  problem: string;
+  fix: string;
+}
+
+export interface Certificate {
+  hosts: string[];
+  issuer: string;
+  begins: string;
+  ends: string;
+  self_signed: boolean;
+}
+
+export interface Status {
+  name: string;
+  version: string;
+  uptime_s: number;
+  health: Finding[];
+  room: { free: number };
+  certificate?: Certificate | null;
+  renewal: { state: string; next?: number | null; error?: string | null };
+  trouble?: string | null;
+}
+
+export interface ClusterNode {
+  id: string;
+  name: string;
+  self: boolean;
+  trouble?: string | null;
+  link?: {
+    connected: boolean;
+    heard?: string | null;
+    merged?: string | null;
+    incoming_messages: number;
+    incoming_octets: number;
+    behind_changes: number;
+  } | null;
+}
+
+export interface ClusterStatus {
+  nodes: ClusterNode[];
+  backup?: string | null;
+  trouble?: string | null;
+}
+
+export interface User {
+  name: string;
+  admin: boolean | null; // null on a limited node, for users that it does not hold
+  password: boolean | null;
+  quota?: { storage?: number | null; storage_used?: number } | null;
+}
+
+export interface Alias {
+  name: string;
+  targets: string[];
+}
+
+export interface QueueEntry {
+  id: string;
+  from: string;
+  created: string;
+  to: { address: string; state: string; text: string }[];
+}
