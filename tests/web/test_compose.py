@@ -18,7 +18,8 @@ def invoice():
     new = mail("invoice", to=f"Sales+EU@Example.ORG, {BOB}")
     new["Cc"], new["Reply-To"] = f"{ADA.upper()}, support@example.org", "desk@example.org"
     new.set_content('<style>div, td { color: navy }</style><p class="lead">It is attached.</p><table border="1"><tr><td>Ink<td>7'
-                    '</table><img src="cid:code@example.net" alt="code"><img src="https://example.net/logo.png" alt="">',
+                    '</table><p></p><div style="white-space: pre-wrap">  a\n<b>b</b></div>'
+                    '<img src="cid:code@example.net" alt="code"><img src="https://example.net/logo.png" alt="">',
                     subtype="html")
     new.add_related(DOT, "image", "gif", cid="<code@example.net>")
     new.add_attachment(b"%PDF", "application", "pdf", filename="invoice.pdf")
@@ -71,11 +72,11 @@ class Compose(BrowserCase):
         reply = self.sent("Re: invoice")
         self.assertEqual((reply["From"], reply["To"], reply["Cc"]), ("sales+EU@example.org", "desk@example.org", BOB))
         self.assertEqual(types(reply), ["multipart/alternative", "text/plain", "multipart/related", "text/html", "image/gif"])
-        self.assertRegex(body(reply, "plain"), r"\APaid\.\n\nOn .* wrote:\n> It is attached\.\n>\n> Ink \| 7\n")
+        self.assertRegex(body(reply, "plain"), r"\APaid\.\n\nOn .* wrote:\n> It is attached\.\n>\n> Ink \| 7\n>\n>   a\n> b\n")
         own, quote = body(reply, "html").split("<blockquote")
         self.assertNotIn("navy", own)
         for kept in ('<p class="lead">', '<table border="1">', '<td style="color: navy;">Ink', 'src="cid:code@example.net"',
-                     'src="https://example.net/logo.png"'):
+                     'src="https://example.net/logo.png"', "</table><p></p>"):
             self.assertIn(kept, quote)
 
         forward = self.sent("Fwd: invoice")

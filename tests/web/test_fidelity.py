@@ -58,7 +58,7 @@ PASS = ('<!DOCTYPE html>\n<html><head><!--[if mso]><body><![endif]--><style>td {
 PASS_INLINED = ('<div style="background-color: ivory"><table><tbody><tr>'
                 + "".join(f'<td style="color: navy;">{cell}</td>' for cell in ("31", "4", "56.00")) +
                 '</tr></tbody></table><p>Grüße</p><div><img alt="code" src="cid:code@example.net">'
-                '<img src="https://example.net/logo.png"></div></div>')
+                '<img alt="" src="https://example.net/logo.png"></div></div>')
 PASS_TEXT = "31 | 4 | 56.00\n\nGrüße\n\n[code]"
 INVITATION = "BEGIN:VCALENDAR\r\nSUMMARY:Köln\r\nEND:VCALENDAR\r\n".encode("latin-1")
 LONG = "<p>begin</p>\n<!--\n" + ("x" * 99 + "\n") * 21_000 + "--><p>end</p>\n"  # longer than the reader fetches

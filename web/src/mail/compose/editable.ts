@@ -12,9 +12,10 @@
 import DOMPurify from 'dompurify';
 
 import { cidOf } from '../body.ts';
-import { parseInert } from './markup.ts';
+import { parseInert, withFixedSpaces } from './markup.ts';
 
 const PARKED = 'data-mail-';
+const WAS_EMPTY = 'data-was-empty'; // marks a block that had no height before Squire made it a line
 const HARMLESS = new Set(
   `align alt bgcolor border bordercolor cellpadding cellspacing clear color colspan dir height href hspace lang noshade nowrap
    reversed rowspan rules size span start title type valign value vspace width hidden`.split(/\s+/),
@@ -62,6 +63,7 @@ function styleFont(span: HTMLElement): void {
 }
 
 function modernize(fragment: DocumentFragment): void {
+  for (const image of fragment.querySelectorAll('img:not([alt])')) image.setAttribute('alt', '');
   for (const element of fragment.querySelectorAll(BLOCKS)) {
     const block = rename(element, 'div');
 
@@ -72,6 +74,22 @@ function modernize(fragment: DocumentFragment): void {
 
     if (element.localName === 'font') styleFont(span);
     else span.setAttribute('style', `${SPAN_STYLES[element.localName]}; ${span.getAttribute('style') ?? ''}`);
+  }
+}
+
+/* Squire collapses white space outside <pre>, whatever the style says. */
+function keepWhiteSpace(fragment: DocumentFragment): void {
+  const texts = [...fragment.querySelectorAll('[style*="white-space" i], [style*="white-space" i] *')]
+    .filter((element) => !element.closest('pre'))
+    .filter((element) =>
+      /white-space[\w-]*:\s*(pre|break)/i.test(element.closest('[style*="white-space" i]')?.getAttribute('style') ?? ''),
+    )
+    .flatMap((element) => [...element.childNodes].filter((node) => node instanceof Text));
+
+  for (const text of texts) {
+    const lines = text.data.split('\n').map(withFixedSpaces);
+
+    text.replaceWith(...lines.flatMap((line, i) => (i ? [text.ownerDocument.createElement('br'), line] : line)));
   }
 }
 
@@ -103,7 +121,10 @@ export function toEditable(html: string): DocumentFragment {
   const fragment = DOMPurify.sanitize(html, RULES); // in an inert document
 
   modernize(fragment);
+  keepWhiteSpace(fragment);
   for (const element of fragment.querySelectorAll('*')) park(element);
+  for (const block of fragment.querySelectorAll('p, div'))
+    if (!block.firstElementChild && !/[^ \t\r\n]/.test(block.textContent)) block.setAttribute(WAS_EMPTY, '');
   return document.importNode(fragment, true);
 }
 
@@ -116,11 +137,13 @@ export function showInlineImages(root: Element, urls: ReadonlyMap<string, string
   }
 }
 
-/* True for a line break that Squire adds for the cursor, and that would change the layout of a table. */
+/* True for a line break that Squire adds for the cursor, and that would change the layout. */
 function isPlaceholder(br: Element): boolean {
   const parent = br.parentElement;
 
-  return !br.nextSibling && (br.previousSibling ? !parent?.textContent?.trim() : Boolean(parent?.matches('td, th')));
+  return (
+    !br.nextSibling && (br.previousSibling ? !parent?.textContent?.trim() : Boolean(parent?.matches(`td, th, [${WAS_EMPTY}]`)))
+  );
 }
 
 /* Returns the HTML of the editor's markup. */
@@ -136,5 +159,6 @@ export function fromEditable(markup: string): string {
     for (const { name } of parked) element.removeAttribute(name);
     for (const { name, value } of parked) element.setAttribute(name.slice(PARKED.length), value);
   }
+  for (const block of template.content.querySelectorAll(`[${WAS_EMPTY}]`)) block.removeAttribute(WAS_EMPTY);
   return template.innerHTML;
 }

@@ -23,9 +23,14 @@ export function blockquote(html: string): string {
   return `${QUOTE_START}${html}</blockquote>`;
 }
 
+/* Replaces the spaces that HTML would collapse. */
+export function withFixedSpaces(line: string): string {
+  return line.replaceAll('\t', '    ').replace(/^ | (?= |$)/g, '\u00a0');
+}
+
 /* Returns a line of text as a block, with its spaces kept and its URLs as links. */
 export function htmlOfLine(line: string): string {
-  const spaced = line.replaceAll('\t', '    ').replace(/^ | (?= |$)/g, '\u00a0');
+  const spaced = withFixedSpaces(line);
   const urls = spaced.match(WEB_URL)?.map((url) => `<a href="${escapeHtml(url)}">${escapeHtml(url)}</a>`) ?? [];
   const html = spaced.split(WEB_URL).map((text, i) => escapeHtml(text) + (urls[i] ?? ''));
 

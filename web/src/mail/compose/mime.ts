@@ -16,6 +16,10 @@ import type { Address, Identity } from '../types.ts';
 import { shownCids } from './markup.ts';
 import type { Content, Draft, DraftFile } from './types.ts';
 
+/* Selects limited-quirks mode, in which the sliced images and spacers of a quoted table leave no gaps. */
+const DOCTYPE =
+  '<!DOCTYPE html PUBLIC "-//W3C//DTD XHTML 1.0 Transitional//EN" "http://www.w3.org/TR/xhtml1/DTD/xhtml1-transitional.dtd">';
+
 export function identityOf({
   accountId,
   identityId,
@@ -76,7 +80,7 @@ function multipart(subtype: string, first: object, others: object[]): object {
 
 async function bodyOf(draft: Draft): Promise<object> {
   const { html } = draft;
-  const page = html === undefined ? undefined : `<!DOCTYPE html>\n<html><body>${html}</body></html>\n`;
+  const page = html === undefined ? undefined : `${DOCTYPE}\n<html><body>${html}</body></html>\n`;
   const related = multipart('related', { partId: 'html', type: 'text/html' }, partsOf(imagesOf(draft), 'inline'));
   const alternative = multipart('alternative', { partId: 'text', type: 'text/plain' }, page ? [related] : []);
 
