@@ -29,7 +29,7 @@ await browseMail(async (page) => {
     ['muller', 'Jörg Müller'],
   ]) {
     await to.pressSequentially(typed);
-    await composer.getByRole('option', { name: offered }).waitFor();
+    await composer.getByRole('listbox').getByRole('option', { name: offered }).waitFor();
     await keyboard.press('Escape');
   }
   await transfer(to, 'paste', { 'text/plain': `"Brown, Bob" <${facts.other}>;\r\nsales@example.org` });
@@ -61,6 +61,13 @@ await browseMail(async (page) => {
   await check(page, 'a formatted message');
   await send();
 
+  await answer('invoice', 'Reply');
+  await button('Use the sender’s address').click();
+  await chips('To').filter({ hasText: 'cleo@example.net' }).waitFor();
+  await button('Discard').click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Discard' }).click();
+  await composer.waitFor({ state: 'detached' });
+
   // The quote says "attached", which is not asked about.
   await answer('invoice', 'Reply');
   same(await composer.evaluate((element) => element.closest('.composer-dock')), null, 'the dock around a reply');
@@ -75,13 +82,6 @@ await browseMail(async (page) => {
   await chips('Cc').waitFor();
   await check(page, 'a reply');
   await send();
-
-  await answer('invoice', 'Reply');
-  await button('Use the sender’s address').click();
-  await chips('To').filter({ hasText: 'cleo@example.net' }).waitFor();
-  await button('Discard').click();
-  await page.getByRole('dialog').getByRole('button', { name: 'Discard' }).click();
-  await composer.waitFor({ state: 'detached' });
 
   await page.getByRole('article', { name: 'From Cleo' }).getByRole('button', { name: 'Message options' }).click();
   await page.getByRole('menuitem', { name: 'Forward as attachment' }).click();

@@ -121,7 +121,8 @@ export async function identityFor(email: Email): Promise<Identity | undefined> {
   const named = firstIdentity(all, [...addressesOf(email.from), ...recipients]);
 
   if (named || all.length < 2) return named ?? all[0];
-  const delivered = await envelopeRecipients(email).catch(() => []);
+  // An alias leads to the account's own address, so a message may name both.
+  const delivered = (await envelopeRecipients(email).catch(() => [])).filter((to) => !isSameAddress(to, all[0]?.email ?? ''));
 
   return firstIdentity(all, delivered) ?? (await catchAllIdentity(all, [...delivered, ...recipients])) ?? all[0];
 }
