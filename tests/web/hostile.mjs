@@ -8,7 +8,7 @@ import { facts, same } from './browser.mjs';
 import { browseMail, row, shown } from './mail.mjs';
 
 const FOLDER = new URL('hostile/', import.meta.url);
-const OURS = /^\/(jmap|api\/me|mail\/(message\.html|icon\.svg))/;
+const OURS = /^\/(jmap|api\/me|mail\/(message\.html|icon\.svg|[\w-]+\.[A-Z\d]{8}\.js$))/; // the last: chunks of the page
 const WHILE_MS = 250; // long enough for a hidden script to have run
 
 function read(name) {

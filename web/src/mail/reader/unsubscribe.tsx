@@ -7,6 +7,7 @@ import { showModal } from '../../dialog.tsx';
 import { useWork } from '../../forms.tsx';
 import { t } from '../../i18n.ts';
 import { ErrorMessage, showToast } from '../../notices.tsx';
+import { sendingAccountFor } from '../identities.ts';
 import { call } from '../jmap.ts';
 import { composeMailto } from '../open_composer.ts';
 import { changeMail } from '../store.ts';
@@ -39,7 +40,8 @@ async function postUnsubscribe({ accountId, id }: Email): Promise<void> {
 function Choices({ email, close }: { email: Email; close: (isDone?: boolean) => void }): JSX.Element {
   const [isBusy, error, post] = useWork(() => postUnsubscribe(email).then(() => close(true)));
   const [mailto, page] = [mailtoOf(email), pageOf(email)];
-  const isOneClick = Boolean(email.oneClickUnsubscribeUrl) && !error;
+  const actsForOwner = sendingAccountFor(email.accountId) === email.accountId; // not in a folder that is merely shared
+  const isOneClick = Boolean(email.oneClickUnsubscribeUrl) && actsForOwner && !error;
 
   async function write(url: URL): Promise<void> {
     close();
