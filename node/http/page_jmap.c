@@ -245,11 +245,29 @@ static const char *read_type(struct asking *a, struct view type)
 	return text;
 }
 
-/* RFC 6266 4 */
-static void set_file_name(struct http_exchange *x, struct view name)
+/* Appends a file name without control characters, path separators, and bidi overrides, which can hide its extension. */
+static void put_safe_name(struct view name, struct buf *out)
 {
-	struct buf encoded, field;
+	while (name.len > 0) {
+		const size_t len = view_char(name);
 
+		if (len == 0 || name.at[0] == '/' || name.at[0] == '\\')
+			buf_putc(out, '_');
+		else if (!view_steers(name))
+			buf_put(out, view_sub(name, 0, len));
+		name = view_from(name, len > 0 ? len : 1);
+	}
+}
+
+/* RFC 6266 4 */
+static void set_file_name(struct http_exchange *x, struct view requested)
+{
+	struct buf safe, encoded, field;
+	struct view name;
+
+	buf_init(&safe, SIZE_MAX);
+	put_safe_name(requested, &safe);
+	name = buf_view(&safe);
 	buf_init(&encoded, SIZE_MAX);
 	buf_init(&field, SIZE_MAX);
 	for (size_t i = 0; i < name.len; i++) {
@@ -264,6 +282,7 @@ static void set_file_name(struct http_exchange *x, struct view name)
 		   encoded.len == name.len ? "attachment; filename=\"%.*s\"" : "attachment; filename*=utf-8''%.*s",
 		   VIEW_FMT(buf_view(&encoded)));
 	http_set_field(x, "Content-Disposition", name.len ? buf_view(&field) : VIEW("attachment"));
+	buf_finish(&safe);
 	buf_finish(&encoded);
 	buf_finish(&field);
 }
