@@ -1,27 +1,78 @@
 /* The attachments of a message. */
-import type { JSX } from 'preact';
+import { Fragment, type JSX } from 'preact';
+import { useCallback, useState } from 'preact/hooks';
 
-import { size } from '../format.ts';
-import { t } from '../i18n.ts';
+import { messageOf } from '../node.ts';
+import { ErrorMessage } from '../notices.tsx';
 import type { MailFile } from './body.ts';
+import { call } from './jmap.ts';
 import type { Email } from './types.ts';
-import { File } from './viewers/download.tsx';
-import { fileName } from './viewers/file_name.ts';
+import { loadWinmail } from './viewers/chunks.ts';
+import { kindOf } from './viewers/file_name.ts';
+import { Tiles } from './viewers/tiles.tsx';
+import { useLoaded } from './viewers/use_loaded.ts';
+import type { Unpacked } from './viewers/winmail.tsx';
 
 export { File, saveFile } from './viewers/download.tsx';
 
-/* Lists the `files` of a message (body.ts), except those that its HTML shows. */
-export function Files({ files }: { email: Email; files: MailFile[] }): JSX.Element | null {
-  const listed = files.filter(({ isInline }) => !isInline);
+const SUBJECTS_MAX = 100; // attached messages that are named after their subject
 
-  if (!listed.length) return null;
-  return (
-    <ul class="attached" aria-label={t('Attachments')}>
-      {listed.map((file) => (
-        <li key={file.blobId}>
-          <File file={file}>{fileName(file)}</File> <span class="quiet">{size(file.size)}</span>
-        </li>
-      ))}
-    </ul>
+/* Leaves out the images that the HTML shows, and the nameless copy of an invitation that is also attached. */
+function listedFiles(files: MailFile[]): MailFile[] {
+  const hasCalendar = files.some((file) => file.name && kindOf(file) === 'calendar');
+
+  return files.filter((file) => !file.isInline && !(hasCalendar && !file.name && kindOf(file) === 'calendar'));
+}
+
+/* Names the attached messages that have no name. */
+async function withSubjects(files: MailFile[]): Promise<MailFile[]> {
+  const nameless = files.filter((file) => !file.name && kindOf(file) === 'message').slice(0, SUBJECTS_MAX);
+
+  if (!nameless[0]) return files;
+  const [{ parsed }] = await call([
+    'Email/parse',
+    { accountId: nameless[0].accountId, blobIds: nameless.map(({ blobId }) => blobId), properties: ['subject'] },
+  ]);
+
+  return files.map((file) => (nameless.includes(file) ? { ...file, name: parsed?.[file.blobId]?.subject ?? null } : file));
+}
+
+async function unpackOrExplain(file: MailFile): Promise<Unpacked> {
+  try {
+    return await (await loadWinmail()).unpack(file);
+  } catch (error) {
+    return { files: [], problem: messageOf(error) };
+  }
+}
+
+interface FilesProps {
+  email: Email;
+  files: MailFile[];
+}
+
+function FileList({ email, files }: FilesProps): JSX.Element {
+  const [listed] = useState(() => listedFiles(files));
+  const [named = listed] = useLoaded(useCallback(() => withSubjects(listed), [listed])); // on failure: "message.eml"
+  const [unpacked = []] = useLoaded(
+    useCallback(() => Promise.all(listed.filter((file) => kindOf(file) === 'tnef').map(unpackOrExplain)), [listed]),
   );
+  const hasBody = Object.values(email.bodyValues).some(({ value }) => value.trim());
+
+  return (
+    <>
+      {unpacked.map(({ body, problem }, i) => (
+        <Fragment key={i}>
+          {!hasBody && body}
+          {problem && <ErrorMessage>{problem}</ErrorMessage>}
+        </Fragment>
+      ))}
+      <Tiles files={[...named, ...unpacked.flatMap((content) => content.files)]} />
+    </>
+  );
+}
+
+/* Lists the `files` of a message (body.ts), followed by those in its winmail.dat.  The body in a winmail.dat is shown if the
+ * message has no other. */
+export function Files(props: FilesProps): JSX.Element {
+  return <FileList key={props.files.map(({ blobId }) => blobId).join()} {...props} />;
 }

@@ -1,0 +1,108 @@
+/* Sends the reply to an invitation (iMIP, RFC 6047), and remembers it as a keyword of the invitation. */
+import { t } from '../../i18n.ts';
+import { messageOf, RequestError } from '../../node.ts';
+import { specialMailboxes } from '../compose/mailboxes.ts';
+import { findIdentity, identityFor, isSameAddress, loadIdentities } from '../identities.ts';
+import { call, checkSet } from '../jmap.ts';
+import { changeMail, refetchEmails } from '../store.ts';
+import type { Address, Email, Identity, IdSet } from '../types.ts';
+import { type Answer, type Calendar, writeReply } from './calendar.ts';
+
+export const ANSWERS: Answer[] = ['ACCEPTED', 'TENTATIVE', 'DECLINED'];
+
+const keywordOf = (answer: Answer): string => `$invitation-${answer.toLowerCase()}`;
+
+/* undefined: none, or several that were given during a partition. */
+export function answerIn(keywords: IdSet): Answer | undefined {
+  const [answer, other] = ANSWERS.filter((known) => keywords[keywordOf(known)]);
+
+  return other ? undefined : answer;
+}
+
+/* Returns who answers: the attendee that the message was sent to, or else any that is the user.  A user who was invited through a
+ * mailing list is no attendee, and answers under their own address. */
+async function findResponder(email: Email, { attendees }: Calendar): Promise<{ identity: Identity; uri: string }> {
+  const addressed = await identityFor(email);
+  const identities = await loadIdentities(email.accountId);
+
+  if (!addressed) throw new RequestError(t('You have no address to send from.'));
+  const invited = attendees.find((attendee) => isSameAddress(attendee.email, addressed.email));
+
+  if (invited) return { identity: addressed, uri: invited.uri };
+  for (const { email: address, uri } of attendees) {
+    const identity = findIdentity(identities, address);
+
+    if (identity) return { identity: { ...identity, email: address }, uri };
+  }
+  return { identity: addressed, uri: `mailto:${addressed.email}` };
+}
+
+function wordsOf(answer: Answer, values: { name: string; event: string }): { subject: string; text: string } {
+  return {
+    ACCEPTED: { subject: t('Accepted: {event}', values), text: t('{name} has accepted the invitation.', values) },
+    TENTATIVE: { subject: t('Tentative: {event}', values), text: t('{name} has tentatively accepted the invitation.', values) },
+    DECLINED: { subject: t('Declined: {event}', values), text: t('{name} has declined the invitation.', values) },
+  }[answer];
+}
+
+/* Stores and submits a message in one request, which can be retried on another node without sending it twice. */
+async function submit({ accountId, id: identityId }: Identity, message: object): Promise<void> {
+  const { drafts, sent } = await specialMailboxes(accountId);
+  const draft = { ...message, mailboxIds: { [drafts]: true }, keywords: { $draft: true, $seen: true } };
+  const filed = { [`mailboxIds/${drafts}`]: null, [`mailboxIds/${sent}`]: true, 'keywords/$draft': null };
+  const [stored, submitted] = await call(
+    ['Email/set', { accountId, create: { draft } }],
+    [
+      'EmailSubmission/set',
+      { accountId, create: { reply: { identityId, emailId: '#draft' } }, onSuccessUpdateEmail: { '#reply': filed } },
+    ],
+  );
+
+  checkSet(stored);
+  if (!submitted.created?.reply) await call(['Email/set', { accountId, destroy: [stored.created?.draft?.id] }]);
+  checkSet(submitted);
+}
+
+export async function sendAnswer(email: Email, calendar: Calendar, organizer: Address, answer: Answer): Promise<void> {
+  const { identity, uri } = await findResponder(email, calendar);
+  const from = { name: identity.name || null, email: identity.email };
+  const now = new Date();
+  const { subject, text } = wordsOf(answer, {
+    name: from.name ?? from.email,
+    event: calendar.summary || (email.subject ?? ''),
+  });
+
+  await submit(identity, {
+    from: [from],
+    to: [{ name: organizer.name, email: organizer.email }],
+    subject,
+    messageId: [`${crypto.randomUUID()}@${from.email.replace(/.*@/, '')}`],
+    sentAt: `${now.toISOString().slice(0, 19)}Z`,
+    inReplyTo: email.messageId,
+    references: [...(email.references ?? []), ...(email.messageId ?? [])],
+    bodyStructure: {
+      type: 'multipart/alternative',
+      subParts: [
+        { partId: 'text', type: 'text/plain' },
+        { partId: 'calendar', 'header:Content-Type': ' text/calendar; method=REPLY' },
+      ],
+    },
+    bodyValues: {
+      text: { value: `${text}\n` },
+      calendar: { value: writeReply(calendar, { uri, name: from.name }, answer, now) },
+    },
+  });
+}
+
+export async function rememberAnswer({ accountId, id }: Email, answer: Answer): Promise<void> {
+  const patch = Object.fromEntries(ANSWERS.map((other) => [`keywords/${keywordOf(other)}`, other === answer || null]));
+
+  try {
+    checkSet((await changeMail(() => call(['Email/set', { accountId, update: { [id]: patch } }])))[0]);
+    await refetchEmails([id], accountId);
+  } catch (error) {
+    throw new RequestError(
+      t('Your answer was sent, but this message cannot record it: {reason}', { reason: messageOf(error) }),
+    );
+  }
+}
