@@ -11,9 +11,11 @@ import { showToast } from '../../notices.tsx';
 import { emptyFolder, markFolderRead } from '../bulk.ts';
 import { folderChoices } from '../folders.tsx';
 import { call, checkSet, ownAccountId } from '../jmap.ts';
+import { navigate, route } from '../location.ts';
 import { pick } from '../picker.tsx';
 import { loadMailboxes } from '../store.ts';
 import type { Id, Mailbox } from '../types.ts';
+import { viewOf } from '../view.ts';
 import { createFolder } from './create.ts';
 import { imapNameOf, mayCreateTopLevel, nameOf, subtreeOf } from './tree.ts';
 
@@ -98,6 +100,7 @@ async function remove(folder: Mailbox): Promise<void> {
 
   if (!agreed) return;
   await changeFolders(folder.accountId, { destroy: doomed.map(({ id }) => id), onDestroyRemoveEmails: messages > 0 });
+  if (!viewOf(route.get())) navigate({ view: '' });
   showToast(t('Folder {name} deleted.', { name: folder.name }));
 }
 
