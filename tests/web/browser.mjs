@@ -10,7 +10,7 @@ import { createInterface } from 'node:readline';
 import { chromium } from '../../web/node_modules/playwright-core/index.mjs';
 
 const AXE = readFileSync(new URL('../../web/node_modules/axe-core/axe.min.js', import.meta.url), 'utf8');
-const SOON_MS = 60_000; // timeout, allowing for a busy machine
+export const SOON_MS = 60_000; // timeout, allowing for a busy machine
 
 export const facts = JSON.parse(process.argv[2]);
 const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]();

@@ -1,8 +1,8 @@
 /* Every page of the settings passes axe and fits a phone.  The language follows the user to another browser. */
-import { browse, check, facts, login, open, same } from './browser.mjs';
+import { browse, check, facts, login, open, SOON_MS, same } from './browser.mjs';
 
 await browse(
-  async (page) => {
+  async (page, context) => {
     await login(page);
     await open(page, 'settings', 'general');
     const links = await page.getByRole('navigation', { name: 'Settings' }).getByRole('link').all();
@@ -21,10 +21,11 @@ await browse(
 
     await page.getByLabel('Language').selectOption('Deutsch');
     await page.locator('html[lang=de]').waitFor();
-    await page.evaluate(() => localStorage.clear());
-    await page.goto('about:blank');
-    await page.goto(facts.url);
-    await page.locator('html[lang=de]').waitFor();
+
+    const storageState = { cookies: await context.cookies() };
+    const other = await context.browser().newPage({ ignoreHTTPSErrors: true, locale: 'en-GB', storageState });
+    await other.goto(facts.url, { waitUntil: 'commit' }); // the page loads itself again
+    await other.locator('html[lang=de]').waitFor({ timeout: SOON_MS });
   },
   { viewport: { width: 390, height: 844 }, colorScheme: 'dark' },
 );
