@@ -251,12 +251,19 @@ static uint64_t free_space(const char *directory)
 	return statvfs(directory, &disk) == 0 ? (uint64_t)disk.f_bavail * disk.f_frsize : 0;
 }
 
+static bool is_cancelled(void *stream)
+{
+	return stream_is_closed(stream);
+}
+
 static enum fail write_import(struct stream *s, void *ctx, struct failure *why)
 {
 	struct mail_transfer *t = ctx;
 	struct import_upload file = { .len = spool_len(t->body),
 				      .name = t->file_name.len > 0 ? arena_str(&t->arena, t->file_name) : "upload",
-				      .time = clock_unix_s(t->node->host->clock) };
+				      .time = clock_unix_s(t->node->host->clock),
+				      .is_cancelled = is_cancelled,
+				      .ctx = s };
 	enum upload_outcome outcome;
 	struct conf *conf;
 

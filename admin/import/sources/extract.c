@@ -64,7 +64,8 @@ static enum fail spool_member(struct extractor *x, struct spooled *member, struc
 
 	member->at = spool->len;
 	while ((f = spool_put(spool, piece, why)) == FAIL_NONE && piece.len > 0)
-		if ((f = unpacker_read(x->unpacker, &piece, why)) != FAIL_NONE)
+		if ((f = import_upload_check(x->into->upload, why)) != FAIL_NONE ||
+		    (f = unpacker_read(x->unpacker, &piece, why)) != FAIL_NONE)
 			break;
 	member->fd = spool->fd;
 	member->end = spool->len;

@@ -251,9 +251,11 @@ static enum fail take_lines(struct pass *p, struct lines *lines, struct failure 
 
 	while (lines_next(lines, &line)) {
 		if (begins_message(p, &line, &date)) {
+			const enum fail f = import_upload_check(p->list->upload, why);
+
+			if (f != FAIL_NONE)
+				return f;
 			end_message(p);
-			if (import_upload_check(p->list->upload, why) != FAIL_NONE)
-				return FAIL_FULL;
 			begin_message(p, &line, date);
 		} else if (p->begun > 0) {
 			take_line(p, &line);

@@ -20,6 +20,8 @@ enum fail import_upload_check(const struct import_upload *upload, struct failure
 {
 	if (upload && upload->metadata > UPLOAD_METADATA_MAX)
 		return fail_with(why, FAIL_FULL, "%s has too many messages for one import", upload->name);
+	if (upload && upload->is_cancelled(upload->ctx))
+		return fail_with(why, FAIL_LATER, "the import was interrupted");
 	return FAIL_NONE;
 }
 

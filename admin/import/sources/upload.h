@@ -15,11 +15,13 @@
 struct import_upload {
 	int fd; /* stays the caller's */
 	uint64_t len;
-	const char *name;      /* the file's name on the user's computer */
-	int64_t time;          /* for messages that have no date, in seconds since 1970 */
-	const char *directory; /* for temporary files */
-	uint64_t unpacked_max; /* bytes of each temporary file */
-	size_t metadata;       /* bytes counted by import_upload_count; initially 0 */
+	const char *name;                /* the file's name on the user's computer */
+	int64_t time;                    /* for messages that have no date, in seconds since 1970 */
+	const char *directory;           /* for temporary files */
+	uint64_t unpacked_max;           /* bytes of each temporary file */
+	size_t metadata;                 /* bytes counted by import_upload_count; initially 0 */
+	bool (*is_cancelled)(void *ctx); /* polled while the file is unpacked and listed */
+	void *ctx;
 };
 
 /* Opens the upload, which must outlive the source.  FAIL_NOTFOUND: it holds no mail.  FAIL_CORRUPT: the archive is
@@ -29,7 +31,8 @@ FAIL_CHECK enum fail import_source_open_upload(struct import_upload *upload, str
 
 /* For the readers: counts memory that they keep for an upload.  `upload` may be NULL. */
 void import_upload_count(struct import_upload *upload, size_t bytes);
-/* FAIL_FULL: more than UPLOAD_METADATA_MAX has been counted.  `upload` may be NULL. */
+/* FAIL_FULL: more than UPLOAD_METADATA_MAX has been counted.  FAIL_LATER: the import was cancelled.
+ * `upload` may be NULL. */
 FAIL_CHECK enum fail import_upload_check(const struct import_upload *upload, struct failure *why);
 
 #endif
