@@ -136,9 +136,17 @@ export async function watchNode(): Promise<never> {
   }
 }
 
+/* Removes advice for the command line: a parenthesis, a last clause, or what follows a colon, if it names a command. */
+function withoutCommands(text: string): string {
+  return text
+    .replace(/ \((sudo )?\S*posthorn [^)]*\)/g, '')
+    .replace(/; [^;\n]*: (sudo )?\S*posthorn .*/g, '')
+    .replace(/: (sudo )?\S*posthorn .*/g, '');
+}
+
 /* Turns command output into a sentence: "posthorn: no such user\n" → "No such user". */
 function commandError(result: CommandResult): RequestError {
-  const text = (result.errors || result.said).trim().replace(/^posthorn: /gm, '');
+  const text = withoutCommands((result.errors || result.said).trim().replace(/^posthorn: /gm, ''));
 
   return new RequestError(text ? text.charAt(0).toUpperCase() + text.slice(1) : t('The command failed.'), { ...result });
 }
