@@ -4,7 +4,7 @@ import shutil
 import unittest
 import zipfile
 
-from case import ADA
+from case import ADA, message
 from nodes import Cluster
 from test_pages import MODULES, Flow, make, url_of
 
@@ -13,7 +13,8 @@ from test_pages import MODULES, Flow, make, url_of
 @unittest.skipUnless(MODULES.is_dir(), "playwright-core is not installed: npm ci --prefix web")
 class Settings(unittest.TestCase):
     def setUp(self):
-        self.node = self.enterContext(Cluster("north", make=make)).members[0]
+        self.cluster = self.enterContext(Cluster("north", "south", make=make))
+        self.node, self.south = self.cluster.members
 
     def test_filters_are_written_and_reordered(self):
         def deliver(subject):
@@ -33,3 +34,13 @@ class Settings(unittest.TestCase):
 
     def test_every_page_fits_and_the_language_follows_the_user(self):
         Flow("settings_pages", url_of(self.node, "mail/")).run()
+
+    def test_failures_are_explained(self):
+        self.node.deliver(message("deleted"), message("kept"))
+        self.node.do("STORE", str(self.node.uid_of("deleted")), "+FLAGS", r"(\Deleted)")
+        self.node.do("EXPUNGE", "1:*")
+        self.node.cli("user", "set", ADA, "--messages", "1")
+        self.cluster.settle()
+        self.addCleanup(lambda: self.node.process or self.node.start())
+        ports = {"south.example.org": self.south.port["https"]}
+        Flow("settings_errors", url_of(self.node, "mail/"), ports=ports).run(stop_north=self.node.stop)

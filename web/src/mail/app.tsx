@@ -27,7 +27,7 @@ import { type View, viewOf } from './view.ts';
 
 const HELP_KEY = '?';
 
-const loadSettings = lazy(() => import('./settings/settings.tsx'));
+const loadSettings = lazy(() => import('./settings/settings.tsx'), { prefetch: true });
 
 function AppBar(): JSX.Element {
   return (

@@ -40,7 +40,9 @@ export function describeCondition(condition: Condition): string {
   if (condition.field === 'size') {
     const limit = size(condition.amount * UNIT_BYTES[condition.unit]);
 
-    return condition.test === 'over' ? t('Larger than {limit}', { limit }) : t('Smaller than {limit}', { limit });
+    return condition.test === 'over'
+      ? t('Size is larger than {limit}', { limit })
+      : t('Size is smaller than {limit}', { limit });
   }
   const { header, test, text } = condition;
   const field = header ?? textOf(fieldChoices(), condition.field);

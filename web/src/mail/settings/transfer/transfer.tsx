@@ -127,7 +127,7 @@ function DropZone({ onFiles }: { onFiles: (files: File[]) => void }): JSX.Elemen
 }
 
 function Import(): JSX.Element {
-  const [folder, setFolder] = useState('INBOX');
+  const [folder, setFolder] = useState('');
   const jobs = importJobs.use();
 
   return (
@@ -141,10 +141,15 @@ function Import(): JSX.Element {
         <FolderSelect
           label={t('Import into')}
           isLabelShown
-          none={t('Folders of the same names as in the files')}
+          none={t('Folders named as in the files')}
           value={folder}
           onChoose={setFolder}
         />
+        <p class="quiet">
+          {folder
+            ? t('If an archive has several folders, they become subfolders.')
+            : t('An mbox file goes to a folder of its name, and .eml files go to the inbox.')}
+        </p>
         <DropZone onFiles={(files) => importFiles(files, folder)} />
       </div>
       {jobs.length > 0 && (
