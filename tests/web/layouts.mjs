@@ -117,7 +117,7 @@ await browseMail(
       true,
       'the background',
     );
-    same((await page.locator('.attached a').allInnerTexts()).join(), 'terms.pdf', 'the attachments');
+    same((await page.locator('.tile-name').allInnerTexts()).join(), 'terms.pdf', 'the attachments');
 
     await row(page, 'charset in the HTML').filter({ hasText: 'Счёт' }).click();
     await shown(page).getByText('Счёт').waitFor();

@@ -20,7 +20,7 @@ await browseMail(async (page) => {
     () => document.querySelector('iframe.html')?.contentDocument.querySelector('img')?.naturalWidth === 1,
   );
   same(await shown(page).locator('img').getAttribute('alt'), 'a dot', 'the picture within the message');
-  await page.waitForFunction(() => document.querySelector('.attached img')?.naturalWidth === 1);
+  await page.waitForFunction(() => document.querySelector('.tile img')?.naturalWidth === 1);
   same(await conversation.getByRole('list', { name: 'Attachments' }).getByRole('listitem').count(), 2, 'the attachments');
   const [file] = await Promise.all([
     page.waitForEvent('download'),
