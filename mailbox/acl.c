@@ -2,6 +2,7 @@
 #include "mailbox/acl.h"
 
 #include "mailbox/state.h"
+#include "mailbox/threads.h"
 
 #include "lib/base/banned.h"
 
@@ -456,10 +457,13 @@ enum fail acl_guest_view(struct home *h, struct source *s, const struct acl_pers
 {
 	struct home *view = NULL;
 	enum fail f = acl_account_view(h, s, person, ACL_LOOKUP, NULL, &view, why);
+	struct oid threads;
 
 	if (f != FAIL_NONE)
 		return f;
 	view->n_tables = 0;
+	if (home_table_id(h, THREADS_TABLE, &threads)) /* a message has one thread id for everybody */
+		(void)home_put_table(view, THREADS_TABLE, &threads);
 	for (unsigned i = 0; i < home_mailboxes(view); i++) {
 		const struct mailbox_info *info = &home_entry_at(view, i)->mailbox->info; /* `h` keeps it */
 

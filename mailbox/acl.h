@@ -96,7 +96,8 @@ FAIL_CHECK enum fail acl_account_view(struct home *h, struct source *s, const st
 				      struct failure *why);
 
 /* Builds an account that can be shown to `person` without further checks.  It has the mailboxes that they may list,
- * with those mailboxes' ACLs; one that they may not read is empty.  It has no other settings and no tables.  Its MODSEQ
+ * with those mailboxes' ACLs; one that they may not read is empty.  It has no other settings, and no table but that of
+ * thread ids.  Its MODSEQ
  * is that of acl_guest_state.  Fails as acl_account_view. */
 FAIL_CHECK enum fail acl_guest_view(struct home *h, struct source *s, const struct acl_person *person,
 				    struct home **out, struct failure *why);

@@ -3,7 +3,7 @@ public = ['acl.h', 'address.h', 'app_passwords.h', 'delegates.h', 'deleted.h', '
   'directory_index.h', 'directory_state.h', 'escape.h', 'every_message.h', 'expiry.h', 'fanout.h', 'forms.h',
   'history.h', 'imports.h', 'lanes.h', 'mailbox.h', 'message.h', 'nodes.h', 'op.h', 'orphans.h', 'parts.h', 'pending.h',
   'projection.h', 'purges.h', 'quota.h', 'receipts.h', 'record.h', 'renew.h', 'safeguard.h', 'salvage.h', 'scripts.h',
-  'senders.h', 'snooze.h', 'sorted_set.h', 'state.h', 'store_format.h', 'system_account.h', 'table.h', 'tree.h', 'web_login.h']
+  'senders.h', 'snooze.h', 'sorted_set.h', 'state.h', 'store_format.h', 'system_account.h', 'table.h', 'threads.h', 'tree.h', 'web_login.h']
 
 mailbox = static_library('mailbox',
   'acl.c',

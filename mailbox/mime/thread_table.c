@@ -4,13 +4,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "mailbox/threads.h"
 #include "objstore/octets.h"
 
 #include "lib/base/banned.h"
 
-#define THREADS_TABLE VIEW(".threads")
-#define LINES_MAX     2048u /* of a record; ours: all records stay well below what a fetched state may carry */
-#define EDIT_LEN      (1 + 16 + 1 + 2 * THREAD_ID_LEN + 1)
+#define LINES_MAX 2048u /* of a record; ours: all records stay well below what a fetched state may carry */
+#define EDIT_LEN  (1 + 16 + 1 + 2 * THREAD_ID_LEN + 1)
 
 struct key_text {
 	char s[17]; /* its first two digits name the record */

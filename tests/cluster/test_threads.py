@@ -40,7 +40,11 @@ def imap_threads(node, *mailboxes, user=ADA):
 
 
 def jmap_threads(node):
-    _, emails = Client(node).calls(["Email/query", {}], ["Email/get", {
+    return jmap_threads_of(Client(node))
+
+
+def jmap_threads_of(client):
+    _, emails = client.calls(["Email/query", {}], ["Email/get", {
         "#ids": {"resultOf": "0", "name": "Email/query", "path": "/ids"}, "properties": ["messageId", "threadId"]}])
     return {email["messageId"][0].removesuffix("@x"): email["threadId"] for email in emails["list"]}
 
@@ -88,6 +92,9 @@ class OneNode(unittest.TestCase):
         with node.reading(BOB) as bob:
             shared, = (line.decode().split('"/" ')[1] for line in bob.list()[1] if b"ada" in line and b"Trash" in line)
         self.assertEqual(imap_threads(node, shared, user=BOB), {"e": threads["a"]})
+        guest = Client(node, BOB)
+        guest.account = client.account
+        self.assertEqual(jmap_threads_of(guest), {"e": threads["a"]})
 
     def test_an_id_never_changes(self):
         early = reply("early", "b")
