@@ -64,7 +64,7 @@ await browseMail(
       same(asked.join('\n'), '', `${what}: what was asked for`);
       same(context.pages().length, 1, `${what}: windows`);
       same(page.url().startsWith(facts.url), true, `${what}: the page is still there`);
-      await page.getByRole('button', { name: 'Archive' }).click({ trial: true }); // nothing covers it
+      await page.getByRole('button', { name: 'Archive', exact: true }).click({ trial: true }); // nothing covers it
     }
 
     for (const one of readdirSync(FOLDER).map(read)) {
