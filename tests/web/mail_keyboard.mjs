@@ -1,11 +1,14 @@
 /* A keyboard user reads, moves and searches messages. */
-import { browseMail, folder, row, stored } from './mail.mjs';
+import { browseMail, folder, row, status, stored } from './mail.mjs';
 
 await browseMail(async (page) => {
   const press = async (...keys) => {
     for (const key of keys) await page.keyboard.press(key);
   };
-  const told = (words) => page.getByRole('status').filter({ hasText: words }).waitFor();
+  const unread = (name, n) =>
+    folder(page, name)
+      .filter({ hasText: `${n} unread` })
+      .waitFor();
 
   const typing = page.getByRole('dialog').locator('input:focus');
 
@@ -16,23 +19,26 @@ await browseMail(async (page) => {
   await page.getByRole('dialog').waitFor({ state: 'detached' });
   await press('Home', 'Enter');
   await page.getByRole('heading', { name: 'third' }).waitFor();
+  await unread('Inbox', 2);
   await press('j');
   await page.getByRole('heading', { name: 'second' }).waitFor();
+  await unread('Inbox', 1);
   await press('e');
-  await told('1 conversation moved to Archive.');
+  await status(page, '1 conversation moved to Archive.');
   await row(page, 'second').waitFor({ state: 'detached' });
   await page.getByRole('heading', { name: 'first' }).waitFor();
+  await folder(page, 'Inbox').filter({ hasNotText: 'unread' }).waitFor();
   await press('z', 'Escape');
   await row(page, 'second').waitFor();
   await page.locator('#list:focus').waitFor();
 
   await press('Home', 'Shift+ArrowDown', 'Shift+ArrowDown');
-  await told('3 selected');
+  await status(page, '3 selected');
   await press('v');
   await typing.waitFor();
   await page.keyboard.type('Papers');
   await press('Enter');
-  await told('3 conversations moved to Papers.');
+  await status(page, '3 conversations moved to Papers.');
   await press('g');
   await typing.waitFor();
   await page.keyboard.type('papers');
@@ -41,14 +47,14 @@ await browseMail(async (page) => {
   await row(page, 'first').waitFor();
 
   await press('/');
-  await page.keyboard.type('subject:second');
-  await told('1 conversation');
+  await page.keyboard.insertText('subject:second');
+  await status(page, '1 conversation');
   await press('Enter', 'Enter');
   await page.getByRole('heading', { name: 'second' }).waitFor();
   await press('u');
-  await folder(page, 'Papers').filter({ hasText: '2 unread' }).waitFor();
+  await unread('Papers', 1);
   await press('Escape');
   await row(page, 'first').waitFor();
   await stored(page, 'Email/set', () => press('Home', '#'));
-  await told('1 conversation moved to Trash.');
+  await status(page, '1 conversation moved to Trash.');
 });

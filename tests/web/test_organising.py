@@ -7,6 +7,7 @@ import unittest
 
 from case import ADA, BOB, message
 from nodes import Cluster
+from support.web_modules import evaluate
 from test_pages import MODULES, Flow, make, url_of
 
 NOON = datetime.datetime(2020, 3, 31, 12, tzinfo=datetime.UTC)
@@ -32,6 +33,29 @@ def subjects(node, mailbox="INBOX", *keys, user=ADA):
     names = node.names(user, mailbox)
     with node.reading(user, mailbox, readonly=True) as client:
         return {names[int(uid)] for uid in client.uid("SEARCH", *keys or ["ALL"])[1][0].split()}
+
+
+class Logic(unittest.TestCase):
+    def test_any_name_gets_an_unused_keyword(self):
+        wanted = {"Büro Nord": "b=c3=bcro_nord", "Bu\u0308ro": "b=c3=bcro", "a/b (c)*": "a=2fb_=28c=29=2a", "$seen": "=24seen",
+                  "Taken": "taken_2", "Junk": "junk_2", "長" * 100: "=e9=95=b7" * 6}
+        keywords = evaluate("mail/labels/keywords.ts", "given.map((name) => m.keywordFor(name, (k) => k === 'taken'))", [*wanted])
+        self.assertEqual(keywords, [*wanted.values()])
+
+    def test_any_keyword_gets_a_name(self):
+        wanted = {"b=c3=bcro_nord": "Büro nord", "x=ff": "X=ff", "_": "_"}
+        self.assertEqual(evaluate("mail/labels/keywords.ts", "given.map(m.nameOfKeyword)", [*wanted]), [*wanted.values()])
+
+    def test_only_loaded_days_have_headings(self):
+        days = {0: 9, 1: 9, 2: 8, 50_000: 5, 50_001: 4}
+        expression = """(() => {
+            const rows = [];
+            for (const [index, day] of Object.entries(given)) rows[index] = { day };
+            const { height, topOf, indexAt, startsDay } = m.geometryOf(rows, 100000, 10, 1);
+            return [height, [0, 2, 50001].map(topOf), [0, 20, 21, 2e6].map(indexAt), Object.keys(given).map(Number).filter(startsDay)];
+        })()"""
+        self.assertEqual(evaluate("mail/list/geometry.ts", expression, days),
+                         [1_000_003, [1, 22, 500_013], [0, 1, 2, 99_999], [0, 2, 50_001]])
 
 
 @unittest.skipUnless(shutil.which("chromium") and shutil.which("node"), "chromium or node is not installed")
