@@ -20,6 +20,7 @@ import { startDrag } from './drag.ts';
 import { useSwipe } from './swipe.ts';
 
 const LABELS_MAX = 2;
+const LEAD_MAX = 10; // characters of a snippet before its first hit
 const ENTITIES: Record<string, string> = { '&amp;': '&', '&lt;': '<', '&gt;': '>', '&quot;': '"', '&#39;': "'" };
 
 /* Renders the text of a SearchSnippet. */
@@ -28,6 +29,14 @@ function highlighted(snippet: string): ComponentChildren {
     .split(/<\/?mark>/)
     .map((piece) => piece.replace(/&#?\w+;/g, (entity) => ENTITIES[entity] ?? entity))
     .map((text, i) => (i % 2 ? <mark key={i}>{text}</mark> : text));
+}
+
+/* Drops the words before the first hit, which would push it out of a narrow row. */
+function nearFirstHit(snippet: string): string {
+  const lead = snippet.slice(0, Math.max(0, snippet.indexOf('<mark>')));
+  const cut = lead.length > LEAD_MAX ? lead.indexOf(' ', lead.length - LEAD_MAX) : -1;
+
+  return cut < 0 ? snippet : `…${snippet.slice(cut + 1)}`;
 }
 
 function isMe({ email }: Address): boolean {
@@ -156,7 +165,7 @@ function Summary({ head, index }: { head: EmailSummary; index: number }): JSX.El
             {snippet?.subject ? highlighted(snippet.subject) : subjectOf(head)}
           </span>
           <span class="preview" dir="auto">
-            {snippet?.preview ? highlighted(snippet.preview) : head.preview}
+            {snippet?.preview ? highlighted(nearFirstHit(snippet.preview)) : head.preview}
           </span>
         </span>
       </span>
