@@ -47,6 +47,7 @@ struct place {
 	unsigned takers;     /* the user's requests */
 	unsigned contenders; /* of those: the running request, and those that wait for their turn */
 	bool is_taken, has_writer;
+	bool is_cached; /* counts toward PEOPLE_MAX; else it is kept only for its uploads */
 	struct fiber_cond returned, written;
 	int64_t used_ms;
 	/* Owned by the running request: */
@@ -66,8 +67,8 @@ struct place {
 struct jmap_desk {
 	struct node *node;
 	pthread_mutex_t lock;
-	struct place *places;
-	unsigned n;
+	struct place *places; /* least recently used first */
+	unsigned n;           /* of those, the cached ones */
 };
 
 /* Turns. ----------------------------------------------------------------------------------------------------------- */
@@ -571,6 +572,13 @@ static void destroy_place(struct place *p)
 	mem_free(p);
 }
 
+static void clear_cached(struct place *p)
+{
+	p->n_unthreaded = 0;
+	destroy_snapshot(p, p->cached);
+	p->cached = create_snapshot(p);
+}
+
 static bool has_new_outlines(const struct place *p)
 {
 	for (unsigned i = 0; i < p->n_unthreaded; i++)
@@ -592,9 +600,7 @@ static void revalidate_cached(struct place *p)
 		objstore_unpin(store, state, PIN_JMAP_CACHE);
 		return;
 	}
-	p->n_unthreaded = 0;
-	destroy_snapshot(p, p->cached);
-	p->cached = create_snapshot(p);
+	clear_cached(p);
 }
 
 static void begin_request(struct place *p)
@@ -658,18 +664,29 @@ static struct place *create_place(struct node *n, struct view user, const struct
 	return p;
 }
 
-/* Evicts idle accounts: those not used for KEPT_MS, and others while there are more than PEOPLE_MAX. */
+static bool has_uploads(const struct place *p)
+{
+	return p->n_uploads > 0 && p->uploads[(p->n_uploads - 1) % UPLOADS_MAX].until_s > clock_unix_s(p->host.clock);
+}
+
+/* Evicts idle accounts: those not used for KEPT_MS, and others while there are more than PEOPLE_MAX.  Their uploads
+ * stay until they expire. */
 static void forget_old(struct jmap_desk *d)
 {
 	const int64_t now = d->node->clock->steady_ms(d->node->clock);
 	struct place *p, *next;
 
 	DL_FOREACH_SAFE(d->places, p, next) {
-		if (p->takers > 0 || (d->n <= PEOPLE_MAX && now - p->used_ms < KEPT_MS))
+		if (p->takers > 0 || (p->is_cached && d->n <= PEOPLE_MAX && now - p->used_ms < KEPT_MS))
 			continue;
-		DL_DELETE(d->places, p);
-		d->n--;
-		destroy_place(p);
+		d->n -= p->is_cached;
+		if (!has_uploads(p)) {
+			DL_DELETE(d->places, p);
+			destroy_place(p);
+		} else if (p->is_cached) {
+			p->is_cached = false;
+			clear_cached(p);
+		}
 	}
 }
 
@@ -688,11 +705,13 @@ struct jmap_host *jmap_desk_take(struct jmap_desk *d, struct view user, const st
 	DL_FOREACH(d->places, p)
 		if (is_place_of(p, user, guest))
 			break;
-	if (!p) {
+	if (p)
+		DL_DELETE(d->places, p);
+	else
 		p = create_place(d->node, user, guest);
-		DL_APPEND(d->places, p);
-		d->n++;
-	}
+	DL_APPEND(d->places, p);
+	d->n += !p->is_cached;
+	p->is_cached = true;
 	p->takers++;
 	forget_old(d);
 	pthread_mutex_unlock(&d->lock);
