@@ -85,7 +85,12 @@ function NoView(): JSX.Element {
     <div class="pane whole">
       <AppBar />
       {error && <Failure cause={error} retry={() => loadAccount(errors[''] ? undefined : accountId)} />}
-      {!error && (isLoaded ? <Placeholder icon={FolderX}>{t('This folder no longer exists.')}</Placeholder> : <Loading />)}
+      {!error &&
+        (isLoaded ? (
+          <Placeholder icon={FolderX}>{t('This folder no longer exists, or is no longer shared with you.')}</Placeholder>
+        ) : (
+          <Loading />
+        ))}
     </div>
   );
 }

@@ -42,7 +42,9 @@ async function findColleague(typed: string): Promise<Principal> {
 
   if (first && (first.email === address || (!second && !address.includes('@')))) return first;
   if (second) throw new RequestError(t('Several colleagues match “{address}”. Enter the whole address.', { address }));
-  throw new RequestError(t('No colleague has the address “{address}”. Folders can be shared only with users of this server.', { address }));
+  throw new RequestError(
+    t('No colleague has the address “{address}”. Folders can be shared only with users of this server.', { address }),
+  );
 }
 
 function describe(level: Level): [name: string, meaning: string] {
@@ -126,7 +128,8 @@ function ShareDialog({ mailbox, close }: { mailbox: Mailbox; close: () => void }
 
   async function change(principal: Principal, level?: Level): Promise<void> {
     await setLevel(mailbox, principal, level);
-    if (principal.email === session.get()?.username && level !== 'manage') close(); // the user may share it no longer
+    if (principal.email === session.get()?.username && level !== 'manage')
+      close(); // the user may share it no longer
     else await reload();
   }
 
@@ -154,7 +157,9 @@ function ShareDialog({ mailbox, close }: { mailbox: Mailbox; close: () => void }
           )}
         </Await>
       </div>
-      <small>{t('Everyone sees the same stars, labels and read marks. Existing subfolders are not shared; new ones are.')}</small>
+      <small>
+        {t('Everyone sees the same stars, labels and read marks. Existing subfolders are not shared; new ones are.')}
+      </small>
       <div class="actions">
         <button type="button" onClick={close}>
           {t('Done')}
