@@ -8,8 +8,11 @@
 
 #include "lib/base/banned.h"
 
-#define IPV4(a, b, c, bits) { { [10] = 0xff, 0xff, (a), (b), (c) }, NETWORK_IPV4_BITS + (bits) }
-#define LENGTH(array)       (sizeof(array) / sizeof((array)[0]))
+#define IPV4(a, b, c, bits)                                                                                            \
+	{                                                                                                              \
+		{ [10] = 0xff, 0xff, (a), (b), (c) }, NETWORK_IPV4_BITS + (bits)                                       \
+	}
+#define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
 
 /* From IANA's registries of special-purpose addresses (RFC 6890). */
 static const struct network special[] = {
@@ -115,17 +118,22 @@ static unsigned list_local_networks(struct network **out)
 	return n;
 }
 
+bool address_guard_admits_here(const struct address_guard *g, const struct network *address)
+{
+	struct network *local;
+	const unsigned n_local = list_local_networks(&local);
+	const bool admits = address_guard_admits(g, address, local, n_local);
+
+	mem_free(local);
+	return admits;
+}
+
 bool address_guard_admits_socket(const struct address_guard *g, const struct sockaddr *to)
 {
-	struct network address, *local;
-	unsigned n_local;
-	bool admits;
+	struct network address;
 
 	if (bytes_of(to).len == 0)
 		return false;
 	address = network_of_bytes(bytes_of(to));
-	n_local = list_local_networks(&local);
-	admits = address_guard_admits(g, &address, local, n_local);
-	mem_free(local);
-	return admits;
+	return address_guard_admits_here(g, &address);
 }

@@ -16,7 +16,8 @@ struct address_guard {
  * embeds an IPv4 address (mapped, NAT64, 6to4) is judged by both.  A pure function. */
 bool address_guard_admits(const struct address_guard *g, const struct network *address, const struct network *local,
 			  unsigned n_local);
-/* The same for a socket address, with the networks of this host's interfaces as the local ones.  Does not block. */
+/* The same with the networks of this host's interfaces as the local ones.  Neither blocks. */
+bool address_guard_admits_here(const struct address_guard *g, const struct network *address);
 bool address_guard_admits_socket(const struct address_guard *g, const struct sockaddr *to);
 
 #endif

@@ -38,7 +38,59 @@ bool fetch_accepts_url(const char *url, bool here)
 	return view_starts(view_str(url), VIEW("https://")) || (here && is_here(url));
 }
 
-struct transfer {
+static bool has_part(CURLU *url, CURLUPart part)
+{
+	char *text = NULL;
+	const bool has = curl_url_get(url, part, &text, 0) == CURLUE_OK;
+
+	curl_free(text);
+	return has;
+}
+
+static bool is_printable(struct view text)
+{
+	for (size_t i = 0; i < text.len; i++)
+		if (text.at[i] <= ' ' || text.at[i] > '~')
+			return false;
+	return true;
+}
+
+/* libcurl has turned forms such as "0x7f.1" into "127.0.0.1". */
+static bool is_refused_literal(const struct address_guard *guard, struct view host)
+{
+	struct network address;
+
+	if (view_starts(host, VIEW("[")))
+		host = view_sub(host, 1, host.len - 2);
+	return network_read(host, &address) && !address_guard_admits_here(guard, &address);
+}
+
+enum fail fetch_check_url(const char *url, const struct address_guard *guard, struct buf *origin, struct failure *why)
+{
+	CURLU *parsed = curl_url();
+	char *host = NULL, *port = NULL;
+	enum fail f = FAIL_NONE;
+
+	if (!parsed || !fetch_accepts_url(url, false) || !is_printable(view_str(url)) ||
+	    curl_url_set(parsed, CURLUPART_URL, url, 0) != CURLUE_OK || has_part(parsed, CURLUPART_USER) ||
+	    curl_url_get(parsed, CURLUPART_HOST, &host, 0) != CURLUE_OK || !is_printable(view_str(host))) {
+		f = fail_with(why, FAIL_REFUSED, "the URL must be an https URL in ASCII, without a user name");
+	} else if (is_refused_literal(guard, view_str(host))) {
+		f = fail_with(why, FAIL_REFUSED, "%s is not a public address", host);
+	} else {
+		buf_puts(origin, "https://");
+		for (const char *c = host; *c; c++)
+			buf_putc(origin, ascii_lower((uint8_t)*c));
+		if (curl_url_get(parsed, CURLUPART_PORT, &port, CURLU_NO_DEFAULT_PORT) == CURLUE_OK)
+			buf_printf(origin, ":%s", port);
+	}
+	curl_free(port);
+	curl_free(host);
+	curl_url_cleanup(parsed);
+	return f;
+}
+
+struct fetch_transfer {
 	const struct fetch *fetch;
 	CURL *curl;
 	struct curl_slist *places, *headers;
@@ -50,7 +102,7 @@ struct transfer {
 /* CURLOPT_OPENSOCKETFUNCTION.  Checking here, after the lookup, leaves no gap for a name that changes its address. */
 static curl_socket_t open_guarded_socket(void *ctx, curlsocktype purpose, struct curl_sockaddr *to)
 {
-	struct transfer *t = ctx;
+	struct fetch_transfer *t = ctx;
 
 	(void)purpose;
 	if (!address_guard_admits_socket(t->fetch->guard, &to->addr)) {
@@ -61,7 +113,7 @@ static curl_socket_t open_guarded_socket(void *ctx, curlsocktype purpose, struct
 	return socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
 }
 
-static void set_request(struct transfer *t)
+static void set_request(struct fetch_transfer *t)
 {
 	const struct fetch *f = t->fetch;
 
@@ -82,12 +134,12 @@ static void set_request(struct transfer *t)
 }
 
 /* The handle is new, so it reuses no connection that the guard has not seen. */
-static void transfer_init(struct transfer *t, const struct fetch *f, struct buf *body)
+static void transfer_init(struct fetch_transfer *t, const struct fetch *f, struct buf *body)
 {
-	*t = (struct transfer){ .fetch = f,
-				.curl = curl_handle(NULL, f->ca_file),
-				.places = places_of(f),
-				.cancel = { f->is_vain, f->ctx } };
+	*t = (struct fetch_transfer){ .fetch = f,
+				      .curl = curl_handle(NULL, f->ca_file),
+				      .places = places_of(f),
+				      .cancel = { f->is_vain, f->ctx } };
 	set_request(t);
 	curl_handle_set(t->curl, CURLOPT_PROTOCOLS_STR, f->here && !f->guard && is_here(f->url) ? "http" : "https");
 	curl_handle_set(t->curl, CURLOPT_RESOLVE, t->places);
@@ -101,7 +153,7 @@ static void transfer_init(struct transfer *t, const struct fetch *f, struct buf 
 	curl_handle_collect_body(t->curl, body);
 }
 
-static void transfer_finish(struct transfer *t)
+static void transfer_finish(struct fetch_transfer *t)
 {
 	curl_easy_cleanup(t->curl);
 	curl_slist_free_all(t->places);
@@ -109,7 +161,7 @@ static void transfer_finish(struct transfer *t)
 }
 
 /* A response whose body overflows its buffer counts as a response. */
-static enum fail perform(struct transfer *t, const struct buf *body, struct failure *why)
+static enum fail perform(struct fetch_transfer *t, const struct buf *body, struct failure *why)
 {
 	const CURLcode code = curl_handle_perform(t->curl, t->error);
 
@@ -141,7 +193,7 @@ static bool is_of_type(CURL *curl, const char *type)
 	return view_equal_nocase(view_trim(view_cut(&rest, ';')), view_str(type));
 }
 
-static enum fail check_text(const struct transfer *t, const struct buf *body, struct failure *why)
+static enum fail check_text(const struct fetch_transfer *t, const struct buf *body, struct failure *why)
 {
 	const struct fetch *f = t->fetch;
 	const unsigned status = status_of(t->curl);
@@ -157,7 +209,7 @@ static enum fail check_text(const struct transfer *t, const struct buf *body, st
 
 enum fail fetch_text(const struct fetch *f, struct buf *out, struct failure *why)
 {
-	struct transfer t;
+	struct fetch_transfer t;
 	struct buf body;
 	enum fail result;
 
@@ -178,7 +230,7 @@ enum fail fetch_text(const struct fetch *f, struct buf *out, struct failure *why
 enum fail fetch_status(const struct fetch *f, struct fetch_status *out, struct failure *why)
 {
 	curl_off_t retry_after_s = 0;
-	struct transfer t;
+	struct fetch_transfer t;
 	struct buf body;
 	enum fail result;
 

@@ -24,10 +24,10 @@ struct fetch {
 	const struct address_guard *guard;
 	const char *const *headers; /* further header fields, such as "TTL: 60", up to a NULL; may be NULL */
 	struct view body;           /* POST body, whose Content-Type is in `headers`; VIEW_NONE: see `form` */
-	const char *form;        /* POST body, as application/x-www-form-urlencoded; NULL: GET */
-	const char *credentials; /* "USER:PASSWORD" (RFC 7617); NULL: none */
-	bool here;               /* http is allowed if the host is 127.0.0.1 or [::1] */
-	bool takes_errors;       /* the text of a 4xx answer is returned like that of a 200 (RFC 6749 5.2) */
+	const char *form;           /* POST body, as application/x-www-form-urlencoded; NULL: GET */
+	const char *credentials;    /* "USER:PASSWORD" (RFC 7617); NULL: none */
+	bool here;                  /* http is allowed if the host is 127.0.0.1 or [::1] */
+	bool takes_errors;          /* the text of a 4xx answer is returned like that of a 200 (RFC 6749 5.2) */
 	/* Polled about once a second; true cancels the call with FAIL_LATER. May be NULL. */
 	bool (*is_vain)(void *ctx);
 	void *ctx;
@@ -35,6 +35,11 @@ struct fetch {
 
 /* True if fetch_text accepts this URL. */
 bool fetch_accepts_url(const char *url, bool here);
+
+/* Checks a URL that a user chose, as far as that needs no lookup, and appends its origin (RFC 6454 6.2).  FAIL_REFUSED:
+ * it is not an https URL, has a user name, or names an address that the guard does not admit.  Does not block. */
+FAIL_CHECK enum fail fetch_check_url(const char *url, const struct address_guard *guard, struct buf *origin,
+				     struct failure *why);
 
 /* Appends the response body to `out`. FAIL_LATER: the server is unreachable, or reports an internal error.
  * FAIL_REFUSED: the response is not a text of the required type that fits `out`, the certificate is invalid, or the

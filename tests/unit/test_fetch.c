@@ -5,6 +5,7 @@
 #include <netinet/in.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -21,6 +22,7 @@ struct fetch_test {
 	int listening, held;
 	unsigned port;
 	pthread_t server;
+	atomic_uint connections;
 	const char *answer; /* to the next request */
 	struct buf out;
 	struct failure why;
@@ -52,6 +54,7 @@ static void *serve(void *arg)
 	int fd;
 
 	while ((fd = accept4(t->listening, NULL, NULL, SOCK_CLOEXEC)) >= 0) {
+		atomic_fetch_add(&t->connections, 1);
 		answer_one(t, fd);
 		(void)close(fd);
 	}
@@ -211,6 +214,47 @@ static void the_system_trust_store_is_read_again_when_it_changes(void **state)
 	assert_int_equal(fetch(t, &f), FAIL_REFUSED);
 }
 
+static void a_guarded_request_reaches_only_allowed_addresses(void **state)
+{
+	static const char *const hosts[] = { "localhost", "127.0.0.1", "0x7f.1", "2130706433", "[::ffff:127.0.0.1]" };
+	struct fetch_test *t = *state;
+	struct network loopback;
+	struct address_guard guard = { &loopback, 0 };
+	char url[100];
+	const struct fetch f = { .url = url, .ca_file = t->certificate, .guard = &guard, .here = true };
+
+	t->answer = HEAD PLAIN "x";
+	for (size_t i = 0; i < sizeof(hosts) / sizeof(hosts[0]); i++) {
+		(void)snprintf(url, sizeof(url), "https://%s:%u/policy", hosts[i], t->port);
+		assert_int_equal(fetch(t, &f), FAIL_REFUSED);
+		assert_non_null(strstr(t->why.text, "no public address"));
+	}
+	assert_true(network_read(VIEW("127.0.0.1"), &loopback));
+	guard.n_allowed = 1;
+	(void)snprintf(url, sizeof(url), "http://127.0.0.1:%u/policy", t->port);
+	assert_int_equal(fetch(t, &f), FAIL_REFUSED);
+	(void)snprintf(url, sizeof(url), "https://ada:secret@localhost:%u/policy", t->port);
+	assert_int_equal(fetch(t, &f), FAIL_REFUSED);
+	assert_int_equal(atomic_load(&t->connections), 0);
+	(void)snprintf(url, sizeof(url), "https://localhost:%u/policy", t->port);
+	assert_int_equal(fetch(t, &f), FAIL_NONE);
+}
+
+static void a_status_is_returned_and_no_redirect_is_followed(void **state)
+{
+	struct fetch_test *t = *state;
+	struct fetch_status status;
+	char url[100];
+
+	(void)snprintf(url, sizeof(url), "https://localhost:%u/policy", t->port);
+	t->answer = "HTTP/1.1 307 Moved\r\nConnection: close\r\nLocation: /policy\r\nRetry-After: 7\r\n\r\nmoved";
+	assert_int_equal(fetch_status(&(struct fetch){ .url = url, .ca_file = t->certificate }, &status, &t->why),
+			 FAIL_NONE);
+	assert_int_equal(status.code, 307);
+	assert_int_equal(status.retry_after_s, 7);
+	assert_int_equal(atomic_load(&t->connections), 1);
+}
+
 static bool always(void *ctx)
 {
 	(void)ctx;
@@ -242,6 +286,8 @@ int main(void)
 		TEST(what_is_no_such_text_is_refused),
 		TEST(only_https_with_the_right_name_is_spoken),
 		TEST(the_system_trust_store_is_read_again_when_it_changes),
+		TEST(a_guarded_request_reaches_only_allowed_addresses),
+		TEST(a_status_is_returned_and_no_redirect_is_followed),
 		TEST(a_call_that_is_in_vain_ends),
 	};
 
