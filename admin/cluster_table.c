@@ -61,6 +61,26 @@ enum fail cluster_table_read(struct command_ctx *ctx, struct view table, struct 
 	return f;
 }
 
+enum fail cluster_table_read_record(struct command_ctx *ctx, struct view table, struct view name, struct record **out,
+				    struct failure *why)
+{
+	struct command_source source;
+	struct record *r = NULL;
+	struct home *home = NULL;
+	enum fail f = check_place(ctx, why);
+
+	if (f == FAIL_NONE)
+		f = home_load_user(command_source(&source, ctx), CLUSTER_HOME, &home, why);
+	if (home)
+		f = home_read_record(home, &source.source, table, name, &r, why);
+	if (home && f == FAIL_NOTFOUND)
+		f = FAIL_NONE;
+	home_unref(&home);
+	if (f == FAIL_NONE)
+		*out = r;
+	return f;
+}
+
 /* True if another node holds the system account. */
 static bool has_others(const struct directory *d, const struct node_id *me)
 {
@@ -142,18 +162,23 @@ enum fail cluster_table_check(struct command_ctx *ctx, struct failure *why)
 	return f == FAIL_NONE ? command_check_home(ctx, why) : f;
 }
 
+struct op *cluster_table_op(struct view table, struct view name, struct view edits)
+{
+	struct op *op = op_create(OP_RECORD);
+
+	op->target = arena_copy(&op->arena, table);
+	op->name = arena_copy(&op->arena, name);
+	op->edits = arena_copy(&op->arena, edits);
+	return op;
+}
+
 enum fail cluster_table_change(struct command_ctx *ctx, struct view table, struct view name, struct view edits,
 			       struct failure *why)
 {
-	struct op *op;
 	unsigned came;
 	enum fail f = cluster_table_check(ctx, why);
 
 	if (f != FAIL_NONE)
 		return f;
-	op = op_create(OP_RECORD);
-	op->target = arena_copy(&op->arena, table);
-	op->name = arena_copy(&op->arena, name);
-	op->edits = arena_copy(&op->arena, edits);
-	return ctx->host->change_home(ctx->host, CLUSTER_HOME, op, &came, why);
+	return ctx->host->change_home(ctx->host, CLUSTER_HOME, cluster_table_op(table, name, edits), &came, why);
 }

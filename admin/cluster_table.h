@@ -10,6 +10,9 @@
  * not hold the system account; `why` names a node that does. */
 FAIL_CHECK enum fail cluster_table_read(struct command_ctx *ctx, struct view table, struct table_records *out,
 					struct failure *why);
+/* The same for one record; *out is a reference, or NULL if there is no such record. */
+FAIL_CHECK enum fail cluster_table_read_record(struct command_ctx *ctx, struct view table, struct view name,
+					       struct record **out, struct failure *why);
 /* If this node is new and the table is empty, waits up to 10 s for synchronization with another node.  False if that
  * has not happened, so records may be missing. */
 bool cluster_table_await(struct command_ctx *ctx, struct view table);
@@ -24,5 +27,7 @@ FAIL_CHECK enum fail cluster_table_check(struct command_ctx *ctx, struct failure
  * return. */
 FAIL_CHECK enum fail cluster_table_change(struct command_ctx *ctx, struct view table, struct view name,
 					  struct view edits, struct failure *why);
+/* Returns the op for such a change, for a caller that does not wait. */
+struct op *cluster_table_op(struct view table, struct view name, struct view edits);
 
 #endif

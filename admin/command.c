@@ -72,6 +72,11 @@ static const struct command commands[] = {
 	{ "logout", "USER", 1, 1, 0, false, false, command_logout,
 	  "end a user's web sessions on all nodes",
 	  "Sessions of mail clients are not affected." },
+	{ "session end", "USER ID", 2, 2, 0, false, false, command_session_end,
+	  "end one web session on all nodes",
+	  "ID is from `session list`.  To end all of a user's sessions, use `logout`." },
+	{ "session list", "USER", 1, 1, OPTION_JSON, false, false, command_session_list,
+	  "list a user's web sessions: last use, address and browser", NULL },
 	{ "second-factor on", "USER [CODE]", 1, 1 + SECOND_FACTOR_WORDS, OPTION_JSON, false, false, command_second_factor_on,
 	  "enable two-factor authentication for web logins",
 	  "Prints a secret for an authenticator app, and a URI for a QR code.  Run it\n"

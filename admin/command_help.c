@@ -8,7 +8,8 @@ static const struct {
 } sections[] = {
 	{ "Node", "setup init serve config status stop version" },
 	{ "Domains, users and aliases", "domain user alias" },
-	{ "Authentication and access", "passwd login-link logout second-factor app-password delegate share bans" },
+	{ "Authentication and access",
+	  "passwd login-link logout session second-factor app-password delegate share bans" },
 	{ "Outbound mail and DNS", "route send-test dkim dns device sender" },
 	{ "Queue", "queue" },
 	{ "Sieve", "sieve" },

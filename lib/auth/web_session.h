@@ -17,9 +17,10 @@
 #include "lib/base/mem.h"
 #include "lib/base/rng.h"
 
-#define WEB_SESSION_S      (12 * 3600) /* session lifetime; ours */
-#define WEB_SESSION_ID_LEN 16u         /* bytes of text */
-#define WEB_SESSION_MAX    2048u       /* bytes per cookie value; ours */
+#define WEB_SESSION_S            (12 * 3600)  /* session lifetime; ours */
+#define WEB_SESSION_REMEMBERED_S (30 * 86400) /* the same with "Stay logged in"; ours */
+#define WEB_SESSION_ID_LEN       16u          /* bytes of text */
+#define WEB_SESSION_MAX          2048u        /* bytes per cookie value; ours */
 
 struct web_session {
 	struct view user; /* the name in the directory */
@@ -28,6 +29,12 @@ struct web_session {
 	bool by_link;     /* logged in by link, without a password */
 	bool is_token;
 };
+
+/* True if the session lasts longer than an ordinary one can, so that its cookie must outlive the browser's process. */
+static inline bool web_session_is_remembered(const struct web_session *s, int64_t now_s)
+{
+	return s->until_s - now_s > 2 * WEB_SESSION_S; /* with a margin for the clocks of other nodes */
+}
 
 /* Appends a new session ID, as text. */
 void web_session_make_id(struct rng *rng, struct buf *out);

@@ -161,6 +161,7 @@ struct api_call *api_read(struct http_exchange *x)
 		call->cookie = arena_copy(&call->arena, api_cookie(x));
 	call->token = arena_copy(&call->arena, api_token(x));
 	call->address = api_address(x, &call->arena);
+	call->user_agent = arena_copy(&call->arena, http_field(x, "user-agent"));
 	call->local = http_request(x)->local;
 	return call;
 }
@@ -177,6 +178,8 @@ struct api_call *api_read_open(struct http_exchange *x)
 	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
 		if (json_is_string(json_object_get(call->asked, keys[i])))
 			(void)json_object_set(kept, keys[i], json_object_get(call->asked, keys[i]));
+	if (json_is_true(json_object_get(call->asked, "remember")))
+		(void)json_object_set_new(kept, "remember", json_true());
 	json_decref(call->asked);
 	call->asked = kept;
 	return call;

@@ -52,14 +52,15 @@ struct api_call {
 	struct view cookie;  /* the value of API_COOKIE; empty if absent */
 	struct view token;   /* session token (web_user.h); empty if absent */
 	struct view address; /* the client's, as in guard.h */
-	bool local;          /* the client is on this machine */
-	struct arena arena;  /* holds the views; `make` may use it too */
+	struct view user_agent;
+	bool local;         /* the client is on this machine */
+	struct arena arena; /* holds the views; `make` may use it too */
 	void (*make)(struct node *n, struct api_call *call, struct page_answer *out);
 };
 
 /* Parses the request body.  NULL: it is not a JSON object, and an error response was sent. */
 struct api_call *api_read(struct http_exchange *x);
-/* Like api_read, for requests without a session: keeps only the login strings.  Parsed JSON can take 80 times its
+/* Like api_read, for requests without a session: keeps only the fields of a login.  Parsed JSON can take 80 times its
  * length, and a login may be queued for a long time. */
 struct api_call *api_read_open(struct http_exchange *x);
 void api_call_destroy(struct api_call **call);

@@ -81,6 +81,8 @@ static const struct allowed {
 	{ "sender add", ADMINS, .changes = true },
 	{ "sender list", ADMINS },
 	{ "sender remove", ADMINS, .changes = true },
+	{ "session end", ONESELF, .changes = true },
+	{ "session list", ONESELF },
 	{ "share add", ADMINS, .changes = true },
 	{ "share list", ADMINS },
 	{ "share remove", ADMINS, .changes = true },
@@ -250,7 +252,7 @@ static void run(struct run *r, struct page_answer *out)
 	if (r->allowed->changes)
 		log_run(r);
 	if (r->allowed->logs_in && r->is_own && r->exit_code == COMMAND_DONE)
-		web_user_renew_session(r->node, r->person, &out->cookie);
+		web_user_renew_session(r->node, r->person, r->call, &out->cookie);
 	put_result(r, out);
 }
 

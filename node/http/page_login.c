@@ -27,24 +27,24 @@ static void log_person(const char *event, struct view user, const struct api_cal
 
 /* The current user. ------------------------------------------------------------------------------------------------ */
 
-static json_t *describe_person(struct node *n, struct view name, bool by_link)
+static json_t *describe_person(struct node *n, const struct web_session *s)
 {
 	struct directory *dir = node_directory(n);
 	struct directory_user user;
 	json_t *person = NULL;
 
-	if (directory_user(dir, name, &user))
+	if (directory_user(dir, s->user, &user))
 		person = json_pack("{s:o, s:b, s:b, s:b, s:s, s:s, s:o}", "user", command_json_text(user.name), "admin",
 				   (int)browser_is_admin(user.record), "second_factor",
-				   (int)browser_has_second_factor(user.record), "by_link", (int)by_link, "node",
+				   (int)browser_has_second_factor(user.record), "by_link", (int)s->by_link, "node",
 				   n->host->name, "version", version_name, "elsewhere", failover_urls(n, dir));
 	directory_unref(&dir);
 	return person;
 }
 
-static void put_person(struct node *n, struct view name, bool by_link, struct page_answer *out)
+static void put_person(struct node *n, const struct web_session *s, struct page_answer *out)
 {
-	json_t *person = describe_person(n, name, by_link);
+	json_t *person = describe_person(n, s);
 
 	if (person)
 		api_put(out, person);
@@ -64,9 +64,12 @@ static void make_me(struct node *n, struct api_call *call, struct page_answer *o
 	}
 	buf_init(&token, SIZE_MAX);
 	web_user_put_token(n, &person, &token);
-	json = describe_person(n, person.session.user, person.session.by_link);
+	web_user_note_use(n, &person, call);
+	json = describe_person(n, &person.session);
 	if (json) {
 		(void)json_object_set_new(json, "token", command_json_text(buf_view(&token)));
+		(void)json_object_set_new(json, "session", command_json_text(person.session.id));
+		(void)json_object_set_new(json, "expires", command_json_time(person.session.until_s));
 		api_put(out, json);
 	} else {
 		api_put_error(out, 401, API_NO_SESSION);
@@ -119,9 +122,11 @@ static void make_login_by_link(struct node *n, struct api_call *call, struct pag
 	buf_init(&name, SIZE_MAX);
 	buf_init(&credentials, SIZE_MAX);
 	if (take_link(n, api_text(call, "link"), &name, &credentials, &why) == FAIL_NONE) {
-		log_person("web-login-by-link", buf_view(&name), call);
-		web_user_begin_session(n, buf_view(&name), buf_view(&credentials), true, &out->cookie);
-		put_person(n, buf_view(&name), true, out);
+		struct web_session session = { .user = buf_view(&name), .by_link = true };
+
+		log_person("web-login-by-link", session.user, call);
+		web_user_begin_session(n, &session, buf_view(&credentials), call, &out->cookie);
+		put_person(n, &session, out);
 	} else {
 		api_put_error(out, 401, why.text);
 	}
@@ -179,11 +184,11 @@ static enum login_outcome check_code(struct login *l)
 static void make_login(struct node *n, struct page_answer *out)
 {
 	struct web_login *w = out->ctx;
-	const struct view person = w->place.login->person;
+	struct web_session session = { .user = w->place.login->person };
 
-	log_person("web-login", person, w->call);
-	web_user_begin_session(n, person, buf_view(&w->credentials), false, &out->cookie);
-	put_person(n, person, false, out);
+	log_person("web-login", session.user, w->call);
+	web_user_begin_session(n, &session, buf_view(&w->credentials), w->call, &out->cookie);
+	put_person(n, &session, out);
 	forget(w);
 }
 
@@ -290,5 +295,5 @@ static void make_logout(struct node *n, struct api_call *call, struct page_answe
 
 void page_logout(struct http_exchange *x)
 {
-	api_answer(x, api_read_open(x), make_logout);
+	api_answer_slowly(x, api_read_open(x), make_logout);
 }

@@ -1,5 +1,6 @@
 #include "node/http/web_user.h"
 
+#include "admin/session_registry.h"
 #include "admin/web_secrets.h"
 #include "node/http/api.h"
 #include "replicate/cluster/host.h"
@@ -7,6 +8,7 @@
 #include "lib/base/banned.h"
 
 #define COOKIE_ATTRIBUTES "; Path=/; Secure; HttpOnly; SameSite=Strict"
+#define RECORD_WAIT_MS    3000 /* then a login succeeds before it is listed; ours */
 
 static struct view own_secret(const struct node *n)
 {
@@ -36,6 +38,19 @@ bool web_user_session_has_ended(struct node *n, const struct web_session *s)
 	return s->until_s <= now || facts_find(n->facts, FACT_SPENT, s->id, now, NULL);
 }
 
+/* Gossip is lost when all nodes restart.  A limited node has no record, but its sessions end when it stops. */
+static bool is_recorded_as_ended(struct node *n, const struct web_session *s)
+{
+	struct record *clients = NULL;
+	struct failure why;
+	const bool has_ended = client_record_read(n->host, s->user, &clients, &why) == FAIL_NONE
+				       ? client_record_has(clients, CLIENT_ENDED, s->id)
+				       : why.class != FAIL_REFUSED;
+
+	record_unref(&clients);
+	return has_ended;
+}
+
 static bool find(struct node *n, struct view value, bool is_token, struct web_user *out)
 {
 	struct directory *dir = node_directory(n);
@@ -52,7 +67,8 @@ static bool find(struct node *n, struct view value, bool is_token, struct web_us
 		browser_put_credentials(user.record, &credentials);
 		out->is_admin = browser_is_admin(user.record);
 		out->password = arena_copy(&out->arena, user.password);
-		good = is_signed(n, value, buf_view(&credentials));
+		out->credentials = arena_copy(&out->arena, buf_view(&credentials));
+		good = is_signed(n, value, out->credentials) && !is_recorded_as_ended(n, &out->session);
 	}
 	buf_finish(&credentials);
 	directory_unref(&dir);
@@ -93,9 +109,20 @@ static void put_signed(struct node *n, const struct web_session *s, struct view 
 
 static void put_cookie(struct node *n, const struct web_session *s, struct view credentials, struct buf *cookie)
 {
+	const int64_t now_s = clock_unix_s(n->clock);
+
 	buf_puts(cookie, API_COOKIE "=");
 	put_signed(n, s, credentials, cookie);
 	buf_puts(cookie, COOKIE_ATTRIBUTES);
+	if (web_session_is_remembered(s, now_s))
+		buf_printf(cookie, "; Max-Age=%lld", (long long)(s->until_s - now_s));
+}
+
+static void record_use(struct node *n, const struct web_session *s, struct view credentials,
+		       const struct api_call *call, int64_t wait_ms)
+{
+	session_registry_note(n->host, s, &(struct session_use){ call->address, call->user_agent, credentials },
+			      wait_ms);
 }
 
 void web_user_put_token(struct node *n, const struct web_user *p, struct buf *out)
@@ -115,19 +142,22 @@ void web_user_put_token(struct node *n, const struct web_user *p, struct buf *ou
 	directory_unref(&dir);
 }
 
-void web_user_begin_session(struct node *n, struct view user, struct view credentials, bool by_link, struct buf *cookie)
+void web_user_begin_session(struct node *n, struct web_session *s, struct view credentials, struct api_call *call,
+			    struct buf *cookie)
 {
-	struct web_session s = { .user = user, .until_s = clock_unix_s(n->clock) + WEB_SESSION_S, .by_link = by_link };
+	const bool remembers = json_is_true(json_object_get(call->asked, "remember"));
 	struct buf id;
 
 	buf_init(&id, WEB_SESSION_ID_LEN);
 	web_session_make_id(n->rng, &id);
-	s.id = buf_view(&id);
-	put_cookie(n, &s, credentials, cookie);
+	s->id = arena_copy(&call->arena, buf_view(&id));
+	s->until_s = clock_unix_s(n->clock) + (remembers ? WEB_SESSION_REMEMBERED_S : WEB_SESSION_S);
+	put_cookie(n, s, credentials, cookie);
+	record_use(n, s, credentials, call, RECORD_WAIT_MS);
 	buf_finish(&id);
 }
 
-void web_user_renew_session(struct node *n, const struct web_user *p, struct buf *cookie)
+void web_user_renew_session(struct node *n, const struct web_user *p, const struct api_call *call, struct buf *cookie)
 {
 	struct directory *dir = node_directory(n);
 	struct web_session s = p->session;
@@ -139,15 +169,19 @@ void web_user_renew_session(struct node *n, const struct web_user *p, struct buf
 		s.by_link = s.by_link && view_equal(user.password, p->password);
 		browser_put_credentials(user.record, &credentials);
 		put_cookie(n, &s, buf_view(&credentials), cookie);
+		record_use(n, &s, buf_view(&credentials), call, RECORD_WAIT_MS);
 	}
 	buf_finish(&credentials);
 	directory_unref(&dir);
 }
 
+void web_user_note_use(struct node *n, const struct web_user *p, const struct api_call *call)
+{
+	record_use(n, &p->session, p->credentials, call, 0);
+}
+
 void web_user_end_session(struct node *n, const struct web_user *p, struct buf *cookie)
 {
-	(void)facts_note(n->facts,
-			 &(struct fact){ .kind = FACT_SPENT, .subject = p->session.id, .until_s = p->session.until_s },
-			 clock_unix_s(n->clock));
+	session_registry_end(n->host, &p->session);
 	buf_puts(cookie, API_COOKIE "=" COOKIE_ATTRIBUTES "; Max-Age=0");
 }

@@ -7,10 +7,13 @@
 #include "lib/auth/web_session.h"
 #include "node/node_state.h"
 
+struct api_call;
+
 struct web_user {
 	struct arena arena;
 	struct web_session session; /* session.user: the name in the directory */
 	struct view password;       /* the password hash */
+	struct view credentials;    /* that the session is signed with */
 	bool is_admin;
 };
 
@@ -20,19 +23,22 @@ bool web_user_find(struct node *n, struct view cookie, struct web_user *out);
 /* Finds the user by a token from web_user_put_token or, if `token` is empty, by the cookie. */
 bool web_user_find_by_token(struct node *n, struct view token, struct view cookie, struct web_user *out);
 void web_user_finish(struct web_user *p);
-/* True if the session has expired or the user has logged out of it.  Does not block. */
+/* True if the session has expired, or its end was gossiped.  Does not block. */
 bool web_user_session_has_ended(struct node *n, const struct web_session *s);
 
 /* Appends a session token, which a page presents to other nodes.  It grants access to mail only, and ends with the
  * session. */
 void web_user_put_token(struct node *n, const struct web_user *p, struct buf *out);
 
-/* Starts a session, and appends the value for Set-Cookie.  `credentials`: those that the user just logged in with. */
-void web_user_begin_session(struct node *n, struct view user, struct view credentials, bool by_link,
+/* Starts the session *s, of which the caller sets `user` and `by_link`, and appends the value for Set-Cookie.
+ * `credentials`: those that the user just logged in with.  The id lives in the call's arena. */
+void web_user_begin_session(struct node *n, struct web_session *s, struct view credentials, struct api_call *call,
 			    struct buf *cookie);
 /* Re-signs the session after users change their own credentials, so that it continues while their other sessions
  * end. */
-void web_user_renew_session(struct node *n, const struct web_user *p, struct buf *cookie);
+void web_user_renew_session(struct node *n, const struct web_user *p, const struct api_call *call, struct buf *cookie);
+/* Notes in the list of sessions that this one is in use.  Does not wait for the change. */
+void web_user_note_use(struct node *n, const struct web_user *p, const struct api_call *call);
 /* Ends this session on all nodes. */
 void web_user_end_session(struct node *n, const struct web_user *p, struct buf *cookie);
 

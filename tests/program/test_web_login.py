@@ -138,7 +138,8 @@ class WebLogin(NodeCase):
         ada, status, me = self.login("ada", PASSWORDS[ADA])
         self.assertEqual((status, me["user"], me["by_link"]), (200, ADA, False))
         status, now = ada.post("/api/me", {})
-        self.assertEqual((status, {name: value for name, value in now.items() if name != "token"}), (200, me))
+        self.assertEqual((status, {name: value for name, value in now.items() if name in me}), (200, me))
+        self.assertEqual(now.keys() - me.keys(), {"token", "session", "expires"})
         self.assertIn(f"web-login user={ADA} address=127.0.0.1", self.node.log())
         self.assertNotIn(PASSWORDS[ADA], self.node.log())
         for user, password in (ADA, PASSWORDS[BOB]), ("nobody@example.org", PASSWORDS[ADA]), (f"{BOB}*{ADA}", PASSWORDS[ADA]):
