@@ -24,7 +24,7 @@ add_project_arguments(cc.get_supported_arguments('-ffile-prefix-map=' + meson.pr
 traced = get_option('fuzzing') ? ['-fsanitize=fuzzer-no-link'] : []
 not_traced = get_option('fuzzing') ? ['-O0'] : []
 not_fuzzed = ['admin', 'admin/backup', 'filter/bayes', 'jmapd', 'lib/acme', 'lib/auth', 'lib/dnscheck', 'main',
-  'main/offline', 'node', 'node/conf', 'node/delivery', 'node/http', 'queue/outbound']
+  'main/offline', 'node', 'node/conf', 'node/delivery', 'node/http', 'node/push', 'queue/outbound']
 
 threads = dependency('threads')
 crypto = dependency('libcrypto')
@@ -58,7 +58,7 @@ gmime = dependency('gmime-3.0', required: get_option('tests'))
 #   private  its other headers in subdirectories, if there are any
 # `shown/MODULE` holds links to just what the module may include, so a wrong include does not compile.
 modules = [
-  'lib/base', 'lib/net', 'lib/auth', 'lib/acme', 'lib/mailauth', 'lib/dnscheck',
+  'lib/base', 'lib/net', 'lib/auth', 'lib/acme', 'lib/webpush', 'lib/mailauth', 'lib/dnscheck',
   'objstore',
   'mailbox', 'mailbox/mime', 'mailbox/search',
   'merge',
@@ -71,7 +71,7 @@ modules = [
   'queue', 'queue/outbound',
   'jmapd',
   'admin/backup', 'admin/import/sources', 'admin',
-  'node/conf', 'node', 'node/delivery', 'node/http',
+  'node/conf', 'node', 'node/delivery', 'node/push', 'node/http',
   'main/offline', 'main',
 ]
 show = find_program('tests/show-headers')

@@ -21,6 +21,7 @@
 struct auth_record;
 struct email_index;
 struct jmap_login;
+struct jmap_push_store;
 struct mail_copy;
 struct outline_request;
 struct smtp_submission;
@@ -126,6 +127,7 @@ struct jmap_login {
 	struct view user;
 	struct view person; /* who authenticated: the same, or the WHO of USER*WHO */
 	struct jmap_memory *memory;
+	struct jmap_push_store *push;
 	size_t message_max; /* the size limit for sent messages, in bytes */
 	/* Lists the accounts that the user can access now. */
 	void (*list)(struct jmap_login *l, struct jmap_accounts *out);

@@ -3,7 +3,7 @@ uses = ['lib/base', 'objstore', 'mailbox', 'mailbox/mime', 'mailbox/search', 'fi
   'mailbox/mime/param.h', 'mailbox/mime/preview.h', 'mailbox/mime/scan.h', 'mailbox/mime/structure.h',
   'mailbox/mime/transfer.h', 'mailbox/mime/words.h', 'queue/answer.h', 'queue/entry.h', 'queue/route.h',
   'smtpd/submit.h', 'lib/mailauth/auth_record.h']
-public = ['email_index.h', 'jmapd.h']
+public = ['email_index.h', 'jmapd.h', 'push_store.h']
 
 jmapd = static_library('jmapd',
   'access.c',
@@ -36,6 +36,7 @@ jmapd = static_library('jmapd',
   'preferences.c',
   'principal.c',
   'push.c',
+  'push_subscription.c',
   'query_terms.c',
   'quota.c',
   'reference.c',

@@ -7,6 +7,7 @@
 #include "jmapd/memory.h"
 #include "jmapd/preferences.h"
 #include "jmapd/principal.h"
+#include "jmapd/push_subscription.h"
 #include "jmapd/reference.h"
 #include "jmapd/snoozed.h"
 
@@ -30,6 +31,8 @@ static const struct method_entry {
 } methods[] = {
 	{ "Core/echo", CORE, core_echo },
 	{ "Blob/copy", CORE, blob_copy, .writes = true },
+	{ "PushSubscription/get", CORE, push_subscription_get },
+	{ "PushSubscription/set", CORE, push_subscription_set, .writes = true },
 	{ "Principal/get", PRINCIPALS, principal_get },
 	{ "Principal/changes", PRINCIPALS, principal_changes },
 	{ "Principal/query", PRINCIPALS, principal_query },
@@ -219,12 +222,16 @@ static const struct method_entry *find_method(const json_t *using, const char *n
 	return NULL;
 }
 
-/* Every method except Core/echo requires an accountId. */
+static bool has_account_id(const char *name)
+{
+	return strcmp(name, "Core/echo") != 0 && !view_starts(view_str(name), VIEW("PushSubscription/"));
+}
+
 static bool open_account(struct call *c)
 {
 	const struct view account = text_of_json(json_object_get(c->args, "accountId"));
 
-	if (strcmp(c->name, "Core/echo") == 0)
+	if (!has_account_id(c->name))
 		return call_open_account(c, VIEW_NONE);
 	if (!account.at)
 		call_fail(c, "invalidArguments", "accountId is missing");
@@ -265,7 +272,7 @@ static void run_call(struct request *r, const json_t *using, const json_t *asked
 		memory->answer_bytes = answer_bytes;
 		json_decref(c.out);
 		c.out = json_pack("{s:s, s:o}", "type", c.error, "description", json_of_text(view_str(c.text)));
-	} else if (strcmp(c.name, "Core/echo") != 0) {
+	} else if (has_account_id(c.name)) {
 		(void)json_object_set_new(c.out, "accountId", json_string(r->account.id));
 	}
 	(void)json_array_append_new(r->answers, json_pack("[s, o, s]", c.error ? "error" : c.name, c.out, c.id));
@@ -291,7 +298,8 @@ static bool is_known_capability(const json_t *one)
 	for (size_t i = 0; i < CAPABILITIES; i++)
 		if (view_equal(text_of_json(one), view_str(capabilities[i].name)))
 			return true;
-	return view_equal(text_of_json(one), VIEW(CORE)) || view_equal(text_of_json(one), VIEW(OWNER));
+	return view_equal(text_of_json(one), VIEW(CORE)) || view_equal(text_of_json(one), VIEW(OWNER)) ||
+	       view_equal(text_of_json(one), VIEW(CAPABILITY_VAPID));
 }
 
 static bool is_call(const json_t *one)
@@ -383,8 +391,11 @@ json_t *jmap_session(struct jmap_login *login, struct view base)
 {
 	json_t *known = json_pack("{s:o}", CORE, describe_core()), *accounts = json_object(), *primary = json_object();
 	struct jmap_accounts all;
-	json_t *session;
+	json_t *session, *vapid_key = login->push->vapid_key(login->push);
 
+	if (vapid_key)
+		(void)json_object_set_new(known, CAPABILITY_VAPID,
+					  json_pack("{s:o}", "applicationServerKey", vapid_key));
 	login->list(login, &all);
 	for (size_t i = 0; i < CAPABILITIES; i++) {
 		(void)json_object_set_new(known, capabilities[i].name, json_object());

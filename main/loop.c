@@ -15,6 +15,7 @@
 #include "node/http/pages.h"
 #include "node/indexing.h"
 #include "node/maintenance.h"
+#include "node/push/push.h"
 #include "node/sharing.h"
 #include "node/waking.h"
 #include "queue/outbound/sender.h"
@@ -52,6 +53,7 @@ static void note_news(struct keeper_env *env, struct keeper *k)
 	if (h) {
 		scripted_note(w->node->scripted, keeper_user(k), home_active_script(h).len > 0);
 		sharing_note(w->node->sharing, keeper_user(k), h);
+		push_note(w->node->push, keeper_user(k), h);
 		upkeep_look(w->node->upkeep, keeper_user(k), h, &w->source);
 		jmap_events_note(w->node->jmap_events, keeper_user(k), h, &w->source);
 	}

@@ -1,7 +1,7 @@
 uses = ['lib/base', 'lib/net', 'lib/auth', 'lib/acme', 'objstore', 'mailbox', 'mailbox/mime', 'mailbox/search',
   'merge', 'replicate', 'replicate/cluster', 'filter/managesieve', 'filter/score', 'smtpd', 'imapd', 'popd', 'httpd',
   'queue/outbound', 'jmapd', 'admin/backup', 'admin', 'node/conf', 'node', 'node/delivery', 'node/http',
-  'main/offline']
+  'node/push', 'main/offline']
 public = []
 
 # All but main.c, so that tests can link it.
@@ -24,7 +24,7 @@ mainlib = static_library('mainlib',
   'serving_host.c',
   kwargs: module, dependencies: [threads, crypto, ev])
 
-program_parts = [mainlib, offline, http, delivery, node, conf, admin, backup, outbound, cluster, import_sources, acme, imapd, popd,
+program_parts = [mainlib, offline, http, push, delivery, node, conf, admin, backup, outbound, cluster, import_sources, webpush, acme, imapd, popd,
   managesieve, httpd, jmapd, smtpd, replicate, auth, queue, dnscheck, bayes, external_filters, score, mailauth, search, sieve, mime, net, merge,
   mailbox, objstore, base]
 program_needs = [threads, crypto, ssl, argon2, jansson, nghttp2, ev, idn2, unbound, curl, git2, xxhash, deflate, zlib,

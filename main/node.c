@@ -39,6 +39,7 @@
 #include "node/sharing.h"
 #include "node/dnsbl_health.h"
 #include "node/login.h"
+#include "node/push/push.h"
 #include "node/requests.h"
 #include "node/delivery/bayes_train.h"
 #include "node/delivery/rspamd_train.h"
@@ -350,7 +351,7 @@ static enum fail begin(struct serving *s, struct conf *conf, struct failure *why
 	mallopt(M_TRIM_THRESHOLD, 8 << 20);
 	mallopt(M_TOP_PAD, 256 << 10);
 	mime_init();
-	s->files_max = privilege_raise_files(CONNECTIONS_MAX + SENDER_DESCRIPTORS + REQUESTS_FILES);
+	s->files_max = privilege_raise_files(CONNECTIONS_MAX + SENDER_DESCRIPTORS + REQUESTS_FILES + PUSH_FILES);
 	f = load_certificate(conf, &n->tls, why);
 	if (f == FAIL_NONE)
 		f = bind_all(n, conf, why);
@@ -461,6 +462,7 @@ static void start(struct serving *s, const struct conf *conf)
 	n->redaction = redaction_start(n->host, &n->changing, s->scheduler);
 	node_start_links(n, conf, s->moved);
 	n->indexing = indexing_start(n);
+	n->push = push_start(n);
 	n->learning = learning_start(n, s->scheduler);
 	n->sharing = sharing_start(n, &(struct sharing_listener){ visits_tell, jmap_events_note_shares });
 	s->purged = message_ids_create(n->store, n->rng);
@@ -513,6 +515,7 @@ static void stop_all(struct serving *s)
 	upkeep_destroy(&n->upkeep);
 	watch_destroy(&n->waking);
 	indexing_destroy(&n->indexing);
+	push_destroy(&n->push);
 	sharing_destroy(&n->sharing);
 	sender_destroy(&n->sender);
 	dns_destroy(&n->dns);
@@ -623,6 +626,7 @@ int node_serve(const struct conf *given, const char *conf_path)
 		watch_stop(s->node.waking);
 		purging_stop(s->node.purging);
 		indexing_stop(s->node.indexing);
+		push_stop(s->node.push);
 		sharing_stop(s->node.sharing);
 		atomic_store(&s->node.is_quiet, true);
 		stop_all(s);

@@ -16,6 +16,7 @@
 #include "node/leaving.h"
 #include "node/login.h"
 #include "node/node_accounts.h"
+#include "node/push/push.h"
 #include "node/requests.h"
 #include "node/thinning.h"
 #include "queue/outbound/notice.h"
@@ -131,6 +132,7 @@ static void host_status(struct node_host *h, struct node_status *out)
 		.provider_failing = login_provider_is_failing(n),
 	};
 	indexing_count(n->indexing, &out->messages, &out->indexed);
+	push_status(n->push, &out->push);
 	list_health_status(n, out);
 	filter_health_status(n, out);
 	thinning_status(serving_of(h)->thinning, &out->disk_use);

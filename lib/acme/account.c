@@ -19,26 +19,6 @@ static void wipe(struct buf *b)
 	buf_finish(b);
 }
 
-/* CAs issue base64url or sometimes base64, with or without padding. */
-static bool decode_mac_key(struct view text, struct buf *out)
-{
-	struct buf base64;
-	bool good;
-
-	buf_init(&base64, SIZE_MAX);
-	for (size_t i = 0; i < text.len; i++) {
-		const uint8_t c = text.at[i];
-
-		if (c != '\n' && c != ' ' && c != '\t' && c != '=')
-			buf_putc(&base64, c == '-' ? '+' : c == '_' ? '/' : c);
-	}
-	while (base64.len % 4 != 0)
-		buf_putc(&base64, '=');
-	good = base64.len > 0 && buf_unbase64(out, buf_view(&base64));
-	wipe(&base64);
-	return good;
-}
-
 static enum fail read_mac_key(const char *path, struct buf *out, struct failure *why)
 {
 	FILE *file = fopen(path, "re");
@@ -49,7 +29,7 @@ static enum fail read_mac_key(const char *path, struct buf *out, struct failure 
 		return fail_errno(why, errno, "`acme_eab_key`: cannot read %s", path);
 	buf_init(&text, (size_t)3 * MAC_KEY_FILE_MAX); /* leaves space for converting UTF-16 */
 	text.len = fread(buf_reserve(&text, MAC_KEY_FILE_MAX), 1, MAC_KEY_FILE_MAX, file);
-	if (!feof(file) || text_decode(&text, NULL) != FAIL_NONE || !decode_mac_key(buf_view(&text), out))
+	if (!feof(file) || text_decode(&text, NULL) != FAIL_NONE || !key_read_base64url(buf_view(&text), out))
 		f = fail_with(why, FAIL_REFUSED, "`acme_eab_key`: %s must contain only the CA's HMAC key, in base64url",
 			      path);
 	(void)fclose(file);

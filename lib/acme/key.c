@@ -28,6 +28,27 @@ void key_put_base64url(struct buf *out, struct view octets)
 		out->len--;
 }
 
+bool key_read_base64url(struct view text, struct buf *out)
+{
+	struct buf base64;
+	bool good;
+
+	buf_init(&base64, SIZE_MAX);
+	for (size_t i = 0; i < text.len; i++) {
+		const uint8_t c = text.at[i];
+
+		if (c != '\n' && c != ' ' && c != '\t' && c != '=')
+			buf_putc(&base64, c == '-' ? '+' : c == '_' ? '/' : c);
+	}
+	while (base64.len % 4 != 0)
+		buf_putc(&base64, '=');
+	good = base64.len > 0 && buf_unbase64(out, buf_view(&base64));
+	if (base64.at)
+		OPENSSL_cleanse(base64.at, base64.len);
+	buf_finish(&base64);
+	return good;
+}
+
 EVP_PKEY *key_make(void)
 {
 	EVP_PKEY *key = EVP_EC_gen("P-256");
@@ -170,6 +191,23 @@ void key_put_jws(struct buf *out, EVP_PKEY *key, const json_t *header, struct vi
 	sign(key, buf_view(&input), signature);
 	put_flattened(out, buf_view(&input), view_of(signature, sizeof(signature)));
 	buf_finish(&input);
+}
+
+void key_put_jwt(struct buf *out, EVP_PKEY *key, const json_t *claims)
+{
+	json_t *header = json_pack("{s:s, s:s}", "typ", "JWT", "alg", "ES256");
+	char *payload = json_dumps(claims, JSON_COMPACT);
+	uint8_t signature[2 * HALF_LEN];
+	const size_t start = out->len;
+
+	if (!payload)
+		abort();
+	put_signing_input(out, header, view_str(payload));
+	sign(key, view_from(buf_view(out), start), signature);
+	buf_putc(out, '.');
+	key_put_base64url(out, view_of(signature, sizeof(signature)));
+	free(payload);
+	json_decref(header);
 }
 
 json_t *key_binding(const EVP_PKEY *key, const char *id, struct view mac_key, const char *url)

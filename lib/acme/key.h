@@ -10,6 +10,8 @@
 
 /* Appends octets as base64url without padding (RFC 4648 5). */
 void key_put_base64url(struct buf *out, struct view octets);
+/* Appends what base64url or base64 encodes, with or without padding and blanks.  False: it is empty or neither. */
+bool key_read_base64url(struct view text, struct buf *out);
 
 EVP_PKEY *key_make(void);
 void key_put_pem(struct buf *out, EVP_PKEY *key);
@@ -21,6 +23,8 @@ json_t *key_jwk(const EVP_PKEY *key);
 void key_thumbprint(const EVP_PKEY *key, uint8_t out[ACME_THUMBPRINT_LEN]);
 /* Appends a whole JWS with that header and payload (RFC 7515 7.2.2, ES256). */
 void key_put_jws(struct buf *out, EVP_PKEY *key, const json_t *header, struct view payload);
+/* Appends a signed JWT with these claims (RFC 7519, ES256). */
+void key_put_jwt(struct buf *out, EVP_PKEY *key, const json_t *claims);
 /* Returns the JWS that binds `key` to the external account `id`, which is ASCII (RFC 8555 7.3.4, HS256). */
 json_t *key_binding(const EVP_PKEY *key, const char *id, struct view mac_key, const char *url);
 /* Appends a certificate signing request for these hosts, in DER (RFC 2986). False: a name cannot be encoded. */

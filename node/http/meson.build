@@ -1,7 +1,7 @@
 uses = ['lib/base', 'lib/net', 'lib/auth', 'lib/acme', 'objstore', 'mailbox', 'mailbox/mime', 'mailbox/search',
   'merge', 'replicate', 'replicate/cluster', 'filter/score', 'smtpd', 'imapd', 'popd', 'httpd', 'queue', 'jmapd',
   'admin/import/sources', 'admin', 'node/conf', 'node', 'node/delivery', 'queue/outbound/change.h',
-  'lib/mailauth/auth_record.h']
+  'node/push', 'lib/mailauth/auth_record.h']
 public = ['api.h', 'jmap_accounts.h', 'jmap_events.h', 'pages.h']
 
 # The web interface (web/) is compiled in.

@@ -20,6 +20,7 @@
 #include "node/http/transfer.h"
 #include "node/http/web_user.h"
 #include "node/login.h"
+#include "node/push/store.h"
 #include "node/sharing.h"
 
 #include "lib/base/banned.h"
@@ -41,6 +42,7 @@ struct asking {
 	struct view address;             /* of the client, in SMTP's notation */
 	struct view cookie, token, user; /* one of them is set */
 	struct view person;              /* whose password was verified; set with `user` */
+	struct view password_hash;       /* that it matched */
 	struct jmap_stream *stream;      /* NULL: not an event stream request */
 	const char *type;                /* of an upload or a download */
 };
@@ -184,11 +186,16 @@ static bool is_api(const struct asking *a)
 	return view_equal(a->path, VIEW("/jmap/api"));
 }
 
-static void answer_for(struct asking *a, struct view user, struct view person, struct page_answer *out)
+static void answer_for(struct asking *a, const struct push_owner *who, struct page_answer *out)
 {
 	struct node *n = a->worker->node;
 	struct jmap_reservation reservation = { .memory.reserve = reserve, .node = n, .held = &out->reserved };
-	struct jmap_node_login l = { { .user = user, .person = person, .memory = &reservation.memory }, n, a->address };
+	struct push_store push;
+	struct jmap_node_login l = {
+		{ .user = who->user, .person = who->person, .memory = &reservation.memory, .push = &push.jmap },
+		n,
+		a->address
+	};
 	const bool is_upload = view_starts(a->path, VIEW("/jmap/upload/"));
 	struct failure why;
 	const enum fail f = jmap_access_begin(&l, &why);
@@ -197,6 +204,7 @@ static void answer_for(struct asking *a, struct view user, struct view person, s
 		put_problem(out, f == FAIL_FULL ? 503 : 429, why.text);
 		return;
 	}
+	push_store_init(&push, n, who);
 	if (is_api(a))
 		answer_api(a, &l.login, out);
 	else if (is_upload || view_starts(a->path, VIEW("/jmap/download/")))
@@ -223,9 +231,14 @@ static void answer(struct node *n, struct page_answer *out)
 	struct web_user person;
 
 	if (a->user.len > 0 && is_user(n, a->user)) {
-		answer_for(a, a->user, a->person, out);
+		answer_for(
+			a,
+			&(struct push_owner){ .user = a->user, .person = a->person, .credentials = a->password_hash },
+			out);
 	} else if (a->user.len == 0 && web_user_find_by_token(n, a->token, a->cookie, &person)) {
-		answer_for(a, person.session.user, person.session.user, out);
+		const struct web_session *s = &person.session;
+
+		answer_for(a, &(struct push_owner){ s->user, s->id, s->until_s, s->user, person.credentials }, out);
 		web_user_finish(&person);
 	} else {
 		put_problem(out, 401, NO_LOGIN);
@@ -364,6 +377,7 @@ static void login_done(struct login *l, enum fail class)
 	} else if (class == FAIL_NONE && l->outcome == LOGIN_RIGHT && l->allowed) {
 		a->user = arena_copy(&a->arena, l->user);
 		a->person = arena_copy(&a->arena, l->person);
+		a->password_hash = arena_copy(&a->arena, l->by_app ? l->app.hash : l->hash);
 		page_note_login(x);
 		http_resume(x);
 	} else if (class == FAIL_LATER || class == FAIL_FULL) {

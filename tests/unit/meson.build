@@ -33,6 +33,8 @@ unit_tests = {
   'dmarc': ['dns_facts.c'],
   'logins': [],
   'web_auth': [],
+  'webpush': [],
+  'address_guard': [],
   'delegates': [],
   'devices': [],
   'dial': [],

@@ -1,0 +1,13 @@
+uses = ['lib/base', 'lib/net', 'lib/auth', 'lib/webpush', 'objstore', 'mailbox', 'mailbox/mime', 'mailbox/search',
+  'merge', 'replicate', 'replicate/cluster', 'filter/score', 'smtpd', 'imapd', 'popd', 'httpd', 'queue', 'jmapd',
+  'admin', 'node/conf', 'node']
+public = ['push.h', 'store.h']
+
+push = static_library('push',
+  'announce.c',
+  'courier.c',
+  'push.c',
+  'request.c',
+  'store.c',
+  'subscription.c',
+  kwargs: module, dependencies: [threads, crypto, jansson, ev])
