@@ -36,6 +36,7 @@ export async function browse(work, { isHostile = false, ...options } = {}) {
       '--disable-background-networking',
       '--disable-component-update',
       '--disable-sync',
+      ...(options.serviceWorkers === 'allow' ? ['--ignore-certificate-errors'] : []), // a worker needs a trusted origin
       `--host-resolver-rules=${names.join(', ')}`,
     ],
   });

@@ -41,7 +41,7 @@ export function eraseSavedMail(): void {
 export function savedLogin(): SavedLogin | undefined {
   const saved: SavedLogin | null = JSON.parse(localStorage.getItem(LOGIN_KEY) ?? 'null');
 
-  if (saved && Date.parse(saved.me.expires) > Date.now()) return saved;
+  if (saved && Date.parse(saved.me.expires ?? '') > Date.now()) return saved;
   eraseSavedMail();
   return undefined;
 }

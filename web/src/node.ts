@@ -13,12 +13,13 @@ export interface Me {
   admin: boolean;
   second_factor: boolean;
   by_link: boolean;
-  session: string; // its id
-  expires: string;
   node: string;
   version: string;
   elsewhere: string[];
+  // Not in the response to a login:
   token?: string;
+  session?: string; // its id
+  expires?: string;
 }
 
 /* The response of /api/run. */

@@ -6,7 +6,7 @@ import { useCallback, useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { t } from '../i18n.ts';
 import { Icon } from '../icon.tsx';
 import type { MenuItem } from '../menu.tsx';
-import { useQuery } from '../node.ts';
+import { unreachable, useQuery } from '../node.ts';
 import { ErrorMessage } from '../notices.tsx';
 import { Loading } from '../page.tsx';
 import { markRead } from './actions.ts';
@@ -134,6 +134,7 @@ function Thread({ thread, emails }: { thread: Id; emails: EmailSummary[] }): JSX
   const previews = usePreviews(emails.filter(({ id }) => !isExpanded(id)));
   const [printed, setPrinted] = useState<Id[]>(); // undefined: all
   const ids = emails.map(({ id }) => id);
+  const isUnreachable = unreachable.use(); // saved mail can be read, but not marked
   const target = emails.findLast(({ keywords }) => !keywords.$draft);
 
   useEffect(() => {
@@ -141,8 +142,8 @@ function Thread({ thread, emails }: { thread: Id; emails: EmailSummary[] }): JSX
     pane.current?.querySelector('.message + .message.open:not(.open ~ *)')?.scrollIntoView({ block: 'nearest' });
   }, []);
   useEffect(() => {
-    if (emails.some(({ keywords }) => !keywords.$seen)) markRead([thread], true);
-  }, [ids.join()]);
+    if (!isUnreachable && emails.some(({ keywords }) => !keywords.$seen)) markRead([thread], true);
+  }, [ids.join(), isUnreachable]);
 
   async function printMessages(chosen: Id[]): Promise<void> {
     setExpanded(chosen, true);

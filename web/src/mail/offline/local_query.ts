@@ -18,7 +18,8 @@ export interface QueryArguments {
 /* A call needs something that only the node has. */
 export class NotSaved extends Error {}
 
-const textOf = (addresses?: Address[] | null): string => addresses?.map((one) => `${one.name ?? ''} ${one.email}`).join(' ') ?? '';
+const textOf = (addresses?: Address[] | null): string =>
+  addresses?.map((one) => `${one.name ?? ''} ${one.email}`).join(' ') ?? '';
 
 function contains(text: string | null | undefined, words: unknown): boolean {
   const folded = fold(text ?? '');
@@ -82,10 +83,13 @@ export function queryEmails(emails: Saved[], query: QueryArguments): QueryRespon
   const threads = threadsOf(emails);
   const shown = new Set<Id>();
 
-  if (property !== 'receivedAt' || position < 0 || 'anchor' in query) throw new NotSaved(property);
+  const timeOf = ({ receivedAt, snoozed }: Saved): number =>
+    Date.parse((property === 'snoozedUntil' && snoozed?.until) || receivedAt);
+
+  if (!['receivedAt', 'snoozedUntil'].includes(property) || position < 0 || 'anchor' in query) throw new NotSaved(property);
   const ids = emails
     .filter((email) => matches(filter ?? {}, email, threads.get(email.threadId) ?? []))
-    .sort((a, b) => (Date.parse(a.receivedAt) - Date.parse(b.receivedAt)) * (isAscending ? 1 : -1))
+    .sort((a, b) => (timeOf(a) - timeOf(b)) * (isAscending ? 1 : -1))
     .filter(({ threadId }) => !collapseThreads || (!shown.has(threadId) && shown.add(threadId)))
     .map(({ id }) => id);
   return { ids: ids.slice(position, position + (limit ?? ids.length)), position, total: ids.length };

@@ -124,10 +124,21 @@ async function getObjects(t: Transaction, type: string, accountId: Id, args: Arg
   return all.filter(({ id }) => !args.ids || ids.includes(id));
 }
 
+/* Supports the conditions that compare one property, such as `role`. */
+async function queryMailboxes(t: Transaction, accountId: Id, filter: Arguments): Promise<Id[]> {
+  const all = await t.get<(Arguments & { id: Id })[]>(['Mailbox', accountId, '']);
+  const conditions = Object.entries(filter);
+
+  if (!all?.every((mailbox) => conditions.every(([name]) => name in mailbox))) throw new NotSaved('Mailbox');
+  return all.filter((mailbox) => conditions.every(([name, value]) => mailbox[name] === value)).map(({ id }) => id);
+}
+
 async function answer(t: Transaction, name: string, args: Arguments): Promise<Arguments> {
   const [type = '', method] = name.split('/');
   const accountId = String(args.accountId);
 
+  if (name === 'Core/echo') return args;
+  if (name === 'Mailbox/query') return { accountId, ids: await queryMailboxes(t, accountId, Object(args.filter)) };
   if (name === 'Email/query') return { accountId, ...queryEmails(await listedEmails(t, accountId), args) };
   if (name === 'SearchSnippet/get') return { accountId, list: [] };
   if (method !== 'get') throw new NotSaved(name);
@@ -140,7 +151,8 @@ export async function answerCalls(calls: Invocation[]): Promise<Invocation[] | u
     return await transact('readonly', async (t) => {
       const responses: Invocation[] = [];
 
-      for (const [name, args, id] of calls) responses.push([name, await answer(t, name, resolveReferences(args, responses)), id]);
+      for (const [name, args, id] of calls)
+        responses.push([name, await answer(t, name, resolveReferences(args, responses)), id]);
       return responses;
     });
   } catch (error) {

@@ -39,14 +39,15 @@ function start(person: Me): void {
   if (me.get()?.session !== person.session) return;
   startWorker().catch(() => {}); // reported when the user turns on something that needs it
   if (isAllowed('offline-mail', person)) startSavingMail();
-  if (isAllowed('notifications', person) && Notification.permission === 'granted') renewSubscription().catch(subscriptionError.set);
+  if (isAllowed('notifications', person) && Notification.permission === 'granted')
+    renewSubscription().catch(subscriptionError.set);
 }
 
 function followSession(): void {
   const person = me.get();
   const loaded = session.get();
 
-  if (!person || !loaded || unreachable.get()) return;
+  if (!person?.session || !loaded || unreachable.get()) return;
   if (isAllowed('offline-mail', person)) saveLogin(person, loaded);
   if (startedFor === person.session) return;
   startedFor = person.session;
@@ -61,13 +62,7 @@ async function closeNotifications(): Promise<void> {
 }
 
 export function startDevice(): void {
-  let wasUnreachable = false;
-
-  session.subscribe(followSession);
-  unreachable.subscribe((isUnreachable) => {
-    if (wasUnreachable && !isUnreachable) followSession();
-    wasUnreachable = isUnreachable;
-  });
+  for (const state of [me, session, unreachable]) state.subscribe(followSession);
   me.subscribe((person) => person === null && closeNotifications());
   addEventListener('beforeinstallprompt', installOffer.set);
   addEventListener('appinstalled', () => installOffer.set(undefined));

@@ -19,7 +19,18 @@ const BODIES_MAX = 500; // per account
 const EMAILS_MAX = 2000;
 const BATCH = 500; // maxObjectsInGet
 const DEBOUNCE_MS = 2000;
-const LISTED = ['threadId', 'mailboxIds', 'keywords', 'receivedAt', 'size', 'from', 'to', 'subject', 'hasAttachment', 'preview'];
+const LISTED = [
+  'threadId',
+  'mailboxIds',
+  'keywords',
+  'receivedAt',
+  'size',
+  'from',
+  'to',
+  'subject',
+  'hasAttachment',
+  'preview',
+];
 
 /* How many messages open offline; undefined until the first sync has finished. */
 export const savedCount = observable<number | undefined>(undefined);
@@ -59,7 +70,9 @@ async function fetchNewest(accountId: Id): Promise<void> {
   const filter = { inMailbox: mailboxes.find(({ role }) => role === 'inbox')?.id };
   const sort = [{ property: 'receivedAt', isAscending: false }];
   const [{ ids }] = await call(['Email/query', { accountId, filter, sort, limit: NEWEST }]);
-  const complete = new Set((await savedEmails(accountId)).filter((one) => one.bodySavedAt && 'preview' in one).map(({ id }) => id));
+  const complete = new Set(
+    (await savedEmails(accountId)).filter((one) => one.bodySavedAt && 'preview' in one).map(({ id }) => id),
+  );
   const missing = ids.filter((id) => !complete.has(id));
 
   if (missing.length) await call(['Email/get', { accountId, ids: missing, properties: LISTED }]);
@@ -112,15 +125,17 @@ export async function syncSavedMail(): Promise<void> {
 }
 
 const knownStates = new Map<string, string>();
-let timer: number | undefined;
+let isPlanned = false;
 
 emailState.subscribe((text) => {
   const [accountId = '', state = ''] = text.split(' ');
 
   if (knownStates.get(accountId) === state) return;
   knownStates.set(accountId, state);
-  timer ??= setTimeout(() => {
-    timer = undefined;
+  if (isPlanned) return;
+  isPlanned = true;
+  setTimeout(() => {
+    isPlanned = false;
     syncSavedMail();
   }, DEBOUNCE_MS);
 });

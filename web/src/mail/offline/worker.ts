@@ -17,7 +17,9 @@ export async function startWorker(): Promise<ServiceWorkerRegistration> {
 
   if (starting) await settled(starting);
   if (!registration?.active) {
-    throw new RequestError(t('This browser cannot keep the app. It needs a trusted certificate, and a window that is not private.'));
+    throw new RequestError(
+      t('This browser cannot keep the app. It needs a trusted certificate, and a window that is not private.'),
+    );
   }
   await writeShared('texts', { newMail: t('New mail'), noSubject: t('(no subject)'), subscribed: t('Notifications are on.') });
   return registration;

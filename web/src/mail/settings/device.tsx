@@ -80,7 +80,9 @@ function Notifications({ person }: { person: Me }): JSX.Element {
       person={person}
       label={t('Notify me of new mail')}
       hint={t('Shows sender and subject, also while this page is closed. Junk is not announced.')}
-      status={t('Notifications are on while you are logged in, until {date}.', { date: date(person.expires) })}
+      status={
+        person.expires ? t('Notifications are on while you are logged in, until {date}.', { date: date(person.expires) }) : ''
+      }
       laterError={Notification.permission === 'granted' ? error : blockedText()}
       turnOn={turnOnNotifications}
       turnOff={unsubscribe}
