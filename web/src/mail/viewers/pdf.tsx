@@ -152,6 +152,7 @@ function Pages({ pdf, aspect }: Opened): JSX.Element {
     const observer = new ResizeObserver(() => setAvailable(tools.current?.clientWidth ?? 0));
 
     if (tools.current) observer.observe(tools.current);
+    if (document.activeElement === document.body) tools.current?.closest('section')?.focus(); // the password form is gone
     return () => observer.disconnect();
   }, []);
 
