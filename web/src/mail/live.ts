@@ -6,6 +6,7 @@ import { forgetUndo } from './actions.ts';
 import { bulkChanges } from './bulk.ts';
 import { watchChanges } from './changes.ts';
 import { otherAccountIds } from './folders/tree.ts';
+import { loadSanitizer } from './html.ts';
 import { loadSession, ownAccountId, session } from './jmap.ts';
 import { discoverLabels } from './labels/discovery.ts';
 import { followLanguage } from './language.ts';
@@ -141,6 +142,7 @@ function afterFirstList(signal: AbortSignal): void {
     followSession();
     followChanges(signal);
     prefetchChunks();
+    loadSanitizer().catch(ignore); // retried for the first message that needs it
     discoverLabels(signal).catch(ignore);
     onAbort(signal, [session.subscribe(followSession)]);
   }
