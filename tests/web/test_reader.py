@@ -31,19 +31,21 @@ def evaluate(module, expression, cases):
 @unittest.skipUnless(shutil.which("node") and shutil.which("esbuild"), "node or esbuild is not installed")
 class Logic(unittest.TestCase):
     def check(self, module, expression, wanted):
-        self.assertEqual(dict(zip(wanted, evaluate(module, expression, list(wanted)))), wanted)
+        self.assertEqual(dict(zip(wanted, evaluate(module, expression, list(wanted)), strict=True)), wanted)
 
     def test_names_that_claim_to_be_someone_else(self):
         colleagues = json.dumps([{"name": name, "email": email} for name, email in (
             ("Jörg Müller", "jm@example.org"), ("Bob", "bob@example.org"), (None, "info@müller.example"),
             (None, "ada.lovelace@example.org"))])
         foreign = "eve@example.net"
-        self.check("impersonation.ts", f"m.impersonationBy({{ name: given[0], email: given[1] }}, {colleagues})?.kind ?? null", {
+        kind = f"m.impersonationBy({{ name: given[0], email: given[1] }}, {colleagues})?.kind ?? null"
+        self.check("impersonation.ts", kind, {
             **{(name, foreign): "colleague" for name in (
                 "Jörg Müller", "JORG MULLER", "Mueller, Joerg", "Jo\u0308rg  Mu\u0308ller", "Dr. Jörg Müller (CEO)", "bob",
                 "Jö\u200brg Müll\u0435r", "\uff2aörg Mü11er", "JörgMüller", "Ada Lovelace")},
             **{(name, foreign): "address" for name in ("jm@example.org", "Bank <help@bank.example>", "jm\uff20example.org")},
-            **{(name, foreign): None for name in ("Jörg Meier", "Bob Smith", "EVE@Example.NET", "Meet @ noon", "Info", "", None)},
+            **{(name, foreign): None for name in (
+                "Jörg Meier", "Bob Smith", "EVE@Example.NET", "Meet @ noon", "Info", "", None)},
             ("Jörg Müller", "JM@EXAMPLE.ORG"): None, ("Jörg Müller", "info@xn--mller-kva.example"): None,
             ("news@example.net", "bounce@mail.example.net"): None, ("Jörg Müller", "jm@example.org.example.net"): "colleague"})
 
