@@ -140,15 +140,15 @@ void page_mail_transfer_gone(struct http_exchange *x)
 	mem_free(t);
 }
 
-static void log_transfer(const struct mail_transfer *t, const char *event, const char *error)
+static void log_transfer(const struct mail_transfer *t, const char *event, bool is_done, const struct failure *why)
 {
 	struct log_line line;
 
 	log_begin(&line, LOG_INFO, event);
 	log_view(&line, "user", t->user);
 	log_view(&line, "address", t->address);
-	if (error)
-		log_text(&line, "error", error);
+	if (!is_done)
+		log_text(&line, "error", why->text);
 	log_end(&line);
 }
 
@@ -161,7 +161,7 @@ static enum fail write_archive(struct stream *s, void *ctx, struct failure *why)
 
 	t->stream = s;
 	f = export_download(&t->ctx, arena_str(&t->arena, t->user), why);
-	log_transfer(t, "web-export", f == FAIL_NONE ? NULL : why->text);
+	log_transfer(t, "web-export", f == FAIL_NONE, why);
 	return f;
 }
 
@@ -275,7 +275,7 @@ static enum fail write_import(struct stream *s, void *ctx, struct failure *why)
 	t->stream = s;
 	t->errors = json_array();
 	outcome = import_upload(&t->import, &file, why);
-	log_transfer(t, "web-import", outcome == UPLOAD_DONE ? NULL : why->text);
+	log_transfer(t, "web-import", outcome == UPLOAD_DONE, why);
 	put_result(t, outcome, why->text);
 	json_decref(t->errors);
 	conf_unref(&conf);

@@ -21,7 +21,8 @@ def old_script():
     signed, checksum = f"{OLD_RULES}\n{OLD_BODY}", 0x811c9dc5
     for byte in signed.encode():
         checksum = (checksum ^ byte) * 0x01000193 & 0xffffffff
-    return f"# Made by the pages of Posthorn.  If you change it, they show it as text.\n# posthorn-rules 1 {checksum:x} {signed}"
+    return ("# Made by the pages of Posthorn.  If you change it, they show it as text.\n"
+            f"# posthorn-rules 1 {checksum:x} {signed}")
 
 
 def when(field, test, text, **more):
@@ -42,7 +43,8 @@ def encoded(text):
 
 
 def install(node, user, filters):
-    node.cli("sieve", "put", user, "Rules", given=pages("writeScript(given)", {"filters": filters, "forward": None, "away": None}))
+    script = pages("writeScript(given)", {"filters": filters, "forward": None, "away": None})
+    node.cli("sieve", "put", user, "Rules", given=script)
     node.cli("sieve", "activate", user, "Rules")
 
 

@@ -18,7 +18,8 @@ class Settings(unittest.TestCase):
 
     def test_filters_are_written_and_reordered(self):
         def deliver(subject):
-            self.node.deliver(f"From: =?utf-8?q?M=C3=BCller?= <m@example.net>\r\nX-Priority: 1\r\nSubject: {subject}\r\n\r\n".encode())
+            self.node.deliver(b"From: =?utf-8?q?M=C3=BCller?= <m@example.net>\r\nX-Priority: 1\r\n" +
+                              f"Subject: {subject}\r\n\r\n".encode())
 
         Flow("settings_filters", url_of(self.node, "mail/")).run(deliver=deliver)
         self.assertEqual(list(self.node.names(mailbox="Clients").values()), ["before", "after"])
