@@ -162,7 +162,9 @@ static void wake_for_shared(struct jmap_stream *s)
 /* The exchange, and so the stream, lasts until `done` calls release_job. */
 static void submit_job(struct jmap_stream *s, void (*work)(struct job *j), void (*done)(struct job *j))
 {
-	s->job = (struct job){ .work = work, .done = done, .home = &s->worker->q };
+	s->job.work = work;
+	s->job.done = done;
+	s->job.home = &s->worker->q;
 	s->is_reading = true;
 	http_hold(s->x);
 	atomic_fetch_add(&s->node->pages, 1);

@@ -94,7 +94,8 @@ class SharingCase(unittest.TestCase):
         return Account(self.node, BOB, ADA)
 
     def shares(self):
-        return {(one["mailbox"], one["with"]): one["rights"] for one in json.loads(self.node.cli("share", "list", "--json").stdout)}
+        listed = json.loads(self.node.cli("share", "list", "--json").stdout)
+        return {(one["mailbox"], one["with"]): one["rights"] for one in listed}
 
 
 class Guests(SharingCase):
@@ -103,7 +104,8 @@ class Guests(SharingCase):
         bob = self.share("lr")
         account = bob.session["accounts"][bob.account]
         self.assertEqual((list(bob.accounts), account["isPersonal"], account["isReadOnly"]), ([BOB, ADA], False, True))
-        self.assertEqual(sorted(account["accountCapabilities"]), [JMAP + name for name in ("mail", "mail:share", "principals:owner")])
+        self.assertEqual(sorted(account["accountCapabilities"]),
+                         [JMAP + name for name in ("mail", "mail:share", "principals:owner")])
         self.assertEqual(account["accountCapabilities"][JMAP + "principals:owner"],
                          {"accountIdForPrincipal": bob.accounts[BOB], "principalId": bob.principal(ADA)})
         self.assertEqual(bob.call("Email/set", destroy=[])["error"], "accountReadOnly")
@@ -173,7 +175,8 @@ class Guests(SharingCase):
         self.share("lri", "Done")
         bob = self.share()
         plan, done = bob.emails()["plan"]["id"], {bob.box("Done"): True}
-        for rights, patch in (("lrw", {"keywords/$seen": True}), ("lrs", {"keywords/$flagged": True}), ("lrs", {"keywords/a": True}),
+        for rights, patch in (("lrw", {"keywords/$seen": True}), ("lrs", {"keywords/$flagged": True}),
+                              ("lrs", {"keywords/a": True}),
                               ("lrst", {"keywords/$seen": True, "mailboxIds": done}), ("lrse", {"mailboxIds": done})):
             state = self.share(rights).state()
             self.assertEqual(bob.update("Email", plan, patch), "forbidden", (rights, patch))
@@ -187,17 +190,21 @@ class Guests(SharingCase):
         self.assertIsNone(bob.update("Email", plan, {"keywords/$seen": True, "keywords/a": True, "mailboxIds": done}))
         self.assertEqual(list(self.node.names(mailbox="Done").values()), ["new", "plan"])
         self.share("li", "Done")
-        self.assertIn("k", bob.call("Email/import", emails={"k": {"blobId": bob.upload(message("blind")), "mailboxIds": done}})["created"])
+        blind = {"blobId": bob.upload(message("blind")), "mailboxIds": done}
+        self.assertIn("k", bob.call("Email/import", emails={"k": blind})["created"])
         self.assertEqual((bob.emails(), len(self.node.names(mailbox="Done"))), ({}, 3))
 
     def test_mailboxes_need_their_rights(self):
         bob = self.share("lrswite")
         plans = bob.box("Plans")
         create = {"child": {"name": "Child", "parentId": plans, "sortOrder": 3}, "top": {"name": "Top"}}
-        self.assertEqual([error["type"] for error in bob.call("Mailbox/set", create=create)["notCreated"].values()], ["forbidden"] * 2)
-        self.assertEqual(bob.call("Mailbox/set", destroy=[plans], onDestroyRemoveEmails=True)["notDestroyed"][plans]["type"], "forbidden")
+        refused = bob.call("Mailbox/set", create=create)["notCreated"]
+        self.assertEqual([error["type"] for error in refused.values()], ["forbidden"] * 2)
+        refused = bob.call("Mailbox/set", destroy=[plans], onDestroyRemoveEmails=True)["notDestroyed"]
+        self.assertEqual(refused[plans]["type"], "forbidden")
         self.share("lrswitekx")
-        for patch in {"name": "Mine"}, {"role": "all"}, {"sortOrder": 1}, {"isSubscribed": False}, {"shareWith": {bob.principal(CLEO): READ}}:
+        passed_on = {"shareWith": {bob.principal(CLEO): READ}}
+        for patch in {"name": "Mine"}, {"role": "all"}, {"sortOrder": 1}, {"isSubscribed": False}, passed_on:
             self.assertEqual(bob.update("Mailbox", plans, patch), "forbidden", patch)
         done = bob.call("Mailbox/set", create=create)
         child = done["created"]["child"]["id"]
@@ -213,13 +220,16 @@ class Guests(SharingCase):
         plans, mine = {shared.box("Plans"): True}, own.emails()
         self.node.cli("user", "set", ADA, "--quota", "64K")
         own.update("Email", mine["mine"]["id"], {"keywords/$flagged": True})
-        copied, destroyed = shared.calls(["Email/copy", {"fromAccountId": own.account, "onSuccessDestroyOriginal": True, "create": {
-            subject: {"id": email["id"], "mailboxIds": plans} for subject, email in mine.items()}}])
-        self.assertEqual(copied["notCreated"], {"large": {"type": "overQuota", "description": "the owner of this mailbox is over quota"}})
+        create = {subject: {"id": email["id"], "mailboxIds": plans} for subject, email in mine.items()}
+        copied, destroyed = shared.calls(
+            ["Email/copy", {"fromAccountId": own.account, "onSuccessDestroyOriginal": True, "create": create}])
+        self.assertEqual(copied["notCreated"],
+                         {"large": {"type": "overQuota", "description": "the owner of this mailbox is over quota"}})
         self.assertEqual((destroyed["accountId"], list(own.emails())), (own.account, ["large"]))
         copy = self.ada.emails()["mine"]
         self.assertEqual((copy["keywords"], copy["receivedAt"]), ({"$flagged": True}, mine["mine"]["receivedAt"]))
-        self.assertEqual(own.call("Email/copy", fromAccountId=shared.account, ifFromInState="1", create={})["error"], "stateMismatch")
+        stale = own.call("Email/copy", fromAccountId=shared.account, ifFromInState="1", create={})
+        self.assertEqual(stale["error"], "stateMismatch")
         part = copy["textBody"][0]["blobId"]
         blob = own.call("Blob/copy", fromAccountId=shared.account, blobIds=[part])["copied"][part]
         self.assertEqual(own.fetch(f"/jmap/download/{own.account}/{blob}/text"), b"Hello.\r\n")
@@ -289,13 +299,16 @@ class Sharing(SharingCase):
         own = Account(self.node, BOB)
         self.node.cli("domain", "add", "example.net")
         self.node.cli("user", "add", "dan@example.net", "--make-password")
-        self.assertEqual([len(own.call("Principal/query", filter={"email": text})["ids"]) for text in ("dan@", "dan@example.net")], [0, 1])
+        for text, n in ("dan@", 0), ("dan@example.net", 1):
+            self.assertEqual(len(own.call("Principal/query", filter={"email": text})["ids"]), n)
         got = own.call("Principal/get")
-        self.assertEqual({one["email"]: list(one["accounts"] or []) for one in got["list"]}, {ADA: [bob.account], BOB: [own.account], CLEO: []})
+        self.assertEqual({one["email"]: list(one["accounts"] or []) for one in got["list"]},
+                         {ADA: [bob.account], BOB: [own.account], CLEO: []})
         names = {one["id"]: one["email"] for one in got["list"]}
         for query, found in (({"filter": {"text": " CLEO"}}, [CLEO]), ({"filter": {"accountIds": [bob.account]}}, [ADA]),
                              ({"filter": {"operator": "NOT", "conditions": [{"name": "b@"}, {"type": "group"}]}}, [ADA, CLEO]),
-                             ({"sort": [{"property": "name", "isAscending": False}], "anchor": own.principal(BOB)}, [BOB, ADA])):
+                             ({"sort": [{"property": "name", "isAscending": False}], "anchor": own.principal(BOB)},
+                              [BOB, ADA])):
             self.assertEqual([names[key] for key in own.call("Principal/query", **query)["ids"]], found)
         self.assertEqual(own.call("Principal/query", filter={"colour": "red"})["error"], "unsupportedFilter")
         self.assertEqual(own.update("Principal", own.principal(BOB), {"name": "Robert"}), "forbidden")
@@ -313,7 +326,8 @@ class Delegates(SharingCase):
         self.assertEqual(bob.boxes(), self.ada.boxes())
         (identity,) = bob.call("Identity/get")["list"]
         for sender, outcome in (ADA, "created"), (BOB, "notCreated"):
-            draft = {"mailboxIds": {bob.box("Drafts"): True}, "from": [{"email": sender}], "to": [{"email": CLEO}], "subject": sender}
+            draft = {"mailboxIds": {bob.box("Drafts"): True}, "from": [{"email": sender}], "to": [{"email": CLEO}],
+                     "subject": sender}
             _, sent = bob.calls(["Email/set", {"create": {"d": draft}}],
                                 ["EmailSubmission/set", {"create": {"s": {"identityId": identity["id"], "emailId": "#d"}}}])
             self.assertIn("s", sent[outcome])
@@ -327,7 +341,8 @@ class Delegates(SharingCase):
         self.node.cli("delegate", "add", ADA, BOB)
         self.node.cli("delegate", "add", BOB, CLEO)
         self.assertEqual(list(Account(self.node, CLEO).accounts), [CLEO, BOB])
-        self.assertEqual(Account(self.node, f"{BOB}*{CLEO}").call("Mailbox/get", accountId=self.ada.account)["error"], "accountNotFound")
+        as_bob = Account(self.node, f"{BOB}*{CLEO}")
+        self.assertEqual(as_bob.call("Mailbox/get", accountId=self.ada.account)["error"], "accountNotFound")
 
     def test_opposite_copies_do_not_deadlock(self):
         self.node.cli("delegate", "add", ADA, BOB)
@@ -337,7 +352,8 @@ class Delegates(SharingCase):
         def copy(user, owner):
             target = Account(self.node, user, owner)
             wanted = {"id": Account(self.node, user).emails()["plan"]["id"], "mailboxIds": {target.box("Archive"): True}}
-            return len(target.call("Email/copy", fromAccountId=target.accounts[user], create={f"k{i}": wanted for i in range(100)})["created"])
+            create = {f"k{i}": wanted for i in range(100)}
+            return len(target.call("Email/copy", fromAccountId=target.accounts[user], create=create)["created"])
 
         with concurrent.futures.ThreadPoolExecutor() as pool:
             self.assertEqual(list(pool.map(copy, (ADA, BOB), (BOB, ADA))), [100, 100])
@@ -363,4 +379,5 @@ class OtherNodes(LaptopCase):
         laptop = Account(self.laptop, ADA)
         self.assertEqual(list(laptop.accounts), [ADA])
         for owner in BOB, CLEO:
-            self.assertIn("open shared mailboxes on a server", laptop.call("Mailbox/get", accountId=north.accounts[owner])["description"])
+            error = laptop.call("Mailbox/get", accountId=north.accounts[owner])
+            self.assertIn("open shared mailboxes on a server", error["description"])
