@@ -1,5 +1,5 @@
-/* jmapd/mailbox_keywords.c - Mailbox/keywords (an extension of ours): the keywords that the account's mailboxes have ever
- * held, as in IMAP's FLAGS response.  Standard JMAP reveals them only by fetching every Email. */
+/* jmapd/mailbox_keywords.c - Mailbox/keywords (an extension of ours): the keywords that the account's mailboxes have
+ * ever held, as in IMAP's FLAGS response.  Standard JMAP reveals them only by fetching every Email. */
 #include "jmapd/method.h"
 
 #include "lib/base/banned.h"

@@ -39,8 +39,8 @@ class Logic(unittest.TestCase):
     def test_any_name_gets_an_unused_keyword(self):
         wanted = {"Büro Nord": "b=c3=bcro_nord", "Bu\u0308ro": "b=c3=bcro", "a/b (c)*": "a=2fb_=28c=29=2a", "$seen": "=24seen",
                   "Taken": "taken_2", "Junk": "junk_2", "長" * 100: "=e9=95=b7" * 6}
-        keywords = evaluate("mail/labels/keywords.ts", "given.map((name) => m.keywordFor(name, (k) => k === 'taken'))", [*wanted])
-        self.assertEqual(keywords, [*wanted.values()])
+        expression = "given.map((name) => m.keywordFor(name, (keyword) => keyword === 'taken'))"
+        self.assertEqual(evaluate("mail/labels/keywords.ts", expression, [*wanted]), [*wanted.values()])
 
     def test_any_keyword_gets_a_name(self):
         wanted = {"b=c3=bcro_nord": "Büro nord", "x=ff": "X=ff", "_": "_"}
@@ -52,7 +52,8 @@ class Logic(unittest.TestCase):
             const rows = [];
             for (const [index, day] of Object.entries(given)) rows[index] = { day };
             const { height, topOf, indexAt, startsDay } = m.geometryOf(rows, 100000, 10, 1);
-            return [height, [0, 2, 50001].map(topOf), [0, 20, 21, 2e6].map(indexAt), Object.keys(given).map(Number).filter(startsDay)];
+            const starts = Object.keys(given).map(Number).filter(startsDay);
+            return [height, [0, 2, 50001].map(topOf), [0, 20, 21, 2e6].map(indexAt), starts];
         })()"""
         self.assertEqual(evaluate("mail/list/geometry.ts", expression, days),
                          [1_000_003, [1, 22, 500_013], [0, 1, 2, 99_999], [0, 2, 50_001]])
