@@ -32,9 +32,11 @@ const functions = {
     const { body, files, isDamaged } = parseTnef(bytes) ?? { files: [], isDamaged: true };
     return [body ?? null, files.map(({ name, bytes }) => [name, Buffer.from(bytes).toString('latin1')]), isDamaged];
   },
-  times: (bytes, { start, end, unknownZone } = read(bytes).schedule) => [minute(start), minute(end), unknownZone].join(' ').trim(),
+  times: (bytes, { start, end, unknownZone } = read(bytes).schedule) =>
+    [minute(start), minute(end), unknownZone].join(' ').trim(),
   when: (bytes) => describeTime(read(bytes).schedule).replace(/\\s/g, ' '),
-  series: (bytes, { schedule } = read(bytes)) => [describeRecurrence(schedule), schedule.recurrence.upcoming.map(minute).join(' ')],
+  series: (bytes, { schedule } = read(bytes)) =>
+    [describeRecurrence(schedule), schedule.recurrence.upcoming.map(minute).join(' ')],
   reply: (bytes, event = read(bytes)) => [event.organizer.email, writeReply(event, event.attendees[0], 'TENTATIVE', NOW)],
   survives(bytes) {
     let schedule;
@@ -43,7 +45,8 @@ const functions = {
   },
 };
 await loadCatalogue();
-const calls = JSON.parse(fs.readFileSync(0), (_, v) => (v?.base64 === undefined ? v : new Uint8Array(Buffer.from(v.base64, 'base64'))));
+const revive = (_, value) => (value?.base64 === undefined ? value : new Uint8Array(Buffer.from(value.base64, 'base64')));
+const calls = JSON.parse(fs.readFileSync(0), revive);
 console.log(JSON.stringify(calls.map(([name, ...given]) => functions[name](...given))));
 """
 BROWSER = ("Object.defineProperty(globalThis, 'navigator', { value: { languages: ['en-GB'] } });"
@@ -71,14 +74,15 @@ class Formats(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         code = subprocess.run(["esbuild", "--bundle", "--format=esm", "--external:node:fs", f"--banner:js={BROWSER}"],
-                                  input=PROGRAM, cwd=MODULES.parent / "src", text=True, check=True, stdout=subprocess.PIPE).stdout
+                              input=PROGRAM, cwd=MODULES.parent / "src", text=True, check=True, stdout=subprocess.PIPE).stdout
         cls.program = cls.enterClassContext(tempfile.NamedTemporaryFile("w", suffix=".mjs"))
         cls.program.write(code)
         cls.program.flush()
 
     def results(self, function, arguments):
         """Calls a function of PROGRAM with each tuple of arguments, for a user in New York."""
-        calls = json.dumps([[function, *given] for given in arguments], default=lambda b: {"base64": base64.b64encode(b).decode()})
+        calls = json.dumps([[function, *given] for given in arguments],
+                           default=lambda b: {"base64": base64.b64encode(b).decode()})
         return json.loads(subprocess.run(["node", self.program.name], input=calls, text=True, check=True, timeout=300,
                                          stdout=subprocess.PIPE, env={**os.environ, "TZ": "America/New_York"}).stdout)
 
@@ -132,8 +136,8 @@ class Formats(unittest.TestCase):
     def test_damaged_files_neither_crash_nor_hang(self):
         winmail = tnef({RTF: compressed(RICH_TEXT)}, (b"A.PNG", b"one", {LONG_NAME: "a.png", CONTENT_ID: "a"}))
         self.assertEqual({damaged for *_, damaged in self.results("tnef", zip(mutations(winmail, 3000)))}, {False, True})
-        series = calendar("DTSTART;TZID=Z:20270105T100000", "DURATION:PT1H", "RRULE:FREQ=MONTHLY;BYDAY=1TU;UNTIL=20280101T000000Z",
-                          zone=outlook_zone("Z"))
+        series = calendar("DTSTART;TZID=Z:20270105T100000", "DURATION:PT1H",
+                          "RRULE:FREQ=MONTHLY;BYDAY=1TU;UNTIL=20280101T000000Z", zone=outlook_zone("Z"))
         self.assertEqual(set(self.results("survives", zip(mutations(series, 300)))), {False, True})
         endless = [line.replace("YEARLY", "SECONDLY") for line in outlook_zone("Z")]
         self.check("survives",
@@ -177,7 +181,8 @@ class Formats(unittest.TestCase):
         self.check("series",
                    (series("WEEKLY;INTERVAL=2;BYDAY=TU,TH;COUNT=5", "EXDATE;TZID=Europe/Berlin:20270107T100000"),
                     ["Every 2 weeks on Tuesday and Thursday, 5 times", "2027-01-05T09:00 2027-01-19T09:00 2027-01-21T09:00"]),
-                   (series("DAILY;UNTIL=20270106T090000Z"), ["Every day, until 6 Jan 2027", "2027-01-05T09:00 2027-01-06T09:00"]),
+                   (series("DAILY;UNTIL=20270106T090000Z"),
+                    ["Every day, until 6 Jan 2027", "2027-01-05T09:00 2027-01-06T09:00"]),
                    (series("MONTHLY;INTERVAL=3;BYDAY=TU;BYSETPOS=1"),
                     ["Every 3 months on the first Tuesday", "2027-01-05T09:00 2027-04-06T08:00 2027-07-06T08:00"]),
                    (series("WEEKLY;BYDAY=MO", start="DTSTART;TZID=Asia/Tokyo:20200106T090000"),
@@ -191,12 +196,12 @@ class Formats(unittest.TestCase):
         zone = outlook_zone("Z")
         echoed = ["RECURRENCE-ID;TZID=Z:20270105T100000", "ORGANIZER;EMAIL=cleo@example.net:urn:uuid:1",
                   "SUMMARY:" + "Käse\\, " * 20 + "Brot", "DTSTART;TZID=Z:20270106T100000", "SEQUENCE:3"]
-        request = calendar(*echoed, 'ATTENDEE;RSVP=TRUE;CN="Lovelace, Ada":MAILTO:Ada@example.org', "ATTENDEE:mailto:bob@example.org",
-                           "BEGIN:VALARM", "SUMMARY:Soon", "END:VALARM", zone=zone)
+        request = calendar(*echoed, 'ATTENDEE;RSVP=TRUE;CN="Lovelace, Ada":MAILTO:Ada@example.org',
+                           "ATTENDEE:mailto:bob@example.org", "BEGIN:VALARM", "SUMMARY:Soon", "END:VALARM", zone=zone)
         (organizer, reply), = self.results("reply", [[request.replace(b"\xc3\xa4", b"\xc3\r\n \xa4", 1)]])
         self.assertEqual(organizer, "cleo@example.net")
         self.assertLessEqual(max(map(len, reply.encode().split(b"\r\n"))), 75)
         self.assertEqual(reply.replace("\r\n ", "").split("\r\n"), [
-            "BEGIN:VCALENDAR", "PRODID:-//Posthorn//Webmail//EN", "VERSION:2.0", "METHOD:REPLY", *zone, "BEGIN:VEVENT", "UID:horn-1",
-            *echoed, "DTSTAMP:20270101T000000Z", 'ATTENDEE;PARTSTAT=TENTATIVE;CN="Lovelace, Ada":MAILTO:Ada@example.org',
-            "END:VEVENT", "END:VCALENDAR", ""])
+            "BEGIN:VCALENDAR", "PRODID:-//Posthorn//Webmail//EN", "VERSION:2.0", "METHOD:REPLY", *zone, "BEGIN:VEVENT",
+            "UID:horn-1", *echoed, "DTSTAMP:20270101T000000Z",
+            'ATTENDEE;PARTSTAT=TENTATIVE;CN="Lovelace, Ada":MAILTO:Ada@example.org', "END:VEVENT", "END:VCALENDAR", ""])

@@ -16,7 +16,8 @@ ALIAS = "sales@example.org"
 
 
 def with_everything():
-    inner = mail("Minutes: a/b", (mail("Innermost", text="At the bottom.\n").as_bytes(), UNKNOWN, "old.eml"), text="In the middle.\n")
+    innermost = mail("Innermost", text="At the bottom.\n").as_bytes()
+    inner = mail("Minutes: a/b", (innermost, UNKNOWN, "old.eml"), text="In the middle.\n")
     return mail("Everything", (png(1600, 1200), "image/png", None), (pdf(30), UNKNOWN, "Übersicht.pdf"),
                 ("Привет".encode("koi8-r"), "text/plain", "notes.txt", {"charset": "koi8-r"}), (inner, "message/rfc822", None),
                 (b"MZ", UNKNOWN, "bill\u202efdp.exe"), (b"not a PDF", "application/pdf", "broken.pdf")).as_bytes()
@@ -24,13 +25,15 @@ def with_everything():
 
 def from_outlook():
     winmail = tnef({HTML: b'<p>Rich text <img src="cid:logo" alt="logo"></p>'},
-                   (b"LOGO.PNG", png(20, 20), {CONTENT_ID: "logo"}), (b"BERICH~1.TXT", b"Figures", {LONG_NAME: "Bericht März.txt"}))
+                   (b"LOGO.PNG", png(20, 20), {CONTENT_ID: "logo"}),
+                   (b"BERICH~1.TXT", b"Figures", {LONG_NAME: "Bericht März.txt"}))
     return mail("From Outlook", (winmail, "application/ms-tnef", "winmail.dat"), text="").as_bytes()
 
 
 def invitation(subject, *lines, method="REQUEST", organizer=BOB):
     event = calendar(f"SUMMARY:{subject}", f"ORGANIZER;CN=Bob:mailto:{organizer}", "LOCATION:Room 3", *lines,
-                     "DTSTART;TZID=W. Europe Standard Time:20400703T160000", "DTEND;TZID=W. Europe Standard Time:20400703T170000",
+                     "DTSTART;TZID=W. Europe Standard Time:20400703T160000",
+                     "DTEND;TZID=W. Europe Standard Time:20400703T170000",
                      method=method, zone=outlook_zone("W. Europe Standard Time"))
     return mail(subject, (event, "text/calendar", None, {"method": method}), to=ALIAS).as_bytes()
 
@@ -87,8 +90,9 @@ class Viewers(unittest.TestCase):
         markup = "<img src=https://evil.example/x onerror=top.ran=1>"
         svg = (b'<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9" onload="top.ran=1"><script>top.ran=1</script>'
                b'<image href="https://evil.example/svg"/></svg>')
-        attached = email.message_from_bytes(b"Subject: inner\r\nContent-Type: text/html\r\n\r\n" + script, policy=email.policy.SMTP)
-        event = calendar(f"SUMMARY:{markup}", "LOCATION:javascript:top.ran=1", f"DESCRIPTION:{markup}", "DTSTART:20400101T000000Z")
+        attached = email.message_from_bytes(b"Content-Type: text/html\r\n\r\n" + script, policy=email.policy.SMTP)
+        event = calendar(f"SUMMARY:{markup}", "LOCATION:javascript:top.ran=1", f"DESCRIPTION:{markup}",
+                         "DTSTART:20400101T000000Z")
         node.deliver(mail("Hostile", *pages, (attached, "message/rfc822", "scripts.eml"),
                           (tnef({HTML: script}), "application/ms-tnef", "scripts.dat"), (svg, "image/svg+xml", "drawing.svg"),
                           (pdf(1, "/OpenAction << /S /JavaScript /JS (app.alert(1)) >>"), "application/pdf", "action.pdf"),
