@@ -4,7 +4,7 @@ import { composerOf, showsImage } from './composer.mjs';
 import { browseMail } from './mail.mjs';
 
 await browseMail(async (page) => {
-  const { text, to, answer, send } = composerOf(page);
+  const { composer, text, to, saved, answer, send } = composerOf(page);
   const inboxOf = (user) => page.getByRole('group', { name: user }).getByRole('link', { name: 'Inbox' });
 
   await inboxOf(facts.team).click();
@@ -16,5 +16,14 @@ await browseMail(async (page) => {
   await answer('in a shared folder', 'Forward');
   await showsImage(text, 'code');
   await to.fill(`${facts.other},`);
+  await send();
+
+  // A link of another site opens a draft.  Another sender takes it, with its file, to that account.
+  await page.goto(`${facts.url}?mailto=${encodeURIComponent(`mailto:${facts.other}?subject=From%20a%20link&body=Hello`)}`);
+  await composer
+    .locator('input[type=file]')
+    .setInputFiles({ name: 'plan.txt', mimeType: 'text/plain', buffer: Buffer.from('the plan') });
+  await saved.waitFor();
+  await composer.getByRole('combobox', { name: 'From' }).selectOption({ label: facts.team });
   await send();
 });

@@ -30,7 +30,8 @@ await browseMail(async (page) => {
   await check(page, 'a forward');
   await button('Close, and keep the draft').click();
   await folder(page, 'Drafts').click();
-  await row(page, 'pay.').waitFor();
+  await row(page, 'pay.').click();
+  await page.waitForFunction(() => document.querySelectorAll('article').length === 1); // an earlier version has gone
   await please('expunge the original');
   await answer('Fwd: boarding pass', 'Continue editing');
   await page.keyboard.type('Again: ');

@@ -7,7 +7,7 @@ import pathlib
 
 from case import ADA, BOB
 from nodes import Cluster
-from test_fidelity import BrowserCase, body, boarding_pass, mail
+from test_fidelity import BrowserCase, boarding_pass, body, mail
 from test_mail import DOT, HOSTILE
 from test_pages import Flow, make, url_of
 
@@ -17,8 +17,8 @@ ATTACKS = [*sorted(HOSTILE.iterdir()), pathlib.Path(__file__).with_name("editor_
 def invoice():
     new = mail("invoice", to=f"Sales+EU@Example.ORG, {BOB}")
     new["Cc"], new["Reply-To"] = f"{ADA.upper()}, support@example.org", "desk@example.org"
-    new.set_content('<style>div, td { color: navy }</style><p class="lead">It is attached.</p><table border="1"><tr><td>Ink<td>7'
-                    '</table><p></p><div style="white-space: pre-wrap">  a\n<b>b</b></div>'
+    new.set_content('<style>div, td { color: navy }</style><p class="lead">It is attached.</p><table border="1"><tr><td>Ink'
+                    '<td>7</table><p></p><div style="white-space: pre-wrap">  a\n<b>b</b></div>'
                     '<img src="cid:code@example.net" alt="code"><img src="https://example.net/logo.png" alt="">',
                     subtype="html")
     new.add_related(DOT, "image", "gif", cid="<code@example.net>")
@@ -52,15 +52,16 @@ class Compose(BrowserCase):
     def test_formatted_mail_is_written_and_answered(self):
         for alias, user in ("sales", ADA), ("support", ADA), ("desk", BOB):
             self.node.cli("alias", "add", f"{alias}@example.org", user)
-        self.node.deliver(invoice(), b"Delivered-To: sales@example.org\r\n" + mail("blind copy", to="list@example.net").as_bytes())
+        blind_copy = b"Delivered-To: sales@example.org\r\n" + mail("blind copy", to="list@example.net").as_bytes()
+        self.node.deliver(invoice(), blind_copy)
         with self.node.reading() as client:
             client.append("Sent", None, '"01-Jan-2010 10:00:00 +0000"',
                           mail("long ago", sender=ADA, to="Jörg Müller <jm@example.net>").as_bytes())
         Flow("compose_formatted", url_of(self.node), other=BOB, image=base64.b64encode(DOT).decode()).run()
 
         new = self.sent("Formatted")
-        self.assertEqual(types(new), ["multipart/mixed", "multipart/alternative", "text/plain", "multipart/related", "text/html",
-                                      *["image/gif"] * 3, "text/plain"])
+        self.assertEqual(types(new), ["multipart/mixed", "multipart/alternative", "text/plain", "multipart/related",
+                                      "text/html", *["image/gif"] * 3, "text/plain"])
         self.assertRegex(body(new, "plain"),
                          r"\AThe plan is attached\n+1\. first\n2\. second\n+\[pasted\] \[dropped\]\n\n-- \nAda \[logo\]\n\Z")
         self.assertRegex(body(new, "html"), r"<b>attached</b>.*<ol><li.*<i>Ada")
@@ -97,6 +98,10 @@ class Compose(BrowserCase):
         forward = self.sent("Fwd: in a shared folder")
         self.assertEqual(forward["From"], ADA)
         self.assert_has_the_files_of_the_pass(forward)
+        moved = self.sent("From a link", team)
+        self.assertEqual((moved["From"], moved["To"], body(moved, "plain")), (team, BOB, "Hello\n"))
+        self.assertEqual([part.get_content() for part in moved.iter_attachments()], ["the plan"])
+        self.assertEqual(self.node.names(mailbox="Drafts"), {})
 
     def test_hostile_html_does_no_harm(self):
         self.node.deliver(attacks("all at once"))
