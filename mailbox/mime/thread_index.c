@@ -113,10 +113,11 @@ static void link_entry(struct thread_index *x, size_t i)
 
 static void reserve_entries(struct thread_index *x, size_t n)
 {
-	if (2 * n <= x->n_slots)
+	if (x->entries && 2 * n <= x->n_slots)
 		return;
+	x->n_slots = SLOTS_MIN;
 	while (x->n_slots < 2 * n)
-		x->n_slots = x->n_slots ? 2 * x->n_slots : SLOTS_MIN;
+		x->n_slots *= 2;
 	x->entries = mem_grow(x->entries, x->n_slots / 2, sizeof(x->entries[0]));
 	for (enum lookup by = 0; by < LOOKUPS; by++) {
 		mem_free(x->slots[by]);
