@@ -80,7 +80,8 @@ class Snooze(unittest.TestCase):
         node, = self.begin("north")
         snooze(node, {"a": utc(HOUR_S)})
         client, a, b = Client(node), listed(node, "snoozed")["a"]["id"], listed(node, "inbox")["b"]["id"]
-        for email, value in (a, {"until": "tomorrow"}), (a, 5), (a, {"until": utc(9), "setKeywords": {}}), (b, {"until": utc(9)}):
+        soon = {"until": utc(9)}
+        for email, value in (a, {"until": "tomorrow"}), (a, 5), (a, {**soon, "setKeywords": {}}), (b, soon):
             refusal = client.call("Email/set", update={email: {"snoozed": value}})["notUpdated"][email]
             self.assertEqual((refusal["type"], refusal["properties"]), ("invalidProperties", ["snoozed"]))
         state = client.call("Email/set", update={a: {"snoozed": {"until": utc(2 * HOUR_S)}}})["oldState"]

@@ -8,6 +8,7 @@ import unittest
 from case import ADA, BOB
 from nodes import Cluster, Member, until
 from program.test_jmap import Client, node_with_https
+from support.backups import Place, begin_from
 from support.laptop_case import old_member
 
 LARGE = base64.encodebytes(random.Random(1).randbytes(80_000)).decode().replace("\n", "\r\n")
@@ -105,6 +106,15 @@ class OneNode(unittest.TestCase):
         threads = imap_threads(self.node, "INBOX", "Archive")
         self.assertEqual((groups(threads), threads["early"]), (["a b", "early"], before["early"]))
 
+    def test_a_site_from_a_backup_has_the_ids(self):
+        self.node.deliver(mail("a"), reply("b", "a"), reply("c", "b"))
+        place = Place(self)
+        place.begin(self.node)
+        self.node.cli("backup", "run")
+        new, _ = begin_from(self, str(place.folder), place.key)
+        new.deliver(reply("d", "c"))
+        self.assertEqual(imap_threads(new), dict.fromkeys("abcd", imap_threads(self.node)["a"]))
+
     def test_a_large_account_saves_its_index_and_does_without(self):
         append(self.node, "Archive", mail("a"), reply("b", "a"))
         append(self.node, "Junk", mail("filler"))
@@ -144,7 +154,8 @@ class SeveralNodes(unittest.TestCase):
         self.assertEqual(jmap_threads(south)["two"], imap_threads(south)["two"])
 
     def test_an_older_node_carries_the_ids(self):
-        cluster = self.enterContext(Cluster("old", "north", "south", make=lambda name: (old_member if name == "old" else Member)(name)))
+        cluster = self.enterContext(Cluster("old", "north", "south",
+                                            make=lambda name: (old_member if name == "old" else Member)(name)))
         old, north, south = cluster.members
         cluster.cut(north, south)
         old.deliver(mail("a"), reply("b", "a"))
