@@ -157,7 +157,7 @@ class Jmap(unittest.TestCase):
         for asked, kind, name in (
                 ("a.html?accept=text%2Fhtml", "text/html", 'filename="a.html"'),
                 ("K%C3%A4se%22?accept=", "application/octet-stream", "filename*=utf-8''K%C3%A4se%22"),
-                ("..%5Ca%E2%80%AEfdp%09.exe?accept=", "application/octet-stream", 'filename=".._afdp.exe"'),
+                ("..%5Ca%E2%80%AEfdp%C2%85.exe?accept=", "application/octet-stream", 'filename=".._afdp.exe"'),
                 ("a?accept=a/b%0D%0AX:%201", "a/b  X: 1", 'filename="a"')):
             with self.client.open(path + asked) as answer:
                 self.assertEqual((answer.headers["Content-Type"], answer.headers["Content-Disposition"], answer.read()),
