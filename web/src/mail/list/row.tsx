@@ -2,6 +2,7 @@
  * the pointer only, and the toolbar and the keys offer the same. */
 import { Check, Paperclip, Star } from 'lucide-static';
 import type { ComponentChildren, JSX } from 'preact';
+import { useState } from 'preact/hooks';
 
 import { date } from '../../format.ts';
 import { t } from '../../i18n.ts';
@@ -146,9 +147,7 @@ function Summary({ head, index }: { head: EmailSummary; index: number }): JSX.El
     <div class={isUnread ? 'row-content unread' : 'row-content'}>
       <PointerAction class="pick" title={t('Select')} run={(event) => (event.shiftKey ? selectTo(index) : toggle(index))}>
         <Avatar name={face?.name} email={face?.email ?? ''} />
-        <span class="pick-box">
-          <Icon of={Check} />
-        </span>
+        <span class="pick-box">{selected.get().has(head.threadId) && <Icon of={Check} />}</span>
       </PointerAction>
       <span class="visually-hidden">{states.filter(Boolean).join(' ')}</span>
       <span class="row-people">
@@ -178,7 +177,6 @@ function Summary({ head, index }: { head: EmailSummary; index: number }): JSX.El
           <Icon of={Star} />
         </PointerAction>
       )}
-      <HoverActions ids={[head.threadId]} />
     </div>
   );
 }
@@ -197,6 +195,7 @@ export function Row({ head, index, top, isCursor, isSelected, isOpen }: RowProps
   const swipeCommand = (isRightward: boolean): Command | undefined =>
     isRightward ? (commands.restore(ids) ?? commands.archive(ids)) : commands.delete(ids);
   const { offset, isArmed, handlers } = useSwipe((isRightward) => swipeCommand(isRightward)?.run);
+  const [wasHovered, setHovered] = useState(false); // most rows never need their hover actions
   const swiped = offset ? swipeCommand(offset > 0) : undefined;
   const classes = ['row', isCursor && 'cursor', isSelected && 'picked', isOpen && 'open'];
 
@@ -222,6 +221,7 @@ export function Row({ head, index, top, isCursor, isSelected, isOpen }: RowProps
       aria-selected={isSelected || (isOpen && !selected.get().size)}
       draggable={matchMedia('(pointer: fine)').matches || undefined}
       onClick={onClick}
+      onMouseEnter={() => setHovered(true)}
       onDragStart={(event) => startDrag(event, isSelected ? [...selected.get()] : ids)}
       {...handlers}
     >
@@ -232,6 +232,7 @@ export function Row({ head, index, top, isCursor, isSelected, isOpen }: RowProps
         </span>
       )}
       <Summary head={head} index={index} />
+      {wasHovered && <HoverActions ids={ids} />}
     </div>
   );
 }
