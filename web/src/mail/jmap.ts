@@ -8,6 +8,7 @@ import { type Me, me, noResponseError, RequestError, refreshMe, unreachable } fr
 import { observable } from '../observable.ts';
 import type { Invocation } from './offline/local_query.ts';
 import type { BlobRef, Id, Responses, Session, SetError, SetResponse } from './types.ts';
+import { fileName } from './viewers/file_name.ts';
 
 const CORE = 'urn:ietf:params:jmap:core';
 const MAIL = 'urn:ietf:params:jmap:mail';
@@ -222,7 +223,7 @@ export async function upload(
 }
 
 export function blobUrl({ accountId, blobId, name, type }: BlobRef): string {
-  return pathOf(loadedSession().downloadUrl, { accountId, blobId, name: name ?? 'file', type });
+  return pathOf(loadedSession().downloadUrl, { accountId, blobId, name: fileName({ name, type }), type });
 }
 
 export async function fetchBlob(file: BlobRef): Promise<Blob> {

@@ -15,7 +15,7 @@ export interface Attachment extends BlobRef {
 const SAVE_MS = 60_000; // time that the browser has to save a download
 
 export async function bytesOf(file: Attachment): Promise<Uint8Array<ArrayBuffer>> {
-  return file.bytes ?? new Uint8Array(await (await fetchBlob({ ...file, name: fileName(file) })).arrayBuffer());
+  return file.bytes ?? new Uint8Array(await (await fetchBlob(file)).arrayBuffer());
 }
 
 /* Downloads a file from the current node.  A blob: URL has the origin of the page, so its type must not be one that runs. */
@@ -44,7 +44,7 @@ export function File({ file, label, class: kind, children }: FileProps): JSX.Ele
   }
 
   return (
-    <a href={blobUrl({ ...file, name })} download={name} class={kind} aria-label={label} title={label} onClick={onClick}>
+    <a href={blobUrl(file)} download={name} class={kind} aria-label={label} title={label} onClick={onClick}>
       {children}
     </a>
   );

@@ -55,7 +55,7 @@ function Thumbnail({ file }: { file: Attachment }): JSX.Element | null {
 
   if (kindOf(file) !== 'image' || typeOf(file) === SVG || file.size > THUMBNAIL_MAX || failures === 2) return null;
   if (failures || file.bytes || failoverHost()) return <FetchedThumbnail file={file} onError={() => setFailures(2)} />;
-  return <img src={blobUrl({ ...file, name: fileName(file) })} alt="" loading="lazy" onError={() => setFailures(1)} />;
+  return <img src={blobUrl(file)} alt="" loading="lazy" onError={() => setFailures(1)} />;
 }
 
 function Tile({ file, open }: { file: Attachment; open: () => unknown }): JSX.Element {
