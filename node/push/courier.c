@@ -116,7 +116,7 @@ static void deliver(struct push_service *s, struct queued_push *m)
 		pthread_mutex_lock(&c->lock);
 		if (f == FAIL_NONE)
 			c->failures = 0;
-		else if (f != FAIL_NOTFOUND)
+		else if (f == FAIL_LATER || (f != FAIL_NOTFOUND && push_is_state_change(payload)))
 			note_failure(c, s->origin, m->user, &why);
 		if (f != FAIL_LATER || !push_is_state_change(payload) || !await_retry(c, n, retry_after_s)) /* (C3) */
 			break;

@@ -28,7 +28,7 @@ class Once(unittest.TestCase):
         self.client = PushClient(node, self.service, ADA)
         self.endpoint = self.client.subscribe()
         for other in others:
-            until(f"{other.name} has the verified subscription", lambda: any(
+            until(f"{other.name} has the verified subscription", lambda other=other: any(
                 each["verificationCode"] for each in PushClient(other, self.service, ADA).call("PushSubscription/get")["list"]))
 
     def deliveries(self):

@@ -19,6 +19,7 @@ def make(name, **more):
 
 def login(node, user=ADA, agent=FIREFOX, **more):
     browser = Browser(node)
+    browser.agent = agent
     assert browser.post("/api/login", {"user": user, "password": PASSWORDS[user], **more}, User_Agent=agent)[0] == 200
     return browser
 
@@ -27,7 +28,7 @@ def ask(node, browser):
     """Returns the response of /api/me at this node, or None if it refuses the browser's cookie."""
     there = Browser(node)
     there.cookie = browser.cookie
-    status, me = there.post("/api/me", {}, User_Agent=FIREFOX)
+    status, me = there.post("/api/me", {}, User_Agent=browser.agent)
     assert status in (200, 401), me
     return me if status == 200 else None
 
@@ -61,7 +62,7 @@ class Sessions(unittest.TestCase):
             node.start()
         cluster.heal_now(north, south)
         for node in north, south:
-            until(f"{node.name} lists one", lambda: list(sessions(node)) == ids[:1])
+            until(f"{node.name} lists one", lambda node=node: list(sessions(node)) == ids[:1])
             self.assertEqual([bool(ask(node, browser)) for browser in (kept, ended, logged_out)], [True, False, False])
         south.cli("logout", ADA)
         until("all have ended", lambda: not sessions(north) and not ask(north, kept))

@@ -2,6 +2,7 @@
 
 import gzip
 import pathlib
+import re
 
 from case import NodeCase
 from support.web_session import Browser
@@ -42,3 +43,11 @@ class WebFiles(NodeCase):
         [catalogue] = BUILT.glob("de.*.js")
         self.assertIn("immutable", self.get(catalogue.name)[0].getheader("Cache-Control"))
         self.assertEqual(self.get("mail.js")[0].getheader("Cache-Control"), "no-cache")
+
+    def test_the_service_worker_is_never_stale_and_names_every_part_of_webmail(self):
+        response, script = self.get("service_worker.js")
+        self.assertEqual(response.getheader("Cache-Control"), "no-cache")
+        cached = set(re.search(r'"([^"]* mail\.js [^"]*)"', script.decode())[1].split())
+        imported = {name for file in cached if file.endswith(".js")
+                    for name in re.findall(r'"\./([\w.-]+\.[A-Z2-7]{8}\.\w+)"', (BUILT / file).read_text())}
+        self.assertLess(imported | {"mail.html", "mail.css", "message.html"}, cached)

@@ -2,7 +2,8 @@
 import { browse, check, login, open, please, same } from './browser.mjs';
 import { choose, folder, row, shown, status } from './mail.mjs';
 
-const databases = (page) => page.evaluate(async () => (await indexedDB.databases()).length);
+const databases = (page) =>
+  page.evaluate(async () => (await indexedDB.databases()).filter(({ name }) => name === 'posthorn-mail').length);
 
 async function until(condition) {
   while (!(await condition())) await new Promise((resolve) => setTimeout(resolve, 100));

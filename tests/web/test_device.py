@@ -29,7 +29,8 @@ class Device(BrowserCase):
 
     def test_new_mail_is_announced_while_the_page_is_closed(self):
         service = self.enterContext(PushService())
-        node = self.enterContext(Cluster("north", make=lambda name: make(name, settings=ALLOW, serve_env=service.env))).members[0]
+        cluster = self.enterContext(Cluster("north", make=lambda name: make(name, settings=ALLOW, serve_env=service.env)))
+        node = cluster.members[0]
         node.deliver(message("old news"))
         endpoint = service.subscribe(PushClient(node, service, ADA).vapid_key)
         relayed = node.folder / "push-message"

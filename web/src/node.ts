@@ -184,11 +184,15 @@ export function useQuery<T>(load: () => Promise<T>): Query<T> {
     try {
       setState({ result: await load() });
     } catch (error) {
-      if (!unreachable.get()) setState(({ result }) => ({ result, error: messageOf(error) }));
+      // Above a result, the banner says enough.
+      setState(({ result }) => ({ result, error: result !== undefined && unreachable.get() ? undefined : messageOf(error) }));
     }
   }, [load]);
 
-  useEffect(() => setState({}), [load]);
+  useEffect(() => {
+    setState({});
+    if (unreachable.get()) reload(); // saved mail may answer
+  }, [reload]);
   useEffect(() => {
     if (!isUnreachable) reload();
   }, [reload, isUnreachable]);

@@ -1,6 +1,6 @@
 /* The settings that apply to this browser only: notifications, offline mail, and installation as an app. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 
 import { eraseSavedMail, isAllowed, type Permission, saveLogin, setAllowed } from '../../device_storage.ts';
 import { date } from '../../format.ts';
@@ -13,7 +13,7 @@ import { loadSession, session } from '../jmap.ts';
 import { savingError } from '../offline/saved_mail.ts';
 import { installOffer, startSavingMail, subscriptionError } from '../offline/start.ts';
 import { serverKeyOf, subscribe, unsubscribe } from '../offline/subscription.ts';
-import { savedCount } from '../offline/sync.ts';
+import { savedCount, syncSavedMail } from '../offline/sync.ts';
 import { startWorker } from '../offline/worker.ts';
 
 interface SwitchProps {
@@ -47,7 +47,8 @@ function Switch({ permission, person, label, hint, status, laterError, turnOn, t
         label={label}
         hint={hint}
         checked={isOn}
-        disabled={isBusy}
+        aria-busy={isBusy}
+        onClick={(event: Event) => isBusy && event.preventDefault()} // `disabled` would drop the focus
         onChange={(event) => change(event.currentTarget.checked)}
       />
       <p class="quiet" role="status">
@@ -93,6 +94,10 @@ function Notifications({ person }: { person: Me }): JSX.Element {
 function OfflineMail({ person }: { person: Me }): JSX.Element {
   const count = savedCount.use();
   const error = savingError.use();
+
+  useEffect(() => {
+    syncSavedMail(); // for a current count
+  }, []);
 
   async function turnOn(): Promise<void> {
     await startWorker();
