@@ -40,7 +40,7 @@ class WebFiles(NodeCase):
         self.assertEqual(self.get("mail.js", If_None_Match=tag)[0].status, 200)
 
     def test_only_files_named_by_their_content_are_cached_for_good(self):
-        [catalogue] = BUILT.glob("de.*.js")
+        catalogue = min(BUILT.glob("de.*.js"))
         self.assertIn("immutable", self.get(catalogue.name)[0].getheader("Cache-Control"))
         self.assertEqual(self.get("mail.js")[0].getheader("Cache-Control"), "no-cache")
 
