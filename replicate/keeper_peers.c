@@ -64,6 +64,7 @@ void keeper_forget_peers(struct keeper *k)
 
 void keeper_forget_past(struct keeper *k)
 {
+	k->threader_is_stale = true;
 	if (!k->durable || !keeper_is_idle(k))
 		return;
 	keeper_tell_rest(k);

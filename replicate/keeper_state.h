@@ -146,6 +146,7 @@ struct keeper {
 	int64_t arrival_ends;              /* steady: the deadline of keeper_is_arriving; 0: no login waits */
 	int64_t thin_duty_at;              /* steady: keeper_do_thin_duty is due; 0: it is not */
 	struct threader *threader;         /* NULL: no reply has come yet */
+	bool threader_is_stale;            /* its index may have purged mail, so the next reply builds another */
 	bool ticking;
 	struct keeper *tick_prev, *tick_next; /* in env->ticking */
 	struct writer_habit habits[WRITER_HABITS];

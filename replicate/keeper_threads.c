@@ -62,6 +62,9 @@ bool keeper_thread_messages(struct keeper *k, struct flight *p)
 
 	if (p->is_threaded || !k->env->threading || home_format(k->tip) < 2 || !threader_concerns(p->op))
 		return false; /* format 1 has no tables */
+	if (k->threader_is_stale)
+		threader_destroy(&k->threader);
+	k->threader_is_stale = false;
 	if (!k->threader) {
 		k->env->rng->fill(k->env->rng, (uint8_t *)&seed, sizeof(seed));
 		k->threader = threader_create(k->env->threading, view_str(k->user), seed);

@@ -6,19 +6,17 @@
 
 #include "lib/base/banned.h"
 
-#define CATCH_UP_MS                                                                                                    \
-	5000 /* a reply waits this long for mail whose headers are in no cache; the next goes on from there */
-#define REWIND_MS  60000 /* between attempts to read the messages that were missing */
-#define SAVE_MIN   1024u /* messages that are cheap to look at again; a smaller account has no file */
-#define SAVE_SHARE 32u   /* … or this fraction of the index, so that saving costs a constant per message */
+#define CATCH_UP_MS 5000  /* a reply waits this long for uncached headers; the next goes on from there */
+#define REWIND_MS   60000 /* between attempts to read the messages that were missing */
+#define SAVE_MIN    1024u /* messages that are cheap to look at again; a smaller account has no file */
+#define SAVE_SHARE  32u   /* … or this fraction of the index, so that saving costs a constant per message */
 
 struct threader {
 	const struct threader_host *host;
 	struct view user;
 	struct thread_index *index;
 	struct thread_table table;
-	struct home
-		*indexed; /* a state that is all in the index; NULL: each mailbox must be compared with its cursor */
+	struct home *indexed; /* a state that is all in the index; NULL: check each mailbox's cursor */
 	bool is_loaded;
 	size_t n_unsaved;   /* messages looked at since the index was loaded or saved */
 	int64_t rewound_ms; /* steady */
@@ -142,15 +140,17 @@ static bool index_message(struct threading *g, const struct message *m)
 {
 	struct thread_entry e;
 	struct ordering o;
+	bool is_read;
 
 	g->t->n_unsaved++;
 	if (thread_index_find_message(g->t->index, thread_table_key(&m->blob)))
 		return true;
-	if (!read_ordering(g, m, &o))
+	is_read = read_ordering(g, m, &o);
+	g->is_late = steady_ms(g->t) >= g->end_ms; /* a read that fails takes time too */
+	if (!is_read)
 		return false;
 	e = entry_of(&m->blob, &o);
 	thread_index_add(g->t->index, &e);
-	g->is_late = steady_ms(g->t) >= g->end_ms;
 	return true;
 }
 

@@ -1,15 +1,19 @@
 """A reply joins its parent's thread when it enters the account, and keeps that id everywhere."""
 
 import base64
+import hashlib
 import random
 import re
+import smtplib
 import unittest
 
 from case import ADA, BOB
 from nodes import Cluster, Member, until
 from program.test_jmap import Client, node_with_https
 from support.backups import Place, begin_from
+from support.clock_offset import Later
 from support.laptop_case import old_member
+from support.sending_node import Sender
 
 LARGE = base64.encodebytes(random.Random(1).randbytes(80_000)).decode().replace("\n", "\r\n")
 
@@ -130,6 +134,39 @@ class OneNode(unittest.TestCase):
             self.node.deliver(reply(name, parent))
             self.assertEqual(file.read_bytes() == content, content == saved)
         self.assertEqual(groups(imap_threads(self.node, "INBOX", "Archive")), ["a b c d e"])
+
+    def test_a_purged_message_leaves_the_index(self):
+        purged = mail("secret")
+        key = hashlib.sha1(b"blob %d\0%s" % (len(purged), purged)).digest()[:8]
+        append(self.node, "Archive", purged)
+        append(self.node, "Junk", mail("filler"))
+        for _ in range(11):
+            self.node.do("COPY", "1:*", "Junk", mailbox="Junk")
+        self.node.deliver(reply("a", "unknown"))
+        file, = (self.node.data / "threads").iterdir()
+        self.assertIn(key, file.read_bytes())
+        self.node.cli("purge", ADA, "Archive", "1")
+        until("the file is removed", lambda: not file.exists())
+        self.node.deliver(reply("b", "a"))
+        self.assertNotIn(key, file.read_bytes())
+
+
+class Smtp(unittest.TestCase):
+    def test_inbound_and_submitted_replies_and_their_sent_copies_join(self):
+        later = self.enterContext(Later(waits=True))
+        node, = self.enterContext(Cluster("north", make=lambda name: Sender(name, serve_env=later.env))).members
+        for user in ADA, BOB:
+            node.deliver(mail("a"), reply("b", "a"), user=user)
+        with smtplib.SMTP("127.0.0.1", node.port["smtp"], local_hostname="client.example") as client:
+            client.sendmail("p@example.net", [ADA, BOB], reply("c", "b"))
+        node.send(reply("d", "c").replace(b"p@example.net", ADA.encode()), to=[BOB])
+
+        def is_filed():
+            later.go_on(5)
+            return node.names(mailbox="Sent")
+        until("the node has filed its copy", is_filed)
+        self.assertEqual(groups(imap_threads(node, "INBOX", "Junk", "Sent")), ["a b c d"])
+        self.assertEqual(groups(imap_threads(node, "INBOX", "Junk", user=BOB)), ["a b c d"])
 
 
 class SeveralNodes(unittest.TestCase):

@@ -3,6 +3,7 @@
  * The store commits when the test says so, and the loop turns when the test says so: nothing happens by itself. */
 #include "replicate/keeper.h"
 
+#include "mailbox/mime/threader.h"
 #include "store_help.h"
 #include "unit.h"
 
@@ -486,11 +487,57 @@ static void a_large_message_is_cut_by_a_job_and_keeps_its_place(void **state)
 	buf_finish(&text);
 }
 
+static void load_no_index(const struct threader_host *h, struct view name, struct buf *out)
+{
+	(void)h;
+	(void)name;
+	(void)out;
+}
+
+static void a_reply_joins_a_parent_that_is_not_durable_yet(void **state)
+{
+	const struct view parent = VIEW("Subject: offer\r\nMessage-ID: <a@x>\r\n\r\n");
+	const struct view reply = VIEW("Subject: Re: offer\r\nReferences: <lost@x> <a@x>\r\n\r\n");
+	const struct oid reply_id = object_id(OBJECT_BLOB, reply);
+	struct keep_test *t = *state;
+	const struct threader_host host = { .store = t->store, .clock = t->env.clock, .load = load_no_index };
+	struct thread_table table = { 0 };
+	uint8_t thread[THREAD_ID_LEN];
+	struct answer *first, *second;
+	struct ordering of_parent;
+	struct source source;
+	struct buf ordering;
+
+	t->env.format = FORMAT_PARTS;
+	t->env.threading = &host;
+	t->keeper = keeper_create(&t->env, VIEW("ada@example.org"));
+	settle(t);
+	first = deliver_text(t, parent);
+	second = deliver_text(t, reply);
+	(void)runq_wait(&t->loop); /* the job has decided, and the store has not committed */
+	assert_int_equal(t->n_answers, 0);
+	settle(t);
+	assert_int_equal(first->uid, 1);
+	assert_int_equal(second->uid, 2);
+
+	buf_init(&ordering, SIZE_MAX);
+	ordering_build(parent, &ordering);
+	assert_int_equal(ordering_open(buf_view(&ordering), &of_parent), FAIL_NONE);
+	source_blocking(&source, t->store);
+	assert_int_equal(thread_table_read_all(&table, keeper_home(t->keeper), &source, NULL), FAIL_NONE);
+	assert_true(thread_table_find(&table, thread_table_key(&reply_id), thread));
+	assert_memory_equal(thread, of_parent.thread.at, THREAD_ID_LEN);
+	thread_table_finish(&table);
+	buf_finish(&ordering);
+	keeper_destroy(&t->keeper); /* it borrows `host` */
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(changes_of_one_table_need_not_wait_for_the_disk, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_large_message_is_cut_by_a_job_and_keeps_its_place, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_reply_joins_a_parent_that_is_not_durable_yet, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_new_user_gets_mailboxes_before_anybody_sees_the_state, setup, teardown),
 		cmocka_unit_test_setup_teardown(an_answer_waits_for_the_disk_and_so_does_what_is_shown, setup, teardown),
 		cmocka_unit_test_setup_teardown(refusals_and_ops_without_effect_wait_for_those_before_them, setup, teardown),
