@@ -10,7 +10,8 @@
 
 #include "lib/base/banned.h"
 
-#define CHECK_S 5
+#define CHECK_S        5
+#define SNOOZE_KEPT_MS 60000
 
 /* A finding of the last run. */
 struct seen {
@@ -27,8 +28,10 @@ struct health_monitor {
 	struct seen *seen;
 	size_t n_seen;
 	struct health_mail mail;
-	pthread_mutex_t lock; /* protects `backup` */
+	pthread_mutex_t lock; /* protects the fields below */
 	struct backup_outcome backup;
+	struct failure snooze;
+	int64_t snooze_noted_ms; /* monotonic clock */
 };
 
 static char *key_of(const struct health_finding *f)
@@ -155,4 +158,23 @@ struct backup_outcome health_monitor_backup(struct health_monitor *m)
 	outcome = m->backup;
 	pthread_mutex_unlock(&m->lock);
 	return outcome;
+}
+
+void health_monitor_note_snooze(struct health_monitor *m, const struct failure *why)
+{
+	pthread_mutex_lock(&m->lock);
+	m->snooze = *why;
+	m->snooze_noted_ms = m->ctx.host->clock->steady_ms(m->ctx.host->clock);
+	pthread_mutex_unlock(&m->lock);
+}
+
+struct failure health_monitor_snooze(struct health_monitor *m)
+{
+	struct failure why = { 0 };
+
+	pthread_mutex_lock(&m->lock);
+	if (m->ctx.host->clock->steady_ms(m->ctx.host->clock) - m->snooze_noted_ms < SNOOZE_KEPT_MS)
+		why = m->snooze;
+	pthread_mutex_unlock(&m->lock);
+	return why;
 }

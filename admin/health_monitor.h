@@ -36,4 +36,9 @@ struct backup_outcome {
 void health_monitor_note_backup(struct health_monitor *m, const struct backup_outcome *outcome);
 struct backup_outcome health_monitor_backup(struct health_monitor *m);
 
+/* Notes a lasting failure to return snoozed mail.  It expires after a minute, so each retry notes it.  Any thread. */
+void health_monitor_note_snooze(struct health_monitor *m, const struct failure *why);
+/* Returns that failure; its class is FAIL_NONE if there is none.  Any thread. */
+struct failure health_monitor_snooze(struct health_monitor *m);
+
 #endif

@@ -3,6 +3,7 @@
 #include <sys/statvfs.h>
 
 #include "admin/health_checks.h"
+#include "admin/health_monitor.h"
 #include "lib/base/clock_trust.h"
 #include "lib/base/units.h"
 #include "objstore/repair.h"
@@ -270,6 +271,18 @@ static void check_filters(struct health *h)
 	}
 }
 
+static void check_snoozing(struct health *h)
+{
+	const struct failure why = health_monitor_snooze(h->ctx->host->health);
+
+	if (why.class != FAIL_NONE)
+		health_fix(h,
+			   health_report(h, HEALTH_SNOOZE_FAILING, VIEW_NONE,
+					 "snoozed mail cannot be returned to INBOX: %s", why.text),
+			   "see snooze-failed in the log for the user, and remove the cause; the node retries "
+			   "automatically");
+}
+
 void health_check_node(struct health *h)
 {
 	if (!h->status.running)
@@ -303,6 +316,8 @@ void health_check_node(struct health *h)
 					 h->status.push.text),
 			   "see push-failed in the log; check the clock, and that this node may connect to port 443 of "
 			   "other hosts");
+	if (h->ctx->host->health)
+		check_snoozing(h);
 	check_filters(h);
 	check_free_space(h);
 	check_hold_disk(h);

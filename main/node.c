@@ -374,12 +374,17 @@ static enum fail begin(struct serving *s, struct conf *conf, struct failure *why
 	return f;
 }
 
+static void report_snooze_failure(struct node *n, const struct failure *why)
+{
+	health_monitor_note_snooze(n->host->health, why);
+}
+
 static void forget_past(void *ctx, struct view user)
 {
-	thread_files_remove(((struct node *)ctx)->threading, user);
 	struct node *n = ctx;
 
 	node_forget_past(n, user);
+	thread_files_remove(n->threading, user);
 	indexing_forget(n->indexing, user);
 }
 
@@ -481,8 +486,9 @@ static void start(struct serving *s, const struct conf *conf)
 						    .forwards_junk = host_forwards_junk,
 						    .deliver = host_bring });
 	n->upkeep = upkeep_start(n, s->scheduler);
-	n->waking = waking_start(n);
 	health_monitor_create(n->host, s->scheduler);
+	s->waking = (struct waking_owner){ n, report_snooze_failure };
+	n->waking = waking_start(&s->waking);
 	for (unsigned i = 0; i < n->n_workers; i++)
 		worker_start(&n->workers[i]);
 	s->backups = backup_hourly_start(n->host, s->scheduler);

@@ -6,6 +6,7 @@
 
 #include "lib/net/accept.h"
 #include "node/node_state.h"
+#include "node/waking.h"
 #include "replicate/cluster/host.h"
 
 struct serving { /* the node, and what only its main thread touches */
@@ -15,6 +16,7 @@ struct serving { /* the node, and what only its main thread touches */
 	const struct conf *conf; /* as it was at the start */
 	struct forgetting *forgetting;
 	struct message_ids *purged; /* since the start; any thread */
+	struct waking_owner waking;
 	struct ev_loop *loop;
 	ev_signal terminate, interrupt, reload;
 	ev_timer certificate; /* once a day */

@@ -14,18 +14,21 @@
 #define TURNS_MAX   6     /* in a large cluster, the other nodes share the last turn */
 #define CLOCK_MS    10000 /* between looks at the clock, which may be set, or stop while the machine sleeps */
 #define CANCEL_MS   60000 /* a time is stored before its message is moved, so it is kept this long without one */
+#define FAILING_MS  60000 /* shorter failures are no health finding */
 #define NOTHING_DUE INT64_MAX
 
 /* What is remembered of an account between visits. */
 struct sleeper {
 	struct oid commit;
 	struct snoozes snoozes;
-	bool is_unchecked;    /* for duplicates (W4), since `snoozes` was read */
-	bool has_failed;      /* the last visit, which was logged */
-	int64_t due_since_ms; /* steady: since when `snoozes` has had work; 0: it has none */
+	bool is_unchecked;        /* for duplicates (W4), since `snoozes` was read */
+	bool is_logged;           /* the current failure */
+	int64_t failing_since_ms; /* steady; 0: the last visit has succeeded */
+	int64_t due_since_ms;     /* steady: since when `snoozes` has had work; 0: it has none */
 };
 
 struct wake_visit {
+	const struct waking_owner *owner;
 	struct node *node;
 	struct view user;
 	struct sleeper *sleeper;
@@ -127,7 +130,16 @@ static enum fail find_due(struct wake_visit *v, struct due_mail *due)
 	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
 }
 
-/* FAIL_EXISTS: another node was first, or the user has chosen another time. */
+static bool is_announced(const struct snoozes *all, const struct snooze *waiting)
+{
+	for (const struct snooze *s = waiting; s < all->at + all->n && oid_equal(&s->message, &waiting->message); s++)
+		if (s->kind == SNOOZE_WOKE && s->until == waiting->until)
+			return true;
+	return false;
+}
+
+/* A retry must not change the table again: each change brings a visit, and makes the other nodes wait anew (W2).
+ * FAIL_EXISTS: another node was first, or the user has chosen another time. */
 static enum fail announce_wake(struct wake_visit *v, const struct due_mail *due, struct snooze_edits *edits)
 {
 	for (size_t i = 0; i < v->snoozes->n; i++) {
@@ -136,7 +148,8 @@ static enum fail announce_wake(struct wake_visit *v, const struct due_mail *due,
 		if (!due->is_there[i])
 			continue;
 		snooze_edits_add(edits, '?', s);
-		snooze_edits_add(edits, '+', &(struct snooze){ s->message, SNOOZE_WOKE, s->until });
+		if (!is_announced(v->snoozes, s))
+			snooze_edits_add(edits, '+', &(struct snooze){ s->message, SNOOZE_WOKE, s->until });
 	}
 	return apply_edits(v, edits);
 }
@@ -367,7 +380,9 @@ static enum fail update_sleeper(struct wake_visit *v)
 	if (f != FAIL_NONE)
 		return f;
 	snoozes_finish(&s->snoozes);
-	*s = (struct sleeper){ .snoozes = read, .is_unchecked = true };
+	s->snoozes = read;
+	s->is_unchecked = true;
+	s->due_since_ms = 0;
 	return FAIL_NONE;
 }
 
@@ -408,6 +423,28 @@ static void log_failure(const struct wake_visit *v)
 	log_end(&l);
 }
 
+/* FAIL_LATER is usually transient, so it is logged only if it lasts. */
+static void note_outcome(const struct wake_visit *v, enum fail f)
+{
+	struct sleeper *s = v->sleeper;
+	bool is_lasting;
+
+	if (f == FAIL_NONE) {
+		s->failing_since_ms = 0;
+		s->is_logged = false;
+		return;
+	}
+	if (s->failing_since_ms == 0)
+		s->failing_since_ms = v->now_ms;
+	is_lasting = v->now_ms - s->failing_since_ms >= FAILING_MS;
+	if (!s->is_logged && (f != FAIL_LATER || is_lasting)) {
+		log_failure(v);
+		s->is_logged = true;
+	}
+	if (is_lasting)
+		v->owner->report_failure(v->node, &v->why);
+}
+
 static void visit_commit(struct wake_visit *v, const struct directory *d, const struct oid *commit, int64_t *next_ms)
 {
 	enum fail f;
@@ -419,9 +456,7 @@ static void visit_commit(struct wake_visit *v, const struct directory *d, const 
 		f = visit_home(v, d, next_ms);
 	home_unref(&v->home);
 	v->sleeper->commit = f == FAIL_NONE ? *commit : (struct oid){ 0 };
-	if (f != FAIL_NONE && f != FAIL_LATER && !v->sleeper->has_failed) /* FAIL_LATER is transient */
-		log_failure(v);
-	v->sleeper->has_failed = f != FAIL_NONE && f != FAIL_LATER;
+	note_outcome(v, f);
 }
 
 /* All accounts look at the clock at the same instants, so that an idle node wakes up seldom. */
@@ -445,9 +480,10 @@ static void forget_sleeper(void *ctx, void *own)
 
 static int64_t look_at_sleeper(void *ctx, struct view user, void **own)
 {
-	struct node *n = ctx;
+	const struct waking_owner *owner = ctx;
+	struct node *n = owner->node;
 	struct sleeper *s = *own ? *own : mem_zalloc(sizeof(*s));
-	struct wake_visit v = { .node = n, .user = user, .sleeper = s, .snoozes = &s->snoozes };
+	struct wake_visit v = { .owner = owner, .node = n, .user = user, .sleeper = s, .snoozes = &s->snoozes };
 	struct directory *d = node_directory(n);
 	int64_t next_ms = WATCH_NEVER;
 	char ref[REF_NAME_MAX + 1];
@@ -467,17 +503,17 @@ static int64_t look_at_sleeper(void *ctx, struct view user, void **own)
 	*own = is_needed ? s : NULL;
 	if (is_needed)
 		return next_ms < next_look_ms(&v) ? next_ms : next_look_ms(&v);
-	forget_sleeper(n, s);
+	forget_sleeper(ctx, s);
 	return WATCH_NEVER;
 }
 
-struct watch *waking_start(struct node *n)
+struct watch *waking_start(struct waking_owner *owner)
 {
-	return watch_start(&(struct watch_owner){ .host = n->host,
+	return watch_start(&(struct watch_owner){ .host = owner->node->host,
 						  .traits = ACCOUNT_SNOOZES,
 						  .look = look_at_sleeper,
 						  .forget = forget_sleeper,
-						  .ctx = n,
+						  .ctx = owner,
 						  .soon_ms = SOON_MS,
 						  .rest_ms = REST_MS });
 }

@@ -4,10 +4,11 @@ import datetime
 import time
 import unittest
 
-from case import message
+from case import ADA, message
 from nodes import Cluster, Member, until
 from program.test_jmap import Client
 from support.clock_offset import Later
+from support.corruption import damage_objects, git
 
 HOUR_S = 3600
 
@@ -96,6 +97,19 @@ class Snooze(unittest.TestCase):
         self.later.go_on(600)
         self.await_inbox(node, "bcd")  # so the node has looked at both times
         self.assertEqual(subjects(node, "Snoozed"), ["a"])
+
+    def test_a_lasting_failure_is_a_health_finding(self):
+        node, = self.begin("north")
+        snooze(node, {"a": utc(HOUR_S)})
+        self.assertNotIn("snooze-failing", node.health())
+        node.cli("checkpoint")
+        node.stop()
+        damage_objects(node, git(node, "ls-tree", "-r", f"refs/mail/{ADA}:.snoozed").split()[2])
+        node.start()
+        until("the failure is logged", lambda: "snooze-failed" in node.log())
+        self.later.go_on(120)
+        until("a finding", lambda: "snooze-failing" in node.health())
+        self.assertEqual(node.log().count("snooze-failed"), 1)
 
     def test_another_node_wakes_it_if_the_first_is_gone(self):
         north, south = self.begin("north", "south")
