@@ -1,31 +1,19 @@
 """Settings in JMAP: the vacation response (RFC 8621 8) and quotas (RFC 9425)."""
 
-import json
-import pathlib
-import shutil
 import smtplib
-import subprocess
 import unittest
 
 from case import ADA, BOB, message
 from nodes import Cluster, until
+from support.web_modules import evaluate
 from test_jmap import Client, node_with_https
 
-RULES = pathlib.Path(__file__).parents[2] / "web/src/rules.ts"
 FILTER = {"field": "subject", "text": "club", "then": "move", "folder": "Club"}
 
 
 def pages(expression, given):
     """Returns what the web client's script produces from `given`."""
-    if not (shutil.which("node") and shutil.which("esbuild")):
-        raise unittest.SkipTest("needs nodejs")
-    source = (f"import {{ readScript, writeScript }} from {json.dumps(str(RULES))}; import fs from 'fs';"
-              f"const given = JSON.parse(fs.readFileSync(0)); console.log(JSON.stringify({expression}))")
-    code = subprocess.run(["esbuild", "--bundle", "--platform=node", "--format=esm"], input=source, text=True, check=True,
-                          capture_output=True).stdout
-    done = subprocess.run(["node", "--input-type=module", "-e", code], input=json.dumps(given), text=True, check=True,
-                          capture_output=True)
-    return json.loads(done.stdout)
+    return evaluate("rules.ts", f"(({{ readScript, writeScript }}) => {expression})(m)", given)
 
 
 class Settings(unittest.TestCase):

@@ -17,5 +17,5 @@ def evaluate(module, expression, given=None):
               f"const given = JSON.parse(fs.readFileSync(0)); console.log(JSON.stringify({expression}))")
     code = subprocess.run(["esbuild", "--bundle", "--platform=node", "--format=esm"], input=source, text=True, check=True,
                           stdout=subprocess.PIPE).stdout
-    return json.loads(subprocess.run(["node", "--input-type=module", "-e", code], input=json.dumps(given), text=True, check=True,
-                                     stdout=subprocess.PIPE).stdout)
+    return json.loads(subprocess.run(["node", "--input-type=module", "-e", code], input=json.dumps(given), text=True,
+                                     check=True, stdout=subprocess.PIPE).stdout)

@@ -1,12 +1,8 @@
 """How the composer reads what people type and paste.  These modules need no browser."""
 
-import json
-import pathlib
-import shutil
-import subprocess
 import unittest
 
-SOURCES = pathlib.Path(__file__).parents[2] / "web/src/mail/compose"
+from support.web_modules import evaluate
 
 ADA, BEN = "ada@example.org", "ben@example.net"
 LISTS = {
@@ -40,16 +36,10 @@ ANNOUNCEMENTS = {
 }
 
 
-@unittest.skipUnless(shutil.which("node") and shutil.which("esbuild"), "node or esbuild is not installed")
 class ComposeText(unittest.TestCase):
     def evaluate(self, module, function, inputs):
         """Returns the results of a JavaScript function, in which `m` is the module."""
-        source = (f"import * as m from {json.dumps(str(SOURCES / module))};"
-                  f"console.log(JSON.stringify({json.dumps(list(inputs))}.map({function})))")
-        code = subprocess.run(["esbuild", "--bundle", "--format=esm"], input=source, text=True, check=True,
-                              capture_output=True).stdout
-        return json.loads(subprocess.run(["node", "--input-type=module"], input=code, text=True, check=True,
-                                         capture_output=True).stdout)
+        return evaluate(f"mail/compose/{module}", f"given.map({function})", list(inputs))
 
     def test_lists_become_addresses(self):
         for (text, wanted), found in zip(LISTS.items(), self.evaluate("addresses.ts", "m.parseAddresses", LISTS), strict=True):

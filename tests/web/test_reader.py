@@ -1,37 +1,21 @@
 """Reading a conversation (see test_pages.py); the pure logic runs without a browser."""
 
 import json
-import pathlib
-import shutil
-import subprocess
-import sys
 import unittest
 
 from case import ADA, BOB
 from nodes import Cluster
+from program.test_jmap import Client
 from support.list_server import ALLOW, ListServer
+from support.web_modules import evaluate
 from test_fidelity import BrowserCase
 from test_pages import Flow, make, url_of
 
-sys.path.append(str(pathlib.Path(__file__).parents[1] / "program"))
-from test_jmap import Client  # noqa: E402
 
-READER = pathlib.Path(__file__).parents[2] / "web/src/mail/reader"
-
-
-def evaluate(module, expression, cases):
-    """Returns `expression` for each of `cases`, as `given`.  The exports of the module are in `m`."""
-    source = (f"import * as m from {json.dumps(str(READER / module))};"
-              f"console.log(JSON.stringify({json.dumps(cases)}.map((given) => {expression})))")
-    code = subprocess.run(["esbuild", "--bundle", "--format=esm"], input=source, text=True, check=True, capture_output=True)
-    return json.loads(subprocess.run(["node", "--input-type=module"], input=code.stdout, text=True, check=True,
-                                     capture_output=True).stdout)
-
-
-@unittest.skipUnless(shutil.which("node") and shutil.which("esbuild"), "node or esbuild is not installed")
 class Logic(unittest.TestCase):
     def check(self, module, expression, wanted):
-        self.assertEqual(dict(zip(wanted, evaluate(module, expression, list(wanted)), strict=True)), wanted)
+        results = evaluate(f"mail/reader/{module}", f"given.map((given) => {expression})", list(wanted))
+        self.assertEqual(dict(zip(wanted, results, strict=True)), wanted)
 
     def test_names_that_claim_to_be_someone_else(self):
         colleagues = json.dumps([{"name": name, "email": email} for name, email in (

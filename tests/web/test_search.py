@@ -7,8 +7,8 @@ import unittest
 
 from case import ADA, message
 from nodes import Cluster
-from support.web_modules import evaluate
 from program.test_jmap import Client
+from support.web_modules import evaluate
 from test_pages import MODULES, Flow, make, url_of
 
 PARSE = ("given.texts.map((text) => m.parseSearch(text, { folderIds: (name) => given.folders[name] ?? [], me: given.me,"
@@ -30,14 +30,16 @@ class Search(unittest.TestCase):
         cls.node = cls.enterClassContext(Cluster("north", make=make)).members[0]
         cls.node.deliver(with_file("invoice", "Ben <ben@example.net>", "Rechnung März.pdf", 200_000),
                          with_file("receipt", "Cleo <cleo@example.net>", "till.png", 2000),
-                         message("lunch on friday", "See notes.pdf at 12:30, https://example.net/menu\r\n"), message("friday lunch"))
+                         message("lunch on friday", "See notes.pdf at 12:30, https://example.net/menu\r\n"),
+                         message("friday lunch"))
         cls.node.do("STORE", str(cls.node.uid_of("friday lunch")), "+FLAGS", r"(\Flagged Work)")
         cls.node.do("MOVE", str(cls.node.uid_of("receipt")), "Archive")
         cls.client = Client(cls.node)
 
     def parse(self, texts):
         folders = {mailbox["role"]: [mailbox["id"]] for mailbox in self.client.call("Mailbox/get")["list"]}
-        return zip(texts, evaluate("mail/search/syntax.ts", PARSE, {"texts": list(texts), "folders": folders, "me": ADA}), strict=True)
+        results = evaluate("mail/search/syntax.ts", PARSE, {"texts": list(texts), "folders": folders, "me": ADA})
+        return zip(texts, results, strict=True)
 
     def subjects(self, parsed):
         ids = self.client.call("Email/query", filter=parsed.get("filter"))["ids"]
