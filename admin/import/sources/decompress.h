@@ -26,6 +26,9 @@ struct unpacker_member {
  * All calls fail with FAIL_CORRUPT if the file is damaged, truncated or encrypted. */
 FAIL_CHECK enum fail unpacker_open(int fd, const char *path, enum packing depth, struct unpacker **out,
 				   struct failure *why);
+/* The same with PACKING_ARCHIVE, in bounded memory, for a file that is not trusted.  FAIL_REFUSED, also from later
+ * calls: it is compressed by another method than deflate.  FAIL_FULL: its list of members or a header is too long. */
+FAIL_CHECK enum fail unpacker_open_untrusted(int fd, const char *path, struct unpacker **out, struct failure *why);
 /* Moves to the next member that is no directory; its name lives until the next call.  FAIL_NOTFOUND: there is none. */
 FAIL_CHECK enum fail unpacker_next(struct unpacker *u, struct unpacker_member *out, struct failure *why);
 /* Returns the next piece of the member, which lives until the next call.  A piece is 64 KiB, except for the last; an

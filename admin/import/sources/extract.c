@@ -135,7 +135,8 @@ enum fail extract_archive(struct folders *into, const char *path, struct extract
 	if (fd < 0)
 		return fail_errno(why, errno, "cannot open %s", path);
 	x.time = fstat(fd, &status) == 0 ? status.st_mtim.tv_sec : 0;
-	f = unpacker_open(fd, path, PACKING_ARCHIVE, &x.unpacker, why);
+	f = into->upload ? unpacker_open_untrusted(fd, path, &x.unpacker, why)
+			 : unpacker_open(fd, path, PACKING_ARCHIVE, &x.unpacker, why);
 	while (f == FAIL_NONE && (f = unpacker_next(x.unpacker, &found, why)) == FAIL_NONE) {
 		f = check_limits(&x, &found, why);
 		if (f == FAIL_NONE)

@@ -25,7 +25,8 @@ struct import_upload {
 };
 
 /* Opens the upload, which must outlive the source.  FAIL_NOTFOUND: it holds no mail.  FAIL_CORRUPT: the archive is
- * damaged.  FAIL_FULL, also from later calls: it exceeds a limit. */
+ * damaged.  FAIL_REFUSED: its compression method is not allowed.  FAIL_FULL, also from later calls: it exceeds a limit.
+ */
 FAIL_CHECK enum fail import_source_open_upload(struct import_upload *upload, struct import_source **out,
 					       struct failure *why);
 
