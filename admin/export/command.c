@@ -177,6 +177,18 @@ static void end_download(struct export *e)
 	zip_end(e->zip);
 }
 
+/* True if this node holds the user's mail, and the account has never had a state. */
+static bool is_unused_account(struct command_ctx *ctx, const char *user)
+{
+	struct directory *d = ctx->host->directory(ctx->host);
+	const bool is_held = directory_holds(d, identity_id(ctx->host->identity), view_str(user));
+	char ref[REF_NAME_MAX + 1];
+	struct oid head;
+
+	directory_unref(&d);
+	return is_held && command_head(ctx, user, ref, &head, NULL) == FAIL_NOTFOUND;
+}
+
 enum fail export_download(struct command_ctx *ctx, const char *user, struct failure *why)
 {
 	struct zip_writer zip;
@@ -188,8 +200,8 @@ enum fail export_download(struct command_ctx *ctx, const char *user, struct fail
 	zip_init(&zip, ctx);
 	buf_init(&e.octets, OBJECT_LEN_MAX);
 	buf_init(&e.omissions, OMISSIONS_MAX);
-	f = command_pin_home(ctx, user, PIN_EXPORT, e.source, &e.home, why);
-	if (f == FAIL_NONE)
+	f = is_unused_account(ctx, user) ? FAIL_NONE : command_pin_home(ctx, user, PIN_EXPORT, e.source, &e.home, why);
+	if (f == FAIL_NONE && e.home)
 		f = put_mailboxes(&e, export_mbox, why);
 	if (f == FAIL_NONE)
 		end_download(&e);

@@ -52,16 +52,33 @@ static struct limiter *limiter_of(const struct mail_transfer *t)
 	return t->node->requests->limiters[REQUEST_MAIL_TRANSFER];
 }
 
+/* False: the request is refused. */
+static bool find_user(struct mail_transfer *t, struct web_user *out)
+{
+	if (web_user_find(t->node, t->cookie, out))
+		return true;
+	t->refusal = 401;
+	(void)fail_with(&t->why, FAIL_REFUSED, API_NO_SESSION);
+	return false;
+}
+
+/* False: the request has been answered. */
+static bool may_proceed(struct http_exchange *x, const struct mail_transfer *t)
+{
+	if (http_is_answered(x))
+		return false;
+	if (t->refusal)
+		api_refuse(x, t->refusal, t->why.text);
+	return !t->refusal;
+}
+
 static void admit(void *ctx)
 {
 	struct mail_transfer *t = ctx;
 	struct web_user person;
 
-	if (!web_user_find(t->node, t->cookie, &person)) {
-		t->refusal = 401;
-		(void)fail_with(&t->why, FAIL_REFUSED, API_NO_SESSION);
+	if (!find_user(t, &person))
 		return;
-	}
 	if (limiter_acquire(limiter_of(t), person.session.user, &t->why) == FAIL_NONE)
 		t->user = arena_copy(&t->arena, person.session.user);
 	else
@@ -71,14 +88,8 @@ static void admit(void *ctx)
 
 static void admitted(struct http_exchange *x, void *ctx)
 {
-	const struct mail_transfer *t = ctx;
-
-	if (http_is_answered(x))
+	if (!may_proceed(x, ctx))
 		return;
-	if (t->refusal) {
-		api_refuse(x, t->refusal, t->why.text);
-		return;
-	}
 	page_note_login(x);
 	http_resume(x);
 }
@@ -301,10 +312,20 @@ void page_import_body(struct http_exchange *x, struct view piece)
 		transfer_receive(x, body, piece, api_refuse);
 }
 
-void page_import(struct http_exchange *x)
+static void check_session(void *ctx)
 {
-	struct mail_transfer *t = http_ctx(x);
+	struct web_user person;
 
+	if (find_user(ctx, &person))
+		web_user_finish(&person);
+}
+
+static void start_import(struct http_exchange *x, void *ctx)
+{
+	struct mail_transfer *t = ctx;
+
+	if (!may_proceed(x, t))
+		return;
 	(void)body_of(x);
 	t->file_name = view_head(autoconfig_query_param(x, "name", &t->arena), NAME_MAX);
 	t->import = (struct upload_import){ .ctx = &t->ctx,
@@ -313,4 +334,10 @@ void page_import(struct http_exchange *x)
 					    .progress = report_progress,
 					    .unreadable = note_unreadable };
 	stream_answer(x, &(struct stream_writer){ .type = "application/x-ndjson", .write = write_import, .ctx = t });
+}
+
+/* The session may have ended while the body came in. */
+void page_import(struct http_exchange *x)
+{
+	page_work(x, check_session, start_import, http_ctx(x));
 }

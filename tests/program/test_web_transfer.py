@@ -1,12 +1,15 @@
 """A user's own import and export: /api/import and /api/export."""
 
 import base64
+import bz2
 import contextlib
 import gzip
 import http.client
 import io
 import json
+import lzma
 import random
+import tarfile
 import unittest
 import urllib.parse
 import zipfile
@@ -21,11 +24,21 @@ MBOX = (b"From a@example.net Thu Nov 29 22:33:52 2001\nFrom: a@example.net\nSubj
         b"From b@example.net Fri Nov 30 08:00:00 2001\nFrom: b@example.net\nSubject: two\n\nHello.\n")
 
 
-def zipped(files):
+def zipped(files, method=zipfile.ZIP_DEFLATED):
     archive = io.BytesIO()
-    with zipfile.ZipFile(archive, "w", zipfile.ZIP_DEFLATED) as writer:
+    with zipfile.ZipFile(archive, "w", method) as writer:
         for name, content in files.items():
             writer.writestr(name, content)
+    return archive.getvalue()
+
+
+def tarred(files):
+    archive = io.BytesIO()
+    with tarfile.open(fileobj=archive, mode="w") as writer:
+        for name, content in files.items():
+            member = tarfile.TarInfo(name)
+            member.size = len(content)
+            writer.addfile(member, io.BytesIO(content))
     return archive.getvalue()
 
 
@@ -115,6 +128,44 @@ class Transfer(unittest.TestCase):
         self.assertIn("truncated", self.user.upload(zipped({"a": MBOX})[:-30], "a.zip")["error"])
         self.assertEqual(self.user.upload(zipped({"a/" * 3000 + "b": MBOX}), "a.zip")["outcome"], "too-large")
         self.assertEqual(self.user.mail(), [])
+
+    def test_unpacking_takes_bounded_memory(self):
+        for name, content in (("a.xz", lzma.compress(MBOX, preset=0)), ("a.bz2", bz2.compress(MBOX)),
+                              ("a.zip", zipped({"a": MBOX}, zipfile.ZIP_LZMA))):
+            with self.subTest(name):
+                self.assertIn("unsupported compression method", self.user.upload(content, name)["error"])
+        self.assertEqual(self.user.upload(gzip.compress(lzma.compress(MBOX, preset=0)), "a.xz.gz")["outcome"], "not-mail")
+        long_directory = io.BytesIO()
+        with zipfile.ZipFile(long_directory, "w") as writer:
+            for n in range(300):
+                member = zipfile.ZipInfo(f"{n}.mbox")
+                member.comment = b"x" * 60000
+                writer.writestr(member, MBOX)
+        self.assertEqual(self.user.upload(long_directory.getvalue(), "a.zip")["outcome"], "too-large")
+        self.assertEqual(self.user.mail(), [])
+
+    def test_large_files_in_an_archive_are_skipped(self):
+        files = {"film.mp4": bytes(17 << 20), "a.mbox": MBOX}
+        for name, content in (("a.tar", tarred(files)), ("a.tgz", gzip.compress(tarred(files), 1)),
+                              ("a.zip", zipped(files, zipfile.ZIP_STORED))):
+            with self.subTest(name):
+                self.assertEqual(counts(self.user.upload(content, name, name)), ("done", 2, 0, 0))
+
+    def test_a_session_that_ends_during_the_upload_imports_nothing(self):
+        request = self.user.request("POST", "/api/import?folder=INBOX", Content_Length=str(len(MBOX)), Expect="100-continue")
+        with contextlib.closing(request) as client:
+            admitted = b""
+            while not admitted.endswith(b"\r\n\r\n"):
+                admitted += client.sock.recv(1) or self.fail(admitted)
+            self.assertIn(b" 100 ", admitted)
+            self.user.browser.post("/api/logout", {})
+            client.send(MBOX)
+            self.assertEqual(client.getresponse().status, 401)
+        self.assertEqual(self.user.mail(), [])
+
+    def test_an_unused_account_exports_an_empty_archive(self):
+        response, archive = self.user.fetch("GET", "/api/export")
+        self.assertEqual((response.status, zipfile.ZipFile(io.BytesIO(archive)).namelist()), (200, []))
 
     def test_the_quota_applies(self):
         self.node.cli("user", "set", self.user.name, "--messages", "1")
