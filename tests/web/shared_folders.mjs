@@ -9,7 +9,8 @@ await browseMail(async (page) => {
   await shared('Notices').click();
   await row(page, 'read only').click();
   await page.getByRole('heading', { name: 'read only' }).waitFor();
-  for (const name of ['Archive', 'Delete', 'Move to…', 'Label as', 'Options for Notices'])
+  await page.getByRole('button', { name: 'Message options' }).waitFor();
+  for (const name of ['Archive', 'Delete', 'Move to…', 'Label as', 'Star', 'Options for Notices'])
     same(await page.getByRole('button', { name, exact: true }).count(), 0, name);
   await check(page, 'a shared folder');
   await row(page, 'read only').dragTo(folder(page, 'Inbox'));

@@ -21,7 +21,7 @@ import { Menu, type MenuItem } from '../../menu.tsx';
 import { useQuery } from '../../node.ts';
 import { ErrorMessage } from '../../notices.tsx';
 import { Loading } from '../../page.tsx';
-import { flagEmail } from '../actions.ts';
+import { flagEmail, hasRight } from '../actions.ts';
 import { saveFile } from '../attachments.tsx';
 import { sourceOf } from '../body.ts';
 import { loadColleagues } from '../contacts.ts';
@@ -109,6 +109,21 @@ function Sender({ summary, preview, isExpanded, toggle }: CardProps): JSX.Elemen
   );
 }
 
+/* Without the right to change it, a star is only shown. */
+function MessageStar({ summary }: { summary: EmailSummary }): JSX.Element | null {
+  const isStarred = Boolean(summary.keywords.$flagged);
+
+  if (hasRight(summary, 'maySetKeywords'))
+    return (
+      <IconButton icon={Star} class="message-star" label={t('Star')} pressed={isStarred} onClick={() => flagEmail(summary)} />
+    );
+  return isStarred ? (
+    <span class="fixed-star" role="img" aria-label={t('Starred')}>
+      <Icon of={Star} />
+    </span>
+  ) : null;
+}
+
 export function MessageCard(props: CardProps): JSX.Element {
   const { summary, isExpanded, isPrinted, load } = props;
   const detailsId = useId();
@@ -146,13 +161,7 @@ export function MessageCard(props: CardProps): JSX.Element {
           <time datetime={summary.receivedAt} title={date(summary.receivedAt)}>
             {shortTime(summary.receivedAt)}
           </time>
-          <IconButton
-            icon={Star}
-            class="message-star"
-            label={t('Star')}
-            pressed={Boolean(summary.keywords.$flagged)}
-            onClick={() => flagEmail(summary)}
-          />
+          <MessageStar summary={summary} />
           <Menu label={t('Message options')} icon={EllipsisVertical} items={() => menuItems(props)} />
         </span>
       </header>
