@@ -149,6 +149,16 @@ class Guests(SharingCase):
         self.assertEqual(bob.call("Email/set", destroy=[plan["id"]])["destroyed"], [plan["id"]])
         self.assertEqual((len(self.node.names()), self.node.names(mailbox="Secret/Plans")), (2, {}))
 
+    def test_snooze_times_and_keywords_stay_private(self):
+        self.imap.create("Snoozed")
+        plan, snoozed = self.ada.emails()["plan"]["id"], {"until": "2099-01-01T00:00:00Z"}
+        self.assertIsNone(self.ada.update("Email", plan, {f"mailboxIds/{self.ada.box('Snoozed')}": True, "snoozed": snoozed}))
+        bob = self.share("lrswite", "Snoozed")
+        self.assertIsNone(bob.call("Email/get", ids=[plan], properties=["snoozed"])["list"][0]["snoozed"])
+        self.assertEqual(bob.update("Email", plan, {"snoozed": {"until": "2098-01-01T00:00:00Z"}}), "forbidden")
+        for method in "Mailbox/keywords", "Recipient/query", "Colleague/query", "Email/unsubscribe":
+            self.assertEqual(bob.call(method)["error"], "accountNotSupportedByMethod")
+
     def test_changes_are_only_those_of_shared_mailboxes(self):
         bob = self.share()
         state, query = bob.state(), bob.call("Email/query")["queryState"]
