@@ -1,10 +1,10 @@
 /* The name, signature and Reply-To of each JMAP Identity (RFC 8621 6). */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { Field, Form } from '../../forms.tsx';
 import { t } from '../../i18n.ts';
-import { RequestError, useQuery } from '../../node.ts';
+import { me, RequestError, useQuery } from '../../node.ts';
 import { showToast } from '../../notices.tsx';
 import { Await, Page, Section } from '../../page.tsx';
 import { formatAddress, isAddress, parseAddresses } from '../compose/addresses.ts';
@@ -37,14 +37,38 @@ function addressesOf(typed: string): Address[] | null {
   return addresses.length ? addresses : null;
 }
 
+/* Returns a ref for the function that saves pending edits.  If it is set when the user leaves the page, a toast offers it. */
+function useUnsaved(address: string): { current?: () => Promise<void> } {
+  const unsaved = useRef<(() => Promise<void>) | undefined>(undefined);
+
+  useEffect(
+    () => () => {
+      const work = unsaved.current;
+
+      if (work && me.get()) showToast(t('Your changes for {address} are not saved.', { address }), { name: t('Save'), work });
+    },
+    [],
+  );
+  return unsaved;
+}
+
 function IdentityForm({ identity, signature }: Entry): JSX.Element {
   const { accountId, id, name, email, replyTo } = identity;
   const [html, setHtml] = useState(signature);
+  const edited = useRef({ name, replyTo: replyTo?.map(formatAddress).join(', ') ?? '', html }).current;
+  const unsaved = useUnsaved(email);
 
-  async function save(typed: { name: string; replyTo: string }): Promise<void> {
-    if (html.length > SIGNATURE_MAX) throw new RequestError(t('The signature is too large. Use a smaller image.'));
-    const textSignature = await textOfHtml(html);
-    const htmlSignature = textSignature || html.includes('<img') ? html : '';
+  function edit(change: Partial<typeof edited>): void {
+    Object.assign(edited, change);
+    setHtml(edited.html);
+    unsaved.current = () => save(edited, edited.html);
+  }
+
+  async function save(typed: { name: string; replyTo: string }, content = html): Promise<void> {
+    unsaved.current = undefined; // a failure shows its own error
+    if (content.length > SIGNATURE_MAX) throw new RequestError(t('The signature is too large. Use a smaller image.'));
+    const textSignature = await textOfHtml(content);
+    const htmlSignature = textSignature || content.includes('<img') ? content : '';
     const patch = { name: typed.name.trim(), textSignature, htmlSignature, replyTo: addressesOf(typed.replyTo) };
     const [response] = await call(['Identity/set', { accountId, update: { [id]: patch } }]);
 
@@ -61,12 +85,13 @@ function IdentityForm({ identity, signature }: Entry): JSX.Element {
           name="name"
           initial={name}
           autocomplete="name"
+          onInput={({ currentTarget }) => edit({ name: currentTarget.value })}
           hint={t('Recipients see it next to your address.')}
         />
         <div class="field signature-field">
           <strong aria-hidden="true">{t('Signature')}</strong>
           <div>
-            <Editor label={t('Signature')} html={html} onChange={setHtml} />
+            <Editor label={t('Signature')} html={html} onChange={(changed) => edit({ html: changed })} />
           </div>
           <small>{t('Added below your text.')}</small>
         </div>
@@ -74,6 +99,7 @@ function IdentityForm({ identity, signature }: Entry): JSX.Element {
           label={t('Reply-To')}
           name="replyTo"
           initial={replyTo?.map(formatAddress).join(', ')}
+          onInput={({ currentTarget }) => edit({ replyTo: currentTarget.value })}
           hint={t('Leave it empty to get replies at the address above.')}
         />
       </Form>
