@@ -2,7 +2,7 @@
  * it.  A failure is shown as an error, and does not reject. */
 import { plural, t } from '../i18n.ts';
 import { hideToast, showError, showToast } from '../notices.tsx';
-import { nameOf } from './folders/tree.ts';
+import { nameOf, outboxOf } from './folders/tree.ts';
 import { call, checkSet } from './jmap.ts';
 import type { Label } from './labels/labels.ts';
 import { inBatches } from './queries.ts';
@@ -27,11 +27,21 @@ type Patches = Map<Id, Patch>;
 
 /* Undo. ------------------------------------------------------------------------------------------------------------- */
 
-let lastUndo: (() => Promise<boolean>) | undefined;
+let lastUndo: (() => Promise<void>) | undefined;
+
+/* Sets what the undo key does.  Returns a function that withdraws it, unless a later change has replaced it. */
+export function setUndo(work: () => Promise<void>): () => void {
+  lastUndo = work;
+  return () => {
+    if (lastUndo === work) forgetUndo();
+  };
+}
 
 /* Reports a change in a toast that offers to undo it.  `revert` resolves to false if it has failed. */
 export function offerUndo(text: string, revert: () => Promise<boolean>): void {
-  lastUndo = revert;
+  setUndo(async () => {
+    if (await revert()) showToast(t('Undone.'));
+  });
   showToast(text, { name: t('Undo'), work: undo });
 }
 
@@ -40,11 +50,11 @@ export function forgetUndo(): void {
 }
 
 export async function undo(): Promise<void> {
-  const revert = lastUndo;
+  const work = lastUndo;
 
   forgetUndo();
-  if (!revert) showToast(t('There is nothing to undo.'));
-  else if (await revert()) showToast(t('Undone.'));
+  if (work) await work();
+  else showToast(t('There is nothing to undo.'));
 }
 
 /* Patches. ---------------------------------------------------------------------------------------------------------- */
@@ -151,10 +161,12 @@ export interface Departure {
   sourcesOf: (email: EmailSummary) => Id[];
 }
 
-/* In a folder, a move takes the Emails of that folder.  In other lists, it takes all but the user's own replies and drafts. */
+/* In a folder, a move takes the Emails of that folder.  In other lists, it takes all but the user's own replies and drafts.
+ * It leaves queued mail in Outbox if there is anything else to move: taking it out cancels its delivery. */
 export async function departureOf(ids: Id[]): Promise<Departure> {
   const { accountId, mailbox } = list;
   const authored = ['sent', 'drafts'].map((role) => mailboxOf(role, accountId)?.id);
+  const outbox = outboxOf(accountId)?.id ?? '';
   const threads = await conversations(ids);
 
   function sourcesOf({ mailboxIds }: EmailSummary): Id[] {
@@ -166,7 +178,8 @@ export async function departureOf(ids: Id[]): Promise<Departure> {
 
   function leaving(emails: EmailSummary[]): EmailSummary[] {
     if (mailbox) return emails.filter(({ mailboxIds }) => mailboxIds[mailbox]);
-    const shown = withoutDiscarded(emails);
+    const unqueued = emails.filter(({ mailboxIds }) => !mailboxIds[outbox]);
+    const shown = withoutDiscarded(unqueued.length ? unqueued : emails);
     const received = shown.filter(({ mailboxIds }) => Object.keys(mailboxIds).some((id) => !authored.includes(id)));
     return received.length ? received : shown;
   }

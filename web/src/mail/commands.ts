@@ -19,7 +19,7 @@ import { showDialog } from '../dialog.tsx';
 import { plural, t } from '../i18n.ts';
 import { copy, destroy, markRead, move, setLabel, setStar } from './actions.ts';
 import { type FilingRole, filingFolder, findFilingFolder } from './folders/create.ts';
-import { mayCreateTopLevel, otherAccountIds } from './folders/tree.ts';
+import { isOutbox, mayCreateTopLevel, otherAccountIds } from './folders/tree.ts';
 import { chooseFolder } from './folders.tsx';
 import { ownAccountId } from './jmap.ts';
 import { chooseLabel } from './labels/dialogs.tsx';
@@ -93,8 +93,11 @@ export async function fileIn(ids: Id[], target: Mailbox): Promise<void> {
   else await copy(ids, target);
 }
 
-export function acceptsMail({ accountId, id, role, myRights }: Mailbox): boolean {
-  return myRights.mayAddItems && role !== 'snoozed' && !(accountId === list.accountId && id === list.mailbox);
+export function acceptsMail(folder: Mailbox): boolean {
+  const { accountId, id, role, myRights } = folder;
+  const isOpen = accountId === list.accountId && id === list.mailbox;
+
+  return myRights.mayAddItems && role !== 'snoozed' && !isOutbox(folder) && !isOpen;
 }
 
 async function fileInRole(ids: Id[], role: FilingRole): Promise<void> {

@@ -18,16 +18,17 @@ import { inBatches } from './queries.ts';
 import { type Load, MessageCard } from './reader/card.tsx';
 import { Highlighted } from './reader/highlight.tsx';
 import { forward, reply } from './reply.ts';
-import { emailsOf, list, mailboxOf, openThreads, version } from './store.ts';
+import { emailsOf, findMailbox, list, mailboxOf, openThreads, version } from './store.ts';
 import { Toolbar } from './toolbar.tsx';
 import type { Email, EmailSummary, Id } from './types.ts';
+import { withoutQueuedCopies } from './view.ts';
 
 /* Returns the Emails of a thread.  Those in Trash or Junk are hidden, unless that folder is open; so are drafts while
  * a composer shows them. */
 function useEmails(thread: Id): EmailSummary[] {
   version.use();
   const hidden = ['trash', 'junk'].map((role) => mailboxOf(role, list.accountId)?.id).filter((id) => id !== list.mailbox);
-  const all = emailsOf(thread);
+  const all = withoutQueuedCopies(emailsOf(thread));
   const isAnswering = useIsAnswering({ thread, accountId: list.accountId });
   const visible = all.filter(
     ({ mailboxIds, keywords }) =>
@@ -69,11 +70,13 @@ function usePreviews(collapsed: EmailSummary[]): ReadonlyMap<Id, string | undefi
 
 type Expansion = [isExpanded: (id: Id) => boolean, setExpanded: (ids: Id[], isExpanded: boolean) => void];
 
-/* A message starts expanded if it is unread, the last one, or the one that a search found. */
+/* A message starts expanded if it is unread, the last one, or the one that a search found.  In Drafts, the last one
+ * would push the draft out of view. */
 function useExpansion(emails: EmailSummary[]): Expansion {
   const initial = useRef(new Map<Id, boolean>()).current;
   const [chosen, setChosen] = useState<Record<Id, boolean>>({});
-  const last = emails.findLast(({ keywords }) => !keywords.$draft);
+  const isInDrafts = findMailbox(list.mailbox)?.role === 'drafts';
+  const last = isInDrafts ? undefined : emails.findLast(({ keywords }) => !keywords.$draft);
 
   for (const email of emails.filter(({ id }) => !initial.has(id))) {
     const isFound = Boolean(list.isSearch) && list.rows.some((row) => row?.emailId === email.id);

@@ -2,12 +2,14 @@
 import { Clock, Star, Tag } from 'lucide-static';
 
 import { t } from '../i18n.ts';
-import { iconOf, nameOf } from './folders/tree.ts';
+import { iconOf, nameOf, outboxOf } from './folders/tree.ts';
 import { ownAccountId } from './jmap.ts';
 import { labelOf } from './labels/labels.ts';
 import type { Place } from './location.ts';
 import { findMailbox, type ListQuery, list, mailboxesOf, mailboxOf } from './store.ts';
 import type { EmailSummary, Id, Mailbox } from './types.ts';
+
+const SUBMISSION_MS = 10_000; // between saving a message and queueing it
 
 export interface View {
   accountId: Id;
@@ -53,6 +55,23 @@ export function discardedMailboxIds(accountId: Id): Id[] {
 
 export function isOutside(mailboxIds: Id[], email: EmailSummary): boolean {
   return Object.keys(email.mailboxIds).some((id) => !mailboxIds.includes(id));
+}
+
+/* Until it is delivered, a message is both in Sent and, as another Email, in Outbox.  Only Outbox itself shows the latter. */
+export function withoutQueuedCopies(emails: EmailSummary[]): EmailSummary[] {
+  const outbox = outboxOf(list.accountId)?.id;
+
+  if (!outbox || outbox === list.mailbox) return emails;
+  const hasSentCopy = ({ from, receivedAt }: EmailSummary): boolean =>
+    emails.some(
+      (other) =>
+        isOutside([outbox], other) &&
+        !other.keywords.$draft &&
+        other.from?.[0]?.email === from?.[0]?.email &&
+        Math.abs(Date.parse(other.receivedAt) - Date.parse(receivedAt)) <= SUBMISSION_MS,
+    );
+
+  return emails.filter((email) => isOutside([outbox], email) || !hasSentCopy(email));
 }
 
 /* Returns those Emails of a thread that the list counts. */

@@ -9,6 +9,7 @@ import { date } from '../../format.ts';
 import { t } from '../../i18n.ts';
 import { messageOf, RequestError } from '../../node.ts';
 import { showError, showToast } from '../../notices.tsx';
+import { setUndo } from '../actions.ts';
 import { loadIdentities } from '../identities.ts';
 import { call, checkSet } from '../jmap.ts';
 import type { Id, SetResponse } from '../types.ts';
@@ -98,9 +99,17 @@ async function cancel({ accountId, submission = '', until, stored }: Draft): Pro
 
 function offerUndo(draft: Draft): void {
   const { id, until, subject } = draft;
-  const expiry = setTimeout(() => dropDraft(id), (HOLD_S + 2) * 1000);
+  const withdraw = setUndo(undo);
+  const expiry = setTimeout(
+    () => {
+      withdraw();
+      dropDraft(id);
+    },
+    (HOLD_S + 2) * 1000,
+  );
 
   async function undo(): Promise<void> {
+    withdraw();
     clearTimeout(expiry);
     try {
       await cancel(draft);

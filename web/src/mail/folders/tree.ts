@@ -1,5 +1,5 @@
 /* How folders are named, ordered and nested, and what the user may do with them. */
-import { Archive, Clock, File, Folder, Inbox, OctagonAlert, Send, Trash2 } from 'lucide-static';
+import { Archive, Clock, File, Folder, Inbox, OctagonAlert, Send, SendHorizontal, Trash2 } from 'lucide-static';
 
 import { locale, t } from '../../i18n.ts';
 import { ownAccountId, session } from '../jmap.ts';
@@ -27,8 +27,18 @@ const ROLES = [...ROLE_ICONS.keys()];
 
 const collator = new Intl.Collator(locale, { numeric: true });
 
-/* Translates the names that the server gives to the folders with a role. */
-export function nameOf({ role, name }: Mailbox): string {
+/* Outbox has no role.  It shows queued mail, and moving a message out of it cancels the delivery (queue/outbound/outbox.h). */
+export function isOutbox({ parentId, name }: Mailbox): boolean {
+  return !parentId && name === 'Outbox';
+}
+
+export function outboxOf(accountId: Id): Mailbox | undefined {
+  return mailboxesOf(accountId).find(isOutbox);
+}
+
+/* Translates the names that the server gives to its own folders. */
+export function nameOf(folder: Mailbox): string {
+  const { role, name } = folder;
   const names: Record<string, string> = {
     'inbox/INBOX': t('Inbox'),
     'snoozed/Snoozed': t('Snoozed'),
@@ -39,6 +49,7 @@ export function nameOf({ role, name }: Mailbox): string {
     'trash/Trash': t('Trash'),
   };
 
+  if (isOutbox(folder)) return t('Outbox');
   return (role && names[`${role}/${name}`]) || name;
 }
 
@@ -56,8 +67,8 @@ export function imapNameOf({ accountId, parentId, name }: Mailbox): string {
   return parent ? `${imapNameOf(parent)}/${name}` : name;
 }
 
-export function iconOf({ role }: Mailbox): string {
-  return ROLE_ICONS.get(role) ?? Folder;
+export function iconOf(folder: Mailbox): string {
+  return ROLE_ICONS.get(folder.role) ?? (isOutbox(folder) ? SendHorizontal : Folder);
 }
 
 export function placeOf({ accountId, id, role }: Mailbox): Place {

@@ -9,13 +9,14 @@ import { t } from '../../i18n.ts';
 import { Avatar, Icon } from '../../icon.tsx';
 import { me } from '../../node.ts';
 import { type Command, commands } from '../commands.ts';
+import { nameOf, pathOf } from '../folders/tree.ts';
 import { LabelChips } from '../labels/chips.tsx';
 import { openConversation } from '../location.ts';
 import { listTimeOf } from '../queries.ts';
 import { selected, selectNone, selectTo, setCursor, toggle } from '../selection.ts';
 import { emailsOf, findMailbox, list } from '../store.ts';
 import type { Address, EmailSummary, Id } from '../types.ts';
-import { withoutDiscarded } from '../view.ts';
+import { withoutDiscarded, withoutQueuedCopies } from '../view.ts';
 import { rowTime, wakeTime } from './dates.ts';
 import { startDrag } from './drag.ts';
 import { useSwipe } from './swipe.ts';
@@ -132,9 +133,24 @@ function Time({ head }: { head: EmailSummary }): JSX.Element {
   );
 }
 
+/* Says where a search has found a message, unless that is the inbox. */
+function FolderChip({ head }: { head: EmailSummary }): JSX.Element | null {
+  const folders = Object.keys(head.mailboxIds).flatMap((id) => findMailbox(id) ?? []);
+  const [first] = folders;
+
+  if (!first || folders.some(({ role }) => role === 'inbox')) return null;
+  return (
+    <span class="label-chips">
+      <span class="label-chip label-grey" title={folders.map(pathOf).join(', ')}>
+        {nameOf(first)}
+      </span>
+    </span>
+  );
+}
+
 function Summary({ head, index }: { head: EmailSummary; index: number }): JSX.Element {
   const thread = emailsOf(head.threadId);
-  const emails = thread.length ? withoutDiscarded(thread) : [head];
+  const emails = thread.length ? withoutQueuedCopies(withoutDiscarded(thread)) : [head];
   const { text, face } = correspondents(head, emails);
   const isUnread = emails.some(({ keywords }) => !keywords.$seen);
   const isStarred = emails.some(({ keywords }) => keywords.$flagged);
@@ -158,6 +174,7 @@ function Summary({ head, index }: { head: EmailSummary; index: number }): JSX.El
         {emails.some(({ keywords }) => keywords.$draft) && <span class="row-draft">{t('Draft')}</span>}
       </span>
       <span class="row-text">
+        {list.isSearch && !list.mailbox && <FolderChip head={head} />}
         <LabelChips emails={emails} max={LABELS_MAX} />
         <span class="row-words">
           <span class="subject" dir="auto">

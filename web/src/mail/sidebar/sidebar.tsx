@@ -15,6 +15,7 @@ import {
   flatten,
   folderTree,
   iconOf,
+  isOutbox,
   mayCreateTopLevel,
   nameOf,
   otherAccountIds,
@@ -47,10 +48,11 @@ function unreadIn(nodes: FolderNode[]): number {
 
 /* A folded folder counts the mail of its subfolders too. */
 function countOf(node: FolderNode, isOpen: boolean): { n: number; text: string } {
-  const { role, totalEmails } = node.folder;
+  const { role, totalEmails, totalThreads } = node.folder;
   const n = unreadIn(isOpen ? [node] : flatten([node]));
 
   if (role === 'drafts') return { n: totalEmails, text: plural('{n} draft', '{n} drafts', totalEmails) };
+  if (isOutbox(node.folder)) return { n: totalThreads, text: plural('{n} conversation', '{n} conversations', totalThreads) };
   return { n, text: plural('{n} unread', '{n} unread', n) };
 }
 
@@ -65,7 +67,7 @@ function Folder({ node }: { node: FolderNode }): JSX.Element {
       icon={iconOf(folder)}
       place={placeOf(folder)}
       isCurrent={current === folder}
-      class={folder.role === 'drafts' || folder.role === 'junk' ? 'minor' : undefined}
+      class={folder.role === 'drafts' || folder.role === 'junk' || isOutbox(folder) ? 'minor' : undefined}
       depth={depth}
       count={countOf(node, fold.isOpen)}
       fold={children.length ? fold : undefined}
@@ -119,7 +121,8 @@ function OwnFolders(): JSX.Element {
   const accountId = ownAccountId();
   const roots = folderTree(accountId);
   const withRole = roots.filter(({ folder }) => folder.role && folder.role !== 'snoozed');
-  const custom = roots.filter(({ folder }) => !folder.role);
+  const outbox = roots.filter(({ folder }) => !folder.role && isOutbox(folder));
+  const custom = roots.filter(({ folder }) => !folder.role && !isOutbox(folder));
   const snoozed = mailboxOf('snoozed')?.totalThreads ?? 0;
 
   return (
@@ -141,7 +144,7 @@ function OwnFolders(): JSX.Element {
           isCurrent={isCurrentView('snoozed')}
           count={{ n: snoozed, text: plural('{n} conversation', '{n} conversations', snoozed) }}
         />
-        <Folders nodes={withRole.slice(1)} />
+        <Folders nodes={[...withRole.slice(1), ...outbox]} />
       </ul>
       <Section
         foldKey="folders"
