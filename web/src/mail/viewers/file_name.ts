@@ -96,7 +96,7 @@ function shorten(stem: string): string {
 /* Replaces what a file system forbids, and removes what is invisible or reorders the text.  Joiners are part of words. */
 function clean(name: string): string {
   return name
-    .toWellFormed()
+    .replace(/\p{Cs}/gu, '\ufffd')
     .normalize()
     .replace(/[\p{Cc}\s]+/gu, ' ')
     .replace(/(?!\u200c|\u200d)\p{Cf}/gu, '')
