@@ -3,6 +3,7 @@ import { size } from '../../../format.ts';
 import { plural, t } from '../../../i18n.ts';
 import { me, messageOf, noResponseError, RequestError } from '../../../node.ts';
 import { observable } from '../../../observable.ts';
+import { discoverLabels } from '../../labels/discovery.ts';
 import { isMessageFile, packMessages } from './tar.ts';
 
 interface Progress {
@@ -105,6 +106,7 @@ async function run(job: ImportJob, content: Blob, folder: string): Promise<void>
     if (job.cancel.signal.aborted) return;
     update(job.id, { uploaded: 0 });
     update(job.id, { result: await send(job, content, folder) });
+    discoverLabels(job.cancel.signal).catch(() => {}); // otherwise they appear when their mail is listed
   } catch (error) {
     if (!job.cancel.signal.aborted) update(job.id, { error: messageOf(error) });
   }
