@@ -27,11 +27,14 @@ function FindingRow({ finding: { name, severity, node, problem, fix } }: { findi
 
   return (
     <li>
-      <span>
+      <div>
         <b>{node ? t('{severity} on {node}:', { severity: level, node }) : t('{severity}:', { severity: level })}</b>
-        {` ${problem}.\n`}
-        <small>{t('Fix: {fix} [{name}]', { fix, name })}</small>
-      </span>
+        {` ${problem}.`}
+        <details>
+          <summary>{t('Details')}</summary>
+          {t('Fix: {fix} [{name}]', { fix, name })}
+        </details>
+      </div>
       {help && <a href={pageUrl(help.page)}>{help.label}</a>}
     </li>
   );
