@@ -17,5 +17,5 @@ await browse(
     await page.getByRole('article').last().getByText('by-the-river').waitFor();
     await page.screenshot({ path: `${facts.folder}/mail.png` });
   },
-  { viewport: { width: 1080, height: 640 } },
+  { viewport: { width: 1280, height: 720 } },
 );
