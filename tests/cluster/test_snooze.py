@@ -4,7 +4,7 @@ import datetime
 import time
 import unittest
 
-from case import ADA, message
+from case import ADA, BOB, message
 from nodes import Cluster, Member, until
 from program.test_jmap import Client
 from support.clock_offset import Later
@@ -47,6 +47,10 @@ class Snooze(unittest.TestCase):
         self.later = self.enterContext(Later(waits=True))
         self.cluster = self.enterContext(Cluster(*names, make=lambda name: Member(
             name, listeners=("https",), serve_env=self.later.env)))
+        # After a skipped hour, an absent peer is reported by mail, which must not land in the INBOX under test.
+        self.cluster.members[0].cli("alias", "add", "postmaster@example.org", BOB)
+        for node in self.cluster.members:
+            until(f"{node.name} has the alias", lambda node=node: "postmaster@example.org" in node.cli("alias", "list").stdout)
         self.cluster.members[0].deliver(*map(message, "abcd"))
         self.cluster.settle(messages=4)
         return self.cluster.members
