@@ -105,24 +105,21 @@ static int64_t in_ns(const struct timespec *t)
 	return t->tv_sec * SECOND_NS + t->tv_nsec;
 }
 
-/* The kernel does not see the offsets, so wait only in short slices. */
+/* The kernel does not see the offsets, so wait only for a short slice.  Its end is a spurious wake-up: waiting again
+ * here would lose a signal that came just then. */
 int pthread_cond_timedwait(pthread_cond_t *restrict change, pthread_mutex_t *restrict lock,
 			   const struct timespec *restrict end)
 {
 	clockid_t id = end->tv_sec < UPTIME_MAX_S ? CLOCK_MONOTONIC : CLOCK_REALTIME;
+	struct timespec now, look;
+	int64_t left, until;
+	int error;
 
-	for (;;) {
-		struct timespec now, look;
-		int64_t left, until;
-		int error;
-
-		(void)clock_gettime(id, &now);
-		left = in_ns(end) - in_ns(&now);
-		(void)syscall(SYS_clock_gettime, CLOCK_MONOTONIC, &look);
-		until = in_ns(&look) + (left < 0 ? 0 : left < LOOK_NS ? left : LOOK_NS);
-		look = (struct timespec){ .tv_sec = until / SECOND_NS, .tv_nsec = until % SECOND_NS };
-		error = pthread_cond_clockwait(change, lock, CLOCK_MONOTONIC, &look);
-		if (error != ETIMEDOUT || left <= LOOK_NS)
-			return error;
-	}
+	(void)clock_gettime(id, &now);
+	left = in_ns(end) - in_ns(&now);
+	(void)syscall(SYS_clock_gettime, CLOCK_MONOTONIC, &look);
+	until = in_ns(&look) + (left < 0 ? 0 : left < LOOK_NS ? left : LOOK_NS);
+	look = (struct timespec){ .tv_sec = until / SECOND_NS, .tv_nsec = until % SECOND_NS };
+	error = pthread_cond_clockwait(change, lock, CLOCK_MONOTONIC, &look);
+	return error == ETIMEDOUT && left > LOOK_NS ? 0 : error;
 }
