@@ -43,10 +43,17 @@ await browseMail(
     await page.getByRole('button', { name: 'More actions' }).first().click();
     await page.getByRole('menuitem', { name: 'Move to…' }).waitFor();
     await page.keyboard.press('Escape');
+    await page.getByRole('button', { name: 'Reply', exact: true }).click();
+    await page.locator('.composer').waitFor();
+    const conversation = page.url();
+    await page.evaluate(() => history.back());
+    await page.locator('.composer').waitFor({ state: 'detached' });
+    await page.waitForFunction((url) => location.href === url, conversation);
     await page.getByRole('button', { name: 'Back' }).click();
     await page.getByRole('button', { name: 'Close the search' }).click();
 
     await page.getByRole('button', { name: 'Folders', exact: true }).click();
+    await page.locator('main[inert]').waitFor();
     await folder(page, 'Archive').click();
     await row(page, 'archived').waitFor();
     await folder(page, 'Archive').waitFor({ state: 'hidden' });

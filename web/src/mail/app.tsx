@@ -113,13 +113,20 @@ function Mail({ person }: { person: Me }): JSX.Element {
   useLayoutEffect(startMail, []);
   useShortcuts();
   useLayoutEffect(() => {
-    if (isDrawerShown) document.querySelector<HTMLElement>('.sidebar .phone-only')?.focus();
+    if (!isDrawerShown) return undefined;
+    const opener = document.activeElement;
+
+    document.querySelector<HTMLElement>('.sidebar .phone-only')?.focus();
+    return () => {
+      if (opener instanceof HTMLElement && document.activeElement?.matches('body, .sidebar *'))
+        queueMicrotask(() => opener.focus());
+    };
   }, [isDrawerShown]);
   return (
     <div class={`mail${thread ? ' reading' : ''}${isDrawerShown ? ' drawer-open' : ''}`}>
       <Sidebar person={person} />
       <div class="drawer-backdrop" aria-hidden="true" onClick={() => isDrawerOpen.set(false)} />
-      <main>
+      <main inert={isDrawerShown}>
         <Content />
       </main>
       <BottomBar />

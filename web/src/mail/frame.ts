@@ -7,6 +7,9 @@ export const isDrawerOpen = observable(false);
 export const isSearchOpen = observable(false);
 
 const SINGLE_PANE = '(max-width: 66rem)'; // as in mail.css
+const PHONE = '(max-width: 44rem)';
+
+matchMedia(PHONE).addEventListener('change', () => isDrawerOpen.set(false)); // the page behind it is inert
 
 export function startSearch(): void {
   if (matchMedia(SINGLE_PANE).matches) closeConversation();

@@ -5,6 +5,8 @@
  *
  * VIEW is a mailbox id, "starred", "snoozed", or "label:" and a keyword; the inbox if it is empty.  In an account that is not
  * the user's own, it begins with the account's id and "~". */
+import { useLayoutEffect } from 'preact/hooks';
+
 import { observable } from '../observable.ts';
 import type { Id } from './types.ts';
 
@@ -36,7 +38,37 @@ function read(): Route {
 
 export const route = observable(read());
 
-addEventListener('hashchange', () => route.set(read()));
+/* What covers the page, topmost last.  Each returns false if it lets Back through. */
+const overlays: (() => boolean)[] = [];
+
+/* Returns the time of the first visit to the current history entry, by which Back differs from other navigations. */
+function entryTime(): number {
+  if (typeof history.state !== 'number') history.replaceState(Date.now(), '');
+  return history.state;
+}
+
+let shownEntry = entryTime();
+
+addEventListener('hashchange', () => {
+  const entry = entryTime();
+
+  if (entry < shownEntry && overlays.at(-1)?.()) {
+    history.forward();
+    return;
+  }
+  shownEntry = entry;
+  route.set(read());
+});
+
+/* Makes Back call `close` and stay on the route, if `close` returns true.  The function of the first render is used. */
+export function useCloseOnBack(close: () => boolean): void {
+  useLayoutEffect(() => {
+    overlays.push(close);
+    return () => {
+      overlays.splice(overlays.indexOf(close), 1);
+    };
+  }, []);
+}
 
 export function urlOf({ accountId, view }: Place, thread?: Id): string {
   return `#${accountId ? `${accountId}~` : ''}${encodeURIComponent(view)}${thread ? `/${thread}` : ''}`;

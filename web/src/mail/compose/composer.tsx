@@ -6,7 +6,8 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { showDialog } from '../../dialog.tsx';
 import { plural, t } from '../../i18n.ts';
 import { IconButton } from '../../icon.tsx';
-import { ErrorMessage } from '../../notices.tsx';
+import { ErrorMessage, showError } from '../../notices.tsx';
+import { useCloseOnBack } from '../location.ts';
 import { Attachments, Text } from './body.tsx';
 import { closeDraft, discardDraft, isSaved } from './drafts.ts';
 import { toggleFormat } from './edits.ts';
@@ -16,6 +17,8 @@ import { send } from './outbox.ts';
 import { askSendTime, confirmSend, recipientError } from './send_checks.ts';
 import { findDraft, isUntouched, updateDraft } from './state.ts';
 import type { Draft, SendError } from './types.ts';
+
+const FULL_SCREEN = '(max-width: 49.99rem)'; // as in compose.css
 
 export const titleOf = ({ subject }: Draft): string => subject.trim() || t('New message');
 
@@ -119,7 +122,14 @@ export function Composer({ draft, isInline = false }: { draft: Draft; isInline?:
   const [hasTriedToSend, setTriedToSend] = useState(false);
   const [isDropTarget, setDropTarget] = useState(false);
   const [isLarge, setLarge] = useState(false);
-  const error = (hasTriedToSend && recipientError(draft)) || saveError;
+  const error = (hasTriedToSend && recipientError(draft)) || (saveError !== sendError?.text && saveError);
+
+  // A draft that the node refuses cannot be closed, and must not block the way back.
+  useCloseOnBack(() => {
+    if (!matchMedia(FULL_SCREEN).matches || findDraft(id)?.saveError) return false;
+    closeDraft(id).catch(showError);
+    return true;
+  });
 
   // Before the first paint, so that no keystroke is lost.
   useLayoutEffect(() => {

@@ -6,6 +6,7 @@ import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { size } from '../../format.ts';
 import { t } from '../../i18n.ts';
 import { Icon, IconButton } from '../../icon.tsx';
+import { useCloseOnBack } from '../location.ts';
 import { Content } from './content.tsx';
 import { type Attachment, File } from './download.tsx';
 import { fileName, kindOf } from './file_name.ts';
@@ -33,6 +34,10 @@ export function Viewer({ files, first, onClosed }: ViewerProps): JSX.Element | n
   const close = (): void => dialog.current?.close(); // restores the focus
 
   useLayoutEffect(() => dialog.current?.showModal(), []);
+  useCloseOnBack(() => {
+    close();
+    return true;
+  });
   useLayoutEffect(() => {
     stage.current?.scrollTo(0, 0);
     if (!document.activeElement?.closest('.viewer-steps')) stage.current?.focus();
