@@ -1,7 +1,8 @@
 /* Formatting of sizes, times and lists, in the user's locale. */
 import { locale } from './i18n.ts';
 
-const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB'];
+const BYTE = locale.startsWith('fr') ? 'o' : 'B';
+const UNITS = ['', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei'].map((prefix) => prefix + BYTE);
 const TIME_STEPS: [number, Intl.RelativeTimeFormatUnit][] = [
   [60, 'second'],
   [60, 'minute'],

@@ -110,8 +110,18 @@ type Results<C extends readonly Call[]> = { -readonly [I in keyof C]: C[I] exten
 
 const limited = createLimiter(3);
 
+/* Translates the refusals that a user meets in daily work.  Their types also stand for other causes, so the text decides
+ * (mailbox/quota.c, replicate/hold.c). */
+function explain({ type, description }: SetError): string {
+  if (description?.startsWith('over quota:'))
+    return t('Your mailbox is full. Delete mail and empty the Trash, or ask your administrator for more space.');
+  if (description?.startsWith('the message is not stored on this node'))
+    return t('This message is not stored on this computer. It can be opened once a server that has it is reachable.');
+  return description || t('The server refused this ({reason}).', { reason: type });
+}
+
 function refusal(error: SetError): RequestError {
-  return new RequestError(error.description || t('The server refused this ({reason}).', { reason: error.type }), error);
+  return new RequestError(explain(error), error);
 }
 
 type SavedMail = typeof import('./offline/saved_mail.ts');
