@@ -97,6 +97,7 @@ export function acceptsMail(folder: Mailbox): boolean {
   const { accountId, id, role, myRights } = folder;
   const isOpen = accountId === list.accountId && id === list.mailbox;
 
+  if (role === 'drafts' && findMailbox(list.mailbox)?.role !== 'trash') return false; // only to restore a deleted draft
   return myRights.mayAddItems && role !== 'snoozed' && !isOutbox(folder) && !isOpen;
 }
 

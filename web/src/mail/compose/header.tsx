@@ -25,6 +25,14 @@ function From({ draft }: { draft: Draft }): JSX.Element | null {
   const sender = senderOf(draft);
   // A +detail, or the From of another client's draft.
   const isCustom = !current || !isSameAddress(sender.email, addressOf(current, draft.user).email);
+  const textOf = (identity: Identity): string =>
+    formatAddress(identity === current && !isCustom ? sender : addressOf(identity, draft.user));
+  // A catch-all is shown with the user's own local part, which another identity usually has.
+  const isRedundant = (identity: Identity): boolean =>
+    identity.email.startsWith('*@') &&
+    (isCustom || identity !== current) &&
+    all.some((other) => other !== identity && textOf(other) === textOf(identity));
+  const offered = all.filter((identity) => !isRedundant(identity));
 
   useEffect(() => {
     for (const accountId of sendingAccounts()) reloadIdentities(accountId).catch(() => {}); // the known ones remain
@@ -42,9 +50,9 @@ function From({ draft }: { draft: Draft }): JSX.Element | null {
       <label for={id}>{t('From')}</label>
       <select id={id} value={isCustom ? '' : keyOf(current)} onChange={(event) => choose(event.currentTarget.value)}>
         {isCustom && <option value="">{formatAddress(sender)}</option>}
-        {all.map((identity) => (
+        {offered.map((identity) => (
           <option key={keyOf(identity)} value={keyOf(identity)}>
-            {formatAddress(identity === current && !isCustom ? sender : addressOf(identity, draft.user))}
+            {textOf(identity)}
           </option>
         ))}
       </select>

@@ -6,7 +6,7 @@ import { showDialog } from '../../dialog.tsx';
 import { t } from '../../i18n.ts';
 import { showError } from '../../notices.tsx';
 import { createFolder } from '../folders/create.ts';
-import { flatten, folderTree, imapNameOf, pathOf } from '../folders/tree.ts';
+import { flatten, folderTree, imapNameOf, isOutbox, pathOf } from '../folders/tree.ts';
 import { ownAccountId } from '../jmap.ts';
 import { editLabel } from '../labels/dialogs.tsx';
 import { allLabels, labelOf, useLabels } from '../labels/labels.ts';
@@ -56,9 +56,11 @@ export function Select<T extends string>({
   );
 }
 
-/* Returns the user's own folders: [IMAP name, path for display]. */
+/* Returns the user's own folders that mail can be filed in: [IMAP name, path for display]. */
 export function ownFolders(): Choices<string> {
-  return mailboxes.get() ? flatten(folderTree(ownAccountId())).map(({ folder }) => [imapNameOf(folder), pathOf(folder)]) : [];
+  return flatten(mailboxes.get() ? folderTree(ownAccountId()) : [])
+    .filter(({ folder }) => folder.role !== 'snoozed' && !isOutbox(folder))
+    .map(({ folder }) => [imapNameOf(folder), pathOf(folder)]);
 }
 
 async function askForFolder(): Promise<string | undefined> {
