@@ -122,6 +122,8 @@ interface Workspace {
   purifier: Purifier;
 }
 
+const WORKSPACE_TIMEOUT_MS = 30_000; // then the next message tries again
+
 let workspace: Promise<Workspace> | undefined;
 
 /* Makes an invisible frame with message.html, and a DOMPurify in it: the policy of the main page would reject inline styles. */
@@ -129,11 +131,12 @@ async function makeWorkspace(): Promise<Workspace> {
   const frame = Object.assign(document.createElement('iframe'), { className: 'workspace', src: 'message.html' });
 
   frame.setAttribute('sandbox', 'allow-same-origin');
-  await new Promise((resolve) => {
-    frame.onload = resolve;
+  const isLoaded = await new Promise<boolean>((resolve) => {
+    frame.onload = () => resolve(true);
+    setTimeout(() => resolve(false), WORKSPACE_TIMEOUT_MS);
     document.body.append(frame);
   });
-  const hidden = frame.contentDocument;
+  const hidden = isLoaded ? frame.contentDocument : null;
   if (!hidden?.defaultView) {
     frame.remove();
     workspace = undefined;
