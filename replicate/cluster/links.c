@@ -570,6 +570,7 @@ struct links *links_start(const struct links_node *node)
 
 	ls->node = *node;
 	ls->loop = node->loop;
+	ls->roaming.suspended_ms = clock_suspended_ms();
 	ls->host = (struct peers_host){ member,  holds,   link_up, link_down, reach,  compared,
 					message, fetched, filled,  directory, stirred };
 	ls->dialler = dialler_create(node->q);

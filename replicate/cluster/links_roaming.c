@@ -41,7 +41,8 @@ static void begin_roaming(struct links *ls)
 {
 	struct failure why;
 
-	ls->roaming = (struct link_roaming){ .active = true, .fd = -1, .suspended_ms = clock_suspended_ms() };
+	ls->roaming.active = true;
+	ls->roaming.fd = -1;
 	if (network_watch_open(&ls->roaming.fd, &why) != FAIL_NONE)
 		log_say(LOG_WARN, "network-not-watched", "error", why.text, "meaning",
 			"after a change of network, this node may need minutes to reconnect", "remedy",
@@ -117,17 +118,17 @@ void links_tick_roaming(struct links *ls)
 {
 	struct link_roaming *r = &ls->roaming;
 	struct link_conn *c, *next;
-	int64_t suspended_ms;
+	const int64_t suspended_ms = clock_suspended_ms();
+	const bool was_suspended = suspended_ms - r->suspended_ms >= SUSPEND_MIN_MS;
 
+	if (was_suspended)
+		r->suspended_ms = suspended_ms;
 	if (!r->active && may_roam(ls))
 		begin_roaming(ls);
 	if (!r->active)
 		return;
-	suspended_ms = clock_suspended_ms();
-	if (suspended_ms - r->suspended_ms >= SUSPEND_MIN_MS) {
-		r->suspended_ms = suspended_ms;
+	if (was_suspended)
 		after_suspend(ls);
-	}
 	/* First, so that an answer from before the next change does not count as an answer after it. */
 	DL_FOREACH_SAFE(ls->conns, c, next) {
 		if (c->probe.end_ms > 0)
