@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.JQORHGB2.js";import"./chunk.P5GILFMM.js";import"./chunk.HVXKMWCW.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

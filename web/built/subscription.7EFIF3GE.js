@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.4CPS4F6U.js";import"./chunk.QZRFHPWI.js";import"./chunk.2YEMEKO5.js";import"./chunk.P5GILFMM.js";import"./chunk.TWCMYXZC.js";import"./chunk.HVXKMWCW.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

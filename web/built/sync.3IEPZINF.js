@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.YFSF7CYN.js";import"./chunk.LKKQLPAL.js";import"./chunk.VE3KKD4Z.js";import"./chunk.2YEMEKO5.js";import"./chunk.P5GILFMM.js";import"./chunk.TWCMYXZC.js";import"./chunk.HVXKMWCW.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
