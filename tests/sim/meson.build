@@ -8,6 +8,8 @@ sim = executable('sim', 'seeds.c', 'large.c', 'sending.c', c_args: shown['all'],
 test('seeds', sim, args: all_seeds ? ['1', '500'] : ['1', '50'], suite: ['sim', 'seeds'], timeout: 1200, priority: 2)
 test('more seeds', sim, args: all_seeds ? ['501', '1000'] : ['51', '100'], suite: ['sim', 'seeds'], timeout: 1200, priority: 2)
 test('thin nodes', sim, args: ['--thin', '1', all_seeds ? '300' : '30'], suite: ['sim', 'seeds'], timeout: 1200, priority: 1)
+test('a restored thin node stays online until it has caught up', sim, args: ['--thin', '5097', '5097'], suite: ['sim', 'seeds'],
+  timeout: 300)
 test('a body that only one thin peer has', sim, args: ['--thin', '607', '607'], suite: ['sim', 'seeds'], timeout: 300)
 foreach seed : ['1190', '1262', '1290', '2046', '2062']
   test('a limited node that keeps no deleted mail, seed ' + seed, sim, args: ['--thin', seed, seed], suite: ['sim', 'seeds'], timeout: 300)

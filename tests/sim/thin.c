@@ -346,7 +346,7 @@ void thin_something(struct sim *sim, unsigned node, unsigned user)
 		evict(n);
 	else if (!some_message(n, user, &m, &msg))
 		return;
-	else if (dice < 8 && is_thin)
+	else if (dice < 8 && is_thin && !sim->o.calm) /* a restored image must reach a peer (docs/cluster.md) */
 		go_away(n, user, mailbox_info(m)->id, msg.uid);
 	else if (dice < 8 && !is_thin)
 		store(n, user, m, &msg);
