@@ -241,8 +241,7 @@
 #define JMAP_REQUESTS_MAX        4u          /* of a person at once; ours                                         */
 #define API_ANSWER_MAX           (16u << 20) /* octets that a command may say to a page; ours                     */
 #define API_WORDS_MAX            1100u       /* of a command that a page runs; ours                               */
-#define API_COMMANDS_MAX         16u         /* that pages run at once, …                                         */
-#define API_COMMANDS_OF_ONE_MAX  4u          /* … and one person; ours                                            */
+#define API_COMMANDS_OF_ONE_MAX  4u          /* that one user's pages run at once; ours                           */
 #define PURGE_MAX                4096u       /* messages in one purge; ours: they fit a record                     */
 #define ALIAS_TARGETS_MAX        1000u       /* of one alias; ours                                                */
 #define RECORD_LEN_MAX           (512u << 10) /* octets of one record; ours: an alias with 1,000 targets        */
