@@ -9,45 +9,11 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "lib/base/base64url.h"
+
 #include "lib/base/banned.h"
 
 #define HALF_LEN 32 /* octets of a coordinate, and of half a signature (RFC 7518 3.4, 6.2.1) */
-
-void key_put_base64url(struct buf *out, struct view octets)
-{
-	size_t from = out->len;
-
-	buf_base64(out, octets);
-	for (size_t i = from; i < out->len; i++) {
-		if (out->at[i] == '+')
-			out->at[i] = '-';
-		else if (out->at[i] == '/')
-			out->at[i] = '_';
-	}
-	while (out->len > from && out->at[out->len - 1] == '=')
-		out->len--;
-}
-
-bool key_read_base64url(struct view text, struct buf *out)
-{
-	struct buf base64;
-	bool good;
-
-	buf_init(&base64, SIZE_MAX);
-	for (size_t i = 0; i < text.len; i++) {
-		const uint8_t c = text.at[i];
-
-		if (c != '\n' && c != ' ' && c != '\t' && c != '=')
-			buf_putc(&base64, c == '-' ? '+' : c == '_' ? '/' : c);
-	}
-	while (base64.len % 4 != 0)
-		buf_putc(&base64, '=');
-	good = base64.len > 0 && buf_unbase64(out, buf_view(&base64));
-	if (base64.at)
-		OPENSSL_cleanse(base64.at, base64.len);
-	buf_finish(&base64);
-	return good;
-}
 
 EVP_PKEY *key_make(void)
 {
@@ -112,7 +78,7 @@ static json_t *coordinate(const EVP_PKEY *key, const char *name)
 
 	take_coordinate(key, name, octets);
 	buf_init(&text, SIZE_MAX);
-	key_put_base64url(&text, view_of(octets, sizeof(octets)));
+	base64url_put(&text, view_of(octets, sizeof(octets)));
 	out = json_stringn((const char *)text.at, text.len);
 	buf_finish(&text);
 	return out;
@@ -162,9 +128,9 @@ static void put_signing_input(struct buf *out, const json_t *header, struct view
 
 	if (!head)
 		abort();
-	key_put_base64url(out, view_str(head));
+	base64url_put(out, view_str(head));
 	buf_putc(out, '.');
-	key_put_base64url(out, payload);
+	base64url_put(out, payload);
 	free(head);
 }
 
@@ -177,7 +143,7 @@ static void put_flattened(struct buf *out, struct view input, struct view signat
 	buf_puts(out, "\",\"payload\":\"");
 	buf_put(out, input);
 	buf_puts(out, "\",\"signature\":\"");
-	key_put_base64url(out, signature);
+	base64url_put(out, signature);
 	buf_puts(out, "\"}");
 }
 
@@ -205,7 +171,7 @@ void key_put_jwt(struct buf *out, EVP_PKEY *key, const json_t *claims)
 	put_signing_input(out, header, view_str(payload));
 	sign(key, view_from(buf_view(out), start), signature);
 	buf_putc(out, '.');
-	key_put_base64url(out, view_of(signature, sizeof(signature)));
+	base64url_put(out, view_of(signature, sizeof(signature)));
 	free(payload);
 	json_decref(header);
 }
@@ -307,8 +273,8 @@ static void put_serial(struct buf *out, const X509 *x)
 
 	if (len > 0 && len < (int)sizeof(octets)) {
 		(void)BN_bn2bin(serial, octets + 1);
-		key_put_base64url(out, octets[1] & 0x80 ? view_of(octets, (size_t)len + 1)
-							: view_of(octets + 1, (size_t)len));
+		base64url_put(out,
+			      octets[1] & 0x80 ? view_of(octets, (size_t)len + 1) : view_of(octets + 1, (size_t)len));
 	}
 	BN_free(serial);
 }
@@ -319,7 +285,7 @@ bool key_put_certificate_id(struct buf *out, struct view pem)
 	const ASN1_OCTET_STRING *giver = x ? X509_get0_authority_key_id(x) : NULL;
 
 	if (giver) {
-		key_put_base64url(out, view_of(ASN1_STRING_get0_data(giver), (size_t)ASN1_STRING_length(giver)));
+		base64url_put(out, view_of(ASN1_STRING_get0_data(giver), (size_t)ASN1_STRING_length(giver)));
 		buf_putc(out, '.');
 		put_serial(out, x);
 	}
@@ -379,7 +345,7 @@ void acme_put_key_authorization(struct buf *out, struct view token, struct view 
 {
 	buf_put(out, token);
 	buf_putc(out, '.');
-	key_put_base64url(out, thumbprint);
+	base64url_put(out, thumbprint);
 }
 
 void acme_digest(struct view token, struct view thumbprint, uint8_t out[ACME_DIGEST_LEN])

@@ -8,11 +8,6 @@
 
 #include "lib/acme/acme.h"
 
-/* Appends octets as base64url without padding (RFC 4648 5). */
-void key_put_base64url(struct buf *out, struct view octets);
-/* Appends what base64url or base64 encodes, with or without padding and blanks.  False: it is empty or neither. */
-bool key_read_base64url(struct view text, struct buf *out);
-
 EVP_PKEY *key_make(void);
 void key_put_pem(struct buf *out, EVP_PKEY *key);
 /* Parses a PEM key. NULL: it is not a P-256 key. */

@@ -4,6 +4,7 @@
  * placed for the rest. The CA may reject a name at three points: newOrder, its authorization, and finalize. */
 #include "lib/acme/client.h"
 
+#include "lib/base/base64url.h"
 #include "lib/base/mem.h"
 
 #include "lib/base/banned.h"
@@ -168,7 +169,7 @@ static enum fail publish_digest(const struct acme_order *o, const struct acme_ch
 
 	acme_digest(proof->token, proof->thumbprint, digest);
 	buf_init(&value, SIZE_MAX);
-	key_put_base64url(&value, view_of(digest, sizeof(digest)));
+	base64url_put(&value, view_of(digest, sizeof(digest)));
 	f = o->dns->publish(o->ctx, proof->name, buf_view(&value), why);
 	buf_finish(&value);
 	return f;
@@ -270,7 +271,7 @@ static enum fail finalize(struct attempt *a, struct reply *r, struct failure *wh
 	buf_init(&der, SIZE_MAX);
 	buf_init(&text, SIZE_MAX);
 	if (key_put_csr(&der, a->key, a->names, a->n)) {
-		key_put_base64url(&text, buf_view(&der));
+		base64url_put(&text, buf_view(&der));
 		f = acme_client_post(a->client, acme_json_text(order.json, "finalize"),
 				     json_pack("{s:s%}", "csr", text.at, text.len), r, why);
 	} else {

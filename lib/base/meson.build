@@ -1,5 +1,5 @@
 uses = []
-public = ['banned.h', 'buf.h', 'calendar.h',
+public = ['banned.h', 'base64url.h', 'buf.h', 'calendar.h',
   'clock.h', 'clock_trust.h', 'domain.h', 'fail.h', 'fiber.h', 'jobs.h', 'limiter.h', 'limits.h',
   'log.h', 'mem.h', 'network.h', 'packet.h', 'parse_time.h', 'periodic.h', 'privilege.h', 'progname.h', 'resumable.h', 'rng.h',
   'session.h', 'suggest.h', 'tags.h', 'text.h', 'units.h', 'user_input.h', 'version.h', 'view.h']
@@ -7,6 +7,7 @@ public = ['banned.h', 'buf.h', 'calendar.h',
 version_c = custom_target(output: 'version.c', command: [files('describe'), '@OUTPUT@'], build_always_stale: true)
 base = static_library('base',
   version_c,
+  'base64url.c',
   'buf.c',
   'calendar.c',
   'clock.c',

@@ -5,7 +5,7 @@
 #include <openssl/hmac.h>
 #include <openssl/sha.h>
 
-#include "lib/acme/key.h"
+#include "lib/base/base64url.h"
 #include "lib/oidc/form.h"
 #include "lib/oidc/token.h"
 
@@ -21,7 +21,7 @@ static struct view encode(const uint8_t value[VALUE_LEN], struct arena *arena)
 	struct buf text;
 
 	buf_init(&text, SIZE_MAX);
-	key_put_base64url(&text, view_of(value, VALUE_LEN));
+	base64url_put(&text, view_of(value, VALUE_LEN));
 	copy = arena_copy(arena, buf_view(&text));
 	buf_finish(&text);
 	return copy;
@@ -41,7 +41,7 @@ static bool is_value(struct view text, struct arena *arena)
 	bool is;
 
 	buf_init(&value, SIZE_MAX);
-	is = key_read_base64url(text, &value) && value.len == VALUE_LEN && view_equal(encode(value.at, arena), text);
+	is = base64url_read(text, &value) && value.len == VALUE_LEN && view_equal(encode(value.at, arena), text);
 	buf_finish(&value);
 	return is;
 }

@@ -1,6 +1,6 @@
 #include "lib/oidc/jwt.h"
 
-#include "lib/acme/key.h"
+#include "lib/base/base64url.h"
 
 #include "lib/base/banned.h"
 
@@ -40,7 +40,7 @@ static json_t *parse_part(struct view part)
 	json_t *json;
 
 	buf_init(&text, SIZE_MAX);
-	json = key_read_base64url(part, &text) ? claims_parse(buf_view(&text)) : NULL;
+	json = base64url_read(part, &text) ? claims_parse(buf_view(&text)) : NULL;
 	buf_finish(&text);
 	return json;
 }

@@ -1,4 +1,4 @@
-uses = ['lib/base', 'lib/net', 'lib/acme/acme.h', 'lib/acme/key.h']
+uses = ['lib/base', 'lib/net']
 public = ['claims.h', 'code_flow.h', 'form.h', 'jwks.h', 'jwt.h', 'provider.h', 'token.h']
 
 oidc = static_library('oidc',

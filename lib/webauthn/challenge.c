@@ -5,7 +5,7 @@
 #include <openssl/sha.h>
 #include <stdlib.h>
 
-#include "lib/acme/key.h"
+#include "lib/base/base64url.h"
 
 #include "lib/base/banned.h"
 
@@ -42,7 +42,7 @@ void webauthn_challenge_put(struct buf *out, struct view purpose, struct view se
 		bytes[i] = (uint8_t)((uint64_t)now_ms >> (8 * (TIME_LEN - 1 - i)));
 	rng->fill(rng, bytes + TIME_LEN, WEBAUTHN_NONCE_LEN);
 	sign_challenge(bytes, purpose, secret, bytes + BODY_LEN);
-	key_put_base64url(out, view_of(bytes, sizeof(bytes)));
+	base64url_put(out, view_of(bytes, sizeof(bytes)));
 }
 
 bool webauthn_challenge_read(struct view text, struct view purpose, struct view secret, struct webauthn_challenge *out)
@@ -53,7 +53,7 @@ bool webauthn_challenge_read(struct view text, struct view purpose, struct view 
 	bool is_ours;
 
 	buf_init(&bytes, SIZE_MAX);
-	is_ours = key_read_base64url(text, &bytes) && bytes.len == CHALLENGE_LEN;
+	is_ours = base64url_read(text, &bytes) && bytes.len == CHALLENGE_LEN;
 	if (is_ours) {
 		sign_challenge(bytes.at, purpose, secret, mac);
 		is_ours = CRYPTO_memcmp(mac, bytes.at + BODY_LEN, sizeof(mac)) == 0;
@@ -73,5 +73,5 @@ void webauthn_handle_put(struct buf *out, struct view name, struct view secret)
 	uint8_t mac[SHA256_DIGEST_LENGTH];
 
 	sign("passkey user\n", VIEW(""), name, secret, mac);
-	key_put_base64url(out, view_of(mac, sizeof(mac)));
+	base64url_put(out, view_of(mac, sizeof(mac)));
 }

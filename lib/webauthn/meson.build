@@ -1,4 +1,4 @@
-uses = ['lib/base', 'lib/acme/acme.h', 'lib/acme/key.h']
+uses = ['lib/base']
 public = ['challenge.h', 'webauthn.h']
 
 webauthn = static_library('webauthn',

@@ -15,7 +15,7 @@
 #include <openssl/sha.h>
 #include <openssl/x509.h>
 
-#include "lib/acme/key.h"
+#include "lib/base/base64url.h"
 #include "lib/base/domain.h"
 
 #include "lib/base/banned.h"
@@ -47,8 +47,8 @@ static struct view decode(struct view text, struct arena *arena)
 
 	buf_init(&bytes, SIZE_MAX);
 	buf_init(&again, SIZE_MAX);
-	if (key_read_base64url(text, &bytes))
-		key_put_base64url(&again, buf_view(&bytes));
+	if (base64url_read(text, &bytes))
+		base64url_put(&again, buf_view(&bytes));
 	if (again.len > 0 && view_equal(buf_view(&again), text))
 		decoded = arena_copy(arena, buf_view(&bytes));
 	buf_finish(&bytes);
@@ -127,7 +127,7 @@ static enum fail read_credential_id(struct view data, struct arena *arena, struc
 	if (!(data.at[FLAGS_AT] & FLAG_CREDENTIAL) || len < ID_MIN || len > ID_MAX || data.len < ID_AT + len)
 		return fail_with(why, FAIL_REFUSED, "the authenticator data has no valid credential ID");
 	buf_init(&text, SIZE_MAX);
-	key_put_base64url(&text, view_sub(data, ID_AT, len));
+	base64url_put(&text, view_sub(data, ID_AT, len));
 	*out = arena_copy(arena, buf_view(&text));
 	buf_finish(&text);
 	return FAIL_NONE;

@@ -8,7 +8,7 @@
 #include <openssl/kdf.h>
 #include <stdlib.h>
 
-#include "lib/acme/key.h"
+#include "lib/base/base64url.h"
 #include "lib/webpush/p256.h"
 
 #include "lib/base/banned.h"
@@ -27,7 +27,7 @@ static bool decode(struct view text, uint8_t *out, size_t len)
 	bool good;
 
 	buf_init(&bytes, SIZE_MAX);
-	good = key_read_base64url(text, &bytes) && bytes.len == len;
+	good = base64url_read(text, &bytes) && bytes.len == len;
 	if (good)
 		memcpy(out, bytes.at, len);
 	buf_finish(&bytes);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "lib/acme/key.h"
+#include "lib/base/base64url.h"
 #include "lib/webpush/p256.h"
 
 #include "lib/base/banned.h"
@@ -27,7 +28,7 @@ void vapid_put_public_key(struct view secret, struct buf *out)
 	uint8_t point[WEBPUSH_POINT_LEN];
 
 	EVP_PKEY_free(derive_key(secret, point));
-	key_put_base64url(out, view_of(point, sizeof(point)));
+	base64url_put(out, view_of(point, sizeof(point)));
 }
 
 void vapid_put_authorization(struct view secret, const struct vapid_claims *claims, struct buf *out)
@@ -40,7 +41,7 @@ void vapid_put_authorization(struct view secret, const struct vapid_claims *clai
 	buf_puts(out, "vapid t=");
 	key_put_jwt(out, key, json);
 	buf_puts(out, ", k=");
-	key_put_base64url(out, view_of(point, sizeof(point)));
+	base64url_put(out, view_of(point, sizeof(point)));
 	EVP_PKEY_free(key);
 	json_decref(json);
 }

@@ -4,7 +4,7 @@
  *     else  the query of a callback; then the responses
  *
  * Any suitable key counts as having signed, so that the checks after the signature are reached. */
-#include "lib/acme/key.h"
+#include "lib/base/base64url.h"
 #include "lib/base/log.h"
 #include "lib/oidc/code_flow.h"
 #include "lib/oidc/token.h"
@@ -59,7 +59,7 @@ static void check_token(const struct oidc_client *c, struct view input)
 
 	buf_init(&text, SIZE_MAX);
 	for (unsigned i = 0; i < 2; i++) {
-		key_put_base64url(&text, fuzz_take_section(&input));
+		base64url_put(&text, fuzz_take_section(&input));
 		buf_putc(&text, '.');
 	}
 	buf_puts(&text, "AAAA");

@@ -2,7 +2,7 @@
  * the bytes 0xfe 0xfe 0xfe.  Nothing that is made up passes as a challenge of ours. */
 #include <assert.h>
 
-#include "lib/acme/key.h"
+#include "lib/base/base64url.h"
 #include "lib/webauthn/challenge.h"
 #include "lib/webauthn/webauthn.h"
 
@@ -48,7 +48,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *octets, size_t len)
 		raw[i] = view_sub(rest, 0, view_search(rest, 0, SEPARATOR));
 		rest = view_from(rest, raw[i].len + SEPARATOR.len);
 		buf_clear(&text);
-		key_put_base64url(&text, raw[i]);
+		base64url_put(&text, raw[i]);
 		encoded[i] = arena_copy(&arena, buf_view(&text));
 	}
 	check(WEBAUTHN_GET, raw, &arena);

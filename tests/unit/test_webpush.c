@@ -1,7 +1,7 @@
 /* Web Push encryption, against the example of RFC 8291 5.  tests/program/test_push.py verifies VAPID tokens. */
 #include "unit.h"
 
-#include "lib/acme/key.h"
+#include "lib/base/base64url.h"
 #include "lib/webpush/webpush.h"
 
 #include "lib/base/banned.h"
@@ -33,11 +33,11 @@ static void the_example_of_the_rfc_is_reproduced(void **state)
 	buf_init(&rng.bytes, SIZE_MAX);
 	buf_init(&body, SIZE_MAX);
 	buf_init(&text, SIZE_MAX);
-	assert_true(key_read_base64url(VIEW("yfWPiYE-n46HLnH0KqZOF1fJJU3MYrct3AELtAQ-oRw"), &rng.bytes));
-	assert_true(key_read_base64url(VIEW("DGv6ra1nlYgDCS1FRnbzlw"), &rng.bytes));
+	assert_true(base64url_read(VIEW("yfWPiYE-n46HLnH0KqZOF1fJJU3MYrct3AELtAQ-oRw"), &rng.bytes));
+	assert_true(base64url_read(VIEW("DGv6ra1nlYgDCS1FRnbzlw"), &rng.bytes));
 	assert_int_equal(webpush_keys_read(POINT, AUTH, &keys, NULL), FAIL_NONE);
 	webpush_encrypt(&keys, VIEW("When I grow up, I want to be a watermelon"), &rng.rng, &body);
-	key_put_base64url(&text, buf_view(&body));
+	base64url_put(&text, buf_view(&body));
 	buf_putc(&text, '\0');
 	assert_string_equal(text.at, "DGv6ra1nlYgDCS1FRnbzlwAAEABBBP4z9KsN6nGRTbVYI_c7VJSPQTBtkgcy27ml"
 				     "mlMoZIIgDll6e3vCYLocInmYWAmS6TlzAC8wEqKK6PBru3jl7A_yl95bQpu6cVPT"
