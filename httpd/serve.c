@@ -5,6 +5,7 @@
 #include "httpd/exchange_state.h"
 #include "httpd/forwarded.h"
 #include "httpd/session.h"
+#include "lib/base/percent.h"
 #include "lib/base/units.h"
 
 #include "lib/base/banned.h"
@@ -24,22 +25,14 @@ static const struct method {
 /* Percent-decodes a path.  False for a '%' without two hex digits, or for a control character. */
 static bool decode_path(struct arena *arena, struct view text, struct view *out)
 {
-	uint8_t *to = arena_room(arena, text.len + 1);
-	size_t n = 0;
+	const struct view path = percent_decode(text, arena);
 
-	for (size_t i = 0; i < text.len; i++) {
-		uint64_t octet = text.at[i];
-
-		if (octet == '%') {
-			if (text.len - i < 3 || !view_hex(view_sub(text, i + 1, 2), 255, &octet))
-				return false;
-			i += 2;
-		}
-		if (octet < ' ' || octet == 0x7f)
+	if (!percent_is_valid(text))
+		return false;
+	for (size_t i = 0; i < path.len; i++)
+		if (path.at[i] < ' ' || path.at[i] == 0x7f)
 			return false;
-		to[n++] = (uint8_t)octet;
-	}
-	*out = view_of(to, n);
+	*out = path;
 	return true;
 }
 

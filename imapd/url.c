@@ -1,26 +1,9 @@
 #include "imapd/url.h"
 
 #include "imapd/tokens.h"
+#include "lib/base/percent.h"
 
 #include "lib/base/banned.h"
-
-struct view url_decode(struct arena *arena, struct view text)
-{
-	uint8_t *to = arena_alloc(arena, text.len + 1);
-	size_t n = 0;
-
-	for (size_t i = 0; i < text.len; i++) {
-		uint64_t octet;
-
-		if (text.at[i] == '%' && view_hex(view_sub(text, i + 1, 2), 0xff, &octet) && i + 2 < text.len) {
-			to[n++] = (uint8_t)octet;
-			i += 2;
-		} else {
-			to[n++] = text.at[i];
-		}
-	}
-	return view_of(to, n);
-}
 
 /* Consumes `name` and returns its value, up to the next "/".  .at is NULL if `rest` does not start with `name`. */
 static struct view cut_value(struct view *rest, const char *name)
@@ -54,7 +37,7 @@ static bool cut_mailbox(struct imap_command *c, struct view *rest, struct imap_u
 	if (at < name.len && !view_decimal(view_from(name, at + validity.len), UINT32_MAX, &number))
 		return false;
 	out->uidvalidity = (uint32_t)number;
-	out->mailbox = url_decode(&c->arena, view_sub(name, 0, at));
+	out->mailbox = percent_decode(view_sub(name, 0, at), &c->arena);
 	return true;
 }
 
@@ -98,7 +81,7 @@ enum fail url_parse(struct imap_command *c, struct view text, struct imap_url *o
 		section = cut_value(&rest, "/;SECTION=");
 	if (view_starts_nocase(rest, VIEW("/;PARTIAL=")))
 		partial = cut_value(&rest, "/;PARTIAL=");
-	if (rest.len > 0 || !read_section(c, url_decode(&c->arena, section), partial, &url.section, why))
+	if (rest.len > 0 || !read_section(c, percent_decode(section, &c->arena), partial, &url.section, why))
 		return fail_with(why, FAIL_REFUSED, "the URL has an unknown component");
 	*out = url;
 	return FAIL_NONE;

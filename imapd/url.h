@@ -14,8 +14,6 @@ struct imap_url {
 	struct imap_fetch_item section;
 };
 
-/* Decodes percent-encoding: "%41" is "A". */
-struct view url_decode(struct arena *arena, struct view text);
 /* Parses a URL.  *out points into the command.  FAIL_REFUSED: the URL has none of the forms above. */
 FAIL_CHECK enum fail url_parse(struct imap_command *c, struct view text, struct imap_url *out, struct failure *why);
 /* Appends the bytes that `url` refers to, read through `r`.  `message` must stay valid while `r` is in use.

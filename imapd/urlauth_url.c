@@ -3,6 +3,7 @@
 #include <glib.h>
 
 #include "imapd/url.h"
+#include "lib/base/percent.h"
 #include "mailbox/mime/excerpt.h"
 #include "mailbox/mime/text.h"
 
@@ -39,7 +40,7 @@ static bool parse_access(struct view text, struct arena *arena, struct urlauth_u
 					     [URL_ACCESS_ANONYMOUS] = "anonymous" };
 	const struct view name = view_cut(&text, '+');
 
-	url->grantee = url_decode(arena, text);
+	url->grantee = percent_decode(text, arena);
 	for (url->access = URL_ACCESS_SUBMIT; url->access <= URL_ACCESS_ANONYMOUS; url->access++)
 		if (view_equal_nocase(name, view_str(names[url->access])))
 			return url->access <= URL_ACCESS_USER ? text.len > 0 : !text.at;
@@ -49,7 +50,7 @@ static bool parse_access(struct view text, struct arena *arena, struct urlauth_u
 /* RFC 3339 5.6, which allows "t" and "z". */
 static bool parse_expiry(struct view text, struct arena *arena, int64_t *out)
 {
-	char *upper = arena_str(arena, url_decode(arena, text));
+	char *upper = arena_str(arena, percent_decode(text, arena));
 	GDateTime *time;
 
 	for (char *c = upper; *c; c++)
@@ -70,8 +71,8 @@ static bool parse_authority(struct view text, struct arena *arena, struct urlaut
 	struct view server = view_from(text, user.len + 1);
 
 	(void)cut_last(&user, VIEW(";AUTH="));
-	url->issuer = url_decode(arena, user);
-	url->host = url_decode(arena, view_cut(&server, ':'));
+	url->issuer = percent_decode(user, arena);
+	url->host = percent_decode(view_cut(&server, ':'), arena);
 	return url->issuer.len > 0 && url->host.len > 0;
 }
 

@@ -5,6 +5,7 @@
 
 #include "filter/sieve/compose.h"
 #include "jmapd/header_forms.h"
+#include "lib/base/percent.h"
 #include "mailbox/mime/encode.h"
 #include "mailbox/mime/lines.h"
 
@@ -288,11 +289,7 @@ static void put_file_name(struct draft *d, const char *parameter, const json_t *
 		return;
 	}
 	buf_puts(d->out, "*=utf-8''"); /* RFC 2231 4 */
-	for (size_t i = 0; i < text.len; i++)
-		if (text.at[i] < 0x80 && text.at[i] > ' ' && !strchr("*'%()<>@,;:\\\"/[]?=", text.at[i]))
-			buf_putc(d->out, text.at[i]);
-		else
-			buf_printf(d->out, "%%%02X", text.at[i]);
+	percent_encode(d->out, text, "!#$&+-.^_`{|}~");
 }
 
 /* Appends Content-Disposition.  `is_file`: the default is "attachment". */

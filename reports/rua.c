@@ -2,6 +2,7 @@
 
 #include "lib/base/buf.h"
 #include "lib/base/domain.h"
+#include "lib/base/percent.h"
 #include "lib/base/tags.h"
 #include "mailbox/address.h"
 
@@ -20,21 +21,6 @@ static bool read_size(struct view text, uint64_t *out)
 		return false;
 	*out = *out > UINT64_MAX >> shift ? UINT64_MAX : *out << shift;
 	return true;
-}
-
-static struct view percent_decode(struct view text, struct arena *arena)
-{
-	uint8_t *to = arena_alloc(arena, text.len + 1);
-	size_t len = 0;
-
-	for (size_t i = 0; i < text.len; i++) {
-		uint64_t byte = text.at[i];
-
-		if (byte == '%' && i + 2 < text.len && view_hex(view_sub(text, i + 1, 2), UINT8_MAX, &byte))
-			i += 2;
-		to[len++] = (uint8_t)byte;
-	}
-	return view_of(to, len);
 }
 
 static struct view host_of(const struct rua *r)

@@ -15,6 +15,7 @@
 #include <time.h>
 
 #include "admin/backup/s3_versions.h"
+#include "lib/base/percent.h"
 #include "lib/base/units.h"
 
 #include "lib/base/banned.h"
@@ -270,7 +271,7 @@ static void drop_upload(struct s3 *s, const struct s3_xml *upload)
 		return;
 	buf_init(&query, SIZE_MAX);
 	buf_puts(&query, "uploadId=");
-	s3_encode(&query, s3_xml_text(upload, "UploadId"));
+	percent_encode(&query, s3_xml_text(upload, "UploadId"), PERCENT_UNRESERVED);
 	buf_putc(&query, '\0');
 	drop.query = (const char *)query.at;
 	(void)tell(s, &drop, NULL);
@@ -290,7 +291,7 @@ static void drop_old_uploads(struct s3 *s)
 	(void)strftime(before, sizeof(before), "%Y-%m-%dT%H:%M:%S", gmtime_r(&day_ago, &tm));
 	buf_init(&query, SIZE_MAX);
 	buf_puts(&query, "prefix=");
-	s3_encode(&query, view_str(s->client.prefix));
+	percent_encode(&query, view_str(s->client.prefix), PERCENT_UNRESERVED);
 	buf_puts(&query, "&uploads=");
 	buf_putc(&query, '\0');
 	list.query = (const char *)query.at;
@@ -315,7 +316,7 @@ static enum fail begin_parts(struct s3 *s, const char *name, struct buf *upload,
 	drop_old_uploads(s);
 	result = s3_request_run(&s->client, &begin, why);
 	if (result == FAIL_NONE) {
-		s3_encode(upload, s3_xml_text(begin.document, "UploadId"));
+		percent_encode(upload, s3_xml_text(begin.document, "UploadId"), PERCENT_UNRESERVED);
 		if (upload->len == 0 || !buf_fits(upload))
 			result = fail_with(why, FAIL_REFUSED, "%s does not support multipart uploads",
 					   s->client.endpoint);
@@ -452,11 +453,11 @@ static enum fail list_page(struct s3 *s, struct backup_files *out, struct buf *t
 	buf_init(&query, SIZE_MAX);
 	if (token->len > 0) {
 		buf_puts(&query, "continuation-token=");
-		s3_encode(&query, buf_view(token));
+		percent_encode(&query, buf_view(token), PERCENT_UNRESERVED);
 		buf_putc(&query, '&');
 	}
 	buf_puts(&query, "delimiter=%2F&list-type=2&prefix=");
-	s3_encode(&query, view_str(s->client.prefix));
+	percent_encode(&query, view_str(s->client.prefix), PERCENT_UNRESERVED);
 	buf_putc(&query, '\0');
 	list.query = (const char *)query.at;
 	result = s3_request_run(&s->client, &list, why);

@@ -324,16 +324,6 @@ void s3_request_finish(struct s3_request *r)
 	r->bucket_region = VIEW_NONE;
 }
 
-void s3_encode(struct buf *out, struct view v)
-{
-	for (size_t i = 0; i < v.len; i++)
-		if (strchr("-._~", v.at[i]) || ascii_is_digit(v.at[i]) ||
-		    (ascii_lower(v.at[i]) >= 'a' && ascii_lower(v.at[i]) <= 'z'))
-			buf_putc(out, v.at[i]);
-		else
-			buf_printf(out, "%%%02X", v.at[i]);
-}
-
 /* The client. */
 
 static struct view without_end_slashes(struct view v)

@@ -57,9 +57,6 @@ FAIL_CHECK enum fail s3_request_run(struct s3_client *c, struct s3_request *r, s
 FAIL_CHECK enum fail s3_request_try(struct s3_client *c, struct s3_request *r, struct failure *why);
 void s3_request_finish(struct s3_request *r);
 
-/* Appends a percent-encoded query value. */
-void s3_encode(struct buf *out, struct view v);
-
 /* Classifies a complete response, and names the cause of a failure (s3_error.c).  `body` is empty if it was a file. */
 enum fail s3_response_check(const struct s3_client *c, const struct s3_request *r, struct view body,
 			    struct failure *why);

@@ -1,6 +1,7 @@
 #include "admin/backup/s3_versions.h"
 
 #include "admin/backup/backend.h"
+#include "lib/base/percent.h"
 
 #include "lib/base/banned.h"
 
@@ -23,14 +24,14 @@ static void put_query(struct buf *out, const struct s3_client *c, struct view ke
 	buf_puts(out, "delimiter=%2F&");
 	if (key.len > 0) {
 		buf_puts(out, "key-marker=");
-		s3_encode(out, key);
+		percent_encode(out, key, PERCENT_UNRESERVED);
 		buf_putc(out, '&');
 	}
 	buf_puts(out, "prefix=");
-	s3_encode(out, view_str(c->prefix));
+	percent_encode(out, view_str(c->prefix), PERCENT_UNRESERVED);
 	if (version.len > 0) {
 		buf_puts(out, "&version-id-marker=");
-		s3_encode(out, version);
+		percent_encode(out, version, PERCENT_UNRESERVED);
 	}
 	buf_puts(out, "&versions=");
 	buf_putc(out, '\0');
@@ -60,7 +61,7 @@ static enum fail add_version(struct version_listing *l, const struct s3_xml *e, 
 	file->stored_s = stored_s;
 	buf_init(&query, SIZE_MAX);
 	buf_puts(&query, "versionId=");
-	s3_encode(&query, id.len > 0 ? id : VIEW("null"));
+	percent_encode(&query, id.len > 0 ? id : VIEW("null"), PERCENT_UNRESERVED);
 	(void)g_hash_table_insert(l->queries, g_strdup(file->name), g_strndup((const char *)query.at, query.len));
 	buf_finish(&query);
 	return FAIL_NONE;

@@ -3,6 +3,7 @@
 #include "filter/sieve/words.h"
 #include "lib/base/banned.h"
 #include "lib/base/limits.h"
+#include "lib/base/percent.h"
 
 struct mailto {
 	struct view to[SIEVE_NOTIFIES_MAX];
@@ -12,22 +13,10 @@ struct mailto {
 	bool wrong; /* the URI is invalid */
 };
 
-/* Percent-decodes `v`. */
 static struct view decode(struct view v, struct arena *arena, bool *wrong)
 {
-	uint8_t *to = arena_room(arena, v.len + 1);
-	size_t len = 0;
-
-	for (size_t i = 0; i < v.len; i++) {
-		uint64_t c = v.at[i];
-
-		if (c == '%') {
-			*wrong |= i + 2 >= v.len || !view_hex(view_sub(v, i + 1, 2), 0xff, &c);
-			i += 2;
-		}
-		to[len++] = (uint8_t)c;
-	}
-	return view_of(to, len);
+	*wrong |= !percent_is_valid(v);
+	return percent_decode(v, arena);
 }
 
 /* Adds the recipients in an address list. */

@@ -5,6 +5,8 @@
 #include <openssl/hmac.h>
 #include <stdlib.h>
 
+#include "lib/base/percent.h"
+
 #include "lib/base/banned.h"
 
 #define ISSUER "Posthorn"
@@ -119,14 +121,7 @@ void totp_put_key(const struct totp_key *key, struct buf *out)
 void totp_put_uri(const struct totp_key *key, struct view user, struct buf *out)
 {
 	buf_puts(out, "otpauth://totp/" ISSUER ":");
-	for (size_t i = 0; i < user.len; i++) { /* RFC 3986 2.3 */
-		const uint8_t c = user.at[i], letter = ascii_lower(c);
-
-		if ((letter >= 'a' && letter <= 'z') || ascii_is_digit(c) || (c && strchr("-._~@", c)))
-			buf_putc(out, c);
-		else
-			buf_printf(out, "%%%02X", c);
-	}
+	percent_encode(out, user, PERCENT_UNRESERVED "@");
 	buf_puts(out, "?secret=");
 	totp_put_key(key, out);
 	buf_puts(out, "&issuer=" ISSUER);

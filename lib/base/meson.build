@@ -1,8 +1,8 @@
 uses = []
 public = ['banned.h', 'base64url.h', 'buf.h', 'calendar.h',
   'clock.h', 'clock_trust.h', 'domain.h', 'fail.h', 'fiber.h', 'jobs.h', 'limiter.h', 'limits.h',
-  'log.h', 'mem.h', 'network.h', 'packet.h', 'parse_time.h', 'periodic.h', 'privilege.h', 'progname.h', 'resumable.h', 'rng.h',
-  'session.h', 'suggest.h', 'tags.h', 'text.h', 'units.h', 'user_input.h', 'version.h', 'view.h']
+  'log.h', 'mem.h', 'network.h', 'packet.h', 'parse_time.h', 'percent.h', 'periodic.h', 'privilege.h', 'progname.h',
+  'resumable.h', 'rng.h', 'session.h', 'suggest.h', 'tags.h', 'text.h', 'units.h', 'user_input.h', 'version.h', 'view.h']
 
 version_c = custom_target(output: 'version.c', command: [files('describe'), '@OUTPUT@'], build_always_stale: true)
 base = static_library('base',
@@ -23,6 +23,7 @@ base = static_library('base',
   'network.c',
   'packet.c',
   'parse_time.c',
+  'percent.c',
   'periodic.c',
   'privilege.c',
   'progname.c',

@@ -2,6 +2,7 @@
 #include <arpa/inet.h>
 
 #include "lib/base/buf.h"
+#include "lib/base/percent.h"
 #include "lib/mailauth/spf_record.h"
 
 #include "lib/base/banned.h"
@@ -174,14 +175,10 @@ static void put_letter(const struct spf_names *n, uint8_t letter, struct buf *ou
 
 static void put_part(struct view part, bool escaped, struct buf *out)
 {
-	for (size_t i = 0; i < part.len; i++) {
-		uint8_t c = part.at[i], lower = ascii_lower(c);
-
-		if (!escaped || (lower >= 'a' && lower <= 'z') || ascii_is_digit(c) || is_among("-._~", c))
-			buf_putc(out, c);
-		else
-			buf_printf(out, "%%%02X", c);
-	}
+	if (escaped)
+		percent_encode(out, part, PERCENT_UNRESERVED);
+	else
+		buf_put(out, part);
 }
 
 static bool splits(const struct macro *m, uint8_t c)

@@ -1,6 +1,7 @@
 #include "mailbox/mime/field_encode.h"
 
 #include "lib/base/limits.h"
+#include "lib/base/percent.h"
 #include "mailbox/mime/field.h"
 #include "mailbox/mime/param.h"
 #include "mailbox/mime/words.h"
@@ -145,19 +146,6 @@ static void put_quoted_parameter(const struct param *p, struct buf *out)
 	buf_putc(out, '"');
 }
 
-/* Appends `value` percent-encoded, except for letters, digits and the bytes in `literal`. */
-static void put_escaped(struct view value, struct view literal, struct buf *out)
-{
-	for (size_t i = 0; i < value.len; i++) {
-		uint8_t c = value.at[i];
-
-		if (ascii_is_digit(c) || ascii_lower(c) != ascii_upper(c) || is_one_of(c, literal))
-			buf_putc(out, c);
-		else
-			buf_printf(out, "%%%02X", c);
-	}
-}
-
 /* Appends name*=value, or name*0*=…; name*1*=… if it is long (RFC 2231 4.1). */
 static void put_sections(struct view name, struct view escaped, struct buf *out)
 {
@@ -199,13 +187,13 @@ static void put_parameter(const struct typed *t, const struct param *p, struct b
 
 	buf_init(&escaped, SIZE_MAX);
 	if (is_extended_form_of(p, name)) {
-		put_escaped(p->value, VIEW("-._%'"), &escaped);
+		percent_encode(&escaped, p->value, "-._%'");
 		put_sections(name, buf_view(&escaped), out);
 	} else if (!needs_encoding(p->value) || name.len < p->name.len) {
 		put_quoted_parameter(p, out);
 	} else if (!has_extended_form(t, name)) { /* otherwise it is only the fallback for old clients */
 		buf_printf(&escaped, "%s''", charset_to_declare(p->value));
-		put_escaped(p->value, VIEW("-._"), &escaped);
+		percent_encode(&escaped, p->value, "-._");
 		put_sections(name, buf_view(&escaped), out);
 	}
 	buf_finish(&escaped);

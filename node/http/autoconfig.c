@@ -1,5 +1,7 @@
 #include "node/http/autoconfig.h"
 
+#include "lib/base/percent.h"
+
 #include "lib/base/banned.h"
 
 /* The services that offer TLS, by their names in the configuration. */
@@ -43,22 +45,6 @@ const struct autoconfig_server *autoconfig_find_server(const struct autoconfig_s
 
 /* The request. ----------------------------------------------------------------------------------------------------- */
 
-/* Decodes "%40" to '@'.  Invalid escapes are left unchanged. */
-static struct view decode(struct view text, struct arena *arena)
-{
-	uint8_t *to = arena_room(arena, text.len + 1);
-	size_t n = 0;
-
-	for (size_t i = 0; i < text.len; i++) {
-		uint64_t octet = text.at[i];
-
-		if (octet == '%' && text.len - i > 2 && view_hex(view_sub(text, i + 1, 2), 255, &octet))
-			i += 2;
-		to[n++] = (uint8_t)octet;
-	}
-	return view_of(to, n);
-}
-
 struct view autoconfig_query_param(const struct http_exchange *x, const char *name, struct arena *arena)
 {
 	struct view query = http_request(x)->query;
@@ -67,7 +53,7 @@ struct view autoconfig_query_param(const struct http_exchange *x, const char *na
 		struct view value = view_cut(&query, '&'), key = view_cut(&value, '=');
 
 		if (view_equal_nocase(key, view_str(name)))
-			return decode(value, arena);
+			return percent_decode(value, arena);
 	}
 	return VIEW_NONE;
 }

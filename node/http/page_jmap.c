@@ -3,10 +3,10 @@
  * Mail clients log in with each request (credentials.h).  The web interface sends its cookie or, to other nodes, a
  * token.  No body is read before the login is verified.  Long request and response bodies go through temporary files
  * (spool.h), and the memory to process a request is reserved first (node/budget.h). */
-#include <ctype.h>
 #include <stdlib.h>
 #include <utlist.h>
 
+#include "lib/base/percent.h"
 #include "node/budget.h"
 #include "node/client_policy.h"
 #include "node/http/api.h"
@@ -313,14 +313,7 @@ static void set_file_name(struct http_exchange *x, struct view requested)
 	name = buf_view(&safe);
 	buf_init(&encoded, SIZE_MAX);
 	buf_init(&field, SIZE_MAX);
-	for (size_t i = 0; i < name.len; i++) {
-		const uint8_t c = name.at[i];
-
-		if (c < 0x80 && (isalnum(c) || c == '-' || c == '.' || c == '_'))
-			buf_putc(&encoded, c);
-		else
-			buf_printf(&encoded, "%%%02X", c);
-	}
+	percent_encode(&encoded, name, "-._");
 	buf_printf(&field,
 		   encoded.len == name.len ? "attachment; filename=\"%.*s\"" : "attachment; filename*=utf-8''%.*s",
 		   VIEW_FMT(buf_view(&encoded)));
