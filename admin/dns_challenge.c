@@ -2,6 +2,7 @@
 
 #include "admin/dns_check.h"
 #include "admin/dns_publish.h"
+#include "lib/base/domain.h"
 
 #include "lib/base/banned.h"
 
@@ -17,7 +18,7 @@ static enum fail find_account(struct dns_publication *p, struct view name, struc
 		struct dns_domain d;
 
 		dns_table_parse(all.at[i], all.at[i]->name, &p->arena, &d);
-		if (d.zone.len > p->domain.zone.len && zone_name_is_within(name, d.zone))
+		if (d.zone.len > p->domain.zone.len && domain_is_within(name, d.zone))
 			p->domain = d;
 	}
 	table_records_finish(&all);

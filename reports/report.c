@@ -128,14 +128,6 @@ struct view report_copy_name(struct report *r, struct view text)
 	return copy_clean(r, without_final_dot(text), true);
 }
 
-bool report_domain_is_within(struct view domain, struct view parent)
-{
-	const size_t prefix = domain.len - parent.len;
-
-	return parent.len > 0 && domain.len >= parent.len && view_equal_nocase(view_from(domain, prefix), parent) &&
-	       (prefix == 0 || domain.at[prefix - 1] == '.');
-}
-
 /* Rows. ------------------------------------------------------------------------------------------------------------ */
 
 /* Reporters spell IPv6 addresses in many ways.  Anything but an address is left out. */

@@ -96,7 +96,4 @@ void report_put_signature(const struct report_signature *s, struct buf *list);
 /* Cuts the first signature off such a text.  False: there is none left. */
 bool report_next_signature(struct view *list, struct report_signature *out);
 
-/* True if `domain` is `parent` or a subdomain of it, in any case. */
-bool report_domain_is_within(struct view domain, struct view parent);
-
 #endif

@@ -1,26 +1,8 @@
 #include "filter/score/dnsbl.h"
 
+#include "lib/base/domain.h"
+
 #include "lib/base/banned.h"
-
-/* Returns "7.2.0.192.zen.spamhaus.org"; for IPv6, the 32 nibbles in reverse order. */
-static struct view name_of(struct view client, struct view zone, struct arena *arena)
-{
-	static const char digits[] = "0123456789abcdef";
-	struct view name;
-	struct buf b;
-
-	buf_init(&b, SIZE_MAX);
-	for (size_t i = client.len; i-- > 0;) {
-		if (client.len == 4)
-			buf_printf(&b, "%u.", client.at[i]);
-		else
-			buf_printf(&b, "%c.%c.", digits[client.at[i] & 15], digits[client.at[i] >> 4]);
-	}
-	buf_put(&b, zone);
-	name = arena_copy(arena, buf_view(&b));
-	buf_finish(&b);
-	return name;
-}
 
 /* Error codes, as a bit pattern of the returned address. */
 static const struct {
@@ -36,13 +18,6 @@ static const struct {
 	{ "surbl.org", 0x00000001, 0x00000001 },
 };
 
-static bool is_run_by(struct view zone, const char *domain)
-{
-	while (zone.len > 0 && !view_equal_nocase(zone, view_str(domain)))
-		(void)view_cut(&zone, '.');
-	return zone.len > 0;
-}
-
 /* An address outside 127/8 comes from a resolver that invents answers, or from the buyer of a dead list's domain. */
 static bool is_error_code(struct view zone, const uint8_t a[4])
 {
@@ -50,7 +25,7 @@ static bool is_error_code(struct view zone, const uint8_t a[4])
 
 	for (size_t i = 0; i < sizeof(error_codes) / sizeof(error_codes[0]); i++)
 		if ((code & error_codes[i].mask) == error_codes[i].value &&
-		    (!error_codes[i].domain || is_run_by(zone, error_codes[i].domain)))
+		    (!error_codes[i].domain || domain_is_within(zone, view_str(error_codes[i].domain))))
 			return true;
 	return a[0] != 127;
 }
@@ -75,7 +50,7 @@ struct dnsbl_result dnsbl_check(const struct dns_source *dns, struct view client
 	struct dns_answer answer;
 	struct dnsbl_result result;
 
-	dns->ask(dns->ctx, name_of(client, list->zone, arena), DNS_A, arena, &answer);
+	dns->ask(dns->ctx, domain_of_address(client, list->zone, arena), DNS_A, arena, &answer);
 	result = read_answer(list->zone, &answer);
 	if (result.outcome == DNSBL_LISTED)
 		score_add(score, arena_copy(arena, dnsbl_public_name(list->zone)), list->tenths);

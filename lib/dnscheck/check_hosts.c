@@ -1,6 +1,8 @@
 /* lib/dnscheck/check_hosts.c - checks MX, address and reverse DNS records. */
 #include "lib/dnscheck/check.h"
 
+#include "lib/base/domain.h"
+
 #include "lib/base/banned.h"
 
 #define MX_NAMES_MAX 20u /* MX names compared with our hosts; ours */
@@ -174,22 +176,10 @@ void check_mx(struct check *c)
 
 /* Reverse names. --------------------------------------------------------------------------------------------------- */
 
-/* "1.2.0.192.in-addr.arpa" */
-static struct view reverse_name(struct check *c, struct view address)
-{
-	struct view name = VIEW_NONE;
-
-	for (size_t i = address.len; i-- > 0;)
-		name = address.len == 4
-			       ? check_print(c, "%.*s%u.", VIEW_FMT(name), address.at[i])
-			       : check_print(c, "%.*s%x.%x.", VIEW_FMT(name), address.at[i] & 15u, address.at[i] >> 4u);
-	return check_print(c, "%.*s%s", VIEW_FMT(name), address.len == 4 ? "in-addr.arpa" : "ip6.arpa");
-}
-
 /* Receivers look up the PTR name, then check that it resolves to the address. */
 static void add_reverse(struct check *c, const struct zone_host *h, struct view address)
 {
-	struct zone_entry *e = check_add(c, ZONE_NEEDED, reverse_name(c, address), "PTR",
+	struct zone_entry *e = check_add(c, ZONE_NEEDED, domain_reverse_dns(address, c->arena), "PTR",
 					 "reverse DNS: many servers reject mail from an address without it");
 	struct dns_answer answer;
 	bool known = check_ask(c, e->name, DNS_PTR, &answer);

@@ -117,13 +117,6 @@ struct zone_entry *zone_keep_missing(struct zone_entry *e)
 	return first;
 }
 
-bool zone_name_is_within(struct view name, struct view domain)
-{
-	size_t before = name.len > domain.len ? name.len - domain.len : 0;
-
-	return view_equal_nocase(view_from(name, before), domain) && (before == 0 || name.at[before - 1] == '.');
-}
-
 bool zone_is_incomplete(const struct zone_entry *e)
 {
 	for (; e; e = e->next)

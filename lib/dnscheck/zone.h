@@ -83,9 +83,6 @@ struct zone_entry *zone_check(const struct dns_source *w, const struct zone_fact
  * effect, become advice only. */
 struct zone_entry *zone_keep_missing(struct zone_entry *first);
 
-/* True if `name` is `domain` or below it. */
-bool zone_name_is_within(struct view name, struct view domain);
-
 /* True if a required record is missing or wrong. */
 bool zone_is_incomplete(const struct zone_entry *first);
 

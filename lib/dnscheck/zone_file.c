@@ -1,5 +1,7 @@
 #include "lib/dnscheck/zone_file.h"
 
+#include "lib/base/domain.h"
+
 #include "lib/base/banned.h"
 
 #define STRING_MAX 255u /* octets of one character-string; RFC 1035 3.3.14 */
@@ -81,7 +83,7 @@ void zone_file_put(struct buf *out, struct view domain, const struct zone_entry 
 			buf_printf(out, "; %.*s. %s …\n", VIEW_FMT(e->name), e->type);
 			continue;
 		}
-		if (e->only_advice || !zone_name_is_within(e->name, domain))
+		if (e->only_advice || !domain_is_within(e->name, domain))
 			buf_puts(out, "; ");
 		zone_file_put_record(out, e->name, e->type, e->value);
 	}

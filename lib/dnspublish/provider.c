@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <unistd.h>
 
+#include "lib/base/domain.h"
 #include "lib/dnspublish/backend.h"
 
 #include "lib/base/banned.h"
@@ -62,11 +63,7 @@ const char *provider_print(struct arena *arena, const char *fmt, ...)
 
 struct view provider_plain_name(struct arena *arena, struct view name)
 {
-	uint8_t *lower = arena_alloc(arena, name.len + 1);
-
-	for (size_t i = 0; i < name.len; i++)
-		lower[i] = ascii_lower(name.at[i]);
-	return view_of(lower, name.len > 1 && lower[name.len - 1] == '.' ? name.len - 1 : name.len);
+	return view_equal(name, VIEW(".")) ? VIEW(".") : domain_normalize(name, arena);
 }
 
 static unsigned cut_number(struct view *text)
@@ -184,7 +181,7 @@ static const struct provider_name *find_name(const struct provider_zone *z, stru
 enum fail provider_read(struct provider_zone *z, struct view name, const struct provider_record **first,
 			struct failure *why)
 {
-	if (!zone_name_is_within(name, z->apex))
+	if (!domain_is_within(name, z->apex))
 		return fail_with(why, FAIL_NOTFOUND, "%.*s is outside the zone %.*s", VIEW_FMT(name),
 				 VIEW_FMT(z->apex));
 	if (!find_name(z, name)) {

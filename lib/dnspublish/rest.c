@@ -1,4 +1,5 @@
 /* lib/dnspublish/rest.c - requests to a provider's HTTP API, and the paged listing of a zone (backend.h). */
+#include "lib/base/domain.h"
 #include "lib/base/resumable.h"
 #include "lib/dnspublish/backend.h"
 #include "lib/net/curl_handle.h"
@@ -182,7 +183,7 @@ enum fail rest_read(struct provider_zone *z, struct view name, struct provider_r
 	for (const struct provider_record *r = z->listing; r && f == FAIL_NONE; r = r->next) {
 		if (r->type != DNS_TYPE_NS && view_equal(r->name, name))
 			provider_prepend(z, *r, first);
-		else if (r->type == DNS_TYPE_NS && r->name.len > z->apex.len && zone_name_is_within(name, r->name))
+		else if (r->type == DNS_TYPE_NS && r->name.len > z->apex.len && domain_is_within(name, r->name))
 			return FAIL_NOTFOUND;
 	}
 	return f;

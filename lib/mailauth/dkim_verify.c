@@ -111,20 +111,13 @@ static bool read_canonical(struct signature *s)
 	       (s->simple_body || view_equal_nocase(body, VIEW("relaxed")));
 }
 
-static bool is_at_or_below(struct view name, struct view domain)
-{
-	size_t more = name.len > domain.len ? name.len - domain.len : 0;
-
-	return view_equal_nocase(view_from(name, more), domain) && (more == 0 || name.at[more - 1] == '.');
-}
-
 /* RFC 6376 3.5: the identity i= may be in a subdomain of d= */
 static bool identity_fits(const struct signature *s)
 {
 	struct view identity = tags_find(s->tags, "i");
 
 	return identity.len == 0 ||
-	       is_at_or_below(view_from(identity, view_find(identity, 0, '@') + 1), s->result->domain);
+	       domain_is_within(view_from(identity, view_find(identity, 0, '@') + 1), s->result->domain);
 }
 
 static bool is_of_subdomain(const struct signature *s)

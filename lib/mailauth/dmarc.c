@@ -1,5 +1,7 @@
 #include "lib/mailauth/dmarc.h"
 
+#include "lib/base/domain.h"
+
 #include "lib/base/banned.h"
 
 /* The check of one Author Domain. */
@@ -16,12 +18,8 @@ struct evaluation {
 static struct view normalize(struct view domain, struct arena *arena)
 {
 	const char *ascii = dns_ascii_name(domain, arena);
-	struct view text = ascii ? view_str(ascii) : domain;
-	uint8_t *to = arena_alloc(arena, text.len + 1);
 
-	for (size_t i = 0; i < text.len; i++)
-		to[i] = ascii_lower(text.at[i]);
-	return view_of(to, text.len > 0 && to[text.len - 1] == '.' ? text.len - 1 : text.len);
+	return domain_normalize(ascii ? view_str(ascii) : domain, arena);
 }
 
 /* Alignment. ------------------------------------------------------------------------------------------------------- */
@@ -31,14 +29,6 @@ static struct view top_level(struct view domain)
 	while (view_find(domain, 0, '.') < domain.len)
 		(void)view_cut(&domain, '.');
 	return domain;
-}
-
-static bool is_within(struct view domain, struct view parent)
-{
-	const size_t prefix = domain.len - parent.len;
-
-	return domain.len >= parent.len && view_equal(view_from(domain, prefix), parent) &&
-	       (prefix == 0 || domain.at[prefix - 1] == '.');
 }
 
 static bool find_organization(struct evaluation *e, struct view domain, struct view *out)
@@ -61,7 +51,7 @@ static bool is_aligned(struct evaluation *e, struct view domain, bool strict)
 		return false;
 	if (e->organization.len == 0 && !find_organization(e, e->author, &e->organization))
 		return false;
-	return is_within(domain, e->organization) && find_organization(e, domain, &organization) &&
+	return domain_is_within(domain, e->organization) && find_organization(e, domain, &organization) &&
 	       view_equal(organization, e->organization);
 }
 

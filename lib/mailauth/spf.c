@@ -2,6 +2,7 @@
 #include "lib/mailauth/spf.h"
 
 #include "lib/base/buf.h"
+#include "lib/base/domain.h"
 #include "lib/mailauth/spf_record.h"
 
 #include "lib/base/banned.h"
@@ -55,12 +56,6 @@ static bool is_domain(struct view domain, bool several)
 			return false;
 	}
 	return n > several;
-}
-
-static bool is_below(struct view name, struct view domain)
-{
-	return view_equal_nocase(name, domain) || (name.len > domain.len && name.at[name.len - domain.len - 1] == '.' &&
-						   view_equal_nocase(view_from(name, name.len - domain.len), domain));
 }
 
 /* The DNS. --------------------------------------------------------------------------------------------------------- */
@@ -185,25 +180,6 @@ static enum verdict match_mx(struct check *c, struct view name, const struct spf
 	return VERDICT_NONE;
 }
 
-/* "7.2.0.192.in-addr.arpa" */
-static struct view reverse_name(struct check *c)
-{
-	struct view address = c->client->address, name;
-	struct buf b;
-
-	buf_init(&b, 100);
-	for (size_t i = address.len; i-- > 0;) {
-		if (address.len == 4)
-			buf_printf(&b, "%u.", address.at[i]);
-		else
-			buf_printf(&b, "%x.%x.", address.at[i] & 15u, address.at[i] >> 4);
-	}
-	buf_puts(&b, address.len == 4 ? "in-addr.arpa" : "ip6.arpa");
-	name = arena_copy(c->arena, buf_view(&b));
-	buf_finish(&b);
-	return name;
-}
-
 /* Returns a validated name of the client, preferring `domain` or a subdomain of it; empty if there is none. */
 static struct view find_validated(struct check *c, const struct dns_answer *names, struct view domain)
 {
@@ -218,7 +194,7 @@ static struct view find_validated(struct check *c, const struct dns_answer *name
 			continue;
 		if (view_equal_nocase(name, domain))
 			return name;
-		if (found.len == 0 || (is_below(name, domain) && !is_below(found, domain)))
+		if (found.len == 0 || (domain_is_within(name, domain) && !domain_is_within(found, domain)))
 			found = name;
 	}
 	return found;
@@ -232,12 +208,12 @@ static enum verdict match_ptr(struct check *c, struct view domain, const struct 
 
 	(void)t;
 	if (c->audit)
-		return c->host.len > 0 && is_below(c->host, plain(domain)) ? VERDICT_PASS : VERDICT_NONE;
-	v = ask_term(c, reverse_name(c), DNS_PTR, &names);
+		return c->host.len > 0 && domain_is_within(c->host, plain(domain)) ? VERDICT_PASS : VERDICT_NONE;
+	v = ask_term(c, domain_reverse_dns(c->client->address, c->arena), DNS_PTR, &names);
 	if (v != VERDICT_PASS)
 		return v == VERDICT_TEMPERROR ? VERDICT_NONE : v;
 	name = find_validated(c, &names, plain(domain));
-	return name.len > 0 && is_below(name, plain(domain)) ? VERDICT_PASS : VERDICT_NONE;
+	return name.len > 0 && domain_is_within(name, plain(domain)) ? VERDICT_PASS : VERDICT_NONE;
 }
 
 static enum verdict match_exists(struct check *c, struct view name, const struct spf_term *t)
@@ -266,7 +242,7 @@ static struct view validated(void *ctx)
 	struct dns_answer names;
 	struct view name;
 
-	ask(j->check, reverse_name(j->check), DNS_PTR, &names);
+	ask(j->check, domain_reverse_dns(j->check->client->address, j->check->arena), DNS_PTR, &names);
 	name = find_validated(j->check, &names, plain(j->domain));
 	return name.len > 0 ? name : VIEW("unknown");
 }

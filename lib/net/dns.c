@@ -18,6 +18,7 @@
 #include <pthread.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/domain.h"
 #include "lib/base/fiber.h"
 #include "lib/base/log.h"
 #include "lib/base/resumable.h"
@@ -396,17 +397,6 @@ static void read_records(const struct ub_result *r, enum dns_type type, struct a
 	}
 }
 
-/* In lower case, without the final dot. */
-static struct view plain_name(const char *name, struct arena *arena)
-{
-	size_t len = strlen(name);
-	uint8_t *plain = arena_alloc(arena, len);
-
-	for (size_t i = 0; i < len; i++)
-		plain[i] = ascii_lower((uint8_t)name[i]);
-	return view_of(plain, len > 0 && plain[len - 1] == '.' ? len - 1 : len);
-}
-
 static void read_answer(const struct ub_result *r, enum dns_type type, struct arena *arena, struct dns_answer *out)
 {
 	out->outcome = outcome_of(r);
@@ -414,7 +404,7 @@ static void read_answer(const struct ub_result *r, enum dns_type type, struct ar
 	out->ttl_s = r->ttl > 0 ? (unsigned)r->ttl : 0;
 	out->trouble = NULL;
 	if (r->canonname)
-		out->canonical = plain_name(r->canonname, arena);
+		out->canonical = domain_normalize(view_str(r->canonname), arena);
 	if (out->outcome == DNS_FOUND)
 		read_records(r, type, arena, out);
 	else if (out->outcome == DNS_BOGUS)
@@ -449,7 +439,7 @@ void dns_ask(struct dns *d, struct view name, enum dns_type type, struct arena *
 
 	*out = (struct dns_answer){ .outcome = DNS_TEMPFAIL, .trouble = "timed out" };
 	if (ascii) {
-		out->canonical = plain_name(ascii, arena);
+		out->canonical = domain_normalize(view_str(ascii), arena);
 		r = take_route(d, &(struct query){ ascii, (int)type }, &deadline);
 		serial = note_query(d);
 		error = dns_route_ask(r, ascii, type, deadline, &result);

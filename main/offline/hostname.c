@@ -15,15 +15,6 @@
 #define TYPED_MAX  512 /* bytes in an input line */
 #define NUMBER_MAX 9u  /* highest N in a suggested mailN */
 
-/* True if `name` is `domain` or a subdomain of it. */
-static bool is_below(struct view name, struct view domain)
-{
-	struct view end = view_from(name, name.len > domain.len ? name.len - domain.len : 0);
-
-	return domain.len > 0 && view_equal_nocase(end, domain) &&
-	       (name.len == domain.len || name.at[name.len - domain.len - 1] == '.');
-}
-
 /* True if `name` is a valid FQDN outside the private-use domains (RFC 6761, RFC 6762, RFC 8375). */
 static bool is_public(struct view name)
 {
@@ -32,7 +23,7 @@ static bool is_public(struct view name)
 	if (view_find(name, 0, '.') == name.len || !domain_is_valid(name) || !view_is_ascii(name))
 		return false;
 	for (size_t i = 0; i < sizeof(inside) / sizeof(inside[0]); i++)
-		if (is_below(name, view_str(inside[i])))
+		if (domain_is_within(name, view_str(inside[i])))
 			return false;
 	return true;
 }
@@ -105,7 +96,7 @@ enum fail hostname_choose(const char *domain, struct arena *arena, const char **
 	const char *own = own_name(arena), *offer = own;
 	char usual[TYPED_MAX];
 
-	if (own && is_below(view_str(own), view_str(domain))) {
+	if (own && domain_is_within(view_str(own), view_str(domain))) {
 		*out = own;
 		return FAIL_NONE;
 	}
@@ -159,7 +150,7 @@ static const char *offer_beside(const char *inviter, const char *own, struct are
 {
 	const char *above = strchr(inviter, '.') + 1, *domain = strchr(above, '.') ? above : inviter;
 
-	if (own && is_below(view_str(own), view_str(domain)) && strcasecmp(own, inviter) != 0)
+	if (own && domain_is_within(view_str(own), view_str(domain)) && strcasecmp(own, inviter) != 0)
 		return own;
 	return find_unused(inviter, domain, arena);
 }

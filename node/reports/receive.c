@@ -106,8 +106,8 @@ static enum fail authenticate(struct receiving *r, struct failure *why)
 	r->reporter = verified.organization;
 	for (const struct dkim_result *s = results->dkim; s < results->dkim + results->n_dkim; s++)
 		r->is_signed |=
-			s->verdict == VERDICT_PASS && !s->has_length && report_domain_is_within(s->domain, r->reporter);
-	if (r->is_signed || (results->spf == VERDICT_PASS && report_domain_is_within(results->sender, r->reporter)))
+			s->verdict == VERDICT_PASS && !s->has_length && domain_is_within(s->domain, r->reporter);
+	if (r->is_signed || (results->spf == VERDICT_PASS && domain_is_within(results->sender, r->reporter)))
 		return FAIL_NONE;
 	return fail_with(why, FAIL_REFUSED, "neither DKIM nor SPF shows that %.*s sent it", VIEW_FMT(r->reporter));
 }
@@ -133,7 +133,7 @@ static struct view find_local_domain(struct receiving *r, struct view name)
 
 		if (!view_is_ascii(domain))
 			(void)address_domain_forms(domain, &r->report.arena, &domain, &utf8);
-		if (domain.len > best.len && report_domain_is_within(name, domain))
+		if (domain.len > best.len && domain_is_within(name, domain))
 			best = arena_copy(&r->report.arena, domain);
 	}
 	directory_unref(&d);
@@ -146,7 +146,7 @@ static bool has_foreign_policy(struct receiving *r)
 	const struct report_row *rows = report_rows(&r->report, &r->report.arena);
 
 	for (size_t i = 0; i < report_count_rows(&r->report); i++)
-		if (!report_domain_is_within(rows[i].field[REPORT_DOMAIN], r->domain) &&
+		if (!domain_is_within(rows[i].field[REPORT_DOMAIN], r->domain) &&
 		    !view_equal(rows[i].field[REPORT_POLICY_TYPE], VIEW("tlsa")))
 			return true;
 	return false;
@@ -156,7 +156,7 @@ static enum fail check_report(struct receiving *r, struct failure *why)
 {
 	const struct report *report = &r->report;
 
-	if (!report_mail_is_announced(r->message) && !report_domain_is_within(domain_of(report->contact), r->reporter))
+	if (!report_mail_is_announced(r->message) && !domain_is_within(domain_of(report->contact), r->reporter))
 		return fail_with(why, FAIL_NOTFOUND, "somebody has forwarded the report");
 	if (report->kind == REPORT_TLS && !r->is_signed) /* RFC 8460 3 */
 		return fail_with(why, FAIL_REFUSED,
