@@ -39,31 +39,25 @@ void dkim_record(const struct dkim_key *key, struct buf *out);
 /* True if `published` offers the same key as `record`, however it is formatted: "k=rsa;p=…". */
 bool dkim_record_matches(struct view published, struct view record);
 
-/* Appends a DKIM-Signature field with its CRLF, to be prepended to `message`.
- *
- * `domain` and `selector` are in ASCII: müller.example is xn--mller-kva.example here. That form is valid in every
- * message, and older receivers support it (RFC 8616). `message` may have UTF-8 in its header. `unix_s` is the time of
- * signing.
+struct dkim_signer {
+	/* In ASCII: müller.example is xn--mller-kva.example here. That form is valid in every message, and older
+	 * receivers support it (RFC 8616). */
+	struct view domain, selector;
+	const struct dkim_key *key;
+	/* Header fields not to sign, for a relay that replaces them: Amazon SES replaces Date and Message-ID.  The list
+	 * ends with NULL, or is NULL.  From is always signed. */
+	const char *const *left_out;
+	int64_t unix_s; /* the time of signing */
+};
+
+/* Appends a DKIM-Signature field with its CRLF, to be prepended to `message`, which may have UTF-8 in its header.
  *
  * The signature covers the fields that users see. From and Subject are oversigned, so that nobody can add a second one
- * (RFC 6376 8.15). If a relay replaces a signed field, the signature fails: Amazon SES replaces Date and Message-ID.
+ * (RFC 6376 8.15).
  *
  * FAIL_REFUSED: invalid domain or selector; no From field, or several; too many signed fields; the message begins with
  * white space; `out` is full. */
-FAIL_CHECK enum fail dkim_sign(struct view message, struct view domain, struct view selector,
-			       const struct dkim_key *key, int64_t unix_s, struct buf *out, struct failure *why);
-/* The same, but the header fields in `left_out` are not signed: for a relay that replaces them.  The list ends with
- * NULL, or is NULL.  From is always signed. */
-FAIL_CHECK enum fail dkim_sign_except(struct view message, const char *const *left_out, struct view domain,
-				      struct view selector, const struct dkim_key *key, int64_t unix_s, struct buf *out,
-				      struct failure *why);
-
-/* The arguments of dkim_sign_except that say who signs, and how. */
-struct dkim_signer {
-	struct view domain, selector;
-	const struct dkim_key *key;
-	const char *const *left_out;
-	int64_t unix_s;
-};
+FAIL_CHECK enum fail dkim_sign(struct view message, const struct dkim_signer *signer, struct buf *out,
+			       struct failure *why);
 
 #endif

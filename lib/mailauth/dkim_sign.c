@@ -14,11 +14,11 @@
 #define DNS_NAME_MAX 253u /* octets; RFC 1035 2.3.4 with dots between labels */
 #define BASE64_PIECE 72u  /* bytes of the signature between two folding points */
 
-/* The fields that are signed if present. A `sealed` field is oversigned, so that none can be added (RFC 6376 5.4);
- * mailing lists add the others. */
+/* The fields that are signed if present. An `oversigned` field is listed once more, so that none can be added (RFC
+ * 6376 5.4); mailing lists add the others. */
 static const struct {
 	const char *name;
-	bool sealed;
+	bool oversigned;
 } fields[] = {
 	{ "From", true },
 	{ "Subject", true },
@@ -152,7 +152,8 @@ static void put_tags(struct buf *text, const struct dkim_signer *s, const struct
 	put_signer(text, s);
 	buf_puts(text, "h=");
 	for (size_t kind = 0; kind < KINDS; kind++)
-		for (size_t n = found->of_kind[kind] + (fields[kind].sealed && !found->is_left_out[kind]); n > 0; n--)
+		for (size_t n = found->of_kind[kind] + (fields[kind].oversigned && !found->is_left_out[kind]); n > 0;
+		     n--)
 			buf_printf(text, "%s: ", fields[kind].name);
 	text->len -= 2;
 	buf_puts(text, "; bh=");
@@ -267,16 +268,9 @@ static enum fail sign(struct view message, unsigned arc_instance, const struct d
 	return f;
 }
 
-enum fail dkim_sign(struct view message, struct view domain, struct view selector, const struct dkim_key *key,
-		    int64_t unix_s, struct buf *out, struct failure *why)
+enum fail dkim_sign(struct view message, const struct dkim_signer *signer, struct buf *out, struct failure *why)
 {
-	return dkim_sign_except(message, NULL, domain, selector, key, unix_s, out, why);
-}
-
-enum fail dkim_sign_except(struct view message, const char *const *left_out, struct view domain, struct view selector,
-			   const struct dkim_key *key, int64_t unix_s, struct buf *out, struct failure *why)
-{
-	return sign(message, 0, &(struct dkim_signer){ domain, selector, key, left_out, unix_s }, out, why);
+	return sign(message, 0, signer, out, why);
 }
 
 /* ARC. ------------------------------------------------------------------------------------------------------------- */

@@ -167,17 +167,25 @@ static bool has_room(const struct signatures *s)
 	return s->provider->signatures_max == 0 || s->n < s->provider->signatures_max;
 }
 
+/* The caller sets the key. */
+static struct dkim_signer signer_of(const struct signatures *s, const struct routing_key *k)
+{
+	return (struct dkim_signer){ .domain = k->stored.domain,
+				     .selector = k->stored.selector,
+				     .left_out = s->provider->replaced_fields,
+				     .unix_s = clock_unix_s(s->world->node.host->clock) };
+}
+
 static void sign_with(struct signatures *s, struct routing_key *with)
 {
 	const struct attempt_env *w = s->world;
 	const struct signing_key *k = &with->stored;
-	const struct dkim_key *key;
+	struct dkim_signer signer = signer_of(s, with);
 	size_t before = s->fields.len;
 	struct failure why;
 
-	if (parse_key(with, &key, &why) == FAIL_NONE &&
-	    dkim_sign_except(s->message, s->provider->replaced_fields, k->domain, k->selector, key,
-			     clock_unix_s(w->node.host->clock), &s->fields, &why) != FAIL_NONE)
+	if (parse_key(with, &signer.key, &why) == FAIL_NONE &&
+	    dkim_sign(s->message, &signer, &s->fields, &why) != FAIL_NONE)
 		log_say(LOG_WARN, "not-signed", "error", why.text, NULL);
 	if (s->fields.len == before)
 		return;
@@ -234,10 +242,7 @@ static struct routing_key *find_sealing_key(const struct signatures *s, struct v
 
 static enum fail seal_with(struct signatures *s, struct routing_key *k, struct view auth_results, struct failure *why)
 {
-	struct dkim_signer signer = { .domain = k->stored.domain,
-				      .selector = k->stored.selector,
-				      .left_out = s->provider->replaced_fields,
-				      .unix_s = clock_unix_s(s->world->node.host->clock) };
+	struct dkim_signer signer = signer_of(s, k);
 	const enum fail f = parse_key(k, &signer.key, why);
 
 	return f == FAIL_NONE ? arc_seal(s->message, auth_results, &signer, &s->fields, why) : f;

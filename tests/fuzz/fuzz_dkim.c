@@ -91,7 +91,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *octets, size_t len)
 		check_field(field, &first, &changed, &second);
 	check_body(rest, &first, &changed, &second);
 	buf_clear(&first);
-	if (dkim_sign(message, VIEW("example.org"), VIEW("s"), key, 1, &first, NULL) != FAIL_NONE)
+	if (dkim_sign(message, &(struct dkim_signer){ VIEW("example.org"), VIEW("s"), key, NULL, 1 }, &first, NULL) !=
+	    FAIL_NONE)
 		assert(first.len == 0);
 	buf_finish(&second);
 	buf_finish(&changed);

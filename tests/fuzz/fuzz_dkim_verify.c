@@ -89,7 +89,8 @@ static void check_signed(struct view zone, struct view message, struct arena *ar
 
 	buf_init(&text, SIZE_MAX);
 	buf_init(&both, SIZE_MAX);
-	if (dkim_sign(message, VIEW("example.org"), VIEW("own"), key, FUZZ_NOW_S, &text, NULL) == FAIL_NONE) {
+	if (dkim_sign(message, &(struct dkim_signer){ VIEW("example.org"), VIEW("own"), key, NULL, FUZZ_NOW_S }, &text,
+		      NULL) == FAIL_NONE) {
 		buf_put(&text, message);
 		assert(verify_own(buf_view(&text), arena) == VERDICT_PASS);
 		buf_put(&both, buf_view(&key_zone));

@@ -51,7 +51,9 @@ int main(int argc, char **argv)
 		buf_clear(&message);
 		buf_clear(&signature);
 		message.len = fread(buf_reserve(&message, len), 1, len, stdin);
-		if (dkim_sign(buf_view(&message), view_str(argv[2]), view_str(argv[3]), key, strtoll(argv[4], NULL, 10),
+		if (dkim_sign(buf_view(&message),
+			      &(struct dkim_signer){ view_str(argv[2]), view_str(argv[3]), key, NULL,
+						     strtoll(argv[4], NULL, 10) },
 			      &signature, &why) != FAIL_NONE)
 			buf_puts(&signature, why.text);
 		put_block(&signature);

@@ -287,9 +287,11 @@ static void a_signature_names_each_field_once_more_than_it_is_there(void **state
 	(void)state;
 	buf_init(&out, DKIM_SIGNATURE_MAX);
 	buf_puts(&out, "X: before\r\n");
-	assert_int_equal(dkim_sign(VIEW("List-Unsubscribe: <https://example.org/>\r\n" MESSAGE),
-				   VIEW("football.example.com"), VIEW("brisbane"), key, NOW, &out, NULL),
-			 FAIL_NONE);
+	assert_int_equal(
+		dkim_sign(VIEW("List-Unsubscribe: <https://example.org/>\r\n" MESSAGE),
+			  &(struct dkim_signer){ VIEW("football.example.com"), VIEW("brisbane"), key, NULL, NOW }, &out,
+			  NULL),
+		FAIL_NONE);
 	assert_true(view_starts(buf_view(&out),
 				VIEW("X: before\r\n"
 				     "DKIM-Signature: v=1; a=ed25519-sha256; c=relaxed/relaxed;\r\n"
@@ -324,13 +326,17 @@ static void what_cannot_be_signed_is_refused_with_words(void **state)
 	(void)state;
 	buf_init(&out, 100);
 	for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
-		assert_int_equal(dkim_sign(view_str(refused[i].message), view_str(refused[i].domain),
-					   view_str(refused[i].selector), key, NOW, &out, &why),
+		assert_int_equal(dkim_sign(view_str(refused[i].message),
+					   &(struct dkim_signer){ view_str(refused[i].domain),
+								  view_str(refused[i].selector), key, NULL, NOW },
+					   &out, &why),
 				 FAIL_REFUSED);
 		if (!strstr(why.text, refused[i].words))
 			fail_msg("\"%s\" and not \"%s\"", why.text, refused[i].words);
 	}
-	assert_int_equal(dkim_sign(VIEW(MESSAGE), VIEW("example.org"), VIEW("s"), key, NOW, &out, &why), FAIL_REFUSED);
+	assert_int_equal(dkim_sign(VIEW(MESSAGE),
+				   &(struct dkim_signer){ VIEW("example.org"), VIEW("s"), key, NULL, NOW }, &out, &why),
+			 FAIL_REFUSED);
 	assert_non_null(strstr(why.text, "the signature is too large"));
 	assert_int_equal(out.len, 0);
 
@@ -340,9 +346,12 @@ static void what_cannot_be_signed_is_refused_with_words(void **state)
 		buf_puts(&many, "List-Unsubscribe-Post:\r\n");
 	buf_finish(&out);
 	buf_init(&out, DKIM_SIGNATURE_MAX);
-	assert_int_equal(dkim_sign(buf_view(&many), VIEW("example.org"), VIEW("s"), key, NOW, &out, &why), FAIL_NONE);
+	assert_int_equal(dkim_sign(buf_view(&many),
+				   &(struct dkim_signer){ VIEW("example.org"), VIEW("s"), key, NULL, NOW }, &out, &why),
+			 FAIL_NONE);
 	buf_puts(&many, "To: a\r\n");
-	assert_int_equal(dkim_sign(buf_view(&many), VIEW("example.org"), VIEW("s"), key, NOW, &out, &why),
+	assert_int_equal(dkim_sign(buf_view(&many),
+				   &(struct dkim_signer){ VIEW("example.org"), VIEW("s"), key, NULL, NOW }, &out, &why),
 			 FAIL_REFUSED);
 	buf_finish(&many);
 	buf_finish(&out);

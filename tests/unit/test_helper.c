@@ -36,7 +36,10 @@ static void sign(struct buf *message, struct buf *record)
 	buf_clear(record);
 	dkim_record(key, record);
 	buf_putc(record, 0);
-	assert_int_equal(dkim_sign(VIEW(MESSAGE), VIEW("example.net"), VIEW("s1"), key, NOW, message, NULL), FAIL_NONE);
+	assert_int_equal(dkim_sign(VIEW(MESSAGE),
+				   &(struct dkim_signer){ VIEW("example.net"), VIEW("s1"), key, NULL, NOW }, message,
+				   NULL),
+			 FAIL_NONE);
 	buf_puts(message, MESSAGE);
 	dkim_key_destroy(&key);
 }

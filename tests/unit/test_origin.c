@@ -79,9 +79,11 @@ static void write_message(struct world *w, const char *selector, const char *tex
 {
 	buf_clear(&w->message);
 	if (selector)
-		assert_int_equal(dkim_sign(view_str(text), VIEW("example.net"), view_str(selector), w->key, NOW,
-					   &w->message, NULL),
-				 FAIL_NONE);
+		assert_int_equal(
+			dkim_sign(view_str(text),
+				  &(struct dkim_signer){ VIEW("example.net"), view_str(selector), w->key, NULL, NOW },
+				  &w->message, NULL),
+			FAIL_NONE);
 	buf_puts(&w->message, text);
 }
 
