@@ -59,8 +59,7 @@ FAIL_CHECK enum fail age_open_add(struct age_open *o, struct view sealed, struct
 /* Appends the remaining plaintext and frees `o`.  A NULL `out` abandons the file, and returns FAIL_NONE. */
 FAIL_CHECK enum fail age_open_end(struct age_open **o, struct buf *out, struct failure *why);
 
-/* Decrypting many files that are whole in memory. -------------------------------------------------------------------
- */
+/* Decrypting many files that are whole in memory. ------------------------------------------------------------------ */
 
 /* A secret key, prepared so that a file costs one X25519 operation.  Immutable; any thread may use it. */
 struct age_identity;

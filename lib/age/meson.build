@@ -4,4 +4,5 @@ public = ['age.h', 'cipher.h']
 age = static_library('age',
   'age.c',
   'cipher.c',
+  'key_text.c',
   kwargs: module, dependencies: [crypto])
