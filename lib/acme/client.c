@@ -57,7 +57,8 @@ static const char *remedy_of(const struct client *c, const char *type)
 	return NULL;
 }
 
-const char *acme_problem_type(const json_t *problem)
+/* Returns the type without ACME's prefix: "rateLimited". */
+static const char *problem_type(const json_t *problem)
 {
 	const char *type = acme_json_text(problem, "type");
 
@@ -67,7 +68,7 @@ const char *acme_problem_type(const json_t *problem)
 enum fail acme_fail_problem(const struct client *c, const json_t *problem, struct failure *why)
 {
 	const json_t *first = json_array_get(json_object_get(problem, "subproblems"), 0);
-	const char *type = acme_problem_type(problem), *detail = acme_json_text(problem, "detail"),
+	const char *type = problem_type(problem), *detail = acme_json_text(problem, "detail"),
 		   *remedy = remedy_of(c, type);
 	const bool passes = strcmp(type, "serverInternal") == 0 || strcmp(type, "rateLimited") == 0;
 
@@ -192,7 +193,7 @@ void acme_reply_finish(struct reply *r)
 static bool should_repeat(struct client *c, const struct reply *r, unsigned tries)
 {
 	if (r->retry_after_s == 0)
-		return strcmp(acme_problem_type(r->json), "badNonce") == 0 && tries < NONCE_TRIES;
+		return strcmp(problem_type(r->json), "badNonce") == 0 && tries < NONCE_TRIES;
 	return r->retry_after_s <= BUSY_WAIT_MAX_S && tries < BUSY_TRIES &&
 	       c->order->wait(c->order->ctx, (unsigned)r->retry_after_s * 1000);
 }
@@ -283,7 +284,7 @@ enum fail acme_client_post_to(struct client *c, const char *service, json_t *pay
 	return acme_client_post(c, acme_json_text(c->directory, service), payload, out, why);
 }
 
-enum fail client_open(struct client *c, const struct acme_order *o, struct failure *why)
+enum fail acme_client_open(struct client *c, const struct acme_order *o, struct failure *why)
 {
 	struct reply r = { 0 };
 	enum fail f;
@@ -302,7 +303,7 @@ enum fail client_open(struct client *c, const struct acme_order *o, struct failu
 	return f;
 }
 
-void client_close(struct client *c)
+void acme_client_close(struct client *c)
 {
 	EVP_PKEY_free(c->key);
 	json_decref(c->directory);

@@ -25,8 +25,8 @@ struct reply {
 };
 
 /* Fetches the directory. FAIL_REFUSED also if the account key is invalid. */
-FAIL_CHECK enum fail client_open(struct client *c, const struct acme_order *o, struct failure *why);
-void client_close(struct client *c);
+FAIL_CHECK enum fail acme_client_open(struct client *c, const struct acme_order *o, struct failure *why);
+void acme_client_close(struct client *c);
 
 /* Sets c->account. */
 FAIL_CHECK enum fail acme_account_open(struct client *c, struct failure *why);
@@ -49,8 +49,6 @@ void acme_reply_finish(struct reply *r);
 
 /* Returns the string member `key` of `object`, or "". */
 const char *acme_json_text(const json_t *object, const char *key);
-/* Returns the type of a problem document without ACME's prefix: "rateLimited". */
-const char *acme_problem_type(const json_t *problem);
 /* Describes a problem document (RFC 7807) and its remedy in `why`. Returns its failure class. */
 enum fail acme_fail_problem(const struct client *c, const json_t *problem, struct failure *why);
 

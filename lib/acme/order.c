@@ -398,19 +398,17 @@ enum fail acme_get_certificate(const struct acme_order *o, struct buf *out, stru
 			     .names = mem_array(o->n_names, sizeof(a.names[0])),
 			     .failed = mem_array(o->n_names, sizeof(a.failed[0])),
 			     .n = o->n_names };
-	enum fail f = client_open(&c, o, why);
+	enum fail f = acme_client_open(&c, o, why);
 
-	for (unsigned i = 0; i < a.n; i++) {
+	for (unsigned i = 0; i < a.n; i++)
 		a.names[i] = o->names[i];
-		a.failed[i] = false;
-	}
 	if (!a.key)
 		a.key = key_make();
 	if (f == FAIL_NONE)
 		f = acme_account_open(&c, why);
 	if (f == FAIL_NONE)
 		f = run_orders(&a, out, why);
-	client_close(&c);
+	acme_client_close(&c);
 	EVP_PKEY_free(a.key);
 	mem_free((void *)a.names);
 	mem_free(a.failed);

@@ -45,7 +45,7 @@ enum fail acme_get_window(const struct acme_order *o, struct view pem, struct ac
 	struct reply r = { 0 };
 	struct client c;
 	struct buf url;
-	enum fail f = client_open(&c, o, why);
+	enum fail f = acme_client_open(&c, o, why);
 
 	buf_init(&url, SIZE_MAX);
 	if (f == FAIL_NONE) {
@@ -60,6 +60,6 @@ enum fail acme_get_window(const struct acme_order *o, struct view pem, struct ac
 		f = read_window(&c, &r, out, why);
 	acme_reply_finish(&r);
 	buf_finish(&url);
-	client_close(&c);
+	acme_client_close(&c);
 	return f;
 }

@@ -65,7 +65,7 @@ bool foreign_hash_is(struct view text)
 
 bool foreign_hash_fits(struct view text, struct view password)
 {
-	return check(text, password) == FITS;
+	return check(text, password) == SCHEME_MATCH;
 }
 
 /* Parsing imported hashes. ----------------------------------------------------------------------------------------- */

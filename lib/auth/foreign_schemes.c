@@ -16,7 +16,7 @@ static enum scheme_result compare(const uint8_t *made, size_t len, struct view k
 {
 	if (kept.len != len)
 		return SCHEME_INVALID;
-	return CRYPTO_memcmp(made, kept.at, len) == 0 ? FITS : SCHEME_MISMATCH;
+	return CRYPTO_memcmp(made, kept.at, len) == 0 ? SCHEME_MATCH : SCHEME_MISMATCH;
 }
 
 /* `decode` converts the stored text to bytes. */
@@ -81,7 +81,7 @@ enum scheme_result scheme_argon2(const EVP_MD *md, struct view text, struct view
 
 	(void)md;
 	mem_free(encoded);
-	return code == ARGON2_OK ? FITS : code == ARGON2_VERIFY_MISMATCH ? SCHEME_MISMATCH : SCHEME_INVALID;
+	return code == ARGON2_OK ? SCHEME_MATCH : code == ARGON2_VERIFY_MISMATCH ? SCHEME_MISMATCH : SCHEME_INVALID;
 }
 
 /* bcrypt gets the Base64 of the password's digest; in version 2, of its HMAC with the text of the salt as the key. */

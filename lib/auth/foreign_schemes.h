@@ -12,7 +12,7 @@
 enum scheme_result {
 	SCHEME_INVALID, /* the text is not a valid hash of this scheme */
 	SCHEME_MISMATCH,
-	FITS,
+	SCHEME_MATCH,
 };
 
 /* `md` is the digest to use; schemes with a fixed algorithm ignore it. */

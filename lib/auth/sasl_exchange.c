@@ -1,8 +1,8 @@
 #include "lib/auth/sasl_exchange.h"
 
 #include <assert.h>
-#include <openssl/crypto.h>
 
+#include "lib/auth/password.h"
 #include "lib/base/mem.h"
 
 #include "lib/base/banned.h"
@@ -165,8 +165,7 @@ enum sasl_step sasl_exchange_step_base64(struct sasl_exchange *x, struct view te
 	buf_init(&response, SASL_MESSAGE_MAX);
 	if (buf_unbase64(&response, text))
 		step = sasl_exchange_step(x, buf_view(&response));
-	if (response.at)
-		OPENSSL_cleanse(response.at, response.room);
+	password_wipe(&response);
 	buf_finish(&response);
 	return step;
 }

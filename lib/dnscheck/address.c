@@ -34,15 +34,13 @@ bool zone_addresses_have(const struct zone_addresses *a, struct view address)
 	return false;
 }
 
-bool zone_address_fits(struct view a, struct view b, unsigned bits)
+static bool has_prefix(struct view address, const uint8_t prefix[4], unsigned bits)
 {
-	size_t whole = bits / 8;
-	unsigned rest = bits % 8;
+	uint32_t difference = 0;
 
-	if (a.len != b.len || bits > 8 * a.len)
-		return false;
-	return view_equal(view_sub(a, 0, whole), view_sub(b, 0, whole)) &&
-	       (rest == 0 || (a.at[whole] ^ b.at[whole]) >> (8 - rest) == 0);
+	for (size_t i = 0; i < 4; i++)
+		difference = difference << 8 | (address.at[i] ^ prefix[i]);
+	return difference >> (32 - bits) == 0;
 }
 
 bool zone_address_is_private(struct view a)
@@ -55,10 +53,10 @@ bool zone_address_is_private(struct view a)
 	  v6[] = { { { 0xfc }, 7 }, { { 0xfe, 0x80 }, 10 }, { { 0 }, 32 } };
 
 	for (size_t i = 0; i < sizeof(v4) / sizeof(v4[0]) && a.len == 4; i++)
-		if (zone_address_fits(view_of(v4[i].at, 4), a, v4[i].bits))
+		if (has_prefix(a, v4[i].at, v4[i].bits))
 			return true;
 	for (size_t i = 0; i < sizeof(v6) / sizeof(v6[0]) && a.len == 16; i++)
-		if (zone_address_fits(view_of(v6[i].at, 4), view_sub(a, 0, 4), v6[i].bits))
+		if (has_prefix(a, v6[i].at, v6[i].bits))
 			return true;
 	return false;
 }

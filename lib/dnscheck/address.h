@@ -18,8 +18,6 @@ struct zone_addresses {
 /* All of `out` lives in `arena`. */
 void zone_addresses_find(const struct dns_source *w, struct view name, struct arena *arena, struct zone_addresses *out);
 bool zone_addresses_have(const struct zone_addresses *a, struct view address);
-/* True if two addresses are of the same family and their first `bits` match. */
-bool zone_address_fits(struct view a, struct view b, unsigned bits);
 /* True for an address that other networks cannot reach. */
 bool zone_address_is_private(struct view a);
 /* Returns the address as text, allocated in `arena`. */

@@ -384,7 +384,6 @@ static bool hash_header(const struct signature *s, const struct view *fields, si
 	unsigned named = 0;
 	struct hash h;
 
-	memset(used, 0, n * sizeof(*used));
 	hash_begin(&h, UINT64_MAX);
 	sink = (struct canonical_sink){ update, &h };
 	for (; names.len > 0 && named < SIGNED_MAX; named++) {

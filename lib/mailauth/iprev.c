@@ -8,7 +8,7 @@
 
 #define MAPPED_LEN 12u /* bytes before a mapped IPv4 address */
 
-struct view client_name(const struct dns_source *dns, struct view address, struct arena *arena)
+struct view iprev_name(const struct dns_source *dns, struct view address, struct arena *arena)
 {
 	static const uint8_t mapped[MAPPED_LEN] = { [10] = 0xff, [11] = 0xff };
 	struct dns_answer names, back;

@@ -8,6 +8,6 @@
 
 /* Returns the confirmed name, allocated in `arena`, or empty. `address` has 16 bytes, with IPv4 mapped to
  * ::ffff:0:0/96. Blocks if the DNS queries do. */
-struct view client_name(const struct dns_source *dns, struct view address, struct arena *arena);
+struct view iprev_name(const struct dns_source *dns, struct view address, struct arena *arena);
 
 #endif

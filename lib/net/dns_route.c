@@ -62,7 +62,7 @@ static void add_servers(struct ub_ctx *ctx, const char *const *servers, unsigned
 		(void)ub_ctx_set_fwd(ctx, servers[i]);
 }
 
-static void go(struct ub_ctx *ctx, const struct dns_settings *s, enum dns_route_kind way)
+static void set_servers(struct ub_ctx *ctx, const struct dns_settings *s, enum dns_route_kind way)
 {
 	if (way == DNS_DIRECTLY && s->n_others > 0)
 		add_servers(ctx, s->others, s->n_others);
@@ -120,7 +120,7 @@ static struct ub_ctx *create_context(const struct dns_settings *s, enum dns_rout
 	if (way != DNS_UNCHECKED)
 		add_anchors(ctx, s->anchors);
 	isolate_queries(ctx, way);
-	go(ctx, s, way);
+	set_servers(ctx, s, way);
 	return ctx;
 }
 

@@ -40,7 +40,7 @@ static void describe_client(const struct content_filter *f, struct filter_reques
 		return;
 	q->address = address;
 	if (f->dns)
-		q->client_name = client_name(f->dns, view_of(client.at, sizeof(client.at)), f->arena);
+		q->client_name = iprev_name(f->dns, view_of(client.at, sizeof(client.at)), f->arena);
 }
 
 static void describe(const struct content_filter *f, struct filter_request *q)

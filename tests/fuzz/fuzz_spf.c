@@ -56,7 +56,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	arena_init(&arena);
 	check_client(input, &client, &arena);
 	mock_dns_init(&dns, input);
-	assert(fuzz_is_line(client_name(&dns.source, mapped, &arena)) && dns.queries <= 1 + IPREV_NAMES_MAX);
+	assert(fuzz_is_line(iprev_name(&dns.source, mapped, &arena)) && dns.queries <= 1 + IPREV_NAMES_MAX);
 	check_domain(&dns.source, &client, &arena);
 	(void)dnsbl_check(&dns.source, client.address, &list, &arena, &score);
 	arena_finish(&arena);

@@ -157,7 +157,7 @@ static void check_client_name(const struct dns_fact *facts, const char *expected
 	struct arena arena;
 
 	arena_init(&arena);
-	assert_text(client_name(&dns, view_of(address, sizeof(address)), &arena), expected);
+	assert_text(iprev_name(&dns, view_of(address, sizeof(address)), &arena), expected);
 	arena_finish(&arena);
 }
 
