@@ -16,6 +16,7 @@
 #include "lib/base/mem.h"
 #include "lib/base/privilege.h"
 #include "lib/confine/confine.h"
+#include "lib/confine/descriptor.h"
 
 #include "lib/base/banned.h"
 
@@ -34,11 +35,6 @@ struct order {
 	uint32_t slot;
 	uint32_t role;
 	uint32_t starts; /* 0: it only kills */
-};
-
-union descriptor_space {
-	struct cmsghdr header;
-	char bytes[CMSG_SPACE(sizeof(int))];
 };
 
 const char *helper_role_name(enum helper_role role)
@@ -74,20 +70,8 @@ static void become_child(const char *name, pid_t parent)
 /* False: the node has ended, or the order is malformed.  *fd is -1 if no descriptor came. */
 static bool receive_order(struct order *out, int *fd)
 {
-	union descriptor_space space;
-	struct iovec piece = { out, sizeof(*out) };
-	struct msghdr m = {
-		.msg_iov = &piece, .msg_iovlen = 1, .msg_control = &space, .msg_controllen = CMSG_LEN(sizeof(int))
-	};
-	ssize_t got;
-
-	do
-		got = recvmsg(CONTROL_FD, &m, 0);
-	while (got < 0 && errno == EINTR);
-	*fd = -1;
-	if (got > 0 && CMSG_FIRSTHDR(&m) && space.header.cmsg_type == SCM_RIGHTS)
-		memcpy(fd, space.bytes + CMSG_LEN(0), sizeof(*fd));
-	return got == sizeof(*out) && out->slot < SPAWNER_SLOTS && out->role < HELPER_ROLES;
+	return descriptor_receive(CONTROL_FD, out, sizeof(*out), fd) && out->slot < SPAWNER_SLOTS &&
+	       out->role < HELPER_ROLES;
 }
 
 /* A helper is reaped only here, so until then its pid cannot be that of another process. */
@@ -259,19 +243,7 @@ bool spawner_is_gone(struct spawner *s)
 
 static bool send_order(struct spawner *s, struct order order, int fd)
 {
-	union descriptor_space space = { .bytes = { 0 } };
-	struct iovec piece = { &order, sizeof(order) };
-	struct msghdr m = { .msg_iov = &piece, .msg_iovlen = 1 };
-
-	if (fd >= 0) {
-		space.header.cmsg_len = CMSG_LEN(sizeof(fd));
-		space.header.cmsg_level = SOL_SOCKET;
-		space.header.cmsg_type = SCM_RIGHTS;
-		memcpy(space.bytes + CMSG_LEN(0), &fd, sizeof(fd));
-		m.msg_control = &space;
-		m.msg_controllen = sizeof(space);
-	}
-	return sendmsg(s->control, &m, MSG_DONTWAIT | MSG_NOSIGNAL) == sizeof(order);
+	return descriptor_send(s->control, view_of(&order, sizeof(order)), fd, MSG_DONTWAIT);
 }
 
 /* Sends an order with one end of a new socket pair, and returns the other end; -1 and errno on failure. */

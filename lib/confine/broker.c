@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "lib/base/progname.h"
+#include "lib/confine/descriptor.h"
 
 #include "lib/base/banned.h"
 
@@ -25,51 +26,18 @@
 static int broker_socket = -1;
 static pid_t broker_pid;
 
-/* Passing descriptors. --------------------------------------------------------------------------------------------- */
-
-union fd_control {
-	struct cmsghdr header;
-	char room[CMSG_SPACE(sizeof(int))];
-};
-
 static bool send_fd(int socket, int fd)
 {
-	union fd_control control = { .room = { 0 } };
-	char byte = 0;
-	struct iovec data = { &byte, 1 };
-	const struct msghdr message = {
-		.msg_iov = &data, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof(control)
-	};
-	ssize_t n;
-
-	control.header.cmsg_len = CMSG_LEN(sizeof(fd));
-	control.header.cmsg_level = SOL_SOCKET;
-	control.header.cmsg_type = SCM_RIGHTS;
-	memcpy(control.room + CMSG_LEN(0), &fd, sizeof(fd));
-	do
-		n = sendmsg(socket, &message, MSG_NOSIGNAL);
-	while (n < 0 && errno == EINTR);
-	return n == 1;
+	return descriptor_send(socket, VIEW("\0"), fd, 0);
 }
 
 /* Returns -1 at the end of the connection, and for a message without a descriptor. */
 static int receive_fd(int socket)
 {
-	union fd_control control = { .room = { 0 } };
 	char byte;
-	struct iovec data = { &byte, 1 };
-	struct msghdr message = {
-		.msg_iov = &data, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof(control)
-	};
-	ssize_t n;
-	int fd = -1;
+	int fd;
 
-	do
-		n = recvmsg(socket, &message, MSG_CMSG_CLOEXEC);
-	while (n < 0 && errno == EINTR);
-	if (n == 1 && control.header.cmsg_type == SCM_RIGHTS && control.header.cmsg_len == CMSG_LEN(sizeof(fd)))
-		memcpy(&fd, control.room + CMSG_LEN(0), sizeof(fd));
-	return fd;
+	return descriptor_receive(socket, &byte, 1, &fd) ? fd : -1;
 }
 
 /* The broker. ------------------------------------------------------------------------------------------------------ */
