@@ -110,7 +110,7 @@ static void note(bool spam, double sign)
 
 static void judge_half(unsigned half, struct tally tally[2])
 {
-	struct memory *m = bayes_model_create();
+	struct bayes_model *m = bayes_model_create();
 
 	for (size_t i = 0; i < n_mails; i++)
 		if (mails[i].half != half)

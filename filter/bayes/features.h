@@ -9,14 +9,11 @@
  * recipients and mailing lists (in the text too), and whatever a list or a receiver has added. Otherwise the filter
  * would classify all mail of a list as ham.
  *
- * The hashes are stored (docs/internals/format.md, "What the filter has learned"): if they ever change, so must
- * FEATURES_VERSION. */
+ * The hashes are stored (docs/internals/format.md, "What the filter has learned"), so they must not change. */
 #ifndef FILTER_BAYES_FEATURES_H
 #define FILTER_BAYES_FEATURES_H
 
 #include "lib/base/view.h"
-
-#define FEATURES_VERSION 2u
 
 /* The top bits of a feature encode its location. Values from FEATURE_STRONG up mean the header, or the message as a
  * whole. */

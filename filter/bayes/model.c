@@ -16,48 +16,48 @@
 #define DISTURBED  60u        /* the same after a weight change, which may have harmed others */
 
 /* A training sample. */
-struct shown {
+struct sample {
 	struct features features;
 	uint64_t sum; /* checksum of the features; identifies the sample */
 	bool spam;
 };
 
-struct memory {
+struct bayes_model {
 	uint32_t seen[2]; /* [spam] */
 	int32_t *weights;
 
-	struct shown lately[BAYES_REPLAY_SAMPLES]; /* in no order */
-	size_t n_lately, features;                 /* number of samples, and of their features */
+	struct sample samples[BAYES_REPLAY_SAMPLES]; /* in no order */
+	size_t n_samples, features;                  /* number of samples, and of their features */
 	uint64_t chance;
 };
 
-struct memory *bayes_model_create(void)
+struct bayes_model *bayes_model_create(void)
 {
-	struct memory *m = mem_zalloc(sizeof(*m));
+	struct bayes_model *m = mem_zalloc(sizeof(*m));
 
 	m->weights = mem_array(BAYES_MODEL_SLOTS, sizeof(*m->weights));
 	return m;
 }
 
-static void forget(struct memory *m, size_t i)
+static void forget(struct bayes_model *m, size_t i)
 {
-	m->features -= m->lately[i].features.n;
-	features_finish(&m->lately[i].features);
-	m->lately[i] = m->lately[--m->n_lately];
+	m->features -= m->samples[i].features.n;
+	features_finish(&m->samples[i].features);
+	m->samples[i] = m->samples[--m->n_samples];
 }
 
-void bayes_model_destroy(struct memory **m)
+void bayes_model_destroy(struct bayes_model **m)
 {
 	if (!*m)
 		return;
-	while ((*m)->n_lately > 0)
+	while ((*m)->n_samples > 0)
 		forget(*m, 0);
 	mem_free((*m)->weights);
 	mem_free(*m);
 	*m = NULL;
 }
 
-uint32_t bayes_model_trained(const struct memory *m, bool spam)
+uint32_t bayes_model_trained(const struct bayes_model *m, bool spam)
 {
 	return m->seen[spam];
 }
@@ -78,7 +78,7 @@ static double length_of(const struct features *f)
 	return sqrt(n);
 }
 
-double bayes_model_score(const struct memory *m, const struct features *f)
+double bayes_model_score(const struct bayes_model *m, const struct features *f)
 {
 	int64_t sum = 0;
 
@@ -88,14 +88,14 @@ double bayes_model_score(const struct memory *m, const struct features *f)
 }
 
 /* Overflow is remote: a weight would have to be corrected a million times. */
-static void move(struct memory *m, const struct features *f, int32_t by)
+static void move(struct bayes_model *m, const struct features *f, int32_t by)
 {
 	for (size_t i = 0; i < f->n; i++)
 		m->weights[f->at[i] % BAYES_MODEL_SLOTS] += by * strength(f->at[i]);
 }
 
 /* Makes one gradient step. False: the classification was already good enough. */
-static bool correct(struct memory *m, struct memory *fresh, const struct features *f, bool spam)
+static bool correct(struct bayes_model *m, struct bayes_model *fresh, const struct features *f, bool spam)
 {
 	double wrong = spam - 1 / (1 + exp(-bayes_model_score(m, f)));
 	/* Until spam has been seen, features common to all mail would count as ham, and outweigh the others. */
@@ -108,34 +108,34 @@ static bool correct(struct memory *m, struct memory *fresh, const struct feature
 	return by != 0;
 }
 
-static size_t draw(struct memory *m)
+static size_t draw(struct bayes_model *m)
 {
 	m->chance = m->chance * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
-	return (size_t)(m->chance >> 33) % m->n_lately;
+	return (size_t)(m->chance >> 33) % m->n_samples;
 }
 
 /* Keeps a sample for replay. If a user has reclassified the message, the latest label wins. */
-static void keep(struct memory *m, const struct features *f, bool spam)
+static void keep(struct bayes_model *m, const struct features *f, bool spam)
 {
-	struct shown new = { .spam = spam, .sum = f->n };
+	struct sample new = { .spam = spam, .sum = f->n };
 
 	for (size_t i = 0; i < f->n; i++)
 		new.sum = (new.sum ^ f->at[i]) * UINT64_C(0x100000001b3);
-	for (size_t i = 0; i < m->n_lately; i++)
-		if (m->lately[i].sum == new.sum) {
-			m->lately[i].spam = spam;
+	for (size_t i = 0; i < m->n_samples; i++)
+		if (m->samples[i].sum == new.sum) {
+			m->samples[i].spam = spam;
 			return;
 		}
-	while (m->n_lately == BAYES_REPLAY_SAMPLES || (m->n_lately > 0 && m->features + f->n > BAYES_REPLAY_FEATURES))
+	while (m->n_samples == BAYES_REPLAY_SAMPLES || (m->n_samples > 0 && m->features + f->n > BAYES_REPLAY_FEATURES))
 		forget(m, draw(m));
 	new.features = (struct features){ mem_array(f->n + 1, sizeof(*f->at)), f->n };
 	for (size_t i = 0; i < f->n; i++)
 		new.features.at[i] = f->at[i];
 	m->features += f->n;
-	m->lately[m->n_lately++] = new;
+	m->samples[m->n_samples++] = new;
 }
 
-bool bayes_model_train(struct memory *m, struct memory *fresh, const struct features *f, bool spam)
+bool bayes_model_train(struct bayes_model *m, struct bayes_model *fresh, const struct features *f, bool spam)
 {
 	bool learned = correct(m, fresh, f, spam);
 	unsigned again = learned ? DISTURBED : REPEATED;
@@ -145,21 +145,21 @@ bool bayes_model_train(struct memory *m, struct memory *fresh, const struct feat
 		fresh->seen[spam]++;
 	keep(m, f, spam);
 	for (unsigned i = 0; i < again; i++) {
-		const struct shown *s = &m->lately[draw(m)];
+		const struct sample *s = &m->samples[draw(m)];
 
 		learned |= correct(m, fresh, &s->features, s->spam);
 	}
 	return learned;
 }
 
-void bayes_model_inherit(struct memory *m, struct memory *before)
+void bayes_model_inherit(struct bayes_model *m, struct bayes_model *before)
 {
-	while (before->n_lately > 0 && m->n_lately < BAYES_REPLAY_SAMPLES) {
-		struct shown *s = &before->lately[--before->n_lately];
+	while (before->n_samples > 0 && m->n_samples < BAYES_REPLAY_SAMPLES) {
+		struct sample *s = &before->samples[--before->n_samples];
 
 		before->features -= s->features.n;
 		m->features += s->features.n;
-		m->lately[m->n_lately++] = *s;
+		m->samples[m->n_samples++] = *s;
 	}
 }
 
@@ -188,7 +188,7 @@ static bool take_number(struct view *v, uint32_t *out)
 	return false;
 }
 
-void bayes_model_put(const struct memory *m, struct buf *out)
+void bayes_model_put(const struct bayes_model *m, struct buf *out)
 {
 	uint32_t before = 0;
 
@@ -215,7 +215,7 @@ static int32_t add(int32_t weight, int32_t part)
 }
 
 /* Parses a serialized model, and adds it to `m` unless `m` is NULL. */
-static bool read_all(struct memory *m, struct view v)
+static bool read_all(struct bayes_model *m, struct view v)
 {
 	uint32_t seen[2], skip, amount;
 	uint64_t at = 0;
@@ -238,7 +238,7 @@ static bool read_all(struct memory *m, struct view v)
 	return true;
 }
 
-bool bayes_model_add(struct memory *m, struct view octets)
+bool bayes_model_add(struct bayes_model *m, struct view octets)
 {
 	return read_all(NULL, octets) && read_all(m, octets);
 }

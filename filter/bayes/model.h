@@ -27,27 +27,27 @@
 /* From this score up to BAYES_SCORE_SPAM, a message may be either. */
 #define BAYES_SCORE_UNSURE (-0.5)
 
-struct memory;
+struct bayes_model;
 
-struct memory *bayes_model_create(void);
-void bayes_model_destroy(struct memory **m);
+struct bayes_model *bayes_model_create(void);
+void bayes_model_destroy(struct bayes_model **m);
 
 /* Returns the number of spam or ham messages trained. */
-uint32_t bayes_model_trained(const struct memory *m, bool spam);
+uint32_t bayes_model_trained(const struct bayes_model *m, bool spam);
 
 /* Returns the score: positive for likely spam, negative for likely ham, 0 if undecided. */
-double bayes_model_score(const struct memory *m, const struct features *f);
+double bayes_model_score(const struct bayes_model *m, const struct features *f);
 
 /* Trains `m` on a message, and applies the same change to `fresh` unless it is NULL. False: the message was already
  * classified correctly, so only the message count changes. */
-bool bayes_model_train(struct memory *m, struct memory *fresh, const struct features *f, bool spam);
+bool bayes_model_train(struct bayes_model *m, struct bayes_model *fresh, const struct features *f, bool spam);
 
 /* Moves the recent samples of `before` to its successor `m`, which has none. */
-void bayes_model_inherit(struct memory *m, struct memory *before);
+void bayes_model_inherit(struct bayes_model *m, struct bayes_model *before);
 
 /* Appends the serialized model: about 3 bytes per known feature. */
-void bayes_model_put(const struct memory *m, struct buf *out);
+void bayes_model_put(const struct bayes_model *m, struct buf *out);
 /* Adds a model serialized by bayes_model_put. False: the data is malformed, and nothing was added. */
-bool bayes_model_add(struct memory *m, struct view octets);
+bool bayes_model_add(struct bayes_model *m, struct view octets);
 
 #endif

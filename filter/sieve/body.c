@@ -9,7 +9,7 @@
 #include "mailbox/mime/text.h"
 #include "mailbox/mime/transfer.h"
 
-/* ---- parts ---- */
+/* Parts. ----------------------------------------------------------------------------------------------------------- */
 
 static struct view skip_line(struct view v)
 {
@@ -135,7 +135,7 @@ static struct value *shown_text(struct mail *m, struct mail_part *p)
 	return &p->shown;
 }
 
-/* ---- the test ---- */
+/* The test. -------------------------------------------------------------------------------------------------------- */
 
 /* "text", "text/plain", or "" for all (RFC 5173 5.2). */
 static bool is_type(const struct mail_part *p, struct view asked)

@@ -4,7 +4,7 @@
 #include "lib/base/banned.h"
 #include "lib/base/limits.h"
 
-/* ---- address syntax ---- ----------------------------------------------------------------------------------------- */
+/* Address syntax. -------------------------------------------------------------------------------------------------- */
 
 static bool is_domain(struct view v)
 {
@@ -45,7 +45,7 @@ bool is_address(struct view text)
 	return at > 0 && is_local(view_sub(text, 0, at - 1)) && is_domain(view_from(text, at));
 }
 
-/* ---- filing ---- ------------------------------------------------------------------------------------------------- */
+/* Filing. ---------------------------------------------------------------------------------------------------------- */
 
 static bool is_inbox(struct view name)
 {
@@ -124,7 +124,7 @@ void run_implied_keep(struct run *r)
 	a->flags = flags_list(r->flags, r->arena, &a->n_flags);
 }
 
-void run_keep(struct run *r, const struct node *n)
+static void run_keep(struct run *r, const struct node *n)
 {
 	if (!may_deliver(r, n))
 		return;
@@ -132,7 +132,7 @@ void run_keep(struct run *r, const struct node *n)
 	r->keep = false;
 }
 
-void run_discard(struct run *r, const struct node *n)
+static void run_discard(struct run *r, const struct node *n)
 {
 	(void)n;
 	r->keep = false;
@@ -146,7 +146,7 @@ static bool is_mailbox_name(struct view name)
 	return name.len > 0 && name.len <= MAILBOX_NAME_MAX;
 }
 
-bool check_fileinto(struct parser *p, struct node *n)
+static bool check_fileinto(struct parser *p, struct node *n)
 {
 	const struct string *name = n->text[0].at;
 
@@ -154,7 +154,7 @@ bool check_fileinto(struct parser *p, struct node *n)
 	       parse_refuse(p, n->line, "invalid mailbox name: \"%.*s\"", VIEW_FMT(view_head(name->text, 60)));
 }
 
-void run_fileinto(struct run *r, const struct node *n)
+static void run_fileinto(struct run *r, const struct node *n)
 {
 	struct view name = run_text(r, n->text[0].at);
 	struct sieve_action *a;
@@ -170,7 +170,7 @@ void run_fileinto(struct run *r, const struct node *n)
 	r->keep &= node_has(n, TAG_COPY);
 }
 
-/* ---- redirect and reject ---- ------------------------------------------------------------------------------------ */
+/* Redirect and reject. --------------------------------------------------------------------------------------------- */
 
 /* Returns the address in "Ida <ida@example.org>" or in a bare address; empty unless there is exactly one. */
 static struct view bare_address(struct view text, struct arena *arena)
@@ -198,7 +198,7 @@ bool is_author(struct view text)
 	return is;
 }
 
-bool check_redirect(struct parser *p, struct node *n)
+static bool check_redirect(struct parser *p, struct node *n)
 {
 	const struct string *to = n->text[0].at;
 
@@ -206,7 +206,7 @@ bool check_redirect(struct parser *p, struct node *n)
 	       parse_refuse(p, n->line, "invalid address: \"%.*s\"", VIEW_FMT(view_head(to->text, 60)));
 }
 
-void run_redirect(struct run *r, const struct node *n)
+static void run_redirect(struct run *r, const struct node *n)
 {
 	struct view text = run_text(r, n->text[0].at), to = bare_address(text, r->arena);
 	size_t sent = 0;
@@ -229,7 +229,7 @@ void run_redirect(struct run *r, const struct node *n)
 		run_act(r, SIEVE_REDIRECT, n)->to = to;
 }
 
-void run_reject(struct run *r, const struct node *n)
+static void run_reject(struct run *r, const struct node *n)
 {
 	struct view text = run_text(r, n->text[0].at);
 	struct sieve_action *a;
@@ -240,11 +240,10 @@ void run_reject(struct run *r, const struct node *n)
 	}
 	a = run_act(r, SIEVE_REJECT, n);
 	a->text = text_lines(text, r->arena);
-	a->quietly = n->word->needs == EXT_EREJECT;
 	r->keep = false;
 }
 
-/* ---- control ---- */
+/* Control. --------------------------------------------------------------------------------------------------------- */
 
 static void run_stop(struct run *r, const struct node *n)
 {

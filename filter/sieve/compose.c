@@ -14,7 +14,7 @@
 #define WORD_OCTETS     39u  /* of text in one encoded word */
 #define REFERENCES_MAX  900u /* bytes of References that a reply repeats; ours */
 
-/* ---- header ---- */
+/* Header. ---------------------------------------------------------------------------------------------------------- */
 
 static bool is_break(uint8_t c)
 {
@@ -114,7 +114,7 @@ static void put_from(struct buf *out, struct view from)
 	put_folded(out, 2, view_from(from, angle));
 }
 
-/* ---- body ---- */
+/* Body. ------------------------------------------------------------------------------------------------------------ */
 
 struct view text_lines(struct view text, struct arena *arena)
 {
@@ -156,7 +156,7 @@ static void put_text(struct buf *out, struct view text)
 		buf_put(out, text);
 }
 
-/* ---- the original message ---- ----------------------------------------------------------------------------------- */
+/* The original message. -------------------------------------------------------------------------------------------- */
 
 /* Sets `out` to the unfolded raw value of the first header field of this name; or to empty. */
 static void find_field(struct view message, struct view name, struct buf *out)

@@ -4,8 +4,6 @@
 #include "lib/base/banned.h"
 #include "lib/base/limits.h"
 
-#define NONE UINT32_MAX
-
 bool check_edit(struct parser *p, struct node *n)
 {
 	if (node_has(n, TAG_EDIT_LAST) && n->word->run == run_deleteheader && !node_has(n, TAG_EDIT_INDEX))
@@ -45,7 +43,7 @@ static uint32_t count(struct run *r, struct view name)
 {
 	uint32_t n = 0;
 
-	for (uint32_t at = mail_find(&r->mail, name, NONE); at != NONE; at = mail_find(&r->mail, name, at))
+	for (uint32_t at = mail_find(&r->mail, name, NO_FIELD); at != NO_FIELD; at = mail_find(&r->mail, name, at))
 		n++;
 	return n;
 }
@@ -66,7 +64,7 @@ void run_deleteheader(struct run *r, const struct node *n)
 	gone = arena_room(r->arena, (r->mail.n + 1) * sizeof(*gone));
 	run_begin_match(r, n, &m);
 	m.values = NULL;
-	for (uint32_t at = mail_find(&r->mail, name, NONE); at != NONE; at = mail_find(&r->mail, name, at)) {
+	for (uint32_t at = mail_find(&r->mail, name, NO_FIELD); at != NO_FIELD; at = mail_find(&r->mail, name, at)) {
 		if (index && ++number != wanted)
 			continue;
 		m.count = 0;

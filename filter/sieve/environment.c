@@ -78,7 +78,7 @@ bool test_virus(struct run *r, const struct node *n)
 	return match_number(r, n, (unsigned)r->in->virus, r->in->virus > 0);
 }
 
-/* ---- duplicate ---- */
+/* duplicate. ------------------------------------------------------------------------------------------------------- */
 
 /* Returns the message's unique id; empty if it has none. */
 static struct view unique_id(struct run *r, const struct node *n)

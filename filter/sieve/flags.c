@@ -90,7 +90,7 @@ const struct view *flags_list(struct view text, struct arena *arena, size_t *n)
 	return list;
 }
 
-/* ---- commands and tests ---- ------------------------------------------------------------------------------------- */
+/* Commands and tests. ---------------------------------------------------------------------------------------------- */
 
 /* Stores in n->made the variables that the first list names. */
 bool check_flags(struct parser *p, struct node *n)

@@ -6,7 +6,6 @@
 #include "mailbox/mime/field.h"
 #include "mailbox/mime/words.h"
 
-#define NONE        UINT32_MAX
 #define FIELDS_MOST 48u /* the initial capacity; few messages have more */
 
 static unsigned chain_of(struct view name)
@@ -23,7 +22,7 @@ static void chain(struct mail *m)
 {
 	m->next = arena_room(m->arena, m->room * sizeof(*m->next));
 	for (unsigned i = 0; i < MAIL_CHAINS; i++)
-		m->first[i] = NONE;
+		m->first[i] = NO_FIELD;
 	for (size_t i = m->n; i > 0; i--) {
 		unsigned c = chain_of(m->fields[i - 1].name);
 
@@ -81,13 +80,13 @@ void mail_finish(struct mail *m)
 
 uint32_t mail_find(const struct mail *m, struct view name, uint32_t at)
 {
-	at = at == NONE ? m->first[chain_of(name)] : m->next[at];
-	while (at != NONE && !view_equal_nocase(m->fields[at].name, name))
+	at = at == NO_FIELD ? m->first[chain_of(name)] : m->next[at];
+	while (at != NO_FIELD && !view_equal_nocase(m->fields[at].name, name))
 		at = m->next[at];
 	return at;
 }
 
-/* ---- values ---- */
+/* Values. ---------------------------------------------------------------------------------------------------------- */
 
 static bool is_plain(struct view v)
 {
@@ -117,9 +116,9 @@ struct value *mail_value(struct mail *m, uint32_t field)
 
 struct view mail_text(struct mail *m, struct view name)
 {
-	uint32_t at = mail_find(m, name, NONE);
+	uint32_t at = mail_find(m, name, NO_FIELD);
 
-	return at == NONE ? VIEW_NONE : mail_value(m, at)->text;
+	return at == NO_FIELD ? VIEW_NONE : mail_value(m, at)->text;
 }
 
 bool mail_is_automatic(struct mail *m)
@@ -178,7 +177,7 @@ struct mailbox_name *mail_addresses(struct mail *m, uint32_t field, size_t *n)
 	return f->addresses;
 }
 
-/* ---- changes ---- */
+/* Changes. --------------------------------------------------------------------------------------------------------- */
 
 struct view mail_header(struct mail *m)
 {

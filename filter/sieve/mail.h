@@ -32,6 +32,7 @@ struct mail_part {
 };
 
 #define MAIL_CHAINS 64u
+#define NO_FIELD    UINT32_MAX /* as the index of a header field */
 
 struct mail {
 	struct view message;
@@ -39,10 +40,9 @@ struct mail {
 	size_t header_len; /* of the message, with the empty line */
 	struct mail_field *fields;
 	size_t n, room;
-	struct view rest; /* the header after its last field: usually the empty line */
-	uint32_t first[MAIL_CHAINS],
-		*next;      /* hash chains of header fields by name, in order; UINT32_MAX ends a chain */
-	struct view edited; /* the edited header; at NULL: unchanged, or to be rebuilt */
+	struct view rest;                   /* the header after its last field: usually the empty line */
+	uint32_t first[MAIL_CHAINS], *next; /* hash chains of header fields by name, in order, up to NO_FIELD */
+	struct view edited;                 /* the edited header; at NULL: unchanged, or to be rebuilt */
 	bool is_edited;
 	bool has_body; /* the header ends with an empty line (RFC 5173 4) */
 	struct buf scratch;
@@ -59,7 +59,7 @@ void *list_grow(struct arena *arena, void *at, size_t n, size_t *room, size_t ea
 void mail_init(struct mail *m, struct view message, struct arena *arena);
 void mail_finish(struct mail *m);
 
-/* Returns the next header field of this name after `at`, or UINT32_MAX.  Start with `at` UINT32_MAX. */
+/* Returns the next header field of this name after `at`, or NO_FIELD.  Start with `at` NO_FIELD. */
 uint32_t mail_find(const struct mail *m, struct view name, uint32_t at);
 
 struct value *mail_value(struct mail *m, uint32_t field);

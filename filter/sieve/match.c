@@ -9,7 +9,7 @@
 
 #define STEP_OCTETS 64u /* bytes compared per step */
 
-/* ---- comparators ---- */
+/* Comparators. ----------------------------------------------------------------------------------------------------- */
 
 static struct view fold_ascii(struct view text, struct arena *arena)
 {
@@ -104,7 +104,7 @@ static bool is_so(enum relation r, int order)
 	}
 }
 
-/* ---- wildcards ---- */
+/* Wildcards. ------------------------------------------------------------------------------------------------------- */
 
 /* `text` is the normalized text, and `whole` the original, from which match values are taken.  Offsets in both are
  * equal, unless `places` maps them. */
@@ -247,7 +247,7 @@ static bool match_pattern(struct match m, struct value *v, struct view pattern, 
 	return match_wild(&w, pattern, steps);
 }
 
-/* ---- keys ---- */
+/* Keys. ------------------------------------------------------------------------------------------------------------ */
 
 enum fail key_init(struct key *k, struct match m, struct view text, struct arena *arena, struct failure *why)
 {

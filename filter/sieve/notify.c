@@ -141,7 +141,7 @@ bool test_method_capability(struct run *r, const struct node *n)
 	return run_match_text(r, &m, VIEW("maybe")) || run_end_match(r, &m);
 }
 
-/* ---- the message ---- */
+/* The message. ----------------------------------------------------------------------------------------------------- */
 
 static bool is_told(const struct run *r, struct view address)
 {

@@ -114,7 +114,7 @@ const struct option *node_option(const struct node *n, enum tag tag)
 	return o;
 }
 
-/* ---- tokens ---- */
+/* Tokens. ---------------------------------------------------------------------------------------------------------- */
 
 static void next(struct parser *p)
 {
@@ -141,7 +141,7 @@ static bool refuse_form(struct parser *p, const struct node *n)
 	return parse_refuse(p, n->line, "invalid arguments for \"%s\"; example: %s", n->word->name, n->word->example);
 }
 
-/* ---- arguments ---- */
+/* Arguments. ------------------------------------------------------------------------------------------------------- */
 
 static bool read_string(struct parser *p, struct string *out)
 {
@@ -283,7 +283,7 @@ static bool read_arguments(struct parser *p, struct node *n)
 	return place_lists(p, n, is_list, found);
 }
 
-/* ---- match types ---- */
+/* Match types. ----------------------------------------------------------------------------------------------------- */
 
 static bool read_relation(struct parser *p, struct node *n, enum tag tag)
 {
@@ -349,7 +349,7 @@ static bool read_match(struct parser *p, struct node *n)
 	return read_keys(p, n);
 }
 
-/* ---- commands and tests ---- */
+/* Commands and tests. ---------------------------------------------------------------------------------------------- */
 
 static const struct word *find_word(const struct word *words, struct view name)
 {

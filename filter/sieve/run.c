@@ -65,7 +65,7 @@ void run_commands(struct run *r, const struct node *first)
 	}
 }
 
-/* ---- strings ---- */
+/* Strings. --------------------------------------------------------------------------------------------------------- */
 
 static struct view piece_text(const struct run *r, const struct piece *p)
 {
@@ -107,7 +107,7 @@ struct view run_option(struct run *r, const struct node *n, enum tag tag)
 	return o && o->text.n ? run_text(r, o->text.at) : VIEW_NONE;
 }
 
-/* ---- matching ---- */
+/* Matching. -------------------------------------------------------------------------------------------------------- */
 
 static bool are_constant(const struct list *l)
 {
@@ -170,7 +170,7 @@ bool run_end_match(struct run *r, struct matching *m)
 	return false;
 }
 
-/* ---- frames ---- */
+/* Frames. ---------------------------------------------------------------------------------------------------------- */
 
 static struct view *global_value(struct run *r, struct view name)
 {
@@ -198,7 +198,7 @@ struct frame *run_frame(struct run *r, const struct sieve_script *s, struct view
 	return f;
 }
 
-/* ---- actions ---- */
+/* Actions. --------------------------------------------------------------------------------------------------------- */
 
 struct sieve_action *run_act(struct run *r, enum sieve_action_kind kind, const struct node *n)
 {

@@ -102,7 +102,6 @@ struct sieve_action {
 
 	/* REJECT: for the reply 550 or a bounce; UTF-8, lines end in CRLF.  VACATION, NOTIFY: the body, likewise. */
 	struct view text;
-	bool quietly; /* REJECT: from `ereject`, so an SMTP-time rejection is strongly preferred to a bounce */
 
 	/* REDIRECT, VACATION: one address.  NOTIFY: one or more, separated by ", ". */
 	struct view to;

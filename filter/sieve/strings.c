@@ -98,7 +98,7 @@ static bool decode(struct parser *p, unsigned line, struct view *text)
 	return good;
 }
 
-/* ---- variables ---- */
+/* Variables. ------------------------------------------------------------------------------------------------------- */
 
 static bool is_letter(uint8_t c)
 {

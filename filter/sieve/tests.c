@@ -2,9 +2,7 @@
 #include "filter/sieve/words.h"
 #include "lib/base/banned.h"
 
-#define NONE UINT32_MAX
-
-/* ---- fields by name ---- */
+/* Fields by name. -------------------------------------------------------------------------------------------------- */
 
 bool is_field_name(struct view name)
 {
@@ -30,7 +28,8 @@ static uint64_t count_fields(struct run *r, const struct list *names)
 	for (size_t i = 0; i < names->n; i++) {
 		struct view name = run_text(r, &names->at[i]);
 
-		for (uint32_t at = mail_find(&r->mail, name, NONE); at != NONE; at = mail_find(&r->mail, name, at))
+		for (uint32_t at = mail_find(&r->mail, name, NO_FIELD); at != NO_FIELD;
+		     at = mail_find(&r->mail, name, at))
 			n++;
 	}
 	return n;
@@ -46,14 +45,15 @@ bool visit_fields(struct run *r, const struct node *n, const struct list *names,
 	for (size_t i = 0; i < names->n; i++) {
 		struct view name = run_text(r, &names->at[i]);
 
-		for (uint32_t at = mail_find(&r->mail, name, NONE); at != NONE; at = mail_find(&r->mail, name, at))
+		for (uint32_t at = mail_find(&r->mail, name, NO_FIELD); at != NO_FIELD;
+		     at = mail_find(&r->mail, name, at))
 			if ((!index || ++number == wanted) && visit(r, at, ctx))
 				return true;
 	}
 	return false;
 }
 
-/* ---- header and address ---- */
+/* Header and address. ---------------------------------------------------------------------------------------------- */
 
 static bool match_field(struct run *r, uint32_t field, void *ctx)
 {
@@ -137,7 +137,7 @@ static bool test_address(struct run *r, const struct node *n)
 	return visit_fields(r, n, &n->text[0], match_addresses, &m) || run_end_match(r, &m);
 }
 
-/* ---- envelope ---- */
+/* envelope. -------------------------------------------------------------------------------------------------------- */
 
 /* Returns the named envelope part of the input; NULL if there is no such part. */
 static const struct view *envelope_part(const struct sieve_input *in, struct view name)
@@ -205,12 +205,12 @@ static bool test_envelope(struct run *r, const struct node *n)
 	return run_end_match(r, &m);
 }
 
-/* ---- others ---- */
+/* Others. ---------------------------------------------------------------------------------------------------------- */
 
 static bool test_exists(struct run *r, const struct node *n)
 {
 	for (size_t i = 0; i < n->text[0].n; i++)
-		if (mail_find(&r->mail, run_text(r, &n->text[0].at[i]), NONE) == NONE)
+		if (mail_find(&r->mail, run_text(r, &n->text[0].at[i]), NO_FIELD) == NO_FIELD)
 			return false;
 	return true;
 }

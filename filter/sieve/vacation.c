@@ -5,8 +5,6 @@
 #include "lib/base/banned.h"
 #include "lib/base/limits.h"
 
-#define NONE UINT32_MAX
-
 bool check_vacation(struct parser *p, struct node *n)
 {
 	const struct option *from = node_option(n, TAG_FROM);
@@ -15,7 +13,7 @@ bool check_vacation(struct parser *p, struct node *n)
 	       parse_refuse(p, n->line, ":from needs one address, as \"ida@example.org\"");
 }
 
-/* ---- who gets a reply ---- --------------------------------------------------------------------------------------- */
+/* Who gets a reply. ------------------------------------------------------------------------------------------------ */
 
 /* "HASH=DAY=DOMAIN=LOCAL" to LOCAL@DOMAIN. */
 static struct view undo_forwarding(struct run *r, struct view rest)
@@ -67,7 +65,7 @@ static bool is_automatic(struct run *r)
 	struct view suppress = mail_text(&r->mail, VIEW("x-auto-response-suppress"));
 
 	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
-		if (mail_find(&r->mail, view_str(lists[i]), NONE) != NONE)
+		if (mail_find(&r->mail, view_str(lists[i]), NO_FIELD) != NO_FIELD)
 			return true;
 	return mail_is_automatic(&r->mail) || view_equal_nocase(precedence, VIEW("bulk")) ||
 	       view_equal_nocase(precedence, VIEW("junk")) || view_equal_nocase(precedence, VIEW("list")) ||
@@ -114,7 +112,8 @@ static struct view named_address(struct run *r, const struct node *n)
 	for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++) {
 		struct view name = view_str(fields[i]);
 
-		for (uint32_t at = mail_find(&r->mail, name, NONE); at != NONE; at = mail_find(&r->mail, name, at)) {
+		for (uint32_t at = mail_find(&r->mail, name, NO_FIELD); at != NO_FIELD;
+		     at = mail_find(&r->mail, name, at)) {
 			size_t count;
 			const struct mailbox_name *a = mail_addresses(&r->mail, at, &count);
 
@@ -129,7 +128,7 @@ static struct view named_address(struct run *r, const struct node *n)
 	return VIEW_NONE;
 }
 
-/* ---- the reply ---- ---------------------------------------------------------------------------------------------- */
+/* The reply. ------------------------------------------------------------------------------------------------------- */
 
 static int64_t wait_s(const struct node *n)
 {

@@ -6,14 +6,6 @@
 #include "filter/sieve/run.h"
 
 /* Commands */
-void run_fileinto(struct run *r, const struct node *n);
-void run_redirect(struct run *r, const struct node *n);
-void run_keep(struct run *r, const struct node *n);
-void run_discard(struct run *r, const struct node *n);
-void run_reject(struct run *r, const struct node *n);
-bool check_fileinto(struct parser *p, struct node *n);
-bool check_redirect(struct parser *p, struct node *n);
-
 void run_set(struct run *r, const struct node *n); /* variables.c */
 bool check_set(struct parser *p, struct node *n);
 

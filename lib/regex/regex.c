@@ -73,7 +73,7 @@ static uint32_t read_char(struct reader *r)
 	return c;
 }
 
-/* ---- characters ---- */
+/* Characters. ------------------------------------------------------------------------------------------------------ */
 
 static struct tree *make_plain_char(struct reader *r, uint32_t c)
 {
@@ -108,7 +108,7 @@ static uint32_t unescape(struct reader *r, uint32_t c)
 	return c == 'n' ? '\n' : '\t';
 }
 
-/* ---- sets ---- */
+/* Sets. ------------------------------------------------------------------------------------------------------------ */
 
 static void put_range(struct reader *r, uint32_t first, uint32_t last)
 {
@@ -244,7 +244,7 @@ static struct tree *read_set(struct reader *r)
 	return longer && !not ? make(r, (struct tree){ .kind = TREE_EITHER, .a = set, .b = longer }) : set;
 }
 
-/* ---- atoms ---- */
+/* Atoms. ----------------------------------------------------------------------------------------------------------- */
 
 static struct tree *read_class(struct reader *r, const char *name, bool not )
 {
@@ -400,7 +400,7 @@ static struct tree *read_either(struct reader *r)
 	return t;
 }
 
-/* ---- the program ---- */
+/* The program. ----------------------------------------------------------------------------------------------------- */
 
 static uint32_t put(struct regex *re, enum regex_op op, uint32_t a, uint32_t b)
 {
@@ -487,7 +487,7 @@ static void write_tree(struct regex *re, const struct tree *t)
 	}
 }
 
-/* ---- where a match may begin ---- */
+/* Where a match may begin. ----------------------------------------------------------------------------------------- */
 
 static void note_start(struct regex *re, const struct regex_step *s)
 {

@@ -21,9 +21,9 @@ struct learning {
 	struct node *node;
 	struct periodic *job;
 
-	pthread_rwlock_t knowing; /* of these: */
-	struct memory *all;       /* what all nodes know, with … */
-	struct memory *fresh;     /* … what was learned here and is not written; may be NULL */
+	pthread_rwlock_t knowing;  /* of these: */
+	struct bayes_model *all;   /* what all nodes know, with … */
+	struct bayes_model *fresh; /* … what was learned here and is not written; may be NULL */
 	bool has_fresh;
 
 	/* Of the job alone. */
@@ -78,7 +78,7 @@ static bool is_replaced(const struct table_records *all, const struct part_name 
 	return false;
 }
 
-static enum fail add_part(struct learning *l, const struct record *r, struct memory *to, struct failure *why)
+static enum fail add_part(struct learning *l, const struct record *r, struct bayes_model *to, struct failure *why)
 {
 	struct oid blob;
 	struct buf octets;
@@ -95,7 +95,7 @@ static enum fail add_part(struct learning *l, const struct record *r, struct mem
 }
 
 /* Adds the parts of all nodes, or only of this one. */
-static enum fail add_parts(struct learning *l, const struct table_records *all, bool own, struct memory *to,
+static enum fail add_parts(struct learning *l, const struct table_records *all, bool own, struct bayes_model *to,
 			   struct failure *why)
 {
 	enum fail f = FAIL_NONE;
@@ -138,9 +138,9 @@ static enum fail read_table(struct learning *l, struct table_records *out, struc
 }
 
 /* What was learned here meanwhile is in neither. */
-static void put_in_force(struct learning *l, struct memory *all)
+static void put_in_force(struct learning *l, struct bayes_model *all)
 {
-	struct memory *old;
+	struct bayes_model *old;
 	struct buf fresh;
 
 	buf_init(&fresh, SIZE_MAX);
@@ -161,7 +161,7 @@ static void put_in_force(struct learning *l, struct memory *all)
 static enum fail refresh(struct learning *l, struct failure *why)
 {
 	struct table_records all = { 0 };
-	struct memory *next = NULL;
+	struct bayes_model *next = NULL;
 	struct oid table;
 	enum fail f = read_table(l, &all, &table, why);
 
@@ -225,7 +225,7 @@ static bool may_write(const struct learning *l)
 
 static enum fail write_fresh(struct learning *l, struct failure *why)
 {
-	struct memory *fresh;
+	struct bayes_model *fresh;
 	struct buf octets;
 	enum fail f;
 
@@ -268,7 +268,7 @@ static enum fail remove_replaced(struct learning *l, const struct table_records 
 static enum fail tidy(struct learning *l, struct failure *why)
 {
 	struct table_records all = { 0 };
-	struct memory *own = bayes_model_create();
+	struct bayes_model *own = bayes_model_create();
 	struct oid table;
 	struct buf octets;
 	enum fail f;

@@ -44,7 +44,7 @@ static void check_weights(struct view weights)
 {
 	uint32_t first[] = { 0, 1, 2, 3, 4, 5, 6, 7 };
 	const struct features f = { first, sizeof(first) / sizeof(first[0]) };
-	struct memory *m = bayes_model_create();
+	struct bayes_model *m = bayes_model_create();
 
 	if (bayes_model_add(m, weights)) {
 		assert(bayes_model_add(m, weights));

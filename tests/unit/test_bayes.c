@@ -92,7 +92,7 @@ static void where_a_message_was_received_makes_no_difference(void **state)
 
 /* Training. -------------------------------------------------------------------------------------------------------- */
 
-static void teach(struct memory *m, struct memory *fresh, unsigned from, unsigned to, bool spam)
+static void teach(struct bayes_model *m, struct bayes_model *fresh, unsigned from, unsigned to, bool spam)
 {
 	char text[256];
 
@@ -108,7 +108,7 @@ static void teach(struct memory *m, struct memory *fresh, unsigned from, unsigne
 	}
 }
 
-static double judge(const struct memory *m, const char *text)
+static double judge(const struct bayes_model *m, const char *text)
 {
 	struct features f = read_text(text);
 	double sign = bayes_model_score(m, &f);
@@ -122,7 +122,7 @@ static double judge(const struct memory *m, const char *text)
 
 static void what_was_learned_tells_spam_from_good_mail(void **state)
 {
-	struct memory *m = bayes_model_create();
+	struct bayes_model *m = bayes_model_create();
 
 	(void)state;
 	assert_true(judge(m, SPAM) == 0);
@@ -136,7 +136,7 @@ static void what_was_learned_tells_spam_from_good_mail(void **state)
 
 static void what_is_known_is_not_learned_again(void **state)
 {
-	struct memory *m = bayes_model_create();
+	struct bayes_model *m = bayes_model_create();
 	struct features f = read_text(SPAM);
 	unsigned times = 0;
 
@@ -151,7 +151,7 @@ static void what_is_known_is_not_learned_again(void **state)
 /* A message was moved into Junk by mistake, and out of it again. */
 static void the_last_word_counts(void **state)
 {
-	struct memory *m = bayes_model_create();
+	struct bayes_model *m = bayes_model_create();
 	struct features f = read_text(GOOD);
 
 	(void)state;
@@ -167,7 +167,7 @@ static void the_last_word_counts(void **state)
 /* Earlier training samples are still used after the model is replaced with updates from other nodes. */
 static void late_messages_move_to_the_next_memory(void **state)
 {
-	struct memory *before = bayes_model_create(), *next = bayes_model_create();
+	struct bayes_model *before = bayes_model_create(), *next = bayes_model_create();
 
 	(void)state;
 	teach(before, NULL, 0, 20, true);
@@ -179,7 +179,7 @@ static void late_messages_move_to_the_next_memory(void **state)
 	bayes_model_destroy(&next);
 }
 
-static void add(struct memory *to, const struct memory *from)
+static void add(struct bayes_model *to, const struct bayes_model *from)
 {
 	struct buf octets;
 
@@ -191,8 +191,8 @@ static void add(struct memory *to, const struct memory *from)
 
 static void memories_add_up_in_any_order(void **state)
 {
-	struct memory *north = bayes_model_create(), *south = bayes_model_create(), *one = bayes_model_create(),
-		      *other = bayes_model_create();
+	struct bayes_model *north = bayes_model_create(), *south = bayes_model_create(), *one = bayes_model_create(),
+			   *other = bayes_model_create();
 	struct buf a, b;
 
 	(void)state;
@@ -220,7 +220,7 @@ static void memories_add_up_in_any_order(void **state)
 /* Only the delta is written, not the whole model. */
 static void fresh_has_just_what_is_new(void **state)
 {
-	struct memory *before = bayes_model_create(), *all = bayes_model_create(), *fresh = bayes_model_create();
+	struct bayes_model *before = bayes_model_create(), *all = bayes_model_create(), *fresh = bayes_model_create();
 	struct buf a, b;
 
 	(void)state;
@@ -244,7 +244,7 @@ static void what_many_nodes_agree_on_stays_so(void **state)
 {
 	static const uint8_t largest[] = { 0, 0, 0, 0x80, 0x80, 0x80, 0x10 }; /* of the first feature */
 	uint32_t first = 0;
-	struct memory *m = bayes_model_create();
+	struct bayes_model *m = bayes_model_create();
 
 	(void)state;
 	for (unsigned i = 0; i < 300; i++)
@@ -261,7 +261,7 @@ static void broken_octets_add_nothing(void **state)
 					      VIEW("\x01\x01\x05\x80"),
 					      VIEW("\x01\x01\x05\x04\xff\xff\xff\xff\x7f\x02"),
 					      VIEW("\x01\x01\x01\xff\xff\xff\xff\x0f") };
-	struct memory *m = bayes_model_create();
+	struct bayes_model *m = bayes_model_create();
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(broken) / sizeof(broken[0]); i++)
