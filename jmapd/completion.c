@@ -152,7 +152,7 @@ static void add_recipients(struct jmap_host *h, const struct mail_copy *copy, st
 		name_recipients(r, overview_message(&r->overview), properties[i]);
 }
 
-/* Reads one page from `position` in mails.by_date on, and returns the position after it. */
+/* Reads one page from `position` in email_index.by_date on, and returns the position after it. */
 static size_t read_page(struct call *c, size_t position, struct recipients *r)
 {
 	const struct email_index *m = c->mails;

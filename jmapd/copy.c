@@ -103,17 +103,16 @@ static bool check_source(struct call *c, const json_t *expected)
 static void read_email(struct call *from, struct source_read *r)
 {
 	struct email e;
-	struct oid blob;
 
 	if (!call_mails(from))
 		return;
-	if (!email_of_id(r->id, &blob) || !email_find(from->mails, &blob, &e)) {
+	if (!email_find_id(from->mails, r->id, &e)) {
 		r->error = set_error("notFound", "there is no such Email");
 		return;
 	}
 	r->properties = json_pack("{s:o?, s:o}", "keywords", email_keywords(from, &e), "receivedAt",
 				  json_of_time(email_received_at(&e)));
-	(void)email_read(from, &blob, &r->content);
+	(void)email_read(from, &e.copies->blob, &r->content);
 }
 
 static json_t *copy_email(struct call *c, const json_t *asked, json_t **out)

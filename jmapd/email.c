@@ -18,6 +18,13 @@ bool email_find(const struct email_index *m, const struct oid *blob, struct emai
 	return out->copies;
 }
 
+bool email_find_id(const struct email_index *m, struct view id, struct email *out)
+{
+	struct oid blob;
+
+	return email_of_id(id, &blob) && email_find(m, &blob, out);
+}
+
 bool email_has_property(const char *name)
 {
 	struct header_property field;
@@ -361,14 +368,13 @@ static json_t *put_email(struct call *c, struct view id, void *ctx)
 	const json_t *properties = json_object_get(c->args, "properties"), *one;
 	struct reading r = { .may_lack = source_has_remote_bodies(c->host->source) && is_listing(c) };
 	struct email e;
-	struct oid blob;
 	json_t *out;
 	size_t i;
 
 	(void)ctx;
-	if (!email_of_id(id, &blob) || !email_find(c->mails, &blob, &e))
+	if (!email_find_id(c->mails, id, &e))
 		return NULL;
-	out = json_pack("{s:o}", "id", id_of_email(&blob));
+	out = json_pack("{s:o}", "id", id_of_email(&e.copies->blob));
 	if (json_is_array(properties))
 		json_array_foreach(properties, i, one)
 			put_property(c, &e, &r, json_string_value(one), out);
@@ -395,12 +401,8 @@ void email_get(struct call *c)
 /* True for properties that only an Email in a mailbox has. */
 static bool is_of_mailboxes(const char *property)
 {
-	static const char *const names[] = { "id", "threadId", "mailboxIds", "keywords", "receivedAt", "snoozed" };
-
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (strcmp(names[i], property) == 0)
-			return true;
-	return is_listed(SENDER_CHECK_PROPERTIES, view_str(property));
+	return is_listed("id threadId mailboxIds keywords receivedAt snoozed " SENDER_CHECK_PROPERTIES,
+			 view_str(property));
 }
 
 static void parse_property(struct call *c, struct reading *r, struct view blob_id, const char *property, json_t *out)

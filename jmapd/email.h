@@ -10,7 +10,9 @@ struct email {
 	size_t n;
 };
 
+/* These find an Email by its blob, or by its id.  False: there is none. */
 bool email_find(const struct email_index *m, const struct oid *blob, struct email *out);
+bool email_find_id(const struct email_index *m, struct view id, struct email *out);
 /* Returns the union of the copies' keywords, {"$seen": true, …}.  NULL: the call has failed. */
 json_t *email_keywords(struct call *c, const struct email *e);
 /* Returns the system flag for a keyword such as "$seen", or 0. */

@@ -19,7 +19,7 @@ struct mail_copy {
 	uint64_t size;
 	uint64_t modseq;
 	uint32_t uid;
-	uint32_t box;   /* index in mails.boxes */
+	uint32_t box;   /* index in email_index.boxes */
 	unsigned flags; /* enum message_flag bits */
 	bool has_keywords;
 	bool is_first; /* this is the Email's earliest copy */
@@ -69,11 +69,11 @@ FAIL_CHECK enum fail email_index_update(struct email_index *m, struct home *h, s
 const struct mail_copy *email_index_find(const struct email_index *m, const struct oid *blob, size_t *n);
 /* Returns the *n copies of a thread's Emails, oldest first, or NULL. */
 const struct mail_copy *const *email_index_find_thread(struct email_index *m, struct view thread, size_t *n);
-/* Builds mails.by_thread, and counts the threads of each mailbox. */
+/* Builds email_index.by_thread, and counts the threads of each mailbox. */
 void email_index_build_threads(struct email_index *m);
-/* Builds mails.by_date. */
+/* Builds email_index.by_date. */
 void email_index_build_by_date(struct email_index *m);
-/* Sorts `copies` in the order of mails.by_date. */
+/* Sorts `copies` in the order of email_index.by_date. */
 void email_index_sort_by_date(const struct mail_copy **copies, size_t n);
 /* Returns all *n copies of the Email that `copy` belongs to. */
 const struct mail_copy *email_index_copies_of(const struct email_index *m, const struct mail_copy *copy, size_t *n);

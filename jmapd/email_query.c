@@ -238,7 +238,7 @@ struct query {
 	size_t n_moved, room;
 };
 
-/* True for the order of mails.by_date, or its reverse, but for snoozed Emails. */
+/* True for the order of email_index.by_date, or its reverse, but for snoozed Emails. */
 static bool is_by_date(const struct order *o)
 {
 	return o->n == 0 || (o->n == 1 && o->at[0].by <= SORT_SNOOZED);

@@ -13,19 +13,19 @@
 
 /* Patches. --------------------------------------------------------------------------------------------------------- */
 
-/* Adds a member to `set`, or removes it if `on` is NULL.  `is_pointer`: "~1" stands for "/", and "~0" for "~" (RFC
- * 6901).  `folds`: the member is a keyword, and so case-insensitive (RFC 8621 4.1.1). */
+/* Adds a member to `set`, or removes it if `on` is NULL.  `is_pointer`: `given` is a token of a JSON Pointer.
+ * `folds`: the member is a keyword, and so case-insensitive (RFC 8621 4.1.1). */
 static void put_member(json_t *set, const char *given, json_t *on, bool is_pointer, bool folds)
 {
 	struct buf name;
 
 	buf_init(&name, SIZE_MAX);
-	for (; *given; given++) {
-		if (is_pointer && given[0] == '~' && (given[1] == '0' || given[1] == '1'))
-			buf_putc(&name, *++given == '0' ? '~' : '/');
-		else
-			buf_putc(&name, folds ? ascii_lower((uint8_t)*given) : (uint8_t)*given);
-	}
+	if (is_pointer)
+		put_pointer_token(&name, view_str(given));
+	else
+		buf_puts(&name, given);
+	for (size_t i = 0; folds && i < name.len; i++)
+		name.at[i] = ascii_lower(name.at[i]);
 	buf_putc(&name, '\0');
 	if (on)
 		(void)json_object_set(set, (const char *)name.at, on);
@@ -167,13 +167,6 @@ static json_t *real_boxes(struct call *c, const json_t *asked)
 	return real;
 }
 
-static const struct email_index_mailbox *find_box(const struct email_index *m, const char *id)
-{
-	struct guid guid;
-
-	return box_of_id(view_str(id), &guid) ? email_index_find_mailbox(m, &guid) : NULL;
-}
-
 static json_t *file_in(struct call *c, struct batches *b, const char *key, const struct email *e, const json_t *wanted)
 {
 	size_t spare = find_spare(c->mails, e, wanted, 0);
@@ -183,7 +176,7 @@ static json_t *file_in(struct call *c, struct batches *b, const char *key, const
 	if (json_object_size(wanted) == 0)
 		return invalid_property("mailboxIds", "an Email must be in a mailbox");
 	json_object_foreach((json_t *)wanted, id, on) {
-		const struct email_index_mailbox *to = find_box(c->mails, id);
+		const struct email_index_mailbox *to = call_find_mailbox(c, view_str(id));
 		struct op *op;
 
 		if (!to)
@@ -225,7 +218,7 @@ static json_t *check_carried_keywords(struct call *c, const struct email *e, con
 		n_keywords += !email_flag(name);
 	}
 	json_object_foreach(wanted, name, on) {
-		const struct email_index_mailbox *to = find_box(c->mails, name);
+		const struct email_index_mailbox *to = call_find_mailbox(c, view_str(name));
 
 		if (!error && to && !is_in(c->mails, e, to) &&
 		    !acl_may_flag(call_rights(c, c->mails->home, &to->id), flags, n_keywords))
@@ -252,7 +245,7 @@ static json_t *admit(struct call *c, struct quota_usage *usage, const struct ema
 	const char *id;
 
 	json_object_foreach(wanted, id, on) {
-		const struct email_index_mailbox *to = find_box(c->mails, id);
+		const struct email_index_mailbox *to = call_find_mailbox(c, view_str(id));
 		struct quota_change copy = { .adds = { size, 1 } };
 
 		if (f != FAIL_NONE || !to || is_in(c->mails, e, to))
@@ -279,12 +272,11 @@ static void count_destroyed(struct call *c, struct quota_usage *usage)
 
 	json_array_foreach(json_object_get(c->args, "destroy"), i, one) {
 		struct email e;
-		struct oid blob;
 
-		if (!email_of_id(text_of_json(one), &blob) || !email_find(c->mails, &blob, &e) ||
-		    json_object_get(counted, oid_hex(&blob).s))
+		if (!email_find_id(c->mails, text_of_json(one), &e) ||
+		    json_object_get(counted, oid_hex(&e.copies->blob).s))
 			continue;
-		(void)json_object_set(counted, oid_hex(&blob).s, json_true());
+		(void)json_object_set(counted, oid_hex(&e.copies->blob).s, json_true());
 		freed.octets += e.n * e.copies[0].size;
 		freed.messages += e.n;
 	}
@@ -300,10 +292,9 @@ static json_t *plan_update(struct call *c, struct batches *b, struct snoozing *s
 {
 	json_t *before, *after, *boxes, *error = NULL, *value;
 	struct email e;
-	struct oid blob;
 	const char *name;
 
-	if (!email_of_id(call_id(c, view_str(key)), &blob) || !email_find(c->mails, &blob, &e))
+	if (!email_find_id(c->mails, call_id(c, view_str(key)), &e))
 		return set_error("notFound", "there is no such Email");
 	json_object_foreach((json_t *)patch, name, value)
 		if (!is_known(name) &&
@@ -366,9 +357,8 @@ static void destroy_many(struct call *c, const json_t *all, json_t *errors)
 	json_array_foreach(all, i, one) {
 		const char *key = json_string_value(one);
 		struct email e;
-		struct oid blob;
 
-		if (!email_of_id(call_id(c, view_str(key)), &blob) || !email_find(c->mails, &blob, &e))
+		if (!email_find_id(c->mails, call_id(c, view_str(key)), &e))
 			(void)json_object_set_new(errors, key, set_error("notFound", "there is no such Email"));
 		else
 			for (size_t k = 0; k < e.n; k++)
@@ -415,9 +405,7 @@ static bool is_set_of(struct call *c, const json_t *set, bool (*can_be)(struct c
 
 static bool is_box_here(struct call *c, const char *id)
 {
-	struct guid guid;
-
-	return box_of_id(call_id(c, view_str(id)), &guid) && email_index_find_mailbox(c->mails, &guid);
+	return call_find_mailbox(c, view_str(id));
 }
 
 static bool can_mark(struct call *c, const char *keyword)
@@ -469,7 +457,7 @@ static json_t *keep_lacking(struct call *c, const struct oid *blob, json_t *boxe
 	void *next;
 
 	json_object_foreach_safe(boxes, next, id, on) {
-		const struct email_index_mailbox *box = find_box(c->mails, id);
+		const struct email_index_mailbox *box = call_find_mailbox(c, view_str(id));
 
 		if (email_find(c->mails, blob, &e) && is_in(c->mails, &e, box))
 			(void)json_object_del(boxes, id);
@@ -492,7 +480,7 @@ static json_t *add_to_each(struct call *c, struct quota_usage *usage, struct blo
 	if (!error)
 		error = admit(c, usage, &(struct email){ 0 }, message->len, boxes);
 	json_object_foreach(boxes, id, on) {
-		const struct email_index_mailbox *box = find_box(c->mails, id);
+		const struct email_index_mailbox *box = call_find_mailbox(c, view_str(id));
 
 		if (!error)
 			error = box ? append(c, box, blob_ref(message), asked, date)
@@ -515,14 +503,13 @@ static json_t *add(struct call *c, struct quota_usage *usage, struct blob *octet
 {
 	json_t *boxes = json_object_get(asked, "mailboxIds"), *error;
 	const struct oid id = octets->id;
-	const char *box = json_object_iter_key(json_object_iter(boxes));
-	struct guid guid;
+	const struct email_index_mailbox *first =
+		call_find_mailbox(c, view_str(json_object_iter_key(json_object_iter(boxes))));
 	struct email e;
 
 	if (c->host->guest)
 		return add_to_each(c, usage, octets, asked, date, out);
-	(void)box_of_id(call_id(c, view_str(box)), &guid);
-	if (email_find(c->mails, &id, &e) && is_in(c->mails, &e, email_index_find_mailbox(c->mails, &guid))) {
+	if (email_find(c->mails, &id, &e) && is_in(c->mails, &e, first)) {
 		/* Identical bytes are the same Email: the client is retrying after a lost response. */
 		blob_unref(&octets);
 		describe(&id, &e, out);
@@ -533,7 +520,7 @@ static json_t *add(struct call *c, struct quota_usage *usage, struct blob *octet
 		blob_unref(&octets);
 		return error;
 	}
-	error = append(c, email_index_find_mailbox(c->mails, &guid), octets, asked, date);
+	error = append(c, first, octets, asked, date);
 	if (!error)
 		error = file_new(c, &id, boxes);
 	if (!error && email_find(c->mails, &id, &e))

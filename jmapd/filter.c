@@ -145,13 +145,10 @@ static enum fail email_test(void *ctx, const struct query_node *node, bool *matc
 
 static void note_box(struct filter *f, struct test *t, const json_t *id)
 {
-	const struct email_index *m = f->call->mails;
-	struct guid guid;
+	const struct email_index_mailbox *box = call_find_mailbox(f->call, text_of_json(id));
 
-	if (!box_of_id(call_id(f->call, text_of_json(id)), &guid))
-		return;
-	for (unsigned i = 0; i < m->n_boxes; i++)
-		t->boxes[i] |= guid_equal(&m->boxes[i].id, &guid);
+	if (box)
+		t->boxes[box - f->call->mails->boxes] = true;
 }
 
 static bool read_boxes(struct filter *f, struct query_node *node, struct test *t, const json_t *want)

@@ -18,8 +18,8 @@ bool filter_is_metadata_only(const struct filter *f);
 bool filter_depends_on_thread(const struct filter *f);
 /* True if this thin node lacked something that a condition needed. */
 bool filter_is_incomplete(const struct filter *f);
-/* Returns a superset of the matching Emails: *n copies in the order of mails.by_date.  The caller frees the array.
- * NULL: there may be too many candidates to list. */
+/* Returns a superset of the matching Emails: *n copies in the order of email_index.by_date.  The caller frees the
+ * array. NULL: there may be too many candidates to list. */
 const struct mail_copy **filter_narrow(struct filter *f, size_t *n);
 /* True if the Email matches.  Fails the call if that cannot be determined. */
 bool filter_matches(struct filter *f, const struct email *e);

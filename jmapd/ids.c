@@ -171,3 +171,13 @@ void put_record_json(struct buf *out, const json_t *value)
 			buf_putc(out, (uint8_t)*at);
 	free(text);
 }
+
+void put_pointer_token(struct buf *out, struct view token)
+{
+	for (size_t i = 0; i < token.len; i++) {
+		if (token.at[i] == '~' && i + 1 < token.len && (token.at[i + 1] == '0' || token.at[i + 1] == '1'))
+			buf_putc(out, token.at[++i] == '0' ? '~' : '/');
+		else
+			buf_putc(out, token.at[i]);
+	}
+}

@@ -30,6 +30,8 @@ json_t *json_of_text(struct view text);
 void put_record_json(struct buf *out, const json_t *value);
 /* Returns the text of a JSON string; {NULL, 0} for any other value. */
 struct view text_of_json(const json_t *j);
+/* Appends the member name that a token of a JSON Pointer stands for: "~1" is '/', and "~0" is '~' (RFC 6901 4). */
+void put_pointer_token(struct buf *out, struct view token);
 /* These format and parse a UTCDate, "2026-12-24T17:14:07Z" (RFC 8620 1.4). */
 json_t *json_of_time(int64_t seconds);
 bool time_of_json(const json_t *j, int64_t *out);

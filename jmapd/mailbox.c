@@ -92,12 +92,10 @@ static json_t *describe_shared(struct call *c, const struct email_index_mailbox 
 
 static json_t *put_box(struct call *c, struct view id, void *ctx)
 {
-	const struct email_index_mailbox *box;
-	struct guid guid;
+	const struct email_index_mailbox *box = call_find_mailbox(c, id);
 
 	(void)ctx;
 	email_index_build_threads(c->mails);
-	box = box_of_id(id, &guid) ? email_index_find_mailbox(c->mails, &guid) : NULL;
 	return box ? describe_shared(c, box) : NULL;
 }
 

@@ -9,13 +9,6 @@
 
 #define TEXT_MAX (MAILBOX_NAME_MAX + 1u)
 
-static const struct email_index_mailbox *find_box(struct call *c, struct view id)
-{
-	struct guid guid;
-
-	return box_of_id(call_id(c, id), &guid) ? email_index_find_mailbox(c->mails, &guid) : NULL;
-}
-
 static bool is_inbox(const struct email_index_mailbox *box)
 {
 	return box && view_equal(mailbox_info(box->mailbox)->name, VIEW("INBOX"));
@@ -29,7 +22,7 @@ static void put_name(struct call *c, const struct email_index_mailbox *box, cons
 	struct arena arena;
 
 	if (json_is_string(parent)) {
-		buf_put(out, mailbox_info(find_box(c, text_of_json(parent))->mailbox)->name);
+		buf_put(out, mailbox_info(call_find_mailbox(c, text_of_json(parent))->mailbox)->name);
 		buf_putc(out, '/');
 	} else if (!parent) {
 		buf_put(out, view_sub(now, 0, now.len - own.len));
@@ -154,7 +147,7 @@ static const char *check_value(struct call *c, const struct email_index_mailbox 
 		return text.len > 0 && view_find(text, 0, '/') == text.len ? NULL
 									   : "name must not be empty or contain /";
 	if (strcmp(key, "parentId") == 0)
-		return json_is_null(value) || find_box(c, text) ? NULL : "there is no such parent";
+		return json_is_null(value) || call_find_mailbox(c, text) ? NULL : "there is no such parent";
 	if (strcmp(key, "role") == 0)
 		return use_of(c, box, value, &use);
 	if (strcmp(key, "sortOrder") == 0)
@@ -371,7 +364,7 @@ static json_t *rename_box(struct call *c, const struct email_index_mailbox *box,
 
 static json_t *update(struct call *c, struct view id, const json_t *patch)
 {
-	const struct email_index_mailbox *box = find_box(c, id);
+	const struct email_index_mailbox *box = call_find_mailbox(c, id);
 	json_t *error;
 
 	if (!box)
@@ -379,16 +372,16 @@ static json_t *update(struct call *c, struct view id, const json_t *patch)
 	error = check_asked(c, box, patch);
 	if (!error)
 		error = rename_box(c, box, patch);
-	box = find_box(c, id);
+	box = call_find_mailbox(c, id);
 	if (!error && box && !is_inbox(box))
 		error = change_role(c, box, json_object_get(patch, "role"));
-	box = find_box(c, id);
+	box = call_find_mailbox(c, id);
 	if (!error && box)
 		error = put_in_order(c, mailbox_info(box->mailbox), json_object_get(patch, "sortOrder"));
-	box = find_box(c, id);
+	box = call_find_mailbox(c, id);
 	if (!error && box)
 		error = subscribe(c, mailbox_info(box->mailbox)->name, json_object_get(patch, "isSubscribed"));
-	box = find_box(c, id);
+	box = call_find_mailbox(c, id);
 	return error || !box ? error : jmap_mailbox_share(c, box->id, patch);
 }
 
@@ -406,7 +399,7 @@ static json_t *check_destroy(struct call *c, const struct email_index_mailbox *b
 
 static json_t *destroy(struct call *c, struct view id)
 {
-	const struct email_index_mailbox *box = find_box(c, id);
+	const struct email_index_mailbox *box = call_find_mailbox(c, id);
 	json_t *error = check_destroy(c, box);
 	struct op *op;
 
@@ -438,7 +431,7 @@ static bool destroy_leaves(struct call *c, struct doomed *all, size_t n)
 	bool any = false;
 
 	for (size_t i = 0; i < n; i++) {
-		const struct email_index_mailbox *box = find_box(c, text_of_json(all[i].id));
+		const struct email_index_mailbox *box = call_find_mailbox(c, text_of_json(all[i].id));
 		json_t *error = check_destroy(c, box);
 
 		if (!error)
@@ -447,7 +440,7 @@ static bool destroy_leaves(struct call *c, struct doomed *all, size_t n)
 	}
 	run_batch(c, batch);
 	for (size_t i = 0; i < n; i++)
-		if (!all[i].is_done && all[i].name_len > 0 && !find_box(c, text_of_json(all[i].id)))
+		if (!all[i].is_done && all[i].name_len > 0 && !call_find_mailbox(c, text_of_json(all[i].id)))
 			any = all[i].is_done = true;
 	return any;
 }
@@ -459,7 +452,7 @@ static void destroy_many(struct call *c, const json_t *ids, json_t *errors)
 	struct doomed *all = mem_array(n + 1, sizeof(all[0]));
 
 	for (size_t i = 0; i < n; i++) {
-		const struct email_index_mailbox *box = find_box(c, text_of_json(json_array_get(ids, i)));
+		const struct email_index_mailbox *box = call_find_mailbox(c, text_of_json(json_array_get(ids, i)));
 
 		all[i] = (struct doomed){ json_array_get(ids, i), box ? mailbox_info(box->mailbox)->name.len : 0 };
 	}

@@ -68,6 +68,8 @@ bool call_flag(struct call *c, const char *name, bool otherwise);
 
 /* Resolves a creation id, "#id", to the id of the object created in this request.  Other ids are returned as is. */
 struct view call_id(const struct call *c, struct view id);
+/* Returns the mailbox of c->mails with this id or creation id, or NULL. */
+const struct email_index_mailbox *call_find_mailbox(const struct call *c, struct view id);
 
 /* X/get (5.1).  `put` is called for each requested id, and returns a new reference, or NULL if there is no such object.
  * If `ids` is null, `all` lists the objects instead. */

@@ -114,12 +114,7 @@ static void patch_key(json_t *values, const char *token, json_t *value)
 	struct buf key;
 
 	buf_init(&key, SIZE_MAX);
-	for (; *token; token++) {
-		if (token[0] == '~' && (token[1] == '0' || token[1] == '1'))
-			buf_putc(&key, *++token == '0' ? '~' : '/');
-		else
-			buf_putc(&key, (uint8_t)*token);
-	}
+	put_pointer_token(&key, view_str(token));
 	buf_putc(&key, '\0');
 	if (json_is_null(value))
 		(void)json_object_del(values, (const char *)key.at);

@@ -7,19 +7,13 @@
 
 #define FOUND_MAX 100000u /* elements per reference; ours */
 
-/* "~1" is '/', "~0" is '~'. */
 static json_t *member(const json_t *object, struct view key)
 {
 	json_t *found;
 	struct buf name;
 
 	buf_init(&name, SIZE_MAX);
-	for (size_t i = 0; i < key.len; i++) {
-		const bool escaped = key.at[i] == '~' && i + 1 < key.len;
-
-		i += escaped;
-		buf_putc(&name, !escaped ? key.at[i] : key.at[i] == '1' ? '/' : '~');
-	}
+	put_pointer_token(&name, key);
 	found = name.len ? json_object_getn(object, (const char *)name.at, name.len) : json_object_get(object, "");
 	buf_finish(&name);
 	return found;

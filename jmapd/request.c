@@ -206,23 +206,19 @@ struct view call_id(const struct call *c, struct view id)
 	return text_of_json(made);
 }
 
-/* A request. ------------------------------------------------------------------------------------------------------- */
-
-static bool uses(const json_t *using, const char *capability)
+const struct email_index_mailbox *call_find_mailbox(const struct call *c, struct view id)
 {
-	const json_t *one;
-	size_t i;
+	struct guid guid;
 
-	json_array_foreach(using, i, one)
-		if (view_equal(text_of_json(one), view_str(capability)))
-			return true;
-	return false;
+	return box_of_id(call_id(c, id), &guid) ? email_index_find_mailbox(c->mails, &guid) : NULL;
 }
+
+/* A request. ------------------------------------------------------------------------------------------------------- */
 
 static const struct method_entry *find_method(const json_t *using, const char *name)
 {
 	for (size_t i = 0; i < sizeof(methods) / sizeof(methods[0]); i++)
-		if (strcmp(methods[i].name, name) == 0 && uses(using, methods[i].needs))
+		if (strcmp(methods[i].name, name) == 0 && is_wanted(using, methods[i].needs))
 			return &methods[i];
 	return NULL;
 }
@@ -333,7 +329,8 @@ static json_t *find_problem(const json_t *request, unsigned *status)
 json_t *jmap_run_request(struct jmap_login *login, const json_t *request, unsigned *status)
 {
 	const json_t *using = json_object_get(request, "using");
-	struct request r = { .login = login, .uses_sharing = uses(using, MAIL_SHARE) || uses(using, PRINCIPALS) };
+	struct request r = { .login = login,
+			     .uses_sharing = is_wanted(using, MAIL_SHARE) || is_wanted(using, PRINCIPALS) };
 	json_t *answer = find_problem(request, status), *one, *created = json_object_get(request, "createdIds");
 	size_t i;
 

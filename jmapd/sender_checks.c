@@ -74,7 +74,6 @@ void email_unsubscribe(struct call *c)
 	const json_t *id = call_arg(c, "id", JSON_STRING);
 	struct failure why;
 	struct email e;
-	struct oid blob;
 	json_t *url;
 
 	if (!id) {
@@ -83,7 +82,7 @@ void email_unsubscribe(struct call *c)
 	}
 	if (!call_mails(c))
 		return;
-	if (!email_of_id(call_id(c, text_of_json(id)), &blob) || !email_find(c->mails, &blob, &e)) {
+	if (!email_find_id(c->mails, call_id(c, text_of_json(id)), &e)) {
 		call_fail(c, "notFound", "there is no such message");
 		return;
 	}

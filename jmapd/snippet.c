@@ -210,9 +210,8 @@ static json_t *put_snippet(struct call *c, struct view id, void *ctx)
 	json_t *snippet = NULL;
 	struct summary s;
 	struct email e;
-	struct oid blob;
 
-	if (!email_of_id(id, &blob) || !email_find(c->mails, &blob, &e))
+	if (!email_find_id(c->mails, id, &e))
 		return NULL;
 	overview_init(&overview);
 	buf_init(&summary, SIZE_MAX);
@@ -231,7 +230,7 @@ static json_t *put_snippet(struct call *c, struct view id, void *ctx)
 			if (w->n_body > 0)
 				mime_words(message, &s, TEXT_MAX, &body);
 		}
-		snippet = json_pack("{s:o, s:o, s:o}", "emailId", id_of_email(&blob), "subject",
+		snippet = json_pack("{s:o, s:o, s:o}", "emailId", id_of_email(&e.copies->blob), "subject",
 				    show(buf_view(&subject), w->subject, w->n_subject, false), "preview",
 				    show(buf_view(&body), w->body, w->n_body, true));
 	}

@@ -129,11 +129,9 @@ static bool names_snoozed_box(struct call *c, const json_t *mailbox_ids)
 	json_t *on;
 
 	json_object_foreach((json_t *)mailbox_ids, id, on) {
-		const struct email_index_mailbox *box;
-		struct guid guid;
+		const struct email_index_mailbox *box = call_find_mailbox(c, view_str(id));
 
-		if (box_of_id(call_id(c, view_str(id)), &guid) && (box = email_index_find_mailbox(c->mails, &guid)) &&
-		    is_snoozed_box(box))
+		if (box && is_snoozed_box(box))
 			return true;
 	}
 	return false;

@@ -311,18 +311,17 @@ static json_t *create(struct call *c, const json_t *asked, json_t **out)
 	const json_t *identity = json_object_get(asked, "identityId");
 	const struct view email = call_id(c, text_of_json(json_object_get(asked, "emailId")));
 	struct email e;
-	struct oid blob;
 	json_t *thread, *error;
 	struct buf jmap;
 
 	if (!json_is_string(identity) || !has_identity(c, identity))
 		return error_about("invalidProperties", "there is no such Identity", "identityId");
-	if (!email_of_id(email, &blob) || !email_find(c->mails, &blob, &e))
+	if (!email_find_id(c->mails, email, &e))
 		return error_about("invalidProperties", "there is no such Email", "emailId");
 	thread = id_of_thread(view_of(e.copies[0].thread, THREAD_ID_LEN));
 	buf_init(&jmap, SIZE_MAX);
 	buf_printf(&jmap, "%s %s", json_string_value(identity), json_string_value(thread));
-	error = send_email(c, asked, &blob, buf_view(&jmap), out);
+	error = send_email(c, asked, &e.copies->blob, buf_view(&jmap), out);
 	buf_finish(&jmap);
 	json_decref(thread);
 	return error;
