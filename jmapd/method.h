@@ -140,12 +140,8 @@ void call_set(struct call *c, const struct setting *s);
 /* Takes ownership of `op`, applies it, and refreshes c->mails.  Returns a new SetError, or NULL on success. */
 json_t *call_change(struct call *c, struct op *op);
 
-/* These return a new Account object (RFC 8620 2), and the session's state. */
-json_t *describe_account(const struct jmap_login *login, const struct jmap_account *account);
-json_t *session_state(struct jmap_login *login);
-
-method core_echo, mailbox_get, mailbox_changes, mailbox_query, mailbox_set, thread_get, thread_changes, email_get,
-	email_changes, email_query, email_set, email_import;
+method mailbox_get, mailbox_changes, mailbox_query, mailbox_set, thread_get, thread_changes, email_get, email_changes,
+	email_query, email_set, email_import;
 method mailbox_keywords, mailbox_query_changes, email_query_changes, email_copy, email_parse, blob_copy, snippet_get;
 method email_unsubscribe;
 method principal_get, principal_changes, principal_query, principal_query_changes, principal_set;

@@ -6,6 +6,7 @@
 
 #include <stdlib.h>
 
+#include "jmapd/session.h"
 #include "lib/base/user_input.h"
 
 #include "lib/base/banned.h"

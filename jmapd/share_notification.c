@@ -4,6 +4,8 @@
  * are always subscribed.  The type's state is that of the session, so a push tells clients to fetch the session. */
 #include "jmapd/method.h"
 
+#include "jmapd/session.h"
+
 #include "lib/base/banned.h"
 
 static json_t *current_state(struct call *c)
