@@ -1,6 +1,7 @@
 /* jmapd/email.c - Email/get and /changes (RFC 8621 4.2, 4.3). */
 #include "jmapd/email.h"
 
+#include "jmapd/email_changes.h"
 #include "jmapd/header_forms.h"
 #include "jmapd/memory.h"
 #include "jmapd/overview.h"

@@ -2,109 +2,14 @@
 
 #include <stdlib.h>
 
+#include "jmapd/email_diff.h"
 #include "jmapd/email_order.h"
-#include "mailbox/forms.h"
 
 #include "lib/base/banned.h"
-
-static int order(const void *one, const void *other)
-{
-	const struct mail_copy *a = one, *b = other;
-	const int by_blob = memcmp(a->blob.at, b->blob.at, OID_LEN);
-
-	if (by_blob != 0)
-		return by_blob;
-	if (a->box != b->box)
-		return a->box < b->box ? -1 : 1;
-	return a->uid < b->uid ? -1 : a->uid > b->uid;
-}
 
 struct cache_address mail_copy_cache_address(const struct mail_copy *c, const struct seal_keys *keys)
 {
 	return cache_address_of(&(struct message){ .blob = c->blob, .parts = c->stored, .key = c->key }, keys);
-}
-
-/* Added and removed copies. ---------------------------------------------------------------------------------------- */
-
-struct list {
-	struct mail_copy *at;
-	size_t n, room;
-	uint32_t box;
-};
-
-static void add_copy(struct list *l, const struct mail_copy *c)
-{
-	if (l->n == l->room) {
-		l->room = l->room ? 2 * l->room : 64;
-		l->at = mem_grow(l->at, l->room, sizeof(l->at[0]));
-	}
-	l->at[l->n++] = *c;
-}
-
-static void add(struct list *l, const struct message *m)
-{
-	if (m->flags & FLAG_DELETED)
-		return;
-	add_copy(l, &(struct mail_copy){ .blob = m->blob,
-					 .stored = *message_stored(m),
-					 .key = m->key,
-					 .date = m->date,
-					 .size = m->size,
-					 .modseq = m->modseq,
-					 .uid = m->uid,
-					 .box = l->box,
-					 .flags = m->flags,
-					 .has_keywords = m->keywords.len > 0 });
-}
-
-static enum fail add_all(struct list *l, struct mailbox *m, struct source *s, struct failure *why)
-{
-	struct mailbox_cursor at;
-	struct message message;
-	enum fail f;
-
-	mailbox_seek_uid(m, 1, &at);
-	while ((f = mailbox_next(&at, s, &message, NULL, why)) == FAIL_NONE)
-		add(l, &message);
-	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
-}
-
-/* The difference between two states of a mailbox. */
-struct difference {
-	struct list came, went;
-	bool with_forms; /* a copy whose stored form has changed goes and comes too */
-};
-
-static void note(void *ctx, const struct message *was, const struct message *is)
-{
-	struct difference *d = ctx;
-
-	if (was)
-		add(&d->went, was);
-	if (is)
-		add(&d->came, is);
-}
-
-/* `was` is NULL for a new mailbox, `is` for a deleted mailbox. */
-static enum fail compare(struct difference *d, uint32_t box, struct mailbox *was, struct mailbox *is, struct source *s,
-			 struct failure *why)
-{
-	uint64_t next = 0;
-
-	d->came.box = d->went.box = box;
-	if (!was)
-		return add_all(&d->came, is, s, why);
-	if (!is)
-		return add_all(&d->went, was, s, why);
-	if (oid_equal(mailbox_tree(was), mailbox_tree(is)))
-		return FAIL_NONE;
-	return (d->with_forms ? mailbox_diff_exact : mailbox_diff)(was, is, s, &next, note, d, why);
-}
-
-static void finish(struct difference *d)
-{
-	mem_free(d->came.at);
-	mem_free(d->went.at);
 }
 
 /* States. ---------------------------------------------------------------------------------------------------------- */
@@ -193,7 +98,7 @@ static enum fail find_boxes(const struct email_index *m, struct home *h, struct 
 	return FAIL_NONE;
 }
 
-static void find_thread(const struct email_index *m, const struct mail_copy *c, uint8_t out[THREAD_ID_LEN])
+void email_index_thread_of(const struct email_index *m, const struct mail_copy *c, uint8_t out[THREAD_ID_LEN])
 {
 	struct ordering ordering;
 	struct buf octets;
@@ -210,7 +115,7 @@ static void find_thread(const struct email_index *m, const struct mail_copy *c, 
 }
 
 /* Sets the thread ids of the added copies, which must be sorted by blob. */
-static void find_threads(struct email_index *m, struct list *came)
+static void find_threads(struct email_index *m, struct copy_list *came)
 {
 	for (size_t i = 0; i < came->n; i++) {
 		struct mail_copy *c = &came->at[i];
@@ -222,7 +127,7 @@ static void find_threads(struct email_index *m, struct list *came)
 		else if ((same = email_index_find(m, &c->blob, &n)))
 			memcpy(c->thread, same->thread, THREAD_ID_LEN);
 		else
-			find_thread(m, c, c->thread);
+			email_index_thread_of(m, c, c->thread);
 	}
 }
 
@@ -231,7 +136,7 @@ static int by_age(const struct mail_copy *a, const struct mail_copy *b)
 {
 	if (a->date != b->date)
 		return a->date < b->date ? -1 : 1;
-	return a->uid != b->uid ? (a->uid < b->uid ? -1 : 1) : order(a, b);
+	return a->uid != b->uid ? (a->uid < b->uid ? -1 : 1) : mail_copy_compare(a, b);
 }
 
 static int by_thread(const void *one, const void *other)
@@ -268,7 +173,7 @@ static void take_new(struct mail_copy *all, size_t *n, const struct mail_copy *c
 }
 
 /* Merges the added copies into m->copies, and drops the removed copies. */
-static void join(struct email_index *m, struct difference *d)
+static void join(struct email_index *m, struct email_diff *d)
 {
 	struct mail_copy *all = mem_array(m->n + d->came.n + 1, sizeof(all[0]));
 	struct email_order_shift shift = { .was = m->copies,
@@ -278,18 +183,15 @@ static void join(struct email_index *m, struct difference *d)
 					   .came = mem_array(d->came.n + 1, sizeof(uint32_t)) };
 	size_t n = 0, came = 0, went = 0;
 
-	if (d->came.n)
-		qsort(d->came.at, d->came.n, sizeof(d->came.at[0]), order);
-	if (d->went.n)
-		qsort(d->went.at, d->went.n, sizeof(d->went.at[0]), order);
+	email_diff_sort(d);
 	find_threads(m, &d->came);
 	for (size_t i = 0; i < m->n; i++) {
-		while (went < d->went.n && order(&d->went.at[went], &m->copies[i]) < 0)
+		while (went < d->went.n && mail_copy_compare(&d->went.at[went], &m->copies[i]) < 0)
 			went++;
 		shift.to[i] = EMAIL_ORDER_REMOVED;
-		if (went < d->went.n && order(&d->went.at[went], &m->copies[i]) == 0)
+		if (went < d->went.n && mail_copy_compare(&d->went.at[went], &m->copies[i]) == 0)
 			continue;
-		while (came < d->came.n && order(&d->came.at[came], &m->copies[i]) < 0)
+		while (came < d->came.n && mail_copy_compare(&d->came.at[came], &m->copies[i]) < 0)
 			take_new(all, &n, &d->came.at[came++], &shift);
 		shift.to[i] = (uint32_t)n;
 		all[n++] = m->copies[i];
@@ -372,7 +274,7 @@ static enum fail update_snoozes(struct email_index *m, const struct home *h, str
 
 enum fail email_index_update(struct email_index *m, struct home *h, struct source *s, struct failure *why)
 {
-	struct difference d = { .with_forms = true };
+	struct email_diff d = { .with_forms = true };
 	struct email_index_mailbox *boxes = NULL;
 	enum fail f;
 	unsigned n;
@@ -386,7 +288,7 @@ enum fail email_index_update(struct email_index *m, struct home *h, struct sourc
 		struct mailbox *was = i < m->n_boxes ? m->boxes[i].mailbox : NULL;
 
 		if (was || boxes[i].mailbox)
-			f = compare(&d, i, was, boxes[i].mailbox, s, why);
+			f = email_diff_add_mailbox(&d, i, was, boxes[i].mailbox, s, why);
 	}
 	if (f == FAIL_NONE)
 		f = update_thread_table(m, h, s, why);
@@ -403,7 +305,7 @@ enum fail email_index_update(struct email_index *m, struct home *h, struct sourc
 		mem_free(boxes);
 		home_unref(&h);
 	}
-	finish(&d);
+	email_diff_finish(&d);
 	return f;
 }
 
@@ -568,141 +470,4 @@ const struct mail_copy *const *email_index_find_thread(struct email_index *m, st
 		return NULL;
 	*n = same_thread(m, low);
 	return &m->by_thread[low];
-}
-
-/* Changes. --------------------------------------------------------------------------------------------------------- */
-
-static void note_change(struct mail_changes *c, const struct email_index *m, const struct mail_copy *of, size_t came,
-			size_t went)
-{
-	size_t now = 0;
-	const struct mail_copy *there = email_index_find(m, &of->blob, &now);
-	if (now == 0 && now + went == came)
-		return; /* the Email exists in neither state */
-	if (c->n == c->room) {
-		c->room = c->room ? 2 * c->room : 64;
-		c->at = mem_grow(c->at, c->room, sizeof(c->at[0]));
-	}
-	c->at[c->n] = (struct mail_change){ .blob = of->blob, .was = now + went > came, .is = now > 0 };
-	for (size_t i = 0; i < now; i++)
-		if (there[i].modseq > c->at[c->n].modseq)
-			c->at[c->n].modseq = there[i].modseq;
-	if (there)
-		memcpy(c->at[c->n].thread, there->thread, THREAD_ID_LEN);
-	else
-		find_thread(m, of, c->at[c->n].thread);
-	c->n++;
-}
-
-static size_t take_same(const struct list *l, size_t *at, const struct oid *blob)
-{
-	size_t n = 0;
-
-	for (; *at < l->n && oid_equal(&l->at[*at].blob, blob); (*at)++)
-		n++;
-	return n;
-}
-
-static int by_modseq(const void *one, const void *other)
-{
-	const struct mail_change *a = one, *b = other;
-
-	if (a->modseq != b->modseq)
-		return a->modseq < b->modseq ? -1 : 1;
-	return memcmp(a->blob.at, b->blob.at, OID_LEN);
-}
-
-static void note_changes(struct mail_changes *c, const struct email_index *m, struct difference *d)
-{
-	size_t came = 0, went = 0;
-
-	if (d->came.n)
-		qsort(d->came.at, d->came.n, sizeof(d->came.at[0]), order);
-	if (d->went.n)
-		qsort(d->went.at, d->went.n, sizeof(d->went.at[0]), order);
-	while (came < d->came.n || went < d->went.n) {
-		const struct mail_copy *a = came < d->came.n ? &d->came.at[came] : NULL;
-		const struct mail_copy *b = went < d->went.n ? &d->went.at[went] : NULL;
-		const struct mail_copy *of = !b || (a && memcmp(a->blob.at, b->blob.at, OID_LEN) < 0) ? a : b;
-		const size_t n_came = take_same(&d->came, &came, &of->blob),
-			     n_went = take_same(&d->went, &went, &of->blob);
-
-		note_change(c, m, of, n_came, n_went);
-	}
-	if (c->n)
-		qsort(c->at, c->n, sizeof(c->at[0]), by_modseq);
-}
-
-/* Counts an Email as changed if it has a time in `some` that `others` lacks. */
-static void compare_snoozes(struct difference *d, const struct email_index *m, const struct snoozes *some,
-			    const struct snoozes *others)
-{
-	for (const struct snooze *line = some->at; line && line < some->at + some->n; line++) {
-		const struct snooze *other = snoozes_find(others, &line->message, line->kind);
-		const struct mail_copy *copy;
-		size_t n;
-
-		if (line != snoozes_find(some, &line->message, line->kind) || (other && other->until == line->until) ||
-		    !(copy = email_index_find(m, &line->message, &n)))
-			continue;
-		add_copy(&d->came, copy);
-		add_copy(&d->went, copy);
-	}
-}
-
-static enum fail note_snoozes(struct difference *d, const struct email_index *m, const struct home *was,
-			      struct source *s, struct failure *why)
-{
-	struct snoozes old;
-	enum fail f;
-
-	if (snoozes_are_of(&m->snoozes, was))
-		return FAIL_NONE;
-	f = snoozes_read(was, s, &old, why);
-	if (f != FAIL_NONE)
-		return f;
-	compare_snoozes(d, m, &old, &m->snoozes);
-	compare_snoozes(d, m, &m->snoozes, &old);
-	snoozes_finish(&old);
-	return FAIL_NONE;
-}
-
-enum fail email_index_changes(const struct email_index *m, struct home *was, struct source *s, struct mail_changes *out,
-			      struct failure *why)
-{
-	struct difference d = { 0 };
-	enum fail f = FAIL_NONE;
-
-	*out = (struct mail_changes){ 0 };
-	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(was); i++) {
-		struct mailbox *old;
-		const struct email_index_mailbox *new;
-
-		f = home_mailbox(was, s, i, &old, why);
-		if (f != FAIL_NONE)
-			break;
-		new = email_index_find_mailbox(m, &mailbox_info(old)->id);
-		f = compare(&d, i, old, new ? new->mailbox : NULL, s, why);
-	}
-	for (unsigned i = 0; f == FAIL_NONE && i < m->n_boxes; i++) {
-		struct mailbox *old;
-
-		if (!m->boxes[i].mailbox)
-			continue;
-		f = home_find_id(was, s, &m->boxes[i].id, &old, why);
-		if (f == FAIL_NOTFOUND)
-			f = compare(&d, i, NULL, m->boxes[i].mailbox, s, why);
-	}
-	if (f == FAIL_NONE)
-		f = note_snoozes(&d, m, was, s, why);
-	if (f == FAIL_NONE)
-		note_changes(out, m, &d);
-	finish(&d);
-	return f;
-}
-
-void mail_changes_finish(struct mail_changes *c)
-{
-	mem_free(c->at);
-	*c = (struct mail_changes){ 0 };
 }

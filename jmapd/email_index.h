@@ -69,6 +69,8 @@ FAIL_CHECK enum fail email_index_update(struct email_index *m, struct home *h, s
 const struct mail_copy *email_index_find(const struct email_index *m, const struct oid *blob, size_t *n);
 /* Returns the *n copies of a thread's Emails, oldest first, or NULL. */
 const struct mail_copy *const *email_index_find_thread(struct email_index *m, struct view thread, size_t *n);
+/* Finds the thread id of a copy that need not be in the index. */
+void email_index_thread_of(const struct email_index *m, const struct mail_copy *c, uint8_t out[THREAD_ID_LEN]);
 /* Builds email_index.by_thread, and counts the threads of each mailbox. */
 void email_index_build_threads(struct email_index *m);
 /* Builds email_index.by_date. */
@@ -84,21 +86,5 @@ FAIL_CHECK enum fail email_index_message(const struct email_index *m, const stru
 const struct email_index_mailbox *email_index_find_mailbox(const struct email_index *m, const struct guid *id);
 /* Returns the mailbox with this full name, or NULL. */
 const struct email_index_mailbox *email_index_find_named(const struct email_index *m, struct view name);
-
-/* The change to an Email between two states. */
-struct mail_change {
-	struct oid blob;
-	uint8_t thread[THREAD_ID_LEN];
-	uint64_t modseq; /* highest of the existing copies; 0: none exists */
-	bool was, is;    /* the Email exists in the old state; in the new state */
-};
-struct mail_changes {
-	struct mail_change *at; /* sorted by modseq and blob */
-	size_t n, room;
-};
-/* Lists the changes from the older state `was` to the index's state. */
-FAIL_CHECK enum fail email_index_changes(const struct email_index *m, struct home *was, struct source *s,
-					 struct mail_changes *out, struct failure *why);
-void mail_changes_finish(struct mail_changes *c);
 
 #endif

@@ -1,6 +1,7 @@
 /* jmapd/email_query.c - Email/query (RFC 8621 4.4): filters and sorts Emails. */
 #include <stdlib.h>
 
+#include "jmapd/email_changes.h"
 #include "jmapd/filter.h"
 #include "jmapd/overview.h"
 #include "jmapd/snoozed.h"

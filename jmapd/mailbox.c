@@ -1,6 +1,7 @@
 /* jmapd/mailbox.c - Mailbox/get and /changes (RFC 8621 2.1, 2.2). */
 #include "jmapd/mailbox.h"
 
+#include "jmapd/email_changes.h"
 #include "jmapd/mailbox_rights.h"
 
 #include "lib/base/banned.h"

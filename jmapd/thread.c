@@ -1,6 +1,8 @@
 /* jmapd/thread.c - Thread/get and /changes (RFC 8621 3). */
 #include "jmapd/method.h"
 
+#include "jmapd/email_changes.h"
+
 #include "lib/base/banned.h"
 
 static json_t *put_thread(struct call *c, struct view id, void *ctx)
