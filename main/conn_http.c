@@ -1,5 +1,6 @@
 /* main/conn_http.c - connects an HTTP session to its node.  The routes call the node directly (pages.h). */
 #include "main/conn_state.h"
+#include "node/client_address.h"
 
 #include "lib/base/banned.h"
 
@@ -11,12 +12,10 @@ static void wake(struct http_host *h)
 static void create(struct conn *c)
 {
 	struct node *n = c->worker->node;
-	struct view address = view_str(c->address);
+	const struct view address = client_address_untagged(view_str(c->address));
 	const bool is_unix = view_equal(address, VIEW("unix"));
 	struct http_peer peer = { c->kind == LISTEN_HTTPS, c->loopback || is_unix, address, view_str(c->id) };
 
-	if (view_starts(address, VIEW("IPv6:"))) /* SMTP's address literal syntax */
-		peer.address = view_from(address, 5);
 	c->page_host = (struct page_host){ .http = { wake }, .worker = c->worker };
 	c->http = http_session_create(&c->settings->http, &c->page_host.http, &peer, n->clock);
 }

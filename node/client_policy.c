@@ -1,5 +1,6 @@
 #include "node/client_policy.h"
 
+#include "node/client_address.h"
 #include "node/dnsbl_health.h"
 #include "node/greylist.h"
 #include "replicate/cluster/bans.h"
@@ -25,20 +26,13 @@ static void end(struct stranger *s)
 	conf_unref(&s->conf);
 }
 
-static bool read_address(struct view address, struct network *out)
-{
-	static const struct view ipv6 = VIEW("IPv6:");
-
-	return network_read(view_starts(address, ipv6) ? view_from(address, ipv6.len) : address, out);
-}
-
 bool client_is_balancer(const struct conf *conf, struct view address)
 {
 	struct network network;
 
 	return conf->balancers.n_trusted > 0 &&
 	       (view_equal(address, VIEW("0.0.0.0")) ||
-		(read_address(address, &network) && conf_balancers_has_address(&conf->balancers, &network)));
+		(client_address_read(address, &network) && conf_balancers_has_address(&conf->balancers, &network)));
 }
 
 /* False: the client is exempt from the policy. */
@@ -47,7 +41,7 @@ static bool begin(struct node *n, struct view address, struct stranger *out)
 	static const struct view own[] = { VIEW("127.0.0.0/8"), VIEW("::1") };
 	struct network here[2];
 
-	if (!read_address(address, &out->network))
+	if (!client_address_read(address, &out->network))
 		return false;
 	for (unsigned i = 0; i < 2; i++)
 		(void)network_read(own[i], &here[i]);

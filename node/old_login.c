@@ -9,6 +9,7 @@
 #include "admin/migration/password.h"
 #include "lib/base/log.h"
 #include "mailbox/migration.h"
+#include "node/client_address.h"
 #include "node/requests.h"
 
 #include "lib/base/banned.h"
@@ -36,9 +37,7 @@ static struct node *node_of(const struct login *l)
 
 static struct view ip_address_of(struct view client)
 {
-	if (view_equal(client, VIEW("unix")))
-		return VIEW_NONE;
-	return view_starts(client, VIEW("IPv6:")) ? view_from(client, strlen("IPv6:")) : client;
+	return view_equal(client, VIEW("unix")) ? VIEW_NONE : client_address_untagged(client);
 }
 
 /* The old server knows no app password, and would let a password bypass the second factor. */

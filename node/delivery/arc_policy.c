@@ -1,6 +1,7 @@
 #include "node/delivery/arc_policy.h"
 
 #include "mailbox/mime/field.h"
+#include "node/client_address.h"
 #include "node/delivery/deliver.h"
 #include "node/delivery/delivery_trace.h"
 #include "node/delivery/sieve_cache.h"
@@ -70,7 +71,7 @@ void arc_policy_record(struct node *n, const struct auth_results *results, struc
 	struct buf summary;
 
 	buf_init(&summary, sizeof(d->auth_results) - 1);
-	auth_results_put_summary(results, view_str(n->name), delivery_trace_client(d->address), &summary);
+	auth_results_put_summary(results, view_str(n->name), client_address_untagged(d->address), &summary);
 	(void)snprintf(d->auth_results, sizeof(d->auth_results), "%.*s", VIEW_FMT(buf_view(&summary)));
 	buf_finish(&summary);
 	trace_status(results, d);

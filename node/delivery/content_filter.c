@@ -5,7 +5,7 @@
 #include "filter/external/rspamd.h"
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
-#include "lib/base/network.h"
+#include "node/client_address.h"
 #include "node/delivery/delivery_trace.h"
 #include "node/delivery/filter_health.h"
 #include "node/requests.h"
@@ -32,13 +32,11 @@ bool content_filter_is_on(struct node *n)
 
 static void describe_client(const struct content_filter *f, struct filter_request *q)
 {
-	static const struct view ipv6 = VIEW("IPv6:");
-	struct view address = view_starts(f->address, ipv6) ? view_from(f->address, ipv6.len) : f->address;
 	struct network client;
 
-	if (!network_read(address, &client))
+	if (!client_address_read(f->address, &client))
 		return;
-	q->address = address;
+	q->address = client_address_untagged(f->address);
 	if (f->dns)
 		q->client_name = iprev_name(f->dns, view_of(client.at, sizeof(client.at)), f->arena);
 }

@@ -17,6 +17,7 @@
 #include "lib/base/log.h"
 #include "mailbox/migration.h"
 #include "mailbox/webhook_address.h"
+#include "node/client_address.h"
 #include "node/delivery/delivery_trace.h"
 #include "node/delivery/remote_delivery.h"
 #include "node/delivery/sieve_run.h"
@@ -488,7 +489,7 @@ static void forward(struct errand *p)
 	p->forwarding.postmaster_has_it = p->whole->reaches_postmaster;
 	p->forwarding.lasting_id = d->lasting_id;
 	p->forwarding.trace_id = d->trace_id;
-	p->forwarding.origin = (struct queue_origin){ delivery_trace_client(d->address), d->account };
+	p->forwarding.origin = (struct queue_origin){ client_address_untagged(d->address), d->account };
 	p->forwarding.message = view_from(view_of(d->message->at, d->message->len), d->own_len);
 	sender_forward(p->whole->worker->node->sender, &p->forwarding);
 }

@@ -4,16 +4,10 @@
 #include <stdarg.h>
 
 #include "msgtrace/msgtrace.h"
+#include "node/client_address.h"
 #include "node/delivery/sieve_run.h"
 
 #include "lib/base/banned.h"
-
-struct view delivery_trace_client(struct view address)
-{
-	static const struct view ipv6 = VIEW("IPv6:");
-
-	return view_starts(address, ipv6) ? view_from(address, ipv6.len) : address;
-}
 
 void delivery_trace_add_verdict(struct smtp_delivery *d, const char *format, ...)
 {
@@ -43,7 +37,7 @@ static struct msgtrace_entry describe(const struct smtp_delivery *d, struct view
 	struct msgtrace_entry e = { .id = d->trace_id,
 				    .sender = d->reverse_path,
 				    .account = d->account,
-				    .client = delivery_trace_client(d->address) };
+				    .client = client_address_untagged(d->address) };
 
 	if (d->message)
 		e.blob = d->message->id;
@@ -186,7 +180,7 @@ void delivery_trace_refusal(struct node *n, const struct smtp_refusal *r)
 
 void delivery_trace_connection(struct node *n, struct view address, const char *reply, const char *cause)
 {
-	struct msgtrace_entry e = { .outcome = MSGTRACE_REFUSED, .client = delivery_trace_client(address) };
+	struct msgtrace_entry e = { .outcome = MSGTRACE_REFUSED, .client = client_address_untagged(address) };
 	struct buf reason;
 
 	buf_init(&reason, SIZE_MAX);

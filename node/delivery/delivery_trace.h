@@ -35,7 +35,5 @@ void delivery_trace_connection(struct node *n, struct view address, const char *
 
 /* Appends a clause to d->verdict. */
 void delivery_trace_add_verdict(struct smtp_delivery *d, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* Returns the client's IP address as the trace has it: without the "IPv6:" of struct smtp_peer. */
-struct view delivery_trace_client(struct view address);
 
 #endif

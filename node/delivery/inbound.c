@@ -1,14 +1,12 @@
 #include "node/delivery/inbound.h"
 
-#include <arpa/inet.h>
-
 #include "filter/score/rules.h"
 #include "helper/verify.h"
 #include "lib/base/log.h"
-#include "lib/base/network.h"
 #include "lib/mailauth/auth_record.h"
 #include "lib/net/dns.h"
 #include "mailbox/mime/field.h"
+#include "node/client_address.h"
 #include "node/client_policy.h"
 #include "node/delivery/arc_policy.h"
 #include "node/delivery/bayes_train.h"
@@ -45,17 +43,10 @@ struct arriving {
 
 /* The client. ------------------------------------------------------------------------------------------------------ */
 
-static bool read_address(struct view text, struct network *out)
-{
-	static const struct view ipv6 = VIEW("IPv6:");
-
-	return network_read(view_starts(text, ipv6) ? view_from(text, ipv6.len) : text, out);
-}
-
 static bool is_trusted(const struct conf *conf, struct view address)
 {
 	struct network client;
-	bool trusted = !read_address(address, &client);
+	bool trusted = !client_address_read(address, &client);
 
 	for (unsigned i = 0; !trusted && i < conf->n_trusted; i++)
 		trusted = network_overlaps(&client, &conf->trusted[i]);
@@ -99,7 +90,7 @@ static struct sender_claims read_claims(struct arriving *a, struct view message)
 				       .authors = authors->at,
 				       .n_authors = authors->n,
 				       .is_ambiguous = is_ambiguous,
-				       .client = read_address(a->address, client) ? client : NULL };
+				       .client = client_address_read(a->address, client) ? client : NULL };
 }
 
 /* Collects the distinct domains of the From header fields. */
@@ -366,8 +357,8 @@ static void count_for_report(struct arriving *a, struct view message)
 	if (skips_dmarc(a) || auth_results_is_overridden(&applied))
 		applied.policy = DMARC_NOTHING;
 	if (!a->waits)
-		reporting_count_dmarc(a->worker->node->reporting, delivery_trace_client(a->address), message, &applied,
-				      &a->detail);
+		reporting_count_dmarc(a->worker->node->reporting, client_address_untagged(a->address), message,
+				      &applied, &a->detail);
 }
 
 static void check(struct arriving *a)

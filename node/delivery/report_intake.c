@@ -1,5 +1,6 @@
 #include "node/delivery/report_intake.h"
 
+#include "node/client_address.h"
 #include "node/delivery/deliver.h"
 #include "node/delivery/delivery_trace.h"
 #include "node/reports/receive.h"
@@ -107,7 +108,7 @@ void deliver_unless_report(struct worker *w, bool is_trusted, struct smtp_delive
 	*in = (struct report_intake){
 		.job = { .work = receive, .done = received, .home = &w->q, .group = REQUEST_INBOUND },
 		.worker = w,
-		.arrival = { .delivery = d, .client = delivery_trace_client(d->address), .is_trusted = is_trusted },
+		.arrival = { .delivery = d, .client = client_address_untagged(d->address), .is_trusted = is_trusted },
 		.delivery = d,
 		.done = done,
 		.ctx = ctx,

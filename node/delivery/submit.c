@@ -11,6 +11,7 @@
 #include "mailbox/senders.h"
 #include "mailbox/system_account.h"
 #include "node/account_hold.h"
+#include "node/client_address.h"
 #include "node/delivery/content_filter.h"
 #include "node/delivery/deliver.h"
 #include "node/delivery/delivery_trace.h"
@@ -42,16 +43,13 @@ static enum fail check_user(const struct directory *dir, struct smtp_sender *who
 
 enum fail submit_check_sender(struct node *n, struct view address, struct smtp_sender *who, struct failure *why)
 {
-	static const struct view ipv6 = VIEW("IPv6:");
 	struct directory *dir = node_directory(n);
 	enum fail f;
 
-	if (view_starts(address, ipv6))
-		address = view_from(address, ipv6.len);
 	if (who->login.len > 0)
 		f = check_user(dir, who, why);
 	else
-		f = directory_device(dir, address, who->address, who->arena, &who->user, why);
+		f = directory_device(dir, client_address_untagged(address), who->address, who->arena, &who->user, why);
 	if (f == FAIL_NONE)
 		who->user_address = arena_copy(who->arena, directory_address(dir, who->user));
 	directory_unref(&dir);
@@ -412,7 +410,7 @@ static void enqueue(struct submitting *s)
 	queue_entry_put(&s->entry, &edits);
 	op->edits = arena_copy(&op->arena, buf_view(&edits));
 	buf_finish(&edits);
-	s->origin = (struct queue_origin){ .client = delivery_trace_client(s->delivery->address),
+	s->origin = (struct queue_origin){ .client = client_address_untagged(s->delivery->address),
 					   .time_ms = queue_trace_now_ms(s->worker->node->host) };
 	if (!is_transient(s)) {
 		post_change(s, op, queued);
