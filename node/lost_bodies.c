@@ -288,12 +288,11 @@ static enum fail give_up(struct node *n, const struct directory *d, struct view 
 {
 	struct directory_user record;
 	enum fail f = FAIL_NONE;
-	unsigned came;
 
 	if (count_shown(lost) > 0 && directory_user(d, user, &record))
 		f = tell_user(n, user, lost, why);
 	if (f == FAIL_NONE)
-		f = node_change_home(n, user, orphans_removal(lost), &came, why);
+		f = node_change_home(n, user, orphans_removal(lost), NULL, why);
 	if (f == FAIL_NONE)
 		log_lost(user, lost);
 	return f;

@@ -46,12 +46,11 @@ static enum fail change(const struct repair *r, enum op_kind kind, struct view n
 			struct failure *why)
 {
 	struct op *op = op_create(kind);
-	unsigned came;
 
 	op->name = arena_copy(&op->arena, name);
 	op->target = arena_copy(&op->arena, target);
 	op->on = on;
-	return node_change_home(r->node, r->user, op, &came, why);
+	return node_change_home(r->node, r->user, op, NULL, why);
 }
 
 static enum fail move_subscription(const struct repair *r, struct view from, struct view to, struct failure *why)

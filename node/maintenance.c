@@ -88,11 +88,10 @@ static void log_mailbox(const struct visit *v, const char *event, const struct m
 static enum fail set(const struct visit *v, struct view name, struct view value, struct failure *why)
 {
 	struct op *op = op_create(OP_SETTING);
-	unsigned came;
 
 	op->name = arena_copy(&op->arena, name);
 	op->value = arena_copy(&op->arena, value);
-	return node_change_home(v->upkeep->node, v->user, op, &came, why);
+	return node_change_home(v->upkeep->node, v->user, op, NULL, why);
 }
 
 static enum fail begin_expiry(const struct visit *v, const struct mailbox_info *info, struct failure *why)

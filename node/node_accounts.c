@@ -173,7 +173,7 @@ enum fail node_change_home(struct node *n, struct view user, struct op *op, unsi
 	struct asking a = { .user = user, .op = op, .lock = PTHREAD_MUTEX_INITIALIZER, .why = why };
 
 	worker_call(worker_of_user(n, user), 1, start_change, &a);
-	if (a.class == FAIL_NONE)
+	if (a.class == FAIL_NONE && came)
 		*came = a.came;
 	return a.class;
 }
@@ -196,13 +196,12 @@ enum fail node_expunge(struct node *n, struct view user, const struct guid *mail
 	for (unsigned at = 0; at < n_uids && f == FAIL_NONE; at += EXPIRY_RANGES_MAX) {
 		const unsigned batch = n_uids - at < EXPIRY_RANGES_MAX ? n_uids - at : EXPIRY_RANGES_MAX;
 		struct op *op = op_on(OP_FLAGS, mailbox, uids + at, batch);
-		unsigned came;
 
 		op->flag_mode = FLAGS_ADD;
 		op->flags = FLAG_DELETED;
-		f = node_change_home(n, user, op, &came, why);
+		f = node_change_home(n, user, op, NULL, why);
 		if (f == FAIL_NONE)
-			f = node_change_home(n, user, op_on(OP_EXPUNGE, mailbox, uids + at, batch), &came, why);
+			f = node_change_home(n, user, op_on(OP_EXPUNGE, mailbox, uids + at, batch), NULL, why);
 	}
 	return f;
 }

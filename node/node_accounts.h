@@ -9,7 +9,8 @@ struct ev_loop;
 
 /* Converts every account to lanes (OP_SHARE), and waits until the change is durable.  Blocks. */
 FAIL_CHECK enum fail node_share_homes(struct node *n, struct failure *why);
-/* Takes ownership of `op`, applies it to the user's account, and blocks until it is durable.  *came: messages added. */
+/* Takes ownership of `op`, applies it to the user's account, and blocks until it is durable.  *came, unless NULL:
+ * the number of messages added. */
 FAIL_CHECK enum fail node_change_home(struct node *n, struct view user, struct op *op, unsigned *came,
 				      struct failure *why);
 

@@ -202,9 +202,8 @@ static enum fail update_records(struct erasure_run *run, struct failure *why)
 
 	for (size_t i = 0; i < run->n && f == FAIL_NONE && !periodic_is_stopping(run->erasure->job); i++) {
 		struct op *op = next_step(n, d, &run->spent[i]);
-		unsigned came;
 
-		f = op ? node_change_home(n, run->spent[i].account, op, &came, why) : FAIL_NONE;
+		f = op ? node_change_home(n, run->spent[i].account, op, NULL, why) : FAIL_NONE;
 		f = f == FAIL_EXISTS ? FAIL_NONE : f;
 	}
 	directory_unref(&d);

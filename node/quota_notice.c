@@ -116,14 +116,13 @@ static enum fail note_turn(struct node *node, struct view user, uint64_t turn, s
 {
 	struct op *op = op_create(OP_SETTING);
 	struct buf value;
-	unsigned came;
 
 	buf_init(&value, 24);
 	buf_decimal(&value, turn);
 	op->name = VIEW(SETTING);
 	op->value = arena_copy(&op->arena, buf_view(&value));
 	buf_finish(&value);
-	return node_change_home(node, user, op, &came, why);
+	return node_change_home(node, user, op, NULL, why);
 }
 
 enum fail quota_notice_send(struct node *node, const struct directory *d, struct view user, struct home *h,

@@ -217,13 +217,6 @@ static struct url_grant grant_of(const struct url_resolver *r, const struct url_
 				   .seal_key = seal_keys_find(keys, &t->message.key) };
 }
 
-static enum fail change_keys(const struct url_resolver *r, struct op *op, struct failure *why)
-{
-	unsigned added;
-
-	return node_change_home(r->node, r->issuer.name, op, &added, why);
-}
-
 /* GENURLAUTH and RESETKEY. ----------------------------------------------------------------------------------------- */
 
 /* FAIL_CONFLICT: the account has no key. */
@@ -262,7 +255,7 @@ enum fail url_resolver_authorize(struct url_resolver *r, struct seal_keys *keys,
 
 	if (f != FAIL_CONFLICT)
 		return f;
-	f = change_keys(r, url_keys_op_add(r->node->rng), why);
+	f = node_change_home(r->node, r->issuer.name, url_keys_op_add(r->node->rng), NULL, why);
 	return f == FAIL_NONE ? try_authorize(r, keys, why) : f;
 }
 
@@ -277,7 +270,7 @@ enum fail url_resolver_reset(struct url_resolver *r, struct failure *why)
 	if (f == FAIL_NONE)
 		f = url_keys_op_reset(t.keys, t.mailbox ? &mailbox_info(t.mailbox)->id : NULL, r->node->rng, &op, why);
 	close_target(&t);
-	return f == FAIL_NONE ? change_keys(r, op, why) : f;
+	return f == FAIL_NONE ? node_change_home(r->node, r->issuer.name, op, NULL, why) : f;
 }
 
 /* URLFETCH and BURL. ----------------------------------------------------------------------------------------------- */

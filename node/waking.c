@@ -72,9 +72,7 @@ static struct op *op_on_uids(enum op_kind kind, const struct mailbox *m, const s
 
 static enum fail apply_op(struct wake_visit *v, struct op *op)
 {
-	unsigned came;
-
-	return node_change_home(v->node, v->user, op, &came, &v->why);
+	return node_change_home(v->node, v->user, op, NULL, &v->why);
 }
 
 static enum fail change_flag(struct wake_visit *v, const struct mailbox *m, const struct uid_list *uids,

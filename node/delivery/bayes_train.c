@@ -186,7 +186,6 @@ static enum fail change(struct learning *l, uint64_t number, struct view edits, 
 {
 	struct op *op = op_create(OP_RECORD);
 	struct buf name;
-	unsigned came;
 
 	buf_init(&name, NAME_MAX_);
 	op->target = arena_copy(&op->arena, TABLE);
@@ -195,7 +194,7 @@ static enum fail change(struct learning *l, uint64_t number, struct view edits, 
 	buf_finish(&name);
 	if (octets.len > 0)
 		op_add_message(op, blob_create(octets), clock_unix_s(l->node->clock), 0, NULL, 0);
-	return node_change_home(l->node, CLUSTER_HOME, op, &came, why);
+	return node_change_home(l->node, CLUSTER_HOME, op, NULL, why);
 }
 
 static enum fail write_part(struct learning *l, struct view octets, bool whole, struct failure *why)

@@ -39,9 +39,7 @@ enum fail system_table_read(struct node *n, struct view table, struct view prefi
 enum fail system_table_change(struct node *n, struct view table, struct view name, struct view edits,
 			      struct failure *why)
 {
-	unsigned came;
-
-	return node_change_home(n, CLUSTER_HOME, op_create_record(table, name, edits), &came, why);
+	return node_change_home(n, CLUSTER_HOME, op_create_record(table, name, edits), NULL, why);
 }
 
 struct record_names {
