@@ -72,6 +72,7 @@
 #include "main/node_cluster.h"
 #include "node/http/jmap_accounts.h"
 #include "node/http/jmap_events.h"
+#include "node/forgetting.h"
 #include "node/node_accounts.h"
 #include "node/http/pages.h"
 #include "node/acme_challenge.h"

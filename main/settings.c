@@ -11,6 +11,7 @@
 #include "node/conf/conf_reload.h"
 #include "node/conf/conf_store.h"
 #include "node/conf/host.h"
+#include "node/forgetting.h"
 #include "node/http/pages.h"
 #include "node/maintenance.h"
 #include "node/node_accounts.h"

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 
 #include "lib/base/log.h"
-#include "node/node_accounts.h"
+#include "node/thinning_confirm.h"
 #include "node/thinning_list.h"
 #include "objstore/promise.h"
 #include "replicate/cluster/datafile.h"
@@ -125,7 +125,7 @@ static bool confirm_accounts(struct thinning *t, struct thinning_list *list)
 		home_ref_name(user, ref);
 		if (!directory_holds(d, &t->node->id, user) || !objstore_ref(list->store, ref, &commit))
 			continue;
-		if (node_confirm_bodies(t->node, user, &commit, &why) == FAIL_NONE)
+		if (thinning_confirm_bodies(t->node, user, &commit, &why) == FAIL_NONE)
 			list->confirmed[list->n_confirmed++] =
 				(struct confirmed_state){ mem_str(view_str(ref)), commit };
 		else

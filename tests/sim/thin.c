@@ -1,5 +1,5 @@
 /* tests/sim/thin.c - what thin nodes do, and what is done to them (bodies.h).  The hosts of the real code are those of
- * node/worker_peers.c, node/thinning.c and node/node_accounts.c. */
+ * node/worker_peers.c, node/thinning.c and node/thinning_confirm.c. */
 #include "bodies.h"
 
 #include "node/thinning_list.h"
