@@ -396,14 +396,12 @@ static void try_order(struct certifying *c, const struct conf *conf, const struc
 static void choose_moment(struct certifying *c, const struct acme_window *w)
 {
 	struct acme_state *s = &c->state;
-	uint64_t chance;
 
 	if (s->renew_s && w->from_s == s->window_from_s && w->to_s == s->window_to_s)
 		return;
 	s->window_from_s = w->from_s;
 	s->window_to_s = w->to_s;
-	c->node->rng->fill(c->node->rng, &chance, sizeof(chance));
-	s->renew_s = w->from_s + (int64_t)(chance % (uint64_t)(w->to_s - w->from_s + 1));
+	s->renew_s = w->from_s + (int64_t)rng_below(c->node->rng, (uint64_t)(w->to_s - w->from_s + 1));
 }
 
 static int64_t after_hold_s(const struct certifying *c)
@@ -541,7 +539,6 @@ static void tell(struct certifying *c, bool orders, bool has, int64_t due)
 		c->told.state = c->state.failed > 0 ? CERTIFICATE_FAILS : CERTIFICATE_THERE;
 }
 
-/* Asks for the renewal window or orders, if either is due, and schedules the next run. */
 /* Reads the certificate and the state, and publishes the status.  Under the lock. */
 static void assess(struct certifying *c, const struct conf *conf, struct buf *pem, int64_t *ask_s, int64_t *order_s)
 {
@@ -562,6 +559,7 @@ static void assess(struct certifying *c, const struct conf *conf, struct buf *pe
 	tell(c, *ask_s > now_s(c) && *order_s <= now_s(c), pem->len > 0, *order_s);
 }
 
+/* Asks for the renewal window or orders, if either is due, and schedules the next run. */
 static void run_renewal(void *ctx)
 {
 	struct certifying *c = ctx;

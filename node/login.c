@@ -301,7 +301,7 @@ static enum fail check_token(const struct login *l, struct failure *why)
 	return f;
 }
 
-static void log_token(const struct login *l, enum log_level level, const char *event, const struct failure *why)
+static void log_failure(const struct login *l, enum log_level level, const char *event, const struct failure *why)
 {
 	struct log_line line;
 
@@ -325,9 +325,9 @@ static void ask_provider(struct job *j)
 	l->fits = l->asked == FAIL_NONE;
 	oauth_note_trouble(n, l->asked == FAIL_LATER);
 	if (l->asked == FAIL_REFUSED)
-		log_token(l, LOG_INFO, "token-refused", &why);
+		log_failure(l, LOG_INFO, "token-refused", &why);
 	else if (l->asked == FAIL_LATER && !atomic_load(&n->draining))
-		log_token(l, LOG_ERROR, "token-trouble", &why);
+		log_failure(l, LOG_ERROR, "token-trouble", &why);
 }
 
 static void provider_asked(struct job *j)
@@ -361,9 +361,9 @@ static void ask_ldap(struct job *j)
 	l->fits = l->asked == FAIL_NONE;
 	l->put_off = l->asked == FAIL_LATER;
 	if (l->asked == FAIL_REFUSED)
-		log_token(l, LOG_INFO, "ldap-login-refused", &why);
+		log_failure(l, LOG_INFO, "ldap-login-refused", &why);
 	else if (l->put_off && !atomic_load(&node_of(l)->draining))
-		log_token(l, LOG_WARN, "ldap-login-failed", &why);
+		log_failure(l, LOG_WARN, "ldap-login-failed", &why);
 	check_more(l);
 }
 
@@ -394,22 +394,14 @@ static struct job *prepare_job(struct login *l, void (*work)(struct job *), void
 	return &l->job;
 }
 
-static void submit_token(struct login *l)
+/* For a check that waits for another host.  `done` releases the slot. */
+static void submit_check(struct login *l, enum request_kind kind, void (*work)(struct job *),
+			 void (*done)(struct job *))
 {
 	struct requests *r = node_of(l)->requests;
 
-	if (limiter_acquire(r->limiters[REQUEST_TOKEN], VIEW_NONE, NULL) == FAIL_NONE)
-		resumable_submit(r->checks, prepare_job(l, ask_provider, provider_asked));
-	else
-		put_off(l);
-}
-
-static void submit_to_ldap(struct login *l)
-{
-	struct requests *r = node_of(l)->requests;
-
-	if (limiter_acquire(r->limiters[REQUEST_LDAP], VIEW_NONE, NULL) == FAIL_NONE)
-		resumable_submit(r->checks, prepare_job(l, ask_ldap, ldap_asked));
+	if (limiter_acquire(r->limiters[kind], VIEW_NONE, NULL) == FAIL_NONE)
+		resumable_submit(r->checks, prepare_job(l, work, done));
 	else
 		put_off(l);
 }
@@ -433,11 +425,11 @@ static void look_at_password(struct login *l)
 		return;
 	}
 	if (l->has_token) {
-		submit_token(l);
+		submit_check(l, REQUEST_TOKEN, ask_provider, provider_asked);
 		return;
 	}
 	if (is_for_ldap(l)) {
-		submit_to_ldap(l);
+		submit_check(l, REQUEST_LDAP, ask_ldap, ldap_asked);
 		return;
 	}
 	if (l->has_password && (l->asker.more || !login_password_is_known(l))) {

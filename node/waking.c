@@ -70,28 +70,13 @@ static struct op *op_on_uids(enum op_kind kind, const struct mailbox *m, const s
 	return op;
 }
 
-static enum fail apply_op(struct wake_visit *v, struct op *op)
-{
-	return node_change_home(v->node, v->user, op, NULL, &v->why);
-}
-
-static enum fail change_flag(struct wake_visit *v, const struct mailbox *m, const struct uid_list *uids,
-			     enum flag_mode mode, enum message_flag flag)
-{
-	struct op *op = op_on_uids(OP_FLAGS, m, uids);
-
-	op->flag_mode = mode;
-	op->flags = flag;
-	return apply_op(v, op);
-}
-
 static enum fail apply_edits(struct wake_visit *v, struct snooze_edits *edits)
 {
 	enum fail f = FAIL_NONE;
 	struct op *op;
 
 	while (f == FAIL_NONE && (op = snooze_edits_take_op(edits)))
-		f = apply_op(v, op);
+		f = node_change_home(v->node, v->user, op, NULL, &v->why);
 	return f;
 }
 
@@ -155,11 +140,14 @@ static enum fail announce_wake(struct wake_visit *v, const struct due_mail *due,
 
 static enum fail move_to_inbox(struct wake_visit *v, const struct due_mail *due)
 {
-	enum fail f = change_flag(v, due->snoozed, &due->uids, FLAGS_REMOVE, FLAG_SEEN);
+	struct op *op = op_on_uids(OP_FLAGS, due->snoozed, &due->uids);
 	unsigned moved = 0;
 	struct log_line l;
-	struct op *op;
+	enum fail f;
 
+	op->flag_mode = FLAGS_REMOVE;
+	op->flags = FLAG_SEEN;
+	f = node_change_home(v->node, v->user, op, NULL, &v->why);
 	if (f != FAIL_NONE)
 		return f;
 	op = op_on_uids(OP_MOVE, due->snoozed, &due->uids);
@@ -320,10 +308,8 @@ static enum fail remove_duplicates(struct wake_visit *v)
 	f = find_departures(v, since, &gone);
 	if (f == FAIL_NONE && gone.n > 0)
 		f = find_duplicates(v, &gone, &uids);
-	if (f == FAIL_NONE && uids.n > 0)
-		f = change_flag(v, v->inbox, &uids, FLAGS_ADD, FLAG_DELETED);
-	if (f == FAIL_NONE && uids.n > 0)
-		f = apply_op(v, op_on_uids(OP_EXPUNGE, v->inbox, &uids));
+	if (f == FAIL_NONE)
+		f = node_expunge(v->node, v->user, &mailbox_info(v->inbox)->id, uids.at, uids.n, &v->why);
 	/* The merge may have taken the duplicate's UID away. */
 	v->sleeper->is_unchecked = f != FAIL_NONE || mailbox_has_pending(v->inbox);
 	mem_free(uids.at);

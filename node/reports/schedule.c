@@ -90,18 +90,11 @@ static enum fail find_day(struct node *n, enum report_kind kind, int64_t *day, s
 				     .day = -1,
 				     .oldest = -1 };
 	struct table_records none = { 0 };
-	struct home *h = NULL;
-	struct source s;
-	enum fail f;
+	const enum fail f = system_table_find(n, COUNTS_TABLE, visit_name, &search, &none, why);
 
-	source_blocking(&s, n->store);
-	f = home_load_user(&s, CLUSTER_HOME, &h, why);
-	if (h)
-		f = home_find_records(h, &s, COUNTS_TABLE, visit_name, &search, &none, why);
 	end_day(&search);
 	*day = search.oldest;
 	table_records_finish(&none);
-	home_unref(&h);
 	return f;
 }
 

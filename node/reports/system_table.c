@@ -16,13 +16,8 @@ bool system_table_is_usable(struct node *n)
 	return usable;
 }
 
-static bool has_prefix(void *prefix, struct view name)
-{
-	return view_starts(name, *(const struct view *)prefix);
-}
-
-enum fail system_table_read(struct node *n, struct view table, struct view prefix, struct table_records *out,
-			    struct failure *why)
+enum fail system_table_find(struct node *n, struct view table, bool (*is_wanted)(void *ctx, struct view name),
+			    void *ctx, struct table_records *out, struct failure *why)
 {
 	struct home *h = NULL;
 	struct source s;
@@ -31,9 +26,20 @@ enum fail system_table_read(struct node *n, struct view table, struct view prefi
 	source_blocking(&s, n->store);
 	f = home_load_user(&s, CLUSTER_HOME, &h, why);
 	if (h)
-		f = home_find_records(h, &s, table, has_prefix, &prefix, out, why);
+		f = home_find_records(h, &s, table, is_wanted, ctx, out, why);
 	home_unref(&h);
 	return f;
+}
+
+static bool has_prefix(void *prefix, struct view name)
+{
+	return view_starts(name, *(const struct view *)prefix);
+}
+
+enum fail system_table_read(struct node *n, struct view table, struct view prefix, struct table_records *out,
+			    struct failure *why)
+{
+	return system_table_find(n, table, has_prefix, &prefix, out, why);
 }
 
 enum fail system_table_change(struct node *n, struct view table, struct view name, struct view edits,

@@ -9,7 +9,11 @@
 /* True if this node holds the system account, and all nodes can store tables.  Does not block. */
 bool system_table_is_usable(struct node *n);
 
-/* Reads the records whose names begin with `prefix` into `out`, which must be zeroed. */
+/* Reads the records whose names `is_wanted` accepts into `out`, which must be zeroed. */
+FAIL_CHECK enum fail system_table_find(struct node *n, struct view table,
+				       bool (*is_wanted)(void *ctx, struct view name), void *ctx,
+				       struct table_records *out, struct failure *why);
+/* The same for the names that begin with `prefix`. */
 FAIL_CHECK enum fail system_table_read(struct node *n, struct view table, struct view prefix, struct table_records *out,
 				       struct failure *why);
 /* Applies the edits to a record, or removes it if there are none.  The change is durable on return. */
