@@ -1,5 +1,7 @@
 #include "node/delivery/inbound.h"
 
+#include <stdarg.h>
+
 #include "filter/score/rules.h"
 #include "helper/verify.h"
 #include "lib/base/log.h"
@@ -399,70 +401,46 @@ static void look(struct job *j)
 
 /* Back on the worker. ---------------------------------------------------------------------------------------------- */
 
-static void end(struct arriving *a)
+/* `notice` is for the client, and the rest for the log and the trace. */
+static __attribute__((format(printf, 4, 5))) void refuse_all(struct smtp_delivery *d, enum fail class,
+							     const char *notice, const char *format, ...)
 {
-	arena_finish(&a->arena);
-	mem_free(a);
-}
+	struct failure why = { .class = class };
+	va_list args;
 
-static void refuse(struct arriving *a)
-{
-	static const char forged[] = "message rejected by the policy of the From domain (DMARC)";
-	static const char spam[] = "message rejected as spam";
-	struct smtp_delivery *d = a->delivery;
-
-	d->notice = is_rejected_by_dmarc(a) ? forged : spam;
+	va_start(args, format);
+	(void)vsnprintf(why.text, sizeof(why.text), format, args);
+	va_end(args);
+	d->notice = notice;
 	for (size_t i = 0; i < d->n; i++) {
-		struct failure *why = &d->recipients[i].why;
-
-		d->recipients[i].result =
-			is_rejected_by_dmarc(a)
-				? fail_with(why, FAIL_REFUSED, "DMARC failed for %.*s", VIEW_FMT(a->origin.from))
-				: fail_with(why, FAIL_REFUSED, "the spam score is too high");
+		d->recipients[i].result = class;
+		d->recipients[i].why = why;
 	}
-	a->done(a->ctx);
-	end(a);
 }
 
-static void refuse_blocked(struct arriving *a)
+/* Fills in the results of a message that is refused or must wait. */
+static void refuse(const struct arriving *a)
 {
 	struct smtp_delivery *d = a->delivery;
 
-	d->notice = "mail from this sender is not accepted here";
-	d->refusal_kind = SMTP_SENDER_BLOCKED;
-	for (size_t i = 0; i < d->n; i++)
-		d->recipients[i].result =
-			fail_with(&d->recipients[i].why, FAIL_REFUSED, "blocked by the sender rule for %.*s",
-				  VIEW_FMT(a->match.rule.sender));
-	a->done(a->ctx);
-	end(a);
-}
-
-static void put_off(struct arriving *a)
-{
-	static const char words[] = "please try again in a few minutes (greylisting)";
-	struct smtp_delivery *d = a->delivery;
-
-	for (size_t i = 0; i < d->n; i++)
-		d->recipients[i].result =
-			fail_with(&d->recipients[i].why, FAIL_LATER, "greylisted because of the spam score");
-	d->notice = words;
-	d->refusal_kind = SMTP_GREYLISTED;
-	a->done(a->ctx);
-	end(a);
-}
-
-static void defer_for_arc_key(struct arriving *a)
-{
-	struct smtp_delivery *d = a->delivery;
-
-	for (size_t i = 0; i < d->n; i++)
-		d->recipients[i].result = fail_with(&d->recipients[i].why, FAIL_LATER,
-						    "DMARC failed for %.*s, and a key of the ARC chain is unavailable",
-						    VIEW_FMT(a->origin.from));
-	d->notice = "DNS lookup of an ARC key failed; please try again later";
-	a->done(a->ctx);
-	end(a);
+	if (is_blocked(a)) {
+		d->refusal_kind = SMTP_SENDER_BLOCKED;
+		refuse_all(d, FAIL_REFUSED, "mail from this sender is not accepted here",
+			   "blocked by the sender rule for %.*s", VIEW_FMT(a->match.rule.sender));
+	} else if (awaits_arc_key(a)) {
+		refuse_all(d, FAIL_LATER, "DNS lookup of an ARC key failed; please try again later",
+			   "DMARC failed for %.*s, and a key of the ARC chain is unavailable",
+			   VIEW_FMT(a->origin.from));
+	} else if (is_rejected_by_dmarc(a)) {
+		refuse_all(d, FAIL_REFUSED, "message rejected by the policy of the From domain (DMARC)",
+			   "DMARC failed for %.*s", VIEW_FMT(a->origin.from));
+	} else if (is_refused(a)) {
+		refuse_all(d, FAIL_REFUSED, "message rejected as spam", "the spam score is too high");
+	} else {
+		d->refusal_kind = SMTP_GREYLISTED;
+		refuse_all(d, FAIL_LATER, "please try again in a few minutes (greylisting)",
+			   "greylisted because of the spam score");
+	}
 }
 
 /* Forwarded mail also fails SPF; the author's DKIM signature then vouches for it. */
@@ -471,34 +449,30 @@ static bool is_forged(const struct auth_results *o)
 	return fails_spf(o) && o->dmarc != VERDICT_PASS;
 }
 
-static void looked(struct job *j)
+/* True if the message is not to be delivered; its results are then filled in. */
+static bool settle(const struct arriving *a)
 {
-	struct arriving *a = (struct arriving *)j;
 	struct smtp_delivery *d = a->delivery;
 
-	if (is_blocked(a)) {
-		refuse_blocked(a);
-		return;
-	}
-	if (awaits_arc_key(a)) {
-		defer_for_arc_key(a);
-		return;
-	}
-	if (is_refused(a)) {
+	if (is_refused(a) || a->waits) {
 		refuse(a);
-		return;
-	}
-	if (a->waits) {
-		put_off(a);
-		return;
+		return true;
 	}
 	d->junk = score_verdict(&a->score) != SCORE_ACCEPT || a->filtering.verdict == FILTER_JUNK;
 	d->forged = d->junk || is_forged(&a->origin);
-	if (content_filter_settles(&a->filtering, d))
+	return content_filter_settles(&a->filtering, d);
+}
+
+static void looked(struct job *j)
+{
+	struct arriving *a = (struct arriving *)j;
+
+	if (settle(a))
 		a->done(a->ctx);
 	else
-		deliver_unless_report(a->worker, a->is_trusted, d, a->done, a->ctx);
-	end(a);
+		deliver_unless_report(a->worker, a->is_trusted, a->delivery, a->done, a->ctx);
+	arena_finish(&a->arena);
+	mem_free(a);
 }
 
 void arrival(struct worker *w, struct view address, bool by_lmtp, struct smtp_delivery *d, void (*done)(void *ctx),

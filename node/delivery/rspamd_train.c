@@ -365,10 +365,10 @@ struct lesson *lesson_begin(struct lessons *l, struct home *h, struct op *op)
 	lesson->state = *home_commit(h);
 	lesson->from = op->mailbox;
 	lesson->to = arena_copy(&lesson->arena, op->kind == OP_APPEND ? op->name : op->target);
-	if (op->kind == OP_FLAGS)
+	if (op->kind == OP_FLAGS) {
 		lesson->says = meaning_of_flags(op);
-	if (op->kind == OP_FLAGS)
 		note_messages(lesson, op);
+	}
 	if (op->kind == OP_APPEND)
 		lesson->append = op_ref(op);
 	return lesson;

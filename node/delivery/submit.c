@@ -457,7 +457,7 @@ static void delivered(void *ctx)
 		enqueue(s);
 		return;
 	}
-	for (size_t i = 0; i < s->delivery->n && failed; i++)
+	for (size_t i = 0; i < s->delivery->n; i++)
 		if (s->places[i] != PLACE_HERE)
 			s->delivery->recipients[i] =
 				(struct smtp_recipient){ .address = s->delivery->recipients[i].address,
