@@ -4,6 +4,7 @@
 
 #include "admin/command_table.h"
 #include "lib/base/mem.h"
+#include "lib/base/percent.h"
 #include "node/http/cors.h"
 #include "node/http/credentials.h"
 #include "node/http/failover.h"
@@ -112,10 +113,14 @@ static void begin_check(struct http_exchange *x, struct session_check check)
 	page_work(x, check_session, session_checked, c);
 }
 
-void api_require_session(struct http_exchange *x, struct view token, struct view cookie,
-			 void (*refuse)(struct http_exchange *x))
+static void refuse_without_session(struct http_exchange *x)
 {
-	begin_check(x, (struct session_check){ page_node(x), token, cookie, refuse });
+	api_refuse(x, 401, API_NO_SESSION);
+}
+
+void api_require_session(struct http_exchange *x)
+{
+	begin_check(x, (struct session_check){ page_node(x), VIEW_NONE, api_cookie(x), refuse_without_session });
 }
 
 void api_require_mail_session(struct http_exchange *x, struct view token, struct view cookie,
@@ -135,6 +140,19 @@ struct view api_named_cookie(struct http_exchange *x, const char *wanted)
 
 		if (view_equal(name, view_str(wanted)))
 			return value;
+	}
+	return VIEW_NONE;
+}
+
+struct view api_query_param(const struct http_exchange *x, const char *name, struct arena *arena)
+{
+	struct view query = http_request(x)->query;
+
+	while (query.len > 0) {
+		struct view value = view_cut(&query, '&'), key = view_cut(&value, '=');
+
+		if (view_equal_nocase(key, view_str(name)))
+			return percent_decode(value, arena);
 	}
 	return VIEW_NONE;
 }

@@ -31,6 +31,9 @@ struct view api_cookie(struct http_exchange *x);
 struct view api_named_cookie(struct http_exchange *x, const char *wanted);
 /* Returns the token after "Authorization: Bearer"; empty if absent. */
 struct view api_token(struct http_exchange *x);
+/* Returns a decoded query parameter, in `arena`: "a+b@example.org" for "emailaddress=a+b%40example.org".  A '+' is not
+ * decoded.  Empty if absent. */
+struct view api_query_param(const struct http_exchange *x, const char *name, struct arena *arena);
 /* Returns the client's address, as in guard.h. */
 struct view api_address(struct http_exchange *x, struct arena *arena);
 
@@ -38,11 +41,11 @@ void api_begin(struct http_exchange *x);
 /* Like api_begin, but also accepts pages of the cluster's other nodes, whose requests cannot use the cookie.  The route
  * needs HTTP_OPTIONS and cors_allow_nodes. */
 void api_begin_failover(struct http_exchange *x);
-/* For `begin`: pauses reading the body until the token or cookie is verified as a session's.  If it is invalid,
- * `refuse` must respond.  The views must last as long as the exchange. */
-void api_require_session(struct http_exchange *x, struct view token, struct view cookie,
-			 void (*refuse)(struct http_exchange *x));
-/* The same for a request about the mail of the session's user: it continues as relay_or_resume decides. */
+/* For `begin`: pauses reading the body until the cookie is verified as a session's, and responds with 401 if it is not.
+ */
+void api_require_session(struct http_exchange *x);
+/* The same with a token or a cookie, which must last as long as the exchange, for a request about the mail of the
+ * session's user.  It continues as relay_or_resume decides; without a session, `refuse` must respond. */
 void api_require_mail_session(struct http_exchange *x, struct view token, struct view cookie,
 			      void (*refuse)(struct http_exchange *x));
 

@@ -1,7 +1,5 @@
 #include "node/http/autoconfig.h"
 
-#include "lib/base/percent.h"
-
 #include "lib/base/banned.h"
 
 /* The services that offer TLS, by their names in the configuration. */
@@ -44,19 +42,6 @@ const struct autoconfig_server *autoconfig_find_server(const struct autoconfig_s
 }
 
 /* The request. ----------------------------------------------------------------------------------------------------- */
-
-struct view autoconfig_query_param(const struct http_exchange *x, const char *name, struct arena *arena)
-{
-	struct view query = http_request(x)->query;
-
-	while (query.len > 0) {
-		struct view value = view_cut(&query, '&'), key = view_cut(&value, '=');
-
-		if (view_equal_nocase(key, view_str(name)))
-			return percent_decode(value, arena);
-	}
-	return VIEW_NONE;
-}
 
 /* Mail clients request autoconfig.example.org, autodiscover.example.org, or example.org itself. */
 static struct view domain_of_host(struct view host)

@@ -31,10 +31,6 @@ void autoconfig_pick_servers(const struct node_service *services, unsigned n, st
 /* Returns the first server for a protocol; NULL if there is none. */
 const struct autoconfig_server *autoconfig_find_server(const struct autoconfig_settings *s, const char *protocol);
 
-/* Returns a decoded query parameter, in `arena`: "a+b@example.org" for "emailaddress=a+b%40example.org".  A '+' is not
- * decoded.  Empty if absent. */
-struct view autoconfig_query_param(const struct http_exchange *x, const char *name, struct arena *arena);
-
 /* Finds the settings for `address` or, if it is empty, for the domain of the requested host, such as
  * autoconfig.example.org.  `out` is allocated in `arena`.  False: there are none, and an error response was sent. */
 bool autoconfig_find(struct http_exchange *x, struct view address, struct arena *arena,

@@ -12,7 +12,7 @@
 #include "jmapd/jmapd.h"
 #include "mailbox/delegates.h"
 #include "mailbox/directory_index.h"
-#include "node/http/autoconfig.h"
+#include "node/http/api.h"
 #include "node/http/jmap_shared_states.h"
 #include "node/http/pages.h"
 #include "node/http/upstreams.h"
@@ -160,25 +160,15 @@ static void wake_for_shared(struct jmap_stream *s)
 	wake(s);
 }
 
-/* The exchange, and so the stream, lasts until `done` calls release_job. */
+/* The exchange, and so the stream, lasts until `done` calls page_release. */
 static void submit_job(struct jmap_stream *s, void (*work)(struct job *j), void (*done)(struct job *j))
 {
 	s->job.work = work;
 	s->job.done = done;
 	s->job.home = &s->worker->q;
 	s->is_reading = true;
-	http_hold(s->x);
-	atomic_fetch_add(&s->node->pages, 1);
+	page_hold(s->x);
 	jobs_submit(s->node->jobs, &s->job);
-}
-
-/* May free the stream. */
-static void release_job(struct jmap_stream *s)
-{
-	struct node *n = s->node;
-
-	http_release(s->x);
-	atomic_fetch_sub(&n->pages, 1);
 }
 
 static void read_shared(struct job *j)
@@ -207,7 +197,7 @@ static void on_shared_read(struct job *j)
 		tell(s, &s->told);
 		finish_reading(s);
 	}
-	release_job(s);
+	page_release(s->node, s->x);
 }
 
 static void free_stream(struct jmap_stream *s)
@@ -460,15 +450,15 @@ static void prepared(struct job *j)
 		http_answer_text(x, 503, "This node is shutting down; try again in a moment.");
 	else
 		begin(s);
-	release_job(s);
+	page_release(s->node, s->x);
 }
 
 /* False: the query is invalid, and an error response was sent. */
 static bool read_query(struct jmap_stream *s)
 {
-	const struct view types = autoconfig_query_param(s->x, "types", &s->arena);
-	const struct view close = autoconfig_query_param(s->x, "closeafter", &s->arena);
-	const struct view ping = autoconfig_query_param(s->x, "ping", &s->arena);
+	const struct view types = api_query_param(s->x, "types", &s->arena);
+	const struct view close = api_query_param(s->x, "closeafter", &s->arena);
+	const struct view ping = api_query_param(s->x, "ping", &s->arena);
 	uint64_t seconds = 0;
 
 	if ((close.len > 0 && !view_equal(close, VIEW("state")) && !view_equal(close, VIEW("no"))) ||

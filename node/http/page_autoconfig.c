@@ -1,5 +1,6 @@
 /* node/http/page_autoconfig.c - the HTTP handlers for mail client autoconfiguration (autoconfig.h). */
 #include "lib/base/text.h"
+#include "node/http/api.h"
 #include "node/http/autoconfig.h"
 #include "node/http/xml.h"
 
@@ -30,7 +31,7 @@ static void answer_query(struct http_exchange *x, const char *type,
 	struct arena arena;
 
 	arena_init(&arena);
-	answer(x, autoconfig_query_param(x, ASKED, &arena), type, put);
+	answer(x, api_query_param(x, ASKED, &arena), type, put);
 	arena_finish(&arena);
 }
 
@@ -44,7 +45,7 @@ void page_profile(struct http_exchange *x)
 	struct arena arena;
 
 	arena_init(&arena);
-	if (autoconfig_query_param(x, ASKED, &arena).len == 0) {
+	if (api_query_param(x, ASKED, &arena).len == 0) {
 		http_answer_text(x, 400, "The mail address is missing.  Add: ?" ASKED "=you@example.org");
 	} else {
 		http_set_field(x, "Content-Disposition", VIEW("attachment; filename=\"mail.mobileconfig\""));

@@ -448,18 +448,13 @@ static void make_run(struct node *n, struct api_call *call, struct page_answer *
 	web_user_finish(&person);
 }
 
-static void refuse_run(struct http_exchange *x)
-{
-	api_refuse(x, 401, API_NO_SESSION);
-}
-
 /* A short body costs no more than the head, and make_run checks the session in any case.  Reading it at once lets the
  * command run even if the browser closes the connection right after sending it. */
 void page_run_begin(struct http_exchange *x)
 {
 	api_begin(x);
 	if (!http_is_answered(x) && http_request(x)->length > SHORT_BODY_MAX)
-		api_require_session(x, VIEW_NONE, api_cookie(x), refuse_run);
+		api_require_session(x);
 }
 
 void page_run(struct http_exchange *x)

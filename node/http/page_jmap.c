@@ -10,7 +10,6 @@
 #include "node/budget.h"
 #include "node/client_policy.h"
 #include "node/http/api.h"
-#include "node/http/autoconfig.h"
 #include "node/http/base_url.h"
 #include "node/http/cors.h"
 #include "node/http/credentials.h"
@@ -278,14 +277,7 @@ static void answer(struct node *n, struct page_answer *out)
 /* Returns the client's media type if it is plausible, else TYPE_OCTETS. */
 static const char *read_type(struct asking *a, struct view type)
 {
-	char *text;
-
-	if (view_find(type, 0, '/') == type.len || !view_is_ascii(type))
-		return TYPE_OCTETS;
-	text = arena_room(&a->arena, type.len + 1);
-	memcpy(text, type.at, type.len);
-	text[type.len] = '\0';
-	return text;
+	return view_find(type, 0, '/') < type.len && view_is_ascii(type) ? arena_str(&a->arena, type) : TYPE_OCTETS;
 }
 
 /* Appends a file name without control characters, path separators, and bidi overrides, which can hide its extension. */
@@ -331,7 +323,7 @@ static void prepare_download(struct http_exchange *x, struct asking *a)
 
 	(void)view_cut(&name, '/');
 	(void)view_cut(&name, '/');
-	a->type = a->user.len ? read_type(a, autoconfig_query_param(x, "accept", &a->arena)) : TYPE_OCTETS;
+	a->type = a->user.len ? read_type(a, api_query_param(x, "accept", &a->arena)) : TYPE_OCTETS;
 	set_file_name(x, name);
 	http_set_field(x, "Content-Security-Policy", VIEW("sandbox; default-src 'none'; frame-ancestors 'none'"));
 }
@@ -412,8 +404,7 @@ static void login_done(struct login *l, enum fail class)
 	} else {
 		ask_for_login(x);
 	}
-	http_release(x);
-	atomic_fetch_sub(&n->pages, 1);
+	page_release(n, x);
 }
 
 static void begin_login(struct asking *a, const struct credentials *c)
@@ -431,8 +422,7 @@ static void begin_login(struct asking *a, const struct credentials *c)
 		return;
 	}
 	http_pause(a->x);
-	http_hold(a->x);
-	atomic_fetch_add(&a->worker->node->pages, 1);
+	page_hold(a->x);
 	DL_APPEND(a->worker->page_logins, &a->place);
 	a->place.login = asker.only_apps && c->user.len == 0 ? login_create_nameless(&asker, c->secret)
 							     : login_create(&asker, c->user, c->secret);

@@ -411,8 +411,7 @@ static void login_done(struct login *l, enum fail class)
 		refuse_login(w, class);
 	else if (!page_answer_slowly(x, w->call->make ? make_confirmed : make_login, w))
 		refuse_login(w, FAIL_LATER);
-	http_release(x);
-	atomic_fetch_sub(&n->pages, 1);
+	page_release(n, x);
 }
 
 void page_abort_logins(struct worker *worker)
@@ -441,8 +440,7 @@ static void begin_login(struct http_exchange *x, struct api_call *call, struct v
 		.x = x, .call = call, .node = page_node(x), .worker = asker.worker, .factors = json_object()
 	};
 	buf_init(&w->credentials, SIZE_MAX);
-	http_hold(x);
-	atomic_fetch_add(&asker.worker->node->pages, 1);
+	page_hold(x);
 	DL_APPEND(asker.worker->page_logins, &w->place);
 	w->place.login = login_create(&asker, user, password);
 	login_try_password(w->place.login, password);

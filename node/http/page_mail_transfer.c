@@ -14,7 +14,6 @@
 #include "admin/import/upload.h"
 #include "lib/base/log.h"
 #include "node/http/api.h"
-#include "node/http/autoconfig.h"
 #include "node/http/relay.h"
 #include "node/http/stream.h"
 #include "node/http/transfer.h"
@@ -185,7 +184,7 @@ static void begin_transfer(struct http_exchange *x, bool is_export)
 	t->ctx = (struct command_ctx){ .host = t->node->host, .out = put_output, .gone = is_closed };
 	t->cookie = arena_copy(&t->arena, api_cookie(x));
 	t->address = api_address(x, &t->arena);
-	t->asked = autoconfig_query_param(x, "user", &t->arena);
+	t->asked = api_query_param(x, "user", &t->arena);
 	http_set_ctx(x, t);
 	http_pause(x);
 	page_work(x, admit, admitted, t);
@@ -403,10 +402,10 @@ static void start_import(struct http_exchange *x, void *ctx)
 	if (!may_proceed(x, t))
 		return;
 	(void)body_of(x);
-	t->file_name = view_head(autoconfig_query_param(x, "name", &t->arena), NAME_MAX);
+	t->file_name = view_head(api_query_param(x, "name", &t->arena), NAME_MAX);
 	t->import = (struct upload_import){ .ctx = &t->ctx,
 					    .user = t->account,
-					    .folder = autoconfig_query_param(x, "folder", &t->arena),
+					    .folder = api_query_param(x, "folder", &t->arena),
 					    .progress = report_progress,
 					    .unreadable = note_unreadable };
 	stream_answer(x, &(struct stream_writer){ .type = "application/x-ndjson", .write = write_import, .ctx = t });

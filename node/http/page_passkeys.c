@@ -106,16 +106,11 @@ static void make_prepare(struct node *n, struct api_call *call, struct page_answ
 	web_user_finish(&person);
 }
 
-static void refuse_session(struct http_exchange *x)
-{
-	api_refuse(x, 401, API_NO_SESSION);
-}
-
 void page_passkey_begin(struct http_exchange *x)
 {
 	api_begin(x);
 	if (!http_is_answered(x))
-		api_require_session(x, VIEW_NONE, api_cookie(x), refuse_session);
+		api_require_session(x);
 }
 
 void page_passkey_prepare(struct http_exchange *x)

@@ -111,6 +111,33 @@ void page_note_login(struct http_exchange *x)
 
 /* Work on other threads. ------------------------------------------------------------------------------------------- */
 
+void page_hold(struct http_exchange *x)
+{
+	http_hold(x);
+	atomic_fetch_add(&page_node(x)->pages, 1);
+}
+
+void page_release(struct node *n, struct http_exchange *x)
+{
+	http_release(x);
+	atomic_fetch_sub(&n->pages, 1);
+}
+
+/* Counts first: shutdown sets `draining`, then waits for the count to reach zero (main/node.c). */
+bool page_begin_slow_work(struct node *n)
+{
+	atomic_fetch_add(&n->page_commands, 1);
+	if (!atomic_load(&n->draining))
+		return true;
+	page_end_slow_work(n);
+	return false;
+}
+
+void page_end_slow_work(struct node *n)
+{
+	atomic_fetch_sub(&n->page_commands, 1);
+}
+
 struct working {
 	struct job job; /* first: it is cast back */
 	struct node *node;
@@ -132,8 +159,7 @@ static void end_work(struct job *j)
 	struct working *w = (struct working *)j;
 
 	w->done(w->x, w->ctx);
-	http_release(w->x);
-	atomic_fetch_sub(&w->node->pages, 1);
+	page_release(w->node, w->x);
 	mem_free(w);
 }
 
@@ -152,8 +178,7 @@ void page_work(struct http_exchange *x, void (*work)(void *ctx), void (*done)(st
 			       .work = work,
 			       .done = done,
 			       .ctx = ctx };
-	http_hold(x);
-	atomic_fetch_add(&w->node->pages, 1);
+	page_hold(x);
 	jobs_submit(w->node->jobs, &w->job);
 }
 
@@ -167,7 +192,7 @@ struct making {
 	struct page_answer answer;
 	struct worker *worker;
 	struct spool *spool; /* holds a long body */
-	bool is_command;
+	bool is_slow;
 };
 
 static void spool_answer(struct making *m)
@@ -187,8 +212,8 @@ static void make(struct job *j)
 	if (m->answer.body.len > SPOOL_PIECE)
 		spool_answer(m);
 	budget_release(m->node, &m->answer.reserved);
-	if (m->is_command)
-		atomic_fetch_sub(&m->node->page_commands, 1);
+	if (m->is_slow)
+		page_end_slow_work(m->node);
 }
 
 static void made(struct job *j)
@@ -204,8 +229,7 @@ static void made(struct job *j)
 	else
 		http_answer(m->x, m->answer.status, m->answer.type, &m->answer.body);
 	spool_destroy(&m->spool);
-	http_release(m->x);
-	atomic_fetch_sub(&m->node->pages, 1);
+	page_release(m->node, m->x);
 	buf_finish(&m->answer.body);
 	buf_finish(&m->answer.cookie);
 	mem_free(m->answer.location);
@@ -228,8 +252,7 @@ static struct making *begin(struct http_exchange *x, void (*make_answer)(struct 
 	};
 	buf_init(&m->answer.body, SIZE_MAX);
 	buf_init(&m->answer.cookie, SIZE_MAX);
-	http_hold(x);
-	atomic_fetch_add(&w->node->pages, 1);
+	page_hold(x);
 	return m;
 }
 
@@ -240,20 +263,16 @@ void page_answer_later(struct http_exchange *x, void (*make_answer)(struct node 
 	jobs_submit(m->node->jobs, &m->job);
 }
 
-/* Increments the count first: shutdown sets `draining`, then waits for the count to reach zero (main/node.c). */
 bool page_answer_slowly(struct http_exchange *x, void (*make_answer)(struct node *n, struct page_answer *out),
 			void *ctx)
 {
 	struct node *n = page_node(x);
 	struct making *m;
 
-	atomic_fetch_add(&n->page_commands, 1);
-	if (atomic_load(&n->draining)) {
-		atomic_fetch_sub(&n->page_commands, 1);
+	if (!page_begin_slow_work(n))
 		return false;
-	}
 	m = begin(x, make_answer, ctx);
-	m->is_command = true;
+	m->is_slow = true;
 	resumable_submit(n->requests->pages, &m->job);
 	return true;
 }

@@ -32,6 +32,13 @@ struct page_answer {
 
 #define PAGE_NO_MEMORY "the server is short of memory; try again in a moment" /* with 503 */
 
+/* Keeps the exchange, and its worker's loop, until page_release, which may free the exchange.  On its thread. */
+void page_hold(struct http_exchange *x);
+void page_release(struct node *n, struct http_exchange *x);
+/* Makes a shutdown wait until page_end_slow_work.  False: the node is stopping.  Any thread. */
+bool page_begin_slow_work(struct node *n);
+void page_end_slow_work(struct node *n);
+
 /* Runs `work` on another thread, where it may block on disk, then `done` on this one, even if the client has gone. */
 void page_work(struct http_exchange *x, void (*work)(void *ctx), void (*done)(struct http_exchange *x, void *ctx),
 	       void *ctx);

@@ -87,7 +87,7 @@ static void run_writer(struct job *j)
 	s->result = s->writer.write(s, s->writer.ctx, &s->why);
 	if (s->result == FAIL_NONE && atomic_load(&s->is_closed))
 		s->result = fail_with(&s->why, FAIL_LATER, "the transfer was interrupted");
-	atomic_fetch_sub(&s->node->page_commands, 1);
+	page_end_slow_work(s->node);
 }
 
 /* The exchange's thread. ------------------------------------------------------------------------------------------- */
@@ -153,7 +153,6 @@ static void on_posted(struct task *t)
 static void on_written(struct job *j)
 {
 	struct stream *s = (struct stream *)j;
-	struct node *n = s->node;
 
 	if (s->result == FAIL_NONE)
 		begin_response(s);
@@ -166,19 +165,15 @@ static void on_written(struct job *j)
 	} else if (!http_is_answered(s->x)) {
 		api_refuse(s->x, 503, s->why.text);
 	}
-	http_release(s->x);
-	atomic_fetch_sub(&n->pages, 1);
+	page_release(s->node, s->x);
 }
 
-/* Counts the writer first: shutdown sets `draining`, then waits for the count to reach zero (main/node.c). */
 void stream_answer(struct http_exchange *x, const struct stream_writer *writer)
 {
 	struct worker *w = page_worker(x);
 	struct stream *s;
 
-	atomic_fetch_add(&w->node->page_commands, 1);
-	if (atomic_load(&w->node->draining)) {
-		atomic_fetch_sub(&w->node->page_commands, 1);
+	if (!page_begin_slow_work(w->node)) {
 		api_refuse(x, 503, "this node is shutting down; try again in a moment");
 		return;
 	}
@@ -192,7 +187,6 @@ void stream_answer(struct http_exchange *x, const struct stream_writer *writer)
 	pthread_mutex_init(&s->lock, NULL);
 	buf_init(&s->pending, PIECE_LEN);
 	http_set_producer(x, &s->producer);
-	http_hold(x);
-	atomic_fetch_add(&w->node->pages, 1);
+	page_hold(x);
 	resumable_submit(w->node->requests->slow_commands, &s->job);
 }
