@@ -32,7 +32,9 @@ mainlib = static_library('mainlib',
   'node_cluster.c',
   'sendmail.c',
   'service.c',
+  'serving_control.c',
   'serving_host.c',
+  'serving_sender.c',
   'settings.c',
   kwargs: module, dependencies: [threads, crypto, ev, jansson])
 

@@ -20,7 +20,6 @@
 #include "admin/health_monitor.h"
 #include "admin/import/background.h"
 #include "admin/ldap/service.h"
-#include "admin/remote/serve.h"
 #include "admin/seal_upkeep.h"
 #include "admin/stats.h"
 #include "helper/pool.h"
@@ -33,7 +32,6 @@
 #include "node/http/upstreams.h"
 #include "lib/oidc/provider.h"
 #include "main/conn_take_over.h"
-#include "node/account_hold.h"
 #include "node/delivery/holder_call.h"
 #include "replicate/cluster/account_index.h"
 #include "replicate/cluster/guests.h"
@@ -52,11 +50,9 @@
 #include "node/budget.h"
 #include "node/acme_renew.h"
 #include "node/clock_record.h"
-#include "node/delivery/deliver.h"
 #include "node/delivery/pickup.h"
 #include "node/conf/conf_spool.h"
 #include "sendmail/spool.h"
-#include "node/delivery/webhook_host.h"
 #include "node/delivery/filter_health.h"
 #include "node/indexing.h"
 #include "node/keyring.h"
@@ -100,69 +96,16 @@
 #include "node/core_dumps.h"
 #include "node/queue_erasure.h"
 #include "replicate/cluster/sealed_users.h"
-#include "node/delivery/report_intake.h"
 #include "node/reports/reporting.h"
 #include "queue/outbound/sender.h"
 
 #include "lib/base/banned.h"
 
-#define CONTROL_CALLS_MAX  (2 * REQUESTS_CONTROL_MAX) /* connections: also those being refused, and `status` */
 #define JOB_THREADS        3u
 #define HASH_THREADS       2u /* each takes a core and PASSWORD_MEMORY_KIB */
 #define ASK_THREADS        1u /* all its jobs wait for one event */
 #define STORE_HELD_POLL_US 10000
 #define CERTIFICATE_LOOK_S 86400.0
-
-/* Commands. -----------------------------------------------------------------------------------------------------------
- */
-
-struct control_call {
-	struct serving *serving;
-	int fd;
-};
-
-static void *serve_control(void *arg)
-{
-	struct control_call *call = arg;
-
-	control_serve(call->fd, &call->serving->host, call->serving->node.requests->limiters[REQUEST_CONTROL]);
-	atomic_fetch_sub(&call->serving->control_calls, 1);
-	mem_free(call);
-	return NULL;
-}
-
-static void serve_remote_task(void *serving, struct pass_conn *c, const struct pass_request *r)
-{
-	struct serving *s = serving;
-
-	(void)r;
-	remote_serve(&s->host, s->node.requests->limiters[REQUEST_CONTROL], c);
-}
-
-static void take_control(struct acceptor *a, int fd, const struct sockaddr_storage *from)
-{
-	struct serving *s = (struct serving *)((uint8_t *)a - offsetof(struct serving, control));
-	struct control_call *call;
-	pthread_t thread;
-
-	(void)from;
-	if (atomic_load(&s->control_calls) >= CONTROL_CALLS_MAX) {
-		log_say(LOG_WARN, "control-busy", NULL);
-		close(fd);
-		return;
-	}
-	call = mem_zalloc(sizeof(*call));
-	*call = (struct control_call){ s, fd };
-	atomic_fetch_add(&s->control_calls, 1);
-	if (pthread_create(&thread, NULL, serve_control, call) != 0) {
-		log_say(LOG_ERROR, "control-failed", "error", "cannot create a thread", NULL);
-		atomic_fetch_sub(&s->control_calls, 1);
-		close(fd);
-		mem_free(call);
-		return;
-	}
-	pthread_detach(thread);
-}
 
 /* Signals. ------------------------------------------------------------------------------------------------------------
  */
@@ -430,78 +373,6 @@ static void look_for_unsealing(void *node, struct view user)
 	sealing_look(((struct node *)node)->sealing, user);
 }
 
-static void host_note_refused(struct node_host *h, struct view user)
-{
-	allowance_note_refused(serving_of(h)->node.allowance, user, clock_unix_s(h->clock));
-}
-
-static void host_count_tls(struct node_host *h, const struct report_row *row)
-{
-	reporting_count_tls(serving_of(h)->node.reporting, row);
-}
-
-static bool host_forwards_junk(struct node_host *h)
-{
-	struct conf *conf = node_conf(&serving_of(h)->node);
-	bool forwards = conf->forward_junk;
-
-	conf_unref(&conf);
-	return forwards;
-}
-
-static bool host_adds_arc_sets(struct node_host *h)
-{
-	struct conf *conf = node_conf(&serving_of(h)->node);
-	bool adds = conf->arc_seal;
-
-	conf_unref(&conf);
-	return adds;
-}
-
-static void host_write_payload(struct node_host *h, const struct queue_entry *e, struct view message,
-			       void (*take)(void *ctx, struct view piece), void *ctx)
-{
-	webhook_host_write_payload(&serving_of(h)->node, e, message, take, ctx);
-}
-
-static enum fail host_post(struct node_host *h, const struct fetch *request, struct fetch_status *out, struct failure *why)
-{
-	return webhook_host_post(&serving_of(h)->node, request, out, why);
-}
-
-static enum dial_versions host_ip_versions(struct node_host *h)
-{
-	struct conf *conf = node_conf(&serving_of(h)->node);
-	enum dial_versions versions = conf->outbound_ip;
-
-	conf_unref(&conf);
-	return versions;
-}
-
-static int64_t host_takeover_s(struct node_host *h)
-{
-	struct conf *conf = node_conf(&serving_of(h)->node);
-	int64_t seconds = conf->takeover_s;
-
-	conf_unref(&conf);
-	return seconds;
-}
-
-static void host_bring(struct node_host *h, struct smtp_delivery *d)
-{
-	deliver_unless_own_report(&serving_of(h)->node, d);
-}
-
-static void host_deliver_envelope(struct node_host *h, struct delivery_envelope *e)
-{
-	deliver_envelope(&serving_of(h)->node, e);
-}
-
-static struct account_hold *host_hold_account(struct node_host *h, struct view account)
-{
-	return account_hold_create(&serving_of(h)->node, account);
-}
-
 static void start(struct serving *s, const struct conf *conf)
 {
 	struct node *n = &s->node;
@@ -572,23 +443,7 @@ static void start(struct serving *s, const struct conf *conf)
 	dns.cancelled = &s->cancel_dns;
 	n->dns = dns_create(&dns);
 	n->reporting = reporting_start(n, s->scheduler);
-	n->sender = sender_start(&(struct sender_node){ .host = n->host, .hostname = conf->name,
-						    .dns = n->dns,
-						    .cancel_dns = &s->cancel_dns,
-						    .descriptors = s->files_max / 2,
-						    .ip_versions = host_ip_versions,
-						    .is_copy = s->moved,
-						    .takeover_s = host_takeover_s,
-						    .refused = host_note_refused,
-						    .forwards_junk = host_forwards_junk,
-						    .adds_arc_sets = host_adds_arc_sets,
-						    .write_payload = host_write_payload,
-						    .post = host_post,
-						    .count_tls = host_count_tls,
-						    .hold = host_hold_account,
-						    .end_hold = account_hold_destroy,
-						    .deliver_envelope = host_deliver_envelope,
-						    .deliver = host_bring });
+	serving_start_sender(s);
 	n->upkeep = upkeep_start(n, s->scheduler);
 	seal_upkeep_start(n->host, s->scheduler);
 	health_monitor_create(n->host, s->scheduler);
@@ -621,9 +476,7 @@ static void start(struct serving *s, const struct conf *conf)
 	settings_start(s);
 	conn_take_over_start(n);
 	pickup_start(s->pickup);
-	s->control.take = take_control;
-	s->control.protocol = "control";
-	accept_start(&s->control, s->loop, s->control_fd);
+	serving_start_control(s);
 }
 
 static void stop_all(struct serving *s)
@@ -763,7 +616,6 @@ int node_serve(const struct conf *given, const char *conf_path)
 		log_say(LOG_ERROR, "not-started", "error", why.text, NULL);
 	} else {
 		start(s, conf);
-		pass_serve(s->host.pass, REMOTE_SERVICE, serve_remote_task, s);
 		log_say(LOG_INFO, "ready", "name", conf->name, "data", conf->data, NULL);
 		service_tell("READY=1");
 		ev_run(s->loop, 0);

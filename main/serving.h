@@ -45,5 +45,9 @@ static inline struct serving *serving_of(struct node_host *h)
 
 /* Fills in s->host, through which commands and background jobs reach the node. */
 void serving_init_host(struct serving *s, const struct conf *conf);
+/* Starts s->node.sender. */
+void serving_start_sender(struct serving *s);
+/* Begins to accept commands, once all other parts of the node run. */
+void serving_start_control(struct serving *s);
 
 #endif
