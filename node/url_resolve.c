@@ -13,8 +13,8 @@
 
 #define LAG_WAIT_MS 5000 /* for the state in which another node has made the URL; ours */
 #define LAG_POLL_MS 50
-#define CONTENT_COPIES                                                                                                 \
-	3u /* of a message in memory: the excerpt, the part, and its decoded form or the session's copy */
+/* Of a message in memory: the excerpt, the part, and its decoded form or the session's copy. */
+#define CONTENT_COPIES 3u
 
 /* The same for all causes that would reveal something about another user's account. */
 static enum fail refuse_url(struct failure *why)

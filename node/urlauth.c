@@ -1,8 +1,8 @@
 /* node/urlauth.c - runs a request here, or fetches its URL from a holder by the call `url` (replicate/cluster/pass.h):
  *
  *     caller   {"url": URL, "reader": USER, "submit": BOOLEAN, "items": BITS}
- *     holder   {"result": CLASS, "error": TEXT, "size": BYTES, "undecodable": BOOLEAN}; then two frames, the content
- * and the structure */
+ *     holder   {"result": CLASS, "error": TEXT, "size": BYTES, "undecodable": BOOLEAN}
+ *              a frame with the content, then one with the structure */
 #include "node/urlauth.h"
 
 #include "lib/base/log.h"

@@ -1,9 +1,9 @@
-/* node/delivery/rspamd_train.h - people teach rspamd: what they move into Junk is spam, and what they move out of it is
- * not.
+/* node/delivery/rspamd_train.h - trains rspamd and the Bayesian filter (bayes_train.h) from users' actions: mail that
+ * is moved into Junk is spam, and mail that is moved out of it is ham.
  *
- * Into Trash they move both, so that says nothing.  A copy counts, too: many programs move by copying.  The node that a
- * mail program is connected to passes each move on, once, on a thread of its own: nobody waits for it.  A lesson is
- * lost if rspamd does not take it after three tries, or if LESSONS_WAITING_MAX others wait. */
+ * A move to Trash is ignored.  A copy counts too, because many clients move by copying.  The node that the client is
+ * connected to trains once, in a background job.  A sample ("lesson") is lost if rspamd fails three times, or if
+ * LESSONS_WAITING_MAX others are queued. */
 #ifndef NODE_DELIVERY_RSPAMD_TRAIN_H
 #define NODE_DELIVERY_RSPAMD_TRAIN_H
 
@@ -18,9 +18,11 @@ struct lessons *lessons_start(struct node *n, struct scheduler *scheduler);
 void lessons_destroy(struct lessons **l);
 
 struct lesson;
-/* Before an op of a person is submitted, who has `h`: what may be learned from it, or NULL.  Reads nothing. */
+/* Returns the sample that a user's op on the account `h` may yield, or NULL.  Call it before the op is submitted.  Does
+ * not block. */
 struct lesson *lesson_begin(struct lessons *l, struct home *h, struct op *op);
-/* The op was answered; `result` NULL: in vain.  Takes over `lesson`, which may be NULL.  Does not block. */
+/* Queues the sample, unless `result` is NULL because the op has failed.  Takes ownership of `lesson`, which may be
+ * NULL.  Does not block. */
 void lesson_end(struct lessons *l, struct lesson *lesson, const struct op_result *result);
 
 #endif

@@ -1,4 +1,4 @@
-/* node/http/autoconfig_formats.c - writes a mail_setup (autoconfig.h) in each mail client vendor's format. */
+/* node/http/autoconfig_formats.c - writes the settings of autoconfig.h in each mail client vendor's format. */
 #include <xxhash.h>
 
 #include "node/http/autoconfig.h"

@@ -6,10 +6,9 @@
 
 #include "lib/base/banned.h"
 
-#define COUNT_CREATIONS                                                                                                \
-	'p' /* the first byte of the counter's subject (docs/internals/replication.md, "In passing")                   \
-	     */
-#define HOUR_S 3600
+/* The first byte of the counter's subject (docs/internals/replication.md, "In passing"). */
+#define COUNT_CREATIONS 'p'
+#define HOUR_S          3600
 
 static json_t *vapid_key(struct jmap_push_store *store)
 {

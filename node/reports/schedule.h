@@ -1,13 +1,15 @@
 /* node/reports/schedule.h - decides when, and on which node, the reports of a day are sent.  Internal to this module.
  *
  * (S1) A day's reports are due REPORTS_DELAY_S after its end, if all full nodes are linked and synchronized: by then
- * each has saved its counts.  A majority waits REPORTS_MAJORITY_S for the others, and a minority REPORTS_MINORITY_S, so
- *      one side of a shorter partition sends.  Half of the nodes are a majority if the lowest id is among them.
+ *      each has saved its counts.  A majority waits REPORTS_MAJORITY_S for the others, and a minority
+ *      REPORTS_MINORITY_S, so one side of a shorter partition sends.  Half of the nodes are a majority if the lowest id
+ *      is among them.
  * (S2) Linked nodes take turns by id, REPORTS_TURN_S apart.  So the first sends, unless it has reports switched off or
- * runs an older version. (S3) The record `sent` ends a period on all nodes.  Counts that arrive after it are discarded.
- *      That record expires, so a day older than REPORTS_DAYS_MAX is never sent.
+ *      runs an older version.
+ * (S3) The record `sent` ends a period on all nodes.  Counts that arrive after it are discarded.  That record expires,
+ *      so a day older than REPORTS_DAYS_MAX is never sent.
  * (S4) A round that a crash or a failed DNS query cuts short is repeated; send.h sends nothing twice.  If both sides of
- * a long partition send, their reports have the same id. */
+ *      a long partition send, their reports have the same id. */
 #ifndef NODE_REPORTS_SCHEDULE_H
 #define NODE_REPORTS_SCHEDULE_H
 
