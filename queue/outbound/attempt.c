@@ -544,7 +544,8 @@ static void send_to_old_server(struct trying *t)
 {
 	if (t->is_switching) {
 		t->way.route = t->way.old_route;
-		route_try_settle(&t->way, CLIENT_LATER, CLIENT_GREETING, "the user is being moved from the old server");
+		smtp_client_settle(&t->mail, CLIENT_LATER, CLIENT_GREETING,
+				   "the user is being moved from the old server");
 		return;
 	}
 	route_try_run(&t->way);

@@ -130,7 +130,7 @@ static void try_address(struct direct *d, const struct mx_host *h, struct view a
 	route_try_trace(w, "mail server: ", h->name);
 	if (dead_hosts_find(w->world->dead_hosts, view_str(host), w->retried_s, &failure)) {
 		route_try_trace(w, "skipped, because it failed in the last minutes: ", view_str(plan.to.text));
-		route_try_settle(w, CLIENT_LATER, failure.stage, failure.reply);
+		smtp_client_settle(w->mail, CLIENT_LATER, failure.stage, failure.reply);
 		return;
 	}
 	d->destination.host = h;
@@ -203,7 +203,7 @@ static void restore_refusal(struct direct *d)
 	for (unsigned i = 0; i < m->n; i++)
 		if (m->recipients[i].result == CLIENT_LATER)
 			m->recipients[i].result = CLIENT_OPEN;
-	route_try_settle(d->way, CLIENT_LATER, d->refusal.stage, d->refusal.reply);
+	smtp_client_settle(m, CLIENT_LATER, d->refusal.stage, d->refusal.reply);
 }
 
 void direct_send(struct route_try *w, const struct connection_env *calls)
@@ -228,7 +228,7 @@ void direct_send(struct route_try *w, const struct connection_env *calls)
 	if (f == FAIL_NONE && d.addresses == 0)
 		f = dial_fail_version(calls->dial.versions, target.hosts[0].name, &why);
 	if (f != FAIL_NONE)
-		route_try_settle(w, f == FAIL_REFUSED ? CLIENT_NEVER : CLIENT_LATER, CLIENT_GREETING, why.text);
+		smtp_client_settle(w->mail, f == FAIL_REFUSED ? CLIENT_NEVER : CLIENT_LATER, CLIENT_GREETING, why.text);
 	else if (d.refusal.reply[0] && !d.is_sender_accepted)
 		restore_refusal(&d);
 	else

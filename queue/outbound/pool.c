@@ -240,19 +240,6 @@ static void give_back(struct connection_pool *all, struct line *l, bool is_usabl
 	pthread_mutex_unlock(&all->lock);
 }
 
-static void fail_all(struct smtp_client_mail *mail, const char *why)
-{
-	for (unsigned i = 0; i < mail->n; i++) {
-		struct smtp_client_recipient *r = &mail->recipients[i];
-
-		if (r->result != CLIENT_OPEN)
-			continue;
-		r->result = CLIENT_LATER;
-		r->stage = CLIENT_GREETING;
-		(void)snprintf(r->reply, sizeof(r->reply), "%s", why);
-	}
-}
-
 /* A server may close an idle connection at any time, even silently; the message then uses another connection.  Reopens
  * the recipients that were deferred before RCPT, and returns false if there are none. */
 static bool reopen(struct smtp_client_mail *mail)
@@ -282,7 +269,7 @@ void pool_send(struct connection_pool *all, const struct connection_env *w, cons
 		bool is_usable = false;
 
 		if (!l) {
-			fail_all(mail, why.text);
+			smtp_client_settle(mail, CLIENT_LATER, CLIENT_GREETING, why.text);
 			return;
 		}
 		if (!l->call)
@@ -293,7 +280,7 @@ void pool_send(struct connection_pool *all, const struct connection_env *w, cons
 		if (l->call)
 			is_usable = connection_send(l->call, w, plan, mail);
 		else
-			fail_all(mail, why.text);
+			smtp_client_settle(mail, CLIENT_LATER, CLIENT_GREETING, why.text);
 		give_back(all, l, is_usable, find_silence(mail));
 		again = is_used && !is_usable && reopen(mail);
 	}

@@ -22,19 +22,6 @@ void route_try_trace(const struct route_try *w, const char *what, struct view ab
 	trace_printf(w->world->node.host->stories, w->id, "%s%.*s", what, VIEW_FMT(about));
 }
 
-void route_try_settle(struct route_try *w, int result, enum smtp_client_stage stage, const char *text)
-{
-	for (unsigned i = 0; i < w->mail->n; i++) {
-		struct smtp_client_recipient *r = &w->mail->recipients[i];
-
-		if (r->result != CLIENT_OPEN)
-			continue;
-		r->result = result;
-		r->stage = stage;
-		(void)snprintf(r->reply, sizeof(r->reply), "%s", text);
-	}
-}
-
 enum answer_stage route_try_stage(enum smtp_client_stage stage)
 {
 	static const enum answer_stage stages[] = {
@@ -208,7 +195,7 @@ static void send_by_relay(struct route_try *w, const struct connection_env *call
 	if (check_provider(w, provider_find(route->preset), &why) == FAIL_NONE)
 		route_try_send_to(w, calls, &plan);
 	else
-		route_try_settle(w, CLIENT_NEVER, CLIENT_MAIL, why.text);
+		smtp_client_settle(w->mail, CLIENT_NEVER, CLIENT_MAIL, why.text);
 }
 
 void route_try_note_relay(const struct attempt_env *world, struct view relay, enum smtp_client_stage stage,
@@ -270,7 +257,7 @@ static void try_route(struct route_try *w, const struct connection_env *calls)
 	else if (view_equal(w->route, ROUTE_DIRECT))
 		direct_send(w, calls);
 	else
-		route_try_settle(w, CLIENT_LATER, CLIENT_GREETING, "that route is not known any more");
+		smtp_client_settle(w->mail, CLIENT_LATER, CLIENT_GREETING, "that route is not known any more");
 	outgoing_release(w->outgoing);
 }
 

@@ -65,8 +65,6 @@ void route_try_send_to(struct route_try *w, const struct connection_env *calls, 
  * end.  Waits. */
 bool route_try_reopen(struct route_try *w,
 		      bool (*goes_on)(const struct route_try *w, const struct smtp_client_recipient *r));
-/* Gives all open recipients this result. */
-void route_try_settle(struct route_try *w, int result, enum smtp_client_stage stage, const char *text);
 /* True after a 5yz reply to MAIL FROM. */
 bool route_try_is_sender_refused(const struct smtp_client_recipient *r);
 void route_try_trace(const struct route_try *w, const char *what, struct view about);

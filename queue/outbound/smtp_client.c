@@ -94,7 +94,7 @@ void smtp_client_fail(struct smtp_client *c, enum smtp_client_stage stage, const
 	c->trouble.stage = stage;
 	c->troubled = true;
 	if (c->mail)
-		smtp_client_settle(c, c->phase == SMTP_CLIENT_DOT ? CLIENT_IN_DOUBT : CLIENT_LATER, stage, text);
+		smtp_client_settle(c->mail, c->phase == SMTP_CLIENT_DOT ? CLIENT_IN_DOUBT : CLIENT_LATER, stage, text);
 	c->mail = NULL;
 	if (c->out && takes_commands(c))
 		buf_puts(c->out, "QUIT\r\n");
@@ -260,7 +260,7 @@ static void heard_unasked(struct smtp_client *c)
 	bool within_message = c->phase == SMTP_CLIENT_OCTETS || c->phase == SMTP_CLIENT_ASKS;
 
 	if (within_message && c->heard.code / 100 == 5)
-		smtp_client_settle(c, CLIENT_NEVER, CLIENT_DATA, c->heard.text);
+		smtp_client_settle(c->mail, CLIENT_NEVER, CLIENT_DATA, c->heard.text);
 	if (c->heard.code >= 400)
 		smtp_client_fail(c, stage_of(c), c->heard.text);
 	else
@@ -392,7 +392,7 @@ void smtp_client_send(struct smtp_client *c, struct smtp_client_mail *mail)
 	c->mail = mail;
 	if (c->phase != SMTP_CLIENT_CLOSED)
 		return;
-	smtp_client_settle(c, CLIENT_LATER, c->trouble.stage < CLIENT_MAIL ? c->trouble.stage : CLIENT_MAIL,
+	smtp_client_settle(c->mail, CLIENT_LATER, c->trouble.stage < CLIENT_MAIL ? c->trouble.stage : CLIENT_MAIL,
 			   c->trouble.reply);
 	c->mail = NULL;
 }

@@ -93,6 +93,9 @@ struct smtp_client_mail {
 	bool is_reported;
 };
 
+/* Sets the result of all open recipients. */
+void smtp_client_settle(struct smtp_client_mail *m, int result, enum smtp_client_stage stage, const char *text);
+
 enum smtp_client_want {
 	CLIENT_READ,     /* more input */
 	CLIENT_WRITE,    /* `out` is full: send it, then step again */
@@ -126,7 +129,7 @@ void smtp_client_cancel(struct smtp_client *c);
 /* Sends QUIT, while CLIENT_IDLE.  Step returns CLIENT_CLOSE without waiting for the reply. */
 void smtp_client_quit(struct smtp_client *c);
 
-/* Reports a lost connection or a timeout.  Open recipients become LATER, or UNSURE after the dot, with `why` as their
+/* Reports a lost connection or a timeout.  Open recipients become LATER, or IN_DOUBT after the dot, with `why` as their
  * reply: "connection reset".  Step then returns CLIENT_CLOSE.  Pass pending input to step first, because it may give a
  * better reason. */
 void smtp_client_lost(struct smtp_client *c, const char *why);

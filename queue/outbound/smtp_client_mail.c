@@ -32,10 +32,10 @@ static unsigned next_open(const struct smtp_client_mail *m, unsigned from)
 	return from;
 }
 
-void smtp_client_settle(struct smtp_client *c, int result, enum smtp_client_stage stage, const char *text)
+void smtp_client_settle(struct smtp_client_mail *m, int result, enum smtp_client_stage stage, const char *text)
 {
-	for (unsigned i = next_open(c->mail, 0); i < c->mail->n; i = next_open(c->mail, i + 1))
-		settle_one(&c->mail->recipients[i], result, stage, text);
+	for (unsigned i = next_open(m, 0); i < m->n; i = next_open(m, i + 1))
+		settle_one(&m->recipients[i], result, stage, text);
 }
 
 static void end_mail(struct smtp_client *c)
@@ -49,7 +49,7 @@ static void fail_unreadable(struct smtp_client *c)
 {
 	static const char text[] = "4.3.0 this node cannot read the message now";
 
-	smtp_client_settle(c, CLIENT_LATER, CLIENT_DATA, text);
+	smtp_client_settle(c->mail, CLIENT_LATER, CLIENT_DATA, text);
 	smtp_client_fail(c, CLIENT_DATA, text);
 }
 
@@ -107,7 +107,7 @@ static const char *read_path(const struct smtp_client *c, struct view address, s
 
 static void refuse_all(struct smtp_client *c, const char *text)
 {
-	smtp_client_settle(c, CLIENT_NEVER, CLIENT_MAIL, text);
+	smtp_client_settle(c->mail, CLIENT_NEVER, CLIENT_MAIL, text);
 }
 
 static void check_message(struct smtp_client *c)
@@ -279,7 +279,7 @@ static enum smtp_client_want put_piece(struct smtp_client *c, struct view part, 
 		const char *text =
 			"5.6.0 the program that wrote the message ended its lines in a way that mail cannot carry (a CR or LF without the other)";
 
-		smtp_client_settle(c, CLIENT_NEVER, CLIENT_DATA, text);
+		smtp_client_settle(c->mail, CLIENT_NEVER, CLIENT_DATA, text);
 		smtp_client_fail(c, CLIENT_DATA, text);
 		return CLIENT_CLOSE;
 	}
@@ -369,7 +369,7 @@ static void envelope_answered(struct smtp_client *c, unsigned class)
 		c->mail_answered = true;
 		c->unfinished = class == 2;
 		if (class != 2)
-			smtp_client_settle(c, CLIENT_LATER, CLIENT_MAIL, c->heard.text);
+			smtp_client_settle(c->mail, CLIENT_LATER, CLIENT_MAIL, c->heard.text);
 	}
 }
 
@@ -380,7 +380,7 @@ static void data_answered(struct smtp_client *c, unsigned class)
 	} else if (class == 2) {
 		smtp_client_fail_odd(c);
 	} else {
-		smtp_client_settle(c, class == 5 ? CLIENT_NEVER : CLIENT_LATER, CLIENT_DATA, c->heard.text);
+		smtp_client_settle(c->mail, class == 5 ? CLIENT_NEVER : CLIENT_LATER, CLIENT_DATA, c->heard.text);
 		end_mail(c);
 	}
 }
@@ -393,7 +393,7 @@ static void dot_answered(struct smtp_client *c, unsigned class)
 		smtp_client_fail_odd(c);
 		return;
 	}
-	smtp_client_settle(c, results[class], CLIENT_DOT, c->heard.text);
+	smtp_client_settle(c->mail, results[class], CLIENT_DOT, c->heard.text);
 	c->unfinished = false;
 	end_mail(c);
 	if (c->heard.code == 421)

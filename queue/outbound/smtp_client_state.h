@@ -75,8 +75,6 @@ void smtp_client_fail_odd(struct smtp_client *c);
 
 /* smtp_client_mail.c: from MAIL to the reply to the dot. */
 
-/* Sets the result of all open recipients. */
-void smtp_client_settle(struct smtp_client *c, int result, enum smtp_client_stage stage, const char *text);
 void smtp_client_mail_begin(struct smtp_client *c);
 /* Writes what can be sent now.  Returns CLIENT_READ, or whatever else the caller must do first. */
 enum smtp_client_want smtp_client_mail_go(struct smtp_client *c);
