@@ -547,6 +547,11 @@ bool queue_is_doubtful(const struct queue_recipient *r)
 	return r->state == QUEUE_DROPPED && r->apart == APART_UNSURE && !r->told_end;
 }
 
+bool queue_is_open(const struct queue_recipient *r)
+{
+	return r->state == QUEUE_PENDING || r->state == QUEUE_HELD || r->state == QUEUE_DOT;
+}
+
 bool queue_needs_dsn(const struct queue_recipient *r)
 {
 	return !r->told_end && (r->state == QUEUE_FAILED || (r->state == QUEUE_SENT && r->notify & NOTIFY_SUCCESS));
@@ -554,11 +559,8 @@ bool queue_needs_dsn(const struct queue_recipient *r)
 
 bool queue_entry_is_complete(const struct queue_entry *e)
 {
-	for (unsigned i = 0; i < e->n && !oid_is_none(&e->blob); i++) {
-		const struct queue_recipient *r = &e->to[i];
-
-		if (r->state == QUEUE_PENDING || r->state == QUEUE_HELD || r->state == QUEUE_DOT || queue_needs_dsn(r))
+	for (unsigned i = 0; i < e->n && !oid_is_none(&e->blob); i++)
+		if (queue_is_open(&e->to[i]) || queue_needs_dsn(&e->to[i]))
 			return false;
-	}
 	return true;
 }

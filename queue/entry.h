@@ -160,6 +160,8 @@ void queue_put_expect_blob(const struct queue_entry *e, struct buf *edits);
 /* Appends the edits that remove the blob from a complete entry. */
 void queue_put_remove_blob(const struct record *r, struct buf *edits);
 
+/* True if the recipient's outcome is not final yet. */
+bool queue_is_open(const struct queue_recipient *r);
 /* True if the recipient was dropped while its delivery was in doubt, and the sender has not been notified. */
 bool queue_is_doubtful(const struct queue_recipient *r);
 /* True if the outcome is final and the sender has yet to be notified. */

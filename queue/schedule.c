@@ -110,13 +110,9 @@ static bool has_no_owner(const struct queue_entry *e, const struct queue_cluster
 /* True if a local recipient (`ours`), or else a remote one, is still open. */
 static bool has_open(const struct queue_entry *e, bool ours)
 {
-	for (unsigned i = 0; i < e->n; i++) {
-		const struct queue_recipient *r = &e->to[i];
-
-		if ((r->state == QUEUE_PENDING || r->state == QUEUE_HELD || r->state == QUEUE_DOT) &&
-		    view_equal(r->route, ROUTE_LOCAL) == ours)
+	for (unsigned i = 0; i < e->n; i++)
+		if (queue_is_open(&e->to[i]) && view_equal(e->to[i].route, ROUTE_LOCAL) == ours)
 			return true;
-	}
 	return false;
 }
 

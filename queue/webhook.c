@@ -169,15 +169,13 @@ struct op *webhook_event_op(const struct webhook_event_post *p, struct webhook_e
 				       .no_copy = true,
 				       .to = &to,
 				       .n = 1 };
-	struct op *op = op_create(OP_RECORD);
 	struct buf edits;
+	struct op *op;
 
 	*id = entry_id_of(p);
 	buf_init(&edits, RECORD_LEN_MAX);
 	queue_entry_put(&e, &edits);
-	op->target = arena_copy(&op->arena, view_str(queue_table_of(view_str(id->s)).s));
-	op->name = arena_copy(&op->arena, view_str(id->s));
-	op->edits = arena_copy(&op->arena, buf_view(&edits));
+	op = op_create_record(view_str(queue_table_of(view_str(id->s)).s), view_str(id->s), buf_view(&edits));
 	op->attaches_mail = true;
 	op_add_message(op, message_of(p), p->now_s, 0, NULL, 0);
 	buf_finish(&edits);

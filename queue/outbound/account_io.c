@@ -127,11 +127,8 @@ bool account_io_has_message(const struct attempt_env *env, const struct queue_en
 static struct op *make_op(const struct sender_node *node, struct view table, struct view name, struct view edits,
 			  struct view beside)
 {
-	struct op *op = op_create(OP_RECORD);
+	struct op *op = op_create_record(table, name, edits);
 
-	op->target = arena_copy(&op->arena, table);
-	op->name = arena_copy(&op->arena, name);
-	op->edits = arena_copy(&op->arena, edits);
 	op->attaches_mail = beside.len > 0;
 	if (op->attaches_mail)
 		op_add_message(op, blob_create(beside), clock_unix_s(node->host->clock), 0, NULL, 0);

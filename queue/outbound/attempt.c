@@ -514,12 +514,6 @@ static bool is_proven(const struct trying *t)
 	return t->entry.proven || !view_equal(t->user, CLUSTER_HOME);
 }
 
-/* A limited node can write any entry into its users' accounts. */
-static bool is_spooled(const struct trying *t)
-{
-	return t->entry.spool.len > 0 && view_equal(t->user, CLUSTER_HOME);
-}
-
 /* A job. */
 static void begin_trace(void *arg)
 {
@@ -596,7 +590,7 @@ static enum fail send_mail(struct trying *t, struct failure *why)
 	t->way.report = t->entry.report;
 	t->way.is_junk = t->entry.passed.junk;
 	t->way.retried_s = t->entry.retried;
-	if (is_spooled(t))
+	if (spool_has_entry(t->user, &t->entry))
 		local_send_spooled(&t->way, &t->entry, t->states->tries);
 	else if (t->is_inside)
 		local_send(&t->way);

@@ -97,14 +97,10 @@ static void note_race(struct queue_change *c, struct view user, struct arena *ar
 static enum fail put_changes(struct queue_change *c, struct view user, struct view id, const struct buf *edits,
 			     struct failure *why)
 {
-	struct node_host *h = c->host;
-	struct op *op = op_create(OP_RECORD);
+	struct op *op = op_create_record(view_str(queue_table_of(id).s), id, buf_view(edits));
 	unsigned came;
 
-	op->name = arena_copy(&op->arena, id);
-	op->target = arena_copy(&op->arena, view_str(queue_table_of(id).s));
-	op->edits = arena_copy(&op->arena, buf_view(edits));
-	return h->change_home(h, user, op, &came, why);
+	return c->host->change_home(c->host, user, op, &came, why);
 }
 
 /* Records that the message was dropped while the sending node was unreachable, so the sender is told the outcome. */

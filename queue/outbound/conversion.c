@@ -42,20 +42,19 @@ static void report(struct stories *stories, const struct wire_request *r, enum m
 }
 
 bool conversion_run(struct stories *stories, const struct wire_request *r, enum mime_transport transport,
-		    struct view *message, struct buf *storage)
+		    struct buf *message)
 {
 	struct failure why;
 	struct buf converted;
 
 	buf_init(&converted, OBJECT_LEN_MAX);
-	if (mime_convert(*message, transport, &converted, &why) != FAIL_NONE) {
+	if (mime_convert(buf_view(message), transport, &converted, &why) != FAIL_NONE) {
 		buf_finish(&converted);
 		report(stories, r, transport, why.text);
 		return false;
 	}
-	buf_finish(storage);
-	*storage = converted;
-	*message = buf_view(storage);
+	buf_finish(message);
+	*message = converted;
 	report(stories, r, transport, NULL);
 	return true;
 }

@@ -16,9 +16,9 @@
  * DMARC, since SPF does not survive forwarding. */
 bool conversion_is_due(struct view message, bool is_ours);
 
-/* Converts `*message`, which then points into `storage`; it may do so before, too.  False: it cannot be converted, and
- * nothing has changed.  Either outcome is logged, and told to those who follow the message of `r`. */
+/* Converts `message` in place.  False: it cannot be converted, and is unchanged.  Either outcome is logged, and told to
+ * those who follow the message of `r`. */
 bool conversion_run(struct stories *stories, const struct wire_request *r, enum mime_transport transport,
-		    struct view *message, struct buf *storage);
+		    struct buf *message);
 
 #endif

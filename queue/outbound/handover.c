@@ -54,32 +54,36 @@ static enum fail ask_owner(struct node_host *host, struct view account, const st
 	return f;
 }
 
-static void log_handover(const struct queue_entry *e)
+enum fail handover_take(const struct sender_node *node, struct view account, const struct record *r,
+			const struct queue_entry *e, int64_t now_s, const char *meaning, struct failure *why)
 {
+	const struct node_hex me = node_hex(identity_id(node->host->identity));
 	struct log_line l;
+	struct buf edits;
+	enum fail f;
 
+	buf_init(&edits, RECORD_LEN_MAX);
+	queue_put_takeover(r, e, view_str(me.s), now_s, &edits);
+	f = account_io_change_entry(node, account, e->id, buf_view(&edits), why);
+	buf_finish(&edits);
+	if (f != FAIL_NONE)
+		return f;
 	log_begin(&l, LOG_INFO, "mail-taken-over");
-	log_text(&l, "meaning", "the sending node no longer holds the account");
+	log_text(&l, "meaning", meaning);
 	log_view(&l, "trace", e->trace_id);
 	log_end(&l);
+	return FAIL_NONE;
 }
 
 enum fail handover_request(const struct sender_node *node, struct view account, const struct record *r,
 			   const struct queue_entry *e, struct failure *why)
 {
-	const struct node_hex me = node_hex(identity_id(node->host->identity));
-	struct buf edits;
-	enum fail f = ask_owner(node->host, account, e, why);
+	const enum fail f = ask_owner(node->host, account, e, why);
 
 	if (f != FAIL_NONE)
 		return f;
-	buf_init(&edits, RECORD_LEN_MAX);
-	queue_put_takeover(r, e, view_str(me.s), clock_unix_s(node->host->clock), &edits);
-	f = account_io_change_entry(node, account, e->id, buf_view(&edits), why);
-	buf_finish(&edits);
-	if (f == FAIL_NONE)
-		log_handover(e);
-	return f;
+	return handover_take(node, account, r, e, clock_unix_s(node->host->clock),
+			     "the sending node no longer holds the account", why);
 }
 
 static void answer_request(void *sender, struct pass_conn *c, const struct pass_request *r)

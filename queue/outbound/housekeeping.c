@@ -24,40 +24,31 @@ bool housekeeping_is_due(struct view user, const struct queue_entry *e, int64_t 
 	       dsn_has_late_recall(e);
 }
 
-static enum fail mend(const struct attempt_env *w, struct copy_ids *ids, struct view user, struct home *h,
-		      struct source *s, const struct record *r, const struct queue_entry *e, struct failure *why)
-{
-	int64_t now_s = attempt_now(w, e);
-	bool changed = false;
-	enum fail f = outbox_update(w, user, h, s, e, now_s, &changed, why);
-
-	if (f == FAIL_NONE && dsn_is_due(e, now_s))
-		f = dsn_send(&w->node, user, r, e, why);
-	if (f == FAIL_NONE && dsn_has_late_recall(e))
-		return dsn_send_late_recall(&w->node, user, r, e, why); /* the rest follows after this change */
-	if (f == FAIL_NONE && dsn_awaits_recall(e) && ownership_is_synchronized(w->node.host, user))
-		return dsn_send_canceled(&w->node, user, e, why);
-	/* A message that leaves Outbox is filed at once; otherwise it would be in no mailbox for a while. */
-	if (f == FAIL_NONE && (is_to_be_filed(e, now_s) || (changed && e->shown && !e->filed)))
-		f = sent_copy_file(&w->node, ids, user, h, s, r, e, why);
-	return f;
-}
-
 static enum fail run_due(const struct attempt_env *w, struct copy_ids *ids, struct view user, struct home *h,
 			 struct source *s, const struct record *r, const struct queue_entry *e, struct failure *why)
 {
+	const bool has_message = !oid_is_none(&e->blob);
+	const int64_t now_s = attempt_now(w, e);
 	int64_t due_s = INT64_MAX;
+	bool changed = false;
 	enum fail f = FAIL_NONE;
 
 	if (sent_copy_check_is_due(e, clock_unix_s(w->node.host->clock), &due_s))
 		f = sent_copy_deduplicate(&w->node, ids, user, h, s, e, why);
-	if (f == FAIL_NONE && !oid_is_none(&e->blob))
-		f = mend(w, ids, user, h, s, r, e, why);
-	else if (f == FAIL_NONE && dsn_has_late_recall(e))
-		f = dsn_send_late_recall(&w->node, user, r, e, why);
-	else if (f == FAIL_NONE && dsn_awaits_recall(e) && ownership_is_synchronized(w->node.host, user))
-		f = dsn_send_canceled(&w->node, user, e, why);
-	return f;
+	if (f == FAIL_NONE && has_message)
+		f = outbox_update(w, user, h, s, e, now_s, &changed, why);
+	if (f == FAIL_NONE && has_message && dsn_is_due(e, now_s))
+		f = dsn_send(&w->node, user, r, e, why);
+	if (f != FAIL_NONE)
+		return f;
+	if (dsn_has_late_recall(e))
+		return dsn_send_late_recall(&w->node, user, r, e, why); /* the rest follows after this change */
+	if (dsn_awaits_recall(e) && ownership_is_synchronized(w->node.host, user))
+		return dsn_send_canceled(&w->node, user, e, why);
+	/* A message that leaves Outbox is filed at once; otherwise it would be in no mailbox for a while. */
+	if (has_message && (is_to_be_filed(e, now_s) || (changed && e->shown && !e->filed)))
+		return sent_copy_file(&w->node, ids, user, h, s, r, e, why);
+	return FAIL_NONE;
 }
 
 enum fail housekeeping_run(const struct attempt_env *w, struct copy_ids *ids, struct view user, struct view id,

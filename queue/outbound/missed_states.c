@@ -214,11 +214,6 @@ static enum fail look_through(struct walk *w, unsigned n, const struct entry_cac
 
 /* Late cancellations. ---------------------------------------------------------------------------------------------- */
 
-static bool is_open(const struct queue_recipient *r)
-{
-	return r->state == QUEUE_PENDING || r->state == QUEUE_HELD || r->state == QUEUE_DOT;
-}
-
 /* True if the outcome is final for all recipients. */
 static bool put_late(const struct record *was, const struct record *is, struct arena *arena, struct buf *edits)
 {
@@ -230,9 +225,9 @@ static bool put_late(const struct record *was, const struct record *is, struct a
 	    !oid_is_none(&now.recalled))
 		return true;
 	for (unsigned i = 0; i < before.n && i < now.n; i++)
-		if (is_open(&now.to[i]))
+		if (queue_is_open(&now.to[i]))
 			decided = false;
-		else if (is_open(&before.to[i]) && now.to[i].state == QUEUE_SENT)
+		else if (queue_is_open(&before.to[i]) && now.to[i].state == QUEUE_SENT)
 			queue_put_recall(was, i, RECALL_DROPPED, edits);
 	return decided;
 }

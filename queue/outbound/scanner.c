@@ -73,29 +73,12 @@ static void soonest(int64_t *at, int64_t other)
 		*at = other;
 }
 
-static void log_taken_over(const struct queue_entry *e)
-{
-	struct log_line l;
-
-	log_begin(&l, LOG_INFO, "mail-taken-over");
-	log_text(&l, "meaning",
-		 e->owner.len > 0 ? "the sending node is gone" : "the accepting node does not send mail");
-	log_view(&l, "trace", e->trace_id);
-	log_end(&l);
-}
-
 /* Takes over a message whose owner is gone or unset. */
 static enum fail take_entry(struct looking *l, const struct record *r, const struct queue_entry *e, struct failure *why)
 {
-	struct buf edits;
-	enum fail f;
+	const char *meaning = e->owner.len > 0 ? "the sending node is gone" : "the accepting node does not send mail";
+	const enum fail f = handover_take(&l->scanner->world->node, l->user, r, e, l->now_s, meaning, why);
 
-	buf_init(&edits, RECORD_LEN_MAX);
-	queue_put_takeover(r, e, view_str(l->scanner->view.me.s), l->now_s, &edits);
-	f = account_io_change_entry(&l->scanner->world->node, l->user, e->id, buf_view(&edits), why);
-	buf_finish(&edits);
-	if (f == FAIL_NONE)
-		log_taken_over(e);
 	return f == FAIL_EXISTS ? FAIL_NONE : f;
 }
 
@@ -189,11 +172,6 @@ static void put_end(const struct looking *l, const struct record *r, const struc
 	table_put_edit(edits, '+', "until", view_str(until));
 }
 
-static bool is_spooled(const struct looking *l, const struct queue_entry *e)
-{
-	return e->spool.len > 0 && view_equal(l->user, CLUSTER_HOME);
-}
-
 /* (S3) of spool.h.  False: the message is not listed, so the entry keeps it and a later scan retries. */
 static bool list_for_erasure(struct looking *l, const struct queue_entry *e)
 {
@@ -222,7 +200,7 @@ static void end_entry(struct looking *l, const struct record *r, const struct qu
 	soonest(&l->due_s, e->until > l->now_s ? e->until : l->now_s + (is_apart ? LOOK_APART_S : LOOK_MS / 1000));
 	if (oid_is_none(&e->blob) && stays && e->created >= l->kept_since_s)
 		return;
-	if (is_spooled(l, e) && !oid_is_none(&e->blob) && !list_for_erasure(l, e))
+	if (spool_has_entry(l->user, e) && !oid_is_none(&e->blob) && !list_for_erasure(l, e))
 		return;
 	c = mem_zalloc(sizeof(*c));
 	c->done = ended;
@@ -345,7 +323,7 @@ static enum fail look_at_entry(struct looking *l, const struct record *r, struct
 		end_entry(l, r, &e);
 		return FAIL_NONE;
 	}
-	if (is_spooled(l, &e))
+	if (spool_has_entry(l->user, &e))
 		return look_at_spooled(l, r, &e, why);
 	turn = ownership_of(&l->scanner->view, &e);
 	if (turn == TURN_OTHERS)

@@ -84,6 +84,12 @@ enum fail spool_enqueue(const struct sender_node *node, const struct delivery_en
 	return f;
 }
 
+/* A limited node can write any entry into its users' accounts. */
+bool spool_has_entry(struct view account, const struct queue_entry *e)
+{
+	return e->spool.len > 0 && view_equal(account, CLUSTER_HOME);
+}
+
 enum fail spool_read_envelope(const struct queue_entry *entry, struct arena *arena, struct delivery_envelope *out,
 			      struct failure *why)
 {

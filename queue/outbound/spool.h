@@ -22,6 +22,8 @@
 /* Spools the message, which lacks e->head, durably.  All targets of `e` are one user's.  Waits (lib/base/fiber.h). */
 FAIL_CHECK enum fail spool_enqueue(const struct sender_node *node, const struct delivery_envelope *e,
 				   struct view message, struct failure *why);
+/* True if the account's entry is a spool entry. */
+bool spool_has_entry(struct view account, const struct queue_entry *e);
 /* Reads the envelope of a spool entry, as envelope_from_json. */
 FAIL_CHECK enum fail spool_read_envelope(const struct queue_entry *entry, struct arena *arena,
 					 struct delivery_envelope *out, struct failure *why);

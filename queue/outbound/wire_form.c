@@ -171,11 +171,10 @@ static struct view find_reverse_path(const struct wire_work *w)
 static void convert(struct wire_work *w, struct buf *message)
 {
 	struct stories *stories = w->env->node.host->stories;
-	struct view text = buf_view(message);
 
-	if (conversion_is_due(text, w->request->is_proven))
-		(void)conversion_run(stories, w->request, MIME_8BIT, &text, message);
-	w->form->is_7bit = w->request->is_7bit && conversion_run(stories, w->request, MIME_7BIT, &text, message);
+	if (conversion_is_due(buf_view(message), w->request->is_proven))
+		(void)conversion_run(stories, w->request, MIME_8BIT, message);
+	w->form->is_7bit = w->request->is_7bit && conversion_run(stories, w->request, MIME_7BIT, message);
 	message->max = SIZE_MAX;
 }
 
