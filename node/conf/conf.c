@@ -122,7 +122,6 @@ static const char *in_data(struct conf *c, const char *name)
 	return whole;
 }
 
-/* Checks rules that involve several settings.  The error has no line number, or that of the last setting involved. */
 bool conf_has_uploaded_certificate(const struct conf *c)
 {
 	return !c->has_configured_certificate && access(c->uploaded_file, F_OK) == 0;
@@ -150,6 +149,7 @@ static void choose_certificate(struct conf *c)
 	c->has_own_certificate = c->tls_key == c->own_key;
 }
 
+/* Checks rules that involve several settings.  The error has no line number, or that of the last setting involved. */
 static enum fail check_whole(struct loading *l, struct failure *why)
 {
 	struct conf *c = l->c;

@@ -46,7 +46,7 @@ struct key {
 	size_t field; /* offset in struct conf; for a listener, its kind */
 	uint64_t least, most;
 	enum conf_scope scope;
-	const char *preset; /* the default, as `config get` prints it; NULL: none */
+	const char *preset; /* the default, as `config get` prints it; "": none */
 };
 
 static void *field_of(struct loading *l, const struct key *k)
@@ -641,9 +641,22 @@ static void note_in_file(struct loading *l, const struct conf_key *key, const st
 	set->line = s->line;
 }
 
+static enum fail check_form(const struct key *k, bool is_list, const struct conf_setting *s, struct failure *why)
+{
+	if (k->take == take_listeners || k->take == take_filter || k->take == take_expiry || k->take == take_hold)
+		return FAIL_NONE; /* they have lists that take +=, and check the form themselves */
+	if (is_list && s->adds)
+		return fail_with(why, FAIL_REFUSED, "%s takes no +=; write the whole list: %s = { … }", k->name,
+				 k->name);
+	if (!is_list && (s->adds || s->listed))
+		return fail_with(why, FAIL_REFUSED, "%s takes one value, without { }: %s = …", k->name, k->name);
+	return FAIL_NONE;
+}
+
 enum fail conf_take_setting(struct loading *l, const struct conf_setting *s, struct failure *why)
 {
 	const struct key *k = keys;
+	struct conf_key key;
 
 	l->line = s->line;
 	if (!s->key[0] && view_equal_nocase(view_str(s->section), VIEW("hold")))
@@ -655,21 +668,11 @@ enum fail conf_take_setting(struct loading *l, const struct conf_setting *s, str
 		k++;
 	if (k == keys + N_KEYS)
 		return refuse_key(s, why);
-	if (k->take == take_resolvers || k->take == take_networks || k->take == take_lists || k->take == take_names ||
-	    k->take == take_checks || k->take == take_origins || k->take == take_paths || k->take == take_balancers ||
-	    k->take == take_ports || k->take == take_ldap_list || k->take == take_texts) {
-		if (s->adds)
-			return fail_with(why, FAIL_REFUSED, "%s takes no +=; write the whole list: %s = { … }", k->name,
-					 k->name);
-	} else if (k->take != take_listeners && k->take != take_filter && k->take != take_expiry &&
-		   k->take != take_hold && (s->adds || s->listed)) {
-		return fail_with(why, FAIL_REFUSED, "%s takes one value, without { }: %s = …", k->name, k->name);
-	}
-	if (!l->is_stored) {
-		const struct conf_key key = conf_key_at((unsigned)(k - keys));
-
+	key = conf_key_at((unsigned)(k - keys));
+	if (check_form(k, key.is_list, s, why) != FAIL_NONE)
+		return FAIL_REFUSED;
+	if (!l->is_stored)
 		note_in_file(l, &key, s);
-	}
 	return k->take(l, k, s, why);
 }
 
@@ -693,7 +696,7 @@ unsigned conf_key_count(void)
 struct conf_key conf_key_at(unsigned index)
 {
 	const struct key *k = &keys[index];
-	struct conf_key key = { .index = index, .scope = k->scope, .preset = k->preset ? k->preset : "" };
+	struct conf_key key = { .index = index, .scope = k->scope, .preset = k->preset };
 
 	(void)snprintf(key.name, sizeof(key.name), "%s%s%s", k->section, k->section[0] ? "." : "", k->name);
 	put_record_name(view_str(key.name), key.record_name, sizeof(key.record_name));
