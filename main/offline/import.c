@@ -71,7 +71,6 @@ static enum fail open_talk(struct moving *m, struct failure *why)
 	const char *words[IMPORT_WORDS_MAX];
 	int n = import_sender_words(&m->sender, words);
 	enum fail f = control_talk_open(m->conf->data, n, words, &m->talk, why);
-
 	int fd;
 
 	if (f != FAIL_NOTFOUND)
@@ -181,13 +180,12 @@ static int move_line(const struct import_call *call, const struct conf *conf, co
 		     struct imap_access access)
 {
 	const char *words[2];
-	struct failure why;
 	int code;
 
 	if (p->old.len == 0 || p->user.len == 0) {
-		(void)fail_with(&why, FAIL_REFUSED, "%s:%u: a line needs the source path or name, a comma and the user",
-				call->args->all, p->line);
-		return say(&why);
+		import_print_notice("%s:%u: a line needs the source path or name, a comma and the user",
+				    call->args->all, p->line);
+		return COMMAND_FAILED;
 	}
 	words[0] = mem_str(p->old);
 	words[1] = mem_str(p->user);
@@ -196,11 +194,8 @@ static int move_line(const struct import_call *call, const struct conf *conf, co
 	if (p->password.len)
 		access.password = p->password;
 	code = move_person(call, conf, &(struct person){ words, 1, words[1], access });
-	if (code != COMMAND_DONE) {
-		(void)fail_with(&why, FAIL_REFUSED, "%s:%u: the import for %s is incomplete", call->args->all, p->line,
-				words[1]);
-		(void)say(&why);
-	}
+	if (code != COMMAND_DONE)
+		import_print_notice("%s:%u: the import for %s is incomplete", call->args->all, p->line, words[1]);
 	if (!call->args->given[OPTION_JSON])
 		(void)puts("");
 	(void)fflush(stdout);
@@ -218,11 +213,8 @@ static int move_people(const struct import_call *call, const struct conf *conf, 
 
 	if (import_user_list_read(call->args->all, &people, &why) != FAIL_NONE)
 		code = say(&why);
-	else if (people.heading) {
-		(void)fail_with(&why, FAIL_NONE, "%s:%u: this line is treated as the column names", call->args->all,
-				people.heading);
-		(void)say(&why);
-	}
+	else if (people.heading)
+		import_print_notice("%s:%u: this line is treated as the column names", call->args->all, people.heading);
 	while (import_user_list_next(&people, &p))
 		if (move_line(call, conf, &p, access) != COMMAND_DONE)
 			code = COMMAND_FAILED;
@@ -289,16 +281,13 @@ int import_run(const struct import_call *call, const struct conf *conf)
 {
 	const struct command_args *args = call->args;
 	bool is_imap = strcmp(call->argv[1], "imap") == 0;
-	struct failure why;
 
 	if (command_takes(call->command, OPTION_HOST_ROOT))
 		return import_host_run(call, conf);
 	if (!args->all == !args->owner || (!is_imap && !args->all == !args->n)) {
-		(void)fail_with(
-			&why, FAIL_REFUSED,
+		import_print_notice(
 			"name the source and the user: %s import %s %s --user USER; or for many users: --all FILE",
 			called(), call->argv[1], call->command->words);
-		(void)say(&why);
 		return COMMAND_USAGE;
 	}
 	if (is_imap)

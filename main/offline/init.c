@@ -165,7 +165,9 @@ static enum fail add_line(const char *path, struct view line, struct conf **out,
 	return f;
 }
 
-enum fail init_name_data(struct conf **conf, struct failure *why)
+/* Adds `data` to a file outside etc that lacks it, unless CONF_DATA_DEFAULT exists; *conf is then reloaded.
+ * FAIL_REFUSED: the administrator must add it. */
+static enum fail name_data(struct conf **conf, struct failure *why)
 {
 	const char *path = (*conf)->path;
 	struct buf line;
@@ -281,7 +283,7 @@ enum fail init_all(const char *conf_path, const char *name, struct conf **conf, 
 			      "%s already exists and names this node %s: change `name` in it, or leave out --name",
 			      conf_path, (*conf)->name);
 	if (f == FAIL_NONE)
-		f = init_name_data(conf, why);
+		f = name_data(conf, why);
 	if (f != FAIL_NONE)
 		return f;
 	assert(*conf);
