@@ -144,7 +144,7 @@ static bool read_at(struct view value, struct queue_recipient *out)
 	return true;
 }
 
-/* WAITS and HELD have equal rank, so their stamps decide. */
+/* QUEUE_PENDING and QUEUE_HELD have equal rank, so their stamps decide. */
 static unsigned rank_of(enum queue_state s)
 {
 	return s <= QUEUE_HELD ? 0 : (unsigned)s;

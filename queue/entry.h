@@ -52,8 +52,8 @@ struct queue_recipient {
 	struct view orcpt;  /* as given by the mail client; or empty */
 	struct view route;  /* of the last attempt; QUEUE_ALIAS; or empty */
 	struct view answer; /* of the last attempt: "451 4.7.1 come back later", "no answer for 5 minutes" */
-	int64_t at;         /* Unix time; WAITS: of the next attempt; else of entering the state */
-	int64_t later;      /* equals `at` while the recipient WAITS for a scheduled send; else 0 or past */
+	int64_t at;         /* Unix time of the next attempt if pending, else of entering the state */
+	int64_t later;      /* equals `at` while the recipient waits for a scheduled send; else 0 or past */
 	enum queue_state state;
 	enum answer_stage stage; /* of `answer` */
 	unsigned tries;

@@ -9,7 +9,7 @@
 #define SMTP_TLSA "_25._tcp."
 
 struct search {
-	const struct mx_env *world;
+	const struct mx_env *env;
 	struct view domain;
 	struct view certified; /* the domain as it appears in a certificate */
 	struct arena *arena;
@@ -22,7 +22,7 @@ struct search {
 
 static void ask(const struct search *s, struct view name, enum dns_type type, struct dns_answer *out)
 {
-	s->world->ask(s->world->ctx, name, type, s->arena, out);
+	s->env->ask(s->env->ctx, name, type, s->arena, out);
 }
 
 static bool is_trouble(const struct dns_answer *a)
@@ -51,7 +51,7 @@ static void take_records(struct search *s, const struct dns_answer *a)
 static void shuffle(struct search *s)
 {
 	for (size_t i = s->n; i > 1; i--) {
-		size_t other = (size_t)rng_below(s->world->rng, i);
+		size_t other = (size_t)rng_below(s->env->rng, i);
 		struct dns_record r = s->exchanges[i - 1];
 
 		s->exchanges[i - 1] = s->exchanges[other];
@@ -84,7 +84,7 @@ static bool is_own(const struct mx_env *w, struct view name)
 static void leave_out_own(struct search *s)
 {
 	for (size_t i = 0; i < s->n; i++) {
-		if (!is_own(s->world, s->exchanges[i].name))
+		if (!is_own(s->env, s->exchanges[i].name))
 			continue;
 		while (i > 0 && s->exchanges[i - 1].preference == s->exchanges[i].preference)
 			i--;
@@ -249,7 +249,7 @@ static bool find_host(struct search *s, struct view name, struct mx_host *h)
 enum fail mx_find(const struct mx_env *w, struct view domain, struct arena *arena, struct mx_hosts *out,
 		  struct failure *why)
 {
-	struct search s = { .world = w, .domain = domain, .arena = arena };
+	struct search s = { .env = w, .domain = domain, .arena = arena };
 	struct mx_hosts found = { .hosts = arena_alloc(arena, MX_TRIED_HOSTS_MAX * sizeof(*found.hosts)) };
 	enum fail f = find_exchanges(&s, why);
 

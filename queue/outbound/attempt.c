@@ -31,8 +31,8 @@
 /* The state of a running attempt.  A message may have a thousand attempts that wait, so each keeps only what concerns
  * its own recipients. */
 struct trying {
-	const struct attempt_env *world;
-	struct errand *task;
+	const struct attempt_env *env;
+	struct queue_task *task;
 	struct view user, id, domain, from;
 	struct arena arena;
 	struct record *record;          /* an excerpt of the entry, as last read */
@@ -45,7 +45,7 @@ struct trying {
 	bool is_inside;               /* its recipients are local */
 	bool is_switching;            /* its recipient is moving here from an old server */
 	int64_t retry_after_s;        /* the pause that a webhook has asked for */
-	struct routing_snapshot *notes;
+	struct routing_snapshot *routing;
 	const char *unrecorded; /* why (Q1) could not be written; or NULL */
 };
 
@@ -97,7 +97,7 @@ bool attempt_is_ending(const struct attempt_env *w)
 
 static enum fail change(struct trying *t, struct view edits, struct failure *why)
 {
-	return account_io_change_entry(&t->world->node, t->user, t->id, edits, why);
+	return account_io_change_entry(&t->env->node, t->user, t->id, edits, why);
 }
 
 static enum fail keep_excerpt(struct trying *t, struct record *whole, const struct queue_entry *e,
@@ -123,7 +123,7 @@ static enum fail read_entry(struct trying *t, void (*choose)(struct trying *t, c
 {
 	struct parsed_entry *whole;
 	struct arena scratch;
-	enum fail f = parsed_entries_read(t->world, t->user, t->id, &whole, why);
+	enum fail f = parsed_entries_read(t->env, t->user, t->id, &whole, why);
 
 	if (f != FAIL_NONE)
 		return f;
@@ -145,8 +145,8 @@ static bool is_due(const struct trying *t, const struct queue_entry *e, const st
 	if ((r->state != QUEUE_PENDING && r->state != QUEUE_DOT) ||
 	    !view_equal_nocase(attempt_destination(r->address), t->domain))
 		return false;
-	now = attempt_now(t->world, e);
-	return queue_due(r, now) <= now && attempt_is_allowed(t->world, e, r);
+	now = attempt_now(t->env, e);
+	return queue_due(r, now) <= now && attempt_is_allowed(t->env, e, r);
 }
 
 /* Recipients in doubt are batched by the route of the first, separately from all other recipients. */
@@ -163,7 +163,7 @@ static unsigned begin_transaction(struct trying *t, const struct queue_recipient
 	t->way.is_fixed = first->state == QUEUE_DOT;
 	t->way.route = arena_copy(&t->arena, first->route);
 	t->is_inside = t->way.is_fixed ? view_equal(t->way.route, ROUTE_LOCAL)
-				       : local_has_address(t->world->node.host, first->address);
+				       : local_has_address(t->env->node.host, first->address);
 	if (webhook_address_is(first->address))
 		return 1;
 	return t->is_inside ? SMTP_RECIPIENTS_MAX : route_try_recipients_max(&t->way);
@@ -176,7 +176,7 @@ static void choose_server(struct trying *t, const struct queue_entry *e)
 
 	if (!e->passed.to_old_server || e->n != 1 || !view_equal(t->user, CLUSTER_HOME))
 		return;
-	place = old_server_find_place(t->world->node.host, e->to->address, &t->arena);
+	place = old_server_find_place(t->env->node.host, e->to->address, &t->arena);
 	t->way.is_fixed &= !view_equal(t->way.route, ROUTE_LOCAL); /* a local delivery is never in doubt */
 	t->way.old_route = place.route;
 	t->is_switching = place.is_switching;
@@ -187,10 +187,10 @@ static const struct record *find_sender_rule(struct trying *t, const struct queu
 {
 	struct view sender;
 
-	if (t->notes->sender_via.n == 0 || e->passed.to_old_server)
+	if (t->routing->sender_via.n == 0 || e->passed.to_old_server)
 		return NULL;
-	sender = local_sender_address(t->world->node.host, t->user, e, &t->arena);
-	return sender.len > 0 ? sender_route_find(&t->notes->sender_via, sender, &t->arena) : NULL;
+	sender = local_sender_address(t->env->node.host, t->user, e, &t->arena);
+	return sender.len > 0 ? sender_route_find(&t->routing->sender_via, sender, &t->arena) : NULL;
 }
 
 static void choose_recipients(struct trying *t, const struct queue_entry *e)
@@ -247,7 +247,7 @@ static struct queue_recipient state_after(const struct trying *t, unsigned k)
 						     [CLIENT_ACCEPTED] = QUEUE_ACCEPTED,
 						     [CLIENT_NEVER] = QUEUE_REFUSED,
 						     [CLIENT_IN_DOUBT] = QUEUE_IN_DOUBT };
-	struct node_host *host = t->world->node.host;
+	struct node_host *host = t->env->node.host;
 	const struct smtp_client_recipient *r = &t->mail.recipients[k];
 	const struct queue_recipient *is = &t->states[k];
 	int64_t aged = clock_trust_for_age(host->trust, QUEUE_LIFETIME_S);
@@ -269,8 +269,7 @@ static struct queue_recipient state_after(const struct trying *t, unsigned k)
 	if (next.state == QUEUE_PENDING && t->entry.passed.to_old_server && next.tries <= OLD_SERVER_QUICK_TRIES)
 		next.at = clock_unix_s(host->clock) + (1 << next.tries);
 	/* In neither case has the remote server asked for a delay. */
-	if (next.state == QUEUE_PENDING &&
-	    (route_try_needs_next_transaction(&t->mail, r) || attempt_is_ending(t->world)))
+	if (next.state == QUEUE_PENDING && (route_try_needs_next_transaction(&t->mail, r) || attempt_is_ending(t->env)))
 		next.at = clock_unix_s(host->clock);
 	return next;
 }
@@ -292,13 +291,13 @@ static void check_outbox(void *arg)
 	struct source s;
 	struct arena arena;
 	struct failure why;
-	enum fail f = account_io_load(t->world->node.host, t->user, &s, &h, &why);
+	enum fail f = account_io_load(t->env->node.host, t->user, &s, &h, &why);
 
 	arena_init(&arena);
 	if (f == FAIL_NONE)
 		f = home_read_record(h, &s, view_str(table.s), t->id, &r, &why);
 	if (f == FAIL_NONE && queue_entry_read(r, &arena, &e))
-		f = outbox_is_canceled(t->world, t->user, h, &s, &e, &c->is_canceled, &why);
+		f = outbox_is_canceled(t->env, t->user, h, &s, &e, &c->is_canceled, &why);
 	c->is_canceled |= f != FAIL_NONE;
 	arena_finish(&arena);
 	record_unref(&r);
@@ -311,7 +310,7 @@ static bool is_taken_back(struct trying *t)
 	struct outbox_check c = { .attempt = t };
 
 	if (t->entry.shown)
-		fiber_offload(t->world->jobs, 0, check_outbox, &c);
+		fiber_offload(t->env->jobs, 0, check_outbox, &c);
 	return c.is_canceled;
 }
 
@@ -322,7 +321,7 @@ static bool has_left_old_server(struct trying *t)
 
 	if (t->way.old_route.len == 0 || t->is_inside)
 		return false;
-	place = old_server_find_place(t->world->node.host, t->states->address, &t->arena);
+	place = old_server_find_place(t->env->node.host, t->states->address, &t->arena);
 	return place.route.len == 0 || place.is_switching;
 }
 
@@ -337,12 +336,12 @@ static bool may_end(void *ctx)
 	if (is_taken_back(t) || has_left_old_server(t))
 		return false;
 	if (!t->task->hold)
-		t->task->hold = t->world->node.hold(t->world->node.host, t->user);
+		t->task->hold = t->env->node.hold(t->env->node.host, t->user);
 	buf_init(&edits, RECORD_LEN_MAX);
 	for (unsigned k = 0; k < t->mail.n; k++)
 		if (t->mail.recipients[k].result == CLIENT_OPEN)
 			queue_put_dot(t->record, t->which[k], &t->states[k], t->way.route,
-				      clock_unix_s(t->world->node.host->clock), &edits);
+				      clock_unix_s(t->env->node.host->clock), &edits);
 	f = change(t, buf_view(&edits), &why);
 	buf_finish(&edits);
 	if (f != FAIL_NONE && f != FAIL_EXISTS) {
@@ -372,7 +371,7 @@ static void put_results(const struct trying *t, struct buf *edits)
 
 		if (t->mail.recipients[k].result == CLIENT_OPEN) {
 			if (t->states[k].state == QUEUE_DOT && !t->way.is_fixed)
-				queue_put_undot(t->record, i, &t->states[k], clock_unix_s(t->world->node.host->clock),
+				queue_put_undot(t->record, i, &t->states[k], clock_unix_s(t->env->node.host->clock),
 						edits);
 			continue;
 		}
@@ -392,7 +391,7 @@ static enum fail begin_to_note(struct trying *t, struct home_change *noted, stru
 		return f;
 	buf_init(edits, RECORD_LEN_MAX);
 	put_results(t, edits);
-	account_io_begin_change_entry(&t->world->node, t->user, t->id, buf_view(edits), noted);
+	account_io_begin_change_entry(&t->env->node, t->user, t->id, buf_view(edits), noted);
 	return FAIL_NONE;
 }
 
@@ -417,7 +416,7 @@ static void record_result(const struct trying *t, unsigned k)
 		buf_puts(&reason, "; the server may have the message");
 	e.reason = buf_view(&reason);
 	e.remote = t->way.server;
-	queue_trace_record(t->world->node.host, e, r->address);
+	queue_trace_record(t->env->node.host, e, r->address);
 	buf_finish(&reason);
 }
 
@@ -448,9 +447,9 @@ static void tell_result(const struct trying *t, unsigned k)
 		return;
 	}
 	if (r->result == CLIENT_ACCEPTED)
-		atomic_fetch_add(&t->world->node.host->sent.taken, 1);
+		atomic_fetch_add(&t->env->node.host->sent.taken, 1);
 	else if (r->result == CLIENT_NEVER)
-		atomic_fetch_add(&t->world->node.host->sent.refused, 1);
+		atomic_fetch_add(&t->env->node.host->sent.refused, 1);
 	log_begin(&l, r->result == CLIENT_NEVER ? LOG_WARN : LOG_INFO, events[r->result]);
 	log_view(&l, "id", t->id);
 	log_view(&l, "from", t->from);
@@ -461,9 +460,9 @@ static void tell_result(const struct trying *t, unsigned k)
 	log_end(&l);
 	record_result(t, k);
 	if (r->result == CLIENT_NEVER && r->stage == CLIENT_RCPT)
-		t->world->node.refused(t->world->node.host, t->user);
+		t->env->node.refused(t->env->node.host, t->user);
 	if (r->result != CLIENT_LATER || r->stage >= CLIENT_RCPT)
-		trace_printf(t->world->node.host->stories, t->id, "the answer for %.*s: %s", VIEW_FMT(r->address),
+		trace_printf(t->env->node.host->stories, t->id, "the answer for %.*s: %s", VIEW_FMT(r->address),
 			     r->reply);
 }
 
@@ -519,16 +518,16 @@ static void begin_trace(void *arg)
 {
 	struct trying *t = arg;
 
-	t->traced = queue_trace_begin(t->world->node.host, t->user, &t->entry, &t->arena);
+	t->traced = queue_trace_begin(t->env->node.host, t->user, &t->entry, &t->arena);
 }
 
 static enum fail post_to_webhook(struct trying *t, struct failure *why)
 {
-	struct webhook_attempt a = { .env = t->world, .account = t->user, .entry = &t->entry };
+	struct webhook_attempt a = { .env = t->env, .account = t->user, .entry = &t->entry };
 	const enum fail f = webhook_post(&a, t->mail.recipients, why);
 
 	t->way.route = WEBHOOK_ROUTE;
-	t->way.has_ended = !attempt_is_ending(t->world); /* the entry may have been held or dropped meanwhile */
+	t->way.has_ended = !attempt_is_ending(t->env); /* the entry may have been held or dropped meanwhile */
 	t->retry_after_s = a.retry_after_s;
 	return f;
 }
@@ -552,7 +551,7 @@ static void send_to_old_server(struct trying *t)
 
 static void request_arc_set(struct trying *t, struct wire_request *request)
 {
-	const struct sender_node *node = &t->world->node;
+	const struct sender_node *node = &t->env->node;
 	const struct view domain = local_sender_forwarding_domain(node->host, t->user, &t->entry, &t->arena);
 
 	if (domain.len == 0 || !node->adds_arc_sets(node->host))
@@ -565,7 +564,7 @@ static void request_arc_set(struct trying *t, struct wire_request *request)
 static enum fail send_mail(struct trying *t, struct failure *why)
 {
 	struct outgoing outgoing = {
-		.world = t->world,
+		.env = t->env,
 		.request = { .user = t->user,
 			     .id = t->id,
 			     .from = t->from,
@@ -575,9 +574,9 @@ static enum fail send_mail(struct trying *t, struct failure *why)
 		.mail = &t->mail,
 	};
 
-	if (!account_io_has_message(t->world, &t->entry))
+	if (!account_io_has_message(t->env, &t->entry))
 		return fail_with(why, FAIL_NOTFOUND, "the text of a queued message is not on this node");
-	fiber_offload(t->world->jobs, 0, begin_trace, t);
+	fiber_offload(t->env->jobs, 0, begin_trace, t);
 	if (webhook_address_is(t->domain))
 		return post_to_webhook(t, why);
 	request_arc_set(t, &outgoing.request);
@@ -613,16 +612,16 @@ static bool is_interrupted(const struct trying *t)
 	for (unsigned k = 0; k < t->mail.n; k++)
 		if (t->mail.recipients[k].result == CLIENT_ACCEPTED || t->mail.recipients[k].result == CLIENT_NEVER)
 			return false;
-	return !t->way.has_ended && attempt_is_ending(t->world);
+	return !t->way.has_ended && attempt_is_ending(t->env);
 }
 
 static enum fail begin(struct trying *t, struct failure *why)
 {
-	enum fail f = routing_cache_read(t->world, &t->notes, why);
+	enum fail f = routing_cache_read(t->env, &t->routing, why);
 
 	if (f != FAIL_NONE)
 		return f;
-	t->way = (struct route_try){ .world = t->world,
+	t->way = (struct route_try){ .env = t->env,
 				     .arena = &t->arena,
 				     .id = t->id,
 				     .domain = t->domain,
@@ -630,8 +629,8 @@ static enum fail begin(struct trying *t, struct failure *why)
 				     .may_end = may_end,
 				     .checkpoint = checkpoint,
 				     .ctx = t,
-				     .routes = &t->notes->routes,
-				     .via = &t->notes->via };
+				     .routes = &t->routing->routes,
+				     .via = &t->routing->via };
 	f = read_entry(t, choose_recipients, why);
 	if (f == FAIL_NONE)
 		make_mail(t);
@@ -644,9 +643,9 @@ void attempt_log_failure(enum fail class, const struct failure *why)
 		log_say(LOG_WARN, "sending-failed", "error", why->text, NULL);
 }
 
-bool attempt_run(const struct attempt_env *w, struct errand *task)
+bool attempt_run(const struct attempt_env *w, struct queue_task *task)
 {
-	struct trying t = { .world = w, .task = task, .user = task->user, .id = task->id, .domain = task->domain };
+	struct trying t = { .env = w, .task = task, .user = task->user, .id = task->id, .domain = task->domain };
 	struct failure why;
 	bool is_noted = false;
 	enum fail f;
@@ -665,7 +664,7 @@ bool attempt_run(const struct attempt_env *w, struct errand *task)
 	}
 	attempt_log_failure(f, &why);
 	record_unref(&t.record);
-	routing_snapshot_unref(&t.notes);
+	routing_snapshot_unref(&t.routing);
 	arena_finish(&t.arena);
 	return is_noted;
 }

@@ -9,7 +9,7 @@
 
 struct connection_pool;
 struct dead_hosts;
-struct errand;
+struct queue_task;
 struct routing_cache;
 struct outbox_index;
 struct outgoing_forms;
@@ -25,9 +25,9 @@ struct attempt_env {
 	pthread_mutex_t *lock;
 	struct route_health *health; /* under the lock */
 	struct sts_cache *policies;
-	struct connection_pool *calls;
+	struct connection_pool *pool;
 	struct dead_hosts *dead_hosts;
-	struct routing_cache *notes;
+	struct routing_cache *routing;
 	struct parsed_entries *entries;
 	struct outbox_index *outboxes;
 	struct outgoing_forms *forms;
@@ -41,7 +41,7 @@ struct attempt_env {
  * the others stay due.  Waits (lib/base/fiber.h) until the attempt ends.
  * Returns true if the outcome is being written to the account: its `outcome` has the edits, and `change` reports the
  * result.  Returns false if there is nothing to record. */
-bool attempt_run(const struct attempt_env *w, struct errand *task);
+bool attempt_run(const struct attempt_env *w, struct queue_task *task);
 /* True if this node may deliver to the recipient.  Unless it owns the message, it may only deliver to mailboxes that it
  * holds. */
 bool attempt_is_allowed(const struct attempt_env *w, const struct queue_entry *e, const struct queue_recipient *r);

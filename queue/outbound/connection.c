@@ -21,7 +21,7 @@
 #define ENDING_DOT_MS 10000 /* how long a stopping node still waits for the reply to a final dot; ours */
 
 struct call {
-	const struct connection_env *world; /* of the current message */
+	const struct connection_env *env;   /* of the current message */
 	const struct connection_plan *plan; /* of the current message */
 	struct arena arena;                 /* for what `settings` borrows */
 	struct smtp_client_settings settings;
@@ -96,10 +96,10 @@ static enum moved pull(struct call *c, struct failure *why)
  * to a final dot is still awaited for a while, because otherwise the message would be sent again. */
 static bool wait_for(struct call *c, short events, int64_t end_ms, struct failure *why)
 {
-	struct clock *clock = c->world->clock;
+	struct clock *clock = c->env->clock;
 	const int64_t left_ms = (c->last_ms ? c->last_ms : end_ms) - clock->steady_ms(clock);
 	const int error = left_ms > 0
-				  ? dial_await(c->fd, events, c->last_ms ? -1 : c->world->dial.cancel_fd, (int)left_ms)
+				  ? dial_await(c->fd, events, c->last_ms ? -1 : c->env->dial.cancel_fd, (int)left_ms)
 				  : ETIMEDOUT;
 
 	c->burst = 0;
@@ -122,10 +122,10 @@ static int64_t patience_end(struct call *c)
 
 	if (c->since_ms == 0 || progress != c->progress) {
 		c->progress = progress;
-		c->since_ms = c->world->clock->steady_ms(c->world->clock);
+		c->since_ms = c->env->clock->steady_ms(c->env->clock);
 	}
 	end_ms = c->since_ms + smtp_client_timeout_ms(c->client);
-	return c->world->deadline_ms > 0 && c->world->deadline_ms < end_ms ? c->world->deadline_ms : end_ms;
+	return c->env->deadline_ms > 0 && c->env->deadline_ms < end_ms ? c->env->deadline_ms : end_ms;
 }
 
 /* Keeps a fast server from monopolizing the loop.  Returns false as wait_for does. */
@@ -168,7 +168,7 @@ static void secure(struct call *c)
 
 	if (!c->plan->needs_tls && any.trust != TLS_AUDIT)
 		any.trust = TLS_ANY;
-	c->tls = tls_dial(c->world->tls, c->fd, &any);
+	c->tls = tls_dial(c->env->tls, c->fd, &any);
 }
 
 /* Traces how the server was authenticated, once the handshake is done. */
@@ -184,7 +184,7 @@ static void tell_tls(struct call *c)
 	if (c->told_tls || how.len == 0)
 		return;
 	c->told_tls = true;
-	trace_printf(c->world->stories, c->world->id, "encrypted, %.*s; %s", VIEW_FMT(how),
+	trace_printf(c->env->stories, c->env->id, "encrypted, %.*s; %s", VIEW_FMT(how),
 		     proofs[c->plan->needs_tls ? c->plan->tls.trust : TLS_ANY]);
 }
 
@@ -209,14 +209,14 @@ static void tell_negotiation(struct call *c)
 					 .error = "" };
 	struct sockaddr_storage source = { 0 };
 
-	if (!c->world->negotiated || c->plan->in_the_clear || (trouble && trouble->stage < CLIENT_TLS))
+	if (!c->env->negotiated || c->plan->in_the_clear || (trouble && trouble->stage < CLIENT_TLS))
 		return;
 	if (c->tls)
 		result.fault = tls_dial_fault(c->tls, &result.error);
 	if (c->tls && has_failed)
 		result.error = trouble->reply;
 	result.source = source_of(c->fd, &source);
-	c->world->negotiated(c->world->negotiated_ctx, &result);
+	c->env->negotiated(c->env->negotiated_ctx, &result);
 }
 
 /* The SMTP session. ------------------------------------------------------------------------------------------------ */
@@ -224,9 +224,9 @@ static void tell_negotiation(struct call *c)
 static bool ask_for_dot(struct call *c)
 {
 	if (!c->tls)
-		trace_printf(c->world->stories, c->world->id, "not encrypted: %s",
+		trace_printf(c->env->stories, c->env->id, "not encrypted: %s",
 			     c->plan->in_the_clear ? "the TLS handshake failed" : "the server offers no TLS");
-	return c->world->may_end(c->world->ctx);
+	return c->env->may_end(c->env->ctx);
 }
 
 /* Returns false if nothing is left to do, or the connection is lost. */
@@ -294,7 +294,7 @@ struct call *connection_open(const struct connection_env *w, const struct connec
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes));
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_max, sizeof(unsent_max));
 	c = mem_zalloc(sizeof(*c));
-	c->world = w;
+	c->env = w;
 	c->plan = plan;
 	c->fd = fd;
 	arena_init(&c->arena);
@@ -319,7 +319,7 @@ struct call *connection_open(const struct connection_env *w, const struct connec
 bool connection_send(struct call *c, const struct connection_env *w, const struct connection_plan *plan,
 		     struct smtp_client_mail *mail)
 {
-	c->world = w;
+	c->env = w;
 	c->plan = plan;
 	smtp_client_send(c->client, mail);
 	converse(c);

@@ -109,7 +109,7 @@ static void note_session(struct direct *d, struct view host)
 	const struct smtp_client_recipient *r = furthest(d->way->mail);
 	struct smtp_client_trouble trouble = trouble_of(r);
 
-	dead_hosts_note(d->way->world->dead_hosts, host, is_host_dead(r) ? &trouble : NULL);
+	dead_hosts_note(d->way->env->dead_hosts, host, is_host_dead(r) ? &trouble : NULL);
 	d->sessions += r->stage >= CLIENT_MAIL;
 	d->is_sender_accepted |= r->stage > CLIENT_MAIL;
 	if (route_try_is_sender_refused(r))
@@ -128,7 +128,7 @@ static void try_address(struct direct *d, const struct mx_host *h, struct view a
 
 	(void)snprintf(host, sizeof(host), "%.*s %s", VIEW_FMT(h->name), plan.to.text);
 	route_try_trace(w, "mail server: ", h->name);
-	if (dead_hosts_find(w->world->dead_hosts, view_str(host), w->retried_s, &failure)) {
+	if (dead_hosts_find(w->env->dead_hosts, view_str(host), w->retried_s, &failure)) {
 		route_try_trace(w, "skipped, because it failed in the last minutes: ", view_str(plan.to.text));
 		smtp_client_settle(w->mail, CLIENT_LATER, failure.stage, failure.reply);
 		return;
@@ -167,7 +167,7 @@ static enum fail apply_sts(struct direct *d, struct mx_hosts *t, struct failure 
 	struct tls_destination *to = &d->destination;
 	enum fail f;
 
-	to->domain = sts_cache_find(d->way->world, d->way->domain, d->way->arena, &to->sts);
+	to->domain = sts_cache_find(d->way->env, d->way->domain, d->way->arena, &to->sts);
 	for (size_t i = 0; i < t->n && to->sts.mode == STS_TESTING; i++)
 		if (t->hosts[i].tls.trust == TLS_ANY)
 			t->hosts[i].tls.trust = TLS_AUDIT;
@@ -181,11 +181,11 @@ static enum fail apply_sts(struct direct *d, struct mx_hosts *t, struct failure 
 static enum fail find_hosts(struct direct *d, struct mx_hosts *out, struct failure *why)
 {
 	struct route_try *w = d->way;
-	struct view own = view_str(w->world->node.hostname);
-	struct mx_env world = {
-		.ask = ask, .ctx = w->world->node.dns, .rng = w->world->node.host->rng, .own = &own, .n_own = 1
+	struct view own = view_str(w->env->node.hostname);
+	struct mx_env env = {
+		.ask = ask, .ctx = w->env->node.dns, .rng = w->env->node.host->rng, .own = &own, .n_own = 1
 	};
-	enum fail f = mx_find(&world, w->domain, w->arena, out, why);
+	enum fail f = mx_find(&env, w->domain, w->arena, out, why);
 
 	if (f != FAIL_NONE)
 		return f;
@@ -211,7 +211,7 @@ void direct_send(struct route_try *w, const struct connection_env *calls)
 	struct connection_env counted = *calls;
 	struct direct d = { .way = w,
 			    .calls = &counted,
-			    .destination = { .env = w->world },
+			    .destination = { .env = w->env },
 			    .deferrals = arena_alloc(w->arena, w->mail->n * sizeof(d.deferrals[0])) };
 	struct mx_hosts target;
 	struct failure why;

@@ -107,7 +107,7 @@ static void deliver(struct route_try *w, struct smtp_delivery *d)
 
 	w->has_ended = w->may_end(w->ctx);
 	if (w->has_ended)
-		w->world->node.deliver(w->world->node.host, d);
+		w->env->node.deliver(w->env->node.host, d);
 	for (unsigned i = 0; i < m->n; i++)
 		if (w->has_ended)
 			note_result(&d->recipients[i], d->notice != NULL, &m->recipients[i]);
@@ -139,12 +139,12 @@ void local_send(struct route_try *w)
 		(void)snprintf(d.auth_results, sizeof(d.auth_results), "%.*s", VIEW_FMT(o->request.auth_results));
 	for (unsigned i = 0; i < d.n; i++)
 		d.recipients[i] = (struct smtp_recipient){ .address = w->mail->recipients[i].address };
-	slots_take(w->world->local_deliveries, 1);
-	o->result = sized_job_run(&job, w->world, &o->why);
+	slots_take(w->env->local_deliveries, 1);
+	o->result = sized_job_run(&job, w->env, &o->why);
 	if (o->result == FAIL_NONE)
 		deliver(w, &d);
 	blob_unref(&d.message);
-	slots_release(w->world->local_deliveries, 1);
+	slots_release(w->env->local_deliveries, 1);
 }
 
 /* Spooled mail. ---------------------------------------------------------------------------------------------------- */
@@ -167,7 +167,7 @@ static void deliver_spooled(struct route_try *w, struct delivery_envelope *e, un
 		w->mail->recipients->result = CLIENT_LATER;
 		return;
 	}
-	w->world->node.deliver_envelope(w->world->node.host, e);
+	w->env->node.deliver_envelope(w->env->node.host, e);
 	for (struct smtp_recipient *r = worst; r < e->delivery.recipients + e->delivery.n; r++)
 		if (r->result != FAIL_NONE && (worst->result == FAIL_NONE || worst->result == FAIL_REFUSED))
 			worst = r;
@@ -190,10 +190,10 @@ void local_send_spooled(struct route_try *w, const struct queue_entry *entry, un
 	o->result = spool_read_envelope(entry, w->arena, &e, &o->why);
 	if (o->result != FAIL_NONE)
 		return;
-	slots_take(w->world->local_deliveries, 1);
-	o->result = sized_job_run(&job, w->world, &o->why);
+	slots_take(w->env->local_deliveries, 1);
+	o->result = sized_job_run(&job, w->env, &o->why);
 	if (o->result == FAIL_NONE)
 		deliver_spooled(w, &e, tries);
 	blob_unref(&e.delivery.message);
-	slots_release(w->world->local_deliveries, 1);
+	slots_release(w->env->local_deliveries, 1);
 }

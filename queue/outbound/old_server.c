@@ -108,35 +108,35 @@ static bool is_fault_of_route(const struct smtp_client_recipient *r, struct view
 	       why.cause == REASON_TLS || view_equal(why.answer.status, VIEW("4.4.6"));
 }
 
-static void ask_route(const struct attempt_env *world, const struct route *route, int64_t deadline_ms,
+static void ask_route(const struct attempt_env *env, const struct route *route, int64_t deadline_ms,
 		      struct smtp_client_recipient *r)
 {
-	struct connection_env env = route_try_connection_env(world, VIEW("callout"));
+	struct connection_env calls = route_try_connection_env(env, VIEW("callout"));
 	struct connection_plan plan = route_try_plan(route);
 	bool has_failed;
 
-	env.deadline_ms = deadline_ms;
-	ask(&env, &plan, r);
+	calls.deadline_ms = deadline_ms;
+	ask(&calls, &plan, r);
 	if (r->stage == CLIENT_TLS && !plan.needs_tls) { /* as route_try_send_to does */
 		plan.in_the_clear = true;
-		ask(&env, &plan, r);
+		ask(&calls, &plan, r);
 	}
 	has_failed = is_fault_of_route(r, route->name);
 	if (has_failed)
 		r->result = CLIENT_LATER;
-	route_try_note_relay(world, route->name, r->stage, has_failed ? r->reply : NULL);
+	route_try_note_relay(env, route->name, r->stage, has_failed ? r->reply : NULL);
 }
 
 void old_server_call_out(struct sender *s, struct view route, int64_t deadline_ms, struct smtp_client_recipient *r)
 {
-	const struct attempt_env *world = sender_attempt_env(s);
+	const struct attempt_env *env = sender_attempt_env(s);
 	struct record *record = NULL;
 	struct failure why;
 	struct route relay;
 
-	if (account_io_await_record(world, CLUSTER_HOME, ROUTES_TABLE, route, &record, &why) == FAIL_NONE &&
+	if (account_io_await_record(env, CLUSTER_HOME, ROUTES_TABLE, route, &record, &why) == FAIL_NONE &&
 	    route_read(record, &relay))
-		ask_route(world, &relay, deadline_ms, r);
+		ask_route(env, &relay, deadline_ms, r);
 	else
 		defer(r, "the route to the old server is missing or cannot be read");
 	record_unref(&record);

@@ -52,14 +52,14 @@ static void put_key(const struct wire_request *r, struct buf *key)
 /* Called with the lock held; releases it temporarily.  Takes `key`. */
 static struct shared_form *make_form(const struct outgoing *o, struct buf *key)
 {
-	struct outgoing_forms *forms = o->world->forms;
+	struct outgoing_forms *forms = o->env->forms;
 	struct shared_form *form = mem_alloc(sizeof(*form));
 
 	*form = (struct shared_form){ .key = *key, .refs = 1 };
 	buf_init(key, 0);
 	HASH_ADD_KEYPTR(hh, forms->all, form->key.at, form->key.len, form);
 	pthread_mutex_unlock(&forms->lock);
-	form->result = wire_form_init(&form->wire, o->world, &o->request, &form->why);
+	form->result = wire_form_init(&form->wire, o->env, &o->request, &form->why);
 	pthread_mutex_lock(&forms->lock);
 	form->is_made = true;
 	fiber_cond_broadcast(&form->made);
@@ -68,7 +68,7 @@ static struct shared_form *make_form(const struct outgoing *o, struct buf *key)
 
 static struct shared_form *share_form(const struct outgoing *o)
 {
-	struct outgoing_forms *forms = o->world->forms;
+	struct outgoing_forms *forms = o->env->forms;
 	struct shared_form *form;
 	struct buf key;
 
@@ -113,7 +113,7 @@ void outgoing_release(struct outgoing *o)
 	o->mail->message = VIEW_NONE;
 	o->mail->unloaded_len = 0;
 	o->mail->reverse_path = o->request.from;
-	unref_form(o->world, &o->form);
+	unref_form(o->env, &o->form);
 }
 
 /* For the SMTP client. --------------------------------------------------------------------------------------------- */
@@ -153,7 +153,7 @@ static bool read_part(void *ctx, size_t offset, struct buf *out)
 {
 	struct outgoing *o = ctx;
 
-	o->result = transit_text_read(&o->form->wire.text, o->world, offset, out, &o->why);
+	o->result = transit_text_read(&o->form->wire.text, o->env, offset, out, &o->why);
 	return o->result == FAIL_NONE;
 }
 

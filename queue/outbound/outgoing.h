@@ -15,7 +15,7 @@ struct outgoing_forms *outgoing_forms_create(void);
 void outgoing_forms_destroy(struct outgoing_forms **forms);
 
 struct outgoing {
-	const struct attempt_env *world;
+	const struct attempt_env *env;
 	struct wire_request request; /* its provider is that of the current route */
 	bool may_need_utf8;          /* the message was submitted with SMTPUTF8 */
 	struct smtp_client_mail *mail;

@@ -19,7 +19,7 @@ enum verdict {
 
 void route_try_trace(const struct route_try *w, const char *what, struct view about)
 {
-	trace_printf(w->world->node.host->stories, w->id, "%s%.*s", what, VIEW_FMT(about));
+	trace_printf(w->env->node.host->stories, w->id, "%s%.*s", what, VIEW_FMT(about));
 }
 
 enum answer_stage route_try_stage(enum smtp_client_stage stage)
@@ -101,7 +101,7 @@ bool route_try_reopen(struct route_try *w,
 	const char *said = NULL;
 	unsigned open = 0;
 
-	if (w->is_over || w->outgoing->result != FAIL_NONE || attempt_is_ending(w->world))
+	if (w->is_over || w->outgoing->result != FAIL_NONE || attempt_is_ending(w->env))
 		return false;
 	for (unsigned i = 0; i < m->n; i++) {
 		if (!goes_on(w, &m->recipients[i]))
@@ -131,10 +131,10 @@ static bool lacks_tls(const struct route_try *w, const struct smtp_client_recipi
 void route_try_send_to(struct route_try *w, const struct connection_env *calls, struct connection_plan *plan)
 {
 	w->server = arena_copy(w->arena, view_str(plan->to.text));
-	pool_send(w->world->calls, calls, plan, w->mail);
+	pool_send(w->env->pool, calls, plan, w->mail);
 	if (!plan->needs_tls && route_try_reopen(w, lacks_tls)) {
 		plan->in_the_clear = true;
-		pool_send(w->world->calls, calls, plan, w->mail);
+		pool_send(w->env->pool, calls, plan, w->mail);
 	}
 	outgoing_release(w->outgoing);
 }
@@ -198,7 +198,7 @@ static void send_by_relay(struct route_try *w, const struct connection_env *call
 		smtp_client_settle(w->mail, CLIENT_NEVER, CLIENT_MAIL, why.text);
 }
 
-void route_try_note_relay(const struct attempt_env *world, struct view relay, enum smtp_client_stage stage,
+void route_try_note_relay(const struct attempt_env *env, struct view relay, enum smtp_client_stage stage,
 			  const char *failure)
 {
 	struct reason why;
@@ -208,9 +208,9 @@ void route_try_note_relay(const struct attempt_env *world, struct view relay, en
 		reason_find(view_str(failure), route_try_stage(stage), relay, &why);
 		class = stage == CLIENT_AUTH && why.cause != REASON_THROTTLED ? FAIL_REFUSED : FAIL_LATER;
 	}
-	pthread_mutex_lock(world->lock);
-	route_note_outcome(world->health, relay, class, failure);
-	pthread_mutex_unlock(world->lock);
+	pthread_mutex_lock(env->lock);
+	route_note_outcome(env->health, relay, class, failure);
+	pthread_mutex_unlock(env->lock);
 }
 
 /* Routes. ---------------------------------------------------------------------------------------------------------- */
@@ -280,7 +280,7 @@ static enum verdict judge_route(const struct route_try *w, const struct smtp_cli
 /* A relay that rejects one message stays healthy.  A domain that rejects our address does not. */
 static void note_health(struct route_try *w, int64_t began_ms)
 {
-	struct clock *clock = w->world->node.host->clock;
+	struct clock *clock = w->env->node.host->clock;
 	const struct smtp_client_recipient *r = NULL;
 	enum verdict verdict = judge_route(w, &r);
 	int64_t now = clock->steady_ms(clock);
@@ -288,13 +288,13 @@ static void note_health(struct route_try *w, int64_t began_ms)
 	if (!r || (route_is_relay(w->route) && verdict == VERDICT_REFUSED))
 		return;
 	if (route_is_relay(w->route))
-		route_try_note_relay(w->world, w->route, r->stage, verdict == VERDICT_FINAL ? NULL : r->reply);
-	pthread_mutex_lock(w->world->lock);
+		route_try_note_relay(w->env, w->route, r->stage, verdict == VERDICT_FINAL ? NULL : r->reply);
+	pthread_mutex_lock(w->env->lock);
 	if (verdict == VERDICT_FINAL)
-		route_note_sent(w->world->health, w->route, w->domain, now - began_ms);
+		route_note_sent(w->env->health, w->route, w->domain, now - began_ms);
 	else
-		route_note_failed(w->world->health, w->route, w->domain, now);
-	pthread_mutex_unlock(w->world->lock);
+		route_note_failed(w->env->health, w->route, w->domain, now);
+	pthread_mutex_unlock(w->env->lock);
 }
 
 static bool needs_next_route(const struct route_try *w, const struct smtp_client_recipient *r)
@@ -325,7 +325,7 @@ static void conclude(struct route_try *w, bool is_route_left)
 /* One route after the other, within one attempt. */
 static void try_routes(struct route_try *w, const struct connection_env *calls)
 {
-	struct clock *clock = w->world->node.host->clock;
+	struct clock *clock = w->env->node.host->clock;
 	struct via via = via_of(w);
 	struct view routes[VIA_ROUTES_MAX];
 	unsigned n, tried = 0;
@@ -333,9 +333,9 @@ static void try_routes(struct route_try *w, const struct connection_env *calls)
 
 	if (w->sender_rule && view_equal(via.domain, w->sender_rule->name))
 		route_try_trace(w, "rule: mail from ", via.domain);
-	pthread_mutex_lock(w->world->lock);
-	n = route_choose(&via, w->domain, w->world->health, clock->steady_ms(clock), w->world->node.host->rng, routes);
-	pthread_mutex_unlock(w->world->lock);
+	pthread_mutex_lock(w->env->lock);
+	n = route_choose(&via, w->domain, w->env->health, clock->steady_ms(clock), w->env->node.host->rng, routes);
+	pthread_mutex_unlock(w->env->lock);
 	if (w->is_fixed) { /* (Q2) */
 		routes[0] = w->route;
 		n = via.n = 1;
@@ -362,21 +362,21 @@ static bool may_end(void *ctx)
 	return w->has_ended;
 }
 
-struct connection_env route_try_connection_env(const struct attempt_env *world, struct view id)
+struct connection_env route_try_connection_env(const struct attempt_env *env, struct view id)
 {
-	return (struct connection_env){ .hostname = world->node.hostname,
-					.clock = world->node.host->clock,
-					.tls = world->tls,
-					.dial = { .dns = world->node.host->dns.n_servers ? world->node.dns : NULL,
-						  .versions = world->node.ip_versions(world->node.host),
-						  .cancel_fd = world->ending },
-					.stories = world->node.host->stories,
+	return (struct connection_env){ .hostname = env->node.hostname,
+					.clock = env->node.host->clock,
+					.tls = env->tls,
+					.dial = { .dns = env->node.host->dns.n_servers ? env->node.dns : NULL,
+						  .versions = env->node.ip_versions(env->node.host),
+						  .cancel_fd = env->ending },
+					.stories = env->node.host->stories,
 					.id = id };
 }
 
 void route_try_run(struct route_try *w)
 {
-	struct connection_env calls = route_try_connection_env(w->world, w->id);
+	struct connection_env calls = route_try_connection_env(w->env, w->id);
 
 	calls.may_end = may_end;
 	calls.ctx = w;

@@ -13,7 +13,7 @@
 #include "queue/route.h"
 
 struct route_try {
-	const struct attempt_env *world;
+	const struct attempt_env *env;
 	struct arena *arena;
 	struct view id, domain;             /* of the message, and of its recipients */
 	bool is_proven, is_forged, is_junk; /* as in struct smtp_delivery */
@@ -49,12 +49,12 @@ bool route_try_needs_next_transaction(const struct smtp_client_mail *m, const st
 enum answer_stage route_try_stage(enum smtp_client_stage stage);
 
 /* Returns the environment for this node's connections; `id` names the trace for their events. */
-struct connection_env route_try_connection_env(const struct attempt_env *world, struct view id);
+struct connection_env route_try_connection_env(const struct attempt_env *env, struct view id);
 /* Returns the plan for connecting to a relay; it borrows from `route`. */
 struct connection_plan route_try_plan(const struct route *route);
 /* Records the outcome of using a relay, for sender_check_route: `failure` at `stage`, or success if `failure` is
  * NULL. */
-void route_try_note_relay(const struct attempt_env *world, struct view relay, enum smtp_client_stage stage,
+void route_try_note_relay(const struct attempt_env *env, struct view relay, enum smtp_client_stage stage,
 			  const char *failure);
 
 /* For queue/outbound/direct.c. */

@@ -133,7 +133,7 @@ static void read_state(void *arg)
 /* Called with the lock held; releases it temporarily. */
 static enum fail update(const struct attempt_env *env, const struct oid *commit, struct failure *why)
 {
-	struct routing_cache *r = env->notes;
+	struct routing_cache *r = env->routing;
 	struct routing_update u = { .store = env->node.host->store, .commit = *commit, .old = r->newest, .why = why };
 
 	r->is_updating = true;
@@ -165,7 +165,7 @@ static struct oid latest_commit(const struct attempt_env *env)
 /* The account may change faster than it is read.  Any update that began after this call is recent enough. */
 enum fail routing_cache_read(const struct attempt_env *env, struct routing_snapshot **out, struct failure *why)
 {
-	struct routing_cache *r = env->notes;
+	struct routing_cache *r = env->routing;
 	struct oid commit;
 	uint64_t enough;
 	enum fail f = FAIL_NONE;

@@ -14,7 +14,7 @@ struct destination {
 	struct destination *prev, *next;
 	struct destination **list;     /* the one of the run queue that it is in; NULL: it has no task that may start */
 	struct message_share *message; /* the owner of `list`, if that is a message */
-	struct errand *pending;
+	struct queue_task *pending;
 	unsigned running;
 	UT_hash_handle hh;
 	size_t len;
@@ -34,7 +34,7 @@ struct message_share {
 /* Exists while the account has attempts in progress. */
 struct account_share {
 	unsigned running;
-	struct errand *parked; /* attempts that (A3) has kept from starting */
+	struct queue_task *parked; /* attempts that (A3) has kept from starting */
 	UT_hash_handle hh;
 	uint8_t user[];
 };
@@ -43,7 +43,7 @@ struct runqueue {
 	struct runqueue_owner owner;
 	pthread_mutex_t lock;
 	pthread_cond_t quiet;
-	struct errand *all;               /* by user, message and domain, until they end */
+	struct queue_task *all;           /* by user, message and domain, until they end */
 	struct destination *destinations; /* by domain, while they have tasks */
 	struct message_share *messages;   /* by key */
 	/* Messages with idle destinations: those that have not started an attempt, and those that have. */
@@ -88,7 +88,7 @@ static struct account_share *find_share(struct runqueue *l, struct view user)
 	return a;
 }
 
-static void attach_message(struct runqueue *l, struct errand *e)
+static void attach_message(struct runqueue *l, struct queue_task *e)
 {
 	const size_t len = e->user.len + 1 + e->id.len;
 
@@ -196,7 +196,7 @@ static struct destination *next_destination(const struct runqueue *l)
 	return l->attempts < l->owner.attempts_max / 2 ? l->busy : NULL; /* (A2) */
 }
 
-static void start(struct runqueue *l, struct errand *e, struct destination *to, struct account_share *share)
+static void start(struct runqueue *l, struct queue_task *e, struct destination *to, struct account_share *share)
 {
 	e->has_begun = true;
 	e->to = to;
@@ -218,7 +218,7 @@ static void dispatch(struct runqueue *l)
 	struct destination *d;
 
 	while ((d = next_destination(l))) {
-		struct errand *e = d->pending;
+		struct queue_task *e = d->pending;
 		struct account_share *share = d->len > 0 ? find_share(l, e->user) : NULL;
 
 		DL_DELETE(d->pending, e);
@@ -231,7 +231,7 @@ static void dispatch(struct runqueue *l)
 	}
 }
 
-static void put_last(struct runqueue *l, struct errand *e)
+static void put_last(struct runqueue *l, struct queue_task *e)
 {
 	struct destination *d = find_destination(l, e->domain);
 
@@ -245,7 +245,7 @@ static void release_share(struct runqueue *l, struct account_share *a)
 	l->attempts--;
 	a->running--;
 	while (a->parked && !is_exhausted(l, a)) {
-		struct errand *e = a->parked;
+		struct queue_task *e = a->parked;
 
 		DL_DELETE(a->parked, e);
 		put_last(l, e);
@@ -259,9 +259,9 @@ static void release_share(struct runqueue *l, struct account_share *a)
 /* Tasks. ----------------------------------------------------------------------------------------------------------- */
 
 /* `text` is the hash key: user, message id, and domain in lower case. */
-static struct errand *make_errand(struct view user, struct view id, struct view domain, size_t *len)
+static struct queue_task *make_task(struct view user, struct view id, struct view domain, size_t *len)
 {
-	struct errand *e;
+	struct queue_task *e;
 	uint8_t *at;
 
 	*len = user.len + id.len + domain.len + 2;
@@ -279,7 +279,7 @@ static struct errand *make_errand(struct view user, struct view id, struct view 
 	return e;
 }
 
-static void free_errand(struct errand *e)
+static void free_task(struct queue_task *e)
 {
 	buf_finish(&e->outcome);
 	mem_free(e);
@@ -288,14 +288,14 @@ static void free_errand(struct errand *e)
 bool runqueue_add(struct runqueue *l, struct view user, struct view id, struct view domain)
 {
 	size_t len;
-	struct errand *e = make_errand(user, id, domain, &len), *same;
+	struct queue_task *e = make_task(user, id, domain, &len), *same;
 	bool is_late;
 
 	pthread_mutex_lock(&l->lock);
 	HASH_FIND(hh, l->all, e->text, len, same);
 	is_late = same && same->has_begun;
 	if (same || l->ending) {
-		free_errand(e);
+		free_task(e);
 	} else {
 		e->ctx = l->owner.ctx;
 		e->queue = l;
@@ -310,37 +310,37 @@ bool runqueue_add(struct runqueue *l, struct view user, struct view id, struct v
 bool runqueue_is_running(struct runqueue *l, struct view user, struct view id, struct view domain)
 {
 	size_t len;
-	struct errand *key = make_errand(user, id, domain, &len), *e;
+	struct queue_task *key = make_task(user, id, domain, &len), *e;
 	bool is_running;
 
 	pthread_mutex_lock(&l->lock);
 	HASH_FIND(hh, l->all, key->text, len, e);
 	is_running = e && e->has_begun;
 	pthread_mutex_unlock(&l->lock);
-	free_errand(key);
+	free_task(key);
 	return is_running;
 }
 
 bool runqueue_has_message(struct runqueue *l, struct view user, struct view id)
 {
 	size_t len;
-	struct errand *key = make_errand(user, id, VIEW_NONE, &len);
+	struct queue_task *key = make_task(user, id, VIEW_NONE, &len);
 	struct message_share *m;
 
 	pthread_mutex_lock(&l->lock);
 	HASH_FIND(hh, l->messages, key->text, len - 1, m);
 	pthread_mutex_unlock(&l->lock);
-	free_errand(key);
+	free_task(key);
 	return m != NULL;
 }
 
-static void end_hold(const struct runqueue *l, struct errand *e)
+static void end_hold(const struct runqueue *l, struct queue_task *e)
 {
 	if (e->hold)
 		l->owner.end_hold(&e->hold);
 }
 
-void runqueue_end(struct runqueue *l, struct errand *e)
+void runqueue_end(struct runqueue *l, struct queue_task *e)
 {
 	end_hold(l, e);
 	pthread_mutex_lock(&l->lock);
@@ -349,10 +349,10 @@ void runqueue_end(struct runqueue *l, struct errand *e)
 	if (!l->all)
 		pthread_cond_signal(&l->quiet);
 	pthread_mutex_unlock(&l->lock);
-	free_errand(e);
+	free_task(e);
 }
 
-void runqueue_again(struct runqueue *l, struct errand *e)
+void runqueue_again(struct runqueue *l, struct queue_task *e)
 {
 	bool ending;
 
@@ -370,7 +370,7 @@ void runqueue_again(struct runqueue *l, struct errand *e)
 /* The task may be freed or requeued before `run` returns. */
 static void run_task(void *arg)
 {
-	struct errand *e = arg;
+	struct queue_task *e = arg;
 	struct runqueue *l = e->queue;
 	struct destination *to = e->to;
 	struct account_share *share = e->share;
@@ -405,16 +405,16 @@ struct runqueue *runqueue_create(const struct runqueue_owner *owner)
 	return l;
 }
 
-static void discard(struct runqueue *l, struct errand **tasks)
+static void discard(struct runqueue *l, struct queue_task **tasks)
 {
-	struct errand *e, *next;
+	struct queue_task *e, *next;
 
 	DL_FOREACH_SAFE(*tasks, e, next) {
 		assert(l->all); /* it contains at least this task */
 		HASH_DEL(l->all, e);
 		detach_message(l, e->message);
 		end_hold(l, e);
-		free_errand(e);
+		free_task(e);
 	}
 	*tasks = NULL;
 }

@@ -24,7 +24,7 @@
 #define RUNQUEUE_NO_DOMAIN_MAX  16u /* without a destination; they do not count as attempts */
 
 /* A task: one message of one user, and one destination, which is a domain or empty. */
-struct errand {
+struct queue_task {
 	struct view user, id, domain;
 	void *ctx;                 /* the owner's */
 	struct home_change change; /* for the owner's use */
@@ -32,7 +32,7 @@ struct errand {
 	struct account_hold *hold; /* from the final dot on, so that the outcome can be recorded; or NULL */
 
 	/* Private. */
-	struct errand *prev, *next;
+	struct queue_task *prev, *next;
 	struct runqueue *queue;
 	struct message_share *message;
 	struct destination *to;      /* while it runs */
@@ -44,7 +44,7 @@ struct errand {
 
 struct runqueue_owner {
 	/* Runs a task in a fiber.  The owner calls runqueue_end for it then or later, on any thread. */
-	void (*run)(void *ctx, struct errand *e);
+	void (*run)(void *ctx, struct queue_task *e);
 	/* (A5) Waits briefly in an attempt's fiber, before the attempt counts as started.  May be NULL. */
 	void (*pace)(void *ctx);
 	/* Ends the `hold` of a task that ends. */
@@ -70,8 +70,8 @@ bool runqueue_add(struct runqueue *l, struct view user, struct view id, struct v
 bool runqueue_is_running(struct runqueue *l, struct view user, struct view id, struct view domain);
 /* True if the message has any task.  Does not block. */
 bool runqueue_has_message(struct runqueue *l, struct view user, struct view id);
-void runqueue_end(struct runqueue *l, struct errand *e);
+void runqueue_end(struct runqueue *l, struct queue_task *e);
 /* Requeues the task unchanged, unless the run queue is stopping.  Call it instead of runqueue_end. */
-void runqueue_again(struct runqueue *l, struct errand *e);
+void runqueue_again(struct runqueue *l, struct queue_task *e);
 
 #endif

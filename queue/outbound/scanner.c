@@ -34,9 +34,9 @@
 #define RETRY_MS       5000  /* after an account could not be read or changed */
 
 struct queue_scanner {
-	const struct attempt_env *world;
-	struct runqueue *lineup;
-	struct missed_states *passed;
+	const struct attempt_env *env;
+	struct runqueue *tasks;
+	struct missed_states *missed;
 	int64_t started_ms; /* steady */
 	struct ownership_view view;
 	int64_t view_ends_ms; /* steady */
@@ -77,16 +77,16 @@ static void soonest(int64_t *at, int64_t other)
 static enum fail take_entry(struct looking *l, const struct record *r, const struct queue_entry *e, struct failure *why)
 {
 	const char *meaning = e->owner.len > 0 ? "the sending node is gone" : "the accepting node does not send mail";
-	const enum fail f = handover_take(&l->scanner->world->node, l->user, r, e, l->now_s, meaning, why);
+	const enum fail f = handover_take(&l->scanner->env->node, l->user, r, e, l->now_s, meaning, why);
 
 	return f == FAIL_EXISTS ? FAIL_NONE : f;
 }
 
 /* A change triggers a scan anyway, but a task that has already started may end without a change, so this also schedules
  * one. */
-static void begin_errand(struct looking *l, const struct queue_entry *e, struct view domain)
+static void begin_task(struct looking *l, const struct queue_entry *e, struct view domain)
 {
-	bool knows = runqueue_add(l->scanner->lineup, l->user, e->id, domain);
+	bool knows = runqueue_add(l->scanner->tasks, l->user, e->id, domain);
 
 	soonest(&l->due_s, l->now_s + (knows ? LOOK_MS / 1000 : 1));
 }
@@ -97,11 +97,10 @@ static void send_entry(struct looking *l, const struct queue_entry *e)
 		const struct queue_recipient *r = &e->to[i];
 		int64_t due = queue_due(r, l->now_s);
 
-		if ((r->state != QUEUE_PENDING && r->state != QUEUE_DOT) ||
-		    !attempt_is_allowed(l->scanner->world, e, r))
+		if ((r->state != QUEUE_PENDING && r->state != QUEUE_DOT) || !attempt_is_allowed(l->scanner->env, e, r))
 			continue;
 		if (due <= l->now_s)
-			begin_errand(l, e, attempt_destination(r->address));
+			begin_task(l, e, attempt_destination(r->address));
 		else
 			soonest(&l->due_s, due);
 		if (r->state == QUEUE_DOT && !queue_is_in_doubt(r, l->now_s))
@@ -127,12 +126,12 @@ static enum fail drop_entry(struct looking *l, const struct record *r, const str
 		else if (apart && (e->to[i].state == QUEUE_PENDING || e->to[i].state == QUEUE_HELD))
 			queue_put_apart(i, APART_DROPPED, &edits);
 	table_put_edit(&edits, '-', "shown", VIEW("yes"));
-	f = account_io_change_entry(&l->scanner->world->node, l->user, e->id, buf_view(&edits), why);
+	f = account_io_change_entry(&l->scanner->env->node, l->user, e->id, buf_view(&edits), why);
 	buf_finish(&edits);
 	if (f == FAIL_NONE)
-		queue_trace_dropped(l->scanner->world->node.host, l->user, e, "its sender removed it from Outbox");
+		queue_trace_dropped(l->scanner->env->node.host, l->user, e, "its sender removed it from Outbox");
 	if (f == FAIL_NONE && apart)
-		return dsn_send_cancel_pending(&l->scanner->world->node, l->user, e, why);
+		return dsn_send_cancel_pending(&l->scanner->env->node, l->user, e, why);
 	return f == FAIL_EXISTS ? FAIL_NONE : f;
 }
 
@@ -147,7 +146,7 @@ static bool obey_recall(struct looking *l, const struct record *r, const struct 
 	queue_put_recalled(r, e, l->now_s, &edits);
 	any = edits.len > 0;
 	if (any)
-		*f = account_io_change_entry(&l->scanner->world->node, l->user, e->id, buf_view(&edits), why);
+		*f = account_io_change_entry(&l->scanner->env->node, l->user, e->id, buf_view(&edits), why);
 	if (*f == FAIL_EXISTS)
 		*f = FAIL_NONE;
 	buf_finish(&edits);
@@ -183,7 +182,7 @@ static bool list_for_erasure(struct looking *l, const struct queue_entry *e)
 		l->erasure_capacity = spool_erasure_capacity(l->home, l->source);
 	if (l->erasure_capacity == 0)
 		return false;
-	f = spool_list_for_erasure(l->scanner->world->node.host, e, &why);
+	f = spool_list_for_erasure(l->scanner->env->node.host, e, &why);
 	attempt_log_failure(f, &why);
 	l->erasure_capacity = f == FAIL_NONE ? l->erasure_capacity - 1 : 0;
 	return f == FAIL_NONE;
@@ -193,7 +192,7 @@ static bool list_for_erasure(struct looking *l, const struct queue_entry *e)
 static void end_entry(struct looking *l, const struct record *r, const struct queue_entry *e)
 {
 	bool is_apart = l->scanner->view.is_apart;
-	bool stays = is_apart || clock_trust_for_deadline(l->scanner->world->node.host->trust) < e->until;
+	bool stays = is_apart || clock_trust_for_deadline(l->scanner->env->node.host->trust) < e->until;
 	struct home_change *c;
 	struct buf edits;
 
@@ -207,7 +206,7 @@ static void end_entry(struct looking *l, const struct record *r, const struct qu
 	buf_init(&edits, RECORD_LEN_MAX);
 	if (stays && !oid_is_none(&e->blob))
 		put_end(l, r, e, &edits);
-	account_io_begin_change_entry(&l->scanner->world->node, l->user, e->id, buf_view(&edits), c);
+	account_io_begin_change_entry(&l->scanner->env->node, l->user, e->id, buf_view(&edits), c);
 	buf_finish(&edits);
 }
 
@@ -227,7 +226,7 @@ static bool await_news(struct looking *l)
 static enum fail tend_entry(struct looking *l, const struct record *r, const struct queue_entry *e, struct failure *why)
 {
 	bool taken;
-	enum fail f = outbox_is_canceled(l->scanner->world, l->user, l->home, l->source, e, &taken, why);
+	enum fail f = outbox_is_canceled(l->scanner->env, l->user, l->home, l->source, e, &taken, why);
 
 	if (f != FAIL_NONE)
 		return f;
@@ -238,7 +237,7 @@ static enum fail tend_entry(struct looking *l, const struct record *r, const str
 	if (!e->filed && l->now_s < queue_since(e) + COPY_WAIT_S)
 		soonest(&l->due_s, queue_since(e) + COPY_WAIT_S);
 	if (housekeeping_is_due(l->user, e, l->now_s) || (dsn_awaits_recall(e) && await_news(l)))
-		begin_errand(l, e, VIEW_NONE);
+		begin_task(l, e, VIEW_NONE);
 	if (outbox_is_due(l->user, e, l->now_s)) {
 		int64_t due_s = queue_entry_due(e, l->now_s);
 
@@ -259,7 +258,7 @@ static bool wants_handover(const struct looking *l, const struct queue_entry *e)
 	const struct ownership_view *v = &l->scanner->view;
 
 	return l->scanner->has_placement && v->sight.sends && v->sight.is_first && !queue_may_be_stale(e, &v->sight) &&
-	       !ownership_owner_is_away(v, e) && handover_is_due(l->scanner->world->node.host, l->user, e);
+	       !ownership_owner_is_away(v, e) && handover_is_due(l->scanner->env->node.host, l->user, e);
 }
 
 /* Handles another node's message.  That node may not know that the Outbox copy was removed here. */
@@ -274,9 +273,9 @@ static enum fail leave_entry(struct looking *l, const struct record *r, const st
 		l->has_inside |= e->to[i].state == QUEUE_PENDING && view_equal(e->to[i].route, ROUTE_LOCAL);
 	soonest(&l->due_s, l->now_s + WATCH_OTHERS_S);
 	if (wants_handover(l, e))
-		begin_errand(l, e, VIEW_NONE);
+		begin_task(l, e, VIEW_NONE);
 	if (l->outbox_changed && ownership_owner_is_away(&l->scanner->view, e))
-		f = outbox_is_canceled(l->scanner->world, l->user, l->home, l->source, e, &taken, why);
+		f = outbox_is_canceled(l->scanner->env, l->user, l->home, l->source, e, &taken, why);
 	return taken ? drop_entry(l, r, e, true, why) : f;
 }
 
@@ -294,7 +293,7 @@ static enum fail help_entry(struct looking *l, const struct record *r, const str
 static enum fail look_at_spooled(struct looking *l, const struct record *r, const struct queue_entry *e,
 				 struct failure *why)
 {
-	struct node_host *host = l->scanner->world->node.host;
+	struct node_host *host = l->scanner->env->node.host;
 	struct ownership_view *v = &l->scanner->view;
 	const struct view user = e->to->address;
 
@@ -315,9 +314,9 @@ static enum fail look_at_entry(struct looking *l, const struct record *r, struct
 	if (!queue_entry_read(r, &l->arena, &e))
 		return FAIL_NONE; /* `queue list` reports it */
 	if (e.release)
-		l->now_s = attempt_now(l->scanner->world, &e);
+		l->now_s = attempt_now(l->scanner->env, &e);
 	if (sent_copy_check_is_due(&e, l->now_s, &l->due_s) && ownership_of(&l->scanner->view, &e) == TURN_OURS)
-		(void)runqueue_add(l->scanner->lineup, l->user, e.id, VIEW_NONE);
+		(void)runqueue_add(l->scanner->tasks, l->user, e.id, VIEW_NONE);
 	/* Kept only for deduplication: any node may remove it. */
 	if (oid_is_none(&e.blob) && !dsn_has_late_recall(&e) && !dsn_awaits_recall(&e)) {
 		end_entry(l, r, &e);
@@ -330,7 +329,7 @@ static enum fail look_at_entry(struct looking *l, const struct record *r, struct
 		return leave_entry(l, r, &e, why);
 	if (oid_is_none(&e.blob)) {
 		if (dsn_has_late_recall(&e) || await_news(l))
-			begin_errand(l, &e, VIEW_NONE);
+			begin_task(l, &e, VIEW_NONE);
 		return FAIL_NONE;
 	}
 	if (turn == TURN_TAKE)
@@ -344,7 +343,7 @@ static bool is_in_outbox(const struct looking *l, const struct oid *blob)
 	struct failure why;
 	uint32_t uid;
 
-	return outbox_index_find(l->scanner->world->outboxes, l->user, l->home, l->source, blob, &uid, &why) ==
+	return outbox_index_find(l->scanner->env->outboxes, l->user, l->home, l->source, blob, &uid, &why) ==
 		       FAIL_NONE &&
 	       uid > 0;
 }
@@ -451,7 +450,7 @@ static bool is_old_copy(const struct looking *l)
 {
 	const struct queue_cluster_view *s = &l->scanner->view.sight;
 
-	return l->scanner->world->node.is_copy && !s->has_compared && (s->is_alone || s->running_s >= QUEUE_START_S);
+	return l->scanner->env->node.is_copy && !s->has_compared && (s->is_alone || s->running_s >= QUEUE_START_S);
 }
 
 static enum fail hold_old(struct looking *l, struct sending_user *u, unsigned *held, struct failure *why)
@@ -461,7 +460,7 @@ static enum fail hold_old(struct looking *l, struct sending_user *u, unsigned *h
 
 	if (u->asked_people || !is_old_copy(l))
 		return FAIL_NONE;
-	f = after_restore_hold(&l->scanner->world->node, l->user, l->home, l->source, before_s, held, why);
+	f = after_restore_hold(&l->scanner->env->node, l->user, l->home, l->source, before_s, held, why);
 	u->asked_people = f == FAIL_NONE;
 	return f;
 }
@@ -484,7 +483,7 @@ static struct oid outbox_of(struct home *h, struct source *s)
 
 static enum fail look_at_home(struct looking *l, struct sending_user *u, bool *any, struct failure *why)
 {
-	struct objstore *store = l->scanner->world->node.host->store;
+	struct objstore *store = l->scanner->env->node.host->store;
 	int64_t due_s = INT64_MAX;
 	unsigned held = 0;
 	struct home *h = NULL;
@@ -524,15 +523,15 @@ static void leave_account(struct looking *l, struct sending_user *u, bool *any)
 {
 	for (unsigned i = 0; i < QUEUE_TABLES; i++)
 		entry_cache_finish(&u->tables[i]);
-	missed_states_discard(l->scanner->passed, l->user, &u->seen);
-	*any = account_io_exists(l->scanner->world->node.host, l->user);
+	missed_states_discard(l->scanner->missed, l->user, &u->seen);
+	*any = account_io_exists(l->scanner->env->node.host, l->user);
 	l->due_s = l->now_s + WATCH_HOLDER_S;
 }
 
 static enum fail look_at_account(struct looking *l, struct sending_user *u, bool *any, struct failure *why)
 {
 	struct queue_scanner *s = l->scanner;
-	struct node_host *host = s->world->node.host;
+	struct node_host *host = s->env->node.host;
 	enum fail f;
 
 	if (sender_leaves_account(host, l->user)) {
@@ -545,7 +544,7 @@ static enum fail look_at_account(struct looking *l, struct sending_user *u, bool
 	u->directory = *directory_commit(l->directory);
 	if (s->has_placement)
 		ownership_select(&s->view, l->directory, l->user);
-	f = missed_states_scan(s->passed, &s->world->node, l->user, u->tables, &u->seen, why);
+	f = missed_states_scan(s->missed, &s->env->node, l->user, u->tables, &u->seen, why);
 	if (f == FAIL_NONE)
 		f = look_at_home(l, u, any, why);
 	directory_unref(&l->directory);
@@ -554,14 +553,14 @@ static enum fail look_at_account(struct looking *l, struct sending_user *u, bool
 
 static void look_at_nodes(struct queue_scanner *s, int64_t now_ms)
 {
-	struct node_host *host = s->world->node.host;
+	struct node_host *host = s->env->node.host;
 	struct directory *d;
 
 	if (now_ms < s->view_ends_ms)
 		return;
 	d = host->directory(host);
 	s->view.n_peers = host->peers(host, s->view.peers, PEERS_MAX);
-	s->view.sight.takeover_s = s->world->node.takeover_s(host);
+	s->view.sight.takeover_s = s->env->node.takeover_s(host);
 	ownership_update(&s->view, d, host->clock->unix_ms(host->clock), now_ms - s->started_ms);
 	s->has_placement = placement_is_used(d);
 	directory_unref(&d);
@@ -576,13 +575,13 @@ static void count_waiting(struct queue_scanner *s, struct sending_user *u)
 	for (unsigned i = 0; i < QUEUE_TABLES; i++)
 		for (size_t k = 0; k < u->tables[i].n; k++)
 			waiting += !u->tables[i].at[k].is_bare && !u->tables[i].at[k].is_left;
-	atomic_fetch_add(&s->world->node.host->sent.waiting, waiting - u->waiting); /* modulo 2^32 */
+	atomic_fetch_add(&s->env->node.host->sent.waiting, waiting - u->waiting); /* modulo 2^32 */
 	u->waiting = waiting;
 }
 
 static void free_user(struct queue_scanner *s, struct sending_user *u)
 {
-	atomic_fetch_sub(&s->world->node.host->sent.waiting, u->waiting);
+	atomic_fetch_sub(&s->env->node.host->sent.waiting, u->waiting);
 	for (unsigned i = 0; i < QUEUE_TABLES; i++)
 		entry_cache_finish(&u->tables[i]);
 	missed_states_user_finish(&u->seen);
@@ -602,7 +601,7 @@ static int64_t polling_interval_ms(const struct sending_user *u)
 int64_t queue_scanner_scan(void *ctx, struct view user, void **own)
 {
 	struct queue_scanner *s = ctx;
-	struct clock *clock = s->world->node.host->clock;
+	struct clock *clock = s->env->node.host->clock;
 	struct looking l = { .scanner = s, .user = user, .now_s = clock_unix_s(clock), .erasure_capacity = SIZE_MAX };
 	int64_t now_ms = clock->steady_ms(clock);
 	struct sending_user *u = *own ? *own : mem_zalloc(sizeof(*u));
@@ -642,9 +641,9 @@ struct queue_scanner *queue_scanner_create(const struct attempt_env *env, struct
 	struct node_host *host = env->node.host;
 	struct queue_scanner *s = mem_zalloc(sizeof(*s));
 
-	s->world = env;
-	s->lineup = tasks;
-	s->passed = missed;
+	s->env = env;
+	s->tasks = tasks;
+	s->missed = missed;
 	s->started_ms = host->clock->steady_ms(host->clock);
 	ownership_init(&s->view, identity_id(host->identity), env->node.takeover_s(host));
 	return s;

@@ -40,10 +40,10 @@
 #define PACE_MAX_MS     100  /* then an attempt starts anyway */
 
 struct sender {
-	struct attempt_env world;
+	struct attempt_env env;
 	struct watch *watch;
-	struct runqueue *lineup;
-	struct missed_states *passed;
+	struct runqueue *tasks;
+	struct missed_states *missed;
 	struct queue_scanner *scanner;
 	struct copy_ids *copy_ids;
 	struct fiber_loop *outbound_loops[OUTBOUND_LOOPS], *queue_loop;
@@ -84,29 +84,29 @@ bool sender_leaves_account(struct node_host *host, struct view account)
  * until it is: otherwise the delivery would be in doubt, and the message sent again. */
 static void noted(struct home_change *c, enum fail class, const struct failure *why)
 {
-	struct errand *e = (struct errand *)((uint8_t *)c - offsetof(struct errand, change));
+	struct queue_task *e = (struct queue_task *)((uint8_t *)c - offsetof(struct queue_task, change));
 	struct sender *s = e->ctx;
 
 	/* The account was released, so the attempt had sent no final dot, and a holder may repeat it. */
-	if (class == FAIL_LATER && !account_io_exists(s->world.node.host, e->user))
+	if (class == FAIL_LATER && !account_io_exists(s->env.node.host, e->user))
 		class = FAIL_NOTFOUND;
 	attempt_log_failure(class, why);
 	if (class == FAIL_NONE || class == FAIL_NOTFOUND || class == FAIL_EXISTS)
-		runqueue_end(s->lineup, e);
+		runqueue_end(s->tasks, e);
 	else
-		runqueue_again(s->lineup, e);
+		runqueue_again(s->tasks, e);
 }
 
-static void note_again(struct sender *s, struct errand *e)
+static void note_again(struct sender *s, struct queue_task *e)
 {
-	struct pollfd ending = { .fd = s->world.ending, .events = POLLIN };
+	struct pollfd ending = { .fd = s->env.ending, .events = POLLIN };
 
 	(void)fiber_poll(&ending, 1, RETRY_MS);
-	account_io_begin_change_entry(&s->world.node, e->user, e->id, buf_view(&e->outcome), &e->change);
+	account_io_begin_change_entry(&s->env.node, e->user, e->id, buf_view(&e->outcome), &e->change);
 }
 
 /* Runs a delivery attempt for a domain, or housekeeping if the task has no domain. */
-static void run_errand(void *ctx, struct errand *e)
+static void run_task(void *ctx, struct queue_task *e)
 {
 	struct sender *s = ctx;
 	struct failure why;
@@ -116,15 +116,15 @@ static void run_errand(void *ctx, struct errand *e)
 		note_again(s, e);
 		return;
 	}
-	if (sender_leaves_account(s->world.node.host, e->user)) { /* it has moved since the task was added */
-		runqueue_end(s->lineup, e);
+	if (sender_leaves_account(s->env.node.host, e->user)) { /* it has moved since the task was added */
+		runqueue_end(s->tasks, e);
 		return;
 	}
 	if (e->domain.len == 0)
-		attempt_log_failure(housekeeping_run(&s->world, s->copy_ids, e->user, e->id, &why), &why);
-	else if (attempt_run(&s->world, e))
+		attempt_log_failure(housekeeping_run(&s->env, s->copy_ids, e->user, e->id, &why), &why);
+	else if (attempt_run(&s->env, e))
 		return;
-	runqueue_end(s->lineup, e);
+	runqueue_end(s->tasks, e);
 }
 
 /* (A5) */
@@ -132,7 +132,7 @@ static void await_resolver(void *ctx)
 {
 	const struct sender *s = ctx;
 
-	for (int ms = 0; ms < PACE_MAX_MS && dns_is_congested(s->world.node.dns); ms += PACE_MS)
+	for (int ms = 0; ms < PACE_MAX_MS && dns_is_congested(s->env.node.dns); ms += PACE_MS)
 		(void)fiber_poll(NULL, 0, PACE_MS);
 }
 
@@ -163,7 +163,7 @@ struct sender *sender_start(const struct sender_node *node)
 		s->outbound_loops[i] = fiber_loop_create("outbound");
 	s->queue_loop = fiber_loop_create("queue");
 	s->forwards = (struct forward_queue){ .loop = s->queue_loop, .lock = PTHREAD_MUTEX_INITIALIZER };
-	s->world = (struct attempt_env){
+	s->env = (struct attempt_env){
 		.node = *node,
 		.tls = tls_dial_context(),
 		.ending = s->pipe[0],
@@ -171,7 +171,7 @@ struct sender *sender_start(const struct sender_node *node)
 		.health = route_health_create(),
 		.policies = sts_cache_create(),
 		.dead_hosts = dead_hosts_create(node->host->clock),
-		.notes = routing_cache_create(),
+		.routing = routing_cache_create(),
 		.entries = parsed_entries_create(),
 		.outboxes = outbox_index_create(),
 		.forms = outgoing_forms_create(),
@@ -181,21 +181,21 @@ struct sender *sender_start(const struct sender_node *node)
 		.local_deliveries = slots_create(LOCAL_DELIVERIES_MAX),
 		.transit_bytes = &s->transit_bytes,
 	};
-	s->world.calls = pool_create(s->outbound_loops[0], s->world.descriptors);
+	s->env.pool = pool_create(s->outbound_loops[0], s->env.descriptors);
 	pthread_mutex_init(&s->lock, NULL);
 	runq_init(&s->ended, NULL, NULL);
 	s->notices = jobs_create(1);
-	s->passed = missed_states_create();
+	s->missed = missed_states_create();
 	s->copy_ids = copy_ids_create();
-	s->lineup = runqueue_create(&(struct runqueue_owner){ .run = run_errand,
-							      .pace = await_resolver,
-							      .end_hold = node->end_hold,
-							      .ctx = s,
-							      .attempts = s->outbound_loops,
-							      .n_loops = OUTBOUND_LOOPS,
-							      .others = s->queue_loop,
-							      .attempts_max = count_attempts(node) });
-	s->scanner = queue_scanner_create(&s->world, s->lineup, s->passed);
+	s->tasks = runqueue_create(&(struct runqueue_owner){ .run = run_task,
+							     .pace = await_resolver,
+							     .end_hold = node->end_hold,
+							     .ctx = s,
+							     .attempts = s->outbound_loops,
+							     .n_loops = OUTBOUND_LOOPS,
+							     .others = s->queue_loop,
+							     .attempts_max = count_attempts(node) });
+	s->scanner = queue_scanner_create(&s->env, s->tasks, s->missed);
 	s->watch = watch_start(&(struct watch_owner){ .host = node->host,
 						      .traits = ACCOUNT_HAS_QUEUE,
 						      .look = queue_scanner_scan,
@@ -207,12 +207,12 @@ struct sender *sender_start(const struct sender_node *node)
 
 const struct attempt_env *sender_attempt_env(const struct sender *s)
 {
-	return &s->world;
+	return &s->env;
 }
 
 const struct sender_node *sender_node_of(const struct sender *s)
 {
-	return &s->world.node;
+	return &s->env.node;
 }
 
 struct forward_queue *sender_forward_queue(struct sender *s)
@@ -222,12 +222,12 @@ struct forward_queue *sender_forward_queue(struct sender *s)
 
 bool sender_is_sending(struct sender *s, struct view account, struct view id, struct view address)
 {
-	return runqueue_is_running(s->lineup, account, id, attempt_destination(address));
+	return runqueue_is_running(s->tasks, account, id, attempt_destination(address));
 }
 
 bool sender_has_task(struct sender *s, struct view account, struct view id)
 {
-	return runqueue_has_message(s->lineup, account, id);
+	return runqueue_has_message(s->tasks, account, id);
 }
 
 bool sender_submit_notice(struct sender *s, struct job *j)
@@ -246,7 +246,7 @@ bool sender_submit_notice(struct sender *s, struct job *j)
 
 void sender_look(struct sender *s, struct view user, const struct oid *commit)
 {
-	missed_states_add(s->passed, user, commit);
+	missed_states_add(s->missed, user, commit);
 	watch_user(s->watch, user);
 }
 
@@ -256,9 +256,9 @@ void sender_stop(struct sender *s)
 	struct jobs *notices;
 
 	close(s->pipe[1]); /* makes the other end readable */
-	atomic_store(s->world.node.cancel_dns, true);
+	atomic_store(s->env.node.cancel_dns, true);
 	watch_stop(s->watch);
-	runqueue_stop(s->lineup);
+	runqueue_stop(s->tasks);
 	pthread_mutex_lock(&s->lock);
 	notices = s->notices;
 	s->notices = NULL;
@@ -271,28 +271,28 @@ void sender_destroy(struct sender **at)
 	struct sender *s = *at;
 
 	*at = NULL;
-	pool_destroy(&s->world.calls);
+	pool_destroy(&s->env.pool);
 	for (unsigned i = 0; i < OUTBOUND_LOOPS; i++)
 		fiber_loop_destroy(&s->outbound_loops[i]);
 	fiber_loop_destroy(&s->queue_loop);
-	jobs_destroy(&s->world.jobs);
-	jobs_destroy(&s->world.large_jobs);
+	jobs_destroy(&s->env.jobs);
+	jobs_destroy(&s->env.large_jobs);
 	(void)runq_run(&s->ended);
 	watch_destroy(&s->watch);
 	queue_scanner_destroy(&s->scanner);
-	runqueue_destroy(&s->lineup);
-	missed_states_destroy(&s->passed);
+	runqueue_destroy(&s->tasks);
+	missed_states_destroy(&s->missed);
 	copy_ids_destroy(&s->copy_ids);
-	route_health_destroy(&s->world.health);
-	sts_cache_destroy(&s->world.policies);
-	outgoing_forms_destroy(&s->world.forms);
-	slots_destroy(&s->world.descriptors);
-	slots_destroy(&s->world.local_deliveries);
-	dead_hosts_destroy(&s->world.dead_hosts);
-	routing_cache_destroy(&s->world.notes);
-	parsed_entries_destroy(&s->world.entries);
-	outbox_index_destroy(&s->world.outboxes);
-	tls_context_unref(&s->world.tls);
+	route_health_destroy(&s->env.health);
+	sts_cache_destroy(&s->env.policies);
+	outgoing_forms_destroy(&s->env.forms);
+	slots_destroy(&s->env.descriptors);
+	slots_destroy(&s->env.local_deliveries);
+	dead_hosts_destroy(&s->env.dead_hosts);
+	routing_cache_destroy(&s->env.routing);
+	parsed_entries_destroy(&s->env.entries);
+	outbox_index_destroy(&s->env.outboxes);
+	tls_context_unref(&s->env.tls);
 	runq_finish(&s->ended);
 	pthread_mutex_destroy(&s->lock);
 	close(s->pipe[0]);

@@ -173,12 +173,12 @@ static struct dkim_signer signer_of(const struct signatures *s, const struct rou
 	return (struct dkim_signer){ .domain = k->stored.domain,
 				     .selector = k->stored.selector,
 				     .left_out = s->provider->replaced_fields,
-				     .unix_s = clock_unix_s(s->world->node.host->clock) };
+				     .unix_s = clock_unix_s(s->env->node.host->clock) };
 }
 
 static void sign_with(struct signatures *s, struct routing_key *with)
 {
-	const struct attempt_env *w = s->world;
+	const struct attempt_env *w = s->env;
 	const struct signing_key *k = &with->stored;
 	struct dkim_signer signer = signer_of(s, with);
 	size_t before = s->fields.len;
@@ -212,7 +212,7 @@ void signatures_add(struct signatures *s, struct view domain)
 	sign_with_kind(s, domain, true);
 	sign_with_kind(s, domain, false);
 	if (s->n == before && has_room(s))
-		trace_printf(s->world->node.host->stories, s->id, "not signed: no key of %.*s signs yet (DKIM)",
+		trace_printf(s->env->node.host->stories, s->id, "not signed: no key of %.*s signs yet (DKIM)",
 			     VIEW_FMT(domain));
 }
 
@@ -235,7 +235,7 @@ static struct routing_key *find_sealing_key(const struct signatures *s, struct v
 {
 	struct routing_key *k = find_rsa_key(s, domain);
 
-	for (struct view name = view_str(s->world->node.hostname); !k && name.len > 0; (void)view_cut(&name, '.'))
+	for (struct view name = view_str(s->env->node.hostname); !k && name.len > 0; (void)view_cut(&name, '.'))
 		k = find_rsa_key(s, name);
 	return k;
 }
@@ -262,7 +262,7 @@ enum fail signatures_add_arc_set(struct signatures *s, struct view domain, struc
 	buf_init(&results, SIZE_MAX);
 	buf_put(&results, auth_results);
 	if (results.len == 0)
-		auth_results_put_summary(&unchecked, view_str(s->world->node.hostname), VIEW_NONE, &results);
+		auth_results_put_summary(&unchecked, view_str(s->env->node.hostname), VIEW_NONE, &results);
 	f = seal_with(s, k, buf_view(&results), why);
 	buf_finish(&results);
 	return f;

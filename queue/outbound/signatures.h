@@ -9,7 +9,7 @@
 
 /* The signatures of one message. */
 struct signatures {
-	const struct attempt_env *world;
+	const struct attempt_env *env;
 	struct routing_snapshot *routing;
 	const struct provider *provider; /* limits the number of signatures and the signed header fields */
 	struct view id;                  /* the message's id in the trace */

@@ -36,7 +36,7 @@ struct sts_cache {
 
 /* One query. */
 struct asking {
-	const struct attempt_env *world;
+	const struct attempt_env *env;
 	struct view domain; /* in lowercase ASCII */
 	struct asked *asked;
 	struct arena arena;
@@ -80,7 +80,7 @@ static bool is_obsolete(const struct asked *a, int64_t now_s)
 /* Waits until no other attempt queries the domain, and sets q->now_s. */
 static void begin(struct asking *q)
 {
-	struct sts_cache *p = q->world->policies;
+	struct sts_cache *p = q->env->policies;
 	struct asked *a;
 
 	pthread_mutex_lock(&p->lock);
@@ -96,14 +96,14 @@ static void begin(struct asking *q)
 	a->n_waiters--;
 	a->busy = true;
 	pthread_mutex_unlock(&p->lock);
-	q->now_s = clock_unix_s(q->world->node.host->clock);
+	q->now_s = clock_unix_s(q->env->node.host->clock);
 	q->asked = a;
 }
 
 /* Also removes the oldest entries, if they have expired. */
 static void end(struct asking *q)
 {
-	struct sts_cache *p = q->world->policies;
+	struct sts_cache *p = q->env->policies;
 
 	pthread_mutex_lock(&p->lock);
 	q->asked->busy = false;
@@ -124,7 +124,7 @@ static void ask(void *ctx, struct view name, enum dns_type type, struct arena *a
 	*out = (struct dns_answer){ .outcome = DNS_TEMPFAIL, .canonical = name };
 	if (q->asked->silent_until_s > q->now_s)
 		return;
-	dns_ask(q->world->node.dns, name, type, arena, out);
+	dns_ask(q->env->node.dns, name, type, arena, out);
 	if (out->outcome == DNS_TEMPFAIL)
 		q->asked->silent_until_s = q->now_s + STS_PAUSE_S;
 }
@@ -138,7 +138,7 @@ static void put_addresses(struct asking *q, struct view host, struct buf *out)
 	for (size_t k = 0; k < 2; k++) {
 		struct dns_answer a;
 
-		dns_ask(q->world->node.dns, host, types[k], &q->arena, &a);
+		dns_ask(q->env->node.dns, host, types[k], &q->arena, &a);
 		for (size_t i = 0; i < a.n && n < WEB_ADDRESSES_MAX; i++) {
 			char text[INET6_ADDRSTRLEN] = "";
 
@@ -150,7 +150,7 @@ static void put_addresses(struct asking *q, struct view host, struct buf *out)
 
 static bool is_ending(void *asking)
 {
-	return attempt_is_ending(((const struct asking *)asking)->world);
+	return attempt_is_ending(((const struct asking *)asking)->env);
 }
 
 /* Giving up for lack of descriptors would bypass the policy, so this waits for them.  The attempt has one itself. */
@@ -158,9 +158,9 @@ static enum fail fetch_in_turn(struct asking *q, const struct fetch *f, struct b
 {
 	enum fail result;
 
-	slots_take(q->world->descriptors, FETCH_DESCRIPTORS - 1);
+	slots_take(q->env->descriptors, FETCH_DESCRIPTORS - 1);
 	result = is_ending(q) ? fail_with(why, FAIL_LATER, "%s: shutting down", f->url) : fetch_text(f, out, why);
-	slots_release(q->world->descriptors, FETCH_DESCRIPTORS - 1);
+	slots_release(q->env->descriptors, FETCH_DESCRIPTORS - 1);
 	return result;
 }
 
@@ -197,7 +197,7 @@ static void read_kept(const struct asking *q, struct buf *out)
 {
 	struct record *r = NULL;
 
-	if (account_io_await_record(q->world, CLUSTER_HOME, STS_TABLE, q->domain, &r, NULL) == FAIL_NONE)
+	if (account_io_await_record(q->env, CLUSTER_HOME, STS_TABLE, q->domain, &r, NULL) == FAIL_NONE)
 		(void)buf_unbase64(out, record_value(r, POLICY_KEY));
 	record_unref(&r);
 }
@@ -211,7 +211,7 @@ static void keep(const struct asking *q, struct view text)
 	buf_init(&edits, RECORD_LEN_MAX);
 	buf_base64(&value, text);
 	table_put_edit(&edits, '+', POLICY_KEY, buf_view(&value));
-	if (account_io_change(&q->world->node, CLUSTER_HOME, STS_TABLE, q->domain, buf_view(&edits), VIEW_NONE, &why) !=
+	if (account_io_change(&q->env->node, CLUSTER_HOME, STS_TABLE, q->domain, buf_view(&edits), VIEW_NONE, &why) !=
 	    FAIL_NONE)
 		log_say(LOG_WARN, "policy-not-kept", "error", why.text, NULL);
 	buf_finish(&value);
@@ -237,8 +237,8 @@ static struct view name_of(struct view domain, struct arena *arena)
 struct view sts_cache_find(const struct attempt_env *w, struct view domain, struct arena *arena,
 			   struct sts_policy *policy)
 {
-	struct asking q = { .world = w };
-	struct sts_env world = { .ask = ask, .fetch = fetch, .ctx = &q };
+	struct asking q = { .env = w };
+	struct sts_env env = { .ask = ask, .fetch = fetch, .ctx = &q };
 	struct view text;
 	struct buf kept;
 
@@ -246,9 +246,9 @@ struct view sts_cache_find(const struct attempt_env *w, struct view domain, stru
 	buf_init(&kept, RECORD_LEN_MAX);
 	q.domain = name_of(domain, arena);
 	begin(&q);
-	world.now_s = q.now_s;
+	env.now_s = q.now_s;
 	read_kept(&q, &kept);
-	sts_find(&world, q.domain, arena_copy(arena, buf_view(&kept)), arena, policy, &text);
+	sts_find(&env, q.domain, arena_copy(arena, buf_view(&kept)), arena, policy, &text);
 	if (!view_equal(text, buf_view(&kept)) && !attempt_is_ending(w)) /* a canceled fetch has not failed */
 		keep(&q, text);
 	end(&q);

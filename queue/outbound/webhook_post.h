@@ -1,8 +1,8 @@
 /* queue/outbound/webhook_post.h - one attempt to post a queue entry to its webhook (queue/webhook.h), signed as
  * Standard Webhooks specifies.  Internal to queue/outbound/.
  *
- * (W1) Only an alias or an event leads to a webhook.  Any other mail to a webhook's address fails, and reaches no
- * server. (W2) A post is repeated until it is acknowledged, always with the same `webhook-id`.  It is never in doubt.
+ * (W1) Only an alias or an event leads to a webhook.  Other mail to a webhook's address fails, and reaches no server.
+ * (W2) A post is repeated until it is acknowledged, always with the same `webhook-id`.  It is never in doubt.
  * (W3) No result quotes the URL, or any part of it: results are logged and traced.
  * (W4) The body is built piece by piece as a transit text, so a slow receiver pins no message in memory. */
 #ifndef QUEUE_OUTBOUND_WEBHOOK_POST_H

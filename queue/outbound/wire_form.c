@@ -93,7 +93,7 @@ static void replace_header(struct buf *message, size_t old_len, struct view head
 
 static struct signatures signatures_of(const struct wire_work *w, const struct buf *message)
 {
-	return (struct signatures){ .world = w->env,
+	return (struct signatures){ .env = w->env,
 				    .routing = w->routing,
 				    .provider = w->request->provider,
 				    .id = w->request->id,

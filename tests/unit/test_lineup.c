@@ -18,10 +18,10 @@ struct office {
 	bool is_open;
 	unsigned slow, others;
 	unsigned slow_before_other; /* `slow` when the last other job started */
-	struct errand *kept;        /* the job for "later", which ends after its fiber has returned */
+	struct queue_task *kept;    /* the job for "later", which ends after its fiber has returned */
 };
 
-static void run(void *ctx, struct errand *e)
+static void run(void *ctx, struct queue_task *e)
 {
 	struct office *o = ctx;
 	bool is_slow = view_starts(e->domain, VIEW("slow")), is_kept = view_equal(e->domain, VIEW("later"));
