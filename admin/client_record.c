@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "admin/cluster_table.h"
+#include "admin/json_get.h"
 #include "lib/base/clock_trust.h"
 #include "lib/base/log.h"
 #include "lib/base/resumable.h"
@@ -87,18 +88,6 @@ json_t *client_record_list(const struct record *r, const char *kind)
 	return all;
 }
 
-struct view client_entry_text(const json_t *entry, const char *name)
-{
-	const json_t *value = json_object_get(entry, name);
-
-	return json_is_string(value) ? view_of(json_string_value(value), json_string_length(value)) : VIEW_NONE;
-}
-
-int64_t client_entry_number(const json_t *entry, const char *name)
-{
-	return json_integer_value(json_object_get(entry, name));
-}
-
 /* Changing. -------------------------------------------------------------------------------------------------------- */
 
 static void put_edit(struct client_change *c, char kind, struct view key, struct view value)
@@ -117,7 +106,7 @@ static void remove_expired(struct client_change *c)
 	for (size_t i = 1; c->record && i < c->record->n; i++) {
 		const struct record_line *line = &c->record->lines[i];
 		json_t *entry = parse(line->value);
-		const int64_t expires_s = client_entry_number(entry, "expires");
+		const int64_t expires_s = json_get_number(entry, "expires");
 
 		if (expires_s > 0 && expires_s <= now_s)
 			put_edit(c, '-', line->key, line->value);

@@ -43,10 +43,6 @@ json_t *client_record_get(const struct record *r, const char *kind, struct view 
 /* Returns a new object with all entries of a kind, by id. */
 json_t *client_record_list(const struct record *r, const char *kind);
 
-/* These read a member of an entry; empty or 0 if it is missing. */
-struct view client_entry_text(const json_t *entry, const char *name);
-int64_t client_entry_number(const json_t *entry, const char *name);
-
 /* A change of a record.  It also removes the expired entries. */
 struct client_change {
 	struct node_host *host;

@@ -3,6 +3,7 @@
 #include "admin/command_reports.h"
 
 #include "admin/cluster_table.h"
+#include "admin/json_get.h"
 #include "admin/our_domain.h"
 #include "lib/base/parse_time.h"
 #include "reports/stored.h"
@@ -16,19 +17,9 @@ struct report_sums {
 	json_t *reporters, *rows[REPORT_KINDS];
 };
 
-static const char *text_of(const json_t *object, const char *key)
-{
-	return json_string_value(json_object_get(object, key));
-}
-
-static long long number_of(const json_t *object, const char *key)
-{
-	return json_integer_value(json_object_get(object, key));
-}
-
 static void add_to(json_t *object, const char *key, uint64_t n)
 {
-	(void)json_object_set_new(object, key, json_integer(number_of(object, key) + (json_int_t)n));
+	(void)json_object_set_new(object, key, json_integer(json_get_number(object, key) + (json_int_t)n));
 }
 
 /* Returns the object in `all` that began as `fresh`, which it consumes. */
@@ -99,16 +90,16 @@ static void add_report(struct report_sums *s, const struct stored_report *r)
 
 static int urgency_of(const json_t *row)
 {
-	const bool is_own = view_equal(view_str(text_of(row, "origin")), report_origin_name(REPORT_OWN));
+	const bool is_own = view_equal(json_get_text(row, "origin"), report_origin_name(REPORT_OWN));
 
-	return is_own ? 1 + json_is_true(json_object_get(row, "failed")) : 0;
+	return is_own ? 1 + json_get_bool(row, "failed") : 0;
 }
 
 /* Our own failures, our other mail, then the rest; each by count. */
 static int compare_rows(const void *a, const void *b)
 {
 	const json_t *x = *(json_t *const *)a, *y = *(json_t *const *)b;
-	const long long more = number_of(y, "count") - number_of(x, "count");
+	const long long more = json_get_number(y, "count") - json_get_number(x, "count");
 
 	return urgency_of(x) != urgency_of(y) ? urgency_of(y) - urgency_of(x) : (more > 0) - (more < 0);
 }
@@ -119,7 +110,8 @@ static int compare_reporters(const void *a, const void *b)
 	int order = 0;
 
 	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]) && order == 0; i++)
-		order = strcmp(text_of(*(json_t *const *)a, keys[i]), text_of(*(json_t *const *)b, keys[i]));
+		order = strcmp(json_get_string(*(json_t *const *)a, keys[i]),
+			       json_get_string(*(json_t *const *)b, keys[i]));
 	return order;
 }
 
@@ -161,41 +153,43 @@ static json_t *sum_up(const struct table_records *records, int64_t since_s)
 
 static const char *or_dash(const json_t *row, const char *key)
 {
-	return text_of(row, key)[0] ? text_of(row, key) : "-";
+	return json_get_string(row, key)[0] ? json_get_string(row, key) : "-";
 }
 
 static void put_dmarc_row(const json_t *row, struct buf *out)
 {
-	buf_printf(out, "  %8lld  %-6s  %-9s  %-4s  %-4s  %-10s  %s\n", number_of(row, "count"), text_of(row, "result"),
-		   text_of(row, "origin"), or_dash(row, "dkim"), or_dash(row, "spf"), or_dash(row, "disposition"),
-		   text_of(row, "source")[0] ? text_of(row, "source") : "(various)");
+	buf_printf(out, "  %8lld  %-6s  %-9s  %-4s  %-4s  %-10s  %s\n", json_get_number(row, "count"),
+		   json_get_string(row, "result"), json_get_string(row, "origin"), or_dash(row, "dkim"),
+		   or_dash(row, "spf"), or_dash(row, "disposition"),
+		   json_get_string(row, "source")[0] ? json_get_string(row, "source") : "(various)");
 }
 
 static void put_tls_row(const json_t *row, struct buf *out)
 {
-	buf_printf(out, "  %8lld  %-25s  %-20s  %s", number_of(row, "count"), or_dash(row, "result"),
-		   text_of(row, "reporter"), or_dash(row, "mx"));
-	if (text_of(row, "reason")[0])
-		buf_printf(out, " (%s)", text_of(row, "reason"));
+	buf_printf(out, "  %8lld  %-25s  %-20s  %s", json_get_number(row, "count"), or_dash(row, "result"),
+		   json_get_string(row, "reporter"), or_dash(row, "mx"));
+	if (json_get_string(row, "reason")[0])
+		buf_printf(out, " (%s)", json_get_string(row, "reason"));
 	buf_putc(out, '\n');
 }
 
 static void put_rows(const json_t *json, const json_t *reporter, struct buf *out)
 {
-	const bool is_tls = strcmp(text_of(reporter, "kind"), report_kind_name(REPORT_TLS)) == 0;
-	const json_t *rows = json_object_get(json, text_of(reporter, "kind"));
+	const bool is_tls = strcmp(json_get_string(reporter, "kind"), report_kind_name(REPORT_TLS)) == 0;
+	const json_t *rows = json_object_get(json, json_get_string(reporter, "kind"));
 
 	buf_puts(out, is_tls ? "\n  SESSIONS  RESULT                     SENDER                MX HOST\n"
 			     : "\n  MESSAGES  RESULT  ORIGIN     DKIM  SPF   ACTION      SENDER\n");
 	for (size_t i = 0; i < json_array_size(rows); i++)
-		if (strcmp(text_of(json_array_get(rows, i), "domain"), text_of(reporter, "domain")) == 0)
+		if (strcmp(json_get_string(json_array_get(rows, i), "domain"), json_get_string(reporter, "domain")) ==
+		    0)
 			(is_tls ? put_tls_row : put_dmarc_row)(json_array_get(rows, i), out);
 }
 
 static bool is_same_section(const json_t *a, const json_t *b)
 {
-	return a && b && strcmp(text_of(a, "domain"), text_of(b, "domain")) == 0 &&
-	       strcmp(text_of(a, "kind"), text_of(b, "kind")) == 0;
+	return a && b && strcmp(json_get_string(a, "domain"), json_get_string(b, "domain")) == 0 &&
+	       strcmp(json_get_string(a, "kind"), json_get_string(b, "kind")) == 0;
 }
 
 static void put_text(const json_t *json, struct buf *out)
@@ -207,20 +201,22 @@ static void put_text(const json_t *json, struct buf *out)
 
 		if (!is_same_section(previous, r))
 			buf_printf(out, "%s%s reports about %s\n", previous ? "\n" : "",
-				   strcmp(text_of(r, "kind"), report_kind_name(REPORT_TLS)) == 0 ? "TLS" : "DMARC",
-				   text_of(r, "domain"));
+				   strcmp(json_get_string(r, "kind"), report_kind_name(REPORT_TLS)) == 0 ? "TLS"
+													 : "DMARC",
+				   json_get_string(r, "domain"));
 		buf_printf(out, "  from %s: %lld report%s until %.10s, %lld passed, %lld failed\n",
-			   text_of(r, "reporter"), number_of(r, "reports"), number_of(r, "reports") == 1 ? "" : "s",
-			   text_of(r, "until"), number_of(r, "passed"), number_of(r, "failed"));
+			   json_get_string(r, "reporter"), json_get_number(r, "reports"),
+			   json_get_number(r, "reports") == 1 ? "" : "s", json_get_string(r, "until"),
+			   json_get_number(r, "passed"), json_get_number(r, "failed"));
 		if (!is_same_section(r, json_array_get(reporters, i + 1)))
 			put_rows(json, r, out);
 		previous = r;
 	}
 	if (!previous)
 		buf_puts(out, "No reports.  Providers send them daily if the domain has DMARC and TLSRPT records.\n");
-	if (number_of(json, "omitted") > 0)
+	if (json_get_number(json, "omitted") > 0)
 		buf_printf(out, "\n%lld smaller rows are not shown; name a domain, or use --since.\n",
-			   number_of(json, "omitted"));
+			   json_get_number(json, "omitted"));
 }
 
 static int show(struct command_ctx *ctx, const struct command_args *args, json_t *json)

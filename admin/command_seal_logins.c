@@ -1,5 +1,6 @@
 /* admin/command_seal_logins.c - the part of sealing in the commands on passwords, app passwords, sessions and delegates
  * (command_seal.h). */
+#include "admin/json_get.h"
 #include "admin/password_policy.h"
 #include "admin/remote/tasks.h"
 #include "admin/seal_command.h"
@@ -38,7 +39,7 @@ bool command_seal_guards_password(struct command_ctx *ctx, const char *user)
 enum fail task_has_slots(struct command_ctx *ctx, const json_t *request, json_t **answer, struct failure *why)
 {
 	struct seal_account a;
-	const enum fail f = seal_account_init(&a, ctx->host, remote_text(request, "user"), why);
+	const enum fail f = seal_account_init(&a, ctx->host, json_get_text(request, "user"), why);
 
 	*answer = json_boolean(a.is_sealed || a.slots.n > 0 || has_sealed_scram(&a.user));
 	seal_account_finish(&a);
@@ -238,8 +239,8 @@ static int seal_new_user_here(struct command_ctx *ctx, const char *user, struct 
 enum fail task_seal_new_user(struct command_ctx *ctx, const json_t *request, json_t **answer, struct failure *why)
 {
 	(void)why;
-	*answer = json_integer(seal_new_user_here(ctx, (const char *)remote_text(request, "user").at, ctx->input,
-						  json_is_true(json_object_get(request, "added"))));
+	*answer = json_integer(
+		seal_new_user_here(ctx, json_get_string(request, "user"), ctx->input, json_get_bool(request, "added")));
 	return FAIL_NONE;
 }
 
@@ -343,9 +344,9 @@ enum fail command_seal_add_app(struct command_ctx *ctx, const char *user, struct
 enum fail task_seal_revoke(struct command_ctx *ctx, const json_t *request, json_t **answer, struct failure *why)
 {
 	(void)answer;
-	return seal_revoke(ctx->host, remote_text(request, "user"),
-			   json_is_true(json_object_get(request, "app")) ? SLOT_APP : SLOT_SESSION,
-			   remote_text(request, "credential"), why);
+	return seal_revoke(ctx->host, json_get_text(request, "user"),
+			   json_get_bool(request, "app") ? SLOT_APP : SLOT_SESSION,
+			   json_get_text(request, "credential"), why);
 }
 
 static enum fail revoke_elsewhere(struct command_ctx *ctx, const struct directory_user *user, enum slot_kind kind,

@@ -1,5 +1,6 @@
 /* admin/command_seal_status.c - `posthorn seal status`. */
 #include "admin/command_seal.h"
+#include "admin/json_get.h"
 #include "admin/remote/tasks.h"
 #include "admin/seal_account.h"
 #include "mailbox/placement.h"
@@ -96,25 +97,20 @@ static enum fail describe(const struct seal_account *a, json_t **out, struct fai
 	return FAIL_NONE;
 }
 
-static bool is_set(const json_t *status, const char *name)
-{
-	return json_is_true(json_object_get(status, name));
-}
-
 static void put_text(struct buf *out, const json_t *status)
 {
 	const json_t *messages = json_object_get(status, "messages"), *app, *node;
-	const long long sealed = json_integer_value(json_object_get(messages, "sealed")),
-			plain = json_integer_value(json_object_get(messages, "plain"));
-	const char *user = (const char *)remote_text(status, "user").at;
+	const long long sealed = json_get_number(messages, "sealed"), plain = json_get_number(messages, "plain");
+	const char *user = json_get_string(status, "user");
 	const char *holder = json_string_value(json_object_get(status, "node"));
 	size_t i;
 
-	buf_printf(out, "%s: %s\n", user, is_set(status, "sealed") ? "sealed" : "not sealed");
-	if (is_set(status, "sealed"))
+	buf_printf(out, "%s: %s\n", user, json_get_bool(status, "sealed") ? "sealed" : "not sealed");
+	if (json_get_bool(status, "sealed"))
 		buf_printf(out, "  key: %s, %s on %s\n  messages: %lld encrypted, %lld still to encrypt\n",
 			   json_string_value(json_object_get(status, "key")),
-			   is_set(status, "open") ? "open" : "closed", holder ? holder : "this node", sealed, plain);
+			   json_get_bool(status, "open") ? "open" : "closed", holder ? holder : "this node", sealed,
+			   plain);
 	else if (sealed > 0)
 		buf_printf(out, "  messages: %lld still to decrypt, which goes on while the user is logged in\n",
 			   sealed);
@@ -123,9 +119,9 @@ static void put_text(struct buf *out, const json_t *status)
 		command_put_plain(out, view_str(json_string_value(node)));
 		buf_putc(out, '\n');
 	}
-	if (is_set(status, "needs_recovery"))
+	if (json_get_bool(status, "needs_recovery"))
 		buf_printf(out, "  the password has no key; run: %s seal recover %s\n", called(), user);
-	if (is_set(status, "locked_mail"))
+	if (json_get_bool(status, "locked_mail"))
 		buf_printf(out, "  old mail waits below Locked/; run: %s seal recover %s\n", called(), user);
 	json_array_foreach(json_object_get(status, "old_app_passwords"), i, app) {
 		buf_puts(out, "  this app password has no key, and must be made again: ");

@@ -1,6 +1,7 @@
 /* admin/command_sessions.c - `session list` and `session end`: a user's browser sessions. */
 #include "admin/command_seal.h"
 #include "admin/command_table.h"
+#include "admin/json_get.h"
 #include "admin/session_registry.h"
 
 #include "lib/base/banned.h"
@@ -61,15 +62,15 @@ static void sessions_finish(struct sessions *s)
 
 static json_t *describe(const char *id, const json_t *entry)
 {
-	const struct view agent = client_entry_text(entry, "agent");
+	const struct view agent = json_get_text(entry, "agent");
 
 	return json_pack("{s:s, s:s?, s:s?, s:o, s:o, s:o, s:o, s:o}", "id", id, "browser",
 			 find_product(agent, browsers, LENGTH(browsers)), "system",
 			 find_product(agent, systems, LENGTH(systems)), "user_agent", command_json_text(agent),
-			 "address", command_json_text(client_entry_text(entry, "address")), "created",
-			 command_json_time(client_entry_number(entry, "created")), "last_seen",
-			 command_json_time(client_entry_number(entry, "seen")), "expires",
-			 command_json_time(client_entry_number(entry, "expires")));
+			 "address", command_json_text(json_get_text(entry, "address")), "created",
+			 command_json_time(json_get_number(entry, "created")), "last_seen",
+			 command_json_time(json_get_number(entry, "seen")), "expires",
+			 command_json_time(json_get_number(entry, "expires")));
 }
 
 /* Returns a new array, the most recently used first. */
@@ -82,9 +83,8 @@ static json_t *describe_all(json_t *by_id)
 		json_t *row = describe(id, entry);
 		size_t at = 0;
 
-		while (at < json_array_size(list) &&
-		       view_compare(client_entry_text(json_array_get(list, at), "last_seen"),
-				    client_entry_text(row, "last_seen")) >= 0)
+		while (at < json_array_size(list) && view_compare(json_get_text(json_array_get(list, at), "last_seen"),
+								  json_get_text(row, "last_seen")) >= 0)
 			at++;
 		(void)json_array_insert_new(list, at, row);
 	}
@@ -93,11 +93,11 @@ static json_t *describe_all(json_t *by_id)
 
 static void print_row(struct command_ctx *ctx, const json_t *row)
 {
-	const struct view browser = client_entry_text(row, "browser"), system = client_entry_text(row, "system");
+	const struct view browser = json_get_text(row, "browser"), system = json_get_text(row, "system");
 
-	command_out(ctx, "%.*s  last seen %.*s  expires %.*s  %.*s  %.*s%s%.*s\n",
-		    VIEW_FMT(client_entry_text(row, "id")), VIEW_FMT(client_entry_text(row, "last_seen")),
-		    VIEW_FMT(client_entry_text(row, "expires")), VIEW_FMT(client_entry_text(row, "address")),
+	command_out(ctx, "%.*s  last seen %.*s  expires %.*s  %.*s  %.*s%s%.*s\n", VIEW_FMT(json_get_text(row, "id")),
+		    VIEW_FMT(json_get_text(row, "last_seen")), VIEW_FMT(json_get_text(row, "expires")),
+		    VIEW_FMT(json_get_text(row, "address")),
 		    VIEW_FMT(browser.len > 0 ? browser : VIEW("unknown browser")), system.len > 0 ? " on " : "",
 		    VIEW_FMT(system.len > 0 ? system : VIEW("")));
 }
@@ -139,7 +139,7 @@ static enum fail end_session(struct command_ctx *ctx, const struct sessions *s, 
 		f = fail_with(why, FAIL_NOTFOUND, "%.*s has no session %s; it may have ended already",
 			      VIEW_FMT(s->user.address), id);
 	if (f == FAIL_NONE) {
-		session_registry_put_end(&c, view_str(id), client_entry_number(entry, "expires"));
+		session_registry_put_end(&c, view_str(id), json_get_number(entry, "expires"));
 		f = client_change_commit(&c, why);
 	}
 	if (f == FAIL_NONE)

@@ -1,5 +1,6 @@
 /* admin/command_share.c - commands for shared mailboxes (mailbox/acl.h). */
 #include "admin/command_table.h"
+#include "admin/json_get.h"
 #include "admin/remote/tasks.h"
 #include "admin/user_words.h"
 #include "mailbox/acl.h"
@@ -305,7 +306,7 @@ static void print_grants(struct command_ctx *ctx, const json_t *grants)
 	buf_init(&text, LIST_MAX);
 	for (size_t i = 0; i < json_array_size(grants); i++) {
 		for (const char *const *column = columns; *column; column++) {
-			command_put_plain(&text, remote_text(json_array_get(grants, i), *column));
+			command_put_plain(&text, json_get_text(json_array_get(grants, i), *column));
 			buf_putc(&text, column[1] ? ' ' : '\n');
 		}
 	}

@@ -7,6 +7,7 @@
  * were moved meanwhile, and no pin keeps more than a round's whole forms from being freed. */
 #include "admin/command_table.h"
 #include "admin/format_check.h"
+#include "admin/json_get.h"
 #include "admin/remote/tasks.h"
 #include "lib/base/units.h"
 #include "mailbox/escape.h"
@@ -366,7 +367,7 @@ static enum fail free_space(const struct split *s, struct failure *why)
 
 enum fail task_split(struct command_ctx *ctx, const json_t *request, json_t **answer, struct failure *why)
 {
-	struct split s = { .ctx = ctx, .dry_run = json_is_true(json_object_get(request, "dry_run")) };
+	struct split s = { .ctx = ctx, .dry_run = json_get_bool(request, "dry_run") };
 	const enum fail f = split_here(&s, why);
 
 	*answer = json_result(&s);
@@ -378,10 +379,10 @@ static void add_result(void *arg, const struct node_id *node, json_t *answer)
 	struct split *s = arg;
 
 	(void)node;
-	s->sum.messages += remote_number(answer, "messages");
-	s->sum.bytes += remote_number(answer, "bytes");
-	s->sum.saved += remote_number(answer, "saved");
-	s->sum.unreadable += remote_number(answer, "unreadable");
+	s->sum.messages += (uint64_t)json_get_number(answer, "messages");
+	s->sum.bytes += (uint64_t)json_get_number(answer, "bytes");
+	s->sum.saved += (uint64_t)json_get_number(answer, "saved");
+	s->sum.unreadable += (uint64_t)json_get_number(answer, "unreadable");
 }
 
 static enum fail split_elsewhere(struct split *s, struct failure *why)

@@ -1,6 +1,7 @@
 /* admin/command_trace.c - `posthorn trace`: what became of messages, on all nodes (docs/trace.md). */
 #include "admin/command_trace.h"
 
+#include "admin/json_get.h"
 #include "admin/trace_query.h"
 #include "admin/user_words.h"
 #include "lib/base/parse_time.h"
@@ -98,7 +99,7 @@ static enum fail limit_to_user(const struct directory *d, const char *name, int6
 /* Appends the member behind its label, unless it is empty. */
 static void put_member(struct buf *b, const char *label, const json_t *json, const char *key)
 {
-	struct view text = trace_query_text(json, key);
+	struct view text = json_get_text(json, key);
 
 	if (text.len == 0)
 		return;
@@ -109,7 +110,7 @@ static void put_member(struct buf *b, const char *label, const json_t *json, con
 /* Like put_member, but not if the member repeats the member `other`. */
 static void put_if_different(struct buf *b, const char *label, const json_t *entry, const char *key, const char *other)
 {
-	if (!view_equal_nocase(trace_query_text(entry, key), trace_query_text(entry, other)))
+	if (!view_equal_nocase(json_get_text(entry, key), json_get_text(entry, other)))
 		put_member(b, label, entry, key);
 }
 
@@ -119,7 +120,7 @@ static void put_entry(struct buf *b, const json_t *entry, bool is_verbose)
 	put_member(b, "", entry, "time");
 	put_member(b, "  ", entry, "node");
 	put_member(b, "  ", entry, "id");
-	buf_puts(b, trace_query_text(entry, "sender").len ? "  " : "  <>");
+	buf_puts(b, json_get_text(entry, "sender").len ? "  " : "  <>");
 	put_member(b, "", entry, "sender");
 	put_member(b, " -> ", entry, "recipient");
 	put_if_different(b, " -> ", entry, "user", "recipient");
@@ -148,7 +149,7 @@ static void print_entries(struct command_ctx *ctx, const json_t *result, bool is
 		put_entry(&text, json_array_get(entries, i), is_verbose);
 	ctx->out(ctx, buf_view(&text));
 	buf_finish(&text);
-	if (json_is_true(json_object_get(result, "more")))
+	if (json_get_bool(result, "more"))
 		command_err(ctx, "note: there are older entries; narrow the search, or use -n or --until\n");
 	else if (json_array_size(entries) == 0)
 		command_err(ctx, "note: no entries match; --from and --to need a full address or a domain\n"

@@ -4,6 +4,7 @@
 
 #include "admin/alias_check.h"
 #include "admin/health_monitor.h"
+#include "admin/json_get.h"
 #include "admin/webhook_events.h"
 #include "lib/base/limits.h"
 #include "lib/base/resumable.h"
@@ -204,11 +205,6 @@ static json_t *describe(struct command_ctx *ctx, const struct webhook *w)
 			 w->failing_since_s ? command_json_text(w->failure) : json_null());
 }
 
-static const char *member(const json_t *object, const char *key)
-{
-	return json_string_value(json_object_get(object, key));
-}
-
 static void print_names(struct command_ctx *ctx, const char *label, const json_t *names)
 {
 	for (size_t i = 0; i < json_array_size(names); i++)
@@ -220,13 +216,14 @@ static void print_webhook(struct command_ctx *ctx, const json_t *w)
 {
 	const json_t *aliases = json_object_get(w, "aliases"), *events = json_object_get(w, "events");
 
-	command_out(ctx, "%s  %s\n", member(w, "id"), member(w, "url"));
+	command_out(ctx, "%s  %s\n", json_get_string(w, "id"), json_get_string(w, "url"));
 	print_names(ctx, "  mail for: ", aliases);
 	print_names(ctx, "  events: ", events);
 	if (json_array_size(aliases) + json_array_size(events) == 0)
 		command_out(ctx, "  unused\n");
-	if (member(w, "failure"))
-		command_out(ctx, "  failing since %s: %s\n", member(w, "failing_since"), member(w, "failure"));
+	if (json_is_string(json_object_get(w, "failure")))
+		command_out(ctx, "  failing since %s: %s\n", json_get_string(w, "failing_since"),
+			    json_get_string(w, "failure"));
 }
 
 int command_webhook_list(struct command_ctx *ctx, const struct command_args *args)

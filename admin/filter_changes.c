@@ -1,6 +1,7 @@
 /* admin/filter_changes.c - the Sieve scripts that a node has changed (filter_changes.h). */
 #include "admin/filter_changes.h"
 
+#include "admin/json_get.h"
 #include "admin/remote/tasks.h"
 #include "filter/sieve/sieve.h"
 #include "lib/base/limits.h"
@@ -131,7 +132,7 @@ enum fail task_filter_changes(struct command_ctx *ctx, const json_t *request, js
 	struct review r = { .ctx = ctx };
 	struct node_id node;
 
-	if (!node_id_of_hex(remote_text(request, "node"), &node))
+	if (!node_id_of_hex(json_get_text(request, "node"), &node))
 		return fail_with(why, FAIL_REFUSED, "the request names no node");
 	r.directory = ctx->host->directory(ctx->host);
 	*answer = r.changes = json_array();
@@ -145,7 +146,7 @@ enum fail task_filter_changes(struct command_ctx *ctx, const json_t *request, js
 static void put_string(struct buf *line, const char *before, const json_t *string)
 {
 	buf_puts(line, before);
-	command_put_plain(line, view_of(json_string_value(string), json_string_length(string)));
+	command_put_plain(line, json_text_of(string));
 }
 
 static void print_change(struct command_ctx *ctx, const json_t *change)
@@ -156,7 +157,7 @@ static void print_change(struct command_ctx *ctx, const json_t *change)
 	buf_init(&line, SIZE_MAX);
 	put_string(&line, "  ", json_object_get(change, "user"));
 	put_string(&line, "  ", json_object_get(change, "script"));
-	buf_puts(&line, json_is_true(json_object_get(change, "active")) ? "  active" : "  not active");
+	buf_puts(&line, json_get_bool(change, "active") ? "  active" : "  not active");
 	if (json_is_string(time))
 		put_string(&line, ", changed ", time);
 	for (size_t i = 0; i < json_array_size(forwards); i++) {
@@ -165,7 +166,7 @@ static void print_change(struct command_ctx *ctx, const json_t *change)
 		else
 			buf_puts(&line, ", forwards to a computed address");
 	}
-	if (json_is_true(json_object_get(change, "vacation")))
+	if (json_get_bool(change, "vacation"))
 		buf_puts(&line, ", sends a vacation reply");
 	command_out(ctx, "%.*s\n", VIEW_FMT(buf_view(&line)));
 	buf_finish(&line);

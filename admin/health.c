@@ -4,6 +4,7 @@
 #include <stdarg.h>
 
 #include "admin/health_checks.h"
+#include "admin/json_get.h"
 #include "node/conf/conf.h"
 
 #include "lib/base/banned.h"
@@ -194,9 +195,7 @@ void health_fix(struct health *h, struct health_finding *f, const char *fmt, ...
 
 static const char *keep_member(struct health *h, const json_t *object, const char *key)
 {
-	const char *text = json_string_value(json_object_get(object, key));
-
-	return keep_plain(h, view_str(text ? text : ""));
+	return keep_plain(h, json_get_text(object, key));
 }
 
 void health_adopt(struct health *h, const char *peer, const json_t *finding)
@@ -209,16 +208,13 @@ void health_adopt(struct health *h, const char *peer, const json_t *finding)
 					      .subject = keep_member(h, finding, "subject"),
 					      .problem = keep_member(h, finding, "problem"),
 					      .fix = keep_member(h, finding, "fix"),
-					      .lasting = json_is_true(json_object_get(finding, "lasting")) };
+					      .lasting = json_get_bool(finding, "lasting") };
 }
 
 bool health_json_is(const json_t *finding, enum health_check check, const char *subject)
 {
-	const char *its_name = json_string_value(json_object_get(finding, "name"));
-	const char *its_subject = json_string_value(json_object_get(finding, "subject"));
-
-	return its_name && its_subject && strcmp(its_name, checks[check].name) == 0 &&
-	       strcmp(its_subject, subject) == 0;
+	return strcmp(json_get_string(finding, "name"), checks[check].name) == 0 &&
+	       strcmp(json_get_string(finding, "subject"), subject) == 0;
 }
 
 /* Gathering. ------------------------------------------------------------------------------------------------------- */

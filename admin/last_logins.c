@@ -1,17 +1,13 @@
 /* admin/last_logins.c - the query "logins" (last_logins.h). */
 #include "admin/last_logins.h"
 
+#include "admin/json_get.h"
 #include "replicate/cluster/user_stats.h"
 
 #include "lib/base/banned.h"
 
 #define NAMED_MAX       100u /* users in one request, which must fit QUERY_REQUEST_MAX */
 #define ANSWER_PER_USER 16u  /* bytes of an answer, besides the name */
-
-static struct view text_of(const json_t *string)
-{
-	return view_of(json_string_value(string), json_string_length(string));
-}
 
 static void put_login(struct user_stats *s, const struct record *user, json_t *answer)
 {
@@ -37,7 +33,7 @@ enum fail last_logins_answer(struct node_host *h, const json_t *request, json_t 
 	d = h->directory(h);
 	*answer = json_object();
 	for (size_t i = 0; i < json_array_size(names); i++)
-		if (directory_user(d, text_of(json_array_get(names, i)), &user))
+		if (directory_user(d, json_text_of(json_array_get(names, i)), &user))
 			put_login(h->user_stats, user.record, *answer);
 	for (size_t i = (size_t)part; !json_is_array(names) && i < directory_count(d, DIRECTORY_USERS);
 	     i += (size_t)parts)
@@ -49,7 +45,7 @@ enum fail last_logins_answer(struct node_host *h, const json_t *request, json_t 
 static void add_once(json_t *names, const char *name)
 {
 	for (size_t i = 0; i < json_array_size(names); i++)
-		if (view_equal(text_of(json_array_get(names, i)), view_str(name)))
+		if (view_equal(json_text_of(json_array_get(names, i)), view_str(name)))
 			return;
 	(void)json_array_append_new(names, json_string(name));
 }

@@ -9,7 +9,7 @@ public = ['backup/checkout.h', 'backup/schedule.h', 'backup/share.h', 'backup/st
   'command_config.h', 'command_help.h', 'command_table.h', 'control.h', 'export/download.h', 'export/tar_extract.h', 'health.h',
   'dns_challenge.h', 'format_check.h', 'migration/password.h', 'mta_sts.h', 'passkey_use.h', 'remote/key_frame.h', 'remote/serve.h',
   'ldap/service.h',
-  'health_monitor.h', 'import/imap_connection.h', 'import/oauth.h', 'import/protocol.h', 'import/report.h',
+  'health_monitor.h', 'json_get.h', 'import/imap_connection.h', 'import/oauth.h', 'import/protocol.h', 'import/report.h',
   'command_certificate.h', 'import/background.h', 'import/observer.h', 'import/sender.h', 'dns_table.h',
   'import/upload.h', 'import/user_columns.h', 'import/user_list.h', 'script_file.h', 'session_registry.h',
   'command_seal.h', 'seal_account.h', 'seal_upkeep.h',

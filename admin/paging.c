@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "admin/json_get.h"
 #include "lib/base/user_input.h"
 
 #include "lib/base/banned.h"
@@ -127,11 +128,6 @@ json_t *paging_json(const struct paging *p, json_t *rows)
 
 /* Lists that are JSON already. ------------------------------------------------------------------------------------- */
 
-static struct view text_of(const json_t *value)
-{
-	return view_of(json_string_value(value), json_string_length(value));
-}
-
 static bool has_match(const struct paging *p, json_t *value)
 {
 	for (size_t i = 0; i < json_array_size(value); i++)
@@ -140,7 +136,7 @@ static bool has_match(const struct paging *p, json_t *value)
 	for (void *member = json_object_iter(value); member; member = json_object_iter_next(value, member))
 		if (has_match(p, json_object_iter_value(member)))
 			return true;
-	return paging_matches(p, text_of(value));
+	return paging_matches(p, json_text_of(value));
 }
 
 static void add_json(struct paging *p, const char *const *keys, json_t *row)
@@ -152,7 +148,7 @@ static void add_json(struct paging *p, const char *const *keys, json_t *row)
 	if (has_match(p, row))
 		paging_add(p, (struct paging_row){ .item = row,
 						   .number = json_is_true(key) ? 1 : json_integer_value(key),
-						   .text = text_of(key) });
+						   .text = json_text_of(key) });
 }
 
 static void print_page(struct command_ctx *ctx, struct paging *p, bool as_json,

@@ -1,5 +1,7 @@
 #include "admin/passkey_use.h"
 
+#include "admin/json_get.h"
+
 #include "lib/base/banned.h"
 
 #define CLIENT_PASSKEY "passkey"
@@ -20,8 +22,8 @@ struct passkey_use passkey_use_read(struct node_host *host, struct view user, co
 
 	if (client_record_read(host, user, &clients, &why) == FAIL_NONE)
 		entry = client_record_get(clients, CLIENT_PASSKEY, view_str(label.s));
-	use = (struct passkey_use){ .used_s = client_entry_number(entry, "used"),
-				    .counter = (uint32_t)client_entry_number(entry, "counter") };
+	use = (struct passkey_use){ .used_s = json_get_number(entry, "used"),
+				    .counter = (uint32_t)json_get_number(entry, "counter") };
 	json_decref(entry);
 	record_unref(&clients);
 	return use;

@@ -1,5 +1,6 @@
 #include "admin/queue_heading.h"
 
+#include "admin/json_get.h"
 #include "admin/remote/queue.h"
 #include "admin/remote/tasks.h"
 #include "mailbox/mime/mime.h"
@@ -95,10 +96,10 @@ static bool read_elsewhere(struct command_ctx *ctx, const struct queue_found *f,
 	if (queue_call_holder(ctx, f->remote, &call, &why) != FAIL_NONE)
 		command_err(ctx, "note: %s\n", why.text);
 	is_read = call.answer != NULL;
-	buf_put(&h->subject, remote_text(call.answer, "subject"));
-	buf_put(&h->id, remote_text(call.answer, "message_id"));
-	h->is_private = json_is_true(json_object_get(call.answer, "private"));
-	h->size = remote_number(call.answer, "size");
+	buf_put(&h->subject, json_get_text(call.answer, "subject"));
+	buf_put(&h->id, json_get_text(call.answer, "message_id"));
+	h->is_private = json_get_bool(call.answer, "private");
+	h->size = (uint64_t)json_get_number(call.answer, "size");
 	remote_call_finish(&call);
 	return is_read;
 }

@@ -1,5 +1,6 @@
 #include "admin/retention.h"
 
+#include "admin/json_get.h"
 #include "admin/remote/tasks.h"
 #include "mailbox/expiry.h"
 
@@ -146,8 +147,8 @@ static struct conf_lines decode_lines(const json_t *array)
 	const json_t *line;
 
 	json_array_foreach(array, lines.n, line)
-		lines.at[lines.n] = (struct conf_line){ remote_text(line, "key"), remote_text(line, "value"),
-							json_is_true(json_object_get(line, "of_node")) };
+		lines.at[lines.n] = (struct conf_line){ json_get_text(line, "key"), json_get_text(line, "value"),
+							json_get_bool(line, "of_node") };
 	return lines;
 }
 

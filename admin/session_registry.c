@@ -1,6 +1,7 @@
 #include "admin/session_registry.h"
 
 #include "admin/command_table.h"
+#include "admin/json_get.h"
 
 #include "lib/base/banned.h"
 
@@ -27,9 +28,9 @@ json_t *session_registry_list(const struct record *clients, const struct record 
 	void *next;
 
 	json_object_foreach_safe(all, next, id, entry)
-		if (client_entry_number(entry, "expires") <= now_s ||
+		if (json_get_number(entry, "expires") <= now_s ||
 		    client_record_has(clients, CLIENT_ENDED, view_str(id)) ||
-		    !view_equal(client_entry_text(entry, "credentials"), view_str(fingerprint.s)))
+		    !view_equal(json_get_text(entry, "credentials"), view_str(fingerprint.s)))
 			(void)json_object_del(all, id);
 	return all;
 }
@@ -38,7 +39,7 @@ int64_t session_registry_created_s(const struct record *clients, const struct we
 {
 	json_t *entry = client_record_get(clients, CLIENT_SESSION, s->id);
 	const int64_t created_s =
-		entry ? client_entry_number(entry, "created")
+		entry ? json_get_number(entry, "created")
 		      : s->until_s - (web_session_is_remembered(s, now_s) ? WEB_SESSION_REMEMBERED_S : WEB_SESSION_S);
 
 	json_decref(entry);
@@ -66,9 +67,9 @@ static void make_room(struct client_change *c)
 	int64_t oldest_s = INT64_MAX;
 
 	json_object_foreach(all, id, entry) {
-		if (client_entry_number(entry, "seen") < oldest_s) {
+		if (json_get_number(entry, "seen") < oldest_s) {
 			oldest = id;
-			oldest_s = client_entry_number(entry, "seen");
+			oldest_s = json_get_number(entry, "seen");
 		}
 	}
 	if (oldest && json_object_size(all) >= SESSIONS_LISTED_MAX)
@@ -90,8 +91,8 @@ static void put_use(struct client_change *c, const struct web_session *s, const 
 			  plain_text(view_head(use->user_agent, USER_AGENT_MAX)));
 	if (!old)
 		make_room(c);
-	if (client_entry_number(old, "seen") + SESSION_SEEN_S <= now_s ||
-	    !view_equal(client_entry_text(old, "credentials"), view_str(fingerprint.s)))
+	if (json_get_number(old, "seen") + SESSION_SEEN_S <= now_s ||
+	    !view_equal(json_get_text(old, "credentials"), view_str(fingerprint.s)))
 		client_change_set(c, CLIENT_SESSION, s->id, entry);
 	json_decref(entry);
 	json_decref(old);
@@ -128,7 +129,7 @@ void session_registry_put_end(struct client_change *c, struct view id, int64_t e
 	client_change_set(c, CLIENT_ENDED, id, ended);
 	client_change_set(c, CLIENT_SESSION, id, NULL);
 	json_object_foreach(subscriptions, key, subscription)
-		if (view_equal(client_entry_text(subscription, "session"), id))
+		if (view_equal(json_get_text(subscription, "session"), id))
 			client_change_set(c, CLIENT_PUSH, view_str(key), NULL);
 	json_decref(subscriptions);
 	json_decref(ended);
@@ -154,6 +155,6 @@ void session_registry_gossip(struct node_host *host, const struct record *client
 	const char *id;
 
 	json_object_foreach(all, id, entry)
-		gossip_end(host, view_str(id), client_entry_number(entry, "expires"));
+		gossip_end(host, view_str(id), json_get_number(entry, "expires"));
 	json_decref(all);
 }

@@ -7,6 +7,7 @@
 #include <stddef.h>
 
 #include "admin/command_table.h"
+#include "admin/json_get.h"
 
 #include "lib/base/banned.h"
 
@@ -40,18 +41,6 @@ static const struct text_field entry_fields[] = {
 	ENTRY_FIELD(client),  ENTRY_FIELD(remote),
 	ENTRY_FIELD(reason),  { NULL },
 };
-
-struct view trace_query_text(const json_t *object, const char *key)
-{
-	const json_t *value = json_object_get(object, key);
-
-	return view_of(json_string_value(value), json_string_length(value));
-}
-
-static int64_t number_of(const json_t *object, const char *key)
-{
-	return json_integer_value(json_object_get(object, key));
-}
 
 static json_t *with_fields(json_t *object, const void *values, const struct text_field *fields)
 {
@@ -93,10 +82,10 @@ static void collect(void *ctx, const struct msgtrace_entry *e)
 
 enum fail trace_query_answer(struct node_host *h, const json_t *request, json_t **answer, struct failure *why)
 {
-	int64_t limit = number_of(request, "limit");
-	struct msgtrace_filter filter = { .since_ms = number_of(request, "since_ms"),
-					  .until_ms = number_of(request, "until_ms"),
-					  .outcomes = (uint32_t)number_of(request, "outcomes") };
+	int64_t limit = json_get_number(request, "limit");
+	struct msgtrace_filter filter = { .since_ms = json_get_number(request, "since_ms"),
+					  .until_ms = json_get_number(request, "until_ms"),
+					  .outcomes = (uint32_t)json_get_number(request, "outcomes") };
 	struct collector c = { .limit = (unsigned)limit };
 	struct failure error;
 	enum fail f;
@@ -104,7 +93,7 @@ enum fail trace_query_answer(struct node_host *h, const json_t *request, json_t 
 	if (limit < 1 || limit > TRACE_QUERY_LIMIT_MAX)
 		return fail_with(why, FAIL_REFUSED, "it returns 1 to %u entries", TRACE_QUERY_LIMIT_MAX);
 	for (const struct text_field *field = filter_fields; field->key; field++)
-		*(struct view *)((char *)&filter + field->offset) = trace_query_text(request, field->key);
+		*(struct view *)((char *)&filter + field->offset) = json_get_text(request, field->key);
 	filter.limit = c.limit + 1; /* the last shows whether there are more */
 	c.entries = json_array();
 	f = h->msgtrace ? msgtrace_query(h->msgtrace, &filter, collect, &c, &error)
@@ -120,13 +109,13 @@ enum fail trace_query_answer(struct node_host *h, const json_t *request, json_t 
 /* Returns the entry as `trace --json` prints it: with every member, whatever the node has sent. */
 static json_t *complete_entry(const json_t *entry, const char *node)
 {
-	int64_t time_ms = number_of(entry, "time_ms");
+	int64_t time_ms = json_get_number(entry, "time_ms");
 	json_t *json = json_pack("{s:o, s:I, s:o, s:o}", "time", command_json_time(time_ms / 1000), "time_ms",
 				 (json_int_t)time_ms, "node", command_json_text(view_str(node)), "outcome",
-				 command_json_text(trace_query_text(entry, "outcome")));
+				 command_json_text(json_get_text(entry, "outcome")));
 
 	for (const struct text_field *f = entry_fields; json && f->key; f++)
-		(void)json_object_set_new(json, f->key, command_json_text(trace_query_text(entry, f->key)));
+		(void)json_object_set_new(json, f->key, command_json_text(json_get_text(entry, f->key)));
 	return json;
 }
 
@@ -145,13 +134,13 @@ static unsigned pick_newest(const struct cluster_answers *answers, const size_t 
 	for (unsigned i = 0; i < answers->n; i++) {
 		const json_t *entry = entry_at(&answers->at[i], next[i]);
 
-		if (!entry && json_is_true(json_object_get(answers->at[i].json, "more"))) {
+		if (!entry && json_get_bool(answers->at[i].json, "more")) {
 			*has_more = true;
 			return answers->n;
 		}
-		if (entry && (best == answers->n || number_of(entry, "time_ms") > best_ms)) {
+		if (entry && (best == answers->n || json_get_number(entry, "time_ms") > best_ms)) {
 			best = i;
-			best_ms = number_of(entry, "time_ms");
+			best_ms = json_get_number(entry, "time_ms");
 		}
 	}
 	return best;
@@ -178,7 +167,7 @@ static json_t *list_unreached(const struct cluster_answers *answers)
 
 	for (unsigned i = 0; i < answers->n; i++) {
 		const struct cluster_answer *a = &answers->at[i];
-		struct view reason = a->json ? trace_query_text(a->json, "error") : view_str(a->why.text);
+		struct view reason = a->json ? json_get_text(a->json, "error") : view_str(a->why.text);
 
 		if (!a->json || reason.len > 0)
 			(void)json_array_append_new(unreached, json_pack("{s:o, s:o}", "node",

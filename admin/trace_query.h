@@ -13,7 +13,4 @@ json_t *trace_query(struct node_host *h, const struct msgtrace_filter *filter);
 
 cluster_query_handler trace_query_answer;
 
-/* Returns a string member of a JSON object; empty if there is none. */
-struct view trace_query_text(const json_t *object, const char *key);
-
 #endif

@@ -14,6 +14,7 @@
 #include "admin/import/protocol.h"
 #include "admin/import/sender.h"
 #include "admin/import/sources/imap.h"
+#include "admin/json_get.h"
 #include "lib/base/log.h"
 #include "replicate/cluster/user_address.h"
 
@@ -77,20 +78,15 @@ static void on_notice(struct import_observer *o, const char *text)
 	pthread_mutex_unlock(&j->owner->lock);
 }
 
-static uint64_t count_of(const json_t *mailbox, const char *key)
-{
-	return (uint64_t)json_integer_value(json_object_get(mailbox, key));
-}
-
 /* Under the lock. */
 static void count_results(struct import_job *j)
 {
 	for (; j->mailboxes_done < json_array_size(j->sender.mailboxes); j->mailboxes_done++) {
 		const json_t *mailbox = json_array_get(j->sender.mailboxes, j->mailboxes_done);
 
-		j->imported += count_of(mailbox, "new");
-		j->present += count_of(mailbox, "here");
-		j->missing += count_of(mailbox, "lacking");
+		j->imported += (uint64_t)json_get_number(mailbox, "new");
+		j->present += (uint64_t)json_get_number(mailbox, "here");
+		j->missing += (uint64_t)json_get_number(mailbox, "lacking");
 	}
 }
 

@@ -1,5 +1,6 @@
 /* admin/import/command_background.c - the commands `import start`, `import list` and `import cancel` (background.h). */
 #include "admin/import/background.h"
+#include "admin/json_get.h"
 #include "admin/remote/tasks.h"
 #include "admin/user_words.h"
 #include "lib/base/limits.h"
@@ -106,7 +107,7 @@ int command_import_start(struct command_ctx *ctx, const struct command_args *arg
 
 enum fail task_import_cancel(struct command_ctx *ctx, const json_t *request, json_t **answer, struct failure *why)
 {
-	const char *user = (const char *)remote_text(request, "user").at;
+	const char *user = json_get_string(request, "user");
 
 	*answer = json_boolean(background_imports_cancel(ctx->host->imports, user, why) == FAIL_NONE);
 	return FAIL_NONE;
@@ -159,11 +160,6 @@ static void put_text(struct buf *b, const char *before, const json_t *object, co
 	command_put_plain(b, view_str(text));
 }
 
-static long long number_of(const json_t *object, const char *key)
-{
-	return json_integer_value(json_object_get(object, key));
-}
-
 static void put_import(struct buf *b, const json_t *import)
 {
 	const json_t *progress = json_object_get(import, "progress");
@@ -171,11 +167,12 @@ static void put_import(struct buf *b, const json_t *import)
 	put_text(b, "", import, "user");
 	put_text(b, " from ", import, "host");
 	put_text(b, ": ", import, "state");
-	buf_printf(b, "; %lld of %lld mailboxes, %lld new messages, %lld missing", number_of(import, "mailboxes_done"),
-		   number_of(import, "mailboxes"), number_of(import, "imported"), number_of(import, "missing"));
+	buf_printf(b, "; %lld of %lld mailboxes, %lld new messages, %lld missing",
+		   json_get_number(import, "mailboxes_done"), json_get_number(import, "mailboxes"),
+		   json_get_number(import, "imported"), json_get_number(import, "missing"));
 	put_text(b, "; ", progress, "mailbox");
 	if (json_is_object(progress))
-		buf_printf(b, ": %lld of %lld", number_of(progress, "done"), number_of(progress, "total"));
+		buf_printf(b, ": %lld of %lld", json_get_number(progress, "done"), json_get_number(progress, "total"));
 	put_text(b, "\n  ", import, "error");
 	buf_putc(b, '\n');
 }

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "admin/command_table.h"
+#include "admin/json_get.h"
 #include "lib/base/user_input.h"
 
 #include "lib/base/banned.h"
@@ -50,17 +51,12 @@ void import_print_notice(const char *fmt, ...)
 	buf_finish(&plain);
 }
 
-static uint64_t number(const json_t *mailbox, const char *key)
-{
-	return (uint64_t)json_integer_value(json_object_get(mailbox, key));
-}
-
 static uint64_t total(const json_t *mailboxes, const char *key)
 {
 	uint64_t sum = 0;
 
 	for (size_t i = 0; i < json_array_size(mailboxes); i++)
-		sum += number(json_array_get(mailboxes, i), key);
+		sum += (uint64_t)json_get_number(json_array_get(mailboxes, i), key);
 	return sum;
 }
 
@@ -101,11 +97,12 @@ static void print_mailbox(const json_t *m)
 		buf_puts(&shown, " -> ");
 		command_put_plain(&shown, view_str(mailbox));
 	}
-	if (json_is_true(json_object_get(m, "gone_there")))
+	if (json_get_bool(m, "gone_there"))
 		buf_puts(&shown, " (deleted there)");
 	buf_putc(&shown, '\0');
-	print_row((const char *)shown.at, number(m, "there"), number(m, "here"), number(m, "new"),
-		  number(m, "deleted_here"), number(m, "lacking"));
+	print_row((const char *)shown.at, (uint64_t)json_get_number(m, "there"), (uint64_t)json_get_number(m, "here"),
+		  (uint64_t)json_get_number(m, "new"), (uint64_t)json_get_number(m, "deleted_here"),
+		  (uint64_t)json_get_number(m, "lacking"));
 	buf_finish(&shown);
 }
 

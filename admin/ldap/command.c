@@ -1,5 +1,6 @@
 #include "admin/ldap/command.h"
 
+#include "admin/json_get.h"
 #include "admin/ldap/service_state.h"
 #include "mailbox/ldap_link.h"
 #include "mailbox/suspension.h"
@@ -18,15 +19,14 @@ static void close_service(struct command_ctx *ctx, struct ldap_service **s)
 		ldap_service_destroy(s);
 }
 
-/* Appends `before` and the member, unless that is null or empty. */
 static void put_member(struct buf *b, const char *before, const json_t *object, const char *key)
 {
-	const json_t *text = json_object_get(object, key);
+	const struct view text = json_get_text(object, key);
 
-	if (json_string_length(text) == 0)
+	if (text.len == 0)
 		return;
 	buf_puts(b, before);
-	command_put_plain(b, view_of(json_string_value(text), json_string_length(text)));
+	command_put_plain(b, text);
 }
 
 static void put_skipped(struct buf *b, const json_t *skipped)

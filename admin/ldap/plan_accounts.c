@@ -1,5 +1,6 @@
 /* admin/ldap/plan_accounts.c - what a plan must know of accounts, which may be on other servers (planner.h). */
 #include "admin/command_seal.h"
+#include "admin/json_get.h"
 #include "admin/ldap/planner.h"
 #include "admin/remote/tasks.h"
 #include "mailbox/placement.h"
@@ -77,7 +78,7 @@ enum fail planner_find_removed(struct planner *p, struct view key)
 /* command_seal_guards_password knows no removed user. */
 enum fail task_is_sealed(struct command_ctx *ctx, const json_t *request, json_t **answer, struct failure *why)
 {
-	const struct view user = remote_text(request, "user");
+	const struct view user = json_get_text(request, "user");
 	struct home *home = NULL;
 	struct source source;
 	struct age_key key;

@@ -9,6 +9,7 @@
 #include "admin/import/background.h"
 #include "admin/import/handover.h"
 #include "admin/import/sources/imap.h"
+#include "admin/json_get.h"
 #include "admin/migration/command.h"
 #include "admin/migration/password.h"
 #include "lib/base/log.h"
@@ -134,11 +135,6 @@ static enum fail add_user(struct migrating *m, enum migration_state *state, stru
 
 /* Importing. ------------------------------------------------------------------------------------------------------- */
 
-static json_int_t number_of(const json_t *import, const char *key)
-{
-	return json_integer_value(json_object_get(import, key));
-}
-
 static bool has_state(const json_t *import, const char *state)
 {
 	const char *is = json_string_value(json_object_get(import, "state"));
@@ -151,8 +147,8 @@ static void tell_progress(const struct migrating *m, const json_t *import)
 	const json_t *progress = json_object_get(import, "progress");
 
 	command_err(m->ctx, "%lld of %lld mailboxes; %lld of %lld messages of the next\n",
-		    number_of(import, "mailboxes_done"), number_of(import, "mailboxes"), number_of(progress, "done"),
-		    number_of(progress, "total"));
+		    json_get_number(import, "mailboxes_done"), json_get_number(import, "mailboxes"),
+		    json_get_number(progress, "done"), json_get_number(progress, "total"));
 }
 
 /* Returns the import's entry in `import list` once it has ended. */
@@ -200,9 +196,9 @@ static enum fail import_once(struct migrating *m, enum migration_state state, st
 	if (f != FAIL_NONE)
 		return f;
 	import = await_import(m);
-	m->last_imported = number_of(import, "imported");
+	m->last_imported = json_get_number(import, "imported");
 	m->imported += m->last_imported;
-	m->present = number_of(import, "present");
+	m->present = json_get_number(import, "present");
 	if (!has_state(import, "done"))
 		f = explain_failure(m, import, why);
 	json_decref(import);

@@ -1,5 +1,6 @@
 #include "admin/remote/account_summary.h"
 
+#include "admin/json_get.h"
 #include "admin/remote/protocol.h"
 #include "admin/remote/tasks.h"
 #include "admin/seal_account.h"
@@ -70,8 +71,9 @@ struct account_summary account_summary_find(const json_t *summaries, struct view
 
 	return (struct account_summary){
 		.is_known = json != NULL,
-		.is_sealed = json_is_true(json_object_get(json, "sealed")),
+		.is_sealed = json_get_bool(json, "sealed"),
 		.is_measured = json_object_get(json, "disk") != NULL,
-		.used = { .octets = remote_number(json, "disk"), .messages = remote_number(json, "messages") },
+		.used = { .octets = (uint64_t)json_get_number(json, "disk"),
+			  .messages = (uint64_t)json_get_number(json, "messages") },
 	};
 }

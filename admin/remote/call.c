@@ -1,6 +1,7 @@
 /* admin/remote/call.c - chooses the servers that run a task (call.h). */
 #include "admin/remote/call.h"
 
+#include "admin/json_get.h"
 #include "admin/paging.h"
 #include "admin/remote/relay.h"
 #include "mailbox/placement.h"
@@ -260,7 +261,7 @@ static void sort_rows(json_t *rows, const char *key)
 
 	arena_init(&p.arena);
 	json_array_foreach(unsorted, at, row)
-		paging_add(&p, (struct paging_row){ .text = remote_text(row, key + p.is_descending) });
+		paging_add(&p, (struct paging_row){ .text = json_get_text(row, key + p.is_descending) });
 	for (size_t i = 0, n = paging_select(&p, &sorted); i < n; i++)
 		(void)json_array_set(rows, i, json_array_get(unsorted, sorted[i].position));
 	paging_finish(&p);

@@ -65,8 +65,4 @@ FAIL_CHECK enum fail remote_call_all(struct command_ctx *ctx, struct remote_call
 FAIL_CHECK enum fail remote_gather(struct command_ctx *ctx, const char *task, json_t *request, const char *key,
 				   json_t *rows, struct failure *why);
 
-/* Members of requests and answers; "" or 0 if there is none of that type.  A text is followed by a NUL. */
-struct view remote_text(const json_t *object, const char *key);
-uint64_t remote_number(const json_t *object, const char *key);
-
 #endif

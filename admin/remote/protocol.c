@@ -13,18 +13,6 @@
 
 #define DIRECTORY_POLL_MS 10
 
-struct view remote_text(const json_t *object, const char *key)
-{
-	const char *text = json_string_value(json_object_get(object, key));
-
-	return view_str(text ? text : "");
-}
-
-uint64_t remote_number(const json_t *object, const char *key)
-{
-	return (uint64_t)json_integer_value(json_object_get(object, key));
-}
-
 /* Frames. ---------------------------------------------------------------------------------------------------------- */
 
 enum fail remote_write(struct pass_conn *c, uint8_t type, struct view content, struct failure *why)

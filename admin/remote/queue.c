@@ -4,6 +4,7 @@
  * `node`. */
 #include "admin/remote/queue.h"
 
+#include "admin/json_get.h"
 #include "admin/remote/tasks.h"
 #include "mailbox/system_account.h"
 #include "queue/steps.h"
@@ -37,15 +38,15 @@ static json_t *encode(struct node_host *host, const struct queue_found *f)
 
 static void visit_encoded(json_t *remote, queue_visitor *each, void *arg)
 {
-	struct queue_found f = { .user = remote_text(remote, "account"), .remote = remote };
+	struct queue_found f = { .user = json_get_text(remote, "account"), .remote = remote };
 	struct record *record = NULL;
 	struct arena arena;
 	struct buf text;
 
 	arena_init(&arena);
 	buf_init(&text, SIZE_MAX);
-	if (buf_unbase64(&text, remote_text(remote, "record")))
-		f.record = record = record_read(remote_text(remote, "id"), buf_view(&text));
+	if (buf_unbase64(&text, json_get_text(remote, "record")))
+		f.record = record = record_read(json_get_text(remote, "id"), buf_view(&text));
 	if (record && queue_entry_read(record, &arena, &f.entry))
 		each(arg, &f);
 	record_unref(&record);
@@ -93,7 +94,7 @@ enum fail task_queue_find(struct command_ctx *ctx, const json_t *request, json_t
 	struct queue_search s = { .ctx = ctx,
 				  .directory = ctx->host->directory(ctx->host),
 				  .address = json_string_value(json_object_get(request, "address")),
-				  .id = remote_text(request, "id"),
+				  .id = json_get_text(request, "id"),
 				  .each = add_row,
 				  .arg = &s,
 				  .rows = json_array() };
@@ -110,7 +111,7 @@ static void visit_rows(void *arg, const struct node_id *node, json_t *answer)
 	const json_t *rows = json_object_get(answer, "rows");
 	struct queue_search *s = arg;
 
-	s->is_known |= json_is_true(json_object_get(answer, "known"));
+	s->is_known |= json_get_bool(answer, "known");
 	for (size_t i = 0; i < json_array_size(rows) && !(s->ctx->gone && s->ctx->gone(s->ctx)); i++) {
 		(void)json_object_set_new(json_array_get(rows, i), "node", json_string(node_hex(node).s));
 		visit_encoded(json_array_get(rows, i), s->each, s->arg);
@@ -177,7 +178,7 @@ enum fail queue_call_holder(struct command_ctx *ctx, const json_t *remote, struc
 {
 	struct node_id node = { 0 };
 
-	(void)node_id_of_hex(remote_text(remote, "node"), &node);
+	(void)node_id_of_hex(json_get_text(remote, "node"), &node);
 	(void)json_object_set(call->request, "account", json_object_get(remote, "account"));
 	(void)json_object_set(call->request, "id", json_object_get(remote, "id"));
 	return remote_call_node(ctx, &node, call, why);
@@ -185,7 +186,7 @@ enum fail queue_call_holder(struct command_ctx *ctx, const json_t *remote, struc
 
 static enum fail read_place(const json_t *request, struct queue_place *out, struct failure *why)
 {
-	*out = (struct queue_place){ remote_text(request, "account"), remote_text(request, "id") };
+	*out = (struct queue_place){ json_get_text(request, "account"), json_get_text(request, "id") };
 	if (out->user.len == 0 || out->user.len > USER_NAME_MAX || out->id.len == 0)
 		return fail_with(why, FAIL_REFUSED, "the request names no message");
 	return FAIL_NONE;
@@ -215,7 +216,7 @@ static void encode_report(void *answer, struct view account, const struct queue_
 
 enum fail task_queue_change(struct command_ctx *ctx, const json_t *request, json_t **answer, struct failure *why)
 {
-	const uint64_t action = remote_number(request, "action");
+	const uint64_t action = (uint64_t)json_get_number(request, "action");
 	struct queue_change change;
 	struct queue_place place;
 	enum fail f = read_place(request, &place, why);
@@ -225,7 +226,7 @@ enum fail task_queue_change(struct command_ctx *ctx, const json_t *request, json
 	if (action > QUEUE_ACTION_HOLD)
 		return fail_with(why, FAIL_REFUSED, "the holder runs an older release; upgrade it");
 	queue_change_init(&change, ctx->host, (enum queue_action)action, encode_report, (void *)answer);
-	change.sparing = json_is_true(json_object_get(request, "sparing"));
+	change.sparing = json_get_bool(request, "sparing");
 	f = queue_place_change(ctx, &place, &change, why);
 	queue_change_finish(&change);
 	return f;
@@ -244,12 +245,12 @@ static void decode_report(void *arg, const struct queue_found *f)
 	for (unsigned i = 0; i < f->entry.n; i++) {
 		const json_t *to = json_array_get(json_object_get(r->answer, "to"), i);
 
-		if (to && remote_number(to, "state") < QUEUE_STATES) {
-			f->entry.to[i].state = (enum queue_state)remote_number(to, "state");
-			f->entry.to[i].at = (int64_t)remote_number(to, "at");
+		if (to && (uint64_t)json_get_number(to, "state") < QUEUE_STATES) {
+			f->entry.to[i].state = (enum queue_state)(uint64_t)json_get_number(to, "state");
+			f->entry.to[i].at = (int64_t)(uint64_t)json_get_number(to, "at");
 		}
 	}
-	r->change->report(r->change->arg, f->user, &f->entry, remote_text(r->answer, "away"));
+	r->change->report(r->change->arg, f->user, &f->entry, json_get_text(r->answer, "away"));
 }
 
 enum fail queue_place_change(struct command_ctx *ctx, const struct queue_place *p, struct queue_change *c,

@@ -1,5 +1,6 @@
 #include "admin/remote/relay.h"
 
+#include "admin/json_get.h"
 #include "admin/remote/key_frame.h"
 #include "lib/auth/password.h"
 
@@ -108,15 +109,15 @@ static enum fail class_of(struct view name)
 
 static enum fail take_result(const struct remote_relay *r, struct remote_call *call, struct failure *why)
 {
-	const enum fail f = class_of(remote_text(r->result, "class"));
+	const enum fail f = class_of(json_get_text(r->result, "class"));
 
-	call->has_begun = json_is_true(json_object_get(r->result, "begun"));
+	call->has_begun = json_get_bool(r->result, "begun");
 	call->answer = json_incref(json_object_get(r->result, "answer"));
 	call->awaited = json_incref(json_object_get(r->result, "awaited"));
-	r->ctx->has_wrong_secret |= json_is_true(json_object_get(r->result, "wrong_secret"));
+	r->ctx->has_wrong_secret |= json_get_bool(r->result, "wrong_secret");
 	if (!remote_await_directory(r->ctx->host, json_object_get(r->result, "seen")))
 		command_err(r->ctx, "note: the change was made on another node, and has not reached this node yet\n");
-	return f == FAIL_NONE ? f : fail_with(why, f, "%.*s", VIEW_FMT(remote_text(r->result, "error")));
+	return f == FAIL_NONE ? f : fail_with(why, f, "%.*s", VIEW_FMT(json_get_text(r->result, "error")));
 }
 
 enum fail remote_relay(struct command_ctx *ctx, struct pass_conn *conn, struct remote_call *call, json_t *earlier,

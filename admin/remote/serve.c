@@ -5,6 +5,7 @@
 #include "admin/remote/serve.h"
 
 #include "admin/control.h"
+#include "admin/json_get.h"
 #include "admin/remote/key_frame.h"
 #include "admin/remote/protocol.h"
 #include "admin/remote/tasks.h"
@@ -159,7 +160,7 @@ static enum fail run_on_thread(struct served_task *s)
 
 static enum fail check_account(struct served_task *s)
 {
-	const struct view user = remote_text(s->request, "user");
+	const struct view user = json_get_text(s->request, "user");
 	struct directory *d = s->ctx.host->directory(s->ctx.host);
 	const bool is_here = user.len == 0 || remote_has_account(s->ctx.host, d, user);
 
@@ -169,7 +170,7 @@ static enum fail check_account(struct served_task *s)
 
 static enum fail run_if_admitted(struct served_task *s, struct limiter *limiter)
 {
-	const struct view name = remote_text(s->request, "task");
+	const struct view name = json_get_text(s->request, "task");
 	enum fail f;
 
 	for (size_t i = 0; i < sizeof(tasks) / sizeof(tasks[0]); i++)
@@ -214,9 +215,9 @@ static bool read_request(struct served_task *s)
 	s->request = json_loadb((const char *)text.at, text.len, 0, NULL);
 	s->caller.earlier = json_object_get(s->request, "earlier");
 	s->ctx.caller = &s->caller;
-	s->ctx.tty = json_is_true(json_object_get(s->request, "tty"));
-	s->ctx.strict = json_is_true(json_object_get(s->request, "strict"));
-	s->ctx.web_user = remote_text(s->request, "web_user");
+	s->ctx.tty = json_get_bool(s->request, "tty");
+	s->ctx.strict = json_get_bool(s->request, "strict");
+	s->ctx.web_user = json_get_text(s->request, "web_user");
 	return s->request && read_input(s);
 }
 

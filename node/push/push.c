@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <uthash.h>
 
+#include "admin/json_get.h"
 #include "admin/session_registry.h"
 #include "lib/base/log.h"
 #include "mailbox/released.h"
@@ -310,7 +311,7 @@ struct push *push_start(struct node *n)
 
 void push_send(struct push *p, struct view user, const char *id, const json_t *subscription, json_t *payload)
 {
-	courier_post(p->courier, client_entry_text(subscription, "origin"), user, id, payload);
+	courier_post(p->courier, json_get_text(subscription, "origin"), user, id, payload);
 }
 
 void push_status(struct push *p, struct failure *out)

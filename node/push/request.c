@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "admin/json_get.h"
 #include "admin/web_secrets.h"
 #include "lib/base/fiber.h"
 #include "lib/base/log.h"
@@ -40,7 +41,7 @@ static struct view secret_for(const struct web_secrets *secrets, const json_t *s
 	for (unsigned i = 1; i < secrets->n; i++) {
 		buf_clear(&key);
 		vapid_put_public_key(secrets->at[i], &key);
-		if (view_equal(buf_view(&key), client_entry_text(subscription, "vapid")))
+		if (view_equal(buf_view(&key), json_get_text(subscription, "vapid")))
 			found = secrets->at[i];
 	}
 	buf_finish(&key);

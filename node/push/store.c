@@ -1,5 +1,6 @@
 #include "node/push/store.h"
 
+#include "admin/json_get.h"
 #include "admin/web_secrets.h"
 #include "node/push/push.h"
 #include "node/push/subscription.h"
@@ -34,10 +35,10 @@ static bool is_own(const struct push_owner *owner, const json_t *subscription)
 {
 	const struct client_text fingerprint = client_fingerprint(owner->credentials);
 
-	if (!view_equal(client_entry_text(subscription, "session"), owner->session))
+	if (!view_equal(json_get_text(subscription, "session"), owner->session))
 		return false;
 	return owner->session.len > 0 ||
-	       view_equal(client_entry_text(subscription, "credentials"), view_str(fingerprint.s));
+	       view_equal(json_get_text(subscription, "credentials"), view_str(fingerprint.s));
 }
 
 /* Returns a new object with the valid subscriptions of the user: all, or those of the request's credentials. */

@@ -1,5 +1,6 @@
 #include "node/push/subscription.h"
 
+#include "admin/json_get.h"
 #include "admin/session_registry.h"
 #include "mailbox/app_passwords.h"
 #include "mailbox/delegates.h"
@@ -22,13 +23,13 @@ json_t *subscriptions_verified(const struct record *clients)
 
 static bool has_credentials(const json_t *entry, struct client_text fingerprint)
 {
-	return view_equal(client_entry_text(entry, "credentials"), view_str(fingerprint.s));
+	return view_equal(json_get_text(entry, "credentials"), view_str(fingerprint.s));
 }
 
 /* A session outlives a change of password that was made in it; its own entry then has the new fingerprint. */
 static bool session_continues(const struct record *clients, const struct record *user, const json_t *subscription)
 {
-	const struct view id = client_entry_text(subscription, "session");
+	const struct view id = json_get_text(subscription, "session");
 	const struct client_text current = session_fingerprint(user);
 	json_t *session = client_record_get(clients, CLIENT_SESSION, id);
 	const bool continues = !client_record_has(clients, CLIENT_ENDED, id) &&
@@ -43,8 +44,7 @@ static bool password_works(const struct directory *dir, struct view user, const 
 	struct directory_user person;
 	struct app app;
 
-	if (!directory_user(dir, client_entry_text(subscription, "person"), &person) ||
-	    user_is_suspended(person.record) ||
+	if (!directory_user(dir, json_get_text(subscription, "person"), &person) || user_is_suspended(person.record) ||
 	    (!view_equal(person.name, user) && !directory_may_open(dir, user, person.name)))
 		return false;
 	for (size_t at = 0; app_password_next(person.record, &at, &app);)
@@ -58,7 +58,7 @@ bool subscription_is_valid(struct node *n, const struct record *clients, const j
 	struct directory *dir = node_directory(n);
 	struct directory_user user;
 	const bool is_valid =
-		client_entry_number(subscription, "expires") > clock_unix_s(n->clock) &&
+		json_get_number(subscription, "expires") > clock_unix_s(n->clock) &&
 		directory_user(dir, clients->name, &user) &&
 		(json_object_get(subscription, "session") ? session_continues(clients, user.record, subscription)
 							  : password_works(dir, user.name, subscription));
@@ -73,12 +73,12 @@ enum fail subscription_read_keys(const json_t *subscription, struct webpush_keys
 
 	if (!json_is_object(keys))
 		return fail_with(why, FAIL_NOTFOUND, "the subscription has no keys");
-	return webpush_keys_read(client_entry_text(keys, "p256dh"), client_entry_text(keys, "auth"), out, why);
+	return webpush_keys_read(json_get_text(keys, "p256dh"), json_get_text(keys, "auth"), out, why);
 }
 
 json_t *subscription_state_change(struct view user, const json_t *subscription, const struct announcement *a)
 {
-	const uint64_t since = (uint64_t)client_entry_number(subscription, "since");
+	const uint64_t since = (uint64_t)json_get_number(subscription, "since");
 	const json_t *names = json_object_get(subscription, "types");
 	unsigned types = json_is_array(names) ? 0 : jmap_push_types(VIEW("*"));
 
