@@ -212,7 +212,7 @@ static void submit(const struct client_change *c, int64_t wait_ms)
 					.deadline_ms = c->host->clock->steady_ms(c->host->clock) + wait_ms,
 					.refs = wait_ms > 0 ? 2 : 1 };
 	pthread_mutex_init(&s->lock, NULL);
-	c->host->begin_change(c->host, CLUSTER_HOME, cluster_table_op(view_str(table.s), c->user, buf_view(&c->edits)),
+	c->host->begin_change(c->host, CLUSTER_HOME, op_create_record(view_str(table.s), c->user, buf_view(&c->edits)),
 			      &s->change);
 	if (wait_ms > 0)
 		resumable_wait(await_result, s);

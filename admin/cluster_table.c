@@ -145,7 +145,7 @@ bool cluster_table_await(struct command_ctx *ctx, struct view table)
 	struct node_host *h = ctx->host;
 	bool coming = is_new(h) && is_empty(ctx, table) && !cluster_table_is_current(h);
 
-	for (unsigned i = 0; coming && h->peers && i < AWAIT_TRIES && !(ctx->gone && ctx->gone(ctx)); i++) {
+	for (unsigned i = 0; coming && h->peers && i < AWAIT_TRIES && !command_is_gone(ctx); i++) {
 		resumable_sleep(AWAIT_PAUSE_MS);
 		coming = !cluster_table_is_current(h);
 	}
@@ -174,16 +174,6 @@ enum fail cluster_table_check(struct command_ctx *ctx, struct failure *why)
 	return f == FAIL_NONE ? command_check_home(ctx, why) : f;
 }
 
-struct op *cluster_table_op(struct view table, struct view name, struct view edits)
-{
-	struct op *op = op_create(OP_RECORD);
-
-	op->target = arena_copy(&op->arena, table);
-	op->name = arena_copy(&op->arena, name);
-	op->edits = arena_copy(&op->arena, edits);
-	return op;
-}
-
 enum fail cluster_table_change(struct command_ctx *ctx, struct view table, struct view name, struct view edits,
 			       struct failure *why)
 {
@@ -192,5 +182,5 @@ enum fail cluster_table_change(struct command_ctx *ctx, struct view table, struc
 
 	if (f != FAIL_NONE)
 		return f;
-	return ctx->host->change_home(ctx->host, CLUSTER_HOME, cluster_table_op(table, name, edits), &came, why);
+	return ctx->host->change_home(ctx->host, CLUSTER_HOME, op_create_record(table, name, edits), &came, why);
 }

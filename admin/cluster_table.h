@@ -35,7 +35,5 @@ FAIL_CHECK enum fail cluster_table_check(struct command_ctx *ctx, struct failure
  * return. */
 FAIL_CHECK enum fail cluster_table_change(struct command_ctx *ctx, struct view table, struct view name,
 					  struct view edits, struct failure *why);
-/* Returns the op for such a change, for a caller that does not wait. */
-struct op *cluster_table_op(struct view table, struct view name, struct view edits);
 
 #endif

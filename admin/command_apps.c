@@ -66,11 +66,8 @@ int command_app_password_add(struct command_ctx *ctx, const struct command_args 
 	struct buf made;
 	enum fail f;
 
-	if (args->only && strcmp(args->only, "send") != 0) {
-		(void)fail_with(&why, FAIL_REFUSED, "--only must be send, not '%s'", args->only);
-		(void)command_failed(ctx, &why);
-		return COMMAND_USAGE;
-	}
+	if (args->only && strcmp(args->only, "send") != 0)
+		return command_usage(ctx, "--only must be send, not '%s'", args->only);
 	if (ctx->host->damage)
 		return command_failed(ctx, ctx->host->damage);
 	f = args->only ? FAIL_NONE : command_seal_find_keys(ctx, args->words[0], &keys, &why);

@@ -12,14 +12,6 @@
 static const char *const source_names[] = { "default", "cluster", "node", "file" };
 static const char *const scope_names[] = { "file", "command", "browser" };
 
-struct conf *command_conf(struct node_host *host)
-{
-	struct node_policy policy;
-
-	host->policy(host, &policy);
-	return policy.conf;
-}
-
 static void list_nodes(struct config_call *c)
 {
 	const struct node_host *host = c->ctx->host;
@@ -112,14 +104,9 @@ static const struct config_node *shown_node(struct config_call *c)
 	return c->named ? c->named : &c->nodes[0];
 }
 
-static json_t *json_or_null(struct view text)
-{
-	return text.len > 0 ? command_json_text(text) : json_null();
-}
-
 static json_t *json_stored(struct config_call *c, const struct node_id *node, const struct conf_key *key)
 {
-	return json_or_null(conf_value_public(key, conf_store_value(&c->table, node, key), &c->arena));
+	return command_json_optional(conf_value_public(key, conf_store_value(&c->table, node, key), &c->arena));
 }
 
 static json_t *json_node(struct config_call *c, const struct config_node *node, const struct conf_key *key)
@@ -128,8 +115,8 @@ static json_t *json_node(struct config_call *c, const struct config_node *node, 
 
 	return json_pack("{s:o, s:s, s:o, s:s, s:o, s:o, s:b}", "node", command_json_text(view_str(node->name)), "id",
 			 node_hex(&node->id).s, "value", command_json_text(r.value), "origin", source_names[r.source],
-			 "stored", json_stored(c, &node->id, key), "skipped", json_or_null(r.skipped), "reported",
-			 is_reported(c, node));
+			 "stored", json_stored(c, &node->id, key), "skipped", command_json_optional(r.skipped),
+			 "reported", is_reported(c, node));
 }
 
 static json_t *json_key(struct config_call *c, const struct config_node *node, const struct conf_key *key)

@@ -56,12 +56,11 @@ static enum fail commit(struct config_call *c, struct buf *edits, struct failure
 {
 	struct node_host *host = c->ctx->host;
 	struct op *op;
-	unsigned came;
 	enum fail f;
 
 	conf_store_put_trim(edits, &c->table, target_of(c));
-	op = cluster_table_op(SETTINGS_TABLE, view_str(conf_store_name(target_of(c)).s), buf_view(edits));
-	f = (host->change_home ? host->change_home : host->change_home_alone)(host, CLUSTER_HOME, op, &came, why);
+	op = op_create_record(SETTINGS_TABLE, view_str(conf_store_name(target_of(c)).s), buf_view(edits));
+	f = command_change_home(host, CLUSTER_HOME, op, NULL, why);
 	if (f == FAIL_NONE)
 		host->apply_settings(host);
 	return f;
@@ -199,8 +198,7 @@ static int print_result(struct setting *s)
 
 	if (s->args->given[OPTION_JSON])
 		return command_json(ctx, json_pack("{s:s, s:o, s:b, s:o}", "key", s->key.name, "value",
-						   value.len > 0 ? command_json_text(value) : json_null(), "shorter",
-						   s->is_shorter, "messages",
+						   command_json_optional(value), "shorter", s->is_shorter, "messages",
 						   is_dry ? json_integer((json_int_t)s->messages) : json_null()));
 	if (is_dry && value.len > 0)
 		command_out(ctx, "would set %s = %.*s\n", s->key.name, VIEW_FMT(value));

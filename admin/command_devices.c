@@ -22,13 +22,9 @@ static int check_network(struct command_ctx *ctx, struct view text)
 int command_device_add(struct command_ctx *ctx, const struct command_args *args)
 {
 	struct directory_op op = { .kind = DIRECTORY_DEVICE_ADD, .name = view_str(args->words[0]) };
-	struct failure why;
 
-	if (!args->ip || !args->from) {
-		(void)fail_with(&why, FAIL_REFUSED, "usage: posthorn device add NAME --ip ADDRESS --from ADDRESS");
-		(void)command_failed(ctx, &why);
-		return COMMAND_USAGE;
-	}
+	if (!args->ip || !args->from)
+		return command_usage(ctx, "usage: posthorn device add NAME --ip ADDRESS --from ADDRESS");
 	op.network = typed_trim(view_str(args->ip));
 	op.from = typed_trim(view_str(args->from));
 	if (view_starts(op.from, VIEW("*@")))

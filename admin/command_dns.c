@@ -58,21 +58,16 @@ static void text_all(struct buf *b, struct view domain, const struct zone_entry 
 			   called(), VIEW_FMT(domain));
 }
 
-static json_t *json_or_null(struct view text)
-{
-	return text.len > 0 ? command_json_text(text) : json_null();
-}
-
 static json_t *json_all(const struct zone_entry *e)
 {
 	json_t *array = json_array();
 
 	for (; e; e = e->next)
-		(void)json_array_append_new(array, json_pack("{s:s, s:s, s:s, s:o, s:s, s:o, s:o, s:o}", "group",
-							     groups[e->group], "state", states[e->state], "purpose",
-							     e->purpose, "name", command_json_text(e->name), "type",
-							     e->type, "value", json_or_null(e->value), "found",
-							     json_or_null(e->found), "note", json_or_null(e->note)));
+		(void)json_array_append_new(
+			array, json_pack("{s:s, s:s, s:s, s:o, s:s, s:o, s:o, s:o}", "group", groups[e->group], "state",
+					 states[e->state], "purpose", e->purpose, "name", command_json_text(e->name),
+					 "type", e->type, "value", command_json_optional(e->value), "found",
+					 command_json_optional(e->found), "note", command_json_optional(e->note)));
 	return array;
 }
 
@@ -112,10 +107,8 @@ int command_dns(struct command_ctx *ctx, const struct command_args *args)
 	struct failure why;
 	int code;
 
-	if (args->given[OPTION_JSON] && args->given[OPTION_ZONE]) {
-		command_err(ctx, "posthorn: give --zone or --json, not both\n");
-		return COMMAND_USAGE;
-	}
+	if (args->given[OPTION_JSON] && args->given[OPTION_ZONE])
+		return command_usage(ctx, "give --zone or --json, not both");
 	if (dns_check_run(ctx, args->words[0], NULL, &check, &why) == FAIL_NONE) {
 		if (ctx->host->health)
 			dns_watch_note(health_monitor_dns(ctx->host->health), check.domain, check.first);

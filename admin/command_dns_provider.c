@@ -153,8 +153,8 @@ static json_t *json_domain(const struct dns_domain *d)
 {
 	return json_pack("{s:o, s:o, s:o, s:o, s:o, s:b, s:s}", "domain", command_json_text(d->name), "provider",
 			 json_or_null(d->account.provider), "endpoint", json_or_null(d->account.endpoint), "key",
-			 json_or_null(d->account.key), "zone", d->zone.len ? command_json_text(d->zone) : json_null(),
-			 "automatic", d->is_automatic, "mta_sts", d->enforces_sts ? "enforce" : "testing");
+			 json_or_null(d->account.key), "zone", command_json_optional(d->zone), "automatic",
+			 d->is_automatic, "mta_sts", d->enforces_sts ? "enforce" : "testing");
 }
 
 static void print_domain(struct command_ctx *ctx, const struct dns_domain *d)

@@ -84,11 +84,6 @@ static void print_summary(const struct dns_publication *p, bool is_dry_run)
 
 /* JSON. ------------------------------------------------------------------------------------------------------------ */
 
-static json_t *json_or_null(struct view text)
-{
-	return text.len > 0 ? command_json_text(text) : json_null();
-}
-
 static json_t *json_plan(const struct dns_publication *p)
 {
 	json_t *changes = json_array(), *notices = json_array();
@@ -97,16 +92,18 @@ static json_t *json_plan(const struct dns_publication *p)
 		const struct provider_record *r = c->after ? c->after : c->before;
 
 		(void)json_array_append_new(
-			changes, json_pack("{s:s, s:o, s:s, s:o, s:o}", "action", action_of(c), "name",
-					   command_json_text(r->name), "type", provider_type_name(r->type), "value",
-					   command_json_text(r->value), "was",
-					   json_or_null(c->before && c->after ? c->before->value : VIEW_NONE)));
+			changes,
+			json_pack("{s:s, s:o, s:s, s:o, s:o}", "action", action_of(c), "name",
+				  command_json_text(r->name), "type", provider_type_name(r->type), "value",
+				  command_json_text(r->value), "was",
+				  command_json_optional(c->before && c->after ? c->before->value : VIEW_NONE)));
 	}
 	for (const struct plan_notice *n = p->plan.notices; n; n = n->next)
 		(void)json_array_append_new(
-			notices, json_pack("{s:s, s:o, s:s, s:o, s:o, s:b}", "reason", reasons[n->reason].name, "name",
-					   command_json_text(n->name), "type", n->type, "value", json_or_null(n->value),
-					   "found", json_or_null(n->found), "blocking", n->is_blocking));
+			notices,
+			json_pack("{s:s, s:o, s:s, s:o, s:o, s:b}", "reason", reasons[n->reason].name, "name",
+				  command_json_text(n->name), "type", n->type, "value", command_json_optional(n->value),
+				  "found", command_json_optional(n->found), "blocking", n->is_blocking));
 	return json_pack("{s:o, s:o, s:o, s:b}", "zone", command_json_text(provider_apex(p->zone)), "changes", changes,
 			 "notices", notices, "diverts_mail", p->plan.diverts_mail);
 }

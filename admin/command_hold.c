@@ -580,7 +580,7 @@ static enum fail fetch_all(struct fetching *f, struct failure *why)
 	while (result == FAIL_NONE && f->n > 0) {
 		size_t failed = f->n_failed;
 
-		if (node_host_is_draining(ctx->host) || (ctx->gone && ctx->gone(ctx)))
+		if (command_is_interrupted(ctx))
 			return fail_with(why, FAIL_LATER, "interrupted; run the command again to continue");
 		if (ctx->tty)
 			command_err(ctx, "\r%10s of %s", units_size(f->fetched_bytes).s, units_size(f->bytes).s);
@@ -599,7 +599,7 @@ static bool await_bound(struct command_ctx *ctx)
 {
 	for (unsigned polls = 0; objstore_exceeds_bound(ctx->host->store); polls++) {
 		if (polls == EVICTION_POLLS || find_disk_use(ctx->host).obstacle != DISK_USE_OK ||
-		    node_host_is_draining(ctx->host) || (ctx->gone && ctx->gone(ctx)))
+		    command_is_interrupted(ctx))
 			return false;
 		resumable_sleep(EVICTION_POLL_MS);
 	}

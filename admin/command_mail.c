@@ -114,7 +114,7 @@ static enum fail walk(struct log *l, const struct oid *head, uint64_t limit, str
 	if (f == FAIL_NOTFOUND)
 		f = fail_with(why, FAIL_CORRUPT, "the newest commit, %s, is missing: %s fsck", oid_hex(head).s,
 			      called());
-	while (f == FAIL_NONE && l->history.next && l->shown < limit && !(l->ctx->gone && l->ctx->gone(l->ctx)))
+	while (f == FAIL_NONE && l->history.next && l->shown < limit && !command_is_gone(l->ctx))
 		f = pass(l, history_next(&l->history), why);
 	history_finish(&l->history);
 	return f;
@@ -296,11 +296,8 @@ int command_show(struct command_ctx *ctx, const struct command_args *args)
 	struct buf octets;
 	int code = COMMAND_DONE;
 
-	if (!view_decimal(view_str(args->words[2]), UID_LAST, &uid) || uid == 0) {
-		(void)fail_with(&why, FAIL_REFUSED, "'%s' is not a UID", args->words[2]);
-		(void)command_failed(ctx, &why);
-		return COMMAND_USAGE;
-	}
+	if (!view_decimal(view_str(args->words[2]), UID_LAST, &uid) || uid == 0)
+		return command_usage(ctx, "'%s' is not a UID", args->words[2]);
 	buf_init(&octets, OBJECT_LEN_MAX);
 	if (read_message(ctx, args->words, (uint32_t)uid, &octets, &why) == FAIL_NONE)
 		ctx->out(ctx, buf_view(&octets));

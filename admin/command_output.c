@@ -1,16 +1,14 @@
-/* admin/command_output.c - text and JSON output for commands, and directory changes (command_table.h). */
+/* admin/command_output.c - text and JSON output for commands (command_table.h). */
 #include <assert.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <time.h>
 
 #include "admin/command_table.h"
-#include "admin/typos.h"
 
 #include "lib/base/banned.h"
 
 #define MESSAGE_MAX 4096u
-#define TRIES       5u
 
 static void put_formatted(struct command_ctx *ctx, void (*put)(struct command_ctx *ctx, struct view octets),
 			  const char *fmt, va_list args)
@@ -56,6 +54,12 @@ int command_failed(struct command_ctx *ctx, const struct failure *why)
 	return COMMAND_FAILED;
 }
 
+int command_refused(struct command_ctx *ctx, const struct failure *why)
+{
+	(void)command_failed(ctx, why);
+	return why->class == FAIL_REFUSED ? COMMAND_USAGE : COMMAND_FAILED;
+}
+
 static int report(struct command_ctx *ctx, bool is_error, const char *fmt, va_list args)
 {
 	char line[MESSAGE_MAX / 2];
@@ -76,6 +80,16 @@ int command_error(struct command_ctx *ctx, const char *fmt, ...)
 	return code;
 }
 
+int command_usage(struct command_ctx *ctx, const char *fmt, ...)
+{
+	va_list args;
+
+	va_start(args, fmt);
+	(void)report(ctx, true, fmt, args);
+	va_end(args);
+	return COMMAND_USAGE;
+}
+
 int command_doubt(struct command_ctx *ctx, const char *fmt, ...)
 {
 	va_list args;
@@ -84,56 +98,6 @@ int command_doubt(struct command_ctx *ctx, const char *fmt, ...)
 	va_start(args, fmt);
 	code = report(ctx, ctx->strict, fmt, args);
 	va_end(args);
-	return code;
-}
-
-static int op_failed(struct command_ctx *ctx, const struct directory_op *op, struct failure *why)
-{
-	struct directory *d = ctx->host->directory(ctx->host);
-
-	typos_explain(d, op, why);
-	directory_unref(&d);
-	return command_failed(ctx, why);
-}
-
-int command_change(struct command_ctx *ctx, struct directory_op *op)
-{
-	struct failure why;
-	enum fail f = FAIL_CONFLICT;
-
-	if (ctx->host->damage)
-		return command_failed(ctx, ctx->host->damage);
-	for (unsigned i = 0; f == FAIL_CONFLICT && i < TRIES; i++)
-		f = ctx->host->change(ctx->host, op, &why);
-	return f == FAIL_NONE ? COMMAND_DONE : op_failed(ctx, op, &why);
-}
-
-int command_preview(struct command_ctx *ctx, const struct directory_op *op, struct directory **next)
-{
-	struct node_host *h = ctx->host;
-	struct change *unused;
-	struct directory *d;
-	struct failure why;
-	enum fail f;
-
-	if (h->damage)
-		return command_failed(ctx, h->damage);
-	d = h->directory(h);
-	unused = change_create();
-	f = directory_check_heard(d, identity_id(h->identity), op, &why);
-	if (f == FAIL_NONE)
-		f = directory_apply(d, op, next, unused, &why);
-	change_destroy(&unused);
-	directory_unref(&d);
-	return f == FAIL_NONE ? COMMAND_DONE : op_failed(ctx, op, &why);
-}
-
-int command_ask(struct command_ctx *ctx, struct directory_op *op)
-{
-	struct directory *next = NULL;
-	int code = command_preview(ctx, op, &next);
-
-	directory_unref(&next);
 	return code;
 }
 
@@ -166,6 +130,11 @@ json_t *command_json_text(struct view text)
 	json = json_stringn((const char *)b.at, b.len);
 	buf_finish(&b);
 	return json;
+}
+
+json_t *command_json_optional(struct view text)
+{
+	return text.len > 0 ? command_json_text(text) : json_null();
 }
 
 json_t *command_json_time(int64_t unix_s)

@@ -7,18 +7,6 @@
 
 #include "lib/base/banned.h"
 
-static enum fail find_user(struct command_ctx *ctx, const struct directory *d, const char *name,
-			   struct directory_user *out, struct failure *why)
-{
-	if (ctx->host->damage) {
-		*why = *ctx->host->damage;
-		return why->class;
-	}
-	if (!directory_user(d, view_str(name), out))
-		return fail_with(why, FAIL_NOTFOUND, "there is no user %s", name);
-	return FAIL_NONE;
-}
-
 /* Listing. --------------------------------------------------------------------------------------------------------- */
 
 static json_t *describe(const struct passkey *p, int64_t used_s)
@@ -72,7 +60,7 @@ int command_passkey_list(struct command_ctx *ctx, const struct command_args *arg
 	struct directory *d = ctx->host->directory(ctx->host);
 	struct directory_user user = { 0 };
 	struct failure why;
-	const int code = find_user(ctx, d, args->words[0], &user, &why) == FAIL_NONE
+	const int code = command_find_user(ctx, d, args->words[0], &user, &why) == FAIL_NONE
 				 ? list(ctx, &user, args->given[OPTION_JSON])
 				 : command_failed(ctx, &why);
 
@@ -139,7 +127,7 @@ int command_passkey_remove(struct command_ctx *ctx, const struct command_args *a
 	struct directory_user user = { 0 };
 	struct passkey p = { 0 };
 	struct failure why;
-	enum fail f = find_user(ctx, d, args->words[0], &user, &why);
+	enum fail f = command_find_user(ctx, d, args->words[0], &user, &why);
 	int code;
 
 	if (f == FAIL_NONE)

@@ -161,7 +161,7 @@ static enum fail look_at_message(void *ctx, const struct message *m, struct fail
 	(void)oid_set_add(&s->seen, message_stored(m), &added);
 	if (!added)
 		return FAIL_NONE;
-	if (s->ctx->gone && s->ctx->gone(s->ctx))
+	if (command_is_gone(s->ctx))
 		return fail_with(why, FAIL_LATER, "interrupted");
 	buf_init(&octets, OBJECT_LEN_MAX);
 	buf_init(&id, 8 * MIME_SUBJECT_MAX);
@@ -206,22 +206,6 @@ static enum fail find_by_message_id(struct search *s, const struct command_args 
 }
 
 /* Purging. --------------------------------------------------------------------------------------------------------- */
-
-enum fail command_check_home(struct command_ctx *ctx, struct failure *why)
-{
-	struct directory *d = ctx->host->directory(ctx->host);
-	unsigned format = directory_format(d);
-
-	directory_unref(&d);
-	if (!ctx->host->change_home)
-		return fail_with(why, FAIL_LATER, "the node must be running for this; start it: %s", called_start());
-	if (format < 2)
-		return fail_with(why, FAIL_LATER,
-				 "some nodes run an older version that does not support this; upgrade them first: %s "
-				 "cluster status",
-				 called());
-	return FAIL_NONE;
-}
 
 /* Servers would decline it (mailbox/safeguard.h). */
 static enum fail check_may_purge(struct command_ctx *ctx, struct failure *why)
@@ -300,13 +284,10 @@ int command_purge(struct command_ctx *ctx, const struct command_args *args)
 	int code = COMMAND_DONE;
 	struct failure why;
 
-	if (args->message_id ? args->n != 1 : args->n < 3) {
-		(void)fail_with(&why, FAIL_REFUSED,
-				"specify the messages: %s purge USER MAILBOX UID…, or %s purge USER --message-id ID",
-				called(), called());
-		(void)command_failed(ctx, &why);
-		return COMMAND_USAGE;
-	}
+	if (args->message_id ? args->n != 1 : args->n < 3)
+		return command_usage(
+			ctx, "specify the messages: %s purge USER MAILBOX UID…, or %s purge USER --message-id ID",
+			called(), called());
 	(void)command_source(&s.source, ctx);
 	oid_set_init(&s.seen, rng_u64(ctx->host->rng));
 	if (find_and_purge(&s, args, &why) == FAIL_NONE)
@@ -316,7 +297,7 @@ int command_purge(struct command_ctx *ctx, const struct command_args *args)
 			"last one has.\n%s",
 			s.n, s.n == 1 ? " is" : "s are", s.n == 1 ? "it" : "them", s.in_parts ? SHARING_NOTE : "");
 	else
-		code = command_failed(ctx, &why) && why.class == FAIL_REFUSED ? COMMAND_USAGE : COMMAND_FAILED;
+		code = command_refused(ctx, &why);
 	oid_set_finish(&s.seen);
 	mem_free(s.blobs);
 	return code;

@@ -17,12 +17,6 @@
 #define ID_SHOWN 10u         /* digits of an id in a list: collisions are rare among 100,000 messages */
 #define PIECE    (64u << 10) /* minimum bytes of a list that are written together */
 
-static int usage(struct command_ctx *ctx, const struct failure *why)
-{
-	(void)command_failed(ctx, why);
-	return why->class == FAIL_REFUSED ? COMMAND_USAGE : COMMAND_FAILED;
-}
-
 /* The list. -------------------------------------------------------------------------------------------------------- */
 
 struct listing {
@@ -127,7 +121,7 @@ static json_t *json_entry(struct node_host *host, const struct queue_found *f, i
 	return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "id", command_json_text(f->entry.id), "user",
 			 json_user(host, f->user), "from", command_json_text(f->entry.from), "created",
 			 command_json_time(f->entry.created), "node", command_json_text(f->entry.owner),
-			 "forwarded_for", alias.len ? command_json_text(alias) : json_null(), "to", to);
+			 "forwarded_for", command_json_optional(alias), "to", to);
 }
 
 static void put_recipient(const struct listing *l, const struct queue_found *f, const struct queue_recipient *r,
@@ -254,7 +248,7 @@ static int each_listed(struct command_ctx *ctx, const struct command_args *args,
 		if (f == FAIL_NOTFOUND && is_id(args->words[i]))
 			f = each_named(ctx, args->words[i], each, arg, &why);
 		if (f != FAIL_NONE)
-			code = usage(ctx, &why);
+			code = command_refused(ctx, &why);
 	}
 	return code;
 }
@@ -288,7 +282,7 @@ static json_t *json_message(struct command_ctx *ctx, const struct queue_found *f
 
 	queue_heading_init(&h);
 	is_here = queue_heading_read(ctx, f, &h);
-	(void)json_object_set_new(json, "message_id", h.id.len ? command_json_text(buf_view(&h.id)) : json_null());
+	(void)json_object_set_new(json, "message_id", command_json_optional(buf_view(&h.id)));
 	(void)json_object_set_new(json, "subject",
 				  is_here && !h.is_private ? command_json_text(buf_view(&h.subject)) : json_null());
 	(void)json_object_set_new(json, "size", is_here ? json_integer((json_int_t)h.size) : json_null());
@@ -364,11 +358,12 @@ int command_queue_show(struct command_ctx *ctx, const struct command_args *args)
 	struct listing l;
 
 	if (args->n == 1 && args->given[OPTION_JSON])
-		return each_named(ctx, args->words[0], show_json, ctx, &why) == FAIL_NONE ? code : usage(ctx, &why);
+		return each_named(ctx, args->words[0], show_json, ctx, &why) == FAIL_NONE ? code
+											  : command_refused(ctx, &why);
 	begin_list(&l, ctx, args->given[OPTION_JSON]);
 	for (int i = 0; i < args->n; i++)
 		if (each_named(ctx, args->words[i], show_one, &l, &why) != FAIL_NONE)
-			code = usage(ctx, &why);
+			code = command_refused(ctx, &why);
 	end_list(&l);
 	return code;
 }
@@ -682,16 +677,14 @@ static int run_changes(struct command_ctx *ctx, const struct command_args *args,
 	struct failure why;
 	int code = COMMAND_DONE;
 
-	if (!ctx->host->change_home) {
-		(void)fail_with(&why, FAIL_LATER, "the node is not running; start it: %s", called_start());
-		return command_failed(ctx, &why);
-	}
+	if (!ctx->host->change_home)
+		return command_error(ctx, "the node is not running; start it: %s", called_start());
 	begin_list(&c.list, ctx, args->given[OPTION_JSON]);
 	queue_change_init(&c.change, ctx->host, action, report, &c);
 	c.change.sparing = c.all;
 	for (int i = 0; i < args->n; i++)
 		if (change_word(&c, args->words[i], &why) != FAIL_NONE)
-			code = usage(ctx, &why);
+			code = command_refused(ctx, &why);
 	if (c.all && queue_gather(ctx, NULL, VIEW_NONE, change_each, &c, &why) != FAIL_NONE)
 		code = command_failed(ctx, &why);
 	if (c.all && !c.list.json)

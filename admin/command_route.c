@@ -59,12 +59,6 @@ static int run(struct command_ctx *ctx, const struct command_args *args,
 	return f == FAIL_NONE ? COMMAND_DONE : command_failed(ctx, &why);
 }
 
-static int say_usage(struct command_ctx *ctx, const char *text)
-{
-	command_err(ctx, "posthorn: %s\n", text);
-	return COMMAND_USAGE;
-}
-
 /* Returns the word in its stored form: trimmed and in lower case. */
 static struct view read_word(struct routing *r, const char *word)
 {
@@ -341,8 +335,8 @@ static enum fail add(struct routing *r, struct failure *why)
 int command_route_add(struct command_ctx *ctx, const struct command_args *args)
 {
 	if (!args->preset && !args->host)
-		return say_usage(ctx, "specify the relay: --preset ses, mailgun, sendgrid or postmark; or --host "
-				      "HOST:PORT");
+		return command_usage(ctx, "specify the relay: --preset ses, mailgun, sendgrid or postmark; or --host "
+					  "HOST:PORT");
 	return run(ctx, args, add);
 }
 
@@ -549,9 +543,9 @@ static enum fail use_for_senders(struct routing *r, struct failure *why)
 int command_route_use(struct command_ctx *ctx, const struct command_args *args)
 {
 	if (!args->via)
-		return say_usage(ctx, "specify the routes to use, such as --via direct or --via ses,direct");
+		return command_usage(ctx, "specify the routes to use, such as --via direct or --via ses,direct");
 	if (args->from && args->n > 0)
-		return say_usage(
+		return command_usage(
 			ctx,
 			"a rule is for recipient domains or for senders, not both; separate several senders with commas");
 	return run(ctx, args, args->from ? use_for_senders : use);

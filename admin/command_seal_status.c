@@ -154,7 +154,7 @@ static int add_all(struct command_ctx *ctx, json_t *all)
 	int code = COMMAND_DONE;
 	struct failure why;
 
-	for (size_t i = 0; i < directory_count(d, DIRECTORY_USERS) && !(ctx->gone && ctx->gone(ctx)); i++) {
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_USERS) && !command_is_gone(ctx); i++) {
 		const struct view user = directory_record(d, DIRECTORY_USERS, i)->name;
 
 		if (seal_account_may_exist(ctx->host, user) && remote_is_assigned(ctx, d, user) &&

@@ -186,7 +186,7 @@ static enum fail hand_in(struct trial *t, struct failure *why)
 				 .until = now + KEPT_S,
 				 .to = &to,
 				 .n = 1 };
-	struct op *op = op_create(OP_RECORD);
+	struct op *op;
 	struct buf edits, message;
 	const struct queue_origin origin = { .time_ms = queue_trace_now_ms(h) };
 	unsigned came;
@@ -196,9 +196,7 @@ static enum fail hand_in(struct trial *t, struct failure *why)
 	buf_init(&message, OBJECT_LEN_MAX);
 	queue_entry_put(&e, &edits);
 	put_message(t, now, &message);
-	op->target = arena_copy(&op->arena, view_str(queue_table_of(t->id).s));
-	op->name = arena_copy(&op->arena, t->id);
-	op->edits = arena_copy(&op->arena, buf_view(&edits));
+	op = op_create_record(view_str(queue_table_of(t->id).s), t->id, buf_view(&edits));
 	op_add_message(op, blob_create(buf_view(&message)), now, 0, NULL, 0);
 	buf_finish(&edits);
 	f = h->change_home(h, t->user, op, &came, why);
@@ -251,7 +249,7 @@ static enum fail follow(struct trial *t, struct failure *why)
 	enum fail f = FAIL_NONE;
 
 	while (f == FAIL_NONE && !is_decided(&t->result) && clock->steady_ms(clock) < end_ms &&
-	       !node_host_is_draining(t->ctx->host) && !(t->ctx->gone && t->ctx->gone(t->ctx))) {
+	       !command_is_interrupted(t->ctx)) {
 		show_steps(t, LOOK_MS);
 		f = queue_each_in(t->ctx, t->user, t->id, note_result, t, why);
 	}

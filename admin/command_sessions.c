@@ -43,9 +43,9 @@ static enum fail read_sessions(struct command_ctx *ctx, const char *name, struct
 	enum fail f;
 
 	*out = (struct sessions){ .directory = ctx->host->directory(ctx->host) };
-	if (!ctx->host->damage && !directory_user(out->directory, view_str(name), &out->user))
-		return fail_with(why, FAIL_NOTFOUND, "there is no user %s", name);
-	f = client_record_read(ctx->host, out->user.name, &clients, why);
+	f = command_find_user(ctx, out->directory, name, &out->user, why);
+	if (f == FAIL_NONE)
+		f = client_record_read(ctx->host, out->user.name, &clients, why);
 	if (f == FAIL_NONE)
 		out->by_id = session_registry_list(clients, out->user.record, clock_unix_s(ctx->host->clock));
 	record_unref(&clients);

@@ -25,10 +25,7 @@ struct sharing {
 
 static enum fail change_home(struct sharing *s, struct op *op, struct failure *why)
 {
-	struct node_host *h = s->ctx->host;
-	unsigned unused;
-
-	return (h->change_home ? h->change_home : h->change_home_alone)(h, view_str(s->owner), op, &unused, why);
+	return command_change_home(s->ctx->host, view_str(s->owner), op, NULL, why);
 }
 
 /* An account is created on first use: OP_FORMAT creates it and changes nothing else. */

@@ -76,10 +76,9 @@ static enum fail change(struct scripts *s, struct op *op, struct failure *why)
 {
 	struct node_host *h = s->ctx->host;
 	enum fail f = h->change_home ? command_check_home(s->ctx, why) : FAIL_NONE;
-	unsigned came;
 
 	if (f == FAIL_NONE)
-		return (h->change_home ? h->change_home : h->change_home_alone)(h, s->user.name, op, &came, why);
+		return command_change_home(h, s->user.name, op, NULL, why);
 	op_unref(&op);
 	return f;
 }

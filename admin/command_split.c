@@ -60,14 +60,6 @@ static void show_progress(struct split *s)
 
 /* Batches. --------------------------------------------------------------------------------------------------------- */
 
-/* Takes over the op. */
-static enum fail submit(struct split *s, struct op *op, unsigned *n, struct failure *why)
-{
-	struct node_host *h = s->ctx->host;
-
-	return (h->change_home ? h->change_home : h->change_home_alone)(h, s->user, op, n, why);
-}
-
 static enum fail flush(struct split *s, struct failure *why)
 {
 	struct op *op = s->batch;
@@ -80,7 +72,7 @@ static enum fail flush(struct split *s, struct failure *why)
 	s->round_bytes += s->batch_bytes;
 	s->batch_bytes = 0;
 	oid_set_clear(&s->pieces);
-	f = submit(s, op, &n, why);
+	f = command_change_home(s->ctx->host, s->user, op, &n, why);
 	s->round_messages += n;
 	s->sum.messages += n;
 	return f;
@@ -147,7 +139,7 @@ static enum fail split_message(struct split *s, const struct guid *mailbox, cons
 
 	if (m->size < PARTS_BODY_MIN || !oid_is_none(&m->parts) || s->round_bytes >= ROUND_BYTES)
 		return FAIL_NONE;
-	if (node_host_is_draining(s->ctx->host) || (s->ctx->gone && s->ctx->gone(s->ctx)))
+	if (command_is_interrupted(s->ctx))
 		return fail_with(why, FAIL_LATER, "interrupted");
 	known = object_set_get(s->read, &m->blob, &verdict);
 	if (verdict == STAYS_WHOLE)
@@ -211,10 +203,9 @@ static enum fail split_state(struct split *s, struct home *h, struct failure *wh
 static enum fail enter_format(struct split *s, const struct home *h, struct failure *why)
 {
 	enum fail f = FAIL_NONE;
-	unsigned unused;
 
 	for (unsigned format = home_format(h); format < FORMAT_PARTS && f == FAIL_NONE; format++)
-		f = submit(s, op_create(OP_FORMAT), &unused, why);
+		f = command_change_home(s->ctx->host, s->user, op_create(OP_FORMAT), NULL, why);
 	return f;
 }
 

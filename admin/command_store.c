@@ -150,13 +150,10 @@ static void text_hold(struct command_ctx *ctx)
 /* These run in the node's process. */
 static bool wants_confinement(struct node_host *h)
 {
-	struct node_policy policy = { 0 };
-	bool wants;
+	struct conf *conf = command_conf(h);
+	const bool wants = conf->is_confined;
 
-	if (h->policy)
-		h->policy(h, &policy);
-	wants = !policy.conf || policy.conf->is_confined;
-	conf_unref(&policy.conf);
+	conf_unref(&conf);
 	return wants;
 }
 

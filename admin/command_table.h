@@ -214,6 +214,8 @@ int command_ask(struct command_ctx *ctx, struct directory_op *op);
 int command_preview(struct command_ctx *ctx, const struct directory_op *op, struct directory **next);
 /* Prints an error; returns COMMAND_FAILED. */
 int command_error(struct command_ctx *ctx, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Prints an error in the arguments; returns COMMAND_USAGE. */
+int command_usage(struct command_ctx *ctx, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Reports a likely mistake that a script may make on purpose: as a note, returning COMMAND_DONE; or, if ctx->strict, as an
  * error, returning COMMAND_FAILED.  Call it before anything is changed. */
 int command_doubt(struct command_ctx *ctx, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
@@ -229,6 +231,8 @@ FAIL_CHECK enum fail command_check_lane(struct command_ctx *ctx, struct director
 int command_json(struct command_ctx *ctx, json_t *json);
 /* A JSON string; octets that are not UTF-8 become U+FFFD. */
 json_t *command_json_text(struct view text);
+/* The same, but null for empty text. */
+json_t *command_json_optional(struct view text);
 /* "2026-11-22T15:04:05Z"; null if it is 0, which is never. */
 json_t *command_json_time(int64_t unix_s);
 /* Appends text of others without what could steer a terminal: that, and what is not UTF-8, becomes '?'. */
@@ -236,8 +240,15 @@ void command_put_plain(struct buf *b, struct view text);
 /* Appends "2026-11-22T15:04:05Z". */
 void command_put_time(struct buf *b, int64_t unix_s);
 
+/* Looks up a user of `d`.  FAIL_NOTFOUND: there is none.  Also fails if the directory is damaged. */
+FAIL_CHECK enum fail command_find_user(struct command_ctx *ctx, const struct directory *d, const char *name,
+				       struct directory_user *out, struct failure *why);
 /* Returns the configuration in force: a reference. */
 struct conf *command_conf(struct node_host *host);
+/* True if the caller has disconnected. */
+bool command_is_gone(struct command_ctx *ctx);
+/* The same, or if the node is stopping, and waits for the command. */
+bool command_is_interrupted(struct command_ctx *ctx);
 
 /* A source that waits for the disk, and for another node where something is lacking or damaged here. */
 struct command_source {
@@ -287,6 +298,9 @@ struct view command_bare_id(struct view id);
 /* Whether homes can be changed by commands now, in ways that came with format 2.  FAIL_LATER: the node is stopped, or others
  * could not do it; in words. */
 FAIL_CHECK enum fail command_check_home(struct command_ctx *ctx, struct failure *why);
+/* As change_home of struct node_host, but also on a stopped node that has no peers.  `n` may be NULL. */
+FAIL_CHECK enum fail command_change_home(struct node_host *h, struct view user, struct op *op, unsigned *n,
+					 struct failure *why);
 /* Purges these messages of the account `ref`, or all its mail (n = 0): at once here, soon on all nodes that hold it. */
 FAIL_CHECK enum fail command_purge_blobs(struct command_ctx *ctx, const char *ref, const struct oid *blobs, unsigned n,
 					 struct failure *why);

@@ -18,10 +18,9 @@ static bool find_user(struct command_ctx *ctx, const char *name, struct director
 	struct failure why;
 
 	*d = ctx->host->directory(ctx->host);
-	if (!ctx->host->damage && directory_user(*d, view_str(name), out))
+	if (command_find_user(ctx, *d, name, out, &why) == FAIL_NONE)
 		return true;
-	(void)fail_with(&why, FAIL_NOTFOUND, "there is no user %s", name);
-	(void)command_failed(ctx, ctx->host->damage ? ctx->host->damage : &why);
+	(void)command_failed(ctx, &why);
 	return false;
 }
 

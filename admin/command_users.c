@@ -11,12 +11,10 @@ static int put_one(struct command_ctx *ctx, const struct directory *d, const cha
 	struct directory_user user;
 	struct failure why;
 
-	if (directory_user(d, view_str(name), &user)) {
-		put(d, user.record, array, text);
-		return COMMAND_DONE;
-	}
-	(void)fail_with(&why, FAIL_NOTFOUND, "there is no user %s", name);
-	return command_failed(ctx, &why);
+	if (command_find_user(ctx, d, name, &user, &why) != FAIL_NONE)
+		return command_failed(ctx, &why);
+	put(d, user.record, array, text);
+	return COMMAND_DONE;
 }
 
 int command_list_users(struct command_ctx *ctx, const struct command_args *args, command_put_user *put)

@@ -319,7 +319,7 @@ static enum fail test(struct webhook_command *c, struct failure *why)
 	table = queue_table_of(view_str(id.s));
 	for (int ms = 0; (f = read_result(ctx, view_str(table.s), view_str(id.s), why)) == FAIL_AGAIN;
 	     ms += TEST_POLL_MS) {
-		if (ms >= TEST_MS || (ctx->gone && ctx->gone(ctx)))
+		if (ms >= TEST_MS || command_is_gone(ctx))
 			break;
 		resumable_sleep(TEST_POLL_MS);
 	}

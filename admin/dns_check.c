@@ -280,17 +280,11 @@ static enum fail find_facts(struct looking *l, const char *word, struct failure 
 
 /* The DNS. --------------------------------------------------------------------------------------------------------- */
 
-/* True if the client has gone, or the node is stopping and waits for this command. */
-static bool is_over(struct looking *l)
-{
-	return (l->ctx->gone && l->ctx->gone(l->ctx)) || node_host_is_draining(l->ctx->host);
-}
-
 static void ask(void *ctx, struct view name, enum dns_type type, struct arena *arena, struct dns_answer *out)
 {
 	struct looking *l = ctx;
 
-	if (l->silences >= SILENCES_MAX || is_over(l)) {
+	if (l->silences >= SILENCES_MAX || command_is_interrupted(l->ctx)) {
 		*out = (struct dns_answer){ .outcome = DNS_TEMPFAIL, .canonical = name };
 		return;
 	}

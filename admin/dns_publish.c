@@ -133,11 +133,9 @@ enum fail dns_publication_load(struct dns_publication *p, const char *word, stru
 	return f == FAIL_NONE ? dns_table_read(p->ctx, name, &p->arena, &p->domain, why) : f;
 }
 
-static bool is_vain(void *arg)
+static bool is_interrupted(void *ctx)
 {
-	struct command_ctx *ctx = arg;
-
-	return (ctx->gone && ctx->gone(ctx)) || node_host_is_draining(ctx->host);
+	return command_is_interrupted(ctx);
 }
 
 enum fail dns_publication_open(struct dns_publication *p, struct view name, struct failure *why)
@@ -145,7 +143,8 @@ enum fail dns_publication_open(struct dns_publication *p, struct view name, stru
 	if (!p->domain.account.provider)
 		return fail_with(why, FAIL_REFUSED, "%.*s has no DNS provider yet; see: %s dns connect --help",
 				 VIEW_FMT(p->domain.name), called());
-	return provider_open(&p->domain.account, name, (struct provider_cancel){ is_vain, p->ctx }, &p->zone, why);
+	return provider_open(&p->domain.account, name, (struct provider_cancel){ is_interrupted, p->ctx }, &p->zone,
+			     why);
 }
 
 static enum fail make_plan(void *arg, const struct dns_source *resolver, const struct zone_facts *facts,

@@ -64,8 +64,7 @@ static void note_sending(void *change, const char *command, struct view to)
 	if (strcmp(command, "vacation") == 0)
 		(void)json_object_set_new(change, "vacation", json_true());
 	else
-		(void)json_array_append_new(json_object_get(change, "forwards"),
-					    to.len > 0 ? command_json_text(to) : json_null());
+		(void)json_array_append_new(json_object_get(change, "forwards"), command_json_optional(to));
 }
 
 static void note_script(struct review *r, const struct record *script, bool was_activated, int64_t time)

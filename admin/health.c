@@ -349,16 +349,11 @@ void health_print(const struct health *h)
 	buf_finish(&text);
 }
 
-static json_t *text_or_null(const char *text)
-{
-	return text[0] ? json_string(text) : json_null();
-}
-
 json_t *health_finding_json(const struct health_finding *f)
 {
 	return json_pack("{s:s, s:s, s:o, s:o, s:s, s:s}", "name", f->name, "severity",
-			 health_severity_name(f->severity), "node", text_or_null(f->node), "subject",
-			 text_or_null(f->subject), "problem", f->problem, "fix", f->fix);
+			 health_severity_name(f->severity), "node", command_json_optional(view_str(f->node)), "subject",
+			 command_json_optional(view_str(f->subject)), "problem", f->problem, "fix", f->fix);
 }
 
 json_t *health_json(const struct health *h)

@@ -132,7 +132,7 @@ static void count_or_reuse(struct health *h, struct health_queue_cache *c, struc
 	if (fresh)
 		return;
 	count(h, out);
-	if (h->ctx->gone && h->ctx->gone(h->ctx))
+	if (command_is_gone(h->ctx))
 		return; /* the count was cut short */
 	pthread_mutex_lock(&c->lock);
 	c->counts = *out;

@@ -24,12 +24,10 @@ static size_t count_characters(struct view password)
 
 enum fail password_policy_check(const struct command_ctx *ctx, struct view password, struct failure *why)
 {
-	struct node_policy policy;
-	unsigned least;
+	struct conf *conf = command_conf(ctx->host);
+	unsigned least = conf->password_min;
 
-	ctx->host->policy(ctx->host, &policy);
-	least = policy.conf->password_min;
-	conf_unref(&policy.conf);
+	conf_unref(&conf);
 	if (least == 0 && ctx->web_user.len > 0)
 		least = PASSWORD_MIN_DEFAULT;
 	if (count_characters(password) < least)

@@ -37,11 +37,6 @@ static int oldest_first(const void *a, const void *b)
 	return t == u ? view_compare(x->name, y->name) : (t > u) - (t < u);
 }
 
-static bool is_gone(const struct walk *w)
-{
-	return w->ctx->gone && w->ctx->gone(w->ctx);
-}
-
 static void hand_out(struct walk *w)
 {
 	struct queue_found f = { .user = w->user };
@@ -50,7 +45,7 @@ static void hand_out(struct walk *w)
 		qsort((void *)w->batch, w->n, sizeof(struct record *), oldest_first);
 	for (size_t i = 0; i < w->n; i++) {
 		f.record = w->batch[i];
-		if (!is_gone(w) && queue_entry_read(f.record, &w->arena, &f.entry))
+		if (!command_is_gone(w->ctx) && queue_entry_read(f.record, &w->arena, &f.entry))
 			w->each(w->arg, &f);
 		arena_reset(&w->arena);
 		record_unref(&w->batch[i]);
@@ -94,7 +89,7 @@ static enum fail look_in_home(struct walk *w, const struct oid *head, struct fai
 
 	if (f == FAIL_NONE && w->id.len)
 		f = look_in_table(w, h, queue_table_of(w->id), why);
-	for (unsigned i = 0; i < QUEUE_TABLES && f == FAIL_NONE && w->id.len == 0 && !is_gone(w); i++)
+	for (unsigned i = 0; i < QUEUE_TABLES && f == FAIL_NONE && w->id.len == 0 && !command_is_gone(w->ctx); i++)
 		f = look_in_table(w, h, queue_table_at(i), why);
 	hand_out(w);
 	home_unref(&h);
@@ -152,7 +147,7 @@ static enum fail look_in_all(struct walk *w, struct failure *why)
 
 	arena_init(&homes.arena);
 	find_homes(w, &homes);
-	for (size_t i = 0; i < homes.n && !is_gone(w); i++) {
+	for (size_t i = 0; i < homes.n && !command_is_gone(w->ctx); i++) {
 		w->user = homes.users[i];
 		home_ref_name(w->user, ref);
 		if (objstore_ref(w->ctx->host->store, ref, &head) && look_in_home(w, &head, &trouble) != FAIL_NONE)

@@ -116,7 +116,7 @@ static enum fail count_here(struct command_ctx *ctx, const struct conf_lines *be
 		if (h)
 			f = count_account(&c, h, why);
 		home_unref(&h);
-		if (f == FAIL_NONE && ctx->gone && ctx->gone(ctx))
+		if (f == FAIL_NONE && command_is_gone(ctx))
 			f = fail_with(why, FAIL_LATER, "interrupted; nothing was changed");
 	}
 	directory_unref(&d);

@@ -3,6 +3,7 @@
 #include <openssl/crypto.h>
 #include <openssl/sha.h>
 
+#include "admin/command_table.h"
 #include "lib/auth/password.h"
 #include "lib/base/clock_trust.h"
 #include "mailbox/seal_progress.h"
@@ -130,7 +131,6 @@ static bool needs_full_node(const struct op *op)
 enum fail seal_account_change(struct seal_account *a, struct op *op, struct failure *why)
 {
 	struct node_host *h = a->host;
-	unsigned unused;
 
 	if (needs_full_node(op) && directory_is_limited(a->directory, identity_id(h->identity))) {
 		op_unref(&op);
@@ -138,7 +138,7 @@ enum fail seal_account_change(struct seal_account *a, struct op *op, struct fail
 			why, FAIL_REFUSED,
 			"this node holds only some users, so it cannot change their keys: do this on a server");
 	}
-	return (h->change_home ? h->change_home : h->change_home_alone)(h, a->user.name, op, &unused, why);
+	return command_change_home(h, a->user.name, op, NULL, why);
 }
 
 enum fail seal_account_save_slots(struct seal_account *a, struct failure *why)

@@ -140,20 +140,16 @@ void webhook_events_add(struct webhook_events *e, enum webhook_event event, stru
 	}
 }
 
-static json_t *text_or_null(struct view text)
-{
-	return text.len > 0 ? command_json_text(text) : json_null();
-}
-
 /* No subject: the queue would keep it beyond a purge of the message. */
 static json_t *data_of(const struct webhook_events *e, const struct msgtrace_entry *t)
 {
 	return json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:s}", "outcome",
 			 msgtrace_outcome_name(t->outcome), "from", command_json_text(t->sender), "to",
 			 command_json_text(t->recipient), "user",
-			 text_or_null(view_str(user_address(e->host, t->user).s)), "target", text_or_null(t->target),
-			 "mailbox", text_or_null(t->mailbox), "message_id", text_or_null(t->message_id), "reason",
-			 text_or_null(t->reason), "trace", text_or_null(t->id), "node", e->host->name);
+			 command_json_optional(view_str(user_address(e->host, t->user).s)), "target",
+			 command_json_optional(t->target), "mailbox", command_json_optional(t->mailbox), "message_id",
+			 command_json_optional(t->message_id), "reason", command_json_optional(t->reason), "trace",
+			 command_json_optional(t->id), "node", e->host->name);
 }
 
 /* (E2) Posts of events are not traced. */

@@ -63,7 +63,7 @@ bool webhook_table_is_old_node(struct node_host *host, const struct directory_no
 static void await_report(struct command_ctx *ctx, const struct directory_node *node)
 {
 	for (int ms = 0; ms < REPORT_WAIT_MS && webhook_table_is_old_node(ctx->host, node); ms += REPORT_POLL_MS) {
-		if (ctx->gone && ctx->gone(ctx))
+		if (command_is_gone(ctx))
 			return;
 		resumable_sleep(REPORT_POLL_MS);
 	}

@@ -311,7 +311,7 @@ static bool report(struct serving *s)
 	if (!is_current && now_ms(s) >= atomic_load(&l->report_due_ms) && !atomic_exchange(&l->is_reporting, true)) {
 		atomic_store(&l->report_due_ms, now_ms(s) + RETRY_MS);
 		node_begin_change(&s->node, CLUSTER_HOME,
-				  cluster_table_op(SETTINGS_TABLE, view_str(conf_store_report_name(&s->node.id).s),
+				  op_create_record(SETTINGS_TABLE, view_str(conf_store_report_name(&s->node.id).s),
 						   buf_view(&edits)),
 				  &l->report);
 	}

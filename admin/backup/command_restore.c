@@ -161,7 +161,7 @@ static enum fail bring_missing(struct bringing *b, struct mailbox *m, const stru
 
 	mailbox_seek_uid(m, 1, &c);
 	while (f == FAIL_NONE && (f = mailbox_next(&c, &b->then, &msg, NULL, why)) == FAIL_NONE) {
-		if (b->ctx->gone && b->ctx->gone(b->ctx))
+		if (command_is_gone(b->ctx))
 			f = fail_with(why, FAIL_LATER, "interrupted");
 		else if (!oid_set_find(there, &msg.blob))
 			f = bring_one(b, &msg, why);

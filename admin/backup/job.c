@@ -30,7 +30,7 @@ bool backup_job_is_cancelled(void *at)
 
 	if (w->tells)
 		backups_send_heartbeat(ctx, &w->told_s);
-	return node_host_is_draining(ctx->host) || (ctx->gone && ctx->gone(ctx));
+	return command_is_interrupted(ctx);
 }
 
 static enum fail begin(struct backup_job *w, struct command_ctx *ctx, const struct backup_target_config *place,

@@ -21,11 +21,6 @@ static struct bucket_progress progress_begin(struct command_ctx *ctx)
 	return (struct bucket_progress){ ctx, ctx->host->clock->steady_ms(ctx->host->clock) };
 }
 
-static bool is_cancelled(struct command_ctx *ctx)
-{
-	return node_host_is_draining(ctx->host) || (ctx->gone && ctx->gone(ctx));
-}
-
 /* Returns false if the command is to stop. */
 static bool show_progress(void *at, uint64_t done, uint64_t total)
 {
@@ -36,7 +31,7 @@ static bool show_progress(void *at, uint64_t done, uint64_t total)
 		command_err(p->ctx, "%8s of %s\r", units_size(done).s, units_size(total).s);
 		*p = now;
 	}
-	return !is_cancelled(p->ctx);
+	return !command_is_interrupted(p->ctx);
 }
 
 static enum fail check_configured(struct command_ctx *ctx, struct failure *why)
@@ -168,8 +163,8 @@ static enum fail adopt_unknown(struct command_ctx *ctx, struct failure *why)
 
 	objstore_cold_stats(ctx->host->store, &stats);
 	for (uint64_t n = 1; f == FAIL_NONE && worked; n++) {
-		f = is_cancelled(ctx) ? fail_with(why, FAIL_LATER, "interrupted")
-				      : objstore_cold_adopt(ctx->host->store, &worked, why);
+		f = command_is_interrupted(ctx) ? fail_with(why, FAIL_LATER, "interrupted")
+						: objstore_cold_adopt(ctx->host->store, &worked, why);
 		if (f == FAIL_NONE && worked)
 			command_out(ctx, "indexed pack %" PRIu64 " of %" PRIu64 "\n", n, stats.unknown_files);
 	}

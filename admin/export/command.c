@@ -59,7 +59,7 @@ enum fail export_next(struct export *e, struct export_cursor *c, struct message 
 	struct mailbox *m;
 	enum fail f = FAIL_NONE;
 
-	if (e->ctx->gone && e->ctx->gone(e->ctx))
+	if (command_is_gone(e->ctx))
 		f = fail_with(why, FAIL_LATER, "interrupted");
 	if (c->seen == SEEN_MAX)
 		home_unref(&c->home);
@@ -116,7 +116,7 @@ static enum fail put_mailboxes(struct export *e, put_mailbox *put, struct failur
 				e, mailbox_info(m)->name,
 				"%llu message%s missing: sealed with another key; run `seal recover` first",
 				(unsigned long long)e->locked, e->locked == 1 ? " is" : "s are");
-		if (f == FAIL_NONE && e->ctx->gone && e->ctx->gone(e->ctx))
+		if (f == FAIL_NONE && command_is_gone(e->ctx))
 			f = fail_with(why, FAIL_LATER, "interrupted");
 	}
 	return f;

@@ -36,11 +36,7 @@ enum fail import_change(struct import *i, struct op *op, struct failure *why)
 
 enum fail import_remove_record(struct import *i, struct view name, struct failure *why)
 {
-	struct op *op = op_create(OP_RECORD);
-
-	op->target = IMPORTS_TABLE;
-	op->name = arena_copy(&op->arena, name);
-	return import_change(i, op, why);
+	return import_change(i, op_create_record(IMPORTS_TABLE, name, VIEW_NONE), why);
 }
 
 enum fail import_load(struct import *i, struct failure *why)

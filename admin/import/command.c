@@ -2,6 +2,7 @@
 #include "admin/import/folders.h"
 #include "admin/import/resume.h"
 
+#include "admin/json_get.h"
 #include "lib/base/limits.h"
 #include "mailbox/imports.h"
 #include "mailbox/migration.h"
@@ -20,30 +21,23 @@ static enum fail refuse_frame(struct failure *why)
 
 /* Receiving the list. ---------------------------------------------------------------------------------------------- */
 
-static struct view json_view(const json_t *json, const char *key)
-{
-	const json_t *text = json_object_get(json, key);
-
-	return json_is_string(text) ? view_of(json_string_value(text), json_string_length(text)) : VIEW_NONE;
-}
-
 static enum fail take_mailbox(struct import *i, struct view text, struct failure *why)
 {
 	json_t *json = json_loadb((const char *)text.at, text.len, 0, NULL);
 
-	if (!json || json_view(json, "name").len == 0 || json_view(json, "source").len == 0) {
+	if (!json || json_get_text(json, "name").len == 0 || json_get_text(json, "source").len == 0) {
 		json_decref(json);
 		return refuse_frame(why);
 	}
-	i->from = arena_copy(&i->arena, json_view(json, "source"));
-	i->name = arena_copy(&i->arena, json_view(json, "name"));
-	i->here = json_view(json, "mailbox").len ? arena_copy(&i->arena, json_view(json, "mailbox")) : i->name;
+	i->from = arena_copy(&i->arena, json_get_text(json, "source"));
+	i->name = arena_copy(&i->arena, json_get_text(json, "name"));
+	i->here = json_get_text(json, "mailbox").len ? arena_copy(&i->arena, json_get_text(json, "mailbox")) : i->name;
 	i->uidvalidity = (uint32_t)json_integer_value(json_object_get(json, "uidvalidity"));
 	i->uidnext = (uint32_t)json_integer_value(json_object_get(json, "uidnext"));
 	i->subscribed = json_is_true(json_object_get(json, "subscribed"));
-	(void)view_hex(json_view(json, "of"), UINT64_MAX, &i->of);
-	(void)view_hex(json_view(json, "place"), UINT64_MAX, &i->place);
-	if (!special_use_of(json_view(json, "special_use"), &i->special_use))
+	(void)view_hex(json_get_text(json, "of"), UINT64_MAX, &i->of);
+	(void)view_hex(json_get_text(json, "place"), UINT64_MAX, &i->place);
+	if (!special_use_of(json_get_text(json, "special_use"), &i->special_use))
 		i->special_use = SPECIAL_NONE;
 	json_decref(json);
 	return FAIL_NONE;

@@ -307,15 +307,11 @@ enum fail import_handover_begin(struct import *i, struct failure *why)
 
 enum fail import_handover_commit(struct import *i, struct failure *why)
 {
-	struct op *op = op_create(OP_RECORD);
 	char edit[128];
 
 	(void)snprintf(edit, sizeof(edit), "+" CONTINUED_KEY " %016llx %.*s\n", (unsigned long long)i->of,
 		       VIEW_FMT(record_value(i->handed_over, "blob")));
-	op->target = IMPORTS_TABLE;
-	op->name = arena_copy(&op->arena, i->handed_over->name);
-	op->edits = arena_copy(&op->arena, view_str(edit));
-	return import_change(i, op, why);
+	return import_change(i, op_create_record(IMPORTS_TABLE, i->handed_over->name, view_str(edit)), why);
 }
 
 /* Reporting. ------------------------------------------------------------------------------------------------------- */

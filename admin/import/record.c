@@ -200,10 +200,7 @@ struct op *imported_op(struct imported *i, struct view source, struct view name)
 	if (!view_equal(source, VIEW("imap")))
 		buf_printf(&edits, "+uidvalidity %u\n", i->uidvalidity);
 	if (buf_fits(&text)) {
-		op = op_create(OP_RECORD);
-		op->target = IMPORTS_TABLE;
-		op->name = arena_copy(&op->arena, view_str(i->record.s));
-		op->edits = arena_copy(&op->arena, buf_view(&edits));
+		op = op_create_record(IMPORTS_TABLE, view_str(i->record.s), buf_view(&edits));
 		op_add_message(op, blob_create(buf_view(&text)), 0, 0, NULL, 0);
 	}
 	buf_finish(&text);

@@ -98,8 +98,7 @@ int command_ldap_adopt(struct command_ctx *ctx, const struct command_args *args)
 {
 	if ((args->n > 0) != args->given[OPTION_EVERYBODY])
 		return command_ldap_sync(ctx, args);
-	(void)command_error(ctx, "give either addresses or --all");
-	return COMMAND_USAGE;
+	return command_usage(ctx, "give either addresses or --all");
 }
 
 /* ldap status. ----------------------------------------------------------------------------------------------------- */

@@ -164,7 +164,7 @@ static json_t *await_import(const struct migrating *m)
 		if (polls % PROGRESS_POLLS == 0)
 			tell_progress(m, import);
 		json_decref(import);
-		if (node_host_is_draining(ctx->host) || (ctx->gone && ctx->gone(ctx)))
+		if (command_is_interrupted(ctx))
 			(void)!background_imports_cancel(ctx->host->imports, m->request.user, NULL);
 		resumable_sleep(POLL_MS);
 	}

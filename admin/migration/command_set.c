@@ -308,18 +308,14 @@ void migration_put_domain(struct buf *b, const struct record *domain)
 	buf_putc(b, ')');
 }
 
-static json_t *json_host(struct view host)
-{
-	return host.len > 0 ? command_json_text(host) : json_null();
-}
-
 void migration_json_domain(json_t *json, const struct record *domain)
 {
 	struct old_server s;
 
 	if (old_server_read(domain, &s))
 		(void)json_object_update_new(
-			json, json_pack("{s:o, s:o, s:o, s:o, s:b}", "unknown_via", command_json_text(s.route),
-					"old_imap", json_host(s.imap), "old_pop3", json_host(s.pop3), "old_tls",
-					command_json_text(s.tls), "any_certificate", (int)s.any_certificate));
+			json,
+			json_pack("{s:o, s:o, s:o, s:o, s:b}", "unknown_via", command_json_text(s.route), "old_imap",
+				  command_json_optional(s.imap), "old_pop3", command_json_optional(s.pop3), "old_tls",
+				  command_json_text(s.tls), "any_certificate", (int)s.any_certificate));
 }

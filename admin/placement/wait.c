@@ -90,7 +90,7 @@ static enum fail check_worth_waiting(struct moves_waiter *w, int64_t now_ms, str
 
 	if (w->what.drained && directory_node(d, w->what.drained, &node) && (node.left || placement_accepts(&node)))
 		f = fail_with(why, FAIL_CONFLICT, "%.*s is no longer being drained", VIEW_FMT(node.name));
-	else if (node_host_is_draining(ctx->host) || (ctx->gone && ctx->gone(ctx)))
+	else if (command_is_interrupted(ctx))
 		f = fail_with(why, FAIL_LATER, "the wait was interrupted");
 	else if (now_ms - w->advanced_ms >= STALLED_MS)
 		f = fail_with(why, FAIL_LATER, "there was no progress for %d s", STALLED_MS / 1000);

@@ -217,7 +217,7 @@ static enum fail call_each(struct command_ctx *ctx, const struct directory *d, s
 	for (size_t at = 0; remote_next_server(ctx->host, d, &at, &node);) {
 		struct failure cause = { .text = "the command was canceled" };
 		const enum fail f =
-			remote_is_canceled(ctx) ? FAIL_LATER : call_linked(ctx, &node.id, call, answered, &cause);
+			command_is_interrupted(ctx) ? FAIL_LATER : call_linked(ctx, &node.id, call, answered, &cause);
 
 		if (!call->answer) {
 			command_err(ctx, "note: %.*s did not answer: %s\n", VIEW_FMT(node.name), cause.text);

@@ -112,7 +112,7 @@ static void visit_rows(void *arg, const struct node_id *node, json_t *answer)
 	struct queue_search *s = arg;
 
 	s->is_known |= json_get_bool(answer, "known");
-	for (size_t i = 0; i < json_array_size(rows) && !(s->ctx->gone && s->ctx->gone(s->ctx)); i++) {
+	for (size_t i = 0; i < json_array_size(rows) && !command_is_gone(s->ctx); i++) {
 		(void)json_object_set_new(json_array_get(rows, i), "node", json_string(node_hex(node).s));
 		visit_encoded(json_array_get(rows, i), s->each, s->arg);
 	}

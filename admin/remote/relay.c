@@ -15,11 +15,6 @@ struct remote_relay {
 	json_t *result;
 };
 
-bool remote_is_canceled(struct command_ctx *ctx)
-{
-	return node_host_is_draining(ctx->host) || (ctx->gone && ctx->gone(ctx));
-}
-
 static enum fail send_request(struct remote_relay *r, const struct remote_call *call, json_t *earlier,
 			      struct failure *why)
 {
@@ -77,7 +72,7 @@ static enum fail relay_all(struct remote_relay *r, struct failure *why)
 	enum fail f = FAIL_NONE;
 
 	while (f == FAIL_NONE && !r->result) {
-		if (remote_is_canceled(r->ctx))
+		if (command_is_interrupted(r->ctx))
 			f = fail_with(why, FAIL_LATER, "it was canceled, or this node is stopping");
 		else if (pass_await_input(r->conn, r->has_turn ? 0 : REMOTE_POLL_MS))
 			f = relay_from_server(r, why);

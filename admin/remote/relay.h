@@ -8,7 +8,5 @@
  * remote_caller), the server need not have call->user.  Blocks.  Fails as the task does, or as the connection. */
 FAIL_CHECK enum fail remote_relay(struct command_ctx *ctx, struct pass_conn *conn, struct remote_call *call,
 				  json_t *earlier, struct failure *why);
-/* True if the command's caller has left, or the node is shutting down. */
-bool remote_is_canceled(struct command_ctx *ctx);
 
 #endif

@@ -47,7 +47,7 @@ static enum fail bring(struct restoring *r, const struct point_in_time_message *
 	enum fail f = FAIL_NONE;
 
 	for (size_t i = 0; i < n && f == FAIL_NONE; i++) {
-		if (r->ctx->gone && r->ctx->gone(r->ctx))
+		if (command_is_gone(r->ctx))
 			return fail_with(why, FAIL_LATER, "interrupted");
 		f = bring_one(r, &m[i], why);
 	}
@@ -61,7 +61,7 @@ static void list(struct restoring *r, const struct point_in_time_message *m, siz
 	struct source *s = &r->source.source;
 	json_t *one;
 
-	for (size_t i = 0; i < n && !(r->ctx->gone && r->ctx->gone(r->ctx)); i++) {
+	for (size_t i = 0; i < n && !command_is_gone(r->ctx); i++) {
 		const struct command_mail mail = { .mailbox = r->past.folders[m[i].folder].name,
 						   .uid = m[i].uid,
 						   .time = m[i].date,

@@ -159,12 +159,6 @@ static void search_finish(struct search *s)
 	arena_finish(&s->arena);
 }
 
-int command_refused(struct command_ctx *ctx, const struct failure *why)
-{
-	(void)command_failed(ctx, why);
-	return why->class == FAIL_REFUSED ? COMMAND_USAGE : COMMAND_FAILED;
-}
-
 /* The list. -------------------------------------------------------------------------------------------------------- */
 
 static int newest_first(const void *a, const void *b)
@@ -244,7 +238,7 @@ static int list(struct search *s, const struct command_args *args)
 	else if (!array)
 		command_err(s->ctx,
 			    "No deleted mail found.  Mail that users delete is often still in the Trash folder.\n");
-	for (size_t i = 0; i < most && !(s->ctx->gone && s->ctx->gone(s->ctx)); i++) {
+	for (size_t i = 0; i < most && !command_is_gone(s->ctx); i++) {
 		if (array)
 			(void)json_array_append_new(array, command_json_mail(source, &s->found[i], "deleted"));
 		else

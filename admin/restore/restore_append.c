@@ -97,10 +97,7 @@ static struct op *name_op(const struct restore_append *b, enum op_kind kind)
 
 static enum fail change(struct restore_append *b, struct op *op, struct failure *why)
 {
-	struct node_host *h = b->ctx->host;
-	unsigned came = 0;
-
-	return (h->change_home ? h->change_home : h->change_home_alone)(h, b->user, op, &came, why);
+	return command_change_home(b->ctx->host, b->user, op, NULL, why);
 }
 
 /* Creates the target and subscribes to it: many mail clients show only subscribed mailboxes. */

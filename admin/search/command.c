@@ -63,7 +63,7 @@ static int64_t now_ms(const struct mail_search *s)
 
 static enum fail check_caller(struct command_ctx *ctx, struct failure *why)
 {
-	if ((ctx->gone && ctx->gone(ctx)) || node_host_is_draining(ctx->host))
+	if (command_is_interrupted(ctx))
 		return fail_with(why, FAIL_LATER, "interrupted");
 	return FAIL_NONE;
 }

@@ -204,7 +204,7 @@ static enum fail apply_op(struct founding *s, struct source *source, struct op *
 
 static enum fail drop_record(struct founding *s, struct source *source, struct view name, struct failure *why)
 {
-	return apply_op(s, source, cluster_table_op(VIEW(".backup"), name, VIEW_NONE), why);
+	return apply_op(s, source, op_create_record(VIEW(".backup"), name, VIEW_NONE), why);
 }
 
 static enum fail pause_dns_updates(struct founding *s, struct source *source, struct failure *why)
@@ -220,7 +220,7 @@ static enum fail pause_dns_updates(struct founding *s, struct source *source, st
 
 		if (!record_has(domains.at[i], "automatic", VIEW("yes")))
 			continue;
-		f = apply_op(s, source, cluster_table_op(DNS_TABLE, name, buf_view(&edits)), why);
+		f = apply_op(s, source, op_create_record(DNS_TABLE, name, buf_view(&edits)), why);
 		(void)fprintf(stderr,
 			      "note: DNS updates are paused; to move the mail to this site: %s dns publish %.*s\n",
 			      called(), VIEW_FMT(name));

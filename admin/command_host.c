@@ -1,0 +1,114 @@
+/* admin/command_host.c - what many commands ask of their host: its state, and changes (command_table.h). */
+#include "admin/command_table.h"
+#include "admin/typos.h"
+
+#include "lib/base/banned.h"
+
+#define TRIES 5u
+
+struct conf *command_conf(struct node_host *host)
+{
+	struct node_policy policy;
+
+	host->policy(host, &policy);
+	return policy.conf;
+}
+
+bool command_is_gone(struct command_ctx *ctx)
+{
+	return ctx->gone && ctx->gone(ctx);
+}
+
+bool command_is_interrupted(struct command_ctx *ctx)
+{
+	return node_host_is_draining(ctx->host) || command_is_gone(ctx);
+}
+
+/* The directory. --------------------------------------------------------------------------------------------------- */
+
+enum fail command_find_user(struct command_ctx *ctx, const struct directory *d, const char *name,
+			    struct directory_user *out, struct failure *why)
+{
+	if (ctx->host->damage) {
+		*why = *ctx->host->damage;
+		return why->class;
+	}
+	if (!directory_user(d, view_str(name), out))
+		return fail_with(why, FAIL_NOTFOUND, "there is no user %s", name);
+	return FAIL_NONE;
+}
+
+static int op_failed(struct command_ctx *ctx, const struct directory_op *op, struct failure *why)
+{
+	struct directory *d = ctx->host->directory(ctx->host);
+
+	typos_explain(d, op, why);
+	directory_unref(&d);
+	return command_failed(ctx, why);
+}
+
+int command_change(struct command_ctx *ctx, struct directory_op *op)
+{
+	struct failure why;
+	enum fail f = FAIL_CONFLICT;
+
+	if (ctx->host->damage)
+		return command_failed(ctx, ctx->host->damage);
+	for (unsigned i = 0; f == FAIL_CONFLICT && i < TRIES; i++)
+		f = ctx->host->change(ctx->host, op, &why);
+	return f == FAIL_NONE ? COMMAND_DONE : op_failed(ctx, op, &why);
+}
+
+int command_preview(struct command_ctx *ctx, const struct directory_op *op, struct directory **next)
+{
+	struct node_host *h = ctx->host;
+	struct change *unused;
+	struct directory *d;
+	struct failure why;
+	enum fail f;
+
+	if (h->damage)
+		return command_failed(ctx, h->damage);
+	d = h->directory(h);
+	unused = change_create();
+	f = directory_check_heard(d, identity_id(h->identity), op, &why);
+	if (f == FAIL_NONE)
+		f = directory_apply(d, op, next, unused, &why);
+	change_destroy(&unused);
+	directory_unref(&d);
+	return f == FAIL_NONE ? COMMAND_DONE : op_failed(ctx, op, &why);
+}
+
+int command_ask(struct command_ctx *ctx, struct directory_op *op)
+{
+	struct directory *next = NULL;
+	int code = command_preview(ctx, op, &next);
+
+	directory_unref(&next);
+	return code;
+}
+
+/* Accounts. -------------------------------------------------------------------------------------------------------- */
+
+enum fail command_check_home(struct command_ctx *ctx, struct failure *why)
+{
+	struct directory *d = ctx->host->directory(ctx->host);
+	unsigned format = directory_format(d);
+
+	directory_unref(&d);
+	if (!ctx->host->change_home)
+		return fail_with(why, FAIL_LATER, "the node must be running for this; start it: %s", called_start());
+	if (format < 2)
+		return fail_with(why, FAIL_LATER,
+				 "some nodes run an older version that does not support this; upgrade them first: %s "
+				 "cluster status",
+				 called());
+	return FAIL_NONE;
+}
+
+enum fail command_change_home(struct node_host *h, struct view user, struct op *op, unsigned *n, struct failure *why)
+{
+	unsigned unused;
+
+	return (h->change_home ? h->change_home : h->change_home_alone)(h, user, op, n ? n : &unused, why);
+}
