@@ -1,5 +1,5 @@
-#include "admin/command_local_senders.h"
-
+/* admin/command_local_senders.c - `posthorn local-sender`: as whom local accounts may send through `sendmail`. */
+#include "admin/command_table.h"
 #include "lib/base/user_input.h"
 #include "sendmail/account.h"
 

@@ -1,7 +1,7 @@
-/* admin/command_passkey.c - `passkey list` and `passkey remove`. */
-#include "admin/command_passkey.h"
-
+/* admin/command_passkey.c - `passkey list` and `passkey remove`.  Passkeys are added in the browser
+ * (node/http/page_passkeys.c). */
 #include "admin/command_seal.h"
+#include "admin/command_table.h"
 #include "admin/passkey_use.h"
 #include "lib/base/user_input.h"
 

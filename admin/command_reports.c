@@ -1,7 +1,5 @@
 /* admin/command_reports.c - sums the stored reports by reporter, by sender and by result.  The text is made from the
  * JSON. */
-#include "admin/command_reports.h"
-
 #include "admin/cluster_table.h"
 #include "admin/json_get.h"
 #include "admin/our_domain.h"

@@ -1,6 +1,5 @@
 /* admin/command_sender_rules.c - `posthorn sender-rule`: the allow list and the block list (mailbox/sender_rules.h). */
 #include "admin/cluster_table.h"
-#include "admin/command_trace.h"
 #include "admin/paging.h"
 #include "mailbox/sender_rules.h"
 

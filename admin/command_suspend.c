@@ -1,5 +1,5 @@
-#include "admin/command_suspend.h"
-
+/* admin/command_suspend.c - `user suspend` and `user resume` (mailbox/suspension.h). */
+#include "admin/command_table.h"
 #include "admin/format_check.h"
 #include "mailbox/seal.h"
 #include "mailbox/senders.h"

@@ -416,5 +416,25 @@ int command_sieve_remove(struct command_ctx *ctx, const struct command_args *arg
 int command_split(struct command_ctx *ctx, const struct command_args *args);
 int command_status(struct command_ctx *ctx, const struct command_args *args);
 int command_stop(struct command_ctx *ctx, const struct command_args *args);
+int command_local_sender_add(struct command_ctx *ctx, const struct command_args *args);
+int command_local_sender_list(struct command_ctx *ctx, const struct command_args *args);
+int command_local_sender_remove(struct command_ctx *ctx, const struct command_args *args);
+int command_passkey_list(struct command_ctx *ctx, const struct command_args *args);
+int command_passkey_remove(struct command_ctx *ctx, const struct command_args *args);
+int command_passkey_require(struct command_ctx *ctx, const struct command_args *args);
+int command_reports(struct command_ctx *ctx, const struct command_args *args);
+int command_user_suspend(struct command_ctx *ctx, const struct command_args *args);
+int command_user_resume(struct command_ctx *ctx, const struct command_args *args);
+int command_trace(struct command_ctx *ctx, const struct command_args *args);
+int command_sender_rule_allow(struct command_ctx *ctx, const struct command_args *args);
+int command_sender_rule_block(struct command_ctx *ctx, const struct command_args *args);
+int command_sender_rule_list(struct command_ctx *ctx, const struct command_args *args);
+int command_sender_rule_remove(struct command_ctx *ctx, const struct command_args *args);
+int command_webhook_add(struct command_ctx *ctx, const struct command_args *args);
+int command_webhook_list(struct command_ctx *ctx, const struct command_args *args);
+int command_webhook_remove(struct command_ctx *ctx, const struct command_args *args);
+int command_webhook_secret(struct command_ctx *ctx, const struct command_args *args);
+int command_webhook_rotate(struct command_ctx *ctx, const struct command_args *args);
+int command_webhook_test(struct command_ctx *ctx, const struct command_args *args);
 
 #endif

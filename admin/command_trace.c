@@ -1,6 +1,5 @@
 /* admin/command_trace.c - `posthorn trace`: what became of messages, on all nodes (docs/trace.md). */
-#include "admin/command_trace.h"
-
+#include "admin/command_table.h"
 #include "admin/json_get.h"
 #include "admin/trace_query.h"
 #include "admin/user_words.h"

@@ -1,6 +1,5 @@
 /* admin/command_two_factor.c - `posthorn second-factor`: two-factor authentication with an authenticator app,
  * or with passkeys alone (mailbox/web_login.h). */
-#include "admin/command_passkey.h"
 #include "admin/command_table.h"
 #include "admin/two_factor.h"
 #include "admin/user_words.h"

@@ -1,8 +1,8 @@
-#include "admin/command_webhook.h"
-
+/* admin/command_webhook.c - the commands that manage webhooks. */
 #include <stdlib.h>
 
 #include "admin/alias_check.h"
+#include "admin/command_table.h"
 #include "admin/health_monitor.h"
 #include "admin/json_get.h"
 #include "admin/webhook_events.h"
