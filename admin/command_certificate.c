@@ -93,19 +93,25 @@ static enum fail read_upload(struct view text, struct upload *out, struct failur
 	return FAIL_NONE;
 }
 
-static bool serves_self_signed(struct node_host *h)
+bool certificate_is_self_signed(const struct tls_context *tls)
 {
-	struct tls_context *tls = h->tls(h);
-	struct tls_about about = { .self_signed = true };
+	struct tls_about about = { 0 };
 
 	buf_init(&about.issuer, SIZE_MAX);
 	buf_init(&about.hosts, SIZE_MAX);
-	if (tls)
-		tls_context_describe(tls, &about);
+	tls_context_describe(tls, &about);
 	buf_finish(&about.issuer);
 	buf_finish(&about.hosts);
-	tls_context_unref(&tls);
 	return about.self_signed;
+}
+
+static bool serves_self_signed(struct node_host *h)
+{
+	struct tls_context *tls = h->tls(h);
+	const bool is_self_signed = !tls || certificate_is_self_signed(tls);
+
+	tls_context_unref(&tls);
+	return is_self_signed;
 }
 
 static enum fail check_leaf(struct node_host *h, X509 *leaf, struct failure *why)

@@ -10,4 +10,6 @@ int command_certificate_install(struct command_ctx *ctx, const struct command_ar
 int command_certificate_remove(struct command_ctx *ctx, const struct command_args *args);
 int command_certificate_retry(struct command_ctx *ctx, const struct command_args *args);
 
+bool certificate_is_self_signed(const struct tls_context *tls);
+
 #endif

@@ -3,6 +3,7 @@
 
 #include "admin/paging.h"
 #include "admin/queue_heading.h"
+#include "admin/queue_status.h"
 #include "admin/remote/queue.h"
 #include "lib/base/limits.h"
 #include "lib/base/units.h"

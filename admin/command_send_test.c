@@ -3,6 +3,7 @@
 
 #include "admin/cluster_table.h"
 #include "admin/queue_find.h"
+#include "admin/queue_status.h"
 #include "admin/remote/dispatch.h"
 #include "admin/typos.h"
 #include "lib/base/domain.h"

@@ -21,13 +21,13 @@ bool health_is_laptop(const struct health *h);
 
 void health_check_service(struct health *h); /* health_node.c */
 void health_check_node(struct health *h);
-void health_check_certificate(struct health *h);
-void health_check_bucket(struct health *h);     /* health_bucket.c */
-void health_check_setup(struct health *h);      /* health_setup.c */
-void health_check_directory(struct health *h);  /* health_directory.c */
-void health_check_dns(struct health *h);        /* health_dns.c */
-void health_check_dns_upkeep(struct health *h); /* dns_upkeep.c */
-void health_check_queue(struct health *h);      /* health_queue.c */
+void health_check_certificate(struct health *h); /* health_certificate.c */
+void health_check_bucket(struct health *h);      /* health_bucket.c */
+void health_check_setup(struct health *h);       /* health_setup.c */
+void health_check_directory(struct health *h);   /* health_directory.c */
+void health_check_dns(struct health *h);         /* health_dns.c */
+void health_check_dns_upkeep(struct health *h);  /* dns_upkeep.c */
+void health_check_queue(struct health *h);       /* health_queue.c */
 void health_check_relays(struct health *h);
 void health_check_maildrop(struct health *h);  /* health_maildrop.c */
 void health_check_reports(struct health *h);   /* health_reports.c */
@@ -36,6 +36,6 @@ void health_check_migration(struct health *h); /* migration/health.c */
 void health_check_sealing(struct health *h);   /* seal_upkeep.c */
 void health_check_ldap(struct health *h);      /* ldap/service.c */
 void health_check_peers(struct health *h);     /* health_cluster.c */
-void health_check_backups(struct health *h);
+void health_check_backups(struct health *h);   /* health_backup.c */
 
 #endif

@@ -29,11 +29,4 @@ FAIL_CHECK enum fail queue_each_of(struct command_ctx *ctx, const char *address,
 				   void (*each)(void *arg, const struct queue_found *f), void *arg,
 				   struct failure *why);
 
-/* Appends the recipient's status: "deferred until 14:20: the relay did not answer". */
-void queue_put_status(const struct queue_recipient *r, int64_t now, struct buf *b);
-/* As queue_put_status, without the reply text; for callers that have shown it already. */
-void queue_put_summary(const struct queue_recipient *r, int64_t now, struct buf *b);
-/* Appends "14:20", or "2026-11-22 14:20" if that is not today. */
-void queue_put_time(int64_t unix_s, int64_t now, struct buf *b);
-
 #endif
