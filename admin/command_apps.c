@@ -121,16 +121,9 @@ static void put_text(struct buf *b, const struct app *app)
 
 static json_t *to_json(const struct app *app)
 {
-	struct buf time;
-	json_t *json;
-
-	buf_init(&time, 64);
-	command_put_time(&time, app->created);
-	json = json_pack("{s:o, s:o, s:o, s:b}", "name", command_json_text(app->name), "created",
-			 command_json_text(buf_view(&time)), "start", command_json_text(app->start), "only_send",
+	return json_pack("{s:o, s:o, s:o, s:b}", "name", command_json_text(app->name), "created",
+			 command_json_time(app->created), "start", command_json_text(app->start), "only_send",
 			 app->only_send);
-	buf_finish(&time);
-	return json;
 }
 
 static void put_user(const struct directory *d, const struct record *user, json_t *array, struct buf *text)

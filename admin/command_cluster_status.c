@@ -546,14 +546,13 @@ static json_t *json_member(const struct cluster *c, const struct member *m)
 	set(json, "name", command_json_text(m->node.name));
 	set(json, "id", json_string(node_hex(&m->node.id).s));
 	set(json, "self", json_boolean(m->self));
-	set(json, "thin", json_boolean(is_thin(c, m)));
+	set(json, "thin", json_boolean(m->node.thin));
 	set(json, "format", json_integer(m->node.speaks));
 	set(json, "lane", json_integer(m->node.lane));
 	set(json, "lanes", json_lanes(lanes, directory_own_lanes(c->health.directory, &m->node, lanes)));
 	set(json, "used", json_lanes(lanes, directory_used_lanes(&m->node, lanes)));
 	set(json, "addresses", json_lines(m->node.record, "address"));
 	set(json, "users", m->node.n_grants > 0 ? json_grants(c->health.directory, m->node.record) : json_null());
-	set(json, "thin", json_boolean(m->node.thin));
 	set(json, "link", m->peer ? json_peer(m->peer) : json_null());
 	set(json, "trouble", health_sentence_json(find_error(c, m)));
 	set(json, "version", json_pack("s?", reported(m, "version")));

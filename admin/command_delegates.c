@@ -34,14 +34,10 @@ static void put_user(const struct directory *d, const struct record *user, json_
 
 	for (size_t at = 0; delegate_next(d, user, &at, &delegate);) {
 		const struct view who = directory_address(d, delegate.name);
-		struct buf time;
 
-		buf_init(&time, 64);
-		command_put_time(&time, delegate.created);
 		(void)json_array_append_new(array, json_pack("{s:o, s:o, s:o}", "user", command_json_text(owner),
 							     "delegate", command_json_text(who), "created",
-							     command_json_text(buf_view(&time))));
-		buf_finish(&time);
+							     command_json_time(delegate.created)));
 		command_put_plain(text, owner);
 		buf_putc(text, '*');
 		command_put_plain(text, who);

@@ -96,21 +96,9 @@ static int list(struct command_ctx *ctx, const struct command_args *args, enum d
 	return code;
 }
 
-static json_t *json_time(int64_t unix_s)
-{
-	struct buf b;
-	json_t *json;
-
-	buf_init(&b, 64);
-	command_put_time(&b, unix_s);
-	json = command_json_text(buf_view(&b));
-	buf_finish(&b);
-	return json;
-}
-
 static json_t *json_named(const struct record *r)
 {
-	return json_pack("{s:o, s:o}", "name", command_json_text(r->name), "created", json_time(record_created(r)));
+	return json_pack("{s:o, s:o}", "name", command_json_text(r->name), "created", command_json_time(record_created(r)));
 }
 
 /* Domains. --------------------------------------------------------------------------------------------------------- */

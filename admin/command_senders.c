@@ -44,14 +44,9 @@ static void put_user(const struct directory *d, const struct record *user, json_
 	struct sender_allowed allowed;
 
 	for (size_t at = 0; sender_next(user, &at, &allowed);) {
-		struct buf time;
-
-		buf_init(&time, 64);
-		command_put_time(&time, allowed.created);
 		(void)json_array_append_new(array, json_pack("{s:o, s:o, s:o}", "user", command_json_text(own),
 							     "address", command_json_text(allowed.address), "created",
-							     command_json_text(buf_view(&time))));
-		buf_finish(&time);
+							     command_json_time(allowed.created)));
 		command_put_plain(text, own);
 		buf_puts(text, " as ");
 		command_put_plain(text, allowed.address);

@@ -136,7 +136,7 @@ static const char *keep_plain(struct health *h, struct view text)
 	const char *kept;
 
 	buf_init(&plain, SENTENCE_MAX);
-	command_put_plain(&plain, view_sub(text, 0, text.len < SENTENCE_MAX ? text.len : SENTENCE_MAX));
+	command_put_plain(&plain, view_sub(text, 0, SENTENCE_MAX));
 	kept = arena_str(&h->arena, buf_view(&plain));
 	buf_finish(&plain);
 	return kept;

@@ -28,7 +28,7 @@ struct verdict {
 };
 
 struct dns_watch {
-	struct command_ctx ctx;
+	struct command_ctx ctx; /* first: it is cast back */
 	struct periodic *job;
 	atomic_bool asked;
 	pthread_mutex_t lock;
@@ -179,7 +179,7 @@ static void check_due_domains(void *ctx)
 
 static bool is_stopping(struct command_ctx *ctx)
 {
-	return periodic_is_stopping(((struct dns_watch *)((uint8_t *)ctx - offsetof(struct dns_watch, ctx)))->job);
+	return periodic_is_stopping(((struct dns_watch *)ctx)->job);
 }
 
 struct dns_watch *dns_watch_start(struct node_host *host, struct scheduler *scheduler)

@@ -214,18 +214,16 @@ static void check_failing(struct health *h, enum health_check check, const struc
 
 static void check_backlog(struct health *h)
 {
-	struct objstore_stats stats;
 	struct health_finding *f;
 
-	objstore_stats(h->ctx->host->store, &stats);
-	if (stats.backlog.slowed_s < FAILING_S)
+	if (h->store.backlog.slowed_s < FAILING_S)
 		return;
 	f = health_report(
 		h, HEALTH_INTAKE_SLOWED, VIEW_NONE,
 		"changes have been delayed for %s, because garbage collection is behind: the journal has %s of %s",
-		units_duration(stats.backlog.slowed_s).s, units_size(stats.backlog.bytes).s,
-		units_size(stats.backlog.bound).s);
-	f->lasting = stats.backlog.slowed_s >= HEALTH_LASTING_S;
+		units_duration(h->store.backlog.slowed_s).s, units_size(h->store.backlog.bytes).s,
+		units_size(h->store.backlog.bound).s);
+	f->lasting = h->store.backlog.slowed_s >= HEALTH_LASTING_S;
 	health_fix(h, f, "this is normal during an import or a join; otherwise check the load of disk and CPU");
 }
 

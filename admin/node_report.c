@@ -98,7 +98,7 @@ static void note_pieces(const struct health *h, struct view text, uint64_t rank)
 				      .until_s = h->now_s + LIFE_S };
 
 		is_full = text.len >= FACT_TEXT_MAX;
-		piece.text = view_sub(text, 0, is_full ? FACT_TEXT_MAX : text.len);
+		piece.text = view_sub(text, 0, FACT_TEXT_MAX);
 		text = view_from(text, piece.text.len);
 		(void)facts_note(host->facts, &piece, h->now_s);
 	}
