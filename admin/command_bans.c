@@ -1,4 +1,5 @@
 /* admin/command_bans.c - temporary, cluster-wide bans of IP addresses. */
+#include "admin/json_get.h"
 #include "admin/paging.h"
 #include "lib/base/user_input.h"
 #include "node/conf/conf.h"
@@ -20,9 +21,8 @@ static enum fail check_running(const struct command_ctx *ctx, struct failure *wh
 
 static void put_text(struct buf *b, const json_t *ban)
 {
-	buf_printf(b, "%s: until %s, ", json_string_value(json_object_get(ban, "address")),
-		   json_string_value(json_object_get(ban, "until")));
-	command_put_plain(b, view_str(json_string_value(json_object_get(ban, "cause"))));
+	buf_printf(b, "%s: until %s, ", json_get_string(ban, "address"), json_get_string(ban, "until"));
+	command_put_plain(b, json_get_text(ban, "cause"));
 	buf_putc(b, '\n');
 }
 

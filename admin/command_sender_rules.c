@@ -1,5 +1,6 @@
 /* admin/command_sender_rules.c - `posthorn sender-rule`: the allow list and the block list (mailbox/sender_rules.h). */
 #include "admin/cluster_table.h"
+#include "admin/json_get.h"
 #include "admin/paging.h"
 #include "mailbox/sender_rules.h"
 
@@ -26,9 +27,9 @@ static void put_text(struct buf *b, const json_t *rule)
 {
 	const json_t *networks = json_object_get(rule, "networks");
 
-	buf_printf(b, "%s ", json_string_value(json_object_get(rule, "action")));
-	command_put_plain(b, view_str(json_string_value(json_object_get(rule, "sender"))));
-	if (json_is_true(json_object_get(rule, "skip_dmarc")))
+	buf_printf(b, "%s ", json_get_string(rule, "action"));
+	command_put_plain(b, json_get_text(rule, "sender"));
+	if (json_get_bool(rule, "skip_dmarc"))
 		buf_puts(b, ", even if DMARC fails");
 	for (size_t i = 0; i < json_array_size(networks); i++)
 		buf_printf(b, "%s%s", i ? "," : ", only from ", json_string_value(json_array_get(networks, i)));

@@ -3,6 +3,7 @@
 
 #include "admin/format_check.h"
 #include "admin/health_checks.h"
+#include "admin/json_get.h"
 #include "admin/ldap/service_state.h"
 #include "mailbox/system_account.h"
 
@@ -18,11 +19,6 @@
 static int64_t now_ms(const struct ldap_service *s)
 {
 	return s->host->clock->steady_ms(s->host->clock);
-}
-
-static const char *text_of(const json_t *object, const char *key)
-{
-	return json_string_value(json_object_get(object, key));
 }
 
 /* Synchronizing. --------------------------------------------------------------------------------------------------- */
@@ -67,13 +63,14 @@ static void log_plan(const struct ldap_service *s, const struct ldap_plan *plan)
 	for (size_t i = 0; i < n_skipped && i < SKIPPED_LOGGED; i++) {
 		const json_t *entry = json_array_get(plan->skipped, i);
 
-		log_say(LOG_WARN, "ldap-skipped", "dn", text_of(entry, "dn"), "reason", text_of(entry, "reason"), NULL);
+		log_say(LOG_WARN, "ldap-skipped", "dn", json_get_string(entry, "dn"), "reason",
+			json_get_string(entry, "reason"), NULL);
 	}
 	for (size_t i = 0; i < json_array_size(plan->changes); i++) {
 		const json_t *change = json_array_get(plan->changes, i);
 
-		log_say(LOG_INFO, "ldap-changed", "action", text_of(change, "action"), "address",
-			text_of(change, "address"), "detail", text_of(change, "detail"), NULL);
+		log_say(LOG_INFO, "ldap-changed", "action", json_get_string(change, "action"), "address",
+			json_get_string(change, "address"), "detail", json_get_string(change, "detail"), NULL);
 	}
 }
 

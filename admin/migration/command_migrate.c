@@ -137,9 +137,7 @@ static enum fail add_user(struct migrating *m, enum migration_state *state, stru
 
 static bool has_state(const json_t *import, const char *state)
 {
-	const char *is = json_string_value(json_object_get(import, "state"));
-
-	return is && strcmp(is, state) == 0;
+	return strcmp(json_get_string(import, "state"), state) == 0;
 }
 
 static void tell_progress(const struct migrating *m, const json_t *import)

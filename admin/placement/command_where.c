@@ -1,4 +1,5 @@
 /* admin/placement/command_where.c - `user where`: the holders of a user, and the nodes that have a copy now. */
+#include "admin/json_get.h"
 #include "admin/placement/command.h"
 #include "admin/placement/copies.h"
 #include "admin/placement/names.h"
@@ -52,9 +53,9 @@ static void put_nodes(struct buf *b, const char *label, const json_t *names)
 static void put_copy(struct buf *b, const json_t *copy)
 {
 	buf_puts(b, "copy on ");
-	command_put_plain(b, view_str(json_string_value(json_object_get(copy, "node"))));
-	buf_printf(b, ": %s (%s)\n", json_is_true(json_object_get(copy, "complete")) ? "complete" : "incomplete",
-		   json_string_value(json_object_get(copy, "role")));
+	command_put_plain(b, json_get_text(copy, "node"));
+	buf_printf(b, ": %s (%s)\n", json_get_bool(copy, "complete") ? "complete" : "incomplete",
+		   json_get_string(copy, "role"));
 }
 
 /* Consumes the reference. */
@@ -64,7 +65,7 @@ static int print_user(struct command_ctx *ctx, json_t *where)
 	struct buf b;
 
 	buf_init(&b, SIZE_MAX);
-	put_nodes(&b, json_is_true(json_object_get(where, "all")) ? "holders (all servers)" : "holders",
+	put_nodes(&b, json_get_bool(where, "all") ? "holders (all servers)" : "holders",
 		  json_object_get(where, "holders"));
 	put_nodes(&b, "moving to", json_object_get(where, "moving_to"));
 	for (size_t i = 0; i < json_array_size(copies); i++)

@@ -2,6 +2,7 @@
 #include "admin/placement/names.h"
 
 #include "admin/command_table.h"
+#include "admin/json_get.h"
 #include "lib/base/user_input.h"
 
 #include "lib/base/banned.h"
@@ -81,6 +82,6 @@ void placement_put_names(struct buf *b, const json_t *names)
 {
 	for (size_t i = 0; i < json_array_size(names); i++) {
 		buf_puts(b, i > 0 ? ", " : "");
-		command_put_plain(b, view_str(json_string_value(json_array_get(names, i))));
+		command_put_plain(b, json_text_of(json_array_get(names, i)));
 	}
 }
