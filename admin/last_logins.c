@@ -21,8 +21,7 @@ static void put_login(struct user_stats *s, const struct record *user, json_t *a
 enum fail last_logins_answer(struct node_host *h, const json_t *request, json_t **answer, struct failure *why)
 {
 	const json_t *names = json_object_get(request, "users");
-	const json_int_t part = json_integer_value(json_object_get(request, "part")),
-			 parts = json_integer_value(json_object_get(request, "parts"));
+	const json_int_t part = json_get_number(request, "part"), parts = json_get_number(request, "parts");
 	struct directory_user user;
 	struct directory *d;
 

@@ -294,7 +294,7 @@ int command_backup_run(struct command_ctx *ctx, const struct command_args *args)
 		f = backups_run(ctx, &work.backup, &result, &why);
 		backups_clear_heartbeat(ctx);
 	}
-	if (!backup_job_is_cancelled(&(struct backup_job){ .ctx = ctx }))
+	if (!command_is_interrupted(ctx))
 		backups_note_outcome(ctx, &work.settings, f, &result, &why);
 	backup_job_end(&work);
 	return f == FAIL_NONE ? tell(ctx, &result) : command_failed(ctx, &why);

@@ -19,7 +19,8 @@
 #define PATH_LEN 4096u
 #define REFS_MAX (64u << 20)
 
-uint64_t backup_fetch_size(const struct catalog *c, const struct catalog_file *run)
+/* Returns the size in bytes of the packs that a run needs, both to download and on disk. */
+static uint64_t fetch_size(const struct catalog *c, const struct catalog_file *run)
 {
 	unsigned n;
 
@@ -168,7 +169,7 @@ enum fail fetch_pack(struct backup *b, const struct catalog_file *pack, const st
 static enum fail fetch_packs(struct backup *b, const struct catalog *c, const struct catalog_file *run,
 			     const struct age_key *secret, const char *folder, struct failure *why)
 {
-	struct fetch_progress sum = { .total = backup_fetch_size(c, run) };
+	struct fetch_progress sum = { .total = fetch_size(c, run) };
 	char packs[PATH_LEN];
 	struct oid name;
 	enum fail f = FAIL_NONE;
@@ -378,7 +379,7 @@ enum fail backup_fetch(struct backup *b, const struct catalog *c, const struct c
 	f = fetch_refs(b, c, run, secret, &refs, why); /* first, to detect a wrong key early */
 
 	if (f == FAIL_NONE)
-		f = fetch_check_free_space(backup_fetch_size(c, run), folder, why);
+		f = fetch_check_free_space(fetch_size(c, run), folder, why);
 	if (f == FAIL_NONE)
 		f = make_store(folder, format_of_refs(buf_view(&refs)), why);
 	if (f == FAIL_NONE)

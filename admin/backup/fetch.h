@@ -6,9 +6,6 @@
 
 #include "admin/backup/backup.h"
 
-/* Returns the size in bytes of the packs that a run needs, both to download and on disk. */
-uint64_t backup_fetch_size(const struct catalog *c, const struct catalog_file *run);
-
 /* Downloads the run's refs and all packs of its generation into a directory, which may already hold a store without
  * refs.  Both objstore_open and stock git accept the result.  Needs the target, rng and progress of `b`.  FAIL_REFUSED:
  * wrong key.  FAIL_CORRUPT: a file is damaged or missing. */

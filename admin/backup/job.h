@@ -26,7 +26,7 @@ FAIL_CHECK enum fail backup_job_begin_at(struct backup_job *w, struct command_ct
 FAIL_CHECK enum fail backup_job_begin_as_of(struct backup_job *w, struct command_ctx *ctx, const char *as_of,
 					    struct failure *why);
 /* True if the node is stopping or the client has disconnected.  A callback for backup_target_watch; `ctx` is a struct
- * backup_work. */
+ * backup_job. */
 bool backup_job_is_cancelled(void *ctx);
 /* Ends the progress line, so that further output starts on a new line. */
 void backup_job_end_line(struct backup_job *w);

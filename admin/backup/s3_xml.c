@@ -88,20 +88,12 @@ bool s3_xml_is(const struct s3_xml *e, const char *name)
 	return e && view_equal(e->name, view_str(name));
 }
 
-const struct s3_xml *s3_xml_child(const struct s3_xml *e, const char *name)
-{
-	const struct s3_xml *child = e ? e->child : NULL;
-
-	while (child && !s3_xml_is(child, name))
-		child = child->next;
-	return child;
-}
-
 struct view s3_xml_text(const struct s3_xml *e, const char *name)
 {
-	const struct s3_xml *child = s3_xml_child(e, name);
-
-	return child ? child->text : VIEW_NONE;
+	for (const struct s3_xml *child = e ? e->child : NULL; child; child = child->next)
+		if (s3_xml_is(child, name))
+			return child->text;
+	return VIEW_NONE;
 }
 
 int64_t s3_xml_time(const struct s3_xml *e, const char *name)

@@ -15,8 +15,6 @@ const struct s3_xml *s3_xml_parse(struct view document, struct arena *arena);
 
 /* True if the element has that name.  These three accept NULL as an element that is missing. */
 bool s3_xml_is(const struct s3_xml *e, const char *name);
-/* Returns the first child of that name, or NULL. */
-const struct s3_xml *s3_xml_child(const struct s3_xml *e, const char *name);
 /* Returns the text of the first child of that name; empty if there is none. */
 struct view s3_xml_text(const struct s3_xml *e, const char *name);
 /* Returns that text, an ISO 8601 time, in seconds since 1970; 0 if it is missing or invalid. */

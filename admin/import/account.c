@@ -27,6 +27,14 @@
 #define ADDED_AT_ONCE  1000u         /* messages, into a mailbox that is in use */
 #define RENEW_MS       (3600 * 1000) /* between renewals of the pins, which expire after an idle day */
 
+struct op *import_mailbox_op(enum op_kind kind, struct view name)
+{
+	struct op *op = op_create(kind);
+
+	op->name = arena_copy(&op->arena, name);
+	return op;
+}
+
 enum fail import_change(struct import *i, struct op *op, struct failure *why)
 {
 	unsigned came;
@@ -429,9 +437,8 @@ static void add_arrival(struct op *op, const struct import_message *m)
 /* Returns an op that adds the new messages from *next on. */
 static struct op *import_op(struct import *i, size_t *next, unsigned most)
 {
-	struct op *op = op_create(OP_IMPORT);
+	struct op *op = import_mailbox_op(OP_IMPORT, i->here);
 
-	op->name = arena_copy(&op->arena, i->here);
 	op->note = VIEW("from another server");
 	op->old.uidvalidity = i->uidvalidity;
 	op->old.uidnext = i->uidnext;
@@ -538,9 +545,8 @@ static enum fail follow_uidnext(struct import *i, struct failure *why)
 
 static enum fail give_role(struct import *i, struct view name, enum special_use use, struct failure *why)
 {
-	struct op *op = op_create(OP_SPECIAL_USE);
+	struct op *op = import_mailbox_op(OP_SPECIAL_USE, name);
 
-	op->name = arena_copy(&op->arena, name);
 	op->special_use = use;
 	return import_change(i, op, why);
 }
@@ -548,7 +554,6 @@ static enum fail give_role(struct import *i, struct view name, enum special_use 
 /* Each special use belongs to one mailbox.  A local mailbox that was never used yields to the source's. */
 static enum fail take_role(struct import *i, struct failure *why)
 {
-	struct op *op;
 	enum fail f = FAIL_NONE;
 
 	for (unsigned k = 0; k < home_mailboxes(i->home) && f == FAIL_NONE; k++) {
@@ -559,15 +564,9 @@ static enum fail take_role(struct import *i, struct failure *why)
 			continue;
 		if (view_equal(mailbox_info(m)->name, i->here) || !never_had_mail(m))
 			return FAIL_NONE;
-		op = op_create(OP_DELETE);
-		op->name = arena_copy(&op->arena, mailbox_info(m)->name);
-		f = import_change(i, op, why);
-		op = op_create(OP_SUBSCRIBE);
-		op->name = arena_copy(&op->arena, mailbox_info(m)->name);
+		f = import_change(i, import_mailbox_op(OP_DELETE, mailbox_info(m)->name), why);
 		if (f == FAIL_NONE)
-			f = import_change(i, op, why);
-		else
-			op_unref(&op);
+			f = import_change(i, import_mailbox_op(OP_SUBSCRIBE, mailbox_info(m)->name), why);
 	}
 	return f == FAIL_NONE ? give_role(i, i->here, i->special_use, why) : f;
 }
@@ -579,8 +578,7 @@ static enum fail describe(struct import *i, struct failure *why)
 
 	if (f != FAIL_NONE || !i->subscribed || home_is_subscribed(i->home, i->here))
 		return f;
-	op = op_create(OP_SUBSCRIBE);
-	op->name = arena_copy(&op->arena, i->here);
+	op = import_mailbox_op(OP_SUBSCRIBE, i->here);
 	op->on = true;
 	return import_change(i, op, why);
 }

@@ -110,6 +110,8 @@ struct import_local_list {
 
 /* Writes the received messages that are not stored yet. */
 FAIL_CHECK enum fail import_flush_batch(struct import *i, struct failure *why);
+/* Returns an op on the mailbox of that name. */
+struct op *import_mailbox_op(enum op_kind kind, struct view name);
 FAIL_CHECK enum fail import_change(struct import *i, struct op *op, struct failure *why);
 /* Brings i->records up to date with i->home. */
 FAIL_CHECK enum fail import_load_records(struct import *i, struct failure *why);

@@ -32,8 +32,8 @@ static enum fail take_mailbox(struct import *i, struct view text, struct failure
 	i->from = arena_copy(&i->arena, json_get_text(json, "source"));
 	i->name = arena_copy(&i->arena, json_get_text(json, "name"));
 	i->here = json_get_text(json, "mailbox").len ? arena_copy(&i->arena, json_get_text(json, "mailbox")) : i->name;
-	i->uidvalidity = (uint32_t)json_integer_value(json_object_get(json, "uidvalidity"));
-	i->uidnext = (uint32_t)json_integer_value(json_object_get(json, "uidnext"));
+	i->uidvalidity = (uint32_t)json_get_number(json, "uidvalidity");
+	i->uidnext = (uint32_t)json_get_number(json, "uidnext");
 	i->subscribed = json_is_true(json_object_get(json, "subscribed"));
 	(void)view_hex(json_get_text(json, "of"), UINT64_MAX, &i->of);
 	(void)view_hex(json_get_text(json, "place"), UINT64_MAX, &i->place);

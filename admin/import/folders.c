@@ -208,8 +208,7 @@ static enum fail subscribe(struct import *i, struct view name, bool on, struct f
 
 	if (home_is_subscribed(i->home, name) == on)
 		return FAIL_NONE;
-	op = op_create(OP_SUBSCRIBE);
-	op->name = arena_copy(&op->arena, name);
+	op = import_mailbox_op(OP_SUBSCRIBE, name);
 	op->on = on;
 	return import_change(i, op, why);
 }
@@ -316,15 +315,12 @@ enum fail import_folders_move(struct import *i, struct failure *why)
 /* Special-use mailboxes are kept. */
 static enum fail delete_empty(struct import *i, struct mailbox *m, struct failure *why)
 {
-	struct op *op;
 	enum fail f;
 
 	if (mailbox_info(m)->messages || mailbox_has_pending(m) || mailbox_info(m)->special_use ||
 	    home_has_children(i->home, i->here))
 		return FAIL_NONE;
-	op = op_create(OP_DELETE);
-	op->name = arena_copy(&op->arena, i->here);
-	f = import_change(i, op, why);
+	f = import_change(i, import_mailbox_op(OP_DELETE, i->here), why);
 	return f == FAIL_NONE ? subscribe(i, i->here, false, why) : f;
 }
 

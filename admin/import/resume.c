@@ -101,7 +101,7 @@ static int by_key(const void *a, const void *b)
 void import_resume_save(struct import *i)
 {
 	struct oid_hex name = record_name(i);
-	struct op *op = op_create(OP_RECORD);
+	struct op *op = op_create_record(IMPORTS_TABLE, view_str(name.s), VIEW("+kept messages\n"));
 	struct failure why;
 	struct buf list;
 
@@ -112,9 +112,6 @@ void import_resume_save(struct import *i)
 		if (i->at[k].stored)
 			buf_printf(&list, "%016llx %s\n", (unsigned long long)i->at[k].listed.key,
 				   oid_hex(oid_is_none(&i->at[k].parts) ? &i->at[k].blob : &i->at[k].parts).s);
-	op->target = IMPORTS_TABLE;
-	op->name = arena_copy(&op->arena, view_str(name.s));
-	op->edits = VIEW("+kept messages\n");
 	op->note = VIEW("of an import that was broken off");
 	if (list.len && buf_fits(&list) && import_flush_batch(i, &why) == FAIL_NONE) {
 		op_add_message(op, blob_create(buf_view(&list)), 0, 0, NULL, 0);

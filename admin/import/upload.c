@@ -30,15 +30,12 @@ struct upload_run {
 static enum fail find_target(struct import *i, struct mailbox **out, struct failure *why)
 {
 	enum fail f = import_load(i, why);
-	struct op *op;
 
 	if (f == FAIL_NONE)
 		f = import_find_local_mailbox(i, out, why);
 	if (f != FAIL_NOTFOUND)
 		return f;
-	op = op_create(OP_CREATE);
-	op->name = arena_copy(&op->arena, i->here);
-	f = import_change(i, op, why);
+	f = import_change(i, import_mailbox_op(OP_CREATE, i->here), why);
 	if (f == FAIL_NONE || f == FAIL_EXISTS)
 		f = import_load(i, why);
 	return f == FAIL_NONE ? import_find_local_mailbox(i, out, why) : f;

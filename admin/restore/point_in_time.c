@@ -89,8 +89,10 @@ static struct point_in_time_message message_of(unsigned folder, const struct mes
 					       .keywords = msg->keywords };
 }
 
-/* From history.¶¶The state at time `at` consists of the newest commit not after `at` on each path back from the head.
- * There are several such commits if the nodes were partitioned at that time.  */
+/* From history.
+ *
+ * The state at time `at` consists of the newest commit not after `at` on each path back from the head.
+ * There are several such commits if the nodes were partitioned at that time. */
 
 struct looking_back {
 	struct history history;
@@ -233,9 +235,11 @@ static enum fail take_state(struct point_in_time *p, const struct oid *commit, s
 	return f;
 }
 
-/* From deleted mail.¶¶A move keeps a message's guid and leaves a tombstone in the source mailbox.  So the first mailbox
+/* From deleted mail.
+ *
+ * A move keeps a message's guid and leaves a tombstone in the source mailbox.  So the first mailbox
  * that a message left after `at` is where it was then; its content is where it was last moved to, or finally deleted.
- * A message that left no mailbox is still in place.  */
+ * A message that left no mailbox is still in place. */
 
 struct leaving {
 	struct guid guid;

@@ -158,7 +158,6 @@ static enum fail unwrap_apple(struct eml_metadata *l, const char *path, struct v
 static void read_notes(struct eml_metadata *l, struct view header)
 {
 	struct mbox_metadata notes;
-	struct view keywords;
 
 	mbox_metadata_init(&notes);
 	mbox_metadata_read(&notes, header);
@@ -166,8 +165,7 @@ static void read_notes(struct eml_metadata *l, struct view header)
 		l->flags = notes.flags;
 	if (notes.date != INT64_MIN)
 		l->date = notes.date;
-	for (keywords = buf_view(&notes.keywords); keywords.len > 0;)
-		keyword_put(&l->keywords, view_cut(&keywords, ' '));
+	keyword_put_all(&l->keywords, buf_view(&notes.keywords));
 	mbox_metadata_finish(&notes);
 }
 

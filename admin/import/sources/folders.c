@@ -344,7 +344,6 @@ enum fail folders_next_mailbox(struct folders *f,
 	while (f->next < f->n) {
 		const struct folder *folder = &f->at[f->next++];
 		struct import_source_mailbox m = { .name = folder->name,
-						   .place = view_str(folder->path),
 						   .special_use = folder->special_use,
 						   .subscribed = folder->subscribed,
 						   .is_asked = folder->is_asked };

@@ -68,7 +68,6 @@ static enum fail next_mailbox(struct import_source *source, struct import_source
 		return fail_in_folder(s, f, why);
 	deduplicate_gmail(s);
 	*out = (struct import_source_mailbox){ .name = s->folder->name,
-					       .place = s->folder->wire,
 					       .special_use = s->folder->special_use,
 					       .subscribed = s->folder->subscribed,
 					       .messages = s->list.n,

@@ -6,8 +6,6 @@
 
 #include "admin/import/sources/imap_login.h"
 
-#define IMAP_COMMAND_LEN (16u << 10) /* bytes of a command that we send */
-
 /* Pauses between retries last 1 s, 2 s, 4 s and so on.  These are numbers of pauses. */
 #define IMAP_PAUSES_TRANSIENT 4u /* 15 s: for one command that the server refuses for now */
 #define IMAP_PAUSES_OUTAGE    7u /* 127 s: for a server that refuses everything */

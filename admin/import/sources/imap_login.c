@@ -2,8 +2,6 @@
 
 #include "lib/base/banned.h"
 
-#define COMMAND_LEN (16u << 10)
-
 static void note_abilities(void *ctx, struct view response)
 {
 	struct imap_server_capabilities *a = ctx;
@@ -48,7 +46,7 @@ static enum fail authenticate(struct imap_protocol_stream *t, struct view comman
 	bool answered = false;
 	struct buf line;
 
-	buf_init(&line, 2 * COMMAND_LEN);
+	buf_init(&line, 2 * IMAP_COMMAND_LEN);
 	buf_base64(&line, buf_view(secret));
 	buf_puts(&line, "\r\n");
 	while (f == FAIL_NONE) {
@@ -75,7 +73,7 @@ static enum fail login_plain(struct imap_protocol_stream *t, const struct import
 {
 	struct buf plain;
 
-	buf_init(&plain, COMMAND_LEN);
+	buf_init(&plain, IMAP_COMMAND_LEN);
 	if (l->master.len)
 		buf_put(&plain, l->user);
 	buf_putc(&plain, '\0');
@@ -100,7 +98,7 @@ static enum fail login_token(struct imap_protocol_stream *t, const struct import
 	f = l->tokens ? l->tokens->get(l->tokens, &token, why) : FAIL_NONE;
 	if (f != FAIL_NONE)
 		return f;
-	buf_init(&text, COMMAND_LEN);
+	buf_init(&text, IMAP_COMMAND_LEN);
 	buf_printf(&text, "user=%.*s\1auth=Bearer %.*s\1\1", VIEW_FMT(l->user), VIEW_FMT(token));
 	return authenticate(t, VIEW("AUTHENTICATE XOAUTH2"), &text, &told, why);
 }
@@ -110,7 +108,7 @@ static enum fail login_words(struct imap_protocol_stream *t, const struct import
 	struct buf line;
 	enum fail f;
 
-	buf_init(&line, COMMAND_LEN);
+	buf_init(&line, IMAP_COMMAND_LEN);
 	buf_puts(&line, "LOGIN ");
 	if (!imap_put_quoted(&line, l->user) || (buf_putc(&line, ' '), !imap_put_quoted(&line, l->password)))
 		f = fail_with(why, FAIL_REFUSED,

@@ -7,6 +7,8 @@
 #include "admin/import/sources/imap_reply.h"
 #include "lib/base/mem.h"
 
+#define IMAP_COMMAND_LEN (16u << 10) /* bytes of a command that we send */
+
 struct imap_protocol_stream {
 	struct import_transport *wire;
 	struct buf in;           /* received data */

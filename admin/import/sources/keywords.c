@@ -33,6 +33,12 @@ void keyword_put(struct buf *list, struct view keyword)
 	buf_put(list, view_of(k.at, k.len));
 }
 
+void keyword_put_all(struct buf *list, struct view keywords)
+{
+	while (keywords.len > 0)
+		keyword_put(list, view_cut(&keywords, ' '));
+}
+
 void keyword_letters_parse(struct view text, struct keyword_letters *out)
 {
 	*out = (struct keyword_letters){ 0 };

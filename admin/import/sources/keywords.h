@@ -9,6 +9,8 @@
 /* Appends a keyword to a space-separated list, unless the list has it.  Bytes that are invalid in a keyword become
  * '_'. */
 void keyword_put(struct buf *list, struct view keyword);
+/* Appends each keyword of another such list. */
+void keyword_put_all(struct buf *list, struct view keywords);
 
 /* dovecot-keywords: "0 $Forwarded", "1 work", …; file names use 'a' for the first, 'b' for the second. */
 struct keyword_letters {

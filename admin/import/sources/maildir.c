@@ -75,7 +75,7 @@ static unsigned read_letters(const struct keyword_letters *names, struct view le
 /* Thunderbird names files "17000000001.eml", and stores flags in the header. */
 static void read_thunderbird(struct maildir *m, struct maildir_file *file, struct import_source_message *out)
 {
-	struct view end = VIEW(".eml"), words;
+	struct view end = VIEW(".eml");
 	struct mbox_metadata notes;
 	uint8_t head[HEAD_MAX];
 	ssize_t n;
@@ -89,9 +89,7 @@ static void read_thunderbird(struct maildir *m, struct maildir_file *file, struc
 	mbox_metadata_init(&notes);
 	mbox_metadata_read(&notes, view_of(head, n > 0 ? (size_t)n : 0));
 	out->flags |= notes.flags | (notes.is_expunged ? FLAG_DELETED : 0);
-	words = buf_view(&notes.keywords);
-	while (words.len > 0)
-		keyword_put(&m->keywords, view_cut(&words, ' '));
+	keyword_put_all(&m->keywords, buf_view(&notes.keywords));
 	mbox_metadata_finish(&notes);
 }
 
@@ -111,8 +109,7 @@ static void describe(struct maildir *m, struct maildir_file *file, const struct 
 	struct view courier = courier_keywords_of(&m->list.courier, file->key);
 
 	buf_clear(&m->keywords);
-	while (courier.len > 0)
-		keyword_put(&m->keywords, view_cut(&courier, ' '));
+	keyword_put_all(&m->keywords, courier);
 	*out = (struct import_source_message){
 		.key = file->key,
 		.uid = file->uid,

@@ -74,8 +74,7 @@ static void read_x_status(struct mbox_metadata *n, struct view value)
 
 static void read_keywords(struct mbox_metadata *n, struct view value)
 {
-	while (value.len > 0)
-		keyword_put(&n->keywords, view_cut(&value, ' '));
+	keyword_put_all(&n->keywords, value);
 }
 
 static void read_uid(struct mbox_metadata *n, struct view value)

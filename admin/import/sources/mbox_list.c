@@ -177,15 +177,13 @@ static void add(struct mbox_list *l, const struct mbox_message *m)
 static void take_labels(struct pass *p)
 {
 	struct gmail_place place;
-	struct view keywords;
 
 	if (!p->parts.of_takeout)
 		return;
 	gmail_place_init(&place);
 	gmail_place_read(&place, buf_view(&p->notes.labels));
 	p->notes.flags |= place.flags;
-	for (keywords = buf_view(&place.keywords); keywords.len > 0;)
-		keyword_put(&p->notes.keywords, view_cut(&keywords, ' '));
+	keyword_put_all(&p->notes.keywords, buf_view(&place.keywords));
 	p->now.mailboxes = arena_copy(&p->list->arena, buf_view(&place.mailboxes));
 	gmail_place_finish(&place);
 }

@@ -17,7 +17,6 @@
 
 struct import_source_mailbox {
 	struct view name;        /* UTF-8, '/' between levels, INBOX in capitals; unique in the source */
-	struct view place;       /* its directory or file, for display */
 	uint32_t uidvalidity;    /* 0: the source has none, or has lost its UIDs: no message has one */
 	uint32_t uidnext;        /* above all UIDs that the source ever assigned; 0: unknown */
 	struct view special_use; /* "\\Sent" and the like (RFC 6154 2); empty: none */

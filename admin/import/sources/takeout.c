@@ -128,11 +128,9 @@ static enum fail next_mailbox(struct import_source *s, struct import_source_mail
 		return fail_with(why, FAIL_NOTFOUND, "there are no more mailboxes");
 	t->next_box++;
 	t->next_message = 0;
-	*out = (struct import_source_mailbox){ .name = b->name,
-					       .place = view_str(b->items[0].file->path),
-					       .special_use = gmail_special_use(b->name),
-					       .subscribed = true,
-					       .messages = b->n };
+	*out = (struct import_source_mailbox){
+		.name = b->name, .special_use = gmail_special_use(b->name), .subscribed = true, .messages = b->n
+	};
 	if (t->next_box == 1)
 		out->note = buf_view(&t->notes);
 	return FAIL_NONE;
