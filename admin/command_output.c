@@ -1,5 +1,6 @@
 /* admin/command_output.c - text and JSON output for commands (command_table.h). */
 #include <assert.h>
+#include <glib.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <time.h>
@@ -13,11 +14,11 @@
 static void put_formatted(struct command_ctx *ctx, void (*put)(struct command_ctx *ctx, struct view octets),
 			  const char *fmt, va_list args)
 {
-	char text[MESSAGE_MAX];
-	int len = vsnprintf(text, sizeof(text), fmt, args);
+	char *text = g_strdup_vprintf(fmt, args);
 
-	if (len > 0)
-		put(ctx, view_of(text, (size_t)len < sizeof(text) ? (size_t)len : sizeof(text) - 1));
+	if (text[0])
+		put(ctx, view_str(text));
+	g_free(text);
 }
 
 void command_out(struct command_ctx *ctx, const char *fmt, ...)

@@ -35,6 +35,13 @@ class Config(unittest.TestCase):
         self.node.process.send_signal(signal.SIGHUP)
         until("it has reloaded", lambda: " reloaded " in self.node.log()[at:])
 
+    def test_a_long_list_is_printed_whole(self):
+        names = [f"{'a' * 60}.{'b' * 60}.sealer{i}.example" for i in range(40)]
+        value = "{" + ", ".join(names) + "}"
+        self.addCleanup(self.reload, "")
+        self.reload(f"spam {{\n trusted_sealers = {value}\n}}\n")
+        self.assertEqual(self.get("spam.trusted_sealers"), value)
+
     def test_values_are_taken_as_typed(self):
         for key, words, value in (
             ("Limits.Message_Max", ["25", "MB"], "25 MB"),
