@@ -12,6 +12,7 @@
 #include "lib/base/log.h"
 #include "mailbox/escape.h"
 #include "mailbox/placement.h"
+#include "replicate/cluster/user_address.h"
 
 #include "lib/base/banned.h"
 
@@ -194,7 +195,7 @@ static void name_missing(const struct gathering *g)
 		buf_clear(&user);
 		if (view_starts(view_str(ref), VIEW(OBJSTORE_MAIL)) &&
 		    unescape_name(&user, view_from(view_str(ref), strlen(OBJSTORE_MAIL))))
-			command_err(g->ctx, "not backed up: %.*s\n", VIEW_FMT(buf_view(&user)));
+			command_err(g->ctx, "not backed up: %s\n", user_address(g->ctx->host, buf_view(&user)).s);
 	}
 	buf_finish(&user);
 }

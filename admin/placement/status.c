@@ -178,7 +178,7 @@ void placement_warn_of_removal(struct command_ctx *ctx, const struct node_id *id
 			ctx,
 			"warning: %.*s is the only holder of %zu %s %.*s.  Removing it may lose all of that mail.\n",
 			VIEW_FMT(s->node.name), s->sole, s->sole == 1 ? "user," : "users, including",
-			VIEW_FMT(s->one_sole));
+			VIEW_FMT(directory_address(d, s->one_sole)));
 		if (is_preview)
 			command_err(ctx, "If it can still run, move the users first: %s cluster drain %.*s\n", called(),
 				    VIEW_FMT(s->node.name));

@@ -5,6 +5,7 @@
 #include "admin/placement/copies.h"
 #include "lib/base/resumable.h"
 #include "mailbox/placement.h"
+#include "replicate/cluster/user_address.h"
 
 #include "lib/base/banned.h"
 
@@ -127,9 +128,11 @@ static enum fail poll_until_done(struct moves_waiter *w, struct failure *why)
 
 static void say_continues(const struct moves_waiter *w)
 {
-	command_err(w->ctx, "The move continues by itself; to follow it: %s %s%.*s\n", called(),
-		    w->what.user.len > 0 ? "user where " : "cluster status",
-		    VIEW_FMT(w->what.user.len > 0 ? w->what.user : VIEW("")));
+	const struct view user = w->what.user;
+
+	command_err(w->ctx, "The move continues by itself; to follow it: %s %s%s\n", called(),
+		    user.len > 0 ? "user where " : "cluster status",
+		    user.len > 0 ? user_address(w->ctx->host, user).s : "");
 }
 
 enum moves_outcome moves_wait(struct command_ctx *ctx, const struct command_args *args, struct awaited_moves what)

@@ -334,7 +334,7 @@ class Partition(unittest.TestCase):
         add(self.north, old)
         self.north.cli("user", "rename", old, new)
         self.north.cli("alias", "remove", old)
-        self.north.cli("user", "move", new, "--to", "north")
+        self.assertIn(f"user where {new}", self.north.cli("user", "move", new, "--to", "north", "--no-wait").stderr)
         until("south has no copy", lambda: holder_names(self.south, new) == ["north"] == copy_names(self.south, new))
         with self.apart(old), smtplib.SMTP("127.0.0.1", self.south.port["smtp"], local_hostname="mx.example.net") as client:
             client.sendmail("sender@example.net", [new], message("spooled"))
