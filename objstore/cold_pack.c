@@ -197,7 +197,7 @@ enum fail cold_pack_open(struct disk *d, const struct oid *name, struct pack **o
 enum fail cold_pack_save(const struct pack *p, struct failure *why)
 {
 	const struct cold_pack *c = p->cold;
-	uint8_t header[HEADER_LEN] = MAGIC, sum[SUM_LEN];
+	uint8_t header[HEADER_LEN] = MAGIC;
 	struct buf record;
 	enum fail result;
 
@@ -211,8 +211,7 @@ enum fail cold_pack_save(const struct pack *p, struct failure *why)
 	for (uint32_t row = 0; row < p->n; row++)
 		buf_putc(&record, c->rows[row]);
 	buf_put(&record, p->idx);
-	put_be64(sum, XXH3_64bits(record.at, record.len));
-	buf_put(&record, view_of(sum, sizeof(sum)));
+	buf_put_be64(&record, XXH3_64bits(record.at, record.len));
 	result = file_write(p->disk, PACK_FOLDER, pack_path(&p->name, "cold").s, buf_view(&record), why);
 	buf_finish(&record);
 	return result;

@@ -122,7 +122,6 @@ static void forget_reachable(struct attribution *a, const struct pack *p)
 
 static void save_owners(const struct attribution *a, const struct pack *p)
 {
-	uint8_t record[RECORD_LEN], sum[SUM_LEN];
 	struct failure why;
 	struct buf file;
 
@@ -130,12 +129,10 @@ static void save_owners(const struct attribution *a, const struct pack *p)
 	for (uint32_t row = 0; row < p->n; row++) {
 		if (owner_at(a, p, row) == NO_OWNER)
 			continue;
-		put_be32(record, row);
-		put_be32(record + 4, owner_at(a, p, row));
-		buf_put(&file, view_of(record, sizeof(record)));
+		buf_put_be32(&file, row);
+		buf_put_be32(&file, owner_at(a, p, row));
 	}
-	put_be64(sum, compute_sum(p, file.at, file.len));
-	buf_put(&file, view_of(sum, sizeof(sum)));
+	buf_put_be64(&file, compute_sum(p, file.at, file.len));
 	if (file_write(p->disk, PACK_FOLDER, pack_path(&p->name, "owners").s, buf_view(&file), &why))
 		log_say(LOG_INFO, "owners-not-recorded", "error", why.text, "meaning",
 			"the next removal of a user may rewrite this pack", NULL);

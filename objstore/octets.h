@@ -6,6 +6,8 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "lib/base/buf.h"
+
 static inline uint16_t get_le16(const uint8_t *at)
 {
 	uint16_t n;
@@ -74,6 +76,18 @@ static inline void put_be64(uint8_t *at, uint64_t n)
 {
 	n = htobe64(n);
 	memcpy(at, &n, sizeof(n));
+}
+
+static inline void buf_put_be32(struct buf *b, uint32_t n)
+{
+	n = htobe32(n);
+	buf_put(b, view_of(&n, sizeof(n)));
+}
+
+static inline void buf_put_be64(struct buf *b, uint64_t n)
+{
+	n = htobe64(n);
+	buf_put(b, view_of(&n, sizeof(n)));
 }
 
 #endif

@@ -25,14 +25,6 @@ static struct oid sha1_of(struct view bytes)
 
 /* Writing. --------------------------------------------------------------------------------------------------------- */
 
-static void put32(struct buf *b, uint32_t n)
-{
-	uint8_t bytes[4];
-
-	put_be32(bytes, n);
-	buf_put(b, view_of(bytes, sizeof(bytes)));
-}
-
 static int by_id(const void *a, const void *b)
 {
 	return memcmp(((const struct pack_row *)a)->id.at, ((const struct pack_row *)b)->id.at, OID_LEN);
@@ -45,7 +37,7 @@ static void put_fan_out(struct buf *b, const struct pack_row *rows, uint32_t n)
 	for (unsigned first = 0; first < 256; first++) {
 		while (i < n && rows[i].id.at[0] <= first)
 			i++;
-		put32(b, i);
+		buf_put_be32(b, i);
 	}
 }
 
@@ -54,15 +46,10 @@ static void put_offsets(struct buf *b, const struct pack_row *rows, uint32_t n)
 	uint32_t large = 0;
 
 	for (uint32_t i = 0; i < n; i++)
-		put32(b, rows[i].offset < LARGE ? (uint32_t)rows[i].offset : LARGE | large++);
-	for (uint32_t i = 0; i < n; i++) {
-		uint8_t bytes[8];
-
-		if (rows[i].offset < LARGE)
-			continue;
-		put_be64(bytes, rows[i].offset);
-		buf_put(b, view_of(bytes, sizeof(bytes)));
-	}
+		buf_put_be32(b, rows[i].offset < LARGE ? (uint32_t)rows[i].offset : LARGE | large++);
+	for (uint32_t i = 0; i < n; i++)
+		if (rows[i].offset >= LARGE)
+			buf_put_be64(b, rows[i].offset);
 }
 
 void pack_index_put(struct buf *b, struct pack_row *rows, uint32_t n, const struct oid *pack_sum)
@@ -76,7 +63,7 @@ void pack_index_put(struct buf *b, struct pack_row *rows, uint32_t n, const stru
 	for (uint32_t i = 0; i < n; i++)
 		buf_put(b, view_of(rows[i].id.at, OID_LEN));
 	for (uint32_t i = 0; i < n; i++)
-		put32(b, rows[i].crc);
+		buf_put_be32(b, rows[i].crc);
 	put_offsets(b, rows, n);
 	buf_put(b, view_of(pack_sum->at, OID_LEN));
 	sum = sha1_of(buf_view(b));

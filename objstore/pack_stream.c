@@ -21,14 +21,6 @@ struct pack_stream {
 
 /* Entries. --------------------------------------------------------------------------------------------------------- */
 
-static void put_be(struct buf *b, uint32_t n)
-{
-	uint8_t octets[4];
-
-	put_be32(octets, n);
-	buf_put(b, view_of(octets, sizeof(octets)));
-}
-
 static void put_entry_header(struct buf *b, unsigned type, size_t len)
 {
 	uint8_t octet = (uint8_t)(type << 4 | (len & 15));
@@ -57,7 +49,7 @@ static void put_stored(struct buf *b, struct view octets)
 		buf_put(b, view_of(header, sizeof(header)));
 		buf_put(b, block);
 	} while (octets.len);
-	put_be(b, sum);
+	buf_put_be32(b, sum);
 }
 
 void pack_put_entry(struct buf *out, struct libdeflate_compressor *deflate, enum object_type type, struct view octets)
@@ -94,8 +86,8 @@ struct pack_stream *pack_stream_begin(uint32_t n, struct buf *out)
 	s->lacking = n;
 	sha1_begin(&s->hash);
 	buf_puts(out, "PACK");
-	put_be(out, 2);
-	put_be(out, n);
+	buf_put_be32(out, 2);
+	buf_put_be32(out, n);
 	sum_up(s, out, from);
 	return s;
 }

@@ -36,14 +36,6 @@ struct pack_writer {
 	uint32_t n, room;
 };
 
-static void put32(struct buf *b, uint32_t n)
-{
-	uint8_t octets[4];
-
-	put_be32(octets, n);
-	buf_put(b, view_of(octets, sizeof(octets)));
-}
-
 static enum fail create_tmp(struct disk *d, const char *path, struct disk_file **out, struct failure *why)
 {
 	enum fail result = d->remove(d, path, why);
@@ -69,8 +61,8 @@ struct pack_writer *pack_writer_create(struct packs *packs)
 static void put_header(struct buf *b, uint32_t n)
 {
 	buf_put(b, VIEW("PACK"));
-	put32(b, 2);
-	put32(b, n);
+	buf_put_be32(b, 2);
+	buf_put_be32(b, n);
 }
 
 static uint64_t len_so_far(const struct pack_writer *w)

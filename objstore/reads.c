@@ -203,14 +203,6 @@ void reads_load(struct objstore *s)
 	buf_finish(&file);
 }
 
-static void put_number(struct buf *b, uint64_t n)
-{
-	uint8_t bytes[NUMBER_LEN];
-
-	put_be64(bytes, n);
-	buf_put(b, view_of(bytes, NUMBER_LEN));
-}
-
 /* Forgets the bodies that are neither here nor awaited. */
 static void put_rows(struct objstore *s, struct buf *out)
 {
@@ -221,7 +213,7 @@ static void put_rows(struct objstore *s, struct buf *out)
 	HASH_ITER(hh, r->table, row, next) {
 		if (objstore_has(s, &row->id)) {
 			buf_put(out, view_of(row->id.at, OID_LEN));
-			put_number(out, (uint64_t)row->at_ms);
+			buf_put_be64(out, (uint64_t)row->at_ms);
 		} else if (!is_within(row->at_ms, now, AWAITED_MS)) {
 			drop_row(r, row);
 		}
@@ -238,9 +230,9 @@ static bool take_snapshot(struct objstore *s, struct buf *out)
 	changed = r->changed;
 	r->changed = false;
 	if (changed) {
-		put_number(out, (uint64_t)r->newest_dropped_s);
+		buf_put_be64(out, (uint64_t)r->newest_dropped_s);
 		put_rows(s, out);
-		put_number(out, XXH3_64bits(out->at, out->len));
+		buf_put_be64(out, XXH3_64bits(out->at, out->len));
 	}
 	pthread_mutex_unlock(&r->lock);
 	return changed;

@@ -197,25 +197,20 @@ bool thread_index_rewind(struct thread_index *x)
 void thread_index_put(const struct thread_index *x, struct buf *out)
 {
 	const size_t start = out->len;
-	uint8_t row[ENTRY_LEN];
 
 	buf_puts(out, HEADER);
-	put_be32(row, HASH_COUNT(x->boxes));
-	buf_put(out, view_of(row, 4));
+	buf_put_be32(out, HASH_COUNT(x->boxes));
 	for (const struct indexed_box *box = x->boxes; box; box = box->hh.next) {
-		memcpy(row, box->id.at, GUID_LEN);
-		put_be32(row + GUID_LEN, box->uidvalidity);
-		put_be32(row + GUID_LEN + 4, first_unindexed(&box->cursor));
-		buf_put(out, view_of(row, CURSOR_LEN));
+		buf_put(out, view_of(box->id.at, GUID_LEN));
+		buf_put_be32(out, box->uidvalidity);
+		buf_put_be32(out, first_unindexed(&box->cursor));
 	}
 	for (size_t i = 0; i < x->n; i++) {
-		put_be64(row, x->entries[i].message);
-		put_be64(row + 8, x->entries[i].name);
-		memcpy(row + 16, x->entries[i].thread, THREAD_ID_LEN);
-		buf_put(out, view_of(row, ENTRY_LEN));
+		buf_put_be64(out, x->entries[i].message);
+		buf_put_be64(out, x->entries[i].name);
+		buf_put(out, view_of(x->entries[i].thread, THREAD_ID_LEN));
 	}
-	put_be64(row, XXH3_64bits(out->at + start, out->len - start));
-	buf_put(out, view_of(row, SUM_LEN));
+	buf_put_be64(out, XXH3_64bits(out->at + start, out->len - start));
 }
 
 static void parse_cursors(struct thread_index *x, struct view rows)
