@@ -4,15 +4,8 @@
 
 #include "objstore/erase.h"
 #include "objstore/marks.h"
+#include "objstore/oid_list.h"
 #include "objstore/store.h"
-
-struct oid_list {
-	struct oid *at;
-	size_t n, room;
-};
-
-void oid_list_add(struct oid_list *l, const struct oid *id);
-void oid_list_finish(struct oid_list *l);
 
 /* The commits that lead to a tip, breadth first.  Older ones may be gone in part: mark.c says which (K4). */
 struct chain {

@@ -1,6 +1,6 @@
 uses = ['lib/base']
-public = ['cold.h', 'disk.h', 'erase.h', 'evict.h', 'format.h', 'object_set.h', 'objstore.h', 'octets.h', 'oid.h', 'oid_set.h',
-  'pack_stream.h', 'promise.h', 'repair.h']
+public = ['cold.h', 'disk.h', 'erase.h', 'evict.h', 'format.h', 'object_set.h', 'objstore.h', 'octets.h', 'oid.h', 'oid_list.h',
+  'oid_set.h', 'pack_stream.h', 'promise.h', 'repair.h']
 
 objstore = static_library('objstore',
   'backpressure.c',
@@ -38,6 +38,7 @@ objstore = static_library('objstore',
   'merge.c',
   'object_set.c',
   'oid.c',
+  'oid_list.c',
   'oid_set.c',
   'pack_delta.c',
   'pack_index.c',

@@ -8,6 +8,7 @@
 #include "mailbox/escape.h"
 #include "mailbox/parts.h"
 #include "mailbox/tree.h"
+#include "objstore/oid_list.h"
 #include "objstore/oid_set.h"
 #include "replicate/projections.h"
 
@@ -26,8 +27,7 @@ struct reachable {
 	char *ref;
 	pthread_mutex_t lock; /* protects the rest; held during a walk */
 	struct oid_set reached, sent;
-	struct oid *unread; /* a stack of commits and trees, some of which may have been read since */
-	size_t n_unread, unread_capacity;
+	struct oid_list unread;    /* a stack of commits and trees, some of which may have been read since */
 	int64_t began_ms, used_ms; /* monotonic clock */
 };
 
@@ -57,11 +57,7 @@ static void reach(struct reachable *r, const struct oid *id, enum reached_mark m
 	if (!added || mark == REACHED)
 		return;
 	slot->mark = (uint8_t)mark;
-	if (r->n_unread == r->unread_capacity) {
-		r->unread_capacity = r->unread_capacity ? 2 * r->unread_capacity : 64;
-		r->unread = mem_grow(r->unread, r->unread_capacity, sizeof(r->unread[0]));
-	}
-	r->unread[r->n_unread++] = *id;
+	oid_list_add(&r->unread, id);
 }
 
 /* Returns the key of a message in parts.  No object has this id, because these bytes are no commit. */
@@ -119,8 +115,8 @@ static void walk_until(struct reachable *r, struct objstore *store, const struct
 	if (!objstore_pin_ref(store, r->ref, PIN_REQUEST, &head))
 		return;
 	reach(r, &head, REACHED_UNREAD);
-	while (r->n_unread > 0 && !oid_set_find(&r->reached, id)) {
-		const struct oid next = r->unread[--r->n_unread];
+	while (r->unread.n > 0 && !oid_set_find(&r->reached, id)) {
+		const struct oid next = r->unread.at[--r->unread.n];
 
 		read_children(r, store, &next);
 	}
@@ -298,9 +294,7 @@ static bool expire(struct reachable *r, int64_t now_ms)
 {
 	if (now_ms - r->used_ms > IDLE_MS || now_ms - r->began_ms > REACHED_MS) {
 		oid_set_finish(&r->reached);
-		mem_free(r->unread);
-		r->unread = NULL;
-		r->n_unread = r->unread_capacity = 0;
+		oid_list_finish(&r->unread);
 	}
 	if (now_ms - r->used_ms > SENT_MS)
 		oid_set_finish(&r->sent);

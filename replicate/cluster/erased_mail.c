@@ -4,6 +4,7 @@
 #include <pthread.h>
 
 #include "mailbox/every_message.h"
+#include "objstore/oid_list.h"
 #include "objstore/oid_set.h"
 
 #include "lib/base/banned.h"
@@ -73,19 +74,18 @@ void message_ids_add_account(struct message_ids *set, const char *ref)
 static void add_head(void *heads, const char *ref, const struct oid *id)
 {
 	(void)ref;
-	buf_put(heads, view_of(id, sizeof(*id)));
+	oid_list_add(heads, id);
 }
 
 void message_ids_add_named(struct message_ids *set)
 {
 	const struct every_message walk = { set->store, set->rng, add_unless_whole, set };
-	struct buf heads;
+	struct oid_list heads = { 0 };
 
-	buf_init(&heads, SIZE_MAX);
 	objstore_each_ref(set->store, OBJSTORE_MAIL, add_head, &heads);
-	for (size_t at = 0; at < heads.len; at += sizeof(struct oid))
-		(void)!every_message_walk(&walk, (const struct oid *)(heads.at + at), NULL);
-	buf_finish(&heads);
+	for (size_t i = 0; i < heads.n; i++)
+		(void)!every_message_walk(&walk, &heads.at[i], NULL);
+	oid_list_finish(&heads);
 }
 
 static bool has_id(struct message_ids *set, const struct oid *id)

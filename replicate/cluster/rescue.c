@@ -5,6 +5,7 @@
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
 #include "lib/base/progname.h"
+#include "objstore/oid_list.h"
 #include "replicate/cluster/rescue_connection.h"
 
 #include "lib/base/banned.h"
@@ -74,19 +75,8 @@ enum fail rescue_fetch(struct rescue *r, const struct oid *ids, bool *came, unsi
 
 /* The directory. --------------------------------------------------------------------------------------------------- */
 
-struct id_list {
-	struct oid *at;
-	unsigned n;
-};
-
-static void add_id(struct id_list *l, const struct oid *id)
-{
-	l->at = mem_grow(l->at, (size_t)l->n + 1, sizeof(l->at[0]));
-	l->at[l->n++] = *id;
-}
-
 /* Adds what the object references to `below`.  False: it cannot be read. */
-static bool read_children(struct objstore *store, const struct oid *id, struct id_list *below)
+static bool read_children(struct objstore *store, const struct oid *id, struct oid_list *below)
 {
 	enum object_type type;
 	struct tree_entry e;
@@ -99,49 +89,49 @@ static bool read_children(struct objstore *store, const struct oid *id, struct i
 	readable = objstore_read(store, id, &type, &bytes, NULL) == FAIL_NONE;
 	rest = buf_view(&bytes);
 	if (readable && type == OBJECT_COMMIT && commit_parse(rest, &commit, NULL) == FAIL_NONE)
-		add_id(below, &commit.tree);
+		oid_list_add(below, &commit.tree);
 	while (readable && type == OBJECT_TREE && tree_next(&rest, &e, &bad))
-		add_id(below, &e.id);
+		oid_list_add(below, &e.id);
 	buf_finish(&bytes);
 	return readable;
 }
 
 /* Fetches the unreadable objects of one tree level from the members that have them, and lists the next level. */
-static enum fail complete_level(struct rescue *r, const struct id_list *level, struct id_list *below, unsigned *fetched,
-				struct failure *why)
+static enum fail complete_level(struct rescue *r, const struct oid_list *level, struct oid_list *below,
+				unsigned *fetched, struct failure *why)
 {
-	struct id_list lost = { 0 };
+	struct oid_list lost = { 0 };
 	bool *came;
 	enum fail f;
 
-	for (unsigned i = 0; i < level->n; i++)
+	for (size_t i = 0; i < level->n; i++)
 		if (!read_children(r->store, &level->at[i], below))
-			add_id(&lost, &level->at[i]);
-	came = mem_array((size_t)lost.n + 1, sizeof(came[0]));
-	f = rescue_fetch(r, lost.at, came, lost.n, why);
-	for (unsigned i = 0; i < lost.n && f == FAIL_NONE; i++)
+			oid_list_add(&lost, &level->at[i]);
+	came = mem_array(lost.n + 1, sizeof(came[0]));
+	f = rescue_fetch(r, lost.at, came, (unsigned)lost.n, why);
+	for (size_t i = 0; i < lost.n && f == FAIL_NONE; i++)
 		*fetched += came[i] && read_children(r->store, &lost.at[i], below);
 	mem_free(came);
-	mem_free(lost.at);
+	oid_list_finish(&lost);
 	return f;
 }
 
 static enum fail complete_directory(struct rescue *r, unsigned *fetched, struct failure *why)
 {
-	struct id_list level = { 0 };
+	struct oid_list level = { 0 };
 	enum fail f = FAIL_NONE;
 	struct oid tip;
 
 	if (objstore_ref(r->store, DIRECTORY_REF, &tip))
-		add_id(&level, &tip);
+		oid_list_add(&level, &tip);
 	while (level.n > 0 && f == FAIL_NONE) {
-		struct id_list below = { 0 };
+		struct oid_list below = { 0 };
 
 		f = complete_level(r, &level, &below, fetched, why);
-		mem_free(level.at);
+		oid_list_finish(&level);
 		level = below;
 	}
-	mem_free(level.at);
+	oid_list_finish(&level);
 	return f;
 }
 

@@ -12,17 +12,18 @@
 #include "mailbox/every_message.h"
 #include "msgtrace/erase.h"
 #include "objstore/erase.h"
+#include "objstore/oid_list.h"
 #include "replicate/peers.h"
 
 #include "lib/base/banned.h"
 
-#define BATCH_MESSAGES                                                                                                 \
-	500000u /* of all accounts in an erasure, which the last may exceed; ours: about 100 MiB of ids */
+/* Messages of all accounts in an erasure, which the last may exceed; ours: about 100 MiB of ids. */
+#define BATCH_MESSAGES 500000u
 
 /* The messages in all states of some accounts that this node has. */
 struct inventory {
 	struct objstore *store;
-	struct buf ids;
+	struct oid_list ids;
 	bool has_plaintext; /* of some */
 };
 
@@ -34,7 +35,7 @@ static enum fail note_message(void *ctx, const struct message *m, struct failure
 	if (m->size == 0)
 		return FAIL_NONE;
 	all->has_plaintext = all->has_plaintext || !message_is_sealed(m) || objstore_has(all->store, &m->blob);
-	buf_put(&all->ids, view_of(&m->blob, sizeof(m->blob)));
+	oid_list_add(&all->ids, &m->blob);
 	return FAIL_NONE;
 }
 
@@ -67,9 +68,8 @@ enum fail seal_erase_check(struct node_host *host, const struct seal_erase_task 
 	*is_due = stage == SEAL_ERASURE_DUE;
 	if (stage != SEAL_ERASURE_UNCHECKED)
 		return FAIL_NONE;
-	buf_init(&all.ids, SIZE_MAX);
 	f = add_to_inventory(host, t->user, &all, why);
-	buf_finish(&all.ids);
+	oid_list_finish(&all.ids);
 	if (f != FAIL_NONE)
 		return f;
 	op = all.has_plaintext ? seal_erasure_reopen(&t->erasure, &t->self) /* (X1) */
@@ -113,12 +113,12 @@ static size_t erase_objects(const struct purging_node *node, struct seal_erase_t
 	return 0;
 }
 
-static enum fail erase_derived(const struct purging_node *node, struct view ids, struct failure *why)
+static enum fail erase_derived(const struct purging_node *node, const struct oid_list *ids, struct failure *why)
 {
 	enum fail f = FAIL_NONE;
 
-	if (ids.len > 0)
-		f = node->forget_derived(node->ctx, (const struct oid *)ids.at, ids.len / sizeof(struct oid), why);
+	if (ids->n > 0)
+		f = node->forget_derived(node->ctx, ids->at, ids->n, why);
 	return f == FAIL_NONE ? node->forget_derived(node->ctx, NULL, 0, why) : f; /* of mail that was deleted before */
 }
 
@@ -148,7 +148,8 @@ static enum fail conclude(struct node_host *host, const struct seal_erase_task *
 	return host->change_home(host, t->user, seal_erasure_confirm(&t->erasure, &t->self), &unused, why);
 }
 
-static void erase_batch(const struct purging_node *node, struct seal_erase_task **tasks, size_t n, struct view ids)
+static void erase_batch(const struct purging_node *node, struct seal_erase_task **tasks, size_t n,
+			const struct oid_list *ids)
 {
 	const size_t erased = erase_objects(node, tasks, n);
 	struct failure why;
@@ -166,8 +167,7 @@ size_t seal_erase(const struct purging_node *node, struct seal_erase_task **task
 	struct inventory all = { .store = node->host->store };
 	size_t taken = 0, n_batch = 0;
 
-	buf_init(&all.ids, SIZE_MAX);
-	while (taken < n && all.ids.len < BATCH_MESSAGES * sizeof(struct oid)) {
+	while (taken < n && all.ids.n < BATCH_MESSAGES) {
 		struct seal_erase_task *t = tasks[taken++];
 
 		t->result.class = add_to_inventory(node->host, t->user, &all, &t->result);
@@ -175,8 +175,8 @@ size_t seal_erase(const struct purging_node *node, struct seal_erase_task **task
 			batch[n_batch++] = t;
 	}
 	if (n_batch > 0)
-		erase_batch(node, batch, n_batch, buf_view(&all.ids));
-	buf_finish(&all.ids);
+		erase_batch(node, batch, n_batch, &all.ids);
+	oid_list_finish(&all.ids);
 	mem_free(batch);
 	return taken;
 }
