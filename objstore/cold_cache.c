@@ -8,11 +8,9 @@
 #include "lib/base/banned.h"
 
 #define USUAL_BYTES (64u << 20)
-#define BURST_BYTES                                                                                                    \
-	(256u << 20)         /* a session needs all pieces of a message at once, and several may read large ones       \
-			      */
-#define BURST_MS 30000       /* a range that was used so lately may still be needed */
-#define COST_MIN (64u << 10) /* bytes that a range counts for, which bounds their number */
+#define BURST_BYTES (256u << 20) /* several sessions may each need all pieces of a large message */
+#define BURST_MS    30000        /* a range that was used so lately may still be needed */
+#define COST_MIN    (64u << 10)  /* bytes that a range counts for, which bounds their number */
 
 struct cold_range {
 	struct cold_range *prev, *next;

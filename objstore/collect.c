@@ -401,11 +401,7 @@ static enum fail check_erasure(const struct mark *m, struct failure *why)
 		return FAIL_NONE;
 	if (!oid_is_none(&e->named))
 		return fail_with(why, FAIL_AGAIN, "object %s is pinned", oid_hex(&e->named).s);
-	if (m->blind)
-		return fail_with(
-			why, FAIL_CORRUPT,
-			"damage prevents finding which objects are in use; repair it first: posthorn fsck --repair");
-	return FAIL_NONE;
+	return mark_check_complete(m, why);
 }
 
 /* 3. -------------------------------------------------------------------------------------------------------------- */

@@ -266,14 +266,12 @@ enum fail evict_from_packs(struct mark *m, struct eviction_task *task, struct fa
 {
 	struct objstore *s = m->store;
 	struct eviction e = { .mark = m, .now_ms = s->reads.clock->unix_ms(s->reads.clock) };
-	enum fail result;
+	enum fail result = mark_check_complete(m, why);
 	bool heavy;
 
 	assert(m->promisor && m->whole);
-	if (m->blind)
-		return fail_with(
-			why, FAIL_CORRUPT,
-			"damage prevents finding which objects are in use; repair it first: posthorn fsck --repair");
+	if (result)
+		return result;
 	s->collector->no_drain = true; /* (X1) */
 	bound_trim_journal(s);
 	oid_set_init(&e.kept, rng_u64(s->rng));

@@ -59,6 +59,14 @@ void mark_init(struct mark *m, struct objstore *s, bool whole)
 	buf_init(&m->octets, OBJECT_LEN_MAX);
 }
 
+enum fail mark_check_complete(const struct mark *m, struct failure *why)
+{
+	if (!m->blind)
+		return FAIL_NONE;
+	return fail_with(why, FAIL_CORRUPT,
+			 "damage prevents finding which objects are in use; repair it first: posthorn fsck --repair");
+}
+
 void mark_finish(struct mark *m)
 {
 	marks_finish(&m->seen);

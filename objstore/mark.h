@@ -77,6 +77,8 @@ void mark_init(struct mark *m, struct objstore *s, bool whole);
 void mark_finish(struct mark *m);
 /* Sets m->partial if there is such a ref now. */
 void mark_note_partial(struct mark *m);
+/* FAIL_CORRUPT: the walk could not read a tree or a commit, so unmarked objects may be in use. */
+FAIL_CHECK enum fail mark_check_complete(const struct mark *m, struct failure *why);
 
 /* Marks all that `id` reaches, and of a chain of commits as many as the store keeps.  `name` is for the log. */
 void mark_from(struct mark *m, const struct oid *id, const char *name);
