@@ -73,11 +73,6 @@ struct bodies {
 	struct failure why; /* of the job */
 };
 
-static int64_t now_ms(const struct bodies *b)
-{
-	return b->peers->o.clock->steady_ms(b->peers->o.clock);
-}
-
 /* Wants. ----------------------------------------------------------------------------------------------------------- */
 
 static uint64_t remaining(const struct body_want *w)
@@ -227,8 +222,8 @@ static bool awaits_eviction(struct bodies *b)
 	if (!bodies_supplier(b->peers, 0))
 		return false;
 	if (!b->deferred_ms)
-		b->deferred_ms = now_ms(b) + EVICTION_MS;
-	return now_ms(b) < b->deferred_ms;
+		b->deferred_ms = peers_now_ms(b->peers) + EVICTION_MS;
+	return peers_now_ms(b->peers) < b->deferred_ms;
 }
 
 static void begin_deferred(struct bodies *b)
@@ -389,7 +384,7 @@ static struct wire_want ask(struct bodies *b, struct link *l, struct body_want *
 	w->state = BODY_ASKED;
 	w->was_urgent = w->is_urgent;
 	w->number = ++l->asks;
-	w->asked_ms = now_ms(b);
+	w->asked_ms = peers_now_ms(b->peers);
 	w->cost = remaining(w) < COST_MIN ? COST_MIN : remaining(w) < limit ? remaining(w) : limit;
 	DL_APPEND(l->window.asked, w);
 	l->window.in_flight += w->cost;
@@ -543,7 +538,7 @@ static void leave_window(struct link *l, struct body_want *w)
 /* (B2) */
 static void adapt_window(struct link *l, const struct body_want *w)
 {
-	int64_t latency_ms = now_ms(l->peers->bodies) - w->asked_ms;
+	int64_t latency_ms = peers_now_ms(l->peers) - w->asked_ms;
 	size_t limit = window_limit(l);
 
 	if (latency_ms < GROW_BELOW_MS)

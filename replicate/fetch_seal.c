@@ -16,11 +16,6 @@ static struct peers *peers_of(struct job *j)
 	return (struct peers *)((uint8_t *)j - offsetof(struct peers, sealing.job));
 }
 
-static int64_t now_ms(const struct peers *p)
-{
-	return p->o.clock->steady_ms(p->o.clock);
-}
-
 /* A message that was already here, and so was skipped, may have been dropped by a collection that began before the
  * state was ours. */
 static bool has_all_messages(const struct fetch *f)
@@ -54,7 +49,7 @@ static void batch_sealed(struct job *j)
 	struct sealing *s = &p->sealing;
 
 	p->jobs--;
-	s->next_ms = now_ms(p) + PAUSE_FACTOR * (now_ms(p) - s->began_ms);
+	s->next_ms = peers_now_ms(p) + PAUSE_FACTOR * (peers_now_ms(p) - s->began_ms);
 	for (struct fetch *f = s->batch, *next; f; f = next) {
 		next = f->sealed_next;
 		fetch_sealed(f);
@@ -85,14 +80,14 @@ void fetch_seal_run(struct peers *p)
 {
 	struct sealing *s = &p->sealing;
 
-	if (s->batch || (now_ms(p) < s->next_ms && is_any_filling(p)))
+	if (s->batch || (peers_now_ms(p) < s->next_ms && is_any_filling(p)))
 		return;
 	for (unsigned slot = 0; slot < PEERS_MAX; slot++)
 		if (p->slots[slot])
 			add_ready(s, p->slots[slot]);
 	if (!s->batch)
 		return;
-	s->began_ms = now_ms(p);
+	s->began_ms = peers_now_ms(p);
 	s->job = (struct job){ .work = seal_batch, .done = batch_sealed, .home = p->o.home };
 	p->jobs++;
 	jobs_submit(p->o.jobs, &s->job);

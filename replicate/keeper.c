@@ -164,7 +164,7 @@ void keeper_answer_landed(struct keeper *k)
 
 	if (k->answering || !k->landed.first)
 		return;
-	now = k->env->clock->steady_ms(k->env->clock);
+	now = keeper_now_ms(k);
 	k->answering = true;
 	for (struct flight *p = k->landed.first, *next; p; p = next) {
 		next = p->next;
@@ -191,7 +191,7 @@ static void leave_to_others(struct keeper *k, const struct flight *p)
 {
 	uint64_t slots = told_by_others(k, p);
 
-	replica_leave(k->replica, slots, k->env->clock->steady_ms(k->env->clock));
+	replica_leave(k->replica, slots, keeper_now_ms(k));
 	if (!slots)
 		return;
 	k->leaves = true;
@@ -247,7 +247,7 @@ static void land_oldest(struct keeper *k)
 	}
 	flights_append(&k->landed, p);
 	if (p->class == FAIL_NONE && p->change) {
-		p->landed_ms = k->env->clock->steady_ms(k->env->clock);
+		p->landed_ms = keeper_now_ms(k);
 		publish(k, p);
 		return;
 	}
@@ -281,7 +281,7 @@ static void recover(struct keeper *k)
 	}
 	while (k->again.first)
 		flights_append(&k->waiting, list_shift(&k->again));
-	k->retry_at = k->env->clock->steady_ms(k->env->clock) + KEEPER_RETRY_MS;
+	k->retry_at = keeper_now_ms(k) + KEEPER_RETRY_MS;
 	keeper_wants_tick(k);
 	home_unref(&k->tip);
 	home_unref(&k->settled);
@@ -559,7 +559,7 @@ static void read_state(struct keeper *k)
 	k->stale = false;
 	k->troubled = f != FAIL_NONE;
 	if (k->troubled) {
-		k->trouble_ends = k->env->clock->steady_ms(k->env->clock) + KEEPER_TROUBLE_MS;
+		k->trouble_ends = keeper_now_ms(k) + KEEPER_TROUBLE_MS;
 		log_say(LOG_ERROR, "user-unreadable", "user", k->user, "error", k->trouble.text, NULL);
 		k->env->news(k->env, k);
 		return;
@@ -621,13 +621,13 @@ void keeper_go_on(struct keeper *k)
 	if (k->going)
 		return;
 	k->going = true;
-	k->turn_began = k->env->clock->steady_ms(k->env->clock);
+	k->turn_began = keeper_now_ms(k);
 	if (k->reachable != k->env->reachable) { /* a writer may have gone, or have come */
 		lane_set_unref(&k->reachable);
 		k->reachable = lane_set_ref(k->env->reachable);
 		k->to_settle = k->tip != NULL;
 	}
-	k->troubled = k->troubled && k->env->clock->steady_ms(k->env->clock) < k->trouble_ends;
+	k->troubled = k->troubled && keeper_now_ms(k) < k->trouble_ends;
 	if (!k->warming && !k->falling && !k->troubled && !k->flying.first && (k->stale || (!k->tip && !k->retry_at)))
 		read_state(k);
 	if (keeper_trouble(k) || k->absent || standing_check(&k->env->standing, NULL) == FAIL_LATER)

@@ -4,11 +4,6 @@
 
 #include "lib/base/banned.h"
 
-static int64_t now_ms(const struct keeper *k)
-{
-	return k->env->clock->steady_ms(k->env->clock);
-}
-
 bool keeper_is_behind(const struct keeper *k)
 {
 	bool behind = k->fetching || k->incoming;
@@ -48,7 +43,7 @@ void keeper_note_login(struct keeper *k)
 	keeper_hurry(k);
 	if (k->arrival_ends || !awaits_first_copy(k))
 		return;
-	k->arrival_ends = now_ms(k) + KEEPER_ARRIVAL_MS;
+	k->arrival_ends = keeper_now_ms(k) + KEEPER_ARRIVAL_MS;
 	keeper_wants_tick(k);
 }
 
@@ -67,7 +62,7 @@ void keeper_check_background(struct keeper *k)
 {
 	if (k->background && !has_work(k))
 		end_background(k);
-	if (k->arrival_ends && (!awaits_first_copy(k) || now_ms(k) >= k->arrival_ends)) {
+	if (k->arrival_ends && (!awaits_first_copy(k) || keeper_now_ms(k) >= k->arrival_ends)) {
 		k->arrival_ends = 0;
 		k->is_new = false; /* later logins do not wait again */
 		k->env->news(k->env, k);

@@ -163,7 +163,7 @@ static void note_postponed(const struct taking *t, const struct failure *why)
 {
 	struct keeper *k = t->keeper;
 	struct postponed **at = &keeper_peer(k, t->slot)->postponed;
-	int64_t since_ms = is_postponed(k, *at) ? (*at)->since_ms : k->env->clock->steady_ms(k->env->clock);
+	int64_t since_ms = is_postponed(k, *at) ? (*at)->since_ms : keeper_now_ms(k);
 
 	postponed_destroy(at);
 	*at = mem_zalloc(sizeof(**at));
@@ -186,8 +186,7 @@ const char *keeper_why_postponed(const struct keeper *k, unsigned slot)
 	for (unsigned i = 0; i < k->n_peers; i++) {
 		const struct postponed *p = k->peers[i].postponed;
 
-		if (k->peers[i].slot == slot && is_postponed(k, p) &&
-		    k->env->clock->steady_ms(k->env->clock) - p->since_ms >= POSTPONED_MS)
+		if (k->peers[i].slot == slot && is_postponed(k, p) && keeper_now_ms(k) - p->since_ms >= POSTPONED_MS)
 			return p->why.class == FAIL_LATER ? p->why.text
 							  : "it is invalid (see steps-not-applied in the log)";
 	}

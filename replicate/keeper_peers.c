@@ -75,7 +75,7 @@ void keeper_forget_past(struct keeper *k)
 
 void keeper_ask_again_later(struct keeper *k)
 {
-	k->retry_at = k->env->clock->steady_ms(k->env->clock) + KEEPER_RETRY_MS;
+	k->retry_at = keeper_now_ms(k) + KEEPER_RETRY_MS;
 	keeper_wants_tick(k);
 }
 
@@ -569,7 +569,7 @@ void keeper_note_told(struct keeper *k)
 	k->others_left = KEEPER_LEFT_MS / KEEPER_OTHERS_MS;
 	if (k->others_at)
 		return;
-	k->others_at = k->env->clock->steady_ms(k->env->clock) + KEEPER_OTHERS_MS;
+	k->others_at = keeper_now_ms(k) + KEEPER_OTHERS_MS;
 	keeper_wants_tick(k);
 }
 
@@ -603,10 +603,10 @@ void keeper_message(struct keeper *k, unsigned slot, struct replica_message *m)
 	} else if (m->type == WIRE_HEAD) {
 		take_head(k, slot, m);
 	} else if (m->type == WIRE_OTHERS) {
-		replica_others(k->replica, m->slots, &m->commit, k->env->clock->steady_ms(k->env->clock));
+		replica_others(k->replica, m->slots, &m->commit, keeper_now_ms(k));
 	} else {
 		if (m->complete && k->env->trusts(k->env, slot))
-			replica_confirmed(k->replica, slot, &m->commit, k->env->clock->steady_ms(k->env->clock));
+			replica_confirmed(k->replica, slot, &m->commit, keeper_now_ms(k));
 		replica_acked(k->replica, slot, &m->commit);
 	}
 	replica_message_destroy(&m);
@@ -619,7 +619,7 @@ bool keeper_tick(struct keeper *k)
 
 	if (!k->ticking)
 		return false; /* as nearly all are: others of the thread have a deadline */
-	now = k->env->clock->steady_ms(k->env->clock);
+	now = keeper_now_ms(k);
 	if (k->retry_at && now >= k->retry_at) {
 		k->retry_at = 0;
 		k->to_settle = k->tip != NULL;

@@ -8,11 +8,6 @@
 #define FIRST_CLOCK 1u   /* of an account's first state, in the lane of the node that created the user */
 #define OFFER_MS    5000 /* for which a node that does not hold the account stays a peer after its last message */
 
-static int64_t now_ms(const struct keeper *k)
-{
-	return k->env->clock->steady_ms(k->env->clock);
-}
-
 bool keeper_is_stray(const struct keeper *k)
 {
 	return k->env->has_placement && !k->env->standing.left &&
@@ -90,8 +85,8 @@ bool keeper_awaits_holder(const struct keeper *k)
 		return false;
 	holders = linked_holders(k);
 	if (holders == 0)
-		return has_other_holder(k) && now_ms(k) - env->young_since_ms < env->writer_patience_ms;
-	return (holders & ~k->probe.asked) || ((holders & ~k->probe.answered) && now_ms(k) < k->probe.ends);
+		return has_other_holder(k) && keeper_now_ms(k) - env->young_since_ms < env->writer_patience_ms;
+	return (holders & ~k->probe.asked) || ((holders & ~k->probe.answered) && keeper_now_ms(k) < k->probe.ends);
 }
 
 void keeper_probe_holders(struct keeper *k)
@@ -101,7 +96,7 @@ void keeper_probe_holders(struct keeper *k)
 	if (slots == 0 || k->env->standing.held)
 		return;
 	k->probe.asked |= slots;
-	k->probe.ends = now_ms(k) + k->env->writer_patience_ms;
+	k->probe.ends = keeper_now_ms(k) + k->env->writer_patience_ms;
 	for (unsigned slot = 0; slot < PEERS_MAX; slot++) {
 		struct replica_message *m;
 
@@ -161,7 +156,7 @@ void keeper_note_offer(struct keeper *k, unsigned slot)
 	if (!replica_is_up(k->replica, slot))
 		replica_up(k->replica, slot);
 	replica_mute(k->replica, slot);
-	k->offers_end = now_ms(k) + OFFER_MS;
+	k->offers_end = keeper_now_ms(k) + OFFER_MS;
 	keeper_wants_tick(k);
 }
 

@@ -169,6 +169,12 @@ struct keeper {
 	struct writer_habit habits[WRITER_HABITS];
 };
 
+/* Returns the time of the monotonic clock. */
+static inline int64_t keeper_now_ms(const struct keeper *k)
+{
+	return k->env->clock->steady_ms(k->env->clock);
+}
+
 /* keeper.c */
 void flights_init(struct flights *l);
 void flights_append(struct flights *l, struct flight *p);

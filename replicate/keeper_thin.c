@@ -31,7 +31,7 @@ uint64_t keeper_position(const struct keeper *k)
 
 bool keeper_bodies_are_confirmed(const struct keeper *k, uint64_t position)
 {
-	int64_t since_ms = k->env->clock->steady_ms(k->env->clock) - CONFIRMATION_MS;
+	int64_t since_ms = keeper_now_ms(k) - CONFIRMATION_MS;
 
 	return is_noted_thin(k->env) && !k->stale && replica_is_confirmed(k->replica, position, since_ms);
 }
@@ -171,7 +171,7 @@ void keeper_plan_thin_duty(struct keeper *k, unsigned slot)
 
 	if (k->thin_duty_at || !(is_thin(k->env) || (may_be_receipt && forgets_on_receipt(k->env))))
 		return;
-	k->thin_duty_at = k->env->clock->steady_ms(k->env->clock) + THIN_DUTY_MS;
+	k->thin_duty_at = keeper_now_ms(k) + THIN_DUTY_MS;
 	keeper_wants_tick(k);
 }
 
@@ -181,7 +181,7 @@ void keeper_do_thin_duty(struct keeper *k)
 	struct failure why;
 	struct op *op = NULL;
 
-	if (k->env->clock->steady_ms(k->env->clock) < k->thin_duty_at || !k->durable)
+	if (keeper_now_ms(k) < k->thin_duty_at || !k->durable)
 		return;
 	if (forgets_on_receipt(k->env)) {
 		op = op_create(OP_FORGET);

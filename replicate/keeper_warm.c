@@ -223,7 +223,7 @@ static void rested(struct task *t)
 
 bool keeper_is_late(const struct keeper *k)
 {
-	return k->env->clock->steady_ms(k->env->clock) - k->turn_began >= KEEPER_TURN_MS;
+	return keeper_now_ms(k) - k->turn_began >= KEEPER_TURN_MS;
 }
 
 enum fail keeper_apply(struct keeper *k, struct applying *a, struct source *s, struct home **next, struct failure *why)
@@ -246,7 +246,7 @@ void keeper_warm_source(struct keeper *k)
 	}
 	k->rested.run = rested;
 	if (k->env->rest)
-		k->env->rest(k->env, &k->rested, k->env->clock->steady_ms(k->env->clock) - k->turn_began);
+		k->env->rest(k->env, &k->rested, keeper_now_ms(k) - k->turn_began);
 	else
 		runq_post(k->env->home, &k->rested);
 }

@@ -114,7 +114,7 @@ static void pass_role_on(void *ctx, struct mailbox *m)
 
 void keeper_settle(struct keeper *k)
 {
-	struct settling s = { .keeper = k, .now = k->env->clock->steady_ms(k->env->clock) };
+	struct settling s = { .keeper = k, .now = keeper_now_ms(k) };
 	struct fetched_source room;
 	struct failure why;
 	enum fail f;

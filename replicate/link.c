@@ -24,18 +24,13 @@
 #define NO_MEMBER          "you are no member of this cluster any more" /* older nodes say it too: link_dismissed */
 #define DIRECTORY_AGAIN_MS 10000 /* the peer's directory has been another than ours for so long: each tells it again */
 
-static int64_t now_ms(const struct link *l)
-{
-	return l->peers->o.clock->steady_ms(l->peers->o.clock);
-}
-
 /* Output. ------------------------------------------------------------------------------------------------------------ */
 
 static bool put(struct link *l, const struct wire_message *m)
 {
 	if (l->access && ((m->type == WIRE_HEAD && !oid_is_none(&m->commit)) || m->type == WIRE_STEPS))
 		access_note(l->access, m->ref, m->type == WIRE_HEAD ? &m->commit : &m->steps.result);
-	compression_choose(l, m, now_ms(l));
+	compression_choose(l, m, peers_now_ms(l->peers));
 	return wire_put(l->sending, m, &l->out);
 }
 
@@ -56,7 +51,7 @@ void link_put(struct link *l, const struct wire_message *m)
 void link_owed(struct link *l)
 {
 	if (!l->asked_ms)
-		l->asked_ms = now_ms(l);
+		l->asked_ms = peers_now_ms(l->peers);
 }
 
 void link_end(struct link *l, bool say, const char *fmt, ...)
@@ -325,7 +320,7 @@ struct link *link_open(struct peers *p, const struct node_id *id, bool dialled)
 	l->sending = wire_context_create();
 	l->receiving = wire_context_create();
 	buf_init(&l->out, p->o.out_max * 2 + ANSWERS_MAX);
-	l->opened_ms = l->heard_ms = now_ms(l);
+	l->opened_ms = l->heard_ms = peers_now_ms(l->peers);
 	put_hello(l);
 	return l;
 }
@@ -358,7 +353,7 @@ static bool yields(const struct link *l, const struct link *before)
 
 	if (l->dialled == before->dialled)
 		return false;
-	return l->dialled != ours_dials && now_ms(l) - before->heard_ms < PING_SOON_MS;
+	return l->dialled != ours_dials && peers_now_ms(l->peers) - before->heard_ms < PING_SOON_MS;
 }
 
 static void put_directory(struct link *l)
@@ -381,7 +376,7 @@ static void fetch_directory(struct link *l)
 			return;
 	if (l->over || l->member.limited || oid_is_none(&l->directory))
 		return; /* who holds some users alone does not change the directory */
-	l->directory_ms = now_ms(l);
+	l->directory_ms = peers_now_ms(l->peers);
 	l->directories.asked = l->directories.told;
 	(void)objstore_ref(l->peers->o.store, DIRECTORY_REF, &ours);
 	fetch_begin(l, "", fetched_create(l->peers->o.store, &l->directory, &ours));
@@ -435,7 +430,7 @@ static void take_hello(struct link *l, struct wire_message *m)
 		link_end(l, true, TOO_OLD, l->member.format, format_max(h));
 	} else if (before && yields(l, before)) {
 		link_end(l, true, "a link already exists%s",
-			 now_ms(l) - before->opened_ms < BOTH_DIAL_MS
+			 peers_now_ms(l->peers) - before->opened_ms < BOTH_DIAL_MS
 				 ? ", because both nodes connected at once"
 				 : "; if this repeats, two nodes are running with the same node.key: stop the copy");
 	} else {
@@ -571,7 +566,7 @@ static void take_user(struct link *l, struct wire_message *m)
 
 void link_fetch_directory(struct link *l)
 {
-	l->directory_ms = now_ms(l);
+	l->directory_ms = peers_now_ms(l->peers);
 	if (!objstore_has(l->peers->o.store, &l->directory))
 		fetch_directory(l); /* else it is behind us, and has been told */
 }
@@ -581,12 +576,12 @@ static void look_at_directory(struct link *l)
 {
 	struct oid ours;
 
-	if (now_ms(l) - l->directory_ms < DIRECTORY_AGAIN_MS)
+	if (peers_now_ms(l->peers) - l->directory_ms < DIRECTORY_AGAIN_MS)
 		return;
 	ours = offered_directory(l);
 	if (oid_equal(&ours, &l->directory))
 		return;
-	l->directory_ms = now_ms(l);
+	l->directory_ms = peers_now_ms(l->peers);
 	put_directory(l);
 	fetch_directory(l);
 }
@@ -687,13 +682,13 @@ bool link_take(struct link *l, struct buf *in)
 			link_end(l, true, "protocol violation: %s", why.text);
 			break;
 		}
-		l->heard_ms = now_ms(l);
+		l->heard_ms = peers_now_ms(l->peers);
 		l->asked_ms = 0;
 		take_one(l, &m);
 		wire_message_finish(&m);
 	}
 	if (rest.len > 0 && (rest.len > l->partial_len || rest.len < in->len))
-		l->heard_ms = l->progress_ms = now_ms(l); /* a long frame on a slow link is no silence */
+		l->heard_ms = l->progress_ms = peers_now_ms(l->peers); /* a long frame on a slow link is no silence */
 	l->partial_len = rest.len;
 	buf_consume(in, l->over ? in->len : in->len - rest.len);
 	return !l->over;
@@ -785,7 +780,7 @@ void link_compared(struct link *l)
 
 void link_tick(struct link *l)
 {
-	int64_t now = now_ms(l), silent = now - l->heard_ms;
+	int64_t now = peers_now_ms(l->peers), silent = now - l->heard_ms;
 
 	if (l->over)
 		return;

@@ -14,7 +14,7 @@ static uint64_t our_clock(const struct link *l)
 
 static int64_t our_epoch_s(const struct link *l)
 {
-	return (int64_t)our_clock(l) - l->peers->o.clock->steady_ms(l->peers->o.clock) / 1000;
+	return (int64_t)our_clock(l) - peers_now_ms(l->peers) / 1000;
 }
 
 /* Returns our clock, for a PING or PONG. */

@@ -48,7 +48,7 @@ struct mover {
 
 static int64_t now_ms(const struct mover *m)
 {
-	return m->exchange->peers->o.clock->steady_ms(m->exchange->peers->o.clock);
+	return peers_now_ms(m->exchange->peers);
 }
 
 static struct mover *mover_of_job(struct job *j)

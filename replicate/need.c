@@ -46,11 +46,6 @@ struct need_want {
 	uint64_t number;   /* of its asking (link->asks): answers come in this order */
 };
 
-static int64_t now_ms(const struct peers *p)
-{
-	return p->o.clock->steady_ms(p->o.clock);
-}
-
 /* Wants of a link. --------------------------------------------------------------------------------------------------- */
 
 static void append(struct need_list *l, struct need_want *w)
@@ -179,7 +174,7 @@ static bool ask_next(struct peers *p, struct need *n)
 	p->askings = a;
 	n->asked_slots |= UINT64_C(1) << slot;
 	n->askings++;
-	n->asked_ms = now_ms(p);
+	n->asked_ms = peers_now_ms(p);
 	want_all(a);
 	ask_more(a->link);
 	return true;
@@ -195,7 +190,7 @@ void need_repair(struct peers *p, struct need *n)
 {
 	n->asked_slots = 0;
 	n->askings = 0;
-	n->since_ms = n->moved_ms = now_ms(p);
+	n->since_ms = n->moved_ms = peers_now_ms(p);
 	n->next = p->needs;
 	p->needs = n;
 	need_go_on(p, n);
@@ -233,7 +228,7 @@ static void submit(struct peers *p, struct change *c, bool away, void (*done)(st
 		next = next_repair(p, c);
 	change_move_ref(c, REPAIR_REF, &p->repair.at, &next);
 	p->repair.at = next;
-	p->repair.moved_ms = now_ms(p);
+	p->repair.moved_ms = peers_now_ms(p);
 	p->repair.flying++;
 	p->jobs++;
 	c->owner = owner;
@@ -288,7 +283,7 @@ static void asking_go_on(struct asking *a)
 
 static void note_came(struct peers *p, struct need *n, const struct oid *id)
 {
-	n->moved_ms = now_ms(p);
+	n->moved_ms = peers_now_ms(p);
 	for (unsigned i = 0; i < n->n; i++)
 		n->came[i] |= oid_equal(&n->ids[i], id);
 }
@@ -372,7 +367,7 @@ void need_object(struct link *l, const struct wire_object *o)
 		return;
 	}
 	if (a->need)
-		a->need->moved_ms = now_ms(l->peers);
+		a->need->moved_ms = peers_now_ms(l->peers);
 	if (a->need && a->need->denied && o->lacking && !o->is_unavailable)
 		a->need->denied(a->need, &l->id, &w->id);
 	(void)shift(&l->need_asked);
@@ -439,14 +434,14 @@ static void mended(struct job *j)
 	if (r->mended && !r->flying && oid_equal(&r->at, &r->mending_at))
 		submit(p, change_create(), true, ref_gone, p);
 	else
-		r->moved_ms = now_ms(p);
+		r->moved_ms = peers_now_ms(p);
 }
 
 static void mend_when_idle(struct peers *p)
 {
 	struct repair *r = &p->repair;
 
-	if (oid_is_none(&r->at) || r->flying || r->mending || p->askings || now_ms(p) - r->moved_ms < IDLE_MS)
+	if (oid_is_none(&r->at) || r->flying || r->mending || p->askings || peers_now_ms(p) - r->moved_ms < IDLE_MS)
 		return;
 	r->mending = true;
 	r->mending_at = r->at;
@@ -457,14 +452,14 @@ static void mend_when_idle(struct peers *p)
 
 void repair_begin(struct peers *p)
 {
-	p->repair.moved_ms = now_ms(p);
+	p->repair.moved_ms = peers_now_ms(p);
 	(void)objstore_ref(p->o.store, REPAIR_REF, &p->repair.at); /* of an earlier run */
 }
 
 void peers_tick(struct peers *p)
 {
 	struct need *n, *next;
-	int64_t now = now_ms(p);
+	int64_t now = peers_now_ms(p);
 
 	for (struct asking *a = p->askings; a; a = a->next)
 		if (a->need && a->link && a->link->progress_ms > a->need->moved_ms)

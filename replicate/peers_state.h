@@ -248,6 +248,12 @@ struct link {
 	struct facts_told facts_told;
 };
 
+/* Returns the time of the monotonic clock. */
+static inline int64_t peers_now_ms(const struct peers *p)
+{
+	return p->o.clock->steady_ms(p->o.clock);
+}
+
 /* peers.c */
 /* True if states are taken without their bodies. */
 bool peers_leaves_bodies(const struct peers *p);

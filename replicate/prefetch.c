@@ -57,11 +57,6 @@ struct prefetch {
 	struct failure why;
 };
 
-static int64_t now_ms(const struct prefetch *f)
-{
-	return f->peers->o.clock->steady_ms(f->peers->o.clock);
-}
-
 /* The heap. -------------------------------------------------------------------------------------------------------- */
 
 static bool is_before(const struct prefetch_item *a, const struct prefetch_item *b)
@@ -352,7 +347,7 @@ void prefetch_note_miss(struct prefetch *f)
 {
 	if (f->retry_ms)
 		return;
-	f->retry_ms = now_ms(f) + f->backoff_ms;
+	f->retry_ms = peers_now_ms(f->peers) + f->backoff_ms;
 	f->backoff_ms = f->backoff_ms * 2 < RETRY_MAX_MS ? f->backoff_ms * 2 : RETRY_MAX_MS;
 }
 
@@ -370,7 +365,7 @@ void prefetch_note_result(struct prefetch *f, const struct failure *why)
 			f->failure.class = FAIL_NONE;
 		return;
 	}
-	f->last_failed_ms = now_ms(f);
+	f->last_failed_ms = peers_now_ms(f->peers);
 	if (f->failure.class == FAIL_NONE)
 		f->first_failed_ms = f->last_failed_ms;
 	f->failure = *why;
@@ -416,7 +411,8 @@ void prefetch_tick(struct prefetch *f)
 		prefetch_note_miss(f); /* a wrong clock has made new mail look old */
 	if (may_refetch(f))
 		prefetch_note_miss(f); /* with its backoff, in case they are dropped again */
-	if ((f->retry_ms && now_ms(f) >= f->retry_ms) || f->generation != cache_generation(p) || !peers_is_thin(p))
+	if ((f->retry_ms && peers_now_ms(f->peers) >= f->retry_ms) || f->generation != cache_generation(p) ||
+	    !peers_is_thin(p))
 		prefetch_restart(f);
 	else if (!f->retry_ms && !p->hold.is_thin)
 		start_job(f, work_end_promises, promises_ended);

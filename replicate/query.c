@@ -18,11 +18,6 @@ struct inbound_query {
 	struct failure why;
 };
 
-static int64_t now_ms(const struct peers *p)
-{
-	return p->o.clock->steady_ms(p->o.clock);
-}
-
 /* (P1) A link that lags carries no queries and no answers but refusals. */
 static bool is_lagging(const struct link *l)
 {
@@ -69,7 +64,7 @@ static void end_finished(struct peers *p)
 void peers_query(struct peers *p, struct peer_query *q)
 {
 	q->number = ++p->queries.sent;
-	q->deadline_ms = now_ms(p) + QUERY_TIMEOUT_MS;
+	q->deadline_ms = peers_now_ms(p) + QUERY_TIMEOUT_MS;
 	for (unsigned i = 0; i < q->n; i++) {
 		struct peer_answer *a = &q->answers[i];
 
@@ -193,7 +188,7 @@ static void answer_next(struct peers *p)
 {
 	struct inbound_query **first = &p->queries.inbound;
 
-	while (*first && now_ms(p) >= (*first)->deadline_ms)
+	while (*first && peers_now_ms(p) >= (*first)->deadline_ms)
 		remove_inbound(first);
 	if (!*first)
 		return;
@@ -209,7 +204,7 @@ static struct inbound_query *create_inbound(struct link *l, const struct wire_me
 	q->peers = l->peers;
 	q->link = l;
 	q->number = m->number;
-	q->deadline_ms = now_ms(l->peers) + QUERY_TIMEOUT_MS;
+	q->deadline_ms = peers_now_ms(l->peers) + QUERY_TIMEOUT_MS;
 	buf_init(&q->kind, QUERY_KIND_MAX);
 	buf_init(&q->request, QUERY_REQUEST_MAX);
 	buf_init(&q->answer, QUERY_ANSWER_MAX);
