@@ -10,16 +10,6 @@
 #define FIELD_HEX  2u /* it ends in HEX_LEN more digits, which are among the ids */
 #define FIELD_BITS 2u
 
-/* Takes the bytes before the next comma off `text`, and that comma.  False: there was no comma. */
-static bool take_field(struct view *text, struct view *field)
-{
-	const uint8_t *comma = text->len ? memchr(text->at, ',', text->len) : NULL;
-
-	*field = comma ? view_sub(*text, 0, (size_t)(comma - text->at)) : *text;
-	*text = view_from(*text, field->len + 1);
-	return comma != NULL;
-}
-
 static uint8_t byte_at(struct view v, size_t at)
 {
 	return at < v.len ? v.at[at] : 0;
@@ -38,14 +28,11 @@ static bool ends_in_hex(struct view field)
 static void split_name(struct view name, struct view previous, struct buf *names, struct buf *ids)
 {
 	for (bool more = true; more;) {
-		struct view field, base;
-		bool has_hex;
-		size_t len;
+		const struct view field = view_cut(&name, ','), base = view_cut(&previous, ',');
+		const bool has_hex = ends_in_hex(field) && buf_unhex(ids, view_from(field, field.len - HEX_LEN));
+		const size_t len = has_hex ? field.len - HEX_LEN : field.len;
 
-		more = take_field(&name, &field);
-		(void)take_field(&previous, &base);
-		has_hex = ends_in_hex(field) && buf_unhex(ids, view_from(field, field.len - HEX_LEN));
-		len = has_hex ? field.len - HEX_LEN : field.len;
+		more = name.at != NULL; /* there was a comma */
 		code_put_varint(names, len << FIELD_BITS | (has_hex ? FIELD_HEX : 0) | (more ? FIELD_MORE : 0));
 		for (size_t i = 0; i < len; i++)
 			buf_putc(names, (uint8_t)(field.at[i] - byte_at(base, i)));
@@ -57,8 +44,7 @@ bool columns_split(struct view trees, struct buf *names, struct buf *ids)
 	struct view previous = VIEW_NONE;
 
 	while (trees.len) {
-		const uint8_t *nul = memchr(trees.at, 0, trees.len);
-		struct view name = view_sub(trees, 0, nul ? (size_t)(nul - trees.at) : trees.len);
+		struct view name = view_sub(trees, 0, view_find(trees, 0, 0));
 
 		if (trees.len - name.len < 1 + OID_LEN)
 			return false;
@@ -74,9 +60,9 @@ static void join_name(struct reader *names, struct reader *ids, struct view prev
 {
 	for (bool more = true; more;) {
 		uint64_t head = code_take_varint(names, UINT32_MAX);
-		struct view field = code_take_octets(names, (size_t)(head >> FIELD_BITS)), base;
+		struct view field = code_take_octets(names, (size_t)(head >> FIELD_BITS)),
+			    base = view_cut(&previous, ',');
 
-		(void)take_field(&previous, &base);
 		for (size_t i = 0; i < field.len; i++)
 			buf_putc(out, (uint8_t)(field.at[i] + byte_at(base, i)));
 		if (head & FIELD_HEX)

@@ -15,14 +15,14 @@ void flights_init(struct flights *l)
 	l->last = &l->first;
 }
 
-void flights_append(struct flights *l, struct flight *p)
+static void flights_append(struct flights *l, struct flight *p)
 {
 	p->next = NULL;
 	*l->last = p;
 	l->last = &p->next;
 }
 
-void flights_remove(struct flights *l, struct flight *p)
+static void flights_remove(struct flights *l, struct flight *p)
 {
 	struct flight **at = &l->first;
 
@@ -158,7 +158,7 @@ static bool may_answer(struct keeper *k, struct flight *p, int64_t now)
 	return f != FAIL_NONE || !waits;
 }
 
-void keeper_answer_landed(struct keeper *k)
+static void keeper_answer_landed(struct keeper *k)
 {
 	int64_t now;
 

@@ -177,14 +177,11 @@ static inline int64_t keeper_now_ms(const struct keeper *k)
 
 /* keeper.c */
 void flights_init(struct flights *l);
-void flights_append(struct flights *l, struct flight *p);
-void flights_remove(struct flights *l, struct flight *p);
 void flight_launch(struct keeper *k, struct flight *p);
 /* Takes the op over, and puts it ahead of all that wait. */
 void keeper_put_first(struct keeper *k, struct op *op);
 /* The source that sees what flies as well. */
 struct source *keeper_source(struct keeper *k, struct fetched_source *room);
-void keeper_answer_landed(struct keeper *k);
 void keeper_wants_tick(struct keeper *k);
 
 /* keeper_life.c: lets go of all states and peers; and begins with the peers that are linked. */

@@ -58,17 +58,14 @@ static void take_flying(struct keeper *k, struct threading_job *t)
 bool keeper_thread_messages(struct keeper *k, struct flight *p)
 {
 	struct threading_job *t;
-	uint64_t seed;
 
 	if (p->is_threaded || !k->env->threading || home_format(k->tip) < 2 || !threader_concerns(p->op))
 		return false; /* format 1 has no tables */
 	if (k->threader_is_stale)
 		threader_destroy(&k->threader);
 	k->threader_is_stale = false;
-	if (!k->threader) {
-		k->env->rng->fill(k->env->rng, (uint8_t *)&seed, sizeof(seed));
-		k->threader = threader_create(k->env->threading, view_str(k->user), seed);
-	}
+	if (!k->threader)
+		k->threader = threader_create(k->env->threading, view_str(k->user), rng_u64(k->env->rng));
 	t = mem_zalloc(sizeof(*t));
 	t->job = (struct job){ .work = decide_threads, .done = store_threads, .home = k->env->home };
 	t->keeper = k;

@@ -37,7 +37,7 @@ static void conn_free(struct link_conn *c)
 	mem_free(c);
 }
 
-static void conn_end(struct link_conn *c, const char *why)
+void links_end_conn(struct link_conn *c, const char *why)
 {
 	struct links *ls = c->links;
 	struct node_id id = c->link ? *link_id(c->link) : c->id;
@@ -60,15 +60,10 @@ static void conn_end(struct link_conn *c, const char *why)
 		links_note_failed(ls, &id, refuses, words);
 }
 
-void links_end_conn(struct link_conn *c, const char *why)
-{
-	conn_end(c, why);
-}
-
 void links_close_all(struct links *ls)
 {
 	while (ls->conns)
-		conn_end(ls->conns, "this node is closing its links");
+		links_end_conn(ls->conns, "this node is closing its links");
 }
 
 /* Newcomers: on a thread of their own, as their exchange waits. ------------------------------------------------------ */
@@ -97,13 +92,13 @@ static void hand_over_newcomer(struct link_conn *c)
 	pthread_t thread;
 
 	if (atomic_load(&c->links->newcomers) >= NEWCOMERS_MAX) {
-		conn_end(c, "too many concurrent join requests");
+		links_end_conn(c, "too many concurrent join requests");
 		return;
 	}
 	atomic_fetch_add(&c->links->newcomers, 1); /* before the look: links_end_newcomers does both the other way round */
 	if (atomic_load(&c->links->lets_nobody_in)) {
 		atomic_fetch_sub(&c->links->newcomers, 1);
-		conn_end(c, "this node is about to stop");
+		links_end_conn(c, "this node is about to stop");
 		return;
 	}
 	links_note_joining(c->links, tls_peer_key(c->stream.tls));
@@ -112,14 +107,14 @@ static void hand_over_newcomer(struct link_conn *c)
 	if (pthread_create(&thread, NULL, serve_newcomer, n) != 0) {
 		atomic_fetch_sub(&c->links->newcomers, 1);
 		mem_free(n);
-		conn_end(c, "cannot start a thread for a joining node");
+		links_end_conn(c, "cannot start a thread for a joining node");
 		return;
 	}
 	pthread_detach(thread);
 	stream_watch(&c->stream, 0); /* before the descriptor may be closed by the other */
 	c->stream.tls = NULL;
 	c->stream.fd = -1;
-	conn_end(c, "handling a join request");
+	links_end_conn(c, "handling a join request");
 }
 
 /* Octets. ------------------------------------------------------------------------------------------------------------ */
@@ -134,11 +129,11 @@ static bool flush(struct link_conn *c)
 	c->dirty = false;
 	r = stream_write(&c->stream, link_out(c->link), &why);
 	if (r == STREAM_BROKEN || r == STREAM_CLOSED) {
-		conn_end(c, r == STREAM_CLOSED ? "the peer closed the connection" : why.text);
+		links_end_conn(c, r == STREAM_CLOSED ? "the peer closed the connection" : why.text);
 		return false;
 	}
 	if (link_is_over(c->link) && link_out(c->link)->len == 0) {
-		conn_end(c, link_why(c->link));
+		links_end_conn(c, link_why(c->link));
 		return false;
 	}
 	link_sent(c->link);
@@ -178,7 +173,7 @@ static void take_input(struct link_conn *c)
 
 		r = stream_read(&c->stream, &c->in, TLS_RECORD_MAX, &why);
 		if (r == STREAM_CLOSED || r == STREAM_BROKEN) {
-			conn_end(c, r == STREAM_CLOSED ? "the peer closed the connection" : why.text);
+			links_end_conn(c, r == STREAM_CLOSED ? "the peer closed the connection" : why.text);
 			return;
 		}
 		if (r == STREAM_WAITS)
@@ -231,7 +226,7 @@ static void shaken(struct link_conn *c)
 	}
 	id = node_id_of_key(tls_peer_key(c->stream.tls));
 	if (node_id_equal(&id, &ls->node.id)) {
-		conn_end(c, "the peer is this node itself, or a copy of its data directory");
+		links_end_conn(c, "the peer is this node itself, or a copy of its data directory");
 		return;
 	}
 	c->since = clock_unix_s(ls->node.clock);
@@ -252,7 +247,7 @@ static void shake(struct link_conn *c)
 	else if (r == TLS_WANT_READ || r == TLS_WANT_WRITE)
 		stream_watch(&c->stream, r == TLS_WANT_READ ? EV_READ : EV_WRITE);
 	else
-		conn_end(c, r == TLS_CLOSED ? "the peer closed the connection during the handshake" : why.text);
+		links_end_conn(c, r == TLS_CLOSED ? "the peer closed the connection during the handshake" : why.text);
 }
 
 static void conn_step(struct link_conn *c)
@@ -290,7 +285,7 @@ static void on_patience_over(struct ev_loop *loop, ev_timer *t, int revents)
 
 	(void)loop;
 	(void)revents;
-	conn_end(c, c->link ? link_why(c->link) : "no connection within 10 seconds");
+	links_end_conn(c, c->link ? link_why(c->link) : "no connection within 10 seconds");
 }
 
 static void tune(int fd)
@@ -330,7 +325,7 @@ void links_connected(struct links *ls, const struct node_id *id, const struct ho
 		stream_secure(&c->stream, tls_peer_dial(ls->tls, fd, &n.key));
 		shake(c);
 	} else {
-		conn_end(c, "the peer is no longer a member");
+		links_end_conn(c, "the peer is no longer a member");
 	}
 	directory_unref(&d);
 }
@@ -359,7 +354,7 @@ static void make_room(struct links *ls)
 		n++;
 	}
 	if (n >= STRANGERS_MAX)
-		conn_end(oldest, "too many unauthenticated connections");
+		links_end_conn(oldest, "too many unauthenticated connections");
 }
 
 static void take(struct acceptor *a, int fd, const struct sockaddr_storage *from)
@@ -441,7 +436,7 @@ void links_drop_redialled(struct links *ls)
 			continue;
 		m->redial = false;
 		if (c->dialled) {
-			conn_end(c, "its address was changed");
+			links_end_conn(c, "its address was changed");
 			m->next = 0;
 		}
 	}

@@ -26,7 +26,6 @@
 #define RETRY_MAX_MS 60000 /* longest retry delay */
 #define PINNED_MS    2000  /* longest delay while a pin is in the way: those attempts are cheap */
 #define BOUNDARY_MAX 96u   /* bytes of a piece that holds only a MIME boundary, which unrelated messages share */
-#define NEVER_MS     INT64_MAX
 #define KEPT_S       86400 /* retention of a purge record after all nodes are done */
 
 /* State of an account that has purges. */

@@ -229,16 +229,6 @@ void watch_all(struct watch *w)
 	pthread_mutex_unlock(&w->lock);
 }
 
-bool watch_is_stopping(struct watch *w)
-{
-	bool ending;
-
-	pthread_mutex_lock(&w->lock);
-	ending = w->ending;
-	pthread_mutex_unlock(&w->lock);
-	return ending;
-}
-
 void watch_stop(struct watch *w)
 {
 	pthread_mutex_lock(&w->lock);

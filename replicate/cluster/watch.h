@@ -34,7 +34,6 @@ struct watch *watch_start(const struct watch_owner *owner);
 void watch_user(struct watch *w, struct view user);
 /* Schedules a run for all watched accounts.  Does not block. */
 void watch_all(struct watch *w);
-bool watch_is_stopping(struct watch *w);
 /* Stops the thread.  Call it while the node still accepts changes.  Blocks. */
 void watch_stop(struct watch *w);
 /* Frees `w`.  Call it after watch_stop, once no thread uses `w`. */
