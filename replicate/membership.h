@@ -136,12 +136,14 @@ FAIL_CHECK enum fail membership_join_directory(struct objstore *s, struct clock 
 					       const struct node_id *me, struct directory *ours, struct fetched *theirs,
 					       struct directory **next, struct failure *why);
 
-/* Admitting a node.¶¶(J1) No account assigns dense UIDs once the new node has the directory, without which it can
- * assign none.¶(J3) If there are other full members, one has the new node in its directory before the new node gets the
- * directory.  Otherwise, if the inviter were lost, no member would know the new node, and its lane would be assigned
- * again.¶(J4) If there are other full members, one has the same directory as this node before this node gives lanes
- * away: to a new node, to a member that has few, or on leaving.  Otherwise this node, if restored from an old copy,
- * might give away the same lanes twice.  */
+/* Admitting a node.
+ *
+ * (J1) No account assigns dense UIDs once the new node has the directory, without which it can assign none.
+ * (J3) If there are other full members, one has the new node in its directory before the new node gets the directory.
+ *      Otherwise, if the inviter were lost, no member would know the new node, and its lane would be assigned again.
+ * (J4) If there are other full members, one has the same directory as this node before this node gives lanes away: to a
+ *      new node, to a member that has few, or on leaving.  Otherwise this node, if restored from an old copy, might
+ *      give away the same lanes twice. */
 
 enum admission {
 	ADMISSION_BEGIN,
@@ -156,14 +158,18 @@ enum admission {
 enum admission admission_after(enum admission done, const struct directory *d, const struct node_id *me,
 			       const struct node_id *newcomer);
 
-/* Leaving.¶¶A leaving node ensures that another node, the heir, has everything that was acknowledged here.  A peer
- * receives a state before the messages in it (refs/partial/USER), so both are checked, in this order:¶¶(L1) The heir is
- * missing no messages.  This is checked before changes are suspended, as the transfer can take hours.¶(L2) Local
- * changes are suspended.¶(L3) For each user, the heir has confirmed that it has this node's newest state
- * (keeper_is_at).  Earlier exchanges are not enough: an account that was never mentioned is assumed to be equal on both
- * nodes.¶(L4) The heir is still missing no messages: those of the states in L3 have arrived too.¶(L5) All answers came
- * over the same link.  An heir that was disconnected meanwhile may have been restored to an earlier state, and a dead
- * heir is detected only when it is asked for an answer.  */
+/* Leaving.
+ *
+ * A leaving node ensures that another node, the heir, has everything that was acknowledged here.  A peer receives a
+ * state before the messages in it (refs/partial/USER), so both are checked, in this order:
+ *
+ * (L1) The heir is missing no messages.  This is checked before changes are suspended, as the transfer can take hours.
+ * (L2) Local changes are suspended.
+ * (L3) For each user, the heir has confirmed that it has this node's newest state (keeper_is_at).  Earlier exchanges
+ *      are not enough: an account that was never mentioned is assumed to be equal on both nodes.
+ * (L4) The heir is still missing no messages: those of the states in L3 have arrived too.
+ * (L5) All answers came over the same link.  An heir that was disconnected meanwhile may have been restored to an
+ *      earlier state, and a dead heir is detected only when it is asked for an answer. */
 
 enum parting { PARTING_ASK, PARTING_HOLD, PARTING_STATES, PARTING_ASK_AGAIN, PARTING_LEAVE }; /* in this order */
 

@@ -53,7 +53,7 @@ static int64_t now_ms(const struct purging *p)
 
 /* One purge. ------------------------------------------------------------------------------------------------------- */
 
-struct case_at_hand {
+struct purge_check {
 	struct purging *purging;
 	struct purged_user *user;
 	struct view name; /* of the user */
@@ -69,7 +69,7 @@ static const struct node_id *own_id(const struct purging *p)
 	return identity_id(p->node.host->identity);
 }
 
-static enum fail change_home(const struct case_at_hand *c, struct op *op, struct failure *why)
+static enum fail change_home(const struct purge_check *c, struct op *op, struct failure *why)
 {
 	struct node_host *host = c->purging->node.host;
 	unsigned came;
@@ -79,7 +79,7 @@ static enum fail change_home(const struct case_at_hand *c, struct op *op, struct
 }
 
 /* True if the user was removed and has been added again; the new mail must not be purged. */
-static bool is_there_again(const struct case_at_hand *c)
+static bool is_there_again(const struct purge_check *c)
 {
 	struct directory *d = c->purging->node.host->directory(c->purging->node.host);
 	struct directory_user user;
@@ -90,7 +90,7 @@ static bool is_there_again(const struct case_at_hand *c)
 }
 
 /* Adds the pieces that the op has found to c->purge. */
-static void add_pieces(struct case_at_hand *c, const struct op *op)
+static void add_pieces(struct purge_check *c, const struct op *op)
 {
 	struct purge *p = &c->purge;
 	struct oid *all = arena_alloc(c->arena, (p->n_pieces + op->n_pieces) * sizeof(all[0]));
@@ -106,7 +106,7 @@ static void add_pieces(struct case_at_hand *c, const struct op *op)
 }
 
 /* Step 1. */
-static enum fail take_out_again(struct case_at_hand *c, struct failure *why)
+static enum fail take_out_again(struct purge_check *c, struct failure *why)
 {
 	struct purged_user *u = c->user;
 	bool is_listed = true;
@@ -138,7 +138,7 @@ struct kept {
 	size_t messages, pieces;
 };
 
-static void count_kept_pieces(const struct case_at_hand *c, struct kept *kept)
+static void count_kept_pieces(const struct purge_check *c, struct kept *kept)
 {
 	struct buf bytes;
 
@@ -155,7 +155,7 @@ static void count_kept_pieces(const struct case_at_hand *c, struct kept *kept)
 	buf_finish(&bytes);
 }
 
-static void log_kept(const struct case_at_hand *c)
+static void log_kept(const struct purge_check *c)
 {
 	struct kept kept = { 0 };
 	struct log_line l;
@@ -178,7 +178,7 @@ static void log_kept(const struct case_at_hand *c)
 }
 
 /* Returns the messages and their pieces as one list. */
-static struct oid *list_ids(const struct case_at_hand *c)
+static struct oid *list_ids(const struct purge_check *c)
 {
 	const struct purge *p = &c->purge;
 	struct oid *ids = arena_alloc(c->arena, (p->n_blobs + p->n_pieces) * sizeof(ids[0]));
@@ -188,7 +188,7 @@ static struct oid *list_ids(const struct case_at_hand *c)
 	return ids;
 }
 
-static struct msgtrace_erasure list_traced(const struct case_at_hand *c)
+static struct msgtrace_erasure list_traced(const struct purge_check *c)
 {
 	const struct purge *p = &c->purge;
 
@@ -198,7 +198,7 @@ static struct msgtrace_erasure list_traced(const struct case_at_hand *c)
 					  .until_ms = is_there_again(c) ? (p->created + 1) * 1000 : 0 };
 }
 
-static enum fail forget_derived(const struct case_at_hand *c, struct failure *why)
+static enum fail forget_derived(const struct purge_check *c, struct failure *why)
 {
 	const struct purging_node *node = &c->purging->node;
 	const struct msgtrace_erasure traced = list_traced(c);
@@ -211,7 +211,7 @@ static enum fail forget_derived(const struct case_at_hand *c, struct failure *wh
 }
 
 /* Step 2.  *n_kept: the objects that stay, because other mail has them too. */
-static enum fail erase(const struct case_at_hand *c, size_t *n_kept, struct failure *why)
+static enum fail erase(const struct purge_check *c, size_t *n_kept, struct failure *why)
 {
 	const struct purging_node *node = &c->purging->node;
 	const struct purge *p = &c->purge;
@@ -232,7 +232,7 @@ static enum fail erase(const struct case_at_hand *c, size_t *n_kept, struct fail
 	return f == FAIL_NONE ? forget_derived(c, why) : f;
 }
 
-static void log_purge(const struct case_at_hand *c, const char *event, const char *meaning)
+static void log_purge(const struct purge_check *c, const char *event, const char *meaning)
 {
 	struct log_line l;
 
@@ -244,7 +244,7 @@ static void log_purge(const struct case_at_hand *c, const char *event, const cha
 	log_end(&l);
 }
 
-static enum fail do_purge(struct case_at_hand *c, struct failure *why)
+static enum fail do_purge(struct purge_check *c, struct failure *why)
 {
 	size_t n_kept = 0;
 	struct op *op;
@@ -263,7 +263,7 @@ static enum fail do_purge(struct case_at_hand *c, struct failure *why)
 }
 
 /* True if a member that may have the mail has not done the purge yet. */
-static bool is_open(const struct case_at_hand *c)
+static bool is_open(const struct purge_check *c)
 {
 	struct directory *d = c->purging->node.host->directory(c->purging->node.host);
 	bool open = false;
@@ -278,7 +278,7 @@ static bool is_open(const struct case_at_hand *c)
 	return open;
 }
 
-static bool has_any(const struct case_at_hand *c)
+static bool has_any(const struct purge_check *c)
 {
 	bool any = c->purge.n_blobs == 0 || c->purge.unlisted;
 
@@ -290,7 +290,7 @@ static bool has_any(const struct case_at_hand *c)
 }
 
 /* Completes a purge that all nodes have done. */
-static enum fail end_purge(const struct case_at_hand *c, struct failure *why)
+static enum fail end_purge(const struct purge_check *c, struct failure *why)
 {
 	struct purged_user *u = c->user;
 	struct clock_trust *trust = c->purging->node.host->trust;
@@ -315,7 +315,7 @@ static enum fail end_purge(const struct case_at_hand *c, struct failure *why)
 
 static bool is_done_by(void *ctx, const struct directory *d, const struct node_id *node)
 {
-	const struct case_at_hand *c = ctx;
+	const struct purge_check *c = ctx;
 
 	(void)d;
 	return purge_is_done_by(c->record, node);
@@ -323,7 +323,7 @@ static bool is_done_by(void *ctx, const struct directory *d, const struct node_i
 
 static struct op *record_done_by(void *ctx, const struct directory *d, const struct node_id *node)
 {
-	const struct case_at_hand *c = ctx;
+	const struct purge_check *c = ctx;
 	struct op *op = op_create(OP_PURGED);
 
 	(void)d;
@@ -332,7 +332,7 @@ static struct op *record_done_by(void *ctx, const struct directory *d, const str
 	return op;
 }
 
-static enum fail ask_other_servers(struct case_at_hand *c, bool *is_open, struct failure *why)
+static enum fail ask_other_servers(struct purge_check *c, bool *is_open, struct failure *why)
 {
 	const struct erasure_query q = { guid_of_text(c->purge.name), list_traced(c), is_done_by, record_done_by, c };
 
@@ -348,7 +348,7 @@ struct outcome {
 	bool is_asking; /* meanwhile no purge ends, which keeps the repeated checks cheap */
 };
 
-static void look_at_purge(struct case_at_hand *c, struct outcome *o)
+static void look_at_purge(struct purge_check *c, struct outcome *o)
 {
 	struct failure why;
 	enum fail f = FAIL_NONE;
@@ -372,7 +372,7 @@ static void look_at_purge(struct case_at_hand *c, struct outcome *o)
 	o->any = true;
 }
 
-static void look_at_home(struct case_at_hand *c, struct outcome *o)
+static void look_at_home(struct purge_check *c, struct outcome *o)
 {
 	struct table_records all = { 0 };
 	struct home *h = NULL;
@@ -404,7 +404,7 @@ static void look_at_home(struct case_at_hand *c, struct outcome *o)
 	arena_finish(&arena);
 }
 
-static void log_waiting(const struct case_at_hand *c, const struct outcome *o)
+static void log_waiting(const struct purge_check *c, const struct outcome *o)
 {
 	struct log_line l;
 
@@ -428,7 +428,7 @@ static int64_t look(void *ctx, struct view name, void **own)
 {
 	struct purging *p = ctx;
 	struct purged_user *u = *own ? *own : user_create(name);
-	struct case_at_hand c = { .purging = p, .user = u, .name = name };
+	struct purge_check c = { .purging = p, .user = u, .name = name };
 	struct outcome o = { .fail = FAIL_NONE };
 
 	*own = u;
