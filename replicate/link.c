@@ -12,7 +12,6 @@
 #include "objstore/repair.h"
 #include "replicate/op_code.h"
 #include "replicate/peers_state.h"
-#include "replicate/projections.h"
 
 #include "lib/base/banned.h"
 
@@ -22,7 +21,6 @@
 	"this cluster stores mail in format %u, but posthorn on the other node supports only %u: upgrade that node; " \
 	"the mail that it accepted in the meantime is then replicated"
 #define NO_MEMBER          "you are no member of this cluster any more" /* older nodes say it too: link_dismissed */
-#define DIRECTORY_AGAIN_MS 10000 /* the peer's directory has been another than ours for so long: each tells it again */
 
 /* Output. ------------------------------------------------------------------------------------------------------------ */
 
@@ -124,49 +122,6 @@ const char *link_why(const struct link *l)
 bool link_dismissed(const struct link *l)
 {
 	return l->dismissed;
-}
-
-const struct oid *link_directory(const struct link *l)
-{
-	return &l->directory;
-}
-
-/* A directory is in the store a moment before it is joined, and for longer where that fails. */
-static bool is_joined(const struct link *l, const struct oid *directory)
-{
-	struct objstore *s = l->peers->o.store;
-	struct oid at;
-
-	if (oid_is_none(directory) || (objstore_ref(s, DIRECTORY_REF, &at) && oid_equal(&at, directory)))
-		return true;
-	return objstore_has(s, directory) && !(objstore_ref(s, DIRECTORY_JOINING_REF, &at) && oid_equal(&at, directory));
-}
-
-bool link_directory_is_joined(struct link *l)
-{
-	if (is_joined(l, &l->directory))
-		l->directories.joined = l->directories.told;
-	else if (l->directories.came_number > l->directories.joined && is_joined(l, &l->directories.came))
-		l->directories.joined = l->directories.came_number;
-	return l->directories.joined >= l->directories.awaited;
-}
-
-void link_await_directory(struct link *l)
-{
-	l->directories.awaited = l->directories.told;
-}
-
-void link_directory_came(struct link *l, const struct oid *directory)
-{
-	(void)link_directory_is_joined(l); /* the one before may be, and is forgotten now */
-	l->directories.came = *directory;
-	l->directories.came_number = l->directories.asked;
-}
-
-static void note_directory(struct link *l, const struct oid *directory)
-{
-	l->directory = *directory;
-	l->directories.told++;
 }
 
 unsigned link_slot(const struct link *l)
@@ -277,16 +232,6 @@ static void retire(struct link *l)
 	leave_slot(l);
 }
 
-/* Returns the directory that the peer is told of: refs/cluster, a limited peer's projection, or zeros. */
-static struct oid offered_directory(const struct link *l)
-{
-	struct oid commit = { { 0 } };
-
-	if (!projections_commit(l->peers->o.projections, &l->id, &commit))
-		(void)objstore_ref(l->peers->o.store, DIRECTORY_REF, &commit);
-	return commit;
-}
-
 static void put_hello(struct link *l)
 {
 	struct wire_message m = { .type = WIRE_HELLO, .lanes = reach_linked(l->peers) };
@@ -303,7 +248,7 @@ static void put_hello(struct link *l)
 				       .lane = l->lane_told,
 				       .format_max = p->o.format_max,
 				       .thin = l->thin_told };
-	m.hello.directory = offered_directory(l);
+	m.hello.directory = link_offered_directory(l);
 	l->directory_told = m.hello.directory;
 	link_put(l, &m);
 }
@@ -356,32 +301,6 @@ static bool yields(const struct link *l, const struct link *before)
 	return l->dialled != ours_dials && peers_now_ms(l->peers) - before->heard_ms < PING_SOON_MS;
 }
 
-static void put_directory(struct link *l)
-{
-	struct wire_message m = { .type = WIRE_HEAD, .commit = offered_directory(l) };
-
-	if (oid_is_none(&m.commit))
-		return;
-	l->directory_told = m.commit;
-	link_put(l, &m);
-}
-
-/* One at a time: the newest that was told meanwhile is looked at when that has come (fetch.c). */
-static void fetch_directory(struct link *l)
-{
-	struct oid ours = { { 0 } };
-
-	for (const struct fetch *f = l->fetches; f; f = f->next)
-		if (!f->user[0])
-			return;
-	if (l->over || l->member.limited || oid_is_none(&l->directory))
-		return; /* who holds some users alone does not change the directory */
-	l->directory_ms = peers_now_ms(l->peers);
-	l->directories.asked = l->directories.told;
-	(void)objstore_ref(l->peers->o.store, DIRECTORY_REF, &ours);
-	fetch_begin(l, "", fetched_create(l->peers->o.store, &l->directory, &ours));
-}
-
 static void note_reach(struct link *l, struct wire_message *m)
 {
 	lane_set_unref(&l->reach);
@@ -415,7 +334,6 @@ static void take_hello(struct link *l, struct wire_message *m)
 	const struct wire_hello *h = &m->hello;
 	struct peers *p = l->peers;
 	struct link *before = peers_link(p, &l->id);
-	struct oid ours;
 
 	if (l->slot != SLOT_NONE) {
 		link_end(l, true, "duplicate HELLO");
@@ -448,13 +366,7 @@ static void take_hello(struct link *l, struct wire_message *m)
 		p->o.host->link_up(p->o.host, l->slot, &l->id, &l->member);
 		note_reach(l, m);
 		reach_changed(p);
-		ours = offered_directory(l);
-		note_directory(l, &h->directory);
-		link_await_directory(l);
-		if (!oid_equal(&ours, &h->directory) || !oid_equal(&ours, &l->directory_told))
-			put_directory(l); /* it may have moved since our HELLO, to what the peer has */
-		if (!is_joined(l, &l->directory))
-			fetch_directory(l); /* before any mail: it says whose lanes are in that */
+		link_begin_directory(l, &h->directory);
 		digest_begin(l);
 		resume_link(l);
 		prefetch_link_up(p->prefetch);
@@ -564,36 +476,6 @@ static void take_user(struct link *l, struct wire_message *m)
 	h->message(h, l->slot, m->ref, r);
 }
 
-void link_fetch_directory(struct link *l)
-{
-	l->directory_ms = peers_now_ms(l->peers);
-	if (!objstore_has(l->peers->o.store, &l->directory))
-		fetch_directory(l); /* else it is behind us, and has been told */
-}
-
-/* Two that stay unlike: what was fetched could not be joined, as the disk failed, say. */
-static void look_at_directory(struct link *l)
-{
-	struct oid ours;
-
-	if (peers_now_ms(l->peers) - l->directory_ms < DIRECTORY_AGAIN_MS)
-		return;
-	ours = offered_directory(l);
-	if (oid_equal(&ours, &l->directory))
-		return;
-	l->directory_ms = peers_now_ms(l->peers);
-	put_directory(l);
-	fetch_directory(l);
-}
-
-static void take_directory(struct link *l, const struct oid *commit)
-{
-	if (oid_equal(&l->directory, commit))
-		return; /* told again, as the peer's is not ours: look_at_directory sees to it */
-	note_directory(l, commit);
-	link_fetch_directory(l);
-}
-
 /* A limited node may not say who is let in elsewhere. */
 static void take_facts(struct link *l, struct view octets)
 {
@@ -641,7 +523,7 @@ static void take_one(struct link *l, struct wire_message *m)
 		if (m->ref.len)
 			take_user(l, m);
 		else if (m->type == WIRE_HEAD)
-			take_directory(l, &m->commit);
+			link_take_directory(l, &m->commit);
 		break;
 	case WIRE_WANT:
 		serve_wants(l, m->wants, m->n);
@@ -754,7 +636,7 @@ void peers_directory_moved(struct peers *p)
 
 		if (!l)
 			continue;
-		put_directory(l);
+		link_put_directory(l);
 		if (!p->o.host->member(p->o.host, &l->id, &l->member))
 			link_end(l, true, NO_MEMBER);
 		else if (l->format_max < l->member.format)
@@ -797,5 +679,5 @@ void link_tick(struct link *l)
 	link_check_thin(l);
 	serve_tick(l, now);
 	if (!l->over && l->slot != SLOT_NONE)
-		look_at_directory(l);
+		link_check_directory(l);
 }

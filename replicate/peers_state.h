@@ -262,13 +262,23 @@ bool peers_leaves_bodies(const struct peers *p);
 void link_end(struct link *l, bool say, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 void link_put(struct link *l, const struct wire_message *m);
 void link_owed(struct link *l);
+void link_compared(struct link *l);
+/* Ends the link if this node has become thin since its HELLO, or has ceased to be. */
+void link_check_thin(struct link *l);
+
+/* link_directory.c */
+/* Returns the directory that the peer is told of: refs/cluster, a limited peer's projection, or zeros. */
+struct oid link_offered_directory(const struct link *l);
+void link_put_directory(struct link *l);
+/* Take the directory in the peer's HELLO, and in a later HEAD. */
+void link_begin_directory(struct link *l, const struct oid *theirs);
+void link_take_directory(struct link *l, const struct oid *commit);
+/* At each tick: tells and fetches again if the two directories stay different. */
+void link_check_directory(struct link *l);
 /* The directory that the peer told last, unless it is here. */
 void link_fetch_directory(struct link *l);
 /* It was fetched, and goes to be joined. */
 void link_directory_came(struct link *l, const struct oid *directory);
-void link_compared(struct link *l);
-/* Ends the link if this node has become thin since its HELLO, or has ceased to be. */
-void link_check_thin(struct link *l);
 
 /* link_ping.c */
 void link_ping(struct link *l);
