@@ -313,9 +313,17 @@ void fetch_ask(struct fetch *f);
 /* The same for a new batch, whose answers the fetch then awaits. */
 void fetch_ask_batch(struct fetch *f);
 
+/* fetch_answers.c */
+void fetch_objects(struct link *l, const struct wire_object *o, unsigned n);
+/* Adds a message to the change that will store it. */
+void fetch_take_blob(struct fetch *f, struct view octets);
+/* True if a tree is missing.  The fetch fails once its other requests have been answered. */
+bool fetch_is_in_vain(const struct fetch *f);
+
 /* fetch.c */
 void fetch_begin(struct link *l, const char *user, struct fetched *f);
-void fetch_objects(struct link *l, const struct wire_object *o, unsigned n);
+/* Continues a fetch whose requests have all been answered. */
+void fetch_batch_came(struct fetch *f);
 /* Whether a user's messages come over that link, as far as they are lacking; and has them come. */
 bool fetch_brings(const struct link *l, struct view user);
 void fetch_again(struct link *l, struct view user);
