@@ -1,17 +1,14 @@
-/* replicate/exchange.c - passes messages between links and account actors (exchange.h). */
+/* replicate/exchange.c - passes the links' events and messages to the account actors (exchange.h). */
 #include "replicate/exchange.h"
 
 #include <xxhash.h>
 
 #include "mailbox/directory_index.h"
-#include "mailbox/escape.h"
 #include "mailbox/system_account.h"
+#include "replicate/exchange_state.h"
 #include "replicate/mover_state.h"
 
 #include "lib/base/banned.h"
-
-#define CATCH_UP_BATCH 16u  /* actors that one task loads */
-#define FETCHING_MAX   256u /* actors of a worker that fetch; beyond that, STEPS that need a fetch are deferred too */
 
 unsigned exchange_worker_of(struct view user, unsigned n_workers)
 {
@@ -36,132 +33,6 @@ static void directory_moved(struct keeper *k, unsigned slot)
 {
 	(void)slot;
 	keeper_directory_moved(k);
-}
-
-/* The backlog. ----------------------------------------------------------------------------------------------------- */
-
-size_t exchange_announced(const struct exchange *x, unsigned slot)
-{
-	return atomic_load(&x->announced[slot]);
-}
-
-static bool has_backlog(const struct exchange_worker *w)
-{
-	for (unsigned slot = 0; slot < PEERS_MAX; slot++)
-		if (backlog_count(&w->backlogs[slot]))
-			return true;
-	return false;
-}
-
-/* Returns the next backlog that has entries, in turn.  There must be one. */
-static const struct backlog *next_backlog(struct exchange_worker *w)
-{
-	do
-		w->backlog_slot = (w->backlog_slot + 1) % PEERS_MAX;
-	while (backlog_count(&w->backlogs[w->backlog_slot]) == 0);
-	return &w->backlogs[w->backlog_slot];
-}
-
-static bool may_load_more(const struct exchange_worker *w)
-{
-	const struct exchange *x = w->exchange;
-	unsigned max = x->background_max ? x->background_max : EXCHANGE_BACKGROUND_MAX;
-
-	return w->n_background == 0 || w->n_background < max / x->n_workers;
-}
-
-static void post_catch_up(struct exchange_worker *w)
-{
-	if (w->catch_up_posted)
-		return;
-	w->catch_up_posted = true;
-	runq_post(w->q, &w->catch_up);
-}
-
-/* The new actor empties its entries through `created`. */
-static void load_in_background(struct exchange_worker *w, struct view user)
-{
-	char name[USER_NAME_MAX]; /* `user` may be part of an entry */
-
-	memcpy(name, user.at, user.len);
-	w->loading_background = true;
-	w->release(w, w->use(w, view_of(name, user.len)));
-}
-
-/* (X1) */
-static void catch_up(struct task *t)
-{
-	struct exchange_worker *w =
-		(struct exchange_worker *)((uint8_t *)t - offsetof(struct exchange_worker, catch_up));
-
-	w->catch_up_posted = false;
-	for (unsigned i = 0; i < CATCH_UP_BATCH; i++) {
-		if (!may_load_more(w) || !has_backlog(w))
-			return;
-		load_in_background(w, backlog_oldest(next_backlog(w)));
-	}
-	post_catch_up(w);
-}
-
-static void background_ended(struct keeper_env *env)
-{
-	env->exchange->n_background--;
-	if (has_backlog(env->exchange))
-		post_catch_up(env->exchange);
-}
-
-/* (X2) */
-static void created(struct keeper_env *env, struct keeper *k)
-{
-	struct exchange_worker *w = env->exchange;
-
-	if (w->loading_background) {
-		w->loading_background = false;
-		w->n_background++;
-		keeper_begin_background(k);
-	}
-	for (unsigned slot = 0; slot < PEERS_MAX; slot++) {
-		struct replica_message *m = backlog_take(&w->backlogs[slot], keeper_user(k));
-
-		if (!m)
-			continue;
-		keeper_message(k, slot, m);
-		atomic_fetch_sub(&w->exchange->announced[slot], 1);
-	}
-}
-
-static void clear_backlog(struct exchange_worker *w, unsigned slot)
-{
-	atomic_fetch_sub(&w->exchange->announced[slot], backlog_count(&w->backlogs[slot]));
-	backlog_clear(&w->backlogs[slot]);
-}
-
-/* True if `commit` is the account's durable state, and all its messages are here (R4). */
-static bool is_our_head(const struct exchange_worker *w, struct view user, const struct oid *commit)
-{
-	char ref[REF_NAME_MAX + 1];
-	struct oid ours;
-
-	home_ref_name(user, ref);
-	return objstore_ref(w->env->store, ref, &ours) && oid_equal(&ours, commit) &&
-	       !peers_is_partial(w->env->store, user);
-}
-
-/* Handles a HEAD, or the result of STEPS, for an account that is not loaded. */
-static void defer_head(struct exchange_worker *w, unsigned slot, struct view user, const struct replica_message *m)
-{
-	const bool may_offer = w->env->has_placement && w->env->trusts(w->env, slot);
-
-	if (!(w->env->links >> slot & 1) || !(may_offer || w->env->holds(w->env, slot, user)))
-		return;
-	if (m->want && !backlog_has(&w->backlogs[slot], user) && is_our_head(w, user, &m->commit)) { /* (X3) */
-		exchange_send(w->exchange, slot, user, replica_message_create(WIRE_ACK, &m->commit));
-		return;
-	}
-	if (backlog_put(&w->backlogs[slot], user, m))
-		atomic_fetch_add(&w->exchange->announced[slot], 1);
-	if (may_load_more(w))
-		post_catch_up(w);
 }
 
 /* To account actors. ----------------------------------------------------------------------------------------------- */
@@ -275,7 +146,7 @@ static void take_link_down(struct exchange_worker *w, const struct told *t)
 	w->env->links &= ~(UINT64_C(1) << t->slot);
 	w->env->thin_links &= w->env->links;
 	lane_set_unref(&w->peers[t->slot].reach);
-	clear_backlog(w, t->slot);
+	exchange_clear_backlog(w, t->slot);
 	each_keeper(w, keeper_link_down, t->slot);
 }
 
@@ -290,8 +161,7 @@ static void take_reach(struct exchange_worker *w, const struct told *t)
 		each_keeper(w, go_on, 0);
 }
 
-/* Returns a bit mask of the slots whose peers use one of `lanes`. */
-static uint64_t slots_of(const struct exchange_worker *w, const struct lane_set *lanes)
+uint64_t exchange_slots_of(const struct exchange_worker *w, const struct lane_set *lanes)
 {
 	uint64_t slots = 0;
 
@@ -306,7 +176,7 @@ static void take_of_user(struct exchange_worker *w, struct told *t)
 	struct keeper *k = w->use(w, view_of(t->user, t->len));
 
 	if (t->message)
-		t->message->slots = slots_of(w, t->message->lanes);
+		t->message->slots = exchange_slots_of(w, t->message->lanes);
 
 	if (t->kind == TOLD_MESSAGE)
 		keeper_message(k, t->slot, t->message);
@@ -323,14 +193,6 @@ static bool is_announcement(const struct replica_message *m)
 	return m->type == WIRE_HEAD && m->want;
 }
 
-/* The system account is never deferred: routes and keys are needed for everybody's mail. */
-static bool needs_actor(struct exchange_worker *w, struct view user, const struct replica_message *m)
-{
-	if (w->is_loaded(w, user) || view_equal(user, CLUSTER_HOME))
-		return true;
-	return m->type == WIRE_STEPS && (w->env->n_fetching < FETCHING_MAX || is_our_head(w, user, &m->base));
-}
-
 static void take_message(struct exchange_worker *w, struct told *t)
 {
 	struct view user = view_of(t->user, t->len);
@@ -339,11 +201,11 @@ static void take_message(struct exchange_worker *w, struct told *t)
 	atomic_fetch_sub(&w->exchange->waiting, t->octets);
 	if (exchange_screen(w, t->slot, user, t->message)) {
 		replica_message_destroy(&t->message);
-	} else if (needs_actor(w, user, t->message)) {
+	} else if (exchange_needs_actor(w, user, t->message)) {
 		take_of_user(w, t);
 	} else {
 		if (t->message->type == WIRE_HEAD || t->message->type == WIRE_STEPS)
-			defer_head(w, t->slot, user, t->message);
+			exchange_defer_head(w, t->slot, user, t->message);
 		replica_message_destroy(&t->message); /* (X3) */
 	}
 	if (announced)
@@ -423,6 +285,12 @@ void exchange_stands(struct exchange *x, const struct standing *s)
 	tell_all(x, &(struct told){ .kind = TOLD_STANDS, .standing = *s });
 }
 
+void exchange_directory(struct exchange *x, struct directory *d)
+{
+	tell_all(x, &(struct told){ .kind = TOLD_DIRECTORY, .directory = d });
+	exchange_send_directory(x, d);
+}
+
 static struct told *tell_of(enum told_kind kind, unsigned slot, struct view user)
 {
 	struct told *t = mem_zalloc(sizeof(*t) + user.len);
@@ -468,226 +336,6 @@ void exchange_filled(struct exchange *x, unsigned slot, struct view user, const 
 	post_of(x, t);
 }
 
-/* To the links. ---------------------------------------------------------------------------------------------------- */
-
-enum asked_kind {
-	ASKED_SEND,
-	ASKED_FETCH,
-	ASKED_HURRY,
-	ASKED_FILL,
-	ASKED_LANE,
-	ASKED_JOINED,
-	ASKED_STRAY,
-	ASKED_DIRECTORY
-};
-
-struct asked {
-	struct task task;
-	struct exchange *exchange;
-	enum asked_kind kind;
-	unsigned slot;
-	struct replica_message *message;
-	struct fetched *fetched;
-	struct oid commit;
-	bool ours;
-	uint32_t lane;
-	struct join_report report;
-	struct directory *directory; /* a reference */
-	size_t len;
-	uint8_t user[];
-};
-
-static void take_asked(struct task *task)
-{
-	struct asked *a = (struct asked *)task;
-	struct exchange *x = a->exchange;
-	struct view user = view_of(a->user, a->len);
-
-	switch (a->kind) {
-	case ASKED_SEND:
-		peers_send(x->peers, a->slot, user, a->message);
-		break;
-	case ASKED_FETCH:
-		peers_fetch(x->peers, a->slot, user, a->fetched);
-		break;
-	case ASKED_HURRY:
-		peers_hurry(x->peers, a->slot, user);
-		break;
-	case ASKED_FILL:
-		peers_fill(x->peers, a->slot, user, &a->commit, a->ours);
-		break;
-	case ASKED_LANE:
-		membership_lane_lost(x->membership, a->lane);
-		break;
-	case ASKED_JOINED:
-		x->joined(x, a->slot, user, &a->report);
-		break;
-	case ASKED_STRAY:
-		mover_note_stray(x->mover, user);
-		break;
-	case ASKED_DIRECTORY:
-		peers_directory_moved(x->peers);
-		membership_directory_moved(x->membership);
-		if (x->directory_moved)
-			x->directory_moved(x);
-		mover_note_directory(x->mover, a->directory); /* never newer than the workers' */
-		directory_unref(&a->directory);
-		break;
-	}
-	mem_free(a);
-}
-
-static struct asked *ask(struct exchange *x, enum asked_kind kind, unsigned slot, struct view user)
-{
-	struct asked *a = mem_zalloc(sizeof(*a) + user.len);
-
-	a->task.run = take_asked;
-	a->exchange = x;
-	a->kind = kind;
-	a->slot = slot;
-	a->len = user.len;
-	if (user.len)
-		memcpy(a->user, user.at, user.len);
-	return a;
-}
-
-static void post_asked(struct asked *a)
-{
-	runq_post(a->exchange->links, &a->task);
-}
-
-void exchange_send(struct exchange *x, unsigned slot, struct view user, struct replica_message *m)
-{
-	struct asked *a = ask(x, ASKED_SEND, slot, user);
-
-	a->message = m;
-	post_asked(a);
-}
-
-void exchange_directory(struct exchange *x, struct directory *d)
-{
-	struct asked *a = ask(x, ASKED_DIRECTORY, 0, VIEW_NONE);
-
-	tell_all(x, &(struct told){ .kind = TOLD_DIRECTORY, .directory = d });
-	a->directory = directory_ref(d);
-	post_asked(a);
-}
-
-/* Callbacks for account actors (keeper.h). ------------------------------------------------------------------------- */
-
-static bool holds(struct keeper_env *env, unsigned slot, struct view user)
-{
-	struct exchange_worker *w = env->exchange;
-
-	if (env->has_placement && !w->peers[slot].member.limited) /* a former holder still sends its changes */
-		return directory_holds(w->directory, &w->peers[slot].id, user) &&
-		       directory_may_have(w->directory, &w->exchange->me, user);
-	return directory_shares(w->directory, &w->exchange->me, &w->peers[slot].id, user);
-}
-
-static bool trusts(struct keeper_env *env, unsigned slot)
-{
-	return !env->exchange->peers[slot].member.limited;
-}
-
-static bool misses_full_member(const struct exchange_worker *w)
-{
-	struct directory_node n;
-
-	for (size_t i = 0; i < directory_count(w->directory, DIRECTORY_NODES); i++)
-		if (directory_node_at(w->directory, i, &n) && !n.left && n.n_grants == 0 &&
-		    !node_id_equal(&n.id, &w->exchange->me) && exchange_slot(w, &n.id) == PEERS_MAX)
-			return true;
-	return false;
-}
-
-/* Any full member may have the changes of a node that has left, or that this node made before it was restored. */
-static bool awaits_lane(struct keeper_env *env, unsigned slot, uint32_t lane, bool from_full)
-{
-	const struct exchange_worker *w = env->exchange;
-	struct directory_node n;
-
-	if (!directory_node_of_lane(w->directory, lane, &n) || n.left || node_id_equal(&n.id, &w->exchange->me))
-		return misses_full_member(w);
-	return !node_id_equal(&n.id, &w->peers[slot].id) && (n.n_grants == 0 || !from_full);
-}
-
-#define PASSED_ON_FROM 4 /* links; with fewer, sending to all is cheap and avoids the delay of relaying */
-
-static uint64_t neighbours(struct keeper_env *env, unsigned slot)
-{
-	const struct exchange_worker *w = env->exchange;
-
-	if (__builtin_popcountll(env->links) < PASSED_ON_FROM || env->thin_links >> slot & 1)
-		return 0; /* a thin node could not pass the bodies on */
-	return slots_of(w, w->peers[slot].reach);
-}
-
-/* Sets m->lanes from m->slots.  False: the peer is linked to none of those nodes, so the message is useless to it. */
-static bool name_lanes(const struct exchange_worker *w, unsigned slot, struct replica_message *m)
-{
-	struct lanes lanes = { 0 };
-
-	for (unsigned i = 0; i < PEERS_MAX; i++)
-		if (m->slots >> i & 1 && lane_set_has(w->peers[slot].reach, w->peers[i].member.lane))
-			lanes_set(&lanes, w->peers[i].member.lane, 1);
-	m->lanes = lane_set_of(&lanes);
-	return m->lanes != NULL;
-}
-
-static void send_to(struct keeper_env *env, struct keeper *k, unsigned slot, struct replica_message *m)
-{
-	if (m->type == WIRE_OTHERS && !name_lanes(env->exchange, slot, m))
-		replica_message_destroy(&m);
-	else
-		exchange_send(env->exchange->exchange, slot, keeper_user(k), m);
-}
-
-static void hurry(struct keeper_env *env, struct keeper *k, unsigned slot)
-{
-	post_asked(ask(env->exchange->exchange, ASKED_HURRY, slot, keeper_user(k)));
-}
-
-static void fetch(struct keeper_env *env, struct keeper *k, unsigned slot, struct fetched *f)
-{
-	struct asked *a = ask(env->exchange->exchange, ASKED_FETCH, slot, keeper_user(k));
-
-	a->fetched = f;
-	post_asked(a);
-}
-
-static void fill(struct keeper_env *env, struct keeper *k, unsigned slot, const struct oid *commit, bool ours)
-{
-	struct asked *a = ask(env->exchange->exchange, ASKED_FILL, slot, keeper_user(k));
-
-	a->commit = *commit;
-	a->ours = ours;
-	post_asked(a);
-}
-
-static void lane_lost(struct keeper_env *env, struct keeper *k)
-{
-	struct asked *a = ask(env->exchange->exchange, ASKED_LANE, 0, VIEW_NONE);
-
-	(void)k;
-	env->standing.held = true; /* at once: nothing more may be assigned from that lane */
-	a->lane = env->lane;
-	post_asked(a);
-}
-
-static void joined(struct keeper_env *env, struct keeper *k, unsigned slot, const struct join_report *report)
-{
-	struct asked *a = ask(env->exchange->exchange, ASKED_JOINED, slot, keeper_user(k));
-
-	a->report = *report;
-	post_asked(a);
-}
-
-static void stray(struct keeper_env *env, struct keeper *k)
-{
-	post_asked(ask(env->exchange->exchange, ASKED_STRAY, 0, keeper_user(k)));
-}
-
 /* Workers. --------------------------------------------------------------------------------------------------------- */
 
 void exchange_worker_init(struct exchange_worker *w, struct directory *d)
@@ -695,20 +343,8 @@ void exchange_worker_init(struct exchange_worker *w, struct directory *d)
 	struct keeper_env *env = w->env;
 
 	env->exchange = w;
-	env->holds = holds;
-	env->trusts = trusts;
-	env->awaits_lane = awaits_lane;
-	env->neighbours = neighbours;
-	env->send = send_to;
-	env->fetch = fetch;
-	env->hurry = hurry;
-	env->fill = fill;
-	env->created = created;
-	env->background_ended = background_ended;
-	env->lane_lost = lane_lost;
-	env->joined = joined;
-	env->stray = stray;
-	w->catch_up.run = catch_up;
+	exchange_requests_init(env);
+	exchange_backlog_init(w);
 	take_directory(w, directory_ref(d));
 	env->young = !env->alone;
 }

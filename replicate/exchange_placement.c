@@ -1,4 +1,5 @@
 /* replicate/exchange_placement.c - a worker's part in moving accounts (mover.h). */
+#include "replicate/exchange_state.h"
 #include "replicate/mover_state.h"
 
 #include "lib/base/banned.h"

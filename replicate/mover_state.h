@@ -97,10 +97,5 @@ FAIL_CHECK enum fail mover_answer(struct mover *m, struct view request, struct b
 /* exchange_placement.c */
 /* Carries out the item's outcome on the account's worker, then calls mover_visited.  Borrows `item` until then. */
 void exchange_visit(struct exchange *x, const struct mover_item *item);
-/* On a worker.  True if a peer's message needs no actor, because either node lacks the account; it was dealt with. */
-bool exchange_screen(struct exchange_worker *w, unsigned slot, struct view user, const struct replica_message *m);
-
-/* exchange.c: takes ownership of `m`. */
-void exchange_send(struct exchange *x, unsigned slot, struct view user, struct replica_message *m);
 
 #endif
