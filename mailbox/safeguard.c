@@ -62,12 +62,11 @@ const struct record *amending_find_record(const struct table_records *all, struc
 static void note_purged(struct amending *a, const struct record *r)
 {
 	struct purge purge;
-	bool added;
 
 	purge_read(r, &a->arena, &purge);
 	a->all_purged |= purge.n_blobs == 0 && a->by->user_is_removed;
 	for (unsigned i = 0; i < purge.n_blobs; i++)
-		(void)oid_set_add(&a->purged, &purge.blobs[i], &added);
+		(void)oid_set_add(&a->purged, &purge.blobs[i], NULL);
 }
 
 static bool purges_same_mail(struct amending *a, const struct record *x, const struct record *y)

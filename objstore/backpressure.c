@@ -195,7 +195,6 @@ static int64_t due_in_order(struct objstore *s, struct change *c, struct oid_set
 {
 	int64_t due = due_at(&s->pressure, c);
 	struct oid key;
-	bool added;
 
 	if (s->queue.ending)
 		return now;
@@ -205,7 +204,7 @@ static int64_t due_in_order(struct objstore *s, struct change *c, struct oid_set
 	if (oid_set_find(blocked, &key))
 		return INT64_MAX;
 	if (due > now)
-		oid_set_add(blocked, &key, &added);
+		oid_set_add(blocked, &key, NULL);
 	return due;
 }
 

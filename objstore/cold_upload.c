@@ -160,14 +160,12 @@ static enum fail take_from(struct objstore *s, const struct pack *p, struct pack
 
 static void find_other_holders(const struct objstore *s, const struct pack *p, struct oid_set *names)
 {
-	bool added;
-
 	for (uint32_t row = 0; row < p->n; row++) {
 		const struct oid id = pack_id_at(p, row);
 
 		for (struct pack_search found = pack_search_begin(s->packs.list, &id); pack_search_next(&found);)
 			if (found.pack != p && pack_still_has(found.pack, found.row) && pack_still_has(p, row))
-				oid_set_add(names, &found.pack->name, &added);
+				oid_set_add(names, &found.pack->name, NULL);
 	}
 }
 

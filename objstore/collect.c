@@ -87,11 +87,9 @@ void collector_finish(struct collector *c)
 
 void collector_note_tips(struct collector *c, const struct refs_snapshot *refs)
 {
-	bool added;
-
 	oid_set_clear(&c->tips);
 	for (size_t i = 0; i < refs->n; i++)
-		oid_set_add(&c->tips, &refs->at[i].id, &added);
+		oid_set_add(&c->tips, &refs->at[i].id, NULL);
 }
 
 /* (L4) */
@@ -108,7 +106,7 @@ enum fail collector_open(struct objstore *s, uint64_t packed, struct failure *wh
 	struct view rest, line;
 	struct buf b;
 	struct oid id;
-	bool added, bad = false;
+	bool bad = false;
 	enum fail result;
 
 	s->collector->unfinished = has_batches_before(&s->journal, packed);
@@ -118,7 +116,7 @@ enum fail collector_open(struct objstore *s, uint64_t packed, struct failure *wh
 	for (rest = buf_view(&b); rest.len;) {
 		line = view_cut(&rest, '\n');
 		if (oid_of_hex(line, &id))
-			oid_set_add(&s->collector->cut, &id, &added);
+			oid_set_add(&s->collector->cut, &id, NULL);
 		else
 			bad = true;
 	}

@@ -106,10 +106,9 @@ static void add_id(void *ctx, const struct oid *id)
 {
 	const struct past_search *search = ctx;
 	enum object_type type;
-	bool added;
 
 	if (search->erasure->past || !mark_load(search->mark, id, &type) || type == OBJECT_COMMIT)
-		oid_set_add(&search->erasure->ids, id, &added);
+		oid_set_add(&search->erasure->ids, id, NULL);
 }
 
 /* Adds the accounts' earlier commits, which may mention erased mail, and, if everything is to be erased, all that they
@@ -182,7 +181,6 @@ static enum fail run_erasure(struct objstore *s, struct erasure *e, const struct
 	const char *blocker = pins_blocking_erasure(&s->pins, key);
 	struct failure own;
 	enum fail result;
-	bool added;
 
 	*n_kept = 0;
 	if (!why)
@@ -191,7 +189,7 @@ static enum fail run_erasure(struct objstore *s, struct erasure *e, const struct
 		return blocked_by(blocker, why);
 	oid_set_init(&e->ids, rng_u64(s->rng));
 	for (size_t i = 0; i < n; i++)
-		oid_set_add(&e->ids, &ids[i], &added);
+		oid_set_add(&e->ids, &ids[i], NULL);
 	collector_lock_awaited(s);
 	if (e->n_accounts > 0)
 		add_pasts(s, e);

@@ -80,9 +80,8 @@ enum fail eviction_keep(struct eviction *e, const struct oid *id, bool is_tree, 
 	struct oid_list below = { 0 };
 	enum fail result = FAIL_NONE;
 	struct buf tree;
-	bool added;
 
-	oid_set_add(&e->kept, id, &added);
+	oid_set_add(&e->kept, id, NULL);
 	if (!is_tree)
 		return FAIL_NONE;
 	buf_init(&tree, OBJECT_LEN_MAX);

@@ -81,9 +81,7 @@ static void tell_ref(void *ctx, const char *what)
 
 static void note_damaged(struct fsck *f, const struct oid *id)
 {
-	bool added;
-
-	oid_set_add(&f->damaged, id, &added);
+	oid_set_add(&f->damaged, id, NULL);
 }
 
 static void advance(struct fsck *f, uint64_t octets)
@@ -407,10 +405,9 @@ static void enter_tree(struct fsck *f, const struct oid *id, bool promises)
 static void leave_tree(struct fsck *f)
 {
 	struct frame *frame = &f->frames[--f->depth];
-	bool added;
 
 	if (!frame->dirty)
-		oid_set_add(&f->clean, &frame->id, &added);
+		oid_set_add(&f->clean, &frame->id, NULL);
 	else if (f->depth)
 		f->frames[f->depth - 1].dirty = true;
 	buf_finish(&frame->octets);

@@ -300,14 +300,13 @@ void garbage_find_packs(struct mark *m, struct oid_set *names)
 {
 	const struct erased_owners owners = list_owners(m->erasure);
 	struct attribution a;
-	bool added;
 
 	attribution_run(&a, m, true);
 	for (size_t i = 0; i < a.packs->n; i++) {
 		struct pack *p = a.packs->at[i];
 
 		if (pack_is_leaving(p) || may_have_garbage_of(&a, p, &owners))
-			oid_set_add(names, &p->name, &added);
+			oid_set_add(names, &p->name, NULL);
 		drain(&a);
 	}
 	attribution_finish(&a);

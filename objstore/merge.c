@@ -111,12 +111,11 @@ static void drop_duplicates(struct pack_merge *m)
 	enum { IS_KEPT = UINT8_MAX }; /* otherwise the mark counts the copies that are still to come */
 	struct oid_set ids;
 	size_t kept = 0;
-	bool added;
 
 	oid_set_init(&ids, rng_u64(m->store->rng));
 	for (size_t i = 0; i < m->n; i++) {
 		struct oid id = pack_id_at(m->extents[i].pack, m->extents[i].row);
-		struct oid_slot *slot = oid_set_add(&ids, &id, &added);
+		struct oid_slot *slot = oid_set_add(&ids, &id, NULL);
 
 		if (slot->mark < IS_KEPT - 1)
 			slot->mark++;

@@ -55,8 +55,9 @@ struct oid_slot *oid_set_add(struct oid_set *s, const struct oid *id, bool *adde
 	if (s->n * 3 >= s->room * 2)
 		grow(s);
 	slot = slot_of(s, id);
-	*added = !slot->used;
-	if (*added) {
+	if (added)
+		*added = !slot->used;
+	if (!slot->used) {
 		*slot = (struct oid_slot){ *id, true, 0 };
 		s->n++;
 	}

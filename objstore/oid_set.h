@@ -18,7 +18,7 @@ void oid_set_init(struct oid_set *s, uint64_t secret);
 void oid_set_finish(struct oid_set *s);
 void oid_set_clear(struct oid_set *s);
 
-/* Its slot, until the next is added; made with mark 0 and *added set if it was not there. */
+/* Its slot, until the next is added; made with mark 0 and *added set if it was not there.  `added` may be NULL. */
 struct oid_slot *oid_set_add(struct oid_set *s, const struct oid *id, bool *added);
 struct oid_slot *oid_set_find(const struct oid_set *s, const struct oid *id); /* or NULL */
 

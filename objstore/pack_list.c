@@ -322,9 +322,7 @@ struct pack_files {
 
 static void flag_name(struct pack_files *files, const struct oid *name, uint8_t flag)
 {
-	bool added;
-
-	oid_set_add(&files->names, name, &added)->mark |= flag;
+	oid_set_add(&files->names, name, NULL)->mark |= flag;
 }
 
 static void note_file(void *ctx, const char *name)

@@ -151,10 +151,8 @@ enum fail sweep_packs(struct objstore *s, struct mark *m, bool *heavy, struct fa
  * first of them, may still be in the file. */
 static void note_holders(const struct pack_list *l, const struct oid *id, struct oid_set *names)
 {
-	bool added;
-
 	for (struct pack_search found = pack_search_begin(l, id); pack_search_next(&found);)
-		oid_set_add(names, &found.pack->name, &added);
+		oid_set_add(names, &found.pack->name, NULL);
 }
 
 static void find_holders(struct objstore *s, const struct oid_set *ids, struct oid_set *names)
@@ -184,14 +182,13 @@ static void add_unreachable_commits(struct pack *p, struct mark *m)
 	size_t n;
 	struct pack_extent *all = pack_list_extents(p, &n);
 	struct buf bytes;
-	bool added;
 
 	buf_init(&bytes, COMMIT_LEN_MAX);
 	for (size_t i = 0; i < n; i++) {
 		struct oid id = pack_id_at(p, all[i].row);
 
 		if (mark_kind_of(m, &id) == MARK_NONE && is_commit_by(&all[i], m->erasure->author, &bytes))
-			oid_set_add(&m->erasure->ids, &id, &added);
+			oid_set_add(&m->erasure->ids, &id, NULL);
 	}
 	buf_finish(&bytes);
 	mem_free(all);

@@ -259,10 +259,9 @@ bool access_has_form(struct access *a, struct view user, const struct message *m
 void access_note_sent(struct access *a, struct view user, const struct oid *id)
 {
 	struct reachable *r = account_of(a, user).reachable;
-	bool added;
 
 	begin_use(a, r);
-	(void)oid_set_add(&r->sent, id, &added);
+	(void)oid_set_add(&r->sent, id, NULL);
 	pthread_mutex_unlock(&r->lock);
 }
 

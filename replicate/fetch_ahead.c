@@ -188,12 +188,11 @@ struct form_check {
 static enum fail note_lacking_form(void *ctx, const struct guid *mailbox, const struct message *m, struct failure *why)
 {
 	struct form_check *c = ctx;
-	bool added;
 
 	(void)mailbox;
 	(void)why;
 	if (!seal_form_is_stored(c->source, m))
-		(void)oid_set_add(&c->lacking, &m->blob, &added);
+		(void)oid_set_add(&c->lacking, &m->blob, NULL);
 	return FAIL_NONE;
 }
 

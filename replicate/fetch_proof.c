@@ -72,10 +72,8 @@ bool proof_may_reuse(const struct fetch *f, const struct oid *id)
 
 void proof_note_received(struct fetch *f, const struct oid *id)
 {
-	bool added;
-
 	if (f->proof)
-		(void)oid_set_add(&f->proof->received, id, &added);
+		(void)oid_set_add(&f->proof->received, id, NULL);
 }
 
 static void add_claim(struct proof *p, struct claim c)
@@ -193,9 +191,7 @@ static enum fail read_proven(struct source *s, const struct oid *id, enum object
 
 static void note_unproven(struct fetch *f, const struct oid *id)
 {
-	bool added;
-
-	(void)oid_set_add(&f->fetched->unproven, id, &added);
+	(void)oid_set_add(&f->fetched->unproven, id, NULL);
 }
 
 static bool is_true(const struct claim *c, struct view content)

@@ -39,11 +39,9 @@ void message_ids_destroy(struct message_ids **at)
 
 void message_ids_add(struct message_ids *set, const struct oid *ids, size_t n)
 {
-	bool added;
-
 	pthread_mutex_lock(&set->lock);
 	for (size_t i = 0; i < n; i++)
-		(void)oid_set_add(&set->ids, &ids[i], &added);
+		(void)oid_set_add(&set->ids, &ids[i], NULL);
 	pthread_mutex_unlock(&set->lock);
 }
 

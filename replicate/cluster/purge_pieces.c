@@ -21,15 +21,13 @@ struct piece_search {
 /* False: it was known, or there are too many. */
 static bool add_piece(struct piece_search *s, const struct oid *id)
 {
-	bool added;
-
 	if (oid_set_find(&s->found, id))
 		return false;
 	if (s->op->n_pieces == PURGE_PIECES_MAX) {
 		s->op->unlisted = true;
 		return false;
 	}
-	(void)oid_set_add(&s->found, id, &added);
+	(void)oid_set_add(&s->found, id, NULL);
 	s->op->pieces[s->op->n_pieces++] = *id;
 	return true;
 }
@@ -127,7 +125,6 @@ bool purge_pieces_find(struct node_host *host, const char *ref, struct op *op)
 	struct piece_search s = { .store = host->store, .op = op };
 	const struct every_message walk = { host->store, host->rng, add_stored_form, &s };
 	struct oid head;
-	bool added;
 
 	if (op->n_blobs == 0 || !objstore_ref(host->store, ref, &head) || !may_have_parts(host, &head))
 		return true;
@@ -136,7 +133,7 @@ bool purge_pieces_find(struct node_host *host, const char *ref, struct op *op)
 	oid_set_init(&s.found, s.messages.secret);
 	buf_init(&s.bytes, OBJECT_LEN_MAX);
 	for (unsigned i = 0; i < op->n_blobs; i++)
-		(void)oid_set_add(&s.messages, &op->blobs[i], &added);
+		(void)oid_set_add(&s.messages, &op->blobs[i], NULL);
 	(void)!every_message_walk(&walk, &head, NULL); /* add_stored_form never fails */
 	for (unsigned i = 0; i < op->n_blobs && !op->unlisted; i++)
 		add_derived_form(&s, &op->blobs[i]);
