@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "lib/base/user_input.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/escape.h"
 #include "mailbox/state.h"
 
@@ -323,11 +324,9 @@ enum fail mailbox_name_check_new(struct view name, struct failure *why)
 
 enum fail home_load_user(struct source *s, struct view user, struct home **out, struct failure *why)
 {
-	char ref[REF_NAME_MAX + 1];
 	struct oid commit;
 
-	home_ref_name(user, ref);
-	if (objstore_ref(s->store, ref, &commit))
+	if (account_head(s->store, user, &commit))
 		return home_load(s, &commit, out, why);
 	*out = NULL;
 	return FAIL_NONE;

@@ -1,5 +1,5 @@
 uses = ['lib/base', 'lib/age', 'objstore']
-public = ['acl.h', 'acl_op.h', 'address.h', 'app_passwords.h', 'delegates.h', 'deleted.h', 'devices.h', 'directory.h',
+public = ['account_ref.h', 'acl.h', 'acl_op.h', 'address.h', 'app_passwords.h', 'delegates.h', 'deleted.h', 'devices.h', 'directory.h',
   'directory_batch.h', 'ldap_link.h',
   'directory_index.h', 'directory_state.h', 'escape.h', 'every_message.h', 'expiry.h', 'fanout.h', 'forms.h',
   'history.h', 'imports.h', 'lanes.h', 'mailbox.h', 'message.h', 'nodes.h', 'op.h', 'orphans.h', 'parts.h', 'passkeys.h',
@@ -12,6 +12,7 @@ public = ['acl.h', 'acl_op.h', 'address.h', 'app_passwords.h', 'delegates.h', 'd
   'user_names.h', 'webhook_address.h']
 
 mailbox = static_library('mailbox',
+  'account_ref.c',
   'acl.c',
   'acl_op.c',
   'address.c',

@@ -1,6 +1,7 @@
 /* mailbox/released.c - the refs under refs/left/ (released.h). */
 #include "mailbox/released.h"
 
+#include "mailbox/account_ref.h"
 #include "mailbox/state.h"
 
 #include "lib/base/banned.h"
@@ -27,13 +28,11 @@ bool released_exists(struct objstore *s, struct view user)
 
 bool account_is_served(struct objstore *s, const struct directory *d, const struct node_id *me, struct view user)
 {
-	char ref[REF_NAME_MAX + 1];
 	struct oid commit;
 
 	if (placement_role(d, me, user) != PLACEMENT_HOLDER || released_exists(s, user))
 		return false;
-	home_ref_name(user, ref);
-	return objstore_ref(s, ref, &commit) || placement_begins_at(d, me, user);
+	return account_head(s, user, &commit) || placement_begins_at(d, me, user);
 }
 
 bool account_is_elsewhere(struct objstore *s, const struct directory *d, const struct node_id *me, struct view user)

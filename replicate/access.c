@@ -5,7 +5,7 @@
 #include <pthread.h>
 #include <utlist.h>
 
-#include "mailbox/escape.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/parts.h"
 #include "mailbox/tree.h"
 #include "objstore/oid_list.h"
@@ -348,8 +348,7 @@ static void note_if_held(void *ctx, const char *name, const struct oid *id)
 
 	(void)id;
 	buf_init(&user, USER_NAME_MAX);
-	if (unescape_name(&user, view_from(view_str(name), strlen(OBJSTORE_MAIL))) &&
-	    a->o->host->holds(a->o->host, &a->peer, buf_view(&user)))
+	if (account_of_ref(name, &user) && a->o->host->holds(a->o->host, &a->peer, buf_view(&user)))
 		access_note(a, buf_view(&user), NULL);
 	buf_finish(&user);
 }

@@ -1,6 +1,7 @@
 /* replicate/account_copy.c - reads and encodes what a node has of an account (account_copy.h). */
 #include "replicate/account_copy.h"
 
+#include "mailbox/account_ref.h"
 #include "mailbox/released.h"
 #include "objstore/promise.h"
 #include "objstore/repair.h"
@@ -23,15 +24,13 @@ static enum copy_condition condition_of(struct objstore *s, struct view user)
 void account_copy_read(struct objstore *s, const struct directory *d, const struct node_id *me, struct view user,
 		       struct account_copy *out, struct oid *commit)
 {
-	char ref[REF_NAME_MAX + 1];
 	struct home *h = NULL;
 	struct source source;
 	struct oid head;
 
 	*out = (struct account_copy){ .role = placement_role(d, me, user) };
 	*commit = (struct oid){ 0 };
-	home_ref_name(user, ref);
-	if (!objstore_pin_ref(s, ref, PIN_REQUEST, &head))
+	if (!account_pin_head(s, user, PIN_REQUEST, &head))
 		return;
 	source_blocking(&source, s);
 	out->condition = COPY_UNRELIABLE;

@@ -1,5 +1,6 @@
 /* replicate/exchange_backlog.c - defers the HEADs of accounts that are not loaded, and loads a few of those at a time:
  * (X1) to (X3) of exchange.h. */
+#include "mailbox/account_ref.h"
 #include "mailbox/system_account.h"
 #include "replicate/exchange_state.h"
 
@@ -107,11 +108,9 @@ void exchange_clear_backlog(struct exchange_worker *w, unsigned slot)
 /* True if `commit` is the account's durable state, and all its messages are here (R4). */
 static bool is_our_head(const struct exchange_worker *w, struct view user, const struct oid *commit)
 {
-	char ref[REF_NAME_MAX + 1];
 	struct oid ours;
 
-	home_ref_name(user, ref);
-	return objstore_ref(w->env->store, ref, &ours) && oid_equal(&ours, commit) &&
+	return account_head(w->env->store, user, &ours) && oid_equal(&ours, commit) &&
 	       !peers_is_partial(w->env->store, user);
 }
 

@@ -1,4 +1,5 @@
 /* replicate/exchange_placement.c - a worker's part in moving accounts (mover.h). */
+#include "mailbox/account_ref.h"
 #include "replicate/exchange_state.h"
 #include "replicate/mover_state.h"
 
@@ -7,11 +8,9 @@
 /* Zeros: the node has no state of the account. */
 static struct oid head_of(const struct exchange_worker *w, struct view user)
 {
-	char ref[REF_NAME_MAX + 1];
 	struct oid commit = { 0 };
 
-	home_ref_name(user, ref);
-	(void)objstore_ref(w->env->store, ref, &commit);
+	(void)account_head(w->env->store, user, &commit);
 	return commit;
 }
 

@@ -21,7 +21,7 @@
 #include <utlist.h>
 
 #include "lib/base/log.h"
-#include "mailbox/escape.h"
+#include "mailbox/account_ref.h"
 #include "objstore/cold.h"
 #include "objstore/promise.h"
 #include "replicate/derive.h"
@@ -601,12 +601,10 @@ static void marked_again(struct job *j)
 {
 	static const struct oid none;
 	struct fetch *f;
-	char ref[REF_NAME_MAX + 1];
 
 	if (!job_is_back(j, &f))
 		return;
-	home_ref_name(user_of(f), ref);
-	if (f->class == FAIL_NONE && !objstore_ref(f->store, ref, &f->commit))
+	if (f->class == FAIL_NONE && !account_head(f->store, user_of(f), &f->commit))
 		f->class = fail_with(&f->why, FAIL_NOTFOUND, "there is no state for this user");
 	if (f->class != FAIL_NONE) {
 		end(f);

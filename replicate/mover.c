@@ -5,7 +5,7 @@
 #include <assert.h>
 
 #include "lib/base/log.h"
-#include "mailbox/escape.h"
+#include "mailbox/account_ref.h"
 #include "replicate/mover_state.h"
 #include "replicate/peers_state.h"
 
@@ -134,7 +134,7 @@ static void add_ref(void *mover, const char *ref, const struct oid *id)
 
 	(void)id;
 	buf_init(&user, USER_NAME_MAX);
-	if (unescape_name(&user, view_str(strrchr(ref, '/') + 1)) && user.len > 0)
+	if (account_of_ref(ref, &user) && user.len > 0)
 		add_changed(mover, buf_view(&user));
 	buf_finish(&user);
 }

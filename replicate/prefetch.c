@@ -8,7 +8,7 @@
 #include <utlist.h>
 
 #include "lib/base/log.h"
-#include "mailbox/escape.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/mime/summarizer.h"
 #include "objstore/evict.h"
 #include "objstore/promise.h"
@@ -253,7 +253,7 @@ static char *user_of_ref(const char *ref)
 	char *user;
 
 	buf_init(&name, USER_NAME_MAX);
-	(void)unescape_name(&name, view_from(view_str(ref), strlen(OBJSTORE_MAIL)));
+	(void)account_of_ref(ref, &name);
 	user = mem_str(buf_view(&name));
 	buf_finish(&name);
 	return user;

@@ -2,7 +2,7 @@
  *
  * While refs/partial/USER stands, messages of that user may be lacking (fetch.c).  One link at a time has them brought; when it
  * has ended, or its peer did not have them all, another has its turn. */
-#include "mailbox/escape.h"
+#include "mailbox/account_ref.h"
 #include "replicate/peers_state.h"
 
 #include "lib/base/banned.h"
@@ -22,7 +22,7 @@ static void note_partial(void *ctx, const char *name, const struct oid *id)
 
 	(void)id;
 	buf_init(&user, USER_NAME_MAX);
-	if (unescape_name(&user, view_from(view_str(name), strlen(OBJSTORE_PARTIAL)))) {
+	if (account_of_ref(name, &user)) {
 		r->users = mem_grow(r->users, r->n + 1, sizeof(r->users[0]));
 		r->users[r->n++] = mem_str(buf_view(&user));
 	}
@@ -61,16 +61,6 @@ bool resume_is_coming(const struct peers *p, struct view user)
 	return false;
 }
 
-/* Else its trees come first: with them comes what is lacking. */
-static bool has_state(const struct peers *p, struct view user)
-{
-	char ref[REF_NAME_MAX + 1];
-	struct oid at;
-
-	home_ref_name(user, ref);
-	return objstore_ref(p->o.store, ref, &at);
-}
-
 /* A thin peer has little besides its own messages, and may be behind a slow link.  So it is the last resort. */
 static bool has_turn(const struct link *l)
 {
@@ -100,12 +90,13 @@ static bool is_last_resort(const struct link *l, struct view user)
 	       h->holds(h, &p->o.me, user);
 }
 
-/* False if the link cannot be asked for the user, or if the messages are already being fetched. */
+/* False if the link cannot be asked for the user, or if the messages are already being fetched.  Without a state, its
+ * trees come first, and the messages with them. */
 static bool resume_user(struct link *l, struct view user)
 {
 	struct peers_host *h = l->peers->o.host;
 
-	if (!has_state(l->peers, user) || resume_is_coming(l->peers, user) ||
+	if (!account_is_stored(l->peers->o.store, user) || resume_is_coming(l->peers, user) ||
 	    !(h->holds(h, &l->id, user) || backlog_has(&l->offers, user) || is_last_resort(l, user)))
 		return false;
 	fetch_again(l, user);

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "mailbox/account_ref.h"
 #include "mailbox/acl_op.h"
 #include "mailbox/mime/cache_address.h"
 #include "mailbox/mime/thread_index.h"
@@ -589,17 +590,15 @@ static enum fail settle_state(struct threading *g)
 /* Loads the account's durable state.  Call end_threading in any case. */
 static enum fail begin_threading(struct threading *g, struct threader *t, struct failure *why)
 {
-	char ref[REF_NAME_MAX + 1];
 	struct seal_state seal;
 	struct oid commit;
 	enum fail f;
 
 	*g = (struct threading){ .t = t, .visible = t->index, .why = why };
-	home_ref_name(t->user, ref);
 	source_blocking(&g->source, t->host->store);
 	buf_init(&g->header, OBJECT_LEN_MAX);
 	buf_init(&g->ordering, ORDERING_LEN_MAX);
-	if (!objstore_pin_ref(t->host->store, ref, PIN_REQUEST, &commit)) {
+	if (!account_pin_head(t->host->store, t->user, PIN_REQUEST, &commit)) {
 		g->home = home_empty(); /* its first state is not durable yet */
 		return FAIL_NONE;
 	}

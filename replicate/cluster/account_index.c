@@ -7,7 +7,7 @@
 #include <xxhash.h>
 
 #include "lib/base/log.h"
-#include "mailbox/escape.h"
+#include "mailbox/account_ref.h"
 #include "replicate/cluster/datafile.h"
 
 #include "lib/base/banned.h"
@@ -274,7 +274,7 @@ static void scan_ref(void *ctx, const char *ref, const struct oid *commit)
 	unsigned traits;
 
 	buf_clear(&s->name);
-	if (!unescape_name(&s->name, view_from(view_str(ref), strlen(OBJSTORE_MAIL))))
+	if (!account_of_ref(ref, &s->name))
 		return;
 	if (account_index_find_row(s->saved, commit, &traits))
 		add_scanned(s->index, buf_view(&s->name), &(struct row){ *commit, (uint8_t)traits }, true);

@@ -17,6 +17,7 @@
 #include <utlist.h>
 
 #include "lib/base/log.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/escape.h"
 #include "mailbox/released.h"
 #include "objstore/erase.h"
@@ -63,15 +64,6 @@ struct remnants {
 static int64_t now_ms(const struct remnants *r)
 {
 	return r->node.host->clock->steady_ms(r->node.host->clock);
-}
-
-static bool has_account(const struct remnants *r, struct view user)
-{
-	char ref[REF_NAME_MAX + 1];
-	struct oid commit;
-
-	home_ref_name(user, ref);
-	return objstore_ref(r->node.host->store, ref, &commit);
 }
 
 static void log_delay(const struct failure *why)
@@ -138,7 +130,7 @@ static struct release_batch take_batch(struct remnants *r)
 	HASH_ITER(hh, r->waiting, a, next) {
 		b.users[b.n] = view_of(a->name, a->len);
 		b.releases[b.n] = a->releases;
-		if (has_account(r, b.users[b.n])) /* (R3) */
+		if (account_is_stored(r->node.host->store, b.users[b.n])) /* (R3) */
 			remove_waiting(r, a);
 		else
 			b.n++;
@@ -262,7 +254,8 @@ bool remnants_are_erased(struct remnants *r, const struct guid *key, const struc
 	const struct trace_request *q;
 	bool is_erased;
 
-	if (has_account(r, what->user) || account_index_has(r->node.host->accounts, what->user)) /* (R5) */
+	if (account_is_stored(r->node.host->store, what->user) ||
+	    account_index_has(r->node.host->accounts, what->user)) /* (R5) */
 		return false;
 	pthread_mutex_lock(&r->lock);
 	HASH_FIND(hh, r->waiting, what->user.at, what->user.len, a);

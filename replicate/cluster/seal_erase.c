@@ -9,6 +9,7 @@
 #include "replicate/cluster/seal_erase.h"
 
 #include "lib/base/log.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/every_message.h"
 #include "msgtrace/erase.h"
 #include "objstore/erase.h"
@@ -41,14 +42,12 @@ static enum fail note_message(void *ctx, const struct message *m, struct failure
 
 static enum fail add_to_inventory(struct node_host *host, struct view user, struct inventory *all, struct failure *why)
 {
-	char ref[REF_NAME_MAX + 1];
 	struct oid head;
 	enum fail f;
 
 	if (peers_is_partial(host->store, user)) /* plain forms may be among them */
 		return fail_with(why, FAIL_AGAIN, "messages are still being fetched from another node");
-	home_ref_name(user, ref);
-	if (!objstore_pin_ref(host->store, ref, PIN_EXPORT, &head))
+	if (!account_pin_head(host->store, user, PIN_EXPORT, &head))
 		return FAIL_NONE;
 	f = every_message_walk(&(struct every_message){ host->store, host->rng, note_message, all }, &head, why);
 	objstore_unpin(host->store, &head, PIN_EXPORT);

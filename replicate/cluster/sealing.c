@@ -12,6 +12,7 @@
 #include <utlist.h>
 
 #include "lib/base/log.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/released.h"
 #include "mailbox/seal_slots.h"
 #include "objstore/promise.h"
@@ -242,14 +243,12 @@ static enum fail convert_state(struct sealing_check *c, struct home *h, struct s
 
 static enum fail convert_account(struct sealing_check *c, struct failure *why)
 {
-	char ref[REF_NAME_MAX + 1];
 	struct home *h = NULL;
 	struct source source;
 	struct oid head;
 	enum fail f;
 
-	home_ref_name(c->user, ref);
-	if (!objstore_pin_ref(c->host->store, ref, PIN_EXPORT, &head)) {
+	if (!account_pin_head(c->host->store, c->user, PIN_EXPORT, &head)) {
 		seal_keys_unref(&c->account->keys);
 		c->account->converted = (struct oid){ 0 };
 		return FAIL_NONE;

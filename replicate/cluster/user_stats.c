@@ -5,6 +5,7 @@
 #include <uthash.h>
 
 #include "lib/base/log.h"
+#include "mailbox/account_ref.h"
 #include "replicate/cluster/datafile.h"
 
 #include "lib/base/banned.h"
@@ -121,12 +122,10 @@ static bool read_account(struct objstore *store, const struct oid *commit, struc
 bool user_stats_disk_use(struct user_stats *s, struct view user, struct quota *out)
 {
 	const struct user_stats_row known = copy_row(s, user);
-	char ref[REF_NAME_MAX + 1];
 	struct user_stats_row *row;
 	struct oid commit;
 
-	home_ref_name(user, ref);
-	if (!objstore_ref(s->host->store, ref, &commit)) {
+	if (!account_head(s->host->store, user, &commit)) {
 		*out = (struct quota){ 0 };
 		return true;
 	}
