@@ -71,17 +71,15 @@
 #define END_KEY    "the end of \"records\""
 static_assert(sizeof(END_KEY) - 1 == OID_LEN, "all keys have one length");
 
-enum kind { KIND_SUMMARY, KIND_TEXTS, KIND_ORDERING, KIND_OUTLINE, KINDS };
-
 struct entry {
-	struct record_extent extents[KINDS];
+	struct record_extent extents[CACHED_KINDS];
 	uint64_t sum; /* entry_sum */
 };
 
 struct summary_cursor {
 	MDB_txn *txn;
-	uint64_t next[KINDS]; /* offset of the record after the last one read */
-	struct buf values[KINDS];
+	uint64_t next[CACHED_KINDS]; /* offset of the record after the last one read */
+	struct buf values[CACHED_KINDS];
 };
 
 struct summary_cache {
@@ -193,7 +191,7 @@ failed:
 static void end_reading(struct summary_cursor *cursor)
 {
 	mdb_txn_abort(cursor->txn);
-	for (unsigned i = 0; i < KINDS; i++)
+	for (unsigned i = 0; i < CACHED_KINDS; i++)
 		buf_finish(&cursor->values[i]);
 	mem_free(cursor);
 }
@@ -411,7 +409,7 @@ static struct summary_cursor *begin_reading(struct summary_cache *c)
 		return NULL;
 	cursor = mem_zalloc(sizeof(*cursor));
 	cursor->txn = txn;
-	for (unsigned i = 0; i < KINDS; i++)
+	for (unsigned i = 0; i < CACHED_KINDS; i++)
 		buf_init(&cursor->values[i], SIZE_MAX);
 	return cursor;
 }
@@ -450,7 +448,7 @@ void summary_reader_begin(struct summary_cache *c, struct summary_reader *r)
 	}
 }
 
-static uint64_t record_name(enum kind kind, const struct oid *blob)
+static uint64_t record_name(enum cached_kind kind, const struct oid *blob)
 {
 	return XXH3_64bits_withSeed(blob->at, OID_LEN, kind);
 }
@@ -471,12 +469,12 @@ static int get_value(struct summary_cache *c, MDB_txn *txn, const void *key, voi
 
 static uint64_t entry_sum(const struct entry *e, const struct oid *blob)
 {
-	return XXH3_64bits_withSeed(e->extents, sizeof(e->extents), record_name(KINDS, blob));
+	return XXH3_64bits_withSeed(e->extents, sizeof(e->extents), record_name(CACHED_KINDS, blob));
 }
 
 struct getting {
 	struct summary_reader *reader;
-	enum kind kind;
+	enum cached_kind kind;
 	const struct oid *blob;
 	bool found, wrong_sum;
 };
@@ -500,13 +498,13 @@ static void look_up(void *ctx)
 		cursor->next[g->kind] = next;
 }
 
-static bool get(struct summary_reader *r, enum kind kind, const struct oid *blob, struct view *out)
+bool summary_reader_get(struct summary_reader *r, enum cached_kind kind, const struct oid *blob, struct view *out)
 {
 	struct getting g = { .reader = r, .kind = kind, .blob = blob };
 
 	if (r->cursor && !mapped_try(look_up, &g))
 		give_up(r->cache, UNREADABLE);
-	if (g.wrong_sum && kind == KIND_OUTLINE)
+	if (g.wrong_sum && kind == CACHED_OUTLINE)
 		note_loss(r->cache);
 	if (g.wrong_sum && !__atomic_exchange_n(&r->cache->told_damage, true, __ATOMIC_RELAXED))
 		log_say(LOG_WARN, "summary-cache-damaged", "path", r->cache->path, "meaning",
@@ -516,31 +514,11 @@ static bool get(struct summary_reader *r, enum kind kind, const struct oid *blob
 	return g.found;
 }
 
-bool summary_reader_get(struct summary_reader *r, const struct oid *blob, struct view *out)
-{
-	return get(r, KIND_SUMMARY, blob, out);
-}
-
-bool summary_reader_get_texts(struct summary_reader *r, const struct oid *blob, struct view *out)
-{
-	return get(r, KIND_TEXTS, blob, out);
-}
-
-bool summary_reader_get_ordering(struct summary_reader *r, const struct oid *blob, struct view *out)
-{
-	return get(r, KIND_ORDERING, blob, out);
-}
-
-bool summary_reader_get_outline(struct summary_reader *r, const struct oid *blob, struct view *out)
-{
-	return get(r, KIND_OUTLINE, blob, out);
-}
-
 void summary_reader_end(struct summary_reader *r)
 {
 	if (r->cursor) {
 		mdb_txn_reset(r->cursor->txn);
-		for (unsigned i = 0; i < KINDS; i++)
+		for (unsigned i = 0; i < CACHED_KINDS; i++)
 			if (r->cursor->values[i].room > BUFFER_KEPT)
 				buf_release(&r->cursor->values[i]);
 		leave(r->cache, r->cursor);
@@ -676,9 +654,9 @@ static int replace_record(struct writing *w, uint64_t name, struct view value, s
 	return 0;
 }
 
-static struct view value_of(const struct summary_entry *e, enum kind kind)
+static struct view value_of(const struct summary_entry *e, enum cached_kind kind)
 {
-	return (struct view[KINDS]){ e->summary, e->texts, e->ordering, e->outline }[kind];
+	return (struct view[CACHED_KINDS]){ e->summary, e->texts, e->ordering, e->outline }[kind];
 }
 
 /* The blobs of w->entries differ. */
@@ -691,7 +669,7 @@ static int put_entries(struct writing *w)
 
 	for (size_t i = 0; i < w->n && !error; i++)
 		error = get_entry(w, &w->entries[i].blob, &entries[i]);
-	for (enum kind kind = 0; kind < KINDS; kind++)
+	for (enum cached_kind kind = 0; kind < CACHED_KINDS; kind++)
 		for (size_t i = 0; i < w->n && !error; i++)
 			error = replace_record(w, record_name(kind, &w->entries[i].blob), value_of(&w->entries[i], kind),
 					       &entries[i].extents[kind]);
@@ -746,7 +724,7 @@ static int erase_entries(struct writing *w)
 		struct entry e = { 0 };
 
 		error = get_entry(w, blob, &e);
-		for (enum kind kind = 0; kind < KINDS && !error; kind++)
+		for (enum cached_kind kind = 0; kind < CACHED_KINDS && !error; kind++)
 			error = records_erase(&w->cache->records, e.extents[kind].at, e.extents[kind].len);
 		if (!error)
 			error = mdb_del(w->txn, w->cache->entries, &(MDB_val){ OID_LEN, (void *)blob->at }, NULL);

@@ -20,6 +20,9 @@ void summary_cache_close(struct summary_cache **c);
  * for missing ones at startup, and again when this changes.  Does not block. */
 unsigned summary_cache_generation(struct summary_cache *c);
 
+/* The values of an entry.  These numbers are stored. */
+enum cached_kind { CACHED_SUMMARY, CACHED_TEXTS, CACHED_ORDERING, CACHED_OUTLINE, CACHED_KINDS };
+
 struct summary_entry {
 	struct oid blob;
 	struct view summary, texts; /* as summary_build makes them */
@@ -34,17 +37,14 @@ FAIL_CHECK enum fail summary_cache_erase(struct summary_cache *c, const struct o
 FAIL_CHECK enum fail summary_cache_sweep(struct summary_cache *c, bool (*is_gone)(void *ctx, const struct oid *blob),
 					 void *ctx, struct failure *why);
 
-/* A read transaction: what get() lends stays valid until the next call of the same get(), or the end.  Does not block
+/* A read transaction: what get() lends stays valid until the next get() of the same kind, or the end.  Does not block
  * (page faults apart); keep it short and on one thread, which may not put() meanwhile. */
 struct summary_reader {
 	struct summary_cache *cache;
 	struct summary_cursor *cursor; /* NULL: too many readers at once, or no time to read: this one finds nothing */
 };
 void summary_reader_begin(struct summary_cache *c, struct summary_reader *r);
-bool summary_reader_get(struct summary_reader *r, const struct oid *blob, struct view *out);
-bool summary_reader_get_texts(struct summary_reader *r, const struct oid *blob, struct view *out);
-bool summary_reader_get_ordering(struct summary_reader *r, const struct oid *blob, struct view *out);
-bool summary_reader_get_outline(struct summary_reader *r, const struct oid *blob, struct view *out);
+bool summary_reader_get(struct summary_reader *r, enum cached_kind kind, const struct oid *blob, struct view *out);
 void summary_reader_end(struct summary_reader *r);
 
 /* Puts n summaries with their texts.  Blocks: in a job.  FAIL_FULL, FAIL_LATER: not kept; nothing

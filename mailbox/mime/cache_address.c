@@ -18,16 +18,13 @@ struct cache_address cache_address_of(const struct message *m, const struct seal
 
 bool cache_address_get(const struct cache_address *a, struct summary_reader *r, enum cached_kind kind, struct view *out)
 {
-	static bool (*const get[CACHED_KINDS])(struct summary_reader *, const struct oid *, struct view *) = {
-		summary_reader_get, summary_reader_get_texts, summary_reader_get_ordering, summary_reader_get_outline
-	};
 	const struct box_context context = { a->id, (uint8_t)kind };
 	struct view box;
 
 	if (!a->is_sealed)
-		return get[kind](r, &a->id, out);
+		return summary_reader_get(r, kind, &a->id, out);
 	/* The reader lends a copy of the record, so the box is opened in place. */
-	if (!a->key || !get[kind](r, &a->id, &box) ||
+	if (!a->key || !summary_reader_get(r, kind, &a->id, &box) ||
 	    !seal_box_open(a->key, view_of(&context, sizeof(context)), box, (uint8_t *)box.at))
 		return false;
 	*out = view_sub(box, 0, box.len - SEAL_BOX_OVERHEAD);

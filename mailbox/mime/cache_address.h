@@ -21,8 +21,6 @@ struct cache_address {
 /* `keys` may be NULL.  Of the message, only `blob`, `parts` and `key` are used. */
 struct cache_address cache_address_of(const struct message *m, const struct seal_keys *keys);
 
-enum cached_kind { CACHED_SUMMARY, CACHED_TEXTS, CACHED_ORDERING, CACHED_OUTLINE, CACHED_KINDS };
-
 /* Lends a value as summary_reader_get does.  False: the cache has none that can be read. */
 bool cache_address_get(const struct cache_address *a, struct summary_reader *r, enum cached_kind kind,
 		       struct view *out);

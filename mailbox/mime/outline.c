@@ -292,7 +292,7 @@ bool outline_is_kept(struct summary_cache *c, const struct oid *id)
 	bool found;
 
 	summary_reader_begin(c, &reader);
-	found = summary_reader_get_outline(&reader, id, &bytes);
+	found = summary_reader_get(&reader, CACHED_OUTLINE, id, &bytes);
 	summary_reader_end(&reader);
 	return found;
 }

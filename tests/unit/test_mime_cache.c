@@ -83,11 +83,11 @@ static struct counted count_each(struct summary_cache *c, uint32_t first, uint32
 		struct oid key = key_of(first + i);
 		struct view got;
 
-		if (summary_reader_get(&r, &key, &got)) {
+		if (summary_reader_get(&r, CACHED_SUMMARY, &key, &got)) {
 			assert_true(view_equal(got, value_of(first + i, room, len)));
 			found.summaries++;
 		}
-		if (summary_reader_get_texts(&r, &key, &got)) {
+		if (summary_reader_get(&r, CACHED_TEXTS, &key, &got)) {
 			assert_true(view_equal(got, texts_of(first + i, room, len)));
 			found.texts++;
 		}
@@ -155,11 +155,11 @@ static void what_is_asked_for_out_of_order_is_found(void **state)
 			struct oid key = key_of(n);
 			struct view got;
 
-			assert_int_equal(summary_reader_get(&r, &key, &got), n < 1000);
+			assert_int_equal(summary_reader_get(&r, CACHED_SUMMARY, &key, &got), n < 1000);
 			assert_true(n >= 1000 || view_equal(got, value_of(n, room, 700)));
 			if (n % 3 == round)
 				continue;
-			assert_int_equal(summary_reader_get_texts(&r, &key, &got), n < 1000);
+			assert_int_equal(summary_reader_get(&r, CACHED_TEXTS, &key, &got), n < 1000);
 			assert_true(n >= 1000 || view_equal(got, texts_of(n, room, 700)));
 		}
 		summary_reader_end(&r);
@@ -383,13 +383,13 @@ static void a_file_that_is_cut_off_is_made_anew(void **state)
 		in_folder(t, i < 2 ? "records" : "data.mdb", path);
 		put(c, 0, 100, 700);
 		summary_reader_begin(c, &r);
-		assert_true(summary_reader_get(&r, &key, &seen));
+		assert_true(summary_reader_get(&r, CACHED_SUMMARY, &key, &seen));
 		if (i % 2 == 0) /* in the middle of reading, or before */
 			summary_reader_end(&r);
 		assert_int_equal(truncate(path, 0), 0);
 		if (i % 2 == 0)
 			summary_reader_begin(c, &r);
-		assert_false(summary_reader_get(&r, &key, &seen));
+		assert_false(summary_reader_get(&r, CACHED_SUMMARY, &key, &seen));
 		summary_reader_end(&r);
 	}
 	put(c, 0, 100, 700);
