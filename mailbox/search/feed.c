@@ -2,8 +2,7 @@
  *
  * The segments are first compared with the mailbox.  A segment is rewritten without its stale messages: at once if a
  * UID names a different message or is duplicated, otherwise when many are expunged or a day has passed.  Unindexed
- * messages are then read into new segments, and into the summary cache.  Small segments are merged to keep their number
- * low.
+ * messages are then read into new segments (feed_draft.c).  Small segments are merged to keep their number low.
  *
  * A thin node indexes the messages whose text it has, fetches none, and looks for the others again after a growing
  * delay. */
@@ -13,23 +12,15 @@
 #include <unistd.h>
 
 #include "lib/base/log.h"
-#include "mailbox/mime/cache_address.h"
-#include "mailbox/mime/excerpt.h"
-#include "mailbox/mime/outline.h"
-#include "mailbox/search/index_state.h"
-#include "mailbox/search/segment.h"
-#include "objstore/octets.h"
+#include "mailbox/search/feed_state.h"
 
 #include "lib/base/banned.h"
 
-#define DRAFT_MAX      4096u      /* messages per new segment */
-#define PIECE_MAX      64u        /* messages read per batch */
-#define PIECE_OCTETS   (4u << 20) /* bytes read per batch */
-#define MERGED_LEAST   4u         /* segments */
-#define DEAD_S         86400      /* expunged messages leave the index after this time … */
-#define DEAD_PART      8u         /* … or once they exceed 1/DEAD_PART of a segment */
-#define PROMISED_S     5          /* until promised text is looked for again; doubles while none arrives … */
-#define PROMISED_MAX_S 600        /* … up to this */
+#define MERGED_LEAST   4u    /* segments */
+#define DEAD_S         86400 /* expunged messages leave the index after this time … */
+#define DEAD_PART      8u    /* … or once they exceed 1/DEAD_PART of a segment */
+#define PROMISED_S     5     /* until promised text is looked for again; doubles while none arrives … */
+#define PROMISED_MAX_S 600   /* … up to this */
 
 struct part {
 	struct segment *segment;
@@ -38,28 +29,6 @@ struct part {
 	uint32_t at, messages, dropped; /* `at` and `drop` count sets, the others messages */
 	bool misleads;
 	int64_t written_s;
-};
-
-struct missing {
-	uint32_t uid;
-	struct oid blob, parts;
-	struct seal_key_id key;
-};
-
-struct feeding {
-	struct search_index *ix;
-	struct indexed_mailbox *m;
-	struct source *source;
-	const struct age_key *key; /* of the segments, or NULL */
-	struct part *parts;
-	unsigned n_parts;
-	uint32_t *old; /* obsolete files */
-	unsigned n_old;
-	struct missing *missing;
-	size_t n_missing, room_missing;
-	uint32_t dead;     /* expunged messages that no part has dropped */
-	size_t n_promised; /* of `missing`: their text is not on this thin node */
-	uint32_t n_locked; /* not in `missing`: their keys are not open */
 };
 
 /* Parts. ----------------------------------------------------------------------------------------------------------- */
@@ -139,11 +108,6 @@ static void publish(struct feeding *f)
 
 /* Comparing with the mailbox. -------------------------------------------------------------------------------------- */
 
-static uint32_t mark_of(const struct oid *blob)
-{
-	return get_be32(blob->at);
-}
-
 /* Advances past all gram sets of the next message. */
 static void pass_message(struct part *p, bool drop)
 {
@@ -174,7 +138,7 @@ static bool look_for(struct feeding *f, const struct message *msg)
 		skip_to(p, msg->uid);
 		if (p->at == segment_count(p->segment) || messages[p->at].uid != msg->uid)
 			continue;
-		if (found || messages[p->at].mark != mark_of(&msg->blob)) {
+		if (found || messages[p->at].mark != feed_mark_of(&msg->blob)) {
 			pass_message(p, true);
 			p->misleads = true;
 		} else {
@@ -198,11 +162,6 @@ static void note_missing(struct feeding *f, const struct message *msg)
 	f->missing[f->n_missing++] = (struct missing){ msg->uid, msg->blob, msg->parts, msg->key };
 }
 
-static enum fail stopped(struct failure *why)
-{
-	return fail_with(why, FAIL_AGAIN, "the search index is being closed or removed");
-}
-
 static enum fail compare(struct feeding *f, struct mailbox *state, struct failure *why)
 {
 	uint32_t n = 0;
@@ -213,7 +172,7 @@ static enum fail compare(struct feeding *f, struct mailbox *state, struct failur
 	mailbox_seek_uid(state, 1, &c);
 	while ((fail = mailbox_next(&c, f->source, &msg, NULL, why)) == FAIL_NONE) {
 		if (atomic_load(&f->ix->stop))
-			return stopped(why);
+			return feed_stopped(why);
 		if (!look_for(f, &msg))
 			note_missing(f, &msg);
 		n++;
@@ -363,145 +322,7 @@ static enum fail merge_small(struct feeding *f, struct failure *why)
 	return first == f->n_parts ? FAIL_NONE : merge_parts(f, first, f->n_parts, why);
 }
 
-/* Reading messages. ------------------------------------------------------------------------------------------------ */
-
-struct piece {
-	struct feeding *f;
-	struct segment_draft *draft;
-	struct grams grams;
-	struct failure unavailable; /* why the extractor cannot parse any message now */
-	struct buf octets[PIECE_MAX];
-	const struct missing *messages[PIECE_MAX];
-	unsigned n;
-};
-
-static struct cache_address address_of(const struct feeding *f, const struct missing *m)
-{
-	return cache_address_of(&(struct message){ .blob = m->blob, .parts = m->parts, .key = m->key },
-				f->source->keys);
-}
-
-/* The body may leave this disk later, also of a message that no peer has sent an outline for. */
-static bool needs_outline(const struct feeding *f, const struct missing *m)
-{
-	const struct cache_address address = address_of(f, m);
-
-	return f->ix->summarizer && source_has_remote_bodies(f->source) &&
-	       !outline_is_kept(summarizer_cache(f->ix->summarizer), &address.id);
-}
-
-/* Adds a message to the draft.  True: `out` is its cache entry, and points into `packet`.  A message that cannot be
- * parsed is indexed as GRAM_ANY: every search reads it, and it is not tried again. */
-static bool add_message(struct piece *p, unsigned i, struct buf *packet, struct summary_entry *out)
-{
-	struct search_index *ix = p->f->ix;
-	const struct missing *m = p->messages[i];
-	const struct segment_message at = { m->uid, mark_of(&m->blob) };
-	const struct extract_request q = { .user = view_str(p->f->m->user->name),
-					   .message = buf_view(&p->octets[i]),
-					   .with_outline = needs_outline(p->f, m),
-					   .stop = &ix->stop };
-	struct failure why;
-	struct extract e;
-	const enum fail fail = ix->extractor.run(ix->extractor.ctx, &q, packet, &e, &why);
-
-	if (fail == FAIL_NONE) {
-		while (extract_next_set(&e.gram_sets, &p->grams))
-			segment_draft_add(p->draft, at, &p->grams);
-		*out = (struct summary_entry){ m->blob, e.summary, e.texts, e.ordering, e.outline };
-	} else if (fail == FAIL_CORRUPT) {
-		grams_clear(&p->grams);
-		grams_add(&p->grams, GRAM_ANY);
-		segment_draft_add(p->draft, at, &p->grams);
-	} else {
-		p->unavailable = why;
-	}
-	return fail == FAIL_NONE;
-}
-
-static bool is_interrupted(const struct piece *p)
-{
-	return p->unavailable.class != FAIL_NONE || atomic_load(&p->f->ix->stop);
-}
-
-static void parse_piece(void *ctx)
-{
-	struct piece *p = ctx;
-	struct search_index *ix = p->f->ix;
-	struct summary_entry entries[PIECE_MAX] = { 0 };
-	struct buf packets[PIECE_MAX];
-	unsigned tried = 0, n = 0;
-	struct arena boxes;
-
-	arena_init(&boxes);
-	for (; tried < p->n && !is_interrupted(p); tried++) {
-		const struct cache_address address = address_of(p->f, p->messages[tried]);
-
-		buf_init(&packets[tried], EXTRACT_LEN_MAX);
-		n += add_message(p, tried, &packets[tried], &entries[n]) &&
-		     cache_address_prepare(&address, &entries[n], &boxes);
-	}
-	if (ix->summarizer)
-		summarizer_put(ix->summarizer, entries, n);
-	arena_finish(&boxes);
-	while (tried > 0)
-		buf_finish(&packets[--tried]);
-}
-
-/* Reads the next batch of messages and advances *next.  Unreadable messages are skipped, and reported in `why`. */
-static enum fail read_piece(struct feeding *f, struct piece *p, size_t *next, struct failure *why)
-{
-	enum fail worst = FAIL_NONE;
-	size_t octets = 0;
-
-	for (p->n = 0; *next < f->n_missing && p->n < PIECE_MAX && octets < PIECE_OCTETS; ++*next) {
-		const struct missing *m = &f->missing[*next];
-		struct buf *b = &p->octets[p->n];
-		enum fail fail;
-
-		buf_clear(b);
-		fail = excerpt_read(f->source, oid_is_none(&m->parts) ? &m->blob : &m->parts, b, why);
-		if (fail == FAIL_NOTFOUND && source_is_thin(f->source)) {
-			f->n_promised++;
-			continue;
-		}
-		if (fail != FAIL_NONE) {
-			worst = fail;
-			continue;
-		}
-		octets += b->len;
-		p->messages[p->n++] = m;
-	}
-	return worst;
-}
-
-/* Fills a draft.  FAIL_AGAIN: stopped.  Other failures: some messages are missing, and the draft has the rest. */
-static enum fail fill_draft(struct feeding *f, struct segment_draft *draft, size_t *next, struct failure *why)
-{
-	struct piece *p = mem_zalloc(sizeof(*p));
-	enum fail worst = FAIL_NONE;
-
-	p->f = f;
-	p->draft = draft;
-	for (unsigned i = 0; i < PIECE_MAX; i++)
-		buf_init(&p->octets[i], SIZE_MAX);
-	while (*next < f->n_missing && draft->n < DRAFT_MAX && draft->n_pairs < SEGMENT_PAIRS_MAX &&
-	       !is_interrupted(p)) {
-		enum fail fail = read_piece(f, p, next, why);
-
-		worst = fail == FAIL_NONE ? worst : fail;
-		search_run_low_priority(f->ix, parse_piece, p);
-	}
-	if (p->unavailable.class != FAIL_NONE) {
-		worst = fail_with(why, p->unavailable.class, "%s", p->unavailable.text);
-		*next = f->n_missing; /* the others would fail too */
-	}
-	for (unsigned i = 0; i < PIECE_MAX; i++)
-		buf_finish(&p->octets[i]);
-	grams_finish(&p->grams);
-	mem_free(p);
-	return atomic_load(&f->ix->stop) ? stopped(why) : worst;
-}
+/* New parts. ------------------------------------------------------------------------------------------------------- */
 
 /* Checks that a segment can be written, before many messages are read. */
 static enum fail check_room(const struct feeding *f, struct failure *why)
@@ -535,7 +356,7 @@ static enum fail feed_missing(struct feeding *f, struct failure *why)
 	while (next < f->n_missing && fail == FAIL_NONE) {
 		struct segment_draft draft = { 0 };
 		struct writing w = { .draft = &draft };
-		enum fail filled = fill_draft(f, &draft, &next, why);
+		enum fail filled = feed_fill_draft(f, &draft, &next, why);
 
 		worst = filled == FAIL_NONE ? worst : filled;
 		fail = filled == FAIL_AGAIN ? filled : FAIL_NONE;

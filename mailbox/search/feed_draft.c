@@ -1,0 +1,148 @@
+/* mailbox/search/feed_draft.c - reads and parses messages in batches, for a new segment and for the summary cache. */
+#include "mailbox/mime/cache_address.h"
+#include "mailbox/mime/excerpt.h"
+#include "mailbox/mime/outline.h"
+#include "mailbox/search/feed_state.h"
+
+#include "lib/base/banned.h"
+
+#define DRAFT_MAX   4096u      /* messages per new segment */
+#define BATCH_MAX   64u        /* messages */
+#define BATCH_BYTES (4u << 20) /* after which a batch ends */
+
+struct batch {
+	struct feeding *f;
+	struct segment_draft *draft;
+	struct grams grams;
+	struct failure unavailable; /* why the extractor cannot parse any message now */
+	struct buf octets[BATCH_MAX];
+	const struct missing *messages[BATCH_MAX];
+	unsigned n;
+};
+
+static struct cache_address address_of(const struct feeding *f, const struct missing *m)
+{
+	return cache_address_of(&(struct message){ .blob = m->blob, .parts = m->parts, .key = m->key },
+				f->source->keys);
+}
+
+/* The body may leave this disk later, also of a message that no peer has sent an outline for. */
+static bool needs_outline(const struct feeding *f, const struct missing *m)
+{
+	const struct cache_address address = address_of(f, m);
+
+	return f->ix->summarizer && source_has_remote_bodies(f->source) &&
+	       !outline_is_kept(summarizer_cache(f->ix->summarizer), &address.id);
+}
+
+/* Adds a message to the draft.  True: `out` is its cache entry, and points into `packet`.  A message that cannot be
+ * parsed is indexed as GRAM_ANY: every search reads it, and it is not tried again. */
+static bool add_message(struct batch *b, unsigned i, struct buf *packet, struct summary_entry *out)
+{
+	struct search_index *ix = b->f->ix;
+	const struct missing *m = b->messages[i];
+	const struct segment_message at = { m->uid, feed_mark_of(&m->blob) };
+	const struct extract_request q = { .user = view_str(b->f->m->user->name),
+					   .message = buf_view(&b->octets[i]),
+					   .with_outline = needs_outline(b->f, m),
+					   .stop = &ix->stop };
+	struct failure why;
+	struct extract e;
+	const enum fail fail = ix->extractor.run(ix->extractor.ctx, &q, packet, &e, &why);
+
+	if (fail == FAIL_NONE) {
+		while (extract_next_set(&e.gram_sets, &b->grams))
+			segment_draft_add(b->draft, at, &b->grams);
+		*out = (struct summary_entry){ m->blob, e.summary, e.texts, e.ordering, e.outline };
+	} else if (fail == FAIL_CORRUPT) {
+		grams_clear(&b->grams);
+		grams_add(&b->grams, GRAM_ANY);
+		segment_draft_add(b->draft, at, &b->grams);
+	} else {
+		b->unavailable = why;
+	}
+	return fail == FAIL_NONE;
+}
+
+static bool is_interrupted(const struct batch *b)
+{
+	return b->unavailable.class != FAIL_NONE || atomic_load(&b->f->ix->stop);
+}
+
+static void parse_batch(void *ctx)
+{
+	struct batch *b = ctx;
+	struct search_index *ix = b->f->ix;
+	struct summary_entry entries[BATCH_MAX] = { 0 };
+	struct buf packets[BATCH_MAX];
+	unsigned tried = 0, n = 0;
+	struct arena boxes;
+
+	arena_init(&boxes);
+	for (; tried < b->n && !is_interrupted(b); tried++) {
+		const struct cache_address address = address_of(b->f, b->messages[tried]);
+
+		buf_init(&packets[tried], EXTRACT_LEN_MAX);
+		n += add_message(b, tried, &packets[tried], &entries[n]) &&
+		     cache_address_prepare(&address, &entries[n], &boxes);
+	}
+	if (ix->summarizer)
+		summarizer_put(ix->summarizer, entries, n);
+	arena_finish(&boxes);
+	while (tried > 0)
+		buf_finish(&packets[--tried]);
+}
+
+/* Reads the next batch of messages and advances *next.  Unreadable messages are skipped, and reported in `why`. */
+static enum fail read_batch(struct feeding *f, struct batch *b, size_t *next, struct failure *why)
+{
+	enum fail worst = FAIL_NONE;
+	size_t octets = 0;
+
+	for (b->n = 0; *next < f->n_missing && b->n < BATCH_MAX && octets < BATCH_BYTES; ++*next) {
+		const struct missing *m = &f->missing[*next];
+		struct buf *excerpt = &b->octets[b->n];
+		enum fail fail;
+
+		buf_clear(excerpt);
+		fail = excerpt_read(f->source, oid_is_none(&m->parts) ? &m->blob : &m->parts, excerpt, why);
+		if (fail == FAIL_NOTFOUND && source_is_thin(f->source)) {
+			f->n_promised++;
+			continue;
+		}
+		if (fail != FAIL_NONE) {
+			worst = fail;
+			continue;
+		}
+		octets += excerpt->len;
+		b->messages[b->n++] = m;
+	}
+	return worst;
+}
+
+enum fail feed_fill_draft(struct feeding *f, struct segment_draft *draft, size_t *next, struct failure *why)
+{
+	struct batch *b = mem_zalloc(sizeof(*b));
+	enum fail worst = FAIL_NONE;
+
+	b->f = f;
+	b->draft = draft;
+	for (unsigned i = 0; i < BATCH_MAX; i++)
+		buf_init(&b->octets[i], SIZE_MAX);
+	while (*next < f->n_missing && draft->n < DRAFT_MAX && draft->n_pairs < SEGMENT_PAIRS_MAX &&
+	       !is_interrupted(b)) {
+		enum fail fail = read_batch(f, b, next, why);
+
+		worst = fail == FAIL_NONE ? worst : fail;
+		search_run_low_priority(f->ix, parse_batch, b);
+	}
+	if (b->unavailable.class != FAIL_NONE) {
+		worst = fail_with(why, b->unavailable.class, "%s", b->unavailable.text);
+		*next = f->n_missing; /* the others would fail too */
+	}
+	for (unsigned i = 0; i < BATCH_MAX; i++)
+		buf_finish(&b->octets[i]);
+	grams_finish(&b->grams);
+	mem_free(b);
+	return atomic_load(&f->ix->stop) ? feed_stopped(why) : worst;
+}
