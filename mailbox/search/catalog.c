@@ -26,11 +26,6 @@
 
 static const struct oid no_commit = { 0 };
 
-static void path_of(const struct search_index *ix, const char *name, char out[SEARCH_PATH_MAX])
-{
-	(void)snprintf(out, SEARCH_PATH_MAX, "%s/%s", ix->folder, name);
-}
-
 /* Writing. --------------------------------------------------------------------------------------------------------- */
 
 /* The next process must not skip an account whose checkpoint is out of date. */
@@ -58,8 +53,8 @@ static void compact(struct search_index *ix)
 	buf_init(&text, SIZE_MAX);
 	for (const struct indexed_user *u = ix->users; u; u = u->hh.next)
 		put_line(&text, u);
-	path_of(ix, CATALOG_NEW, fresh);
-	path_of(ix, CATALOG, path);
+	search_entry_path(ix, CATALOG_NEW, fresh);
+	search_entry_path(ix, CATALOG, path);
 	(void)unlink(fresh);
 	if (!append_to(fresh, buf_view(&text)) || rename(fresh, path) != 0)
 		(void)unlink(fresh);
@@ -74,7 +69,7 @@ void search_catalog_note(struct search_index *ix, const struct indexed_user *u)
 
 	buf_init(&line, SIZE_MAX);
 	put_line(&line, u);
-	path_of(ix, CATALOG, path);
+	search_entry_path(ix, CATALOG, path);
 	if (!append_to(path, buf_view(&line)) && mkdir(ix->folder, 0700) == 0)
 		(void)append_to(path, buf_view(&line));
 	buf_finish(&line);
@@ -138,13 +133,13 @@ void search_index_resume(struct search_index *ix, struct objstore *store, void (
 
 	buf_init(&text, SIZE_MAX);
 	buf_init(&r.due, SIZE_MAX);
-	path_of(ix, CATALOG, path);
+	search_entry_path(ix, CATALOG, path);
 	search_read_file(path, &text);
 	pthread_mutex_lock(&ix->lock);
 	search_catalog_parse(ix, buf_view(&text));
 	objstore_each_ref(store, OBJSTORE_MAIL, compare_ref, &r);
 	HASH_ITER(hh, ix->users, u, next) {
-		if (oid_equal(&u->complete, &no_commit))
+		if (oid_is_none(&u->complete))
 			search_free_user(ix, u);
 	}
 	pthread_mutex_unlock(&ix->lock);

@@ -207,15 +207,6 @@ static void write_slowly(void *ctx)
 		w->fail = segment_merge(w->parts, w->n, w->path, w->f->key, &w->f->ix->stop, &w->why);
 }
 
-static void make_folders(const struct feeding *f)
-{
-	char path[SEARCH_PATH_MAX];
-
-	(void)mkdir(f->ix->folder, 0700);
-	(void)snprintf(path, sizeof(path), "%s/%s", f->ix->folder, f->m->user->name);
-	(void)mkdir(path, 0700);
-}
-
 /* Writes a new part, and adds it. */
 static enum fail write_part(struct feeding *f, struct writing *w, struct failure *why)
 {
@@ -224,7 +215,7 @@ static enum fail write_part(struct feeding *f, struct writing *w, struct failure
 
 	w->f = f;
 	search_path(f->ix, f->m, 0, w->path);
-	make_folders(f);
+	search_make_folders(f->ix, f->m->user);
 	search_run_low_priority(f->ix, write_slowly, w);
 	if (w->fail != FAIL_NONE) {
 		if (why)
@@ -332,7 +323,7 @@ static enum fail check_room(const struct feeding *f, struct failure *why)
 
 	if (objstore_is_short(f->source->store))
 		return fail_with(why, FAIL_FULL, "disk space is low");
-	make_folders(f);
+	search_make_folders(f->ix, f->m->user);
 	search_path(f->ix, f->m, 0, path);
 	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	if (fd < 0)

@@ -1,7 +1,7 @@
 #include <dirent.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
+#include "mailbox/account_ref.h"
 #include "mailbox/escape.h"
 #include "mailbox/seal.h"
 #include "mailbox/seal_slots.h"
@@ -9,8 +9,8 @@
 
 #include "lib/base/banned.h"
 
-#define MANY_MAILBOXES                                                                                                 \
-	500u /* ours: a state with so many is kept for the next run, which then reads only what changed */
+/* Ours: a state with so many is kept for the next run, which then reads only what changed. */
+#define MANY_MAILBOXES 500u
 
 /* Files of an earlier process. ------------------------------------------------------------------------------------- */
 
@@ -65,7 +65,7 @@ static void take_files(struct search_index *ix, struct indexed_user *u)
 	struct dirent *e;
 	DIR *d;
 
-	(void)snprintf(path, sizeof(path), "%s/%s", ix->folder, u->name);
+	search_entry_path(ix, u->name, path);
 	d = opendir(path);
 	while (d && (e = readdir(d)))
 		if (e->d_name[0] != '.' && strcmp(e->d_name, SEARCH_STATE) != 0 && !take_file(u, view_str(e->d_name)))
@@ -76,17 +76,15 @@ static void take_files(struct search_index *ix, struct indexed_user *u)
 
 void search_load_user(struct search_index *ix, struct indexed_user *u)
 {
-	static const struct oid none = { 0 };
-
 	search_note_use(ix, u);
 	if (u->loaded)
 		return;
 	u->loaded = true;
-	u->commit = none;
+	u->commit = (struct oid){ 0 };
 	u->key = (struct seal_key_id){ 0 };
 	take_files(ix, u);
 	search_checkpoint_read(ix, u);
-	if (oid_equal(&u->complete, &none) || !oid_equal(&u->complete, &u->commit))
+	if (oid_is_none(&u->complete) || !oid_equal(&u->complete, &u->commit))
 		return;
 	for (struct indexed_mailbox *m = u->mailboxes; m; m = m->hh.next) {
 		m->useful = m->remembered; /* (I1): at startup, the account was in the state of the checkpoint */
@@ -133,12 +131,11 @@ static void forget_unseen(struct search_index *ix, struct indexed_user *u)
 /* Loads the last indexed state, to diff against.  Returns NULL if the store does not have it. */
 static struct home *load_last(struct search_index *ix, const struct indexed_user *u, struct source *source)
 {
-	static const struct oid none = { 0 };
 	struct home *h = NULL;
 
 	if (ix->recent && oid_equal(home_commit(ix->recent), &u->commit))
 		return home_ref(ix->recent);
-	if (!oid_equal(&u->commit, &none) && home_load(source, &u->commit, &h, NULL) != FAIL_NONE)
+	if (!oid_is_none(&u->commit) && home_load(source, &u->commit, &h, NULL) != FAIL_NONE)
 		return NULL;
 	return h;
 }
@@ -314,7 +311,6 @@ static enum fail load_pinned(struct source *source, const struct oid *commit, co
 /* (I4) Removes all segments, and notes the new key before any is written for it. */
 static void start_over(struct search_index *ix, struct indexed_user *u, const struct seal_key_id *key)
 {
-	char path[SEARCH_PATH_MAX];
 	struct indexed_mailbox *m, *next;
 
 	pthread_mutex_lock(&ix->lock);
@@ -324,9 +320,7 @@ static void start_over(struct search_index *ix, struct indexed_user *u, const st
 	u->key = *key;
 	u->commit = u->complete = (struct oid){ 0 };
 	pthread_mutex_unlock(&ix->lock);
-	(void)mkdir(ix->folder, 0700);
-	(void)snprintf(path, sizeof(path), "%s/%s", ix->folder, u->name);
-	(void)mkdir(path, 0700);
+	search_make_folders(ix, u);
 	search_checkpoint_write(ix, u);
 }
 
@@ -447,21 +441,19 @@ static enum fail no_account(struct failure *why)
 enum fail search_index_feed(struct search_index *ix, struct objstore *store, struct view user, struct seal_keys *keys,
 			    int64_t *again_s, struct failure *why)
 {
-	char ref[REF_NAME_MAX + 1];
 	struct indexed_user *u;
 	struct oid commit;
 	enum fail fail;
 
 	*again_s = 0;
-	home_ref_name(user, ref);
-	if (!objstore_ref(store, ref, &commit))
+	if (!account_head(store, user, &commit))
 		return no_account(why);
 	if (is_untouched(ix, user, &commit, again_s))
 		return FAIL_NONE;
 	if (!(u = begin_feeding(ix, user)))
 		return fail_with(why, FAIL_AGAIN, "the search index is being closed");
 	search_yield(ix);
-	if (objstore_pin_ref(store, ref, PIN_REQUEST, &commit))
+	if (account_pin_head(store, user, PIN_REQUEST, &commit))
 		fail = feed_home(ix, u, store, &commit, keys, again_s, why);
 	else
 		fail = no_account(why);

@@ -15,6 +15,20 @@
 
 /* The list of segments. -------------------------------------------------------------------------------------------- */
 
+void search_entry_path(const struct search_index *ix, const char *name, char out[SEARCH_PATH_MAX])
+{
+	(void)snprintf(out, SEARCH_PATH_MAX, "%s/%s", ix->folder, name);
+}
+
+void search_make_folders(const struct search_index *ix, const struct indexed_user *u)
+{
+	char path[SEARCH_PATH_MAX];
+
+	search_entry_path(ix, u->name, path);
+	(void)mkdir(ix->folder, 0700);
+	(void)mkdir(path, 0700);
+}
+
 void search_path(const struct search_index *ix, const struct indexed_mailbox *m, uint32_t number,
 		 char out[SEARCH_PATH_MAX])
 {

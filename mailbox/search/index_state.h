@@ -103,6 +103,10 @@ struct search_index {
 #define SEARCH_LOADED_MAX 1024u /* users whose mailboxes stay in memory, unless they have unsaved state; ours */
 
 #define SEARCH_PATH_MAX 4096u
+/* Writes the path of an entry of the index directory to `out`. */
+void search_entry_path(const struct search_index *ix, const char *name, char out[SEARCH_PATH_MAX]);
+/* Creates the user's directory.  A failure shows when a file is written. */
+void search_make_folders(const struct search_index *ix, const struct indexed_user *u);
 /* Writes the path of a segment to `out`.  Number 0 stands for the file being written. */
 void search_path(const struct search_index *ix, const struct indexed_mailbox *m, uint32_t number,
 		 char out[SEARCH_PATH_MAX]);

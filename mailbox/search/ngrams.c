@@ -194,16 +194,6 @@ bool grams_add_text(struct grams *g, enum gram_field field, struct view folded)
 
 /* Queries. --------------------------------------------------------------------------------------------------------- */
 
-/* Returns the prefix of a search term that is guaranteed to lie in one set (G2). */
-static struct view asked_of(struct view folded)
-{
-	size_t len = folded.len < GRAMS_SPAN ? folded.len : GRAMS_SPAN;
-
-	while (len < folded.len && len > 0 && (folded.at[len] & 0xc0u) == 0x80u)
-		len--;
-	return view_sub(folded, 0, len);
-}
-
 static int compare_grams(const void *a, const void *b)
 {
 	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
@@ -230,7 +220,7 @@ void gram_query_init(struct gram_query *q, enum gram_field field, struct view fo
 
 	q->n = 0;
 	q->any = false;
-	for (struct view rest = asked_of(folded); rest.len > 0; chars++) {
+	for (struct view rest = view_head(folded, GRAMS_SPAN); rest.len > 0; chars++) { /* (G2) */
 		shift_in(&w, next_char(&rest));
 		if (ends_in_three(&w))
 			q->grams[q->n++] = gram_of(field, w.c, 3);
