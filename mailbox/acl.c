@@ -117,8 +117,7 @@ static void put_known(struct buf *out, const struct home *h, const struct guid *
 	put_name(&name, REMOVALS, mailbox, who);
 	buf_put(&text, home_setting(h, buf_view(&name)));
 	sum = object_id(OBJECT_BLOB, buf_view(&text));
-	for (unsigned i = 0; i < KNOWN; i++)
-		buf_printf(out, "%02x", sum.at[i]);
+	buf_hex(out, view_of(sum.at, KNOWN));
 	buf_finish(&name);
 	buf_finish(&text);
 }

@@ -4,6 +4,7 @@
 #include "lib/base/limits.h"
 #include "mailbox/fanout.h"
 #include "mailbox/tree.h"
+#include "objstore/oid_list.h"
 #include "objstore/oid_set.h"
 
 #include "lib/base/banned.h"
@@ -59,30 +60,28 @@ static enum fail walk_tree(struct history_walk *w, const struct oid *id, unsigne
 enum fail every_message_walk(const struct every_message *e, const struct oid *head, struct failure *why)
 {
 	struct history_walk w = { .order = e };
-	struct oid *waiting = mem_grow(NULL, 1, sizeof(waiting[0]));
+	struct oid_list waiting = { 0 };
 	enum fail f = FAIL_NONE;
 	struct buf bytes;
-	size_t n = 1;
 
 	oid_set_init(&w.seen, rng_u64(e->rng));
 	buf_init(&bytes, COMMIT_LEN_MAX);
-	waiting[0] = *head;
-	while (n > 0 && f == FAIL_NONE) {
-		struct oid id = waiting[--n];
+	oid_list_add(&waiting, head);
+	while (waiting.n > 0 && f == FAIL_NONE) {
+		struct oid id = waiting.at[--waiting.n];
 		struct commit c;
 
 		buf_clear(&bytes);
 		if (!is_new(&w, &id) || objstore_read(e->store, &id, NULL, &bytes, NULL) != FAIL_NONE ||
 		    commit_parse(buf_view(&bytes), &c, NULL) != FAIL_NONE)
 			continue;
-		waiting = mem_grow(waiting, n + c.n_parents + 1, sizeof(waiting[0]));
 		for (unsigned i = 0; i < c.n_parents; i++)
-			waiting[n++] = c.parents[i];
+			oid_list_add(&waiting, &c.parents[i]);
 		f = walk_tree(&w, &c.tree, 0, true, why);
 	}
 	buf_finish(&bytes);
 	oid_set_finish(&w.seen);
-	mem_free(waiting);
+	oid_list_finish(&waiting);
 	return f;
 }
 

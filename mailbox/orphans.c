@@ -34,7 +34,7 @@ static bool is_by_thin(struct search *s, struct stamp stamp)
 static bool find_missing_piece(struct objstore *store, const struct oid *parts, struct oid *out)
 {
 	struct view rest = VIEW_NONE;
-	bool found = false, bad;
+	bool found = false, bad = false;
 	struct tree_entry e;
 	struct buf tree;
 

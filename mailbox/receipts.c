@@ -30,18 +30,10 @@ bool receipt_node(struct view setting, struct node_id *out)
 
 bool home_has_receipts(const struct home *h)
 {
-	unsigned low = 0, high = home_settings(h);
+	const struct line_range lines = home_line_range(h, "setting", VIEW(RECEIPT_SETTING));
 	struct node_id node;
 
-	while (low < high) {
-		unsigned middle = low + (high - low) / 2;
-
-		if (view_compare(home_setting_name(h, middle), VIEW(RECEIPT_SETTING)) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low < home_settings(h) && receipt_node(home_setting_name(h, low), &node);
+	return lines.first < lines.end && receipt_node(home_line_at(h, lines.first)->name, &node);
 }
 
 /* Writing. --------------------------------------------------------------------------------------------------------- */

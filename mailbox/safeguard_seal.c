@@ -7,12 +7,13 @@
  * A line that is put back gets the amendment's stamp, so that it wins later merges with that node. */
 #include "mailbox/safeguard_state.h"
 #include "mailbox/seal.h"
+#include "mailbox/seal_slots.h"
 
 #include "lib/base/banned.h"
 
 static bool is_session_slot(const struct record_line *l)
 {
-	return view_equal(l->key, VIEW("each-slot")) && view_starts(l->value, VIEW("session "));
+	return view_equal(l->key, VIEW(SEAL_SLOT_KEY)) && view_starts(l->value, VIEW("session "));
 }
 
 /* `r` may be NULL. */

@@ -6,6 +6,7 @@
 #include "lib/base/mem.h"
 #include "mailbox/seal.h"
 #include "mailbox/table.h"
+#include "objstore/octets.h"
 
 #include "lib/base/banned.h"
 
@@ -36,8 +37,7 @@ static bool next_key_id(struct view *list, struct seal_key_id *out)
 
 	if (hex.len != 2 * sizeof(out->at) || !view_hex(hex, UINT64_MAX, &n))
 		return false;
-	for (size_t i = sizeof(out->at); i-- > 0; n >>= 8)
-		out->at[i] = (uint8_t)n;
+	put_be64(out->at, n);
 	return true;
 }
 

@@ -6,6 +6,7 @@
 #include "mailbox/mailbox.h"
 #include "mailbox/nodes.h"
 #include "mailbox/record.h"
+#include "objstore/oid_list.h"
 
 #include "lib/base/banned.h"
 
@@ -30,30 +31,29 @@ static unsigned format_of_directory(const struct directory *d)
 static void add_commit(void *commits, const char *ref, const struct oid *id)
 {
 	(void)ref;
-	buf_put(commits, view_of(id, sizeof(*id)));
+	oid_list_add(commits, id);
 }
 
 /* An account may have arrived before the directory that announces its format.  An unreadable one may have any. */
 static unsigned format_of_contents(struct objstore *s, const struct directory *d)
 {
 	unsigned format = d ? format_of_directory(d) : FORMAT_MAX;
+	struct oid_list commits = { 0 };
 	struct source source;
-	struct buf commits;
 
 	source_blocking(&source, s);
-	buf_init(&commits, SIZE_MAX);
 	objstore_each_ref(s, OBJSTORE_MAIL, add_commit, &commits);
-	for (size_t at = 0; at < commits.len && format < FORMAT_MAX; at += sizeof(struct oid)) {
+	for (size_t i = 0; i < commits.n && format < FORMAT_MAX; i++) {
 		struct home *h = NULL;
 		struct failure why;
 
-		if (home_load(&source, (const struct oid *)(commits.at + at), &h, &why) != FAIL_NONE)
+		if (home_load(&source, &commits.at[i], &h, &why) != FAIL_NONE)
 			format = FORMAT_MAX;
 		else if (home_format(h) > format)
 			format = home_format(h);
 		home_unref(&h);
 	}
-	buf_finish(&commits);
+	oid_list_finish(&commits);
 	return format;
 }
 

@@ -1,12 +1,12 @@
 #include "mailbox/url_keys.h"
 
 #include <assert.h>
-#include <endian.h>
 #include <openssl/crypto.h>
 #include <openssl/hmac.h>
 
 #include "lib/age/age.h"
 #include "mailbox/table.h"
+#include "objstore/octets.h"
 
 #include "lib/base/banned.h"
 
@@ -156,11 +156,10 @@ static void set_mac(struct url_token *token, const struct record *keys, struct v
 
 void url_token_put(const struct record *keys, const struct url_grant *grant, uint64_t clock, struct buf *out)
 {
-	const uint64_t big_endian = htobe64(clock);
 	struct url_token token = { .version = TOKEN_VERSION };
 
 	assert(url_keys_can_sign(keys));
-	memcpy(token.clock, &big_endian, sizeof(token.clock));
+	put_be64(token.clock, clock);
 	set_mac(&token, keys, record_value(keys, KEY_LINE), grant);
 	set_checksum(&token, grant->rump);
 	buf_hex(out, view_of(&token, sizeof(token)));
@@ -185,12 +184,10 @@ static bool parse_token(struct view rump, struct view hex, struct url_token *out
 bool url_token_read_clock(struct view rump, struct view token, uint64_t *clock)
 {
 	struct url_token parsed;
-	uint64_t big_endian;
 
 	if (!parse_token(rump, token, &parsed))
 		return false;
-	memcpy(&big_endian, parsed.clock, sizeof(big_endian));
-	*clock = be64toh(big_endian);
+	*clock = get_be64(parsed.clock);
 	return true;
 }
 

@@ -286,12 +286,8 @@ void ordering_build(struct view header, struct buf *out)
 	put_thread(references.n ? references.at[0] : id, subject, header, head + 28);
 	put_be32(head + REFERENCES_AT, references.n | (is_reply ? REPLY_BIT : 0));
 	buf_put(&octets, view_of(head, HEAD_LEN));
-	for (uint32_t i = 0; i < references.n; i++) {
-		uint8_t reference[ID_LEN];
-
-		put_be64(reference, references.at[i]);
-		buf_put(&octets, view_of(reference, ID_LEN));
-	}
+	for (uint32_t i = 0; i < references.n; i++)
+		buf_put_be64(&octets, references.at[i]);
 	build_texts(fields, subject, head, &octets);
 	assert(buf_fits(&octets));
 	memcpy(octets.at, head, HEAD_LEN);
