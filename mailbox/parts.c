@@ -28,8 +28,7 @@ static uint64_t smaller(uint64_t a, uint64_t b)
 	return a < b ? a : b;
 }
 
-/* Pieces. -----------------------------------------------------------------------------------------------------------
- */
+/* Pieces. ---------------------------------------------------------------------------------------------------------- */
 
 /* Translates the start of `text` into `out`, as tr(1) does, up to the first byte that is not in `from`. */
 static void translate(struct view text, const char *from, const char *to, char out[PIECE_SEPARATOR_MAX + 1])
@@ -168,8 +167,7 @@ static void piece_expand(const struct message_piece *p, struct view content, uin
 	}
 }
 
-/* Decoding. ---------------------------------------------------------------------------------------------------------
- */
+/* Decoding. -------------------------------------------------------------------------------------------------------- */
 
 static size_t count_digits(struct view text)
 {
@@ -262,8 +260,7 @@ static bool decode(struct view text, struct message_piece *p, struct buf *conten
 	return gives_back(p, buf_view(content), text);
 }
 
-/* Writing. ----------------------------------------------------------------------------------------------------------
- */
+/* Writing. --------------------------------------------------------------------------------------------------------- */
 
 /* Takes over `blob`. */
 static void add_blob(struct parts *parts, struct message_piece p, struct blob *blob)
@@ -416,8 +413,7 @@ void parts_add_to_change(const struct parts *p, struct change *c)
 	(void)change_add(c, OBJECT_TREE, buf_view(&p->tree));
 }
 
-/* Reading. ----------------------------------------------------------------------------------------------------------
- */
+/* Reading. --------------------------------------------------------------------------------------------------------- */
 
 /* Of the bytes of `out` from `start` on, keeps at most `len` from offset `at`. */
 static void keep_range(struct buf *out, size_t start, uint64_t at, uint64_t len)

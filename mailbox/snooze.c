@@ -119,8 +119,7 @@ const struct snooze *snoozes_find(const struct snoozes *s, const struct oid *mes
 	return low > 0 && compare_kinds(&s->at[low - 1], message, kind) == 0 ? &s->at[low - 1] : NULL;
 }
 
-/* Writing.  A record is never removed: a merge would drop the lines that another node has added to it. --------------
- */
+/* Writing. --------------------------------------------------------------------------------------------------------- */
 
 void snooze_edits_init(struct snooze_edits *e)
 {
@@ -128,6 +127,7 @@ void snooze_edits_init(struct snooze_edits *e)
 		buf_init(&e->of[i], SIZE_MAX);
 }
 
+/* A record is never removed: a merge would drop the lines that another node has added to it. */
 void snooze_edits_add(struct snooze_edits *e, char edit, const struct snooze *line)
 {
 	struct buf *edits = &e->of[line->message.at[0] >> 4], value;

@@ -1,8 +1,8 @@
 /* mailbox/mime/convert.c - a message is converted in three steps:
  *
  * 1. Binary content that has a bare CR or LF is encoded, so that step 2 cannot damage it.
- * 2. All line ends become CRLF.  This can reveal structure: the scanner sees no lines in a message that ends them in
- * CR.
+ * 2. All line ends become CRLF.  This can reveal structure: the scanner sees no lines in a message that ends them
+ *    in CR.
  * 3. Whatever is still illegal is encoded or folded.
  *
  * Steps 1 and 3 are one walk over the entities, in the order in which they stand.  Bytes that belong to no header and

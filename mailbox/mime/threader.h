@@ -6,8 +6,8 @@
  * (T3) Only an id that differs from the computed one is stored (thread_table.h), before the message is.
  * (T4) A message that a guest appends joins only a parent that the guest can read, or once could.  Otherwise its id
  *      would confirm a guessed Message-ID and subject of private mail.
- * (T5) A sealed account has no index on disk, and may have no open key when mail arrives.  So its replies are only
- * marked as deferred, and threader_settle decides for them before their ids are reported.
+ * (T5) A sealed account has no index on disk, and may have no open key when mail arrives.  So its replies are
+ *      only marked as deferred, and threader_settle decides for them before their ids are reported.
  *
  * Nothing is fetched from other nodes: a thin node knows its mail from outlines.  One thread at a time. */
 #ifndef MAILBOX_MIME_THREADER_H
