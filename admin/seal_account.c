@@ -104,7 +104,6 @@ enum fail seal_account_count(const struct seal_account *a, uint64_t *plain, uint
 	f = a->home ? seal_census_take(a->home, &source, &census, why) : FAIL_NONE;
 	*plain = census.plain;
 	*sealed = census.sealed;
-	seal_census_finish(&census);
 	return f;
 }
 

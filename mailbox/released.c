@@ -28,11 +28,9 @@ bool released_exists(struct objstore *s, struct view user)
 
 bool account_is_served(struct objstore *s, const struct directory *d, const struct node_id *me, struct view user)
 {
-	struct oid commit;
-
 	if (placement_role(d, me, user) != PLACEMENT_HOLDER || released_exists(s, user))
 		return false;
-	return account_head(s, user, &commit) || placement_begins_at(d, me, user);
+	return account_is_stored(s, user) || placement_begins_at(d, me, user);
 }
 
 bool account_is_elsewhere(struct objstore *s, const struct directory *d, const struct node_id *me, struct view user)

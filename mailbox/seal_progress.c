@@ -64,33 +64,16 @@ bool seal_form_is_stored(struct source *s, const struct message *m)
 	return has_all;
 }
 
-static size_t find_key(const struct seal_census *c, const struct seal_key_id *key)
-{
-	size_t i = 0;
-
-	while (i < c->n_keys && !seal_key_id_equal(&c->keys[i].id, key))
-		i++;
-	return i;
-}
-
 static enum fail count_form(void *census, const struct guid *mailbox, const struct message *m, struct failure *why)
 {
 	struct seal_census *c = census;
-	const size_t i = find_key(c, &m->key);
 
 	(void)mailbox;
 	(void)why;
-	if (!message_is_sealed(m)) {
+	if (message_is_sealed(m))
+		c->sealed++;
+	else
 		c->plain++;
-		return FAIL_NONE;
-	}
-	if (i < c->n_keys) {
-		c->keys[i].messages++;
-	} else {
-		c->keys = mem_grow(c->keys, c->n_keys + 1, sizeof(c->keys[0]));
-		c->keys[c->n_keys++] = (struct seal_census_key){ m->key, 1 };
-	}
-	c->sealed++;
 	return FAIL_NONE;
 }
 
@@ -101,22 +84,7 @@ enum fail seal_census_take(struct home *h, struct source *s, struct seal_census 
 
 	if (f == FAIL_NONE)
 		*out = c;
-	else
-		seal_census_finish(&c);
 	return f;
-}
-
-uint64_t seal_census_count(const struct seal_census *c, const struct seal_key_id *key)
-{
-	const size_t i = find_key(c, key);
-
-	return i < c->n_keys ? c->keys[i].messages : 0;
-}
-
-void seal_census_finish(struct seal_census *c)
-{
-	mem_free(c->keys);
-	*c = (struct seal_census){ 0 };
 }
 
 /* Erasure. --------------------------------------------------------------------------------------------------------- */

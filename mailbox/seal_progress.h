@@ -29,18 +29,10 @@ bool seal_form_is_stored(struct source *s, const struct message *m);
 /* The numbers of these messages by stored form.  Copies count separately. */
 struct seal_census {
 	uint64_t plain, sealed;
-	struct seal_census_key {
-		struct seal_key_id id;
-		uint64_t messages;
-	} * keys; /* that some message needs */
-	size_t n_keys;
 };
 
-/* Reads all trees of the account.  Fails as the source does; otherwise call seal_census_finish. */
+/* Reads all trees of the account.  Fails as the source does. */
 FAIL_CHECK enum fail seal_census_take(struct home *h, struct source *s, struct seal_census *out, struct failure *why);
-/* Returns the number of messages that are sealed to this key. */
-uint64_t seal_census_count(const struct seal_census *c, const struct seal_key_id *key);
-void seal_census_finish(struct seal_census *c);
 
 /* Erasure. --------------------------------------------------------------------------------------------------------- */
 

@@ -54,8 +54,6 @@ static void assert_census(struct merge_test *t, unsigned node, uint64_t plain, u
 	assert_int_equal(seal_census_take(t->nodes[node], &t->memory.source, &c, NULL), FAIL_NONE);
 	assert_int_equal(c.plain, plain);
 	assert_int_equal(c.sealed, sealed);
-	assert_int_equal(c.n_keys ? seal_census_count(&c, &c.keys[0].id) : 0, sealed);
-	seal_census_finish(&c);
 }
 
 /* Entries. --------------------------------------------------------------------------------------------------------- */
