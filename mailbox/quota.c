@@ -148,17 +148,15 @@ bool quota_is_used(const struct quota *limit, const struct quota *used, unsigned
 
 /* Changing. -------------------------------------------------------------------------------------------------------- */
 
-/* Returns `r` with one limit changed as the op says; consumes the reference. */
+/* Returns `r` with one limit changed as the op says; consumes the reference.  NULL, also as `r`: the record is full. */
 static struct record *with_limit(struct directory_apply *a, struct record *r, const char *key, struct view value)
 {
-	struct view was = record_value(r, key);
+	struct view was = r ? record_value(r, key) : VIEW_NONE;
 	struct record *next;
 
-	if (value.len == 0 || (was.len == 0 && view_equal(value, VIEW(DEFAULT))))
+	if (!r || value.len == 0 || (was.len == 0 && view_equal(value, VIEW(DEFAULT))))
 		return r;
 	next = view_equal(value, VIEW(DEFAULT)) ? record_without(r, key, was) : record_with(r, key, value, a->stamp);
-	if (!next)
-		return r; /* the record is full, which normal use never causes */
 	record_unref(&r);
 	buf_printf(&a->subject, " %s %.*s", key, VIEW_FMT(value));
 	return next;
@@ -191,6 +189,8 @@ static enum fail set_limits(struct directory_apply *a, const struct record *was,
 	next = with_limit(a, next, ROOM_POLICY_KEY, op->make_room);
 	next = with_limit(a, next, SEAL_DOMAIN_KEY, op->seal);
 	next = with_limit(a, next, HOLDERS_KEY, op->holders);
+	if (!next)
+		return fail_with(why, FAIL_REFUSED, "the record of %.*s is full", VIEW_FMT(a->name.whole));
 	directory_put(a->next, a->table, next);
 	return FAIL_NONE;
 }

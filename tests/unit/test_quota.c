@@ -1,6 +1,7 @@
 /* Quotas (mailbox/quota.h): which limit applies, the usage, and whether a message fits. */
 #include "box_help.h"
 
+#include "mailbox/directory_state.h"
 #include "mailbox/quota.h"
 
 #include "lib/base/banned.h"
@@ -66,6 +67,29 @@ static void a_user_has_a_limit_of_their_own_or_the_domains(void **state)
 			 FAIL_NOTFOUND);
 	assert_int_equal(change(t, &d, DIRECTORY_USER_SET, "ada", (struct limits){ "0", NULL }), FAIL_REFUSED);
 	assert_int_equal(change(t, &d, DIRECTORY_USER_SET, "ada", (struct limits){ NULL, "many" }), FAIL_REFUSED);
+	directory_unref(&d);
+}
+
+static void a_limit_that_does_not_fit_into_the_record_is_refused(void **state)
+{
+	struct box_test *t = *state;
+	struct directory *d = directory_empty();
+	struct record *user;
+	struct buf padding;
+
+	assert_int_equal(change(t, &d, DIRECTORY_DOMAIN_ADD, "example.org", (struct limits){ 0 }), FAIL_NONE);
+	assert_int_equal(change(t, &d, DIRECTORY_USER_ADD, "ada@example.org", (struct limits){ 0 }), FAIL_NONE);
+	user = directory_find(d, DIRECTORY_USERS, VIEW("ada@example.org"));
+	buf_init(&padding, SIZE_MAX);
+	while (user->text.len + sizeof("padding  1.0\n") + padding.len < RECORD_LEN_MAX)
+		buf_putc(&padding, 'x');
+	user = record_with(user, "padding", buf_view(&padding), (struct stamp){ 1, 0 });
+	assert_non_null(user);
+	directory_put(d, DIRECTORY_USERS, user);
+
+	assert_int_equal(change(t, &d, DIRECTORY_USER_SET, "ada", (struct limits){ "7000", "10" }), FAIL_REFUSED);
+	assert_string_equal(t->why.text, "the record of ada@example.org is full");
+	buf_finish(&padding);
 	directory_unref(&d);
 }
 
@@ -140,6 +164,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(a_user_has_a_limit_of_their_own_or_the_domains, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_limit_that_does_not_fit_into_the_record_is_refused, setup, teardown),
 		cmocka_unit_test_setup_teardown(what_is_used_is_what_the_mailboxes_hold, setup, teardown),
 		cmocka_unit_test(there_is_room_up_to_the_limit),
 		cmocka_unit_test(admitted_mail_counts_and_refused_mail_does_not),
