@@ -8,30 +8,6 @@ import sys
 import servers
 from build import ROOT
 
-CONF = """\
-dovecot_config_version = 2.4.0
-dovecot_storage_version = 2.4.0
-""" + servers.DOVECOT_COMMON + """\
-ssl_server_cert_file = {folder}/certificate.pem
-ssl_server_key_file = {folder}/key.pem
-auth_allow_cleartext = yes
-mail_driver = sdbox
-mail_home = {folder}/mail/%{{user | username}}
-mail_path = %{{home}}
-mail_uid = {uid}
-mail_gid = {gid}
-namespace inbox {{
-  inbox = yes
-}}
-passdb static {{
-  password = {password}
-}}
-userdb static {{
-  allow_all_users = yes
-}}
-default_client_limit = 4000
-{settings}"""
-
 VARIANTS = servers.DOVECOT_VARIANTS | {
     "shared-login": "mail_fsync = never\nservice imap-login {\n  restart_request_count = unlimited\n"
                     f"  process_min_avail = {os.cpu_count()}\n  vsz_limit = 1G\n}}\n",
@@ -69,7 +45,7 @@ def prepare(root: pathlib.Path) -> None:
 
 
 class Dovecot24(servers.Dovecot):
-    template = CONF
+    template = servers.DOVECOT_24_CONF
 
     def __init__(self, name: str, folder: pathlib.Path, variant: str, root: pathlib.Path) -> None:
         self.root = root

@@ -20,11 +20,12 @@ import usage
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests"))
 import node  # noqa: E402
+from support import dovecot  # noqa: E402
 from support.old_releases import FIRST_RELEASE, older_program  # noqa: E402
 
 DOMAIN = "bench.example"
 PASSWORD = "secret"
-DOVECOT = "/usr/sbin/dovecot"
+DOVECOT = dovecot.PROGRAM
 DOVEADM = "/usr/bin/doveadm"
 POSTFIX = "/usr/sbin/postfix"
 POSTFIX_SERVICES = pathlib.Path("/usr/share/postfix/master.cf.dist")
@@ -89,6 +90,27 @@ protocol imap {{
   mail_plugins = $mail_plugins zlib imap_zlib
 }}
 """
+
+DOVECOT_24_CONF = dovecot.VERSIONS_24 + DOVECOT_COMMON + """\
+ssl_server_cert_file = {folder}/certificate.pem
+ssl_server_key_file = {folder}/key.pem
+auth_allow_cleartext = yes
+mail_driver = sdbox
+mail_home = {folder}/mail/%{{user | username}}
+mail_path = %{{home}}
+mail_uid = {uid}
+mail_gid = {gid}
+namespace inbox {{
+  inbox = yes
+}}
+passdb static {{
+  password = {password}
+}}
+userdb static {{
+  allow_all_users = yes
+}}
+default_client_limit = 4000
+{settings}"""
 
 # Settings for single rows.
 DOVECOT_VARIANTS = {
@@ -185,7 +207,7 @@ class Server:
 class Dovecot(Server):
     """sdbox; `settings` are lines of configuration that only this one has."""
 
-    template = DOVECOT_CONF
+    template = DOVECOT_24_CONF if dovecot.is_24() else DOVECOT_CONF
     fill_row = "preload"  # by LMTP it would take many minutes
 
     def __init__(self, name, folder, settings=""):

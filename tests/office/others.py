@@ -14,6 +14,7 @@ import shutil
 import smtplib
 
 from nodes import until
+from support import dovecot
 
 DOMAIN = "example.org"  # ours
 NETWORK = "203.0.113"  # not a private range, whose mail would not be scored
@@ -74,14 +75,15 @@ POSTFIX = {
     "smtp_tls_security_level": "may",
     "minimal_backoff_time": "300s",
 }
-DOVECOT = f"""
+DOVECOT = dovecot.configuration(f"""
 protocols = imap
 listen = 0.0.0.0
 ssl = no
-disable_plaintext_auth = no
-mail_location = maildir:/srv/mail/%d/%n
 first_valid_uid = {UID}
 log_path = /var/log/dovecot.log
+""", v23=f"""
+disable_plaintext_auth = no
+mail_location = maildir:/srv/mail/%d/%n
 passdb {{
   driver = static
   args = password={PASSWORD}
@@ -90,7 +92,19 @@ userdb {{
   driver = static
   args = uid={UID} gid={UID} home=/srv/mail/%d/%n
 }}
-"""
+""", v24=f"""
+auth_allow_cleartext = yes
+mail_driver = maildir
+mail_home = /srv/mail/%{{user | domain}}/%{{user | username}}
+mail_path = %{{home}}
+mail_uid = {UID}
+mail_gid = {UID}
+passdb static {{
+  password = {PASSWORD}
+}}
+userdb static {{
+}}
+""")
 
 
 class Others:

@@ -14,22 +14,28 @@ import tempfile
 
 from case import ADA, PASSWORDS, NodeCase, message, odd_messages
 from node import Node
+from support import dovecot
 
 EX_USAGE = 64
 DOVECOT_IMAP = pathlib.Path("/usr/lib/dovecot/imap")
-DOVECOT_CONF = """\
+DOVECOT_CONF = dovecot.configuration("""\
 base_dir = {folder}/run
 state_dir = {folder}/run
 log_path = {folder}/log
-mail_location = maildir:{maildir}
 first_valid_uid = 1
 ssl = no
-mail_plugins = listescape
 namespace inbox {{
   inbox = yes
   separator = /
 }}
-"""
+""", v23="""\
+mail_location = maildir:{maildir}
+mail_plugins = listescape
+""", v24="""\
+mail_driver = maildir
+mail_path = {maildir}
+mailbox_list_storage_escape_char = "\\\\"
+""")
 ATTRIBUTES = rb"UID (\d+)", rb"FLAGS \((.*?)\)", rb'INTERNALDATE "(.*?)"'
 DATES = ["22-Nov-2026 10:00:00 +0000", "01-Feb-1999 23:59:59 +0000", "29-Feb-2024 00:00:00 +0000"]
 

@@ -16,6 +16,7 @@ import unittest
 from case import CLIENT_S, NodeCase, message, needs, run_client
 from node import Node
 from nodes import until
+from support import dovecot
 
 HASH = "$5$salt$Z53mUeBd1FD3BCXniQAKlosKR1TVX//XeOAsVuGMwG5"  # of "old"
 FILING = 'require ["fileinto", "mailbox"];\nfileinto :create "Filed";\n'
@@ -251,12 +252,13 @@ class Cpanel(HostCase):
         self.assertEqual(node.cli("sieve", "get", f"ada@{self.domain}").stdout, FILING)
 
 
-DOVECOT_23 = """
+REAL_DOVECOT = dovecot.configuration("""
 base_dir = {root}/run
 state_dir = {root}/state
 log_path = {root}/log
 protocols = none
 ssl = no
+""", v23="""
 mail_location = maildir:~/Maildir:LAYOUT=fs
 passdb {{
   driver = passwd-file
@@ -273,7 +275,43 @@ plugin {{
   sieve = file:{root}/sieve/%n;active={root}/sieve/%n.sieve
   sieve_before = {root}/spam.sieve
 }}
-"""
+""", v24="""
+mail_driver = maildir
+mail_path = ~/Maildir
+mailbox_list_layout = fs
+mail_uid = nobody
+mail_gid = nogroup
+mail_home = {root}/vmail/%{{user | domain | upper}}/%{{user | md5 | hexlify | substr(0, 2)}}/%{{user | username}}
+passdb passwd-file {{
+  default_password_scheme = SSHA256
+  passwd_file_path = {root}/users
+}}
+userdb passwd-file {{
+  passwd_file_path = {root}/users
+}}
+quota "User quota" {{
+  storage_size = 2M
+}}
+namespace inbox {{
+  inbox = yes
+  mailbox Trash {{
+    quota_storage_extra = 10M
+  }}
+}}
+sieve_script personal {{
+  path = {root}/sieve/%{{user | username}}
+  active_path = {root}/sieve/%{{user | username}}.sieve
+}}
+sieve_script spam {{
+  type = before
+  path = {root}/spam.sieve
+}}
+""")
+# Extra fields of a user with mboxes and a quota, and of one with mdbox.
+MBOX_FIELDS, MDBOX_FIELDS = (
+    ("userdb_mail_driver=mbox userdb_mail_path=~/mail userdb_mail_inbox_path=~/spool userdb_quota_storage_size=5242880B "
+     "userdb_quota_message_count=9", "userdb_mail_driver=mdbox userdb_mail_path=~/mdbox") if dovecot.is_24() else
+    ("userdb_mail=mbox:~/mail:INBOX=~/spool userdb_quota_rule=*:bytes=5242880B:messages=9", "userdb_mail=mdbox:~/mdbox"))
 DOVECOT_24 = """# 2.4.1: /etc/dovecot/dovecot.conf
 dovecot_config_version = 2.4.1
 mail_driver = maildir
@@ -303,7 +341,7 @@ SIMPLE = "mail_location = maildir:/srv/%n\npassdb {\n  args = /users\n  driver =
 class Dovecot(HostCase):
     def start_dovecot(self):
         """Returns the path of its configuration."""
-        conf = write(self.root / "dovecot.conf", DOVECOT_23.format(root=self.root))
+        conf = write(self.root / "dovecot.conf", REAL_DOVECOT.format(root=self.root))
         self.root.chmod(0o755)
         (self.root / "vmail").mkdir()
         shutil.chown(self.root / "vmail", "nobody", "nogroup")
@@ -320,8 +358,8 @@ class Dovecot(HostCase):
         salted, crypt = (run_client("doveadm", "-O", "pw", "-s", scheme, "-p", "old").decode().strip()
                          for scheme in ("SSHA256", "BLF-CRYPT"))
         write(self.root / "users", f"ada@{d}:{salted.removeprefix('{SSHA256}')}::::::\n"
-              f"bob@{d}:{crypt}::::::userdb_mail=mbox:~/mail:INBOX=~/spool userdb_quota_rule=*:bytes=5242880B:messages=9\n"
-              f"eve@{d}:{{PLAIN}}old::::::userdb_mail=mdbox:~/mdbox allow_nets=192.0.2.0/24\n").chmod(0o644)
+              f"bob@{d}:{crypt}::::::{MBOX_FIELDS}\n"
+              f"eve@{d}:{{PLAIN}}old::::::{MDBOX_FIELDS} allow_nets=192.0.2.0/24\n").chmod(0o644)
         write(self.root / "sieve/ada/main.sieve", FILING)
         (self.root / "sieve/ada.sieve").symlink_to("ada/main.sieve")
         conf = self.start_dovecot()

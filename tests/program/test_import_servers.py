@@ -15,10 +15,10 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "bench"))
 
 import servers
 from nodes import until
+from support import dovecot
 from support.old_servers import Courier, Cyrus
 
 MAILDIR = """
-mail_location = maildir:{folder}/mail/%n
 namespace inbox {{
   inbox = yes
   separator = .
@@ -27,12 +27,21 @@ namespace inbox {{
     special_use = \\Sent
   }}
 }}
+""" + ("""
+mail_driver = maildir
+passdb masters {{
+  driver = static
+  master = yes
+  static_password = all
+}}
+""" if dovecot.is_24() else """
+mail_location = maildir:{folder}/mail/%n
 passdb {{
   driver = static
   master = yes
   args = password=all
 }}
-"""
+""")
 MBSYNC = """\
 IMAPStore far
 Host 127.0.0.1

@@ -14,21 +14,34 @@ import tempfile
 
 from case import CLIENT_S
 from node import free_ports, release, wait_for_greeting
+from support import dovecot
 
 PASSWORD = "old secret"
 MASTER_PASSWORD = "master secret"
-DOVECOT = """
+DOVECOT = dovecot.configuration("""
 base_dir = {folder}/run
 state_dir = {folder}/dovecot-state
 log_path = {folder}/dovecot.log
 protocols = imap pop3 lmtp
 listen = 127.0.0.1
-ssl_cert = <{certificate}
-ssl_key = <{key}
 auth_failure_delay = 0
 login_trusted_networks = 127.0.0.0/8
 first_valid_uid = 1
 mail_fsync = never
+service anvil {{
+  chroot =
+  unix_listener anvil-auth-penalty {{
+    mode = 0
+  }}
+}}
+service lmtp {{
+  inet_listener lmtp {{
+    port = {lmtp}
+  }}
+}}
+""", v23="""
+ssl_cert = <{certificate}
+ssl_key = <{key}
 mail_location = maildir:~/Maildir
 passdb {{
   driver = passwd-file
@@ -43,18 +56,27 @@ userdb {{
   driver = static
   args = uid={uid} gid={gid} home={folder}/mail/%n
 }}
-service anvil {{
-  chroot =
-  unix_listener anvil-auth-penalty {{
-    mode = 0
+""", v24="""
+ssl_server_cert_file = {certificate}
+ssl_server_key_file = {key}
+mail_driver = maildir
+mail_path = ~/Maildir
+passdb masters {{
+  driver = passwd-file
+  master = yes
+  passwd_file_path = {folder}/masters
+}}
+passdb passwd-file {{
+  passwd_file_path = {folder}/users
+}}
+userdb static {{
+  fields {{
+    uid = {uid}
+    gid = {gid}
+    home = {folder}/mail/%{{user | username}}
   }}
 }}
-service lmtp {{
-  inet_listener lmtp {{
-    port = {lmtp}
-  }}
-}}
-"""
+""")
 LOGIN_SERVICE = """
 service {name}-login {{
   chroot =
@@ -111,7 +133,7 @@ anvil     unix  - - n - 1 anvil
 scache    unix  - - n - 1 scache
 postlog   unix-dgram n - n - 1 postlogd
 """
-PROGRAMS = "/usr/sbin/postfix", "/usr/sbin/dovecot", "/usr/lib/dovecot/pop3"
+PROGRAMS = "/usr/sbin/postfix", dovecot.PROGRAM, "/usr/lib/dovecot/pop3"
 PORTS = "smtp", "lmtp", "imap", "imaps", "pop3", "pop3s"
 
 
@@ -147,14 +169,14 @@ class OldHost:
                 tempfile.TemporaryDirectory(prefix="posthorn-old-host.", ignore_cleanup_errors=True)))
             self.folder.chmod(0o755)
             self.write_files()
-            dovecot = stack.enter_context(subprocess.Popen(["/usr/sbin/dovecot", "-F", "-c", self.folder / "dovecot.conf"]))
-            stack.callback(dovecot.terminate)
+            server = stack.enter_context(subprocess.Popen([dovecot.PROGRAM, "-F", "-c", self.folder / "dovecot.conf"]))
+            stack.callback(server.terminate)
             command = "/usr/sbin/postfix", "-c", self.folder / "conf"
             postfix = stack.enter_context(
                 subprocess.Popen([*command, "start-fg"], stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
             stack.callback(subprocess.run, [*command, "stop"], check=False)  # the process is a shell wrapper
             wait_for_greeting(self.port["smtp"], postfix)
-            wait_for_greeting(self.port["imap"], dovecot)
+            wait_for_greeting(self.port["imap"], server)
             self.stack = stack.pop_all()
         return self
 

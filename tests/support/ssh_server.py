@@ -12,7 +12,10 @@ import unittest
 
 from node import free_ports, release, wait_for_greeting
 
-UNPACKED = pathlib.Path(__file__).resolve().parents[2] / "build-old-servers" / "usr" / "sbin"  # .ci/unpack
+UNPACKED = pathlib.Path(__file__).resolve().parents[2] / "build-old-servers" / "usr"  # .ci/unpack
+LIBRARIES = {"LD_LIBRARY_PATH": ":".join(str(path) for path in UNPACKED.glob("lib/*-linux-*"))}
+# OpenSSH 9.8 and later consist of several programs.
+PARTS = {"SshdSessionPath": UNPACKED / "lib/openssh/sshd-session", "SshdAuthPath": UNPACKED / "lib/openssh/sshd-auth"}
 PASSWORD = "cold storage"
 CONFIGURATION = """
 ListenAddress 127.0.0.1
@@ -50,7 +53,7 @@ def known_leaks(folder):
 
 def patience(sshd):
     """Returns options that disable PerSourcePenalties (OpenSSH 9.8+), which blocks addresses that often fail to log in."""
-    said = subprocess.run([sshd, "-V"], capture_output=True, text=True, check=False).stderr
+    said = subprocess.run([sshd, "-V"], capture_output=True, text=True, check=False, env=LIBRARIES).stderr
     version = re.search(r"OpenSSH_(\d+)\.(\d+)", said)
     return ["-o", "PerSourcePenalties=no"] if version and tuple(map(int, version.groups())) >= (9, 8) else []
 
@@ -59,7 +62,7 @@ class SshServer:
     """`user` can log in with the key at `key`.  As root, PASSWORD works too, and `small` is a 1 MiB disk."""
 
     def __enter__(self):
-        program = shutil.which("sshd", path=f"{UNPACKED}:{os.environ['PATH']}:/usr/sbin")
+        program = shutil.which("sshd", path=f"{UNPACKED}/sbin:{os.environ['PATH']}:/usr/sbin")
         if not program or not shutil.which("ssh-keygen"):
             raise unittest.SkipTest("needs OpenSSH's sshd")
         with contextlib.ExitStack() as stack:
@@ -72,7 +75,8 @@ class SshServer:
             make_key(self.key)
             make_key(self.folder / "host")
             (self.folder / "sshd_config").write_text(CONFIGURATION.format(folder=self.folder, port=self.port))
-            self.words = [program, "-D", "-e", "-f", self.folder / "sshd_config", *patience(program)]
+            self.words = [program, "-D", "-e", "-f", self.folder / "sshd_config", *patience(program),
+                          *(f"-o{option}={path}" for option, path in PARTS.items() if path.exists())]
             self.user = getpass.getuser()
             if os.geteuid() == 0:
                 self.add_users()
@@ -96,7 +100,8 @@ class SshServer:
         self.words = ["unshare", "--mount", "sh", "-ec", AS_ROOT, "sh", self.folder, *self.words]
 
     def start(self):
-        self.process = subprocess.Popen(self.words, stdin=subprocess.DEVNULL, stdout=self.log, stderr=self.log)
+        self.process = subprocess.Popen(self.words, stdin=subprocess.DEVNULL, stdout=self.log, stderr=self.log,
+                                        env=os.environ | LIBRARIES)
         try:
             wait_for_greeting(self.port, self.process)
         except RuntimeError as error:
