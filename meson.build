@@ -1,5 +1,5 @@
 project('posthorn', 'c',
-  version: '0.2.0',
+  version: '1.0.0',
   license: 'ISC',
   meson_version: '>=1.0',
   default_options: ['c_std=c17', 'warning_level=2', 'buildtype=debugoptimized', 'b_pie=true', 'b_ndebug=false', 'b_lundef=false'])
