@@ -11,10 +11,10 @@ sys.path.insert(1, str(pathlib.Path(__file__).resolve().parent.parent / "crash")
 import kill9  # noqa: E402
 import kill_any  # noqa: E402
 from case import ADA, BOB, PASSWORDS, message  # noqa: E402
-from node import free_ports, program  # noqa: E402
+from node import NO_DNS, free_ports, program  # noqa: E402
 from nodes import Cluster, Member, until  # noqa: E402
 from support.clock_offset import Later  # noqa: E402
-from support.old_releases import FIRST_RELEASE, FORMAT_2, NEWEST_FORMAT, older_program  # noqa: E402
+from support.old_releases import FIRST_RELEASE, FORMAT_2, FORMAT_4, FORMAT_5, NEWEST_FORMAT, older_program  # noqa: E402
 from support.sending_node import EVE, Sender, letter  # noqa: E402
 from support.web_session import code_of  # noqa: E402
 from test_apart import Client  # noqa: E402
@@ -142,6 +142,19 @@ class Upgrade(unittest.TestCase):
         self.wait_for_the_newest_format(self.cluster.members)
         trial.work_beside(lambda: None)
         trial.check_stores()
+
+    def test_the_programs_of_the_frozen_formats_write_the_same_commits(self):
+        for commit, number in ((FORMAT_4, 4), (FORMAT_5, 5)):
+            make = functools.partial(Member, users=kill9.USERS, posthorn=older_program(commit), settings=NO_DNS)
+            with self.subTest(format=number), Cluster("north", "south", make=make) as self.cluster:
+                north, _ = self.cluster.members
+                seed = random.SystemRandom().randrange(1 << 32)
+                print(f"format {number}: seed {seed}")
+                trial = Update(self.cluster, seed)
+                self.addCleanup(trial.close)
+                trial.work_beside(functools.partial(self.update, north), changed=north)
+                self.assertIn(f"Mail is stored in format {number}", self.format_at(north))
+                self.cluster.check_refs()
 
     def check_directory(self, updated, servers):
         """Checks that a newly created user can log in and receive mail at all nodes."""

@@ -5,14 +5,17 @@ import imaplib
 import json
 import pathlib
 import re
+import shutil
 import sys
 import unicodedata
 import unittest
 
 TESTS = pathlib.Path(__file__).resolve().parent.parent
 sys.path.insert(1, str(TESTS / "clients"))
-from case import CLIENT_S, message  # noqa: E402
+from case import ADA, CLIENT_S, message  # noqa: E402
+from support.backups import Place, begin_from  # noqa: E402
 from support.old_releases import FIRST_RELEASE  # noqa: E402
+from support.s3_servers import Garage  # noqa: E402
 from support.snapshots import ArchivedCluster, told  # noqa: E402
 from test_scram import Exchange, authenticate  # noqa: E402
 
@@ -50,20 +53,44 @@ def edited(messages):
     return there
 
 
+def own_mailboxes(node, user):
+    return {name: mailbox for name, mailbox in node.mailboxes(user).items() if not name.startswith('"Other Users/')}
+
+
+def archives(name):
+    """Returns (directory, expected.json, users) of each release's archive of that name."""
+    found = []
+    for file in sorted((TESTS / "released").glob(f"*/{name}/expected.json")):
+        expected = json.loads(file.read_text())
+        found.append((file.parent, expected, {user: seen["password"] for user, seen in expected["users"].items()}))
+    assert found, name
+    return found
+
+
+def without_new_fields(now, then):
+    """Returns a JSON value without the fields that the earlier one lacks."""
+    if isinstance(now, dict) and isinstance(then, dict):
+        return {key: without_new_fields(value, then[key]) for key, value in now.items() if key in then}
+    if isinstance(now, list) and isinstance(then, list) and len(now) == len(then):
+        return list(map(without_new_fields, now, then))
+    return now
+
+
 class Released(unittest.TestCase):
-    def try_all(self, name):
-        """Runs on each release's archive of that name."""
-        files = sorted((TESTS / "released").glob(f"*/{name}/expected.json"))
-        self.assertTrue(files)
-        for file in files:
-            expected = json.loads(file.read_text())
-            users = {user: seen["password"] for user, seen in expected["users"].items()}
-            with self.subTest(file.parent.parent.name), ArchivedCluster(file.parent, users) as cluster:
+    def try_all(self, name, s3=None):
+        for folder, expected, users in archives(name):
+            with self.subTest(folder.parent.name), ArchivedCluster(folder, users, s3) as cluster:
                 for node in cluster.members:
                     self.check_shown(node, expected)
                     self.assertEqual(node.cli("fsck").stdout, "no damage found\n")
+                self.check_commands(cluster.members[0], expected)
                 self.go_on(cluster)
                 self.check_aliases(cluster.members[0], expected["directory"]["alias"])
+
+    def check_commands(self, node, expected):
+        for words, then in expected.get("commands", ()):
+            now = node.cli(*words).stdout
+            self.assertEqual(without_new_fields(json.loads(now), then) if "--json" in words else now, then)
 
     def check_shown(self, node, expected):
         shown = told(node)
@@ -84,7 +111,7 @@ class Released(unittest.TestCase):
     def go_on(self, cluster):
         """Changes every mailbox, at one node or another, and restarts all nodes."""
         nodes = cluster.members
-        before = {user: nodes[0].mailboxes(user) for user in nodes[0].users}
+        before = {user: own_mailboxes(nodes[0], user) for user in nodes[0].users}
         for user, mailboxes in before.items():
             for i, (mailbox, (_, messages)) in enumerate(mailboxes.items()):
                 edit(nodes[i % len(nodes)], user, mailbox, list(messages))
@@ -96,7 +123,7 @@ class Released(unittest.TestCase):
             cluster.wait_for_link(nodes[0], node)
         cluster.settle(before)
         for user, mailboxes in before.items():
-            after = nodes[0].mailboxes(user)
+            after = own_mailboxes(nodes[0], user)
             self.assertEqual(list(after), list(mailboxes))
             for mailbox, was in mailboxes.items():
                 with self.subTest(user=user, mailbox=mailbox):
@@ -131,3 +158,36 @@ class Released(unittest.TestCase):
 
     def test_a_node_that_was_killed(self):
         self.try_all("killed")
+
+    def test_messages_in_parts_and_sharded_lists(self):
+        self.try_all("parts")
+
+    def test_sealed_placed_and_renamed_users(self):
+        self.try_all("placed")
+
+    def test_a_node_with_a_bucket(self):
+        with Garage() as server:
+            self.try_all("cold", server)
+
+    def test_a_thin_laptop_with_offline_changes(self):
+        for folder, expected, users in archives("thin"):
+            with self.subTest(folder.parent.name), ArchivedCluster(folder, users) as cluster:
+                mailboxes = expected["users"][ADA]["mailboxes"]
+                cluster.settle(messages=sum(len(mailbox["messages"]) for mailbox in mailboxes.values()))
+                self.check_shown(cluster.members[-1], expected)
+                for node in cluster.members:
+                    self.assertIn("no damage found\n", node.cli("fsck").stdout)
+
+    def test_backups(self):
+        for folder, expected, users in archives("parts") + archives("placed"):
+            with self.subTest(str(folder.relative_to(TESTS))):
+                place = Place(self)
+                for file in (folder / "backup").iterdir():
+                    shutil.copyfile(file, place.folder / file.name)
+                node, _ = begin_from(self, str(place.folder), expected["backup_key"])
+                node.users = users
+                shown = told(node)
+                self.assertEqual(shown["directory"], expected["directory"])
+                for user, then in expected["users"].items():
+                    self.assertEqual(*({name: mailbox["messages"] for name, mailbox in seen["mailboxes"].items()}
+                                       for seen in (shown["users"][user], then)))

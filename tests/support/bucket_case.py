@@ -113,8 +113,7 @@ class BucketCase(unittest.TestCase):
         self.assertTrue(found == sent, f"{len(found)} messages, not these {len(sent)}")
 
     def files(self):
-        listing = self.server.request("GET", f"{BUCKET}?list-type=2&prefix={self.prefix}")
-        return [f"{BUCKET}/{name}" for name in re.findall(r"<Key>(.*?)</Key>", listing)]
+        return [f"{BUCKET}/{name}" for name in self.server.names(self.prefix)]
 
     def download(self, name):
         path = self.server.folder / "download"

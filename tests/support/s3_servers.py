@@ -65,6 +65,10 @@ class Server:
                               capture_output=True, text=True, check=False)
         return done.stdout if done.returncode == 0 else None
 
+    def names(self, prefix):
+        """Returns the names of the first 1,000 files in BUCKET with that prefix."""
+        return re.findall(r"<Key>(.*?)</Key>", self.request("GET", f"{BUCKET}?list-type=2&prefix={prefix}"))
+
     def has_bucket(self):
         """Creates the bucket, if the server is up."""
         return self.request("PUT", BUCKET) is not None

@@ -11,8 +11,11 @@ import pathlib
 import subprocess
 
 from nodes import Cluster, Member
+from support.s3_servers import BUCKET
+from support.thin_case import NO_BODIES
 
 SUFFIX = ".tar.xz"
+BUCKET_PREFIX = "bucket"  # also the directory, beside the archives, with the files of the bucket
 
 
 def pack(node, folder):
@@ -25,25 +28,35 @@ def pack(node, folder):
 
 
 class ArchivedMember(Member):
-    """As root, tar gives the directory to the user nobody, which the node runs as; otherwise to the current user."""
+    """As root, tar gives the directory to the user nobody, which the node runs as; otherwise to the current user.
+    A node named "laptop" is thin.  `s3`: the server that gets the files of the node's bucket."""
 
-    def __init__(self, archive, **more):
-        super().__init__(archive.name.removesuffix(SUFFIX), **more)
-        self.archive = archive
+    def __init__(self, archive, s3=None, **more):
+        name = archive.name.removesuffix(SUFFIX)
+        super().__init__(name, settings=NO_BODIES if name == "laptop" else "", **more)
+        self.archive, self.s3 = archive, s3
 
     def init(self):
         self.write_conf()
         subprocess.run(["tar", "--extract", "--file", self.archive, "--directory", self.folder], check=True)
+        if self.s3:
+            self.restore_bucket()
+
+    def restore_bucket(self):
+        for file in (self.archive.parent / BUCKET_PREFIX).glob("*/*"):
+            self.s3.request("PUT", f"{BUCKET}/{file.relative_to(self.archive.parent)}", "--upload-file", file)
+        settings = self.data / "bucket"
+        settings.write_text(json.dumps(json.loads(settings.read_text()) | {"endpoint": self.s3.endpoint}))
 
     def add_users(self):
         """The users are already in the archive."""
 
 
 class ArchivedCluster(Cluster):
-    def __init__(self, folder, users):
+    def __init__(self, folder, users, s3=None):
         """`users`: {user: password}, as for any node."""
         archives = sorted(pathlib.Path(folder).glob(f"*{SUFFIX}"))
-        super().__init__(*archives, make=lambda archive: ArchivedMember(archive, users=users))
+        super().__init__(*archives, make=lambda archive: ArchivedMember(archive, s3, users=users))
 
     def found(self):
         """Gives each node its peers' current addresses before any starts, so that none connects to the archived ports."""
