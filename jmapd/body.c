@@ -2,6 +2,7 @@
 
 #include "jmapd/header_forms.h"
 #include "jmapd/method.h"
+#include "mailbox/mime/field.h"
 #include "mailbox/mime/html.h"
 #include "mailbox/mime/structure.h"
 #include "mailbox/mime/text.h"
@@ -125,22 +126,31 @@ static json_t *put_disposition(struct piece *p)
 	return put_small(p->disposition.type);
 }
 
-static json_t *put_without_brackets(struct view value)
+/* Content-ID or Content-Location.  Senders fold a long one, and some write it as encoded words. */
+static json_t *put_reference(struct piece *p, struct view folded)
 {
-	value = view_trim(value);
+	struct buf line;
+	struct view value;
+	json_t *j;
+
+	buf_init(&line, SIZE_MAX);
+	field_unfold(folded, &line);
+	value = buf_view(&line);
 	if (value.len >= 2 && value.at[0] == '<' && value.at[value.len - 1] == '>')
 		value = view_sub(value, 1, value.len - 2);
-	return value.len ? json_of_text(value) : json_null();
+	j = value.len ? put_decoded(p, value, false) : json_null();
+	buf_finish(&line);
+	return j;
 }
 
 static json_t *put_cid(struct piece *p)
 {
-	return put_without_brackets(p->entity->kept[KEPT_ID]);
+	return put_reference(p, p->entity->kept[KEPT_ID]);
 }
 
 static json_t *put_location(struct piece *p)
 {
-	return put_without_brackets(p->entity->kept[KEPT_LOCATION]);
+	return put_reference(p, p->entity->kept[KEPT_LOCATION]);
 }
 
 static json_t *put_language(struct piece *p)

@@ -97,6 +97,14 @@ class Jmap(unittest.TestCase):
                          b"Hello.\r\n")
         self.assertIn(b"Subject: first\r\n", self.client.fetch(f"/jmap/download/{self.client.account}/{one['id']}/mail"))
 
+    def test_a_content_id_is_unfolded_and_decoded(self):
+        parts = "".join(f"--b\r\nContent-Type: image/gif\r\nContent-ID:{value}\r\n\r\nGIF\r\n"
+                        for value in ("\r\n <a@example.net> ", " <=?us-ascii?Q?b@exam?=\r\n =?us-ascii?Q?ple.net?=>"))
+        self.node.deliver(f"Subject: images\r\nContent-Type: multipart/mixed; boundary=b\r\n\r\n{parts}--b--\r\n".encode())
+        ids = self.client.call("Email/query", filter={"subject": "images"})["ids"]
+        mail, = self.client.call("Email/get", ids=ids, properties=["bodyStructure"])["list"]
+        self.assertEqual([part["cid"] for part in mail["bodyStructure"]["subParts"]], ["a@example.net", "b@example.net"])
+
     def test_marks_and_moves_are_those_of_imap(self):
         first = self.find("first")
         state = self.client.call("Email/get", ids=[])["state"]
