@@ -47,6 +47,9 @@ class Logic(unittest.TestCase):
             "(see https://example.net/a_(b)).": ["https://example.net/a_(b)"],
             "<http://example.net/?to=a@b.example>, www.example.net!": ["http://example.net/?to=a@b.example",
                                                                        "http://www.example.net"],
+            "[https://example.net/a](https://example.net/b)": ["https://example.net/a", "https://example.net/b"],
+            "[https://example.net/?a[]=1&b[c]].": ["https://example.net/?a[]=1&b[c]"],
+            "（https://example.net/東京）です。https://example.net/a、次": ["https://example.net/東京", "https://example.net/a"],
             "Ask ben+x@example.net.": ["mailto:ben+x@example.net"], "javascript:alert(1) a@b": []})
 
     def test_search_terms(self):

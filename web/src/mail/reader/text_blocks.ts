@@ -99,17 +99,19 @@ export interface Link {
   href: string;
 }
 
-const LINK = /\b(?:https?:\/\/|www\.)[^\s<>"]+|(?<![\w.+-])[\w.+-]{1,64}@[a-z\d-]{1,63}(?:\.[a-z\d-]{1,63}){1,8}/gi;
+/* A URL also ends at the "](" of a Markdown link, and at CJK punctuation, which no space follows. */
+const LINK =
+  /\b(?:https?:\/\/|www\.)(?:(?!\]\()[^\s<>"、。，；！？（）「」『』【】])+|(?<![\w.+-])[\w.+-]{1,64}@[a-z\d-]{1,63}(?:\.[a-z\d-]{1,63}){1,8}/gi;
 const TRAILING_MAX = 8; // punctuation marks after a URL
 
 /* Removes the punctuation of the sentence, but not the ")" of "https://example.org/Horn_(instrument)". */
 function withoutPunctuation(url: string): string {
-  const count = (text: string, letter: string): number => text.split(letter).length;
   let rest = url;
+  const isUnmatched = (open: string, close: string): boolean =>
+    rest.endsWith(close) && rest.split(close).length > rest.split(open).length;
 
   for (let i = 0; i < TRAILING_MAX; i++) {
-    if (/[.,;:!?'\]}*»”’]/.test(rest.slice(-1)) || (rest.endsWith(')') && count(rest, ')') > count(rest, '(')))
-      rest = rest.slice(0, -1);
+    if (/[.,;:!?'}*»”’]/.test(rest.slice(-1)) || isUnmatched('(', ')') || isUnmatched('[', ']')) rest = rest.slice(0, -1);
   }
   return rest;
 }
