@@ -1,12 +1,16 @@
 """HTTP with curl and Python's http.client, by HTTP/1.1 and HTTP/2, directly and through nginx: who sees what."""
 
+import contextlib
 import http.client
+import json
+import pathlib
+import re
 import smtplib
 import ssl
 import subprocess
 import unittest
 
-from case import CLIENT_S, NodeCase, message, needs, run_client, running
+from case import ADA, CLIENT_S, PASSWORDS, NodeCase, message, needs, run_client, running
 from node import free_ports
 from nodes import until
 
@@ -16,6 +20,7 @@ import sys
 from prometheus_client.parser import text_string_to_metric_families
 print(sum(len(family.samples) for family in text_string_to_metric_families(sys.stdin.read())))
 """
+MANUAL = (pathlib.Path(__file__).resolve().parents[2] / "docs" / "install.md").read_text()
 NGINX = """
 daemon off;
 master_process off;
@@ -31,12 +36,7 @@ http {{
     scgi_temp_path {folder}/scgi;
     server {{
         listen 127.0.0.1:{port};
-        location / {{
-            proxy_pass http://127.0.0.1:{target};
-            proxy_set_header Host $host;
-            proxy_set_header X-Forwarded-For "{seen}";
-            proxy_set_header X-Forwarded-Proto {proto};
-        }}
+        {location}
     }}
 }}
 """
@@ -142,13 +142,29 @@ class Http(NodeCase):
         samples = run_client(PYTHON, "-c", PARSE, given=text.encode())
         self.assertEqual(int(samples), len(self.metrics()))
 
+    @contextlib.contextmanager
+    def nginx(self, seen, proto):
+        """Runs nginx as the manual configures it, for a client with that address and scheme; yields its port."""
+        port, = free_ports(1)
+        location = re.search(r"location / \{.*?\}", MANUAL, re.DOTALL)[0].replace("8080", str(self.node.port["http"]))
+        location = location.replace("$proxy_add_x_forwarded_for", seen).replace("$scheme", proto)
+        conf = self.node.folder / "nginx.conf"
+        conf.write_text(NGINX.format(folder=self.node.folder, port=port, location=location))
+        with running("nginx", "-c", conf, "-p", self.node.folder, stderr=subprocess.DEVNULL):
+            until("nginx passes requests on", lambda: answers(port, "/health") == 200)
+            yield port
+
     @needs("nginx")
     def test_behind_nginx(self):
         for seen, proto, status in ("$remote_addr", "http", 200), ("192.0.2.7", "https", 403), ("192.0.2.7", "http", 403):
-            port, = free_ports(1)
-            conf = self.node.folder / "nginx.conf"
-            conf.write_text(NGINX.format(folder=self.node.folder, port=port, target=self.node.port["http"], seen=seen,
-                                         proto=proto))
-            with running("nginx", "-c", conf, "-p", self.node.folder, stderr=subprocess.DEVNULL):
-                until("nginx passes requests on", lambda port=port: answers(port, "/health") == 200)
+            with self.nginx(seen, proto) as port:
                 self.assertEqual(answers(port, "/metrics"), status)
+
+    @needs("nginx")
+    def test_a_large_attachment_passes_nginx(self):
+        curl = "curl", "--silent", "--show-error", "--fail", "--user", f"{ADA}:{PASSWORDS[ADA]}"
+        with self.nginx("192.0.2.7", "https") as port:
+            account, = json.loads(run_client(*curl, f"http://127.0.0.1:{port}/.well-known/jmap"))["accounts"]
+            upload = f"http://127.0.0.1:{port}/jmap/upload/{account}/"
+            said = run_client(*curl, "--data-binary", "@-", upload, given=bytes(2 << 20))
+        self.assertEqual(json.loads(said)["size"], 2 << 20)
