@@ -183,13 +183,14 @@ static void note_unread(struct bringing *b, struct view folder)
 
 static void note_locked(struct bringing *b, struct view folder)
 {
-	char text[120];
+	char text[160];
 
 	if (b->locked == 0)
 		return;
 	(void)snprintf(text, sizeof(text), "%zu message%s sealed%s", b->locked, b->locked == 1 ? " is" : "s are",
 		       b->message_id.len > 0 ? ", so --message-id cannot be matched; restore the whole folder"
-					     : " to a key that the account no longer has");
+					     : " to a key that the account no longer has; "
+					       "use init --from on another host, and export the mail there");
 	note_lacking(b, &folder, text);
 	b->locked = 0;
 }

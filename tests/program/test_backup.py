@@ -18,6 +18,7 @@ from nodes import Cluster, Member, until
 from support.backups import Place, begin_from, follow, git, known, subjects, time_of, without_posthorn
 from support.clock_offset import Later
 from support.plaintext import node_files
+from support.sealing import seal
 
 BOB = "bob@example.org"
 DAY_S = 86400
@@ -370,6 +371,25 @@ class Damaged(unittest.TestCase):
         self.assertIn("some mail was not restored", done.stderr)
         self.assertEqual(list(new.names(ADA, "Back/Archive").values()), ["Archive", "Archive"])
         self.assertEqual(list(new.names(BOB, "Back/INBOX").values()), ["for bob"])
+
+
+class RemovedAndSealed(unittest.TestCase):
+    def test_the_mail_comes_back_by_an_export_from_the_backup(self):
+        place = Place(self)
+        [north] = self.enterContext(Cluster("north")).members
+        recovery_key = seal(north)
+        north.deliver(message("sealed"))
+        place.begin(north)
+        north.cli("backup", "run")
+        north.cli("user", "remove", "--with-mail", ADA)
+        north.cli("user", "add", ADA, "--password-stdin", given=north.users[ADA])
+        done = north.cli("backup", "restore", ADA, "--key-stdin", given=place.key, check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stderr, "1 message is sealed to a key .* init --from")
+        other, _ = begin_from(self, str(place.folder), place.key)
+        other.cli("export", "maildir", ADA, str(place.path / "ada"), "--password-stdin", given=recovery_key)
+        north.cli("import", "maildir", str(place.path / "ada"), "--user", ADA)
+        self.assertEqual(list(north.names().values()), ["sealed"])
 
 
 class Hourly(unittest.TestCase):
