@@ -211,8 +211,11 @@ static enum fail explain_transfer(const struct s3_client *c, CURLcode code, stru
 {
 	enum fail class = transfer_failure(&c->transfer, code, c->endpoint, why);
 
+	if (code == CURLE_PEER_FAILED_VERIFICATION)
+		return fail_with(why, class, "%s: %s: check the endpoint; add a private CA with update-ca-certificates",
+				 c->endpoint, c->transfer.words);
 	if (code == CURLE_COULDNT_RESOLVE_HOST || code == CURLE_COULDNT_CONNECT || code == CURLE_SSL_CONNECT_ERROR ||
-	    code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_PEER_FAILED_VERIFICATION)
+	    code == CURLE_UNSUPPORTED_PROTOCOL)
 		return fail_with(why, class, "%s: %s: check region and endpoint", c->endpoint, c->transfer.words);
 	return class;
 }
@@ -258,8 +261,9 @@ static enum fail explain_head(struct s3_client *c, struct s3_attempt *a, struct 
 	*a = (struct s3_attempt){ .request = a->request, .method = "GET", .range = "0-0" };
 	result = exchange(c, a, why);
 	if (result == FAIL_NONE)
-		return fail_with(why, FAIL_LATER, "%s%s answers %ld to HEAD, but not to GET", c->endpoint, c->path,
-				 status);
+		return fail_with(why, FAIL_LATER,
+				 "%s%s answers %ld to HEAD, but not to GET: if a proxy is in front, turn off its cache",
+				 c->endpoint, c->path, status);
 	return result;
 }
 

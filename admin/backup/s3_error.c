@@ -42,6 +42,8 @@ static const char *const region_codes[] = { "AuthorizationHeaderMalformed", "Ill
 					    "InvalidRegion", "PermanentRedirect", NULL };
 static const char *const token_codes[] = { "ExpiredToken", "InvalidToken", "InvalidTokenId", "TokenRefreshRequired",
 					   NULL };
+/* Of Alibaba OSS and Tencent COS, which want the bucket in the host name. */
+static const char *const path_style_codes[] = { "SecondLevelDomainForbidden", "PathStyleDomainForbidden", NULL };
 static const char *const full_words[] = { "quota", "storagefull", NULL };
 /* Providers have no common error code for a file under retention. */
 static const char *const retention_words[] = { "objectlock", "object lock", "retention", "worm",
@@ -104,6 +106,12 @@ static void put_hint(const struct s3_client *c, const struct s3_request *r, stru
 		buf_puts(hint, "create the bucket first, or check its name, region and endpoint");
 	else if (is_one_of(code, token_codes))
 		buf_puts(hint, "the session token has expired or is wrong; set a new token: posthorn backup password");
+	else if (view_equal(code, VIEW("InvalidObjectState")))
+		buf_puts(hint, "restore the files from their archive storage class, and remove the lifecycle rule");
+	else if (is_one_of(code, path_style_codes))
+		buf_puts(hint, "Posthorn sends only path-style requests; use a provider that accepts them");
+	else if (r->status == 413)
+		buf_puts(hint, "the server, or a proxy in front of it, must allow requests of 64 MiB");
 	else if (hint_region(c, r, hint) || hint_clock(r, hint))
 		return;
 	else if (view_equal(code, VIEW("InvalidAccessKeyId")) && !c->token)

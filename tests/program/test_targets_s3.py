@@ -9,6 +9,7 @@ import time
 
 from case import message
 from nodes import Cluster
+from support.ca import Authority
 from support.s3_servers import BUCKET, FaultyS3, Response, document, error
 from support.targets import MIB, TargetCase
 
@@ -154,11 +155,26 @@ class WrongSettings(BucketCase):
                 (error(403, "RequestTimeTooSkewed"), "set the clock"),
                 (error(403, "AccessDenied", Date=an_hour_ago), r"clock of this node, which is 6\d min ahead"),
                 (error(400, "ExpiredToken"), "session token has expired"),
+                (Response(413, "<html>Request Entity Too Large"), "allow requests of 64 MiB"),
+                (error(403, "InvalidObjectState"), "archive storage class"),
+                (error(403, "SecondLevelDomainForbidden"), "only path-style"),
                 (Response(405, "<html>Method Not Allowed"), "check --endpoint")):
             self.always(response)
             for call in (["begin"], ["get", "a"], ["put", "a"], ["remove", "a"]):
                 with self.subTest(words=words, call=call):
                     self.fails(f"^refused: .*{words}", *call)
+
+    def test_a_proxy_that_turns_head_into_get_is_named(self):
+        self.server.files[AT + "a"] = b"12"
+        self.server.fault = lambda method, *_: error(403, "SignatureDoesNotMatch") if method == "HEAD" else None
+        self.fails("^later: .*turn off its cache", "get", "a")
+
+    def test_an_unknown_ca_is_named(self):
+        tls = Authority(self.folder).tls("localhost")
+        server = FaultyS3()
+        server.server.socket = tls.wrap_socket(server.server.socket, server_side=True)
+        with server:
+            self.fails("^refused: .*update-ca-certificates", "begin", endpoint=f"https://localhost:{server.server.server_port}")
 
     def test_an_endpoint_that_is_something_else(self):
         for response in (Response(body="<!DOCTYPE html><html><meta charset=utf-8>Console"), Response(404, "page not found"),
