@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.4GYDSXWZ.js";import"./chunk.U5UMLLCF.js";import"./chunk.7M6HPQXH.js";import"./chunk.CCAP35CB.js";import"./chunk.IOIPKSVN.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.XUFUAKH2.js";import"./chunk.3LLKL4PU.js";import"./chunk.AUFIY4QC.js";import"./chunk.IT64VIPN.js";import"./chunk.U5UMLLCF.js";import"./chunk.7M6HPQXH.js";import"./chunk.CCAP35CB.js";import"./chunk.IOIPKSVN.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.2X3CD6MS.js";import"./chunk.RT3UU274.js";import"./chunk.CVKWCZ6B.js";import"./chunk.AUFIY4QC.js";import"./chunk.IT64VIPN.js";import"./chunk.U5UMLLCF.js";import"./chunk.7M6HPQXH.js";import"./chunk.CCAP35CB.js";import"./chunk.IOIPKSVN.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
