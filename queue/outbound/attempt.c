@@ -271,6 +271,8 @@ static struct queue_recipient state_after(const struct trying *t, unsigned k)
 	/* In neither case has the remote server asked for a delay. */
 	if (next.state == QUEUE_PENDING && (route_try_needs_next_transaction(&t->mail, r) || attempt_is_ending(t->env)))
 		next.at = clock_unix_s(host->clock);
+	if (next.state == QUEUE_PENDING && t->entry.retried != t->way.retried_s) /* `queue retry` during the attempt */
+		next.at = clock_unix_s(host->clock);
 	return next;
 }
 
@@ -588,7 +590,6 @@ static enum fail send_mail(struct trying *t, struct failure *why)
 	t->way.is_forged = t->entry.passed.forged;
 	t->way.report = t->entry.report;
 	t->way.is_junk = t->entry.passed.junk;
-	t->way.retried_s = t->entry.retried;
 	if (spool_has_entry(t->user, &t->entry))
 		local_send_spooled(&t->way, &t->entry, t->states->tries);
 	else if (t->is_inside)
@@ -634,6 +635,7 @@ static enum fail begin(struct trying *t, struct failure *why)
 	f = read_entry(t, choose_recipients, why);
 	if (f == FAIL_NONE)
 		make_mail(t);
+	t->way.retried_s = t->entry.retried;
 	return f;
 }
 

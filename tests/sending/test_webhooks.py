@@ -160,6 +160,17 @@ class Mail(OneNode):
         self.node.cli("queue", "drop", deferred(self.node, "retry@example.org")["id"])
         until("nothing waits", lambda: not ask(self.node, "queue", "list", "retry@example.org"))
 
+    def test_a_retry_during_a_post_is_not_lost_when_the_post_fails(self):
+        hook = self.alias("retried@example.org")
+        hook.status = 503
+        hook.may_answer.clear()
+        bring(self.node, letter("retried"), "retried@example.org")
+        hook.wait_for(1)
+        hook.status = 204
+        self.node.cli("queue", "retry", ask(self.node, "queue", "list", "retried@example.org")[0]["id"])
+        hook.may_answer.set()
+        hook.wait_for(2)
+
     def test_a_permanent_failure_returns_the_mail_and_names_only_the_alias(self):
         hook = self.alias("gone@example.org")
         hook.status = 410
