@@ -11,7 +11,7 @@
 
 #define SENT     VIEW("sent")
 #define RETRY_MS INT64_C(3600000)
-#define RETRY_S  (23 * 3600) /* from the end of the day; the queue remembers what was sent for 24 hours */
+#define RETRY_S  (23 * 3600) /* from the end of the day */
 
 /* This node among the full nodes. */
 struct report_turn {

@@ -10,7 +10,7 @@
 FAIL_CHECK enum fail reports_find_submitter(struct node *n, struct arena *arena, struct view *out, struct failure *why);
 
 /* Queues or posts each report, until *stop is set.  What an earlier call has sent, on any node, is not sent again
- * within a day.  FAIL_LATER: a recipient's DNS or web server failed.  Any other failure is this node's. */
+ * within a week.  FAIL_LATER: a recipient's DNS or web server failed.  Any other failure is this node's. */
 FAIL_CHECK enum fail reports_send(struct node *n, const struct report_counts *c, struct view submitter,
 				  const atomic_bool *stop, struct failure *why);
 

@@ -12,7 +12,8 @@
 
 #include "lib/base/banned.h"
 
-#define REMEMBERED_S 86400
+#define REMEMBERED_S        86400
+#define REPORT_REMEMBERED_S (7 * 86400) /* outlasts every repetition of its round, even after downtime */
 
 /* One notice while it is being sent. */
 struct notifying {
@@ -79,7 +80,7 @@ static enum fail enqueue(const struct notifying *t, enum queue_state state, stru
 				 .filed = true,
 				 .no_copy = true,
 				 .report = n->report,
-				 .until = now + REMEMBERED_S,
+				 .until = now + (n->report ? REPORT_REMEMBERED_S : REMEMBERED_S),
 				 .to = &to,
 				 .n = 1 };
 

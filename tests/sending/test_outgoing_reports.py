@@ -17,7 +17,7 @@ from nodes import Cluster, until
 from support.aggregate_reports import DAY, dkim
 from support.arc import seal, sealer_zone
 from support.clock_offset import Later
-from support.internet import Outside
+from support.internet import Outside, Web
 from support.relay import Relay
 from support.sending_node import Sender, letter
 
@@ -138,6 +138,22 @@ class Outgoing(Case):
         until("nothing is queued", lambda: north.queued() == south.queued() == [])
         self.assertEqual(sorted(to[0] for sender, to, _ in self.mx.mails if sender == ""),
                          ["a@agrees.example", "rua@example.net", "tls@example.net"])
+
+    def test_a_round_that_is_repeated_after_days_of_downtime_sends_nothing_twice(self):
+        (north,) = self.start("north", settings=ON + 'http { allow_outbound = {"127.0.0.1"} }\n')
+        self.enterContext(mock.patch.object(Web, "do_POST", lambda web: web.send_error(503)))  # the round stays incomplete
+        self.enterContext(self.outside.web("mta-sts.testing.example"))
+        self.outside.publish("example.net", MX + '_smtp._tls TXT "v=TLSRPTv1; rua=mailto:tls@example.net,'
+                                                 'https://mta-sts.testing.example/tls"\n')
+        self.publish_key(north)
+        north.send(letter("hello"))
+        self.mx.wait(1)
+        for rounds, days in enumerate((1, 2), 1):
+            until("nothing is queued", lambda: north.queued() == [])
+            self.pass_days(days)
+            until("the round has ended", lambda rounds=rounds: north.log().count("report-not-sent") == rounds)
+        until("nothing is queued", lambda: north.queued() == [])
+        self.assertEqual(len(self.mails_to("tls@example.net")), 1)
 
     def test_the_counts_of_a_node_that_is_down_are_sent_by_another(self):
         north, south = self.start("north", "south")
