@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "lib/base/clock_trust.h"
 #include "mailbox/directory_index.h"
 #include "mailbox/directory_state.h"
 #include "mailbox/escape.h"
@@ -179,8 +180,17 @@ static int by_age(const void *a, const void *b)
 	return x->date == y->date ? by_uid(a, b) : (x->date > y->date) - (x->date < y->date);
 }
 
+/* (R3) `by_arrival` is in order of UID. */
+static void replace_future_dates(struct room_candidate *by_arrival, uint32_t n, int64_t now_s)
+{
+	for (uint32_t i = n; i-- > 0;)
+		if (clock_is_future(by_arrival[i].date, now_s))
+			by_arrival[i].date = i + 1 < n ? by_arrival[i + 1].date : now_s;
+}
+
 /* `out` has space for all messages of the mailbox. */
-static enum fail read_oldest_first(struct mailbox *m, struct source *s, struct room_candidate *out, struct failure *why)
+static enum fail read_oldest_first(struct mailbox *m, struct source *s, int64_t now_s, struct room_candidate *out,
+				   struct failure *why)
 {
 	struct mailbox_cursor c;
 
@@ -193,6 +203,7 @@ static enum fail read_oldest_first(struct mailbox *m, struct source *s, struct r
 			return f;
 		out[i] = (struct room_candidate){ message.date, message.size, message.uid };
 	}
+	replace_future_dates(out, mailbox_info(m)->messages, now_s);
 	qsort(out, mailbox_info(m)->messages, sizeof(out[0]), by_age);
 	return FAIL_NONE;
 }
@@ -233,12 +244,12 @@ static void set_uids(struct room_step *step, struct room_candidate *taken, struc
 }
 
 /* Sets *out if any mail goes from `m`. */
-static enum fail plan_step(struct mailbox *m, struct source *s, struct quota_usage *usage, struct arena *arena,
-			   struct room_step **out, struct failure *why)
+static enum fail plan_step(struct mailbox *m, struct source *s, int64_t now_s, struct quota_usage *usage,
+			   struct arena *arena, struct room_step **out, struct failure *why)
 {
 	struct room_step step = { .mailbox = mailbox_info(m) };
 	struct room_candidate *oldest = mem_array((size_t)step.mailbox->messages + 1, sizeof(oldest[0]));
-	const enum fail f = read_oldest_first(m, s, oldest, why);
+	const enum fail f = read_oldest_first(m, s, now_s, oldest, why);
 
 	if (f == FAIL_NONE)
 		step.freed = take_oldest(step.mailbox, oldest, usage);
@@ -252,7 +263,7 @@ static enum fail plan_step(struct mailbox *m, struct source *s, struct quota_usa
 }
 
 enum fail room_plan(struct room_policy policy, const struct quota *limit, struct home *h, struct source *s,
-		    struct arena *arena, struct room_step **out, struct failure *why)
+		    int64_t now_s, struct arena *arena, struct room_step **out, struct failure *why)
 {
 	struct room_step *first = NULL, **last = &first;
 	struct room_mailboxes list = { 0 };
@@ -262,7 +273,7 @@ enum fail room_plan(struct room_policy policy, const struct quota *limit, struct
 	if (f == FAIL_NONE && quota_is_used(limit, &usage.used, QUOTA_WARN_PERCENT)) /* (R1) */
 		f = list_mailboxes(policy, h, s, &list, why);
 	for (unsigned i = 0; i < list.n && f == FAIL_NONE && needs_room(&usage); i++) {
-		f = plan_step(list.at[i], s, &usage, arena, last, why);
+		f = plan_step(list.at[i], s, now_s, &usage, arena, last, why);
 		if (*last)
 			last = &(*last)->next;
 	}

@@ -10,6 +10,7 @@
  * (R2) Trash is emptied first, then Junk, then each named mailbox in turn, without its children.  Drafts is left
  *      alone, because its messages are not retained as deleted mail.
  * (R3) Within a mailbox, mail goes by INTERNALDATE, then UID.  So nodes with the same state choose the same mail.
+ *      A date in the future says nothing about age; such a message counts as received with the next one.
  * (R4) INBOX keeps its newest mail, ROOM_INBOX_PERCENT of the quota.  Otherwise an account whose other mailboxes are
  *      full would accept every message, and delete it unread.
  *
@@ -57,6 +58,6 @@ struct room_step {
 
 /* Chooses the mail that is to go now; *out is a list in `arena`, or NULL.  The source must block. */
 FAIL_CHECK enum fail room_plan(struct room_policy policy, const struct quota *limit, struct home *h, struct source *s,
-			       struct arena *arena, struct room_step **out, struct failure *why);
+			       int64_t now_s, struct arena *arena, struct room_step **out, struct failure *why);
 
 #endif

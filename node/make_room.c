@@ -105,7 +105,7 @@ enum fail make_room_run(struct node *n, const struct directory *d, struct view u
 	enum fail f;
 
 	arena_init(&arena);
-	f = room_plan(directory_room_policy(d, user), &limit, *h, s, &arena, &plan, why);
+	f = room_plan(directory_room_policy(d, user), &limit, *h, s, clock_unix_s(n->clock), &arena, &plan, why);
 	if (plan)
 		f = tell_user(n, directory_address(d, user), plan, why);
 	for (const struct room_step *step = plan; step && f == FAIL_NONE; step = step->next) {

@@ -103,6 +103,13 @@ class MakeRoom(ClusterCase):
         self.assert_refused(11)
         self.assertEqual(self.subjects("INBOX")[:3], ["2002", "2003", NOTICE])
 
+    def test_mail_that_a_fast_clock_has_dated_is_not_taken_for_the_newest(self):
+        self.fill("Archive", 60, 2000)
+        self.fill("INBOX", 12, 2099, 2098)
+        self.north.cli("make-room", "on", self.user, "INBOX")
+        self.north.deliver(sized("new", 12), user=self.user)
+        self.expect("INBOX", "new", NOTICE)
+
     def test_a_domains_policy_applies_to_a_limit_of_messages(self):
         self.north.cli("domain", "add", "example.net")
         self.user = self.cluster.add_user("eve@example.net")
