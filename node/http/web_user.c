@@ -2,6 +2,7 @@
 
 #include "admin/session_registry.h"
 #include "admin/web_secrets.h"
+#include "lib/base/clock_trust.h"
 #include "mailbox/suspension.h"
 #include "node/http/api.h"
 #include "node/http/session_keys.h"
@@ -39,7 +40,9 @@ bool web_user_session_has_ended(struct node *n, const struct web_session *s)
 {
 	const int64_t now = clock_unix_s(n->clock);
 
-	return s->until_s <= now || facts_find(n->facts, FACT_SPENT, s->id, now, NULL);
+	/* A session that began under a fast clock must not outlast the longest lifetime. */
+	return s->until_s <= now || clock_is_future(s->until_s - WEB_SESSION_REMEMBERED_S - WEB_SESSION_S, now) ||
+	       facts_find(n->facts, FACT_SPENT, s->id, now, NULL);
 }
 
 /* Gossip is lost when all nodes restart.  A limited node has no record, but its sessions end when it stops. */

@@ -70,6 +70,11 @@ class Sessions(unittest.TestCase):
     def test_staying_logged_in_lasts_30_days(self):
         later = self.enterContext(Later())
         node = self.enterContext(Cluster("north", make=lambda name: make(name, serve_env=later.env))).members[0]
+        later.set_wrong(365 * 86400)
+        misdated = login(node)
+        later.set_wrong(0)
+        self.assertIsNone(ask(node, misdated))
+        node.cli("logout", ADA)
         short, long = login(node), login(node, remember=True)
         self.assertNotIn("Max-Age", short.set_cookie)
         self.assertAlmostEqual(int(long.set_cookie.partition("Max-Age=")[2]), 30 * 86400, delta=600)
