@@ -65,6 +65,8 @@ static const char *reply_of(int exit_code)
 		return "550 5.7.1 ";
 	case EX_NOUSER:
 		return "550 5.1.1 ";
+	case EX_CANTCREAT:
+		return "552 5.2.2 ";
 	case EX_DATAERR:
 		return "554 5.6.0 ";
 	default:

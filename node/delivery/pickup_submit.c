@@ -7,6 +7,7 @@
 #include "mailbox/system_account.h"
 #include "node/delivery/deliver.h"
 #include "node/delivery/delivery_trace.h"
+#include "node/delivery/quota_check.h"
 #include "node/delivery/submit.h"
 #include "node/worker_call.h"
 #include "queue/bounce.h"
@@ -18,7 +19,15 @@
 #define SUBJECT_MAX 200u
 #define CLIENT      VIEW("127.0.0.1") /* for content filters */
 
-enum refusal { REFUSAL_NONE, REFUSAL_SENDER, REFUSAL_RECIPIENTS, REFUSAL_FORM, REFUSAL_SIZE, REFUSAL_FILTER };
+enum refusal {
+	REFUSAL_NONE,
+	REFUSAL_SENDER,
+	REFUSAL_RECIPIENTS,
+	REFUSAL_QUOTA,
+	REFUSAL_FORM,
+	REFUSAL_SIZE,
+	REFUSAL_FILTER
+};
 
 static const struct {
 	const char *status; /* RFC 3463; without a reply code, which would blame a remote server */
@@ -28,6 +37,7 @@ static const struct {
 	[REFUSAL_NONE] = { "", EX_OK, false },
 	[REFUSAL_SENDER] = { "5.7.1", EX_NOPERM, true },
 	[REFUSAL_RECIPIENTS] = { "5.1.1", EX_NOUSER, true },
+	[REFUSAL_QUOTA] = { "5.2.2", EX_CANTCREAT, true },
 	[REFUSAL_FORM] = { "5.6.0", EX_DATAERR, true },
 	[REFUSAL_SIZE] = { "5.3.4", EX_DATAERR, false },
 	[REFUSAL_FILTER] = { "5.7.1", EX_DATAERR, false },
@@ -120,16 +130,26 @@ static enum refusal make_message(struct picked_mail *p)
 	return f == FAIL_NONE ? REFUSAL_NONE : f == FAIL_REFUSED ? REFUSAL_SENDER : REFUSAL_FORM;
 }
 
-/* If any recipient exists, the queue bounces the others. */
-static enum refusal check_recipients(struct picked_mail *p)
+static enum refusal check_recipient(struct picked_mail *p, struct view address)
 {
 	unsigned mailboxes;
 
-	for (size_t i = 0; i < p->delivery.n; i++)
-		if (submit_check_recipient(p->node, p->delivery.recipients[i].address, &mailboxes, &p->reason) !=
-		    FAIL_NOTFOUND)
-			return REFUSAL_NONE;
-	return REFUSAL_RECIPIENTS;
+	if (submit_check_recipient(p->node, address, &mailboxes, &p->reason) == FAIL_NOTFOUND)
+		return REFUSAL_RECIPIENTS;
+	if (!quota_check_address_wait(p->node, address, p->delivery.message->len))
+		return REFUSAL_NONE;
+	(void)fail_with(&p->reason, FAIL_FULL, "the mailbox is full");
+	return REFUSAL_QUOTA;
+}
+
+/* If any recipient takes the message, the queue delivers it to all that exist, and bounces the others. */
+static enum refusal check_recipients(struct picked_mail *p)
+{
+	enum refusal refusal = REFUSAL_RECIPIENTS;
+
+	for (size_t i = 0; i < p->delivery.n && refusal != REFUSAL_NONE; i++)
+		refusal = check_recipient(p, p->delivery.recipients[i].address);
+	return refusal;
 }
 
 static void begin_submit(struct worker *w, void *delivery, struct worker_call *call)

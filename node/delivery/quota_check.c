@@ -215,27 +215,47 @@ enum quota_check_result quota_check_address(struct worker *w, struct view addres
 	return answer;
 }
 
-/* For another node. ------------------------------------------------------------------------------------------------ */
+/* For other threads. ----------------------------------------------------------------------------------------------- */
 
-struct user_quota_check {
+struct waiting_check {
+	struct view address; /* or: */
 	struct limited who;
 	uint64_t octets;
 	struct worker_call *call;
 	bool full;
 };
 
-static void end_user_check(void *ctx, bool full)
+static void end_check(void *ctx, bool full)
 {
-	struct user_quota_check *c = ctx;
+	struct waiting_check *c = ctx;
 
 	c->full = full;
 	worker_call_done(c->call);
 }
 
+static void start_address_check(struct worker *w, void *ctx, struct worker_call *call)
+{
+	struct waiting_check *c = ctx;
+	enum quota_check_result result;
+
+	c->call = call;
+	result = quota_check_address(w, c->address, c->octets, end_check, c);
+	if (result != QUOTA_CHECK_PENDING)
+		end_check(c, result == QUOTA_CHECK_FULL);
+}
+
+bool quota_check_address_wait(struct node *n, struct view address, uint64_t octets)
+{
+	struct waiting_check c = { .address = address, .octets = octets };
+
+	worker_call(n->workers, 1, start_address_check, &c);
+	return c.full;
+}
+
 static void start_user_check(struct worker *w, void *ctx, struct worker_call *call)
 {
-	struct user_quota_check *c = ctx;
-	struct asking *a = create_asking(w, c->octets, end_user_check, c);
+	struct waiting_check *c = ctx;
+	struct asking *a = create_asking(w, c->octets, end_check, c);
 
 	c->call = call;
 	a->users = &c->who;
@@ -247,7 +267,7 @@ bool quota_check_user(struct node *n, struct view user, uint64_t octets)
 {
 	struct directory *dir = node_directory(n);
 	const struct quota limit = directory_quota(dir, user);
-	struct user_quota_check c = { .who.user = user, .octets = octets };
+	struct waiting_check c = { .who.user = user, .octets = octets };
 
 	directory_unref(&dir);
 	if (quota_is_set(&limit))

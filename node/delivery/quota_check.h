@@ -12,6 +12,8 @@ enum quota_check_result { QUOTA_CHECK_OK, QUOTA_CHECK_FULL, QUOTA_CHECK_PENDING 
  * full) is called on this worker's thread after the return. */
 enum quota_check_result quota_check_address(struct worker *w, struct view address, uint64_t octets,
 					    void (*done)(void *ctx, bool full), void *ctx);
+/* True if that check finds all mailboxes full.  Waits, as worker_call does. */
+bool quota_check_address_wait(struct node *n, struct view address, uint64_t octets);
 /* True if such a message exceeds the quota of a user whom this node serves.  Waits, as worker_call does. */
 bool quota_check_user(struct node *n, struct view user, uint64_t octets);
 

@@ -183,6 +183,14 @@ class Running(SendmailCase):
         self.assertRegex(str(self.arrived()), "(?s)Not delivered.*nosuch@example.org.*Our server said: 550.*precious")
         self.assertNotIn("remote server", str(self.arrived()))
 
+    def test_mail_for_a_full_mailbox_is_returned(self):
+        full = "full@example.org"
+        self.node.cli("user", "add", full, "--make-password")
+        self.node.cli("user", "set", full, "--quota", "64K")
+        self.assertIn("the mailbox is full", self.send(full, rest="\n" + "text\n" * 20_000, code=73).stderr)
+        self.assertEqual(self.arrived()["Subject"], f"Not delivered: {self.subject}")
+        self.send(full)
+
     def test_errors_have_their_exit_codes(self):
         for words in ([], ["-Z", BOB], ["-bd"], ["@x.y"], [BOB, "-f"], ["-F", "a\nBcc: b", BOB], ["-N", "often", BOB]):
             self.send(*words, code=os.EX_USAGE)
