@@ -635,7 +635,7 @@ static enum session_want want_input(struct imap_session *s, struct buf *out)
 	bool idle = imap_reader_is_idle(&s->reader);
 
 	if (s->draining && idle) {
-		session_bye(s, out, "Server shutting down; reconnect later");
+		session_bye(s, out, "Server closing the connection; reconnect later");
 		finish_command(s, out);
 		return SESSION_CLOSE;
 	}

@@ -232,7 +232,7 @@ static bool advance(struct smtp_session *s, struct view *in)
 		if (!s->draining)
 			return take_line(s, in);
 		smtp_transaction_end(s);
-		smtp_reply(s, "421 4.3.2 shutting down, try again later");
+		smtp_reply(s, "421 4.3.2 closing the connection, try again later");
 		return true;
 	case SMTP_PHASE_SKIP:
 		return skip_line(s, in);

@@ -281,7 +281,7 @@ static enum session_want run(struct sieved_session *s, struct view *in, struct b
 		if (out->len >= SIEVE_OUT_HIGH)
 			return SESSION_WRITE;
 		if (s->draining && s->phase == SIEVED_PHASE_COMMAND && in->len == 0) {
-			say(out, "BYE", "TRYLATER", "the server is restarting");
+			say(out, "BYE", "TRYLATER", "the server is closing the connection");
 			s->phase = SIEVED_PHASE_CLOSED;
 			continue;
 		}
