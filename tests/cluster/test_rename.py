@@ -11,6 +11,7 @@ from case import ADA, BOB, PASSWORDS, message
 from node import NO_DNS
 from nodes import Cluster, until
 from program.test_jmap import Client
+from support.backups import Place, begin_from, known
 from support.laptop_case import LaptopCase
 from support.placement import copy_names, holder_names
 from support.relay import Relay
@@ -142,6 +143,29 @@ class OneNode(unittest.TestCase):
         self.assertEqual((browser.run("log", old)[0], browser.run("log", new)[0]), (403, 200))
         node.cli("user", "remove", old, "--with-mail")
         self.assertEqual(subjects(node, new), ["private", old])
+
+    def test_a_backup_from_before_the_rename_belongs_to_the_renamed_user(self):
+        node, (old, new), place = self.enterContext(make("south")), addresses("earlier", "later"), Place(self)
+        add(node, old)
+        place.begin(node)
+        node.cli("backup", "run")
+        node.cli("user", "rename", old, new)
+        node.cli("alias", "remove", old)
+        add(node, old)
+        restore = ("backup", "restore", "--key-stdin")
+        self.assertIn("is not in this backup", node.cli(*restore, old, given=place.key, check=False).stderr)
+        self.assertIn("still in place", node.cli(*restore, new, given=place.key).stdout)
+
+        for words in (("user", "suspend", BOB), ("domain", "add", "example.net", "--alias-of", "example.org"),
+                      ("make-room", "on", new, "Lists"), ("local-sender", "add", "www-data", new), ("backup", "run")):
+            node.cli(*words)
+        site, _ = begin_from(self, str(place.folder), place.key)
+        for words in ("domain", "list"), ("alias", "list"), ("make-room", "show", new), ("local-sender", "list"):
+            self.assertEqual(listed(site, *words), listed(node, *words))
+        for user in old, new:
+            node.users[user] = site.users[user] = SECRET
+            self.assertEqual(known(site, user), known(node, user))
+        self.assertIsNone(subjects(site, BOB, PASSWORDS[BOB]))
 
     def test_permissions_follow_and_what_stays_is_named(self):
         node, old, new = self.node, "chief@firm.example", "retired@firm.example"
