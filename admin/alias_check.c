@@ -333,5 +333,5 @@ enum fail alias_check_primary(struct command_ctx *ctx, const char *value, struct
 	*out = typed_trim(view_str(value));
 	if (out->len == 0)
 		return fail_with(why, FAIL_REFUSED, "--alias-of needs a domain");
-	return format_check_cluster(ctx->host, FORMAT_SEALED, "an alias domain", why);
+	return format_check_builds(ctx->host, FORMAT_SEALED, "an alias domain", why);
 }

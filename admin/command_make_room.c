@@ -119,7 +119,7 @@ int command_make_room_on(struct command_ctx *ctx, const struct command_args *arg
 {
 	struct failure why;
 	struct buf policy;
-	enum fail f = format_check_cluster(ctx->host, FORMAT_SEALED, "making room", &why);
+	enum fail f = format_check_builds(ctx->host, FORMAT_SEALED, "making room", &why);
 	int code;
 
 	buf_init(&policy, POLICY_MAX);

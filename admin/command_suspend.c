@@ -23,7 +23,7 @@ static void note_gaps(struct command_ctx *ctx, const struct directory *d, struct
 {
 	struct failure why;
 
-	if (format_check_cluster(ctx->host, FORMAT_SEALED, "suspension", &why) != FAIL_NONE)
+	if (format_check_builds(ctx->host, FORMAT_SEALED, "suspension", &why) != FAIL_NONE)
 		command_err(ctx, "note: older nodes still let the user log in: %s\n", why.text);
 	if (directory_resolves_to(d, VIEW("postmaster"), user))
 		command_err(ctx, "note: this user still receives postmaster's mail, with the health warnings\n");

@@ -38,7 +38,7 @@ int command_user_rename(struct command_ctx *ctx, const struct command_args *args
 	struct failure why;
 	int code;
 
-	if (format_check_cluster(ctx->host, USER_RENAME_FORMAT, "renaming a user", &why) != FAIL_NONE)
+	if (format_check_builds(ctx->host, USER_RENAME_FORMAT, "renaming a user", &why) != FAIL_NONE)
 		return command_failed(ctx, &why);
 	before = ctx->host->directory(ctx->host);
 	code = command_change(ctx, &op);

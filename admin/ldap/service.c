@@ -45,7 +45,7 @@ static enum fail synchronize_once(struct ldap_service *s, const struct conf *con
 	if (f == FAIL_NONE)
 		f = ldap_plan_make(plan, &ctx, d, &snapshot, request, why);
 	if (f == FAIL_NONE && !request->is_dry_run)
-		f = format_check_cluster(s->host, LDAP_FORMAT, "LDAP", why);
+		f = format_check_builds(s->host, LDAP_FORMAT, "LDAP", why);
 	op.batch = plan->ops;
 	op.n_batch = plan->n_ops;
 	if (f == FAIL_NONE && !request->is_dry_run && op.n_batch > 0)

@@ -88,7 +88,7 @@ static enum fail read_route(struct old_server_change *c, struct failure *why)
 		c->server = (struct old_server){ 0 };
 		return FAIL_NONE;
 	}
-	f = format_check_cluster(c->ctx->host, FORMAT_MIGRATION, "--unknown-via", why);
+	f = format_check_builds(c->ctx->host, FORMAT_MIGRATION, "--unknown-via", why);
 	(void)cluster_table_await(c->ctx, ROUTES_TABLE);
 	if (f == FAIL_NONE && route_name_is_valid(name))
 		f = cluster_table_read_record(c->ctx, ROUTES_TABLE, name, &record, why);
