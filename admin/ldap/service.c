@@ -5,6 +5,7 @@
 #include "admin/health_checks.h"
 #include "admin/json_get.h"
 #include "admin/ldap/service_state.h"
+#include "lib/base/clock_trust.h"
 #include "mailbox/system_account.h"
 
 #include "lib/base/banned.h"
@@ -130,12 +131,12 @@ enum fail ldap_service_synchronize(struct ldap_service *s, const struct ldap_req
 /* Returns when the node synchronized, if that was lately; otherwise 0. */
 static int64_t synchronized_by(struct node_host *host, const struct node_id *id)
 {
+	const int64_t now_s = clock_unix_s(host->clock);
 	struct known_fact fact;
 
-	if (!host->facts ||
-	    !facts_find(host->facts, FACT_LDAP, view_of(id->at, NODE_ID_LEN), clock_unix_s(host->clock), &fact))
+	if (!host->facts || !facts_find(host->facts, FACT_LDAP, view_of(id->at, NODE_ID_LEN), now_s, &fact))
 		return 0;
-	return (int64_t)fact.rank;
+	return clock_is_future((int64_t)fact.rank, now_s) ? 0 : (int64_t)fact.rank;
 }
 
 struct turn {

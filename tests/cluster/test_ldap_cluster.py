@@ -6,6 +6,7 @@ import unittest
 
 from case import message, needs
 from nodes import Cluster, Member, until
+from support.clock_offset import Later
 from support.ldap_server import SLAPD, SUFFIX, Slapd, entry, person
 from support.placement import PlacementCase, copy_names
 from support.sealing import seal
@@ -28,7 +29,8 @@ class TwoNodes(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.ldap = cls.enterClassContext(Slapd())
-        cls.cluster = cls.enterClassContext(Cluster("north", "south"))
+        cls.later = cls.enterClassContext(Later())
+        cls.cluster = cls.enterClassContext(Cluster("north", "south", make=lambda name: Member(name, serve_env=cls.later.env)))
         cls.north, cls.south = cls.cluster.members
         cls.ldap.connect(cls.north)
         until("south has the settings", lambda: SUFFIX in cls.south.cli("config", "get", "ldap.base").stdout)
@@ -49,7 +51,11 @@ class TwoNodes(unittest.TestCase):
         self.assertEqual(changes(self.north) + changes(self.south), [])
         self.assertIn("all@example.org: new@example.org, renamed@example.org\n", self.south.cli("alias", "list").stdout)
 
-    def test_either_node_takes_over_the_synchronization(self):
+    def test_either_node_takes_over_the_synchronization_even_after_a_fast_clock(self):
+        self.later.set_wrong(365 * 86400)
+        for node in (self.north, self.south):
+            changes(node)
+        self.later.set_wrong(0)
         for node in (self.north, self.south):
             self.north.cli("config", "set", "ldap.interval", "1", "--node", node.name)
             self.ldap.change(person(node.name))
