@@ -53,6 +53,19 @@ static void list_removed(struct planner *p)
 	}
 }
 
+/* True if the servers that have not answered could be all the holders of a user.  They may not have learned of its
+ * removal, and so not have handed its mail to the servers that keep it now. */
+static bool may_miss_all_holders(const struct planner *p, struct view key)
+{
+	const unsigned wanted = placement_wanted(p->before, key);
+	struct directory_node node;
+	unsigned silent = 0;
+
+	for (size_t at = 0; remote_next_server(p->ctx->host, p->before, &at, &node);)
+		silent += !json_object_get(p->removed, node_hex(&node.id).s);
+	return wanted > 0 && silent >= wanted;
+}
+
 enum fail planner_find_removed(struct planner *p, struct view key)
 {
 	char ref[REF_NAME_MAX + 1];
@@ -70,7 +83,7 @@ enum fail planner_find_removed(struct planner *p, struct view key)
 		if (node_id_of_hex(view_str(hex), &id) && placement_role(p->before, &id, key) == PLACEMENT_HOLDER)
 			f = FAIL_NOTFOUND;
 	}
-	return f;
+	return may_miss_all_holders(p, key) ? FAIL_LATER : f;
 }
 
 /* Sealing. --------------------------------------------------------------------------------------------------------- */

@@ -118,6 +118,18 @@ class Placed(PlacementCase):
         until("others are added", lambda: "fresh@example.org" in str(changes(node)))
         until("it is adopted", lambda: node.cli("ldap", "adopt", user, check=False).returncode == 0)
 
+    def test_the_address_of_a_user_who_is_removed_while_the_only_holder_is_away_is_not_taken(self):
+        users = [self.add_user(f"away{n}@example.org", on=[self.south]) for n in range(4)]  # some are for north to keep
+        for user in users:
+            self.south.deliver(message("private"), user=user)
+            until("only south has the account", lambda user=user: "north" not in copy_names(self.north, user))
+        self.cluster.cut(self.north, self.south)
+        self.addCleanup(self.cluster.heal_now, self.north, self.south)
+        for user in users:
+            self.north.cli("user", "remove", user)
+            self.ldap.change(person(user.partition("@")[0]))
+        self.assertEqual([change for change in changes(self.north) if change["address"] in users], [])
+
     def test_sealed_mail_is_not_adopted(self):
         user = self.add_on_south("sealed")
         seal(self.south, user, "secret")
