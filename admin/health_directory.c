@@ -1,4 +1,5 @@
-/* admin/health_directory.c - health checks of aliases and quotas that refuse mail, and of conflicting renames.
+/* admin/health_directory.c - health checks of aliases and quotas that refuse mail, of conflicting renames, and of
+ * unusable password hashes.
  *
  * Commands warn of these, but scripts ignore notes, merges cannot ask, and earlier releases accepted more.  The
  * findings depend only on the directory, so a running node checks all records only when that has changed. */
@@ -9,6 +10,7 @@
 #include "admin/alias_check.h"
 #include "admin/health_checks.h"
 #include "admin/health_monitor.h"
+#include "lib/auth/hash_cost.h"
 #include "lib/base/units.h"
 #include "mailbox/directory_state.h"
 #include "mailbox/domain_alias.h"
@@ -117,6 +119,20 @@ static void check_rename(struct health *h, const struct record *user)
 		VIEW_FMT(address));
 }
 
+static void check_password(struct health *h, const struct record *user)
+{
+	struct view address;
+
+	if (hash_cost_check(record_value(user, "password"), NULL) == FAIL_NONE)
+		return;
+	address = directory_record_address(h->directory, user);
+	health_fix(h,
+		   health_report(h, HEALTH_PASSWORD_HASH_REFUSED, address,
+				 "the imported password hash of %.*s is too costly to verify, so no password works",
+				 VIEW_FMT(address)),
+		   "set a new password: %s passwd %.*s", called(), VIEW_FMT(address));
+}
+
 /* True if it reported a finding. */
 static bool check_record(struct health *h, enum directory_table t, size_t index)
 {
@@ -129,8 +145,10 @@ static bool check_record(struct health *h, enum directory_table t, size_t index)
 		check_alias(h, r);
 	else
 		check_quota(h, r, t == DIRECTORY_DOMAINS ? "domain" : "user");
-	if (t == DIRECTORY_USERS)
+	if (t == DIRECTORY_USERS) {
 		check_rename(h, r);
+		check_password(h, r);
+	}
 	return h->n > before;
 }
 

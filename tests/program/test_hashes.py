@@ -5,6 +5,9 @@ import imaplib
 import unittest
 
 from case import ADA, NodeCase
+from node import program
+from nodes import Member
+from support.old_releases import FORMAT_3, older_program
 
 # "battery staple", by `openssl passwd -6` and in a salted SHA-256
 CRYPT = "{SHA512-CRYPT}$6$saltsalt$CYKCUk3wfgAfOLU1N7LBdAOcnz7MHa8PPC6Qvzg2SE3emUjQnShp9I47xqbIijxhGRW/PXlgS02HgDVtAuivQ/"
@@ -38,6 +41,17 @@ class Hashes(NodeCase):
         done = self.node.cli("passwd", ADA, "--hash-stdin", given=CRYPT.replace("$6$", "$6$rounds=999999999$"), check=False)
         self.assertIn("too costly to verify (rounds: 999999999, at most 1000000)", done.stderr)
         self.assertEqual(self.log_in("battery staple"), "OK")
+
+    def test_a_costly_hash_that_an_older_version_has_stored_is_a_health_finding(self):
+        node = self.enterContext(Member("old", posthorn=older_program(FORMAT_3)))
+        node.cli("passwd", ADA, "--hash-stdin", given=CRYPT.replace("$6$", "$6$rounds=1000001$") + "\n")
+        node.stop()
+        node.posthorn = program()
+        node.write_conf()
+        node.start()
+        self.assertEqual(node.health()["password-hash-refused"]["subject"], ADA)
+        node.cli("passwd", ADA, "--password-stdin", given="a new one\n")
+        self.assertNotIn("password-hash-refused", node.health())
 
 
 if __name__ == "__main__":
