@@ -1,4 +1,4 @@
-import{a as Lr,c as re,d as me,e as Ee}from"./chunk.P44LDLES.js";import{b as ue,c as Mr,d as e,e as U,f as Fr}from"./chunk.SHROLOB4.js";var Yt=`
+import{a as Lr,c as re,d as me,e as Ee}from"./chunk.7EPUPLIV.js";import{b as ue,c as Mr,d as e,e as U,f as Fr}from"./chunk.SHROLOB4.js";var Yt=`
 <svg
   class="lucide lucide-arrow-down"
   xmlns="http://www.w3.org/2000/svg"

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.3RIZ52O4.js";import"./chunk.YMRHV2DC.js";import"./chunk.TVNEWJBN.js";import"./chunk.IT64VIPN.js";import"./chunk.VGS2LEEK.js";import"./chunk.7M6HPQXH.js";import"./chunk.XD22EQB4.js";import"./chunk.IOIPKSVN.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

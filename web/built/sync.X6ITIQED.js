@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.EBEKVHIH.js";import"./chunk.QUQPWU55.js";import"./chunk.YYE6PIW3.js";import"./chunk.TVNEWJBN.js";import"./chunk.IT64VIPN.js";import"./chunk.VGS2LEEK.js";import"./chunk.7M6HPQXH.js";import"./chunk.XD22EQB4.js";import"./chunk.IOIPKSVN.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
