@@ -33,7 +33,7 @@ int cli_run_version(struct cli *cli)
 	return COMMAND_DONE;
 }
 
-/* As the node reads them: as the user it becomes.  Before init there is nothing to read yet. */
+/* Reads the certificate and key as the node's user.  Before init, they do not exist yet. */
 static enum fail check_certificate(const struct conf *conf, struct failure *why)
 {
 	struct tls_context *ctx;
@@ -49,8 +49,8 @@ static enum fail check_certificate(const struct conf *conf, struct failure *why)
 	return f;
 }
 
-/* A socket is made in a folder that is there, and in the place of no other file.  systemd makes RUNTIME_FOLDER whenever
- * it starts the unit. */
+/* A socket's directory must exist, and no other file may have its name.  systemd creates RUNTIME_FOLDER whenever it
+ * starts the unit. */
 static enum fail check_sockets(const struct conf *conf, struct failure *why)
 {
 	for (unsigned i = 0; i < conf->n_listeners; i++) {
@@ -92,7 +92,7 @@ static int run_config_test(struct cli *cli)
 	return COMMAND_DONE;
 }
 
-/* What the node says is read elsewhere than where it was started. */
+/* Commands that the node suggests may be run in another directory. */
 static void note_whole_path(const char *conf_path)
 {
 	char *whole = realpath(conf_path, NULL);
@@ -102,7 +102,7 @@ static void note_whole_path(const char *conf_path)
 	free(whole);
 }
 
-/* A container has made-up letters for a host name unless it is given one, and the node would keep them. */
+/* A container's default host name is random, and the node would keep it. */
 static enum fail write_conf_for_host(const char *conf_path, struct failure *why)
 {
 	char name[HOST_NAME_MAX + 1] = "";
@@ -115,7 +115,7 @@ static enum fail write_conf_for_host(const char *conf_path, struct failure *why)
 	return init_write_conf(conf_path, &(struct init_conf){ .name = name }, why);
 }
 
-/* In a process of its own: this one stays root until it has the mail ports. */
+/* Initializes in a child process, because this one must stay root until it has bound the mail ports. */
 static int set_up_first(const char *conf_path)
 {
 	struct failure why;

@@ -1,4 +1,4 @@
-/* main/cli_state.h - a parsed command line, and how its errors are printed.  For main/cli*.c alone. */
+/* main/cli_state.h - a parsed command line, and how its errors are printed.  Internal to main/. */
 #ifndef MAIN_CLI_STATE_H
 #define MAIN_CLI_STATE_H
 
