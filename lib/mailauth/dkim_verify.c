@@ -207,6 +207,35 @@ static enum verdict read_signature(struct signature *s, int64_t now)
 
 /* The key. --------------------------------------------------------------------------------------------------------- */
 
+/* Replaces `der` with the contents of its first element.  False: that has another tag, or is malformed. */
+static bool enter_element(struct view *der, uint8_t identifier)
+{
+	const uint8_t *at = der->at;
+	int tag, class;
+	long len;
+
+	if (der->len == 0 || der->at[0] != identifier ||
+	    (ASN1_get_object(&at, &len, &tag, &class, (long)der->len) & ~V_ASN1_CONSTRUCTED) != 0)
+		return false;
+	*der = view_of(at, (size_t)len);
+	return true;
+}
+
+/* Reads an RSA SubjectPublicKeyInfo in its usual encoding (RFC 3279 2.3.1); NULL for anything else.  In OpenSSL 3.0,
+ * d2i_PUBKEY takes 40 times as long, which is more than the verification itself. */
+static EVP_PKEY *read_usual_rsa_key(struct view der)
+{
+	const struct view rsa_encryption = VIEW("\x30\x0d\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x01\x01\x05\x00");
+
+	if (!enter_element(&der, V_ASN1_CONSTRUCTED | V_ASN1_SEQUENCE) || !view_starts(der, rsa_encryption))
+		return NULL;
+	der = view_from(der, rsa_encryption.len);
+	if (!enter_element(&der, V_ASN1_BIT_STRING) || !view_starts(der, VIEW("\0"))) /* no unused bits */
+		return NULL;
+	der = view_from(der, 1);
+	return d2i_PublicKey(EVP_PKEY_RSA, NULL, &der.at, (long)der.len);
+}
+
 static EVP_PKEY *read_public(const struct signature *s, struct view octets)
 {
 	const uint8_t *at = octets.at;
@@ -216,7 +245,9 @@ static EVP_PKEY *read_public(const struct signature *s, struct view octets)
 		return octets.len == ED25519_LEN
 			       ? EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, NULL, octets.at, octets.len)
 			       : NULL;
-	key = d2i_PUBKEY(NULL, &at, (long)octets.len);
+	key = read_usual_rsa_key(octets);
+	if (!key)
+		key = d2i_PUBKEY(NULL, &at, (long)octets.len);
 	at = octets.at;
 	if (!key) /* RFC 6376 3.6.1 says RSAPublicKey, but its examples use the other form */
 		key = d2i_PublicKey(EVP_PKEY_RSA, NULL, &at, (long)octets.len);
