@@ -8,7 +8,7 @@
 #include "admin/command_table.h"
 #include "admin/user_words.h"
 #include "lib/base/limits.h"
-#include "mailbox/escape.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/every_message.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/purges.h"
@@ -255,7 +255,7 @@ enum fail command_purge_blobs(struct command_ctx *ctx, const char *ref, const st
 		memcpy(op->blobs, blobs, n * sizeof(op->blobs[0]));
 	purge_pieces_find(ctx->host, ref, op);
 	buf_init(&name, REF_NAME_MAX);
-	(void)unescape_name(&name, view_from(view_str(ref), strlen(OBJSTORE_MAIL)));
+	(void)account_of_ref(ref, &name);
 	f = ctx->host->change_home(ctx->host, buf_view(&name), op, &came, why);
 	buf_finish(&name);
 	return f;

@@ -10,7 +10,7 @@
 #include "admin/json_get.h"
 #include "admin/remote/tasks.h"
 #include "lib/base/units.h"
-#include "mailbox/escape.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/mime/pieces.h"
 #include "mailbox/seal.h"
 #include "mailbox/system_account.h"
@@ -246,7 +246,7 @@ static enum fail split_account(struct split *s, const char *ref, struct failure 
 	struct buf user;
 
 	buf_init(&user, REF_NAME_MAX);
-	(void)unescape_name(&user, view_from(view_str(ref), strlen(OBJSTORE_MAIL)));
+	(void)account_of_ref(ref, &user);
 	s->user = buf_view(&user);
 	for (bool more = is_included(s); more; more = f == FAIL_NONE && s->round_messages > 0)
 		f = split_round(s, ref, why);

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "mailbox/escape.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/system_account.h"
 #include "mailbox/table.h"
 #include "replicate/cluster/account_index.h"
@@ -116,7 +116,7 @@ static void add_ref(void *ctx, const char *name, const struct oid *id)
 
 	(void)id;
 	buf_init(&user, USER_NAME_MAX);
-	if (unescape_name(&user, view_from(view_str(name), strlen(OBJSTORE_MAIL))))
+	if (account_of_ref(name, &user))
 		(void)add_user(ctx, buf_view(&user));
 	buf_finish(&user);
 }
@@ -135,7 +135,6 @@ static enum fail look_in_all(struct walk *w, struct failure *why)
 {
 	struct homes homes = { 0 };
 	enum fail worst = FAIL_NONE;
-	char ref[REF_NAME_MAX + 1];
 	struct failure trouble;
 	struct oid head;
 
@@ -143,8 +142,7 @@ static enum fail look_in_all(struct walk *w, struct failure *why)
 	find_homes(w, &homes);
 	for (size_t i = 0; i < homes.n && !command_is_gone(w->ctx); i++) {
 		w->user = homes.users[i];
-		home_ref_name(w->user, ref);
-		if (objstore_ref(w->ctx->host->store, ref, &head) && look_in_home(w, &head, &trouble) != FAIL_NONE)
+		if (account_head(w->ctx->host->store, w->user, &head) && look_in_home(w, &head, &trouble) != FAIL_NONE)
 			worst = fail_with(why, trouble.class, "%.*s: %s", VIEW_FMT(w->user), trouble.text);
 	}
 	mem_free(homes.users);
@@ -154,10 +152,7 @@ static enum fail look_in_all(struct walk *w, struct failure *why)
 
 static enum fail find_head(struct command_ctx *ctx, struct view account, struct oid *head, struct failure *why)
 {
-	char ref[REF_NAME_MAX + 1];
-
-	home_ref_name(account, ref);
-	if (!objstore_ref(ctx->host->store, ref, head))
+	if (!account_head(ctx->host->store, account, head))
 		return fail_with(why, FAIL_NOTFOUND, "%.*s has no mail here", VIEW_FMT(account));
 	return FAIL_NONE;
 }
@@ -197,7 +192,7 @@ enum fail queue_each(struct command_ctx *ctx, const char *user, struct view id,
 		return f;
 	buf_init(&account, REF_NAME_MAX);
 	if (user)
-		(void)unescape_name(&account, view_from(view_str(ref), strlen(OBJSTORE_MAIL)));
+		(void)account_of_ref(ref, &account);
 	f = queue_each_in(ctx, buf_view(&account), id, each, arg, why);
 	buf_finish(&account);
 	return f;

@@ -6,6 +6,7 @@
 #include "admin/command_table.h"
 #include "lib/auth/password.h"
 #include "lib/base/clock_trust.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/seal_progress.h"
 #include "mailbox/table.h"
 #include "replicate/cluster/account_index.h"
@@ -47,11 +48,9 @@ static enum fail read_state(struct seal_account *a, struct source *s, struct fai
 /* Sealing erases the account's history, so a state that is not pinned may go at any moment. */
 static enum fail load_home(struct seal_account *a, struct source *s, struct failure *why)
 {
-	char ref[REF_NAME_MAX + 1];
 	struct oid head;
 
-	home_ref_name(a->user.name, ref);
-	if (!objstore_pin_ref(a->host->store, ref, PIN_REQUEST, &head))
+	if (!account_pin_head(a->host->store, a->user.name, PIN_REQUEST, &head))
 		return FAIL_NONE;
 	a->pinned = head;
 	return home_load(s, &head, &a->home, why);

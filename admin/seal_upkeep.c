@@ -8,6 +8,7 @@
 #include "admin/seal_change.h"
 #include "lib/base/clock_trust.h"
 #include "lib/base/log.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/released.h"
 #include "replicate/cluster/account_index.h"
 
@@ -90,11 +91,9 @@ static struct upkeep_inputs read_inputs(struct node_host *host, struct view user
 {
 	struct directory *d = host->directory(host);
 	struct upkeep_inputs inputs = { 0 };
-	char ref[REF_NAME_MAX + 1];
 	struct directory_user entry;
 
-	home_ref_name(user, ref);
-	(void)!objstore_ref(host->store, ref, &inputs.commit);
+	(void)!account_head(host->store, user, &inputs.commit);
 	if (directory_user(d, user, &entry))
 		inputs.user_record = entry.record->blob;
 	directory_unref(&d);

@@ -5,6 +5,7 @@
 #include <utlist.h>
 
 #include "lib/base/log.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/system_account.h"
 #include "msgtrace/msgtrace.h"
 #include "replicate/cluster/user_address.h"
@@ -226,13 +227,11 @@ static enum fail read_subscribers(struct webhook_events *e, const struct oid *co
 /* A failure is retried at the next call; the check of the queue reports an unreadable account. */
 void webhook_events_refresh(struct webhook_events *e)
 {
-	char ref[REF_NAME_MAX + 1];
 	struct failure why;
 	struct oid commit;
 
-	home_ref_name(CLUSTER_HOME, ref);
 	pthread_mutex_lock(&e->table_lock);
-	if (!e->is_stopped && objstore_ref(e->host->store, ref, &commit) && !oid_equal(&commit, &e->commit) &&
+	if (!e->is_stopped && account_head(e->host->store, CLUSTER_HOME, &commit) && !oid_equal(&commit, &e->commit) &&
 	    read_subscribers(e, &commit, &why) == FAIL_NONE)
 		e->commit = commit;
 	pthread_mutex_unlock(&e->table_lock);

@@ -7,7 +7,7 @@
 
 #include "lib/base/log.h"
 #include "lib/base/units.h"
-#include "mailbox/escape.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/orphans.h"
 #include "mailbox/released.h"
 #include "node/node_accounts.h"
@@ -376,7 +376,7 @@ static void note_incomplete(void *names, const char *ref, const struct oid *id)
 
 	(void)id;
 	buf_init(&user, USER_NAME_MAX);
-	if (unescape_name(&user, view_from(view_str(ref), strlen(OBJSTORE_PARTIAL)))) {
+	if (account_of_ref(ref, &user)) {
 		buf_put(names, buf_view(&user));
 		buf_putc(names, '\0');
 	}

@@ -2,6 +2,7 @@
 
 #include "admin/command_table.h"
 #include "lib/base/resumable.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/placement.h"
 #include "mailbox/suspension.h"
 #include "mailbox/url_keys.h"
@@ -124,12 +125,10 @@ static enum fail read_object(struct source *s, const struct oid *id, enum object
 
 static enum fail pin_account(struct source *s, struct view user, struct home **out, struct failure *why)
 {
-	char ref[REF_NAME_MAX + 1];
 	struct oid head;
 	enum fail f;
 
-	home_ref_name(user, ref);
-	if (!objstore_pin_ref(s->store, ref, PIN_REQUEST, &head))
+	if (!account_pin_head(s->store, user, PIN_REQUEST, &head))
 		return fail_with(why, FAIL_NOTFOUND, "there is no such mailbox");
 	f = home_load(s, &head, out, why);
 	if (f != FAIL_NONE)

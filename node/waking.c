@@ -2,6 +2,7 @@
 
 #include "lib/base/clock_trust.h"
 #include "lib/base/log.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/nodes.h"
 #include "mailbox/released.h"
 #include "mailbox/snooze.h"
@@ -473,17 +474,15 @@ static int64_t look_at_sleeper(void *ctx, struct view user, void **own)
 	struct wake_visit v = { .owner = owner, .node = n, .user = user, .sleeper = s, .snoozes = &s->snoozes };
 	struct directory *d = node_directory(n);
 	int64_t next_ms = WATCH_NEVER;
-	char ref[REF_NAME_MAX + 1];
 	bool is_needed = false;
 	struct oid commit;
 
 	v.now_s = clock_trust_for_deadline(n->host->trust);
 	v.now_ms = n->clock->steady_ms(n->clock);
-	home_ref_name(user, ref);
 	if (account_is_elsewhere(n->store, d, &n->id, user)) { /* this node may become a holder without a change */
 		is_needed = account_index_may_have(n->host->accounts, user, ACCOUNT_SNOOZES);
 		s->due_since_ms = 0;
-	} else if (directory_holds(d, &n->id, user) && objstore_pin_ref(n->store, ref, PIN_REQUEST, &commit)) {
+	} else if (directory_holds(d, &n->id, user) && account_pin_head(n->store, user, PIN_REQUEST, &commit)) {
 		if (!oid_equal(&commit, &s->commit) || has_due(&v))
 			visit_commit(&v, d, &commit, &next_ms);
 		objstore_unpin(n->store, &commit, PIN_REQUEST);

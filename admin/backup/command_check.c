@@ -2,6 +2,7 @@
  * restore. */
 #include "admin/backup/checkout.h"
 #include "admin/backup/job.h"
+#include "mailbox/account_ref.h"
 
 #include "lib/base/banned.h"
 
@@ -81,11 +82,9 @@ static enum fail count_users(struct checking *c, struct objstore *copy, struct f
 
 	source_blocking(&c->then, copy);
 	for (size_t i = 0; f == FAIL_NONE && i < directory_count(then, DIRECTORY_USERS); i++) {
-		char ref[REF_NAME_MAX + 1];
 		struct oid head;
 
-		home_ref_name(directory_record(then, DIRECTORY_USERS, i)->name, ref);
-		if (!objstore_ref(copy, ref, &head))
+		if (!account_head(copy, directory_record(then, DIRECTORY_USERS, i)->name, &head))
 			continue; /* the account has no state yet */
 		c->users++;
 		f = count_home(c, &head, why);

@@ -3,7 +3,7 @@
 
 #include "admin/command_table.h"
 #include "admin/placement/names.h"
-#include "mailbox/escape.h"
+#include "mailbox/account_ref.h"
 #include "replicate/peers.h"
 
 #include "lib/base/banned.h"
@@ -21,11 +21,7 @@ static void count_account(struct node_host *h, const struct directory *d, struct
 
 static void count_one(struct node_host *h, const struct directory *d, struct view user, struct node_copies *c)
 {
-	char ref[REF_NAME_MAX + 1];
-	struct oid head;
-
-	home_ref_name(user, ref);
-	if (objstore_ref(h->store, ref, &head))
+	if (account_is_stored(h->store, user))
 		count_account(h, d, user, c);
 	c->moving = placement_is_moving(d, user);
 }
@@ -33,7 +29,7 @@ static void count_one(struct node_host *h, const struct directory *d, struct vie
 static void list_account(void *names, const char *ref, const struct oid *id)
 {
 	(void)id;
-	(void)unescape_name(names, view_from(view_str(ref), strlen(OBJSTORE_MAIL)));
+	(void)account_of_ref(ref, names);
 	buf_putc(names, '\n');
 }
 

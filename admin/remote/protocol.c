@@ -6,6 +6,7 @@
 #include "admin/remote/key_frame.h"
 #include "lib/auth/password.h"
 #include "lib/base/resumable.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/directory_index.h"
 #include "mailbox/released.h"
 
@@ -76,16 +77,13 @@ bool remote_ends_turn(uint8_t type)
 
 bool remote_has_account(struct node_host *h, const struct directory *d, struct view user)
 {
-	char ref[REF_NAME_MAX + 1];
 	struct directory_user found;
-	struct oid head;
 
 	if (directory_user(d, user, &found))
 		return account_is_served(h->store, d, identity_id(h->identity), found.name);
 	if (user.len > USER_NAME_MAX)
 		return false;
-	home_ref_name(user, ref);
-	return objstore_ref(h->store, ref, &head); /* while it is being released, this may be the only copy */
+	return account_is_stored(h->store, user); /* while it is being released, this may be the only copy */
 }
 
 json_t *remote_awaited(struct node_host *h)

@@ -3,6 +3,7 @@
 #include <pthread.h>
 
 #include "lib/base/log.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/mailbox.h"
 #include "mailbox/system_account.h"
 
@@ -41,11 +42,9 @@ void sender_rule_cache_destroy(struct sender_rule_cache **cache)
 
 static struct oid newest_commit(struct objstore *store)
 {
-	char ref[REF_NAME_MAX + 1];
 	struct oid commit = { { 0 } };
 
-	home_ref_name(CLUSTER_HOME, ref);
-	(void)objstore_ref(store, ref, &commit);
+	(void)account_head(store, CLUSTER_HOME, &commit);
 	return commit;
 }
 

@@ -5,6 +5,7 @@
 #include "filter/sieve/sieve.h"
 #include "imapd/utf7.h"
 #include "lib/base/log.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/directory_index.h"
 #include "mailbox/mime/text.h"
 #include "mailbox/room_policy.h"
@@ -454,13 +455,11 @@ static void log_trouble(const struct filing *f, const struct failure *why)
 static enum fail load_home(struct filing_work *w, struct failure *why)
 {
 	struct node *node = w->filing->node;
-	char ref[REF_NAME_MAX + 1];
 	struct home *earlier;
 	struct oid commit;
 	enum fail f;
 
-	home_ref_name(w->filing->user, ref);
-	if (!objstore_ref(node->store, ref, &commit))
+	if (!account_head(node->store, w->filing->user, &commit))
 		return FAIL_NOTFOUND;
 	source_blocking(&w->source, node->store);
 	earlier = scripted_take_home(node->scripted, w->filing->user);

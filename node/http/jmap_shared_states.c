@@ -1,5 +1,6 @@
 #include "node/http/jmap_shared_states.h"
 
+#include "mailbox/account_ref.h"
 #include "node/http/jmap_access.h"
 
 #include "lib/base/banned.h"
@@ -28,13 +29,11 @@ static struct jmap_state read_state(struct home *h, struct source *s, const stru
 struct jmap_state jmap_read_account_state(struct objstore *store, struct view owner, const struct acl_person *guest)
 {
 	struct jmap_state state = { 0 };
-	char ref[REF_NAME_MAX + 1];
 	struct source source;
 	struct home *home;
 	struct oid head;
 
-	home_ref_name(owner, ref);
-	if (!objstore_pin_ref(store, ref, PIN_REQUEST, &head))
+	if (!account_pin_head(store, owner, PIN_REQUEST, &head))
 		return state;
 	source_blocking(&source, store);
 	if (home_load(&source, &head, &home, NULL) == FAIL_NONE) {
@@ -57,10 +56,8 @@ static struct account_state read_account(struct objstore *store, const struct jm
 					 const struct acl_person *user, const struct account_state *known)
 {
 	struct account_state is = { 0 };
-	char ref[REF_NAME_MAX + 1];
 
-	home_ref_name(account->owner, ref);
-	if (!objstore_ref(store, ref, &is.commit))
+	if (!account_head(store, account->owner, &is.commit))
 		return is;
 	if (known && oid_equal(&known->commit, &is.commit))
 		return *known;

@@ -6,6 +6,7 @@
 #include "admin/json_get.h"
 #include "admin/session_registry.h"
 #include "lib/base/log.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/released.h"
 #include "mailbox/system_account.h"
 #include "node/push/announce.h"
@@ -235,7 +236,6 @@ static int64_t announce_account(struct push *p, const struct record *clients, js
 {
 	struct objstore *store = p->node->store;
 	struct announcement a = { .again_ms = WATCH_NEVER };
-	char ref[REF_NAME_MAX + 1];
 	struct subscriber *s = NULL;
 	struct home *h = NULL;
 	struct source source;
@@ -243,8 +243,7 @@ static int64_t announce_account(struct push *p, const struct record *clients, js
 	struct oid head;
 	enum fail f;
 
-	home_ref_name(clients->name, ref);
-	if (!is_served(p->node, clients->name) || !objstore_pin_ref(store, ref, PIN_REQUEST, &head))
+	if (!is_served(p->node, clients->name) || !account_pin_head(store, clients->name, PIN_REQUEST, &head))
 		return WATCH_NEVER;
 	source_blocking(&source, store);
 	f = home_load(&source, &head, &h, &why);

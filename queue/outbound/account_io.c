@@ -2,6 +2,7 @@
 
 #include "lib/base/fiber.h"
 #include "lib/base/limits.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/op.h"
 #include "mailbox/table.h"
 #include "queue/transient.h"
@@ -11,11 +12,7 @@
 
 bool account_io_exists(struct node_host *host, struct view user)
 {
-	char ref[REF_NAME_MAX + 1];
-	struct oid commit;
-
-	home_ref_name(user, ref);
-	return objstore_ref(host->store, ref, &commit);
+	return account_is_stored(host->store, user);
 }
 
 enum fail account_io_load_from(struct source *s, struct view user, struct home **out, struct failure *why)

@@ -2,6 +2,7 @@
 
 #include "lib/base/fiber.h"
 #include "lib/mailauth/dkim.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/system_account.h"
 #include "queue/route.h"
 #include "queue/sender_route.h"
@@ -154,11 +155,9 @@ static enum fail update(const struct attempt_env *env, const struct oid *commit,
 
 static struct oid latest_commit(const struct attempt_env *env)
 {
-	char ref[REF_NAME_MAX + 1];
 	struct oid commit = { { 0 } };
 
-	home_ref_name(CLUSTER_HOME, ref);
-	(void)objstore_ref(env->node.host->store, ref, &commit);
+	(void)account_head(env->node.host->store, CLUSTER_HOME, &commit);
 	return commit;
 }
 
