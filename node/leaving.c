@@ -6,8 +6,10 @@
 #include "lib/base/progname.h"
 #include "lib/base/resumable.h"
 #include "mailbox/placement.h"
+#include "replicate/account_copy.h"
 #include "replicate/cluster/host.h"
 #include "replicate/cluster/links.h"
+#include "replicate/query.h"
 #include "mailbox/escape.h"
 #include "node/worker_peers.h"
 
@@ -173,6 +175,30 @@ static enum fail wait_for_states(struct hand_over *h, struct failure *why)
 	return FAIL_NONE;
 }
 
+/* An heir confirms states even if it cannot read their messages.  Its condition is the same for all accounts that it
+ * has.  An older release does not answer. */
+static enum fail check_store(const struct hand_over *h, struct failure *why)
+{
+	struct peer_answer answer = { .id = *h->heir };
+	struct peer_query query = { .kind = COPIES_QUERY, .answers = &answer, .n = 1 };
+	struct account_copy copy;
+	bool is_unreliable = false;
+	struct buf request;
+
+	buf_init(&request, QUERY_REQUEST_MAX);
+	for (size_t i = 0; i < h->n && i < COPIES_USERS_MAX; i++)
+		account_copy_put_name(&request, view_str(h->users[i].name));
+	query.request = buf_view(&request);
+	h->node->host->query(h->node->host, &query);
+	for (struct view rest = buf_view(&answer.body); rest.len > 0 && account_copy_take(&rest, &copy);) {
+		is_unreliable |= copy.condition == COPY_UNRELIABLE;
+		lanes_finish(&copy.seen);
+	}
+	buf_finish(&answer.body);
+	buf_finish(&request);
+	return is_unreliable ? fail_with(why, FAIL_LATER, "its store is damaged, or its bucket is failing") : FAIL_NONE;
+}
+
 static enum fail ask_heir(struct hand_over *h, struct failure *why)
 {
 	uint64_t users;
@@ -211,6 +237,7 @@ static enum fail take_step(struct hand_over *h, enum parting step, struct failur
 {
 	switch (step) {
 	case PARTING_ASK:
+		return ask_heir(h, why) == FAIL_NONE ? check_store(h, why) : why->class;
 	case PARTING_ASK_AGAIN:
 		return ask_heir(h, why);
 	case PARTING_HOLD:

@@ -56,6 +56,9 @@ void objstore_cold_configure(struct objstore *s, struct cold_bucket *bucket, con
 
 /* True if a bucket is set, or the store has cold packs.  Does not block. */
 bool objstore_has_bucket(struct objstore *s);
+/* True if the store has cold packs, and its bucket is failing or has not been listed yet: they may be lost.  Does not
+ * block. */
+bool objstore_cold_is_in_doubt(struct objstore *s);
 /* Waits for the current step, and holds back the others until objstore_cold_resume.  Reads go on. */
 void objstore_cold_pause(struct objstore *s);
 void objstore_cold_resume(struct objstore *s);

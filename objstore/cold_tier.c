@@ -69,6 +69,17 @@ bool objstore_has_bucket(struct objstore *s)
 	return s->cold->bucket != NULL || __atomic_load_n(&s->packs.has_cold, __ATOMIC_RELAXED);
 }
 
+bool objstore_cold_is_in_doubt(struct objstore *s)
+{
+	struct cold_tier *t = s->cold;
+	bool is_working;
+
+	pthread_mutex_lock(&t->lock);
+	is_working = t->bucket && t->was_surveyed && !t->step_failure.class && !t->read_failure.class;
+	pthread_mutex_unlock(&t->lock);
+	return !is_working && __atomic_load_n(&s->packs.has_cold, __ATOMIC_RELAXED);
+}
+
 /* What is due. ----------------------------------------------------------------------------------------------------- */
 
 static bool wants_download(const struct pack *p, const struct cold_policy *policy)
@@ -103,6 +114,11 @@ static bool wants_upload(struct objstore *s, bool is_short)
 	return t->bucket && !t->policy.recalls && (t->has_plan || estimate_local(s) > cache_bound(s, is_short));
 }
 
+static unsigned count_damaged(const struct cold_pack *c)
+{
+	return c->is_missing ? c->n_rows : c->n_damaged;
+}
+
 static void count_cold_pack(const struct pack *p, const struct cold_policy *policy, struct cold_stats *out)
 {
 	const struct cold_pack *c = p->cold;
@@ -114,7 +130,7 @@ static void count_cold_pack(const struct pack *p, const struct cold_policy *poli
 	out->retired_packs += n_rows == 0;
 	out->retired_bytes += n_rows == 0 ? p->len : 0;
 	out->erasing_packs += c->has_erased;
-	out->damaged_objects += c->is_missing ? n_rows : c->n_damaged;
+	out->damaged_objects += count_damaged(c);
 	out->is_busy |= wants_download(p, policy);
 }
 
@@ -172,9 +188,21 @@ static struct cold_step step_begin(struct objstore *s)
 	return (struct cold_step){ s, s->cold, s->cold->bucket, s->cold->policy, packs_hold_indexes(&s->packs) };
 }
 
+static bool has_damage(struct objstore *s)
+{
+	struct pack_list *l = packs_hold_indexes(&s->packs);
+	bool any = false;
+
+	for (size_t i = 0; i < l->n && !any; i++)
+		any = l->at[i]->cold && count_damaged(l->at[i]->cold) > 0;
+	packs_let_go(&l);
+	return any;
+}
+
 static void step_end(struct cold_step *step)
 {
 	packs_let_go(&step->packs);
+	step->tier->is_damaged = has_damage(step->store);
 	objstore_cold_resume(step->store);
 }
 
@@ -259,6 +287,7 @@ static enum fail survey(struct cold_step *step, struct failure *why)
 	if (!result)
 		compare_listing(step, &listing);
 	buf_finish(&listing);
+	t->is_damaged = has_damage(step->store); /* before the survey counts */
 	pthread_mutex_lock(&t->lock);
 	t->is_surveyed = !result;
 	t->was_surveyed |= !result;

@@ -43,6 +43,8 @@ struct cold_tier {
 	uint64_t planned_staying, planned_added; /* plan.staying and packs.added_bytes, when it was made */
 	uint64_t n_unknown, reads;
 
+	atomic_bool is_damaged; /* after the last step, objects were damaged or missing */
+
 	/* The current step's: */
 	struct cold_plan plan;
 	struct oid_list unknown;

@@ -3,7 +3,7 @@
  * The file "damaged" holds the ids, 20 bytes each, and exists only while there are any. */
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
-#include "objstore/cold.h"
+#include "objstore/cold_tier.h"
 #include "objstore/collect.h"
 #include "objstore/promise.h"
 #include "objstore/repair.h"
@@ -77,7 +77,7 @@ static struct damage_ids copy_ids(struct damage_record *r)
 
 bool objstore_has_damage_record(struct objstore *s)
 {
-	return copy_ids(&s->damage).n > 0;
+	return copy_ids(&s->damage).n > 0 || s->cold->is_damaged;
 }
 
 /* The file. -------------------------------------------------------------------------------------------------------- */

@@ -15,7 +15,8 @@ enum known_damage {
 /* Returns the worst damage that a read, a collection or fsck has met and that is still there.  It is remembered across
  * restarts, until the objects can be read again or fsck finds nothing.  Blocks on disk. */
 enum known_damage objstore_known_damage(struct objstore *s);
-/* True if damage is on record.  Only objstore_known_damage and fsck find that it has gone.  Does not block. */
+/* True if damage is on record, on the disk or in the bucket.  Only objstore_known_damage, fsck and the bucket's steps
+ * find that it has gone.  Does not block. */
 bool objstore_has_damage_record(struct objstore *s);
 /* Notes that a current state references an object that is missing.  Reads note damaged objects by themselves.
  * In promisor mode, an absent object is taken to be promised. */

@@ -3,6 +3,7 @@
 
 #include "mailbox/account_ref.h"
 #include "mailbox/released.h"
+#include "objstore/cold.h"
 #include "objstore/promise.h"
 #include "objstore/repair.h"
 #include "replicate/code.h"
@@ -16,7 +17,7 @@ static enum copy_condition condition_of(struct objstore *s, struct view user)
 {
 	if (released_exists(s, user))
 		return COPY_RELEASED;
-	if (objstore_is_promisor(s) || objstore_has_damage_record(s))
+	if (objstore_is_promisor(s) || objstore_has_damage_record(s) || objstore_cold_is_in_doubt(s))
 		return COPY_UNRELIABLE;
 	return peers_is_partial(s, user) ? COPY_PARTIAL : COPY_COMPLETE;
 }

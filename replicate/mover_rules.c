@@ -208,8 +208,8 @@ static bool confirms(const struct mover_round *r, struct mover_item *item, const
 	if (c->role >= role && c->condition == COPY_COMPLETE && lanes_cover(&c->seen, changes))
 		return true;
 	if (c->condition == COPY_UNRELIABLE)
-		(void)fail_with(&item->obstacle, FAIL_CORRUPT, "the store of %.*s is damaged or thin",
-				VIEW_FMT(n->name));
+		(void)fail_with(&item->obstacle, FAIL_CORRUPT,
+				"the store of %.*s is damaged or thin, or its bucket is failing", VIEW_FMT(n->name));
 	else if (item->obstacle.class == FAIL_NONE)
 		(void)fail_with(&item->obstacle, FAIL_AGAIN, "%.*s does not have all of it yet", VIEW_FMT(n->name));
 	if (item->duty == DUTY_HAND_OVER || c->condition == COPY_ABSENT)

@@ -5,15 +5,10 @@ import unittest
 
 from case import ADA, BOB
 from nodes import Cluster, Member, until
-from support.placement import PlacementCase, holder_names
+from support.placement import PlacementCase, holder_names, logged
 from support.plaintext import find_markers, marked_message, node_files
 from support.sealing import seal, seal_status
 from support.thin_case import mail
-
-
-def logged(node, event, user):
-    """How often the node has logged the event for the user."""
-    return sum(f" {event} " in line and f"user={user}" in line for line in node.log().splitlines())
 
 
 def files_with(node, name):

@@ -39,6 +39,11 @@ def copy_names(member, user):
     return short(copy["node"] for copy in where(member, user)["copies"])
 
 
+def logged(node, event, user):
+    """How often the node has logged the event for the user."""
+    return sum(f" {event} " in line and f"user={user}" in line for line in node.log().splitlines())
+
+
 class PlacementCase(unittest.TestCase):
     """All tests of a class share cls.cluster; each node is also an attribute, such as self.north.
 
