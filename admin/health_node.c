@@ -227,6 +227,18 @@ static void check_backlog(struct health *h)
 	health_fix(h, f, "this is normal during an import or a join; otherwise check the load of disk and CPU");
 }
 
+/* Covers what precedes and follows the store's erasure. */
+static void check_purging(struct health *h)
+{
+	if (h->status.purging.class != FAIL_NONE)
+		health_fix(h,
+			   health_report(h, HEALTH_PURGE_FAILING, VIEW_NONE, "a purge is not finished: %s",
+					 h->status.purging.text),
+			   "it is retried automatically; if it waits for a node, reconnect or remove that node: %s "
+			   "cluster status",
+			   called());
+}
+
 static void check_housekeeping(struct health *h)
 {
 	struct objstore_trouble t;
@@ -238,6 +250,8 @@ static void check_housekeeping(struct health *h)
 		check_failing(h, HEALTH_COLLECTION_FAILING, &t.repack, "packs could not be split or merged");
 	check_backlog(h);
 	check_failing(h, HEALTH_PURGE_FAILING, &t.erasure, "purged mail could not be erased");
+	if (t.erasure.failures == 0)
+		check_purging(h);
 	if (!t.pin.owner || t.pin.for_s < OVERDUE_S)
 		return;
 	f = health_report(h, HEALTH_PIN_OVERDUE, view_str(t.pin.owner), "%s has been kept for %s by an unfinished %s",

@@ -347,6 +347,11 @@ static void forget_past(void *ctx, struct view user)
 	indexing_forget(n->indexing, user);
 }
 
+static enum fail erase_transient(void *node, struct failure *why)
+{
+	return queue_erasure_run(node, why);
+}
+
 static enum fail forget_derived(void *ctx, const struct oid *blobs, size_t n_blobs, struct failure *why)
 {
 	struct node *n = ctx;
@@ -436,8 +441,8 @@ static void start(struct serving *s, const struct conf *conf)
 	n->learning = learning_start(n, s->scheduler);
 	n->sharing = sharing_start(n, &(struct sharing_listener){ visits_tell, jmap_events_note_shares });
 	s->purged = message_ids_create(n->store, n->rng);
-	n->purging = purging_start(&(struct purging_node){ n->host, forget_past, forget_derived, n, s->purged });
-	n->sealing = sealing_start(&(struct purging_node){ n->host, forget_past, forget_derived, n, NULL, conceal_threads });
+	n->purging = purging_start(&(struct purging_node){ n->host, forget_past, forget_derived, erase_transient, n, s->purged });
+	n->sealing = sealing_start(&(struct purging_node){ n->host, forget_past, forget_derived, erase_transient, n, NULL, conceal_threads });
 	keyring_listen(n->keyring, (struct keyring_listener){ .opened = look_for_unsealing, .ctx = n });
 	dns = n->host->dns;
 	dns.cancelled = &s->cancel_dns;
@@ -450,7 +455,7 @@ static void start(struct serving *s, const struct conf *conf)
 	s->waking = (struct waking_owner){ n, report_snooze_failure };
 	n->waking = waking_start(&s->waking);
 	s->forgetting = forgetting_start(n, s->loop);
-	s->host.remnants = remnants_start(&(struct purging_node){ n->host, forget_past, forget_derived, n }, s->scheduler);
+	s->host.remnants = remnants_start(&(struct purging_node){ n->host, forget_past, forget_derived, erase_transient, n }, s->scheduler);
 	pthread_mutex_lock(&n->changing); /* its first change of the directory needs the pointer */
 	s->guests = guests_start(n->host);
 	pthread_mutex_unlock(&n->changing);

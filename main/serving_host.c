@@ -181,6 +181,7 @@ static void host_status(struct node_host *h, struct node_status *out)
 	reporting_status(n->reporting, &out->reports);
 	pickup_status(serving_of(h)->pickup, &out->pickup);
 	redaction_status(n->redaction, &out->redaction);
+	purging_status(n->purging, &out->purging);
 	sealing_status(n->sealing, &out->sealing);
 	mover_status(n->exchange.mover, &out->move_stalled, &out->mail_missing);
 	certifying_status(serving_of(h)->certifying, &out->certificate);

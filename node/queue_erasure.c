@@ -39,11 +39,25 @@ struct spent_message {
 };
 
 struct erasure_run {
-	struct queue_erasure *erasure;
+	struct node *node;
+	struct periodic *job; /* NULL in queue_erasure_run */
 	struct arena arena;
 	struct spent_message *spent; /* grouped by account */
 	size_t n, capacity;
 };
+
+static bool is_stopping(const struct erasure_run *run)
+{
+	return run->job ? periodic_is_stopping(run->job) : node_host_is_draining(run->node->host);
+}
+
+static void finish_run(struct erasure_run *run)
+{
+	for (size_t i = 0; i < run->n; i++)
+		record_unref(&run->spent[i].record);
+	mem_free(run->spent);
+	arena_finish(&run->arena);
+}
 
 /* Finding. --------------------------------------------------------------------------------------------------------- */
 
@@ -89,7 +103,7 @@ static enum fail read_account(struct erasure_run *run, struct view account, stru
 	bool *is_queued;
 	enum fail f;
 
-	source_blocking(&source, run->erasure->node->store);
+	source_blocking(&source, run->node->store);
 	f = home_load_user(&source, account, &h, why);
 	if (f == FAIL_NONE && h)
 		f = home_read_table(h, &source, TRANSIENT_TABLE, &listed, why);
@@ -121,7 +135,13 @@ static bool find_spent(void *ctx, struct view account)
 
 	if (read_account(run, account, &why) != FAIL_NONE)
 		log_delay(&why);
-	return !periodic_is_stopping(run->erasure->job);
+	return !is_stopping(run);
+}
+
+/* False: the node is stopping. */
+static bool find_all_spent(struct erasure_run *run)
+{
+	return account_index_each(run->node->host->accounts, ACCOUNT_HAS_QUEUE, find_spent, run) && !is_stopping(run);
 }
 
 /* Erasing. --------------------------------------------------------------------------------------------------------- */
@@ -129,7 +149,7 @@ static bool find_spent(void *ctx, struct view account)
 /* (Q1) */
 static enum fail erase_spent(struct erasure_run *run, struct failure *why)
 {
-	struct node *n = run->erasure->node;
+	struct node *n = run->node;
 	struct oid *ids = arena_alloc(&run->arena, (run->n + 1) * sizeof(ids[0]));
 	struct objstore_erasure what = { .ids = ids };
 	struct view released = VIEW_NONE;
@@ -196,11 +216,11 @@ static struct op *next_step(struct node *n, const struct directory *d, const str
 
 static enum fail update_records(struct erasure_run *run, struct failure *why)
 {
-	struct node *n = run->erasure->node;
+	struct node *n = run->node;
 	struct directory *d = node_directory(n);
 	enum fail f = FAIL_NONE;
 
-	for (size_t i = 0; i < run->n && f == FAIL_NONE && !periodic_is_stopping(run->erasure->job); i++) {
+	for (size_t i = 0; i < run->n && f == FAIL_NONE && !is_stopping(run); i++) {
 		struct op *op = next_step(n, d, &run->spent[i]);
 
 		f = op ? node_change_home(n, run->spent[i].account, op, NULL, why) : FAIL_NONE;
@@ -213,13 +233,12 @@ static enum fail update_records(struct erasure_run *run, struct failure *why)
 static void run_erasure(void *ctx)
 {
 	struct queue_erasure *e = ctx;
-	struct erasure_run run = { .erasure = e };
+	struct erasure_run run = { .node = e->node, .job = e->job };
 	struct failure why;
 	enum fail f = FAIL_NONE;
 
 	arena_init(&run.arena);
-	if (account_index_each(e->node->host->accounts, ACCOUNT_HAS_QUEUE, find_spent, &run) &&
-	    !periodic_is_stopping(e->job))
+	if (find_all_spent(&run))
 		f = erase_spent(&run, &why);
 	if (f == FAIL_NONE && update_records(&run, &why) != FAIL_NONE)
 		log_say(LOG_WARN, "queue-erasure-not-recorded", "error", why.text, NULL);
@@ -230,10 +249,18 @@ static void run_erasure(void *ctx)
 		e->retry_ms = RETRY_MAX_MS;
 	if (f != FAIL_NONE)
 		periodic_next_in(e->job, e->retry_ms);
-	for (size_t i = 0; i < run.n; i++)
-		record_unref(&run.spent[i].record);
-	mem_free(run.spent);
-	arena_finish(&run.arena);
+	finish_run(&run);
+}
+
+enum fail queue_erasure_run(struct node *n, struct failure *why)
+{
+	struct erasure_run run = { .node = n };
+	enum fail f;
+
+	arena_init(&run.arena);
+	f = find_all_spent(&run) ? erase_spent(&run, why) : fail_with(why, FAIL_LATER, "the node is stopping");
+	finish_run(&run);
+	return f;
 }
 
 void queue_erasure_start(struct node *n, struct scheduler *scheduler)

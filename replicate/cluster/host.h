@@ -101,6 +101,7 @@ struct node_status {
 	struct node_disk_use disk_use;
 	struct failure redaction; /* why other users' credentials are not erased (redaction.h); FAIL_NONE: none failed */
 	struct failure sealing;   /* why an account's old mail is not converted or erased (sealing.h); likewise */
+	struct failure purging;   /* as purging_status (purging.h) */
 	struct failure move_stalled, mail_missing; /* as mover_status (replicate/mover.h) */
 };
 

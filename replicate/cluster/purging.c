@@ -3,12 +3,16 @@
  * For each purge recorded in an account:
  * 1. Remove the messages from the account again: a node unaware of the purge may have brought one back.
  *    Add to the record what they are stored in here (purge_pieces.h).
- * 2. Erase them from the store, with the data derived from them.  Pieces that other mail shares stay.
+ * 2. Erase them from the store, with the data derived from them and any copy that was queued or spooled.  Pieces that
+ *    other mail shares stay.
  * 3. Record in the account that this node is done.
  * A holder does the same for the servers that do not hold the user (erasure_query.h).
  * When all nodes that may have the mail are done, the store is checked once more for copies that arrived meanwhile.  A
  * day later the purge record is deleted. */
 #include "replicate/cluster/purging.h"
+
+#include <pthread.h>
+#include <utlist.h>
 
 #include "lib/base/clock_trust.h"
 #include "lib/base/log.h"
@@ -21,19 +25,22 @@
 
 #include "lib/base/banned.h"
 
-#define SOON_MS      100   /* delay that batches changes */
-#define RETRY_MS     500   /* first retry delay; doubles after each failure */
-#define RETRY_MAX_MS 60000 /* longest retry delay */
-#define PINNED_MS    2000  /* longest delay while a pin is in the way: those attempts are cheap */
-#define BOUNDARY_MAX 96u   /* bytes of a piece that holds only a MIME boundary, which unrelated messages share */
-#define KEPT_S       86400 /* retention of a purge record after all nodes are done */
+#define SOON_MS      100    /* delay that batches changes */
+#define RETRY_MS     500    /* first retry delay; doubles after each failure */
+#define RETRY_MAX_MS 60000  /* longest retry delay */
+#define PINNED_MS    2000   /* longest delay while a pin is in the way: those attempts are cheap */
+#define STALLED_MS   300000 /* of failures, after which the administrator is told; pins end well before */
+#define BOUNDARY_MAX 96u    /* bytes of a piece that holds only a MIME boundary, which unrelated messages share */
+#define KEPT_S       86400  /* retention of a purge record after all nodes are done */
 
 /* State of an account that has purges. */
 struct purged_user {
-	int64_t retry_ms;        /* delay after the next failure */
-	int64_t ask_ms;          /* between queries to servers that do not hold the user */
-	int64_t ended_s;         /* when this node saw the last node finish a purge; 0: not since startup */
-	bool told;               /* the delay has been logged */
+	int64_t retry_ms;       /* delay after the next failure */
+	int64_t ask_ms;         /* between queries to servers that do not hold the user */
+	int64_t ended_s;        /* when this node saw the last node finish a purge; 0: not since startup */
+	int64_t failing_ms;     /* since when it fails; 0: it does not */
+	struct failure trouble; /* under the lock; FAIL_NONE unless it is in purging.stalled */
+	struct purged_user *prev, *next;
 	bool open;               /* some node was not done at the last check */
 	bool looked;             /* the final check has been made */
 	struct oid searched;     /* the state in which pieces were last looked for, so that a retry is cheap … */
@@ -44,6 +51,8 @@ struct purged_user {
 struct purging {
 	struct purging_node node;
 	struct watch *watch;
+	pthread_mutex_t lock; /* protects `stalled` */
+	struct purged_user *stalled;
 };
 
 static int64_t now_ms(const struct purging *p)
@@ -225,7 +234,7 @@ static enum fail erase(const struct purge_check *c, size_t *n_kept, struct failu
 
 	if (!oid_is_none(&retained)) /* the erasure would spare what these states name */
 		return fail_with(why, FAIL_AGAIN, "converted messages are still being fetched from another node");
-	if (p->n_blobs == 0 && !c->user->told && !is_there_again(c))
+	if (p->n_blobs == 0 && !c->user->failing_ms && !is_there_again(c))
 		message_ids_add_account(node->purged, c->ref);
 	node->forget_past(node->ctx, c->name);
 	f = objstore_erase(node->host->store, &what, n_kept, why);
@@ -252,6 +261,8 @@ static enum fail do_purge(struct purge_check *c, struct failure *why)
 
 	if (f == FAIL_NONE)
 		f = erase(c, &n_kept, why);
+	if (f == FAIL_NONE)
+		f = c->purging->node.erase_transient(c->purging->node.ctx, why);
 	if (f != FAIL_NONE)
 		return f;
 	if (n_kept > 0)
@@ -415,6 +426,37 @@ static void log_waiting(const struct purge_check *c, const struct outcome *o)
 	log_end(&l);
 }
 
+/* `why` NULL: the user's purges are not stalled. */
+static void set_trouble(struct purging *p, struct purged_user *u, const struct failure *why)
+{
+	pthread_mutex_lock(&p->lock);
+	if (u->trouble.class != FAIL_NONE)
+		DL_DELETE(p->stalled, u);
+	u->trouble.class = FAIL_NONE;
+	if (why) {
+		(void)fail_with(&u->trouble, FAIL_LATER, "%s: %s", u->name, why->text);
+		DL_APPEND(p->stalled, u);
+	}
+	pthread_mutex_unlock(&p->lock);
+}
+
+/* Returns when to retry. */
+static int64_t note_failure(const struct purge_check *c, const struct outcome *o)
+{
+	struct purged_user *u = c->user;
+	const int64_t now = now_ms(c->purging), most = o->fail == FAIL_AGAIN ? PINNED_MS : RETRY_MAX_MS;
+	const int64_t wait = u->retry_ms < most ? u->retry_ms : most;
+
+	if (!u->failing_ms) {
+		log_waiting(c, o);
+		u->failing_ms = now;
+	}
+	if (now - u->failing_ms >= STALLED_MS)
+		set_trouble(c->purging, u, &o->why);
+	u->retry_ms = wait * 2;
+	return now + wait;
+}
+
 static struct purged_user *user_create(struct view name)
 {
 	struct purged_user *u = mem_zalloc(sizeof(*u) + name.len + 1);
@@ -434,17 +476,10 @@ static int64_t look(void *ctx, struct view name, void **own)
 	*own = u;
 	home_ref_name(name, c.ref);
 	look_at_home(&c, &o);
-	if (o.fail != FAIL_NONE) {
-		int64_t most = o.fail == FAIL_AGAIN ? PINNED_MS : RETRY_MAX_MS;
-		int64_t wait = u->retry_ms < most ? u->retry_ms : most;
-
-		if (!u->told)
-			log_waiting(&c, &o);
-		u->told = true;
-		u->retry_ms = wait * 2;
-		return now_ms(p) + wait;
-	}
-	u->told = false;
+	if (o.fail != FAIL_NONE)
+		return note_failure(&c, &o);
+	set_trouble(p, u, NULL);
+	u->failing_ms = 0;
 	u->retry_ms = RETRY_MS;
 	u->open = o.open;
 	u->looked = o.ended && !o.open;
@@ -460,15 +495,15 @@ static int64_t look(void *ctx, struct view name, void **own)
 
 static void forget(void *ctx, void *own)
 {
-	(void)ctx;
+	set_trouble(ctx, own, NULL);
 	mem_free(own);
 }
 
 struct purging *purging_start(const struct purging_node *node)
 {
-	struct purging *p = mem_zalloc(sizeof(*p));
+	struct purging *p = mem_alloc(sizeof(*p));
 
-	p->node = *node;
+	*p = (struct purging){ .node = *node, .lock = PTHREAD_MUTEX_INITIALIZER };
 	p->watch = watch_start(&(struct watch_owner){ .host = node->host,
 						      .traits = ACCOUNT_HAS_PURGES,
 						      .look = look,
@@ -488,6 +523,13 @@ void purging_look_at_all(struct purging *p)
 	watch_all(p->watch);
 }
 
+void purging_status(struct purging *p, struct failure *out)
+{
+	pthread_mutex_lock(&p->lock);
+	*out = p->stalled ? p->stalled->trouble : (struct failure){ .class = FAIL_NONE };
+	pthread_mutex_unlock(&p->lock);
+}
+
 void purging_stop(struct purging *p)
 {
 	watch_stop(p->watch);
@@ -499,5 +541,6 @@ void purging_destroy(struct purging **at)
 
 	*at = NULL;
 	watch_destroy(&p->watch);
+	pthread_mutex_destroy(&p->lock);
 	mem_free(p);
 }

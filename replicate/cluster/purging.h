@@ -18,6 +18,9 @@ struct purging_node {
 	/* Removes the data derived from `blobs`; if `n` is 0, from all messages that the store no longer has.  Blocks.
 	 * FAIL_LATER: call again. */
 	enum fail (*forget_derived)(void *ctx, const struct oid *blobs, size_t n, struct failure *why);
+	/* Erases the messages that have left a queue or the spool (queue/transient.h): they may be copies of the mail.
+	 * Blocks, and fails as objstore_erase. */
+	enum fail (*erase_transient)(void *ctx, struct failure *why);
 	void *ctx;
 	struct message_ids *purged; /* receives the messages before forget_derived is called for them */
 	/* For sealing.h: takes the readable ids out of the account's thread table.  Blocks. */
@@ -29,6 +32,8 @@ struct purging *purging_start(const struct purging_node *node);
 void purging_look(struct purging *p, struct view user);
 /* Schedules a check of all such accounts, after a directory change.  Does not block. */
 void purging_look_at_all(struct purging *p);
+/* Tells why a purge has been failing for five minutes or more; FAIL_NONE if none has.  Does not block. */
+void purging_status(struct purging *p, struct failure *out);
 /* Stops the thread.  Call it while the node still accepts changes.  Blocks. */
 void purging_stop(struct purging *p);
 /* Frees `p`.  Call it after purging_stop, once no thread uses `p`. */

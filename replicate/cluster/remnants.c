@@ -280,7 +280,9 @@ static bool erase_next_entries(struct remnants *r)
 	pthread_mutex_unlock(&r->lock);
 	if (!q)
 		return false;
-	f = msgtrace_erase(r->node.host->msgtrace, &q->what, &why);
+	f = r->node.erase_transient(r->node.ctx, &why);
+	if (f == FAIL_NONE)
+		f = msgtrace_erase(r->node.host->msgtrace, &q->what, &why);
 	pthread_mutex_lock(&r->lock);
 	if (f == FAIL_NONE) {
 		arena_finish(&q->arena);

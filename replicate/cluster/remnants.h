@@ -1,7 +1,8 @@
 /* replicate/cluster/remnants.h - erases what a server has of accounts that it does not hold.
  *
  * There are two kinds of remnants.  The objects and derived data of a released account (mailbox/released.h) are erased
- * soon after the release.  Entries of the message trace stay until a holder asks for their erasure (erasure_query.h).
+ * soon after the release.  Entries of the message trace stay until a holder asks for their erasure (erasure_query.h);
+ * spooled copies that have been delivered go with them.
  *
  * Any thread may call these functions.  Only remnants_start and remnants_destroy block. */
 #ifndef REPLICATE_CLUSTER_REMNANTS_H

@@ -114,9 +114,9 @@ static size_t erase_objects(const struct purging_node *node, struct seal_erase_t
 
 static enum fail erase_derived(const struct purging_node *node, const struct oid_list *ids, struct failure *why)
 {
-	enum fail f = FAIL_NONE;
+	enum fail f = node->erase_transient(node->ctx, why);
 
-	if (ids->n > 0)
+	if (f == FAIL_NONE && ids->n > 0)
 		f = node->forget_derived(node->ctx, ids->at, ids->n, why);
 	return f == FAIL_NONE ? node->forget_derived(node->ctx, NULL, 0, why) : f; /* of mail that was deleted before */
 }

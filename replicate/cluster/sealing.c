@@ -511,9 +511,21 @@ static void look_if_sealed(void *sealing, struct view user)
 		sealing_look(s, user);
 }
 
+/* A restored server must erase again (mailbox/seal_progress.h), and only a holder can tell it so. */
+static bool has_new_lane(const struct directory *was, const struct directory *is)
+{
+	struct directory_node now, before;
+
+	for (size_t i = 0; i < directory_count(is, DIRECTORY_NODES); i++)
+		if (directory_node_at(is, i, &now) && directory_node_is_server(&now) &&
+		    directory_node(was, &now.id, &before) && before.lane != now.lane)
+			return true;
+	return false;
+}
+
 void sealing_note_placement(struct sealing *s, const struct directory *was, const struct directory *is)
 {
-	if (!placement_each_change(was, is, look_if_sealed, s))
+	if (has_new_lane(was, is) || !placement_each_change(was, is, look_if_sealed, s))
 		sealing_look_at_all(s);
 }
 

@@ -149,6 +149,25 @@ class Health(PinCase):
         until("the node has tried again", lambda: not listed())
         assert_gone(self, self.node)
 
+    def test_a_purge_that_keeps_failing_outside_the_store_is_listed(self):
+        self.begin("north")
+        self.node.deliver(secret())
+        self.node.stop()
+        obstacle = self.node.data / "trace"
+        mode = obstacle.stat().st_mode
+        obstacle.chmod(0o500)
+        self.node.start()
+        self.node.cli("purge", ADA, "INBOX", "1")
+
+        def listed():
+            self.later.go_on(URGENT_S)
+            return self.node.health().get("purge-failing")
+
+        self.assertIn(f"a purge is not finished: {ADA}", until("it is listed", listed)["problem"])
+        obstacle.chmod(mode)
+        until("the node has tried again", lambda: not listed())
+        assert_gone(self, self.node)
+
 
 class Peers(PinCase):
     """With plenty of space."""
