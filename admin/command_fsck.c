@@ -390,12 +390,12 @@ static void tell_repaired(const struct check *first, const struct check *left)
 	command_out(first->ctx, "repaired: %zu of %zu\n", repaired, first->n);
 }
 
-static void tell_summary(struct command_ctx *ctx, const struct check *c, bool text)
+static void tell_summary(struct command_ctx *ctx, const struct check *c, bool text, bool is_whole)
 {
 	if (c->n)
 		command_err(ctx, "posthorn: fsck: damaged, missing or changed externally: %zu\n", c->n);
 	else if (text)
-		command_out(ctx, "no damage found\n");
+		command_out(ctx, "no damage found%s\n", is_whole ? "" : " on the disk");
 	if (c->coming && text)
 		command_out(ctx, "messages not yet replicated from other nodes: %llu\n", (unsigned long long)c->coming);
 	else if (c->coming)
@@ -522,8 +522,9 @@ static int repair_and_tell(struct fsck_sources *sources, const struct command_ar
 	return clean ? COMMAND_DONE : COMMAND_FAILED;
 }
 
-/* `sources` NULL: nothing is repaired. */
-static int check_and_tell(struct command_ctx *ctx, const struct command_args *args, struct fsck_sources *sources)
+/* `sources` NULL: nothing is repaired.  `is_whole`: the bucket, if any, has been checked. */
+static int check_and_tell(struct command_ctx *ctx, const struct command_args *args, struct fsck_sources *sources,
+			  bool is_whole)
 {
 	bool text = !args->given[OPTION_JSON];
 	struct failure why;
@@ -534,7 +535,7 @@ static int check_and_tell(struct command_ctx *ctx, const struct command_args *ar
 	check_begin(&first, ctx, text);
 	f = check_all(&first, &why);
 	if (f == FAIL_NONE || f == FAIL_CORRUPT)
-		tell_summary(ctx, &first, text);
+		tell_summary(ctx, &first, text, is_whole);
 	if (sources && f == FAIL_CORRUPT) {
 		code = repair_and_tell(sources, args, &first);
 	} else {
@@ -566,7 +567,7 @@ int command_fsck(struct command_ctx *ctx, const struct command_args *args)
 	if (f != FAIL_NONE)
 		return command_refused(ctx, &why);
 	f = objstore_cold_survey(ctx->host->store, &why);
-	code = check_and_tell(ctx, args, sources);
+	code = check_and_tell(ctx, args, sources, f == FAIL_NONE);
 	fsck_sources_close(&sources);
 	return f == FAIL_NONE ? code : command_error(ctx, "the mail in the bucket was not checked: %s", why.text);
 }

@@ -32,6 +32,7 @@ struct search {
 	uint32_t outlines_asked; /* for outlines_await */
 	bool threads_asked;      /* for reading_await_threads */
 	bool has_locked;         /* the text of a message could not be searched without its key */
+	bool has_unreadable;     /* a message was skipped because it is damaged, or the disk has failed */
 	struct ranges hits; /* as the answer counts */
 	struct ranges uids; /* for "$" */
 	struct arrangement arrangement;
@@ -135,7 +136,7 @@ static void note_hit(struct imap_session *s, struct search *w)
 }
 
 /* An outage of the bucket fails the command, because it would hide most of the mail. */
-static void note_unread(struct imap_session *s, const struct message *m, enum fail fail, const struct failure *why)
+static void note_unread(struct imap_session *s, struct search *w, enum fail fail, const struct failure *why)
 {
 	struct log_line line;
 
@@ -145,8 +146,9 @@ static void note_unread(struct imap_session *s, const struct message *m, enum fa
 		(void)session_fail(s, fail, why);
 		return;
 	}
+	w->has_unreadable = true;
 	session_log_begin(s, &line, LOG_ERROR, "imap-search-failed");
-	log_number(&line, "uid", m->uid);
+	log_number(&line, "uid", w->message.uid);
 	log_text(&line, "error", why->text);
 	log_end(&line);
 }
@@ -172,7 +174,7 @@ static enum run take_hit(struct imap_session *s, struct search *w)
 	if (fail == FAIL_NONE)
 		note_hit(s, w);
 	else
-		note_unread(s, &w->message, fail, &why);
+		note_unread(s, w, fail, &why);
 	return RUN_DONE;
 }
 
@@ -204,7 +206,7 @@ static enum run ask_one(struct imap_session *s, struct search *w)
 		}
 		if (fail != FAIL_NONE) {
 			w->has_locked |= fail == FAIL_LOCKED;
-			note_unread(s, &w->message, fail, &why);
+			note_unread(s, w, fail, &why);
 			return RUN_DONE;
 		}
 	}
@@ -447,7 +449,9 @@ static enum run tell(struct imap_session *s, struct search *w, struct buf *out)
 		buf_puts(out, "* NO [UNAVAILABLE] The result is incomplete: some messages are not stored on this node\r\n");
 	if (w->has_locked)
 		buf_puts(out, "* NO [NOPERM] The result is incomplete: some messages are sealed with a key that is not open\r\n");
-	w->reading.has_lacked = w->has_locked = false;
+	if (w->has_unreadable)
+		buf_puts(out, "* NO [CORRUPTION] The result is incomplete: some messages cannot be read\r\n");
+	w->reading.has_lacked = w->has_locked = w->has_unreadable = false;
 	if (w->returns == SEARCH_SAVE)
 		return RUN_DONE; /* RFC 5182 2.1: nothing but the tagged answer */
 	if (!w->headed)

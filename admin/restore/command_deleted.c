@@ -171,8 +171,9 @@ static int newest_first(const void *a, const void *b)
 	return order ? order : (x->uid > y->uid) - (x->uid < y->uid);
 }
 
-/* Reads the From and Subject header fields; both stay empty if the message is unreadable.  False: it is sealed. */
-static bool read_head(struct source *s, const struct command_mail *m, size_t max, struct buf *from, struct buf *subject)
+/* Reads the From and Subject header fields; both stay empty on failure.  FAIL_LOCKED: the message is sealed. */
+static enum fail read_head(struct source *s, const struct command_mail *m, size_t max, struct buf *from,
+			   struct buf *subject)
 {
 	struct buf octets;
 	enum fail f;
@@ -186,22 +187,27 @@ static bool read_head(struct source *s, const struct command_mail *m, size_t max
 		mime_subject(buf_view(&octets), max, subject);
 	}
 	buf_finish(&octets);
-	return f != FAIL_LOCKED;
+	return f;
 }
 
 void command_put_mail(struct command_ctx *ctx, struct source *s, const struct command_mail *m)
 {
 	struct buf line, from, subject;
-	const bool is_plain = read_head(s, m, CELL_MAX, &from, &subject);
+	const enum fail f = read_head(s, m, CELL_MAX, &from, &subject);
 
 	buf_init(&line, 4 * MAILBOX_NAME_MAX + 8 * CELL_MAX);
 	command_put_time(&line, m->time);
 	buf_putc(&line, ' ');
 	command_put_plain(&line, m->mailbox);
-	buf_printf(&line, " %u, %llu B, %s", m->uid, (unsigned long long)m->size, is_plain ? "from " : "sealed");
-	command_put_plain(&line, buf_view(&from));
-	buf_puts(&line, is_plain ? ": " : "");
-	command_put_plain(&line, buf_view(&subject));
+	buf_printf(&line, " %u, %llu B, ", m->uid, (unsigned long long)m->size);
+	if (f == FAIL_NONE) {
+		buf_puts(&line, "from ");
+		command_put_plain(&line, buf_view(&from));
+		buf_puts(&line, ": ");
+		command_put_plain(&line, buf_view(&subject));
+	} else {
+		buf_puts(&line, f == FAIL_LOCKED ? "sealed" : f == FAIL_CORRUPT ? "damaged" : "content unavailable");
+	}
 	buf_putc(&line, '\n');
 	ctx->out(ctx, buf_view(&line));
 	buf_finish(&line);
@@ -214,7 +220,7 @@ json_t *command_json_mail(struct source *s, const struct command_mail *m, const 
 	struct buf time, from, subject;
 	json_t *json;
 
-	read_head(s, m, MIME_SUBJECT_MAX, &from, &subject);
+	(void)read_head(s, m, MIME_SUBJECT_MAX, &from, &subject);
 	buf_init(&time, 64);
 	command_put_time(&time, m->time);
 	json = json_pack("{s:o, s:I, s:o, s:o, s:o, s:I}", "mailbox", command_json_text(m->mailbox), "uid",

@@ -10,6 +10,7 @@ from support.attachments import bodies
 from support.backups import Place
 from support.bucket_case import BucketCase, await_index, await_state, bucket_status, purge, restart, settle
 from support.clock_offset import Later
+from support.old_mail import expunge
 from support.plaintext import marker
 
 READERS = 6  # twice the node's disk threads
@@ -58,9 +59,12 @@ class Outages(BucketCase):
             self.assertEqual(client.call("Email/query", **query).get("type"), "serverUnavailable")
         done = node.cli("purge", ADA, "--message-id", f"{marker('old 0', 'message-id')}@example.net", check=False)
         self.assertIn("nothing was purged", done.stderr)
+        self.assertEqual(node.cli("fsck", check=False).stdout, "no damage found on the disk\n")
+        expunge(node, 1)
+        self.assertTrue(node.cli("deleted", ADA).stdout.endswith(" B, content unavailable\n"))
         self.proxy.heal()
         await_state(node, "idle")
-        self.assertEqual(len(client.call("Email/query", filter={"from": "sender"})["ids"]), len(sent))
+        self.assertEqual(len(client.call("Email/query", filter={"from": "sender"})["ids"]), len(sent) - 1)
 
     def test_a_peer_serves_what_the_bucket_cannot(self):
         north, sent = self.start_cold("south", listeners=("https",))

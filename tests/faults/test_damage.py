@@ -62,6 +62,13 @@ class Damage(unittest.TestCase):
         client.shutdown()
         self.node.stop()
 
+    def assert_a_search_warns(self):
+        self.node.start()
+        client = self.client()
+        self.assertEqual(client.uid("SEARCH", "NOT", "BODY", "a")[0], "OK")  # too short for the index
+        self.assertEqual(client.response("CORRUPTION"), ("CORRUPTION", [b""]))
+        client.shutdown()
+
     def test_nothing_is_found_where_nothing_is_wrong(self):
         self.node.stop()
         self.assertEqual(self.node.cli("fsck").returncode, 0)
@@ -75,6 +82,7 @@ class Damage(unittest.TestCase):
             flip(path, at)
         self.assert_fsck_names(ADA, "INBOX", str(HIT))
         self.assert_others_are_readable()
+        self.assert_a_search_warns()
 
     def test_in_a_pack(self):
         self.node.cli("checkpoint")
