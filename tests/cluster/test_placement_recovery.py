@@ -1,0 +1,59 @@
+"""Placement with an older node, and the recovery of a site that was backed up while users were moving."""
+
+import json
+import unittest
+
+from case import ADA, BOB, message
+from nodes import Cluster, until
+from support.backups import Place, begin_from, known
+from support.old_mail import old_cluster, split, upgrade
+from support.placement import holder_names, logged
+from support.s3_servers import FaultyS3
+from support.shared_pieces import attachment, count_forms, with_attachment
+
+
+class OlderNode(unittest.TestCase):
+    def test_placement_and_buckets_wait_for_its_upgrade_and_its_mail_then_moves(self):
+        cluster = old_cluster(self, "north", "south")
+        north, south = cluster.members
+        south.deliver(with_attachment("whole", attachment(1)))
+        cluster.settle(messages=1)
+        before, bucket = known(south, ADA), self.enterContext(FaultyS3())
+        upgrade(north)
+        for words in (("domain", "set", "example.org", "--holders", "1"), ("user", "move", ADA, "--to", "north"),
+                      ("cluster", "drain", "south"),
+                      ("bucket", "init", "s3://mail/cold", "--endpoint", bucket.endpoint, "--password-stdin")):
+            self.assertRegex(north.cli(*words, given="KEY:SECRET\n", check=False).stderr, "older version|upgraded: south")
+
+        upgrade(south)
+        until("the move begins", lambda: north.cli("user", "move", ADA, "--no-wait", "--to", "north", check=False).returncode == 0)
+        until("south has erased its copy", lambda: logged(south, "release-erased", ADA))
+        self.assertEqual(split(south)["messages"], 1)
+        north.cli("user", "move", ADA, "--no-wait", "--to", "south")
+        until("north has erased its copy", lambda: logged(north, "release-erased", ADA))
+        self.assertEqual((count_forms(south, ADA), known(south, ADA)), ((0, 1), before))
+
+
+class Recovery(unittest.TestCase):
+    def test_a_new_site_has_a_moving_user_and_spooled_mail(self):
+        cluster = self.enterContext(Cluster("north", "south"))
+        north, south = cluster.members
+        place = Place(self)
+        place.begin(north)
+        north.deliver(message("moving"))
+        south.deliver(message("placed"), user=BOB)
+        for user, holder in (ADA, north), (BOB, south):
+            north.cli("user", "move", user, "--no-wait", "--to", holder.name)
+            until("the user has moved", lambda user=user, holder=holder: holder_names(north, user) == [holder.name])
+        north.cli("backup", "run")
+        cluster.cut(north, south)
+        north.cli("user", "move", ADA, "--no-wait", "--to", "south")
+        north.deliver(message("spooled"), user=BOB)
+        self.assertIn(f"not backed up: {BOB}", north.cli("backup", "run", check=False).stderr)
+
+        new, _ = begin_from(self, str(place.folder), place.key)
+        self.assertEqual(known(new, ADA), known(north, ADA))
+        until(lambda: f"the spooled message is held: {new.cli('queue', 'list').stdout}", lambda: "queue-held" in new.health())
+        [entry] = json.loads(new.cli("queue", "list", "--json").stdout)
+        new.cli("queue", "retry", entry["id"])
+        until("Bob has both messages", lambda: list(new.names(BOB).values()) == ["placed", "spooled"])
