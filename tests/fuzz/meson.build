@@ -13,6 +13,7 @@ supported = {
   'jmap': ['jmap_host', 'json_mutator'],
   'oauth': ['json_mutator', 'mock_curl'],
   'oidc': ['json_mutator', 'mock_curl'],
+  'pass': ['json_mutator'],
   's3': ['mock_curl'],
   'spf': ['mock_dns'],
 }
@@ -27,6 +28,7 @@ replaced = {
   'ldap_entry': ['ldap_client_run', 'ldap_client_search'],
   'oauth': ['import_print_notice', 'poll'],
   'oidc': ['cjose_jwk_import', 'jwks_verify'],
+  'pass': ['pass_cut', 'tls_read'],
   's3': ['mem_alloc'],
 }
 # A libFuzzer target a parser; name: [other libraries, compiler arguments].
@@ -79,6 +81,7 @@ fuzz_targets = {
   'outline': [[], []],
   'pack': [[], []],
   'parts': [[], []],
+  'pass': [[], []],
   'peer': [[], []],
   'pop': [[pop_host, imap_host], pop_host_include],
   'proxy_login': [[], []],
@@ -118,6 +121,7 @@ fuzzed_alone = { # of folders that are not traced
   'import_people': files('../../admin/import/user_columns.c', '../../admin/import/user_list.c'),
   'ldap_entry': files('../../admin/ldap/entries.c'),
   'oauth': files('../../admin/import/oauth.c', '../../node/oauth.c'),
+  'pass': files('../../admin/remote/key_frame.c', '../../main/conn_pass_wire.c', '../../queue/outbound/envelope.c'),
   'smtp_client': files('../../queue/outbound/smtp_client.c', '../../queue/outbound/smtp_client_data.c',
     '../../queue/outbound/smtp_client_mail.c', '../../queue/outbound/smtp_client_reply.c'),
   'webhook_payload': files('../../node/delivery/webhook_payload.c'),
