@@ -9,6 +9,7 @@
 #include "lib/base/log.h"
 #include "mailbox/system_account.h"
 #include "objstore/promise.h"
+#include "objstore/cold.h"
 #include "objstore/repair.h"
 #include "replicate/op_code.h"
 #include "replicate/peers_state.h"
@@ -592,7 +593,8 @@ static void send_others(struct link *l, struct view user, const struct replica_m
  * The record of damage does not say whose mail is affected, and the peer may have the last intact copy. */
 static bool has_all_bodies(const struct peers *p, struct view user)
 {
-	return !peers_is_thin(p) && !peers_is_partial(p->o.store, user) && !objstore_has_damage_record(p->o.store);
+	return !peers_is_thin(p) && !peers_is_partial(p->o.store, user) && !objstore_has_damage_record(p->o.store) &&
+	       !objstore_cold_is_in_doubt(p->o.store);
 }
 
 void peers_send(struct peers *p, unsigned slot, struct view user, struct replica_message *m)

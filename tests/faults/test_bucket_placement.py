@@ -1,5 +1,7 @@
 """Users move between servers that keep their older mail in a bucket; last, with all other storage features."""
 
+import json
+
 from case import ADA, BOB
 from nodes import Member, until
 from support.attachments import bodies
@@ -57,6 +59,25 @@ class Moves(BucketCase):
         north.cli("fsck", "--repair")
         until("south has erased its copy", lambda: self.later.go_on(2) or logged(south, "release-erased", ADA))
         self.assert_has(north, self.sent)
+
+    def test_a_thin_node_drops_nothing_while_the_servers_bucket_is_down(self):
+        north, south = self.begin()
+        self.proxy.cut()
+        north.cli("bucket", "check", check=False)
+        south.stop()
+        south.settings += "hold { disk = 64K }\n"
+        south.write_conf()
+        south.start()
+        self.cluster.wait_for_link(north, south)
+
+        def dropped():
+            self.later.go_on(2)
+            return json.loads(south.cli("hold", "status", "--json", check=False).stdout)["disk"]["dropped_bytes"]
+
+        until("south has tried", lambda: dropped() or "hold-disk-exceeded" in south.health())
+        self.assertEqual(dropped(), 0)
+        self.proxy.heal()
+        until("south drops bodies", dropped)
 
     def test_a_former_holder_erases_its_bucket_and_a_purge_waits_for_that(self):
         north, south = self.begin()
