@@ -78,7 +78,10 @@ static enum fail check_account(const struct hand_over *h, const struct directory
 	if (own != PLACEMENT_NONE && placement_role(d, h->heir, name) >= own)
 		return FAIL_NONE;
 	if (directory_is_thin(d, &h->node->id)) /* which cannot be drained */
-		return fail_with(why, FAIL_LATER, "it does not hold %.*s", VIEW_FMT(name));
+		return fail_with(why, FAIL_REFUSED,
+				 "it does not hold %.*s.  When `%s cluster status` shows 0 under BEHIND, stop this node, and "
+				 "run on a server: posthorn cluster remove %s",
+				 VIEW_FMT(name), called(), me);
 	if (own == PLACEMENT_NONE)
 		return fail_with(why, FAIL_REFUSED, "this node has yet to hand over %.*s; to wait for that: %s cluster drain %s",
 				 VIEW_FMT(name), called(), me);

@@ -206,6 +206,39 @@ static enum fail check_coverage(const struct node_host *h, const struct director
 	return FAIL_NONE;
 }
 
+struct move_search {
+	const struct directory *was, *is;
+	struct view found; /* a user in `was`; or empty */
+};
+
+static void check_holders(void *ctx, struct view user)
+{
+	struct move_search *s = ctx;
+	struct directory_user before;
+	struct directory_node n;
+
+	if (s->found.len > 0 || !directory_user(s->was, user, &before))
+		return;
+	for (size_t at = 0; placement_next_holder(s->is, user, &at, &n);)
+		if (placement_role(s->was, &n.id, user) != PLACEMENT_HOLDER)
+			s->found = before.name;
+}
+
+/* The new holder may have been asked before a move ended, and the old one after it. */
+static void note_moves(struct command_ctx *ctx, const struct directory *was)
+{
+	struct directory *is = ctx->host->directory(ctx->host);
+	struct move_search s = { was, is };
+
+	if (!placement_each_change(was, is, check_holders, &s))
+		for (size_t i = 0; i < directory_count(was, DIRECTORY_USERS); i++)
+			check_holders(&s, directory_record(was, DIRECTORY_USERS, i)->name);
+	if (s.found.len > 0)
+		command_err(ctx, "note: %.*s has moved meanwhile, and may have been left out; repeat the command\n",
+			    VIEW_FMT(directory_address(was, s.found)));
+	directory_unref(&is);
+}
+
 static enum fail call_each(struct command_ctx *ctx, const struct directory *d, struct remote_call *call,
 			   remote_collect *collect, void *arg, struct failure *why)
 {
@@ -232,6 +265,7 @@ static enum fail call_each(struct command_ctx *ctx, const struct directory *d, s
 	}
 	if (worst == FAIL_NONE && (has_gap || awaits_any(answered)))
 		worst = check_coverage(ctx->host, d, answered, call->user, why);
+	note_moves(ctx, d);
 	json_decref(answered);
 	return worst;
 }

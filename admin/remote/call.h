@@ -6,7 +6,8 @@
  * accounts and take any time.
  *
  * (C1) A task begins when its node has the caller's directory, and a call returns when the caller has the changes that
- *      the task made to it.  Each waits for REMOTE_DIRECTORY_MS at most.
+ *      the task made to it; in work on all accounts, the node's whole directory.  Each waits for REMOTE_DIRECTORY_MS
+ *      at most.
  * (C2) A task for one user that may have begun is not repeated on another holder.
  *
  * Calls that take `why` block. */
@@ -56,8 +57,8 @@ bool remote_is_assigned(const struct command_ctx *ctx, const struct directory *d
 typedef void remote_collect(void *arg, const struct node_id *node, json_t *answer);
 
 /* Runs the task on the other servers in turn, if remote_is_needed, and lends each answer to collect().  Prints a note
- * for each server that does not answer.  FAIL_LATER: no other server serves some user.  Otherwise fails as a task did.
- */
+ * for each server that does not answer, and if a user has moved meanwhile.  FAIL_LATER: no other server serves some
+ * user.  Otherwise fails as a task did. */
 FAIL_CHECK enum fail remote_call_all(struct command_ctx *ctx, struct remote_call *call, remote_collect *collect,
 				     void *arg, struct failure *why);
 /* The same for a task that answers with an array of objects.  Takes over `request`.  Appends the objects to `rows`,

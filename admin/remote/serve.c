@@ -125,8 +125,8 @@ static void *run_task(void *arg)
 	s->why.class = s->task->run(&s->ctx, json_object_get(s->request, "request"), &answer, &s->why);
 	after = remote_seen(s->ctx.host);
 	s->result = json_pack("{s:b, s:o*, s:b, s:O*, s:o*}", "begun", true, "answer", answer, "wrong_secret",
-			      s->ctx.has_wrong_secret, "seen", json_equal(before, after) ? NULL : after, "awaited",
-			      awaited);
+			      s->ctx.has_wrong_secret, "seen", json_equal(before, after) && !awaited ? NULL : after,
+			      "awaited", awaited);
 	json_decref(after);
 	json_decref(before);
 	pthread_mutex_lock(&s->lock);

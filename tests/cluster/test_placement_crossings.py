@@ -1,6 +1,8 @@
-"""Placement with an older node, and the recovery of a site that was backed up while users were moving."""
+"""Placement with an older node; commands and backups that run while users are moving."""
 
+import concurrent.futures
 import json
+import signal
 import unittest
 
 from case import ADA, BOB, message
@@ -26,12 +28,38 @@ class OlderNode(unittest.TestCase):
             self.assertRegex(north.cli(*words, given="KEY:SECRET\n", check=False).stderr, "older version|upgraded: south")
 
         upgrade(south)
-        until("the move begins", lambda: north.cli("user", "move", ADA, "--no-wait", "--to", "north", check=False).returncode == 0)
+        until("the move begins",
+              lambda: north.cli("user", "move", ADA, "--no-wait", "--to", "north", check=False).returncode == 0)
         until("south has erased its copy", lambda: logged(south, "release-erased", ADA))
         self.assertEqual(split(south)["messages"], 1)
         north.cli("user", "move", ADA, "--no-wait", "--to", "south")
         until("north has erased its copy", lambda: logged(north, "release-erased", ADA))
         self.assertEqual((count_forms(south, ADA), known(south, ADA)), ((0, 1), before))
+
+
+class Commands(unittest.TestCase):
+    def test_a_list_of_all_users_names_one_that_it_may_have_missed(self):
+        cluster = self.enterContext(Cluster("north", "south", "west"))
+        target = cluster.members[0]
+        nodes = json.loads(target.cli("cluster", "status", "--json", check=False).stdout)["nodes"]
+        ids = {node["name"].split(".")[0]: node["id"] for node in nodes}
+        slow, source = sorted(cluster.members[1:], key=lambda member: ids[member.name])  # in which order they are asked
+        target.cli("user", "move", ADA, "--no-wait", "--to", source.name)
+        until("Ada has moved", lambda: all(holder_names(member, ADA) == [source.name] for member in cluster.members))
+        source.cli("share", "add", ADA, "INBOX", BOB)
+        proxy = cluster.proxy(target, slow)
+        links = set(proxy.pairs)
+        slow.suspend()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            listing = pool.submit(target.cli, "share", "list", check=False)
+            try:
+                until("the command waits", lambda: proxy.pairs - links or listing.done())
+                target.cli("user", "move", ADA, "--no-wait", "--to", target.name)
+                until("Ada has moved again", lambda: holder_names(target, ADA) == holder_names(source, ADA) == [target.name])
+            finally:
+                slow.process.send_signal(signal.SIGCONT)
+        done = listing.result()
+        self.assertTrue(ADA in done.stdout or f"{ADA} has moved meanwhile" in done.stderr, done)
 
 
 class Recovery(unittest.TestCase):
