@@ -10,12 +10,12 @@
  * scan.  Only the message numbers of the duplicates are kept. */
 struct maildrop_duplicates {
 	struct mailbox_cursor next;
-	struct twins_seen {
+	struct seen_guid {
 		uint64_t key; /* 0: free */
 		uint32_t times;
 	} * seen;
 	size_t room; /* a power of two */
-	struct twin {
+	struct duplicate {
 		uint32_t number; /* message number */
 		uint32_t time;   /* 2: the second occurrence of its GUID */
 	} * at;
@@ -36,10 +36,10 @@ void maildrop_close(struct maildrop *d)
 {
 	mailbox_unref(&d->mailbox);
 	mem_free(d->marks);
-	if (d->twins) {
-		mem_free(d->twins->seen);
-		mem_free(d->twins->at);
-		mem_free(d->twins);
+	if (d->duplicates) {
+		mem_free(d->duplicates->seen);
+		mem_free(d->duplicates->at);
+		mem_free(d->duplicates);
 	}
 	*d = (struct maildrop){ 0 };
 }
@@ -106,14 +106,14 @@ static uint32_t note_guid(struct maildrop_duplicates *t, const struct guid *guid
 	return ++t->seen[i].times;
 }
 
-static void note_twin(struct maildrop_duplicates *t, uint32_t number, uint32_t time)
+static void note_duplicate(struct maildrop_duplicates *t, uint32_t number, uint32_t time)
 {
 	if ((t->n & (t->n - 1)) == 0)
 		t->at = mem_grow(t->at, t->n ? 2 * t->n : 1, sizeof(t->at[0]));
-	t->at[t->n++] = (struct twin){ number, time };
+	t->at[t->n++] = (struct duplicate){ number, time };
 }
 
-static struct maildrop_duplicates *twins_begin(uint32_t messages)
+static struct maildrop_duplicates *duplicates_create(uint32_t messages)
 {
 	struct maildrop_duplicates *t = mem_zalloc(sizeof(*t));
 
@@ -126,7 +126,7 @@ static struct maildrop_duplicates *twins_begin(uint32_t messages)
 
 enum fail maildrop_find_duplicates(struct maildrop *d, struct source *s, struct failure *why)
 {
-	struct maildrop_duplicates *t = d->twins;
+	struct maildrop_duplicates *t = d->duplicates;
 	struct message m;
 	uint32_t number;
 	enum fail f = FAIL_NONE;
@@ -139,14 +139,14 @@ enum fail maildrop_find_duplicates(struct maildrop *d, struct source *s, struct 
 		f = maildrop_walk(d, s, &first, why);
 		if (f != FAIL_NONE)
 			return f;
-		d->twins = t = twins_begin(d->messages);
+		d->duplicates = t = duplicates_create(d->messages);
 		t->next = first;
 	}
 	while ((f = mailbox_next(&t->next, s, &m, &number, why)) == FAIL_NONE) {
 		uint32_t time = note_guid(t, &m.guid);
 
 		if (time > 1)
-			note_twin(t, number, time);
+			note_duplicate(t, number, time);
 		if (number % LOOK_AT_CLOCK == 0 && source_is_late(s))
 			return fail_with(why, FAIL_AGAIN, "more to come");
 	}
@@ -160,7 +160,7 @@ enum fail maildrop_find_duplicates(struct maildrop *d, struct source *s, struct 
 
 void maildrop_put_id(const struct maildrop *d, uint32_t number, const struct message *m, struct buf *out)
 {
-	const struct maildrop_duplicates *t = d->twins;
+	const struct maildrop_duplicates *t = d->duplicates;
 	size_t from = 0, to = t->n;
 
 	assert(t->complete);

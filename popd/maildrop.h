@@ -18,7 +18,7 @@ struct maildrop {
 	uint8_t *marks; /* one bit per message; NULL: none is marked */
 	uint32_t marked;
 	uint64_t marked_octets;
-	struct maildrop_duplicates *twins; /* NULL until unique IDs are requested */
+	struct maildrop_duplicates *duplicates; /* NULL until unique IDs are requested */
 };
 
 /* Takes over the reference to `mailbox`. */

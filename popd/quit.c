@@ -25,15 +25,15 @@ struct pop_update {
 
 void pop_update_end(struct pop_session *s)
 {
-	struct pop_update *l = s->leaving;
+	struct pop_update *u = s->update;
 
-	if (!l)
+	if (!u)
 		return;
-	s->leaving = NULL;
-	mailbox_unref(&l->newest);
-	mem_free(l->uids);
-	mem_free(l->young);
-	mem_free(l);
+	s->update = NULL;
+	mailbox_unref(&u->newest);
+	mem_free(u->uids);
+	mem_free(u->young);
+	mem_free(u);
 }
 
 static enum pop_run say_goodbye(struct pop_session *s, struct buf *out)
@@ -42,7 +42,7 @@ static enum pop_run say_goodbye(struct pop_session *s, struct buf *out)
 
 	if (s->user) {
 		pop_log_begin(s, &line, LOG_INFO, "pop-logout");
-		log_number(&line, "deleted", s->leaving ? s->leaving->n : 0);
+		log_number(&line, "deleted", s->update ? s->update->n : 0);
 		log_end(&line);
 	}
 	s->phase = POP_PHASE_CLOSED;
@@ -52,12 +52,12 @@ static enum pop_run say_goodbye(struct pop_session *s, struct buf *out)
 /* Runs when the ops are durable, or have failed. */
 static enum pop_run answer_quit(struct pop_session *s, struct buf *out)
 {
-	struct failure why = s->trouble;
+	struct failure why = s->why;
 
-	if (s->answered == FAIL_NONE && s->leaving->kept == 0)
+	if (s->answered == FAIL_NONE && s->update->kept == 0)
 		return say_goodbye(s, out);
 	if (s->answered == FAIL_NONE)
-		(void)fail_with(&why, FAIL_LATER, "%zu messages were not removed; try again later", s->leaving->kept);
+		(void)fail_with(&why, FAIL_LATER, "%zu messages were not removed; try again later", s->update->kept);
 	else
 		fail_prefix(&why, "the messages were not removed");
 	s->phase = POP_PHASE_CLOSED;
@@ -73,16 +73,16 @@ static int compare_uids(const void *a, const void *b)
 
 static struct op *op_of(const struct pop_session *s, enum op_kind kind)
 {
-	const struct pop_update *l = s->leaving;
+	const struct pop_update *u = s->update;
 	struct op *op = op_create(kind);
 
-	op->mailbox = mailbox_info(l->newest)->id;
-	op->uids = arena_alloc(&op->arena, l->n * sizeof(op->uids[0]));
-	for (size_t i = 0; i < l->n; i++) {
-		if (op->n_uids && op->uids[op->n_uids - 1].last + 1 == l->uids[i])
+	op->mailbox = mailbox_info(u->newest)->id;
+	op->uids = arena_alloc(&op->arena, u->n * sizeof(op->uids[0]));
+	for (size_t i = 0; i < u->n; i++) {
+		if (op->n_uids && op->uids[op->n_uids - 1].last + 1 == u->uids[i])
 			op->uids[op->n_uids - 1].last++;
 		else
-			op->uids[op->n_uids++] = (struct uid_range){ l->uids[i], l->uids[i] };
+			op->uids[op->n_uids++] = (struct uid_range){ u->uids[i], u->uids[i] };
 	}
 	return op;
 }
@@ -90,10 +90,10 @@ static struct op *op_of(const struct pop_session *s, enum op_kind kind)
 /* Sets \Deleted first, since an expunge removes only such messages.  Both ops are written to disk together. */
 static enum pop_run submit(struct pop_session *s)
 {
-	struct pop_update *l = s->leaving;
+	struct pop_update *u = s->update;
 	struct op *mark, *expunge;
 
-	qsort(l->uids, l->n, sizeof(l->uids[0]), compare_uids);
+	qsort(u->uids, u->n, sizeof(u->uids[0]), compare_uids);
 	mark = op_of(s, OP_FLAGS);
 	mark->flag_mode = FLAGS_ADD;
 	mark->flags = FLAG_DELETED;
@@ -116,50 +116,50 @@ static int compare_young(const void *a, const void *b)
 static enum fail list_young(struct pop_session *s, struct failure *why)
 {
 	struct source *source = s->host->source(s->host);
-	struct pop_update *l = s->leaving;
+	struct pop_update *u = s->update;
 	struct mailbox_cursor c;
 	struct message m;
 	enum fail f;
 
-	if (l->knows_young)
+	if (u->knows_young)
 		return FAIL_NONE;
-	l->n_young = 0;
-	mailbox_seek_uid(l->newest, mailbox_info(s->maildrop.mailbox)->uidnext, &c);
+	u->n_young = 0;
+	mailbox_seek_uid(u->newest, mailbox_info(s->maildrop.mailbox)->uidnext, &c);
 	while ((f = mailbox_next(&c, source, &m, NULL, why)) == FAIL_NONE) {
-		if (l->n_young == l->room_young) {
-			l->room_young = l->room_young ? 2 * l->room_young : 64;
-			l->young = mem_grow(l->young, l->room_young, sizeof(l->young[0]));
+		if (u->n_young == u->room_young) {
+			u->room_young = u->room_young ? 2 * u->room_young : 64;
+			u->young = mem_grow(u->young, u->room_young, sizeof(u->young[0]));
 		}
-		l->young[l->n_young++] = (struct young){ m.guid, m.uid };
+		u->young[u->n_young++] = (struct young){ m.guid, m.uid };
 	}
 	if (f != FAIL_NOTFOUND)
 		return f;
-	if (l->n_young > 0)
-		qsort(l->young, l->n_young, sizeof(l->young[0]), compare_young);
-	l->knows_young = true;
+	if (u->n_young > 0)
+		qsort(u->young, u->n_young, sizeof(u->young[0]), compare_young);
+	u->knows_young = true;
 	return FAIL_NONE;
 }
 
 /* Returns the next unclaimed UID with this GUID, as duplicates each have their own; 0 if there is none. */
-static uint32_t take_young(struct pop_update *l, const struct guid *guid)
+static uint32_t take_young(struct pop_update *u, const struct guid *guid)
 {
-	size_t from = 0, to = l->n_young;
+	size_t from = 0, to = u->n_young;
 	uint32_t uid;
 
 	while (from < to) {
 		size_t middle = from + (to - from) / 2;
 
-		if (memcmp(l->young[middle].guid.at, guid->at, sizeof(guid->at)) < 0)
+		if (memcmp(u->young[middle].guid.at, guid->at, sizeof(guid->at)) < 0)
 			from = middle + 1;
 		else
 			to = middle;
 	}
-	while (from < l->n_young && guid_equal(&l->young[from].guid, guid) && l->young[from].uid == 0)
+	while (from < u->n_young && guid_equal(&u->young[from].guid, guid) && u->young[from].uid == 0)
 		from++;
-	if (from == l->n_young || !guid_equal(&l->young[from].guid, guid))
+	if (from == u->n_young || !guid_equal(&u->young[from].guid, guid))
 		return 0;
-	uid = l->young[from].uid;
-	l->young[from].uid = 0;
+	uid = u->young[from].uid;
+	u->young[from].uid = 0;
 	return uid;
 }
 
@@ -167,7 +167,7 @@ static uint32_t take_young(struct pop_update *l, const struct guid *guid)
 static enum fail find_uid(struct pop_session *s, const struct message *m, uint32_t *out, struct failure *why)
 {
 	struct source *source = s->host->source(s->host);
-	struct mailbox *newest = s->leaving->newest;
+	struct mailbox *newest = s->update->newest;
 	struct message now;
 	enum fail f = mailbox_message(newest, source, m->uid, &now, why);
 
@@ -188,23 +188,23 @@ static enum fail find_uid(struct pop_session *s, const struct message *m, uint32
 	f = list_young(s, why);
 	if (f != FAIL_NONE)
 		return f;
-	*out = take_young(s->leaving, &m->guid);
+	*out = take_young(s->update, &m->guid);
 	return *out ? FAIL_NONE : fail_with(why, FAIL_NOTFOUND, "the message is gone");
 }
 
 /* Records the current UID of a marked message. */
 static enum fail take_marked(struct pop_session *s, const struct message *m, struct failure *why)
 {
-	struct pop_update *l = s->leaving;
+	struct pop_update *u = s->update;
 	uint32_t uid;
 	enum fail f = find_uid(s, m, &uid, why);
 
 	if (f == FAIL_NOTFOUND)
 		return FAIL_NONE;
 	if (f == FAIL_NONE && uid == 0)
-		l->kept++;
+		u->kept++;
 	else if (f == FAIL_NONE)
-		l->uids[l->n++] = uid;
+		u->uids[u->n++] = uid;
 	return f;
 }
 
@@ -231,7 +231,7 @@ static enum pop_run find_marked(struct pop_session *s, struct buf *out)
 			return POP_MORE;
 	}
 	if (f == FAIL_NOTFOUND)
-		return s->leaving->n > 0 ? submit(s) : answer_quit(s, out);
+		return s->update->n > 0 ? submit(s) : answer_quit(s, out);
 	if (f != FAIL_AGAIN)
 		s->phase = POP_PHASE_CLOSED;
 	return pop_fail(s, f, &why, out);
@@ -253,9 +253,9 @@ static enum pop_run begin(struct pop_session *s, struct buf *out)
 			s->phase = POP_PHASE_CLOSED;
 		return pop_fail(s, f, &why, out);
 	}
-	s->leaving = mem_zalloc(sizeof(*s->leaving));
-	s->leaving->newest = mailbox_ref(newest);
-	s->leaving->uids = mem_array(s->maildrop.marked, sizeof(uint32_t));
+	s->update = mem_zalloc(sizeof(*s->update));
+	s->update->newest = mailbox_ref(newest);
+	s->update->uids = mem_array(s->maildrop.marked, sizeof(uint32_t));
 	s->answered = FAIL_NONE;
 	s->run = find_marked;
 	return POP_MORE;

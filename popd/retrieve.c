@@ -27,97 +27,98 @@ struct pop_retrieval {
 
 void pop_retrieval_end(struct pop_session *s)
 {
-	struct pop_retrieval *l = s->letter;
+	struct pop_retrieval *r = s->retrieval;
 
-	if (!l)
+	if (!r)
 		return;
-	s->letter = NULL;
-	if (l->lent)
-		(void)s->host->room(s->host, -(int64_t)l->lent);
-	buf_finish(&l->octets);
-	mem_free(l);
+	s->retrieval = NULL;
+	if (r->lent)
+		(void)s->host->room(s->host, -(int64_t)r->lent);
+	buf_finish(&r->octets);
+	mem_free(r);
 }
 
 /* Writes the rest of the current line, up to PIECE_MAX bytes. */
-static void put_piece(struct pop_retrieval *l, struct buf *out)
+static void put_piece(struct pop_retrieval *r, struct buf *out)
 {
-	struct view rest = view_sub(buf_view(&l->octets), l->at, PIECE_MAX);
+	struct view rest = view_sub(buf_view(&r->octets), r->at, PIECE_MAX);
 	size_t end = view_find(rest, 0, '\n');
-	bool ends = end<rest.len, has_cr = l->at + end> 0 && l->octets.at[l->at + end - 1] == '\r';
+	bool ends = end < rest.len;
+	bool has_cr = r->at + end > 0 && r->octets.at[r->at + end - 1] == '\r';
 
-	if (!l->in_line && rest.at[0] == '.')
+	if (!r->in_line && rest.at[0] == '.')
 		buf_putc(out, '.');
 	buf_put(out, view_sub(rest, 0, end));
-	l->at += end + ends;
+	r->at += end + ends;
 	if (!ends) {
-		l->in_line = true;
+		r->in_line = true;
 		return;
 	}
 	buf_puts(out, has_cr ? "\n" : "\r\n");
-	if (l->in_body)
-		l->lines--;
+	if (r->in_body)
+		r->lines--;
 	else
-		l->in_body = !l->in_line && end == (has_cr ? 1 : 0);
-	l->in_line = false;
+		r->in_body = !r->in_line && end == (has_cr ? 1 : 0);
+	r->in_line = false;
 }
 
-static enum pop_run letter_on(struct pop_session *s, struct buf *out)
+static enum pop_run send_message(struct pop_session *s, struct buf *out)
 {
-	struct pop_retrieval *l = s->letter;
+	struct pop_retrieval *r = s->retrieval;
 
-	while (l->at < l->octets.len && (!l->in_body || l->lines > 0)) {
-		put_piece(l, out);
+	while (r->at < r->octets.len && (!r->in_body || r->lines > 0)) {
+		put_piece(r, out);
 		if (out->len >= POP_OUT_HIGH)
 			return POP_MORE;
 	}
-	buf_puts(out, l->in_line ? "\r\n.\r\n" : ".\r\n");
+	buf_puts(out, r->in_line ? "\r\n.\r\n" : ".\r\n");
 	return POP_DONE;
 }
 
 /* True if the header and that many lines of the body have been read. */
-static bool has_top(struct pop_retrieval *l, uint32_t lines)
+static bool has_top(struct pop_retrieval *r, uint32_t lines)
 {
-	const struct view all = buf_view(&l->octets);
+	const struct view all = buf_view(&r->octets);
 
-	for (size_t lf; (lf = view_find(all, l->top.counted, '\n')) < all.len; l->top.counted = lf + 1)
-		if (l->top.has_header)
-			l->top.lines++;
+	for (size_t lf; (lf = view_find(all, r->top.counted, '\n')) < all.len; r->top.counted = lf + 1)
+		if (r->top.has_header)
+			r->top.lines++;
 		else
-			l->top.has_header = lf == l->top.counted + (all.at[l->top.counted] == '\r');
-	return l->top.has_header && l->top.lines >= lines;
+			r->top.has_header = lf == r->top.counted + (all.at[r->top.counted] == '\r');
+	return r->top.has_header && r->top.lines >= lines;
 }
 
 /* Reads no more pieces than TOP needs.  Continues where FAIL_AGAIN interrupted it. */
-static enum fail read_top(struct pop_retrieval *l, struct source *source, const struct message *m, uint32_t lines,
+static enum fail read_top(struct pop_retrieval *r, struct source *source, const struct message *m, uint32_t lines,
 			  struct failure *why)
 {
 	struct piece_list list = { 0 };
-	enum fail f = content_open(source, message_stored(m), &list, &l->octets, why);
+	enum fail f = content_open(source, message_stored(m), &list, &r->octets, why);
 
-	while (f == FAIL_NONE && l->top.pieces < list.n && !has_top(l, lines))
-		if ((f = piece_read(source, &list.at[l->top.pieces], &l->octets, why)) == FAIL_NONE)
-			l->top.pieces++;
+	while (f == FAIL_NONE && r->top.pieces < list.n && !has_top(r, lines))
+		if ((f = piece_read(source, &list.at[r->top.pieces], &r->octets, why)) == FAIL_NONE)
+			r->top.pieces++;
 	piece_list_finish(&list);
 	return f;
 }
 
 /* FAIL_LATER: the node is short of memory, or is thin and offline. */
-static enum fail read_letter(struct pop_session *s, const struct message *m, uint32_t lines, struct failure *why)
+static enum fail read_message(struct pop_session *s, const struct message *m, uint32_t lines, struct failure *why)
 {
 	struct source *source = s->host->source(s->host);
-	struct pop_retrieval *l = s->letter;
+	struct pop_retrieval *r = s->retrieval;
 
-	if (!l) {
-		s->letter = l = mem_zalloc(sizeof(*l));
-		buf_init(&l->octets, OBJECT_LEN_MAX);
+	if (!r) {
+		s->retrieval = r = mem_zalloc(sizeof(*r));
+		buf_init(&r->octets, OBJECT_LEN_MAX);
 	}
-	if (!l->lent && m->size > POP_OUT_HIGH) {
+	if (!r->lent && m->size > POP_OUT_HIGH) {
 		if (!s->host->room(s->host, (int64_t)m->size))
 			return fail_with(why, FAIL_LATER, "the server is low on memory; try again later");
-		l->lent = m->size;
+		r->lent = m->size;
 	}
-	return lines < UINT32_MAX ? read_top(l, source, m, lines, why)
-				  : content_read(source, message_stored(m), &l->octets, why);
+	return lines < UINT32_MAX ? read_top(r, source, m, lines, why)
+				  : content_read(source, message_stored(m), &r->octets, why);
 }
 
 static enum pop_run begin(struct pop_session *s, uint32_t lines, struct buf *out)
@@ -130,13 +131,13 @@ static enum pop_run begin(struct pop_session *s, uint32_t lines, struct buf *out
 		f = message_follow_form(&m, &mailbox_info(s->maildrop.mailbox)->id, s->host->home(s->host),
 					s->host->source(s->host), &why);
 	if (f == FAIL_NONE)
-		f = read_letter(s, &m, lines, &why);
-	if (f == FAIL_NOTFOUND && s->letter)
+		f = read_message(s, &m, lines, &why);
+	if (f == FAIL_NOTFOUND && s->retrieval)
 		(void)fail_with(&why, f, "message %u has been permanently removed", s->arguments.number);
 	if (f != FAIL_NONE)
 		return pop_fail(s, f, &why, out);
-	s->letter->lines = lines;
-	s->run = letter_on;
+	s->retrieval->lines = lines;
+	s->run = send_message;
 	(void)pop_ok(s, out, "%" PRIu64 " octets", m.size);
 	return POP_MORE;
 }

@@ -96,7 +96,7 @@ enum pop_run pop_error(struct pop_session *s, struct buf *out, const char *text)
 
 enum pop_run pop_fail(struct pop_session *s, enum fail class, const struct failure *why, struct buf *out)
 {
-	const bool is_offline = class == FAIL_LATER && s->letter && source_is_thin(s->host->source(s->host));
+	const bool is_offline = class == FAIL_LATER && s->retrieval && source_is_thin(s->host->source(s->host));
 	struct log_line line;
 
 	if (class == FAIL_AGAIN)
@@ -289,7 +289,7 @@ bool pop_session_op_done(struct pop_session *s, enum fail class, const struct fa
 	assert(s->waiting > 0 && class != FAIL_AGAIN);
 	if (class != FAIL_NONE && s->answered == FAIL_NONE) {
 		s->answered = class;
-		s->trouble = *why;
+		s->why = *why;
 	}
 	return --s->waiting == 0;
 }

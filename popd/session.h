@@ -72,12 +72,12 @@ struct pop_session {
 	char *name;                 /* from USER */
 	struct sasl_exchange *auth; /* during AUTH; otherwise NULL */
 	enum fail answered;         /* the host's result; of several, the first failure */
-	struct failure trouble;     /* its error text */
+	struct failure why;         /* its error text */
 
 	struct maildrop maildrop;
-	struct mailbox_cursor cursor; /* LIST, UIDL, QUIT */
-	struct pop_retrieval *letter; /* RETR, TOP; else NULL */
-	struct pop_update *leaving;   /* QUIT; else NULL */
+	struct mailbox_cursor cursor;    /* LIST, UIDL, QUIT */
+	struct pop_retrieval *retrieval; /* RETR, TOP; else NULL */
+	struct pop_update *update;       /* QUIT; else NULL */
 };
 
 /* True if the command should yield: the output buffer is full, or the time slice is over. */
