@@ -204,11 +204,11 @@ struct view http_field(struct http_exchange *x, const char *name)
 
 /* The response header. --------------------------------------------------------------------------------------------- */
 
-static struct http_pair *find_told(struct http_exchange *x, const char *name)
+static struct http_pair *find_response_field(struct http_exchange *x, const char *name)
 {
-	for (unsigned i = 0; i < x->n_told; i++)
-		if (view_equal_nocase(x->told[i].name, view_str(name)))
-			return &x->told[i];
+	for (unsigned i = 0; i < x->n_response_fields; i++)
+		if (view_equal_nocase(x->response_fields[i].name, view_str(name)))
+			return &x->response_fields[i];
 	return NULL;
 }
 
@@ -223,23 +223,23 @@ static struct http_pair copy_field(struct http_exchange *x, const char *name, st
 
 void http_add_field(struct http_exchange *x, const char *name, struct view value)
 {
-	assert(x->n_told < EXCHANGE_RESPONSE_FIELDS_MAX);
-	x->told[x->n_told++] = copy_field(x, name, value);
+	assert(x->n_response_fields < EXCHANGE_RESPONSE_FIELDS_MAX);
+	x->response_fields[x->n_response_fields++] = copy_field(x, name, value);
 }
 
 void http_set_field(struct http_exchange *x, const char *name, struct view value)
 {
-	struct http_pair *told = find_told(x, name);
+	struct http_pair *field = find_response_field(x, name);
 
-	if (told)
-		*told = copy_field(x, name, value);
+	if (field)
+		*field = copy_field(x, name, value);
 	else
 		http_add_field(x, name, value);
 }
 
 static void set_default(struct http_exchange *x, const char *name, const char *value)
 {
-	if (!find_told(x, name))
+	if (!find_response_field(x, name))
 		http_set_field(x, name, view_str(value));
 }
 

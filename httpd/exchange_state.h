@@ -42,8 +42,8 @@ struct http_exchange {
 	uint64_t received; /* body bytes since then */
 
 	unsigned status; /* 0 until the response has begun */
-	struct http_pair told[EXCHANGE_RESPONSE_FIELDS_MAX];
-	unsigned n_told;
+	struct http_pair response_fields[EXCHANGE_RESPONSE_FIELDS_MAX];
+	unsigned n_response_fields;
 	struct view tag;
 	uint64_t length; /* of the response body, or HTTP_UNKNOWN */
 	uint64_t sent;   /* bytes passed to http_send */

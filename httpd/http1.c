@@ -153,14 +153,14 @@ static void put_head(struct http_session *s, struct buf *out)
 	const struct http_exchange *x = one->now;
 	const bool has_length = x->length != HTTP_UNKNOWN, has_body = x->status != 204 && x->status != 304;
 
-	one->is_told = true;
+	one->has_sent_header = true;
 	one->tells_chunks = !has_length && one->minor > 0;
 	one->closes = one->closes || s->is_draining || !x->is_whole || (!has_length && one->minor == 0); /* (O1) */
 	buf_printf(out, "HTTP/1.1 %u %s\r\n", x->status, http_reason(x->status));
-	for (unsigned i = 0; i < x->n_told; i++) {
-		buf_put(out, x->told[i].name);
+	for (unsigned i = 0; i < x->n_response_fields; i++) {
+		buf_put(out, x->response_fields[i].name);
 		buf_puts(out, ": ");
-		buf_put(out, x->told[i].value);
+		buf_put(out, x->response_fields[i].value);
 		buf_puts(out, "\r\n");
 	}
 	if (has_body && has_length)
@@ -193,7 +193,7 @@ static bool put_answer(struct http_session *s, struct buf *out)
 
 	if (x->status == 0)
 		return false;
-	if (!one->is_told)
+	if (!one->has_sent_header)
 		put_head(s, out);
 	while (out->len < HTTP_OUT_HIGH && (exchange_unsent(x).len > 0 || exchange_ask_more(x))) {
 		if (exchange_unsent(x).len == 0)

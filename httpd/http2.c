@@ -186,8 +186,8 @@ static void submit(struct http2 *t, struct http_exchange *x)
 	(void)snprintf(status, sizeof(status), "%u", x->status);
 	(void)snprintf(length, sizeof(length), "%llu", (unsigned long long)x->length);
 	fields[n++] = pair_of(VIEW(":status"), view_str(status));
-	for (unsigned i = 0; i < x->n_told; i++)
-		fields[n++] = pair_of(x->told[i].name, x->told[i].value);
+	for (unsigned i = 0; i < x->n_response_fields; i++)
+		fields[n++] = pair_of(x->response_fields[i].name, x->response_fields[i].value);
 	if (x->length != HTTP_UNKNOWN && x->status != 204 && x->status != 304)
 		fields[n++] = pair_of(VIEW("content-length"), view_str(length));
 	x->is_submitted = true;

@@ -51,9 +51,9 @@ struct view http_relayed_field(const struct http_session *s, const char *name)
 {
 	const struct http_exchange *x = s->one.now;
 
-	for (unsigned i = 0; i < x->n_told; i++)
-		if (view_equal_nocase(x->told[i].name, view_str(name)))
-			return x->told[i].value;
+	for (unsigned i = 0; i < x->n_response_fields; i++)
+		if (view_equal_nocase(x->response_fields[i].name, view_str(name)))
+			return x->response_fields[i].value;
 	return VIEW_NONE;
 }
 

@@ -146,6 +146,11 @@ static const struct method *find_method(struct view name)
 	return NULL;
 }
 
+static void refuse_body(struct http_exchange *x, const struct http_route *route)
+{
+	http_answer_text(x, 413, "The request body is too large: the limit is %s.", units_size(route->body_max).s);
+}
+
 /* Returns the route that is to respond, or NULL if a response was already sent. */
 static const struct http_route *admit(struct http_exchange *x, const struct head *h)
 {
@@ -177,8 +182,7 @@ static const struct http_route *admit(struct http_exchange *x, const struct head
 		set_allow(x, route);
 		http_answer_text(x, 405, "The request method is not allowed for this page.");
 	} else if (r->length != HTTP_UNKNOWN && r->length > route->body_max && route->body_max > 0) {
-		http_answer_text(x, 413, "The request body is too large: the limit is %s.",
-				 units_size(route->body_max).s);
+		refuse_body(x, route);
 	} else {
 		return route;
 	}
@@ -208,8 +212,7 @@ static bool take_piece(struct http_exchange *x, struct view piece)
 	x->taken += piece.len;
 	if (x->taken > x->route->body_max) {
 		if (x->status == 0)
-			http_answer_text(x, 413, "The request body is too large: the limit is %s.",
-					 units_size(x->route->body_max).s);
+			refuse_body(x, x->route);
 		else
 			http_abort(x);
 		return false;

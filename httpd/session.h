@@ -13,13 +13,13 @@ struct http1 {
 	size_t searched;           /* header bytes already searched for the empty line */
 	bool is_chunked;
 	struct chunked chunked;
-	uint64_t left;     /* body bytes left, unless chunked */
-	int64_t since_ms;  /* steady clock: when the header began; 0: none is being read */
-	bool expects;      /* the client waits for "100 Continue" */
-	unsigned minor;    /* HTTP/1.minor, of the request */
-	bool is_told;      /* the response header has been written */
-	bool tells_chunks; /* the response is chunked */
-	bool closes;       /* close after this response */
+	uint64_t left;        /* body bytes left, unless chunked */
+	int64_t since_ms;     /* steady clock: when the header began; 0: none is being read */
+	bool expects;         /* the client waits for "100 Continue" */
+	unsigned minor;       /* HTTP/1.minor, of the request */
+	bool has_sent_header; /* the response header has been written */
+	bool tells_chunks;    /* the response is chunked */
+	bool closes;          /* close after this response */
 };
 
 struct http_session {
