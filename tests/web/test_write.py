@@ -19,6 +19,7 @@ class Writing(unittest.TestCase):
     def setUp(self):
         self.cluster = self.enterContext(Cluster("north", "south", make=make))
         self.north, self.south = self.cluster.members
+        self.ports = {f"{node.name}.example.org": node.port["https"] for node in self.cluster.members}
         self.north.cli("alias", "add", "cleo@example.org", BOB)
         self.north.deliver(QUESTION)
         self.cluster.settle()
@@ -31,9 +32,8 @@ class Writing(unittest.TestCase):
         return [email.message_from_bytes(one, policy=email.policy.default) for one in octets]
 
     def flow(self, name, **wishes):
-        """The page has north's origin as south announces it.  With a port, it would take that origin for a third node."""
-        ports = {f"{node.name}.example.org": node.port["https"] for node in self.cluster.members}
-        Flow(name, "https://north.example.org/", other=BOB, ports=ports).run(**wishes)
+        """The page's origin has a port, but south announces north without one, as it would behind a port mapping."""
+        Flow(name, f"https://north.example.org:{self.north.port['https']}/", other=BOB, ports=self.ports).run(**wishes)
 
     def test_letters_are_written_and_answered(self):
         self.flow("write", see_that_nothing_came=lambda: self.assertEqual(self.letters(self.north, "Plans"), []))
@@ -55,3 +55,13 @@ class Writing(unittest.TestCase):
         before, = until("the first letter", lambda: self.letters(self.south, "Written before"))
         self.assertEqual([part.get_content() for part in before.iter_attachments()], ["the plan"])
         self.assertEqual(len(until("the second letter", lambda: self.letters(self.south, "Written without a server"))), 1)
+
+    def test_the_page_returns_to_its_own_node(self):
+        """Without a port, south announces only the page's own origin."""
+        for node in self.cluster.members:
+            self.addCleanup(lambda node=node: node.process or node.start())
+        flow = Flow("failover_return", "https://north.example.org/", ports=self.ports)
+        flow.run(stop_north=self.north.stop, start_north=self.north.start, stop_south=self.south.stop)
+
+    def test_a_node_that_keeps_refusing_is_left_until_the_next_login(self):
+        self.flow("failover_refused")

@@ -27,9 +27,12 @@ function enter(origin: string): Node {
   return { origin, left: new AbortController() };
 }
 
-/* Sets the failover nodes and the token, from /api/me.  A page that does not call this never fails over. */
+/* Sets the failover nodes and the token, from /api/me.  A page that does not call this never fails over.  Only the list of the
+ * node that served the page counts: it matches the page's Content Security Policy, and another node's list omits that node. */
 export function setFailoverNodes(urls: string[] = [], sessionToken?: string): void {
   token = sessionToken;
+  if (!token && current.origin) current = enter(''); // the next login is there
+  if (current.origin) return;
   otherOrigins = token ? urls.map((url) => new URL(url).origin).filter((origin) => origin !== location.origin) : [];
 }
 
@@ -80,8 +83,8 @@ async function responds(node: Node): Promise<boolean> {
   }
 }
 
-async function findNode(): Promise<boolean> {
-  if (await responds(current)) return true;
+async function findNode(refusing?: Node): Promise<boolean> {
+  if (current !== refusing && (await responds(current))) return true;
   for (const origin of ['', ...otherOrigins].filter((other) => other !== current.origin)) {
     const next = enter(origin);
     if (!(await responds(next))) continue;
@@ -95,10 +98,10 @@ async function findNode(): Promise<boolean> {
 
 let finding: Promise<boolean> | undefined;
 
-/* Fails over if the current node does not respond.  False if no node responds. */
-async function failOver(): Promise<boolean> {
+/* Fails over if the current node does not respond, or is `refusing`.  False if no suitable node responds. */
+async function failOver(refusing?: Node): Promise<boolean> {
   if (!otherOrigins.length) return false;
-  finding ??= findNode().finally(() => {
+  finding ??= findNode(refusing).finally(() => {
     finding = undefined;
   });
   return finding;
@@ -109,10 +112,12 @@ export async function fetchWithFailover(path: string, options: RequestOptions = 
   for (let n = 1; ; n++) {
     const isLast = options.once || n === TRIES;
     const slow = setTimeout(failOver, SLOW_MS);
+    const node = current;
     try {
-      const response = await send(current, path, options);
-      // 502…504: the node is shutting down, or its proxy cannot reach it.
-      if (response.status < 502 || isLast || !(await failOver())) return response;
+      const response = await send(node, path, options);
+      // 502…504: the node is shutting down, or its proxy cannot reach it.  A node that cannot reach the user's holders still
+      // passes the probe, so it is left if it refuses the retry too.
+      if (response.status < 502 || isLast || !(await failOver(n > 1 ? node : undefined))) return response;
     } catch (error) {
       if (options.signal?.aborted || isLast || !(await failOver())) throw error;
     } finally {
