@@ -60,3 +60,11 @@ export function forgetUser(): void {
   setAllowed('notifications', undefined);
   eraseSavedMail();
 }
+
+/* Resolves to the result of an IndexedDB request. */
+export function resultOf<T>(request: IDBRequest<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    request.onsuccess = () => resolve(request.result);
+    request.onerror = () => reject(request.error);
+  });
+}

@@ -41,11 +41,6 @@ export function failoverOrigin(): string {
   return current.origin;
 }
 
-/* Returns the host name of the current node, or '' if it is the node that served the page. */
-export function failoverHost(): string {
-  return current.origin && new URL(current.origin).hostname;
-}
-
 /* Uploads with XMLHttpRequest, because fetch() reports no progress. */
 function sendFile(url: string, { method = 'POST', headers = {}, body, signal, onProgress }: RequestOptions): Promise<Response> {
   return new Promise((resolve, reject) => {

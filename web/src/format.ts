@@ -1,5 +1,5 @@
 /* Formatting of sizes, times and lists, in the user's locale. */
-import { locale } from './i18n.ts';
+import { locale, t } from './i18n.ts';
 
 const BYTE = locale.startsWith('fr') ? 'o' : 'B';
 const UNITS = ['', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei'].map((prefix) => prefix + BYTE);
@@ -48,6 +48,11 @@ export function relativeTime(time: string | Date): string {
 /* ["Ada", "Ben", "Cleo"] → "Ada, Ben and Cleo" */
 export function join(words: string[]): string {
   return lists.format(words);
+}
+
+/* Returns the IMAP name of a folder for display. */
+export function folderName(name: string): string {
+  return name === 'INBOX' ? t('Inbox') : name;
 }
 
 /* Returns a quota in the syntax of --quota: "5G" for 5 GiB; '' if none is set. */

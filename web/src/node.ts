@@ -122,6 +122,17 @@ export async function login(credentials: object): Promise<void> {
   me.set(await post<Me>('login', { ...credentials, guard: true }));
 }
 
+/* Calls `forget` whenever another user, or nobody, is logged in. */
+export function onUserChange(forget: () => void): void {
+  let user = me.get()?.user;
+
+  me.subscribe((person) => {
+    if (person?.user === user) return;
+    user = person?.user;
+    forget();
+  });
+}
+
 /* Functions to run before logout. */
 export const beforeLogout = new Set<() => Promise<unknown>>();
 

@@ -89,7 +89,7 @@ function lastOffset(total: number, limit: number): number {
 }
 
 /* Returns the options that ask a list command for a view. */
-export function pagingOptions({ search, sort, offset, limit }: TableView): string[] {
+function pagingOptions({ search, sort, offset, limit }: TableView): string[] {
   return [...(search ? [`--search=${search}`] : []), ...(sort ? [`--sort=${sort}`] : []), `--offset=${offset}`, `-n=${limit}`];
 }
 

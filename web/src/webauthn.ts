@@ -1,4 +1,5 @@
 /* The browser's side of passkeys (WebAuthn).  The node sends and takes binary values in base64url. */
+import { fromBase64url, toBase64url } from './base64url.ts';
 import { t } from './i18n.ts';
 import { RequestError } from './node.ts';
 
@@ -19,18 +20,8 @@ export type CreationOptions = WithText<
 /* Members for /api/login or /api/passkey/add. */
 export type PasskeyResponse = Record<string, string>;
 
-function decode(text: string): Uint8Array<ArrayBuffer> {
-  return Uint8Array.from(atob(text.replaceAll('-', '+').replaceAll('_', '/')), (letter) => letter.charCodeAt(0));
-}
-
-function encode(bytes: ArrayBuffer | null): string {
-  const text = btoa(String.fromCharCode(...new Uint8Array(bytes ?? new ArrayBuffer(0))));
-
-  return text.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
-}
-
 function decodeIds(descriptors: Descriptor[]): PublicKeyCredentialDescriptor[] {
-  return descriptors.map(({ type, id }) => ({ type, id: decode(id) }));
+  return descriptors.map(({ type, id }) => ({ type, id: fromBase64url(id) }));
 }
 
 export function hasPasskeys(): boolean {
@@ -59,24 +50,28 @@ async function ask(work: () => Promise<Credential | null>): Promise<PublicKeyCre
 }
 
 export async function signWithPasskey(options: RequestOptions): Promise<PasskeyResponse> {
-  const publicKey = { ...options, challenge: decode(options.challenge), allowCredentials: decodeIds(options.allowCredentials) };
+  const publicKey = {
+    ...options,
+    challenge: fromBase64url(options.challenge),
+    allowCredentials: decodeIds(options.allowCredentials),
+  };
   const credential = await ask(() => navigator.credentials.get({ publicKey }));
   const response = credential.response as AuthenticatorAssertionResponse;
 
   return {
-    credential: encode(credential.rawId),
-    user_handle: encode(response.userHandle),
-    client_data: encode(response.clientDataJSON),
-    authenticator_data: encode(response.authenticatorData),
-    signature: encode(response.signature),
+    credential: toBase64url(credential.rawId),
+    user_handle: toBase64url(response.userHandle),
+    client_data: toBase64url(response.clientDataJSON),
+    authenticator_data: toBase64url(response.authenticatorData),
+    signature: toBase64url(response.signature),
   };
 }
 
 export async function createPasskey(options: CreationOptions): Promise<PasskeyResponse> {
   const publicKey = {
     ...options,
-    challenge: decode(options.challenge),
-    user: { ...options.user, id: decode(options.user.id) },
+    challenge: fromBase64url(options.challenge),
+    user: { ...options.user, id: fromBase64url(options.user.id) },
     excludeCredentials: decodeIds(options.excludeCredentials),
   };
   const credential = await ask(() => navigator.credentials.create({ publicKey }));
@@ -84,8 +79,8 @@ export async function createPasskey(options: CreationOptions): Promise<PasskeyRe
 
   return {
     user_handle: options.user.id,
-    client_data: encode(response.clientDataJSON),
-    authenticator_data: encode(response.getAuthenticatorData()),
-    public_key: encode(response.getPublicKey()),
+    client_data: toBase64url(response.clientDataJSON),
+    authenticator_data: toBase64url(response.getAuthenticatorData()),
+    public_key: toBase64url(response.getPublicKey()),
   };
 }

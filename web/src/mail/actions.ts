@@ -3,7 +3,7 @@
 import { plural, t } from '../i18n.ts';
 import { hideToast, showError, showToast } from '../notices.tsx';
 import { isQueued, nameOf, outboxOf } from './folders/tree.ts';
-import { call, checkSet } from './jmap.ts';
+import { callSet, patchPath } from './jmap.ts';
 import type { Label } from './labels/labels.ts';
 import { inBatches } from './queries.ts';
 import {
@@ -12,7 +12,6 @@ import {
   currentValue,
   emailsOf,
   findMailbox,
-  keywordPath,
   list,
   mailboxOf,
   openThreads,
@@ -82,10 +81,7 @@ export async function commit(accountId: Id, patches: Patches, work: () => Promis
 
 function update(accountId: Id, patches: Patches): Promise<boolean> {
   return commit(accountId, patches, () =>
-    inBatches([...patches], async (batch) => {
-      const [response] = await call(['Email/set', { accountId, update: Object.fromEntries(batch) }]);
-      checkSet(response);
-    }),
+    inBatches([...patches], (batch) => callSet('Email/set', { accountId, update: Object.fromEntries(batch) })),
   );
 }
 
@@ -158,7 +154,11 @@ export async function setLabel(ids: Id[], { keyword, name }: Label, isSet: boole
     ? plural('{n} conversation labelled {name}.', '{n} conversations labelled {name}.', ids.length, { name })
     : plural('{name} removed from {n} conversation.', '{name} removed from {n} conversations.', ids.length, { name });
 
-  await change((await conversations(ids)).flat().filter(mayTag), () => ({ [keywordPath(keyword)]: isSet || null }), report);
+  await change(
+    (await conversations(ids)).flat().filter(mayTag),
+    () => ({ [patchPath('keywords', keyword)]: isSet || null }),
+    report,
+  );
 }
 
 /* Folders. ---------------------------------------------------------------------------------------------------------- */

@@ -13,8 +13,6 @@ import { Tiles } from './viewers/tiles.tsx';
 import { useLoaded } from './viewers/use_loaded.ts';
 import type { Unpacked } from './viewers/winmail.tsx';
 
-export { File, saveFile } from './viewers/download.tsx';
-
 const SUBJECTS_MAX = 100; // attached messages that are named after their subject
 
 /* Leaves out the images that the HTML shows, and the nameless copy of an invitation that is also attached. */

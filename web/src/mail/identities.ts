@@ -1,5 +1,5 @@
 /* The addresses that the user can send as (RFC 8621 6), in their own account and in those delegated to them. */
-import { me } from '../node.ts';
+import { me, onUserChange } from '../node.ts';
 import { observable } from '../observable.ts';
 import { loadColleagues } from './contacts.ts';
 import { call, loadSession, ownAccountId, session } from './jmap.ts';
@@ -13,13 +13,7 @@ type EnvelopeFields = Partial<Record<(typeof ENVELOPE_FIELDS)[number], string[]>
 /* Those of all accounts that have been loaded.  The first of each account has the account's own address. */
 export const identities = observable<Identity[]>([]);
 
-let user = me.get()?.user;
-
-me.subscribe((person) => {
-  if (person?.user === user) return;
-  user = person?.user;
-  identities.set([]);
-});
+onUserChange(() => identities.set([]));
 
 /* Returns the accounts that the user can send from.  An account that only shares some folders is not among them. */
 export function sendingAccounts(): Id[] {
@@ -38,10 +32,11 @@ export function identitiesOf(accountId: Id): Identity[] {
 }
 
 export async function reloadIdentities(accountId: Id): Promise<Identity[]> {
-  const requester = user;
+  const requester = me.get()?.user;
   const [{ list }] = await call(['Identity/get', { accountId }]);
 
-  if (requester === user) identities.set([...identities.get().filter((other) => other.accountId !== accountId), ...list]);
+  if (requester === me.get()?.user)
+    identities.set([...identities.get().filter((other) => other.accountId !== accountId), ...list]);
   return list;
 }
 
@@ -74,7 +69,7 @@ export function findWildcard(among: Identity[], address: string): Identity | und
 /* True for the addresses of the user's own account, or of `accountId`.  A catch-all does not count, since it also covers the
  * colleagues.  Aliases are known once loadIdentities() has finished. */
 export function isOwnAddress(address: string, accountId?: Id): boolean {
-  if (!accountId && isSameAddress(withoutDetail(address), user ?? '')) return true;
+  if (!accountId && isSameAddress(withoutDetail(address), me.get()?.user ?? '')) return true;
   return Boolean(session.get() && findIdentity(identitiesOf(sendingAccountFor(accountId)), address));
 }
 

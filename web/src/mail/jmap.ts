@@ -88,10 +88,6 @@ export function ownAccountId(): Id {
   return loadedSession().primaryAccounts[MAIL] ?? '';
 }
 
-function limit(name: string): number {
-  return Number(loadedSession().capabilities[CORE]?.[name]);
-}
-
 function followLogin(person: Me | null | undefined): void {
   // The admin console uses JMAP too, but must not fail over (node/http/page_files.c).
   if (location.pathname.startsWith('/mail/')) setFailoverNodes(person?.elsewhere, person?.token);
@@ -213,17 +209,27 @@ export function callWithOptional<C extends readonly Call[], L extends Call>(
   return results as Promise<[...Results<C>, Responses[L[0]] | undefined]>;
 }
 
-/* True if `value` fits into one request, with a tenth to spare for the rest. */
-export function fitsInRequest(value: unknown): boolean {
-  return new Blob([JSON.stringify(value)]).size < 0.9 * limit('maxSizeRequest');
-}
-
 /* Returns a /set response, or throws if any of its changes failed. */
 export function checkSet<R extends SetResponse<unknown>>(response: R): R {
   const error = setErrorOf(response);
 
   if (error) throw refusal(error);
   return response;
+}
+
+/* Calls one /set method.  Throws if any of its changes failed. */
+export async function callSet<M extends Extract<keyof Responses, `${string}/set`>>(
+  method: M,
+  args: object,
+): Promise<Responses[M]> {
+  const [response] = await invoke([[method, args]]);
+
+  return checkSet(response as Responses[M]);
+}
+
+/* Returns the path that patches a member of a property (RFC 8620 5.3, RFC 6901). */
+export function patchPath(property: string, member: string): string {
+  return `${property}/${member.replaceAll('~', '~0').replaceAll('/', '~1')}`;
 }
 
 /* Blobs. ------------------------------------------------------------------------------------------------------------ */
@@ -235,8 +241,8 @@ export async function upload(
   blob: Blob,
   { accountId, onProgress, signal }: Pick<RequestOptions, 'onProgress' | 'signal'> & { accountId?: Id } = {},
 ): Promise<Upload> {
-  const { uploadUrl } = await loadSession();
-  const max = limit('maxSizeUpload');
+  const { uploadUrl, capabilities } = await loadSession();
+  const max = Number(capabilities[CORE]?.maxSizeUpload);
 
   if (blob.size > max) throw new RequestError(t('The file is too large: the limit is {size}.', { size: size(max) }));
   onProgress?.(0);

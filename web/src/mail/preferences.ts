@@ -1,7 +1,7 @@
 /* The user's preferences: short texts by key, stored in the account, so that they are the same on every device and node. */
 import { me } from '../node.ts';
 import { observable } from '../observable.ts';
-import { call, checkSet } from './jmap.ts';
+import { call, callSet, patchPath } from './jmap.ts';
 import type { GetResponse, SetResponse } from './types.ts';
 
 export type Preferences = Readonly<Record<string, string | undefined>>;
@@ -25,12 +25,11 @@ export async function loadPreferences(): Promise<void> {
 /* Takes effect at once, and is reverted if the node refuses it.  `undefined` removes the key. */
 export async function setPreference(key: string, value: string | undefined): Promise<void> {
   const previous = preferences.get()[key];
-  const path = `values/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`; // RFC 6901
+  const path = patchPath('values', key);
 
   preferences.set({ ...preferences.get(), [key]: value });
   try {
-    const [response] = await call(['Preferences/set', { update: { singleton: { [path]: value ?? null } } }]);
-    checkSet(response);
+    await callSet('Preferences/set', { update: { singleton: { [path]: value ?? null } } });
   } catch (error) {
     preferences.set({ ...preferences.get(), [key]: previous });
     throw error;

@@ -6,7 +6,7 @@ export const PAGE_ROWS = 40;
 export const BATCH_MAX = 500; // objects per /get or /set
 
 const SNOOZE = 'urn:posthorn:jmap:snooze';
-const SUMMARY = ['threadId', 'mailboxIds', 'keywords', 'from', 'to', 'subject', 'receivedAt', 'hasAttachment', 'size'];
+export const SUMMARY = ['threadId', 'mailboxIds', 'keywords', 'from', 'to', 'subject', 'receivedAt', 'hasAttachment', 'size'];
 
 /* HTML-escaped text, with <mark> around the hits (RFC 8621 5); null: no hit. */
 export interface Snippet {

@@ -10,7 +10,7 @@ import { Avatar, IconButton } from '../icon.tsx';
 import { me, RequestError, useQuery } from '../node.ts';
 import { ErrorMessage } from '../notices.tsx';
 import { Await } from '../page.tsx';
-import { call, checkSet, session } from './jmap.ts';
+import { call, callSet, session } from './jmap.ts';
 import { ColleagueField } from './sharing/colleague_field.tsx';
 import { getPrincipals, LEVELS, type Level, levelOf, type Principal, RIGHTS, searchPrincipals } from './sharing/principals.ts';
 import type { Id, Mailbox } from './types.ts';
@@ -30,9 +30,7 @@ async function loadShares(accountId: Id, id: Id): Promise<Share[]> {
 /* Without a level, removes the access. */
 async function setLevel({ accountId, id }: Mailbox, principal: Principal, level?: Level): Promise<void> {
   const patch = { [`shareWith/${principal.id}`]: level ? RIGHTS[level] : null };
-  const [response] = await call(['Mailbox/set', { accountId, update: { [id]: patch } }]);
-
-  checkSet(response);
+  await callSet('Mailbox/set', { accountId, update: { [id]: patch } });
 }
 
 /* Accepts an address, "Name <address>", or a part of an address that fits only one user. */

@@ -8,9 +8,9 @@ import { Icon } from '../icon.tsx';
 import type { MenuItem } from '../menu.tsx';
 import { showToast } from '../notices.tsx';
 import { commit, departureOf, leavePatches, undoOfferOf } from './actions.ts';
-import { call, checkSet } from './jmap.ts';
+import { callSet } from './jmap.ts';
 import { inBatches } from './queries.ts';
-import { askSnoozeTime, snooze, snoozeChoices } from './snooze.tsx';
+import { askSnoozeTime, snooze, snoozeChoices } from './snooze.ts';
 import { findMailbox, list } from './store.ts';
 import type { EmailSummary, Id } from './types.ts';
 
@@ -64,7 +64,7 @@ export function chooseSnoozeTime(): Promise<Date | undefined> {
 function restoreMailboxes(accountId: Id, emails: EmailSummary[]): Promise<void> {
   return inBatches(emails, async (batch) => {
     const update = Object.fromEntries(batch.map(({ id, mailboxIds }) => [id, { mailboxIds }]));
-    checkSet((await call(['Email/set', { accountId, update }]))[0]);
+    await callSet('Email/set', { accountId, update });
   });
 }
 
@@ -79,5 +79,5 @@ export async function snoozeConversations(ids: Id[], until: Date): Promise<boole
 
   if (wasSnoozed) showToast(report);
   else undoOfferOf(departure)(report, () => commit(accountId, new Map(), () => restoreMailboxes(accountId, emails)));
-  return commit(accountId, folder && !wasSnoozed ? leavePatches(departure) : new Map(), () => snooze(emails, until));
+  return commit(accountId, folder && !wasSnoozed ? leavePatches(departure) : new Map(), () => snooze(accountId, emails, until));
 }

@@ -145,11 +145,6 @@ function patched(email: EmailSummary, patch: Patch = {}): EmailSummary {
   return result;
 }
 
-/* Returns the path that patches a keyword (RFC 6901). */
-export function keywordPath(keyword: string): string {
-  return `keywords/${keyword.replaceAll('~', '~0').replaceAll('/', '~1')}`;
-}
-
 /* Returns the set and the member that a path of a Patch refers to. */
 function targetOf(email: EmailSummary, path: string): [set: Record<string, true>, member: string] {
   const [property, member = ''] = path.split('/');

@@ -1,5 +1,5 @@
 /* Copies Emails to other accounts, and removes them from mailboxes.  The Emails of one call are all in the same account. */
-import { call, checkSet } from './jmap.ts';
+import { call, callSet, checkSet } from './jmap.ts';
 import { fetchSummaries, inBatches } from './queries.ts';
 import type { EmailSummary, Id, IdSet, SetResponse } from './types.ts';
 
@@ -46,7 +46,7 @@ export async function copyEmails(
       else if (error) checkSet({ notCreated: { [index]: error } });
       copies.push({ ...email, accountId, id, mailboxIds: idSet(targets) });
     }
-    if (Object.keys(update).length) checkSet((await call(['Email/set', { accountId, update }]))[0]);
+    if (Object.keys(update).length) await callSet('Email/set', { accountId, update });
   });
   return copies;
 }
@@ -67,6 +67,6 @@ export async function removeEmails(emails: EmailSummary[], sourcesOf: (email: Em
       if (Object.keys(mailboxIds).every((mailbox) => leaves.includes(mailbox))) destroy.push(id);
       else update[id] = Object.fromEntries(pathsOf(leaves).map((path) => [path, null]));
     }
-    checkSet((await call(['Email/set', { accountId, update, destroy }]))[0]);
+    await callSet('Email/set', { accountId, update, destroy });
   });
 }

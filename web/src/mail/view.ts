@@ -47,13 +47,13 @@ export function viewOf({ accountId = ownAccountId(), view }: Place): View | unde
 }
 
 /* Returns the ids of Trash and Junk, whose mail appears only in these folders. */
-export function discardedMailboxIds(accountId: Id): Id[] {
+function discardedMailboxIds(accountId: Id): Id[] {
   return mailboxesOf(accountId)
     .filter(({ role }) => role === 'trash' || role === 'junk')
     .map(({ id }) => id);
 }
 
-export function isOutside(mailboxIds: Id[], email: EmailSummary): boolean {
+function isOutside(mailboxIds: Id[], email: EmailSummary): boolean {
   return Object.keys(email.mailboxIds).some((id) => !mailboxIds.includes(id));
 }
 

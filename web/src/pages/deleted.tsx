@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useId } from 'preact/hooks';
 
-import { relativeTime, size } from '../format.ts';
+import { folderName, relativeTime, size } from '../format.ts';
 import { Form, type FormValues } from '../forms.tsx';
 import { plural, t } from '../i18n.ts';
 import { RequestError, run, useCommand } from '../node.ts';
@@ -44,7 +44,7 @@ function Entry({ message }: { message: DeletedMessage }): JSX.Element {
           {t('From {sender}, {size}; deleted from {folder} {time}', {
             sender: from,
             size: size(message.size),
-            folder: mailbox === 'INBOX' ? t('Inbox') : mailbox,
+            folder: folderName(mailbox),
             time: relativeTime(deleted),
           })}
         </span>

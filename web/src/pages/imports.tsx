@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 
 import { showDialog } from '../dialog.tsx';
-import { relativeTime } from '../format.ts';
+import { folderName, relativeTime } from '../format.ts';
 import { ActionButton, Checkbox, Field, Form, type FormValues, valuesOf } from '../forms.tsx';
 import { plural, t } from '../i18n.ts';
 import { read, run, useQuery } from '../node.ts';
@@ -79,7 +79,7 @@ function stateOf({ state }: ServerImport): [text: string, kind: string] {
 
 function Progress({ job: { user, progress, mailboxes, mailboxes_done: done } }: { job: ServerImport }): JSX.Element {
   if (!progress) return <div class="quiet">{t('Connecting…')}</div>;
-  const folder = progress.mailbox === 'INBOX' ? t('Inbox') : progress.mailbox;
+  const folder = folderName(progress.mailbox);
   const all = Math.max(mailboxes, done + 1);
 
   return (

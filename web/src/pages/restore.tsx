@@ -7,6 +7,7 @@ import { Checkbox, Field, Form, type FormValues } from '../forms.tsx';
 import { t } from '../i18n.ts';
 import { run } from '../node.ts';
 import { Section } from '../page.tsx';
+import { utcTime } from '../time.ts';
 import { MoreOptions, Outcome, options, UserField } from './commands.tsx';
 
 export function BackupKeyField({ hint, required }: { hint?: string; required?: boolean }): JSX.Element {
@@ -39,7 +40,7 @@ export function RestoreFromHistory({ user }: { user: string }): JSX.Element {
   const [output, setOutput] = useState<string>();
 
   async function restore({ at = '', folder, into }: FormValues): Promise<void> {
-    const time = new Date(at).toISOString().replace(/\.\d+/, ''); // the node's time zone may differ from the browser's
+    const time = utcTime(new Date(at)); // the node's time zone may differ from the browser's
 
     setOutput(undefined);
     setOutput((await run(['restore', ...options({ at: time, folder, into }), '--', user])).said);

@@ -1,6 +1,7 @@
 /* Who else may use a user's account, and as whom the user may send. */
 import type { ComponentChildren, JSX } from 'preact';
 
+import { folderName } from '../format.ts';
 import { ActionButton, Field, Form, type FormValues } from '../forms.tsx';
 import { t } from '../i18n.ts';
 import { run, useCommand } from '../node.ts';
@@ -93,7 +94,7 @@ export function Shares({ user, isSealed }: { user: string; isSealed: boolean }):
       none={t('This user shares no folder.')}
       button={t('Share')}
       show={({ mailbox, with: who, rights }) => ({
-        title: mailbox === 'INBOX' ? t('Inbox') : mailbox,
+        title: folderName(mailbox),
         note: `${who}: ${rightsText(rights)}`,
         words: [mailbox, who],
       })}

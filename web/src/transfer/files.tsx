@@ -3,6 +3,7 @@ import { Download, Upload } from 'lucide-static';
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 
+import { folderName } from '../format.ts';
 import { plural, t } from '../i18n.ts';
 import { Icon } from '../icon.tsx';
 import { nodePhrase } from '../node_texts.ts';
@@ -56,7 +57,7 @@ function Running({ job: { name, uploaded, progress } }: { job: ImportJob }): JSX
   const text = progress
     ? t('Importing message {done} of {total} into {folder}…', {
         ...progress,
-        folder: progress.folder === 'INBOX' ? t('Inbox') : progress.folder,
+        folder: folderName(progress.folder),
       })
     : t('Uploading: {percent}%', { percent: Math.floor(100 * uploaded) });
 

@@ -1,7 +1,7 @@
 /* The queue of files to import (/api/import in docs/web.md).  It keeps running while the user reads mail. */
 import { size } from '../format.ts';
 import { plural, t } from '../i18n.ts';
-import { httpError, me, messageOf, noResponseError, RequestError } from '../node.ts';
+import { httpError, messageOf, noResponseError, onUserChange, RequestError } from '../node.ts';
 import { loadNodeTexts } from '../node_texts.ts';
 import { observable } from '../observable.ts';
 import { isMessageFile, packMessages } from './tar.ts';
@@ -156,10 +156,7 @@ addEventListener('beforeunload', (event) => {
 });
 
 // The files must not reach the account of the next user.
-let user = me.get()?.user;
-me.subscribe((person) => {
-  if (person?.user === user) return;
-  user = person?.user;
+onUserChange(() => {
   for (const { cancel } of importJobs.get()) cancel.abort();
   importJobs.set([]);
 });

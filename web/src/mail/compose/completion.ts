@@ -1,6 +1,6 @@
 /* Address completion: everyone the user has written to, their colleagues, and those who have written to them. */
 import { fold } from '../../format.ts';
-import { me } from '../../node.ts';
+import { me, onUserChange } from '../../node.ts';
 import { observable } from '../../observable.ts';
 import { loadColleagues, searchColleagues } from '../contacts.ts';
 import { call } from '../jmap.ts';
@@ -28,12 +28,9 @@ export const contactsVersion = observable(0);
 
 const known = new Map<string, Contact>(); // by address in lower case
 const searched = new Set<string>();
-let user = me.get()?.user;
 let isLoaded = false;
 
-me.subscribe((person) => {
-  if (person?.user === user) return;
-  user = person?.user;
+onUserChange(() => {
   isLoaded = false;
   known.clear();
   searched.clear();
@@ -58,10 +55,10 @@ function add(addresses: (Address & { count?: number })[], score: number): void {
 
 /* Adds what `source` yields, unless the user has logged out meanwhile. */
 async function addFrom(source: Promise<Address[]>, score: number): Promise<void> {
-  const requester = user;
+  const requester = me.get()?.user;
   const addresses = await source;
 
-  if (requester === user) add(addresses, score);
+  if (requester === me.get()?.user) add(addresses, score);
 }
 
 async function addressesIn(filter: Filter, limit: number, fields: ('from' | 'to' | 'cc')[]): Promise<Address[]> {
@@ -81,10 +78,10 @@ async function recentSenders(): Promise<Address[]> {
 }
 
 async function addRecipients(position: number): Promise<void> {
-  const requester = user;
+  const requester = me.get()?.user;
   const [{ list, nextPosition }] = await call(['Recipient/query', { position }]);
 
-  if (requester !== user) return;
+  if (requester !== me.get()?.user) return;
   add(list, SCORES.recipient);
   if (nextPosition !== null) await addRecipients(nextPosition);
 }

@@ -8,7 +8,7 @@
 import { t } from '../../i18n.ts';
 import { beforeLogout, me, messageOf, RequestError } from '../../node.ts';
 import { loadIdentities } from '../identities.ts';
-import { call, checkSet } from '../jmap.ts';
+import { call, callSet } from '../jmap.ts';
 import { transferFile } from './blobs.ts';
 import { specialMailboxes } from './mailboxes.ts';
 import { emailOf, sentFiles } from './mime.ts';
@@ -87,8 +87,8 @@ async function storeVersion(draft: Draft): Promise<void> {
   const { accountId } = attempt;
 
   updateDraft(id, { attempt });
-  const [response] = await call(['Email/set', { accountId, create: { draft: attempt.email } }]);
-  const stored = { accountId, id: checkSet(response).created?.draft?.id ?? '' };
+  const { created } = await callSet('Email/set', { accountId, create: { draft: attempt.email } });
+  const stored = { accountId, id: created?.draft?.id ?? '' };
 
   await adoptBlobIds(id, stored, attempt.fileIds);
   updateDraft(id, { stored, savedRevision: attempt.revision, attempt: undefined, saveError: undefined });

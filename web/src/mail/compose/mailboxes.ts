@@ -1,5 +1,5 @@
 /* The Drafts and Sent mailboxes of an account. */
-import { call, checkSet } from '../jmap.ts';
+import { call, callSet } from '../jmap.ts';
 import type { Id, Mailbox } from '../types.ts';
 
 interface SpecialMailboxes {
@@ -13,9 +13,9 @@ async function findOrCreate(accountId: Id, all: Mailbox[], role: string, name: s
   const found = all.find((box) => box.role === role) ?? all.find((box) => box.name === name && !box.parentId);
 
   if (found) return found.id;
-  const [response] = await call(['Mailbox/set', { accountId, create: { box: { name } } }]);
+  const { created } = await callSet('Mailbox/set', { accountId, create: { box: { name } } });
 
-  return checkSet(response).created?.box?.id ?? '';
+  return created?.box?.id ?? '';
 }
 
 /* Creates the mailboxes if necessary. */

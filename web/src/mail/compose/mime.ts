@@ -10,6 +10,7 @@
  *
  * A multipart that would have one part is left out. */
 
+import { utcTime } from '../../time.ts';
 import { textOfHtml } from '../html_text.ts';
 import { findIdentity, findWildcard, identitiesOf } from '../identities.ts';
 import type { Address, Identity } from '../types.ts';
@@ -106,7 +107,7 @@ export async function emailOf(draft: Draft): Promise<object> {
     inReplyTo,
     references,
     messageId: [messageId],
-    sentAt: `${new Date().toISOString().slice(0, 19)}Z`,
+    sentAt: utcTime(new Date()),
     keywords: { $draft: true, $seen: true },
     ...(await bodyOf(draft)),
   };

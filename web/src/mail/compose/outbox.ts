@@ -9,9 +9,10 @@ import { date } from '../../format.ts';
 import { t } from '../../i18n.ts';
 import { messageOf, RequestError } from '../../node.ts';
 import { showError, showToast } from '../../notices.tsx';
+import { utcTime } from '../../time.ts';
 import { setUndo } from '../actions.ts';
 import { loadIdentities } from '../identities.ts';
-import { call, checkSet } from '../jmap.ts';
+import { call, callSet } from '../jmap.ts';
 import type { Id, SetResponse } from '../types.ts';
 import { rememberRecipients } from './completion.ts';
 import { checkOwner, editDraft, hasErrorType, isLost, saveDraft } from './drafts.ts';
@@ -51,16 +52,13 @@ async function submit(draft: Draft): Promise<Id | undefined> {
 
   checkOwner(draft);
   await loadIdentities(accountId);
-  const [response] = await call([
-    'EmailSubmission/set',
-    {
-      accountId,
-      create: { message: { identityId: identityOf(draft)?.id, emailId: draft.stored?.id, envelope } },
-      onSuccessUpdateEmail: until ? null : { '#message': await filingPatch(accountId, true) },
-    },
-  ]);
+  const { created } = await callSet('EmailSubmission/set', {
+    accountId,
+    create: { message: { identityId: identityOf(draft)?.id, emailId: draft.stored?.id, envelope } },
+    onSuccessUpdateEmail: until ? null : { '#message': await filingPatch(accountId, true) },
+  });
 
-  return checkSet(response).created?.message?.id;
+  return created?.message?.id;
 }
 
 async function finishSending({ answers, until, stored, to, cc, bcc }: Draft): Promise<void> {
@@ -91,9 +89,7 @@ export function reopen({ id, messageId }: Draft, sendError?: SendError): void {
 }
 
 export async function cancelSubmission(accountId: Id, submission: Id): Promise<void> {
-  const [response] = await call(['EmailSubmission/set', { accountId, update: { [submission]: { undoStatus: 'canceled' } } }]);
-
-  checkSet(response);
+  await callSet('EmailSubmission/set', { accountId, update: { [submission]: { undoStatus: 'canceled' } } });
 }
 
 async function cancel({ accountId, submission = '', until, stored }: Draft): Promise<void> {
@@ -182,7 +178,7 @@ export function send(id: string, until?: Date): void {
     state: 'sending',
     isSubmitted: false,
     sendError: undefined,
-    until: until && `${until.toISOString().slice(0, 19)}Z`,
+    until: until && utcTime(until),
   });
   resumeSend(id);
 }

@@ -1,6 +1,7 @@
 /* What is checked and asked before a message is sent. */
 import { showDialog } from '../../dialog.tsx';
 import { t } from '../../i18n.ts';
+import { localTime } from '../../time.ts';
 import { isAddress } from './addresses.ts';
 import { ATTRIBUTION, FORWARD, parseInert, SIGNATURE } from './markup.ts';
 import { attachmentsOf } from './mime.ts';
@@ -43,11 +44,6 @@ export async function confirmSend(draft: Draft): Promise<boolean> {
 
   for (const question of questions) if (question && !(await showDialog({ ...question, isSafe: true }))) return false;
   return true;
-}
-
-/* Formats a time for datetime-local, which has no time zone. */
-function localTime(time: Date): string {
-  return new Date(time.getTime() - time.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
 }
 
 /* Asks when to send, and suggests tomorrow morning. */

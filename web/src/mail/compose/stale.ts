@@ -1,6 +1,7 @@
 /* Removes old versions of drafts.  After a failover, the current node may not have a version yet, and the first node may have
  * stored one that reappears when that node returns.  So the browser remembers them for a day. */
-import { failoverHost } from '../../failover.ts';
+import { failoverOrigin } from '../../failover.ts';
+import { DAY_MS } from '../../time.ts';
 import { sendingAccounts } from '../identities.ts';
 import { call, ownAccountId } from '../jmap.ts';
 import type { Id } from '../types.ts';
@@ -15,7 +16,6 @@ interface StaleVersion {
 }
 
 const KEY = 'posthorn old drafts';
-const KEEP_MS = 24 * 3600 * 1000;
 
 function read(): [Id, StaleVersion][] {
   return Object.entries(JSON.parse(localStorage.getItem(KEY) ?? '{}'));
@@ -26,7 +26,7 @@ function write(versions: [Id, StaleVersion][]): void {
 }
 
 function remember({ accountId, id }: EmailRef, isSent: boolean): void {
-  write([...read(), [id, { accountId, until: Date.now() + KEEP_MS, comesBack: Boolean(failoverHost()), isSent }]]);
+  write([...read(), [id, { accountId, until: Date.now() + DAY_MS, comesBack: Boolean(failoverOrigin()), isSent }]]);
 }
 
 async function removeFromAccount(accountId: Id): Promise<void> {
@@ -54,5 +54,5 @@ export async function removeVersion(email: EmailRef): Promise<void> {
 
 /* Records that an Email was sent, so that it is removed from Drafts if it reappears there. */
 export function markSent(email: EmailRef): void {
-  if (failoverHost()) remember(email, true);
+  if (failoverOrigin()) remember(email, true);
 }

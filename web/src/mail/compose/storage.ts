@@ -1,4 +1,5 @@
 /* Stores drafts in the browser until the node has them.  IndexedDB is used because drafts may contain files. */
+import { resultOf } from '../../device_storage.ts';
 import { loadSession, ownAccountId } from '../jmap.ts';
 import type { Id } from '../types.ts';
 import type { Draft, DraftFile } from './types.ts';
@@ -13,13 +14,6 @@ interface OldDraft extends Omit<Draft, 'accountId' | 'from' | 'files'> {
 }
 
 const STORE = 'letters';
-
-function resultOf<T>(request: IDBRequest<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    request.onsuccess = () => resolve(request.result);
-    request.onerror = () => reject(request.error);
-  });
-}
 
 let database: Promise<IDBDatabase> | undefined;
 

@@ -3,7 +3,7 @@ import { t } from '../../i18n.ts';
 import { showToast } from '../../notices.tsx';
 import { forgetUndo } from '../actions.ts';
 import { untruncated } from '../body.ts';
-import { call, checkSet } from '../jmap.ts';
+import { callSet } from '../jmap.ts';
 import type { Submission } from '../queued.ts';
 import { changeMail } from '../store.ts';
 import type { Email } from '../types.ts';
@@ -17,8 +17,7 @@ import { localDrafts } from './state.ts';
 /* The copy in Drafts comes first, because the node empties Outbox as soon as the submission is cancelled. */
 async function moveToDrafts({ accountId, id }: Email, submission: Submission): Promise<void> {
   const { drafts } = await specialMailboxes(accountId);
-  const update = async (patch: object): Promise<unknown> =>
-    checkSet((await call(['Email/set', { accountId, update: { [id]: patch } }]))[0]);
+  const update = (patch: object): Promise<unknown> => callSet('Email/set', { accountId, update: { [id]: patch } });
 
   await update({ [`mailboxIds/${drafts}`]: true });
   try {

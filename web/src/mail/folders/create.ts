@@ -1,7 +1,7 @@
 /* Creating folders. */
 import { t } from '../../i18n.ts';
 import { RequestError } from '../../node.ts';
-import { call, checkSet } from '../jmap.ts';
+import { callSet } from '../jmap.ts';
 import { findMailbox, loadMailboxes, mailboxesOf, mailboxOf } from '../store.ts';
 import type { Id, Mailbox } from '../types.ts';
 
@@ -10,8 +10,8 @@ function findChild(accountId: Id, parentId: Id | null, name: string): Mailbox | 
 }
 
 async function create(accountId: Id, properties: Partial<Mailbox>): Promise<Mailbox> {
-  const [response] = await call(['Mailbox/set', { accountId, create: { new: properties } }]);
-  const id = checkSet(response).created?.new?.id;
+  const { created } = await callSet('Mailbox/set', { accountId, create: { new: properties } });
+  const id = created?.new?.id;
 
   await loadMailboxes(accountId);
   const folder = findMailbox(id, accountId);

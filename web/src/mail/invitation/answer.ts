@@ -1,6 +1,7 @@
 /* Sends the reply to an invitation (iMIP, RFC 6047), and remembers it as a keyword of the invitation. */
 import { t } from '../../i18n.ts';
 import { messageOf, RequestError } from '../../node.ts';
+import { utcTime } from '../../time.ts';
 import { specialMailboxes } from '../compose/mailboxes.ts';
 import { findIdentity, identityFor, isSameAddress, loadIdentities } from '../identities.ts';
 import { call, checkSet } from '../jmap.ts';
@@ -77,7 +78,7 @@ export async function sendAnswer(email: Email, calendar: Calendar, organizer: Ad
     to: [{ name: organizer.name, email: organizer.email }],
     subject,
     messageId: [`${crypto.randomUUID()}@${from.email.replace(/.*@/, '')}`],
-    sentAt: `${now.toISOString().slice(0, 19)}Z`,
+    sentAt: utcTime(now),
     inReplyTo: email.messageId,
     references: [...(email.references ?? []), ...(email.messageId ?? [])],
     bodyStructure: {

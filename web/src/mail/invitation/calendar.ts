@@ -1,9 +1,10 @@
 /* Reads the event of an iCalendar file (RFC 5545), and writes the reply to it (iTIP, RFC 5546 3.2.3). */
 import ICAL from 'ical.js';
 
+import { DAY_MS, utcTime } from '../../time.ts';
 import type { Address } from '../types.ts';
 import { decodeText } from '../viewers/charset.ts';
-import { DAY_MS, Expander, type Rule, wallTime } from './rules.ts';
+import { Expander, type Rule, wallTime } from './rules.ts';
 import { browserZone, type Component, findZone, type Property, rawValues, UTC, type Zone } from './zones.ts';
 
 export type Answer = 'ACCEPTED' | 'TENTATIVE' | 'DECLINED';
@@ -261,7 +262,7 @@ export function writeReply(
     [
       ...ECHOED.flatMap((echoed) => event.getAllProperties(echoed).slice(0, 1)).map((property) => property.toJSON()),
       ['sequence', {}, 'integer', Number(textOf(event, 'sequence')) || 0],
-      ['dtstamp', {}, 'date-time', `${now.toISOString().slice(0, 19)}Z`],
+      ['dtstamp', {}, 'date-time', utcTime(now)],
       ['attendee', { partstat: answer, ...(name && { cn: name }) }, 'cal-address', uri],
     ],
     [],

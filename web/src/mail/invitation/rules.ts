@@ -5,7 +5,6 @@ import ICAL from 'ical.js';
 
 export type Rule = InstanceType<typeof ICAL.Recur>;
 
-export const DAY_MS = 86_400_000;
 const STEPS_MAX = 10_000; // for one calendar; a daily event of 25 years fits
 const INTERVAL_MAX = 400; // the cost of a step grows with the interval
 

@@ -1,8 +1,9 @@
 /* The times of an event in words, in the user's zone and language. */
 import { join } from '../../format.ts';
 import { locale, plural, t } from '../../i18n.ts';
+import { DAY_MS } from '../../time.ts';
 import type { Schedule } from './calendar.ts';
-import { DAY_MS, type Rule } from './rules.ts';
+import type { Rule } from './rules.ts';
 
 const WEEKDAYS = ['MO', 'TU', 'WE', 'TH', 'FR', 'SA', 'SU'];
 const A_MONDAY = Date.UTC(2024, 0, 1);

@@ -5,7 +5,8 @@
 import ICAL from 'ical.js';
 import { WINDOWS_TO_IANA_MAP } from 'windows-iana';
 
-import { DAY_MS, type Expander, wallTime } from './rules.ts';
+import { DAY_MS } from '../../time.ts';
+import { type Expander, wallTime } from './rules.ts';
 
 export type Component = InstanceType<typeof ICAL.Component>;
 export type Property = InstanceType<typeof ICAL.Property>;

@@ -3,9 +3,9 @@
 import { locale, t } from '../../i18n.ts';
 import { RequestError } from '../../node.ts';
 import { changeAll } from '../bulk.ts';
-import { ownAccountId } from '../jmap.ts';
+import { ownAccountId, patchPath } from '../jmap.ts';
 import { preferences, setPreference } from '../preferences.ts';
-import { keywordPath, keywordsInUse } from '../store.ts';
+import { keywordsInUse } from '../store.ts';
 import type { EmailSummary } from '../types.ts';
 import { isLabelKeyword, keywordFor, nameOfKeyword } from './keywords.ts';
 
@@ -105,7 +105,7 @@ export async function saveLabel(typedName: string, colour: Colour, keyword?: str
 
 /* Removes the keyword from all of the user's own mail. */
 export async function deleteLabel({ keyword }: Label): Promise<void> {
-  await changeAll(ownAccountId(), [{ hasKeyword: keyword }, { [keywordPath(keyword)]: null }]);
+  await changeAll(ownAccountId(), [{ hasKeyword: keyword }, { [patchPath('keywords', keyword)]: null }]);
   await setPreference(PREFIX + keyword, undefined);
   keywordsInUse.set(new Set([...keywordsInUse.get()].filter((other) => other !== keyword)));
 }

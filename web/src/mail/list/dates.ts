@@ -1,7 +1,6 @@
 /* The dates of the list: the heading of a day, and the time in a row. */
 import { locale, t } from '../../i18n.ts';
-
-const DAY_MS = 86_400_000;
+import { DAY_MS } from '../../time.ts';
 
 const times = new Intl.DateTimeFormat(locale, { timeStyle: 'short' });
 const shortDays = new Intl.DateTimeFormat(locale, { day: 'numeric', month: 'short' });

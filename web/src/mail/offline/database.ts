@@ -1,5 +1,5 @@
 /* The IndexedDB database of saved mail: JMAP objects and blobs, by type, account and id. */
-import { hasSavedLogin, MAIL_DATABASE } from '../../device_storage.ts';
+import { hasSavedLogin, MAIL_DATABASE, resultOf } from '../../device_storage.ts';
 import type { Id } from '../types.ts';
 
 export type Key = [type: string, accountId: Id, id: Id];
@@ -7,13 +7,6 @@ export type Key = [type: string, accountId: Id, id: Id];
 const STORE = 'objects';
 
 let opened: Promise<IDBDatabase> | undefined;
-
-function resultOf<T>(request: IDBRequest<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    request.onsuccess = () => resolve(request.result);
-    request.onerror = () => reject(request.error);
-  });
-}
 
 async function open(): Promise<IDBDatabase> {
   const request = indexedDB.open(MAIL_DATABASE);

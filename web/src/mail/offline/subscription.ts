@@ -1,8 +1,9 @@
 /* The push subscription of this browser: at its push service, and at the node (RFC 8620 7.2, RFC 9749). */
+import { toBase64url } from '../../base64url.ts';
 import { delay } from '../../concurrency.ts';
 import { t } from '../../i18n.ts';
 import { messageOf, RequestError } from '../../node.ts';
-import { call, checkSet, loadSession } from '../jmap.ts';
+import { call, callSet, loadSession } from '../jmap.ts';
 import type { GetResponse, Id, Session, SetResponse } from '../types.ts';
 import { startWorker } from './worker.ts';
 
@@ -30,18 +31,11 @@ export function serverKeyOf({ capabilities }: Session): string | undefined {
   return typeof key === 'string' ? key : undefined;
 }
 
-function base64url(bytes: ArrayBuffer | null): string {
-  return btoa(String.fromCharCode(...new Uint8Array(bytes ?? [])))
-    .replaceAll('+', '-')
-    .replaceAll('/', '_')
-    .replaceAll('=', '');
-}
-
 async function subscribeInBrowser(applicationServerKey: string | undefined): Promise<PushSubscription> {
   const { pushManager } = await startWorker();
   const old = await pushManager.getSubscription();
 
-  if (old && base64url(old.options.applicationServerKey) === applicationServerKey) return old;
+  if (old && toBase64url(old.options.applicationServerKey) === applicationServerKey) return old;
   await old?.unsubscribe();
   return pushManager.subscribe({ userVisibleOnly: true, applicationServerKey }).catch((error) => {
     throw new RequestError(t('This browser cannot reach its push service: {reason}', { reason: messageOf(error) }));
@@ -69,14 +63,14 @@ export async function subscribe(): Promise<void> {
   await navigator.locks.request('posthorn-subscribe', async () => {
     const { endpoint: url = '', keys } = (await subscribeInBrowser(serverKeyOf(await loadSession()))).toJSON();
     // The node never reveals a URL, so its hash tells whether the browser has changed it.
-    const deviceClientId = base64url(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(url)));
+    const deviceClientId = toBase64url(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(url)));
     const old = await nodeSubscriptions();
 
     if (old.length === 1 && old[0]?.deviceClientId === deviceClientId && old[0].verificationCode) return;
     if (old.length) await call(['PushSubscription/set', { destroy: old.map(({ id }) => id) }]);
     const create = { browser: { deviceClientId, url, keys, types: ['EmailDelivery'] } };
-    const [response] = await call(['PushSubscription/set', { create }]);
-    await awaitVerification(checkSet(response).created?.browser?.id);
+    const { created } = await callSet('PushSubscription/set', { create });
+    await awaitVerification(created?.browser?.id);
   });
 }
 

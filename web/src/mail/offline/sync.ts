@@ -4,6 +4,7 @@ import { RequestError, unreachable } from '../../node.ts';
 import { observable } from '../../observable.ts';
 import { DISPLAYED_MAX, fetchEmail } from '../body.ts';
 import { call, loadSession, ownAccountId } from '../jmap.ts';
+import { inBatches, SUMMARY } from '../queries.ts';
 import type { Id } from '../types.ts';
 import { transact } from './database.ts';
 import { emailState, forgetBody, forgetEmail, type SavedEmail, savingError } from './saved_mail.ts';
@@ -17,20 +18,7 @@ declare module '../types.ts' {
 const NEWEST = 50; // messages of the inbox
 const BODIES_MAX = 500; // per account
 const EMAILS_MAX = 2000;
-const BATCH = 500; // maxObjectsInGet
 const DEBOUNCE_MS = 2000;
-const LISTED = [
-  'threadId',
-  'mailboxIds',
-  'keywords',
-  'receivedAt',
-  'size',
-  'from',
-  'to',
-  'subject',
-  'hasAttachment',
-  'preview',
-];
 
 /* How many messages open offline; undefined until the first sync has finished. */
 export const savedCount = observable<number | undefined>(undefined);
@@ -59,9 +47,7 @@ async function followChanges(accountId: Id): Promise<void> {
   const changed = await changedSince(accountId, await transact('readonly', (t) => t.get<string>(['State', accountId, ''])));
   const ids = saved.map(({ id }) => id).filter((id) => changed?.has(id) ?? true);
 
-  for (let i = 0; i < ids.length; i += BATCH) {
-    await call(['Email/get', { accountId, ids: ids.slice(i, i + BATCH), properties: ['mailboxIds', 'keywords'] }]);
-  }
+  await inBatches(ids, (batch) => call(['Email/get', { accountId, ids: batch, properties: ['mailboxIds', 'keywords'] }]));
   if (!unreachable.get()) await transact('readwrite', async (t) => t.put(['State', accountId, ''], state));
 }
 
@@ -75,7 +61,7 @@ async function fetchNewest(accountId: Id): Promise<void> {
   );
   const missing = ids.filter((id) => !complete.has(id));
 
-  if (missing.length) await call(['Email/get', { accountId, ids: missing, properties: LISTED }]);
+  if (missing.length) await call(['Email/get', { accountId, ids: missing, properties: [...SUMMARY, 'preview'] }]);
   for (const id of missing) {
     // A message that was deleted meanwhile, or whose body a thin node lacks, must not stop the rest.
     if (hasSavedLogin() && !unreachable.get()) await fetchEmail({ accountId, id }, DISPLAYED_MAX).catch(() => {});

@@ -7,9 +7,9 @@ import { size } from '../../format.ts';
 import { t } from '../../i18n.ts';
 import { useQuery } from '../../node.ts';
 import { Await } from '../../page.tsx';
-import { saveFile } from '../attachments.tsx';
 import { fetchBlob } from '../jmap.ts';
 import type { BlobRef } from '../types.ts';
+import { saveFile } from '../viewers/download.tsx';
 
 const SHOWN_MAX = 512 * 1024; // bytes
 

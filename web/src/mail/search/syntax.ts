@@ -5,6 +5,7 @@
  *
  * What is not understood is searched for as text, and reported.  Patterns are checked by the server, whose
  * mailbox/search/syntax.c has the same grammar for the command line. */
+import { utcTime } from '../../time.ts';
 import type { Filter, Id } from '../types.ts';
 
 /* Resolves the names that a user types. */
@@ -60,7 +61,7 @@ function parseDay(text: string): string | undefined {
     [];
   const start = new Date(Number(year), Number(month) - 1, Number(day));
 
-  return start.getMonth() === Number(month) - 1 ? start.toISOString().replace(/\.\d+/, '') : undefined;
+  return start.getMonth() === Number(month) - 1 ? utcTime(start) : undefined;
 }
 
 /* "5M", "1,5 MB", "200kb", "1000" → bytes */

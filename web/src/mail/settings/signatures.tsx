@@ -12,7 +12,7 @@ import { Editor } from '../compose/editor.tsx';
 import { signatureContent } from '../compose/signature.ts';
 import { textOfHtml } from '../html_text.ts';
 import { reloadIdentities, sendingAccounts } from '../identities.ts';
-import { call, checkSet, loadSession } from '../jmap.ts';
+import { callSet, loadSession } from '../jmap.ts';
 import type { Address, Identity } from '../types.ts';
 
 interface Entry {
@@ -70,9 +70,7 @@ function IdentityForm({ identity, signature }: Entry): JSX.Element {
     const textSignature = await textOfHtml(content);
     const htmlSignature = textSignature || content.includes('<img') ? content : '';
     const patch = { name: typed.name.trim(), textSignature, htmlSignature, replyTo: addressesOf(typed.replyTo) };
-    const [response] = await call(['Identity/set', { accountId, update: { [id]: patch } }]);
-
-    checkSet(response);
+    await callSet('Identity/set', { accountId, update: { [id]: patch } });
     await reloadIdentities(accountId);
     showToast(t('Saved for {address}.', { address: email }));
   }

@@ -1,4 +1,5 @@
 /* Converts between the user's days, "2026-12-24" in the browser's time zone, and the bounds of a Vacation (rules.ts). */
+import { localTime, utcTime } from '../../time.ts';
 
 export type Bound = 'from' | 'until';
 
@@ -26,11 +27,11 @@ export function dayOf(bound: Bound, stored = ''): string {
   if (!isTime(stored)) return stored;
   const time = new Date(Date.parse(stored) - (bound === 'until' ? SECOND_MS : 0));
 
-  return new Date(time.getTime() - time.getTimezoneOffset() * 60 * SECOND_MS).toISOString().slice(0, DAY_LENGTH);
+  return localTime(time).slice(0, DAY_LENGTH);
 }
 
 /* Returns what to store for a day of the form.  A stored time on that day stays: a mail client may have set it. */
 export function boundOf(bound: Bound, day: string, stored = ''): string {
   if (isTime(stored) && day === dayOf(bound, stored)) return stored;
-  return day && new Date(edgeOf(bound, day)).toISOString().replace('.000Z', 'Z');
+  return day && utcTime(new Date(edgeOf(bound, day)));
 }

@@ -1,5 +1,6 @@
 /* The site's users as Principals (RFC 9670 2), and the levels at which a folder is shared with them. */
 import { call } from '../jmap.ts';
+import { inBatches } from '../queries.ts';
 import type { GetResponse, Id, MailboxRights, QueryResponse } from '../types.ts';
 
 export interface Principal {
@@ -14,8 +15,6 @@ declare module '../types.ts' {
   }
 }
 
-const GET_MAX = 500; // maxObjectsInGet
-
 /* Returns the first `limit` users whose address contains `text`.  Those whose address starts with it come first. */
 export async function searchPrincipals(text: string, limit: number): Promise<Principal[]> {
   const [, { list }] = await call(
@@ -28,10 +27,10 @@ export async function searchPrincipals(text: string, limit: number): Promise<Pri
 export async function getPrincipals(ids: Id[]): Promise<Principal[]> {
   const found: Principal[] = [];
 
-  for (let from = 0; from < ids.length; from += GET_MAX) {
-    const [{ list }] = await call(['Principal/get', { ids: ids.slice(from, from + GET_MAX), properties: ['email'] }]);
+  await inBatches(ids, async (batch) => {
+    const [{ list }] = await call(['Principal/get', { ids: batch, properties: ['email'] }]);
     found.push(...list);
-  }
+  });
   return found;
 }
 

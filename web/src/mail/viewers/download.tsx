@@ -1,7 +1,7 @@
 /* Saving files under a safe name. */
 import type { ComponentChildren, JSX } from 'preact';
 
-import { failoverHost } from '../../failover.ts';
+import { failoverOrigin } from '../../failover.ts';
 import { blobUrl, fetchBlob } from '../jmap.ts';
 import type { BlobRef } from '../types.ts';
 import { fileName } from './file_name.ts';
@@ -38,7 +38,7 @@ export function File({ file, label, class: kind, children }: FileProps): JSX.Ele
   const name = fileName(file);
 
   async function onClick(event: MouseEvent): Promise<void> {
-    if (!file.bytes && !failoverHost() && navigator.onLine) return;
+    if (!file.bytes && !failoverOrigin() && navigator.onLine) return;
     event.preventDefault();
     await saveFile(file);
   }

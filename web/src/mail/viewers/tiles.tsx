@@ -13,7 +13,7 @@ import {
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
-import { failoverHost } from '../../failover.ts';
+import { failoverOrigin } from '../../failover.ts';
 import { size } from '../../format.ts';
 import { t } from '../../i18n.ts';
 import { Icon } from '../../icon.tsx';
@@ -54,7 +54,7 @@ function Thumbnail({ file }: { file: Attachment }): JSX.Element | null {
   const [failures, setFailures] = useState(0);
 
   if (kindOf(file) !== 'image' || typeOf(file) === SVG || file.size > THUMBNAIL_MAX || failures === 2) return null;
-  if (failures || file.bytes || failoverHost()) return <FetchedThumbnail file={file} onError={() => setFailures(2)} />;
+  if (failures || file.bytes || failoverOrigin()) return <FetchedThumbnail file={file} onError={() => setFailures(2)} />;
   return <img src={blobUrl(file)} alt="" loading="lazy" onError={() => setFailures(1)} />;
 }
 

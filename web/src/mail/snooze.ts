@@ -1,7 +1,9 @@
 /* Snoozing: mail waits in the mailbox Snoozed, and the server moves it back to the inbox at the chosen time. */
 import { showDialog } from '../dialog.tsx';
 import { t } from '../i18n.ts';
-import { call, checkSet } from './jmap.ts';
+import { localTime, utcTime } from '../time.ts';
+import { call, callSet, checkSet } from './jmap.ts';
+import { inBatches } from './queries.ts';
 import type { EmailSummary, Id, Mailbox } from './types.ts';
 
 export interface SnoozeChoice {
@@ -14,7 +16,6 @@ const EVENING = 18;
 const LATER_HOURS = 3;
 const MONDAY = 1;
 const SATURDAY = 6;
-const EMAILS_PER_CALL = 500; // maxObjectsInSet
 
 function dayAt(now: Date, daysAhead: number, hour: number): Date {
   return new Date(now.getFullYear(), now.getMonth(), now.getDate() + daysAhead, hour);
@@ -40,11 +41,6 @@ export function snoozeChoices(now = new Date()): SnoozeChoice[] {
   ].filter((choice): choice is SnoozeChoice => choice !== false);
 }
 
-/* Formats the value of a datetime-local input. */
-function localInput(time: Date): string {
-  return new Date(time.getTime() - time.getTimezoneOffset() * 60000).toISOString().slice(0, 16);
-}
-
 /* Asks for a date and time.  Resolves to undefined if the dialog is cancelled. */
 export async function askSnoozeTime(): Promise<Date | undefined> {
   const now = new Date();
@@ -55,8 +51,8 @@ export async function askSnoozeTime(): Promise<Date | undefined> {
       name: 'until',
       label: t('Date and time'),
       type: 'datetime-local',
-      initial: localInput(dayAt(now, 1, MORNING)),
-      min: localInput(now),
+      initial: localTime(dayAt(now, 1, MORNING)),
+      min: localTime(now),
       max: '9999-01-01T00:00',
     },
   });
@@ -81,13 +77,15 @@ async function snoozedMailboxId(accountId: Id, mailboxes: Mailbox[]): Promise<Id
   throw new Error(t('This server cannot snooze mail.'));
 }
 
-async function snoozeInAccount(accountId: Id, emails: EmailSummary[], until: Date): Promise<void> {
+/* Moves the Emails to Snoozed, or changes their time if they are there.  Moving them elsewhere cancels it. */
+export async function snooze(accountId: Id, emails: EmailSummary[], until: Date): Promise<void> {
+  if (!emails.length) return;
   const [{ list: mailboxes }] = await call(['Mailbox/get', { accountId, properties: ['role'] }]);
   const own = mailboxes.filter(({ role }) => role === 'sent' || role === 'drafts').map(({ id }) => id);
   const received = emails.filter((email) => Object.keys(email.mailboxIds).some((id) => !own.includes(id)));
   const chosen = received.length > 0 ? received : emails; // the user's own replies stay out of the inbox
   const target = await snoozedMailboxId(accountId, mailboxes);
-  const snoozed = { until: until.toISOString().replace(/\.\d+Z$/, 'Z') };
+  const snoozed = { until: utcTime(until) };
 
   function patchOf(email: EmailSummary): [Id, object] {
     const ids = [target, ...own.filter((id) => email.mailboxIds[id])];
@@ -95,19 +93,5 @@ async function snoozeInAccount(accountId: Id, emails: EmailSummary[], until: Dat
     return [email.id, { mailboxIds: Object.fromEntries(ids.map((id) => [id, true])), snoozed }];
   }
 
-  for (let at = 0; at < chosen.length; at += EMAILS_PER_CALL) {
-    const update = Object.fromEntries(chosen.slice(at, at + EMAILS_PER_CALL).map(patchOf));
-    const [response] = await call(['Email/set', { accountId, update }]);
-
-    checkSet(response);
-  }
-}
-
-/* Moves the Emails to Snoozed, or changes their time if they are there.  Moving them elsewhere cancels it. */
-export async function snooze(emails: EmailSummary[], until: Date): Promise<void> {
-  for (const accountId of new Set(emails.map((email) => email.accountId))) {
-    const ofAccount = emails.filter((email) => email.accountId === accountId);
-
-    await snoozeInAccount(accountId, ofAccount, until);
-  }
+  await inBatches(chosen, (batch) => callSet('Email/set', { accountId, update: Object.fromEntries(batch.map(patchOf)) }));
 }
