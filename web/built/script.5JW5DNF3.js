@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.KZVX2WRT.js";import"./chunk.5KRMDWEE.js";import"./chunk.RSEVQIPN.js";import"./chunk.XD22EQB4.js";import"./chunk.IOIPKSVN.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

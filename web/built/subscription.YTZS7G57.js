@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.4S56RACS.js";import"./chunk.7SU5KHJO.js";import"./chunk.QPFQDJV5.js";import"./chunk.IT64VIPN.js";import"./chunk.5KRMDWEE.js";import"./chunk.RSEVQIPN.js";import"./chunk.XD22EQB4.js";import"./chunk.IOIPKSVN.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

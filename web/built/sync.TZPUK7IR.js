@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.IKZSJW5M.js";import"./chunk.QUQPWU55.js";import"./chunk.CTRAMSP4.js";import"./chunk.QPFQDJV5.js";import"./chunk.IT64VIPN.js";import"./chunk.5KRMDWEE.js";import"./chunk.RSEVQIPN.js";import"./chunk.XD22EQB4.js";import"./chunk.IOIPKSVN.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
