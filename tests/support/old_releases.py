@@ -1,4 +1,4 @@
-"""Builds the program of an older commit from git history, once per build directory.
+"""Builds the program or the package of an older commit from git history, once per build directory.
 
     Member("north", posthorn=older_program(FIRST_RELEASE))
 """
@@ -30,10 +30,14 @@ def cache():
     return build / "older" if (build / "build.ninja").exists() else pathlib.Path(tempfile.gettempdir()) / "posthorn-older"
 
 
-def build_commit(commit, folder, options=QUICKLY):
-    """Builds the commit in `folder`, which also keeps its sources; returns the path of the program."""
+def unpack(commit, folder):
     source = subprocess.run(["git", "-C", SOURCE, "archive", commit], check=True, stdout=subprocess.PIPE)
     subprocess.run(["tar", "-x", "-C", folder], input=source.stdout, check=True)
+
+
+def build_commit(commit, folder, options=QUICKLY):
+    """Builds the commit in `folder`, which also keeps its sources; returns the path of the program."""
+    unpack(commit, folder)
     compiler = {"CC": "ccache gcc"} if shutil.which("ccache") else {}
     done = subprocess.run(["meson", "setup", *options, "build"], cwd=folder, env={**os.environ, **compiler},
                           capture_output=True, text=True, check=False)
@@ -43,20 +47,44 @@ def build_commit(commit, folder, options=QUICKLY):
     return folder / "build" / "main" / "posthorn"
 
 
-@functools.cache
-def older_program(commit, optimized=False):
-    """Skips the test if the history lacks the commit, as in a release archive.  `optimized`: for benchmarks."""
+def package_commit(commit, folder):
+    """Runs the commit's own ./package in `folder`, but does not optimize; returns the path of the .deb."""
+    unpack(commit, folder)
+    compiler = folder / "unoptimized-cc"  # debian/rules ignores both CFLAGS and `noopt`
+    compiler.write_text('#!/bin/sh\nexec cc "$@" -O0 -g0 -w\n')
+    compiler.chmod(0o755)
+    env = {"CC": str(compiler), "DEB_BUILD_OPTIONS": "nostrip",
+           "GIT_CEILING_DIRECTORIES": str(folder.parent.resolve())}  # or it would list the files of our repository
+    done = subprocess.run([folder / "package"], env=os.environ | env, stdout=subprocess.PIPE, text=True, check=True)
+    return folder / done.stdout.splitlines()[-1]
+
+
+def cached(commit, name, build):
+    """Returns the file `name` of the cache, which build(folder) makes once.  Skips the test if the history lacks the commit, as in
+    a release archive."""
     has = subprocess.run(["git", "-C", SOURCE, "cat-file", "-e", f"{commit}^{{commit}}"], capture_output=True, check=False)
     if has.returncode != 0:
-        raise unittest.SkipTest(f"the program of commit {commit[:7]} cannot be built: git's history is not here")
-    kept = cache() / f"posthorn-{commit}{'-optimized' if optimized else ''}"
+        raise unittest.SkipTest(f"commit {commit[:7]} cannot be built: git's history is not here")
+    kept = cache() / name
     kept.parent.mkdir(parents=True, exist_ok=True)
     with open(kept.with_suffix(".lock"), "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)  # another test may be building it
         if not kept.exists():
             with tempfile.TemporaryDirectory(dir=kept.parent) as folder:
-                build_commit(commit, pathlib.Path(folder), () if optimized else QUICKLY).replace(kept)
-    return str(kept)
+                build(pathlib.Path(folder)).replace(kept)
+    return kept
+
+
+@functools.cache
+def older_program(commit, optimized=False):
+    """Returns the path of the commit's program.  `optimized`: for benchmarks."""
+    name = f"posthorn-{commit}{'-optimized' if optimized else ''}"
+    return str(cached(commit, name, lambda folder: build_commit(commit, folder, () if optimized else QUICKLY)))
+
+
+def older_package(commit):
+    """Returns the path of the commit's Debian package."""
+    return cached(commit, f"posthorn_{commit}.deb", lambda folder: package_commit(commit, folder))
 
 
 def stay_in_format_3(node):
