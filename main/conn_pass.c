@@ -52,7 +52,12 @@ static void call_holders(struct job *j)
 {
 	struct passing *p = (struct passing *)j;
 	struct node_id tried[PLACEMENT_HOLDERS_MAX];
-	struct pass_request request = { SESSION_SERVICE, view_str(p->user), p->conn->address, p->fields, tried };
+	struct pass_request request = { .service = SESSION_SERVICE,
+					.user = view_str(p->user),
+					.client = p->conn->address,
+					.fields = p->fields,
+					.tried = tried,
+					.brings_mail = p->conn->smtp != NULL };
 
 	p->result = FAIL_LATER;
 	while (request.n_tried < PLACEMENT_HOLDERS_MAX &&

@@ -63,7 +63,9 @@ static enum fail begin_call(struct holder_call *c, struct node *n, const struct 
 
 enum fail holder_call_open(struct holder_call *c, struct node *n, struct view user, struct failure *why)
 {
-	return begin_call(c, n, &(struct pass_request){ .service = DELIVER_SERVICE, .user = user }, why);
+	const struct pass_request request = { .service = DELIVER_SERVICE, .user = user, .brings_mail = true };
+
+	return begin_call(c, n, &request, why);
 }
 
 /* Consumes the reference to `json`. */

@@ -35,6 +35,7 @@ struct pass_request {
 	/* For pass_open: holders that are skipped, because they accepted this call before and then failed. */
 	const struct node_id *tried;
 	unsigned n_tried;
+	bool brings_mail; /* for pass_open: a holder with a full or failing disk is the last choice */
 };
 
 /* Calling. --------------------------------------------------------------------------------------------------------- */

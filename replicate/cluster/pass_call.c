@@ -191,6 +191,9 @@ static void try_until_settled(void *opening)
 	const int64_t end_ms = pass_now_ms() + SETTLE_MS;
 
 	try_candidates(o);
+	/* A node learns that its disk works again only by storing mail, so it is asked if no other accepts. */
+	if (!o->conn && o->was_declined && json_object_del(o->header, "brings_mail") == 0)
+		try_candidates(o);
 	while (!o->conn && !o->node && o->was_declined && pass_now_ms() < end_ms) {
 		(void)fiber_poll(NULL, 0, RETRY_MS);
 		o->was_declined = false;
@@ -205,9 +208,10 @@ static enum fail open_call(struct opening *o, struct pass_conn **out, struct fai
 
 	if (f != FAIL_NONE)
 		return f;
-	o->header = json_pack("{s:s, s:s%, s:b, s:s*, s:O*}", "service", r->service, "user",
-			      r->user.len ? (const char *)r->user.at : "", r->user.len, "holder", o->node == NULL,
-			      "client", r->client, "fields", r->fields);
+	o->header =
+		json_pack("{s:s, s:s%, s:b, s:s*, s:O*, s:o*}", "service", r->service, "user",
+			  r->user.len ? (const char *)r->user.at : "", r->user.len, "holder", o->node == NULL, "client",
+			  r->client, "fields", r->fields, "brings_mail", r->brings_mail ? json_true() : NULL);
 	if (o->header && json_dumpb(o->header, NULL, 0, JSON_COMPACT) <= PASS_HEADER_MAX)
 		resumable_wait(try_until_settled, o);
 	else

@@ -9,6 +9,7 @@ import unittest
 
 from case import ADA, message
 from nodes import Cluster, Member, until
+from support.placement import PlacementCase
 from test_disk import build_shim
 
 COPY_S = 1      # an acknowledgement waits so long for the copy that does not come
@@ -145,3 +146,48 @@ class FullBeside(unittest.TestCase):
                                                          if b"INBOX" in status))[1])
         except imaplib.IMAP4.error:
             return 0
+
+
+class FullHolder(PlacementCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.shim = build_shim(cls)
+        super().setUpClass()
+
+    @classmethod
+    def make_member(cls, name):
+        cls.plan(name, "")
+        env = {"LD_PRELOAD": str(cls.shim), "SHIM_CONTROL": str(cls.shim.parent / name)}
+        return Member(name, serve_env=env, listeners=("submission",))
+
+    @classmethod
+    def plan(cls, name, text):
+        (cls.shim.parent / name).write_text(text)
+
+    def fill(self, holder, user):
+        self.plan(holder.name, "pwrite ENOSPC")
+        self.addCleanup(self.plan, holder.name, "")
+        self.assertRaises(smtplib.SMTPException, holder.deliver, message("refused"), user=user)
+        self.assertIn("write-failed", holder.health())
+
+    def submit(self, server, user):
+        with smtplib.SMTP("127.0.0.1", server.port["submission"], local_hostname="client.example") as client:
+            client.login(user, "secret")
+            client.sendmail(user, [ADA], f"From: {user}\r\nSubject: sent\r\n\r\nHello.\r\n")
+
+    def test_mail_goes_to_the_holder_that_has_space(self):
+        user = self.add_user()
+        front = self.others(user)[0]
+        self.submit(front, user)
+        taken_over = f"session-taken-over .*user={user}"
+        first = until("it is logged", lambda: [one for one in self.holders(user) if re.search(taken_over, one.log())])[0]
+        self.fill(first, user)
+        front.deliver(message("inbound"), user=user)
+        self.assertNotIn("mail-spooled", front.log())  # which a sealed user's mail cannot be
+        self.submit(front, user)
+
+    def test_a_full_holder_is_still_asked_if_there_is_no_other(self):
+        user = self.add_user(on=[self.north])
+        self.fill(self.north, user)
+        self.plan("north", "")
+        self.submit(self.south, user)
