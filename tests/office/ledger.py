@@ -7,6 +7,7 @@
     account.lost, account.doubled      must be empty
 
 Messages are identified by Message-ID and recipient.  Every mailbox counts, except for users' own sent copies and drafts.
+cron chooses no Message-ID, so its messages are identified by their text (cron.py).
 """
 
 import collections
@@ -81,6 +82,8 @@ class Ledger:
         self.reports |= Count(world).reports
 
     def count(self, world):
+        for output in world.cron.outputs() if world.cron else ():
+            self.sent(output, world.cron.sender, world.cron.recipients, by="cron")
         count = Count(world, self.removed)
         for gone in self.reports.keys() & self.removed - count.reports.keys():
             count.bounces.update(self.reports[gone])
@@ -136,9 +139,12 @@ class Count:
             if uses & OWN or name.strip('"') == OUTBOX:
                 continue
             client.select(name, readonly=True)
-            for message_id, is_report, number in heads(client):
+            for head, number in heads(client):
+                message_id = str(head["Message-ID"]).strip()
+                if head["X-Cron-Env"]:
+                    message_id = client.fetch(number, "(BODY.PEEK[TEXT])")[1][0][1].decode().strip()
                 self.found[message_id, person] += 1
-                if is_report:
+                if head.get_content_type() == "multipart/report":
                     self.reports[message_id, person] = failures(client.fetch(number, "(BODY.PEEK[])")[1][0][1])
                     self.bounces.update(self.reports[message_id, person])
 
@@ -192,17 +198,17 @@ def mailboxes(client):
 
 
 def heads(client):
-    """Returns (Message-ID, whether it is a DSN, number) of each message."""
+    """Returns (some header fields, number) of each message."""
     if client.search(None, "ALL")[1] == [b""]:
         return
-    for part in client.fetch("1:*", "(BODY.PEEK[HEADER.FIELDS (MESSAGE-ID CONTENT-TYPE)])")[1]:
+    for part in client.fetch("1:*", "(BODY.PEEK[HEADER.FIELDS (MESSAGE-ID CONTENT-TYPE X-CRON-ENV)])")[1]:
         if isinstance(part, tuple):
-            head = email.message_from_bytes(part[1])
-            yield str(head["Message-ID"]).strip(), head.get_content_type() == "multipart/report", part[0].split()[0].decode()
+            yield email.message_from_bytes(part[1]), part[0].split()[0].decode()
 
 
 def waiting(world):
-    """Returns {(Message-ID, recipient)} of all queues, including the external one."""
+    """Returns {(Message-ID, recipient)} of all queues, including the external one.  A queue shows no Message-ID of a sealed
+    sender, so such mail counts as lost until it has arrived."""
     found = set()
     for site in world.sites:
         for entry in json.loads(site.run("posthorn queue list --json").stdout):

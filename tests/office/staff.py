@@ -1,4 +1,4 @@
-"""Runs the office's users (people/), each with their own mail clients, at either site.
+"""Runs the office's users (people/), each with their own mail clients, at each server in turn.
 
     with Staff(world) as staff:
         staff.live()        a round each; what they send and delete is in the ledger
@@ -36,7 +36,7 @@ class Staff:
         self.ends.__exit__(*of)
 
     def live(self):
-        """Runs a round, each time with half of the users at the other site.  Returns the durations: {name: seconds}."""
+        """Runs a round, each time with the users at the next server.  Returns the durations: {name: seconds}."""
         self.rounds += 1
         self.world.ledger.note_reports(self.world)
         with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
@@ -55,7 +55,7 @@ class Staff:
             return  # the user has left
         if password != person.password:
             person.take_password(password)
-        site = (self.world.north, self.world.south)[(number + self.rounds) % 2]
+        site = self.world.servers[(number + self.rounds) % len(self.world.servers)]
         person.move_to(site.server(self.world))
         for message_id, recipients in person.live().items():
             self.world.ledger.sent(message_id, person.address, recipients, by=type(person).__name__)

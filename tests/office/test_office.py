@@ -15,7 +15,7 @@ DAY_S = 24 * 3600
 @unittest.skipUnless((BUILD / "meson-info").exists(), f"{BUILD} is no build folder")
 class Office(unittest.TestCase):
     def test_a_short_day(self):
-        with World(build=BUILD, short=True) as world:
+        with World(build=BUILD, short=True, users=3) as world:
             self.assertIn("(DMARC)", write_spam(world, world.owner, world.north, "Send me your money.\n"))
             write_to_all(world)
             world.cut(world.north, world.south)

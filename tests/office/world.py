@@ -1,4 +1,4 @@
-"""The simulated office: two sites and a laptop running Posthorn, the network between them, and external servers.
+"""The simulated office: servers and laptops running Posthorn, the network between them, and external servers.
 
     with World() as world:
         world.north.run("posthorn status")      on that machine, as root
@@ -7,8 +7,9 @@
         world.cut(world.north, world.south)     and heal; unplug(site) and plug(site) isolate it entirely
         world.go_on(24 * 3600)                  a day passes at once
 
-Each machine has its own systemd (tests/support/systemd_host.py) and is set up from the package as README.md says.  The network
-is isolated from the host's.  Skips the test if such machines cannot be created.
+It begins with the servers north and south, and a laptop; add_machine() adds more.  Each machine has its own systemd
+(tests/support/systemd_host.py) and is set up from the package as README.md says.  The network is isolated from the host's.
+Skips the test if such machines cannot be created.
 """
 
 import concurrent.futures
@@ -28,23 +29,23 @@ import unittest
 
 import namespaces
 from clock import Clock
+from health import Health
 from ledger import Ledger
 from nodes import until
 from others import DOMAIN, NETWORK, Others, reverse
 from support.ca import Authority
 from support.systemd_host import new_machine
-from writing import write
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 NAMES = ("ada", "ben", "cleo", "dora", "emil", "frida", "gustav", "hanna", "ivo", "jana")
 PEOPLE = {f"{name}@{DOMAIN}": f"{name} has a long password" for name in NAMES}
-FEW = 3  # users in a short run
 ALIAS = f"office@{DOMAIN}"  # for all users
 SHARED = f"team@{DOMAIN}"  # the first three are its delegates
 OWNER = f"ada@{DOMAIN}"  # of the laptop
-LISTEN = 'listen { peers = {"[::]:2525"} }'
-MORE = 'listen { pop3 = {"[::]:110"}  sieve = {"[::]:4190"} }'  # docs/users.md has these
-SENDS = 'listen { submission = {"[::]:587"}  submissions = {"[::]:465"} }'  # docs/upgrade.md; init writes it now
+SEALED = f"cleo@{DOMAIN}"
+TRAVELLER = f"ben@{DOMAIN}"  # shares the thin laptop with SEALED
+LISTEN = 'listen { peers = {"[::]:2525"}  pop3 = {"[::]:110"}  sieve = {"[::]:4190"} }'  # docs/users.md
+SLOW = ("rate", "256kbit", "burst", "4kb", "latency", "1s")  # for tc-tbf(8)
 PORTS = {"imap": 143, "imaps": 993, "submission": 587, "submissions": 465, "pop": 110, "sieve": 4190}
 CLIENT_S = 120
 LOG_LINES = 80  # shown for each site after a failure
@@ -71,6 +72,11 @@ class Site:
         """Returns a command's JSON output."""
         return json.loads(self.run(line, check=False).stdout)
 
+    def install(self, deb):
+        shutil.copy(deb, self.machine.path("/root/"))
+        self.run("rm -rf /var/lib/apt/lists/*")  # without the lists, apt fetches no recommended packages
+        self.run(f"cd /root && DEBIAN_FRONTEND=noninteractive apt install --yes --reinstall ./{deb.name}")
+
     def links(self):
         """Returns the names of the linked nodes."""
         return {node["name"] for node in self.ask("posthorn cluster status --json")["nodes"]
@@ -93,21 +99,27 @@ class Site:
 
 
 class World:
-    """`package` is the .deb; without one, the directory `build` is installed.  `short`: a short run.  `older`: the program that
-    the cluster starts with, if different."""
+    """`package` is the .deb; without one, the directory `build` is installed.  `short`: without rspamd.  `older`: the .deb
+    that the cluster starts with, if different.  `users`: their number, if not all."""
 
-    def __init__(self, package=None, build=None, short=False, older=None):
+    def __init__(self, package=None, build=None, short=False, older=None, users=None):
         self.package, self.build, self.short, self.older = package, build, short, older
-        self.north, self.south, self.laptop = (Site(name, at) for at, name in enumerate(("north", "south", "laptop"), 1))
-        self.sites = [self.north, self.south, self.laptop]
+        self.north, self.south, self.laptop, self.west, self.notebook = (
+            Site(name, at) for at, name in enumerate(("north", "south", "laptop", "west", "notebook"), 1))
+        self.servers, self.laptops = [self.north, self.south], [self.laptop]  # those that exist by now
         self.outside = Others(Site("outside", 10))
-        self.people = dict(list(PEOPLE.items())[:FEW if short else None])
+        self.people = dict(list(PEOPLE.items())[:users])
         self.alias, self.shared, self.owner = ALIAS, SHARED, OWNER
+        self.sealed, self.traveller = SEALED, TRAVELLER
         self.successors = {}  # {address of a user who has left: {users who get that mail}}
-        self.ledger = Ledger()
+        self.ledger, self.health = Ledger(), Health()
+        self.bucket = self.cron = None  # until their days
         self.switch = f"posthorn-{os.getpid()}-office"
         self.unplugged, self.cuts = set(), []
-        self.listeners = f"{LISTEN}\n{MORE}"
+
+    @property
+    def sites(self):
+        return [*self.servers, *self.laptops]
 
     def __enter__(self):
         if os.geteuid() != 0:
@@ -192,6 +204,19 @@ class World:
         self.clock.install(site)
         site.run("systemctl start systemd-journald")
 
+    def add_machine(self, site, group):
+        """Boots a new machine, adds it to `group` (servers or laptops), and installs the package."""
+        site.start(self.stack)
+        self.connect(site)
+        group.append(site)
+        self.name_sites()
+        self.install(site)
+
+    def slow_down(self, site):
+        """Limits the rate of the site's link, in both directions."""
+        subprocess.run(["tc", "-netns", self.switch, "qdisc", "add", "dev", site.name, "root", "tbf", *SLOW], check=True)
+        site.run(f"tc qdisc add dev wire root tbf {' '.join(SLOW)}")
+
     def unplug(self, site):
         """Silently drops all of the site's traffic."""
         self.unplugged.add(site)
@@ -218,7 +243,7 @@ class World:
         """Advances the clock at once, between two delivery attempts; returns when links that the jump broke are back."""
         with contextlib.suppress(AssertionError):  # some mail waits for unreachable hosts
             until("no mail is under way", lambda: not self.outside.sends_now() and
-                  not any(map(self.sends_now, (self.north, self.south))), ATTEMPT_S)
+                  not any(map(self.sends_now, self.servers)), ATTEMPT_S)
         linked = {site: site.links() & self.reached(site) for site in self.sites}
         self.clock.go_on(seconds)
         self.outside.go_on()
@@ -232,6 +257,8 @@ class World:
             self.heal(*cut)
         for domain in list(self.outside.away):
             self.outside.open(domain)
+        if self.bucket:
+            self.bucket.open()
         self.clock.go_on(0)
         for site in self.sites:
             site.run("systemctl reset-failed posthorn; systemctl start posthorn", check=False)
@@ -252,16 +279,15 @@ class World:
 
     # README.md, step by step. -----------------------------------------------------------------------------------------
 
-    def install(self, site):
+    def install(self, site, older=None):
+        """Installs or upgrades Posthorn.  `older`: a .deb to install instead."""
         site.write("/usr/share/dns/root.key", f"{self.outside.anchor}\n")  # of the simulated DNS root
         if not self.package:
             subprocess.run(["cp", "-a", "--remove-destination", f"{self.stage}/.", site.machine.path("/")], check=True)
             site.run("id posthorn || adduser --quiet --system --group --home /var/lib/posthorn --no-create-home posthorn")
             site.run("systemctl daemon-reload")
             return
-        shutil.copy(self.package, site.machine.path("/root/"))
-        site.run("rm -rf /var/lib/apt/lists/*")  # without the lists, apt fetches no recommended packages
-        site.run("cd /root && DEBIAN_FRONTEND=noninteractive apt install --yes --reinstall ./posthorn_*.deb")
+        site.install(older or self.package)
 
     def certify(self, site):
         """Installs a trusted certificate as docs/tls.md describes."""
@@ -287,38 +313,15 @@ class World:
             subprocess.run(install, check=True)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             others = pool.submit(self.outside.start_mail, self.authority)
-            list(pool.map(self.install, self.sites))
+            list(pool.map(lambda site: self.install(site, self.older), self.sites))
             others.result()
-        if self.older:
-            self.begin_older()
         self.found(self.north)
         self.join(self.south)
         self.join(self.laptop, f"--user {OWNER}")
-        if self.older:
-            self.upgrade()
         self.share()
         self.north.run(f"posthorn dkim rotate {DOMAIN}")
         self.publish_domain()
         self.filter_spam(self.south)
-
-    def begin_older(self):
-        """Replaces the packaged program with the older one, and publishes the MX records."""
-        for site in self.sites:
-            shutil.copy(self.older, site.machine.path("/usr/bin/posthorn"))
-        self.listeners = LISTEN
-        self.outside.publish(DOMAIN, "".join(f"{DOMAIN}. MX 10 {site.host}.\n" for site in (self.north, self.south)))
-
-    def upgrade(self):
-        """Upgrades one machine after another while inbound mail arrives.  The first release had no submission."""
-        friend = next(iter(self.outside.people))
-        for site, other in ((self.south, self.north), (self.north, self.south), (self.laptop, self.north)):
-            write(self, friend, [ALIAS], f"before the upgrade of {site.name}")
-            self.install(site)
-            self.configure(site, f"{MORE}\n{SENDS}")
-            write(self, friend, [ALIAS], f"while {site.name} is upgraded")
-            site.run("systemctl restart posthorn")
-            until(f"{site.name} is linked again", lambda site=site, other=other: other.host in site.links())
-        self.listeners = f"{LISTEN}\n{MORE}"
 
     def found(self, site):
         site.run(f"posthorn init --name {site.host}")
@@ -337,7 +340,7 @@ class World:
 
     def start(self, site):
         """A node that has its users."""
-        self.configure(site, self.listeners)
+        self.configure(site, LISTEN)
         self.certify(site)
         site.run("systemctl start posthorn")
         site.run("posthorn status")
@@ -359,7 +362,7 @@ class World:
     def join(self, site, what=""):
         token = self.north.run(f"posthorn cluster invite {what}").stdout.strip()
         site.run(f"posthorn init --name {site.host}")
-        self.configure(site, self.listeners)
+        self.configure(site, LISTEN)
         self.certify(site)
         site.run(f"posthorn cluster join {token}")
         site.run("systemctl start posthorn")
@@ -367,6 +370,6 @@ class World:
 
 
 def package():
-    """Returns the .deb of these sources, built by ./package."""
+    """Returns the .deb of these sources, built by ./package; posthorn-sendmail is beside it."""
     done = subprocess.run([ROOT / "package"], cwd=ROOT, capture_output=True, text=True, check=True)
     return ROOT / done.stdout.splitlines()[-1]

@@ -5,7 +5,7 @@ import email.utils
 import smtplib
 
 
-def letter(world, sender, recipients, subject, text="Hello.\n"):
+def letter(world, sender, recipients, subject, text):
     """Returns (Message-ID, bytes)."""
     message = email.message.EmailMessage()
     message["From"] = sender
@@ -51,12 +51,13 @@ def write_spam(world, recipient, site, text, sender="winner@example.net"):
 
 
 def write_to_all(world):
-    """Each local user writes to a colleague and to an external address, alternating sites; an external sender writes to each
+    """Each local user writes to a colleague and to an external address, alternating servers; an external sender writes to each
     user, the alias and the shared mailbox."""
     ours, theirs = list(world.people), list(world.outside.people)
     for number, person in enumerate(ours):
         friend = theirs[number % len(theirs)]
-        write(world, person, [ours[number - 1], friend], "to a colleague and a friend", world.sites[number % 2])
+        write(world, person, [ours[number - 1], friend], "to a colleague and a friend",
+              world.servers[number % len(world.servers)])
         write(world, friend, [person], "an answer")
     write(world, theirs[0], [world.alias], "to the whole office")
     write(world, theirs[1], [world.shared], "to the team")

@@ -60,8 +60,8 @@ def package_commit(commit, folder):
 
 
 def cached(commit, name, build):
-    """Returns the file `name` of the cache, which build(folder) makes once.  Skips the test if the history lacks the commit, as in
-    a release archive."""
+    """Returns the file `name` of the cache, which build(folder) makes once.  Skips the test if the history lacks the commit,
+    as in a release archive."""
     has = subprocess.run(["git", "-C", SOURCE, "cat-file", "-e", f"{commit}^{{commit}}"], capture_output=True, check=False)
     if has.returncode != 0:
         raise unittest.SkipTest(f"commit {commit[:7]} cannot be built: git's history is not here")

@@ -1,7 +1,8 @@
 """The simulated days of the month, in name order: incidents that an office's mail system meets sooner or later.
 
-Each module has live(world), which leaves the world healthy for the next day.  The administrator's commands are those of the
-manual, and the tests assert what `status`, `cluster status`, `queue list` and the log report about each incident.
+Each module has live(world), which leaves the world healthy for the next day.  Those with EXTENDS_SITE add something that the
+later days rely on.  The administrator's commands are those of the manual, and the days assert what the health checks
+(world.health), `queue list` and the log report about each incident.
 """
 
 import contextlib
@@ -12,7 +13,7 @@ from writing import write
 
 HOUR_S = 3600
 DAY_S = 24 * HOUR_S
-PAUSE_S = 0.2  # between messages: this is not a benchmark
+PAUSE_S = 0.3  # after the first message, and longer after each: a slow machine should not get much more mail
 
 
 def says(site, command, *texts):
@@ -43,6 +44,36 @@ def wait_until_well(*sites):
           lambda: all(is_well(site) for site in sites))
 
 
+def inbox(world, person, site):
+    """Returns the UIDVALIDITY and UIDs of the user's INBOX, by which mail clients recognize their cached messages."""
+    with world.imap(person, site) as client:
+        assert client.select("INBOX", readonly=True)[0] == "OK"
+        return client.response("UIDVALIDITY")[1], client.uid("SEARCH", "ALL")[1]
+
+
+def in_step(world, person, *sites):
+    """Waits until the sites show the user the same INBOX."""
+    until(lambda: f"{person} sees the same everywhere: {[(site.name, inbox(world, person, site)) for site in sites]}",
+          lambda: len({str(inbox(world, person, site)) for site in sites}) == 1)
+
+
+def queues_empty(*sites):
+    for site in sites:
+        until(lambda site=site: f"nothing waits on {site.name}:\n{site.run('posthorn queue list', check=False).stdout}",
+              lambda site=site: site.run("posthorn queue list").stdout == "")
+
+
+def place(world, person, *holders):
+    """Moves the user to these servers, and waits until no other has a copy."""
+    world.north.run(f"posthorn user move {person} --to {' '.join(site.name for site in holders)}")
+
+    def where():
+        return world.north.ask(f"posthorn user where {person} --json")
+
+    until(lambda: f"{person} has moved: {where()}",
+          lambda: {copy["node"] for copy in where()["copies"]} == {site.host for site in holders})
+
+
 def linked(one, other):
     """Waits until the first site reports a link to the second."""
     until(lambda: f"{one.name} and {other.name} are linked: {one.run('posthorn cluster status', check=False).stdout}",
@@ -69,7 +100,7 @@ def mail_goes_on(world, *sites):
                 trouble.append(error)
                 return
             number += 1
-            over.wait(PAUSE_S)
+            over.wait(PAUSE_S * number)
 
     writer = threading.Thread(target=go_on)
     writer.start()

@@ -1,12 +1,15 @@
 """All machines are lost, but the backup is on another disk: the site is recreated from it, and no message is missing."""
 
-from days import linked, says, wait_until_well
+import archive
+from days import inbox, linked, queues_empty, says, wait_until_well
+from days.d03_settings import check_settings
+from days.d09_thin_laptop import join_thin
 from nodes import until
 from writing import write
 
 PLACE = "/srv/backup"
 CLEAR = ("systemctl kill --signal=KILL posthorn; systemctl stop posthorn; rm -rf /var/lib/posthorn /etc/posthorn;"
-         " install -d -o posthorn -g posthorn -m 0750 /var/lib/posthorn && mkdir -p /etc/posthorn")
+         " install -d -o posthorn -g posthorn -m 0700 /var/lib/posthorn && mkdir -p /etc/posthorn")
 
 
 def keep_backup(site):
@@ -16,13 +19,7 @@ def keep_backup(site):
 
 
 def seen(world, site):
-    """Returns the UIDVALIDITY and UIDs of each INBOX, by which mail clients recognize their cached messages."""
-    found = {}
-    for person in world.people:
-        with world.imap(person, site) as client:
-            client.select("INBOX", readonly=True)
-            found[person] = client.response("UIDVALIDITY")[1], client.uid("SEARCH", "ALL")[1]
-    return found
+    return {person: inbox(world, person, site) for person in world.people}
 
 
 def begin_anew(world, site, key):
@@ -32,7 +29,9 @@ def begin_anew(world, site, key):
 
 def live(world):
     site = world.north
+    world.health.names(site, "backup-none")
     key = keep_backup(site)
+    world.cron.stop()  # mail that arrives after the last backup would be lost
     world.outside.shut("example.com")
     write(world, world.owner, [world.alias, "rosa@example.com"], "in the queue when the backup is made", site)
     says(site, "posthorn queue list", "rosa@example.com  deferred until")
@@ -43,14 +42,23 @@ def live(world):
         lost.run(CLEAR)
     begin_anew(world, site, key)
     assert seen(world, site) == before, f"{seen(world, site)} is not {before}"
+    archive.check(world, site)
+    world.health.names(site, "queue-held")
     world.outside.open("example.com")
     says(site, "posthorn queue list", "rosa@example.com  held since")  # it may have gone out since the backup
     site.run("posthorn queue retry")
-    world.join(world.south)
+    for server in (world.south, world.west):
+        world.join(server)
+    site.run("posthorn cluster rebalance")
+    check_settings(world)
+    world.bucket.attach(site)
+    join_thin(world)
     world.join(world.laptop, f"--user {world.owner}")
     world.filter_spam(world.south)
     world.publish_domain()
     linked(site, world.south)
-    until("nothing waits", lambda: site.run("posthorn queue list").stdout == "")
+    queues_empty(site)
     site.run(f"posthorn backup init {PLACE}")
+    site.run("posthorn backup run")
+    world.cron.start()
     wait_until_well(*world.sites)

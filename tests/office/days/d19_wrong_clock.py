@@ -1,7 +1,6 @@
 """A clock is a day ahead, then a year behind after a reboot with a dead battery, and is corrected each time."""
 
-from days import DAY_S, HOUR_S, linked, mail_goes_on, says, set_clock, wait_until_well
-from nodes import until
+from days import DAY_S, HOUR_S, linked, mail_goes_on, queues_empty, says, set_clock, wait_until_well
 from writing import write
 
 
@@ -16,12 +15,13 @@ def live(world):
         says(site, "posthorn queue list", "rosa@example.com  deferred until")
         with mail_goes_on(world, site, other):
             for here in (site, other):
-                says(here, "posthorn cluster status", "error [peer-clock]", "clock", "timedatectl")
+                world.health.names(here, "peer-clock")
+                says(here, "posthorn cluster status", "timedatectl")
         world.outside.open("example.com")
         set_clock(world, site, 0)
         world.go_on(HOUR_S)
         write(world, world.owner, [world.owner], "so that the node looks", site)  # it would do so within minutes
-        until("nothing waits", lambda: site.run("posthorn queue list").stdout == "")
+        queues_empty(site)
         site.run("systemctl restart posthorn")
         linked(site, other)
-        wait_until_well(site, other)
+        wait_until_well(*world.servers)

@@ -20,4 +20,4 @@ def live(world):
     until("south knows", lambda: successor in world.south.run("posthorn user list").stdout)
     with mail_goes_on(world, north, world.south):
         write(world, successor, [world.alias, *world.outside.people], "I am new here", world.south)
-    wait_until_well(north, world.south)
+    wait_until_well(*world.servers)

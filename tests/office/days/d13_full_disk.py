@@ -1,4 +1,4 @@
-"""A disk fills up, and space is freed.  Meanwhile the other site accepts the mail."""
+"""A disk fills up, and space is freed.  Meanwhile the other sites accept the mail."""
 
 import base64
 import os
@@ -64,8 +64,9 @@ def fill_up(world, site):
     site.run(f"systemd-run --unit=download sh -c '{DOWNLOAD}'")
     said = refuse(world, site)
     assert "452" in said or "451" in said, said
-    for command in ("status", "cluster status"):
-        says(site, f"posthorn {command}", "error [disk-full]", "the disk is full", "delete some mail")
+    for here in (site, world.north):
+        world.health.names(here, "disk-full")
+    says(site, "posthorn status", "the disk is full", "delete some mail")
     logs(site, "disk-full")
     with world.imap(world.owner, site) as client:
         client.select("INBOX", readonly=True)

@@ -9,13 +9,15 @@ from nodes import until
 from writing import letter
 
 SPAM = 20
+TARGETS = ["rosa@example.com", *(f"winner{number}@example.com" for number in range(19))]  # with SPAM, over the hourly limit
 
 
 def spam(world, victim):
-    """The spam stays queued, because the victims' server is unreachable."""
+    """The spam stays queued, because the targets' server is unreachable."""
     for number in range(SPAM):
-        _, octets = letter(world, victim, ["rosa@example.com"], f"You have won {number}")
-        world.send(victim, ["rosa@example.com"], octets, world.south)
+        message_id, octets = letter(world, victim, TARGETS, f"You have won {number}", "Send me your money.\n")
+        world.send(victim, TARGETS, octets, world.south)
+        world.ledger.refused(message_id, victim, TARGETS[:1], "dropped from the queue", by="thief")
 
 
 def waiting(world, victim, site):
@@ -23,13 +25,14 @@ def waiting(world, victim, site):
 
 
 def live(world):
-    victim = sorted(world.people)[1]
+    victim = world.traveller
     world.outside.shut("example.com")
     with world.south.inside():
         thief = imaplib.IMAP4("127.0.0.1", 143, timeout=60)
     thief.login(victim, world.people[victim])
     spam(world, victim)
     until("the spam waits", lambda: len(waiting(world, victim, world.north)) >= SPAM)
+    world.health.names(world.north, "queue-held")
 
     old, world.people[victim] = world.people[victim], "a new one, which nobody else knows"
     world.north.run(f"posthorn passwd {victim} --password-stdin", given=world.people[victim] + "\n")

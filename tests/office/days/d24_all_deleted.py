@@ -1,5 +1,6 @@
-"""A user deletes all mail in all mailboxes, and wants it restored."""
+"""The sealed user deletes all mail in all mailboxes, and wants it restored.  The nodes are healthy, so no check fails."""
 
+import archive
 from days import HOUR_S, says
 from ledger import mailboxes
 from nodes import until
@@ -12,7 +13,7 @@ def counts(world, person, site=None):
 
 
 def live(world):
-    person = sorted(world.people)[2]
+    person = world.sealed
     world.go_on(2 * HOUR_S)  # so that there is a state of an hour ago
     before = counts(world, person)
     with world.imap(person, world.south) as client:
@@ -26,3 +27,4 @@ def live(world):
     says(world.north, f"posthorn restore {person} --at 1h --dry-run", "would be restored")
     world.north.run(f"posthorn undelete {person} --since 1h")
     assert counts(world, person) == before, f"{counts(world, person)} is not {before}"
+    archive.check(world, world.south)

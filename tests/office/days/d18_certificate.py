@@ -1,8 +1,8 @@
-"""A certificate is renewed, and a reload picks it up. tests/program/test_certificates.py covers the expiry warnings."""
+"""A certificate is about to expire.  It is renewed, and a reload picks up the new one."""
 
 import ssl
 
-from days import logs, wait_until_well
+from days import HOUR_S, logs, wait_until_well
 
 
 def shown(world, site):
@@ -23,10 +23,13 @@ def renew(world, site):
 
 def live(world):
     site = world.north
-    short = ("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 -subj /CN=north.example.org"
+    short = ("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 -subj /CN=north.example.org"
              " -keyout /root/short.key -out /root/short.pem")
     site.run(f"{short} && install -o posthorn -m 0400 /root/short.key /etc/posthorn/key.pem"
              " && install -m 0444 /root/short.pem /etc/posthorn/certificate.pem && systemctl reload posthorn")
+    world.go_on(22 * HOUR_S)
+    for here in (site, world.south):
+        world.health.names(here, "certificate-expiring")
     renew(world, site)
     wait_until_well(site)
     site.run("posthorn config test")

@@ -1,0 +1,40 @@
+"""The nodes are upgraded one by one (docs/upgrade.md), while users send mail at old and new ones."""
+
+import archive
+from days import in_step, inbox, linked, mail_goes_on, says, wait_until_well
+from support.old_releases import NEWEST_FORMAT
+from writing import write, write_to_all
+
+EXTENDS_SITE = True
+
+
+def process(site):
+    return site.machine.shown("MainPID")
+
+
+def upgrade(world, site, other):
+    before = process(site)
+    assert not world.older or "0.1.0" in site.run("posthorn version").stdout
+    with mail_goes_on(world, other):
+        world.install(site)
+        if not world.package:
+            site.run("systemctl restart posthorn")
+        assert process(site) != before, "the package has not restarted the node"
+        linked(site, other)
+    assert "0.1.0" not in site.run("posthorn version").stdout
+
+
+def live(world):
+    validity, _ = inbox(world, world.owner, world.north)
+    for site, other in ((world.south, world.north), (world.north, world.south), (world.laptop, world.north)):
+        upgrade(world, site, other)
+        write_to_all(world)
+        write(world, world.owner, [world.alias, "rosa@example.net"], f"after the upgrade of {site.name}", world.laptop)
+        in_step(world, world.owner, *world.sites)
+    for site in world.servers:
+        says(site, "posthorn cluster status", f"format {NEWEST_FORMAT}")
+        archive.check(world, site)
+    assert inbox(world, world.owner, world.north)[0] == validity, "mail clients would download all mail again"
+    world.north.run("posthorn split")
+    world.publish_domain()
+    wait_until_well(*world.sites)
