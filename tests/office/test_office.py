@@ -1,5 +1,6 @@
 """A short office simulation (`run` has the whole month): two sites and a laptop, mail in all directions, none of it lost."""
 
+import importlib
 import pathlib
 import unittest
 
@@ -10,6 +11,14 @@ from writing import write, write_spam, write_to_all
 
 BUILD = pathlib.Path(program()).resolve().parent.parent
 DAY_S = 24 * 3600
+
+
+class Month(unittest.TestCase):
+    def test_its_days_and_users_can_be_imported(self):
+        """No other test runs them, so a moved module would go unnoticed."""
+        importlib.import_module("staff")
+        for day in (pathlib.Path(__file__).parent / "days").glob("d*.py"):
+            self.assertTrue(callable(importlib.import_module(f"days.{day.stem}").live))
 
 
 @unittest.skipUnless((BUILD / "meson-info").exists(), f"{BUILD} is no build folder")

@@ -5,7 +5,7 @@ import email.utils
 import smtplib
 
 
-def letter(world, sender, recipients, subject, text):
+def letter(world, sender, recipients, subject, text="Hello.\n"):
     """Returns (Message-ID, bytes)."""
     message = email.message.EmailMessage()
     message["From"] = sender

@@ -6,7 +6,7 @@ import pathlib
 from nodes import until
 from people.person import Letter, Person, Trouble
 from support.marionette import Marionette
-from thunderbird import HELPERS, SET_UP
+from support.thunderbird import HELPERS, SET_UP
 
 SETTINGS = {"mailnews.message_warning_size": 0}  # "Do you really want to send so much?"  Yes.
 TRUST = """\

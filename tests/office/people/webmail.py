@@ -4,7 +4,7 @@ import html
 import re
 
 from people.person import Letter, Person, Trouble, header_of
-from webmail import CONFIG, SITE, served
+from support.roundcube import CONFIG, SITE, served
 
 TLS = """
 $config['imap_conn_options'] = $config['smtp_conn_options'] =
