@@ -1,14 +1,14 @@
-/* admin/command_queue.c - the `queue` commands: list, show, retry, hold and drop. */
+/* admin/command_queue.c - `queue list` and `queue show`. */
+#include "admin/command_queue.h"
+
 #include <stdlib.h>
 
 #include "admin/paging.h"
 #include "admin/queue_heading.h"
 #include "admin/queue_status.h"
-#include "admin/remote/queue.h"
 #include "lib/base/limits.h"
 #include "lib/base/units.h"
 #include "mailbox/table.h"
-#include "queue/outbound/change.h"
 #include "queue/schedule.h"
 #include "queue/steps.h"
 #include "replicate/cluster/user_address.h"
@@ -20,38 +20,29 @@
 
 /* The list. -------------------------------------------------------------------------------------------------------- */
 
-struct listing {
-	struct command_ctx *ctx;
-	int64_t now;
-	bool json;
-	uint64_t shown;
-	struct buf out; /* pending output */
-};
-
-static void flush(struct listing *l)
+void queue_listing_flush(struct queue_listing *l)
 {
 	l->ctx->out(l->ctx, buf_view(&l->out));
 	buf_clear(&l->out);
 }
 
-static void begin_list(struct listing *l, struct command_ctx *ctx, bool json)
+void queue_listing_begin(struct queue_listing *l, struct command_ctx *ctx, bool json)
 {
-	*l = (struct listing){ .ctx = ctx, .now = clock_unix_s(ctx->host->clock), .json = json };
+	*l = (struct queue_listing){ .ctx = ctx, .now = clock_unix_s(ctx->host->clock), .json = json };
 	buf_init(&l->out, PIECE + 16 * RECORD_LEN_MAX); /* one message may be that long as JSON */
 	if (json)
 		buf_puts(&l->out, "[");
 }
 
-static void end_list(struct listing *l)
+void queue_listing_end(struct queue_listing *l)
 {
 	if (l->json)
 		buf_puts(&l->out, l->shown ? "\n]\n" : "]\n");
-	flush(l);
+	queue_listing_flush(l);
 	buf_finish(&l->out);
 }
 
-/* Appends a list element; consumes the reference. */
-static void put_json(struct listing *l, json_t *json)
+void queue_listing_put_json(struct queue_listing *l, json_t *json)
 {
 	char *text = json_dumps(json, JSON_COMPACT);
 
@@ -61,12 +52,11 @@ static void put_json(struct listing *l, json_t *json)
 	json_decref(json);
 }
 
-/* Counts an element, and flushes the output if enough is buffered. */
-static void count_shown(struct listing *l)
+void queue_listing_count(struct queue_listing *l)
 {
 	l->shown++;
 	if (l->out.len >= PIECE)
-		flush(l);
+		queue_listing_flush(l);
 }
 
 /* Appends the recipient's status.  The record shows an attempt only from the final dot on, so the node is asked. */
@@ -97,11 +87,6 @@ static json_t *json_recipient(struct node_host *host, const struct queue_found *
 	return json;
 }
 
-static json_t *json_user(struct node_host *host, struct view key)
-{
-	return command_json_text(view_str(user_address(host, key).s));
-}
-
 /* Returns the address whose alias or script has forwarded the message; empty if it is no forward. */
 static struct view forwarded_for(struct node_host *host, const struct queue_entry *e, struct user_address *room)
 {
@@ -120,12 +105,12 @@ static json_t *json_entry(struct node_host *host, const struct queue_found *f, i
 	for (unsigned i = 0; i < f->entry.n; i++)
 		(void)json_array_append_new(to, json_recipient(host, f, &f->entry.to[i], now));
 	return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "id", command_json_text(f->entry.id), "user",
-			 json_user(host, f->user), "from", command_json_text(f->entry.from), "created",
-			 command_json_time(f->entry.created), "node", command_json_text(f->entry.owner),
-			 "forwarded_for", command_json_optional(alias), "to", to);
+			 command_json_text(view_str(user_address(host, f->user).s)), "from",
+			 command_json_text(f->entry.from), "created", command_json_time(f->entry.created), "node",
+			 command_json_text(f->entry.owner), "forwarded_for", command_json_optional(alias), "to", to);
 }
 
-static void put_recipient(const struct listing *l, const struct queue_found *f, const struct queue_recipient *r,
+static void put_recipient(const struct queue_listing *l, const struct queue_found *f, const struct queue_recipient *r,
 			  struct buf *b)
 {
 	buf_puts(b, "  ");
@@ -140,7 +125,7 @@ static bool is_open(const struct queue_recipient *r)
 	return r->state == QUEUE_PENDING || r->state == QUEUE_HELD || r->state == QUEUE_DOT || queue_needs_dsn(r);
 }
 
-static void put_text(struct listing *l, const struct queue_found *f)
+static void put_text(struct queue_listing *l, const struct queue_found *f)
 {
 	struct buf *b = &l->out;
 
@@ -157,29 +142,22 @@ static void put_text(struct listing *l, const struct queue_found *f)
 
 static void list_one(void *arg, const struct queue_found *f)
 {
-	struct listing *l = arg;
+	struct queue_listing *l = arg;
 
 	if (queue_entry_is_complete(&f->entry))
 		return;
 	if (l->json)
-		put_json(l, json_entry(l->ctx->host, f, l->now));
+		queue_listing_put_json(l, json_entry(l->ctx->host, f, l->now));
 	else
 		put_text(l, f);
-	count_shown(l);
+	queue_listing_count(l);
 }
 
 /* Selecting messages. ---------------------------------------------------------------------------------------------- */
 
-/* The message that an id prefix selects. */
-struct named {
-	struct arena arena;
-	struct queue_place place;
-	unsigned n; /* the number of matches */
-};
-
 static void note_named(void *arg, const struct queue_found *f)
 {
-	struct named *named = arg;
+	struct queue_named *named = arg;
 
 	if (named->n++ == 0)
 		queue_place_init(&named->place, f, &named->arena);
@@ -193,8 +171,7 @@ static bool is_id(const char *word)
 	return len > 0 && len <= QUEUE_ID_LEN && strspn(word, "0123456789abcdefABCDEF") == len;
 }
 
-/* FAIL_REFUSED: the word is not an id, or is ambiguous. */
-static enum fail find_named(struct command_ctx *ctx, const char *word, struct named *out, struct failure *why)
+enum fail queue_find_named(struct command_ctx *ctx, const char *word, struct queue_named *out, struct failure *why)
 {
 	uint8_t id[QUEUE_ID_LEN];
 	size_t len = strlen(word);
@@ -221,11 +198,11 @@ static enum fail find_named(struct command_ctx *ctx, const char *word, struct na
 static enum fail each_named(struct command_ctx *ctx, const char *word,
 			    void (*each)(void *arg, const struct queue_found *f), void *arg, struct failure *why)
 {
-	struct named named = { 0 };
+	struct queue_named named = { 0 };
 	enum fail f;
 
 	arena_init(&named.arena);
-	f = find_named(ctx, word, &named, why);
+	f = queue_find_named(ctx, word, &named, why);
 	if (f == FAIL_NONE)
 		f = queue_place_visit(ctx, &named.place, each, arg, why);
 	queue_place_finish(&named.place);
@@ -310,12 +287,12 @@ static void put_node(struct command_ctx *ctx, struct view owner, struct buf *b)
 
 static void show_one(void *arg, const struct queue_found *f)
 {
-	struct listing *l = arg;
+	struct queue_listing *l = arg;
 	struct buf b;
 
 	if (l->json) {
-		put_json(l, json_message(l->ctx, f));
-		count_shown(l);
+		queue_listing_put_json(l, json_message(l->ctx, f));
+		queue_listing_count(l);
 		return;
 	}
 	buf_init(&b, 4 * RECORD_LEN_MAX);
@@ -343,7 +320,7 @@ static void show_one(void *arg, const struct queue_found *f)
 	}
 	buf_put(&l->out, buf_view(&b));
 	buf_finish(&b);
-	count_shown(l);
+	queue_listing_count(l);
 }
 
 /* A single message is printed as an object, not as an array. */
@@ -356,16 +333,16 @@ int command_queue_show(struct command_ctx *ctx, const struct command_args *args)
 {
 	int code = COMMAND_DONE;
 	struct failure why;
-	struct listing l;
+	struct queue_listing l;
 
 	if (args->n == 1 && args->given[OPTION_JSON])
 		return each_named(ctx, args->words[0], show_json, ctx, &why) == FAIL_NONE ? code
 											  : command_refused(ctx, &why);
-	begin_list(&l, ctx, args->given[OPTION_JSON]);
+	queue_listing_begin(&l, ctx, args->given[OPTION_JSON]);
 	for (int i = 0; i < args->n; i++)
 		if (each_named(ctx, args->words[i], show_one, &l, &why) != FAIL_NONE)
 			code = command_refused(ctx, &why);
-	end_list(&l);
+	queue_listing_end(&l);
 	return code;
 }
 
@@ -435,7 +412,7 @@ static int each_on_page(struct command_ctx *ctx, struct paging *p, void (*each)(
 static int print_page(struct command_ctx *ctx, struct paging *p, bool as_json)
 {
 	struct queue_page page = { .ctx = ctx };
-	struct listing l;
+	struct queue_listing l;
 	int code;
 
 	if (as_json && p->has_offset) {
@@ -444,9 +421,9 @@ static int print_page(struct command_ctx *ctx, struct paging *p, bool as_json)
 		(void)command_json(ctx, paging_json(p, page.rows));
 		return code;
 	}
-	begin_list(&l, ctx, as_json);
+	queue_listing_begin(&l, ctx, as_json);
 	code = each_on_page(ctx, p, list_one, &l);
-	end_list(&l);
+	queue_listing_end(&l);
 	return code;
 }
 
@@ -472,240 +449,13 @@ static int list_part(struct command_ctx *ctx, const struct command_args *args)
 /* The whole list is printed as it is found, so its size does not matter. */
 int command_queue_list(struct command_ctx *ctx, const struct command_args *args)
 {
-	struct listing l;
+	struct queue_listing l;
 	int code;
 
 	if (args->search || args->sort || args->offset || args->given[OPTION_COUNT])
 		return list_part(ctx, args);
-	begin_list(&l, ctx, args->given[OPTION_JSON]);
+	queue_listing_begin(&l, ctx, args->given[OPTION_JSON]);
 	code = each_listed(ctx, args, list_one, &l);
-	end_list(&l);
+	queue_listing_end(&l);
 	return code;
-}
-
-/* Changes. --------------------------------------------------------------------------------------------------------- */
-
-struct changing {
-	struct command_ctx *ctx;
-	struct listing list; /* of the outcomes */
-	struct queue_change change;
-	bool all; /* no message was named */
-	bool failed;
-	/* With `all`: the retried messages by previous state, and those whose sending node is unreachable. */
-	unsigned waited, held, unsure, apart;
-};
-
-static const char *outcome(enum queue_action action, enum queue_state was)
-{
-	/* A message that is held or dropped after the final dot is not retried, but cannot be recalled. */
-	static const char *const words[][3] = {
-		[QUEUE_PENDING] = { "retrying now", "dropped, not sent", "held" },
-		[QUEUE_HELD] = { "retrying now", "dropped", "already held" },
-		[QUEUE_DROPPED] = { "already dropped", "already dropped", "already dropped" },
-		[QUEUE_DOT] = { "retrying now; may be delivered twice", "dropped, but may already have been sent",
-				"held, but may already have been sent" },
-		[QUEUE_FAILED] = { "already failed; send the message again", "already failed", "already failed" },
-		[QUEUE_SENT] = { "already sent", "too late: already sent", "too late: already sent" },
-	};
-
-	return words[was][action];
-}
-
-/* True if the action has its intended effect on a recipient in state `was`. */
-static bool is_granted(enum queue_action action, enum queue_state was)
-{
-	if (action == QUEUE_ACTION_RETRY)
-		return was != QUEUE_DROPPED && was != QUEUE_FAILED;
-	return was == QUEUE_PENDING || was == QUEUE_HELD || (was == QUEUE_DROPPED && action == QUEUE_ACTION_DROP);
-}
-
-/* `away`: the sending node, if it is unreachable. */
-static void put_outcome(const struct changing *c, const struct queue_recipient *r, struct view away, struct buf *b)
-{
-	static const char *const apart[] = { [QUEUE_ACTION_RETRY] = "not retried yet: ",
-					     [QUEUE_ACTION_DROP] = "dropped on this node, but ",
-					     [QUEUE_ACTION_HOLD] = "held on this node, but " };
-
-	if (away.len == 0 || !queue_change_affects(&c->change, r)) {
-		buf_puts(b, outcome(c->change.action, r->state));
-		return;
-	}
-	buf_puts(b, apart[c->change.action]);
-	command_put_plain(b, away);
-	buf_printf(b, " is the sending node and is unreachable%s",
-		   c->change.action == QUEUE_ACTION_RETRY ? "" : ", so the message may still be sent");
-}
-
-static json_t *json_outcome(const struct queue_recipient *r, enum queue_state now, bool done, struct view words)
-{
-	return json_pack("{s:o, s:s, s:b, s:o}", "address", command_json_text(r->address), "state",
-			 queue_state_name(now), "done", done, "text", command_json_text(words));
-}
-
-/* With `all` and without JSON, messages are only counted. */
-static void tell_outcome(struct changing *c, struct view user, const struct queue_entry *e, struct view away)
-{
-	json_t *to = json_array();
-	struct buf words;
-
-	buf_init(&words, RECORD_LEN_MAX);
-	for (unsigned i = 0; i < e->n; i++) {
-		enum queue_state was = e->to[i].state;
-		bool changes = queue_change_affects(&c->change, &e->to[i]),
-		     done = is_granted(c->change.action, was) && !(away.len && changes);
-
-		c->failed |= !done && !c->all;
-		buf_clear(&words);
-		put_outcome(c, &e->to[i], away, &words);
-		if (c->list.json) {
-			enum queue_state now = changes ? queue_change_target(&c->change, e, &e->to[i]) : was;
-
-			(void)json_array_append_new(to, json_outcome(&e->to[i], now, done, buf_view(&words)));
-		} else if (!c->all) {
-			command_put_plain(&c->list.out, e->to[i].address);
-			buf_puts(&c->list.out, "  ");
-			buf_put(&c->list.out, buf_view(&words));
-			buf_putc(&c->list.out, '\n');
-		}
-	}
-	if (c->list.json)
-		put_json(&c->list, json_pack("{s:o, s:o, s:O}", "id", command_json_text(e->id), "user",
-					     json_user(c->list.ctx->host, user), "to", to));
-	json_decref(to);
-	buf_finish(&words);
-	count_shown(&c->list);
-	if (!c->all)
-		flush(&c->list); /* the next one may take seconds */
-}
-
-/* Counts the message under its most serious state. */
-static void count_tried(struct changing *c, const struct queue_entry *e, bool apart)
-{
-	bool held = false, unsure = false;
-
-	for (unsigned i = 0; i < e->n; i++) {
-		const struct queue_recipient *r = &e->to[i];
-
-		held |= r->state == QUEUE_HELD;
-		unsure |= queue_is_in_doubt(r, c->list.now) ||
-			  (r->state == QUEUE_HELD && view_equal(r->answer, VIEW(QUEUE_OLD_COPY)));
-	}
-	++*(apart ? &c->apart : unsure ? &c->unsure : held ? &c->held : &c->waited);
-}
-
-static void put_count(struct buf *b, unsigned n, const char *state)
-{
-	if (n > 0)
-		buf_printf(b, "%s%u %s", b->len ? ", " : ": ", n, state);
-}
-
-static void tell_all(struct changing *c)
-{
-	unsigned n = c->waited + c->held + c->unsure;
-	struct buf kinds;
-
-	buf_init(&kinds, 256);
-	if (c->held + c->unsure > 0) {
-		put_count(&kinds, c->waited, "queued");
-		put_count(&kinds, c->held, "held");
-		put_count(&kinds, c->unsure, "in doubt (may be delivered twice)");
-	}
-	buf_printf(&c->list.out, "retrying %u message%s now%.*s\n", n, n == 1 ? "" : "s", VIEW_FMT(buf_view(&kinds)));
-	if (c->apart > 0)
-		buf_printf(&c->list.out, "%u not retried yet: the sending node is unreachable\n", c->apart);
-	buf_finish(&kinds);
-}
-
-static void report(void *arg, struct view user, const struct queue_entry *e, struct view away)
-{
-	struct changing *c = arg;
-
-	if (c->all)
-		count_tried(c, e, away.len > 0);
-	tell_outcome(c, user, e, away);
-}
-
-static void change_each(void *arg, const struct queue_found *f)
-{
-	struct changing *c = arg;
-	const struct queue_place place = { f->user, f->entry.id, f->remote };
-	struct failure why;
-	bool changes = false;
-
-	for (unsigned i = 0; i < f->entry.n; i++)
-		changes |= queue_change_affects(&c->change, &f->entry.to[i]);
-	if (changes && queue_place_change(c->ctx, &place, &c->change, &why) != FAIL_NONE &&
-	    why.class != FAIL_NOTFOUND) {
-		(void)command_failed(c->ctx, &why);
-		c->failed = true;
-	}
-}
-
-static enum fail change_named(struct changing *c, const char *word, struct failure *why)
-{
-	struct named named = { 0 };
-	enum fail f;
-
-	arena_init(&named.arena);
-	f = find_named(c->ctx, word, &named, why);
-	if (f == FAIL_NONE)
-		f = queue_place_change(c->ctx, &named.place, &c->change, why);
-	queue_place_finish(&named.place);
-	arena_finish(&named.arena);
-	return f;
-}
-
-/* Changes one message, or all messages of a user or an alias.  These are given as full addresses, which cannot be
- * mistaken for ids. */
-static enum fail change_word(struct changing *c, const char *word, struct failure *why)
-{
-	uint64_t before = c->list.shown;
-	enum fail f;
-
-	if (!strchr(word, '@'))
-		return change_named(c, word, why);
-	c->change.sparing = c->change.action == QUEUE_ACTION_RETRY;
-	f = queue_gather(c->ctx, word, VIEW_NONE, change_each, c, why);
-	c->change.sparing = false;
-	if (f == FAIL_NONE && c->list.shown == before && !c->list.json)
-		buf_printf(&c->list.out, "no queued mail for %s\n", word);
-	return f;
-}
-
-static int run_changes(struct command_ctx *ctx, const struct command_args *args, enum queue_action action)
-{
-	struct changing c = { .ctx = ctx, .all = args->n == 0 };
-	struct failure why;
-	int code = COMMAND_DONE;
-
-	if (!ctx->host->change_home)
-		return command_error(ctx, "the node is not running; start it: %s", called_start());
-	begin_list(&c.list, ctx, args->given[OPTION_JSON]);
-	queue_change_init(&c.change, ctx->host, action, report, &c);
-	c.change.sparing = c.all;
-	for (int i = 0; i < args->n; i++)
-		if (change_word(&c, args->words[i], &why) != FAIL_NONE)
-			code = command_refused(ctx, &why);
-	if (c.all && queue_gather(ctx, NULL, VIEW_NONE, change_each, &c, &why) != FAIL_NONE)
-		code = command_failed(ctx, &why);
-	if (c.all && !c.list.json)
-		tell_all(&c);
-	end_list(&c.list);
-	queue_change_finish(&c.change);
-	return code == COMMAND_DONE && c.failed ? COMMAND_FAILED : code;
-}
-
-int command_queue_retry(struct command_ctx *ctx, const struct command_args *args)
-{
-	return run_changes(ctx, args, QUEUE_ACTION_RETRY);
-}
-
-int command_queue_drop(struct command_ctx *ctx, const struct command_args *args)
-{
-	return run_changes(ctx, args, QUEUE_ACTION_DROP);
-}
-
-int command_queue_hold(struct command_ctx *ctx, const struct command_args *args)
-{
-	return run_changes(ctx, args, QUEUE_ACTION_HOLD);
 }
