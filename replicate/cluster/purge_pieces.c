@@ -10,6 +10,8 @@
 
 #include "lib/base/banned.h"
 
+#define SHORT_LIST_MAX (PURGE_PIECES_MAX / 8)
+
 struct piece_search {
 	bool is_incomplete;
 	struct objstore *store;
@@ -76,6 +78,33 @@ static void add_fingerprint(struct piece_search *s, const struct message *m)
 	arena_finish(&arena);
 }
 
+/* A forward, a webhook's post and mail from `sendmail` have been in the queue, without the fields that delivery puts
+ * first; a redirect keeps the second.  The system account's history still has that form of the message, or of its first
+ * piece.  Another node may have it although this one has not, so a short list gets it in any case. */
+static void add_queued_forms(struct piece_search *s, struct view first)
+{
+	while (view_starts(first, VIEW("Return-Path: ")) || view_starts(first, VIEW("Delivered-To: "))) {
+		struct oid id;
+
+		(void)view_cut(&first, '\n');
+		id = object_id(OBJECT_BLOB, first);
+		if (s->op->n_pieces < (objstore_has(s->store, &id) ? PURGE_PIECES_MAX : SHORT_LIST_MAX))
+			(void)add_piece(s, &id);
+	}
+}
+
+/* The tree is in s->bytes. */
+static void add_parts(struct piece_search *s)
+{
+	struct view tree = buf_view(&s->bytes);
+	struct tree_entry first;
+	bool bad = false;
+
+	add_entries(s, tree);
+	if (tree_next(&tree, &first, &bad) && read_object(s, &first.id))
+		add_queued_forms(s, buf_view(&s->bytes));
+}
+
 static enum fail add_stored_form(void *ctx, const struct message *m, struct failure *why)
 {
 	struct piece_search *s = ctx;
@@ -89,7 +118,7 @@ static enum fail add_stored_form(void *ctx, const struct message *m, struct fail
 	if (oid_is_none(&m->parts) || !purged || !add_piece(s, &m->parts))
 		return FAIL_NONE;
 	if (read_object(s, &m->parts))
-		add_entries(s, buf_view(&s->bytes));
+		add_parts(s);
 	else
 		s->op->unlisted = true;
 	return FAIL_NONE;
@@ -98,8 +127,12 @@ static enum fail add_stored_form(void *ctx, const struct message *m, struct fail
 /* Another node may have the pieces in its packs, and no longer a tree that names them. */
 static void add_derived_form(struct piece_search *s, const struct oid *message)
 {
-	struct parts *parts = read_object(s, message) ? pieces_cut(buf_view(&s->bytes)) : NULL;
+	struct parts *parts;
 
+	if (!read_object(s, message))
+		return;
+	add_queued_forms(s, buf_view(&s->bytes));
+	parts = pieces_cut(buf_view(&s->bytes));
 	if (parts && add_piece(s, &parts->id))
 		add_entries(s, buf_view(&parts->tree));
 	parts_unref(&parts);

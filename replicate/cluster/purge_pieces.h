@@ -9,8 +9,9 @@
 
 /* Sets `pieces` and `unlisted` of an OP_PURGE, from its `blobs`: every stored form of these messages in the history of
  * the account's ref.  A message that is whole here counts with the form that another node would have given it.  The
- * list also gets the fingerprints of their Message-IDs, which name no object, for the message trace (msgtrace/erase.h).
- * Blocks while it reads all trees of the account.  False: the list is incomplete, because the bucket is unavailable. */
+ * list also gets the forms in which they may have been queued, and the fingerprints of their Message-IDs, which name no
+ * object, for the message trace (msgtrace/erase.h).  Blocks while it reads all trees of the account.  False: the list
+ * is incomplete, because the bucket is unavailable. */
 bool purge_pieces_find(struct node_host *host, const char *ref, struct op *op);
 
 #endif

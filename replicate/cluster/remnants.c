@@ -268,6 +268,16 @@ bool remnants_are_erased(struct remnants *r, const struct guid *key, const struc
 	return is_erased;
 }
 
+/* Every server has the system account, whose history may have the queued form of purged mail (purge_pieces.h). */
+static enum fail erase_queued(struct remnants *r, const struct msgtrace_erasure *what, struct failure *why)
+{
+	const struct objstore_erasure objects = { .ids = what->ids, .n = what->n };
+	const enum fail f = r->node.erase_transient(r->node.ctx, why);
+	size_t n_kept;
+
+	return f == FAIL_NONE && objects.n > 0 ? objstore_erase(r->node.host->store, &objects, &n_kept, why) : f;
+}
+
 /* Carries out the oldest open request, or drops it after a failure.  False: there is none. */
 static bool erase_next_entries(struct remnants *r)
 {
@@ -280,7 +290,7 @@ static bool erase_next_entries(struct remnants *r)
 	pthread_mutex_unlock(&r->lock);
 	if (!q)
 		return false;
-	f = r->node.erase_transient(r->node.ctx, &why);
+	f = erase_queued(r, &q->what, &why);
 	if (f == FAIL_NONE)
 		f = msgtrace_erase(r->node.host->msgtrace, &q->what, &why);
 	pthread_mutex_lock(&r->lock);

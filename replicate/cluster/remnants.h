@@ -2,7 +2,7 @@
  *
  * There are two kinds of remnants.  The objects and derived data of a released account (mailbox/released.h) are erased
  * soon after the release.  Entries of the message trace stay until a holder asks for their erasure (erasure_query.h);
- * spooled copies that have been delivered go with them.
+ * queued and spooled copies that have been delivered go with them.
  *
  * Any thread may call these functions.  Only remnants_start and remnants_destroy block. */
 #ifndef REPLICATE_CLUSTER_REMNANTS_H
