@@ -18,6 +18,7 @@
 #define USERS_PREFIX   "refs/mail/"
 #define LOOK_MS        20    /* between looks */
 #define LOOKS_MAX      500u  /* in which no user more was found there */
+#define QUERIES_MAX    3u    /* attempts, because a busy heir may answer late */
 #define USERS_OPEN_MAX 256u  /* kept in memory for this at a time by a worker; ours */
 
 struct user {
@@ -178,14 +179,12 @@ static enum fail wait_for_states(struct hand_over *h, struct failure *why)
 	return FAIL_NONE;
 }
 
-/* An heir confirms states even if it cannot read their messages.  Its condition is the same for all accounts that it
- * has.  An older release does not answer. */
-static enum fail check_store(const struct hand_over *h, struct failure *why)
+/* The heir's condition is the same for all accounts that it has, so one query is enough. */
+static enum fail ask_condition(const struct hand_over *h, bool *is_unreliable, struct failure *why)
 {
 	struct peer_answer answer = { .id = *h->heir };
 	struct peer_query query = { .kind = COPIES_QUERY, .answers = &answer, .n = 1 };
 	struct account_copy copy;
-	bool is_unreliable = false;
 	struct buf request;
 
 	buf_init(&request, QUERY_REQUEST_MAX);
@@ -194,12 +193,25 @@ static enum fail check_store(const struct hand_over *h, struct failure *why)
 	query.request = buf_view(&request);
 	h->node->host->query(h->node->host, &query);
 	for (struct view rest = buf_view(&answer.body); rest.len > 0 && account_copy_take(&rest, &copy);) {
-		is_unreliable |= copy.condition == COPY_UNRELIABLE;
+		*is_unreliable |= copy.condition == COPY_UNRELIABLE;
 		lanes_finish(&copy.seen);
 	}
 	buf_finish(&answer.body);
 	buf_finish(&request);
-	return is_unreliable ? fail_with(why, FAIL_LATER, "its store is damaged, or its bucket is failing") : FAIL_NONE;
+	return answer.why.class == FAIL_NONE ? FAIL_NONE : fail_with(why, FAIL_LATER, "%s", answer.why.text);
+}
+
+/* An heir confirms states even if it cannot read their messages.  Before format 5, it may not know the query. */
+static enum fail check_store(const struct hand_over *h, struct failure *why)
+{
+	bool is_unreliable = false;
+	enum fail f = ask_condition(h, &is_unreliable, why);
+
+	if (f != FAIL_NONE && directory_format(h->directory) < FORMAT_PLACEMENT)
+		return FAIL_NONE;
+	for (unsigned i = 1; f != FAIL_NONE && i < QUERIES_MAX; i++)
+		f = ask_condition(h, &is_unreliable, why);
+	return is_unreliable ? fail_with(why, FAIL_LATER, "its store is damaged, or its bucket is failing") : f;
 }
 
 static enum fail ask_heir(struct hand_over *h, struct failure *why)

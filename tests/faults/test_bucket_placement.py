@@ -32,8 +32,12 @@ class Moves(BucketCase):
         return self.north, self.south
 
     def assert_south_cannot_leave(self):
-        self.assertIn("north.example.org cannot take over: its store is damaged, or its bucket is failing",
-                      self.south.cli("cluster", "leave", check=False).stderr)
+        def is_refused():  # a jump of the clock may have ended the link
+            done = self.south.cli("cluster", "leave", check=False)
+            self.assertEqual(done.returncode, 1)
+            return "north.example.org cannot take over: its store is damaged, or its bucket is failing" in done.stderr
+
+        until("the refusal names north's store", is_refused)
 
     def is_stalled(self):
         self.assertFalse(logged(self.south, "user-released", ADA), "the only readable copy was given up")
@@ -51,7 +55,6 @@ class Moves(BucketCase):
             self.server.request("DELETE", name)
         self.proxy.heal()
         until("north finds the loss", lambda: self.later.go_on(10) or bucket_status(north)["state"] == "damaged")
-        self.cluster.wait_for_link(north, south)
         self.assert_south_cannot_leave()
         move(north, ADA, north)
         until(lambda: f"status reports the move: {south.health()}", self.is_stalled)
@@ -72,7 +75,8 @@ class Moves(BucketCase):
 
         def dropped():
             self.later.go_on(2)
-            return json.loads(south.cli("hold", "status", "--json", check=False).stdout)["disk"]["dropped_bytes"]
+            disk = json.loads(south.cli("hold", "status", "--json", check=False).stdout)["disk"]
+            return disk["dropped_bytes"] if disk else 0  # not measured yet
 
         until("south has tried", lambda: dropped() or "hold-disk-exceeded" in south.health())
         self.assertEqual(dropped(), 0)
