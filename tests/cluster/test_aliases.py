@@ -82,7 +82,7 @@ class Aliases(unittest.TestCase):
             north.cli("user", "set", "cleo@example.org", "--quota", "5")
             until("south reports the quota", lambda: findings(south, "quota-tiny") == ["cleo@example.org"])
             bring(south, "all@example.com", "to 1001 recipients")
-            self.assertEqual(list(south.names().values()), ["to 1001 recipients"])
+            self.assertEqual(list(until("it has its UID", south.names).values()), ["to 1001 recipients"])
             refused = south.cli("alias", "add", "*@example.org", "*@old.example.net", check=False)
             self.assertEqual(refused.returncode, 1)
             self.assertRegex(refused.stderr, "north.* upgrade")

@@ -80,6 +80,7 @@ class Removal(LaptopCase):
         self.laptop.cli("sieve", "activate", ADA, "theft")
         self.cluster.heal_now(self.laptop, self.north)
         self.cluster.settle(messages=4)
+        until("north has the active script", lambda: "thief@" in self.north.cli("sieve", "get", ADA, check=False).stdout)
         self.assertNotIn("state-amended", self.north.log())
         self.north.cli("fsck")
 

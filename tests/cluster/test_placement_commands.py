@@ -96,6 +96,7 @@ class Commands(PlacementCase):
         self.addCleanup(self.cancel_drain, self.west)
         for _ in range(2):
             self.assertIn("west.example.org is drained", self.north.cli("cluster", "drain", "west").stdout)
+        until("west knows", lambda: server_status(self.west, self.west)["drain"] == "drained")
         status = server_status(self.west, self.west)
         self.assertEqual((status["drain"], status["users"], status["remaining"]), ("drained", 0, 0))
         self.assertIn("drain --cancel", self.north.cli("user", "move", user, "--to", "west", check=False).stderr)

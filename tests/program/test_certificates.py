@@ -4,15 +4,12 @@ import os
 import signal
 import ssl
 import subprocess
-import time
 import unittest
 
 from case import NodeCase
 from node import Node
 from nodes import until
 from support.clock_offset import Later
-
-WAIT_S = 10
 
 
 def new_pair(folder, kind, *words, days=30):
@@ -26,10 +23,7 @@ class Certificates(NodeCase):
     def reload(self, wanted):
         at = len(self.node.log())
         self.node.process.send_signal(signal.SIGHUP)
-        end = time.monotonic() + WAIT_S
-        while wanted not in self.node.log()[at:]:
-            self.assertLess(time.monotonic(), end, f"no {wanted} in the log")
-            time.sleep(0.01)
+        until(f"the log has {wanted}", lambda: wanted in self.node.log()[at:])
 
     def shown(self):
         """Returns the certificate that clients get."""

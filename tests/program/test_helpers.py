@@ -182,7 +182,7 @@ class Helpers(unittest.TestCase):
         self.assertIn("dmarc=pass", first)
         self.assert_unchecked(second)
         self.wait_for_index(3)
-        self.assertEqual([state(pid) for pid in frozen], ["Z", "Z"])
+        until("both are killed", lambda: [state(pid) for pid in frozen] == ["Z", "Z"])
         self.assertEqual(sorted(self.search("egrets") + self.search("storks")), ["2", "3"])
         self.assert_failures("did not answer in time", check=1, index=1)
 

@@ -177,7 +177,7 @@ class Archives(Files):
 
         text = mbox(*map(str, range(500)))
         self.put({"a.zip": zipped({"Work.mbox": text})})
-        self.node.process.send_signal(signal.SIGSTOP)  # the import waits with its file open
+        self.node.suspend()  # the import waits with its file open
         with subprocess.Popen([self.node.posthorn, "-c", self.node.conf, "import", "mbox", self.old.path / "a.zip",
                                "--user", self.user], stdout=subprocess.DEVNULL) as process:
             try:

@@ -50,6 +50,7 @@ class Kills(unittest.TestCase):
         for name, relay in self.relays.items():
             self.north.add_route(name, relay.port)
             self.north.cli("route", "use", f"{name}.example", "--via", f"{name},spare")
+        self.cluster.check_refs()  # the peer has the routes
 
     def send_last(self):
         """Sends the message that triggers the kill, perhaps while its sender still waits for our 250."""
@@ -59,9 +60,10 @@ class Kills(unittest.TestCase):
         self.north.kill()
 
     def accept_once_replicated(self):
-        """A relay's reply.  An attempt may begin before a peer has the message."""
+        """A relay's reply.  The node waits only a second for its peer to record a message or a dot, and then continues."""
         for peer in self.cluster.members[1:]:
             until("the peer has the last message", lambda peer=peer: LAST in waiting(peer))
+            until("the peer has the same queue", lambda peer=peer: waiting(peer) == waiting(self.north))
         return "250 ok"
 
     def kill_at_all_steps(self, last):
@@ -75,6 +77,8 @@ class Kills(unittest.TestCase):
         for halt in halts:
             self.assertTrue(halt.came.wait(60))
         self.relays[LAST].answers["MAIL"] = [self.accept_once_replicated]
+        if last == "DONE":
+            self.relays[LAST].answers["DATA"] = [self.accept_once_replicated]
         self.relays[LAST].answers[last] = [lambda: os.kill(self.north.process.pid, signal.SIGKILL)]
         self.send_last()
         for halt in halts:

@@ -26,6 +26,7 @@ class LaptopCase(unittest.TestCase):
         self.north.add_route("out", self.relay.port)
         self.north.cli("route", "use", "--via", "out")
         self.north.cli("alias", "add", TEAM, ADA, BOB, FAY)
+        self.cluster.check_refs()  # south has the route and the alias
         self.laptop = Sender("laptop", **more)
         self.cluster.members.append(self.laptop)
         self.cluster.join(self.laptop, self.north, grants=(ADA,))

@@ -182,6 +182,7 @@ class Outgoing(Case):
         self.publish_key(north)
         north.send(letter("hello"), to=["eve@testing.example"])
         wrong.wait(1)
+        until("the delivery is recorded", lambda: north.queued() == [])
         self.pass_days(1)
         return north, attachment(self.wait_for("tls@testing.example", wrong))
 
