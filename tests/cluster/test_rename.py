@@ -12,8 +12,8 @@ import unittest
 from case import ADA, BOB, PASSWORDS, message
 from node import NO_DNS
 from nodes import Cluster, until
-from program.test_jmap import Client
 from support.backups import Place, begin_from, known
+from support.jmap_client import Client
 from support.laptop_case import LaptopCase
 from support.placement import copy_names, holder_names
 from support.relay import Relay

@@ -6,9 +6,9 @@ import unittest
 
 from case import ADA, BOB, message
 from nodes import Cluster, Member, until
-from program.test_jmap import Client
 from support.clock_offset import Later
 from support.corruption import damage_objects, git
+from support.jmap_client import Client
 
 HOUR_S = 3600
 

@@ -12,10 +12,10 @@ import urllib.error
 
 from case import ADA, BOB, message
 from nodes import Cluster, until
-from program.test_jmap import Client
 from support.attachments import SHAPES, append, attachment, bodies, encoded, with_attachment
 from support.backups import Place
 from support.clock_offset import Later
+from support.jmap_client import Client
 from support.relay import Relay
 from support.sending_node import EVE, FAY, Sender
 

@@ -10,7 +10,7 @@ import urllib.error
 
 from case import ADA, CLIENT_S, PASSWORDS, message
 from nodes import Cluster, Member, until
-from program.test_jmap import Client
+from support.jmap_client import Client
 from support.report_mail import FILE, TEXT, report
 
 HOLD = "hold { skip = {Archive}  smaller = 1K }\n"

@@ -9,10 +9,10 @@ import unittest
 
 from case import ADA, BOB
 from nodes import Cluster, Member, until
-from program.test_jmap import Client, node_with_https
 from support.backups import Place, begin_from
 from support.clock_offset import Later
 from support.corruption import damage_objects, object_id
+from support.jmap_client import Client, node_with_https
 from support.laptop_case import old_member
 from support.sending_node import Sender
 

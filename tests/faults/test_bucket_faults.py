@@ -5,11 +5,11 @@ import subprocess
 
 from case import ADA, BOB, message
 from nodes import Member, until
-from program.test_jmap import Client
 from support.attachments import bodies
 from support.backups import Place
 from support.bucket_case import BucketCase, await_index, await_state, bucket_status, purge, restart, settle
 from support.clock_offset import Later
+from support.jmap_client import Client
 from support.old_mail import expunge
 from support.plaintext import marker
 

@@ -9,9 +9,9 @@ import unittest
 
 from case import ADA, BOB, CLIENT_S, PASSWORDS, message
 from nodes import Cluster, Member, until
-from program.test_jmap import Client
 from program.test_purge import assert_gone, secret, wait_for
 from support.clock_offset import Later
+from support.jmap_client import Client
 from support.s3_servers import BUCKET, FaultyS3
 from test_disk import MountedDisk
 from test_room import lines, room

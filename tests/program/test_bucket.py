@@ -10,10 +10,10 @@ import textwrap
 
 from case import ADA, BOB, PASSWORDS, message
 from nodes import until
-from program.test_jmap import Client
 from support.backups import Place, begin_from
 from support.bucket_case import BucketCase, await_index, await_state, bucket_status, purge, restart, settle
 from support.clock_offset import Later
+from support.jmap_client import Client
 from support.plaintext import find_markers, marker, node_files
 from support.s3_servers import BUCKET, SeaweedFs
 from support.sealing import seal

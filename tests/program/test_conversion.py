@@ -15,9 +15,9 @@ import unittest
 from case import ADA, BOB, PASSWORDS
 from nodes import Cluster, until
 from support.dns_server import DnsServer
+from support.jmap_client import Client
 from support.relay import Relay
 from support.sending_node import EVE, FAY, Sender, letter
-from test_jmap import Client
 
 sys.path.append("/usr/lib/python3/dist-packages")  # Debian's modules, whichever python3 runs this
 import dkim  # noqa: E402

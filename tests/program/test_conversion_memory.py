@@ -5,7 +5,8 @@ import json
 
 from case import ADA, PASSWORDS
 from support.hanging import MARK
-from support.waiting_case import PatientClient, WaitingCase
+from support.jmap_client import Client
+from support.waiting_case import WaitingCase
 
 MIB = 1 << 20
 LINE = b"x" * 899
@@ -35,7 +36,7 @@ class ConversionMemory(WaitingCase):
 
     def test_a_large_message_by_jmap_is_converted(self):
         body = b"y" * MIB + b"\r\n"
-        client = PatientClient(self.node)
+        client = Client(self.node)
         raw = f"From: {ADA}\r\nTo: {ADA}\r\nSubject: long\r\n\r\n".encode() + body
         blob = json.loads(client.fetch(f"/jmap/upload/{client.account}/", raw, "message/rfc822"))["blobId"]
         boxes, identities = client.calls(["Mailbox/get", {}], ["Identity/get", {}])

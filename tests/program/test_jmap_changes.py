@@ -7,8 +7,8 @@ import unittest
 
 from case import ADA, message, odd_messages
 from nodes import Cluster, until
+from support.jmap_client import Client, node_with_https, pages
 from support.spam_samples import seen, spam
-from test_jmap import Client, node_with_https, pages
 
 
 def follow(ids, changes):

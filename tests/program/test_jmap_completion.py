@@ -4,7 +4,7 @@ import unittest
 
 from case import ADA, BOB
 from nodes import Cluster
-from test_jmap import Client, node_with_https
+from support.jmap_client import Client, node_with_https
 
 
 def sent(header):

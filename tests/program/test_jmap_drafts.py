@@ -5,7 +5,7 @@ import unittest
 
 from case import message
 from nodes import Cluster
-from test_jmap import Client, node_with_https
+from support.jmap_client import Client, node_with_https
 
 
 class Drafts(unittest.TestCase):

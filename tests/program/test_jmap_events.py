@@ -8,7 +8,7 @@ import unittest
 
 from case import ADA, BOB, message, needs, running
 from nodes import Cluster, until
-from test_jmap import Client, node_with_https
+from support.jmap_client import Client, node_with_https
 
 MAIL = {"Mailbox", "Email", "Thread", "EmailSubmission"}
 

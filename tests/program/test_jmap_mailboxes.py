@@ -3,7 +3,7 @@
 import unittest
 
 from nodes import Cluster
-from test_jmap import Client, node_with_https
+from support.jmap_client import Client, node_with_https
 from test_jmap_changes import follow
 
 

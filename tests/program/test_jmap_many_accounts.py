@@ -4,8 +4,8 @@ import json
 import unittest
 
 from node import Node
+from support.jmap_client import Client
 from support.large_site import PASSWORD, user, write_users
-from test_jmap import Client
 
 ACCOUNTS = 66
 

@@ -6,7 +6,7 @@ import unittest.mock
 
 from case import BOB, message
 from nodes import Cluster, until
-from test_jmap import USING, Client, node_with_https
+from support.jmap_client import USING, Client, node_with_https
 from test_jmap_events import Stream
 
 

@@ -6,7 +6,7 @@ import unittest
 
 from case import message, odd_messages
 from nodes import Cluster, until
-from test_jmap import Client, node_with_https
+from support.jmap_client import Client, node_with_https
 
 HERONS = [message(f"Heron {n}", f"Seen {'twice' if n % 2 else 'once'} in the reeds, near Köln: {n}\r\n") for n in range(6)]
 

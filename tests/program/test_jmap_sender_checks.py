@@ -9,8 +9,8 @@ from case import ADA, BOB
 from nodes import Cluster, Member, until
 from support.arc import seal, sealer_zone
 from support.dns_server import DnsServer
+from support.jmap_client import Client
 from support.list_server import ALLOW, ListServer
-from test_jmap import Client
 from test_origin import PRIVATE, ZONES, dkim, message
 
 BOTH = ("from", "list-unsubscribe", "list-unsubscribe-post")

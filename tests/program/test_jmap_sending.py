@@ -7,9 +7,9 @@ import unittest
 from case import ADA, BOB, message
 from nodes import Cluster, until
 from support.clock_offset import Later
+from support.jmap_client import Client
 from support.relay import Relay
 from support.sending_node import EVE, FAY, Sender
-from test_jmap import Client
 
 TEAM = "team@example.org"
 

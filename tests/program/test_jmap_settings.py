@@ -6,8 +6,8 @@ import unittest
 
 from case import ADA, BOB, message
 from nodes import Cluster, until
+from support.jmap_client import Client, node_with_https
 from support.web_modules import evaluate
-from test_jmap import Client, node_with_https
 
 FILTER = {"field": "subject", "text": "club", "then": "move", "folder": "Club"}
 

@@ -9,8 +9,8 @@ import urllib.error
 
 from case import ADA, BOB, PASSWORDS, message
 from nodes import Cluster, Member, until
+from support.jmap_client import Client, pages
 from support.laptop_case import LaptopCase
-from test_jmap import Client, pages
 from test_jmap_events import Stream
 
 CLEO = "cleo@example.org"

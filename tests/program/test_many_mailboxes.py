@@ -6,8 +6,8 @@ import unittest
 
 from case import ADA, BOB, CLIENT_S, PASSWORDS, message
 from nodes import Cluster, Member, until
+from support.jmap_client import Client, node_with_https
 from support.old_releases import FORMAT_3, older_program
-from test_jmap import Client, node_with_https
 
 MANY = 220
 

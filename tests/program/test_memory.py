@@ -17,8 +17,8 @@ import urllib.error
 
 from case import ADA, BOB, CLIENT_S, PASSWORDS, message, needs, run_client
 from nodes import Cluster, Member, until
+from support.jmap_client import USING, Client
 from support.web_session import COOKIE, Browser
-from test_jmap import USING, Client
 
 MIB = 1 << 20
 CLIENTS = 20

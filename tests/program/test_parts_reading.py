@@ -7,8 +7,8 @@ import unittest
 from case import ADA, CLIENT_S, PASSWORDS
 from nodes import Cluster, Member
 from support.corruption import damage_objects
+from support.jmap_client import Client
 from support.report_mail import FILE, FILE_HEADER, INNER_FILE, INNER_HEADER, TEXT, encoded, header, report
-from test_jmap import Client
 
 
 def blob_id(content):

@@ -9,7 +9,7 @@ import unittest
 from case import ADA, BOB, PASSWORDS, NodeCase, message
 from nodes import Cluster, until
 from support.backups import Place
-from test_jmap import Client
+from support.jmap_client import Client
 
 SIZE = 5000  # bytes of text in each message; header fields add less than 1000
 SHARED = f'"Other Users/{ADA}/%s"'

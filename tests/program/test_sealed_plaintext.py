@@ -16,12 +16,12 @@ from case import ADA, BOB, PASSWORDS, message
 from nodes import Cluster, until
 from support.backups import Place, begin_from
 from support.clock_offset import Later
+from support.jmap_client import Client
 from support.plaintext import PLACES, backup_files, find_markers, marked_message, marker, node_files
 from support.relay import Halt, Relay
 from support.sealing import seal, seal_status
 from support.sending_node import EVE, Sender
 from support.web_session import COOKIE, Browser
-from test_jmap import Client
 
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs" / "sealing.md"
 LARGE = 200_000  # is stored in parts, and spooled by HTTP

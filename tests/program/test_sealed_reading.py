@@ -15,7 +15,7 @@ from clients import test_poplib
 from cluster.test_threads import append, groups, imap_threads, jmap_threads, mail, reply
 from nodes import Member, until
 from program import test_parts_reading
-from program.test_jmap import Client
+from support.jmap_client import Client
 from support.sealing import seal, seal_status
 from support.thin_case import ThinCase, bodies
 

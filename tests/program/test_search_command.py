@@ -6,7 +6,7 @@ import unittest
 
 from case import ADA, BOB, PASSWORDS, message
 from nodes import Member
-from program.test_jmap import Client
+from support.jmap_client import Client
 from support.sealing import seal
 from support.thin_case import ThinCase
 from support.urlauth import authorize, fetch

@@ -6,9 +6,9 @@ import unittest
 from case import ADA, CLIENT_S
 from nodes import until
 from support.clock_offset import Later
+from support.jmap_client import Client
 from support.old_mail import expunge, old_cluster, split, upgrade, wait_for_format_4
 from support.shared_pieces import attachment, count_forms, files_with, marks_of, pack_bytes, with_attachment
-from test_jmap import Client
 
 DATA = attachment(1)
 

@@ -16,8 +16,9 @@ from node import Node, program
 from nodes import Cluster, Member, until
 from support.backups import Place, begin_from
 from support.clock_offset import Later
+from support.jmap_client import Client
 from support.old_releases import FORMAT_3, older_program, stay_in_format_3
-from support.waiting_case import POOL_THREADS, PatientClient
+from support.waiting_case import POOL_THREADS, Client
 
 PACK_SIZE = 256 << 10
 JOURNAL_SIZE = 1 << 20
@@ -170,8 +171,8 @@ class Journal(unittest.TestCase):
         users = [f"user{i}@example.org" for i in range(POOL_THREADS + 1)]
         for user in users:
             node.cli("user", "add", user, "--password-stdin", given=PASSWORDS[ADA] + "\n")
-        clients = [PatientClient(node, user, PASSWORDS[ADA]) for user in users]
-        reader = PatientClient(node, BOB)
+        clients = [Client(node, user, PASSWORDS[ADA]) for user in users]
+        reader = Client(node, BOB)
         mailboxes = reader.call("Mailbox/get")["list"]
 
         def upload(client, content):

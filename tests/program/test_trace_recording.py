@@ -16,9 +16,9 @@ from support.clock_offset import Later
 from support.dns_server import DnsServer
 from support.filter_servers import Milter
 from support.internet import Outside
+from support.jmap_client import Client
 from support.relay import Relay
 from support.sending_node import EVE, FAY, Sender, letter
-from test_jmap import Client
 
 TEAM = "team@example.org"
 DAY_S = 86400

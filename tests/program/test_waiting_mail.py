@@ -12,7 +12,8 @@ import unittest
 from case import ADA, BOB, CLIENT_S, PASSWORDS, message
 from node import Node, release
 from support.hanging import MARK, HangingMilter
-from support.waiting_case import EVE, POOL_THREADS, PatientClient, WaitingCase, start_data
+from support.jmap_client import Client
+from support.waiting_case import EVE, POOL_THREADS, WaitingCase, start_data
 
 MANY = 120
 SUBMISSIONS_PER_USER = 512
@@ -54,7 +55,7 @@ class Mail(WaitingCase):
 
     def test_shutdown_defers_what_waits(self):
         clients = [self.start_inbound(MARK), self.start_inbound("milter", helo=f"{MARK}.invalid"), self.start_submission(MARK)]
-        send = self.jmap_sender(PatientClient(self.node), ADA, MARK)
+        send = self.jmap_sender(Client(self.node), ADA, MARK)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             errors = pool.submit(send)
             self.rspamd.gate.wait_for(3)

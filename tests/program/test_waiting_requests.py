@@ -8,7 +8,8 @@ import socket
 
 from case import ADA, BOB, CLIENT_S, PASSWORDS
 from support.hanging import MARK
-from support.waiting_case import POOL_THREADS, PatientClient, WaitingCase
+from support.jmap_client import Client
+from support.waiting_case import POOL_THREADS, WaitingCase
 
 JMAP_PER_USER = 4
 SLOW_COMMANDS, SLOW_COMMANDS_PER_USER = 256, 64
@@ -40,7 +41,7 @@ class Requests(WaitingCase):
 
     def test_jmap_requests_wait_for_a_filter_and_for_each_other(self):
         users = self.add_users(POOL_THREADS + 4)
-        clients = [PatientClient(self.node, user, PASSWORDS[ADA]) for user in users]
+        clients = [Client(self.node, user, PASSWORDS[ADA]) for user in users]
         senders = [self.jmap_sender(client, user, MARK) for client, user in zip(clients, users, strict=True)]
         pool = self.enterContext(concurrent.futures.ThreadPoolExecutor(len(users) * (JMAP_PER_USER + 1)))
         self.addCleanup(self.rspamd.gate.release)
@@ -60,7 +61,7 @@ class Requests(WaitingCase):
         self.assertTrue(all(future.result()["created"] for future in queued))
 
     def test_jmap_reads_pass_the_same_user_s_submission(self):
-        client = PatientClient(self.node)
+        client = Client(self.node)
         send = self.jmap_sender(client, ADA, MARK)
         pool = self.enterContext(concurrent.futures.ThreadPoolExecutor(2))
         self.addCleanup(self.rspamd.gate.release)
@@ -78,7 +79,7 @@ class Requests(WaitingCase):
             write.result()["created"]["new"]["id"]), 1)
 
     def test_the_deepest_json_fits_on_a_request_s_stack(self):
-        client = PatientClient(self.node)
+        client = Client(self.node)
         objects = b'{"a":' * JSON_DEPTH + b"1" + b"}" * JSON_DEPTH
         arrays = b"[" * JSON_DEPTH + b"42" + b"]" * JSON_DEPTH
         reference = json.dumps({"resultOf": "0", "name": "Core/echo", "path": "/arrays" + "/*" * JSON_DEPTH}).encode()

@@ -6,8 +6,8 @@ import unittest
 
 from case import ADA, BOB
 from nodes import Cluster, Member, until
+from support.jmap_client import Client, node_with_https
 from support.old_releases import FORMAT_3, older_program
-from test_jmap import Client, node_with_https
 from test_jmap_settings import pages
 
 HOSTILE = 'x"; discard; # ${1} \\ *?'

@@ -16,8 +16,8 @@ import zipfile
 
 from case import message
 from nodes import Cluster, until
+from support.jmap_client import Client, node_with_https
 from support.web_session import COOKIE, Browser
-from test_jmap import Client, node_with_https
 
 MBOX = (b"From a@example.net Thu Nov 29 22:33:52 2001\nFrom: a@example.net\nSubject: one\nStatus: RO\nX-Status: F\n"
         b"X-Keywords: work\n\n>From here on.\n\n"

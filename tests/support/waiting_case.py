@@ -4,16 +4,14 @@ import imaplib
 import pathlib
 import resource
 import smtplib
-import ssl
 import unittest
-import urllib.request
 
 from case import ADA, BOB, CLIENT_S, PASSWORDS, message
 from node import Node
 from support.dns_server import DnsServer
 from support.hanging import HangingDns, HangingHttp, HangingMilter
+from support.jmap_client import Client
 from support.web_session import Browser
-from test_jmap import Client
 
 POOL_THREADS = 16  # of a pool (node/requests.c)
 EVE = "eve@client.example"
@@ -27,15 +25,6 @@ def start_data(client, sender, text):
         raise AssertionError(f"MAIL, RCPT and DATA got {codes}")
     client.send(text + b".\r\n")
     return client
-
-
-class PatientClient(Client):
-    """A JMAP client whose requests may wait as long as those of other clients."""
-
-    def open(self, path, body=None, content="application/json"):
-        fields = {"Authorization": f"Basic {self.basic}", "Content-Type": content}
-        request = urllib.request.Request(self.base + path, body, fields)
-        return urllib.request.urlopen(request, context=ssl._create_unverified_context(), timeout=CLIENT_S)
 
 
 class WaitingCase(unittest.TestCase):
@@ -102,7 +91,7 @@ class WaitingCase(unittest.TestCase):
         self.assertEqual(self.start_inbound("unrelated").getreply()[0], 250)
         self.assertEqual(self.start_submission("unrelated", BOB).getreply()[0], 250)
         self.imap().login(BOB, PASSWORDS[BOB])
-        client = PatientClient(self.node, BOB)
+        client = Client(self.node, BOB)
         self.assertFalse(self.jmap_sender(client, BOB, "unrelated by JMAP")())
         self.assertIn(b"accepts and serves mail", client.fetch("/health"))
         self.assertEqual(self.browser(BOB, PASSWORDS[BOB]).run("sieve", "list", BOB)[1]["exit"], 0)

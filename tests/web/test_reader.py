@@ -5,7 +5,7 @@ import unittest
 
 from case import ADA, BOB
 from nodes import Cluster
-from program.test_jmap import Client
+from support.jmap_client import Client
 from support.list_server import ALLOW, ListServer
 from support.web_modules import evaluate
 from test_fidelity import BrowserCase

@@ -8,7 +8,7 @@ import unittest
 
 from case import ADA, message
 from nodes import Cluster
-from program.test_jmap import Client
+from support.jmap_client import Client
 from support.sealing import seal
 from support.web_modules import evaluate
 from test_pages import MODULES, Flow, make, url_of
