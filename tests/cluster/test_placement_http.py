@@ -11,9 +11,10 @@ import zipfile
 from case import ADA, PASSWORDS, message, needs, run_client
 from nodes import Member, until
 from support.authenticator import Passkey
+from support.https_server import ALLOW
 from support.placement import PlacementCase
 from support.push_client import MAIL, PushClient
-from support.push_service import ALLOW, PushService
+from support.push_service import PushService
 from support.sealed_logins import browser_login, by_basic, by_bearer, by_jmap
 from support.web_session import COOKIE, Browser, code_of
 

@@ -6,9 +6,10 @@ import unittest
 from case import ADA, message, needs
 from nodes import Cluster, Member, until
 from support.clock_offset import Later
+from support.https_server import ALLOW
 from support.old_releases import FORMAT_3, older_program
 from support.push_client import VAPID, PushClient
-from support.push_service import ALLOW, PushService
+from support.push_service import PushService
 
 TAKEOVER_S = 9  # of the second of two nodes, and a little more
 

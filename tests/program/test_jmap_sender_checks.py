@@ -9,8 +9,9 @@ from case import ADA, BOB
 from nodes import Cluster, Member, until
 from support.arc import seal, sealer_zone
 from support.dns_server import DnsServer
+from support.https_server import ALLOW
 from support.jmap_client import Client
-from support.list_server import ALLOW, ListServer
+from support.list_server import ListServer
 from test_origin import PRIVATE, ZONES, dkim, message
 
 BOTH = ("from", "list-unsubscribe", "list-unsubscribe-post")
@@ -62,8 +63,8 @@ class SenderChecks(unittest.TestCase):
         self.assertFalse(self.receive(sealed)["failedDmarc"])
 
     def test_the_node_posts_to_the_signed_url(self):
-        email = self.receive(newsletter("signed", f"<mailto:leave@good.example>,\r\n <{self.list.url}/202/a\r\n ?b=c>"))
-        self.assertEqual(email["oneClickUnsubscribeUrl"], f"{self.list.url}/202/a?b=c")
+        email = self.receive(newsletter("signed", f"<mailto:leave@good.example>,\r\n <{self.list.origin}/202/a\r\n ?b=c>"))
+        self.assertEqual(email["oneClickUnsubscribeUrl"], f"{self.list.origin}/202/a?b=c")
         self.assertEqual(self.list.requests, [])
         for _ in range(2):
             self.assertNotIn("error", self.client.call("Email/unsubscribe", id=email["id"]))
@@ -79,7 +80,7 @@ class SenderChecks(unittest.TestCase):
         self.assertEqual(parsed, {email["id"]: dict.fromkeys(CHECKS)})
 
     def test_what_no_signature_covers_is_not_posted(self):
-        url = f"<{self.list.url}/200/>"
+        url = f"<{self.list.origin}/200/>"
         partly = newsletter("partly signed", url, signed=BOTH[:2])
         prefix = re.sub(rb"\s", b"", re.search(rb"[\s;]b=([^;]*?)\r\n\S", partly)[1])[:8].decode()
         twin = f"DKIM-Signature: v=1; a=rsa-sha256; d=good.example; s=s1; h={':'.join(BOTH)}; bh=AAAA; b={prefix}AAAA\r\n"
@@ -98,22 +99,22 @@ class SenderChecks(unittest.TestCase):
                 self.assertEqual(self.client.call("Email/unsubscribe", id=email["id"])["error"], "cannotUnsubscribe")
         self.assertEqual(self.list.requests, [])
 
-        added = self.receive(f"List-Unsubscribe: <{self.list.url}/200/added>\r\n".encode() + newsletter("added", url))
+        added = self.receive(f"List-Unsubscribe: <{self.list.origin}/200/added>\r\n".encode() + newsletter("added", url))
         self.assertEqual(added["oneClickUnsubscribeUrl"], url[1:-1])
 
     def test_a_private_address_is_refused(self):
-        email = self.receive(newsletter("private", f"<{self.list.url}/200/>"), read_by=self.south)
+        email = self.receive(newsletter("private", f"<{self.list.origin}/200/>"), read_by=self.south)
         answer = Client(self.south).call("Email/unsubscribe", id=email["id"])
         self.assertEqual((answer["error"], answer["description"]), ("unsubscribeFailed", "the host has no public address"))
         self.assertEqual(self.list.requests, [])
 
     def test_a_redirect_is_a_failure(self):
-        email = self.receive(newsletter("redirect", f"<{self.list.url}/307/>"))
+        email = self.receive(newsletter("redirect", f"<{self.list.origin}/307/>"))
         self.assertEqual(self.client.call("Email/unsubscribe", id=email["id"])["description"], "HTTP status 307")
         self.assertEqual([path for path, _, _ in self.list.requests], ["/307/"])
 
     def test_other_requests_pass_a_silent_list(self):
-        email = self.receive(newsletter("silent", f"<{self.list.url}/200/>"))
+        email = self.receive(newsletter("silent", f"<{self.list.origin}/200/>"))
         self.list.may_answer.clear()
         with concurrent.futures.ThreadPoolExecutor() as pool:
             try:

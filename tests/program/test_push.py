@@ -6,8 +6,9 @@ import unittest
 
 from case import BOB, message, needs
 from nodes import Cluster, ClusterCase, Member, until
+from support.https_server import ALLOW
 from support.push_client import PushClient
-from support.push_service import ALLOW, PushService
+from support.push_service import PushService
 
 
 def in_days(days):

@@ -17,8 +17,8 @@ from nodes import Cluster, until
 from support.backups import Place, begin_from
 from support.clock_offset import Later
 from support.dns_server import DnsServer
+from support.https_server import ALLOW
 from support.old_releases import FORMAT_3, older_program
-from support.push_service import ALLOW
 from support.relay import Relay
 from support.sending_node import EVE, Sender, letter
 from support.web_session import Browser

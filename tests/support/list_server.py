@@ -1,14 +1,9 @@
 """The web server of a mailing list, which takes one-click unsubscriptions (RFC 8058) on this machine."""
 
 import http.server
-import pathlib
-import shutil
-import tempfile
 import threading
 
-from support.ca import Authority
-
-ALLOW = 'http {\n  allow_outbound = {"127.0.0.1"}\n}\n'
+from support.https_server import HttpsServer
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -27,24 +22,15 @@ class Handler(http.server.BaseHTTPRequestHandler):
         pass
 
 
-class ListServer(http.server.ThreadingHTTPServer):
-    """`requests` has (path, header fields, body).  A node needs `env` to trust it, and ALLOW to reach it."""
+class ListServer(HttpsServer):
+    """`requests` has (path, header fields, body)."""
 
     def __init__(self):
-        super().__init__(("127.0.0.1", 0), Handler)
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="posthorn-list."))
-        self.folder.chmod(0o755)  # the node runs as another user
-        authority = Authority(self.folder)
-        self.env = authority.env
-        self.socket = authority.tls("localhost").wrap_socket(self.socket, server_side=True)
-        self.url = f"https://localhost:{self.server_address[1]}"
+        super().__init__(Handler)
         self.requests = []
         self.may_answer = threading.Event()
         self.may_answer.set()
-        threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def __exit__(self, *_):
         self.may_answer.set()
-        self.shutdown()
-        self.server_close()
-        shutil.rmtree(self.folder)
+        super().__exit__()

@@ -7,16 +7,12 @@ import itertools
 import json
 import pathlib
 import re
-import shutil
 import subprocess
-import tempfile
 import threading
 import time
 
 from nodes import until
-from support.ca import Authority
-
-ALLOW = 'http {\n  allow_outbound = {"127.0.0.1"}\n}\n'
+from support.https_server import HttpsServer
 
 
 class Endpoint:
@@ -75,25 +71,16 @@ class Handler(http.server.BaseHTTPRequestHandler):
         pass
 
 
-class PushService(http.server.ThreadingHTTPServer):
-    """A node needs `env` to trust it, and ALLOW to reach it.  Leaving the context fails if a request broke an RFC."""
-
-    request_queue_size = 64
+class PushService(HttpsServer):
+    """Leaving the context fails if a request broke an RFC."""
 
     def __init__(self):
-        super().__init__(("127.0.0.1", 0), Handler)
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="posthorn-push."))
-        self.folder.chmod(0o755)  # the node runs as another user
-        authority = Authority(self.folder)
-        self.env = authority.env
-        self.socket = authority.tls("localhost").wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False)
-        self.origin = f"https://localhost:{self.server_address[1]}"
+        super().__init__(Handler)
         self.endpoints, self.faults = {}, []
         self.now = time.time
         self.numbers, self.lock = itertools.count(), threading.Lock()
         self.crypto = subprocess.Popen(["node", pathlib.Path(__file__).with_name("push_crypto.mjs")], text=True,
                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def compute(self, operation, **given):
         with self.lock:
@@ -110,9 +97,7 @@ class PushService(http.server.ThreadingHTTPServer):
     def __exit__(self, *_):
         for endpoint in self.endpoints.values():
             endpoint.may_answer.set()
-        self.shutdown()
-        self.server_close()
+        super().__exit__()
         with self.lock:
             self.crypto.communicate()
-        shutil.rmtree(self.folder)
         assert not self.faults, self.faults

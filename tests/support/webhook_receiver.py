@@ -6,13 +6,10 @@ import hmac
 import http.server
 import itertools
 import json
-import pathlib
-import shutil
-import tempfile
 import threading
 
 from nodes import until
-from support.ca import Authority
+from support.https_server import HttpsServer
 
 
 class Post:
@@ -61,30 +58,19 @@ class Handler(http.server.BaseHTTPRequestHandler):
         pass
 
 
-class Receiver(http.server.ThreadingHTTPServer):
-    """A node needs `env` to trust it, and push_service.ALLOW to reach it."""
-
+class Receiver(HttpsServer):
     SECRET = "Secret-Path"  # in every URL
-    request_queue_size = 64
 
     def __init__(self):
-        super().__init__(("127.0.0.1", 0), Handler)
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="posthorn-webhooks."))
-        self.folder.chmod(0o755)  # the node runs as another user
-        authority = Authority(self.folder)
-        self.env = authority.env
-        self.socket = authority.tls("localhost").wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False)
+        super().__init__(Handler)
         self.hooks, self.numbers = {}, itertools.count()
-        threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def hook(self):
         path = f"/{self.SECRET}/{next(self.numbers)}?Token=a,B"
-        self.hooks[path] = Hook(f"https://localhost:{self.server_address[1]}{path}")
+        self.hooks[path] = Hook(self.origin + path)
         return self.hooks[path]
 
     def __exit__(self, *_):
         for hook in self.hooks.values():
             hook.may_answer.set()
-        self.shutdown()
-        self.server_close()
-        shutil.rmtree(self.folder)
+        super().__exit__()

@@ -5,8 +5,9 @@ import subprocess
 
 from case import ADA, PASSWORDS, message
 from nodes import Cluster, until
+from support.https_server import ALLOW
 from support.push_client import PushClient
-from support.push_service import ALLOW, PushService
+from support.push_service import PushService
 from support.web_session import Browser
 from test_fidelity import BrowserCase
 from test_mail import html, with_files

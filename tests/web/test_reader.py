@@ -5,8 +5,9 @@ import unittest
 
 from case import ADA, BOB
 from nodes import Cluster
+from support.https_server import ALLOW
 from support.jmap_client import Client
-from support.list_server import ALLOW, ListServer
+from support.list_server import ListServer
 from support.web_modules import evaluate
 from test_fidelity import BrowserCase
 from test_pages import Flow, make, url_of
@@ -105,7 +106,7 @@ class Reader(BrowserCase):
             ("first", "Shop <shop@example.net>", ""), ("second", "SHOP@example.net", ""),
             ("forged", "Shop <shop@example.net>", results("dmarc=fail")))],
             mail("urgent", "Please pay.", "BOB MULLER <bob@example.com>"),
-            mail("weekly", "News.", fields=list_fields(f"{self.list.url}/200/weekly")),
-            mail("daily", "News.", fields=list_fields(f"{self.list.url}/500/daily")))
+            mail("weekly", "News.", fields=list_fields(f"{self.list.origin}/200/weekly")),
+            mail("daily", "News.", fields=list_fields(f"{self.list.origin}/500/daily")))
         Flow("senders", url_of(self.node)).run()
         self.assertEqual([path for path, _, _ in self.list.requests], ["/200/weekly", "/500/daily"])
