@@ -26,7 +26,6 @@ from node import Node, free_ports, release
 from proxy import Proxy
 
 SOON_S = 60  # a sanitizer build on a busy machine is slow; what takes longer has failed
-MAILBOX = re.compile(rb'\* STATUS (.+) \((.+)\)\r?$')
 ATTRIBUTES = re.compile(rb'UID (\d+) FLAGS \((.*?)\) INTERNALDATE (".*?") RFC822.SIZE (\d+) MODSEQ \((\d+)\)')
 
 

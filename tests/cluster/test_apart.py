@@ -11,7 +11,6 @@ from nodes import ClusterCase, until
 PUSHES = 40
 AWAY = 2000   # deliveries, and flags, that a node misses
 AWAY_S = 20   # until it has them; some 2 s without sanitizers
-HEALED_S = 1  # how soon a split mailbox is to be whole; said, and held to without sanitizers
 
 
 class Client:

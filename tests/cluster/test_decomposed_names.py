@@ -6,8 +6,8 @@ import unicodedata
 import unittest
 
 from case import ADA, message
-from node import program
 from nodes import Cluster, Member, until
+from support.old_mail import upgrade
 from support.old_releases import FORMAT_3, older_program
 
 
@@ -46,12 +46,6 @@ class DecomposedNames(unittest.TestCase):
             (member.folder / "eml" / name / "a.eml").write_bytes(message(str(number)))
         return member.cli("import", "eml", str(member.folder / "eml"), "--user", ADA)
 
-    def upgrade(self, member):
-        member.stop()
-        member.posthorn = program()
-        member.write_conf()
-        member.start()
-
     def expect(self, member, *names):
         wanted = {utf7(name) for name in names}
         until(lambda: f"{member.name} lists {wanted}: {listed(member, 'list')}, {listed(member, 'lsub')}",
@@ -62,14 +56,14 @@ class DecomposedNames(unittest.TestCase):
     def test_an_upgrade_repairs_them_before_anybody_logs_in(self):
         north, = self.enter("north")
         self.bring(north, nfd("Büro"), nfd("Büro/Verträge"), nfd("한글"), "Café", nfd("Café"), nfd("Café/Menu"))
-        self.upgrade(north)
+        upgrade(north)
         until("the repair is logged", lambda: north.log().count("mailbox-name-repaired") == 4)
         self.expect(north, "Büro", "Büro/Verträge", "한글", "Café", "Café (2)", "Café (2)/Menu")
         self.assertRegex(north.cli("import", "eml", str(north.folder / "eml"), "--user", ADA).stdout, r"all +6 +6 +0 +0 +0")
 
     def test_what_an_older_node_makes_is_repaired_there_too(self):
         north, south = self.enter("north", "south")
-        self.upgrade(south)
+        upgrade(south)
         self.cluster.cut(north, south)  # the older import fails if its mailbox is renamed while it runs
         self.bring(north, nfd("Büro"))
         self.cluster.heal_now(south, north)
@@ -82,7 +76,7 @@ class DecomposedNames(unittest.TestCase):
         until("south has the subscriptions", lambda: len(listed(south, "lsub")) == 2)
         self.cluster.cut(north, south)
         for member in north, south:
-            self.upgrade(member)
+            upgrade(member)
         for member in north, south:
             self.expect(member, "Café", "Café (2)")
         self.cluster.heal_now(north, south)

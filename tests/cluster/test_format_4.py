@@ -5,18 +5,15 @@ import json
 import unittest
 
 from case import ADA, PASSWORDS, message
-from node import NO_DNS, program
+from node import program
 from nodes import Cluster, Member, until
 from support.backups import Place, begin_from
 from support.clock_offset import Later
+from support.laptop_case import old_member
 from support.old_releases import FIRST_RELEASE, FORMAT_2, FORMAT_3, NEWEST_FORMAT, older_program
 
 UNGUARDED, GUARDED = "posthorn store 1\n", f"posthorn store {NEWEST_FORMAT}\n"
 PATIENCE_S = 31 * 24 * 60 * 60  # a laptop is waited for 30 days
-
-
-def old_member(name, **more):
-    return Member(name, posthorn=older_program(FORMAT_3), settings=NO_DNS, **more)
 
 
 def format_file(node):

@@ -10,6 +10,7 @@ from case import ADA, BOB, message
 from nodes import Member, until
 from support.clock_offset import Later
 from support.laptop_case import LaptopCase, old_member
+from support.old_mail import upgrade
 
 CREDENTIALS = rb"^(?:password|scram-sha-256|each-app-password|login-link|second-factor) (.{20,}) \S+$"
 
@@ -104,7 +105,7 @@ class Credentials(LaptopCase):
         self.begin(old_member("laptop"), "north", make=old_member)
         bobs = credentials(self.north, BOB)
         self.laptop.cli("checkpoint")
-        self.upgrade(self.north)
+        upgrade(self.north)
         self.cluster.heal_now(self.laptop, self.north)
         until("it has a projection", lambda: directory(self.laptop) and b"limited node" in git(
             self.laptop, "log", "-1", "refs/cluster"))
@@ -112,7 +113,7 @@ class Credentials(LaptopCase):
         self.deliver("for the old laptop")
         later = credentials(self.north, BOB)
         self.assertEqual(found_on(self.laptop, bobs | later), bobs)
-        self.upgrade(self.laptop)
+        upgrade(self.laptop)
         until("it has erased them", lambda: "credentials-erased" in self.laptop.log())
         self.assertEqual(found_on(self.laptop, bobs | later), set())
         self.assertEqual(list(self.laptop.names().values()), ["for the old laptop"])
@@ -140,14 +141,14 @@ class Credentials(LaptopCase):
         self.begin(old_member("laptop"), "north", make=old_member)
         bobs = credentials(self.north, BOB)
         self.cluster.cut(self.laptop, self.north)
-        self.upgrade(self.laptop)
+        upgrade(self.laptop)
         until("it has erased them", lambda: "credentials-erased" in self.laptop.log())
         self.assertEqual(found_on(self.laptop, bobs), set())
         self.cluster.heal_now(self.laptop, self.north)
         self.change_bob()  # the old server sends everything
         bobs |= credentials(self.north, BOB)
         erasures = self.laptop.log().count("credentials-erased")
-        self.upgrade(self.north)
+        upgrade(self.north)
         self.cluster.heal_now(self.laptop, self.north)
         until("it has erased them again", lambda: self.laptop.log().count("credentials-erased") > erasures)
         self.assertEqual(found_on(self.laptop, bobs), set())

@@ -8,18 +8,14 @@ from case import ADA, message
 from nodes import Member, until
 from support.clock_offset import Later
 from support.laptop_case import LaptopCase, old_member
+from support.old_mail import upgrade
+from support.thin_case import expunge
 
 DAY_S = 86400
 
 
 def deleted(node):
     return sorted(each["subject"] for each in json.loads(node.cli("deleted", ADA, "--json").stdout))
-
-
-def expunge(node, subject, mailbox="INBOX"):
-    uid = str(node.uid_of(subject, mailbox=mailbox))
-    node.do("STORE", uid, "+FLAGS", r"(\Deleted)", mailbox=mailbox)
-    node.do("EXPUNGE", uid, mailbox=mailbox)
 
 
 def with_attachment(subject, size):
@@ -57,7 +53,7 @@ class Retention(LaptopCase):
 
     def test_the_purge_of_an_old_laptop_is_declined_and_that_of_a_server_is_not(self):
         self.begin(old_member("laptop"), "north", make=old_member)
-        self.upgrade(self.north)
+        upgrade(self.north)
         self.cluster.heal_now(self.laptop, self.north)
         self.deliver("wanted", "unwanted")
         self.laptop.cli("purge", ADA, "INBOX", str(self.laptop.uid_of("wanted")))

@@ -4,6 +4,7 @@ from case import ADA, BOB, PASSWORDS
 from nodes import Cluster, Member, until
 from support.authenticator import Passkey
 from support.laptop_case import LaptopCase, old_member
+from support.old_mail import upgrade
 from support.web_session import Browser
 
 
@@ -64,7 +65,7 @@ class Passkeys(LaptopCase):
     def test_an_older_node_keeps_passkeys_and_does_not_skip_a_required_one(self):
         cluster = self.enterContext(Cluster("north", "south", make=lambda name: old_member(name, listeners=("https",))))
         north, south = cluster.members
-        self.upgrade(north)
+        upgrade(north)
         cluster.heal_now(north, south)
         passkey = add_passkey(north, ADA)
         north.cli("passkey", "require", ADA)

@@ -9,7 +9,7 @@ import unittest
 from case import message
 from nodes import Member, until
 from program.test_import_host import FILING, HASH, add_mail, write
-from program.test_jmap import Client
+from support.jmap_client import Client
 from support.placement import PlacementCase, where
 from support.plaintext import find_markers, marked_message, node_files
 from support.relay import Relay

@@ -1,10 +1,10 @@
 """Placement and what a node does by itself: guest copies, erasure after a release, purges, sealing, thin laptops."""
 
-import subprocess
 import unittest
 
 from case import ADA, BOB
 from nodes import Cluster, Member, until
+from support.corruption import git
 from support.placement import PlacementCase, holder_names, logged
 from support.plaintext import find_markers, marked_message, node_files
 from support.sealing import seal, seal_status
@@ -120,8 +120,7 @@ class Local(PlacementCase):
         self.west.cli("checkpoint")
         self.west.stop()
         self.west.cli("fsck")
-        subprocess.run(["git", "-c", "safe.directory=*", "-C", self.west.data, "fsck", "--strict"], check=True,
-                       capture_output=True)
+        git(self.west, "fsck", "--strict")
         self.restart(self.west)
 
         self.place(user, self.west)

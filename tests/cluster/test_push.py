@@ -66,7 +66,7 @@ class Once(unittest.TestCase):
         cluster = self.enterContext(Cluster("old", "north", "south", make=self.make))
         old, north, south = cluster.members
         laptop = self.make("laptop")
-        self.addCleanup(laptop.stop)
+        cluster.members.append(laptop)
         cluster.join(laptop, north, grants=(ADA,))
         self.subscribe(north, south)
         self.announce(old, "one")

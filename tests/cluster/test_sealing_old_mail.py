@@ -1,11 +1,11 @@
 """Old mail is sealed in place, and its plaintext leaves every node: also one that was away, cut off, or is a laptop."""
 
 import re
-import subprocess
 import unittest
 
 from case import ADA, BOB
 from nodes import Cluster, Member, until
+from support.corruption import git
 from support.laptop_case import old_member
 from support.plaintext import find_markers, marked_message, node_files
 from support.sealing import seal, seal_status
@@ -246,8 +246,7 @@ class Servers(unittest.TestCase):
 
     def git(self, node, *words):
         node.cli("checkpoint")
-        return subprocess.run(["git", "-c", "safe.directory=*", "-C", node.data, *words], capture_output=True, text=True,
-                              check=True).stdout
+        return git(node, *words)
 
     def test_sealing_waits_for_an_older_node(self):
         cluster = self.enterContext(Cluster("south", "north", make=lambda name: (

@@ -1,18 +1,13 @@
 """A clock that is more than a year ahead, on a thin node or on its server."""
 
-import json
 import unittest
 
 from nodes import Member, until
 from support.clock_offset import Later
 from support.laptop_case import LaptopCase
-from support.thin_case import DAY_S, ThinCase, append, bodies, deleted, expunge, mail
+from support.thin_case import DAY_S, ThinCase, append, bodies, deleted, expunge, hold_status, mail
 
 WRONG_S = 400 * DAY_S
-
-
-def hold_status(node):
-    return json.loads(node.cli("hold", "status", "--json").stdout)
 
 
 class OnTheLaptop(LaptopCase):

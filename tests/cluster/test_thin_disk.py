@@ -2,17 +2,17 @@
 
 import base64
 import imaplib
-import json
 import os
 import random
 import signal
-import subprocess
 import threading
 import time
 import unittest
 
 from case import ADA, message
 from nodes import Cluster, Member, until
+from support.corruption import git
+from support.thin_case import hold_status
 
 KB = 1024
 MB = KB * KB
@@ -60,15 +60,6 @@ def disk_use(node):
             except FileNotFoundError:
                 return disk_use(node)
     return used
-
-
-def hold_status(node):
-    return json.loads(node.cli("hold", "status", "--json").stdout)
-
-
-def git(folder, *words):
-    return subprocess.run(["git", "-c", "safe.directory=*", "-C", folder, *words], capture_output=True, text=True,
-                          check=True).stdout
 
 
 class ThinDisk(unittest.TestCase):
@@ -127,8 +118,8 @@ class ThinDisk(unittest.TestCase):
         self.laptop.cli("fsck")
         self.assertEqual(self.laptop.stop(), 0)
         self.laptop.cli("checkpoint")
-        git(self.laptop.data, "fsck")
-        self.assertIn("Op: ", git(self.laptop.data, "log", f"refs/mail/{ADA}"))
+        git(self.laptop, "fsck")
+        self.assertIn("Op: ", git(self.laptop, "log", f"refs/mail/{ADA}"))
 
     def test_hold_fetch_fails_if_the_mail_does_not_stay_and_small_mail_survives_it(self):
         append(self.north, *(with_file(f"new {i}", size=100 * KB) for i in range(20)))
@@ -254,4 +245,4 @@ class ThinDisk(unittest.TestCase):
         self.laptop.cli("fsck")
         self.assertEqual(self.laptop.stop(), 0)
         self.laptop.cli("checkpoint")
-        git(self.laptop.data, "rev-list", "--objects", "--all")  # fails if an object is missing
+        git(self.laptop, "rev-list", "--objects", "--all")  # fails if an object is missing

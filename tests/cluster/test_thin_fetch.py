@@ -2,7 +2,6 @@
 
 import base64
 import imaplib
-import json
 import random
 import signal
 import threading
@@ -12,6 +11,7 @@ import unittest
 from case import ADA, message
 from nodes import Cluster, Member, until
 from proxy import Proxy
+from support.thin_case import hold_status
 
 KB = 1024
 MB = KB * KB
@@ -72,17 +72,14 @@ class Thin(unittest.TestCase):
             for each in messages:
                 self.assertEqual(client.append(mailbox, None, date, each)[0], "OK")
 
-    def status(self, laptop):
-        return json.loads(laptop.cli("hold", "status", "--json").stdout)
-
     def idle(self, laptop, messages):
         """Waits until the laptop can list that many messages, and fetches nothing; returns its mailboxes by name."""
         def check():
-            status = self.status(laptop)
+            status = hold_status(laptop)
             return status["state"] == "idle" and status["thin"] and status["total"]["wanted"] == 0 and \
                 status["total"]["headers"] == status["total"]["messages"] == messages and status
 
-        status = until(lambda: f"the laptop is idle: {self.status(laptop)}", check)
+        status = until(lambda: f"the laptop is idle: {hold_status(laptop)}", check)
         return {each["mailbox"]: each for each in status["mailboxes"]}
 
     def read(self, node, uid, section="", mailbox="INBOX"):
@@ -147,11 +144,11 @@ class Policy(Thin):
         self.join(laptop)
 
         def rests():
-            status = self.status(laptop)
+            status = hold_status(laptop)
             return status["thin"] and status["state"] == "idle" and status["total"]["headers"] == 22 and \
                 {each["mailbox"]: each["complete"] for each in status["mailboxes"]}
 
-        complete = until(lambda: f"the laptop is idle: {self.status(laptop)}", rests)
+        complete = until(lambda: f"the laptop is idle: {hold_status(laptop)}", rests)
         self.assertEqual((complete["Projects"], complete["INBOX"]), (3, 0))
         self.assertIn(complete["Lists"], range(1, 10))
         self.cluster.cut(self.north, laptop)
@@ -172,7 +169,7 @@ class Policy(Thin):
 
         laptop.conf.write_text(before)
         laptop.process.send_signal(signal.SIGHUP)
-        until("the laptop is no longer thin", lambda: not self.status(laptop)["thin"])
+        until("the laptop is no longer thin", lambda: not hold_status(laptop)["thin"])
         self.cluster.cut(self.north, laptop)
         self.assertEqual(self.read(laptop, 1), large)
         laptop.cli("fsck")
@@ -211,10 +208,10 @@ class Traffic(Thin):
         self.proxy.rate = 100 * KB  # the attachments would take two minutes
         self.join(laptop)
         until("attachments are under way", lambda: self.passed() > 100 * KB)
-        until("INBOX can be listed", lambda: self.status(laptop)["mailboxes"][0]["headers"] == 4)
+        until("INBOX can be listed", lambda: hold_status(laptop)["mailboxes"][0]["headers"] == 4)
         self.assertNotIn("All nodes are in step", laptop.cli("cluster", "status", check=False).stdout)
         self.assertEqual(self.read(laptop, 1, "1", "Archive"), b"The text of large.")
-        self.assertGreater(self.status(laptop)["total"]["wanted"], 0)
+        self.assertGreater(hold_status(laptop)["total"]["wanted"], 0)
 
     def test_the_text_of_a_large_message_costs_a_second_at_56_kbit(self):
         self.append("Archive", with_attachment("large", 20 * MB))
@@ -246,7 +243,7 @@ class Traffic(Thin):
         self.append("INBOX", *(message(f"m{i}", noise(i, 4 * KB)) for i in range(320)))
         laptop = self.prepare("hold { skip = {INBOX} }\n")
         self.join(laptop)
-        until("the laptop has the mailbox", lambda: self.status(laptop)["mailboxes"])
+        until("the laptop has the mailbox", lambda: hold_status(laptop)["mailboxes"])
         self.assertEqual(len(laptop.names()), 320)  # perhaps before the outlines have come
         self.idle(laptop, 320)
         self.assertLess(self.passed(), 320 * 500, "listing fetches no body")

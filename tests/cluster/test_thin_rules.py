@@ -1,12 +1,11 @@
 """The rules that keep thin nodes from losing mail: what they may not do, and what servers keep for them."""
 
-import json
 import signal
 import unittest
 
 from case import ADA
 from nodes import until
-from support.thin_case import DAY_S, NO_BODIES, ThinCase, append, bodies, deleted, expunge, mail
+from support.thin_case import DAY_S, NO_BODIES, ThinCase, append, bodies, deleted, expunge, hold_status, mail
 
 
 class DeletedMail(ThinCase):
@@ -69,7 +68,7 @@ class Prefetch(ThinCase):
 
         def retried():
             """True if the laptop is connected; then its next retry is due."""
-            if json.loads(self.laptop.cli("hold", "status", "--json").stdout)["state"] != "idle":
+            if hold_status(self.laptop)["state"] != "idle":
                 return False
             self.later.go_on(20)
             return True

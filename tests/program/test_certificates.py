@@ -2,13 +2,13 @@
 
 import os
 import signal
-import ssl
 import subprocess
 import unittest
 
 from case import NodeCase
 from node import Node
 from nodes import until
+from support.acme_server import shown
 from support.clock_offset import Later
 
 
@@ -25,16 +25,12 @@ class Certificates(NodeCase):
         self.node.process.send_signal(signal.SIGHUP)
         until(f"the log has {wanted}", lambda: wanted in self.node.log()[at:])
 
-    def shown(self):
-        """Returns the certificate that clients get."""
-        return ssl.get_server_certificate(("127.0.0.1", self.node.port["imaps"]))
-
     def test_a_pair_that_does_not_belong_together_is_refused_and_the_old_one_stays(self):
         folder, text = self.node.folder, self.node.conf.read_text()
         self.addCleanup(self.node.conf.write_text, text)
         new_pair(folder, "ec", "ec", "-pkeyopt", "ec_paramgen_curve:P-256")
         new_pair(folder, "rsa", "rsa:2048")
-        shown = self.shown()
+        first = shown(self.node)
         for certificate, key in (("ec", "rsa"), ("rsa", "ec"), ("rsa", "rsa")):
             with self.subTest(certificate=certificate, key=key):
                 self.node.conf.write_text(f"{text}tls {{ certificate = {certificate}.pem  key = {key}.key }}\n")
@@ -44,9 +40,9 @@ class Certificates(NodeCase):
                 self.reload("reloaded" if fits else "reload-refused")
                 if not fits:
                     self.assertIn(f"{key}.key", done.stderr)
-                    self.assertEqual(self.shown(), shown)
+                    self.assertEqual(shown(self.node), first)
                 else:
-                    self.assertEqual(self.shown(), (folder / "rsa.pem").read_text())
+                    self.assertEqual(shown(self.node), (folder / "rsa.pem").read_text())
 
     def test_one_that_is_not_renewed_in_time_is_a_trouble(self):
         later = self.enterContext(Later())

@@ -6,14 +6,13 @@ import os
 import pathlib
 import signal
 import socket
-import ssl
 import subprocess
-import tempfile
 import unittest
 
 from case import ADA, PASSWORDS, message
 from node import Node
 from nodes import Cluster, until
+from support.acme_server import new_folder, shown
 from support.backups import Place
 from support.ca import Authority
 from support.git_server import branches, make_repository
@@ -33,12 +32,6 @@ int main(int argc, char **argv)
 	return argc < 2 || seccomp_load(c) || execv(argv[1], argv + 1);
 }
 """
-
-
-def public_folder(test):
-    folder = pathlib.Path(test.enterContext(tempfile.TemporaryDirectory(prefix="posthorn-confine.")))
-    folder.chmod(0o755)
-    return folder
 
 
 def confinement(node):
@@ -70,9 +63,6 @@ class Confined(unittest.TestCase):
         self.node.process.send_signal(signal.SIGHUP)
         until(lambda: f"it reloads: {self.node.last_lines()}", lambda: self.node.log().count(" reloaded ") > done)
 
-    def served_certificate(self):
-        return ssl.get_server_certificate(("127.0.0.1", self.node.port["imaps"]))
-
     def test_status_says_so_and_every_thread_is_filtered(self):
         self.assertEqual(confinement(self.node), {"enabled": True, "landlock": True, "seccomp": True})
         self.assertIn("confinement: files by Landlock, system calls by seccomp\n", self.node.cli("status").stdout)
@@ -84,7 +74,7 @@ class Confined(unittest.TestCase):
         self.assertLessEqual({"log\n", "worker\n"}, {name for name, _ in threads})
 
     def test_a_reload_follows_new_paths_and_the_links_of_certbot(self):
-        archive, live = public_folder(self), public_folder(self)
+        archive, live = new_folder(self), new_folder(self)
         authority = Authority(archive)
         self.addCleanup(self.reload, "")
         for name in ("one.example.org", "two.example.org"):
@@ -94,7 +84,7 @@ class Confined(unittest.TestCase):
                 link.unlink(missing_ok=True)
                 link.symlink_to(file)
             self.reload(f'tls {{\ncertificate = "{live}/fullchain.pem"\nkey = "{live}/privkey.pem"\n}}\n')
-            self.assertEqual(self.served_certificate(), files[0].read_text())
+            self.assertEqual(shown(self.node), files[0].read_text())
 
     def test_a_link_in_the_data_directory_leads_nowhere(self):
         outside = Place(self)
@@ -120,7 +110,7 @@ class Confined(unittest.TestCase):
         self.assertEqual(outside.read_text(), "kept")
 
     def test_a_local_git_repository_can_be_chosen_at_run_time(self):
-        repository = public_folder(self) / "mail.git"
+        repository = new_folder(self) / "mail.git"
         make_repository(repository)
         subprocess.run(["chown", "-R", str(self.node.data.stat().st_uid), repository], check=True)
         key = self.node.cli("backup", "init", str(repository)).stdout
@@ -133,7 +123,7 @@ class Confined(unittest.TestCase):
 
 class OtherNodes(unittest.TestCase):
     def test_without_the_kernels_help_it_runs_and_says_so(self):
-        old_kernel = public_folder(self) / "old-kernel"
+        old_kernel = new_folder(self) / "old-kernel"
         subprocess.run(["cc", "-x", "c", "-", "-o", old_kernel, "-lseccomp"], input=OLD_KERNEL, text=True, check=True)
         with Node(users={ADA: PASSWORDS[ADA]}, serve_by=(old_kernel,)) as node:
             self.assertEqual(confinement(node), {"enabled": True, "landlock": False, "seccomp": False})

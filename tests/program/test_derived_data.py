@@ -4,8 +4,8 @@ import json
 import unittest
 
 from case import ADA, BOB, message
-from node import program
 from nodes import Cluster, Member, until
+from support.old_mail import upgrade
 from support.old_releases import FORMAT_3, older_program
 
 # Without repetitions, so that they stay legible in compressed summaries.
@@ -76,10 +76,7 @@ class DerivedData(unittest.TestCase):
     def test_the_caches_of_an_older_release_are_replaced(self):
         self.start(lambda name: Member(name, posthorn=older_program(FORMAT_3)))
         envelopes = self.node.do("FETCH", "1:*", "(ENVELOPE BODYSTRUCTURE)")
-        self.node.stop()
-        self.node.posthorn = program()
-        self.node.write_conf()
-        self.node.start()
+        upgrade(self.node)
         self.wait_for_index(3)
         segments = (self.node.data / "search").glob("*/*-*")
         self.assertEqual([path.read_bytes()[:8] for path in segments], [b"PHSEARC4"] * 2)

@@ -12,6 +12,7 @@ import unittest
 from case import ADA, NodeCase
 from node import Node
 from nodes import Cluster, Member
+from support.ca import openssl
 from support.dns_server import HEAD, DnsServer
 
 EX_USAGE = 64
@@ -121,10 +122,6 @@ class Dns(NodeCase):
         self.assertEqual({entry["state"] for entry in json.loads(done.stdout)}, {"unknown"})
         self.assertIn("DNS lookups failed", done.stderr)
         self.assertLess(time.monotonic() - start, 60)
-
-
-def openssl(*words, given=None):
-    return subprocess.run(["openssl", *words], input=given, capture_output=True, check=True).stdout
 
 
 class Certificate(unittest.TestCase):

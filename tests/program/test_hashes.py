@@ -5,8 +5,8 @@ import imaplib
 import unittest
 
 from case import ADA, NodeCase
-from node import program
 from nodes import Member
+from support.old_mail import upgrade
 from support.old_releases import FORMAT_3, older_program
 
 # "battery staple", by `openssl passwd -6` and in a salted SHA-256
@@ -45,10 +45,7 @@ class Hashes(NodeCase):
     def test_a_costly_hash_that_an_older_version_has_stored_is_a_health_finding(self):
         node = self.enterContext(Member("old", posthorn=older_program(FORMAT_3)))
         node.cli("passwd", ADA, "--hash-stdin", given=CRYPT.replace("$6$", "$6$rounds=1000001$") + "\n")
-        node.stop()
-        node.posthorn = program()
-        node.write_conf()
-        node.start()
+        upgrade(node)
         self.assertEqual(node.health()["password-hash-refused"]["subject"], ADA)
         node.cli("passwd", ADA, "--password-stdin", given="a new one\n")
         self.assertNotIn("password-hash-refused", node.health())

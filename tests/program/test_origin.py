@@ -2,20 +2,15 @@
 
 import base64
 import smtplib
-import subprocess
 import sys
 
 from case import ADA, BOB, NodeCase
+from support.ca import openssl
 from support.dns_server import DnsServer
 from support.relay import Relay
 
 sys.path.append("/usr/lib/python3/dist-packages")  # Debian's modules, whichever python3 runs this
 import dkim  # noqa: E402
-
-
-def openssl(*words, given=None):
-    return subprocess.run(["openssl", *words], input=given, capture_output=True, check=True).stdout
-
 
 PRIVATE = openssl("genrsa", "-traditional", "2048")
 PUBLIC = base64.b64encode(openssl("rsa", "-pubout", "-outform", "DER", given=PRIVATE)).decode()

@@ -9,6 +9,7 @@ import tempfile
 import unittest
 
 from node import program
+from support.ca import openssl
 
 sys.path.append("/usr/lib/python3/dist-packages")  # Debian's modules, whichever python3 runs this
 import dkim  # noqa: E402
@@ -20,10 +21,6 @@ HEADERS = (b"From: ada@example.com\r\nSubject:  odd   blanks \r\n\tand folds \r\
            b"From:ada@example.com\r\nSubject:\r\nTo: bob@example.org\r\nTo: carl@example.org\r\nReceived: by x\r\n",
            b"Received: by x\r\nfrom: ada@example.com\r\nSUBJECT: =?utf-8?q?x?=\r\nX-Odd:::\r\n")
 LINES = (b"\r\n", b"word\r\n", b"two  words\t\r\n", b" \r\n", b"\r\n", b"Gr\xc3\xbc\xc3\x9fe\r\n", b"x" * 990 + b"\r\n")
-
-
-def openssl(*words, given=None):
-    return subprocess.run(["openssl", *words], input=given, capture_output=True, check=True).stdout
 
 
 def make_keys():

@@ -18,7 +18,7 @@ from support.backups import Place, begin_from
 from support.clock_offset import Later
 from support.jmap_client import Client
 from support.old_releases import FORMAT_3, older_program, stay_in_format_3
-from support.waiting_case import POOL_THREADS, Client
+from support.waiting_case import POOL_THREADS
 
 PACK_SIZE = 256 << 10
 JOURNAL_SIZE = 1 << 20

@@ -132,10 +132,7 @@ class AcmeServer:
 class Gate:
     """A reverse proxy in front of an AcmeServer, for behaviour of real CAs that pebble lacks.  `intercept(path, payload)` may
     return (status, header fields, JSON) to answer instead of pebble.  `fields` adds header fields to successful responses, by
-    path prefix.  `requests` has (time, path) of each request.
-
-    `intercept(path, payload)` may return (status, header fields, JSON) to answer in pebble's place.  `fields` adds header
-    fields to successful responses, by the beginning of the path.  `requests` has (time, path) of each request."""
+    path prefix.  `requests` has (time, path) of each request."""
 
     def __init__(self, acme):
         self.acme = acme

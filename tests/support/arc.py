@@ -3,8 +3,9 @@
 import base64
 import functools
 import json
-import subprocess
 import sys
+
+from support.ca import openssl
 
 sys.path.append("/usr/lib/python3/dist-packages")  # Debian's modules, whichever python3 runs this
 import dkim  # noqa: E402
@@ -13,9 +14,9 @@ import dkim  # noqa: E402
 @functools.cache
 def key_pair():
     """Returns the private key and the DNS record of all other forwarders.  It is short, because dkimpy signs slowly."""
-    private = subprocess.run(["openssl", "genrsa", "-traditional", "1024"], capture_output=True, check=True).stdout
-    public = subprocess.run(["openssl", "rsa", "-pubout", "-outform", "DER"], input=private, capture_output=True, check=True)
-    return private, f"v=DKIM1; p={base64.b64encode(public.stdout).decode()}"
+    private = openssl("genrsa", "-traditional", "1024")
+    public = openssl("rsa", "-pubout", "-outform", "DER", given=private)
+    return private, f"v=DKIM1; p={base64.b64encode(public).decode()}"
 
 
 def sealer_zone():

@@ -5,8 +5,9 @@ import hashlib
 import json
 import os
 import struct
-import subprocess
 import tempfile
+
+from support.ca import openssl
 
 PRESENT, VERIFIED, BACKUP_ELIGIBLE, BACKED_UP, HAS_CREDENTIAL = 0x01, 0x04, 0x08, 0x10, 0x40
 KEYS = {"ES256": ("EC", "-pkeyopt", "group:P-256"), "EdDSA": ("ED25519",), "RS256": ("RSA",),
@@ -15,10 +16,6 @@ KEYS = {"ES256": ("EC", "-pkeyopt", "group:P-256"), "EdDSA": ("ED25519",), "RS25
 
 def encode(data):
     return base64.urlsafe_b64encode(data).decode().rstrip("=")
-
-
-def openssl(*words, given=b""):
-    return subprocess.run(["openssl", *words], input=given, capture_output=True, check=True).stdout
 
 
 class Passkey:

@@ -6,8 +6,8 @@ import subprocess
 KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "90")
 
 
-def openssl(*words):
-    subprocess.run(["openssl", *words], check=True, capture_output=True)
+def openssl(*words, given=b""):
+    return subprocess.run(["openssl", *words], input=given, capture_output=True, check=True).stdout
 
 
 class Authority:

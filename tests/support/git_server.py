@@ -4,7 +4,6 @@ import base64
 import http.server
 import os
 import pathlib
-import ssl
 import subprocess
 import tempfile
 import threading
@@ -77,9 +76,7 @@ class GitServer:
 
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         self.server.daemon_threads = True
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(*authority.certify("localhost"))
-        self.server.socket = context.wrap_socket(self.server.socket, server_side=True)
+        self.server.socket = authority.tls("localhost").wrap_socket(self.server.socket, server_side=True)
         self.url = f"https://localhost:{self.server.server_port}/mail.git"
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
         return self

@@ -3,7 +3,7 @@
 import unittest
 
 from case import ADA, message
-from node import NO_DNS, program
+from node import NO_DNS
 from nodes import Cluster, Member
 from support.old_releases import FORMAT_3, older_program
 
@@ -24,8 +24,3 @@ class LaptopCase(unittest.TestCase):
     def deliver(self, *subjects):
         self.north.deliver(*map(message, subjects))
         self.cluster.settle(messages=len(subjects))
-
-    def upgrade(self, node):
-        node.stop()
-        node.posthorn = program()
-        node.start()

@@ -15,6 +15,7 @@ def upgrade(*nodes):
     for node in nodes:
         node.stop()
         node.posthorn = program()
+        node.write_conf()
         node.start()
 
 

@@ -3,9 +3,9 @@
 import base64
 import collections
 import json
-import subprocess
 
 from case import ADA
+from support.corruption import git
 
 Slot = collections.namedtuple("Slot", "kind credential keep_until recipient key_ids file")
 
@@ -23,7 +23,6 @@ def seal_status(node, user=ADA):
 def slots(node, user=ADA):
     """Returns the user's key slots, as git reads them."""
     node.cli("checkpoint")
-    record = subprocess.run(["git", "-c", "safe.directory=*", "-C", node.data, "show",
-                             f"refs/mail/{user}:.seal/slots"], capture_output=True, text=True, check=True).stdout
+    record = git(node, "show", f"refs/mail/{user}:.seal/slots")
     lines = [line.split()[1:7] for line in record.splitlines() if line.startswith("each-slot ")]
     return [Slot(*fields[:4], fields[4].split(","), base64.b64decode(fields[5])) for fields in lines]

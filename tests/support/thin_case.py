@@ -6,9 +6,9 @@ import random
 import unittest
 
 from case import ADA
-from node import program
 from nodes import Cluster, Member, until
 from support.clock_offset import Later
+from support.old_mail import upgrade
 from support.old_releases import FORMAT_3, older_program
 
 DAY_S = 86400
@@ -40,6 +40,10 @@ def bodies(node, mailbox):
     return [part[1] for part in parts if isinstance(part, tuple)] if kind == "OK" else []
 
 
+def hold_status(node):
+    return json.loads(node.cli("hold", "status", "--json").stdout)
+
+
 def deleted(node):
     return node.cli("deleted", ADA).stdout
 
@@ -54,10 +58,7 @@ class ThinCase(unittest.TestCase):
         self.cluster = self.enterContext(Cluster("north", make=lambda _: self.north))
         if old_mail:
             append(self.north, old_mail)
-            self.north.stop()
-            self.north.posthorn = program()
-            self.north.write_conf()
-            self.north.start()
+            upgrade(self.north)
         self.laptop = Member("laptop", settings=NO_BODIES + thin_settings, serve_env=self.later.env)
         self.cluster.members.append(self.laptop)
         self.cluster.join(self.laptop, self.north, grants=grants)
