@@ -7,12 +7,22 @@
 """
 
 import contextlib
+import functools
 import pathlib
 import struct
 import subprocess
 import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
+
+
+@functools.cache
+def library():
+    with tempfile.TemporaryDirectory(prefix="posthorn-later.") as folder:
+        path = pathlib.Path(folder, "later.so")
+        subprocess.run(["cc", "-Wall", "-Wextra", "-Werror", "-D_GNU_SOURCE", "-O1", "-shared", "-fPIC", "-o", path,
+                        HERE / "clock_offset.c"], check=True)
+        return path.read_bytes()
 
 
 class Later:
@@ -24,8 +34,7 @@ class Later:
         with contextlib.ExitStack() as stack:
             folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="posthorn-later.")))
             folder.chmod(0o755)  # the node runs as another user
-            subprocess.run(["cc", "-Wall", "-Wextra", "-Werror", "-D_GNU_SOURCE", "-O1", "-shared", "-fPIC", "-o",
-                            folder / "later.so", HERE / "clock_offset.c"], check=True)
+            (folder / "later.so").write_bytes(library())
             self.file = stack.enter_context(open(folder / "ahead", "w+b", buffering=0))
             self.ahead_s = self.wrong_s = 0
             self.go_on(0)
