@@ -45,7 +45,7 @@ def allocated_mb(path: pathlib.Path) -> float:
 
 def upload(server: servers.Posthorn | servers.Dovecot, messages: list[bytes]) -> None:
     """Appends the messages, then lists them as a new mail client does, which fills the server's caches."""
-    with imaplib.IMAP4("127.0.0.1", int(server.where["imap"].rpartition(":")[2])) as client:
+    with imaplib.IMAP4("127.0.0.1", servers.port(server, "imap")) as client:
         client.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)  # imaplib sends the end of a literal separately
         client.login(f"{USER}@{servers.DOMAIN}", servers.PASSWORD)
         for number, message in enumerate(messages, 1):

@@ -154,14 +154,10 @@ def senders() -> Senders:
     return Senders()
 
 
-def port(server: servers.Posthorn | PostfixStack, protocol: str) -> int:
-    return int(server.where[protocol].rpartition(":")[2])
-
-
 def check_forgery_is_rejected(server: servers.Posthorn | PostfixStack) -> None:
     """Sends a message with an altered body and an unaligned envelope sender, which DMARC must reject."""
     _, message = senders().mails[0]
-    with smtplib.SMTP("127.0.0.1", port(server, "smtp"), CLIENT_NAME, source_address=(CLIENT, 0)) as client:
+    with smtplib.SMTP("127.0.0.1", servers.port(server, "smtp"), CLIENT_NAME, source_address=(CLIENT, 0)) as client:
         try:
             client.sendmail(f"forger@{CLIENT_NAME}", f"{USERS[0]}@{servers.DOMAIN}", message + b"altered\r\n")
         except smtplib.SMTPDataError as error:
@@ -174,7 +170,7 @@ def check_forgery_is_rejected(server: servers.Posthorn | PostfixStack) -> None:
 def check_all_passed(server: servers.Posthorn | PostfixStack, sent: int) -> None:
     headers = []
     for user in USERS:
-        with imaplib.IMAP4("127.0.0.1", port(server, "imap")) as client:
+        with imaplib.IMAP4("127.0.0.1", servers.port(server, "imap")) as client:
             client.login(f"{user}@{servers.DOMAIN}", servers.PASSWORD)
             if client.select(readonly=True)[1] != [b"0"]:
                 parts = client.fetch("1:*", "(BODY.PEEK[HEADER.FIELDS (Authentication-Results Received-SPF)])")[1]

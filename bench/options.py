@@ -9,6 +9,8 @@ import sys
 from build import prepare
 from results import Results
 
+FOREVER_S = 86_400  # for waits that --timeout ends
+
 
 def positive(text: str) -> int:
     """An argparse type that also accepts separators, as in 50,000."""

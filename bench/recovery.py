@@ -6,11 +6,11 @@ from collections.abc import Callable
 
 import generator
 from nodes import Cluster, Member, until
+from options import FOREVER_S
 
 USERS = {f"u{n}@example.org": "secret" for n in range(1, 9)}
 FIRST_USER = "u1@example.org"
 PARTITION_S = 10
-FOREVER_S = 86_400  # the row's own time limit ends a wait
 
 
 def pair() -> Cluster:

@@ -187,6 +187,10 @@ def pss_kb(pids):
     return total
 
 
+def port(server, protocol):
+    return int(server.where[protocol].rpartition(":")[2])
+
+
 @contextlib.contextmanager
 def running(server):
     try:
