@@ -1,5 +1,6 @@
 #include "admin/seal_locked.h"
 
+#include "mailbox/delete_empty.h"
 #include "mailbox/seal.h"
 #include "mailbox/table.h"
 
@@ -13,9 +14,9 @@ static enum fail set_locked(struct seal_account *a, const char *edit, struct fai
 	return seal_account_change(a, op_create_record(SEAL_TABLE, SEAL_STATE, view_str(edit)), why);
 }
 
-static enum fail change_mailbox(struct seal_account *a, enum op_kind kind, struct view name, struct failure *why)
+static enum fail create_mailbox(struct seal_account *a, struct view name, struct failure *why)
 {
-	struct op *op = op_create(kind);
+	struct op *op = op_create(OP_CREATE);
 
 	op->name = arena_copy(&op->arena, name);
 	return seal_account_change(a, op, why);
@@ -29,7 +30,7 @@ static enum fail move_messages(struct seal_account *a, const struct mailbox_info
 
 	if (from->messages == 0)
 		return FAIL_NONE;
-	f = change_mailbox(a, OP_CREATE, to, why);
+	f = create_mailbox(a, to, why);
 	if (f != FAIL_NONE && f != FAIL_EXISTS)
 		return f;
 	op = op_create(OP_MOVE);
@@ -63,7 +64,7 @@ static enum fail move_back(struct seal_account *a, const struct mailbox_info *in
 		f = move_messages(a, info, view_from(info->name, strlen(LOCKED_PREFIX)), why);
 	else if (!view_equal(info->name, VIEW(LOCKED)) || info->messages > 0)
 		return FAIL_NONE;
-	return f == FAIL_NONE ? change_mailbox(a, OP_DELETE, info->name, why) : f;
+	return f == FAIL_NONE ? seal_account_change(a, op_create_delete_empty(info->name), why) : f;
 }
 
 /* Children come before their parents. */

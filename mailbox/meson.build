@@ -1,6 +1,6 @@
 uses = ['lib/base', 'lib/age', 'objstore']
 public = ['account_ref.h', 'acl.h', 'acl_op.h', 'address.h', 'app_passwords.h', 'delegates.h', 'deleted.h', 'devices.h', 'directory.h',
-  'directory_batch.h', 'ldap_link.h',
+  'delete_empty.h', 'directory_batch.h', 'ldap_link.h',
   'directory_index.h', 'directory_state.h', 'escape.h', 'every_message.h', 'expiry.h', 'fanout.h', 'forms.h',
   'history.h', 'imports.h', 'lanes.h', 'mailbox.h', 'message.h', 'nodes.h', 'op.h', 'orphans.h', 'parts.h', 'passkeys.h',
   'local_senders.h', 'url_keys.h',

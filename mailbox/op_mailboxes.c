@@ -2,6 +2,7 @@
 #include <assert.h>
 
 #include "mailbox/acl.h"
+#include "mailbox/delete_empty.h"
 #include "mailbox/draft.h"
 #include "mailbox/nodes.h"
 #include "mailbox/seal.h"
@@ -156,6 +157,15 @@ enum fail run_create(struct draft *d, struct failure *why)
 	return FAIL_NONE;
 }
 
+struct op *op_create_delete_empty(struct view name)
+{
+	struct op *op = op_create(OP_DELETE);
+
+	op->name = arena_copy(&op->arena, name);
+	op->if_unchanged = true;
+	return op;
+}
+
 enum fail run_delete(struct draft *d, struct failure *why)
 {
 	struct mailbox *m;
@@ -166,6 +176,9 @@ enum fail run_delete(struct draft *d, struct failure *why)
 	f = draft_named(d, d->op->name, &m, why);
 	if (f != FAIL_NONE)
 		return f;
+	if (d->op->if_unchanged && (m->info.messages > 0 || mailbox_has_pending(m)))
+		return fail_with(why, FAIL_EXISTS, "mailbox \"%.*s\" has new mail; try again",
+				 VIEW_FMT(view_head(m->info.name, 100)));
 	f = draft_bury_mailbox(d, m, why);
 	if (f != FAIL_NONE)
 		return f;

@@ -13,6 +13,7 @@
 #include "admin/import/origin.h"
 #include "admin/quota_check.h"
 #include "lib/base/limits.h"
+#include "mailbox/delete_empty.h"
 #include "mailbox/imports.h"
 #include "mailbox/mime/pieces.h"
 #include "mailbox/mime/text.h"
@@ -564,7 +565,9 @@ static enum fail take_role(struct import *i, struct failure *why)
 			continue;
 		if (view_equal(mailbox_info(m)->name, i->here) || !never_had_mail(m))
 			return FAIL_NONE;
-		f = import_change(i, import_mailbox_op(OP_DELETE, mailbox_info(m)->name), why);
+		f = import_change(i, op_create_delete_empty(mailbox_info(m)->name), why);
+		if (f == FAIL_EXISTS)
+			return FAIL_NONE;
 		if (f == FAIL_NONE)
 			f = import_change(i, import_mailbox_op(OP_SUBSCRIBE, mailbox_info(m)->name), why);
 	}

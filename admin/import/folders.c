@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "admin/import/origin.h"
+#include "mailbox/delete_empty.h"
 #include "mailbox/imports.h"
 #include "mailbox/table.h"
 
@@ -320,7 +321,9 @@ static enum fail delete_empty(struct import *i, struct mailbox *m, struct failur
 	if (mailbox_info(m)->messages || mailbox_has_pending(m) || mailbox_info(m)->special_use ||
 	    home_has_children(i->home, i->here))
 		return FAIL_NONE;
-	f = import_change(i, import_mailbox_op(OP_DELETE, i->here), why);
+	f = import_change(i, op_create_delete_empty(i->here), why);
+	if (f == FAIL_EXISTS)
+		return FAIL_NONE;
 	return f == FAIL_NONE ? subscribe(i, i->here, false, why) : f;
 }
 

@@ -1,6 +1,7 @@
 /* Mailboxes: what home_apply makes of ops, what walking and comparing two states tell, what is read back from the store. */
 #include "box_help.h"
 
+#include "mailbox/delete_empty.h"
 #include "mailbox/nodes.h"
 
 #include "lib/base/banned.h"
@@ -188,6 +189,19 @@ static void renaming_inbox_moves_its_messages_and_leaves_it(void **state)
 	assert_int_equal(mailbox_info(box(t, VIEW("INBOX")))->uidvalidity, validity);
 	assert_int_not_equal(mailbox_info(box(t, VIEW("Old/mail")))->uidvalidity, validity);
 	assert_int_equal(named(t, OP_DELETE, VIEW("INBOX"), VIEW_NONE), FAIL_REFUSED);
+}
+
+static void a_mailbox_that_got_mail_is_not_deleted_as_empty(void **state)
+{
+	struct box_test *t = *state;
+
+	named(t, OP_CREATE, VIEW("empty"), VIEW_NONE);
+	named(t, OP_CREATE, VIEW("x"), VIEW_NONE);
+	append(t, VIEW("x"), 0, NULL, "late");
+	assert_int_equal(apply(t, op_create_delete_empty(VIEW("x"))), FAIL_EXISTS);
+	assert_messages(t, VIEW("x"), "1:");
+	assert_int_equal(apply(t, op_create_delete_empty(VIEW("empty"))), FAIL_NONE);
+	assert_int_equal(named(t, OP_DELETE, VIEW("empty"), VIEW_NONE), FAIL_NOTFOUND);
 }
 
 static void a_mailbox_made_again_has_a_new_uidvalidity(void **state)
@@ -461,6 +475,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_message_knows_when_it_came_into_its_mailbox, setup, teardown),
 		cmocka_unit_test_setup_teardown(rename_takes_children_along_and_makes_parents, setup, teardown),
 		cmocka_unit_test_setup_teardown(renaming_inbox_moves_its_messages_and_leaves_it, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_mailbox_that_got_mail_is_not_deleted_as_empty, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_mailbox_made_again_has_a_new_uidvalidity, setup, teardown),
 		cmocka_unit_test_setup_teardown(subscriptions_and_settings_are_kept, setup, teardown),
 		cmocka_unit_test_setup_teardown(the_tree_is_in_order_whatever_the_mailboxes_are_called, setup, teardown),
