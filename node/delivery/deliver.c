@@ -48,6 +48,7 @@ struct delivering {
 	size_t cut_len;          /* bytes counted for `parts`, which are no larger than their message */
 	struct parts *parts;     /* the stored form of a large message, shared by all ops; NULL: whole */
 	struct view note;
+	bool may_refuse;         /* a Sieve reject can go into the reply, and then needs no bounce */
 	bool reaches_postmaster; /* by an alias that leads outside, too */
 	int64_t date;            /* seconds since 1970 */
 	struct arena arena;
@@ -235,7 +236,7 @@ static size_t count_remote(const struct delivering *d)
 
 static void deliver_remotely(struct delivering *d, size_t n)
 {
-	const struct delivery_envelope whole = { .delivery = *d->delivery, .date = d->date, .may_refuse = true };
+	const struct delivery_envelope whole = { .delivery = *d->delivery, .date = d->date, .may_refuse = d->may_refuse };
 
 	d->remote = arena_alloc(&d->arena, sizeof(*d->remote));
 	envelope_init_empty(d->remote, &whole, n, &d->arena);
@@ -544,7 +545,7 @@ static bool is_refused(const struct errand *p)
 /* Only if nobody wants it, and the other side is a server that can tell its sender. */
 static bool all_refuse(const struct delivering *d)
 {
-	if (d->delivery->user.len > 0 || (d->given && !d->given->may_refuse))
+	if (d->delivery->user.len > 0 || !d->may_refuse)
 		return false;
 	for (size_t i = 0; i < d->delivery->n; i++) {
 		if (d->led_to[i].n == 0)
@@ -727,7 +728,7 @@ static void take_given(struct delivering *d, struct directory *dir, size_t i)
 }
 
 static void begin_delivery(struct worker *w, struct smtp_delivery *delivery, const struct delivery_envelope *given,
-			   void (*done)(void *ctx), void *ctx)
+			   bool may_refuse, void (*done)(void *ctx), void *ctx)
 {
 	struct delivering *d = mem_zalloc(sizeof(*d));
 	struct directory *dir = node_directory(w->node);
@@ -740,6 +741,7 @@ static void begin_delivery(struct worker *w, struct smtp_delivery *delivery, con
 	arena_init(&d->arena);
 	d->note = note_of(d);
 	d->given = given;
+	d->may_refuse = may_refuse;
 	d->date = given ? given->date : clock_unix_s(w->node->clock);
 	atomic_fetch_add(&w->node->queue, 1);
 	d->led_to = arena_alloc(&d->arena, delivery->n * sizeof(struct led_to));
@@ -761,7 +763,12 @@ static void begin_delivery(struct worker *w, struct smtp_delivery *delivery, con
 
 void deliver(struct worker *w, struct smtp_delivery *delivery, void (*done)(void *ctx), void *ctx)
 {
-	begin_delivery(w, delivery, NULL, done, ctx);
+	begin_delivery(w, delivery, NULL, true, done, ctx);
+}
+
+void deliver_to_rest(struct worker *w, struct smtp_delivery *delivery, void (*done)(void *ctx), void *ctx)
+{
+	begin_delivery(w, delivery, NULL, false, done, ctx);
 }
 
 /* From another thread. ------------------------------------------------------------------------------------------------ */
@@ -780,7 +787,7 @@ static void start_envelope(struct worker *w, void *envelope, struct worker_call 
 {
 	struct delivery_envelope *e = envelope;
 
-	begin_delivery(w, &e->delivery, e, worker_call_done, call);
+	begin_delivery(w, &e->delivery, e, e->may_refuse, worker_call_done, call);
 }
 
 void deliver_envelope(struct node *n, struct delivery_envelope *e)

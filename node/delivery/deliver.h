@@ -24,7 +24,10 @@ bool deliver_is_for_others(struct node *n, struct view address);
  * final.  `d` must stay until then. */
 void deliver(struct worker *w, struct smtp_delivery *d, void (*done)(void *ctx), void *ctx);
 
-/* The same on a thread that is no worker's.  Blocks. */
+/* As deliver, for a message that was already accepted for other recipients: a Sieve reject becomes a bounce. */
+void deliver_to_rest(struct worker *w, struct smtp_delivery *d, void (*done)(void *ctx), void *ctx);
+
+/* As deliver, on a thread that is no worker's.  Blocks. */
 void deliver_and_wait(struct node *n, struct smtp_delivery *d);
 
 struct delivery_envelope;

@@ -67,7 +67,7 @@ static void consume(struct report_intake *in)
 				  in->outcome.text);
 	mem_free(is_consumed);
 	if (in->others.n > 0)
-		deliver(in->worker, &in->others, others_delivered, in);
+		deliver_to_rest(in->worker, &in->others, others_delivered, in);
 	else
 		others_delivered(in);
 }

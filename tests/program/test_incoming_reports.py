@@ -82,6 +82,14 @@ class OneNode(Case):
         self.consumed(report_mail(dmarc_xml(record("203.0.113.3", 1))), to=[BOB, POSTMASTER])
         self.assertEqual((self.delivered(BOB), len(self.rows("203.0.113.3"))), (1, 1))
 
+    def test_a_reject_by_another_recipient_does_not_defer_the_report(self):
+        self.node.cli("sieve", "put", BOB, "main", given='require "reject";\nreject "No reports.";\n')
+        self.node.cli("sieve", "activate", BOB, "main")
+        self.addCleanup(self.node.cli, "sieve", "remove", BOB, "main")
+        self.consumed(report_mail(dmarc_xml(record("203.0.113.33", 1))), to=[BOB, POSTMASTER], sender="")
+        self.assertEqual(len(self.rows("203.0.113.33")), 1)
+        self.assertIn("rejected by the Sieve script: No reports.", self.node.cli("trace", "--to", BOB).stdout)
+
     def test_spf_is_enough_for_dmarc_and_a_tls_key_for_tls(self):
         self.consumed(report_mail(dmarc_xml(), reporter="spf.example"), signer=None, sender="a@spf.example")
         self.consumed(self.key.sign(report_mail(tls_json(1), headers=TLS_HEADER), "big.example", "tls"), signer=None)
