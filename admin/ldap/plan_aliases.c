@@ -59,6 +59,21 @@ static void visit(struct alias_planner *a, struct planner_item *alias, const str
 		add_target(a->p, alias, outcome->address);
 }
 
+/* A run of spaces compares equal to one space (RFC 4518 2.6.1). */
+static struct view collapse_spaces(struct planner *p, struct view text)
+{
+	uint8_t *copy;
+	size_t len = 0;
+
+	if (view_search(text, 0, VIEW("  ")) == SIZE_MAX)
+		return text;
+	copy = arena_alloc(&p->plan->arena, text.len);
+	for (size_t i = 0; i < text.len; i++)
+		if (i == 0 || text.at[i] != ' ' || text.at[i - 1] != ' ')
+			copy[len++] = text.at[i];
+	return view_of(copy, len);
+}
+
 /* A member that the filters do not select has no mail here. */
 static void visit_members(struct alias_planner *a, struct planner_item *alias, struct planner_item *table,
 			  const struct ldap_text *member)
@@ -66,6 +81,8 @@ static void visit_members(struct alias_planner *a, struct planner_item *alias, s
 	for (; member; member = member->next) {
 		const struct planner_item *found = planner_find(table, member->text);
 
+		if (!found)
+			found = planner_find(table, collapse_spaces(a->p, member->text));
 		if (found)
 			visit(a, alias, found->value);
 	}
@@ -268,6 +285,8 @@ void planner_plan_aliases(struct planner *p)
 		for (const struct ldap_text *uid = s->at[i].uids; uid; uid = uid->next)
 			(void)planner_put(p, &a.by_uid, uid->text, &s->at[i]);
 	}
+	for (size_t i = 0; i < s->n; i++) /* second, so that an exact match wins */
+		(void)planner_put(p, &a.by_key, collapse_spaces(p, s->at[i].key), &s->at[i]);
 	for (size_t i = 0; i < s->n; i++)
 		if (p->outcomes[i].is_linked || s->at[i].kind == ENTRY_GROUP)
 			want_entry(&a, i);

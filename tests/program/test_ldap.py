@@ -209,6 +209,12 @@ class Synchronization(LdapCase):
         self.deliver(message("to a group"), "unix@example.org")
         self.assertEqual(self.count("ines"), 1)
 
+    def test_doubled_spaces_in_a_member_do_not_count(self):
+        self.sync(entry(f"cn=Kim Lee,{SUFFIX}", "contact", sn="L", mail="kim@partner.example"),
+                  entry(f"cn=Max  Roy,{SUFFIX}", "contact", sn="R", mail="max@partner.example"),
+                  group("spaced", "groupOfNames", member=dns("cn=Kim  Lee", "cn=Max Roy")))
+        self.assertEqual(self.targets("spaced"), ["kim@partner.example", "max@partner.example"])
+
     def test_attributes_of_active_directory(self):
         proxies = ["SMTP:jo@example.org", "smtp:Joanna@example.org", "sip:phone@example.org", "X500:/o=x", "smtp:j@t.example"]
         jo = person("jo", proxyAddresses=proxies, objectGUID=b"\0*)(\\\xff" * 2, userAccountControl="514")
