@@ -116,7 +116,7 @@ static void sample(struct stats_recorder *r)
 	pthread_mutex_unlock(&r->lock);
 }
 
-/* A failure is only logged: a disk that cannot be written has its own health check. */
+/* A failure is logged, and the next call tries again.  A disk that cannot be written has its own health check. */
 static void save_if_changed(struct stats_recorder *r)
 {
 	struct failure why;
@@ -130,8 +130,12 @@ static void save_if_changed(struct stats_recorder *r)
 	if (!rows)
 		return;
 	text = json_dumps(rows, JSON_COMPACT);
-	if (datafile_replace(r->host->data, FILE_NAME, view_str(text), &why) != FAIL_NONE)
+	if (datafile_replace(r->host->data, FILE_NAME, view_str(text), &why) != FAIL_NONE) {
 		log_say(LOG_WARN, "stats-not-saved", "error", why.text, NULL);
+		pthread_mutex_lock(&r->lock);
+		r->is_changed = true;
+		pthread_mutex_unlock(&r->lock);
+	}
 	free(text);
 	json_decref(rows);
 }
