@@ -58,7 +58,8 @@ static enum fail mend_pack(struct objstore *s, struct pack *pack, const struct m
 		log_number(&line, "dropped", m.left);
 		log_number(&line, "lost", m.lost);
 		result = repack_move(&(struct repack){ .store = s, .repairs = true }, pack, m.extents, m.n, why); /* (N1) */
-		log_end(&line);
+		if (result == FAIL_NONE)
+			log_end(&line);
 	}
 	mem_free(m.extents);
 	buf_finish(&m.octets);
