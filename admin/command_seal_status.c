@@ -75,12 +75,44 @@ static enum fail add_plaintext_nodes(const struct seal_account *a, bool has_plai
 	return FAIL_NONE;
 }
 
+struct locked_count {
+	const struct seal_account *account;
+	const struct seal_slot *password; /* NULL: it has no slot */
+	uint64_t n;
+};
+
+static enum fail count_if_locked(void *ctx, const struct guid *mailbox, const struct message *m, struct failure *why)
+{
+	struct locked_count *c = ctx;
+
+	(void)mailbox;
+	(void)why;
+	c->n += message_is_sealed(m) &&
+		!(c->password && seal_slots_have(&c->account->slots, &c->password->login.recipient, &m->key));
+	return FAIL_NONE;
+}
+
+/* Counts the sealed messages whose key the password lacks. */
+static enum fail count_locked(const struct seal_account *a, uint64_t *out, struct failure *why)
+{
+	struct locked_count count = { a, seal_account_password_slot(a), 0 };
+	struct source source;
+	enum fail f;
+
+	source_blocking(&source, a->host->store);
+	f = seal_each_message(a->home, NULL, &source, count_if_locked, &count, why);
+	*out = count.n;
+	return f;
+}
+
 static enum fail describe(const struct seal_account *a, json_t **out, struct failure *why)
 {
-	uint64_t plain, sealed;
+	uint64_t plain, sealed, locked = 0;
 	json_t *nodes = json_array();
 	enum fail f = seal_account_count(a, &plain, &sealed, why);
 
+	if (f == FAIL_NONE && a->has_locked_mail)
+		f = count_locked(a, &locked, why);
 	if (f == FAIL_NONE && a->is_sealed)
 		f = add_plaintext_nodes(a, plain > 0, nodes, why);
 	if (f != FAIL_NONE) {
@@ -93,6 +125,7 @@ static enum fail describe(const struct seal_account *a, json_t **out, struct fai
 		a->is_sealed ? json_key(a) : json_null(), "open", is_open_here(a), "needs_recovery",
 		a->is_sealed && !seal_account_password_works(a), "locked_mail", a->has_locked_mail, "old_app_passwords",
 		json_old_apps(a), "messages", "sealed", (json_int_t)sealed, "plain", (json_int_t)plain);
+	(void)json_object_set_new(*out, "locked_messages", json_integer((json_int_t)locked));
 	(void)json_object_set_new(*out, "plaintext_on", nodes);
 	return FAIL_NONE;
 }
@@ -101,6 +134,7 @@ static void put_text(struct buf *out, const json_t *status)
 {
 	const json_t *messages = json_object_get(status, "messages"), *app, *node;
 	const long long sealed = json_get_number(messages, "sealed"), plain = json_get_number(messages, "plain");
+	const long long locked = json_get_number(status, "locked_messages");
 	const char *user = json_get_string(status, "user");
 	const char *holder = json_string_value(json_object_get(status, "node"));
 	size_t i;
@@ -111,9 +145,9 @@ static void put_text(struct buf *out, const json_t *status)
 			   json_string_value(json_object_get(status, "key")),
 			   json_get_bool(status, "open") ? "open" : "closed", holder ? holder : "this node", sealed,
 			   plain);
-	else if (sealed > 0)
+	else if (sealed > locked)
 		buf_printf(out, "  messages: %lld still to decrypt, which goes on while the user is logged in\n",
-			   sealed);
+			   sealed - locked);
 	json_array_foreach(json_object_get(status, "plaintext_on"), i, node) {
 		buf_puts(out, "  readable copies of old mail are not yet erased on: ");
 		command_put_plain(out, view_str(json_string_value(node)));
@@ -159,7 +193,7 @@ static int add_all(struct command_ctx *ctx, json_t *all)
 
 		if (seal_account_may_exist(ctx->host, user) && remote_is_assigned(ctx, d, user) &&
 		    add_user(ctx, user, true, all, &why) != FAIL_NONE)
-			code = command_error(ctx, "%.*s: %s", VIEW_FMT(user), why.text);
+			code = command_error(ctx, "%.*s: %s", VIEW_FMT(directory_address(d, user)), why.text);
 	}
 	directory_unref(&d);
 	return code;

@@ -8,9 +8,8 @@
 
 #include "lib/base/banned.h"
 
-#define TRIES    5           /* attempts while the owner makes concurrent changes */
-#define LIST_MAX (16u << 20) /* bytes */
-#define RIGHTS   VIEW("lrs") /* the default rights */
+#define TRIES  5           /* attempts while the owner makes concurrent changes */
+#define RIGHTS VIEW("lrs") /* the default rights */
 
 /* A change to a mailbox's ACL. */
 struct sharing {
@@ -50,7 +49,7 @@ static enum fail find_change(const struct sharing *s, const struct home *home, c
 		return FAIL_NONE;
 	if (acl_is_over_limit(home, s->rights))
 		return fail_with(why, FAIL_REFUSED, "%s cannot share more: the limit on ACL entries is reached",
-				 s->owner);
+				 user_word_address(s->ctx, s->owner).s);
 	h->rng->fill(h->rng, &seed, sizeof(seed));
 	*op = s->rights ? acl_op_grant(home, mailbox, &s->person, s->rights, clock_unix_s(h->clock))
 			: acl_op_revoke(mailbox, s->person.name, &seed);
@@ -68,7 +67,7 @@ static enum fail change_once(struct sharing *s, bool *done, struct failure *why)
 
 	if (f == FAIL_NONE &&
 	    (f = command_find_mailbox(home, &source.source, s->mailbox, &mailbox, why)) == FAIL_NOTFOUND)
-		(void)fail_with(why, FAIL_NOTFOUND, "%s has no mailbox %.*s", s->owner,
+		(void)fail_with(why, FAIL_NOTFOUND, "%s has no mailbox %.*s", user_word_address(s->ctx, s->owner).s,
 				VIEW_FMT(view_head(s->mailbox, 200)));
 	if (f == FAIL_NONE)
 		f = find_change(s, home, &mailbox_info(mailbox)->id, &op, why);
@@ -111,9 +110,10 @@ static enum fail change_all(struct sharing *s, struct failure *why)
 
 	for (unsigned i = 0; i < TRIES && !done && f == FAIL_NONE; i++)
 		f = change_once(s, &done, why);
-	return f != FAIL_NONE || done ? f
-				      : fail_with(why, FAIL_LATER,
-						  "the mailboxes of %s are changing concurrently; try again", s->owner);
+	if (f != FAIL_NONE || done)
+		return f;
+	return fail_with(why, FAIL_LATER, "the mailboxes of %s are changing concurrently; try again",
+			 user_word_address(s->ctx, s->owner).s);
 }
 
 static int change(struct command_ctx *ctx, const struct command_args *args, unsigned rights)
@@ -300,7 +300,7 @@ static void print_grants(struct command_ctx *ctx, const json_t *grants)
 	static const char *const columns[] = { "user", "with", "rights", "mailbox", NULL };
 	struct buf text;
 
-	buf_init(&text, LIST_MAX);
+	buf_init(&text, SIZE_MAX);
 	for (size_t i = 0; i < json_array_size(grants); i++) {
 		for (const char *const *column = columns; *column; column++) {
 			command_put_plain(&text, json_get_text(json_array_get(grants, i), *column));

@@ -17,6 +17,7 @@
 #include "objstore/object_set.h"
 #include "objstore/oid_set.h"
 #include "objstore/promise.h"
+#include "replicate/cluster/user_address.h"
 
 #include "lib/base/banned.h"
 
@@ -251,7 +252,7 @@ static enum fail split_account(struct split *s, const char *ref, struct failure 
 	for (bool more = is_included(s); more; more = f == FAIL_NONE && s->round_messages > 0)
 		f = split_round(s, ref, why);
 	if (f != FAIL_NONE)
-		fail_prefix(why, "%.*s", VIEW_FMT(s->user));
+		fail_prefix(why, "%s", user_address(s->ctx->host, s->user).s);
 	buf_finish(&user);
 	return f;
 }

@@ -373,7 +373,8 @@ static enum fail make_room(struct background_imports *b, const char *user, struc
 	struct import_job *j = find_job(b, user);
 
 	if (j && !has_ended(j))
-		return fail_with(why, FAIL_EXISTS, "an import for %s is already in progress", user);
+		return fail_with(why, FAIL_EXISTS, "an import for %s is already in progress",
+				 user_address(b->host, view_str(user)).s);
 	if (!j && b->n_jobs < IMPORTS_LISTED_MAX)
 		return FAIL_NONE;
 	if (!j)
@@ -427,7 +428,10 @@ enum fail background_imports_cancel(struct background_imports *b, const char *us
 	if (is_active)
 		job_cancel(j);
 	pthread_mutex_unlock(&b->lock);
-	return is_active ? FAIL_NONE : fail_with(why, FAIL_NOTFOUND, "no import for %s is in progress", user);
+	if (is_active)
+		return FAIL_NONE;
+	return fail_with(why, FAIL_NOTFOUND, "no import for %s is in progress",
+			 user_address(b->host, view_str(user)).s);
 }
 
 /* Listing. --------------------------------------------------------------------------------------------------------- */

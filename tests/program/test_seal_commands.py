@@ -149,6 +149,8 @@ class Commands(SealCase):
         self.cli("seal", "off", self.user, "--password-stdin", lines=[NEW])
         until("the new mail is decrypted", lambda: self.status()["messages"]["plain"] > 0)
         self.assertEqual(self.status()["messages"]["plain"], 1)
+        self.assertNotIn("still to decrypt", self.cli("seal", "status", self.user).stdout)
+        self.assertEqual(self.status()["locked_messages"], 2)
         self.cli("seal", "off", self.user, "--password-stdin", lines=[first])
         until("all mail is decrypted", lambda: self.status()["messages"]["sealed"] == 0)
 
