@@ -7,8 +7,6 @@
 
 #include "lib/base/banned.h"
 
-#define LIST_MAX (64u << 20) /* bytes of one list */
-
 static const char *const types[] = { "rsa", "ed25519" };
 
 struct keys {
@@ -69,7 +67,7 @@ int command_dkim_rotate(struct command_ctx *ctx, const struct command_args *args
 	(void)cluster_table_await(ctx, DKIM_TABLE); /* else there would soon be two keys */
 	f = cluster_table_read(ctx, DKIM_TABLE, &k.records, &why);
 	arena_init(&k.arena);
-	buf_init(&out, LIST_MAX);
+	buf_init(&out, SIZE_MAX);
 	if (f == FAIL_NONE)
 		f = rotate(&k, args, &out, &why);
 	if (f == FAIL_NONE) {
@@ -137,7 +135,7 @@ int command_dkim_list(struct command_ctx *ctx, const struct command_args *args)
 	cluster_table_await_list(ctx, DKIM_TABLE);
 	f = cluster_table_read(ctx, DKIM_TABLE, &k.records, &why);
 	arena_init(&k.arena);
-	buf_init(&text, LIST_MAX);
+	buf_init(&text, SIZE_MAX);
 	if (f == FAIL_NONE)
 		f = list(&k, array, &text, &why);
 	if (f == FAIL_NONE && args->given[OPTION_JSON]) {

@@ -5,8 +5,6 @@
 
 #include "lib/base/banned.h"
 
-#define LIST_MAX (64u << 20) /* bytes of one list */
-
 /* Returns empty if the user name is a secret: some relays use one token as both user name and password. */
 static struct view shown_user(const struct route *route)
 {
@@ -60,7 +58,7 @@ static void list_text(struct command_ctx *ctx, const struct table_records *route
 	struct route route;
 	struct buf b;
 
-	buf_init(&b, LIST_MAX);
+	buf_init(&b, SIZE_MAX);
 	for (size_t i = 0; i < routes->n; i++)
 		if (route_read(routes->at[i], &route))
 			text_route(&b, &route);

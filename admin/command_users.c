@@ -3,8 +3,6 @@
 
 #include "lib/base/banned.h"
 
-#define LIST_MAX (16u << 20) /* bytes */
-
 static int put_one(struct command_ctx *ctx, const struct directory *d, const char *name, command_put_user *put,
 		   json_t *array, struct buf *text)
 {
@@ -28,7 +26,7 @@ int command_list_users(struct command_ctx *ctx, const struct command_args *args,
 		return command_failed(ctx, ctx->host->damage);
 	d = ctx->host->directory(ctx->host);
 	array = json_array();
-	buf_init(&text, LIST_MAX);
+	buf_init(&text, SIZE_MAX);
 	if (args->n > 0)
 		code = put_one(ctx, d, args->words[0], put, array, &text);
 	for (size_t i = 0; args->n == 0 && i < directory_count(d, DIRECTORY_USERS); i++)
