@@ -11,18 +11,17 @@
 #include "admin/sender_notes.h"
 #include "lib/auth/foreign_hash.h"
 #include "lib/auth/password.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/domain_alias.h"
 #include "mailbox/mailbox.h"
 #include "mailbox/placement.h"
 #include "mailbox/quota.h"
 #include "lib/base/user_input.h"
-#include "mailbox/escape.h"
 #include "mailbox/seal.h"
 #include "msgtrace/erase.h"
 
 #include "lib/base/banned.h"
 
-#define LIST_MAX    (256u << 20) /* octets of one list */
 #define DERIVED_MAX 512u         /* octets of what is kept of a password */
 #define TRIES       5u
 #define NO_SCRAM    VIEW("-") /* no keys, also in the place of earlier ones */
@@ -35,7 +34,7 @@ static void select_records(struct paging *p, const struct directory *d, enum dir
 {
 	struct buf line;
 
-	buf_init(&line, LIST_MAX);
+	buf_init(&line, SIZE_MAX);
 	for (size_t i = 0; i < directory_count(d, t); i++) {
 		const struct record *r = directory_record(d, t, i);
 		struct paging_row row = { .item = r };
@@ -74,7 +73,7 @@ static int list(struct command_ctx *ctx, const struct command_args *args, enum d
 	d = ctx->host->directory(ctx->host);
 	select_records(&p, d, t, text);
 	array = json_array();
-	buf_init(&b, LIST_MAX);
+	buf_init(&b, SIZE_MAX);
 	for (size_t i = 0, n = paging_select(&p, &page); i < n; i++) {
 		struct record *with_urls = t == DIRECTORY_ALIASES ? alias_webhooks_reveal(ctx, page[i].item) : NULL;
 		const struct record *r = with_urls ? with_urls : page[i].item;
@@ -345,7 +344,7 @@ static int remove_trace_here(struct command_ctx *ctx, const char *ref)
 	enum fail f;
 
 	buf_init(&user, REF_NAME_MAX);
-	(void)unescape_name(&user, view_from(view_str(ref), strlen(OBJSTORE_MAIL)));
+	(void)account_of_ref(ref, &user);
 	f = msgtrace_erase_stopped(ctx->host->data, &(struct msgtrace_erasure){ .user = buf_view(&user) }, &why);
 	buf_finish(&user);
 	return f == FAIL_NONE ? COMMAND_DONE : command_failed(ctx, &why);

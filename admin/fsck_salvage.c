@@ -3,7 +3,7 @@
  * The salvaged commit is stored and loaded before the ref moves, so a crash or a refusal leaves the ref as it was. */
 #include "admin/fsck_repair.h"
 #include "lib/base/limits.h"
-#include "mailbox/escape.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/renew.h"
 #include "mailbox/salvage.h"
 #include "mailbox/system_account.h"
@@ -130,7 +130,7 @@ enum fail fsck_salvage(struct command_ctx *ctx, const char *ref, struct failure 
 	buf_init(&user, USER_NAME_MAX);
 	if (view_equal(name, VIEW(DIRECTORY_REF)))
 		f = salvage_cluster_ref(&r, &next, why);
-	else if (view_starts(name, VIEW(OBJSTORE_MAIL)) && unescape_name(&user, view_from(name, strlen(OBJSTORE_MAIL))))
+	else if (view_starts(name, VIEW(OBJSTORE_MAIL)) && account_of_ref(ref, &user))
 		f = salvage_mail_ref(&r, buf_view(&user), &next, why);
 	else
 		note_loss(&r, SALVAGE_DROPPED, VIEW_NONE); /* such a ref only marks work in progress */

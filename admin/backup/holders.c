@@ -10,7 +10,7 @@
 #include "admin/cluster_query.h"
 #include "admin/remote/call.h"
 #include "lib/base/log.h"
-#include "mailbox/escape.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/placement.h"
 #include "replicate/cluster/user_address.h"
 
@@ -193,8 +193,7 @@ static void name_missing(const struct gathering *g)
 		log_say(LOG_ERROR, "backup-lacks-user", "ref", ref, "error", "no reachable holder has an intact copy",
 			"meaning", "a restore takes this user from an earlier backup", NULL);
 		buf_clear(&user);
-		if (view_starts(view_str(ref), VIEW(OBJSTORE_MAIL)) &&
-		    unescape_name(&user, view_from(view_str(ref), strlen(OBJSTORE_MAIL))))
+		if (view_starts(view_str(ref), VIEW(OBJSTORE_MAIL)) && account_of_ref(ref, &user))
 			command_err(g->ctx, "not backed up: %s\n", user_address(g->ctx->host, buf_view(&user)).s);
 	}
 	buf_finish(&user);

@@ -4,7 +4,7 @@
 #include "admin/backup/relay.h"
 #include "admin/backup/state.h"
 #include "lib/base/log.h"
-#include "mailbox/escape.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/released.h"
 
 #include "lib/base/banned.h"
@@ -25,8 +25,7 @@ static bool is_eligible(struct node_host *h, const struct directory *d, const ch
 	bool eligible;
 
 	buf_init(&user, REF_NAME_MAX);
-	if (!view_starts(view_str(ref), VIEW(OBJSTORE_MAIL)) ||
-	    !unescape_name(&user, view_from(view_str(ref), strlen(OBJSTORE_MAIL))))
+	if (!view_starts(view_str(ref), VIEW(OBJSTORE_MAIL)) || !account_of_ref(ref, &user))
 		eligible = true;
 	else if (round == BACKUP_ROUND_COPIES) /* an account without a user changes its holders without a move */
 		eligible = directory_holds(d, me, buf_view(&user)) || !directory_user(d, buf_view(&user), &found);
