@@ -337,6 +337,18 @@ static struct view without_end_slashes(struct view v)
 	return v;
 }
 
+/* HTTP clients and proxies remove such segments (RFC 3986 5.2.4), which breaks the signature. */
+static bool has_dot_segment(struct view path)
+{
+	while (path.len > 0) {
+		const struct view segment = view_cut(&path, '/');
+
+		if (view_equal(segment, VIEW(".")) || view_equal(segment, VIEW("..")))
+			return true;
+	}
+	return false;
+}
+
 static enum fail read_address(struct s3_client *c, const struct backup_target_config *p, struct failure *why)
 {
 	struct view prefix = view_from(view_str(p->address), strlen("s3://")), bucket = view_cut(&prefix, '/');
@@ -350,6 +362,9 @@ static enum fail read_address(struct s3_client *c, const struct backup_target_co
 		return fail_with(why, FAIL_REFUSED,
 				 "%s is not a valid s3://BUCKET/PREFIX: use letters, digits, '.', '-', '_' and '/'",
 				 p->address);
+	if (has_dot_segment(bucket) || has_dot_segment(prefix))
+		return fail_with(why, FAIL_REFUSED,
+				 "%s is not a valid s3://BUCKET/PREFIX: remove the '.' or '..' segment", p->address);
 	if (view_starts(bucket, VIEW("s3")) && view_search(bucket, 0, VIEW(".amazonaws.com")) != SIZE_MAX)
 		return fail_with(why, FAIL_REFUSED, "%.*s is a host, not a bucket: leave it out, as in s3://%.*s",
 				 VIEW_FMT(bucket), VIEW_FMT(prefix));

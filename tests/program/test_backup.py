@@ -224,6 +224,10 @@ class Backup(unittest.TestCase):
         done = self.node.cli("backup", "init", "--password-stdin", "--endpoint", f"http://127.0.0.1:{self.node.port['lmtp']}",
                              "s3://s3.eu-west-1.amazonaws.com/mail/site", given="id:key\n", check=False)
         self.assertIn("is a host, not a bucket: leave it out, as in s3://mail/site", done.stderr)
+        for address in "s3://mail/./site", "s3://mail/site/..":
+            done = self.node.cli("backup", "init", "--password-stdin", "--endpoint", f"http://127.0.0.1:{self.node.port['lmtp']}",
+                                 address, given="id:key\n", check=False)
+            self.assertIn("remove the '.' or '..' segment", done.stderr)
         if os.geteuid() == 0:  # then the node is another user
             self.place.path.chmod(0o700)
             done = self.node.cli("backup", "init", str(self.place.folder), check=False)
