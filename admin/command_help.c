@@ -18,7 +18,7 @@ static const struct {
 	{ "Message trace, allow list and block list", "trace sender-rule" },
 	{ "Queue", "queue" },
 	{ "Sieve", "sieve" },
-	{ "Mail history and recovery", "log show deleted undelete restore purge" },
+	{ "Mail history and recovery", "log search show deleted undelete restore purge" },
 	{ "Import and export", "import export" },
 	{ "Cluster", "cluster hold" },
 	{ "Older mail in a bucket", "bucket" },
