@@ -1,6 +1,7 @@
 /* queue/notice_header.c - the header of messages that a node writes itself (notice_header.h). */
 #include "queue/notice_header.h"
 
+#include "mailbox/address.h"
 #include "queue/answer.h"
 #include "queue/bounce.h"
 
@@ -30,13 +31,25 @@ static void put_unstructured(struct buf *out, struct view text)
 	}
 }
 
+static void put_domain(struct buf *out, struct view domain)
+{
+	struct view ascii, utf8;
+	struct arena arena;
+
+	arena_init(&arena);
+	buf_put(out, !view_is_ascii(domain) && address_domain_forms(domain, &arena, &ascii, &utf8) ? ascii : domain);
+	arena_finish(&arena);
+}
+
 void notice_header_put(const struct notice_header *h, struct buf *out)
 {
 	buf_printf(out, "From: %s%s<", h->from_name ? h->from_name : "", h->from_name ? " " : "");
-	if (h->from.len > 0)
+	if (h->from.len > 0) {
 		answer_put(out, h->from, false);
-	else
-		buf_printf(out, "postmaster@%.*s", VIEW_FMT(h->domain));
+	} else {
+		buf_puts(out, "postmaster@");
+		put_domain(out, h->domain);
+	}
 	buf_puts(out, ">\r\nTo: <");
 	answer_put(out, h->to, false);
 	buf_puts(out, ">\r\nSubject: ");
@@ -45,7 +58,9 @@ void notice_header_put(const struct notice_header *h, struct buf *out)
 	bounce_put_date(out, h->date_s);
 	buf_puts(out, " +0000\r\nMessage-ID: <");
 	guid_put(out, &h->id);
-	buf_printf(out, "@%.*s>\r\n", VIEW_FMT(h->domain));
+	buf_putc(out, '@');
+	put_domain(out, h->domain);
+	buf_puts(out, ">\r\n");
 	if (h->in_reply_to.len > 0)
 		buf_printf(out, "In-Reply-To: %.*s\r\nReferences: %.*s\r\n", VIEW_FMT(h->in_reply_to),
 			   VIEW_FMT(h->in_reply_to));

@@ -18,7 +18,7 @@ struct notice_header {
 	struct view subject; /* UTF-8, on one line */
 	int64_t date_s;
 	struct guid id;          /* the Message-ID is <id@domain> */
-	struct view domain;      /* in ASCII */
+	struct view domain;      /* is written in its ASCII form, if it has one */
 	struct view in_reply_to; /* a valid Message-ID with < and >; empty: none */
 	enum notice_origin origin;
 	struct view content_type; /* empty: plain text in UTF-8 */

@@ -147,6 +147,7 @@ unit_tests = {
   'search_query': [],
   'search_segment': [],
   'search_property': ['../imap/host.c'],
+  'notice_header': [],
   'queue_bounce': [],
   'queue_reason': [],
   'queue_entry': [],
