@@ -4,7 +4,7 @@
  *
  * (S1) For a guest, jmap_host gives only states made by acl_guest_view.
  * (S2) jmap_host applies a guest's op only if acl_permits allows it.  The keywords that a copy or move carries
- *      are checked with the whole update, in email_set.c.
+ *      are checked with the whole update, in email_update.c.
  * (S3) Only the owner can call a method that access.c does not list. */
 #ifndef JMAPD_ACCESS_H
 #define JMAPD_ACCESS_H
