@@ -243,6 +243,8 @@ class OneNode(unittest.TestCase):
             self.assertRegex(client.getacl("INBOX")[1][0].decode(), rf'"{boss}" \w+ "{visitor}" ')
             self.assertEqual((client.setacl("INBOX", guest, "lr")[0], client.setacl("INBOX", visitor, "lr")[0]), ("NO", "OK"))
         self.assertEqual(node.cli("share", "list", boss).stdout, f"{boss} {visitor} lr INBOX\n")
+        self.assert_refused(f"{boss} has no mailbox Nowhere", "share", "add", boss, "Nowhere", visitor)
+        self.assert_refused(f"no import for {boss} ", "import", "cancel", boss)
         self.assertEqual(node.cli("delegate", "list", visitor).stdout, f"{visitor}*{boss}\n")
         self.assertEqual(subjects(node, f"{visitor}*{boss}"), [guest])
         after = Client(node, visitor, SECRET)
