@@ -6,7 +6,7 @@ import signal
 import unittest
 
 from case import ADA, BOB, message
-from nodes import Cluster, until
+from nodes import Cluster, Member, until
 from support.backups import Place, begin_from, known
 from support.old_mail import old_cluster, split, upgrade
 from support.placement import holder_names, logged
@@ -60,6 +60,27 @@ class Commands(unittest.TestCase):
                 slow.process.send_signal(signal.SIGCONT)
         done = listing.result()
         self.assertTrue(ADA in done.stdout or f"{ADA} has moved meanwhile" in done.stderr, done)
+
+
+class Laptop(unittest.TestCase):
+    def test_a_former_holder_does_not_warn_of_a_laptop_that_missed_the_move(self):
+        cluster = self.enterContext(Cluster("north", "south"))
+        north, south = cluster.members
+        north.deliver(message("one"))
+        laptop = Member("laptop")
+        cluster.members.append(laptop)
+        cluster.join(laptop, north, grants=(ADA,))
+        cluster.settle(messages=1)
+        for server in north, south:
+            cluster.cut(laptop, server)
+        laptop.do("STORE", "1", "+FLAGS", "(\\Flagged)")
+        north.cli("user", "move", ADA, "--no-wait", "--to", "south")
+        until("north has given up the account", lambda: logged(north, "user-released", ADA))
+
+        for server in north, south:
+            cluster.heal_now(laptop, server)
+        until("south has the flag", lambda: south.do("SEARCH", "FLAGGED") == [b"1"])
+        self.assertNotIn("peer-overstepped", north.log())
 
 
 class Recovery(unittest.TestCase):
