@@ -28,7 +28,7 @@ struct filter {
 	struct query query;
 	int64_t deadline_ms; /* steady; set if the query has patterns */
 	bool asks_threads;
-	bool is_incomplete;                /* this thin node lacks something that a condition needed */
+	bool is_incomplete;                /* a condition needed something that is absent or unreadable */
 	struct search_question *questions; /* one per mailbox; NULL: no term can use the index */
 
 	/* The current Email, and the data read for it so far. */
@@ -81,9 +81,10 @@ static enum fail email_texts(void *ctx, struct summary_texts *out, struct failur
 		buf_clear(&f->texts);
 		f->call->host->read_texts(f->call->host, &f->email->copies[0], &f->texts);
 		f->has_texts = true;
-		if (f->texts.len == 0)
+		if (f->texts.len == 0) {
 			overview_fail_if_unavailable(f->call, f->email->copies);
-		f->is_incomplete |= f->texts.len == 0 && source_is_thin(f->call->host->source);
+			f->is_incomplete = true;
+		}
 	}
 	return summary_texts_open(buf_view(&f->texts), out);
 }

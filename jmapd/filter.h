@@ -16,7 +16,7 @@ void filter_destroy(struct filter **f);
 bool filter_is_metadata_only(const struct filter *f);
 /* True if the result for an Email depends on other Emails in its thread. */
 bool filter_depends_on_thread(const struct filter *f);
-/* True if this thin node lacked something that a condition needed. */
+/* True if a condition needed something that this thin node lacks, or that cannot be read. */
 bool filter_is_incomplete(const struct filter *f);
 /* Returns a superset of the matching Emails: *n copies in the order of email_index.by_date.  The caller frees the
  * array. NULL: there may be too many candidates to list. */

@@ -2,10 +2,12 @@
 
 import imaplib
 import random
+import shutil
 import unittest
 
 from case import ADA, PASSWORDS, message
 from node import Node
+from program.test_jmap import Client
 
 MESSAGES = 5
 HIT = 3  # the UID of the message that is damaged
@@ -22,7 +24,7 @@ def flip(path, at):
 class Damage(unittest.TestCase):
     def setUp(self):
         """Five messages in INBOX, on a stopped node; the third is large, and most of what there is."""
-        self.node = self.enterContext(Node(users=PASSWORDS))
+        self.node = self.enterContext(Node(users=PASSWORDS, listeners=("https",)))
         rng = random.Random(8)
         self.marker = rng.randbytes(24).hex()
         client = self.client()
@@ -68,6 +70,14 @@ class Damage(unittest.TestCase):
         self.assertEqual(client.uid("SEARCH", "NOT", "BODY", "a")[0], "OK")  # too short for the index
         self.assertEqual(client.response("CORRUPTION"), ("CORRUPTION", [b""]))
         client.shutdown()
+        self.node.stop()
+        for derived in "summaries", "search":  # they may predate the damage
+            shutil.rmtree(self.node.data / derived, ignore_errors=True)
+        self.node.start()
+        jmap = Client(self.node)
+        found = jmap.call("Email/query", filter={"subject": "number"})
+        self.assertEqual((len(found["ids"]), found.get("isIncomplete")), (MESSAGES - 1, True))
+        self.assertEqual(jmap.call("Email/query", filter={"body": "a"}).get("error"), "serverFail")
 
     def test_nothing_is_found_where_nothing_is_wrong(self):
         self.node.stop()

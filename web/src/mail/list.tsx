@@ -145,7 +145,7 @@ export function List({ view }: { view: View }): JSX.Element {
       {list.error && <Failure cause={list.error} retry={refreshList} />}
       {list.isIncomplete && (
         <p class="list-note" role="status">
-          {t('Some messages are not stored on this computer, and their text was not searched.')}
+          {t('Some messages are not stored on this computer or cannot be read, and their text was not searched.')}
         </p>
       )}
       <div

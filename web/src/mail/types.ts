@@ -142,7 +142,7 @@ export interface GetResponse<T> {
 export interface QueryResponse {
   ids: Id[];
   total: number;
-  isIncomplete?: boolean; // a thin node could not search all bodies
+  isIncomplete?: boolean; // some messages were absent or unreadable
 }
 
 export interface SetError {
