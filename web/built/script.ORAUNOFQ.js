@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.V4FRZNBD.js";import"./chunk.MBATNQ5D.js";import"./chunk.RSEVQIPN.js";import"./chunk.WFNRA2JX.js";import"./chunk.IOIPKSVN.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.UPJAHZ4V.js";import"./chunk.Y64B4RHA.js";import"./chunk.AT7GHMIP.js";import"./chunk.XHXB7RO6.js";import"./chunk.MBATNQ5D.js";import"./chunk.RSEVQIPN.js";import"./chunk.WFNRA2JX.js";import"./chunk.IOIPKSVN.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

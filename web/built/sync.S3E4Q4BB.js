@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.2KACZL3K.js";import"./chunk.LRFUD6WI.js";import"./chunk.3RVS2P2G.js";import"./chunk.SHAEFPPV.js";import"./chunk.AT7GHMIP.js";import"./chunk.XHXB7RO6.js";import"./chunk.MBATNQ5D.js";import"./chunk.RSEVQIPN.js";import"./chunk.WFNRA2JX.js";import"./chunk.IOIPKSVN.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
