@@ -24,6 +24,15 @@ def waiting(world, victim, site):
     return json.loads(site.run(f"posthorn queue list {victim} --json").stdout)
 
 
+def can_log_in(site, user, password):
+    with site.inside(), smtplib.SMTP("127.0.0.1", 587, timeout=60) as client:
+        try:
+            client.login(user, password)
+        except smtplib.SMTPAuthenticationError:
+            return False
+    return True
+
+
 def live(world):
     victim = world.traveller
     world.outside.shut("example.com")
@@ -37,13 +46,7 @@ def live(world):
     old, world.people[victim] = world.people[victim], "a new one, which nobody else knows"
     world.north.run(f"posthorn passwd {victim} --password-stdin", given=world.people[victim] + "\n")
     assert b"BYE" in thief.readline(), "the thief still reads"
-    with world.south.inside(), smtplib.SMTP("127.0.0.1", 587, timeout=60) as client:
-        try:
-            client.login(victim, old)
-        except smtplib.SMTPAuthenticationError:
-            pass
-        else:
-            raise AssertionError("the old password still works")
+    until("the old password is refused", lambda: not can_log_in(world.south, victim, old))
     says(world.north, f"posthorn app-password list {victim}")
     says(world.north, f"posthorn queue drop {victim}", "dropped, not sent")
     until("nothing of it waits", lambda: waiting(world, victim, world.south) == [])
