@@ -10,6 +10,7 @@
 #include "lib/base/banned.h"
 
 #define COUNTERS_MAX 64u /* nodes whose counters are summed; the most links that a node has */
+#define LINK_BEGAN   0   /* no kind has this index of facts_told; it has the first change since the link began */
 #define NAME_MAX_LEN (1 + NODE_ID_LEN + FACT_SUBJECT_MAX)
 #define CODE_MAX     (1 + 1 + NODE_ID_LEN + 1 + FACT_SUBJECT_MAX + VARINT_LEN_MAX + 1 + FACT_TEXT_MAX + VARINT_LEN_MAX)
 
@@ -329,16 +330,24 @@ static struct entry *first_after(struct entry *first, uint64_t number)
 	return found;
 }
 
+/* True if the peer has sent this version over this link.  What it sent earlier it may have lost in a restart. */
+static bool is_echo(const struct entry *e, const struct node_id *peer, const struct facts_told *told)
+{
+	return node_id_equal(&e->from, peer) && e->number >= told->upto[LINK_BEGAN];
+}
+
 bool facts_tell(struct facts *f, const struct node_id *peer, struct facts_told *told, int64_t now_s, struct buf *out)
 {
 	size_t before = out->len;
 
 	pthread_mutex_lock(&f->lock);
+	if (told->upto[LINK_BEGAN] == 0)
+		told->upto[LINK_BEGAN] = f->changes + 1;
 	for (unsigned kind = 1; kind < FACT_KINDS; kind++) {
 		for (struct entry *e = first_after(f->kinds[kind], told->upto[kind]); e; e = e->next) {
 			if (out->len - before + CODE_MAX > FACTS_FRAME_MAX)
 				break;
-			if (e->until_s > now_s && !node_id_equal(&e->from, peer))
+			if (e->until_s > now_s && !is_echo(e, peer, told))
 				put(out, e);
 			told->upto[kind] = e->number;
 		}

@@ -118,6 +118,7 @@ static void a_peer_is_told_each_change_once(void **state)
 
 	(void)state;
 	assert_int_equal(tell(f, &north, g, &south, &to_south), 0);
+	assert_int_equal(tell(g, &south, f, &north, &back), 0);
 	assert_true(facts_note(f, &first, NOW));
 	assert_int_equal(tell(f, &north, g, &south, &to_south), 1);
 	assert_int_equal(tell(f, &north, g, &south, &to_south), 0);
@@ -131,6 +132,22 @@ static void a_peer_is_told_each_change_once(void **state)
 	facts_destroy(&f);
 	facts_destroy(&g);
 	facts_destroy(&h);
+}
+
+static void a_restarted_node_gets_its_own_facts_back(void **state)
+{
+	struct facts *before = facts_create(), *peer = facts_create(), *after = facts_create();
+	struct facts_told old_link = { { 0 } }, new_link = { { 0 } };
+	const struct fact fact = fact_of("a", 1, "x", 100);
+
+	(void)state;
+	assert_true(facts_note(before, &fact, NOW));
+	assert_int_equal(tell(before, &north, peer, &south, &old_link), 1);
+	assert_int_equal(tell(peer, &south, after, &north, &new_link), 1);
+	assert_fact(after, "a", 1, "x", 100);
+	facts_destroy(&before);
+	facts_destroy(&peer);
+	facts_destroy(&after);
 }
 
 static void who_comes_later_hears_all(void **state)
@@ -201,10 +218,14 @@ static void what_cannot_be_read_is_refused(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(the_order_makes_no_difference),  cmocka_unit_test(facts_end_by_themselves),
-		cmocka_unit_test(a_kind_has_its_bound),           cmocka_unit_test(a_peer_is_told_each_change_once),
-		cmocka_unit_test(who_comes_later_hears_all),      cmocka_unit_test(counts_of_all_nodes_add_up),
+		cmocka_unit_test(the_order_makes_no_difference),
+		cmocka_unit_test(facts_end_by_themselves),
+		cmocka_unit_test(a_kind_has_its_bound),
+		cmocka_unit_test(a_peer_is_told_each_change_once),
+		cmocka_unit_test(who_comes_later_hears_all),
+		cmocka_unit_test(counts_of_all_nodes_add_up),
 		cmocka_unit_test(what_cannot_be_read_is_refused),
+		cmocka_unit_test(a_restarted_node_gets_its_own_facts_back),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
