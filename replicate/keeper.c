@@ -235,12 +235,28 @@ static void take_back(struct keeper *k, struct flight *p)
 	flights_append(&k->again, anew);
 }
 
+/* (K3) The store fails the changes that were built on `failed`, but never sees the ops that changed nothing or were
+ * refused.  Their outcomes rest on the lost state too.  FAIL_AGAIN marks those that are applied again. */
+static void fail_unchanged(struct keeper *k, const struct flight *failed)
+{
+	const bool is_for_mail =
+		failed->class == FAIL_FULL && (failed->change->n_blobs > 0 || failed->change->only_with_mail);
+
+	for (struct flight *p = k->flying.first; p && !p->change; p = p->next)
+		if (p->op) {
+			p->class = is_for_mail ? FAIL_AGAIN : failed->class;
+			p->why = failed->why;
+		}
+}
+
 static void land_oldest(struct keeper *k)
 {
 	struct flight *p = list_shift(&k->flying);
 
 	k->n_flying--;
-	if (p->class == FAIL_FULL && p->op && p->change && p->change->only_with_mail) {
+	if (p->class != FAIL_NONE && p->change)
+		fail_unchanged(k, p);
+	if (p->op && (p->change ? p->class == FAIL_FULL && p->change->only_with_mail : p->class == FAIL_AGAIN)) {
 		take_back(k, p);
 		k->falling = true;
 		return;

@@ -259,6 +259,31 @@ static void what_was_built_on_a_failed_change_fails_with_it(void **state)
 	assert_int_equal(messages(t), 2);
 }
 
+static struct answer *subscribe(struct keep_test *t, const char *name)
+{
+	struct op *op = op_create(OP_SUBSCRIBE);
+
+	op->name = view_str(name);
+	op->on = true;
+	return ask(t, op);
+}
+
+static void an_op_without_effect_fails_with_the_change_that_it_relied_on(void **state)
+{
+	struct keep_test *t = *state;
+	struct answer *a[4];
+
+	open_keeper(t);
+	sync_fails = true;
+	a[0] = create(t, "Work");
+	a[1] = create(t, "Work");
+	a[2] = subscribe(t, "Work");
+	a[3] = subscribe(t, "Work");
+	settle(t);
+	for (unsigned i = 0; i < 4; i++)
+		assert_int_equal(a[i]->class, FAIL_LATER);
+}
+
 static enum fail nothing_free(struct disk *d, struct disk_room *out, struct failure *why)
 {
 	(void)d;
@@ -309,6 +334,24 @@ static void without_room_for_mail_all_else_goes_on(void **state)
 	}
 	assert_true(made[0]->order < made[1]->order);
 	assert_int_equal(messages(t), before);
+}
+
+static void without_room_for_mail_an_op_without_effect_is_applied_again(void **state)
+{
+	struct keep_test *t = *state;
+	struct answer *full, *unchanged, *first, *second;
+
+	open_keeper(t);
+	fill_disk(t);
+	full = deliver_long(t);
+	unchanged = subscribe(t, "Trash");
+	first = subscribe(t, "Work");
+	second = subscribe(t, "Work");
+	settle(t);
+	assert_int_equal(full->class, FAIL_FULL);
+	assert_int_equal(unchanged->class, FAIL_NONE);
+	assert_int_equal(second->class, FAIL_NONE);
+	assert_true(first->changed && first->order < second->order);
 }
 
 static void a_ref_that_somebody_else_moved_is_read_again(void **state)
@@ -575,7 +618,9 @@ int main(void)
 		cmocka_unit_test_setup_teardown(an_answer_waits_for_the_disk_and_so_does_what_is_shown, setup, teardown),
 		cmocka_unit_test_setup_teardown(refusals_and_ops_without_effect_wait_for_those_before_them, setup, teardown),
 		cmocka_unit_test_setup_teardown(what_was_built_on_a_failed_change_fails_with_it, setup, teardown),
+		cmocka_unit_test_setup_teardown(an_op_without_effect_fails_with_the_change_that_it_relied_on, setup, teardown),
 		cmocka_unit_test_setup_teardown(without_room_for_mail_all_else_goes_on, setup, teardown),
+		cmocka_unit_test_setup_teardown(without_room_for_mail_an_op_without_effect_is_applied_again, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_ref_that_somebody_else_moved_is_read_again, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_state_is_read_again_after_the_keeper_went, setup, teardown),
 		cmocka_unit_test_setup_teardown(the_last_member_gives_uids_in_the_home_of_a_founder_that_is_gone, setup, teardown),
