@@ -1,6 +1,7 @@
 /* queue/outbound/change.c - retries, holds or cancels a queued message (change.h). */
 #include "queue/outbound/change.h"
 
+#include "lib/base/clock_trust.h"
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
 #include "mailbox/op.h"
@@ -57,6 +58,18 @@ enum queue_state queue_change_target(const struct queue_change *c, const struct 
 	return c->sparing && e->passed.junk && queue_is_unclaimed(r) ? QUEUE_FAILED : targets[c->action];
 }
 
+/* A running attempt notices a retry only because the recipient's state and `retried` have changed.  Times are whole
+ * seconds, so these two return a value that differs from the stored one. */
+static int64_t retry_due(const struct queue_recipient *r, int64_t now_s)
+{
+	return r->state == QUEUE_PENDING && r->at <= now_s && !clock_differs(now_s - r->at) ? r->at - 1 : now_s;
+}
+
+static int64_t retry_stamp(const struct queue_entry *e, int64_t now_s)
+{
+	return e->retried >= now_s && !clock_is_future(e->retried, now_s) ? e->retried + 1 : now_s;
+}
+
 /* Appends the edits that apply the action to the entry's current state. */
 static void put_edits(const struct queue_change *c, const struct record *r, const struct queue_entry *e,
 		      struct buf *edits)
@@ -64,6 +77,7 @@ static void put_edits(const struct queue_change *c, const struct record *r, cons
 	static const enum queue_recall recalls[] = { [QUEUE_ACTION_RETRY] = RECALL_NONE,
 						     [QUEUE_ACTION_DROP] = RECALL_DROPPED,
 						     [QUEUE_ACTION_HOLD] = RECALL_HELD };
+	const int64_t now_s = clock_unix_s(c->host->clock);
 
 	for (unsigned i = 0; i < e->n; i++) {
 		struct queue_recipient next = e->to[i];
@@ -71,12 +85,12 @@ static void put_edits(const struct queue_change *c, const struct record *r, cons
 		if (!queue_change_affects(c, &next))
 			continue;
 		next.state = queue_change_target(c, e, &next);
-		next.at = clock_unix_s(c->host->clock);
+		next.at = next.state == QUEUE_PENDING ? retry_due(&e->to[i], now_s) : now_s;
 		queue_put_state(r, i, &next, edits);
 		queue_put_recall(r, i, recalls[c->action], edits);
 	}
 	if (c->action == QUEUE_ACTION_RETRY && edits->len > 0)
-		queue_put_retried(clock_unix_s(c->host->clock), edits);
+		queue_put_retried(retry_stamp(e, now_s), edits);
 }
 
 /* Called once the sending node has the change.  If that node had just passed the message to a server, `e` takes over

@@ -432,6 +432,31 @@ static void a_message_is_held_tried_and_dropped(void **state)
 	assert_int_equal(t->out.len, 0);
 }
 
+/* A running attempt compares these lines, and would overwrite a retry that left them as they were. */
+static void each_retry_changes_the_entry_even_within_a_second(void **state)
+{
+	struct queue_test *t = *state;
+	struct queue_entry before, after;
+	struct arena arena;
+
+	make_two(t);
+	arena_init(&arena);
+	for (int i = 0; i < 4; i++) {
+		struct record *old = read_one(t, "ada@example.org", ID_BOB), *next;
+
+		assert_runs(t, "queue retry 6b0a", COMMAND_DONE, "bob@example.net  retrying now");
+		next = read_one(t, "ada@example.org", ID_BOB);
+		assert_true(queue_entry_read(old, &arena, &before));
+		assert_true(queue_entry_read(next, &arena, &after));
+		assert_true(after.to[0].at < before.to[0].at);
+		assert_true(after.retried > before.retried);
+		record_unref(&next);
+		record_unref(&old);
+	}
+	assert_runs(t, "queue list", COMMAND_DONE, "bob@example.net  due now");
+	arena_finish(&arena);
+}
+
 static void without_an_id_all_are_tried(void **state)
 {
 	struct queue_test *t = *state;
@@ -510,6 +535,7 @@ int main(void)
 		CLAIM(a_long_list_begins_before_all_is_read),
 		CLAIM(a_stopped_node_lists_and_changes_nothing),
 		CLAIM(a_message_is_held_tried_and_dropped),
+		CLAIM(each_retry_changes_the_entry_even_within_a_second),
 		CLAIM(without_an_id_all_are_tried),
 		CLAIM(changes_come_as_json),
 		CLAIM(a_drop_that_comes_too_late_says_so),
