@@ -149,6 +149,31 @@ void session_registry_end(struct node_host *host, const struct web_session *s)
 	client_change_finish(&c);
 }
 
+bool session_registry_record_ends(struct node_host *host, const struct record *clients)
+{
+	json_t *all = client_record_list(clients, CLIENT_SESSION), *entry;
+	const int64_t now_s = clock_unix_s(host->clock);
+	bool has_found = false;
+	const char *id;
+
+	json_object_foreach(all, id, entry) {
+		struct client_change c;
+		struct failure why;
+
+		if (client_record_has(clients, CLIENT_ENDED, view_str(id)) ||
+		    !facts_find(host->facts, FACT_SPENT, view_str(id), now_s, NULL))
+			continue;
+		has_found = true;
+		if (client_change_init(&c, host, clients->name, &why) == FAIL_NONE) {
+			session_registry_put_end(&c, view_str(id), json_get_number(entry, "expires"));
+			client_change_submit(&c, 0);
+		}
+		client_change_finish(&c);
+	}
+	json_decref(all);
+	return has_found;
+}
+
 void session_registry_gossip(struct node_host *host, const struct record *clients)
 {
 	json_t *all = client_record_list(clients, CLIENT_ENDED), *entry;

@@ -28,6 +28,9 @@ void session_registry_note(struct node_host *host, const struct web_session *s, 
 void session_registry_end(struct node_host *host, const struct web_session *s);
 /* Adds the end of a session to a change of its user's record, and gossips it. */
 void session_registry_put_end(struct client_change *c, struct view id, int64_t expires_s);
+/* Submits the end of each listed session that has ended only in memory, because a write failed.  Does not wait.
+ * True if there was such a session. */
+bool session_registry_record_ends(struct node_host *host, const struct record *clients);
 /* Gossips the ended sessions of a record again, for older nodes and event streams after a restart. */
 void session_registry_gossip(struct node_host *host, const struct record *clients);
 

@@ -6,6 +6,7 @@
 #include "mailbox/suspension.h"
 #include "node/http/api.h"
 #include "node/http/session_keys.h"
+#include "node/push/push.h"
 #include "replicate/cluster/host.h"
 #include "replicate/cluster/user_stats.h"
 
@@ -291,6 +292,8 @@ void web_user_note_use(struct node *n, const struct web_user *p, const struct ap
 void web_user_end_session(struct node *n, const struct web_user *p, struct buf *cookie)
 {
 	session_registry_end(n->host, &p->session);
+	if (!is_recorded_as_ended(n, &p->session))
+		push_sweep_clients(n->push);
 	session_keys_remove(n, &p->session);
 	buf_puts(cookie, API_COOKIE "=" COOKIE_ATTRIBUTES "; Max-Age=0");
 }

@@ -17,7 +17,7 @@
 #include "lib/base/banned.h"
 
 #define SOON_MS        250      /* after a change, which batches changes; ours */
-#define RETRY_MS       60000    /* after a read has failed */
+#define RETRY_MS       60000    /* after a read or the write of a logout has failed */
 #define FIRST_SWEEP_MS 3600000  /* after the start */
 #define SWEEP_MS       86400000 /* between two removals of expired entries */
 
@@ -45,9 +45,11 @@ struct push {
 	pthread_mutex_t lock;
 	struct subscriber *subscribers; /* under the lock; uthash by user */
 	bool has_scanned;               /* under the lock; until then, every account may have subscriptions */
+	atomic_bool is_sweep_wanted;
 	/* Of the watch thread: */
 	struct scanned_table tables[CLIENT_TABLES];
 	int64_t sweep_ms;
+	bool has_unrecorded_logout; /* found by the last sweep */
 };
 
 static int64_t now_ms(const struct push *p)
@@ -168,7 +170,9 @@ static enum fail scan_table(struct push *p, const struct home *h, struct source 
 	f = home_find_entries(h, source, view_str(name.s), has_changed, &scan, &changed, why);
 	for (size_t k = 0; f == FAIL_NONE && k < changed.n; k++) {
 		take_record(p, changed.at[k]);
-		if (sweeps)
+		if (sweeps && session_registry_record_ends(p->node->host, changed.at[k]))
+			p->has_unrecorded_logout = true;
+		else if (sweeps)
 			client_record_sweep(p->node->host, changed.at[k]);
 	}
 	if (f == FAIL_NONE && scan.records.len > 0) {
@@ -185,12 +189,16 @@ static enum fail scan_table(struct push *p, const struct home *h, struct source 
 
 static int64_t scan_all(struct push *p)
 {
-	const bool sweeps = now_ms(p) >= p->sweep_ms;
+	const bool sweeps = atomic_exchange(&p->is_sweep_wanted, false) || now_ms(p) >= p->sweep_ms;
 	struct home *h = NULL;
 	struct source source;
 	struct failure why;
 	enum fail f;
 
+	if (sweeps) {
+		p->sweep_ms = now_ms(p); /* due until it succeeds */
+		p->has_unrecorded_logout = false;
+	}
 	source_blocking(&source, p->node->store);
 	f = home_load_user(&source, CLUSTER_HOME, &h, &why);
 	for (unsigned i = 0; h && f == FAIL_NONE && i < CLIENT_TABLES; i++)
@@ -202,7 +210,7 @@ static int64_t scan_all(struct push *p)
 	p->has_scanned = true;
 	pthread_mutex_unlock(&p->lock);
 	if (sweeps)
-		p->sweep_ms = now_ms(p) + SWEEP_MS;
+		p->sweep_ms = now_ms(p) + (p->has_unrecorded_logout ? RETRY_MS : SWEEP_MS);
 	return p->sweep_ms;
 }
 
@@ -311,6 +319,12 @@ struct push *push_start(struct node *n)
 void push_send(struct push *p, struct view user, const char *id, const json_t *subscription, json_t *payload)
 {
 	courier_post(p->courier, json_get_text(subscription, "origin"), user, id, payload);
+}
+
+void push_sweep_clients(struct push *p)
+{
+	atomic_store(&p->is_sweep_wanted, true);
+	watch_user(p->watch, CLUSTER_HOME);
 }
 
 void push_status(struct push *p, struct failure *out)

@@ -17,6 +17,8 @@
 struct push *push_start(struct node *n);
 /* Notes an account's new durable state.  On the user's worker; does not block. */
 void push_note(struct push *p, struct view user, const struct home *h);
+/* Sweeps the client records now, and then each minute until every logout is recorded.  Does not block. */
+void push_sweep_clients(struct push *p);
 /* Queues a message for one subscription, and takes the reference to `payload`.  Does not block. */
 void push_send(struct push *p, struct view user, const char *id, const json_t *subscription, json_t *payload);
 /* Sets *out to the last failure if the last few attempts have all failed, lately; else its class to FAIL_NONE. */

@@ -6,7 +6,8 @@ import pathlib
 import tempfile
 import unittest
 
-from case import BOB, message
+from case import ADA, BOB, message
+from cluster.test_sessions import ask, login, sessions
 from cluster.test_snooze import snooze, subjects, utc
 from nodes import Cluster, Member, until
 from program.test_import_host import HASH, add_mail, write
@@ -58,6 +59,21 @@ class FullDisk(unittest.TestCase):
         self.control.write_text("")
         self.in_time("it returns", lambda: "later" in subjects(self.node))
         self.assertEqual((subjects(self.node).count("later"), subjects(self.node, "Snoozed")), (1, []))
+
+    def test_a_logout_is_recorded_once_there_is_space(self):
+        kept, ended = login(self.node), login(self.node)
+        until("both are listed", lambda: len(sessions(self.node)) == 2)
+        cookie = ended.cookie
+        self.fill()
+        ended.post("/api/logout", {})
+        ended.cookie = cookie
+        self.in_time("a retry fails too", lambda: self.node.log().count(f"client-not-recorded user={ADA}") >= 2)
+        self.assertIsNone(ask(self.node, ended))
+        self.control.write_text("")
+        self.in_time("it is recorded", lambda: len(sessions(self.node)) == 1)
+        self.node.stop()
+        self.node.start()
+        self.assertEqual([bool(ask(self.node, browser)) for browser in (kept, ended)], [True, False])
 
     def test_a_web_import_fails_and_can_be_repeated(self):
         user, browser = self.cluster.add_user("web@example.org"), Browser(self.node)
