@@ -156,12 +156,22 @@ static bool convert(struct sim_host *h, const struct age_key *public)
 	return !r.has_more && r.read == 0 && r.unreadable == 0;
 }
 
+/* A simulated node has no spool and no uploads. */
+static enum fail erase_transient(void *ctx, struct failure *why)
+{
+	(void)ctx;
+	(void)why;
+	return FAIL_NONE;
+}
+
 /* Returns true if nothing was left to erase. */
 static bool erase(struct sim_host *h)
 {
-	const struct purging_node node = {
-		.host = &h->host, .forget_past = forget_past, .forget_derived = forget_derived, .ctx = h
-	};
+	const struct purging_node node = { .host = &h->host,
+					   .forget_past = forget_past,
+					   .forget_derived = forget_derived,
+					   .erase_transient = erase_transient,
+					   .ctx = h };
 	struct sim_node *n = h->node;
 	struct seal_erase_task task = { view_str(sim_users[h->user]), { n->id, n->env.lane } }, *tasks = &task;
 	bool was_done, is_due;
