@@ -131,7 +131,7 @@ static void read_ordering(void *ctx, const struct mail_copy *c, struct buf *out)
 		v->unthreaded[v->n_unthreaded++] = mail_copy_cache_address(c, NULL).id;
 }
 
-/* Tells sets of keys apart.  Their number does not: `passwd --new-key` reviews one key by another. */
+/* Tells sets of keys apart.  Their number does not: `passwd --new-key` replaces one key by another. */
 static uint64_t sum_key_ids(const struct seal_keys *keys)
 {
 	struct seal_key_id id;
