@@ -7,6 +7,10 @@
 
 #include "lib/base/banned.h"
 
+#if XML_MAJOR_VERSION == 2 && XML_MINOR_VERSION < 9 /* which deprecates the older name */
+#define XML_GetCurrentLineNumber64 XML_GetCurrentLineNumber
+#endif
+
 #define DEPTH_MAX      16u
 #define NAME_LEN_MAX   64u   /* bytes of an element's name that are compared */
 #define VALUE_MAX      4096u /* bytes of an element's text that are kept */
@@ -206,7 +210,7 @@ static enum fail parse(struct xml_reading *x, struct view text, struct failure *
 		return fail_with(why, FAIL_REFUSED, "%s", x->error);
 	if (!is_parsed)
 		return fail_with(why, FAIL_REFUSED, "its XML is malformed in line %lu: %s",
-				 (unsigned long)XML_GetCurrentLineNumber(x->parser),
+				 (unsigned long)XML_GetCurrentLineNumber64(x->parser),
 				 XML_ErrorString(XML_GetErrorCode(x->parser)));
 	if (r->domain.len == 0 || r->id.len == 0 || r->end_s == 0 || r->end_s < r->begin_s)
 		return fail_with(why, FAIL_REFUSED, "it lacks a domain, an id or a valid date range");
