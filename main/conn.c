@@ -395,6 +395,7 @@ static void begin_session(struct conn *c)
 	c->number = atomic_fetch_add(&n->next_session, 1);
 	snprintf(c->id, sizeof(c->id), "s%llx", (unsigned long long)c->number);
 	atomic_fetch_add(&n->connections[c->kind], 1);
+	ev_now_update(c->worker->loop); /* it may be from before the client connected */
 	c->heard = ev_now(c->worker->loop);
 	buf_init(&c->in, SIZE_MAX);
 	buf_init(&c->out, SIZE_MAX);
