@@ -88,7 +88,11 @@ static void ask_gmime(struct view text, char *types, size_t room)
 	GMimeMultipart *report;
 	size_t len = 0;
 
+#if GMIME_CHECK_VERSION(3, 2, 15)
+	g_mime_parser_options_set_warning_callback(options, complain, NULL, NULL);
+#else
 	g_mime_parser_options_set_warning_callback(options, complain, NULL);
+#endif
 	message = g_mime_parser_construct_message(parser, options);
 	assert_non_null(message);
 	report = GMIME_MULTIPART(g_mime_message_get_mime_part(message));

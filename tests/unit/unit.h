@@ -18,6 +18,10 @@
 		_fail(__FILE__, __LINE__);   \
 	} while (0)
 
+/* For text in a struct buf: cmocka 1.1.6 and later do not cast. */
+#undef assert_string_equal
+#define assert_string_equal(a, b) _assert_string_equal((const char *)(a), (const char *)(b), __FILE__, __LINE__)
+
 /* tests/tally shows the reason. */
 #define skip_because(reason)                         \
 	do {                                         \
