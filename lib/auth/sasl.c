@@ -436,9 +436,10 @@ static enum sasl_result step_final(struct sasl *s, struct view response, struct 
 	return SASL_CHALLENGE;
 }
 
+/* PHP's Net_SMTP 1.12, and so Roundcube on Debian 13, sends the line "NOOP" instead. */
 static enum sasl_result step_empty(struct sasl *s, struct view response)
 {
-	if (response.len)
+	if (response.len && !decodes_to(VIEW("NOOP"), response))
 		return malformed(s, "SCRAM ends with an empty response");
 	s->state = SASL_DONE;
 	return SASL_PROVEN;

@@ -6,6 +6,7 @@ import hashlib
 import hmac
 import imaplib
 import os
+import smtplib
 import ssl
 
 from case import ADA, BOB, PASSWORDS, NodeCase, message, run_client
@@ -72,6 +73,16 @@ class Scram(NodeCase):
         self.assertIn("AUTH=SCRAM-SHA-256", client.capabilities)
         authenticate(client, Exchange(ADA, PASSWORDS[ADA]))
         self.select(client)
+
+    def test_the_last_response_is_empty_or_what_net_smtp_sends(self):
+        for last, code in (("", 235), ("NOOP", 235), ("QUIT", 501)):
+            exchange = Exchange(ADA, PASSWORDS[ADA])
+            with smtplib.SMTP("127.0.0.1", self.node.port["submission"], local_hostname="client.example", timeout=60) as client:
+                client.ehlo()
+                _, challenge = client.docmd("AUTH SCRAM-SHA-256", base64.b64encode(exchange.first()).decode())
+                _, outcome = client.docmd(base64.b64encode(exchange.final(base64.b64decode(challenge))).decode())
+                exchange.check(base64.b64decode(outcome))
+                self.assertEqual(client.docmd(last)[0], code, last)
 
     def test_a_delegate_proves_to_know_their_own_password(self):
         name = f"{ADA}*{BOB}"

@@ -20,6 +20,7 @@ $config = array_fill_keys(['log_dir', 'temp_dir'], '{folder}');
 $config['db_dsnw'] = 'sqlite:///{folder}/roundcube.db';
 $config['imap_host'] = '{imap}';
 $config['smtp_host'] = '{submission}';
+$config['smtp_auth_type'] = 'PLAIN';  // docs/users.md
 $config['des_key'] = 'twenty-four characters!!';
 $config['plugins'] = [{plugins}];
 $config['managesieve_host'] = '127.0.0.1:{sieve}';
