@@ -11,8 +11,9 @@ from case import ADA, BOB, CLIENT_S, PASSWORDS, NodeCase, message
 
 PYTHON = "/usr/bin/python3"  # Debian's, which has Debian's modules
 TALK = """
-import json, sys
+import json, ssl, sys
 from sievelib.managesieve import Client
+ssl.create_default_context = ssl._create_unverified_context  # newer versions verify, and take no CA
 port, user, password, tls, calls = json.load(sys.stdin)
 client = Client("127.0.0.1", port)
 answers = [client.connect(user, password, starttls=tls)]

@@ -27,6 +27,7 @@ set delete = yes
 set quit = yes
 set wait_key = no
 set mark_old = no
+set status_format = "Msgs:%M/%m New:%n Flag:%F "
 """
 
 LOGIN = """\
@@ -40,6 +41,12 @@ set ssl_ca_certificates_file = "{ca}"
 set record = ""
 set folder = "{folder}"
 """
+
+
+def tapped_config(wire):
+    """The tap cannot read compressed commands.  Only some builds have that option."""
+    has_deflate = b"imap_deflate" in run_client("neomutt", "-n", "-F", "/dev/null", "-D")
+    return CONFIG.format(user=ADA, password=PASSWORDS[ADA], smtp=0, imap=wire.port) + has_deflate * "set imap_deflate = no\n"
 
 
 class Neomutt(NodeCase):
@@ -80,7 +87,7 @@ class Neomutt(NodeCase):
         self.ok(client.create("Horns"))
         self.deliver(message("about brass", "A bugle.\r\n"))
         with Overheard(self.node.port["imap"]) as wire:
-            self.config.write_text(CONFIG.format(user=ADA, password=PASSWORDS[ADA], smtp=0, imap=wire.port))
+            self.config.write_text(tapped_config(wire))
             with Terminal("neomutt", "-n", "-F", self.config, "-f", "=INBOX", "-e", "set imap_idle timeout=1") as screen:
                 screen.shows(b"about brass")
                 wire.wait_for_idle()
@@ -104,7 +111,7 @@ class Neomutt(NodeCase):
         cache = pathlib.Path(self.node.folder) / "headers"
         cache.mkdir()
         with Overheard(self.node.port["imap"]) as wire:
-            self.config.write_text(CONFIG.format(user=ADA, password=PASSWORDS[ADA], smtp=0, imap=wire.port))
+            self.config.write_text(tapped_config(wire))
 
             def look(status):
                 """What is shown once the status line says so."""
@@ -116,13 +123,13 @@ class Neomutt(NodeCase):
                     self.assertEqual(screen.ends(), 0)
                     return shown
 
-            self.assertIn(b"number two", look(b"Msgs:3 New:3 "))
+            self.assertIn(b"number two", look(b"Msgs:3/3 New:3 Flag:0 "))
             self.select(client, "Known")
             self.ok(client.uid("STORE", "1", "+FLAGS", r"(\Flagged)"))
             self.ok(client.uid("STORE", "2", "+FLAGS", r"(\Deleted)"))
             self.ok(client.expunge())
             self.ok(client.append("Known", None, None, message("number four")))
-            shown = look(b"Msgs:3 New:3 Flag:1 ")
+            shown = look(b"Msgs:3/3 New:3 Flag:1 ")
             self.assertIn(b"number four", shown)
             self.assertNotIn(b"number two", shown)
             self.assertIn(b" VANISHED)\r\n", wire.said[0])

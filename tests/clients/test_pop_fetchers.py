@@ -33,7 +33,7 @@ MPOP = """\
 account default
 host 127.0.0.1
 port {port}
-tls on
+tls {tls}
 tls_starttls off
 tls_certcheck off
 user {user}
@@ -58,9 +58,9 @@ class Fetchers(NodeCase):
             self.ok(client.uid("STORE", str(uid), "+FLAGS", r"(\Deleted)"))
         self.ok(client.expunge())
 
-    def configure(self, text, **more):
+    def configure(self, text, listener="pop3s", **more):
         path = self.folder / "config"
-        path.write_text(text.format(port=self.node.port["pop3s"], user=ADA, password=PASSWORDS[ADA], folder=self.folder,
+        path.write_text(text.format(port=self.node.port[listener], user=ADA, password=PASSWORDS[ADA], folder=self.folder,
                                     **more))
         path.chmod(0o600)
         return path
@@ -115,11 +115,11 @@ class Fetchers(NodeCase):
         self.assertEqual(self.select(self.imap()), 0)
 
     def test_mpop(self):
-        def fetch(keep, auth):
-            self.run_fetcher("mpop", f"--file={self.configure(MPOP, keep=keep, auth=auth)}")
+        def fetch(keep, auth, listener="pop3s", tls="on"):
+            self.run_fetcher("mpop", f"--file={self.configure(MPOP, listener, keep=keep, auth=auth, tls=tls)}")
 
         self.check(lambda: fetch("on", "user"), lambda: fetch("off", "plain"))
         self.assertEqual(self.select(self.imap()), 0)
         self.deliver(message("five"))
-        fetch("off", "scram-sha-256")
+        fetch("off", "scram-sha-256", "pop3", "off")  # under TLS, the mpop of Debian 13 fails before it sends AUTH
         self.assertIn("five", self.fetched())

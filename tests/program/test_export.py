@@ -32,6 +32,10 @@ namespace inbox {{
 mail_location = maildir:{maildir}
 mail_plugins = listescape
 """, v24="""\
+import_environment {{
+  USER = %{{env:USER}}
+  HOME = %{{env:HOME}}
+}}
 mail_driver = maildir
 mail_path = {maildir}
 mailbox_list_storage_escape_char = "\\\\"

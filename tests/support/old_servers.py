@@ -115,7 +115,7 @@ authdaemond start
 set -a
 . /etc/courier/imapd
 IMAP_USELOCKS=0
-/usr/sbin/couriertcpd -address=127.0.0.1 -nodnslookup -noidentlookup {port} \
+/usr/sbin/couriertcpd -address=127.0.0.1 $TCPDOPTS {port} \
     /usr/lib/courier/courier/imaplogin /usr/bin/imapd Maildir
 """
 

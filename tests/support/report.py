@@ -12,7 +12,7 @@ class Report(unittest.TestResult):
     def __init__(self):
         super().__init__()
         self.counts = {"passed": 0, "failed": 0, "skipped": 0}
-        self.began = 0
+        self.began = time.monotonic()
 
     def startTest(self, test):
         super().startTest(test)
