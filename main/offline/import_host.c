@@ -10,18 +10,29 @@
 
 /* Reading. --------------------------------------------------------------------------------------------------------- */
 
+/* Returns the last line that is no comment: Dovecot 2.4 prints its error before the heading of its output. */
+static struct view find_error(struct view output)
+{
+	struct view error = VIEW("it failed");
+
+	while (output.len > 0) {
+		const struct view line = view_trim(view_cut(&output, '\n'));
+
+		if (line.len > 0 && line.at[0] != '#')
+			error = line;
+	}
+	return error;
+}
+
 static char *run_doveconf(struct host_import *h, const char *root)
 {
 	const char *file = root ? host_path(h->plan, root, "etc/dovecot/dovecot.conf") : NULL;
 	const int code = subprocess_run(HOST_WORDS("doveconf", "-n", file ? "-c" : NULL, file), &h->said);
-	char *text = arena_str(&h->plan->arena, buf_view(&h->said));
-	const char *last_line;
 
 	if (code == 0)
-		return text;
-	last_line = strrchr(g_strchomp(text), '\n');
-	host_error(h->plan, "doveconf -n", "%s; save its output on the old host, and give that file",
-		   last_line ? last_line + 1 : text);
+		return arena_str(&h->plan->arena, buf_view(&h->said));
+	host_error(h->plan, "doveconf -n", "%.*s; save its output on the old host, and give that file",
+		   VIEW_FMT(find_error(buf_view(&h->said))));
 	return NULL;
 }
 

@@ -256,9 +256,9 @@ REAL_DOVECOT = dovecot.configuration("""
 base_dir = {root}/run
 state_dir = {root}/state
 log_path = {root}/log
-protocols = none
 ssl = no
 """, v23="""
+protocols = none
 mail_location = maildir:~/Maildir:LAYOUT=fs
 passdb {{
   driver = passwd-file
@@ -336,6 +336,7 @@ sieve_script personal {
 }
 """
 SIMPLE = "mail_location = maildir:/srv/%n\npassdb {\n  args = /users\n  driver = passwd-file\n}\n"
+SIMPLE_24 = "mail_driver = maildir\nmail_path = /srv/%{user | username}\npassdb passwd-file {\n  passwd_file_path = /users\n}\n"
 
 
 class Dovecot(HostCase):
@@ -380,7 +381,9 @@ class Dovecot(HostCase):
 
     @needs("doveconf")
     def test_doveconf_is_run_and_bare_names_need_a_domain(self):
-        write(self.root / "etc/dovecot/dovecot.conf", f"ssl = no\n{SIMPLE}")
+        conf = write(self.root / "etc/dovecot/dovecot.conf", dovecot.configuration("misspelled = no\n", "", ""))
+        self.assertRegex(self.run_import("dovecot", "--root", self.root, code=1).stderr, "Unknown setting: misspelled")
+        write(conf, dovecot.configuration("ssl = no\n", SIMPLE, SIMPLE_24))
         write(self.root / "users", f"ada:{HASH}:1:1:Ad\xe4\r\n".encode("latin-1"))
         add_mail(self.root / "srv/ada", "first")
         self.assertIn("give --domain", self.run_import("dovecot", "--root", self.root, code=1).stderr)

@@ -325,6 +325,16 @@ static void check_mail_found(struct host_plan *p)
 		   "no mail was found for any user; if the files were moved, give --root");
 }
 
+/* Dovecot 2.4 has the quota rules for single mailboxes in their sections. */
+static void omit_mailbox_quotas(struct host_plan *p, const struct doveconf *namespace)
+{
+	for (const struct doveconf *mailbox = namespace->first; mailbox; mailbox = mailbox->next)
+		for (const struct doveconf *c = mailbox->first; c; c = c->next)
+			if (g_str_has_prefix(c->name, "quota_"))
+				host_omit(p, c->name, "the quota rule %s:%s=%s", mailbox->value,
+					  c->name + strlen("quota_"), c->value);
+}
+
 static void omit_settings(struct host_plan *p, const struct doveconf *section)
 {
 	static const char *const scripts[] = { "sieve_before*",      "sieve_after*",      "sieve_default",
@@ -342,6 +352,8 @@ static void omit_settings(struct host_plan *p, const struct doveconf *section)
 		else if (doveconf_is(c, "namespace") && !dovecot_is_inbox_namespace(c))
 			host_omit(p, host_text(p, "namespace %s", doveconf_get(c, "prefix", c->value)),
 				  "its mailboxes; see `import maildir` and `share add`");
+		else if (doveconf_is(c, "namespace"))
+			omit_mailbox_quotas(p, c);
 		else if (strcmp(c->name, "acl") == 0 || strcmp(c->name, "acl_driver") == 0)
 			host_omit(p, c->name, "access rights; see `share add`");
 		else if (fnmatch("quota*_rule*", c->name, 0) == 0 &&
