@@ -1,5 +1,6 @@
 #include "jmapd/email_changes.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #include "jmapd/email_diff.h"
@@ -56,9 +57,11 @@ static void note_changes(struct mail_changes *c, const struct email_index *m, st
 		const struct mail_copy *a = came < d->came.n ? &d->came.at[came] : NULL;
 		const struct mail_copy *b = went < d->went.n ? &d->went.at[went] : NULL;
 		const struct mail_copy *of = !b || (a && memcmp(a->blob.at, b->blob.at, OID_LEN) < 0) ? a : b;
-		const size_t n_came = take_same(&d->came, &came, &of->blob),
-			     n_went = take_same(&d->went, &went, &of->blob);
+		size_t n_came, n_went;
 
+		assert(of);
+		n_came = take_same(&d->came, &came, &of->blob);
+		n_went = take_same(&d->went, &went, &of->blob);
 		note_change(c, m, of, n_came, n_went);
 	}
 	if (c->n)
