@@ -1,6 +1,7 @@
 """neomutt sends through the node, reads what came, flags it and saves it to another mailbox, all in one batch."""
 
 import pathlib
+import subprocess
 import tempfile
 
 from support.ca import Authority
@@ -45,7 +46,8 @@ set folder = "{folder}"
 
 def tapped_config(wire):
     """The tap cannot read compressed commands.  Only some builds have that option."""
-    has_deflate = b"imap_deflate" in run_client("neomutt", "-n", "-F", "/dev/null", "-D")
+    options = subprocess.run(["neomutt", "-n", "-F", "/dev/null", "-D"], capture_output=True, check=False).stdout
+    has_deflate = b"imap_deflate" in options
     return CONFIG.format(user=ADA, password=PASSWORDS[ADA], smtp=0, imap=wire.port) + has_deflate * "set imap_deflate = no\n"
 
 

@@ -281,7 +281,7 @@ mail_path = ~/Maildir
 mailbox_list_layout = fs
 mail_uid = nobody
 mail_gid = nogroup
-mail_home = {root}/vmail/%{{user | domain | upper}}/%{{user | md5 | hexlify | substr(0, 2)}}/%{{user | username}}
+mail_home = {root}/vmail/%{{user | domain | upper}}/%{{user | username | reverse | substr(0, 2)}}/%{{user | username}}
 passdb passwd-file {{
   default_password_scheme = SSHA256
   passwd_file_path = {root}/users
