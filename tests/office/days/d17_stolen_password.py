@@ -4,7 +4,7 @@ import imaplib
 import json
 import smtplib
 
-from days import says
+from days import HOUR_S, says
 from nodes import until
 from writing import letter
 
@@ -51,3 +51,4 @@ def live(world):
     says(world.north, f"posthorn queue drop {victim}", "dropped, not sent")
     until("nothing of it waits", lambda: waiting(world, victim, world.south) == [])
     world.outside.open("example.com")
+    world.go_on(2 * HOUR_S)  # until the spam no longer counts, the user's own mail is held too
