@@ -6,6 +6,7 @@ later days rely on.  The administrator's commands are those of the manual, and t
 """
 
 import contextlib
+import smtplib
 import threading
 
 from nodes import until
@@ -82,8 +83,8 @@ def linked(one, other):
 
 
 @contextlib.contextmanager
-def mail_goes_on(world, *sites):
-    """Exchanges internal, outbound and inbound mail through these sites."""
+def mail_goes_on(world, *sites, deferral=None):
+    """Exchanges internal, outbound and inbound mail through these sites.  `deferral`: an SMTP reply code that may occur."""
     over = threading.Event()
     trouble = []
 
@@ -97,8 +98,9 @@ def mail_goes_on(world, *sites):
                 write(world, writer, to, f"meanwhile {number}", sites[number % len(sites)])
                 write(world, friend, [writer, world.alias], f"meanwhile {number}, from outside")
             except Exception as error:
-                trouble.append(error)
-                return
+                if not (isinstance(error, smtplib.SMTPDataError) and error.smtp_code == deferral):
+                    trouble.append(error)
+                    return
             number += 1
             over.wait(PAUSE_S * number)
 

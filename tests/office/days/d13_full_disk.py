@@ -82,7 +82,7 @@ def live(world):
     site.run(SMALLER)
     try:
         linked(world.north, site)
-        with mail_goes_on(world, world.north):
+        with mail_goes_on(world, world.north, deferral=452):  # for a session that was passed just before
             fill_up(world, site)
         write(world, world.owner, [world.alias], "there is room again", site)
         wait_until_well(world.north, site)
