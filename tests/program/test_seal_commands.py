@@ -312,8 +312,8 @@ class Commands(SealCase):
         with self.assertRaisesRegex(Refused, "sealed"):
             by_imap(self.node, f"{self.user}*{BOB}", PASSWORDS[BOB])
 
+    @needs("age")
     def test_the_recovery_key_and_age_give_the_secret_key(self):
-        needs("age")
         with tempfile.TemporaryDirectory() as folder:
             identity = pathlib.Path(folder, "recovery.txt")
             identity.write_text(self.seal())
