@@ -12,6 +12,7 @@ from case import ADA, BOB, PASSWORDS, message, odd_messages
 from node import NO_DNS, program
 from nodes import Member, until
 from support.attachments import SHAPES, append, attachment, bodies, encoded, with_attachment
+from support.corruption import git
 from support.old_releases import FORMAT_3, older_program
 from support.spam_samples import seen
 
@@ -97,8 +98,7 @@ class Parts(unittest.TestCase):
 class Writers(unittest.TestCase):
     def names(self, node, user):
         node.cli("checkpoint")
-        return subprocess.run(["git", "-c", "safe.directory=*", "-C", node.data, "ls-tree", "-r", "--name-only",
-                               f"refs/mail/{user}"], capture_output=True, text=True, check=True).stdout
+        return git(node, "ls-tree", "-r", "--name-only", f"refs/mail/{user}")
 
     def test_idle_accounts_of_format_3_get_parts_by_import_and_on_a_stopped_node(self):
         node = self.enterContext(Member("north", dict(PASSWORDS), posthorn=older_program(FORMAT_3), settings=NO_DNS))

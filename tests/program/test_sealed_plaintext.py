@@ -16,6 +16,7 @@ from case import ADA, BOB, PASSWORDS, message
 from nodes import Cluster, until
 from support.backups import Place, begin_from
 from support.clock_offset import Later
+from support.corruption import git
 from support.jmap_client import Client
 from support.plaintext import PLACES, backup_files, find_markers, marked_message, marker, node_files
 from support.relay import Halt, Relay
@@ -102,9 +103,7 @@ class SealedCase(unittest.TestCase):
 
     def count_queued_messages(self):
         """Includes those that are sent, and kept for the copy in Sent."""
-        git = ["git", "-c", "safe.directory=*", "-C", self.node.data, "ls-tree", "-r", "-t", "--name-only"]
-        trees = (subprocess.run([*git, line.split()[1]], capture_output=True, text=True, check=True).stdout
-                 for line in self.node.refs())
+        trees = (git(self.node, "ls-tree", "-r", "-t", "--name-only", line.split()[1]) for line in self.node.refs())
         return sum(len(re.findall(r"(?m)^\.queue-./\w+%,S=\d+$", names)) for names in trees)
 
     def erase(self, node, earlier=None):

@@ -14,6 +14,7 @@ from case import ADA, BOB, CLIENT_S, PASSWORDS, needs
 from nodes import Cluster, Member, until
 from support.dns_server import DnsServer
 from support.relay import Relay
+from support.sealing import seal
 
 ROOT, DAEMON, WEB, UNNAMED = 0, 1, 33, 54321  # WEB is www-data
 EVE = "eve@example.net"
@@ -310,7 +311,7 @@ class InCluster(unittest.TestCase):
         laptop = Member("laptop")
         cluster.members.append(laptop)
         cluster.join(laptop, north, grants=(BOB,))
-        north.cli("seal", "on", ADA, "--password-stdin", "--yes", given=PASSWORDS[ADA] + "\n")
+        seal(north, ADA)
         north.cli("user", "move", ADA, "--to", "north")
         north.cli("local-sender", "add", "www-data", BOB)
         for node in (south, laptop):

@@ -3,13 +3,12 @@
 import json
 import unittest
 
-from case import ADA
+from case import ADA, BOB
 from nodes import Cluster, until
 from support.backups import Place, begin_from, known
 from support.corruption import damage_objects, git
 from support.shared_pieces import SIZE, attachment, entries, files_with, marks_of, with_attachment
 
-BOB = "bob@example.org"
 DATA = attachment(1)
 
 

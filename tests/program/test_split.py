@@ -2,13 +2,12 @@
 
 import unittest
 
-from case import ADA, message
+from case import ADA, BOB, message
 from nodes import until
 from support.corruption import damage_objects, git, message_id
 from support.old_mail import expunge, old_cluster, split, upgrade
 from support.shared_pieces import SIZE, attachment, count_forms, files_with, marks_of, pack_bytes, with_attachment
 
-BOB = "bob@example.org"
 DATA = attachment(1)
 
 

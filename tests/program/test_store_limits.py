@@ -7,7 +7,6 @@ import json
 import random
 import re
 import smtplib
-import subprocess
 import unittest
 import urllib.error
 
@@ -16,6 +15,7 @@ from node import Node, program
 from nodes import Cluster, Member, until
 from support.backups import Place, begin_from
 from support.clock_offset import Later
+from support.corruption import git
 from support.jmap_client import Client
 from support.old_releases import FORMAT_3, older_program, stay_in_format_3
 from support.waiting_case import POOL_THREADS
@@ -69,7 +69,7 @@ class Packs(unittest.TestCase):
         node = self.enterContext(Cluster("north", make=lambda name: Member(name, posthorn=older))).members[0]
         node.deliver(*map(incompressible, range(MESSAGES)))
         node.cli("checkpoint")
-        self.assertGreater(max(packs(node).values()), 4 * PACK_SIZE)
+        self.assertGreater(max(until("the packs are listed", lambda: packs(node)).values()), 4 * PACK_SIZE)
         before = node.mailboxes()
         stay_in_format_3(node)
         restart(node, LIMITS, current)
@@ -77,8 +77,7 @@ class Packs(unittest.TestCase):
         self.assertEqual(node.mailboxes(), before)
         node.cli("checkpoint")
         node.stop()
-        git = ["git", "-c", "safe.directory=*", "-C", node.data]
-        subprocess.run([*git, "fsck", "--strict", "--full"], check=True, capture_output=True)
+        git(node, "fsck", "--strict", "--full")
         restart(node, "", older)
         self.assertEqual(node.mailboxes(), before)
         node.cli("fsck")
