@@ -1,12 +1,17 @@
 /* Mail is kept only on request.  It then opens without a network after a reload, until the session ends. */
-import { browse, check, login, open, please, same } from './browser.mjs';
+import { browse, check, login, open, please, SOON_MS, same } from './browser.mjs';
 import { choose, folder, row, shown, status } from './mail.mjs';
 
 const databases = (page) =>
   page.evaluate(async () => (await indexedDB.databases()).filter(({ name }) => name === 'posthorn-mail').length);
 
-async function until(condition) {
-  while (!(await condition())) await new Promise((resolve) => setTimeout(resolve, 100));
+async function waitForDatabases(page, wanted) {
+  const end = Date.now() + SOON_MS;
+
+  while ((await databases(page)) !== wanted) {
+    if (Date.now() > end) throw new Error(`the number of databases is still not ${wanted}`);
+    await new Promise((resolve) => setTimeout(resolve, 100));
+  }
 }
 
 async function keepMail(page, count) {
@@ -57,15 +62,15 @@ await browse(
     await please('end');
     await context.setOffline(false);
     await page.getByLabel('Email address').waitFor();
-    await until(async () => (await databases(page)) === 0);
+    await waitForDatabases(page, 0);
 
     // The permission outlasts the session, but not a logout.
     await login(page);
     await open(page, 'settings', 'device');
-    await until(async () => (await databases(page)) === 1);
+    await waitForDatabases(page, 1);
     await choose(page, 'Account menu', 'Log out');
     await page.getByLabel('Email address').waitFor();
-    await until(async () => (await databases(page)) === 0);
+    await waitForDatabases(page, 0);
     same(await page.evaluate(() => Object.keys(localStorage).filter((key) => /allows|saved/.test(key)).length), 0, 'keys left');
   },
   { serviceWorkers: 'allow' },

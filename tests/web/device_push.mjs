@@ -2,7 +2,7 @@
  * test's, whose messages are handed to the service worker through the DevTools protocol. */
 import { readFileSync } from 'node:fs';
 
-import { browse, check, facts, login, open, please, same } from './browser.mjs';
+import { browse, check, facts, login, open, please, SOON_MS, same } from './browser.mjs';
 import { status } from './mail.mjs';
 
 function useMockService({ endpoint, keys }) {
@@ -44,8 +44,8 @@ await browse(
     const { registrationId } = await registered;
     const worker = context.serviceWorkers()[0] ?? (await context.waitForEvent('serviceworker'));
 
-    /* Hands over push message number `n`, and returns the notifications once there are `count`. */
-    async function relay(n, count) {
+    /* Hands over push message number `n`, and returns the notifications once there is one. */
+    async function relay(n) {
       await please(`relay with ${n}`);
       await worker.evaluate(recordNotifications);
       await devtools.send('ServiceWorker.deliverPushMessage', {
@@ -53,19 +53,22 @@ await browse(
         registrationId,
         data: readFileSync(facts.relayed, 'utf8'),
       });
-      return worker.evaluate(async (wanted) => {
-        while (self.shown.length < wanted) await new Promise((resolve) => setTimeout(resolve, 50));
+      return worker.evaluate(async (end) => {
+        while (!self.shown.length) {
+          if (Date.now() > end) throw new Error('no notification was shown');
+          await new Promise((resolve) => setTimeout(resolve, 50));
+        }
         return navigator.locks.request('posthorn-announce', () => self.shown);
-      }, count);
+      }, Date.now() + SOON_MS);
     }
-    await relay(1, 1);
+    await relay(1);
     await status(page, 'Notifications are on while you are logged in');
     await page.goto('about:blank');
 
     let notifications;
     for (const [i, subject] of ['lunch', 'dinner'].entries()) {
       await please(`deliver with ${subject}`);
-      notifications = await relay(i + 2, 1);
+      notifications = await relay(i + 2);
       same(notifications.map(({ title, body }) => `${title}: ${body}`).join(), `Sender: ${subject}`, 'the notifications');
     }
 
