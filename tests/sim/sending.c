@@ -19,7 +19,6 @@
 
 #define STEPS      40u
 #define LETTERS    64u
-#define ATTEMPTS   64u /* at a time */
 #define ROUTE      VIEW("direct")
 #define SLICE_MS   5000
 #define WATCHES_S  30     /* poll interval for another node's mail; queue/outbound/ polls more often */

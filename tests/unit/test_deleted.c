@@ -485,9 +485,6 @@ static void a_mailbox_that_lives_on_gets_the_rest_back(void **state)
 	assert_int_equal(count_deleted_mailboxes(t, 0), 0);
 }
 
-/* Purge. ----------------------------------------------------------------------------------------------------------- */
-
-/* Purges the messages with these texts, or all mail if `n` is 0.  Returns whether anything changed. */
 static void store_in_parts(struct deleted_test *t, unsigned node, const struct guid *mailbox, const char *text)
 {
 	struct uid_range all = { 1, UID_LAST };
@@ -530,6 +527,9 @@ static void a_deleted_mailbox_stays_converted_unless_it_was_taken_back(void **st
 	}
 }
 
+/* Purge. ----------------------------------------------------------------------------------------------------------- */
+
+/* Purges the messages with these texts, or all mail if `n` is 0.  Returns whether anything changed. */
 static bool purge(struct deleted_test *t, unsigned node, const char *const *texts, unsigned n)
 {
 	struct oid was = *home_commit(t->nodes[node]);

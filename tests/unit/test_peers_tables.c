@@ -485,7 +485,6 @@ int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 #define CLAIM(f) cmocka_unit_test_setup_teardown(f, world_setup, world_teardown)
-#define LARGE(f) cmocka_unit_test_setup_teardown(f, world_setup_large, world_teardown)
 		CLAIM(a_table_that_nobody_knows_comes_with_its_octets),
 		CLAIM(deleted_mail_comes_with_its_octets),
 		CLAIM(of_a_large_table_the_records_come_first),

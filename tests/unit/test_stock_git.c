@@ -257,13 +257,9 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, store_setup, store_teardown)
 	const struct CMUnitTest tests[] = {
-		TEST(nothing_that_git_does_changes_a_ref),
-		TEST(what_git_cleans_up_stays),
-		TEST(a_folder_that_git_has_packed_is_read),
-		TEST(moved_refs_are_told_and_put_right),
-		TEST(the_index_of_gits_pack_is_rebuilt_as_git_wrote_it),
-		TEST(moved_refs_are_told_and_put_right),
-		TEST(a_folder_of_before_is_guarded_once_it_serves),
+		TEST(nothing_that_git_does_changes_a_ref),  TEST(what_git_cleans_up_stays),
+		TEST(a_folder_that_git_has_packed_is_read), TEST(the_index_of_gits_pack_is_rebuilt_as_git_wrote_it),
+		TEST(moved_refs_are_told_and_put_right),    TEST(a_folder_of_before_is_guarded_once_it_serves),
 		TEST(the_newer_of_both_files_counts),
 	};
 
