@@ -1,6 +1,5 @@
 #include "jmapd/email_changes.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
 #include "jmapd/email_diff.h"
@@ -54,14 +53,13 @@ static void note_changes(struct mail_changes *c, const struct email_index *m, st
 
 	email_diff_sort(d);
 	while (came < d->came.n || went < d->went.n) {
-		const struct mail_copy *a = came < d->came.n ? &d->came.at[came] : NULL;
-		const struct mail_copy *b = went < d->went.n ? &d->went.at[went] : NULL;
-		const struct mail_copy *of = !b || (a && memcmp(a->blob.at, b->blob.at, OID_LEN) < 0) ? a : b;
-		size_t n_came, n_went;
+		const bool came_is_next =
+			went == d->went.n ||
+			(came < d->came.n && memcmp(d->came.at[came].blob.at, d->went.at[went].blob.at, OID_LEN) < 0);
+		const struct mail_copy *of = came_is_next ? &d->came.at[came] : &d->went.at[went];
+		const size_t n_came = take_same(&d->came, &came, &of->blob),
+			     n_went = take_same(&d->went, &went, &of->blob);
 
-		assert(of);
-		n_came = take_same(&d->came, &came, &of->blob);
-		n_went = take_same(&d->went, &went, &of->blob);
 		note_change(c, m, of, n_came, n_went);
 	}
 	if (c->n)
