@@ -330,10 +330,14 @@ static struct entry *first_after(struct entry *first, uint64_t number)
 	return found;
 }
 
-/* True if the peer has sent this version over this link.  What it sent earlier it may have lost in a restart. */
+/* True if the peer has sent this version over this link.  What it sent earlier it may have lost in a restart;
+ * but it then writes a new report about itself. */
 static bool is_echo(const struct entry *e, const struct node_id *peer, const struct facts_told *told)
 {
-	return node_id_equal(&e->from, peer) && e->number >= told->upto[LINK_BEGAN];
+	const bool is_own_report =
+		e->name.at[0] == FACT_REPORT && view_starts(subject_of(e), view_of(peer->at, NODE_ID_LEN));
+
+	return node_id_equal(&e->from, peer) && (is_own_report || e->number >= told->upto[LINK_BEGAN]);
 }
 
 bool facts_tell(struct facts *f, const struct node_id *peer, struct facts_told *told, int64_t now_s, struct buf *out)
