@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.52EIAZTJ.js";import"./chunk.6WN6E7QU.js";import"./chunk.7INCDA7Z.js";import"./chunk.WFNRA2JX.js";import"./chunk.IZGJNXBB.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.TCTPOIVD.js";import"./chunk.GMIJBMX5.js";import"./chunk.APO3Y24D.js";import"./chunk.O4LT2IRE.js";import"./chunk.6WN6E7QU.js";import"./chunk.7INCDA7Z.js";import"./chunk.WFNRA2JX.js";import"./chunk.IZGJNXBB.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

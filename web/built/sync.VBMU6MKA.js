@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.EJBIFTEP.js";import"./chunk.ACLVT2HW.js";import"./chunk.4G5EIM3D.js";import"./chunk.JYWWVNXJ.js";import"./chunk.APO3Y24D.js";import"./chunk.O4LT2IRE.js";import"./chunk.6WN6E7QU.js";import"./chunk.7INCDA7Z.js";import"./chunk.WFNRA2JX.js";import"./chunk.IZGJNXBB.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
