@@ -17,6 +17,7 @@
 
 #include "objstore/cold_tier.h"
 #include "objstore/collect.h"
+#include "objstore/garbage.h"
 #include "objstore/reserve.h"
 #include "objstore/spares.h"
 
@@ -115,6 +116,7 @@ static void add_id(void *ctx, const struct oid *id)
  * reference.  Objects of the current states are excluded later. */
 static void add_pasts(struct objstore *s, struct erasure *e)
 {
+	bool has_ref = false;
 	struct mark m;
 
 	mark_init(&m, s, true);
@@ -125,11 +127,14 @@ static void add_pasts(struct objstore *s, struct erasure *e)
 
 		if (!objstore_ref(s, e->accounts[i].ref, &tip))
 			continue;
+		has_ref = true;
 		if (e->past)
 			mark_from(&m, &tip, e->accounts[i].ref);
 		mark_log(&m, &tip, UINT_MAX);
 	}
 	marks_each(&m.seen, add_id, &(struct past_search){ &m, e });
+	if (has_ref)
+		garbage_add_pinned_states(&m, e);
 	mark_finish(&m);
 }
 

@@ -280,6 +280,11 @@ static struct erased_owners list_owners(const struct erasure *e)
 	return owners;
 }
 
+static bool is_listed(const struct erased_owners *owners, uint32_t owner)
+{
+	return owner != NO_OWNER && bsearch(&owner, owners->at, owners->n, sizeof(owner), by_owner);
+}
+
 static bool may_have_garbage_of(const struct attribution *a, const struct pack *p, const struct erased_owners *owners)
 {
 	const bool has_unknown = owners->at[0] == NO_OWNER;
@@ -288,7 +293,7 @@ static bool may_have_garbage_of(const struct attribution *a, const struct pack *
 		uint32_t recorded = owner_at(a, p, row);
 		struct oid id = pack_id_at(p, row);
 
-		if (recorded != NO_OWNER && bsearch(&recorded, owners->at, owners->n, sizeof(recorded), by_owner))
+		if (is_listed(owners, recorded))
 			return true;                                                                  /* (G3) */
 		if ((recorded == NO_OWNER || has_unknown) && mark_kind_of(a->mark, &id) == MARK_NONE) /* (G1) */
 			return true;
@@ -310,5 +315,30 @@ void garbage_find_packs(struct mark *m, struct oid_set *names)
 		drain(&a);
 	}
 	attribution_finish(&a);
+	mem_free(owners.at);
+}
+
+/* A merge whose parents are not stored may be anybody's. */
+static bool may_be_state_of(struct mark *m, const struct oid *id, const struct erased_owners *owners)
+{
+	struct commit c;
+	uint32_t owner;
+
+	if (!mark_load_commit(m, id, &c))
+		return false;
+	owner = owner_of_commit(m, c);
+	return owner == NO_OWNER ? c.n_parents > 1 : is_listed(owners, owner);
+}
+
+void garbage_add_pinned_states(struct mark *m, struct erasure *e)
+{
+	const struct erased_owners owners = list_owners(e);
+	size_t n;
+	struct pinned *pins = pins_list(&m->store->pins, false, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (may_be_state_of(m, &pins[i].id, &owners))
+			oid_set_add(&e->ids, &pins[i].id, NULL);
+	mem_free(pins);
 	mem_free(owners.at);
 }

@@ -12,4 +12,8 @@ void garbage_record_owners(struct mark *m, bool drains);
 /* Updates the records, and adds the names of the packs whose garbage is, or may be, of m->erasure->accounts. */
 void garbage_find_packs(struct mark *m, struct oid_set *names);
 
+/* Adds to e->ids the pinned commits that are, or may be, states of e->accounts.  History need not lead to them: a ref
+ * can jump to a peer's state whose ancestors are gone.  `m` only serves for reading. */
+void garbage_add_pinned_states(struct mark *m, struct erasure *e);
+
 #endif

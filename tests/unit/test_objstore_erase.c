@@ -248,6 +248,34 @@ static void all_that_a_ref_ever_named_can_go(void **state)
 	check(t->store);
 }
 
+/* As when a node adopts the state of a peer that has erased its history. */
+static void a_pinned_state_delays_it_after_the_ref_has_jumped(void **state)
+{
+	struct store_test *t = *state;
+	struct objstore_erasure what = { .ref = REF, .author = VIEW("Tester"), .past = true };
+	struct objstore_erasure unrelated = { .ref = OTHER, .author = VIEW("Other"), .past = true };
+	struct message secret, next;
+	struct oid pinned = { 0 }, other = { 0 };
+	struct change *jump = change_create();
+	size_t n_kept;
+
+	fill(&t->rng.rng, &secret);
+	fill(&t->rng.rng, &next);
+	put(t->store, REF, &pinned, &secret);
+	put(t->store, OTHER, &other, &next);
+	objstore_pin(t->store, &pinned, PIN_PEER);
+	change_move_ref(jump, REF, &pinned, &other);
+	assert_int_equal(objstore_commit(t->store, jump, NULL), FAIL_NONE);
+	change_destroy(&jump);
+
+	assert_int_equal(objstore_erase(t->store, &unrelated, &n_kept, NULL), FAIL_NONE);
+	assert_int_equal(objstore_erase(t->store, &what, &n_kept, NULL), FAIL_AGAIN);
+	objstore_unpin(t->store, &pinned, PIN_PEER);
+	assert_int_equal(objstore_erase(t->store, &what, &n_kept, NULL), FAIL_NONE);
+	assert_int_equal(count_files(t->disk, &secret), 0);
+	check(t->store);
+}
+
 static void what_is_pinned_has_to_wait(void **state)
 {
 	struct store_test *t = *state;
@@ -613,6 +641,7 @@ int main(void)
 		TEST(what_a_newest_state_names_stays),
 		TEST(the_history_of_one_ref_can_end_while_another_keeps_the_octets),
 		TEST(all_that_a_ref_ever_named_can_go),
+		TEST(a_pinned_state_delays_it_after_the_ref_has_jumped),
 		TEST(what_is_pinned_has_to_wait),
 		TEST(an_upload_does_not_hold_it_up),
 		TEST(an_upload_outlasts_an_erasure_that_another_pin_holds_up),
