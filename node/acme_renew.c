@@ -414,6 +414,7 @@ static void ask_window(struct certifying *c, const struct conf *conf, struct vie
 {
 	struct ca_call call = { .c = c, .conf = conf, .pem = pem };
 	struct acme_window window = { 0 };
+	struct broker_file authority;
 	struct acme_order o;
 	struct buf account;
 	struct failure why;
@@ -422,8 +423,11 @@ static void ask_window(struct certifying *c, const struct conf *conf, struct vie
 	buf_init(&account, FILE_MAX);
 	f = read_account(conf->data, &account, &why);
 	o = describe_order(&call, buf_view(&account));
+	broker_file_open(o.authority, &authority);
+	o.authority = authority.path;
 	if (f == FAIL_NONE)
 		f = acme_get_window(&o, pem, &window, &why);
+	broker_file_close(&authority);
 	if (f == FAIL_NONE)
 		choose_moment(c, &window);
 	else

@@ -16,6 +16,10 @@ from support.dns_server import DnsServer
 DAY_S = 24 * 3600
 
 
+def in_days(days):
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + days * DAY_S))
+
+
 def key_of(certificate):
     return subprocess.run(["openssl", "x509", "-noout", "-pubkey"], input=certificate, text=True, capture_output=True,
                           check=True).stdout
@@ -95,12 +99,9 @@ class Acme(unittest.TestCase):
                          rf"times to get a new TLS cert.*{self.acme.url}: .*\n.*systemctl reload posthorn\n")
 
     def test_the_authority_says_when_to_renew(self):
-        def at(days):
-            return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + days * DAY_S))
-
         self.enterContext(self.acme)
         front = self.enterContext(RenewalInfo(self.acme))
-        front.window = at(70), at(72)
+        front.window = in_days(70), in_days(72)
         self.node.settings = self.resolver + settings(self.acme, front.url)
         self.node.write_conf()
         self.node.start()
@@ -110,11 +111,23 @@ class Acme(unittest.TestCase):
         self.node.start()
         until("it remembers", lambda: status(self.node)["next"] == renewal)
         self.assertEqual(len(front.asked), 1)  # Retry-After has not elapsed
-        front.window = at(1), at(2)  # as when certificates must be revoked
+        front.window = in_days(1), in_days(2)  # as when certificates must be revoked
         self.later.go_on(3 * DAY_S)
         until("it is renewed", lambda: self.node.log().count("info certificate-new") == 2)
         until("it has asked for the new one", lambda: len(set(front.asked)) == 2)
         self.assertRegex(front.asked[0], r"^[\w-]+\.[\w-]+$")
+
+    def test_an_authority_that_a_reload_names_is_asked_when_to_renew(self):
+        self.enterContext(self.acme)
+        front = self.enterContext(RenewalInfo(self.acme))
+        front.window = in_days(70), in_days(72)
+        self.node.settings = self.resolver
+        self.node.write_conf()
+        self.node.start()  # confined, without access to the CA's certificate
+        self.node.settings += settings(self.acme, front.url)
+        self.node.write_conf()
+        self.node.process.send_signal(signal.SIGHUP)
+        until("it has asked", lambda: front.asked)
 
     def test_names_come_in_as_the_dns_has_them(self):
         dns = self.enterContext(DnsServer({"example.org": "mail A 127.0.0.1\n"}))
