@@ -170,6 +170,7 @@ class FailingNames(AcmeCase):
         self.node.start()
         self.logged("certificate-new")
         self.acme.misdirect(BAD)
+        (self.node.data / "acme-account.pem").unlink()  # a new account has no authorization that pebble could reuse
         self.later.go_on(61 * DAY_S)
         self.assertIn(BAD, until("it is a finding", lambda: self.finding("certificate-order-failed")))
         self.assertEqual(names(self.node), {OWN, MAIL, BAD})

@@ -93,7 +93,7 @@ class AcmeServer:
 
     def start(self, stack, *words):
         with open(self.log, "ab") as log:
-            # pebble rejects 20 % of valid nonces and never reuses authorizations: the node must cope with both.
+            # pebble rejects 20 % of valid nonces and, even at 0, reuses 1 % of valid authorizations.
             env = os.environ | {"PEBBLE_VA_NOSLEEP": "1", "PEBBLE_WFE_NONCEREJECT": "20", "PEBBLE_AUTHZREUSE": "0"}
             process = subprocess.Popen(words, stdout=log, stderr=log, env=env)
         stack.callback(process.wait)
