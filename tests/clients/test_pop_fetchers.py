@@ -8,6 +8,7 @@ import shutil
 import subprocess
 
 from case import ADA, CLIENT_S, PASSWORDS, NodeCase, message
+from support import getmail
 
 FETCHMAIL = """\
 set no bouncemail
@@ -109,7 +110,7 @@ class Fetchers(NodeCase):
 
         def fetch(delete):
             config = self.configure(GETMAIL, delete=delete, owner=owner)
-            self.run_fetcher("getmail", "--getmaildir", self.folder, "--rcfile", config)
+            self.run_fetcher(*getmail.COMMAND, "--getmaildir", self.folder, "--rcfile", config)
 
         self.check(lambda: fetch("false"), lambda: fetch("true"))
         self.assertEqual(self.select(self.imap()), 0)

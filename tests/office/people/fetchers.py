@@ -11,6 +11,7 @@ import urllib.parse
 from people.laptop import Laptop
 from people.person import Trouble
 from people.sendmail import Msmtp, Sender, Swaks
+from support import getmail
 
 DELIVER = """\
 #!/bin/sh
@@ -114,4 +115,4 @@ class Getmail(Swaks, Fetcher):
     settings = GETMAIL
 
     def fetch(self):
-        self.run("getmail", "--getmaildir", self.folder, "--rcfile", self.config)
+        self.run(*getmail.COMMAND, "--getmaildir", self.folder, "--rcfile", self.config)
