@@ -229,3 +229,14 @@ class TwoHolders(PassCase):
         replies = self.idle()
         self.assertEqual(self.front.stop(), 0)
         self.assertIn(b"* BYE", replies.read())
+
+
+class HolderCrash(PassCase):
+    def test_a_passed_submission_ends_and_the_next_goes_to_the_other_holder(self):
+        client = self.submission()
+        self.assertEqual([client.mail(self.user)[0], client.rcpt(self.user)[0]], [250, 250])
+        holders = self.holders(self.user)
+        until("it is logged", lambda: [member for member in holders if "session-taken-over" in member.log()])[0].kill()
+        self.assertRaises(smtplib.SMTPServerDisconnected, client.data, letter(self.user))
+        self.assertEqual(self.submission().sendmail(self.user, [self.user], letter(self.user)), {})
+        until("it has arrived once", lambda: subjects_or_none(self.front, self.user, "secret") == ["hello", "sent"])

@@ -32,6 +32,7 @@ class Entry:
     recipients: frozenset
     by: str = ""
     reason: str = ""  # the reason, if it was rejected at once
+    is_acknowledged: bool = True
 
 
 @dataclasses.dataclass
@@ -71,6 +72,10 @@ class Ledger:
     def refused(self, message_id, sender, recipients, reason, by=""):
         """Records that a server rejected the message for these recipients, so it must not be delivered."""
         self.note((message_id, "refused"), Entry(sender, frozenset(recipients), by, reason))
+
+    def interrupted(self, message_id, sender, recipients, by=""):
+        """Records that the session ended before the last reply, so the message may be delivered, but only once."""
+        self.note(message_id, Entry(sender, frozenset(recipients), by, is_acknowledged=False))
 
     def deleted(self, message_id, person):
         """Records that the recipient received the message and deleted it permanently."""
@@ -167,7 +172,7 @@ class Count:
                 account.doubled.append(said)
         elif here + back + waits > 1:
             account.doubled.append(said)
-        elif here + back + waits == 0:
+        elif here + back + waits == 0 and entry.is_acknowledged:
             account.lost.append(said)
         account.delivered += bool(here)
         account.bounced += bool(back)

@@ -27,6 +27,9 @@ def write(world, sender, recipients, subject, site=None):
             refused = world.send(sender, recipients, octets, site)
     except smtplib.SMTPRecipientsRefused as error:
         refused = error.recipients
+    except smtplib.SMTPServerDisconnected:
+        world.ledger.interrupted(message_id, sender, recipients, by="letters")
+        raise
     if refused:
         world.ledger.refused(message_id, sender, refused, str(refused), by="letters")
     if taken := set(recipients) - set(refused):

@@ -82,11 +82,30 @@ def linked(one, other):
                       for line in one.run("posthorn cluster status", check=False).stdout.splitlines()))
 
 
+def passed_to(world, holder, site):
+    """Returns the users whose sessions the site may pass to this holder."""
+    holders = {person: site.ask(f"posthorn user where {person} --json")["holders"] for person in world.people}
+    return {person for person, names in holders.items() if holder.host in names and site.host not in names}
+
+
+def ends_session(error):
+    return isinstance(error, smtplib.SMTPServerDisconnected) or getattr(error, "smtp_code", None) == 421
+
+
 @contextlib.contextmanager
-def mail_goes_on(world, *sites, deferral=None):
-    """Exchanges internal, outbound and inbound mail through these sites.  `deferral`: an SMTP reply code that may occur."""
+def mail_goes_on(world, *sites, deferral=None, interrupted=()):
+    """Exchanges internal, outbound and inbound mail through these sites.  `deferral`: an SMTP reply code that may occur.
+    `interrupted`: users whose session may end early; their next attempt must succeed."""
     over = threading.Event()
     trouble = []
+
+    def submit(writer, *letter):
+        try:
+            write(world, writer, *letter)
+        except smtplib.SMTPException as error:
+            if writer not in interrupted or not ends_session(error):
+                raise
+            write(world, writer, *letter)
 
     def go_on():
         ours, theirs = sorted(world.people), sorted(world.outside.people)
@@ -95,7 +114,7 @@ def mail_goes_on(world, *sites, deferral=None):
             writer, friend = ours[number % len(ours)], theirs[number % len(theirs)]
             try:
                 to = [ours[(number + 1) % len(ours)], friend]
-                write(world, writer, to, f"meanwhile {number}", sites[number % len(sites)])
+                submit(writer, to, f"meanwhile {number}", sites[number % len(sites)])
                 write(world, friend, [writer, world.alias], f"meanwhile {number}, from outside")
             except Exception as error:
                 if not (isinstance(error, smtplib.SMTPDataError) and error.smtp_code == deferral):

@@ -1,13 +1,13 @@
 """Each machine reboots, and then each node is killed, while users send mail at another site."""
 
-from days import linked, mail_goes_on, says, wait_until_well
+from days import linked, mail_goes_on, passed_to, says, wait_until_well
 from writing import write
 
 
 def live(world):
     for site in world.sites:
         other = world.south if site is world.north else world.north
-        with mail_goes_on(world, other):
+        with mail_goes_on(world, other, interrupted=passed_to(world, site, other)):
             site.run("systemctl stop posthorn")
             world.health.names(site, "not-running")
             if site in world.servers:
