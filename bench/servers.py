@@ -163,12 +163,12 @@ smtpd_peername_lookup = no
 def process_tree(pid):
     """pid and all that descend from it."""
     parents = {}
-    for stat in pathlib.Path("/proc").glob("[0-9]*/stat"):
+    for name in filter(str.isdecimal, os.listdir("/proc")):
         try:
-            after_name = stat.read_text().rpartition(")")[2].split()
+            after_name = pathlib.Path(f"/proc/{name}/stat").read_text().rpartition(")")[2].split()
         except OSError:
             continue
-        parents.setdefault(int(after_name[1]), []).append(int(stat.parent.name))
+        parents.setdefault(int(after_name[1]), []).append(int(name))
     tree = [pid]
     for found in tree:
         tree += parents.get(found, [])
