@@ -58,8 +58,8 @@ struct disk {
 	void (*close_disk)(struct disk **d);
 
 	/* Set by whoever holds space back on this disk, for the calls below; may be NULL.  Frees `len` bytes of it, or what is
-	 * left.  `contested`: another writer has taken what was lent before.  False: no more is lent. */
-	bool (*lend)(void *lender, uint64_t len, bool contested);
+	 * left.  `lost`: how often another writer has taken what was lent for this write.  False: no more is lent. */
+	bool (*lend)(void *lender, uint64_t len, unsigned lost);
 	void *lender;
 };
 

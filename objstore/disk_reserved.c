@@ -13,10 +13,12 @@
 /* True if a call that needs `len` bytes and ended in `result` is to be repeated. */
 static bool borrow(struct disk *d, enum fail result, size_t len, unsigned *attempts)
 {
+	unsigned lost;
+
 	if (result != FAIL_FULL || !d->lend || *attempts == ATTEMPTS)
 		return false;
-	++*attempts;
-	return d->lend(d->lender, len + ((uint64_t)SLACK_LEN << (*attempts - 1) * 2), *attempts > 2);
+	lost = (*attempts)++;
+	return d->lend(d->lender, len + ((uint64_t)SLACK_LEN << lost * 2), lost);
 }
 
 enum fail disk_create_reserved(struct disk *d, const char *path, unsigned how, struct disk_file **out,

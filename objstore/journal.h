@@ -47,7 +47,7 @@ struct journal {
 	uint64_t renewed; /* lives before it was last renewed */
 	uint32_t number; /* of the next file */
 	uint64_t life;   /* of the next life */
-	bool outrun;     /* atomically: another writer takes all that the reserve releases (reserve.c, V4) */
+	bool outrun;     /* atomically: another writer has taken what the reserve released (reserve.c, V4) */
 	bool closing;    /* whoever fills a spare gives up */
 };
 

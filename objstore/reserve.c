@@ -11,12 +11,15 @@
  *      finding out whether it has costs one block. */
 #include "objstore/reserve.h"
 
+#include <time.h>
+
 #include "lib/base/mem.h"
 #include "objstore/spares.h"
 
 #include "lib/base/banned.h"
 
 #define GROW_LEN (256u << 10) /* bytes at a time, where there is no space for more */
+#define PROBE_NS 250000000    /* enough for the other writer to get a turn on a busy machine */
 
 static uint64_t in_blocks(uint64_t len)
 {
@@ -62,26 +65,37 @@ static uint64_t release(struct journal *j, uint64_t wanted, bool contested)
 	return freed;
 }
 
-/* (V4) True if a block that is released stays free. */
-static bool rival_has_stopped(struct journal *j)
+static bool has_free_block(struct journal *j)
 {
 	struct disk_room room;
 
-	return release(j, BLOCK_LEN, true) && j->disk->room(j->disk, &room, NULL) == FAIL_NONE &&
-	       room.free >= BLOCK_LEN;
+	return j->disk->room(j->disk, &room, NULL) == FAIL_NONE && room.free >= BLOCK_LEN;
 }
 
-static bool lend(void *journal, uint64_t len, bool contested)
+/* (V4) True if a block that is released stays free. */
+static bool rival_has_stopped(struct journal *j)
+{
+	static const struct timespec pause = { 0, PROBE_NS };
+
+	if (!release(j, BLOCK_LEN, true) || !has_free_block(j))
+		return false;
+	nanosleep(&pause, NULL);
+	return has_free_block(j);
+}
+
+static bool lend(void *journal, uint64_t len, unsigned lost)
 {
 	struct journal *j = journal;
 	uint64_t wanted = in_blocks(len);
-	bool is_last_piece = spares_lendable(j) < wanted + j->piece_len;
-	bool outrun = is_last_piece && contested;
 
-	if (is_last_piece && !contested && __atomic_load_n(&j->outrun, __ATOMIC_RELAXED))
-		outrun = !rival_has_stopped(j);
-	__atomic_store_n(&j->outrun, outrun, __ATOMIC_RELAXED);
-	return !outrun && release(j, wanted, contested) > 0;
+	if (lost > 0)
+		__atomic_store_n(&j->outrun, true, __ATOMIC_RELAXED);
+	if (__atomic_load_n(&j->outrun, __ATOMIC_RELAXED) && spares_lendable(j) < wanted + j->piece_len) {
+		if (!rival_has_stopped(j))
+			return false;
+		__atomic_store_n(&j->outrun, false, __ATOMIC_RELAXED);
+	}
+	return release(j, wanted, lost > 1) > 0;
 }
 
 void reserve_offer(struct journal *j)

@@ -13,7 +13,9 @@
  * (R2) A segment for messages is created only if enough space remains to pack all live data in the journal.
  * (R3) A change that adds messages is accepted only while the fullest segment could be packed in free or lendable
  *      space.  Other programs may have taken the space that (R2) counted on; segments are then collected one at a
- *      time. */
+ *      time.
+ * (R4) The journal continues in the shortest piece of the reserve.  While full segments await collection, it does not
+ *      take the only piece that can still lend: without it, no collection could write, and so free space. */
 #include "objstore/spares.h"
 
 #include <errno.h>
@@ -78,6 +80,7 @@ static void reap_locked(struct journal *j)
 
 struct tally {
 	unsigned held, others; /* spare segments */
+	unsigned in_use;       /* the current segment and the full ones */
 	uint64_t held_octets, others_octets;
 	uint64_t lendable; /* bytes of spare segments */
 	uint64_t live;     /* bytes written and not yet collected */
@@ -92,6 +95,11 @@ uint64_t spares_min_len(const struct journal *j)
 	return len > 2 * BLOCK_LEN ? len : 2 * BLOCK_LEN;
 }
 
+static uint64_t lendable_of(const struct journal *j, const struct segment *s)
+{
+	return j->piece_len && s->len > spares_min_len(j) ? s->len - spares_min_len(j) : 0;
+}
+
 static struct tally tally_locked(const struct journal *j)
 {
 	struct tally t = { .lives = j->life - 1 - j->renewed };
@@ -99,12 +107,13 @@ static struct tally tally_locked(const struct journal *j)
 	for (uint32_t i = 0; i < j->n_slots; i++) {
 		const struct segment *s = j->segments[i];
 
-		if (s && s->state == SEGMENT_LIVE)
+		if (s && s->state == SEGMENT_LIVE) {
+			t.in_use++;
 			t.live += s->end;
-		if (s && s->state == SEGMENT_LIVE && s->end > t.fullest)
-			t.fullest = s->end;
-		if (s && s->state == SEGMENT_SPARE && j->piece_len && s->len > spares_min_len(j))
-			t.lendable += s->len - spares_min_len(j);
+			t.fullest = s->end > t.fullest ? s->end : t.fullest;
+		}
+		if (s && s->state == SEGMENT_SPARE)
+			t.lendable += lendable_of(j, s);
 		if (!s || s->state != SEGMENT_SPARE || (j->renewing && s->used))
 			continue;
 		*(s->held ? &t.held : &t.others) += 1;
@@ -222,7 +231,15 @@ static enum fail choose_len(struct journal *j, const struct spare_want *want, ui
 
 /* Choosing -------------------------------------------------------------------------------------------------------- */
 
-/* (N3) */
+/* (R4) */
+static bool is_kept_for_lending_locked(const struct journal *j, const struct segment *s)
+{
+	struct tally t = tally_locked(j);
+
+	return s->held && t.in_use > 1 && t.lendable > 0 && t.lendable == lendable_of(j, s);
+}
+
+/* (N3), (R4) */
 static struct segment *find_locked(struct journal *j, const struct spare_want *want)
 {
 	struct segment *best = NULL;
@@ -231,11 +248,11 @@ static struct segment *find_locked(struct journal *j, const struct spare_want *w
 		struct segment *s = j->segments[i];
 
 		if (s && s->state == SEGMENT_SPARE && s->len >= want->len + BLOCK_LEN && !(want->mail && s->held) &&
-		    !(j->renewing && s->used) && (!best || (best->held && (!s->held || s->len >= best->len))) &&
+		    !(j->renewing && s->used) && (!best || (best->held && (!s->held || s->len <= best->len))) &&
 		    index_is_idle(j->index, i))
 			best = s;
 	}
-	return best;
+	return best && !is_kept_for_lending_locked(j, best) ? best : NULL;
 }
 
 struct segment *spares_take(struct journal *j, const struct spare_want *want)

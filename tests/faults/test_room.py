@@ -257,7 +257,9 @@ class WatchedDisk(MountedDisk):
 
 
 class CrowdedDisk(MountedDisk):
-    """Another program takes every byte as soon as it is free."""
+    """Another program takes every byte as soon as it is free.  The scheduler decides who gets the space that the node releases
+    from its reserve, so either the node frees deleted mail at once, or it reports the failure and does so when that program
+    has stopped.  tests/unit/test_objstore_reserve.c has both outcomes, with races that are decided in advance."""
 
     setUpClass = SmallDisk.__dict__["setUpClass"]
     SIZE_MB = 60
@@ -282,9 +284,11 @@ while True:
         self.ok(client.uid("STORE", ",".join(map(str, uids)), "+FLAGS.SILENT", "(\\Deleted)"))
         self.ok(client.expunge())
 
+    def stores_at_most(self, most):
+        return (now := room(self.node))["mail"] + now["history"] + now["deleted"] <= most
+
     def until_stored(self, most):
-        until(lambda: f"{most} bytes at most: {room(self.node)}",
-              lambda: (now := room(self.node))["mail"] + now["history"] + now["deleted"] <= most, ROOM_S)
+        until(lambda: f"{most} bytes at most: {room(self.node)}", lambda: self.stores_at_most(most), ROOM_S)
 
     def test_deleted_mail_is_freed(self):
         taken = self.fill_up()
@@ -294,7 +298,9 @@ while True:
         with running(sys.executable, "-c", self.TAKER, self.mount / "filler"):
             until("it has all space", lambda: room(self.node)["free"] < 1 << 20)
             self.delete(client, [uid for uid in uids if uid % 4])
-            self.until_stored(full // 2)
+            until(lambda: f"freed, or failed three times: {room(self.node)}",
+                  lambda: self.stores_at_most(full // 2) or self.node.log().count("collection-failed") >= 3, ROOM_S)
+        self.until_stored(full // 2)  # the other program keeps the space that it has taken
         # The node keeps the mail that it has.
         self.delete(client, uids[:-8])
         self.until_stored(full // 8)

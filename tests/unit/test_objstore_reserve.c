@@ -20,6 +20,7 @@ static struct {
 	unsigned cuts;
 	unsigned takes_one_in; /* how often the other program takes truncated space; 0: never */
 	bool takes_removed;    /* it also takes the space of removed files */
+	bool takes_idle;       /* it also takes space that stays free for a moment */
 	int packs_left;        /* packs that can still be written; negative: unlimited */
 } disk;
 
@@ -87,6 +88,8 @@ static enum fail crowded_room(struct disk *d, struct disk_room *out, struct fail
 	(void)d;
 	(void)why;
 	*out = (struct disk_room){ disk.free, 100u << 20 };
+	if (disk.takes_idle)
+		disk.free = 0;
 	return FAIL_NONE;
 }
 
@@ -95,6 +98,7 @@ static void crowd(struct store_test *t)
 	disk.real = *t->disk;
 	disk.free = disk.cuts = 0;
 	disk.takes_removed = true;
+	disk.takes_idle = false;
 	disk.takes_one_in = 8;
 	disk.packs_left = -1;
 	t->disk->open = crowded_open;
@@ -117,9 +121,10 @@ static void ignore(struct task *t)
 }
 
 /* Commits without the collection that objstore_commit would run. */
-static void commit_only(struct store_test *t, struct change *c)
+static enum fail try_commit_only(struct store_test *t, struct change *c)
 {
 	struct runq home;
+	enum fail result;
 
 	runq_init(&home, NULL, NULL);
 	c->home = &home;
@@ -128,8 +133,14 @@ static void commit_only(struct store_test *t, struct change *c)
 	assert_true(commit_some(t->store));
 	runq_wait(&home);
 	runq_finish(&home);
-	assert_int_equal(c->result, FAIL_NONE);
+	result = c->result;
 	change_destroy(&c);
+	return result;
+}
+
+static void commit_only(struct store_test *t, struct change *c)
+{
+	assert_int_equal(try_commit_only(t, c), FAIL_NONE);
 }
 
 /* Leaves all messages in the journal; the caller frees the users. */
@@ -215,6 +226,100 @@ static void deleted_mail_is_freed_though_nothing_comes_back(void **state)
 	mem_free(users);
 }
 
+/* The competing writer keeps the space that it has taken. */
+static void stop_rival(void)
+{
+	disk.takes_one_in = 0;
+	disk.takes_removed = disk.takes_idle = false;
+}
+
+static void expect_swept(struct store_test *t, const struct user *users, unsigned kept)
+{
+	sweep(t);
+	assert_in_range(stats(t).pack_octets, 0, (kept + 1) * MESSAGE_LEN);
+	assert_int_equal(stats(t).room.held, RESERVE_PIECES * PIECE_LEN);
+	expect_all(t, users);
+}
+
+/* The first sweep finds no segment for the journal to continue in, so it collects only the full ones. */
+static void expect_swept_in_two_steps(struct store_test *t, const struct user *users, unsigned kept)
+{
+	assert_int_equal(objstore_sweep(t->store, NULL), FAIL_FULL);
+	expect_swept(t, users, kept);
+}
+
+static void failed_sweeps_do_not_move_the_journal_into_the_last_piece(void **state)
+{
+	struct store_test *t = *state;
+	struct user *users = deliver(t);
+
+	assert_int_equal(objstore_checkpoint(t->store, NULL), FAIL_NONE);
+	crowd(t);
+	disk.takes_one_in = 1;
+	for (unsigned i = 0; i < USERS; i++) {
+		if (i % 10 != 0)
+			delete_user(t, &users[i]);
+		if (i >= USERS - SPARES_MAX - RESERVE_PIECES) /* each finds a change, and would begin another segment */
+			assert_int_equal(objstore_sweep(t->store, NULL), FAIL_FULL);
+	}
+	stop_rival();
+	expect_swept_in_two_steps(t, users, USERS / 10);
+	mem_free(users);
+}
+
+/* Tries a change that adds no message, and takes a tenth of a piece. */
+static enum fail try_long_change(struct store_test *t)
+{
+	static uint8_t tree[PIECE_LEN / 10];
+	struct change *c = change_create();
+
+	t->rng.rng.fill(&t->rng.rng, tree, sizeof(tree));
+	(void)change_add(c, OBJECT_TREE, view_of(tree, sizeof(tree)));
+	return try_commit_only(t, c);
+}
+
+static void changes_that_fill_the_reserve_leave_the_last_piece(void **state)
+{
+	struct store_test *t = *state;
+	struct user *users = deliver(t);
+	enum fail result;
+
+	assert_int_equal(objstore_checkpoint(t->store, NULL), FAIL_NONE);
+	crowd(t);
+	for (unsigned i = 0; i < USERS; i++)
+		if (i % 10 != 0)
+			delete_user(t, &users[i]);
+	do
+		result = try_long_change(t);
+	while (!result);
+	assert_int_equal(result, FAIL_FULL);
+	stop_rival();
+	expect_swept_in_two_steps(t, users, USERS / 10);
+	assert_int_equal(try_long_change(t), FAIL_NONE);
+	mem_free(users);
+}
+
+static void a_writer_that_wins_some_races_does_not_get_the_last_piece(void **state)
+{
+	struct store_test *t = *state;
+	struct user *users = deliver(t);
+
+	assert_int_equal(objstore_checkpoint(t->store, NULL), FAIL_NONE);
+	crowd(t);
+	disk.takes_one_in = 2;
+	disk.takes_idle = true;
+	for (unsigned i = 0; i < USERS; i += 5)
+		delete_user(t, &users[i]);
+	for (unsigned i = 0; i < 5; i++)
+		assert_int_equal(objstore_sweep(t->store, NULL), FAIL_FULL);
+	assert_true(spares_lendable(&t->store->journal) >= PIECE_LEN - 10 * BLOCK_LEN);
+	stop_rival();
+	sweep(t);
+	assert_in_range(stats(t).pack_octets, 0, (USERS - USERS / 5 + 1) * MESSAGE_LEN);
+	expect_all(t, users);
+	mem_free(users);
+}
+
 /* No new file can be written while the competing writer runs. */
 static void a_writer_that_wins_every_race_only_delays_the_sweep(void **state)
 {
@@ -233,13 +338,8 @@ static void a_writer_that_wins_every_race_only_delays_the_sweep(void **state)
 	assert_in_range(spares_lendable(&t->store->journal), PIECE_LEN - RETRIES * BLOCK_LEN, PIECE_LEN);
 	objstore_trouble(t->store, &trouble);
 	assert_int_equal(trouble.collector.failures, RETRIES);
-
-	disk.takes_one_in = 0; /* it keeps the space already taken */
-	disk.takes_removed = false;
-	sweep(t);
-	assert_in_range(stats(t).pack_octets, 0, (USERS / 10 + 1) * MESSAGE_LEN);
-	assert_int_equal(stats(t).room.held, RESERVE_PIECES * PIECE_LEN);
-	expect_all(t, users);
+	stop_rival();
+	expect_swept(t, users, USERS / 10);
 	mem_free(users);
 }
 
@@ -292,6 +392,9 @@ int main(void)
 		TEST(a_journal_longer_than_the_reserve_is_collected),
 		TEST(deleted_mail_is_freed_though_nothing_comes_back),
 		TEST(a_writer_that_wins_every_race_only_delays_the_sweep),
+		TEST(a_writer_that_wins_some_races_does_not_get_the_last_piece),
+		TEST(failed_sweeps_do_not_move_the_journal_into_the_last_piece),
+		TEST(changes_that_fill_the_reserve_leave_the_last_piece),
 		TEST(the_reserve_is_whole_again_before_mail_is_accepted),
 		TEST(a_collection_that_stopped_halfway_loses_nothing),
 	};
