@@ -196,6 +196,21 @@ class FromDovecot(Moving, NodeCase):
     def test_from_its_files(self):
         self.assert_moves("bob", BOB, "maildir", str(self.old.folder / "mail" / "bob"))
 
+    def test_special_uses_that_it_does_not_mark_are_guessed(self):
+        """This server marks only Sent."""
+        with imaplib.IMAP4("127.0.0.1", self.port) as client:
+            client.login("gil", self.password)
+            for name in '"Sent Items"', '"Deleted Items"':
+                self.ok(client.create(name))
+        self.node.cli("user", "add", "gil@example.org", "--password-stdin", given="secret\n")
+        self.node.cli("import", "imap", self.old.where["imap"], "--user", "gil@example.org", "--as", "gil", "--password-stdin",
+                      given=self.password + "\n")
+        with imaplib.IMAP4("127.0.0.1", self.node.port["imap"]) as client:
+            client.login("gil@example.org", "secret")
+            listed = [LISTED.search(line.decode()).groups() for line in self.ok(client.list())]
+        self.assertEqual([name for use in ("\\Sent", "\\Trash") for flags, _, name in listed if use in flags],
+                         ["Sent", "Deleted Items"])
+
     def test_many_people_by_a_list(self):
         """With a master user, then with a password for each."""
         names = "cleo", "dora"

@@ -73,8 +73,7 @@ int folders_compare(struct view a, struct view b);
  * names must be sorted.  Calls give() with each new name, which give() must copy. */
 void folders_number_equal_names(size_t n, struct view (*name)(void *ctx, size_t i),
 				void (*give)(void *ctx, size_t i, struct view name), void *ctx);
-/* Guesses special uses from customary names, for sources that record none.  Calls give() for each of the `n` mailboxes
- * that has one. */
+/* Guesses special uses from customary names.  Calls give() for each of the `n` mailboxes that has one. */
 void folders_guess_uses(size_t n, struct view (*name)(void *ctx, size_t i),
 			void (*give)(void *ctx, size_t i, struct view use), void *ctx);
 /* Marks a mailbox as subscribed, named as in folders_add.  If a name below "INBOX" does not exist, "INBOX" is taken as

@@ -135,9 +135,16 @@ static struct view name_of_one(void *ctx, size_t i)
 	return ((struct imap_folders *)ctx)->at[i].name;
 }
 
+/* A guess only fills a gap.  Dovecot offers SPECIAL-USE, but marks just the names in its configuration. */
 static void give_use(void *ctx, size_t i, struct view use)
 {
-	((struct imap_folders *)ctx)->at[i].special_use = use;
+	struct imap_folders *s = ctx;
+
+	for (size_t k = 0; k < s->n; k++)
+		if (view_equal_nocase(s->at[k].special_use, use))
+			return;
+	if (s->at[i].special_use.len == 0)
+		s->at[i].special_use = use;
 }
 
 static void give_name(void *ctx, size_t i, struct view name)
@@ -198,10 +205,10 @@ enum fail imap_folders_list(struct imap_folders *s, struct imap_client *session,
 	if (s->n > 0)
 		qsort(s->at, s->n, sizeof(s->at[0]), compare_folders);
 	folders_number_equal_names(s->n, name_of_one, give_name, s);
-	if (!a->special_use)
-		folders_guess_uses(s->n, name_of_one, give_use, s);
-	if (a->gmail)
+	if (a->gmail) /* it marks every special use; other mailboxes are the user's labels */
 		settle_gmail(s);
+	else
+		folders_guess_uses(s->n, name_of_one, give_use, s);
 	return f;
 }
 
