@@ -51,6 +51,12 @@ class Logic(unittest.TestCase):
             "[https://example.net/a](https://example.net/b)": ["https://example.net/a", "https://example.net/b"],
             "[https://example.net/?a[]=1&b[c]].": ["https://example.net/?a[]=1&b[c]"],
             "（https://example.net/東京）です。https://example.net/a、次": ["https://example.net/東京", "https://example.net/a"],
+            "'sean.o'brien@example.net', ‘o’neil@example.net’": ["mailto:sean.o'brien@example.net",
+                                                                 "mailto:o'neil@example.net"],
+            "jörg@example.net r&d@example.net": ["mailto:jörg@example.net", "mailto:r&d@example.net"],
+            "post@amt.münchen.example": ["mailto:post@amt.münchen.example"],
+            "请联系ben@example.net谢谢 to=ben@example.net": ["mailto:ben@example.net"] * 2,
+            "www.example.net/@ada www.admin@example.net": ["http://www.example.net/@ada", "mailto:www.admin@example.net"],
             "Ask ben+x@example.net.": ["mailto:ben+x@example.net"], "javascript:alert(1) a@b": []})
 
     def test_search_terms(self):

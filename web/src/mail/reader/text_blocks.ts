@@ -100,8 +100,12 @@ export interface Link {
 }
 
 /* A URL also ends at the "](" of a Markdown link, and at CJK punctuation, which no space follows. */
-const LINK =
-  /\b(?:https?:\/\/|www\.)(?:(?!\]\()[^\s<>"、。，；！？（）「」『』【】])+|(?<![\w.+-])[\w.+-]{1,64}@[a-z\d-]{1,63}(?:\.[a-z\d-]{1,63}){1,8}/gi;
+const WEB_URL = /\b(?:https?:\/\/|www\.)(?:(?!\]\()[^\s<>"、。，；！？（）「」『』【】])+/u;
+/* Accents and inner apostrophes belong to an address, since the rest of it would be another person's.  Letters of other scripts
+ * do not: Chinese has no space before or after one. */
+const LABEL = String.raw`\p{Script=Latin}\u0300-\u036f\d\-`;
+const ADDRESS = String.raw`(?<![${LABEL}_.+])[${LABEL}_.+][${LABEL}_.+&'’]{0,63}@[${LABEL}]{1,63}(?:\.[${LABEL}]{1,63}){1,8}`;
+const LINK = new RegExp(`${WEB_URL.source}|${ADDRESS}`, 'giu');
 const TRAILING_MAX = 8; // punctuation marks after a URL
 
 /* Removes the punctuation of the sentence, but not the ")" of "https://example.org/Horn_(instrument)". */
@@ -118,7 +122,7 @@ function withoutPunctuation(url: string): string {
 
 function hrefOf(text: string): string {
   if (/^https?:/i.test(text)) return text;
-  return /^www\.[^@]*$/i.test(text) ? `http://${text}` : `mailto:${text}`;
+  return /^www\.(?![^/?#]*@)/i.test(text) ? `http://${text}` : `mailto:${text.replaceAll('’', "'")}`;
 }
 
 export function splitLinks(paragraph: string): (string | Link)[] {
