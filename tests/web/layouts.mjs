@@ -103,13 +103,15 @@ await browseMail(
     same((await reply.boundingBox()).y, loading.y, 'the place of the Reply button');
 
     // Inline images are shown whatever their type and wherever they are named; other parts are listed.
-    same(
-      await shown(page)
-        .getByAltText('untyped')
-        .evaluate((image) => image.decode().then(() => image.naturalWidth)),
-      1,
-      'the image',
-    );
+    for (const alt of ['untyped', 'spaces', 'comment', 'ampersand']) {
+      same(
+        await shown(page)
+          .getByAltText(alt)
+          .evaluate((image) => image.decode().then(() => image.naturalWidth)),
+        1,
+        `the image "${alt}"`,
+      );
+    }
     same(
       await shown(page)
         .getByText('styled')

@@ -83,7 +83,10 @@ def boarding_pass(subject, **people):
 def inline_images():
     new = mail("inline images")
     new.set_content('<img src="CID:a%40b" alt="untyped"><p style="background: url(cid:c@d); height: 20em">styled</p>'
-                    '<a href="cid:e@f">Terms</a>', subtype="html")
+                    '<a href="cid:e@f">Terms</a><img src="cid:spaces@x" alt="spaces"><img src="cid:comment@x" alt="comment">'
+                    '<img src="cid:r&amp;d@x" alt="ampersand">', subtype="html")
+    for cid in "< spaces@x >", "<comment@x> (logo)", "<r&d@x>":
+        new.add_related(DOT, "image", "gif", cid=cid)
     new.add_related(DOT, "application", "octet-stream", cid="<a@b>", filename="a.gif")
     new.add_related(DOT, "image", "gif", cid="<c@d>", filename="c.gif")
     new.add_related(b"%PDF", "application", "pdf", cid="<e@f>", filename="terms.pdf")

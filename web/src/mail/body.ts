@@ -132,6 +132,11 @@ export function cidOf(url: string): string | undefined {
   }
 }
 
+/* Returns a part's Content-ID without the spaces or the comment that some senders add: "<a@b> (logo)" → "a@b". */
+function contentIdOf({ cid }: BodyPart): string | null {
+  return cid?.replace(/^<([^>]*)>.*/s, '$1').trim() || null;
+}
+
 /* Returns the Content-Type of a part without its file name, if it has other parameters, such as a charset. */
 function parametrizedType(part: BodyPart): string | undefined {
   const [type = '', ...parameters] = part[CONTENT_TYPE]?.match(/(?:"(?:\\.|[^"\\])*"|[^;"])+/gs) ?? [];
@@ -150,12 +155,14 @@ export function filesOf(email: Email): MailFile[] {
   const references = email.htmlBody
     .filter(({ type }) => type === 'text/html')
     .flatMap((part) => [...(partText(email, part) ?? '').matchAll(IMAGE_REFERENCE)]);
-  const shown = new Set(references.map(([, double, single, bare]) => cidOf(double ?? single ?? bare ?? '')));
+  const urls = references.map(([, double, single, bare]) => (double ?? single ?? bare ?? '').replaceAll('&amp;', '&'));
+  const shown = new Set(urls.map(cidOf));
   const media = [...email.htmlBody, ...email.textBody].filter(({ partId }) => !email.bodyValues[partId]);
   const parts = new Map([...media, ...email.attachments].map((part) => [part.partId, part]));
 
   return [...parts.values()].map((part) => {
-    const { partId, blobId, name, type, size, cid, location } = part;
+    const { partId, blobId, name, type, size, location } = part;
+    const cid = contentIdOf(part);
     const isInline = cid !== null && shown.has(cid);
 
     return {
