@@ -12,6 +12,7 @@
 #include "replicate/cluster/purging.h"
 
 #include <pthread.h>
+#include <uthash.h>
 #include <utlist.h>
 
 #include "lib/base/clock_trust.h"
@@ -33,6 +34,12 @@
 #define BOUNDARY_MAX 96u    /* bytes of a piece that holds only a MIME boundary, which unrelated messages share */
 #define KEPT_S       86400  /* retention of a purge record after all nodes are done */
 
+/* A purge that some node had not done at an earlier check, and whose end has not been logged yet. */
+struct open_purge {
+	UT_hash_handle hh;
+	struct guid name;
+};
+
 /* State of an account that has purges. */
 struct purged_user {
 	int64_t retry_ms;       /* delay after the next failure */
@@ -41,7 +48,7 @@ struct purged_user {
 	int64_t failing_ms;     /* since when it fails; 0: it does not */
 	struct failure trouble; /* under the lock; FAIL_NONE unless it is in purging.stalled */
 	struct purged_user *prev, *next;
-	bool open;               /* some node was not done at the last check */
+	struct open_purge *open; /* a hash table */
 	bool looked;             /* the final check has been made */
 	struct oid searched;     /* the state in which pieces were last looked for, so that a retry is cheap … */
 	struct oid searched_for; /* … and the purge record then */
@@ -273,6 +280,26 @@ static enum fail do_purge(struct purge_check *c, struct failure *why)
 	return change_home(c, op, why);
 }
 
+static struct open_purge *find_open(const struct purge_check *c)
+{
+	const struct guid name = guid_of_text(c->purge.name);
+	struct open_purge *found;
+
+	HASH_FIND(hh, c->user->open, &name, sizeof(name), found);
+	return found;
+}
+
+static void note_open(const struct purge_check *c)
+{
+	struct open_purge *added;
+
+	if (find_open(c))
+		return;
+	added = mem_zalloc(sizeof(*added));
+	added->name = guid_of_text(c->purge.name);
+	HASH_ADD(hh, c->user->open, name, sizeof(added->name), added);
+}
+
 /* True if a member that may have the mail has not done the purge yet. */
 static bool is_open(const struct purge_check *c)
 {
@@ -304,12 +331,15 @@ static bool has_any(const struct purge_check *c)
 static enum fail end_purge(const struct purge_check *c, struct failure *why)
 {
 	struct purged_user *u = c->user;
+	struct open_purge *was_open = find_open(c);
 	struct clock_trust *trust = c->purging->node.host->trust;
 	int64_t now_s = clock_trust_for_age(trust, KEPT_S);
 	size_t n_kept = 0; /* do_purge has logged them */
 	enum fail f = FAIL_NONE;
 
-	if (u->open) {
+	if (was_open) {
+		HASH_DEL(u->open, was_open);
+		mem_free(was_open);
 		log_purge(c, "purged-everywhere", "the last node has removed the mail, too");
 		u->ended_s = clock_unix_s(clock_trust_for_stamps(trust));
 	}
@@ -343,11 +373,16 @@ static struct op *record_done_by(void *ctx, const struct directory *d, const str
 	return op;
 }
 
-static enum fail ask_other_servers(struct purge_check *c, bool *is_open, struct failure *why)
+static enum fail ask_other_servers(struct purge_check *c, bool *is_asking, struct failure *why)
 {
 	const struct erasure_query q = { guid_of_text(c->purge.name), list_traced(c), is_done_by, record_done_by, c };
+	bool open = false;
+	enum fail f = erasure_query_run(c->purging->node.host, &q, &open, why);
 
-	return erasure_query_run(c->purging->node.host, &q, is_open, why);
+	if (open)
+		note_open(c);
+	*is_asking |= open;
+	return f;
 }
 
 /* One user. -------------------------------------------------------------------------------------------------------- */
@@ -363,18 +398,19 @@ static void look_at_purge(struct purge_check *c, struct outcome *o)
 {
 	struct failure why;
 	enum fail f = FAIL_NONE;
-	bool open;
 
 	if (!purge_is_done_by(c->record, own_id(c->purging))) {
-		c->user->open = true; /* so that completion is logged even if no other node takes part */
+		note_open(c); /* so that completion is logged even if no other node takes part */
 		f = do_purge(c, &why);
 		o->open = true; /* this changes the account, which triggers another check */
+	} else if (is_open(c)) {
+		note_open(c);
+		o->open = true;
+	} else if (o->is_asking) {
+		o->open = true;
 	} else {
-		open = o->is_asking || is_open(c);
-		o->open |= open;
-		o->ended |= !open;
-		if (!open)
-			f = end_purge(c, &why);
+		o->ended = true;
+		f = end_purge(c, &why);
 	}
 	if (f != FAIL_NONE) {
 		o->fail = f;
@@ -466,6 +502,18 @@ static struct purged_user *user_create(struct view name)
 	return u;
 }
 
+static void user_destroy(struct purged_user *u)
+{
+	struct open_purge *first = u->open, *next;
+
+	HASH_CLEAR(hh, u->open);
+	for (; first; first = next) {
+		next = first->hh.next;
+		mem_free(first);
+	}
+	mem_free(u);
+}
+
 static int64_t look(void *ctx, struct view name, void **own)
 {
 	struct purging *p = ctx;
@@ -481,14 +529,13 @@ static int64_t look(void *ctx, struct view name, void **own)
 	set_trouble(p, u, NULL);
 	u->failing_ms = 0;
 	u->retry_ms = RETRY_MS;
-	u->open = o.open;
 	u->looked = o.ended && !o.open;
 	u->ask_ms = o.is_asking ? erasure_query_backoff_ms(u->ask_ms) : 0;
 	if (o.is_asking)
 		return now_ms(p) + u->ask_ms;
 	if (o.any)
 		return now_ms(p) + (int64_t)KEPT_S * 1000;
-	mem_free(u);
+	user_destroy(u);
 	*own = NULL;
 	return WATCH_NEVER;
 }
@@ -496,7 +543,7 @@ static int64_t look(void *ctx, struct view name, void **own)
 static void forget(void *ctx, void *own)
 {
 	set_trouble(ctx, own, NULL);
-	mem_free(own);
+	user_destroy(own);
 }
 
 struct purging *purging_start(const struct purging_node *node)

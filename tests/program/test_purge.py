@@ -163,6 +163,21 @@ class Cluster3(unittest.TestCase):
                   lambda node=node: not files_with(node, SECRET) and not objects_with(node, SECRET))
             assert_gone(self, node)
 
+    def test_a_finished_purge_is_not_reported_again_while_the_next_one_waits(self):
+        self.north.deliver(message("first"), secret(), message("third"))
+        self.cluster.settle()
+        uids = {name: str(uid) for uid, name in self.north.names().items()}
+        self.north.cli("purge", ADA, "INBOX", uids["first"])
+        wait_for(self.north, "purged-everywhere")
+        self.south.stop()
+        for done, name in enumerate(("secret", "third"), 2):
+            self.north.cli("purge", ADA, "INBOX", uids[name])
+            until(f"north has purged '{name}'", lambda done=done: self.north.log().count(" purged ") >= done)
+        self.assertEqual(self.north.log().count("purged-everywhere"), 1)
+        self.south.start()
+        until("both purges have ended", lambda: self.north.log().count("purged-everywhere") >= 3)
+        self.assertEqual(self.south.log().count(" purged "), 3)
+
     def test_a_user_goes_from_all_nodes(self):
         self.north.deliver(secret())
         self.cluster.settle()
