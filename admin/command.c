@@ -355,7 +355,7 @@ static const struct command commands[] = {
 	  false, false, command_trace,
 	  "show what happened to messages, on all nodes",
 	  "Lists the newest 100 matches, and names the nodes that did not answer.  With\n"
-	  "USER, shows only what that user sees in web mail." },
+	  "USER, shows only what that user sees in webmail." },
 	{ "sender-rule allow", "SENDER", 1, 1, TAKES(OPTION_SKIP_DMARC, OPTION_RULE_IP), false, false, command_sender_rule_allow,
 	  "exempt a sender from greylisting and the spam score",
 	  "SENDER is an address, or a domain with its subdomains.  Replaces an existing\n"
@@ -495,7 +495,7 @@ static const struct command commands[] = {
 	  "With MAILBOX, shows only the changes to that mailbox." },
 	{ "search", "USER QUERY…", 2, IDS_MAX, TAKES(OPTION_COUNT, OPTION_JSON, OPTION_PASSWORD_STDIN), false, false,
 	  command_search, "list a user's messages that match a query",
-	  "QUERY is as in web mail: words, \"a phrase\" or /a regular expression/, alone or\n"
+	  "QUERY is as in webmail: words, \"a phrase\" or /a regular expression/, alone or\n"
 	  "after from:, to:, cc:, bcc:, subject:, body: or filename:; also in:FOLDER,\n"
 	  "label:NAME, is:unread, has:attachment, larger:5M, after:2026-01-31, OR, -TERM\n"
 	  "and parentheses.  Quote it for the shell: 'subject:/invoice [0-9]+/ -from:me'.\n"

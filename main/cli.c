@@ -49,7 +49,7 @@ static int help_all(void)
 	buf_init(&b, HELP_MAX);
 	buf_puts(&b,
 		 "usage: posthorn [-c FILE] COMMAND …\n\n"
-		 "A multi-master mail server: SMTP, LMTP, IMAP, POP3, JMAP and web mail.\n");
+		 "A multi-master mail server: SMTP, LMTP, IMAP, POP3, JMAP and webmail.\n");
 	command_help_all(&b);
 	buf_printf(&b,
 		   "\nOptions:\n"

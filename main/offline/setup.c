@@ -487,7 +487,7 @@ static void say_where(const struct machine *m)
 		    COMMAND_DONE)
 			return;
 	}
-	(void)printf("\nWeb mail for all users:\nhttps://%s/\n", m->conf->name);
+	(void)printf("\nWebmail for all users:\nhttps://%s/\n", m->conf->name);
 }
 
 /* Laptops. --------------------------------------------------------------------------------------------------------- */
