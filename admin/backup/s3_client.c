@@ -21,6 +21,7 @@ struct s3_attempt {
 	const char *method;
 	char range[48];  /* empty: the whole file */
 	uint64_t repeat; /* bytes that the sink already has, in case the server ignores the range */
+	bool is_ranged;  /* Content-Range confirms the range; some servers send it with 200 instead of 206 */
 	struct buf body; /* unless it goes to the sink */
 	int64_t retry_after_ms;
 	bool has_timed_out;
@@ -29,6 +30,16 @@ struct s3_attempt {
 };
 
 /* The response. */
+
+/* True if a Content-Range, such as "bytes 100-199/500", begins at that offset. */
+static bool range_begins_at(struct view value, uint64_t offset)
+{
+	const struct view unit = view_cut(&value, ' ');
+	uint64_t first;
+
+	return view_equal_nocase(unit, VIEW("bytes")) && view_decimal(view_cut(&value, '-'), UINT64_MAX, &first) &&
+	       first == offset;
+}
 
 static void read_header(struct s3_attempt *a, struct view name, struct view value)
 {
@@ -41,6 +52,8 @@ static void read_header(struct s3_attempt *a, struct view name, struct view valu
 		(void)snprintf(r->etag, sizeof(r->etag), "%.*s", VIEW_FMT(view_sub(value, 0, S3_ETAG_MAX)));
 	} else if (view_equal_nocase(name, VIEW("Content-Length"))) {
 		(void)view_decimal(value, UINT64_MAX, &r->len);
+	} else if (view_equal_nocase(name, VIEW("Content-Range"))) {
+		a->is_ranged = range_begins_at(value, r->received);
 	} else if (view_equal_nocase(name, VIEW("x-amz-bucket-region"))) {
 		r->bucket_region = arena_copy(&r->arena, value);
 	} else if (view_equal_nocase(name, VIEW("Date"))) {
@@ -67,7 +80,7 @@ static bool give_to_sink(struct s3_attempt *a, struct view bytes)
 {
 	struct s3_request *r = a->request;
 
-	if (r->status == 200) { /* the file from its start */
+	if (r->status == 200 && !a->is_ranged) { /* the file from its start */
 		size_t repeated = a->repeat < bytes.len ? (size_t)a->repeat : bytes.len;
 
 		a->repeat -= repeated;
@@ -82,9 +95,10 @@ static bool give_to_sink(struct s3_attempt *a, struct view bytes)
 }
 
 /* A short body of the wrong length may be an error document, and is kept from the sink. */
-static bool is_file(const struct s3_request *r)
+static bool is_file(const struct s3_attempt *a)
 {
-	bool suspect = r->len > 0 && r->len <= ERROR_MAX && r->len != r->file_len;
+	const struct s3_request *r = a->request;
+	bool suspect = !a->is_ranged && r->len > 0 && r->len <= ERROR_MAX && r->len != r->file_len;
 
 	return r->to && (r->status == 206 || (r->status == 200 && !suspect));
 }
@@ -95,7 +109,7 @@ static size_t on_body(char *at, size_t unused, size_t n, void *ctx)
 
 	(void)unused; /* 1 */
 	(void)curl_easy_getinfo(a->curl, CURLINFO_RESPONSE_CODE, &a->request->status);
-	if (is_file(a->request))
+	if (is_file(a))
 		return give_to_sink(a, view_of(at, n)) ? n : 0;
 	buf_put(&a->body, view_of(at, n));
 	return buf_fits(&a->body) ? n : 0;
