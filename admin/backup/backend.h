@@ -57,8 +57,6 @@ bool backup_name_is_ours(const char *name);
 /* Adds a file, and returns it.  Returns NULL for an invalid name, which cannot be Posthorn's. */
 struct backup_file *backup_files_add(struct backup_files *f, struct view name, uint64_t len);
 void backup_files_sort(struct backup_files *f);
-/* Returns the file of that name in a sorted list, or NULL. */
-const struct backup_file *backup_files_find(const struct backup_files *f, const char *name);
 
 /* Reads `len` bytes into `to`; fewer only at the end of the source. */
 FAIL_CHECK enum fail backup_source_fill(struct backup_source *s, void *to, size_t len, size_t *got,

@@ -130,6 +130,8 @@ FAIL_CHECK enum fail backup_check_dedicated(const char *path, struct failure *wh
 /* Lists all files, except those whose names cannot be Posthorn's. */
 FAIL_CHECK enum fail backup_target_list(struct backup_target *t, struct backup_files *out, struct failure *why);
 void backup_files_finish(struct backup_files *f);
+/* Returns the file of that name in a list that is sorted, as those of backup_target_list are; or NULL. */
+const struct backup_file *backup_files_find(const struct backup_files *f, const char *name);
 
 /* FAIL_NOTFOUND: no such file.  FAIL_CONFLICT, with BACKUP_PRUNING: it is under retention. */
 FAIL_CHECK enum fail backup_target_remove(struct backup_target *t, const char *name, struct failure *why);

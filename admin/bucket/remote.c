@@ -189,6 +189,23 @@ static enum fail read_decrypted(struct bucket_link *l, const struct cold_file *f
 	return f;
 }
 
+/* A proxy whose server is down may answer 404 to every request.  So FAIL_NOTFOUND stands only if a listing lacks the
+ * file too, and otherwise becomes FAIL_LATER.  Any other `result` is returned as it is. */
+static enum fail confirm_missing(struct bucket_link *l, const struct oid *pack, enum fail result, struct failure *why)
+{
+	struct backup_files files = { 0 };
+	struct failure cause;
+
+	if (result != FAIL_NOTFOUND)
+		return result;
+	if (backup_target_list(l->target, &files, &cause) != FAIL_NONE)
+		return fail_with(why, FAIL_LATER, "%s", cause.text);
+	if (backup_files_find(&files, name_of(pack).s))
+		result = fail_with(why, FAIL_LATER, "the bucket lists %s, but answers 404 for it", name_of(pack).s);
+	backup_files_finish(&files);
+	return result;
+}
+
 static enum fail check_versioning(struct bucket_link *l, enum bucket_versioning *out, struct failure *why)
 {
 	const enum fail f = backup_s3_get_versioning(l->target, out, why);
@@ -222,9 +239,11 @@ static enum fail read_range(struct cold_bucket *b, const struct cold_file *file,
 			    struct buf *out, struct failure *why)
 {
 	struct bucket_link l;
-	const enum fail f = link_begin(&l, b, SILENCE_MS, why);
+	enum fail f = link_begin(&l, b, SILENCE_MS, why);
 
-	return link_end(&l, f == FAIL_NONE ? read_decrypted(&l, file, (struct age_range){ at, len }, out, why) : f);
+	if (f == FAIL_NONE)
+		f = read_decrypted(&l, file, (struct age_range){ at, len }, out, why);
+	return link_end(&l, confirm_missing(&l, &file->name, f, why));
 }
 
 static enum fail get_pack(struct cold_bucket *b, struct cold_file *file, struct buf *out, struct failure *why)
@@ -256,6 +275,7 @@ static enum fail remove_pack(struct cold_bucket *b, const struct oid *name, stru
 		f = check_versioning(&l, &versioning, why);
 	if (f == FAIL_NONE)
 		f = backup_target_remove(l.target, name_of(name).s, why);
+	f = confirm_missing(&l, name, f, why);
 	return link_end(&l, f == FAIL_NOTFOUND ? FAIL_NONE : f);
 }
 

@@ -6,9 +6,11 @@ import unittest
 from case import ADA
 from nodes import Cluster, until
 from support.attachments import bodies
-from support.bucket_case import await_index, restart, settle
+from support.bucket_case import await_index, await_state, bucket_status, restart, settle
 from support.plaintext import marked_message
 from support.s3_servers import BUCKET, FaultyS3, Response, document
+
+NO_ROUTE = Response(404, "404 page not found\n")  # from a proxy whose server is down
 
 
 class Gateway(FaultyS3):
@@ -48,3 +50,29 @@ class Gateways(unittest.TestCase):
             restart(self.node)
             self.assertTrue(bodies(self.node) == self.sent)
             self.node.cli("bucket", "check")
+
+    def test_a_404_from_a_proxy_is_an_outage_and_no_damage(self):
+        for fault in lambda *_: NO_ROUTE, lambda _, url, __: NO_ROUTE if url.endswith(".age") else None:
+            self.server.fault = fault
+            restart(self.node)
+            self.assertRaisesRegex(AssertionError, "UNAVAILABLE", self.node.do, "FETCH", "1", "BODY.PEEK[]")
+            self.assertEqual(bucket_status(self.node)["damaged_objects"], 0)
+        self.server.fault = lambda *_: None
+        await_state(self.node, "idle")
+        self.assertTrue(bodies(self.node) == self.sent)
+
+    def test_a_file_that_is_gone_is_damage(self):
+        restart(self.node)
+        self.node.cli("fsck")
+        self.server.files.clear()
+        self.assertRaisesRegex(AssertionError, "CORRUPTION", self.node.do, "FETCH", "1", "BODY.PEEK[]")
+
+    def test_a_purge_does_not_take_a_404_from_a_proxy_for_a_deletion(self):
+        old = set(self.server.files)
+        self.server.fault = lambda method, url, _: NO_ROUTE if method == "HEAD" and url in old else None
+        self.node.cli("purge", ADA, "INBOX", "1")
+        until("the node has tried to delete the pack", lambda: re.search("bucket-deleted|bucket-failed", self.node.log()))
+        self.assertNotIn("bucket-deleted", self.node.log())
+        self.server.fault = lambda *_: None
+        until("the purge is done", lambda: " purged " in self.node.log())
+        self.assertEqual(old & set(self.server.files), set())
