@@ -45,6 +45,8 @@ static const char *const token_codes[] = { "ExpiredToken", "InvalidToken", "Inva
 /* Of Alibaba OSS and Tencent COS, which want the bucket in the host name. */
 static const char *const path_style_codes[] = { "SecondLevelDomainForbidden", "PathStyleDomainForbidden", NULL };
 static const char *const full_words[] = { "quota", "storagefull", NULL };
+/* Garage and Backblaze B2 report their limits as AccessDenied, so only the message tells. */
+static const char *const limit_words[] = { "quota", "cap exceeded", NULL };
 /* Providers have no common error code for a file under retention. */
 static const char *const retention_words[] = { "objectlock", "object lock", "retention", "worm",
 					       "legal hold", "immutable",   " locked",   NULL };
@@ -112,6 +114,8 @@ static void put_hint(const struct s3_client *c, const struct s3_request *r, stru
 		buf_puts(hint, "Posthorn sends only path-style requests; use a provider that accepts them");
 	else if (r->status == 413)
 		buf_puts(hint, "the server, or a proxy in front of it, must allow requests of 64 MiB");
+	else if (mentions(s3_xml_text(r->document, "Message"), limit_words))
+		buf_puts(hint, "raise this limit at the server or provider");
 	else if (hint_region(c, r, hint) || hint_clock(r, hint))
 		return;
 	else if (view_equal(code, VIEW("InvalidAccessKeyId")) && !c->token)

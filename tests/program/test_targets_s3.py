@@ -156,6 +156,8 @@ class WrongSettings(BucketCase):
                 (error(403, "AccessDenied", Date=an_hour_ago), r"clock of this node, which is 6\d min ahead"),
                 (error(400, "ExpiredToken"), "session token has expired"),
                 (Response(413, "<html>Request Entity Too Large"), "allow requests of 64 MiB"),
+                (error(403, "AccessDenied", "Forbidden: Bucket size quota is reached"), "raise this limit"),
+                (error(403, "AccessDenied", "Download cap exceeded"), "raise this limit"),
                 (error(403, "InvalidObjectState"), "archive storage class"),
                 (error(403, "SecondLevelDomainForbidden"), "only path-style"),
                 (Response(405, "<html>Method Not Allowed"), "check --endpoint")):
