@@ -1,5 +1,6 @@
 """HTTP with curl and Python's http.client, by HTTP/1.1 and HTTP/2, directly and through nginx: who sees what."""
 
+import base64
 import contextlib
 import http.client
 import json
@@ -167,4 +168,18 @@ class Http(NodeCase):
             account, = json.loads(run_client(*curl, f"http://127.0.0.1:{port}/.well-known/jmap"))["accounts"]
             upload = f"http://127.0.0.1:{port}/jmap/upload/{account}/"
             said = run_client(*curl, "--data-binary", "@-", upload, given=bytes(2 << 20))
-        self.assertEqual(json.loads(said)["size"], 2 << 20)
+            chunked = run_client(*curl, "--header", "Transfer-Encoding: chunked", "--data-binary", "@-", upload,
+                                 given=bytes(2 << 20))
+        self.assertEqual([json.loads(each)["size"] for each in (said, chunked)], [2 << 20] * 2)
+
+    @needs("nginx")
+    def test_a_response_that_breaks_off_does_not_look_complete_behind_nginx(self):
+        basic = base64.b64encode(f"{ADA}:{PASSWORDS[ADA]}".encode()).decode()
+        with (self.nginx("192.0.2.7", "https") as port,
+              contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=CLIENT_S)) as client):
+            client.request("GET", "/jmap/events?types=*&closeafter=no&ping=0", headers={"Authorization": f"Basic {basic}"})
+            response = client.getresponse()  # of unknown length, like an export
+            self.assertEqual(response.status, 200)
+            self.node.kill()
+            self.addCleanup(self.node.start)
+            self.assertRaises(http.client.IncompleteRead, response.read)
