@@ -141,7 +141,9 @@ struct reading {
 	struct view header;
 	struct oid_hex id; /* of the blob */
 	bool done;
-	bool may_lack, lacks; /* properties that an offline thin node cannot read are left out; that has happened */
+	bool is_listing; /* a damaged Email gets a stand-in, and one that is not stored here lacks what cannot be read
+			  */
+	bool lacks;
 };
 
 /* Checks the arguments of Email/get and Email/parse, whether or not an Email will need them.  False: the call has
@@ -186,8 +188,10 @@ static bool read_octets(struct call *c, const struct email *e, struct reading *r
 	r->copy = e->copies;
 	overview_init(&r->overview);
 	f = overview_read(c->host, r->copy, &r->overview, &why);
-	if (f != FAIL_NONE) {
-		r->lacks = f == FAIL_LATER && r->may_lack;
+	if (f == FAIL_CORRUPT && r->is_listing) {
+		overview_set_damaged(&r->overview);
+	} else if (f != FAIL_NONE) {
+		r->lacks = f == FAIL_LATER && r->is_listing && source_has_remote_bodies(c->host->source);
 		if (!r->lacks)
 			call_fail_with(c, f, &why);
 		overview_finish(&r->overview);
@@ -367,7 +371,7 @@ static json_t *put_email(struct call *c, struct view id, void *ctx)
 					     "subject",    "sentAt",     "hasAttachment", "preview",
 					     "bodyValues", "textBody",   "htmlBody",      "attachments" };
 	const json_t *properties = json_object_get(c->args, "properties"), *one;
-	struct reading r = { .may_lack = source_has_remote_bodies(c->host->source) && is_listing(c) };
+	struct reading r = { .is_listing = is_listing(c) };
 	struct email e;
 	json_t *out;
 	size_t i;

@@ -73,6 +73,12 @@ enum fail overview_read(struct jmap_host *h, const struct mail_copy *c, struct o
 	return read_outline(h, c, o) ? FAIL_NONE : read_excerpt(h, h->source, c, o, why);
 }
 
+void overview_set_damaged(struct overview *o)
+{
+	buf_clear(&o->bytes);
+	buf_puts(&o->bytes, "Subject: Damaged message\r\n\r\n");
+}
+
 enum fail overview_read_local(struct jmap_host *h, const struct mail_copy *c, bool wants_text, struct overview *o,
 			      struct failure *why)
 {

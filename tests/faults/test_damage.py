@@ -7,7 +7,7 @@ import unittest
 
 from case import ADA, PASSWORDS, message
 from node import Node
-from program.test_jmap import Client
+from support.jmap_client import Client
 
 MESSAGES = 5
 HIT = 3  # the UID of the message that is damaged
@@ -64,6 +64,16 @@ class Damage(unittest.TestCase):
         client.shutdown()
         self.node.stop()
 
+    def assert_jmap_lists_all(self):
+        jmap = Client(self.node)
+        ids = jmap.call("Email/query")["ids"]
+        listed = jmap.call("Email/get", ids=ids, properties=["subject", "from", "preview"])["list"]
+        self.assertCountEqual([each["subject"] for each in listed],
+                              ["Damaged message" if uid == HIT else f"number {uid}" for uid in range(1, MESSAGES + 1)])
+        [damaged] = (each["id"] for each in listed if each["subject"] == "Damaged message")
+        self.assertEqual(jmap.call("Email/get", ids=[damaged]).get("error"), "serverFail")
+        self.assertEqual(jmap.call("Email/get", ids=ids, fetchAllBodyValues=True).get("error"), "serverFail")
+
     def assert_a_search_warns(self):
         self.node.start()
         client = self.client()
@@ -93,6 +103,7 @@ class Damage(unittest.TestCase):
         self.assert_fsck_names(ADA, "INBOX", str(HIT))
         self.assert_others_are_readable()
         self.assert_a_search_warns()
+        self.assert_jmap_lists_all()
 
     def test_in_a_pack(self):
         self.node.cli("checkpoint")
