@@ -1,7 +1,8 @@
 /* objstore/cold_tier.c - decides the next step, and runs steps one at a time (cold_tier.h).
  *
  * Uploads take turns with deletions and downloads.  So a purge can rewrite more mail than the disk holds, and a bucket
- * that refuses one kind of request still gets the others. */
+ * that refuses one kind of request still gets the others.  Each failed upload leaves a retired pack, so tending those
+ * does not use up the turn of a download. */
 #include "objstore/cold_tier.h"
 
 #include <stdlib.h>
@@ -449,8 +450,9 @@ static enum fail do_what_is_due(struct cold_step *step, bool *worked, struct fai
 		t->upload_is_next = false;
 		return upload_next(step, is_short, why);
 	}
-	t->upload_is_next = true;
-	return retired ? tend_retired(step, retired, why) : cold_download(step->store, step->bucket, download, why);
+	result = retired ? tend_retired(step, retired, why) : cold_download(step->store, step->bucket, download, why);
+	t->upload_is_next = !retired || result != FAIL_NONE;
+	return result;
 }
 
 enum fail objstore_cold_step(struct objstore *s, bool *worked, struct failure *why)

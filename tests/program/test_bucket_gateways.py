@@ -8,7 +8,7 @@ from nodes import Cluster, until
 from support.attachments import bodies
 from support.bucket_case import await_index, await_state, bucket_status, restart, settle
 from support.plaintext import marked_message
-from support.s3_servers import BUCKET, FaultyS3, Response, document
+from support.s3_servers import BUCKET, FaultyS3, Response, document, error
 
 NO_ROUTE = Response(404, "404 page not found\n")  # from a proxy whose server is down
 
@@ -76,3 +76,14 @@ class Gateways(unittest.TestCase):
         self.server.fault = lambda *_: None
         until("the purge is done", lambda: " purged " in self.node.log())
         self.assertEqual(old & set(self.server.files), set())
+
+    def test_a_purge_ends_while_uploads_are_refused(self):
+        old = set(self.server.files)
+        self.server.fault = lambda method, *_: error(403, "AccessDenied", "quota is reached") if method == "PUT" else None
+        self.node.deliver(marked_message("new", ADA, size=50000))
+        self.node.cli("checkpoint")
+        await_state(self.node, "failing")
+        self.node.cli("purge", ADA, "INBOX", "1")
+        until("the purge is done", lambda: " purged " in self.node.log(), 120)
+        self.assertEqual(old & set(self.server.files), set())
+        self.assertTrue(bodies(self.node)[:-1] == self.sent[1:])
