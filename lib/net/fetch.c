@@ -263,6 +263,8 @@ enum fail fetch_status(const struct fetch *f, struct fetch_status *out, struct f
 	buf_init(&body, 0); /* its first byte ends the transfer */
 	transfer_init(&t, f, &body);
 	result = perform(&t, &body, why);
+	if (status_of(t.curl) >= 200) /* whatever failed later: many servers end a response without closing TLS */
+		result = FAIL_NONE;
 	if (result == FAIL_NONE) {
 		(void)curl_easy_getinfo(t.curl, CURLINFO_RETRY_AFTER, &retry_after_s);
 		*out = (struct fetch_status){ status_of(t.curl), retry_after_s > 0 ? retry_after_s : 0 };

@@ -255,6 +255,21 @@ static void a_status_is_returned_and_no_redirect_is_followed(void **state)
 	assert_int_equal(atomic_load(&t->connections), 1);
 }
 
+static void a_final_status_counts_though_the_body_breaks_off(void **state)
+{
+	struct fetch_test *t = *state;
+	struct fetch_status status;
+	char url[100];
+	const struct fetch f = { .url = url, .ca_file = t->certificate };
+
+	(void)snprintf(url, sizeof(url), "https://localhost:%u/policy", t->port);
+	t->answer = "HTTP/1.1 201 Created\r\nContent-Length: 5\r\n\r\n";
+	assert_int_equal(fetch_status(&f, &status, &t->why), FAIL_NONE);
+	assert_int_equal(status.code, 201);
+	t->answer = "HTTP/1.1 100 Continue\r\n\r\n";
+	assert_int_equal(fetch_status(&f, &status, &t->why), FAIL_LATER);
+}
+
 static bool always(void *ctx)
 {
 	(void)ctx;
@@ -288,6 +303,7 @@ int main(void)
 		TEST(the_system_trust_store_is_read_again_when_it_changes),
 		TEST(a_guarded_request_reaches_only_allowed_addresses),
 		TEST(a_status_is_returned_and_no_redirect_is_followed),
+		TEST(a_final_status_counts_though_the_body_breaks_off),
 		TEST(a_call_that_is_in_vain_ends),
 	};
 
