@@ -203,6 +203,8 @@ class InSftp(Away, TargetCase):
         self.server = self.enterContext(SshServer())
         self.port = self.server.port
         self.place = {"secret_file": self.server.key}
+        if " 8.14." in subprocess.check_output(["curl-config", "--version"], text=True):  # it leaks after a failed transfer
+            self.enterContext(unittest.mock.patch.dict(os.environ, known_leaks(self.folder)))
 
     @property
     def address(self):

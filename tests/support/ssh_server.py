@@ -45,7 +45,8 @@ def make_key(path, kind="ed25519"):
 
 
 def known_leaks(folder):
-    """Returns an environment that suppresses LeakSanitizer reports for libgit2 1.5's leak on each ssh connection."""
+    """Returns an environment that suppresses LeakSanitizer reports for the ssh sessions that libgit2 1.5 and libcurl 8.14
+    do not free."""
     (folder / "known").write_text("leak:libgit2.so\nleak:libssh2.so\n")
     (folder / "known").chmod(0o644)
     return {"LSAN_OPTIONS": f"suppressions={folder}/known:print_suppressions=0"}
