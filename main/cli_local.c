@@ -36,10 +36,11 @@ int cli_run_version(struct cli *cli)
 /* Reads the certificate and key as the node's user.  Before init, they do not exist yet. */
 static enum fail check_certificate(const struct conf *conf, struct failure *why)
 {
+	const bool is_new = access(conf->data, F_OK) < 0 || init_data_is_empty(conf->data);
 	struct tls_context *ctx;
 	enum fail f;
 
-	if (access(conf->data, F_OK) < 0 && access(conf->tls_certificate, F_OK) < 0 && access(conf->tls_key, F_OK) < 0)
+	if (is_new && access(conf->tls_certificate, F_OK) < 0 && access(conf->tls_key, F_OK) < 0)
 		return FAIL_NONE;
 	f = privilege_drop(conf->user, why);
 	if (f == FAIL_NONE)

@@ -187,8 +187,7 @@ static enum fail name_data(struct conf **conf, struct failure *why)
 
 /* Data. ------------------------------------------------------------------------------------------------------------ */
 
-/* True if the directory is unused, such as a newly mounted disk or a home directory created by adduser(8). */
-static bool is_empty(const char *path)
+bool init_data_is_empty(const char *path)
 {
 	DIR *folder = opendir(path);
 	const struct dirent *e;
@@ -210,7 +209,7 @@ static enum fail enter_data(const struct conf *conf, struct failure *why)
 
 	if (f == FAIL_NONE)
 		f = make_folders(conf->data, true, 0700, why);
-	if (f == FAIL_NONE && is_empty(conf->data))
+	if (f == FAIL_NONE && init_data_is_empty(conf->data))
 		f = privilege_give(conf->data, conf->user, why);
 	if (f == FAIL_NONE)
 		f = privilege_check_data(conf->data, conf->user, why);

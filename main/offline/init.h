@@ -29,4 +29,7 @@ FAIL_CHECK enum fail init_all(const char *conf_path, const char *name, struct co
  * while there is only one thread. */
 FAIL_CHECK enum fail init_apart(const char *conf_path, struct failure *why);
 
+/* True if the directory exists but is unused, such as a newly mounted disk or a home directory created by adduser(8). */
+bool init_data_is_empty(const char *path);
+
 #endif

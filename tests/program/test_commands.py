@@ -406,8 +406,10 @@ class Configuration(unittest.TestCase):
     def test_a_key_that_the_node_could_not_use_is_found(self):
         node = Node()
         self.addCleanup(shutil.rmtree, node.folder)
-        node.conf.write_text('name = "node.example.org"\n')
+        node.write_conf()
         self.assertEqual(node.cli("config", "test").returncode, 0)  # before init there is none yet
+        node.data.mkdir()  # as the package does
+        self.assertEqual(node.cli("config", "test").returncode, 0)
         node.init()
         self.assertEqual(node.cli("config", "test").returncode, 0)
         key = node.data / "key.pem"
