@@ -16,7 +16,8 @@ class Authority:
         self.folder = folder
         self.ca = folder / "ca.pem"
         self.env = {"SSL_CERT_FILE": str(self.ca)}
-        openssl("req", "-x509", *KEY, "-subj", "/CN=a CA for tests", "-keyout", folder / "ca.key", "-out", self.ca)
+        openssl("req", "-x509", *KEY, "-subj", "/CN=a CA for tests", "-addext", "keyUsage=critical,keyCertSign",
+                "-keyout", folder / "ca.key", "-out", self.ca)
 
     def certify(self, name, *others):
         """Issues a server certificate for these names; returns the files (certificate, key)."""

@@ -51,8 +51,9 @@ class Web(http.server.BaseHTTPRequestHandler):
         text = outside.pages.get(url)
         self.send_response(404 if text is None else 200)
         self.send_header("Content-Type", "text/plain")
+        self.send_header("Content-Length", str(len(body := (text or "").encode())))
         self.end_headers()
-        self.wfile.write((text or "").encode())
+        self.wfile.write(body)
 
     def do_POST(self):
         self.server.outside.posted.append((self.headers["Content-Type"], self.rfile.read(int(self.headers["Content-Length"]))))
