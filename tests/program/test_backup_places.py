@@ -14,7 +14,7 @@ from proxy import Proxy
 from support.backups import begin_from, known
 from support.git_server import TOKEN, USER, GitServer, branches, make_repository
 from support.s3_servers import BUCKET, Garage, SeaweedFs
-from support.ssh_server import SshServer, known_leaks
+from support.ssh_server import SshServer, known_leaks, known_sftp_leaks
 
 STOP_S = 15  # on a busy machine; a target's timeout is 60 s
 
@@ -113,6 +113,7 @@ class ThroughSeaweedFs(ThroughGarage):
 class ThroughSftp(Way, unittest.TestCase):
     def open_place(self):
         server = self.enterContext(SshServer())
+        self.env = known_sftp_leaks(self.folder)
         self.secret = server.key.read_text()
         self.address = f"sftp://{server.user}@127.0.0.1:{self.lead_to(server.port)}{self.folder}/backups"
 

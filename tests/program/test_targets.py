@@ -14,7 +14,7 @@ from nodes import until
 from proxy import Proxy
 from support.git_server import TOKEN, USER, GitServer, make_repository
 from support.s3_servers import BUCKET, FaultyS3, Garage, SeaweedFs, document
-from support.ssh_server import PASSWORD, SshServer, known_leaks, make_key
+from support.ssh_server import PASSWORD, SshServer, known_leaks, known_sftp_leaks, make_key
 from support.targets import CALL_S, MIB, SILENCE_MS, TargetCase
 
 
@@ -203,8 +203,7 @@ class InSftp(Away, TargetCase):
         self.server = self.enterContext(SshServer())
         self.port = self.server.port
         self.place = {"secret_file": self.server.key}
-        if " 8.14." in subprocess.check_output(["curl-config", "--version"], text=True):  # it leaks after a failed transfer
-            self.enterContext(unittest.mock.patch.dict(os.environ, known_leaks(self.folder)))
+        self.enterContext(unittest.mock.patch.dict(os.environ, known_sftp_leaks(self.folder)))
 
     @property
     def address(self):

@@ -1,18 +1,23 @@
 """What the browser may not do, even for an administrator (docs/security.md)."""
 
+import pathlib
+import tempfile
 import unittest
 
 from case import ADA, BOB, PASSWORDS, message
 from nodes import Cluster, Member
 from support.backups import Place
-from support.ssh_server import SshServer
+from support.ssh_server import SshServer, known_sftp_leaks
 from support.web_session import COOKIE, Browser
 
 
 class Limits(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        [cls.node] = cls.enterClassContext(Cluster("north", make=lambda name: Member(name, listeners=("https",)))).members
+        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="posthorn-leaks.")))
+        folder.chmod(0o755)
+        cluster = Cluster("north", make=lambda name: Member(name, listeners=("https",), serve_env=known_sftp_leaks(folder)))
+        [cls.node] = cls.enterClassContext(cluster).members
         cls.node.cli("user", "set", ADA, "--admin", "on")
         cls.admin, cls.user = Browser(cls.node), Browser(cls.node)
         for browser, name in (cls.admin, ADA), (cls.user, BOB):

@@ -45,11 +45,15 @@ def make_key(path, kind="ed25519"):
 
 
 def known_leaks(folder):
-    """Returns an environment that suppresses LeakSanitizer reports for the ssh sessions that libgit2 1.5 and libcurl 8.14
-    do not free."""
+    """Returns an environment that suppresses LeakSanitizer reports for libgit2 1.5's leak on each ssh connection."""
     (folder / "known").write_text("leak:libgit2.so\nleak:libssh2.so\n")
     (folder / "known").chmod(0o644)
     return {"LSAN_OPTIONS": f"suppressions={folder}/known:print_suppressions=0"}
+
+
+def known_sftp_leaks(folder):
+    """The same if libcurl is 8.14, which does not free the ssh session of a connection on which a transfer has failed."""
+    return known_leaks(folder) if " 8.14." in subprocess.check_output(["curl-config", "--version"], text=True) else {}
 
 
 def patience(sshd):
