@@ -156,7 +156,8 @@ class Others:
         self.site.write("/etc/dovecot/dovecot.conf", DOVECOT)
         self.site.run(f"install -d -o {UID} -g {UID} /srv/mail")
         self.site.run("cp /usr/share/postfix/master.cf.dist /etc/postfix/master.cf && postconf -F '*/*/chroot=n'")
-        self.site.run("systemctl start postfix@- dovecot")
+        is_dummy = "oneshot" in self.site.run("systemctl show --property=Type postfix").stdout  # as in Debian 12
+        self.site.run(f"systemctl start {'postfix@-' if is_dummy else 'postfix'} dovecot")
 
     def send(self, sender, recipients, octets):
         """Raises OSError or an smtplib error if the message is not accepted."""
