@@ -37,6 +37,7 @@ class FirstSteps(unittest.TestCase):
         done = self.init("--name", "south.example.org")
         self.assertIn('data = "posthorn-data"\n', self.conf.read_text())
         self.write_conf(self.conf.read_text())
+        shutil.rmtree(self.conf.parent / "posthorn-data", ignore_errors=True)  # made for the user posthorn, if there is one
         done = self.init("--name", "south.example.org")
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertTrue((self.conf.parent / "posthorn-data" / "key.pem").exists())

@@ -37,11 +37,12 @@ class Install(unittest.TestCase):
         at = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="posthorn-install.")))
         subprocess.run(["meson", "install", "-C", BUILD, "--no-rebuild", "--quiet", "--destdir", at], check=True)
         found = {path.name: path for path in at.rglob("*") if path.is_file()}
-        for name in ("posthorn", "posthorn.1", "posthorn.conf.5", "posthorn.conf", "install.md", "README.md"):
+        [binary] = at.rglob("*bin/posthorn")  # the completion for bash has that name, too
+        for name in ("posthorn.1", "posthorn.conf.5", "posthorn.conf", "install.md", "README.md"):
             self.assertIn(name, found)
         unit = found["posthorn.service"].read_text()
-        self.assertIn(f"ExecStart=/{found['posthorn'].relative_to(at)} serve\n", unit)
-        self.assertIn(f"ExecReload=/{found['posthorn'].relative_to(at)} config test\n", unit)
+        self.assertIn(f"ExecStart=/{binary.relative_to(at)} serve\n", unit)
+        self.assertIn(f"ExecReload=/{binary.relative_to(at)} config test\n", unit)
         done = subprocess.run([program(), "-c", found["posthorn.conf"], "config", "test"], capture_output=True, text=True,
                               check=False)
         self.assertNotIn("posthorn.conf:", done.stderr)  # no line of the example is wrong
