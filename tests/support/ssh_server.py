@@ -32,8 +32,7 @@ Subsystem sftp internal-sftp
 AS_ROOT = """
 mount --bind "$1/passwd" /etc/passwd
 mount -t tmpfs tmpfs /run
-mount -t tmpfs tmpfs /var
-mkdir /run/sshd /var/empty
+mkdir /run/sshd
 mount -t tmpfs -o size=1m tmpfs "$1/small"
 shift
 exec "$@"
