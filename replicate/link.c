@@ -330,6 +330,16 @@ static void note_hello(struct link *l, struct wire_message *m)
 		wire_name_messages(l->sending);
 }
 
+/* Peers learn a limited node's lane only from its HELLO, not from its directory. */
+static void check_own_lane(struct link *l)
+{
+	struct peers *p = l->peers;
+	struct peer_member me;
+
+	if (p->o.host->member(p->o.host, &p->o.me, &me) && me.limited && me.lane != l->lane_told)
+		link_end(l, true, "this node is switching to another UID range and reconnects");
+}
+
 static void take_hello(struct link *l, struct wire_message *m)
 {
 	const struct wire_hello *h = &m->hello;
@@ -373,6 +383,7 @@ static void take_hello(struct link *l, struct wire_message *m)
 		prefetch_link_up(p->prefetch);
 		bodies_run(p->bodies);
 		tell_facts(l);
+		check_own_lane(l); /* it may have changed since our HELLO */
 	}
 }
 
@@ -632,9 +643,6 @@ void link_check_thin(struct link *l)
 
 void peers_directory_moved(struct peers *p)
 {
-	struct peer_member me = { 0 };
-	bool known = p->o.host->member(p->o.host, &p->o.me, &me);
-
 	for (unsigned i = 0; i < PEERS_MAX; i++) {
 		struct link *l = p->slots[i];
 
@@ -645,10 +653,8 @@ void peers_directory_moved(struct peers *p)
 			link_end(l, true, NO_MEMBER);
 		else if (l->format_max < l->member.format)
 			link_end(l, true, TOO_OLD, l->member.format, l->format_max);
-		else if (known && me.limited && me.lane != l->lane_told) /* nobody hears it from its directory */
-			link_end(l, true, "this node is switching to another UID range and reconnects");
-		else
-			link_check_thin(l);
+		check_own_lane(l);
+		link_check_thin(l);
 	}
 	reach_changed(p);
 }

@@ -17,7 +17,7 @@ static bool member(struct peers_host *h, const struct node_id *id, struct peer_m
 	struct side *s = side_of(h);
 
 	if (node_id_equal(id, &s->id)) {
-		*out = (struct peer_member){ .lane = s->lane };
+		*out = (struct peer_member){ .lane = s->lane, .limited = s->is_limited };
 		return true;
 	}
 	*out = (struct peer_member){ s->lane ^ 1, s->peer_limited };

@@ -37,7 +37,7 @@ struct side {
 	bool busy;    /* what was fetched waits */
 	bool forgets; /* what is delivered has no octets */
 	/* What its host is asked. */
-	bool no_member, peer_limited;
+	bool no_member, peer_limited, is_limited;
 	struct view holds_only;
 	/* What its host was told. */
 	unsigned ups, downs, compared, fills, directories, messages, fetches_whole, fetches_broken;

@@ -275,6 +275,25 @@ static void an_interrupted_upload_is_resumed(void **state)
 	assert_true(south(w)->octets < 15 * MB);
 }
 
+/* A server learns a limited node's lane only from its HELLO. */
+static void it_reconnects_if_its_lane_changes_during_the_handshake(void **state)
+{
+	struct world *w = *state;
+
+	world_cut(w);
+	south(w)->is_limited = true;
+	world_link(w);
+	south(w)->lane += 2;
+	peers_directory_moved(south(w)->peers);
+	world_settle(w);
+	assert_true(link_is_over(south(w)->link));
+	world_cut(w);
+	world_link(w);
+	world_settle(w);
+	assert_false(link_is_over(south(w)->link));
+	assert_int_equal(link_lane(north(w)->link), south(w)->lane);
+}
+
 #define CLAIM(name) cmocka_unit_test_setup_teardown(name, setup, world_teardown)
 
 int main(void)
@@ -290,6 +309,7 @@ int main(void)
 		CLAIM(a_guessed_attachment_of_a_record_is_refused),
 		CLAIM(a_guessed_id_in_a_record_is_refused),
 		CLAIM(an_interrupted_upload_is_resumed),
+		CLAIM(it_reconnects_if_its_lane_changes_during_the_handshake),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
