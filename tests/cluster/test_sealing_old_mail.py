@@ -182,7 +182,7 @@ class Servers(unittest.TestCase):
         self.cluster.check_refs()
         for node in north, south:
             self.assertEqual(markers(node, "behind", "new", "new and large"), {})
-            self.assertNotIn("steps-not-applied", node.log())
+            self.assertNotIn(f"steps-not-applied user={ADA}", node.log())  # the cut may interrupt the system account's
             self.assertNotIn(f"copy-late user={ADA}", node.log()[logged[node]:])
             self.assertNotIn("sender@", node.cli("log", ADA).stdout)
 
