@@ -162,12 +162,20 @@ static enum fail prepare_directory(const struct msgtrace_stream *s, struct failu
 	return FAIL_NONE;
 }
 
+/* Returns the size in bytes at which a new file is begun. */
+static uint64_t file_limit(uint64_t bound)
+{
+	const uint64_t share = bound / FILES_EACH;
+
+	if (share < FILE_MIN)
+		return FILE_MIN;
+	return share < FILE_MAX ? share : FILE_MAX;
+}
+
 /* Writes what fits into the newest file, or begins the next. */
 static enum fail write_some(struct msgtrace_stream *s, uint64_t bound, struct failure *why)
 {
-	const uint64_t even = bound / FILES_EACH, limit = even < FILE_MIN   ? FILE_MIN
-							  : even > FILE_MAX ? FILE_MAX
-									    : even;
+	const uint64_t limit = file_limit(bound);
 	struct stream_file newest = { .number = 1 };
 	struct stream_files files;
 	enum fail f = list_files(s, &files, why);
@@ -198,13 +206,24 @@ enum fail msgtrace_stream_write(struct msgtrace_stream *s, uint64_t bound, struc
 
 /* Scanning and removing. ------------------------------------------------------------------------------------------- */
 
+static void scan_pending(const struct msgtrace_stream *s, struct msgtrace_selector *selector)
+{
+	const struct msgtrace_copy *c = s->pending;
+
+	if (!c)
+		return;
+	do {
+		c = c->prev; /* the head's `prev` is the newest */
+		(void)msgtrace_offer(selector, &c->entry);
+	} while (c != s->pending);
+}
+
 enum fail msgtrace_stream_scan(struct msgtrace_stream *s, struct msgtrace_selector *selector, struct failure *why)
 {
 	struct stream_files files;
 	enum fail result = list_files(s, &files, why);
 
-	for (const struct msgtrace_copy *c = s->pending; c && (c = c->prev); c = c == s->pending ? NULL : c)
-		(void)msgtrace_offer(selector, &c->entry); /* the head's `prev` is the newest */
+	scan_pending(s, selector);
 	for (size_t i = files.n; i-- > 0 && selector->room > 0;) {
 		const struct stream_path path = path_of(s, files.at[i].number);
 		struct failure trouble;
