@@ -5,8 +5,6 @@
  * (E3) An entry gets the merge's MODSEQ if the other side still showed the message.
  * (E4) If a UID vanishes in the merge without an entry, the entries are complete only from the merge on.
  * (E5) An entry takes the better stored form of the other side's entry, or of the message that it still showed. */
-#include <assert.h>
-
 #include "lib/base/limits.h"
 #include "mailbox/parts.h"
 #include "merge/join.h"
@@ -20,7 +18,7 @@ struct burying {
 	struct mailbox_deleted mail; /* of the result */
 	struct edit *edits;
 	size_t n, room;
-	enum fail fail; /* first read error */
+	enum fail fail; /* the worst result of a read */
 	struct failure *why;
 };
 
@@ -49,8 +47,8 @@ static bool is_shown(struct burying *b, unsigned side, uint32_t uid, struct mess
 	struct mailbox *m = b->group->own[side];
 	enum fail f = m ? mailbox_message(m, b->join->source, uid, out, b->why) : FAIL_NOTFOUND;
 
-	if (f != FAIL_NONE && f != FAIL_NOTFOUND && (b->fail == FAIL_NONE || b->fail == FAIL_AGAIN))
-		b->fail = f;
+	if (f != FAIL_NOTFOUND)
+		b->fail = join_worse(b->fail, f);
 	return f == FAIL_NONE;
 }
 
@@ -86,7 +84,7 @@ static void join_single(struct burying *b, const struct message *m, unsigned sid
  * decides. */
 static bool is_newer(const struct message *a, const struct message *b)
 {
-	if (a->deleted.clock != b->deleted.clock || a->deleted.lane != b->deleted.lane)
+	if (!stamp_equal(a->deleted, b->deleted))
 		return stamp_is_newer(a->deleted, b->deleted);
 	return memcmp(a->blob.at, b->blob.at, OID_LEN) > 0;
 }
@@ -242,8 +240,7 @@ static enum fail prefer_converted(struct join *j, struct deleted_mailboxes *cons
 		struct mailbox *m[2];
 		int64_t time;
 
-		if (!b || oid_equal(&a->tree, &b->tree) || stamp_is_newer(a->deleted, b->deleted) ||
-		    stamp_is_newer(b->deleted, a->deleted))
+		if (!b || oid_equal(&a->tree, &b->tree) || !stamp_equal(a->deleted, b->deleted))
 			continue;
 		f = deleted_mailbox(of[0], i, j->source, &m[0], &time, why);
 		if (f == FAIL_NONE)
@@ -262,8 +259,7 @@ enum fail join_deleted_mailboxes(struct join *j, const struct home_table *const 
 	for (unsigned s = 0; s < 2; s++) {
 		enum fail f = of[s] ? deleted_mailboxes_read(j->source, &of[s]->tree, &sides[s], why) : FAIL_NONE;
 
-		if (f != FAIL_NONE && (worst == FAIL_NONE || worst == FAIL_AGAIN))
-			worst = f;
+		worst = join_worse(worst, f);
 	}
 	if (worst == FAIL_NONE) {
 		take_mailboxes(j, sides, 0, next);

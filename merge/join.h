@@ -101,6 +101,12 @@ FAIL_CHECK enum fail join_tables(struct join *j, struct failure *why);
 /* Are they the same? */
 bool join_same_tables(const struct home *x, const struct home *y);
 
+/* Returns the worse of two results: FAIL_NONE, then FAIL_AGAIN, then any other failure. */
+static inline enum fail join_worse(enum fail a, enum fail b)
+{
+	return a == FAIL_NONE || (a == FAIL_AGAIN && b != FAIL_NONE) ? b : a;
+}
+
 static inline struct view no_name(void)
 {
 	return view_of("", 0);

@@ -23,12 +23,6 @@ struct rows {
 	size_t n;
 };
 
-/* Returns the worse of two results: FAIL_NONE, then FAIL_AGAIN, then any other failure. */
-static enum fail worse_of(enum fail a, enum fail b)
-{
-	return a == FAIL_NONE || (a == FAIL_AGAIN && b != FAIL_NONE) ? b : a;
-}
-
 /* Reading. --------------------------------------------------------------------------------------------------------- */
 
 static size_t count_entries(struct view tree)
@@ -127,7 +121,7 @@ static enum fail join_both(struct join *j, const struct row *const of[2], struct
 	struct record *r[2] = { NULL, NULL }, *next = NULL;
 	enum fail f = read_record(j, of[0], &r[0], why);
 
-	f = worse_of(f, read_record(j, of[1], &r[1], why));
+	f = join_worse(f, read_record(j, of[1], &r[1], why));
 	if (f == FAIL_NONE) {
 		assert(r[0] && r[1]);
 		next = records_unite((const struct record *const[2]){ r[0], r[1] }, j->seen);
@@ -229,7 +223,7 @@ static enum fail join_table(struct join *j, struct view name, const struct home_
 	struct oid tree;
 	enum fail f = read_table(j, of[0], &sides[0], why);
 
-	f = worse_of(f, read_table(j, of[1], &sides[1], why));
+	f = join_worse(f, read_table(j, of[1], &sides[1], why));
 	if (f == FAIL_NONE)
 		f = join_rows(j, sides, &next, why);
 	if (f != FAIL_NONE || next.n == 0)
