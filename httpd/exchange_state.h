@@ -116,7 +116,4 @@ static inline bool exchange_awaits_client(const struct http_exchange *x)
 	return !exchange_is_owed(x) || exchange_unsent(x).len > 0;
 }
 
-/* Returns the reason phrase, such as "Not Found". */
-const char *http_reason(unsigned status);
-
 #endif

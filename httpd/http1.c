@@ -147,6 +147,48 @@ static bool take_body(struct http_session *s, struct buf *in)
 
 /* The response. ---------------------------------------------------------------------------------------------------- */
 
+static const char *reason_phrase(unsigned status)
+{
+	static const struct {
+		unsigned status;
+		const char *words;
+	} reasons[] = {
+		{ 200, "OK" },
+		{ 201, "Created" },
+		{ 202, "Accepted" },
+		{ 204, "No Content" },
+		{ 206, "Partial Content" },
+		{ 302, "Found" },
+		{ 303, "See Other" },
+		{ 304, "Not Modified" },
+		{ 308, "Permanent Redirect" },
+		{ 400, "Bad Request" },
+		{ 401, "Unauthorized" },
+		{ 403, "Forbidden" },
+		{ 404, "Not Found" },
+		{ 405, "Method Not Allowed" },
+		{ 408, "Request Timeout" },
+		{ 409, "Conflict" },
+		{ 412, "Precondition Failed" },
+		{ 413, "Content Too Large" },
+		{ 414, "URI Too Long" },
+		{ 415, "Unsupported Media Type" },
+		{ 416, "Range Not Satisfiable" },
+		{ 417, "Expectation Failed" },
+		{ 429, "Too Many Requests" },
+		{ 431, "Request Header Fields Too Large" },
+		{ 500, "Internal Server Error" },
+		{ 501, "Not Implemented" },
+		{ 503, "Service Unavailable" },
+		{ 505, "HTTP Version Not Supported" },
+	};
+
+	for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++)
+		if (reasons[i].status == status)
+			return reasons[i].words;
+	return "";
+}
+
 static void put_head(struct http_session *s, struct buf *out)
 {
 	struct http1 *one = &s->one;
@@ -156,7 +198,7 @@ static void put_head(struct http_session *s, struct buf *out)
 	one->has_sent_header = true;
 	one->tells_chunks = !has_length && one->minor > 0;
 	one->closes = one->closes || s->is_draining || !x->is_whole || (!has_length && one->minor == 0); /* (O1) */
-	buf_printf(out, "HTTP/1.1 %u %s\r\n", x->status, http_reason(x->status));
+	buf_printf(out, "HTTP/1.1 %u %s\r\n", x->status, reason_phrase(x->status));
 	for (unsigned i = 0; i < x->n_response_fields; i++) {
 		buf_put(out, x->response_fields[i].name);
 		buf_puts(out, ": ");
