@@ -39,6 +39,14 @@ size_t head_end(struct view in, size_t *searched, struct head_error *no)
 	}
 }
 
+/* Cuts off a line, and returns it without the CRLF that head_end has checked. */
+static struct view cut_line(struct view *text)
+{
+	const struct view line = view_cut(text, '\n');
+
+	return view_sub(line, 0, line.len - 1);
+}
+
 /* "GET /path HTTP/1.1" */
 static bool read_first_line(struct view line, struct head *h, struct head_http1 *m, struct head_error *no)
 {
@@ -113,11 +121,10 @@ bool head_read(struct http_exchange *x, struct view text, struct head *h, struct
 	struct view expected;
 	unsigned hosts;
 
-	if (!read_first_line(view_sub(text, 0, view_search(text, 0, VIEW("\r\n"))), h, m, no))
+	if (!read_first_line(cut_line(&text), h, m, no))
 		return false;
-	for (text = view_from(text, view_find(text, 0, '\n') + 1); text.len > 2;
-	     text = view_from(text, view_find(text, 0, '\n') + 1))
-		if (!read_field(x, view_sub(text, 0, view_find(text, 0, '\n') - 1), no))
+	while (text.len > 2) /* the empty line remains */
+		if (!read_field(x, cut_line(&text), no))
 			return false;
 	hosts = count(x, VIEW("host"));
 	if (hosts > 1 || (hosts == 0 && m->minor > 0))
