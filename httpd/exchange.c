@@ -327,8 +327,6 @@ static bool read_range(struct http_exchange *x, uint64_t len, uint64_t *from, ui
 		if (!view_decimal(range, UINT64_MAX, &n))
 			return false;
 		*from = n < len ? len - n : 0;
-		if (n == 0)
-			*from = len;
 		return true;
 	}
 	if (!view_decimal(first, UINT64_MAX, from))
