@@ -5,12 +5,12 @@
 #include "imapd/url.h"
 #include "lib/base/percent.h"
 #include "mailbox/mime/excerpt.h"
+#include "mailbox/mime/lines.h"
 #include "mailbox/mime/text.h"
 
 #include "lib/base/banned.h"
 
-#define SCHEME        VIEW("imap://")
-#define SMTP_TEXT_MAX 998u /* bytes of a line in the encodings 7bit and 8bit; RFC 2045 2.7 */
+#define SCHEME VIEW("imap://")
 
 struct parsed_url {
 	struct urlauth_url url;      /* first: it is cast back */
@@ -242,17 +242,8 @@ static bool decode_in_place(struct buf *content, enum part_encoding encoding)
 /* RFC 2045 2.7 to 2.9 */
 static const char *identity_encoding_of(struct view bytes)
 {
-	size_t column = 0;
-
-	for (size_t i = 0; i < bytes.len; i++) {
-		if (view_starts(view_from(bytes, i), VIEW("\r\n"))) {
-			column = 0;
-			i++;
-		} else if (bytes.at[i] == '\0' || bytes.at[i] == '\r' || bytes.at[i] == '\n' ||
-			   ++column > SMTP_TEXT_MAX) {
-			return "binary";
-		}
-	}
+	if (lines_find_faults(bytes, LINE_NUL | LINE_BARE_END | LINE_TOO_LONG))
+		return "binary";
 	return view_is_ascii(bytes) ? "7bit" : "8bit";
 }
 
