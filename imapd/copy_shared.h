@@ -6,9 +6,10 @@
 #define IMAPD_COPY_SHARED_H
 
 #include "imapd/session.h"
+#include "lib/base/limits.h"
 
-#define COPY_SHARED_MESSAGES_MAX 4096u       /* per command: WIRE_MESSAGES_MAX */
-#define COPY_SHARED_BYTES_MAX    (64u << 20) /* bytes per command; ours */
+#define COPY_SHARED_MESSAGES_MAX WIRE_MESSAGES_MAX /* per command, which is one op */
+#define COPY_SHARED_BYTES_MAX    (64u << 20)       /* bytes per command; ours */
 
 enum run carry_run(struct imap_session *s, struct buf *out);
 

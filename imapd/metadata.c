@@ -170,11 +170,8 @@ static void put_entry_name(struct buf *out, struct view name)
 
 	for (size_t i = 0; i < name.len; i++)
 		is_atom = is_atom && !strchr("(){\"\\", name.at[i]);
-	if (is_atom) {
-		buf_put(out, name);
-		return;
-	}
-	wire_put_literal(out, name.len, false);
+	if (!is_atom)
+		wire_put_literal(out, name.len, false);
 	buf_put(out, name);
 }
 
