@@ -15,7 +15,7 @@ void report_mail_preload(void);
 /* True if the header says that the message is a report, and not a reply to one or a forward of one. */
 bool report_mail_is_announced(struct view message);
 
-/* Parses the message's only report into `out`, which is initialized and empty.  Run it as a job.
+/* Parses the message's only report into `out`, which is initialized and empty.  The node runs it in a helper process.
  * FAIL_NOTFOUND: there is none.  FAIL_REFUSED: there are several, or one is malformed or exceeds a limit. */
 FAIL_CHECK enum fail report_mail_read(struct view message, struct clock *clock, struct report *out,
 				      struct failure *why);
