@@ -32,8 +32,8 @@ struct smtp_submission {
 };
 
 /* Submits `m` for all recipients or for none, on a new session that has smtp_peer.user.  Does not block.  Returns true
- * when `m` has its results; false while the host is at work: call again after smtp_session_weighed or
- * smtp_session_delivered. */
+ * when `m` has its results; false while the host is at work: call again after smtp_session_weighed,
+ * smtp_session_verified, smtp_session_converted or smtp_session_delivered. */
 bool smtp_submit(struct smtp_session *s, struct smtp_submission *m);
 
 #endif
