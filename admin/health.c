@@ -281,6 +281,13 @@ bool health_is_laptop(const struct health *h)
 	return directory_node(h->directory, identity_id(h->ctx->host->identity), &self) && self.n_grants > 0;
 }
 
+bool health_has_left(const struct health *h)
+{
+	struct directory_node self;
+
+	return directory_node(h->directory, identity_id(h->ctx->host->identity), &self) && self.left;
+}
+
 void health_gather(struct command_ctx *ctx, enum health_depth depth, struct health *out)
 {
 	struct node_host *host = ctx->host;

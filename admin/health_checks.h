@@ -18,6 +18,8 @@ bool health_json_is(const json_t *finding, enum health_check check, const char *
 bool health_is_ignored(const struct node_policy *p, enum health_check check);
 /* True if this node is limited to some users. */
 bool health_is_laptop(const struct health *h);
+/* True if this node has left the cluster, or its directory has its removal. */
+bool health_has_left(const struct health *h);
 
 void health_check_service(struct health *h); /* health_node.c */
 void health_check_node(struct health *h);

@@ -163,6 +163,8 @@ void health_check_peers(struct health *h)
 {
 	const bool is_laptop = health_is_laptop(h);
 
+	if (health_has_left(h))
+		return;
 	if (is_laptop)
 		check_online(h);
 	for (const struct peer_status *p = h->peers; p < h->peers + h->n_peers; p++) {

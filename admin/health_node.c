@@ -23,7 +23,6 @@
 static void check_membership(struct health *h)
 {
 	const struct node_id *id = identity_id(h->ctx->host->identity);
-	struct directory_node me;
 	struct failure why;
 
 	if (directory_check_own(h->directory, id, &why) != FAIL_NONE) {
@@ -31,7 +30,7 @@ static void check_membership(struct health *h)
 			   "do one of the two, then start the node: %s", called_start());
 		return;
 	}
-	if (directory_node(h->directory, id, &me) && me.left) {
+	if (health_has_left(h)) {
 		health_fix(
 			h,
 			health_report(h, HEALTH_NOT_A_MEMBER, VIEW_NONE,

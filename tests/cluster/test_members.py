@@ -555,6 +555,15 @@ class Members(unittest.TestCase):
             self.assertFalse(self.takes(south, ADA))
             self.assertEqual(south.names(), {1: "before"})
 
+    def test_a_node_that_has_left_does_not_report_its_former_peers(self):
+        north, south = self.enter("north", "south")
+        until("south may leave", lambda: south.cli("cluster", "leave", check=False).returncode == 0)
+        north.stop()
+        until("the link is down", lambda: not south.is_linked(north))
+        health = south.health()
+        self.assertIn("not-a-member", health)
+        self.assertNotIn("peer-disconnected", health)
+
     def trouble_at(self, node, other):
         told = json.loads(node.cli("cluster", "status", "--json", check=False).stdout)
         return next(member["trouble"] for member in told["nodes"] if member["name"].startswith(other.name))
