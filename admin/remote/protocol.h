@@ -2,7 +2,7 @@
  *
  * The first byte of each frame is its type.
  *
- *     caller  q  JSON: task, request, user, earlier, seen, tty, strict, web_user
+ *     caller  q  JSON: task, request, user, earlier, seen, tty, strict, web_user, program
  *             k  the keys of web_user's session (key_frame.h), if the task is about that user
  *             p  the input
  *     server  o  standard output; e: standard error

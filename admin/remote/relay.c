@@ -19,10 +19,11 @@ static enum fail send_request(struct remote_relay *r, const struct remote_call *
 			      struct failure *why)
 {
 	const struct command_ctx *ctx = r->ctx;
-	json_t *json = json_pack("{s:s, s:O?, s:o, s:O?, s:o, s:b, s:b, s:o}", "task", call->task, "request",
-				 call->request, "user", command_json_text(earlier ? VIEW_NONE : call->user), "earlier",
-				 earlier, "seen", remote_seen(ctx->host), "tty", ctx->tty, "strict", ctx->strict,
-				 "web_user", command_json_text(ctx->web_user));
+	json_t *json =
+		json_pack("{s:s, s:O?, s:o, s:O?, s:o, s:b, s:b, s:o, s:o}", "task", call->task, "request",
+			  call->request, "user", command_json_text(earlier ? VIEW_NONE : call->user), "earlier",
+			  earlier, "seen", remote_seen(ctx->host), "tty", ctx->tty, "strict", ctx->strict, "web_user",
+			  command_json_text(ctx->web_user), "program", command_json_text(view_str(called())));
 	enum fail f = remote_write_json(r->conn, REMOTE_REQUEST, json, why);
 
 	if (f == FAIL_NONE && ctx->web_keys && !earlier && view_equal(call->user, ctx->web_user))

@@ -122,6 +122,7 @@ static void *run_task(void *arg)
 	json_t *before = remote_seen(s->ctx.host), *answer = NULL, *after;
 	json_t *awaited = json_is_object(s->caller.earlier) ? remote_awaited(s->ctx.host) : NULL;
 
+	progname_use_callers(json_string_value(json_object_get(s->request, "program")));
 	s->why.class = s->task->run(&s->ctx, json_object_get(s->request, "request"), &answer, &s->why);
 	after = remote_seen(s->ctx.host);
 	s->result = json_pack("{s:b, s:o*, s:b, s:O*, s:o*}", "begun", true, "answer", answer, "wrong_secret",

@@ -13,6 +13,8 @@
 static char *text;            /* NULL: just NAME */
 static char *serve, *restart; /* `text`, and the commands */
 
+static _Thread_local const char *callers_text; /* overrides `text` */
+
 /* In '…', with each ' as '\'' (POSIX shell). */
 void called_put_quoted(struct buf *b, struct view word)
 {
@@ -27,7 +29,14 @@ void called_put_quoted(struct buf *b, struct view word)
 
 const char *called(void)
 {
+	if (callers_text)
+		return callers_text;
 	return text ? text : NAME;
+}
+
+void progname_use_callers(const char *invocation)
+{
+	callers_text = invocation;
 }
 
 /* The unit serves the default configuration; systemd(1) reads units from these directories. */

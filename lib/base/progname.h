@@ -10,6 +10,10 @@
  * meant for other nodes do not use it. */
 const char *called(void);
 
+/* Makes called() return `invocation` on this thread, which runs a command for another node.  Borrows it; NULL: this
+ * node's own. */
+void progname_use_callers(const char *invocation);
+
 /* Returns the command that starts the node: "systemctl start posthorn" under systemd, else "posthorn serve". */
 const char *called_start(void);
 

@@ -86,6 +86,10 @@ class OneHolder(RemoteCase):
         self.assertEqual(refused.returncode, 64)
         self.assertIn("there is no user", self.refusal("log", "nobody@example.org"))
 
+    def test_a_suggested_command_names_the_callers_configuration(self):
+        refusal = self.refusal("seal", "off", self.user, "--password-stdin", given=PASSWORD + "\n")
+        self.assertIn(f"posthorn -c {self.other.conf} seal on", refusal)
+
     def test_an_export_is_imported_again(self):
         self.deliver(*(large_message(f"large {n}") for n in range(3)))
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
