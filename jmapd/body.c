@@ -7,6 +7,7 @@
 #include "mailbox/mime/structure.h"
 #include "mailbox/mime/text.h"
 #include "mailbox/mime/transfer.h"
+#include "mailbox/mime/words.h"
 
 #include "lib/base/banned.h"
 
@@ -126,31 +127,45 @@ static json_t *put_disposition(struct piece *p)
 	return put_small(p->disposition.type);
 }
 
-/* Content-ID or Content-Location.  Senders fold a long one, and some write it as encoded words. */
-static json_t *put_reference(struct piece *p, struct view folded)
+/* Removes the angle brackets, and the CFWS around them (RFC 8621 4.1.4).  A value without brackets stays whole: it is
+ * often a file name, whose parentheses are no comment. */
+static struct view without_brackets(struct view value)
 {
-	struct buf line;
+	struct view rest = value;
+
+	lex_skip(&rest, NULL);
+	if (!view_starts(rest, VIEW("<")))
+		return value;
+	rest = view_from(rest, 1);
+	return view_trim(view_cut(&rest, '>'));
+}
+
+/* Content-ID or Content-Location.  Senders fold a long one, and some write it as encoded words. */
+static json_t *put_reference(struct view folded)
+{
+	struct buf line, text;
 	struct view value;
 	json_t *j;
 
 	buf_init(&line, SIZE_MAX);
+	buf_init(&text, SIZE_MAX);
 	field_unfold(folded, &line);
-	value = buf_view(&line);
-	if (value.len >= 2 && value.at[0] == '<' && value.at[value.len - 1] == '>')
-		value = view_sub(value, 1, value.len - 2);
-	j = value.len ? put_decoded(p, value, false) : json_null();
+	words_decode(buf_view(&line), &text);
+	value = without_brackets(buf_view(&text));
+	j = value.len ? json_of_text(value) : json_null();
+	buf_finish(&text);
 	buf_finish(&line);
 	return j;
 }
 
 static json_t *put_cid(struct piece *p)
 {
-	return put_reference(p, p->entity->kept[KEPT_ID]);
+	return put_reference(p->entity->kept[KEPT_ID]);
 }
 
 static json_t *put_location(struct piece *p)
 {
-	return put_reference(p, p->entity->kept[KEPT_LOCATION]);
+	return put_reference(p->entity->kept[KEPT_LOCATION]);
 }
 
 static json_t *put_language(struct piece *p)

@@ -51,13 +51,17 @@ class Jmap(unittest.TestCase):
                          b"Hello.\r\n")
         self.assertIn(b"Subject: first\r\n", self.client.fetch(f"/jmap/download/{self.client.account}/{one['id']}/mail"))
 
-    def test_a_content_id_is_unfolded_and_decoded(self):
-        parts = "".join(f"--b\r\nContent-Type: image/gif\r\nContent-ID:{value}\r\n\r\nGIF\r\n"
-                        for value in ("\r\n <a@example.net> ", " <=?us-ascii?Q?b@exam?=\r\n =?us-ascii?Q?ple.net?=>"))
+    def test_a_content_id_is_unfolded_and_decoded_and_has_no_comments(self):
+        cids = {"\r\n <a@example.net> ": "a@example.net",
+                " <=?us-ascii?Q?b@exam?=\r\n =?us-ascii?Q?ple.net?=>": "b@example.net",
+                " < c@example.net >": "c@example.net", " (a <logo>) <d@example.net> (small)": "d@example.net",
+                " <logo (1).gif>": "logo (1).gif", " (2)logo.gif": "(2)logo.gif", " <>": None,
+                " =?us-ascii?Q?=3Ce@example.net=3E?=": "e@example.net"}
+        parts = "".join(f"--b\r\nContent-Type: image/gif\r\nContent-ID:{value}\r\n\r\nGIF\r\n" for value in cids)
         self.node.deliver(f"Subject: images\r\nContent-Type: multipart/mixed; boundary=b\r\n\r\n{parts}--b--\r\n".encode())
         ids = self.client.call("Email/query", filter={"subject": "images"})["ids"]
         mail, = self.client.call("Email/get", ids=ids, properties=["bodyStructure"])["list"]
-        self.assertEqual([part["cid"] for part in mail["bodyStructure"]["subParts"]], ["a@example.net", "b@example.net"])
+        self.assertEqual([part["cid"] for part in mail["bodyStructure"]["subParts"]], list(cids.values()))
 
     def test_marks_and_moves_are_those_of_imap(self):
         first = self.find("first")

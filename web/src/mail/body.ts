@@ -132,11 +132,6 @@ export function cidOf(url: string): string | undefined {
   }
 }
 
-/* Returns a part's Content-ID without the spaces or the comment that some senders add: "<a@b> (logo)" → "a@b". */
-function contentIdOf({ cid }: BodyPart): string | null {
-  return cid?.replace(/^<([^>]*)>.*/s, '$1').trim() || null;
-}
-
 /* Returns the Content-Type of a part without its file name, if it has other parameters, such as a charset. */
 function parametrizedType(part: BodyPart): string | undefined {
   const [type = '', ...parameters] = part[CONTENT_TYPE]?.match(/(?:"(?:\\.|[^"\\])*"|[^;"])+/gs) ?? [];
@@ -161,8 +156,7 @@ export function filesOf(email: Email): MailFile[] {
   const parts = new Map([...media, ...email.attachments].map((part) => [part.partId, part]));
 
   return [...parts.values()].map((part) => {
-    const { partId, blobId, name, type, size, location } = part;
-    const cid = contentIdOf(part);
+    const { partId, blobId, name, type, size, cid, location } = part;
     const isInline = cid !== null && shown.has(cid);
 
     return {
