@@ -17,6 +17,7 @@ struct changing {
 	bool failed;
 	/* With `all`: the retried messages by previous state, and those whose sending node is unreachable. */
 	unsigned waited, held, unsure, apart;
+	unsigned scheduled; /* messages that keep their send time */
 };
 
 static const char *outcome(enum queue_action action, enum queue_state was)
@@ -43,15 +44,23 @@ static bool is_granted(enum queue_action action, enum queue_state was)
 	return was == QUEUE_PENDING || was == QUEUE_HELD || (was == QUEUE_DROPPED && action == QUEUE_ACTION_DROP);
 }
 
+static bool stays_scheduled(const struct changing *c, const struct queue_entry *e, const struct queue_recipient *r)
+{
+	return queue_is_scheduled(r) ? !queue_change_affects(&c->change, r)
+				     : queue_change_reschedules(&c->change, e, r);
+}
+
 /* `away`: the sending node, if it is unreachable. */
-static void put_outcome(const struct changing *c, const struct queue_recipient *r, struct view away, struct buf *b)
+static void put_outcome(const struct changing *c, const struct queue_entry *e, const struct queue_recipient *r,
+			struct view away, struct buf *b)
 {
 	static const char *const apart[] = { [QUEUE_ACTION_RETRY] = "not retried yet: ",
 					     [QUEUE_ACTION_DROP] = "dropped on this node, but ",
 					     [QUEUE_ACTION_HOLD] = "held on this node, but " };
 
 	if (away.len == 0 || !queue_change_affects(&c->change, r)) {
-		buf_puts(b, outcome(c->change.action, r->state));
+		buf_puts(b,
+			 stays_scheduled(c, e, r) ? "will be sent as scheduled" : outcome(c->change.action, r->state));
 		return;
 	}
 	buf_puts(b, apart[c->change.action]);
@@ -80,7 +89,7 @@ static void tell_outcome(struct changing *c, struct view user, const struct queu
 
 		c->failed |= !done && !c->all;
 		buf_clear(&words);
-		put_outcome(c, &e->to[i], away, &words);
+		put_outcome(c, e, &e->to[i], away, &words);
 		if (c->list.json) {
 			enum queue_state now = changes ? queue_change_target(&c->change, e, &e->to[i]) : was;
 
@@ -106,16 +115,22 @@ static void tell_outcome(struct changing *c, struct view user, const struct queu
 /* Counts the message under its most serious state. */
 static void count_tried(struct changing *c, const struct queue_entry *e, bool apart)
 {
-	bool held = false, unsure = false;
+	bool held = false, unsure = false, scheduled = false;
 
 	for (unsigned i = 0; i < e->n; i++) {
 		const struct queue_recipient *r = &e->to[i];
 
+		scheduled |= stays_scheduled(c, e, r);
 		held |= r->state == QUEUE_HELD;
 		unsure |= queue_is_in_doubt(r, c->list.now) ||
 			  (r->state == QUEUE_HELD && view_equal(r->answer, VIEW(QUEUE_OLD_COPY)));
 	}
-	++*(apart ? &c->apart : unsure ? &c->unsure : held ? &c->held : &c->waited);
+	if (apart)
+		c->apart++;
+	else if (scheduled)
+		c->scheduled++;
+	else
+		++*(unsure ? &c->unsure : held ? &c->held : &c->waited);
 }
 
 static void put_count(struct buf *b, unsigned n, const char *state)
@@ -136,6 +151,8 @@ static void tell_all(struct changing *c)
 		put_count(&kinds, c->unsure, "in doubt (may be delivered twice)");
 	}
 	buf_printf(&c->list.out, "retrying %u message%s now%.*s\n", n, n == 1 ? "" : "s", VIEW_FMT(buf_view(&kinds)));
+	if (c->scheduled > 0)
+		buf_printf(&c->list.out, "%u will be sent as scheduled\n", c->scheduled);
 	if (c->apart > 0)
 		buf_printf(&c->list.out, "%u not retried yet: the sending node is unreachable\n", c->apart);
 	buf_finish(&kinds);
@@ -155,10 +172,14 @@ static void change_each(void *arg, const struct queue_found *f)
 	struct changing *c = arg;
 	const struct queue_place place = { f->user, f->entry.id, f->remote };
 	struct failure why;
-	bool changes = false;
+	bool changes = false, scheduled = false;
 
-	for (unsigned i = 0; i < f->entry.n; i++)
+	for (unsigned i = 0; i < f->entry.n; i++) {
 		changes |= queue_change_affects(&c->change, &f->entry.to[i]);
+		scheduled |= queue_is_scheduled(&f->entry.to[i]);
+	}
+	if (scheduled && !changes)
+		report(c, f->user, &f->entry, VIEW_NONE);
 	if (changes && queue_place_change(c->ctx, &place, &c->change, &why) != FAIL_NONE &&
 	    why.class != FAIL_NOTFOUND) {
 		(void)command_failed(c->ctx, &why);

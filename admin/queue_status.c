@@ -68,10 +68,11 @@ static const char *words_inside(const struct queue_recipient *r, int64_t now)
 
 static void put_state(const struct queue_recipient *r, int64_t now, bool quotes, struct buf *b)
 {
-	static const char *const done[QUEUE_STATES] = { [QUEUE_HELD] = "held since ",
-							[QUEUE_DROPPED] = "dropped at ",
-							[QUEUE_FAILED] = "failed at ",
-							[QUEUE_SENT] = "sent at " };
+	static const char *const words[QUEUE_STATES] = { [QUEUE_PENDING] = "deferred until ",
+							 [QUEUE_HELD] = "held since ",
+							 [QUEUE_DROPPED] = "dropped at ",
+							 [QUEUE_FAILED] = "failed at ",
+							 [QUEUE_SENT] = "sent at " };
 	const char *inside = words_inside(r, now);
 
 	if (inside) {
@@ -85,7 +86,7 @@ static void put_state(const struct queue_recipient *r, int64_t now, bool quotes,
 	if (r->state == QUEUE_PENDING && r->at <= now) {
 		buf_puts(b, "due now");
 	} else {
-		buf_puts(b, r->state == QUEUE_PENDING ? "deferred until " : done[r->state]);
+		buf_puts(b, queue_is_scheduled(r) ? "scheduled for " : words[r->state]);
 		queue_put_time(r->at, now, b);
 	}
 	if (r->state != QUEUE_SENT && r->state != QUEUE_DROPPED)

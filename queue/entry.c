@@ -329,7 +329,7 @@ void queue_excerpt_read(const struct record *r, struct arena *arena, struct queu
 /* Appends the state line of recipient i of n. */
 static void put_at(unsigned i, unsigned n, const struct queue_recipient *r, struct buf *edits)
 {
-	const bool is_later = r->state == QUEUE_PENDING && r->later && r->at == r->later;
+	const bool is_later = queue_is_scheduled(r);
 	struct view answer = is_later ? VIEW("its sender wants it to go later") : r->answer;
 	struct buf value;
 	char key[32];
@@ -545,6 +545,11 @@ bool queue_is_forward(const struct queue_entry *e)
 bool queue_is_doubtful(const struct queue_recipient *r)
 {
 	return r->state == QUEUE_DROPPED && r->apart == APART_UNSURE && !r->told_end;
+}
+
+bool queue_is_scheduled(const struct queue_recipient *r)
+{
+	return r->state == QUEUE_PENDING && r->later && r->at == r->later;
 }
 
 bool queue_is_open(const struct queue_recipient *r)

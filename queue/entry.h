@@ -162,6 +162,8 @@ void queue_put_remove_blob(const struct record *r, struct buf *edits);
 
 /* True if the recipient's outcome is not final yet. */
 bool queue_is_open(const struct queue_recipient *r);
+/* True if the recipient waits for the time that the sender has chosen; that time may have come. */
+bool queue_is_scheduled(const struct queue_recipient *r);
 /* True if the recipient was dropped while its delivery was in doubt, and the sender has not been notified. */
 bool queue_is_doubtful(const struct queue_recipient *r);
 /* True if the outcome is final and the sender has yet to be notified. */

@@ -37,7 +37,7 @@ int64_t queue_entry_now(const struct queue_entry *e, int64_t now, int64_t truste
 	if (e->release <= trusted || goes_by_now)
 		return now;
 	for (unsigned i = 0; i < e->n; i++)
-		if (e->to[i].state == QUEUE_PENDING && e->to[i].at == e->to[i].later)
+		if (queue_is_scheduled(&e->to[i]))
 			return trusted;
 	return now;
 }
@@ -52,7 +52,7 @@ int64_t queue_due(const struct queue_recipient *r, int64_t now)
 {
 	switch (r->state) {
 	case QUEUE_PENDING:
-		return is_misdated(r, now) && r->at != r->later ? now : r->at;
+		return is_misdated(r, now) && !queue_is_scheduled(r) ? now : r->at;
 	case QUEUE_DOT:
 		return is_misdated(r, now) ? now : r->at + (view_equal(r->route, ROUTE_LOCAL) ? 0 : QUEUE_IN_DOUBT_S);
 	case QUEUE_FAILED:

@@ -47,7 +47,16 @@ bool queue_change_affects(const struct queue_change *c, const struct queue_recip
 {
 	if (r->state == QUEUE_DOT)
 		return !c->sparing || queue_is_in_doubt(r, c->now_s);
+	if (queue_is_scheduled(r))
+		return !c->sparing;
 	return r->state == QUEUE_PENDING || (r->state == QUEUE_HELD && c->action != QUEUE_ACTION_HOLD);
+}
+
+bool queue_change_reschedules(const struct queue_change *c, const struct queue_entry *e,
+			      const struct queue_recipient *r)
+{
+	return c->sparing && r->state == QUEUE_HELD && r->tries == 0 &&
+	       e->release > clock_trust_for_deadline(c->host->trust);
 }
 
 /* Junk that is held for postmaster is forwarded only if its id is given.  Otherwise it fails again, and so is offered
@@ -86,6 +95,8 @@ static void put_edits(const struct queue_change *c, const struct record *r, cons
 			continue;
 		next.state = queue_change_target(c, e, &next);
 		next.at = next.state == QUEUE_PENDING ? retry_due(&e->to[i], now_s) : now_s;
+		if (queue_change_reschedules(c, e, &e->to[i]))
+			next.at = next.later = e->release;
 		queue_put_state(r, i, &next, edits);
 		queue_put_recall(r, i, recalls[c->action], edits);
 	}

@@ -18,7 +18,9 @@ typedef void queue_change_report(void *arg, struct view account, const struct qu
 struct queue_change {
 	struct node_host *host;
 	enum queue_action action;
-	bool sparing; /* set by the caller: skip deliveries in progress, which would be sent twice */
+	/* Set by the caller for a retry of many messages: it skips deliveries in progress, which would be sent twice,
+	 * and sends no scheduled mail early. */
+	bool sparing;
 	int64_t now_s;
 	queue_change_report *report; /* may be NULL */
 	void *arg;
@@ -31,6 +33,9 @@ void queue_change_finish(struct queue_change *c);
 
 /* True if the action changes the recipient.  Does not block. */
 bool queue_change_affects(const struct queue_change *c, const struct queue_recipient *r);
+/* True if the action returns a held recipient to its scheduled time.  Does not block. */
+bool queue_change_reschedules(const struct queue_change *c, const struct queue_entry *e,
+			      const struct queue_recipient *r);
 /* Returns the state that an affected recipient gets.  Does not block. */
 enum queue_state queue_change_target(const struct queue_change *c, const struct queue_entry *e,
 				     const struct queue_recipient *r);

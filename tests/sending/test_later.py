@@ -1,7 +1,7 @@
 """Scheduled sending (FUTURERELEASE, RFC 4865)."""
 
 from apart import ApartCase, waits
-from case import BOB
+from case import ADA, BOB
 from nodes import until
 from support.clock_offset import Later
 from support.sending_node import EVE, letter
@@ -38,3 +38,26 @@ class SendLater(ApartCase):
         until("there is a copy of what was sent", lambda: list(self.north.names(mailbox="Sent").values()) == ["plans"])
         self.assertEqual(len(self.relay.mails), 1)
         self.assertEqual(set(self.north.names().values()), {"nudge"})  # no delay warning was sent
+
+    def assert_scheduled(self, messages):
+        self.cluster.settle()
+        self.assertEqual(self.north.cli("queue", "list").stdout.count("  scheduled for "), 2 * messages)
+
+    def test_only_a_retry_by_id_sends_it_early(self):
+        self.assertEqual(self.south.cli("queue", "retry").stdout, "retrying 0 messages now\n2 will be sent as scheduled\n")
+        self.assertIn(f"{EVE}  will be sent as scheduled\n", self.south.cli("queue", "retry", ADA).stdout)
+        self.assert_scheduled(2)
+        self.south.cli("queue", "retry", waits(self.south)[0]["id"])
+        until("one is sent", lambda: len(waits(self.north)) == 1)
+        self.assert_scheduled(1)
+        self.assertEqual(len(self.relay.mails), 1)
+
+    def test_it_keeps_its_time_through_a_hold(self):
+        self.south.cli("queue", "hold", ADA)
+        self.assert_scheduled(0)
+        self.assertIn("2 will be sent as scheduled", self.south.cli("queue", "retry").stdout)
+        self.assert_scheduled(2)
+        self.assertEqual(self.relay.mails, [])
+        self.go_on(DAY_S)
+        self.assertEqual([to for _, to, _ in self.relay.wait(2)], [[EVE]] * 2)
+        until("Bob has both", lambda: sorted(self.north.names(BOB).values()) == ["plans", "regretted"])
