@@ -5,6 +5,7 @@
 #include "filter/sieve/sieve.h"
 #include "imapd/utf7.h"
 #include "lib/base/log.h"
+#include "lib/base/version.h"
 #include "mailbox/account_ref.h"
 #include "mailbox/directory_index.h"
 #include "mailbox/mime/text.h"
@@ -174,6 +175,20 @@ static int zone_at(int64_t unix_s)
 	return (int)(tm.tm_gmtoff / 60);
 }
 
+/* Mail from users and trusted networks is not checked. */
+static int spam_percent(const struct smtp_delivery *d)
+{
+	if (d->junk)
+		return 100;
+	return d->auth_results[0] ? 0 : -1;
+}
+
+/* A user's IP address is private. */
+static struct view remote_ip(const struct smtp_delivery *d)
+{
+	return d->user.len > 0 || view_equal(d->address, VIEW("unix")) ? VIEW_NONE : d->address;
+}
+
 static struct sieve_input input_of(const struct filing_work *w, const struct filing_way *way)
 {
 	const struct smtp_delivery *d = w->filing->delivery;
@@ -187,10 +202,12 @@ static struct sieve_input input_of(const struct filing_work *w, const struct fil
 				     .login = user_address_copy(w->filing->node->host, d->user, &w->filing->arena),
 				     .unix_s = w->filing->date,
 				     .zone_min = zone_at(w->filing->date),
-				     .spam_percent = d->junk ? 100 : -1,
+				     .spam_percent = spam_percent(d),
 				     .host = node,
 				     .domain = view_from(node, view_find(node, 0, '.') + 1),
-				     .remote_host = d->client };
+				     .remote_host = d->client,
+				     .remote_ip = remote_ip(d),
+				     .version = view_str(version_name) };
 }
 
 /* Applying the actions. -------------------------------------------------------------------------------------------- */

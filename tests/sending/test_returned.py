@@ -127,6 +127,18 @@ class Returned(ForwardingCase):
         self.assertTrue(self.relay.wait(1)[0][2].endswith(octets))
         self.assertEqual((self.node.names(), list(self.node.names(mailbox="Junk").values())), ({}, ["junk"]))
 
+    def test_a_script_knows_the_client_and_whether_mail_was_scored(self):
+        self.put("""require ["environment", "fileinto", "mailbox", "spamtest", "variables"];
+                    if environment "remote-ip" "127.0.0.1" { set "client" "known"; } else { set "client" "private"; }
+                    if allof (environment :matches "version" "*.*.*", spamtest :matches "*") {
+                        fileinto :create "${client}-${1}";
+                    }""")
+        self.bring("junk", JUNK)
+        self.bring("good", GOOD)
+        self.node.send(letter("own"), to=[ADA])
+        self.assertEqual([list(self.node.names(mailbox=name).values()) for name in ("private-0", "known-1", "known-10")],
+                         [["own"], ["good"], ["junk"]])
+
     def test_a_later_report_finds_back_past_a_catch_all(self):
         self.node.cli("alias", "add", "*@example.org", ADA)
         self.node.cli("alias", "add", "club@example.org", FAY)
