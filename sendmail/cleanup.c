@@ -97,12 +97,12 @@ static bool has_bare_names(struct view list)
 	return has;
 }
 
-static void qualify_bare_names(struct cleanup *c, const struct field *f)
+static void qualify_bare_names(struct cleanup *c, struct view name, struct view list)
 {
 	size_t line = c->text.len;
 
-	buf_printf(&c->text, "%.*s: ", VIEW_FMT(f->name));
-	for (struct view list = f->value; list.len > 0;) {
+	buf_printf(&c->text, "%.*s: ", VIEW_FMT(name));
+	while (list.len > 0) {
 		const struct view address = view_trim(view_cut(&list, ','));
 
 		buf_put(&c->text, address);
@@ -158,10 +158,15 @@ static void qualify_bracketed_names(struct cleanup *c, const struct field *f)
 /* Some relays refuse a header with an address that has no domain, and others add their own. */
 static void rewrite_recipients(struct cleanup *c, const struct field *f)
 {
-	if (has_bare_names(f->value))
-		qualify_bare_names(c, f);
+	struct buf list;
+
+	buf_init(&list, SIZE_MAX);
+	field_unfold(f->value, &list);
+	if (has_bare_names(buf_view(&list)))
+		qualify_bare_names(c, f->name, buf_view(&list));
 	else
 		qualify_bracketed_names(c, f);
+	buf_finish(&list);
 }
 
 /* Scripts send UTF-8 without saying so. */

@@ -123,6 +123,10 @@ class Running(SendmailCase):
         self.assertEqual([fields[name] for name in ("To", "Cc", "Reply-To")],
                          [f'"A <b>" <root@example.org> (<c>),\r\n Eve <{EVE}>', f"<{BOB}>", ADA])
 
+    def test_names_in_a_folded_field_get_the_default_domain(self):
+        self.send(EVE, rest="To: ada,\n\tbob\n\n")
+        self.assertEqual(self.relayed()[2]["To"], f"{ADA}, {BOB}")
+
     def test_resent_mail_goes_only_to_its_new_recipients(self):
         self.send("-t", rest=f"To: old@example.net\nResent-Bcc: {EVE}\n\n")
         _, to, mail = self.relayed()
