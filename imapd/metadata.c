@@ -23,8 +23,9 @@
 static struct view entry_name(struct imap_parser *p)
 {
 	struct view text = imap_astring(p, "an entry name");
+	const struct view scope = view_sub(text, 0, view_find(text, 1, '/'));
 	bool good = text.len <= ENTRY_MAX &&
-		    (view_starts_nocase(text, VIEW("/private")) || view_starts_nocase(text, VIEW("/shared")));
+		    (view_equal_nocase(scope, VIEW("/private")) || view_equal_nocase(scope, VIEW("/shared")));
 	uint8_t *name = arena_alloc(&p->command->arena, text.len + 1);
 
 	for (size_t i = 0; i < text.len; i++) {

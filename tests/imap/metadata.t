@@ -36,3 +36,7 @@ C: b3 SETMETADATA other (/private/a*b "x")
 S: b3 BAD *
 C: b4 SETMETADATA other (/private//b "x")
 S: b4 BAD *
+C: b5 SETMETADATA other (/privateer/b "x")
+S: b5 BAD *
+C: b6 SETMETADATA other ("" "x")
+S: b6 BAD *
