@@ -197,7 +197,7 @@ static int64_t write_all(struct msgtrace *t, bool expires)
 	msgtrace_lock_streams(t);
 	pthread_mutex_lock(&t->lock);
 	limits = t->limits;
-	expires |= t->has_new_limits;
+	expires |= t->has_new_limits || t->failures > 0; /* it may be the expiry that failed */
 	t->has_new_limits = false;
 	pthread_mutex_unlock(&t->lock);
 	interval_ms = 1000 * (is_on(limits) && limits.keep_s / 8 < EXPIRY_S ? limits.keep_s / 8 + 1 : EXPIRY_S);

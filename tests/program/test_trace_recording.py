@@ -313,6 +313,15 @@ class Retention(TraceCase):
         self.assertEqual(self.wait_for("sent", "--id", trace_id)["subject"], "taken over")
         self.assertRegex(self.node.log(), f"mail-taken-over .* trace={trace_id}\n")
 
+    def test_a_failing_expiry_is_reported(self):
+        later = self.enterContext(Later(waits=True))
+        self.start("north", serve_env=later.env)
+        (self.node.data / "trace").symlink_to("trace")
+        self.node.cli("config", "set", "trace.keep", "7d")
+        until("the failure is reported", lambda: later.go_on(2) or "trace-failing" in self.node.health())
+        (self.node.data / "trace").unlink()
+        until("the warning ends", lambda: later.go_on(2) or "trace-failing" not in self.node.health())
+
     def test_mail_goes_on_while_the_trace_fails(self):
         later = self.enterContext(Later(waits=True))
         self.start("north", serve_env=later.env)
