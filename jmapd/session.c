@@ -15,11 +15,12 @@ static json_t *describe_mail(const struct jmap_login *login, const struct jmap_a
 {
 	size_t attached = login->message_max / 78 * 57; /* a Base64 line of 78 bytes encodes 57 */
 
-	return json_pack("{s:n, s:n, s:i, s:i, s:[s, s, s, s, s, s, s, s, s, s], s:b}", "maxMailboxesPerEmail",
-			 "maxMailboxDepth", "maxSizeMailboxName", (int)MAILBOX_NAME_MAX, "maxSizeAttachmentsPerEmail",
-			 (int)attached, "emailQuerySortOptions", "receivedAt", "size", "from", "to", "subject",
-			 "sentAt", "hasKeyword", "allInThreadHaveKeyword", "someInThreadHaveKeyword", "snoozedUntil",
-			 "mayCreateTopLevelMailbox", account->access != JMAP_GUEST);
+	return json_pack("{s:n, s:i, s:i, s:i, s:[s, s, s, s, s, s, s, s, s, s], s:b}", "maxMailboxesPerEmail",
+			 "maxMailboxDepth", (int)MAILBOX_DEPTH_MAX, "maxSizeMailboxName", (int)MAILBOX_NAME_MAX,
+			 "maxSizeAttachmentsPerEmail", (int)attached, "emailQuerySortOptions", "receivedAt", "size",
+			 "from", "to", "subject", "sentAt", "hasKeyword", "allInThreadHaveKeyword",
+			 "someInThreadHaveKeyword", "snoozedUntil", "mayCreateTopLevelMailbox",
+			 account->access != JMAP_GUEST);
 }
 
 /* Lists the SMTP extensions with their EHLO parameters. */

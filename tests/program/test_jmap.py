@@ -33,6 +33,7 @@ class Jmap(unittest.TestCase):
         make = lambda name: Member(name, listeners=("https",), settings="limits { message_max = 1M }\n")  # noqa: E731
         client = Client(self.enterContext(Cluster("small", make=make)).members[0])
         can = client.session["accounts"][client.account]["accountCapabilities"]
+        self.assertEqual(can["urn:ietf:params:jmap:mail"]["maxMailboxDepth"], 64)
         self.assertEqual(can["urn:ietf:params:jmap:submission"]["submissionExtensions"]["SIZE"], ["1048576"])
         self.assertEqual(can["urn:ietf:params:jmap:mail"]["maxSizeAttachmentsPerEmail"], 766251)  # Base64 makes it 1 MiB
 
