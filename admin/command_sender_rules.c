@@ -66,9 +66,9 @@ static enum fail check_room(struct command_ctx *ctx, struct view sender, struct 
 	struct table_records all = { 0 };
 	enum fail f = cluster_table_read(ctx, SENDER_RULES_TABLE, &all, why);
 
-	if (f == FAIL_NONE && all.n >= SENDER_RULES_MAX && !cluster_table_find(&all, sender))
+	if (f == FAIL_NONE && all.n >= TABLE_ADDED_MAX && !cluster_table_find(&all, sender))
 		f = fail_with(why, FAIL_FULL, "there can be at most %u sender rules; remove some first",
-			      SENDER_RULES_MAX);
+			      TABLE_ADDED_MAX);
 	table_records_finish(&all);
 	return f;
 }

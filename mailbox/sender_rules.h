@@ -9,8 +9,7 @@
 #include "mailbox/table.h"
 
 #define SENDER_RULES_TABLE       VIEW(".sender-rules")
-#define SENDER_RULES_MAX         10000u /* ours: a change rewrites the table's tree */
-#define SENDER_RULE_NETWORKS_MAX 16u    /* ours */
+#define SENDER_RULE_NETWORKS_MAX 16u /* ours */
 
 enum sender_action { SENDER_NO_RULE, SENDER_ALLOW, SENDER_BLOCK };
 

@@ -249,11 +249,11 @@ static bool has_too_many(struct view tree)
 	bool bad = false;
 	size_t n = 0;
 
-	if (tree.len <= TABLE_RECORDS_MAX / 4 * ENTRY_LEN_MIN)
+	if (tree.len <= TABLE_ADDED_MAX * ENTRY_LEN_MIN)
 		return false;
 	while (tree_next(&tree, &e, &bad))
 		n += table_entry_read(&e, &t) && !t.is_beside;
-	return n > TABLE_RECORDS_MAX / 4;
+	return n > TABLE_ADDED_MAX;
 }
 
 /* Stores the table's tree in the account. */

@@ -146,7 +146,7 @@ enum fail stored_reports_admit(const struct home *h, struct source *s, struct vi
 		return fail_with(why, FAIL_EXISTS, "the report is stored already");
 	if (c.of_domain >= REPORTS_DOMAIN_MAX || c.of_reporter >= REPORTS_REPORTER_MAX)
 		return fail_with(why, FAIL_FULL, "%.*s has sent too many reports", VIEW_FMT(c.parsed.reporter));
-	return c.all < REPORTS_MAX ? FAIL_NONE : fail_with(why, FAIL_FULL, "%u reports are stored already", c.all);
+	return c.all < TABLE_ADDED_MAX ? FAIL_NONE : fail_with(why, FAIL_FULL, "%u reports are stored already", c.all);
 }
 
 /* Reading. --------------------------------------------------------------------------------------------------------- */

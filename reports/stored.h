@@ -10,7 +10,6 @@
 
 #define REPORTS_TABLE          VIEW(".reports")
 #define REPORTS_KEEP_S         (30 * REPORT_DAY_S) /* from the arrival; ours, as are these: */
-#define REPORTS_MAX            8000u               /* stored in all */
 #define REPORTS_REPORTER_MAX   2000u               /* of one reporter */
 #define REPORTS_DOMAIN_MAX     250u                /* of one reporter about one domain */
 #define REPORT_STORED_ROWS_MAX 32768u              /* bytes of one report's rows; the rest are summed by result */

@@ -21,6 +21,7 @@
 #define HOME_TABLES_MAX          64u         /* a user; ours                                                      */
 #define TABLE_NAME_MAX           64u         /* octets, with the dot; ours                                        */
 #define RECORD_NAME_MAX          1000u       /* octets of UTF-8, of a record in a user's table; ours              */
+#define TABLE_ADDED_MAX          4096u       /* records that changes may add to one table; ours                   */
 #define TABLE_RECORDS_MAX        16384u      /* of one table; ours: four times what a change may make, for joins  */
 #define DELETED_MAILBOXES_MAX    4096u       /* of one user that are kept; ours: four times what a change may keep, for joins  */
 #define JOINS_KEPT_MAX           64u         /* names of joins that a state knows as its ancestors; ours          */

@@ -595,7 +595,7 @@ static void an_id_has_the_key_and_is_another_each_time(void **state)
 /* After a partition heals, a merged table may exceed the number of records that a node may create. */
 static void what_is_in_a_full_table_can_change_but_nothing_comes(void **state)
 {
-	static char names[TABLE_RECORDS_MAX / 4][QUEUE_ID_LEN + 1];
+	static char names[TABLE_ADDED_MAX][QUEUE_ID_LEN + 1];
 	struct entry_test *t = *state;
 	struct change *c = change_create();
 	struct queue_table table = queue_table_of(VIEW(ID));
@@ -607,7 +607,7 @@ static void what_is_in_a_full_table_can_change_but_nothing_comes(void **state)
 	(void)read_entry(t, 0);
 	buf_init(&tree, TREE_LEN_MAX);
 	buf_init(&edits, RECORD_LEN_MAX);
-	for (unsigned i = 0; i < TABLE_RECORDS_MAX / 4; i++) {
+	for (unsigned i = 0; i < TABLE_ADDED_MAX; i++) {
 		(void)snprintf(names[i], sizeof(names[i]), "%032x", i);
 		tree_put(&tree, &(struct tree_entry){ .name = view_str(names[i]), .id = t->record->blob });
 	}
