@@ -248,14 +248,11 @@ size_t journal_room_max(const struct journal *j)
 
 enum fail journal_rotate(struct journal *j, const struct spare_want *want, struct failure *why)
 {
-	enum fail result = spares_make(j, want, why);
-	struct segment *s;
+	struct segment *s = NULL;
+	enum fail result = spares_take(j, want, &s, why);
 
 	if (result)
 		return result;
-	s = spares_take(j, want);
-	if (!s)
-		return fail_with(why, FAIL_LATER, "no spare segment");
 	s->seed = rng_u64(j->rng);
 	s->first = s->next = j->sequence;
 	s->end = BLOCK_LEN;

@@ -255,20 +255,18 @@ static struct segment *find_locked(struct journal *j, const struct spare_want *w
 	return best && !is_kept_for_lending_locked(j, best) ? best : NULL;
 }
 
-struct segment *spares_take(struct journal *j, const struct spare_want *want)
+/* True if a suitable spare segment exists.  Also takes it, unless `taken` is NULL. */
+static bool claim_locked(struct journal *j, const struct spare_want *want, struct segment **taken)
 {
-	struct segment *s;
+	struct segment *s = find_locked(j, want);
 
-	pthread_mutex_lock(&j->lock);
-	reap_locked(j);
-	while (!(s = find_locked(j, want)) && j->filling) /* it may be borrowed */
-		pthread_cond_wait(&j->made, &j->lock);
-	if (s) {
+	if (s && taken) {
 		s->life = j->life++;
 		s->state = SEGMENT_TAKEN;
+		*taken = s;
+		reap_locked(j);
 	}
-	pthread_mutex_unlock(&j->lock);
-	return s;
+	return s != NULL;
 }
 
 /* Creating --------------------------------------------------------------------------------------------------------- */
@@ -371,9 +369,9 @@ static void end_filling(struct journal *j)
 	pthread_mutex_unlock(&j->lock);
 }
 
-/* False: a spare segment exists, perhaps created by another thread.  A waiter continues as soon as one exists, even
- * while the next is being created. */
-static bool begin_filling(struct journal *j, const struct spare_want *want)
+/* False: a spare segment exists, perhaps created by another thread, and has been claimed.  A waiter continues as soon
+ * as one exists, even while the next is being created. */
+static bool begin_filling(struct journal *j, const struct spare_want *want, struct segment **taken)
 {
 	bool begins;
 
@@ -382,25 +380,40 @@ static bool begin_filling(struct journal *j, const struct spare_want *want)
 	while (j->filling && !find_locked(j, want))
 		pthread_cond_wait(&j->made, &j->lock);
 	j->spare_wanted--;
-	begins = !find_locked(j, want);
+	begins = !claim_locked(j, want, taken);
 	if (begins)
 		j->filling = true;
 	pthread_mutex_unlock(&j->lock);
 	return begins;
 }
 
-enum fail spares_make(struct journal *j, const struct spare_want *want, struct failure *why)
+/* A new segment is taken before the filling ends, because the collector may then borrow it for its space. */
+static enum fail provide(struct journal *j, const struct spare_want *want, struct segment **taken, struct failure *why)
 {
 	enum fail result;
 	uint64_t len;
 
-	if (!begin_filling(j, want))
+	if (!begin_filling(j, want, taken))
 		return FAIL_NONE;
 	result = choose_len(j, want, &len, why);
 	if (!result)
 		result = make(j, len, false, false, why);
+	pthread_mutex_lock(&j->lock);
+	if (!result && taken && !claim_locked(j, want, taken))
+		result = fail_with(why, FAIL_LATER, "no spare segment");
+	pthread_mutex_unlock(&j->lock);
 	end_filling(j);
 	return result;
+}
+
+enum fail spares_make(struct journal *j, const struct spare_want *want, struct failure *why)
+{
+	return provide(j, want, NULL, why);
+}
+
+enum fail spares_take(struct journal *j, const struct spare_want *want, struct segment **out, struct failure *why)
+{
+	return provide(j, want, out, why);
 }
 
 /* False: there are enough spare segments, or another thread is filling one. */

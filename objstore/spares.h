@@ -18,8 +18,10 @@ FAIL_CHECK enum fail spares_make(struct journal *j, const struct spare_want *wan
  * opened or renewed, up to four.  `gently` spreads each over seconds instead of saturating the disk, unless it is
  * needed soon. */
 FAIL_CHECK enum fail spares_make_ahead(struct journal *j, bool gently, struct failure *why);
-/* Takes a suitable spare segment for exclusive use, with the next generation (`life`).  NULL: there is none. */
-struct segment *spares_take(struct journal *j, const struct spare_want *want);
+/* Takes a suitable spare segment for exclusive use, with the next generation (`life`).  If there is none, creates one
+ * as spares_make does. */
+FAIL_CHECK enum fail spares_take(struct journal *j, const struct spare_want *want, struct segment **out,
+				 struct failure *why);
 
 /* Checks that a change may add messages.  FAIL_FULL: the reserve is incomplete and cannot be refilled, or would not
  * suffice to collect the journal. */

@@ -114,10 +114,39 @@ static void nobody_waits_for_more_than_one(void **state)
 	assert_int_equal(t->begun, 3);
 }
 
+static void *remove_spares(void *arg)
+{
+	struct journal_test *t = arg;
+
+	while (!__atomic_load_n(&t->got, __ATOMIC_RELAXED))
+		if (!spares_remove_extra(&t->journal))
+			sched_yield();
+	return NULL;
+}
+
+/* The collector removes spare segments when the disk is nearly full. */
+static void a_segment_that_is_created_for_a_rotation_is_not_removed_first(void **state)
+{
+	struct journal_test *t = *state;
+	enum fail f = FAIL_NONE;
+	pthread_t thread;
+
+	t->disk->reserve = reserve_really;
+	t->journal.segment_len = 4 * BLOCK_LEN;
+	assert_int_equal(pthread_create(&thread, NULL, remove_spares, t), 0);
+	for (unsigned i = 0; i < 200 && f == FAIL_NONE; i++)
+		f = journal_rotate(&t->journal, &(struct spare_want){ 0 }, NULL);
+	__atomic_store_n(&t->got, true, __ATOMIC_RELAXED);
+	pthread_join(thread, NULL);
+	assert_int_equal(f, FAIL_NONE);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(nobody_waits_for_more_than_one, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_segment_that_is_created_for_a_rotation_is_not_removed_first, setup,
+						teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
