@@ -458,8 +458,8 @@ static void take_user(struct link *l, struct wire_message *m)
 
 	digest_note_answer(l, m);
 	if (!accept_user(l, m)) {
-		if (!h->holds(h, &l->peers->o.me, m->ref))
-			return; /* the user may have moved away, which a returning laptop has yet to learn */
+		if (!l->member.limited || !h->holds(h, &l->peers->o.me, m->ref))
+			return; /* the user may have moved, which one of the two nodes has yet to learn */
 		if (!l->overstepped) /* said once: it may have been told of its grants a moment later */
 			say_overstepped(l);
 		l->overstepped = true;

@@ -28,7 +28,8 @@ static bool holds(struct peers_host *h, const struct node_id *id, struct view us
 {
 	struct side *s = side_of(h);
 
-	(void)id;
+	if (s->peer_holds_none && !node_id_equal(id, &s->id))
+		return false;
 	return s->holds_only.len == 0 || view_equal(s->holds_only, user);
 }
 

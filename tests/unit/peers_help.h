@@ -39,6 +39,7 @@ struct side {
 	/* What its host is asked. */
 	bool no_member, peer_limited, is_limited;
 	struct view holds_only;
+	bool peer_holds_none;
 	/* What its host was told. */
 	unsigned ups, downs, compared, fills, directories, messages, fetches_whole, fetches_broken;
 	unsigned slot;

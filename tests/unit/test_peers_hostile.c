@@ -430,6 +430,21 @@ static void a_user_that_it_does_not_hold_is_not_heard_of(void **state)
 	assert_int_equal(p->side->messages, 0);
 }
 
+/* A server may know of a move sooner than a laptop, or later. */
+static void only_a_limited_node_is_logged_for_a_user_that_it_does_not_hold(void **state)
+{
+	struct stranger *p = *state;
+
+	p->side->peer_holds_none = true;
+	assert_true(greet(p));
+	for (unsigned limited = 0; limited <= 1; limited++) {
+		p->side->link->member.limited = limited;
+		assert_true(say(p, &(struct wire_message){ .type = WIRE_HEAD, .ref = ANNA, .commit = { { 1 } } }));
+		assert_int_equal(p->side->link->overstepped, limited);
+	}
+	assert_int_equal(p->side->messages, 0);
+}
+
 static void a_limited_node_does_not_change_the_directory(void **state)
 {
 	struct stranger *p = *state;
@@ -764,6 +779,7 @@ int main(void)
 		CLAIM(digests_come_once),
 		CLAIM(directories_without_end_are_fetched_one_at_a_time),
 		CLAIM(a_user_that_it_does_not_hold_is_not_heard_of),
+		CLAIM(only_a_limited_node_is_logged_for_a_user_that_it_does_not_hold),
 		CLAIM(a_limited_node_does_not_change_the_directory),
 		CLAIM(objects_that_nobody_asked_for_end_the_link),
 		CLAIM(an_object_does_not_come_in_crumbs),
