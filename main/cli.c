@@ -293,16 +293,20 @@ static enum fail get_password(const struct cli *cli, struct buf *out, struct fai
 	if (cli->command->run == command_backup_password && cli->args.given[OPTION_PASSWORD_STDIN])
 		return cli_read_key(out, why); /* an SSH key has several lines */
 	if (cli->command->run == command_config_set)
-		return isatty(STDIN_FILENO) ? password_prompt("Secret: ", false, out, why) : password_from_stdin(out, why);
+		return isatty(STDIN_FILENO) ? password_prompt("Secret: ", false, "a pipe", out, why)
+					    : password_from_stdin(out, why);
 	if (command_takes(cli->command, OPTION_KEY_STDIN))
-		return password_prompt(KEY_PROMPT, false, out, why);
+		return password_prompt(KEY_PROMPT, false, "--key-stdin", out, why);
 	if (cli->args.given[OPTION_PASSWORD_STDIN] || cli->args.given[OPTION_HASH_STDIN])
 		return password_from_stdin(out, why);
 	if (command_takes(cli->command, OPTION_AS))
-		return password_prompt("Password at the old server: ", false, out, why);
+		return password_prompt("Password at the old server: ", false, "--password-stdin", out, why);
 	if (command_takes(cli->command, OPTION_TSIG_KEY))
-		return password_prompt("TSIG secret or API token: ", false, out, why);
-	return password_prompt("New password: ", true, out, why);
+		return password_prompt("TSIG secret or API token: ", false, "--password-stdin", out, why);
+	return password_prompt("New password: ", true,
+			       command_takes(cli->command, OPTION_MAKE_PASSWORD) ? "--password-stdin or --make-password"
+										 : "--password-stdin",
+			       out, why);
 }
 
 /* True for the commands that may need a secret of a sealed user. */

@@ -176,7 +176,7 @@ static enum fail get_key(const struct cli *cli, struct age_key *out, struct fail
 
 	buf_init(&text, KEY_TEXT_MAX + 1);
 	f = cli->args.given[OPTION_KEY_STDIN] ? cli_read_key(&text, why)
-					      : password_prompt(KEY_PROMPT, false, &text, why);
+					      : password_prompt(KEY_PROMPT, false, "--key-stdin", &text, why);
 	if (f == FAIL_NONE)
 		f = age_read_secret(buf_view(&text), out, why);
 	password_wipe(&text);

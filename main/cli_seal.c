@@ -43,7 +43,7 @@ enum fail cli_seal_read(const struct command_args *args, const char *prompt, boo
 
 	buf_init(&line, PASSWORD_MAX + 1);
 	f = reads_stdin ? read_stdin(args->given[OPTION_KEY_STDIN] && input->len == 0, &line, why)
-			: password_prompt(prompt, again, &line, why);
+			: password_prompt(prompt, again, "--password-stdin", &line, why);
 	if (f == FAIL_NONE)
 		put_line(input, buf_view(&line));
 	else if (reads_stdin && line.len == 0)

@@ -131,16 +131,14 @@ static bool ask(int tty, const char *prompt, struct buf *out)
 	return got && out->len > 0;
 }
 
-enum fail password_prompt(const char *prompt, bool again, struct buf *out, struct failure *why)
+enum fail password_prompt(const char *prompt, bool again, const char *instead, struct buf *out, struct failure *why)
 {
 	int tty = open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY);
 	enum fail f = FAIL_NONE;
 	struct buf second;
 
 	if (tty < 0)
-		return fail_with(why, FAIL_NOTFOUND,
-				 "there is no terminal to ask for the password: use --password-stdin or "
-				 "--make-password");
+		return fail_with(why, FAIL_NOTFOUND, "there is no terminal to prompt on: use %s", instead);
 	buf_init(&second, PASSWORD_MAX + 1);
 	buf_clear(out);
 	if (!ask(tty, prompt, out) || (again && !ask(tty, "Retype password: ", &second)))

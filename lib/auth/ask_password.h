@@ -5,9 +5,10 @@
 #include "lib/base/buf.h"
 #include "lib/base/fail.h"
 
-/* Prompts on the terminal without echo, twice if `again`.  FAIL_NOTFOUND: no terminal.  FAIL_REFUSED: the two entries
- * differ, the user cancelled, or password_check failed.  Blocks. */
-FAIL_CHECK enum fail password_prompt(const char *prompt, bool again, struct buf *out, struct failure *why);
+/* Prompts on the terminal without echo, twice if `again`.  FAIL_NOTFOUND: no terminal; `why` then suggests
+ * `instead`.  FAIL_REFUSED: the two entries differ, the user cancelled, or password_check failed.  Blocks. */
+FAIL_CHECK enum fail password_prompt(const char *prompt, bool again, const char *instead, struct buf *out,
+				     struct failure *why);
 /* Reads the first line of standard input, in UTF-8, or in UTF-16 with a byte-order mark.  FAIL_REFUSED: no input, or
  * password_check failed.  Blocks. */
 FAIL_CHECK enum fail password_from_stdin(struct buf *out, struct failure *why);

@@ -231,7 +231,7 @@ static enum fail get_password(const struct command_args *args, struct buf *out, 
 		return password_from_stdin(out, why);
 	if (args->oauth || (args->all && !args->master))
 		return FAIL_NONE;
-	return password_prompt("Password at the old server: ", false, out, why);
+	return password_prompt("Password at the old server: ", false, "--password-stdin", out, why);
 }
 
 static enum fail check_imap_options(const struct command_args *args, struct imap_access *out, struct failure *why)

@@ -37,6 +37,13 @@ class Commands(NodeCase):
             client.mail("me@example.net")
             return client.rcpt(address)[0]
 
+    def test_without_a_terminal_only_the_commands_own_options_are_suggested(self):
+        for words, options in ((("user", "add", "cleo@example.org"), "--password-stdin or --make-password"),
+                               (("import", "start", "127.0.0.1", "--user", ADA), "--password-stdin")):
+            done = subprocess.run([program(), "-c", self.node.conf, *words], input="", text=True, capture_output=True,
+                                  start_new_session=True, check=False)
+            self.assertEqual(done.stderr, f"posthorn: there is no terminal to prompt on: use {options}\n")
+
     def can_login(self, user, password):
         client = imaplib.IMAP4("127.0.0.1", self.node.port["imap"], timeout=60)
         self.addCleanup(client.shutdown)
