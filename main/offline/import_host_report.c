@@ -107,7 +107,7 @@ void host_import_print(const struct host_import *h)
 	if (h->is_dry_run)
 		print_line("This was a dry run: nothing was changed.");
 	else
-		print_line("For each new domain, run `%s dkim rotate DOMAIN` and `%s dns DOMAIN`.", called(), called());
+		print_line("For each new domain, publish the records that `%s dns DOMAIN` prints.", called());
 }
 
 /* JSON. ------------------------------------------------------------------------------------------------------------ */

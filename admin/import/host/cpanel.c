@@ -237,7 +237,7 @@ static void read_backup(struct account_search *s, const char *path)
 	cpanel_read_account(&a);
 	omit_each(p, list(p, backup, "mm"), "a Mailman mailing list");
 	omit_each(p, list(p, backup, "mms"), "a suspended Mailman mailing list");
-	omit_each(p, list(p, backup, "domainkeys/private"), "the DKIM key; create one with `dkim rotate`");
+	omit_each(p, list(p, backup, "domainkeys/private"), "the DKIM key; publish the one that `dns` prints");
 }
 
 /* Searching. ------------------------------------------------------------------------------------------------------- */
