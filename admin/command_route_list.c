@@ -13,7 +13,7 @@ static struct view shown_user(const struct route *route)
 
 static void text_route(struct buf *b, const struct route *route)
 {
-	static const char *const by[] = { "STARTTLS", "TLS", "no TLS" };
+	static const char *const by[] = { "STARTTLS", "TLS", "opportunistic TLS" };
 	bool v6 = view_find(route->host, 0, ':') < route->host.len;
 
 	command_put_plain(b, route->name);
