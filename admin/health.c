@@ -237,11 +237,13 @@ static void check_ignored_names(struct health *h)
 		for (unsigned c = 0; c < HEALTH_CHECKS && !known; c++)
 			known = checks[c].severity != HEALTH_ERROR && view_equal_nocase(name, view_str(checks[c].name));
 		if (!known)
-			health_fix(h,
-				   health_report(h, HEALTH_IGNORE_UNKNOWN, name,
-						 "health { ignore } names '%.*s', which is not a warning or advice",
-						 VIEW_FMT(name)),
-				   "correct the name in %s; errors cannot be ignored", h->ctx->host->conf_path);
+			health_fix(
+				h,
+				health_report(h, HEALTH_IGNORE_UNKNOWN, name,
+					      "health { ignore } names '%.*s', which is not a warning or advice",
+					      VIEW_FMT(name)),
+				"correct the name; errors cannot be ignored.  To see where it is set: %s config list",
+				called());
 	}
 }
 

@@ -71,6 +71,17 @@ static void keep(struct dns_watch *w, struct view domain, struct view wrong, boo
 	pthread_mutex_unlock(&w->lock);
 }
 
+/* Lists a set of records once: a domain has an MX record for each node. */
+static void put_wrong_record(const struct zone_entry *e, struct buf *list)
+{
+	char text[RECORDS_MAX_B];
+
+	(void)snprintf(text, sizeof(text), "%s %.*s is %s", e->type, VIEW_FMT(e->name),
+		       e->state == ZONE_MISSING ? "missing" : "wrong");
+	if (view_search(buf_view(list), 0, view_str(text)) == SIZE_MAX)
+		buf_printf(list, "%s%s", list->len ? ", " : "", text);
+}
+
 void dns_watch_note(struct dns_watch *w, struct view domain, const struct zone_entry *first)
 {
 	bool unknown = false;
@@ -82,8 +93,7 @@ void dns_watch_note(struct dns_watch *w, struct view domain, const struct zone_e
 			continue;
 		unknown |= e->state == ZONE_UNKNOWN && e->found.len == 0;
 		if (e->state == ZONE_MISSING || e->state == ZONE_DIFFERS)
-			buf_printf(&wrong, "%s%s %.*s is %s", wrong.len ? ", " : "", e->type, VIEW_FMT(e->name),
-				   e->state == ZONE_MISSING ? "missing" : "wrong");
+			put_wrong_record(e, &wrong);
 	}
 	keep(w, domain, buf_view(&wrong), unknown);
 	buf_finish(&wrong);

@@ -102,8 +102,7 @@ static void check_writes(struct health *h)
 			health_report(h, HEALTH_WRITE_FAILED, VIEW_NONE,
 				      "the last write to %s failed, so this node accepts no mail until a write works",
 				      data),
-			"check the free space with `df -h %s`; for other causes, %scommit-failed", data,
-			progname_log());
+			"check the free space with `df -h %s`; %scommit-failed", data, progname_log());
 }
 
 void health_check_service(struct health *h)
@@ -278,10 +277,12 @@ static void check_placement(struct health *h)
 					 h->status.move_stalled.text),
 			   "it is retried automatically; to see the nodes concerned: %s user where USER", called());
 	if (h->status.mail_missing.class != FAIL_NONE)
-		health_fix(h,
-			   health_report(h, HEALTH_ACCOUNT_MISSING, VIEW_NONE, "a user's mail is missing: %s",
-					 h->status.mail_missing.text),
-			   "remove the user, add the user again, then run: %s backup restore USER", called());
+		health_fix(
+			h,
+			health_report(h, HEALTH_ACCOUNT_MISSING, VIEW_NONE, "a user's mail is missing: %s",
+				      h->status.mail_missing.text),
+			"remove the user and add the user again.  Then run, with a time before that: %s backup restore USER --at TIME",
+			called());
 }
 
 static void check_redaction(struct health *h)

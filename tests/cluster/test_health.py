@@ -65,6 +65,15 @@ class HealthCase(unittest.TestCase):
         return relay
 
 
+class Records(HealthCase):
+    def test_the_mx_records_of_all_nodes_are_listed_as_one(self):
+        dns = self.enterContext(DnsServer({"example.org": "north A 192.0.2.7\nsouth A 192.0.2.8\n"}))
+        north, _ = self.start("north", "south", settings=dns.setting)
+        north.cli("dns", "example.org", check=False)
+        problem = until("the records are reported", lambda: north.health().get("dns"))["problem"]
+        self.assertEqual(problem.count("MX example.org is missing"), 1)
+
+
 class OneNode(HealthCase):
     def test_a_new_node_is_not_well_until_it_has_records_a_certificate_and_a_backup(self):
         dns = self.enterContext(DnsServer({"example.org": "north A 192.0.2.7\n",

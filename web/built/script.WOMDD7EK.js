@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.T42RRBHM.js";import"./chunk.R6LWRY7H.js";import"./chunk.7INCDA7Z.js";import"./chunk.4KLMDKWC.js";import"./chunk.IZGJNXBB.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.ZLDDI7UT.js";import"./chunk.JOASFJF5.js";import"./chunk.FKS6Z5UQ.js";import"./chunk.O4LT2IRE.js";import"./chunk.R6LWRY7H.js";import"./chunk.7INCDA7Z.js";import"./chunk.4KLMDKWC.js";import"./chunk.IZGJNXBB.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.FIYIC3PT.js";import"./chunk.MPRSEWQW.js";import"./chunk.H2MG6VC3.js";import"./chunk.RQ5U3FZM.js";import"./chunk.FKS6Z5UQ.js";import"./chunk.O4LT2IRE.js";import"./chunk.R6LWRY7H.js";import"./chunk.7INCDA7Z.js";import"./chunk.4KLMDKWC.js";import"./chunk.IZGJNXBB.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
