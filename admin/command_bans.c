@@ -85,14 +85,11 @@ static enum fail read_network(struct view text, struct network *out, struct fail
 /* Loopback and trusted addresses cannot be banned. */
 static enum fail check_network(const struct command_ctx *ctx, const struct network *n, struct failure *why)
 {
-	static const struct view own[] = { VIEW("127.0.0.0/8"), VIEW("::1") };
-	struct network here;
 	struct conf *conf;
 	bool is_trusted = false;
 
-	for (size_t i = 0; i < sizeof(own) / sizeof(own[0]); i++)
-		if (network_read(own[i], &here) && network_overlaps(n, &here))
-			return fail_with(why, FAIL_REFUSED, "the ban would cover this node itself");
+	if (network_has_loopback(n))
+		return fail_with(why, FAIL_REFUSED, "the ban would cover this node itself");
 	conf = command_conf(ctx->host);
 	for (unsigned i = 0; i < conf->n_trusted; i++)
 		is_trusted |= network_overlaps(n, &conf->trusted[i]);

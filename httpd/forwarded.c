@@ -97,15 +97,6 @@ static bool find_in_list(const struct http_settings *settings, struct view list,
 	return found;
 }
 
-static bool is_loopback(const struct network *address)
-{
-	struct network four, six;
-
-	(void)network_read(VIEW("127.0.0.0/8"), &four);
-	(void)network_read(VIEW("::1"), &six);
-	return network_overlaps(address, &four) || network_overlaps(address, &six);
-}
-
 static bool says_https(struct view list, bool has_parameters)
 {
 	struct view last = cut_last(&list);
@@ -137,8 +128,8 @@ void forwarded_find_client(struct http_exchange *x, const struct http_peer *peer
 	by_standard = find_in_list(settings, standard, true, &other);
 	by_usual = find_in_list(settings, usual, false, &client);
 	if (usual.at || standard.at)
-		r->local = (!usual.at || (by_usual && is_loopback(&client))) &&
-			   (!standard.at || (by_standard && is_loopback(&other)));
+		r->local = (!usual.at || (by_usual && network_has_loopback(&client))) &&
+			   (!standard.at || (by_standard && network_has_loopback(&other)));
 	if (!by_usual && !by_standard)
 		return;
 	buf_init(&text, 64);

@@ -100,7 +100,6 @@ enum fail directory_device(const struct directory *d, struct view client, struct
 /* Rejects networks that are too wide, and loopback, which would admit every local program. */
 static enum fail check_network(struct view text, struct network *out, struct failure *why)
 {
-	struct network loopback[2];
 	unsigned least;
 
 	if (!network_read(text, out))
@@ -114,8 +113,7 @@ static enum fail check_network(struct view text, struct network *out, struct fai
 			why, FAIL_REFUSED,
 			"%.*s is too wide: untrusted clients could relay from it; give the address of the device",
 			VIEW_FMT(text));
-	if (network_read(VIEW("127.0.0.0/8"), &loopback[0]) && network_read(VIEW("::1"), &loopback[1]) &&
-	    (network_overlaps(out, &loopback[0]) || network_overlaps(out, &loopback[1])))
+	if (network_has_loopback(out))
 		return fail_with(why, FAIL_REFUSED,
 				 "%.*s is this node itself, so any local program could relay; use an app password "
 				 "instead: %s app-password add",

@@ -55,14 +55,6 @@ static struct sockaddr_storage socket_address_of(const struct network *n)
 	return address;
 }
 
-static bool is_loopback(const struct network *n)
-{
-	static const struct network ipv4 = { { [10] = 0xff, 0xff, 127 }, NETWORK_IPV4_BITS + 8 };
-	static const struct network ipv6 = { { [15] = 1 }, 128 };
-
-	return network_overlaps(n, &ipv4) || network_overlaps(n, &ipv6);
-}
-
 static uint16_t local_port(int fd)
 {
 	struct sockaddr_in6 local = { 0 };
@@ -141,7 +133,7 @@ static int end_wait(struct proxy_wait *p)
 static void begin_session(struct proxy_wait *p, const struct proxy_header *header)
 {
 	const struct sockaddr_storage client = socket_address_of(header->is_local ? &p->balancer : &header->client);
-	const bool is_on_this_host = is_loopback(&p->balancer);
+	const bool is_on_this_host = network_has_loopback(&p->balancer);
 	const enum listener_kind kind = p->kind;
 	struct worker *w = p->worker;
 

@@ -38,16 +38,11 @@ bool client_is_balancer(const struct conf *conf, struct view address)
 /* False: the client is exempt from the policy. */
 static bool begin(struct node *n, struct view address, struct stranger *out)
 {
-	static const struct view own[] = { VIEW("127.0.0.0/8"), VIEW("::1") };
-	struct network here[2];
-
 	if (!client_address_read(address, &out->network))
 		return false;
-	for (unsigned i = 0; i < 2; i++)
-		(void)network_read(own[i], &here[i]);
 	out->conf = node_conf(n);
 	out->now_s = clock_unix_s(n->clock);
-	if (!overlaps_any(&out->network, here, 2) && !client_is_balancer(out->conf, address) &&
+	if (!network_has_loopback(&out->network) && !client_is_balancer(out->conf, address) &&
 	    !overlaps_any(&out->network, out->conf->trusted, out->conf->n_trusted))
 		return true;
 	end(out);

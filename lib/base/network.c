@@ -65,3 +65,11 @@ void network_put(struct buf *out, const struct network *n)
 	if (n->bits < 128)
 		buf_printf(out, "/%u", is_ipv4 ? n->bits - NETWORK_IPV4_BITS : n->bits);
 }
+
+bool network_has_loopback(const struct network *n)
+{
+	static const struct network four = { { [10] = 0xff, 0xff, 127 }, NETWORK_IPV4_BITS + 8 };
+	static const struct network six = { { [15] = 1 }, 128 };
+
+	return network_overlaps(n, &four) || network_overlaps(n, &six);
+}

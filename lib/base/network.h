@@ -19,5 +19,7 @@ void network_put(struct buf *out, const struct network *n);
 bool network_is_ipv4(const struct network *n);
 /* True if the networks share an address, in which case one contains the other. */
 bool network_overlaps(const struct network *a, const struct network *b);
+/* True if the network includes a loopback address, of IPv4 or IPv6. */
+bool network_has_loopback(const struct network *n);
 
 #endif
