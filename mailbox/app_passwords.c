@@ -38,7 +38,8 @@ bool app_password_next(const struct record *user, size_t *at, struct app *out)
 	return false;
 }
 
-void app_password_put(struct buf *out, const struct app *app)
+/* Appends the value of the app password's record line. */
+static void app_password_put(struct buf *out, const struct app *app)
 {
 	buf_puts(out, app->only_send ? "send " : "mail ");
 	buf_decimal(out, (uint64_t)app->created);

@@ -25,8 +25,6 @@ struct app {
 
 /* Reads the user's next app password, starting at line *at, and advances *at.  False: there are no more. */
 bool app_password_next(const struct record *user, size_t *at, struct app *out);
-/* Appends the value of the app password's record line. */
-void app_password_put(struct buf *out, const struct app *app);
 
 struct directory;
 

@@ -49,7 +49,7 @@ struct reading {
 
 	struct buf from; /* the registrable From domain, case-folded: "example.org" */
 	bool listed;     /* the message came through a mailing list */
-	unsigned links, own_links, number_links, images;
+	unsigned links, own_links, number_links;
 	size_t text_len, capitals;
 };
 

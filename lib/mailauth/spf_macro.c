@@ -7,9 +7,8 @@
 
 #include "lib/base/banned.h"
 
-#define TEXT_MAX   4096u /* bytes of an expansion; ours */
-#define DOMAIN_MAX 253u  /* RFC 7208 7.3: a longer one loses labels at its front */
-#define PARTS_MAX  128u  /* parts after splitting: an IPv6 address has 32, a domain 127 */
+#define TEXT_MAX  4096u /* bytes of an expansion; ours */
+#define PARTS_MAX 128u  /* parts after splitting: an IPv6 address has 32, a domain 127 */
 
 static const char letters[] = "slodiphcrtv", text_letters[] = "crt", delimiters[] = ".-+,/_=";
 
