@@ -4,12 +4,11 @@
 #include <xxhash.h>
 
 #include "replicate/cluster/account_index.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
 #define ROW_LEN (OID_LEN + 1u)
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 static bool has_row(struct view rows, const struct oid *commit, unsigned traits)
 {

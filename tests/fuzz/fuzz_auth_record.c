@@ -3,10 +3,9 @@
 
 #include "lib/mailauth/auth_record.h"
 #include "lib/mailauth/auth_results.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {

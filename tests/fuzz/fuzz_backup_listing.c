@@ -4,10 +4,9 @@
 
 #include "admin/backup/git_index.h"
 #include "admin/backup/s3_xml.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 static void try_index(struct view text)
 {

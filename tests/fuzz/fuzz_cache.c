@@ -6,12 +6,11 @@
 
 #include "mailbox/mime/cache_check.h"
 #include "mailbox/mime/cache_records.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
 #define KEY_LEN 20u
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 static void read_records(struct view bytes)
 {

@@ -3,12 +3,11 @@
 
 #include "lib/base/clock_trust.h"
 #include "lib/base/log.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
 #define NOW_S 1795359399
-
-int LLVMFuzzerTestOneInput(const uint8_t *octets, size_t len);
 
 static int64_t unix_ms(struct clock *c)
 {

@@ -5,6 +5,7 @@
 
 #include "objstore/cold_pack.h"
 #include "objstore/octets.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
@@ -43,8 +44,6 @@ static void close_nothing(struct disk *d, struct disk_file **f)
 {
 	assert(d && !*f);
 }
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {

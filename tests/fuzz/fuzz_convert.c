@@ -11,12 +11,11 @@
 #include "mailbox/mime/scan.h"
 #include "mailbox/mime/transfer.h"
 #include "mailbox/mime/words.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
 #define STRETCH 0x01u /* stands for a long word, which a fuzzer is slow to find */
-
-int LLVMFuzzerTestOneInput(const uint8_t *at, size_t len);
 
 static struct view body_of(const struct scan *s, const struct entity *e)
 {

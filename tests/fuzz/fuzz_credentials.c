@@ -3,10 +3,9 @@
 
 #include "lib/auth/app_password.h"
 #include "node/http/credentials.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *octets, size_t len);
 
 static void check(const char *scheme, struct view value, bool in_base64)
 {

@@ -5,10 +5,9 @@
 #include "lib/base/mem.h"
 #include "lib/mailauth/canonical.h"
 #include "lib/mailauth/dkim.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *octets, size_t len);
 
 static void put(void *to, struct view octets)
 {

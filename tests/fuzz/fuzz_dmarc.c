@@ -3,12 +3,11 @@
 #include <assert.h>
 
 #include "lib/mailauth/dmarc.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
 #define QUERIES_MAX (3 * 8 + 1) /* walks for the policy, the author and the SPF domain; the existence test */
-
-int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
 struct script {
 	struct view lines;

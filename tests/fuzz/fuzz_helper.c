@@ -10,11 +10,9 @@
 #include "mailbox/mime/mime.h"
 #include "mailbox/search/ngrams.h"
 #include "reports/stored.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
-
-int LLVMFuzzerInitialize(int *argc, char ***argv);
-int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
 int LLVMFuzzerInitialize(int *argc, char ***argv)
 {

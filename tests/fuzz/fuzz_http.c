@@ -16,13 +16,11 @@
 #include "http_host.h"
 #include "lib/base/log.h"
 #include "lib/net/proxy_protocol.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
 #define STEPS_MAX 1000u /* per chunk; more means that the session is looping */
-
-int LLVMFuzzerInitialize(int *argc, char ***argv);
-int LLVMFuzzerTestOneInput(const uint8_t *at, size_t len);
 
 int LLVMFuzzerInitialize(int *argc, char ***argv)
 {

@@ -3,10 +3,9 @@
 
 #include "lib/base/limits.h"
 #include "lib/base/mem.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 struct fuzz_wire {
 	struct import_transport wire; /* must be first: cast to this struct */

@@ -6,10 +6,9 @@
 
 #include "admin/import/sources/eml_file.h"
 #include "mailbox/message.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *octets, size_t len);
 
 static void check(struct eml_metadata *l, const char *path, struct buf *message)
 {

@@ -8,10 +8,9 @@
 #include "admin/import/sources/subscriptions.h"
 #include "admin/import/sources/uidlist.h"
 #include "mailbox/message.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *octets, size_t len);
 
 static void check_uids(struct view text)
 {

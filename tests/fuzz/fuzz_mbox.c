@@ -5,10 +5,9 @@
 
 #include "admin/import/sources/mbox_format.h"
 #include "admin/import/sources/mbox_list.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *octets, size_t len);
 
 static void check_octets(struct view message)
 {

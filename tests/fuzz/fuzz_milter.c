@@ -10,13 +10,12 @@
 #include "filter/external/rspamd.h"
 #include "lib/base/limits.h"
 #include "mailbox/mime/field.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
 #define OWN     "Return-Path: <a@example.net>\r\n"
 #define MESSAGE OWN "Received: by us\r\nSubject: a\r\n b\r\nX: 1\r\nX: 2\r\n\r\nbody\r\n"
-
-int LLVMFuzzerTestOneInput(const uint8_t *at, size_t len);
 
 static void check_edits(const struct filter_answer *a)
 {

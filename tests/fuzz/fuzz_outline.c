@@ -5,11 +5,9 @@
 #include "lib/base/limits.h"
 #include "mailbox/mime/outline.h"
 #include "mailbox/mime/summary.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
-
-int LLVMFuzzerInitialize(int *argc, char ***argv);
-int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
 int LLVMFuzzerInitialize(int *argc, char ***argv)
 {

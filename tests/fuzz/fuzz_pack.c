@@ -4,6 +4,7 @@
 
 #include "lib/base/limits.h"
 #include "objstore/pack.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
@@ -38,8 +39,6 @@ static void read_all(struct pack *p)
 	}
 	buf_finish(&object);
 }
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {

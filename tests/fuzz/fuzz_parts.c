@@ -4,6 +4,7 @@
 
 #include "lib/base/limits.h"
 #include "mailbox/mime/pieces.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
@@ -82,8 +83,6 @@ static void check_as_tree(struct view input)
 		assert(message.len == 0);
 	buf_finish(&message);
 }
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {

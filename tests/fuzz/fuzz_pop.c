@@ -13,13 +13,11 @@
 #include "lib/base/log.h"
 #include "mailbox/mime/mime.h"
 #include "pop_host.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
 #define NODE_INPUTS 4000u /* inputs until the node is recreated, to keep the store small */
-
-int LLVMFuzzerInitialize(int *argc, char ***argv);
-int LLVMFuzzerTestOneInput(const uint8_t *at, size_t len);
 
 static struct node node;
 static struct home *begin;

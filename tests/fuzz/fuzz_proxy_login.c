@@ -3,12 +3,11 @@
 #include <assert.h>
 
 #include "admin/import/sources/proxy_login.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
 #define PASSWORD VIEW("secret")
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 struct fuzz_server {
 	struct import_transport wire; /* first: it is cast back */

@@ -8,13 +8,11 @@
 #include "reports/rua.h"
 #include "reports/stored.h"
 #include "reports/tls_json.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
 #define UNPACKED_MAX (1u << 20)
-
-int LLVMFuzzerInitialize(int *argc, char ***argv);
-int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
 int LLVMFuzzerInitialize(int *argc, char ***argv)
 {

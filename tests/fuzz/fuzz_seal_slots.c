@@ -4,12 +4,11 @@
 
 #include "lib/base/mem.h"
 #include "mailbox/seal_slots.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
 #define LINES_MAX 8u /* each may cost an X25519 operation */
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 static const struct age_key owner = { { 1, 1 } }, stranger = { { 2, 2 } }, secret = { { 3, 3 } };
 

@@ -8,10 +8,9 @@
 #include "mailbox/seal_box.h"
 #include "mailbox/search/segment_file.h"
 #include "objstore/octets.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 static const struct age_key key = { { 1 } };
 

@@ -4,10 +4,9 @@
 
 #include "mailbox/search/index_state.h"
 #include "mailbox/search/postings.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 static void read_postings(struct view bytes)
 {

@@ -3,13 +3,11 @@
 #include <assert.h>
 
 #include "mailbox/search/syntax.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
 #define TEXT_MAX 512u /* bytes: keeps the costliest patterns quick */
-
-int LLVMFuzzerInitialize(int *argc, char ***argv);
-int LLVMFuzzerTestOneInput(const uint8_t *octets, size_t len);
 
 int LLVMFuzzerInitialize(int *argc, char ***argv)
 {

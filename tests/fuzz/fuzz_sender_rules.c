@@ -5,6 +5,7 @@
 #include <assert.h>
 
 #include "mailbox/sender_rules.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
@@ -55,8 +56,6 @@ static void check_rule(struct view sender, struct view rest, struct arena *arena
 	}
 	record_unref(&r);
 }
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {

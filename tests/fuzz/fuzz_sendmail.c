@@ -8,13 +8,12 @@
 #include "sendmail/options.h"
 #include "sendmail/smtp_mode.h"
 #include "smtpd/authors.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
 #define ADA           VIEW("ada@example.org")
 #define ARGUMENTS_MAX 16
-
-int LLVMFuzzerTestOneInput(const uint8_t *octets, size_t len);
 
 static struct directory *directory;
 

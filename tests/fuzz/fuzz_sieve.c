@@ -6,13 +6,11 @@
 #include "filter/sieve/sieve.h"
 #include "lib/base/limits.h"
 #include "mailbox/mime/mime.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
 #define COMPOSED_MAX (4u << 20) /* bytes */
-
-int LLVMFuzzerInitialize(int *argc, char ***argv);
-int LLVMFuzzerTestOneInput(const uint8_t *octets, size_t len);
 
 int LLVMFuzzerInitialize(int *argc, char ***argv)
 {

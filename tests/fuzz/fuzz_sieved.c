@@ -14,14 +14,12 @@
 #include "lib/base/log.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/scripts.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
 #define NODE_INPUTS 4000u /* inputs until the node is recreated, to keep the store small */
 #define PIECE_MAX   5000u
-
-int LLVMFuzzerInitialize(int *argc, char ***argv);
-int LLVMFuzzerTestOneInput(const uint8_t *at, size_t len);
 
 static struct node node;
 static struct home *begin;

@@ -11,13 +11,12 @@
 
 #include "lib/base/limits.h"
 #include "queue/outbound/smtp_client.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
 #define N_RECIPIENTS 3
 #define MAILS_MAX    5 /* an oversized message fails at once */
-
-int LLVMFuzzerTestOneInput(const uint8_t *at, size_t len);
 
 struct play {
 	uint8_t choice;

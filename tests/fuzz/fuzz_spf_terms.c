@@ -2,10 +2,9 @@
 #include <assert.h>
 
 #include "lib/dnspublish/spf_terms.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
 static void ask(void *ctx, struct view name, enum dns_type type, struct arena *arena, struct dns_answer *out)
 {

@@ -3,14 +3,13 @@
 
 #include "lib/base/limits.h"
 #include "lib/mailauth/srs.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
 #define SECRET VIEW("0123456789abcdef")
 #define OURS   VIEW("our.example")
 #define NOW    1728000000
-
-int LLVMFuzzerTestOneInput(const uint8_t *octets, size_t len);
 
 static struct view local_of(struct view address)
 {

@@ -6,6 +6,7 @@
 
 #include "lib/net/dns_record.h"
 #include "queue/sts.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
@@ -85,8 +86,6 @@ static void hold(struct view *input, struct arena *arena, struct mx_hosts *t)
 	if (sts_apply(&policy, VIEW(DOMAIN), t, NULL) == FAIL_NONE)
 		check(t);
 }
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {

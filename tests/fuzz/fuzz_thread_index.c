@@ -4,10 +4,9 @@
 #include <xxhash.h>
 
 #include "mailbox/mime/thread_index.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 static void parse_twice(struct view file)
 {

@@ -5,11 +5,9 @@
 #include "imapd/urlauth_url.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/url_keys.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
-
-int LLVMFuzzerInitialize(int *argc, char ***argv);
-int LLVMFuzzerTestOneInput(const uint8_t *octets, size_t len);
 
 struct one_message {
 	struct source source; /* first: it is cast back */

@@ -2,12 +2,11 @@
 #include <assert.h>
 
 #include "lib/auth/web_session.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
 #define SECRET VIEW("0123456789abcdef")
-
-int LLVMFuzzerTestOneInput(const uint8_t *octets, size_t len);
 
 static void check(struct view value)
 {

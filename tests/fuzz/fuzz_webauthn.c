@@ -5,14 +5,13 @@
 #include "lib/base/base64url.h"
 #include "lib/webauthn/challenge.h"
 #include "lib/webauthn/webauthn.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
 #define SEPARATOR VIEW("\xfe\xfe\xfe")
 
 enum { CLIENT_DATA, AUTHENTICATOR_DATA, KEY, SIGNATURE, FIELDS };
-
-int LLVMFuzzerTestOneInput(const uint8_t *octets, size_t len);
 
 static bool is_one_word(struct view text)
 {

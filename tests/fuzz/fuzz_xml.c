@@ -2,13 +2,12 @@
 #include <assert.h>
 
 #include "node/http/xml.h"
+#include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
 #define NAME "EMailAddress"
 #define MAX  65536u
-
-int LLVMFuzzerTestOneInput(const uint8_t *octets, size_t len);
 
 /* Writes the text as an element and parses it into `back`. */
 static void pass(struct view text, struct buf *back)
