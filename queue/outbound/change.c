@@ -55,7 +55,7 @@ bool queue_change_affects(const struct queue_change *c, const struct queue_recip
 bool queue_change_reschedules(const struct queue_change *c, const struct queue_entry *e,
 			      const struct queue_recipient *r)
 {
-	return c->sparing && r->state == QUEUE_HELD && r->tries == 0 &&
+	return c->action == QUEUE_ACTION_RETRY && r->state == QUEUE_HELD && r->tries == 0 && e->release &&
 	       e->release > clock_trust_for_deadline(c->host->trust);
 }
 

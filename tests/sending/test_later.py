@@ -55,6 +55,8 @@ class SendLater(ApartCase):
     def test_it_keeps_its_time_through_a_hold(self):
         self.south.cli("queue", "hold", ADA)
         self.assert_scheduled(0)
+        self.assertIn("will be sent as scheduled", self.south.cli("queue", "retry", waits(self.south)[0]["id"]).stdout)
+        self.assert_scheduled(1)
         self.assertIn("2 will be sent as scheduled", self.south.cli("queue", "retry").stdout)
         self.assert_scheduled(2)
         self.assertEqual(self.relay.mails, [])

@@ -27,6 +27,7 @@ function Recipients({ to }: Pick<QueueEntry, 'to'>): JSX.Element {
 
 function Buttons({ entry: { id, to, subject }, reload }: { entry: QueueEntry; reload: () => Promise<void> }): JSX.Element {
   const about = subject || t('No subject');
+  const retried = to.some(({ state }) => state === 'held') ? t('The message is no longer on hold.') : t('Retrying now.');
 
   async function change(verb: string, report: string): Promise<void> {
     await run(['queue', verb, id]);
@@ -41,7 +42,7 @@ function Buttons({ entry: { id, to, subject }, reload }: { entry: QueueEntry; re
   }
   return (
     <>
-      <ActionButton work={() => change('retry', t('Retrying now.'))} about={about}>
+      <ActionButton work={() => change('retry', retried)} about={about}>
         {t('Retry now')}
       </ActionButton>
       {to.some(({ state }) => state === 'waits') && (
@@ -62,7 +63,7 @@ export function Queue(): JSX.Element {
   async function retryAll(): Promise<void> {
     await run(['queue', 'retry']);
     await queue.reload();
-    showToast(t('Retrying all messages now.'));
+    showToast(t('Retrying all messages except scheduled ones.'));
   }
   return (
     <Page

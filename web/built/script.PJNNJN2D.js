@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.E5VYFSAJ.js";import"./chunk.DRQSYBHW.js";import"./chunk.DDTUOCCP.js";import"./chunk.4KLMDKWC.js";import"./chunk.IZGJNXBB.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.Q4YII5PG.js";import"./chunk.P64E7JOM.js";import"./chunk.S2E7WUHX.js";import"./chunk.O4LT2IRE.js";import"./chunk.DRQSYBHW.js";import"./chunk.DDTUOCCP.js";import"./chunk.4KLMDKWC.js";import"./chunk.IZGJNXBB.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

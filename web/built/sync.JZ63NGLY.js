@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.7UFI56TS.js";import"./chunk.MPRSEWQW.js";import"./chunk.I47EVTP6.js";import"./chunk.JDOELI2X.js";import"./chunk.S2E7WUHX.js";import"./chunk.O4LT2IRE.js";import"./chunk.DRQSYBHW.js";import"./chunk.DDTUOCCP.js";import"./chunk.4KLMDKWC.js";import"./chunk.IZGJNXBB.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
