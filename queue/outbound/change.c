@@ -43,11 +43,17 @@ static enum fail read_record(struct node_host *host, struct view user, struct vi
 	return account_io_read_record(host, user, view_str(queue_table_of(id).s), id, out, why);
 }
 
+/* A clock that has jumped ahead does not make a send time pass.  `at_s` 0: there is none. */
+static bool is_ahead(const struct queue_change *c, int64_t at_s)
+{
+	return at_s != 0 && at_s > clock_trust_for_deadline(c->host->trust);
+}
+
 bool queue_change_affects(const struct queue_change *c, const struct queue_recipient *r)
 {
 	if (r->state == QUEUE_DOT)
 		return !c->sparing || queue_is_in_doubt(r, c->now_s);
-	if (queue_is_scheduled(r))
+	if (queue_is_scheduled(r) && is_ahead(c, r->at))
 		return !c->sparing;
 	return r->state == QUEUE_PENDING || (r->state == QUEUE_HELD && c->action != QUEUE_ACTION_HOLD);
 }
@@ -55,8 +61,7 @@ bool queue_change_affects(const struct queue_change *c, const struct queue_recip
 bool queue_change_reschedules(const struct queue_change *c, const struct queue_entry *e,
 			      const struct queue_recipient *r)
 {
-	return c->action == QUEUE_ACTION_RETRY && r->state == QUEUE_HELD && r->tries == 0 && e->release &&
-	       e->release > clock_trust_for_deadline(c->host->trust);
+	return c->action == QUEUE_ACTION_RETRY && r->state == QUEUE_HELD && r->tries == 0 && is_ahead(c, e->release);
 }
 
 /* Junk that is held for postmaster is forwarded only if its id is given.  Otherwise it fails again, and so is offered

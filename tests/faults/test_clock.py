@@ -197,6 +197,15 @@ class Queue(ClockCase):
         node.clock.set_wrong(0)
         self.assert_goes_after(node, HOUR_S)
 
+    def test_a_retry_keeps_its_time_while_the_clock_is_ahead(self):
+        node, = self.enter("north")
+        self.schedule(node)
+        node.clock.set_wrong(YEAR_S)
+        self.assertIn("1 will be sent as scheduled", node.cli("queue", "retry").stdout)
+        self.assert_held(node)
+        node.clock.set_wrong(0)
+        self.assert_goes_after(node, HOUR_S)
+
     def test_it_is_scheduled_while_the_clock_is_behind(self):
         node, = self.enter("north")
         node.clock.set_wrong(-YEAR_S)

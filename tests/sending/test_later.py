@@ -63,3 +63,9 @@ class SendLater(ApartCase):
         self.go_on(DAY_S)
         self.assertEqual([to for _, to, _ in self.relay.wait(2)], [[EVE]] * 2)
         until("Bob has both", lambda: sorted(self.north.names(BOB).values()) == ["plans", "regretted"])
+
+    def test_overdue_mail_is_retried(self):
+        self.cluster.settle()
+        self.north.stop()
+        self.later.go_on(DAY_S + 60)
+        self.assertIn("2 not retried yet: the sending node is unreachable", self.south.cli("queue", "retry").stdout)
