@@ -174,8 +174,10 @@ static void on_drain_timer(struct ev_loop *loop, ev_timer *t, int revents)
 			conn_cut(c);
 	if (atomic_load(&w->node->is_quiet) && node_connections(w->node) == 0 && atomic_load(&w->node->queue) == 0 &&
 	    atomic_load(&w->node->pages) == 0 && worker_is_idle(w) &&
-	    (w->index != LINKS_WORKER || links_let_end(w->node->links)))
+	    (w->index != LINKS_WORKER || links_let_end(w->node->links))) {
+		w->env.is_stopped = true; /* pending timers and the links' last tasks still run */
 		ev_break(loop, EVBREAK_ALL);
+	}
 }
 
 static void drain(struct task *t)

@@ -634,7 +634,7 @@ static bool is_amid_op(const struct keeper *k)
 
 void keeper_go_on(struct keeper *k)
 {
-	if (k->going)
+	if (k->going || k->env->is_stopped)
 		return;
 	k->going = true;
 	k->turn_began = keeper_now_ms(k);

@@ -71,6 +71,7 @@ struct keeper_env {
 	struct lane_set *used; /* lanes that were ours before: a reference */
 	bool alone;            /* the cluster has no other member */
 	struct standing standing; /* whether this node may make changes of its own (membership.h) */
+	bool is_stopped;       /* the worker's loop is ending: idle keepers begin nothing, whatever is due */
 	bool young;            /* the node has just begun: users whose peers know more wait until that is here */
 	struct lane_set *reachable; /* lanes of nodes that can be asked for UIDs: a reference */
 	bool others;           /* other lanes than ours were ever worked with, as far as is known here */

@@ -1,6 +1,7 @@
 """The rules that keep thin nodes from losing mail: what they may not do, and what servers keep for them."""
 
 import signal
+import smtplib
 import unittest
 
 from case import ADA
@@ -47,6 +48,30 @@ class DeletedMail(ThinCase):
         for node in self.north, self.laptop:
             self.assertEqual(node.names(mailbox="Archive"), {})
             self.assertEqual(node.names(), {})
+
+
+class Shutdown(ThinCase):
+    def test_a_receipt_that_is_due_as_the_node_stops_is_written_after_the_restart(self):
+        self.begin(thin_settings="workers = 1\n")
+        for subject in ("one", "two", "three"):
+            self.put(subject)
+            sender = smtplib.LMTP("127.0.0.1", self.laptop.port["lmtp"], local_hostname="client.example")
+            self.addCleanup(sender.close)
+            sender.ehlo()
+            sender.mail("sender@example.net")
+            sender.rcpt(ADA)
+            self.assertEqual(sender.docmd("DATA")[0], 354)  # delays the shutdown until its deadline
+            expunge(self.north, subject)
+            until("the laptop has the deletion", lambda: self.laptop.names() == {})
+            self.laptop.process.terminate()
+            until("the laptop has closed its link", lambda: not self.north.is_linked(self.laptop))
+            self.laptop.suspend()
+            self.later.go_on(20)  # both deadlines pass in one turn of the event loop
+            self.laptop.process.send_signal(signal.SIGCONT)
+            self.assertEqual(self.laptop.stop(), 0, self.laptop.log())
+            self.laptop.start()
+            self.meet()
+            self.await_receipt()
 
 
 class Prefetch(ThinCase):
