@@ -91,7 +91,7 @@ static void rank_ref(struct body_walk *w, const char *ref)
 	struct buf bytes;
 	struct oid tip;
 
-	if (view_starts(view_str(ref), VIEW(OBJSTORE_PARTIAL)) || !objstore_pin_ref(w->store, ref, PIN_REQUEST, &tip))
+	if (ref_is_partial(ref) || !objstore_pin_ref(w->store, ref, PIN_REQUEST, &tip))
 		return;
 	buf_init(&bytes, COMMIT_LEN_MAX);
 	if (!objstore_read_local(w->store, &tip, NULL, &bytes, NULL) && !commit_parse(buf_view(&bytes), &commit, NULL))

@@ -153,11 +153,6 @@ static bool is_mail(const struct refs_snapshot_entry *ref)
 	return strncmp(ref->name, OBJSTORE_MAIL, strlen(OBJSTORE_MAIL)) == 0;
 }
 
-static bool is_partial(const struct refs_snapshot_entry *ref)
-{
-	return strncmp(ref->name, OBJSTORE_PARTIAL, strlen(OBJSTORE_PARTIAL)) == 0;
-}
-
 /* Does an erasure end its history at the tip? */
 static bool ends_at_tip(const struct mark *m, const struct refs_snapshot_entry *ref)
 {
@@ -179,7 +174,7 @@ static void mark_history(struct mark *m, const struct refs_snapshot_entry *ref)
 
 	if (ends_at_tip(m, ref))
 		m->history = 1;
-	m->no_messages = m->older && is_partial(ref);
+	m->no_messages = m->older && ref_is_partial(ref->name);
 	mark_from(m, &ref->id, ref->name);
 	m->no_messages = false;
 	m->history = history;
@@ -313,7 +308,7 @@ void collector_mark_tips(struct mark *m, const struct roots *r)
 	if (m->erasure)
 		m->erasure->passing = false;
 	for (size_t i = 0; i < r->refs.n; i++)
-		if (!is_partial(&r->refs.at[i]))
+		if (!ref_is_partial(r->refs.at[i].name))
 			mark_from(m, &r->refs.at[i].id, r->refs.at[i].name);
 	if (m->erasure)
 		m->erasure->passing = true;

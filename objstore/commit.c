@@ -264,8 +264,11 @@ static void publish(struct objstore *s, const struct making *m)
 
 	if (m->frees)
 		housekeepers_sweep(s, objstore_is_short(s));
-	HASH_ITER(hh, m->moved, moved, next)
-	refs_set(s->refs, moved->name, &moved->at);
+	HASH_ITER(hh, m->moved, moved, next) {
+		if (ref_is_partial(moved->name))
+			__atomic_store_n(&s->was_partial, true, __ATOMIC_RELAXED);
+		refs_set(s->refs, moved->name, &moved->at);
+	}
 	__atomic_add_fetch(&s->batches, 1, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&s->changes, m->changes, __ATOMIC_RELAXED);
 	if (__atomic_exchange_n(&s->read_only, false, __ATOMIC_RELAXED))

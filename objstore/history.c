@@ -35,6 +35,8 @@ static bool look_into(struct mark *m, const struct oid *id)
 		return false;
 	oid_list_add(&m->fresh, id);
 	for (rest = buf_view(&m->octets); tree_next(&rest, &e, &bad);) {
+		if (mark_is_lacking(m, &e.id))
+			return false;
 		if (marks_find(&m->seen, &e.id) || is_promised(m, &e)) {
 			mark_note_entry(m, &e);
 			continue;
@@ -46,7 +48,7 @@ static bool look_into(struct mark *m, const struct oid *id)
 	return !bad;
 }
 
-/* Marks the commit and all that it reaches, unless that includes an unmarked message. */
+/* Marks the commit and all that it reaches, unless that includes an unmarked or a lacking message. */
 static bool keep(struct mark *m, const struct oid *id)
 {
 	enum object_type type;
@@ -54,14 +56,14 @@ static bool keep(struct mark *m, const struct oid *id)
 	bool good;
 
 	if (marks_find(&m->seen, id))
-		return true;
+		return !mark_is_lacking(m, id);
 	m->fresh.n = m->below.n = 0;
 	if (!mark_load(m, id, &type) || type != OBJECT_COMMIT || commit_parse(buf_view(&m->octets), &c, NULL))
 		return false;
 	oid_list_add(&m->fresh, id);
 	if (!marks_find(&m->seen, &c.tree))
 		oid_list_add(&m->below, &c.tree);
-	for (good = true; good && m->below.n;) {
+	for (good = !mark_is_lacking(m, &c.tree); good && m->below.n;) {
 		struct oid tree = m->below.at[--m->below.n];
 
 		good = look_into(m, &tree);

@@ -10,7 +10,9 @@
  * (K4) A state that came from elsewhere may name a commit that was here once, and that nothing reached since: some of it may be gone.
  * So a packed parent of a young commit is doubted, and looked below, unless a ref stood there when packs were written last; and so
  * are its parents.  If it is not whole, the history is cut there too.
- * (K5) A promised body (promise.h) is not lacking.  It is marked all the same, as it may arrive during the walk. */
+ * (K5) A promised body (promise.h) is not lacking.  It is marked all the same, as it may arrive during the walk.
+ * (K6) A pin can outlast the fetch of its state's messages, and those that were deleted meanwhile never arrive.  That is
+ * no damage, as the newest states are walked first.  History is cut at such a state as in (K3). */
 #include "objstore/mark.h"
 
 #include <assert.h>
@@ -220,6 +222,11 @@ static bool has_mark(const struct mark *m, const struct oid *id, uint8_t bit)
 	return mark && *mark & bit;
 }
 
+bool mark_is_lacking(const struct mark *m, const struct oid *id)
+{
+	return has_mark(m, id, IS_LACKING);
+}
+
 bool mark_is_essential(const struct mark *m, const struct oid *id)
 {
 	return has_mark(m, id, IS_ESSENTIAL);
@@ -407,14 +414,20 @@ static void cut_history(struct mark *m, const struct chain *chain)
 	}
 }
 
+/* Marks the state that was just walked, and what was first seen in it. */
+static void mark_as_lacking(struct mark *m, const struct oid *state)
+{
+	for (size_t i = 0; i < m->fresh.n; i++)
+		*marks_find(&m->seen, &m->fresh.at[i]) |= IS_LACKING;
+	*marks_find(&m->seen, state) |= IS_LACKING;
+}
+
 /* After all that the commit reaches (K3, K4). */
 static void look_what_lacks(struct mark *m, struct chain *chain, const struct oid *id, bool is_tip)
 {
 	if (is_tip || m->lacking == 0)
 		return;
-	for (size_t i = 0; i < m->fresh.n; i++)
-		*marks_find(&m->seen, &m->fresh.at[i]) |= IS_LACKING;
-	*marks_find(&m->seen, id) |= IS_LACKING;
+	mark_as_lacking(m, id);
 	oid_set_find(&chain->seen, id)->mark |= IS_GONE;
 }
 
@@ -482,6 +495,7 @@ void mark_from(struct mark *m, const struct oid *id, const char *name)
 {
 	struct chain chain;
 
+	m->partial |= ref_is_partial(name); /* it may have been removed since the roots were taken */
 	chain_begin(&chain, id, m->seen.unpacked.secret);
 	m->n_links = 0;
 	for (size_t i = 0; i < chain.commits.n; i++)
@@ -504,6 +518,7 @@ static void mark_pin(struct mark *m, const struct oid *id)
 	if (is_erased_itself(m, id) || marks_find(&m->seen, id) ||
 	    !(journal_has(&m->store->journal, id) || packs_have(&m->store->packs, id)))
 		return;
+	m->fresh.n = m->lacking = 0;
 	where = load(m, id, &type, &why);
 	if (where == NOWHERE) {
 		blind(m, id, "pin", why.text);
@@ -518,6 +533,8 @@ static void mark_pin(struct mark *m, const struct oid *id)
 		if (where == YOUNG || m->whole)
 			mark_trees(m, &c.tree, "pin");
 	}
+	if (m->lacking > 0 && marks_find(&m->seen, id))
+		mark_as_lacking(m, id); /* (K6) */
 }
 
 static bool erasure_is_blocked(const struct mark *m)
@@ -527,8 +544,9 @@ static bool erasure_is_blocked(const struct mark *m)
 
 void mark_pins(struct mark *m, struct pinned *pins, size_t n)
 {
-	bool promisor = m->promisor;
+	bool promisor = m->promisor, partial = m->partial;
 
+	m->partial |= __atomic_load_n(&m->store->was_partial, __ATOMIC_RELAXED); /* (K6) */
 	m->promisor |= m->store->collector->was_promisor;
 	for (size_t i = 0; i < n; i++) {
 		size_t messages = m->messages;
@@ -546,6 +564,7 @@ void mark_pins(struct mark *m, struct pinned *pins, size_t n)
 		}
 	}
 	m->promisor = promisor;
+	m->partial = partial;
 }
 
 bool mark_is_message(const struct tree_entry *e)

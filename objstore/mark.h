@@ -87,6 +87,8 @@ void mark_from(struct mark *m, const struct oid *id, const char *name);
 void mark_pins(struct mark *m, struct pinned *pins, size_t n);
 /* Marks the trees that expired pins still keep; after all else, as nothing may take such a tree for whole. */
 void mark_expired_pins(struct mark *m, const struct pinned *pins, size_t n);
+/* True if the object was first seen in an older or pinned state that lacks something. */
+bool mark_is_lacking(const struct mark *m, const struct oid *id);
 /* A file whose name begins with a dot is text that every state has anew. */
 bool mark_is_message(const struct tree_entry *e);
 

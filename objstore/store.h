@@ -76,6 +76,7 @@ struct objstore {
 	uint64_t batches, changes, failed_syncs; /* atomically */
 	bool read_only;                          /* atomically */
 	uint64_t history_octets, deleted_octets; /* atomically: in packs, when they were swept last */
+	bool was_partial;                        /* atomically: a ref under OBJSTORE_PARTIAL has moved since the start */
 	bool sweep_owed;                         /* atomically (swept.h) */
 	bool full;                               /* atomically: the last change that brought messages found no room */
 	enum fail trouble;                       /* of what failed last, which is said once: under commit_lock */
@@ -100,6 +101,12 @@ void housekeepers_sweep(struct objstore *s, bool at_once);
 bool housekeepers_sweep_is_due(struct objstore *s);
 /* With options.manual: does what is due in the caller's thread. */
 void housekeepers_work(struct objstore *s);
+
+/* True if the ref is under OBJSTORE_PARTIAL. */
+static inline bool ref_is_partial(const char *name)
+{
+	return view_starts(view_str(name), VIEW(OBJSTORE_PARTIAL));
+}
 
 /* Exists while restored objects may not be packed yet (restore.c).  No user's name escapes to this one. */
 #define RESTORE_REF OBJSTORE_PARTIAL "%restore"

@@ -2,6 +2,7 @@
 #include "unit.h"
 
 #include "lib/base/limits.h"
+#include "objstore/repair.h"
 #include "store_help.h"
 
 #include "lib/base/banned.h"
@@ -302,6 +303,53 @@ static void history_is_cut_where_messages_never_came(void **state)
 	}
 }
 
+/* A reader or a replica has pinned a state whose message is deleted before it arrives. */
+static void pin_incomplete_state(struct store_test *t, enum fail (*collect)(struct objstore *s, struct failure *why))
+{
+	static const struct oid none;
+	struct oid at = none, first, incomplete;
+
+	assert_int_equal(store_put(t->store, REF, &at, "1", VIEW("before")), FAIL_NONE);
+	first = at;
+	set_ref(t, PARTIAL, &none, &first);
+	put_lacking(t, &at);
+	incomplete = at;
+	objstore_pin(t->store, &incomplete, PIN_SESSION);
+	assert_int_equal(store_put(t->store, REF, &at, "2", VIEW("here")), FAIL_NONE);
+	assert_int_equal(collect(t->store, NULL), FAIL_NONE);
+	set_ref(t, PARTIAL, &first, &none);
+	assert_int_equal(objstore_sweep(t->store, NULL), FAIL_NONE);
+	assert_int_equal(objstore_known_damage(t->store), DAMAGE_NONE);
+	expect_commits(t, "1\n");
+	objstore_unpin(t->store, &incomplete, PIN_SESSION);
+}
+
+static void a_pinned_state_whose_message_never_came_is_no_damage(void **state)
+{
+	pin_incomplete_state(*state, objstore_checkpoint);
+}
+
+static void a_sweep_cuts_history_at_a_pinned_incomplete_state(void **state)
+{
+	pin_incomplete_state(*state, objstore_sweep);
+}
+
+static void a_missing_message_of_the_newest_state_is_damage_despite_its_pin(void **state)
+{
+	static const struct oid none;
+	struct store_test *t = *state;
+	struct oid at = none;
+
+	assert_int_equal(store_put(t->store, REF, &at, "1", VIEW("before")), FAIL_NONE);
+	set_ref(t, PARTIAL, &none, &at);
+	set_ref(t, PARTIAL, &at, &none);
+	put_lacking(t, &at);
+	objstore_pin(t->store, &at, PIN_SESSION);
+	assert_int_equal(objstore_sweep(t->store, NULL), FAIL_NONE);
+	assert_int_equal(objstore_known_damage(t->store), DAMAGE_OBJECTS);
+	objstore_unpin(t->store, &at, PIN_SESSION);
+}
+
 /* A state that comes from elsewhere names one that was here, and was given up before its messages came. */
 static void history_is_cut_where_something_has_gone(void **state)
 {
@@ -364,6 +412,9 @@ int main(void)
 		TEST(many_refs_share_the_history_that_is_kept),
 		TEST(history_may_begin_at_two_children_of_one_commit),
 		TEST(history_is_cut_where_messages_never_came),
+		TEST(a_pinned_state_whose_message_never_came_is_no_damage),
+		TEST(a_sweep_cuts_history_at_a_pinned_incomplete_state),
+		TEST(a_missing_message_of_the_newest_state_is_damage_despite_its_pin),
 		TEST(history_is_cut_where_something_has_gone),
 	};
 
