@@ -268,7 +268,9 @@ class World:
         return {other.host for other in self.sites if not {site, other} & self.unplugged and {site, other} not in self.cuts}
 
     def sends_now(self, site):
-        """True if the site has mail that is due for a delivery attempt."""
+        """True if the site has mail that is due for a delivery attempt, or a connection to a mail server."""
+        if site.run("ss --no-header --tcp state syn-sent state established dport = :25").stdout:
+            return True
         now = datetime.datetime.fromtimestamp(self.now(), datetime.UTC)
         return any(to["state"] in ("waits", "dot") and datetime.datetime.fromisoformat(to["at"]) <= now
                    for entry in site.ask("posthorn queue list --json") for to in entry["to"])
