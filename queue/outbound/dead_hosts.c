@@ -10,6 +10,7 @@
 struct dead_host {
 	UT_hash_handle hh; /* oldest first */
 	int64_t until_ms;  /* steady */
+	int64_t began_s;   /* unix */
 	int64_t failed_s;  /* unix */
 	struct smtp_client_trouble failure;
 	uint8_t name[];
@@ -47,7 +48,8 @@ void dead_hosts_destroy(struct dead_hosts **at)
 	mem_free(all);
 }
 
-static void remember(struct dead_hosts *all, struct view host, const struct smtp_client_trouble *failure)
+static void remember(struct dead_hosts *all, struct view host, int64_t began_s,
+		     const struct smtp_client_trouble *failure)
 {
 	struct dead_host *h = mem_zalloc(sizeof(*h) + host.len);
 
@@ -55,6 +57,7 @@ static void remember(struct dead_hosts *all, struct view host, const struct smtp
 		forget(all, all->hosts);
 	h->until_ms = all->clock->steady_ms(all->clock) + DEAD_HOST_MS;
 	h->failed_s = clock_unix_s(all->clock);
+	h->began_s = began_s < h->failed_s ? began_s : h->failed_s;
 	h->failure = *failure;
 	memcpy(h->name, host.at, host.len);
 	HASH_ADD(hh, all->hosts, name, host.len, h);
@@ -67,7 +70,8 @@ static bool is_recent(const struct dead_hosts *all, const struct dead_host *h)
 	       clock_unix_s(all->clock) < h->failed_s + DEAD_HOST_MS / 1000;
 }
 
-void dead_hosts_note(struct dead_hosts *all, struct view host, const struct smtp_client_trouble *failure)
+void dead_hosts_note(struct dead_hosts *all, struct view host, int64_t began_s,
+		     const struct smtp_client_trouble *failure)
 {
 	struct dead_host *h;
 
@@ -76,7 +80,7 @@ void dead_hosts_note(struct dead_hosts *all, struct view host, const struct smtp
 	if (h)
 		forget(all, h);
 	if (failure)
-		remember(all, host, failure);
+		remember(all, host, began_s, failure);
 	pthread_mutex_unlock(&all->lock);
 }
 
@@ -87,7 +91,7 @@ bool dead_hosts_find(struct dead_hosts *all, struct view host, int64_t after_s, 
 
 	pthread_mutex_lock(&all->lock);
 	HASH_FIND(hh, all->hosts, host.at, host.len, h);
-	is_dead = h && h->failed_s > after_s && is_recent(all, h);
+	is_dead = h && h->began_s > after_s && is_recent(all, h);
 	if (is_dead)
 		*out = h->failure;
 	pthread_mutex_unlock(&all->lock);

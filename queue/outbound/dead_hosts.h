@@ -15,9 +15,10 @@ struct dead_hosts;
 struct dead_hosts *dead_hosts_create(struct clock *clock);
 void dead_hosts_destroy(struct dead_hosts **all);
 
-/* Remembers how `host` failed; NULL forgets it. */
-void dead_hosts_note(struct dead_hosts *all, struct view host, const struct smtp_client_trouble *failure);
-/* True, and the failure, if `host` failed within the last DEAD_HOST_MS and later than the Unix time `after_s`. */
+/* Remembers how `host` failed in a session that began at the Unix time `began_s`; NULL forgets it. */
+void dead_hosts_note(struct dead_hosts *all, struct view host, int64_t began_s,
+		     const struct smtp_client_trouble *failure);
+/* True, and the failure, if `host` failed within the last DEAD_HOST_MS, in a session that began after `after_s`. */
 bool dead_hosts_find(struct dead_hosts *all, struct view host, int64_t after_s, struct smtp_client_trouble *out);
 
 #endif

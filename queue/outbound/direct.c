@@ -104,12 +104,20 @@ static void restore_deferrals(const struct direct *d)
 	}
 }
 
-static void note_session(struct direct *d, struct view host)
+/* Times are whole seconds, so a session that a `queue retry` has caused is dated after it. */
+static int64_t session_start_s(const struct route_try *w)
+{
+	const int64_t now_s = clock_unix_s(w->env->node.host->clock);
+
+	return now_s > w->retried_s ? now_s : w->retried_s + 1;
+}
+
+static void note_session(struct direct *d, struct view host, int64_t began_s)
 {
 	const struct smtp_client_recipient *r = furthest(d->way->mail);
 	struct smtp_client_trouble trouble = trouble_of(r);
 
-	dead_hosts_note(d->way->env->dead_hosts, host, is_host_dead(r) ? &trouble : NULL);
+	dead_hosts_note(d->way->env->dead_hosts, host, began_s, is_host_dead(r) ? &trouble : NULL);
 	d->sessions += r->stage >= CLIENT_MAIL;
 	d->is_sender_accepted |= r->stage > CLIENT_MAIL;
 	if (route_try_is_sender_refused(r))
@@ -123,6 +131,7 @@ static void try_address(struct direct *d, const struct mx_host *h, struct view a
 	struct connection_plan plan = { .to = dial_address(address, SMTP_PORT),
 					.tls = h->tls,
 					.needs_tls = h->needs_tls };
+	const int64_t began_s = session_start_s(w);
 	struct smtp_client_trouble failure;
 	char host[2 * HOST_PORT_MAX + 2];
 
@@ -136,7 +145,7 @@ static void try_address(struct direct *d, const struct mx_host *h, struct view a
 	d->destination.host = h;
 	d->destination.address = address;
 	route_try_send_to(w, d->calls, &plan);
-	note_session(d, view_str(host));
+	note_session(d, view_str(host), began_s);
 }
 
 /* Returns false if no other host is to be tried. */

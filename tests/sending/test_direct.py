@@ -136,6 +136,18 @@ class DeadHosts(Case):
         self.node.cli("queue", "retry")
         self.first.wait(2)
 
+    def test_a_retry_during_a_connection_that_then_fails_tries_the_host(self):
+        later = self.enterContext(Later())
+        self.start(env=later.env)
+        halt = Halt("421 4.3.2 out of order")
+        self.first.answers["CONNECT"] = [halt]
+        self.node.send(letter("retried"), to=["eve@single.example"])
+        self.assertTrue(halt.came.wait(60))
+        self.node.cli("queue", "retry")
+        later.go_on(5)
+        halt.go.set()
+        self.assertIn(b"Subject: retried", self.first.wait(1)[0][2])
+
 
 class IpVersions(Case):
     def test_without_ipv4(self):
