@@ -235,15 +235,30 @@ static bool find_demand(struct search *s, struct mx_host *h, struct view canonic
 	return found || look_for_dane(s, h, h->name, &found);
 }
 
+/* RFC 7672 2.2.2: a signed CNAME that leads to unsigned addresses can have TLSA records under its own name. */
+static bool find_demand_of_alias(struct search *s, struct mx_host *h)
+{
+	struct dns_answer a;
+
+	ask(s, h->name, DNS_CNAME, &a);
+	if (note_trouble(s, h->name, &a))
+		return false;
+	return !a.secure || find_demand(s, h, h->name);
+}
+
 static bool find_host(struct search *s, struct view name, struct mx_host *h)
 {
-	struct view canonical;
+	struct view canonical = name;
 	bool secure;
 
 	*h = (struct mx_host){ .name = name, .tls = { .trust = TLS_ANY, .name = name } };
 	if (!find_addresses(s, h, &secure, &canonical))
 		return false;
-	return !s->secure || !secure || find_demand(s, h, canonical);
+	if (!s->secure)
+		return true;
+	if (secure)
+		return find_demand(s, h, canonical);
+	return view_equal_nocase(canonical, name) || find_demand_of_alias(s, h);
 }
 
 enum fail mx_find(const struct mx_env *w, struct view domain, struct arena *arena, struct mx_hosts *out,

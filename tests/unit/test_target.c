@@ -80,7 +80,7 @@ static void read_value(const struct fact *f, struct arena *arena, struct dns_rec
 	uint8_t *data = arena_alloc(arena, 3 + 32);
 
 	out->preference = f->preference;
-	if (f->type == DNS_MX) {
+	if (f->type == DNS_MX || f->type == DNS_CNAME) {
 		out->name = view_str(f->value);
 	} else if (f->type == DNS_TLSA) { /* "3 1 1" */
 		for (int i = 0; i < 3; i++)
@@ -99,7 +99,8 @@ static void answer(void *ctx, struct view name, enum dns_type type, struct arena
 	t->questions++;
 	*out = (struct dns_answer){ .outcome = DNS_NO_NAME, .secure = is_signed(name), .canonical = name };
 	for (const struct fact *f = t->facts; f->name; f++) {
-		if (view_equal(out->canonical, view_str(f->name)) && f->type == DNS_CNAME) {
+		if (view_equal(out->canonical, view_str(f->name)) && f->type == DNS_CNAME && type != DNS_CNAME &&
+		    f->value) {
 			out->canonical = view_str(f->value);
 			out->secure = out->secure && is_signed(out->canonical);
 		}
@@ -353,6 +354,30 @@ static void what_an_alias_stands_for_has_the_first_tlsa_records(void **state)
 			    "mx.safe.example 192.0.2.1 dane real.safe.example or safe.example by 1");
 }
 
+static void a_signed_alias_of_an_unsigned_host_has_its_own_tlsa_records(void **state)
+{
+	static const struct fact facts[] = {
+		A("real.example", "192.0.2.1"),
+		SILENT("_25._tcp.real.example", DNS_TLSA),
+		MX("safe.example", 10, "mx.safe.example"),
+		ALIAS("mx.safe.example", "real.example"),
+		TLSA("mx.safe.example", "3 1 1"),
+		MX("unsigned.safe.example", 10, "mx.example"),
+		ALIAS("mx.example", "real.example"),
+		SILENT("_25._tcp.mx.example", DNS_TLSA),
+		MX("hidden.safe.example", 10, "silent.safe.example"),
+		ALIAS("silent.safe.example", "real.example"),
+		SILENT("silent.safe.example", DNS_CNAME),
+		{ 0 },
+	};
+
+	assert_string_equal(find(*state, facts, "safe.example", FAIL_NONE),
+			    "mx.safe.example 192.0.2.1 dane mx.safe.example or safe.example by 1");
+	assert_string_equal(find(*state, facts, "unsigned.safe.example", FAIL_NONE), "mx.example 192.0.2.1");
+	assert_non_null(
+		strstr(find(*state, facts, "hidden.safe.example", FAIL_LATER), "silent.safe.example: no answer"));
+}
+
 static void hidden_tlsa_records_keep_mail_from_a_host(void **state)
 {
 	static const struct fact facts[] = {
@@ -394,6 +419,7 @@ int main(void)
 		TEST(a_domain_cannot_keep_us_asking),
 		TEST(dane_is_demanded_where_all_is_signed),
 		TEST(what_an_alias_stands_for_has_the_first_tlsa_records),
+		TEST(a_signed_alias_of_an_unsigned_host_has_its_own_tlsa_records),
 		TEST(hidden_tlsa_records_keep_mail_from_a_host),
 		TEST(tlsa_records_without_use_still_need_tls),
 	};
