@@ -64,14 +64,17 @@ static bool is_same_place(const struct sieve_action *a, enum sieve_action_kind k
 	return view_equal(place, other) || (is_inbox(place) && is_inbox(other));
 }
 
-static struct sieve_action *find_file(struct run *r, enum sieve_action_kind kind, struct view mailbox, struct view use)
+/* Returns the only action for that mailbox.  An edited message is the same one (RFC 5293 7); the last header wins. */
+static struct sieve_action *file_once(struct run *r, enum sieve_action_kind kind, const struct node *n,
+				      struct view mailbox, struct view use)
 {
-	struct view header = mail_header(&r->mail);
-
-	for (size_t i = 0; i < r->n_actions; i++)
-		if (r->actions[i].header.at == header.at && is_same_place(&r->actions[i], kind, mailbox, use))
+	for (size_t i = 0; i < r->n_actions; i++) {
+		if (is_same_place(&r->actions[i], kind, mailbox, use)) {
+			r->actions[i].header = mail_header(&r->mail);
 			return &r->actions[i];
-	return NULL;
+		}
+	}
+	return run_act(r, kind, n);
 }
 
 static bool has_action(const struct run *r, unsigned kinds)
@@ -96,11 +99,9 @@ static struct sieve_action *file_action(struct run *r, enum sieve_action_kind ki
 					struct view mailbox, struct view use)
 {
 	const struct option *flags = node_option(n, TAG_FLAGS);
-	struct sieve_action *a = find_file(r, kind, mailbox, use);
+	struct sieve_action *a = file_once(r, kind, n, mailbox, use);
 	struct view all = r->flags;
 
-	if (!a)
-		a = run_act(r, kind, n);
 	if (kind == SIEVE_FILE) { /* fileinto is more specific than keep */
 		a->kind = kind;
 		a->mailbox = mailbox;
@@ -117,10 +118,8 @@ static struct sieve_action *file_action(struct run *r, enum sieve_action_kind ki
 
 void run_implied_keep(struct run *r)
 {
-	struct sieve_action *a = find_file(r, SIEVE_KEEP, VIEW_NONE, VIEW_NONE);
+	struct sieve_action *a = file_once(r, SIEVE_KEEP, NULL, VIEW_NONE, VIEW_NONE);
 
-	if (!a)
-		a = run_act(r, SIEVE_KEEP, NULL);
 	a->flags = flags_list(r->flags, r->arena, &a->n_flags);
 }
 

@@ -140,6 +140,15 @@ static void a_header_changes_for_what_comes_later(void **state)
 	sieve_trial_finish(&t);
 }
 
+static void an_edited_message_is_no_second_message(void **state)
+{
+	(void)state;
+	assert_outcome("require \"editheader\"; keep; addheader \"X\" \"1\"; keep;", "keep changed");
+	assert_outcome(
+		"require [\"editheader\", \"fileinto\", \"copy\"]; fileinto :copy \"INBOX\"; addheader \"X\" \"1\";",
+		"file INBOX changed");
+}
+
 static void another_script_runs_in_its_place(void **state)
 {
 	static const char both[] =
@@ -221,6 +230,7 @@ int main(void)
 		cmocka_unit_test(a_refusal_goes_with_nothing_else),
 		cmocka_unit_test(a_script_that_fails_leaves_the_message_as_it_was),
 		cmocka_unit_test(a_header_changes_for_what_comes_later),
+		cmocka_unit_test(an_edited_message_is_no_second_message),
 		cmocka_unit_test(another_script_runs_in_its_place),
 		cmocka_unit_test(what_came_before_is_remembered_once_delivered),
 		cmocka_unit_test(no_script_runs_for_long),
