@@ -168,9 +168,9 @@ static bool match_path(struct run *r, struct matching *m, struct view path, bool
 	struct mailbox_name a;
 	size_t at;
 
-	if (path.len == 0)
-		return may_be_null && run_match_text(r, m, VIEW("")); /* for every address part */
-	if (path.at[0] == '@')                                        /* a source route, "@a,@b:" (RFC 5321 C) */
+	if (path.len == 0) /* every address part is empty, but it is not counted (RFC 5231 4.2) */
+		return may_be_null && m->match.type != MATCH_COUNT && run_match_text(r, m, VIEW(""));
+	if (path.at[0] == '@') /* a source route, "@a,@b:" (RFC 5321 C) */
 		path = view_from(path, view_find(path, 0, ':') + 1);
 	at = path.len;
 	while (at > 0 && path.at[at - 1] != '@')

@@ -127,6 +127,20 @@ static void addresses_are_compared_by_their_parts(void **state)
 	assert_test("From: \"x\" <x@a.example>, undisclosed:;\n\n", "address :matches \"from\" \"x@*\"", true);
 }
 
+static void a_null_sender_is_empty_and_not_counted(void **state)
+{
+	struct sieve_trial t;
+
+	(void)state;
+	sieve_trial_init(&t);
+	t.in.from = VIEW("");
+	assert_string_equal(sieve_try(&t, "require [\"envelope\", \"relational\", \"fileinto\"];\n"
+					  "if envelope \"from\" \"\" { fileinto \"Work\"; }\n"
+					  "if envelope :count \"eq\" \"from\" \"0\" { fileinto \"Spam\"; }"),
+			    "file Work, file Spam");
+	sieve_trial_finish(&t);
+}
+
 static void dates_are_told_in_a_time_zone(void **state)
 {
 	static const struct expected tests[] = {
@@ -207,6 +221,7 @@ int main(void)
 		cmocka_unit_test(wildcards_take_as_little_as_they_can),
 		cmocka_unit_test(regular_expressions_are_those_of_posix),
 		cmocka_unit_test(addresses_are_compared_by_their_parts),
+		cmocka_unit_test(a_null_sender_is_empty_and_not_counted),
 		cmocka_unit_test(dates_are_told_in_a_time_zone),
 		cmocka_unit_test(texts_of_parts_are_looked_into),
 		cmocka_unit_test(filters_and_machines_are_asked),
