@@ -124,8 +124,9 @@ struct view mail_text(struct mail *m, struct view name)
 bool mail_is_automatic(struct mail *m)
 {
 	struct view said = mail_text(m, VIEW("auto-submitted"));
+	struct view before_comment = view_sub(said, 0, view_find(said, 0, '('));
 
-	return said.len > 0 && !view_equal_nocase(view_trim(view_cut(&said, ';')), VIEW("no"));
+	return said.len > 0 && !view_equal_nocase(view_trim(view_cut(&before_comment, ';')), VIEW("no"));
 }
 
 void mailbox_name_set(struct mailbox_name *a, struct view local, struct view domain, struct arena *arena)

@@ -155,6 +155,8 @@ static void machines_and_lists_get_none(void **state)
 	}
 	t.in.message = VIEW("To: INFO@example.org\nAuto-Submitted: no\n\n");
 	assert_string_equal(sieve_try(&t, script), "vacation, keep");
+	t.in.message = VIEW("To: INFO@example.org\nAuto-Submitted: No (typed; by hand)\n\n");
+	assert_string_equal(sieve_try(&t, script), "vacation, keep");
 	for (size_t i = 0; i < 4; i++) {
 		t.in.from = senders[i];
 		assert_string_equal(sieve_try(&t, script), "keep");
