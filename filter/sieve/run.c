@@ -228,11 +228,13 @@ static void keep_only(struct run *r)
 void sieve_run(const struct sieve_script *s, const struct sieve_input *in, struct sieve_host *host, struct arena *arena,
 	       struct sieve_outcome *out)
 {
+	struct included self = { .name = in->script_name, .ran = true, .script = s }; /* RFC 6609 3.2 */
 	struct run r = {
 		.in = in, .host = host, .arena = arena, .keep = true, .steps = SIEVE_STEPS_MAX, .memory = arena->used
 	};
 
 	mail_init(&r.mail, in->message, arena);
+	r.included = &self;
 	r.frame = run_frame(&r, s, VIEW_NONE);
 	run_commands(&r, s->commands);
 	if (r.state == RUN_FAILED)

@@ -23,7 +23,7 @@ struct global {
 struct included {
 	struct view name;
 	bool global, ran;
-	struct sieve_script *script; /* NULL: there is none */
+	const struct sieve_script *script; /* NULL: there is none */
 	struct included *next;
 };
 

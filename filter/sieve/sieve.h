@@ -51,6 +51,7 @@ struct sieve_host {
 
 /* Any view may be empty if its value is unknown. */
 struct sieve_input {
+	struct view script_name;    /* under which `include` finds the script that is run */
 	struct view message;        /* as received, with CRLF or LF */
 	struct view from;           /* the envelope sender, without <>; empty: a bounce */
 	struct view to;             /* the recipient, as given in RCPT */

@@ -194,7 +194,8 @@ static struct sieve_input input_of(const struct filing_work *w, const struct fil
 	const struct smtp_delivery *d = w->filing->delivery;
 	struct view node = view_str(w->filing->node->name);
 
-	return (struct sieve_input){ .message = w->message,
+	return (struct sieve_input){ .script_name = home_active_script(w->home),
+				     .message = w->message,
 				     .from = d->reverse_path,
 				     .to = way->address,
 				     .also_to = way->others,

@@ -143,6 +143,13 @@ class Scripts(NodeCase):
         self.assertEqual(after.replace(b"X-Looked: yes\r\n", b""),
                          before.replace(b"Message-ID: <changed@example.net>\r\n", b""))
 
+    def test_the_active_script_counts_as_included(self):
+        self.put('require ["editheader", "include"];\naddheader "X-Ran" "yes";\ninclude :once "main";\n', user=EVE)
+        self.deliver(message("included once"), EVE)
+        client = self.reader(EVE)
+        self.select(client)
+        self.assertEqual(self.stored(client, self.uids(client)[-1]).count(b"X-Ran: yes\r\n"), 1)
+
     def test_what_came_before_is_known(self):
         self.put('require "duplicate";\nif duplicate { discard; }\n', user=EVE)
         for _ in range(2):
