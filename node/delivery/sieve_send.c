@@ -82,29 +82,32 @@ static bool was_here(const struct filing *f, struct view message)
 }
 
 /* Adds Delivered-To to stop loops, and removes the header fields that are meant only for local mailboxes. */
+/* Appends an edited header without the fields of local delivery, which `addheader` may have moved down. */
+static void put_edited_header(struct buf *out, struct view header, struct view own)
+{
+	const size_t at = view_search(header, 0, own);
+
+	if (at != SIZE_MAX) {
+		buf_put(out, view_sub(header, 0, at));
+		header = view_from(header, at + own.len);
+	}
+	buf_put(out, header);
+}
+
 bool sieve_send_redirect(struct filing *f, struct view message, const struct sieve_outcome *out,
 			 const struct sieve_action *a)
 {
-	struct view own = view_sub(message, 0, f->delivery->own_len), header = VIEW_NONE, body = message;
+	struct view own = view_sub(message, 0, f->delivery->own_len);
 	struct sieve_run_message *l;
 	struct buf b;
 
 	if (was_here(f, message))
 		return false;
-	if (a->header.at) {
-		header = a->header;
-		body = view_from(message, out->header_len);
-	}
-	if (view_starts(a->header.at ? header : body, own)) {
-		if (a->header.at)
-			header = view_from(header, own.len);
-		else
-			body = view_from(body, own.len);
-	}
 	buf_init(&b, SIZE_MAX);
 	buf_printf(&b, "Delivered-To: %.*s\r\n", VIEW_FMT(f->address));
-	buf_put(&b, header);
-	buf_put(&b, body);
+	if (a->header.at)
+		put_edited_header(&b, a->header, own);
+	buf_put(&b, view_from(message, a->header.at ? out->header_len : own.len));
 	l = add_letter(f, "redirect", arena_copy(&f->arena, a->to), f->delivery->reverse_path,
 		       arena_copy(&f->arena, buf_view(&b)));
 	l->forwarding.proven &= !a->header.at; /* the script may have changed the author */

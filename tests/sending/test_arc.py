@@ -135,6 +135,11 @@ class Arc(unittest.TestCase):
         self.node.cli("seal", "on", user, "--yes", "--password-stdin", given="a long password\n")
         self.assertIn("dmarc=pass", self.attested(self.forward(mail(), user)))
 
+    def test_a_redirect_with_an_added_field_omits_the_local_delivery_fields(self):
+        octets = self.forward(mail(), self.user_with(f'require "editheader"; addheader "X-Added" "yes"; redirect "{FAY}";'))
+        self.assertIn("dmarc=pass", self.attested(octets))
+        self.assertEqual(re.findall(rb"(?m)^(Return-Path|Delivered-To|X-Added):", octets), [b"Delivered-To", b"X-Added"])
+
     def test_an_author_that_a_script_has_written_is_not_attested(self):
         user = self.user_with('require "editheader"; deleteheader "From"; addheader "From" "boss@good.example"; '
                               f'redirect "{FAY}";')
