@@ -537,7 +537,7 @@ static void tell(struct certifying *c, bool orders, bool has, int64_t due)
 		c->told.state = CERTIFICATE_BY_HAND;
 	else if (c->unknown)
 		c->told.state = CERTIFICATE_UNKNOWN;
-	else if (orders && !has)
+	else if (!has && (orders || c->state.failed == 0))
 		c->told.state = CERTIFICATE_COMING;
 	else
 		c->told.state = c->state.failed > 0 ? CERTIFICATE_FAILS : CERTIFICATE_THERE;

@@ -45,6 +45,19 @@ class AcmeCase(unittest.TestCase):
         return next((f["problem"] for f in found if f["name"] == name), None)
 
 
+class LostCertificate(AcmeCase):
+    def test_it_is_not_reported_as_valid_while_the_next_order_waits(self):
+        self.prepare()
+        self.node.start()
+        self.logged("certificate-new")
+        self.node.stop()
+        (self.node.data / "acme.pem").unlink()
+        self.gate.intercept = lambda *_: (429, {}, problem("rateLimited", f"for {OWN}"))
+        self.node.start()
+        until("the next order is scheduled", lambda: status(self.node)["next"])
+        self.assertNotEqual(status(self.node)["state"], "there")
+
+
 class RetryAfter(AcmeCase):
     def limit(self, path, fields):
         self.gate.intercept = lambda asked, _: asked.startswith(path) and (429, fields, problem("rateLimited", f"for {OWN}"))
