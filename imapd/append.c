@@ -171,7 +171,7 @@ enum run append_decide(struct imap_session *s, struct buf *out)
 static void appended(struct imap_session *s, const struct op_result *r)
 {
 	struct append *a = s->work;
-	bool known = r->n > 0;
+	bool known = r->n > 0 && (a->rights & ACL_READ); /* RFC 4315 3 */
 
 	for (unsigned i = 0; i < r->n; i++)
 		known &= r->to[i] > 0;

@@ -72,7 +72,7 @@ static void copied(struct imap_session *s, const struct op_result *r)
 	c->copied = r->n > 0;
 	s->names_modseq = s->qresync && moves(s) && c->copied;
 	c->take = take_flags(s, r, to, n);
-	if (n == 0)
+	if (n == 0 || !(rights_on(s, &r->target) & ACL_READ)) /* RFC 4315 3 */
 		return;
 	buf_puts(&c->uids, "[COPYUID ");
 	buf_decimal(&c->uids, r->uidvalidity);

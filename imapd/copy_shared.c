@@ -134,6 +134,8 @@ static void carried(struct imap_session *s, const struct op_result *r)
 	struct carrying *c = s->work;
 	unsigned n = 0;
 
+	if (!(c->rights & ACL_READ)) /* RFC 4315 3 */
+		return;
 	for (unsigned i = 0; i < r->n; i++)
 		n += r->to[i] > 0;
 	if (n < r->n) /* some messages have no UID yet (docs/internals/merge.md) */

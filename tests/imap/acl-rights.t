@@ -45,7 +45,7 @@ S2: * LIST (\HasNoChildren) "/" "INBOX"
 S2: * LIST (\HasNoChildren) "/" "team"
 S2: c1 OK *
 C2: c2 COPY 1 drop
-S2: c2 OK [COPYUID * 2 2] *
+S2: c2 OK Done
 C2: c3 APPEND drop (\Seen \Flagged word) {5+}
 C2: hello
 S2: c3 OK *

@@ -69,6 +69,20 @@ class Acl(NodeCase):
         for name, password in ((TEAM_AS_BOB, PASSWORDS[ADA]), (f"{TEAM}*{ADA}", PASSWORDS[ADA])):
             self.assertIsNone(self.login(name, password), name)
 
+    def test_uids_are_reported_only_with_the_read_right(self):
+        self.share("plans", BOB, "lr")
+        owner = self.share("dropbox", BOB, "li")
+        self.deliver(message("to hand in"), BOB)
+        for rights in ("li", "lri"):
+            self.ok(owner.setacl("dropbox", BOB, rights))
+            for name, source, target in ((TEAM_AS_BOB, "plans", "dropbox"), (BOB, "INBOX", f'"Other Users/{TEAM}/dropbox"')):
+                with self.subTest(rights=rights, login=name):
+                    client = self.login(name, PASSWORDS[BOB])
+                    self.ok(client.select(source, readonly=True))
+                    replies = self.ok(client.append(target, "", None, message("handed in"))) + self.ok(client.copy("1", target))
+                    self.assertEqual([b"UID " in reply for reply in replies], ["r" in rights] * 2, replies)
+        self.assertEqual(self.select(owner, "dropbox"), 9)
+
     def test_it_ends_when_the_owner_says_so(self):
         owner = self.share("plans", BOB, "lr")
         client = self.login(TEAM_AS_BOB, PASSWORDS[BOB])
