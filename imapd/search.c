@@ -433,7 +433,7 @@ static void put_tail(struct imap_session *s, const struct search *w, struct buf 
 {
 	if (w->returns & SEARCH_PARTIAL)
 		buf_putc(out, ')');
-	if (s->command.search.modseq && w->hits.n > 0) {
+	if (s->command.search.modseq && w->hits.n > 0 && s->command.search.thread == THREAD_NONE) {
 		put_number(out, is_extended(s) ? " MODSEQ " : " (MODSEQ ", modseq_told(w));
 		if (!is_extended(s))
 			buf_putc(out, ')');

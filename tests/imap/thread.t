@@ -63,3 +63,9 @@ S: * THREAD
 S: a7 OK *
 C: a8 THREAD ALPHABET UTF-8 ALL
 S: a8 BAD *
+
+# RFC 7162 3.1.9: unlike SORT, it reports no mod-sequence
+C: a9 THREAD REFERENCES UTF-8 2 MODSEQ 1
+S: * OK [HIGHESTMODSEQ *] *
+S: * THREAD (2)
+S: a9 OK *
