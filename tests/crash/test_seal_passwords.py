@@ -1,26 +1,21 @@
 """`kill -9` at each commit of a sealed user's change of password or key: a password that logs in reads all mail."""
 
 import itertools
-import pathlib
-import subprocess
-import tempfile
 import unittest
 
 from case import ADA, PASSWORDS, message
 from nodes import Member, until
+from support import preload
 from support.sealed_logins import Refused, by_imap
 from support.sealing import seal, seal_status
 
 
 class Killed(unittest.TestCase):
     def setUp(self):
-        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="posthorn-kill.")))
-        folder.chmod(0o755)
-        self.counter = folder / "counter"
+        shim = self.enterContext(preload.library("crash/kill_at_sync.c"))
+        self.counter = shim.with_name("counter")
         self.counter.touch()
-        subprocess.run(["cc", "-Wall", "-Wextra", "-Werror", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", folder / "kill.so",
-                        pathlib.Path(__file__).with_name("kill_at_sync.c")], check=True)
-        env = {"LD_PRELOAD": str(folder / "kill.so"), "KILL_AT_SYNC": str(self.counter)}
+        env = {"LD_PRELOAD": str(shim), "KILL_AT_SYNC": str(self.counter)}
         self.node = self.enterContext(Member("node", serve_env=env))
         self.password = PASSWORDS[ADA]
         self.subjects = []

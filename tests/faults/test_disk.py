@@ -20,10 +20,10 @@ import unittest
 from case import ADA, CLIENT_S, PASSWORDS, NodeCase, message
 from node import Node, program
 from nodes import until
+from support import preload
 from support.relay import Halt, Relay
 from support.sending_node import Sender, letter
 
-HERE = pathlib.Path(__file__).resolve().parent
 RECOVERY_S = 60
 CLONE_NEWNS = 0x20000  # sched.h
 NFS = "6969"  # its type in statfs(2)
@@ -31,12 +31,7 @@ NFS = "6969"  # its type in statfs(2)
 
 def build_shim(test_class):
     """In a folder that goes with the class, where a node that has become another user can read it too."""
-    folder = pathlib.Path(test_class.enterClassContext(tempfile.TemporaryDirectory(prefix="posthorn-shim.")))
-    folder.chmod(0o755)
-    shim = folder / "shim.so"
-    subprocess.run(["cc", "-Wall", "-Wextra", "-Werror", "-D_GNU_SOURCE", "-O1", "-shared", "-fPIC", "-o", shim,
-                    HERE / "shim.c"], check=True)
-    return shim
+    return test_class.enterClassContext(preload.library("faults/shim.c"))
 
 
 class FaultCase(NodeCase):

@@ -7,22 +7,9 @@
 """
 
 import contextlib
-import functools
-import pathlib
 import struct
-import subprocess
-import tempfile
 
-HERE = pathlib.Path(__file__).resolve().parent
-
-
-@functools.cache
-def library():
-    with tempfile.TemporaryDirectory(prefix="posthorn-later.") as folder:
-        path = pathlib.Path(folder, "later.so")
-        subprocess.run(["cc", "-Wall", "-Wextra", "-Werror", "-D_GNU_SOURCE", "-O1", "-shared", "-fPIC", "-o", path,
-                        HERE / "clock_offset.c"], check=True)
-        return path.read_bytes()
+from support import preload
 
 
 class Later:
@@ -32,13 +19,11 @@ class Later:
 
     def __enter__(self):
         with contextlib.ExitStack() as stack:
-            folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="posthorn-later.")))
-            folder.chmod(0o755)  # the node runs as another user
-            (folder / "later.so").write_bytes(library())
-            self.file = stack.enter_context(open(folder / "ahead", "w+b", buffering=0))
+            library = stack.enter_context(preload.library("support/clock_offset.c"))
+            self.file = stack.enter_context(open(library.with_name("ahead"), "w+b", buffering=0))
             self.ahead_s = self.wrong_s = 0
             self.go_on(0)
-            self.env = {"LD_PRELOAD": str(folder / "later.so"), "LATER_FILE": self.file.name}
+            self.env = {"LD_PRELOAD": str(library), "LATER_FILE": self.file.name}
             self.ends = stack.pop_all()
         return self
 
