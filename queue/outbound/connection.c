@@ -137,7 +137,9 @@ static bool take_turns(struct call *c, struct failure *why)
 /* Writes and reads what the socket allows, or else waits.  Returns false if the connection is lost. */
 static bool move(struct call *c, bool reads, struct failure *why)
 {
-	enum moved out = push(c, why), in = out == GONE || !reads ? NEEDS_READ : pull(c, why);
+	const enum moved out = push(c, why);
+	/* A write that needs input is in the TLS handshake.  If a read finished that, the write would stall. */
+	const enum moved in = out == GONE || out == NEEDS_READ || !reads ? NEEDS_READ : pull(c, why);
 	short events = 0;
 
 	if (out == GONE || in == GONE)
