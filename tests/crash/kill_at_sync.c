@@ -4,6 +4,7 @@
  * is the last thing that the process does. */
 #include <fcntl.h>
 #include <limits.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -33,12 +34,21 @@ static bool is_journal(int fd)
 	return readlink(link, path, sizeof(path) - 1) > 0 && strstr(path, "/journal/") && !strstr(path, ".tmp");
 }
 
-int fdatasync(int fd)
+/* Several threads sync the journal.  The lock keeps the others from committing between the last count and the kill. */
+static void count_down(void)
 {
+	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 	struct stat st;
 
-	if (is_journal(fd) && fstat(counter, &st) == 0 && st.st_size > 0 && ftruncate(counter, st.st_size - 1) == 0 &&
-	    st.st_size == 1)
+	pthread_mutex_lock(&lock);
+	if (fstat(counter, &st) == 0 && st.st_size > 0 && ftruncate(counter, st.st_size - 1) == 0 && st.st_size == 1)
 		(void)kill(getpid(), SIGKILL);
+	pthread_mutex_unlock(&lock);
+}
+
+int fdatasync(int fd)
+{
+	if (is_journal(fd))
+		count_down();
 	return (int)syscall(SYS_fdatasync, fd);
 }
