@@ -291,9 +291,15 @@ class Transfers(MemoryCase):
         self.assert_mail_is_accepted()
 
     def test_a_fetch_counts_all_that_it_sends(self):
-        # Text needs no encoding, so the first clients are not yet dropped as stalled when the last one asks.
+        # The first clients must not be dropped as stalled before the last one asks.  So the message needs no encoding, and
+        # all clients log in beforehand.
         self.store(b"Subject: large\r\n\r\n" + (b"x" * 76 + b"\r\n") * (13 * 1024))
-        replies = [self.fetch(" ".join(f"BODY.PEEK[]<{i}.{MIB}>" for i in range(20)))[1] for _ in range(CLIENTS)]
+        clients = [self.say("imap", [LOGIN, "b EXAMINE INBOX"], rb"b OK")[0] for _ in range(CLIENTS)]
+        items = " ".join(f"BODY.PEEK[]<{i}.{MIB}>" for i in range(20))
+        replies = []
+        for client in clients:
+            client.sendall(f"c FETCH 1 ({items})\r\n".encode())
+            replies.append(self.enterContext(client.makefile("rb")).readline())
         self.assertEqual(sum(reply.startswith(b"* 1 FETCH") for reply in replies), 2)
         self.assertRegex(replies[-1], rb"c NO \[UNAVAILABLE\]")
         self.assert_grown_less_than(LIMIT)
