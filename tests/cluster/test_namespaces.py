@@ -15,6 +15,7 @@ WHY_NOT = refusal()
 class Namespaces(unittest.TestCase):
     def enter(self, *names):
         self.cluster = self.enterContext(NamespaceCluster(*names))
+        self.cluster.check_refs()  # a node assigns no UID in an account that it has not yet received
         return self.cluster.members
 
     def shown(self, node, *subjects):
