@@ -82,6 +82,8 @@ class Servers(unittest.TestCase):
 
         seal(north)
         with north.reading(readonly=True) as during:
+            until("all is converted", lambda: seal_status(north)["messages"]["plain"] == 0)
+            during.noop()  # a session that has selected the plain state pins it for a minute, or until its next command
             wait_until_sealed(north, 5, plaintext_on=[south])
             self.assertEqual(during.uid("FETCH", "1:*", CACHED), before[0][3])
         south.start()
