@@ -388,10 +388,14 @@ static struct walked *mark_for(struct collector *c, struct mark *m, struct roots
 
 static enum fail check_erasure(const struct mark *m, struct failure *why)
 {
-	const struct erasure *e = m->erasure;
+	struct erasure *e = m->erasure;
 
 	if (!e)
 		return FAIL_NONE;
+	for (size_t i = 0; e->awaits_fetches && i < e->n_accounts; i++)
+		e->is_fetching |= store_has_partial_ref(m->store, e->accounts[i].ref);
+	if (e->is_fetching)
+		return fail_with(why, FAIL_AGAIN, "messages are still being fetched from another node");
 	if (!oid_is_none(&e->named))
 		return fail_with(why, FAIL_AGAIN, "object %s is pinned", oid_hex(&e->named).s);
 	return mark_check_complete(m, why);

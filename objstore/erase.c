@@ -170,11 +170,13 @@ static enum fail erase_despite_pins(struct objstore *s, struct erasure *e, uint6
 {
 	enum fail result = erase(s, e, why);
 
-	if (result == FAIL_AGAIN)
+	if (result == FAIL_AGAIN && !e->is_fetching)
 		result = erase_urgently(s, e, why);
-	if (result == FAIL_AGAIN && e->spares_staged && e->is_pin_staged)
+	if (result == FAIL_AGAIN && !e->is_fetching && e->spares_staged && e->is_pin_staged)
 		result = erase_urgently(s, e, why);
-	return result == FAIL_AGAIN ? blocked_by(pins_note_erasure(&s->pins, &e->pin, key), why) : result;
+	if (result == FAIL_AGAIN && !e->is_fetching)
+		return blocked_by(pins_note_erasure(&s->pins, &e->pin, key), why);
+	return result;
 }
 
 /* Erases `ids`, and what `e` says of accounts.  *n_kept: how many of `ids` stay. */
@@ -222,7 +224,7 @@ enum fail objstore_erase(struct objstore *s, const struct objstore_erasure *what
 
 enum fail objstore_erase_pasts(struct objstore *s, struct erased_account *accounts, size_t n, struct failure *why)
 {
-	struct erasure e = { .accounts = accounts, .n_accounts = n, .past = true };
+	struct erasure e = { .accounts = accounts, .n_accounts = n, .past = true, .awaits_fetches = true };
 	size_t n_kept;
 
 	qsort(accounts, n, sizeof(accounts[0]), by_ref);

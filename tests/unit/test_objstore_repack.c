@@ -264,6 +264,37 @@ static void one_erasure_takes_the_pasts_of_several_accounts(void **state)
 	expect_no_damage(t->store);
 }
 
+static void move_ref(struct objstore *s, const char *ref, struct oid from, struct oid to)
+{
+	struct change *c = change_create();
+
+	change_move_ref(c, ref, &from, &to);
+	assert_int_equal(objstore_commit(s, c, NULL), FAIL_NONE);
+	change_destroy(&c);
+}
+
+static void a_past_is_not_erased_while_a_fetch_retains_it(void **state)
+{
+	struct sim_store *t = *state;
+	struct erased_account ada = { t->ada.ref, view_str(t->ada.author) };
+	struct oid retained, message;
+	char partial[REF_NAME_MAX];
+
+	account_add(t->store, &t->ada, 0, 2);
+	message = t->ada.ids[0];
+	assert_true(objstore_ref(t->store, ada.ref, &retained));
+	(void)snprintf(partial, sizeof(partial), OBJSTORE_PARTIAL "%s", strrchr(ada.ref, '/') + 1);
+	move_ref(t->store, partial, (struct oid){ 0 }, retained);
+	account_remove(t->store, &t->ada, 0, 1);
+	assert_int_equal(objstore_erase_pasts(t->store, &ada, 1, NULL), FAIL_AGAIN);
+	assert_true(objstore_has(t->store, &message));
+
+	move_ref(t->store, partial, retained, (struct oid){ 0 });
+	assert_int_equal(objstore_erase_pasts(t->store, &ada, 1, NULL), FAIL_NONE);
+	assert_false(objstore_has(t->store, &message));
+	expect_no_damage(t->store);
+}
+
 static void a_removal_leaves_the_garbage_of_others_alone(void **state)
 {
 	struct sim_store *t = *state;
@@ -661,6 +692,7 @@ int main(void)
 		ON_SIM(a_purge_leaves_the_packs_of_trees_alone),
 		ON_SIM(a_purge_erases_the_commit_that_delivered_the_message),
 		ON_SIM(one_erasure_takes_the_pasts_of_several_accounts),
+		ON_SIM(a_past_is_not_erased_while_a_fetch_retains_it),
 		ON_SIM(a_removal_leaves_the_garbage_of_others_alone),
 		ON_SIM(garbage_without_an_intact_record_is_erased),
 		ON_SIM(a_record_ends_when_its_object_returns),
