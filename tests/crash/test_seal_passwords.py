@@ -12,7 +12,7 @@ from support.sealing import seal, seal_status
 
 class Killed(unittest.TestCase):
     def setUp(self):
-        shim = self.enterContext(preload.library("crash/kill_at_sync.c"))
+        shim = self.enterContext(preload.shared_object("crash/kill_at_sync.c"))
         self.counter = shim.with_name("counter")
         self.counter.touch()
         env = {"LD_PRELOAD": str(shim), "KILL_AT_SYNC": str(self.counter)}

@@ -31,7 +31,7 @@ NFS = "6969"  # its type in statfs(2)
 
 def build_shim(test_class):
     """In a folder that goes with the class, where a node that has become another user can read it too."""
-    return test_class.enterClassContext(preload.library("faults/shim.c"))
+    return test_class.enterClassContext(preload.shared_object("faults/shim.c"))
 
 
 class FaultCase(NodeCase):

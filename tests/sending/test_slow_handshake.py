@@ -13,7 +13,7 @@ from support.sending_node import Sender, letter
 
 class SlowHandshake(unittest.TestCase):
     def test_ehlo_follows_the_handshake(self):
-        shim = self.enterContext(preload.library("sending/slow_handshake.c"))
+        shim = self.enterContext(preload.shared_object("sending/slow_handshake.c"))
         authority = Authority(shim.parent)
         make = functools.partial(Sender, serve_env={"LD_PRELOAD": str(shim), **authority.env})
         node = self.enterContext(Cluster("north", make=make)).members[0]

@@ -19,7 +19,7 @@ class Later:
 
     def __enter__(self):
         with contextlib.ExitStack() as stack:
-            library = stack.enter_context(preload.library("support/clock_offset.c"))
+            library = stack.enter_context(preload.shared_object("support/clock_offset.c"))
             self.file = stack.enter_context(open(library.with_name("ahead"), "w+b", buffering=0))
             self.ahead_s = self.wrong_s = 0
             self.go_on(0)

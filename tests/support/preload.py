@@ -19,7 +19,7 @@ def compiled(source):
 
 
 @contextlib.contextmanager
-def library(source):
+def shared_object(source):
     """Yields the path of the library, in a temporary directory of its own.  `source` is relative to tests/."""
     with tempfile.TemporaryDirectory(prefix="posthorn-preload.") as folder:
         path = pathlib.Path(folder, "library.so")
