@@ -397,6 +397,12 @@ static void send_steps(struct replica *r, struct follow *f, uint64_t position, u
 	r->host->send(r->host, f->slot, m);
 }
 
+/* A peer that cannot apply steps fetches their result.  That fails for ever if it is an old state that was erased. */
+static bool repeats_old_state(const struct replica *r, const struct follow *f, uint64_t result)
+{
+	return result == f->sent && result < r->durable;
+}
+
 /* Sends the peer what it lacks, if anything, and nothing is on its way (R1, R2). */
 static void go_on(struct replica *r, struct follow *f)
 {
@@ -407,7 +413,7 @@ static void go_on(struct replica *r, struct follow *f)
 		return;
 	/* The step to `next` begins at the entry before it, which must be here too. */
 	n = next > r->first ? fitting(r, next) : 0;
-	if (n)
+	if (n && !repeats_old_state(r, f, next + n - 1))
 		send_steps(r, f, next, n);
 	else
 		send_head(r, f, false);

@@ -316,6 +316,29 @@ static void before_what_came_as_a_whole_a_peer_is_told_our_head(void **state)
 	assert_sent(t, 0, WIRE_STEPS, 1, home_commit(t->home));
 }
 
+static void steps_to_an_old_state_are_not_repeated(void **state)
+{
+	struct rep_test *t = *state;
+	const struct oid theirs = *home_commit(t->home);
+	struct home *next;
+	struct oid old;
+	struct op *op;
+
+	step(t, 1);
+	old = *home_commit(t->home);
+	next = next_state(t, t->home, 1, &op);
+	op_unref(&op);
+	replica_jumped(t->replica, next);
+	home_unref(&t->home);
+	t->home = next;
+	durable(t);
+	replica_up(t->replica, 0);
+	assert_true(replica_heard(t->replica, 0, &theirs));
+	assert_sent(t, 0, WIRE_STEPS, 1, &old);
+	assert_true(replica_heard(t->replica, 0, &theirs)); /* it could neither apply them nor fetch their result */
+	assert_sent(t, 0, WIRE_HEAD, 0, home_commit(t->home));
+}
+
 /* (R3) ---------------------------------------------------------------------------------------------------------------
  */
 
@@ -721,6 +744,7 @@ int main(void)
 		CLAIM(a_peer_that_was_taken_to_be_further_is_believed),
 		CLAIM(a_join_is_told_from_either_side),
 		CLAIM(before_what_came_as_a_whole_a_peer_is_told_our_head),
+		CLAIM(steps_to_an_old_state_are_not_repeated),
 		CLAIM(what_one_brought_the_others_are_told),
 		CLAIM(what_a_peer_told_stays_heard),
 		CLAIM(an_ack_waits_for_the_disk),
