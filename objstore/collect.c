@@ -392,8 +392,8 @@ static enum fail check_erasure(const struct mark *m, struct failure *why)
 
 	if (!e)
 		return FAIL_NONE;
-	for (size_t i = 0; e->awaits_fetches && i < e->n_accounts; i++)
-		e->is_fetching |= store_has_partial_ref(m->store, e->accounts[i].ref);
+	for (size_t i = 0; e->needs_past && i < e->n_accounts; i++)
+		e->is_fetching |= e->needs_past(m->store, e->accounts[i].author);
 	if (e->is_fetching)
 		return fail_with(why, FAIL_AGAIN, "messages are still being fetched from another node");
 	if (!oid_is_none(&e->named))

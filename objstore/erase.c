@@ -215,16 +215,19 @@ static enum fail run_erasure(struct objstore *s, struct erasure *e, const struct
 enum fail objstore_erase(struct objstore *s, const struct objstore_erasure *what, size_t *n_kept, struct failure *why)
 {
 	const struct erased_account account = { what->ref, what->author };
-	struct erasure e = {
-		.accounts = &account, .n_accounts = what->ref ? 1 : 0, .author = what->author, .past = what->past
-	};
+	struct erasure e = { .accounts = &account,
+			     .n_accounts = what->ref ? 1 : 0,
+			     .author = what->author,
+			     .past = what->past,
+			     .needs_past = what->needs_past };
 
 	return run_erasure(s, &e, what->ids, what->n, n_kept, why);
 }
 
-enum fail objstore_erase_pasts(struct objstore *s, struct erased_account *accounts, size_t n, struct failure *why)
+enum fail objstore_erase_pasts(struct objstore *s, struct erased_account *accounts, size_t n,
+			       objstore_needs_past *needs_past, struct failure *why)
 {
-	struct erasure e = { .accounts = accounts, .n_accounts = n, .past = true, .awaits_fetches = true };
+	struct erasure e = { .accounts = accounts, .n_accounts = n, .past = true, .needs_past = needs_past };
 	size_t n_kept;
 
 	qsort(accounts, n, sizeof(accounts[0]), by_ref);

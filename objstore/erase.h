@@ -11,10 +11,9 @@ struct erased_account {
 };
 
 /* Does for each account what objstore_erase does with `past`, and fails as it does.  Sorts `accounts`.  Needs memory
- * for the ids of all their objects.  Also FAIL_AGAIN if one of them has a ref under OBJSTORE_PARTIAL, even one created
- * during the call: an earlier state that it retains may have the only copy of a message. */
+ * for the ids of all their objects. */
 FAIL_CHECK enum fail objstore_erase_pasts(struct objstore *s, struct erased_account *accounts, size_t n,
-					  struct failure *why);
+					  objstore_needs_past *needs_past, struct failure *why);
 
 /* Returns a number that is at least the epoch of every pin so far, and below that of every later one. */
 uint64_t objstore_pin_epoch(struct objstore *s);

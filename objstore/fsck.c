@@ -473,6 +473,19 @@ static void check_one(struct fsck *f, struct chain *chain, const struct oid *id,
 	}
 }
 
+/* "refs/mail/NAME" has "refs/partial/NAME" beside it. */
+static bool is_partial(struct fsck *f, const char *ref)
+{
+	char partial[REF_NAME_MAX + sizeof(OBJSTORE_PARTIAL)];
+	struct view name = view_str(ref);
+	struct oid at;
+
+	(void)view_cut(&name, '/');
+	(void)view_cut(&name, '/');
+	return name.len && snprintf(partial, sizeof(partial), OBJSTORE_PARTIAL "%.*s", VIEW_FMT(name)) < (int)sizeof(partial) &&
+	       objstore_ref(f->store, partial, &at);
+}
+
 static void check_ref(struct fsck *f, const char *ref, const struct oid *tip)
 {
 	struct chain chain;
@@ -480,7 +493,7 @@ static void check_ref(struct fsck *f, const char *ref, const struct oid *tip)
 	bool was_partial = f->partial;
 
 	f->ref = ref;
-	f->partial = store_has_partial_ref(f->store, ref);
+	f->partial = is_partial(f, ref);
 	if (was_partial)
 		oid_set_clear(&f->clean); /* it has trees that are clean for that one alone */
 	oid_set_clear(&f->told);

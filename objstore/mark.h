@@ -36,8 +36,8 @@ struct erasure {
 	bool urgent;        /* the short deadlines of pins apply … */
 	bool spares_staged; /* … except to uploads and imports, which lose their mail when they expire */
 
-	bool awaits_fetches; /* it fails while an account has a ref under OBJSTORE_PARTIAL … */
-	bool is_fetching;    /* … and has failed for that reason */
+	objstore_needs_past *needs_past; /* optional */
+	bool is_fetching;                /* it has returned true for one of the accounts */
 
 	uint64_t oldest_pin; /* lowered to the epoch of each pin that keeps unreachable messages */
 };

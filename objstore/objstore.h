@@ -225,6 +225,10 @@ FAIL_CHECK enum fail objstore_repack(struct objstore *s, struct failure *why);
  * whole elsewhere, or that nothing reaches.  Blocks for long. */
 FAIL_CHECK enum fail objstore_mend(struct objstore *s, struct failure *why);
 
+/* True if a fetch needs an account's earlier states, which may have the only copy of a message.  An erasure asks once it
+ * has marked what stays, so that it also sees a fetch that began during the call.  True makes it fail with FAIL_AGAIN. */
+typedef bool objstore_needs_past(struct objstore *s, struct view author);
+
 /* What is to be erased. */
 struct objstore_erasure {
 	const struct oid *ids;
@@ -232,6 +236,7 @@ struct objstore_erasure {
 	const char *ref; /* its history and its log end at its newest state; NULL: of none */
 	struct view author; /* commits with this author name go too if nothing reaches them; empty: none do */
 	bool past;       /* with `ref`: all that its older states named goes too, and all garbage that may be `author`'s */
+	objstore_needs_past *needs_past; /* with `ref`; optional */
 };
 
 /* Erases objects: once it returns FAIL_NONE, their octets are in no file of the store.  But those that the newest state

@@ -565,15 +565,3 @@ void objstore_stats(struct objstore *s, struct objstore_stats *out)
 	count_room(s, &out->room);
 	backpressure_stats(s, out);
 }
-
-bool store_has_partial_ref(struct objstore *s, const char *ref)
-{
-	char partial[REF_NAME_MAX + sizeof(OBJSTORE_PARTIAL)];
-	struct view name = view_str(ref);
-	struct oid at;
-
-	(void)view_cut(&name, '/');
-	(void)view_cut(&name, '/');
-	return name.len && snprintf(partial, sizeof(partial), OBJSTORE_PARTIAL "%.*s", VIEW_FMT(name)) < (int)sizeof(partial) &&
-	       objstore_ref(s, partial, &at);
-}

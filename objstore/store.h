@@ -102,9 +102,6 @@ bool housekeepers_sweep_is_due(struct objstore *s);
 /* With options.manual: does what is due in the caller's thread. */
 void housekeepers_work(struct objstore *s);
 
-/* True if "refs/partial/NAME" exists, for a ref such as "refs/mail/NAME". */
-bool store_has_partial_ref(struct objstore *s, const char *ref);
-
 /* True if the ref is under OBJSTORE_PARTIAL. */
 static inline bool ref_is_partial(const char *name)
 {

@@ -226,6 +226,13 @@ static enum fail forget_derived(const struct purge_check *c, struct failure *why
 	return f == FAIL_NONE ? msgtrace_erase(node->host->msgtrace, &traced, why) : f;
 }
 
+static bool retains_states(struct objstore *store, struct view user)
+{
+	const struct oid retained = partial_retained(store, user);
+
+	return !oid_is_none(&retained);
+}
+
 /* Step 2.  *n_kept: the objects that stay, because other mail has them too. */
 static enum fail erase(const struct purge_check *c, size_t *n_kept, struct failure *why)
 {
@@ -235,11 +242,11 @@ static enum fail erase(const struct purge_check *c, size_t *n_kept, struct failu
 					 .n = p->n_blobs + p->n_pieces,
 					 .ref = c->ref,
 					 .author = c->name,
-					 .past = p->n_blobs == 0 || p->unlisted };
-	const struct oid retained = partial_retained(node->host->store, c->name);
+					 .past = p->n_blobs == 0 || p->unlisted,
+					 .needs_past = retains_states };
 	enum fail f;
 
-	if (!oid_is_none(&retained)) /* the erasure would spare what these states name */
+	if (retains_states(node->host->store, c->name)) /* the erasure would spare what these states name */
 		return fail_with(why, FAIL_AGAIN, "converted messages are still being fetched from another node");
 	if (p->n_blobs == 0 && !c->user->failing_ms && !is_there_again(c))
 		message_ids_add_account(node->purged, c->ref);

@@ -90,7 +90,7 @@ static enum fail erase_pasts(const struct purging_node *node, struct seal_erase_
 		accounts[i] = (struct erased_account){ refs[i], tasks[i]->user };
 		node->forget_past(node->ctx, tasks[i]->user);
 	}
-	f = objstore_erase_pasts(node->host->store, accounts, n, why);
+	f = objstore_erase_pasts(node->host->store, accounts, n, peers_is_partial, why);
 	mem_free(refs);
 	mem_free(accounts);
 	return f;

@@ -257,7 +257,7 @@ static void one_erasure_takes_the_pasts_of_several_accounts(void **state)
 	gone[3] = t->ada.ids[1];
 	account_remove(t->store, &t->bob, 1, 2);
 	account_remove(t->store, &t->ada, 1, 2);
-	assert_int_equal(objstore_erase_pasts(t->store, both, 2, NULL), FAIL_NONE);
+	assert_int_equal(objstore_erase_pasts(t->store, both, 2, NULL, NULL), FAIL_NONE);
 	for (size_t i = 0; i < 4; i++)
 		assert_false(objstore_has(t->store, &gone[i]));
 	assert_true(objstore_has(t->store, &t->ada.ids[2]) && objstore_has(t->store, &t->bob.ids[2]));
@@ -273,24 +273,37 @@ static void move_ref(struct objstore *s, const char *ref, struct oid from, struc
 	change_destroy(&c);
 }
 
+#define PARTIAL_REF OBJSTORE_PARTIAL "ada"
+
+static bool has_partial_ref(struct objstore *s, struct view author)
+{
+	struct oid at;
+
+	assert_true(author.len > 0);
+	return objstore_ref(s, PARTIAL_REF, &at);
+}
+
 static void a_past_is_not_erased_while_a_fetch_retains_it(void **state)
 {
 	struct sim_store *t = *state;
 	struct erased_account ada = { t->ada.ref, view_str(t->ada.author) };
+	const struct objstore_erasure purge = {
+		.ref = ada.ref, .author = ada.author, .past = true, .needs_past = has_partial_ref
+	};
 	struct oid retained, message;
-	char partial[REF_NAME_MAX];
+	size_t n_kept;
 
 	account_add(t->store, &t->ada, 0, 2);
 	message = t->ada.ids[0];
 	assert_true(objstore_ref(t->store, ada.ref, &retained));
-	(void)snprintf(partial, sizeof(partial), OBJSTORE_PARTIAL "%s", strrchr(ada.ref, '/') + 1);
-	move_ref(t->store, partial, (struct oid){ 0 }, retained);
+	move_ref(t->store, PARTIAL_REF, (struct oid){ 0 }, retained);
 	account_remove(t->store, &t->ada, 0, 1);
-	assert_int_equal(objstore_erase_pasts(t->store, &ada, 1, NULL), FAIL_AGAIN);
+	assert_int_equal(objstore_erase_pasts(t->store, &ada, 1, has_partial_ref, NULL), FAIL_AGAIN);
+	assert_int_equal(objstore_erase(t->store, &purge, &n_kept, NULL), FAIL_AGAIN);
 	assert_true(objstore_has(t->store, &message));
 
-	move_ref(t->store, partial, retained, (struct oid){ 0 });
-	assert_int_equal(objstore_erase_pasts(t->store, &ada, 1, NULL), FAIL_NONE);
+	move_ref(t->store, PARTIAL_REF, retained, (struct oid){ 0 });
+	assert_int_equal(objstore_erase_pasts(t->store, &ada, 1, has_partial_ref, NULL), FAIL_NONE);
 	assert_false(objstore_has(t->store, &message));
 	expect_no_damage(t->store);
 }
