@@ -147,6 +147,7 @@ enum directory_op_kind {
 	DIRECTORY_DOMAIN_REMOVE, /* FAIL_REFUSED while it has users, aliases or alias domains */
 	DIRECTORY_USER_ADD,      /* password, scram: may be empty */
 	DIRECTORY_USER_REMOVE,   /* the mail stays in the store */
+	DIRECTORY_USER_RETIRE,   /* removes the user, if there still is one, and retires the key (user_names.h, N6) */
 	DIRECTORY_USER_PASSWORD, /* password, scram */
 	DIRECTORY_USER_RENAME,   /* from: the new address, which may be an alias of this user alone.  The old one becomes
 				    an alias.  FAIL_EXISTS: it is taken.  FAIL_LATER: the cluster's format is too old */
