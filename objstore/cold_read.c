@@ -34,6 +34,16 @@ static bool find_place(struct packs *packs, const struct oid *id, struct cold_pl
 	return out->pack;
 }
 
+bool cold_has(struct objstore *s, const struct oid *id)
+{
+	struct cold_place place;
+
+	if (!find_place(&s->packs, id, &place))
+		return false;
+	pack_index_unref(place.pack);
+	return true;
+}
+
 bool objstore_is_cold(struct objstore *s, const struct oid *id)
 {
 	struct cold_place place;

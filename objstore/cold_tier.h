@@ -63,6 +63,8 @@ enum read_patience { READ_NOWAIT, READ_DISK, READ_BUCKET }; /* what a read may w
 /* As packs_read, for a blob that no local pack has. */
 FAIL_CHECK enum fail cold_read(struct objstore *s, const struct oid *id, enum read_patience patience, struct buf *out,
 			       struct failure *why);
+/* True if a cold pack lists the object, readable or not.  Does not block. */
+bool cold_has(struct objstore *s, const struct oid *id);
 /* Returns the failure of a store that has cold packs, but no bucket. */
 enum fail cold_fail_unconfigured(struct failure *why);
 

@@ -166,6 +166,33 @@ static enum known_damage recheck(struct objstore *s)
 	return worst;
 }
 
+/* A record that is full may have left the object out. */
+static bool is_suspect(struct objstore *s, const struct oid *id)
+{
+	struct damage_record *r = &s->damage;
+	bool is_listed;
+
+	pthread_mutex_lock(&r->lock);
+	is_listed = r->ids.n == DAMAGE_IDS_MAX || find_id(&r->ids, id) < r->ids.n;
+	pthread_mutex_unlock(&r->lock);
+	return is_listed || cold_has(s, id);
+}
+
+bool objstore_is_intact(struct objstore *s, const struct oid *id)
+{
+	struct buf object;
+	enum fail f;
+
+	if (!objstore_has(s, id))
+		return false;
+	if (!is_suspect(s, id) || objstore_is_cold(s, id))
+		return true;
+	buf_init(&object, OBJECT_LEN_MAX);
+	f = objstore_read_local(s, id, NULL, &object, NULL);
+	buf_finish(&object);
+	return f == FAIL_NONE;
+}
+
 enum known_damage objstore_known_damage(struct objstore *s)
 {
 	enum known_damage worst = recheck(s);

@@ -18,6 +18,9 @@ enum known_damage objstore_known_damage(struct objstore *s);
 /* True if damage is on record, on the disk or in the bucket.  Only objstore_known_damage, fsck and the bucket's steps
  * find that it has gone.  Does not block. */
 bool objstore_has_damage_record(struct objstore *s);
+/* True if the store has the object, and no damage of it is known.  An object under suspicion is read from the disk,
+ * since it may have been replaced; the bucket is never asked. */
+bool objstore_is_intact(struct objstore *s, const struct oid *id);
 /* Notes that a current state references an object that is missing.  Reads note damaged objects by themselves.
  * In promisor mode, an absent object is taken to be promised. */
 void objstore_note_damage(struct objstore *s, const struct oid *id);
