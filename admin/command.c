@@ -38,7 +38,8 @@ static const struct command commands[] = {
 	  "repeated.  With --join instead of USER, the node joins a cluster; a token that\n"
 	  "is limited to some users sets up a laptop." },
 	{ "init", "", 0, 0,
-	  TAKES(OPTION_NAME, OPTION_FROM_BACKUP, OPTION_KEY_STDIN, OPTION_REGION, OPTION_ENDPOINT, OPTION_SECRET_FILE, OPTION_AS_OF), false,
+	  TAKES(OPTION_NAME, OPTION_FROM_BACKUP, OPTION_KEY_STDIN, OPTION_REGION, OPTION_ENDPOINT, OPTION_HOST_KEY, OPTION_SECRET_FILE,
+		  OPTION_AS_OF), false,
 	  false, NULL,
 	  "create the data directory, store and certificate",
 	  "Overwrites nothing.  With --name, first writes a minimal configuration file if\n"
@@ -655,7 +656,7 @@ static const struct command commands[] = {
 	  "it again." },
 	{ "fsck", "", 0, 0,
 	  TAKES(OPTION_JSON, OPTION_REPAIR, OPTION_ADDRESS, OPTION_KEY_STDIN, OPTION_FROM_BACKUP, OPTION_ENDPOINT,
-		  OPTION_REGION, OPTION_SECRET_FILE, OPTION_ACCEPT_LOSS, OPTION_ASK),
+		  OPTION_REGION, OPTION_HOST_KEY, OPTION_SECRET_FILE, OPTION_ACCEPT_LOSS, OPTION_ASK),
 	  true, false, command_fsck,
 	  "check the store for damage, and repair it",
 	  "Reads the whole store, and reports the user, mailbox and UID of damaged mail.\n"

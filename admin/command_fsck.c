@@ -484,7 +484,8 @@ static void tell_next_steps(const struct check *left, const struct command_args 
 
 static enum fail check_options(const struct command_ctx *ctx, const bool *given, struct failure *why)
 {
-	const bool for_target = given[OPTION_ENDPOINT] || given[OPTION_REGION] || given[OPTION_SECRET_FILE];
+	const bool for_target =
+		given[OPTION_ENDPOINT] || given[OPTION_REGION] || given[OPTION_HOST_KEY] || given[OPTION_SECRET_FILE];
 	const bool for_stopped = given[OPTION_ACCEPT_LOSS] || given[OPTION_ADDRESS] || given[OPTION_SECRET_FILE];
 
 	if ((for_target || for_stopped || given[OPTION_FROM_BACKUP] || given[OPTION_KEY_STDIN]) && !given[OPTION_REPAIR])
@@ -492,7 +493,7 @@ static enum fail check_options(const struct command_ctx *ctx, const bool *given,
 	if (given[OPTION_FROM_BACKUP] && !given[OPTION_KEY_STDIN])
 		return fail_with(why, FAIL_REFUSED, "fsck: --from needs the backup key: add --key-stdin");
 	if (for_target && !given[OPTION_FROM_BACKUP])
-		return fail_with(why, FAIL_REFUSED, "fsck: --endpoint, --region and --secret-file need --from");
+		return fail_with(why, FAIL_REFUSED, "fsck: --endpoint, --region, --host-key and --secret-file need --from");
 	if (for_stopped && ctx->host->repair)
 		return fail_with(why, FAIL_LATER,
 				 "fsck: --accept-loss, --address and --secret-file are for a stopped node; stop it first: %s stop",

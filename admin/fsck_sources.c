@@ -81,6 +81,7 @@ static enum fail open_backup(struct fsck_sources *s, struct failure *why)
 						    .endpoint = args->endpoint,
 						    .region = args->region,
 						    .secret_file = args->secret_file,
+						    .host_key = args->host_key,
 						    .scratch = s->ctx->host->data };
 	enum fail f = backup_job_begin_at(&s->work, s->ctx, place.address ? &place : NULL, why);
 

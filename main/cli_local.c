@@ -207,10 +207,11 @@ static void print_what_came(const struct conf *conf, const struct init_from_resu
 static int run_init_from(struct cli *cli)
 {
 	const struct command_args *args = &cli->args;
-	struct init_from from = {
-		.place = { .address = args->from_backup, .endpoint = args->endpoint, .region = args->region },
-		.progress = isatty(STDERR_FILENO) ? show_octets : NULL
-	};
+	struct init_from from = { .place = { .address = args->from_backup,
+					     .endpoint = args->endpoint,
+					     .region = args->region,
+					     .host_key = args->host_key },
+				  .progress = isatty(STDERR_FILENO) ? show_octets : NULL };
 	struct init_from_result result;
 	struct conf *conf = NULL;
 	struct buf secret;

@@ -36,22 +36,6 @@ static enum fail check_dedicated(const struct command_ctx *ctx, const char *addr
 	return FAIL_NONE;
 }
 
-/* Takes a fingerprint as ssh-keygen -l prints it, alone or within its line. */
-static enum fail read_host_key(const char *typed, struct backups *b, struct failure *why)
-{
-	const size_t len = strlen("SHA256:") + 43; /* base64 without padding */
-	const struct view address = view_str(b->place.address), text = view_str(typed);
-	const size_t at = view_search(text, 0, VIEW("SHA256:"));
-	const char *key = at == SIZE_MAX ? "" : typed + at;
-
-	if (!view_starts(address, VIEW("sftp://")) && !view_starts(address, VIEW("ssh://")))
-		return fail_with(why, FAIL_REFUSED, "only sftp:// and ssh:// targets have a host key");
-	if (strcspn(key, "= \t\r\n") != len)
-		return fail_with(why, FAIL_REFUSED, "a host key's fingerprint is SHA256: followed by 43 characters");
-	b->place.host_key = arena_str(&b->arena, view_of(key, len));
-	return FAIL_NONE;
-}
-
 /* Takes the result of a probe. */
 static void choose_access(struct command_ctx *ctx, const struct command_args *args, const struct backup_target *probed,
 			  struct backups *b)
@@ -125,6 +109,7 @@ int command_backup_init(struct command_ctx *ctx, const struct command_args *args
 	struct backups b = { .place = { .address = args->words[0],
 					.endpoint = args->endpoint,
 					.region = args->region,
+					.host_key = args->host_key,
 					.scratch = ctx->host->data } };
 	struct failure why;
 	struct age_key secret;
@@ -136,8 +121,8 @@ int command_backup_init(struct command_ctx *ctx, const struct command_args *args
 	if (f == FAIL_NONE)
 		f = check_dedicated(ctx, args->words[0], &why);
 	arena_init(&b.arena);
-	if (f == FAIL_NONE && args->host_key)
-		f = read_host_key(args->host_key, &b, &why);
+	if (f == FAIL_NONE)
+		f = backup_check_host_key(&b.place, &why);
 	if (f != FAIL_NONE || args->given[OPTION_ASK]) {
 		backups_finish(&b);
 		return f == FAIL_NONE ? COMMAND_DONE : command_failed(ctx, &why);

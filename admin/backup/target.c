@@ -254,6 +254,28 @@ static bool has_password(struct view address)
 	return end < user.len && view_find(user, 0, ':') < end;
 }
 
+/* Returns the fingerprint within a line as ssh-keygen -l prints it; empty if there is none. */
+static struct view find_fingerprint(const char *line)
+{
+	const size_t len = strlen("SHA256:") + 43; /* base64 without padding */
+	const char *key = strstr(line, "SHA256:");
+
+	return key && strcspn(key, "= \t\r\n") == len ? view_of(key, len) : VIEW_NONE;
+}
+
+enum fail backup_check_host_key(const struct backup_target_config *p, struct failure *why)
+{
+	const struct view address = view_str(p->address);
+
+	if (!p->host_key)
+		return FAIL_NONE;
+	if (!view_starts(address, VIEW("sftp://")) && !view_starts(address, VIEW("ssh://")))
+		return fail_with(why, FAIL_REFUSED, "only sftp:// and ssh:// targets have a host key");
+	if (find_fingerprint(p->host_key).len == 0)
+		return fail_with(why, FAIL_REFUSED, "a host key's fingerprint is SHA256: followed by 43 characters");
+	return FAIL_NONE;
+}
+
 static enum fail open_kind(const struct backup_target_config *p, const char *secret, struct backup_target **out,
 			   struct failure *why)
 {
@@ -283,14 +305,22 @@ static enum fail open_kind(const struct backup_target_config *p, const char *sec
 
 enum fail backup_target_open(const struct backup_target_config *p, struct backup_target **out, struct failure *why)
 {
+	struct backup_target_config config = *p;
+	char host_key[BACKUP_HOST_KEY_MAX];
 	struct buf secret;
-	enum fail result;
+	enum fail result = backup_check_host_key(p, why);
 
+	if (result != FAIL_NONE)
+		return result;
+	if (p->host_key) {
+		(void)snprintf(host_key, sizeof(host_key), "%.*s", VIEW_FMT(find_fingerprint(p->host_key)));
+		config.host_key = host_key;
+	}
 	buf_init(&secret, BACKUP_SECRET_MAX);
 	(void)buf_reserve(&secret, BACKUP_SECRET_MAX); /* never reallocated, so no copy stays in memory */
 	result = find_secret(p, &secret, why);
 	if (result == FAIL_NONE)
-		result = open_kind(p, (const char *)secret.at, out, why);
+		result = open_kind(&config, (const char *)secret.at, out, why);
 	if (result == FAIL_NONE)
 		(*out)->access = p->access;
 	explicit_bzero(secret.at, secret.room);

@@ -42,10 +42,11 @@ struct backup_target_config {
 	/* s3: "KEY-ID:SECRET-KEY[:SESSION-TOKEN]".  SFTP and ssh: a password, or a private key as ssh-keygen writes it.
 	 * https: "USER:TOKEN".  NULL: read from `secret_file`, which must be accessible only to its owner. */
 	const char *secret, *secret_file;
-	const char *host_key; /* SFTP and ssh: from backup_target_host_key; NULL: trust on first use */
-	const char *scratch;  /* git only: a directory with space for the largest file; NULL: the default */
-	unsigned silence_ms;  /* 0: BACKUP_IDLE_TIMEOUT_MS */
-	bool is_impatient;    /* s3: a request that has timed out is not retried */
+	/* SFTP and ssh: the fingerprint, alone or within its line from ssh-keygen -l.  NULL: trust on first use. */
+	const char *host_key;
+	const char *scratch; /* git only: a directory with space for the largest file; NULL: the default */
+	unsigned silence_ms; /* 0: BACKUP_IDLE_TIMEOUT_MS */
+	bool is_impatient;   /* s3: a request that has timed out is not retried */
 	enum backup_access access;
 	/* s3, for reading: only files that were uploaded by then, in their first version, even if they have been
 	 * deleted or hidden.  Seconds since 1970; 0: the present state. */
@@ -101,6 +102,9 @@ FAIL_CHECK enum fail backup_target_begin(struct backup_target *t, struct failure
 FAIL_CHECK enum fail backup_target_probe(struct backup_target *t, struct failure *why);
 bool backup_target_is_append_only(const struct backup_target *t);
 
+/* FAIL_REFUSED: p->host_key is set but is no fingerprint, or that kind of target has no host key.  Does not connect;
+ * backup_target_open makes the same check. */
+FAIL_CHECK enum fail backup_check_host_key(const struct backup_target_config *p, struct failure *why);
 /* Returns the host key's fingerprint ("SHA256:…"), to be stored and passed in struct backup_target_config; NULL if none
  * was seen yet or the backend has no host keys.  A different key fails every call with FAIL_REFUSED. */
 const char *backup_target_host_key(const struct backup_target *t);

@@ -30,6 +30,7 @@ struct founding {
 	struct node_host *host;
 	const struct conf *conf;
 	struct directory *directory; /* the newest */
+	char *trusted_key;           /* the SSH host key that was accepted without --host-key, or NULL */
 	size_t messages;
 };
 
@@ -80,7 +81,7 @@ static void tell_inherited(const struct backup *b)
 	buf_finish(&line);
 }
 
-static enum fail fetch(const struct conf *conf, const struct init_from *from, int64_t *time, struct failure *why)
+static enum fail fetch(struct founding *s, const struct init_from *from, int64_t *time, struct failure *why)
 {
 	struct backup b = { .clock = clock_system(), .rng = rng_system(), .progress = from->progress };
 	struct age_key public = age_public(&from->secret);
@@ -99,12 +100,37 @@ static enum fail fetch(const struct conf *conf, const struct init_from *from, in
 	if (f == FAIL_NONE && run) {
 		tell_choice(&c, &public);
 		*time = catalog_stem_time(view_str(run->run.s));
-		f = backup_fetch(&b, &c, run, &from->secret, conf->data, why);
+		f = backup_fetch(&b, &c, run, &from->secret, s->conf->data, why);
 		tell_inherited(&b);
 	}
+	if (f == FAIL_NONE && !from->place.host_key && backup_target_host_key(b.target))
+		s->trusted_key = mem_str(view_str(backup_target_host_key(b.target)));
 	catalog_finish(&c);
 	backup_target_close(&b.target);
 	return f;
+}
+
+/* Compares a host key that was trusted on first use with the one that the old site had pinned, which is in its backup.
+ */
+static void tell_trusted_key(const struct founding *s, const char *address)
+{
+	struct failure unused;
+	struct backups old;
+	const char *pinned = backups_read(&(struct command_ctx){ .host = s->host }, &old, &unused) == FAIL_NONE
+				     ? old.place.host_key
+				     : NULL;
+
+	if (pinned && strcmp(pinned, s->trusted_key) != 0)
+		(void)fprintf(
+			stderr,
+			"warning: %s presented the host key %s, but the old site had pinned %s for %s.  Unless the key "
+			"was changed or the backup moved on purpose, another host has answered: change the "
+			"target's credentials, and restore into an empty data directory with --host-key\n",
+			address, s->trusted_key, pinned, old.place.address);
+	else
+		(void)fprintf(stderr, "note: %s presented the host key %s%s\n", address, s->trusted_key,
+			      pinned ? ", which the old site had pinned" : "");
+	backups_finish(&old);
 }
 
 /* (I3) The sender compares whole seconds to tell mail queued before its start from new mail
@@ -280,9 +306,12 @@ enum fail init_from_backup(const struct conf *conf, const struct init_from *from
 
 	*out = (struct init_from_result){ 0 };
 	if (f == FAIL_NONE)
-		f = fetch(conf, from, &out->time, why);
+		f = fetch(&s, from, &out->time, why);
 	if (f == FAIL_NONE)
 		f = stopped_open(conf, &s.host, why);
+	if (f == FAIL_NONE && s.trusted_key)
+		tell_trusted_key(&s, from->place.address);
+	mem_free(s.trusted_key);
 	if (f != FAIL_NONE)
 		return f;
 	s.directory = s.host->directory(s.host);

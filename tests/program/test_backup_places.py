@@ -3,12 +3,15 @@ another machine creates a site from it."""
 
 import json
 import pathlib
+import re
+import shutil
 import subprocess
 import tempfile
 import time
 import unittest
 
 from case import ADA, message
+from node import release
 from nodes import Cluster, Member, until
 from proxy import Proxy
 from support.backups import begin_from, known
@@ -110,17 +113,53 @@ class ThroughSeaweedFs(ThroughGarage):
     kind = SeaweedFs
 
 
-class ThroughSftp(Way, unittest.TestCase):
+class BySsh(Way):
+    """`server` is the SSH server."""
+
+    def test_a_recovery_checks_the_host_key(self):
+        key = self.begin()
+        self.node.deliver(message("kept"))
+        self.node.cli("backup", "run")
+        pinned = json.loads(self.node.cli("backup", "show", "--json").stdout)["host_key"]
+        secret = self.folder / "secret"
+        secret.write_text(self.secret)
+        secret.chmod(0o600)
+
+        def recover(*words):
+            new = Member("new")
+            self.addCleanup(release, [*new.port.values(), new.peers_port])
+            self.addCleanup(shutil.rmtree, new.folder)
+            new.write_conf()
+            return new.cli("init", "--from", self.address, "--key-stdin", "--secret-file", str(secret), *words, given=key,
+                           env=self.env, check=False)
+
+        def logins():
+            return (self.server.folder / "log").read_text().count("Accepted ")
+
+        self.assertIn("has 1 messages", recover("--host-key", f"256 {pinned} root@host (ED25519)").stdout)
+        self.assertIn(f"presented the host key {pinned}, which the old site had pinned", recover().stderr)
+        self.assertIn("43 characters", recover("--host-key", "ab:cd").stderr)
+        self.server.take_new_host_key()
+        before = logins()
+        self.assertGreater(before, 0)
+        refused = recover("--host-key", pinned)
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn(f"presented a host key other than {pinned}", refused.stderr)
+        self.assertEqual(logins(), before)
+        self.assertRegex(recover().stderr, f"warning: .* but the old site had pinned {re.escape(pinned)}")
+
+
+class ThroughSftp(BySsh, unittest.TestCase):
     def open_place(self):
-        server = self.enterContext(SshServer())
+        server = self.server = self.enterContext(SshServer())
         self.env = known_sftp_leaks(self.folder)
         self.secret = server.key.read_text()
         self.address = f"sftp://{server.user}@127.0.0.1:{self.lead_to(server.port)}{self.folder}/backups"
 
 
-class ThroughGitBySsh(Way, unittest.TestCase):
+class ThroughGitBySsh(BySsh, unittest.TestCase):
     def open_place(self):
-        server = self.enterContext(SshServer())
+        server = self.server = self.enterContext(SshServer())
         make_repository(self.folder / "mail.git")
         self.env = known_leaks(self.folder)
         self.secret = server.key.read_text()
