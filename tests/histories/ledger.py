@@ -1,0 +1,160 @@
+"""What the nodes of a history have promised, and the verdict on what they show.  It knows only what clients and logs told it.
+
+An acknowledged message may be missing for one reason only: every disk that was promised to hold it has been destroyed or
+rolled back.  An acknowledgement promises the disk of that node and of one other.  It promises the first alone if it was
+logged as late or alone, or if the cluster has one node.
+"""
+
+import base64
+import dataclasses
+import email.utils
+import hashlib
+import random
+import re
+import threading
+
+SUBJECT = re.compile(rb"^Subject: (letter \d+)\r\n", re.MULTILINE)
+TRACE_MAX = 4096  # bytes of header fields that a node may put in front of a message
+
+
+class Broken(AssertionError):
+    """A promise was broken."""
+
+
+@dataclasses.dataclass(eq=False)
+class Copies:
+    """The disks that must hold a fact: a message, its deletion, or the removal of a user."""
+
+    on: set
+    unnamed: bool = False  # one more disk, of any node but `origin`
+    origin: str = ""
+
+    def lose(self, node):
+        self.on.discard(node)
+        self.unnamed &= node == self.origin
+
+    def remain(self):
+        return bool(self.on) or self.unnamed
+
+
+class Letter:
+    """A message of about `size` bytes.  Its bytes are made again whenever they are sent."""
+
+    def __init__(self, number, user, size, seed):
+        self.subject, self.user, self.size, self.seed = f"letter {number}", user, size, seed
+        self.date = email.utils.formatdate()
+        self.length, self.digest = 0, b""
+        self.story = []        # what happened to it, for the report of a failure
+        self.attempts = 0
+        self.copies = None     # Copies, once it was acknowledged or all nodes have shown it
+        self.is_deleted = False  # a client has begun to delete it
+        self.is_expunged = False  # … and got its OK
+        self.deletion = None   # Copies, once all nodes have shown that it is gone
+
+    def __repr__(self):
+        return f"{self.subject} ({self.user}, {self.length} bytes: {'; '.join(self.story)})"
+
+    def text(self):
+        rng = random.Random(self.seed)
+        content = base64.encodebytes(rng.randbytes(self.size * 57 // 78)).replace(b"\n", b"\r\n")
+        head = (f"Received: from client.example.net by mx.example.net id {self.seed}; {self.date}\r\n"
+                f"From: <sender@example.net>\r\nTo: <{self.user}>\r\nSubject: {self.subject}\r\nDate: {self.date}\r\n"
+                f"Message-ID: <{self.seed}@example.net>\r\nMIME-Version: 1.0\r\n").encode()
+        if rng.random() < 0.5:
+            text = head + b"\r\n.a dot\r\n" + content
+        else:
+            text = (head + b'Content-Type: multipart/mixed; boundary="b"\r\n\r\n--b\r\n\r\nAttached.\r\n--b\r\n'
+                    b"Content-Type: application/zip\r\nContent-Transfer-Encoding: base64\r\n\r\n" + content + b"--b--\r\n")
+        self.length, self.digest = len(text), hashlib.sha256(text).digest()
+        return text
+
+    def is_due(self):
+        """True if every node must show it."""
+        return self.copies is not None and self.copies.remain() and not self.is_deleted
+
+
+class Ledger:
+    def __init__(self):
+        self.lock = threading.Lock()
+        self.letters = {}   # {subject: Letter}
+        self.former = set()  # Letters of users that were removed with their mail
+        self.named = {}     # {(user, mailbox, UIDVALIDITY, UID): {"size" or "letter": (value, the node that showed it)}}
+        self.acknowledged = self.late = self.excused = 0
+
+    def new_letter(self, user, size, seed):
+        with self.lock:
+            letter = Letter(len(self.letters) + 1, user, size, seed)
+            self.letters[letter.subject] = letter
+        return letter
+
+    def acknowledge(self, letter, node, way, has_second_copy):
+        with self.lock:
+            letter.copies = Copies({node}, has_second_copy, node)
+            letter.story.append(f"acknowledged by {node} over {way}{'' if has_second_copy else ', late or alone'}")
+            self.acknowledged += 1
+            self.late += not has_second_copy
+
+    # Disks.
+
+    def held_by(self, node):
+        """Returns what an image of the node's disk is sure to hold, for `lose`."""
+        with self.lock:
+            return ({letter for letter in self.letters.values() if letter.copies and node in letter.copies.on},
+                    {letter for letter in self.letters.values() if letter.deletion and node in letter.deletion.on})
+
+    def lose(self, node, kept=((), ())):
+        """The node's disk is destroyed, or replaced by an image that holds `kept`."""
+        for letter in self.letters.values():
+            if letter.copies and letter not in kept[0]:
+                was_due = letter.is_due()
+                letter.copies.lose(node)
+                self.excused += was_due and not letter.is_due()
+            if letter.deletion and letter not in kept[1]:
+                letter.deletion.lose(node)
+
+    def remove_user(self, user):
+        for letter in self.letters.values():
+            if letter.user == user:
+                letter.copies = None
+                self.former.add(letter)
+
+    # What nodes show.
+
+    def note_uid(self, node, place, **values):
+        """`place` is (user, mailbox, UIDVALIDITY, UID).  Its size, and its letter, must be what they always were."""
+        with self.lock:
+            for kind, value in values.items():
+                first, shown_by = self.named.setdefault(place, {}).setdefault(kind, (value, node))
+                if first != value:
+                    raise Broken(f"a UID names two messages: {place} had the {kind} {first} at {shown_by}, "
+                                 f"and has {value} at {node}")
+
+    def letter_at(self, place):
+        return self.named.get(place, {}).get("letter", (None,))[0]
+
+    def note_text(self, node, place, text):
+        """Checks a message that the node has returned, byte for byte."""
+        subject = SUBJECT.search(text, 0, 2 * TRACE_MAX)
+        letter = subject and self.letters.get(subject[1].decode())
+        if not letter or letter.user != place[0]:
+            raise Broken(f"{node} has a message at {place} that nobody sent there: {text[:500]!r}")
+        trace = len(text) - letter.length
+        if not 0 <= trace <= TRACE_MAX or hashlib.sha256(memoryview(text)[trace:]).digest() != letter.digest:
+            raise Broken(f"{node} returns other bytes for {letter}")
+        self.note_uid(node, place, letter=letter, size=len(text))
+
+    def missing(self, shown):
+        return [letter for letter in self.letters.values() if letter.is_due() and letter not in shown]
+
+    def settle(self, shown):
+        """`shown` is {node: the Letters that it has returned without a peer}, and none is `missing`."""
+        for letter in self.letters.values():
+            holders = {node for node, letters in shown.items() if letter in letters}
+            if holders and letter in self.former:
+                raise Broken(f"{holders} show mail of the address's former user: {letter}")
+            if holders and letter.deletion and letter.deletion.remain():
+                raise Broken(f"deleted mail is back at {holders}: {letter}")
+            if holders:
+                letter.copies, letter.deletion = Copies(holders), None
+            elif letter.is_expunged:
+                letter.deletion = Copies(set(shown))
