@@ -75,6 +75,7 @@
 #include "node/delivery/submit_dedup.h"
 #include "node/delivery/sender_rule_cache.h"
 #include "node/delivery/sieve_cache.h"
+#include "lib/base/machine_memory.h"
 #include "lib/base/privilege.h"
 #include "main/service.h"
 #include "main/serving.h"
@@ -300,6 +301,7 @@ static enum fail begin(struct serving *s, struct conf *conf, struct failure *why
 	/* Small ones stay: to ask for them page by page, and for each message, costs more than to write it. */
 	mallopt(M_TRIM_THRESHOLD, 8 << 20);
 	mallopt(M_TOP_PAD, 256 << 10);
+	machine_memory_fit_threads();
 	mime_init();
 	/* A session that is passed on takes two descriptors. */
 	s->files_max = privilege_raise_files(2 * CONNECTIONS_MAX + SENDER_DESCRIPTORS + REQUESTS_FILES + PUSH_FILES);

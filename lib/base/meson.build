@@ -1,7 +1,7 @@
 uses = []
 public = ['banned.h', 'base64url.h', 'buf.h', 'calendar.h',
   'clock.h', 'clock_trust.h', 'domain.h', 'fail.h', 'fiber.h', 'jobs.h', 'limiter.h', 'limits.h',
-  'log.h', 'mem.h', 'network.h', 'packet.h', 'parse_time.h', 'percent.h', 'periodic.h', 'privilege.h', 'progname.h',
+  'log.h', 'machine_memory.h', 'mem.h', 'network.h', 'packet.h', 'parse_time.h', 'percent.h', 'periodic.h', 'privilege.h', 'progname.h',
   'resumable.h', 'rng.h', 'session.h', 'suggest.h', 'tags.h', 'text.h', 'units.h', 'user_input.h', 'version.h', 'view.h']
 
 version_c = custom_target(output: 'version.c', command: [files('describe'), '@OUTPUT@'], build_always_stale: true)
@@ -19,6 +19,7 @@ base = static_library('base',
   'jobs.c',
   'limiter.c',
   'log.c',
+  'machine_memory.c',
   'mem.c',
   'network.c',
   'packet.c',

@@ -62,7 +62,7 @@ static void set_defaults(struct loading *l)
 	c->acme_server = CONF_ACME_SERVER_DEFAULT;
 	c->history = 256;
 	hold_policy_init(&c->hold);
-	c->memory_max = 512u << 20;
+	c->memory_max = conf_memory_default();
 	c->peer_memory = 16u << 20;
 	for (unsigned i = 0; i < conf_key_count(); i++) {
 		const struct conf_key key = conf_key_at(i);

@@ -1,10 +1,12 @@
 #include "node/conf/conf_keys.h"
 
 #include <limits.h>
+#include <pthread.h>
 
 #include "lib/base/buf.h"
 #include "lib/base/domain.h"
 #include "lib/base/limits.h"
+#include "lib/base/machine_memory.h"
 #include "lib/base/progname.h"
 #include "lib/base/suggest.h"
 #include "lib/base/user_input.h"
@@ -26,6 +28,9 @@
 #define LDAP_PERIOD_MAX     2592000 /* seconds: 30 days */
 #define PASSWORD_MIN_MAX    64      /* characters */
 
+#define MEMORY_DEFAULT_MAX (512u << 20) /* bytes; ours */
+#define MEMORY_SHARE       4u           /* the default is a quarter: the rest is for accounts, caches and the kernel */
+
 /* Values. ---------------------------------------------------------------------------------------------------------- */
 
 bool conf_size(const char *text, size_t max, size_t *out)
@@ -36,6 +41,28 @@ bool conf_size(const char *text, size_t max, size_t *out)
 		return false;
 	*out = (size_t)n;
 	return true;
+}
+
+/* The default of limits.memory, as a number and as `config get` prints it.  It is found once. */
+static size_t memory_default;
+static char memory_preset[24];
+
+static void find_memory_default(void)
+{
+	const uint64_t share = machine_memory("") / MEMORY_SHARE >> 20 << 20;
+
+	memory_default = share < MEMORY_DEFAULT_MAX ? (size_t)share : MEMORY_DEFAULT_MAX;
+	if (memory_default < MESSAGE_LEN_MAX)
+		memory_default = MESSAGE_LEN_MAX;
+	(void)snprintf(memory_preset, sizeof(memory_preset), "%zuM", memory_default >> 20);
+}
+
+size_t conf_memory_default(void)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	(void)pthread_once(&once, find_memory_default);
+	return memory_default;
 }
 
 /* Parsers: each stores a setting in the configuration, or fails.  The caller adds the line number. ----------------- */
@@ -577,7 +604,7 @@ static const struct key keys[] = {
 	{ "proxy_protocol", "ports", take_ports, IN(balancers), BY_COMMAND("{}") },
 	/* The minimums of message_max and recipients: RFC 5321 4.5.3.1.7 and 4.5.3.1.8. */
 	{ "limits", "message_max", take_size, IN(message_max), 64u << 10, MESSAGE_LEN_MAX, BY_BROWSER("50M") },
-	{ "limits", "memory", take_size, IN(memory_max), MESSAGE_LEN_MAX, (uint64_t)64 << 30, IN_FILE("512M") },
+	{ "limits", "memory", take_size, IN(memory_max), MESSAGE_LEN_MAX, (uint64_t)64 << 30, IN_FILE(memory_preset) },
 	{ "limits", "peer_memory", take_size, IN(peer_memory), 1u << 20, 1u << 30, IN_FILE("16M") },
 	{ "limits", "connections", take_number, IN(connections_max), 1, CONNECTIONS_MAX, BY_BROWSER("8192") },
 	{ "limits", "connections_address", take_number, IN(connections_address_max), 1, CONNECTIONS_MAX,
@@ -698,6 +725,7 @@ struct conf_key conf_key_at(unsigned index)
 	const struct key *k = &keys[index];
 	struct conf_key key = { .index = index, .scope = k->scope, .preset = k->preset };
 
+	(void)conf_memory_default(); /* fills in memory_preset */
 	(void)snprintf(key.name, sizeof(key.name), "%s%s%s", k->section, k->section[0] ? "." : "", k->name);
 	put_record_name(view_str(key.name), key.record_name, sizeof(key.record_name));
 	key.is_list = key.preset[0] == '{';

@@ -55,6 +55,7 @@ unit_tests = {
   'lanes': [],
   'placement': [],
   'limiter': [],
+  'machine_memory': [],
   'lineup': [],
   'rebalance': [],
   'resumable': [],

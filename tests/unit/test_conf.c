@@ -99,7 +99,7 @@ static void a_name_is_enough(void **state)
 	assert_int_equal(t->conf->connections_address_max, 512);
 	assert_int_equal(t->conf->recipients_max, 1000);
 	assert_int_equal(t->conf->errors_max, 20);
-	assert_int_equal(t->conf->memory_max, 512u << 20);
+	assert_in_range(t->conf->memory_max, 64u << 20, 512u << 20); /* by the machine: tests/program/test_small_machine.py */
 	assert_int_equal(t->conf->history, 256);
 	assert_int_equal(t->conf->copies, 2);
 	assert_int_equal(t->conf->writer_patience_ms, 2000);
