@@ -106,11 +106,18 @@ static void end_offer(struct replica *r, struct follow *f)
 	f->offered = (struct oid){ { 0 } };
 }
 
+static void forget_step(struct replica *r, struct trail_entry *e)
+{
+	r->octets -= e->octets - sizeof(*e);
+	e->octets = sizeof(*e);
+	op_unref(&e->step.op);
+}
+
 static void entry_finish(struct replica *r, struct trail_entry *e)
 {
-	r->octets -= e->octets;
+	forget_step(r, e);
 	forget_home(r, e);
-	op_unref(&e->step.op);
+	r->octets -= e->octets;
 }
 
 struct replica *replica_create(struct replica_host *host)
@@ -206,7 +213,7 @@ static uint64_t had_by_all(const struct replica *r)
 	return had == UINT64_MAX ? 0 : had;
 }
 
-/* Drops what is over the bounds, but nothing that is not durable, and not the newest durable state. */
+/* Drops what is over the bounds, but nothing that is not durable, and of the newest durable state only its op. */
 static void trim(struct replica *r)
 {
 	uint64_t had = had_by_all(r);
@@ -224,11 +231,11 @@ static void trim(struct replica *r)
 	       (r->octets > r->octets_max || r->n - drop > TRAIL_ENTRIES_MAX ||
 		(r->octets > TRAIL_HAD_OCTETS_MAX && r->first + drop < had)))
 		entry_finish(r, &r->trail[drop++]);
-	if (drop == 0)
-		return;
 	r->n -= drop;
 	r->first += drop;
 	r->trail += drop;
+	if (r->n > 0 && r->first == r->durable && r->octets > r->octets_max)
+		forget_step(r, &r->trail[0]);
 }
 
 /* The peer is taken for equal: if it is not, it tells its head, or does not know the base of our first steps, and says so. */

@@ -702,34 +702,56 @@ static void alone_a_node_keeps_next_to_nothing(void **state)
 	assert_true(replica_find(t->replica, home_commit(t->home), &position));
 }
 
-/* What does not fit into a frame goes as objects. */
-static void a_large_message_is_told_as_a_head(void **state)
+/* Makes a delivery of `len` bytes durable, and returns a reference to the message. */
+static struct blob *deliver(struct rep_test *t, size_t len)
 {
-	struct rep_test *t = *state;
 	struct change *c = change_create();
 	struct op *op = op_create(OP_DELIVER);
 	struct op_result result;
 	struct home *next;
 	struct failure why;
-	size_t len = (size_t)1 << 20;
 	uint8_t *octets = mem_zalloc(len);
+	struct blob *message = blob_create(view_of(octets, len));
 
 	op->author = op->node = VIEW("north");
 	op->seed.at[0] = 1;
-	op_add_message(op, blob_create(view_of(octets, len)), 1000, 0, NULL, 0);
+	op_add_message(op, blob_ref(message), 1000, 0, NULL, 0);
 	if (home_apply(t->home, &t->memory.source, op, &next, c, &result, &why) != FAIL_NONE)
 		fail_msg("%s", why.text);
 	arena_finish(&result.arena);
 	memory_take(&t->memory, c);
 	change_destroy(&c);
-	replica_up(t->replica, 0);
 	replica_step(t->replica, next, op);
 	home_unref(&t->home);
 	t->home = next;
 	durable(t);
-	assert_sent(t, 0, WIRE_HEAD, 0, home_commit(t->home));
 	op_unref(&op);
 	mem_free(octets);
+	return message;
+}
+
+/* What does not fit into a frame goes as objects. */
+static void a_large_message_is_told_as_a_head(void **state)
+{
+	struct rep_test *t = *state;
+	struct blob *message;
+
+	replica_up(t->replica, 0);
+	message = deliver(t, (size_t)1 << 20);
+	assert_sent(t, 0, WIRE_HEAD, 0, home_commit(t->home));
+	blob_unref(&message);
+}
+
+static void the_newest_message_does_not_stay_beyond_the_bound(void **state)
+{
+	struct rep_test *t = *state;
+	struct blob *message;
+
+	replica_keep(t->replica, 0);
+	message = deliver(t, 100000);
+	assert_int_equal(message->refs, 1);
+	assert_true(replica_octets(t->replica) < 1000);
+	blob_unref(&message);
 }
 
 int main(void)
@@ -766,6 +788,7 @@ int main(void)
 		CLAIM(a_head_is_pinned_until_the_peer_answers_or_goes),
 		CLAIM(alone_a_node_keeps_next_to_nothing),
 		CLAIM(a_large_message_is_told_as_a_head),
+		CLAIM(the_newest_message_does_not_stay_beyond_the_bound),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
