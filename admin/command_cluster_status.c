@@ -1,5 +1,6 @@
 /* admin/command_cluster_status.c - the nodes of the cluster, and how far they are. */
 #include "admin/command_hold.h"
+#include "mailbox/user_names.h"
 #include "admin/backup/state.h"
 #include "admin/health.h"
 #include "admin/node_report.h"
@@ -533,7 +534,7 @@ static json_t *json_grants(const struct directory *d, const struct record *node)
 	json_t *array = json_array();
 
 	for (size_t i = 0; i < node->n; i++)
-		if (view_equal(node->lines[i].key, VIEW("grant")))
+		if (view_equal(node->lines[i].key, VIEW("grant")) && !user_is_retired(d, node->lines[i].value))
 			(void)json_array_append_new(array, command_json_text(directory_address(d, node->lines[i].value)));
 	return array;
 }

@@ -15,6 +15,7 @@
 #include "mailbox/domain_alias.h"
 #include "mailbox/mailbox.h"
 #include "mailbox/placement.h"
+#include "mailbox/user_names.h"
 #include "mailbox/quota.h"
 #include "lib/base/user_input.h"
 #include "mailbox/seal.h"
@@ -350,9 +351,9 @@ static int remove_trace_here(struct command_ctx *ctx, const char *ref)
 	return f == FAIL_NONE ? COMMAND_DONE : command_failed(ctx, &why);
 }
 
-static int remove_user(struct command_ctx *ctx, const char *name)
+static int remove_user(struct command_ctx *ctx, const char *name, enum directory_op_kind kind)
 {
-	struct directory_op op = { .kind = DIRECTORY_USER_REMOVE, .name = view_str(name) };
+	struct directory_op op = { .kind = kind, .name = view_str(name) };
 	int code = alias_check_remove(ctx, &op);
 
 	return code == COMMAND_DONE ? command_change(ctx, &op) : code;
@@ -363,7 +364,7 @@ static int remove_user(struct command_ctx *ctx, const char *name)
  * from being copied to the servers that hold the accounts of removed users. */
 static int remove_user_for_purge(struct command_ctx *ctx, const char *name, const char *ref)
 {
-	struct directory_op op = { .kind = DIRECTORY_USER_REMOVE, .name = view_str(name) };
+	struct directory_op op = { .kind = DIRECTORY_USER_RETIRE, .name = view_str(name) };
 	int code = alias_check_remove(ctx, &op);
 	struct failure why;
 	struct oid head;
@@ -376,6 +377,35 @@ static int remove_user_for_purge(struct command_ctx *ctx, const char *name, cons
 	if (purges_first && command_purge_blobs(ctx, ref, NULL, 0, &why) != FAIL_NONE)
 		return command_failed(ctx, &why);
 	return command_change(ctx, &op);
+}
+
+static int retire_removed_user(struct command_ctx *ctx, const char *name)
+{
+	struct directory_op op = { .kind = DIRECTORY_USER_RETIRE, .name = view_str(name) };
+	struct directory *d = ctx->host->directory(ctx->host);
+	const bool is_due = directory_format(d) >= USER_RENAME_FORMAT && !user_is_retired(d, op.name);
+
+	directory_unref(&d);
+	return is_due ? command_change(ctx, &op) : COMMAND_DONE;
+}
+
+/* Names what the removal leaves to the administrator. */
+static void note_remains(struct command_ctx *ctx, const char *ref)
+{
+	struct directory *d = ctx->host->directory(ctx->host);
+	struct directory_node n;
+	struct buf key;
+
+	buf_init(&key, REF_NAME_MAX);
+	(void)account_of_ref(ref, &key);
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++)
+		if (directory_node_at(d, i, &n) && !n.left && n.n_grants == 1 && record_has(n.record, "grant", buf_view(&key)))
+			command_err(ctx, "note: the user's laptop is still a member; once the log says purged-everywhere, run: %s cluster remove %.*s\n",
+				    called(), VIEW_FMT(n.name));
+	if (directory_format(d) < USER_RENAME_FORMAT)
+		command_err(ctx, "note: before you give this address to someone else, upgrade all nodes and repeat this command\n");
+	buf_finish(&key);
+	directory_unref(&d);
 }
 
 /* Of a user who is there, or who was removed before and left mail. */
@@ -391,9 +421,12 @@ static int remove_with_mail(struct command_ctx *ctx, const char *name, char *ref
 		f = command_head(ctx, name, ref, &head, &why);
 	if (f == FAIL_NONE)
 		f = command_purge_blobs(ctx, ref, NULL, 0, &why);
-	if (f == FAIL_NONE || (f == FAIL_NOTFOUND && is_user))
-		return COMMAND_DONE;
-	return command_failed(ctx, &why);
+	if (f != FAIL_NONE && !(f == FAIL_NOTFOUND && is_user))
+		return command_failed(ctx, &why);
+	if (!is_user && retire_removed_user(ctx, name) != COMMAND_DONE)
+		return COMMAND_FAILED;
+	note_remains(ctx, ref);
+	return COMMAND_DONE;
 }
 
 int command_user_remove(struct command_ctx *ctx, const struct command_args *args)
@@ -406,7 +439,7 @@ int command_user_remove(struct command_ctx *ctx, const struct command_args *args
 
 	if (with_mail && ctx->host->stop)
 		return remove_with_mail(ctx, name, ref, is_user);
-	code = remove_user(ctx, name);
+	code = remove_user(ctx, name, with_mail && is_user ? DIRECTORY_USER_RETIRE : DIRECTORY_USER_REMOVE);
 	if (code == COMMAND_DONE && !with_mail)
 		command_err(ctx, "The mail is kept: `%s user add` restores it, `%s user remove --with-mail` "
 				 "removes it.\n",

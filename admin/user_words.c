@@ -29,6 +29,7 @@ static enum fail read_user(const struct reading_users *r, const char **word, str
 {
 	struct view key = VIEW_NONE, now;
 	struct directory_user user;
+	struct user_removal last = { 0 };
 	struct address typed;
 
 	if (directory_user_by_address(r->directory, view_str(*word), &user)) {
@@ -40,13 +41,16 @@ static enum fail read_user(const struct reading_users *r, const char **word, str
 		return FAIL_NONE;
 	if (r->takes_removed)
 		key = user_removed_key(r->directory, typed.whole);
+	if (r->takes_removed && key.len == 0 && user_is_retired(r->directory, typed.whole) &&
+	    user_next_predecessor(r->directory, typed.whole, &last))
+		key = last.key;
 	if (key.len > 0) {
 		*word = arena_str(r->arena, key);
 		return FAIL_NONE;
 	}
 	now = directory_user(r->directory, view_str(*word), &user) ? user.address
 								   : user_removed_address(r->directory, typed.whole);
-	if (now.len == 0)
+	if (now.len == 0 || user_is_retired(r->directory, typed.whole))
 		return FAIL_NONE;
 	return fail_with(why, FAIL_NOTFOUND, "there is no user %.*s; that user was renamed to %.*s",
 			 VIEW_FMT(typed.whole), VIEW_FMT(now));

@@ -525,6 +525,7 @@ static const struct {
 	[DIRECTORY_DOMAIN_REMOVE] = { DIRECTORY_DOMAINS, domain_remove },
 	[DIRECTORY_USER_ADD] = { DIRECTORY_USERS, directory_user_add },
 	[DIRECTORY_USER_REMOVE] = { DIRECTORY_USERS, user_remove },
+	[DIRECTORY_USER_RETIRE] = { DIRECTORY_USERS, directory_user_retire },
 	[DIRECTORY_USER_PASSWORD] = { DIRECTORY_USERS, user_password },
 	[DIRECTORY_USER_RENAME] = { DIRECTORY_USERS, directory_user_rename },
 	[DIRECTORY_ALIAS_ADD] = { DIRECTORY_ALIASES, alias_add },

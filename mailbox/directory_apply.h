@@ -38,6 +38,15 @@ FAIL_CHECK enum fail directory_name_added_user(struct directory_apply *a, struct
 FAIL_CHECK enum fail directory_note_removed_user(struct directory_apply *a, const struct record *user,
 						 struct failure *why);
 FAIL_CHECK enum fail directory_keep_removed_users(struct directory_apply *a, struct failure *why);
+/* Removes the domains' lines that note the removal of this key. */
+void directory_forget_removal(struct directory_apply *a, struct view key);
+/* Lends the record, of table *t, that takes such lines for a domain that is gone or is `except`; or returns NULL. */
+const struct record *directory_removals_heir(const struct directory *d, const struct record *except,
+					     enum directory_table *t);
+/* Retired keys (user_retire.c).  The second adds a line of USER_REMOVED_KEY to `r`, of table `t`. */
+FAIL_CHECK enum fail directory_user_retire(struct directory_apply *a, struct failure *why);
+FAIL_CHECK enum fail directory_put_removal(struct directory_apply *a, enum directory_table t, const struct record *r,
+					   struct view value, struct failure *why);
 /* The name of the domain's record, or what it is to be, in ASCII: sets a->name.whole. */
 FAIL_CHECK enum fail directory_read_domain(struct directory_apply *a, struct failure *why);
 /* How much mail may be kept (quota.c). */
@@ -71,6 +80,8 @@ FAIL_CHECK enum fail directory_sender_remove(struct directory_apply *a, struct f
 /* Changes all permissions for the address that `user` has in `before` to the address a->name. */
 FAIL_CHECK enum fail directory_senders_follow(struct directory_apply *a, const struct directory *before,
 					      const struct record *user, struct failure *why);
+/* Revokes in `d` the permissions that `known` has for the address of this key, unless that leads to someone else. */
+void directory_revoke_senders(struct directory *d, const struct directory *known, struct view key);
 /* As whom a local account may send (local_senders.c). */
 FAIL_CHECK enum fail directory_local_sender_add(struct directory_apply *a, struct failure *why);
 FAIL_CHECK enum fail directory_local_sender_remove(struct directory_apply *a, struct failure *why);

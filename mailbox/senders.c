@@ -50,13 +50,17 @@ static bool is_alias_domain_of(const struct directory *d, struct view domain, st
 	return view_equal(domain_alias_of(directory_find_domain(d, domain)), primary);
 }
 
+/* True if `address` is `own`, with any +detail, also in an alias domain. */
+static bool is_form_of(const struct directory *d, struct view address, struct view own)
+{
+	if (!view_equal(address_base(view_cut(&address, '@')), view_cut(&own, '@')))
+		return false;
+	return view_equal(address, own) || is_alias_domain_of(d, address, own);
+}
+
 bool sender_names_user(const struct directory *d, const struct sender_allowed *allowed, const struct record *user)
 {
-	struct view domain = allowed->address, own_domain = directory_record_address(d, user);
-
-	if (!view_equal(address_base(view_cut(&domain, '@')), view_cut(&own_domain, '@')))
-		return false;
-	return (view_equal(domain, own_domain) || is_alias_domain_of(d, domain, own_domain)) &&
+	return is_form_of(d, allowed->address, directory_record_address(d, user)) &&
 	       directory_resolves_to(d, allowed->address, user->name);
 }
 
@@ -364,4 +368,33 @@ enum fail directory_senders_follow(struct directory_apply *a, const struct direc
 			if (sender_names_user(before, &allowed, user))
 				f = move_permission(a, holder->name, allowed.address, user->name, why);
 	return f;
+}
+
+/* Retiring. -------------------------------------------------------------------------------------------------------- */
+
+/* The user may have been removed already. */
+static bool names_key(const struct directory *d, struct view address, struct view key)
+{
+	enum directory_match match;
+
+	if (!is_form_of(d, address, directory_address(d, key)))
+		return false;
+	match = directory_match(d, address);
+	return match == DIRECTORY_MATCH_USER ? directory_resolves_to(d, address, key) : match != DIRECTORY_MATCH_ALIAS;
+}
+
+void directory_revoke_senders(struct directory *d, const struct directory *known, struct view key)
+{
+	struct sender_allowed allowed;
+	const struct record *holder;
+
+	for (size_t i = 0; (holder = directory_next_user_with(known, SENDER_KEY, &i));) {
+		for (size_t at = 0; sender_next(holder, &at, &allowed);) {
+			const struct record *now = directory_find(d, DIRECTORY_USERS, holder->name);
+			const struct view line = holder->lines[at - 1].value;
+
+			if (now && record_has(now, SENDER_KEY, line) && names_key(known, allowed.address, key))
+				directory_put(d, DIRECTORY_USERS, record_without(now, SENDER_KEY, line));
+		}
+	}
 }

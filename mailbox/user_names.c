@@ -159,37 +159,105 @@ const struct record *user_renamed_by(const struct directory *d, struct view addr
 	return find_given(d, address, &stamp);
 }
 
-/* Removed users (N5). ---------------------------------------------------------------------------------------------- */
+/* Removed users (N5 to N7). ---------------------------------------------------------------------------------------- */
 
-/* Returns the other field of the newest line that has `name` as its key, or as its address. */
-static struct view find_removed(const struct directory *d, struct view name, bool is_key)
+bool user_removal_read(const struct record_line *line, struct user_removal *out)
 {
-	struct view found = VIEW_NONE;
-	struct stamp newest = { 0 };
-	const struct record *domain;
+	struct view rest = line->value;
+	uint64_t seconds = 0;
 
-	for (size_t at = 0; (domain = directory_next_naming(d, DIRECTORY_DOMAINS, name, &at));) {
-		for (const struct record_line *line = domain->lines; line < domain->lines + domain->n; line++) {
-			struct view address = line->value;
-			const struct view key = view_cut(&address, ' ');
+	if (!view_equal(line->key, VIEW(USER_REMOVED_KEY)))
+		return false;
+	out->key = view_cut(&rest, ' ');
+	out->address = rest;
+	out->is_retired = view_equal(view_cut(&rest, ' '), VIEW(USER_RETIRED_WORD)) &&
+			  view_decimal(view_cut(&rest, ' '), INT64_MAX, &seconds);
+	if (out->is_retired)
+		out->address = rest;
+	out->retired_s = (int64_t)seconds;
+	out->stamp = line->stamp;
+	return true;
+}
 
-			if (!view_equal(line->key, VIEW(USER_REMOVED_KEY)) ||
-			    !view_equal(is_key ? key : address, name) || directory_find(d, DIRECTORY_USERS, key) ||
-			    !stamp_is_newer(line->stamp, newest))
-				continue;
-			found = is_key ? address : key;
-			newest = line->stamp;
-		}
+/* The removals that have `name` as their key or address.  Zeros but for the first two members at first. */
+struct removal_cursor {
+	const struct directory *directory;
+	struct view name;
+	bool in_nodes; /* where the lines go when the last domain is removed */
+	size_t at, line;
+	const struct record *record;
+};
+
+static bool next_removal(struct removal_cursor *c, struct user_removal *out)
+{
+	for (;;) {
+		while (c->record && c->line < c->record->n)
+			if (user_removal_read(&c->record->lines[c->line++], out) &&
+			    (view_equal(out->key, c->name) || view_equal(out->address, c->name)))
+				return true;
+		c->line = 0;
+		c->record = directory_next_naming(c->directory, c->in_nodes ? DIRECTORY_NODES : DIRECTORY_DOMAINS,
+						  c->name, &c->at);
+		if (!c->record && c->in_nodes)
+			return false;
+		if (!c->record)
+			*c = (struct removal_cursor){ c->directory, c->name, .in_nodes = true };
 	}
-	return found;
+}
+
+int64_t user_retired_at(const struct directory *d, struct view key)
+{
+	struct user_removal r;
+	int64_t first = -1;
+
+	for (struct removal_cursor c = { d, key }; next_removal(&c, &r);)
+		if (r.is_retired && view_equal(r.key, key) && (first < 0 || r.retired_s < first))
+			first = r.retired_s;
+	return first;
+}
+
+bool user_is_retired(const struct directory *d, struct view key)
+{
+	return !directory_find(d, DIRECTORY_USERS, key) && user_retired_at(d, key) >= 0;
 }
 
 struct view user_removed_key(const struct directory *d, struct view address)
 {
-	return find_removed(d, address, false);
+	struct user_removal newest = { 0 }, r;
+
+	for (struct removal_cursor c = { d, address }; next_removal(&c, &r);)
+		if (!r.is_retired && view_equal(r.address, address) && stamp_is_newer(r.stamp, newest.stamp) &&
+		    !directory_find(d, DIRECTORY_USERS, r.key) && user_retired_at(d, r.key) < 0)
+			newest = r;
+	return newest.key;
 }
 
 struct view user_removed_address(const struct directory *d, struct view key)
 {
-	return find_removed(d, key, true);
+	struct user_removal newest = { 0 }, r;
+
+	if (directory_find(d, DIRECTORY_USERS, key))
+		return VIEW_NONE;
+	for (struct removal_cursor c = { d, key }; next_removal(&c, &r);)
+		if (view_equal(r.key, key) && stamp_is_newer(r.stamp, newest.stamp))
+			newest = r;
+	return newest.address;
+}
+
+/* Lines that were moved to another record share a stamp. */
+static bool is_later_removal(const struct user_removal *a, const struct user_removal *b)
+{
+	return stamp_equal(a->stamp, b->stamp) ? view_compare(a->key, b->key) > 0 : stamp_is_newer(a->stamp, b->stamp);
+}
+
+bool user_next_predecessor(const struct directory *d, struct view address, struct user_removal *at)
+{
+	struct user_removal next = { 0 }, r;
+
+	for (struct removal_cursor c = { d, address }; next_removal(&c, &r);)
+		if (r.is_retired && view_equal(r.address, address) && is_later_removal(&r, &next) &&
+		    (at->key.len == 0 || is_later_removal(at, &r)) && !directory_find(d, DIRECTORY_USERS, r.key))
+			next = r;
+	*at = next;
+	return next.key.len > 0;
 }

@@ -20,6 +20,15 @@
  * (N5) Adding a user with that address reopens that key, and no other address does.  A new user whose address is
  *      taken as a key gets the key old+2@example.org, which cannot be a user's address.
  *
+ * The removal of a user with the mail *retires* the key, whether or not it differs from the address:
+ *
+ *     each-removed ada@example.org retired 1795359399 ada@example.org 14.0
+ *
+ * (N6) No address reopens a retired key, so the next user with that address gets a new key, and nothing that names
+ *      the old one.  Programs that know only N5 take the rest of the line for an address, and choose the same key.
+ * (N7) A user's record takes precedence over these lines.  From USER_RETIRE_FORMAT on, a merge leaves no record of a
+ *      key that the other side has retired.
+ *
  * Names are in the directory's form here; directory.h has the lookups for typed names.  Nothing here blocks. */
 #ifndef MAILBOX_USER_NAMES_H
 #define MAILBOX_USER_NAMES_H
@@ -29,6 +38,8 @@
 #define USER_NAME_KEY      "each-name"
 #define USER_REMOVED_KEY   "each-removed"
 #define USER_RENAME_FORMAT 5u /* older programs would refuse mail for the new address */
+#define USER_RETIRED_WORD  "retired"
+#define USER_RETIRE_FORMAT 6u
 
 struct user_name {
 	struct view wanted, former, spare;
@@ -51,9 +62,26 @@ const struct record *user_renamed_by(const struct directory *d, struct view addr
 /* Lends the record of the domain whose defaults apply to the user with this key, or returns NULL. */
 const struct record *user_domain(const struct directory *d, struct view key);
 
-/* For removed users who had been renamed (N5), these lend the key of an address and the address of a key; or return an
- * empty view. */
+struct user_removal {
+	struct view key, address;
+	bool is_retired;
+	int64_t retired_s; /* Unix time */
+	struct stamp stamp;
+};
+
+/* Parses a line of USER_REMOVED_KEY.  False: it is another line. */
+bool user_removal_read(const struct record_line *line, struct user_removal *out);
+/* These lend the key that an address reopens (N5), and the last address of a key that is noted as removed (N5, N6); or
+ * return an empty view. */
 struct view user_removed_key(const struct directory *d, struct view address);
 struct view user_removed_address(const struct directory *d, struct view key);
+/* True if the key is retired, and no user has it (N7). */
+bool user_is_retired(const struct directory *d, struct view key);
+/* Returns when the key was first retired, in Unix time, even if a user has it; or -1 if it never was. */
+int64_t user_retired_at(const struct directory *d, struct view key);
+/* Steps through the retired keys that had this address, from the newest.  `at` is zeros at first.  False: no more. */
+bool user_next_predecessor(const struct directory *d, struct view address, struct user_removal *at);
+/* Removes from `d` the user with this key, if any, and the permissions to send as that user that `known` has. */
+void directory_drop_user(struct directory *d, const struct directory *known, struct view key);
 
 #endif

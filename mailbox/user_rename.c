@@ -198,7 +198,7 @@ struct view directory_key_for(struct directory_apply *a)
 	return key;
 }
 
-static void forget_removal(struct directory_apply *a, struct view key)
+void directory_forget_removal(struct directory_apply *a, struct view key)
 {
 	struct directory *before = directory_copy(a->next);
 	const struct record *domain;
@@ -217,39 +217,48 @@ enum fail directory_name_added_user(struct directory_apply *a, struct view key, 
 		return FAIL_NONE;
 	if (key.len > USER_NAME_MAX)
 		return fail_with(why, FAIL_REFUSED, "%.*s is too long to be used again", VIEW_FMT(a->name.whole));
-	forget_removal(a, key);
+	directory_forget_removal(a, key);
 	return put_name(a, key, a->name.whole, why);
 }
 
 enum fail directory_note_removed_user(struct directory_apply *a, const struct record *user, struct failure *why)
 {
 	const struct view address = directory_record_address(a->next, user);
-	const struct record *domain = user_domain(a->next, user->name);
-	struct record_line line = { .key = VIEW(USER_REMOVED_KEY), .stamp = a->stamp };
 	struct buf b;
 
-	if (view_equal(address, user->name) || !domain)
+	directory_forget_removal(a, user->name); /* (N7) a merge may have left a line beside the record */
+	if (view_equal(address, user->name) || !user_domain(a->next, user->name))
 		return FAIL_NONE;
 	buf_init(&b, SIZE_MAX);
 	buf_printf(&b, "%.*s %.*s", VIEW_FMT(user->name), VIEW_FMT(address));
-	line.value = take_text(a, &b);
-	return put_line(a, DIRECTORY_DOMAINS, domain, &line, why);
+	return directory_put_removal(a, DIRECTORY_DOMAINS, user_domain(a->next, user->name), take_text(a, &b), why);
+}
+
+const struct record *directory_removals_heir(const struct directory *d, const struct record *except,
+					     enum directory_table *t)
+{
+	const size_t n = directory_count(d, DIRECTORY_DOMAINS);
+	const size_t first = n > 0 && directory_record(d, DIRECTORY_DOMAINS, 0) == except ? 1 : 0;
+
+	*t = first < n ? DIRECTORY_DOMAINS : DIRECTORY_NODES;
+	if (first < n)
+		return directory_record(d, DIRECTORY_DOMAINS, first);
+	return directory_count(d, DIRECTORY_NODES) > 0 ? directory_record(d, DIRECTORY_NODES, 0) : NULL;
 }
 
 enum fail directory_keep_removed_users(struct directory_apply *a, struct failure *why)
 {
 	const struct record *domain = directory_find(a->next, DIRECTORY_DOMAINS, a->name.whole);
-	const size_t heir = directory_record(a->next, DIRECTORY_DOMAINS, 0) == domain ? 1 : 0;
+	struct user_removal removal;
 	enum fail f = FAIL_NONE;
 
-	if (heir == directory_count(a->next, DIRECTORY_DOMAINS))
-		return FAIL_NONE;
-	for (size_t i = 0; f == FAIL_NONE && i < domain->n; i++) {
-		const struct record_line line = { domain->lines[i].key, domain->lines[i].value, a->stamp };
+	for (const struct record_line *line = domain->lines; f == FAIL_NONE && line < domain->lines + domain->n;
+	     line++) {
+		enum directory_table t;
+		const struct record *heir = directory_removals_heir(a->next, domain, &t);
 
-		if (view_equal(line.key, VIEW(USER_REMOVED_KEY)))
-			f = put_line(a, DIRECTORY_DOMAINS, directory_record(a->next, DIRECTORY_DOMAINS, heir), &line,
-				     why);
+		if (heir && user_removal_read(line, &removal) && (t == DIRECTORY_DOMAINS || removal.is_retired))
+			f = directory_put_removal(a, t, heir, line->value, why);
 	}
 	return f;
 }

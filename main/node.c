@@ -98,6 +98,7 @@
 #include "node/queue_erasure.h"
 #include "replicate/cluster/sealed_users.h"
 #include "node/reports/reporting.h"
+#include "queue/outbound/late_mail.h"
 #include "queue/outbound/sender.h"
 
 #include "lib/base/banned.h"
@@ -443,7 +444,8 @@ static void start(struct serving *s, const struct conf *conf)
 	n->learning = learning_start(n, s->scheduler);
 	n->sharing = sharing_start(n, &(struct sharing_listener){ visits_tell, jmap_events_note_shares });
 	s->purged = message_ids_create(n->store, n->rng);
-	n->purging = purging_start(&(struct purging_node){ n->host, forget_past, forget_derived, erase_transient, n, s->purged });
+	n->purging = purging_start(&(struct purging_node){ n->host, forget_past, forget_derived, erase_transient, n, s->purged,
+							   .return_late_mail = late_mail_return });
 	n->sealing = sealing_start(&(struct purging_node){ n->host, forget_past, forget_derived, erase_transient, n, NULL, conceal_threads });
 	keyring_listen(n->keyring, (struct keyring_listener){ .opened = look_for_unsealing, .ctx = n });
 	dns = n->host->dns;

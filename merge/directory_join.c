@@ -5,7 +5,9 @@
  * smaller id, is the answer.  Records merge by name, their lines by key (D1 to D3, records.c), and besides:
  *
  *  (D4) A node that was given two lanes on two sides may have worked with both: the one that it has no more counts as used.
- *  (D5) An alias that is left without targets goes; a domain that still has users or aliases stays. */
+ *  (D5) An alias that is left without targets goes; a domain that still has users or aliases stays.
+ *  (D6) From format 6 on, a key that one side has retired loses its user, and the other side's permissions to send as that
+ *       user.  A domain stays if it has a retirement that the other side has not seen. */
 #include <assert.h>
 
 #include "lib/base/limits.h"
@@ -75,12 +77,25 @@ static bool has_addresses(const struct directory *d, struct view domain)
 	return false;
 }
 
-/* D1, D5: of a record that side `s` alone has. */
+static bool has_unseen_retirement(const struct record *domain, const struct lanes *seen)
+{
+	struct user_removal removal;
+
+	for (size_t i = 0; i < domain->n; i++)
+		if (user_removal_read(&domain->lines[i], &removal) && removal.is_retired && !stamp_is_seen(seen, removal.stamp))
+			return true;
+	return false;
+}
+
+/* D1, D5, D6: of a record that side `s` alone has. */
 static bool stays(const struct joining *j, enum directory_table t, const struct record *r, unsigned s)
 {
 	if (records_keep(r, j->seen[!s]))
 		return true;
-	return t == DIRECTORY_DOMAINS && has_addresses(j->next, r->name);
+	if (t != DIRECTORY_DOMAINS)
+		return false;
+	return has_addresses(j->next, r->name) ||
+	       (directory_format(j->next) >= USER_RETIRE_FORMAT && has_unseen_retirement(r, j->seen[!s]));
 }
 
 /* Returns a reference to what becomes of a record that differs, or NULL if it goes.  One of `of` may be NULL. */
@@ -115,6 +130,21 @@ static void join_table(struct joining *j, enum directory_table t)
 			directory_put(j->next, t, r);
 		else if (of[0])
 			directory_remove(j->next, t, of[0]->name);
+	}
+}
+
+/* D6.  The side that retired a key has no record of it, so only records that differ can be concerned. */
+static void drop_retired_users(struct joining *j)
+{
+	struct sorted_diff diff = { .of = { &j->sides[0]->tables[DIRECTORY_USERS].records,
+					    &j->sides[1]->tables[DIRECTORY_USERS].records } };
+
+	for (void *pair[2]; sorted_diff_next(&diff, pair);) {
+		const unsigned s = pair[0] ? 0 : 1;
+		const struct record *user = pair[s];
+
+		if (!pair[!s] && user_is_retired(j->sides[!s], user->name) && user_retired_at(j->sides[s], user->name) < 0)
+			directory_drop_user(j->next, j->sides[s], user->name);
 	}
 }
 
@@ -184,6 +214,8 @@ static enum fail run(struct joining *j, struct change *c, struct failure *why)
 
 	for (unsigned t = DIRECTORY_TABLES; t-- > 0;) /* domains last: they ask for users and aliases */
 		join_table(j, (enum directory_table)t);
+	if (directory_format(j->next) >= USER_RETIRE_FORMAT)
+		drop_retired_users(j);
 	join_others(j);
 	f = directory_write(j->next, j->sides[0], c, &root, why);
 	if (f == FAIL_NONE)

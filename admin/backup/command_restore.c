@@ -11,6 +11,7 @@
 #include "mailbox/escape.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/system_account.h"
+#include "mailbox/user_names.h"
 #include "objstore/oid_set.h"
 #include "replicate/cluster/user_address.h"
 
@@ -251,9 +252,29 @@ static enum fail bring_home(struct bringing *b, struct home *home, struct failur
 	return f;
 }
 
+/* Finds the user's account in the backup.  A user who was named gets that of a predecessor, which undoes a removal. */
+static bool find_account(struct bringing *b, struct view user, struct oid *head)
+{
+	struct directory *d = b->ctx->host->directory(b->ctx->host);
+	struct user_removal former = { 0 };
+	char ref[REF_NAME_MAX + 1];
+	bool found;
+
+	home_ref_name(user, ref);
+	found = backup_reader_ref(b->copy.reader, ref, head);
+	while (!found && b->args->n == 1 && user_next_predecessor(d, directory_address(d, user), &former)) {
+		home_ref_name(former.key, ref);
+		found = backup_reader_ref(b->copy.reader, ref, head);
+	}
+	if (found && former.key.len > 0)
+		command_err(b->ctx, "note: this is the mail of the removed user who had the address %s\n",
+			    b->address.s);
+	directory_unref(&d);
+	return found;
+}
+
 static enum fail bring_user(struct bringing *b, struct view user, struct failure *why)
 {
-	char ref[REF_NAME_MAX + 1];
 	struct home *home = NULL;
 	size_t lacked = b->lacks;
 	struct oid head;
@@ -262,8 +283,7 @@ static enum fail bring_user(struct bringing *b, struct view user, struct failure
 	b->bring.user = user;
 	b->address = user_address(b->ctx->host, user);
 	b->came = 0;
-	home_ref_name(user, ref);
-	if (!backup_reader_ref(b->copy.reader, ref, &head))
+	if (!find_account(b, user, &head))
 		return fail_with(why, FAIL_NOTFOUND, "%.*s is not in this backup; try another backup with --at",
 				 VIEW_FMT(view_str(b->address.s)));
 	f = home_load(&b->then, &head, &home, why);
@@ -292,7 +312,9 @@ static void name_if_removed(void *ctx, struct view ref)
 
 	buf_init(&name, REF_NAME_MAX);
 	if (view_starts(ref, VIEW(OBJSTORE_MAIL)) && unescape_name(&name, view_from(ref, strlen(OBJSTORE_MAIL))) &&
-	    !view_equal(buf_view(&name), CLUSTER_HOME) && !directory_user(r->now, buf_view(&name), &user))
+	    !view_equal(buf_view(&name), CLUSTER_HOME) && !directory_user(r->now, buf_view(&name), &user) &&
+	    !(user_is_retired(r->now, buf_view(&name)) &&
+	      user_with_address(r->now, directory_address(r->now, buf_view(&name)))))
 		command_err(r->ctx,
 			    "note: user %.*s no longer exists; to restore the account's mail, first run: %s "
 			    "user add %.*s\n",

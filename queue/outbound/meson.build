@@ -1,6 +1,7 @@
 uses = ['lib/base', 'lib/age', 'lib/net', 'lib/auth', 'lib/mailauth', 'objstore', 'mailbox', 'mailbox/mime', 'replicate',
   'replicate/cluster', 'smtpd', 'reports/report.h', 'queue', 'msgtrace']
-public = ['change.h', 'envelope.h', 'forward.h', 'notice.h', 'old_server.h', 'postmaster.h', 'queue_trace.h', 'sender.h', 'smtp_client.h']
+public = ['change.h', 'envelope.h', 'forward.h', 'late_mail.h', 'notice.h', 'old_server.h', 'postmaster.h', 'queue_trace.h',
+  'sender.h', 'smtp_client.h']
 
 outbound = static_library('outbound',
   'account_io.c',
@@ -18,6 +19,7 @@ outbound = static_library('outbound',
   'forward_failed.c',
   'handover.c',
   'housekeeping.c',
+  'late_mail.c',
   'local.c',
   'local_sender.c',
   'missed_states.c',

@@ -2,6 +2,7 @@
  *
  * For each purge recorded in an account:
  * 1. Remove the messages from the account again: a node unaware of the purge may have brought one back.
+ *    Mail that such a node accepted for a removed user is first returned to its sender.
  *    Add to the record what they are stored in here (purge_pieces.h).
  * 2. Erase them from the store, with the data derived from them and any copy that was queued or spooled.  Pieces that
  *    other mail shares stay.
@@ -18,6 +19,7 @@
 #include "lib/base/clock_trust.h"
 #include "lib/base/log.h"
 #include "mailbox/purges.h"
+#include "mailbox/user_names.h"
 #include "msgtrace/erase.h"
 #include "replicate/cluster/erasure_query.h"
 #include "replicate/cluster/purge_pieces.h"
@@ -94,7 +96,8 @@ static enum fail change_home(const struct purge_check *c, struct op *op, struct 
 	return host->change_home(host, c->name, op, &came, why);
 }
 
-/* True if the user was removed and has been added again; the new mail must not be purged. */
+/* True if the account has a user, whose mail must not be purged: a key that was not retired has been reopened, or
+ * the removal has not arrived yet. */
 static bool is_there_again(const struct purge_check *c)
 {
 	struct directory *d = c->purging->node.host->directory(c->purging->node.host);
@@ -267,6 +270,22 @@ static void log_purge(const struct purge_check *c, const char *event, const char
 	log_end(&l);
 }
 
+/* *n: the messages that a whole account has gained since its purge.  Does nothing for a purge of some messages. */
+static enum fail return_late_mail(const struct purge_check *c, size_t *n, struct failure *why)
+{
+	const struct purging_node *node = &c->purging->node;
+	struct directory *d = node->host->directory(node->host);
+	/* The purge may be that of an earlier user of this key. */
+	const int64_t retired_s = user_retired_at(d, c->name),
+		      removed_s = retired_s > c->purge.created ? retired_s : c->purge.created;
+
+	directory_unref(&d);
+	*n = 0;
+	if (c->purge.n_blobs > 0 || is_there_again(c))
+		return FAIL_NONE;
+	return node->return_late_mail(node->host, c->name, removed_s, n, why);
+}
+
 static enum fail do_purge(struct purge_check *c, struct failure *why)
 {
 	size_t n_kept = 0;
@@ -308,7 +327,7 @@ static void note_open(const struct purge_check *c)
 }
 
 /* True if a member that may have the mail has not done the purge yet. */
-static bool is_open(const struct purge_check *c)
+static bool is_open(const struct purge_check *c, bool only_servers)
 {
 	struct directory *d = c->purging->node.host->directory(c->purging->node.host);
 	bool open = false;
@@ -317,10 +336,21 @@ static bool is_open(const struct purge_check *c)
 		struct directory_node n;
 
 		open = directory_node_at(d, i, &n) && !n.left && directory_may_have(d, &n.id, c->name) &&
-		       !purge_is_done_by(c->record, &n.id);
+		       !purge_is_done_by(c->record, &n.id) && !(only_servers && n.n_grants > 0);
 	}
 	directory_unref(&d);
 	return open;
+}
+
+/* True if mail that reaches a retired account is left to this node: every server has done the purge, or has left.  A
+ * server may have done it before it learned of the removal. */
+static bool guards_retired(const struct purge_check *c)
+{
+	struct directory *d = c->purging->node.host->directory(c->purging->node.host);
+	const bool guards = user_is_retired(d, c->name) && !directory_is_limited(d, own_id(c->purging));
+
+	directory_unref(&d);
+	return guards && !is_open(c, true);
 }
 
 static bool has_any(const struct purge_check *c)
@@ -403,14 +433,18 @@ struct outcome {
 
 static void look_at_purge(struct purge_check *c, struct outcome *o)
 {
+	const bool is_done = purge_is_done_by(c->record, own_id(c->purging));
 	struct failure why;
-	enum fail f = FAIL_NONE;
+	size_t n_gained = 0;
+	enum fail f = !is_done || guards_retired(c) ? return_late_mail(c, &n_gained, &why) : FAIL_NONE;
 
-	if (!purge_is_done_by(c->record, own_id(c->purging))) {
+	if (f != FAIL_NONE) {
+		o->open = true;
+	} else if (!is_done || n_gained > 0) {
 		note_open(c); /* so that completion is logged even if no other node takes part */
 		f = do_purge(c, &why);
 		o->open = true; /* this changes the account, which triggers another check */
-	} else if (is_open(c)) {
+	} else if (is_open(c, false)) {
 		note_open(c);
 		o->open = true;
 	} else if (o->is_asking) {

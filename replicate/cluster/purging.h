@@ -25,6 +25,9 @@ struct purging_node {
 	struct message_ids *purged; /* receives the messages before forget_derived is called for them */
 	/* For sealing.h: takes the readable ids out of the account's thread table.  Blocks. */
 	void (*conceal_threads)(void *ctx, struct view user);
+	/* For the purge of a whole account: as late_mail_return (queue/outbound/late_mail.h). */
+	enum fail (*return_late_mail)(struct node_host *host, struct view user, int64_t removed_s, size_t *n,
+				      struct failure *why);
 };
 
 struct purging *purging_start(const struct purging_node *node);
