@@ -4,6 +4,7 @@
 #include "lib/base/log.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/system_account.h"
+#include "mailbox/user_names.h"
 #include "queue/bounce.h"
 #include "queue/outbound/account_io.h"
 #include "queue/outbound/attempt.h"
@@ -46,23 +47,39 @@ static enum fail note_told(const struct sender_node *node, struct view user, con
 	return f;
 }
 
-/* Returns the recipient of DSNs: the reverse path (RFC 5321 6.1), or the submitting user if that local address does not
- * exist.  Empty: a remote client wrote the message, and forward_failed.h applies. */
-static struct view report_address(const struct sender_node *node, struct view user, const struct queue_entry *e)
+/* True if the reverse path is that of a user whose predecessor was removed after the message was queued. */
+static bool has_changed_hands(const struct directory *d, const struct directory_targets *from,
+			      const struct queue_entry *e)
 {
-	struct directory_targets targets;
-	struct directory *d;
-	struct arena arena;
-	bool is_unknown;
+	struct user_removal former = { 0 };
 
-	if (view_equal(user, CLUSTER_HOME))
-		return e->proven ? e->from : VIEW_NONE;
-	d = node->host->directory(node->host);
+	return from->n == 1 && from->at->user.len > 0 &&
+	       user_next_predecessor(d, directory_address(d, from->at->user), &former) && former.retired_s > e->created;
+}
+
+/* Returns the recipient of DSNs: the reverse path (RFC 5321 6.1), or `own`, the address of the submitting user, if that
+ * local address does not exist or is someone else's by now.  Empty: the author was removed; or a remote client wrote
+ * the message, and forward_failed.h applies. */
+static struct view report_address(const struct sender_node *node, struct view user, struct view own,
+				  const struct queue_entry *e)
+{
+	struct directory *d = node->host->directory(node->host);
+	struct directory_targets targets;
+	struct view to = e->from;
+	struct arena arena;
+	bool is_passed_on;
+	enum fail f;
+
 	arena_init(&arena);
-	is_unknown = directory_resolve(d, e->from, &arena, &targets, NULL) == FAIL_NOTFOUND;
+	f = directory_resolve(d, e->from, &arena, &targets, NULL);
+	is_passed_on = f == FAIL_NONE && has_changed_hands(d, &targets, e);
+	if (view_equal(user, CLUSTER_HOME) ? !e->proven || is_passed_on : user_is_retired(d, user))
+		to = VIEW_NONE;
+	else if (!view_equal(user, CLUSTER_HOME) && (f == FAIL_NOTFOUND || is_passed_on))
+		to = own;
 	arena_finish(&arena);
 	directory_unref(&d);
-	return is_unknown ? user : e->from;
+	return to;
 }
 
 static enum fail tell(const struct sender_node *node, struct view user, struct view to, struct bounce *b,
@@ -118,7 +135,7 @@ enum fail dsn_send(const struct sender_node *node, struct view user, const struc
 	static const enum bounce_kind kinds[] = { BOUNCE_FAILED, BOUNCE_SENT, BOUNCE_DELAYED };
 	int64_t now = clock_unix_s(node->host->clock);
 	const struct user_address own = user_address(node->host, user);
-	struct view reader = report_address(node, view_str(own.s), e);
+	struct view reader = report_address(node, user, view_str(own.s), e);
 	const bool is_remote = reader.len > 0 && !local_has_address(node->host, reader); /* `sendmail -f` */
 	unsigned *to;
 	bool held;

@@ -4,8 +4,10 @@
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
 #include "mailbox/parts.h"
+#include "mailbox/senders.h"
 #include "mailbox/state.h"
 #include "mailbox/system_account.h"
+#include "mailbox/user_names.h"
 #include "queue/outbound/account_io.h"
 
 #include "lib/base/banned.h"
@@ -73,6 +75,14 @@ static bool take_return_path(struct view *message, struct view *sender)
 	return sender->len == 0 || (sender->len <= SMTP_PATH_MAX && record_may_hold(*sender));
 }
 
+/* True if a bounce would reach the next user with the address: the former user has written the message. */
+static bool is_own_mail(const struct late_mail *l, struct view sender)
+{
+	const struct record *next = user_with_address(l->directory, directory_address(l->directory, l->user));
+
+	return next && directory_resolves_to(l->directory, sender, next->name);
+}
+
 static enum fail return_message(struct late_mail *l, const struct message *m, struct failure *why)
 {
 	struct view message, sender;
@@ -87,7 +97,7 @@ static enum fail return_message(struct late_mail *l, const struct message *m, st
 		f = FAIL_NONE;
 	} else if (f == FAIL_NOTFOUND) {
 		f = fail_with(why, FAIL_LATER, "a message that is to be returned to its sender has not arrived yet");
-	} else if (f == FAIL_NONE && take_return_path(&message, &sender)) {
+	} else if (f == FAIL_NONE && take_return_path(&message, &sender) && !is_own_mail(l, sender)) {
 		f = enqueue(l, m, sender, message, why);
 		l->n_returned++;
 	}

@@ -6,6 +6,7 @@
 #include "mailbox/placement.h"
 #include "mailbox/system_account.h"
 #include "mailbox/table.h"
+#include "mailbox/user_names.h"
 #include "queue/outbound/account_io.h"
 #include "queue/outbound/after_restore.h"
 #include "queue/outbound/dsn.h"
@@ -539,6 +540,13 @@ static enum fail look_at_account(struct looking *l, struct sending_user *u, bool
 		return FAIL_NONE;
 	}
 	l->directory = host->directory(host);
+	if (user_is_retired(l->directory,
+			    l->user)) { /* its address may be someone else's; the purge takes the entries */
+		leave_account(l, u, any);
+		*any = false;
+		directory_unref(&l->directory);
+		return FAIL_NONE;
+	}
 	for (unsigned i = 0; i < QUEUE_TABLES && !oid_equal(&u->directory, directory_commit(l->directory)); i++)
 		entry_cache_wake_spooled(&u->tables[i]);
 	u->directory = *directory_commit(l->directory);
