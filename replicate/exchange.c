@@ -137,6 +137,7 @@ static void take_link_up(struct exchange_worker *w, const struct told *t)
 	w->peers[t->slot] = t->peer;
 	w->env->links |= UINT64_C(1) << t->slot;
 	w->env->thin_links |= (uint64_t)t->peer.member.thin << t->slot;
+	w->env->referring_links |= (uint64_t)t->peer.member.takes_references << t->slot;
 	memset(w->env->asked, 0, sizeof(w->env->asked)); /* the new peer may have what the others lacked */
 	each_keeper(w, keeper_link_up, t->slot);
 }
@@ -145,6 +146,7 @@ static void take_link_down(struct exchange_worker *w, const struct told *t)
 {
 	w->env->links &= ~(UINT64_C(1) << t->slot);
 	w->env->thin_links &= w->env->links;
+	w->env->referring_links &= w->env->links;
 	lane_set_unref(&w->peers[t->slot].reach);
 	exchange_clear_backlog(w, t->slot);
 	each_keeper(w, keeper_link_down, t->slot);
@@ -343,6 +345,7 @@ void exchange_worker_init(struct exchange_worker *w, struct directory *d)
 	struct keeper_env *env = w->env;
 
 	env->exchange = w;
+	env->flowed_ms = w->exchange->flowed_ms;
 	exchange_requests_init(env);
 	exchange_backlog_init(w);
 	take_directory(w, directory_ref(d));

@@ -310,7 +310,7 @@ static void work_choose(struct job *j)
 		octets += f->bodies_first && f->phase == FETCH_SMALL ? m->len : 0;
 		if (f->phase == FETCH_FILL || objstore_read(f->store, &m->id, NULL, &b, NULL) != FAIL_NONE) {
 			/* collected just now, damaged, or in a bucket that is down */
-			if ((f->bodies_first || objstore_has_bucket(f->store)) && f->phase == FETCH_SMALL)
+			if (f->phase == FETCH_SMALL)
 				fetch_want(f, &m->id, m->len);
 			continue;
 		}
@@ -405,6 +405,8 @@ static void begin_messages(struct fetch *f)
 		return;
 	}
 	f->blobs_left = f->n_blobs;
+	if (f->has_large_slot && !f->resumed && !f->proof && f->link->transfers.first)
+		fetch_share_take(f); /* steps have brought them, and could not be applied */
 	f->large |= f->user[0] && !proof_is_running(f) && !f->bodies_first && f->blob_octets > FETCH_SMALL_MAX;
 	if (!f->has_large_slot && (f->blob_octets > SMALL_FETCH_BYTES || fetch_share_is_due(f))) {
 		fetch_queue_park(f);

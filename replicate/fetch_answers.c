@@ -106,21 +106,44 @@ static int answer_order(const struct fetch *a, const struct fetch *b)
 	return a->wants[a->next_want].number < b->wants[b->next_want].number ? -1 : 1;
 }
 
+/* Who else requests objects over a link. */
+static const struct requester {
+	uint64_t (*next_answer)(const struct link *l);
+	void (*take_answer)(struct link *l, const struct wire_object *o);
+} requesters[] = {
+	{ bodies_next_answer, bodies_take_answer },
+	{ step_transfer_next_answer, step_transfer_take_answer },
+	{ copy_check_next_answer, copy_check_take_answer },
+};
+
+/* False if no request is older than the fetch's, which has that number. */
+static bool take_for_others(struct link *l, const struct wire_object *o, uint64_t oldest)
+{
+	void (*take)(struct link * l, const struct wire_object *o) = NULL;
+
+	for (size_t i = 0; i < sizeof(requesters) / sizeof(requesters[0]); i++) {
+		const uint64_t number = requesters[i].next_answer(l);
+
+		if (number < oldest) {
+			oldest = number;
+			take = requesters[i].take_answer;
+		}
+	}
+	if (need_is_next(l, oldest))
+		take = need_object;
+	if (take)
+		take(l, o);
+	return take != NULL;
+}
+
 void fetch_objects(struct link *l, const struct wire_object *o, unsigned n)
 {
 	for (unsigned i = 0; i < n && !l->over; i++) {
 		struct fetch *f = l->asked;
-		uint64_t of_fetch = f ? f->wants[f->next_want].number : UINT64_MAX, of_body = bodies_next_answer(l);
 		struct failure why;
 
-		if (need_is_next(l, of_fetch < of_body ? of_fetch : of_body)) {
-			need_object(l, &o[i]);
+		if (take_for_others(l, &o[i], f ? f->wants[f->next_want].number : UINT64_MAX))
 			continue;
-		}
-		if (of_body < of_fetch) {
-			bodies_take_answer(l, &o[i]);
-			continue;
-		}
 		if (!f) {
 			link_end(l, true, "received objects that were not requested");
 			return;
@@ -135,6 +158,6 @@ void fetch_objects(struct link *l, const struct wire_object *o, unsigned n)
 		else /* the rest of a large object comes behind what others have asked for */
 			DL_INSERT_INORDER2(l->asked, f, answer_order, asked_prev, asked_next);
 	}
-	if (l->asked || l->need_asked.first || l->window.asked)
+	if (l->asked || l->need_asked.first || l->window.asked || l->transfers.asked || l->checks.asked)
 		link_owed(l);
 }

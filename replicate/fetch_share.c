@@ -37,7 +37,7 @@ static struct blob *find_offered(const struct link *l, const struct fetch_blob *
 			if (oid_equal(&f->offered->blobs[i]->id, &wanted->id) &&
 			    f->offered->blobs[i]->len == wanted->len)
 				return f->offered->blobs[i];
-	return NULL;
+	return step_transfer_find_blob(l, &wanted->id, wanted->len);
 }
 
 void fetch_share_take(struct fetch *f)

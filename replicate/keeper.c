@@ -120,21 +120,6 @@ static enum fail find_uids(struct keeper *k, struct flight *p, bool *waits, stru
 	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
 }
 
-/* Enough nodes have it, or no more can be had in time (K1). */
-static bool has_copies(struct keeper *k, const struct flight *p, int64_t now)
-{
-	unsigned peers = replica_prompt(k->replica), wanted = k->env->copies > 1 ? k->env->copies - 1 : 0;
-
-	if (!p->change || p->class != FAIL_NONE || replica_copies(k->replica, p->position) >= (wanted < peers ? wanted : peers))
-		return true;
-	if (now - p->landed_ms < KEEPER_COPY_MS)
-		return false;
-	if (replica_late(k->replica, p->position))
-		log_say(LOG_WARN, "copy-late", "user", k->user, "meaning",
-			"changes are acknowledged without a replica until the other node has caught up", NULL);
-	return true;
-}
-
 static bool may_answer(struct keeper *k, struct flight *p, int64_t now)
 {
 	struct failure why;
@@ -143,11 +128,11 @@ static bool may_answer(struct keeper *k, struct flight *p, int64_t now)
 
 	if (!p->wait)
 		return true; /* a first state, or a peer's: no client waits for copies or UIDs */
-	if (!has_copies(k, p, now))
+	if (!keeper_has_copies(k, p, now))
 		return false;
 	/* What a command brings in is told with its UIDs; nobody asks a delivery for them. */
 	if (p->class != FAIL_NONE || !p->result.pending || !p->op || p->op->kind == OP_DELIVER || keeper_is_stray(k) ||
-	    now - p->landed_ms >= k->env->writer_patience_ms + KEEPER_UID_MS)
+	    now - (p->extended_ms ? p->extended_ms : p->landed_ms) >= k->env->writer_patience_ms + KEEPER_UID_MS)
 		return true;
 	f = find_uids(k, p, &waits, &why);
 	if (f == FAIL_AGAIN) {
@@ -344,6 +329,7 @@ void flight_launch(struct keeper *k, struct flight *p)
 	p->keeper = k;
 	flights_append(&k->flying, p);
 	k->n_flying++;
+	p->position = replica_tip(k->replica);
 	if (!p->change)
 		return;
 	change_move_ref(p->change, k->ref, k->tip ? home_commit(k->tip) : &(struct oid){ { 0 } },
@@ -353,7 +339,6 @@ void flight_launch(struct keeper *k, struct flight *p)
 	k->tip = home_ref(p->after);
 	k->absent = k->is_elsewhere = false;
 	k->to_settle = true;
-	p->position = replica_tip(k->replica);
 	p->change->frees |= p->fetched != NULL; /* a state that comes whole may have deleted anything */
 	p->change->owner = p;
 	p->change->task.run = change_decided;
@@ -375,11 +360,11 @@ static uint32_t uid_bound(struct keeper *k, const struct flight *p)
 static void note_step(struct keeper *k, struct flight *p)
 {
 	op_keep_asked(p->op, &p->result);
-	op_release_parts(p->op);
-	if (p->op->kind == OP_IMPORT || p->op->kind == OP_STORE || p->op->n_pieces || p->op->places || p->op->steps)
+	if (p->op->kind == OP_IMPORT || p->op->kind == OP_STORE || p->op->n_pieces || p->op->steps)
 		replica_jumped(k->replica, p->after); /* the wire format has no such op */
 	else
 		replica_step(k->replica, p->after, p->op);
+	op_release_parts(p->op);
 	if (p->result.pending)
 		p->uid_from = uid_bound(k, p);
 	else if (!guid_is_none(&p->result.target))

@@ -6,8 +6,8 @@
  * and joined where both sides went on (docs/merge.md, docs/replication.md).
  *
  *  (K1) An answer FAIL_NONE is given when the op, and every op before it, is durable here and, where `copies` says so and a
- *       peer is linked, on a peer; but no later than KEEPER_COPY_MS after it was durable here.  A peer that let one answer wait
- *       in vain is not waited for until it has more.
+ *       peer is linked, on a peer; the bytes of its messages included.  The wait ends KEEPER_COPY_MS after it was durable
+ *       here, unless those bytes are flowing.  A peer that let one answer wait in vain is not waited for until it has more.
  *  (K2) What keeper_home shows is durable.
  *  (K3) When a change fails, all that were built on it fail with it, and the next op starts from the durable state; if
  *       somebody else has moved the ref, that is read first.  If there was no room for mail, ops that bring none are applied again.
@@ -26,6 +26,8 @@
 #define KEEPER_FLIGHT_MAX   256u  /* changes of one user on their way to the disk */
 #define KEEPER_INCOMING_MAX 32u   /* messages of peers that wait to be applied: two of each, as they send one at a time */
 #define KEEPER_COPY_MS      1000  /* how long an acknowledgement waits for a peer's */
+#define KEEPER_STALL_MS     6000  /* … or for the next sign that it is receiving bodies, which older peers give every 5 s, … */
+#define KEEPER_COPY_MAX_MS  50000 /* … and in all: mail clients time out from 60 s on, SMTP servers after 10 minutes */
 #define KEEPER_OTHERS_MS    1000  /* peers that we told something hear so often who else has it … */
 #define KEEPER_LEFT_MS      3000  /* … and so long another peer is left alone with telling the rest */
 #define KEEPER_UID_MS       10000 /* how long one waits for a UID, over the writer's patience */
@@ -76,7 +78,9 @@ struct keeper_env {
 	struct lane_set *reachable; /* lanes of nodes that can be asked for UIDs: a reference */
 	bool others;           /* other lanes than ours were ever worked with, as far as is known here */
 	uint64_t links;        /* bit: slot of a peer that is there */
-	uint64_t thin_links;   /* of these, the thin nodes */
+	uint64_t thin_links;   /* of these, the thin nodes … */
+	uint64_t referring_links; /* … and those that take references (step_bodies.h) */
+	const _Atomic int64_t *flowed_ms; /* by slot, as in peers_options; may be NULL */
 	const struct directory *directory; /* lent; NULL: there is no cluster */
 	struct node_id me;
 	bool has_placement;    /* placement_is_used */

@@ -74,9 +74,18 @@ static void begin_cutting(struct keeper *k, struct flight *p)
 	jobs_submit(k->env->jobs, &p->cutting->job);
 }
 
+/* True if sealed mail is delivered again after a rollback.  Without its plaintext, it keeps its stored form. */
+static bool lacks_plaintext(const struct op *op)
+{
+	for (unsigned i = 0; i < op->n_messages; i++)
+		if (op->messages[i].promised)
+			return true;
+	return false;
+}
+
 static bool must_seal(const struct keeper *k, const struct op *op)
 {
-	return k->seal.is_on && pieces_sealing_is_due(op, &k->seal.public);
+	return k->seal.is_on && !lacks_plaintext(op) && pieces_sealing_is_due(op, &k->seal.public);
 }
 
 void keeper_seal_ahead(struct keeper *k, struct flight *p)
@@ -131,7 +140,7 @@ enum fail keeper_prepare_forms(struct keeper *k, struct flight *p)
 
 	if (f == FAIL_AGAIN)
 		keeper_warm_source(k);
-	if (f != FAIL_NONE)
+	if (f != FAIL_NONE || lacks_plaintext(p->op))
 		return f;
 	if (!p->cutting) {
 		drop_unsuited_forms(k, p->op);

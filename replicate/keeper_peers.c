@@ -491,7 +491,7 @@ void keeper_link_up(struct keeper *k, unsigned slot)
 {
 	if (k->env->holds(k->env, slot, view_str(k->user)))
 		replica_up(k->replica, slot);
-	replica_set_thin(k->replica, k->env->thin_links);
+	replica_set_kinds(k->replica, k->env->thin_links, k->env->referring_links);
 	k->trouble_ends = 0; /* it may have what cannot be read here */
 	keeper_ask_refused(k, slot); /* a limited peer's state may have waited for it */
 }
@@ -501,6 +501,7 @@ void keeper_link_down(struct keeper *k, unsigned slot)
 	struct incoming **at = &k->incoming;
 
 	replica_down(k->replica, slot);
+	keeper_forget_copies(k, slot);
 	k->probe.asked &= ~(UINT64_C(1) << slot);
 	k->probe.answered &= k->probe.asked;
 	k->missed |= !oid_is_none(&keeper_peer(k, slot)->lacked);
@@ -604,7 +605,11 @@ void keeper_message(struct keeper *k, unsigned slot, struct replica_message *m)
 		take_head(k, slot, m);
 	} else if (m->type == WIRE_OTHERS) {
 		replica_others(k->replica, m->slots, &m->commit, keeper_now_ms(k));
+	} else if (m->type == WIRE_OBJECTS) {
+		keeper_note_checked(k, slot, &m->commit);
 	} else {
+		if (!m->partial)
+			keeper_note_whole(k, slot, &m->commit);
 		if (m->complete && k->env->trusts(k->env, slot))
 			replica_confirmed(k->replica, slot, &m->commit, keeper_now_ms(k));
 		replica_acked(k->replica, slot, &m->commit);

@@ -37,6 +37,9 @@ struct flight {
 	uint64_t position;       /* of `after` on the trail */
 	uint32_t uid_from;       /* UIDs that are given later are at or past it */
 	int64_t landed_ms;       /* steady: when it was durable */
+	uint64_t copied, checked; /* bit: slot of a peer that has its bodies; that was asked whether it has */
+	int64_t extended_ms;     /* steady: when its wait for copies last went on because bytes flowed; 0: never */
+	bool is_copied;          /* that wait is over */
 	struct fetched *fetched; /* holds objects that are read before they are durable */
 	unsigned slot;           /* of the peer that brought `theirs` */
 	struct home *theirs;     /* its state; NULL: the change is our own */
@@ -140,6 +143,8 @@ struct keeper {
 	unsigned fetching_slot;
 	struct keeper_peer *peers;         /* by slot: use keeper_peer */
 	unsigned n_peers;
+	uint64_t overdue;                  /* bit: slot of a late peer for which mail has waited in vain, too */
+	bool told_alone;                   /* that mail has too few copies for lack of links was logged */
 	bool missed;                       /* what a peer told could not be had, and nothing has been taken in since */
 	bool lacking;                      /* refs/partial/USER stood when it was looked last: states may lack messages … */
 	uint64_t whole_from;               /* … and none does from that position of the trail on */
@@ -183,6 +188,13 @@ void keeper_put_first(struct keeper *k, struct op *op);
 /* The source that sees what flies as well. */
 struct source *keeper_source(struct keeper *k, struct fetched_source *room);
 void keeper_wants_tick(struct keeper *k);
+
+/* keeper_copies.c: true once enough nodes have a landed change, or no more can be had in time (K1). */
+bool keeper_has_copies(struct keeper *k, struct flight *p, int64_t now);
+/* The peer has that state with all its bodies; it has the bodies of the change to that state; its link has ended. */
+void keeper_note_whole(struct keeper *k, unsigned slot, const struct oid *commit);
+void keeper_note_checked(struct keeper *k, unsigned slot, const struct oid *commit);
+void keeper_forget_copies(struct keeper *k, unsigned slot);
 
 /* keeper_life.c: lets go of all states and peers; and begins with the peers that are linked. */
 void keeper_drop_state(struct keeper *k);

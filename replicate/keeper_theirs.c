@@ -1,5 +1,6 @@
 /* replicate/keeper_theirs.c - merges a peer's fully fetched state with ours (docs/internals/merge.md). */
 #include "replicate/keeper_state.h"
+#include "replicate/step_bodies.h"
 
 #include "lib/base/banned.h"
 
@@ -138,10 +139,28 @@ static void note_unheard(void *ctx, struct op *op)
 
 	if ((op->kind != OP_DELIVER && op->kind != OP_APPEND) || !lanes_get(&l->used, op->lane))
 		return;
-	if (op->n_messages > 0 && op->messages[0].promised) /* a peer's step, without the bytes */
-		return;
 	k->unheard = mem_grow(k->unheard, k->n_unheard + 1, sizeof(k->unheard[0]));
 	k->unheard[k->n_unheard++] = op_ref(op);
+}
+
+/* Gives those ops the bytes that the trail does not keep.  An op whose bytes are gone, as on a thin node, is dropped.
+ */
+static enum fail read_unheard(struct taking *t)
+{
+	struct keeper *k = t->keeper;
+	unsigned n = 0;
+	bool waits = false;
+
+	for (unsigned i = 0; i < k->n_unheard; i++) {
+		struct op *named = k->unheard[i];
+		const enum fail f = step_read_bodies(named, t->source, &k->unheard[n], NULL);
+
+		n += f == FAIL_NONE;
+		waits |= f == FAIL_AGAIN;
+		op_unref(&named);
+	}
+	k->n_unheard = n;
+	return waits ? FAIL_AGAIN : FAIL_NONE;
 }
 
 /* Collects our current and former lanes for which `is_unheard` is true. */
@@ -216,6 +235,7 @@ static enum fail check_lane(struct taking *t, struct failure *why)
 	if (f == FAIL_NONE && l.used.n) {
 		keeper_forget_unheard(k); /* this may be a retry after a disk read */
 		replica_each_unheard(k->replica, note_unheard, &l);
+		f = read_unheard(t);
 		if (ours)
 			k->env->lane_lost(k->env, k);
 	}
@@ -258,8 +278,7 @@ static void bring_again(struct taking *t)
 		again->note = arena_copy(&again->arena, op->note);
 		again->seed = op->seed;
 		for (unsigned n = 0; n < op->n_messages; n++)
-			op_add_message(again, blob_ref(op->messages[n].blob), op->messages[n].date,
-				       op->messages[n].flags, op->messages[n].keywords, op->messages[n].n_keywords);
+			step_add_message(again, &op->messages[n]);
 		keeper_submit(k, again, NULL);
 	}
 }

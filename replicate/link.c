@@ -13,6 +13,7 @@
 #include "objstore/repair.h"
 #include "replicate/op_code.h"
 #include "replicate/peers_state.h"
+#include "replicate/step_bodies.h"
 
 #include "lib/base/banned.h"
 
@@ -226,6 +227,8 @@ static void leave_slot(struct link *l)
 static void retire(struct link *l)
 {
 	fetch_link_closed(l);
+	step_transfer_link_closed(l);
+	copy_check_link_closed(l);
 	bodies_link_closed(l);
 	need_link_closed(l);
 	serve_link_closed(l);
@@ -319,11 +322,16 @@ static unsigned format_max(const struct wire_hello *h)
 static void note_hello(struct link *l, struct wire_message *m)
 {
 	const struct wire_hello *h = &m->hello;
+	struct peers_host *host = l->peers->o.host;
+	struct peer_member me;
 
 	l->version = h->version < l->peers->o.version ? h->version : l->peers->o.version;
 	l->lane = h->version < 2 ? l->member.lane : h->lane;
 	l->format_max = format_max(h);
 	l->thin = l->member.thin = h->thin;
+	l->has_references = l->member.takes_references =
+		l->version >= WIRE_VERSION_BODIES && !l->thin && !l->thin_told && !l->member.limited &&
+		!(host->member(host, &l->peers->o.me, &me) && me.limited);
 	wire_speak(l->sending, l->version);
 	wire_speak(l->receiving, l->version);
 	if (l->thin)
@@ -425,14 +433,19 @@ static void say_overstepped(struct link *l)
 	log_end(&line);
 }
 
-/* Steps that only name a message can be applied only by a store that takes promises.  Otherwise their result is fetched. */
+/* Steps that only name a message need a link that transfers bodies, or else a store that takes promises, and a small message.
+ * Otherwise their result is fetched. */
 static bool can_apply(const struct link *l, const struct wire_steps *s)
 {
-	for (unsigned i = 0; i < s->n; i++)
-		for (unsigned k = 0; s->steps[i].op && k < s->steps[i].op->n_messages; k++)
-			if (op_code_lacks_body(&s->steps[i].op->messages[k]))
-				return objstore_is_promisor(l->peers->o.store) && peers_leaves_bodies(l->peers);
-	return true;
+	bool lacks = false;
+
+	for (unsigned i = 0; i < s->n && !l->has_references; i++)
+		for (unsigned k = 0; s->steps[i].op && k < s->steps[i].op->n_messages; k++) {
+			if (step_is_reference(&s->steps[i].op->messages[k]))
+				return false;
+			lacks |= op_code_lacks_body(&s->steps[i].op->messages[k]);
+		}
+	return !lacks || (objstore_is_promisor(l->peers->o.store) && peers_leaves_bodies(l->peers));
 }
 
 /* Full nodes may speak of any user: one may be handing an account over, or know of a move sooner (mover.h). */
@@ -476,6 +489,9 @@ static void take_user(struct link *l, struct wire_message *m)
 	r = replica_message_create(m->type, m->type == WIRE_STEPS ? &m->steps.result : &m->commit);
 	r->want = m->want;
 	r->complete = m->complete;
+	r->partial = m->partial || l->version < WIRE_VERSION_BODIES;
+	if (m->type == WIRE_ACK)
+		copy_check_note_ack(l, m->ref);
 	if (m->type == WIRE_OTHERS)
 		r->lanes = lanes_of_bits(l->reach, m->text);
 	if (m->type == WIRE_STEPS) {
@@ -487,7 +503,10 @@ static void take_user(struct link *l, struct wire_message *m)
 			m->steps.steps[i].op = NULL;
 		}
 	}
-	h->message(h, l->slot, m->ref, r);
+	if (l->has_references)
+		step_transfer_take(l, m->ref, r);
+	else
+		h->message(h, l->slot, m->ref, r);
 }
 
 /* A limited node may not say who is let in elsewhere. */
@@ -540,6 +559,7 @@ static void take_one(struct link *l, struct wire_message *m)
 			link_take_directory(l, &m->commit);
 		break;
 	case WIRE_WANT:
+		link_note_flow(l);
 		serve_wants(l, m->wants, m->n);
 		break;
 	case WIRE_OBJECTS:
@@ -586,6 +606,7 @@ bool link_take(struct link *l, struct buf *in)
 	if (rest.len > 0 && (rest.len > l->partial_len || rest.len < in->len))
 		l->heard_ms = l->progress_ms = peers_now_ms(l->peers); /* a long frame on a slow link is no silence */
 	l->partial_len = rest.len;
+	link_show_progress(l, l->heard_ms);
 	buf_consume(in, l->over ? in->len : in->len - rest.len);
 	return !l->over;
 }
@@ -617,8 +638,12 @@ void peers_send(struct peers *p, unsigned slot, struct view user, struct replica
 
 	if (l && !l->over && m->type == WIRE_OTHERS) {
 		send_others(l, user, m);
+	} else if (l && !l->over && m->type == WIRE_WANT) {
+		copy_check_begin(l, user, m);
+		return;
 	} else if (l && !l->over) { /* else its keepers will hear of it */
 		w.complete = m->type == WIRE_ACK && l->thin && has_all_bodies(p, user);
+		w.partial = m->type == WIRE_ACK && peers_is_partial(p->o.store, user);
 		w.steps = (struct wire_steps){ m->base, m->commit, m->steps, m->n };
 		if (m->type == WIRE_STEPS && (l->out.len >= p->o.out_max || !put(l, &w)))
 			w.type = WIRE_HEAD; /* (P1), or it does not fit: the peer fetches it */
@@ -630,6 +655,8 @@ void peers_send(struct peers *p, unsigned slot, struct view user, struct replica
 			link_owed(l);
 		else if (view_equal(user, CLUSTER_HOME))
 			l->cluster_home_comes = false;
+		if (m->type == WIRE_ACK)
+			step_transfer_note_ack(l, user, &m->commit);
 	}
 	prefetch_note_change(p->prefetch, user); /* (R1) whatever is sent about a user is durable */
 	replica_message_destroy(&m);
@@ -685,6 +712,9 @@ void link_tick(struct link *l)
 		link_ping(l);
 	else if (l->slot != SLOT_NONE)
 		link_keep_alive(l, now);
+	link_show_progress(l, now);
+	step_transfer_tick(l, now);
+	copy_check_tick(l, now);
 	bodies_link_tick(l, now);
 	link_check_thin(l);
 	serve_tick(l, now);

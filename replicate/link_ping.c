@@ -6,6 +6,7 @@
 #include "lib/base/banned.h"
 
 #define LACKING_PINGS (UINT64_C(1) << 63) /* numbers from here on: PINGs that are not for the time */
+#define PROGRESS_MS   250                 /* between signs of progress: well below KEEPER_COPY_MS */
 
 static uint64_t our_clock(const struct link *l)
 {
@@ -76,6 +77,8 @@ void link_take_ping(struct link *l, const struct wire_message *m)
 void link_take_pong(struct link *l, const struct wire_message *m)
 {
 	note_clock(l, m->clock_s);
+	if (m->number == 0)
+		link_note_flow(l);
 	take_pong(l, m->number, m->lacking);
 }
 
@@ -94,6 +97,33 @@ void link_keep_alive(struct link *l, int64_t now)
 {
 	if (l->partial_len > 0 && now - l->progress_ms < PING_SOON_MS && now - l->put_ms >= PING_SOON_MS)
 		link_take_ping(l, &(struct wire_message){ .type = WIRE_PING });
+}
+
+/* True if what arrives now may be mail that a client of the peer waits for.  A thin node is no copy. */
+static bool is_receiving_mail(const struct link *l)
+{
+	return l->transfers.first || (!l->thin_told && (l->asked || l->partial_len > 0));
+}
+
+/* A link that has stalled shows nothing, but a slow disk does. */
+void link_show_progress(struct link *l, int64_t now)
+{
+	const bool is_storing = l->transfers.first && !l->transfers.asked;
+
+	if (l->version < WIRE_VERSION_BODIES || !is_receiving_mail(l)) {
+		l->shown_ms = 0;
+	} else if (!l->shown_ms) {
+		l->shown_ms = now;
+	} else if (now - l->shown_ms >= PROGRESS_MS && (is_storing || l->progress_ms > l->shown_ms)) {
+		l->shown_ms = now;
+		link_take_ping(l, &(struct wire_message){ .type = WIRE_PING });
+	}
+}
+
+void link_note_flow(const struct link *l)
+{
+	if (l->peers->o.flowed_ms)
+		l->peers->o.flowed_ms[l->slot] = peers_now_ms(l->peers);
 }
 
 void link_ask_lacking(struct link *l)

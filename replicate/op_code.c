@@ -8,11 +8,14 @@
 #include <assert.h>
 
 #include "replicate/op_code.h"
+#include "replicate/step_bodies.h"
 
 #include "lib/base/banned.h"
 
 #define MESSAGE_NAMED 32u /* added to the flags of a message: its id and length follow, not its bytes */
 #define MESSAGE_SEALED 64u /* likewise: its id, length and key follow, then its only piece, or the id and length of that */
+#define MESSAGE_REFERENCE 128u /* likewise, and alone: its id, length and tree of pieces follow (step_bodies.h) */
+#define PLACE_CREATE 8u /* added to the special use of a place */
 
 enum mark {
 	MARK_MAILBOX = 1, /* another than the last op's that has one */
@@ -21,6 +24,7 @@ enum mark {
 	MARK_NOTE = 8,
 	MARK_NAME = 16,
 	MARK_KEYWORDS = 32,
+	MARK_PLACES = 32, /* of `deliver`, version 9: each message has a mailbox of its own */
 	MARK_SINCE = 64, /* of `flags`: if_unchanged; … */
 	MARK_ASKED = 64, /* … of ops that bring messages in, version 2: a lane that can be asked for UIDs */
 	MARK_ON = 128,   /* `on` itself, nothing follows; version 1: of `subscribe` alone */
@@ -43,13 +47,14 @@ enum field {
 	HAS_BEFORE = 8192,
 	HAS_BLOBS = 16384,
 	HAS_EDITS = 32768,
+	HAS_PLACES = 1 << 24,
 };
 
 #define SELECTED (HAS_MAILBOX | HAS_NAME) /* by id, or by name without one */
 
 /* By kind.  Those that make messages or mailboxes have a seed. */
 static const unsigned kind_fields[] = {
-	[OP_DELIVER] = HAS_NAME | HAS_SEED | HAS_MESSAGES | HAS_ASKED,
+	[OP_DELIVER] = HAS_NAME | HAS_SEED | HAS_MESSAGES | HAS_ASKED | HAS_PLACES,
 	[OP_APPEND] = HAS_NAME | HAS_SEED | HAS_MESSAGES | HAS_ASKED,
 	[OP_COPY] = SELECTED | HAS_SEED | HAS_TARGET | HAS_UIDS | HAS_ASKED,
 	[OP_MOVE] = SELECTED | HAS_TARGET | HAS_UIDS | HAS_ASKED | HAS_KEEPS,
@@ -87,6 +92,8 @@ static bool is_known_to(unsigned version, const struct op *op)
 {
 	unsigned n = op->reachable ? op->reachable->n : 0;
 
+	if (version < WIRE_VERSION_BODIES && step_is_extended(op))
+		return false;
 	if (version < 2)
 		return op->kind < KINDS_1 && !(op->on && kind_fields[op->kind] & HAS_KEEPS) && op->lane < LANES_1 &&
 		       op->writer < LANES_1 && (n == 0 || op->reachable->at[n - 1] < LANES_1);
@@ -100,7 +107,8 @@ static unsigned marks_allowed(unsigned version, unsigned fields)
 	return MARK_TIME | MARK_MAKER | MARK_NOTE | (fields & HAS_MAILBOX ? MARK_MAILBOX : 0u) |
 	       (fields & HAS_NAME ? MARK_NAME : 0u) | (fields & HAS_FLAGS ? MARK_KEYWORDS | MARK_SINCE : 0u) |
 	       (fields & HAS_ON || (fields & HAS_KEEPS && version >= 2) ? MARK_ON : 0u) |
-	       (fields & HAS_ASKED && version >= 2 ? MARK_ASKED : 0u);
+	       (fields & HAS_ASKED && version >= 2 ? MARK_ASKED : 0u) |
+	       (fields & HAS_PLACES && version >= WIRE_VERSION_BODIES ? MARK_PLACES : 0u);
 }
 
 static size_t name_max(enum op_kind kind)
@@ -150,8 +158,10 @@ static unsigned marks_of(const struct wire_context *c, const struct op *op, unsi
 		marks |= MARK_NOTE;
 	if (op->name.len)
 		marks |= MARK_NAME;
-	if (op->n_keywords)
+	if (op->n_keywords && fields & HAS_FLAGS)
 		marks |= MARK_KEYWORDS;
+	if (op->places)
+		marks |= MARK_PLACES;
 	if (op->if_unchanged)
 		marks |= MARK_SINCE;
 	if (op->on)
@@ -230,9 +240,26 @@ static void put_name(struct buf *b, const struct blob *blob)
 	b->refused |= !wire_blob_fits(blob->len);
 }
 
+static void put_reference(struct buf *b, const struct op_message *m)
+{
+	buf_putc(b, (uint8_t)((m->flags & FLAGS_SYSTEM) | MESSAGE_REFERENCE));
+	put_keywords(b, m->keywords, m->n_keywords);
+	code_put_id(b, &m->blob->id);
+	code_put_varint(b, m->blob->len);
+	code_put_text(b, m->parts ? buf_view(&m->parts->tree) : VIEW_NONE, WIRE_BLOB_MAX);
+}
+
+static void put_places(struct buf *b, const struct op *op)
+{
+	for (unsigned i = 0; i < op->n_messages && buf_fits(b); i++) {
+		code_put_text(b, op->places[i].name, MAILBOX_NAME_MAX);
+		buf_putc(b, (uint8_t)(op->places[i].special_use | (op->places[i].create ? PLACE_CREATE : 0)));
+	}
+}
+
 static void put_messages(struct wire_context *c, struct buf *b, const struct op *op)
 {
-	if (op->n_messages > WIRE_MESSAGES_MAX || op_has_parts(op))
+	if (op->n_messages > WIRE_MESSAGES_MAX)
 		b->refused = true;
 	code_put_varint(b, op->n_messages);
 	for (unsigned i = 0; i < op->n_messages && buf_fits(b); i++) {
@@ -240,8 +267,13 @@ static void put_messages(struct wire_context *c, struct buf *b, const struct op 
 		bool named = c->names_messages && may_name_messages(c, op);
 		const struct blob *body = m->parts ? m->parts->pieces[0] : m->blob;
 
-		b->refused |= m->parts && !may_seal_messages(c, op);
 		code_put_signed(b, code_delta(m->date, op->time));
+		if (step_is_reference(m)) {
+			b->refused |= c->names_messages;
+			put_reference(b, m);
+			continue;
+		}
+		b->refused |= m->parts && !may_seal_messages(c, op);
 		buf_putc(b, (uint8_t)((m->flags & FLAGS_SYSTEM) | (named ? MESSAGE_NAMED : 0) | (m->parts ? MESSAGE_SEALED : 0)));
 		put_keywords(b, m->keywords, m->n_keywords);
 		if (m->parts) {
@@ -329,6 +361,8 @@ void op_code_put(struct wire_context *c, struct buf *b, const struct op *op)
 		code_put_text(b, op->edits, RECORD_LEN_MAX);
 	if (fields & HAS_MESSAGES)
 		put_messages(c, b, op);
+	if (fields & HAS_PLACES && marks & MARK_PLACES)
+		put_places(b, op);
 	if (buf_fits(b))
 		remember(c, op, fields);
 }
@@ -408,11 +442,26 @@ static void take_flagging(struct reader *r, struct op *op, unsigned marks)
 /* Returns a blob without bytes, for a promised message. */
 static struct blob *take_name(struct reader *r)
 {
-	struct blob *blob = blob_create(VIEW_NONE);
+	struct oid id = code_take_id(r);
 
-	blob->id = code_take_id(r);
-	blob->len = (size_t)code_take_varint(r, WIRE_BLOB_MAX);
-	return blob;
+	return step_blob_without_bytes(&id, (size_t)code_take_varint(r, WIRE_BLOB_MAX));
+}
+
+/* Returns a blob without bytes for a reference, and its stored form if it is in parts.  NULL: refused. */
+static struct blob *take_reference(struct reader *r, unsigned flags, struct parts **parts)
+{
+	struct oid id = code_take_id(r);
+	struct blob *message = step_blob_without_bytes(&id, (size_t)code_take_varint(r, OBJECT_LEN_MAX));
+	struct view tree = code_take_text(r, WIRE_BLOB_MAX);
+
+	*parts = tree.len ? step_parts_without_bytes(tree, message->len) : NULL;
+	if (!r->bad && !(flags & (MESSAGE_NAMED | MESSAGE_SEALED)) && (*parts || !tree.len) &&
+	    step_is_reference(&(struct op_message){ .blob = message, .parts = *parts }))
+		return message;
+	reader_refuse(r, "a malformed reference to a message");
+	parts_unref(parts);
+	blob_unref(&message);
+	return NULL;
 }
 
 /* Returns a blob without bytes for a sealed message, and its stored form.  NULL: refused. */
@@ -444,20 +493,38 @@ static void take_messages(struct wire_context *c, struct reader *r, struct op *o
 	for (unsigned i = 0; i < n && !r->bad; i++) {
 		int64_t date = code_apply_delta(op->time, code_take_signed(r));
 		unsigned flags = code_take_octet(r, FLAGS_SYSTEM | (may_name_messages(c, op) ? MESSAGE_NAMED : 0) |
-							    (may_seal_messages(c, op) ? MESSAGE_SEALED : 0));
+							    (may_seal_messages(c, op) ? MESSAGE_SEALED : 0) |
+							    (c->version >= WIRE_VERSION_BODIES ? MESSAGE_REFERENCE : 0));
 		unsigned n_keywords = take_keywords(r, keywords);
 		struct parts *parts = NULL;
 		struct blob *blob;
 
-		if (flags & MESSAGE_SEALED)
+		if (flags & (MESSAGE_NAMED | MESSAGE_SEALED) && !may_name_messages(c, op))
+			reader_refuse(r, "a record's attachment is only named");
+		if (flags & MESSAGE_REFERENCE)
+			blob = take_reference(r, flags, &parts);
+		else if (flags & MESSAGE_SEALED)
 			blob = take_sealed(c, r, flags & MESSAGE_NAMED, &parts);
 		else
 			blob = flags & MESSAGE_NAMED ? take_name(r) : context_take_blob(c, r);
 		if (!blob)
 			break;
 		op_add_message(op, blob, date, flags & FLAGS_SYSTEM, keywords, n_keywords);
-		op->messages[op->n_messages - 1].promised = flags & (MESSAGE_NAMED | MESSAGE_SEALED);
+		op->messages[op->n_messages - 1].promised = flags & (MESSAGE_NAMED | MESSAGE_SEALED | MESSAGE_REFERENCE);
 		op->messages[op->n_messages - 1].parts = parts;
+	}
+}
+
+static void take_places(struct reader *r, struct op *op)
+{
+	if (op->n_messages == 0)
+		reader_refuse(r, "an unnecessary mark");
+	op->places = arena_alloc(&op->arena, (op->n_messages + 1) * sizeof(op->places[0]));
+	for (unsigned i = 0; i < op->n_messages; i++) {
+		struct view name = arena_copy(&op->arena, code_take_text(r, MAILBOX_NAME_MAX));
+		uint8_t use = code_take_octet(r, PLACE_CREATE | SPECIAL_TRASH);
+
+		op->places[i] = (struct op_place){ name, use & PLACE_CREATE, use & ~PLACE_CREATE };
 	}
 }
 
@@ -541,6 +608,8 @@ static void take_fields(struct wire_context *c, struct reader *r, struct op *op,
 		op->edits = arena_copy(&op->arena, code_take_text(r, RECORD_LEN_MAX));
 	if (fields & HAS_MESSAGES)
 		take_messages(c, r, op);
+	if (fields & HAS_PLACES && marks & MARK_PLACES)
+		take_places(r, op);
 }
 
 struct op *op_code_take(struct wire_context *c, struct reader *r, struct view author)

@@ -108,6 +108,7 @@ void link_stats(const struct link *l, struct link_stats *out)
 				    .cluster_home_comes = l->cluster_home_comes };
 	if (l == bodies_supplier(l->peers, 0))
 		count_prefetches(l->peers, out);
+	out->fetches = step_transfer_count(l);
 	for (const struct fetch *f = l->fetches; f; f = f->next)
 		out->fetches++;
 	for (const struct fetch *f = l->fills; f; f = f->next) {

@@ -34,6 +34,7 @@ struct peer_member {
 	unsigned format; /* of homes, that the whole cluster has: directory_format */
 	char name[NODE_NAME_MAX + 1];
 	bool thin; /* in link_up: as its HELLO says, which holds for as long as the link lasts */
+	bool takes_references; /* in link_up: steps to it may refer to their messages (step_bodies.h) */
 };
 
 struct peers_host {
@@ -77,6 +78,7 @@ struct peers_options {
 	struct summarizer *summarizer;  /* keeps the outlines of a thin node; NULL: none are fetched */
 	query_handler *answer;          /* of the peers' queries; NULL: all are refused */
 	void *answer_ctx;
+	_Atomic int64_t *flowed_ms; /* by slot: gets the steady time of each sign that the peer is receiving bodies; may be NULL */
 };
 
 /* Adds to a line which node it is about: `peer=ID`, and `name=NAME` if it is a member. */

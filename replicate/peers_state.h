@@ -195,6 +195,7 @@ struct link {
 	struct buf out;
 	int64_t opened_ms, heard_ms, asked_ms; /* steady; asked: since when an answer is owed, 0: none */
 	int64_t progress_ms;      /* steady: when objects or a part of a frame last arrived */
+	int64_t shown_ms;         /* steady: of link_show_progress; 0: no mail is arriving */
 	size_t partial_len;       /* bytes of the frame that is arriving */
 	int64_t put_ms;           /* steady: of the last message that was put out */
 	bool nearby;              /* the round trip is very short (compression.c) */
@@ -243,6 +244,17 @@ struct link {
 	struct need_list need_asked, need_waiting;
 	uint64_t need_held;       /* octets of objects of which a part is here */
 	struct body_window window;
+	struct {                  /* step_transfer.c; all lists have the oldest first */
+		struct step_transfer *first;
+		struct transfer_body *bodies, *asked;
+		struct transfer_reading *reading; /* NULL: no job runs */
+		size_t held, waiting;     /* bytes of bodies, and of frames */
+	} transfers;
+	struct {                  /* copy_check.c */
+		struct copy_check *first, *asked;
+		unsigned n_asked;         /* requests */
+	} checks;
+	bool has_references;      /* steps may refer to their messages */
 	uint64_t asks;            /* objects that were asked for: answers come in that order */
 	struct serving *serving;
 	struct facts_told facts_told;
@@ -285,6 +297,10 @@ void link_ping(struct link *l);
 bool link_is_ping_due(const struct link *l, int64_t now);
 /* Tells a peer whose long frame is arriving that the link works. */
 void link_keep_alive(struct link *l, int64_t now);
+/* Tells a peer whose clients may be waiting that its bodies are arriving, or being stored. */
+void link_show_progress(struct link *l, int64_t now);
+/* The peer has shown that. */
+void link_note_flow(const struct link *l);
 void link_take_ping(struct link *l, const struct wire_message *m);
 void link_take_pong(struct link *l, const struct wire_message *m);
 
@@ -305,6 +321,33 @@ void digest_begin(struct link *l);
 void digest_take(struct link *l, const struct wire_digest *d);
 /* Takes the message's user off l->unconfirmed, if the message answers our HEAD. */
 void digest_note_answer(struct link *l, const struct wire_message *m);
+
+/* step_transfer.c */
+/* Takes over a peer's message, and passes it to the account's actor once it has the bodies that it refers to. */
+void step_transfer_take(struct link *l, struct view user, struct replica_message *m);
+void step_transfer_run(struct peers *p);
+/* Returns the number of the request whose answer is next; UINT64_MAX: none. */
+uint64_t step_transfer_next_answer(const struct link *l);
+void step_transfer_take_answer(struct link *l, const struct wire_object *o);
+/* Returns a body that has arrived for steps, and may not be in the store; or NULL. */
+struct blob *step_transfer_find_blob(const struct link *l, const struct oid *id, uint64_t len);
+/* This node acknowledges that state. */
+void step_transfer_note_ack(struct link *l, struct view user, const struct oid *commit);
+/* Returns how many messages wait for bodies. */
+uint64_t step_transfer_count(const struct link *l);
+void step_transfer_tick(struct link *l, int64_t now);
+void step_transfer_link_closed(struct link *l);
+
+/* copy_check.c */
+/* Takes over an actor's WANT. */
+void copy_check_begin(struct link *l, struct view user, struct replica_message *m);
+/* As the two of step_transfer.c. */
+uint64_t copy_check_next_answer(const struct link *l);
+void copy_check_take_answer(struct link *l, const struct wire_object *o);
+/* The peer has acknowledged a state of the user. */
+void copy_check_note_ack(struct link *l, struct view user);
+void copy_check_tick(struct link *l, int64_t now);
+void copy_check_link_closed(struct link *l);
 
 /* fetch_ask.c */
 struct fetch_want *fetch_want(struct fetch *f, const struct oid *id, uint64_t len);
@@ -382,7 +425,7 @@ void fetch_queue_remove(struct fetch *f);
 bool fetch_share_is_due(const struct fetch *f);
 /* Keeps the large blobs of a fetch that is being handed over, until they are durable. */
 void fetch_share_offer(struct fetch *f, const struct change *brought);
-/* Takes those blobs from the link's other fetches, and removes them from f->blobs. */
+/* Takes those blobs from the link's other fetches and its transfers, and removes them from f->blobs. */
 void fetch_share_take(struct fetch *f);
 
 /* fetch_seal.c */

@@ -2,6 +2,8 @@
 
 #include <assert.h>
 
+#include "replicate/step_bodies.h"
+
 #include "lib/base/banned.h"
 
 #define OWED_MAX 64u /* acknowledgements that wait for one sync: frames come one at a time from a peer (R2) */
@@ -54,7 +56,7 @@ struct replica {
 	size_t octets, octets_max;
 	struct follow *follows; /* by slot */
 	unsigned n_follows;
-	uint64_t thin; /* bit: slot */
+	uint64_t thin, referring; /* bit: slot */
 	struct owed owed[OWED_MAX];
 	unsigned n_owed;
 };
@@ -179,8 +181,8 @@ static void push(struct replica *r, struct home *after, struct op *op, struct ho
 	r->host->pin(r->host, &e->commit, e->owner);
 	e->octets = sizeof(*e);
 	if (op) {
-		e->step = (struct wire_step){ .kind = STEP_OP, .op = op_ref(op) };
-		e->octets += op_octets(op);
+		e->step = (struct wire_step){ .kind = STEP_OP, .op = step_for_trail(op) };
+		e->octets += op_octets(e->step.op);
 	} else if (other) {
 		e->step = (struct wire_step){ .kind = STEP_JOIN, .other = *home_commit(other) };
 	}
@@ -338,6 +340,14 @@ bool replica_find(const struct replica *r, const struct oid *commit, uint64_t *p
 	return find(r, commit, position, &beside);
 }
 
+uint64_t replica_position(const struct replica *r, const struct oid *commit)
+{
+	uint64_t position;
+	bool beside;
+
+	return find(r, commit, &position, &beside) && !beside ? position : 0;
+}
+
 /* Sending. ----------------------------------------------------------------------------------------------------------- */
 
 static void send_head(struct replica *r, struct follow *f, bool want)
@@ -358,28 +368,26 @@ static void send_head(struct replica *r, struct follow *f, bool want)
 	r->host->send(r->host, f->slot, m);
 }
 
-/* Whether an entry's step is known, and may travel in a frame at all. */
-static bool may_travel(const struct trail_entry *e)
+/* Whether an entry's step is known, and may travel to that peer in a frame that refers to `bodies` already. */
+static bool may_travel(const struct replica *r, const struct follow *f, const struct trail_entry *e, struct body_count *bodies)
 {
-	if (e->step.kind == STEP_OP && (!e->step.op || op_has_parts(e->step.op)))
+	if (e->step.kind == STEP_OP && (!e->step.op || e->octets > REPLICA_BATCH_MAX))
 		return false;
-	for (unsigned i = 0; e->step.op && i < e->step.op->n_messages; i++)
-		if (!wire_blob_fits(e->step.op->messages[i].blob->len))
-			return false;
-	return e->octets <= REPLICA_BATCH_MAX;
+	return !e->step.op || !step_is_extended(e->step.op) || (r->referring >> f->slot & 1 && step_count_lacking(e->step.op, bodies));
 }
 
 /* How many of the entries from `position` on fit into one frame; 0: not even the first. */
-static unsigned fitting(const struct replica *r, uint64_t position)
+static unsigned fitting(const struct replica *r, const struct follow *f, uint64_t position)
 {
+	struct body_count bodies = { 0 };
 	size_t octets = 0;
 	unsigned n = 0;
 
-	for (; position + n <= r->durable && n < WIRE_STEPS_MAX; n++) {
+	for (; position + n <= r->durable && n < WIRE_STEPS_MAX && bodies.bytes < STEP_BODY_BYTES_FULL; n++) {
 		const struct trail_entry *e = entry_at(r, position + n);
 
 		octets += e->octets;
-		if (!may_travel(e) || (n > 0 && octets > REPLICA_BATCH_MAX))
+		if (!may_travel(r, f, e, &bodies) || (n > 0 && octets > REPLICA_BATCH_MAX))
 			break;
 	}
 	return n;
@@ -419,7 +427,7 @@ static void go_on(struct replica *r, struct follow *f)
 	if (f->muted || f->flying || f->left_ms || r->n == 0 || !f->known || next > r->durable)
 		return;
 	/* The step to `next` begins at the entry before it, which must be here too. */
-	n = next > r->first ? fitting(r, next) : 0;
+	n = next > r->first ? fitting(r, f, next) : 0;
 	if (n && !repeats_old_state(r, f, next + n - 1))
 		send_steps(r, f, next, n);
 	else
@@ -515,9 +523,10 @@ unsigned replica_peers(const struct replica *r)
 	return r->n_follows;
 }
 
-void replica_set_thin(struct replica *r, uint64_t slots)
+void replica_set_kinds(struct replica *r, uint64_t thin, uint64_t referring)
 {
-	r->thin = slots;
+	r->thin = thin;
+	r->referring = referring;
 }
 
 /* True if the peer does not count as a copy. */
@@ -738,13 +747,13 @@ bool replica_has(const struct replica *r, unsigned slot, uint64_t position)
 	return has(follow_of(r, slot), position);
 }
 
-unsigned replica_copies(const struct replica *r, uint64_t position)
+uint64_t replica_holders(const struct replica *r, uint64_t position)
 {
-	unsigned n = 0;
+	uint64_t slots = 0;
 
-	for (unsigned i = 0; i < r->n_follows; i++)
-		n += has(&r->follows[i], position) && !is_thin(r, &r->follows[i]);
-	return n;
+	for (const struct follow *f = r->follows; f && f < r->follows + r->n_follows; f++)
+		slots |= (uint64_t)((position == 0 || has(f, position)) && !is_thin(r, f)) << f->slot;
+	return slots;
 }
 
 bool replica_is_had(const struct replica *r)
@@ -757,27 +766,22 @@ bool replica_is_had(const struct replica *r)
 	return true;
 }
 
-bool replica_late(struct replica *r, uint64_t position)
+bool replica_late(struct replica *r, uint64_t slots)
 {
-	bool any = false;
+	bool any = replica_prompt(r) & slots;
 
-	for (unsigned i = 0; i < r->n_follows; i++) {
-		struct follow *f = &r->follows[i];
-
-		if (f->late || has(f, position) || is_thin(r, f))
-			continue;
-		f->late = any = true;
-	}
+	for (unsigned i = 0; i < r->n_follows; i++)
+		r->follows[i].late |= slots >> r->follows[i].slot & 1;
 	return any;
 }
 
-unsigned replica_prompt(const struct replica *r)
+uint64_t replica_prompt(const struct replica *r)
 {
-	unsigned n = 0;
+	uint64_t slots = 0;
 
-	for (unsigned i = 0; i < r->n_follows; i++)
-		n += !r->follows[i].late && !is_thin(r, &r->follows[i]);
-	return n;
+	for (const struct follow *f = r->follows; f && f < r->follows + r->n_follows; f++)
+		slots |= (uint64_t)(!f->late && !is_thin(r, f)) << f->slot;
+	return slots;
 }
 
 bool replica_behind(const struct replica *r, unsigned slot, uint64_t *changes, uint64_t *octets)

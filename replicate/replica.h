@@ -9,19 +9,23 @@
  *       node joins at most once a round trip.
  *  (R3) What is learnt of one peer is passed on to all others in the same way; but to those that it tells too, only if they are
  *       not known to have it after a while.
- *  (R4) An ACK is sent when the state that it names, and all that state brought, is durable here. */
+ *  (R4) An ACK is sent when the state that it names is durable here.  It says whether messages are still to come. */
 #ifndef REPLICATE_REPLICA_H
 #define REPLICATE_REPLICA_H
 
 #include "lib/base/limits.h"
 #include "replicate/wire.h"
 
-/* A message about one user, to or from one peer: HEAD, STEPS, ACK or OTHERS. */
+/* A message about one user, to or from one peer: HEAD, STEPS, ACK or OTHERS.  WANT asks the link whether the peer has the bodies
+ * that the change to `commit` brought, and OBJECTS answers that it has (copy_check.c). */
 struct replica_message {
 	enum wire_type type;
 	struct oid commit; /* STEPS: the result */
 	bool want;         /* HEAD: the other is to tell its own */
 	bool complete;     /* ACK: the sender has all bodies too (wire.h) */
+	bool partial;      /* ACK: the sender may lack messages of that state */
+	struct wire_want *wants; /* WANT: the last byte of each body */
+	unsigned n_wants;
 	struct oid base;   /* STEPS */
 	struct wire_step *steps;
 	unsigned n;
@@ -78,6 +82,8 @@ void replica_each_unheard(const struct replica *r, void (*each)(void *ctx, struc
 struct home *replica_state(const struct replica *r, const struct oid *commit);
 /* Whether the state is one of those that led to ours; and the position from which on ours has taken it in. */
 bool replica_find(const struct replica *r, const struct oid *commit, uint64_t *position);
+/* Returns the position of a state on the trail; 0: it is not there. */
+uint64_t replica_position(const struct replica *r, const struct oid *commit);
 
 /* Peers. ------------------------------------------------------------------------------------------------------------ */
 
@@ -90,8 +96,8 @@ bool replica_is_up(const struct replica *r, unsigned slot);
 void replica_mute(struct replica *r, unsigned slot);
 bool replica_is_muted(const struct replica *r, unsigned slot);
 unsigned replica_peers(const struct replica *r);
-/* Sets which peers are thin, as a bit mask of slots.  They count for neither replica_copies nor replica_prompt. */
-void replica_set_thin(struct replica *r, uint64_t slots);
+/* Sets, as bit masks of slots, which peers are thin and so no copy; and which take references (step_bodies.h). */
+void replica_set_kinds(struct replica *r, uint64_t thin, uint64_t referring);
 
 /* The peer's head is `commit`.  False: it is none that we know, so it must be fetched; nothing is sent before that is done or
  * the peer says more. */
@@ -121,15 +127,16 @@ void replica_tell_rest(struct replica *r);
 /* The peer waits for an ACK of `commit`, which ours has taken in at `position`. */
 void replica_owe(struct replica *r, unsigned slot, const struct oid *commit, uint64_t position);
 
-/* Whether the peer in that slot has said that the state at `position` is durable there; and how many linked ones have. */
+/* Whether the peer in that slot has said that the state at `position` is durable there.  It may lack its bodies. */
 bool replica_has(const struct replica *r, unsigned slot, uint64_t position);
-unsigned replica_copies(const struct replica *r, uint64_t position);
-/* An answer has waited in vain for peers to have that: they are late, until they have more.  False: they were already. */
-bool replica_late(struct replica *r, uint64_t position);
+/* Returns the slots of the peers that have said so, and count as a copy.  Position 0: of all that count. */
+uint64_t replica_holders(const struct replica *r, uint64_t position);
+/* An answer has waited in vain for those peers: they are late, until they have more.  False: they were already. */
+bool replica_late(struct replica *r, uint64_t slots);
 /* Whether linked peers have all that was done here, as far as the trail goes: it may be forgotten. */
 bool replica_is_had(const struct replica *r);
-/* How many linked peers are not late. */
-unsigned replica_prompt(const struct replica *r);
+/* Returns the slots of the peers that count as a copy, and are not late. */
+uint64_t replica_prompt(const struct replica *r);
 /* What a linked peer still lacks; false: not known. */
 bool replica_behind(const struct replica *r, unsigned slot, uint64_t *changes, uint64_t *octets);
 

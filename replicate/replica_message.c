@@ -23,6 +23,7 @@ void replica_message_destroy(struct replica_message **at)
 		op_unref(&m->steps[i].op);
 	lane_set_unref(&m->lanes);
 	mem_free(m->steps);
+	mem_free(m->wants);
 	mem_free(m);
 }
 

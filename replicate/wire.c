@@ -12,6 +12,8 @@
 #define FORM_BITS  2u          /* of a want, below its offset */
 #define TYPE_UNAVAILABLE TYPE_DELTA /* that bit without a type */
 #define TYPE_DELTA 4u          /* added to a piece's type */
+#define ACK_COMPLETE 1u        /* the optional last byte of an ACK is this … */
+#define ACK_PARTIAL  2u        /* … or this */
 #define LANES_LEN_MAX (2 + WIRE_LANES_MAX * 3)
 
 /* Hello and small ones. -------------------------------------------------------------------------------------------- */
@@ -163,7 +165,9 @@ static void put_head(struct wire_context *c, struct buf *b, const struct wire_me
 	if (m->type == WIRE_HEAD)
 		buf_putc(b, m->want);
 	else if (m->type == WIRE_ACK && m->complete && c->version >= 5)
-		buf_putc(b, 1);
+		buf_putc(b, ACK_COMPLETE);
+	else if (m->type == WIRE_ACK && m->partial && c->version >= WIRE_VERSION_BODIES)
+		buf_putc(b, ACK_PARTIAL);
 }
 
 static void take_head(struct wire_context *c, struct reader *r, struct wire_message *m)
@@ -172,7 +176,10 @@ static void take_head(struct wire_context *c, struct reader *r, struct wire_mess
 	m->commit = code_take_id(r);
 	if (m->type == WIRE_HEAD)
 		m->want = code_take_octet(r, 1);
-	m->complete = m->type == WIRE_ACK && c->version >= 5 && r->rest.len > 0 && r->rest.at[0] == 1 && code_take_octet(r, 1);
+	m->complete = m->type == WIRE_ACK && c->version >= 5 && r->rest.len > 0 && r->rest.at[0] == ACK_COMPLETE &&
+		      code_take_octet(r, ACK_COMPLETE);
+	m->partial = m->type == WIRE_ACK && c->version >= WIRE_VERSION_BODIES && !m->complete && r->rest.len > 0 &&
+		     r->rest.at[0] == ACK_PARTIAL && code_take_octet(r, ACK_PARTIAL);
 }
 
 static void put_others(struct wire_context *c, struct buf *b, const struct wire_message *m)

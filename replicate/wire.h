@@ -9,16 +9,18 @@
  * begins anew with each link.  Whatever is not canonical, too long or out of order is FAIL_REFUSED, and the link ends.
  * Nothing here blocks.
  *
- * There are eight versions.  Version 1 knows lanes 0 to 15 and ops up to `share`; 2 any lane and op; 3 adds FACTS; in 4, PING
+ * There are nine versions.  Version 1 knows lanes 0 to 15 and ops up to `share`; 2 any lane and op; 3 adds FACTS; in 4, PING
  * and PONG also have the sender's time; 5 serves thin nodes (hold.h); 6 has shorter trees (columns.h) and digests;
- * 7 adds QUERY and ANSWER (query.h); 8 has sealed messages in ops. */
+ * 7 adds QUERY and ANSWER (query.h); 8 has sealed messages in ops; 9 has references to large messages in ops
+ * (step_bodies.h), and says in an ACK whether bodies are lacking. */
 #ifndef REPLICATE_WIRE_H
 #define REPLICATE_WIRE_H
 
 #include "mailbox/op.h"
 
-#define WIRE_VERSION 8u /* we speak WIRE_VERSION_LEAST … WIRE_VERSION */
+#define WIRE_VERSION 9u /* we speak WIRE_VERSION_LEAST … WIRE_VERSION */
 #define WIRE_VERSION_LEAST 1u
+#define WIRE_VERSION_BODIES 9u /* the first with references, and with `partial` in an ACK */
 #define WIRE_RANGE_MIN 1024u /* bytes: the least `max` of a want */
 
 enum wire_type {
@@ -30,7 +32,7 @@ enum wire_type {
 	WIRE_DIGEST,    /* of all heads that both hold: see replicate/digest.c */
 	WIRE_HEAD,      /* ref, commit: the sender's is there, durable; `want`: tell me yours */
 	WIRE_STEPS,     /* ref, base, steps, result: how the sender's head moved */
-	WIRE_ACK,       /* ref, commit: it is durable here, with all that it brought */
+	WIRE_ACK,       /* ref, commit: it is durable here; unless `partial`, with all that it names */
 	WIRE_WANT,      /* objects, or the rest of them */
 	WIRE_OBJECTS,   /* answer to WANT, in its order, perhaps in several frames */
 	WIRE_OTHERS,    /* version 2: ref, commit, text: which of the lanes that the sender reaches have it durable, too; a bit
@@ -102,6 +104,7 @@ struct wire_message {
 	struct oid commit;     /* HEAD, ACK, OTHERS */
 	bool want;             /* HEAD */
 	bool complete;         /* ACK, to a thin node: the sender has all bodies of the user's mail on disk */
+	bool partial;          /* ACK, from version 9: messages of that user are still to come there */
 	uint64_t number;       /* PING, PONG, QUERY, ANSWER */
 	struct lane_set *lanes; /* HELLO, REACH: of nodes that the sender is linked with; decoding: a reference */
 	uint64_t lacking;      /* PONG: users */

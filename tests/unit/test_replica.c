@@ -147,6 +147,11 @@ static void assert_sent(struct rep_test *t, unsigned slot, enum wire_type type, 
 	replica_message_destroy(&m);
 }
 
+static int copies(struct rep_test *t, uint64_t position)
+{
+	return __builtin_popcountll(replica_holders(t->replica, position));
+}
+
 static void ack(struct rep_test *t, unsigned slot)
 {
 	replica_acked(t->replica, slot, home_commit(t->home));
@@ -215,7 +220,7 @@ static void what_comes_meanwhile_goes_in_one_frame(void **state)
 	assert_sent(t, 0, WIRE_STEPS, 100, home_commit(t->home));
 	ack(t, 0);
 	assert_int_equal(t->n_sent, 0);
-	assert_int_equal(replica_copies(t->replica, replica_tip(t->replica)), 1);
+	assert_int_equal(copies(t, replica_tip(t->replica)), 1);
 }
 
 static void a_peer_that_moved_is_answered_from_where_it_stands(void **state)
@@ -288,10 +293,10 @@ static void a_join_is_told_from_either_side(void **state)
 		assert_true(oid_equal(&m->base, t->sent[i].slot == 0 ? home_commit(theirs) : &ours));
 		assert_true(oid_equal(&m->steps[0].other, t->sent[i].slot == 0 ? &ours : home_commit(theirs)));
 	}
-	assert_true(replica_copies(t->replica, replica_tip(t->replica)) == 0);
+	assert_true(copies(t, replica_tip(t->replica)) == 0);
 	forget_sent(t);
 	ack(t, 0);
-	assert_int_equal(replica_copies(t->replica, replica_tip(t->replica)), 1);
+	assert_int_equal(copies(t, replica_tip(t->replica)), 1);
 	assert_false(oid_equal(&common, &ours));
 	home_unref(&theirs);
 }
@@ -473,7 +478,7 @@ static void an_unknown_head_stops_us_until_more_is_known(void **state)
 	replica_tell(t->replica, 0, true);
 	assert_sent(t, 0, WIRE_HEAD, 0, home_commit(t->home));
 	ack(t, 0);
-	assert_int_equal(replica_copies(t->replica, replica_tip(t->replica)), 1);
+	assert_int_equal(copies(t, replica_tip(t->replica)), 1);
 }
 
 static void whoever_waits_for_more_is_told_before_all_is_forgotten(void **state)
@@ -503,14 +508,14 @@ static void a_thin_peer_is_no_copy_and_is_not_waited_for(void **state)
 
 	replica_up(t->replica, 0);
 	replica_up(t->replica, 1);
-	replica_set_thin(t->replica, 1u << 1);
+	replica_set_kinds(t->replica, 1u << 1, 0);
 	step(t, 1);
 	durable(t);
 	replica_acked(t->replica, 1, home_commit(t->home));
-	assert_int_equal(replica_copies(t->replica, replica_tip(t->replica)), 0);
+	assert_int_equal(copies(t, replica_tip(t->replica)), 0);
 	assert_int_equal(replica_prompt(t->replica), 1);
 	replica_acked(t->replica, 0, home_commit(t->home));
-	assert_int_equal(replica_copies(t->replica, replica_tip(t->replica)), 1);
+	assert_int_equal(copies(t, replica_tip(t->replica)), 1);
 	forget_sent(t);
 }
 
@@ -742,6 +747,23 @@ static void a_large_message_is_told_as_a_head(void **state)
 	blob_unref(&message);
 }
 
+static void a_large_message_is_a_reference_for_a_peer_that_takes_them(void **state)
+{
+	struct rep_test *t = *state;
+	struct replica_message *m;
+	struct blob *message;
+
+	replica_up(t->replica, 0);
+	replica_set_kinds(t->replica, 0, 1);
+	message = deliver(t, (size_t)1 << 20);
+	assert_int_equal(message->refs, 1);
+	m = only(t, 0, WIRE_STEPS);
+	assert_true(m->steps[0].op->messages[0].promised);
+	assert_true(oid_equal(&m->steps[0].op->messages[0].blob->id, &message->id));
+	replica_message_destroy(&m);
+	blob_unref(&message);
+}
+
 static void the_newest_message_does_not_stay_beyond_the_bound(void **state)
 {
 	struct rep_test *t = *state;
@@ -788,6 +810,7 @@ int main(void)
 		CLAIM(a_head_is_pinned_until_the_peer_answers_or_goes),
 		CLAIM(alone_a_node_keeps_next_to_nothing),
 		CLAIM(a_large_message_is_told_as_a_head),
+		CLAIM(a_large_message_is_a_reference_for_a_peer_that_takes_them),
 		CLAIM(the_newest_message_does_not_stay_beyond_the_bound),
 	};
 
