@@ -98,8 +98,10 @@ static enum fail renew_user(struct renewing *r, struct view user, struct failure
 	home_ref_name(user, ref);
 	(void)objstore_ref(h->store, ref, &at);
 	f = load(r, user, &at, c, &home, why);
-	if (f == FAIL_NONE)
+	if (f == FAIL_NONE) {
+		by.run = run_start_in(h->store, home, r->directory, user, by.lane);
 		f = home_renew(home, &r->source, &by, &next, c, why);
+	}
 	if (f == FAIL_NONE) {
 		change_move_ref(c, ref, &at, home_commit(next));
 		f = objstore_commit(h->store, c, why);
@@ -137,7 +139,7 @@ enum fail command_check_lane(struct command_ctx *ctx, struct directory *d, struc
 	const struct node_id *id = identity_id(ctx->host->identity);
 	uint32_t next;
 
-	if (directory_lane_next(d, id, &next))
+	if (directory_format(d) >= FORMAT_RUNS || directory_lane_next(d, id, &next))
 		return FAIL_NONE;
 	if (directory_members(d) > 1 && directory_format(d) < FORMAT_SPLIT_LANES)
 		return fail_with(why, FAIL_REFUSED,

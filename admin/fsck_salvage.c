@@ -80,10 +80,10 @@ static enum fail renew_account(struct salvage_run *r, const struct directory *d,
 			       struct failure *why)
 {
 	const struct node_host *h = r->ctx->host;
-	const struct renewal by = { .time = clock_unix_s(h->clock),
-				    .lane = directory_lane(d, identity_id(h->identity)),
-				    .user = user,
-				    .node = view_str(h->name) };
+	struct renewal by = { .time = clock_unix_s(h->clock),
+			      .lane = directory_lane(d, identity_id(h->identity)),
+			      .user = user,
+			      .node = view_str(h->name) };
 	struct home *home = NULL, *renewed = NULL;
 	struct home_beginning from;
 	struct source source;
@@ -94,8 +94,10 @@ static enum fail renew_account(struct salvage_run *r, const struct directory *d,
 		f = home_load(&source, &r->salvaged, &home, why);
 	else if (home_beginning_of(d, user, &from))
 		home_first(user, &from, &home, r->move);
-	if (home)
+	if (home) {
+		by.run = run_start_in(r->store, home, d, user, by.lane);
 		f = home_renew(home, &source, &by, &renewed, r->move, why);
+	}
 	if (renewed)
 		*next = *home_commit(renewed);
 	home_unref(&renewed);

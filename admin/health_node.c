@@ -9,6 +9,7 @@
 #include "lib/confine/broker.h"
 #include "msgtrace/msgtrace.h"
 #include "objstore/repair.h"
+#include "objstore/run.h"
 #include "replicate/cluster/place.h"
 
 #include "lib/base/banned.h"
@@ -17,6 +18,7 @@
 #define DISK_AMPLE       (UINT64_C(50) << 30u) /* … unless this many bytes are free */
 #define FAILING_S        60                    /* shorter collector or purge failures are not reported; ours */
 #define OVERDUE_S        300                   /* age of a pin; pins that can expire do so after a minute */
+#define ROLLED_BACK_S    86400                 /* for which a rollback is reported; ours: it reaches the daily mail */
 
 /* Whether the node accepts mail. ----------------------------------------------------------------------------------- */
 
@@ -175,6 +177,35 @@ static void check_clock(struct health *h)
 	else
 		health_fix(h, f, "if it is wrong, set it: timedatectl set-ntp true; otherwise it is trusted in %s",
 			   units_duration(doubt.settles_in_s).s);
+}
+
+static void check_other_runs(struct health *h)
+{
+	const struct other_runs others = objstore_other_runs(h->ctx->host->store);
+	const char *name = h->ctx->host->name;
+	struct buf when;
+
+	buf_init(&when, 64);
+	command_put_time(&when, others.clone_s ? others.clone_s : others.rolled_back_s);
+	if (others.clone_s)
+		health_fix(
+			h,
+			health_report(h, HEALTH_CLONE_RUNNING, VIEW_NONE,
+				      "%s runs twice: a copy of its data directory is in use too, last seen at %.*s",
+				      name, VIEW_FMT(buf_view(&when))),
+			"stop one of the two for good, once it has nothing left to send; to add a node, join an empty one");
+	else if (others.rolled_back_s && llabs(h->now_s - others.rolled_back_s) < ROLLED_BACK_S)
+		health_fix(
+			h,
+			health_report(
+				h, HEALTH_ROLLED_BACK, VIEW_NONE,
+				"%s was started from an older disk image or a copy of its data directory, as noticed "
+				"at %.*s",
+				name, VIEW_FMT(buf_view(&when))),
+			"none is needed for mail that another node has.  If newer mail was only here, get it back: %s "
+			"backup restore",
+			called());
+	buf_finish(&when);
 }
 
 static void check_damage(struct health *h)
@@ -425,5 +456,6 @@ void health_check_node(struct health *h)
 	check_trace(h);
 	if (h->ctx->host->trust)
 		check_clock(h);
+	check_other_runs(h);
 	check_damage(h);
 }

@@ -47,6 +47,7 @@ void directory_unref(struct directory **at)
 	mem_free(d->others);
 	mem_free(d->apps);
 	lanes_finish(&d->seen);
+	runs_unref(&d->runs);
 	arena_finish(&d->arena);
 	mem_free(d);
 }
@@ -83,6 +84,7 @@ struct directory *directory_copy(const struct directory *d)
 	copy->time = d->time;
 	copy->clock = d->clock;
 	lanes_copy(&copy->seen, &d->seen);
+	copy->runs = runs_ref(d->runs);
 	for (unsigned t = 0; t < DIRECTORY_TABLES; t++)
 		copy->tables[t] = directory_table_copy(&d->tables[t]);
 	copy->others = mem_array(d->n_others + 1, sizeof(struct tree_entry));
@@ -172,6 +174,9 @@ static bool read_trailers(struct directory *d, struct view message)
 			d->clock = stamp.clock;
 		} else if (view_starts(line, VIEW("Join: "))) {
 			if (!view_decimal(view_from(line, 6), CLOCK_MAX, &d->clock))
+				return false;
+		} else if (view_starts(line, VIEW("Runs: "))) {
+			if (d->runs || !runs_of_text(view_from(line, 6), &d->runs))
 				return false;
 		} else if (view_starts(line, VIEW("Seen: ")) && !lanes_of_text(view_from(line, 6), CLOCK_MAX, &d->seen)) {
 			return false;

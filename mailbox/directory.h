@@ -223,6 +223,7 @@ struct directory_op {
 	int64_t time;              /* seconds since 1970 */
 	struct view node;          /* the committer's name in the commit */
 	uint32_t lane;              /* of the node that makes the change: directory_lane, or where NODE_LANE leads */
+	uint64_t run;               /* of that node; set by directory_change */
 };
 
 /* Applies `op` to `d`.  On FAIL_NONE *next is the new state (a reference), and `c` has its objects, its commit and the

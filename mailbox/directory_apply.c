@@ -8,14 +8,17 @@
 #include "lib/base/domain.h"
 #include "lib/base/limits.h"
 #include "mailbox/directory_apply.h"
+#include "mailbox/directory_index.h"
 #include "mailbox/domain_alias.h"
 #include "mailbox/directory_batch.h"
 #include "mailbox/ldap_link.h"
 #include "mailbox/placement.h"
+#include "mailbox/run_start.h"
 #include "mailbox/state.h"
 #include "mailbox/user_names.h"
 #include "lib/base/user_input.h"
 #include "mailbox/webhook_address.h"
+#include "objstore/run.h"
 
 #include "lib/base/banned.h"
 
@@ -460,6 +463,10 @@ void directory_put_seen(const struct directory *d, struct buf *b)
 {
 	buf_puts(b, "\nSeen:");
 	put_lanes_text(b, &d->seen);
+	if (d->runs) {
+		buf_puts(b, "\nRuns: ");
+		runs_put(b, d->runs);
+	}
 	buf_putc(b, '\n');
 }
 
@@ -571,6 +578,8 @@ static enum fail edit_and_write(struct directory_apply *a, const struct director
 
 	if (!c)
 		return f;
+	if (directory_format(a->next) < FORMAT_RUNS)
+		runs_unref(&a->next->runs);
 	if (f == FAIL_NONE)
 		f = directory_write(a->next, d, c, &root, why);
 	if (f == FAIL_NONE)
@@ -582,14 +591,21 @@ enum fail directory_apply(const struct directory *d, const struct directory_op *
 			  struct change *c, struct failure *why)
 {
 	struct directory_apply a = { .op = op, .stamp = { d->clock + 1, op->lane }, .table = ops[op->kind].table };
+	const bool begins_run = op->run && !runs_is_open(d->runs, op->lane, op->run);
 	enum fail f;
 
+	if (begins_run && d->runs && directory_floor(op->run) > a.stamp.clock)
+		a.stamp.clock = directory_floor(op->run);
 	if (a.stamp.clock > CLOCK_MAX)
 		return fail_with(why, FAIL_REFUSED, "the directory's change counter is exhausted");
 	arena_init(&a.arena);
 	buf_init(&a.subject, COMMIT_LEN_MAX / 2);
 	a.next = directory_copy(d);
 	a.next->clock = a.stamp.clock;
+	if (begins_run) {
+		runs_unref(&a.next->runs);
+		a.next->runs = runs_begin(directory_past(d), a.stamp, op->run);
+	}
 	lanes_set(&a.next->seen, op->lane, a.stamp.clock);
 	f = edit_and_write(&a, d, c, why);
 	if (f == FAIL_NONE)
@@ -616,8 +632,11 @@ enum fail directory_change(const struct directory *d, struct objstore *s, const 
 {
 	struct change *c = change_create();
 	struct directory *made = NULL;
-	enum fail f = directory_apply(d, op, &made, c, why);
+	struct directory_op in_run = *op;
+	enum fail f;
 
+	in_run.run = objstore_run(s).id;
+	f = directory_apply(d, &in_run, &made, c, why);
 	if (f == FAIL_NONE)
 		f = objstore_commit(s, c, why);
 	if (f == FAIL_NONE)

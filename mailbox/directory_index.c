@@ -293,6 +293,11 @@ void directory_each_change(const struct directory *was, const struct directory *
 		each(ctx, r->name);
 }
 
+struct past directory_past(const struct directory *d)
+{
+	return (struct past){ &d->seen, d->runs };
+}
+
 const struct lanes *directory_seen(const struct directory *d)
 {
 	return &d->seen;

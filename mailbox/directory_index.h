@@ -6,6 +6,7 @@
 #define MAILBOX_DIRECTORY_INDEX_H
 
 #include "mailbox/directory.h"
+#include "mailbox/runs.h"
 
 /* Lends the next user, in order of name, who has a line with `key`: DEVICE_KEY, APP_KEY, SENDER_KEY,
  * BROWSER_LOGIN_LINK or MOVE_KEY.  Start with *at = 0.  NULL: there are no more. */
@@ -41,6 +42,8 @@ void directory_each_change(const struct directory *was, const struct directory *
 			   void (*each)(void *ctx, struct view name), void *ctx);
 /* Lends the newest clock that the state has taken in from each lane. */
 const struct lanes *directory_seen(const struct directory *d);
+/* The same, and of which runs. */
+struct past directory_past(const struct directory *d);
 /* True if the table has the same records in both states. */
 bool directory_table_equal(const struct directory *a, const struct directory *b, enum directory_table t);
 

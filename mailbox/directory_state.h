@@ -4,6 +4,7 @@
 
 #include "mailbox/directory.h"
 #include "mailbox/fanout.h"
+#include "mailbox/runs.h"
 
 struct directory {
 	unsigned refs;        /* atomically */
@@ -12,6 +13,7 @@ struct directory {
 	int64_t time;         /* of the commit, seconds since 1970 */
 	uint64_t clock;       /* of its newest change */
 	struct lanes seen;    /* newest clock taken in from each lane */
+	struct runs *runs;    /* a reference; none before format 6 */
 	struct table {
 		struct sorted_set records; /* by name */
 		struct sorted_set index;   /* derived from them (directory_index.c) */
@@ -71,7 +73,7 @@ FAIL_CHECK enum fail directory_read_table(struct directory *d, enum directory_ta
  * they are changed copies.  FAIL_REFUSED: too many names. */
 FAIL_CHECK enum fail directory_write(struct directory *d, const struct directory *was, struct change *c,
 				     struct oid *root, struct failure *why);
-/* Ends a line of the commit's message, and appends "Seen: 0:41 3:17". */
+/* Ends a line of the commit's message, and appends "Seen: 0:41 3:17" and the runs. */
 void directory_put_seen(const struct directory *d, struct buf *b);
 
 #endif

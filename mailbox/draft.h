@@ -37,6 +37,7 @@ struct draft {
 	struct change *change;
 	struct op_result *result;
 	struct stamp stamp;
+	uint32_t uid_floor;                          /* no UID below it is given (run_start.h) */
 	bool shared;                                 /* lanes give UIDs */
 	unsigned format;                             /* of the home */
 	bool keeps;                                  /* what goes stays as deleted mail */

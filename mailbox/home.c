@@ -107,6 +107,7 @@ void home_unref(struct home **at)
 	fanout_finish(&h->line_shards);
 	mem_free(h->tables);
 	lanes_finish(&h->seen);
+	runs_unref(&h->runs);
 	sorted_finish(&h->by_name);
 	sorted_finish(&h->by_id);
 	sorted_finish(&h->unindexed);
@@ -146,6 +147,7 @@ struct home *home_copy(const struct home *h)
 	*copy = *h;
 	copy->refs = 1;
 	lanes_copy(&copy->seen, &h->seen);
+	copy->runs = runs_ref(h->runs);
 	copy->tables = h->n_tables ? copy_array(h->tables, h->n_tables, sizeof(h->tables[0])) : NULL;
 	take_text(copy, h->text);
 	copy->entries = sorted_copy(&h->entries);
@@ -183,6 +185,11 @@ const struct lanes *home_seen(const struct home *h)
 	return &h->seen;
 }
 
+struct past home_past(const struct home *h)
+{
+	return (struct past){ &h->seen, h->runs };
+}
+
 bool home_is_shared(const struct home *h)
 {
 	return home_line(h, "shared", view_of("", 0)) != NULL;
@@ -208,6 +215,8 @@ static const struct home_line *format_3_line(const struct home *h)
 
 unsigned home_format(const struct home *h)
 {
+	if (home_line(h, "format", VIEW("6")))
+		return 6;
 	if (home_line(h, "format", VIEW("5")))
 		return 5;
 	if (home_line(h, "format", VIEW("4")))
@@ -248,7 +257,7 @@ bool home_knows(const struct home *h, uint64_t modseq)
 	if (tag == 0)
 		return modseq == 0;
 	if (is_lane_s(h, modseq))
-		return stamp_is_seen(&h->seen, (struct stamp){ modseq_clock(modseq), tag - 1 });
+		return past_has(home_past(h), (struct stamp){ modseq_clock(modseq), tag - 1 });
 	l = home_line(h, "joins", view_of("", 0));
 	names = l ? l->value : VIEW_NONE;
 	while (names.len)
@@ -257,9 +266,19 @@ bool home_knows(const struct home *h, uint64_t modseq)
 	return false;
 }
 
+/* False if the clock lies between the runs of every lane: a run that a rollback has undone may have used it. */
+static bool has_clock(const struct home *h, uint64_t clock)
+{
+	bool has = !h->runs || clock <= 1;
+
+	for (unsigned i = 0; i < h->seen.n && !has; i++)
+		has = past_has(home_past(h), (struct stamp){ clock, h->seen.at[i].lane });
+	return has;
+}
+
 bool home_covers(const struct home *h, uint64_t modseq)
 {
-	return home_knows(h, modseq) || (!home_is_shared(h) && modseq <= h->modseq);
+	return home_knows(h, modseq) || (!home_is_shared(h) && modseq <= h->modseq && has_clock(h, modseq_clock(modseq)));
 }
 
 /* Names. -------------------------------------------------------------------------------------------------------------- */

@@ -143,6 +143,18 @@ void home_set_old_seen(struct home *h)
 	lanes_finish(&old);
 }
 
+void home_take_runs(struct home *h, struct runs *runs)
+{
+	struct buf b;
+
+	runs_unref(&h->runs);
+	h->runs = runs;
+	buf_init(&b, TREE_LEN_MAX);
+	runs_put(&b, runs);
+	home_set_line(h, "runs", view_of("", 0), runs ? buf_view(&b) : VIEW_NONE, (struct stamp){ 0, 0 });
+	buf_finish(&b);
+}
+
 static bool read_old_seen(struct home *h, struct view value)
 {
 	while (value.len) {
@@ -257,8 +269,11 @@ static bool interpret_lines(struct home *h)
 {
 	const struct home_line *seen = home_line(h, "seen", view_of("", 0));
 	const struct home_line *uidvalidity = home_line(h, "uidvalidity", view_of("", 0));
+	const struct home_line *runs = home_line(h, "runs", view_of("", 0));
 	uint64_t last = 0;
 
+	if (runs && !runs_of_text(runs->value, &h->runs))
+		return false;
 	if (uidvalidity && !view_decimal(uidvalidity->value, UINT32_MAX, &last))
 		return false;
 	h->uidvalidity = (uint32_t)last;

@@ -10,6 +10,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/mem.h"
 #include "mailbox/message.h"
+#include "mailbox/runs.h"
 #include "objstore/objstore.h"
 
 /* Where trees come from. -------------------------------------------------------------------------------------------- */
@@ -153,6 +154,7 @@ const struct oid *home_tree(const struct home *h);
 uint64_t home_clock(const struct home *h);           /* Lamport counter of its newest change */
 uint64_t home_modseq(const struct home *h);          /* its name (docs/merge.md); 0 for home_empty */
 const struct lanes *home_seen(const struct home *h); /* newest clock taken in from each lane */
+struct past home_past(const struct home *h);         /* the same, and of which runs */
 /* Is the state of that name this one or among its ancestors?  If not, a client that knows it gets everything. */
 bool home_knows(const struct home *h, uint64_t modseq);
 /* 1 to FORMAT_MAX: docs/format.md, "Formats". */

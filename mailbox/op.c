@@ -3,10 +3,10 @@
  * An op works on a draft: a copy of the home, and a copy of each mailbox that it touches, once.  A function an op kind
  * does the work; what is common, the stamp before and trees and commit after, is done here.
  *
- *  (O1) A state's clock is one past that of the state before; every message, mailbox, name, flag that the op touches takes
- *       the stamp (clock, lane), and every mailbox that it touches the HIGHESTMODSEQ of that stamp.
+ *  (O1) A state's clock is one past that of the state before, or the floor of the op's run; every message, mailbox, name, flag
+ *       that the op touches takes the stamp (clock, lane), and every mailbox that it touches the HIGHESTMODSEQ of that stamp.
  *  (O2) UIDs only grow: a message that comes in takes uidnext or, once lanes give UIDs, the next of the maker's lane past
- *       it, if the maker is the mailbox's writer; otherwise it is pending.
+ *       it, if the maker is the mailbox's writer; otherwise it is pending.  None is below the floor of the op's run.
  *  (O3) Counts in ".mailbox" are those of the messages in the tree. */
 #include <assert.h>
 
@@ -45,6 +45,8 @@ void op_keep_asked(struct op *op, const struct op_result *result)
 {
 	lane_set_unref(&op->reachable);
 	op->reachable = result->asks ? lane_set_create(&result->asked, 1) : NULL;
+	if (!result->used_run)
+		op->run = (struct run_start){ 0 };
 }
 
 void op_unref(struct op **at)
@@ -306,19 +308,19 @@ static enum fail run(struct draft *d, struct failure *why)
 
 static void draft_begin(struct draft *d, struct home *h, const struct op *op, struct change *c, struct op_result *result)
 {
+	bool used_run;
+
 	*d = (struct draft){ .op = op, .was = home_ref(h), .next = home_copy(h), .change = c, .result = result };
 	arena_init(&d->arena);
 	arena_init(&d->entries);
 	arena_init(&d->graves);
-	d->next->clock = h->clock + 1;
-	d->next->joined = false;
-	lanes_set(&d->next->seen, op->lane, d->next->clock);
+	used_run = home_advance(d->next, op->lane, &op->run);
 	d->stamp = (struct stamp){ d->next->clock, op->lane };
-	d->next->modseq = modseq_of(d->stamp);
+	d->uid_floor = op->run.floor;
 	d->shared = home_is_shared(h);
 	d->format = home_format(h);
 	d->keeps = op->on && d->format >= 2;
-	*result = (struct op_result){ .changed = true, .modseq = modseq_of(d->stamp) };
+	*result = (struct op_result){ .changed = true, .modseq = modseq_of(d->stamp), .used_run = used_run };
 	arena_init(&result->arena);
 }
 

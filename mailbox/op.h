@@ -6,6 +6,7 @@
 #define MAILBOX_OP_H
 
 #include "mailbox/parts.h"
+#include "mailbox/run_start.h"
 
 enum op_kind {
 	OP_DELIVER,     /* add.*: from SMTP or LMTP; an absent mailbox is INBOX, and an absent INBOX is made       */
@@ -91,6 +92,7 @@ struct op {
 	struct view author;           /* the user */
 	struct view node;             /* the committer's name in the commit */
 	uint32_t lane;                 /* of the node that makes the change */
+	struct run_start run;         /* of that node */
 	struct lane_set *reachable;   /* whose nodes that node can ask for UIDs; its own lane need not be there.  A reference */
 	struct view note;             /* for the subject: "from a@example.org" */
 	struct guid mailbox;          /* of ops on a selected mailbox: by id, as it may have been renamed */
@@ -195,6 +197,7 @@ struct op_result {
 	bool pending;                 /* some wait for their UID … */
 	bool asks;                    /* … of the lane `asked`: of all that are reachable, this one made a difference */
 	uint32_t asked;
+	bool used_run;                /* op->run made a difference */
 	struct uid_range *modified;   /* FLAGS with if_unchanged: UIDs that were left alone */
 	unsigned n_modified;
 	uint64_t modseq;              /* of the new state */
@@ -212,7 +215,7 @@ struct op_result {
 FAIL_CHECK enum fail home_apply(struct home *h, struct source *s, const struct op *op, struct home **next,
 				struct change *c, struct op_result *result, struct failure *why);
 
-/* Keeps of op->reachable what made a difference: other nodes come to the same state without the rest.  Before any other thread
+/* Keeps of op->reachable and op->run what made a difference: other nodes come to the same state without the rest.  Before any other thread
  * has the op. */
 void op_keep_asked(struct op *op, const struct op_result *result);
 
@@ -233,6 +236,7 @@ struct home_beginning {
 	int64_t created;     /* its time */
 	bool shared;         /* UIDs are given by lanes from the beginning */
 	unsigned format;     /* home_format */
+	uint64_t run;        /* that created the record; 0: not known */
 };
 void home_first(struct view user, const struct home_beginning *from, struct home **out, struct change *c);
 

@@ -102,6 +102,8 @@ static enum fail begin(struct draft *d, struct failure *why)
 	flag_set_init(&i->set, &d->arena);
 	i->has_old_uids = d->op->on || d->op->old.uidvalidity == m->info.uidvalidity;
 	i->keeps_uids = d->op->on || (!d->shared && m->writer.lane == d->op->lane);
+	if (i->keeps_uids && i->has_old_uids && d->op->old.uidvalidity)
+		d->uid_floor = 0;
 	if (d->op->on) { /* (I1) */
 		d->shared = false;
 		m->writer = d->stamp;

@@ -157,8 +157,10 @@ static bool gives_uids(const struct draft *d, struct mailbox *m)
 static enum fail give_uid(struct draft *d, struct mailbox *m, struct message *msg, const struct flag_set *set,
 			  struct failure *why)
 {
-	uint64_t uid = d->shared ? lane_next_uid(d->op->lane, m->info.uidnext) : m->info.uidnext;
+	const uint32_t least = m->info.uidnext > d->uid_floor ? m->info.uidnext : d->uid_floor;
+	uint64_t uid = d->shared ? lane_next_uid(d->op->lane, least) : least;
 
+	d->result->used_run |= least > m->info.uidnext;
 	if (uid > UID_LAST)
 		return fail_with(why, FAIL_REFUSED, "mailbox %.*s has no UIDs left", VIEW_FMT(m->info.name));
 	msg->uid = (uint32_t)uid;

@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "lib/base/limits.h"
+#include "mailbox/directory_index.h"
 #include "mailbox/directory_state.h"
 
 #include "lib/base/banned.h"
@@ -137,6 +138,8 @@ struct directory *directory_project(const struct directory *d, const struct dire
 	projection->time = d->time;
 	projection->clock = d->clock;
 	lanes_raise(&projection->seen, &d->seen);
+	runs_unref(&projection->runs);
+	projection->runs = runs_ref(d->runs);
 	write_trees(projection, redacted, c);
 	write_commit(projection, c);
 	return projection;

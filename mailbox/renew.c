@@ -56,9 +56,8 @@ enum fail home_renew(struct home *h, struct source *s, const struct renewal *by,
 	if (h->clock > CLOCK_MAX - step)
 		return fail_with(why, FAIL_REFUSED, "the account's change counter is exhausted");
 	made = home_copy(h);
-	made->clock = h->clock + step;
-	lanes_set(&made->seen, by->lane, made->clock);
-	made->modseq = modseq_of((struct stamp){ made->clock, by->lane });
+	made->clock += step - 1;
+	(void)home_advance(made, by->lane, &by->run);
 	for (unsigned i = 0; i < home_mailboxes(made) && f == FAIL_NONE; i++)
 		f = renew_mailbox(made, i, s, by, c, why);
 	if (by->skips && !home_is_shared(made)) /* else any MODSEQ up to ours would count as one of this past (home_covers) */

@@ -7,6 +7,7 @@
 #define MAILBOX_RENEW_H
 
 #include "mailbox/mailbox.h"
+#include "mailbox/run_start.h"
 
 struct renewal {
 	int64_t time;     /* of the commit, seconds since 1970, and of the new UIDVALIDITYs */
@@ -15,6 +16,7 @@ struct renewal {
 	struct view node; /* the committer's name */
 	bool skips;       /* RENEW_SKIPPED changes, and as many UIDs in each mailbox, instead of a new UIDVALIDITY; the home is
 	                     shared from then on */
+	struct run_start run;
 };
 
 #define RENEW_SKIPPED (1u << 20) /* more than a mailbox gets between two backups */

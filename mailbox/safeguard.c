@@ -149,9 +149,7 @@ enum fail home_safeguard(struct home *was, struct home *is, const struct safegua
 			 struct home **amended, struct change *c, struct safeguard_report *report, struct failure *why)
 {
 	struct change_source over = { { .read = read_change, .store = s->store }, s, c, by->n_readable };
-	struct amending a = {
-		.by = by, .was = was, .stamp = { is->clock + 1, by->lane }, .source = &over.source, .change = c
-	};
+	struct amending a = { .by = by, .was = was, .source = &over.source, .change = c };
 	bool is_amended;
 	enum fail f;
 
@@ -164,10 +162,8 @@ enum fail home_safeguard(struct home *was, struct home *is, const struct safegua
 	arena_init(&a.arena);
 	oid_set_init(&a.purged, 0); /* servers chose these ids */
 	a.next = home_copy(is);
-	a.next->clock = a.stamp.clock;
-	a.next->modseq = modseq_of(a.stamp);
-	a.next->joined = false;
-	lanes_set(&a.next->seen, by->lane, a.stamp.clock);
+	(void)home_advance(a.next, by->lane, &by->run);
+	a.stamp = (struct stamp){ a.next->clock, by->lane };
 	f = amend(&a, why);
 	is_amended = by->unproven || a.report.retained > 0 || a.report.purges > 0 || a.report.seal_changes > 0;
 	if (f == FAIL_NONE && is_amended)

@@ -15,11 +15,13 @@
 #define MAILBOX_SAFEGUARD_H
 
 #include "mailbox/orphans.h"
+#include "mailbox/run_start.h"
 #include "objstore/oid_set.h"
 
 struct safeguard {
 	struct view user, node; /* author and committer of the amendment */
 	uint32_t lane;
+	struct run_start run;
 	int64_t time;                   /* seconds since 1970 */
 	struct guid seed;               /* random */
 	int64_t keep_s;                 /* the server's retention; 0: (G1) and (G2) do not apply */

@@ -68,6 +68,7 @@ struct home {
 	bool joined;                 /* it is a join's */
 	int64_t time;                /* of the commit, seconds since 1970 */
 	struct lanes seen;           /* newest clock taken in from each lane */
+	struct runs *runs;           /* as in the line `runs`; a reference */
 	struct oid settings;         /* ".home"; zeros: none, or lines were changed since it was written */
 	bool settings_divided;       /* ".home" is a tree of shards, not a blob */
 	struct home_text *text;
@@ -133,6 +134,11 @@ FAIL_CHECK enum fail mailbox_learn_keyword(struct mailbox *m, struct view keywor
 
 /* A copy to be changed: shares entries and lines, in constant time. */
 struct home *home_copy(const struct home *h);
+struct run_start;
+/* Makes a copy the state of the lane's next change, whose stamp has h->clock.  True if `run` made a difference. */
+bool home_advance(struct home *h, uint32_t lane, const struct run_start *run);
+/* Sets h->runs and its line.  Takes over the reference. */
+void home_take_runs(struct home *h, struct runs *runs);
 /* Puts the mailbox under its name into the home, instead of what had that name. */
 void home_put_mailbox(struct home *h, struct mailbox *m);
 void home_remove_mailbox(struct home *h, struct view name);

@@ -62,7 +62,7 @@ static void join_single(struct burying *b, const struct message *m, unsigned sid
 {
 	struct message changed = *m, shown;
 
-	if (stamp_is_seen(b->join->seen[!side], m->deleted)) { /* E1 */
+	if (seen_has(&b->join->seen[!side], m->deleted)) { /* E1 */
 		raise(&b->mail.since, m->modseq);
 		if (side == b->base) {
 			b->mail.octets -= m->size;
@@ -154,7 +154,7 @@ static void join_facts(struct burying *b)
 		const struct mailbox *own = b->group->own[s];
 		const struct mailbox_deleted *mail = own ? &own->info.deleted_mail : NULL;
 
-		if (!own && stamp_is_seen(b->join->seen[s], created))
+		if (!own && seen_has(&b->join->seen[s], created))
 			raise(&b->mail.since, b->join->sides[s]->modseq);
 		if (!own)
 			continue;
@@ -224,7 +224,7 @@ static void take_mailboxes(const struct join *j, struct deleted_mailboxes *const
 		const struct deleted_mailbox *m = &of[side]->at[i];
 		const struct deleted_mailbox *other = of[!side] ? deleted_mailboxes_find(of[!side], &m->id) : NULL;
 
-		if (other ? !stamp_is_newer(other->deleted, m->deleted) : !stamp_is_seen(j->seen[!side], m->deleted))
+		if (other ? !stamp_is_newer(other->deleted, m->deleted) : !seen_has(&j->seen[!side], m->deleted))
 			deleted_mailboxes_put(out, m);
 	}
 }

@@ -11,6 +11,7 @@
 #include <assert.h>
 
 #include "lib/base/limits.h"
+#include "mailbox/directory_index.h"
 #include "mailbox/directory_state.h"
 #include "mailbox/state.h"
 #include "mailbox/user_names.h"
@@ -21,7 +22,7 @@
 
 struct joining {
 	const struct directory *sides[2];
-	const struct lanes *seen[2]; /* nothing, where a lane was used twice */
+	struct seen seen[2]; /* nothing, where one run was used twice */
 	struct directory *next;
 	struct arena arena;
 	struct join_report *report;
@@ -90,7 +91,7 @@ static bool has_unseen_retirement(const struct record *domain, const struct lane
 /* D1, D5, D6: of a record that side `s` alone has. */
 static bool stays(const struct joining *j, enum directory_table t, const struct record *r, unsigned s)
 {
-	if (records_keep(r, j->seen[!s]))
+	if (records_keep(r, &j->seen[!s]))
 		return true;
 	if (t != DIRECTORY_DOMAINS)
 		return false;
@@ -217,16 +218,23 @@ static enum fail run(struct joining *j, struct change *c, struct failure *why)
 	if (directory_format(j->next) >= USER_RETIRE_FORMAT)
 		drop_retired_users(j);
 	join_others(j);
+	if (directory_format(j->next) >= FORMAT_RUNS)
+		j->next->runs = runs_merge(directory_past(j->sides[0]), directory_past(j->sides[1]));
 	f = directory_write(j->next, j->sides[0], c, &root, why);
 	if (f == FAIL_NONE)
 		write_commit(j, &root, c);
 	return f;
 }
 
+static bool covers(const struct directory *a, const struct directory *b)
+{
+	return past_covers(directory_past(a), directory_past(b));
+}
+
 /* NULL: neither state knows the other. */
 static struct directory *newer_of(struct directory *a, struct directory *b)
 {
-	bool a_newer = lanes_cover(&a->seen, &b->seen), b_newer = lanes_cover(&b->seen, &a->seen);
+	bool a_newer = covers(a, b), b_newer = covers(b, a);
 
 	if (a_newer != b_newer)
 		return a_newer ? a : b;
@@ -238,14 +246,11 @@ static struct directory *newer_of(struct directory *a, struct directory *b)
 enum fail directory_join(struct directory *x, struct directory *y, struct directory **out, struct change *c,
 			 struct join_report *report, struct failure *why)
 {
-	static const struct lanes nothing;
 	bool in_order = memcmp(x->commit.at, y->commit.at, OID_LEN) <= 0;
 	struct directory *a = in_order ? x : y, *b = in_order ? y : x, *newest = newer_of(a, b);
-	bool clash = lanes_cover(&a->seen, &b->seen) && lanes_cover(&b->seen, &a->seen); /* a lane was used twice: nobody has seen what he thinks he has */
+	bool clash = covers(a, b) && covers(b, a); /* a lane was used twice: nobody has seen what he thinks he has */
 	struct join_report made = { .joined = true };
-	struct joining j = { .sides = { a, b },
-			     .seen = { clash ? &nothing : &a->seen, clash ? &nothing : &b->seen },
-			     .report = &made };
+	struct joining j = { .sides = { a, b }, .report = &made };
 	size_t n_objects = c->n_objects;
 	enum fail f;
 
@@ -256,6 +261,8 @@ enum fail directory_join(struct directory *x, struct directory *y, struct direct
 		*out = directory_ref(newest);
 		return FAIL_NONE;
 	}
+	for (unsigned i = 0; i < 2 && !clash; i++)
+		j.seen[i] = seen_of(directory_past(j.sides[i]), directory_past(j.sides[!i]));
 	begin(&j);
 	f = run(&j, c, why);
 	if (f == FAIL_NONE) {
@@ -264,6 +271,8 @@ enum fail directory_join(struct directory *x, struct directory *y, struct direct
 	} else {
 		c->n_objects = n_objects;
 	}
+	seen_finish(&j.seen[0]);
+	seen_finish(&j.seen[1]);
 	directory_unref(&j.next);
 	arena_finish(&j.arena);
 	return f;

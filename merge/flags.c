@@ -51,9 +51,9 @@ static void join_system_flags(const struct join *j, const struct flag_set *a, co
 
 		if (in_a && in_b)
 			out->flag_stamps[bit] = stamp_is_newer(sa, sb) ? sa : sb;
-		else if (in_a && !stamp_is_seen(j->seen[1], sa))
+		else if (in_a && !seen_has(&j->seen[1], sa))
 			out->flag_stamps[bit] = sa;
-		else if (in_b && !stamp_is_seen(j->seen[0], sb))
+		else if (in_b && !seen_has(&j->seen[0], sb))
 			out->flag_stamps[bit] = sb;
 		else
 			continue;
@@ -69,13 +69,13 @@ static void join_keywords(const struct join *j, const struct flag_set *a, const 
 
 		if (other)
 			put(out, newer(k, other));
-		else if (!stamp_is_seen(j->seen[1], k->stamp))
+		else if (!seen_has(&j->seen[1], k->stamp))
 			put(out, k);
 	}
 	for (unsigned i = 0; i < b->n_keywords; i++) {
 		const struct flag_keyword *k = &b->keywords[i];
 
-		if (!find(a, word_of(k)) && !stamp_is_seen(j->seen[0], k->stamp))
+		if (!find(a, word_of(k)) && !seen_has(&j->seen[0], k->stamp))
 			put(out, k);
 	}
 }

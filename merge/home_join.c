@@ -22,7 +22,7 @@ bool home_is_ancestor(const struct home *y, const struct home *x)
 		return false;
 	if (y->joined && x->modseq == y->modseq && !oid_equal(&x->commit, &y->commit))
 		return false; /* names of joins are hashes, and short … */
-	return lanes_cover(&x->seen, &y->seen); /* … so that they alone do not tell */
+	return past_covers(home_past(x), home_past(y)); /* … so that they alone do not tell */
 }
 
 /* The name of the join of two commits, in order of id: no local change has such a tag. */
@@ -95,7 +95,7 @@ static struct home *same_as(const struct join *j)
 	struct home *a = j->sides[0], *b = j->sides[1], *larger = a->modseq > b->modseq ? a : b;
 
 	if (a->modseq == b->modseq || !lanes_equal(&larger->seen, &j->next->seen) ||
-	    larger->uidvalidity != j->next->uidvalidity || !has_same_mailboxes(larger, j->next) ||
+	    !runs_equal(larger->runs, j->next->runs) || larger->uidvalidity != j->next->uidvalidity || !has_same_mailboxes(larger, j->next) ||
 	    !join_same_lines(larger, j->next) || !join_same_tables(larger, j->next))
 		return NULL;
 	return larger;
@@ -165,7 +165,6 @@ static void undo(struct change *c, size_t n_objects)
 static enum fail join(struct home *x, struct home *y, bool clash, struct source *s, struct home **out, struct change *c,
 		      struct join_report *report, struct failure *why)
 {
-	static const struct lanes nothing;
 	bool in_order = memcmp(x->commit.at, y->commit.at, OID_LEN) < 0;
 	struct home *a = in_order ? x : y, *b = in_order ? y : x;
 	struct join j = { .sides = { a, b }, .source = s, .change = c, .report = report };
@@ -173,8 +172,8 @@ static enum fail join(struct home *x, struct home *y, bool clash, struct source 
 	size_t n_objects = c->n_objects;
 	enum fail f;
 
-	j.seen[0] = clash ? &nothing : &a->seen;
-	j.seen[1] = clash ? &nothing : &b->seen;
+	for (unsigned i = 0; i < 2 && !clash; i++)
+		j.seen[i] = seen_of(home_past(j.sides[i]), home_past(j.sides[!i]));
 	j.next = next_of(a, b);
 	arena_init(&j.arena);
 	f = run(&j, &same, why);
@@ -185,6 +184,8 @@ static enum fail join(struct home *x, struct home *y, bool clash, struct source 
 	report->joined = f == FAIL_NONE && !same;
 	c->frees |= report->joined; /* what one side had deleted goes on the other */
 	home_unref(&j.next);
+	seen_finish(&j.seen[0]);
+	seen_finish(&j.seen[1]);
 	mem_free(j.groups);
 	mem_free(j.absorbed);
 	arena_finish(&j.arena);

@@ -138,7 +138,7 @@ enum fail join_take_common(struct join *j, unsigned i, struct group **out, struc
 /* Deleted ones. ---------------------------------------------------------------------------------------------------- */
 
 /* Has the mailbox a message that whoever has `seen` does not know? */
-static enum fail has_news(struct join *j, struct mailbox *m, const struct lanes *seen, bool *out, struct failure *why)
+static enum fail has_news(struct join *j, struct mailbox *m, const struct seen *seen, bool *out, struct failure *why)
 {
 	const struct pending *pending = NULL;
 	struct mailbox_cursor c;
@@ -151,11 +151,11 @@ static enum fail has_news(struct join *j, struct mailbox *m, const struct lanes 
 		return f;
 	for (size_t i = 0; i < pending->n && !*out; i++) {
 		pending_message(&pending->at[i], &msg);
-		*out = !stamp_is_seen(seen, msg.origin);
+		*out = !seen_has(seen, msg.origin);
 	}
 	mailbox_seek_uid(m, 1, &c);
 	while (!*out && (f = mailbox_next(&c, j->source, &msg, NULL, why)) == FAIL_NONE)
-		*out = !stamp_is_seen(seen, msg.origin);
+		*out = !seen_has(seen, msg.origin);
 	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
 }
 
@@ -172,12 +172,12 @@ static enum fail judge(struct join *j, struct group *g, struct failure *why)
 	bool news = false;
 	enum fail f = FAIL_NONE;
 
-	if (is_on(g, other) || !stamp_is_seen(j->seen[other], group_mailbox(g)->created))
+	if (is_on(g, other) || !seen_has(&j->seen[other], group_mailbox(g)->created))
 		return FAIL_NONE;
 	if (g->own[side])
-		f = has_news(j, g->own[side], j->seen[other], &news, why);
+		f = has_news(j, g->own[side], &j->seen[other], &news, why);
 	for (unsigned i = 0; i < g->n_folded[side] && f == FAIL_NONE && !news; i++)
-		f = has_news(j, g->folded[side][i], j->seen[other], &news, why);
+		f = has_news(j, g->folded[side][i], &j->seen[other], &news, why);
 	if (f == FAIL_NONE && !news) {
 		g->dead = true;
 		if (g->own[side] && g->own[side]->info.uidnext > j->gone)
@@ -277,7 +277,7 @@ static bool is_kept(const struct join *j, const struct group *g)
 		return false;
 	if (g->own[0] && g->own[1])
 		return oid_equal(&g->own[0]->tree, &g->own[1]->tree);
-	return !stamp_is_seen(j->seen[g->own[0] ? 1 : 0], m->created) && !join_absorbed_any(j, &g->id);
+	return !seen_has(&j->seen[g->own[0] ? 1 : 0], m->created) && !join_absorbed_any(j, &g->id);
 }
 
 static uint64_t larger_modseq(const struct group *g)

@@ -8,6 +8,7 @@
 #include "mailbox/seal.h"
 #include "mailbox/state.h"
 #include "merge/merge.h"
+#include "merge/seen.h"
 
 struct group {
 	struct guid id;             /* of the mailbox that lives on */
@@ -26,7 +27,7 @@ struct group {
 
 struct join {
 	struct home *sides[2];   /* borrowed */
-	const struct lanes *seen[2]; /* what each side has taken in; nothing, where a lane was used twice */
+	struct seen seen[2];     /* what each side has taken in; nothing, where one run was used twice */
 	struct source *source;
 	struct change *change;
 	struct join_report *report;

@@ -15,6 +15,7 @@ enum line_rule {
 	LINE_KEPT,    /* never removed; of two the newer stamp */
 	LINE_UNION,   /* never removed; of two all words of both */
 	LINE_LARGEST, /* never removed; of two the larger number */
+	LINE_SMALLEST, /* never removed; of two the smaller number */
 	LINE_OURS,    /* the join writes it */
 	LINE_FORMAT,  /* that of format 2: never removed; of one the stamp of the join, of two the newer one */
 };
@@ -27,6 +28,7 @@ static enum line_rule rule_of(const struct home_line *l)
 	} rules[] = {
 		{ "absorbed", LINE_UNION }, { "gone", LINE_LARGEST },        { "joins", LINE_OURS }, { "seen", LINE_OURS },
 		{ "shared", LINE_KEPT },    { "uidvalidity", LINE_LARGEST }, { "format", LINE_FORMAT },
+		{ "born", LINE_SMALLEST },  { "runs", LINE_OURS },
 	};
 
 	for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]); i++)
@@ -47,6 +49,8 @@ static const struct home_line *choose(const struct home_line *a, const struct ho
 {
 	if (rule_of(a) == LINE_LARGEST && number_of(a->value) != number_of(b->value))
 		return number_of(a->value) > number_of(b->value) ? a : b;
+	if (rule_of(a) == LINE_SMALLEST && number_of(a->value) != number_of(b->value))
+		return number_of(a->value) < number_of(b->value) ? a : b;
 	if (stamp_is_newer(a->stamp, b->stamp))
 		return a;
 	if (stamp_is_newer(b->stamp, a->stamp))
@@ -61,7 +65,7 @@ static void put_single(struct join *j, const struct home_line *l, unsigned s)
 
 	if (rule_of(l) == LINE_FORMAT) /* the other side may have names of joins up to here (home_knows) */
 		line.stamp = (struct stamp){ j->next->clock, 0 };
-	if (rule_of(l) == LINE_SET && stamp_is_seen(j->seen[!s], l->stamp))
+	if (rule_of(l) == LINE_SET && seen_has(&j->seen[!s], l->stamp))
 		line.value = VIEW_NONE;
 	home_put_line(j->next, &line);
 }
@@ -297,6 +301,7 @@ void join_lines(struct join *j)
 
 	merge_lines(j);
 	set_joins(j, stamp);
+	home_take_runs(j->next, runs_merge(home_past(j->sides[0]), home_past(j->sides[1])));
 	set_absorbed(j, stamp);
 	bound_absorbed(j->next);
 	home_note_gone(j->next, j->gone, stamp);

@@ -372,7 +372,7 @@ static uint32_t choose_uid(const struct merging *g, const struct pair *p)
 static bool was_removed(const struct merging *g, const struct pair *p)
 {
 	for (unsigned s = 0; s < 2; s++)
-		if (p->of[s] && !p->of[!s] && stamp_is_seen(g->join->seen[!s], p->of[s]->m.origin))
+		if (p->of[s] && !p->of[!s] && seen_has(&g->join->seen[!s], p->of[s]->m.origin))
 			return true;
 	return false;
 }
@@ -655,7 +655,7 @@ uint32_t join_uidnext(const struct join *j, const struct group *g, unsigned side
 
 	if (g->own[side])
 		return g->own[side]->info.uidnext;
-	return stamp_is_seen(j->seen[side], m->created) ? home_gone(j->sides[side]) : 1;
+	return seen_has(&j->seen[side], m->created) ? home_gone(j->sides[side]) : 1;
 }
 
 enum fail join_messages(struct join *j, struct group *group, unsigned base, struct mailbox *m,

@@ -9,9 +9,9 @@
 
 #include "lib/base/banned.h"
 
-bool records_keep(const struct record *r, const struct lanes *seen)
+bool records_keep(const struct record *r, const struct seen *seen)
 {
-	return !stamp_is_seen(seen, record_origin(r));
+	return !seen_has(seen, record_origin(r));
 }
 
 /* True if `l` has the key of `as` and, for a set-valued key, also its value. */
@@ -49,10 +49,10 @@ const struct record_line *records_newer_line(const struct record_line *a, const 
 }
 
 /* Returns the origin (D3).  If one side removed the other's record and then created its own, that is the origin. */
-static const struct record_line *find_created(const struct record *const of[2], const struct lanes *const seen[2])
+static const struct record_line *find_created(const struct record *const of[2], const struct seen seen[2])
 {
 	const struct record_line *x = &of[0]->lines[0], *y = &of[1]->lines[0];
-	bool x_seen = stamp_is_seen(seen[1], x->stamp), y_seen = stamp_is_seen(seen[0], y->stamp);
+	bool x_seen = seen_has(&seen[1], x->stamp), y_seen = seen_has(&seen[0], y->stamp);
 
 	if (x_seen != y_seen)
 		return x_seen ? y : x;
@@ -84,14 +84,14 @@ static void keep_line(struct kept *k, const struct record_line *l)
 }
 
 /* True if line `l` of side `s` is kept; `other` is the other side's line, or NULL. */
-static bool stays(const struct record_line *l, const struct record_line *other, unsigned s, const struct lanes *seen)
+static bool stays(const struct record_line *l, const struct record_line *other, unsigned s, const struct seen *seen)
 {
 	if (!other)
-		return !stamp_is_seen(seen, l->stamp);
+		return !seen_has(seen, l->stamp);
 	return s == 0 ? records_newer_line(l, other) == l : records_newer_line(other, l) != other;
 }
 
-struct record *records_unite(const struct record *const of[2], const struct lanes *const seen[2])
+struct record *records_unite(const struct record *const of[2], const struct seen seen[2])
 {
 	const struct record_line *created = find_created(of, seen);
 	struct kept k = { mem_array(of[0]->n + of[1]->n, sizeof(k.lines[0])), 1 };
@@ -105,7 +105,7 @@ struct record *records_unite(const struct record *const of[2], const struct lane
 		for (size_t i = 1; i < of[s]->n; i++) {
 			const struct record_line *l = &of[s]->lines[i], *other = records_find_line(of[!s], l);
 
-			if (stays(l, other, s, seen[!s]))
+			if (stays(l, other, s, &seen[!s]))
 				keep_line(&k, l);
 		}
 	}

@@ -4,13 +4,14 @@
 #define MERGE_RECORDS_H
 
 #include "mailbox/record.h"
+#include "merge/seen.h"
 
 /* True if a record that only one side has is kept (D1).  `seen`: the changes that the other side has seen. */
-bool records_keep(const struct record *r, const struct lanes *seen);
+bool records_keep(const struct record *r, const struct seen *seen);
 
 /* Returns the merged record as a new reference, or NULL if it would be too long.  seen[i]: the changes that the side of
  * of[i] has seen. */
-struct record *records_unite(const struct record *const of[2], const struct lanes *const seen[2]);
+struct record *records_unite(const struct record *const of[2], const struct seen seen[2]);
 /* Returns a new reference to the record that wins when records_unite returns NULL. */
 struct record *records_choose(struct record *const of[2]);
 

@@ -144,7 +144,7 @@ static enum fail join_single(struct join *j, const struct row *row, unsigned s, 
 	struct record *r = NULL;
 	enum fail f = read_record(j, row, &r, why);
 
-	if (f == FAIL_NONE && records_keep(r, j->seen[!s]))
+	if (f == FAIL_NONE && records_keep(r, &j->seen[!s]))
 		*out = *row;
 	record_unref(&r);
 	return f;

@@ -313,6 +313,7 @@ static void commit_taken(struct objstore *s, struct change *taken)
 		if (decide(&m, c, &why))
 			fail_change(s, c, &why);
 	}
+	run_state_save(s);
 	if (m.format)
 		result = format_file_raise(s->disk, m.format, &s->format, &why); /* (G1) */
 	if (m.changes && !result) {

@@ -15,7 +15,7 @@ struct change;
 struct disk;
 struct objstore;
 
-#define FORMAT_MAX           5u /* the newest that this program supports */
+#define FORMAT_MAX           6u /* the newest that this program supports */
 #define FORMAT_FIRST_GUARDED 4u
 #define FORMAT_FILE          "posthorn-format"
 

@@ -1,6 +1,6 @@
 uses = ['lib/base']
 public = ['cold.h', 'disk.h', 'erase.h', 'evict.h', 'format.h', 'object_set.h', 'objstore.h', 'octets.h', 'oid.h', 'oid_list.h',
-  'oid_set.h', 'pack_stream.h', 'promise.h', 'repair.h']
+  'oid_set.h', 'pack_stream.h', 'promise.h', 'repair.h', 'run.h']
 
 objstore = static_library('objstore',
   'backpressure.c',
@@ -56,6 +56,7 @@ objstore = static_library('objstore',
   'repack.c',
   'reserve.c',
   'restore.c',
+  'run.c',
   'segment.c',
   'spares.c',
   'split.c',

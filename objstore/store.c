@@ -318,6 +318,7 @@ enum fail objstore_open(const struct objstore_options *o, struct objstore **out,
 	damage_init(&s->damage);
 	reads_init(&s->reads, o->manual && o->clock ? o->clock : clock_system());
 	s->cold = cold_tier_create(s->reads.clock);
+	run_state_init(s, s->reads.clock);
 	init_locks(s);
 	result = recover(s, o, why ? why : &own);
 	if (result) {

@@ -10,6 +10,7 @@
 #include "objstore/pins.h"
 #include "objstore/reads.h"
 #include "objstore/refs.h"
+#include "objstore/run_state.h"
 
 /* Changes that were submitted and not taken yet. */
 struct queue {
@@ -55,6 +56,7 @@ struct objstore {
 	struct cold_tier *cold;      /* cold_tier.h */
 	struct damage_record damage;
 	struct reads reads;
+	struct run_state run;
 	_Atomic uint64_t bound, other_bytes; /* evict.h */
 	struct queue queue;
 	struct backpressure pressure;

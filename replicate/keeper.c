@@ -371,12 +371,21 @@ static void note_step(struct keeper *k, struct flight *p)
 		keeper_own_use(k, &p->result.target);
 }
 
+struct run_start keeper_run(struct keeper *k, const struct home *h)
+{
+	struct keeper_env *env = k->env;
+	struct home_beginning user = { 0 };
+
+	return run_start_of(env->store, h, env->format, env->user(env, view_str(k->user), &user) ? &user : NULL, env->lane);
+}
+
 /* Kinds whose result does not depend on chance travel without their seed. */
 static void prepare(struct keeper *k, struct op *op)
 {
 	static const struct guid none;
 
 	op->lane = k->env->lane;
+	op->run = keeper_run(k, k->tip);
 	lane_set_unref(&op->reachable); /* it may be applied anew */
 	op->reachable = lane_set_ref(k->env->reachable);
 	switch (op->kind) {

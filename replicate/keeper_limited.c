@@ -227,6 +227,7 @@ static enum fail safeguard(struct taking *t, struct home *after, const struct oi
 	struct safeguard by = { .user = view_str(k->user),
 				.node = env->node,
 				.lane = env->lane,
+				.run = keeper_run(k, after),
 				.time = clock_unix_s(env->clock),
 				.keep_s =
 					env->keeps_deleted && !objstore_is_short(env->store) ? env->keep_deleted_s : 0,

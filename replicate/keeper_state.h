@@ -150,7 +150,7 @@ struct keeper {
 	uint64_t whole_from;               /* … and none does from that position of the trail on */
 	struct lane_set *reachable;        /* as it was when mailboxes with pending messages were looked at */
 	bool to_settle;                    /* tip has pending messages that were not looked at since it moved */
-	struct op **unheard;               /* our own that a peer takes for others of the same stamps: see bring_again */
+	struct op **unheard;               /* our own that a peer takes for others of the same stamps: keeper_bring_again */
 	unsigned n_unheard;
 	struct home *settled;              /* the state in which all was looked at; NULL: none */
 	int64_t waits_since;               /* steady: since when a writer that can be reached owes us UIDs; 0: not */
@@ -185,6 +185,8 @@ void flights_init(struct flights *l);
 void flight_launch(struct keeper *k, struct flight *p);
 /* Takes the op over, and puts it ahead of all that wait. */
 void keeper_put_first(struct keeper *k, struct op *op);
+/* Returns what a change of this node to `h` carries. */
+struct run_start keeper_run(struct keeper *k, const struct home *h);
 /* The source that sees what flies as well. */
 struct source *keeper_source(struct keeper *k, struct fetched_source *room);
 void keeper_wants_tick(struct keeper *k);
@@ -262,7 +264,6 @@ void keeper_next_fetch(struct keeper *k);
 /* What a peer told came to nothing.  It is asked for its head again later, unless there is none of ours to be told with that:
  * then that state itself is fetched again. */
 void keeper_note_lacking(struct keeper *k, unsigned slot, const struct oid *commit);
-void keeper_forget_unheard(struct keeper *k);
 /* Our state has moved, or our lane has, not because of the peer in `slot`: what others told may be believed now. */
 void keeper_ask_refused(struct keeper *k, unsigned slot);
 /* Where steps may begin.  While messages are being fetched, and ever after, states of before are none: they may name messages
@@ -293,6 +294,12 @@ void keeper_do_thin_duty(struct keeper *k);
 
 /* keeper_theirs.c: goes over to their state, joins it with ours, or sees that ours has all of it. */
 FAIL_CHECK enum fail keeper_go_to(struct taking *t, struct failure *why);
+
+/* keeper_rollback.c: looks in their state for changes of our lanes that ours lacks.  FAIL_REFUSED: a limited peer is not believed. */
+FAIL_CHECK enum fail keeper_check_rollback(struct taking *t, struct failure *why);
+/* Once their state is taken in: delivers again what that has dropped of k->unheard. */
+void keeper_bring_again(struct taking *t);
+void keeper_forget_unheard(struct keeper *k);
 
 /* keeper_limited.c */
 void postponed_destroy(struct postponed **p);

@@ -3,7 +3,9 @@
 
 #include "lib/base/clock_trust.h"
 #include "lib/base/log.h"
+#include "mailbox/directory_index.h"
 #include "mailbox/store_format.h"
+#include "objstore/run.h"
 #include "replicate/keeper.h"
 #include "replicate/peers.h"
 
@@ -301,27 +303,27 @@ static void look_for_lane(struct membership *m)
 	struct directory *d = m->host->directory(m->host);
 	uint32_t next;
 
-	if (m->standing.laneless && (!membership_has_lanes(d) || directory_lane_next(d, &m->me, &next))) {
+	if (m->standing.laneless && (!membership_has_lost_lane(m, d) || directory_lane_next(d, &m->me, &next))) {
 		m->standing.laneless = false;
 		take_lane(m);
 	}
 	directory_unref(&d);
 }
 
-/* True if there is another full member, linked or not. */
-static bool has_another(const struct membership *m)
+/* True if there is another full member, linked or not, and no runs make it safe to do without it. */
+static bool needs_another(const struct membership *m)
 {
 	struct directory *d = m->host->directory(m->host);
-	bool another = there_is_another(d, &m->me, &m->me);
+	bool needs = directory_format(d) < FORMAT_RUNS && there_is_another(d, &m->me, &m->me);
 
 	directory_unref(&d);
-	return another;
+	return needs;
 }
 
 /* (B4) */
 static bool awaits_directory(const struct membership *m)
 {
-	return m->copy && (!has_joined_all(m) || (m->told_lost && !peers_any_whole(m->peers) && has_another(m)));
+	return m->copy && (!has_joined_all(m) || (m->told_lost && !peers_any_whole(m->peers) && needs_another(m)));
 }
 
 void membership_tick(struct membership *m)
@@ -421,7 +423,10 @@ void membership_lane_noted(struct membership *m)
 
 bool membership_has_lost_lane(const struct membership *m, const struct directory *d)
 {
-	return membership_has_lanes(d) && directory_lane(d, &m->me) == m->lost;
+	uint32_t next;
+
+	return membership_has_lanes(d) && directory_lane(d, &m->me) == m->lost &&
+	       (directory_format(d) < FORMAT_RUNS || directory_lane_next(d, &m->me, &next));
 }
 
 void membership_lane_taken(struct membership *m, bool taken)
@@ -520,9 +525,29 @@ static bool has_come_back_to_lane(const struct directory_node *n)
 	return n_used > 0;
 }
 
+/* Reports changes that `theirs` has in the name of this node, and `ours` lacks. */
+static void note_other_runs(struct objstore *s, const struct node_id *me, const struct directory *ours,
+			    const struct directory *theirs)
+{
+	struct runs *lacking = runs_lacking(directory_past(ours), directory_past(theirs));
+	struct directory_node here, there;
+	uint32_t lanes[NODE_LANES_MAX + 1];
+	unsigned n = 0;
+
+	if (directory_node(ours, me, &here) && directory_node(theirs, me, &there) && here.n_grants == 0) {
+		n = directory_used_lanes(&there, lanes);
+		lanes[n++] = there.lane;
+	}
+	for (unsigned i = 0; lacking && i < lacking->n; i++)
+		for (unsigned k = 0; k < n; k++)
+			if (lacking->at[i].lane == lanes[k])
+				(void)objstore_note_other_run(s, lacking->at[i].id);
+	runs_unref(&lacking);
+}
+
 /* The merged directory may give this node a lane other than its current one: the lane that it had before it was
  * restored from an old copy.  Peers have seen more of that lane than this node has, so it switches to a third.  It also
- * switches if its current lane is one that it had used even earlier (B4). */
+ * switches if its current lane is one that it had used even earlier (B4).  Clones would do so in turn, for ever. */
 static enum fail leave_old_lane(struct objstore *s, struct clock *clock, struct view node, const struct node_id *me,
 				const struct directory *ours, struct directory **joined, struct failure *why)
 {
@@ -532,9 +557,10 @@ static enum fail leave_old_lane(struct objstore *s, struct clock *clock, struct 
 	uint32_t lane;
 	enum fail f;
 
-	if (!directory_node(ours, me, &before) || !directory_node(*joined, me, &now) ||
-	    (now.lane == before.lane && !has_come_back_to_lane(&now)) || now.left ||
-	    !directory_lane_next(*joined, me, &lane) || directory_check_heard(*joined, me, &op, NULL) != FAIL_NONE)
+	if (objstore_other_runs(s).clone_s || !directory_node(ours, me, &before) ||
+	    !directory_node(*joined, me, &now) || (now.lane == before.lane && !has_come_back_to_lane(&now)) ||
+	    now.left || !directory_lane_next(*joined, me, &lane) ||
+	    directory_check_heard(*joined, me, &op, NULL) != FAIL_NONE)
 		return FAIL_NONE;
 	f = membership_change(*joined, s, clock, node, me, &op, &next, why);
 	if (f == FAIL_NONE) {
@@ -564,8 +590,10 @@ enum fail membership_join_directory(struct objstore *s, struct clock *clock, str
 
 	if (f == FAIL_NONE)
 		f = directory_load_commit(s, &theirs->commit, ours, &d, why);
-	if (f == FAIL_NONE)
+	if (f == FAIL_NONE) {
+		note_other_runs(s, me, ours, d);
 		f = join(s, me, ours, d, next, why);
+	}
 	if (f == FAIL_NONE && leave_old_lane(s, clock, node, me, ours, next, why) != FAIL_NONE)
 		log_say(LOG_ERROR, "lane-not-changed", "error", why->text, NULL);
 	directory_unref(&d);

@@ -1,19 +1,20 @@
 /* replicate/membership.h - the rules of cluster membership: when a node may make changes, and with which lane; and the
- * steps by which a node is admitted or leaves (docs/internals/replication.md, "Members", "A node that was set back").
+ * steps by which a node is admitted or leaves (docs/internals/replication.md, "Members", "Rollbacks and clones").
  *
  * A node restored from an old copy has forgotten the UIDs and stamps that it assigned since, and would assign them
- * again.  Hence these rules, in which a full member is one that holds all users:
+ * again.  From format 6 on, runs prevent that (mailbox/runs.h), and a new lane keeps the UIDs apart even if the clock
+ * is wrong.  In these rules, a full member is one that holds all users:
  *
  * (B1) A starting node makes no local change until another full member has sent all that it knows, and that member's
  *      directory has been merged here.  The node waits for the writer timeout if no member answers, and HELD_MORE_MS
  *      longer if one is linked.
  * (B2) A node that detects, or is told, that it is a copy makes no change until it has a new lane.
- * (B3) A node that finds no new lane refuses all changes until it is given one.
+ * (B3) A node that finds no new lane keeps its old one.  Before format 6, it refuses all changes until it is given one.
  * (B4) Only other nodes know which lanes a copy has used or given away since the copy was made.  So it takes a new lane
  *      only once its directory includes those of all linked full members, both as of their greeting and as of the
  *      report that the lane is lost.  If the reporting peer is gone, the others suffice.  With no peer linked, a copy
- *      takes a lane after the writer timeout.  But a copy that learned of its state from a peer keeps waiting, and
- *      refuses changes, as long as the cluster has another full member.
+ *      takes a lane after the writer timeout.  But before format 6, a copy that learned of its state from a peer keeps
+ *      waiting, and refuses changes, as long as the cluster has another full member.
  *
  * A node may also have been removed while it was offline:
  *
@@ -112,7 +113,8 @@ void membership_directory_moved(struct membership *m);
 void membership_lane_lost(struct membership *m, uint32_t lane);
 void membership_lane_noted(struct membership *m);
 void membership_lane_taken(struct membership *m, bool taken);
-/* True if the lost lane is still this node's lane in `d`.  If not, a merged directory has already replaced it. */
+/* True if the lost lane is still this node's lane in `d`.  If not, a merged directory has already replaced it, or
+ * the node keeps it (B3). */
 bool membership_has_lost_lane(const struct membership *m, const struct directory *d);
 void membership_changed(struct membership *m);
 

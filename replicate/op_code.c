@@ -12,6 +12,7 @@
 
 #include "lib/base/banned.h"
 
+#define KIND_IN_RUN 128u /* added to the kind: the op's run follows its marks */
 #define MESSAGE_NAMED 32u /* added to the flags of a message: its id and length follow, not its bytes */
 #define MESSAGE_SEALED 64u /* likewise: its id, length and key follow, then its only piece, or the id and length of that */
 #define MESSAGE_REFERENCE 128u /* likewise, and alone: its id, length and tree of pieces follow (step_bodies.h) */
@@ -95,7 +96,7 @@ static bool is_known_to(unsigned version, const struct op *op)
 	if (version < WIRE_VERSION_BODIES && step_is_extended(op))
 		return false;
 	if (version < 2)
-		return op->kind < KINDS_1 && !(op->on && kind_fields[op->kind] & HAS_KEEPS) && op->lane < LANES_1 &&
+		return op->kind < KINDS_1 && !op->run.id && !(op->on && kind_fields[op->kind] & HAS_KEEPS) && op->lane < LANES_1 &&
 		       op->writer < LANES_1 && (n == 0 || op->reachable->at[n - 1] < LANES_1);
 	return op->lane <= WIRE_LANE_MAX && op->writer <= WIRE_LANE_MAX &&
 	       (n == 0 || (n == 1 && op->reachable->at[0] <= WIRE_LANE_MAX));
@@ -336,8 +337,13 @@ void op_code_put(struct wire_context *c, struct buf *b, const struct op *op)
 	assert(op->kind < KINDS && op->kind != OP_FIRST);
 	fields = kind_fields[op->kind];
 	marks = marks_of(c, op, fields);
-	buf_putc(b, (uint8_t)(op->kind + 1));
+	buf_putc(b, (uint8_t)(op->kind + 1 + (op->run.id ? KIND_IN_RUN : 0)));
 	buf_putc(b, (uint8_t)marks);
+	if (op->run.id) {
+		code_put_varint(b, op->run.id);
+		code_put_varint(b, op->run.floor);
+		code_put_varint(b, op->run.born);
+	}
 	put_marked(c, b, op, marks, fields);
 	if (fields & HAS_SEED)
 		code_put_guid(b, &op->seed);
@@ -612,13 +618,23 @@ static void take_fields(struct wire_context *c, struct reader *r, struct op *op,
 		take_places(r, op);
 }
 
+static void take_run(struct reader *r, struct run_start *run)
+{
+	run->id = code_take_varint(r, UINT64_MAX);
+	run->floor = (uint32_t)code_take_varint(r, RUN_FLOOR_MAX);
+	run->born = (uint32_t)code_take_varint(r, UINT32_MAX);
+	if (run->id == 0)
+		reader_refuse(r, "a run without an id");
+}
+
 struct op *op_code_take(struct wire_context *c, struct reader *r, struct view author)
 {
-	uint8_t kind = code_take_octet(r, c->version < 2 ? KINDS_1 : KINDS), marks = code_take_octet(r, UINT8_MAX);
+	uint8_t first = code_take_octet(r, c->version < 2 ? KINDS_1 : KINDS + KIND_IN_RUN), marks = code_take_octet(r, UINT8_MAX);
+	unsigned kind = first & ~KIND_IN_RUN;
 	unsigned fields;
 	struct op *op;
 
-	if (kind == 0 || kind == OP_FIRST + 1)
+	if (kind == 0 || kind == OP_FIRST + 1 || kind > KINDS)
 		reader_refuse(r, "no such op");
 	if (r->bad)
 		return NULL;
@@ -629,6 +645,8 @@ struct op *op_code_take(struct wire_context *c, struct reader *r, struct view au
 	}
 	op = op_create(kind - 1);
 	op->author = arena_copy(&op->arena, author);
+	if (first & KIND_IN_RUN)
+		take_run(r, &op->run);
 	take_fields(c, r, op, marks, fields);
 	if (r->bad)
 		op_unref(&op);

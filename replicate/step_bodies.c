@@ -77,6 +77,7 @@ static struct op *copy_op(const struct op *op)
 	copy->time = op->time;
 	copy->seed = op->seed;
 	copy->lane = op->lane;
+	copy->run = op->run;
 	copy->reachable = lane_set_ref(op->reachable);
 	copy->node = arena_copy(&copy->arena, op->node);
 	copy->note = arena_copy(&copy->arena, op->note);

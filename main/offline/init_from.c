@@ -183,6 +183,7 @@ static enum fail skip_given(struct founding *s, struct source *source, struct vi
 	if (home_is_shared(h))
 		return FAIL_NONE;
 	c = change_create();
+	by.run = run_start_in(s->host->store, h, s->directory, user, by.lane);
 	f = home_renew(h, source, &by, &next, c, why);
 	if (f == FAIL_NONE) {
 		home_ref_name(user, ref);
@@ -214,8 +215,10 @@ static enum fail apply_op(struct founding *s, struct source *source, struct op *
 	home_ref_name(CLUSTER_HOME, ref);
 	if (objstore_ref(store, ref, &head))
 		f = home_load(source, &head, &home, why);
-	if (home)
+	if (home) {
+		op->run = run_start_in(store, home, s->directory, CLUSTER_HOME, op->lane);
 		f = home_apply(home, source, op, &next, c, &result, why);
+	}
 	if (f == FAIL_NONE && next && result.changed) {
 		change_move_ref(c, ref, &head, home_commit(next));
 		f = objstore_commit(store, c, why);

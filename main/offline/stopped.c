@@ -164,6 +164,7 @@ static void fill_in(struct stopped *s, const struct home *h, struct view user, s
 	op->author = user;
 	op->node = view_str(s->host.name);
 	op->lane = op->writer = directory_lane(s->newest, identity_id(s->identity));
+	op->run = run_start_in(s->host.store, h, s->newest, user, op->lane);
 	s->host.rng->fill(s->host.rng, op->seed.at, GUID_LEN);
 	if (op->kind == OP_EXPUNGE || op->kind == OP_DELETE || op->kind == OP_MOVE)
 		op->on = home_format(h) > 1;

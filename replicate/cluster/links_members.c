@@ -5,6 +5,7 @@
 
 #include "lib/base/progname.h"
 #include "lib/base/log.h"
+#include "objstore/run.h"
 #include "replicate/cluster/links_state.h"
 #include "replicate/cluster/pass_node.h"
 #include "replicate/cluster/place.h"
@@ -350,7 +351,6 @@ static enum fail next_lane(struct links *ls, bool renewed, struct failure *why)
 	struct directory_op op = { .kind = DIRECTORY_NODE_LANE, .id = ls->node.id };
 	struct directory *d = links_directory(ls);
 	bool has_lanes = membership_has_lanes(d), is_lost = membership_has_lost_lane(&ls->membership, d);
-	char remedy[FAILURE_TEXT_MAX];
 
 	directory_unref(&d);
 	if (has_lanes) {
@@ -365,9 +365,9 @@ static enum fail next_lane(struct links *ls, bool renewed, struct failure *why)
 	}
 	if (renewed)
 		return FAIL_NONE;
-	(void)snprintf(remedy, sizeof(remedy), "if it assigned any: %s stop; %s restored", called(), called());
 	log_say(LOG_WARN, "old-copy", "meaning",
-		"this node will reuse any UIDs that it assigned after the copy was made", "remedy", remedy, NULL);
+		"the data directory was moved or copied, and no other node can tell whether it lacks newer mail", NULL);
+	(void)objstore_note_other_run(ls->node.store, 0);
 	return FAIL_NONE;
 }
 

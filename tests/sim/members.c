@@ -15,6 +15,7 @@
 #define LOOK_MS    20    /* between looks whether another has all */
 #define LOOKS_MAX  500u
 #define LINGERS_MS 100   /* it goes on so long after that */
+#define DAY_MS     86400000
 #define GREETS_MS  20000 /* until a node that was set back has all that the others know */
 
 bool sim_is_gone(const struct sim *sim, unsigned node)
@@ -327,8 +328,14 @@ static void note_removed(struct sim *sim, struct sim_node *n)
 		}
 }
 
-/* What is changed in the directory on a node that was set back, before it has heard of the others, may undo what they know: so it is
- * done elsewhere, where that can be (docs/cluster.md). */
+/* A program that records no runs needs the care that docs/upgrade.md describes. */
+static bool records_runs(const struct directory *d)
+{
+	return directory_format(d) >= FORMAT_RUNS && directory_count(d, DIRECTORY_NODES) > 0;
+}
+
+/* Without runs, what is changed in the directory on a node that was set back, before it has heard of the others, may undo what they
+ * know: so it is done elsewhere, where that can be. */
 static bool is_known_elsewhere(struct sim *sim, const struct sim_node *n)
 {
 	for (unsigned i = 0; i < sim->n_nodes; i++) {
@@ -348,7 +355,8 @@ bool sim_remove(struct sim *sim, unsigned by, unsigned node)
 	struct failure why;
 
 	if (!n->up || n->grants || by == node || !is_member(n, n) || !is_member(other, n) ||
-	    (!other->gone && whole_nodes(sim) < 2u + sim_is_server(other)) || (n->restored && is_known_elsewhere(sim, other)))
+	    (!other->gone && whole_nodes(sim) < 2u + sim_is_server(other)) ||
+	    (n->restored && !records_runs(n->directory) && is_known_elsewhere(sim, other)))
 		return false;
 	for (unsigned user = 0; user < sim->o.users && n->up; user++)
 		if (placed_serves(n, user))
@@ -469,19 +477,24 @@ static bool last_write_failed(struct sim_node *n)
 }
 
 /* It was set back, and is to take a lane yet, though all may have come to rest: of what is on its disk now two could begin, and would
- * take the same (docs/cluster.md). */
+ * take the same. */
 static bool is_still_image(const struct sim_node *n)
 {
 	return n->moved || (n->restored && directory_lane(n->directory, &n->id) == n->image_lane);
+}
+
+/* From an image of before there were others, the node cannot know that there are. */
+static bool may_image_without_runs(struct sim_node *n)
+{
+	return !last_write_failed(n) && !is_still_image(n) && directory_count(n->directory, DIRECTORY_NODES) > 1;
 }
 
 void sim_image(struct sim *sim, unsigned node)
 {
 	struct sim_node *n = &sim->nodes[node];
 
-	if (!n->up || disk_sim_is_dead(n->disk) || last_write_failed(n) || is_still_image(n) ||
-	    directory_count(n->directory, DIRECTORY_NODES) < 2)
-		return; /* from an image of before there were others the node cannot know that there are */
+	if (!n->up || disk_sim_is_dead(n->disk) || !(records_runs(n->directory) || may_image_without_runs(n)))
+		return;
 	disk_image_destroy(&n->image);
 	n->image = disk_sim_image(n->disk);
 	n->image_alone = n->env.alone;
@@ -491,32 +504,49 @@ void sim_image(struct sim *sim, unsigned node)
 	sim_say(sim, "an image of %s is made", n->name);
 }
 
+static bool has_image_with_runs(const struct sim_node *n)
+{
+	return n->image && records_runs(n->image_known);
+}
+
+/* Clients here are thousands of times busier than the floor of UIDs allows for, and clocks jump by hours.  So a rollback is a
+ * day after the latest time that any clock has shown. */
+static void take_a_day(struct sim_node *n)
+{
+	sim_clock_jumps(n->sim, n->index, n->sim->latest_wall - n->clock.wall + DAY_MS);
+}
+
 static void begin_from_image(struct sim_node *n)
 {
 	sim_say(n->sim, "%s is set back to its image", n->name);
 	disk_sim_set_back(n->disk, n->image);
-	disk_image_destroy(&n->image); /* what two nodes begin with may not be the same: docs/cluster.md */
 	n->restored = true;
 	directory_unref(&n->known);
-	n->known = n->image_known;
-	n->image_known = NULL;
+	n->known = directory_ref(n->image_known);
+	if (has_image_with_runs(n))
+		take_a_day(n);
+	else
+		disk_image_destroy(&n->image); /* two nodes that begin with it would take the same lane */
 	end_orphans(n->sim, n);
 	shown_forget_unheard(n->sim);
 	node_start(n);
 	n->image_lane = n->env.lane;
 }
 
-bool sim_restore(struct sim *sim, unsigned node)
+static bool roll_back(struct sim_node *n, bool is_noticed)
 {
-	struct sim_node *n = &sim->nodes[node];
-
-	if (!n->image || n->gone || n->removed_at || n->restored)
+	if (!n->image || n->gone || n->removed_at || (n->restored && !has_image_with_runs(n)))
 		return false;
-	sim_crash(sim, node);
-	shown_disk_lost(sim, n, LOST_SINCE_IMAGE);
-	n->moved = true;
+	sim_crash(n->sim, n->index);
+	shown_disk_lost(n->sim, n, LOST_SINCE_IMAGE);
+	n->moved = is_noticed;
 	begin_from_image(n);
 	return true;
+}
+
+bool sim_restore(struct sim *sim, unsigned node)
+{
+	return roll_back(&sim->nodes[node], true);
 }
 
 bool sim_move(struct sim *sim, unsigned node)
@@ -527,7 +557,8 @@ bool sim_move(struct sim *sim, unsigned node)
 		return false;
 	sim_stop(sim, node);
 	sim_say(sim, "the folder of %s is moved", n->name);
-	disk_image_destroy(&n->image); /* from there it would take the same lane as now: docs/cluster.md */
+	if (!has_image_with_runs(n))
+		disk_image_destroy(&n->image); /* from there it would take the same lane as now */
 	n->moved = true;
 	node_start(n);
 	return true;
@@ -638,8 +669,8 @@ static bool may_wake_up_old(struct sim *sim, const struct sim_node *n)
 	return node_set_equal(&known, &others) && finds_one_to_believe(n, &known) && others_give_uids(sim);
 }
 
-/* True if only limited nodes, which are not believed, could reveal the restore of an account.  The manual then requires
- * `posthorn restored`. */
+/* True if only limited nodes, which are not believed, could reveal the restore of an account.  Without runs, that
+ * requires `posthorn restored`. */
 static bool has_only_limited_witness(const struct sim *sim, const struct sim_node *n)
 {
 	for (unsigned user = 0; user < sim->o.users; user++) {
@@ -659,6 +690,8 @@ bool sim_restore_unseen(struct sim *sim, unsigned node)
 	struct sim_node *n = &sim->nodes[node];
 	int64_t end;
 
+	if (has_image_with_runs(n))
+		return roll_back(n, false);
 	if (!n->image || n->image_alone || n->gone || n->removed_at || n->restored || whole_nodes(sim) < 2u + sim_is_server(n))
 		return false;
 	sim_heal(sim);

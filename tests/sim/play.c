@@ -58,7 +58,10 @@ static void put_message(struct sim *sim, unsigned node, const struct message *m,
 	struct view rest = m->keywords;
 	struct keyword k;
 
-	buf_printf(out, "%u ", m->uid);
+	if (m->uid >= run_floor(1000))
+		buf_puts(out, "^ ");
+	else
+		buf_printf(out, "%u ", m->uid);
 	put_subject(sim, node, &m->blob, out);
 	for (unsigned i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		if (m->flags >> i & 1)

@@ -59,7 +59,8 @@ int64_t play_until_equal(struct sim *sim, unsigned user);
 
 /* What is shown. --------------------------------------------------------------------------------------------------- */
 
-/* The node's mailbox is as in `text`: "1 a subject \Seen $Work, 256 another", and "" if it is empty. */
+/* The node's mailbox is as in `text`: "1 a subject \Seen $Work, 256 another", and "" if it is empty.  "^" stands for a UID
+ * at the floor of a run that began after the account. */
 void play_expect_on(struct sim *sim, unsigned node, unsigned user, const char *mailbox, const char *text);
 /* All nodes' are. */
 void play_expect(struct sim *sim, unsigned user, const char *mailbox, const char *text);

@@ -229,7 +229,7 @@ static void mail_waits_for_a_founder_who_alone_knows_which_uids_are_free(struct 
 	play_expect_on(sim, SOUTH, A, "INBOX", "");
 	sim_start(sim, NORTH);
 	sim_settle(sim);
-	play_expect(sim, A, "INBOX", "1 before, 2 meanwhile");
+	play_expect(sim, A, "INBOX", "1 before, ^ meanwhile");
 }
 
 /* A node that is set back. ----------------------------------------------------------------------------------------- */
@@ -289,7 +289,8 @@ static void a_copy_without_a_lane_goes_on_when_it_is_the_last_node(struct sim *s
 		sim_broken(sim, "the other does not leave");
 	sim_settle(sim);
 	play_append(sim, last, A, "INBOX", "alone");
-	play_expect_on(sim, last, A, "INBOX", "1 since then, 32 alone");
+	play_expect_on(sim, last, A, "INBOX",
+		       home_format(sim_home(sim, last, A)) < FORMAT_RUNS ? "1 since then, 32 alone" : "1 since then, ^ alone");
 }
 
 /* Who tells it holds some users alone, and is not believed as long as there is a lane to be taken away. */

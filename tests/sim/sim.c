@@ -621,6 +621,8 @@ void sim_clock_jumps(struct sim *sim, unsigned node, int64_t ms)
 {
 	sim_say(sim, "the clock of %s jumps by %lld ms", sim->nodes[node].name, (long long)ms);
 	sim->nodes[node].clock.wall += ms;
+	if (sim->nodes[node].clock.wall > sim->latest_wall)
+		sim->latest_wall = sim->nodes[node].clock.wall;
 }
 
 void sim_heal(struct sim *sim)

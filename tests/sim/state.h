@@ -254,6 +254,7 @@ struct sim {
 	size_t n_touched, room_touched;
 	struct letter *letters;
 	struct body *bodies;
+	int64_t latest_wall;      /* the most that any wall clock has been ahead, in ms */
 	struct seal_keys *keys;   /* all that ever seal mail; NULL unless o.sealed */
 	bool inviting;
 	bool disk_lost; /* some node's, or it was set back */

@@ -6,6 +6,8 @@
 #include "mailbox/system_account.h"
 #include "mailbox/directory_index.h"
 #include "mailbox/directory_state.h"
+#include "mailbox/run_start.h"
+#include "objstore/run.h"
 
 #include "lib/base/banned.h"
 
@@ -604,8 +606,9 @@ static void what_was_committed_is_read_back(void **state)
 	directory_unref(&t->d);
 	t->d = again;
 	assert_goes(t, "x@example.org", "ünal/b@example.org");
-	user(t, "c@example.org"); /* and it goes on from there */
-	assert_int_equal(record_origin(directory_record(t->d, DIRECTORY_USERS, 0)).clock, 5);
+	user(t, "c@example.org"); /* and it goes on from the floor of the new run */
+	assert_int_equal(record_origin(directory_record(t->d, DIRECTORY_USERS, 0)).clock,
+			 directory_floor(objstore_run(t->store->store).id));
 }
 
 static void an_old_directory_cannot_be_changed(void **state)

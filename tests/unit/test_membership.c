@@ -143,7 +143,7 @@ static void wait_s(unsigned s)
 
 /* Prior history. --------------------------------------------------------------------------------------------------- */
 
-static void add_nodes(void)
+static void add_nodes(unsigned format)
 {
 	struct directory_op found = { .kind = DIRECTORY_NODE_FOUND, .name = VIEW("north.example.org") };
 	struct directory_op add = { .kind = DIRECTORY_NODE_ADD, .name = VIEW("south.example.org") };
@@ -151,6 +151,7 @@ static void add_nodes(void)
 	for (unsigned i = 0; i < 2; i++) {
 		struct directory_op *op = i ? &add : &found;
 
+		op->speaks = format;
 		memset(op->key.at, (int)i + 1, NODE_KEY_LEN);
 		op->id = test->world->sides[i].id = node_id_of_key(&op->key);
 		side_reopen(&test->world->sides[i]);
@@ -169,7 +170,7 @@ static uint32_t south_moves_on(void)
 	return directory_lane(test->theirs, &south(test->world)->id);
 }
 
-static int setup(void **state)
+static int set_up(void **state, unsigned format)
 {
 	void *world;
 
@@ -178,7 +179,7 @@ static int setup(void **state)
 	test->world = world;
 	test->theirs = directory_empty();
 	test->ours = directory_empty();
-	add_nodes();
+	add_nodes(format);
 	begin_membership();
 	world_link(test->world);
 	world_settle(test->world);
@@ -187,6 +188,16 @@ static int setup(void **state)
 	begin_membership(); /* from the image just made */
 	*state = test;
 	return 0;
+}
+
+static int setup(void **state)
+{
+	return set_up(state, FORMAT_MAX);
+}
+
+static int setup_without_runs(void **state)
+{
+	return set_up(state, FORMAT_RUNS - 1);
 }
 
 static int teardown(void **state)
@@ -292,6 +303,22 @@ static void it_refuses_changes_while_who_told_is_away(void **state)
 	assert_new_lane(image, had);
 }
 
+static void with_runs_it_goes_on_while_who_told_is_away(void **state)
+{
+	uint32_t image = own_lane();
+
+	(void)state;
+	(void)south_moves_on();
+	test->slow = true;
+	world_link(test->world);
+	world_settle(test->world);
+	membership_lane_lost(&test->membership, image);
+	world_cut(test->world);
+	wait_s(100);
+	assert_int_equal(standing_check(&test->standing, NULL), FAIL_NONE);
+	assert_false(lanes_overlap(own_lane(), image));
+}
+
 static void it_refuses_changes_while_it_is_said_to_be_removed(void **state)
 {
 	struct failure why;
@@ -369,7 +396,8 @@ static void who_hears_that_it_is_no_member_has_told(void **state)
 	world_cut(test->world);
 }
 
-#define CLAIM(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
+#define CLAIM(f)              cmocka_unit_test_setup_teardown(f, setup, teardown)
+#define CLAIM_WITHOUT_RUNS(f) cmocka_unit_test_setup_teardown(f, setup_without_runs, teardown)
 
 int main(void)
 {
@@ -377,9 +405,10 @@ int main(void)
 		CLAIM(it_takes_no_lane_before_it_has_the_directory_of_who_told),
 		CLAIM(nor_before_it_has_that_of_an_older_program),
 		CLAIM(it_does_not_wait_for_what_the_peer_changes_afterwards),
-		CLAIM(it_refuses_changes_while_who_told_is_away),
+		CLAIM_WITHOUT_RUNS(it_refuses_changes_while_who_told_is_away),
+		CLAIM(with_runs_it_goes_on_while_who_told_is_away),
 		CLAIM(it_refuses_changes_while_it_is_said_to_be_removed),
-		CLAIM(it_goes_on_when_there_is_no_other_member_any_more),
+		CLAIM_WITHOUT_RUNS(it_goes_on_when_there_is_no_other_member_any_more),
 		CLAIM(it_leaves_a_lane_of_which_it_hears_that_it_had_it),
 		CLAIM(who_hears_that_it_is_no_member_has_told),
 	};

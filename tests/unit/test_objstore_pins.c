@@ -21,7 +21,7 @@ static int64_t steady_ms(struct clock *c)
 
 static int setup(void **state)
 {
-	static struct clock clock = { .steady_ms = steady_ms };
+	static struct clock clock = { .unix_ms = steady_ms, .steady_ms = steady_ms };
 	int failed = store_setup(state);
 	struct store_test *t = *state;
 

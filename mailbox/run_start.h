@@ -1,0 +1,39 @@
+/* mailbox/run_start.h - where a run begins in an account: its id, and its floor (docs/internals/merge.md, "The floor").
+ *
+ * A node cannot know that it was rolled back, nor which UIDs and MODSEQs it has assigned since the copy was made.  So
+ * every run assigns none below a floor, which grows with the account's age faster than mail arrives.
+ *
+ * Nothing here blocks. */
+#ifndef MAILBOX_RUN_START_H
+#define MAILBOX_RUN_START_H
+
+#include "lib/base/view.h"
+
+struct directory;
+struct home;
+struct home_beginning;
+struct objstore;
+
+#define RUN_FLOOR_MAX 2080000000u /* ours: reached after 33 years, and 67 million below 2^31 */
+
+/* All zeros: the change extends the open range of its lane, as before format 6. */
+struct run_start {
+	uint64_t id;    /* objstore/run.h */
+	uint32_t floor; /* the least UID and clock of the change */
+	uint32_t born;  /* when the account began, in seconds since 1970; 0: not known */
+};
+
+/* Returns the floor of a run that began `age_ms` after the account. */
+uint32_t run_floor(int64_t age_ms);
+/* Returns the least clock of a change to the directory by the run `id`. */
+uint64_t directory_floor(uint64_t id);
+
+/* Returns what a change of `lane` to `h` carries.  `format` is the cluster's; `user` is NULL if the directory has no
+ * record of the account. */
+struct run_start run_start_of(struct objstore *s, const struct home *h, unsigned format,
+			      const struct home_beginning *user, uint32_t lane);
+/* The same for the account with that key in `d`. */
+struct run_start run_start_in(struct objstore *s, const struct home *h, const struct directory *d, struct view user,
+			      uint32_t lane);
+
+#endif

@@ -1,0 +1,137 @@
+/* objstore/run.c - the current run, and the file `rolled-back`, which has the time of the last rollback (run.h). */
+#include "objstore/store.h"
+
+#include "lib/base/log.h"
+
+#include "lib/base/banned.h"
+
+#define NOTE_FILE "rolled-back"
+#define NOTE_MAX  32u  /* bytes */
+#define JUMP_MS   2000 /* ours: less than any snapshot is old, more than the two readings of the clocks are apart */
+#define SKEW_S    5    /* ours: between the clocks of two clones */
+
+static void begin_run(struct objstore *s)
+{
+	struct run_state *r = &s->run;
+	const int64_t now_ms = r->clock->unix_ms(r->clock);
+	const uint64_t seconds = now_ms > 0 ? (uint64_t)now_ms / 1000 : 0;
+
+	r->is_rolled_back = false;
+	r->epoch_ms = now_ms - r->clock->steady_ms(r->clock);
+	r->current = (struct store_run){ .id = seconds << 32 | (uint32_t)rng_u64(s->rng) | 1, .began_ms = now_ms };
+}
+
+/* The caller has the lock. */
+static void follow_clock(struct objstore *s)
+{
+	struct run_state *r = &s->run;
+	const int64_t jump_ms = r->clock->unix_ms(r->clock) - r->clock->steady_ms(r->clock) - r->epoch_ms;
+
+	if (jump_ms > JUMP_MS || jump_ms < -JUMP_MS)
+		begin_run(s);
+}
+
+void run_state_init(struct objstore *s, struct clock *clock)
+{
+	uint64_t seconds;
+	struct view text;
+	struct buf note;
+
+	pthread_mutex_init(&s->run.lock, NULL);
+	s->run.clock = clock;
+	begin_run(s);
+	buf_init(&note, NOTE_MAX);
+	text = file_read(s->disk, NOTE_FILE, &note, NULL) == FAIL_NONE ? buf_view(&note) : VIEW_NONE;
+	if (view_decimal(view_cut(&text, '\n'), INT64_MAX, &seconds))
+		s->run.rolled_back_s = (int64_t)seconds;
+	buf_finish(&note);
+}
+
+void run_state_save(struct objstore *s)
+{
+	char text[NOTE_MAX];
+	struct failure why;
+	bool is_due;
+
+	pthread_mutex_lock(&s->run.lock);
+	is_due = s->run.is_unsaved;
+	s->run.is_unsaved = false;
+	if (is_due)
+		(void)snprintf(text, sizeof(text), "%lld\n", (long long)s->run.rolled_back_s);
+	pthread_mutex_unlock(&s->run.lock);
+	if (is_due && file_write(s->disk, ".", NOTE_FILE, view_str(text), &why) != FAIL_NONE)
+		log_say(LOG_WARN, "place-not-noted", "error", why.text, "meaning",
+			"after a restart, the health checks no longer report the rollback", NULL);
+}
+
+struct store_run objstore_run(struct objstore *s)
+{
+	struct store_run run;
+
+	pthread_mutex_lock(&s->run.lock);
+	follow_clock(s);
+	run = s->run.current;
+	pthread_mutex_unlock(&s->run.lock);
+	return run;
+}
+
+/* A clone knows of the other by a run that began during its own.  So this one begins another, for the other to see. */
+static void note_clone(struct objstore *s, int64_t now_s, int64_t steady_ms)
+{
+	struct run_state *r = &s->run;
+
+	if (steady_ms >= r->clone_ends_ms)
+		log_say(LOG_ERROR, "clone-running", "error", "another node runs with a copy of this data directory",
+			"remedy", "stop one of the two for good", NULL);
+	r->clone_s = now_s;
+	r->clone_ends_ms = steady_ms + RUN_CLONE_S * INT64_C(1000);
+	if (steady_ms < r->renews_from_ms)
+		return;
+	r->renews_from_ms = steady_ms + RUN_CLONE_S * INT64_C(1000) / 3;
+	begin_run(s);
+}
+
+/* One note and one log line serve all accounts. */
+static void note_rollback(struct run_state *r, int64_t now_s)
+{
+	if (r->is_rolled_back)
+		return;
+	log_say(LOG_WARN, "rolled-back", "meaning",
+		"this node was started from an older disk image or copy of its data directory", NULL);
+	r->rolled_back_s = now_s;
+	r->is_rolled_back = r->is_unsaved = true;
+}
+
+bool objstore_note_other_run(struct objstore *s, uint64_t id)
+{
+	struct run_state *r = &s->run;
+	const int64_t now_s = clock_unix_s(r->clock), steady_ms = r->clock->steady_ms(r->clock);
+	const int64_t began_s = (int64_t)(id >> 32);
+	bool is_clone;
+
+	pthread_mutex_lock(&r->lock);
+	follow_clock(s);
+	is_clone = steady_ms < r->clone_ends_ms || (began_s > r->current.began_ms / 1000 && began_s <= now_s + SKEW_S);
+	if (is_clone)
+		note_clone(s, now_s, steady_ms);
+	else
+		note_rollback(r, now_s);
+	if (id == r->current.id) { /* a snapshot with memory, resumed before its clock was set */
+		begin_run(s);
+		r->is_rolled_back = !is_clone;
+	}
+	pthread_mutex_unlock(&r->lock);
+	return is_clone;
+}
+
+struct other_runs objstore_other_runs(struct objstore *s)
+{
+	struct run_state *r = &s->run;
+	struct other_runs others;
+
+	pthread_mutex_lock(&r->lock);
+	others.rolled_back_s = r->rolled_back_s;
+	others.clone_s = r->clock->steady_ms(r->clock) < r->clone_ends_ms ? r->clone_s : 0;
+	pthread_mutex_unlock(&r->lock);
+	return others;
+}

@@ -1,0 +1,38 @@
+/* objstore/run.h - the current run of a store, and what it has learned about other runs of the same node
+ * (docs/internals/merge.md, "Runs").
+ *
+ * A run is a period in which a node certainly remembers all that it did.  It begins when the store is opened, and again
+ * when the wall clock jumps against the monotonic one, as after a suspend or a resume from a snapshot with memory.
+ *
+ * Safe from any thread.  Nothing here blocks. */
+#ifndef OBJSTORE_RUN_H
+#define OBJSTORE_RUN_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct objstore;
+
+struct store_run {
+	uint64_t id;      /* never 0: began_ms in seconds, then 32 random bits */
+	int64_t began_ms; /* since 1970 */
+};
+
+struct store_run objstore_run(struct objstore *s);
+
+/* Reports changes in this node's name that the store lacked, made in the run `id`, or 0 if that is not known.  Returns
+ * true if a clone is running, and false if the store was rolled back.  The note of a rollback is stored with the next
+ * change. */
+bool objstore_note_other_run(struct objstore *s, uint64_t id);
+
+/* Times are seconds since 1970; 0: never. */
+struct other_runs {
+	int64_t rolled_back_s; /* when the last rollback was noticed */
+	int64_t clone_s;       /* when a clone was last noticed, if that was less than RUN_CLONE_S ago */
+};
+
+#define RUN_CLONE_S 900 /* ours: a clone that changes nothing for so long is taken to have stopped */
+
+struct other_runs objstore_other_runs(struct objstore *s);
+
+#endif

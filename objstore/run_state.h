@@ -1,0 +1,28 @@
+/* objstore/run_state.h - what a store keeps for run.h. */
+#ifndef OBJSTORE_RUN_STATE_H
+#define OBJSTORE_RUN_STATE_H
+
+#include <pthread.h>
+
+#include "lib/base/clock.h"
+#include "objstore/run.h"
+
+struct run_state {
+	pthread_mutex_t lock;
+	struct clock *clock;
+	struct store_run current;
+	int64_t epoch_ms;       /* the wall clock minus the monotonic one, when the run began */
+	int64_t rolled_back_s;  /* as in struct other_runs */
+	bool is_rolled_back;    /* that was noticed in this run */
+	bool is_unsaved;        /* the file does not have rolled_back_s yet */
+	int64_t clone_s;        /* likewise, but it does not expire */
+	int64_t clone_ends_ms;  /* monotonic clock */
+	int64_t renews_from_ms; /* monotonic clock: a clone may begin a new run here from then on */
+};
+
+/* Begins the first run, and reads the note of the last rollback.  Blocks. */
+void run_state_init(struct objstore *s, struct clock *clock);
+/* Writes the note of a rollback, if there is a new one.  Blocks. */
+void run_state_save(struct objstore *s);
+
+#endif

@@ -1,0 +1,166 @@
+/* replicate/keeper_rollback.c - notices changes in this node's own name that it lacks: it was rolled back, or a clone
+ * of it is running (docs/internals/replication.md, "Rollbacks and clones"). */
+#include "replicate/keeper_state.h"
+
+#include "objstore/run.h"
+#include "replicate/step_bodies.h"
+
+#include "lib/base/banned.h"
+
+struct looking {
+	struct taking *taking;
+	struct lanes used; /* our current or former lanes in which the peer has changes unknown here */
+	uint64_t run;      /* the newest that made such changes; 0: none is known */
+	bool is_ambiguous; /* some share their run with ours, or have none: a merge may take them for ours */
+};
+
+static void note_unheard(void *ctx, struct op *op)
+{
+	const struct looking *l = ctx;
+	struct keeper *k = l->taking->keeper;
+
+	if ((op->kind != OP_DELIVER && op->kind != OP_APPEND) || !lanes_get(&l->used, op->lane))
+		return;
+	k->unheard = mem_grow(k->unheard, k->n_unheard + 1, sizeof(k->unheard[0]));
+	k->unheard[k->n_unheard++] = op_ref(op);
+}
+
+/* Gives those ops the bytes that the trail does not keep.  An op whose bytes are gone, as on a thin node, is dropped.
+ */
+static enum fail read_unheard(struct taking *t)
+{
+	struct keeper *k = t->keeper;
+	unsigned n = 0;
+	bool waits = false;
+
+	for (unsigned i = 0; i < k->n_unheard; i++) {
+		struct op *named = k->unheard[i];
+		const enum fail f = step_read_bodies(named, t->source, &k->unheard[n], NULL);
+
+		n += f == FAIL_NONE;
+		waits |= f == FAIL_AGAIN;
+		op_unref(&named);
+	}
+	k->n_unheard = n;
+	return waits ? FAIL_AGAIN : FAIL_NONE;
+}
+
+static void look_at_uids(struct looking *l, const struct mailbox *theirs, const struct mailbox *ours, uint32_t lane)
+{
+	uint32_t top = mailbox_uidtop(theirs, lane);
+
+	if (top > mailbox_uidtop_most(ours, lane) && top >= home_gone(l->taking->keeper->tip))
+		lanes_set(&l->used, lane, 1);
+}
+
+static void look_at_runs(struct looking *l)
+{
+	const struct keeper *k = l->taking->keeper;
+	struct runs *lacking = runs_lacking(home_past(k->tip), home_past(l->taking->theirs));
+
+	for (unsigned i = 0; lacking && i < lacking->n; i++) {
+		const struct run_range *r = &lacking->at[i];
+
+		if (r->lane != k->env->lane && !lane_set_has(k->env->used, r->lane))
+			continue;
+		lanes_set(&l->used, r->lane, 1);
+		l->run = r->id > l->run ? r->id : l->run;
+		l->is_ambiguous |= r->id == 0 || r->id == objstore_run(k->env->store).id;
+	}
+	runs_unref(&lacking);
+}
+
+static void look_at_mailbox(void *ctx, struct mailbox *theirs)
+{
+	struct looking *l = ctx;
+	const struct keeper *k = l->taking->keeper;
+	struct mailbox *ours;
+
+	if (home_find_id(k->tip, l->taking->source, &mailbox_info(theirs)->id, &ours, NULL) != FAIL_NONE)
+		return;
+	look_at_uids(l, theirs, ours, k->env->lane);
+	for (unsigned i = 0; k->env->used && i < k->env->used->n; i++)
+		look_at_uids(l, theirs, ours, k->env->used->at[i]);
+}
+
+void keeper_forget_unheard(struct keeper *k)
+{
+	while (k->n_unheard)
+		op_unref(&k->unheard[--k->n_unheard]);
+	mem_free(k->unheard);
+	k->unheard = NULL;
+}
+
+/* A limited peer never costs this node its lane, since it could take all lanes away one by one.  So it is believed only
+ * as far as the runs make a merge safe without a new lane.  After the first account reveals a rollback our lane
+ * changes, so former lanes are checked as well. */
+enum fail keeper_check_rollback(struct taking *t, struct failure *why)
+{
+	struct keeper *k = t->keeper;
+	struct keeper_env *env = k->env;
+	struct looking l = { .taking = t };
+	bool ours, is_believed;
+	enum fail f;
+
+	if (!home_is_shared(t->theirs) || keeper_is_returning(k))
+		return FAIL_NONE;
+	f = home_changed(t->theirs, k->tip, t->source, look_at_mailbox, &l, why);
+	if (f == FAIL_NONE)
+		look_at_runs(&l);
+	l.is_ambiguous |= l.run == 0;
+	ours = lanes_get(&l.used, env->lane);
+	is_believed = ours && (env->standing.laneless || env->trusts(env, t->slot));
+	if (f == FAIL_NONE && ours && !is_believed && l.is_ambiguous)
+		f = fail_with(why, FAIL_REFUSED, "it contains changes in lane %u, which belongs to this node",
+			      env->lane);
+	if (f == FAIL_NONE && l.used.n) {
+		keeper_forget_unheard(k); /* this may be a retry after a disk read */
+		if (l.is_ambiguous)
+			replica_each_unheard(k->replica, note_unheard, &l);
+		f = read_unheard(t);
+		if (!objstore_note_other_run(env->store, l.run) && is_believed) /* clones would trade lanes for ever */
+			env->lane_lost(env, k);
+	}
+	lanes_finish(&l.used);
+	return f;
+}
+
+/* True if the messages that `op` added are in our current state. */
+static bool is_there(struct keeper *k, struct source *s, const struct op *op)
+{
+	struct mailbox *m;
+	uint32_t uid;
+
+	if (home_find(k->tip, s, op->name, &m, NULL) != FAIL_NONE &&
+	    home_find(k->tip, s, VIEW("INBOX"), &m, NULL) != FAIL_NONE)
+		return false;
+	for (unsigned i = 0; i < op->n_messages; i++) {
+		struct guid guid = guid_derive(&op->seed, i);
+
+		if (mailbox_uid_of(m, s, &guid, 1, &uid, NULL) != FAIL_NONE)
+			return false;
+	}
+	return true;
+}
+
+/* Without a run of its own, mail that this node accepted after a rollback has stamps that the peer had seen, so the
+ * merge dropped it as if it had been deleted there (J1).  It now gets the new lane. */
+void keeper_bring_again(struct taking *t)
+{
+	struct keeper *k = t->keeper;
+
+	for (unsigned i = 0; i < k->n_unheard; i++) {
+		const struct op *op = k->unheard[i];
+		struct op *again;
+
+		if (is_there(k, t->source, op))
+			continue;
+		again = op_create(OP_DELIVER);
+		again->name = arena_copy(&again->arena, op->name.len ? op->name : VIEW("INBOX"));
+		again->note = arena_copy(&again->arena, op->note);
+		again->seed = op->seed;
+		for (unsigned n = 0; n < op->n_messages; n++)
+			step_add_message(again, &op->messages[n]);
+		keeper_submit(k, again, NULL);
+	}
+}
