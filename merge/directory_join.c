@@ -78,12 +78,12 @@ static bool has_addresses(const struct directory *d, struct view domain)
 	return false;
 }
 
-static bool has_unseen_retirement(const struct record *domain, const struct lanes *seen)
+static bool has_unseen_retirement(const struct record *domain, const struct seen *seen)
 {
 	struct user_removal removal;
 
 	for (size_t i = 0; i < domain->n; i++)
-		if (user_removal_read(&domain->lines[i], &removal) && removal.is_retired && !stamp_is_seen(seen, removal.stamp))
+		if (user_removal_read(&domain->lines[i], &removal) && removal.is_retired && !seen_has(seen, removal.stamp))
 			return true;
 	return false;
 }
@@ -96,7 +96,7 @@ static bool stays(const struct joining *j, enum directory_table t, const struct 
 	if (t != DIRECTORY_DOMAINS)
 		return false;
 	return has_addresses(j->next, r->name) ||
-	       (directory_format(j->next) >= USER_RETIRE_FORMAT && has_unseen_retirement(r, j->seen[!s]));
+	       (directory_format(j->next) >= USER_RETIRE_FORMAT && has_unseen_retirement(r, &j->seen[!s]));
 }
 
 /* Returns a reference to what becomes of a record that differs, or NULL if it goes.  One of `of` may be NULL. */
