@@ -16,6 +16,7 @@
 #define TIDY_PUT_OFF_MAX 30u /* times */
 #define BUSY_SKIPS_MAX 16u /* shrink_idle */
 #define KEPT_S      5  /* a message that is read in parts stays so long after each */
+#define TRAILS_SHARE 8u /* trails of accounts in use keep an eighth of what idle accounts may; ours */
 
 static _Thread_local struct worker *own; /* whose loop this thread runs */
 
@@ -24,6 +25,7 @@ struct worker_user {
 	struct keeper *keeper;
 	unsigned users;                       /* connections and deliveries that use it */
 	size_t held;                          /* what counts in worker->idle_held */
+	size_t trail_len;                     /* bytes of its trail at its last change */
 	double released;                      /* when it came to be idle */
 	struct conn *watchers;
 	struct worker_user *prev, *next;      /* of worker->idle */
@@ -104,6 +106,38 @@ static void shrink_idle(struct worker *w)
 		u->released = ev_now(w->loop);
 		busy++;
 	}
+}
+
+/* Bounds the large trails of accounts in use, which shrink_idle does not reach.  An account beyond the bound forgets its
+ * past, as if it had been unloaded: a peer that is behind then fetches from the store.  `changing` is left alone. */
+static void shrink_trails(struct worker *w, const struct worker_user *changing, size_t bound)
+{
+	size_t kept = 0;
+
+	for (struct worker_user *u = w->users; u; u = u->hh.next) {
+		const size_t len = replica_octets(keeper_replica(u->keeper));
+
+		if (u->users == 0 || len <= TRAIL_HAD_OCTETS_MAX)
+			continue;
+		kept += len;
+		if (kept > bound && u != changing)
+			keeper_forget_past(u->keeper);
+		u->trail_len = replica_octets(keeper_replica(u->keeper));
+	}
+}
+
+/* Trails are bounded whenever they have grown by the bound, so together they take at most twice that. */
+static void note_trail(struct worker *w, struct worker_user *u)
+{
+	const size_t len = replica_octets(keeper_replica(u->keeper)), bound = idle_held_max(w) / TRAILS_SHARE;
+
+	w->trail_growth += len > u->trail_len ? len - u->trail_len : 0;
+	u->trail_len = len;
+	if (w->trail_growth <= bound)
+		return;
+	w->trail_growth = 0;
+	shrink_trails(w, u, bound);
+	worker_works_long(w);
 }
 
 /* Gives memory back, as a user of 100,000 messages takes up some 15 MB once they have been read; and to the machine once it is
@@ -230,6 +264,8 @@ void worker_note_news(struct worker *w, struct view user)
 {
 	struct worker_user *u = worker_find(w, user);
 
+	if (u)
+		note_trail(w, u);
 	if (!u || u->in_news || !u->watchers)
 		return;
 	u->in_news = true;

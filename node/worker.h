@@ -53,6 +53,7 @@ struct worker {
 	unsigned put_off;                     /* so often */
 	unsigned n_idle;
 	size_t idle_held;                     /* octets */
+	size_t trail_growth;                  /* bytes added to trails since they were last bounded */
 	struct conn *conns;                   /* all of this worker */
 	struct proxy_wait *proxy_waits;       /* connections before their PROXY header (main/conn_proxy.h) */
 	struct page_login *page_logins;       /* under way (pages.h) */

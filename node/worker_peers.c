@@ -81,6 +81,8 @@ static void changed(struct keeper_env *env, const struct op *op)
 
 	atomic_fetch_add(&n->changes, 1);
 	atomic_fetch_add(&n->change_octets, op_octets(op));
+	if (op_octets(op) > BUDGET_SMALL_MAX)
+		worker_works_long(worker_of_env(env)); /* its pieces are small blocks, which malloc would keep */
 }
 
 static void count_pieces(struct keeper_env *env, int64_t bytes)

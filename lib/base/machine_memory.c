@@ -17,8 +17,10 @@
 
 #define CGROUPS_V1   "/sys/fs/cgroup/memory"
 #define CGROUPS_V2   "/sys/fs/cgroup"
-#define TEXT_LEN_MAX 8192u      /* bytes of /proc/self/cgroup that are read; ours */
-#define STACK_LEN    (2u << 20) /* bytes, as for fibers (fiber_stack.c) */
+#define TEXT_LEN_MAX 8192u        /* bytes of /proc/self/cgroup that are read; ours */
+#define STACK_LEN    (2u << 20)   /* bytes, as for fibers (fiber_stack.c) */
+#define ARENA_SHARE  (128u << 20) /* bytes of memory for each further arena; ours */
+#define ARENAS_AMPLE 16u          /* with memory for so many, malloc decides; ours */
 
 static uint64_t least(uint64_t a, uint64_t b)
 {
@@ -100,13 +102,20 @@ uint64_t machine_memory(const char *root)
 	return limit;
 }
 
+bool machine_memory_counts_mappings(void)
+{
+	return mapping_limit() != UINT64_MAX;
+}
+
 void machine_memory_fit_threads(void)
 {
+	const uint64_t arenas = machine_memory_counts_mappings() ? 1 : 1 + machine_memory("") / ARENA_SHARE;
 	pthread_attr_t attr;
 
-	if (mapping_limit() == UINT64_MAX || pthread_attr_init(&attr) != 0)
+	if (arenas < ARENAS_AMPLE)
+		(void)mallopt(M_ARENA_MAX, (int)arenas); // NOLINT(concurrency-mt-unsafe): there is one thread
+	if (!machine_memory_counts_mappings() || pthread_attr_init(&attr) != 0)
 		return;
-	(void)mallopt(M_ARENA_MAX, 1); // NOLINT(concurrency-mt-unsafe): there is one thread
 	if (pthread_attr_setstacksize(&attr, STACK_LEN) == 0)
 		(void)pthread_setattr_default_np(&attr);
 	(void)pthread_attr_destroy(&attr);

@@ -48,6 +48,7 @@
 
 #include "lib/base/banned.h"
 #include "lib/base/log.h"
+#include "lib/base/machine_memory.h"
 #include "lib/base/mem.h"
 #include "mailbox/mime/cache_check.h"
 #include "mailbox/mime/cache_files.h"
@@ -146,9 +147,10 @@ static void on_lmdb_assertion(MDB_env *env, const char *text)
 
 static size_t map_len_for(const char *folder)
 {
-	size_t len = MAP_LEN_FIRST, largest = cache_largest_file(folder);
+	const size_t first = machine_memory_counts_mappings() ? MAP_LEN_FIRST / 8 : MAP_LEN_FIRST;
+	size_t len = first, largest = cache_largest_file(folder);
 
-	while (len < largest + MAP_LEN_FIRST / 2 && len < MAP_LEN_MAX)
+	while (len < largest + first / 2 && len < MAP_LEN_MAX)
 		len *= 2;
 	return len;
 }
