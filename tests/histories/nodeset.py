@@ -11,7 +11,7 @@ from node import release
 from nodes import Cluster, Member, until
 from support.corruption import flip
 
-LATE = re.compile(r" warn (?:copy-late user=(\S+)|alone) ")
+LATE = re.compile(r" warn (?:copy-late|alone) (?:user=(\S+))?")
 
 
 def copy(*paths):
