@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "admin/backup/share.h"
+#include "admin/in_step.h"
 #include "admin/last_logins.h"
 #include "admin/placement/copies.h"
 #include "admin/stats.h"
@@ -24,6 +25,7 @@ static const struct query_kind {
 	{ BACKUP_SIZE_QUERY, backup_size_answer },
 	{ "logins", last_logins_answer },
 	{ "stats", stats_answer },
+	{ IN_STEP_QUERY, in_step_answer },
 };
 
 static enum fail answer_here(struct node_host *h, struct view kind, const json_t *request, json_t **answer,

@@ -3,6 +3,7 @@
 #include "mailbox/user_names.h"
 #include "admin/backup/state.h"
 #include "admin/health.h"
+#include "admin/in_step.h"
 #include "admin/node_report.h"
 #include "admin/placement/status.h"
 #include "lib/base/units.h"
@@ -25,6 +26,8 @@ struct member {
 struct cluster {
 	struct command_ctx *ctx;
 	struct health health;
+	bool compares;          /* the nodes are asked whether they are in step: */
+	struct in_step step;
 	struct member *members; /* those that have not left */
 	size_t n_members;
 	struct backups backups; /* if there are any */
@@ -85,6 +88,9 @@ static void gather(struct cluster *c)
 	size_t n;
 
 	health_gather(c->ctx, HEALTH_ON_DEMAND, &c->health);
+	c->compares &= c->health.status.running;
+	if (c->compares)
+		in_step_compare(h, c->health.peers, c->health.n_peers, &c->step);
 	c->has_backups = backups_read(c->ctx, &c->backups, &why) == FAIL_NONE; /* a laptop does not know */
 	n = directory_count(c->health.directory, DIRECTORY_NODES);
 	c->members = mem_array(n + 1, sizeof(c->members[0]));
@@ -107,6 +113,7 @@ static void finish(struct cluster *c)
 		backups_finish(&c->backups);
 	for (size_t i = 0; i < c->n_members; i++)
 		json_decref(c->members[i].report);
+	in_step_finish(&c->step);
 	health_finish(&c->health);
 	mem_free(c->members);
 }
@@ -324,15 +331,6 @@ static void text_notes(const struct cluster *c)
 	buf_finish(&lines);
 }
 
-/* Has each of the two all that the other has?  A node with only some users does not compare them all. */
-static bool is_in_step(const struct member *m)
-{
-	const struct peer_status *p = m->peer;
-
-	return p && p->connected && (p->compared || m->node.n_grants > 0) && p->behind_changes == 0 &&
-	       p->incoming_users == 0 && p->incoming_messages == 0;
-}
-
 static bool is_thin(const struct cluster *c, const struct member *m)
 {
 	if (m->self)
@@ -340,32 +338,35 @@ static bool is_thin(const struct cluster *c, const struct member *m)
 	return m->peer && m->peer->connected ? m->peer->thin : m->node.thin;
 }
 
-static void count_incomplete(void *count, const char *ref, const struct oid *id)
+static void put_step(const struct cluster *c, struct buf *b)
 {
-	(void)id;
-	*(unsigned *)count += ref[strlen(OBJSTORE_PARTIAL)] != '%'; /* those are no user's */
+	unsigned late = 0;
+
+	for (const struct member *m = c->members; m < c->members + c->n_members; m++) {
+		if (m->self || in_step_with(&c->step, &m->node.id))
+			continue;
+		buf_puts(b, late++ ? ", " : "Not in step with this node: ");
+		command_put_plain(b, m->node.name);
+	}
+	if (late)
+		buf_puts(b, ".\n");
+	if (c->step.incomplete)
+		buf_printf(b, "Accounts whose messages have not all reached this node: %u.\n", c->step.incomplete);
+	if (!late && c->step.is_everywhere)
+		buf_puts(b, "All nodes are in step.\n");
+	else if (!late && c->step.others_differ)
+		buf_puts(b, "Other nodes are not in step with each other; see their cluster status.\n");
 }
 
 /* The columns do not say it: LAST MERGE stays "-" after a node was away, if nothing had to be merged. */
 static void text_step(const struct cluster *c)
 {
-	unsigned late = 0, incomplete = 0;
 	struct buf b;
 
 	if (!c->health.status.running || c->n_members < 2)
 		return;
 	buf_init(&b, TABLE_MAX);
-	for (size_t i = 0; i < c->n_members; i++) {
-		if (c->members[i].self || is_in_step(&c->members[i]))
-			continue;
-		buf_puts(&b, late++ ? ", " : "Not in step with this node: ");
-		command_put_plain(&b, c->members[i].node.name);
-	}
-	objstore_each_ref(c->ctx->host->store, OBJSTORE_PARTIAL, count_incomplete, &incomplete);
-	if (!late && incomplete)
-		buf_printf(&b, "Accounts whose messages have not all reached this node: %u.\n", incomplete);
-	else
-		buf_puts(&b, late ? ".\n" : "All nodes are in step.\n");
+	put_step(c, &b);
 	for (const struct member *m = c->members; m < c->members + c->n_members; m++) {
 		if (!is_thin(c, m))
 			continue;
@@ -555,6 +556,7 @@ static json_t *json_member(const struct cluster *c, const struct member *m)
 	set(json, "addresses", json_lines(m->node.record, "address"));
 	set(json, "users", m->node.n_grants > 0 ? json_grants(c->health.directory, m->node.record) : json_null());
 	set(json, "link", m->peer ? json_peer(m->peer) : json_null());
+	set(json, "in_step", c->compares && !m->self ? json_boolean(in_step_with(&c->step, &m->node.id)) : json_null());
 	set(json, "trouble", health_sentence_json(find_error(c, m)));
 	set(json, "version", json_pack("s?", reported(m, "version")));
 	set(json, "commit", json_pack("s?", reported(m, "commit")));
@@ -570,6 +572,7 @@ static void print_json(const struct cluster *c)
 	set(json, "running", json_boolean(c->health.status.running));
 	set(json, "format", json_integer(directory_format(c->health.directory)));
 	set(json, "trouble", health_sentence_json(health_node_error(&c->health)));
+	set(json, "in_step", c->compares ? json_boolean(c->step.is_everywhere) : json_null());
 	set(json, "nodes", nodes);
 	set(json, "placement", placement_status_json(c->ctx->host, c->health.directory));
 	set(json, "backup", c->has_backups ? command_json_time(c->backups.good) : json_null());
@@ -583,6 +586,7 @@ int command_cluster_status(struct command_ctx *ctx, const struct command_args *a
 	struct cluster c = { .ctx = ctx, .verbose = args->given[OPTION_VERBOSE] };
 	int code = COMMAND_DONE;
 
+	c.compares = !args->given[OPTION_JSON] || c.verbose; /* a monitor's polls cause no traffic */
 	gather(&c);
 	if (args->given[OPTION_JSON])
 		print_json(&c);

@@ -5,15 +5,20 @@
  * left.  A tree that came shows what is missing below it, so it is asked, mended and checked again as long as something comes. */
 #include "admin/fsck_repair.h"
 #include "lib/base/limits.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/escape.h"
 #include "objstore/cold.h"
+#include "objstore/oid_set.h"
 #include "objstore/repair.h"
+#include "replicate/cluster/missing.h"
 
 #include "lib/base/banned.h"
 
 #define PROGRESS_EVERY_MS 200
 #define ROUNDS_MAX        16u  /* of asking; a path of trees is not deeper */
 #define AT_ONCE           256u /* objects asked for */
+#define MISSING           "no node has it"
+#define NOT_ARRIVED       "it has not arrived from another node"
 #define KEY_LOST          "node.key: the cluster does not know this key, so the file was damaged or replaced"
 
 /* One check of everything. */
@@ -22,7 +27,10 @@ struct check {
 	bool told;                       /* reports go out as they come */
 	struct objstore_damage *reports; /* copies, in `arena` */
 	size_t n, room;
-	uint64_t coming;                 /* messages that are still being fetched */
+	struct oid_set coming;           /* bodies that are still being fetched */
+	struct oid_set missing;          /* those that the node has found no peer to have (missing.h) */
+	struct directory *directory;
+	bool wants_all;                  /* a repair also fetches what is only promised */
 	int64_t shown_ms;                /* when progress was last shown */
 	bool showing;
 	struct arena arena;
@@ -149,13 +157,37 @@ static const char *copy(struct check *c, const char *text)
 	return (const char *)arena_copy(&c->arena, view_of(text, strlen(text) + 1)).at;
 }
 
-static void report(void *ctx, const struct objstore_damage *d)
+static bool has_source(const struct check *c, const char *ref)
+{
+	const struct node_host *h = c->ctx->host;
+	struct buf user;
+	bool has;
+
+	buf_init(&user, USER_NAME_MAX);
+	has = h->damage || !account_of_ref(ref, &user) || missing_has_source(c->directory, identity_id(h->identity), buf_view(&user));
+	buf_finish(&user);
+	return has;
+}
+
+/* Returns what is wrong with a body that an incomplete account lacks; NULL: it may still come by itself. */
+static const char *judge_absent(const struct check *c, const struct objstore_damage *d)
+{
+	if (d->history)
+		return NULL;
+	if (oid_set_find(&c->missing, &d->id) || !has_source(c, d->ref))
+		return MISSING;
+	return c->wants_all ? NOT_ARRIVED : NULL;
+}
+
+static void report(void *ctx, const struct objstore_damage *found)
 {
 	struct check *c = ctx;
+	struct objstore_damage judged = *found, *d = &judged;
 
-	c->coming += d->coming;
-	if (d->coming)
+	if (d->coming && !(d->what = judge_absent(c, found))) {
+		(void)oid_set_add(&c->coming, &d->id, NULL);
 		return;
+	}
 	if (c->n == c->room) {
 		c->room = c->room ? c->room * 2 : 64;
 		c->reports = mem_grow(c->reports, c->room, sizeof(c->reports[0]));
@@ -180,9 +212,37 @@ static void progress(void *ctx, uint64_t done, uint64_t total)
 	command_err(c->ctx, "\rchecked %llu %%", (unsigned long long)(done * 100 / total));
 }
 
-static void check_begin(struct check *c, struct command_ctx *ctx, bool told)
+static void read_missing(struct check *c)
 {
-	*c = (struct check){ .ctx = ctx, .told = told };
+	struct missing_account a;
+	struct buf record;
+	struct oid id;
+
+	missing_read(c->ctx->host->data, &record);
+	for (struct view rest = buf_view(&record); missing_next(&rest, &a);)
+		while (missing_next_id(&a.ids, &id))
+			(void)oid_set_add(&c->missing, &id, NULL);
+	buf_finish(&record);
+}
+
+/* True if a peer is sending messages, so that a repair would only fetch them twice. */
+static bool is_receiving(struct node_host *h)
+{
+	struct peer_status *peers = mem_array(NODES_MAX, sizeof(peers[0]));
+	bool any = false;
+
+	for (unsigned n = h->peers ? h->peers(h, peers, NODES_MAX) : 0; n > 0; n--)
+		any |= peers[n - 1].incoming_octets > 0;
+	mem_free(peers);
+	return any;
+}
+
+static void check_begin(struct check *c, struct command_ctx *ctx, bool told, bool wants_all)
+{
+	*c = (struct check){ .ctx = ctx, .told = told, .wants_all = wants_all, .directory = ctx->host->directory(ctx->host) };
+	oid_set_init(&c->coming, rng_u64(ctx->host->rng));
+	oid_set_init(&c->missing, rng_u64(ctx->host->rng));
+	read_missing(c);
 	arena_init(&c->arena);
 }
 
@@ -192,6 +252,8 @@ static enum fail check_all(struct check *c, struct failure *why)
 	enum fail f = objstore_fsck(c->ctx->host->store, report, progress, c, why);
 
 	end_progress(c);
+	if (f == FAIL_NONE && c->n)
+		f = fail_with(why, FAIL_CORRUPT, "%zu objects are missing", c->n);
 	if ((f == FAIL_NONE || f == FAIL_CORRUPT) && !c->ctx->host->repair && fsck_key_is_lost(c->ctx->host)) {
 		report(c, &(struct objstore_damage){ .ref = "", .path = "", .what = KEY_LOST });
 		f = fail_with(why, FAIL_CORRUPT, KEY_LOST);
@@ -201,6 +263,9 @@ static enum fail check_all(struct check *c, struct failure *why)
 
 static void check_finish(struct check *c)
 {
+	oid_set_finish(&c->missing);
+	oid_set_finish(&c->coming);
+	directory_unref(&c->directory);
 	arena_finish(&c->arena);
 	mem_free(c->reports);
 }
@@ -255,12 +320,13 @@ static enum fail ask(struct fsck_sources *sources, const struct check *c, bool *
 static enum fail mend_and_check(struct check *left, enum fail f, struct failure *why)
 {
 	struct command_ctx *ctx = left->ctx;
+	const bool wants_all = left->wants_all;
 	struct failure later;
 	enum fail mended = objstore_mend(ctx->host->store, f == FAIL_NONE ? why : &later), checked;
 
 	f = f == FAIL_NONE ? mended : f;
 	check_finish(left);
-	check_begin(left, ctx, false);
+	check_begin(left, ctx, false, wants_all);
 	checked = check_all(left, f == FAIL_NONE ? why : &later);
 	sort(left);
 	return f == FAIL_NONE && checked != FAIL_CORRUPT ? checked : f;
@@ -396,11 +462,11 @@ static void tell_summary(struct command_ctx *ctx, const struct check *c, bool te
 		command_err(ctx, "posthorn: fsck: damaged, missing or changed externally: %zu\n", c->n);
 	else if (text)
 		command_out(ctx, "no damage found%s\n", is_whole ? "" : " on the disk");
-	if (c->coming && text)
-		command_out(ctx, "messages not yet replicated from other nodes: %llu\n", (unsigned long long)c->coming);
-	else if (c->coming)
+	if (c->coming.n && text)
+		command_out(ctx, "messages not yet replicated from other nodes: %llu\n", (unsigned long long)c->coming.n);
+	else if (c->coming.n)
 		command_err(ctx, "posthorn: fsck: messages not yet replicated from other nodes: %llu\n",
-			    (unsigned long long)c->coming);
+			    (unsigned long long)c->coming.n);
 }
 
 /* What to do next. ------------------------------------------------------------------------------------------------- */
@@ -508,7 +574,7 @@ static int repair_and_tell(struct fsck_sources *sources, const struct command_ar
 	enum fail f;
 	bool clean;
 
-	check_begin(&left, first->ctx, false);
+	check_begin(&left, first->ctx, false, first->wants_all);
 	f = repair(sources, args, first, &left, &why);
 	if (first->told)
 		tell_repaired(first, &left);
@@ -533,7 +599,7 @@ static int check_and_tell(struct command_ctx *ctx, const struct command_args *ar
 	enum fail f;
 	int code;
 
-	check_begin(&first, ctx, text);
+	check_begin(&first, ctx, text, sources && !is_receiving(ctx->host));
 	f = check_all(&first, &why);
 	if (f == FAIL_NONE || f == FAIL_CORRUPT)
 		tell_summary(ctx, &first, text, is_whole);

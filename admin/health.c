@@ -46,6 +46,8 @@ static const struct {
 	[HEALTH_BUCKET_READ_ONLY] = { "bucket-read-only", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_MOVE_STALLED] = { "move-stalled", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_ACCOUNT_MISSING] = { "account-missing", HEALTH_ERROR, HEALTH_OF_NODE },
+	[HEALTH_MAIL_MISSING] = { "mail-missing", HEALTH_ERROR, HEALTH_OF_NODE },
+	[HEALTH_MAIL_INCOMPLETE] = { "mail-incomplete", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_CERTIFICATE_EXPIRING] = { "certificate-expiring", HEALTH_ERROR, HEALTH_OF_NODE },
 	[HEALTH_CERTIFICATE_NOT_RENEWED] = { "certificate-not-renewed", HEALTH_ERROR, HEALTH_OF_NODE },
 	[HEALTH_CERTIFICATE_ORDER_FAILED] = { "certificate-order-failed", HEALTH_WARNING, HEALTH_OF_NODE },
@@ -120,7 +122,7 @@ static void (*const directory_checks[])(struct health *h) = {
 	health_check_setup,    health_check_directory, health_check_queue,   health_check_relays,
 	health_check_maildrop, health_check_migration, health_check_peers,   health_check_backups,
 	health_check_dns,      health_check_webhooks,  health_check_reports, health_check_dns_upkeep,
-	health_check_sealing,
+	health_check_sealing,  health_check_missing,
 };
 
 const char *health_severity_name(enum health_severity s)

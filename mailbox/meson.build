@@ -9,7 +9,7 @@ public = ['account_ref.h', 'acl.h', 'acl_op.h', 'address.h', 'app_passwords.h', 
   'seal_progress.h', 'seal_slots.h',
   'sender_rules.h', 'suspension.h', 'domain_alias.h', 'room_policy.h',
   'senders.h', 'snooze.h', 'sorted_set.h', 'state.h', 'store_format.h', 'system_account.h', 'table.h', 'threads.h', 'tree.h', 'web_login.h',
-  'user_names.h', 'webhook_address.h']
+  'unreadable.h', 'user_names.h', 'webhook_address.h']
 
 mailbox = static_library('mailbox',
   'account_ref.c',
@@ -102,6 +102,7 @@ mailbox = static_library('mailbox',
   'user_rename.c',
   'user_retire.c',
   'web_login.c',
+  'unreadable.c',
   'url_keys.c',
   'webhook_address.c',
   kwargs: module, dependencies: [threads, crypto, deflate, idn2, glib])

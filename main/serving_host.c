@@ -93,6 +93,11 @@ static void host_query(struct node_host *h, struct peer_query *q)
 	links_query(serving_of(h)->node.links, q);
 }
 
+static void host_ping(struct node_host *h)
+{
+	links_ping(serving_of(h)->node.links);
+}
+
 static void host_repair(struct node_host *h, struct oid *ids, bool *came, unsigned n)
 {
 	links_repair(serving_of(h)->node.links, ids, came, n);
@@ -277,6 +282,7 @@ void serving_init_host(struct serving *s, const struct conf *conf)
 		.adopt = host_adopt,
 		.join_directory = host_join_directory,
 		.peers = host_peers,
+		.ping = host_ping,
 		.query = host_query,
 		.repair = host_repair,
 		.summaries = n->cache,

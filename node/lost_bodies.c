@@ -10,6 +10,7 @@
 #include "mailbox/account_ref.h"
 #include "mailbox/orphans.h"
 #include "mailbox/released.h"
+#include "node/missing_watch.h"
 #include "node/node_accounts.h"
 #include "objstore/promise.h"
 #include "objstore/repair.h"
@@ -49,6 +50,7 @@ struct lost_bodies {
 	uint64_t round;
 	struct suspect *suspects; /* uthash by id; the links' thread changes them while the job waits for `answered` */
 	int64_t recheck_ms;       /* monotonic: when recheck_damage is due */
+	struct missing_watch *watch;
 	struct need need;
 	sem_t answered;
 };
@@ -342,7 +344,7 @@ static void visit_user(struct lost_bodies *lb, const struct directory *d, struct
 
 	source_blocking(&source, lb->node->store);
 	f = home_load_user(&source, user, &h, &why);
-	if (h && has_thin)
+	if (h && (has_thin || !is_receiving))
 		f = orphans_reassemble(h, &source, lb->node->rng, &reassembled, &why);
 	if (h && f == FAIL_NONE && reassembled == 0)
 		f = seal_substitute(lb->node->host, user, h, is_receiving, &reassembled, &why);
@@ -418,20 +420,21 @@ static void run_round(void *ctx)
 	struct clock *clock = lb->node->clock;
 	struct directory *d = node_directory(lb->node);
 	int64_t began_ms = clock->steady_ms(clock), pause_ms;
+	const bool is_on_server = is_server(lb->node, d);
 	bool is_receiving;
 	struct buf names;
 
 	buf_init(&names, SIZE_MAX);
-	if (is_server(lb->node, d)) {
-		if (has_thin_node(d))
-			recheck_damage(lb);
+	if (is_on_server && has_thin_node(d))
+		recheck_damage(lb);
+	if (!objstore_is_promisor(lb->node->store))
 		objstore_each_ref(lb->node->store, OBJSTORE_PARTIAL, note_incomplete, &names);
-	}
 	is_receiving = names.len > 0 && has_transfers(lb->node);
 	lb->round += !is_receiving;
-	for (struct view rest = buf_view(&names); rest.len > 0 && !periodic_is_stopping(lb->job);)
+	for (struct view rest = buf_view(&names); is_on_server && rest.len > 0 && !periodic_is_stopping(lb->job);)
 		visit_user(lb, d, view_cut(&rest, '\0'), is_receiving);
 	drop_suspects(lb, lb->round);
+	missing_watch_run(lb->watch, lb->job, buf_view(&names), is_receiving);
 	buf_finish(&names);
 	directory_unref(&d);
 	pause_ms = (clock->steady_ms(clock) - began_ms) * PAUSE_FACTOR;
@@ -444,6 +447,7 @@ static void finish_job(void *ctx)
 	struct lost_bodies *lb = ctx;
 
 	drop_suspects(lb, UINT64_MAX);
+	missing_watch_destroy(&lb->watch);
 	(void)sem_destroy(&lb->answered);
 	mem_free(lb);
 }
@@ -456,6 +460,7 @@ void lost_bodies_start(struct node *n, struct scheduler *scheduler)
 	struct lost_bodies *lb = mem_zalloc(sizeof(*lb));
 
 	lb->node = n;
+	lb->watch = missing_watch_create(n);
 	(void)sem_init(&lb->answered, 0, 0);
 	scheduler_add(scheduler, job, lb, &lb->job);
 }

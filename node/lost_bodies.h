@@ -5,7 +5,7 @@
  * lost after it has sent an entry, but not yet its body.  A job on each server looks at incomplete accounts:
  *
  * (O1) A message is given up only if each of its entries was made or deleted by a thin node, and lacks the same object.
- *      Any other missing body is damage, and stays for `posthorn fsck`.
+ *      Any other missing body stays, and is reported (missing_watch.h), also on a laptop.
  * (O2) Every member that holds the user must have denied having the body.  Servers must deny it in two consecutive
  *      rounds that follow all other denials, since a thin node drops what a server has just received.
  *
@@ -17,7 +17,7 @@
 #include "mailbox/orphans.h"
 #include "node/node_state.h"
 
-/* Adds the job, which frees itself when the scheduler stops.  Does not block. */
+/* Adds the job, which frees itself when the scheduler stops.  Reads a small file. */
 void lost_bodies_start(struct node *n, struct scheduler *scheduler);
 /* Logs that these messages of a limited node were not accepted (mailbox/safeguard.h).  Returns the delivery of a
  * notice to the user, or NULL if none is needed.  Does not block. */

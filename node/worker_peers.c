@@ -217,7 +217,7 @@ static void count_behind(struct worker *w, void *ctx)
 	struct worker_user *u = NULL;
 
 	while ((u = worker_next_user(w, u))) {
-		const struct keeper *k = worker_user_keeper(u);
+		struct keeper *k = worker_user_keeper(u);
 		const struct replica *r = keeper_replica(k);
 
 		for (unsigned slot = 0; slot < PEERS_MAX; slot++) {
@@ -227,8 +227,10 @@ static void count_behind(struct worker *w, void *ctx)
 			if (why)
 				snprintf(peers[slot].postponed, sizeof(peers[slot].postponed), "%.*s: %s",
 					 VIEW_FMT(keeper_user(k)), why);
-			if (!replica_is_up(r, slot) || !replica_behind(r, slot, &changes, &octets))
+			if (!replica_is_up(r, slot) || replica_is_muted(r, slot))
 				continue;
+			if (!replica_behind(r, slot, &changes, &octets))
+				peers[slot].differing += keeper_home(k) != NULL;
 			peers[slot].behind.changes += changes;
 			peers[slot].behind.octets += octets;
 		}

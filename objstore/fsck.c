@@ -349,16 +349,20 @@ static enum fail load(struct fsck *f, const struct oid *id, enum object_type wan
 	return result || (wanted && type != wanted) ? FAIL_CORRUPT : FAIL_NONE;
 }
 
-/* Each once, without its places. */
+/* At every place in the newest state of each ref; what only its history still has, once. */
 static void tell_coming(struct fsck *f, const struct oid *id)
 {
-	const struct objstore_damage d = { .id = *id, .ref = f->ref, .path = "", .what = "it is still being fetched",
-					   .coming = true };
+	struct objstore_damage d = { .id = *id, .ref = f->ref, .what = "it is still being fetched",
+				     .history = !f->newest, .coming = true };
 	bool added;
 
 	oid_set_add(&f->coming, id, &added);
-	if (added)
-		f->report(f->ctx, &d);
+	if (!added && !f->newest)
+		return;
+	buf_putc(&f->path, '\0');
+	d.path = buf_fits(&f->path) ? (const char *)f->path.at : "";
+	f->report(f->ctx, &d);
+	f->path.len -= buf_fits(&f->path);
 }
 
 static void check_blob(struct fsck *f, const struct tree_entry *e)

@@ -49,6 +49,18 @@ struct replica_message *backlog_take(struct backlog *b, struct view user)
 	return head;
 }
 
+void backlog_filter(struct backlog *b, bool (*keeps)(void *ctx, struct view user), void *ctx)
+{
+	struct backlog_entry *e, *next;
+
+	HASH_ITER(hh, b->entries, e, next) {
+		if (keeps(ctx, view_of(e->user, e->hh.keylen)))
+			continue;
+		HASH_DEL(b->entries, e);
+		mem_free(e);
+	}
+}
+
 void backlog_clear(struct backlog *b)
 {
 	struct backlog_entry *e = b->entries, *next;

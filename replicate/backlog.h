@@ -19,6 +19,8 @@ struct backlog {
 bool backlog_put(struct backlog *b, struct view user, const struct replica_message *head);
 /* Removes the user's HEAD, and returns it; NULL if there is none. */
 struct replica_message *backlog_take(struct backlog *b, struct view user);
+/* Removes the HEADs of the users for which keeps() is false.  Takes linear time. */
+void backlog_filter(struct backlog *b, bool (*keeps)(void *ctx, struct view user), void *ctx);
 void backlog_clear(struct backlog *b);
 
 bool backlog_has(const struct backlog *b, struct view user);

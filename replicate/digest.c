@@ -142,3 +142,16 @@ void digest_note_answer(struct link *l, const struct wire_message *m)
 	head = backlog_take(&l->unconfirmed, m->ref);
 	replica_message_destroy(&head);
 }
+
+static bool is_shared(void *link, struct view user)
+{
+	struct link *l = link;
+
+	return l->peers->o.host->holds(l->peers->o.host, &l->id, user);
+}
+
+/* A peer that knew of a move sooner has dropped our HEAD, and will never answer it. */
+void digest_directory_moved(struct link *l)
+{
+	backlog_filter(&l->unconfirmed, is_shared, l);
+}

@@ -676,6 +676,7 @@ void peers_directory_moved(struct peers *p)
 		if (!l)
 			continue;
 		link_put_directory(l);
+		digest_directory_moved(l);
 		if (!p->o.host->member(p->o.host, &l->id, &l->member))
 			link_end(l, true, NO_MEMBER);
 		else if (l->format_max < l->member.format)

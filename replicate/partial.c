@@ -39,6 +39,31 @@ bool peers_is_partial(struct objstore *store, struct view user)
 	return objstore_ref(store, ref, &at);
 }
 
+struct oid partial_mark_of(struct objstore *store, struct view user)
+{
+	char ref[REF_NAME_MAX + 1];
+	struct oid at;
+
+	ref_name(user, ref);
+	return objstore_ref(store, ref, &at) ? at : (struct oid){ 0 };
+}
+
+enum fail partial_complete(struct objstore *store, struct view user, const struct oid *mark, struct failure *why)
+{
+	char ref[REF_NAME_MAX + 1];
+	struct change *c;
+	enum fail f = objstore_checkpoint(store, why);
+
+	if (f != FAIL_NONE || oid_is_none(mark))
+		return f;
+	ref_name(user, ref);
+	c = change_create();
+	change_move_ref(c, ref, mark, &(struct oid){ 0 });
+	f = objstore_commit(store, c, why);
+	change_destroy(&c);
+	return f;
+}
+
 enum fail partial_discard(struct objstore *store, struct view user, struct failure *why)
 {
 	char ref[REF_NAME_MAX + 1];
@@ -83,11 +108,9 @@ static struct oid retained_in(struct objstore *store, const struct oid *id)
 
 struct oid partial_retained(struct objstore *store, struct view user)
 {
-	char ref[REF_NAME_MAX + 1];
-	struct oid at;
+	const struct oid at = partial_mark_of(store, user);
 
-	ref_name(user, ref);
-	return objstore_ref(store, ref, &at) ? retained_in(store, &at) : (struct oid){ 0 };
+	return oid_is_none(&at) ? at : retained_in(store, &at);
 }
 
 /* Appends f->displaced to the list.  Each name is the entry's offset, so the tree stays sorted. */

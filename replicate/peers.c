@@ -104,6 +104,7 @@ void link_stats(const struct link *l, struct link_stats *out)
 				    .clock_ahead_s = l->clock_ahead_s,
 				    .unconfirmed = backlog_count(&l->unconfirmed),
 				    .dialled = l->dialled,
+				    .is_comparing = l->comparing || l->digests_taken == 0,
 				    .compared = l->compared,
 				    .cluster_home_comes = l->cluster_home_comes };
 	if (l == bodies_supplier(l->peers, 0))

@@ -151,6 +151,7 @@ struct link_stats {
 	uint64_t prefetches, prefetch_bytes; /* outlines and bodies that this thin node has yet to fetch over the link */
 	const char *prefetch_failure;        /* why that has failed for a minute, or NULL; valid until the loop continues */
 	bool dialled;
+	bool is_comparing; /* the peer, also a limited one, has yet to tell of all heads that differ */
 	bool compared; /* the peer holds all users, and has told of all heads that differ */
 	bool cluster_home_comes; /* it has told a state of it that is not durable here yet, fetched or not */
 };
@@ -176,6 +177,8 @@ struct need {
 
 /* `came` is all false.  `n` is the peers' until it is done.  On a thin node, that takes as long as bytes arrive. */
 void peers_need(struct peers *p, struct need *n);
+/* Has the next tick look for the messages of incomplete accounts, without the usual pause. */
+void peers_resume_soon(struct peers *p);
 /* Every second or so. */
 void peers_tick(struct peers *p);
 

@@ -321,6 +321,8 @@ void digest_begin(struct link *l);
 void digest_take(struct link *l, const struct wire_digest *d);
 /* Takes the message's user off l->unconfirmed, if the message answers our HEAD. */
 void digest_note_answer(struct link *l, const struct wire_message *m);
+/* Takes the users off it that the two nodes no longer share. */
+void digest_directory_moved(struct link *l);
 
 /* step_transfer.c */
 /* Takes over a peer's message, and passes it to the account's actor once it has the bodies that it refers to. */

@@ -160,6 +160,11 @@ static void resume_in_turn(struct peers *p)
 	forget_partial(&r);
 }
 
+void peers_resume_soon(struct peers *p)
+{
+	p->resume_ms = 0;
+}
+
 void resume_tick(struct peers *p, int64_t now_ms)
 {
 	if (now_ms < p->resume_ms)

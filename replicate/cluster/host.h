@@ -233,6 +233,8 @@ struct node_host {
 	struct pass *pass; /* replicate/cluster/pass.h */
 	/* The other members, `room` at most; returns how many. */
 	unsigned (*peers)(struct node_host *h, struct peer_status *out, unsigned room);
+	/* As links_ping. */
+	void (*ping)(struct node_host *h);
 	/* As links_query.  Commands call it through admin/cluster_query.h. */
 	void (*query)(struct node_host *h, struct peer_query *q);
 	/* Asks the other members for objects that are lacking here, or damaged; came[i]: it is here now. */

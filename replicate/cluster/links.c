@@ -422,10 +422,21 @@ unsigned links_status(struct links *ls, struct peer_status *out, unsigned room)
 		if (slots[i] == PEERS_MAX)
 			continue;
 		out[i].behind_changes += accounts[slots[i]].behind.changes;
+		out[i].differing_users = accounts[slots[i]].differing;
 		out[i].behind_octets = accounts[slots[i]].behind.octets;
 		memcpy(out[i].postponed, accounts[slots[i]].postponed, sizeof(out[i].postponed));
 	}
 	return q.n;
+}
+
+static void ask_resume(struct question *q)
+{
+	peers_resume_soon(q->links->peers);
+}
+
+void links_resume(struct links *ls)
+{
+	ask_and_wait(&(struct question){ .links = ls, .ask = ask_resume });
 }
 
 static void need_done(struct need *n)
@@ -521,17 +532,27 @@ static void look_heard(struct question *q)
 	}
 }
 
-void links_await_facts(struct links *ls)
+static void await_pongs(struct links *ls, unsigned looks)
 {
 	struct question q = { .links = ls, .ask = ask_heard };
 
 	ask_and_wait(&q);
 	q.ask = look_heard;
 	ask_and_wait(&q);
-	for (unsigned i = 0; i < LOOKS_MAX && !q.known; i++) {
+	for (unsigned i = 0; i < looks && !q.known; i++) {
 		resumable_sleep(LOOK_MS);
 		ask_and_wait(&q);
 	}
+}
+
+void links_await_facts(struct links *ls)
+{
+	await_pongs(ls, LOOKS_MAX);
+}
+
+void links_ping(struct links *ls)
+{
+	await_pongs(ls, QUERY_TIMEOUT_MS / LOOK_MS);
 }
 
 static void ask_known(struct question *q)

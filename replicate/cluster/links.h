@@ -27,6 +27,7 @@ struct behind {
 /* What the loaded accounts know of a linked peer. */
 struct peer_accounts {
 	struct behind behind;
+	uint64_t differing;               /* as differing_users in peer_status */
 	char postponed[FAILURE_TEXT_MAX]; /* as in peer_status */
 };
 
@@ -106,6 +107,10 @@ void links_repair(struct links *ls, struct oid *ids, bool *came, unsigned n);
 void links_query(struct links *ls, struct peer_query *q);
 /* Waits until each linked peer has received the facts noted so far, or has failed to answer. */
 void links_await_facts(struct links *ls);
+/* Brings `is_complete` of the linked peers up to date, and waits for that as long as for a query. */
+void links_ping(struct links *ls);
+/* As peers_resume_soon. */
+void links_resume(struct links *ls);
 /* Asks a peer for how many users it is still missing messages.  *linked_ms: when the link that carried the answer came
  * up (monotonic clock).  FAIL_LATER: no answer. */
 FAIL_CHECK enum fail links_lacking(struct links *ls, const struct node_id *peer, uint64_t *users, int64_t *linked_ms,

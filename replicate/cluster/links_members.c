@@ -258,6 +258,7 @@ static void describe_link(struct links *ls, struct link *l, struct peer_status *
 	struct link_conn *c = links_conn_of(ls, l);
 	struct link_stats stats;
 	int64_t now = ls->node.clock->steady_ms(ls->node.clock);
+	uint64_t lacking;
 
 	link_stats(l, &stats);
 	stats.fetches += exchange_announced(ls->node.exchange, link_slot(l));
@@ -269,6 +270,8 @@ static void describe_link(struct links *ls, struct link *l, struct peer_status *
 	s->rtt_us = stats.rtt_us;
 	s->clock_ahead_s = stats.clock_ahead_s;
 	s->compared = stats.compared;
+	s->is_comparing = stats.is_comparing;
+	s->is_complete = link_lacking(l, &lacking) && lacking == 0;
 	s->behind_changes = stats.unconfirmed; /* links_status adds what the loaded accounts know */
 	s->cluster_home_comes = stats.cluster_home_comes;
 	s->incoming_users = stats.fetches + stats.fills;

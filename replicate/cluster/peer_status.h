@@ -23,6 +23,9 @@ struct peer_status {
 	uint64_t behind_changes;     /* what it lacks of ours … */
 	uint64_t behind_octets;
 	bool compared;           /* it holds all users, and has told which of them differ here */
+	bool is_comparing;       /* it has yet to tell which users differ here, also if it has only some */
+	bool is_complete;        /* it has answered the last links_ping, and lacked no messages */
+	uint64_t differing_users; /* loaded here, whose state there is not known to be an earlier one of ours */
 	uint64_t incoming_users; /* … and what we still fetch from it */
 	uint64_t incoming_messages, incoming_octets;
 	bool cluster_home_comes; /* it has told of keys and routes that are not durable here yet */

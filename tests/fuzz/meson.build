@@ -74,6 +74,7 @@ fuzz_targets = {
   'mbox': [[], []],
   'milter': [[], []],
   'mime': [[], []],
+  'missing': [[], []],
   'msgtrace': [[], []],
   'oauth': [[], []],
   'oidc': [[], []],

@@ -1,0 +1,39 @@
+/* replicate/cluster/missing.h - the record of mail that no node has: the file DATA/missing.
+ *
+ * node/missing_watch.h writes it.  `status` and `fsck` read it, also after a restart and on a stopped node.  It exists
+ * only while mail is missing, and has a line for each such account:
+ *
+ *     MESSAGES IDS USER
+ *
+ * IDS are the objects that no node has, 40 digits each, without separators.  The record may be some seconds old, so an
+ * object counts only while it is absent and its account is incomplete. */
+#ifndef REPLICATE_CLUSTER_MISSING_H
+#define REPLICATE_CLUSTER_MISSING_H
+
+#include "mailbox/directory.h"
+#include "mailbox/unreadable.h"
+
+struct missing_account {
+	struct view user;
+	uint64_t messages;
+	struct view ids; /* for missing_next_id */
+};
+
+/* Initializes `out` to the record.  It is empty if there is none, or if it cannot be read: the next round of the watch
+ * replaces it.  Blocks. */
+void missing_read(const char *data, struct buf *out);
+/* Replaces the record, or removes it if `text` is empty.  Blocks.  Fails as datafile_replace. */
+FAIL_CHECK enum fail missing_write(const char *data, struct view text, struct failure *why);
+
+/* Appends an account's line, unless the list is empty. */
+void missing_put(struct buf *text, struct view user, const struct unreadable_list *missing);
+/* These cut an item off the front.  False: none is left, or it is malformed. */
+bool missing_next(struct view *text, struct missing_account *out);
+bool missing_next_id(struct view *ids, struct oid *out);
+
+/* True if the account still lacks one of these objects.  Blocks. */
+bool missing_is_current(struct objstore *s, const struct missing_account *a);
+/* True if a member other than `me` may have mail of this user. */
+bool missing_has_source(const struct directory *d, const struct node_id *me, struct view user);
+
+#endif
