@@ -2,9 +2,9 @@
 #include <signal.h>
 
 #include "admin/backup/checkout.h"
+#include "admin/backup/heal.h"
 #include "admin/backup/job.h"
 #include "admin/fsck_repair.h"
-#include "lib/base/limits.h"
 #include "objstore/repair.h"
 #include "replicate/cluster/rescue.h"
 
@@ -100,25 +100,13 @@ static enum fail fetch_from_backup(struct fsck_sources *s, const struct oid *ids
 {
 	struct restorer restorer = { .store = s->ctx->host->store };
 	enum fail f = FAIL_NONE, flushed;
-	struct buf bytes;
 
-	buf_init(&bytes, OBJECT_LEN_MAX);
 	for (unsigned i = 0; i < n && f == FAIL_NONE; i++) {
-		enum object_type type;
-
-		if (came[i])
-			continue;
-		if (!s->opened && (f = open_backup(s, why)) != FAIL_NONE)
-			break;
-		buf_clear(&bytes);
-		f = backup_reader_read(s->copy.reader, &ids[i], &type, &bytes, why);
-		came[i] = f == FAIL_NONE;
-		if (came[i])
-			f = restorer_add(&restorer, type, buf_view(&bytes), why);
-		else if (f == FAIL_NOTFOUND)
-			f = FAIL_NONE;
+		if (!came[i] && !s->opened)
+			f = open_backup(s, why);
+		if (!came[i] && f == FAIL_NONE)
+			f = backup_heal_object(s->copy.reader, &ids[i], &restorer, &came[i], why);
 	}
-	buf_finish(&bytes);
 	flushed = restorer_flush(&restorer, f == FAIL_NONE ? why : NULL);
 	return f == FAIL_NONE ? flushed : f;
 }

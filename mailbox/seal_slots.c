@@ -311,6 +311,12 @@ void seal_slots_add(struct seal_slots *s, struct slot_login login, const struct 
 	buf_finish(&text);
 }
 
+void seal_slots_copy(struct seal_slots *s, const struct seal_slot *slot, struct slot_login login)
+{
+	s->at = mem_grow(s->at, s->n + 1, sizeof(s->at[0]));
+	put_slot(s, &login, slot->key_ids, slot->file, &s->at[s->n++]);
+}
+
 void seal_slots_relabel(struct seal_slots *s, size_t i, struct slot_login login)
 {
 	table_put_edit(&s->edits, '-', SEAL_SLOT_KEY, s->at[i].line);

@@ -75,6 +75,8 @@ FAIL_CHECK enum fail seal_slots_select_in_use(const struct home *h, struct sourc
  * identity to put in: this login then also opens what that one is given behind a partition. */
 void seal_slots_add(struct seal_slots *s, struct slot_login login, const struct seal_keys *keys,
 		    const struct age_key *previous, struct rng *rng);
+/* Adds a slot of another state, under `login`.  The recipient must be the same. */
+void seal_slots_copy(struct seal_slots *s, const struct seal_slot *slot, struct slot_login login);
 /* Gives slot `i` another kind, credential or time.  The recipient must be the same. */
 void seal_slots_relabel(struct seal_slots *s, size_t i, struct slot_login login);
 /* Removes slot `i`; the last takes its place. */

@@ -1,17 +1,20 @@
 /* admin/backup/command_restore.c - restores mail from a backup, by appending it to the existing mail.
  *
+ * Messages that are listed but unreadable get their content back first, in place (admin/backup/heal.h).
  * Only the packs that hold missing messages are fetched (admin/backup/reader.h). */
 #include "admin/backup/checkout.h"
+#include "admin/backup/heal.h"
 #include "admin/backup/job.h"
 #include "admin/remote/call.h"
-#include "admin/restore/point_in_time.h"
 #include "admin/restore/restore_append.h"
+#include "admin/restore/restore_keys.h"
 #include "lib/base/limits.h"
 #include "lib/base/parse_time.h"
 #include "mailbox/escape.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/system_account.h"
 #include "mailbox/user_names.h"
+#include "objstore/cold.h"
 #include "objstore/oid_set.h"
 #include "replicate/cluster/user_address.h"
 
@@ -26,6 +29,10 @@ struct bringing {
 	struct source then;        /* reads the backup */
 	struct command_source now; /* reads the current state */
 	struct restore_append bring;
+	const struct home *home; /* the current user's, in the backup */
+	struct oid_set
+		unreadable;     /* its listed messages that could not be healed; mark 1: it has a readable copy now */
+	bool has_tried_keys;    /* restore_keys was called for this user */
 	struct view message_id; /* without brackets; empty: any */
 	size_t came;            /* messages restored for this user */
 	size_t unread;          /* unreadable messages in this mailbox */
@@ -72,10 +79,45 @@ static bool is_asked_for(const struct bringing *b, struct view octets)
 	return asked;
 }
 
+static void tell_keys(struct bringing *b)
+{
+	backup_job_end_line(b->work);
+	command_err(
+		b->ctx,
+		"note: the keys of the sealed mail of %s are back.  To open them, give the recovery key or the password "
+		"of that time: %s seal recover %s.  To see whether new mail is sealed: %s seal status %s\n",
+		b->address.s, called(), b->address.s, called(), b->address.s);
+}
+
+/* As restore_read, but first gives the account the keys that it has lost since the backup. */
+static enum fail read_message(struct bringing *b, const struct message *m, struct restore_content *out,
+			      struct failure *why)
+{
+	enum fail f = restore_read(&b->bring, &b->then, message_stored(m), &m->blob, m->size, out, why);
+
+	if (f != FAIL_LOCKED || b->has_tried_keys || b->message_id.len > 0)
+		return f;
+	b->has_tried_keys = true;
+	f = restore_keys(b->ctx->host, b->bring.user, b->home, &b->then, why);
+	if (f != FAIL_NONE)
+		return f;
+	tell_keys(b);
+	restore_content_finish(out);
+	return restore_read(&b->bring, &b->then, message_stored(m), &m->blob, m->size, out, why);
+}
+
+static void note_readable(struct bringing *b, const struct oid *blob)
+{
+	struct oid_slot *slot = oid_set_find(&b->unreadable, blob);
+
+	if (slot)
+		slot->mark = 1;
+}
+
 static enum fail bring_one(struct bringing *b, const struct message *m, struct failure *why)
 {
 	struct restore_content content;
-	enum fail f = restore_read(&b->bring, &b->then, message_stored(m), &m->blob, m->size, &content, why);
+	enum fail f = read_message(b, m, &content, why);
 
 	if (f == FAIL_NOTFOUND || f == FAIL_CORRUPT) {
 		b->unread++;
@@ -85,22 +127,33 @@ static enum fail bring_one(struct bringing *b, const struct message *m, struct f
 		f = FAIL_NONE;
 	} else if (f == FAIL_NONE && is_asked_for(b, buf_view(&content.octets))) {
 		f = restore_append_message(&b->bring, &content, m->date, m->flags, m->keywords, why);
+		note_readable(b, &m->blob);
 		b->came++;
 	}
 	restore_content_finish(&content);
 	return f;
 }
 
-/* Adds the blob ids of the mailbox's current messages to `there`. */
+/* Adds the blob ids of the mailbox's readable messages to `there`.  The others are restored as copies, which is all
+ * that helps if the backup has them in another stored form. */
 static enum fail note_there(struct bringing *b, struct home *now, struct view name, struct oid_set *there,
 			    struct failure *why)
 {
+	const struct presence_probe probe = { .store = b->ctx->host->store };
+	struct mailbox_cursor c;
+	struct message msg;
 	struct mailbox *m;
 	enum fail f = home_find(now, &b->now.source, name, &m, why);
 
-	if (f != FAIL_NONE)
-		return f == FAIL_NOTFOUND ? FAIL_NONE : f;
-	return point_in_time_add_blobs(there, m, &b->now.source, why);
+	if (f == FAIL_NONE)
+		mailbox_seek_uid(m, 1, &c);
+	while (f == FAIL_NONE && (f = mailbox_next(&c, &b->now.source, &msg, NULL, why)) == FAIL_NONE) {
+		if (oid_set_find(&b->unreadable, &msg.blob) && presence_of(&probe, &msg) != PRESENCE_HERE)
+			continue;
+		(void)oid_set_add(there, &msg.blob, NULL);
+		note_readable(b, &msg.blob);
+	}
+	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
 }
 
 /* Reads the account's newest state into b->bring.earlier, and pins it. */
@@ -190,8 +243,7 @@ static void note_locked(struct bringing *b, struct view folder)
 		return;
 	(void)snprintf(text, sizeof(text), "%zu message%s sealed%s", b->locked, b->locked == 1 ? " is" : "s are",
 		       b->message_id.len > 0 ? ", so --message-id cannot be matched; restore the whole folder"
-					     : " to a key that the account no longer has; "
-					       "use init --from on another host, and export the mail there");
+					     : " to a key that neither the account nor this backup has");
 	note_lacking(b, &folder, text);
 	b->locked = 0;
 }
@@ -273,25 +325,79 @@ static bool find_account(struct bringing *b, struct view user, struct oid *head)
 	return found;
 }
 
+static bool is_selective(const struct bringing *b)
+{
+	return b->args->folder || b->message_id.len > 0;
+}
+
+/* Fills b->unreadable.  Reading everything would download the bucket, and takes too long for a single folder. */
+static enum fail heal(struct bringing *b, struct failure *why)
+{
+	struct node_host *h = b->ctx->host;
+	const bool verifies = !is_selective(b) && !objstore_has_bucket(h->store);
+	struct unreadable_list left;
+	size_t healed;
+	const enum fail f = backup_heal_account(h, b->copy.reader, b->bring.user, verifies, &healed, &left, why);
+
+	for (size_t i = 0; i < left.n; i++)
+		(void)oid_set_add(&b->unreadable, &left.at[i].message, NULL);
+	unreadable_finish(&left);
+	if (f != FAIL_NONE && may_go_on(f)) /* a damaged tree; the other mailboxes can still be restored */
+		note_lacking(b, NULL, why->text);
+	if (healed > 0) {
+		backup_job_end_line(b->work);
+		command_out(b->ctx, "%s: %zu unreadable message%s repaired in place\n", b->address.s, healed,
+			    healed == 1 ? " was" : "s were");
+	}
+	b->came += healed;
+	return may_go_on(f) ? FAIL_NONE : f;
+}
+
+/* Returns the number of messages that stay unreadable.  They fail only a restore of the whole account. */
+static size_t tell_unreadable(struct bringing *b)
+{
+	char text[120];
+	size_t n = 0;
+
+	for (size_t i = 0; i < b->unreadable.room; i++)
+		n += b->unreadable.slots[i].used && !b->unreadable.slots[i].mark;
+	(void)snprintf(text, sizeof(text), "%zu message%s unreadable, and in neither this backup nor a connected node",
+		       n, n == 1 ? " is" : "s are");
+	if (n > 0 && is_selective(b))
+		command_err(b->ctx, "note: %s has other messages that are unreadable; to list them: %s fsck\n",
+			    b->address.s, called());
+	else if (n > 0)
+		note_lacking(b, NULL, text);
+	return n;
+}
+
 static enum fail bring_user(struct bringing *b, struct view user, struct failure *why)
 {
 	struct home *home = NULL;
-	size_t lacked = b->lacks;
+	size_t lacked = b->lacks, unreadable = 0;
 	struct oid head;
 	enum fail f;
 
 	b->bring.user = user;
 	b->address = user_address(b->ctx->host, user);
 	b->came = 0;
+	b->has_tried_keys = false;
 	if (!find_account(b, user, &head))
 		return fail_with(why, FAIL_NOTFOUND, "%.*s is not in this backup; try another backup with --at",
 				 VIEW_FMT(view_str(b->address.s)));
+	oid_set_init(&b->unreadable, rng_u64(b->ctx->host->rng));
 	f = home_load(&b->then, &head, &home, why);
+	b->home = home;
+	if (f == FAIL_NONE)
+		f = heal(b, why);
 	if (f == FAIL_NONE)
 		f = bring_home(b, home, why);
 	home_unref(&home);
 	backup_job_end_line(b->work);
-	if (f == FAIL_NONE && b->came == 0 && b->lacks == lacked)
+	if (f == FAIL_NONE)
+		unreadable = tell_unreadable(b);
+	oid_set_finish(&b->unreadable);
+	if (f == FAIL_NONE && b->came == 0 && b->lacks == lacked && unreadable == 0)
 		command_out(b->ctx, "%.*s: %s\n", VIEW_FMT(view_str(b->address.s)),
 			    b->message_id.len > 0 ? "no such message is missing"
 						  : "nothing to restore: all mail in the backup is still in place");

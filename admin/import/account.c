@@ -10,6 +10,7 @@
 
 #include "admin/import/folders.h"
 #include "admin/import/handover.h"
+#include "admin/import/heal.h"
 #include "admin/import/origin.h"
 #include "admin/quota_check.h"
 #include "lib/base/limits.h"
@@ -184,7 +185,9 @@ enum fail import_list_local(struct import *i, struct import_local_list *out, str
 								   .uid = msg.uid,
 								   .flags = msg.flags,
 								   .date = msg.date,
-								   .blob = msg.blob };
+								   .blob = msg.blob,
+								   .parts = msg.parts,
+								   .is_sealed = message_is_sealed(&msg) };
 	}
 	if (out->n)
 		qsort(out->at, out->n, sizeof(out->at[0]), by_guid);
@@ -219,7 +222,8 @@ bool import_match(struct import *i, struct import_message *m)
 	m->was = imported_find(&i->was, m->listed.key);
 	if (m->was)
 		m->was->listed = true;
-	return m->was;
+	m->heals = m->was ? import_heal_find(i, m->was->guid) : NULL;
+	return m->was && !m->heals;
 }
 
 enum fail import_compare(struct import *i, struct failure *why)
@@ -228,6 +232,8 @@ enum fail import_compare(struct import *i, struct failure *why)
 
 	if (f == FAIL_NONE)
 		f = import_origin_find(i, why);
+	if (f == FAIL_NONE)
+		f = import_heal_begin(i, why);
 	for (size_t k = 0; f == FAIL_NONE && k < i->n; k++)
 		(void)import_match(i, &i->at[k]);
 	return f;
@@ -344,7 +350,7 @@ static enum fail make_form(struct import *i, struct view octets, struct parts **
 	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
 }
 
-enum fail import_store(struct import *i, struct import_message *m, struct view octets, struct failure *why)
+static enum fail store_new(struct import *i, struct import_message *m, struct view octets, struct failure *why)
 {
 	struct op_message in = { 0 };
 	const enum fail f = make_form(i, octets, &in.parts, why);
@@ -368,6 +374,11 @@ enum fail import_store(struct import *i, struct import_message *m, struct view o
 	if (i->batch_octets < BATCH_OCTETS && i->batch->n_blobs < BATCH_MESSAGES)
 		return FAIL_NONE;
 	return import_flush_batch(i, why);
+}
+
+enum fail import_store(struct import *i, struct import_message *m, struct view octets, struct failure *why)
+{
+	return m->heals ? import_heal_store(i, m->heals, octets, why) : store_new(i, m, octets, why);
 }
 
 /* Adding messages. ------------------------------------------------------------------------------------------------- */
@@ -669,6 +680,8 @@ enum fail import_finish(struct import *i, struct failure *why)
 	enum fail f = import_flush_batch(i, why);
 
 	if (f == FAIL_NONE)
+		f = import_heal_end(i, why);
+	if (f == FAIL_NONE)
 		f = import_origin_recognize(i, why);
 	if (f == FAIL_NONE && i->folders)
 		f = import_folders_move(i, why);
@@ -713,6 +726,7 @@ void import_clear(struct import *i)
 		objstore_unpin(i->ctx->host->store, &i->pins[--i->n_pins], PIN_IMPORT);
 	mem_free(i->pins);
 	mem_free(i->at);
+	mem_free(i->unreadable.at);
 	change_destroy(&i->batch);
 	record_unref(&i->handed_over);
 	imported_finish(&i->was);

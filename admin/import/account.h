@@ -9,12 +9,30 @@
 #include "mailbox/table.h"
 
 /* A message in the source. */
+/* A message in the local mailbox. */
+struct import_local_message {
+	uint64_t guid;
+	uint32_t uid;
+	unsigned flags;
+	int64_t date;
+	struct imported_message *was; /* its entry in the import record, or NULL */
+	bool taken;                   /* matched to a source message */
+	struct oid blob, parts;       /* as in struct message */
+	bool is_sealed;
+};
+
+struct import_local_list {
+	struct import_local_message *at; /* in order of guid */
+	size_t n, room;
+};
+
 struct import_message {
 	struct import_listed listed;
-	struct imported_message *was; /* its entry in the import record; NULL: it is new */
-	bool stored;                  /* it is new, and its content has been stored as: */
-	struct oid blob, parts;       /* as in struct message */
-	struct seal_key_id key;       /* likewise */
+	struct imported_message *was;             /* its entry in the import record; NULL: it is new */
+	const struct import_local_message *heals; /* it is known, but its content is wanted for this one (heal.h) */
+	bool stored;                              /* it is new, and its content has been stored as: */
+	struct oid blob, parts;                   /* as in struct message */
+	struct seal_key_id key;                   /* likewise */
 	uint64_t size;
 	struct guid guid;
 	uint64_t guid_here; /* first bytes of `guid`, or of the guid of an existing local copy */
@@ -49,6 +67,8 @@ struct import {
 	struct import_message *at;
 	size_t n, room;
 	struct imported was;
+	struct import_local_list unreadable; /* heal.h */
+	bool has_healed;
 	struct record *handed_over; /* a reference to the file record that `was` continues, or NULL */
 	struct oid_hex record;      /* name of the import record to write */
 	struct oid_hex superseded;  /* a record of an older release that `record` replaces; "": none */
@@ -79,9 +99,9 @@ void import_end(struct import *i);
 struct import_message *import_add(struct import *i, const struct import_listed *listed);
 /* Determines which messages are new. */
 FAIL_CHECK enum fail import_compare(struct import *i, struct failure *why);
-/* Does the same for a message that was added after import_compare.  False: it is new. */
+/* Does the same for a message that was added after import_compare.  False: its content is wanted. */
 bool import_match(struct import *i, struct import_message *m);
-/* Stores the content of a new message. */
+/* Stores the content of a new message, or of one that is to be healed. */
 FAIL_CHECK enum fail import_store(struct import *i, struct import_message *m, struct view octets, struct failure *why);
 /* Adds the received messages to the account, and applies the source's changes.  FAIL_FULL: over quota. */
 FAIL_CHECK enum fail import_finish(struct import *i, struct failure *why);
@@ -91,22 +111,6 @@ void import_clear(struct import *i);
 FAIL_CHECK enum fail import_load(struct import *i, struct failure *why);
 
 /* Internal to admin/import/. --------------------------------------------------------------------------------------- */
-
-/* A message in the local mailbox. */
-struct import_local_message {
-	uint64_t guid;
-	uint32_t uid;
-	unsigned flags;
-	int64_t date;
-	struct imported_message *was; /* its entry in the import record, or NULL */
-	bool taken;                   /* matched to a source message */
-	struct oid blob;
-};
-
-struct import_local_list {
-	struct import_local_message *at; /* in order of guid */
-	size_t n, room;
-};
 
 /* Writes the received messages that are not stored yet. */
 FAIL_CHECK enum fail import_flush_batch(struct import *i, struct failure *why);

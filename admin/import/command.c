@@ -81,6 +81,11 @@ static enum fail take_list(struct import *i, struct buf *frame, struct failure *
 
 /* Requesting messages. --------------------------------------------------------------------------------------------- */
 
+static bool is_wanted(const struct import_message *m)
+{
+	return m->heals || (!m->was && !m->stored);
+}
+
 static void ask(struct import *i)
 {
 	struct buf wanted;
@@ -90,7 +95,7 @@ static void ask(struct import *i)
 		uint8_t number[4];
 
 		put_be32(number, (uint32_t)k);
-		if (!i->at[k].was && !i->at[k].stored)
+		if (is_wanted(&i->at[k]))
 			buf_put(&wanted, view_of(number, sizeof(number)));
 	}
 	if (wanted.len)
@@ -104,7 +109,7 @@ static enum fail take_message(struct import *i, struct buf *frame, struct buf *o
 	uint32_t number = frame->len == 8 ? get_be32(frame->at) : UINT32_MAX;
 	size_t len = number < i->n ? get_be32(frame->at + 4) : SIZE_MAX;
 
-	if (len > OBJECT_LEN_MAX || i->at[number].was || i->at[number].stored)
+	if (len > OBJECT_LEN_MAX || !is_wanted(&i->at[number]))
 		return refuse_frame(why);
 	buf_clear(octets);
 	while (octets->len < len) {

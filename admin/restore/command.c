@@ -5,7 +5,9 @@
 #include "admin/restore/restore_append.h"
 #include "lib/base/limits.h"
 #include "lib/base/parse_time.h"
+#include "mailbox/unreadable.h"
 #include "objstore/cold.h"
+#include "objstore/promise.h"
 
 #include "lib/base/banned.h"
 
@@ -98,17 +100,38 @@ static bool begins_day(int64_t unix_s)
 	return localtime_r(&t, &tm) && tm.tm_hour == 0 && tm.tm_min == 0 && tm.tm_sec == 0;
 }
 
+/* Returns the number of the user's listed messages whose content has not reached this node, or is known to be damaged.
+ */
+static size_t count_unreadable(const struct restoring *r)
+{
+	struct objstore *store = r->ctx->host->store;
+	struct unreadable_list l = { 0 };
+	size_t n = 0;
+
+	if (!objstore_is_promisor(store) &&
+	    unreadable_find(store, view_str(r->args->words[0]), false, &l, NULL) == FAIL_NONE)
+		n = unreadable_count_messages(&l);
+	unreadable_finish(&l);
+	return n;
+}
+
 /* Prints the summary, with a hint after midnight: users who say "yesterday" also mean mail that arrived that day. */
 static void tell_rest(struct restoring *r)
 {
+	size_t unreadable;
 	struct buf then;
 
 	if (r->array)
 		return;
 	buf_init(&then, 64);
 	command_put_time(&then, r->past.at);
-	command_out(r->ctx, "%s mail that existed at %.*s is still in place, or was already restored.\n",
-		    r->came > 0 ? "Other" : "All", VIEW_FMT(buf_view(&then)));
+	unreadable = count_unreadable(r);
+	if (unreadable > 0)
+		command_out(r->ctx, "Messages that are listed but unreadable: %zu.  To repair them: %s fsck --repair\n",
+			    unreadable, called());
+	else
+		command_out(r->ctx, "%s mail that existed at %.*s is still in place, or was already restored.\n",
+			    r->came > 0 ? "Other" : "All", VIEW_FMT(buf_view(&then)));
 	if (begins_day(r->past.at))
 		command_out(r->ctx, "That time is the start of the day.  For mail that arrived during the day, add a "
 				    "time, as in --at 'yesterday 18:00'.\n");

@@ -378,7 +378,7 @@ class Damaged(unittest.TestCase):
 
 
 class RemovedAndSealed(unittest.TestCase):
-    def test_the_mail_comes_back_by_an_export_from_the_backup(self):
+    def test_the_mail_comes_back_by_a_restore_with_its_keys_and_by_an_export(self):
         place = Place(self)
         [north] = self.enterContext(Cluster("north")).members
         recovery_key = seal(north)
@@ -387,9 +387,13 @@ class RemovedAndSealed(unittest.TestCase):
         north.cli("backup", "run")
         north.cli("user", "remove", "--with-mail", ADA)
         north.cli("user", "add", ADA, "--password-stdin", given=north.users[ADA])
-        done = north.cli("backup", "restore", ADA, "--key-stdin", given=place.key, check=False)
-        self.assertEqual(done.returncode, 1)
-        self.assertRegex(done.stderr, "1 message is sealed to a key .* init --from")
+        restore = "backup", "restore", ADA, "--into", "Back", "--key-stdin"
+        self.assertIn(f"seal recover {ADA}", north.cli(*restore, given=place.key).stderr)
+        self.assertIn("still in place", north.cli(*restore, given=place.key).stdout)
+        with north.reading(ADA, "Back/INBOX") as client:  # the backup key alone opens nothing
+            self.assertEqual(client.uid("FETCH", "1", "(BODY.PEEK[])")[0], "NO")
+        north.cli("seal", "recover", ADA, "--key-stdin", given=f"{recovery_key}\n{north.users[ADA]}\n")
+        self.assertEqual(list(north.names(ADA, "Back/INBOX").values()), ["sealed"])
         other, _ = begin_from(self, str(place.folder), place.key)
         other.cli("export", "maildir", ADA, str(place.path / "ada"), "--password-stdin", given=recovery_key)
         north.cli("import", "maildir", str(place.path / "ada"), "--user", ADA)

@@ -1,0 +1,135 @@
+"""Messages that are listed and whose content no node has: they are named, and a backup or an import brings them back."""
+
+import json
+import pathlib
+import tempfile
+import unittest
+
+from case import ADA
+from nodes import Cluster, until
+from support.backups import Place
+from support.thin_case import append, bodies, mail
+
+MESSAGES = 10  # together over the size up to which messages come with their state
+SIZE = 1 << 20
+
+
+def count(node):
+    with node.reading(readonly=True) as client:
+        return len(client.search(None, "ALL")[1][0].split())
+
+
+def step(node):
+    """What `cluster status` says: of the whole cluster, and of each other node."""
+    told = json.loads(node.cli("cluster", "status", "--json", "--verbose", check=False).stdout)
+    return told["in_step"], {each["name"].split(".")[0]: each["in_step"] for each in told["nodes"] if not each["self"]}
+
+
+class Interrupted(unittest.TestCase):
+    """North dies while the other nodes list its mail, and have only some of it."""
+
+    def begin(self, *others):
+        self.cluster = self.enterContext(Cluster("north", *others))
+        self.north, self.south = self.cluster.members[:2]
+        self.place = Place(self)
+        self.place.begin(self.north)
+        for other in self.cluster.members[1:]:
+            until("it knows the backup", lambda other=other: not other.cli("backup", "list", check=False).returncode)
+            self.cluster.cut(self.north, other)
+        self.sent = [mail(f"number {i}", size=SIZE, attached=i % 2 == 0) for i in range(MESSAGES)]
+
+    def fill(self):
+        for each in self.sent:
+            append(self.north, each)
+
+    def lose_north(self):
+        for proxy in self.cluster.between(self.north, self.south):
+            proxy.rate = 100_000
+        self.cluster.heal_now(self.south, self.north)
+        until("south lists the mail", lambda: count(self.south) == MESSAGES)
+        self.assertEqual(self.south.health().keys() & {"mail-missing", "mail-incomplete"}, set())
+        self.assertIn("not yet replicated", self.south.cli("fsck").stdout)
+        self.assertEqual((step(self.north)[0], step(self.south)[0]), (False, False))
+        self.north.kill()
+        warning = until("south warns", lambda: self.south.health().get("mail-incomplete"))
+        self.assertRegex(warning["problem"], f"{ADA} .* north")
+        self.assertNotIn("mail-missing", self.south.health())
+        self.south.cli("cluster", "remove", "north")
+
+    def assert_named(self, node):
+        error = until(f"{node.name} reports it", lambda: node.health().get("mail-missing"), 90)
+        self.assertEqual((error["severity"], error["subject"]), ("error", ADA))
+        done = node.cli("fsck", check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stdout, rf"user {ADA}, mailbox INBOX, UID \d+: object \w+: no node has it")
+
+    def assert_whole(self, node):
+        self.assertEqual(bodies(node, "INBOX"), self.sent)
+        self.assertNotIn("mail-missing", node.health())
+        self.assertEqual(node.cli("fsck").stdout, "no damage found\n")
+
+    def test_a_restore_repairs_them_in_place_on_all_nodes(self):
+        self.begin("south", "west")
+        west = self.cluster.members[2]
+        self.fill()
+        self.north.cli("backup", "run", check=False)
+        self.lose_north()
+        for node in self.south, west:
+            self.assert_named(node)
+        self.assertEqual(step(west), (False, {"south": False}))
+        west.stop()
+        self.assertEqual(west.cli("fsck", check=False).returncode, 1)
+        west.start()
+        done = self.south.cli("backup", "restore", ADA, "--key-stdin", given=self.place.key)
+        self.assertRegex(done.stdout, r"^\S+ \d+ unreadable messages were repaired in place\n$")
+        self.assert_whole(self.south)
+        until("all are in step", lambda: step(west) == (True, {"south": True}), 90)
+        self.south.stop()
+        self.assert_whole(west)
+
+    def test_fsck_repairs_them_on_the_last_node(self):
+        self.begin("south")
+        self.fill()
+        self.north.cli("backup", "run", check=False)
+        self.lose_north()
+        self.assert_named(self.south)
+        self.assertIn("--key-stdin", self.south.cli("fsck", "--repair", check=False).stderr)
+        self.south.cli("fsck", "--repair", "--key-stdin", given=self.place.key)
+        self.assert_whole(self.south)
+        until("the account is complete",
+              lambda: self.south.cli("checkpoint") and "refs/partial/" not in (self.south.data / "packed-refs").read_text())
+        self.south.stop()
+        self.south.start()
+        self.assert_whole(self.south)
+        self.assertFalse((self.south.data / "missing").exists())
+
+    def test_a_restore_fails_if_the_backup_is_older_and_a_purge_ends_the_error(self):
+        self.begin("south")
+        self.north.cli("backup", "run", check=False)
+        self.fill()
+        self.lose_north()
+        self.assert_named(self.south)
+        done = self.south.cli("backup", "restore", ADA, "--key-stdin", given=self.place.key, check=False)
+        self.assertEqual((done.returncode, done.stdout), (1, ""))
+        self.assertRegex(done.stderr, r"\d+ messages are unreadable")
+        for uid in {each["uid"] for each in json.loads(self.south.cli("fsck", "--json", check=False).stdout)}:
+            self.south.cli("purge", ADA, "INBOX", str(uid))
+        until("the error is gone", lambda: "mail-missing" not in self.south.health())
+        self.south.cli("fsck")
+
+    def test_a_repeated_import_repairs_them(self):
+        self.begin("south")
+        maildir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name in "cur", "new", "tmp":
+            (maildir / name).mkdir()
+        for i, each in enumerate(self.sent):
+            (maildir / "cur" / f"{1700000000 + i}.{i}.example:2,").write_bytes(each)
+        self.north.cli("import", "maildir", str(maildir), "--user", ADA)
+        self.lose_north()
+        self.assert_named(self.south)
+        self.south.cli("import", "maildir", str(maildir), "--user", ADA)
+        self.assert_whole(self.south)
+
+
+if __name__ == "__main__":
+    unittest.main()
