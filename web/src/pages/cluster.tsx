@@ -20,7 +20,7 @@ import type { ClusterNode, ClusterStatus, Finding, PageProps } from './types.ts'
 const RELOAD_MS = 5000;
 
 async function loadStatus(): Promise<ClusterStatus> {
-  return (await Promise.all([read<ClusterStatus>(['cluster', 'status']), loadNodeTexts()]))[0];
+  return (await Promise.all([read<ClusterStatus>(['cluster', 'status', '--verbose']), loadNodeTexts()]))[0];
 }
 
 function lastMerge({ self, link }: ClusterNode): string {

@@ -28,7 +28,7 @@ export function linkState({ self, link }: ClusterNode): [cssClass: string, text:
 }
 
 /* Describes the replication backlog in both directions. */
-export function backlogText({ self, link }: ClusterNode): string {
+export function backlogText({ self, link, in_step: isInStep }: ClusterNode): string {
   if (self || !link) return '';
   const { incoming_messages: incoming, behind_changes: outgoing } = link;
   const backlog = [
@@ -39,7 +39,9 @@ export function backlogText({ self, link }: ClusterNode): string {
     outgoing && plural('{n} change to send', '{n} changes to send', outgoing),
   ].filter((text) => typeof text === 'string');
 
-  return join(backlog) || (link.connected ? t('in sync') : t('no known backlog'));
+  if (backlog.length > 0) return join(backlog);
+  if (!link.connected) return t('no known backlog');
+  return isInStep ? t('in sync') : t('not in sync');
 }
 
 function useNarrow(): boolean {

@@ -90,7 +90,7 @@ function storageFixes(): Row[] {
       { path: ['backups'], label: t('See backups'), advice: t('Check the target, then start a backup to see what fails.') },
     ],
     [
-      ['data-damaged', 'directory-damaged', 'file-damaged', 'queue-unreadable', 'snooze-failing'],
+      ['data-damaged', 'directory-damaged', 'file-damaged', 'mail-missing', 'queue-unreadable', 'snooze-failing'],
       {
         path: ['nodes'],
         label: t('Check and repair'),

@@ -47,6 +47,7 @@ export interface ClusterNode {
   name: string;
   self: boolean;
   thin?: boolean;
+  in_step?: boolean | null; // with this node; null without --verbose
   version?: string | null;
   addresses?: string[];
   users?: string[] | null; // of a limited node

@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.L5TRY3TN.js";import"./chunk.DW4SJWDP.js";import"./chunk.3GJACSPA.js";import"./chunk.4KLMDKWC.js";import"./chunk.DTFI3TZP.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

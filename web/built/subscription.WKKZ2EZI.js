@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.HDVZMUXS.js";import"./chunk.FCEQOBH4.js";import"./chunk.SMQARDL5.js";import"./chunk.ONYYMUQ3.js";import"./chunk.DW4SJWDP.js";import"./chunk.3GJACSPA.js";import"./chunk.4KLMDKWC.js";import"./chunk.DTFI3TZP.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

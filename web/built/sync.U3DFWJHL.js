@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.OSVTT3SR.js";import"./chunk.BLABKX3Y.js";import"./chunk.O6PR72EM.js";import"./chunk.Y5QL6W24.js";import"./chunk.SMQARDL5.js";import"./chunk.ONYYMUQ3.js";import"./chunk.DW4SJWDP.js";import"./chunk.3GJACSPA.js";import"./chunk.4KLMDKWC.js";import"./chunk.DTFI3TZP.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
