@@ -337,6 +337,17 @@ static int remove_mail_here(struct command_ctx *ctx, const char *ref)
 	return remove_mail(ctx->host->store, ref, &why) == FAIL_NONE ? COMMAND_DONE : command_failed(ctx, &why);
 }
 
+/* A stopped node cannot record a purge for its peers. */
+static void note_other_copies(struct command_ctx *ctx)
+{
+	struct directory *d = ctx->host->directory(ctx->host);
+
+	if (directory_members(d) > 1)
+		command_err(ctx, "note: other nodes still have the mail; to erase it, repeat this command on a running node, "
+				 "before you add the address again\n");
+	directory_unref(&d);
+}
+
 /* On a stopped node. */
 static int remove_trace_here(struct command_ctx *ctx, const char *ref)
 {
@@ -444,6 +455,8 @@ int command_user_remove(struct command_ctx *ctx, const struct command_args *args
 		command_err(ctx, "The mail is kept: `%s user add` restores it, `%s user remove --with-mail` "
 				 "removes it.\n",
 			    called(), called());
+	if (code == COMMAND_DONE && with_mail)
+		note_other_copies(ctx);
 	if (code == COMMAND_DONE && with_mail)
 		code = remove_trace_here(ctx, ref);
 	return code == COMMAND_DONE && with_mail ? remove_mail_here(ctx, ref) : code;
