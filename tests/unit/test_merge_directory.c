@@ -1,6 +1,9 @@
 /* The join of two states of the directory: records by name, lines by key, the same in any order. */
+#include "lib/base/limits.h"
 #include "mailbox/devices.h"
+#include "mailbox/directory_batch.h"
 #include "mailbox/directory_state.h"
+#include "mailbox/user_names.h"
 #include "merge/merge.h"
 #include "store_help.h"
 #include "lanes_help.h"
@@ -242,6 +245,100 @@ static void a_user_removed_and_made_again_is_the_new_one(void **state)
 	assert_int_equal(record_origin(find(t, DIRECTORY_USERS, "a@example.org")).lane, 1);
 }
 
+/* Empty: no user has the address. */
+static struct view account_at(struct directory_test *t, unsigned node, const char *address)
+{
+	const struct record *user = user_with_address(t->nodes[node], view_str(address));
+
+	return user ? user->name : VIEW("");
+}
+
+static void a_retired_key_is_not_reopened_by_the_other_side(void **state)
+{
+	struct directory_test *t = *state;
+
+	common(t);
+	run(t, 0, DIRECTORY_USER_RETIRE, "a@example.org", "");
+	run(t, 0, DIRECTORY_USER_ADD, "a@example.org", "");
+	run(t, 1, DIRECTORY_USER_REMOVE, "a@example.org", "");
+	run(t, 1, DIRECTORY_USER_ADD, "a@example.org", "");
+	run(t, 2, DIRECTORY_USER_RETIRE, "a@example.org", "");
+	run(t, 2, DIRECTORY_USER_ADD, "a@example.org", "");
+	heal(t);
+	assert_int_equal(directory_count(t->nodes[0], DIRECTORY_USERS), 1);
+	assert_true(view_equal(account_at(t, 0, "a@example.org"), VIEW("a+2@example.org")));
+}
+
+static void a_retirement_outlives_its_domain_on_the_other_side(void **state)
+{
+	struct directory_test *t = *state;
+
+	common(t);
+	run(t, 0, DIRECTORY_USER_RETIRE, "a@example.org", "");
+	run(t, 1, DIRECTORY_USER_REMOVE, "a@example.org", "");
+	run(t, 1, DIRECTORY_DOMAIN_REMOVE, "example.org", "");
+	heal(t);
+	assert_true(user_is_retired(t->nodes[0], VIEW("a@example.org")));
+}
+
+static void the_oldest_retirements_make_room_for_new_ones(void **state)
+{
+	enum { USERS = 1000 };
+	struct directory_test *t = *state;
+	char domain[200], name[300];
+
+	(void)snprintf(domain, sizeof(domain), "d%060u.d%060u.d%050u.example", 0u, 0u, 0u);
+	run(t, 0, DIRECTORY_DOMAIN_ADD, domain, "");
+	for (unsigned i = 0; i < USERS; i++) {
+		(void)snprintf(name, sizeof(name), "u%04u@%s", i, domain);
+		assert_int_equal(directory_draft_apply(&t->nodes[0], &(struct directory_op){ DIRECTORY_USER_RETIRE, view_str(name) }, &t->why),
+				 FAIL_NONE);
+	}
+	assert_in_range(find(t, DIRECTORY_DOMAINS, domain)->text.len, RECORD_LEN_MAX / 2, RECORD_LEN_MAX / 2 + 2000);
+	assert_true(user_is_retired(t->nodes[0], view_str(name)));
+	(void)snprintf(name, sizeof(name), "u0000@%s", domain);
+	assert_false(user_is_retired(t->nodes[0], view_str(name)));
+}
+
+/* Nodes add, remove and retire the user of one address, and merge, in a sample of all histories of five steps. */
+static void no_history_gives_a_retired_key_to_a_user(void **state)
+{
+	enum { STEPS = 5, CHOICES = 6, HISTORIES = CHOICES * CHOICES * CHOICES * CHOICES * CHOICES, STRIDE = 23 };
+	struct directory_test *t = *state;
+	struct directory *start;
+
+	common(t);
+	start = directory_ref(t->nodes[0]);
+	for (unsigned history = 0; history < HISTORIES; history += STRIDE) {
+		char retired[STEPS][32];
+		unsigned n_retired = 0;
+
+		for (unsigned step = 0, rest = history; step < STEPS; step++, rest /= CHOICES) {
+			const unsigned node = rest % 2, what = rest % CHOICES / 2;
+			const struct view key = account_at(t, node, "a@example.org");
+			char *name = retired[n_retired];
+
+			(void)snprintf(name, sizeof(retired[0]), "%.*s", VIEW_FMT(key));
+			if (what == 0)
+				hear(t, node, !node);
+			else if (key.len == 0)
+				run(t, node, DIRECTORY_USER_ADD, "a@example.org", "");
+			else
+				run(t, node, what == 1 ? DIRECTORY_USER_REMOVE : DIRECTORY_USER_RETIRE, name, "");
+			n_retired += what == 2 && key.len > 0;
+		}
+		heal(t);
+		assert_in_range(directory_count(t->nodes[0], DIRECTORY_USERS), 0, 1);
+		for (unsigned i = 0; i < n_retired; i++)
+			assert_true(user_is_retired(t->nodes[0], view_str(retired[i])));
+		for (unsigned i = 0; i < NODES; i++) {
+			directory_unref(&t->nodes[i]);
+			t->nodes[i] = directory_ref(start);
+		}
+	}
+	directory_unref(&start);
+}
+
 static void each_target_of_an_alias_merges_by_itself(void **state)
 {
 	struct directory_test *t = *state;
@@ -378,6 +475,10 @@ int main(void)
 		CLAIM(devices_and_app_passwords_merge_one_by_one),
 		CLAIM(a_user_made_on_both_sides_has_the_older_origin),
 		CLAIM(a_user_removed_and_made_again_is_the_new_one),
+		CLAIM(a_retired_key_is_not_reopened_by_the_other_side),
+		CLAIM(a_retirement_outlives_its_domain_on_the_other_side),
+		CLAIM(the_oldest_retirements_make_room_for_new_ones),
+		CLAIM(no_history_gives_a_retired_key_to_a_user),
 		CLAIM(each_target_of_an_alias_merges_by_itself),
 		CLAIM(an_alias_left_without_targets_goes),
 		CLAIM(a_domain_with_users_stays),

@@ -1,0 +1,312 @@
+"""An address that is given to a new person carries nothing over from a user who was removed with the mail."""
+
+import imaplib
+import json
+import smtplib
+import time
+import unittest
+
+from case import ADA, BOB, PASSWORDS, message
+from node import NO_DNS
+from nodes import Cluster, until
+from support.backups import Place
+from support.laptop_case import LaptopCase
+from support.old_releases import FORMAT_5, older_program
+from support.relay import Relay
+from support.sending_node import EVE, Sender, letter
+from support.web_session import Browser
+
+NEW = "the next person"
+
+
+def make(name):
+    return Sender(name, settings=NO_DNS, listeners=("https",))
+
+
+def listed(node, *words):
+    return json.loads(node.cli(*words, "--json", check=False).stdout)
+
+
+def remove(node):
+    return node.cli("user", "remove", "--with-mail", ADA)
+
+
+def add(node, password=NEW):
+    node.cli("user", "add", ADA, "--password-stdin", given=password + "\n")
+
+
+def subjects(node, password=NEW):
+    """Returns None if the login fails."""
+    node.users[ADA] = password
+    try:
+        return sorted(node.names().values())
+    except imaplib.IMAP4.error:
+        return None
+
+
+def account(node):
+    return next((one.get("account", ADA) for one in listed(node, "user", "list") if one["name"] == ADA), None)
+
+
+def connect_with_bob(node):
+    """Gives Ada and Bob all that one user can have of another."""
+    for owner, other in (ADA, BOB), (BOB, ADA):
+        node.cli("share", "add", owner, "INBOX", other)
+        node.cli("delegate", "add", owner, other)
+        node.cli("sender", "add", other, owner)
+
+
+def forward(node):
+    node.cli("sieve", "put", ADA, "away", given=f'require "copy"; redirect :copy "{EVE}";')
+    node.cli("sieve", "activate", ADA, "away")
+
+
+def relay_all(case, node):
+    relay = case.enterContext(Relay())
+    node.add_route("out", relay.port)
+    node.cli("route", "use", "--via", "out")
+    return relay
+
+
+def wait_for_next_second():
+    """A message is late if its date, in whole seconds, is after that of the removal."""
+    now = int(time.time())
+    until("the second is over", lambda: int(time.time()) > now)
+
+
+class Checks(unittest.TestCase):
+    def assert_nothing_is_left(self, node):
+        for words in ("share", "list"), ("delegate", "list", ADA), ("delegate", "list", BOB), ("sender", "list"), (
+                "sieve", "list", ADA), ("app-password", "list", ADA):
+            self.assertEqual(listed(node, *words), [], words)
+        with smtplib.SMTP("127.0.0.1", node.port["submission"], local_hostname="laptop.example") as client:
+            client.login(BOB, PASSWORDS[BOB])
+            self.assertRaises(smtplib.SMTPSenderRefused, client.sendmail, ADA, [EVE], letter("forged"))
+        self.assertNotIn("rename-conflict", node.health())
+
+
+class OneNode(Checks):
+    def setUp(self):
+        [self.node] = self.enterContext(Cluster("north", make=make)).members
+
+    def test_nothing_is_carried_over_even_with_the_same_password_and_at_once(self):
+        node, browser = self.node, Browser(self.node)
+        node.deliver(message("old"))
+        connect_with_bob(node)
+        forward(node)
+        app = node.cli("app-password", "add", ADA, "phone").stdout.strip()
+        browser.post("/api/login", {"user": ADA, "password": PASSWORDS[ADA]})
+        self.assertEqual(browser.run("log", ADA)[0], 200)
+        remove(node)
+        add(node, PASSWORDS[ADA])
+        self.assertEqual((subjects(node, PASSWORDS[ADA]), subjects(node, app)), ([], None))
+        self.assertEqual(browser.run("log", ADA)[0], 401)
+        self.assert_nothing_is_left(node)
+
+    def test_only_a_removal_without_the_mail_is_undone_by_adding_the_user(self):
+        node, keys = self.node, set()
+        for n in range(3):
+            keys.add(account(node))
+            node.deliver(message(f"of person {n}"))
+            node.cli("user", "remove", ADA)
+            add(node)
+            self.assertEqual(subjects(node), [f"of person {n}"])
+            if n == 1:  # the mail may be removed later
+                node.cli("user", "remove", ADA)
+            remove(node)
+            add(node)
+            self.assertEqual(subjects(node), [])
+        self.assertEqual(len(keys | {account(node)}), 4)
+
+    def test_the_bounce_of_a_forward_of_the_former_users_mail_does_not_reach_the_next(self):
+        node, relay = self.node, relay_all(self, self.node)
+        node.cli("alias", "add", "away@example.org", EVE)
+        relay.refusals[EVE] = "451 4.7.1 come back later"
+        node.send(letter("private"), to=("away@example.org",))
+        node.deferred(EVE)
+        wait_for_next_second()
+        remove(node)
+        add(node)
+        relay.refusals[EVE] = "550 5.1.1 no such user"
+        node.cli("queue", "retry")
+        until("the queue is empty", lambda: not listed(node, "queue", "list"))
+        self.assertEqual(subjects(node), [])
+
+    def test_a_stopped_node_retires_the_account_too(self):
+        self.node.stop()
+        remove(self.node)
+        add(self.node)
+        self.node.start()
+        self.assertNotEqual(account(self.node), ADA)
+
+    def test_restoring_everybody_leaves_out_the_predecessor(self):
+        node, place = self.node, Place(self)
+        place.begin(node)
+        node.deliver(message("old"))
+        node.cli("backup", "run")
+        remove(node)
+        add(node)
+        done = node.cli("backup", "restore", "--all", "--key-stdin", given=place.key)
+        self.assertNotIn("user add", done.stderr)
+        self.assertEqual(subjects(node), [])
+
+
+class Partition(Checks):
+    def setUp(self):
+        self.cluster = self.enterContext(Cluster("north", "south", make=make))
+        self.north, self.south = self.cluster.members
+        self.relay = relay_all(self, self.north)
+        self.north.deliver(message("old"))
+        self.cluster.settle(messages=1)
+        self.cluster.cut(self.north, self.south)
+
+    def heal(self, expected):
+        self.cluster.heal_now(self.north, self.south)
+        for node in self.cluster.members:
+            until(f"{node.name} has purged", lambda node=node: "purged-everywhere" in node.log())
+            until(f"{node.name} shows {expected}", lambda node=node: subjects(node) == expected)
+
+    def test_what_the_other_side_did_with_the_old_account_is_void(self):
+        remove(self.north)
+        add(self.north)
+        self.north.deliver(message("new"))
+        self.south.do("COPY", "1", "Archive")
+        connect_with_bob(self.south)
+        forward(self.south)
+        self.south.cli("passwd", ADA, "--password-stdin", given="changed meanwhile\n")
+        app = self.south.cli("app-password", "add", ADA, "phone").stdout.strip()
+        self.heal(["new"])
+        for node in self.cluster.members:
+            self.assertEqual(node.names(mailbox="Archive"), {})
+            self.assertEqual((subjects(node, app), subjects(node, "changed meanwhile")), (None, None))
+            self.assert_nothing_is_left(node)
+
+    def test_mail_that_was_accepted_after_the_removal_is_returned_in_full(self):
+        remove(self.north)
+        add(self.north)
+        wait_for_next_second()
+        self.south.deliver(message("late", "For one of the two.\r\n"))
+        self.heal([])
+        sender, to, text = self.relay.wait(1)[0][:3]
+        self.assertEqual((sender, to), ("", ["sender@example.net"]))
+        for part in b"For one of the two.", b"Status: 5.1.1", ADA.encode():
+            self.assertIn(part, text)
+        self.assertRegex(self.north.log() + self.south.log(), "mail-of-removed-user .*returned=1")
+        self.assertEqual(self.south.names(BOB), {})
+
+    def test_the_other_side_cannot_reopen_the_old_account(self):
+        remove(self.north)
+        add(self.north)
+        self.south.cli("user", "remove", ADA)
+        add(self.south, "the old person")
+        self.assertEqual(subjects(self.south, "the old person"), ["old"])
+        self.heal([])
+        self.assertEqual([one["name"] for one in listed(self.south, "user", "list")], [ADA, BOB])
+
+    def test_a_successor_who_is_added_on_both_sides_is_one_user(self):
+        for node in self.cluster.members:
+            remove(node)
+            add(node)
+            node.deliver(message(node.name))
+        self.heal(["north", "south"])
+
+
+class Placed(unittest.TestCase):
+    def test_late_mail_is_returned_whichever_server_keeps_the_removed_account(self):
+        cluster = self.enterContext(Cluster("north", "south", "west", make=make))
+        north, south, west = cluster.members
+        relay = relay_all(self, north)
+        north.deliver(message("old"))
+        north.cli("domain", "set", "example.org", "--holders", "1")
+        cluster.settle(messages=1)
+        for node in north, west:
+            cluster.cut(node, south)
+        remove(north)
+        wait_for_next_second()
+        south.deliver(message("late"))
+        for node in north, west:
+            cluster.heal_now(node, south)
+        self.assertIn(b"Subject: late", relay.wait(1)[0][2])
+        add(north)
+        until("the next user has an empty account", lambda: subjects(north) == [])
+
+
+class OlderNode(unittest.TestCase):
+    def test_it_gives_the_next_user_a_new_account(self):
+        def mixed(name):
+            return Sender(name, settings=NO_DNS, posthorn=older_program(FORMAT_5)) if name == "north" else make(name)
+
+        old, new = self.enterContext(Cluster("north", "south", make=mixed)).members
+        old.deliver(message("old"))
+        until("south has the mail", lambda: subjects(new, PASSWORDS[ADA]) == ["old"])
+        remove(new)
+        until("north knows", lambda: account(old) is None)
+        add(old)
+        old.deliver(message("new"))
+        for node in old, new:
+            until(f"{node.name} has the new mail", lambda node=node: subjects(node) == ["new"])
+            self.assertEqual(account(node), "ada+2@example.org")
+
+
+class Laptop(LaptopCase):
+    def setUp(self):
+        self.begin(make("laptop"), "north", "south", make=make)
+        self.south = self.cluster.members[1]
+        self.deliver("old")
+
+    def assert_laptop_has_no_mail(self):
+        self.north.deliver(message("private"))
+        until("south has the mail", lambda: subjects(self.south) == ["private"])
+        until("the laptop knows the new user", lambda: account(self.laptop) == account(self.north))
+        until("the laptop has purged", lambda: " purged " in self.laptop.log())
+        self.assertEqual([ref for ref in self.laptop.refs() if ref.startswith("refs/mail/")][1:], [])
+        self.assertNotIn("private", self.laptop.cli("export", "tar", ADA, "-", check=False).stdout)
+        self.assertIsNone(subjects(self.laptop))
+        nodes = listed(self.north, "cluster", "status")["nodes"]
+        self.assertEqual([node["users"] for node in nodes if node["name"].startswith("laptop")], [[]])
+
+    def test_it_is_named_and_gets_nothing_of_the_next_user(self):
+        self.assertIn("cluster remove laptop.example.org", remove(self.north).stderr)
+        add(self.north)
+        self.assert_laptop_has_no_mail()
+
+    def test_the_removal_of_the_last_domain_does_not_reopen_the_account(self):
+        remove(self.north)
+        self.north.cli("user", "remove", BOB)
+        self.north.cli("domain", "remove", "example.org")
+        self.north.cli("domain", "add", "example.org")
+        add(self.north)
+        self.assert_laptop_has_no_mail()
+
+    def test_what_it_has_queued_is_not_sent_in_the_name_of_the_next_user(self):
+        relay = relay_all(self, self.north)
+        for server in self.north, self.south:
+            self.cluster.cut(server, self.laptop)
+        remove(self.north)
+        add(self.north)
+        self.laptop.send(letter("too late"))
+        self.cluster.heal_now(self.north, self.laptop)
+        until("the purge is complete", lambda: "purged-everywhere" in self.north.log())
+        self.north.send(letter("of Bob", sender=BOB), user=BOB)
+        self.assertEqual([mail[0] for mail in relay.wait(1)], [BOB])
+        self.assert_laptop_has_no_mail()
+
+    def test_it_does_not_erase_late_mail_before_a_server_has_returned_it(self):
+        relay = relay_all(self, self.north)
+        for node in self.south, self.laptop:
+            self.cluster.cut(self.north, node)
+        remove(self.north)
+        add(self.north)
+        wait_for_next_second()
+        self.south.deliver(message("late"))
+        until("the laptop has it", lambda: "late" in self.laptop.names().values())
+        self.cluster.cut(self.south, self.laptop)
+        self.cluster.heal_now(self.north, self.laptop)
+        until("the laptop waits", lambda: "a server has yet to return mail" in self.laptop.log())
+        self.cluster.heal_now(self.north, self.south)
+        self.assertIn(b"Subject: late", relay.wait(1)[0][2])
+        self.assert_laptop_has_no_mail()
+
+
+if __name__ == "__main__":
+    unittest.main()
