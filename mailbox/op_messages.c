@@ -317,24 +317,36 @@ static bool is_supplied(const struct op *op, const struct guid *mailbox)
 	return false;
 }
 
-enum fail draft_has_come(struct draft *d, struct mailbox *m, unsigned i, bool *has, struct failure *why)
+enum fail mailbox_find_recent(struct mailbox *m, struct source *s, const struct guid *guid, struct message *out,
+			      bool *is_found, struct failure *why)
 {
-	struct guid guid = guid_derive(&d->op->seed, i);
 	uint32_t n = m->info.messages;
+	const struct pending_entry *entry;
 	const struct pending *waiting;
 	struct mailbox_cursor c;
-	struct message msg;
-	enum fail f = mailbox_pending(m, d->source, &waiting, why);
+	enum fail f = mailbox_pending(m, s, &waiting, why);
 
 	if (f != FAIL_NONE)
 		return f;
-	*has = pending_find(waiting, &guid) != NULL;
-	if (*has || n == 0)
+	entry = pending_find(waiting, guid);
+	*is_found = entry != NULL;
+	if (entry)
+		pending_message(entry, out);
+	if (entry || n == 0)
 		return FAIL_NONE;
-	f = mailbox_seek_seq(m, d->source, n > COME_LATELY ? n - COME_LATELY + 1 : 1, &c, why);
-	while (f == FAIL_NONE && !*has && (f = mailbox_next(&c, d->source, &msg, NULL, why)) == FAIL_NONE)
-		*has = guid_equal(&msg.guid, &guid);
+	f = mailbox_seek_seq(m, s, n > COME_LATELY ? n - COME_LATELY + 1 : 1, &c, why);
+	while (f == FAIL_NONE && !*is_found && (f = mailbox_next(&c, s, out, NULL, why)) == FAIL_NONE)
+		*is_found = guid_equal(&out->guid, guid);
 	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
+}
+
+/* Only the state decides, since every node must get the same result.  Whoever made the op checks the bytes. */
+enum fail draft_has_come(struct draft *d, struct mailbox *m, unsigned i, bool *has, struct failure *why)
+{
+	struct guid guid = guid_derive(&d->op->seed, i);
+	struct message msg;
+
+	return mailbox_find_recent(m, d->source, &guid, &msg, has, why);
 }
 
 enum fail run_add(struct draft *d, struct failure *why)

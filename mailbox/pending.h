@@ -1,4 +1,4 @@
-/* mailbox/pending.h - messages that wait for a UID (docs/merge.md, "UIDs").  For mailbox/ and merge/ alone.
+/* mailbox/pending.h - messages that wait for a UID (docs/merge.md, "UIDs").
  *
  * They are durable and pushed like all others, but shown to nobody.  In the mailbox's tree:
  *     .pending/XX/<entry>   XX: the first octet of the guid; the entry as any other, with UID 00000000
@@ -37,5 +37,9 @@ void pending_put(struct pending *p, const struct guid *guid, struct view name, c
 struct pending *pending_copy(const struct pending *p);
 /* The message behind an entry; its views live as long as `p`. */
 void pending_message(const struct pending_entry *e, struct message *out);
+
+/* Looks for a message among those that are pending in `m`, and its newest 1,000.  Fails as the source does. */
+FAIL_CHECK enum fail mailbox_find_recent(struct mailbox *m, struct source *s, const struct guid *guid,
+					 struct message *out, bool *is_found, struct failure *why);
 
 #endif

@@ -89,6 +89,7 @@ void serving_start_sender(struct serving *s)
 	struct node *n = &s->node;
 
 	n->sender = sender_start(&(struct sender_node){ .host = n->host,
+							.jobs = n->jobs,
 							.hostname = s->conf->name,
 							.dns = n->dns,
 							.cancel_dns = &s->cancel_dns,

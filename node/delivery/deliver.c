@@ -14,15 +14,15 @@
  * Users that other servers hold come last (remote_delivery.h), with those who have moved away meanwhile. */
 #include "node/delivery/deliver.h"
 
-#include "lib/base/log.h"
 #include "mailbox/migration.h"
 #include "mailbox/webhook_address.h"
 #include "node/client_address.h"
+#include "node/delivery/delivery_note.h"
 #include "node/delivery/delivery_trace.h"
+#include "node/delivery/first_copy.h"
 #include "node/delivery/remote_delivery.h"
 #include "node/delivery/sieve_run.h"
 #include "node/delivery/sieve_cache.h"
-#include "mailbox/mime/mime.h"
 #include "mailbox/mime/pieces.h"
 #include "mailbox/mime/text.h"
 #include "queue/outbound/forward.h"
@@ -60,6 +60,8 @@ struct delivering {
 		struct delivering *whole;
 		struct worker *worker;
 		struct worker_user *user_at; /* while the op is under way */
+		struct op *retried;          /* the same op if it may be a retry; a reference */
+		struct first_copy first;
 		struct forwarding forwarding; /* of one without a user: `folder` is an address outside */
 		struct view user, folder;
 		struct view address;      /* as it came; of several that lead here, one */
@@ -103,26 +105,6 @@ static struct errand *errand_for(struct delivering *d, struct view user, struct 
 	p->next = d->errands;
 	d->errands = p;
 	return p;
-}
-
-/* Subject and sender, for the commit's subject. */
-static struct view note_of(struct delivering *d)
-{
-	struct view message = view_of(d->delivery->message->at, d->delivery->message->len);
-	struct buf b;
-	struct view note;
-
-	buf_init(&b, 1024);
-	buf_putc(&b, '"');
-	mime_subject(view_sub(message, 0, MIME_HEADER_MAX), 100, &b);
-	buf_puts(&b, "\" from ");
-	if (d->delivery->reverse_path.len)
-		buf_put(&b, d->delivery->reverse_path);
-	else
-		buf_puts(&b, "<>");
-	note = arena_copy(&d->arena, buf_view(&b));
-	buf_finish(&b);
-	return note;
 }
 
 /* At the end, at home: what became of each recipient. ---------------------------------------------------------------- */
@@ -313,20 +295,6 @@ static void name_supplied(struct op *op, const struct errand *p)
 			op->supplied[op->n_supplied++] = b->mailbox;
 }
 
-/* The same each time that the message comes to that user and folder. */
-static struct guid seed_of(const struct errand *p)
-{
-	struct guid seed;
-	struct buf b;
-
-	buf_init(&b, SIZE_MAX);
-	buf_printf(&b, "%.*s\n%.*s\n%.*s", VIEW_FMT(p->whole->delivery->lasting_id), VIEW_FMT(p->user),
-		   VIEW_FMT(p->folder));
-	seed = guid_of_text(buf_view(&b));
-	buf_finish(&b);
-	return seed;
-}
-
 static struct op *make_op(const struct errand *p)
 {
 	struct op *op = op_create(OP_DELIVER);
@@ -364,8 +332,9 @@ static void errand_run(struct errand *p)
 	struct keeper *k;
 
 	if (op->on)
-		op->seed = seed_of(p);
+		op->seed = first_copy_seed(p->whole->delivery->lasting_id, p->user, p->folder);
 	share_parts(p->whole, op);
+	p->retried = op->on && op->kind == OP_DELIVER ? op_ref(op) : NULL;
 	p->wait.done = errand_done;
 	p->user_at = worker_use(p->worker, p->user);
 	k = worker_user_keeper(p->user_at);
@@ -377,18 +346,6 @@ static void errand_run(struct errand *p)
 static void errand_arrive(struct task *t)
 {
 	errand_run((struct errand *)((uint8_t *)t - offsetof(struct errand, task)));
-}
-
-static void tell_repeated(const struct errand *p)
-{
-	struct log_line l;
-
-	log_begin(&l, LOG_INFO, "mail-repeated");
-	log_view(&l, "id", p->whole->delivery->id);
-	log_view(&l, "user", p->user);
-	log_text(&l, "meaning", "duplicate message; the mailbox keeps the first copy");
-	log_view(&l, "trace", p->whole->delivery->trace_id);
-	log_end(&l);
 }
 
 static enum fail read_cached(struct source *s, const struct oid *id, enum object_type *type, struct buf *out,
@@ -408,28 +365,15 @@ static void find_mailbox_name(struct errand *p)
 		p->mailbox_name = mem_str(mailbox_info(m)->name);
 }
 
-static void errand_done(struct keeper_wait *w, enum fail class, const struct op_result *result,
-			const struct failure *why)
+static void errand_end(struct errand *p, bool is_unchanged)
 {
-	struct errand *p = (struct errand *)((uint8_t *)w - offsetof(struct errand, wait));
-	struct worker_user *user_at = p->user_at;
 	bool is_filed = p->filing && p->filing->decides;
 
-	if (is_filed && class == FAIL_REFUSED) { /* the mailbox that it wants cannot be made, or the like */
-		p->filing->decides = false;
-		errand_run(p);
-		worker_release(p->worker, &user_at);
-		return;
-	}
-	p->is_duplicate = class == FAIL_NONE && !result->changed && (!p->before || p->before->is_duplicate);
+	op_unref(&p->retried);
+	p->is_duplicate = is_unchanged && (!p->before || p->before->is_duplicate);
 	if (p->is_duplicate && !p->before)
-		tell_repeated(p);
-	p->result = class;
-	if (class == FAIL_NONE)
-		p->mailbox = result->target;
-	else
-		p->why = *why;
-	if (class == FAIL_NONE && !is_filed)
+		delivery_log_repeated(p->whole->delivery, p->user);
+	if (p->result == FAIL_NONE && !is_filed)
 		find_mailbox_name(p);
 	if (is_filed) {
 		copy_result(p);
@@ -444,6 +388,55 @@ static void errand_done(struct keeper_wait *w, enum fail class, const struct op_
 	}
 	p->task.run = errand_home;
 	runq_post(&p->whole->worker->q, &p->task);
+}
+
+static bool was_supplied(const struct errand *p)
+{
+	for (const struct errand *b = p->before; b; b = b->before)
+		if (b->result == FAIL_NONE && guid_equal(&b->mailbox, &p->mailbox))
+			return true;
+	return false;
+}
+
+/* A retry that must be stored gets a seed that follows from the first, so that it is stored only once. */
+static void first_copy_checked(struct first_copy *c)
+{
+	struct errand *p = (struct errand *)((uint8_t *)c - offsetof(struct errand, first));
+
+	if (c->is_readable) {
+		errand_end(p, true);
+		return;
+	}
+	p->retried->seed = guid_derive(&p->retried->seed, UINT32_MAX);
+	keeper_submit(worker_user_keeper(p->user_at), op_ref(p->retried), &p->wait);
+}
+
+static void errand_done(struct keeper_wait *w, enum fail class, const struct op_result *result,
+			const struct failure *why)
+{
+	struct errand *p = (struct errand *)((uint8_t *)w - offsetof(struct errand, wait));
+	struct worker_user *user_at = p->user_at;
+	const bool is_unchanged = class == FAIL_NONE && !result->changed;
+
+	if (p->filing && p->filing->decides && class == FAIL_REFUSED) { /* its mailbox cannot be made, or the like */
+		p->filing->decides = false;
+		op_unref(&p->retried);
+		errand_run(p);
+		worker_release(p->worker, &user_at);
+		return;
+	}
+	p->result = class;
+	if (class == FAIL_NONE)
+		p->mailbox = result->target;
+	else
+		p->why = *why;
+	if (!is_unchanged || !p->retried || was_supplied(p)) {
+		errand_end(p, is_unchanged);
+		return;
+	}
+	p->first = (struct first_copy){ p->worker->node, p->user, p->mailbox, guid_derive(&p->retried->seed, 0),
+					p->whole->delivery->message, p->whole->parts, &p->worker->q, first_copy_checked };
+	first_copy_check(&p->first);
 }
 
 static struct errand *errand_to(struct delivering *d, const struct smtp_recipient *r, const struct directory_target *to,
@@ -739,7 +732,7 @@ static void begin_delivery(struct worker *w, struct smtp_delivery *delivery, con
 	d->ctx = ctx;
 	d->open = 1;
 	arena_init(&d->arena);
-	d->note = note_of(d);
+	d->note = delivery_note(delivery, &d->arena);
 	d->given = given;
 	d->may_refuse = may_refuse;
 	d->date = given ? given->date : clock_unix_s(w->node->clock);

@@ -5,6 +5,8 @@
 #include "mailbox/mime/field.h"
 #include "mailbox/table.h"
 #include "queue/entry.h"
+#include "queue/entry_presence.h"
+#include "queue/route.h"
 
 #include "lib/base/banned.h"
 
@@ -35,39 +37,31 @@ void repeats_destroy(struct repeats **at)
 
 /* The key. --------------------------------------------------------------------------------------------------------- */
 
-/* Returns the client's Message-ID, and sets *body to what follows the header. */
-static struct view find_message_id(struct view message, struct view *body)
+static bool has_message_id(struct view message)
 {
-	struct view id = VIEW_NONE;
 	struct field f;
 	size_t at = 0;
 
 	while (field_next(message, &at, &f))
-		if (view_equal_nocase(f.name, VIEW("Message-ID")))
-			id = f.value;
-	*body = view_from(message, at);
-	return id;
+		if (view_equal_nocase(f.name, VIEW("Message-ID")) && view_trim(f.value).len > 0)
+			return true;
+	return false;
 }
 
 static struct view key_of(const struct smtp_delivery *d, struct arena *arena)
 {
-	struct view message = view_from(view_of(d->message->at, d->message->len), d->added_len), body, key;
-	struct view value = find_message_id(message, &body);
+	const struct view message = view_from(view_of(d->message->at, d->message->len), d->added_len);
 	struct buf text;
 	struct oid id;
 
-	buf_init(&text, value.len + 2 * OID_HEX_LEN);
-	field_unfold(value, &text);
-	if (text.len == 0)
+	if (!has_message_id(message))
 		return VIEW_NONE;
-	id = object_id(OBJECT_BLOB, body);
-	buf_clear(&text);
-	buf_printf(&text, "%s\n", oid_hex(&id).s);
-	field_unfold(value, &text);
+	id = object_id(OBJECT_BLOB, message);
+	buf_init(&text, SIZE_MAX);
+	buf_printf(&text, "%s\n%.*s", oid_hex(&id).s, VIEW_FMT(d->reverse_path));
 	id = object_id(OBJECT_BLOB, buf_view(&text));
-	key = arena_copy(arena, view_sub(view_str(oid_hex(&id).s), 0, QUEUE_KEY_LEN));
 	buf_finish(&text);
-	return key;
+	return arena_copy(arena, view_sub(view_str(oid_hex(&id).s), 0, QUEUE_KEY_LEN));
 }
 
 /* Lookup. ---------------------------------------------------------------------------------------------------------- */
@@ -79,21 +73,26 @@ static bool has_key(void *ctx, struct view name)
 	return queue_id_has_key(name, r->key);
 }
 
-/* A message that failed or was canceled may be sent again. */
-static bool is_taken(const struct queue_recipient *q)
+/* A message that failed or was canceled may be sent again.  So may one that is unreadable here, unless another server
+ * has accepted it: the retry may be the last copy. */
+static bool is_taken(const struct queue_recipient *q, bool is_unreadable)
 {
+	if (is_unreadable)
+		return q->state == QUEUE_SENT && q->answer.len > 0 && !view_equal(q->route, ROUTE_LOCAL);
 	return q->state != QUEUE_FAILED && q->state != QUEUE_DROPPED;
 }
 
 static void note_entry(struct submit_dedup_check *r, const struct record *record)
 {
 	struct queue_entry e;
+	bool is_unreadable;
 
 	if (!queue_entry_read(record, r->arena, &e))
 		return;
+	is_unreadable = queue_entry_is_unreadable(r->node->store, &e);
 	for (size_t i = 0; i < r->delivery->n; i++)
 		for (unsigned k = 0; k < e.n; k++) {
-			if (!is_taken(&e.to[k]) ||
+			if (!is_taken(&e.to[k], is_unreadable) ||
 			    !view_equal_nocase(e.to[k].address, r->delivery->recipients[i].address))
 				continue;
 			r->is_known[i] = true;

@@ -30,7 +30,7 @@ FAIL_CHECK enum fail account_io_read_message(struct node_host *host, const struc
  * empty.  The change is durable on return. */
 FAIL_CHECK enum fail account_io_change(const struct sender_node *node, struct view user, struct view table,
 				       struct view name, struct view edits, struct view beside, struct failure *why);
-/* Adds a queue entry with that id, unless there is one. */
+/* Adds a queue entry with that id, unless there is one.  If that one cannot read its message, it gets `message`. */
 FAIL_CHECK enum fail account_io_add_entry(const struct sender_node *node, struct view user, const struct queue_entry *e,
 					  struct view message, struct queue_origin origin, struct failure *why);
 /* As account_io_change, for a queue entry. */

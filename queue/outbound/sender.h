@@ -35,6 +35,7 @@ struct sender;
 
 struct sender_node {
 	struct node_host *host;    /* of a running node */
+	struct jobs *jobs;         /* for reads from the disk while mail is being queued */
 	const char *hostname;      /* for EHLO */
 	struct dns *dns;           /* the node's resolver; lent until sender_destroy */
 	atomic_bool *cancel_dns;   /* its `cancelled`, which sender_stop sets */

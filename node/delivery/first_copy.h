@@ -1,0 +1,31 @@
+/* node/delivery/first_copy.h - decides whether a retried message may be dropped: only if its first copy is readable on
+ * this node.
+ *
+ * An entry may have arrived without its bytes, or they may be damaged, and the retry is then the last copy.  What the
+ * first copy lacks is taken from the retry, or else from a peer.  That may not be enough, because each attempt gets its
+ * own Received field. */
+#ifndef NODE_DELIVERY_FIRST_COPY_H
+#define NODE_DELIVERY_FIRST_COPY_H
+
+#include "node/node_state.h"
+
+/* Returns the seed of a delivery's op, which is the same each time that the message comes to that user and folder. */
+struct guid first_copy_seed(struct view lasting_id, struct view user, struct view folder);
+
+/* The caller fills in all but the answer.  Everything is borrowed until done() runs. */
+struct first_copy {
+	struct node *node;
+	struct view user;
+	struct guid mailbox, guid; /* of the first copy */
+	const struct blob *retry;
+	const struct parts *parts; /* of `retry`, or NULL */
+	struct runq *home;
+	void (*done)(struct first_copy *c); /* runs on `home`, after first_copy_check has returned */
+
+	bool is_readable; /* the answer: all its bytes were read and verified */
+};
+
+/* Does not block. */
+void first_copy_check(struct first_copy *c);
+
+#endif
