@@ -10,6 +10,7 @@
 #include "replicate/cluster/host.h"
 #include "replicate/cluster/links.h"
 #include "replicate/query.h"
+#include "replicate/verifier.h"
 #include "mailbox/escape.h"
 #include "node/worker_peers.h"
 
@@ -17,6 +18,7 @@
 
 #define USERS_PREFIX   "refs/mail/"
 #define LOOK_MS        20    /* between looks */
+#define VERDICT_MS     100   /* between queries while the heir reads */
 #define LOOKS_MAX      500u  /* in which no user more was found there */
 #define QUERIES_MAX    3u    /* attempts, because a busy heir may answer late */
 #define USERS_OPEN_MAX 256u  /* kept in memory for this at a time by a worker; ours */
@@ -37,6 +39,7 @@ struct hand_over {
 	size_t missing;   /* that the heir did not have at the last look … */
 	const char *one;  /* … such as this one */
 	bool unlinked;
+	bool is_unverified; /* the heir had nothing to read yet of some account */
 	int64_t linked_ms; /* steady: since when the link of L1 stands */
 };
 
@@ -179,25 +182,78 @@ static enum fail wait_for_states(struct hand_over *h, struct failure *why)
 	return FAIL_NONE;
 }
 
-/* The heir's condition is the same for all accounts that it has, so one query is enough. */
-static enum fail ask_condition(const struct hand_over *h, bool *is_unreliable, struct failure *why)
+/* Asks the heir about the next users, from number `first` on.  The caller finishes the answer's body. */
+static struct peer_answer query_heir(const struct hand_over *h, struct view kind, size_t first)
 {
 	struct peer_answer answer = { .id = *h->heir };
-	struct peer_query query = { .kind = COPIES_QUERY, .answers = &answer, .n = 1 };
-	struct account_copy copy;
+	struct peer_query query = { .kind = kind, .answers = &answer, .n = 1 };
 	struct buf request;
 
 	buf_init(&request, QUERY_REQUEST_MAX);
-	for (size_t i = 0; i < h->n && i < COPIES_USERS_MAX; i++)
+	for (size_t i = first; i < h->n && i < first + COPIES_USERS_MAX; i++)
 		account_copy_put_name(&request, view_str(h->users[i].name));
 	query.request = buf_view(&request);
 	h->node->host->query(h->node->host, &query);
+	buf_finish(&request);
+	return answer;
+}
+
+static enum fail fail_unreliable(struct failure *why)
+{
+	return fail_with(why, FAIL_LATER, "its store is damaged, or its bucket is failing");
+}
+
+/* FAIL_AGAIN: the heir is still reading.  FAIL_CORRUPT: it has met damage that this node cannot repair. */
+static enum fail ask_verdicts(struct hand_over *h, size_t first, struct failure *why)
+{
+	struct peer_answer answer = query_heir(h, VERIFY_QUERY, first);
+	unsigned worst = VERDICT_INTACT;
+
+	for (size_t i = 0; i < answer.body.len; i++)
+		worst = answer.body.at[i] > worst ? answer.body.at[i] : worst;
+	buf_finish(&answer.body);
+	h->is_unverified |= worst == VERDICT_INCOMPLETE;
+	if (answer.why.class != FAIL_NONE)
+		return fail_with(why, FAIL_LATER, "%s", answer.why.text);
+	if (worst == VERDICT_READING)
+		return FAIL_AGAIN;
+	return worst < VERDICT_READING ? FAIL_NONE : FAIL_CORRUPT;
+}
+
+/* Waits until the heir has read all accounts (V1).  An older release cannot be asked to. */
+static enum fail await_verdicts(struct hand_over *h, struct failure *why)
+{
+	struct directory_node heir;
+	unsigned failures = 0;
+
+	h->is_unverified = false;
+	for (size_t first = 0; first < h->n;) {
+		const enum fail f = ask_verdicts(h, first, why);
+
+		failures = f == FAIL_LATER ? failures + 1 : 0;
+		if (f == FAIL_CORRUPT)
+			return fail_unreliable(why);
+		if (failures == QUERIES_MAX)
+			return directory_node(h->directory, h->heir, &heir) && heir.speaks < VERIFY_FORMAT ? FAIL_NONE : f;
+		if (f == FAIL_NONE)
+			first += COPIES_USERS_MAX;
+		else
+			resumable_sleep(VERDICT_MS);
+	}
+	return FAIL_NONE;
+}
+
+/* The heir's condition is the same for all accounts that it has, so one query is enough. */
+static enum fail ask_condition(const struct hand_over *h, bool *is_unreliable, struct failure *why)
+{
+	struct peer_answer answer = query_heir(h, COPIES_QUERY, 0);
+	struct account_copy copy;
+
 	for (struct view rest = buf_view(&answer.body); rest.len > 0 && account_copy_take(&rest, &copy);) {
 		*is_unreliable |= copy.condition == COPY_UNRELIABLE;
 		lanes_finish(&copy.seen);
 	}
 	buf_finish(&answer.body);
-	buf_finish(&request);
 	return answer.why.class == FAIL_NONE ? FAIL_NONE : fail_with(why, FAIL_LATER, "%s", answer.why.text);
 }
 
@@ -211,7 +267,7 @@ static enum fail check_store(const struct hand_over *h, struct failure *why)
 		return FAIL_NONE;
 	for (unsigned i = 1; f != FAIL_NONE && i < QUERIES_MAX; i++)
 		f = ask_condition(h, &is_unreliable, why);
-	return is_unreliable ? fail_with(why, FAIL_LATER, "its store is damaged, or its bucket is failing") : f;
+	return is_unreliable ? fail_unreliable(why) : f;
 }
 
 static enum fail ask_heir(struct hand_over *h, struct failure *why)
@@ -230,10 +286,12 @@ static enum fail ask_heir(struct hand_over *h, struct failure *why)
 static void list_again(struct hand_over *h)
 {
 	const int64_t linked_ms = h->linked_ms;
+	const bool is_unverified = h->is_unverified;
 
 	finish(h);
 	begin(h, h->node, h->heir);
 	h->linked_ms = linked_ms;
+	h->is_unverified = is_unverified;
 }
 
 static void hold(struct worker *w, void *ctx)
@@ -252,9 +310,11 @@ static enum fail take_step(struct hand_over *h, enum parting step, struct failur
 {
 	switch (step) {
 	case PARTING_ASK:
-		return ask_heir(h, why) == FAIL_NONE ? check_store(h, why) : why->class;
+		if (ask_heir(h, why) != FAIL_NONE || await_verdicts(h, why) != FAIL_NONE)
+			return why->class;
+		return check_store(h, why);
 	case PARTING_ASK_AGAIN:
-		return ask_heir(h, why);
+		return h->is_unverified && await_verdicts(h, why) != FAIL_NONE ? why->class : ask_heir(h, why);
 	case PARTING_HOLD:
 		worker_peers_ask(h->node, hold, NULL);
 		list_again(h);

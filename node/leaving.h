@@ -8,7 +8,7 @@
 #include "node/node_state.h"
 
 /* Holds changes back, and waits until the peer `heir`, a server, has said that every user's state and all messages
- * are durable there; no longer than it gets on.  FAIL_LATER: something is missing there, and changes go on.
+ * are durable there, and that it has read them; no longer than it gets on.  FAIL_LATER: something is missing there, and changes go on.
  * FAIL_REFUSED: it does not hold all accounts that are here.  FAIL_CONFLICT: it is under way already. */
 FAIL_CHECK enum fail leaving_hand_over(struct node *n, const struct node_id *heir, struct failure *why);
 /* Changes go on: this node has not left after all. */

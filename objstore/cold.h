@@ -29,7 +29,7 @@ struct cold_listed {
 
 /* Calls block.  `read` may be called from many threads at once, the others from one at a time. */
 struct cold_bucket {
-	/* Stores the pack, verifies that it has arrived, and sets file->key. */
+	/* Stores the pack, reads all of it back, and sets file->key. */
 	enum fail (*put)(struct cold_bucket *b, struct cold_file *file, struct view pack, struct failure *why);
 	/* Appends `len` bytes from offset `at`.  FAIL_NOTFOUND: no such file.  FAIL_CORRUPT: that range is damaged. */
 	enum fail (*read)(struct cold_bucket *b, const struct cold_file *file, uint64_t at, size_t len, struct buf *out,
@@ -63,6 +63,8 @@ bool objstore_cold_is_in_doubt(struct objstore *s);
 void objstore_cold_pause(struct objstore *s);
 void objstore_cold_resume(struct objstore *s);
 
+/* Makes the next read of each cold object ask the bucket.  Does not block. */
+void objstore_cold_drop_cache(struct objstore *s);
 /* True if a bucket has the object and no damage of it is known.  Does not block. */
 bool objstore_is_cold(struct objstore *s, const struct oid *id);
 /* As objstore_read, but FAIL_LATER instead of waiting for the bucket. */

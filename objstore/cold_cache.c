@@ -102,7 +102,7 @@ void cold_cache_forget(struct cold_cache *c, const struct oid *pack)
 	pthread_mutex_lock(&c->lock);
 	for (struct cold_range *r = c->ranges, *next; r; r = next) {
 		next = r->next;
-		if (!oid_equal(&r->pack, pack))
+		if (pack && !oid_equal(&r->pack, pack))
 			continue;
 		unlink_range(c, r);
 		mem_free(r);

@@ -25,6 +25,7 @@ void cold_cache_finish(struct cold_cache *c);
 bool cold_cache_copy(struct cold_cache *c, const struct oid *pack, uint64_t at, size_t len, struct buf *out);
 /* Adds a copy of the bytes at offset `at`. */
 void cold_cache_add(struct cold_cache *c, const struct oid *pack, uint64_t at, struct view bytes);
+/* Drops the ranges of that pack; NULL: of all packs. */
 void cold_cache_forget(struct cold_cache *c, const struct oid *pack);
 /* Frees what a burst of reads has left. */
 void cold_cache_trim(struct cold_cache *c);

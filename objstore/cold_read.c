@@ -56,6 +56,11 @@ bool objstore_is_cold(struct objstore *s, const struct oid *id)
 	return is_readable;
 }
 
+void objstore_cold_drop_cache(struct objstore *s)
+{
+	cold_cache_forget(&s->cold->cache, NULL);
+}
+
 enum fail cold_fail_unconfigured(struct failure *why)
 {
 	return fail_with(why, FAIL_LATER, "mail is in a bucket, but the bucket's settings are missing or damaged");

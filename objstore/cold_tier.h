@@ -4,7 +4,7 @@
  * cold pack to local packs.  A sweep or an erasure merely drops rows; the rest is then downloaded, and uploaded again.
  * Such *steps* run one at a time.
  *
- * (B1) A body leaves the local packs only after the bucket has confirmed its pack and the record is durable.
+ * (B1) A body leaves the local packs only after its pack was read back from the bucket and the record is durable.
  * (B2) A record is durable before its upload begins, and is removed after its file.  So an erasure knows of every file.
  * (B3) A file is deleted only after a record without rows is durable.
  * (B4) While waiting for the bucket, nobody holds the collector's lock or a reference that keeps a pack open.

@@ -12,7 +12,7 @@
 enum copy_condition {
 	COPY_ABSENT,
 	COPY_UNRELIABLE, /* it cannot be read, the store has damage, or the node is thin */
-	COPY_PARTIAL,    /* messages are still to come */
+	COPY_PARTIAL,    /* messages are still to come, or to be verified */
 	COPY_RELEASED,   /* it is under refs/left/: about to be erased, or returning; or the node is leaving */
 	COPY_COMPLETE,
 };

@@ -482,6 +482,8 @@ static void take_user(struct link *l, struct wire_message *m)
 		access_note(l->access, m->ref, NULL); /* the account may be newer than the link */
 	if ((m->type == WIRE_HEAD || m->type == WIRE_STEPS) && view_equal(m->ref, CLUSTER_HOME))
 		l->cluster_home_comes = true;
+	if (m->type == WIRE_HEAD && m->want && l->thin)
+		verifier_note_request(l->peers->verifier, m->ref, &m->commit);
 	if (m->type == WIRE_STEPS && !can_apply(l, &m->steps)) {
 		m->type = WIRE_HEAD;
 		m->commit = m->steps.result;
@@ -642,7 +644,8 @@ void peers_send(struct peers *p, unsigned slot, struct view user, struct replica
 		copy_check_begin(l, user, m);
 		return;
 	} else if (l && !l->over) { /* else its keepers will hear of it */
-		w.complete = m->type == WIRE_ACK && l->thin && has_all_bodies(p, user);
+		w.complete = m->type == WIRE_ACK && l->thin && has_all_bodies(p, user) &&
+			     verifier_confirms(p->verifier, l, user, &m->commit);
 		w.partial = m->type == WIRE_ACK && peers_is_partial(p->o.store, user);
 		w.steps = (struct wire_steps){ m->base, m->commit, m->steps, m->n };
 		if (m->type == WIRE_STEPS && (l->out.len >= p->o.out_max || !put(l, &w)))

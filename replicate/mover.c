@@ -457,10 +457,23 @@ void mover_note_leaving(struct mover *m, bool is_leaving)
 		atomic_store(&m->is_leaving, is_leaving);
 }
 
+/* (M2) Only a holder's answer lets another node erase its copy.  A store with damage is read too, which repairs it. */
+static void verify_copy(struct mover *m, struct view user, struct account_copy *copy, int64_t *budget)
+{
+	enum copy_verdict verdict;
+
+	if (copy->role != PLACEMENT_HOLDER || (copy->condition != COPY_COMPLETE && copy->condition != COPY_UNRELIABLE))
+		return;
+	verdict = verifier_check(m->exchange->peers->verifier, user, budget);
+	if (copy->condition == COPY_COMPLETE && verdict != VERDICT_INTACT)
+		copy->condition = verdict == VERDICT_DAMAGED ? COPY_UNRELIABLE : COPY_PARTIAL;
+}
+
 enum fail mover_answer(struct mover *m, struct view request, struct buf *out, struct failure *why)
 {
 	struct membership_host *host = m->exchange->membership->host;
 	struct directory *d = host->directory(host);
+	int64_t budget = VERIFY_QUERY_BUDGET;
 	enum fail f = FAIL_NONE;
 
 	for (unsigned n = 0; request.len > 0; n++) {
@@ -473,6 +486,7 @@ enum fail mover_answer(struct mover *m, struct view request, struct buf *out, st
 			break;
 		}
 		account_copy_read(m->exchange->peers->o.store, d, &m->exchange->me, user, &copy, &commit);
+		verify_copy(m, user, &copy, &budget);
 		if (copy.condition == COPY_COMPLETE && atomic_load(&m->is_leaving))
 			copy.condition = COPY_RELEASED; /* (M2) it may be relying on the node that asks */
 		account_copy_put(out, &copy);

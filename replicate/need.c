@@ -474,6 +474,7 @@ void peers_tick(struct peers *p)
 	mend_when_idle(p);
 	resume_tick(p, now);
 	query_tick(p, now);
+	verifier_tick(p->verifier);
 	access_expire(&p->reachable, now);
 	fetch_seal_run(p);
 	reach_tick(p);

@@ -23,6 +23,7 @@ struct peers *peers_create(const struct peers_options *o)
 		hold_policy_copy(&p->hold, o->hold, &p->hold_names);
 	p->bodies = bodies_create(p);
 	p->prefetch = prefetch_create(p);
+	p->verifier = verifier_create(p);
 	repair_begin(p);
 	return p;
 }
@@ -39,6 +40,7 @@ void peers_destroy(struct peers **at)
 	lane_set_unref(&p->reached);
 	lane_set_unref(&p->named);
 	lanes_finish(&p->named_until);
+	verifier_destroy(&p->verifier);
 	bodies_destroy(&p->bodies);
 	prefetch_destroy(&p->prefetch);
 	arena_finish(&p->hold_names);

@@ -7,6 +7,7 @@
 #include "replicate/bodies.h"
 #include "replicate/peers.h"
 #include "replicate/prefetch.h"
+#include "replicate/verifier.h"
 
 #define SLOT_NONE PEERS_MAX
 #define LEN_UNKNOWN UINT64_MAX
@@ -45,6 +46,7 @@ struct peers {
 	struct bodies *bodies;
 	struct mover *mover; /* answers its own queries; may be NULL */
 	struct prefetch *prefetch;
+	struct verifier *verifier;
 	struct link *slots[PEERS_MAX];
 	struct lane_set *reached; /* lanes of neighbours, and of theirs */
 	struct lane_set *named; /* … as the host was told */

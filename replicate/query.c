@@ -152,6 +152,8 @@ static void run_handler(struct job *j)
 
 	if (is_for_mover(q->peers, buf_view(&q->kind)))
 		q->why.class = mover_answer(q->peers->mover, buf_view(&q->request), &q->answer, &q->why);
+	else if (view_equal(buf_view(&q->kind), VERIFY_QUERY))
+		q->why.class = verifier_answer(q->peers->verifier, buf_view(&q->request), &q->answer, &q->why);
 	else
 		q->why.class = o->answer(o->answer_ctx, buf_view(&q->kind), buf_view(&q->request), &q->answer, &q->why);
 	if (q->why.class == FAIL_NONE && !buf_fits(&q->answer))
@@ -181,6 +183,7 @@ static void on_answered(struct job *j)
 		send_answer(q);
 	remove_inbound(&p->queries.inbound);
 	answer_next(p);
+	verifier_run(p->verifier);
 }
 
 /* Skips the queries whose peers have given up. */
@@ -223,7 +226,7 @@ void query_take(struct link *l, const struct wire_message *m)
 		waiting += (*end)->link == l;
 	if (l->member.limited) { /* (Q1) */
 		refuse(l, m->number, "it answers only nodes that hold all users");
-	} else if (!p->o.answer && !is_for_mover(p, m->kind)) {
+	} else if (!p->o.answer && !is_for_mover(p, m->kind) && !view_equal(m->kind, VERIFY_QUERY)) {
 		refuse(l, m->number, "it answers no queries");
 	} else if (waiting >= QUERIES_PER_LINK_MAX) { /* (Q2) */
 		refuse(l, m->number, BUSY);

@@ -9,6 +9,7 @@
 
 #include "lib/base/banned.h"
 
+#define READ_BACK_LEN  (8u << 20) /* bytes of one request */
 #define SUFFIX         ".pack.age"
 #define SILENCE_MS     10000 /* ours: a client is waiting, and a peer may have the message */
 #define PUT_SILENCE_MS 60000 /* ours: a server may take long to store a whole pack */
@@ -216,22 +217,37 @@ static enum fail check_versioning(struct bucket_link *l, enum bucket_versioning 
 			 "the bucket keeps old versions, so purged mail would stay in it: turn off its versioning");
 }
 
-/* The upload is verified by its checksum.  Its end is then read back, which proves the key and ranged requests. */
+/* The local copy is dropped afterwards, so the bucket's word is not enough. */
+static enum fail read_back(struct bucket_link *l, const struct cold_file *file, struct view pack, struct failure *why)
+{
+	enum fail f = FAIL_NONE;
+	struct buf got;
+
+	buf_init(&got, READ_BACK_LEN);
+	for (size_t at = 0; at < pack.len && f == FAIL_NONE; at += READ_BACK_LEN) {
+		const struct view sent = view_sub(pack, at, READ_BACK_LEN);
+
+		buf_clear(&got);
+		f = read_decrypted(l, file, (struct age_range){ at, sent.len }, &got, why);
+		if (f == FAIL_NONE && !view_equal(buf_view(&got), sent))
+			f = fail_with(why, FAIL_CORRUPT, "the bucket returns other bytes than were uploaded");
+	}
+	buf_finish(&got);
+	return f;
+}
+
 static enum fail put_pack(struct cold_bucket *b, struct cold_file *file, struct view pack, struct failure *why)
 {
 	enum bucket_versioning versioning;
 	struct bucket_link l;
-	struct buf end;
 	enum fail f = link_begin(&l, b, PUT_SILENCE_MS, why);
 
-	buf_init(&end, OID_LEN);
 	if (f == FAIL_NONE)
 		f = check_versioning(&l, &versioning, why);
 	if (f == FAIL_NONE)
 		f = put_encrypted(&l, file, pack, why);
 	if (f == FAIL_NONE)
-		f = read_decrypted(&l, file, (struct age_range){ file->len - OID_LEN, OID_LEN }, &end, why);
-	buf_finish(&end);
+		f = read_back(&l, file, pack, why);
 	return link_end(&l, f);
 }
 

@@ -1,0 +1,49 @@
+/* replicate/verifier.h - reads this node's copy of an account before a peer gives up its own
+ * (docs/internals/replication.md, "A copy is its bytes").
+ *
+ * (V1) A node confirms an account to a former holder, a leaving node or a thin node only after it has read and hashed
+ *      everything that the account's newest state names, also from the bucket.
+ * (V2) What is damaged or missing is fetched from the peers, among them the one that asks.  Reading then goes on.
+ * (V3) What was verified is remembered only in memory, and only while peers keep asking.  A large account is
+ *      remembered longer, so that reading it again takes at most a twentieth of the time.
+ *
+ * The verifier belongs to the links' thread, and works in jobs that peers_is_idle counts. */
+#ifndef REPLICATE_VERIFIER_H
+#define REPLICATE_VERIFIER_H
+
+#include "replicate/verify_walk.h"
+
+/* A request is a sequence of names (account_copy.h), and its answer has a byte for each: an enum copy_verdict. */
+#define VERIFY_QUERY  VIEW("verify")
+#define VERIFY_FORMAT 6u /* the first format whose programs all know that query */
+
+#define VERIFY_QUERY_BUDGET (8 << 20) /* bytes that are read while a query waits; ours */
+
+struct link;
+struct peers;
+struct verifier;
+
+struct verifier *verifier_create(struct peers *p);
+void verifier_destroy(struct verifier **v);
+/* Forgets old results, and continues the reading that is due.  Call it every second. */
+void verifier_tick(struct verifier *v);
+/* Only continues the reading.  Call it after a query. */
+void verifier_run(struct verifier *v);
+
+/* For the job that answers a query; both block on disk. */
+
+/* Returns the verdict on the account's newest state.  Reads about *budget bytes, and deducts them; verifier_run does
+ * the rest.  VERDICT_DAMAGED: no peer has supplied what is lacking. */
+enum copy_verdict verifier_check(struct verifier *v, struct view user, int64_t *budget);
+/* The query_handler of VERIFY_QUERY. */
+FAIL_CHECK enum fail verifier_answer(struct verifier *v, struct view request, struct buf *out, struct failure *why);
+
+/* For thin peers, which may not query. */
+
+/* Notes a HEAD that wants an answer. */
+void verifier_note_request(struct verifier *v, struct view user, const struct oid *commit);
+/* True if an ACK of `commit` may say that all bodies are here.  Otherwise, if the account was requested, the ACK is
+ * repeated once that is so. */
+bool verifier_confirms(struct verifier *v, const struct link *l, struct view user, const struct oid *commit);
+
+#endif
