@@ -1,5 +1,5 @@
-/* mailbox/presence.h - whether this node has the bytes of a message (docs/internals/replication.md, "A copy is its
- * bytes").
+/* mailbox/presence.h - whether this node has the bytes of a message (docs/internals/replication.md,
+ * "Releasing a copy").
  *
  * A state may arrive before its bodies, and a disk or a bucket may lose them, so an entry in a mailbox is not a copy of
  * the message.  Everything that counts, skips or releases a copy asks here.  Sealed messages need no key.  All calls

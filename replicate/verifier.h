@@ -1,5 +1,5 @@
 /* replicate/verifier.h - reads this node's copy of an account before a peer gives up its own
- * (docs/internals/replication.md, "A copy is its bytes").
+ * (docs/internals/replication.md, "Releasing a copy").
  *
  * (V1) A node confirms an account to a former holder, a leaving node or a thin node only after it has read and hashed
  *      everything that the account's newest state names, also from the bucket.

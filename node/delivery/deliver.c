@@ -398,7 +398,7 @@ static bool was_supplied(const struct errand *p)
 	return false;
 }
 
-/* A retry that must be stored gets a seed that follows from the first, so that it is stored only once. */
+/* A retry that must be stored gets a seed that follows from the first, so that all nodes give it the same guid. */
 static void first_copy_checked(struct first_copy *c)
 {
 	struct errand *p = (struct errand *)((uint8_t *)c - offsetof(struct errand, first));
@@ -408,6 +408,7 @@ static void first_copy_checked(struct first_copy *c)
 		return;
 	}
 	p->retried->seed = guid_derive(&p->retried->seed, UINT32_MAX);
+	p->retried->messages[0].flags |= c->flags & ~(unsigned)FLAG_DELETED;
 	keeper_submit(worker_user_keeper(p->user_at), op_ref(p->retried), &p->wait);
 }
 
@@ -430,6 +431,8 @@ static void errand_done(struct keeper_wait *w, enum fail class, const struct op_
 		p->mailbox = result->target;
 	else
 		p->why = *why;
+	if (class == FAIL_NONE && !is_unchanged)
+		first_copy_expunge(&p->first, worker_user_keeper(p->user_at));
 	if (!is_unchanged || !p->retried || was_supplied(p)) {
 		errand_end(p, is_unchanged);
 		return;

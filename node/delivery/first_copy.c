@@ -48,7 +48,11 @@ static bool verify(struct copy_search *k, const struct message *m)
 	enum presence presence;
 
 	k->lacking.n = 0;
-	return presence_verify(&probe, m, &presence, NULL) == FAIL_NONE && presence == PRESENCE_HERE;
+	if (presence_verify(&probe, m, &presence, NULL) != FAIL_NONE)
+		return false;
+	k->copy->lost_uid = presence == PRESENCE_MISSING ? m->uid : 0;
+	k->copy->flags = m->flags;
+	return presence == PRESENCE_HERE;
 }
 
 static const struct blob *find_in_retry(const struct first_copy *c, const struct oid *id)
@@ -93,7 +97,7 @@ static void examine(struct job *j)
 	struct message first;
 	bool is_found = false;
 
-	k->lacking.n = 0;
+	k->lacking.n = c->lost_uid = 0;
 	source_blocking(&source, c->node->store);
 	if (home_load_user(&source, c->user, &h, NULL) == FAIL_NONE && h &&
 	    home_find_id(h, &source, &c->mailbox, &m, NULL) == FAIL_NONE &&
@@ -136,4 +140,28 @@ void first_copy_check(struct first_copy *c)
 	*k = (struct copy_search){ .job = { .work = examine, .done = examined, .home = c->home }, .copy = c };
 	c->is_readable = false;
 	jobs_submit(c->node->jobs, &k->job);
+}
+
+static struct op *create_op(const struct first_copy *c, enum op_kind kind)
+{
+	struct op *op = op_create(kind);
+
+	op->mailbox = c->mailbox;
+	op->uids = arena_alloc(&op->arena, sizeof(op->uids[0]));
+	op->uids[op->n_uids++] = (struct uid_range){ c->lost_uid, c->lost_uid };
+	return op;
+}
+
+/* A failure leaves an entry without bytes, which the health checks report. */
+void first_copy_expunge(const struct first_copy *c, struct keeper *k)
+{
+	struct op *mark;
+
+	if (c->lost_uid == 0)
+		return;
+	mark = create_op(c, OP_FLAGS);
+	mark->flag_mode = FLAGS_ADD;
+	mark->flags = FLAG_DELETED;
+	keeper_submit(k, mark, NULL);
+	keeper_submit(k, create_op(c, OP_EXPUNGE), NULL);
 }

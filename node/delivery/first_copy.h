@@ -3,11 +3,12 @@
  *
  * An entry may have arrived without its bytes, or they may be damaged, and the retry is then the last copy.  What the
  * first copy lacks is taken from the retry, or else from a peer.  That may not be enough, because each attempt gets its
- * own Received field. */
+ * own Received field.  The retry then takes its place, under a new UID. */
 #ifndef NODE_DELIVERY_FIRST_COPY_H
 #define NODE_DELIVERY_FIRST_COPY_H
 
 #include "node/node_state.h"
+#include "replicate/keeper.h"
 
 /* Returns the seed of a delivery's op, which is the same each time that the message comes to that user and folder. */
 struct guid first_copy_seed(struct view lasting_id, struct view user, struct view folder);
@@ -22,10 +23,15 @@ struct first_copy {
 	struct runq *home;
 	void (*done)(struct first_copy *c); /* runs on `home`, after first_copy_check has returned */
 
-	bool is_readable; /* the answer: all its bytes were read and verified */
+	/* The answer. */
+	bool is_readable;  /* all its bytes were read and verified */
+	uint32_t lost_uid; /* its UID, if no linked node has its bytes; else 0 */
+	unsigned flags;
 };
 
 /* Does not block. */
 void first_copy_check(struct first_copy *c);
+/* Expunges the first copy if it is lost.  Call it once the retry is stored.  Does not block. */
+void first_copy_expunge(const struct first_copy *c, struct keeper *k);
 
 #endif

@@ -11,7 +11,7 @@ import unittest
 
 from case import ADA, message
 from nodes import Cluster, Member, until
-from support.corruption import git
+from support.corruption import damage_objects, git, message_id
 from support.thin_case import hold_status
 
 KB = 1024
@@ -166,6 +166,22 @@ class ThinDisk(unittest.TestCase):
         self.assertEqual(hold_status(self.laptop)["disk"]["dropped_bytes"], 0)
         self.north.cli("fsck")
         self.wait_until_within()
+
+    def test_a_server_reads_its_copy_and_repairs_it_before_a_body_is_dropped(self):
+        small = with_file("small", size=20 * KB)
+        append(self.north, small, age_s=86400)
+        append(self.north, with_file("large", size=MB))
+        self.join(hold("100M"))
+        self.wait_until_idle(2)
+        self.north.cli("checkpoint")
+        self.assertEqual(self.north.stop(), 0)
+        damage_objects(self.north, message_id(self.north, ADA, 1))
+        self.north.start()
+        self.cluster.wait_for_link(self.laptop, self.north)
+        self.reload(hold("64K"))
+        until("the laptop drops both", lambda: (hold_status(self.laptop)["disk"] or {}).get("dropped_bytes", 0) > MB)
+        self.assertEqual(self.laptop.stop(), 0)
+        self.assertEqual(read(self.north, "small"), small)
 
     def append_until_killed(self, batch, acknowledged, chance):
         """Appends messages whose attachments the server has in older ones, and others."""

@@ -6,7 +6,7 @@ from case import ADA, BOB
 from nodes import Member, until
 from support.attachments import bodies
 from support.backups import Place, begin_from, known
-from support.bucket_case import BucketCase, bucket_status, settle
+from support.bucket_case import BucketCase, settle
 from support.clock_offset import Later
 from support.placement import holder_names, logged
 from support.plaintext import backup_files, find_markers, node_files
@@ -45,22 +45,26 @@ class Moves(BucketCase):
         return any("the store of north" in finding["problem"] for name, finding in self.south.health().items()
                    if name.endswith("move-stalled"))
 
-    def test_no_copy_is_given_up_for_one_in_a_bucket_that_is_down_or_has_lost_it(self):
+    def test_no_copy_is_given_up_for_one_in_a_bucket_that_is_down(self):
         north, south = self.begin()
         self.proxy.cut()
         north.cli("bucket", "check", check=False)
         self.assert_south_cannot_leave()
-
-        for name in self.files():
-            self.server.request("DELETE", name)
-        self.proxy.heal()
-        until("north finds the loss", lambda: self.later.go_on(10) or bucket_status(north)["state"] == "damaged")
-        self.assert_south_cannot_leave()
         move(north, ADA, north)
         until(lambda: f"status reports the move: {south.health()}", self.is_stalled)
 
-        north.cli("fsck", "--repair")
+        self.proxy.heal()
+        until("south has erased its copy", lambda: self.later.go_on(10) or logged(south, "release-erased", ADA))
+        self.assert_has(north, self.sent)
+
+    def test_a_bucket_that_was_emptied_unnoticed_is_repaired_before_a_copy_is_given_up(self):
+        north, south = self.begin()
+        self.assert_has(north, self.sent)  # so the bodies are cached in memory
+        for name in self.files():
+            self.server.request("DELETE", name)
+        move(north, ADA, north)
         until("south has erased its copy", lambda: self.later.go_on(2) or logged(south, "release-erased", ADA))
+        self.assertTrue(logged(north, "copy-repaired", ADA))
         self.assert_has(north, self.sent)
 
     def test_a_thin_node_drops_nothing_while_the_servers_bucket_is_down(self):

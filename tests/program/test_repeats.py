@@ -51,9 +51,9 @@ class Repeats(unittest.TestCase):
 
     def test_what_differs_is_no_repeat(self):
         for octets in (letter("no Message-ID"), letter("no Message-ID"), named("a"), named("a", body=b"Hello!\r\n"),
-                       named("a", name=b"2")):
+                       named("a", name=b"2"), named("b"), b"Date: Wed, 30 Dec 2026 10:00:00 +0000\r\n" + named("a")):
             self.node.send(octets)
-        self.assertEqual(self.receivers(5), [EVE] * 5)
+        self.assertEqual(self.receivers(7), [EVE] * 7)
 
     def test_what_failed_can_be_sent_anew(self):
         self.relay.answers["RCPT"] = ["550 5.1.1 no such user"]

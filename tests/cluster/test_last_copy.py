@@ -1,0 +1,143 @@
+"""No copy of a message is given up, and no retry is dropped, before another copy has been read."""
+
+import base64
+import email.utils
+import random
+import smtplib
+import unittest
+
+from case import ADA, BOB
+from nodes import Cluster, until
+from support.corruption import damage_objects, git
+from support.placement import holder_names, logged
+from support.relay import Relay
+from support.sending_node import EVE, Sender
+
+LARGE = 200_000  # bytes: such a body is a piece of its own
+
+
+def relayed(subject, size=3000):
+    body = base64.encodebytes(random.Random(subject).randbytes(size)).replace(b"\n", b"\r\n")
+    return (f"Received: by mx.example.net; {email.utils.formatdate()}\r\nFrom: {ADA}\r\nSubject: {subject}\r\n"
+            f"Message-ID: <{subject}@example.net>\r\n\r\n").encode() + body
+
+
+def bring(node, octets, user=ADA):
+    with smtplib.SMTP("127.0.0.1", node.port["smtp"], local_hostname="mx.example.net") as client:
+        assert not client.sendmail("eve@example.net", [user], octets)
+
+
+def bodies(node):
+    """The ids of the messages and pieces in all accounts, largest first."""
+    refs = git(node, "for-each-ref", "--format=%(refname)", "refs/mail/").split()
+    rows = [line.split(None, 4) for ref in refs for line in git(node, "ls-tree", "-rl", ref).splitlines()]
+    return [row[2] for row in sorted(rows, key=lambda row: -int(row[3])) if ",S=" in row[4]]
+
+
+def rot(node):
+    """Flips a bit of the largest body, which the node does not notice."""
+    node.cli("checkpoint")
+    assert node.stop() == 0
+    damage_objects(node, bodies(node)[0])
+    node.start()
+
+
+def readable(node, octets, user=ADA):
+    """How many messages in INBOX end with these bytes."""
+    with node.reading(user) as client:
+        answers = [client.uid("FETCH", uid, "(BODY.PEEK[])") for uid in client.uid("SEARCH", "ALL")[1][0].split()]
+    return sum(kind == "OK" and data[0][1].endswith(octets) for kind, data in answers)
+
+
+class LastCopy(unittest.TestCase):
+    def enter(self, *names):
+        self.cluster = self.enterContext(Cluster(*names, make=Sender))
+        return self.cluster.members
+
+    def two_with_damage_on_north(self, octets):
+        north, south = self.enter("north", "south")
+        bring(north, octets)
+        self.cluster.settle(messages=1)
+        rot(north)
+        self.cluster.wait_for_link(north, south)
+        return north, south
+
+
+class Releases(LastCopy):
+    def test_a_drained_node_repairs_the_holder_before_it_erases(self):
+        octets = relayed("drained", LARGE)
+        north, south = self.two_with_damage_on_north(octets)
+        north.cli("cluster", "drain", "south", "--no-wait")
+        until("south has erased its copy", lambda: logged(south, "user-released", ADA))
+        self.assertEqual(logged(north, "copy-repaired", ADA), 1)
+        self.assertEqual(south.stop(), 0)
+        self.assertEqual(readable(north, octets), 1)
+
+    def test_a_leaving_node_repairs_its_heir(self):
+        octets = relayed("left")
+        north, south = self.two_with_damage_on_north(octets)
+        south.cli("cluster", "leave")
+        self.assertEqual(logged(north, "copy-repaired", ADA), 1)
+        self.assertEqual(readable(north, octets), 1)
+
+    def test_a_node_does_not_leave_an_heir_that_cannot_be_repaired(self):
+        north, south = self.two_with_damage_on_north(relayed("lost"))
+        rot(south)
+        self.cluster.wait_for_link(north, south)
+        self.assertIn("its store is damaged", south.cli("cluster", "leave", check=False).stderr)
+
+
+class Retries(LastCopy):
+    def test_a_retry_repairs_the_first_copy(self):
+        north, = self.enter("north")
+        octets = relayed("repaired", LARGE)
+        bring(north, octets)
+        rot(north)
+        bring(north, octets)
+        self.assertEqual((readable(north, octets), len(north.names())), (1, 1))
+        self.assertEqual(north.cli("fsck").stdout, "no damage found\n")
+
+    def test_a_peer_repairs_the_first_copy(self):
+        octets = relayed("fetched")
+        north, south = self.two_with_damage_on_north(octets)
+        bring(north, octets)
+        self.assertEqual(south.stop(), 0)
+        self.assertEqual((readable(north, octets), len(north.names())), (1, 1))
+
+    def test_a_retry_replaces_a_first_copy_that_is_lost(self):
+        north, = self.enter("north")
+        north.cli("sieve", "put", ADA, "main", given='require "imap4flags"; addflag "$Filed";\n')
+        north.cli("sieve", "activate", ADA, "main")
+        octets = relayed("stored")
+        bring(north, octets)
+        rot(north)
+        bring(north, octets)
+        until("only the retry is left", lambda: north.names() == {2: "stored"})
+        self.assertEqual(readable(north, octets), 1)
+        self.assertEqual(north.do("SEARCH", "KEYWORD", "$Filed"), [b"2"])
+
+    def test_a_retry_repairs_a_spool_entry(self):
+        north, south = self.enter("north", "south")
+        north.cli("user", "move", BOB, "--no-wait", "--to", "south")
+        until("south holds Bob", lambda: holder_names(north, BOB) == holder_names(south, BOB) == ["south"])
+        self.assertEqual(south.stop(), 0)
+        octets = relayed("spooled")
+        bring(north, octets, BOB)
+        rot(north)
+        bring(north, octets, BOB)
+        south.start()
+        until("the spool is empty", lambda: north.cli("queue", "list", check=False).stdout == "" and south.names(BOB))
+        self.assertEqual((readable(south, octets, BOB), len(south.names(BOB))), (1, 1))
+
+    def test_a_submission_is_sent_if_the_queue_cannot_read_the_first(self):
+        relay = self.enterContext(Relay())
+        north, = self.enter("north")
+        north.add_route("out", relay.port)
+        north.cli("route", "use", "--via", "out")
+        relay.answers["RCPT"] = ["451 4.3.0 later"]
+        octets = relayed("submitted")
+        north.send(octets)
+        until("it is deferred", lambda: "451" in north.cli("queue", "list").stdout)
+        rot(north)
+        north.send(octets)
+        self.assertEqual([to for _, to, _ in relay.wait(1)], [[EVE]])
