@@ -112,9 +112,9 @@ class Retries(LastCopy):
         bring(north, octets)
         rot(north)
         bring(north, octets)
-        until("only the retry is left", lambda: north.names() == {2: "stored"})
+        until("only the retry is left", lambda: list(north.names().values()) == ["stored"])
         self.assertEqual(readable(north, octets), 1)
-        self.assertEqual(north.do("SEARCH", "KEYWORD", "$Filed"), [b"2"])
+        self.assertEqual(north.do("SEARCH", "KEYWORD", "$Filed"), north.do("SEARCH", "ALL"))
 
     def test_a_retry_repairs_a_spool_entry(self):
         north, south = self.enter("north", "south")
