@@ -47,6 +47,7 @@ class Letter:
         self.story = []        # what happened to it, for the report of a failure
         self.attempts = 0
         self.copies = None     # Copies, once it was acknowledged or all nodes have shown it
+        self.is_moved = False  # a client has begun to move it; that outlives a deletion elsewhere in the old mailbox
         self.is_deleted = False  # a client has begun to delete it
         self.is_expunged = False  # … and got its OK
         self.deletion = None   # Copies, once all nodes have shown that it is gone
@@ -152,7 +153,7 @@ class Ledger:
             holders = {node for node, letters in shown.items() if letter in letters}
             if holders and letter in self.former:
                 raise Broken(f"{holders} show mail of the address's former user: {letter}")
-            if holders and letter.deletion and letter.deletion.remain():
+            if holders and letter.deletion and letter.deletion.remain() and not letter.is_moved:
                 raise Broken(f"deleted mail is back at {holders}: {letter}")
             if holders:
                 letter.copies, letter.deletion = Copies(holders), None

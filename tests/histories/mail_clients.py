@@ -93,13 +93,17 @@ class Clients:
             place, action = rng.choice(places), rng.choice(("flag", "flag", "move", "delete"))
             if action == "flag":
                 require(client.uid("STORE", str(place[3]), "+FLAGS", f"(\\Seen label{rng.randrange(9)})"))
-            elif action == "move":
+                return
+            if not (subject := SUBJECT.search(self.fetch(client, place, "HEADER.FIELDS (SUBJECT)") or b"")):
+                return
+            letter = self.ledger.letters[subject[1].decode()]
+            self.ledger.note_uid(member.name, place, letter=letter)
+            if action == "move":
+                letter.is_moved = True
+                letter.story.append(f"moved at {member.name}")
                 require(client.uid("MOVE", str(place[3]), "Archive"))
-            elif subject := SUBJECT.search(self.fetch(client, place, "HEADER.FIELDS (SUBJECT)") or b""):
-                letter = self.ledger.letters[subject[1].decode()]
-                self.ledger.note_uid(member.name, place, letter=letter)
-                if letter.copies and letter.attempts == 1:  # a retry may rightly bring a deleted message back
-                    letter.is_deleted = True
-                    letter.story.append(f"deleted at {member.name}")
-                    self.expunge(client, place)
-                    letter.is_expunged = True
+            elif letter.copies and letter.attempts == 1:  # a retry may rightly bring a deleted message back
+                letter.is_deleted = True
+                letter.story.append(f"deleted at {member.name}")
+                self.expunge(client, place)
+                letter.is_expunged = True
