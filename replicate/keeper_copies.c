@@ -99,6 +99,7 @@ void keeper_note_whole(struct keeper *k, unsigned slot, const struct oid *commit
 
 void keeper_forget_copies(struct keeper *k, unsigned slot)
 {
+	k->told_alone = false; /* (C3) each partition is logged, also if no change was made since the last one */
 	for (struct flight *p = k->landed.first; p; p = p->next) {
 		p->copied &= ~bit_of(slot);
 		p->checked &= ~bit_of(slot);
