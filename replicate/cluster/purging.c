@@ -438,11 +438,10 @@ static void look_at_purge(struct purge_check *c, struct outcome *o)
 	size_t n_gained = 0;
 	enum fail f = !is_done || guards_retired(c) ? return_late_mail(c, &n_gained, &why) : FAIL_NONE;
 
-	if (f != FAIL_NONE) {
-		o->open = true;
-	} else if (!is_done || n_gained > 0) {
+	if (f != FAIL_NONE || !is_done || n_gained > 0) {
 		note_open(c); /* so that completion is logged even if no other node takes part */
-		f = do_purge(c, &why);
+		if (f == FAIL_NONE)
+			f = do_purge(c, &why);
 		o->open = true; /* this changes the account, which triggers another check */
 	} else if (is_open(c, false)) {
 		note_open(c);
