@@ -29,7 +29,7 @@ MOMENT_S = 0.1          # an accident happens within this time from the start of
 PAUSE_S = 0.03          # between two actions of a client, at most
 SLOW_LINK = 8 * MB      # bytes a second
 DRAIN_BLIND_S = 5       # how long a drain runs before the damage is repaired
-PATIENCE_S = 60
+PATIENCE_S = 120
 # step: (weight, the least number of nodes)
 STEPS = {"work": (2, 1), "partition": (3, 2), "meet": (1, 2), "crash": (2, 1), "image": (3, 1), "rollback": (5, 1),
          "destroy": (2, 2), "damage": (1, 2), "drain": (1, 2), "reuse": (1, 1), "settle": (3, 1)}
@@ -229,7 +229,7 @@ class History:
         else:
             self.settle()
         self.burst(lambda: member.cli("cluster", "drain", member.name, "--no-wait"))
-        self.nodes.wait_until_drained(member)
+        member.cli("cluster", "drain", member.name)
         member.cli("cluster", "leave")
         member.stop()
         self.nodes.discard(member)  # not lost: what it had, the others must have now

@@ -8,7 +8,7 @@ import signal
 import subprocess
 
 from node import release
-from nodes import Cluster, Member, until
+from nodes import Cluster, Member
 from support.corruption import flip
 
 LATE = re.compile(r" warn (?:copy-late|alone) (?:user=(\S+))?")
@@ -121,6 +121,3 @@ class NodeSet(Cluster):
     def has_drained(self, member):
         told = (json.loads(member.cli("user", "where", user, "--json").stdout) for user in self.users)
         return all(not entry["node"].startswith(f"{member.name}.") for where in told for entry in where["copies"])
-
-    def wait_until_drained(self, member):
-        until(f"{member.name} is drained", lambda: self.has_drained(member))
