@@ -165,6 +165,14 @@ class Released(unittest.TestCase):
     def test_sealed_placed_and_renamed_users(self):
         self.try_all("placed")
 
+    def test_format_4_from_a_later_release_whose_peer_was_not_upgraded(self):
+        for folder, expected, users in archives("behind"):
+            with self.subTest(folder.parent.name), ArchivedCluster(folder, users) as cluster:
+                cluster.settle(users)
+                for node in cluster.members:
+                    self.check_shown(node, expected)
+                self.go_on(cluster)
+
     def test_a_node_with_a_bucket(self):
         with Garage() as server:
             self.try_all("cold", server)
