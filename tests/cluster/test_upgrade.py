@@ -1,8 +1,10 @@
 """The first release and this program in one cluster: nodes are upgraded one after another, some of them late."""
 
+import base64
 import functools
 import pathlib
 import random
+import re
 import smtplib
 import sys
 import unittest
@@ -22,6 +24,8 @@ from test_believers import Believer  # noqa: E402
 
 WENT_ON = 30                    # messages that clients deliver or append until they have gone on
 PATIENCE_S = 31 * 24 * 60 * 60  # a laptop is waited for 30 days
+SLOW_LINK = 4_000_000           # bytes a second
+LATE_ATTEMPTS = 4
 REFUSED = "upgrade that node; the mail that it accepted in the meantime is then replicated"
 REFUSED_BY_OLD = "update the older of the two"
 
@@ -143,18 +147,62 @@ class Upgrade(unittest.TestCase):
         trial.work_beside(lambda: None)
         trial.check_stores()
 
-    def test_the_programs_of_the_frozen_formats_write_the_same_commits(self):
-        for commit, number in ((FORMAT_4, 4), (FORMAT_5, 5)):
-            make = functools.partial(Member, users=kill9.USERS, posthorn=older_program(commit), settings=NO_DNS)
-            with self.subTest(format=number), Cluster("north", "south", make=make) as self.cluster:
-                north, _ = self.cluster.members
-                seed = random.SystemRandom().randrange(1 << 32)
-                print(f"format {number}: seed {seed}")
-                trial = Update(self.cluster, seed)
-                self.addCleanup(trial.close)
-                trial.work_beside(functools.partial(self.update, north), changed=north)
-                self.assertIn(f"Mail is stored in format {number}", self.format_at(north))
-                self.cluster.check_refs()
+    def work_beside_old_peer(self, commit, number):
+        """Upgrades one of two nodes of a frozen format under load: both must write the same commits.  Returns the Update."""
+        make = functools.partial(Member, users=kill9.USERS, posthorn=older_program(commit), settings=NO_DNS)
+        self.cluster = self.enterContext(Cluster("north", "south", make=make))
+        north, _ = self.cluster.members
+        seed = random.SystemRandom().randrange(1 << 32)
+        print(f"format {number}: seed {seed}")
+        trial = Update(self.cluster, seed)
+        self.addCleanup(trial.close)
+        trial.work_beside(functools.partial(self.update, north), changed=north)
+        self.assertIn(f"Mail is stored in format {number}", self.format_at(north))
+        self.cluster.check_refs()
+        return trial
+
+    def test_the_program_of_format_4_writes_the_same_commits(self):
+        self.work_beside_old_peer(FORMAT_4, 4)
+
+    def test_the_last_release_works_beside_this_one_until_the_format_changes(self):
+        trial = self.work_beside_old_peer(FORMAT_5, 5)
+        north, south = self.cluster.members
+        trial.work_beside(functools.partial(self.update, south), changed=south)
+        self.wait_for_the_newest_format([north, south])
+        trial.work_beside(lambda: None)
+        trial.check_stores()
+
+    def deliver_in_time(self, member, user):
+        """Delivers 12 MB, and returns them.  On a busy machine a copy may be late: that is logged, and we try again."""
+        for attempt in range(LATE_ATTEMPTS):
+            text = message(f"large {attempt}", base64.encodebytes(random.randbytes(9_000_000)).decode().replace("\n", "\r\n"))
+            logged = len(member.log())
+            member.deliver(text, user=user)
+            if not re.search(rf" warn (copy-late|alone) user={user}", member.log()[logged:]):
+                return text
+            self.cluster.settle([user], messages=attempt + 2)
+            self.link(member)  # a new link is waited for again
+        return self.fail(f"{member.name} never waits for the copy")
+
+    def test_large_mail_is_on_both_disks_before_the_format_changes(self):
+        """The upgraded node is killed as soon as it has acknowledged, whether or not it is the mailbox's writer."""
+        make = functools.partial(Member, posthorn=older_program(FORMAT_5), settings=NO_DNS)
+        self.cluster = self.enterContext(Cluster("north", "south", make=make))
+        north, south = self.cluster.members
+        self.update(south)
+        for proxy in self.cluster.between(north, south):
+            proxy.rate = SLOW_LINK
+        for user, writer in ((ADA, north), (BOB, south)):
+            writer.deliver(message("first"), user=user)
+            self.cluster.settle([user], messages=1)
+            text = self.deliver_in_time(south, user)
+            south.kill()
+            uid = until("north lists it", lambda user=user, text=text: [
+                uid for uid, name in north.names(user).items() if f"Subject: {name}\r\n".encode() in text[:200]])
+            self.assertTrue(north.do("FETCH", str(uid[0]), "(BODY.PEEK[])", user=user)[0][1].endswith(text))
+            south.start()
+            self.link(south)
+        self.assertIn("Mail is stored in format 5, until", self.format_at(south))
 
     def check_directory(self, updated, servers):
         """Checks that a newly created user can log in and receive mail at all nodes."""
