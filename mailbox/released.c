@@ -8,6 +8,7 @@
 
 #define LAST_FIELD   "Last: "
 #define ORIGIN_FIELD "Origin: "
+#define SEEN_FIELD   "Seen: "
 
 static void released_ref_name(struct view user, char out[REF_NAME_MAX + 1])
 {
@@ -26,6 +27,32 @@ bool released_exists(struct objstore *s, struct view user)
 	return objstore_ref(s, ref, &commit);
 }
 
+bool released_raise_seen(struct released *r, const struct lanes *seen)
+{
+	struct lanes was = { 0 }, is;
+	bool is_raised;
+
+	for (unsigned i = 0; i < r->n_seen; i++)
+		lanes_set(&was, r->seen[i].lane, r->seen[i].clock);
+	lanes_copy(&is, &was);
+	lanes_raise(&is, seen);
+	lanes_keep_newest(&is, NULL);
+	is_raised = !lanes_equal(&was, &is);
+	for (r->n_seen = 0; r->n_seen < is.n; r->n_seen++)
+		r->seen[r->n_seen] = (struct stamp){ is.at[r->n_seen].number, is.at[r->n_seen].lane };
+	lanes_finish(&is);
+	lanes_finish(&was);
+	return is_raised;
+}
+
+bool released_is_back(const struct released *r, uint32_t lane, const struct lanes *seen)
+{
+	for (unsigned i = 0; i < r->n_seen; i++)
+		if (!stamp_is_seen(seen, r->seen[i]))
+			return false;
+	return lanes_get(seen, lane) >= released_clock(r, lane);
+}
+
 bool account_is_served(struct objstore *s, const struct directory *d, const struct node_id *me, struct view user)
 {
 	if (placement_role(d, me, user) != PLACEMENT_HOLDER || released_exists(s, user))
@@ -38,10 +65,9 @@ bool account_is_elsewhere(struct objstore *s, const struct directory *d, const s
 	return directory_may_have(d, me, user) && !account_is_served(s, d, me, user);
 }
 
-static void read_field(struct view line, struct view field, struct stamp *out)
+static bool read_field(struct view line, struct view field, struct stamp *out)
 {
-	if (view_starts(line, field))
-		(void)stamp_of_text(view_from(line, field.len), out);
+	return view_starts(line, field) && stamp_of_text(view_from(line, field.len), out);
 }
 
 enum fail released_read(struct objstore *s, struct source *source, struct view user, struct released *out,
@@ -67,8 +93,9 @@ enum fail released_read(struct objstore *s, struct source *source, struct view u
 	while (f == FAIL_NONE && commit.message.len > 0) {
 		const struct view line = view_cut(&commit.message, '\n');
 
-		read_field(line, VIEW(LAST_FIELD), &r.last);
-		read_field(line, VIEW(ORIGIN_FIELD), &r.origin);
+		(void)read_field(line, VIEW(LAST_FIELD), &r.last);
+		(void)read_field(line, VIEW(ORIGIN_FIELD), &r.origin);
+		r.n_seen += r.n_seen < LANES && read_field(line, VIEW(SEEN_FIELD), &r.seen[r.n_seen]);
 	}
 	buf_finish(&bytes);
 	if (f == FAIL_NONE)
@@ -96,6 +123,8 @@ static struct oid add_commit(const struct released *r, struct change *c)
 	buf_puts(&message, "release\n\n");
 	put_field(&message, LAST_FIELD, r->last);
 	put_field(&message, ORIGIN_FIELD, r->origin);
+	for (unsigned i = 0; i < r->n_seen; i++)
+		put_field(&message, SEEN_FIELD, r->seen[i]);
 	commit.author = commit.committer = VIEW("posthorn <posthorn@posthorn> 0 +0000");
 	commit.message = buf_view(&message);
 	commit_put(&bytes, &commit);

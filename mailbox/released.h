@@ -6,10 +6,12 @@
  *
  *     Last: 4711.32
  *     Origin: 17.0
+ *     Seen: 4690.0
+ *     Seen: 4711.32
  *
  * If the account returns, the node changes nothing in it before its state has that stamp.  Otherwise it would give
- * the same stamps and UIDs again.  replicate/mover.h writes the ref when it begins to hand the account over, and
- * removes it once the account is back. */
+ * the same stamps and UIDs again.  Nor does it show a state that lacks what it has `Seen`.  replicate/mover.h writes
+ * the ref when it begins to hand the account over, and removes it once the account is back. */
 #ifndef MAILBOX_RELEASED_H
 #define MAILBOX_RELEASED_H
 
@@ -27,8 +29,10 @@ bool account_is_served(struct objstore *s, const struct directory *d, const stru
 bool account_is_elsewhere(struct objstore *s, const struct directory *d, const struct node_id *me, struct view user);
 
 struct released {
-	struct stamp last;   /* this node's lane, and its newest change in the account; zeros: it made none */
-	struct stamp origin; /* of the user's record; zeros: there was none */
+	struct stamp last;        /* this node's lane, and its newest change in the account; zeros: it made none */
+	struct stamp origin;      /* of the user's record; zeros: there was none */
+	struct stamp seen[LANES]; /* the newest change of each of the lanes that were used last */
+	unsigned n_seen;
 };
 
 /* Returns the clock that a state must have seen of `lane`, the node's present one, before the node may change it. */
@@ -36,6 +40,11 @@ static inline uint64_t released_clock(const struct released *r, uint32_t lane)
 {
 	return r->last.lane == lane ? r->last.clock : 0;
 }
+
+/* Raises r->seen to the changes of a state.  False: it had them all. */
+bool released_raise_seen(struct released *r, const struct lanes *seen);
+/* True if a state with these changes is not older than the one that the node had; `lane` as above. */
+bool released_is_back(const struct released *r, uint32_t lane, const struct lanes *seen);
 
 /* True if the ref exists.  Does not block. */
 bool released_exists(struct objstore *s, struct view user);

@@ -39,6 +39,7 @@ struct hand_over {
 	size_t missing;   /* that the heir did not have at the last look … */
 	const char *one;  /* … such as this one */
 	bool unlinked;
+	struct oid occasion; /* random; for the query `verify` */
 	bool is_unverified; /* the heir had nothing to read yet of some account */
 	int64_t linked_ms; /* steady: since when the link of L1 stands */
 };
@@ -182,14 +183,16 @@ static enum fail wait_for_states(struct hand_over *h, struct failure *why)
 	return FAIL_NONE;
 }
 
-/* Asks the heir about the next users, from number `first` on.  The caller finishes the answer's body. */
-static struct peer_answer query_heir(const struct hand_over *h, struct view kind, size_t first)
+/* Asks the heir about the next users, from number `first` on, whose names follow `head`.  The caller finishes the
+ * answer's body. */
+static struct peer_answer query_heir(const struct hand_over *h, struct view kind, struct view head, size_t first)
 {
 	struct peer_answer answer = { .id = *h->heir };
 	struct peer_query query = { .kind = kind, .answers = &answer, .n = 1 };
 	struct buf request;
 
 	buf_init(&request, QUERY_REQUEST_MAX);
+	buf_put(&request, head);
 	for (size_t i = first; i < h->n && i < first + COPIES_USERS_MAX; i++)
 		account_copy_put_name(&request, view_str(h->users[i].name));
 	query.request = buf_view(&request);
@@ -206,7 +209,7 @@ static enum fail fail_unreliable(struct failure *why)
 /* FAIL_AGAIN: the heir is still reading.  FAIL_CORRUPT: it has met damage that this node cannot repair. */
 static enum fail ask_verdicts(struct hand_over *h, size_t first, struct failure *why)
 {
-	struct peer_answer answer = query_heir(h, VERIFY_QUERY, first);
+	struct peer_answer answer = query_heir(h, VERIFY_QUERY, view_of(h->occasion.at, OID_LEN), first);
 	unsigned worst = VERDICT_INTACT;
 
 	for (size_t i = 0; i < answer.body.len; i++)
@@ -246,7 +249,7 @@ static enum fail await_verdicts(struct hand_over *h, struct failure *why)
 /* The heir's condition is the same for all accounts that it has, so one query is enough. */
 static enum fail ask_condition(const struct hand_over *h, bool *is_unreliable, struct failure *why)
 {
-	struct peer_answer answer = query_heir(h, COPIES_QUERY, 0);
+	struct peer_answer answer = query_heir(h, COPIES_QUERY, VIEW_NONE, 0);
 	struct account_copy copy;
 
 	for (struct view rest = buf_view(&answer.body); rest.len > 0 && account_copy_take(&rest, &copy);) {
@@ -287,11 +290,13 @@ static void list_again(struct hand_over *h)
 {
 	const int64_t linked_ms = h->linked_ms;
 	const bool is_unverified = h->is_unverified;
+	const struct oid occasion = h->occasion;
 
 	finish(h);
 	begin(h, h->node, h->heir);
 	h->linked_ms = linked_ms;
 	h->is_unverified = is_unverified;
+	h->occasion = occasion;
 }
 
 static void hold(struct worker *w, void *ctx)
@@ -335,6 +340,7 @@ enum fail leaving_hand_over(struct node *n, const struct node_id *heir, struct f
 	if (atomic_exchange(&n->leaving, true))
 		return fail_with(why, FAIL_CONFLICT, "another `posthorn cluster leave` is already waiting for it");
 	begin(&h, n, heir);
+	n->rng->fill(n->rng, h.occasion.at, OID_LEN);
 	for (enum parting step = PARTING_ASK; f == FAIL_NONE && step < PARTING_LEAVE; step++)
 		f = take_step(&h, step, why);
 	if (f != FAIL_NONE)

@@ -33,9 +33,7 @@ bool keeper_read_released(struct keeper *k)
 
 bool keeper_is_returning(const struct keeper *k)
 {
-	const uint64_t last = released_clock(&k->released, k->env->lane);
-
-	return last > (k->tip ? lanes_get(home_seen(k->tip), k->env->lane) : 0) &&
+	return !released_is_back(&k->released, k->env->lane, k->tip ? home_seen(k->tip) : &(struct lanes){ 0 }) &&
 	       released_exists(k->env->store, keeper_user(k));
 }
 

@@ -457,14 +457,39 @@ void mover_note_leaving(struct mover *m, bool is_leaving)
 		atomic_store(&m->is_leaving, is_leaving);
 }
 
+/* Names the placement that the account is to have, which stays the same from the start of a move or drain to its end.
+ */
+static struct oid occasion_of(const struct directory *d, struct view user)
+{
+	struct directory_user record;
+	struct directory_node n;
+	struct oid occasion;
+	struct buf text;
+
+	buf_init(&text, SIZE_MAX);
+	if (directory_user(d, user, &record)) {
+		const struct placement_list goal = placement_goal(record.record);
+
+		buf_put(&text, view_of(goal.at, goal.n * sizeof(goal.at[0])));
+	}
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++)
+		buf_putc(&text, directory_node_at(d, i, &n) && placement_accepts(&n));
+	occasion = object_id(OBJECT_BLOB, buf_view(&text));
+	buf_finish(&text);
+	return occasion;
+}
+
 /* (M2) Only a holder's answer lets another node erase its copy.  A store with damage is read too, which repairs it. */
-static void verify_copy(struct mover *m, struct view user, struct account_copy *copy, int64_t *budget)
+static void verify_copy(struct mover *m, const struct directory *d, struct view user, struct account_copy *copy,
+			int64_t *budget)
 {
 	enum copy_verdict verdict;
+	struct oid occasion;
 
 	if (copy->role != PLACEMENT_HOLDER || (copy->condition != COPY_COMPLETE && copy->condition != COPY_UNRELIABLE))
 		return;
-	verdict = verifier_check(m->exchange->peers->verifier, user, budget);
+	occasion = occasion_of(d, user);
+	verdict = verifier_check(m->exchange->peers->verifier, user, &occasion, budget);
 	if (copy->condition == COPY_COMPLETE && verdict != VERDICT_INTACT)
 		copy->condition = verdict == VERDICT_DAMAGED ? COPY_UNRELIABLE : COPY_PARTIAL;
 }
@@ -486,7 +511,7 @@ enum fail mover_answer(struct mover *m, struct view request, struct buf *out, st
 			break;
 		}
 		account_copy_read(m->exchange->peers->o.store, d, &m->exchange->me, user, &copy, &commit);
-		verify_copy(m, user, &copy, &budget);
+		verify_copy(m, d, user, &copy, &budget);
 		if (copy.condition == COPY_COMPLETE && atomic_load(&m->is_leaving))
 			copy.condition = COPY_RELEASED; /* (M2) it may be relying on the node that asks */
 		account_copy_put(out, &copy);

@@ -8,8 +8,8 @@
  *      messages, which it has just read (verifier.h).  It writes refs/left/USER before it asks, and a node confirms only
  *      what it holds by its own directory, and has no such ref for.  So nodes whose directories differ cannot rely on
  *      each other in a circle.
- * (M3) An account that returns is not changed before its state has this node's last stamp (mailbox/released.h).  If no
- *      server has that stamp, the node takes a new lane.
+ * (M3) An account that returns is neither shown nor changed before its state has all the changes that this node had
+ *      (mailbox/released.h), as far as any server has them.  If none has its last stamp, the node takes a new lane.
  * (M4) When an account's placement changes, each node sends its head to those that hold the account.  Whichever of two
  *      nodes learns of the change later thus makes up for the messages that either has ignored, or has not sent.
  * (M5) A holder that is removed, drained or thin is replaced by the server with the fewest users.

@@ -68,11 +68,16 @@ static bool read_released(struct mover_round *r, struct mover_item *item)
 
 static enum mover_duty begin_hand_over(struct mover_round *r, struct mover_item *item)
 {
-	struct released now = { { lanes_get(&item->own.seen, r->me.lane), r->me.lane }, origin_of(r, item) };
+	const struct stamp last = { lanes_get(&item->own.seen, r->me.lane), r->me.lane };
+	struct released now = item->released;
+	bool is_newer = released_raise_seen(&now, &item->own.seen);
 
-	if (item->is_released && now.last.clock <= released_clock(&item->released, r->me.lane))
-		return DUTY_HAND_OVER;
-	return write_released(r, item, &now) ? DUTY_HAND_OVER : DUTY_LATER;
+	if (!item->is_released || last.clock > released_clock(&now, r->me.lane)) {
+		now.last = last;
+		now.origin = origin_of(r, item);
+		is_newer = true;
+	}
+	return !is_newer || write_released(r, item, &now) ? DUTY_HAND_OVER : DUTY_LATER;
 }
 
 /* A copy that was never completed leaves its ref behind. */
@@ -128,7 +133,8 @@ static enum mover_duty find_duty(struct mover_round *r, struct mover_item *item)
 	}
 	if (item->own.role == PLACEMENT_NONE)
 		return item->own.condition == COPY_ABSENT ? clean_up(r, item) : begin_hand_over(r, item);
-	if (item->is_released && has_last_stamp(r, item, &item->own) && !write_released(r, item, NULL))
+	if (item->is_released && item->own.condition != COPY_ABSENT &&
+	    released_is_back(&item->released, r->me.lane, &item->own.seen) && !write_released(r, item, NULL))
 		return DUTY_LATER;
 	if (is_holder && user && placement_needs_replacement(r->directory, user)) { /* (M5) */
 		if (is_responsible(r, item))
@@ -290,10 +296,37 @@ static void conclude_hand_over(const struct mover_round *r, struct mover_item *i
 		(void)fail_with(&item->obstacle, FAIL_AGAIN, "it is still in use on this node");
 }
 
+static bool is_long_blocked(const struct mover_round *r, const struct mover_item *item)
+{
+	return item->entry->blocked_ms != 0 && r->now_ms - item->entry->blocked_ms >= STAMP_MS;
+}
+
+/* (M3) Stops waiting for changes of other nodes that no server has: they were lost, or are another person's.
+ * Every server has answered.  The pause covers an account that was moving while they did. */
+static void forget_lost_changes(struct mover_round *r, struct mover_item *item)
+{
+	struct released kept = item->released;
+	struct lanes known;
+
+	lanes_copy(&known, &item->own.seen);
+	for (unsigned i = 0; i < r->query.n; i++)
+		lanes_raise(&known, &item->copies[i].seen);
+	kept.n_seen = 0;
+	for (unsigned i = 0; i < item->released.n_seen; i++)
+		if (stamp_is_seen(&known, item->released.seen[i]))
+			kept.seen[kept.n_seen++] = item->released.seen[i];
+	lanes_finish(&known);
+	if (kept.n_seen == item->released.n_seen)
+		return;
+	(void)fail_with(&item->obstacle, FAIL_LATER, "no server has all the changes that this node had");
+	if (is_long_blocked(r, item) || !stamp_equal(kept.origin, origin_of(r, item)))
+		(void)write_released(r, item, &kept);
+}
+
 /* (M3) An account that no server has is not begun anew: its UIDs would be given again.  A new user's may be. */
 static void conclude_await(struct mover_round *r, struct mover_item *item)
 {
-	bool exists = false, has_stamp = false;
+	bool exists = false, has_stamp = false, all_answered = true;
 	struct directory_node n;
 
 	item->announcement = ANNOUNCE_AND_ASK;
@@ -303,9 +336,12 @@ static void conclude_await(struct mover_round *r, struct mover_item *item)
 		if (!directory_node_at(r->directory, i, &n) || !(directory_node_is_server(&n) || is_me(r, &n.id)))
 			continue;
 		c = copy_on(r, item, &n);
+		all_answered &= c != NULL;
 		exists |= !c || c->condition != COPY_ABSENT;
 		has_stamp |= !c || has_last_stamp(r, item, c);
 	}
+	if (has_stamp && all_answered)
+		forget_lost_changes(r, item);
 	if (has_stamp)
 		return;
 	if (!exists && !record_of(r, item)) {
@@ -314,7 +350,7 @@ static void conclude_await(struct mover_round *r, struct mover_item *item)
 		(void)fail_with(&item->obstacle, FAIL_NOTFOUND, "no server has it");
 	} else if (released_clock(&item->released, r->me.lane) > 0) {
 		(void)fail_with(&item->obstacle, FAIL_LATER, "no server has this node's last changes to it");
-		r->loses_lane |= item->entry->blocked_ms != 0 && r->now_ms - item->entry->blocked_ms >= STAMP_MS;
+		r->loses_lane |= is_long_blocked(r, item);
 	} else {
 		(void)write_released(r, item, NULL);
 	}

@@ -15,12 +15,13 @@
 
 #include "lib/base/banned.h"
 
-#define SLICE_BUDGET (32 << 20) /* bytes */
-#define RETRY_MS     5000       /* after a fetch that brought nothing */
-#define REQUEST_MS   10000      /* for which a thin peer waits for its confirmation */
-#define IDLE_MS      40000      /* (V3) longer than a mover's pause between queries */
-#define AGE_MS       3600000    /* (V3) after which an account is read again although peers keep asking */
-#define COST_FACTOR  20         /* (V3) both grow by so many times the duration of the reading */
+#define SLICE_BUDGET  (32 << 20) /* bytes */
+#define RETRY_MS      5000       /* after a fetch that brought nothing */
+#define REQUEST_MS    10000      /* for which a thin peer waits for its confirmation */
+#define IDLE_MS       40000      /* (V3) longer than a mover's pause between queries */
+#define AGE_MS        3600000    /* (V3) after which an account is read again although peers keep asking */
+#define OCCASIONS_MAX 8u         /* that share one reading */
+#define COST_FACTOR   20         /* (V3) both grow by so many times the duration of the reading */
 
 /* The ACKs that a thin peer was sent without a confirmation.  Zeros: none. */
 struct thin_ack {
@@ -32,8 +33,10 @@ struct thin_ack {
 /* Times are of the monotonic clock. */
 struct verification {
 	UT_hash_handle hh;
-	bool is_busy;            /* a slice is running, and owns `verified` */
-	struct oid_set verified; /* as in struct verify_slice */
+	bool is_busy;                        /* a slice is running, and owns `verified` */
+	struct oid_set verified;             /* as in struct verify_slice */
+	struct oid occasions[OCCASIONS_MAX]; /* that were named before the reading had finished */
+	unsigned n_occasions;
 	bool is_due;
 	bool is_damaged;   /* the last slice has met damage, and no fetch has brought anything since */
 	int64_t asked_ms;  /* by any peer */
@@ -92,6 +95,28 @@ static void forget_account(struct verifier *v, struct verification *a)
 	oid_set_finish(&a->verified);
 	mem_free(a->acks);
 	mem_free(a);
+}
+
+/* The account is not busy. */
+static void start_over(struct verification *a)
+{
+	oid_set_clear(&a->verified);
+	a->intact_ms = a->spent_ms = 0;
+	a->n_occasions = 0;
+}
+
+/* (V3) False: the reading is for other occasions, and cannot start over now. */
+static bool join_reading(struct verification *a, const struct oid *occasion)
+{
+	for (unsigned i = 0; i < a->n_occasions; i++)
+		if (oid_equal(&a->occasions[i], occasion))
+			return true;
+	if (a->intact_ms && !a->is_busy)
+		start_over(a);
+	if (a->intact_ms || a->n_occasions == OCCASIONS_MAX)
+		return false;
+	a->occasions[a->n_occasions++] = *occasion;
+	return true;
 }
 
 static void make_due(struct verifier *v, struct verification *a)
@@ -277,7 +302,7 @@ void verifier_tick(struct verifier *v)
 /* Queries. --------------------------------------------------------------------------------------------------------- */
 
 /* A query does not wait for the bucket, so there it reads only what has come since the first verdict. */
-enum copy_verdict verifier_check(struct verifier *v, struct view user, int64_t *budget)
+enum copy_verdict verifier_check(struct verifier *v, struct view user, const struct oid *occasion, int64_t *budget)
 {
 	const bool has_bucket = objstore_has_bucket(v->peers->o.store);
 	struct verify_slice slice = { .budget = *budget };
@@ -287,7 +312,7 @@ enum copy_verdict verifier_check(struct verifier *v, struct view user, int64_t *
 
 	pthread_mutex_lock(&v->lock);
 	a = ask_for_account(v, user);
-	reads = !a->is_busy && (!has_bucket || a->intact_ms);
+	reads = join_reading(a, occasion) && !a->is_busy && (!has_bucket || a->intact_ms);
 	a->is_busy |= reads;
 	pthread_mutex_unlock(&v->lock);
 	if (reads)
@@ -320,13 +345,18 @@ static void forget_old_damage(struct verifier *v, struct view user)
 enum fail verifier_answer(struct verifier *v, struct view request, struct buf *out, struct failure *why)
 {
 	int64_t budget = VERIFY_QUERY_BUDGET;
+	struct oid occasion;
 	struct view user;
 
+	if (request.len < OID_LEN)
+		return fail_with(why, FAIL_REFUSED, "the query is malformed");
+	memcpy(occasion.at, request.at, OID_LEN);
+	request = view_from(request, OID_LEN);
 	for (unsigned n = 0; request.len > 0; n++) {
 		if (n == COPIES_USERS_MAX || !account_copy_take_name(&request, &user))
 			return fail_with(why, FAIL_REFUSED, "the query is malformed");
 		forget_old_damage(v, user);
-		buf_putc(out, (uint8_t)verifier_check(v, user, &budget));
+		buf_putc(out, (uint8_t)verifier_check(v, user, &occasion, &budget));
 	}
 	return FAIL_NONE;
 }
@@ -346,6 +376,8 @@ void verifier_note_request(struct verifier *v, struct view user, const struct oi
 	is_request = oid_equal(&head, commit) || find_account(v, user);
 	a = ask_for_account(v, user);
 	if (is_request) {
+		if (a->intact_ms && !a->is_busy && a->asked_ms - a->intact_ms >= a->spent_ms * COST_FACTOR)
+			start_over(a);
 		a->requested_ms = a->asked_ms;
 		make_due(v, a);
 	}

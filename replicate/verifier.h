@@ -4,8 +4,9 @@
  * (V1) A node confirms an account to a former holder, a leaving node or a thin node only after it has read and hashed
  *      everything that the account's newest state names, also from the bucket.
  * (V2) What is damaged or missing is fetched from the peers, among them the one that asks.  Reading then goes on.
- * (V3) What was verified is remembered only in memory, and only while peers keep asking.  A large account is
- *      remembered longer, so that reading it again takes at most a twentieth of the time.
+ * (V3) What was verified is remembered in memory while peers keep asking, so a later state costs only its difference.
+ *      A finished reading never counts for another *occasion*: another placement, or another `cluster leave`.  For
+ *      thin nodes it counts for twenty times its duration, which bounds their cost.
  *
  * The verifier belongs to the links' thread, and works in jobs that peers_is_idle counts. */
 #ifndef REPLICATE_VERIFIER_H
@@ -13,7 +14,8 @@
 
 #include "replicate/verify_walk.h"
 
-/* A request is a sequence of names (account_copy.h), and its answer has a byte for each: an enum copy_verdict. */
+/* A request is an occasion of OID_LEN bytes, then a sequence of names (account_copy.h).  Its answer has a byte for each
+ * name: an enum copy_verdict. */
 #define VERIFY_QUERY  VIEW("verify")
 #define VERIFY_FORMAT 6u /* the first format whose programs all know that query */
 
@@ -34,7 +36,7 @@ void verifier_run(struct verifier *v);
 
 /* Returns the verdict on the account's newest state.  Reads about *budget bytes, and deducts them; verifier_run does
  * the rest.  VERDICT_DAMAGED: no peer has supplied what is lacking. */
-enum copy_verdict verifier_check(struct verifier *v, struct view user, int64_t *budget);
+enum copy_verdict verifier_check(struct verifier *v, struct view user, const struct oid *occasion, int64_t *budget);
 /* The query_handler of VERIFY_QUERY. */
 FAIL_CHECK enum fail verifier_answer(struct verifier *v, struct view request, struct buf *out, struct failure *why);
 

@@ -45,4 +45,10 @@ void placed_say_all(struct sim *sim);
 /* (M3), and P3 for accounts that no node has. */
 void placed_check_end(struct sim *sim);
 
+/* placed_damage.c: copies that are damaged unnoticed.  The cluster is at rest before and after. -------------------- */
+
+/* Flips a bit of one of the user's messages on `holder`, moves the user there alone through crashes and cuts, and
+ * checks M4.  False: no other server has the account, or the holder has no message or cannot take the user. */
+bool placed_damage_and_move(struct sim *sim, unsigned holder, unsigned user);
+
 #endif

@@ -116,6 +116,7 @@ static void note_erasure(struct sim_node *n, unsigned user)
 
 	sim_say(sim, "%s has erased %s", n->name, sim_users[user]);
 	sim->counts.released++;
+	n->accounts[user].is_away = true;
 	if (!had_holder(n, user))
 		sim_broken(sim, "M2: %s has erased %s, which no other server serves", n->name, sim_users[user]);
 	for (struct letter *l = sim->letters; l; l = l->hh.next) {
@@ -132,7 +133,8 @@ static void note_erasure(struct sim_node *n, unsigned user)
 			sim_broken(sim, "M2: %s has erased the last copy of message %02x%02x… of %s", n->name,
 				   l->guid.at[0], l->guid.at[1], sim_users[user]);
 	}
-	shown_erased(sim, n, user, may_have_confirmed(n, sim->disk_lost_at));
+	if (may_have_confirmed(n, sim->disk_lost_at))
+		shown_erased(sim, n, user);
 }
 
 void placed_observe(struct sim_node *n)
@@ -150,6 +152,7 @@ void placed_observe(struct sim_node *n)
 			note_state(n, user, &head);
 		if (!oid_is_none(&head) && placed_serves(n, user))
 			a->served_at = n->sim->now;
+		a->is_away &= released_exists(n->store, view_str(sim_users[user]));
 		a->head = head;
 		a->is_partial = is_partial;
 	}
@@ -160,6 +163,10 @@ void placed_disk_lost(struct sim_node *n)
 {
 	for (unsigned user = 0; user < n->sim->o.users; user++)
 		n->accounts[user].head = (struct oid){ 0 };
+	for (struct sim_node *other = n->sim->nodes; other < n->sim->nodes + n->sim->n_nodes; other++)
+		for (unsigned user = 0; other->exists && user < n->sim->o.users; user++)
+			if (other->accounts[user].is_away) /* what it has shown may have been on that disk alone */
+				shown_erased(n->sim, other, user);
 	n->sim->disk_lost_at = n->sim->now;
 	for (struct letter *l = n->sim->letters; l; l = l->hh.next) {
 		if (node_set_has(&l->ever, n->index))

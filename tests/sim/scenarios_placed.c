@@ -195,6 +195,35 @@ static void an_account_that_returns_from_an_old_copy_is_not_changed(struct sim *
 	expect_messages(sim, NORTH, 2);
 }
 
+static void an_account_that_returns_is_not_shown_older_than_it_was(struct sim *sim)
+{
+	begin_on(sim, NODES(NORTH, SOUTH, EAST));
+	sim_stop(sim, SOUTH);
+	play_append(sim, EAST, A, "INBOX", "unknown to south");
+	sim_run(sim, MOVE_MS);
+	expect_messages(sim, NORTH, 2);
+	move(sim, NORTH, NODES(EAST));
+	run_until(sim, NORTH, has_erased);
+	sim_stop(sim, EAST);
+	move(sim, NORTH, NODES(NORTH));
+	sim_start(sim, SOUTH);
+	run_until(sim, NORTH, has_account);
+	sim_run(sim, MOVE_MS);
+	if (serves(&sim->nodes[NORTH]))
+		sim_broken(sim, "north shows less than it has shown");
+	sim_heal(sim);
+	sim_settle(sim);
+	expect_messages(sim, NORTH, 2);
+}
+
+/* (M4) */
+static void a_damaged_holder_is_repaired_before_the_other_erases(struct sim *sim)
+{
+	begin_on(sim, NODES(NORTH, SOUTH));
+	if (!placed_damage_and_move(sim, NORTH, A) || !has_erased(&sim->nodes[SOUTH]))
+		sim_broken(sim, "south has not given the account up");
+}
+
 static void a_node_that_is_leaving_confirms_nothing(struct sim *sim)
 {
 	begin_on(sim, NODES(NORTH, SOUTH));
@@ -259,6 +288,8 @@ const struct scenario placed_scenarios[] = {
 	SCENARIO(both_sides_of_a_cut_move_an_account_and_take_mail, 4),
 	SCENARIO(two_nodes_that_give_an_account_to_each_other_keep_it, 2),
 	SCENARIO(an_account_that_returns_from_an_old_copy_is_not_changed, 3),
+	SCENARIO(an_account_that_returns_is_not_shown_older_than_it_was, 3),
+	SCENARIO(a_damaged_holder_is_repaired_before_the_other_erases, 2),
 	SCENARIO(a_node_that_is_leaving_confirms_nothing, 2),
 	SCENARIO(a_former_holder_that_is_restored_as_a_disk_gives_no_uid_again, 3),
 	SCENARIO(a_node_with_a_full_disk_gives_an_account_up, 2),

@@ -240,6 +240,9 @@ static void run_placed(uint64_t seed, bool verbose, uint64_t *counts)
 		sim_heal(sim);
 		sim_settle(sim);
 	}
+	for (unsigned user = 0; user < sim->o.users; user++)
+		for (unsigned left = sim_nodes(sim); left > 0 && !placed_damage_and_move(sim, left - 1, user);)
+			left--;
 	add_counts(sim, counts);
 	sim_destroy(&sim);
 }

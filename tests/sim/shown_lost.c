@@ -221,11 +221,10 @@ static void recount_flags(struct sim *sim)
 	}
 }
 
-void shown_erased(struct sim *sim, struct sim_node *n, unsigned user, bool after_loss)
+void shown_erased(struct sim *sim, struct sim_node *n, unsigned user)
 {
 	forget_shown(sim, n, 1u << user);
-	if (after_loss)
-		recount_flags(sim);
+	recount_flags(sim);
 }
 
 void shown_disk_lost(struct sim *sim, struct sim_node *n, enum lost how)

@@ -25,10 +25,11 @@
  * With sealed accounts (sealed.c):
  *   S1  a server that has had a message in any stored form, and has kept its disk, can read it in the end;
  *   S2  in the end all stored forms suit the account, and no node has the plaintext of a sealed one.
- * With placement (placed.c, placed_checks.c), where a node that has erased an account is new to it for P2, P3 and P5:
+ * With placement (placed.c, placed_checks.c, placed_damage.c):
  *   M1  in the end no move or drain is open, and exactly the nodes that hold an account have it;
  *   M2  no server erases the last copy of an acknowledged message, or an account that no other server serves;
- *   M3  no node loses its lane, unless some node was restored or removed.
+ *   M3  no node loses its lane, unless some node was restored or removed;
+ *   M4  no server erases an account while its holder has a damaged copy of a message.
  * What is on no disk any more, as the only ones that had it were lost, is promised to nobody; all else is.  A node that leaves has
  * seen to it that another has all.  A node that holds some users alone has nothing of the others.
  * sim_settle checks the rest: P6, nothing pending, all idle, and fsck.  What is broken is said with the seed and the last steps, and

@@ -76,6 +76,7 @@ struct sim_node {
 	struct sim_account {      /* placed.h */
 		struct oid head;  /* on its disk at `observed_at`; zeros: none */
 		bool is_partial;
+		bool is_away; /* it was erased, and is not back yet */
 		int64_t session_ends;
 		int64_t served_at; /* when it last served the account, and had it */
 	} accounts[SIM_USERS_MAX];
@@ -367,8 +368,8 @@ enum lost {
 };
 struct node_set shown_nodes(const struct sim *sim);
 void shown_disk_lost(struct sim *sim, struct sim_node *n, enum lost how);
-/* The node has erased the account.  `after_loss`: a disk that had confirmed it may be lost. */
-void shown_erased(struct sim *sim, struct sim_node *n, unsigned user, bool after_loss);
+/* The node has erased the account, and a disk that had confirmed it may be lost. */
+void shown_erased(struct sim *sim, struct sim_node *n, unsigned user);
 /* Some node that stays knows less than before. */
 void shown_forget_unheard(struct sim *sim);
 
