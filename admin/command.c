@@ -408,7 +408,7 @@ static const struct command commands[] = {
 	  "show nodes, replication state and health checks",
 	  "BEHIND counts the changes that a node has yet to receive from this node;\n"
 	  "INCOMING, the messages that this node has yet to fetch from it.  Exits with 1\n"
-	  "on any error.  With --json, the nodes are compared (in_step) only with --verbose." },
+	  "on any error.  With --json, the field in_step needs --verbose." },
 	{ "cluster address", "NODE HOST:PORT", 2, 2, NULL, false, false, command_cluster_address,
 	  "set the address at which to connect to a node",
 	  "NODE is a name or a prefix of a node ID.  The address - removes the setting.\n"
