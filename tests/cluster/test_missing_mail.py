@@ -5,9 +5,10 @@ import pathlib
 import tempfile
 import unittest
 
-from case import ADA
+from case import ADA, message
 from nodes import Cluster, until
 from support.backups import Place
+from support.sealing import seal, seal_status
 from support.thin_case import append, bodies, mail
 
 MESSAGES = 10  # together over the size up to which messages come with their state
@@ -129,6 +130,54 @@ class Interrupted(unittest.TestCase):
         self.assert_named(self.south)
         self.south.cli("import", "maildir", str(maildir), "--user", ADA)
         self.assert_whole(self.south)
+
+
+class Damaged(unittest.TestCase):
+    def test_a_restore_repairs_damage_that_no_read_has_met(self):
+        [node] = self.enterContext(Cluster("north")).members
+        sent = mail("only one", size=SIZE)
+        append(node, sent)
+        place = Place(self)
+        place.begin(node)
+        node.cli("backup", "run")
+        node.cli("checkpoint")
+        node.stop()
+        pack = max(node.data.rglob("*.pack"), key=lambda path: path.stat().st_size)
+        with pack.open("r+b") as file:
+            file.seek(pack.stat().st_size // 2)
+            file.write(bytes(16))
+        node.start()
+        done = node.cli("backup", "restore", ADA, "--key-stdin", given=place.key)
+        self.assertEqual(done.stdout, f"{ADA}: 1 unreadable message was repaired in place\n")
+        self.assertEqual(bodies(node, "INBOX"), [sent])
+        node.cli("fsck")
+
+
+class LostHolder(unittest.TestCase):
+    def test_a_sealed_user_reads_her_mail_with_her_password_and_is_sealed_again(self):
+        north, south = self.enterContext(Cluster("north", "south")).members
+        password = north.users[ADA] + "\n"
+        north.cli("user", "move", ADA, "--to", "south")
+        old_recovery_key = seal(north)
+        north.deliver(message("old"))
+        until("north has released her", lambda: not any(ADA in ref for ref in north.refs()))
+        place = Place(self)
+        place.begin(north)
+        north.cli("backup", "run")
+        south.kill()
+        north.cli("cluster", "remove", "south")
+        until("the loss is reported", lambda: "account-missing" in north.health())
+        north.cli("user", "remove", ADA)
+        north.cli("user", "add", ADA, "--password-stdin", given=password)
+        north.deliver(message("new"))
+        until("she has an account", lambda: any(ADA in ref for ref in north.refs()))
+        north.cli("backup", "restore", ADA, "--into", "Back", "--key-stdin", given=place.key)
+        north.cli("seal", "recover", ADA, "--key-stdin", given=password)
+        self.assertEqual(list(north.names(ADA, "Back/INBOX").values()), ["old"])
+        self.assertNotEqual(seal(north), old_recovery_key)
+        self.assertTrue(seal_status(north)["sealed"])
+        self.assertEqual(list(north.names(ADA, "Back/INBOX").values()), ["old"])
+        self.assertEqual(list(north.names().values()), ["new"])
 
 
 if __name__ == "__main__":
