@@ -10,7 +10,8 @@
 
 #include "lib/base/banned.h"
 
-#define ASKED_MAX 512u /* requests of a link's checks at a time */
+#define ASKED_MAX  512u /* requests of a link's checks at a time */
+#define PROBES_MAX 32u  /* of a probe, so that checks for waiting clients are not delayed */
 
 struct copy_check {
 	struct copy_check *prev, *next;             /* in link->checks.first */
@@ -21,6 +22,7 @@ struct copy_check {
 	unsigned n_confirmed;            /* of the answers; they count up to the first body that is lacking */
 	uint64_t number;                 /* of the request whose answer is next */
 	bool is_due;
+	bool is_probe;    /* copy_check_probe */
 	int64_t since_ms; /* monotonic clock */
 };
 
@@ -40,9 +42,10 @@ static struct wire_want *asked_wants(const struct copy_check *c)
 static void ask_due(struct link *l)
 {
 	for (struct copy_check *c = l->checks.first; c && l->checks.n_asked < ASKED_MAX; c = c->next) {
-		const unsigned room = ASKED_MAX - l->checks.n_asked;
+		const unsigned most = c->is_probe ? PROBES_MAX : ASKED_MAX;
+		const unsigned room = most - l->checks.n_asked;
 
-		if (!c->is_due || c->n_asked > 0)
+		if (!c->is_due || c->n_asked > 0 || l->checks.n_asked >= most)
 			continue;
 		c->is_due = false;
 		c->n_asked = c->message->n_wants < room ? c->message->n_wants : room;
@@ -56,14 +59,37 @@ static void ask_due(struct link *l)
 	}
 }
 
-void copy_check_begin(struct link *l, struct view user, struct replica_message *m)
+static void begin_check(struct link *l, struct view user, struct replica_message *m, bool is_probe)
 {
 	struct copy_check *c = mem_alloc(sizeof(*c));
 
-	*c = (struct copy_check){ .user = mem_str(user), .message = m, .is_due = true };
+	*c = (struct copy_check){ .user = mem_str(user), .message = m, .is_due = true, .is_probe = is_probe };
 	c->since_ms = peers_now_ms(l->peers);
 	DL_APPEND(l->checks.first, c);
 	ask_due(l);
+}
+
+void copy_check_begin(struct link *l, struct view user, struct replica_message *m)
+{
+	begin_check(l, user, m, false);
+}
+
+void copy_check_probe(struct link *l, struct view user, const struct oid_list *ids)
+{
+	struct replica_message *m = replica_message_create(WIRE_WANT, &(struct oid){ 0 });
+
+	m->wants = mem_array(ids->n, sizeof(m->wants[0]));
+	for (; m->n_wants < ids->n; m->n_wants++)
+		m->wants[m->n_wants] = (struct wire_want){ ids->at[m->n_wants], OBJECT_LEN_MAX - 1 };
+	begin_check(l, user, m, true);
+}
+
+bool copy_check_is_probing(const struct link *l, struct view user)
+{
+	for (const struct copy_check *c = l->checks.first; c; c = c->next)
+		if (c->is_probe && view_equal(view_str(c->user), user))
+			return true;
+	return false;
 }
 
 uint64_t copy_check_next_answer(const struct link *l)
@@ -83,10 +109,10 @@ static void end_round(struct link *l, struct copy_check *c)
 	c->is_due |= c->n_confirmed == c->n_asked;
 	l->checks.n_asked -= c->n_asked;
 	c->n_asked = 0;
-	if (c->message->n_wants == 0) {
+	if (c->message->n_wants == 0 && !c->is_probe)
 		h->message(h, l->slot, view_str(c->user), replica_message_create(WIRE_OBJECTS, &c->message->commit));
+	if (c->message->n_wants == 0)
 		check_destroy(l, c);
-	}
 	ask_due(l);
 }
 
@@ -99,7 +125,7 @@ void copy_check_take_answer(struct link *l, const struct wire_object *o)
 		link_end(l, true, "object %s was not requested", oid_hex(&o->id).s);
 		return;
 	}
-	c->n_confirmed += c->n_confirmed == c->n_answered && !o->lacking && o->len == w->from + 1;
+	c->n_confirmed += c->is_probe || (c->n_confirmed == c->n_answered && !o->lacking && o->len == w->from + 1);
 	c->number++;
 	if (++c->n_answered == c->n_asked)
 		end_round(l, c);
@@ -118,7 +144,7 @@ void copy_check_tick(struct link *l, int64_t now)
 
 	DL_FOREACH_SAFE(l->checks.first, c, next) {
 		c->is_due = true;
-		if (c->n_asked == 0 && now - c->since_ms > KEEPER_COPY_MAX_MS)
+		if (!c->is_probe && c->n_asked == 0 && now - c->since_ms > KEEPER_COPY_MAX_MS)
 			check_destroy(l, c);
 	}
 	ask_due(l);

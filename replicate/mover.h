@@ -5,8 +5,8 @@
  * (M1) The holders serve a moving account until every target has its state and all its messages.  One of them then
  *      makes the targets the holders.  A drained node likewise serves the accounts of `all` until the others have them.
  * (M2) A node erases an account that is not placed on it only when every holder has confirmed that state, with its
- *      messages, which it has just read (verifier.h).  It writes refs/left/USER before it asks, and a node confirms only
- *      what it holds by its own directory, and has no such ref for.  So nodes whose directories differ cannot rely on
+ *      messages, which it has just read (verifier.h).  It writes refs/left/USER before it asks, and a node confirms
+ * only what it holds by its own directory, and has no such ref for.  So nodes whose directories differ cannot rely on
  *      each other in a circle.
  * (M3) An account that returns is neither shown nor changed before its state has all the changes that this node had
  *      (mailbox/released.h), as far as any server has them.  If none has its last stamp, the node takes a new lane.

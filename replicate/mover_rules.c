@@ -291,6 +291,12 @@ static void conclude_hand_over(const struct mover_round *r, struct mover_item *i
 		item->announcement = ANNOUNCE_AND_ASK; /* the actor merges their state, and recovers the mail */
 	else
 		item->erases = holders > 0 && ready == holders && !item->is_being_fetched;
+	if (item->erases && item->probe != PROBE_DONE) {
+		item->erases = false;
+		(void)fail_with(&item->obstacle, FAIL_AGAIN, "a holder of an older release has not read it yet");
+		if (item->probe == PROBE_DUE)
+			mover_probe_list(r, item);
+	}
 	item->loads = item->erases || item->announcement != ANNOUNCE_NOTHING;
 	if (item->erases)
 		(void)fail_with(&item->obstacle, FAIL_AGAIN, "it is still in use on this node");

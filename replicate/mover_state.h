@@ -5,6 +5,7 @@
 #include <uthash.h>
 
 #include "mailbox/released.h"
+#include "objstore/oid_list.h"
 #include "replicate/account_copy.h"
 #include "replicate/mover.h"
 #include "replicate/query.h"
@@ -18,6 +19,7 @@ struct mover_entry {
 	bool blocks_drain;  /* it is not examined yet, or this node still serves it */
 	struct lanes goal; /* (M1) what the targets must have: they never catch up with a busy account's newest state */
 	int64_t goal_ms;
+	int64_t probed_ms; /* when holders of an older release were made to read the account; 0: never */
 	char user[];
 };
 
@@ -27,6 +29,9 @@ enum announcement {
 	ANNOUNCE_HEAD,
 	ANNOUNCE_AND_ASK, /* for their heads; without a state, its own is zeros */
 };
+
+/* Whether the linked holders of an older release have read the account (mover_probe.c). */
+enum probe_stage { PROBE_DUE, PROBE_RUNNING, PROBE_DONE };
 
 /* An entry in a round. */
 struct mover_item {
@@ -41,6 +46,7 @@ struct mover_item {
 		DUTY_AWAIT,     /* (M3), or it lacks an account that it may not create */
 	} duty;
 	bool is_being_fetched;
+	enum probe_stage probe; /* before the round's query */
 	struct account_copy own;
 	struct oid commit; /* of `own` */
 	bool is_released;
@@ -49,6 +55,7 @@ struct mover_item {
 
 	/* The outcome. */
 	enum announcement announcement;
+	struct oid_list probes;  /* the objects that those holders are to read */
 	bool loads;              /* the actor has work */
 	bool erases;             /* `commit` is confirmed */
 	struct failure obstacle; /* FAIL_AGAIN: copying is under way.  FAIL_NOTFOUND: no server has the account */
@@ -81,6 +88,13 @@ struct mover_round {
 void mover_examine(struct mover_round *r);
 /* Reads the answers, and sets the outcomes. */
 void mover_conclude(struct mover_round *r);
+
+/* mover_probe.c */
+enum probe_stage mover_probe_stage(const struct mover_round *r, const struct mover_item *item, struct peers *p);
+/* Fills item->probes.  Blocks on disk. */
+void mover_probe_list(const struct mover_round *r, struct mover_item *item);
+/* Requests item->probes, if there are any, and frees them. */
+void mover_probe_send(const struct mover_round *r, struct mover_item *item, struct peers *p);
 
 /* mover.c.  The first four accept NULL. */
 void mover_note_directory(struct mover *m, struct directory *d);
