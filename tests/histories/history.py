@@ -15,7 +15,7 @@ import threading
 import time
 
 from mail_clients import CUT_OFF, WAYS, Clients, require, session
-from ledger import Broken, Copies, Ledger
+from promises import Broken, Copies, Ledger
 from nodes import until
 from nodeset import NodeSet
 

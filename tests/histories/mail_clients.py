@@ -6,7 +6,7 @@ import re
 import smtplib
 
 from case import CLIENT_S
-from ledger import SUBJECT
+from promises import SUBJECT
 
 CUT_OFF = (OSError, EOFError, imaplib.IMAP4.error, smtplib.SMTPException)  # or refused for now
 MAILBOXES = ("INBOX", "Archive", "Junk")
@@ -52,7 +52,7 @@ class Clients:
         self.ledger.acknowledge(letter, member.name, way, has_second_copy=not is_single)
 
     def select(self, member, client, user, mailbox):
-        """Returns the places (ledger.py) of the mailbox's messages.  Their sizes tell them apart, and need no body."""
+        """Returns the places (promises.py) of the mailbox's messages.  Their sizes tell them apart, and need no body."""
         if require(client.select(mailbox))[0] == b"0":
             return []
         uidvalidity = int(client.response("UIDVALIDITY")[1][0])
