@@ -15,9 +15,9 @@ import threading
 import time
 
 from mail_clients import CUT_OFF, WAYS, Clients, require, session
-from promises import Broken, Copies, Ledger
 from nodes import until
 from nodeset import NodeSet
+from promises import Broken, Copies, Ledger
 
 USERS = ("ada@example.org", "bob@example.org")
 REUSED = "temp@example.org"  # an address that passes from one person to the next

@@ -15,8 +15,8 @@ class Histories(unittest.TestCase):
     def test_a_single_node_that_is_rolled_back_twice_reuses_no_uid(self):
         self.keeps_its_promises(1, 1, "image rollback crash rollback")
 
-    def test_two_nodes_outlive_a_rollback_and_the_loss_of_one(self):
-        self.keeps_its_promises(2, 2, "image work settle rollback settle destroy")
+    def test_two_nodes_outlive_a_rollback_and_the_loss_of_either(self):
+        self.keeps_its_promises(2, 2, "image work settle rollback settle destroy destroy")
 
     def test_three_nodes_outlive_a_partition_a_reused_address_and_a_drain(self):
         self.keeps_its_promises(3, 3, "partition meet reuse drain")

@@ -37,7 +37,8 @@ class SmallMachine(unittest.TestCase):
 
     def test_the_default_limit_is_a_quarter_of_the_memory(self):
         for limit, settings, expected in (("--data=419430400", "", "100M"), ("--as=1073741824", "", "256M"),
-                                          ("--data=209715200", "", "64M"), ("--data=419430400", "limits { memory = 300M }\n", "300M")):
+                                          ("--data=209715200", "", "64M"),
+                                          ("--data=419430400", "limits { memory = 300M }\n", "300M")):
             with self.subTest(limit):
                 node, = self.enter("north", limit=limit, settings=settings)
                 self.assertEqual(node.cli("config", "get", "limits.memory").stdout.strip(), expected)
@@ -66,7 +67,7 @@ class SmallMachine(unittest.TestCase):
             list(pool.map(deliver, range(len(USERS)), USERS))
         for client in clients:
             until("the client sees it", lambda client=client: client.noop() and client.uid("SEARCH", "ALL")[1] != [b""])
-        for node, was in zip(nodes, before):
+        for node, was in zip(nodes, before, strict=True):
             until(lambda node=node, was=was: f"the mail has left memory: {(memory(node, 'RssAnon') - was) // MIB} MiB",
                   lambda node=node, was=was: memory(node, "RssAnon") - was < KEPT_MAX, CLIENT_S)
             print(f"{node.name}: peak {memory(node, 'VmHWM') // MIB} MiB, then {memory(node, 'RssAnon') // MIB} MiB")
