@@ -247,8 +247,8 @@ static void land_oldest(struct keeper *k)
 		return;
 	}
 	flights_append(&k->landed, p);
+	p->landed_ms = keeper_now_ms(k);
 	if (p->class == FAIL_NONE && p->change) {
-		p->landed_ms = keeper_now_ms(k);
 		publish(k, p);
 		return;
 	}

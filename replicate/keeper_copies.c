@@ -12,6 +12,9 @@
 
 #include "lib/base/banned.h"
 
+#define FLOW_BASE_MS      10000 /* the longest wait of small mail, whose peer may be busy with other bytes */
+#define FLOW_BYTES_PER_MS 16    /* the slowest link for which larger mail waits: 128 kbit/s */
+
 static uint64_t bit_of(unsigned slot)
 {
 	return UINT64_C(1) << slot;
@@ -134,10 +137,26 @@ static uint64_t find_copies(struct keeper *k, struct flight *p, unsigned wanted)
 
 /* Waiting. --------------------------------------------------------------------------------------------------------- */
 
+/* (C2) The mail of one account crosses in order, so a wait lasts at least as long as those before it. */
+static int64_t deadline_of(const struct keeper *k, const struct flight *p)
+{
+	int64_t ms = p->landed_ms + FLOW_BASE_MS;
+	uint64_t bytes = 0;
+
+	for (const struct flight *before = k->landed.first; before != p; before = before->next)
+		ms = before->deadline_ms > ms ? before->deadline_ms : ms;
+	for (unsigned i = 0; i < p->op->n_messages; i++)
+		bytes += p->op->messages[i].blob->len;
+	for (unsigned i = 0; i < p->op->n_arrivals; i++)
+		bytes += p->op->arrivals[i].size;
+	ms += (int64_t)(bytes / FLOW_BYTES_PER_MS);
+	return ms < p->landed_ms + KEEPER_COPY_MAX_MS ? ms : p->landed_ms + KEEPER_COPY_MAX_MS;
+}
+
 /* (C2) True if one of these peers has been receiving bodies since the change was durable, and still is. */
 static bool is_flowing(const struct keeper *k, const struct flight *p, uint64_t slots, int64_t now)
 {
-	for (; k->env->flowed_ms && slots && now - p->landed_ms < KEEPER_COPY_MAX_MS; slots &= slots - 1) {
+	for (; k->env->flowed_ms && slots && now < p->deadline_ms; slots &= slots - 1) {
 		const int64_t flowed_ms = k->env->flowed_ms[__builtin_ctzll(slots)];
 
 		if (flowed_ms >= p->landed_ms && now - flowed_ms < KEEPER_STALL_MS)
@@ -190,6 +209,8 @@ static bool ends_wait(struct keeper *k, struct flight *p, int64_t now)
 	const uint64_t prompt = replica_prompt(k->replica);
 
 	k->overdue &= ~prompt;
+	if (!p->deadline_ms && brings_mail(p))
+		p->deadline_ms = deadline_of(k, p);
 	if (count_of(copies) >= wanted) {
 		k->told_alone = false;
 		return true;

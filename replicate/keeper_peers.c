@@ -492,6 +492,7 @@ void keeper_link_up(struct keeper *k, unsigned slot)
 	if (k->env->holds(k->env, slot, view_str(k->user)))
 		replica_up(k->replica, slot);
 	replica_set_kinds(k->replica, k->env->thin_links, k->env->referring_links);
+	k->told_alone = false;
 	k->trouble_ends = 0; /* it may have what cannot be read here */
 	keeper_ask_refused(k, slot); /* a limited peer's state may have waited for it */
 }

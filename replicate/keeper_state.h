@@ -39,6 +39,7 @@ struct flight {
 	int64_t landed_ms;       /* steady: when it was durable */
 	uint64_t copied, checked; /* bit: slot of a peer that has its bodies; that was asked whether it has */
 	int64_t extended_ms;     /* steady: when its wait for copies last went on because bytes flowed; 0: never */
+	int64_t deadline_ms;     /* steady: the end of that wait, however they flow; 0: it brings no mail */
 	bool is_copied;          /* that wait is over */
 	struct fetched *fetched; /* holds objects that are read before they are durable */
 	unsigned slot;           /* of the peer that brought `theirs` */

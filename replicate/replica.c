@@ -35,6 +35,7 @@ struct follow { /* of a linked peer that holds the user */
 	int64_t left_ms; /* since when it is left to others to tell it what it lacks (R3); 0: it is not */
 	uint64_t confirmed; /* it has this state with all bodies; 0: none */
 	int64_t confirmed_ms; /* when it last said that it lacks no body */
+	uint64_t linked; /* the newest state when its link began */
 	uint64_t named;  /* of `has`, what others were told */
 };
 
@@ -244,7 +245,8 @@ static void trim(struct replica *r)
 static void begin_follow(struct replica *r, struct follow *f)
 {
 	end_offer(r, f);
-	*f = (struct follow){ .slot = f->slot, .muted = f->muted, .known = r->n > 0, .assumed = true, .at = r->durable };
+	*f = (struct follow){ .slot = f->slot, .muted = f->muted, .known = r->n > 0, .assumed = true, .at = r->durable,
+			      .linked = r->durable };
 }
 
 void replica_begin(struct replica *r, struct home *h)
@@ -368,15 +370,8 @@ static void send_head(struct replica *r, struct follow *f, bool want)
 	r->host->send(r->host, f->slot, m);
 }
 
-/* Whether an entry's step is known, and may travel to that peer in a frame that refers to `bodies` already. */
-static bool may_travel(const struct replica *r, const struct follow *f, const struct trail_entry *e, struct body_count *bodies)
-{
-	if (e->step.kind == STEP_OP && (!e->step.op || e->octets > REPLICA_BATCH_MAX))
-		return false;
-	return !e->step.op || !step_is_extended(e->step.op) || (r->referring >> f->slot & 1 && step_count_lacking(e->step.op, bodies));
-}
-
-/* How many of the entries from `position` on fit into one frame; 0: not even the first. */
+/* How many of the entries from `position` on fit into one frame; 0: not even the first.  Large mail from before the link is
+ * left to a fetch, which brings the mailboxes first and then the newest messages. */
 static unsigned fitting(const struct replica *r, const struct follow *f, uint64_t position)
 {
 	struct body_count bodies = { 0 };
@@ -385,9 +380,12 @@ static unsigned fitting(const struct replica *r, const struct follow *f, uint64_
 
 	for (; position + n <= r->durable && n < WIRE_STEPS_MAX && bodies.bytes < STEP_BODY_BYTES_FULL; n++) {
 		const struct trail_entry *e = entry_at(r, position + n);
+		const bool may_refer = r->referring >> f->slot & 1 && position + n > f->linked;
 
 		octets += e->octets;
-		if (!may_travel(r, f, e, &bodies) || (n > 0 && octets > REPLICA_BATCH_MAX))
+		if (octets > REPLICA_BATCH_MAX || (e->step.kind == STEP_OP && !e->step.op))
+			break;
+		if (e->step.op && step_is_extended(e->step.op) && !(may_refer && step_count_lacking(e->step.op, &bodies)))
 			break;
 	}
 	return n;
