@@ -91,6 +91,12 @@ static void message(struct peers_host *h, unsigned slot, struct view user, struc
 	note_slot(h, slot);
 	assert(user.len > 0 && user.len <= USER_NAME_MAX && user.at[0] != 'x');
 	assert(m->n <= WIRE_STEPS_MAX);
+	for (unsigned i = 0; i < m->n; i++) /* no node here is thin, so all bodies have come */
+		for (unsigned k = 0; m->steps[i].op && k < m->steps[i].op->n_messages; k++) {
+			const struct op_message *in = &m->steps[i].op->messages[k];
+
+			assert(in->parts ? !in->parts->is_promised : !in->promised);
+		}
 	replica_message_destroy(&m);
 }
 

@@ -16,7 +16,7 @@ static void check_op(const struct op *op, size_t *octets)
 {
 	uint32_t before = 0;
 
-	assert(op->kind <= OP_FORGET && op->kind != OP_FIRST && op->lane <= WIRE_LANE_MAX);
+	assert(op->kind <= OP_RECORD && op->kind != OP_FIRST && op->lane <= WIRE_LANE_MAX);
 	assert(op->writer <= WIRE_LANE_MAX);
 	assert(op->flag_mode <= FLAGS_REPLACE && op->flags <= FLAGS_SYSTEM && op->special_use <= SPECIAL_TRASH);
 	assert(op->n_keywords <= KEYWORDS_MESSAGE_MAX && op->n_messages <= WIRE_MESSAGES_MAX);
@@ -25,6 +25,13 @@ static void check_op(const struct op *op, size_t *octets)
 		before = op->uids[i].last;
 	}
 	assert(before <= UID_LAST);
+	assert(!op->places || (op->kind == OP_DELIVER && op->n_messages > 0));
+	for (unsigned i = 0; i < op->n_messages; i++) {
+		const struct parts *parts = op->messages[i].parts;
+
+		assert(op->messages[i].blob->len <= OBJECT_LEN_MAX && (!op->places || op->places[i].special_use <= SPECIAL_TRASH));
+		assert(!parts || (op->messages[i].promised && parts->n > 0 && parts->n <= MESSAGE_PIECES_MAX));
+	}
 	for (unsigned i = 0; i < op->n_messages; i++)
 		*octets += op->messages[i].blob->refs == 1 && !op->messages[i].promised ? op->messages[i].blob->len : 0;
 }

@@ -39,6 +39,13 @@ void bodies_disk_lost(struct sim_node *n);
 void bodies_node_stops(struct sim_node *n);
 void bodies_finish(struct sim *sim);
 
+/* copies.c: the bytes of acknowledged mail. ------------------------------------------------------------------------ */
+
+/* True if the node's store has that stored form, with all its pieces. */
+bool copies_has_bytes(const struct sim_node *n, const struct oid *stored);
+/* (K1) Message `i` of the op has just been acknowledged. */
+void copies_check_bytes(const struct asked *a, const struct letter *l, unsigned i);
+
 /* thin.c: what thin nodes do, and what is done to them. ------------------------------------------------------------ */
 
 /* Gives the node a random policy, which may be thin. */

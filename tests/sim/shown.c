@@ -605,6 +605,7 @@ static void take_in(struct asked *a, const struct op_result *result)
 		const struct name *name;
 
 		check_copies(a, l);
+		copies_check_bytes(a, l, i);
 		l->acked = true;
 		name = b && result->to[i] ? shown_name(b, result->to[i]) : NULL;
 		if (result->to[i] && (!name || !guid_equal(&name->guid, &l->guid)))

@@ -657,6 +657,7 @@ static void forget_asked(struct asked *a)
 		at = &(*at)->next;
 	*at = a->next;
 	mem_free(a->letters);
+	op_unref(&a->op);
 	mem_free(a);
 }
 
@@ -689,6 +690,7 @@ void sim_begin(struct sim *sim, unsigned node, unsigned user, struct op *op, str
 	a->user = user;
 	a->since = sim->now;
 	a->out = out;
+	a->op = op_ref(op);
 	a->wait.done = answered;
 	a->next = sim->asked;
 	sim->asked = a;

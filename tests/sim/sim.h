@@ -17,7 +17,7 @@
  *   P4  a flag that was only ever set, or only ever taken away, is so in the end;
  *   P5  what changed is newer than the HIGHESTMODSEQ that was shown, to who stays and to who goes from node to node;
  *   A1  a join opens no mailbox that was private (tests/merge/private.h);
- *   K1  an acknowledged change is on a peer's disk too, or there was none, or a second has passed.
+ *   K1  an acknowledged change is on a peer's disk too, with the bytes of its mail, or there was none, or it was late.
  * With thin nodes (bodies.c, thin.c):
  *   B1  in the end, each message can be read byte for byte on every node that is not thin;
  *   B2  no body is lost because a thin node dropped it, or because a server forgot it too early;

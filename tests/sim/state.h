@@ -211,6 +211,7 @@ struct asked {
 	struct sim *sim;
 	unsigned node, user;
 	enum op_kind kind;
+	struct op *op; /* a reference */
 	int64_t since;
 	char name[MAILBOX_NAME_MAX + 1]; /* of a mailbox that goes */
 	char into[MAILBOX_NAME_MAX + 1]; /* to which messages are moved */

@@ -172,6 +172,7 @@ unit_tests = {
   'setting_up': [],
   'zone': ['dns_facts.c'],
   'thin_wire': [],
+  'step_transfer': [],
   'wire': ['wire_help.c'],
   'wire_refused': ['wire_help.c'],
 }

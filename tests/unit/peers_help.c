@@ -69,6 +69,9 @@ static void message(struct peers_host *h, unsigned slot, struct view user, struc
 	memmove(s->heads + 1, s->heads, sizeof(s->heads) - sizeof(s->heads[0]));
 	s->heads[0] = m->commit;
 	s->last = m->type;
+	for (unsigned i = 0; i < m->n; i++)
+		for (unsigned k = 0; m->steps[i].op && k < m->steps[i].op->n_messages; k++)
+			s->step_octets += m->steps[i].op->messages[k].promised ? 0 : m->steps[i].op->messages[k].blob->len;
 	replica_message_destroy(&m);
 }
 

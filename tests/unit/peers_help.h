@@ -46,6 +46,7 @@ struct side {
 	uint64_t reach; /* lanes by their bits */
 	struct oid heads[4];                  /* the last ones that messages named, the newest first */
 	enum wire_type last;                  /* the type of the newest */
+	size_t step_octets;                   /* of the whole messages that steps brought */
 	struct fetched *fetched[FETCHED_MAX]; /* came whole, and were not taken in yet */
 	char *users[FETCHED_MAX];
 	unsigned n_fetched;

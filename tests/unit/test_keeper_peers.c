@@ -582,6 +582,99 @@ static void a_peer_that_let_one_answer_wait_is_waited_for_no_more(void **state)
 	t->env.clock = clock_system();
 }
 
+static void count_answer(struct keeper_wait *wait, enum fail class, const struct op_result *result, const struct failure *why)
+{
+	(void)result;
+	(void)why;
+	assert_int_equal(class, FAIL_NONE);
+	((struct twice *)wait)->answers++;
+}
+
+/* Delivers a message that is to have two copies.  With the same `seed`, it is a duplicate. */
+static void deliver(struct twice *w, uint8_t seed, size_t len)
+{
+	struct op *op = op_create(OP_DELIVER);
+	uint8_t *text = mem_zalloc(len);
+
+	w->wait.done = count_answer;
+	w->test->env.clock = slow_clock();
+	w->test->env.copies = 2;
+	op->seed.at[0] = text[0] = seed;
+	op->on = true;
+	op_add_message(op, blob_create(view_of(text, len)), 1000, 0, NULL, 0);
+	keeper_submit(w->test->keeper, op, &w->wait);
+	settle(w->test);
+	mem_free(text);
+}
+
+static void tell_of_our_head(struct lie_test *t, enum wire_type type, bool partial)
+{
+	struct replica_message *m = replica_message_create(type, home_commit(keeper_home(t->keeper)));
+
+	m->partial = partial;
+	tell(t, m);
+}
+
+static void a_state_without_its_bodies_is_no_copy_of_mail(void **state)
+{
+	struct lie_test *t = *state;
+	struct twice mail = { .test = t };
+
+	deliver(&mail, 1, 100);
+	tell_of_our_head(t, WIRE_HEAD, false);
+	tell_of_our_head(t, WIRE_ACK, true);
+	assert_int_equal(mail.answers, 0);
+	assert_int_equal(t->sent[WIRE_WANT], 1);
+	tell_of_our_head(t, WIRE_OBJECTS, false);
+	assert_int_equal(mail.answers, 1);
+}
+
+static void a_duplicate_waits_for_the_copy_of_the_first(void **state)
+{
+	struct lie_test *t = *state;
+	struct twice first = { .test = t }, again = first;
+
+	deliver(&first, 1, 100);
+	deliver(&again, 1, 100);
+	assert_int_equal(first.answers + again.answers, 0);
+	tell_of_our_head(t, WIRE_ACK, false);
+	assert_int_equal(first.answers + again.answers, 2);
+	assert_int_equal(t->sent[WIRE_WANT], 0);
+}
+
+/* Returns for how many seconds the answer waits, if the peer shows progress for so many. */
+static int64_t wait_while_flowing(struct twice *w, int64_t flowing_s)
+{
+	static _Atomic int64_t flowed_ms[PEERS_MAX];
+	int64_t waited_s = 0;
+
+	w->test->env.flowed_ms = flowed_ms;
+	for (; w->answers == 0; waited_s++) {
+		if (waited_s < flowing_s)
+			flowed_ms[SLOT] = steady;
+		steady += 1000;
+		keeper_tick(w->test->keeper);
+	}
+	return waited_s;
+}
+
+static void mail_waits_while_its_bytes_flow_but_not_for_ever(void **state)
+{
+	struct lie_test *t = *state;
+	struct twice stalled = { .test = t }, endless = stalled, next = stalled, small = stalled;
+
+	deliver(&stalled, 1, 1000000);
+	assert_int_equal(wait_while_flowing(&stalled, 20), 19 + KEEPER_STALL_MS / 1000);
+	tell_of_our_head(t, WIRE_ACK, false);
+	deliver(&endless, 2, 1000000);
+	assert_int_equal(wait_while_flowing(&endless, 1000), KEEPER_COPY_MAX_MS / 1000);
+	deliver(&next, 3, 1000000);
+	assert_int_equal(next.answers, 1); /* the peer is late */
+	tell_of_our_head(t, WIRE_ACK, false);
+	deliver(&small, 4, 10);
+	assert_int_equal(wait_while_flowing(&small, 1000), 10);
+}
+
 /* A node that begins may be an old copy of itself: it makes no change before it has what a peer knows of it. */
 static void a_node_that_begins_waits_for_what_could_not_be_had(void **state)
 {
@@ -623,6 +716,9 @@ int main(void)
 		CLAIM(a_collection_keeps_what_steps_from_an_old_state_name),
 		CLAIM(who_told_a_state_hears_where_we_stand_while_its_messages_are_still_to_come),
 		CLAIM(a_peer_that_let_one_answer_wait_is_waited_for_no_more),
+		CLAIM(a_state_without_its_bodies_is_no_copy_of_mail),
+		CLAIM(a_duplicate_waits_for_the_copy_of_the_first),
+		CLAIM(mail_waits_while_its_bytes_flow_but_not_for_ever),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

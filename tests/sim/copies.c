@@ -1,0 +1,45 @@
+/* tests/sim/copies.c - checks that acknowledged mail has its bytes on a second disk (K1 of sim.h). */
+#include "bodies.h"
+
+#include "lib/base/banned.h"
+
+bool copies_has_bytes(const struct sim_node *n, const struct oid *stored)
+{
+	enum object_type type = OBJECT_BLOB;
+	struct tree_entry e;
+	struct buf bytes;
+	bool has, bad;
+
+	if (!objstore_has(n->store, stored))
+		return false;
+	buf_init(&bytes, OBJECT_LEN_MAX);
+	(void)objstore_read(n->store, stored, &type, &bytes, NULL); /* its disk may fail */
+	has = true;
+	for (struct view rest = buf_view(&bytes); has && type == OBJECT_TREE && tree_next(&rest, &e, &bad);)
+		has = objstore_has(n->store, &e.id);
+	buf_finish(&bytes);
+	return has;
+}
+
+/* The disk of a node that has stopped since its ACK cannot be looked at. */
+static bool may_have_bytes(const struct sim_node *n, const struct letter *l, const struct oid *stored)
+{
+	if (!n->up || n->dying || disk_sim_is_dead(n->disk))
+		return node_set_has(&l->once, n->index);
+	return copies_has_bytes(n, stored);
+}
+
+/* A delivery is answered as soon as its wait ends.  Each peer that it has waited for in vain is late by then. */
+void copies_check_bytes(const struct asked *a, const struct letter *l, unsigned i)
+{
+	const struct sim_node *n = &a->sim->nodes[a->node];
+
+	if (a->kind != OP_DELIVER || l->may_go || !replica_prompt(keeper_replica(n->keepers[a->user])))
+		return;
+	for (unsigned other = 0; other < a->sim->n_nodes; other++)
+		if (other != a->node &&
+		    may_have_bytes(&a->sim->nodes[other], l, op_message_stored(&a->op->messages[i])))
+			return;
+	sim_broken(a->sim, "K1: %s says yes to %02x%02x…, whose bytes no other node has", n->name, l->guid.at[0],
+		   l->guid.at[1]);
+}
