@@ -76,7 +76,8 @@ class Releases(LastCopy):
         self.assertEqual(readable(north, octets), 1)
 
     def test_a_holder_of_the_last_release_is_made_to_read_before_a_copy_is_erased(self):
-        self.cluster = self.enterContext(Cluster("north", "south", make=lambda name: Sender(name, posthorn=older_program(FORMAT_5))))
+        old = older_program(FORMAT_5)
+        self.cluster = self.enterContext(Cluster("north", "south", make=lambda name: Sender(name, posthorn=old)))
         north, south = self.cluster.members
         octets = relayed("probed", LARGE)
         bring(north, octets)
