@@ -30,9 +30,10 @@ PAUSE_S = 0.03          # between two actions of a client, at most
 SLOW_LINK = 8 * MB      # bytes a second
 DRAIN_BLIND_S = 5       # how long a drain runs before the damage is repaired
 PATIENCE_S = 120
-# step: (weight, the least number of nodes)
-STEPS = {"work": (2, 1), "partition": (3, 2), "meet": (1, 2), "crash": (2, 1), "image": (3, 1), "rollback": (5, 1),
-         "destroy": (2, 2), "damage": (1, 2), "drain": (1, 2), "reuse": (1, 1), "settle": (3, 1)}
+# Steps and their weights: for any cluster, for one with a link, and for one with a second server.
+STEPS = {"work": 2, "crash": 2, "image": 3, "rollback": 5, "reuse": 1, "settle": 3}
+LINK_STEPS = {"partition": 3, "meet": 1}
+SERVER_STEPS = {"destroy": 1, "destroy_after_large_mail": 1, "damage": 1, "drain": 1}
 LENGTH = 14             # steps
 
 
@@ -45,11 +46,11 @@ class Image:
 
 
 def random_plan(seed):
-    """Returns the number of nodes, and the steps."""
+    """Returns the number of servers, whether there is a laptop, and the steps."""
     rng = random.Random(seed)
-    count = rng.choice((1, 2, 2, 2, 3, 3))
-    weights = {step: weight for step, (weight, least) in STEPS.items() if count >= least}
-    return count, rng.choices(list(weights), list(weights.values()), k=LENGTH)
+    count, has_laptop = rng.choice(((1, False), (1, True), (2, False), (2, False), (2, True), (3, False), (3, False)))
+    weights = STEPS | (LINK_STEPS if count + has_laptop > 1 else {}) | (SERVER_STEPS if count > 1 else {})
+    return count, has_laptop, rng.choices(list(weights), list(weights.values()), k=LENGTH)
 
 
 class History:
@@ -179,10 +180,15 @@ class History:
         self.burst(members=[member])
 
     def destroy(self):
-        """A node is lost for good: at any moment, or as soon as it has acknowledged a large message."""
-        member = self.rng.choice([member for member in self.nodes.members if self.keeps_removal(member)])
-        letter = self.new_letter(self.rng, sizes=self.rng.choice(((100 * KB, 8 * MB), (9 * MB, 40 * MB), (9 * MB, 40 * MB))))
-        way, is_at_once = self.rng.choice(WAYS), self.rng.random() < 0.7
+        self.lose_server((100 * KB, 40 * MB), is_at_once=self.rng.random() < 0.4)
+
+    def destroy_after_large_mail(self):
+        self.lose_server((9 * MB, 40 * MB), is_at_once=True)
+
+    def lose_server(self, sizes, is_at_once):
+        """A server is lost for good: while it takes a message of these sizes, or as soon as it has acknowledged it."""
+        member = self.rng.choice([member for member in self.nodes.servers() if self.keeps_removal(member)])
+        letter, way = self.new_letter(self.rng, sizes=sizes), self.rng.choice(WAYS)
         self.say(f"  {member.name}, {'after' if is_at_once else 'during'} {letter.size} bytes over {way}")
         self.nodes.throttle(self.rng.choice((None, SLOW_LINK)))
         if is_at_once:
@@ -195,7 +201,7 @@ class History:
         self.ledger.lose(member.name)
         self.burst()
         self.nodes.reconnect()
-        self.nodes.members[0].cli("cluster", "remove", member.name)
+        self.nodes.servers()[0].cli("cluster", "remove", member.name)
         self.add_member()
 
     def add_member(self):
@@ -206,7 +212,7 @@ class History:
     def damage(self, drained=None):
         """One bit flips in a copy of the mail.  Until the administrator repairs it, a drain may run."""
         self.settle()
-        member = self.rng.choice([member for member in self.nodes.members if member is not drained])
+        member = self.rng.choice([member for member in self.nodes.servers() if member is not drained])
         self.say(f"  a bit flips at {member.name}")
         self.nodes.flip_bit(member, self.rng)
         self.read.pop(member.name, None)
@@ -222,7 +228,7 @@ class History:
             raise Broken(f"{member.name} cannot repair what another node had: {repair.stdout}{repair.stderr}")
 
     def drain(self):
-        member = self.rng.choice(self.nodes.members)
+        member = self.rng.choice(self.nodes.servers())
         self.say(f"  {member.name}")
         if self.rng.random() < 0.5:
             self.damage(drained=member)
@@ -238,7 +244,7 @@ class History:
     def reuse(self):
         """The address goes to a new person, perhaps while a partitioned node still takes mail for the former one."""
         self.settle()
-        here, *others = self.rng.sample(self.nodes.members, len(self.nodes.members))
+        here, *others = self.rng.sample(self.nodes.servers(), len(self.nodes.servers()))
         self.clients.send(here, self.new_letter(self.rng, REUSED), "lmtp")
         if others and self.rng.random() < 0.7:
             self.say(f"  at {here.name}, without {others[0].name}")
@@ -258,7 +264,7 @@ class History:
 
     def survey(self, member, wants):
         """Returns the places of all users' mail at the node, and those that it has returned."""
-        found = [self.clients.survey(member, user, wants) for user in self.nodes.users]
+        found = [self.clients.survey(member, user, wants) for user in member.users]
         return [place for places, _ in found for place in places], [place for _, read in found for place in read]
 
     def await_promise(self, complaint):
@@ -281,11 +287,12 @@ class History:
 
     def lost_at(self, member, wants):
         places, _ = self.survey(member, wants)
-        missing = self.ledger.missing({self.ledger.letter_at(place) for place in places})
+        missing = self.ledger.missing(member.users, {self.ledger.letter_at(place) for place in places})
         return missing and f"acknowledged mail is missing at {member.name}: {missing}"
 
     def disagreement(self):
-        if differences := self.nodes.differences(self.nodes.users, self.nodes.members):
+        if differences := (self.nodes.differences(USERS, self.nodes.members) or
+                           self.nodes.differences([REUSED], self.nodes.servers())):
             return f"the nodes differ: {differences}"
         return not self.nodes.is_in_step() and f"not in step: {[member.links() for member in self.nodes.members]}"
 
@@ -309,7 +316,7 @@ class History:
         return {self.ledger.letter_at(place) for place in places}
 
     def settle(self):
-        first = self.nodes.members[0]
+        first = self.nodes.servers()[0]
         self.nodes.reconnect()
         self.await_promise(lambda: self.lost_at(first, lambda place: not self.ledger.letter_at(place)))
         self.await_promise(lambda: self.delete_unreadable(first) or self.disagreement())
@@ -319,7 +326,7 @@ class History:
             self.await_promise(lambda member=member: self.lost_at(member, lambda place: not self.ledger.letter_at(place)))
         self.ledger.settle({member.name: self.read_alone(member) for member in self.nodes.members})
         if self.removal:
-            self.removal = Copies({member.name for member in self.nodes.members})
+            self.removal = Copies({member.name for member in self.nodes.servers()})
         self.nodes.reconnect()
         self.nodes.mark_logs()
 
@@ -339,9 +346,9 @@ class History:
             member.cli("fsck")
 
 
-def run(seed, count, steps, largest=40 * MB, say=print):
+def run(seed, count, has_laptop, steps, largest=40 * MB, say=print):
     """Runs one history, and returns its ledger.  After a failure, the directories of its nodes stay."""
-    with NodeSet(count, dict.fromkeys((*USERS, REUSED), "secret")) as nodes:
+    with NodeSet(count, dict.fromkeys((*USERS, REUSED), "secret"), USERS if has_laptop else ()) as nodes:
         history = History(nodes, seed, largest, say)
         history.run(steps)
         return history.ledger

@@ -48,7 +48,7 @@ class Clients:
             kind = smtplib.LMTP if way == "lmtp" else smtplib.SMTP
             with contextlib.closing(kind("127.0.0.1", member.port[way], "client.example", timeout=CLIENT_S)) as client:
                 client.sendmail("sender@example.net", [letter.user], text)
-        is_single = len(self.nodes.members) == 1 or self.nodes.has_logged_late(member, letter.user)
+        is_single = self.nodes.servers() == [member] or self.nodes.has_logged_late(member, letter.user)
         self.ledger.acknowledge(letter, member.name, way, has_second_copy=not is_single)
 
     def select(self, member, client, user, mailbox):

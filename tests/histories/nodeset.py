@@ -19,15 +19,25 @@ def copy(*paths):
 
 
 class NodeSet(Cluster):
-    def __init__(self, count, users):
+    def __init__(self, count, users, laptop_users):
+        """`count` servers, and a laptop if it has users."""
         self.users, self.numbers = users, itertools.count(1)
         super().__init__(*range(count), make=lambda _: self.make_member())
+        if laptop_users:
+            self.members.append(Member("laptop", users={user: users[user] for user in laptop_users}))
+            self.members[-1].grants = laptop_users
         self.log_from = {}  # {name: where its log stood when all nodes were last in step}
 
     def make_member(self):
         member = Member(f"node{next(self.numbers)}")
         member.users = self.users  # shared: a password may change
         return member
+
+    def join(self, newcomer, inviter):
+        super().join(newcomer, inviter, grants=newcomer.grants)
+
+    def servers(self):
+        return [member for member in self.members if not member.grants]
 
     def running(self):
         return [member for member in self.members if member.process]
@@ -115,7 +125,7 @@ class NodeSet(Cluster):
 
     def add_member(self):
         self.members.append(self.make_member())
-        self.join(self.members[-1], self.members[0])
+        self.join(self.members[-1], self.servers()[0])
         self.reconnect()
 
     def has_drained(self, member):

@@ -2,7 +2,7 @@
 
 An acknowledged message may be missing for one reason only: every disk that was promised to hold it has been destroyed or
 rolled back.  An acknowledgement promises the disk of that node and of one other.  It promises the first alone if it was
-logged as late or alone, or if the cluster has one node.
+logged as late or alone, or if that node is the only server.
 """
 
 import base64
@@ -144,8 +144,8 @@ class Ledger:
             raise Broken(f"{node} returns other bytes for {letter}")
         self.note_uid(node, place, letter=letter, size=len(text))
 
-    def missing(self, shown):
-        return [letter for letter in self.letters.values() if letter.is_due() and letter not in shown]
+    def missing(self, users, shown):
+        return [letter for letter in self.letters.values() if letter.user in users and letter.is_due() and letter not in shown]
 
     def settle(self, shown):
         """`shown` is {node: the Letters that it has returned without a peer}, and none is `missing`."""
