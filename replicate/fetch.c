@@ -245,6 +245,7 @@ static void hand_over(struct fetch *f)
 	f->phase = FETCH_HANDED;
 	fetch_share_offer(f, fetched->objects);
 	DL_APPEND(l->fills, f);
+	step_transfer_note_fetched(l, user_of(f));
 	h->fetched(h, l->slot, user_of(f), fetched, true);
 	fetch_queue_run(l);
 }

@@ -337,6 +337,8 @@ void step_transfer_take_answer(struct link *l, const struct wire_object *o);
 struct blob *step_transfer_find_blob(const struct link *l, const struct oid *id, uint64_t len);
 /* This node acknowledges that state. */
 void step_transfer_note_ack(struct link *l, struct view user, const struct oid *commit);
+/* A state of the user was fetched instead of steps that could not be applied, and has taken their bodies. */
+void step_transfer_note_fetched(struct link *l, struct view user);
 /* Returns how many messages wait for bodies. */
 uint64_t step_transfer_count(const struct link *l);
 void step_transfer_tick(struct link *l, int64_t now);

@@ -418,22 +418,32 @@ void step_transfer_take(struct link *l, struct view user, struct replica_message
 	run_link(l);
 }
 
-/* (T2) An ACK also covers the earlier steps of the account. */
-void step_transfer_note_ack(struct link *l, struct view user, const struct oid *commit)
+/* Ends the user's transfers that the actor has got, up to `end`, which stays. */
+static void release_before(struct link *l, struct view user, const struct step_transfer *end)
 {
-	struct step_transfer *last = l->transfers.first, *t, *next;
-
-	while (last && !(!last->message && oid_equal(&last->commit, commit)))
-		last = last->next;
-	if (!last)
-		return;
-	for (t = l->transfers.first; t != last; t = next) {
+	for (struct step_transfer *t = l->transfers.first, *next; t != end; t = next) {
 		next = t->next;
 		if (!t->message && view_equal(view_str(t->user), user))
 			transfer_destroy(t);
 	}
-	transfer_destroy(last);
 	step_transfer_run(l->peers);
+}
+
+/* (T2) An ACK also covers the earlier steps of the account. */
+void step_transfer_note_ack(struct link *l, struct view user, const struct oid *commit)
+{
+	const struct step_transfer *t = l->transfers.first;
+
+	while (t && (t->message || !oid_equal(&t->commit, commit)))
+		t = t->next;
+	if (t)
+		release_before(l, user, t->next);
+}
+
+void step_transfer_note_fetched(struct link *l, struct view user)
+{
+	if (l->transfers.first)
+		release_before(l, user, NULL);
 }
 
 void step_transfer_tick(struct link *l, int64_t now)
