@@ -92,6 +92,47 @@ static void only_version_5_has_forms_of_wants(void **state)
 	wire_message_finish(&got);
 }
 
+static void a_message_in_parts_is_a_reference_from_version_9_on(void **state)
+{
+	const struct view text = VIEW("Subject: s\r\n\r\nYWJj\r\n");
+	const struct parts_range body = { 14, 6, true };
+	struct op_place place = { VIEW("Plans"), true, SPECIAL_TRASH };
+	struct wire_step step = { .kind = STEP_OP, .op = op_create(OP_DELIVER) };
+	const struct wire_message m = { .type = WIRE_STEPS, .ref = ANNA, .steps = { .steps = &step, .n = 1 } };
+	struct wire_message got = { 0 };
+	const struct op *op;
+
+	(void)state;
+	op_add_message(step.op, blob_create(text), 0, FLAG_SEEN, NULL, 0);
+	step.op->messages[0].parts = parts_create(text, &body, 1);
+	step.op->places = &place;
+	assert_int_equal(pass(8, false, &m, &got), 0);
+	assert_int_equal(pass(9, true, &m, &got), 0);
+	assert_int_not_equal(pass(9, false, &m, &got), 0);
+	op = got.steps.steps[0].op;
+	assert_true(op->messages[0].promised && op->messages[0].parts->is_promised);
+	assert_oid(&op->messages[0].parts->id, &step.op->messages[0].parts->id);
+	assert_true(view_equal(op->places[0].name, place.name) && op->places[0].create);
+	assert_int_equal(op->places[0].special_use, SPECIAL_TRASH);
+	wire_message_finish(&got);
+	op_unref(&step.op);
+}
+
+static void an_ack_is_partial_from_version_9_on(void **state)
+{
+	const struct wire_message m = { .type = WIRE_ACK, .ref = ANNA, .partial = true };
+
+	(void)state;
+	for (unsigned version = 8; version <= 9; version++) {
+		struct wire_message got = { 0 };
+
+		assert_int_not_equal(pass(version, false, &m, &got), 0);
+		assert_int_equal(got.partial, version == 9);
+		assert_false(got.complete);
+		wire_message_finish(&got);
+	}
+}
+
 static void a_named_message_goes_on_only_to_thin_peers(void **state)
 {
 	static const uint8_t bytes[30000];
@@ -285,6 +326,8 @@ int main(void)
 		cmocka_unit_test(a_changed_entry_costs_a_few_bytes),
 		cmocka_unit_test(only_version_5_has_forms_of_wants),
 		cmocka_unit_test(a_named_message_goes_on_only_to_thin_peers),
+		cmocka_unit_test(a_message_in_parts_is_a_reference_from_version_9_on),
+		cmocka_unit_test(an_ack_is_partial_from_version_9_on),
 		cmocka_unit_test(a_sealed_message_travels_as_its_piece_from_version_8_on),
 		cmocka_unit_test(version_6_sends_trees_in_fewer_bytes_also_among_other_objects),
 		cmocka_unit_test(trees_that_are_cut_or_fill_several_runs_arrive_intact),
