@@ -566,7 +566,7 @@ static void show_durable(struct sim *sim, unsigned user)
 	for (unsigned i = 0; i < sim->n_nodes; i++) {
 		struct sim_node *n = &sim->nodes[i];
 
-		if (n->up && !n->dying && !disk_sim_is_dead(n->disk) && objstore_ref(n->store, ref, &commit))
+		if (n->up && !n->dying && !disk_sim_is_dead(n->disk) && !n->accounts[user].is_away && objstore_ref(n->store, ref, &commit))
 			shown_state(sim, n, user, &commit);
 	}
 }
