@@ -31,7 +31,7 @@ class Outages(BucketCase):
         tags = [client._command("FETCH", "1", "BODY.PEEK[]") for client in clients]
         until("all of them wait for the bucket", lambda: len(self.proxy.pairs) >= READERS)
         node.deliver(f"In-Reply-To: <{marker('old 0', 'message-id')}@example.net>\r\n".encode() + message("reply"))
-        self.assertIn(b"Subject: reply", node.do("FETCH", str(len(sent) + 1), "BODY.PEEK[]")[0][1])
+        self.assertIn(b"Subject: reply", node.do("FETCH", "*", "BODY.PEEK[]")[0][1])
         self.assertNotIn("bucket-read-failed", node.log())
 
         for client, tag in zip(clients, tags, strict=True):
