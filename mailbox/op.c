@@ -98,15 +98,6 @@ void op_add_whole_form(struct op *op, struct blob *whole)
 	op->forms[op->n_forms - 1].whole = whole;
 }
 
-bool op_has_parts(const struct op *op)
-{
-	for (unsigned i = 0; i < op->n_messages; i++)
-		if ((op->messages[i].parts && !parts_is_sealed_piece(op->messages[i].parts)) ||
-		    !oid_is_none(&op->messages[i].released))
-			return true;
-	return false;
-}
-
 void op_release_parts(struct op *op)
 {
 	for (unsigned i = 0; i < op->n_messages; i++) {

@@ -49,8 +49,8 @@ enum flag_mode { FLAGS_ADD, FLAGS_REMOVE, FLAGS_REPLACE };
 
 struct op_message { /* one that comes in */
 	struct blob *blob;            /* the op's own reference */
-	struct parts *parts;          /* likewise: how it is stored, from format 4 on; NULL: whole.  Other nodes get the state */
-	bool promised;                /* on a thin node, or sealed by a peer: `blob` has an id and a length, but no bytes */
+	struct parts *parts;          /* likewise: how it is stored, from format 4 on; NULL: whole */
+	bool promised;                /* on a thin node, or sealed or cut by a peer: `blob` has an id and a length, but no bytes */
 	struct oid released;          /* parts->id after op_release_parts; else zeros */
 	int64_t date;
 	unsigned flags;
@@ -143,8 +143,7 @@ struct op {
 	enum special_use special_use;
 	struct view value;
 	uint32_t writer;               /* SETTLE: lane; the maker's own if it keeps the role */
-	struct op_place *places;      /* DELIVER: for each message one, if they go to several mailboxes; else NULL.  Other nodes get
-	                                 the state, not the op (op_sorted.c) */
+	struct op_place *places;      /* DELIVER: for each message one, if they go to several mailboxes; else NULL (op_sorted.c) */
 	struct op_step *steps;        /* of a batch; else NULL.  Other nodes get the state, not the op (op_batch.c) */
 	unsigned n_steps;
 };
@@ -165,8 +164,6 @@ void op_add_form(struct op *op, const struct oid *blob, struct parts *parts);
 /* The same for a message that is to be stored whole; takes over the reference to `whole`. */
 void op_add_whole_form(struct op *op, struct blob *whole);
 
-/* True if a message of the op is stored in parts, other than one that is sealed in a single piece. */
-bool op_has_parts(const struct op *op);
 /* Frees the pieces of an op that was applied, and keeps their ids: its change has references of its own.  A single sealed piece
  * stays, because peers get it with the op. */
 void op_release_parts(struct op *op);

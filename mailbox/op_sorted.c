@@ -2,7 +2,7 @@
  * directs.
  *
  * One op covers all the mailboxes atomically, so a retried delivery creates no duplicates.  Older nodes do not know
- * this form of the op, so it is replicated as a state. */
+ * this form of the op, so they get the state. */
 #include "mailbox/draft.h"
 
 #include "lib/base/banned.h"
