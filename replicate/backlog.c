@@ -51,13 +51,17 @@ struct replica_message *backlog_take(struct backlog *b, struct view user)
 
 void backlog_filter(struct backlog *b, bool (*keeps)(void *ctx, struct view user), void *ctx)
 {
-	struct backlog_entry *e, *next;
+	struct backlog_entry *e = b->entries, *next;
 
-	HASH_ITER(hh, b->entries, e, next) {
-		if (keeps(ctx, view_of(e->user, e->hh.keylen)))
-			continue;
-		HASH_DEL(b->entries, e);
-		mem_free(e);
+	HASH_CLEAR(hh, b->entries);
+	for (; e; e = next) {
+		const struct view user = view_of(e->user, e->hh.keylen);
+
+		next = e->hh.next;
+		if (keeps(ctx, user))
+			HASH_ADD_KEYPTR(hh, b->entries, e->user, user.len, e);
+		else
+			mem_free(e);
 	}
 }
 
