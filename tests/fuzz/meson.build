@@ -54,6 +54,7 @@ fuzz_targets = {
   'credentials': [[], []],
   'delta': [[], []],
   'account_copy': [[], []],
+  'runs': [[], []],
   'dkim': [[], []],
   'dkim_verify': [[], []],
   'dmarc': [[], []],

@@ -7,7 +7,7 @@ One mailbox, n nodes, messages between them lost and out of order, partitions of
 clearness over speed.  Each step goes to the real code too (oracle.c), and what comes back must be the model's state to the last stamp.
 The names of joins come from the hashes of commits, which only the real code has: the model takes those from it.
 So it does with the ids of new stored forms.  In every fifth history the account is sealed, unsealed and converted, and nothing is
-expunged: sealing needs a format with deleted mail, which the model lacks.
+expunged: sealing needs a format with deleted mail, which the model lacks.  In another fifth, nodes have runs, and are rolled back.
 """
 import random
 import subprocess
@@ -16,13 +16,14 @@ import sys
 LANES, BLOCK, JOIN_TAG_FIRST, TAG_BITS = 16, 32, 17, 20
 FLAGS = ["S", "F", "R", "D", "T", "work", "$Junk"]
 SLOTS, SCRATCH = 64, 7                           # of the oracle; a node that no history uses
-KEYS, FORMAT_SEALED = 3, 5
+KEYS, FORMAT_SEALED, FORMAT_RUNS = 3, 5, 6
+FLOOR_STEP = 100_000                             # between two runs: more than a history assigns
 WHOLE, IN_PARTS = 0, KEYS + 1                    # what `store` offers, besides a key
 
 
-def seen_by(seen, stamp):
-    """Has a state with the version vector `seen` taken in the local change called `stamp` = (clock, lane)?"""
-    return seen.get(stamp[1], 0) >= stamp[0]
+def seen_by(state, stamp):
+    """Has the state taken in the local change called `stamp` = (clock, lane)?  The model needs no runs to tell: it lists them all."""
+    return stamp in state.changes
 
 
 class Message:
@@ -44,6 +45,7 @@ class Message:
 class State:
     def __init__(self):
         self.clock, self.modseq, self.seen, self.joins = 1, 1 << TAG_BITS | 1, {0: 1}, frozenset()
+        self.changes = frozenset({(1, 0)})
         self.touched = self.modseq               # HIGHESTMODSEQ of the mailbox
         self.uidnext, self.uidtop, self.writer, self.messages = 1, {}, (1, 0), {}
         self.key_stamp, self.key = (0, 0), 0     # the line `current`; 0: not sealed
@@ -63,23 +65,24 @@ class State:
 
     def knows(self, modseq):
         clock, tag = modseq >> TAG_BITS, modseq % (1 << TAG_BITS)
-        return modseq in self.joins if tag >= JOIN_TAG_FIRST else self.seen.get(tag - 1, 0) >= clock
+        return modseq in self.joins if tag >= JOIN_TAG_FIRST else (clock, tag - 1) in self.changes
 
     def content(self):
         """What the mailbox's tree holds: equal contents are equal trees."""
         return str(self).split(" ", 2)[2]
 
 
-def change(state, lane):
+def change(state, lane, floor):
     s = state.copy()
-    s.clock += 1
+    s.clock = max(s.clock + 1, floor)
+    s.changes |= {(s.clock, lane)}
     s.modseq = s.touched = s.clock << TAG_BITS | lane + 1
     s.seen[lane] = s.clock
     return s, (s.clock, lane)
 
 
-def give_uid(state, lane, message):
-    uid = state.uidnext
+def give_uid(state, lane, message, floor):
+    uid = max(state.uidnext, floor)
     while uid // BLOCK % LANES != lane:
         uid = (uid // BLOCK + 1) * BLOCK
     message.uid, message.modseq = uid, state.modseq
@@ -111,7 +114,7 @@ def forms_in(answer):
 def join_message(a, b, x, y, modseq, current):
     """J1 to J5 for one message; a, b: as each side has it, or None."""
     if a is None or b is None:
-        if seen_by((y if b is None else x).seen, (a or b).origin):
+        if seen_by(y if b is None else x, (a or b).origin):
             return None                                                         # J1
         m = (a or b).copy()
     else:
@@ -121,9 +124,9 @@ def join_message(a, b, x, y, modseq, current):
             fa, fb = a.flags.get(flag), b.flags.get(flag)
             if fa and fb:
                 m.flags[flag] = max(fa, fb)
-            elif fa and not seen_by(y.seen, fa):
+            elif fa and not seen_by(y, fa):
                 m.flags[flag] = fa
-            elif fb and not seen_by(x.seen, fb):
+            elif fb and not seen_by(x, fb):
                 m.flags[flag] = fb
     fits = lambda uid, side, own: (own is not None and own.uid == uid) or uid >= side.uidnext
     uids = sorted({k.uid for k in (a, b) if k is not None and k.uid})
@@ -143,6 +146,7 @@ def join(x, y, modseq):
     larger = lambda a, b: {k: max(a.get(k, 0), b.get(k, 0)) for k in {*a, *b}}
     j.clock, j.modseq = max(x.clock, y.clock) + 1, modseq
     j.seen, j.uidtop, j.joins = larger(x.seen, y.seen), larger(x.uidtop, y.uidtop), x.joins | y.joins | {modseq}
+    j.changes = x.changes | y.changes
     j.uidnext, j.writer, j.touched = max(x.uidnext, y.uidnext), max(x.writer, y.writer), max(x.touched, y.touched)
     j.key_stamp, j.key = max((x.key_stamp, x.key), (y.key_stamp, y.key))
     for guid in {*x.messages, *y.messages}:
@@ -152,7 +156,7 @@ def join(x, y, modseq):
         if not m or m.modseq == modseq:
             j.touched = modseq
     winner = max(x, y, key=lambda s: s.modseq)
-    if x.modseq != y.modseq and (j.seen, j.content()) == (winner.seen, winner.content()):
+    if x.modseq != y.modseq and (j.changes, j.content()) == (winner.changes, winner.content()):
         return winner
     assert modseq >> TAG_BITS == j.clock and modseq % (1 << TAG_BITS) >= JOIN_TAG_FIRST, "a join has a bad name"
     return j
@@ -178,10 +182,16 @@ class World:
     def __init__(self, seed, oracle, steps=160):
         self.random, self.oracle, self.n = random.Random(seed), oracle, 2 + seed % 4
         self.nodes, self.seals = dict.fromkeys(range(self.n), State()), seed % 5 == 4
+        rolls = seed % 5 == 3
         self.group, self.kept = [0] * self.n, []                                # states under way: (slot, state, to)
-        self.compare(0, self.nodes[0], oracle.ask("new", self.n, FORMAT_SEALED if self.seals else 1))
+        self.compare(0, self.nodes[0], oracle.ask("new", self.n, FORMAT_SEALED if self.seals else FORMAT_RUNS if rolls else 1))
+        self.floors, self.images = [0] * self.n, {}
+        for node in range(self.n * rolls):
+            self.restart(node)
         for _ in range(steps):
             self.step()
+            if rolls and self.random.random() < .1:
+                self.restart(self.random.randrange(self.n))
         self.check_laws()
         self.group = [0] * self.n
         for _ in range(30):
@@ -219,7 +229,7 @@ class World:
             self.flag(node, m, r.choice(FLAGS if on else sorted(m.flags)), on)
         elif dice < .51 and uids:
             self.expunge(node, r.choice(uids))
-        elif dice < .78 and len(self.kept) < SLOTS - 1:
+        elif dice < .78 and len(self.kept) < SLOTS - 1 - self.n:
             used = {slot for slot, _, _ in self.kept}
             slot = next(i for i in range(1, SLOTS) if i not in used)
             self.kept.append((*self.keep(slot, node), r.choice(self.reachable(node))))
@@ -232,24 +242,34 @@ class World:
         elif dice > .97:
             self.group = [r.randrange(2) for _ in range(self.n)]
 
+    def restart(self, node):
+        """Begins a run: on the node's state, of which an image is then made, or on the last image."""
+        slot = SLOTS - 1 - node
+        if node in self.images and self.random.random() < .6:
+            self.compare(node, self.images[node], self.oracle.ask("take", node, slot))
+        else:
+            self.images[node] = self.keep(slot, node)[1]
+        self.floors[node] = max(self.floors) + FLOOR_STEP
+        self.compare(node, self.nodes[node], self.oracle.ask("run", node, self.floors[node], self.floors[node]))
+
     def deliver(self, node):
         reachable = self.reachable(node)
         answer = self.oracle.ask("deliver", node, sum(1 << i for i in reachable))
-        s, stamp = change(self.nodes[node], node)
+        s, stamp = change(self.nodes[node], node, self.floors[node])
         forms = forms_in(answer)
         guid, = {*forms} - {*s.messages}
         s.messages[guid] = Message(guid, stamp, s.modseq, form=(s.key, forms[guid][1] if s.key else ""))
         if s.writer[1] not in reachable:
             s.writer = stamp
         if s.writer[1] == node:
-            give_uid(s, node, s.messages[guid])
+            give_uid(s, node, s.messages[guid], self.floors[node])
         self.compare(node, s, answer)
 
     def flag(self, node, message, flag, on):
         answer = self.oracle.ask("flag", node, message.uid, flag, int(on))
         s = self.nodes[node]
         if (flag in message.flags) != on:
-            s, stamp = change(s, node)
+            s, stamp = change(s, node, self.floors[node])
             m = s.messages[message.guid]
             m.modseq = s.modseq
             if on:
@@ -261,13 +281,13 @@ class World:
     def expunge(self, node, message):
         self.flag(node, message, "T", True)
         answer = self.oracle.ask("expunge", node, message.uid)
-        s, _ = change(self.nodes[node], node)
+        s, _ = change(self.nodes[node], node, self.floors[node])
         del s.messages[message.guid]
         self.compare(node, s, answer)
 
     def change_unseen(self, node):
         """A change that no client of the mailbox is told of."""
-        s, stamp = change(self.nodes[node], node)
+        s, stamp = change(self.nodes[node], node, self.floors[node])
         s.touched = self.nodes[node].touched
         return s, stamp
 
@@ -311,11 +331,11 @@ class World:
         if not pending or not (s.writer[1] == node or s.writer[1] not in self.reachable(node) or impatient):
             return
         answer = self.oracle.ask("settle", node)
-        s, stamp = change(s, node)
+        s, stamp = change(s, node, self.floors[node])
         if s.writer[1] != node:
             s.writer = stamp
         for _, guid in pending:
-            give_uid(s, node, s.messages[guid])
+            give_uid(s, node, s.messages[guid], self.floors[node])
         self.compare(node, s, answer)
 
     def keep(self, slot, node):

@@ -12,6 +12,7 @@
  *     keep SLOT NODE               holds on to a node's state, as it is, for …
  *     join NODE SLOT
  *     take NODE SLOT               the node gets that state instead of its own
+ *     run NODE ID FLOOR            the node begins a run
  *
  * An answer is "modseq seen uidnext uidtop writer highestmodseq key@stamp messages", lists with ',' between their parts,
  * each message guid/uid/origin/modseq/flag=stamp;flag=stamp…/key:tree of pieces, by guid. */
@@ -35,6 +36,7 @@
 struct oracle {
 	struct memory memory;
 	struct home *nodes[NODES], *slots[SLOTS];
+	struct run_start runs[NODES];
 	uint64_t ops; /* seeds follow from it */
 	struct rng_seeded rng;
 	struct age_key keys[KEYS + 1]; /* public; the first is not used */
@@ -60,6 +62,7 @@ static void begin(struct oracle *o, unsigned n, unsigned format)
 	memory_finish(&o->memory);
 	memory_init(&o->memory);
 	o->ops = 0;
+	memset(o->runs, 0, sizeof(o->runs));
 	rng_seed(&o->rng, n);
 	for (unsigned i = 0; i < n; i++) {
 		struct change *c = change_create();
@@ -76,6 +79,7 @@ static struct op *made_on(struct oracle *o, unsigned node, struct op *op)
 	op->author = VIEW("a@example.org");
 	op->node = VIEW("north");
 	op->lane = op->writer = (uint8_t)node;
+	op->run = o->runs[node];
 	o->ops++;
 	memcpy(op->seed.at, &o->ops, sizeof(o->ops));
 	return op;
@@ -320,7 +324,7 @@ static void run(struct oracle *o, struct view line)
 	char *word;
 
 	if (view_equal(command, VIEW("new"))) {
-		begin(o, node, number(&line, FORMAT_SEALED));
+		begin(o, node, number(&line, FORMAT_MAX));
 		node = 0;
 	} else if (view_equal(command, VIEW("deliver"))) {
 		deliver(o, node, number(&line, UINT16_MAX));
@@ -338,6 +342,9 @@ static void run(struct oracle *o, struct view line)
 	} else if (view_equal(command, VIEW("store"))) {
 		uid = number(&line, UINT32_MAX);
 		store(o, node, uid, number(&line, KEYS + 1));
+	} else if (view_equal(command, VIEW("run"))) {
+		o->runs[node].id = number(&line, UINT32_MAX);
+		o->runs[node].floor = number(&line, RUN_FLOOR_MAX);
 	} else if (view_equal(command, VIEW("take"))) {
 		home_unref(&o->nodes[node]);
 		o->nodes[node] = home_ref(o->slots[number(&line, SLOTS - 1)]);

@@ -53,6 +53,7 @@ unit_tests = {
   'directory_apps': [],
   'known': [],
   'lanes': [],
+  'runs': [],
   'placement': [],
   'limiter': [],
   'machine_memory': [],
