@@ -29,7 +29,9 @@ uint32_t run_floor(int64_t age_ms)
 
 uint64_t directory_floor(uint64_t id)
 {
-	return id >> 32 > BORN_LEAST ? (id >> 32) - BORN_LEAST : 0;
+	const uint64_t began_s = (id >> RUN_RANDOM_BITS) / 1000;
+
+	return began_s > BORN_LEAST ? began_s - BORN_LEAST : 0;
 }
 
 /* Returns the time in the line `born`, or 0. */

@@ -318,8 +318,22 @@ static bool range_of_text(struct view word, struct run_range *r)
 	       (r->last == 0 || r->first <= r->last);
 }
 
+static bool is_written_as(const struct runs *r, struct view text)
+{
+	struct buf own;
+	bool is;
+
+	buf_init(&own, SIZE_MAX);
+	runs_put(&own, r);
+	is = view_equal(buf_view(&own), text);
+	buf_finish(&own);
+	return is;
+}
+
 bool runs_of_text(struct view text, struct runs **out)
 {
+	struct view rest = text;
+	bool good = true;
 	size_t room = 1;
 	struct runs *r;
 
@@ -327,13 +341,14 @@ bool runs_of_text(struct view text, struct runs **out)
 		room += text.at[i] == ',';
 	if (room > RANGES_READ_MAX)
 		return false;
-	for (r = runs_create((unsigned)room); text.len > 0; r->n++) {
+	for (r = runs_create((unsigned)room); good && rest.len > 0; r->n++) {
 		struct run_range *range = &r->at[r->n];
 
-		if (!range_of_text(view_cut(&text, ','), range) || (r->n > 0 && range_order(range - 1, range) >= 0)) {
-			runs_unref(&r);
-			return false;
-		}
+		good = range_of_text(view_cut(&rest, ','), range) && (r->n == 0 || range_order(range - 1, range) < 0);
+	}
+	if (!good || !is_written_as(r, text)) {
+		runs_unref(&r);
+		return false;
 	}
 	*out = unless_empty(r);
 	return true;

@@ -254,7 +254,7 @@ static enum fail ask_condition(const struct hand_over *h, bool *is_unreliable, s
 
 	for (struct view rest = buf_view(&answer.body); rest.len > 0 && account_copy_take(&rest, &copy);) {
 		*is_unreliable |= copy.condition == COPY_UNRELIABLE;
-		lanes_finish(&copy.seen);
+		account_copy_finish(&copy);
 	}
 	buf_finish(&answer.body);
 	return answer.why.class == FAIL_NONE ? FAIL_NONE : fail_with(why, FAIL_LATER, "%s", answer.why.text);

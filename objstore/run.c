@@ -14,11 +14,11 @@ static void begin_run(struct objstore *s)
 {
 	struct run_state *r = &s->run;
 	const int64_t now_ms = r->clock->unix_ms(r->clock);
-	const uint64_t seconds = now_ms > 0 ? (uint64_t)now_ms / 1000 : 0;
+	const uint64_t time = now_ms > 0 ? (uint64_t)now_ms : 1, random = rng_u64(s->rng) >> (64 - RUN_RANDOM_BITS);
 
 	r->is_rolled_back = false;
 	r->epoch_ms = now_ms - r->clock->steady_ms(r->clock);
-	r->current = (struct store_run){ .id = seconds << 32 | (uint32_t)rng_u64(s->rng) | 1, .began_ms = now_ms };
+	r->current = (struct store_run){ .id = time << RUN_RANDOM_BITS | random, .began_ms = now_ms };
 }
 
 /* The caller has the lock. */
@@ -106,12 +106,13 @@ bool objstore_note_other_run(struct objstore *s, uint64_t id)
 {
 	struct run_state *r = &s->run;
 	const int64_t now_s = clock_unix_s(r->clock), steady_ms = r->clock->steady_ms(r->clock);
-	const int64_t began_s = (int64_t)(id >> 32);
+	const int64_t began_ms = (int64_t)(id >> RUN_RANDOM_BITS);
 	bool is_clone;
 
 	pthread_mutex_lock(&r->lock);
 	follow_clock(s);
-	is_clone = steady_ms < r->clone_ends_ms || (began_s > r->current.began_ms / 1000 && began_s <= now_s + SKEW_S);
+	is_clone =
+		steady_ms < r->clone_ends_ms || (began_ms > r->current.began_ms && began_ms / 1000 <= now_s + SKEW_S);
 	if (is_clone)
 		note_clone(s, now_s, steady_ms);
 	else

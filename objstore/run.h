@@ -13,8 +13,10 @@
 
 struct objstore;
 
+#define RUN_RANDOM_BITS 22u
+
 struct store_run {
-	uint64_t id;      /* never 0: began_ms in seconds, then 32 random bits */
+	uint64_t id;      /* never 0: began_ms, then RUN_RANDOM_BITS random bits */
 	int64_t began_ms; /* since 1970 */
 };
 

@@ -11,6 +11,14 @@
 
 #include "lib/base/banned.h"
 
+#define WITH_RUNS 128u /* added to the condition: the runs follow the lanes */
+
+void account_copy_finish(struct account_copy *c)
+{
+	lanes_finish(&c->seen);
+	runs_unref(&c->runs);
+}
+
 /* Call it after the ref was read.  A state is committed only with its bodies or under refs/partial/, and is erased only
  * after a query that was sent under refs/left/ (M2). */
 static enum copy_condition condition_of(struct objstore *s, struct view user)
@@ -38,6 +46,7 @@ void account_copy_read(struct objstore *s, const struct directory *d, const stru
 	if (home_load(&source, &head, &h, NULL) == FAIL_NONE) {
 		out->condition = condition_of(s, user);
 		lanes_copy(&out->seen, home_seen(h));
+		out->runs = runs_ref(home_past(h).runs);
 		*commit = head;
 	}
 	home_unref(&h);
@@ -58,24 +67,40 @@ bool account_copy_take_name(struct view *rest, struct view *user)
 	return !r.bad && user->len > 0;
 }
 
+static void put_runs(struct buf *answer, const struct runs *runs)
+{
+	struct buf text;
+
+	buf_init(&text, QUERY_ANSWER_MAX);
+	runs_put(&text, runs);
+	code_put_text(answer, buf_view(&text), QUERY_ANSWER_MAX);
+	buf_finish(&text);
+}
+
 void account_copy_put(struct buf *answer, const struct account_copy *c)
 {
 	buf_putc(answer, (uint8_t)c->role);
-	buf_putc(answer, (uint8_t)c->condition);
+	buf_putc(answer, (uint8_t)(c->condition + (c->runs ? WITH_RUNS : 0)));
 	code_put_varint(answer, c->seen.n);
 	for (unsigned i = 0; i < c->seen.n; i++) {
 		code_put_varint(answer, c->seen.at[i].lane);
 		code_put_varint(answer, c->seen.at[i].number);
 	}
+	if (c->runs)
+		put_runs(answer, c->runs);
 }
 
 bool account_copy_take(struct view *rest, struct account_copy *out)
 {
 	struct reader r = { .rest = *rest };
 	struct account_copy c = { 0 };
+	unsigned condition;
 
 	c.role = code_take_octet(&r, PLACEMENT_HOLDER);
-	c.condition = code_take_octet(&r, COPY_COMPLETE);
+	condition = code_take_octet(&r, COPY_COMPLETE + WITH_RUNS);
+	c.condition = condition & ~WITH_RUNS;
+	if (c.condition > COPY_COMPLETE)
+		reader_refuse(&r, "no such condition");
 	for (unsigned n = code_take_count(&r, LANE_MAX, 2); n > 0 && !r.bad; n--) {
 		const uint32_t lane = (uint32_t)code_take_varint(&r, LANE_MAX);
 		const uint64_t clock = code_take_varint(&r, CLOCK_MAX);
@@ -84,9 +109,11 @@ bool account_copy_take(struct view *rest, struct account_copy *out)
 			reader_refuse(&r, "lanes out of order");
 		lanes_set(&c.seen, lane, clock);
 	}
+	if (condition & WITH_RUNS && (!runs_of_text(code_take_text(&r, QUERY_ANSWER_MAX), &c.runs) || !c.runs))
+		reader_refuse(&r, "malformed runs");
 	*rest = r.rest;
 	if (r.bad)
-		lanes_finish(&c.seen);
+		account_copy_finish(&c);
 	else
 		*out = c;
 	return !r.bad;

@@ -4,6 +4,7 @@
 #define REPLICATE_ACCOUNT_COPY_H
 
 #include "mailbox/placement.h"
+#include "mailbox/runs.h"
 
 #define COPIES_QUERY     VIEW("states")
 #define COPIES_USERS_MAX 128u /* in one query, so that the longest names fit QUERY_REQUEST_MAX */
@@ -21,7 +22,15 @@ struct account_copy {
 	enum placement_role role; /* in that node's own directory */
 	enum copy_condition condition;
 	struct lanes seen; /* the changes in its durable state; owned */
+	struct runs *runs; /* likewise */
 };
+
+void account_copy_finish(struct account_copy *c);
+
+static inline struct past account_copy_past(const struct account_copy *c)
+{
+	return (struct past){ &c->seen, c->runs };
+}
 
 /* Reads this node's copy.  *commit: its state, or zeros if it has none that can be read.  Blocks. */
 void account_copy_read(struct objstore *s, const struct directory *d, const struct node_id *me, struct view user,

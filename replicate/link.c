@@ -18,6 +18,7 @@
 #include "lib/base/banned.h"
 
 #define ANSWERS_MAX        (4u << 20) /* octets of answers that a peer may have without reading, beside what keepers send */
+#define YIELDS_MAX         3u    /* newer links that yield to one link */
 #define BOTH_DIAL_MS       30000 /* links that begin so close to each other: both sides dialled */
 #define TOO_OLD \
 	"this cluster stores mail in format %u, but posthorn on the other node supports only %u: upgrade that node; " \
@@ -295,14 +296,16 @@ void link_close(struct link **at)
 	mem_free(l);
 }
 
-/* Of two links with one node: the one that the lesser id dialled, or the newer (P3). */
-static bool yields(const struct link *l, const struct link *before)
+/* Of two links with one node: the one that the lesser id dialled, or the newer (P3).  A node that dials again and
+ * again is a clone, and gets its turn to send what it has. */
+static bool yields(const struct link *l, struct link *before)
 {
 	bool ours_dials = memcmp(l->peers->o.me.at, l->id.at, NODE_ID_LEN) < 0;
 
 	if (l->dialled == before->dialled)
 		return false;
-	return l->dialled != ours_dials && peers_now_ms(l->peers) - before->heard_ms < PING_SOON_MS;
+	return l->dialled != ours_dials && peers_now_ms(l->peers) - before->heard_ms < PING_SOON_MS &&
+	       before->n_yielded++ < YIELDS_MAX;
 }
 
 static void note_reach(struct link *l, struct wire_message *m)

@@ -104,7 +104,7 @@ static void remove_entry(struct mover *m, struct mover_entry *e)
 {
 	set_blocks_drain(m, e, false);
 	HASH_DEL(m->entries, e);
-	lanes_finish(&e->goal);
+	account_copy_finish(&e->goal);
 	mem_free(e);
 }
 
@@ -209,9 +209,9 @@ static void end_item(struct mover *m, struct mover_item *item, int64_t now)
 	note_obstacle(m, item, now);
 	mover_probe_send(m->round, item, m->exchange->peers);
 	for (unsigned i = 0; item->copies && i < m->round->query.n; i++)
-		lanes_finish(&item->copies[i].seen);
+		account_copy_finish(&item->copies[i]);
 	mem_free(item->copies);
-	lanes_finish(&item->own.seen);
+	account_copy_finish(&item->own);
 	e->looked_ms = m->round->now_ms;
 	e->due_ms = now + (pause_ms < RETRY_MIN_MS ? RETRY_MIN_MS : pause_ms > RETRY_MAX_MS ? RETRY_MAX_MS : pause_ms);
 	set_blocks_drain(m, e, item->own.role == PLACEMENT_HOLDER && item->own.condition != COPY_ABSENT);
@@ -517,7 +517,7 @@ enum fail mover_answer(struct mover *m, struct view request, struct buf *out, st
 		if (copy.condition == COPY_COMPLETE && atomic_load(&m->is_leaving))
 			copy.condition = COPY_RELEASED; /* (M2) it may be relying on the node that asks */
 		account_copy_put(out, &copy);
-		lanes_finish(&copy.seen);
+		account_copy_finish(&copy);
 	}
 	directory_unref(&d);
 	return f;

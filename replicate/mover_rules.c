@@ -205,13 +205,14 @@ static const struct account_copy *copy_on(const struct mover_round *r, struct mo
 
 /* True if the node has these changes with all messages, in `role` or a higher one.  Otherwise notes the obstacle. */
 static bool confirms(const struct mover_round *r, struct mover_item *item, const struct directory_node *n,
-		     enum placement_role role, const struct lanes *changes)
+		     enum placement_role role, const struct account_copy *changes)
 {
 	const struct account_copy *c = copy_on(r, item, n);
 
 	if (!c)
 		return false;
-	if (c->role >= role && c->condition == COPY_COMPLETE && lanes_cover(&c->seen, changes))
+	if (c->role >= role && c->condition == COPY_COMPLETE &&
+	    past_covers(account_copy_past(c), account_copy_past(changes)))
 		return true;
 	if (c->condition == COPY_UNRELIABLE)
 		(void)fail_with(&item->obstacle, FAIL_CORRUPT,
@@ -223,18 +224,27 @@ static bool confirms(const struct mover_round *r, struct mover_item *item, const
 	return false;
 }
 
+static void add_to_goal(struct account_copy *goal, const struct account_copy *c)
+{
+	struct runs *both = runs_merge(account_copy_past(goal), account_copy_past(c));
+
+	runs_unref(&goal->runs);
+	goal->runs = both;
+	lanes_raise(&goal->seen, &c->seen);
+}
+
 /* The goal includes the other nodes' changes, since this holder may itself be new. */
-static const struct lanes *goal_of(const struct mover_round *r, const struct mover_item *item)
+static const struct account_copy *goal_of(const struct mover_round *r, const struct mover_item *item)
 {
 	struct mover_entry *e = item->entry;
 
 	if (e->goal_ms != 0 && r->now_ms - e->goal_ms < GOAL_MS)
 		return &e->goal;
 	e->goal_ms = r->now_ms;
-	lanes_finish(&e->goal);
-	lanes_copy(&e->goal, &item->own.seen);
+	account_copy_finish(&e->goal);
+	add_to_goal(&e->goal, &item->own);
 	for (unsigned i = 0; i < r->query.n; i++)
-		lanes_raise(&e->goal, &item->copies[i].seen);
+		add_to_goal(&e->goal, &item->copies[i]);
 	return &e->goal;
 }
 
@@ -286,7 +296,7 @@ static void conclude_hand_over(const struct mover_round *r, struct mover_item *i
 	struct directory_node n;
 
 	for (size_t at = 0; placement_next_holder(r->directory, item->user, &at, &n); holders++)
-		ready += confirms(r, item, &n, PLACEMENT_HOLDER, &item->own.seen);
+		ready += confirms(r, item, &n, PLACEMENT_HOLDER, &item->own);
 	if (may_be_restored(r, item))
 		item->announcement = ANNOUNCE_AND_ASK; /* the actor merges their state, and recovers the mail */
 	else

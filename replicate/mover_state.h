@@ -17,7 +17,8 @@ struct mover_entry {
 	int64_t blocked_ms; /* since when each round has met an obstacle; 0: the last did not */
 	bool must_announce; /* (M4) */
 	bool blocks_drain;  /* it is not examined yet, or this node still serves it */
-	struct lanes goal; /* (M1) what the targets must have: they never catch up with a busy account's newest state */
+	struct account_copy
+		goal; /* (M1) what the targets must have: they never catch up with a busy account's newest state */
 	int64_t goal_ms;
 	int64_t probed_ms; /* when holders of an older release were made to read the account; 0: never */
 	char user[];

@@ -196,6 +196,7 @@ struct link {
 	struct wire_context *sending, *receiving;
 	struct buf out;
 	int64_t opened_ms, heard_ms, asked_ms; /* steady; asked: since when an answer is owed, 0: none */
+	unsigned n_yielded; /* newer links with the same node that have yielded to this one */
 	int64_t progress_ms;      /* steady: when objects or a part of a frame last arrived */
 	int64_t shown_ms;         /* steady: of link_show_progress; 0: no mail is arriving */
 	size_t partial_len;       /* bytes of the frame that is arriving */

@@ -17,7 +17,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		account_copy_put_name(&again, user);
 	assert(view_starts(input, buf_view(&again)));
 	buf_clear(&again);
-	for (struct view rest = input; account_copy_take(&rest, &copy); lanes_finish(&copy.seen))
+	for (struct view rest = input; account_copy_take(&rest, &copy); account_copy_finish(&copy))
 		account_copy_put(&again, &copy);
 	assert(view_starts(input, buf_view(&again)));
 	buf_finish(&again);

@@ -1,5 +1,5 @@
-/* Two lines of any bytes as the runs of two states: what is accepted is written and read back, and their merge is the same,
- * whichever comes first. */
+/* Two lines of any bytes as the runs of two states: what is accepted is written and read back, and their merge is the
+ * same, whichever comes first. */
 #include <assert.h>
 
 #include "mailbox/runs.h"

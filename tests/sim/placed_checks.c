@@ -273,7 +273,7 @@ static void say_copy(struct sim_node *n, unsigned user)
 	sim_say(n->sim, "%s, lane %u, %s: %s, %s, %.8s, %.*s", n->name, n->env.lane, sim_users[user], roles[copy.role],
 		conditions[copy.condition], oid_hex(&commit).s, VIEW_FMT(buf_view(&seen)));
 	buf_finish(&seen);
-	lanes_finish(&copy.seen);
+	account_copy_finish(&copy);
 }
 
 void placed_say_all(struct sim *sim)

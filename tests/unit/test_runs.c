@@ -49,7 +49,8 @@ static void change(struct state *s, uint32_t lane, uint64_t run, unsigned n)
 
 static void merge(struct state *s, const struct state *other)
 {
-	struct runs *merged = runs_merge(past_of(s), past_of(other)), *mirrored = runs_merge(past_of(other), past_of(s));
+	struct runs *merged = runs_merge(past_of(s), past_of(other)),
+		    *mirrored = runs_merge(past_of(other), past_of(s));
 
 	assert_true(runs_equal(merged, mirrored));
 	runs_unref(&mirrored);
@@ -196,7 +197,8 @@ static void the_floor_rises_by_129600_a_day_for_30_years(void **state)
 
 static void malformed_lists_are_refused(void **state)
 {
-	static const char *const texts[] = { "0.1.2", "16.1.2.3", "0.5.4.1", "0.2.0.1,0.1.0.1", "0.0.1.1,0.0.2.2", "x" };
+	static const char *const texts[] = { "0.1.2",           "16.1.2.3", "0.5.4.1", "0.2.0.1,0.1.0.1",
+					     "0.0.1.1,0.0.2.2", "x",        "0.01.2.3" };
 	struct runs *r = NULL;
 
 	(void)state;
