@@ -157,7 +157,8 @@ static bool gives_uids(const struct draft *d, struct mailbox *m)
 static enum fail give_uid(struct draft *d, struct mailbox *m, struct message *msg, const struct flag_set *set,
 			  struct failure *why)
 {
-	const uint32_t least = m->info.uidnext > d->uid_floor ? m->info.uidnext : d->uid_floor;
+	const uint32_t floor = d->shared ? run_floor_in_lane(d->uid_floor, d->op->lane) : d->uid_floor;
+	const uint32_t least = m->info.uidnext > floor ? m->info.uidnext : floor;
 	uint64_t uid = d->shared ? lane_next_uid(d->op->lane, least) : least;
 
 	d->result->used_run |= least > m->info.uidnext;

@@ -27,6 +27,13 @@ uint32_t run_floor(int64_t age_ms)
 	return floor < RUN_FLOOR_MAX ? (uint32_t)floor : RUN_FLOOR_MAX;
 }
 
+uint32_t run_floor_in_lane(uint32_t floor, uint32_t lane)
+{
+	const uint32_t stride = UINT32_C(1) << lane_bits(lane), period = stride * UID_BLOCK;
+
+	return floor ? (floor / period + 1) * period + lane % stride * UID_BLOCK + floor % period / stride : 0;
+}
+
 uint64_t directory_floor(uint64_t id)
 {
 	const uint64_t began_s = (id >> RUN_RANDOM_BITS) / 1000;

@@ -25,6 +25,9 @@ struct run_start {
 
 /* Returns the floor of a run that began `age_ms` after the account. */
 uint32_t run_floor(int64_t age_ms);
+/* Returns the lane's UID that stands for the floor, a little above it; 0 for 0.  It moves on by single UIDs, whereas
+ * the lane's next block would be the same for hours. */
+uint32_t run_floor_in_lane(uint32_t floor, uint32_t lane);
 /* Returns the least clock of a change to the directory by the run `id`. */
 uint64_t directory_floor(uint64_t id);
 

@@ -331,7 +331,7 @@ enum fail objstore_cold_survey(struct objstore *s, struct failure *why)
 /* (B5) */
 static bool may_write(const struct cold_step *step)
 {
-	return step->policy.is_owner && step->tier->unknown.n == 0;
+	return step->policy.is_owner && step->tier->unknown.n == 0 && !objstore_other_runs(step->store).clone_s;
 }
 
 /* Retired packs. --------------------------------------------------------------------------------------------------- */

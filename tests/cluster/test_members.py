@@ -391,7 +391,7 @@ class Members(unittest.TestCase):
         north.start()
         north.deliver(message("today"))
         self.names_ever(north, seen)
-        self.assertEqual(north.names(), {1: "before", 2: "today"})
+        self.assertEqual([subject for _, subject in sorted(north.names().items())], ["before", "today"])
         self.assertEqual(north.log().count("old-copy"), 1)
 
     def test_an_image_that_is_told_that_it_was_restored_takes_a_new_lane(self):

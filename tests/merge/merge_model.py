@@ -82,7 +82,8 @@ def change(state, lane, floor):
 
 
 def give_uid(state, lane, message, floor):
-    uid = max(state.uidnext, floor)
+    period = BLOCK * LANES
+    uid = max(state.uidnext, floor and (floor // period + 1) * period + lane * BLOCK + floor % period // LANES)
     while uid // BLOCK % LANES != lane:
         uid = (uid // BLOCK + 1) * BLOCK
     message.uid, message.modseq = uid, state.modseq

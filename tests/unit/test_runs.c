@@ -195,6 +195,22 @@ static void the_floor_rises_by_129600_a_day_for_30_years(void **state)
 	assert_true(run_floor(INT64_MAX) < UINT32_C(1) << 31);
 }
 
+static void a_narrow_lane_follows_the_floor_by_single_uids(void **state)
+{
+	const uint32_t lane = 765, stride = 512;
+	uint32_t before = run_floor_in_lane(1, lane);
+
+	(void)state;
+	assert_int_equal(run_floor_in_lane(0, lane), 0);
+	for (uint32_t floor = 1 + stride; floor < 100000; floor += stride) {
+		const uint32_t uid = run_floor_in_lane(floor, lane);
+
+		assert_true(uid > floor);
+		assert_int_equal(uid, lane_next_uid(lane, before + 1));
+		before = uid;
+	}
+}
+
 static void malformed_lists_are_refused(void **state)
 {
 	static const char *const texts[] = { "0.1.2",           "16.1.2.3", "0.5.4.1", "0.2.0.1,0.1.0.1",
@@ -215,6 +231,7 @@ int main(void)
 		cmocka_unit_test(a_short_list_tells_an_old_state_from_a_rollback),
 		cmocka_unit_test(a_clock_between_two_runs_is_not_known),
 		cmocka_unit_test(the_floor_rises_by_129600_a_day_for_30_years),
+		cmocka_unit_test(a_narrow_lane_follows_the_floor_by_single_uids),
 		cmocka_unit_test(malformed_lists_are_refused),
 	};
 
