@@ -213,6 +213,7 @@ static bool ends_wait(struct keeper *k, struct flight *p, int64_t now)
 		p->deadline_ms = deadline_of(k, p);
 	if (count_of(copies) >= wanted) {
 		k->told_alone = false;
+		p->is_copied = true;
 		return true;
 	}
 	if (missing & prompt && now - p->landed_ms < KEEPER_COPY_MS)
@@ -227,6 +228,7 @@ static bool ends_wait(struct keeper *k, struct flight *p, int64_t now)
 		give_up(k, p, missing);
 	else if (brings_mail(p))
 		note_too_few_links(k, count_of(copies));
+	p->is_copied = now - p->landed_ms >= KEEPER_COPY_MS; /* or a peer may yet catch up while it waits for a UID */
 	return true;
 }
 
@@ -234,6 +236,5 @@ bool keeper_has_copies(struct keeper *k, struct flight *p, int64_t now)
 {
 	if (p->class != FAIL_NONE || k->env->copies < 2 || (!p->change && !brings_mail(p)))
 		return true;
-	p->is_copied = p->is_copied || ends_wait(k, p, now);
-	return p->is_copied;
+	return p->is_copied || ends_wait(k, p, now);
 }

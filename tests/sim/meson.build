@@ -21,6 +21,7 @@ test('an account returns from an old copy', sim, args: ['--placed', '71', '71'],
 test('a new holder gives up on a peer that has erased the account', sim, args: ['--placed', '469', '469'], suite: ['sim', 'seeds'],
   timeout: 300)
 test('an only holder assigns UIDs when the founder is lost', sim, args: ['--placed', '357', '357'], suite: ['sim', 'seeds'], timeout: 300)
+test('a peer catches up while an answer waits for a UID', sim, args: ['--placed', '110', '110'], suite: ['sim', 'seeds'], timeout: 300)
 test('large clusters', sim, args: ['--large', '1', all_seeds ? '100' : '10'], suite: ['sim', 'seeds'], timeout: 1200, priority: 1)
 scenarios = executable('scenarios', 'play.c', 'scenarios_mailboxes.c', 'scenarios_messages.c', 'scenarios_sealed.c', 'scenarios_thin.c',
   'scenarios_copies.c', 'scenarios_placed.c', 'scenarios_trouble.c',
