@@ -68,7 +68,7 @@ struct run_start run_start_of(struct objstore *s, const struct home *h, unsigned
 		return start;
 	/* Within the second of its birth, the account counts as new unless an earlier run here is known to have made
 	 * it. */
-	is_earlier = user && user->origin.lane == lane && user->run != 0 && user->run != run.id;
+	is_earlier = user && user->origin.lane == lane && user->run != 0 && !run_has_id(&run, user->run);
 	start.floor = run_floor(run.began_ms - ((int64_t)start.born + !is_earlier) * 1000);
 	return start;
 }

@@ -75,6 +75,18 @@ struct store_run objstore_run(struct objstore *s)
 	return run;
 }
 
+void objstore_continue_run(struct objstore *s)
+{
+	struct run_state *r = &s->run;
+	int64_t passed_ms;
+
+	pthread_mutex_lock(&r->lock);
+	follow_clock(s);
+	passed_ms = r->clock->unix_ms(r->clock) - (int64_t)(r->current.id >> RUN_RANDOM_BITS);
+	r->current.id += (uint64_t)(passed_ms > 0 ? passed_ms : 1) << RUN_RANDOM_BITS;
+	pthread_mutex_unlock(&r->lock);
+}
+
 /* A clone knows of the other by a run that began during its own.  So this one begins another, for the other to see. */
 static void note_clone(struct objstore *s, int64_t now_s, int64_t steady_ms)
 {
@@ -107,17 +119,18 @@ bool objstore_note_other_run(struct objstore *s, uint64_t id)
 	struct run_state *r = &s->run;
 	const int64_t now_s = clock_unix_s(r->clock), steady_ms = r->clock->steady_ms(r->clock);
 	const int64_t began_ms = (int64_t)(id >> RUN_RANDOM_BITS);
-	bool is_clone;
+	bool is_twin, is_clone;
 
 	pthread_mutex_lock(&r->lock);
 	follow_clock(s);
-	is_clone =
-		steady_ms < r->clone_ends_ms || (began_ms > r->current.began_ms && began_ms / 1000 <= now_s + SKEW_S);
+	is_twin = run_has_id(&r->current, id);
+	is_clone = steady_ms < r->clone_ends_ms ||
+		   (!is_twin && began_ms > r->current.began_ms && began_ms / 1000 <= now_s + SKEW_S);
 	if (is_clone)
 		note_clone(s, now_s, steady_ms);
 	else
 		note_rollback(r, now_s);
-	if (id == r->current.id) { /* a snapshot with memory, resumed before its clock was set */
+	if (is_twin) {
 		begin_run(s);
 		r->is_rolled_back = !is_clone;
 	}

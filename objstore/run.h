@@ -2,7 +2,8 @@
  * (docs/internals/merge.md, "Runs").
  *
  * A run is a period in which a node certainly remembers all that it did.  It begins when the store is opened, and again
- * when the wall clock jumps against the monotonic one, as after a suspend or a resume from a snapshot with memory.
+ * when the wall clock jumps against the monotonic one, as after a suspend or a resume from a snapshot with memory.  The
+ * clock of such a snapshot may be set only much later, but its links break at once: so a run also gets a new id then.
  *
  * Safe from any thread.  Nothing here blocks. */
 #ifndef OBJSTORE_RUN_H
@@ -16,11 +17,20 @@ struct objstore;
 #define RUN_RANDOM_BITS 22u
 
 struct store_run {
-	uint64_t id;      /* never 0: began_ms, then RUN_RANDOM_BITS random bits */
+	uint64_t id;      /* never 0: the time in ms, then RUN_RANDOM_BITS random bits, which all its ids share */
 	int64_t began_ms; /* since 1970 */
 };
 
 struct store_run objstore_run(struct objstore *s);
+/* Gives the run a new id, and keeps its began_ms. */
+void objstore_continue_run(struct objstore *s);
+
+/* True if the run has had that id, or a twin of it that came from a snapshot of the memory. */
+static inline bool run_has_id(const struct store_run *run, uint64_t id)
+{
+	return (id ^ run->id) % (UINT64_C(1) << RUN_RANDOM_BITS) == 0 &&
+	       (int64_t)(id >> RUN_RANDOM_BITS) >= run->began_ms;
+}
 
 /* Reports changes in this node's name that the store lacked, made in the run `id`, or 0 if that is not known.  Returns
  * true if a clone is running, and false if the store was rolled back.  The note of a rollback is stored with the next

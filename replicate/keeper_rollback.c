@@ -56,6 +56,7 @@ static void look_at_uids(struct looking *l, const struct mailbox *theirs, const 
 static void look_at_runs(struct looking *l)
 {
 	const struct keeper *k = l->taking->keeper;
+	const struct store_run run = objstore_run(k->env->store);
 	struct runs *lacking = runs_lacking(home_past(k->tip), home_past(l->taking->theirs));
 
 	for (unsigned i = 0; lacking && i < lacking->n; i++) {
@@ -65,7 +66,7 @@ static void look_at_runs(struct looking *l)
 			continue;
 		lanes_set(&l->used, r->lane, 1);
 		l->run = r->id > l->run ? r->id : l->run;
-		l->is_ambiguous |= r->id == 0 || r->id == objstore_run(k->env->store).id;
+		l->is_ambiguous |= r->id == 0 || run_has_id(&run, r->id);
 	}
 	runs_unref(&lacking);
 }

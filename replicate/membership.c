@@ -368,6 +368,7 @@ void membership_link_ends(struct membership *m, const struct link *l)
 /* What the peer reported about this node is lost with its link, and may be what ended the hold: so hold again. */
 void membership_link_down(struct membership *m)
 {
+	objstore_continue_run(m->store);
 	if (now_ms(m) < m->young_until && !peers_any_compared(m->peers) && !m->parted)
 		hold(m);
 }

@@ -24,6 +24,6 @@ test('an only holder assigns UIDs when the founder is lost', sim, args: ['--plac
 test('a peer catches up while an answer waits for a UID', sim, args: ['--placed', '110', '110'], suite: ['sim', 'seeds'], timeout: 300)
 test('large clusters', sim, args: ['--large', '1', all_seeds ? '100' : '10'], suite: ['sim', 'seeds'], timeout: 1200, priority: 1)
 scenarios = executable('scenarios', 'play.c', 'scenarios_mailboxes.c', 'scenarios_messages.c', 'scenarios_sealed.c', 'scenarios_thin.c',
-  'scenarios_copies.c', 'scenarios_placed.c', 'scenarios_trouble.c',
+  'scenarios_copies.c', 'scenarios_placed.c', 'scenarios_rollback.c', 'scenarios_trouble.c',
   c_args: shown['all'], link_with: [sim_parts, tests_share] + sim_needs, dependencies: [cmocka, threads, crypto, xxhash, deflate, zlib])
 test('scenarios', scenarios, suite: 'sim', timeout: 300)

@@ -390,7 +390,8 @@ static void play(void **state)
 int main(int argc, char **argv)
 {
 	static const struct scenario *const all[] = { message_scenarios, mailbox_scenarios, trouble_scenarios,
-						      thin_scenarios, sealed_scenarios, placed_scenarios, copy_scenarios };
+						      thin_scenarios, sealed_scenarios, placed_scenarios, copy_scenarios,
+						      rollback_scenarios };
 	struct CMUnitTest tests[128];
 	size_t n = 0;
 

@@ -1,0 +1,39 @@
+/* tests/sim/scenarios_rollback.c - rollbacks that no start of the node shows. */
+#include "objstore/store.h"
+#include "play.h"
+#include "state.h"
+
+#include "lib/base/banned.h"
+
+/* North goes on in the run of the snapshot, and its clock shows no jump.  Only the link with south is dead. */
+static void a_snapshot_with_memory_loses_no_mail_once_its_link_has_broken(struct sim *sim)
+{
+	struct sim_node *north = &sim->nodes[NORTH];
+	struct store_run run;
+
+	play_append(sim, NORTH, A, "INBOX", "old");
+	sim_settle(sim);
+	sim_image(sim, NORTH);
+	run = objstore_run(north->store);
+	play_append(sim, NORTH, A, "INBOX", "since");
+	sim_settle(sim);
+	sim_cut(sim, NODES(NORTH), NODES(SOUTH));
+	if (!sim_restore_unseen(sim, NORTH))
+		sim_broken(sim, "north is not rolled back");
+	north->store->run.current = run;
+	membership_link_down(&north->membership);
+	play_append(sim, NORTH, A, "Archive", "one");
+	play_append(sim, NORTH, A, "Archive", "two");
+	play_heal(sim);
+	sim_settle(sim);
+	play_expect(sim, A, "INBOX", "1 old, 2 since");
+	play_expect(sim, A, "Archive", "1 one, 2 two");
+	if (!objstore_other_runs(north->store).rolled_back_s)
+		sim_broken(sim, "north has not noticed the rollback");
+}
+
+const struct scenario rollback_scenarios[] = {
+	{ "a_snapshot_with_memory_loses_no_mail_once_its_link_has_broken",
+	  a_snapshot_with_memory_loses_no_mail_once_its_link_has_broken, 2, 1 },
+	{ 0 },
+};
