@@ -24,7 +24,7 @@ static const struct peer_status *find_awaited_server(const struct health *h)
 	const struct peer_status *awaited = NULL;
 	struct directory_node member;
 
-	for (const struct peer_status *p = h->peers; p < h->peers + h->n_peers; p++) {
+	for (const struct peer_status *p = h->peers; p && p < h->peers + h->n_peers; p++) {
 		if (p->incoming_users > 0)
 			return NULL;
 		if (!p->connected && directory_node(h->directory, &p->id, &member) && directory_node_is_server(&member))

@@ -30,7 +30,7 @@ static void add_head(void *sums, const char *ref, const struct oid *id)
 
 	buf_init(&user, USER_NAME_MAX);
 	if (account_of_ref(ref, &user))
-		for (struct head_sum *each = s->at; each < s->at + s->n; each++)
+		for (struct head_sum *each = s->at; each && each < s->at + s->n; each++)
 			each->sum += directory_holds(s->directory, &each->member, buf_view(&user)) ? hash : 0;
 	buf_finish(&user);
 }
@@ -48,7 +48,7 @@ static json_t *sum_heads(struct node_host *h)
 		    !node_id_equal(&n.id, identity_id(h->identity)))
 			sums.at[sums.n++] = (struct head_sum){ n.id, 0 };
 	objstore_each_ref(h->store, OBJSTORE_MAIL, add_head, &sums);
-	for (const struct head_sum *each = sums.at; each < sums.at + sums.n; each++)
+	for (const struct head_sum *each = sums.at; each && each < sums.at + sums.n; each++)
 		(void)json_object_set_new(json, node_hex(&each->member).s,
 					  json_sprintf("%016llx", (unsigned long long)each->sum));
 	mem_free(sums.at);
@@ -136,7 +136,7 @@ static void compare_by_link(struct node_host *h, const struct cluster_answers *a
 
 	h->ping(h);
 	n = h->peers(h, peers, room);
-	for (const struct peer_status *p = peers; p < peers + n; p++)
+	for (const struct peer_status *p = peers; p && p < peers + n; p++)
 		if (!answer_of(answers, &p->id) && is_quiet(p) && p->differing_users == 0 && p->is_complete)
 			out->same[out->n_same++] = p->id;
 	mem_free(peers);
@@ -148,7 +148,7 @@ static void compare_quiet(struct node_host *h, const struct peer_status *peers, 
 	bool needs_ping = false;
 
 	cluster_query(h, IN_STEP_QUERY, NULL, &answers);
-	for (const struct peer_status *p = peers; p < peers + n; p++) {
+	for (const struct peer_status *p = peers; p && p < peers + n; p++) {
 		const json_t *theirs = answer_of(&answers, &p->id);
 
 		needs_ping |= !theirs && is_quiet(p);

@@ -162,7 +162,7 @@ static void inquire(struct missing_watch *w, struct watched *a, const struct unr
 		return;
 	oid_set_init(&denied, a->denied.secret);
 	ask_members(w, absent, &denied);
-	for (const struct unreadable *u = absent->at; u < absent->at + absent->n; u++)
+	for (const struct unreadable *u = absent->at; u && u < absent->at + absent->n; u++)
 		if (a->inquiries > 0 && oid_set_find(&denied, &u->object) && oid_set_find(&a->denied, &u->object))
 			(void)oid_set_add(missing, &u->object, NULL);
 	oid_set_finish(&a->denied);

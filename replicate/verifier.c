@@ -200,7 +200,7 @@ static void fetched(struct need *n)
 static void repeat_acks(struct verifier *v, struct verification *a)
 {
 	v->is_confirming = true;
-	for (struct thin_ack *ack = a->acks; ack < a->acks + a->n_acks; ack++) {
+	for (struct thin_ack *ack = a->acks; ack && ack < a->acks + a->n_acks; ack++) {
 		const struct link *l = peers_link(v->peers, &ack->peer);
 
 		if (l && !oid_is_none(&ack->in_slice))

@@ -23,7 +23,7 @@ enum fail import_heal_begin(struct import *i, struct failure *why)
 	mem_free(l->at);
 	f = import_list_local(i, l, why);
 	i->here = requested;
-	for (const struct import_local_message *m = l->at; m < l->at + l->n; m++)
+	for (const struct import_local_message *m = l->at; m && m < l->at + l->n; m++)
 		if (!m->is_sealed &&
 		    presence_of(&probe, &(struct message){ .blob = m->blob, .parts = m->parts }) != PRESENCE_HERE)
 			l->at[n++] = *m;

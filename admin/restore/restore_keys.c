@@ -21,7 +21,7 @@ static void copy_slots(struct seal_slots *now, const struct seal_slots *then)
 {
 	const size_t n_own = now->n;
 
-	for (const struct seal_slot *slot = then->at; slot < then->at + then->n; slot++) {
+	for (const struct seal_slot *slot = then->at; slot && slot < then->at + then->n; slot++) {
 		struct slot_login login = slot->login;
 
 		if (login.kind == SLOT_APP || login.kind == SLOT_SESSION || has_keys_of(now, n_own, slot))

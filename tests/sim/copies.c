@@ -13,7 +13,8 @@ bool copies_has_bytes(const struct sim_node *n, const struct oid *stored)
 	if (!objstore_has(n->store, stored))
 		return false;
 	buf_init(&bytes, OBJECT_LEN_MAX);
-	(void)objstore_read(n->store, stored, &type, &bytes, NULL); /* its disk may fail */
+	if (objstore_read(n->store, stored, &type, &bytes, NULL) != FAIL_NONE) /* its disk may fail */
+		buf_clear(&bytes);
 	has = true;
 	for (struct view rest = buf_view(&bytes); has && type == OBJECT_TREE && tree_next(&rest, &e, &bad);)
 		has = objstore_has(n->store, &e.id);
