@@ -22,7 +22,8 @@ def roll_back(node):
     """As with a snapshot of the whole disk, the key stays the file that it was, so the node cannot tell.  The image is kept."""
     node.stop()
     subprocess.run(["rm", "-rf", *(path for path in node.data.iterdir() if path.name != "node.key")], check=True)
-    subprocess.run(["cp", "-a", *(path for path in (node.folder / "image").iterdir() if path.name != "node.key"), node.data], check=True)
+    image = [path for path in (node.folder / "image").iterdir() if path.name != "node.key"]
+    subprocess.run(["cp", "-a", *image, node.data], check=True)
 
 
 def deliver(node, *subjects, user=ADA):
@@ -112,8 +113,8 @@ class Rollback(unittest.TestCase):
         for name in ("dan", "eve", "fay"):
             north.cli("user", "add", f"{name}@example.org", "--password-stdin", given="secret\n")
         self.cluster.heal_now(north, south)
-        for node in (north, south):
-            until(f"{node.name} has all users", lambda: all(name in node.cli("user", "list").stdout for name in ("carol@", "fay@")))
+        until("both have all users",
+              lambda: all(name in node.cli("user", "list").stdout for node in (north, south) for name in ("carol@", "fay@")))
         self.cluster.settle([CAROL], messages=1)
 
     def test_a_laptop_returns_what_the_only_server_has_lost(self):
