@@ -7,7 +7,7 @@ import time
 from case import ADA, BOB, CLIENT_S, PASSWORDS, NodeCase, message, odd_messages
 
 
-class Imaplib(NodeCase):
+class ImaplibCase(NodeCase):
     def fresh(self, name):
         """A client with a new, selected mailbox."""
         client = self.imap()
@@ -23,6 +23,8 @@ class Imaplib(NodeCase):
     def flags(self, client, number):
         return set(imaplib.ParseFlags(self.ok(client.fetch(str(number), "(FLAGS)"))[0]))
 
+
+class Imaplib(ImaplibCase):
     def test_says_what_it_can(self):
         capabilities = self.ok(self.imap().capability())[0].decode().split()
         for wanted in ("IMAP4rev1", "IMAP4rev2", "IDLE", "MOVE", "UIDPLUS", "CONDSTORE", "SPECIAL-USE", "LITERAL+",
@@ -218,6 +220,20 @@ class Imaplib(NodeCase):
         self.assertEqual(len(changed), 1)
         self.assertTrue(changed[0].startswith(b"1 "))
 
+    def test_users_do_not_see_each_other(self):
+        self.ok(self.imap(ADA).create("Private"))
+        self.assertEqual(self.imap(BOB).select("Private")[0], "NO")
+
+    def test_a_wrong_password_is_refused_with_its_code(self):
+        client = imaplib.IMAP4("127.0.0.1", self.node.port["imap"], timeout=60)
+        self.addCleanup(client.shutdown)
+        with self.assertRaisesRegex(imaplib.IMAP4.error, "AUTHENTICATIONFAILED"):
+            client.login(ADA, PASSWORDS[ADA] + "x")
+
+
+class Restart(ImaplibCase):
+    """On a node of its own, because UIDs begin at the floor afterwards."""
+
     def test_everything_outlives_a_restart(self):
         client = self.fresh("Durable")
         self.fill(client, "Durable", 3)
@@ -229,13 +245,3 @@ class Imaplib(NodeCase):
         self.assertEqual(self.ok(client.status("Durable", "(UIDVALIDITY HIGHESTMODSEQ)")), validity)
         self.assertEqual(self.select(client, "Durable"), 3)
         self.assertLessEqual({b"\\Flagged", b"$Durable"}, self.flags(client, 2))
-
-    def test_users_do_not_see_each_other(self):
-        self.ok(self.imap(ADA).create("Private"))
-        self.assertEqual(self.imap(BOB).select("Private")[0], "NO")
-
-    def test_a_wrong_password_is_refused_with_its_code(self):
-        client = imaplib.IMAP4("127.0.0.1", self.node.port["imap"], timeout=60)
-        self.addCleanup(client.shutdown)
-        with self.assertRaisesRegex(imaplib.IMAP4.error, "AUTHENTICATIONFAILED"):
-            client.login(ADA, PASSWORDS[ADA] + "x")

@@ -297,6 +297,7 @@ static void go_away(struct sim_node *n, unsigned user, struct guid mailbox, uint
 	sim_run(sim, 1 + sim_below(sim, 200));
 	for (unsigned i = 0; i < sim->n_nodes; i++)
 		sim->nodes[i].clock.wall += ABSENCE_MS;
+	sim->latest_wall += ABSENCE_MS;
 	if (other->up)
 		forget(other, user);
 }
