@@ -37,28 +37,33 @@ void repeats_destroy(struct repeats **at)
 
 /* The key. --------------------------------------------------------------------------------------------------------- */
 
-static bool has_message_id(struct view message)
+/* Returns the first header field with that name and a value, with its line end; or no bytes, at the message's start. */
+static struct view find_field(struct view message, struct view name)
 {
 	struct field f;
 	size_t at = 0;
 
 	while (field_next(message, &at, &f))
-		if (view_equal_nocase(f.name, VIEW("Message-ID")) && view_trim(f.value).len > 0)
-			return true;
-	return false;
+		if (view_equal_nocase(f.name, name) && view_trim(f.value).len > 0)
+			return f.whole;
+	return view_head(message, 0);
 }
 
+/* A JMAP client that repeats its request creates the draft again, and this node then writes another Date. */
 static struct view key_of(const struct smtp_delivery *d, struct arena *arena)
 {
 	const struct view message = view_from(view_of(d->message->at, d->message->len), d->added_len);
+	const struct view date = d->jmap.len > 0 ? find_field(message, VIEW("Date")) : view_head(message, 0);
+	const size_t date_at = (size_t)(date.at - message.at);
+	struct oid before, after, id;
 	struct buf text;
-	struct oid id;
 
-	if (!has_message_id(message))
+	if (find_field(message, VIEW("Message-ID")).len == 0)
 		return VIEW_NONE;
-	id = object_id(OBJECT_BLOB, message);
+	before = object_id(OBJECT_BLOB, view_head(message, date_at));
+	after = object_id(OBJECT_BLOB, view_from(message, date_at + date.len));
 	buf_init(&text, SIZE_MAX);
-	buf_printf(&text, "%s\n%.*s", oid_hex(&id).s, VIEW_FMT(d->reverse_path));
+	buf_printf(&text, "%s\n%s\n%.*s", oid_hex(&before).s, oid_hex(&after).s, VIEW_FMT(d->reverse_path));
 	id = object_id(OBJECT_BLOB, buf_view(&text));
 	buf_finish(&text);
 	return arena_copy(arena, view_sub(view_str(oid_hex(&id).s), 0, QUEUE_KEY_LEN));

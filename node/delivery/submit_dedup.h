@@ -1,9 +1,9 @@
 /* node/delivery/submit_dedup.h - suppresses duplicates when a mail client that missed our 250 reply submits a message
  * again, to this node or another.
  *
- * Two submissions are the same if user, sender, header and body are equal.  Messages without a client-supplied
- * Message-ID never match, nor do those of local accounts.  Sent messages are remembered for a day (queue/entry.h).  Of
- * two concurrent submissions, the second waits for the outcome of the first. */
+ * Two submissions are the same if user, sender, header and body are equal; by JMAP, the Date may differ.  Messages
+ * without a client-supplied Message-ID never match, nor do those of local accounts.  Sent messages are remembered for a
+ * day (queue/entry.h).  Of two concurrent submissions, the second waits for the outcome of the first. */
 #ifndef NODE_DELIVERY_SUBMIT_DEDUP_H
 #define NODE_DELIVERY_SUBMIT_DEDUP_H
 

@@ -2,6 +2,7 @@
 
 import datetime
 import functools
+import time
 import unittest
 
 from case import ADA, BOB, message
@@ -155,6 +156,8 @@ class Sending(SendingCase):
         self.assertEqual(self.sent(email), first)
         again = self.draft(messageId=["mine@laptop.example"], subject="once")
         for _ in range(2):  # the client missed both responses
+            second = int(time.time())
+            until("the draft gets another Date", lambda second=second: int(time.time()) > second)
             self.client.calls(["Email/set", {"create": {"new": again}}], ["EmailSubmission/set", {"create": {
                 "go": {"identityId": self.identity, "emailId": "#new"}}}])
         self.relay.wait(2)
