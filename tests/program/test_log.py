@@ -58,7 +58,10 @@ class Unread(NodeCase):
     def test_the_end_does_not_wait_for_a_pager(self):
         """Nor for any other program that does not read a command's output."""
         self.deliver(message("long", ("x" * 78 + "\r\n") * 50_000))
-        command = [program(), "-c", str(self.node.conf), "show", ADA, "INBOX", "1"]
+        client = self.imap()
+        client.select("INBOX")
+        uid = self.ok(client.uid("SEARCH", "SUBJECT", "long"))[0].split()[-1].decode()
+        command = [program(), "-c", str(self.node.conf), "show", ADA, "INBOX", uid]
         with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as show:
             self.assertNotEqual(show.stdout.read(1), b"")
             began = time.monotonic()

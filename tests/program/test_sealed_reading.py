@@ -82,10 +82,12 @@ class Index(SealedCase):
         node.deliver(message(WORD))
         node.deliver(message("plain"), user=BOB)
         self.wait_for_index(2)  # Ada's new message is no backlog
-        self.assertEqual(self.search(WORD), [b"2"])
+        found = self.search(WORD)
+        uid = str(node.uid_of(WORD)).encode()
+        self.assertEqual(found, [uid])
         self.wait_for_index(3)
-        self.assertEqual((self.search(WORD), self.search("old")), ([b"2"], [b"1"]))
-        self.assertEqual(node.do("SORT", "(REVERSE SUBJECT)", "UTF-8", "ALL"), [b"2 1"])
+        self.assertEqual((self.search(WORD), self.search("old")), ([uid], [b"1"]))
+        self.assertEqual(node.do("SORT", "(REVERSE SUBJECT)", "UTF-8", "ALL"), [uid + b" 1"])
         self.assertNotIn("search-index", node.log())
         self.assertNotIn(WORD.encode(), (node.data / "summaries" / "records").read_bytes().lower())
 
@@ -93,17 +95,17 @@ class Index(SealedCase):
             damaged = bytearray(path.read_bytes())
             damaged[60] ^= 1
             path.write_bytes(damaged)
-        self.assertEqual(self.search(WORD), [b"2"])
+        self.assertEqual(self.search(WORD), [uid])
         until("the damage is noticed", lambda: "search-index-damaged" in node.log())
 
         key = until("the index has a checkpoint", self.index_key)
         node.cli("seal", "rotate", ADA, "--password-stdin", "--yes", given=node.users[ADA] + "\n")
         until("the index is made for the new key", lambda: self.index_key() not in ([], key))
         self.wait_for_index(3)
-        self.assertEqual(self.search(WORD), [b"2"])
+        self.assertEqual(self.search(WORD), [uid])
         node.cli("seal", "off", ADA, "--password-stdin", given=node.users[ADA] + "\n")
         self.wait_for_index(3, b"PHSEARC4")
-        self.assertEqual(self.search(WORD), [b"2"])
+        self.assertEqual(self.search(WORD), [uid])
 
 
 class Purge(SealedCase):

@@ -36,9 +36,10 @@ class SearchIndex(unittest.TestCase):
 
     def assert_all_found(self, words):
         with self.node.reading() as client:
-            for uid, word in enumerate(words, 1):
+            uids = client.uid("SEARCH", "ALL")[1][0].split()
+            for uid, word in zip(uids, words, strict=True):
                 client.literal = word.encode()
-                self.assertEqual(client.uid("SEARCH", "CHARSET", "UTF-8", "TEXT"), ("OK", [str(uid).encode()]), word)
+                self.assertEqual(client.uid("SEARCH", "CHARSET", "UTF-8", "TEXT"), ("OK", [uid]), word)
 
     def test_attachments_are_found_by_their_decoded_names(self):
         fields = {"Kündigung.pdf": "Disposition: attachment; filename*=utf-8''K%C3%BCndigung.pdf",
