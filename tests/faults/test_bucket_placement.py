@@ -13,6 +13,7 @@ from support.plaintext import backup_files, find_markers, node_files
 from support.sealing import seal, seal_status
 
 SMALL_JOURNAL = "journal_size = 64M\n"  # each erasure writes new segments
+REPORT = b"Subject: The mail server needs attention"
 
 
 def move(node, user, *holders):
@@ -55,7 +56,8 @@ class Moves(BucketCase):
 
         self.proxy.heal()
         until("south has erased its copy", lambda: self.later.go_on(10) or logged(south, "release-erased", ADA))
-        self.assert_has(north, self.sent)
+        # After an hour of this, Ada may be sent the report on the stalled move, because she is the postmaster.
+        self.assertTrue([body for body in bodies(north) if REPORT not in body] == self.sent)
 
     def test_a_bucket_that_was_emptied_unnoticed_is_repaired_before_a_copy_is_given_up(self):
         north, south = self.begin()
@@ -96,9 +98,9 @@ class Moves(BucketCase):
         await_event(north, "user-released")
         south.cli("purge", ADA, "INBOX", "1")
         await_event(south, "purged")
-        until("the erasure waits", lambda: "release-erasure-waits" in north.log())
+        until("the erasure waits", lambda: "release-erasure-waits" in north.log())  # at first, maybe for a reader
+        until("the bucket is reported", lambda: self.later.go_on(2) or "bucket-failing" in north.health())
         self.assertFalse(logged(south, "purged-everywhere", ADA))
-        self.assertIn("bucket-failing", north.health())
 
         self.proxy.heal()
         until("the purge is complete", lambda: self.later.go_on(2) or logged(south, "purged-everywhere", ADA))

@@ -192,7 +192,7 @@ class WithoutACopy(SingleNode):
         self.assert_well(self.mail.keys() - {31})  # the last message of the first leaf
         self.assertIn(b"MESSAGES %d " % (MESSAGES - 1), b"".join(self.node.statuses()))
         self.node.deliver(message("later"))
-        self.assertEqual(self.node.names()[MESSAGES + 1], "later")
+        self.assertEqual([name for uid, name in self.node.names().items() if uid > MESSAGES], ["later"])
 
     def test_the_record_of_a_user(self):
         name = f"refs/cluster:users/{ADA}"

@@ -434,7 +434,12 @@ class RealHost(RealHostCase):
         self.await_mail(JO, "during")
         self.node.users[JO] = PASSWORD
         names = self.node.names(JO)
-        self.assertEqual(names, {1: "before", 2: "last", max(names): "during"})  # the restart has raised the floor
+        _, last, during = sorted(names)  # the restart has raised the floor
+        self.assertEqual(names, {1: "before", last: "last", during: "during"})
+        with self.imap(JO) as client:
+            uidvalidity = client.status("INBOX", "(UIDVALIDITY)")[1][0].split()[-1].rstrip(b")").decode()
+        if f" V{uidvalidity} " in (self.old.folder / "mail/jo/Maildir/dovecot-uidlist").read_text():
+            self.assertEqual(last, 2, "a mailbox that keeps its UIDVALIDITY keeps its UIDs")
         self.assertIsNone(self.old.find(JO, "during"))
 
 
