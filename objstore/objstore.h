@@ -298,7 +298,7 @@ struct objstore_damage {
 	struct oid id;
 	const char *ref, *path, *what;
 	bool history; /* only older states of the ref need it */
-	bool coming; /* no damage: a blob that OBJSTORE_PARTIAL explains; told once, without a path */
+	bool coming; /* no damage: a blob that OBJSTORE_PARTIAL explains */
 };
 FAIL_CHECK enum fail objstore_fsck(struct objstore *s,
 				   void (*report)(void *ctx, const struct objstore_damage *d),
