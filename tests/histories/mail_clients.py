@@ -8,7 +8,8 @@ import smtplib
 from case import CLIENT_S
 from promises import SUBJECT
 
-CUT_OFF = (OSError, EOFError, imaplib.IMAP4.error, smtplib.SMTPException)  # or refused for now
+# A lost connection or a refusal: nothing was acknowledged.
+CUT_OFF = (OSError, EOFError, imaplib.IMAP4.error, smtplib.SMTPException)
 MAILBOXES = ("INBOX", "Archive", "Junk")
 WAYS = ("lmtp", "smtp", "imap")
 
