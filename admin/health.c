@@ -75,6 +75,7 @@ static const struct {
 	[HEALTH_POSTMASTER] = { "postmaster", HEALTH_WARNING, HEALTH_OF_CLUSTER },
 	[HEALTH_ALIAS] = { "alias", HEALTH_WARNING, HEALTH_OF_CLUSTER },
 	[HEALTH_RENAME_CONFLICT] = { "rename-conflict", HEALTH_WARNING, HEALTH_OF_CLUSTER },
+	[HEALTH_MAIL_OF_REMOVED_USER] = { "mail-of-removed-user", HEALTH_WARNING, HEALTH_OF_CLUSTER },
 	[HEALTH_QUOTA_TINY] = { "quota-tiny", HEALTH_WARNING, HEALTH_OF_CLUSTER },
 	[HEALTH_PASSWORD_HASH_REFUSED] = { "password-hash-refused", HEALTH_WARNING, HEALTH_OF_CLUSTER },
 	[HEALTH_SEAL_LOCKED] = { "seal-locked", HEALTH_WARNING, HEALTH_OF_CLUSTER },
@@ -119,10 +120,10 @@ static const struct {
 
 /* These need the directory of domains, users and nodes. */
 static void (*const directory_checks[])(struct health *h) = {
-	health_check_setup,    health_check_directory, health_check_queue,   health_check_relays,
-	health_check_maildrop, health_check_migration, health_check_peers,   health_check_backups,
-	health_check_dns,      health_check_webhooks,  health_check_reports, health_check_dns_upkeep,
-	health_check_sealing,  health_check_missing,
+	health_check_setup,    health_check_directory, health_check_queue,     health_check_relays,
+	health_check_maildrop, health_check_migration, health_check_peers,     health_check_backups,
+	health_check_dns,      health_check_webhooks,  health_check_reports,   health_check_dns_upkeep,
+	health_check_sealing,  health_check_missing,   health_check_late_mail,
 };
 
 const char *health_severity_name(enum health_severity s)

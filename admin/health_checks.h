@@ -36,6 +36,7 @@ void health_check_reports(struct health *h);   /* health_reports.c */
 void health_check_webhooks(struct health *h);  /* health_webhooks.c */
 void health_check_migration(struct health *h); /* migration/health.c */
 void health_check_missing(struct health *h);   /* health_missing.c */
+void health_check_late_mail(struct health *h); /* health_late_mail.c */
 void health_check_sealing(struct health *h);   /* seal_upkeep.c */
 void health_check_ldap(struct health *h);      /* ldap/service.c */
 void health_check_peers(struct health *h);     /* health_cluster.c */

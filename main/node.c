@@ -22,6 +22,7 @@
 #include "admin/ldap/service.h"
 #include "admin/seal_upkeep.h"
 #include "admin/stats.h"
+#include "admin/trace_query.h"
 #include "helper/pool.h"
 #include "lib/base/progname.h"
 #include "lib/base/log.h"
@@ -341,6 +342,11 @@ static void report_snooze_failure(struct node *n, const struct failure *why)
 	health_monitor_note_snooze(n->host->health, why);
 }
 
+static enum fail return_late_mail(struct node_host *host, struct view user, int64_t removed_s, size_t *n, struct failure *why)
+{
+	return late_mail_return(host, user, removed_s, trace_query, n, why);
+}
+
 static void forget_past(void *ctx, struct view user)
 {
 	struct node *n = ctx;
@@ -445,7 +451,7 @@ static void start(struct serving *s, const struct conf *conf)
 	n->sharing = sharing_start(n, &(struct sharing_listener){ visits_tell, jmap_events_note_shares });
 	s->purged = message_ids_create(n->store, n->rng);
 	n->purging = purging_start(&(struct purging_node){ n->host, forget_past, forget_derived, erase_transient, n, s->purged,
-							   .return_late_mail = late_mail_return });
+							   .return_late_mail = return_late_mail });
 	n->sealing = sealing_start(&(struct purging_node){ n->host, forget_past, forget_derived, erase_transient, n, NULL, conceal_threads });
 	keyring_listen(n->keyring, (struct keyring_listener){ .opened = look_for_unsealing, .ctx = n });
 	dns = n->host->dns;

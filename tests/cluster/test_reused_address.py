@@ -13,6 +13,7 @@ from support.backups import Place
 from support.laptop_case import LaptopCase
 from support.old_releases import FORMAT_5, older_program
 from support.relay import Relay
+from support.sealing import seal, seal_status
 from support.sending_node import EVE, Sender, letter
 from support.web_session import Browser
 
@@ -72,6 +73,10 @@ def wait_for_next_second():
     """A message is late if its date, in whole seconds, is after that of the removal."""
     now = int(time.time())
     until("the second is over", lambda: int(time.time()) > now)
+
+
+def late_finding(node):
+    return until("status tells", lambda: node.health().get("mail-of-removed-user"))["problem"]
 
 
 class Checks(unittest.TestCase):
@@ -193,6 +198,7 @@ class Partition(Checks):
             self.assertIn(part, text)
         self.assertRegex(self.north.log() + self.south.log(), "mail-of-removed-user .*returned=1")
         self.assertEqual(self.south.names(BOB), {})
+        self.assertIn("which was bounced", late_finding(self.north))
 
     def test_the_other_side_cannot_reopen_the_old_account(self):
         remove(self.north)
@@ -229,6 +235,52 @@ class Placed(unittest.TestCase):
         self.assertIn(b"Subject: late", relay.wait(1)[0][2])
         add(north)
         until("the next user has an empty account", lambda: subjects(north) == [])
+
+
+class Sealed(unittest.TestCase):
+    def accept_late_mail(self, *names, holders=None, make=make):
+        cluster = self.enterContext(Cluster("north", "south", *names, make=make))
+        north, south, *others = cluster.members
+        self.relay = relay_all(self, north)
+        if holders:
+            north.cli("domain", "set", "example.org", "--holders", holders)
+        seal(north)
+        until("south knows of the sealing", lambda: seal_status(south)["sealed"])
+        for node in north, *others:
+            cluster.cut(node, south)
+        remove(north)
+        add(north)
+        wait_for_next_second()
+        south.deliver(message("late", "For one of the two.\r\n"))
+        for node in north, *others:
+            cluster.heal_now(node, south)
+        return north
+
+    def assert_bounced(self, node):
+        sender, to, text = self.relay.wait(1)[0][:3]
+        self.assertEqual((sender, to), ("", ["sender@example.net"]))
+        for part in b"encrypted on arrival", b"Status: 5.1.1", ADA.encode():
+            self.assertIn(part, text)
+        self.assertIn("which was bounced", late_finding(node))
+        until("the next user has an empty account", lambda: subjects(node) == [])
+
+    def test_the_sender_of_late_mail_gets_a_bounce(self):
+        self.assert_bounced(self.accept_late_mail())
+
+    def test_so_it_is_whichever_server_keeps_the_removed_account(self):
+        self.assert_bounced(self.accept_late_mail("west", holders="1"))
+
+    def test_without_a_trace_the_message_is_counted_and_the_log_has_its_sender(self):
+        nodes = []
+
+        def untraced(name):
+            nodes.append(Sender(name, settings=NO_DNS + "trace { keep = 0 }\n"))
+            return nodes[-1]
+
+        north = self.accept_late_mail(make=untraced)
+        self.assertRegex(late_finding(north), f"{ADA}.* could not be bounced: 1$")
+        self.assertIn("sender@example.net", nodes[1].log())
+        self.assertEqual(subjects(north), [])
 
 
 class OlderNode(unittest.TestCase):
