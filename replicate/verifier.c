@@ -39,6 +39,7 @@ struct verification {
 	unsigned n_occasions;
 	bool is_due;
 	bool is_damaged;   /* the last slice has met damage, and no fetch has brought anything since */
+	unsigned n_late;   /* objects that the last fetch gave up on; they may still come (need.c, N2) */
 	int64_t asked_ms;  /* by any peer */
 	int64_t intact_ms; /* when a verdict first was VERDICT_INTACT; 0: never */
 	int64_t spent_ms;  /* in slices until then */
@@ -126,6 +127,19 @@ static void make_due(struct verifier *v, struct verification *a)
 
 /* Slices. ---------------------------------------------------------------------------------------------------------- */
 
+static void log_repair(const struct verification *a, unsigned n_objects)
+{
+	struct log_line line;
+
+	if (n_objects == 0)
+		return;
+	log_begin(&line, LOG_WARN, "copy-repaired");
+	log_text(&line, "user", a->user);
+	log_number(&line, "objects", n_objects);
+	log_text(&line, "meaning", "damaged or missing mail was fetched from another node");
+	log_end(&line);
+}
+
 /* Runs a slice of an account that the caller has marked as busy, and clears that mark.  Blocks. */
 static enum copy_verdict run_slice(struct verifier *v, struct verification *a, struct verify_slice *slice)
 {
@@ -141,6 +155,10 @@ static enum copy_verdict run_slice(struct verifier *v, struct verification *a, s
 	if (a->intact_ms == 0) {
 		a->spent_ms += peers_now_ms(v->peers) - began_ms;
 		a->intact_ms = verdict == VERDICT_INTACT ? peers_now_ms(v->peers) : 0;
+	}
+	if (verdict == VERDICT_INTACT) {
+		log_repair(a, a->n_late);
+		a->n_late = 0;
 	}
 	a->is_damaged &= verdict == VERDICT_DAMAGED;
 	a->is_busy = false;
@@ -185,15 +203,10 @@ static void fetched(struct need *n)
 	for (unsigned i = 0; i < n->n; i++)
 		came += n->came[i];
 	mem_free(n->came);
-	if (came > 0) {
-		struct log_line line;
-
-		log_begin(&line, LOG_WARN, "copy-repaired");
-		log_text(&line, "user", v->current->user);
-		log_number(&line, "objects", came);
-		log_text(&line, "meaning", "damaged or missing mail was fetched from another node");
-		log_end(&line);
-	}
+	log_repair(v->current, came);
+	pthread_mutex_lock(&v->lock);
+	v->current->n_late = n->n - came;
+	pthread_mutex_unlock(&v->lock);
 	end_turn(v, came > 0);
 }
 
