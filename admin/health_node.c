@@ -18,6 +18,7 @@
 #define DISK_AMPLE       (UINT64_C(50) << 30u) /* … unless this many bytes are free */
 #define FAILING_S        60                    /* shorter collector or purge failures are not reported; ours */
 #define OVERDUE_S        300                   /* age of a pin; pins that can expire do so after a minute */
+#define RETAINED_S       (7 * 86400)           /* for which retained mail is reported; ours: it needs a person */
 #define ROLLED_BACK_S    86400                 /* for which a rollback is reported; ours: it reaches the daily mail */
 
 /* Whether the node accepts mail. ----------------------------------------------------------------------------------- */
@@ -205,6 +206,25 @@ static void check_other_runs(struct health *h)
 			"none is needed for mail that another node has.  If newer mail was only here, get it back: %s "
 			"backup restore",
 			called());
+	buf_finish(&when);
+}
+
+static void check_retained(struct health *h)
+{
+	const int64_t retained_s = objstore_other_runs(h->ctx->host->store).retained_s;
+	struct buf when;
+
+	if (retained_s == 0 || llabs(h->now_s - retained_s) >= RETAINED_S)
+		return;
+	buf_init(&when, 64);
+	command_put_time(&when, retained_s);
+	health_fix(h,
+		   health_report(h, HEALTH_MAIL_RETAINED, VIEW_NONE,
+				 "another node lacked mail that nobody is known to have deleted, as after a rollback; "
+				 "it has been deleted mail since %.*s",
+				 VIEW_FMT(buf_view(&when))),
+		   "find the users in the log (mail-retained), and see: %s deleted USER; then: %s undelete USER",
+		   called(), called());
 	buf_finish(&when);
 }
 
@@ -457,5 +477,6 @@ void health_check_node(struct health *h)
 	if (h->ctx->host->trust)
 		check_clock(h);
 	check_other_runs(h);
+	check_retained(h);
 	check_damage(h);
 }

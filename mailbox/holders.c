@@ -127,7 +127,7 @@ static void add_message(const struct comparing *c, unsigned side, const struct m
 {
 	struct held_messages *l = &c->out[side];
 
-	if (!m || m->size == 0)
+	if (!m || (m->size == 0 && !l->has_tombstones))
 		return;
 	if (l->n == l->capacity) {
 		l->capacity = l->capacity ? 2 * l->capacity : 16;
@@ -139,15 +139,14 @@ static void add_message(const struct comparing *c, unsigned side, const struct m
 static void add_pair(void *ctx, const struct message *a, const struct message *b)
 {
 	if (a && b && oid_equal(&a->blob, &b->blob) && oid_equal(&a->parts, &b->parts) && a->size == b->size &&
-	    a->deleted_time == b->deleted_time)
+	    a->deleted_time == b->deleted_time && (a->size > 0 || guid_equal(&a->guid, &b->guid)))
 		return;
 	add_message(ctx, 0, a);
 	add_message(ctx, 1, b);
 }
 
-static enum fail compare_trees(struct comparing *c, struct mailbox *const of[2], struct source *s, struct failure *why)
+static enum fail diff_trees(struct tree_diff *diff, struct mailbox *const of[2], struct failure *why)
 {
-	struct tree_diff diff = { .each = add_pair, .ctx = c, .source = s, .exact = true };
 	struct node *top[2];
 	unsigned height = 1;
 	enum fail f;
@@ -157,10 +156,15 @@ static enum fail compare_trees(struct comparing *c, struct mailbox *const of[2],
 			height = of[i]->top->height;
 	for (unsigned i = 0; i < 2; i++)
 		top[i] = of[i] ? node_raise(of[i]->top, height) : node_create(height);
-	f = node_diff(&diff, top[0], top[1], 0, why);
+	f = node_diff(diff, top[0], top[1], 0, why);
 	node_unref(&top[0]);
 	node_unref(&top[1]);
 	return f;
+}
+
+static enum fail compare_trees(struct comparing *c, struct mailbox *const of[2], struct source *s, struct failure *why)
+{
+	return diff_trees(&(struct tree_diff){ .each = add_pair, .ctx = c, .source = s, .exact = true }, of, why);
 }
 
 static enum fail compare_deleted(struct comparing *c, struct mailbox *const of[2], struct source *s,
@@ -207,6 +211,63 @@ enum fail holders_compare(const struct holder *const of[2], struct source *s, st
 	if (f == FAIL_NONE)
 		f = compare_deleted(&c, mailboxes, s, why);
 	return f == FAIL_NONE ? compare_pending(&c, mailboxes, s, why) : f;
+}
+
+struct tracing {
+	struct mailbox *is;
+	struct source *source;
+	bool may_lack;
+	enum fail fail;
+	struct failure *why;
+};
+
+/* Goes on after FAIL_AGAIN, so that the source learns of as many missing trees as it can note. */
+static void trace_message(void *ctx, const struct message *was, const struct message *is)
+{
+	struct tracing *t = ctx;
+	struct mailbox *deleted;
+	struct message entry;
+	enum fail f;
+
+	if (!was || t->may_lack || (is && guid_equal(&was->guid, &is->guid)) || (t->fail && t->fail != FAIL_AGAIN))
+		return;
+	f = mailbox_deleted(t->is, t->source, &deleted, t->why);
+	if (f == FAIL_NONE)
+		f = mailbox_message(deleted, t->source, was->uid, &entry, t->why);
+	if (f == FAIL_NONE || f == FAIL_NOTFOUND)
+		t->may_lack = f == FAIL_NOTFOUND || !guid_equal(&was->guid, &entry.guid);
+	else
+		t->fail = f;
+}
+
+static enum fail trace_mailbox(struct tracing *t, struct mailbox *was, struct home *is)
+{
+	struct tree_diff diff = {
+		.each = trace_message, .ctx = t, .source = t->source, .end = was->info.uidnext, .exact = true
+	};
+	enum fail f = home_find_id(is, t->source, &was->info.id, &t->is, t->why);
+
+	if (f != FAIL_NONE && f != FAIL_NOTFOUND)
+		return f;
+	t->may_lack = f == FAIL_NOTFOUND ||
+		      (mailbox_has_pending(was) && !oid_equal(&was->pending_tree, &t->is->pending_tree));
+	if (t->may_lack)
+		return FAIL_NONE;
+	f = diff_trees(&diff, (struct mailbox *const[2]){ was, t->is }, t->why);
+	return f == FAIL_NONE ? t->fail : f;
+}
+
+enum fail holders_may_lack(struct home *was, struct home *is, struct source *s, bool *out, struct failure *why)
+{
+	struct tracing t = { .source = s, .why = why };
+	struct holders changed = { 0 };
+	enum fail f = home_changed(was, is, s, add_live, &changed, why);
+
+	for (size_t i = 0; i < changed.n && f == FAIL_NONE && !t.may_lack; i++)
+		f = trace_mailbox(&t, changed.at[i].mailbox, is);
+	holders_finish(&changed);
+	*out = t.may_lack;
+	return f;
 }
 
 static int message_order(const void *x, const void *y)

@@ -36,12 +36,17 @@ struct held_message {
 struct held_messages {
 	struct held_message *at;
 	size_t n, capacity;
+	bool has_tombstones; /* the caller's choice: entries without content are listed too */
 };
 
 /* Appends to out[i] the messages of of[i] that the other holder does not have in the same place, in the same form and
  * with the same deletion time.  One holder may be NULL. */
 FAIL_CHECK enum fail holders_compare(const struct holder *const of[2], struct source *s, struct held_messages out[2],
 				     struct failure *why);
+/* Sets *out to false if every live message of `was` is certainly in its place in `is`, or has an entry of deleted mail
+ * there.  Unlike holders_compare, this reads none of the mail that `is` has gained. */
+FAIL_CHECK enum fail holders_may_lack(struct home *was, struct home *is, struct source *s, bool *out,
+				      struct failure *why);
 /* Sorts by message id; of equal ones, the latest deletion time comes first. */
 void held_messages_sort(struct held_messages *l);
 /* Returns the first message with this id in a sorted list, or NULL. */

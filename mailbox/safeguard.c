@@ -1,4 +1,4 @@
-/* mailbox/safeguard.c - amends a state from a limited node (safeguard.h): its purges, and the commit. */
+/* mailbox/safeguard.c - amends a state from a peer (safeguard.h): its purges, and the commit. */
 #include "lib/base/limits.h"
 #include "mailbox/purges.h"
 #include "mailbox/safeguard_state.h"
@@ -103,8 +103,12 @@ static enum fail check_purges(struct amending *a, struct failure *why)
 		f = home_read_table(a->next, a->source, PURGES_TABLE, &is, why);
 	for (size_t i = 0; i < was.n && f == FAIL_NONE; i++)
 		note_purged(a, was.at[i]);
-	for (size_t i = 0; i < is.n && f == FAIL_NONE; i++)
-		f = check_purge(a, is.at[i], amending_find_record(&was, is.at[i]->name), why);
+	for (size_t i = 0; i < is.n && f == FAIL_NONE; i++) {
+		if (a->is_trusted)
+			note_purged(a, is.at[i]);
+		else
+			f = check_purge(a, is.at[i], amending_find_record(&was, is.at[i]->name), why);
+	}
 	table_records_finish(&is);
 	table_records_finish(&was);
 	return f;
@@ -119,8 +123,11 @@ static void write_commit(struct amending *a, const struct oid *parent)
 
 	buf_init(&subject, COMMIT_LEN_MAX);
 	buf_init(&trailers, COMMIT_LEN_MAX);
-	buf_printf(&subject, "amend a limited node's changes: %u retained, %zu dropped, %u purge%s declined",
-		   a->report.retained, a->report.dropped.n, a->report.purges, a->report.purges == 1 ? "" : "s");
+	if (a->is_trusted)
+		buf_printf(&subject, "amend a state that lacks mail: %u retained", a->report.retained);
+	else
+		buf_printf(&subject, "amend a limited node's changes: %u retained, %zu dropped, %u purge%s declined",
+			   a->report.retained, a->report.dropped.n, a->report.purges, a->report.purges == 1 ? "" : "s");
 	if (a->report.seal_changes > 0)
 		buf_puts(&subject, ", keys restored");
 	buf_puts(&trailers, "Op: amend\nStamp: ");
@@ -136,7 +143,7 @@ static enum fail amend(struct amending *a, struct failure *why)
 {
 	enum fail f = check_purges(a, why);
 
-	if (f == FAIL_NONE && !a->all_purged)
+	if (f == FAIL_NONE && !a->all_purged && !a->is_trusted)
 		f = amending_keep_seal(a, why);
 	if (f == FAIL_NONE && a->by->unproven)
 		f = amending_drop_unproven(a, why);
@@ -145,39 +152,63 @@ static enum fail amend(struct amending *a, struct failure *why)
 	return f;
 }
 
+/* Applies the rules to a copy of `is`, and commits that if they have changed it. */
+static enum fail make_amendment(struct amending *a, struct home *is, struct home **amended,
+				struct safeguard_report *report, struct failure *why)
+{
+	const struct safeguard *by = a->by;
+	bool is_amended;
+	enum fail f;
+
+	if (is->clock >= CLOCK_MAX)
+		return fail_with(why, FAIL_REFUSED, "the account's change counter is exhausted");
+	arena_init(&a->arena);
+	oid_set_init(&a->purged, 0); /* servers chose these ids */
+	a->next = home_copy(is);
+	(void)home_advance(a->next, by->lane, &by->run);
+	a->stamp = (struct stamp){ a->next->clock, by->lane };
+	f = amend(a, why);
+	is_amended = by->unproven || a->report.retained > 0 || a->report.purges > 0 || a->report.seal_changes > 0;
+	if (f == FAIL_NONE && is_amended)
+		f = home_write(a->next, a->change, why);
+	if (f == FAIL_NONE && is_amended) /* history must not name unproven bodies either */
+		write_commit(a, by->unproven ? &a->was->commit : &is->commit);
+	if (f == FAIL_NONE) {
+		*amended = is_amended ? home_ref(a->next) : NULL;
+		*report = a->report;
+	} else {
+		mem_free(a->report.dropped.at);
+	}
+	home_unref(&a->next);
+	oid_set_finish(&a->purged);
+	arena_finish(&a->arena);
+	return f;
+}
+
 enum fail home_safeguard(struct home *was, struct home *is, const struct safeguard *by, struct source *s,
 			 struct home **amended, struct change *c, struct safeguard_report *report, struct failure *why)
 {
 	struct change_source over = { { .read = read_change, .store = s->store }, s, c, by->n_readable };
 	struct amending a = { .by = by, .was = was, .source = &over.source, .change = c };
-	bool is_amended;
-	enum fail f;
 
 	if (home_format(was) > 1 && home_format(is) == 1)
 		return fail_with(why, FAIL_REFUSED, "it returns the account to format 1");
 	if (home_format(is) < FORMAT_SEALED && home_was_ever_sealed(was))
 		return fail_with(why, FAIL_REFUSED, "it returns a sealed account to format %u", home_format(is));
-	if (is->clock >= CLOCK_MAX)
-		return fail_with(why, FAIL_REFUSED, "the account's change counter is exhausted");
-	arena_init(&a.arena);
-	oid_set_init(&a.purged, 0); /* servers chose these ids */
-	a.next = home_copy(is);
-	(void)home_advance(a.next, by->lane, &by->run);
-	a.stamp = (struct stamp){ a.next->clock, by->lane };
-	f = amend(&a, why);
-	is_amended = by->unproven || a.report.retained > 0 || a.report.purges > 0 || a.report.seal_changes > 0;
-	if (f == FAIL_NONE && is_amended)
-		f = home_write(a.next, c, why);
-	if (f == FAIL_NONE && is_amended) /* history must not name unproven bodies either */
-		write_commit(&a, by->unproven ? &was->commit : &is->commit);
-	if (f == FAIL_NONE) {
-		*amended = is_amended ? home_ref(a.next) : NULL;
-		*report = a.report;
-	} else {
-		mem_free(a.report.dropped.at);
-	}
-	home_unref(&a.next);
-	oid_set_finish(&a.purged);
-	arena_finish(&a.arena);
-	return f;
+	return make_amendment(&a, is, amended, report, why);
+}
+
+enum fail home_retain_untraced(struct home *was, struct home *is, const struct safeguard *by, struct source *s,
+			       struct home **amended, struct change *c, struct safeguard_report *report,
+			       struct failure *why)
+{
+	struct change_source over = { { .read = read_change, .store = s->store }, s, c, by->n_readable };
+	struct amending a = { .by = by, .was = was, .source = &over.source, .change = c, .is_trusted = true };
+	bool may_lack = false;
+	enum fail f = FAIL_NONE;
+
+	*amended = NULL;
+	if (by->keep_s > 0 && home_format(was) > 1 && home_format(is) > 1)
+		f = holders_may_lack(was, is, a.source, &may_lack, why);
+	return f == FAIL_NONE && may_lack ? make_amendment(&a, is, amended, report, why) : f;
 }

@@ -1,7 +1,8 @@
-/* mailbox/safeguard.h - amends a state from a limited node, so that it costs the servers no mail
- * (docs/internals/replication.md, "Limited nodes").
+/* mailbox/safeguard.h - amends a state from a peer, so that it costs the servers no mail
+ * (docs/internals/replication.md, "Amendments").
  *
- * The rules compare two states, so it makes no difference by which ops or merges the new one came about:
+ * The rules compare two states, so it makes no difference by which ops or merges the new one came about.  For a limited
+ * peer:
  *
  * (G1) A message that leaves the account is retained as deleted mail, with a deletion time of about now.  So is
  *      one that has got another sealed form, which a server cannot verify.
@@ -10,7 +11,12 @@
  * (G4) No message is added whose body the node has neither sent nor may name.
  * (G5) The keys of a sealed account stay as they are, except for the slots of browser sessions.
  *
- * An amendment is a change of the server's own on top of that state, so the limited node converges with it. */
+ * For a full member, which may have been rolled back in a way that its runs do not show:
+ *
+ * (G6) A message that leaves the account without an entry of deleted mail is retained as deleted now, if it is so
+ *      recent that such an entry cannot have expired.
+ *
+ * An amendment is a change of the server's own on top of that state, so the peer converges with it. */
 #ifndef MAILBOX_SAFEGUARD_H
 #define MAILBOX_SAFEGUARD_H
 
@@ -24,9 +30,10 @@ struct safeguard {
 	struct run_start run;
 	int64_t time;                   /* seconds since 1970 */
 	struct guid seed;               /* random */
-	int64_t keep_s;                 /* the server's retention; 0: (G1) and (G2) do not apply */
+	int64_t keep_s;                 /* the server's retention; 0: (G1), (G2) and (G6) do not apply */
 	bool user_is_removed;           /* so a purge of all mail applies */
 	const struct oid_set *unproven; /* stored forms that (G4) forbids; may be NULL */
+	const struct oid_set *spared;   /* messages that (G6) leaves to the caller; may be NULL */
 	size_t n_readable;              /* the first objects of the change, which the source reads */
 	/* True if changes of this lane may still come from a server. */
 	bool (*awaits_server)(void *ctx, uint32_t lane);
@@ -34,7 +41,7 @@ struct safeguard {
 };
 
 struct safeguard_report {
-	unsigned retained;      /* messages and mailboxes (G1, G2) */
+	unsigned retained;      /* messages and mailboxes (G1, G2, G6) */
 	unsigned revived;       /* of these, deleted messages of which the new state had no entry left */
 	unsigned resealed;      /* and messages that it has only in another sealed form */
 	unsigned purges;        /* (G3) */
@@ -49,5 +56,9 @@ struct safeguard_report {
 FAIL_CHECK enum fail home_safeguard(struct home *was, struct home *is, const struct safeguard *by, struct source *s,
 				    struct home **amended, struct change *c, struct safeguard_report *report,
 				    struct failure *why);
+/* The same with (G6) alone.  Costs what `is` has changed or removed, unless it lacks a message. */
+FAIL_CHECK enum fail home_retain_untraced(struct home *was, struct home *is, const struct safeguard *by,
+					  struct source *s, struct home **amended, struct change *c,
+					  struct safeguard_report *report, struct failure *why);
 
 #endif

@@ -1,4 +1,4 @@
-/* mailbox/safeguard_retain.c - puts what a limited node's state lacks into deleted mail: (G1), (G2) of safeguard.h.
+/* mailbox/safeguard_retain.c - puts what a peer's state lacks into deleted mail: (G1), (G2), (G6) of safeguard.h.
  *
  * Messages are compared by content, so one that was moved, undeleted or renumbered is not missing.  A missing message
  * returns to its UID in the mailbox's deleted mail.  If that place is gone or taken, it goes into a deleted mailbox of
@@ -91,7 +91,7 @@ static enum fail compare(struct retaining *r, struct failure *why)
 
 		if (is) {
 			is->is_paired = true;
-			f = check_pair(r, was, is, why);
+			f = r->a->is_trusted ? FAIL_NONE : check_pair(r, was, is, why);
 		}
 		if (f == FAIL_NONE)
 			f = holders_compare((const struct holder *const[2]){ was, is }, s, r->messages, why);
@@ -127,7 +127,7 @@ static const struct held_message *find_same(struct retaining *r, const struct me
 	return NULL;
 }
 
-/* Leaves only the missing ones in messages[0], ordered by holder and UID. */
+/* Leaves only the missing ones in messages[0]. */
 static void find_missing(struct retaining *r)
 {
 	struct held_messages *gone = &r->messages[0];
@@ -145,8 +145,50 @@ static void find_missing(struct retaining *r)
 		gone->at[n++] = *was;
 	}
 	gone->n = n;
-	if (n > 0)
-		qsort(gone->at, n, sizeof(gone->at[0]), place_order);
+}
+
+static struct oid key_of_guid(const struct guid *guid)
+{
+	return object_id(OBJECT_BLOB, view_of(guid->at, GUID_LEN));
+}
+
+/* True if a deletion of this live message would still have its entry, even by a clock that is somewhat ahead. */
+static bool is_recent(const struct amending *a, const struct held_message *was)
+{
+	const struct safeguard *by = a->by;
+
+	return was->deleted_time == NOT_DELETED &&
+	       home_time_saved(a->was, &was->message) > by->time - by->keep_s + by->keep_s / TOLERANCE_PARTS;
+}
+
+/* (G6) Leaves only those in messages[0] of which the new state has neither the content nor the guid. */
+static void find_untraced(struct retaining *r)
+{
+	const struct amending *a = r->a;
+	const struct held_messages *entries = &r->messages[1];
+	struct held_messages *gone = &r->messages[0];
+	struct oid_set traces;
+	uint64_t secret;
+	size_t n = 0;
+
+	memcpy(&secret, a->by->seed.at, sizeof(secret));
+	oid_set_init(&traces, secret);
+	for (size_t i = 0; i < entries->n; i++) {
+		const struct oid key = key_of_guid(&entries->at[i].message.guid);
+
+		(void)oid_set_add(&traces, &key, NULL);
+		(void)oid_set_add(&traces, &entries->at[i].message.blob, NULL);
+	}
+	for (size_t i = 0; i < gone->n; i++) {
+		const struct message *m = &gone->at[i].message;
+		const struct oid key = key_of_guid(&m->guid);
+
+		if (is_recent(a, &gone->at[i]) && !oid_set_find(&traces, &key) && !oid_set_find(&traces, &m->blob) &&
+		    !oid_set_find(&a->purged, &m->blob) && !(a->by->spared && oid_set_find(a->by->spared, &m->blob)))
+			gone->at[n++] = gone->at[i];
+	}
+	gone->n = n;
+	oid_set_finish(&traces);
 }
 
 /* Restoring. ------------------------------------------------------------------------------------------------------- */
@@ -288,6 +330,8 @@ static enum fail restore_all(struct retaining *r, struct failure *why)
 	const struct held_messages *missing = &r->messages[0];
 	enum fail f = FAIL_NONE;
 
+	if (missing->n > 0)
+		qsort(missing->at, missing->n, sizeof(missing->at[0]), place_order);
 	for (size_t first = 0, end; first < missing->n && f == FAIL_NONE; first = end) {
 		for (end = first; end < missing->n && missing->at[end].holder == missing->at[first].holder; end++)
 			;
@@ -311,12 +355,12 @@ static enum fail restore_overflow(struct retaining *r, bool *again, struct failu
 
 static enum fail retain_pass(struct amending *a, bool *again, struct failure *why)
 {
-	struct retaining r = { .a = a };
+	struct retaining r = { .a = a, .messages[1].has_tombstones = a->is_trusted };
 	enum fail f = compare(&r, why);
 
 	*again = false;
 	if (f == FAIL_NONE) {
-		find_missing(&r);
+		(a->is_trusted ? find_untraced : find_missing)(&r);
 		f = restore_all(&r, why);
 	}
 	if (f == FAIL_NONE && r.n_overflow > 0)

@@ -9,13 +9,14 @@
 struct amending {
 	const struct safeguard *by;
 	struct home *was;
-	struct home *next; /* a copy of the limited node's state, to be edited */
+	struct home *next; /* a copy of the peer's state, to be edited */
 	struct stamp stamp;
 	struct source *source;
 	struct change *change;
 	struct arena arena;
 	struct oid_set purged; /* messages that a purge in `was` lists */
 	bool all_purged;
+	bool is_trusted; /* only (G6) applies */
 	struct safeguard_report report;
 };
 
@@ -25,7 +26,7 @@ struct amending {
 struct edit amending_edit(struct amending *a, const struct message *m);
 /* Returns the record with this name, or NULL. */
 const struct record *amending_find_record(const struct table_records *all, struct view name);
-/* (G1), (G2): safeguard_retain.c */
+/* (G1) and (G2), or (G6): safeguard_retain.c */
 FAIL_CHECK enum fail amending_retain(struct amending *a, struct failure *why);
 /* (G4): safeguard_bodies.c */
 FAIL_CHECK enum fail amending_drop_unproven(struct amending *a, struct failure *why);

@@ -579,7 +579,7 @@ enum fail node_diff(struct tree_diff *d, struct node *a, struct node *b, uint32_
 		struct leaf *la = NULL, *lb = NULL;
 		enum fail f = FAIL_NONE, g = FAIL_NONE;
 
-		if (end <= d->next || !child_differs(a, b, i))
+		if (end <= d->next || !child_differs(a, b, i) || (d->end && child_base(any, uid_base, i) >= d->end))
 			continue;
 		if (any->height == 1) {
 			if (a && a->present & 1u << i)

@@ -98,6 +98,7 @@ struct tree_diff {
 	void *ctx;
 	struct source *source;
 	uint64_t next;
+	uint32_t end; /* trees that begin at or above this UID are skipped; 0: none are */
 	bool exact; /* each() is told of entries that differ in what no client sees, too */
 	bool lacks; /* a tree before this one: it only reads, so that the source learns of as much as it can note */
 };

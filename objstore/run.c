@@ -1,4 +1,4 @@
-/* objstore/run.c - the current run, and the file `rolled-back`, which has the time of the last rollback (run.h). */
+/* objstore/run.c - the current run, and the file `rolled-back`, which has the times of struct other_runs (run.h). */
 #include "objstore/store.h"
 
 #include "lib/base/log.h"
@@ -6,7 +6,7 @@
 #include "lib/base/banned.h"
 
 #define NOTE_FILE "rolled-back"
-#define NOTE_MAX  32u  /* bytes */
+#define NOTE_MAX  48u  /* bytes */
 #define JUMP_MS   2000 /* ours: less than any snapshot is old, more than the two readings of the clocks are apart */
 #define SKEW_S    5    /* ours: between the clocks of two clones */
 
@@ -44,6 +44,8 @@ void run_state_init(struct objstore *s, struct clock *clock)
 	text = file_read(s->disk, NOTE_FILE, &note, NULL) == FAIL_NONE ? buf_view(&note) : VIEW_NONE;
 	if (view_decimal(view_cut(&text, '\n'), INT64_MAX, &seconds))
 		s->run.rolled_back_s = (int64_t)seconds;
+	if (view_decimal(view_cut(&text, '\n'), INT64_MAX, &seconds))
+		s->run.retained_s = (int64_t)seconds;
 	buf_finish(&note);
 }
 
@@ -57,7 +59,8 @@ void run_state_save(struct objstore *s)
 	is_due = s->run.is_unsaved;
 	s->run.is_unsaved = false;
 	if (is_due)
-		(void)snprintf(text, sizeof(text), "%lld\n", (long long)s->run.rolled_back_s);
+		(void)snprintf(text, sizeof(text), "%lld\n%lld\n", (long long)s->run.rolled_back_s,
+			       (long long)s->run.retained_s);
 	pthread_mutex_unlock(&s->run.lock);
 	if (is_due && file_write(s->disk, ".", NOTE_FILE, view_str(text), &why) != FAIL_NONE)
 		log_say(LOG_WARN, "place-not-noted", "error", why.text, "meaning",
@@ -138,6 +141,16 @@ bool objstore_note_other_run(struct objstore *s, uint64_t id)
 	return is_clone;
 }
 
+void objstore_note_retained(struct objstore *s)
+{
+	struct run_state *r = &s->run;
+
+	pthread_mutex_lock(&r->lock);
+	r->retained_s = clock_unix_s(r->clock);
+	r->is_unsaved = true;
+	pthread_mutex_unlock(&r->lock);
+}
+
 struct other_runs objstore_other_runs(struct objstore *s)
 {
 	struct run_state *r = &s->run;
@@ -145,6 +158,7 @@ struct other_runs objstore_other_runs(struct objstore *s)
 
 	pthread_mutex_lock(&r->lock);
 	others.rolled_back_s = r->rolled_back_s;
+	others.retained_s = r->retained_s;
 	others.clone_s = r->clock->steady_ms(r->clock) < r->clone_ends_ms ? r->clone_s : 0;
 	pthread_mutex_unlock(&r->lock);
 	return others;

@@ -37,9 +37,13 @@ static inline bool run_has_id(const struct store_run *run, uint64_t id)
  * change. */
 bool objstore_note_other_run(struct objstore *s, uint64_t id);
 
+/* Reports that a merge has turned mail into deleted mail.  That note, too, is stored with the next change. */
+void objstore_note_retained(struct objstore *s);
+
 /* Times are seconds since 1970; 0: never. */
 struct other_runs {
 	int64_t rolled_back_s; /* when the last rollback was noticed */
+	int64_t retained_s;    /* of the last objstore_note_retained */
 	int64_t clone_s;       /* when a clone was last noticed, if that was less than RUN_CLONE_S ago */
 };
 

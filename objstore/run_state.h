@@ -13,8 +13,9 @@ struct run_state {
 	struct store_run current;
 	int64_t epoch_ms;       /* the wall clock minus the monotonic one, when the run began */
 	int64_t rolled_back_s;  /* as in struct other_runs */
+	int64_t retained_s;     /* likewise */
 	bool is_rolled_back;    /* that was noticed in this run */
-	bool is_unsaved;        /* the file does not have rolled_back_s yet */
+	bool is_unsaved;        /* the file does not have these times yet */
 	int64_t clone_s;        /* likewise, but it does not expire */
 	int64_t clone_ends_ms;  /* monotonic clock */
 	int64_t renews_from_ms; /* monotonic clock: a clone may begin a new run here from then on */

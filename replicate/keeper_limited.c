@@ -218,29 +218,37 @@ static void report_amended(struct keeper *k, const struct safeguard_report *repo
 		keeper_submit(k, notice, NULL);
 }
 
-static enum fail safeguard(struct taking *t, struct home *after, const struct oid_set *unproven, struct home **amended,
-			   struct failure *why)
+struct safeguard keeper_safeguard(struct taking *t, struct home *after)
 {
 	struct keeper *k = t->keeper;
 	struct keeper_env *env = k->env;
 	struct home_beginning unused;
-	struct safeguard by = { .user = view_str(k->user),
-				.node = env->node,
-				.lane = env->lane,
-				.run = keeper_run(k, after),
-				.time = clock_unix_s(env->clock),
-				.keep_s =
-					env->keeps_deleted && !objstore_is_short(env->store) ? env->keep_deleted_s : 0,
-				.user_is_removed =
-					home_has_purges(k->tip) && !env->user(env, view_str(k->user), &unused),
-				.unproven = unproven,
-				.n_readable = t->fetched ? t->n_objects : 0,
-				.awaits_server = awaits_server,
-				.ctx = t };
+
+	return (struct safeguard){
+		.user = view_str(k->user),
+		.node = env->node,
+		.lane = env->lane,
+		.run = keeper_run(k, after),
+		.time = clock_unix_s(env->clock),
+		.seed = guid_of_text(view_of(home_commit(after), OID_LEN)),
+		.keep_s = env->keeps_deleted && !objstore_is_short(env->store) ? env->keep_deleted_s : 0,
+		.user_is_removed = (home_has_purges(k->tip) || home_has_purges(after)) &&
+				   !env->user(env, view_str(k->user), &unused),
+		.n_readable = t->fetched ? t->n_objects : 0,
+		.awaits_server = awaits_server,
+		.ctx = t,
+	};
+}
+
+static enum fail safeguard(struct taking *t, struct home *after, const struct oid_set *unproven, struct home **amended,
+			   struct failure *why)
+{
+	struct keeper *k = t->keeper;
+	struct safeguard by = keeper_safeguard(t, after);
 	struct safeguard_report report;
 	enum fail f;
 
-	by.seed = guid_of_text(view_of(home_commit(after), OID_LEN));
+	by.unproven = unproven;
 	f = home_safeguard(k->tip, after, &by, t->source, amended, t->change, &report, why);
 	if (f != FAIL_NONE || !*amended)
 		return f;

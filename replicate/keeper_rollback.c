@@ -2,6 +2,9 @@
  * of it is running (docs/internals/replication.md, "Rollbacks and clones"). */
 #include "replicate/keeper_state.h"
 
+#include "lib/base/log.h"
+#include "mailbox/safeguard.h"
+#include "objstore/promise.h"
 #include "objstore/run.h"
 #include "replicate/step_bodies.h"
 
@@ -164,4 +167,60 @@ void keeper_bring_again(struct taking *t)
 			step_add_message(again, &op->messages[n]);
 		keeper_submit(k, again, NULL);
 	}
+}
+
+/* The second line of defence. -------------------------------------------------------------------------------------- */
+
+/* Other nodes leave it to the servers that hold the account, and have its bodies. */
+static bool is_custodian(const struct taking *t)
+{
+	struct keeper *k = t->keeper;
+	struct keeper_env *env = k->env;
+
+	return k->tip && !env->limited && env->trusts(env, t->slot) && !objstore_is_promisor(env->store) &&
+	       !k->is_elsewhere && !keeper_is_returning(k) && !env->standing.left && !env->standing.leaving &&
+	       !env->standing.removed;
+}
+
+static void report_retained(struct keeper *k, unsigned n)
+{
+	struct log_line line;
+
+	log_begin(&line, LOG_WARN, "mail-retained");
+	log_text(&line, "user", k->user);
+	log_number(&line, "messages", n);
+	log_text(&line, "meaning", "a peer lacked them and had no record of a deletion, so they are now deleted mail");
+	log_text(&line, "remedy", "posthorn undelete");
+	log_end(&line);
+	objstore_note_retained(k->env->store);
+}
+
+enum fail keeper_retain_untraced(struct taking *t, struct home *after, struct home **amended, struct failure *why)
+{
+	struct keeper *k = t->keeper;
+	struct safeguard_report report;
+	struct oid_set brought_again;
+	struct safeguard by;
+	enum fail f;
+
+	if (!is_custodian(t))
+		return FAIL_NONE;
+	oid_set_init(&brought_again, 0); /* a few messages of our own */
+	for (unsigned i = 0; i < k->n_unheard; i++)
+		for (unsigned n = 0; n < k->unheard[i]->n_messages; n++)
+			(void)oid_set_add(&brought_again, &k->unheard[i]->messages[n].blob->id, NULL);
+	by = keeper_safeguard(t, after);
+	by.seed = guid_derive(&by.seed, by.lane); /* several servers may amend the same state */
+	by.spared = &brought_again;
+	f = home_retain_untraced(k->tip, after, &by, t->source, amended, t->change, &report, why);
+	oid_set_finish(&brought_again);
+	if (f != FAIL_NONE || !*amended)
+		return f;
+	keeper_ask_again_later(k); /* the peer is told the amendment then, or asked for its state again */
+	if (standing_check(&k->env->standing, NULL) == FAIL_NONE) {
+		report_retained(k, report.retained);
+		return FAIL_NONE;
+	}
+	home_unref(amended);
+	return fail_with(why, FAIL_LATER, "it lacks mail that must be retained, and this node cannot make changes now");
 }

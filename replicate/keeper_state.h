@@ -301,11 +301,16 @@ FAIL_CHECK enum fail keeper_check_rollback(struct taking *t, struct failure *why
 /* Once their state is taken in: delivers again what that has dropped of k->unheard. */
 void keeper_bring_again(struct taking *t);
 void keeper_forget_unheard(struct keeper *k);
+/* Applies (G6) of mailbox/safeguard.h to `after`.  Otherwise as keeper_check_limited, but *amended is NULL at first. */
+FAIL_CHECK enum fail keeper_retain_untraced(struct taking *t, struct home *after, struct home **amended,
+					    struct failure *why);
 
 /* keeper_limited.c */
 void postponed_destroy(struct postponed **p);
 /* False: the peer is limited, so the result of this op must be fetched instead. */
 bool keeper_may_replay(const struct keeper *k, unsigned slot, const struct op *op);
+/* Returns what an amendment of `after` by this node begins with. */
+struct safeguard keeper_safeguard(struct taking *t, struct home *after);
 /* Checks `after`, the peer's state or its merge with ours, before it becomes ours.  *amended: NULL, or a reference to the
  * state to commit instead.  Fails as home_safeguard; FAIL_LATER: it may be acceptable once another peer has spoken. */
 FAIL_CHECK enum fail keeper_check_limited(struct taking *t, struct home *after, struct home **amended,

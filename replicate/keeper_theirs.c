@@ -73,6 +73,17 @@ static void follow_steps(struct taking *t)
 	}
 }
 
+/* True if `after` was made here, by replaying ops on our own state.  All that it lacks was then really removed. */
+static bool is_continuation(const struct taking *t, const struct home *after)
+{
+	const struct home *tip = t->keeper->tip;
+	bool is_replayed = t->steps && tip && after == t->theirs && oid_equal(home_commit(t->base), home_commit(tip));
+
+	for (unsigned i = 0; is_replayed && i < t->steps->n; i++)
+		is_replayed = t->steps->steps[i].kind == STEP_OP;
+	return is_replayed;
+}
+
 /* Commits `after`: the peer's state, if that contains all of ours, or else the merge of both. */
 static enum fail adopt(struct taking *t, struct home *after, struct failure *why)
 {
@@ -80,6 +91,8 @@ static enum fail adopt(struct taking *t, struct home *after, struct failure *why
 	struct home *amended;
 	enum fail f = keeper_check_limited(t, after, &amended, why);
 
+	if (f == FAIL_NONE && !amended && !is_continuation(t, after))
+		f = keeper_retain_untraced(t, after, &amended, why);
 	if (f != FAIL_NONE) {
 		t->change->n_objects = t->n_objects;
 		return f;

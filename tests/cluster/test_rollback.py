@@ -6,8 +6,10 @@ import subprocess
 import unittest
 
 from case import ADA, BOB, message
+from node import program
 from nodes import Cluster, Member, until
 from support.clock_offset import Later
+from support.old_releases import FORMAT_5, older_program
 
 CAROL = "carol@example.org"
 
@@ -82,6 +84,40 @@ class Rollback(unittest.TestCase):
         north.stop()
         north.start()
         self.assertIn("rolled-back", north.health())
+
+    def test_an_image_from_before_the_upgrade_costs_no_mail(self):
+        """Its changes have no runs, so they pass for those of the lost branch."""
+        self.cluster = self.enterContext(
+            Cluster("north", "south", make=lambda name: Member(name, posthorn=older_program(FORMAT_5))))
+        north, south = self.cluster.members
+        deliver(north, "old")
+        self.cluster.settle(messages=1)
+        take_image(north)
+        self.cluster.heal_now(north, south)
+        deliver(north, "since 1", "since 2")
+        self.cluster.settle(messages=3)
+        for node in (north, south):
+            node.stop()
+            node.posthorn = program()
+        south.start()
+        self.start_apart(north)
+        after = [f"after {number}" for number in range(6)]
+        deliver(north, *after)
+        north.stop()  # so that nothing in memory helps
+        north.start()
+        self.cluster.heal_now(north, south)
+
+        def has_all():
+            for node in (north, south):
+                if "mail-retained" in node.health():
+                    node.cli("undelete", ADA, "--since", "yesterday", check=False)
+            return all(sorted(node.names().values()) == [*after, "old", "since 1", "since 2"] for node in (north, south))
+
+        until(lambda: f"both have all: {north.names()}, {south.names()}", has_all)
+        self.assertRegex(south.log(), r" warn mail-retained user=ada@example.org messages=2 ")
+        south.stop()
+        south.start()
+        self.assertIn("mail-retained", south.health())
 
     def test_one_image_serves_twice_and_a_third_node_has_one_branch(self):
         north, south, east = self.enter("north", "south", "east")

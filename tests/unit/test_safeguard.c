@@ -20,6 +20,7 @@ struct checking {
 	struct safeguard by;
 	struct safeguard_report report;
 	bool awaits_server;
+	bool is_full_member; /* (G6) */
 };
 
 static bool awaits_server(void *ctx, uint32_t lane)
@@ -78,7 +79,11 @@ static enum fail check(struct checking *c)
 	struct box_test *t = c->t;
 	struct change *change = change_create();
 	struct home *amended = NULL;
-	enum fail f = home_safeguard(c->was, t->home, &c->by, &t->source, &amended, change, &c->report, &t->why);
+	enum fail f;
+
+	c->report.retained = 0;
+	f = (c->is_full_member ? home_retain_untraced : home_safeguard)(c->was, t->home, &c->by, &t->source, &amended,
+									change, &c->report, &t->why);
 
 	if (amended) {
 		assert_true(stamp_is_seen(home_seen(amended), (struct stamp){ home_clock(t->home), 0 }));
@@ -446,6 +451,42 @@ static void a_message_whose_sealed_form_is_replaced_is_retained(void **state)
 	assert_retains(c, 0);
 }
 
+static void mail_that_a_full_member_lacks_without_a_trace_is_retained(void **state)
+{
+	struct checking *c = *state;
+
+	c->is_full_member = true;
+	expunge(c, false);
+	delete_plans(c, false);
+	assert_retains(c, 2);
+	assert_deleted_at(c, THEN);
+	assert_messages(c->t, INBOX, "2:");
+}
+
+static void a_full_member_may_remove_mail_with_any_trace(void **state)
+{
+	struct checking *c = *state;
+
+	c->is_full_member = true;
+	assert_int_equal(flag(c->t, INBOX, 1, 1, FLAGS_ADD, FLAG_DRAFT, NULL), FAIL_NONE);
+	expunge(c, true);
+	assert_int_equal(named(c->t, OP_RENAME, INBOX, VIEW("Old")), FAIL_NONE);
+	purge(c, "three");
+	delete_plans(c, true);
+	assert_retains(c, 0);
+}
+
+static void a_full_member_may_lack_mail_whose_trace_can_have_expired(void **state)
+{
+	struct checking *c = *state;
+
+	c->is_full_member = true;
+	expunge(c, true);
+	forget_all(c);
+	c->by.time += KEEP_S;
+	assert_retains(c, 0);
+}
+
 #define CLAIM(name) cmocka_unit_test_setup_teardown(name, setup_mail, teardown_mail)
 
 int main(void)
@@ -463,6 +504,9 @@ int main(void)
 		CLAIM(a_purged_message_is_not_reported_as_lost),
 		CLAIM(only_the_slots_of_browser_sessions_may_change),
 		CLAIM(a_message_whose_sealed_form_is_replaced_is_retained),
+		CLAIM(mail_that_a_full_member_lacks_without_a_trace_is_retained),
+		CLAIM(a_full_member_may_remove_mail_with_any_trace),
+		CLAIM(a_full_member_may_lack_mail_whose_trace_can_have_expired),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,4 @@
-import{a as Er,c as re,d as me,e as Ee}from"./chunk.WRQ3IJ2T.js";import{b as ue,c as Lr,d as e,e as X,f as Dr}from"./chunk.Q4PLWEEQ.js";var Zt=`
+import{a as Er,c as re,d as me,e as Ee}from"./chunk.EW3BHWCU.js";import{b as ue,c as Lr,d as e,e as X,f as Dr}from"./chunk.Q4PLWEEQ.js";var Zt=`
 <svg
   class="lucide lucide-arrow-down"
   xmlns="http://www.w3.org/2000/svg"

@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.4AJL5KI2.js";import"./chunk.LSRWOR2U.js";import"./chunk.V6DKOPUA.js";import"./chunk.4KLMDKWC.js";import"./chunk.2WR6G2UT.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

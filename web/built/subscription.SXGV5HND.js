@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.L5WEWJWA.js";import"./chunk.35YFJLZV.js";import"./chunk.2KIVQIAU.js";import"./chunk.FFDO7FQ5.js";import"./chunk.LSRWOR2U.js";import"./chunk.V6DKOPUA.js";import"./chunk.4KLMDKWC.js";import"./chunk.2WR6G2UT.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

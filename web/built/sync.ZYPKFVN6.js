@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.GP6ID3Y4.js";import"./chunk.GUXNOMUC.js";import"./chunk.5HLDJFDA.js";import"./chunk.FNZCQZPP.js";import"./chunk.2KIVQIAU.js";import"./chunk.FFDO7FQ5.js";import"./chunk.LSRWOR2U.js";import"./chunk.V6DKOPUA.js";import"./chunk.4KLMDKWC.js";import"./chunk.2WR6G2UT.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
