@@ -7,6 +7,8 @@
 /* The number of kinds of fault or repair on a node. */
 #define TROUBLES 8u
 void seeds_trouble_node(struct sim *sim, unsigned node, unsigned kind);
+/* A random fault or repair, of the network or of a node. */
+void seeds_trouble(struct sim *sim);
 
 /* A cluster with continuous membership churn (large.c). */
 struct large {
@@ -27,5 +29,10 @@ void large_check_lanes(struct sim *sim);
 
 /* Simulates outbound mail while nodes and links fail (sending.c).  *sent: the number of messages sent. */
 void sending_live(struct sim *sim, uint64_t *sent);
+
+/* Gives the address of the only user to one successor after another, and checks R1 and R2 (reuse.c). */
+void reuse_live(struct sim *sim);
+/* Runs a clone of some node for a while, and checks C1 (clones.c). */
+void clones_live(struct sim *sim);
 
 #endif

@@ -246,7 +246,7 @@ void network_dial(struct sim_node *n)
 	for (unsigned i = 0; i < sim->n_nodes; i++) {
 		struct sim_node *peer = &sim->nodes[i];
 
-		if (peer == n || n->parted || (peer->grants && sim->o.large) || !node_set_has(&roll->members, i) ||
+		if (node_id_equal(&peer->id, &n->id) || n->parted || (peer->grants && sim->o.large) || !node_set_has(&roll->members, i) ||
 		    sim->now < n->dials[i].at || peers_link(n->peers, &peer->id) || is_dialling(n, i))
 			continue;
 		if (!n->dials[i].at && memcmp(n->id.at, peer->id.at, NODE_ID_LEN) > 0) {

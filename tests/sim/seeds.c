@@ -6,6 +6,9 @@
  * sim --thin FIRST LAST: as without an option, but with messages in parts and thin nodes (bodies.c, thin.c).
  * sim --sealed FIRST LAST: the same, and accounts are sealed, unsealed, converted and erased (sealed.c).
  * sim --placed FIRST LAST: accounts move between servers, and servers are drained (placed.c).
+ * sim --reused FIRST LAST: an address is given to new users (reuse.c).
+ * sim --clones FIRST LAST: two copies of one node run at once (clones.c).
+ * sim --rollbacks FIRST LAST: nodes are often rolled back, and used before they reach a peer.
  * sim --sending FIRST LAST: mail goes out (sending.c). */
 #include <getopt.h>
 #include <stdio.h>
@@ -88,7 +91,7 @@ void seeds_trouble_node(struct sim *sim, unsigned node, unsigned kind)
 	}
 }
 
-static void trouble(struct sim *sim)
+void seeds_trouble(struct sim *sim)
 {
 	unsigned node = sim_below(sim, sim_nodes(sim)), kind = sim_below(sim, 5 + TROUBLES);
 
@@ -156,7 +159,7 @@ static void live(struct sim *sim, bool upheavals)
 		if (sim->o.placed && sim_below(sim, 6) == 0)
 			placed_something(sim, upheavals);
 		if (sim_below(sim, peace) == 0)
-			trouble(sim);
+			seeds_trouble(sim);
 		else if (sim_below(sim, 60) == 0)
 			(void)sim_invite(sim, sim_below(sim, sim_nodes(sim)));
 		else
@@ -278,11 +281,76 @@ static void run_sending(uint64_t seed, bool verbose, uint64_t *counts, uint64_t 
 	sim_destroy(&sim);
 }
 
+/* As a whole disk, and mostly while it is partitioned, so that only its runs can tell. */
+static void roll_back_apart(struct sim *sim, unsigned node)
+{
+	const struct node_set all = node_set_first(sim_nodes(sim)), alone = NODES(node);
+
+	if (!sim_restore_unseen(sim, node))
+		return;
+	if (sim_below(sim, 4))
+		sim_cut(sim, alone, node_set_without(&all, &alone));
+	for (unsigned left = sim_below(sim, 8); left > 0; left--) {
+		sim_something_on(sim, node);
+		sim_run(sim, sim_below(sim, 2000));
+	}
+	sim_join(sim, all, all);
+}
+
+static void run_rollbacks(uint64_t seed, bool verbose, uint64_t *counts)
+{
+	struct sim_options o = { .seed = seed, .nodes = 1 + (unsigned)(seed % 5 + 1) / 2, .users = 1, .verbose = verbose };
+	struct sim *sim = sim_create(&o);
+
+	sim_settle(sim);
+	for (unsigned i = 0; i < 2 * STEPS; i++) {
+		const unsigned node = sim_below(sim, sim_nodes(sim)), dice = sim_below(sim, 20);
+
+		if (dice < 2)
+			sim_image(sim, node);
+		else if (dice < 3)
+			roll_back_apart(sim, node);
+		else if (dice < 5)
+			seeds_trouble(sim);
+		else
+			sim_something(sim);
+		sim_run(sim, sim_below(sim, 200));
+	}
+	sim_heal(sim);
+	sim_settle(sim);
+	add_counts(sim, counts);
+	sim_destroy(&sim);
+}
+
+static void run_reused(uint64_t seed, bool verbose, uint64_t *counts)
+{
+	struct sim_options o = { .seed = seed, .nodes = 2 + (unsigned)(seed % 2), .users = 1, .reused = true, .verbose = verbose };
+	struct sim *sim = sim_create(&o);
+
+	if (seed % 3 > 0)
+		(void)sim_invite_for(sim, 0, 1); /* a laptop */
+	sim_settle(sim);
+	reuse_live(sim);
+	add_counts(sim, counts);
+	sim_destroy(&sim);
+}
+
+static void run_clones(uint64_t seed, bool verbose, uint64_t *counts)
+{
+	struct sim_options o = { .seed = seed, .nodes = 2 + (unsigned)(seed % 2), .users = 1 + (unsigned)(seed % 3 / 2), .verbose = verbose };
+	struct sim *sim = sim_create(&o);
+
+	sim_settle(sim);
+	clones_live(sim);
+	add_counts(sim, counts);
+	sim_destroy(&sim);
+}
+
 /* What was asked for. ---------------------------------------------------------------------------------------------- */
 
 struct asked_for {
 	uint64_t first, last;
-	bool verbose, is_large, is_sending, is_thin, is_sealed, is_placed;
+	bool verbose, is_large, is_sending, is_thin, is_sealed, is_placed, is_reused, has_clones, has_rollbacks;
 	struct large large;
 };
 
@@ -291,6 +359,7 @@ static const struct option options[] = {
 	{ "life", required_argument, NULL, 'L' }, { "users", required_argument, NULL, 'u' }, { "steps", required_argument, NULL, 's' },
 	{ "sending", no_argument, NULL, 'o' },    { "lanes-last", no_argument, NULL, 'e' }, { "verbose", no_argument, NULL, 'v' },     { "help", no_argument, NULL, 'h' },
 	{ "thin", no_argument, NULL, 't' },       { "sealed", no_argument, NULL, 'S' },      { "placed", no_argument, NULL, 'p' },
+	{ "reused", no_argument, NULL, 'r' },     { "clones", no_argument, NULL, 'c' },      { "rollbacks", no_argument, NULL, 'b' },
 	{ 0 }
 };
 
@@ -301,6 +370,9 @@ static _Noreturn void usage(void)
 			"       sim --thin FIRST LAST [-v]\n"
 			"       sim --sealed FIRST LAST [-v]\n"
 			"       sim --placed FIRST LAST [-v]\n"
+			"       sim --reused FIRST LAST [-v]\n"
+			"       sim --clones FIRST LAST [-v]\n"
+			"       sim --rollbacks FIRST LAST [-v]\n"
 			"       sim --sending FIRST LAST [-v]\n"
 			"  --nodes      at a time, of which --full hold all users, and the others one to three\n"
 			"  --life       nodes that ever are; each takes a lane\n"
@@ -354,6 +426,15 @@ static struct asked_for parse(int argc, char **argv)
 		case 'p':
 			a.is_placed = true;
 			break;
+		case 'r':
+			a.is_reused = true;
+			break;
+		case 'c':
+			a.has_clones = true;
+			break;
+		case 'b':
+			a.has_rollbacks = true;
+			break;
 		case 'e':
 			a.large.lanes_last = true;
 			break;
@@ -375,10 +456,11 @@ static struct asked_for parse(int argc, char **argv)
 int main(int argc, char **argv)
 {
 	struct asked_for a = parse(argc, argv);
-	uint64_t counts[20] = { 0 }, sent = 0;
+	uint64_t counts[21] = { 0 }, sent = 0;
+	const bool is_plain = !a.is_large && !a.is_sending && !a.is_thin && !a.is_placed && !a.is_reused && !a.has_clones && !a.has_rollbacks;
 
 	setvbuf(stdout, NULL, _IOLBF, 0);
-	for (size_t i = 0; i < sizeof(regressions) / sizeof(regressions[0]) && !a.verbose && !a.is_large && !a.is_sending && !a.is_thin && !a.is_placed; i++)
+	for (size_t i = 0; i < sizeof(regressions) / sizeof(regressions[0]) && !a.verbose && is_plain; i++)
 		run_seed(regressions[i].seed, false, counts);
 	for (uint64_t seed = a.first; seed <= a.last; seed++)
 		if (a.is_sending)
@@ -387,6 +469,12 @@ int main(int argc, char **argv)
 			run_thin(seed, a.verbose, a.is_sealed, counts);
 		else if (a.is_placed)
 			run_placed(seed, a.verbose, counts);
+		else if (a.is_reused)
+			run_reused(seed, a.verbose, counts);
+		else if (a.has_clones)
+			run_clones(seed, a.verbose, counts);
+		else if (a.has_rollbacks)
+			run_rollbacks(seed, a.verbose, counts);
 		else if (a.is_large)
 			run_large(seed, a.verbose, &a.large, counts);
 		else
@@ -406,5 +494,9 @@ int main(int argc, char **argv)
 		       (unsigned long long)counts[16], (unsigned long long)counts[17]);
 	if (a.is_placed)
 		printf("%llu moves completed, %llu accounts erased\n", (unsigned long long)counts[18], (unsigned long long)counts[19]);
+	if (a.is_reused)
+		printf("%llu users removed with their mail\n", (unsigned long long)counts[20]);
+	if (a.has_clones)
+		printf("%llu UIDs retired\n", (unsigned long long)counts[4]);
 	return 0;
 }

@@ -59,14 +59,14 @@ struct name *shown_name(const struct box *b, uint32_t uid)
 	return i < b->n_names && b->names[i].uid == uid ? &b->names[i] : NULL;
 }
 
-static struct name *add_name(struct box *b, uint32_t uid, const struct guid *guid)
+static struct name *add_name(struct box *b, uint32_t uid, const struct guid *guid, bool is_of_clone)
 {
 	size_t i = lower_name(b, uid);
 
 	if (!(b->n_names & (b->n_names - 1))) /* it is full */
 		b->names = mem_grow(b->names, b->n_names ? 2 * b->n_names : 1, sizeof(b->names[0]));
 	memmove(b->names + i + 1, b->names + i, (b->n_names++ - i) * sizeof(b->names[0]));
-	b->names[i] = (struct name){ .uid = uid, .guid = *guid };
+	b->names[i] = (struct name){ .uid = uid, .guid = *guid, .is_of_clone = is_of_clone };
 	return &b->names[i];
 }
 
@@ -232,8 +232,9 @@ static void check_name(struct looking *l, const struct message *m)
 	struct name *name = shown_name(l->box, m->uid);
 
 	if (!name)
-		name = add_name(l->box, m->uid, &m->guid);
-	else if (!guid_equal(&name->guid, &m->guid))
+		name = add_name(l->box, m->uid, &m->guid, l->node->is_cloned);
+	name->is_ambiguous |= name->is_of_clone && l->node->is_cloned && !guid_equal(&name->guid, &m->guid);
+	if (!name->is_ambiguous && !guid_equal(&name->guid, &m->guid))
 		sim_broken(l->sim, "P1: UID %u of %.*s names two messages on %s: %02x%02x… and %02x%02x…", m->uid, VIEW_FMT(l->info->name),
 			   l->node->name, name->guid.at[0], name->guid.at[1], m->guid.at[0], m->guid.at[1]);
 	node_set_add(&name->on.nodes, l->node->index);
@@ -608,7 +609,7 @@ static void take_in(struct asked *a, const struct op_result *result)
 		copies_check_bytes(a, l, i);
 		l->acked = true;
 		name = b && result->to[i] ? shown_name(b, result->to[i]) : NULL;
-		if (result->to[i] && (!name || !guid_equal(&name->guid, &l->guid)))
+		if (result->to[i] && (!name || !(name->is_ambiguous || guid_equal(&name->guid, &l->guid))))
 			sim_broken(a->sim, "%s says UID %u of a message that has another", a->sim->nodes[a->node].name, result->to[i]);
 		if (b && result->uidvalidity != b->uidvalidity)
 			sim_broken(a->sim, "%s says a wrong UIDVALIDITY", a->sim->nodes[a->node].name);
@@ -679,7 +680,8 @@ void shown_asked(struct asked *a, const struct op *op)
 		note_going(a, &a->sim->nodes[a->node], h);
 	for (unsigned i = 0; b && i < op->n_uids; i++)
 		for (size_t k = lower_name(b, op->uids[i].first); k < b->n_names && b->names[k].uid <= op->uids[i].last; k++)
-			note_letter(a, op, b->names[k].uid, shown_letter(a->sim, &b->names[k].guid, a->user));
+			if (!b->names[k].is_ambiguous)
+				note_letter(a, op, b->names[k].uid, shown_letter(a->sim, &b->names[k].guid, a->user));
 }
 
 /* In the end. ------------------------------------------------------------------------------------------------------ */
@@ -700,8 +702,8 @@ static void check_letter(struct sim *sim, struct sim_node *n, unsigned user, con
 	struct letter *l = shown_letter(sim, &m->guid, user);
 
 	if (!node_set_is_empty(&i->lost))
-		sim_broken(sim, "P3: message %02x%02x… was gone on another node, and is there on %s in the end", m->guid.at[0], m->guid.at[1],
-			   n->name);
+		sim_broken(sim, "P3: message %02x%02x…, which came in by change %llu.%u, was gone on another node, and is there on %s in the end",
+			   m->guid.at[0], m->guid.at[1], (unsigned long long)m->origin.clock, m->origin.lane, n->name);
 	check_flags(sim, l, m);
 	l->here = true;
 }

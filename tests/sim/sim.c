@@ -22,13 +22,15 @@
 
 #define NODES_MAX_DEFAULT 16u
 
-const char *const sim_users[SIM_USERS_MAX] = {
+static const char *const distinct_users[SIM_USERS_MAX] = {
 	"a@example.org", "b@example.org", "c@example.org", "d@example.org", "e@example.org", "f@example.org",
 	"g@example.org", "h@example.org", "i@example.org", "j@example.org", "k@example.org", "l@example.org",
 	"m@example.org", "n@example.org", "o@example.org", "p@example.org", "q@example.org", "r@example.org",
 	"s@example.org", "t@example.org", "u@example.org", "v@example.org", "w@example.org", "x@example.org",
 	"y@example.org", "z@example.org",
 };
+static const char *const successive_users[SIM_USERS_MAX] = { "a@example.org", "a+2@example.org", "a+3@example.org", "a+4@example.org" };
+const char *const *sim_users;
 
 unsigned sim_below(struct sim *sim, unsigned n)
 {
@@ -750,6 +752,7 @@ struct sim *sim_create(const struct sim_options *o)
 	       o->users <= SIM_USERS_MAX);
 	log_set_level(o->verbose ? LOG_DEBUG : (enum log_level)(LOG_ERROR + 1)); /* what is made to fail is no news */
 	sim->o = *o;
+	sim_users = o->reused ? successive_users : distinct_users;
 	if (!sim->o.nodes_max)
 		sim->o.nodes_max = NODES_MAX_DEFAULT;
 	sim->nodes = mem_array(sim->o.nodes_max, sizeof(sim->nodes[0]));

@@ -30,6 +30,11 @@
  *   M2  no server erases the last copy of an acknowledged message, or an account that no other server serves;
  *   M3  no node loses its lane, unless some node was restored or removed;
  *   M4  no server erases an account while its holder has a damaged copy of a message.
+ * With an address that is given to new users (reuse.c):
+ *   R1  its user has no mail of a user who was removed with the mail;
+ *   R2  the first user's laptop gets no mail of a successor.
+ * With two running copies of a node (clones.c), for which P1 allows that both assign the same UID:
+ *   C1  the changes and the mail of either reach another node while both run.
  * What is on no disk any more, as the only ones that had it were lost, is promised to nobody; all else is.  A node that leaves has
  * seen to it that another has all.  A node that holds some users alone has nothing of the others.
  * sim_settle checks the rest: P6, nothing pending, all idle, and fsck.  What is broken is said with the seed and the last steps, and
@@ -60,6 +65,7 @@ struct sim_options {
 	bool servers_only;     /* with `thin`: no node is thin at first */
 	bool sealed;           /* with `thin`: accounts are sealed and unsealed */
 	bool placed;           /* nodes run a mover, and accounts are on some servers only */
+	bool reused;           /* the users are the successive accounts of one address */
 	bool large;            /* many nodes: they work at the same time, and those that hold some users only dial out */
 };
 

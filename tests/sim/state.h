@@ -45,6 +45,7 @@ struct sim_node {
 	struct lanes forgotten;   /* with which it worked, and of which nobody heard any more */
 	bool restored;            /* set back, and not at rest since */
 	bool moved;               /* its folder is noted as a copy: cluster/place.h */
+	bool is_cloned;           /* another node has its id (clones.c) */
 	unsigned speaks;          /* the newest format that its program supports */
 	struct hold_policy hold;
 	bool was_thin, was_complete; /* at any time */
@@ -164,6 +165,8 @@ struct box {
 		uint32_t uid;
 		struct guid guid;
 		struct disks on;
+		bool is_of_clone;  /* a clone has shown it first */
+		bool is_ambiguous; /* its twin has assigned it too */
 	} *names;                 /* ascending */
 	size_t n_names;
 	struct disks on;          /* or was when it went */
@@ -268,7 +271,7 @@ struct sim {
 		uint64_t states, acks, joins, renumbered, retired, fetches, lanes, left, lost, restored, shared;
 		uint64_t reads, dropped, stored, given_up;
 		uint64_t converted, substituted, erased;
-		uint64_t moves, released;
+		uint64_t moves, released, reused;
 	} counts;
 	char said[SAID_MAX][SAID_LEN];
 	unsigned n_said;
@@ -283,7 +286,8 @@ struct sim {
 	int64_t next; /* when something may be done that may not be yet */
 };
 
-extern const char *const sim_users[SIM_USERS_MAX];
+/* The accounts' keys, SIM_USERS_MAX of them; set by sim_create. */
+extern const char *const *sim_users;
 
 /* It holds all users with all their mail. */
 static inline bool sim_is_server(const struct sim_node *n)
