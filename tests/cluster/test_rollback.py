@@ -214,6 +214,26 @@ class Rollback(unittest.TestCase):
         self.assertEqual(north.uid_of("before"), 1)
         self.assertGreater(north.uid_of("after"), 5400)
 
+    def test_a_rollback_after_a_wrong_clock_loses_no_mail(self):
+        later = self.enterContext(Later())
+        self.cluster = self.enterContext(
+            Cluster("north", "south", make=lambda name: Member(name, serve_env=later.env if name == "north" else None)))
+        north, south = self.cluster.members
+        subjects = []
+        for days in (365, 0, -365, 0):
+            later.set_wrong(days * 86400)
+            take_image(north)
+            self.cluster.heal_now(north, south)
+            subjects += [f"{len(subjects)} lost", f"{len(subjects) + 1} new"]
+            deliver(north, subjects[-2])
+            self.cluster.settle(messages=len(subjects) - 1)
+            self.start_apart(north)
+            deliver(north, subjects[-1])
+            self.cluster.heal_now(north, south)
+            self.cluster.settle(messages=len(subjects))
+            shutil.rmtree(north.folder / "image")
+        self.assertEqual(sorted(south.names().values()), subjects)
+
     def test_clones_are_reported_and_lose_nothing(self):
         north, south = self.enter("north", "south")
         deliver(north, "old")

@@ -6,9 +6,9 @@ import re
 import smtplib
 
 from case import CLIENT_S
-from promises import SUBJECT
+from promises import SUBJECT, Broken
 
-# A lost connection or a refusal: nothing was acknowledged.
+# A lost connection or a temporary refusal: nothing was acknowledged.
 CUT_OFF = (OSError, EOFError, imaplib.IMAP4.error, smtplib.SMTPException)
 MAILBOXES = ("INBOX", "Archive", "Junk")
 WAYS = ("lmtp", "smtp", "imap")
@@ -31,6 +31,18 @@ def require(answer):
     return data
 
 
+@contextlib.contextmanager
+def no_bounce(member, letter):
+    """A sender gives up after a permanent refusal, so no accident may cause one."""
+    try:
+        yield
+    except (smtplib.SMTPResponseException, smtplib.SMTPRecipientsRefused) as error:
+        replies = getattr(error, "recipients", {}).values() or [(error.smtp_code, error.smtp_error)]
+        if any(code >= 500 for code, _ in replies):
+            raise Broken(f"{member.name} has refused {letter} for good: {error!r}") from None
+        raise
+
+
 class Clients:
     def __init__(self, nodes, ledger):
         self.nodes, self.ledger = nodes, ledger
@@ -47,7 +59,8 @@ class Clients:
                 self.ledger.note_uid(member.name, (letter.user, "INBOX", int(uid[1]), int(uid[2])), size=len(text))
         else:
             kind = smtplib.LMTP if way == "lmtp" else smtplib.SMTP
-            with contextlib.closing(kind("127.0.0.1", member.port[way], "client.example", timeout=CLIENT_S)) as client:
+            client = kind("127.0.0.1", member.port[way], "client.example", timeout=CLIENT_S)
+            with contextlib.closing(client), no_bounce(member, letter):
                 client.sendmail("sender@example.net", [letter.user], text)
         is_single = self.nodes.servers() == [member] or self.nodes.has_logged_late(member, letter.user)
         self.ledger.acknowledge(letter, member.name, way, has_second_copy=not is_single)
