@@ -32,7 +32,34 @@ static void a_snapshot_with_memory_loses_no_mail_once_its_link_has_broken(struct
 		sim_broken(sim, "north has not noticed the rollback");
 }
 
+/* A change that was refused after a failed sync may be in the image.  The next change gets the same stamp. */
+static void a_refused_change_in_the_image_hides_no_mail(struct sim *sim)
+{
+	char name[16];
+	unsigned n = 0;
+
+	play_append(sim, NORTH, A, "INBOX", "old");
+	sim_settle(sim);
+	sim_disk_fails(sim, NORTH, 2);
+	do
+		(void)snprintf(name, sizeof(name), "Box%u", n++);
+	while (play_try(sim, NORTH, A, play_op(OP_CREATE, name, "")) == FAIL_NONE);
+	sim_image(sim, NORTH);
+	sim_disk_fails(sim, NORTH, 0);
+	sim_settle(sim);
+	play_append(sim, NORTH, A, "INBOX", "since");
+	sim_settle(sim);
+	sim_cut(sim, NODES(NORTH), NODES(SOUTH));
+	if (!sim_restore_unseen(sim, NORTH))
+		sim_broken(sim, "north is not rolled back");
+	play_append(sim, NORTH, A, "Archive", "one");
+	play_heal(sim);
+	sim_settle(sim);
+	play_expect(sim, A, "INBOX", "1 old, 2 since");
+}
+
 const struct scenario rollback_scenarios[] = {
+	{ "a_refused_change_in_the_image_hides_no_mail", a_refused_change_in_the_image_hides_no_mail, 2, 1 },
 	{ "a_snapshot_with_memory_loses_no_mail_once_its_link_has_broken",
 	  a_snapshot_with_memory_loses_no_mail_once_its_link_has_broken, 2, 1 },
 	{ 0 },
