@@ -400,6 +400,20 @@ static int retire_removed_user(struct command_ctx *ctx, const char *name)
 	return is_due ? command_change(ctx, &op) : COMMAND_DONE;
 }
 
+static void note_unreached(struct command_ctx *ctx, const struct directory *d)
+{
+	struct node_host *h = ctx->host;
+	struct peer_status *peers = mem_array(NODES_MAX, sizeof(peers[0]));
+	const unsigned n = h->peers ? h->peers(h, peers, NODES_MAX) : 0;
+	struct directory_node member;
+
+	for (const struct peer_status *p = peers; p < peers + n; p++)
+		if (!p->connected && directory_node(d, &p->id, &member) && directory_node_is_server(&member))
+			command_err(ctx, "note: %s is not connected; until it is, it keeps the user's logins, filters and forwards\n",
+				    p->name);
+	mem_free(peers);
+}
+
 /* Names what the removal leaves to the administrator. */
 static void note_remains(struct command_ctx *ctx, const char *ref)
 {
@@ -413,6 +427,7 @@ static void note_remains(struct command_ctx *ctx, const char *ref)
 		if (directory_node_at(d, i, &n) && !n.left && n.n_grants == 1 && record_has(n.record, "grant", buf_view(&key)))
 			command_err(ctx, "note: the user's laptop is still a member; once the log says purged-everywhere, run: %s cluster remove %.*s\n",
 				    called(), VIEW_FMT(n.name));
+	note_unreached(ctx, d);
 	if (directory_format(d) < USER_RENAME_FORMAT)
 		command_err(ctx, "note: before you give this address to someone else, upgrade all nodes and repeat this command\n");
 	buf_finish(&key);

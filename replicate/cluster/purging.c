@@ -79,6 +79,8 @@ struct purge_check {
 	const struct record *record;
 	struct purge purge;
 	struct oid commit; /* of the state that has the record */
+	uint64_t modseq;   /* likewise */
+	bool has_user;     /* is_there_again, asked once: no mail may be taken out that was not returned first */
 	struct arena *arena;
 };
 
@@ -132,9 +134,11 @@ static enum fail take_out_again(struct purge_check *c, struct failure *why)
 	struct op *op;
 	enum fail f;
 
-	if (is_there_again(c))
+	if (c->has_user)
 		return FAIL_NONE;
 	op = op_create(OP_PURGE);
+	op->if_unchanged = true; /* a merge may have brought more mail that is to be returned */
+	op->unchanged_since = c->modseq;
 	op->n_blobs = c->purge.n_blobs;
 	op->blobs = arena_alloc(&op->arena, op->n_blobs * sizeof(op->blobs[0]));
 	if (op->n_blobs > 0)
@@ -281,7 +285,7 @@ static enum fail return_late_mail(const struct purge_check *c, size_t *n, struct
 
 	directory_unref(&d);
 	*n = 0;
-	if (c->purge.n_blobs > 0 || is_there_again(c))
+	if (c->purge.n_blobs > 0 || c->has_user)
 		return FAIL_NONE;
 	return node->return_late_mail(node->host, c->name, removed_s, n, why);
 }
@@ -436,8 +440,10 @@ static void look_at_purge(struct purge_check *c, struct outcome *o)
 	const bool is_done = purge_is_done_by(c->record, own_id(c->purging));
 	struct failure why;
 	size_t n_gained = 0;
-	enum fail f = !is_done || guards_retired(c) ? return_late_mail(c, &n_gained, &why) : FAIL_NONE;
+	enum fail f;
 
+	c->has_user = is_there_again(c);
+	f = !is_done || guards_retired(c) ? return_late_mail(c, &n_gained, &why) : FAIL_NONE;
 	if (f != FAIL_NONE || !is_done || n_gained > 0) {
 		note_open(c); /* so that completion is logged even if no other node takes part */
 		if (f == FAIL_NONE)
@@ -475,6 +481,7 @@ static void look_at_home(struct purge_check *c, struct outcome *o)
 	if (o->fail == FAIL_NONE)
 		o->fail = home_read_table(h, &s, PURGES_TABLE, &all, &o->why);
 	o->any = o->fail != FAIL_NONE;
+	c->modseq = h ? home_modseq(h) : 0;
 	for (size_t i = 0; i < all.n && o->fail == FAIL_NONE; i++) {
 		c->record = all.at[i];
 		purge_read(c->record, &arena, &c->purge);

@@ -200,6 +200,16 @@ class Partition(Checks):
         self.assertEqual(self.south.names(BOB), {})
         self.assertIn("which was bounced", late_finding(self.north))
 
+    def test_mail_that_a_merge_brings_during_the_purge_is_returned(self):
+        """After a start, the unfinished purge waits for the link, and so is applied after the merge."""
+        self.assertIn("south.example.org is not connected", remove(self.north).stderr)
+        self.north.kill()
+        wait_for_next_second()
+        self.south.deliver(message("late", "For one of the two.\r\n"))
+        self.cluster.heal(self.north, self.south)
+        self.north.start()
+        self.assertIn(b"For one of the two.", self.relay.wait(1)[0][2])
+
     def test_the_other_side_cannot_reopen_the_old_account(self):
         remove(self.north)
         add(self.north)

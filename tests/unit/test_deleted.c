@@ -627,6 +627,20 @@ static void all_mail_of_a_user_can_go(void **state)
 	}
 }
 
+static void mail_that_came_after_the_account_was_examined_is_not_purged(void **state)
+{
+	struct deleted_test *t = *state;
+	struct op *op = op_create(OP_PURGE);
+
+	op->name = VIEW("1");
+	op->if_unchanged = true;
+	op->unchanged_since = home_modseq(t->nodes[0]);
+	deliver(t, 1, "INBOX", "late", 0);
+	heal(t);
+	assert_int_equal(apply(t, 0, op, NULL), FAIL_LATER);
+	assert_int_equal(mailbox_info(box(t, 0, "INBOX"))->messages, 1);
+}
+
 /* Returns how many nodes have erased the purged blob, or -1 if there is no purge record. */
 static int count_done(struct deleted_test *t, unsigned node, const struct oid *blob)
 {
@@ -708,6 +722,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(purged_messages_are_gone_wherever_they_were, setup_cold, teardown),
 		cmocka_unit_test_setup_teardown(what_comes_back_with_another_node_is_purged_there, setup, teardown),
 		cmocka_unit_test_setup_teardown(all_mail_of_a_user_can_go, setup, teardown),
+		cmocka_unit_test_setup_teardown(mail_that_came_after_the_account_was_examined_is_not_purged, setup,
+						teardown),
 		cmocka_unit_test_setup_teardown(every_node_notes_that_it_has_erased_what_was_purged, setup, teardown),
 		cmocka_unit_test_setup_teardown(every_node_notes_that_it_has_erased_what_was_purged, setup_cold,
 						teardown),
