@@ -194,7 +194,9 @@ static void check_other_runs(struct health *h)
 			health_report(h, HEALTH_CLONE_RUNNING, VIEW_NONE,
 				      "%s runs twice: a copy of its data directory is in use too, last seen at %.*s",
 				      name, VIEW_FMT(buf_view(&when))),
-			"stop one of the two for good, once it has nothing left to send; to add a node, join an empty one");
+			"keep mail away from one of the two, and stop it for good once `%s cluster status` there says that "
+			"all nodes are in step; to add a node, join an empty one",
+			called());
 	else if (others.rolled_back_s && llabs(h->now_s - others.rolled_back_s) < ROLLED_BACK_S)
 		health_fix(
 			h,
@@ -203,8 +205,8 @@ static void check_other_runs(struct health *h)
 				"%s was started from an older disk image or a copy of its data directory, as noticed "
 				"at %.*s",
 				name, VIEW_FMT(buf_view(&when))),
-			"none is needed for mail that another node has.  If newer mail was only here, get it back: %s "
-			"backup restore",
+			"none is needed for mail that another node has.  Newer mail that was only here may be in a backup: %s "
+			"backup restore --all",
 			called());
 	buf_finish(&when);
 }

@@ -19,6 +19,8 @@
 
 #define ANSWERS_MAX        (4u << 20) /* octets of answers that a peer may have without reading, beside what keepers send */
 #define YIELDS_MAX         3u    /* newer links that yield to one link */
+#define REPLACED_MAX       3u    /* live links that replace each other in a row, before their nodes count as clones */
+#define TURN_MS            3000  /* the least turn of a clone: enough to compare the accounts over a distant link */
 #define BOTH_DIAL_MS       30000 /* links that begin so close to each other: both sides dialled */
 #define TOO_OLD \
 	"this cluster stores mail in format %u, but posthorn on the other node supports only %u: upgrade that node; " \
@@ -296,12 +298,22 @@ void link_close(struct link **at)
 	mem_free(l);
 }
 
+/* Clones redial at once, and would end each other's links before any large message has crossed. */
+static bool has_turn(const struct link *l, int64_t now)
+{
+	const bool is_receiving = (l->fetches || l->fills || l->transfers.first) && now - l->progress_ms < TURN_MS;
+
+	return l->n_replaced >= REPLACED_MAX && (now - l->opened_ms < TURN_MS || is_receiving);
+}
+
 /* Of two links with one node: the one that the lesser id dialled, or the newer (P3).  A node that dials again and
  * again is a clone, and gets its turn to send what it has. */
 static bool yields(const struct link *l, struct link *before)
 {
 	bool ours_dials = memcmp(l->peers->o.me.at, l->id.at, NODE_ID_LEN) < 0;
 
+	if (has_turn(before, peers_now_ms(l->peers)))
+		return true;
 	if (l->dialled == before->dialled)
 		return false;
 	return l->dialled != ours_dials && peers_now_ms(l->peers) - before->heard_ms < PING_SOON_MS &&
@@ -370,11 +382,13 @@ static void take_hello(struct link *l, struct wire_message *m)
 		link_end(l, true, TOO_OLD, l->member.format, format_max(h));
 	} else if (before && yields(l, before)) {
 		link_end(l, true, "a link already exists%s",
-			 peers_now_ms(l->peers) - before->opened_ms < BOTH_DIAL_MS
+			 peers_now_ms(l->peers) - before->opened_ms < BOTH_DIAL_MS && before->n_replaced < REPLACED_MAX
 				 ? ", because both nodes connected at once"
 				 : "; if this repeats, two nodes are running with the same node.key: stop the copy");
 	} else {
 		if (before) {
+			if (peers_now_ms(p) - before->heard_ms < PING_SOON_MS)
+				l->n_replaced = before->n_replaced + 1;
 			link_end(before, false, "there is a newer link");
 			retire(before);
 		}

@@ -197,6 +197,7 @@ struct link {
 	struct buf out;
 	int64_t opened_ms, heard_ms, asked_ms; /* steady; asked: since when an answer is owed, 0: none */
 	unsigned n_yielded; /* newer links with the same node that have yielded to this one */
+	unsigned n_replaced; /* links with the same node before it, each of which was replaced while it was alive */
 	int64_t progress_ms;      /* steady: when objects or a part of a frame last arrived */
 	int64_t shown_ms;         /* steady: of link_show_progress; 0: no mail is arriving */
 	size_t partial_len;       /* bytes of the frame that is arriving */

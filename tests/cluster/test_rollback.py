@@ -1,5 +1,7 @@
 """Nodes that are started from an older image of their disk with no command, and clones that run at the same time."""
 
+import base64
+import random
 import re
 import shutil
 import subprocess
@@ -255,9 +257,16 @@ class Rollback(unittest.TestCase):
 
         until("both clones report it", are_reported, 120)
         self.assertEqual(north.cli("status", check=False).returncode, 1)
+        for proxy in self.cluster.between(north, south):
+            proxy.rate = 2_000_000
+        subjects.append("large")
+        large = message("large", base64.encodebytes(random.randbytes(3_000_000)).decode().replace("\n", "\r\n"))
+        clone.deliver(large)
+        until("the clone's mail is safe", lambda: "All nodes are in step." in clone.cli("cluster", "status", check=False).stdout, 180)
         until("south has all", lambda: sorted(south.names().values()) == sorted(subjects), 120)
         clone.stop()
         self.cluster.settle(messages=len(subjects), seconds=120)
+        self.assertTrue(south.do("FETCH", str(south.uid_of("large")), "(BODY.PEEK[])")[0][1].endswith(large))
         self.assertLess(len(re.findall(" lane-lost ", north.log() + clone.log())), 5)
         deliver(north, "for bob", user=BOB)
         self.cluster.settle([BOB], messages=1)
