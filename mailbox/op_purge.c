@@ -228,8 +228,6 @@ static enum fail purge_all(struct draft *d, struct failure *why)
 	d->result->changed = has_any_mail(d);
 	if (!d->result->changed)
 		return FAIL_NONE;
-	if (d->op->if_unchanged && home_modseq(d->was) != d->op->unchanged_since)
-		return fail_with(why, FAIL_LATER, "the account has changed since its mail was examined");
 	for (unsigned i = home_mailboxes(d->was); i-- > 0;) {
 		struct mailbox *m = NULL;
 		enum fail f = home_mailbox(d->was, d->source, i, &m, why);
@@ -306,6 +304,8 @@ static enum fail begin_purge(struct draft *d, struct failure *why)
 		f = find_record(d, &r, why); /* so that note_purge need not wait for the disk */
 	if (f != FAIL_NONE)
 		return f;
+	if (d->op->if_unchanged && home_modseq(d->was) != d->op->unchanged_since && has_any_mail(d))
+		return fail_with(why, FAIL_LATER, "the account has changed since its mail was examined");
 	p = arena_alloc(&d->arena, sizeof(*p));
 	p->has_record = has_record;
 	record_unref(&r);

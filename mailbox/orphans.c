@@ -1,4 +1,4 @@
-/* mailbox/orphans.c - finds messages from thin nodes that lack their body (orphans.h). */
+/* mailbox/orphans.c - finds messages that lack their body, and may be given up (orphans.h). */
 #include "mailbox/orphans.h"
 
 #include <stdlib.h>
@@ -14,7 +14,7 @@ struct search {
 	struct lanes verdicts; /* of lanes that were looked up: 1 if it is a thin node's, else 2 */
 	void (*each)(struct search *s, const struct message *m);
 	struct view shown_in; /* the current mailbox, unless its messages are deleted mail */
-	bool deleted_by_thin; /* a thin node has deleted the current mailbox */
+	bool is_deleted;      /* the current mailbox */
 	struct orphans found;
 	size_t n_stored;
 };
@@ -51,7 +51,7 @@ static bool find_missing_piece(struct objstore *store, const struct oid *parts, 
 
 static bool is_orphaned_entry(struct search *s, const struct message *m, struct oid *missing)
 {
-	if (!s->deleted_by_thin && !is_by_thin(s, m->origin) && !is_by_thin(s, m->deleted))
+	if (!s->is_deleted && m->deleted.clock == 0 && !is_by_thin(s, m->origin))
 		return false;
 	if (!oid_is_none(&m->parts))
 		return find_missing_piece(s->source->store, &m->parts, missing);
@@ -101,15 +101,15 @@ static enum fail walk_home(struct search *s, struct home *h, struct failure *why
 	struct mailbox *m;
 	int64_t time;
 
-	s->deleted_by_thin = false;
+	s->is_deleted = false;
 	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(h); i++) {
 		s->shown_in = home_mailbox_name(h, i);
 		f = home_mailbox(h, s->source, i, &m, why);
 		if (f == FAIL_NONE)
 			f = walk_mailbox(s, m, why);
 	}
+	s->is_deleted = true;
 	for (unsigned i = 0; f == FAIL_NONE && i < deleted_mailboxes_count(deleted); i++) {
-		s->deleted_by_thin = is_by_thin(s, deleted->at[i].deleted);
 		f = deleted_mailbox(deleted, i, s->source, &m, &time, why);
 		if (f == FAIL_NONE)
 			f = walk_mailbox(s, m, why);

@@ -1,5 +1,5 @@
-/* mailbox/orphans.h - finds *orphans*: messages that lack their body, and that only thin nodes have put into the
- * account (node/lost_bodies.h).  Blocks. */
+/* mailbox/orphans.h - finds *orphans*: messages that lack their body, and that are deleted mail, or were put into
+ * their mailboxes by thin nodes (node/lost_bodies.h).  Blocks. */
 #ifndef MAILBOX_ORPHANS_H
 #define MAILBOX_ORPHANS_H
 

@@ -9,6 +9,7 @@
 #include "lib/base/units.h"
 #include "mailbox/account_ref.h"
 #include "mailbox/orphans.h"
+#include "mailbox/parts.h"
 #include "mailbox/released.h"
 #include "node/missing_watch.h"
 #include "node/node_accounts.h"
@@ -280,21 +281,26 @@ static void log_lost(struct view user, const struct orphans *lost)
 	log_view(&l, "user", user);
 	log_number(&l, "messages", count_shown(lost));
 	log_number(&l, "deleted-messages", lost->n - count_shown(lost));
-	log_text(&l, "meaning", "a thin node has named messages whose content no node has, so they were expunged");
+	log_text(&l, "meaning",
+		 "no node has the content of these messages, which were deleted or named by a thin node");
 	log_end(&l);
 }
 
 /* The notice comes first: after a crash in between, the next round has the same seed and does not repeat it. */
-static enum fail give_up(struct node *n, const struct directory *d, struct view user, const struct orphans *lost,
-			 struct failure *why)
+static enum fail give_up(struct node *n, const struct directory *d, struct view user, const struct home *h,
+			 const struct orphans *lost, struct failure *why)
 {
 	struct directory_user record;
-	enum fail f = FAIL_NONE;
+	const bool tells = count_shown(lost) > 0 && directory_user(d, user, &record);
+	enum fail f = tells ? tell_user(n, user, lost, why) : FAIL_NONE;
+	struct op *op;
 
-	if (count_shown(lost) > 0 && directory_user(d, user, &record))
-		f = tell_user(n, user, lost, why);
-	if (f == FAIL_NONE)
-		f = node_change_home(n, user, orphans_removal(lost), NULL, why);
+	if (f != FAIL_NONE)
+		return f;
+	op = orphans_removal(lost);
+	op->if_unchanged = !tells; /* a client may have stored the same bytes again since */
+	op->unchanged_since = home_modseq(h);
+	f = node_change_home(n, user, op, NULL, why);
 	if (f == FAIL_NONE)
 		log_lost(user, lost);
 	return f;
@@ -348,7 +354,7 @@ static void visit_user(struct lost_bodies *lb, const struct directory *d, struct
 		f = orphans_reassemble(h, &source, lb->node->rng, &reassembled, &why);
 	if (h && f == FAIL_NONE && reassembled == 0)
 		f = seal_substitute(lb->node->host, user, h, is_receiving, &reassembled, &why);
-	if (h && f == FAIL_NONE && reassembled == 0 && !is_receiving && has_thin &&
+	if (h && f == FAIL_NONE && reassembled == 0 && !is_receiving && home_format(h) >= FORMAT_PARTS &&
 	    account_is_served(lb->node->store, d, &lb->node->id, user))
 		f = orphans_find(h, &source, d, &orphans, &why);
 	if (orphans.n > 0) {
@@ -356,7 +362,7 @@ static void visit_user(struct lost_bodies *lb, const struct directory *d, struct
 		keep_lost(lb, d, user, &orphans);
 	}
 	if (orphans.n > 0)
-		f = give_up(lb->node, d, user, &orphans, &why);
+		f = give_up(lb->node, d, user, h, &orphans, &why);
 	if (f != FAIL_NONE && f != FAIL_LATER) { /* FAIL_LATER is transient */
 		struct log_line l;
 

@@ -1,13 +1,13 @@
-/* node/lost_bodies.h - expunges entries from thin nodes whose bodies no node has, and tells the user.
+/* node/lost_bodies.h - removes deleted mail and entries from thin nodes whose bodies no node has, and tells the user.
  *
  * Servers keep deleted mail for thin nodes (mailbox/receipts.h), but not forever.  After that, a thin node can bring
  * back an entry without a body, which would keep the account incomplete (refs/partial/) for good.  So can one that is
  * lost after it has sent an entry, but not yet its body.  A job on each server looks at incomplete accounts:
  *
- * (O1) A message is given up only if each of its entries was made or deleted by a thin node, and lacks the same object.
- *      Any other missing body stays, and is reported (missing_watch.h), also on a laptop.
- * (O2) Every member that holds the user must have denied having the body.  Servers must deny it in two consecutive
- *      rounds that follow all other denials, since a thin node drops what a server has just received.
+ * (O1) A message is given up only if each of its entries is deleted mail or was made by a thin node, and lacks the same
+ * object. Any other missing body stays, and is reported (missing_watch.h), also on a laptop. (O2) Every member that
+ * holds the user must have denied having the body.  Servers must deny it in two consecutive rounds that follow all
+ * other denials, since a thin node drops what a server has just received.
  *
  * In any cluster, the job first replaces missing forms in sealed accounts (replicate/cluster/seal_substitute.h). */
 #ifndef NODE_LOST_BODIES_H

@@ -137,7 +137,7 @@ static enum fail take_out_again(struct purge_check *c, struct failure *why)
 	if (c->has_user)
 		return FAIL_NONE;
 	op = op_create(OP_PURGE);
-	op->if_unchanged = true; /* a merge may have brought more mail that is to be returned */
+	op->if_unchanged = c->purge.n_blobs == 0; /* a merge may have brought more mail that is to be returned */
 	op->unchanged_since = c->modseq;
 	op->n_blobs = c->purge.n_blobs;
 	op->blobs = arena_alloc(&op->arena, op->n_blobs * sizeof(op->blobs[0]));

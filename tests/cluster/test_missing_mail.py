@@ -118,6 +118,16 @@ class Interrupted(unittest.TestCase):
         until("the error is gone", lambda: "mail-missing" not in self.south.health())
         self.south.cli("fsck")
 
+    def test_the_error_ends_when_the_user_deletes_them(self):
+        self.begin("south")
+        self.fill()
+        self.lose_north()
+        self.assert_named(self.south)
+        self.south.do("STORE", "1:*", "+FLAGS", r"(\Deleted)")
+        self.south.do("EXPUNGE", "1:*")
+        until("the error is gone", lambda: "mail-missing" not in self.south.health(), 90)
+        self.south.cli("fsck")
+
     def test_a_repeated_import_repairs_them(self):
         self.begin("south")
         maildir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))

@@ -13,7 +13,7 @@ from support.backups import Place
 from support.laptop_case import LaptopCase
 from support.old_releases import FORMAT_5, older_program
 from support.relay import Relay
-from support.sealing import seal, seal_status
+from support.sealing import seal
 from support.sending_node import EVE, Sender, letter
 from support.web_session import Browser
 
@@ -255,7 +255,8 @@ class Sealed(unittest.TestCase):
         if holders:
             north.cli("domain", "set", "example.org", "--holders", holders)
         seal(north)
-        until("south knows of the sealing", lambda: seal_status(south)["sealed"])
+        for node in cluster.members:  # that also erases the trace
+            until(f"{node.name} has erased the plaintext", lambda node=node: "plaintext-erased" in node.log())
         for node in north, *others:
             cluster.cut(node, south)
         remove(north)
