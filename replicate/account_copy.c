@@ -11,12 +11,14 @@
 
 #include "lib/base/banned.h"
 
-#define WITH_RUNS 128u /* added to the condition: the runs follow the lanes */
+#define WITH_RUNS   128u /* added to the condition: the runs follow the lanes */
+#define WITH_ABSENT 64u  /* added to COPY_PARTIAL: the absent objects come last */
 
 void account_copy_finish(struct account_copy *c)
 {
 	lanes_finish(&c->seen);
 	runs_unref(&c->runs);
+	oid_list_finish(&c->absent);
 }
 
 /* Call it after the ref was read.  A state is committed only with its bodies or under refs/partial/, and is erased only
@@ -80,7 +82,7 @@ static void put_runs(struct buf *answer, const struct runs *runs)
 void account_copy_put(struct buf *answer, const struct account_copy *c)
 {
 	buf_putc(answer, (uint8_t)c->role);
-	buf_putc(answer, (uint8_t)(c->condition + (c->runs ? WITH_RUNS : 0)));
+	buf_putc(answer, (uint8_t)(c->condition + (c->runs ? WITH_RUNS : 0) + (c->absent.n > 0 ? WITH_ABSENT : 0)));
 	code_put_varint(answer, c->seen.n);
 	for (unsigned i = 0; i < c->seen.n; i++) {
 		code_put_varint(answer, c->seen.at[i].lane);
@@ -88,6 +90,23 @@ void account_copy_put(struct buf *answer, const struct account_copy *c)
 	}
 	if (c->runs)
 		put_runs(answer, c->runs);
+	if (c->absent.n > 0)
+		code_put_varint(answer, c->absent.n);
+	for (size_t i = 0; i < c->absent.n; i++)
+		code_put_id(answer, &c->absent.at[i]);
+}
+
+static void take_absent(struct reader *r, struct account_copy *c)
+{
+	unsigned n = code_take_count(r, COPIES_ABSENT_MAX, OID_LEN);
+
+	if (n == 0 || c->condition != COPY_PARTIAL)
+		reader_refuse(r, "malformed list of absent objects");
+	for (; n > 0 && !r->bad; n--) {
+		const struct oid id = code_take_id(r);
+
+		oid_list_add(&c->absent, &id);
+	}
 }
 
 bool account_copy_take(struct view *rest, struct account_copy *out)
@@ -97,8 +116,8 @@ bool account_copy_take(struct view *rest, struct account_copy *out)
 	unsigned condition;
 
 	c.role = code_take_octet(&r, PLACEMENT_HOLDER);
-	condition = code_take_octet(&r, COPY_COMPLETE + WITH_RUNS);
-	c.condition = condition & ~WITH_RUNS;
+	condition = code_take_octet(&r, COPY_COMPLETE + WITH_RUNS + WITH_ABSENT);
+	c.condition = condition & ~(WITH_RUNS | WITH_ABSENT);
 	if (c.condition > COPY_COMPLETE)
 		reader_refuse(&r, "no such condition");
 	for (unsigned n = code_take_count(&r, LANE_MAX, 2); n > 0 && !r.bad; n--) {
@@ -111,6 +130,8 @@ bool account_copy_take(struct view *rest, struct account_copy *out)
 	}
 	if (condition & WITH_RUNS && (!runs_of_text(code_take_text(&r, QUERY_ANSWER_MAX), &c.runs) || !c.runs))
 		reader_refuse(&r, "malformed runs");
+	if (condition & WITH_ABSENT)
+		take_absent(&r, &c);
 	*rest = r.rest;
 	if (r.bad)
 		account_copy_finish(&c);

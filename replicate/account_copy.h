@@ -5,9 +5,11 @@
 
 #include "mailbox/placement.h"
 #include "mailbox/runs.h"
+#include "objstore/oid_list.h"
 
-#define COPIES_QUERY     VIEW("states")
-#define COPIES_USERS_MAX 128u /* in one query, so that the longest names fit QUERY_REQUEST_MAX */
+#define COPIES_QUERY      VIEW("states")
+#define COPIES_USERS_MAX  128u   /* in one query, so that the longest names fit QUERY_REQUEST_MAX */
+#define COPIES_ABSENT_MAX 32768u /* ids in one answer, which leaves over a third of QUERY_ANSWER_MAX to the rest */
 
 /* Part of the protocol. */
 enum copy_condition {
@@ -23,6 +25,8 @@ struct account_copy {
 	enum copy_condition condition;
 	struct lanes seen; /* the changes in its durable state; owned */
 	struct runs *runs; /* likewise */
+	/* Of COPY_PARTIAL, if all else was read: the objects that it lacks, and the ids of their messages; owned. */
+	struct oid_list absent;
 };
 
 void account_copy_finish(struct account_copy *c);

@@ -481,18 +481,32 @@ static struct oid occasion_of(const struct directory *d, struct view user)
 	return occasion;
 }
 
+/* (M6) Programs of older formats would refuse such an answer. */
+static bool may_name_absent(const struct mover *m, const struct directory *d, const struct account_copy *copy)
+{
+	return copy->condition == COPY_PARTIAL && copy->role >= PLACEMENT_INCOMING &&
+	       directory_format(d) >= VERIFY_FORMAT && !atomic_load(&m->is_leaving);
+}
+
 /* (M2) Only a holder's answer lets another node erase its copy.  A store with damage is read too, which repairs it. */
+static bool must_verify(const struct account_copy *copy)
+{
+	return copy->role == PLACEMENT_HOLDER &&
+	       (copy->condition == COPY_COMPLETE || copy->condition == COPY_UNRELIABLE);
+}
+
 static void verify_copy(struct mover *m, const struct directory *d, struct view user, struct account_copy *copy,
 			int64_t *budget)
 {
+	struct oid_list *absent = may_name_absent(m, d, copy) ? &copy->absent : NULL;
 	enum copy_verdict verdict;
 	struct oid occasion;
 
-	if (copy->role != PLACEMENT_HOLDER || (copy->condition != COPY_COMPLETE && copy->condition != COPY_UNRELIABLE))
+	if (!absent && !must_verify(copy))
 		return;
 	occasion = occasion_of(d, user);
-	verdict = verifier_check(m->exchange->peers->verifier, user, &occasion, budget);
-	if (copy->condition == COPY_COMPLETE && verdict != VERDICT_INTACT)
+	verdict = verifier_check(m->exchange->peers->verifier, user, &occasion, budget, absent);
+	if (copy->condition != COPY_UNRELIABLE && verdict != VERDICT_INTACT)
 		copy->condition = verdict == VERDICT_DAMAGED ? COPY_UNRELIABLE : COPY_PARTIAL;
 }
 
@@ -501,6 +515,7 @@ enum fail mover_answer(struct mover *m, struct view request, struct buf *out, st
 	struct membership_host *host = m->exchange->membership->host;
 	struct directory *d = host->directory(host);
 	int64_t budget = VERIFY_QUERY_BUDGET;
+	size_t room = COPIES_ABSENT_MAX;
 	enum fail f = FAIL_NONE;
 
 	for (unsigned n = 0; request.len > 0; n++) {
@@ -516,6 +531,9 @@ enum fail mover_answer(struct mover *m, struct view request, struct buf *out, st
 		verify_copy(m, d, user, &copy, &budget);
 		if (copy.condition == COPY_COMPLETE && atomic_load(&m->is_leaving))
 			copy.condition = COPY_RELEASED; /* (M2) it may be relying on the node that asks */
+		if (copy.absent.n > room)               /* its turn comes when the accounts before it are done */
+			oid_list_finish(&copy.absent);
+		room -= copy.absent.n;
 		account_copy_put(out, &copy);
 		account_copy_finish(&copy);
 	}

@@ -13,6 +13,8 @@
  * (M4) When an account's placement changes, each node sends its head to those that hold the account.  Whichever of two
  *      nodes learns of the change later thus makes up for the messages that either has ignored, or has not sent.
  * (M5) A holder that is removed, drained or thin is replaced by the server with the fewest users.
+ * (M6) A body that this node lacks too holds up neither (M1) nor (M2), since nothing is lost with it.  The other node
+ *      reads all else, and names what it lacks.  It goes on reporting that as missing mail.
  *
  * The mover belongs to the links' thread, and works in jobs that peers_is_idle counts.  Nothing here blocks. */
 #ifndef REPLICATE_MOVER_H

@@ -1,4 +1,4 @@
-/* replicate/mover_rules.c - decides what a node does about each account of a round: (M1) to (M5) of mover.h. */
+/* replicate/mover_rules.c - decides what a node does about each account of a round: (M1) to (M6) of mover.h. */
 #include "replicate/mover_state.h"
 #include "replicate/partial.h"
 
@@ -203,6 +203,27 @@ static const struct account_copy *copy_on(const struct mover_round *r, struct mo
 	return NULL;
 }
 
+/* (M6) For a holder that is a target of its own move: true if the bodies that it lacks are not to be waited for. */
+static bool is_best_holder(const struct mover_round *r, struct mover_item *item)
+{
+	bool is_best = item->own.condition == COPY_PARTIAL && !item->is_being_fetched;
+	struct directory_node n;
+
+	for (size_t at = 0; is_best && placement_next_holder(r->directory, item->user, &at, &n);) {
+		const struct account_copy *c = copy_on(r, item, &n);
+
+		is_best = c && c->condition != COPY_COMPLETE;
+	}
+	return is_best;
+}
+
+static bool has_bodies(const struct mover_round *r, struct mover_item *item, const struct account_copy *c)
+{
+	if (c->condition == COPY_COMPLETE)
+		return true;
+	return c == &item->own ? is_best_holder(r, item) : mover_misses_too(r, item, &c->absent);
+}
+
 /* True if the node has these changes with all messages, in `role` or a higher one.  Otherwise notes the obstacle. */
 static bool confirms(const struct mover_round *r, struct mover_item *item, const struct directory_node *n,
 		     enum placement_role role, const struct account_copy *changes)
@@ -211,8 +232,7 @@ static bool confirms(const struct mover_round *r, struct mover_item *item, const
 
 	if (!c)
 		return false;
-	if (c->role >= role && c->condition == COPY_COMPLETE &&
-	    past_covers(account_copy_past(c), account_copy_past(changes)))
+	if (c->role >= role && past_covers(account_copy_past(c), account_copy_past(changes)) && has_bodies(r, item, c))
 		return true;
 	if (c->condition == COPY_UNRELIABLE)
 		(void)fail_with(&item->obstacle, FAIL_CORRUPT,

@@ -90,6 +90,11 @@ void mover_examine(struct mover_round *r);
 /* Reads the answers, and sets the outcomes. */
 void mover_conclude(struct mover_round *r);
 
+/* mover_missing.c */
+/* (M6) True if `absent` is not empty, and this node has none of these objects, and none of these messages in any stored
+ * form.  Blocks on disk. */
+bool mover_misses_too(const struct mover_round *r, const struct mover_item *item, const struct oid_list *absent);
+
 /* mover_probe.c */
 enum probe_stage mover_probe_stage(const struct mover_round *r, const struct mover_item *item, struct peers *p);
 /* Fills item->probes.  Blocks on disk. */

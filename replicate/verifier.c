@@ -38,12 +38,14 @@ struct verification {
 	struct oid occasions[OCCASIONS_MAX]; /* that were named before the reading had finished */
 	unsigned n_occasions;
 	bool is_due;
-	bool is_damaged;   /* the last slice has met damage, and no fetch has brought anything since */
-	unsigned n_late;   /* objects that the last fetch gave up on; they may still come (need.c, N2) */
-	int64_t asked_ms;  /* by any peer */
-	int64_t intact_ms; /* when a verdict first was VERDICT_INTACT; 0: never */
-	int64_t spent_ms;  /* in slices until then */
-	int64_t retry_ms;  /* no background slice before this */
+	bool wants_absent;  /* (V4) a mover has asked */
+	bool reads_partial; /* and no fetch was running at the last tick */
+	bool is_damaged;    /* the last slice has met damage, and no fetch has brought anything since */
+	unsigned n_late;    /* objects that the last fetch gave up on; they may still come (need.c, N2) */
+	int64_t asked_ms;   /* by any peer */
+	int64_t intact_ms;  /* when all that is here had first been read; 0: never */
+	int64_t spent_ms;   /* in slices until then */
+	int64_t retry_ms;   /* no background slice before this */
 
 	/* The links' thread's own. */
 	int64_t requested_ms; /* by a thin peer; 0: never */
@@ -154,7 +156,7 @@ static enum copy_verdict run_slice(struct verifier *v, struct verification *a, s
 	pthread_mutex_lock(&v->lock);
 	if (a->intact_ms == 0) {
 		a->spent_ms += peers_now_ms(v->peers) - began_ms;
-		a->intact_ms = verdict == VERDICT_INTACT ? peers_now_ms(v->peers) : 0;
+		a->intact_ms = slice->is_finished ? peers_now_ms(v->peers) : 0;
 	}
 	if (verdict == VERDICT_INTACT) {
 		log_repair(a, a->n_late);
@@ -189,6 +191,7 @@ static void end_turn(struct verifier *v, bool goes_on)
 	v->has_due |= a->is_due;
 	pthread_mutex_unlock(&v->lock);
 	oid_list_finish(&v->slice.lacking);
+	oid_list_finish(&v->slice.absent);
 	v->current = NULL;
 	v->peers->jobs--;
 	verifier_run(v);
@@ -257,6 +260,7 @@ static struct verification *take_turn(struct verifier *v)
 	if (a) {
 		a->is_due = false;
 		a->is_busy = true;
+		v->slice = (struct verify_slice){ .budget = SLICE_BUDGET, .reads_partial = a->reads_partial };
 		HASH_DEL(v->accounts, a);
 		HASH_ADD(hh, v->accounts, user, strlen(a->user), a);
 	}
@@ -282,7 +286,6 @@ void verifier_run(struct verifier *v)
 		return;
 	for (unsigned i = 0; i < v->current->n_acks; i++)
 		v->current->acks[i].in_slice = v->current->acks[i].newest;
-	v->slice = (struct verify_slice){ .budget = SLICE_BUDGET };
 	v->job = (struct job){ .work = work, .done = worked, .home = v->peers->o.home };
 	v->peers->jobs++;
 	jobs_submit(v->peers->o.jobs, &v->job);
@@ -305,6 +308,7 @@ void verifier_tick(struct verifier *v)
 	pthread_mutex_lock(&v->lock);
 	HASH_ITER(hh, v->accounts, a, next) {
 		v->has_due |= a->is_due;
+		a->reads_partial = a->wants_absent && !resume_is_coming(v->peers, view_str(a->user));
 		if (!a->is_busy && a != v->current && is_outdated(a, now))
 			forget_account(v, a);
 	}
@@ -315,7 +319,8 @@ void verifier_tick(struct verifier *v)
 /* Queries. --------------------------------------------------------------------------------------------------------- */
 
 /* A query does not wait for the bucket, so there it reads only what has come since the first verdict. */
-enum copy_verdict verifier_check(struct verifier *v, struct view user, const struct oid *occasion, int64_t *budget)
+enum copy_verdict verifier_check(struct verifier *v, struct view user, const struct oid *occasion, int64_t *budget,
+				 struct oid_list *absent)
 {
 	const bool has_bucket = objstore_has_bucket(v->peers->o.store);
 	struct verify_slice slice = { .budget = *budget };
@@ -325,6 +330,8 @@ enum copy_verdict verifier_check(struct verifier *v, struct view user, const str
 
 	pthread_mutex_lock(&v->lock);
 	a = ask_for_account(v, user);
+	a->wants_absent |= absent != NULL;
+	slice.reads_partial = absent && a->reads_partial;
 	reads = join_reading(a, occasion) && !a->is_busy && (!has_bucket || a->intact_ms);
 	a->is_busy |= reads;
 	pthread_mutex_unlock(&v->lock);
@@ -332,9 +339,12 @@ enum copy_verdict verifier_check(struct verifier *v, struct view user, const str
 		verdict = run_slice(v, a, &slice);
 	*budget = slice.budget;
 	oid_list_finish(&slice.lacking);
+	if (absent)
+		*absent = slice.absent;
 	if (verdict < VERDICT_READING)
 		return verdict;
-	if (!account_is_stored(v->peers->o.store, user) || peers_is_partial(v->peers->o.store, user))
+	if (!account_is_stored(v->peers->o.store, user) ||
+	    (!slice.reads_partial && peers_is_partial(v->peers->o.store, user)))
 		return VERDICT_INCOMPLETE;
 	pthread_mutex_lock(&v->lock);
 	a = ask_for_account(v, user);
@@ -369,7 +379,7 @@ enum fail verifier_answer(struct verifier *v, struct view request, struct buf *o
 		if (n == COPIES_USERS_MAX || !account_copy_take_name(&request, &user))
 			return fail_with(why, FAIL_REFUSED, "the query is malformed");
 		forget_old_damage(v, user);
-		buf_putc(out, (uint8_t)verifier_check(v, user, &occasion, &budget));
+		buf_putc(out, (uint8_t)verifier_check(v, user, &occasion, &budget, NULL));
 	}
 	return FAIL_NONE;
 }

@@ -7,6 +7,8 @@
  * (V3) What was verified is remembered in memory while peers keep asking, so a later state costs only its difference.
  *      A finished reading never counts for another *occasion*: another placement, or another `cluster leave`.  For
  *      thin nodes it counts for twenty times its duration, which bounds their cost.
+ * (V4) For a mover, a partial account is read too, while no fetch is bringing its bodies.  The verdict stays
+ *      VERDICT_INCOMPLETE, but comes with the list of what is absent.
  *
  * The verifier belongs to the links' thread, and works in jobs that peers_is_idle counts. */
 #ifndef REPLICATE_VERIFIER_H
@@ -35,8 +37,10 @@ void verifier_run(struct verifier *v);
 /* For the job that answers a query; both block on disk. */
 
 /* Returns the verdict on the account's newest state.  Reads about *budget bytes, and deducts them; verifier_run does
- * the rest.  VERDICT_DAMAGED: no peer has supplied what is lacking. */
-enum copy_verdict verifier_check(struct verifier *v, struct view user, const struct oid *occasion, int64_t *budget);
+ * the rest.  VERDICT_DAMAGED: no peer has supplied what is lacking.  (V4) applies if `absent` is not NULL: that empty
+ * list may then be filled as in struct verify_slice. */
+enum copy_verdict verifier_check(struct verifier *v, struct view user, const struct oid *occasion, int64_t *budget,
+				 struct oid_list *absent);
 /* The query_handler of VERIFY_QUERY. */
 FAIL_CHECK enum fail verifier_answer(struct verifier *v, struct view request, struct buf *out, struct failure *why);
 

@@ -7,6 +7,7 @@
 #include "mailbox/tree.h"
 #include "objstore/cold.h"
 #include "objstore/promise.h"
+#include "replicate/account_copy.h"
 #include "replicate/peers.h"
 
 #include "lib/base/banned.h"
@@ -24,20 +25,28 @@ static void remember(struct verify_slice *s, const struct oid *id)
 
 static void note_lacking(void *slice, const struct oid *id, enum object_type type, enum presence presence)
 {
+	struct verify_slice *s = slice;
+
 	(void)type;
-	(void)presence;
-	oid_list_add(&((struct verify_slice *)slice)->lacking, id);
+	oid_list_add(presence == PRESENCE_PROMISED ? &s->absent : &s->lacking, id);
 }
 
+/* A tree with an absent body is walked in each slice, so all messages of a partial account are remembered. */
 static enum copy_verdict verify_message(struct verify_slice *s, const struct message *m)
 {
-	const struct presence_probe probe = { .store = s->store, .lacks = note_lacking, .ctx = s };
+	const struct presence_probe probe = { s->store, s->is_partial, note_lacking, s };
 	enum presence presence;
+	const enum fail f = presence_verify(&probe, m, &presence, NULL);
 
+	if (f == FAIL_NONE && presence == PRESENCE_PROMISED) {
+		if (!oid_is_none(&m->parts))
+			oid_list_add(&s->absent, &m->blob);
+		return VERDICT_INCOMPLETE;
+	}
 	s->budget -= OBJECT_COST + (int64_t)m->size;
-	if (presence_verify(&probe, m, &presence, NULL) != FAIL_NONE || presence != PRESENCE_HERE)
+	if (f != FAIL_NONE || presence != PRESENCE_HERE)
 		return VERDICT_DAMAGED;
-	if (m->size >= REMEMBERED_MIN || objstore_has_bucket(s->store))
+	if (m->size >= REMEMBERED_MIN || s->is_partial || objstore_has_bucket(s->store))
 		remember(s, message_stored(m));
 	return VERDICT_INTACT;
 }
@@ -67,7 +76,7 @@ static enum copy_verdict verify_tree(struct verify_slice *s, const struct oid *i
 	buf_init(&bytes, OBJECT_LEN_MAX);
 	if (depth > DEPTH_MAX || !read_object(s, id, &bytes))
 		worst = VERDICT_DAMAGED;
-	for (struct view rest = buf_view(&bytes); tree_next(&rest, &e, &bad);) {
+	for (struct view rest = buf_view(&bytes); s->absent.n <= COPIES_ABSENT_MAX && tree_next(&rest, &e, &bad);) {
 		enum copy_verdict verdict;
 		struct message m;
 
@@ -114,8 +123,13 @@ enum copy_verdict verify_walk(struct verify_slice *s, struct view user)
 	if (!account_pin_head(s->store, user, PIN_REQUEST, &head))
 		return verdict;
 	s->has_progress = false;
-	if (!objstore_is_promisor(s->store) && !peers_is_partial(s->store, user))
+	s->is_partial = peers_is_partial(s->store, user);
+	if (!objstore_is_promisor(s->store) && (!s->is_partial || s->reads_partial)) {
 		verdict = verify_commit(s, &head);
+		s->is_finished = verdict < VERDICT_READING;
+	}
 	objstore_unpin(s->store, &head, PIN_REQUEST);
-	return verdict;
+	if (verdict != VERDICT_INCOMPLETE || s->absent.n > COPIES_ABSENT_MAX)
+		oid_list_finish(&s->absent);
+	return s->is_partial && verdict == VERDICT_INTACT ? VERDICT_INCOMPLETE : verdict;
 }

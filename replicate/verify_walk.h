@@ -13,7 +13,7 @@
 /* From best to worst.  Part of the protocol. */
 enum copy_verdict {
 	VERDICT_INTACT,
-	VERDICT_INCOMPLETE, /* there is nothing to verify yet: the account is absent or partial, or the node is thin */
+	VERDICT_INCOMPLETE, /* the account is absent or partial, or the node is thin */
 	VERDICT_READING,
 	VERDICT_DAMAGED, /* an object is damaged or missing, or the bucket is unavailable */
 };
@@ -23,7 +23,14 @@ struct verify_slice {
 	struct oid_set *verified; /* trees and large bodies; it lasts from slice to slice */
 	int64_t budget;           /* bytes that may still be read; it is exceeded by at most one leaf tree's messages */
 	struct oid_list lacking;  /* the result: objects to be fetched; the caller finishes it */
-	bool has_progress;        /* private */
+	/* With this, a partial account is read too.  If all that has come is intact, `absent` then has the objects that
+	 * have not, and the ids of their messages, up to COPIES_ABSENT_MAX.  Otherwise it is empty.  The caller
+	 * finishes it. */
+	bool reads_partial;
+	struct oid_list absent;
+	bool is_finished;  /* a result: all that is here has been read, and is intact */
+	bool is_partial;   /* private */
+	bool has_progress; /* private */
 };
 
 /* Runs one slice.  Blocks on the disk and the bucket. */

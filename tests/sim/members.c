@@ -669,22 +669,6 @@ static bool may_wake_up_old(struct sim *sim, const struct sim_node *n)
 	return node_set_equal(&known, &others) && finds_one_to_believe(n, &known) && others_give_uids(sim);
 }
 
-/* True if only limited nodes, which are not believed, could reveal the restore of an account.  Without runs, that
- * requires `posthorn restored`. */
-static bool has_only_limited_witness(const struct sim *sim, const struct sim_node *n)
-{
-	for (unsigned user = 0; user < sim->o.users; user++) {
-		bool on_limited = false, on_full = false;
-
-		for (const struct sim_node *other = sim->nodes; other < sim->nodes + sim->n_nodes; other++)
-			if (other != n && other->up && placed_keeps(other, user))
-				*(other->grants ? &on_limited : &on_full) = true;
-		if (on_limited && !on_full)
-			return true;
-	}
-	return false;
-}
-
 bool sim_restore_unseen(struct sim *sim, unsigned node)
 {
 	struct sim_node *n = &sim->nodes[node];
@@ -697,10 +681,6 @@ bool sim_restore_unseen(struct sim *sim, unsigned node)
 	sim_heal(sim);
 	if (n->gone || whole_nodes(sim) < 2u + sim_is_server(n))
 		return false;
-	if (sim->o.placed) /* moves cannot end while the node is away */
-		sim_settle(sim);
-	if (sim->o.placed && has_only_limited_witness(sim, n))
-		return sim_restore(sim, node);
 	sim_crash(sim, node);
 	if (!may_wake_up_old(sim, n)) {
 		sim_start(sim, node);
@@ -708,8 +688,7 @@ bool sim_restore_unseen(struct sim *sim, unsigned node)
 	}
 	shown_disk_lost(sim, n, LOST_UNSEEN);
 	n->away = true;
-	if (!sim->o.placed)
-		sim_settle(sim);
+	sim_settle(sim);
 	while (is_thought_linked(sim, n))
 		sim_run(sim, 1000);
 	n->away = false;

@@ -1,4 +1,4 @@
-/* tests/sim/placed.h - accounts that are on some servers only (sim.h, M1 to M3).  For tests/sim/ only. */
+/* tests/sim/placed.h - accounts that are on some servers only (sim.h, M1 to M4).  For tests/sim/ only. */
 #ifndef TESTS_SIM_PLACED_H
 #define TESTS_SIM_PLACED_H
 
@@ -36,8 +36,6 @@ bool placed_keeps(const struct sim_node *n, unsigned user);
 void placed_observe(struct sim_node *n);
 /* The node's disk is lost, or is about to be restored. */
 void placed_disk_lost(struct sim_node *n);
-/* True if a former holder has an incomplete copy, which it need not complete; a lost body delays its erasure. */
-bool placed_is_stuck(const struct sim_node *n, unsigned user);
 /* (M1) Returns what the node's mover has yet to do, or NULL. */
 const char *placed_unrest(const struct sim_node *n);
 /* Says what each node has of each account, and what its mover waits for. */

@@ -2,12 +2,12 @@
  *
  * A mover confirms states that no actor has shown, and an erasure may become durable in a crash.  So this file reads
  * the refs after each step, and relies on no callback. */
-#include "bodies.h"
 #include "mailbox/released.h"
 #include "mailbox/state.h"
 #include "placed.h"
 #include "replicate/account_copy.h"
 #include "replicate/mover.h"
+#include "replicate/partial.h"
 #include "replicate/query.h"
 
 #include "lib/base/banned.h"
@@ -142,19 +142,19 @@ void placed_observe(struct sim_node *n)
 	if (!n->sim->o.placed || disk_sim_is_dead(n->disk))
 		return;
 	for (unsigned user = 0; user < n->sim->o.users; user++) {
-		const bool is_partial = peers_is_partial(n->store, view_str(sim_users[user]));
+		const struct oid mark = partial_mark_of(n->store, view_str(sim_users[user]));
 		const struct oid head = head_of(n, user);
 		struct sim_account *a = &n->accounts[user];
 
 		if (oid_is_none(&head) && !oid_is_none(&a->head))
 			note_erasure(n, user);
-		else if (!oid_is_none(&head) && (!oid_equal(&head, &a->head) || is_partial != a->is_partial))
+		else if (!oid_is_none(&head) && (!oid_equal(&head, &a->head) || !oid_equal(&mark, &a->mark)))
 			note_state(n, user, &head);
 		if (!oid_is_none(&head) && placed_serves(n, user))
 			a->served_at = n->sim->now;
 		a->is_away &= released_exists(n->store, view_str(sim_users[user]));
 		a->head = head;
-		a->is_partial = is_partial;
+		a->mark = mark;
 	}
 	n->observed_at = n->sim->now;
 }
@@ -188,37 +188,6 @@ static bool any_accepts(const struct directory *d)
 	return false;
 }
 
-struct body_search {
-	struct sim_node *node;
-	bool is_nowhere;
-};
-
-static void look_for_body(void *search, const struct message *m)
-{
-	struct body_search *s = search;
-
-	s->is_nowhere |= bodies_missing(s->node, m).nowhere;
-}
-
-/* True if the account names a message that only a lost disk had.  No node confirms it until that is deleted. */
-static bool lacks_lost_body(struct sim *sim, unsigned user)
-{
-	struct body_search s = { 0 };
-
-	for (s.node = sim->nodes; sim->disk_lost && s.node < sim->nodes + sim->n_nodes; s.node++)
-		if (s.node->up && placed_keeps(s.node, user))
-			bodies_each(s.node, user, look_for_body, &s);
-	return s.is_nowhere;
-}
-
-bool placed_is_stuck(const struct sim_node *n, unsigned user)
-{
-	const struct view name = view_str(sim_users[user]);
-
-	return n->sim->o.placed && placement_excludes(n->directory, &n->id, name) && placed_has_ref(n, user) &&
-	       peers_is_partial(n->store, name) && lacks_lost_body(n->sim, user);
-}
-
 static const char *account_unrest(const struct sim_node *n, unsigned user)
 {
 	const struct view name = view_str(sim_users[user]);
@@ -241,17 +210,12 @@ const char *placed_unrest(const struct sim_node *n)
 {
 	struct directory_node me;
 	const char *why = NULL;
-	bool may_stall = false;
 
 	if (!n->sim->o.placed || n->grants)
 		return NULL;
-	for (unsigned user = 0; user < n->sim->o.users && !why; user++) {
-		if (lacks_lost_body(n->sim, user))
-			may_stall = true;
-		else
-			why = account_unrest(n, user);
-	}
-	if (!why && !may_stall && directory_node(n->directory, &n->id, &me) && placement_drain(&me) == DRAIN_STARTED &&
+	for (unsigned user = 0; user < n->sim->o.users && !why; user++)
+		why = account_unrest(n, user);
+	if (!why && directory_node(n->directory, &n->id, &me) && placement_drain(&me) == DRAIN_STARTED &&
 	    any_accepts(n->directory))
 		return "M1: is still being drained";
 	return why;

@@ -1,4 +1,6 @@
 /* tests/sim/scenarios_placed.c - accounts that move between servers (replicate/mover.h). */
+#include "../../replicate/mover_state.h"
+#include "bodies.h"
 #include "mailbox/released.h"
 #include "placed.h"
 #include "play.h"
@@ -11,6 +13,7 @@ enum { EAST = SOUTH + 1, WEST };
 #define MOVE_MS     15000 /* ample for a move and its hand-over */
 #define CHANGES_MAX 500u  /* in that time, of an account without clients */
 #define LOAD_MS     60u   /* at most, between two messages */
+#define MANY        70u   /* messages, whose trees are stored ahead of their bodies (FETCH_HELD_HERE) */
 
 static void move(struct sim *sim, unsigned by, struct node_set to)
 {
@@ -45,6 +48,12 @@ static bool has_erased(const struct sim_node *n)
 static bool is_handing_over(const struct sim_node *n)
 {
 	return released_exists(n->store, view_str(sim_users[A]));
+}
+
+static bool shows_many(const struct sim_node *n)
+{
+	return sim_home(n->sim, n->index, A) &&
+	       mailbox_info(play_mailbox(n->sim, n->index, A, "INBOX"))->messages > MANY;
 }
 
 static void run_until(struct sim *sim, unsigned node, bool (*is_so)(const struct sim_node *n))
@@ -276,6 +285,94 @@ static void a_former_holder_is_restored_and_takes_mail(struct sim *sim)
 	expect_messages(sim, SOUTH, 3);
 }
 
+/* North is lost when south has the state of its mail, but not yet the bodies. */
+static void lose_bodies(struct sim *sim)
+{
+	begin_on(sim, NODES(NORTH, SOUTH));
+	sim_stop(sim, SOUTH);
+	for (unsigned i = 0; i < MANY; i++) {
+		char subject[32];
+
+		(void)snprintf(subject, sizeof(subject), "lost %u", i);
+		play_deliver(sim, NORTH, A, "INBOX", subject);
+	}
+	sim_stop(sim, NORTH); /* its trail is gone, so south must fetch */
+	sim_heal(sim);
+	sim_open(sim, SOUTH, A);
+	run_until(sim, SOUTH, shows_many);
+	if (!sim_lose(sim, NORTH))
+		sim_broken(sim, "north is not lost");
+	sim_heal(sim);
+}
+
+static void expect_handed_over(struct sim *sim, unsigned from, unsigned to)
+{
+	sim_settle(sim);
+	if (!has_erased(&sim->nodes[from]) || !peers_is_partial(sim->nodes[to].store, view_str(sim_users[A])))
+		sim_broken(sim, "an account that lacks bodies has not moved");
+	expect_messages(sim, to, 1 + MANY);
+}
+
+/* (M6) */
+static void bodies_that_no_node_has_hold_up_no_move(struct sim *sim)
+{
+	lose_bodies(sim);
+	move(sim, SOUTH, NODES(EAST));
+	expect_handed_over(sim, SOUTH, EAST);
+}
+
+static void bodies_that_no_node_has_hold_up_no_drain(struct sim *sim)
+{
+	lose_bodies(sim);
+	move(sim, SOUTH, (struct node_set){ { 0 } });
+	if (!placed_toggle_drain(sim, SOUTH, SOUTH))
+		sim_broken(sim, "south is not drained");
+	expect_handed_over(sim, SOUTH, EAST);
+}
+
+/* (M4) */
+static void a_holder_that_lacks_bodies_reads_the_others(struct sim *sim)
+{
+	lose_bodies(sim);
+	move(sim, SOUTH, NODES(SOUTH, EAST));
+	sim_settle(sim);
+	if (!placed_damage_and_move(sim, EAST, A))
+		sim_broken(sim, "nothing was damaged");
+	expect_handed_over(sim, SOUTH, EAST);
+}
+
+static bool misses_too(struct sim *sim, struct oid id)
+{
+	const struct mover_item item = { .user = view_str(sim_users[A]) };
+	struct mover_round *r = mem_zalloc(sizeof(*r));
+	bool misses;
+
+	r->store = sim->nodes[NORTH].store;
+	misses = mover_misses_too(r, &item, &(struct oid_list){ &id, 1, 1 });
+	mem_free(r);
+	return misses;
+}
+
+/* (M6) */
+static void a_message_in_any_stored_form_is_not_missing(struct sim *sim)
+{
+	struct op *op = play_op(OP_DELIVER, "INBOX", "");
+	struct oid in_parts;
+
+	begin_on(sim, NODES(NORTH));
+	do
+		bodies_add_message(sim, op);
+	while (!op->messages[op->n_messages - 1].parts);
+	in_parts = op->messages[op->n_messages - 1].blob->id;
+	if (play_try(sim, NORTH, A, op) != FAIL_NONE || objstore_has(sim->nodes[NORTH].store, &in_parts))
+		sim_broken(sim, "north has not stored a message in parts");
+	if (misses_too(sim, in_parts) ||
+	    misses_too(sim, object_id(OBJECT_BLOB, VIEW("Subject: first\r\n\r\nhello\r\n"))))
+		sim_broken(sim, "north would erase a message that the holder lacks");
+	if (!misses_too(sim, object_id(OBJECT_BLOB, VIEW("unknown"))))
+		sim_broken(sim, "north waits for a message that it never had");
+}
+
 #define SCENARIO(f, n)                                                                                                 \
 	{                                                                                                              \
 		.name = #f, .run = (f), .nodes = (n), .users = 1, .placed = true                                       \
@@ -294,5 +391,9 @@ const struct scenario placed_scenarios[] = {
 	SCENARIO(a_former_holder_that_is_restored_as_a_disk_gives_no_uid_again, 3),
 	SCENARIO(a_node_with_a_full_disk_gives_an_account_up, 2),
 	SCENARIO(a_former_holder_is_restored_and_takes_mail, 2),
+	SCENARIO(bodies_that_no_node_has_hold_up_no_move, 3),
+	SCENARIO(bodies_that_no_node_has_hold_up_no_drain, 3),
+	SCENARIO(a_holder_that_lacks_bodies_reads_the_others, 3),
+	SCENARIO(a_message_in_any_stored_form_is_not_missing, 2),
 	{ 0 },
 };

@@ -293,12 +293,8 @@ static bool waits_in_vain(struct sim *sim, struct sim_node *n)
 
 	if (!has_partial(n))
 		return false;
-	for (unsigned user = 0; user < sim->o.users; user++) {
-		if (placed_is_stuck(n, user))
-			l.nowhere = true;
-		else
-			bodies_each(n, user, look_for, &l);
-	}
+	for (unsigned user = 0; user < sim->o.users; user++)
+		bodies_each(n, user, look_for, &l);
 	return !l.elsewhere && (l.nowhere ? sim->disk_lost : !has_source(sim, n));
 }
 

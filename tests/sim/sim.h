@@ -6,8 +6,8 @@
  * when it does; wall clocks jump.  Nothing happens but in sim_run and what calls it, so a seed is the same history each time.
  *
  * Nodes come and go: one is let in, for all users or for some; leaves; is removed, while it is there or after its disk is lost; or is
- * set back to an image of its disk, as files in another place, which it notices, or as a whole disk, which it must hear of from the
- * others (members.c; docs/cluster.md).  Disks fill up.  All this is drawn from a stream of its own, in each third seed (seeds.c),
+ * set back to an image of its disk, as files in another place, which it notices, or as a whole disk, which it does not (members.c).
+ * From format 6 on, that is any node, from any moment, any number of times, with or without peers.  Disks fill up.  All this is drawn from a stream of its own, in each third seed (seeds.c),
  * so that the others are the histories that they were before.  Larger clusters have histories of their own (large.c).
  *
  * Every state that a node makes durable, and so may show, is held against docs/merge.md at once (shown.c):
@@ -26,7 +26,7 @@
  *   S1  a server that has had a message in any stored form, and has kept its disk, can read it in the end;
  *   S2  in the end all stored forms suit the account, and no node has the plaintext of a sealed one.
  * With placement (placed.c, placed_checks.c, placed_damage.c):
- *   M1  in the end no move or drain is open, and exactly the nodes that hold an account have it;
+ *   M1  in the end no move or drain is open, and exactly the nodes that hold an account have it, even if it names lost bodies;
  *   M2  no server erases the last copy of an acknowledged message, or an account that no other server serves;
  *   M3  no node loses its lane, unless some node was restored or removed;
  *   M4  no server erases an account while its holder has a damaged copy of a message.
@@ -37,6 +37,9 @@
  *   C1  the changes and the mail of either reach another node while both run.
  * What is on no disk any more, as the only ones that had it were lost, is promised to nobody; all else is.  A node that leaves has
  * seen to it that another has all.  A node that holds some users alone has nothing of the others.
+ * Two cases that docs/internals/merge.md lists as outside the guarantees are kept out of the histories.  A rolled-back node's clock is
+ * set a day ahead, so that the floor of its UIDs suffices.  An image of an older format is started once, and, as a whole disk, only
+ * while its peers are at rest and can be reached.
  * sim_settle checks the rest: P6, nothing pending, all idle, and fsck.  What is broken is said with the seed and the last steps, and
  * the process ends. */
 #ifndef TESTS_SIM_H
@@ -138,7 +141,7 @@ bool sim_is_gone(const struct sim *sim, unsigned node);
 void sim_image(struct sim *sim, unsigned node);
 /* … and sets it back to that: as files in another place, which the node notices by itself, */
 bool sim_restore(struct sim *sim, unsigned node);
-/* or as a whole disk, which looks the same: so it must reach the others, who are at rest, when it starts. */
+/* or as a whole disk, which looks the same.  Before format 6, the others are first brought to rest, and it reaches them. */
 bool sim_restore_unseen(struct sim *sim, unsigned node);
 /* Restarts the node with another policy, which makes it thin, or ends that. */
 bool sim_change_hold(struct sim *sim, unsigned node);

@@ -76,7 +76,7 @@ struct sim_node {
 	struct id_list just_left; /* … and those that the last change has removed (bodies.c) */
 	struct sim_account {      /* placed.h */
 		struct oid head;  /* on its disk at `observed_at`; zeros: none */
-		bool is_partial;
+		struct oid mark;  /* refs/partial/ then, which each batch of bodies moves */
 		bool is_away; /* it was erased, and is not back yet */
 		int64_t session_ends;
 		int64_t served_at; /* when it last served the account, and had it */
