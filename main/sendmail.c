@@ -10,12 +10,15 @@
 #include "main/cli.h"
 #include "main/cli_state.h"
 #include "node/conf/conf_spool.h"
+#include "replicate/keeper.h"
 #include "sendmail/account.h"
 #include "sendmail/options.h"
 #include "sendmail/smtp_mode.h"
 #include "sendmail/trigger.h"
 
 #include "lib/base/banned.h"
+
+#define VERDICT_TIMEOUT_MS (20000 + KEEPER_COPY_MAX_MS) /* for filters and the disk, then for the second copy; ours */
 
 static bool find_mode(const char *program, enum sendmail_mode *out)
 {
@@ -77,7 +80,7 @@ static int hand_over(const void *spool, const struct drop_mail *m, struct failur
 	(void)signal(SIGXFSZ, SIG_IGN);
 	if (drop_write(spool, m, &name, &lock, why) != FAIL_NONE)
 		return EX_TEMPFAIL;
-	code = trigger_ask(spool, &name, why);
+	code = trigger_ask(spool, &name, VERDICT_TIMEOUT_MS, why);
 	(void)close(lock);
 	return code;
 }

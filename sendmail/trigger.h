@@ -7,10 +7,8 @@
 
 #include "sendmail/spool.h"
 
-#define TRIGGER_WAIT_MS 20000 /* for the verdict; ours */
-
-/* Returns the node's exit code for the file; EX_OK if no verdict comes.  Blocks. */
-int trigger_ask(const char *spool, const struct drop_name *name, struct failure *why);
+/* Returns the node's exit code for the file; EX_OK if no verdict comes within `timeout_ms`.  Blocks. */
+int trigger_ask(const char *spool, const struct drop_name *name, int timeout_ms, struct failure *why);
 
 /* Returns a non-blocking listener that every account can connect to. */
 FAIL_CHECK enum fail trigger_listen(const char *spool, int *listener, struct failure *why);

@@ -13,6 +13,7 @@
 #include "node/delivery/quota_check.h"
 #include "node/requests.h"
 #include "replicate/cluster/host.h"
+#include "replicate/keeper.h"
 
 #include "lib/base/banned.h"
 
@@ -21,6 +22,8 @@
 #define DELIVER_TIMEOUT_MS 30000      /* without progress, until the message is spooled; ours, like the rest */
 #define QUOTA_TIMEOUT_MS   10000      /* until the user counts as having space */
 #define JSON_MAX           (4u << 20) /* bytes of an envelope, or of its results */
+
+#define RESULTS_TIMEOUT_MS (10000 + KEEPER_COPY_MAX_MS) /* for the holder's disk, then for its second copy */
 
 /* Calling. --------------------------------------------------------------------------------------------------------- */
 
@@ -88,6 +91,7 @@ static enum fail send_delivery(struct pass_conn *c, struct delivery_envelope *e,
 	f = write_json(c, request, why);
 	if (f == FAIL_NONE)
 		f = pass_write_frame(c, message, why);
+	pass_set_timeout(c, RESULTS_TIMEOUT_MS);
 	if (f == FAIL_NONE)
 		f = pass_read_json(c, JSON_MAX, &reply, why);
 	if (f != FAIL_NONE)
