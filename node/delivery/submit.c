@@ -93,6 +93,8 @@ struct submitting {
 	struct view address;
 	const char *held; /* the reason for holding the message, or NULL */
 	struct submit_dedup_check repeat;
+	size_t n_dropped;
+	bool *is_dropped;   /* by recipient: it is known, and is not delivered to again */
 	enum place *places; /* by recipient */
 	size_t n_inside, n_outside, n_known;
 	struct view id;            /* in the queue */
@@ -493,14 +495,19 @@ static enum place place_of(const struct submitting *s, struct view address)
 	return f == FAIL_LATER && deliver_is_for_others(n, address) ? PLACE_INSIDE : PLACE_HERE;
 }
 
+static void clear_ours(struct submitting *s)
+{
+	s->ours = *s->delivery;
+	s->ours.proven = true;
+	s->ours.n = 0;
+	s->ours.recipients = arena_alloc(&s->arena, s->delivery->n * sizeof(s->ours.recipients[0]));
+}
+
 static void sort_recipients(struct submitting *s)
 {
 	const struct smtp_delivery *d = s->delivery;
 
-	s->ours = *d;
-	s->ours.proven = true;
-	s->ours.n = 0;
-	s->ours.recipients = arena_alloc(&s->arena, d->n * sizeof(s->ours.recipients[0]));
+	clear_ours(s);
 	s->which = arena_alloc(&s->arena, d->n * sizeof(s->which[0]));
 	s->places = arena_alloc(&s->arena, d->n * sizeof(s->places[0]));
 	for (size_t i = 0; i < d->n; i++) {
@@ -519,7 +526,8 @@ static void sort_recipients(struct submitting *s)
 		s->which[s->ours.n] = i;
 		s->ours.recipients[s->ours.n++] = d->recipients[i];
 	}
-	if (s->n_inside > 0) /* an alias may resolve to a mailbox that gets the message now */
+	/* An alias may resolve to a mailbox that gets the message now, and a resubmission must find these copies. */
+	if (s->n_inside > 0 || s->repeat.key.len > 0)
 		s->ours.lasting_id = s->id;
 }
 
@@ -530,14 +538,14 @@ static void note_repeated(struct submitting *s)
 
 	log_say(LOG_INFO, "mail-repeated", "user", arena_str(&s->arena, d->user), "meaning", meaning, "trace",
 		arena_str(&s->arena, d->trace_id), NULL);
-	delivery_trace_recipients(s->worker->node, d, s->repeat.is_known, MSGTRACE_DUPLICATE, meaning);
+	delivery_trace_recipients(s->worker->node, d, s->is_dropped, MSGTRACE_DUPLICATE, meaning);
 }
 
 static void go_on(struct submitting *s)
 {
 	draw_id(s);
 	sort_recipients(s);
-	if (s->n_known > 0)
+	if (s->n_dropped > 0)
 		note_repeated(s);
 	if (s->n_known == s->delivery->n) {
 		s->delivery->queued = s->repeat.id;
@@ -549,6 +557,40 @@ static void go_on(struct submitting *s)
 	}
 }
 
+static void fail_all(struct submitting *s, const struct smtp_recipient *failed)
+{
+	for (size_t i = 0; i < s->delivery->n; i++) {
+		s->delivery->recipients[i].result = failed->result;
+		s->delivery->recipients[i].why = failed->why;
+	}
+	finish(s);
+}
+
+/* Delivers again to the local recipients of earlier submissions, one queue id at a time, and then goes on. */
+static void deliver_again(void *submitting)
+{
+	struct submitting *s = submitting;
+	struct view *ids = s->repeat.delivered_as;
+
+	for (size_t i = 0; i < s->ours.n; i++)
+		if (s->ours.recipients[i].result != FAIL_NONE) {
+			fail_all(s, &s->ours.recipients[i]);
+			return;
+		}
+	clear_ours(s);
+	for (size_t i = 0; i < s->delivery->n; i++) {
+		if (ids[i].len == 0 || (s->ours.n > 0 && !view_equal(ids[i], s->ours.lasting_id)))
+			continue;
+		s->ours.lasting_id = ids[i];
+		s->ours.recipients[s->ours.n++] = s->delivery->recipients[i];
+		ids[i] = VIEW_NONE;
+	}
+	if (s->ours.n > 0)
+		deliver(s->worker, &s->ours, deliver_again, s);
+	else
+		go_on(s);
+}
+
 static void filtered(void *ctx, bool settled, const char *held)
 {
 	struct submitting *s = ctx;
@@ -557,7 +599,7 @@ static void filtered(void *ctx, bool settled, const char *held)
 	if (settled)
 		finish(s);
 	else
-		go_on(s);
+		deliver_again(s);
 }
 
 /* The queue is a table, which the first release cannot read.  Checked first, so no local recipient gets the message. */
@@ -581,18 +623,32 @@ static void put_off(struct task *t)
 	finish((struct submitting *)t);
 }
 
-/* Filters run after deduplication, which must see the message as the client sent it. */
+/* A laptop cannot reach other users' copies, and a local address may have become a remote one. */
+static bool may_deliver_again(const struct submitting *s, struct view address)
+{
+	struct failure why;
+	unsigned mailboxes;
+
+	return deliver_check(s->worker->node, address, &mailboxes, &why) == FAIL_NONE;
+}
+
+/* Filters run after deduplication, which must see the message as the client sent it.  They see whatever may be
+ * stored. */
 static void found(struct submit_dedup_check *r)
 {
 	struct submitting *s = (struct submitting *)((uint8_t *)r - offsetof(struct submitting, repeat));
-	bool new = false;
 
-	for (size_t i = 0; i < s->delivery->n; i++)
-		new |= !r->is_known[i];
+	s->is_dropped = arena_alloc(&s->arena, s->delivery->n * sizeof(s->is_dropped[0]));
+	for (size_t i = 0; i < s->delivery->n; i++) {
+		if (r->delivered_as[i].len > 0 && !may_deliver_again(s, s->delivery->recipients[i].address))
+			r->delivered_as[i] = VIEW_NONE;
+		s->is_dropped[i] = r->is_known[i] && r->delivered_as[i].len == 0;
+		s->n_dropped += s->is_dropped[i];
+	}
 	if (must_wait_for_upgrade(s->worker->node, s->delivery)) {
 		s->queued.task.run = put_off;
 		runq_post(&s->worker->q, &s->queued.task); /* `done` must not run before submit() returns */
-	} else if (new) {
+	} else if (s->n_dropped < s->delivery->n) {
 		content_filter_run_submission(s->worker, s->address, s->delivery, filtered, s);
 	} else {
 		go_on(s);

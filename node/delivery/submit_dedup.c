@@ -78,12 +78,18 @@ static bool has_key(void *ctx, struct view name)
 	return queue_id_has_key(name, r->key);
 }
 
+static bool is_local_delivery(const struct queue_recipient *q)
+{
+	return q->state == QUEUE_SENT &&
+	       (q->answer.len == 0 || view_equal(q->route, ROUTE_LOCAL) || view_equal(q->route, QUEUE_ALIAS));
+}
+
 /* A message that failed or was canceled may be sent again.  So may one that is unreadable here, unless another server
  * has accepted it: the retry may be the last copy. */
 static bool is_taken(const struct queue_recipient *q, bool is_unreadable)
 {
 	if (is_unreadable)
-		return q->state == QUEUE_SENT && q->answer.len > 0 && !view_equal(q->route, ROUTE_LOCAL);
+		return q->state == QUEUE_SENT && !is_local_delivery(q);
 	return q->state != QUEUE_FAILED && q->state != QUEUE_DROPPED;
 }
 
@@ -102,6 +108,8 @@ static void note_entry(struct submit_dedup_check *r, const struct record *record
 				continue;
 			r->is_known[i] = true;
 			r->id = arena_copy(r->arena, e.id);
+			if (is_local_delivery(&e.to[k]))
+				r->delivered_as[i] = r->id;
 		}
 }
 
@@ -202,6 +210,7 @@ static bool begin(struct submit_dedup_check *r)
 void submit_dedup_begin(struct submit_dedup_check *r)
 {
 	r->is_known = arena_alloc(r->arena, r->delivery->n * sizeof(r->is_known[0]));
+	r->delivered_as = arena_alloc(r->arena, r->delivery->n * sizeof(r->delivered_as[0]));
 	r->key = r->delivery->local_account.len > 0 ? VIEW_NONE : key_of(r->delivery, r->arena);
 	if (r->key.len > 0 && !begin(r))
 		return;

@@ -3,7 +3,10 @@
  *
  * Two submissions are the same if user, sender, header and body are equal; by JMAP, the Date may differ.  Messages
  * without a client-supplied Message-ID never match, nor do those of local accounts.  Sent messages are remembered for a
- * day (queue/entry.h).  Of two concurrent submissions, the second waits for the outcome of the first. */
+ * day (queue/entry.h).  Of two concurrent submissions, the second waits for the outcome of the first.
+ *
+ * An entry does not show that a local recipient's copy is readable.  So the caller delivers to such a recipient again,
+ * under the first id, which changes nothing if it is (first_copy.h). */
 #ifndef NODE_DELIVERY_SUBMIT_DEDUP_H
 #define NODE_DELIVERY_SUBMIT_DEDUP_H
 
@@ -25,7 +28,8 @@ struct submit_dedup_check {
 	void (*found)(struct submit_dedup_check *r); /* the caller sets these */
 	struct view key;                             /* for queue_id_put; empty: cannot be a duplicate */
 	bool *is_known;                              /* per recipient: the message was accepted for it before */
-	struct view id;                              /* the queue id of an earlier submission; or empty */
+	struct view *delivered_as; /* per recipient: the queue id under which it was delivered locally; or empty */
+	struct view id;            /* the queue id of an earlier submission; or empty */
 	struct arena *arena;
 	struct submit_dedup_check *prev, *next, *waiting; /* private */
 };
