@@ -12,7 +12,9 @@
  * (A3) If a form has not arrived, and our state has the message in another form, refs/partial/USER retains our state.
  *      Which form wins is not asked: a newer state replaces ours without a merge.
  * (A4) Such a state of a thin peer waits if it has changes of a server that are unknown here.  That server has the
- *      forms, and until it has sent them, this node serves its own. */
+ *      forms, and until it has sent them, this node serves its own.
+ * (A5) In any account, our state is also retained if a message has not arrived, and is here with other content under
+ *      the same guid (cluster/displaced_retry.h). */
 #include <utlist.h>
 
 #include "mailbox/directory.h"
@@ -23,6 +25,7 @@
 #include "lib/base/banned.h"
 
 #define HELD_BLOBS_MAX 16384u /* in memory, and so in one tree that lists them; ours */
+#define COMPARED_MAX   65536u /* (A5) new objects, beyond which our state is retained without a comparison; ours */
 
 /* (A2) */
 struct kept_bodies {
@@ -182,45 +185,65 @@ void ahead_release(struct peers *p, struct view user)
 struct form_check {
 	struct source *source;
 	struct oid_set lacking; /* ids of the peer's messages whose form is not here */
+	struct oid_set guids;   /* of those, padded with zeros */
 	struct oid displaced;   /* one of those that is here in another form; zeros: none is */
+	bool has_retry;         /* (A5) */
 };
+
+static struct oid pad_guid(const struct guid *guid)
+{
+	struct oid padded = { 0 };
+
+	memcpy(padded.at, guid->at, GUID_LEN);
+	return padded;
+}
 
 static enum fail note_lacking_form(void *ctx, const struct guid *mailbox, const struct message *m, struct failure *why)
 {
+	const struct oid guid = pad_guid(&m->guid);
 	struct form_check *c = ctx;
 
 	(void)mailbox;
 	(void)why;
-	if (!seal_form_is_stored(c->source, m))
-		(void)oid_set_add(&c->lacking, &m->blob, NULL);
+	if (seal_form_is_stored(c->source, m))
+		return FAIL_NONE;
+	(void)oid_set_add(&c->lacking, &m->blob, NULL);
+	(void)oid_set_add(&c->guids, &guid, NULL);
 	return FAIL_NONE;
 }
 
 static enum fail note_held_form(void *ctx, const struct guid *mailbox, const struct message *m, struct failure *why)
 {
+	const struct oid guid = pad_guid(&m->guid);
 	struct form_check *c = ctx;
 
 	(void)mailbox;
 	(void)why;
-	if (oid_is_none(&c->displaced) && oid_set_find(&c->lacking, &m->blob) && seal_form_is_stored(c->source, m))
+	if (!oid_set_find(&c->lacking, &m->blob))
+		c->has_retry |= oid_set_find(&c->guids, &guid) && seal_form_is_stored(c->source, m);
+	else if (oid_is_none(&c->displaced) && seal_form_is_stored(c->source, m))
 		c->displaced = m->blob;
 	return FAIL_NONE;
 }
 
-/* Sets *out to the id of a message for which (A3) applies, or to zeros. */
-static enum fail find_displaced(struct state_pair *p, struct oid *out, struct failure *why)
+/* Sets *out to the id of a message for which (A3) applies, or to zeros; and *has_retry if (A5) applies. */
+static enum fail find_displaced(struct state_pair *p, struct oid *out, bool *has_retry, struct failure *why)
 {
 	struct form_check c = { .source = &p->both.source };
 	enum fail fail;
 
 	oid_set_init(&c.lacking, (uint64_t)(uintptr_t)&c);
+	oid_set_init(&c.guids, c.lacking.secret);
 	fail = seal_each_message(p->theirs, p->ours, c.source, note_lacking_form, &c, why);
 	if (fail == FAIL_NONE)
 		fail = seal_each_message(p->ours, p->theirs, c.source, note_held_form, &c, why);
+	oid_set_finish(&c.guids);
 	oid_set_finish(&c.lacking);
-	if (fail == FAIL_NONE)
-		*out = c.displaced;
-	return fail;
+	if (fail != FAIL_NONE)
+		return fail;
+	*out = c.displaced;
+	*has_retry = c.has_retry;
+	return FAIL_NONE;
 }
 
 /* (A4) A server that has left, or was restored from an old copy, cannot send the changes of its former lanes.  If this
@@ -261,23 +284,45 @@ static enum fail check_may_displace(const struct fetch *f, const struct state_pa
 	return fail;
 }
 
+/* (A5) for an account that was never sealed.  States that cannot be compared are left to the merge, which says why. */
+static void check_retries(struct fetch *f)
+{
+	bool has_retry = f->n_blobs > COMPARED_MAX;
+	struct state_pair p;
+	struct oid unused;
+	struct failure why;
+	enum fail fail;
+
+	if (!f->fetched || f->resumed || f->leaves_bodies || !f->user[0] || oid_is_none(&f->fetched->held))
+		return;
+	fail = state_pair_init(&p, f, &why);
+	if (fail == FAIL_NONE && !has_retry)
+		fail = find_displaced(&p, &unused, &has_retry, &why);
+	if (fail == FAIL_NONE && has_retry)
+		f->displaced = *home_tree(p.ours);
+	state_pair_finish(&p);
+}
+
 enum fail ahead_check_forms(struct fetch *f, struct failure *why)
 {
 	struct oid message = { 0 };
+	bool has_retry = false;
 	struct state_pair p;
 	enum fail fail;
 
-	if (!f->may_displace)
+	if (!f->may_displace) {
+		check_retries(f);
 		return FAIL_NONE;
+	}
 	fail = state_pair_init(&p, f, why);
 	if (fail == FAIL_NONE && f->bodies_first && f->fetched->objects->n_blobs > 0)
 		fail = store_bodies(f, why);
 	if (fail == FAIL_NONE)
-		fail = find_displaced(&p, &message, why);
-	if (fail == FAIL_NONE && !oid_is_none(&message)) {
+		fail = find_displaced(&p, &message, &has_retry, why);
+	if (has_retry || !oid_is_none(&message))
 		f->displaced = *home_tree(p.ours);
+	if (!oid_is_none(&message))
 		fail = check_may_displace(f, &p, &message, why);
-	}
 	state_pair_finish(&p);
 	return fail;
 }

@@ -1,5 +1,5 @@
 uses = ['lib/base', 'lib/age', 'lib/net', 'lib/auth', 'objstore', 'mailbox', 'mailbox/mime', 'merge', 'replicate', 'msgtrace']
-public = ['account_index.h', 'addresses.h', 'bans.h', 'datafile.h', 'erased_mail.h', 'erasure_query.h',
+public = ['account_index.h', 'addresses.h', 'bans.h', 'datafile.h', 'displaced_retry.h', 'erased_mail.h', 'erasure_query.h',
   'guests.h', 'host.h', 'identity.h',
   'invitations.h', 'joining.h', 'links.h', 'missing.h', 'pass.h', 'pass_node.h', 'peer_status.h', 'place.h', 'purge_pieces.h', 'purging.h', 'reach.h',
   'redaction.h', 'remnants.h', 'rescue.h', 'sealed_users.h', 'seal_substitute.h', 'sealing.h', 'takeover.h', 'token.h', 'trace.h', 'user_address.h', 'user_stats.h', 'watch.h']
@@ -9,6 +9,7 @@ cluster = static_library('cluster',
   'addresses.c',
   'bans.c',
   'datafile.c',
+  'displaced_retry.c',
   'erased_mail.c',
   'erasure_query.c',
   'form_batch.c',

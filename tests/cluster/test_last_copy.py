@@ -137,6 +137,35 @@ class Retries(LastCopy):
         self.assertEqual(readable(north, octets), 1)
         self.assertEqual(north.do("SEARCH", "KEYWORD", "$Filed"), north.do("SEARCH", "ALL"))
 
+    def test_a_retry_across_a_partition_replaces_a_first_copy_that_wins_the_merge(self):
+        north, south = self.enter("north", "south")
+        bring(north, relayed("first", 10))
+        self.cluster.settle(messages=1)
+        self.cluster.cut(north, south)
+        octets = relayed("apart")
+        for node in north, south:
+            bring(node, octets)
+            until(f"{node.name} has assigned a UID", lambda node=node: len(node.names()) == 2)
+        rot(max(north, south, key=lambda node: node.uid_of("apart")))  # the higher UID wins
+        self.cluster.heal_now(north, south)
+        for node in north, south:
+            until(f"{node.name} can read the retry", lambda node=node: readable(node, octets) == 1 and len(node.names()) == 2)
+        for node in north, south:
+            until(f"{node.name} lacks nothing",
+                  lambda node=node: node.cli("checkpoint") and not git(node, "for-each-ref", "refs/partial/"))
+
+    def test_a_resubmission_replaces_the_lost_copy_of_a_local_recipient(self):
+        north, = self.enter("north")
+        octets = relayed("resubmitted")
+        body = octets.partition(b"\r\n\r\n")[2]  # the node completes the header
+        north.send(octets, to=[BOB])
+        north.cli("checkpoint")
+        self.assertEqual(north.stop(), 0)
+        damage_objects(north, git(north, "ls-tree", "-r", f"refs/mail/{BOB}:INBOX").splitlines()[-1].split()[2])
+        north.start()
+        north.send(octets, to=[BOB])
+        until("Bob has one readable copy", lambda: len(north.names(BOB)) == 1 and readable(north, body, BOB) == 1)
+
     def test_a_retry_repairs_a_spool_entry(self):
         north, south = self.enter("north", "south")
         north.cli("user", "move", BOB, "--no-wait", "--to", "south")
