@@ -40,6 +40,18 @@ static void check_link(struct health *h, const struct peer_status *p, const stru
 		   called(), VIEW_FMT(id));
 }
 
+static void check_late(struct health *h, const struct peer_status *p, const struct directory_node *member)
+{
+	if (p->connected && p->late_users > 0 && member->n_grants == 0 && !health_is_laptop(h))
+		health_fix(
+			h,
+			health_report(h, HEALTH_PEER_LATE, view_str(node_hex(&p->id).s),
+				      "%s is connected, but does not confirm new mail, so %s acknowledges it without "
+				      "that copy",
+				      p->name, h->ctx->host->name),
+			"check the disk and the load of %s, and the network; it then catches up", p->name);
+}
+
 static void check_passing(struct health *h, const struct peer_status *p)
 {
 	struct pass *pass = h->ctx->host->pass;
@@ -173,6 +185,7 @@ void health_check_peers(struct health *h)
 		if (!directory_node(h->directory, &p->id, &member) || member.left)
 			continue;
 		check_link(h, p, &member);
+		check_late(h, p, &member);
 		check_passing(h, p);
 		check_prefetch(h, p);
 		check_postponed(h, p);

@@ -231,6 +231,7 @@ static void count_behind(struct worker *w, void *ctx)
 				continue;
 			if (!replica_behind(r, slot, &changes, &octets))
 				peers[slot].differing += keeper_home(k) != NULL;
+			peers[slot].late += keeper_peer_is_late(k, slot);
 			peers[slot].behind.changes += changes;
 			peers[slot].behind.octets += octets;
 		}

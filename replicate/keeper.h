@@ -201,6 +201,8 @@ bool keeper_is_arriving(const struct keeper *k);
 const struct replica *keeper_replica(const struct keeper *k);
 /* Whether the peer has said that all that was answered for here is durable there; false also while the state is being read. */
 bool keeper_is_at(const struct keeper *k, unsigned slot);
+/* True if mail was acknowledged without that linked peer some seconds ago, and the peer has confirmed nothing since. */
+bool keeper_peer_is_late(const struct keeper *k, unsigned slot);
 /* Tells the peer our head, so that it says; `want`: it shall tell its own. */
 void keeper_tell(struct keeper *k, unsigned slot, bool want);
 /* (M2) of mover.h: begins to delete the account's ref, and calls done() afterwards.  keeper_home is NULL from now on, so nobody

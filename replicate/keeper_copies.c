@@ -14,6 +14,7 @@
 
 #define FLOW_BASE_MS      10000 /* the longest wait of small mail, whose peer may be busy with other bytes */
 #define FLOW_BYTES_PER_MS 16    /* the slowest link for which larger mail waits: 128 kbit/s */
+#define REPORTED_MS       5000  /* a peer that is late for less is merely busy */
 
 static uint64_t bit_of(unsigned slot)
 {
@@ -185,11 +186,19 @@ static void give_up(struct keeper *k, const struct flight *p, uint64_t slots)
 
 	if (brings_mail(p)) {
 		is_news |= p->extended_ms && slots & ~k->overdue;
+		if (slots & ~k->overdue)
+			k->overdue_ms = keeper_now_ms(k);
 		k->overdue |= slots;
 	}
 	if (is_news)
 		log_say(LOG_WARN, "copy-late", "user", k->user, "meaning",
 			"changes are acknowledged without a replica until the other node has caught up", NULL);
+}
+
+bool keeper_peer_is_late(const struct keeper *k, unsigned slot)
+{
+	return k->overdue & bit_of(slot) & replica_holders(k->replica, 0) & ~replica_prompt(k->replica) &&
+	       !replica_has(k->replica, slot, keeper_position(k)) && keeper_now_ms(k) - k->overdue_ms >= REPORTED_MS;
 }
 
 /* (C3) All linked peers have the mail, but they are too few. */

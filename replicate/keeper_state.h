@@ -145,6 +145,7 @@ struct keeper {
 	struct keeper_peer *peers;         /* by slot: use keeper_peer */
 	unsigned n_peers;
 	uint64_t overdue;                  /* bit: slot of a late peer for which mail has waited in vain, too */
+	int64_t overdue_ms;                /* steady: when a bit of it was last set */
 	bool told_alone;                   /* that mail has too few copies for lack of links was logged */
 	bool missed;                       /* what a peer told could not be had, and nothing has been taken in since */
 	bool lacking;                      /* refs/partial/USER stood when it was looked last: states may lack messages … */

@@ -590,6 +590,7 @@ void replica_acked(struct replica *r, unsigned slot, const struct oid *commit)
 		end_offer(r, f);
 	}
 	stand(f, at, beside);
+	f->late &= beside || at < r->durable; /* it may have had the state, and been late with the bodies */
 	go_on(r, f);
 	trim(r);
 }

@@ -131,7 +131,7 @@ void replica_owe(struct replica *r, unsigned slot, const struct oid *commit, uin
 bool replica_has(const struct replica *r, unsigned slot, uint64_t position);
 /* Returns the slots of the peers that have said so, and count as a copy.  Position 0: of all that count. */
 uint64_t replica_holders(const struct replica *r, uint64_t position);
-/* An answer has waited in vain for those peers: they are late, until they have more.  False: they were already. */
+/* An answer has waited in vain for those peers: they are late, until they have more or acknowledge all.  False: they were already. */
 bool replica_late(struct replica *r, uint64_t slots);
 /* Whether linked peers have all that was done here, as far as the trail goes: it may be forgotten. */
 bool replica_is_had(const struct replica *r);

@@ -423,6 +423,7 @@ unsigned links_status(struct links *ls, struct peer_status *out, unsigned room)
 			continue;
 		out[i].behind_changes += accounts[slots[i]].behind.changes;
 		out[i].differing_users = accounts[slots[i]].differing;
+		out[i].late_users = accounts[slots[i]].late;
 		out[i].behind_octets = accounts[slots[i]].behind.octets;
 		memcpy(out[i].postponed, accounts[slots[i]].postponed, sizeof(out[i].postponed));
 	}

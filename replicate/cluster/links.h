@@ -28,6 +28,7 @@ struct behind {
 struct peer_accounts {
 	struct behind behind;
 	uint64_t differing;               /* as differing_users in peer_status */
+	uint64_t late;                    /* as late_users in peer_status */
 	char postponed[FAILURE_TEXT_MAX]; /* as in peer_status */
 };
 

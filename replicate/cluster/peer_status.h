@@ -26,6 +26,7 @@ struct peer_status {
 	bool is_comparing;       /* it has yet to tell which users differ here, also if it has only some */
 	bool is_complete;        /* it has answered the last links_ping, and lacked no messages */
 	uint64_t differing_users; /* loaded here, whose state there is not known to be an earlier one of ours */
+	uint64_t late_users;     /* whose mail is acknowledged without waiting for it (keeper_peer_is_late) */
 	uint64_t incoming_users; /* … and what we still fetch from it */
 	uint64_t incoming_messages, incoming_octets;
 	bool cluster_home_comes; /* it has told of keys and routes that are not durable here yet */

@@ -100,6 +100,16 @@ class FullBeside(unittest.TestCase):
         print(f"equal {time.monotonic() - began:.1f} s after there is room")
         self.whole_again(messages)
 
+    def test_mail_without_its_second_copy_is_logged_and_reported(self):
+        self.fill()
+        self.north.deliver(message("meanwhile"))
+        self.assertIn(f" warn copy-late user={ADA} ", self.north.log())
+        finding = until("north reports it", lambda: self.north.health().get("peer-late"))
+        self.assertIn("south.example.org is connected, but does not confirm new mail", finding["problem"])
+        self.plan("")
+        self.cluster.settle(messages=2)
+        until("the warning ends", lambda: "peer-late" not in self.north.health())
+
     def test_while_it_catches_up(self):
         self.cluster.cut(self.north, self.south)
         self.north.deliver(*(message(f"meanwhile {number}") for number in range(FLOOD)))

@@ -675,6 +675,35 @@ static void mail_waits_while_its_bytes_flow_but_not_for_ever(void **state)
 	assert_int_equal(wait_while_flowing(&small, 1000), 10);
 }
 
+static void a_silent_peer_is_reported_until_it_confirms(void **state)
+{
+	struct lie_test *t = *state;
+	struct twice mail = { .test = t };
+
+	deliver(&mail, 1, 10);
+	assert_int_equal(wait_while_flowing(&mail, 0), KEEPER_COPY_MS / 1000);
+	assert_false(keeper_peer_is_late(t->keeper, SLOT));
+	steady += 5000;
+	assert_true(keeper_peer_is_late(t->keeper, SLOT));
+	tell_of_our_head(t, WIRE_ACK, false);
+	assert_false(keeper_peer_is_late(t->keeper, SLOT));
+}
+
+static void a_peer_that_was_late_only_with_the_bodies_is_waited_for_again(void **state)
+{
+	struct lie_test *t = *state;
+	struct twice first = { .test = t }, next = first;
+
+	deliver(&first, 1, 10);
+	tell_of_our_head(t, WIRE_HEAD, false);
+	assert_int_equal(wait_while_flowing(&first, 0), KEEPER_COPY_MS / 1000);
+	tell_of_our_head(t, WIRE_ACK, false);
+	deliver(&next, 2, 10);
+	assert_int_equal(next.answers, 0);
+	tell_of_our_head(t, WIRE_ACK, false);
+	assert_int_equal(next.answers, 1);
+}
+
 /* A node that begins may be an old copy of itself: it makes no change before it has what a peer knows of it. */
 static void a_node_that_begins_waits_for_what_could_not_be_had(void **state)
 {
@@ -719,6 +748,8 @@ int main(void)
 		CLAIM(a_state_without_its_bodies_is_no_copy_of_mail),
 		CLAIM(a_duplicate_waits_for_the_copy_of_the_first),
 		CLAIM(mail_waits_while_its_bytes_flow_but_not_for_ever),
+		CLAIM(a_silent_peer_is_reported_until_it_confirms),
+		CLAIM(a_peer_that_was_late_only_with_the_bodies_is_waited_for_again),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
