@@ -330,12 +330,11 @@ static void check_placement(struct health *h)
 					 h->status.move_stalled.text),
 			   "it is retried automatically; to see the nodes concerned: %s user where USER", called());
 	if (h->status.mail_missing.class != FAIL_NONE)
-		health_fix(
-			h,
-			health_report(h, HEALTH_ACCOUNT_MISSING, VIEW_NONE, "a user's mail is missing: %s",
-				      h->status.mail_missing.text),
-			"remove the user and add the user again.  Then run, with a time before that: %s backup restore USER --at TIME",
-			called());
+		health_fix(h,
+			   health_report(h, HEALTH_ACCOUNT_MISSING, VIEW_NONE, "a user's mail is missing: %s",
+					 h->status.mail_missing.text),
+			   "run: %s backup restore USER.  Without a backup, remove the user and add the user again",
+			   called());
 }
 
 static void check_redaction(struct health *h)

@@ -48,6 +48,25 @@ struct oid partial_mark_of(struct objstore *store, struct view user)
 	return objstore_ref(store, ref, &at) ? at : (struct oid){ 0 };
 }
 
+void partial_put_mark(struct view user, const struct oid *trees, struct oid *mark, struct change *c)
+{
+	const struct commit commit = { .tree = *trees,
+				       .author = VIEW("posthorn <posthorn> 0 +0000"),
+				       .committer = VIEW("posthorn <posthorn> 0 +0000"),
+				       .message = VIEW("messages are lacking\n") };
+	char ref[REF_NAME_MAX + 1];
+	struct buf whole;
+	struct oid next;
+
+	buf_init(&whole, COMMIT_LEN_MAX);
+	commit_put(&whole, &commit);
+	next = change_add(c, OBJECT_COMMIT, buf_view(&whole));
+	buf_finish(&whole);
+	ref_name(user, ref);
+	change_move_ref(c, ref, mark, &next);
+	*mark = next;
+}
+
 enum fail partial_complete(struct objstore *store, struct view user, const struct oid *mark, struct failure *why)
 {
 	char ref[REF_NAME_MAX + 1];

@@ -1,10 +1,13 @@
 /* admin/backup/command_restore.c - restores mail from a backup, by appending it to the existing mail.
  *
  * Messages that are listed but unreadable get their content back first, in place (admin/backup/heal.h).
+ * An account that no server has gets its whole state back before that (admin/backup/revive.h).
  * Only the packs that hold missing messages are fetched (admin/backup/reader.h). */
 #include "admin/backup/checkout.h"
 #include "admin/backup/heal.h"
 #include "admin/backup/job.h"
+#include "admin/backup/revive.h"
+#include "admin/placement/copies.h"
 #include "admin/remote/call.h"
 #include "admin/restore/restore_append.h"
 #include "admin/restore/restore_keys.h"
@@ -12,6 +15,7 @@
 #include "lib/base/parse_time.h"
 #include "mailbox/escape.h"
 #include "mailbox/mime/mime.h"
+#include "mailbox/placement.h"
 #include "mailbox/system_account.h"
 #include "mailbox/user_names.h"
 #include "objstore/cold.h"
@@ -32,6 +36,7 @@ struct bringing {
 	const struct home *home; /* the current user's, in the backup */
 	struct oid_set
 		unreadable;     /* its listed messages that could not be healed; mark 1: it has a readable copy now */
+	bool is_lost;           /* no server had the current user's account */
 	bool has_tried_keys;    /* restore_keys was called for this user */
 	struct view message_id; /* without brackets; empty: any */
 	size_t came;            /* messages restored for this user */
@@ -314,7 +319,8 @@ static bool find_account(struct bringing *b, struct view user, struct oid *head)
 
 	home_ref_name(user, ref);
 	found = backup_reader_ref(b->copy.reader, ref, head);
-	while (!found && b->args->n == 1 && user_next_predecessor(d, directory_address(d, user), &former)) {
+	while (!found && b->args->n == 1 && !b->is_lost &&
+	       user_next_predecessor(d, directory_address(d, user), &former)) {
 		home_ref_name(former.key, ref);
 		found = backup_reader_ref(b->copy.reader, ref, head);
 	}
@@ -344,7 +350,7 @@ static enum fail heal(struct bringing *b, struct failure *why)
 	unreadable_finish(&left);
 	if (f != FAIL_NONE && may_go_on(f)) /* a damaged tree; the other mailboxes can still be restored */
 		note_lacking(b, NULL, why->text);
-	if (healed > 0) {
+	if (healed > 0 && !b->is_lost) {
 		backup_job_end_line(b->work);
 		command_out(b->ctx, "%s: %zu unreadable message%s repaired in place\n", b->address.s, healed,
 			    healed == 1 ? " was" : "s were");
@@ -371,6 +377,23 @@ static size_t tell_unreadable(struct bringing *b)
 	return n;
 }
 
+static enum fail revive(struct bringing *b, struct failure *why)
+{
+	size_t n_held;
+	const enum fail f = backup_revive(b->ctx, b->bring.user, b->home, &b->then, &n_held, why);
+
+	if (f != FAIL_NONE)
+		return f;
+	backup_job_end_line(b->work);
+	command_out(b->ctx, "%s: the lost account is back as it is in this backup, with its filters and shares\n",
+		    b->address.s);
+	if (n_held > 0)
+		command_err(b->ctx, "note: queued mail of %s may have been sent since, and is held: %s queue list\n",
+			    b->address.s, called());
+	b->came++;
+	return FAIL_NONE;
+}
+
 static enum fail bring_user(struct bringing *b, struct view user, struct failure *why)
 {
 	struct home *home = NULL;
@@ -388,6 +411,8 @@ static enum fail bring_user(struct bringing *b, struct view user, struct failure
 	oid_set_init(&b->unreadable, rng_u64(b->ctx->host->rng));
 	f = home_load(&b->then, &head, &home, why);
 	b->home = home;
+	if (f == FAIL_NONE && b->is_lost)
+		f = revive(b, why);
 	if (f == FAIL_NONE)
 		f = heal(b, why);
 	if (f == FAIL_NONE)
@@ -403,6 +428,89 @@ static enum fail bring_user(struct bringing *b, struct view user, struct failure
 						  : "nothing to restore: all mail in the backup is still in place");
 	return f;
 }
+
+/* The users of other servers. -------------------------------------------------------------------------------------- */
+
+static void add_option(json_t *words, const char *option, const char *value)
+{
+	if (!value)
+		return;
+	(void)json_array_append_new(words, json_string(option));
+	(void)json_array_append_new(words, command_json_text(view_str(value)));
+}
+
+static void add_time_option(json_t *words, const char *option, int64_t at)
+{
+	struct buf text;
+
+	buf_init(&text, SIZE_MAX);
+	command_put_time(&text, at);
+	buf_putc(&text, '\0');
+	add_option(words, option, at ? (const char *)text.at : NULL);
+	buf_finish(&text);
+}
+
+static void note_exit_code(void *arg, const struct node_id *node, json_t *code)
+{
+	struct bringing *b = arg;
+
+	(void)node;
+	b->lacks += json_integer_value(code) != COMMAND_DONE;
+}
+
+/* Names the backup by its time, so that all servers read the same one, even if another is made meanwhile. */
+static struct remote_call call_for(const struct bringing *b, struct view whom)
+{
+	json_t *words = json_pack("[s, s, o, s]", "backup", "restore", command_json_text(whom), "--key-stdin");
+
+	if (b->copy.time <= clock_unix_s(b->ctx->host->clock)) /* --at refuses the future */
+		add_time_option(words, "--at", b->copy.time);
+	add_time_option(words, "--as-of", b->work->settings.place.as_of);
+	add_option(words, "--folder", b->args->folder);
+	add_option(words, "--into", b->args->into);
+	add_option(words, "--message-id", b->args->message_id);
+	return (struct remote_call){ .task = "command", .request = words, .input = b->ctx->input };
+}
+
+static enum fail bring_elsewhere(struct bringing *b, struct failure *why)
+{
+	struct remote_call call = call_for(b, VIEW("--all"));
+	const enum fail f = remote_call_all(b->ctx, &call, note_exit_code, b, why);
+
+	remote_call_finish(&call);
+	return f;
+}
+
+/* Has a holder restore an account that no server has. */
+static enum fail bring_lost(struct bringing *b, const struct directory *d, struct view user, struct failure *why)
+{
+	struct directory_node holder;
+	struct remote_call call;
+	size_t at = 0;
+	enum fail f;
+
+	b->address = user_address(b->ctx->host, user);
+	if (is_selective(b) || b->args->into)
+		return fail_with(why, FAIL_REFUSED,
+				 "no server has the account, so all of it must be restored: %s backup restore %s",
+				 called(), b->address.s);
+	if (placement_role(d, identity_id(b->ctx->host->identity), user) == PLACEMENT_HOLDER) {
+		b->is_lost = true;
+		f = bring_user(b, user, why);
+		b->is_lost = false;
+		return f;
+	}
+	if (b->ctx->caller || !placement_next_holder(d, user, &at, &holder))
+		return fail_with(why, FAIL_LATER, "the holders of %s are changing; repeat the command", b->address.s);
+	call = call_for(b, view_str(b->address.s));
+	f = remote_call_node(b->ctx, &holder.id, &call, why);
+	if (f == FAIL_NONE)
+		note_exit_code(b, &holder.id, call.answer);
+	remote_call_finish(&call);
+	return f;
+}
+
+/* All users. ------------------------------------------------------------------------------------------------------- */
 
 struct removed {
 	struct command_ctx *ctx;
@@ -436,9 +544,12 @@ static enum fail bring_all(struct bringing *b, const struct directory *d, struct
 	for (size_t i = 0; i < directory_count(d, DIRECTORY_USERS) && may_go_on(f); i++) {
 		const struct view user = directory_record(d, DIRECTORY_USERS, i)->name;
 
-		if (!remote_is_assigned(b->ctx, d, user))
+		if (remote_is_assigned(b->ctx, d, user))
+			f = bring_user(b, user, why);
+		else if (!b->ctx->caller && copies_are_lost(b->ctx->host, d, user))
+			f = bring_lost(b, d, user, why);
+		else
 			continue;
-		f = bring_user(b, user, why);
 		if (f == FAIL_FULL && b->bring.over_quota) /* other users have their own quotas */
 			f = FAIL_REFUSED;
 		if (f == FAIL_NOTFOUND) /* the user was created after the backup */
@@ -449,53 +560,6 @@ static enum fail bring_all(struct bringing *b, const struct directory *d, struct
 	if (may_go_on(f) && !b->ctx->caller)
 		backup_reader_each_ref(b->copy.reader, name_if_removed, &(struct removed){ b->ctx, d });
 	return may_go_on(f) ? FAIL_NONE : f;
-}
-
-/* The users of other servers. -------------------------------------------------------------------------------------- */
-
-static void add_option(json_t *words, const char *option, const char *value)
-{
-	if (!value)
-		return;
-	(void)json_array_append_new(words, json_string(option));
-	(void)json_array_append_new(words, command_json_text(view_str(value)));
-}
-
-static void add_time_option(json_t *words, const char *option, int64_t at)
-{
-	struct buf text;
-
-	buf_init(&text, SIZE_MAX);
-	command_put_time(&text, at);
-	buf_putc(&text, '\0');
-	add_option(words, option, at ? (const char *)text.at : NULL);
-	buf_finish(&text);
-}
-
-static void note_exit_code(void *arg, const struct node_id *node, json_t *code)
-{
-	struct bringing *b = arg;
-
-	(void)node;
-	b->lacks += json_integer_value(code) != COMMAND_DONE;
-}
-
-/* Names the backup by its time, so that all servers read the same one, even if another is made meanwhile. */
-static enum fail bring_elsewhere(struct bringing *b, struct failure *why)
-{
-	json_t *words = json_pack("[s, s, s, s]", "backup", "restore", "--all", "--key-stdin");
-	struct remote_call call = { .task = "command", .request = words, .input = b->ctx->input };
-	enum fail f;
-
-	if (b->copy.time <= clock_unix_s(b->ctx->host->clock)) /* --at refuses the future */
-		add_time_option(words, "--at", b->copy.time);
-	add_time_option(words, "--as-of", b->work->settings.place.as_of);
-	add_option(words, "--folder", b->args->folder);
-	add_option(words, "--into", b->args->into);
-	add_option(words, "--message-id", b->args->message_id);
-	f = remote_call_all(b->ctx, &call, note_exit_code, b, why);
-	remote_call_finish(&call);
-	return f;
 }
 
 /* The command. ----------------------------------------------------------------------------------------------------- */
@@ -541,7 +605,12 @@ static enum fail bring_asked(struct bringing *b, const struct directory *d, cons
 	b->then = (struct source){ .read = read_then };
 	(void)command_source(&b->now, b->ctx);
 	restore_append_init(&b->bring, b->ctx, VIEW_NONE);
-	f = b->args->n == 1 ? bring_user(b, user->name, why) : bring_all(b, d, why);
+	if (b->args->n == 0)
+		f = bring_all(b, d, why);
+	else if (copies_are_lost(b->ctx->host, d, user->name))
+		f = bring_lost(b, d, user->name, why);
+	else
+		f = bring_user(b, user->name, why);
 	restore_append_finish(&b->bring);
 	if (f == FAIL_NONE && b->args->n == 0)
 		f = bring_elsewhere(b, why);

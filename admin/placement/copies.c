@@ -113,3 +113,32 @@ bool copies_are_gone(const struct node_copies *c)
 {
 	return c->is_drained && c->accounts == 0 && c->surplus == 0;
 }
+
+static bool may_begin_anywhere(const struct directory *d, struct view user)
+{
+	struct directory_node holder;
+
+	for (size_t at = 0; placement_next_holder(d, user, &at, &holder);)
+		if (placement_begins_at(d, &holder.id, user))
+			return true;
+	return false;
+}
+
+bool copies_are_lost(struct node_host *h, const struct directory *d, struct view user)
+{
+	struct cluster_answers answers;
+	struct directory_user known;
+	struct directory_node n;
+	struct node_copies c;
+	bool is_lost = true;
+
+	if (!placement_is_used(d) || !directory_user(d, user, &known) || account_is_stored(h->store, user) ||
+	    may_begin_anywhere(d, user))
+		return false;
+	copies_ask(h, user, &answers);
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++)
+		if (directory_node_at(d, i, &n) && directory_node_is_server(&n))
+			is_lost &= copies_find(&answers, &n.id, &c) && c.accounts == 0;
+	cluster_answers_finish(&answers);
+	return is_lost;
+}

@@ -23,6 +23,10 @@ bool copies_find(const struct cluster_answers *answers, const struct node_id *id
 /* True if the node is drained, and has handed everything over. */
 bool copies_are_gone(const struct node_copies *c);
 
+/* True if all holders of a placed user are lost: every server has answered that it lacks the account, and none may
+ * create it.  Blocks, as cluster_query. */
+bool copies_are_lost(struct node_host *h, const struct directory *d, struct view user);
+
 cluster_query_handler copies_answer;
 
 #endif

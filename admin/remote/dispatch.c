@@ -5,6 +5,7 @@
 #include "admin/remote/dispatch.h"
 
 #include "admin/command_seal.h"
+#include "admin/placement/copies.h"
 #include "admin/remote/tasks.h"
 #include "lib/base/user_input.h"
 #include "mailbox/system_account.h"
@@ -16,9 +17,10 @@ static const struct account_command {
 	enum { BY_FIRST_WORD, BY_USER_OPTION, BY_SENDER } subject;
 	enum option only_with, not_with;
 	bool only_if_sealed; /* otherwise it changes only the directory */
+	bool revives;        /* it brings back an account whose holders are lost */
 } account_commands[] = {
 	{ "app-password add", .not_with = OPTION_ONLY, .only_if_sealed = true },
-	{ "backup restore" },
+	{ "backup restore", .revives = true },
 	{ "delegate add", .only_if_sealed = true },
 	{ "deleted" },
 	{ "export" },
@@ -82,6 +84,8 @@ static struct view account_elsewhere(struct command_ctx *ctx, const struct accou
 	is_elsewhere = name.len > 0 && name.len <= USER_NAME_MAX && !view_equal(name, CLUSTER_HOME) &&
 		       remote_is_elsewhere(ctx, d, name) &&
 		       (!row->only_if_sealed || (is_user && command_seal_needs_holder(ctx, &user)));
+	if (is_elsewhere && row->revives)
+		is_elsewhere = !copies_are_lost(ctx->host, d, name);
 	directory_unref(&d);
 	return is_elsewhere ? name : VIEW_NONE;
 }
@@ -116,6 +120,8 @@ int remote_dispatch(struct command_ctx *ctx, const struct command *c, const stru
 		call.request = request_of(c, argc, argv);
 		f = remote_call_holder(ctx, &call, &why);
 	}
+	if (f == FAIL_LATER && row->revives && !call.has_begun && ctx->host->pass)
+		command_err(ctx, "note: if a server is lost for good, first run: %s cluster remove NAME\n", called());
 	if (f == FAIL_NOTFOUND) /* each command has its own advice for an unknown user */
 		code = c->run(ctx, args);
 	else

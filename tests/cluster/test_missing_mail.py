@@ -164,7 +164,86 @@ class Damaged(unittest.TestCase):
 
 
 class LostHolder(unittest.TestCase):
-    def test_a_sealed_user_reads_her_mail_with_her_password_and_is_sealed_again(self):
+    def begin(self, *others):
+        self.cluster = self.enterContext(Cluster("north", "south", *others))
+        self.north, self.south = self.cluster.members[:2]
+        self.place = Place(self)
+        self.place.begin(self.north)
+
+    def move_to_south(self):
+        self.north.cli("user", "move", ADA, "--to", "south")
+        for node in self.cluster.members:
+            until("it has released her", lambda node=node: node is self.south or not any(ADA in ref for ref in node.refs()))
+
+    def lose_south(self):
+        self.south.kill()
+        self.north.cli("cluster", "remove", "south")
+
+    def restore(self, node, *words, check=True):
+        return node.cli("backup", "restore", *words, "--key-stdin", given=self.place.key, check=check)
+
+    def assert_goes_on(self, node, before, newest):
+        """`before`: the INBOX in the backup.  `newest`: the highest UID that the lost holder has shown."""
+        self.assertEqual(node.names(), before)
+        node.deliver(message("new"))
+        [uid] = until("the new message has a UID", lambda: [uid for uid, name in node.names().items() if name == "new"])
+        self.assertGreater(int(uid), newest)
+        until("the findings are gone", lambda: not node.health().keys() & {"account-missing", "mail-missing"})
+        self.assertEqual(node.cli("fsck").stdout, "no damage found\n")
+
+    def test_a_sealed_user_is_back_with_her_password_her_uids_and_her_filter(self):
+        self.begin()
+        self.move_to_south()
+        seal(self.north)
+        self.north.cli("sieve", "put", ADA, "mine", given="keep;")
+        for name in "deleted", "old":
+            self.north.deliver(message(name))
+        self.north.do("STORE", str(min(map(int, self.north.names()))), "+FLAGS", r"(\Deleted)")
+        with self.north.reading() as client:
+            client.expunge()
+        before = self.north.names()
+        self.north.cli("backup", "run")
+        self.north.deliver(message("after the backup"))
+        newest = max(map(int, self.north.names()))
+        self.south.kill()
+        self.assertIn("cluster remove", self.restore(self.north, ADA, check=False).stderr)
+        self.lose_south()
+        self.assertIn("backup restore USER", until("status tells", lambda: self.north.health().get("account-missing"))["fix"])
+        self.assertIn("all of it must be restored", self.restore(self.north, ADA, "--folder", "INBOX", check=False).stderr)
+        self.assertIn("the lost account is back", self.restore(self.north, ADA).stdout)
+        self.assertTrue(seal_status(self.north)["sealed"])
+        self.assertIn("mine", self.north.cli("sieve", "list", ADA).stdout)
+        self.assert_goes_on(self.north, before, newest)
+        until("the account is complete", lambda: not any("partial" in ref for ref in self.north.refs()))
+
+    def test_a_server_that_is_not_the_next_holder_restores_everybody(self):
+        self.begin("west")
+        west = self.cluster.members[2]
+        self.move_to_south()
+        self.north.deliver(message("old"))
+        before = self.north.names()
+        self.north.cli("backup", "run")
+        self.lose_south()
+        holder = until("the loss is reported", lambda: [
+            node for node in (self.north, west)
+            if any(each["name"] == "account-missing" and not each["node"] for each in node.health().values())])[0]
+        other = west if holder is self.north else self.north
+        self.assertIn("the lost account is back", self.restore(other, "--all").stdout)
+        self.assert_goes_on(holder, before, max(map(int, before)))
+
+    def test_a_backup_from_before_the_move_serves_too(self):
+        self.begin()
+        self.north.deliver(message("old"))
+        before = self.north.names()
+        self.north.cli("backup", "run")
+        self.north.deliver(message("after the backup"))
+        newest = max(map(int, self.north.names()))
+        self.move_to_south()
+        self.lose_south()
+        self.restore(self.north, ADA)
+        self.assert_goes_on(self.north, before, newest)
+
+    def test_a_sealed_user_who_was_added_again_reads_her_mail_with_her_password(self):
         north, south = self.enterContext(Cluster("north", "south")).members
         password = north.users[ADA] + "\n"
         north.cli("user", "move", ADA, "--to", "south")

@@ -82,7 +82,7 @@ function storageFixes(): Row[] {
       {
         path: ['backups'],
         label: t('See backups'),
-        advice: t('Remove the user, add the user again, then restore the mail from a backup.'),
+        advice: t('Restore the user from a backup. Without one, remove the user and add the user again.'),
       },
     ],
     [

@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.CWI6NDXW.js";import"./chunk.DU5I3T3V.js";import"./chunk.AONJXGDK.js";import"./chunk.4KLMDKWC.js";import"./chunk.2WR6G2UT.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.FHO3QQQW.js";import"./chunk.7YSYRJJD.js";import"./chunk.TDAE7SRI.js";import"./chunk.FFDO7FQ5.js";import"./chunk.DU5I3T3V.js";import"./chunk.AONJXGDK.js";import"./chunk.4KLMDKWC.js";import"./chunk.2WR6G2UT.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.FNIEXRXJ.js";import"./chunk.GUXNOMUC.js";import"./chunk.LYBK2DKM.js";import"./chunk.4HQ6YSHY.js";import"./chunk.TDAE7SRI.js";import"./chunk.FFDO7FQ5.js";import"./chunk.DU5I3T3V.js";import"./chunk.AONJXGDK.js";import"./chunk.4KLMDKWC.js";import"./chunk.2WR6G2UT.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
