@@ -9,6 +9,7 @@
 #include "replicate/cluster/joining.h"
 #include "replicate/cluster/reach.h"
 #include "objstore/promise.h"
+#include "replicate/cluster/unreceived.h"
 
 #include "lib/base/banned.h"
 
@@ -579,6 +580,7 @@ int command_cluster_remove(struct command_ctx *ctx, const struct command_args *a
 		mem_free(name);
 		return COMMAND_DONE;
 	}
+	unreceived_note(h);
 	f = share_homes(h, &why);
 	changed = command_change(ctx, &op); /* all the same: mail of one user that cannot be read keeps nobody a member */
 	if (f != FAIL_NONE)

@@ -4,13 +4,16 @@
  * What could be repaired is what a second check does not find any more: the first is told as it goes, of the last only what is
  * left.  A tree that came shows what is missing below it, so it is asked, mended and checked again as long as something comes. */
 #include "admin/fsck_repair.h"
+#include "admin/placement/copies.h"
 #include "lib/base/limits.h"
 #include "mailbox/account_ref.h"
 #include "mailbox/escape.h"
+#include "mailbox/placement.h"
 #include "objstore/cold.h"
 #include "objstore/oid_set.h"
 #include "objstore/repair.h"
 #include "replicate/cluster/missing.h"
+#include "replicate/cluster/unreceived.h"
 
 #include "lib/base/banned.h"
 
@@ -246,12 +249,57 @@ static void check_begin(struct check *c, struct command_ctx *ctx, bool told, boo
 	arena_init(&c->arena);
 }
 
+static void report_lost_account(struct check *c, struct view user)
+{
+	const struct view address = directory_address(c->directory, user);
+	struct buf what;
+
+	buf_init(&what, SIZE_MAX);
+	buf_printf(&what, "user %.*s: no node has the account; run: %s backup restore %.*s", VIEW_FMT(address), called(),
+		   VIEW_FMT(address));
+	buf_putc(&what, '\0');
+	report(c, &(struct objstore_damage){ .ref = "", .path = "", .what = (const char *)what.at });
+	buf_finish(&what);
+}
+
+/* Finds the accounts that this node holds by the directory, and has never received.  No ref leads to them. */
+static void check_accounts(struct check *c)
+{
+	struct node_host *h = c->ctx->host;
+	const struct directory *d = c->directory;
+	const bool is_placed = placement_is_used(d);
+	struct buf users;
+	bool is_lost;
+
+	buf_init(&users, SIZE_MAX);
+	is_lost = unreceived_list(h, &users);
+	for (struct view rest = buf_view(&users); rest.len > 0;) {
+		const struct view user = view_cut(&rest, '\n');
+
+		if (is_lost)
+			report_lost_account(c, user);
+		else if (c->told)
+			command_out(c->ctx, "user %.*s: the account is not yet replicated, and no connected node has it\n",
+				    VIEW_FMT(directory_address(d, user)));
+	}
+	buf_finish(&users);
+	for (size_t i = 0; is_placed && !directory_is_limited(d, identity_id(h->identity)) &&
+			   i < directory_count(d, DIRECTORY_USERS); i++) {
+		const struct view user = directory_record(d, DIRECTORY_USERS, i)->name;
+
+		if (placement_role(d, identity_id(h->identity), user) == PLACEMENT_HOLDER && copies_are_lost(h, d, user))
+			report_lost_account(c, user);
+	}
+}
+
 /* FAIL_CORRUPT: there are reports. */
 static enum fail check_all(struct check *c, struct failure *why)
 {
 	enum fail f = objstore_fsck(c->ctx->host->store, report, progress, c, why);
 
 	end_progress(c);
+	if (f == FAIL_NONE || f == FAIL_CORRUPT)
+		check_accounts(c);
 	if (f == FAIL_NONE && c->n)
 		f = fail_with(why, FAIL_CORRUPT, "%zu objects are missing", c->n);
 	if ((f == FAIL_NONE || f == FAIL_CORRUPT) && !c->ctx->host->repair && fsck_key_is_lost(c->ctx->host)) {

@@ -1,8 +1,10 @@
-/* admin/health_missing.c - health checks of messages that are listed, and whose content is not on this node. */
+/* admin/health_missing.c - health checks of messages that are listed, and whose content is not on this node, and of
+ * accounts that have never arrived. */
 #include "admin/health_checks.h"
 #include "mailbox/account_ref.h"
 #include "objstore/promise.h"
 #include "replicate/cluster/missing.h"
+#include "replicate/cluster/unreceived.h"
 
 #include "lib/base/banned.h"
 
@@ -66,6 +68,33 @@ static void report_incomplete(struct health *h, const struct peer_status *server
 	buf_finish(&names);
 }
 
+/* One finding, since it may be all users. */
+static void report_unreceived(struct health *h)
+{
+	struct view rest, address;
+	struct buf users;
+	size_t n = 1;
+	bool is_lost;
+
+	buf_init(&users, SIZE_MAX);
+	is_lost = unreceived_list(h->ctx->host, &users);
+	rest = buf_view(&users);
+	if (rest.len > 0) {
+		address = directory_address(h->directory, view_cut(&rest, '\n'));
+		for (; rest.len > 0; n++)
+			(void)view_cut(&rest, '\n');
+		health_fix(h,
+			   health_report(h, is_lost ? HEALTH_ACCOUNT_MISSING : HEALTH_MAIL_INCOMPLETE, VIEW_NONE,
+					 "accounts have never reached this node, and no %s has them: %zu, such as %.*s",
+					 is_lost ? "other node" : "connected node", n, VIEW_FMT(address)),
+			   "%s: %s backup restore USER.  To list them: %s fsck",
+			   is_lost ? "run"
+				   : "reconnect the servers.  If they are permanently lost, remove them, and run",
+			   called(), called());
+	}
+	buf_finish(&users);
+}
+
 void health_check_missing(struct health *h)
 {
 	struct node_host *host = h->ctx->host;
@@ -80,4 +109,5 @@ void health_check_missing(struct health *h)
 	buf_finish(&record);
 	if (server && !health_is_laptop(h) && !health_has_left(h) && !objstore_is_promisor(host->store))
 		report_incomplete(h, server);
+	report_unreceived(h);
 }

@@ -10,6 +10,7 @@
 #include "replicate/cluster/host.h"
 #include "replicate/cluster/links.h"
 #include "replicate/cluster/missing.h"
+#include "replicate/cluster/unreceived.h"
 #include "replicate/partial.h"
 
 #include "lib/base/banned.h"
@@ -46,6 +47,7 @@ struct missing_watch {
 	uint64_t round;
 	struct buf record; /* as on disk */
 	bool is_failing;   /* the record could not be written */
+	enum unreceived_stage first_copy;
 	struct inquiry inquiry;
 
 	/* Of the current round. */
@@ -335,6 +337,7 @@ void missing_watch_run(struct missing_watch *w, struct periodic *job, struct vie
 
 	buf_init(&record, SIZE_MAX);
 	w->round++;
+	unreceived_tend(w->node->host, &w->first_copy);
 	if (users.len > 0) {
 		w->job = job;
 		w->directory = node_directory(w->node);

@@ -9,6 +9,8 @@
  * (W3) A message that came in through a member that is not linked stays promised by that member.
  * (W4) A verdict stands until the body arrives, or the account no longer names it.
  *
+ * The watch also tends the list of accounts whose state never arrived (replicate/cluster/unreceived.h).
+ *
  * Nothing is removed.  One thread uses a watch. */
 #ifndef NODE_MISSING_WATCH_H
 #define NODE_MISSING_WATCH_H

@@ -20,6 +20,7 @@
 #include "mailbox/user_names.h"
 #include "objstore/cold.h"
 #include "objstore/oid_set.h"
+#include "replicate/cluster/unreceived.h"
 #include "replicate/cluster/user_address.h"
 
 #include "lib/base/banned.h"
@@ -422,6 +423,8 @@ static enum fail bring_user(struct bringing *b, struct view user, struct failure
 	if (f == FAIL_NONE)
 		unreadable = tell_unreadable(b);
 	oid_set_finish(&b->unreadable);
+	if (f == FAIL_NONE && b->lacks == lacked && !is_selective(b))
+		unreceived_strike(b->ctx->host, user);
 	if (f == FAIL_NONE && b->came == 0 && b->lacks == lacked && unreadable == 0)
 		command_out(b->ctx, "%.*s: %s\n", VIEW_FMT(view_str(b->address.s)),
 			    b->message_id.len > 0 ? "no such message is missing"

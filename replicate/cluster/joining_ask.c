@@ -8,6 +8,7 @@
 #include "replicate/cluster/tls_peer.h"
 #include "lib/net/dial.h"
 #include "mailbox/store_format.h"
+#include "replicate/cluster/unreceived.h"
 #include "replicate/fetched.h"
 
 #include "lib/base/banned.h"
@@ -158,6 +159,7 @@ static enum fail adopt(struct node_host *h, const struct directory *d, struct fe
 	f = h->adopt(h, came->objects, why);
 	if (f != FAIL_NONE)
 		return f;
+	unreceived_begin(h);
 	now = h->directory(h);
 	member = directory_has_member(now, identity_key(h->identity));
 	directory_unref(&now);

@@ -2,7 +2,8 @@ uses = ['lib/base', 'lib/age', 'lib/net', 'lib/auth', 'objstore', 'mailbox', 'ma
 public = ['account_index.h', 'addresses.h', 'bans.h', 'datafile.h', 'displaced_retry.h', 'erased_mail.h', 'erasure_query.h',
   'guests.h', 'host.h', 'identity.h',
   'invitations.h', 'joining.h', 'links.h', 'missing.h', 'pass.h', 'pass_node.h', 'peer_status.h', 'place.h', 'purge_pieces.h', 'purging.h', 'reach.h',
-  'redaction.h', 'remnants.h', 'rescue.h', 'sealed_users.h', 'seal_substitute.h', 'sealing.h', 'takeover.h', 'token.h', 'trace.h', 'user_address.h', 'user_stats.h', 'watch.h']
+  'redaction.h', 'remnants.h', 'rescue.h', 'sealed_users.h', 'seal_substitute.h', 'sealing.h', 'takeover.h', 'token.h', 'trace.h',
+  'unreceived.h', 'user_address.h', 'user_stats.h', 'watch.h']
 
 cluster = static_library('cluster',
   'account_index.c',
@@ -48,6 +49,7 @@ cluster = static_library('cluster',
   'tls_peer.c',
   'token.c',
   'trace.c',
+  'unreceived.c',
   'user_address.c',
   'user_stats.c',
   'watch.c',

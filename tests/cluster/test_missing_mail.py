@@ -2,10 +2,11 @@
 
 import json
 import pathlib
+import re
 import tempfile
 import unittest
 
-from case import ADA, message
+from case import ADA, BOB, message
 from nodes import Cluster, until
 from support.backups import Place
 from support.sealing import seal, seal_status
@@ -163,6 +164,52 @@ class Damaged(unittest.TestCase):
         node.cli("fsck")
 
 
+class NeverArrived(unittest.TestCase):
+    """South has joined, and has nothing but the directory when north dies."""
+
+    def setUp(self):
+        self.cluster = Cluster("north", "south")
+        self.north, self.south = self.cluster.members
+        self.addCleanup(self.cluster.__exit__, None, None, None)
+        self.cluster.found()
+        self.north.deliver(message("old"))
+        self.place = Place(self)
+        self.place.begin(self.north)
+        self.north.cli("backup", "run")
+        self.south.init()
+        token = self.north.cli("cluster", "invite", "--address", self.cluster.address(self.south, self.north)).stdout.strip()
+        self.south.cli("cluster", "join", "--address", self.cluster.address(self.north, self.south), token)
+        self.assertEqual(self.south.cli("fsck").stdout, "no damage found\n")
+        self.north.kill()
+        self.south.start()
+
+    def test_it_is_a_warning_until_the_server_returns(self):
+        self.assertIn(ADA, until("south warns", lambda: self.south.health().get("mail-incomplete"))["problem"])
+        self.assertIn(f"user {ADA}: the account is not yet replicated", self.south.cli("fsck").stdout)
+        self.north.start()
+        self.cluster.heal_now(self.north, self.south)
+        until("the list is gone", lambda: not (self.south.data / "unreceived").exists())
+        self.assertEqual(list(self.south.names().values()), ["old"])
+        self.assertEqual(self.south.health().keys() & {"mail-incomplete", "account-missing"}, set())
+
+    def test_it_is_an_error_once_the_server_is_removed_until_each_user_is_restored_or_added_again(self):
+        south = self.south
+        south.cli("cluster", "remove", "north")
+        south.cli("user", "add", "new@example.org", "--password-stdin", given="secret\n")
+        south.deliver(message("new"))
+        self.assertRegex(south.health()["account-missing"]["problem"], f": 2, such as {ADA}")
+        done = south.cli("fsck", check=False)
+        self.assertEqual((done.returncode, re.findall(r"user (\S+): no node has the account", done.stdout)), (1, [ADA, BOB]))
+        south.cli("backup", "init", str(self.place.folder))
+        south.cli("backup", "restore", ADA, "--into", "Back", "--key-stdin", given=self.place.key)
+        self.assertEqual(list(south.names(ADA, "Back/INBOX").values()), ["old"])
+        self.assertRegex(south.health()["account-missing"]["problem"], f": 1, such as {BOB}")
+        south.cli("user", "remove", BOB)
+        south.cli("user", "add", BOB, "--password-stdin", given="secret\n")
+        self.assertNotIn("account-missing", south.health())
+        self.assertEqual(south.cli("fsck").stdout, "no damage found\n")
+
+
 class LostHolder(unittest.TestCase):
     def begin(self, *others):
         self.cluster = self.enterContext(Cluster("north", "south", *others))
@@ -209,12 +256,15 @@ class LostHolder(unittest.TestCase):
         self.assertIn("cluster remove", self.restore(self.north, ADA, check=False).stderr)
         self.lose_south()
         self.assertIn("backup restore USER", until("status tells", lambda: self.north.health().get("account-missing"))["fix"])
+        self.assertIn(f"user {ADA}: no node has the account", self.north.cli("fsck", check=False).stdout)
         self.assertIn("all of it must be restored", self.restore(self.north, ADA, "--folder", "INBOX", check=False).stderr)
         self.assertIn("the lost account is back", self.restore(self.north, ADA).stdout)
         self.assertTrue(seal_status(self.north)["sealed"])
         self.assertIn("mine", self.north.cli("sieve", "list", ADA).stdout)
         self.assert_goes_on(self.north, before, newest)
-        until("the account is complete", lambda: not any("partial" in ref for ref in self.north.refs()))
+        until("the account is complete",
+              lambda: self.north.cli("checkpoint") and "refs/partial/" not in (self.north.data / "packed-refs").read_text())
+        self.assertEqual(self.north.cli("fsck").stdout, "no damage found\n")
 
     def test_a_server_that_is_not_the_next_holder_restores_everybody(self):
         self.begin("west")
@@ -224,9 +274,7 @@ class LostHolder(unittest.TestCase):
         before = self.north.names()
         self.north.cli("backup", "run")
         self.lose_south()
-        holder = until("the loss is reported", lambda: [
-            node for node in (self.north, west)
-            if any(each["name"] == "account-missing" and not each["node"] for each in node.health().values())])[0]
+        holder = until("the loss is reported", lambda: [each for each in (self.north, west) if "account-missing" in each.health()])[0]
         other = west if holder is self.north else self.north
         self.assertIn("the lost account is back", self.restore(other, "--all").stdout)
         self.assert_goes_on(holder, before, max(map(int, before)))
