@@ -15,6 +15,7 @@ struct fsck_sources {
 	const struct command_args *args;
 	struct rescue *rescue; /* NULL: the node is running, and its links are used */
 	bool opened;           /* `work` and `copy` are open; only once the other nodes lack an object */
+	struct backups stored; /* the node's settings, if --from has needed them */
 	struct backup_job work;
 	struct backup_checkout copy;
 };
@@ -70,8 +71,23 @@ void fsck_sources_close(struct fsck_sources **at)
 	backup_checkout_close(&s->copy);
 	if (s->opened)
 		backup_job_end(&s->work);
+	backups_finish(&s->stored);
 	rescue_destroy(&s->rescue);
 	mem_free(s);
+}
+
+/* Returns the host key that the target of --from must present: the given one, or else the one that is pinned for that
+ * address.  NULL: there is neither, or the node's settings cannot be read. */
+static const char *find_host_key(struct fsck_sources *s)
+{
+	const struct command_args *args = s->args;
+	struct failure unused;
+
+	if (args->host_key || !args->from_backup || backups_read(s->ctx, &s->stored, &unused) != FAIL_NONE)
+		return args->host_key;
+	return s->stored.place.address && strcmp(s->stored.place.address, args->from_backup) == 0
+		       ? s->stored.place.host_key
+		       : NULL;
 }
 
 static enum fail open_backup(struct fsck_sources *s, struct failure *why)
@@ -81,7 +97,7 @@ static enum fail open_backup(struct fsck_sources *s, struct failure *why)
 						    .endpoint = args->endpoint,
 						    .region = args->region,
 						    .secret_file = args->secret_file,
-						    .host_key = args->host_key,
+						    .host_key = find_host_key(s),
 						    .scratch = s->ctx->host->data };
 	enum fail f = backup_job_begin_at(&s->work, s->ctx, place.address ? &place : NULL, why);
 

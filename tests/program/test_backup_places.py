@@ -15,6 +15,7 @@ from node import release
 from nodes import Cluster, Member, until
 from proxy import Proxy
 from support.backups import begin_from, known
+from support.corruption import damage_objects, message_id
 from support.git_server import TOKEN, USER, GitServer, branches, make_repository
 from support.s3_servers import BUCKET, Garage, SeaweedFs
 from support.ssh_server import SshServer, known_leaks, known_sftp_leaks
@@ -147,6 +148,37 @@ class BySsh(Way):
         self.assertIn(f"presented a host key other than {pinned}", refused.stderr)
         self.assertEqual(logins(), before)
         self.assertRegex(recover().stderr, f"warning: .* but the old site had pinned {re.escape(pinned)}")
+
+    def test_a_repair_checks_the_host_key(self):
+        key = self.begin()
+        self.node.deliver(message("kept"))
+        [uid] = self.node.names()
+        self.node.cli("backup", "run")
+        pinned = json.loads(self.node.cli("backup", "show", "--json").stdout)["host_key"]
+        self.node.cli("checkpoint")
+        self.node.stop()
+        damage_objects(self.node, message_id(self.node, ADA, uid))
+        secret = self.folder / "secret"
+        secret.write_text(self.secret)
+        secret.chmod(0o600)
+        shutil.chown(secret, self.node.data.owner())  # fsck runs as that user
+
+        def repair(*words):
+            return self.node.cli("fsck", "--repair", "--from", self.address, "--key-stdin", "--secret-file", str(secret),
+                                 *words, given=key, env=self.env, check=False)
+
+        def logins():
+            return (self.server.folder / "log").read_text().count("Accepted ")
+
+        [current] = self.server.serve_keys("ed25519")
+        before, wrong = logins(), "SHA256:" + "A" * 43
+        for words, expected in (("--host-key", wrong), wrong), ((), pinned):
+            refused = repair(*words)
+            self.assertEqual(refused.returncode, 1)
+            self.assertIn(f"presented a host key other than {expected}", refused.stderr)
+        self.assertEqual(logins(), before)
+        self.assertIn("repaired: ", repair("--host-key", current).stdout)
+        self.node.cli("fsck")
 
 
 class ThroughSftp(BySsh, unittest.TestCase):
