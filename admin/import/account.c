@@ -182,6 +182,7 @@ enum fail import_list_local(struct import *i, struct import_local_list *out, str
 			out->at = mem_grow(out->at, out->room, sizeof(out->at[0]));
 		}
 		out->at[out->n++] = (struct import_local_message){ .guid = short_guid(&msg.guid),
+								   .mailbox = mailbox_info(m)->id,
 								   .uid = msg.uid,
 								   .flags = msg.flags,
 								   .date = msg.date,
@@ -332,9 +333,9 @@ uint64_t import_guid_for(const struct import *i, struct view name, uint32_t uid,
 	return short_guid(&guid);
 }
 
-/* Sets *out to the message in parts, or NULL.  The account gets the cluster's format before its next change.  If it
+/* The account gets the cluster's format before its next change.  If it
  * has been sealed since it was last loaded, the node seals the message later, like older mail. */
-static enum fail make_form(struct import *i, struct view octets, struct parts **out, struct failure *why)
+enum fail import_make_form(struct import *i, struct view octets, struct parts **out, struct failure *why)
 {
 	struct node_host *host = i->ctx->host;
 	struct directory *d = host->directory(host);
@@ -353,7 +354,7 @@ static enum fail make_form(struct import *i, struct view octets, struct parts **
 static enum fail store_new(struct import *i, struct import_message *m, struct view octets, struct failure *why)
 {
 	struct op_message in = { 0 };
-	const enum fail f = make_form(i, octets, &in.parts, why);
+	const enum fail f = import_make_form(i, octets, &in.parts, why);
 
 	if (f != FAIL_NONE)
 		return f;

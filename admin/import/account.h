@@ -12,6 +12,7 @@
 /* A message in the local mailbox. */
 struct import_local_message {
 	uint64_t guid;
+	struct guid mailbox;
 	uint32_t uid;
 	unsigned flags;
 	int64_t date;
@@ -101,6 +102,8 @@ struct import_message *import_add(struct import *i, const struct import_listed *
 FAIL_CHECK enum fail import_compare(struct import *i, struct failure *why);
 /* Does the same for a message that was added after import_compare.  False: its content is wanted. */
 bool import_match(struct import *i, struct import_message *m);
+/* Sets *out to the message in parts, sealed if the account is; or to NULL if it is stored whole. */
+FAIL_CHECK enum fail import_make_form(struct import *i, struct view octets, struct parts **out, struct failure *why);
 /* Stores the content of a new message, or of one that is to be healed. */
 FAIL_CHECK enum fail import_store(struct import *i, struct import_message *m, struct view octets, struct failure *why);
 /* Adds the received messages to the account, and applies the source's changes.  FAIL_FULL: over quota. */

@@ -5,6 +5,7 @@
 #include "mailbox/presence.h"
 #include "objstore/promise.h"
 #include "objstore/repair.h"
+#include "replicate/cluster/form_batch.h"
 #include "replicate/peers.h"
 
 #include "lib/base/banned.h"
@@ -24,7 +25,7 @@ enum fail import_heal_begin(struct import *i, struct failure *why)
 	f = import_list_local(i, l, why);
 	i->here = requested;
 	for (const struct import_local_message *m = l->at; m && m < l->at + l->n; m++)
-		if (!m->is_sealed &&
+		if ((!m->is_sealed || i->ctx->host->change_home) &&
 		    presence_of(&probe, &(struct message){ .blob = m->blob, .parts = m->parts }) != PRESENCE_HERE)
 			l->at[n++] = *m;
 	l->n = n;
@@ -48,6 +49,23 @@ static enum fail add_pieces(struct restorer *r, const struct oid *wanted, struct
 	return f;
 }
 
+/* Encryption is random, so the lost form cannot be made again: the entry gets a new one. */
+static enum fail replace_form(struct import *i, const struct import_local_message *local, struct view octets,
+			      struct failure *why)
+{
+	const struct message m = { .uid = local->uid, .size = octets.len, .blob = local->blob };
+	struct form_batch batch = { .host = i->ctx->host, .user = i->user, .is_forced = true };
+	struct parts *parts = NULL;
+	enum fail f = import_make_form(i, octets, &parts, why);
+
+	if (f == FAIL_NONE)
+		f = form_batch_add(&batch, &local->mailbox, &m, parts, parts ? NULL : blob_create(octets), why);
+	if (f == FAIL_NONE)
+		f = form_batch_flush(&batch, why);
+	form_batch_finish(&batch);
+	return f;
+}
+
 enum fail import_heal_store(struct import *i, const struct import_local_message *local, struct view octets,
 			    struct failure *why)
 {
@@ -58,6 +76,8 @@ enum fail import_heal_store(struct import *i, const struct import_local_message 
 	if (!oid_equal(&id, &local->blob))
 		return FAIL_NONE;
 	i->has_healed = true;
+	if (local->is_sealed)
+		return replace_form(i, local, octets, why);
 	f = oid_is_none(&local->parts) ? restorer_add(&restorer, OBJECT_BLOB, octets, why)
 				       : add_pieces(&restorer, &local->parts, octets, why);
 	return f == FAIL_NONE ? restorer_flush(&restorer, why) : f;

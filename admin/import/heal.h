@@ -1,5 +1,5 @@
 /* admin/import/heal.h - has a repeated import fetch the known messages whose content this node lacks, and puts that
- * content back in place.  A sealed form cannot be made again, so sealed messages are left to the backup.  Blocks. */
+ * content back in place.  A sealed message is encrypted anew, which needs a running node.  Blocks. */
 #ifndef ADMIN_IMPORT_HEAL_H
 #define ADMIN_IMPORT_HEAL_H
 

@@ -1,6 +1,6 @@
 uses = ['lib/base', 'lib/age', 'lib/net', 'lib/auth', 'objstore', 'mailbox', 'mailbox/mime', 'merge', 'replicate', 'msgtrace']
 public = ['account_index.h', 'addresses.h', 'bans.h', 'datafile.h', 'displaced_retry.h', 'erased_mail.h', 'erasure_query.h',
-  'guests.h', 'host.h', 'identity.h',
+  'form_batch.h', 'guests.h', 'host.h', 'identity.h',
   'invitations.h', 'joining.h', 'links.h', 'missing.h', 'pass.h', 'pass_node.h', 'peer_status.h', 'place.h', 'purge_pieces.h', 'purging.h', 'reach.h',
   'redaction.h', 'remnants.h', 'rescue.h', 'sealed_users.h', 'seal_substitute.h', 'sealing.h', 'takeover.h', 'token.h', 'trace.h',
   'unreceived.h', 'user_address.h', 'user_stats.h', 'watch.h']

@@ -7,9 +7,13 @@ import tempfile
 import unittest
 
 from case import ADA, BOB, message
-from nodes import Cluster, until
+from node import NO_DNS
+from nodes import Cluster, Member, until
 from support.backups import Place
+from support.corruption import damage_objects, git, message_id
+from support.relay import Relay
 from support.sealing import seal, seal_status
+from support.sending_node import EVE, Sender, letter
 from support.thin_case import append, bodies, mail
 
 MESSAGES = 10  # together over the size up to which messages come with their state
@@ -25,6 +29,15 @@ def step(node):
     """What `cluster status` says: of the whole cluster, and of each other node."""
     told = json.loads(node.cli("cluster", "status", "--json", "--verbose", check=False).stdout)
     return told["in_step"], {each["name"].split(".")[0]: each["in_step"] for each in told["nodes"] if not each["self"]}
+
+
+def write_maildir(case, messages):
+    maildir = pathlib.Path(case.enterContext(tempfile.TemporaryDirectory()))
+    for name in "cur", "new", "tmp":
+        (maildir / name).mkdir()
+    for i, each in enumerate(messages):
+        (maildir / "cur" / f"{1700000000 + i}.{i}.example:2,").write_bytes(each)
+    return maildir
 
 
 class Interrupted(unittest.TestCase):
@@ -131,11 +144,7 @@ class Interrupted(unittest.TestCase):
 
     def test_a_repeated_import_repairs_them(self):
         self.begin("south")
-        maildir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for name in "cur", "new", "tmp":
-            (maildir / name).mkdir()
-        for i, each in enumerate(self.sent):
-            (maildir / "cur" / f"{1700000000 + i}.{i}.example:2,").write_bytes(each)
+        maildir = write_maildir(self, self.sent)
         self.north.cli("import", "maildir", str(maildir), "--user", ADA)
         self.lose_north()
         self.assert_named(self.south)
@@ -162,6 +171,44 @@ class Damaged(unittest.TestCase):
         self.assertEqual(done.stdout, f"{ADA}: 1 unreadable message was repaired in place\n")
         self.assertEqual(bodies(node, "INBOX"), [sent])
         node.cli("fsck")
+
+
+class OtherForm(unittest.TestCase):
+    def test_a_repeated_import_seals_a_lost_message_anew(self):
+        [node] = self.enterContext(Cluster("north")).members
+        sent = [mail(f"number {i}", size=4000) for i in range(2)]
+        maildir = write_maildir(self, sent)
+        seal(node)
+        node.cli("import", "maildir", str(maildir), "--user", ADA)
+        before = node.names()
+        node.cli("checkpoint")
+        node.stop()
+        damage_objects(node, message_id(node, ADA, min(before)))
+        node.start()
+        self.assertEqual(node.cli("fsck", check=False).returncode, 1)
+        node.cli("import", "maildir", str(maildir), "--user", ADA)
+        self.assertEqual((node.names(), bodies(node, "INBOX")), (before, sent))
+        node.cli("checkpoint")
+        self.assertEqual(len(re.findall(r"/000,S=.*,K=", git(node, "ls-tree", "-r", f"refs/mail/{ADA}:INBOX"))), 2)
+        node.cli("fsck", "--repair")  # older states name the damaged form
+
+    def test_a_message_that_was_sealed_after_the_backup_is_restored_as_a_copy(self):
+        [node] = self.enterContext(Cluster("north")).members
+        sent = mail("only one", size=4000)
+        append(node, sent)
+        place = Place(self)
+        place.begin(node)
+        node.cli("backup", "run")
+        seal(node)
+        until("only the sealed form is left", lambda: not seal_status(node)["plaintext_on"])
+        node.cli("checkpoint")
+        [uid] = node.names()
+        node.stop()
+        damage_objects(node, message_id(node, ADA, uid))
+        node.start()
+        done = node.cli("backup", "restore", ADA, "--into", "Back", "--key-stdin", given=place.key)
+        self.assertIn("Back/INBOX", done.stdout)
+        self.assertEqual(bodies(node, "Back/INBOX"), [sent])
 
 
 class NeverArrived(unittest.TestCase):
@@ -211,8 +258,8 @@ class NeverArrived(unittest.TestCase):
 
 
 class LostHolder(unittest.TestCase):
-    def begin(self, *others):
-        self.cluster = self.enterContext(Cluster("north", "south", *others))
+    def begin(self, *others, make=Member):
+        self.cluster = self.enterContext(Cluster("north", "south", *others, make=make))
         self.north, self.south = self.cluster.members[:2]
         self.place = Place(self)
         self.place.begin(self.north)
@@ -229,12 +276,12 @@ class LostHolder(unittest.TestCase):
     def restore(self, node, *words, check=True):
         return node.cli("backup", "restore", *words, "--key-stdin", given=self.place.key, check=check)
 
-    def assert_goes_on(self, node, before, newest):
-        """`before`: the INBOX in the backup.  `newest`: the highest UID that the lost holder has shown."""
+    def assert_goes_on(self, node, before, shown):
+        """`before`: the INBOX in the backup.  `shown`: the INBOX when the holder was lost."""
         self.assertEqual(node.names(), before)
         node.deliver(message("new"))
         [uid] = until("the new message has a UID", lambda: [uid for uid, name in node.names().items() if name == "new"])
-        self.assertGreater(int(uid), newest)
+        self.assertNotIn(uid, shown)
         until("the findings are gone", lambda: not node.health().keys() & {"account-missing", "mail-missing"})
         self.assertEqual(node.cli("fsck").stdout, "no damage found\n")
 
@@ -251,17 +298,17 @@ class LostHolder(unittest.TestCase):
         before = self.north.names()
         self.north.cli("backup", "run")
         self.north.deliver(message("after the backup"))
-        newest = max(map(int, self.north.names()))
+        shown = self.north.names()
         self.south.kill()
         self.assertIn("cluster remove", self.restore(self.north, ADA, check=False).stderr)
-        self.lose_south()
+        self.north.cli("cluster", "remove", "south")
         self.assertIn("backup restore USER", until("status tells", lambda: self.north.health().get("account-missing"))["fix"])
         self.assertIn(f"user {ADA}: no node has the account", self.north.cli("fsck", check=False).stdout)
         self.assertIn("all of it must be restored", self.restore(self.north, ADA, "--folder", "INBOX", check=False).stderr)
         self.assertIn("the lost account is back", self.restore(self.north, ADA).stdout)
         self.assertTrue(seal_status(self.north)["sealed"])
         self.assertIn("mine", self.north.cli("sieve", "list", ADA).stdout)
-        self.assert_goes_on(self.north, before, newest)
+        self.assert_goes_on(self.north, before, shown)
         until("the account is complete",
               lambda: self.north.cli("checkpoint") and "refs/partial/" not in (self.north.data / "packed-refs").read_text())
         self.assertEqual(self.north.cli("fsck").stdout, "no damage found\n")
@@ -277,7 +324,24 @@ class LostHolder(unittest.TestCase):
         holder = until("the loss is reported", lambda: [each for each in (self.north, west) if "account-missing" in each.health()])[0]
         other = west if holder is self.north else self.north
         self.assertIn("the lost account is back", self.restore(other, "--all").stdout)
-        self.assert_goes_on(holder, before, max(map(int, before)))
+        self.assert_goes_on(holder, before, before)
+
+    def test_mail_that_was_queued_in_the_backup_is_held(self):
+        self.begin(make=lambda name: Sender(name, settings=NO_DNS))
+        relay = self.enterContext(Relay())
+        self.north.add_route("out", relay.port)
+        self.north.cli("route", "use", "--via", "out")
+        relay.refusals[EVE] = "451 4.7.1 come back later"
+        self.move_to_south()
+        self.south.send(letter("once"))
+        self.south.deferred(EVE)
+        self.north.cli("backup", "run")
+        self.lose_south()
+        del relay.refusals[EVE]
+        self.assertIn("is held", self.restore(self.north, ADA).stderr)
+        self.assertIn("queue-held", self.north.health())
+        self.north.cli("queue", "retry", *(each["id"] for each in json.loads(self.north.cli("queue", "list", "--json").stdout)))
+        self.assertIn(b"Subject: once", relay.wait(1)[0][2])
 
     def test_a_backup_from_before_the_move_serves_too(self):
         self.begin()
@@ -285,11 +349,11 @@ class LostHolder(unittest.TestCase):
         before = self.north.names()
         self.north.cli("backup", "run")
         self.north.deliver(message("after the backup"))
-        newest = max(map(int, self.north.names()))
+        shown = self.north.names()
         self.move_to_south()
         self.lose_south()
         self.restore(self.north, ADA)
-        self.assert_goes_on(self.north, before, newest)
+        self.assert_goes_on(self.north, before, shown)
 
     def test_a_sealed_user_who_was_added_again_reads_her_mail_with_her_password(self):
         north, south = self.enterContext(Cluster("north", "south")).members
