@@ -3,6 +3,7 @@
 
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/parts.h"
 #include "mailbox/senders.h"
 #include "mailbox/state.h"
@@ -210,7 +211,16 @@ static bool lists_server(const struct directory *d, const json_t *nodes)
 	return false;
 }
 
-static enum fail return_sealed(struct late_mail *l, late_mail_search *search, struct failure *why)
+static bool is_newest(const struct late_mail *l, const struct home *h)
+{
+	struct oid head;
+
+	return account_head(l->host->store, l->user, &head) && oid_equal(&head, home_commit(h));
+}
+
+/* A node erases its trace after it has returned the mail and changed the account, so a sender is unknown only if `h` is
+ * still the newest state. */
+static enum fail return_sealed(struct late_mail *l, const struct home *h, late_mail_search *search, struct failure *why)
 {
 	const struct msgtrace_filter filter = {
 		.user = l->user,
@@ -232,6 +242,8 @@ static enum fail return_sealed(struct late_mail *l, late_mail_search *search, st
 	    lists_server(l->directory, json_object_get(found, "unreached")))
 		f = fail_with(why, FAIL_LATER,
 			      "a server that may know the sender of mail for the removed user has not answered");
+	if (f == FAIL_NONE && l->n_traced < l->n_sealed && !is_newest(l, h))
+		f = fail_with(why, FAIL_LATER, "the account of the removed user has just changed");
 	json_decref(found);
 	return f;
 }
@@ -307,7 +319,7 @@ enum fail late_mail_return(struct node_host *host, struct view user, int64_t rem
 			f = check_mailbox(&l, mailbox, why);
 	}
 	if (f == FAIL_NONE && l.n_sealed > 0)
-		f = return_sealed(&l, search, why);
+		f = return_sealed(&l, h, search, why);
 	if (f == FAIL_NONE && count_late(&l) > 0)
 		f = record_late(&l, why);
 	if (f == FAIL_NONE && l.n > 0)
