@@ -18,6 +18,7 @@
 
 #include "lib/base/clock_trust.h"
 #include "lib/base/log.h"
+#include "mailbox/placement.h"
 #include "mailbox/purges.h"
 #include "mailbox/user_names.h"
 #include "msgtrace/erase.h"
@@ -330,8 +331,9 @@ static void note_open(const struct purge_check *c)
 	HASH_ADD(hh, c->user->open, name, sizeof(added->name), added);
 }
 
-/* True if a member that may have the mail has not done the purge yet. */
-static bool is_open(const struct purge_check *c, bool only_servers)
+/* True if a member that may have the mail has not done the purge yet.  `only_holders`: a server that replicates the
+ * account. */
+static bool is_open(const struct purge_check *c, bool only_holders)
 {
 	struct directory *d = c->purging->node.host->directory(c->purging->node.host);
 	bool open = false;
@@ -340,21 +342,22 @@ static bool is_open(const struct purge_check *c, bool only_servers)
 		struct directory_node n;
 
 		open = directory_node_at(d, i, &n) && !n.left && directory_may_have(d, &n.id, c->name) &&
-		       !purge_is_done_by(c->record, &n.id) && !(only_servers && n.n_grants > 0);
+		       !purge_is_done_by(c->record, &n.id) &&
+		       !(only_holders && (n.n_grants > 0 || placement_excludes(d, &n.id, c->name)));
 	}
 	directory_unref(&d);
 	return open;
 }
 
-/* True if mail that reaches a retired account is left to this node: every server has done the purge, or has left.  A
- * server may have done it before it learned of the removal. */
+/* True if the whole account is purged and retired, and this node could return mail that reaches it. */
 static bool guards_retired(const struct purge_check *c)
 {
 	struct directory *d = c->purging->node.host->directory(c->purging->node.host);
-	const bool guards = user_is_retired(d, c->name) && !directory_is_limited(d, own_id(c->purging));
+	const bool guards =
+		c->purge.n_blobs == 0 && user_is_retired(d, c->name) && !directory_is_limited(d, own_id(c->purging));
 
 	directory_unref(&d);
-	return guards && !is_open(c, true);
+	return guards;
 }
 
 static bool has_any(const struct purge_check *c)
@@ -435,17 +438,37 @@ struct outcome {
 	bool is_asking; /* meanwhile no purge ends, which keeps the repeated checks cheap */
 };
 
+/* Continues a purge that this node has done, so that the record has its pieces.  Mail that reaches a retired account is
+ * left to this node once every holder has done the purge, as one may have before it learned of the removal.  The other
+ * servers are asked only after that mail is returned, because they then erase the trace that names its senders. */
+static enum fail follow_up(struct purge_check *c, struct outcome *o)
+{
+	enum fail f = FAIL_NONE;
+	size_t n_gained = 0;
+
+	c->has_user = is_there_again(c);
+	if (guards_retired(c) && is_open(c, true))
+		return FAIL_NONE;
+	if (guards_retired(c))
+		f = return_late_mail(c, &n_gained, &o->why);
+	if (f != FAIL_NONE || n_gained == 0)
+		return f == FAIL_NONE ? ask_other_servers(c, &o->is_asking, &o->why) : f;
+	note_open(c);
+	o->is_asking = true; /* at the next check */
+	return do_purge(c, &o->why);
+}
+
 static void look_at_purge(struct purge_check *c, struct outcome *o)
 {
 	const bool is_done = purge_is_done_by(c->record, own_id(c->purging));
 	struct failure why;
-	size_t n_gained = 0;
-	enum fail f;
+	enum fail f = FAIL_NONE;
+	size_t unused;
 
 	c->has_user = is_there_again(c);
-	f = !is_done || guards_retired(c) ? return_late_mail(c, &n_gained, &why) : FAIL_NONE;
-	if (f != FAIL_NONE || !is_done || n_gained > 0) {
+	if (!is_done) {
 		note_open(c); /* so that completion is logged even if no other node takes part */
+		f = return_late_mail(c, &unused, &why);
 		if (f == FAIL_NONE)
 			f = do_purge(c, &why);
 		o->open = true; /* this changes the account, which triggers another check */
@@ -485,8 +508,8 @@ static void look_at_home(struct purge_check *c, struct outcome *o)
 	for (size_t i = 0; i < all.n && o->fail == FAIL_NONE; i++) {
 		c->record = all.at[i];
 		purge_read(c->record, &arena, &c->purge);
-		if (purge_is_done_by(c->record, own_id(c->purging))) /* so the record has this node's pieces */
-			o->fail = ask_other_servers(c, &o->is_asking, &o->why);
+		if (purge_is_done_by(c->record, own_id(c->purging)))
+			o->fail = follow_up(c, o);
 	}
 	for (size_t i = 0; i < all.n && o->fail == FAIL_NONE; i++) {
 		c->record = all.at[i];
