@@ -220,15 +220,15 @@ bool unreceived_list(struct node_host *h, struct buf *users)
 {
 	struct directory *d = h->directory(h);
 	struct sources s = { .is_busy = true };
+	struct directory_node me = { 0 };
 	struct directory_user user;
-	struct directory_node me;
+	bool is_out_of_reach;
 	struct buf list;
 
 	if (read_list(h, &list) && list.len > 0 && find_server(d, identity_id(h->identity), &me))
 		s = look_at_sources(h, d, &me);
-	if (s.has_older || s.is_busy || (s.is_any_away && !h->peers))
-		buf_clear(&list);
-	for (struct view rest = buf_view(&list); rest.len > 0;) {
+	is_out_of_reach = !s.has_older && !s.is_busy && (!s.is_any_away || h->peers);
+	for (struct view rest = buf_view(&list); is_out_of_reach && rest.len > 0;) {
 		const struct view key = view_cut(&rest, '\n');
 
 		if (key.len <= USER_NAME_MAX && is_expected(d, &me, key, &user) && !has_foreign_change(h, d, key))

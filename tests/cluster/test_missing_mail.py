@@ -302,7 +302,8 @@ class LostHolder(unittest.TestCase):
         self.south.kill()
         self.assertIn("cluster remove", self.restore(self.north, ADA, check=False).stderr)
         self.north.cli("cluster", "remove", "south")
-        self.assertIn("backup restore USER", until("status tells", lambda: self.north.health().get("account-missing"))["fix"])
+        finding = until("status tells", lambda: self.north.health().get("account-missing"))
+        self.assertIn("backup restore USER", finding["fix"])
         self.assertIn(f"user {ADA}: no node has the account", self.north.cli("fsck", check=False).stdout)
         self.assertIn("all of it must be restored", self.restore(self.north, ADA, "--folder", "INBOX", check=False).stderr)
         self.assertIn("the lost account is back", self.restore(self.north, ADA).stdout)
@@ -321,7 +322,8 @@ class LostHolder(unittest.TestCase):
         before = self.north.names()
         self.north.cli("backup", "run")
         self.lose_south()
-        holder = until("the loss is reported", lambda: [each for each in (self.north, west) if "account-missing" in each.health()])[0]
+        left = self.north, west
+        holder = until("the loss is reported", lambda: [each for each in left if "account-missing" in each.health()])[0]
         other = west if holder is self.north else self.north
         self.assertIn("the lost account is back", self.restore(other, "--all").stdout)
         self.assert_goes_on(holder, before, before)
@@ -340,7 +342,8 @@ class LostHolder(unittest.TestCase):
         del relay.refusals[EVE]
         self.assertIn("is held", self.restore(self.north, ADA).stderr)
         self.assertIn("queue-held", self.north.health())
-        self.north.cli("queue", "retry", *(each["id"] for each in json.loads(self.north.cli("queue", "list", "--json").stdout)))
+        [held] = json.loads(self.north.cli("queue", "list", "--json").stdout)
+        self.north.cli("queue", "retry", held["id"])
         self.assertIn(b"Subject: once", relay.wait(1)[0][2])
 
     def test_a_backup_from_before_the_move_serves_too(self):
