@@ -332,7 +332,9 @@ enum copy_verdict verifier_check(struct verifier *v, struct view user, const str
 	a = ask_for_account(v, user);
 	a->wants_absent |= absent != NULL;
 	slice.reads_partial = absent && a->reads_partial;
-	reads = join_reading(a, occasion) && !a->is_busy && (!has_bucket || a->intact_ms);
+	/* (V3) An occasion that joined now would be served by a much later reading, and may have recurred by then. */
+	reads = (!absent || slice.reads_partial) && join_reading(a, occasion) && !a->is_busy &&
+		(!has_bucket || a->intact_ms);
 	a->is_busy |= reads;
 	pthread_mutex_unlock(&v->lock);
 	if (reads)

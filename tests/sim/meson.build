@@ -24,6 +24,7 @@ test('an only holder assigns UIDs when the founder is lost', sim, args: ['--plac
 test('a peer catches up while an answer waits for a UID', sim, args: ['--placed', '110', '110'], suite: ['sim', 'seeds'], timeout: 300)
 test('a new move does not rely on the reading of a partial account', sim, args: ['--placed', '339', '339'], suite: ['sim', 'seeds'],
   timeout: 300)
+test('a move that recurs is read for again', sim, args: ['--placed', '714', '714'], suite: ['sim', 'seeds'], timeout: 300)
 test('large clusters', sim, args: ['--large', '1', all_seeds ? '100' : '10'], suite: ['sim', 'seeds'], timeout: 1200, priority: 1)
 test('reused addresses', sim, args: ['--reused', '1', all_seeds ? '60' : '8'], suite: ['sim', 'seeds'], timeout: 600)
 test('clones', sim, args: ['--clones', '1', all_seeds ? '60' : '8'], suite: ['sim', 'seeds'], timeout: 600)
