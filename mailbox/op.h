@@ -108,7 +108,8 @@ struct op {
 	struct view *keywords;
 	unsigned n_keywords;
 	bool if_unchanged;            /* FLAGS: leave those changed since `unchanged_since`, and where home_covers does not
-	                                 hold of it, all but those whose modseq it is (RFC 7162 3.1.3) */
+	                                 hold of it, all but those whose modseq it is (RFC 7162 3.1.3).
+	                                 PURGE: FAIL_LATER unless that is the name of the state; it is not sent to peers */
 	uint64_t unchanged_since;
 	bool on;                      /* SUBSCRIBE; IMPORT: into a mailbox that never had a message; FIRST: it is shared; EXPUNGE, MOVE, DELETE: what goes stays as
 	                                 deleted mail, in homes of format 2; DELIVER: nothing changes if the messages came in lately with the same
