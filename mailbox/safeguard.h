@@ -14,7 +14,8 @@
  * For a full member, which may have been rolled back in a way that its runs do not show:
  *
  * (G6) A message that leaves the account without an entry of deleted mail is retained as deleted now, if it is so
- *      recent that such an entry cannot have expired.
+ *      recent that such an entry cannot have expired.  Where its origin has a run of its own, the peer is believed if
+ *      its mailbox says that entries are lacking since then, as when it was short of space.
  *
  * An amendment is a change of the server's own on top of that state, so the peer converges with it. */
 #ifndef MAILBOX_SAFEGUARD_H
@@ -34,6 +35,7 @@ struct safeguard {
 	bool user_is_removed;           /* so a purge of all mail applies */
 	const struct oid_set *unproven; /* stored forms that (G4) forbids; may be NULL */
 	const struct oid_set *spared;   /* messages that (G6) leaves to the caller; may be NULL */
+	struct home *theirs;            /* the peer's own state, for (G6) */
 	size_t n_readable;              /* the first objects of the change, which the source reads */
 	/* True if changes of this lane may still come from a server. */
 	bool (*awaits_server)(void *ctx, uint32_t lane);

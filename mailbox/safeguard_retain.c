@@ -161,6 +161,17 @@ static bool is_recent(const struct amending *a, const struct held_message *was)
 	       home_time_saved(a->was, &was->message) > by->time - by->keep_s + by->keep_s / TOLERANCE_PARTS;
 }
 
+/* The new state has been compared with ours, and the peer's is that or was merged into it, so nothing is read here. */
+static bool is_explained(const struct amending *a, const struct held_message *was)
+{
+	const struct run_range *range = runs_find(a->was->runs, was->message.origin);
+	struct mailbox *m;
+
+	return range && range->first > 0 &&
+	       home_find_id(a->by->theirs, a->source, &was->holder->mailbox->info.id, &m, NULL) == FAIL_NONE &&
+	       m->info.deleted_mail.since >= modseq_of(was->message.origin);
+}
+
 /* (G6) Leaves only those in messages[0] of which the new state has neither the content nor the guid. */
 static void find_untraced(struct retaining *r)
 {
@@ -184,7 +195,8 @@ static void find_untraced(struct retaining *r)
 		const struct oid key = key_of_guid(&m->guid);
 
 		if (is_recent(a, &gone->at[i]) && !oid_set_find(&traces, &key) && !oid_set_find(&traces, &m->blob) &&
-		    !oid_set_find(&a->purged, &m->blob) && !(a->by->spared && oid_set_find(a->by->spared, &m->blob)))
+		    !oid_set_find(&a->purged, &m->blob) && !(a->by->spared && oid_set_find(a->by->spared, &m->blob)) &&
+		    !is_explained(a, &gone->at[i]))
 			gone->at[n++] = gone->at[i];
 	}
 	gone->n = n;

@@ -211,6 +211,7 @@ enum fail keeper_retain_untraced(struct taking *t, struct home *after, struct ho
 			(void)oid_set_add(&brought_again, &k->unheard[i]->messages[n].blob->id, NULL);
 	by = keeper_safeguard(t, after);
 	by.seed = guid_derive(&by.seed, by.lane); /* several servers may amend the same state */
+	by.theirs = t->theirs;
 	by.spared = &brought_again;
 	f = home_retain_untraced(k->tip, after, &by, t->source, amended, t->change, &report, why);
 	oid_set_finish(&brought_again);

@@ -82,6 +82,7 @@ static enum fail check(struct checking *c)
 	enum fail f;
 
 	c->report.retained = 0;
+	c->by.theirs = t->home;
 	f = (c->is_full_member ? home_retain_untraced : home_safeguard)(c->was, t->home, &c->by, &t->source, &amended,
 									change, &c->report, &t->why);
 
@@ -487,6 +488,22 @@ static void a_full_member_may_lack_mail_whose_trace_can_have_expired(void **stat
 	assert_retains(c, 0);
 }
 
+static void a_full_member_may_forget_early_what_came_in_a_run(void **state)
+{
+	struct checking *c = *state;
+	struct op *op = op_create(OP_APPEND);
+
+	op->name = INBOX;
+	op->run.id = 1;
+	op_add_message(op, blob_create(VIEW("four")), THEN, FLAG_DELETED, NULL, 0);
+	run(c, op, false);
+	server_has_it(c);
+	c->is_full_member = true;
+	expunge(c, true);
+	forget_all(c);
+	assert_retains(c, 1); /* "one", whose origin has no run */
+}
+
 #define CLAIM(name) cmocka_unit_test_setup_teardown(name, setup_mail, teardown_mail)
 
 int main(void)
@@ -507,6 +524,7 @@ int main(void)
 		CLAIM(mail_that_a_full_member_lacks_without_a_trace_is_retained),
 		CLAIM(a_full_member_may_remove_mail_with_any_trace),
 		CLAIM(a_full_member_may_lack_mail_whose_trace_can_have_expired),
+		CLAIM(a_full_member_may_forget_early_what_came_in_a_run),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
