@@ -328,8 +328,8 @@ static void commit_taken(struct objstore *s, struct change *taken)
 	}
 	if (result) {
 		note_trouble(s, &why);
-		if (result != FAIL_FULL) /* an image of the disk may have the batch, whose stamps are given again */
-			objstore_continue_run(s);
+		if (result != FAIL_FULL) /* an image of the disk may have the batch, whose stamps and UIDs would be given again */
+			run_state_begin_anew(s);
 		for (struct change *c = taken; c; c = c->next)
 			c->only_with_mail |= result == FAIL_FULL && m.listed && !brings_mail(c);
 		fail_all(s, taken, &why);

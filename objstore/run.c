@@ -49,6 +49,13 @@ void run_state_init(struct objstore *s, struct clock *clock)
 	buf_finish(&note);
 }
 
+void run_state_begin_anew(struct objstore *s)
+{
+	pthread_mutex_lock(&s->run.lock);
+	begin_run(s);
+	pthread_mutex_unlock(&s->run.lock);
+}
+
 void run_state_save(struct objstore *s)
 {
 	char text[NOTE_MAX];

@@ -1,9 +1,10 @@
 /* objstore/run.h - the current run of a store, and what it has learned about other runs of the same node
  * (docs/internals/merge.md, "Runs").
  *
- * A run is a period in which a node certainly remembers all that it did.  It begins when the store is opened, and again
- * when the wall clock jumps against the monotonic one, as after a suspend or a resume from a snapshot with memory.  The
- * clock of such a snapshot may be set only much later, but its links break at once: so a run also gets a new id then.
+ * A run is a period in which a node certainly remembers all that it did.  It begins when the store is opened, when a
+ * write fails, and when the wall clock jumps against the monotonic one, as after a suspend or a resume from a snapshot
+ * with memory.  The clock of such a snapshot may be set only much later, but its links break at once: so a run also
+ * gets a new id then.
  *
  * Safe from any thread.  Nothing here blocks. */
 #ifndef OBJSTORE_RUN_H

@@ -23,6 +23,8 @@ struct run_state {
 
 /* Begins the first run, and reads the note of the last rollback.  Blocks. */
 void run_state_init(struct objstore *s, struct clock *clock);
+/* Begins a new run, as after a failed write: an image of the disk may have the refused changes.  Does not block. */
+void run_state_begin_anew(struct objstore *s);
 /* Writes the note of a rollback, if there is a new one.  Blocks. */
 void run_state_save(struct objstore *s);
 

@@ -55,7 +55,7 @@ static void a_refused_change_in_the_image_hides_no_mail(struct sim *sim)
 	play_append(sim, NORTH, A, "Archive", "one");
 	play_heal(sim);
 	sim_settle(sim);
-	play_expect(sim, A, "INBOX", "1 old, 2 since");
+	play_expect(sim, A, "INBOX", "1 old, ^ since");
 }
 
 const struct scenario rollback_scenarios[] = {
