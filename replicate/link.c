@@ -509,8 +509,10 @@ static void take_user(struct link *l, struct wire_message *m)
 	r->want = m->want;
 	r->complete = m->complete;
 	r->partial = m->partial || l->version < WIRE_VERSION_BODIES;
-	if (m->type == WIRE_ACK)
+	if (m->type == WIRE_ACK) {
 		copy_check_note_ack(l, m->ref);
+		handover_note_ack(l, m);
+	}
 	if (m->type == WIRE_OTHERS)
 		r->lanes = lanes_of_bits(l->reach, m->text);
 	if (m->type == WIRE_STEPS) {

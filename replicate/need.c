@@ -475,6 +475,7 @@ void peers_tick(struct peers *p)
 	resume_tick(p, now);
 	query_tick(p, now);
 	verifier_tick(p->verifier);
+	handover_tick(p);
 	access_expire(&p->reachable, now);
 	fetch_seal_run(p);
 	reach_tick(p);

@@ -25,6 +25,7 @@ struct peers *peers_create(const struct peers_options *o)
 	p->prefetch = prefetch_create(p);
 	p->verifier = verifier_create(p);
 	repair_begin(p);
+	handover_begin(p);
 	return p;
 }
 
@@ -40,6 +41,7 @@ void peers_destroy(struct peers **at)
 	lane_set_unref(&p->reached);
 	lane_set_unref(&p->named);
 	lanes_finish(&p->named_until);
+	backlog_clear(&p->handover);
 	verifier_destroy(&p->verifier);
 	bodies_destroy(&p->bodies);
 	prefetch_destroy(&p->prefetch);
@@ -56,7 +58,8 @@ bool peers_leaves_bodies(const struct peers *p)
 {
 	struct peer_member me;
 
-	return p->hold.is_thin && p->o.host->member(p->o.host, &p->o.me, &me) && me.format >= HOLD_FORMAT;
+	return p->hold.is_thin && p->o.host->member(p->o.host, &p->o.me, &me) && me.format >= HOLD_FORMAT &&
+	       (me.limited || backlog_count(&p->handover) == 0);
 }
 
 bool peers_is_thin(const struct peers *p)
@@ -75,6 +78,7 @@ void peers_set_hold(struct peers *p, const struct hold_policy *policy)
 		return;
 	arena_reset(&p->hold_names);
 	hold_policy_copy(&p->hold, policy, &p->hold_names);
+	handover_begin(p);
 	for (unsigned slot = 0; slot < PEERS_MAX; slot++)
 		if (p->slots[slot])
 			link_check_thin(p->slots[slot]);

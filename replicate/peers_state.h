@@ -43,6 +43,7 @@ struct peers {
 	struct peers_options o;
 	struct hold_policy hold;
 	struct arena hold_names;
+	struct backlog handover; /* the accounts that must reach a server before `hold` applies */
 	struct bodies *bodies;
 	struct mover *mover; /* answers its own queries; may be NULL */
 	struct prefetch *prefetch;
@@ -408,6 +409,12 @@ void proof_note_stored(struct fetch *f, const struct change *c, const struct oid
 void proof_begin(struct fetch *f);
 /* In a job: verifies the claims, and leaves the other messages in f->blobs.  FAIL_REFUSED: a claim is false. */
 FAIL_CHECK enum fail proof_end(struct fetch *f, struct failure *why);
+
+/* thin_handover.c */
+/* Call it when p->hold is set.  If the node is to become thin, this blocks to read the head of each account. */
+void handover_begin(struct peers *p);
+void handover_tick(struct peers *p);
+void handover_note_ack(const struct link *l, const struct wire_message *ack);
 
 /* fetch_ahead.c: bodies that are stored before their state.  Those that return a failure block on disk. */
 /* Sets f->may_displace and f->bodies_first from the root trees of both states.  `ours` may be empty. */

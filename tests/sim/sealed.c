@@ -277,7 +277,9 @@ static size_t substitute(struct sim_node *n, unsigned user, bool replaces)
 	struct sim_host h;
 	size_t found = 0;
 
-	if (!n->up || !sim_is_server(n) || objstore_is_promisor(n->store) || !peers_is_partial(n->store, name))
+	/* As in node/lost_bodies.c, a node that is about to become thin still does it. */
+	if (!n->up || n->grants || directory_is_thin(n->directory, &n->id) || objstore_is_promisor(n->store) ||
+	    !peers_is_partial(n->store, name))
 		return 0;
 	host_init(&h, n, user);
 	if (h.state && seal_substitute(&h.host, name, h.state, replaces && is_receiving(n), &found, &why) != FAIL_NONE)
