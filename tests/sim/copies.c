@@ -22,12 +22,31 @@ bool copies_has_bytes(const struct sim_node *n, const struct oid *stored)
 	return has;
 }
 
-/* The disk of a node that has stopped since its ACK cannot be looked at. */
-static bool may_have_bytes(const struct sim_node *n, const struct letter *l, const struct oid *stored)
+struct form_search {
+	const struct sim_node *node;
+	const struct oid *blob;
+	bool is_found;
+};
+
+static void note_form(void *search, const struct message *m)
 {
+	struct form_search *s = search;
+
+	s->is_found |= oid_equal(&m->blob, s->blob) && copies_has_bytes(s->node, message_stored(m));
+}
+
+/* The node may have converted the message while its ACK was under way.  The disk of a node that has stopped since its
+ * ACK cannot be looked at. */
+static bool may_have_bytes(struct sim_node *n, unsigned user, const struct letter *l, const struct op_message *m)
+{
+	struct form_search search = { n, &m->blob->id };
+
 	if (!n->up || n->dying || disk_sim_is_dead(n->disk))
 		return node_set_has(&l->once, n->index);
-	return copies_has_bytes(n, stored);
+	if (copies_has_bytes(n, op_message_stored(m)))
+		return true;
+	bodies_each(n, user, note_form, &search);
+	return search.is_found;
 }
 
 /* A delivery is answered as soon as its wait ends.  Each peer that it has waited for in vain is late by then. */
@@ -38,8 +57,7 @@ void copies_check_bytes(const struct asked *a, const struct letter *l, unsigned 
 	if (a->kind != OP_DELIVER || l->may_go || !replica_prompt(keeper_replica(n->keepers[a->user])))
 		return;
 	for (unsigned other = 0; other < a->sim->n_nodes; other++)
-		if (other != a->node &&
-		    may_have_bytes(&a->sim->nodes[other], l, op_message_stored(&a->op->messages[i])))
+		if (other != a->node && may_have_bytes(&a->sim->nodes[other], a->user, l, &a->op->messages[i]))
 			return;
 	sim_broken(a->sim, "K1: %s says yes to %02x%02x…, whose bytes no other node has", n->name, l->guid.at[0],
 		   l->guid.at[1]);
