@@ -12,6 +12,7 @@ from node import program
 from nodes import Cluster, Member, until
 from support.clock_offset import Later
 from support.old_releases import FORMAT_5, older_program
+from support.sealing import seal
 
 CAROL = "carol@example.org"
 
@@ -172,6 +173,24 @@ class Rollback(unittest.TestCase):
         self.cluster.settle(messages=3)
         self.assertEqual(self.shown(north), ["after 1", "after 2", "since"])
         self.assertIn("rolled-back", north.health())
+
+    def test_a_laptop_returns_the_keys_of_mail_that_was_sealed_since(self):
+        north, = self.enter("north")
+        laptop = Member("laptop")
+        self.cluster.members.append(laptop)
+        self.cluster.join(laptop, north, grants=[ADA])
+        take_image(north)
+        self.cluster.heal_now(north, laptop)
+        recovery_key = seal(north)
+        deliver(north, "sealed since")
+        until("the laptop has it", lambda: list(laptop.names().values()) == ["sealed since"])
+        self.start_apart(north)
+        self.cluster.heal_now(north, laptop)
+        until("north has the laptop's state", lambda: "seal-change-declined" in north.log())
+        secrets = f"{recovery_key}\n{north.users[ADA]}\n"
+        until("the keys are open",
+              lambda: not north.cli("seal", "recover", ADA, "--key-stdin", given=secrets, check=False).returncode)
+        until("north reads it", lambda: list(north.names().values()) == ["sealed since"])
 
     def test_a_single_node_reuses_no_uid_and_no_modseq(self):
         north, = self.enter("north")

@@ -6,6 +6,7 @@
 #include "bodies.h"
 
 #include "../unit/seal_help.h"
+#include "mailbox/seal_slots.h"
 #include "msgtrace/erase.h"
 #include "objstore/promise.h"
 #include "replicate/cluster/identity_state.h"
@@ -114,6 +115,22 @@ static void host_finish(struct sim_host *h, bool submits)
 
 /* Converting and erasing. ------------------------------------------------------------------------------------------ */
 
+/* The slot is never opened, since all nodes know the keys. */
+static struct op *add_recovery_slot(uint8_t key)
+{
+	const struct age_key recipient = test_public(key);
+	struct op *op = op_create_record(SEAL_TABLE, SEAL_SLOTS, VIEW_NONE);
+	struct buf edits;
+
+	buf_init(&edits, SIZE_MAX);
+	buf_puts(&edits, "+" SEAL_SLOT_KEY " recovery - 0 ");
+	age_put_public(&recipient, &edits);
+	buf_printf(&edits, " %016x file\n", key);
+	op->edits = arena_copy(&op->arena, buf_view(&edits));
+	buf_finish(&edits);
+	return op;
+}
+
 /* As in admin/seal_change.c, all but a rotation begins a new period. */
 void sealed_set_key(struct sim_node *n, unsigned user, uint8_t key)
 {
@@ -128,6 +145,8 @@ void sealed_set_key(struct sim_node *n, unsigned user, uint8_t key)
 		buf_printf(&edits, "+" SEAL_PERIOD " %016llx\n", (unsigned long long)rng_u64(&n->rng.rng));
 	op->edits = arena_copy(&op->arena, buf_view(&edits));
 	buf_finish(&edits);
+	if (key != 0)
+		sim_submit(n->sim, n->index, user, add_recovery_slot(key));
 	sim_say(n->sim, "%s gives %s key %u", n->name, sim_users[user], key);
 	sim_submit(n->sim, n->index, user, op);
 }
