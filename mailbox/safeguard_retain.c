@@ -161,15 +161,22 @@ static bool is_recent(const struct amending *a, const struct held_message *was)
 	       home_time_saved(a->was, &was->message) > by->time - by->keep_s + by->keep_s / TOLERANCE_PARTS;
 }
 
-/* The new state has been compared with ours, and the peer's is that or was merged into it, so nothing is read here. */
+/* True if the peer's mailbox admits to a removal without an entry.  One that has never had an entry cannot say so, and
+ * is believed if it has passed the UID without giving it to another message. */
 static bool is_explained(const struct amending *a, const struct held_message *was)
 {
-	const struct run_range *range = runs_find(a->was->runs, was->message.origin);
-	struct mailbox *m;
+	const struct message *m = &was->message;
+	const struct run_range *range = runs_find(a->was->runs, m->origin);
+	struct mailbox *theirs;
+	struct message other;
 
-	return range && range->first > 0 &&
-	       home_find_id(a->by->theirs, a->source, &was->holder->mailbox->info.id, &m, NULL) == FAIL_NONE &&
-	       m->info.deleted_mail.since >= modseq_of(was->message.origin);
+	if (!range || range->first == 0 ||
+	    home_find_id(a->by->theirs, a->source, &was->holder->mailbox->info.id, &theirs, NULL) != FAIL_NONE)
+		return false;
+	if (theirs->info.deleted_mail.since)
+		return theirs->info.deleted_mail.since >= modseq_of(m->origin);
+	return m->uid > 0 && m->uid < theirs->info.uidnext &&
+	       mailbox_message(theirs, a->source, m->uid, &other, NULL) == FAIL_NOTFOUND;
 }
 
 /* (G6) Leaves only those in messages[0] of which the new state has neither the content nor the guid. */
