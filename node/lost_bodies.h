@@ -9,7 +9,7 @@
  * holds the user must have denied having the body.  Servers must deny it in two consecutive rounds that follow all
  * other denials, since a thin node drops what a server has just received.
  *
- * In any cluster, the job first replaces missing forms in sealed accounts (replicate/cluster/seal_substitute.h),
+ * In any cluster, the job first replaces missing stored forms (replicate/cluster/seal_substitute.h),
  * and missing messages by their retries (replicate/cluster/displaced_retry.h). */
 #ifndef NODE_LOST_BODIES_H
 #define NODE_LOST_BODIES_H

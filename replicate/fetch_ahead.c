@@ -284,12 +284,13 @@ static enum fail check_may_displace(const struct fetch *f, const struct state_pa
 	return fail;
 }
 
-/* (A5) for an account that was never sealed.  States that cannot be compared are left to the merge, which says why. */
-static void check_retries(struct fetch *f)
+/* (A3) and (A5) for an account that was never sealed.  States that cannot be compared are left to the merge, which says
+ * why. */
+static void check_unsealed(struct fetch *f)
 {
 	bool has_retry = f->n_blobs > COMPARED_MAX;
 	struct state_pair p;
-	struct oid unused;
+	struct oid message = { 0 };
 	struct failure why;
 	enum fail fail;
 
@@ -297,8 +298,8 @@ static void check_retries(struct fetch *f)
 		return;
 	fail = state_pair_init(&p, f, &why);
 	if (fail == FAIL_NONE && !has_retry)
-		fail = find_displaced(&p, &unused, &has_retry, &why);
-	if (fail == FAIL_NONE && has_retry)
+		fail = find_displaced(&p, &message, &has_retry, &why);
+	if (fail == FAIL_NONE && (has_retry || !oid_is_none(&message)))
 		f->displaced = *home_tree(p.ours);
 	state_pair_finish(&p);
 }
@@ -311,7 +312,7 @@ enum fail ahead_check_forms(struct fetch *f, struct failure *why)
 	enum fail fail;
 
 	if (!f->may_displace) {
-		check_retries(f);
+		check_unsealed(f);
 		return FAIL_NONE;
 	}
 	fail = state_pair_init(&p, f, why);

@@ -1,4 +1,4 @@
-/* replicate/cluster/seal_substitute.h - saves messages of a sealed account whose stored form is missing.
+/* replicate/cluster/seal_substitute.h - saves messages whose stored form is missing, above all in sealed accounts.
  *
  * A thin node that moves a message while a server converts it names the old form, which the servers have erased.  A
  * server that is lost takes with it the forms that it has just made.  Neither can be made again.  So the entry gets the

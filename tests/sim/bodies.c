@@ -568,7 +568,7 @@ void bodies_reassemble(struct sim_node *n)
 /* As in node/lost_bodies.c, a missing form is replaced by another before any message is given up. */
 void bodies_give_up_lost(struct sim *sim)
 {
-	if (sim->o.sealed && sealed_has_substitutes(sim))
+	if (sealed_has_substitutes(sim))
 		return;
 	for (unsigned i = 0; i < sim->n_nodes; i++)
 		if (sim->nodes[i].up)

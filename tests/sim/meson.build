@@ -15,8 +15,7 @@ foreach seed : ['1190', '1262', '1290', '2046', '2062']
   test('a limited node that keeps no deleted mail, seed ' + seed, sim, args: ['--thin', seed, seed], suite: ['sim', 'seeds'], timeout: 300)
 endforeach
 test('sealed accounts', sim, args: ['--sealed', '1', all_seeds ? '40' : '4'], suite: ['sim', 'seeds'], timeout: 1200, priority: 1)
-test('a server that becomes thin has the only form of a message', sim, args: ['--sealed', '79', '79'], suite: ['sim', 'seeds'], timeout: 300)
-test('mail that was forgotten early is not retained', sim, args: ['--sealed', '178', '178'], suite: ['sim', 'seeds'], timeout: 300)
+test('a second copy is converted before its ACK arrives', sim, args: ['--thin', '2045', '2045'], suite: ['sim', 'seeds'], timeout: 300)
 test('an image has a refused change, whose UID is not given again', sim, args: ['--rollbacks', '372', '372'], suite: ['sim', 'seeds'],
   timeout: 300)
 test('placed accounts', sim, args: ['--placed', '1', all_seeds ? '25' : '6'], suite: ['sim', 'seeds'], timeout: 1200, priority: 1)

@@ -362,10 +362,10 @@ void node_peers_start(struct sim_node *n)
 void node_peers_tick(struct sim_node *n)
 {
 	membership_tick(&n->membership);
-	if (n->sim->o.thin)
+	if (n->sim->o.thin) {
 		bodies_reassemble(n);
-	if (n->sim->o.sealed)
 		sealed_substitute(n);
+	}
 	if (n->grown_at && n->sim->now >= n->grown_at) {
 		n->grown_at = 0;
 		exchange_grown_up(&n->worker);

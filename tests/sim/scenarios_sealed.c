@@ -141,6 +141,30 @@ static void a_move_on_a_thin_node_that_has_merged_first_loses_nothing(struct sim
 	sealed_finish(sim);
 }
 
+static void a_server_becomes_thin_only_once_another_has_its_sealed_mail(struct sim *sim)
+{
+	struct sim_node *east = &sim->nodes[EAST];
+
+	begin(sim);
+	sim_cut(sim, NODES(EAST), NODES(NORTH, WEST));
+	sim_cut(sim, NODES(SOUTH), NODES(NORTH, WEST));
+	play_append(sim, EAST, A, "INBOX", "only here");
+	set_key(sim, EAST, 1);
+	work(sim, EAST);
+	sim_stop(sim, EAST);
+	thin_choose_policy(east, true);
+	sim_start(sim, EAST);
+	sim_run(sim, LINK_MS);
+	if (peers_is_thin(east->peers))
+		sim_broken(sim, "east is thin, though it has the only copy of a sealed message");
+	sim_heal(sim);
+	sim_run(sim, LINK_MS);
+	sim_settle(sim);
+	if (!peers_is_thin(east->peers))
+		sim_broken(sim, "east does not become thin");
+	sealed_finish(sim);
+}
+
 #define SCENARIO(f)                                                                                                    \
 	{                                                                                                              \
 #f, f, 2, 1, .thin = true, .sealed = true                                                              \
@@ -151,5 +175,6 @@ const struct scenario sealed_scenarios[] = {
 	SCENARIO(a_second_sealed_form_that_is_missing_replaces_nothing),
 	SCENARIO(a_sealed_form_that_is_missing_replaces_nothing_after_seal_off),
 	SCENARIO(a_move_on_a_thin_node_that_has_merged_first_loses_nothing),
+	SCENARIO(a_server_becomes_thin_only_once_another_has_its_sealed_mail),
 	{ 0 },
 };

@@ -96,9 +96,8 @@ static void host_init(struct sim_host *h, struct sim_node *n, unsigned user)
 				.identity = { .id = n->id },
 				.node = n,
 				.user = user };
-	if (home_load_user(&n->source, view_str(sim_users[user]), &h->state, NULL) == FAIL_NONE && h->state &&
-	    !home_was_ever_sealed(h->state))
-		home_unref(&h->state);
+	if (home_load_user(&n->source, view_str(sim_users[user]), &h->state, NULL) != FAIL_NONE)
+		h->state = NULL;
 }
 
 /* Submits the collected changes, or discards them. */
@@ -219,7 +218,7 @@ bool sealed_work(struct sim_node *n, unsigned user)
 	host_init(&h, n, user);
 	if (h.state && seal_current_key(h.state, &n->source, &public, NULL) == FAIL_NONE)
 		is_done = convert(&h, &public) && erase(&h);
-	else if (h.state)
+	else if (h.state && home_was_ever_sealed(h.state))
 		is_done = convert(&h, NULL);
 	host_finish(&h, true);
 	sim_crash_dead(n->sim);

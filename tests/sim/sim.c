@@ -471,7 +471,7 @@ void sim_settle(struct sim *sim)
 			(sim->o.thin ? bodies_give_up_lost : placed_remove_absent)(sim);
 		}
 		why = cluster_unrest(sim, &who);
-		if (!why && sim->o.sealed && sealed_has_substitutes(sim))
+		if (!why && sim->o.thin && sealed_has_substitutes(sim))
 			why = "has missing forms to replace";
 		rest_since = why ? 0 : rest_since ? rest_since : sim->now;
 		if (sim->now > end && sim->o.placed)
