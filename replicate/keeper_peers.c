@@ -410,12 +410,12 @@ bool keeper_take_in(struct keeper *k)
 
 /* Fetching. ---------------------------------------------------------------------------------------------------------- */
 
-/* Without a state, a failed fetch is repeated.  The peers then take turns, since one may have erased the account. */
+/* After a failed fetch the peers take turns: one may have erased the account, or have a state that waits for another's. */
 static unsigned first_to_fetch_from(const struct keeper *k)
 {
 	unsigned i = 0;
 
-	while (!k->durable && k->missed && i < k->n_peers && k->peers[i].slot <= k->fetching_slot)
+	while (k->missed && i < k->n_peers && k->peers[i].slot <= k->fetching_slot)
 		i++;
 	return i;
 }
