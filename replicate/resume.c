@@ -3,6 +3,7 @@
  * While refs/partial/USER stands, messages of that user may be lacking (fetch.c).  One link at a time has them brought; when it
  * has ended, or its peer did not have them all, another has its turn. */
 #include "mailbox/account_ref.h"
+#include "replicate/mover_state.h"
 #include "replicate/peers_state.h"
 
 #include "lib/base/banned.h"
@@ -137,6 +138,17 @@ void resume_elsewhere(struct link *l)
 	}
 }
 
+/* A fetch that was under way as the user moved on may have left its ref after the mover had looked. */
+static void note_strays(struct peers *p, const struct resuming *r)
+{
+	for (size_t i = 0; i < r->n && p->mover; i++) {
+		const struct view user = view_str(r->users[i]);
+
+		if (!account_is_stored(p->o.store, user) && !p->o.host->holds(p->o.host, &p->o.me, user))
+			mover_note_stray(p->mover, user);
+	}
+}
+
 /* Each user over the first link that may bring what lacks; the next time another is the first. */
 static void resume_in_turn(struct peers *p)
 {
@@ -145,6 +157,7 @@ static void resume_in_turn(struct peers *p)
 	bool any = false;
 
 	find_partial(p, &r);
+	note_strays(p, &r);
 	p->resume_thin &= r.n > 0;
 	for (unsigned i = 0; r.n && i < PEERS_MAX; i++) {
 		unsigned slot = (from + i) % PEERS_MAX;

@@ -18,6 +18,9 @@ test('sealed accounts', sim, args: ['--sealed', '1', all_seeds ? '40' : '4'], su
 test('a second copy is converted before its ACK arrives', sim, args: ['--thin', '2045', '2045'], suite: ['sim', 'seeds'], timeout: 300)
 test('an image has a refused change, whose UID is not given again', sim, args: ['--rollbacks', '372', '372'], suite: ['sim', 'seeds'],
   timeout: 300)
+test('peers whose states wait do not keep a server from being fetched', sim, args: ['--sealed', '3021', '3021'], suite: ['sim', 'seeds'],
+  timeout: 300)
+test('a late fetch leaves no ref on a former target', sim, args: ['--placed', '3009', '3009'], suite: ['sim', 'seeds'], timeout: 300)
 test('placed accounts', sim, args: ['--placed', '1', all_seeds ? '25' : '6'], suite: ['sim', 'seeds'], timeout: 1200, priority: 1)
 test('an only holder finds that it lacks no message', sim, args: ['--placed', '201', '201'], suite: ['sim', 'seeds'], timeout: 300)
 test('an account returns from an old copy', sim, args: ['--placed', '71', '71'], suite: ['sim', 'seeds'], timeout: 300)
