@@ -302,13 +302,13 @@ static enum fail begin_purge(struct draft *d, struct failure *why)
 
 	if (f == FAIL_NONE && has_record)
 		f = find_record(d, &r, why); /* so that note_purge need not wait for the disk */
+	record_unref(&r);
 	if (f != FAIL_NONE)
 		return f;
 	if (d->op->if_unchanged && home_modseq(d->was) != d->op->unchanged_since && has_any_mail(d))
 		return fail_with(why, FAIL_LATER, "the account has changed since its mail was examined");
 	p = arena_alloc(&d->arena, sizeof(*p));
 	p->has_record = has_record;
-	record_unref(&r);
 	p->blobs = arena_alloc(&d->arena, len);
 	if (len > 0)
 		memcpy(p->blobs, d->op->blobs, len);
