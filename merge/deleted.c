@@ -109,14 +109,14 @@ static void join_one(void *ctx, const struct message *ours, const struct message
 		add_edit(b, m.uid, &m);
 }
 
-static enum fail read_deleted(struct burying *b, struct node *top[2], struct failure *why)
+static enum fail read_deleted(struct join *j, const struct group *g, struct node *top[2], struct failure *why)
 {
 	unsigned height = 1;
 	enum fail worst = FAIL_NONE;
 
 	for (unsigned s = 0; s < 2; s++) {
-		struct mailbox *own = b->group->own[s], *deleted = NULL;
-		enum fail f = own ? mailbox_deleted(own, b->join->source, &deleted, why) : FAIL_NONE;
+		struct mailbox *own = g->own[s], *deleted = NULL;
+		enum fail f = own ? mailbox_deleted(own, j->source, &deleted, why) : FAIL_NONE;
 
 		if (f != FAIL_NONE && worst != FAIL_AGAIN)
 			worst = f;
@@ -130,18 +130,24 @@ static enum fail read_deleted(struct burying *b, struct node *top[2], struct fai
 	return worst;
 }
 
-static enum fail compare(struct burying *b, struct node *const top[2], struct failure *why)
+enum fail join_diff_deleted(struct join *j, const struct group *g, unsigned first,
+			    void (*each)(void *ctx, const struct message *a, const struct message *b), void *ctx,
+			    struct failure *why)
 {
-	struct tree_diff reading = { .source = b->join->source };
-	struct tree_diff d = { .each = join_one, .ctx = b, .source = b->join->source, .exact = true };
-	enum fail f = node_diff(&reading, top[b->base], top[!b->base], 0, why);
+	struct tree_diff reading = { .source = j->source };
+	struct tree_diff d = { .each = each, .ctx = ctx, .source = j->source, .exact = true };
+	struct node *top[2] = { NULL, NULL };
+	enum fail f = read_deleted(j, g, top, why);
 
-	if (f != FAIL_NONE)
-		return f;
-	do /* everything is in memory, but node_diff yields when its time slice ends */
-		f = node_diff(&d, top[b->base], top[!b->base], 0, why);
-	while (f == FAIL_AGAIN);
-	return f == FAIL_NONE ? b->fail : f;
+	if (f == FAIL_NONE)
+		f = node_diff(&reading, top[first], top[!first], 0, why);
+	if (f == FAIL_NONE)
+		do /* everything is in memory, but node_diff yields when its time slice ends */
+			f = node_diff(&d, top[first], top[!first], 0, why);
+		while (f == FAIL_AGAIN);
+	node_unref(&top[0]);
+	node_unref(&top[1]);
+	return f;
 }
 
 /* Merges `since` and `oldest` of both sides.  A side that deleted the mailbox, or records no deleted mail, has no
@@ -190,16 +196,14 @@ bool join_keeps_deleted(const struct group *g)
 enum fail join_deleted(struct join *j, const struct group *g, unsigned base, struct mailbox *m, struct failure *why)
 {
 	struct burying b = { .join = j, .group = g, .base = base, .mail = m->info.deleted_mail, .why = why };
-	struct node *top[2] = { NULL, NULL };
 	enum fail f;
 
 	if (!join_keeps_deleted(g))
 		return FAIL_NONE;
-	f = read_deleted(&b, top, why);
-	if (f != FAIL_NONE)
-		return f;
 	join_facts(&b);
-	f = compare(&b, top, why);
+	f = join_diff_deleted(j, g, base, join_one, &b, why);
+	if (f == FAIL_NONE)
+		f = b.fail;
 	if (f == FAIL_NONE && b.n)
 		f = mailbox_edit_deleted(m, b.edits, b.n, j->source, j->change, why);
 	if (f == FAIL_NONE) {
@@ -208,8 +212,6 @@ enum fail join_deleted(struct join *j, const struct group *g, unsigned base, str
 	}
 	if (f == FAIL_NONE && m->deleted && !m->deleted->top->present)
 		m->info.deleted_mail.oldest = 0;
-	node_unref(&top[0]);
-	node_unref(&top[1]);
 	mem_free(b.edits);
 	return f;
 }

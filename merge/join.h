@@ -76,10 +76,26 @@ uint32_t join_uidnext(const struct join *j, const struct group *g, unsigned side
 /* deleted.c: the deleted mail of both sides, into `m`, after its messages. */
 FAIL_CHECK enum fail join_deleted(struct join *j, const struct group *g, unsigned base, struct mailbox *m,
 				  struct failure *why);
+/* Calls each() for the entries that differ, with that of the side `first` first.  Reads all that before. */
+FAIL_CHECK enum fail join_diff_deleted(struct join *j, const struct group *g, unsigned first,
+				       void (*each)(void *ctx, const struct message *a, const struct message *b),
+				       void *ctx, struct failure *why);
 /* Has either side any? */
 bool join_keeps_deleted(const struct group *g);
 /* The tables of mailboxes that were deleted (NULL: a side has none), into join->next. */
 FAIL_CHECK enum fail join_deleted_mailboxes(struct join *j, const struct home_table *const of[2], struct failure *why);
+
+/* traces.c: the messages of which one side has an entry of deleted mail that the other has not. */
+struct traces {
+	struct trace {
+		struct guid guid;
+		struct stamp origin;
+	} * at; /* sorted; the caller frees it */
+	size_t n, capacity;
+};
+/* Fills the zeroed lists of both sides, unless neither lacks a run of the other. */
+FAIL_CHECK enum fail join_read_traces(struct join *j, const struct group *g, struct traces out[2], struct failure *why);
+bool traces_have(const struct traces *t, const struct message *m);
 
 /* flags.c: J2.  *same[i]: the result has just the flags of side i.  FAIL_CORRUPT. */
 FAIL_CHECK enum fail join_flags(const struct join *j, const struct message *const m[2], struct flag_set *out,

@@ -13,4 +13,5 @@ merge = static_library('merge',
   'messages.c',
   'records.c',
   'tables.c',
+  'traces.c',
   kwargs: module)

@@ -49,6 +49,7 @@ struct merging {
 	struct item *doubles; /* two by two: equal UIDs */
 	size_t n_doubles, room_doubles;
 	const struct pending *pending[2];
+	struct traces traces[2];
 	struct waiting *waiting;
 	size_t n_waiting, room_waiting;
 	bool waiting_differ; /* from those of the base */
@@ -372,7 +373,8 @@ static uint32_t choose_uid(const struct merging *g, const struct pair *p)
 static bool was_removed(const struct merging *g, const struct pair *p)
 {
 	for (unsigned s = 0; s < 2; s++)
-		if (p->of[s] && !p->of[!s] && seen_has(&g->join->seen[!s], p->of[s]->m.origin))
+		if (p->of[s] && !p->of[!s] &&
+		    (seen_has(&g->join->seen[!s], p->of[s]->m.origin) || traces_have(&g->traces[!s], &p->of[s]->m)))
 			return true;
 	return false;
 }
@@ -672,10 +674,14 @@ enum fail join_messages(struct join *j, struct group *group, unsigned base, stru
 	buf_init(&g.entry, TREE_LEN_MAX);
 	f = take_all(&g, why);
 	if (f == FAIL_NONE)
+		f = join_read_traces(j, group, g.traces, why);
+	if (f == FAIL_NONE)
 		f = join_items(&g, why);
 	if (f == FAIL_NONE)
 		f = put_result(&g, why);
 	buf_finish(&g.entry);
+	mem_free(g.traces[0].at);
+	mem_free(g.traces[1].at);
 	mem_free(g.singles);
 	mem_free(g.doubles);
 	mem_free(g.waiting);

@@ -21,6 +21,7 @@ test('an image has a refused change, whose UID is not given again', sim, args: [
 test('peers whose states wait do not keep a server from being fetched', sim, args: ['--sealed', '3021', '3021'], suite: ['sim', 'seeds'],
   timeout: 300)
 test('a late fetch leaves no ref on a former target', sim, args: ['--placed', '3009', '3009'], suite: ['sim', 'seeds'], timeout: 300)
+test('a message that a clone has expunged stays so', sim, args: ['--clones', '3044', '3044'], suite: ['sim', 'seeds'], timeout: 300)
 test('placed accounts', sim, args: ['--placed', '1', all_seeds ? '25' : '6'], suite: ['sim', 'seeds'], timeout: 1200, priority: 1)
 test('an only holder finds that it lacks no message', sim, args: ['--placed', '201', '201'], suite: ['sim', 'seeds'], timeout: 300)
 test('an account returns from an old copy', sim, args: ['--placed', '71', '71'], suite: ['sim', 'seeds'], timeout: 300)
