@@ -139,8 +139,9 @@ enum fail join_diff_deleted(struct join *j, const struct group *g, unsigned firs
 	struct node *top[2] = { NULL, NULL };
 	enum fail f = read_deleted(j, g, top, why);
 
-	if (f == FAIL_NONE)
-		f = node_diff(&reading, top[first], top[!first], 0, why);
+	if (f != FAIL_NONE) /* `top` is only borrowed then */
+		return f;
+	f = node_diff(&reading, top[first], top[!first], 0, why);
 	if (f == FAIL_NONE)
 		do /* everything is in memory, but node_diff yields when its time slice ends */
 			f = node_diff(&d, top[first], top[!first], 0, why);
