@@ -281,7 +281,8 @@ class Rollback(unittest.TestCase):
         subjects.append("large")
         large = message("large", base64.encodebytes(random.randbytes(3_000_000)).decode().replace("\n", "\r\n"))
         clone.deliver(large)
-        until("the clone's mail is safe", lambda: "All nodes are in step." in clone.cli("cluster", "status", check=False).stdout, 180)
+        until("the clone's mail is safe",
+              lambda: "All nodes are in step." in clone.cli("cluster", "status", check=False).stdout, 180)
         until("south has all", lambda: sorted(south.names().values()) == sorted(subjects), 120)
         clone.stop()
         self.cluster.settle(messages=len(subjects), seconds=120)
