@@ -17,6 +17,7 @@
 #include "mailbox/receipts.h"
 #include "mailbox/seal_progress.h"
 #include "mailbox/state.h"
+#include "objstore/oid_list.h"
 #include "objstore/promise.h"
 
 #include "lib/base/banned.h"
@@ -581,6 +582,57 @@ void bodies_give_up_lost(struct sim *sim)
 			if (h && !n->away && sim_is_server(n) && peers_is_partial(n->store, view_str(sim_users[user])))
 				give_up_on(n, user, h);
 		}
+}
+
+struct inquiry {
+	struct need need; /* first: it is cast back */
+	const struct sim_node *node;
+	struct oid_list absent;
+};
+
+static void note_absent(void *inquiry, const struct message *m)
+{
+	struct inquiry *q = inquiry;
+	struct objstore *store = q->node->store;
+	struct tree_entry e;
+	struct buf tree;
+	bool bad = false;
+
+	if (!objstore_has(store, message_stored(m)))
+		oid_list_add(&q->absent, message_stored(m));
+	buf_init(&tree, TREE_LEN_MAX);
+	if (!oid_is_none(&m->parts) && objstore_read(store, &m->parts, NULL, &tree, NULL) == FAIL_NONE)
+		for (struct view rest = buf_view(&tree); tree_next(&rest, &e, &bad);)
+			if (!objstore_has(store, &e.id))
+				oid_list_add(&q->absent, &e.id);
+	buf_finish(&tree);
+}
+
+static void end_inquiry(struct need *need)
+{
+	struct inquiry *q = (struct inquiry *)need;
+
+	oid_list_finish(&q->absent);
+	mem_free(need->came);
+	mem_free(q);
+}
+
+void bodies_ask_all_members(struct sim_node *n)
+{
+	struct inquiry *q = mem_zalloc(sizeof(*q));
+
+	q->node = n;
+	for (unsigned user = 0; user < n->sim->o.users; user++)
+		if (peers_is_partial(n->store, view_str(sim_users[user])))
+			bodies_each(n, user, note_absent, q);
+	q->need = (struct need){ .ids = q->absent.at,
+				 .came = mem_zalloc(q->absent.n + 1),
+				 .n = (unsigned)q->absent.n,
+				 .done = end_inquiry };
+	if (q->absent.n > 0)
+		peers_need(n->peers, &q->need);
+	else
+		end_inquiry(&q->need);
 }
 
 static void check_readable(void *node, const struct message *m)

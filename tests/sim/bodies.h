@@ -27,6 +27,8 @@ void bodies_say_state(struct sim_node *n, struct home *h);
 /* The node has a new durable state; and that state was made by an op of its own. */
 void bodies_note_state(struct sim_node *n, unsigned user);
 void bodies_note_own_op(struct sim_node *n);
+/* As node/missing_watch.c: requests the bodies that the node lacks from all its peers, also from former holders. */
+void bodies_ask_all_members(struct sim_node *n);
 /* The two halves of node/lost_bodies.c. */
 void bodies_reassemble(struct sim_node *n);
 /* Aborts if the rules should have kept a body (B2). */

@@ -457,6 +457,7 @@ static void update_refused(struct sim *sim)
 void sim_settle(struct sim *sim)
 {
 	int64_t end = sim->now + SETTLE_MS, rest_since = 0, give_up_at = sim->now + GIVE_UP_MS;
+	int64_t inquire_at = sim->now + SETTLE_MS / 2;
 	const char *why = NULL;
 	unsigned who = 0;
 
@@ -469,6 +470,12 @@ void sim_settle(struct sim *sim)
 		if ((sim->o.thin || sim->o.placed) && sim->now >= give_up_at) {
 			give_up_at += GIVE_UP_MS;
 			(sim->o.thin ? bodies_give_up_lost : placed_remove_absent)(sim);
+		}
+		if (sim->o.placed && sim->now >= inquire_at) {
+			inquire_at = INT64_MAX;
+			for (unsigned i = 0; i < sim->n_nodes; i++)
+				if (is_here(&sim->nodes[i]) && sim->nodes[i].up)
+					bodies_ask_all_members(&sim->nodes[i]);
 		}
 		why = cluster_unrest(sim, &who);
 		if (!why && sim->o.thin && sealed_has_substitutes(sim))
