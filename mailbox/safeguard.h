@@ -9,7 +9,8 @@
  * (G2) Deleted mail stays until the server's retention has passed, and its deletion time does not decrease.
  * (G3) No purge is added, and none is changed.
  * (G4) No message is added whose body the node has neither sent nor may name.
- * (G5) The keys of a sealed account stay as they are, except for the slots of browser sessions.
+ * (G5) The keys of a sealed account stay as they are, except for the slots of browser sessions.  New slots of recovery
+ *      keys are added too, as retired unless that recovery key is in use here.
  *
  * For a full member, which may have been rolled back in a way that its runs do not show:
  *

@@ -5,9 +5,9 @@
  * lost after it has sent an entry, but not yet its body.  A job on each server looks at incomplete accounts:
  *
  * (O1) A message is given up only if each of its entries is deleted mail or was made by a thin node, and lacks the same
- * object. Any other missing body stays, and is reported (missing_watch.h), also on a laptop. (O2) Every member that
- * holds the user must have denied having the body.  Servers must deny it in two consecutive rounds that follow all
- * other denials, since a thin node drops what a server has just received.
+ *      object.  Any other missing body stays, and is reported (missing_watch.h), also on a laptop.
+ * (O2) Every member that holds the user must have denied having the body.  Servers must deny it in two consecutive
+ *      rounds that follow all other denials, since a thin node drops what a server has just received.
  *
  * In any cluster, the job first replaces missing stored forms (replicate/cluster/seal_substitute.h),
  * and missing messages by their retries (replicate/cluster/displaced_retry.h). */
