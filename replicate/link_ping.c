@@ -102,15 +102,26 @@ void link_keep_alive(struct link *l, int64_t now)
 /* True if what arrives now may be mail that a client of the peer waits for.  A thin node is no copy. */
 static bool is_receiving_mail(const struct link *l)
 {
-	return l->transfers.first || (!l->thin_told && (l->asked || l->partial_len > 0));
+	return l->transfers.asked || (!l->thin_told && (l->asked || l->partial_len > 0));
+}
+
+/* The peer repeats steps that a full disk refuses, and its client should not wait for those. */
+static bool is_storing_mail(const struct link *l)
+{
+	struct objstore_stats store;
+
+	if (!l->transfers.first || l->transfers.asked)
+		return false;
+	objstore_stats(l->peers->o.store, &store);
+	return !store.read_only;
 }
 
 /* A link that has stalled shows nothing, but a slow disk does. */
 void link_show_progress(struct link *l, int64_t now)
 {
-	const bool is_storing = l->transfers.first && !l->transfers.asked;
+	const bool is_storing = is_storing_mail(l);
 
-	if (l->version < WIRE_VERSION_BODIES || !is_receiving_mail(l)) {
+	if (l->version < WIRE_VERSION_BODIES || !(is_storing || is_receiving_mail(l))) {
 		l->shown_ms = 0;
 	} else if (!l->shown_ms) {
 		l->shown_ms = now;

@@ -9,12 +9,14 @@ import unittest
 
 from case import ADA, message
 from nodes import Cluster, Member, until
+from support.attachments import attachment, with_attachment
 from support.member_record import record
 from support.placement import PlacementCase
 from test_disk import build_shim
 
 COPY_S = 1      # an acknowledgement waits so long for the copy that does not come
 SLACK_S = 1.5
+OFFERED_S = 40  # less than a large message waits for a peer that is storing it
 FLOOD = 300     # messages that come while the node is away …
 LINES = 800     # … of so many lines: more than are fetched with the state that has them
 NO_ROOM = "No space left on device"
@@ -112,6 +114,12 @@ class FullBeside(unittest.TestCase):
         self.plan("")
         self.cluster.settle(messages=2)
         until("the warning ends", lambda: "peer-late" not in self.north.health())
+
+    def test_a_large_message_does_not_wait_while_it_is_offered_again(self):
+        self.fill()
+        with smtplib.LMTP("127.0.0.1", self.north.port["lmtp"], local_hostname="client.example", timeout=OFFERED_S) as client:
+            client.sendmail("sender@example.net", [ADA], with_attachment("large", attachment(1, 1 << 20)))
+        self.assertIn(f" warn copy-late user={ADA} ", self.north.log())
 
     def test_while_it_catches_up(self):
         self.cluster.cut(self.north, self.south)
