@@ -16,7 +16,9 @@
  *  (F4) A state that was compared with one of ours that lacked messages may name some of those, which were removed here since and
  *       never come.  It comes to be ours while the ref stands, and before the store is packed for the last time with it: then
  *       history is cut there (objstore/mark.c, K3).  So who would take the ref away waits for those that the keepers have, and
- *       others that come from then on are fetched anew, and compared with a state that lacks nothing. */
+ *       others that come from then on are fetched anew, and compared with a state that lacks nothing.
+ *  (F5) A full disk still takes trees.  If clients move between the servers, the state is then handed over without its
+ *       messages, however few: no mailbox goes backwards, and a deletion on another node frees space here. */
 #include <assert.h>
 #include <utlist.h>
 
@@ -108,6 +110,8 @@ static void end(struct fetch *f)
 		say_failed(f);
 	if (lacks && !l->thin)
 		resume_admit_thin(p);
+	if (f->class == FAIL_FULL && !is_keepers(f))
+		resume_await_space(p);
 	if (f->phase <= FETCH_SMALL) {
 		fetch_queue_remove(f);
 		if (is_keepers(f))
@@ -406,6 +410,11 @@ static void begin_messages(struct fetch *f)
 		return;
 	}
 	f->blobs_left = f->n_blobs;
+	if (f->fetched->bodies_later && f->n_blobs > 0 && !f->proof) { /* (F5) */
+		f->large = true;
+		start_job(f, work_mark, marked);
+		return;
+	}
 	if (f->has_large_slot && !f->resumed && !f->proof && f->link->transfers.first)
 		fetch_share_take(f); /* steps have brought them, and could not be applied */
 	f->large |= f->user[0] && !proof_is_running(f) && !f->bodies_first && f->blob_octets > FETCH_SMALL_MAX;

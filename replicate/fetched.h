@@ -9,6 +9,7 @@ struct fetched {
 	struct oid commit, held; /* what it is, and the state of ours that it was compared with: pinned meanwhile */
 	bool doubted;            /* messages of `held` may lack, and never come (fetch.c, F4) */
 	bool background;         /* no client waits for it (fetch_queue.c) */
+	bool bodies_later;       /* the disk has no space for mail, but clients need the state (fetch.c, F5) */
 	struct objstore *store;
 	struct change *objects; /* its commit and trees, and the small blobs beside them; not its messages */
 	struct fetched_slot {   /* open addressing by id: 1 + index in objects, 0: free */

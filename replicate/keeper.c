@@ -100,6 +100,7 @@ static void flight_destroy(struct flight *p)
 	home_unref(&p->theirs);
 	home_unref(&p->after);
 	op_unref(&p->op);
+	mem_free(p->reader);
 	mem_free(p);
 }
 

@@ -444,6 +444,7 @@ void keeper_next_fetch(struct keeper *k)
 		f = fetched_create(k->env->store, &commit, k->durable ? home_commit(k->durable) : &none);
 		f->doubted = is_lacking(k);
 		f->background = k->background;
+		f->bodies_later = !(k->env->thin_links >> slot & 1) && keeper_lags_for_disk(k);
 		k->env->fetch(k->env, k, slot, f);
 	}
 }

@@ -15,12 +15,13 @@
 #define ANSWER_ROUND_TRIPS 2
 
 #define FIRST_LINK_MS 5000 /* a node that lacks the account may have just joined, and still be dialling; ours */
+#define MISSES_MAX    4    /* attempts to get a server's state for one reader; ours */
 
 struct keeper_reader {
 	struct keeper_reader *prev, *next;
 	struct keeper_wait *wait;
 	bool is_ahead;
-	bool has_missed;              /* a server's state could not be fetched or stored meanwhile */
+	unsigned misses;              /* how often a server's state could not be fetched or stored meanwhile */
 	int64_t began_ms;             /* steady */
 	int64_t relink_ms;            /* steady: until then, a link that has ended may be replaced */
 	uint64_t unasked, unanswered; /* bit: slot */
@@ -198,6 +199,16 @@ static enum fail defer(const char *lacked, struct failure *why)
 	return fail_with(why, FAIL_LATER, "this node has not received %s from the other nodes yet", lacked);
 }
 
+bool keeper_lags_for_disk(const struct keeper *k)
+{
+	struct objstore_stats store;
+
+	if (!k->env->shares_clients || is_laptop(k))
+		return false;
+	objstore_stats(k->env->store, &store);
+	return store.read_only;
+}
+
 /* The client has not named a state.  It is deferred only if it can have come from another server, and can go back. */
 static enum fail decide_login(const struct keeper *k, const struct keeper_reader *r, struct failure *why)
 {
@@ -206,6 +217,8 @@ static enum fail decide_login(const struct keeper *k, const struct keeper_reader
 	const uint64_t awaited = standing->held ? 0 : r->unasked | r->unanswered;
 	const bool is_behind = (servers_ahead(k) & ~r->merged) || transferring(k, awaited);
 
+	if (r->misses >= MISSES_MAX && keeper_lags_for_disk(k)) /* a peer's damage locks nobody out here */
+		return fail_with(why, FAIL_LATER, "this node cannot store the latest changes of the other nodes");
 	if (waited_ms >= (k->env->shares_clients ? KEEPER_AHEAD_MS : KEEPER_CATCH_UP_MS))
 		return is_behind && k->env->shares_clients ? defer("the latest changes", why) : FAIL_NONE;
 	if (is_behind || (standing->held && !standing->behind))
@@ -233,7 +246,7 @@ static enum fail decide(struct keeper *k, const struct keeper_reader *r, bool la
 			return FAIL_AGAIN;
 		if (lacks && waited_ms < FIRST_LINK_MS)
 			return FAIL_AGAIN;
-		if (lacks || is_asking || is_behind || r->has_missed)
+		if (lacks || is_asking || is_behind || r->misses >= MISSES_MAX)
 			return defer(lacks ? "the user's mail" : "the latest changes", why);
 		return FAIL_NONE;
 	}
@@ -251,24 +264,17 @@ static bool are_news_flying(const struct keeper *k)
 	return p != NULL;
 }
 
-static void log_deferral(const struct keeper *k, const struct failure *why)
-{
-	log_say(LOG_WARN, "client-deferred", "user", k->user, "error", why->text, NULL);
-}
-
 /* The answer follows the changes for which the reader has waited, but does not wait for the disk otherwise. */
 static void answer(struct keeper *k, struct keeper_reader *r, enum fail class, const struct failure *why)
 {
 	struct flight *p = mem_alloc(sizeof(*p));
 
-	*p = (struct flight){ .keeper = k, .wait = r->wait, .known = true, .class = class, .why = *why };
-	p->needs_theirs = r->is_ahead || !k->durable || is_made_from_nothing(k, k->durable);
+	*p = (struct flight){ .keeper = k, .wait = r->wait, .reader = r, .known = true, .class = class, .why = *why };
 	if (class != FAIL_NONE && !k->env->is_draining)
-		log_deferral(k, why);
+		log_say(LOG_WARN, "client-deferred", "user", k->user, "error", why->text, NULL);
 	k->readers.silent |= r->unanswered;
 	k->readers.asked &= ~r->unanswered;
 	DL_DELETE(k->readers.first, r);
-	mem_free(r);
 	if (are_news_flying(k))
 		flight_launch(k, p);
 	else
@@ -276,7 +282,22 @@ static void answer(struct keeper *k, struct keeper_reader *r, enum fail class, c
 	keeper_go_on_later(k);
 }
 
-/* Other logins go on: on a full disk, users must still be able to delete mail. */
+/* Any other client knows only this node, which shows it what it has. */
+static bool needs_theirs(const struct keeper *k, const struct keeper_reader *r)
+{
+	return r->is_ahead || k->env->shares_clients || !k->durable || is_made_from_nothing(k, k->durable);
+}
+
+/* Changes that were built on each other fail together, and count once. */
+static void ask_again(const struct keeper *k, struct keeper_reader *r, uint64_t server)
+{
+	r->misses += can_ask(k) ? !(r->unasked & server) : MISSES_MAX;
+	if (r->misses >= MISSES_MAX)
+		return;
+	r->unasked |= server;
+	r->merged &= ~server;
+}
+
 void keeper_note_missed(struct keeper *k, unsigned slot)
 {
 	struct keeper_reader *r;
@@ -284,13 +305,15 @@ void keeper_note_missed(struct keeper *k, unsigned slot)
 	k->missed = true;
 	if (!(linked_servers(k) >> slot & 1))
 		return;
-	DL_FOREACH(k->readers.first, r)
-		r->has_missed = true;
 	for (struct flight *p = k->flying.first; p; p = p->next)
-		if (p->needs_theirs && p->class == FAIL_NONE) {
-			p->class = defer("the latest changes", &p->why);
-			log_deferral(k, &p->why);
+		if (p->reader && p->class == FAIL_NONE && needs_theirs(k, p->reader)) {
+			DL_APPEND(k->readers.first, p->reader);
+			p->reader = NULL;
+			p->wait = NULL;
 		}
+	DL_FOREACH(k->readers.first, r)
+		if (needs_theirs(k, r))
+			ask_again(k, r, UINT64_C(1) << slot);
 }
 
 void keeper_check_readers(struct keeper *k)
@@ -298,6 +321,8 @@ void keeper_check_readers(struct keeper *k)
 	const bool lacks = k->readers.first && k->tip && lacks_account(k);
 	struct keeper_reader *r, *next;
 
+	if (k->falling) /* the newest state is about to be taken back */
+		return;
 	if (k->readers.first && k->tip && !k->env->standing.held)
 		ask_servers(k, lacks);
 	DL_FOREACH_SAFE(k->readers.first, r, next) {

@@ -48,7 +48,7 @@ struct flight {
 	unsigned slot;           /* of the peer that brought `theirs` */
 	struct home *theirs;     /* its state; NULL: the change is our own */
 	struct step_bases made_from;
-	bool needs_theirs;       /* it answers a reader, and fails if a server's state does (keeper_note_missed) */
+	struct keeper_reader *reader; /* owned: whom it answers, unless a server's state fails (keeper_note_missed) */
 	bool has_prelude;        /* keeper_thin_prelude has returned an op */
 	struct sparing *sparing; /* of OP_FORGET, before it is applied: keeper_thin.c */
 	struct mailbox *view;    /* op->view, once it has been read */
@@ -315,8 +315,10 @@ void keeper_check_readers(struct keeper *k);
 void keeper_forget_request(struct keeper *k, unsigned slot);
 /* The link in that slot has begun or ended. */
 void keeper_relink_readers(struct keeper *k, unsigned slot, bool is_up);
-/* Notes that a peer's state could not be fetched or stored, and defers the clients that need it. */
+/* Notes that a peer's state could not be fetched or stored.  The clients that need it ask for it again. */
 void keeper_note_missed(struct keeper *k, unsigned slot);
+/* True if this node's disk refuses mail that its clients may see on other servers. */
+bool keeper_lags_for_disk(const struct keeper *k);
 
 /* keeper_renumbering.c */
 struct renumbering_plan {

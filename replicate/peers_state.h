@@ -73,6 +73,8 @@ struct peers {
 	int64_t resume_wait_ms; /* from one time to the next */
 	unsigned resume_from;   /* the slot at which the current round began */
 	bool resume_thin;       /* a peer that is not thin lacked messages, so thin ones have their turn too */
+	uint64_t resume_free;   /* bytes free on the disk at which refused messages are tried again; 0: none were */
+	int64_t resume_check_ms; /* steady: when that is checked next */
 };
 
 /* Objects that are to come over a link, in the order in which they are asked for (need.c). */
@@ -479,6 +481,8 @@ void resume_tick(struct peers *p, int64_t now_ms);
 void resume_from_next(const struct link *l, struct view user);
 /* A peer that is not thin lacks messages. */
 void resume_admit_thin(struct peers *p);
+/* The disk has refused messages.  They are fetched again as soon as it has more space. */
+void resume_await_space(struct peers *p);
 /* How many users' messages have not all come. */
 uint64_t resume_lacking(struct peers *p);
 

@@ -12,6 +12,9 @@
 #define AGAIN_FROM_MS 15000  /* before peers that may not have them all are asked again, twice as long each time, … */
 #define AGAIN_MAX_MS  300000 /* … up to this */
 
+#define SPACE_CHECK_MS 1000       /* ours */
+#define SPACE_GAIN     (1u << 20) /* bytes that make another attempt worthwhile: one batch of messages */
+
 struct resuming {
 	char **users;
 	size_t n;
@@ -179,9 +182,32 @@ void peers_resume_soon(struct peers *p)
 	p->resume_ms = 0;
 }
 
+void resume_await_space(struct peers *p)
+{
+	struct objstore_stats store;
+
+	objstore_stats(p->o.store, &store);
+	p->resume_free = store.room.free + SPACE_GAIN;
+}
+
+static bool has_gained_space(struct peers *p, int64_t now_ms)
+{
+	struct objstore_stats store;
+
+	if (p->resume_free == 0 || now_ms < p->resume_check_ms)
+		return false;
+	p->resume_check_ms = now_ms + SPACE_CHECK_MS;
+	objstore_stats(p->o.store, &store);
+	if (store.read_only && store.room.free < p->resume_free)
+		return false;
+	p->resume_free = 0;
+	p->resume_check_ms = now_ms + AGAIN_FROM_MS; /* free space also comes and goes with collections */
+	return true;
+}
+
 void resume_tick(struct peers *p, int64_t now_ms)
 {
-	if (now_ms < p->resume_ms)
+	if (now_ms < p->resume_ms && !has_gained_space(p, now_ms))
 		return;
 	p->resume_wait_ms = backoff_add(p->resume_wait_ms, p->resume_wait_ms, AGAIN_MAX_MS);
 	p->resume_ms = now_ms + p->resume_wait_ms;

@@ -147,6 +147,17 @@ class FullDisk(unittest.TestCase):
         self.cluster.settle(messages=2)
         self.assertIn("* 2 EXISTS", client.ok(resync(known)))
 
+    def test_with_a_shared_name_a_login_is_deferred_if_its_account_is_behind(self):
+        self.north.deliver(message("old"), user=BOB)
+        self.cluster.settle([ADA, BOB])
+        self.south.cli("config", "set", "client_host", "mail.example.org")
+        self.addCleanup(self.south.cli, "config", "unset", "client_host")
+        with self.missing_a_message(BOB):
+            with self.assertRaisesRegex(AssertionError, r"NO \[UNAVAILABLE\]"):
+                Lines(self.south, BOB)
+            self.assertIn("old", self.south.names().values())
+        self.assertIn("news", self.south.names(BOB).values())
+
     def test_an_account_that_could_not_be_stored_is_not_shown_as_empty(self):
         user = self.cluster.add_user("new@example.org")
         self.assertEqual(self.south.names(user), {})

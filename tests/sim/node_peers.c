@@ -307,6 +307,7 @@ void node_peers_start(struct sim_node *n)
 				      .user = user_record,
 				      .wants_tick = wants_tick,
 				      .copies = 2,
+				      .shares_clients = n->sim->o.seed % 2 == 1,
 				      .keeps_deleted = n->speaks > 1 && !n->sim->o.keeps_nothing,
 				      .keep_deleted_s = 30 * 86400,
 				      .writer_patience_ms = 2000 };

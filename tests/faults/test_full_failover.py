@@ -1,0 +1,107 @@
+"""Clients move between two servers with one name, and the disk of north is full."""
+
+import os
+import re
+import shutil
+import smtplib
+import subprocess
+
+from case import ADA
+from nodes import Cluster, Member, until
+from support.imap_lines import Lines, number
+from support.jmap_client import Client
+from support.sealing import seal
+from test_disk import MountedDisk
+from test_pins import large
+from test_room import room
+
+
+def status(node):
+    with Lines(node, ADA) as client:
+        return client.ok("STATUS INBOX (MESSAGES UIDNEXT UNSEEN)")
+
+
+def count(node):
+    return number("MESSAGES", status(node))
+
+
+class FullServer(MountedDisk):
+    SIZE_MB = 100
+
+    @classmethod
+    def setUpClass(cls):
+        cls.make_mount_point()
+        cls.mounted("-t", "tmpfs", "-o", f"size={cls.SIZE_MB}m,mode=0755", "posthorn")
+        cls.addClassCleanup(subprocess.run, ["umount", cls.mount], check=True)
+
+    def make_member(self, name):
+        settings = "client_host = mail.example.org\nkeep_deleted = 0\nwriter_patience = 10\n"
+        node = Member(name, listeners=("https",), settings=settings)
+        if name == "north":
+            node.data = self.mount / "data"
+        return node
+
+    def setUp(self):
+        self.filler = self.mount / "filler"
+        self.addCleanup(subprocess.run, ["rm", "-rf", self.mount / "data", self.filler], check=True)
+        self.cluster = self.enterContext(Cluster("north", "south", make=self.make_member))
+        self.north, self.south = self.cluster.members
+
+    def fill(self):
+        """Returns the number of messages that both nodes have."""
+        self.south.deliver(*map(large, range(24)))
+        until("north has them", lambda: count(self.north) == 24 and self.lacking() == 0)
+        self.north.cli("checkpoint")
+        with open(self.filler, "wb") as filler:
+            os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(self.mount).free - (1 << 20))
+        with self.assertRaises((smtplib.SMTPDataError, smtplib.SMTPRecipientsRefused)):
+            self.north.deliver(*map(large, range(100, 100 + self.SIZE_MB)))
+        total = 24 + self.north.log().count("smtp-accepted")
+        until("all have their UIDs", lambda: count(self.south) == total)
+        return total
+
+    def lacking(self):
+        found = re.search(r"not yet replicated from other nodes: (\d+)", self.north.cli("fsck").stdout)
+        return int(found[1]) if found else 0
+
+    def get_ahead(self):
+        """Delivers to south until north has no space even after a collection.  Returns the number of messages."""
+        total = self.fill()
+        while self.lacking() < 2:
+            self.south.deliver(large(200 + total))
+            total += 1
+            until("the message has its UID", lambda total=total: count(self.south) == total)
+            self.assertEqual(status(self.north), status(self.south))
+        self.assertIn("copy-late", self.south.log())
+        self.assertTrue({"disk-full", "disk-low"} & self.north.health().keys())
+        self.assertEqual(sum(box["totalEmails"] for box in Client(self.north).call("Mailbox/get")["list"]), total)
+        with Lines(self.north, ADA, "SELECT INBOX", "FETCH 1 BODY.PEEK[HEADER]") as client:
+            self.assertIn("Subject: large 0", client.said)
+        return total
+
+    def check_complete(self, total):
+        until(lambda: f"north has all messages: {room(self.north)}", lambda: self.lacking() == 0)
+        self.south.kill()
+        self.assertEqual(len(self.north.messages(ADA, "INBOX")), total)
+
+    def check_deletion_at(self, node):
+        older = self.get_ahead() - 1
+        self.enterContext(Lines(node, ADA, "SELECT INBOX", f"STORE 1:{older} +FLAGS.SILENT (\\Deleted)", "CLOSE"))
+        self.assertEqual((count(self.north), count(self.south)), (1, 1))
+        self.check_complete(1)
+
+    def test_a_deletion_on_the_other_server_frees_space(self):
+        self.check_deletion_at(self.south)
+
+    def test_a_sealed_user_can_delete_on_the_full_server(self):
+        seal(self.north)
+        self.check_deletion_at(self.north)
+
+    def test_the_messages_follow_when_another_program_frees_space_also_after_a_crash(self):
+        total = self.get_ahead()
+        self.north.kill()
+        self.north.start()
+        self.cluster.wait_for_link(self.north, self.south)
+        self.assertEqual(status(self.north), status(self.south))
+        self.filler.unlink()
+        self.check_complete(total)
