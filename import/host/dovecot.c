@@ -13,10 +13,13 @@
 #include "lib/base/banned.h"
 
 #define USERDB_PREFIX "userdb_"
+#define LOGIN_CHARS   G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS ".-_@" /* the default of auth_username_chars */
+#define NO_AGING_DAYS 10000 /* chage(1) takes a maximum age from here on as "never" */
 
 struct passwd_entry {
 	const char *login, *address, *password, *home, *extra;
-	const char *scheme; /* the default of its file */
+	const char *scheme;                                 /* the default of its file */
+	const char *changed_day, *max_days, *inactive_days; /* if the line is from shadow(5) */
 };
 
 /* A passdb or userdb. */
@@ -44,9 +47,11 @@ static struct passwd_entry *parse_entry(struct host_plan *p, char *line, const c
 	e->login = host_cut(&line, ":");
 	password = strsep(&line, ":");
 	e->password = password ? password : "";
-	for (unsigned i = 0; i < 4; i++) /* after uid, gid and gecos */
-		e->home = host_cut(&line, ":");
+	e->changed_day = host_cut(&line, ":");
 	(void)host_cut(&line, ":");
+	e->max_days = host_cut(&line, ":");
+	e->home = host_cut(&line, ":");
+	e->inactive_days = host_cut(&line, ":");
 	e->extra = host_cut(&line, "");
 	full = domain && !strchr(e->login, '@') ? host_text(p, "%s@%s", e->login, domain) : e->login;
 	e->address = host_address(p, full);
@@ -60,7 +65,7 @@ static void read_file(struct dovecot_host *h, struct auth_database *db, const ch
 {
 	char *rest = host_read_required(h->plan, path), *line;
 
-	while ((line = host_next_line(&rest))) {
+	while ((line = host_next_untrimmed_line(&rest))) {
 		struct passwd_entry *e = parse_entry(h->plan, line, domain ? domain : h->options.domain);
 
 		e->scheme = db->scheme;
@@ -259,20 +264,33 @@ static void omit_userdb_fields(const struct dovecot_user *d)
 				  (char *)keys->pdata[i]);
 }
 
-/* A line of shadow(5) has "EXPIRY:" where a passwd-file has its extra fields. */
-static void read_shadow_expiry(struct host_plan *p, struct host_user *u, const char *field)
+/* Returns -1 for a field that is not set. */
+static int64_t days_of(const char *field)
 {
-	const int64_t day = g_ascii_strtoll(field, NULL, 10);
-
-	if (day > g_get_real_time() / G_TIME_SPAN_DAY)
-		host_omit(p, u->name, "the account's expiry date; see `user suspend`");
-	else if (day > 0)
-		u->is_suspended = true;
+	return g_ascii_isdigit(field[0]) ? MIN(g_ascii_strtoll(field, NULL, 10), INT32_MAX) : -1;
 }
 
-static void read_login_fields(struct host_plan *p, struct host_user *u, const char *words)
+/* A line of shadow(5) has "EXPIRY:" where a passwd-file has its extra fields. */
+static void read_shadow_expiry(struct host_plan *p, struct host_user *u, const struct passwd_entry *e)
 {
-	char *rest = host_text(p, "%s", words), *word;
+	const int64_t today = g_get_real_time() / G_TIME_SPAN_DAY, expiry = days_of(e->extra);
+	const int64_t changed = days_of(e->changed_day), max = days_of(e->max_days),
+		      inactive = days_of(e->inactive_days);
+	const bool is_aging = changed > 0 && max >= 0 && max < NO_AGING_DAYS;
+
+	if (expiry > today)
+		host_omit(p, u->name, "the account's expiry date; see `user suspend`");
+	else if (expiry > 0)
+		u->is_suspended = true;
+	if (is_aging && inactive >= 0 && changed + max + inactive < today)
+		u->is_suspended = true;
+	else if (is_aging || changed == 0)
+		host_omit(p, u->name, "the expiry of the password, which stays valid; see `passwd`");
+}
+
+static void read_login_fields(struct host_plan *p, struct host_user *u, const struct passwd_entry *e)
+{
+	char *rest = host_text(p, "%s", e->extra), *word;
 
 	while ((word = host_next_item(&rest, " \t"))) {
 		const char *key = host_cut(&word, "=");
@@ -280,13 +298,39 @@ static void read_login_fields(struct host_plan *p, struct host_user *u, const ch
 		if (strcmp(key, "nologin") == 0 || strcmp(key, "fail") == 0)
 			u->is_suspended = true;
 		else if (strcmp(key + strspn(key, G_CSET_DIGITS), ":") == 0)
-			read_shadow_expiry(p, u, key);
+			read_shadow_expiry(p, u, e);
 		else if (!host_matches(key, "reason " USERDB_PREFIX "*"))
 			host_omit(p, u->name, "the extra field %s", key);
 	}
 }
 
 /* Users. ----------------------------------------------------------------------------------------------------------- */
+
+static void omit_unusable_login(struct dovecot_host *h, const struct passwd_entry *e)
+{
+	const char *allowed = doveconf_get(h->conf, "auth_username_chars", LOGIN_CHARS);
+
+	if (strpbrk(e->login, G_CSET_A_2_Z))
+		host_omit(h->plan, e->address, "the capitals in %s, with which Dovecot finds no user by default",
+			  e->login);
+	if (allowed[0] && e->login[strspn(e->login, allowed)])
+		host_omit(h->plan, e->address, "the refusal of logins and mail for this name, by auth_username_chars");
+}
+
+/* A static userdb asks the passdbs whether a recipient exists. */
+static void read_denial(struct dovecot_host *h, struct host_user *u)
+{
+	bool is_denied = false;
+
+	for (unsigned i = 0; i < h->denials->len; i++)
+		is_denied |=
+			g_hash_table_contains(((struct auth_database *)h->denials->pdata[i])->entries.by_name, u->name);
+	u->is_suspended |= is_denied;
+	for (unsigned i = 0; is_denied && i < h->userdbs->len; i++)
+		if (has_driver(h->userdbs->pdata[i], "static"))
+			host_omit(h->plan, u->name,
+				  "Dovecot's refusal of mail for a denied user; a suspended user gets mail");
+}
 
 static void add_user(struct dovecot_host *h, const struct passwd_entry *e, bool has_password)
 {
@@ -304,15 +348,11 @@ static void add_user(struct dovecot_host *h, const struct passwd_entry *e, bool 
 		d.user->short_login = e->login;
 		h->plan->short_logins = "passwd-file";
 	}
-	if (strpbrk(e->login, G_CSET_A_2_Z))
-		host_omit(h->plan, d.user->name, "the capitals in %s, with which Dovecot finds no user by default",
-			  e->login);
+	omit_unusable_login(h, e);
 	if (has_password)
 		host_set_password(h->plan, d.user, e->password, e->scheme);
-	read_login_fields(h->plan, d.user, e->extra);
-	for (unsigned i = 0; i < h->denials->len; i++)
-		if (g_hash_table_contains(((struct auth_database *)h->denials->pdata[i])->entries.by_name, e->address))
-			d.user->is_suspended = true;
+	read_login_fields(h->plan, d.user, e);
+	read_denial(h, d.user);
 	d.fields = host_map(h->plan);
 	add_entry_fields(&d, e);
 	for (unsigned i = 0; i < h->userdbs->len && !is_found; i++)

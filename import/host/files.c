@@ -192,15 +192,22 @@ char *host_cut(char **rest, const char *separators)
 	return *rest ? g_strstrip(strsep(rest, separators)) : nothing;
 }
 
-char *host_next_line(char **rest)
+char *host_next_untrimmed_line(char **rest)
 {
 	while (*rest) {
-		char *line = host_cut(rest, "\n");
+		char *line = g_strchug(strsep(rest, "\n"));
 
 		if (line[0] && line[0] != '#')
 			return line;
 	}
 	return NULL;
+}
+
+char *host_next_line(char **rest)
+{
+	char *line = host_next_untrimmed_line(rest);
+
+	return line ? g_strchomp(line) : NULL;
 }
 
 static char *end_of_item(char *at, const char *separators)

@@ -35,6 +35,8 @@ bool host_is_directory(const char *path);
 char *host_cut(char **rest, const char *separators) __attribute__((returns_nonnull));
 /* Returns the next line that is neither blank nor a comment; at the end, NULL. */
 char *host_next_line(char **rest);
+/* The same, but with the blanks at its end, which may belong to a password. */
+char *host_next_untrimmed_line(char **rest);
 /* Returns the next item of a list, without enclosing quotes; at the end, NULL.  Quotes and braces protect separators.
  */
 char *host_next_item(char **rest, const char *separators);

@@ -30,6 +30,7 @@ void host_plan_init(struct host_plan *p)
 	p->aliases = (struct host_table){ host_list(p), host_map(p) };
 	p->omissions = host_list(p);
 	p->incomplete = host_map(p);
+	p->spellings = host_map(p);
 }
 
 void host_plan_finish(struct host_plan *p)
@@ -221,6 +222,8 @@ void host_set_password(struct host_plan *p, struct host_user *u, const char *fie
 		field = decode_plaintext(p, field, strchr(name, '.'));
 	if (!field)
 		return;
+	if (!is_plain)
+		field = g_strchomp(host_text(p, "%s", field));
 	while (!is_plain && (field[0] == '!' || g_str_has_prefix(field, "*LOCKED*"))) {
 		u->is_suspended = true;
 		field += field[0] == '!' ? 1 : strlen("*LOCKED*");
@@ -281,6 +284,8 @@ void host_add_target(struct host_plan *p, const char *name, const char *target)
 		*a = (struct host_alias){ .name = name, .targets = host_list(p) };
 		(void)host_add_domain(p, strchr(name, '@') + 1);
 	}
+	if (!is_action(address) && strcmp(target, address) != 0 && g_ascii_strcasecmp(target, address) == 0)
+		g_hash_table_insert(p->spellings, host_text(p, "%s %s", name, address), (char *)target);
 	if (a->targets->len == ALIAS_TARGETS_MAX)
 		host_error(p, name, "the target %s: an alias has at most %u targets", target, ALIAS_TARGETS_MAX);
 	else if (!g_ptr_array_find_with_equal_func(a->targets, address, g_str_equal, NULL))
@@ -357,6 +362,49 @@ static void drop_discard(struct host_plan *p, struct host_alias *a)
 		  is_user ? "kept" : "refused");
 }
 
+/* Another server may distinguish capitals in a local part (RFC 5321 2.4). */
+static void restore_spellings(struct host_plan *p, struct host_alias *a)
+{
+	for (unsigned i = 0; i < a->targets->len; i++) {
+		const char *target = a->targets->pdata[i], *at = strchr(target, '@');
+		const char *written = g_hash_table_lookup(p->spellings, host_text(p, "%s %s", a->name, target));
+
+		if (written && at && !g_hash_table_contains(p->domains.by_name, at + 1))
+			a->targets->pdata[i] = host_text(p, "%.*s%s", (int)(at - target), written, at);
+	}
+}
+
+/* A user's forwarder becomes a redirect, whose recipients are not merged with those of the original message. */
+static void omit_merging(struct host_plan *p, struct host_alias *first)
+{
+	GHashTable *senders = g_hash_table_new(g_str_hash, g_str_equal); /* who redirects to each address, or "" */
+	GQueue todo = G_QUEUE_INIT;
+
+	g_hash_table_insert(senders, (char *)first->name, (char *)"");
+	for (const struct host_alias *a = first; a; a = g_queue_pop_head(&todo)) {
+		const char *sender = g_hash_table_contains(p->users.by_name, a->name)
+					     ? a->name
+					     : g_hash_table_lookup(senders, a->name);
+
+		for (unsigned i = 0; i < a->targets->len; i++) {
+			char *target = a->targets->pdata[i];
+			const char *earlier = g_hash_table_lookup(senders, target);
+
+			if (!earlier) {
+				g_hash_table_insert(senders, target, (char *)sender);
+				if (g_hash_table_contains(p->aliases.by_name, target))
+					g_queue_push_tail(&todo, g_hash_table_lookup(p->aliases.by_name, target));
+			} else if (strcmp(earlier, sender) != 0 && strcmp(target, a->name) != 0 && !is_action(target)) {
+				host_omit(
+					p, first->name,
+					"the removal of duplicates: %s gets a second copy through the forwarder of %s",
+					target, sender[0] ? sender : earlier);
+			}
+		}
+	}
+	g_hash_table_unref(senders);
+}
+
 /* True if some address matches both patterns. */
 static bool patterns_overlap(const char *a, const char *b)
 {
@@ -419,13 +467,16 @@ void host_plan_settle(struct host_plan *p)
 	GPtrArray *patterns = host_list(p), *discards = host_list(p);
 	const bool has_omissions = p->omissions->len > 0;
 
-	for (unsigned i = 0; i < all->len; i++)
+	for (unsigned i = 0; i < all->len; i++) {
 		inherit_discard(p, all->pdata[i]);
+		omit_merging(p, all->pdata[i]);
+	}
 	p->aliases.items = host_list(p);
 	for (unsigned i = 0; i < all->len; i++) {
 		struct host_alias *a = all->pdata[i];
 
 		drop_mixed_actions(p, a);
+		restore_spellings(p, a);
 		if (strchr(a->name, '*') ? has_omissions : g_hash_table_contains(p->incomplete, a->name))
 			drop_discard(p, a);
 		if (strchr(a->name, '*') && !g_str_has_prefix(a->name, "*@")) {

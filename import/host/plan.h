@@ -69,6 +69,7 @@ struct host_plan {
 	struct host_table domains, users, aliases;
 	GPtrArray *omissions;
 	GHashTable *incomplete;   /* the names of aliases with a target that was omitted */
+	GHashTable *spellings;    /* targets that have capitals, by "ALIAS TARGET" */
 	const char *delimiters;   /* of subaddresses; NULL: unknown */
 	const char *short_logins; /* what lets users log in without a domain, or NULL */
 	struct scratch *scratch;  /* unpacked archives, or NULL */

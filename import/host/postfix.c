@@ -263,6 +263,22 @@ static void route_all(struct postfix_host *h)
 	route_key(h, routed, POSTFIX_TRANSPORT, "*@*");
 }
 
+/* Here, a user's forwarder applies to all mail for the mailbox. */
+static void omit_bypasses(struct postfix_host *h)
+{
+	struct host_plan *p = h->plan;
+	const GPtrArray *pairs = host_sorted_keys(p, h->bypasses);
+
+	for (unsigned i = 0; i < pairs->len; i++) {
+		const char *pair = pairs->pdata[i], *user = g_hash_table_lookup(h->bypasses, pair);
+		const struct host_alias *a = g_hash_table_lookup(p->aliases.by_name, user);
+
+		if (a && (a->targets->len > 1 || strcmp(a->targets->pdata[0], user) != 0))
+			host_omit(p, host_text(p, "%.*s", (int)strcspn(pair, " "), pair),
+				  "direct delivery to %s, whose forwarder now applies to this mail too", user);
+	}
+}
+
 static void omit_forward_files(struct host_plan *p, const char *owner, const char *home)
 {
 	const GPtrArray *names =
@@ -340,7 +356,7 @@ static void read_luser_relay(struct postfix_host *h)
 
 void postfix_read(struct host_plan *p, const struct dovecot_options *options)
 {
-	struct postfix_host h = { .plan = p, .local = host_map(p), .hosted = host_map(p) };
+	struct postfix_host h = { .plan = p, .local = host_map(p), .hosted = host_map(p), .bypasses = host_map(p) };
 
 	if (options->domain)
 		h.domain = host_domain_name(p, options->domain);
@@ -357,6 +373,7 @@ void postfix_read(struct host_plan *p, const struct dovecot_options *options)
 		find_owners(&h);
 	read_luser_relay(&h);
 	route_all(&h);
+	omit_bypasses(&h);
 	if (g_hash_table_size(h.local) > 0)
 		omit_accounts(&h);
 	postfix_omit_entries(&h.conf);

@@ -25,6 +25,7 @@ struct postfix_recipient {
 };
 
 static void route_virtual(struct postfix_walk *w, const struct postfix_recipient *r);
+static void route_transport(struct postfix_walk *w, const struct postfix_recipient *r);
 
 /* Lookups. --------------------------------------------------------------------------------------------------------- */
 
@@ -101,6 +102,14 @@ static const char *qualify(struct postfix_walk *w, const struct postfix_recipien
 	return host_address(w->plan, target);
 }
 
+/* True if the address gets its targets from a virtual alias. */
+static bool is_virtual_alias(struct postfix_walk *w, const struct postfix_recipient *r)
+{
+	const struct postfix_entry *e = find_entry(w, POSTFIX_VIRTUAL, r);
+
+	return e && (!r->is_user || names_recipient(e, r)) && g_strcmp0(qualify(w, r, e->value), r->address) != 0;
+}
+
 /* Returns true instead if the target is the recipient itself. */
 static bool follow_target(struct postfix_walk *w, const struct postfix_recipient *r, const char *target,
 			  bool is_local_alias)
@@ -117,11 +126,16 @@ static bool follow_target(struct postfix_walk *w, const struct postfix_recipient
 	is_local = g_hash_table_contains(w->host->local, to.domain);
 	if (strcmp(address, r->address) == 0 || (is_local_alias && is_local && strcmp(to.local, r->local) == 0))
 		return true;
+	if (is_local_alias && is_local && is_virtual_alias(w, &to)) { /* local(8) does not consult that table again */
+		if (may_follow(w, address))
+			route_transport(w, &to);
+		return false;
+	}
 	if (target[0] == '@' && strchr(r->local, '*'))
 		host_add_target(w->plan, w->name, host_text(w->plan, "*%s", target));
 	else if (!is_local || to.is_user ||
 		 (g_hash_table_contains(w->plan->domains.by_name, to.domain) && !postfix_account(w->host, to.local)))
-		host_add_target(w->plan, w->name, address);
+		host_add_target(w->plan, w->name, g_ascii_strcasecmp(target, address) == 0 ? target : address);
 	else if (may_follow(w, address))
 		route_virtual(w, &to);
 	return false;
@@ -204,6 +218,17 @@ static const char *refusal_with(struct host_plan *p, const char *text)
 
 /* Delivery. -------------------------------------------------------------------------------------------------------- */
 
+static void deliver_to_account(struct postfix_walk *w, const char *user)
+{
+	const struct postfix_recipient to = split_recipient(w->plan, user);
+
+	if (strcmp(user, w->name) != 0 && is_virtual_alias(w, &to))
+		g_hash_table_insert(w->host->bypasses, host_text(w->plan, "%s %s", w->name, user), (char *)user);
+	if (strcmp(to.local, to.base) != 0)
+		host_omit(w->plan, user, "Postfix's reading of this name as a subaddress of %s", to.base);
+	host_add_target(w->plan, w->name, user);
+}
+
 static void deliver_local(struct postfix_walk *w, const struct postfix_recipient *r)
 {
 	struct postfix_host *h = w->host;
@@ -215,7 +240,7 @@ static void deliver_local(struct postfix_walk *w, const struct postfix_recipient
 	if (e && !has_forwarder && !follow_entry(w, r, e, true))
 		return;
 	if (r->is_user || account)
-		host_add_target(w->plan, w->name, r->is_user ? r->address : account->name);
+		deliver_to_account(w, r->is_user ? r->address : account->name);
 	else if (base)
 		host_add_target(w->plan, w->name, host_text(w->plan, "%s@%s", r->local, h->domain));
 	else if (h->luser_relay && strcmp(r->local, "*") == 0)

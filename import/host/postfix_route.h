@@ -27,6 +27,7 @@ struct postfix_host {
 	const char *heir;        /* gets the virtual aliases without a domain if no local domain is imported; or NULL */
 	const char *luser_relay; /* or NULL */
 	GHashTable *local, *hosted; /* the sets mydestination and virtual_mailbox_domains */
+	GHashTable *bypasses;       /* users whom an alias reaches past their virtual alias, by "ALIAS USER" */
 	GHashTable *owners;         /* users by their value in virtual_mailbox_maps; NULL unless virtual(8) delivers */
 };
 

@@ -47,7 +47,10 @@ static void add_pair(struct postfix_table *t, char *pair, const char *separators
 {
 	const char *key = host_next_item(&pair, separators);
 
-	add_entry(t, normal_key(t->plan, key ? key : ""), host_cut(&pair, ""));
+	if (key && separators[0] == ':' && strchr(key, '@'))
+		host_omit(t->plan, key, "an entry with a domain in %s, which postalias ignores", t->name);
+	else
+		add_entry(t, normal_key(t->plan, key ? key : ""), host_cut(&pair, ""));
 }
 
 static void add_rules(struct postfix_table *t, char *text)

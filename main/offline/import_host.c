@@ -158,6 +158,13 @@ static bool add_alias(struct host_import *h, const char *name, const char *const
 	return false;
 }
 
+static const char *comparable_target(struct host_plan *p, const char *target)
+{
+	const char *address = host_address(p, target);
+
+	return address ? address : target;
+}
+
 static void apply_alias(struct host_import *h, struct host_alias *a, const json_t *here)
 {
 	const json_t *targets = json_object_get(here, "targets");
@@ -167,14 +174,11 @@ static void apply_alias(struct host_import *h, struct host_alias *a, const json_
 	size_t n = G_N_ELEMENTS(head);
 
 	memcpy(words, head, sizeof(head));
-	for (size_t i = 0; i < json_array_size(targets); i++) {
-		const char *text = json_string_value(json_array_get(targets, i)),
-			   *address = host_address(h->plan, text);
-
-		g_hash_table_add(known, (char *)(address ? address : text));
-	}
+	for (size_t i = 0; i < json_array_size(targets); i++)
+		g_hash_table_add(known,
+				 (char *)comparable_target(h->plan, json_string_value(json_array_get(targets, i))));
 	for (unsigned i = 0; i < a->targets->len; i++)
-		if (!g_hash_table_contains(known, a->targets->pdata[i]))
+		if (!g_hash_table_contains(known, comparable_target(h->plan, a->targets->pdata[i])))
 			words[n++] = a->targets->pdata[i];
 	if (n == G_N_ELEMENTS(head))
 		a->state = "exists";

@@ -106,6 +106,9 @@ void host_import_print(const struct host_import *h)
 	if (h->new_delimiters)
 		print_line("New setting: recipient_delimiter = %s", h->new_delimiters);
 	print_list(h, "Not carried over", h->plan->omissions, print_omission);
+	print_line(
+		"Here, every user and alias accepts subaddresses, and their detail is not forwarded to other servers.");
+	print_line("Every domain accepts mail for postmaster.");
 	if (h->is_dry_run)
 		print_line("This was a dry run: nothing was changed.");
 	else

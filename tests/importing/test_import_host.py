@@ -540,6 +540,29 @@ class Dovecot(HostCase):
         self.assertEqual(by_name(plan, "users", "suspended"), {"ada": False, "bob": True, "max": False})
         self.assert_named(plan, f"max@{d}: the account's expiry", "www-data", ".forward-list", "precedence for subaddresses")
 
+    def test_logins_that_the_old_host_refused_are_suspended_or_named(self):
+        d = self.domain
+        write(self.root / "users", f"ada:{{PLAIN}}old \r\nbob:{HASH}:9000:0:90:7:10::\nmax:{HASH}:9000:0:90:7:::\n"
+              f"o'neil:{HASH} \neve:{HASH}\n")
+        write(self.root / "denied", "eve\n")
+        add_mail(self.root / "srv/ada", "first")
+        plan = self.bring("dovecot", "-", "--root", self.root, "--domain", d, given=SIMPLE + (
+            "passdb {\nargs = /denied\ndeny = yes\ndriver = passwd-file\n}\nuserdb {\ndriver = static\n}\n"))
+        self.assertEqual([row["name"] for row in plan["users"] if row["suspended"]], [f"bob@{d}", f"eve@{d}"])
+        self.assert_named(plan, f"max@{d}: the expiry", f"o'neil@{d}: the refusal", f"eve@{d}: Dovecot's refusal of mail")
+        self.login("ada", "old ")
+
+    def test_side_effects_of_forward_scripts_are_named(self):
+        d = self.domain
+        write(self.root / "users", f"ada:{HASH}\nbob:{HASH}\nmary-ann:{HASH}\n")
+        write(self.root / "etc/postfix/main.cf",
+              f"myorigin = {d}\nmydestination = {d} localhost\nrecipient_delimiter = -\nvirtual_alias_maps = hash:/virtual\n")
+        write(self.root / "virtual", f"ada@{d} ada@localhost\nbob@{d} ada\nboth@{d} ada bob\nnested@{d} ada root\n")
+        write(self.root / "etc/aliases", "root: ada\ndirect: bob\n")
+        plan = self.bring("dovecot", "-", "--root", self.root, "--domain", d, "--dry-run", given=SIMPLE)
+        for text, name in (("second copy", "both"), ("direct delivery", "direct"), ("subaddress of mary", "mary-ann")):
+            self.assertEqual([row["what"] for row in plan["not_carried"] if text in row["reason"]], [f"{name}@{d}"])
+
     def test_a_post_login_script_is_named(self):
         write(self.root / "users", f"ada@{self.domain}:{HASH}\n")
         services = "service imap {\nexecutable = imap gate\n}\nservice gate {\nexecutable = script-login /bin/gate\n}\n"

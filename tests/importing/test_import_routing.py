@@ -69,7 +69,8 @@ Club.Example        ada
 @club.example       cy@example.org
 chair@club.example  Ada King <ada@example.org>, bob@example.org (deputy)
 team@example.org    sales@example.org,
-   bob@example.org friend@outside.example
+   bob@example.org Friend@outside.example
+desk@office.example bob@example.org
 di@example.org      di@example.org, bob@example.org
 ada-bills@example.org  bob@example.org
 ada+news@example.org   cy@example.org
@@ -92,6 +93,9 @@ Postmaster: root
 root:    ada@example.org,
          admin@outside.example
 devnull: /dev/null
+desk:    ada@example.org
+front:   desk@office.example
+full@office.example: bob@example.org
 staff:   :include:FOLDER/conf/staff
 "tickets": "|/bin/cat > /dev/null"
 """,
@@ -111,7 +115,7 @@ CARRIED = {
     "shop.example": "anyone ada security orders lou closed void",
     "club.example": "anyone chair chair-x abuse max leaked trap",
     "renamed.example": "ada team",
-    "office.example": "postmaster root root-x staff devnull webmaster anyone",
+    "office.example": "postmaster root root-x staff devnull webmaster desk front full anyone",
 }
 # An address that is treated differently, and what tells the administrator.
 NAMED = {"attic@example.org": "attic/Maildir", "case1@example.org": "case[0-9]", "audited@example.org": "recipient_bcc_maps",
@@ -224,7 +228,7 @@ class Routing(NodeCase):
         new.send(smtplib.LMTP, [*NAMED, *carried])
         until("Postfix's deliveries", lambda: host.has_finished(carried[-1]))
         expected = old.outcomes(carried)
-        self.assertEqual(expected["team@example.org"], ["ada", "bob", "friend@outside.example"])
+        self.assertEqual(expected["team@example.org"], ["ada", "bob", "Friend@outside.example"])
         with contextlib.suppress(AssertionError):  # the next line shows the difference
             until("the same deliveries", lambda: new.outcomes(carried) == expected)
         self.assertEqual(new.outcomes(carried), expected)
