@@ -75,6 +75,23 @@ static void add_assigned_domains(char *text, GPtrArray *domains)
 	}
 }
 
+static void omit_each(struct host_plan *p, const GPtrArray *names, const char *reason)
+{
+	for (unsigned i = 0; i < names->len; i++)
+		host_omit(p, names->pdata[i], "%s", reason);
+}
+
+/* `limits` is the directory of suspensions.json, and `links` that of the external logins. */
+static void omit_access_rules(struct cpanel_account *a, const char *limits, const char *links)
+{
+	struct host_plan *p = a->plan;
+	const char *suspensions = host_path(p, limits, "suspensions.json");
+
+	if (host_exists(suspensions))
+		host_omit(p, a->name, "the suspensions and holds of outbound mail in %s", suspensions);
+	omit_each(p, host_read_directory(p, a->system_fence, links), "logins through an external identity provider");
+}
+
 /* A live host. ----------------------------------------------------------------------------------------------------- */
 
 static GPtrArray *domains_of(struct account_search *s, const char *account)
@@ -158,6 +175,8 @@ static void read_home(struct account_search *s, const char *path, const char *na
 		a.forwarders = has(s, s->root, "etc/valiases") ? host_path(p, s->root, "etc/valiases") : NULL;
 		a.domain_forwarders = host_path(p, s->root, "etc/vdomainaliases");
 		a.filters = host_path(p, s->root, "etc/vfilters");
+		omit_access_rules(&a, host_path(p, s->root, host_path(p, "var/cpanel/email_send_limits/users", name)),
+				  host_path(p, s->root, host_path(p, "var/cpanel/authn/links/users", name)));
 	}
 	g_hash_table_add(s->names, (char *)name);
 	cpanel_read_account(&a);
@@ -180,12 +199,6 @@ static const char *account_of_backup(struct host_plan *p, const char *path)
 static GPtrArray *list(struct host_plan *p, const char *backup, const char *name)
 {
 	return host_read_directory(p, backup, host_path(p, backup, name));
-}
-
-static void omit_each(struct host_plan *p, const GPtrArray *names, const char *reason)
-{
-	for (unsigned i = 0; i < names->len; i++)
-		host_omit(p, names->pdata[i], "%s", reason);
 }
 
 static void add_keys(char *text, GPtrArray *keys)
@@ -242,7 +255,7 @@ static void read_backup(struct account_search *s, const char *path)
 	read_backup_settings(&a, backup);
 	g_hash_table_add(s->names, (char *)a.name);
 	cpanel_read_account(&a);
-	omit_each(p, list(p, backup, "authnlinks"), "logins through an external identity provider");
+	omit_access_rules(&a, backup, host_path(p, backup, "authnlinks"));
 	omit_each(p, list(p, backup, "mm"), "a Mailman mailing list");
 	omit_each(p, list(p, backup, "mms"), "a suspended Mailman mailing list");
 	omit_each(p, list(p, backup, "domainkeys/private"), "the DKIM key; publish the one that `dns` prints");
@@ -377,5 +390,6 @@ void cpanel_read(struct host_plan *p, const struct cpanel_options *options)
 	hosts = host_sorted_keys(p, roots);
 	for (unsigned i = 0; i < hosts->len; i++)
 		cpanel_omit_host_files(p, hosts->pdata[i], s.owners);
+	p->delimiters = "+";
 	host_plan_settle(p);
 }

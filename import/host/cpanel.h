@@ -7,6 +7,8 @@
  *     forwarders           /etc/valiases/DOMAIN            va/DOMAIN
  *     domain forwarders    /etc/vdomainaliases/DOMAIN      vad/DOMAIN
  *     Exim filters         /etc/vfilters/DOMAIN            vf/DOMAIN
+ *     holds on sending     /var/cpanel/email_send_limits   suspensions.json
+ *     external logins      /var/cpanel/authn/links         authnlinks/
  *
  * A home directory has etc/DOMAIN/{passwd,shadow,quota} and mail/DOMAIN/NAME/.  mail/ itself is the Maildir of the
  * default account.  The customer can write all of these, so they never decide which domains an account has, unless

@@ -3,6 +3,7 @@
 #include "import/host/files.h"
 #include "import/host/scripts.h"
 #include "lib/base/user_input.h"
+#include "mailbox/alias_rule.h"
 
 #include "lib/base/banned.h"
 
@@ -41,8 +42,6 @@ static void omit_user_extras(struct cpanel_account *a, const char *user, const c
 		host_omit(p, user, "BoxTrapper");
 	if (host_exists(host_text(p, "%s.rcube.db", etc)))
 		host_omit(p, user, "Roundcube's contacts and settings");
-	if (has(a, a->home, host_text(p, "etc/.%s.suspended_incoming", user)))
-		host_omit(p, user, "the suspension of incoming mail");
 }
 
 static void omit_account_extras(struct cpanel_account *a)
@@ -88,9 +87,13 @@ static void omit_orphans(struct cpanel_account *a, GHashTable *used)
 
 /* Users. ----------------------------------------------------------------------------------------------------------- */
 
+/* A conversion can leave the files of both formats. */
 static bool is_mdbox(struct cpanel_account *a, const char *path)
 {
-	return has(a, path, "storage") && !has(a, path, "storage/cur");
+	char *format = host_read(a->plan, a->home_fence, host_path(a->plan, path, "mailbox_format.cpanel"));
+
+	return g_strcmp0(host_next_line(&format), "maildir") != 0 && has(a, path, "storage") &&
+	       !has(a, path, "storage/cur");
 }
 
 static void add_mail(struct cpanel_account *a, struct host_user *u, struct host_mail mail)
@@ -177,6 +180,31 @@ static bool has_default_mail(struct cpanel_account *a, const char *mail)
 	return has_messages(a, mail) || is_mdbox(a, mail);
 }
 
+/* On cPanel the default account is ACCOUNT@HOSTNAME, and ACCOUNT@MAIN-DOMAIN is an address like any other. */
+static void take_default_address(struct cpanel_account *a)
+{
+	struct host_plan *p = a->plan;
+	const char *name = a->default_address;
+	const struct host_alias *own = g_hash_table_lookup(p->aliases.by_name, name);
+	const struct host_alias *route =
+		own ? own : g_hash_table_lookup(p->aliases.by_name, host_text(p, "*%s", strchr(name, '@')));
+
+	for (unsigned i = 0; route && i < route->targets->len; i++) {
+		const char *target = route->targets->pdata[i];
+
+		if (strcmp(target, name) == 0)
+			continue;
+		if (own)
+			host_omit(
+				p, name,
+				"the distinction between this forwarder and the default account, which now has its address");
+		else if (alias_action_of(view_str(target)) == ALIAS_DELIVERS)
+			host_omit(p, name, "the redirection to %s; the default account now gets this mail", target);
+	}
+	if (own && a->is_default_used)
+		host_add_target(p, name, name);
+}
+
 static struct host_user *add_default_user(struct cpanel_account *a)
 {
 	struct host_user *u = host_add_user(a->plan, a->default_address);
@@ -186,6 +214,7 @@ static struct host_user *add_default_user(struct cpanel_account *a)
 		host_set_password(a->plan, u, a->password ? a->password : "", "CRYPT");
 		a->plan->short_logins = "default accounts";
 		add_scripts(a, u, a->home);
+		take_default_address(a);
 	}
 	return u;
 }
@@ -298,6 +327,10 @@ void cpanel_read_account(struct cpanel_account *a)
 		read_domain(a, domains->pdata[i], used);
 	if (!a->forwarders)
 		host_omit(p, a->name, "forwarders: etc/valiases was not found; give --root, or use a full backup");
+	if (g_hash_table_contains(a->settings, "WORKER_NODE-Mail"))
+		host_error(
+			p, a->name,
+			"the users and mail on a linked mail node; import that host, or the account below worker_pkgacct in the unpacked backup");
 	read_default_account(a);
 	omit_orphans(a, used);
 	omit_account_extras(a);

@@ -70,6 +70,7 @@ static const struct member_rule {
 	{ "mm", NEED_NAME },
 	{ "mms", NEED_NAME },
 	{ "suspended", NEED_NAME },
+	{ "suspensions.json", NEED_NAME },
 };
 
 static enum need match_rules(const char *name, bool is_in_home)

@@ -79,9 +79,13 @@ void cpanel_parse_forwarders(struct cpanel_account *a, const char *domain, char 
 		const char *key = host_cut(&line, ":");
 		const char *name = host_address(p, strchr(key, '@') ? key : host_text(p, "%s@%s", key, domain));
 
-		if (!name || !line || strcmp(strchr(name, '@') + 1, domain) != 0 ||
-		    host_matches(name, "?*[*]* [*][!@]*"))
+		if (!name || !line || strcmp(strchr(name, '@') + 1, domain) != 0)
 			host_omit(p, key, "not a valid forwarder of %s", domain);
+		else if (strcmp(key, "*") != 0 && (!strchr(key, '@') || strpbrk(key, "*+")))
+			host_omit(
+				p, key,
+				"a forwarder of %s to %s, which Exim ignores: it looks up only * and full addresses without a detail",
+				domain, g_strstrip(line));
 		else if (!g_hash_table_add(seen, (char *)name))
 			host_omit(p, name, "a second line, to %s, which Exim ignores", g_strstrip(line));
 		else if (!is_forwarded || name[0] != '*')

@@ -9,10 +9,12 @@
 
 #include "lib/base/banned.h"
 
+#define NO_INCOMING ".suspended_incoming" /* follows etc/.ADDRESS */
+
 /* What is read or named elsewhere, or affects neither logins nor routing. */
 #define COPIES "*.cache *.lock *.bak *,v *- *~ "
-static const char known_in_etc[] = COPIES "filter .*.suspended_incoming *.rcube.db* cacheid ftpquota webdav";
-static const char known_in_domain[] = COPIES "passwd shadow quota @pwcache *.rcube.db*";
+static const char known_in_etc[] = COPIES "filter *.rcube.db* cacheid ftpquota webdav";
+static const char known_in_domain[] = COPIES "passwd shadow quota @pwcache _privs.json *.rcube.db*";
 static const char known_in_user[] = COPIES "filter filter.yaml .boxtrapperenable boxtrapper*";
 static const char known_in_home[] = ".forward .spamassassin .contactemail";
 static const char known_on_host[] =
@@ -23,7 +25,7 @@ static const char known_settings[] =
 	"DNS* XDNS* MXCHECK-* SUSPENDED SUSPENDTIME USER *BACKUP BWLIMIT CONTACTEMAIL* "
 	"CREATED_IN_VERSION DBOWNER DISK_* FEATURE* HAS* HOMEDIRLINKS INITIAL_* IP IPV6 LANG "
 	"LOCALE MAILBOX_FORMAT MAX* MTIME OWNER PLAN PUSHBULLET_* RS SSL_* STARTDATE "
-	"TRANSFERRED_* UTF8MAILBOX UUID* _* notify_*";
+	"TRANSFERRED_* UTF8MAILBOX UUID* WORKER_NODE-Mail _* notify_*";
 
 static void omit_file(struct host_plan *p, const char *owner, const char *path)
 {
@@ -42,8 +44,11 @@ static void omit_below(struct cpanel_account *a, const char *directory, const ch
 
 		if (host_matches(name, known[depth]))
 			continue;
-		if (depth + 1 < G_N_ELEMENTS(known) && host_is_directory(path) &&
-		    !g_file_test(path, G_FILE_TEST_IS_SYMLINK))
+		if (depth == 0 && host_matches(name, ".?*" NO_INCOMING))
+			host_omit(p, host_text(p, "%.*s", (int)(strlen(name + 1) - strlen(NO_INCOMING)), name + 1),
+				  "the suspension of incoming mail");
+		else if (depth + 1 < G_N_ELEMENTS(known) && host_is_directory(path) &&
+			 !g_file_test(path, G_FILE_TEST_IS_SYMLINK))
 			omit_below(a, path, depth == 0 ? name : host_text(p, "%s@%s", name, owner), depth + 1);
 		else
 			omit_file(p, owner, path);

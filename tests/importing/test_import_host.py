@@ -206,6 +206,41 @@ class Cpanel(HostCase):
             self.assert_named(plan, *(path.name for path in own), "OUTGOING_MAIL_SUSPENDED", "that passwd lacks")
         self.assert_named(plan, "localaliases", "orphan.example", "far.example", "the default account")
 
+    def test_suspensions_external_logins_and_a_linked_node_are_named(self):
+        write(self.root / "var/cpanel/email_send_limits/users/acme/suspensions.json")
+        write(self.root / "var/cpanel/authn/links/users/acme/acme.db")
+        write(self.home / f"etc/.sales@{self.domain}.suspended_incoming")
+        write(self.root / "var/cpanel/users/acme", f"DNS={self.domain}\nWORKER_NODE-Mail=node1:token\n")
+        backup = self.pack(more=[(name, tarfile.REGTYPE, "") for name in ("suspensions.json", "authnlinks/acme.db")])
+        for source in (self.root, backup):
+            plan = self.bring("cpanel", source, "--dry-run")
+            self.assert_named(plan, "suspensions.json", "identity provider", f"sales@{self.domain}: the suspension")
+            self.assertEqual(["linked mail node" in row["reason"] for row in plan["not_carried"] if row["error"]], [True])
+
+    def test_forwarders_that_exim_ignores_stay_without_effect(self):
+        d = self.domain
+        keys = "bare", f"*@{d}", f"ada+shop@{d}"
+        write(self.forwarders, "".join(f"{key}: bob@{d}\n" for key in keys) + f"*: ada@{d}\n")
+        plan = self.bring("cpanel", self.home, "--dry-run")
+        self.assertEqual(by_name(plan, "aliases", "targets"), {"*": [f"ada@{d}"]})
+        self.assert_named(plan, *(f"{key}: a forwarder" for key in keys))
+
+    def test_the_default_account_keeps_its_mail_beside_a_forwarder_of_its_name(self):
+        d = self.domain
+        write(self.forwarders, f"cron@{d}: acme\n*: bob@{d}\n")
+        self.assert_named(self.bring("cpanel", self.home, "--dry-run"), f"acme@{d}: the redirection to bob@{d}")
+        write(self.forwarders, f"acme@{d}: :blackhole:\n*: acme\n")
+        self.assert_named(self.bring("cpanel", self.home), f"acme@{d}: the distinction")
+        self.deliver(message("kept"), f"anyone@{d}")
+        self.assertEqual(self.select(self.login("acme")), 1)
+
+    def test_a_mailbox_that_was_converted_from_mdbox_is_no_error(self):
+        (self.mail / "ada/storage").mkdir()
+        write(self.mail / "ada/mailbox_format.cpanel", "maildir")
+        write(self.etc / "_privs.json", "{}")
+        write(self.etc / "quota", f"ada:{(4 << 50) - 1}\n")  # cPanel's largest
+        self.assertEqual(self.bring("cpanel", self.pack())["not_carried"], [])
+
     def test_an_account_on_another_partition_is_named(self):
         write(self.root / "etc/userdomains", "far.example: far\n*: nobody\n")
         write(self.root / "home2/far/etc/far.example/shadow", f"eve:{HASH}\n")
@@ -265,7 +300,7 @@ class Cpanel(HostCase):
         self.set_users(ada=f"!!{HASH}")
         for name in (self.domain, f"parked.{self.domain}"):
             self.node.cli("domain", "add", name)
-        for command in range(4, 20):  # each has its own connection, and the first three only list
+        for command in range(5, 20):  # each has its own connection, and the first four only read
             subprocess.run(["strace", "-e", f"inject=connect:signal=KILL:when={command}", program(), "-c", self.node.conf,
                             "import", "cpanel", self.home], capture_output=True, timeout=CLIENT_S, check=False)
             if f"ada@{self.domain}" in self.node.cli("user", "list").stdout:
