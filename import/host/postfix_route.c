@@ -110,6 +110,16 @@ static bool is_virtual_alias(struct postfix_walk *w, const struct postfix_recipi
 	return e && (!r->is_user || names_recipient(e, r)) && g_strcmp0(qualify(w, r, e->value), r->address) != 0;
 }
 
+/* local(8) delivers an alias's local targets itself.  With an owner- alias, it resubmits those that are no aliases. */
+static bool skips_virtual_alias(struct postfix_walk *w, const struct postfix_recipient *r,
+				const struct postfix_recipient *to)
+{
+	const char *owner = host_text(w->plan, "owner-%s", r->local);
+
+	return is_virtual_alias(w, to) && (find_entry(w, POSTFIX_ALIASES, to) ||
+					   !postfix_maps_find(&w->host->maps[POSTFIX_ALIASES], owner, false));
+}
+
 /* Returns true instead if the target is the recipient itself. */
 static bool follow_target(struct postfix_walk *w, const struct postfix_recipient *r, const char *target,
 			  bool is_local_alias)
@@ -126,7 +136,7 @@ static bool follow_target(struct postfix_walk *w, const struct postfix_recipient
 	is_local = g_hash_table_contains(w->host->local, to.domain);
 	if (strcmp(address, r->address) == 0 || (is_local_alias && is_local && strcmp(to.local, r->local) == 0))
 		return true;
-	if (is_local_alias && is_local && is_virtual_alias(w, &to)) { /* local(8) does not consult that table again */
+	if (is_local_alias && is_local && skips_virtual_alias(w, r, &to)) {
 		if (may_follow(w, address))
 			route_transport(w, &to);
 		return false;

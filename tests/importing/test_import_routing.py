@@ -95,6 +95,8 @@ root:    ada@example.org,
 devnull: /dev/null
 desk:    ada@example.org
 front:   desk@office.example
+crew:    desk@office.example, webmaster
+owner-crew: root
 full@office.example: bob@example.org
 staff:   :include:FOLDER/conf/staff
 "tickets": "|/bin/cat > /dev/null"
@@ -115,7 +117,7 @@ CARRIED = {
     "shop.example": "anyone ada security orders lou closed void",
     "club.example": "anyone chair chair-x abuse max leaked trap",
     "renamed.example": "ada team",
-    "office.example": "postmaster root root-x staff devnull webmaster desk front full anyone",
+    "office.example": "postmaster root root-x staff devnull webmaster desk front crew full anyone",
 }
 # An address that is treated differently, and what tells the administrator.
 NAMED = {"attic@example.org": "attic/Maildir", "case1@example.org": "case[0-9]", "audited@example.org": "recipient_bcc_maps",
