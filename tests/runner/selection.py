@@ -16,6 +16,7 @@ SMOKE = ("clients/test_smtplib", "clients/test_idle", "clients/test_poplib", "jm
 CPU_MAX_S = 300  # of stored time, for the files that are chosen by their score
 SIMULATORS = ("tests/sim/", "tests/merge/", "tests/crash/")
 SIMULATED = ("lib/base/", "lib/age/", "objstore/", "mailbox/", "msgtrace/", "merge/", "replicate/", "queue/", *SIMULATORS)
+NOT_PRODUCT = ("tests/", "bench/")
 FUZZER = re.compile(r"tests/fuzz/(?:fuzz_|corpus/|dict/)(\w+)")
 
 
@@ -44,7 +45,7 @@ class Selection:
     def scores(self) -> dict[str, float]:
         scores: dict[str, float] = collections.defaultdict(float)
         for source, weight in self.sources.items():
-            rows = [] if source.startswith(("tests/", "bench/")) else self.rankings(source)
+            rows = [] if source.startswith(NOT_PRODUCT) else self.rankings(source)
             for row in rows:
                 for place, name in enumerate(row, 1):
                     scores[name] += weight / place / len(rows)
@@ -62,11 +63,17 @@ class Selection:
         return {name for path, name in self.tests.items()
                 if name in SMOKE or path in edited or (has_web and name.startswith("web/"))}
 
+    def unrecorded(self, costs: catalog.Costs) -> set[str]:
+        """Returns the files that are newer than the coverage map, if a source has changed: they may reach any source."""
+        has_product = any(not source.startswith(NOT_PRODUCT) for source in self.sources)
+        return {name for name in self.tests.values() if has_product and name not in costs}
+
     def process_tests(self, costs: catalog.Costs, cpu_max_s: float = CPU_MAX_S) -> tuple[list[str], list[str]]:
         """Returns the chosen files, the best first, and the affected files for which the CPU time does not suffice."""
         scores, required = self.scores(), self.required()
+        affected = scores.keys() | required | self.unrecorded(costs)
         chosen, left = [], []
-        for name in sorted(scores.keys() | required, key=lambda name: (name not in SMOKE, -scores.get(name, 0), name)):
+        for name in sorted(affected, key=lambda name: (name not in SMOKE, -scores.get(name, 0), name)):
             cost_s = 0 if name in required else costs[name].cpu_s
             if cost_s <= cpu_max_s:
                 chosen.append(name)

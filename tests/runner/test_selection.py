@@ -33,6 +33,7 @@ FILES = {
 RETR, LIST, CONN, FLAGS = (f"program/test_{name}" for name in ("retr", "list", "conn", "flags"))
 COVERAGE = {"popd/retr.c": [RETR, "program/test_removed"], "popd/list.c": [LIST, RETR], "main/conn.c": [CONN],
             "merge/flags.c": [FLAGS]}
+COSTS = Costs.fromkeys((RETR, LIST, CONN, FLAGS, "program/test_manual", "web/test_one", "web/test_two"), Cost())
 
 
 class RepositoryCase(unittest.TestCase):
@@ -64,7 +65,7 @@ class RepositoryCase(unittest.TestCase):
         return selection.Selection(self.root, changes.changes_since(self.root, self.base), COVERAGE)
 
     def chosen(self, *edited):
-        return self.select(*edited).process_tests(Costs())[0]
+        return self.select(*edited).process_tests(COSTS)[0]
 
 
 class Choice(RepositoryCase):
@@ -85,6 +86,13 @@ class Choice(RepositoryCase):
     def test_a_new_source_falls_back_on_its_nearest_directory(self):
         self.assertEqual(self.chosen("popd/new/top.c"), [RETR, LIST])
         self.assertCountEqual(self.chosen("module/new.c"), [RETR, LIST, CONN, FLAGS])
+
+    def test_an_unrecorded_test_follows_the_row_of_any_source(self):
+        self.append("tests/cluster/test_new.py")
+        self.base = self.commit()
+        self.assertEqual(self.chosen("tests/fuzz/fuzz_other.c"), [])
+        self.assertEqual(self.chosen("popd/list.c"), [LIST, RETR, "cluster/test_new"])
+        self.assertEqual(self.select().process_tests(COSTS, cpu_max_s=20), ([LIST, RETR], ["cluster/test_new"]))
 
     def test_a_header_counts_as_its_source_and_then_as_its_includers(self):
         self.assertEqual(self.chosen("popd/retr.h"), [RETR, CONN])
@@ -119,7 +127,7 @@ class Choice(RepositoryCase):
 
     def test_the_cpu_limit_leaves_out_the_least_telling_but_no_edited_test(self):
         selected = self.select("popd/list.c", f"tests/{CONN}.py")
-        self.assertEqual(selected.process_tests(Costs({CONN: Cost(900, 900)}), cpu_max_s=15), ([CONN, LIST], [RETR]))
+        self.assertEqual(selected.process_tests(Costs(COSTS | {CONN: Cost(900, 900)}), cpu_max_s=15), ([CONN, LIST], [RETR]))
 
     def test_a_fuzzer_is_chosen_by_its_module_or_its_corpus(self):
         self.assertEqual(self.select("main/conn.c").fuzzers(), [])
