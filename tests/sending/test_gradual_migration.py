@@ -578,6 +578,18 @@ class ScriptedHost(MigrationCase):
             until(f"it arrives after a block at {stage}",
                   lambda n=n: self.node.cli("queue", "retry", check=False) and len(old.mails) > n)
 
+    def test_mail_that_fails_dmarc_there_is_reported_holds_up_no_other_and_outlasts_a_crash(self):
+        old = self.old_domain("strict")
+        old.answers["DATA"] = ["550 5.7.1 rejected by DMARC policy for example.org"]
+        self.submit(ADA, "cy@strict.example", "unaligned")
+        until("it is reported", lambda: "DMARC policy" in self.node.cli("status", check=False).stdout)
+        self.submit(ADA, "cy@strict.example", "other")
+        self.assertIn(b"Subject: other", old.wait(1)[0][2])
+        self.node.kill()
+        self.node.start()
+        until("it arrives", lambda: self.node.cli("queue", "retry", check=False)
+              and any(b"Subject: unaligned" in mail[2] for mail in old.mails))
+
     def test_a_temporary_block_fails_the_route_test(self):
         self.old_domain("soft").answers["RCPT"].append("454 4.7.1 Relay access denied")
         self.assertIn("Relay access denied", self.refused("route", "test", "soft"))
