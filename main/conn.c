@@ -23,6 +23,7 @@
 #include <utlist.h>
 
 #include "lib/base/log.h"
+#include "main/conn_limit.h"
 #include "main/conn_login.h"
 #include "main/conn_proxy.h"
 #include "main/conn_state.h"
@@ -426,6 +427,7 @@ void conn_accept_proxied(struct worker *w, enum listener_kind kind, int fd, cons
 {
 	struct node *n = w->node;
 	struct conf *conf = node_conf(n);
+	const unsigned address_max = conf->connections_address_max + conn_limit_reserve(kind, conf->connections_address_max);
 	struct conn *c = conn_create(w, kind);
 	int on = 1;
 
@@ -433,13 +435,12 @@ void conn_accept_proxied(struct worker *w, enum listener_kind kind, int fd, cons
 	set_address(c, from);
 	c->loopback &= is_on_this_host;
 	c->is_balancer = client_is_balancer(conf, view_str(c->address));
-	if (node_connections(n) >= conf->connections_max) {
+	if (!conn_limit_admits(n, kind, conf->connections_max) || !conn_limit_admits_descriptor(n, kind, fd)) {
 		turn_away(c, c->type->crowded, "connections_max");
 	} else if (from->ss_family != AF_UNIX && strangers_are_banned(n, view_str(c->address))) {
 		turn_away(c, c->type->banned, "banned");
 	} else if (from->ss_family != AF_UNIX &&
-		   !guard_connect(n->guard, view_str(c->address),
-				  c->is_balancer ? UINT_MAX : conf->connections_address_max)) {
+		   !guard_connect(n->guard, view_str(c->address), c->is_balancer ? UINT_MAX : address_max)) {
 		turn_away(c, c->type->crowded, "connections_address_max");
 	} else {
 		if (from->ss_family != AF_UNIX)

@@ -9,6 +9,7 @@
 #include "lib/base/log.h"
 #include "lib/net/proxy_protocol.h"
 #include "main/conn.h"
+#include "main/conn_limit.h"
 
 #include "lib/base/banned.h"
 
@@ -254,7 +255,7 @@ bool conn_proxy_accept(struct worker *w, enum listener_kind kind, int fd, const 
 		port = local_port(fd);
 		has_header = conf_balancers_has_port(&conf->balancers, port);
 	}
-	has_room = has_header && node_connections(w->node) < conf->connections_max + SPARE_WAITS;
+	has_room = has_header && conn_limit_admits(w->node, kind, conf->connections_max + SPARE_WAITS);
 	conf_unref(&conf);
 	if (has_room)
 		begin_wait(w, kind, fd, &peer, port);

@@ -3,6 +3,7 @@
 #include "lib/auth/password.h"
 #include "lib/base/log.h"
 #include "lib/base/resumable.h"
+#include "main/conn_limit.h"
 #include "main/conn_login.h"
 #include "main/conn_pass_wire.h"
 #include "replicate/cluster/host.h"
@@ -88,10 +89,10 @@ static enum fail await_directory(struct node *n, const struct arriving *a, struc
 	return FAIL_NONE;
 }
 
-static enum fail check_room(struct node *n, struct failure *why)
+static enum fail check_room(struct node *n, enum listener_kind kind, struct failure *why)
 {
 	struct conf *conf = node_conf(n);
-	const bool is_full = node_connections(n) >= conf->connections_max;
+	const bool is_full = !conn_limit_admits(n, kind, conf->connections_max);
 
 	conf_unref(&conf);
 	return is_full ? fail_with(why, FAIL_LATER, "connections_max") : FAIL_NONE;
@@ -119,7 +120,7 @@ static void serve(void *node, struct pass_conn *call, const struct pass_request 
 
 	*a = (struct arriving){ .task.run = arrive, .worker = worker_of_user(n, r->user), .call = call, .request = r };
 	if (read_session(a, &why) == FAIL_NONE && await_directory(n, a, &why) == FAIL_NONE &&
-	    check_room(n, &why) == FAIL_NONE) {
+	    check_room(n, a->session.kind, &why) == FAIL_NONE) {
 		atomic_fetch_add(&n->connections[a->session.kind], 1); /* keeps the worker running until `arrive` */
 		runq_post(&a->worker->q, &a->task);
 		return;

@@ -20,6 +20,7 @@
 #define CHECK_S        5
 #define SNOOZE_KEPT_MS 60000
 #define PROXY_KEPT_MS  600000
+#define CROWD_KEPT_MS  600000
 #define HIDDEN_KEPT_MS 21600000
 
 /* A finding of the last run. */
@@ -48,7 +49,7 @@ struct health_monitor {
 	struct health_events announced;
 	pthread_mutex_t lock; /* protects the fields below */
 	struct backup_outcome backup;
-	struct recent_failure snooze, proxy, hidden_client;
+	struct recent_failure snooze, proxy, crowding, hidden_client;
 };
 
 static char *key_of(const struct health_finding *f)
@@ -269,6 +270,16 @@ void health_monitor_note_proxy(struct health_monitor *m, const struct failure *w
 struct failure health_monitor_proxy(struct health_monitor *m)
 {
 	return failure_within(m, &m->proxy, PROXY_KEPT_MS);
+}
+
+void health_monitor_note_crowding(struct health_monitor *m, const struct failure *why)
+{
+	note_failure(m, &m->crowding, why);
+}
+
+struct failure health_monitor_crowding(struct health_monitor *m)
+{
+	return failure_within(m, &m->crowding, CROWD_KEPT_MS);
 }
 
 void health_monitor_note_hidden_client(struct health_monitor *m, const struct failure *why)

@@ -54,6 +54,10 @@ struct failure health_monitor_snooze(struct health_monitor *m);
 void health_monitor_note_proxy(struct health_monitor *m, const struct failure *why);
 struct failure health_monitor_proxy(struct health_monitor *m);
 
+/* The same for a connection that was refused because the node has too many.  It expires after 10 minutes. */
+void health_monitor_note_crowding(struct health_monitor *m, const struct failure *why);
+struct failure health_monitor_crowding(struct health_monitor *m);
+
 /* The same for mail that failed SPF or DMARC behind a port forwarder, whose address is the text.  It expires after 6
  * hours, which outlasts the pause between a sender's retries. */
 void health_monitor_note_hidden_client(struct health_monitor *m, const struct failure *why);

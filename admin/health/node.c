@@ -443,6 +443,17 @@ static void check_balancers(struct health *h)
 			   "proxy_protocol.trusted, or that port from proxy_protocol.ports");
 }
 
+static void check_connections(struct health *h)
+{
+	const struct failure why = health_monitor_crowding(h->host->health);
+
+	if (why.class != FAIL_NONE)
+		health_fix(h,
+			   health_report(h, HEALTH_CONNECTIONS_EXHAUSTED, VIEW_NONE,
+					 "connections were refused within the last 10 minutes: %s", why.text),
+			   "raise that limit, or spread the clients over more servers");
+}
+
 static void check_hidden_clients(struct health *h)
 {
 	const struct failure why = health_monitor_hidden_client(h->host->health);
@@ -535,6 +546,7 @@ void health_check_node(struct health *h)
 	if (h->host->health) {
 		check_snoozing(h);
 		check_balancers(h);
+		check_connections(h);
 		check_hidden_clients(h);
 	}
 	check_filters(h);

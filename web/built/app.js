@@ -1,4 +1,4 @@
-import{a as qr,c as ee,d as ne,e as Ee}from"./chunk.2F6PJH56.js";import{b as pe,c as Br,d as e,e as X,f as Or}from"./chunk.DJDETXIW.js";var ro=`
+import{a as qr,c as ee,d as ne,e as Ee}from"./chunk.YSNTAN2J.js";import{b as pe,c as Br,d as e,e as X,f as Or}from"./chunk.DJDETXIW.js";var ro=`
 <svg
   class="lucide lucide-arrow-down"
   xmlns="http://www.w3.org/2000/svg"

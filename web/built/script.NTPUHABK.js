@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.2EZENSCH.js";import"./chunk.D7ORE6S2.js";import"./chunk.RW3XYXZI.js";import"./chunk.4KLMDKWC.js";import"./chunk.SUYZMFPW.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

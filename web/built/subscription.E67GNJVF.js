@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.46EJU6QF.js";import"./chunk.HJYLR2QF.js";import"./chunk.FRLZ4AJK.js";import"./chunk.RGXKQDCF.js";import"./chunk.D7ORE6S2.js";import"./chunk.RW3XYXZI.js";import"./chunk.4KLMDKWC.js";import"./chunk.SUYZMFPW.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.4XA44HTU.js";import"./chunk.TNXTK34A.js";import"./chunk.5EYCSGH2.js";import"./chunk.T3CO7NWQ.js";import"./chunk.FRLZ4AJK.js";import"./chunk.RGXKQDCF.js";import"./chunk.D7ORE6S2.js";import"./chunk.RW3XYXZI.js";import"./chunk.4KLMDKWC.js";import"./chunk.SUYZMFPW.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
