@@ -19,8 +19,8 @@ static const struct imap_row rows[] = {
 	{ NAME("LOGIN"),         NOT_AUTH, false, imap_parse_login,        imap_run_login },        /* 6.2.3 */
 	{ NAME("ENABLE"),        AUTH,     false, imap_parse_enable,       imap_run_enable },       /* 6.3.1 */
 	{ NAME("COMPRESS"),      AUTH,     false, imap_parse_compress,     imap_run_compress },     /* RFC 4978 3 */
-	{ NAME("SELECT"),        AUTH,     false, imap_parse_select,       imap_run_select },       /* 6.3.2 */
-	{ NAME("EXAMINE"),       AUTH,     false, imap_parse_select,       imap_run_select },       /* 6.3.3 */
+	{ NAME("SELECT"),        AUTH,     true,  imap_parse_select,       imap_run_select },       /* 6.3.2 */
+	{ NAME("EXAMINE"),       AUTH,     true,  imap_parse_select,       imap_run_select },       /* 6.3.3 */
 	{ NAME("CREATE"),        AUTH,     false, imap_parse_create,       imap_run_create },       /* 6.3.4 */
 	{ NAME("DELETE"),        AUTH,     false, imap_parse_mailbox,      imap_run_delete },       /* 6.3.5 */
 	{ NAME("RENAME"),        AUTH,     false, imap_parse_rename,       imap_run_rename },       /* 6.3.6 */

@@ -1,4 +1,6 @@
-/* imapd/select.c - SELECT, EXAMINE, CLOSE, UNSELECT (RFC 9051 6.3.2, 6.3.3, 6.4.1, 6.4.2; RFC 7162 3.2.5). */
+/* imapd/select.c - SELECT, EXAMINE, CLOSE, UNSELECT (RFC 9051 6.3.2, 6.3.3, 6.4.1, 6.4.2; RFC 7162 3.2.5).
+ *
+ * What is expunged during a SELECT is told with the next command: clients take SELECT's EXISTS as the final count. */
 #include "imapd/commands.h"
 #include "imapd/recent.h"
 #include "imapd/resync.h"
