@@ -6,6 +6,7 @@
 #include <utlist.h>
 
 #include "lib/base/clock_trust.h"
+#include "objstore/borrowed.h"
 #include "replicate/cluster/host.h"
 #include "node/worker_peers.h"
 #include "replicate/keeper_limited.h"
@@ -335,11 +336,23 @@ static bool take_octets(struct source *s, const struct oid *id, struct buf *out)
 	return true;
 }
 
+static enum fail read_or_borrow(struct source *s, const struct oid *id, enum object_type *type, struct buf *out,
+				struct failure *why)
+{
+	const unsigned n_missing = s->n_missing;
+	const enum fail f = keeper_read(&worker_of_source(s)->env, s, id, type, out, why);
+
+	if ((f != FAIL_AGAIN && f != FAIL_LATER) || !objstore_read_borrowed(s->store, id, type, out))
+		return f;
+	s->n_missing = n_missing;
+	return FAIL_NONE;
+}
+
 static enum fail read_source(struct source *s, const struct oid *id, enum object_type *type, struct buf *out,
 			     struct failure *why)
 {
 	if (!take_octets(s, id, out))
-		return keeper_read(&worker_of_source(s)->env, s, id, type, out, why);
+		return read_or_borrow(s, id, type, out, why);
 	if (type)
 		*type = OBJECT_BLOB;
 	return FAIL_NONE;

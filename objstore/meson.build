@@ -1,9 +1,10 @@
 uses = ['lib/base']
-public = ['cold.h', 'disk.h', 'erase.h', 'evict.h', 'format.h', 'object_set.h', 'objstore.h', 'octets.h', 'oid.h', 'oid_list.h',
-  'oid_set.h', 'pack_stream.h', 'promise.h', 'repair.h', 'run.h']
+public = ['borrowed.h', 'cold.h', 'disk.h', 'erase.h', 'evict.h', 'format.h', 'object_set.h', 'objstore.h', 'octets.h', 'oid.h',
+  'oid_list.h', 'oid_set.h', 'pack_stream.h', 'promise.h', 'repair.h', 'run.h']
 
 objstore = static_library('objstore',
   'backpressure.c',
+  'borrowed.c',
   'bound.c',
   'change.c',
   'cold_cache.c',

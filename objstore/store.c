@@ -296,6 +296,7 @@ static void init_locks(struct objstore *s)
 	pthread_cond_init(&s->queue.wake, &steady);
 	pthread_condattr_destroy(&steady);
 	pthread_mutex_init(&s->commit_lock, NULL);
+	pthread_mutex_init(&s->borrowed.lock, NULL);
 	s->queue.last = &s->queue.first;
 }
 
@@ -376,6 +377,8 @@ void objstore_close(struct objstore **at)
 	batch_finish(&s->batch);
 	refs_destroy(&s->refs);
 	pins_finish(&s->pins);
+	objstore_drop_borrowed(s);
+	pthread_mutex_destroy(&s->borrowed.lock);
 	pthread_mutex_destroy(&s->queue.lock);
 	pthread_cond_destroy(&s->queue.wake);
 	pthread_mutex_destroy(&s->commit_lock);

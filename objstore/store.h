@@ -3,6 +3,7 @@
 #define OBJSTORE_STORE_H
 
 #include "objstore/backpressure.h"
+#include "objstore/borrowed.h"
 #include "objstore/damage.h"
 #include "objstore/journal.h"
 #include "objstore/objstore.h"
@@ -56,6 +57,7 @@ struct objstore {
 	struct cold_tier *cold;      /* cold_tier.h */
 	struct damage_record damage;
 	struct reads reads;
+	struct borrowed borrowed;
 	struct run_state run;
 	_Atomic uint64_t bound, other_bytes; /* evict.h */
 	struct queue queue;

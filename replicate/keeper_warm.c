@@ -6,6 +6,7 @@
 #include "replicate/keeper_state.h"
 
 #include "lib/base/log.h"
+#include "objstore/borrowed.h"
 #include "objstore/cold.h"
 #include "objstore/promise.h"
 #include "objstore/repair.h"
@@ -160,6 +161,10 @@ static void needed(struct keeper_need *n)
 	for (unsigned i = 0; i < n->n; i++) {
 		bool promised = !w->damaged[i] && objstore_is_promisor(w->env->store);
 
+		if (!n->came[i] && objstore_is_borrowed(w->env->store, &n->ids[i])) {
+			note_asked(w->env, &n->ids[i], false, PROMISED_ASKED_MS);
+			continue;
+		}
 		note_asked(w->env, &n->ids[i], false, !promised ? KEEPER_ASKED_MS : n->came[i] ? 0 : PROMISED_ASKED_MS);
 		if (!n->came[i] && (promised || objstore_is_cold(w->env->store, &n->ids[i])))
 			log_say(LOG_INFO, "body-unavailable", "id", oid_hex(&n->ids[i]).s, NULL);

@@ -7,10 +7,12 @@
  *
  *  (N1) A need is answered once: when all has come, when nobody is left to be asked, or after NEED_SILENT_MS without an octet.
  *  (N2) What comes late is kept nonetheless.
- *  (N3) Of objects that come in pieces no more than NEED_HELD_MAX octets are held, or one object. */
+ *  (N3) Of objects that come in pieces no more than NEED_HELD_MAX octets are held, or one object.
+ *  (N4) Messages that a full disk refuses have not come, but clients can read them until nothing has arrived for IDLE_MS. */
 #include <assert.h>
 
 #include "lib/base/log.h"
+#include "objstore/borrowed.h"
 #include "replicate/peers_state.h"
 
 #include "lib/base/banned.h"
@@ -120,12 +122,18 @@ static void finish(struct peers *p, struct need *n)
 	n->done(n);
 }
 
-static bool all_came(const struct need *n)
+/* (N4) Another peer would send the same bytes in vain. */
+static bool is_met(const struct peers *p, const struct need *n, unsigned i)
+{
+	return n->came[i] || (n->asked_slots && objstore_is_borrowed(p->o.store, &n->ids[i]));
+}
+
+static bool are_all_met(const struct peers *p, const struct need *n)
 {
 	unsigned came = 0;
 
 	for (unsigned i = 0; i < n->n; i++)
-		came += n->came[i];
+		came += is_met(p, n, i);
 	return came == n->n;
 }
 
@@ -182,7 +190,7 @@ static bool ask_next(struct peers *p, struct need *n)
 
 static void need_go_on(struct peers *p, struct need *n)
 {
-	if (all_came(n) || (n->askings == 0 && !ask_next(p, n)))
+	if (are_all_met(p, n) || (n->askings == 0 && !ask_next(p, n)))
 		finish(p, n);
 }
 
@@ -294,6 +302,8 @@ static void landed(struct task *t)
 	struct asking *a = c->owner;
 
 	came_down(a->peers, c);
+	if (c->result == FAIL_FULL)
+		objstore_borrow(a->peers->o.store, c); /* (N4) */
 	for (size_t i = 0; i < c->n_blobs && a->need && c->result == FAIL_NONE; i++)
 		note_came(a->peers, a->need, &c->blobs[i]->id);
 	for (size_t i = 0; i < c->n_objects && a->need && c->result == FAIL_NONE; i++)
@@ -471,6 +481,8 @@ void peers_tick(struct peers *p)
 		else if (now - n->asked_ms >= LINK_MS)
 			(void)ask_next(p, n);
 	}
+	if (!p->askings && now - p->repair.moved_ms >= IDLE_MS)
+		objstore_drop_borrowed(p->o.store); /* (N4) */
 	mend_when_idle(p);
 	resume_tick(p, now);
 	query_tick(p, now);

@@ -19,11 +19,13 @@
 #include "node/jobs/indexing.h"
 #include "node/jobs/thread_settling.h"
 #include "node/node_accounts.h"
+#include "objstore/borrowed.h"
 #include "objstore/cold.h"
 #include "objstore/evict.h"
 #include "queue/outbound/change.h"
 #include "replicate/cluster/host.h"
 #include "replicate/hold.h"
+#include "replicate/peers.h"
 
 #include "lib/base/banned.h"
 
@@ -271,6 +273,12 @@ static enum fail read_stored(struct account_view *v, const struct oid *id, enum 
 	return f;
 }
 
+/* True if a peer may have a message of the account that has not arrived here. */
+static bool is_incomplete(const struct account_view *v)
+{
+	return peers_is_partial(v->node->store, v->host.user);
+}
+
 /* A sealed upload is read by the id of its plaintext, like any other. */
 static enum fail read_object(struct source *s, const struct oid *id, enum object_type *type, struct buf *out,
 			     struct failure *why)
@@ -288,11 +296,17 @@ static enum fail read_object(struct source *s, const struct oid *id, enum object
 		return content_read(s, &stored, out, why);
 	}
 	objstore_note_read(s->store, id);
-	if (f != FAIL_LATER && (f != FAIL_NOTFOUND || !source_is_thin(s)))
+	if (f != FAIL_LATER && (f != FAIL_NOTFOUND || !(source_is_thin(s) || is_incomplete(v))))
 		return f;
-	if (fetch_body(v, id))
+	if (!objstore_is_borrowed(s->store, id) && fetch_body(v, id))
 		f = objstore_read(s->store, id, type, out, why);
-	return f == FAIL_NOTFOUND ? hold_fail_absent(why) : f;
+	else if (objstore_read_borrowed(s->store, id, type, out))
+		return FAIL_NONE;
+	if (f != FAIL_NOTFOUND)
+		return f;
+	return source_is_thin(s)
+		       ? hold_fail_absent(why)
+		       : fail_with(why, FAIL_LATER, "a message has not been replicated from another node yet");
 }
 
 /* (D3) */

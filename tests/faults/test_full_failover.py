@@ -25,6 +25,17 @@ def count(node):
     return number("MESSAGES", status(node))
 
 
+def listing(node):
+    client = Client(node)
+    ids = client.call("Email/query", sort=[{"property": "receivedAt", "isAscending": False}], limit=4)["ids"]
+    return client.call("Email/get", ids=ids, properties=["subject", "preview", "bodyStructure"])["list"]
+
+
+def newest(node):
+    with Lines(node, ADA, "EXAMINE INBOX") as client:
+        return client.ok('SEARCH SUBJECT "large 2"') + client.ok("FETCH * (ENVELOPE BODYSTRUCTURE BODY[])")
+
+
 class FullServer(MountedDisk):
     SIZE_MB = 100
 
@@ -74,9 +85,9 @@ class FullServer(MountedDisk):
             self.assertEqual(status(self.north), status(self.south))
         self.assertIn("copy-late", self.south.log())
         self.assertTrue({"disk-full", "disk-low"} & self.north.health().keys())
-        self.assertEqual(sum(box["totalEmails"] for box in Client(self.north).call("Mailbox/get")["list"]), total)
-        with Lines(self.north, ADA, "SELECT INBOX", "FETCH 1 BODY.PEEK[HEADER]") as client:
-            self.assertIn("Subject: large 0", client.said)
+        self.assertEqual(listing(self.north), listing(self.south))
+        self.assertTrue(newest(self.north) == newest(self.south))
+        self.assertNotIn("object-lacking", self.north.log())
         return total
 
     def check_complete(self, total):
