@@ -11,8 +11,10 @@
 #include "lib/base/units.h"
 #include "mailbox/account_ref.h"
 #include "mailbox/parts.h"
+#include "mailbox/seal/seal.h"
 #include "mailbox/thin/orphans.h"
 #include "mailbox/users/released.h"
+#include "node/catch_up.h"
 #include "node/jobs/missing_watch.h"
 #include "node/node_accounts.h"
 #include "objstore/promise.h"
@@ -31,6 +33,7 @@
 #define PAUSE_FACTOR  20 /* a round is followed by a pause of so many times its duration, if that is longer */
 #define ROUNDS_NEEDED 2u /* (O2) */
 #define DENIAL_MS     (INT64_C(7) * 86400000) /* (O2) for which the denial of an absent laptop counts */
+#define SUBSTITUTE_MS 3600000                 /* (O3) */
 #define RECHECK_MS    60000                   /* between checks whether recorded damage has gone */
 #define LISTED_MAX    50u                     /* messages that a notice lists */
 
@@ -40,6 +43,8 @@ struct suspect {
 	struct oid id;
 	uint64_t round;         /* in which it was last asked for */
 	unsigned denied_rounds; /* consecutive ones, after which all holders had denied it */
+	int64_t asked_ms;       /* monotonic: the time of `round` */
+	int64_t denied_ms;      /* the time between such rounds, in all */
 	struct denial {
 		struct node_id node;
 		uint64_t round;   /* of the latest one */
@@ -166,9 +171,34 @@ static bool is_denied_by_all(const struct lost_bodies *lb, const struct suspect 
 	return !objstore_has(lb->node->store, &s->id);
 }
 
-/* Reduces `o` to the orphans that are lost. */
-static void keep_lost(struct lost_bodies *lb, const struct directory *d, struct view user, struct orphans *o)
+static bool has_other_server(const struct node *node, const struct directory *d, struct view user)
 {
+	struct directory_node n;
+
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++)
+		if (directory_node_at(d, i, &n) && directory_node_is_server(&n) && !node_id_equal(&n.id, &node->id) &&
+		    directory_may_have(d, &n.id, user))
+			return true;
+	return false;
+}
+
+/* (O3) */
+static bool is_newest(struct node *n, struct view user, const struct home *h)
+{
+	struct failure why;
+	struct oid head;
+
+	return node_catch_up(n, user, true, &why) == FAIL_NONE && account_head(n->store, user, &head) &&
+	       oid_equal(&head, home_commit(h));
+}
+
+/* Reduces `o`, which was found in `h`, to the orphans that are lost. */
+static void keep_lost(struct lost_bodies *lb, const struct directory *d, struct view user, struct home *h,
+		      struct orphans *o)
+{
+	const bool has_servers = has_other_server(lb->node, d, user);
+	const int64_t wait_ms = has_servers && home_was_ever_sealed(h) ? SUBSTITUTE_MS : 0;
+	const int64_t now_ms = clock_steady_ms(lb->node->clock);
 	size_t n = 0;
 
 	for (size_t i = 0; i < o->n; i++) {
@@ -178,11 +208,13 @@ static void keep_lost(struct lost_bodies *lb, const struct directory *d, struct 
 			s->denied_rounds = 0;
 		else if (s->round != lb->round) /* messages may share a piece */
 			s->denied_rounds++;
+		s->denied_ms += s->denied_rounds > 1 ? now_ms - s->asked_ms : 0;
 		s->round = lb->round;
-		if (s->denied_rounds >= ROUNDS_NEEDED)
+		s->asked_ms = now_ms;
+		if (s->denied_rounds >= ROUNDS_NEEDED && (o->at[i].mailbox.len == 0 || s->denied_ms >= wait_ms))
 			o->at[n++] = o->at[i];
 	}
-	o->n = n;
+	o->n = n > 0 && has_servers && !is_newest(lb->node, user, h) ? 0 : n;
 }
 
 /* Telling the user. ------------------------------------------------------------------------------------------------ */
@@ -362,7 +394,7 @@ static void visit_user(struct lost_bodies *lb, const struct directory *d, struct
 		f = orphans_find(h, &source, d, &orphans, &why);
 	if (orphans.n > 0) {
 		ask_peers(lb, &orphans);
-		keep_lost(lb, d, user, &orphans);
+		keep_lost(lb, d, user, h, &orphans);
 	}
 	if (orphans.n > 0)
 		f = give_up(lb->node, d, user, h, &orphans, &why);

@@ -9,6 +9,8 @@
  *      object.  Any other missing body stays, and is reported (missing_watch.h), also on a laptop.
  * (O2) Every member that holds the user must have denied having the body.  Servers must deny it in two consecutive
  *      rounds that follow all other denials, since a thin node drops what a server has just received.
+ * (O3) A server that denies one stored form may have another, and substitute it.  So the state must have all changes
+ *      of the other servers.  In a sealed account they must also have had an hour to find one.
  *
  * In any cluster, the job first replaces missing stored forms (replicate/erasure/seal_substitute.h),
  * and missing messages by their retries (replicate/cluster/displaced_retry.h). */

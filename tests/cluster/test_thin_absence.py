@@ -2,14 +2,19 @@
 
 import base64
 import hashlib
+import itertools
+import json
 import subprocess
+import time
 import unittest
 
 from case import ADA
-from nodes import until
+from nodes import Member, until
+from support.sealing import seal
 from support.thin_case import DAY_S, ThinCase, bodies, expunge, mail
 
 SWEPT = 1_200_000  # bytes that a sweep finds worth freeing
+STEP_S = 40  # less than an idle link lasts
 
 
 def attachment(octets):
@@ -22,6 +27,12 @@ def has_blob(node, octets):
     name = hashlib.sha1(b"blob %d\0" % len(octets) + octets).hexdigest()
     command = ["git", "-c", "safe.directory=*", "-C", node.data, "cat-file", "--batch-all-objects", "--batch-check"]
     return any(name in subprocess.run(command, capture_output=True, text=True, check=False).stdout for _ in range(3))
+
+
+def stored_bytes(node):
+    node.cli("checkpoint")
+    room = json.loads(node.cli("status", "--json", check=False).stdout)["room"]
+    return room["mail"] + room["history"] + room["deleted"]
 
 
 class Absence(ThinCase):
@@ -100,6 +111,35 @@ class Absence(ThinCase):
         for node in self.north, self.laptop:
             until(f"{node.name} has no such entry", lambda node=node: node.messages(ADA, "Archive") == {})
         self.assertIn("bodies-lost", self.north.log())
+
+    def test_another_server_has_an_hour_to_find_a_form_of_sealed_mail(self):
+        self.begin(grants=())
+        south = Member("south", serve_env=self.later.env)
+        self.cluster.members.append(south)
+        self.cluster.join(south, self.north)
+        self.cluster.cut(south, self.laptop)
+        seal(self.north)
+        self.cluster.check_refs()
+        self.put("lost", size=SWEPT, attached=True)
+        self.cluster.cut(self.north, self.laptop)
+        self.take_away("lost")
+        self.laptop.stop()
+        expunge(self.north, "lost")
+        self.pass_time(367 * DAY_S, "the servers have dropped the body",
+                       lambda: max(stored_bytes(self.north), stored_bytes(south)) < SWEPT)
+        self.laptop.start()
+        self.cluster.heal_now(self.north, south)
+        self.meet()
+        began, steps = time.monotonic(), itertools.count()
+
+        def is_given_up():
+            next(steps)
+            self.north.cli("cluster", "status", check=False)  # keeps the links alive
+            self.later.go_on(STEP_S)
+            return "bodies-lost" in self.north.log()
+
+        until("it is given up", is_given_up, seconds=400)
+        self.assertGreater(next(steps) * STEP_S + time.monotonic() - began, 3600)
 
 
 if __name__ == "__main__":

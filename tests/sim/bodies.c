@@ -580,6 +580,19 @@ void bodies_reassemble(struct sim_node *n)
 	}
 }
 
+/* (O3) of node/jobs/lost_bodies.h. */
+static bool has_caught_up(struct sim *sim, unsigned user, const struct home *h)
+{
+	for (unsigned i = 0; i < sim->n_nodes; i++) {
+		const struct home *theirs = sim_home(sim, i, user);
+
+		if (theirs && !sim->nodes[i].away && sim_is_server(&sim->nodes[i]) &&
+		    !lanes_cover(home_seen(h), home_seen(theirs)))
+			return false;
+	}
+	return true;
+}
+
 /* As in node/jobs/lost_bodies.c, a missing form is replaced by another before any message is given up. */
 void bodies_give_up_lost(struct sim *sim)
 {
@@ -593,7 +606,8 @@ void bodies_give_up_lost(struct sim *sim)
 			struct sim_node *n = &sim->nodes[i];
 			struct home *h = sim_home(sim, i, user);
 
-			if (h && !n->away && sim_is_server(n) && peers_is_partial(n->store, view_str(sim_users[user])))
+			if (h && !n->away && sim_is_server(n) &&
+			    peers_is_partial(n->store, view_str(sim_users[user])) && has_caught_up(sim, user, h))
 				give_up_on(n, user, h);
 		}
 }
