@@ -579,7 +579,7 @@ static void read_state(struct keeper *k)
 	if (!keeper_read_released(k))
 		return;
 	if (!objstore_ref(k->env->store, k->ref, &commit)) {
-		k->stale = false;
+		k->stale = k->readers.has_uids = false;
 		home_unref(&k->tip);
 		home_unref(&k->durable);
 		make_first(k);

@@ -108,11 +108,19 @@ static void note_pending(void *is_found, struct mailbox *m)
 	*(bool *)is_found |= mailbox_has_pending(m);
 }
 
-/* True while the loaded state has messages that will get UIDs soon: the node may have stopped amid a renumbering. */
+static bool has_account(const struct keeper *k)
+{
+	return k->durable && !is_made_from_nothing(k, k->durable);
+}
+
+/* True while the state has messages that will get UIDs soon.  The node may have stopped, or the account may have
+ * arrived, amid a renumbering. */
 static bool awaits_first_uids(struct keeper *k)
 {
 	bool awaits = k->warming;
 
+	if (k->fetched_flying && !has_account(k))
+		return true;
 	if (k->readers.has_uids || !k->durable || !home_is_shared(k->durable) || k->env->standing.behind)
 		return false;
 	if (!awaits && home_changed(k->durable, NULL, &k->source, note_pending, &awaits, NULL) == FAIL_AGAIN) {
@@ -240,7 +248,7 @@ static enum fail decide(struct keeper *k, const struct keeper_reader *r, bool la
 		return FAIL_NONE; /* the client's next step reports it */
 	if (waited_ms < KEEPER_CATCH_UP_MS && (keeper_now_ms(k) < r->relink_ms || awaits_first_uids(k)))
 		return FAIL_AGAIN;
-	k->readers.has_uids = k->durable != NULL;
+	k->readers.has_uids = has_account(k);
 	if (r->is_ahead || lacks) {
 		if ((!k->tip || is_starting || is_asking || is_behind) && waited_ms < KEEPER_AHEAD_MS)
 			return FAIL_AGAIN;
@@ -285,7 +293,7 @@ static void answer(struct keeper *k, struct keeper_reader *r, enum fail class, c
 /* Any other client knows only this node, which shows it what it has. */
 static bool needs_theirs(const struct keeper *k, const struct keeper_reader *r)
 {
-	return r->is_ahead || k->env->shares_clients || !k->durable || is_made_from_nothing(k, k->durable);
+	return r->is_ahead || k->env->shares_clients || !has_account(k);
 }
 
 /* Changes that were built on each other fail together, and count once. */

@@ -31,9 +31,25 @@ struct renumbering_search {
 	struct source *source;
 	struct home *side; /* that the new state is compared with */
 	struct renumbering_plan *plan;
+	const struct pending *pending; /* of the mailbox that is being compared */
 	enum fail result;
 	struct failure why;
 };
+
+static void note_survivor(void *ctx, const struct message *was, const struct message *is)
+{
+	struct renumbering_search *s = ctx;
+
+	s->plan->holds |= !is && pending_find(s->pending, &was->guid);
+}
+
+/* A message may survive its expunge on the other side.  Its UID is then deleted mail, and no renumbering shows. */
+static enum fail find_survivors(struct renumbering_search *s, struct mailbox *was, struct mailbox *is)
+{
+	const enum fail f = mailbox_pending(is, s->source, &s->pending, &s->why);
+
+	return f == FAIL_NONE ? mailbox_diff(was, is, s->source, &(uint64_t){ 0 }, note_survivor, s, &s->why) : f;
+}
 
 /* A mailbox whose name had another id has absorbed that one, whose messages are pending too. */
 static enum fail compare_mailbox(struct renumbering_search *s, struct mailbox *is, struct renumberings *lost)
@@ -48,6 +64,9 @@ static enum fail compare_mailbox(struct renumbering_search *s, struct mailbox *i
 		f = home_find_id(s->side, s->source, &info->id, &was, &s->why);
 	if (f == FAIL_NOTFOUND)
 		return FAIL_NONE;
+	if (f == FAIL_NONE && mailbox_has_pending(is) && mailbox_info(was)->messages > 0 &&
+	    !renumbering_is_possible(op_view_of(was), is))
+		return find_survivors(s, was, is);
 	return f == FAIL_NONE ? renumberings_between(was, is, s->source, lost, &s->why) : f;
 }
 

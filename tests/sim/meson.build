@@ -33,6 +33,12 @@ test('an only holder assigns UIDs when the founder is lost', sim, args: ['--plac
 test('a peer catches up while an answer waits for a UID', sim, args: ['--placed', '45', '45'], suite: ['sim', 'seeds'], timeout: 300)
 test('a new move does not rely on the reading of a partial account', sim, args: ['--placed', '339', '339'], suite: ['sim', 'seeds'],
   timeout: 300)
+test('an account comes back during a renumbering', sim, args: ['--placed', '700249', '700249'], suite: ['sim', 'seeds'],
+  timeout: 300)
+test('a substitute is on its way while a form is missing', sim, args: ['--sealed', '700232', '700232'], suite: ['sim', 'seeds'],
+  timeout: 300)
+test('a message that survives its expunge stays visible', sim, args: ['--thin', '700229', '700229'], suite: ['sim', 'seeds'],
+  timeout: 300)
 test('a move that recurs is read for again', sim, args: ['--placed', '714', '714'], suite: ['sim', 'seeds'], timeout: 300)
 test('a former holder gives up on a state that is gone', sim, args: ['--placed', '373', '373'], suite: ['sim', 'seeds'],
   timeout: 300)

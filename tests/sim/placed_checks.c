@@ -116,7 +116,7 @@ static void note_erasure(struct sim_node *n, unsigned user)
 
 	sim_say(sim, "%s has erased %s", n->name, sim_users[user]);
 	sim->counts.released++;
-	n->accounts[user].is_away = true;
+	n->accounts[user].is_away = n->accounts[user].has_no_clients = true;
 	if (!had_holder(n, user))
 		sim_broken(sim, "M2: %s has erased %s, which no other server serves", n->name, sim_users[user]);
 	for (struct letter *l = sim->letters; l; l = l->hh.next) {

@@ -497,24 +497,64 @@ static void check_unshown(struct sim *sim, struct sim_node *n, unsigned user)
 	}
 }
 
+static bool awaits_uids(const struct sim_node *n, unsigned user)
+{
+	struct sim *sim = n->sim;
+
+	for (size_t i = 0; i < sim->n_boxes; i++) {
+		const struct shown *s = sim->boxes[i].user == user ? shown_on(&sim->boxes[i], n->index) : NULL;
+
+		if (s && !oid_is_none(&s->tree) && s->awaits_uids)
+			return true;
+	}
+	return false;
+}
+
+struct first_login {
+	struct keeper_wait wait; /* first: it is cast back */
+	struct sim_node *node;
+	unsigned user;
+	int64_t began;
+};
+
+static void check_login(struct keeper_wait *w, enum fail class, const struct op_result *result, const struct failure *why)
+{
+	struct first_login *l = (struct first_login *)w;
+	struct sim_node *n = l->node;
+
+	(void)result;
+	(void)why;
+	if (class == FAIL_NONE && !n->dying && keeper_home(n->keepers[l->user]) && awaits_uids(n, l->user) &&
+	    n->sim->now - l->began < KEEPER_UID_MS)
+		sim_broken(n->sim, "H1: a login at %s misses a message of %s that is being renumbered", n->name, sim_users[l->user]);
+	mem_free(l);
+}
+
+/* An account that comes back has no sessions, so a client logs in at once, and H1 is checked when it is let in. */
+static void log_in(struct sim_node *n, unsigned user, struct keeper *k)
+{
+	struct first_login *l = mem_alloc(sizeof(*l));
+
+	*l = (struct first_login){ { check_login }, n, user, n->sim->now };
+	n->accounts[user].hold_began = -KEEPER_UID_MS;
+	if (!keeper_catch_up(k, false, &l->wait))
+		check_login(&l->wait, FAIL_NONE, NULL, NULL);
+}
+
 /* H1. */
 void shown_to_clients(struct sim_node *n, unsigned user, struct keeper *k)
 {
 	struct sim *sim = n->sim;
 	int64_t *began = &n->accounts[user].hold_began;
-	bool awaits_uids = false;
+	const bool has_no_clients = n->accounts[user].has_no_clients;
 
-	if (keeper_shown(k) != keeper_home(k)) {
+	n->accounts[user].has_no_clients = false;
+	if (keeper_shown(k) != keeper_home(k))
 		*began = *began ? *began : sim->now;
-		return;
-	}
-	for (size_t i = 0; i < sim->n_boxes; i++) {
-		const struct shown *s = sim->boxes[i].user == user ? shown_on(&sim->boxes[i], n->index) : NULL;
-
-		awaits_uids |= s && !oid_is_none(&s->tree) && s->awaits_uids;
-	}
-	if (!awaits_uids)
+	else if (!awaits_uids(n, user))
 		*began = 0;
+	else if (has_no_clients)
+		log_in(n, user, k);
 	else if (!*began || sim->now - *began < KEEPER_UID_MS)
 		sim_broken(sim, "H1: clients of %s miss a message of %s that is being renumbered", n->name, sim_users[user]);
 }

@@ -80,6 +80,7 @@ struct sim_node {
 		struct oid head;  /* on its disk at `observed_at`; zeros: none */
 		struct oid mark;  /* refs/partial/ then, which each batch of bodies moves */
 		bool is_away; /* it was erased, and is not back yet */
+		bool has_no_clients; /* it was erased, and no state has been shown since */
 		int64_t session_ends;
 		int64_t hold_began; /* since when clients are shown an earlier state; 0: they are not */
 		int64_t served_at; /* when it last served the account, and had it */
