@@ -583,12 +583,14 @@ class ScriptedHost(MigrationCase):
         old.answers["DATA"] = ["550 5.7.1 rejected by DMARC policy for example.org"]
         self.submit(ADA, "cy@strict.example", "unaligned")
         until("it is reported", lambda: "DMARC policy" in self.node.cli("status", check=False).stdout)
-        self.submit(ADA, "cy@strict.example", "other")
+        self.submit(ADA, "di@strict.example", "other")
         self.assertIn(b"Subject: other", old.wait(1)[0][2])
+        until("that is recorded", lambda: "di@strict.example" not in self.node.cli("queue", "list").stdout)
         self.node.kill()
         self.node.start()
         until("it arrives", lambda: self.node.cli("queue", "retry", check=False)
               and any(b"Subject: unaligned" in mail[2] for mail in old.mails))
+        until("the queue is empty", lambda: "strict.example" not in self.node.cli("queue", "list").stdout)
 
     def test_a_temporary_block_fails_the_route_test(self):
         self.old_domain("soft").answers["RCPT"].append("454 4.7.1 Relay access denied")
