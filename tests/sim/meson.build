@@ -70,4 +70,4 @@ test('rollbacks', sim, args: ['--rollbacks', '1', all_seeds ? '40' : '6'], suite
 scenarios = executable('scenarios', 'play.c', 'scenarios_mailboxes.c', 'scenarios_messages.c', 'scenarios_sealed.c', 'scenarios_thin.c',
   'scenarios_copies.c', 'scenarios_forgotten.c', 'scenarios_placed.c', 'scenarios_rollback.c', 'scenarios_trouble.c',
   c_args: shown['all'], link_with: [sim_parts, tests_share] + sim_needs, dependencies: [cmocka, threads, crypto, xxhash, deflate, zlib])
-test('scenarios', scenarios, suite: 'sim', timeout: 300)
+test('scenarios', scenarios, suite: 'sim', timeout: 300, priority: 1)
