@@ -4,6 +4,15 @@
 
 #include "lib/base/banned.h"
 
+/* What may differ from the old host, whatever its files say. */
+static const char *const rules[] = {
+	"Here, every user and alias accepts subaddresses, and their detail is not forwarded to other servers.",
+	"Every domain accepts mail for postmaster.",
+	"A user whom a message reaches through several aliases gets one copy.",
+	"An alias delivers to the local targets that exist, and sends no bounce for the others.",
+	"An alias that would close a loop is left out.",
+};
+
 /* Prints a line without control characters, which the old host's users could put into names. */
 __attribute__((format(printf, 1, 2))) static void print_line(const char *fmt, ...)
 {
@@ -106,9 +115,8 @@ void host_import_print(const struct host_import *h)
 	if (h->new_delimiters)
 		print_line("New setting: recipient_delimiter = %s", h->new_delimiters);
 	print_list(h, "Not carried over", h->plan->omissions, print_omission);
-	print_line(
-		"Here, every user and alias accepts subaddresses, and their detail is not forwarded to other servers.");
-	print_line("Every domain accepts mail for postmaster.");
+	for (size_t i = 0; i < G_N_ELEMENTS(rules); i++)
+		print_line("%s", rules[i]);
 	if (h->is_dry_run)
 		print_line("This was a dry run: nothing was changed.");
 	else
@@ -185,14 +193,23 @@ static json_t *omission_json(struct host_plan *p, const void *item)
 			 (int)o->is_error);
 }
 
+static json_t *rules_json(void)
+{
+	json_t *all = json_array();
+
+	for (size_t i = 0; i < G_N_ELEMENTS(rules); i++)
+		(void)json_array_append_new(all, json_string(rules[i]));
+	return all;
+}
+
 void host_import_print_json(const struct host_import *h)
 {
 	struct host_plan *p = h->plan;
-	json_t *all = json_pack("{s:b, s:s?, s:o, s:o, s:o, s:o}", "dry_run", (int)h->is_dry_run, "recipient_delimiter",
-				h->new_delimiters, "domains", list_json(p, p->domains.items, domain_json), "users",
-				list_json(p, p->users.items, user_json), "aliases",
-				list_json(p, p->aliases.items, alias_json), "not_carried",
-				list_json(p, p->omissions, omission_json));
+	json_t *all = json_pack(
+		"{s:b, s:s?, s:o, s:o, s:o, s:o, s:o}", "dry_run", (int)h->is_dry_run, "recipient_delimiter",
+		h->new_delimiters, "domains", list_json(p, p->domains.items, domain_json), "users",
+		list_json(p, p->users.items, user_json), "aliases", list_json(p, p->aliases.items, alias_json),
+		"not_carried", list_json(p, p->omissions, omission_json), "rules", rules_json());
 
 	(void)json_dumpf(all, stdout, JSON_INDENT(2));
 	(void)puts("");

@@ -79,6 +79,10 @@ noreply@example.org devnull@localhost
 audited@example.org ada@example.org
 *@example.org       bob@example.org
 Webmaster           bob@example.org
+gaps@example.org    ada@example.org, nobody@example.org
+twice@example.org   ada@example.org, desk2@office.example
+ping@example.org    pong@example.org, ada@example.org
+pong@example.org    ping@example.org
 """,
     "patterns": r"""
 /^(abuse|security)@/              ada@example.org
@@ -94,6 +98,7 @@ root:    ada@example.org,
          admin@outside.example
 devnull: /dev/null
 desk:    ada@example.org
+desk2:   ada@example.org
 front:   desk@office.example
 crew:    desk@office.example, webmaster
 owner-crew: root
@@ -124,6 +129,8 @@ NAMED = {"attic@example.org": "attic/Maildir", "case1@example.org": "case[0-9]",
          "tickets@office.example": "/bin/cat", "erp@shop.example": "erp@shop", "bob-private@example.org": "450 later",
          "job1@example.org": "job1@example.org: the redirection", "root@old.example.org": "old.example.org: addresses",
          "gus@example.org": "not in virtual_mailbox_maps"}
+# Ada gets one copy and the sender no bounce, unlike with Postfix; and the rule that says so.
+RULED = {"gaps@example.org": "sends no bounce", "twice@example.org": "gets one copy", "ping@example.org": "close a loop"}
 HASHES = {
     "ada": "{SHA256}f8ee85f59a75fdb3a3fbf0941423f26a65a8ed0a5f6d7ff832acd8edf5635499",
     "bob": "{PLAIN.B64}b2xkIHNlY3JldA==",
@@ -182,6 +189,8 @@ class Server:
                     client.sendmail("sender@example.net", [address], message(address))
                 except smtplib.SMTPRecipientsRefused as refusal:
                     self.refusals[address] = refusal.recipients[address]
+                except smtplib.SMTPDataError as refusal:
+                    self.refusals[address] = refusal.smtp_code, refusal.smtp_error
 
     def outcomes(self, addresses):
         found = collections.defaultdict(list, {address: [code // 100] for address, (code, _) in self.refusals.items()})
@@ -239,3 +248,15 @@ class Routing(NodeCase):
         for server in (old, new):
             self.assertIn(b"has moved to max@outside.example", server.refusals["max@example.org"][1])
             self.assertIn(b": closed for good", server.refusals["closed@shop.example"][1])
+        self.check_rules(old, new, first["rules"])
+
+    def check_rules(self, old, new, rules):
+        old.send(smtplib.SMTP, RULED)
+        new.send(smtplib.LMTP, RULED)
+        was = {"gaps@example.org": ["ada"], "twice@example.org": ["ada", "ada"], "ping@example.org": [4],
+               "Undelivered": ["sender@example.net"]}
+        until(lambda: f"Postfix's deliveries: {old.outcomes(was)}", lambda: old.outcomes(was) == was)
+        self.assertEqual(new.outcomes(RULED), dict.fromkeys(RULED, ["ada"]))
+        self.assertEqual([text for sender, _, text in new.outside.mails if not sender], [])
+        for text in RULED.values():
+            self.assertIn(text, " ".join(rules))
