@@ -390,6 +390,16 @@ static json_t *put_email(struct call *c, struct view id, void *ctx)
 	return out;
 }
 
+static bool wants_thread(const struct call *c)
+{
+	const json_t *properties = json_object_get(c->args, "properties");
+
+	for (size_t i = 0; i < json_array_size(properties); i++)
+		if (view_equal(text_of_json(json_array_get(properties, i)), VIEW("threadId")))
+			return true;
+	return !json_is_array(properties);
+}
+
 void email_get(struct call *c)
 {
 	const json_t *ids = json_object_get(c->args, "ids");
@@ -398,6 +408,8 @@ void email_get(struct call *c)
 		return;
 	if (source_is_thin(c->host->source) && json_array_size(ids) <= OBJECTS_MAX && call_mails(c))
 		overview_fetch_outlines(c, ids);
+	if (wants_thread(c) && json_array_size(ids) <= OBJECTS_MAX && call_mails(c))
+		overview_find_threads(c, ids);
 	call_get(c, &(struct getting){ .put = put_email });
 }
 

@@ -223,6 +223,36 @@ static void count(struct email_index *m)
 	}
 }
 
+static void set_thread(struct email_index *m, struct mail_copy *c, const uint8_t thread[THREAD_ID_LEN])
+{
+	if (memcmp(c->thread, thread, THREAD_ID_LEN) == 0)
+		return;
+	memcpy(c->thread, thread, THREAD_ID_LEN);
+	mem_free((void *)m->by_thread);
+	m->by_thread = NULL;
+	m->has_counted = false;
+}
+
+bool mail_copy_lacks_thread(const struct mail_copy *c)
+{
+	return memcmp(c->thread, c->blob.at, THREAD_ID_LEN) == 0;
+}
+
+void email_index_learn_thread(struct email_index *m, const struct oid *blob, struct view message)
+{
+	size_t n = 0;
+	const struct mail_copy *copies = email_index_find(m, blob, &n);
+	struct ordering ordering;
+	struct buf bytes;
+
+	buf_init(&bytes, ORDERING_LEN_MAX);
+	ordering_build(message, &bytes);
+	if (ordering_open(buf_view(&bytes), &ordering) == FAIL_NONE)
+		for (size_t i = 0; i < n; i++)
+			set_thread(m, &m->copies[&copies[i] - m->copies], ordering.thread.at);
+	buf_finish(&bytes);
+}
+
 /* A merge can bring the thread id of an Email that this node has threaded differently. */
 static void follow_thread_table(struct email_index *m)
 {
@@ -230,14 +260,8 @@ static void follow_thread_table(struct email_index *m)
 		struct mail_copy *c = &m->copies[i];
 		uint8_t thread[THREAD_ID_LEN];
 
-		if (!thread_table_find(&m->thread_table, m->orderings.source->keys, thread_table_key(&c->blob),
-				       thread) ||
-		    memcmp(c->thread, thread, THREAD_ID_LEN) == 0)
-			continue;
-		memcpy(c->thread, thread, THREAD_ID_LEN);
-		mem_free((void *)m->by_thread);
-		m->by_thread = NULL;
-		m->has_counted = false;
+		if (thread_table_find(&m->thread_table, m->orderings.source->keys, thread_table_key(&c->blob), thread))
+			set_thread(m, c, thread);
 	}
 }
 

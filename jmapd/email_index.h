@@ -69,6 +69,10 @@ FAIL_CHECK enum fail email_index_update(struct email_index *m, struct home *h, s
 const struct mail_copy *email_index_find(const struct email_index *m, const struct oid *blob, size_t *n);
 /* Returns the *n copies of a thread's Emails, oldest first, or NULL. */
 const struct mail_copy *const *email_index_find_thread(struct email_index *m, struct view thread, size_t *n);
+/* True if the Email could not be read when it was indexed, and so stands in a thread of its own. */
+bool mail_copy_lacks_thread(const struct mail_copy *c);
+/* Moves such an Email to its thread.  `message` begins with its header. */
+void email_index_learn_thread(struct email_index *m, const struct oid *blob, struct view message);
 /* Finds the thread id of a copy that need not be in the index. */
 void email_index_thread_of(const struct email_index *m, const struct mail_copy *c, uint8_t out[THREAD_ID_LEN]);
 /* Builds email_index.by_thread, and counts the threads of each mailbox. */

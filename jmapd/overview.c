@@ -27,6 +27,14 @@ static bool read_outline(struct jmap_host *h, const struct mail_copy *c, struct 
 	return o->is_outline;
 }
 
+static const struct mail_copy *find_copy(const struct call *c, const json_t *id)
+{
+	struct oid blob;
+	size_t n;
+
+	return email_of_id(text_of_json(id), &blob) ? email_index_find(c->mails, &blob, &n) : NULL;
+}
+
 void overview_fetch_outlines(struct call *c, const json_t *ids)
 {
 	struct outline_request request = { .n = 0 };
@@ -34,15 +42,11 @@ void overview_fetch_outlines(struct call *c, const json_t *ids)
 
 	overview_init(&o);
 	for (size_t i = 0; i < json_array_size(ids); i++) {
-		const struct mail_copy *copy = NULL;
-		struct oid blob;
-		size_t n;
+		const struct mail_copy *copy = find_copy(c, json_array_get(ids, i));
 
-		if (email_of_id(text_of_json(json_array_get(ids, i)), &blob))
-			copy = email_index_find(c->mails, &blob, &n);
 		if (copy && seal_key_id_is_none(&copy->key) && !read_outline(c->host, copy, &o) &&
-		    !objstore_has(c->host->source->store, &blob)) {
-			request.ids[request.n] = blob;
+		    !objstore_has(c->host->source->store, &copy->blob)) {
+			request.ids[request.n] = copy->blob;
 			request.stored[request.n++] = copy->stored;
 		}
 		if (request.n == OUTLINE_REQUEST_MAX || (request.n > 0 && i + 1 == json_array_size(ids))) {
@@ -91,6 +95,25 @@ enum fail overview_read_local(struct jmap_host *h, const struct mail_copy *c, bo
 	local.keys = h->source->keys;
 	f = read_excerpt(h, &local, c, o, why);
 	return f == FAIL_NOTFOUND && read_outline(h, c, o) ? FAIL_NONE : f;
+}
+
+void overview_find_threads(struct call *c, const json_t *ids)
+{
+	enum fail f = FAIL_NONE;
+	struct overview o;
+
+	overview_init(&o);
+	for (size_t i = 0; i < json_array_size(ids) && f != FAIL_LATER; i++) {
+		const struct mail_copy *copy = find_copy(c, json_array_get(ids, i));
+
+		if (!copy || !mail_copy_lacks_thread(copy))
+			continue;
+		f = source_is_thin(c->host->source) ? overview_read_local(c->host, copy, false, &o, NULL)
+						    : overview_read(c->host, copy, &o, NULL);
+		if (f == FAIL_NONE && !o.is_locked)
+			email_index_learn_thread(c->mails, &copy->blob, overview_message(&o));
+	}
+	overview_finish(&o);
 }
 
 void overview_fail_if_unavailable(struct call *c, const struct mail_copy *copy)

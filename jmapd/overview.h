@@ -19,6 +19,9 @@ void overview_init(struct overview *o);
 void overview_finish(struct overview *o);
 /* On a thin node, fetches the missing outlines of the Emails with these ids, many at a time. */
 void overview_fetch_outlines(struct call *c, const json_t *ids);
+/* Reads those of these Emails whose threads are unknown; a server asks its peers.  Clients keep a threadId for ever
+ * (RFC 8621 4.1.1).  An Email that cannot be read is still listed. */
+void overview_find_threads(struct call *c, const json_t *ids);
 /* Replaces the contents of `o`.  FAIL_LATER: the node is short of memory, or is thin and offline. */
 FAIL_CHECK enum fail overview_read(struct jmap_host *h, const struct mail_copy *c, struct overview *o,
 				   struct failure *why);

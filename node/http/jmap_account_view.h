@@ -37,6 +37,7 @@ struct account_view {
 	struct account_snapshot *cached;       /* the next request starts from it */
 	struct oid unthreaded[UNTHREADED_MAX]; /* cached Emails whose threads this thin node did not know */
 	unsigned n_unthreaded;
+	bool awaits_bodies; /* some cached Emails had not arrived from a peer */
 	struct jmap_uploads uploads;
 	struct account_view *prev, *next;
 };
@@ -61,6 +62,8 @@ void account_view_resume(struct account_view *v, const struct suspended_request 
 void account_view_begin_write(struct jmap_host *h);
 void account_view_end_write(struct jmap_host *h);
 
+/* True if a peer may have a message of the account that has not arrived here. */
+bool account_view_is_incomplete(const struct account_view *v);
 /* Records that the running request's snapshot was read with its keys. */
 void account_view_note_keys(struct account_view *v);
 

@@ -8,6 +8,7 @@
 #include "node/login/keyring.h"
 #include "node/requests.h"
 #include "objstore/octets.h"
+#include "replicate/peers.h"
 
 #include "lib/base/banned.h"
 
@@ -122,12 +123,19 @@ void account_view_end_write(struct jmap_host *h)
 
 /* The account cache. ----------------------------------------------------------------------------------------------- */
 
+bool account_view_is_incomplete(const struct account_view *v)
+{
+	return peers_is_partial(v->node->store, v->host.user);
+}
+
 static void read_ordering(void *ctx, const struct mail_copy *c, struct buf *out)
 {
 	struct account_view *v = ctx;
 
-	if (!jmap_summaries_read(v->node, v->source.keys, c, CACHED_ORDERING, out) &&
-	    source_has_remote_bodies(&v->source) && v->n_unthreaded < UNTHREADED_MAX)
+	if (jmap_summaries_read(v->node, v->source.keys, c, CACHED_ORDERING, out))
+		return;
+	v->awaits_bodies = v->awaits_bodies || account_view_is_incomplete(v);
+	if (source_has_remote_bodies(&v->source) && v->n_unthreaded < UNTHREADED_MAX)
 		v->unthreaded[v->n_unthreaded++] = mail_copy_cache_address(c, NULL).id;
 }
 
@@ -197,19 +205,20 @@ static void destroy_view(struct account_view *v)
 static void clear_cached(struct account_view *v)
 {
 	v->n_unthreaded = 0;
+	v->awaits_bodies = false;
 	destroy_snapshot(v, v->cached);
 	v->cached = create_snapshot(v);
 }
 
-static bool has_new_outlines(const struct account_view *v)
+static bool has_new_headers(const struct account_view *v)
 {
 	for (unsigned i = 0; i < v->n_unthreaded; i++)
 		if (outline_is_kept(v->node->cache, &v->unthreaded[i]))
 			return true;
-	return false;
+	return v->awaits_bodies && !account_view_is_incomplete(v);
 }
 
-/* Updating a snapshot compares its state with the newest.  If that state has expired, or outlines or keys have come
+/* Updating a snapshot compares its state with the newest.  If that state has expired, or headers or keys have come
  * that decide threads, all is read again. */
 static void revalidate_cached(struct account_view *v)
 {
@@ -218,7 +227,7 @@ static void revalidate_cached(struct account_view *v)
 
 	if (oid_is_none(state))
 		return;
-	if (!has_new_outlines(v) && has_same_keys(v, v->cached) &&
+	if (!has_new_headers(v) && has_same_keys(v, v->cached) &&
 	    objstore_pin_if_held(store, state, PIN_JMAP_CACHE, PIN_REQUEST)) {
 		objstore_unpin(store, state, PIN_JMAP_CACHE);
 		return;

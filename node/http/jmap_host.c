@@ -25,7 +25,6 @@
 #include "queue/outbound/change.h"
 #include "replicate/cluster/host.h"
 #include "replicate/hold.h"
-#include "replicate/peers.h"
 
 #include "lib/base/banned.h"
 
@@ -273,12 +272,6 @@ static enum fail read_stored(struct account_view *v, const struct oid *id, enum 
 	return f;
 }
 
-/* True if a peer may have a message of the account that has not arrived here. */
-static bool is_incomplete(const struct account_view *v)
-{
-	return peers_is_partial(v->node->store, v->host.user);
-}
-
 /* A sealed upload is read by the id of its plaintext, like any other. */
 static enum fail read_object(struct source *s, const struct oid *id, enum object_type *type, struct buf *out,
 			     struct failure *why)
@@ -296,7 +289,7 @@ static enum fail read_object(struct source *s, const struct oid *id, enum object
 		return content_read(s, &stored, out, why);
 	}
 	objstore_note_read(s->store, id);
-	if (f != FAIL_LATER && (f != FAIL_NOTFOUND || !(source_is_thin(s) || is_incomplete(v))))
+	if (f != FAIL_LATER && (f != FAIL_NOTFOUND || !(source_is_thin(s) || account_view_is_incomplete(v))))
 		return f;
 	if (!objstore_is_borrowed(s->store, id) && fetch_body(v, id))
 		f = objstore_read(s->store, id, type, out, why);
