@@ -17,6 +17,7 @@
 #include "objstore/spares.h"
 #include "objstore/stock_git.h"
 #include "objstore/swept.h"
+#include "objstore/writable.h"
 
 #include "lib/base/banned.h"
 
@@ -576,6 +577,11 @@ bool objstore_is_short(struct objstore *s)
 	return __atomic_load_n(&s->full, __ATOMIC_RELAXED) || spares_are_short(&s->journal);
 }
 
+bool objstore_is_read_only(struct objstore *s)
+{
+	return __atomic_load_n(&s->full, __ATOMIC_RELAXED) || __atomic_load_n(&s->read_only, __ATOMIC_RELAXED);
+}
+
 void objstore_stats(struct objstore *s, struct objstore_stats *out)
 {
 	*out = (struct objstore_stats){
@@ -586,7 +592,7 @@ void objstore_stats(struct objstore *s, struct objstore_stats *out)
 		.failed_syncs = __atomic_load_n(&s->failed_syncs, __ATOMIC_RELAXED),
 		.full = __atomic_load_n(&s->full, __ATOMIC_RELAXED),
 	};
-	out->read_only = out->full || __atomic_load_n(&s->read_only, __ATOMIC_RELAXED);
+	out->read_only = objstore_is_read_only(s);
 	count_packs(s, out);
 	count_room(s, &out->room);
 	backpressure_stats(s, out);

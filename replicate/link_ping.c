@@ -1,6 +1,7 @@
 /* replicate/link_ping.c - PING and PONG on a link: the round trip, the peer's clock, and the mail that it lacks. */
 #include "lib/base/clock_trust.h"
 #include "lib/base/log.h"
+#include "objstore/writable.h"
 #include "replicate/peers_state.h"
 
 #include "lib/base/banned.h"
@@ -108,12 +109,7 @@ static bool is_receiving_mail(const struct link *l)
 /* The peer repeats steps that a full disk refuses, and its client should not wait for those. */
 static bool is_storing_mail(const struct link *l)
 {
-	struct objstore_stats store;
-
-	if (!l->transfers.first || l->transfers.asked)
-		return false;
-	objstore_stats(l->peers->o.store, &store);
-	return !store.read_only;
+	return l->transfers.first && !l->transfers.asked && !objstore_is_read_only(l->peers->o.store);
 }
 
 /* A link that has stalled shows nothing, but a slow disk does. */

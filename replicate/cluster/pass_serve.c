@@ -3,6 +3,7 @@
 
 #include "lib/base/log.h"
 #include "mailbox/users/released.h"
+#include "objstore/writable.h"
 #include "replicate/cluster/pass_state.h"
 #include "replicate/cluster/tls_peer.h"
 
@@ -60,15 +61,6 @@ static bool serves(struct node_host *h, struct view user)
 	return is_served;
 }
 
-/* True if the last write failed, or found the disk full. */
-static bool cannot_store(struct node_host *h)
-{
-	struct objstore_stats stats;
-
-	objstore_stats(h->store, &stats);
-	return stats.read_only;
-}
-
 /* Returns why the call is declined; or NULL, and its service. */
 static const char *admit(struct pass *p, struct pass_conn *c, const struct pass_service **service)
 {
@@ -78,7 +70,7 @@ static const char *admit(struct pass *p, struct pass_conn *c, const struct pass_
 		return "it cannot read the request";
 	if (json_is_true(json_object_get(c->header, "holder")) && !serves(p->host, c->request.user))
 		return "it does not serve the user";
-	if (json_is_true(json_object_get(c->header, "brings_mail")) && cannot_store(p->host))
+	if (json_is_true(json_object_get(c->header, "brings_mail")) && objstore_is_read_only(p->host->store))
 		return "its disk is full or failing";
 	*service = find_service(p, c->request.service);
 	return *service ? NULL : "it is starting, or runs an older release";
