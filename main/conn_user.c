@@ -6,6 +6,7 @@
 #include "mailbox/table.h"
 #include "main/conn_login.h"
 #include "main/conn_pass.h"
+#include "replicate/client_servers.h"
 
 #include "lib/base/banned.h"
 
@@ -147,6 +148,8 @@ static void settle_in(struct conn *c)
 	c->user = worker_use(c->worker, conn_login_user(c));
 	DL_APPEND2(*worker_user_watchers(c->user), c, watch_prev, watch_next);
 	keeper_go_on(worker_user_keeper(c->user)); /* a damaged account may have been repaired since */
+	if (reads_mail(c))
+		client_servers_note_login(worker_user_keeper(c->user), c->worker->node->facts);
 	if (keeper_catch_up(worker_user_keeper(c->user), false, &c->catch_up))
 		c->catch_up.done = on_caught_up;
 	else

@@ -1,6 +1,7 @@
 #include "node/catch_up.h"
 
 #include "node/worker_call.h"
+#include "replicate/client_servers.h"
 
 #include "lib/base/banned.h"
 
@@ -32,6 +33,7 @@ static void start(struct worker *w, void *ctx, struct worker_call *call)
 
 	c->call = call;
 	c->account = worker_use(w, c->user);
+	client_servers_note_login(worker_user_keeper(c->account), w->node->facts);
 	if (!keeper_catch_up(worker_user_keeper(c->account), c->is_ahead, &c->wait))
 		on_caught_up(&c->wait, FAIL_NONE, NULL, NULL);
 }

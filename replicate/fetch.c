@@ -17,8 +17,8 @@
  *       never come.  It comes to be ours while the ref stands, and before the store is packed for the last time with it: then
  *       history is cut there (objstore/mark.c, K3).  So who would take the ref away waits for those that the keepers have, and
  *       others that come from then on are fetched anew, and compared with a state that lacks nothing.
- *  (F5) A full disk still takes trees.  If clients move between the servers, the state is then handed over without its
- *       messages, however few: no mailbox goes backwards, and a deletion on another node frees space here. */
+ *  (F5) A full disk still takes trees.  The state is then handed over without its messages, however few:
+ *       no mailbox goes backwards, and a deletion on another node frees space here. */
 #include <assert.h>
 #include <utlist.h>
 

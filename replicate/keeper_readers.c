@@ -6,6 +6,7 @@
 #include <utlist.h>
 
 #include "lib/base/log.h"
+#include "objstore/writable.h"
 #include "replicate/keeper_state.h"
 
 #include "lib/base/banned.h"
@@ -132,20 +133,26 @@ static bool awaits_first_uids(struct keeper *k)
 
 /* Asking. ---------------------------------------------------------------------------------------------------------- */
 
-static bool is_laptop(const struct keeper *k)
+bool keeper_is_laptop(const struct keeper *k)
 {
 	return k->env->limited || keeper_is_thin(k->env);
+}
+
+/* True if a client of this user can have come from another server. */
+static bool clients_move(const struct keeper *k)
+{
+	return k->env->shares_clients || k->readers.uses_other_servers;
 }
 
 static void ask_servers(struct keeper *k, bool lacks)
 {
 	const uint64_t linked = can_ask(k) ? linked_servers(k) : 0;
-	const uint64_t silent = k->readers.silent & ~transferring(k, k->env->shares_clients ? k->readers.silent : 0);
+	const uint64_t silent = k->readers.silent & ~transferring(k, clients_move(k) ? k->readers.silent : 0);
 	uint64_t sent = 0;
 	struct keeper_reader *r;
 
 	DL_FOREACH(k->readers.first, r) {
-		r->unasked &= r->is_ahead || lacks ? linked : is_laptop(k) ? 0 : linked & ~silent;
+		r->unasked &= r->is_ahead || lacks ? linked : keeper_is_laptop(k) ? 0 : linked & ~silent;
 		sent |= r->unasked & ~k->readers.asked;
 		r->unanswered |= r->unasked & ~k->readers.asked;
 		r->unasked &= k->readers.asked;
@@ -209,12 +216,7 @@ static enum fail defer(const char *lacked, struct failure *why)
 
 bool keeper_lags_for_disk(const struct keeper *k)
 {
-	struct objstore_stats store;
-
-	if (!k->env->shares_clients || is_laptop(k))
-		return false;
-	objstore_stats(k->env->store, &store);
-	return store.read_only;
+	return !keeper_is_laptop(k) && objstore_is_read_only(k->env->store);
 }
 
 /* The client has not named a state.  It is deferred only if it can have come from another server, and can go back. */
@@ -225,10 +227,11 @@ static enum fail decide_login(const struct keeper *k, const struct keeper_reader
 	const uint64_t awaited = standing->held ? 0 : r->unasked | r->unanswered;
 	const bool is_behind = (servers_ahead(k) & ~r->merged) || transferring(k, awaited);
 
-	if (r->misses >= MISSES_MAX && keeper_lags_for_disk(k)) /* a peer's damage locks nobody out here */
+	/* This may last for days, so the client must be able to go elsewhere.  A peer's damage locks nobody out. */
+	if (r->misses >= MISSES_MAX && k->env->shares_clients && keeper_lags_for_disk(k))
 		return fail_with(why, FAIL_LATER, "this node cannot store the latest changes of the other nodes");
-	if (waited_ms >= (k->env->shares_clients ? KEEPER_AHEAD_MS : KEEPER_CATCH_UP_MS))
-		return is_behind && k->env->shares_clients ? defer("the latest changes", why) : FAIL_NONE;
+	if (waited_ms >= (clients_move(k) ? KEEPER_AHEAD_MS : KEEPER_CATCH_UP_MS))
+		return is_behind && clients_move(k) ? defer("the latest changes", why) : FAIL_NONE;
 	if (is_behind || (standing->held && !standing->behind))
 		return FAIL_AGAIN;
 	return awaited && may_get_answer(k, r) ? FAIL_AGAIN : FAIL_NONE;
@@ -260,7 +263,7 @@ static enum fail decide(struct keeper *k, const struct keeper_reader *r, bool la
 	}
 	if (!k->tip)
 		return FAIL_AGAIN;
-	return is_laptop(k) ? FAIL_NONE : decide_login(k, r, why);
+	return keeper_is_laptop(k) ? FAIL_NONE : decide_login(k, r, why);
 }
 
 static bool are_news_flying(const struct keeper *k)
@@ -293,7 +296,7 @@ static void answer(struct keeper *k, struct keeper_reader *r, enum fail class, c
 /* Any other client knows only this node, which shows it what it has. */
 static bool needs_theirs(const struct keeper *k, const struct keeper_reader *r)
 {
-	return r->is_ahead || k->env->shares_clients || !has_account(k);
+	return r->is_ahead || clients_move(k) || !has_account(k);
 }
 
 /* Changes that were built on each other fail together, and count once. */

@@ -172,6 +172,7 @@ struct keeper {
 		uint64_t asked, silent;    /* bit: slot of a peer that owes its head; that let a reader wait in vain */
 		bool has_heard;            /* a server has named its head, or that it has none */
 		bool has_uids;             /* the messages that were pending in the loaded state are awaited no longer */
+		bool uses_other_servers;   /* the user has lately logged in at one (client_servers.h) */
 	} readers;
 	struct {                           /* keeper_renumbering.c */
 		struct home *shown;        /* the state before the first merge, pinned; NULL: there is no hold */
@@ -317,6 +318,8 @@ void keeper_forget_request(struct keeper *k, unsigned slot);
 void keeper_relink_readers(struct keeper *k, unsigned slot, bool is_up);
 /* Notes that a peer's state could not be fetched or stored.  The clients that need it ask for it again. */
 void keeper_note_missed(struct keeper *k, unsigned slot);
+/* True if this node is limited or thin. */
+bool keeper_is_laptop(const struct keeper *k);
 /* True if this node's disk refuses mail that its clients may see on other servers. */
 bool keeper_lags_for_disk(const struct keeper *k);
 

@@ -1,13 +1,14 @@
 uses = ['lib/base', 'lib/age', 'objstore', 'mailbox', 'mailbox/mime', 'merge']
 public = ['account_copy.h', 'backlog.h', 'columns.h', 'delta.h', 'derive.h', 'exchange.h', 'fetched.h', 'gossip.h', 'hold.h',
   'hold_walk.h', 'keeper.h', 'keeper_limited.h', 'link_activity.h', 'membership.h', 'partial.h', 'peers.h', 'projections.h',
-  'mover.h', 'probe.h', 'query.h', 'readmission.h', 'replica.h', 'verifier.h', 'verify_walk.h', 'wire.h']
+  'mover.h', 'probe.h', 'query.h', 'readmission.h', 'replica.h', 'verifier.h', 'verify_walk.h', 'wire.h', 'client_servers.h']
 
 replicate = static_library('replicate',
   'access.c',
   'account_copy.c',
   'backlog.c',
   'bodies.c',
+  'client_servers.c',
   'code.c',
   'columns.c',
   'compression.c',

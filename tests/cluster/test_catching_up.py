@@ -226,13 +226,24 @@ class SlowLink(unittest.TestCase):
         self.assertIn("long", self.south.names().values())
 
     def test_with_a_shared_name_a_login_is_deferred_until_a_large_message_has_arrived(self):
-        for user in ADA, BOB:
-            self.north.deliver(message("makes north the writer"), user=user)
-        self.cluster.settle([ADA, BOB], 2)
-        self.relink(rate=50_000, chunk=5000)
-        self.north.deliver(with_attachment("large", attachment(1, 8 << 20)))
+        self.begin_large_message()
         self.assertEqual(len(self.south.names()), 1)  # its clients know no other node
         self.south.cli("config", "set", "client_host", "mail.example.org")
+        self.check_deferral()
+
+    def test_so_is_that_of_a_user_who_has_read_mail_at_the_other_server(self):
+        self.begin_large_message()
+        self.assertIn("large", self.north.names().values())
+        self.check_deferral()
+
+    def begin_large_message(self):
+        for user in ADA, BOB:
+            self.north.deliver(message("makes north the writer"), user=user)
+            until("south has it", lambda user=user: self.south.names(user))
+        self.relink(rate=50_000, chunk=5000)
+        self.north.deliver(with_attachment("large", attachment(1, 8 << 20)))
+
+    def check_deferral(self):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             other_user, jmap = pool.submit(self.south.names, BOB), pool.submit(Client, self.south)
             with self.assertRaisesRegex(AssertionError, r"NO \[UNAVAILABLE\]"):

@@ -1,4 +1,4 @@
-"""Clients move between two servers with one name, and the disk of north is full."""
+"""Clients move between two servers, and the disk of north is full."""
 
 import os
 import re
@@ -6,8 +6,9 @@ import shutil
 import smtplib
 import subprocess
 
-from case import ADA
+from case import ADA, message
 from nodes import Cluster, Member, until
+from support.attachments import attachment, with_attachment
 from support.imap_lines import Lines, number
 from support.jmap_client import Client
 from support.sealing import seal
@@ -28,7 +29,11 @@ def count(node):
 def listing(node):
     client = Client(node)
     ids = client.call("Email/query", sort=[{"property": "receivedAt", "isAscending": False}], limit=4)["ids"]
-    return client.call("Email/get", ids=ids, properties=["subject", "preview", "bodyStructure"])["list"]
+    return client.call("Email/get", ids=ids, properties=["threadId", "subject", "preview", "bodyStructure"])["list"]
+
+
+def threads(client):
+    return client.call("Email/query", collapseThreads=True, calculateTotal=True)["total"]
 
 
 def newest(node):
@@ -46,7 +51,7 @@ class FullServer(MountedDisk):
         cls.addClassCleanup(subprocess.run, ["umount", cls.mount], check=True)
 
     def make_member(self, name):
-        settings = "client_host = mail.example.org\nkeep_deleted = 0\nwriter_patience = 10\n"
+        settings = "keep_deleted = 0\nwriter_patience = 10\n"
         node = Member(name, listeners=("https",), settings=settings)
         if name == "north":
             node.data = self.mount / "data"
@@ -105,6 +110,7 @@ class FullServer(MountedDisk):
         self.check_deletion_at(self.south)
 
     def test_a_sealed_user_can_delete_on_the_full_server(self):
+        self.north.cli("config", "set", "client_host", "mail.example.org")
         seal(self.north)
         self.check_deletion_at(self.north)
 
@@ -116,3 +122,24 @@ class FullServer(MountedDisk):
         self.assertEqual(status(self.north), status(self.south))
         self.filler.unlink()
         self.check_complete(total)
+
+    def test_a_conversation_is_whole_once_its_messages_have_arrived(self):
+        total = self.get_ahead() + 2
+        self.south.deliver(*(b"References: <talk@example.org>\r\n" + message("talk", f"{i}\r\n") for i in range(2)))
+        until("north lists them", lambda: count(self.north) == total)
+        client = Client(self.north)
+        self.assertEqual(threads(client), total)
+        self.filler.unlink()
+        until("they are one thread", lambda: threads(client) == total - 1)
+
+    def test_a_message_of_30_mb_can_be_read_until_it_is_purged(self):
+        total = self.get_ahead() + 1
+        self.south.deliver(with_attachment("huge", attachment(1, 22 << 20)))
+        until("north lists it", lambda: count(self.north) == total)
+        self.assertTrue(newest(self.north) == newest(self.south))
+        client = Client(self.north)
+        blob, = (email["id"] for email in listing(self.north) if email["subject"] == "huge")
+        self.assertIn(blob, client.call("Email/parse", blobIds=[blob], properties=["subject"])["parsed"])
+        self.south.cli("purge", ADA, "INBOX", str(self.south.uid_of("huge")))
+        self.assertEqual(count(self.north), total - 1)
+        self.assertEqual(client.call("Email/parse", blobIds=[blob], properties=["subject"])["notFound"], [blob])
