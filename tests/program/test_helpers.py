@@ -122,7 +122,11 @@ class Helpers(unittest.TestCase):
         self.start_helpers()
         node = self.node.process.pid
         secrets = [SECRET.encode(), str(self.node.data).encode(), b"PRIVATE KEY-----\nM", b"$argon2id$v=19"]
-        self.assertTrue(any(secrets[0] in piece for piece in writable_memory(node)))
+        self.node.suspend()  # a running node may unmap what is about to be read
+        try:
+            self.assertTrue(any(secrets[0] in piece for piece in writable_memory(node)))
+        finally:
+            os.kill(node, signal.SIGCONT)
         is_sanitized = b"__asan_init" in pathlib.Path(self.node.posthorn).read_bytes()  # it keeps stderr, for its reports
         for role in ("check", "index"):
             helper = self.helper(role)
