@@ -130,10 +130,12 @@ void links_forget_waits(struct links *ls)
 		struct link_member *m = &ls->members[i];
 		struct link *l = peers_link(ls->peers, &m->id);
 		struct link_conn *c = l ? links_conn_of(ls, l) : NULL;
+		const struct host_port *here = addresses_find(ls->addresses, &m->id);
+		const bool dials_elsewhere = m->dialling && !(here && strcmp(here->text, m->address.text) == 0);
 
 		m->next = 0;
 		m->tries = 0;
-		m->redial = m->dialling || (c && c->dialled);
+		m->redial = dials_elsewhere || (c && c->dialled);
 	}
 }
 

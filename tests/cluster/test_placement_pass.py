@@ -209,8 +209,27 @@ class Sessions(PassCase):
         self.link_one_way(self.holder, self.front)
         until("the mail is there", lambda: subjects_or_none(self.front, self.user, "secret") == ["hello"])
 
+    def test_a_link_stays_if_its_address_was_set_again_while_it_was_dialled(self):
+        proxy = self.cluster.proxy(self.front, self.holder)
+        command = ("cluster", "address", self.holder.name, self.cluster.address(self.front, self.holder))
+        self.addCleanup(self.cluster.heal, self.front, self.holder)
+        self.cluster.cut(self.front, self.holder)
+        proxy.stall()
+        proxy.is_cut = False
+        self.front.cli(*command)
+        until("it dials", lambda: proxy.pairs)
+        self.front.cli(*command)
+        self.assertFalse(self.front.is_linked(self.holder))
+        proxy.is_cut = True
+        proxy.moves.set()
+        self.cluster.wait_for_link(self.front, self.holder)
+        self.check_report()
+
     def test_a_linked_holder_that_takes_no_connections_is_reported(self):
         self.link_one_way(self.front, self.holder)
+        self.check_report()
+
+    def check_report(self):
         proxy, login = self.cluster.proxy(self.front, self.holder), (self.front, self.user, "secret")
         proxy.is_cut = True  # for new connections only
         until("it is reported", lambda: not subjects_or_none(*login) and "pass-failing" in self.front.health())
