@@ -191,7 +191,7 @@ static void done(struct login *l, enum fail class)
 	if (class == FAIL_NONE && !c->smtp && l->old)
 		conn_old_server_begin(c);
 	else if (class == FAIL_NONE && !c->smtp && conn_pass_is_needed(c->worker->node, l->user))
-		conn_pass_login(c);
+		conn_pass_login(c, PASS_FOR_PLACEMENT);
 	else
 		c->type->logged_in(c, class);
 }

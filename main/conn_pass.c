@@ -15,6 +15,7 @@ struct passing {
 	struct job job; /* first: it is cast back */
 	struct conn *conn;
 	struct pass *pass;
+	enum pass_reason reason;
 	char *user;
 	json_t *fields;
 	struct view secret;
@@ -138,7 +139,7 @@ static void holder_answered(struct job *j)
 	log_outcome(p);
 	if (p->result == FAIL_NONE) {
 		begin_relay(c, p->call);
-	} else if (!p->call && c->login && !c->is_draining &&
+	} else if (p->reason == PASS_FOR_PLACEMENT && !p->call && c->login && !c->is_draining &&
 		   !conn_pass_is_needed(c->worker->node, view_str(p->user))) {
 		c->type->logged_in(c, FAIL_NONE); /* the user has moved here meanwhile */
 	} else {
@@ -150,26 +151,27 @@ static void holder_answered(struct job *j)
 	mem_free(p);
 }
 
-static void begin(struct conn *c, struct view user, json_t *fields, struct view secret)
+static void begin(struct conn *c, enum pass_reason reason, struct view user, json_t *fields, struct view secret)
 {
 	struct passing *p = mem_alloc(sizeof(*p));
 
 	*p = (struct passing){ .job = { .work = call_holders, .done = holder_answered, .home = &c->worker->q },
 			       .conn = c,
 			       .pass = c->worker->node->host->pass,
+			       .reason = reason,
 			       .user = mem_str(user),
 			       .fields = fields,
 			       .secret = secret };
 	pass_submit(p->pass, &p->job);
 }
 
-void conn_pass_login(struct conn *c)
+void conn_pass_login(struct conn *c, enum pass_reason reason)
 {
 	c->is_login_elsewhere = true;
-	begin(c, conn_login_user(c), passed_session_fields(c, NULL), passed_session_secret(c));
+	begin(c, reason, conn_login_user(c), passed_session_fields(c, NULL), passed_session_secret(c));
 }
 
 void conn_pass_submission(struct conn *c, const struct smtp_handover *state)
 {
-	begin(c, state->user, passed_session_fields(c, state), VIEW(""));
+	begin(c, PASS_FOR_PLACEMENT, state->user, passed_session_fields(c, state), VIEW(""));
 }

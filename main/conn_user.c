@@ -137,10 +137,14 @@ static void on_caught_up(struct keeper_wait *w, enum fail class, const struct op
 	(void)result;
 	(void)why;
 	w->done = NULL;
-	if (class == FAIL_NONE)
+	if (class == FAIL_NONE) {
 		conn_user_ready(c);
-	else
-		refuse(c, class);
+	} else if (class == FAIL_FULL && !c->passed && !c->is_draining) {
+		conn_user_leave(c);
+		conn_pass_login(c, PASS_FOR_DISK);
+	} else {
+		refuse(c, FAIL_LATER);
+	}
 }
 
 static void settle_in(struct conn *c)

@@ -47,5 +47,5 @@ enum fail node_catch_up(struct node *n, struct view user, bool is_ahead, struct 
 	directory_unref(&dir);
 	if (has_peers)
 		worker_call(c.worker, 1, start, &c);
-	return c.why.class == FAIL_NONE ? FAIL_NONE : fail_with(why, c.why.class, "%s", c.why.text);
+	return c.why.class == FAIL_NONE ? FAIL_NONE : fail_with(why, FAIL_LATER, "%s", c.why.text);
 }

@@ -206,7 +206,8 @@ bool keeper_tick_all(struct keeper_env *env);
 void keeper_begin_background(struct keeper *k);
 /* Answers `w`, without a result and later than this returns, once keeper_shown has what a client may have seen on the linked
  * servers.  `is_ahead`: the client has named a state that is unknown here.  FAIL_LATER: the node would show less than the
- * client knows.  False: there are no other nodes, and `w` is not answered. */
+ * client knows.  False: there are no other nodes, and `w` is not answered.
+ * FAIL_FULL, unless `is_ahead`: as FAIL_LATER, but the disk is the cause and may stay so; let a peer serve the client. */
 bool keeper_catch_up(struct keeper *k, bool is_ahead, struct keeper_wait *w);
 const struct replica *keeper_replica(const struct keeper *k);
 /* Whether the peer has said that all that was answered for here is durable there; false also while the state is being read. */

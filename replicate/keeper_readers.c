@@ -219,13 +219,12 @@ bool keeper_lags_for_disk(const struct keeper *k)
 	return !keeper_is_laptop(k) && objstore_is_read_only(k->env->store);
 }
 
-/* A disk may refuse writes for days, and only a shared name then leads the client to another server. */
-static bool may_defer(const struct keeper *k)
+static enum fail leave_to_peer(struct failure *why)
 {
-	return k->env->shares_clients || (clients_move(k) && !keeper_lags_for_disk(k));
+	return fail_with(why, FAIL_FULL, "this node cannot store the latest changes of the other nodes");
 }
 
-/* The client has not named a state.  It is deferred only if it can have come from another server, and can go back. */
+/* The client has not named a state.  It is deferred only if it can have come from another server. */
 static enum fail decide_login(const struct keeper *k, const struct keeper_reader *r, struct failure *why)
 {
 	const struct standing *standing = &k->env->standing;
@@ -233,10 +232,14 @@ static enum fail decide_login(const struct keeper *k, const struct keeper_reader
 	const uint64_t awaited = standing->held ? 0 : r->unasked | r->unanswered;
 	const bool is_behind = (servers_ahead(k) & ~r->merged) || transferring(k, awaited);
 
-	if (r->misses >= MISSES_MAX && may_defer(k) && keeper_lags_for_disk(k)) /* a peer's damage locks nobody out */
-		return fail_with(why, FAIL_LATER, "this node cannot store the latest changes of the other nodes");
-	if (waited_ms >= (may_defer(k) ? KEEPER_AHEAD_MS : KEEPER_CATCH_UP_MS))
-		return is_behind && may_defer(k) ? defer("the latest changes", why) : FAIL_NONE;
+	/* A peer's damage locks nobody out, so only this node's disk counts. */
+	if (r->misses >= MISSES_MAX && clients_move(k) && keeper_lags_for_disk(k))
+		return leave_to_peer(why);
+	if (waited_ms >= (clients_move(k) ? KEEPER_AHEAD_MS : KEEPER_CATCH_UP_MS)) {
+		if (!is_behind || !clients_move(k))
+			return FAIL_NONE;
+		return keeper_lags_for_disk(k) ? leave_to_peer(why) : defer("the latest changes", why);
+	}
 	if (is_behind || (standing->held && !standing->behind))
 		return FAIL_AGAIN;
 	return awaited && may_get_answer(k, r) ? FAIL_AGAIN : FAIL_NONE;

@@ -135,11 +135,11 @@ class FullDisk(unittest.TestCase):
         finally:
             self.disk.write_text("")
 
-    def test_only_a_client_that_is_ahead_is_deferred(self):
+    def test_a_session_that_is_ahead_is_deferred(self):
         jmap = Client(self.south)
+        client = self.enterContext(Lines(self.south, ADA, "ENABLE QRESYNC", "SELECT INBOX"))
         with self.missing_a_message(ADA):
             known = self.enterContext(Lines(self.north, ADA, "SELECT INBOX")).said
-            client = self.enterContext(Lines(self.south, ADA, "ENABLE QRESYNC", "SELECT INBOX"))
             for command in f"UID FETCH 1:* (FLAGS) (CHANGEDSINCE {number('HIGHESTMODSEQ', known)} VANISHED)", resync(known):
                 self.assertIn("t NO [UNAVAILABLE]", client.ask(command))
             state = Client(self.north).call("Email/get", ids=[])["state"]
@@ -147,16 +147,29 @@ class FullDisk(unittest.TestCase):
         self.cluster.settle(messages=2)
         self.assertIn("* 2 EXISTS", client.ok(resync(known)))
 
-    def test_with_a_shared_name_a_login_is_deferred_if_its_account_is_behind(self):
+    def test_a_login_is_passed_to_the_peer_if_its_account_is_behind(self):
         self.north.deliver(message("old"), user=BOB)
         self.cluster.settle([ADA, BOB])
-        self.south.cli("config", "set", "client_host", "mail.example.org")
-        self.addCleanup(self.south.cli, "config", "unset", "client_host")
         with self.missing_a_message(BOB):
-            with self.assertRaisesRegex(AssertionError, r"NO \[UNAVAILABLE\]"):
-                Lines(self.south, BOB)
+            self.assertIn("news", self.south.names(BOB).values())
+            with contextlib.closing(poplib.POP3("127.0.0.1", self.south.port["pop3"])) as client:
+                client.user(BOB)
+                client.pass_(self.south.users[BOB])
+                self.assertEqual(client.stat()[0], 2)
             self.assertIn("old", self.south.names().values())
+            self.assertNotRegex(self.south.log(), f"session-passed .*user={ADA}")
         self.assertIn("news", self.south.names(BOB).values())
+
+    def test_with_a_shared_name_a_login_is_deferred_if_the_peer_takes_no_session(self):
+        user = self.cluster.add_user("late@example.org")
+        self.north.deliver(message("old"), user=user)
+        self.cluster.settle([user])
+        for node, *setting in (self.south, "client_host", "mail.example.org"), (self.north, "limits.connections", "1"):
+            node.cli("config", "set", *setting, "--node", node.name)
+            self.addCleanup(node.cli, "config", "unset", setting[0], "--node", node.name)
+        with self.missing_a_message(user), Lines(self.north, user):
+            with self.assertRaisesRegex(AssertionError, r"NO \[UNAVAILABLE\]"):
+                Lines(self.south, user)
 
     def test_an_account_that_could_not_be_stored_is_not_shown_as_empty(self):
         user = self.cluster.add_user("new@example.org")

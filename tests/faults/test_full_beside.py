@@ -1,4 +1,4 @@
-"""The disk of one node of a cluster is full: it says so and serves what it has, the other goes on; then there is room."""
+"""The disk of one node of a cluster is full: it says so and passes clients to the other, which goes on; then there is room."""
 
 import imaplib
 import random
@@ -40,6 +40,7 @@ class FullBeside(unittest.TestCase):
         self.control.write_text(text)
 
     def fill(self):
+        self.session = self.enterContext(self.south.reading())  # a later one may be passed to north
         self.log_began = len(self.south.log())
         self.plan("pwrite ENOSPC")
         self.addCleanup(self.plan, "")
@@ -54,11 +55,14 @@ class FullBeside(unittest.TestCase):
         error = refused.exception
         code = error.smtp_code if isinstance(error, smtplib.SMTPDataError) else next(iter(error.recipients.values()))[0]
         self.assertEqual(code, 452)
-        with self.south.reading() as client:
-            for answer in (client.append("INBOX", None, None, message("refused")),
-                           client.uid("STORE", "1", "+FLAGS", "(\\Flagged)")):
-                self.assertEqual(answer[0], "NO")
-                self.assertRegex(answer[1][0], rb"^\[(OVERQUOTA|LIMIT|UNAVAILABLE)\]")
+        for answer in (self.session.append("INBOX", None, None, message("refused")),
+                       self.session.uid("STORE", "1", "+FLAGS", "(\\Flagged)")):
+            self.assertEqual(answer[0], "NO")
+            self.assertRegex(answer[1][0], rb"^\[(OVERQUOTA|LIMIT|UNAVAILABLE)\]")
+
+    def south_shows_all(self, messages):
+        self.assertEqual(self.south.names(), self.north.names())
+        self.assertEqual(len(self.south.names()), messages)
 
     def north_goes_on(self):
         """Returns how many messages there are more."""
@@ -96,7 +100,7 @@ class FullBeside(unittest.TestCase):
         self.fill()
         messages = 1 + self.north_goes_on()
         self.south_says_no()
-        self.assertEqual(self.south.names(), {1: "before"})
+        self.south_shows_all(messages)
         self.assertIn(NO_ROOM, self.log())
         self.assertTrue(self.north.is_linked(self.south))
         self.plan("")
@@ -127,7 +131,7 @@ class FullBeside(unittest.TestCase):
         self.fill()
         self.cluster.heal_now(self.north, self.south)
         until("it is said", lambda: NO_ROOM in self.log())
-        self.assertEqual(self.south.names(), {1: "before"})
+        self.south_shows_all(1 + FLOOD)
         self.south_says_no()
         self.plan("")
         began = time.monotonic()
