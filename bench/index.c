@@ -12,12 +12,13 @@
 
 #include "lib/base/mem.h"
 #include "mailbox/mime/mime.h"
+#include "mailbox/search/index.h"
+#include "mailbox/search/message_terms.h"
 #include "mailbox/search/segment.h"
 
 #include "lib/base/banned.h"
 
 #define PARTS_MAX 1024u
-#define DRAFT_MAX 4096u /* messages */
 
 static struct buf *mails;
 static size_t n_mails;
@@ -64,39 +65,28 @@ static uint64_t length(const char *path)
 	return stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
 }
 
-struct adding {
-	struct segment_draft *draft;
-	struct segment_message message;
-};
-
-static void add_set(void *ctx, const struct grams *g)
-{
-	struct adding *a = ctx;
-
-	segment_draft_add(a->draft, a->message, g);
-}
-
 /* Writes as many messages as fit in one draft, starting at *next. */
 static void write_part(uint32_t *next, uint32_t n, const char *path)
 {
 	struct segment_draft draft = { 0 };
 	atomic_bool stop = false;
-	struct grams grams = { 0 };
 	struct failure why;
 
-	for (; *next < n && draft.n < DRAFT_MAX && draft.n_pairs < SEGMENT_PAIRS_MAX; ++*next) {
+	for (; *next < n && !segment_draft_is_full(&draft); ++*next) {
 		const struct buf *mail = &mails[*next % n_mails];
-		struct adding a = { &draft, { *next + 1, 0 } };
+		struct buf terms;
 		struct parsed_message parsed;
 
 		parsed_message_init(&parsed, buf_view(mail));
-		grams_of_message(&grams, &parsed, &stop, add_set, &a);
+		buf_init(&terms, SIZE_MAX);
+		message_terms_put(&parsed, &stop, &terms);
+		segment_draft_add(&draft, (struct segment_message){ *next + 1, 0 }, buf_view(&terms));
+		buf_finish(&terms);
 		parsed_message_finish(&parsed);
 		octets += mail->len;
 	}
 	if (segment_write(&draft, path, NULL, &stop, &why) != FAIL_NONE)
 		give_up(why.text);
-	grams_finish(&grams);
 	segment_draft_finish(&draft);
 }
 
@@ -111,9 +101,9 @@ static void merge(struct segment_part *parts, size_t n, const char *path)
 
 static void look_for(const char *path, struct view word)
 {
-	struct segment_hits hits = { 0 };
+	size_t counts[VERDICT_PROVEN + 1] = { 0 };
 	struct segment *s = NULL;
-	struct gram_query query;
+	uint8_t *verdicts;
 	struct failure why;
 	struct buf folded;
 	double began = now_s();
@@ -121,14 +111,19 @@ static void look_for(const char *path, struct view word)
 	buf_init(&folded, SIZE_MAX);
 	if (mime_fold(VIEW("utf-8"), word, &folded) != FAIL_NONE)
 		give_up("a word is not in UTF-8");
-	gram_query_init(&query, GRAMS_BODY, buf_view(&folded));
-	if (query.n == 0)
+	if (!search_text_is_indexable(buf_view(&folded)))
 		give_up("a word is blank");
-	if (segment_open(path, NULL, &s, &why) != FAIL_NONE || segment_find(s, &query, &hits, &why) != FAIL_NONE)
+	if (segment_open(path, NULL, &s, &why) != FAIL_NONE)
 		give_up(why.text);
-	printf("%-20.*s %zu messages, %.2f ms\n", VIEW_FMT(word), hits.n, (now_s() - began) * 1000);
+	verdicts = mem_alloc(segment_count(s));
+	if (segment_find(s, &(struct search_text){ buf_view(&folded), .in_body = true }, verdicts, &why) != FAIL_NONE)
+		give_up(why.text);
+	for (uint32_t i = 0; i < segment_count(s); i++)
+		counts[verdicts[i]]++;
+	printf("%-20.*s %zu matches, %zu candidates, %.2f ms\n", VIEW_FMT(word), counts[VERDICT_PROVEN],
+	       counts[VERDICT_POSSIBLE], (now_s() - began) * 1000);
 	segment_close(&s);
-	segment_hits_finish(&hits);
+	mem_free(verdicts);
 	buf_finish(&folded);
 }
 

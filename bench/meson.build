@@ -27,7 +27,7 @@ executable('bench-fill', 'fill.c',
 
 executable('bench-index', 'index.c',
   implicit_include_directories: false, c_args: shown['all'],
-  link_with: [search, mime, objstore, base], dependencies: [threads, glib, lmdb, xxhash, crypto], build_by_default: false)
+  link_with: [search, mime, mailbox, age, objstore, base], dependencies: [threads, glib, lmdb, xxhash, crypto], build_by_default: false)
 
 executable('bench-spam', 'spam.c',
   implicit_include_directories: false, c_args: shown['all'],

@@ -21,17 +21,13 @@ struct extract_request {
 /* Views into a packet. */
 struct extract {
 	struct view summary, texts, ordering, outline; /* as in struct summary_entry */
-	struct view gram_sets;                         /* for extract_next_set */
+	struct view terms;                             /* a list (terms.h) */
 };
 
 /* Parses the message, and appends the packet. */
 void extract_build(const struct extract_request *q, struct buf *out);
 /* Validates the packet for a message of `message_len` bytes.  False: it is malformed. */
 bool extract_open(struct view packet, size_t message_len, struct extract *out);
-
-struct grams;
-/* Cuts the first set (ngrams.h) off `gram_sets`, and makes it the content of `out`.  False: none is left. */
-bool extract_next_set(struct view *gram_sets, struct grams *out);
 
 /* Builds and opens extracts; blocks.  `out` points into `packet`.  FAIL_CORRUPT: this message cannot be parsed; do not
  * try it again.  Other failures are not the message's fault. */

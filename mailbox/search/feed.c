@@ -27,8 +27,8 @@
 struct part {
 	struct segment *segment;
 	uint32_t number;
-	bool *drop;                     /* messages that are not in the mailbox, or are duplicates */
-	uint32_t at, messages, dropped; /* `at` and `drop` count sets, the others messages */
+	bool *drop; /* messages that are not in the mailbox, or are duplicates */
+	uint32_t at, messages, dropped;
 	bool misleads;
 	int64_t written_s;
 };
@@ -57,8 +57,7 @@ static enum fail add_part(struct feeding *f, uint32_t number, struct failure *wh
 	search_path(f->ix, f->m, number, path);
 	if ((fail = segment_open(path, f->key, &p.segment, why)) != FAIL_NONE)
 		return fail;
-	for (uint32_t i = 0; i < segment_count(p.segment); i++)
-		p.messages += i == 0 || segment_messages(p.segment)[i].uid != segment_messages(p.segment)[i - 1].uid;
+	p.messages = segment_count(p.segment);
 	p.written_s = stat(path, &st) == 0 ? (int64_t)st.st_mtim.tv_sec : 0;
 	p.drop = mem_array((size_t)segment_count(p.segment) + 1, sizeof(*p.drop));
 	f->parts = mem_grow(f->parts, f->n_parts + 1, sizeof(*f->parts));
@@ -110,14 +109,9 @@ static void publish(struct feeding *f)
 
 /* Comparing with the mailbox. -------------------------------------------------------------------------------------- */
 
-/* Advances past all gram sets of the next message. */
 static void pass_message(struct part *p, bool drop)
 {
-	const struct segment_message *messages = segment_messages(p->segment);
-	uint32_t uid = messages[p->at].uid;
-
-	for (; p->at < segment_count(p->segment) && messages[p->at].uid == uid; p->at++)
-		p->drop[p->at] = drop;
+	p->drop[p->at++] = drop;
 	p->dropped += drop;
 }
 
@@ -332,7 +326,7 @@ static enum fail check_room(const struct feeding *f, struct failure *why)
 	return FAIL_NONE;
 }
 
-/* True if this run has read most of the mailbox.  A single segment is smaller, since each segment lists its grams. */
+/* True if this run has read most of the mailbox.  A single segment is smaller, since each segment lists its terms. */
 static bool is_bulk_done(const struct feeding *f, size_t next)
 {
 	return next == f->n_missing && f->n_parts > 1 && f->n_missing - f->n_promised > f->m->messages / 2;

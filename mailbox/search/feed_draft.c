@@ -6,14 +6,12 @@
 
 #include "lib/base/banned.h"
 
-#define DRAFT_MAX   4096u      /* messages per new segment */
 #define BATCH_MAX   64u        /* messages */
 #define BATCH_BYTES (4u << 20) /* after which a batch ends */
 
 struct batch {
 	struct feeding *f;
 	struct segment_draft *draft;
-	struct grams grams;
 	struct failure unavailable; /* why the extractor cannot parse any message now */
 	struct buf octets[BATCH_MAX];
 	const struct missing *messages[BATCH_MAX];
@@ -36,7 +34,7 @@ static bool needs_outline(const struct feeding *f, const struct missing *m)
 }
 
 /* Adds a message to the draft.  True: `out` is its cache entry, and points into `packet`.  A message that cannot be
- * parsed is indexed as GRAM_ANY: every search reads it, and it is not tried again. */
+ * parsed gets TERMS_UNINDEXED: every search reads it, and it is not tried again. */
 static bool add_message(struct batch *b, unsigned i, struct buf *packet, struct summary_entry *out)
 {
 	struct search_index *ix = b->f->ix;
@@ -51,13 +49,10 @@ static bool add_message(struct batch *b, unsigned i, struct buf *packet, struct 
 	const enum fail fail = ix->extractor.run(ix->extractor.ctx, &q, packet, &e, &why);
 
 	if (fail == FAIL_NONE) {
-		while (extract_next_set(&e.gram_sets, &b->grams))
-			segment_draft_add(b->draft, at, &b->grams);
+		segment_draft_add(b->draft, at, e.terms);
 		*out = (struct summary_entry){ m->blob, e.summary, e.texts, e.ordering, e.outline };
 	} else if (fail == FAIL_CORRUPT) {
-		grams_clear(&b->grams);
-		grams_add(&b->grams, GRAM_ANY);
-		segment_draft_add(b->draft, at, &b->grams);
+		segment_draft_add(b->draft, at, TERMS_UNINDEXED);
 	} else {
 		b->unavailable = why;
 	}
@@ -129,8 +124,7 @@ enum fail feed_fill_draft(struct feeding *f, struct segment_draft *draft, size_t
 	b->draft = draft;
 	for (unsigned i = 0; i < BATCH_MAX; i++)
 		buf_init(&b->octets[i], SIZE_MAX);
-	while (*next < f->n_missing && draft->n < DRAFT_MAX && draft->n_pairs < SEGMENT_PAIRS_MAX &&
-	       !is_interrupted(b)) {
+	while (*next < f->n_missing && !segment_draft_is_full(draft) && !is_interrupted(b)) {
 		enum fail fail = read_batch(f, b, next, why);
 
 		worst = fail == FAIL_NONE ? worst : fail;
@@ -142,7 +136,6 @@ enum fail feed_fill_draft(struct feeding *f, struct segment_draft *draft, size_t
 	}
 	for (unsigned i = 0; i < BATCH_MAX; i++)
 		buf_finish(&b->octets[i]);
-	grams_finish(&b->grams);
 	mem_free(b);
 	return atomic_load(&f->ix->stop) ? feed_stopped(why) : worst;
 }

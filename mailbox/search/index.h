@@ -1,7 +1,7 @@
 /* mailbox/search/index.h - finds the messages of a mailbox that may contain a text, so that SEARCH can skip the others.
  *
- * The index yields candidates: SEARCH reads and tests each of them (query.h).  Only for a text of a few characters can
- * it prove a match.  Either way, results are the same as without an index.
+ * The index proves a match for a word, or a part of one (terms.h).  For a phrase it yields candidates, which SEARCH
+ * reads and tests (query.h).  Either way, results are the same as without an index.
  *
  * Each user has a directory, with segment files for each mailbox (segment.h).  They are derived from the mail and
  * may be deleted at any time.  Missing, damaged or outdated files are rebuilt; until then, searches read more messages.
@@ -56,7 +56,7 @@ struct search_question {
 	struct search_text {
 		struct view folded;       /* folded by mime_fold; must pass search_text_is_indexable */
 		bool in_headers, in_body; /* where to look: in one or both */
-		bool skips_fields;        /* some header fields do not count, so a hit in the headers is not sure */
+		bool is_loose;            /* as in struct query_term */
 		struct search_uids may;   /* out: the indexed messages that may contain the text */
 		struct search_uids sure;  /* out: those of them that are known to contain it */
 	} * texts;

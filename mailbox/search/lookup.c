@@ -11,8 +11,6 @@
 
 static void add_uid(struct search_uids *u, uint32_t uid)
 {
-	if (u->n > 0 && u->at[u->n - 1].last == uid)
-		return; /* another gram set of the same message */
 	if (u->n > 0 && u->at[u->n - 1].last + 1 == uid) {
 		u->at[u->n - 1].last = uid;
 		return;
@@ -52,75 +50,30 @@ static void put_in_order(struct search_uids *u)
 
 /* One segment. ----------------------------------------------------------------------------------------------------- */
 
-struct segment_lookup {
-	struct segment *segment;
-	struct segment_hits hits;
-	struct segment_hits always; /* sets with GRAM_ANY */
-	bool *inexact;              /* for each set: its message has GRAM_INEXACT */
-};
-
-/* Adds the messages of those sets for which `except` is false; NULL: of all. */
-static void add_hits(struct search_uids *u, const struct segment *s, const struct segment_hits *hits,
-		     const bool *except)
+static void add_verdicts(struct search_text *text, const struct segment *s, const uint8_t *verdicts)
 {
-	for (size_t i = 0; i < hits->n; i++)
-		if (!except || !except[hits->at[i]])
-			add_uid(u, segment_messages(s)[hits->at[i]].uid);
-}
+	const struct segment_message *messages = segment_messages(s);
 
-static enum fail find_marks(struct segment_lookup *l, struct failure *why)
-{
-	static const struct gram_query any = { { GRAM_ANY }, .n = 1 }, inexact = { { GRAM_INEXACT }, .n = 1 };
-	const struct segment_message *messages = segment_messages(l->segment);
-	enum fail f = segment_find(l->segment, &any, &l->always, why);
-
-	if (f == FAIL_NONE)
-		f = segment_find(l->segment, &inexact, &l->hits, why);
-	for (size_t i = 0; i < l->hits.n && f == FAIL_NONE; i++) {
-		uint32_t last = l->hits.at[i];
-
-		for (uint32_t end = last + 1; end > 0 && messages[end - 1].uid == messages[last].uid; end--)
-			l->inexact[end - 1] = true;
+	for (uint32_t i = 0, n = segment_count(s); i < n; i++) {
+		if (verdicts[i] != VERDICT_ABSENT)
+			add_uid(&text->may, messages[i].uid);
+		if (verdicts[i] == VERDICT_PROVEN)
+			add_uid(&text->sure, messages[i].uid);
 	}
-	return f;
-}
-
-static enum fail find_text(struct segment_lookup *l, enum gram_field field, struct search_text *text,
-			   struct failure *why)
-{
-	struct gram_query q;
-	enum fail f;
-
-	gram_query_init(&q, field, text->folded);
-	l->hits.n = 0;
-	if ((f = segment_find(l->segment, &q, &l->hits, why)) != FAIL_NONE)
-		return f;
-	add_hits(&text->may, l->segment, &l->hits, NULL);
-	if (q.exact && !(field == GRAMS_HEADER && text->skips_fields))
-		add_hits(&text->sure, l->segment, &l->hits, l->inexact);
-	return FAIL_NONE;
 }
 
 static enum fail ask_segment(struct segment *s, struct search_question *q, struct failure *why)
 {
-	struct segment_lookup l = { s, .inexact = mem_array((size_t)segment_count(s) + 1, sizeof(*l.inexact)) };
 	const struct segment_message *messages = segment_messages(s);
-	enum fail f = find_marks(&l, why);
+	const uint32_t n = segment_count(s);
+	uint8_t *verdicts = mem_alloc((size_t)n + 1);
+	enum fail f = FAIL_NONE;
 
-	for (uint32_t i = 0; i < segment_count(s); i++)
+	for (uint32_t i = 0; i < n; i++)
 		add_uid(&q->known, messages[i].uid);
-	for (unsigned i = 0; i < q->n && f == FAIL_NONE; i++) {
-		struct search_text *text = &q->texts[i];
-
-		add_hits(&text->may, s, &l.always, NULL);
-		if (text->in_headers)
-			f = find_text(&l, GRAMS_HEADER, text, why);
-		if (text->in_body && f == FAIL_NONE)
-			f = find_text(&l, GRAMS_BODY, text, why);
-	}
-	segment_hits_finish(&l.hits);
-	segment_hits_finish(&l.always);
-	mem_free(l.inexact);
+	for (unsigned i = 0; i < q->n && (f = segment_find(s, &q->texts[i], verdicts, why)) == FAIL_NONE; i++)
+		add_verdicts(&q->texts[i], s, verdicts);
+	mem_free(verdicts);
 	return f;
 }
 
@@ -128,10 +81,10 @@ static enum fail ask_segment(struct segment *s, struct search_question *q, struc
 
 bool search_text_is_indexable(struct view folded)
 {
-	struct gram_query q;
-
-	gram_query_init(&q, GRAMS_BODY, folded);
-	return q.n > 0;
+	for (struct view rest = folded; rest.len > 0;)
+		if (terms_cut_token(&rest).kind != BLANK_TOKEN)
+			return view_is_utf8(folded);
+	return false;
 }
 
 void search_question_finish(struct search_question *q)

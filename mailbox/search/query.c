@@ -155,7 +155,7 @@ void query_fill_question(const struct query *q, struct arena *arena, struct sear
 				out->texts[term->slot] =
 					(struct search_text){ .folded = term->folded,
 							      .in_headers = op != QUERY_BODY,
-							      .skips_fields = term->is_loose,
+							      .is_loose = term->is_loose,
 							      .in_body = op == QUERY_BODY || op == QUERY_TEXT };
 		}
 }

@@ -1,4 +1,4 @@
-/* mailbox/search/segment.h - a file of the search index: maps grams (ngrams.h) to messages, for part of a mailbox.
+/* mailbox/search/segment.h - a file of the search index: maps terms (terms.h) to messages, for part of a mailbox.
  *
  * Segments are immutable.  Several can be merged into a new segment, which may omit messages.  Every byte read is
  * checksummed, so damage is detected and never hides a message.  Every call blocks on disk.  FAIL_CORRUPT: the file is
@@ -12,9 +12,8 @@
 
 #include "lib/base/fail.h"
 #include "mailbox/seal/seal_keys.h"
-#include "mailbox/search/ngrams.h"
-
-#define SEGMENT_PAIRS_MAX (1u << 20) /* grams per draft, 16 bytes each while it is written; ours */
+#include "mailbox/search/term_set.h"
+#include "mailbox/search/terms.h"
 
 struct segment_message {
 	uint32_t uid;
@@ -25,14 +24,19 @@ struct segment_message {
 
 /* The contents of a segment to be written.  A zeroed struct is empty. */
 struct segment_draft {
-	struct segment_message *messages; /* sorted by UID */
+	struct segment_message *messages;
 	uint32_t n, room;
-	uint64_t *pairs; /* gram, message */
+	struct term_set terms; /* the value is `n` as of the term's last message */
+	struct segment_pair {
+		uint32_t term, message;
+	} * pairs;
 	size_t n_pairs, room_pairs;
 };
 
-/* Adds one gram set of a message.  UIDs must not decrease. */
-void segment_draft_add(struct segment_draft *d, struct segment_message m, const struct grams *grams);
+/* Adds a message with its list of terms.  UIDs must ascend. */
+void segment_draft_add(struct segment_draft *d, struct segment_message m, struct view terms);
+/* True if the draft should be written before it takes more memory. */
+bool segment_draft_is_full(const struct segment_draft *d);
 void segment_draft_finish(struct segment_draft *d);
 /* Writes the file without fsync, so a power failure may damage it.  FAIL_FULL: the disk is full; no file is left.
  * Returns FAIL_AGAIN soon after another thread sets *stop. */
@@ -47,19 +51,15 @@ struct segment;
 FAIL_CHECK enum fail segment_open(const char *path, const struct age_key *key, struct segment **out,
 				  struct failure *why);
 void segment_close(struct segment **s);
-uint32_t segment_count(const struct segment *s); /* counts gram sets */
-/* Returns the messages sorted by UID, one entry per gram set.  Valid until the segment is closed. */
+uint32_t segment_count(const struct segment *s);
+/* Returns the messages sorted by UID.  Valid until the segment is closed. */
 const struct segment_message *segment_messages(const struct segment *s);
 
-/* segment_find appends the zero-based numbers of the sets that match a query of at least one gram, in ascending order.
- * If all of several grams are required, it may add a few false positives. */
-struct segment_hits {
-	uint32_t *at;
-	size_t n, room;
-};
-void segment_hits_finish(struct segment_hits *h);
-FAIL_CHECK enum fail segment_find(struct segment *s, const struct gram_query *q, struct segment_hits *out,
-				  struct failure *why);
+/* The values are such that & and | combine them. */
+enum segment_verdict { VERDICT_ABSENT = 0, VERDICT_POSSIBLE = 1, VERDICT_PROVEN = 3 };
+struct search_text;
+/* Writes a verdict on the text (index.h) for each message to `out`. */
+FAIL_CHECK enum fail segment_find(struct segment *s, const struct search_text *text, uint8_t *out, struct failure *why);
 
 /* Merging. --------------------------------------------------------------------------------------------------------- */
 

@@ -11,8 +11,8 @@ struct source {
 	const struct segment *segment;
 	uint32_t *becomes; /* the new number of each message, or DROPPED */
 	uint32_t next;     /* block */
-	struct buf block;
-	struct view left;           /* unread rest of `block` */
+	struct buf terms, lists;
+	struct view terms_left, lists_left;
 	struct segment_entry entry; /* count 0: there are no more */
 };
 
@@ -21,7 +21,7 @@ struct merging {
 	size_t n;
 	struct segment_message *messages;
 	uint32_t n_messages;
-	uint32_t *numbers, *read; /* for one gram: the merged list; one source's decoded list */
+	uint32_t *numbers, *read; /* for one term: the merged list; one source's decoded list */
 };
 
 /* Finds the source with the lowest remaining UID.  False: all sources are exhausted. */
@@ -66,7 +66,8 @@ static void begin(struct merging *m, const struct segment_part *parts, size_t n)
 	for (size_t i = 0; i < n; i++) {
 		m->sources[i].segment = parts[i].segment;
 		m->sources[i].becomes = mem_array((size_t)parts[i].segment->n_messages + 1, sizeof(uint32_t));
-		buf_init(&m->sources[i].block, SIZE_MAX);
+		buf_init(&m->sources[i].terms, SIZE_MAX);
+		buf_init(&m->sources[i].lists, SIZE_MAX);
 		all += parts[i].segment->n_messages;
 	}
 	m->messages = mem_array(all + 1, sizeof(*m->messages));
@@ -78,7 +79,8 @@ static void begin(struct merging *m, const struct segment_part *parts, size_t n)
 static void finish(struct merging *m)
 {
 	for (size_t i = 0; i < m->n; i++) {
-		buf_finish(&m->sources[i].block);
+		buf_finish(&m->sources[i].terms);
+		buf_finish(&m->sources[i].lists);
 		mem_free(m->sources[i].becomes);
 	}
 	mem_free(m->sources);
@@ -87,27 +89,23 @@ static void finish(struct merging *m)
 	mem_free(m->read);
 }
 
-static enum fail no_entry(struct failure *why)
-{
-	return fail_with(why, FAIL_CORRUPT, "search index: invalid posting list");
-}
-
 /* Moves on to the source's next entry. */
 static enum fail next_entry(struct source *s, struct failure *why)
 {
 	enum fail f;
 
-	if (s->left.len == 0) {
+	if (s->terms_left.len == 0) {
 		s->entry = (struct segment_entry){ 0 };
 		if (s->next == s->segment->n_blocks)
 			return FAIL_NONE;
-		if ((f = segment_read_block(s->segment, s->next, &s->block, why)) != FAIL_NONE)
+		if ((f = segment_read_block(s->segment, s->next, &s->terms, why)) != FAIL_NONE ||
+		    (f = segment_read_block(s->segment, s->next + 1, &s->lists, why)) != FAIL_NONE)
 			return f;
-		s->entry.gram = s->segment->blocks[s->next++].first;
-		s->left = buf_view(&s->block);
+		s->next += 2;
+		s->terms_left = buf_view(&s->terms);
+		s->lists_left = buf_view(&s->lists);
 	}
-	return segment_entry_cut(&s->left, &s->entry) && s->entry.count <= s->segment->n_messages ? FAIL_NONE
-												  : no_entry(why);
+	return segment_entry_cut(&s->terms_left, &s->lists_left, &s->entry) ? FAIL_NONE : segment_invalid_entry(why);
 }
 
 static int compare_numbers(const void *a, const void *b)
@@ -122,7 +120,7 @@ static enum fail add_numbers(struct merging *m, const struct source *s, uint32_t
 			     struct failure *why)
 {
 	if (!postings_get(s->entry.numbers, m->read, s->entry.count, s->segment->n_messages))
-		return no_entry(why);
+		return segment_invalid_entry(why);
 	for (uint32_t i = 0; i < s->entry.count; i++) {
 		uint32_t number = s->becomes[m->read[i]];
 
@@ -134,8 +132,8 @@ static enum fail add_numbers(struct merging *m, const struct source *s, uint32_t
 	return FAIL_NONE;
 }
 
-/* Merges all entries of one gram. */
-static enum fail merge_gram(struct merging *m, uint32_t gram, struct segment_writer *w, struct failure *why)
+/* Merges all entries of one term. */
+static enum fail merge_term(struct merging *m, struct view term, struct segment_writer *w, struct failure *why)
 {
 	enum fail f = FAIL_NONE;
 	bool in_order = true;
@@ -144,7 +142,7 @@ static enum fail merge_gram(struct merging *m, uint32_t gram, struct segment_wri
 	for (size_t i = 0; i < m->n && f == FAIL_NONE; i++) {
 		struct source *s = &m->sources[i];
 
-		if (s->entry.count == 0 || s->entry.gram != gram)
+		if (s->entry.count == 0 || !view_equal(s->entry.term, term))
 			continue;
 		f = add_numbers(m, s, &n, &in_order, why);
 		if (f == FAIL_NONE)
@@ -153,34 +151,34 @@ static enum fail merge_gram(struct merging *m, uint32_t gram, struct segment_wri
 	if (!in_order)
 		qsort(m->numbers, n, sizeof(*m->numbers), compare_numbers);
 	if (f == FAIL_NONE && n > 0)
-		segment_writer_put(w, gram, m->numbers, n);
+		segment_writer_put(w, term, m->numbers, n);
 	return f;
 }
 
-static bool least_gram(const struct merging *m, uint32_t *out)
+/* Returns a copy of the least term in `copy`; it is empty if no term is left. */
+static struct view least_term(const struct merging *m, uint8_t copy[UINT8_MAX])
 {
-	bool any = false;
+	struct view least = VIEW("");
 
 	for (size_t i = 0; i < m->n; i++) {
 		const struct segment_entry *e = &m->sources[i].entry;
 
-		if (e->count > 0 && (!any || e->gram < *out)) {
-			*out = e->gram;
-			any = true;
-		}
+		if (e->count > 0 && (least.len == 0 || view_compare(e->term, least) < 0))
+			least = e->term;
 	}
-	return any;
+	return view_of(memcpy(copy, least.at, least.len), least.len);
 }
 
 static enum fail merge_all(struct merging *m, struct segment_writer *w, const atomic_bool *stop, struct failure *why)
 {
 	enum fail f = FAIL_NONE;
-	uint32_t gram = 0;
+	uint8_t copy[UINT8_MAX];
+	struct view term;
 
 	for (size_t i = 0; i < m->n && f == FAIL_NONE; i++)
 		f = next_entry(&m->sources[i], why);
-	while (f == FAIL_NONE && !w->error && least_gram(m, &gram))
-		f = atomic_load(stop) ? fail_with(why, FAIL_AGAIN, "stopped") : merge_gram(m, gram, w, why);
+	while (f == FAIL_NONE && !w->error && (term = least_term(m, copy)).len > 0)
+		f = atomic_load(stop) ? fail_with(why, FAIL_AGAIN, "stopped") : merge_term(m, term, w, why);
 	return f;
 }
 

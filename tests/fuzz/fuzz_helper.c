@@ -8,9 +8,9 @@
 #include "helper/verify_packet.h"
 #include "mailbox/mime/field.h"
 #include "mailbox/mime/mime.h"
-#include "mailbox/search/ngrams.h"
 #include "reports/stored.h"
 #include "tests/fuzz/fuzz.h"
+#include "tests/fuzz/indexed.h"
 
 #include "lib/base/banned.h"
 
@@ -73,16 +73,16 @@ static bool use_result(struct view answer, struct view message)
 
 static bool use_extract(struct view answer, struct view message)
 {
-	struct grams grams = { 0 };
+	struct segment *index;
 	struct summary summary;
 	struct extract e;
 	struct part part;
 
 	if (!extract_open(answer, message.len, &e))
 		return false;
-	while (extract_next_set(&e.gram_sets, &grams))
-		assert(grams.n < answer.len);
-	grams_finish(&grams);
+	index = indexed_terms(e.terms);
+	(void)indexed_verdict(index, (struct search_text){ VIEW("a needle"), true, true });
+	segment_close(&index);
 	assert(summary_open(e.summary, &summary) == FAIL_NONE);
 	(void)mime_text_contains(message, &summary, VIEW("needle"));
 	(void)mime_headers_contain(message, &summary, VIEW("needle"));

@@ -6,7 +6,7 @@
 #include "mailbox/mime/mime.h"
 #include "mailbox/mime/ordering.h"
 #include "mailbox/mime/text.h"
-#include "mailbox/search/ngrams.h"
+#include "tests/fuzz/indexed.h"
 
 #include "lib/base/banned.h"
 
@@ -109,42 +109,11 @@ static void use_ordering(struct view message, const struct summary *s, struct bu
 	assert(characters <= PREVIEW_MAX);
 }
 
-struct looking {
-	struct gram_query query;
-	bool found, inexact;
-};
-
-static void look_into(void *ctx, const struct grams *g)
-{
-	struct looking *l = ctx;
-	size_t n = 0;
-
-	for (size_t i = 0; i < l->query.n; i++)
-		n += grams_have(g, l->query.grams[i]);
-	l->found |= l->query.any ? n > 0 : n == l->query.n;
-	l->inexact |= grams_have(g, GRAM_INEXACT);
-}
-
-/* What a search finds, the search index proposes; and what the index proves, a search finds. */
-static void check_index(struct view message, enum gram_field field, struct view needle, bool contained)
-{
-	const atomic_bool never = false;
-	struct parsed_message parsed;
-	struct looking l = { 0 };
-	struct grams g = { 0 };
-
-	gram_query_init(&l.query, field, needle);
-	parsed_message_init(&parsed, message);
-	grams_of_message(&g, &parsed, &never, look_into, &l);
-	assert(contained ? l.found : !l.found || !l.query.exact || l.query.n == 0 || l.inexact);
-	parsed_message_finish(&parsed);
-	grams_finish(&g);
-}
-
 static void use_texts(struct view message, const struct summary *s, struct buf *out)
 {
 	static const struct view names[] = { { (const uint8_t *)"subject", 7 }, { (const uint8_t *)"X", 1 } };
 	struct view header = view_sub(message, 0, s->header_len), needle;
+	struct segment *index = indexed_message(message);
 
 	buf_clear(out);
 	mime_header_fields(header, names, 2, false, out);
@@ -155,8 +124,8 @@ static void use_texts(struct view message, const struct summary *s, struct buf *
 	needle = view_sub(buf_view(out), 0, 1 + message.len % 20);
 	while (!view_is_utf8(needle)) /* nobody looks for half a character */
 		needle.len--;
-	check_index(message, GRAMS_HEADER, needle, mime_headers_contain(message, s, needle));
-	check_index(message, GRAMS_BODY, needle, mime_text_contains(message, s, needle));
+	indexed_check(index, message, s, needle);
+	segment_close(&index);
 	buf_clear(out);
 	mime_header_values(header, VIEW("subject"), out);
 }

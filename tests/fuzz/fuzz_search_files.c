@@ -1,9 +1,10 @@
-/* Any bytes as the search index's catalog, or as a posting list: reading them must not crash, and a list that is
+/* Any bytes as the search index's catalog, blocks or posting list: reading them must not crash, and a list that is
  * accepted is ascending and within its bound. */
 #include <assert.h>
 
 #include "mailbox/search/index_state.h"
 #include "mailbox/search/postings.h"
+#include "mailbox/search/segment_file.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
@@ -18,6 +19,15 @@ static void read_postings(struct view bytes)
 		assert(numbers[i] < (i + 1 < n ? numbers[i + 1] : end));
 }
 
+static void read_blocks(struct view bytes)
+{
+	struct view terms = view_sub(bytes, 0, bytes.len / 2), lists = view_from(bytes, terms.len);
+	struct segment_entry e;
+
+	while (segment_entry_cut(&terms, &lists, &e))
+		assert(e.term.len >= 2 && e.term.len + e.numbers.len < bytes.len);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
 	struct search_index *ix = search_index_create("/nonexistent", clock_system());
@@ -25,5 +35,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	search_catalog_parse(ix, view_of(data, len));
 	search_index_destroy(&ix);
 	read_postings(view_of(data, len));
+	read_blocks(view_of(data, len));
 	return 0;
 }

@@ -79,7 +79,7 @@ class DerivedData(unittest.TestCase):
         upgrade(self.node)
         self.wait_for_index(3)
         segments = (self.node.data / "search").glob("*/*-*")
-        self.assertEqual([path.read_bytes()[:8] for path in segments], [b"PHSEARC5"] * 2)
+        self.assertEqual([path.read_bytes()[:8] for path in segments], [b"PHSEARC6"] * 2)
         self.assertEqual({path.name for path in (self.node.data / "summaries").iterdir()},
                          {"mark", "records", "data.mdb", "lock.mdb"})
         self.assertEqual(self.summarized(), {PURGED, KEPT, BOBS})

@@ -162,16 +162,15 @@ static const char *segment(struct test *t)
 
 static bool segment_has(struct test *t, const char *word)
 {
-	struct segment_hits hits = { 0 };
+	uint8_t verdicts[2 * MESSAGES];
 	struct segment *s = NULL;
-	struct gram_query q;
-	bool found;
+	bool found = false;
 
-	gram_query_init(&q, GRAMS_HEADER, view_str(word));
 	assert_int_equal(segment_open(segment(t), NULL, &s, NULL), FAIL_NONE);
-	assert_int_equal(segment_find(s, &q, &hits, NULL), FAIL_NONE);
-	found = hits.n > 0;
-	segment_hits_finish(&hits);
+	assert_int_equal(segment_find(s, &(struct search_text){ view_str(word), .in_headers = true }, verdicts, NULL),
+			 FAIL_NONE);
+	for (uint32_t i = 0; i < segment_count(s); i++)
+		found |= verdicts[i] != VERDICT_ABSENT;
 	segment_close(&s);
 	return found;
 }
@@ -317,7 +316,7 @@ static void assert_verdicts(struct test *t, bool in_body, const char *folded, co
 	search_question_finish(&q);
 }
 
-static void short_terms_are_decided_without_reading(void **state)
+static void words_are_decided_without_reading(void **state)
 {
 	struct test *t = *state;
 
@@ -328,13 +327,14 @@ static void short_terms_are_decided_without_reading(void **state)
 	deliver_octets(t, VIEW("Subject: d\r\n\r\nдqzа\r\n"));
 	deliver_octets(t, VIEW("Subject: e\r\n\r\nqz in an unknown charset: \xe4\xf6\r\n"));
 	feed(t);
-	assert_verdicts(t, true, "qz", "nyyyy?");
+	assert_verdicts(t, true, "qz", "nyyyyy");
 	assert_verdicts(t, false, "qz", "ynnnnn");
 	assert_verdicts(t, true, "zq", "nnnnnn");
-	assert_verdicts(t, true, "q", "yyyyy?");
+	assert_verdicts(t, true, "q", "yyyyyy");
 	assert_verdicts(t, true, "qza", "nnynnn");
-	assert_verdicts(t, true, "qzar", "nn?nnn");
-	assert_verdicts(t, true, "qz ", "n?????");
+	assert_verdicts(t, true, "qzar", "nnynnn");
+	assert_verdicts(t, true, "qz ", "n?n?n?");
+	assert_verdicts(t, true, "nknow", "nnnnny");
 	assert_verdicts(t, true, "да", "nnynnn");
 	assert_verdicts(t, true, "猫", "nnnynn");
 }
@@ -456,13 +456,12 @@ static void a_segment_of_other_messages_is_not_believed(void **state)
 	struct search_question q;
 	struct segment_draft draft = { 0 };
 	atomic_bool stop = false;
-	struct grams none = { 0 };
 	char path[420];
 
 	deliver(t);
 	feed(t);
 	for (uint32_t uid = 1; uid <= MESSAGES; uid++)
-		segment_draft_add(&draft, (struct segment_message){ uid, 5 }, &none);
+		segment_draft_add(&draft, (struct segment_message){ uid, 5 }, VIEW_NONE);
 	(void)snprintf(path, sizeof(path), "%s0", segment(t)); /* a later one */
 	assert_int_equal(unlink(t->path), 0);
 	assert_int_equal(segment_write(&draft, path, NULL, &stop, NULL), FAIL_NONE);
@@ -501,9 +500,8 @@ static void an_index_of_an_earlier_version_is_made_anew(void **state)
 	assert_true(segment_has(t, "word3x"));
 }
 
-/* Text that is not made of words has an n-gram for each character.  Indexing them all would take a gigabyte for a few
- * such messages. */
-static void a_message_with_too_many_grams_is_always_read(void **state)
+/* Indexing all words of random text would take a gigabyte for a few such messages. */
+static void a_message_with_too_many_terms_is_always_read(void **state)
 {
 	struct test *t = *state;
 	struct search_question q;
@@ -516,7 +514,7 @@ static void a_message_with_too_many_grams_is_always_read(void **state)
 	buf_init(&b, SIZE_MAX);
 	buf_puts(&b, "Subject: noise\r\n\r\n");
 	while (b.len < 3u << 20) {
-		uint8_t octets[48];
+		uint8_t octets[6];
 
 		rng.rng.fill(&rng.rng, octets, sizeof(octets));
 		buf_base64(&b, view_of(octets, sizeof(octets)));
@@ -600,14 +598,14 @@ int main(void)
 		cmocka_unit_test_setup_teardown(much_expunged_mail_leaves_it_at_once, setup, teardown),
 		cmocka_unit_test_setup_teardown(changes_among_many_mailboxes_are_followed, setup, teardown),
 		cmocka_unit_test_setup_teardown(segments_are_merged, setup, teardown),
-		cmocka_unit_test_setup_teardown(short_terms_are_decided_without_reading, setup, teardown),
+		cmocka_unit_test_setup_teardown(words_are_decided_without_reading, setup, teardown),
 		cmocka_unit_test_setup_teardown(an_unchanged_account_is_searched_without_being_fed, setup, teardown),
 		cmocka_unit_test_setup_teardown(the_deadline_of_expunged_mail_survives_a_restart, setup, teardown),
 		cmocka_unit_test_setup_teardown(an_unused_account_leaves_memory_and_keeps_its_index, setup, teardown),
 		cmocka_unit_test_setup_teardown(the_catalog_is_compacted, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_segment_of_other_messages_is_not_believed, setup, teardown),
 		cmocka_unit_test_setup_teardown(an_index_of_an_earlier_version_is_made_anew, setup, teardown),
-		cmocka_unit_test_setup_teardown(a_message_with_too_many_grams_is_always_read, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_message_with_too_many_terms_is_always_read, setup, teardown),
 	};
 
 	mime_init();

@@ -10,11 +10,12 @@
 #include "mailbox/mime/mime.h"
 #include "mailbox/search/postings.h"
 #include "mailbox/search/segment.h"
+#include "tests/fuzz/indexed.h"
 
 #include "lib/base/banned.h"
 
 #define MESSAGES 700u
-#define WORDS    300u /* n-grams; word i is in one of every i + 1 messages */
+#define WORDS    300u /* word i is in one of every i + 1 messages */
 
 static const struct age_key *key; /* of the running test's segments */
 
@@ -85,23 +86,20 @@ static void lists_come_back(void **state)
 	}
 }
 
-/* Appends a three-letter word, so that the n-grams identify a message's words. */
-static void put_word(struct buf *text, unsigned word)
+#define WORD_LEN 3
+
+/* Appends a word to a list of terms. */
+static void put_word(struct buf *list, unsigned word)
 {
-	buf_printf(text, "%c%c%c ", 'a' + (int)(word / 26 / 26 % 26), 'a' + (int)(word / 26 % 26),
-		   'a' + (int)(word % 26));
+	buf_printf(list, "%c%03u%c", WORD_LEN + 1, word, IN_BODY);
 }
 
-static struct gram_query query_of_word(unsigned word)
+static enum fail find_word(struct segment *s, unsigned word, uint8_t verdicts[2 * MESSAGES])
 {
-	struct gram_query q;
-	struct buf text;
+	char text[16];
 
-	buf_init(&text, 100);
-	put_word(&text, word);
-	gram_query_init(&q, GRAMS_BODY, buf_view(&text));
-	buf_finish(&text);
-	return q;
+	(void)snprintf(text, sizeof(text), "%03u", word);
+	return segment_find(s, &(struct search_text){ view_str(text), .in_body = true }, verdicts, NULL);
 }
 
 static bool has_word(uint32_t uid, unsigned word)
@@ -114,7 +112,6 @@ static void write_segment(const char *path, uint32_t first, uint32_t step, uint3
 {
 	struct segment_draft draft = { 0 };
 	atomic_bool stop = false;
-	struct grams g = { 0 };
 
 	for (uint32_t i = 0, uid = first; i < n; i++, uid += step) {
 		struct buf text;
@@ -123,40 +120,30 @@ static void write_segment(const char *path, uint32_t first, uint32_t step, uint3
 		for (unsigned word = 0; word < WORDS; word++)
 			if (has_word(uid, word))
 				put_word(&text, word);
-		grams_clear(&g);
-		grams_add_text(&g, GRAMS_BODY, buf_view(&text));
-		segment_draft_add(&draft, (struct segment_message){ uid, ~uid }, &g);
+		segment_draft_add(&draft, (struct segment_message){ uid, ~uid }, buf_view(&text));
 		buf_finish(&text);
 	}
 	assert_int_equal(segment_write(&draft, path, key, &stop, NULL), FAIL_NONE);
 	segment_draft_finish(&draft);
-	grams_finish(&g);
 }
 
 /* Asserts that each word is found in the messages that have it, and in no others. */
 static void check(const char *path, uint32_t expected)
 {
 	struct segment *s = NULL;
-	struct segment_hits hits = { 0 };
+	uint8_t verdicts[2 * MESSAGES];
 
 	assert_int_equal(segment_open(path, key, &s, NULL), FAIL_NONE);
 	assert_int_equal(segment_count(s), expected);
 	for (unsigned word = 0; word < WORDS; word++) {
-		struct gram_query q = query_of_word(word);
 		const struct segment_message *m = segment_messages(s);
-		size_t at = 0;
 
-		hits.n = 0;
-		assert_int_equal(q.n, 1);
-		assert_int_equal(segment_find(s, &q, &hits, NULL), FAIL_NONE);
+		assert_int_equal(find_word(s, word, verdicts), FAIL_NONE);
 		for (uint32_t i = 0; i < expected; i++) {
 			assert_int_equal(m[i].mark, ~m[i].uid);
-			if (has_word(m[i].uid, word))
-				assert_true(at < hits.n && hits.at[at++] == i);
+			assert_int_equal(verdicts[i], has_word(m[i].uid, word) ? VERDICT_PROVEN : VERDICT_ABSENT);
 		}
-		assert_int_equal(at, hits.n);
 	}
-	segment_hits_finish(&hits);
 	segment_close(&s);
 }
 
@@ -194,24 +181,6 @@ static void merged_segments_have_what_both_had(void **state)
 	segment_close(&parts[1].segment);
 }
 
-struct looking {
-	struct view asked;
-	unsigned sets, found;
-};
-
-static void look_into(void *ctx, const struct grams *g)
-{
-	struct looking *l = ctx;
-	struct gram_query q;
-	size_t n = 0;
-
-	gram_query_init(&q, GRAMS_BODY, l->asked);
-	for (size_t i = 0; i < q.n; i++)
-		n += grams_have(g, q.grams[i]);
-	l->sets++;
-	l->found += q.any ? n > 0 : n == q.n;
-}
-
 static void put_noise(struct rng *rng, struct buf *out, bool ideographs)
 {
 	if (ideographs) { /* U+5000 to U+5FFF */
@@ -223,15 +192,14 @@ static void put_noise(struct rng *rng, struct buf *out, bool ideographs)
 	}
 }
 
-/* The message has so much random text that it needs several sets. */
+/* The message has so much random text that it is read in many chunks. */
 static void a_long_message_has_all_its_text(void **state)
 {
 	struct test *t = *state;
 	static const char *const charsets[] = { "us-ascii", "utf-8" };
 
 	for (unsigned round = 0; round < 2; round++) {
-		struct grams g = { 0 };
-		struct parsed_message parsed;
+		struct segment *s;
 		struct buf b, folded;
 		size_t start;
 
@@ -240,12 +208,12 @@ static void a_long_message_has_all_its_text(void **state)
 		buf_printf(&b, "Content-Type: text/plain; charset=%s\r\n\r\n", charsets[round]);
 		start = b.len;
 		while (b.len < 300000)
-			put_noise(&t->rng.rng, &b, round == 1);
-		parsed_message_init(&parsed, buf_view(&b));
+			put_noise(&t->rng.rng, &b, round == 1 && rng_below(&t->rng.rng, 1000) > 0);
+		s = indexed_message(buf_view(&b));
+		assert_int_equal(indexed_verdict(s, (struct search_text){ VIEW("да"), .in_body = true }),
+				 VERDICT_ABSENT);
 		for (unsigned i = 0; i < 100; i++) {
 			size_t at = start + (size_t)rng_below(&t->rng.rng, b.len - start - 300);
-			struct looking l = { 0 };
-			const atomic_bool never = false;
 
 			while ((b.at[at] & 0xc0u) == 0x80u)
 				at++;
@@ -253,37 +221,78 @@ static void a_long_message_has_all_its_text(void **state)
 			assert_int_equal(
 				mime_fold(VIEW("utf-8"), view_head(view_from(buf_view(&b), at), 1 + i * 3), &folded),
 				FAIL_NONE);
-			l.asked = buf_view(&folded);
-			grams_of_message(&g, &parsed, &never, look_into, &l);
-			assert_true(l.sets > 1 && l.found > 0);
+			assert_int_not_equal(
+				indexed_verdict(s, (struct search_text){ buf_view(&folded), .in_body = true }),
+				VERDICT_ABSENT);
 		}
-		grams_finish(&g);
-		parsed_message_finish(&parsed);
+		segment_close(&s);
 		buf_finish(&folded);
 		buf_finish(&b);
 	}
 }
 
+static void put_pieces(struct rng *rng, struct buf *out, uint64_t n)
+{
+	static const char *const pieces[] = { "a",  "B",  "7", " ", "-",           "\t",
+					      "é",  "e",  "ø", "’", "'",           "\u00ad",
+					      "猫", "が", "ก", "д", "aaaaaaaaaaa", "กกกกกกกกกกกกกกกกกกกก" };
+
+	while (n-- > 0)
+		buf_puts(out, pieces[rng_below(rng, sizeof(pieces) / sizeof(*pieces))]);
+}
+
+static void verdicts_agree_with_reading_the_message(void **state)
+{
+	static const char *const starts[] = { "\r\nSubject: ", "\r\nX-Other: ", "\r\n\r\n" };
+	struct rng *rng = &((struct test *)*state)->rng.rng;
+	struct buf b, text, folded;
+
+	buf_init(&b, SIZE_MAX);
+	buf_init(&text, SIZE_MAX);
+	buf_init(&folded, SIZE_MAX);
+	for (unsigned round = 0; round < 100; round++) {
+		struct parsed_message parsed;
+		struct summary summary;
+		struct segment *s;
+
+		buf_clear(&b);
+		buf_printf(&b, "Content-Type: text/%s", round % 2 ? "plain" : "html");
+		for (unsigned i = 0; i < 3; i++) {
+			buf_puts(&b, starts[i]);
+			put_pieces(rng, &b, rng_below(rng, 150));
+		}
+		buf_puts(&b, round % 5 ? "" : "\xe9"); /* the charset is then guessed */
+		parsed_message_init(&parsed, buf_view(&b));
+		assert_int_equal(summary_open(buf_view(&parsed.summary), &summary), FAIL_NONE);
+		s = indexed_message(parsed.bytes);
+		for (unsigned i = 0; i < 60; i++) {
+			buf_clear(&text);
+			buf_clear(&folded);
+			put_pieces(rng, &text, 1 + i % 3);
+			assert_int_equal(mime_fold(VIEW("utf-8"), buf_view(&text), &folded), FAIL_NONE);
+			indexed_check(s, parsed.bytes, &summary, buf_view(&folded));
+		}
+		segment_close(&s);
+		parsed_message_finish(&parsed);
+	}
+	buf_finish(&folded);
+	buf_finish(&text);
+	buf_finish(&b);
+}
+
 /* Otherwise remote senders could choose words that collide. */
 static void nobody_knows_the_order_of_a_set(void **state)
 {
-	uint32_t orders[2][WORDS + 26] = { 0 };
-	struct buf text;
+	struct term_set sets[2] = { 0 };
 
 	(void)state;
-	buf_init(&text, SIZE_MAX);
-	for (unsigned word = 0; word < WORDS; word++)
-		put_word(&text, word);
-	for (unsigned i = 0; i < 2; i++) {
-		struct grams g = { 0 };
-
-		grams_add_text(&g, GRAMS_BODY, buf_view(&text));
-		assert_int_equal(g.n, WORDS + 26); /* and each letter */
-		grams_list(&g, orders[i]);
-		grams_finish(&g);
-	}
-	assert_memory_not_equal(orders[0], orders[1], sizeof(orders[0]));
-	buf_finish(&text);
+	for (unsigned i = 0; i < 2; i++)
+		for (unsigned word = 0; word < WORDS; word++)
+			(void)term_set_add(&sets[i], view_of(&word, sizeof(word)));
+	assert_int_equal(sets[0].n, WORDS);
+	assert_memory_not_equal(sets[0].slots, sets[1].slots, sets[0].n_slots * sizeof(uint32_t));
+	term_set_finish(&sets[0]);
+	term_set_finish(&sets[1]);
 }
 
 /* Searches for all words. */
@@ -293,11 +302,9 @@ static enum fail use(const char *path)
 	enum fail f = segment_open(path, key, &s, NULL);
 
 	for (unsigned word = 0; word < WORDS && f == FAIL_NONE; word++) {
-		struct segment_hits hits = { 0 };
-		struct gram_query q = query_of_word(word);
+		uint8_t verdicts[2 * MESSAGES];
 
-		f = segment_find(s, &q, &hits, NULL);
-		segment_hits_finish(&hits);
+		f = find_word(s, word, verdicts);
 	}
 	segment_close(&s);
 	return f;
@@ -355,6 +362,7 @@ int main(void)
 		{ "encrypted_segments_are_merged", merged_segments_have_what_both_had, setup_sealed, teardown },
 		{ "damage_to_an_encrypted_segment_is_noticed", damage_is_noticed, setup_sealed, teardown },
 		cmocka_unit_test_setup_teardown(an_encrypted_segment_opens_only_with_its_key, setup_sealed, teardown),
+		cmocka_unit_test_setup_teardown(verdicts_agree_with_reading_the_message, setup, teardown),
 		cmocka_unit_test(nobody_knows_the_order_of_a_set),
 	};
 
