@@ -226,7 +226,7 @@
 #define OP_NOTE_MAX              1024u       /* octets; ours                                                      */
 
 /* The node */
-#define CONNECTIONS_MAX          8192u       /* all listeners together; ours                                      */
+#define CONNECTIONS_MAX          200000u     /* all listeners together; ours                                      */
 #define LOGIN_DELAY_MAX_MS       16000u      /* after failed logins from an address; ours                         */
 #define LOGIN_REFUSED_MS         2000u       /* a password that was wrong there before; ours                         */
 #define LOGINS_WAITING_MAX       256u        /* logins from an address that wait for their turn, …                */

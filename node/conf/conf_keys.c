@@ -34,6 +34,9 @@
 #define MEMORY_DEFAULT_MAX (512u << 20) /* bytes; ours */
 #define MEMORY_SHARE       4u           /* the default is a quarter: the rest is for accounts, caches and the kernel */
 
+#define CONNECTIONS_DEFAULT_MIN 8192u
+#define MEMORY_PER_CONNECTION   65536u /* bytes of the machine: four times what one may buffer uncounted */
+
 /* Values. ---------------------------------------------------------------------------------------------------------- */
 
 bool conf_size(const char *text, size_t max, size_t *out)
@@ -49,11 +52,22 @@ bool conf_size(const char *text, size_t max, size_t *out)
 /* The default of limits.memory, as a number and as `config get` prints it.  It is found once. */
 static size_t memory_default;
 static char memory_preset[24];
+static char connections_preset[24]; /* likewise, of limits.connections */
+
+static void set_connections_preset(uint64_t memory)
+{
+	const uint64_t n = memory / MEMORY_PER_CONNECTION;
+	const unsigned capped = n < CONNECTIONS_MAX ? (unsigned)n : CONNECTIONS_MAX;
+
+	(void)snprintf(connections_preset, sizeof(connections_preset), "%u",
+		       capped > CONNECTIONS_DEFAULT_MIN ? capped : CONNECTIONS_DEFAULT_MIN);
+}
 
 static void find_memory_default(void)
 {
-	const uint64_t share = machine_memory("") / MEMORY_SHARE >> 20 << 20;
+	const uint64_t memory = machine_memory(""), share = memory / MEMORY_SHARE >> 20 << 20;
 
+	set_connections_preset(memory);
 	memory_default = share < MEMORY_DEFAULT_MAX ? (size_t)share : MEMORY_DEFAULT_MAX;
 	if (memory_default < MESSAGE_LEN_MAX)
 		memory_default = MESSAGE_LEN_MAX;
@@ -638,7 +652,8 @@ static const struct key keys[] = {
 	{ "limits", "message_max", take_size, IN(message_max), 64u << 10, MESSAGE_LEN_MAX, BY_BROWSER("50M") },
 	{ "limits", "memory", take_size, IN(memory_max), MESSAGE_LEN_MAX, (uint64_t)64 << 30, IN_FILE(memory_preset) },
 	{ "limits", "peer_memory", take_size, IN(peer_memory), 1u << 20, 1u << 30, IN_FILE("16M") },
-	{ "limits", "connections", take_number, IN(connections_max), 1, CONNECTIONS_MAX, BY_BROWSER("8192") },
+	{ "limits", "connections", take_number, IN(connections_max), 1, CONNECTIONS_MAX,
+	  BY_BROWSER(connections_preset) },
 	{ "limits", "connections_address", take_number, IN(connections_address_max), 1, CONNECTIONS_MAX,
 	  BY_BROWSER("512") },
 	{ "limits", "messages_address", take_number, IN(strangers.messages), 0, 1000000, BY_BROWSER("5000") },
@@ -757,7 +772,7 @@ struct conf_key conf_key_at(unsigned index)
 	const struct key *k = &keys[index];
 	struct conf_key key = { .index = index, .scope = k->scope, .preset = k->preset };
 
-	(void)conf_memory_default(); /* fills in memory_preset */
+	(void)conf_memory_default(); /* fills in the presets that depend on memory */
 	(void)snprintf(key.name, sizeof(key.name), "%s%s%s", k->section, k->section[0] ? "." : "", k->name);
 	put_record_name(view_str(key.name), key.record_name, sizeof(key.record_name));
 	key.is_list = key.preset[0] == '{';

@@ -43,6 +43,11 @@ class SmallMachine(unittest.TestCase):
                 node, = self.enter("north", limit=limit, settings=settings)
                 self.assertEqual(node.cli("config", "get", "limits.memory").stdout.strip(), expected)
 
+    def test_the_number_of_connections_follows_the_memory(self):
+        for limit, expected in ("--data=419430400", "8192"), ("--data=1610612736", "24576"):
+            node, = self.enter("north", limit=limit)
+            self.assertEqual(node.cli("config", "get", "limits.connections").stdout.strip(), expected)
+
     def takes_the_load(self, nodes, size):
         """Each user is connected to every node, and gets a message of that size.  Senders try again when they are told to."""
         photos = base64.encodebytes(random.randbytes(size * 57 // 78)).replace(b"\n", b"\r\n")

@@ -1,6 +1,8 @@
 /* The configuration file: defaults, values, and complaints that name the line. */
+#include "lib/base/machine_memory.h"
 #include "unit.h"
 
+#include <sys/param.h>
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <unistd.h>
@@ -95,7 +97,7 @@ static void a_name_is_enough(void **state)
 	assert_string_equal(t->conf->tls_key, "/var/lib/posthorn/key.pem");
 	assert_int_equal(t->conf->log, LOG_INFO);
 	assert_int_equal(t->conf->message_max, 50u << 20);
-	assert_int_equal(t->conf->connections_max, 8192);
+	assert_int_equal(t->conf->connections_max, MIN(MAX(machine_memory("") >> 16, 8192), 200000));
 	assert_int_equal(t->conf->connections_address_max, 512);
 	assert_int_equal(t->conf->recipients_max, 1000);
 	assert_int_equal(t->conf->errors_max, 20);
