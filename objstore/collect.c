@@ -705,6 +705,7 @@ enum fail objstore_sweep(struct objstore *s, struct failure *why)
 	if (!why)
 		why = &own;
 	collector_lock(s);
+	s->freed_bytes = 0;
 	sweep_set_owed(s, false); /* before the roots are taken: a later deletion needs another */
 	c->heavy = spares_are_short(&s->journal);
 	result = c->heavy ? FAIL_NONE : collect_locked(s, SWEEP_PACKS, why);

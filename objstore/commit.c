@@ -57,7 +57,8 @@ struct making {
 	size_t moves_len, objects_len;
 	uint64_t changes;
 	unsigned format; /* the highest that they require */
-	bool frees; /* one of them does */
+	bool frees; /* one of them does, and has no estimate */
+	uint64_t freed_bytes; /* by the others */
 };
 
 static size_t change_objects_len(const struct change *c)
@@ -151,7 +152,8 @@ static void note_change(struct making *m, const struct change *c)
 	m->objects_len += change_objects_len(c);
 	m->changes++;
 	m->format = c->format > m->format ? c->format : m->format;
-	m->frees |= c->frees;
+	m->frees |= c->frees && !c->freed_bytes;
+	m->freed_bytes += c->freed_bytes;
 }
 
 static void note_move(struct making *m, const struct change *c, struct moved *moved)
@@ -165,7 +167,10 @@ static void note_move(struct making *m, const struct change *c, struct moved *mo
 	if (c->is_hidden)
 		moved->shown = c->old;
 	m->moves_len += batch_move_len(c->ref);
-	m->frees |= oid_is_none(&c->new);
+	if (oid_is_none(&c->new) && ref_is_partial(c->ref))
+		m->freed_bytes += batch_move_len(c->ref); /* a fetch has ended, and the account keeps what it brought */
+	else
+		m->frees |= oid_is_none(&c->new);
 }
 
 static enum fail two_objects(const struct blob *b, struct failure *why)
@@ -267,6 +272,8 @@ static void publish(struct objstore *s, const struct making *m)
 
 	if (m->frees)
 		housekeepers_sweep(s, objstore_is_short(s));
+	else if (m->freed_bytes)
+		housekeepers_note_freed(s, m->freed_bytes);
 	HASH_ITER(hh, m->moved, moved, next) {
 		if (ref_is_partial(moved->name))
 			__atomic_store_n(&s->was_partial, true, __ATOMIC_RELAXED);

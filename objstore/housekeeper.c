@@ -8,6 +8,8 @@
  * start if a sweep is owed (swept.h).  What a pin keeps then is looked for again when the pin is
  * released or its deadline passes, and not before.  A sweep that fails is repeated at growing intervals.
  *
+ * A sweep walks the whole store.  So in a large one, small deletions wait until they add up, or for a day.
+ *
  * Oversized packs are split, and many small ones merged, when there is nothing else to do. */
 #include <assert.h>
 #include <time.h>
@@ -28,6 +30,10 @@
 #define SWEEP_SHORT_S 1
 #define RETRY_MAX_S   60
 #define SWEEP_REST    20 /* a sweep is followed by a pause of so many times its processor time: on a busy machine it mostly waits */
+
+#define SMALL_STORE    10000u /* objects, which are walked in about 20 ms */
+#define FREED_SHARE    100u   /* this part of a larger store is worth a sweep */
+#define SWEEP_LATEST_S 86400
 
 #define FIRST_SWEEP_REFS  250u /* each so many refs postpone the sweep after a start by SWEEP_S */
 #define FIRST_SWEEP_MAX_S 3600
@@ -117,7 +123,7 @@ static int64_t earlier_alarm(int64_t a_s, int64_t b_s)
 
 static int64_t next_alarm_s(const struct housekeeper *k)
 {
-	return earlier_alarm(earlier_alarm(k->sweep_s, k->pins_s), k->repack_s);
+	return earlier_alarm(earlier_alarm(k->sweep_s, k->pins_s), earlier_alarm(k->repack_s, k->weigh_s));
 }
 
 static bool wait_until_due(struct housekeeper *k)
@@ -203,6 +209,43 @@ void housekeepers_sweep(struct objstore *s, bool at_once)
 		sweep_by(&s->collecting, now_s() + (at_once ? SWEEP_SHORT_S : SWEEP_S), !at_once);
 }
 
+void housekeepers_note_freed(struct objstore *s, uint64_t bytes)
+{
+	struct housekeeper *k = &s->collecting;
+
+	if (s->manual || objstore_is_short(s)) {
+		housekeepers_sweep(s, true);
+		return;
+	}
+	s->freed_bytes += bytes;
+	sweep_set_owed(s, true);
+	pthread_mutex_lock(&k->lock);
+	if (!k->weigh_s) {
+		k->weigh_s = now_s() + SWEEP_S;
+		pthread_cond_signal(&k->wake);
+	}
+	pthread_mutex_unlock(&k->lock);
+}
+
+static void weigh_freed(struct objstore *s)
+{
+	struct housekeeper *k = &s->collecting;
+	struct objstore_stats stats;
+	bool is_due, may_wait;
+
+	pthread_mutex_lock(&k->lock);
+	is_due = k->weigh_s && now_s() >= k->weigh_s;
+	if (is_due)
+		k->weigh_s = 0;
+	pthread_mutex_unlock(&k->lock);
+	if (!is_due)
+		return;
+	objstore_stats(s, &stats);
+	may_wait = stats.pack_objects + stats.journal_objects > SMALL_STORE && !objstore_is_short(s) &&
+		   s->freed_bytes < (stats.pack_octets + stats.journal_octets) / FREED_SHARE;
+	sweep_by(k, now_s() + (may_wait ? SWEEP_LATEST_S : 0), true);
+}
+
 bool housekeepers_sweep_is_due(struct objstore *s)
 {
 	struct housekeeper *k = &s->collecting;
@@ -237,7 +280,7 @@ static bool begin_sweep(struct housekeeper *k)
 	pthread_mutex_lock(&k->lock);
 	begins = k->sweep_s && now_s() >= k->sweep_s && !k->ending;
 	if (begins)
-		k->sweep_s = 0;
+		k->sweep_s = k->weigh_s = 0;
 	pthread_mutex_unlock(&k->lock);
 	return begins;
 }
@@ -296,6 +339,7 @@ static void tidy(struct objstore *s)
 
 	commit_has_room(s);
 	check_pins(s);
+	weigh_freed(s);
 	sweep_in_time(s);
 	repack_in_time(s);
 	retry_after_failure(s);

@@ -183,6 +183,7 @@ struct change {
 	void *owner;                      /* the submitter's */
 	bool is_hidden;                   /* from clients, with later moves of its ref, until objstore_show_ref; `old` is pinned */
 	bool frees;                       /* messages are deleted: their octets are collected within minutes */
+	uint64_t freed_bytes;             /* … or within a day, if this estimate is given and is a small part of the store */
 	enum fail result;                 /* FAIL_NONE: durable.  FAIL_CONFLICT: the ref was not at `old`.  */
 	struct failure why;               /* FAIL_FULL, FAIL_LATER: disk trouble; nothing of it was written. */
 	bool only_with_mail;              /* FAIL_FULL: there is no room for mail, but there may be for this alone */
@@ -220,7 +221,7 @@ FAIL_CHECK enum fail objstore_checkpoint(struct objstore *s, struct failure *why
 
 /* The same, and gives back the octets of what was deleted: packs are written anew when an eighth of them was.  Where deleted
  * messages that only older commits name are an eighth of all, history ends before them; where room is short, nothing is
- * kept of it but the log.  Happens by itself half a minute after a change that `frees`, at once if room is short.  Blocks. */
+ * kept of it but the log.  Happens by itself after a change that `frees`, at once if room is short.  Blocks. */
 FAIL_CHECK enum fail objstore_sweep(struct objstore *s, struct failure *why);
 
 /* Splits the packs that are larger than options.pack_len, and merges small ones until fewer than PACKS_MAX are left.  It

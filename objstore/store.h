@@ -39,6 +39,7 @@ struct housekeeper {
 	pthread_cond_t wake;
 	bool ending, due;
 	int64_t sweep_s; /* steady: when it looks for what was deleted; 0: there is no need */
+	int64_t weigh_s; /* steady: when it compares freed_bytes with the size of the store; 0: there is no need */
 	int64_t rests_s; /* steady: not before that */
 	int64_t pins_s;  /* its work's own, steady: when a pin that kept deleted mail may expire; 0: none will */
 	int64_t repack_s; /* its work's own, steady: when it goes on splitting or merging; 0: when it is woken */
@@ -80,6 +81,7 @@ struct objstore {
 	uint64_t batches, changes, failed_syncs; /* atomically */
 	bool read_only;                          /* atomically */
 	uint64_t history_octets, deleted_octets; /* atomically: in packs, when they were swept last */
+	_Atomic uint64_t freed_bytes;            /* by estimate, since the last sweep began */
 	bool was_partial;                        /* atomically: a ref under OBJSTORE_PARTIAL has moved since the start */
 	bool sweep_owed;                         /* atomically (swept.h) */
 	bool full;                               /* atomically: the last change that brought messages found no room */
@@ -102,6 +104,8 @@ void housekeepers_stop(struct objstore *s);
 void housekeepers_wake(struct objstore *s);
 /* Something was deleted, or there is no room: its octets are to be given back, soon or at once. */
 void housekeepers_sweep(struct objstore *s, bool at_once);
+/* The same for a known amount, which waits for more if it is not worth a walk of the store. */
+void housekeepers_note_freed(struct objstore *s, uint64_t bytes);
 bool housekeepers_sweep_is_due(struct objstore *s);
 /* With options.manual: does what is due in the caller's thread. */
 void housekeepers_work(struct objstore *s);

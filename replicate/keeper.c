@@ -351,11 +351,12 @@ void flight_launch(struct keeper *k, struct flight *p)
 	change_move_ref(p->change, k->ref, k->tip ? home_commit(k->tip) : &(struct oid){ { 0 } },
 			home_commit(p->after));
 	change_require_format(p->change, home_format(p->after));
+	p->change->frees |= p->fetched != NULL; /* a state that comes whole may have deleted anything */
+	keeper_estimate_freed(k, p);
 	home_unref(&k->tip);
 	k->tip = home_ref(p->after);
 	k->absent = k->is_elsewhere = false;
 	k->to_settle = true;
-	p->change->frees |= p->fetched != NULL; /* a state that comes whole may have deleted anything */
 	p->change->owner = p;
 	p->change->task.run = change_decided;
 	p->change->home = k->env->home;

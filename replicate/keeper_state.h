@@ -207,6 +207,8 @@ void flights_append(struct flights *l, struct flight *p);
 /* Moves all of `more` to the front of `l`. */
 void flights_prepend_all(struct flights *l, struct flights *more);
 void flight_launch(struct keeper *k, struct flight *p);
+/* Sets change.freed_bytes of a flight that follows k->tip, if it can be found without waiting (keeper_freed.c). */
+void keeper_estimate_freed(struct keeper *k, struct flight *p);
 /* Takes the op over, and puts it ahead of all that wait. */
 void keeper_put_first(struct keeper *k, struct op *op);
 /* Returns what a change of this node to `h` carries. */
