@@ -152,6 +152,9 @@ static enum fail find_section(struct putting *p, struct view *out)
 	*out = VIEW_NONE;
 	if (item->depth == 0 && item->section == SECTION_WHOLE)
 		return read_partial(p, &l, 0, (uint32_t)p->reading->message->size, out);
+	if (item->depth == 0 && item->section == SECTION_HEADER_FIELDS &&
+	    session_cached_fields(p->reading->session, p->reading->message, item->fields, item->n_fields, &header))
+		return header_fields(p, header, out);
 	if ((fail = locate(p, inside, &l)) != FAIL_NONE || !l.exists || (inside && !l.part.is_message))
 		return fail;
 	range = fetch_section_range(&l.part, item->section);

@@ -174,6 +174,9 @@ bool session_cached_texts(struct imap_session *s, const struct message *m, struc
 bool session_cached_ordering(struct imap_session *s, const struct message *m, struct ordering *out);
 /* The same of its outline, which only a thin node has. */
 bool session_cached_outline(struct imap_session *s, const struct message *m, struct outline *out);
+/* The same of a header that has all its fields of these names. */
+bool session_cached_fields(struct imap_session *s, const struct message *m, const struct view *names, size_t n,
+			   struct view *out);
 void session_build_ordering(struct imap_session *s, const struct message *m, struct view octets, struct buf *ordering);
 /* Builds both from the message's octets; the cache is given them, too. */
 void session_build_summary(struct imap_session *s, const struct message *m, struct view octets, struct buf *summary,

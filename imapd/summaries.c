@@ -2,6 +2,7 @@
 #include "imapd/session.h"
 #include "mailbox/forms.h"
 #include "mailbox/mime/cache_address.h"
+#include "mailbox/mime/header_digest.h"
 
 #include "lib/base/banned.h"
 
@@ -60,6 +61,14 @@ bool session_cached_outline(struct imap_session *s, const struct message *m, str
 	       outline_open(octets, out) == FAIL_NONE && out->size == m->size;
 }
 
+bool session_cached_fields(struct imap_session *s, const struct message *m, const struct view *names, size_t n,
+			   struct view *out)
+{
+	struct view digest;
+
+	return get_cached(s, m, CACHED_HEADER, &digest) && header_digest_covers(digest, names, n, out);
+}
+
 void session_build_ordering(struct imap_session *s, const struct message *m, struct view octets, struct buf *ordering)
 {
 	struct summary_entry entry = { 0 };
@@ -74,16 +83,20 @@ void session_build_summary(struct imap_session *s, const struct message *m, stru
 			   struct buf *texts)
 {
 	struct summary_entry entry = { 0 };
-	struct buf ordering;
+	struct buf ordering, header;
 
 	buf_clear(summary);
 	buf_clear(texts);
 	buf_init(&ordering, ORDERING_LEN_MAX);
+	buf_init(&header, HEADER_DIGEST_LEN_MAX);
 	summary_build(octets, summary, texts);
+	header_digest_build(octets, buf_view(summary), &header);
 	ordering_build(octets, &ordering); /* SORT need not read the message again */
 	entry.summary = buf_view(summary);
 	entry.texts = buf_view(texts);
 	entry.ordering = buf_view(&ordering);
+	entry.header = buf_view(&header);
 	keep_cached(s, *m, &entry);
 	buf_finish(&ordering);
+	buf_finish(&header);
 }

@@ -77,6 +77,8 @@ FAIL_CHECK enum fail objstore_read(struct objstore *s, const struct oid *id, enu
 /* The same without waiting for the disk: FAIL_AGAIN if it is not in memory; then read it in a job and come back. */
 FAIL_CHECK enum fail objstore_read_nowait(struct objstore *s, const struct oid *id, enum object_type *type,
 					  struct buf *out, struct failure *why);
+/* Brings a packed blob into the page cache, without inflating or checking it.  Blocks.  False: use objstore_read. */
+bool objstore_page_in(struct objstore *s, const struct oid *id);
 bool objstore_has(struct objstore *s, const struct oid *id);
 
 /* Refs, from memory: as durable as they will ever be. */

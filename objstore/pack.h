@@ -110,6 +110,9 @@ void packs_await_readers(struct packs *p, const struct pack *pack);
 /* Whether a pack that is in no list is whole: git has added it since the start. */
 bool pack_can_be_opened(struct disk *d, const struct oid *name);
 
+/* As objstore_page_in.  False also for a delta, and in a pack in which damage was met. */
+bool packs_page_in(struct packs *p, const struct oid *id);
+bool pack_page_in(const struct pack *p, uint32_t i);
 /* As objstore_read, from local packs. */
 FAIL_CHECK enum fail packs_read(struct packs *p, const struct oid *id, bool nowait, enum object_type *type,
 				struct buf *out, struct failure *why);

@@ -279,6 +279,17 @@ enum fail packs_read(struct packs *p, const struct oid *id, bool nowait, enum ob
 	return read_except(p, NULL, id, nowait, type, out, why);
 }
 
+bool packs_page_in(struct packs *p, const struct oid *id)
+{
+	struct pack_list *l = packs_hold(p);
+	struct pack_search s = pack_search_begin(l, id);
+	bool done =
+		pack_search_next(&s) && !s.pack->cold && pack_still_has(s.pack, s.row) && pack_page_in(s.pack, s.row);
+
+	packs_let_go(&l);
+	return done;
+}
+
 bool packs_have_elsewhere(struct packs *p, const struct pack *except, const struct oid *id, struct buf *scratch)
 {
 	buf_clear(scratch);

@@ -458,6 +458,23 @@ static enum fail read_object(const struct pack *p, uint32_t i, bool nowait, enum
 	return result;
 }
 
+bool pack_page_in(const struct pack *p, uint32_t i)
+{
+	uint64_t at = pack_offset_at(p, i), len;
+	struct view stream;
+	struct reading r;
+	struct buf more;
+	size_t header;
+	bool done;
+
+	if (pack_is_damaged(p) || !is_inside(p, at))
+		return false;
+	done = !start_reading(&r, p, at, false, &more, NULL) && (header = parse_blob_header(view_of(r.start, r.have), &len)) &&
+	       !load_stream(&r, header, len, &stream, NULL);
+	buf_finish(&more);
+	return done;
+}
+
 /* What a delta is made from: so many octets before it, or by id.  Returns how many octets say so, 0 if they are damaged. */
 static size_t parse_base(const struct reading *r, size_t from, unsigned kind, uint64_t *base)
 {

@@ -458,6 +458,11 @@ enum fail objstore_read_nowait(struct objstore *s, const struct oid *id, enum ob
 	return result;
 }
 
+bool objstore_page_in(struct objstore *s, const struct oid *id)
+{
+	return !journal_has(&s->journal, id) && packs_page_in(&s->packs, id);
+}
+
 bool objstore_has(struct objstore *s, const struct oid *id)
 {
 	return journal_has(&s->journal, id) || packs_have(&s->packs, id);

@@ -143,6 +143,8 @@ static void work(struct job *j)
 		buf_clear(&octets);
 		if (total > COLD_AHEAD_MAX && objstore_is_cold(w->env->store, &w->ids[i]))
 			break;
+		if (objstore_page_in(w->env->store, &w->ids[i]))
+			continue;
 		f = objstore_read(w->env->store, &w->ids[i], NULL, &octets, &why);
 		if (is_peers_affair(f) && w->need.n < KEEPER_NEED_MAX) {
 			w->damaged[w->need.n] = f != FAIL_NOTFOUND;

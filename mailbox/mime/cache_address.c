@@ -47,7 +47,7 @@ bool cache_address_copy(const struct cache_address *a, struct summary_cache *c, 
 
 bool cache_address_prepare(const struct cache_address *a, struct summary_entry *e, struct arena *arena)
 {
-	struct view *const values[CACHED_KINDS] = { &e->summary, &e->texts, &e->ordering, &e->outline };
+	struct view *const values[CACHED_KINDS] = { &e->summary, &e->texts, &e->ordering, &e->outline, &e->header };
 
 	if (a->is_sealed && !a->key)
 		return false;

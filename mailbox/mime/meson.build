@@ -1,7 +1,7 @@
 uses = ['lib/base', 'lib/age', 'objstore', 'mailbox']
-public = ['accents.h', 'base64.h', 'cache.h', 'cache_address.h', 'convert.h', 'encode.h', 'excerpt.h', 'field.h', 'lines.h',
-  'locked.h', 'mime.h', 'ordering.h', 'outline.h', 'pieces.h', 'summarizer.h', 'text.h', 'thread_index.h', 'thread_table.h', 'threader.h',
-  'url_request.h']
+public = ['accents.h', 'base64.h', 'cache.h', 'cache_address.h', 'convert.h', 'encode.h', 'excerpt.h', 'field.h',
+  'header_digest.h', 'lines.h', 'locked.h', 'mime.h', 'ordering.h', 'outline.h', 'pieces.h', 'summarizer.h', 'text.h', 'thread_index.h',
+  'thread_table.h', 'threader.h', 'url_request.h']
 
 mime = static_library('mime',
   'accents.c',
@@ -22,6 +22,7 @@ mime = static_library('mime',
   'field.c',
   'field_convert.c',
   'field_encode.c',
+  'header_digest.c',
   'html.c',
   'html_names.c',
   'lines.c',

@@ -14,7 +14,7 @@
 struct item {
 	struct item *next;
 	struct oid blob;
-	struct buf summary, texts, ordering;
+	struct buf summary, texts, ordering, header;
 	size_t octets;
 };
 
@@ -41,6 +41,7 @@ static void free_items(struct item *first)
 		buf_finish(&first->summary);
 		buf_finish(&first->texts);
 		buf_finish(&first->ordering);
+		buf_finish(&first->header);
 		mem_free(first);
 		first = next;
 	}
@@ -125,7 +126,7 @@ static void put_batch(struct summarizer *s)
 
 	for (struct item *i = first; i; i = i->next)
 		entries[n++] = (struct summary_entry){ i->blob, buf_view(&i->summary), buf_view(&i->texts),
-						       buf_view(&i->ordering) };
+						       buf_view(&i->ordering), .header = buf_view(&i->header) };
 	summarizer_put(s, entries, n);
 	free_items(first);
 	mem_free(entries);
@@ -213,6 +214,7 @@ static struct item *append(struct summarizer *s, const struct oid *blob, size_t 
 	buf_init(&i->summary, SIZE_MAX);
 	buf_init(&i->texts, SIZE_MAX);
 	buf_init(&i->ordering, SIZE_MAX);
+	buf_init(&i->header, SIZE_MAX);
 	*s->last = i;
 	s->last = &i->next;
 	s->n++;
@@ -229,7 +231,7 @@ static bool try_lock(struct summarizer *s)
 
 void summarizer_keep(struct summarizer *s, const struct summary_entry *e)
 {
-	size_t octets = e->summary.len + e->texts.len + e->ordering.len;
+	size_t octets = e->summary.len + e->texts.len + e->ordering.len + e->header.len;
 
 	if (!try_lock(s))
 		return;
@@ -239,6 +241,7 @@ void summarizer_keep(struct summarizer *s, const struct summary_entry *e)
 		buf_put(&i->summary, e->summary);
 		buf_put(&i->texts, e->texts);
 		buf_put(&i->ordering, e->ordering);
+		buf_put(&i->header, e->header);
 	}
 	pthread_mutex_unlock(&s->lock);
 }

@@ -1,8 +1,9 @@
-/* mailbox/search/extract.c - the packet has five byte strings: summary, texts, ordering, outline and terms. */
+/* mailbox/search/extract.c - the packet has a byte string for each field of struct extract. */
 #include "mailbox/search/extract.h"
 
 #include "lib/base/limits.h"
 #include "lib/base/packet.h"
+#include "mailbox/mime/header_digest.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/mime/ordering.h"
 #include "mailbox/mime/outline.h"
@@ -17,24 +18,28 @@
 void extract_build(const struct extract_request *q, struct buf *out)
 {
 	struct parsed_message parsed;
-	struct buf ordering, outline, terms;
+	struct buf ordering, outline, header, terms;
 
 	buf_init(&ordering, ORDERING_LEN_MAX);
 	buf_init(&outline, OUTLINE_LEN_MAX);
+	buf_init(&header, HEADER_DIGEST_LEN_MAX);
 	buf_init(&terms, MESSAGE_TERMS_LEN_MAX);
 	parsed_message_init(&parsed, q->message);
 	message_terms_put(&parsed, q->stop, &terms);
 	ordering_build(q->message, &ordering);
+	header_digest_build(q->message, buf_view(&parsed.summary), &header);
 	if (q->with_outline)
 		(void)outline_build(q->message, &outline);
 	packet_put_bytes(out, buf_view(&parsed.summary));
 	packet_put_bytes(out, buf_view(&parsed.texts));
 	packet_put_bytes(out, buf_view(&ordering));
 	packet_put_bytes(out, buf_view(&outline));
+	packet_put_bytes(out, buf_view(&header));
 	packet_put_bytes(out, buf_view(&terms));
 	buf_finish(&terms);
 	parsed_message_finish(&parsed);
 	buf_finish(&outline);
+	buf_finish(&header);
 	buf_finish(&ordering);
 }
 
@@ -73,6 +78,7 @@ bool extract_open(struct view packet, size_t message_len, struct extract *out)
 	e.texts = packet_bytes(&r, MIME_SUMMARY_MAX);
 	e.ordering = packet_bytes(&r, ORDERING_LEN_MAX);
 	e.outline = packet_bytes(&r, OUTLINE_LEN_MAX);
+	e.header = packet_bytes(&r, HEADER_DIGEST_LEN_MAX);
 	e.terms = packet_bytes(&r, MESSAGE_TERMS_LEN_MAX);
 	if (!packet_is_complete(&r) || !summary_is_well_formed(e.summary, message_len) ||
 	    summary_texts_open(e.texts, &texts) != FAIL_NONE || !is_ordering(e.ordering) ||

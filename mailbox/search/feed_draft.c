@@ -50,7 +50,7 @@ static bool add_message(struct batch *b, unsigned i, struct buf *packet, struct 
 
 	if (fail == FAIL_NONE) {
 		segment_draft_add(b->draft, at, e.terms);
-		*out = (struct summary_entry){ m->blob, e.summary, e.texts, e.ordering, e.outline };
+		*out = (struct summary_entry){ m->blob, e.summary, e.texts, e.ordering, e.outline, e.header };
 	} else if (fail == FAIL_CORRUPT) {
 		segment_draft_add(b->draft, at, TERMS_UNINDEXED);
 	} else {

@@ -3,6 +3,7 @@
 
 #include "lib/base/limits.h"
 #include "lib/base/mem.h"
+#include "mailbox/mime/header_digest.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/mime/ordering.h"
 #include "mailbox/mime/text.h"
@@ -109,6 +110,30 @@ static void use_ordering(struct view message, const struct summary *s, struct bu
 	assert(characters <= PREVIEW_MAX);
 }
 
+/* A digest gives the same fields as the header. */
+static void check_digest(struct view message, struct view header, const struct view *names, size_t n)
+{
+	struct buf digest, expected, got;
+	struct parsed_message parsed;
+	struct view kept;
+
+	buf_init(&digest, HEADER_DIGEST_LEN_MAX);
+	buf_init(&expected, SIZE_MAX);
+	buf_init(&got, SIZE_MAX);
+	parsed_message_init(&parsed, message);
+	header_digest_build(message, buf_view(&parsed.summary), &digest);
+	if (header_digest_covers(buf_view(&digest), names, n, &kept)) {
+		mime_header_fields(header, names, n, false, &expected);
+		mime_header_fields(kept, names, n, false, &got);
+		assert(view_equal(buf_view(&got), buf_view(&expected)));
+	}
+	(void)header_digest_covers(message, names, n, &kept);
+	parsed_message_finish(&parsed);
+	buf_finish(&got);
+	buf_finish(&expected);
+	buf_finish(&digest);
+}
+
 static void use_texts(struct view message, const struct summary *s, struct buf *out)
 {
 	static const struct view names[] = { { (const uint8_t *)"subject", 7 }, { (const uint8_t *)"X", 1 } };
@@ -118,6 +143,7 @@ static void use_texts(struct view message, const struct summary *s, struct buf *
 	buf_clear(out);
 	mime_header_fields(header, names, 2, false, out);
 	mime_header_fields(header, names, 2, true, out);
+	check_digest(message, header, names, 2);
 	buf_clear(out);
 	if (mime_fold(VIEW("utf-8"), view_from(message, message.len / 2), out) != FAIL_NONE)
 		buf_puts(out, "needle");
