@@ -4,6 +4,7 @@
 
 #include "jmapd/email_diff.h"
 #include "jmapd/email_order.h"
+#include "jmapd/email_rows.h"
 
 #include "lib/base/banned.h"
 
@@ -78,8 +79,10 @@ static enum fail find_boxes(const struct email_index *m, struct home *h, struct 
 	struct email_index_mailbox *boxes = mem_array(m->n_boxes + home_mailboxes(h) + 1, sizeof(boxes[0]));
 
 	*n = m->n_boxes;
-	for (unsigned i = 0; i < m->n_boxes; i++)
-		boxes[i].id = m->boxes[i].id;
+	for (unsigned i = 0; i < m->n_boxes; i++) {
+		boxes[i] = m->boxes[i];
+		boxes[i].mailbox = NULL;
+	}
 	for (unsigned i = 0; i < home_mailboxes(h); i++) {
 		struct mailbox *mailbox;
 		enum fail f = home_mailbox(h, s, i, &mailbox, why);
@@ -92,7 +95,8 @@ static enum fail find_boxes(const struct email_index *m, struct home *h, struct 
 		at = find_slot(m, &mailbox_info(mailbox)->id);
 		if (at == m->n_boxes)
 			at = (*n)++;
-		boxes[at] = (struct email_index_mailbox){ .id = mailbox_info(mailbox)->id, .mailbox = mailbox };
+		boxes[at].id = mailbox_info(mailbox)->id;
+		boxes[at].mailbox = mailbox;
 	}
 	*out = boxes;
 	return FAIL_NONE;
@@ -131,98 +135,6 @@ static void find_threads(struct email_index *m, struct copy_list *came)
 	}
 }
 
-/* Orders oldest first.  Within one second and one mailbox, the lower UID arrived first. */
-static int by_age(const struct mail_copy *a, const struct mail_copy *b)
-{
-	if (a->date != b->date)
-		return a->date < b->date ? -1 : 1;
-	return a->uid != b->uid ? (a->uid < b->uid ? -1 : 1) : mail_copy_compare(a, b);
-}
-
-static int by_thread(const void *one, const void *other)
-{
-	const struct mail_copy *a = *(const struct mail_copy *const *)one, *b = *(const struct mail_copy *const *)other;
-	const int by_id = memcmp(a->thread, b->thread, THREAD_ID_LEN);
-
-	return by_id != 0 ? by_id : by_age(a, b);
-}
-
-static int by_date(const void *one, const void *other)
-{
-	return by_age(*(const struct mail_copy *const *)other, *(const struct mail_copy *const *)one);
-}
-
-static void mark_first(struct mail_copy *copies, size_t n)
-{
-	size_t first = 0;
-
-	for (size_t i = 0; i < n; i++) {
-		copies[i].is_first = i == 0 || !oid_equal(&copies[i].blob, &copies[i - 1].blob);
-		if (!copies[i].is_first && copies[i].date < copies[first].date) {
-			copies[first].is_first = false;
-			copies[i].is_first = true;
-		}
-		first = copies[i].is_first ? i : first;
-	}
-}
-
-static void take_new(struct mail_copy *all, size_t *n, const struct mail_copy *copy, struct email_order_shift *shift)
-{
-	shift->came[shift->n_came++] = (uint32_t)*n;
-	all[(*n)++] = *copy;
-}
-
-/* Merges the added copies into m->copies, and drops the removed copies. */
-static void join(struct email_index *m, struct email_diff *d)
-{
-	struct mail_copy *all = mem_array(m->n + d->came.n + 1, sizeof(all[0]));
-	struct email_order_shift shift = { .was = m->copies,
-					   .is = all,
-					   .n_was = m->n,
-					   .to = mem_array(m->n + 1, sizeof(uint32_t)),
-					   .came = mem_array(d->came.n + 1, sizeof(uint32_t)) };
-	size_t n = 0, came = 0, went = 0;
-
-	email_diff_sort(d);
-	find_threads(m, &d->came);
-	for (size_t i = 0; i < m->n; i++) {
-		while (went < d->went.n && mail_copy_compare(&d->went.at[went], &m->copies[i]) < 0)
-			went++;
-		shift.to[i] = EMAIL_ORDER_REMOVED;
-		if (went < d->went.n && mail_copy_compare(&d->went.at[went], &m->copies[i]) == 0)
-			continue;
-		while (came < d->came.n && mail_copy_compare(&d->came.at[came], &m->copies[i]) < 0)
-			take_new(all, &n, &d->came.at[came++], &shift);
-		shift.to[i] = (uint32_t)n;
-		all[n++] = m->copies[i];
-	}
-	while (came < d->came.n)
-		take_new(all, &n, &d->came.at[came++], &shift);
-	mark_first(all, n);
-	shift.n_is = n;
-	email_order_update(&m->by_thread, &shift, by_thread);
-	email_order_update(&m->by_date, &shift, by_date);
-	mem_free(shift.to);
-	mem_free(shift.came);
-	mem_free(m->copies);
-	m->copies = all;
-	m->n = n;
-	m->has_counted = false;
-}
-
-static void count(struct email_index *m)
-{
-	for (size_t i = 0; i < m->n; i++) {
-		struct email_index_mailbox *box = &m->boxes[m->copies[i].box];
-
-		if (i > 0 && m->copies[i - 1].box == m->copies[i].box &&
-		    oid_equal(&m->copies[i - 1].blob, &m->copies[i].blob))
-			continue; /* twice in one mailbox */
-		box->emails++;
-		box->unread += !(m->copies[i].flags & (FLAG_SEEN | FLAG_DRAFT));
-	}
-}
-
 static void set_thread(struct email_index *m, struct mail_copy *c, const uint8_t thread[THREAD_ID_LEN])
 {
 	if (memcmp(c->thread, thread, THREAD_ID_LEN) == 0)
@@ -249,7 +161,7 @@ void email_index_learn_thread(struct email_index *m, const struct oid *blob, str
 	ordering_build(message, &bytes);
 	if (ordering_open(buf_view(&bytes), &ordering) == FAIL_NONE)
 		for (size_t i = 0; i < n; i++)
-			set_thread(m, &m->copies[&copies[i] - m->copies], ordering.thread.at);
+			set_thread(m, &m->rows[&copies[i] - m->rows], ordering.thread.at);
 	buf_finish(&bytes);
 }
 
@@ -257,7 +169,7 @@ void email_index_learn_thread(struct email_index *m, const struct oid *blob, str
 static void follow_thread_table(struct email_index *m)
 {
 	for (size_t i = 0; i < m->n; i++) {
-		struct mail_copy *c = &m->copies[i];
+		struct mail_copy *c = &m->rows[m->by_blob[i] - m->rows];
 		uint8_t thread[THREAD_ID_LEN];
 
 		if (thread_table_find(&m->thread_table, m->orderings.source->keys, thread_table_key(&c->blob), thread))
@@ -319,12 +231,13 @@ enum fail email_index_update(struct email_index *m, struct home *h, struct sourc
 	if (f == FAIL_NONE)
 		f = update_snoozes(m, h, s, why);
 	if (f == FAIL_NONE) {
-		join(m, &d);
+		email_diff_sort(&d);
+		find_threads(m, &d.came);
 		set_boxes(m, boxes, n);
+		email_rows_apply(m, &d);
 		if (m->home)
 			home_unref(&m->home);
 		m->home = h;
-		count(m);
 	} else {
 		mem_free(boxes);
 		home_unref(&h);
@@ -351,9 +264,7 @@ struct email_index *email_index_clone(const struct email_index *m)
 	snoozes_copy(&copy->snoozes, &m->snoozes);
 	memcpy(boxes, m->boxes, m->n_boxes * sizeof(m->boxes[0]));
 	set_boxes(copy, boxes, m->n_boxes);
-	copy->copies = mem_array(m->n + 1, sizeof(m->copies[0]));
-	copy->n = m->n;
-	memcpy(copy->copies, m->copies, m->n * sizeof(m->copies[0]));
+	email_rows_copy(copy, m);
 	return copy;
 }
 
@@ -370,7 +281,8 @@ void email_index_destroy(struct email_index **at)
 	snoozes_finish(&m->snoozes);
 	mem_free(m->boxes);
 	mem_free(m->by_id);
-	mem_free(m->copies);
+	mem_free(m->rows);
+	mem_free((void *)m->by_blob);
 	mem_free((void *)m->by_thread);
 	mem_free((void *)m->by_date);
 	mem_free(m);
@@ -382,45 +294,34 @@ static size_t count_same(const struct email_index *m, size_t from)
 {
 	size_t n = 1;
 
-	while (from + n < m->n && oid_equal(&m->copies[from + n].blob, &m->copies[from].blob))
+	while (from + n < m->n_rows && oid_equal(&m->rows[from + n].blob, &m->rows[from].blob))
 		n++;
 	return n;
 }
 
 const struct mail_copy *email_index_find(const struct email_index *m, const struct oid *blob, size_t *n)
 {
-	size_t low = 0, high = m->n;
+	const size_t at = email_order_find(m->by_blob, m->n, &(struct mail_copy){ .blob = *blob }, email_order_by_blob);
 
-	while (low < high) {
-		const size_t middle = low + (high - low) / 2;
-
-		if (memcmp(m->copies[middle].blob.at, blob->at, OID_LEN) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	if (low == m->n || !oid_equal(&m->copies[low].blob, blob))
-		return NULL;
-	*n = count_same(m, low);
-	return &m->copies[low];
+	return at < m->n && oid_equal(&m->by_blob[at]->blob, blob) ? email_index_copies_of(m, m->by_blob[at], n) : NULL;
 }
 
 void email_index_build_by_date(struct email_index *m)
 {
 	if (!m->by_date)
-		m->by_date = email_order_create(m->copies, m->n, by_date);
+		m->by_date = email_order_create(m, email_order_by_date);
 }
 
 void email_index_sort_by_date(const struct mail_copy **copies, size_t n)
 {
-	qsort((void *)copies, n, sizeof(copies[0]), by_date);
+	qsort((void *)copies, n, sizeof(copies[0]), email_order_by_date);
 }
 
 const struct mail_copy *email_index_copies_of(const struct email_index *m, const struct mail_copy *copy, size_t *n)
 {
-	while (copy > m->copies && oid_equal(&copy[-1].blob, &copy->blob))
+	while (copy > m->rows && oid_equal(&copy[-1].blob, &copy->blob))
 		copy--;
-	*n = count_same(m, (size_t)(copy - m->copies));
+	*n = count_same(m, (size_t)(copy - m->rows));
 	return copy;
 }
 
@@ -432,66 +333,21 @@ enum fail email_index_message(const struct email_index *m, const struct mail_cop
 
 /* Threads. --------------------------------------------------------------------------------------------------------- */
 
-static size_t same_thread(const struct email_index *m, size_t from)
-{
-	size_t n = 1;
-
-	while (from + n < m->n &&
-	       memcmp(m->by_thread[from + n]->thread, m->by_thread[from]->thread, THREAD_ID_LEN) == 0)
-		n++;
-	return n;
-}
-
-/* `counted` holds, for each mailbox, 1 + the index of the last thread counted in it. */
-static void count_thread(struct email_index *m, size_t from, size_t n, size_t *counted)
-{
-	bool unread = false;
-
-	for (size_t i = from; i < from + n; i++)
-		unread |= !(m->by_thread[i]->flags & (FLAG_SEEN | FLAG_DRAFT));
-	for (size_t i = from; i < from + n; i++) {
-		const uint32_t box = m->by_thread[i]->box;
-
-		if (counted[box] == from + 1)
-			continue;
-		counted[box] = from + 1;
-		m->boxes[box].threads++;
-		m->boxes[box].unread_threads += unread;
-	}
-}
-
 void email_index_build_threads(struct email_index *m)
 {
-	size_t *counted;
-
 	if (m->has_counted)
 		return;
 	m->has_counted = true;
 	if (!m->by_thread)
-		m->by_thread = email_order_create(m->copies, m->n, by_thread);
-	counted = mem_array(m->n_boxes + 1, sizeof(counted[0]));
-	for (unsigned i = 0; i < m->n_boxes; i++)
-		m->boxes[i].threads = m->boxes[i].unread_threads = 0;
-	for (size_t i = 0, n; i < m->n; i += n)
-		count_thread(m, i, n = same_thread(m, i), counted);
-	mem_free(counted);
+		m->by_thread = email_order_create(m, email_order_by_thread);
+	email_rows_count_threads(m);
 }
 
 const struct mail_copy *const *email_index_find_thread(struct email_index *m, struct view thread, size_t *n)
 {
-	size_t low = 0, high = m->n;
+	size_t first;
 
 	email_index_build_threads(m);
-	while (low < high) {
-		const size_t middle = low + (high - low) / 2;
-
-		if (memcmp(m->by_thread[middle]->thread, thread.at, THREAD_ID_LEN) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	if (low == m->n || memcmp(m->by_thread[low]->thread, thread.at, THREAD_ID_LEN) != 0)
-		return NULL;
-	*n = same_thread(m, low);
-	return &m->by_thread[low];
+	*n = email_rows_find_thread(m, thread.at, &first);
+	return *n > 0 ? &m->by_thread[first] : NULL;
 }

@@ -46,11 +46,14 @@ struct email_index {
 		struct mailbox *mailbox; /* borrowed from `home` */
 		uint32_t emails, unread;
 		uint32_t threads, unread_threads; /* set by email_index_build_threads */
+		bool is_counted;                  /* while one thread is counted */
 	} * boxes;
 	unsigned n_boxes;
-	unsigned *by_id;          /* indexes of `boxes`, sorted by id */
-	struct mail_copy *copies; /* sorted by blob, box and UID */
-	size_t n;
+	unsigned *by_id;        /* indexes of `boxes`, sorted by id */
+	struct mail_copy *rows; /* the copies of an Email are adjacent, by box and UID; a replaced row is zeroed */
+	size_t n_rows, room;    /* the orders below have that room too */
+	size_t n;               /* copies */
+	const struct mail_copy **by_blob;
 	const struct mail_copy **by_thread; /* then oldest first; NULL until first needed */
 	const struct mail_copy **by_date;   /* newest first; NULL until first needed */
 	bool has_counted;                   /* the thread counts of the mailboxes are current */
@@ -61,8 +64,8 @@ struct email_index *email_index_create(const struct mail_orderings *o);
 /* Returns a copy that can be moved to another state independently.  `m` must have a state. */
 struct email_index *email_index_clone(const struct email_index *m);
 void email_index_destroy(struct email_index **m);
-/* Moves the index to the state `h`, whose reference it takes.  Costs a diff with the previous state and one pass over
- * all copies. */
+/* Moves the index to the state `h`, whose reference it takes.  Costs a diff with the previous state, and after many
+ * changes a pass over all copies. */
 FAIL_CHECK enum fail email_index_update(struct email_index *m, struct home *h, struct source *s, struct failure *why);
 
 /* Returns the *n adjacent copies of an Email, or NULL. */

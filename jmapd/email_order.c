@@ -1,17 +1,102 @@
 #include "jmapd/email_order.h"
 
+#include <assert.h>
 #include <stdlib.h>
+
+#include "jmapd/email_diff.h"
 
 #include "lib/base/banned.h"
 
-const struct mail_copy **email_order_create(const struct mail_copy *copies, size_t n, email_order_compare *compare)
+/* Orders oldest first.  Within one second and one mailbox, the lower UID arrived first. */
+static int by_age(const struct mail_copy *a, const struct mail_copy *b)
 {
-	const struct mail_copy **at = mem_array(n + 1, sizeof(at[0]));
+	if (a->date != b->date)
+		return a->date < b->date ? -1 : 1;
+	return a->uid != b->uid ? (a->uid < b->uid ? -1 : 1) : mail_copy_compare(a, b);
+}
 
-	for (size_t i = 0; i < n; i++)
-		at[i] = &copies[i];
-	qsort((void *)at, n, sizeof(at[0]), compare);
+int email_order_by_thread(const void *one, const void *other)
+{
+	const struct mail_copy *a = *(const struct mail_copy *const *)one, *b = *(const struct mail_copy *const *)other;
+	const int by_id = memcmp(a->thread, b->thread, THREAD_ID_LEN);
+
+	return by_id != 0 ? by_id : by_age(a, b);
+}
+
+int email_order_by_date(const void *one, const void *other)
+{
+	return by_age(*(const struct mail_copy *const *)other, *(const struct mail_copy *const *)one);
+}
+
+int email_order_by_blob(const void *one, const void *other)
+{
+	return mail_copy_compare(*(const struct mail_copy *const *)one, *(const struct mail_copy *const *)other);
+}
+
+const struct mail_copy **email_order_create(const struct email_index *m, email_order_compare *compare)
+{
+	const struct mail_copy **at = mem_array(m->room + 1, sizeof(at[0]));
+
+	for (size_t i = 0; i < m->n; i++)
+		at[i] = m->by_blob[i];
+	qsort((void *)at, m->n, sizeof(at[0]), compare);
 	return at;
+}
+
+size_t email_order_find(const struct mail_copy *const *order, size_t n, const struct mail_copy *c,
+			email_order_compare *compare)
+{
+	size_t low = 0, high = n;
+
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (compare(&order[middle], &c) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+static void insert_into(const struct mail_copy **order, size_t n, const struct mail_copy *row,
+			email_order_compare *compare)
+{
+	size_t at;
+
+	if (!order)
+		return;
+	at = email_order_find(order, n, row, compare);
+	memmove((void *)&order[at + 1], (void *)&order[at], (n - at) * sizeof(order[0]));
+	order[at] = row;
+}
+
+static void remove_from(const struct mail_copy **order, size_t n, const struct mail_copy *row,
+			email_order_compare *compare)
+{
+	size_t at;
+
+	if (!order)
+		return;
+	at = email_order_find(order, n, row, compare);
+	assert(at < n && order[at] == row);
+	memmove((void *)&order[at], (void *)&order[at + 1], (n - at - 1) * sizeof(order[0]));
+}
+
+void email_order_insert(struct email_index *m, const struct mail_copy *row)
+{
+	insert_into(m->by_blob, m->n, row, email_order_by_blob);
+	insert_into(m->by_thread, m->n, row, email_order_by_thread);
+	insert_into(m->by_date, m->n, row, email_order_by_date);
+	m->n++;
+}
+
+void email_order_remove(struct email_index *m, const struct mail_copy *row)
+{
+	remove_from(m->by_blob, m->n, row, email_order_by_blob);
+	remove_from(m->by_thread, m->n, row, email_order_by_thread);
+	remove_from(m->by_date, m->n, row, email_order_by_date);
+	m->n--;
 }
 
 void email_order_update(const struct mail_copy ***at, const struct email_order_shift *s, email_order_compare *compare)
@@ -21,7 +106,7 @@ void email_order_update(const struct mail_copy ***at, const struct email_order_s
 
 	if (!was)
 		return;
-	is = mem_array(s->n_is + 1, sizeof(is[0]));
+	is = mem_array(s->room, sizeof(is[0]));
 	came = mem_array(s->n_came + 1, sizeof(came[0]));
 	for (size_t i = 0; i < s->n_came; i++)
 		came[i] = &s->is[s->came[i]];

@@ -55,10 +55,10 @@ static int compare_raised(const void *one, const void *other)
 	return (a->position > b->position) - (a->position < b->position);
 }
 
-/* Returns a new array with a mark for each of m->copies: its key is later than its date. */
+/* Returns a new array with a mark for each of m->rows: its key is later than its date. */
 static bool *mark_raised(const struct email_index *m)
 {
-	bool *marks = mem_zalloc(m->n + 1);
+	bool *marks = mem_zalloc(m->n_rows + 1);
 
 	for (size_t i = 0; i < m->snoozes.n; i++) {
 		size_t n = 0;
@@ -66,7 +66,7 @@ static bool *mark_raised(const struct email_index *m)
 
 		for (size_t k = 0; k < n; k++)
 			if (copies[k].is_first)
-				marks[&copies[k] - m->copies] = snoozed_sort_key(m, &copies[k]) > copies[k].date;
+				marks[&copies[k] - m->rows] = snoozed_sort_key(m, &copies[k]) > copies[k].date;
 	}
 	return marks;
 }
@@ -84,14 +84,14 @@ const struct mail_copy **snoozed_reorder(const struct email_index *m, const stru
 	marks = mark_raised(m);
 	raised = mem_array(m->snoozes.n, sizeof(raised[0]));
 	for (size_t i = 0; i < n && n_raised < m->snoozes.n; i++)
-		if (marks[copies[i] - m->copies])
+		if (marks[copies[i] - m->rows])
 			raised[n_raised++] = (struct raised){ copies[i], snoozed_sort_key(m, copies[i]), i };
 	qsort(raised, n_raised, sizeof(raised[0]), compare_raised);
 	out = mem_array(n + 1, sizeof(out[0]));
 	for (size_t i = 0; i < n; i++) {
 		while (next < n_raised && raised[next].key >= copies[i]->date)
 			out[n_out++] = raised[next++].copy;
-		if (!marks[copies[i] - m->copies])
+		if (!marks[copies[i] - m->rows])
 			out[n_out++] = copies[i];
 	}
 	mem_free(raised);

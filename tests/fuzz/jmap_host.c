@@ -592,11 +592,15 @@ static void check_index(struct mock_account *a)
 	assert(host_mails(&a->host, &updated, NULL) == FAIL_NONE);
 	assert(updated->n == fresh->n);
 	for (size_t i = 0; i < fresh->n; i++)
-		assert(oid_equal(&updated->copies[i].blob, &fresh->copies[i].blob));
+		assert(oid_equal(&updated->by_blob[i]->blob, &fresh->by_blob[i]->blob));
+	email_index_build_threads(fresh);
+	email_index_build_threads(updated);
 	for (unsigned i = 0; i < fresh->n_boxes; i++) {
 		const struct email_index_mailbox *box = email_index_find_mailbox(updated, &fresh->boxes[i].id);
 
 		assert(box && box->emails == fresh->boxes[i].emails && box->unread == fresh->boxes[i].unread);
+		assert(box->threads == fresh->boxes[i].threads &&
+		       box->unread_threads == fresh->boxes[i].unread_threads);
 	}
 	email_index_destroy(&fresh);
 }
@@ -621,7 +625,7 @@ void jmap_host_end(void)
 static json_t *id_of(uint8_t kind, unsigned digit)
 {
 	const struct mock_account *a = &world.accounts[digit / SAMPLES];
-	const struct mail_copy *copy = &a->initial_mails->copies[digit % a->initial_mails->n];
+	const struct mail_copy *copy = a->initial_mails->by_blob[digit % a->initial_mails->n];
 	char account[JMAP_ACCOUNT_LEN + 1];
 	struct home *state;
 	struct blob *blob;
