@@ -305,6 +305,8 @@ static int run_status(struct command_ctx *ctx, const struct command_args *args)
 	struct health h;
 	bool good;
 
+	if (ctx->host->hurry_index) /* scripts repeat this command until all mail is indexed */
+		ctx->host->hurry_index(ctx->host);
 	health_gather(ctx->host, command_cancel(ctx), HEALTH_ON_DEMAND, &h);
 	count_coming(&h, &coming);
 	if (args->given[OPTION_JSON]) {

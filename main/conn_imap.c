@@ -170,7 +170,7 @@ static void ask_index(struct job *j)
 {
 	struct asking_index *a = (struct asking_index *)j;
 
-	search_index_ask(indexing_index(a->conn->worker->node->indexing), a->question);
+	indexing_ask(a->conn->worker->node->indexing, a->question);
 }
 
 static void index_answered(struct job *j)
@@ -178,8 +178,6 @@ static void index_answered(struct job *j)
 	struct asking_index *a = (struct asking_index *)j;
 	struct conn *c = a->conn;
 
-	if (!a->question->answered)
-		indexing_look(c->worker->node->indexing, a->question->user);
 	mem_free(a);
 	imap_session_resume(c->imap);
 	conn_answered(c);

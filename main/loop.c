@@ -67,7 +67,7 @@ static void note_news(struct keeper_env *env, struct keeper *k)
 	struct home *h = keeper_home(k);
 	const unsigned traits = h ? account_index_note(w->node->host->accounts, keeper_user(k), h) : 0;
 
-	indexing_look(w->node->indexing, keeper_user(k));
+	indexing_note_change(w->node->indexing, keeper_user(k));
 	if (h) {
 		scripted_note(w->node->scripted, keeper_user(k), home_active_script(h).len > 0);
 		if (sharing_note(w->node->sharing, keeper_user(k), h))

@@ -107,7 +107,12 @@ static void host_repair(struct node_host *h, struct oid *ids, bool *came, unsign
 
 static void host_ask_index(struct node_host *h, struct search_question *q)
 {
-	search_index_ask(indexing_index(serving_of(h)->node.indexing), q);
+	indexing_ask(serving_of(h)->node.indexing, q);
+}
+
+static void host_hurry_index(struct node_host *h)
+{
+	indexing_hurry(serving_of(h)->node.indexing);
 }
 
 static struct seal_keys *host_find_keys(struct node_host *h, struct view user)
@@ -182,7 +187,7 @@ static void host_status(struct node_host *h, struct node_status *out)
 	};
 	for (const struct worker *w = n->workers; w < n->workers + n->n_workers; w++)
 		out->renumbering_failed |= n->clock->steady_ms(n->clock) < w->env.renumbering_failed_until_ms;
-	indexing_count(n->indexing, &out->messages, &out->indexed);
+	indexing_status(n->indexing, out);
 	push_status(n->push, &out->push);
 	add_helper_status(n, out);
 	list_health_status(n, out);
@@ -293,6 +298,7 @@ void serving_init_host(struct serving *s, const struct conf *conf)
 		.repair = host_repair,
 		.summaries = n->cache,
 		.ask_index = host_ask_index,
+		.hurry_index = host_hurry_index,
 		.find_keys = host_find_keys,
 		.open_keys = host_open_keys,
 		.set_hold = host_set_hold,

@@ -62,6 +62,7 @@ static const struct {
 	[HEALTH_CLIENT_HIDDEN] = { "client-address-hidden", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_PROXY_FAILING] = { "proxy-header-failing", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_CONNECTIONS_EXHAUSTED] = { "connections-exhausted", HEALTH_WARNING, HEALTH_OF_NODE },
+	[HEALTH_INDEX_FAILING] = { "index-failing", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_PUSH_FAILING] = { "push-failing", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_LDAP_FAILING] = { "ldap-failing", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_LDAP_SKIPPED] = { "ldap-skipped", HEALTH_WARNING, HEALTH_OF_NODE },

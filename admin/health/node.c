@@ -488,6 +488,15 @@ static void check_helpers(struct health *h)
 			   "see helper-failed in the log; unless the machine was overloaded, report it as a bug");
 }
 
+static void check_index(struct health *h)
+{
+	if (h->status.is_indexing_failing)
+		health_fix(h,
+			   health_report(h, HEALTH_INDEX_FAILING, VIEW_NONE,
+					 "some mail cannot be indexed, so searches and listings are slower"),
+			   "see search-index-incomplete in the log for the user and the cause");
+}
+
 static void check_broker(struct health *h)
 {
 	if (broker_is_lost())
@@ -551,6 +560,7 @@ void health_check_node(struct health *h)
 	}
 	check_filters(h);
 	check_helpers(h);
+	check_index(h);
 	check_broker(h);
 	check_jobs(h);
 	check_free_space(h);

@@ -760,7 +760,8 @@ static int list_keys(struct writing *w)
 	w->n = 0;
 	for (MDB_cursor_op op = MDB_SET_RANGE; w->n < LISTED_MAX && !error; op = MDB_NEXT) {
 		error = mdb_cursor_get(cursor, &key, &value, op);
-		if (!error && memcmp(key.mv_data, END_KEY, OID_LEN) != 0)
+		if (!error && memcmp(key.mv_data, END_KEY, OID_LEN) != 0 &&
+		    !view_starts(view_of(key.mv_data, OID_LEN), VIEW(CACHE_FILLED_PREFIX)))
 			memcpy(w->listed[w->n++].at, key.mv_data, OID_LEN);
 	}
 	mdb_cursor_close(cursor);

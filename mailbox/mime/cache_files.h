@@ -6,7 +6,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define CACHE_FILE_MODE 0600
+#define CACHE_FILE_MODE     0600
+#define CACHE_FILLED_PREFIX "filled user " /* of the keys that name no message (cache_filled.c) */
 
 struct cache_path {
 	char s[4096];

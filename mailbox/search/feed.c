@@ -19,6 +19,8 @@
 #include "lib/base/banned.h"
 
 #define MERGED_LEAST   4u    /* segments */
+#define MERGED_IN_BULK 16u   /* … while more are being written */
+#define SLICE_MAX      2048u /* messages */
 #define DEAD_S         86400 /* expunged messages leave the index after this time … */
 #define DEAD_PART      8u    /* … or once they exceed 1/DEAD_PART of a segment */
 #define PROMISED_S     5     /* until promised text is looked for again; doubles while none arrives … */
@@ -225,6 +227,14 @@ static enum fail write_part(struct feeding *f, struct writing *w, struct failure
 	return w->fail;
 }
 
+static int compare_first_uids(const void *a, const void *b)
+{
+	uint32_t x = segment_messages(((const struct segment_part *)a)->segment)->uid;
+	uint32_t y = segment_messages(((const struct segment_part *)b)->segment)->uid;
+
+	return x < y ? -1 : x > y;
+}
+
 /* Merges the parts [first, end) into one, omitting their dropped messages. */
 static enum fail merge_parts(struct feeding *f, unsigned first, unsigned end, struct failure *why)
 {
@@ -237,6 +247,7 @@ static enum fail merge_parts(struct feeding *f, unsigned first, unsigned end, st
 		parts[i - first] = (struct segment_part){ f->parts[i].segment, f->parts[i].drop };
 		left += living(&f->parts[i]);
 	}
+	qsort(parts, w.n, sizeof(*parts), compare_first_uids); /* the merged lists then need no sorting */
 	if (left > 0)
 		fail = write_part(f, &w, why);
 	if (fail == FAIL_CORRUPT)
@@ -326,31 +337,45 @@ static enum fail check_room(const struct feeding *f, struct failure *why)
 	return FAIL_NONE;
 }
 
-/* True if this run has read most of the mailbox.  A single segment is smaller, since each segment lists its terms. */
-static bool is_bulk_done(const struct feeding *f, size_t next)
+/* A single segment is smaller, since each segment lists its terms.  So one is left after reading most of a mailbox. */
+static enum fail merge_if_due(struct feeding *f, bool is_last, struct failure *why)
 {
-	return next == f->n_missing && f->n_parts > 1 && f->n_missing - f->n_promised > f->m->messages / 2;
+	if (is_last && f->n_parts > 1 && f->n_missing - f->n_promised > f->m->messages / 2)
+		return merge_parts(f, 0, f->n_parts, why);
+	return is_last || f->n_parts >= MERGED_IN_BULK ? merge_small(f, why) : FAIL_NONE;
 }
 
-static enum fail feed_missing(struct feeding *f, struct failure *why)
+/* Indexes f->missing[first, end).  A failure that concerns only some messages goes to *worst. */
+static enum fail feed_slice(struct feeding *f, size_t first, size_t end, enum fail *worst, struct failure *why)
 {
-	enum fail worst = FAIL_NONE, fail = f->n_missing > 0 ? check_room(f, why) : FAIL_NONE;
-	size_t next = 0;
+	enum fail fail = FAIL_NONE;
 
-	while (next < f->n_missing && fail == FAIL_NONE) {
+	for (size_t next = first; next < end && fail == FAIL_NONE && !f->has_halted;) {
 		struct segment_draft draft = { 0 };
 		struct writing w = { .draft = &draft };
-		enum fail filled = feed_fill_draft(f, &draft, &next, why);
+		enum fail filled = feed_fill_draft(f, &draft, &next, end, why);
 
-		worst = filled == FAIL_NONE ? worst : filled;
+		*worst = filled == FAIL_NONE ? *worst : filled;
 		fail = filled == FAIL_AGAIN ? filled : FAIL_NONE;
 		if (fail == FAIL_NONE && draft.n > 0)
 			fail = write_part(f, &w, why);
 		segment_draft_finish(&draft);
 		if (fail == FAIL_NONE) {
-			fail = is_bulk_done(f, next) ? merge_parts(f, 0, f->n_parts, why) : merge_small(f, why);
+			fail = merge_if_due(f, first == 0 && next == end, why);
 			publish(f);
 		}
+	}
+	return fail;
+}
+
+/* The newest mail comes first. */
+static enum fail feed_missing(struct feeding *f, struct failure *why)
+{
+	enum fail worst = FAIL_NONE, fail = f->n_missing > 0 ? check_room(f, why) : FAIL_NONE;
+
+	for (size_t end = f->n_missing, first; end > 0 && fail == FAIL_NONE; end = first) {
+		first = end > SLICE_MAX ? end - SLICE_MAX : 0;
+		fail = feed_slice(f, first, end, &worst, why);
 	}
 	return fail == FAIL_NONE ? worst : fail;
 }

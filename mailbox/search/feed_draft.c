@@ -12,7 +12,7 @@
 struct batch {
 	struct feeding *f;
 	struct segment_draft *draft;
-	struct failure unavailable; /* why the extractor cannot parse any message now */
+	struct failure unavailable; /* why no message can be processed now */
 	struct buf octets[BATCH_MAX];
 	const struct missing *messages[BATCH_MAX];
 	unsigned n;
@@ -48,14 +48,12 @@ static bool add_message(struct batch *b, unsigned i, struct buf *packet, struct 
 	struct extract e;
 	const enum fail fail = ix->extractor.run(ix->extractor.ctx, &q, packet, &e, &why);
 
-	if (fail == FAIL_NONE) {
-		segment_draft_add(b->draft, at, e.terms);
-		*out = (struct summary_entry){ m->blob, e.summary, e.texts, e.ordering, e.outline, e.header };
-	} else if (fail == FAIL_CORRUPT) {
-		segment_draft_add(b->draft, at, TERMS_UNINDEXED);
-	} else {
+	if (fail != FAIL_NONE && fail != FAIL_CORRUPT)
 		b->unavailable = why;
-	}
+	else if (b->draft)
+		segment_draft_add(b->draft, at, fail == FAIL_NONE ? e.terms : TERMS_UNINDEXED);
+	if (fail == FAIL_NONE)
+		*out = (struct summary_entry){ m->blob, e.summary, e.texts, e.ordering, e.outline, e.header };
 	return fail == FAIL_NONE;
 }
 
@@ -81,20 +79,20 @@ static void parse_batch(void *ctx)
 		n += add_message(b, tried, &packets[tried], &entries[n]) &&
 		     cache_address_prepare(&address, &entries[n], &boxes);
 	}
-	if (ix->summarizer)
-		summarizer_put(ix->summarizer, entries, n);
+	if (ix->summarizer && !summarizer_put(ix->summarizer, entries, n) && !b->draft)
+		(void)fail_with(&b->unavailable, FAIL_LATER, "the summary cache cannot be written");
 	arena_finish(&boxes);
 	while (tried > 0)
 		buf_finish(&packets[--tried]);
 }
 
 /* Reads the next batch of messages and advances *next.  Unreadable messages are skipped, and reported in `why`. */
-static enum fail read_batch(struct feeding *f, struct batch *b, size_t *next, struct failure *why)
+static enum fail read_batch(struct feeding *f, struct batch *b, size_t *next, size_t end, struct failure *why)
 {
 	enum fail worst = FAIL_NONE;
 	size_t octets = 0;
 
-	for (b->n = 0; *next < f->n_missing && b->n < BATCH_MAX && octets < BATCH_BYTES; ++*next) {
+	for (b->n = 0; *next < end && b->n < BATCH_MAX && octets < BATCH_BYTES; ++*next) {
 		const struct missing *m = &f->missing[*next];
 		struct buf *excerpt = &b->octets[b->n];
 		enum fail fail;
@@ -105,6 +103,9 @@ static enum fail read_batch(struct feeding *f, struct batch *b, size_t *next, st
 			f->n_promised++;
 			continue;
 		}
+		if (!b->draft &&
+		    (fail == FAIL_NOTFOUND || fail == FAIL_CORRUPT)) /* deleted meanwhile, or reported as damage */
+			continue;
 		if (fail != FAIL_NONE) {
 			worst = fail;
 			continue;
@@ -115,7 +116,7 @@ static enum fail read_batch(struct feeding *f, struct batch *b, size_t *next, st
 	return worst;
 }
 
-enum fail feed_fill_draft(struct feeding *f, struct segment_draft *draft, size_t *next, struct failure *why)
+enum fail feed_fill_draft(struct feeding *f, struct segment_draft *draft, size_t *next, size_t end, struct failure *why)
 {
 	struct batch *b = mem_zalloc(sizeof(*b));
 	enum fail worst = FAIL_NONE;
@@ -124,15 +125,15 @@ enum fail feed_fill_draft(struct feeding *f, struct segment_draft *draft, size_t
 	b->draft = draft;
 	for (unsigned i = 0; i < BATCH_MAX; i++)
 		buf_init(&b->octets[i], SIZE_MAX);
-	while (*next < f->n_missing && !segment_draft_is_full(draft) && !is_interrupted(b)) {
-		enum fail fail = read_batch(f, b, next, why);
+	while (*next < end && !(draft && segment_draft_is_full(draft)) && !is_interrupted(b)) {
+		enum fail fail = read_batch(f, b, next, end, why);
 
 		worst = fail == FAIL_NONE ? worst : fail;
 		search_run_low_priority(f->ix, parse_batch, b);
 	}
 	if (b->unavailable.class != FAIL_NONE) {
 		worst = fail_with(why, b->unavailable.class, "%s", b->unavailable.text);
-		*next = f->n_missing; /* the others would fail too */
+		f->has_halted = true;
 	}
 	for (unsigned i = 0; i < BATCH_MAX; i++)
 		buf_finish(&b->octets[i]);

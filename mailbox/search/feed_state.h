@@ -1,4 +1,4 @@
-/* mailbox/search/feed_state.h - the update of one mailbox while it runs.  For feed.c and feed_draft.c only. */
+/* mailbox/search/feed_state.h - the update of one mailbox while it runs.  For feed*.c and refill.c only. */
 #ifndef MAILBOX_SEARCH_FEED_STATE_H
 #define MAILBOX_SEARCH_FEED_STATE_H
 
@@ -11,6 +11,7 @@ struct missing {
 	uint32_t uid;
 	struct oid blob, parts;
 	struct seal_key_id key;
+	int64_t date;
 };
 
 struct feeding {
@@ -27,6 +28,7 @@ struct feeding {
 	uint32_t dead;     /* expunged messages that no part has dropped */
 	size_t n_promised; /* of `missing`: their text is not on this thin node */
 	uint32_t n_locked; /* not in `missing`: their keys are not open */
+	bool has_halted;   /* the other messages would fail as the last one did */
 };
 
 /* Returns segment_message.mark. */
@@ -40,8 +42,9 @@ static inline enum fail feed_stopped(struct failure *why)
 	return fail_with(why, FAIL_AGAIN, "the search index is being closed or removed");
 }
 
-/* Reads f->missing from *next on into the draft, and advances *next.  FAIL_AGAIN: stopped.  Other failures: some
- * messages are missing, and the draft has the rest. */
-FAIL_CHECK enum fail feed_fill_draft(struct feeding *f, struct segment_draft *draft, size_t *next, struct failure *why);
+/* Reads f->missing from *next up to `end` into the draft, and advances *next.  Without a draft, it only fills the
+ * summary cache.  FAIL_AGAIN: stopped.  Other failures: some messages are missing, and the draft has the rest. */
+FAIL_CHECK enum fail feed_fill_draft(struct feeding *f, struct segment_draft *draft, size_t *next, size_t end,
+				     struct failure *why);
 
 #endif

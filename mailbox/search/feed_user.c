@@ -9,9 +9,6 @@
 
 #include "lib/base/banned.h"
 
-/* Ours: a state with so many is kept for the next run, which then reads only what changed. */
-#define MANY_MAILBOXES 500u
-
 /* Files of an earlier process. ------------------------------------------------------------------------------------- */
 
 /* "MAILBOXID-UIDVALIDITY-NUMBER" */
@@ -391,8 +388,7 @@ static bool is_untouched(struct search_index *ix, struct view user, const struct
 	return untouched;
 }
 
-/* Blocks search_index_forget for this user until end_feeding. */
-static struct indexed_user *begin_feeding(struct search_index *ix, struct view user)
+struct indexed_user *search_begin_run(struct search_index *ix, struct view user)
 {
 	struct indexed_user *u = NULL;
 	struct buf name;
@@ -411,6 +407,17 @@ static struct indexed_user *begin_feeding(struct search_index *ix, struct view u
 	return u;
 }
 
+void search_end_run(struct search_index *ix)
+{
+	struct indexed_user *u = ix->feeding;
+
+	pthread_mutex_lock(&ix->lock);
+	ix->feeding = NULL;
+	search_note_use(ix, u); /* lookups may have pushed it off the list meanwhile */
+	pthread_cond_broadcast(&ix->idle);
+	pthread_mutex_unlock(&ix->lock);
+}
+
 /* After FAIL_LOCKED, the index stays as complete as it was for its older state, and the account has no backlog. */
 static void end_feeding(struct search_index *ix, enum fail result, int64_t again_s)
 {
@@ -427,10 +434,8 @@ static void end_feeding(struct search_index *ix, enum fail result, int64_t again
 	}
 	search_set_progress(ix, u, progress);
 	search_catalog_note(ix, u);
-	ix->feeding = NULL;
-	search_note_use(ix, u); /* lookups may have pushed it off the list meanwhile */
-	pthread_cond_broadcast(&ix->idle);
 	pthread_mutex_unlock(&ix->lock);
+	search_end_run(ix);
 }
 
 static enum fail no_account(struct failure *why)
@@ -450,7 +455,7 @@ enum fail search_index_feed(struct search_index *ix, struct objstore *store, str
 		return no_account(why);
 	if (is_untouched(ix, user, &commit, again_s))
 		return FAIL_NONE;
-	if (!(u = begin_feeding(ix, user)))
+	if (!(u = search_begin_run(ix, user)))
 		return fail_with(why, FAIL_AGAIN, "the search index is being closed");
 	search_yield(ix);
 	if (account_pin_head(store, user, PIN_REQUEST, &commit))

@@ -81,6 +81,17 @@ bool search_text_is_indexable(struct view folded);
  */
 FAIL_CHECK enum fail search_index_feed(struct search_index *ix, struct objstore *store, struct view user,
 				       struct seal_keys *keys, int64_t *again_s, struct failure *why);
+
+#define SEARCH_BATCH  32u  /* new messages that are worth a run, which starts a helper process; ours */
+#define SEARCH_WAIT_S 3600 /* how long fewer may wait; ours */
+/* True if search_index_feed may be put off by SEARCH_WAIT_S: it would only add fewer than SEARCH_BATCH messages. */
+bool search_index_may_wait(struct search_index *ix, struct objstore *store, struct view user);
+
+/* Gives the summary cache what it lacks of the user's mail, the newest first.  With `is_first_pass`, only as much as
+ * clients list first.  For the thread that calls search_index_feed, and fails likewise.  Needs search_index_attach. */
+FAIL_CHECK enum fail search_index_refill(struct search_index *ix, struct objstore *store, struct view user,
+					 struct seal_keys *keys, bool is_first_pass, struct failure *why);
+
 /* Removes a user's index from memory and disk. */
 void search_index_forget(struct search_index *ix, struct view user);
 /* Aborts a running search_index_feed for this user, so that it lets go of the keys.  Does not block. */

@@ -102,6 +102,9 @@ struct search_index {
 
 #define SEARCH_LOADED_MAX 1024u /* users whose mailboxes stay in memory, unless they have unsaved state; ours */
 
+/* Ours: a state with so many is kept for the next run, which then reads only what changed. */
+#define MANY_MAILBOXES 500u
+
 #define SEARCH_PATH_MAX 4096u
 /* Writes the path of an entry of the index directory to `out`. */
 void search_entry_path(const struct search_index *ix, const char *name, char out[SEARCH_PATH_MAX]);
@@ -134,6 +137,10 @@ void search_catalog_note(struct search_index *ix, const struct indexed_user *u);
 void search_catalog_parse(struct search_index *ix, struct view text);
 /* Removes the mailbox with its files. */
 void search_remove_mailbox(struct search_index *ix, struct indexed_mailbox *m);
+
+/* Between these two, search_index_forget for the user sets ix->stop and waits.  NULL: the index is being closed. */
+struct indexed_user *search_begin_run(struct search_index *ix, struct view user);
+void search_end_run(struct search_index *ix);
 
 /* Appends as much of a file as can be read. */
 void search_read_file(const char *path, struct buf *out);

@@ -3,6 +3,7 @@ uses = ['lib/base', 'lib/age', 'lib/regex', 'objstore', 'mailbox', 'mailbox/mime
 public = ['extract.h', 'index.h', 'pattern.h', 'query.h', 'syntax.h']
 
 search = static_library('search',
+  'backlog.c',
   'catalog.c',
   'checkpoint.c',
   'extract.c',
@@ -16,6 +17,7 @@ search = static_library('search',
   'pattern.c',
   'postings.c',
   'query.c',
+  'refill.c',
   'segment_cipher.c',
   'segment_draft.c',
   'segment_find.c',

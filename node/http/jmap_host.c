@@ -324,15 +324,10 @@ static void host_read_texts(struct jmap_host *h, const struct mail_copy *c, stru
 	(void)jmap_summaries_read(((struct account_view *)h)->node, h->source->keys, c, CACHED_TEXTS, out);
 }
 
-/* If the index cannot answer yet, schedules an update. */
 static void host_ask_index(struct jmap_host *h, struct search_question *q)
 {
-	struct indexing *indexing = ((struct account_view *)h)->node->indexing;
-
 	q->keys = h->source->keys;
-	search_index_ask(indexing_index(indexing), q);
-	if (!q->answered)
-		indexing_look(indexing, h->user);
+	indexing_ask(((struct account_view *)h)->node->indexing, q);
 }
 
 /* Uploads. --------------------------------------------------------------------------------------------------------- */

@@ -84,6 +84,7 @@ struct node_status {
 	bool draining;
 	bool short_of_memory; /* it has refused a client for that lately (node/budget.h) */
 	const char *overloaded; /* the kind of requests that has reached its limit lately (node/requests.h), or NULL */
+	bool is_indexing_failing;
 	bool renumbering_failed; /* lately, clients may have noticed a merge (replicate/keeper_renumbering.c) */
 	bool provider_failing; /* it could not check an access token lately (node/login/login.h) */
 	struct failure push; /* why push messages have failed lately (node/push/push.h); FAIL_NONE: they have not */
@@ -246,6 +247,8 @@ struct node_host {
 	struct summary_cache *summaries;
 	/* As search_index_ask. */
 	void (*ask_index)(struct node_host *h, struct search_question *q);
+	/* Has the mail indexed that waits for a full batch.  Does not block. */
+	void (*hurry_index)(struct node_host *h);
 	/* Returns a reference to the open keys of a sealed account (node/login/keyring.h), or NULL.  Does not block. */
 	struct seal_keys *(*find_keys)(struct node_host *h, struct view user);
 	/* Adds to them, as a login that ends at once would.  Does not block. */

@@ -105,7 +105,8 @@ class Local(PlacementCase):
         self.west.cli("checkpoint")
         self.deliver(self.west, user, marked_message("recent", user))
         self.west.do("FETCH", "1:*", "(ENVELOPE)", user=user)
-        until("the account is indexed", (self.west.data / "search" / user).exists)
+        until("the account is indexed",
+              lambda: self.west.cli("status", check=False) and (self.west.data / "search" / user).exists())
         before = self.west.messages(user, "INBOX")
         self.assertTrue(mail_files_with(self.west, "packed"))
 
