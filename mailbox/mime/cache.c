@@ -3,7 +3,7 @@
  * In its folder:
  *     records              the values (cache_records.c)
  *     data.mdb, lock.mdb   LMDB; key: a blob id (20); value: the extent of each kind of record (struct entry).  The value
- *                          of END_KEY is the length of `records` at the last commit (8).
+ *                          of END_KEY is the length of `records` at the last commit (8).  A FILLED_KEY has 1 byte.
  *     mark                 one line, told below
  *
  * LMDB writes without sync here.  A process may then be killed at any instant and lose nothing, as its writes are with
@@ -70,6 +70,7 @@
 #define UNREADABLE "a page cannot be read"
 #define DAMAGED    "damaged"
 
+#define FILLED_KEY "filled user " /* and a hash of the name (8) */
 #define END_KEY    "the end of \"records\""
 static_assert(sizeof(END_KEY) - 1 == OID_LEN, "all keys have one length");
 
@@ -541,6 +542,7 @@ struct writing {
 	const struct summary_entry *entries; /* to put */
 	const struct oid *blobs;             /* to erase */
 	struct oid *listed;                  /* LISTED_MAX keys */
+	unsigned generation;                 /* in which an account was filled */
 	size_t n;
 	MDB_txn *txn;
 	struct buf encoded, value;
@@ -726,6 +728,56 @@ enum fail summary_cache_put(struct summary_cache *c, const struct summary_entry 
 	return error ? fail_lmdb(why, error, c->path) : FAIL_NONE;
 }
 
+/* ---- filled accounts ---- */
+
+static struct oid filled_key(struct view user)
+{
+	const uint64_t hash = XXH3_64bits(user.at, user.len);
+	struct oid key = { FILLED_KEY };
+
+	memcpy(key.at + OID_LEN - sizeof(hash), &hash, sizeof(hash));
+	return key;
+}
+
+static void look_up_filled(void *ctx)
+{
+	struct getting *g = ctx;
+	uint8_t value = 0;
+
+	g->found = get_value(g->reader->cache, g->reader->cursor->txn, g->blob->at, &value, 1) == 0 && value;
+}
+
+bool summary_cache_is_filled(struct summary_cache *c, struct view user)
+{
+	const struct oid key = filled_key(user);
+	struct summary_reader reader;
+	struct getting g = { .reader = &reader, .blob = &key };
+
+	summary_reader_begin(c, &reader);
+	if (reader.cursor && !mapped_try(look_up_filled, &g))
+		give_up(c, UNREADABLE);
+	summary_reader_end(&reader);
+	return g.found;
+}
+
+static int put_filled(struct writing *w)
+{
+	return w->generation == summary_cache_generation(w->cache) ? put_value(w, w->blobs->at, &(uint8_t){ 1 }, 1) : 0;
+}
+
+enum fail summary_cache_note_filled(struct summary_cache *c, struct view user, unsigned generation, struct failure *why)
+{
+	const struct oid key = filled_key(user);
+	int error;
+
+	if (summary_cache_is_filled(c, user))
+		return FAIL_NONE;
+	pthread_mutex_lock(&c->writing);
+	error = transact(&(struct writing){ .cache = c, .work = put_filled, .blobs = &key, .generation = generation });
+	pthread_mutex_unlock(&c->writing);
+	return error ? fail_lmdb(why, error, c->path) : FAIL_NONE;
+}
+
 /* ---- erasing ---- */
 
 static int erase_entries(struct writing *w)
@@ -761,7 +813,7 @@ static int list_keys(struct writing *w)
 	for (MDB_cursor_op op = MDB_SET_RANGE; w->n < LISTED_MAX && !error; op = MDB_NEXT) {
 		error = mdb_cursor_get(cursor, &key, &value, op);
 		if (!error && memcmp(key.mv_data, END_KEY, OID_LEN) != 0 &&
-		    !view_starts(view_of(key.mv_data, OID_LEN), VIEW(CACHE_FILLED_PREFIX)))
+		    !view_starts(view_of(key.mv_data, OID_LEN), VIEW(FILLED_KEY)))
 			memcpy(w->listed[w->n++].at, key.mv_data, OID_LEN);
 	}
 	mdb_cursor_close(cursor);

@@ -38,9 +38,11 @@ FAIL_CHECK enum fail summary_cache_erase(struct summary_cache *c, const struct o
 FAIL_CHECK enum fail summary_cache_sweep(struct summary_cache *c, bool (*is_gone)(void *ctx, const struct oid *blob),
 					 void *ctx, struct failure *why);
 
-/* These note and check that the cache was given all of an account's summaries.  The note is lost with them.  The first
- * blocks, and fails as summary_cache_put does; the second is false also while the cache cannot be read. */
-FAIL_CHECK enum fail summary_cache_note_filled(struct summary_cache *c, struct view user, struct failure *why);
+/* Notes that the cache was given all of an account's summaries, unless it has lost entries since `generation`.  The note is
+ * discarded with the cache.  Blocks, and fails as summary_cache_put does. */
+FAIL_CHECK enum fail summary_cache_note_filled(struct summary_cache *c, struct view user, unsigned generation,
+					       struct failure *why);
+/* True if that note can be read now.  Does not block. */
 bool summary_cache_is_filled(struct summary_cache *c, struct view user);
 
 /* A read transaction: what get() lends stays valid until the next get() of the same kind, or the end.  Does not block

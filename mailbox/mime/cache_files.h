@@ -6,8 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define CACHE_FILE_MODE     0600
-#define CACHE_FILLED_PREFIX "filled user " /* of the keys that name no message (cache_filled.c) */
+#define CACHE_FILE_MODE 0600
 
 struct cache_path {
 	char s[4096];

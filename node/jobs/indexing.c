@@ -163,16 +163,22 @@ static void check_cache(void *ctx, struct watch *w)
 	objstore_each_ref(x->node->store, OBJSTORE_MAIL, check_account, x);
 }
 
-static bool has_lost_summaries(const struct indexing *x)
-{
-	return x->generation != summary_cache_generation(x->node->cache);
-}
-
 static int64_t cache_check_due_ms(void *ctx)
 {
 	const struct indexing *x = ctx;
+	const bool has_lost = x->generation >= 0 && x->generation != summary_cache_generation(x->node->cache);
 
-	return x->generation >= 0 && has_lost_summaries(x) ? 0 : clock_steady_ms(x->node->clock) + CACHE_POLL_MS;
+	return has_lost ? 0 : clock_steady_ms(x->node->clock) + CACHE_POLL_MS;
+}
+
+static void end_refill(struct indexing *x, struct view user)
+{
+	struct log_line l;
+
+	(void)agenda_change(&x->agenda, user, AGENDA_REFILL, 0);
+	log_begin(&l, LOG_INFO, "summaries-refilled");
+	log_view(&l, "user", user);
+	log_end(&l);
 }
 
 /* A run. ----------------------------------------------------------------------------------------------------------- */
@@ -194,10 +200,10 @@ static enum fail update(struct indexing *x, struct view user, struct seal_keys *
 		why = NULL; /* the first failure is reported */
 	if (items & AGENDA_REFILL)
 		f = search_index_refill(x->index, store, user, keys, false, why);
-	if (f == FAIL_NONE && !has_lost_summaries(x))
-		f = summary_cache_note_filled(x->node->cache, user, why);
 	if (f == FAIL_NONE)
-		(void)agenda_change(&x->agenda, user, AGENDA_REFILL, 0);
+		f = summary_cache_note_filled(x->node->cache, user, (unsigned)x->generation, why);
+	if (f == FAIL_NONE && (items & AGENDA_REFILL))
+		end_refill(x, user);
 	return fed != FAIL_NONE ? fed : f;
 }
 

@@ -109,7 +109,7 @@ class SearchIndex(unittest.TestCase):
         (self.node.data / "search").write_text("no folder")
         self.node.start()
         self.deliver(*WORDS)
-        until("the log says so", lambda: "search-index-incomplete" in self.node.log())
+        until("the log says so", lambda: self.progress() and "search-index-incomplete" in self.node.log())
         self.assertRegex(self.node.log(), "search-index-incomplete.*Not a directory")
         self.assert_all_found(WORDS)
 
