@@ -78,10 +78,11 @@ class Reading(unittest.TestCase):
             self.assertIn("Subject: note 0\r\nX-Rare: 0\r\n", client.ok("FETCH 1 BODY.PEEK[HEADER.FIELDS (x-rare subject)]"))
         self.node.stop()
         shutil.rmtree(self.node.data / "summaries")
+        refills = self.node.log().count(f"summaries-refilled user={ADA}")
         self.node.start()
         records = self.node.data / "summaries" / "records"
         client = self.enterContext(Lines(self.node, ADA, "SELECT INBOX"))
-        until("the cache is refilled", lambda: f"summaries-refilled user={ADA}" in self.node.log())
+        until("the cache is refilled", lambda: self.node.log().count(f"summaries-refilled user={ADA}") > refills)
         self.assertEqual(self.without_bodies(lambda: client.ok(LISTING)), listing)
         order = re.findall(rb'note (299|0)"', records.read_bytes())
         self.assertEqual(order, [] if self.is_sealed else [b"299", b"0"])

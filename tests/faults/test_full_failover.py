@@ -1,5 +1,6 @@
 """Clients move between two servers, and the disk of north is full."""
 
+import contextlib
 import os
 import re
 import shutil
@@ -63,16 +64,24 @@ class FullServer(MountedDisk):
         self.cluster = self.enterContext(Cluster("north", "south", make=self.make_member))
         self.north, self.south = self.cluster.members
 
+    def take_free_space(self):
+        """False: north has taken some of it meanwhile, for its journal."""
+        with contextlib.suppress(OSError), open(self.filler, "wb") as filler:
+            os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(self.mount).free - (1 << 20))
+            return True
+        return False
+
     def fill(self):
         """Returns the number of messages that both nodes have."""
         self.south.deliver(*map(large, range(24)))
         until("north has them", lambda: count(self.north) == 24 and self.lacking() == 0)
         self.north.cli("checkpoint")
-        with open(self.filler, "wb") as filler:
-            os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(self.mount).free - (1 << 20))
+        until("the disk is full", self.take_free_space)
+        total = 24
         with self.assertRaises((smtplib.SMTPDataError, smtplib.SMTPRecipientsRefused)):
-            self.north.deliver(*map(large, range(100, 100 + self.SIZE_MB)))
-        total = 24 + self.north.log().count("smtp-accepted")
+            for i in range(self.SIZE_MB):
+                self.north.deliver(large(100 + i))
+                total += 1
         until("all have their UIDs", lambda: count(self.south) == total)
         return total
 
