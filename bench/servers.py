@@ -115,6 +115,8 @@ default_client_limit = 4000
 # Settings for single rows.
 DOVECOT_VARIANTS = {
     "": "",
+    "cpu": "",
+    "real-mail": "mail_fsync = never\n",
     "fsync": "mail_fsync = always\n",
     "reading": "mail_fsync = never\n",  # fills its mailboxes sooner
     "shared-login": "mail_fsync = never\nservice imap-login {\n  service_count = 0\n"

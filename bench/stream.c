@@ -62,7 +62,7 @@ static void make_tls_context(void)
 {
 	(void)signal(SIGPIPE, SIG_IGN); /* write() reports the error */
 	tls_context = SSL_CTX_new(TLS_client_method());
-	if (!tls_context)
+	if (!tls_context || !SSL_CTX_set1_groups_list(tls_context, "X25519:P-256:P-384")) /* as mail clients offer */
 		die("no TLS");
 }
 
