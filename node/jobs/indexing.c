@@ -30,10 +30,9 @@ struct indexing {
 	struct thread_settling *threads;
 	struct watch *watch;
 	struct indexing_agenda agenda;
-	_Atomic int64_t generation;       /* of the summary cache, when its accounts were last checked; -1: never */
-	_Atomic int64_t hurries_until_ms; /* monotonic: no run is postponed before then */
-	atomic_uint failing;              /* users */
-	_Atomic int64_t short_told_ms;    /* monotonic: when low disk space was last logged; 0: never */
+	_Atomic int64_t generation;    /* of the summary cache, when its accounts were last checked; -1: never */
+	atomic_uint failing;           /* users */
+	_Atomic int64_t short_told_ms; /* monotonic: when low disk space was last logged; 0: never */
 };
 
 /* A user's state while a run is postponed, or while runs fail.  Times are monotonic; 0: none. */
@@ -187,7 +186,7 @@ static void end_refill(struct indexing *x, struct view user)
 static enum fail update(struct indexing *x, struct view user, struct seal_keys *keys, int64_t *again_s,
 			struct failure *why)
 {
-	const unsigned items = agenda_change(&x->agenda, user, AGENDA_POSTPONED | AGENDA_REFILL_NEWEST, 0);
+	const unsigned items = agenda_change(&x->agenda, user, AGENDA_CHANGED | AGENDA_REFILL_NEWEST, 0);
 	struct objstore *store = x->node->store;
 	enum fail fed, f = FAIL_NONE;
 
@@ -209,13 +208,13 @@ static enum fail update(struct indexing *x, struct view user, struct seal_keys *
 
 static bool postpones(struct indexing *x, struct view user, struct pending_run *run)
 {
-	const unsigned items = agenda_change(&x->agenda, user, AGENDA_URGENT, AGENDA_POSTPONED);
+	const unsigned items = agenda_change(&x->agenda, user, AGENDA_URGENT, 0);
 	const int64_t now_ms = clock_steady_ms(x->node->clock);
 
 	if (run->postponed_until_ms == 0)
 		run->postponed_until_ms = now_ms + (int64_t)SEARCH_WAIT_S * 1000;
 	return !(items & (AGENDA_URGENT | AGENDA_REFILL)) && run->retry_ms == 0 && now_ms < run->postponed_until_ms &&
-	       now_ms >= x->hurries_until_ms && search_index_may_wait(x->index, x->node->store, user);
+	       search_index_may_wait(x->index, x->node->store, user);
 }
 
 static void forget(void *ctx, void *own)
@@ -316,7 +315,7 @@ struct indexing *indexing_start(struct node *n)
 void indexing_ask(struct indexing *x, struct search_question *q)
 {
 	search_index_ask(x->index, q);
-	if (!q->answered || (agenda_change(&x->agenda, q->user, 0, 0) & AGENDA_POSTPONED))
+	if (!q->answered || (agenda_change(&x->agenda, q->user, 0, 0) & AGENDA_CHANGED))
 		schedule(x, q->user);
 }
 
@@ -327,18 +326,18 @@ struct thread_settling *indexing_threads(struct indexing *x)
 
 void indexing_note_change(struct indexing *x, struct view user)
 {
+	(void)agenda_change(&x->agenda, user, 0, AGENDA_CHANGED);
 	watch_user(x->watch, user);
 }
 
 static void wake(void *ctx, struct view user)
 {
-	indexing_note_change(ctx, user);
+	watch_user(ctx, user);
 }
 
 void indexing_hurry(struct indexing *x)
 {
-	x->hurries_until_ms = clock_steady_ms(x->node->clock) + SOON_MS;
-	agenda_hurry(&x->agenda, wake, x);
+	agenda_hurry(&x->agenda, wake, x->watch);
 }
 
 void indexing_look_at_all(struct indexing *x)

@@ -55,7 +55,7 @@ void agenda_hurry(struct indexing_agenda *a, void (*each)(void *ctx, struct view
 {
 	pthread_mutex_lock(&a->lock);
 	for (struct agenda_entry *e = a->users; e; e = e->hh.next) {
-		if (!(e->items & AGENDA_POSTPONED))
+		if (!(e->items & AGENDA_CHANGED))
 			continue;
 		e->items |= AGENDA_URGENT;
 		each(ctx, view_of(e->name, e->hh.keylen));

@@ -167,9 +167,9 @@ class FullDisk(unittest.TestCase):
         for node, *setting in (self.south, "client_host", "mail.example.org"), (self.north, "limits.connections", "1"):
             node.cli("config", "set", *setting, "--node", node.name)
             self.addCleanup(node.cli, "config", "unset", setting[0], "--node", node.name)
-        with self.missing_a_message(user), Lines(self.north, user):
-            with self.assertRaisesRegex(AssertionError, r"NO \[UNAVAILABLE\]"):
-                Lines(self.south, user)
+        is_deferred = self.assertRaisesRegex(AssertionError, r"NO \[UNAVAILABLE\]")
+        with self.missing_a_message(user), Lines(self.north, user), is_deferred:
+            Lines(self.south, user)
 
     def test_an_account_that_could_not_be_stored_is_not_shown_as_empty(self):
         user = self.cluster.add_user("new@example.org")

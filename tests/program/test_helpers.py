@@ -166,7 +166,7 @@ class Helpers(unittest.TestCase):
         checker, indexer = self.freeze("check"), self.freeze("index")
         sending = self.background.submit(self.send, "egrets", "eve@strict.example")
         for helper in (checker, indexer):
-            until("the helper has the message", lambda helper=helper: self.node.cli("status") and has_request(helper))
+            until("the helper has the message", lambda helper=helper: has_request(helper))
             os.kill(helper, signal.SIGKILL)
         self.assert_unchecked(sending.result())
         self.wait_for_index(2)

@@ -101,6 +101,7 @@ class Unit(unittest.TestCase):
         self.machine.run(f"posthorn domain add example.org && posthorn user add {ADA} --password-stdin", given="a password\n")
         with self.machine.inside(), smtplib.SMTP("127.0.0.1", local_hostname="client.example") as client:
             client.sendmail("sender@example.net", [ADA], message("to be indexed"))
+        self.machine.run("posthorn status", check=False)  # or the message would wait for a batch
         threads = f"ps -L -o comm=,nice= --pid {self.machine.shown('MainPID')}"
         until("the indexer has lowered its priority", lambda: re.search(r"search +10\n", self.machine.run(threads).stdout))
         boot = pathlib.Path("/proc/sys/kernel/random/boot_id").read_text()
