@@ -129,6 +129,18 @@ void conn_user_ready(struct conn *c)
 		c->type->settled(c, FAIL_NONE);
 }
 
+/* The client's other connections would show less than the passed one, so they are made to log in again. */
+static void pass_to_peer(struct conn *c)
+{
+	struct conn *other, *next;
+
+	DL_FOREACH_SAFE2(*worker_user_watchers(c->user), other, next, watch_next)
+		if (other->imap && !other->login && !other->is_draining)
+			conn_drain(other);
+	conn_user_leave(c);
+	conn_pass_login(c, PASS_FOR_DISK);
+}
+
 static void on_caught_up(struct keeper_wait *w, enum fail class, const struct op_result *result,
 			 const struct failure *why)
 {
@@ -137,14 +149,12 @@ static void on_caught_up(struct keeper_wait *w, enum fail class, const struct op
 	(void)result;
 	(void)why;
 	w->done = NULL;
-	if (class == FAIL_NONE) {
+	if (class == FAIL_NONE)
 		conn_user_ready(c);
-	} else if (class == FAIL_FULL && !c->passed && !c->is_draining) {
-		conn_user_leave(c);
-		conn_pass_login(c, PASS_FOR_DISK);
-	} else {
+	else if (class == FAIL_FULL && !c->passed && !c->is_draining)
+		pass_to_peer(c);
+	else
 		refuse(c, FAIL_LATER);
-	}
 }
 
 static void settle_in(struct conn *c)

@@ -231,9 +231,10 @@ static enum fail decide_login(const struct keeper *k, const struct keeper_reader
 	const int64_t waited_ms = keeper_now_ms(k) - r->began_ms;
 	const uint64_t awaited = standing->held ? 0 : r->unasked | r->unanswered;
 	const bool is_behind = (servers_ahead(k) & ~r->merged) || transferring(k, awaited);
+	const bool has_missed = r->misses >= MISSES_MAX || (k->missed && !linked_servers(k));
 
 	/* A peer's damage locks nobody out, so only this node's disk counts. */
-	if (r->misses >= MISSES_MAX && clients_move(k) && keeper_lags_for_disk(k))
+	if (has_missed && clients_move(k) && keeper_lags_for_disk(k))
 		return leave_to_peer(why);
 	if (waited_ms >= (clients_move(k) ? KEEPER_AHEAD_MS : KEEPER_CATCH_UP_MS)) {
 		if (!is_behind || !clients_move(k))

@@ -25,6 +25,7 @@
 #include "node/login/unlock.h"
 #include "node/push/store.h"
 #include "node/sharing.h"
+#include "objstore/writable.h"
 
 #include "lib/base/banned.h"
 
@@ -205,6 +206,9 @@ static void answer_for(struct asking *a, const struct push_owner *who, struct se
 		keys
 	};
 	const bool is_upload = view_starts(a->path, VIEW("/jmap/upload/"));
+	const bool is_transfer = is_upload || view_starts(a->path, VIEW("/jmap/download/"));
+	/* A disk that refuses writes lets the node fall behind in the middle of a client's session. */
+	const bool may_be_behind = is_api(a) ? objstore_is_read_only(n->store) : !is_transfer;
 	struct failure why;
 	const enum fail f = jmap_access_begin(&l, &why);
 
@@ -213,12 +217,12 @@ static void answer_for(struct asking *a, const struct push_owner *who, struct se
 		return;
 	}
 	push_store_init(&push, n, who);
-	if (is_api(a))
-		answer_api(a, &l.login, out);
-	else if (is_upload || view_starts(a->path, VIEW("/jmap/download/")))
-		answer_transfer(a, &l.login, is_upload, out);
-	else if (node_catch_up(n, who->user, false, &why) != FAIL_NONE)
+	if (may_be_behind && node_catch_up(n, who->user, false, &why) != FAIL_NONE)
 		put_problem(out, 503, why.text);
+	else if (is_api(a))
+		answer_api(a, &l.login, out);
+	else if (is_transfer)
+		answer_transfer(a, &l.login, is_upload, out);
 	else
 		answer_session(a, &l.login, out);
 	jmap_access_end(&l);

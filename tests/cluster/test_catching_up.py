@@ -137,21 +137,24 @@ class FullDisk(unittest.TestCase):
 
     def test_a_session_that_is_ahead_is_deferred(self):
         jmap = Client(self.south)
+        jmap.call("Email/query")
         client = self.enterContext(Lines(self.south, ADA, "ENABLE QRESYNC", "SELECT INBOX"))
         with self.missing_a_message(ADA):
             known = self.enterContext(Lines(self.north, ADA, "SELECT INBOX")).said
             for command in f"UID FETCH 1:* (FLAGS) (CHANGEDSINCE {number('HIGHESTMODSEQ', known)} VANISHED)", resync(known):
                 self.assertIn("t NO [UNAVAILABLE]", client.ask(command))
             state = Client(self.north).call("Email/get", ids=[])["state"]
-            self.assertEqual(jmap.call("Email/changes", sinceState=state)["error"], "serverUnavailable")
+            for method, arguments in ("Email/changes", {"sinceState": state}), ("Email/query", {}):
+                self.assertRaisesRegex(urllib.error.HTTPError, "503", jmap.call, method, **arguments)
         self.cluster.settle(messages=2)
         self.assertIn("* 2 EXISTS", client.ok(resync(known)))
 
     def test_a_login_is_passed_to_the_peer_if_its_account_is_behind(self):
         self.north.deliver(message("old"), user=BOB)
         self.cluster.settle([ADA, BOB])
-        with self.missing_a_message(BOB):
+        with Lines(self.south, BOB, "SELECT INBOX") as older, self.missing_a_message(BOB):
             self.assertIn("news", self.south.names(BOB).values())
+            older.read_to(r"^\* BYE")
             with contextlib.closing(poplib.POP3("127.0.0.1", self.south.port["pop3"])) as client:
                 client.user(BOB)
                 client.pass_(self.south.users[BOB])
@@ -159,6 +162,18 @@ class FullDisk(unittest.TestCase):
             self.assertIn("old", self.south.names().values())
             self.assertNotRegex(self.south.log(), f"session-passed .*user={ADA}")
         self.assertIn("news", self.south.names(BOB).values())
+
+    def test_without_the_peer_only_an_account_that_is_behind_is_deferred(self):
+        behind, level = users = [self.cluster.add_user(f"{name}@example.org") for name in ("behind", "level")]
+        for user in users:
+            self.north.deliver(message("old"), user=user)
+        self.cluster.settle(users)
+        with self.missing_a_message(behind):
+            self.assertIn("news", self.south.names(behind).values())
+            self.cluster.cut(self.north, self.south)
+            self.addCleanup(self.cluster.heal_now, self.north, self.south)
+            self.assertRaisesRegex(AssertionError, r"NO \[UNAVAILABLE\]", Lines, self.south, behind)
+            self.assertIn("old", self.south.names(level).values())
 
     def test_with_a_shared_name_a_login_is_deferred_if_the_peer_takes_no_session(self):
         user = self.cluster.add_user("late@example.org")
