@@ -55,7 +55,9 @@ class Outage:
 
     @needs("thunderbird")
     def test_thunderbird_reads_what_is_available_and_retries(self):
-        program = self.enterContext(Marionette("thunderbird", self.node.folder / "thunderbird"))
+        # Its indexer shares a global variable with READ, and would at times have a body cut to 20 KiB.
+        settings = {"mailnews.database.global.indexer.enabled": False}
+        program = self.enterContext(Marionette("thunderbird", self.node.folder / "thunderbird", **settings))
 
         def run(script, *words):
             return program.run(HELPERS + script, *words)
