@@ -219,6 +219,12 @@ bool keeper_lags_for_disk(const struct keeper *k)
 	return !keeper_is_laptop(k) && objstore_is_read_only(k->env->store);
 }
 
+/* True if the disk has refused a state, and no server is linked any more. */
+static bool is_stranded(const struct keeper *k)
+{
+	return k->missed && !linked_servers(k) && keeper_lags_for_disk(k);
+}
+
 static enum fail leave_to_peer(struct failure *why)
 {
 	return fail_with(why, FAIL_FULL, "this node cannot store the latest changes of the other nodes");
@@ -231,7 +237,7 @@ static enum fail decide_login(const struct keeper *k, const struct keeper_reader
 	const int64_t waited_ms = keeper_now_ms(k) - r->began_ms;
 	const uint64_t awaited = standing->held ? 0 : r->unasked | r->unanswered;
 	const bool is_behind = (servers_ahead(k) & ~r->merged) || transferring(k, awaited);
-	const bool has_missed = r->misses >= MISSES_MAX || (k->missed && !linked_servers(k));
+	const bool has_missed = r->misses >= MISSES_MAX || is_stranded(k);
 
 	/* A peer's damage locks nobody out, so only this node's disk counts. */
 	if (has_missed && clients_move(k) && keeper_lags_for_disk(k))
@@ -323,7 +329,7 @@ void keeper_note_missed(struct keeper *k, unsigned slot)
 	struct keeper_reader *r;
 
 	k->missed = true;
-	if (!(linked_servers(k) >> slot & 1))
+	if (!(linked_servers(k) >> slot & 1) && !is_stranded(k))
 		return;
 	for (struct flight *p = k->flying.first; p; p = p->next)
 		if (p->reader && p->class == FAIL_NONE && needs_theirs(k, p->reader)) {
