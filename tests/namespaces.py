@@ -14,7 +14,7 @@ import ctypes
 import os
 import subprocess
 
-from nodes import Cluster, Member
+from nodes import Cluster, Member, until
 
 CLONE_NEWNET = 0x40000000
 NETWORK = "10.203.0"
@@ -27,6 +27,14 @@ def ip(*words):
     done = subprocess.run(["ip", *words], capture_output=True, text=True, check=False)
     if done.returncode != 0:
         raise OSError(f"ip {' '.join(words)}: {done.stderr.strip()}")
+    return done.stdout
+
+
+def add_address(address):
+    """Adds it to the loopback device. The kernel adds the local route for IPv6 in the background, even with `nodad`."""
+    family, flags = ("-6", ["nodad"]) if ":" in address else ("-4", [])
+    ip("address", "add", address, "dev", "lo", *flags)
+    until(f"{address} is local", lambda: ip(family, "route", "show", "table", "local", address))
 
 
 def refusal():

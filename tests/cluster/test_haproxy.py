@@ -17,7 +17,7 @@ import textwrap
 import unittest
 
 from case import ADA, CLIENT_S, PASSWORDS, message, needs, running
-from namespaces import NamespaceCluster, NamespaceMember, inside, ip, refusal
+from namespaces import NamespaceCluster, NamespaceMember, add_address, inside, ip, refusal
 from node import release
 from nodes import until
 
@@ -85,7 +85,7 @@ class BehindHaproxy(unittest.TestCase):
 
     def client(self, address):
         """Returns an address of the balancer's host.  A connection to it also comes from it."""
-        ip("address", "add", address, "dev", "lo", *(["nodad"] if ":" in address else []))
+        add_address(address)
         return address
 
     def start(self, configuration, outcome="mail/{} succeeded, reason: Layer7 check passed, code: 200"):

@@ -31,9 +31,8 @@ class SourceAddress(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.outside = cls.enterClassContext(Outside(ZONES))
-        for address in (OWN4, NAT):
-            namespaces.ip("address", "add", address, "dev", "lo")
-        namespaces.ip("address", "add", OWN6, "dev", "lo", "nodad")
+        for address in (OWN4, NAT, OWN6):
+            namespaces.add_address(address)
         namespaces.ip("-6", "route", "add", "default", "dev", "lo")
 
     def publish(self, more="", ptr4="north", ptr6=None):
@@ -90,7 +89,7 @@ class SourceAddress(unittest.TestCase):
         self.assert_ipv6_is_avoided()
 
     def test_the_address_of_a_specific_route_is_checked_too(self):
-        namespaces.ip("address", "add", OTHER6, "dev", "lo", "nodad")
+        namespaces.add_address(OTHER6)
         self.addCleanup(namespaces.ip, "address", "del", f"{OTHER6}/128", "dev", "lo")
         self.publish(AAAA, ptr6="north")
         self.start()
