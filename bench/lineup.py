@@ -7,19 +7,21 @@ import tempfile
 import dovecot24
 import inbound
 import servers
+from cyrus import Cyrus
 from results import FIRST, POSTHORN, Results
 
 COLUMNS = {  # by the name on the command line, in the order of measurement
     "dovecot": "Dovecot 2.3",
     "dovecot-2.4": "Dovecot 2.4",
     "dovecot-fts": "Dovecot 2.3, Xapian",
+    "cyrus": "Cyrus",
     "postfix": "Postfix",
     "first-release": FIRST,
     "posthorn": POSTHORN,
 }
 OPTIONAL = ("dovecot-2.4", "dovecot-fts", "first-release")
 
-Server = servers.Posthorn | servers.Dovecot | servers.Postfix
+Server = servers.Posthorn | servers.Dovecot | servers.Postfix | Cyrus
 
 
 class Lineup(contextlib.ExitStack):
@@ -41,6 +43,8 @@ class Lineup(contextlib.ExitStack):
             return servers.FirstRelease(name, folder)
         if name == "postfix":
             return (inbound.PostfixStack if variant == "inbound" else servers.Postfix)(name, folder)
+        if name == "cyrus":
+            return Cyrus(name, folder)
         if name == "dovecot-2.4":
             dovecot24.prepare(self.trixie)
             return dovecot24.Dovecot24(name, folder, variant, self.trixie)

@@ -53,9 +53,9 @@ def read_attachments() -> list[Attachment]:
 
 
 class Office:
-    def __init__(self, domain: str) -> None:
+    def __init__(self, domain: str, seed: int = 1) -> None:
         self.domain = domain
-        self.random = random.Random(1)
+        self.random = random.Random(seed)
         self.words = " ".join(path.read_text() for path in sorted(pathlib.Path("/usr/share/common-licenses").iterdir())).split()
 
     def text(self, least: int, most: int) -> str:
@@ -91,9 +91,10 @@ class Office:
                     f"{self.base64(attachment.content, self.random.choice((72, 76)))}\n\n--{boundary}--\n")
         return Mail(sender, recipients, (self.header(sender, recipients, subject) + body).replace("\n", "\r\n").encode())
 
-    def inbound(self, user: str) -> bytes:
-        """Returns a message from outside, without an attachment."""
-        return self.compose(None, [user], self.text(3, 8)).content
+    def inbound(self, user: str, attached: int = 0) -> bytes:
+        """Returns a message from outside. Its attachment, if any, has that many bytes, and cannot be compressed."""
+        attachment = Attachment("photo.jpg", self.random.randbytes(attached)) if attached else None
+        return self.compose(None, [user], self.text(3, 8), attachment).content
 
     def colleagues(self, sender: str | None, count: int) -> list[str]:
         return self.random.sample([user for user in STAFF if user != sender], count)

@@ -8,8 +8,9 @@ import time
 import disk
 import servers
 import usage
+from cyrus import Cyrus
 
-Server = servers.Posthorn | servers.Dovecot
+Server = servers.Posthorn | servers.Dovecot | Cyrus
 
 USERS, BURST = 100, 1000
 WORDS = ("contract", "meeting", "tomorrow")
@@ -18,12 +19,12 @@ THUNDERBIRD_FIELDS = ("From To Cc Bcc Subject Date Message-ID Priority X-Priorit
 
 
 def delivery_cpu_us(server: Server, users: list[str], messages: list[bytes]) -> float:
-    """Delivers to the users in turn. Returns the CPU time for a message; settling includes postponed indexing."""
+    """Delivers to the users in turn. Returns the CPU time for a message, with the background work."""
     before = usage.cpu_seconds(server.pids())
     with smtplib.LMTP("127.0.0.1", servers.port(server, "lmtp"), local_hostname=servers.DOMAIN) as client:
         for number, message in enumerate(messages):
             client.sendmail("sender@example.net", [f"{users[number % len(users)]}@{servers.DOMAIN}"], message)
-    server.settle()
+    server.catch_up()
     return (usage.cpu_seconds(server.pids()) - before) / len(messages) * 1e6
 
 

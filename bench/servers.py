@@ -116,6 +116,7 @@ default_client_limit = 4000
 DOVECOT_VARIANTS = {
     "": "",
     "cpu": "",
+    "office": "",
     "real-mail": "mail_fsync = never\n",
     "fsync": "mail_fsync = always\n",
     "reading": "mail_fsync = never\n",  # fills its mailboxes sooner
@@ -189,6 +190,12 @@ def pss_kb(pids):
     return total
 
 
+def make_certificate(folder):
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                    "-subj", f"/CN={DOMAIN}", "-keyout", folder / "key.pem",
+                    "-out", folder / "certificate.pem"], check=True, capture_output=True)  # as Posthorn makes it
+
+
 def port(server, protocol):
     return int(server.where[protocol].rpartition(":")[2])
 
@@ -205,9 +212,13 @@ def running(server):
 class Server:
     fill_row = "fill"  # the generator's row that fills mailboxes
 
-    def settle(self):
+    def settle(self, quiet_s=usage.QUIET_S):
         """Waits for the end of background work; returns how many seconds that took."""
-        return usage.wait_until_idle(self.pids)
+        return usage.wait_until_idle(self.pids, quiet_s)
+
+    def catch_up(self):
+        """The same for a measurement: every server gets as long to begin postponed work, and its unwritten pages count."""
+        return self.settle(usage.INDEXING_QUIET_S) + usage.flush_seconds()
 
 
 class Dovecot(Server):
@@ -238,9 +249,7 @@ class Dovecot(Server):
             users = {"internal": "dovecot", "login": "dovenull"}
             os.chown(self.folder / "mail", owner.pw_uid, owner.pw_gid)
         internal_group = grp.getgrgid(pwd.getpwnam(users["internal"]).pw_gid).gr_name
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-                        "-subj", f"/CN={DOMAIN}", "-keyout", self.folder / "key.pem",
-                        "-out", self.folder / "certificate.pem"], check=True, capture_output=True)  # as Posthorn makes it
+        make_certificate(self.folder)
         self.conf.write_text(self.template.format(folder=self.folder, password=PASSWORD, uid=owner.pw_uid,
                                                   gid=owner.pw_gid, internal_group=internal_group,
                                                   settings=self.settings, **users, **self.ports))
@@ -313,8 +322,8 @@ class Posthorn(Server):
     def wait_for_index(self, user):
         self.settle()
 
-    def settle(self):
-        return usage.settle_node(self.node)
+    def settle(self, quiet_s=usage.QUIET_S):
+        return usage.settle_node(self.node, quiet_s)
 
     def pids(self):
         return process_tree(self.node.process.pid)

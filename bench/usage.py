@@ -43,9 +43,19 @@ def wait_until_idle(pids: Callable[[], Iterable[int]], quiet_s: float = QUIET_S,
     while time.monotonic() - last_busy < quiet_s or has_backlog():
         before = cpu_seconds(pids())
         time.sleep(WINDOW_S)
-        if cpu_seconds(pids()) - before >= BUSY_S:
+        used_s = max(0, cpu_seconds(pids()) - before)
+        if used_s >= BUSY_S:
             busy_s, last_busy = busy_s + WINDOW_S, time.monotonic()
+        else:
+            busy_s += used_s
     return busy_s
+
+
+def flush_seconds() -> float:
+    """Writes all dirty pages, and returns how long that took."""
+    began = time.monotonic()
+    os.sync()
+    return time.monotonic() - began
 
 
 def version(node: "Node") -> str:
@@ -57,7 +67,7 @@ def status(node: "Node") -> dict:
     return json.loads(node.cli("status", "--json", check=False).stdout)
 
 
-def settle_node(node: "Node") -> float:
+def settle_node(node: "Node", quiet_s: float = QUIET_S) -> float:
     """Like wait_until_idle, but also waits for the search index, which the first release does not have."""
     def has_backlog() -> bool:
         index = status(node)["search_index"]
@@ -65,10 +75,20 @@ def settle_node(node: "Node") -> float:
 
     now, pid = status(node), node.process.pid
     if "search_index" not in now:
-        return wait_until_idle(lambda: [pid])
+        return wait_until_idle(lambda: [pid], INDEXING_QUIET_S)  # it begins to pack after a second
     has_changed = settled_changes.get(pid, 0) != now["store"]["changes"]
     settled_changes[pid] = now["store"]["changes"]
-    return wait_until_idle(lambda: node_pids(pid), INDEXING_QUIET_S if has_changed else QUIET_S, has_backlog)
+    return wait_until_idle(lambda: node_pids(pid), INDEXING_QUIET_S if has_changed else quiet_s, has_backlog)
+
+
+def allocated_memory_mb(pids: Iterable[int]) -> float:
+    """Returns the proportional set size of the processes without the pages of files, which the kernel can drop."""
+    kib = 0
+    for pid in pids:
+        with contextlib.suppress(OSError):  # it has exited
+            lines = pathlib.Path(f"/proc/{pid}/smaps_rollup").read_text().splitlines()
+            kib += sum(int(line.split()[1]) for line in lines if line.startswith(("Pss_Anon:", "Pss_Shmem:")))
+    return kib * 1024 / 1e6
 
 
 def reset_peak_memory(pid: int) -> None:
