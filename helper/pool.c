@@ -5,10 +5,12 @@
 #include <unistd.h>
 
 #include "helper/channel.h"
+#include "helper/process.h"
 #include "lib/base/clock_steady.h"
 #include "lib/base/log.h"
 #include "lib/base/mem.h"
 #include "lib/base/packet.h"
+#include "mailbox/mime/charset.h"
 
 #include "lib/base/banned.h"
 
@@ -23,6 +25,7 @@ struct helper {
 	struct buf party;
 	int64_t started_ms;
 	unsigned calls;
+	int exit_status; /* of the last one that was discarded; 0: unknown */
 };
 
 struct helper_pool {
@@ -79,6 +82,7 @@ static void discard(struct helper_pool *pool, struct helper *h, enum channel_res
 	const bool has_status = spawner_reap_helper(pool->spawner, slot_of(pool, h), &status);
 
 	forget(h);
+	h->exit_status = has_status ? status : 0;
 	if (result == CHANNEL_TIMEOUT)
 		(void)fail_with(why, FAIL_CORRUPT, "it did not answer in time");
 	else if (result != CHANNEL_CLOSED)
@@ -241,6 +245,22 @@ static enum fail run(struct helper_pool *pool, struct helper *h, const struct he
 	return f == FAIL_NONE ? exchange(pool, h, call, why) : f;
 }
 
+/* Each charset excuses one exit, so a helper that was taken over cannot have the call repeated for ever. */
+static enum fail run_with_charsets(struct helper_pool *pool, struct helper *h, const struct helper_call *call,
+				   struct failure *why)
+{
+	bool was_lacked[CHARSET_MODULES] = { false };
+
+	for (;;) {
+		const enum fail f = run(pool, h, call, why);
+		unsigned module;
+
+		if (f != FAIL_CORRUPT || !helper_process_lacked_charset(h->exit_status, &module) || was_lacked[module])
+			return f;
+		was_lacked[module] = true;
+	}
+}
+
 enum fail helper_pool_call(struct helper_pool *pool, const struct helper_call *call, struct failure *why)
 {
 	static const char *const losses[HELPER_ROLES] = {
@@ -250,7 +270,7 @@ enum fail helper_pool_call(struct helper_pool *pool, const struct helper_call *c
 	};
 	struct helper *h = acquire(pool, call);
 	struct failure fault;
-	const enum fail f = run(pool, h, call, &fault);
+	const enum fail f = run_with_charsets(pool, h, call, &fault);
 
 	release(pool, h);
 	if (f == FAIL_NONE)

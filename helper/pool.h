@@ -4,7 +4,8 @@
  * keeps no state between calls, and never waits for anything but the next one.
  *
  * (H1) A helper may have been taken over.  Its answer counts only once the call's `decode` has accepted it.
- * (H2) A helper that ends, hangs or gives a malformed answer is replaced.  The message that it had is not tried again.
+ * (H2) A helper that ends, hangs or gives a malformed answer is replaced.  The message that it had is not tried again,
+ *      unless the helper only lacked a charset (process.h).
  * (H3) A helper that was taken over sees later messages.  So it serves one role and one party, and is replaced after
  *      HELPER_CALLS_MAX calls or HELPER_AGE_MAX_S.
  *

@@ -2,6 +2,8 @@
 
 #include <malloc.h>
 #include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "helper/channel.h"
 #include "helper/pool.h"
@@ -14,6 +16,7 @@
 #include "lib/base/banned.h"
 
 #define BACKGROUND_NICE 10
+#define EXIT_CHARSET    128        /* plus the number of a module */
 #define BUFFER_KEPT     (1u << 20) /* bytes; a larger buffer is freed after each request */
 
 static bool (*const tasks[HELPER_TASKS])(struct packet_reader *, struct view, struct buf *) = {
@@ -29,9 +32,21 @@ void helper_process_preload(void)
 	mallopt(M_MMAP_THRESHOLD, 4 << 20);
 	mallopt(M_TRIM_THRESHOLD, 4 << 20);
 	mime_init();
-	charset_preload();
+	charset_preload(charset_module(VIEW("windows-1252")));
 	dkim_preload();
 	report_mail_preload();
+}
+
+static void exit_for_charset(unsigned module)
+{
+	_Static_assert(EXIT_CHARSET + CHARSET_MODULES <= 256, "an exit code has eight bits");
+	_exit(EXIT_CHARSET + (int)module);
+}
+
+bool helper_process_lacked_charset(int status, unsigned *module)
+{
+	*module = (unsigned)(WEXITSTATUS(status) - EXIT_CHARSET);
+	return WIFEXITED(status) && *module < CHARSET_MODULES;
 }
 
 /* A kernel may lack Landlock or seccomp.  The node then lacks them too, and its status says so. */
@@ -70,6 +85,7 @@ int helper_process_run(enum helper_role role, int fd)
 	struct buf request, message, answer;
 	bool is_sound;
 
+	charset_require_preload(exit_for_charset);
 	confine(role);
 	buf_init(&request, SIZE_MAX);
 	buf_init(&message, SIZE_MAX);

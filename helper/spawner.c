@@ -17,6 +17,7 @@
 #include "lib/base/privilege.h"
 #include "lib/confine/confine.h"
 #include "lib/confine/descriptor.h"
+#include "mailbox/mime/charset.h"
 
 #include "lib/base/banned.h"
 
@@ -24,6 +25,7 @@
 #define NAME       "posthorn-spawn"
 #define CONTROL_FD 3
 #define REAP_MS    1000
+#define STATUS_MS  10000 /* generous, because a call is repeated only if its status comes */
 
 struct spawner {
 	pid_t pid;
@@ -77,14 +79,20 @@ static bool receive_order(struct order *out, int *fd)
 /* A helper is reaped only here, so until then its pid cannot be that of another process. */
 static void end_helper(pid_t *helper, int status_fd)
 {
+	const pid_t pid = *helper;
+	unsigned module;
 	int status;
 
-	if (*helper <= 0)
+	if (pid <= 0)
 		return;
-	(void)kill(*helper, SIGKILL);
-	if (waitpid(*helper, &status, 0) == *helper && status_fd >= 0)
-		(void)send(status_fd, &status, sizeof(status), MSG_DONTWAIT | MSG_NOSIGNAL);
 	*helper = 0;
+	(void)kill(pid, SIGKILL);
+	if (waitpid(pid, &status, 0) != pid)
+		return;
+	if (status_fd >= 0)
+		(void)send(status_fd, &status, sizeof(status), MSG_DONTWAIT | MSG_NOSIGNAL);
+	if (helper_process_lacked_charset(status, &module))
+		charset_preload(module);
 }
 
 static pid_t fork_helper(enum helper_role role, int fd, char *title)
@@ -163,8 +171,9 @@ static void execute_spawner(int program)
 {
 	static const char *const kept[] = { "LD_LIBRARY_PATH=", "GCONV_PATH=",   "OPENSSL_CONF=",
 					    "OPENSSL_MODULES=", "ASAN_OPTIONS=", "TSAN_OPTIONS=" };
-	char *environment[sizeof(kept) / sizeof(kept[0]) + 2] = { "TZ=UTC0" };
-	size_t n = 1;
+	/* With lazy binding, each helper would look up the libraries' symbols again. */
+	char *environment[sizeof(kept) / sizeof(kept[0]) + 3] = { "TZ=UTC0", "LD_BIND_NOW=1" };
+	size_t n = 2;
 
 	for (size_t i = 0; i < sizeof(kept) / sizeof(kept[0]); i++) {
 		char **variable = environ;
@@ -287,7 +296,7 @@ bool spawner_reap_helper(struct spawner *s, unsigned slot, int *out)
 		spawner_kill_helper(s, slot);
 		return false;
 	}
-	is_known = is_readable(fd, REAP_MS) && recv(fd, out, sizeof(*out), MSG_DONTWAIT) == sizeof(*out);
+	is_known = is_readable(fd, STATUS_MS) && recv(fd, out, sizeof(*out), MSG_DONTWAIT) == sizeof(*out);
 	(void)close(fd);
 	return is_known;
 }

@@ -2,8 +2,8 @@
  *
  * The node forks it before it has threads.  It sleeps until the first helper is needed, and then executes the program
  * anew, with a nearly empty environment.  So a helper, which is a fork of the spawner, inherits no secret of the node,
- * nor the node's address layout.  The spawner never reads from a helper.  It dies with the node, and the helpers die
- * with it. */
+ * nor the node's address layout.  The spawner reads only a helper's exit status.  It dies with the node, and the
+ * helpers die with it. */
 #ifndef HELPER_SPAWNER_H
 #define HELPER_SPAWNER_H
 
@@ -41,7 +41,7 @@ FAIL_CHECK enum fail spawner_start_helper(struct spawner *s, unsigned slot, enum
 					  struct failure *why);
 /* Has the slot's helper killed.  Does not block. */
 void spawner_kill_helper(struct spawner *s, unsigned slot);
-/* The same, but waits for up to a second.  True: *out is how the helper ended, as from waitpid(2). */
+/* The same, but waits for up to 10 s.  True: *out is how the helper ended, as from waitpid(2). */
 bool spawner_reap_helper(struct spawner *s, unsigned slot, int *out);
 /* True if the spawner has ended.  Does not block. */
 bool spawner_is_gone(struct spawner *s);

@@ -86,7 +86,11 @@ static const uint16_t code_pages[] = { 437,  737,  775,  850,  852,  855,  857, 
 
 /* glibc unloads a module soon after its last conversion is closed, and loading it again costs far more than converting
  * a message.  So one conversion of each charset that was used stays open: the named ones, code pages, then ISO 8859. */
-static _Atomic(void *) kept_open[NAMED + CODE_PAGES + ISO_8859_PARTS];
+static _Atomic(void *) kept_open[CHARSET_MODULES];
+_Static_assert(NAMED + CODE_PAGES + ISO_8859_PARTS <= CHARSET_MODULES, "each charset has a number");
+
+static bool was_preloaded[CHARSET_MODULES]; /* even if iconv lacks it */
+static void (*on_missing)(unsigned module);
 
 /* A resolved charset name; `iconv` is empty if it is unknown. */
 struct known {
@@ -224,6 +228,8 @@ void *charset_open(struct view charset)
 {
 	struct known k = find_charset(charset);
 
+	if (on_missing && k.iconv[0] && !was_preloaded[k.index])
+		on_missing((unsigned)k.index);
 	keep_loaded(&k);
 	return k.iconv[0] ? open_known(&k) : NULL;
 }
@@ -234,28 +240,26 @@ void charset_close(void *conversion)
 		iconv_close((iconv_t)conversion);
 }
 
-static void preload(struct view charset)
+unsigned charset_module(struct view charset)
 {
-	struct known k = find_charset(charset);
-
-	keep_loaded(&k);
+	return (unsigned)find_charset(charset).index;
 }
 
-void charset_preload(void)
+void charset_preload(unsigned module)
 {
-	char name[CHARSET_NAME_MAX];
+	struct known k = { .index = module };
 
-	for (size_t i = 0; i < NAMED; i++) {
-		struct view names = view_str(charsets[i].names);
+	if (module < NAMED)
+		(void)snprintf(k.iconv, sizeof(k.iconv), "%s", charsets[module].iconv);
+	else if (module < NAMED + CODE_PAGES)
+		(void)snprintf(k.iconv, sizeof(k.iconv), "CP%u", code_pages[module - NAMED]);
+	else
+		(void)snprintf(k.iconv, sizeof(k.iconv), "ISO-8859-%zu", module - NAMED - CODE_PAGES + 1);
+	keep_loaded(&k);
+	was_preloaded[module] = true;
+}
 
-		preload(view_cut(&names, ' '));
-	}
-	for (size_t i = 0; i < CODE_PAGES; i++) {
-		(void)snprintf(name, sizeof(name), "CP%u", code_pages[i]);
-		preload(view_str(name));
-	}
-	for (unsigned part = 1; part <= ISO_8859_PARTS; part++) {
-		(void)snprintf(name, sizeof(name), "ISO-8859-%u", part);
-		preload(view_str(name));
-	}
+void charset_require_preload(void (*missing)(unsigned module))
+{
+	on_missing = missing;
 }

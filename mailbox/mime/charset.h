@@ -32,7 +32,14 @@ struct view charset_unsaid(unsigned i);
 void *charset_open(struct view charset);
 void charset_close(void *conversion);
 
-/* Loads the iconv module of every known charset for good, for a process that is about to lose its access to files. */
-void charset_preload(void);
+/* The rest is for a process with one thread that loses its access to files, from which iconv loads its modules. */
+#define CHARSET_MODULES 112u
+
+/* Returns the number of a known charset's module, which is below CHARSET_MODULES. */
+unsigned charset_module(struct view charset);
+/* Loads the module for good. */
+void charset_preload(unsigned module);
+/* From now on, charset_open calls `missing`, which must not return, for a module that was not preloaded. */
+void charset_require_preload(void (*missing)(unsigned module));
 
 #endif
