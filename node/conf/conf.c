@@ -19,6 +19,7 @@
 #include "lib/confine/broker.h"
 #include "mailbox/record.h"
 #include "node/conf/conf_keys.h"
+#include "node/conf/conf_memory.h"
 
 #include "lib/base/banned.h"
 

@@ -1,12 +1,10 @@
 #include "node/conf/conf_keys.h"
 
 #include <limits.h>
-#include <pthread.h>
 
 #include "lib/base/buf.h"
 #include "lib/base/domain.h"
 #include "lib/base/limits.h"
-#include "lib/base/machine_memory.h"
 #include "lib/base/progname.h"
 #include "lib/base/suggest.h"
 #include "lib/base/user_input.h"
@@ -15,6 +13,7 @@
 #include "mailbox/message.h"
 #include "mailbox/subaddress.h"
 #include "node/conf/conf_ldap.h"
+#include "node/conf/conf_memory.h"
 #include "node/conf/conf_trust.h"
 #include "queue/schedule.h"
 
@@ -31,12 +30,6 @@
 #define LDAP_PERIOD_MAX     2592000 /* seconds: 30 days */
 #define PASSWORD_MIN_MAX    64      /* characters */
 
-#define MEMORY_DEFAULT_MAX (512u << 20) /* bytes; ours */
-#define MEMORY_SHARE       4u           /* the default is a quarter: the rest is for accounts, caches and the kernel */
-
-#define CONNECTIONS_DEFAULT_MIN 8192u
-#define MEMORY_PER_CONNECTION   65536u /* bytes of the machine: four times what one may buffer uncounted */
-
 /* Values. ---------------------------------------------------------------------------------------------------------- */
 
 bool conf_size(const char *text, size_t max, size_t *out)
@@ -47,39 +40,6 @@ bool conf_size(const char *text, size_t max, size_t *out)
 		return false;
 	*out = (size_t)n;
 	return true;
-}
-
-/* The default of limits.memory, as a number and as `config get` prints it.  It is found once. */
-static size_t memory_default;
-static char memory_preset[24];
-static char connections_preset[24]; /* likewise, of limits.connections */
-
-static void set_connections_preset(uint64_t memory)
-{
-	const uint64_t n = memory / MEMORY_PER_CONNECTION;
-	const unsigned capped = n < CONNECTIONS_MAX ? (unsigned)n : CONNECTIONS_MAX;
-
-	(void)snprintf(connections_preset, sizeof(connections_preset), "%u",
-		       capped > CONNECTIONS_DEFAULT_MIN ? capped : CONNECTIONS_DEFAULT_MIN);
-}
-
-static void find_memory_default(void)
-{
-	const uint64_t memory = machine_memory(""), share = memory / MEMORY_SHARE >> 20 << 20;
-
-	set_connections_preset(memory);
-	memory_default = share < MEMORY_DEFAULT_MAX ? (size_t)share : MEMORY_DEFAULT_MAX;
-	if (memory_default < MESSAGE_LEN_MAX)
-		memory_default = MESSAGE_LEN_MAX;
-	(void)snprintf(memory_preset, sizeof(memory_preset), "%zuM", memory_default >> 20);
-}
-
-size_t conf_memory_default(void)
-{
-	static pthread_once_t once = PTHREAD_ONCE_INIT;
-
-	(void)pthread_once(&once, find_memory_default);
-	return memory_default;
 }
 
 /* Parsers: each stores a setting in the configuration, or fails.  The caller adds the line number. ----------------- */
@@ -650,10 +610,11 @@ static const struct key keys[] = {
 	{ "proxy_protocol", "ports", take_ports, IN(balancers), BY_COMMAND("{}") },
 	/* The minimums of message_max and recipients: RFC 5321 4.5.3.1.7 and 4.5.3.1.8. */
 	{ "limits", "message_max", take_size, IN(message_max), 64u << 10, MESSAGE_LEN_MAX, BY_BROWSER("50M") },
-	{ "limits", "memory", take_size, IN(memory_max), MESSAGE_LEN_MAX, (uint64_t)64 << 30, IN_FILE(memory_preset) },
+	{ "limits", "memory", take_size, IN(memory_max), MESSAGE_LEN_MAX, (uint64_t)64 << 30,
+	  IN_FILE(conf_memory_preset) },
 	{ "limits", "peer_memory", take_size, IN(peer_memory), 1u << 20, 1u << 30, IN_FILE("16M") },
 	{ "limits", "connections", take_number, IN(connections_max), 1, CONNECTIONS_MAX,
-	  BY_BROWSER(connections_preset) },
+	  BY_BROWSER(conf_connections_preset) },
 	{ "limits", "connections_address", take_number, IN(connections_address_max), 1, CONNECTIONS_MAX,
 	  BY_BROWSER("512") },
 	{ "limits", "messages_address", take_number, IN(strangers.messages), 0, 1000000, BY_BROWSER("5000") },

@@ -28,8 +28,6 @@ FAIL_CHECK enum fail conf_take_listeners(struct loading *l, enum listener_kind k
 					 struct failure *why);
 FAIL_CHECK enum fail conf_take_resolvers(struct loading *l, const char *key, const struct conf_setting *s,
 					 struct failure *why);
-/* Returns the default of limits.memory, in bytes: it follows the memory that the process may use. */
-size_t conf_memory_default(void);
 /* Resolves a relative `path` against the configuration file's directory. */
 const char *conf_resolve_path(struct conf *c, const char *path);
 /* Returns a setting of the key, without values. */
