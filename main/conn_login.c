@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <openssl/crypto.h>
+#include <openssl/sha.h>
 
 #include "lib/auth/password.h"
 #include "lib/base/log.h"
@@ -190,7 +191,7 @@ static void done(struct login *l, enum fail class)
 		class = FAIL_REFUSED;
 	if (class == FAIL_NONE && !c->smtp && l->old)
 		conn_old_server_begin(c);
-	else if (class == FAIL_NONE && !c->smtp && conn_pass_is_needed(c->worker->node, l->user))
+	else if (class == FAIL_NONE && !c->smtp && !c->passed && conn_pass_is_needed(c->worker->node, l->user))
 		conn_pass_login(c, PASS_FOR_PLACEMENT);
 	else
 		c->type->logged_in(c, class);
@@ -288,6 +289,23 @@ static void scram_done(void *ctx, struct view user, const uint8_t *client_key)
 	if (l->fits)
 		l->client_key = arena_copy(&l->arena, view_of(client_key, sizeof(keys.stored_key)));
 	login_try_scram(l);
+}
+
+void conn_login_verify_passed(struct conn *c)
+{
+	struct directory *dir = node_directory(c->worker->node);
+	struct login *claimed = c->login;
+	const struct view address = directory_address(dir, claimed->user), secret = login_secret(claimed);
+
+	c->login = NULL;
+	if (claimed->has_password || claimed->by_app) {
+		check_password(c, address, secret);
+	} else {
+		SHA256(secret.at, secret.len, c->scram_key); /* RFC 5802 3: the stored key */
+		scram_done(c, address, secret.at);
+	}
+	login_destroy(&claimed);
+	directory_unref(&dir);
 }
 
 /* A client that sees SCRAM prefers it, but LDAP and an old server need the password. */

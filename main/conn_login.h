@@ -14,6 +14,8 @@ struct sasl_backend conn_login_backend(struct conn *c);
 
 /* Continues with c->login, which another node has verified: calls `logged_in`. */
 void conn_login_take_over(struct conn *c);
+/* The same for a login from a laptop, which may be stolen: verifies its secret as that of any client. */
+void conn_login_verify_passed(struct conn *c);
 /* True if this directory has the password and the delegation by which another node has accepted `l`. */
 bool conn_login_agrees(const struct login *l, const struct directory *dir);
 

@@ -35,6 +35,11 @@ bool conn_pass_is_needed(struct node *n, struct view user)
 	return is_needed;
 }
 
+bool conn_pass_suits_arrival(const struct conn *c)
+{
+	return c->imap && !c->passed && !c->login->stays && passed_session_secret(c).len > 0;
+}
+
 static enum fail offer_session(struct passing *p)
 {
 	json_t *answer = NULL;
@@ -53,12 +58,13 @@ static void call_holders(struct job *j)
 {
 	struct passing *p = (struct passing *)j;
 	struct node_id tried[PLACEMENT_HOLDERS_MAX];
-	struct pass_request request = { .service = SESSION_SERVICE,
+	struct pass_request request = { .service = p->reason == PASS_FOR_ARRIVAL ? LAPTOP_SERVICE : SESSION_SERVICE,
 					.user = view_str(p->user),
 					.client = p->conn->address,
 					.fields = p->fields,
 					.tried = tried,
-					.brings_mail = p->conn->smtp != NULL };
+					.brings_mail = p->conn->smtp != NULL,
+					.is_open_to_limited = p->reason == PASS_FOR_ARRIVAL };
 
 	p->result = FAIL_LATER;
 	while (request.n_tried < PLACEMENT_HOLDERS_MAX &&
@@ -66,7 +72,7 @@ static void call_holders(struct job *j)
 		p->result = offer_session(p);
 		if (p->result != FAIL_LATER && p->result != FAIL_CORRUPT)
 			return;
-		log_say(LOG_INFO, "pass-failed", "node", node_hex(pass_peer(p->call)).s, "service", SESSION_SERVICE,
+		log_say(LOG_INFO, "pass-failed", "node", node_hex(pass_peer(p->call)).s, "service", request.service,
 			"error", p->why.text, NULL);
 		tried[request.n_tried++] = *pass_peer(p->call);
 		pass_close(&p->call);
@@ -105,14 +111,16 @@ void conn_pass_confirm_login(struct conn *c)
 	c->out = unsent;
 }
 
-static void begin_relay(struct conn *c, struct pass_conn *call)
+static void begin_relay(struct conn *c, const struct passing *p)
 {
 	if (c->pop) /* the holder answers, with the size of the maildrop */
 		pop_session_authenticated(c->pop, FAIL_NONE, conn_login_user(c));
 	else if (c->login)
 		conn_pass_confirm_login(c);
 	conn_login_end(c);
-	conn_relay_begin(c, call);
+	conn_relay_begin(c, p->call);
+	if (p->reason == PASS_FOR_ARRIVAL)
+		conn_relay_end_on_arrival(c, view_str(p->user));
 	conn_answered(c);
 }
 
@@ -138,7 +146,11 @@ static void holder_answered(struct job *j)
 		p->result = fail_with(&p->why, FAIL_LATER, "the session was ended meanwhile");
 	log_outcome(p);
 	if (p->result == FAIL_NONE) {
-		begin_relay(c, p->call);
+		begin_relay(c, p);
+	} else if (p->reason == PASS_FOR_ARRIVAL && c->login && !c->is_draining) {
+		pass_close(&p->call);
+		c->login->stays = true;
+		c->type->logged_in(c, FAIL_NONE);
 	} else if (p->reason == PASS_FOR_PLACEMENT && !p->call && c->login && !c->is_draining &&
 		   !conn_pass_is_needed(c->worker->node, view_str(p->user))) {
 		c->type->logged_in(c, FAIL_NONE); /* the user has moved here meanwhile */

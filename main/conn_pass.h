@@ -16,10 +16,13 @@
 enum pass_reason {
 	PASS_FOR_PLACEMENT, /* this node does not hold the user */
 	PASS_FOR_DISK,      /* it cannot store the user's latest changes */
+	PASS_FOR_ARRIVAL,   /* it is a laptop that is still fetching the account */
 };
 
 /* True if sessions of the user belong on another node.  Never so on a limited node, or on one that has left. */
 bool conn_pass_is_needed(struct node *n, struct view user);
+/* True if c->login is one that a server can verify again, and none has failed to take it. */
+bool conn_pass_suits_arrival(const struct conn *c);
 /* Passes on c->login, which has been verified.  If that fails, the session type's `logged_in` is told. */
 void conn_pass_login(struct conn *c, enum pass_reason reason);
 /* Has the session answer the login, without showing it the commands that the client has sent ahead. */

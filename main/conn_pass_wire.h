@@ -9,6 +9,7 @@
 #include "replicate/cluster/pass.h"
 
 #define SESSION_SERVICE "session"
+#define LAPTOP_SERVICE  "laptop-session" /* the same, but the holder verifies the secret itself */
 
 /* Its strings are borrowed from the request. */
 struct passed_session {

@@ -11,13 +11,16 @@
 
 #define OUT_MAX     (4 * TLS_RECORD_MAX)           /* bytes for the client at a time */
 #define PATIENCE_MS (IMAP_IDLE_TIMEOUT_MS + 60000) /* the holder's timeouts come first */
-#define QUIET_S     1.0 /* at shutdown, a client that is silent for this long is taken to be between commands */
+#define QUIET_S     1.0  /* at shutdown, a client that is silent for this long is taken to be between commands */
+#define PAUSE_S     10.0 /* the same over a slow link */
 #define GOODBYE_S   (LOOP_DRAIN_S / 2) /* at shutdown, the time that is kept for the last replies */
 
 struct conn_relay {
 	struct pass_conn *call; /* NULL: `holder` leads to an old server */
 	struct stream holder;
 	ev_timer parting;
+	struct worker_user *arriving; /* the account that this laptop is fetching; or NULL */
+	ev_timer arrival;
 	bool is_shut; /* nothing more goes to the holder */
 };
 
@@ -127,6 +130,28 @@ static void on_parting(struct ev_loop *loop, ev_timer *t, int revents)
 	conn_news(c);
 }
 
+static void check_arrival(struct ev_loop *loop, ev_timer *t, int revents)
+{
+	struct conn *c = t->data;
+
+	(void)revents;
+	if (keeper_is_arriving(worker_user_keeper(c->relay->arriving)) || ev_now(loop) - c->heard < PAUSE_S)
+		return;
+	ev_timer_stop(loop, t);
+	c->has_input_ended = true;
+	conn_news(c);
+}
+
+void conn_relay_end_on_arrival(struct conn *c, struct view user)
+{
+	struct conn_relay *r = c->relay;
+
+	r->arriving = worker_use(c->worker, user);
+	ev_timer_init(&r->arrival, check_arrival, PAUSE_S, QUIET_S);
+	r->arrival.data = c;
+	ev_timer_start(c->worker->loop, &r->arrival);
+}
+
 /* Other than at shutdown, the login is no longer valid. */
 static void drain(struct conn *c)
 {
@@ -139,6 +164,10 @@ static void drain(struct conn *c)
 static void destroy(struct conn *c)
 {
 	ev_timer_stop(c->worker->loop, &c->relay->parting);
+	if (c->relay->arriving) {
+		ev_timer_stop(c->worker->loop, &c->relay->arrival);
+		worker_release(c->worker, &c->relay->arriving);
+	}
 	if (c->relay->call)
 		pass_close_stream(&c->relay->call, &c->relay->holder);
 	else

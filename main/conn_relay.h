@@ -10,6 +10,9 @@
 
 /* Replaces the connection's session with a relay, which takes over `call` and starts with the unread input. */
 void conn_relay_begin(struct conn *c, struct pass_conn *call);
+/* Ends the session in a pause once this laptop has the account, so that the client reconnects to the local copy.  On
+ * the user's worker. */
+void conn_relay_end_on_arrival(struct conn *c, struct view user);
 
 struct old_login;
 /* The same with an old server in the place of the holder.  Also appends the reply to the login. */

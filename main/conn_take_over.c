@@ -21,6 +21,16 @@ struct arriving {
 	struct passed_session session;
 };
 
+static bool is_from_laptop(const struct arriving *a)
+{
+	return strcmp(a->request->service, LAPTOP_SERVICE) == 0;
+}
+
+static bool is_own_imap_login(const struct passed_session *s)
+{
+	return (s->kind == LISTEN_IMAP || s->kind == LISTEN_IMAPS) && view_equal(s->login->person, s->login->user);
+}
+
 static void log_arrival(const struct arriving *a, const struct conn *c)
 {
 	struct log_line line;
@@ -57,6 +67,9 @@ static void arrive(struct task *t)
 	c->login = a->session.login;
 	if (a->worker->draining) {
 		conn_take_over_settled(c, FAIL_LATER);
+	} else if (is_from_laptop(a)) {
+		c->imap_host.visit = NULL; /* the laptop is not to see other users' mail */
+		conn_login_verify_passed(c);
 	} else if (c->login) {
 		conn_login_take_over(c);
 	} else {
@@ -107,6 +120,8 @@ static enum fail read_session(struct arriving *a, struct failure *why)
 	f = pass_read_frame(a->call, &secret, why);
 	if (f == FAIL_NONE && !passed_session_read(a->request, buf_view(&secret), &a->session))
 		f = fail_with(why, FAIL_REFUSED, "the description of the session is malformed");
+	else if (f == FAIL_NONE && is_from_laptop(a) && !is_own_imap_login(&a->session))
+		f = fail_with(why, FAIL_REFUSED, "a laptop passes on only its users' own IMAP sessions");
 	password_wipe(&secret);
 	buf_finish(&secret);
 	return f;
@@ -134,4 +149,5 @@ static void serve(void *node, struct pass_conn *call, const struct pass_request 
 void conn_take_over_start(struct node *n)
 {
 	pass_serve(n->host->pass, SESSION_SERVICE, serve, n);
+	pass_serve_limited(n->host->pass, LAPTOP_SERVICE, serve, n);
 }

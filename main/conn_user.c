@@ -130,7 +130,7 @@ void conn_user_ready(struct conn *c)
 }
 
 /* The client's other connections would show less than the passed one, so they are made to log in again. */
-static void pass_to_peer(struct conn *c)
+static void pass_to_peer(struct conn *c, enum pass_reason reason)
 {
 	struct conn *other, *next;
 
@@ -138,7 +138,7 @@ static void pass_to_peer(struct conn *c)
 		if (other->imap && !other->login && !other->is_draining)
 			conn_drain(other);
 	conn_user_leave(c);
-	conn_pass_login(c, PASS_FOR_DISK);
+	conn_pass_login(c, reason);
 }
 
 static void on_caught_up(struct keeper_wait *w, enum fail class, const struct op_result *result,
@@ -152,7 +152,9 @@ static void on_caught_up(struct keeper_wait *w, enum fail class, const struct op
 	if (class == FAIL_NONE)
 		conn_user_ready(c);
 	else if (class == FAIL_FULL && !c->passed && !c->is_draining)
-		pass_to_peer(c);
+		pass_to_peer(c, PASS_FOR_DISK);
+	else if (class == FAIL_NOTFOUND && !c->is_draining)
+		pass_to_peer(c, PASS_FOR_ARRIVAL);
 	else
 		refuse(c, FAIL_LATER);
 }
@@ -164,7 +166,7 @@ static void settle_in(struct conn *c)
 	keeper_go_on(worker_user_keeper(c->user)); /* a damaged account may have been repaired since */
 	if (reads_mail(c))
 		client_servers_note_login(worker_user_keeper(c->user), c->worker->node->facts);
-	if (keeper_catch_up(worker_user_keeper(c->user), false, &c->catch_up))
+	if (keeper_catch_up_for_login(worker_user_keeper(c->user), conn_pass_suits_arrival(c), &c->catch_up))
 		c->catch_up.done = on_caught_up;
 	else
 		conn_user_ready(c);

@@ -209,6 +209,10 @@ void keeper_begin_background(struct keeper *k);
  * client knows.  False: there are no other nodes, and `w` is not answered.
  * FAIL_FULL, unless `is_ahead`: as FAIL_LATER, but the disk is the cause and may stay so; let a peer serve the client. */
 bool keeper_catch_up(struct keeper *k, bool is_ahead, struct keeper_wait *w);
+/* The same for a client that has named no state.  FAIL_NOTFOUND, if `may_be_passed`: this is a laptop at which the account
+ * is slow to arrive; let a server serve the client for as long as keeper_is_arriving. */
+bool keeper_catch_up_for_login(struct keeper *k, bool may_be_passed, struct keeper_wait *w);
+bool keeper_is_arriving(const struct keeper *k);
 const struct replica *keeper_replica(const struct keeper *k);
 /* Whether the peer has said that all that was answered for here is durable there; false also while the state is being read. */
 bool keeper_is_at(const struct keeper *k, unsigned slot);

@@ -441,6 +441,7 @@ void keeper_next_fetch(struct keeper *k)
 		k->fetching = true;
 		k->env->n_fetching++;
 		k->fetching_slot = slot;
+		k->fetching_since_ms = keeper_now_ms(k);
 		f = fetched_create(k->env->store, &commit, k->durable ? home_commit(k->durable) : &none);
 		f->doubted = is_lacking(k);
 		f->background = k->background;

@@ -16,12 +16,13 @@
 #define ANSWER_ROUND_TRIPS 2
 
 #define FIRST_LINK_MS 5000 /* a node that lacks the account may have just joined, and still be dialling; ours */
+#define ARRIVAL_MS    3000 /* a laptop's first fetch that takes longer may take minutes; ours */
 #define MISSES_MAX    4    /* attempts to get a server's state for one reader; ours */
 
 struct keeper_reader {
 	struct keeper_reader *prev, *next;
 	struct keeper_wait *wait;
-	bool is_ahead;
+	bool is_ahead, may_be_passed;
 	unsigned misses;              /* how often a server's state could not be fetched or stored meanwhile */
 	int64_t began_ms;             /* steady */
 	int64_t relink_ms;            /* steady: until then, a link that has ended may be replaced */
@@ -252,6 +253,19 @@ static enum fail decide_login(const struct keeper *k, const struct keeper_reader
 	return awaited && may_get_answer(k, r) ? FAIL_AGAIN : FAIL_NONE;
 }
 
+bool keeper_is_arriving(const struct keeper *k)
+{
+	return k->readers.has_passed && (!has_account(k) || servers_ahead(k));
+}
+
+/* Once a client has seen a server's state, the one that arrives first may be too old for it. */
+static bool is_slow_to_arrive(const struct keeper *k, bool lacks)
+{
+	if (!keeper_is_laptop(k) || k->env->format < FORMAT_RUNS || !servers_ahead(k))
+		return false;
+	return keeper_is_arriving(k) || (lacks && k->fetching && keeper_now_ms(k) - k->fetching_since_ms >= ARRIVAL_MS);
+}
+
 /* FAIL_AGAIN: the reader goes on waiting. */
 static enum fail decide(struct keeper *k, const struct keeper_reader *r, bool lacks, struct failure *why)
 {
@@ -264,6 +278,10 @@ static enum fail decide(struct keeper *k, const struct keeper_reader *r, bool la
 		return fail_with(why, FAIL_LATER, "this node is shutting down");
 	if (keeper_trouble(k) || k->absent)
 		return FAIL_NONE; /* the client's next step reports it */
+	if (r->may_be_passed && is_slow_to_arrive(k, lacks)) {
+		k->readers.has_passed = true;
+		return fail_with(why, FAIL_NOTFOUND, "the user's mail is still arriving");
+	}
 	if (waited_ms < KEEPER_CATCH_UP_MS && (keeper_now_ms(k) < r->relink_ms || awaits_first_uids(k)))
 		return FAIL_AGAIN;
 	k->readers.has_uids = has_account(k);
@@ -296,7 +314,7 @@ static void answer(struct keeper *k, struct keeper_reader *r, enum fail class, c
 	struct flight *p = mem_alloc(sizeof(*p));
 
 	*p = (struct flight){ .keeper = k, .wait = r->wait, .reader = r, .known = true, .class = class, .why = *why };
-	if (class != FAIL_NONE && !k->env->is_draining)
+	if (class != FAIL_NONE && class != FAIL_NOTFOUND && !k->env->is_draining)
 		log_say(LOG_WARN, "client-deferred", "user", k->user, "error", why->text, NULL);
 	k->readers.silent |= r->unanswered;
 	k->readers.asked &= ~r->unanswered;
@@ -349,6 +367,7 @@ void keeper_check_readers(struct keeper *k)
 
 	if (k->falling) /* the newest state is about to be taken back */
 		return;
+	k->readers.has_passed = keeper_is_arriving(k);
 	if (k->readers.first && k->tip && !k->env->standing.held)
 		ask_servers(k, lacks);
 	DL_FOREACH_SAFE(k->readers.first, r, next) {
@@ -362,7 +381,7 @@ void keeper_check_readers(struct keeper *k)
 	}
 }
 
-bool keeper_catch_up(struct keeper *k, bool is_ahead, struct keeper_wait *w)
+static bool add_reader(struct keeper *k, struct keeper_reader reader)
 {
 	struct keeper_reader *r;
 
@@ -370,10 +389,20 @@ bool keeper_catch_up(struct keeper *k, bool is_ahead, struct keeper_wait *w)
 	if (k->env->alone)
 		return false;
 	r = mem_alloc(sizeof(*r));
-	*r = (struct keeper_reader){
-		.wait = w, .is_ahead = is_ahead, .began_ms = keeper_now_ms(k), .unasked = UINT64_MAX
-	};
+	*r = reader;
+	r->began_ms = keeper_now_ms(k);
+	r->unasked = UINT64_MAX;
 	DL_APPEND(k->readers.first, r);
 	keeper_go_on_later(k);
 	return true;
+}
+
+bool keeper_catch_up(struct keeper *k, bool is_ahead, struct keeper_wait *w)
+{
+	return add_reader(k, (struct keeper_reader){ .wait = w, .is_ahead = is_ahead });
+}
+
+bool keeper_catch_up_for_login(struct keeper *k, bool may_be_passed, struct keeper_wait *w)
+{
+	return add_reader(k, (struct keeper_reader){ .wait = w, .may_be_passed = may_be_passed });
 }

@@ -148,6 +148,7 @@ struct keeper {
 	struct fetched *fetched_flying;    /* of the flight that holds it */
 	bool fetching;
 	unsigned fetching_slot;
+	int64_t fetching_since_ms;         /* steady */
 	struct keeper_peer *peers;         /* by slot: use keeper_peer */
 	unsigned n_peers;
 	uint64_t overdue;                  /* bit: slot of a late peer for which mail has waited in vain, too */
@@ -172,6 +173,7 @@ struct keeper {
 		uint64_t asked, silent;    /* bit: slot of a peer that owes its head; that let a reader wait in vain */
 		bool has_heard;            /* a server has named its head, or that it has none */
 		bool has_uids;             /* the messages that were pending in the loaded state are awaited no longer */
+		bool has_passed;           /* a reader was left to a server, and this laptop has been behind since */
 		bool uses_other_servers;   /* the user has lately logged in at one (client_servers.h) */
 	} readers;
 	struct {                           /* keeper_renumbering.c */

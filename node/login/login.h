@@ -65,6 +65,7 @@ struct login {
 	bool delayed;                 /* waiting for a delay, not in the queue */
 	bool put_off;                 /* not verified, because the node is shutting down */
 	bool is_passed;               /* verified by another node, not by this one */
+	bool stays;                   /* no server has taken it from this laptop */
 	bool fits, by_app;
 	enum {
 		LOGIN_LOCKED,

@@ -215,7 +215,7 @@ static void note_rtt(struct link_conn *c)
 static void hand_over_to_pass(struct link_conn *c)
 {
 	stream_watch(&c->stream, 0);
-	pass_accept(c->links->node.pass, c->stream.tls, c->stream.fd);
+	pass_accept(c->links->node.pass, c->stream.tls, c->stream.fd, &c->address);
 	links_release_conn(c);
 }
 

@@ -47,19 +47,32 @@ static bool is_full(const struct directory *d, const struct node_id *id)
 	return directory_node(d, id, &n) && !n.left && n.n_grants == 0;
 }
 
-static bool may_talk(const struct pass *p, const struct directory *d, const struct node_id *peer)
+static bool may_call(const struct directory *d, const struct node_id *caller, const struct node_id *callee)
 {
-	return is_full(d, peer) && is_full(d, identity_id(p->host->identity));
+	struct directory_node n;
+
+	return directory_node(d, caller, &n) && !n.left && is_full(d, callee);
+}
+
+static bool may_connect(struct pass *p, const struct node_key *key, bool is_outgoing)
+{
+	const struct node_id peer = node_id_of_key(key), *me = identity_id(p->host->identity);
+	struct directory *d = p->host->directory(p->host);
+	const bool may =
+		directory_has_member(d, key) && (is_outgoing ? may_call(d, me, &peer) : may_call(d, &peer, me));
+
+	directory_unref(&d);
+	return may;
+}
+
+bool pass_may_serve(struct pass *p, const struct node_key *key)
+{
+	return may_connect(p, key, false);
 }
 
 bool pass_may_talk_to(struct pass *p, const struct node_key *key)
 {
-	const struct node_id id = node_id_of_key(key);
-	struct directory *d = p->host->directory(p->host);
-	const bool may = directory_has_member(d, key) && may_talk(p, d, &id);
-
-	directory_unref(&d);
-	return may;
+	return may_connect(p, key, true) && may_connect(p, key, false);
 }
 
 /* Work in progress. ------------------------------------------------------------------------------------------------ */
@@ -321,12 +334,13 @@ static void check_connections(struct pass *p, struct pass_member *m, bool is_tru
 
 void pass_tick(struct pass *p)
 {
+	const struct node_id *me = identity_id(p->host->identity);
 	struct directory *d = p->host->directory(p->host);
 
 	pthread_mutex_lock(&p->lock);
 	for (struct pass_member *m = p->members; m; m = m->next)
 		if (m->conns || m->pool)
-			check_connections(p, m, may_talk(p, d, &m->id));
+			check_connections(p, m, may_call(d, me, &m->id) || may_call(d, &m->id, me));
 	pthread_mutex_unlock(&p->lock);
 	directory_unref(&d);
 }
@@ -335,7 +349,7 @@ void pass_tick(struct pass *p)
 
 static bool accepts_key(void *pass, const struct node_key *key)
 {
-	return pass_may_talk_to(pass, key);
+	return may_connect(pass, key, true);
 }
 
 struct pass *pass_create(struct node_host *host, struct fiber_loop *loop, struct runq *home)

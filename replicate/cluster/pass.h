@@ -3,8 +3,8 @@
  * A connection on the peer port, with ALPN posthorn-pass/1, carries one *call* at a time.  The caller sends a header
  * that names a service, the other node accepts or declines, and then the two exchange whatever the service defines.
  *
- * (P1) Both ends are full members.  A connection is cut when its peer stops being one, or has had no link with this
- *      node for PASS_UNLINKED_MS, so no call outlasts a partition.
+ * (P1) Both ends are full members, except for the callers of pass_serve_limited.  A connection is cut when its peer
+ *      stops being a member, or has had no link with this node for PASS_UNLINKED_MS, so no call outlasts a partition.
  * (P2) A service's bytes are sent only after the call was accepted.  A handler must not act on the header alone,
  *      because the caller may have given up and asked another node.
  * (P3) A handler does not pass its call on.
@@ -35,7 +35,8 @@ struct pass_request {
 	/* For pass_open: holders that are skipped, because they accepted this call before and then failed. */
 	const struct node_id *tried;
 	unsigned n_tried;
-	bool brings_mail; /* for pass_open: a holder with a full or failing disk is the last choice */
+	bool brings_mail;        /* for pass_open: a holder with a full or failing disk is the last choice */
+	bool is_open_to_limited; /* for pass_open: the service is one of pass_serve_limited */
 };
 
 /* Calling. --------------------------------------------------------------------------------------------------------- */
@@ -61,6 +62,9 @@ typedef void pass_handler(void *ctx, struct pass_conn *c, const struct pass_requ
 /* Adds a service, once all that its handler needs is running; until then its calls are declined.  `service` is a
  * literal.  A node that shuts down declines calls, and waits for its handlers while the workers still run. */
 void pass_serve(struct pass *p, const char *service, pass_handler *handler, void *ctx);
+/* The same for a service that a limited node may also call, for its own users.  The handler must trust nothing that the
+ * caller says.  r->client is then the caller's own address. */
+void pass_serve_limited(struct pass *p, const char *service, pass_handler *handler, void *ctx);
 
 /* Both ends of a call. --------------------------------------------------------------------------------------------- */
 

@@ -73,7 +73,7 @@ static size_t list_candidates(const struct opening *o, const struct directory *d
 	struct directory_node node;
 	size_t n = 0;
 
-	if (directory_is_limited(d, me))
+	if (directory_is_limited(d, me) && !o->request->is_open_to_limited)
 		return 0;
 	if (o->node && directory_node(d, o->node, &node) && pass_may_talk_to(o->pass, &node.key))
 		out[n++] = assess(o, &node);

@@ -19,7 +19,7 @@ void pass_stop(struct pass *p);
 void pass_destroy(struct pass **p);
 
 /* Takes over an accepted connection whose handshake is complete. */
-void pass_accept(struct pass *p, struct tls *tls, int fd);
+void pass_accept(struct pass *p, struct tls *tls, int fd, const struct host_port *source);
 /* `dialled`: where this node reached the peer; NULL: the peer dialled. */
 void pass_note_link_up(struct pass *p, const struct node_id *peer, const struct host_port *dialled);
 void pass_note_link_down(struct pass *p, const struct node_id *peer);

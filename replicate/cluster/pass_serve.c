@@ -10,6 +10,7 @@
 #include "lib/base/banned.h"
 
 #define NEXT_CALL_MS (2 * PASS_IDLE_MS) /* the calling side closes first */
+#define LIMITED_MAX  32u                /* connections of a limited node; ours */
 
 struct handling {
 	struct job job;
@@ -18,12 +19,22 @@ struct handling {
 	struct pass_conn *conn;
 };
 
-void pass_serve(struct pass *p, const char *service, pass_handler *handler, void *ctx)
+static void add_service(struct pass *p, struct pass_service service)
 {
 	pthread_mutex_lock(&p->lock);
 	assert(p->n_services < PASS_SERVICES_MAX);
-	p->services[p->n_services++] = (struct pass_service){ service, handler, ctx };
+	p->services[p->n_services++] = service;
 	pthread_mutex_unlock(&p->lock);
+}
+
+void pass_serve(struct pass *p, const char *service, pass_handler *handler, void *ctx)
+{
+	add_service(p, (struct pass_service){ service, handler, ctx, false });
+}
+
+void pass_serve_limited(struct pass *p, const char *service, pass_handler *handler, void *ctx)
+{
+	add_service(p, (struct pass_service){ service, handler, ctx, true });
 }
 
 static const struct pass_service *find_service(struct pass *p, const char *name)
@@ -61,18 +72,33 @@ static bool serves(struct node_host *h, struct view user)
 	return is_served;
 }
 
+static bool is_between_full_members(struct pass_conn *c)
+{
+	return pass_may_talk_to(c->member->pass, tls_peer_key(c->tls));
+}
+
+static bool admit_limited(struct pass *p, struct pass_conn *c, const struct pass_service *service)
+{
+	struct directory *d = p->host->directory(p->host);
+	const bool has_user = directory_may_have(d, pass_peer(c), c->request.user);
+
+	directory_unref(&d);
+	c->request.client = c->source;
+	return service && service->is_open_to_limited && has_user && pass_may_serve(p, tls_peer_key(c->tls));
+}
+
 /* Returns why the call is declined; or NULL, and its service. */
 static const char *admit(struct pass *p, struct pass_conn *c, const struct pass_service **service)
 {
-	if (!pass_may_talk_to(p, tls_peer_key(c->tls))) /* (P1) */
-		return "it accepts calls only between full members";
 	if (!read_request(c->header, &c->request))
 		return "it cannot read the request";
+	*service = find_service(p, c->request.service);
+	if (!is_between_full_members(c) && !admit_limited(p, c, *service)) /* (P1) */
+		return "it accepts this call only between full members";
 	if (json_is_true(json_object_get(c->header, "holder")) && !serves(p->host, c->request.user))
 		return "it does not serve the user";
 	if (json_is_true(json_object_get(c->header, "brings_mail")) && objstore_is_read_only(p->host->store))
 		return "its disk is full or failing";
-	*service = find_service(p, c->request.service);
 	return *service ? NULL : "it is starting, or runs an older release";
 }
 
@@ -125,7 +151,7 @@ static void serve_next_call(void *conn)
 	pass_set_timeout(c, NEXT_CALL_MS);
 	if (pass_read_json(c, PASS_HEADER_MAX, &c->header, NULL) != FAIL_NONE) {
 		pass_close(&c);
-	} else if (json_is_true(json_object_get(c->header, "reverse"))) {
+	} else if (json_is_true(json_object_get(c->header, "reverse")) && is_between_full_members(c)) {
 		forget_header(c);
 		pass_pool_put(c);
 	} else if (answer_call(p, c)) {
@@ -153,13 +179,28 @@ void pass_await_call(struct pass_conn *c)
 		refuse(c, why.text);
 }
 
-void pass_accept(struct pass *p, struct tls *tls, int fd)
+static unsigned count_connections(struct pass_member *m)
+{
+	unsigned n = 0;
+
+	pthread_mutex_lock(&m->pass->lock);
+	for (const struct pass_conn *c = m->conns; c; c = c->next)
+		n++;
+	pthread_mutex_unlock(&m->pass->lock);
+	return n;
+}
+
+void pass_accept(struct pass *p, struct tls *tls, int fd, const struct host_port *source)
 {
 	const struct node_id peer = node_id_of_key(tls_peer_key(tls));
 	struct pass_conn *c = pass_conn_create(p, &peer, tls, fd);
+	char port[6];
 
-	if (pass_may_talk_to(p, tls_peer_key(tls))) /* (P1) */
-		pass_await_call(c);
+	host_port_split(source, c->source, port);
+	if (!pass_may_serve(p, tls_peer_key(tls))) /* (P1) */
+		refuse(c, "calls are passed only from a member to a full member");
+	else if (!is_between_full_members(c) && count_connections(c->member) > LIMITED_MAX)
+		refuse(c, "the limited node has too many connections");
 	else
-		refuse(c, "calls are passed only between full members");
+		pass_await_call(c);
 }

@@ -36,6 +36,7 @@ struct pass_conn {
 	struct pass_member *member;
 	struct tls *tls;
 	int fd;
+	char source[HOST_PORT_MAX + 1]; /* the IP address from which it was accepted */
 	atomic_bool is_broken;
 	/* Under pass->lock: */
 	enum pass_use { PASS_BETWEEN_CALLS, PASS_IN_CALL, PASS_AS_STREAM } use;
@@ -60,6 +61,7 @@ struct pass {
 		const char *name;
 		pass_handler *handler;
 		void *ctx;
+		bool is_open_to_limited;
 	} services[PASS_SERVICES_MAX];
 	unsigned n_services;
 	unsigned busy; /* fibers, handlers and openings that pass_stop waits for */
@@ -78,6 +80,8 @@ void pass_start_fiber(struct pass *p, void (*run)(void *arg), void *arg);
 int64_t pass_now_ms(void);
 /* True if both this node and the one with that key are full members. */
 bool pass_may_talk_to(struct pass *p, const struct node_key *key);
+/* True if this node is a full member, and the one with that key is a member of any kind. */
+bool pass_may_serve(struct pass *p, const struct node_key *key);
 /* Counts work that pass_stop waits for, until pass_leave.  FAIL_LATER: the node is draining, or has too much. */
 FAIL_CHECK enum fail pass_enter(struct pass *p, struct failure *why);
 void pass_leave(struct pass *p);
