@@ -444,15 +444,14 @@ void links_drop_redialled(struct links *ls)
 
 	DL_FOREACH_SAFE(ls->conns, c, next)
 	{
-		struct link_member *m = c->link ? links_member(ls, link_id(c->link)) : NULL;
+		struct link_member *m = c->link && c->dialled ? links_member(ls, link_id(c->link)) : NULL;
+		const struct host_port *here = m ? addresses_find(ls->addresses, &m->id) : NULL;
 
-		if (!m || !m->redial)
+		if (!m || !(m->redial || (here && strcmp(here->text, c->address.text) != 0)))
 			continue;
 		m->redial = false;
-		if (c->dialled) {
-			links_end_conn(c, "its address was changed");
-			m->next = 0;
-		}
+		links_end_conn(c, "its address was changed");
+		m->next = 0;
 	}
 }
 

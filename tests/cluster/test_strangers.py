@@ -14,6 +14,7 @@ import unittest
 from case import message
 from node import Node
 from nodes import Cluster, ClusterCase, Member, until
+from proxy import Proxy
 
 HANDSHAKE_S = 10    # until a stranger must be through
 SLACK_S = 5
@@ -218,6 +219,17 @@ class Strangers(ClusterCase):
         """Octets of memory that north has."""
         with open(f"/proc/{self.north.process.pid}/statm", encoding="ascii") as numbers:
             return int(numbers.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
+
+    def test_a_new_address_replaces_the_link_although_the_member_has_a_second_connection(self):
+        self.cluster.cut(self.north, self.south)
+        self.assertTrue(self.shake(self.south.data / "node.key").recv(1))
+        self.cluster.proxy(self.north, self.south).heal()
+        self.north.cli("cluster", "address", "south", self.cluster.address(self.north, self.south))
+        self.cluster.wait_for_link(self.north, self.south)
+        with Proxy(self.south.peers_port) as other:
+            self.addCleanup(self.cluster.heal_now, self.north, self.south)
+            self.north.cli("cluster", "address", "south", f"127.0.0.1:{other.port}")
+            until("north dials the new address", lambda: other.octets[1])
 
     def test_a_member_that_asks_and_does_not_read_costs_a_fixed_amount(self):
         self.in_souths_name()
