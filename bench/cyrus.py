@@ -1,5 +1,6 @@
 """Debian's Cyrus IMAP. Its package conflicts with Dovecot's, so it is unpacked instead of installed. Needs root."""
 
+import imaplib
 import os
 import pathlib
 import shutil
@@ -23,8 +24,7 @@ hashimapspool: yes
 cyrus_user: {user}
 servername: {domain}
 virtdomains: userid
-autocreate_quota: 0
-autocreate_post: yes
+admins: admin
 allowplaintext: yes
 sasl_mech_list: PLAIN
 sasl_pwcheck_method: alwaystrue
@@ -85,7 +85,13 @@ class Cyrus(servers.Server):
         self.services.write_text(SERVICES.format(programs=self.programs, conf=self.conf, **self.where))
 
     def add_users(self, names: list[str]) -> None:
-        """The first login or delivery creates a user."""
+        """Creates all in one process. Mailboxes that Debian's build creates in different processes can get one id."""
+        with imaplib.IMAP4("127.0.0.1", servers.port(self, "imap")) as admin:
+            admin.login("admin", servers.PASSWORD)
+            for name in names:
+                status, text = admin.create(f"user/{name}@{servers.DOMAIN}")
+                if status != "OK":
+                    raise RuntimeError(f"cannot create {name}: {text[0]!r}")
 
     def wait_for_index(self, user: str) -> None:
         """It has no search index by default."""
