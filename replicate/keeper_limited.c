@@ -13,7 +13,8 @@
 
 #include "lib/base/banned.h"
 
-#define POSTPONED_MS 5000 /* a shorter wait is normal while servers exchange changes; ours */
+#define POSTPONED_MS 5000   /* a shorter wait is normal while servers exchange changes; ours */
+#define HAND_OVER_MS 120000 /* within which a linked former holder has offered what it still has; ours */
 
 /* Steps. ----------------------------------------------------------------------------------------------------------- */
 
@@ -42,11 +43,46 @@ bool keeper_may_replay(const struct keeper *k, unsigned slot, const struct op *o
 
 /* Waiting. --------------------------------------------------------------------------------------------------------- */
 
-static bool awaits_server(void *ctx, uint32_t lane)
-{
-	const struct taking *t = ctx;
+struct postponed {
+	struct lanes seen; /* of the state; it is no longer postponed once ours covers that, by whichever peer */
+	int64_t since_ms;  /* monotonic */
+	int64_t linked_ms; /* since when all full members have been linked during the wait; 0: one is not */
+	struct failure why;
+};
 
-	return t->keeper->env->awaits_lane(t->keeper->env, t->slot, lane, true);
+static bool is_postponed(const struct keeper *k, const struct postponed *p)
+{
+	return p && !(k->tip && lanes_cover(home_seen(k->tip), &p->seen));
+}
+
+static bool misses_server(const struct taking *t)
+{
+	struct keeper_env *env = t->keeper->env;
+
+	return env->awaits_lane(env, t->slot, env->lane, true);
+}
+
+/* True if changes of that lane may still come from another member.  A node that has handed the account over cannot send
+ * its own changes again if the new holder has lost them, so it is not awaited for ever.  That needs format 6, in which
+ * a dropped message returns if a node has it after all. */
+static bool awaits_changes(const struct taking *t, uint32_t lane, bool from_full)
+{
+	struct keeper *k = t->keeper;
+	const struct postponed *p = keeper_peer(k, t->slot)->postponed;
+
+	if (!k->env->awaits_lane(k->env, t->slot, lane, from_full))
+		return false;
+	if (k->env->limited || k->env->format < FORMAT_RUNS || !keeper_is_stray_lane(k, lane) || misses_server(t))
+		return true;
+	if (is_postponed(k, p) && p->linked_ms != 0 && keeper_now_ms(k) - p->linked_ms >= HAND_OVER_MS)
+		return false;
+	keeper_ask_again_later(k);
+	return true;
+}
+
+static bool awaits_server(void *taking, uint32_t lane)
+{
+	return awaits_changes(taking, lane, true);
 }
 
 /* True if another peer has announced a state that is not integrated yet. */
@@ -71,7 +107,7 @@ static bool relays_changes(const struct taking *t, bool of_full_members)
 
 	for (unsigned i = 0; i < theirs->n; i++)
 		if (theirs->at[i].number > lanes_get(home_seen(k->tip), theirs->at[i].lane) &&
-		    k->env->awaits_lane(k->env, t->slot, theirs->at[i].lane, of_full_members))
+		    awaits_changes(t, theirs->at[i].lane, of_full_members))
 			return true;
 	return false;
 }
@@ -109,7 +145,7 @@ static enum fail check_no_server_has_them(const struct taking *t, struct failure
 {
 	struct keeper *k = t->keeper;
 
-	if (k->env->awaits_lane(k->env, t->slot, k->env->lane, true)) /* keeper_link_up asks the peer again */
+	if (misses_server(t)) /* keeper_link_up asks the peer again */
 		return fail_with(why, FAIL_LATER,
 				 "it names messages that the peer lacks; a server that is not connected may have them");
 	if (is_level_with_servers(t))
@@ -141,12 +177,6 @@ static enum fail check_may_amend(const struct taking *t, const struct safeguard_
 
 /* Status. ---------------------------------------------------------------------------------------------------------- */
 
-struct postponed {
-	struct lanes seen; /* of the state; it is no longer postponed once ours covers that, by whichever peer */
-	int64_t since_ms;  /* monotonic */
-	struct failure why;
-};
-
 void postponed_destroy(struct postponed **p)
 {
 	if (*p)
@@ -155,20 +185,17 @@ void postponed_destroy(struct postponed **p)
 	*p = NULL;
 }
 
-static bool is_postponed(const struct keeper *k, const struct postponed *p)
-{
-	return p && !(k->tip && lanes_cover(home_seen(k->tip), &p->seen));
-}
-
 static void note_postponed(const struct taking *t, const struct failure *why)
 {
 	struct keeper *k = t->keeper;
 	struct postponed **at = &keeper_peer(k, t->slot)->postponed;
 	int64_t since_ms = is_postponed(k, *at) ? (*at)->since_ms : keeper_now_ms(k);
+	int64_t linked_ms = is_postponed(k, *at) && (*at)->linked_ms ? (*at)->linked_ms : keeper_now_ms(k);
 
 	postponed_destroy(at);
 	*at = mem_zalloc(sizeof(**at));
 	(*at)->since_ms = since_ms;
+	(*at)->linked_ms = misses_server(t) ? 0 : linked_ms;
 	(*at)->why = *why;
 	lanes_raise(&(*at)->seen, home_seen(t->theirs));
 }

@@ -330,6 +330,45 @@ static void bodies_that_no_node_has_hold_up_no_drain(struct sim *sim)
 	expect_handed_over(sim, SOUTH, EAST);
 }
 
+/* The laptop has south's changes, but not the bodies.  South cannot send them again. */
+static void a_laptop_is_heard_after_the_changes_of_a_former_holder_are_lost(struct sim *sim)
+{
+	const unsigned laptop = EAST;
+
+	begin_on(sim, NODES(NORTH));
+	if (!sim_invite_for(sim, NORTH, 1u << A))
+		sim_broken(sim, "the laptop cannot be invited");
+	while (sim->inviting)
+		sim_run(sim, 20);
+	sim_settle(sim);
+	sim_stop(sim, laptop);
+	sim_image(sim, NORTH);
+	move(sim, NORTH, NODES(SOUTH));
+	run_until(sim, NORTH, has_erased);
+	for (unsigned i = 0; i < MANY; i++) {
+		char subject[32];
+
+		(void)snprintf(subject, sizeof(subject), "deleted later %u", i);
+		play_append(sim, SOUTH, A, "INBOX", subject);
+	}
+	move(sim, SOUTH, NODES(NORTH));
+	run_until(sim, SOUTH, has_erased);
+	sim_start(sim, laptop);
+	sim_open(sim, laptop, A);
+	run_until(sim, laptop, shows_many);
+	sim_stop(sim, laptop);
+	if (play_try(sim, NORTH, A, play_op(OP_RENAME, "INBOX", "Old")) != FAIL_NONE)
+		sim_broken(sim, "INBOX is not renamed");
+	play_delete(sim, NORTH, A, "Old");
+	if (!sim_restore(sim, NORTH))
+		sim_broken(sim, "north is not rolled back");
+	sim_heal(sim);
+	play_deliver(sim, laptop, A, "Sent", "from the laptop");
+	sim_settle(sim);
+	if (mailbox_info(play_mailbox(sim, NORTH, A, "Sent"))->messages != 1)
+		sim_broken(sim, "north lacks the laptop's message");
+}
+
 /* (M4) */
 static void a_holder_that_lacks_bodies_reads_the_others(struct sim *sim)
 {
@@ -393,6 +432,7 @@ const struct scenario placed_scenarios[] = {
 	SCENARIO(a_former_holder_is_restored_and_takes_mail, 2),
 	SCENARIO(bodies_that_no_node_has_hold_up_no_move, 3),
 	SCENARIO(bodies_that_no_node_has_hold_up_no_drain, 3),
+	SCENARIO(a_laptop_is_heard_after_the_changes_of_a_former_holder_are_lost, 2),
 	SCENARIO(a_holder_that_lacks_bodies_reads_the_others, 3),
 	SCENARIO(a_message_in_any_stored_form_is_not_missing, 2),
 	{ 0 },
