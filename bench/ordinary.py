@@ -12,7 +12,7 @@ from cyrus import Cyrus
 
 Server = servers.Posthorn | servers.Dovecot | Cyrus
 
-USERS, BURST = 100, 1000
+USERS, BURST, HOURLY = 100, 1000, 5
 WORDS = ("contract", "meeting", "tomorrow")
 THUNDERBIRD_FIELDS = ("From To Cc Bcc Subject Date Message-ID Priority X-Priority References Newsgroups In-Reply-To "
                       "Content-Type Reply-To")
@@ -29,12 +29,13 @@ def delivery_cpu_us(server: Server, users: list[str], messages: list[bytes]) -> 
 
 
 def measure_cpu(server: Server, corpus: pathlib.Path | None) -> list[float]:
-    """Starts and stops the server. Returns the time in a burst, and alone."""
+    """Starts and stops the server. Returns the time in a burst, for a few in an hour, and alone."""
     messages, users = disk.read_messages(corpus), [f"day{n}" for n in range(USERS)]
     with servers.running(server):
         server.add_users(users)
         delivery_cpu_us(server, users, [b"Subject: creates the mailbox\r\n\r\n"] * USERS)
         return [delivery_cpu_us(server, users[:1], messages[:BURST]),
+                delivery_cpu_us(server, users, messages[:BURST:BURST // USERS // HOURLY]),
                 delivery_cpu_us(server, users, messages[:BURST:BURST // USERS])]
 
 
