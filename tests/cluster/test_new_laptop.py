@@ -94,7 +94,8 @@ class StolenKey(unittest.TestCase):
         cls.tls.set_alpn_protocols(["posthorn-pass/1"])
         with tempfile.NamedTemporaryFile() as certificate:
             key = laptop.data / "node.key"
-            subprocess.run(["openssl", "req", "-x509", "-subj", "/CN=laptop", "-key", key, "-out", certificate.name], check=True)
+            subprocess.run(["openssl", "req", "-x509", "-subj", "/CN=laptop", "-key", key, "-out", certificate.name],
+                           check=True)
             cls.tls.load_cert_chain(certificate.name, key)
 
     def call(self, service="laptop-session", user=ADA, listener="imap", by="password"):

@@ -63,12 +63,13 @@ fuzz_chosen() {
 }
 
 run_changed() { # IS_SUPPLEMENT [BASE]
-	local choice options=(--names "$build/chosen")
+	local choice suites=() options=(--names "$build/chosen")
 	choice=$(tests/affected "${@:2}")
 	echo "testing the changes since $(chosen base)"
 	build_both
 	if "$1"; then
 		options+=(--budget "$supplement_budget_s")
+		suites=(--no-suite long)
 	else
 		phase "unit tests and transcripts" quick
 	fi
@@ -76,7 +77,7 @@ run_changed() { # IS_SUPPLEMENT [BASE]
 	start_process_tests "$build" "${options[@]}"
 	fuzz_chosen
 	if grep -qx seeds <<<"$choice"; then
-		phase "seeds" seeds "$build"
+		phase "seeds" seeds "$build" "${suites[@]}"
 	fi
 	await_process_tests
 	chosen left | xargs --no-run-if-empty echo "less affected, and left to ./test --sanitize:"
