@@ -11,6 +11,7 @@
 #include "jmapd/identity.h"
 #include "jmapd/small_types.h"
 #include "mailbox/table.h"
+#include "mailbox/users/groups.h"
 #include "mailbox/users/senders.h"
 
 #include "lib/base/banned.h"
@@ -123,6 +124,16 @@ static void add_made(struct call *c, const struct directory *d, struct listing *
 	}
 }
 
+static void mark_groups(const struct directory *d, json_t *all)
+{
+	json_t *one;
+	size_t i;
+
+	json_array_foreach(all, i, one)
+		if (directory_is_group(d, text_of_json(json_object_get(one, "email"))))
+			(void)json_object_set_new(one, "isGroup", json_true());
+}
+
 json_t *identities_of(struct call *c)
 {
 	struct listing l = { .all = json_array(), .key = c->host->user };
@@ -140,6 +151,7 @@ json_t *identities_of(struct call *c)
 		l.address = directory_address(d, l.key);
 		directory_each_sender(d, c->host->user, add_address, &l);
 		add_made(c, d, &l);
+		mark_groups(d, l.all);
 		directory_unref(&d);
 	} else {
 		call_fail_with(c, f, &why);
@@ -172,7 +184,7 @@ json_t *identity_name(struct source *s, struct view user)
 
 void identity_get(struct call *c)
 {
-	small_type_get(c, identities_of(c), "name email replyTo bcc textSignature htmlSignature mayDelete");
+	small_type_get(c, identities_of(c), "name email replyTo bcc textSignature htmlSignature mayDelete isGroup");
 }
 
 void identity_changes(struct call *c)

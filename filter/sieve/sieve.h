@@ -71,6 +71,7 @@ struct sieve_input {
 	 * names one of these or `to` (RFC 5230 4.5), and then from that address. */
 	const struct view *addresses;
 	size_t n_addresses;
+	bool is_to_group; /* `to` is a group's address, and so not the user's own; needs `addresses` */
 
 	int spam_percent; /* 0: certainly not spam, 100: certainly spam, -1: not tested (RFC 5235 2) */
 	/* 0: not tested, 1: clean, 2: virus replaced, 3: virus cured, 4: possibly infected, 5: infected (RFC 5235

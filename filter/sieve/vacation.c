@@ -89,18 +89,20 @@ static bool is_machine(struct view address)
 	       (local.len > 8 && view_equal_nocase(view_from(local, local.len - 8), VIEW("-request")));
 }
 
-/* Returns the user's address that equals `address`; empty if there is none. */
+/* Returns the address from which the user answers mail to `address`; empty if that is not one of theirs.  A script may
+ * list a group in :addresses, but the reply does not speak for the group. */
 static struct view own_address(struct run *r, const struct node *n, struct view address)
 {
 	const struct option *more = node_option(n, TAG_ADDRESSES);
+	const bool is_recipient = view_equal_nocase(r->in->to, address);
 
 	for (size_t i = 0; i < r->in->n_addresses; i++)
 		if (view_equal_nocase(r->in->addresses[i], address))
 			return r->in->addresses[i];
 	for (size_t i = 0; more && i < more->text.n; i++)
 		if (view_equal_nocase(run_text(r, &more->text.at[i]), address))
-			return address;
-	return view_equal_nocase(r->in->to, address) ? r->in->to : VIEW_NONE;
+			return is_recipient && r->in->is_to_group ? r->in->addresses[0] : address;
+	return is_recipient && !r->in->is_to_group ? r->in->to : VIEW_NONE;
 }
 
 /* Returns the user's address among the header's recipients; empty if there is none, as the message may then be meant

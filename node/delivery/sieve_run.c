@@ -14,6 +14,7 @@
 #include "mailbox/scripts.h"
 #include "mailbox/subaddress.h"
 #include "mailbox/system_account.h"
+#include "mailbox/users/groups.h"
 #include "mailbox/users/room_policy.h"
 #include "node/delivery/sieve_cache.h"
 #include "node/delivery/sieve_send.h"
@@ -177,7 +178,7 @@ static bool other_script(struct sieve_host *h, struct view name, bool global, st
 
 /* The script's input. ---------------------------------------------------------------------------------------------- */
 
-/* The user's name, and all aliases that name the user. */
+/* The user's address, and the personal aliases that name the user. */
 static void find_addresses(const struct filing_work *w, struct sieve_input *in)
 {
 	struct filing *f = w->filing;
@@ -187,9 +188,10 @@ static void find_addresses(const struct filing_work *w, struct sieve_input *in)
 
 	all[in->n_addresses++] = f->address;
 	for (size_t i = 0; in->n_addresses <= ALIASES_MAX && (r = directory_next_alias_to(d, f->address, &i));)
-		if (record_has(r, "target", f->address))
+		if (record_has(r, "target", f->address) && !directory_is_group(d, r->name))
 			all[in->n_addresses++] = arena_copy(&f->arena, r->name);
 	in->addresses = all;
+	in->is_to_group = directory_is_group(d, in->to);
 	directory_unref(&d);
 }
 

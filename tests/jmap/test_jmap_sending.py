@@ -36,6 +36,7 @@ class Identities(unittest.TestCase):
         self.north.cli("sender", "add", ADA, BOB)
         all_of_them = self.identities()
         self.assertEqual(sorted(all_of_them), ["*@example.org", ADA, BOB, TEAM])
+        self.assertEqual([email for email, one in all_of_them.items() if one.get("isGroup")], [TEAM])
         self.assertEqual(all_of_them[ADA], {
             "id": all_of_them[ADA]["id"], "email": ADA, "name": "", "replyTo": None, "bcc": None, "textSignature": "",
             "htmlSignature": "", "mayDelete": False})

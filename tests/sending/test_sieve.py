@@ -91,6 +91,23 @@ class ScriptsThatSend(unittest.TestCase):
         self.bring(octets, ADA, sender="alias@example.net")
         self.assertEqual(self.relay.wait(1)[0][1], ["alias@example.net"])
 
+    def test_a_members_vacation_reply_does_not_speak_for_a_group(self):
+        aliases = {"team": [ADA, BOB], "nested": ["team@example.org"], "twice": [ADA, ADA.replace("@", "+copy@")]}
+
+        def write(alias, sender):
+            self.bring(message(sender).replace(ADA.encode(), f"{alias}@example.org".encode()), f"{alias}@example.org",
+                       sender=f"{sender}@example.net")
+
+        for alias, targets in aliases.items():
+            self.cluster.members[0].cli("alias", "add", f"{alias}@example.org", *targets)
+        self.put(AWAY)
+        for alias in ("Team+eu", *aliases):
+            write(alias, f"to-{alias}")
+        self.put(AWAY.replace(":subject", ':addresses "team@example.org" :subject'))
+        write("team", "listed")
+        self.assertEqual({to[0]: email.message_from_bytes(octets)["From"] for _, to, octets in self.relay.wait(2)},
+                         {"to-twice@example.net": "twice@example.org", "listed@example.net": ADA})
+
     def test_a_person_is_known_behind_an_address_that_changes(self):
         self.put(AWAY)
         for day in range(3):

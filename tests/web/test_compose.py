@@ -10,6 +10,7 @@ from nodes import Cluster
 from test_fidelity import BrowserCase, boarding_pass, body, mail
 from test_mail import DOT, HOSTILE
 from test_pages import Flow, make, url_of
+from test_viewers import ALIAS, invitation
 
 ATTACKS = [*sorted(HOSTILE.iterdir()), pathlib.Path(__file__).with_name("editor_attack.html")]
 
@@ -102,6 +103,23 @@ class Compose(BrowserCase):
         self.assertEqual((moved["From"], moved["To"], body(moved, "plain")), (team, BOB, "Hello\n"))
         self.assertEqual([part.get_content() for part in moved.iter_attachments()], ["the plan"])
         self.assertEqual(self.node.names(mailbox="Drafts"), {})
+
+    def test_a_group_is_not_a_members_own_address(self):
+        customer = self.cluster.add_user("customer@example.org")
+        self.node.cli("alias", "add", ALIAS, ADA, BOB)
+        colleagues = mail("from a colleague", sender=ALIAS)
+        colleagues["Cc"] = customer
+        self.node.deliver(mail("to the group", sender=BOB, to=ALIAS).as_bytes(), colleagues.as_bytes(),
+                          invitation("Staff meeting", f"ATTENDEE;RSVP=TRUE:mailto:{ALIAS}"))
+        with self.node.reading() as client:
+            client.append("Sent", None, None, mail("my offer", sender=ALIAS, to=customer).as_bytes())
+        Flow("compose_groups", url_of(self.node)).run()
+        expected = {"Re: to the group": (ADA, BOB, ALIAS), "Re: from a colleague": (ADA, ALIAS, None),
+                    "Re: my offer": (ALIAS, customer, None), "Declined: Staff meeting": (ADA, f"Bob <{BOB}>", None)}
+        for subject, people in expected.items():
+            sent = self.sent(subject)
+            self.assertEqual((sent["From"], sent["To"], sent["Cc"]), people, subject)
+        self.assertIn(f"PARTSTAT=DECLINED:mailto:{ADA}", sent.get_payload(1).get_content())
 
     def test_hostile_html_does_no_harm(self):
         self.node.deliver(attacks("all at once"))

@@ -3,6 +3,7 @@ import { me, onUserChange } from '../node.ts';
 import { observable } from '../observable.ts';
 import { loadColleagues } from './contacts.ts';
 import { call, loadSession, ownAccountId, session } from './jmap.ts';
+import { mailboxOf } from './store.ts';
 import type { Address, Email, Id, Identity } from './types.ts';
 
 declare module './types.ts' {
@@ -90,11 +91,18 @@ export function findWildcard(among: Identity[], address: string): Identity | und
   return findIdentity(among, address.replace(/.*@/, '*@'));
 }
 
-/* True for the addresses of the user's own account, or of `accountId`.  A catch-all does not count, since it also covers the
- * colleagues.  Aliases are known once loadIdentities() has finished. */
+/* True for the personal addresses of the user's own account, or of `accountId`.  A catch-all does not count, since it also covers
+ * the colleagues.  Aliases are known once loadIdentities() has finished. */
 export function isOwnAddress(address: string, accountId?: Id): boolean {
   if (!accountId && isSameAddress(withoutDetail(address), me.get()?.user ?? '')) return true;
-  return Boolean(session.get() && findIdentity(identitiesOf(sendingAccountFor(accountId)), address));
+  const identity = session.get() && findIdentity(identitiesOf(sendingAccountFor(accountId)), address);
+
+  return Boolean(identity && !identity.isGroup);
+}
+
+/* Any member may write as a group, so only the folder tells that the user did. */
+function isInOwnSent({ accountId, mailboxIds }: Email): boolean {
+  return sendingAccountFor(accountId) === accountId && Boolean(mailboxIds[mailboxOf('sent', accountId)?.id ?? '']);
 }
 
 /* Returns the addresses that a message was delivered to, which To and Cc do not name for a Bcc or a mailing list. */
@@ -131,21 +139,25 @@ async function catchAllIdentity(among: Identity[], addresses: string[]): Promise
 }
 
 /* Returns the identity that answers `email`: the one that it was sent to or, for the user's own message, from.  Its `email` is
- * the address to send as, which may have a +detail or belong to a catch-all. */
+ * the address to send as, which may have a +detail or belong to a catch-all.  A group's only continues what the user wrote as it. */
 export async function identityFor(email: Email): Promise<Identity | undefined> {
   const all = await loadIdentities(email.accountId);
   const addressesOf = (...lists: (Address[] | null | undefined)[]): string[] =>
     lists.flatMap((list) => list ?? []).map((address) => address.email);
   const recipients = addressesOf(email.to, email.cc, email.bcc);
-  const parties = [...addressesOf(email.from), ...recipients];
+  const authors = addressesOf(email.from);
+  const personal = (addresses: string[]): string[] =>
+    addresses.filter((address) => !(findIdentity(all, address) ?? findWildcard(all, address))?.isGroup);
 
-  await loadDetails(all, parties);
-  const named = firstIdentity(all, parties);
+  await loadDetails(all, [...authors, ...recipients]);
+  const named = firstIdentity(all, [...(isInOwnSent(email) ? authors : personal(authors)), ...personal(recipients)]);
 
   if (named || all.length < 2) return named ?? all[0];
   // An alias leads to the account's own address, so a message may name both.
   const delivered = (await envelopeRecipients(email).catch(() => [])).filter((to) => !isSameAddress(to, all[0]?.email ?? ''));
 
   await loadDetails(all, delivered);
-  return firstIdentity(all, delivered) ?? (await catchAllIdentity(all, [...delivered, ...recipients])) ?? all[0];
+  return (
+    firstIdentity(all, personal(delivered)) ?? (await catchAllIdentity(all, personal([...delivered, ...recipients]))) ?? all[0]
+  );
 }

@@ -128,6 +128,7 @@ export interface Identity {
   textSignature: string;
   htmlSignature: string;
   mayDelete: boolean;
+  isGroup?: true; // the address leads to several users
 }
 
 export type Filter =

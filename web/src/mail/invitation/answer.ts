@@ -21,7 +21,7 @@ export function answerIn(keywords: IdSet): Answer | undefined {
 }
 
 /* Returns who answers: the attendee that the message was sent to, or else any that is the user.  A user who was invited through a
- * mailing list is no attendee, and answers under their own address. */
+ * mailing list or a group is no attendee, and answers under their own address. */
 async function findResponder(email: Email, { attendees }: Calendar): Promise<{ identity: Identity; uri: string }> {
   const addressed = await identityFor(email);
   const identities = await loadIdentities(email.accountId);
@@ -33,7 +33,7 @@ async function findResponder(email: Email, { attendees }: Calendar): Promise<{ i
   for (const { email: address, uri } of attendees) {
     const identity = findIdentity(identities, address);
 
-    if (identity) return { identity: { ...identity, email: address }, uri };
+    if (identity && !identity.isGroup) return { identity: { ...identity, email: address }, uri };
   }
   return { identity: addressed, uri: `mailto:${addressed.email}` };
 }

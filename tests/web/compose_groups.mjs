@@ -1,0 +1,20 @@
+/* A member of a group answers mail to it and from it; test_compose.py examines what is sent. */
+import { composerOf } from './composer.mjs';
+import { browseMail, row } from './mail.mjs';
+
+await browseMail(async (page) => {
+  const { answer, send } = composerOf(page);
+
+  await answer('to the group', 'Reply all');
+  await send();
+  await answer('from a colleague', 'Reply');
+  await send();
+
+  await row(page, 'Staff meeting').click();
+  await page.getByRole('button', { name: 'Decline' }).click();
+  await page.getByText('You declined.').waitFor();
+
+  await page.getByRole('link', { name: 'Sent', exact: true }).click();
+  await answer('my offer', 'Reply');
+  await send();
+});
