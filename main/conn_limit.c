@@ -32,7 +32,9 @@ unsigned conn_limit_reserve(enum listener_kind kind, unsigned limit)
 
 bool conn_limit_admits(struct node *n, enum listener_kind kind, unsigned limit)
 {
-	if (node_connections(n) < limit || atomic_load(&n->connections[kind]) < conn_limit_reserve(kind, limit))
+	const unsigned reserve = conn_limit_reserve(kind, limit > RESERVE_SHARE ? limit : RESERVE_SHARE);
+
+	if (node_connections(n) < limit || atomic_load(&n->connections[kind]) < reserve)
 		return true;
 	report(n, "limits.connections");
 	return false;

@@ -44,6 +44,10 @@ class Crowded(unittest.TestCase):
         self.check_that_mail_and_peers_get_in()
         self.assertIn("limits.connections", self.north.health()["connections-exhausted"]["problem"])
 
+    def test_a_small_limit_has_a_reserve_too(self):
+        self.begin("connections = 5")
+        self.assertEqual((self.crowd("imap", b"* OK"), self.crowd("smtp", b"220")), (5, 1))
+
     def test_an_office_behind_one_address_can_still_send(self):
         self.begin("connections_address = 64")
         self.assertEqual(self.crowd("imap", b"* OK"), 64)
