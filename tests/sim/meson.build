@@ -7,7 +7,7 @@ sim = executable('sim', 'seeds.c', 'clones.c', 'large.c', 'purged.c', 'reuse.c',
 # the longest begin first
 test('seeds', sim, args: all_seeds ? ['1', '500'] : ['1', '50'], suite: ['sim', 'seeds', 'long'], timeout: 1200, priority: 2)
 test('more seeds', sim, args: all_seeds ? ['501', '1000'] : ['51', '100'], suite: ['sim', 'seeds', 'long'], timeout: 1200, priority: 2)
-test('thin nodes', sim, args: ['--thin', '1', all_seeds ? '300' : '30'], suite: ['sim', 'seeds', 'long'], timeout: 1200, priority: 1)
+test('thin nodes', sim, args: ['--thin', '1', all_seeds ? '300' : '30'], suite: ['sim', 'seeds', 'long'], timeout: 1200, priority: 3)
 test('a restored thin node stays online until it has caught up', sim, args: ['--thin', '5097', '5097'], suite: ['sim', 'seeds', 'long'],
   timeout: 300)
 test('a body that only one thin peer has', sim, args: ['--thin', '607', '607'], suite: ['sim', 'seeds'], timeout: 300)
