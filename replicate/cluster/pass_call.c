@@ -12,6 +12,7 @@
 #define SILENT_MS        30000 /* for which a node is avoided after a timeout */
 #define SETTLE_MS        2000  /* for directories to agree, when a holder has declined at the end of a move */
 #define RETRY_MS         250
+#define LAPTOP_CALLS     3      /* attempts; they end within the minute that mail clients wait */
 #define FAILING_CALLS    3u     /* unanswered in a row, before that is reported */
 #define FAILING_MS       600000 /* for which it is reported after the last of them */
 
@@ -159,10 +160,22 @@ static void call_member(struct opening *o, struct pass_member *m, int timeout_ms
 	note_outcome(m, is_answered ? NULL : &o->why, deadline_ms);
 }
 
+/* A laptop calls while its own fetch saturates the link, where a few lost packets make a handshake time out. */
+static void call_from_laptop(struct opening *o, struct pass_member *m)
+{
+	unsigned calls = 0;
+
+	do
+		call_member(o, m, PASS_OPEN_MS);
+	while (!o->conn && !o->was_declined && ++calls < LAPTOP_CALLS);
+}
+
 static void try_candidate(struct opening *o, const struct candidate *c)
 {
 	if (c->prospect == DOWN)
 		(void)fail_with(&o->why, FAIL_LATER, "it is not connected");
+	else if (c->prospect != UNLINKED && o->request->is_open_to_limited)
+		call_from_laptop(o, c->member);
 	else
 		call_member(o, c->member, c->prospect == LINKED ? PASS_OPEN_MS : DOUBTFUL_OPEN_MS);
 	if (o->conn)

@@ -1,6 +1,7 @@
 """A laptop at which an account is slow to arrive lets a server serve its IMAP clients, and gains no rights by that."""
 
 import contextlib
+import functools
 import json
 import socket
 import ssl
@@ -55,6 +56,22 @@ class Arrival(unittest.TestCase):
         self.cluster.cut(self.north, self.laptop)
         with Lines(self.laptop, ADA, "SELECT INBOX") as client:
             self.assertIn(f"* SEARCH {MESSAGES}\r", client.ok("SEARCH SEEN"))
+
+    def test_a_login_outlasts_a_failed_handshake(self):
+        self.begin()
+        dropped = []
+
+        def drop_first(connect, dialler):
+            if dropped:
+                return connect(dialler)
+            dropped.append(dialler)
+            return dialler.close()
+
+        for proxy in self.proxies:
+            proxy.connect = functools.partial(drop_first, proxy.connect)
+        with Lines(self.laptop, ADA, "SELECT INBOX") as client:
+            self.assertIn(f"* {MESSAGES} EXISTS", client.said)
+        self.assertEqual(len(dropped), 1)
 
     def test_sealed_mail_opens_with_scram_and_with_the_password(self):
         self.begin(is_sealed=True, grants=())
