@@ -25,10 +25,7 @@ def delivery_cpu_us(server: Server, users: list[str], messages: list[bytes]) -> 
         for number, message in enumerate(messages):
             client.sendmail("sender@example.net", [f"{users[number % len(users)]}@{servers.DOMAIN}"], message)
     server.catch_up()
-    after = usage.cpu_seconds(server.pids())
-    server.catch_up()  # the cost of waiting and of asking for the status is not that of the messages
-    overhead = usage.cpu_seconds(server.pids()) - after
-    return (after - before - overhead) / len(messages) * 1e6
+    return (usage.cpu_seconds(server.pids()) - before) / len(messages) * 1e6
 
 
 def measure_cpu(server: Server, corpus: pathlib.Path | None) -> list[float]:
