@@ -2,7 +2,6 @@
 # tests/runner/phases.sh - the runs of ./test that have several phases.  ./test defines the builds and the single phases.
 
 readonly supplement_budget_s=360 # for the process tests
-readonly supplement_whole_s=600  # with the seeds and the last process tests, on a slow machine
 readonly changed_fuzz_s=100      # for all chosen fuzzers together
 
 phase() { # TITLE COMMAND…
@@ -64,17 +63,12 @@ fuzz_chosen() {
 }
 
 run_changed() { # IS_SUPPLEMENT [BASE]
-	local choice suites=() left_s=${TEST_TIME_LEFT_S:-$supplement_whole_s} options=(--names "$build/chosen")
+	local choice options=(--names "$build/chosen")
 	choice=$(tests/affected "${@:2}")
 	echo "testing the changes since $(chosen base)"
 	build_both
-	if "$1" && ((left_s < supplement_whole_s)); then
-		echo "only $left_s s are left: the seeds and fuzzers are left to ./test --sanitize"
-		choice=$(grep -Ev '^(seeds$|fuzzer )' <<<"$choice")
-		options+=(--budget $((left_s > 60 ? left_s / 2 : 30)))
-	elif "$1"; then
+	if "$1"; then
 		options+=(--budget "$supplement_budget_s")
-		suites=(--no-suite long)
 	else
 		phase "unit tests and transcripts" quick
 	fi
@@ -82,7 +76,7 @@ run_changed() { # IS_SUPPLEMENT [BASE]
 	start_process_tests "$build" "${options[@]}"
 	fuzz_chosen
 	if grep -qx seeds <<<"$choice"; then
-		phase "seeds" seeds "$build" "${suites[@]}"
+		phase "seeds" seeds "$build"
 	fi
 	await_process_tests
 	chosen left | xargs --no-run-if-empty echo "less affected, and left to ./test --sanitize:"

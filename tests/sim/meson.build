@@ -5,10 +5,10 @@ sim_parts = static_library('sim_parts', 'bodies.c', 'clients.c', 'copies.c', 'fo
 sim = executable('sim', 'seeds.c', 'clones.c', 'large.c', 'purged.c', 'reuse.c', 'sending.c', 'snapshots.c', c_args: shown['all'], link_with: [sim_parts, tests_share, msgtrace] + sim_needs,
   dependencies: [threads, crypto, xxhash, deflate, zlib])
 # the longest begin first
-test('seeds', sim, args: all_seeds ? ['1', '500'] : ['1', '50'], suite: ['sim', 'seeds', 'long'], timeout: 1200, priority: 2)
-test('more seeds', sim, args: all_seeds ? ['501', '1000'] : ['51', '100'], suite: ['sim', 'seeds', 'long'], timeout: 1200, priority: 2)
-test('thin nodes', sim, args: ['--thin', '1', all_seeds ? '300' : '30'], suite: ['sim', 'seeds', 'long'], timeout: 1200, priority: 3)
-test('a restored thin node stays online until it has caught up', sim, args: ['--thin', '5097', '5097'], suite: ['sim', 'seeds', 'long'],
+test('seeds', sim, args: all_seeds ? ['1', '500'] : ['1', '50'], suite: ['sim', 'seeds'], timeout: 1200, priority: 2)
+test('more seeds', sim, args: all_seeds ? ['501', '1000'] : ['51', '100'], suite: ['sim', 'seeds'], timeout: 1200, priority: 2)
+test('thin nodes', sim, args: ['--thin', '1', all_seeds ? '300' : '30'], suite: ['sim', 'seeds'], timeout: 1200, priority: 3)
+test('a restored thin node stays online until it has caught up', sim, args: ['--thin', '5097', '5097'], suite: ['sim', 'seeds'],
   timeout: 300)
 test('a body that only one thin peer has', sim, args: ['--thin', '607', '607'], suite: ['sim', 'seeds'], timeout: 300)
 foreach seed : ['1190', '1262', '1290', '2046', '2062']
@@ -46,7 +46,7 @@ test('a placement that recurs with no query in between is read for again', sim, 
   timeout: 300)
 test('an account returns with the last merge that the server has shown', sim, args: ['--placed', '1009', '1009'], suite: ['sim', 'seeds'],
   timeout: 300)
-test('large clusters', sim, args: ['--large', '1', all_seeds ? '100' : '10'], suite: ['sim', 'seeds', 'long'], timeout: 1200, priority: 1)
+test('large clusters', sim, args: ['--large', '1', all_seeds ? '100' : '10'], suite: ['sim', 'seeds'], timeout: 1200, priority: 1)
 test('a forgotten server returns before its lane is taken', sim, args: ['--large', '30099', '30099'], suite: ['sim', 'seeds'], timeout: 300)
 test('a copy is confirmed just before the power fails', sim, args: ['--large', '30457', '30457'], suite: ['sim', 'seeds'], timeout: 300)
 test('reused addresses', sim, args: ['--reused', '1', all_seeds ? '60' : '8'], suite: ['sim', 'seeds'], timeout: 600)
