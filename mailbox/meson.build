@@ -1,7 +1,7 @@
 uses = ['lib/base', 'lib/age', 'objstore']
 public = ['account_ref.h', 'acl.h', 'acl_op.h', 'address.h', 'attachments.h', 'converged.h', 'delete_empty.h', 'deleted.h',
   'directory.h', 'directory_batch.h', 'directory_index.h', 'directory_state.h', 'escape.h', 'every_message.h', 'expiry.h',
-  'fanout.h', 'forms.h', 'history.h', 'imports.h', 'lanes.h', 'mailbox.h', 'message.h', 'nodes.h', 'op.h', 'parts.h',
+  'fanout.h', 'forms.h', 'history.h', 'imports.h', 'lanes.h', 'mailbox.h', 'mailbox_id.h', 'message.h', 'nodes.h', 'op.h', 'parts.h',
   'pending.h', 'presence.h', 'projection.h', 'purges.h', 'quota.h', 'record.h', 'renew.h', 'replacement.h', 'run_start.h',
   'runs.h', 'salvage.h', 'scripts.h', 'seal/seal.h', 'seal/seal_box.h', 'seal/seal_keys.h', 'seal/seal_progress.h',
   'seal/seal_slots.h', 'seal/sender_label.h', 'sender_rules.h', 'snooze.h', 'sorted_set.h', 'state.h', 'store_format.h',

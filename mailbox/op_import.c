@@ -6,7 +6,7 @@
  *
  *  (I1) In the new mailbox, all UIDs below UIDNEXT are the old server's, whichever lane they fall in.  No other node
  *       can have assigned them, because none knows the mailbox.  If another node delivers to the replaced mailbox, the
- *       two are merged by name, which assigns new UIDs (docs/internals/merge.md, "Absorption").
+ *       two are merged by name, and that mail gets new UIDs (docs/internals/merge.md, "Absorption").
  *  (I2) The old server's UIDVALIDITY is not adopted if a mailbox of that name may have had it here, or will have it.
  *       The new mailbox then has a different one.
  *  (I3) Under the old server's UIDVALIDITY, a message gets its own UID, or one at or above that server's UIDNEXT.  A

@@ -4,6 +4,7 @@
 #include "mailbox/acl.h"
 #include "mailbox/delete_empty.h"
 #include "mailbox/draft.h"
+#include "mailbox/mailbox_id.h"
 #include "mailbox/nodes.h"
 #include "mailbox/seal/seal.h"
 
@@ -69,7 +70,7 @@ static enum fail find_above(struct draft *d, struct view name, struct mailbox **
 }
 
 static enum fail create_one(struct draft *d, struct view name, enum special_use use, uint32_t uidvalidity,
-			    struct mailbox **out, struct failure *why)
+			    bool is_imported, struct mailbox **out, struct failure *why)
 {
 	struct guid id = guid_derive(&d->op->seed, UINT32_MAX - d->n_created - d->n_touched);
 	struct mailbox *m, *above, *inbox = NULL;
@@ -84,6 +85,8 @@ static enum fail create_one(struct draft *d, struct view name, enum special_use 
 	d->result->used_run |= d->uid_floor > 0;
 	if (uidvalidity == 0)
 		uidvalidity = home_next_uidvalidity(d->next, run_floor_uidvalidity(d->uid_floor, d->op->time), d->stamp);
+	if (is_imported && d->format >= FORMAT_RUNS)
+		mailbox_id_mark_imported(&id);
 	m = mailbox_create(name, &id, uidvalidity, d->stamp);
 	if (inbox && inbox->writer.lane != d->op->lane)
 		m->writer = inbox->writer; /* before lanes give UIDs the founder gives them, here too */
@@ -107,7 +110,7 @@ static enum fail create_parents(struct draft *d, struct view name, struct failur
 
 		if (name.at[i] != '/' || home_index(d->next, parent) >= 0)
 			continue;
-		f = create_one(d, parent, SPECIAL_NONE, 0, &made, why);
+		f = create_one(d, parent, SPECIAL_NONE, 0, false, &made, why);
 		if (f != FAIL_NONE)
 			return f;
 	}
@@ -126,7 +129,7 @@ enum fail draft_create(struct draft *d, struct view name, enum special_use use, 
 		return fail_with(why, FAIL_EXISTS, "mailbox \"%.*s\" already exists", VIEW_FMT(view_head(good, 100)));
 	f = create_parents(d, good, why);
 	if (f == FAIL_NONE)
-		f = create_one(d, good, use, 0, out, why);
+		f = create_one(d, good, use, 0, false, out, why);
 	return f;
 }
 
@@ -141,7 +144,7 @@ enum fail draft_create_anew(struct draft *d, struct view name, uint32_t uidvalid
 	if (f == FAIL_NONE)
 		f = create_parents(d, good, why);
 	if (f == FAIL_NONE)
-		f = create_one(d, good, use, uidvalidity, out, why);
+		f = create_one(d, good, use, uidvalidity, d->op->n_arrivals > 0, out, why);
 	return f;
 }
 

@@ -13,7 +13,7 @@
 
 #include "lib/base/banned.h"
 
-/* Older mailboxes win, so there are no circles but in what a hostile peer made. */
+/* The rank of a mailbox is fixed, so there are no circles but in what a hostile peer made. */
 #define STEPS_MAX 256u
 
 static void append(struct join *j, struct mailbox ***at, unsigned *n, struct mailbox *m)

@@ -6,6 +6,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "mailbox/mailbox_id.h"
 #include "merge/join.h"
 
 #include "lib/base/banned.h"
@@ -86,11 +87,15 @@ static void find_name(struct join *j, struct group *g, unsigned depth)
 
 /* Names that two have. --------------------------------------------------------------------------------------------- */
 
-/* The older one by its stamp, and of those that one change made, by its id. */
-static int age_order(const struct group *a, const struct group *b)
+/* An imported one first, since it replaced an empty one; then the older one by its stamp, and of those that one change made, by
+ * its id. */
+static int rank_order(const struct group *a, const struct group *b)
 {
 	struct stamp x = group_mailbox(a)->created, y = group_mailbox(b)->created;
+	const int imported = mailbox_id_is_imported(&b->id) - mailbox_id_is_imported(&a->id);
 
+	if (imported)
+		return imported;
 	if (stamp_is_newer(x, y))
 		return 1;
 	return stamp_is_newer(y, x) ? -1 : memcmp(a->id.at, b->id.at, GUID_LEN);
@@ -101,18 +106,18 @@ static int name_order(const void *a, const void *b)
 	const struct group *x = *(struct group *const *)a, *y = *(struct group *const *)b;
 	int order = view_compare(x->name, y->name);
 
-	return order ? order : age_order(x, y);
+	return order ? order : rank_order(x, y);
 }
 
 static struct group *absorb(struct join *j, struct group *a, struct group *b)
 {
-	bool a_wins = age_order(a, b) < 0;
+	bool a_wins = rank_order(a, b) < 0;
 
 	join_absorb(j, a_wins ? a : b, a_wins ? b : a);
 	return a_wins ? a : b;
 }
 
-/* `at` has `n` groups of one name, the oldest first. */
+/* `at` has `n` groups of one name, by rank. */
 static enum fail share_name(struct join *j, struct group **at, unsigned n, struct failure *why)
 {
 	int i = home_index(j->next, at[0]->name);
