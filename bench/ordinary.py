@@ -12,30 +12,34 @@ from cyrus import Cyrus
 
 Server = servers.Posthorn | servers.Dovecot | Cyrus
 
-USERS, BURST, HOURLY = 100, 1000, 5
+USERS, BURST = 100, 1000
+ROUNDS = 8  # the fewest messages of a user that Posthorn indexes unasked
 WORDS = ("contract", "meeting", "tomorrow")
 THUNDERBIRD_FIELDS = ("From To Cc Bcc Subject Date Message-ID Priority X-Priority References Newsgroups In-Reply-To "
                       "Content-Type Reply-To")
 
 
-def delivery_cpu_us(server: Server, users: list[str], messages: list[bytes]) -> float:
-    """Delivers to the users in turn. Returns the CPU time for a message, with the background work."""
+def delivery_cpu_us(server: Server, users: list[str], messages: list[bytes], pauses: bool = False) -> float:
+    """Delivers to the users in turn; with `pauses`, lets the server become idle between the rounds. Returns the CPU time for a
+    message, with the background work."""
     before = usage.cpu_seconds(server.pids())
     with smtplib.LMTP("127.0.0.1", servers.port(server, "lmtp"), local_hostname=servers.DOMAIN) as client:
         for number, message in enumerate(messages):
+            if pauses and number > 0 and number % len(users) == 0:
+                usage.wait_until_idle(server.pids, usage.INDEXING_QUIET_S)
             client.sendmail("sender@example.net", [f"{users[number % len(users)]}@{servers.DOMAIN}"], message)
     server.catch_up()
     return (usage.cpu_seconds(server.pids()) - before) / len(messages) * 1e6
 
 
 def measure_cpu(server: Server, corpus: pathlib.Path | None) -> list[float]:
-    """Starts and stops the server. Returns the time in a burst, for a few in an hour, and alone."""
+    """Starts and stops the server. Returns the time in a burst, alone, and alone with an immediate index."""
     messages, users = disk.read_messages(corpus), [f"day{n}" for n in range(USERS)]
     with servers.running(server):
         server.add_users(users)
         delivery_cpu_us(server, users, [b"Subject: creates the mailbox\r\n\r\n"] * USERS)
         return [delivery_cpu_us(server, users[:1], messages[:BURST]),
-                delivery_cpu_us(server, users, messages[:BURST:BURST // USERS // HOURLY]),
+                delivery_cpu_us(server, users, messages[:USERS * ROUNDS], pauses=True),
                 delivery_cpu_us(server, users, messages[:BURST:BURST // USERS])]
 
 

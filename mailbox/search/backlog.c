@@ -71,7 +71,7 @@ static bool is_small(struct index_backlog *b, const struct oid *indexed, const s
 
 /* Finds the fully indexed state, or zeros for a new account.  False: a run is due anyway, or costs less than loading
  * that state would. */
-static bool find_indexed(struct search_index *ix, struct view user, struct oid *out)
+static bool find_indexed(struct search_index *ix, struct view user, struct oid *out, bool *has_deadline)
 {
 	const struct indexed_user *u;
 	bool is_settled;
@@ -79,6 +79,7 @@ static bool find_indexed(struct search_index *ix, struct view user, struct oid *
 	pthread_mutex_lock(&ix->lock);
 	u = search_find_user(ix, user);
 	*out = u ? u->complete : (struct oid){ 0 };
+	*has_deadline = u && u->again_s != 0;
 	is_settled = !u || (!oid_is_none(out) && HASH_COUNT(u->mailboxes) < MANY_MAILBOXES &&
 			    (u->again_s == 0 || u->again_s > clock_unix_s(ix->clock) + SEARCH_WAIT_S));
 	pthread_mutex_unlock(&ix->lock);
@@ -86,20 +87,22 @@ static bool find_indexed(struct search_index *ix, struct view user, struct oid *
 }
 
 /* A body that may leave the disk is indexed while it is there. */
-bool search_index_may_wait(struct search_index *ix, struct objstore *store, struct view user)
+enum search_urgency search_index_urgency(struct search_index *ix, struct objstore *store, struct view user)
 {
 	struct index_backlog b = { 0 };
 	struct oid indexed, newest;
-	bool may_wait;
+	bool may_wait, has_deadline;
 
 	source_blocking(&b.source, store);
 	b.source.may_be_gone = true;
-	if (source_has_remote_bodies(&b.source) || !find_indexed(ix, user, &indexed) ||
+	if (source_has_remote_bodies(&b.source) || !find_indexed(ix, user, &indexed, &has_deadline) ||
 	    !account_pin_head(store, user, PIN_REQUEST, &newest))
-		return false;
+		return SEARCH_NOW;
 	may_wait = is_small(&b, &indexed, &newest);
 	objstore_unpin(store, &newest, PIN_REQUEST);
 	home_unref(&b.indexed);
 	home_unref(&b.newest);
-	return may_wait;
+	if (!may_wait)
+		return SEARCH_NOW;
+	return has_deadline || b.added >= SEARCH_FEW ? SEARCH_AFTER_WAIT : SEARCH_ON_DEMAND;
 }

@@ -84,8 +84,16 @@ FAIL_CHECK enum fail search_index_feed(struct search_index *ix, struct objstore 
 
 #define SEARCH_BATCH  32u  /* new messages that are worth a run, which starts a helper process; ours */
 #define SEARCH_WAIT_S 3600 /* how long fewer may wait; ours */
-/* True if search_index_feed may be put off by SEARCH_WAIT_S: it would only add fewer than SEARCH_BATCH messages. */
-bool search_index_may_wait(struct search_index *ix, struct objstore *store, struct view user);
+#define SEARCH_FEW    8u   /* fewer still do not repay a run, which costs as much as three deliveries; ours */
+
+enum search_urgency {
+	SEARCH_NOW,
+	SEARCH_AFTER_WAIT, /* a run would only add fewer than SEARCH_BATCH messages */
+	SEARCH_ON_DEMAND,  /* … fewer than SEARCH_FEW, and no deadline is pending */
+};
+
+/* Tells when search_index_feed is due. */
+enum search_urgency search_index_urgency(struct search_index *ix, struct objstore *store, struct view user);
 
 /* Gives the summary cache what it lacks of the user's mail, the newest first.  With `is_first_pass`, only as much as
  * clients list first.  For the thread that calls search_index_feed, and fails likewise.  Needs search_index_attach. */

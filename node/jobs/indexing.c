@@ -206,15 +206,20 @@ static enum fail update(struct indexing *x, struct view user, struct seal_keys *
 	return fed != FAIL_NONE ? fed : f;
 }
 
-static bool postpones(struct indexing *x, struct view user, struct pending_run *run)
+/* Returns until when the run is postponed; 0: it is not. */
+static int64_t postpone(struct indexing *x, struct view user, struct pending_run *run)
 {
 	const unsigned items = agenda_change(&x->agenda, user, AGENDA_URGENT, 0);
 	const int64_t now_ms = clock_steady_ms(x->node->clock);
+	const bool is_due = (items & (AGENDA_URGENT | AGENDA_REFILL)) || run->retry_ms != 0 ||
+			    (run->postponed_until_ms != 0 && now_ms >= run->postponed_until_ms);
+	const enum search_urgency urgency = is_due ? SEARCH_NOW : search_index_urgency(x->index, x->node->store, user);
 
+	if (urgency != SEARCH_AFTER_WAIT)
+		return urgency == SEARCH_NOW ? 0 : WATCH_NEVER;
 	if (run->postponed_until_ms == 0)
 		run->postponed_until_ms = now_ms + (int64_t)SEARCH_WAIT_S * 1000;
-	return !(items & (AGENDA_URGENT | AGENDA_REFILL)) && run->retry_ms == 0 && now_ms < run->postponed_until_ms &&
-	       search_index_may_wait(x->index, x->node->store, user);
+	return run->postponed_until_ms;
 }
 
 static void forget(void *ctx, void *own)
@@ -236,12 +241,14 @@ static int64_t run_user(struct indexing *x, struct view user, void **own)
 
 	if (has_user(x->node, user)) {
 		struct seal_keys *keys;
+		int64_t due_ms;
 
 		thread_settling_run(x->threads, user);
-		if (postpones(x, user, run))
-			return run->postponed_until_ms;
+		due_ms = postpone(x, user, run);
+		if (due_ms != 0 && due_ms != WATCH_NEVER)
+			return due_ms;
 		keys = keyring_find(x->node->keyring, user);
-		f = update(x, user, keys, &again_s, &why);
+		f = due_ms == 0 ? update(x, user, keys, &again_s, &why) : FAIL_NONE;
 		seal_keys_unref(&keys);
 	}
 	if (f != FAIL_NONE && f != FAIL_NOTFOUND && f != FAIL_LOCKED)

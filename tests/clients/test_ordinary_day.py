@@ -107,13 +107,16 @@ class Batches(unittest.TestCase):
         self.node.deliver(*(message("batch", random.randbytes(8).hex()) for _ in range(32)), user=BOB)
         until("the batch is indexed", lambda: self.segments(BOB) - before)
 
-    def test_a_single_message_waits_for_a_search_or_an_hour(self):
+    def test_seven_messages_wait_for_a_search_and_eight_for_an_hour(self):
         self.node.deliver(message("herons"))
         self.index_a_batch_of_bob()
         self.assertEqual(self.segments(ADA), set())
         self.assertEqual(self.node.do("SEARCH", "TEXT", "herons"), [b"1"])
         first = until("the search has it indexed", lambda: self.segments(ADA))
-        self.node.deliver(message("egrets"))
+        self.node.deliver(*(message(f"egret {number}") for number in range(7)))
+        self.index_a_batch_of_bob()
+        self.later.go_on(3600)
+        self.node.deliver(message("storks"))
         self.index_a_batch_of_bob()
         self.assertEqual(self.segments(ADA), first)
         self.later.go_on(3600)
