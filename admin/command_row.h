@@ -48,6 +48,7 @@ struct command_routing {
 	enum option only_with, not_with;
 	bool only_if_sealed;     /* otherwise it changes only the directory */
 	enum option always_with; /* overrides only_if_sealed */
+	bool needs_mail;         /* it would mistake an account that has not arrived for an empty one */
 	bool revives;            /* it brings back an account whose holders are lost */
 };
 
@@ -107,6 +108,7 @@ enum command_cli {
 	CLI_PLAIN,
 	CLI_OWN_PARSER, /* run_local gets the arguments unparsed */
 	CLI_SCRIPT,     /* reads a Sieve script into ctx->input */
+	CLI_LIST,       /* reads the text file in the first argument into ctx->input */
 	CLI_IMPORT,     /* reads mail in `format`, and sends it to the node (import/protocol.h) */
 	CLI_EXPORT,     /* unpacks the command's output, a tar archive, into `format` */
 };

@@ -132,6 +132,7 @@ struct jmap_login {
 	struct view person; /* who authenticated: the same, or the WHO of USER*WHO */
 	struct jmap_memory *memory;
 	struct jmap_push_store *push;
+	bool is_restricted; /* a laptop has passed it on: it gets no other accounts, and no push subscriptions */
 	size_t message_max; /* the size limit for sent messages, in bytes */
 	/* Lists the accounts that the user can access now. */
 	void (*list)(struct jmap_login *l, struct jmap_accounts *out);

@@ -122,6 +122,8 @@ static void run_call(struct request *r, const json_t *using, const json_t *asked
 	memory->was_refused = false;
 	if (!m)
 		call_fail(&c, "unknownMethod", "unknown method %s, or its capability is not in \"using\"", c.name);
+	else if (r->login->is_restricted && view_starts(view_str(c.name), VIEW("PushSubscription/")))
+		call_fail(&c, "serverUnavailable", "the user's mail is still arriving");
 	else if (!references_resolve(c.args, r->answers, &c.error))
 		call_fail(&c, c.error, "a result reference cannot be resolved");
 	else if (open_account(&c) && call_check_access(&c, m->writes))

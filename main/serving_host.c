@@ -10,6 +10,7 @@
 #include "main/node_cluster.h"
 #include "main/settings.h"
 #include "node/budget.h"
+#include "node/catch_up.h"
 #include "node/conf/host.h"
 #include "node/delivery/filter_health.h"
 #include "node/delivery/pickup.h"
@@ -103,6 +104,15 @@ static void host_ping(struct node_host *h)
 static void host_repair(struct node_host *h, struct oid *ids, bool *came, unsigned n)
 {
 	links_repair(serving_of(h)->node.links, ids, came, n);
+}
+
+/* A laptop thus answers at once if the wait would be long. */
+static enum fail host_await_account(struct node_host *h, struct view user, struct failure *why)
+{
+	if (node_await_account(&serving_of(h)->node, user, true, NULL) == FAIL_NONE)
+		return FAIL_NONE;
+	return fail_with(why, FAIL_LATER,
+			 "this node has not received the user's mail yet; try again later, or on another node");
 }
 
 static void host_ask_index(struct node_host *h, struct search_question *q)
@@ -298,6 +308,7 @@ void serving_init_host(struct serving *s, const struct conf *conf)
 		.repair = host_repair,
 		.summaries = n->cache,
 		.ask_index = host_ask_index,
+		.await_account = host_await_account,
 		.hurry_index = host_hurry_index,
 		.find_keys = host_find_keys,
 		.open_keys = host_open_keys,

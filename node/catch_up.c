@@ -8,7 +8,8 @@
 struct catching_up {
 	struct keeper_wait wait; /* first: it is cast back */
 	struct view user;
-	bool is_ahead;
+	bool (*begin)(struct keeper *k, bool option, struct keeper_wait *w);
+	bool option;
 	struct worker *worker;
 	struct worker_user *account;
 	struct worker_call *call;
@@ -33,19 +34,33 @@ static void start(struct worker *w, void *ctx, struct worker_call *call)
 
 	c->call = call;
 	c->account = worker_use(w, c->user);
-	client_servers_note_login(worker_user_keeper(c->account), w->node->facts);
-	if (!keeper_catch_up(worker_user_keeper(c->account), c->is_ahead, &c->wait))
+	if (c->begin == keeper_catch_up)
+		client_servers_note_login(worker_user_keeper(c->account), w->node->facts);
+	if (!c->begin(worker_user_keeper(c->account), c->option, &c->wait))
 		on_caught_up(&c->wait, FAIL_NONE, NULL, NULL);
 }
 
-enum fail node_catch_up(struct node *n, struct view user, bool is_ahead, struct failure *why)
+static enum fail await_keeper(struct node *n, struct catching_up c, struct failure *why)
 {
-	struct catching_up c = { { on_caught_up }, user, is_ahead, worker_of_user(n, user) };
 	struct directory *dir = node_directory(n);
 	const bool has_peers = directory_members(dir) > 1;
 
 	directory_unref(&dir);
+	c.worker = worker_of_user(n, c.user);
 	if (has_peers)
 		worker_call(c.worker, 1, start, &c);
-	return c.why.class == FAIL_NONE ? FAIL_NONE : fail_with(why, FAIL_LATER, "%s", c.why.text);
+	if (c.why.class == FAIL_NONE)
+		return FAIL_NONE;
+	return fail_with(why, c.why.class == FAIL_NOTFOUND ? FAIL_NOTFOUND : FAIL_LATER, "%s", c.why.text);
+}
+
+enum fail node_catch_up(struct node *n, struct view user, bool is_ahead, struct failure *why)
+{
+	return await_keeper(n, (struct catching_up){ { on_caught_up }, user, keeper_catch_up, is_ahead }, why);
+}
+
+enum fail node_await_account(struct node *n, struct view user, bool may_be_passed, struct failure *why)
+{
+	return await_keeper(n, (struct catching_up){ { on_caught_up }, user, keeper_await_account, may_be_passed },
+			    why);
 }

@@ -212,6 +212,8 @@ bool keeper_catch_up(struct keeper *k, bool is_ahead, struct keeper_wait *w);
 /* The same for a client that has named no state.  FAIL_NOTFOUND, if `may_be_passed`: this is a laptop at which the account
  * is slow to arrive; let a server serve the client for as long as keeper_is_arriving. */
 bool keeper_catch_up_for_login(struct keeper *k, bool may_be_passed, struct keeper_wait *w);
+/* The same for a reader to whom it matters only that the account has arrived.  Also false if it has. */
+bool keeper_await_account(struct keeper *k, bool may_be_passed, struct keeper_wait *w);
 bool keeper_is_arriving(const struct keeper *k);
 const struct replica *keeper_replica(const struct keeper *k);
 /* Whether the peer has said that all that was answered for here is durable there; false also while the state is being read. */

@@ -22,7 +22,7 @@
 struct keeper_reader {
 	struct keeper_reader *prev, *next;
 	struct keeper_wait *wait;
-	bool is_ahead, may_be_passed;
+	bool is_ahead, may_be_passed, wants_any_state;
 	unsigned misses;              /* how often a server's state could not be fetched or stored meanwhile */
 	int64_t began_ms;             /* steady */
 	int64_t relink_ms;            /* steady: until then, a link that has ended may be replaced */
@@ -139,6 +139,11 @@ bool keeper_is_laptop(const struct keeper *k)
 	return k->env->limited || keeper_is_thin(k->env);
 }
 
+static bool accepts_lag(const struct keeper *k, const struct keeper_reader *r)
+{
+	return r->wants_any_state || keeper_is_laptop(k);
+}
+
 /* True if a client of this user can have come from another server. */
 static bool clients_move(const struct keeper *k)
 {
@@ -153,7 +158,7 @@ static void ask_servers(struct keeper *k, bool lacks)
 	struct keeper_reader *r;
 
 	DL_FOREACH(k->readers.first, r) {
-		r->unasked &= r->is_ahead || lacks ? linked : keeper_is_laptop(k) ? 0 : linked & ~silent;
+		r->unasked &= r->is_ahead || lacks ? linked : accepts_lag(k, r) ? 0 : linked & ~silent;
 		sent |= r->unasked & ~k->readers.asked;
 		r->unanswered |= r->unasked & ~k->readers.asked;
 		r->unasked &= k->readers.asked;
@@ -296,7 +301,7 @@ static enum fail decide(struct keeper *k, const struct keeper_reader *r, bool la
 	}
 	if (!k->tip)
 		return FAIL_AGAIN;
-	return keeper_is_laptop(k) ? FAIL_NONE : decide_login(k, r, why);
+	return accepts_lag(k, r) ? FAIL_NONE : decide_login(k, r, why);
 }
 
 static bool are_news_flying(const struct keeper *k)
@@ -405,4 +410,12 @@ bool keeper_catch_up(struct keeper *k, bool is_ahead, struct keeper_wait *w)
 bool keeper_catch_up_for_login(struct keeper *k, bool may_be_passed, struct keeper_wait *w)
 {
 	return add_reader(k, (struct keeper_reader){ .wait = w, .may_be_passed = may_be_passed });
+}
+
+bool keeper_await_account(struct keeper *k, bool may_be_passed, struct keeper_wait *w)
+{
+	if (has_account(k) && !keeper_is_arriving(k))
+		return false;
+	return add_reader(k,
+			  (struct keeper_reader){ .wait = w, .may_be_passed = may_be_passed, .wants_any_state = true });
 }

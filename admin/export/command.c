@@ -174,6 +174,7 @@ static int run_export_maildir(struct command_ctx *ctx, const struct command_args
 
 COMMAND(export_maildir, "export maildir", HELP_IMPORT, HOLDER_OF_USER,
 	.run = run_export_maildir, .words = "USER PATH", .least = 2, .most = 2,
+	.routing.needs_mail = true,
 	.options = TAKES(OPTION_FOLDER, OPTION_PASSWORD_STDIN),
 	.users = USERS_ALSO_REMOVED, .cli = CLI_EXPORT, .format = MAIL_IN_MAILDIR,
 	.input = { READS_PASSWORD, .only_with = OPTION_PASSWORD_STDIN },
@@ -189,6 +190,7 @@ static int run_export_mbox(struct command_ctx *ctx, const struct command_args *a
 
 COMMAND(export_mbox, "export mbox", HELP_IMPORT, HOLDER_OF_USER,
 	.run = run_export_mbox, .words = "USER PATH", .least = 2, .most = 2,
+	.routing.needs_mail = true,
 	.options = TAKES(OPTION_FOLDER, OPTION_PASSWORD_STDIN),
 	.users = USERS_ALSO_REMOVED, .cli = CLI_EXPORT, .format = MAIL_IN_MBOX,
 	.input = { READS_PASSWORD, .only_with = OPTION_PASSWORD_STDIN },
@@ -203,6 +205,7 @@ static int run_export_tar(struct command_ctx *ctx, const struct command_args *ar
 
 COMMAND(export_tar, "export tar", HELP_IMPORT, HOLDER_OF_USER,
 	.run = run_export_tar, .words = "USER PATH", .least = 2, .most = 2,
+	.routing.needs_mail = true,
 	.options = TAKES(OPTION_FOLDER, OPTION_PASSWORD_STDIN),
 	.users = USERS_ALSO_REMOVED, .cli = CLI_EXPORT, .format = MAIL_IN_TAR,
 	.input = { READS_PASSWORD, .only_with = OPTION_PASSWORD_STDIN },

@@ -107,6 +107,7 @@ static int run_import_start(struct command_ctx *ctx, const struct command_args *
 
 COMMAND(import_start, "import start", HELP_IMPORT, HOLDER_OF_OWNER,
 	.run = run_import_start, .words = "HOST", .least = 1, .most = 1,
+	.routing.needs_mail = true,
 	.options = TAKES(OPTION_OWNER, OPTION_AS, OPTION_MASTER, OPTION_PASSWORD_STDIN, OPTION_INTO, OPTION_FOLLOW,
 			 OPTION_ANY_CERTIFICATE, OPTION_IMAP_TLS, OPTION_ASK),
 	.input = { READS_PASSWORD, .prompt = "Password at the old server: " },

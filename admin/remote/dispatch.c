@@ -9,6 +9,7 @@
 #include "admin/remote/tasks.h"
 #include "lib/base/user_input.h"
 #include "mailbox/system_account.h"
+#include "mailbox/users/released.h"
 
 #include "lib/base/banned.h"
 
@@ -67,6 +68,23 @@ static json_t *request_of(const struct command *c, int argc, const char *const *
 	return words;
 }
 
+static int run_here(struct command_ctx *ctx, const struct command *c, const struct command_args *args,
+		    struct arena *arena)
+{
+	struct node_host *h = ctx->host;
+	const char *name = c->routing.needs_mail && h->await_account ? subject_of(ctx, c, args, arena) : NULL;
+	struct directory *d = h->directory(h);
+	struct directory_user user;
+	enum fail f = FAIL_NONE;
+	struct failure why;
+
+	if (name && directory_user(d, view_str(name), &user) &&
+	    account_is_served(h->store, d, identity_id(h->identity), user.name))
+		f = h->await_account(h, user.name, &why);
+	directory_unref(&d);
+	return f == FAIL_NONE ? c->run(ctx, args) : command_failed(ctx, &why);
+}
+
 int remote_dispatch(struct command_ctx *ctx, const struct command *c, const struct command_args *args, int argc,
 		    const char *const *argv)
 {
@@ -88,7 +106,7 @@ int remote_dispatch(struct command_ctx *ctx, const struct command *c, const stru
 	if (f == FAIL_LATER && c->routing.revives && !call.has_begun && ctx->host->pass)
 		command_err(ctx, "note: if a server is lost for good, first run: %s cluster remove NAME\n", called());
 	if (f == FAIL_NOTFOUND) /* each command has its own advice for an unknown user */
-		code = c->run(ctx, args);
+		code = run_here(ctx, c, args, &arena);
 	else
 		code = f == FAIL_NONE ? (int)json_integer_value(call.answer) : command_failed(ctx, &why);
 	remote_call_finish(&call);

@@ -268,6 +268,7 @@ static int run_deleted(struct command_ctx *ctx, const struct command_args *args)
 
 COMMAND(deleted, "deleted", HELP_HISTORY, HOLDER_OF_USER,
 	.run = run_deleted, .words = "USER", .least = 1, .most = 1,
+	.routing.needs_mail = true,
 	.options = TAKES(OPTION_SINCE, OPTION_FOLDER, OPTION_COUNT, OPTION_JSON),
 	.users = USERS_ALSO_REMOVED,
 	.web = { WEB_ONESELF },

@@ -279,6 +279,7 @@ static int run_search(struct command_ctx *ctx, const struct command_args *args)
 
 COMMAND(search, "search", HELP_HISTORY, HOLDER_OF_USER,
 	.run = run_search, .words = "USER QUERY…", .least = 2, .most = IDS_MAX,
+	.routing.needs_mail = true,
 	.options = TAKES(OPTION_COUNT, OPTION_JSON, OPTION_PASSWORD_STDIN),
 	.takes_query = true, .users = USERS_ALSO_REMOVED,
 	.input = { READS_PASSWORD, .only_with = OPTION_PASSWORD_STDIN },

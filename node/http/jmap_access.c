@@ -42,10 +42,11 @@ static void add_sharer(void *ctx, struct view owner, unsigned rights)
 }
 
 /* Delegation is not transitive: a delegate who logs in as USER*WHO does not get USER's delegations. */
-void jmap_access_list(struct node *n, struct view user, struct view person, struct jmap_accounts *out)
+static void list_accounts(struct node *n, struct view user, struct view person, bool is_restricted,
+			  struct jmap_accounts *out)
 {
 	struct directory *d = node_directory(n);
-	struct listing l = { n, d, user, view_equal(user, person), out };
+	struct listing l = { n, d, user, view_equal(user, person) && !is_restricted, out };
 	struct directory_user known;
 	const struct record *owner;
 
@@ -53,7 +54,7 @@ void jmap_access_list(struct node *n, struct view user, struct view person, stru
 	for (size_t at = 0; (owner = directory_next_user_with_delegate(d, user, &at));)
 		if (is_here(&l, owner->name) && is_delegated(&l, owner->name))
 			jmap_accounts_add(out, owner->name, JMAP_DELEGATE, false);
-	if (directory_user(d, user, &known))
+	if (!is_restricted && directory_user(d, user, &known))
 		sharing_each_owner(n->sharing, &(struct acl_person){ known.name, known.created }, add_sharer, &l);
 	for (struct jmap_account *a = out->at; a < out->at + out->n; a++)
 		a->address = arena_copy(&out->arena, directory_address(d, a->owner));
@@ -61,9 +62,14 @@ void jmap_access_list(struct node *n, struct view user, struct view person, stru
 	directory_unref(&d);
 }
 
+void jmap_access_list(struct node *n, struct view user, struct view person, struct jmap_accounts *out)
+{
+	list_accounts(n, user, person, false, out);
+}
+
 static void login_list(struct jmap_login *login, struct jmap_accounts *out)
 {
-	jmap_access_list(((struct jmap_node_login *)login)->node, login->user, login->person, out);
+	list_accounts(((struct jmap_node_login *)login)->node, login->user, login->person, login->is_restricted, out);
 }
 
 /* Opening. --------------------------------------------------------------------------------------------------------- */

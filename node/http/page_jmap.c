@@ -47,6 +47,7 @@ struct asking {
 	struct view cookie, token, user; /* one of them is set */
 	struct view person;              /* whose password was verified; set with `user` */
 	struct view password_hash;       /* that it matched */
+	struct view laptop_user;         /* as page_laptop_user */
 	struct jmap_stream *stream;      /* NULL: not an event stream request */
 	const char *type;                /* of an upload or a download */
 };
@@ -199,12 +200,14 @@ static void answer_for(struct asking *a, const struct push_owner *who, struct se
 	struct node *n = a->worker->node;
 	struct jmap_reservation reservation = { .memory.reserve = reserve, .node = n, .held = &out->reserved };
 	struct push_store push;
-	struct jmap_node_login l = {
-		{ .user = who->user, .person = who->person, .memory = &reservation.memory, .push = &push.jmap },
-		n,
-		a->address,
-		keys
-	};
+	struct jmap_node_login l = { { .user = who->user,
+				       .person = who->person,
+				       .memory = &reservation.memory,
+				       .push = &push.jmap,
+				       .is_restricted = a->laptop_user.len > 0 },
+				     n,
+				     a->address,
+				     keys };
 	const bool is_upload = view_starts(a->path, VIEW("/jmap/upload/"));
 	const bool is_transfer = is_upload || view_starts(a->path, VIEW("/jmap/download/"));
 	/* A disk that refuses writes lets the node fall behind in the middle of a client's session. */
@@ -238,6 +241,12 @@ static bool is_user(struct node *n, struct view name)
 	return exists;
 }
 
+/* (H5) in relay.h */
+static bool exceeds_laptop(const struct asking *a, const struct push_owner *who)
+{
+	return a->laptop_user.len > 0 && !view_equal(who->user, a->laptop_user);
+}
+
 /* `session`: NULL for a login by password. */
 static void unlock_and_answer(struct asking *a, const struct push_owner *who, const struct web_session *session,
 			      struct page_answer *out)
@@ -246,7 +255,8 @@ static void unlock_and_answer(struct asking *a, const struct push_owner *who, co
 	struct failure why;
 	enum fail f;
 
-	if (upstream_is_needed(a->worker->node, who->user)) { /* the user has moved while the body came in */
+	/* The user may have moved while the body came in. */
+	if (upstream_is_needed(a->worker->node, who->user) || exceeds_laptop(a, who)) {
 		put_problem(out, 503, UPSTREAM_UNAVAILABLE);
 		return;
 	}
@@ -473,6 +483,7 @@ static struct asking *create_asking(struct http_exchange *x)
 	arena_init(&a->arena);
 	a->x = x;
 	a->worker = page_worker(x);
+	a->laptop_user = arena_copy(&a->arena, page_laptop_user(x));
 	a->path = r->path;
 	a->rest = r->rest;
 	a->base_url = base_url(x, &a->arena);

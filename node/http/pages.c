@@ -24,6 +24,11 @@
 	}
 
 const struct http_route page_routes[] = {
+	JMAP("/.well-known/jmap", HTTP_GET, 0),
+	JMAP("/jmap/api", HTTP_POST, JMAP_BODY_MAX),
+	JMAP("/jmap/download/", HTTP_GET, 0),
+	JMAP("/jmap/upload/", HTTP_POST, JMAP_BODY_MAX),
+	/* PAGE_LAPTOP_ROUTES end here. */
 	{ .path = "/", .methods = HTTP_GET, .begin = page_mail_front },
 	{ .path = "/admin", .methods = HTTP_GET, .begin = page_admin_front },
 	{ .path = "/admin/", .methods = HTTP_GET, .begin = page_file },
@@ -57,10 +62,6 @@ const struct http_route page_routes[] = {
 	  .body = page_import_body,
 	  .end = page_import,
 	  .gone = page_mail_transfer_gone },
-	JMAP("/.well-known/jmap", HTTP_GET, 0),
-	JMAP("/jmap/api", HTTP_POST, JMAP_BODY_MAX),
-	JMAP("/jmap/download/", HTTP_GET, 0),
-	JMAP("/jmap/upload/", HTTP_POST, JMAP_BODY_MAX),
 	{ .path = "/jmap/events",
 	  .methods = HTTP_GET | HTTP_OPTIONS,
 	  .endless = true,
@@ -104,6 +105,11 @@ struct node *page_node(const struct http_exchange *x)
 bool page_is_passed(const struct http_exchange *x)
 {
 	return ((struct page_host *)http_host(x))->passed_base_url != NULL;
+}
+
+struct view page_laptop_user(const struct http_exchange *x)
+{
+	return ((struct page_host *)http_host(x))->laptop_user;
 }
 
 void page_note_login(struct http_exchange *x)

@@ -9,6 +9,8 @@ struct api_call;
 
 extern const struct http_route page_routes[];
 extern const unsigned page_n_routes;
+/* So many of the first routes are open to requests that a laptop passes on (relay.h). */
+#define PAGE_LAPTOP_ROUTES 4u
 
 /* The host of each session that serves these routes. */
 struct page_host {
@@ -18,6 +20,7 @@ struct page_host {
 	/* If another node has passed the request on (relay.h): the URL that the client uses for that node.  Else NULL.
 	 */
 	const char *passed_base_url;
+	struct view laptop_user; /* if that node is a laptop: the only user for whom it speaks */
 };
 
 struct page_answer {
@@ -54,6 +57,8 @@ struct worker *page_worker(const struct http_exchange *x);
 struct node *page_node(const struct http_exchange *x);
 /* True if another node has authenticated the request, and passed it on. */
 bool page_is_passed(const struct http_exchange *x);
+/* Returns the user if that node is a laptop; else an empty view. */
+struct view page_laptop_user(const struct http_exchange *x);
 /* Notes that the client has authenticated: its connection no longer counts as anonymous (node/budget.h). */
 void page_note_login(struct http_exchange *x);
 

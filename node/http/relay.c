@@ -5,8 +5,10 @@
 #include "node/http/relay.h"
 
 #include "lib/base/json_make.h"
+#include "node/catch_up.h"
 #include "node/http/api.h"
 #include "node/http/base_url.h"
+#include "node/http/credentials.h"
 #include "node/http/relay_call.h"
 #include "node/http/upstreams.h"
 #include "node/requests.h"
@@ -296,7 +298,20 @@ static json_t *describe_request(struct http_exchange *x, struct arena *arena)
 			 "base", json_make_text(base_url(x, arena)), "local", (int)request->local);
 }
 
-static void start_relay(struct http_exchange *x, struct view user)
+/* Returns the cookie or token by which the request was authenticated; empty if it was by a password. */
+static struct view session_of(struct http_exchange *x)
+{
+	struct credentials c;
+	struct view session = VIEW("");
+
+	credentials_init(&c, http_field(x, "authorization"));
+	if (c.kind == CREDENTIALS_SESSION || c.kind == CREDENTIALS_NONE)
+		session = c.kind == CREDENTIALS_NONE ? api_cookie(x) : c.secret;
+	credentials_finish(&c);
+	return session;
+}
+
+static void start_relay(struct http_exchange *x, struct view user, bool is_arriving)
 {
 	struct worker *w = page_worker(x);
 	struct http_relay *r = mem_alloc(sizeof(*r));
@@ -309,10 +324,13 @@ static void start_relay(struct http_exchange *x, struct view user)
 				  .x = x };
 	arena_init(&r->arena);
 	buf_init(&r->piece, RELAY_PIECE_MAX);
-	r->request.service = RELAY_SERVICE;
+	r->request.service = is_arriving ? RELAY_LAPTOP_SERVICE : RELAY_SERVICE;
+	r->request.is_open_to_limited = is_arriving;
 	r->request.user = arena_copy(&r->arena, user);
 	r->request.client = arena_str(&r->arena, http_request(x)->address);
 	r->head = describe_request(x, &r->arena);
+	if (is_arriving)
+		(void)json_object_set_new(r->head, "session", json_make_text(session_of(x)));
 	http_take_over(x, &(struct http_route){ .body = on_body, .end = on_end, .gone = on_gone }, r);
 	http_set_producer(x, &r->producer);
 	http_resume(x);
@@ -320,7 +338,7 @@ static void start_relay(struct http_exchange *x, struct view user)
 	pass_submit(r->node->host->pass, &r->job);
 }
 
-void relay_request(struct http_exchange *x, struct view user)
+static void admit_relay(struct http_exchange *x, struct view user, bool is_arriving)
 {
 	struct node *n = page_node(x);
 	struct failure why;
@@ -330,13 +348,77 @@ void relay_request(struct http_exchange *x, struct view user)
 	else if (limiter_acquire(n->requests->limiters[REQUEST_PASSED_HTTP], user, &why) != FAIL_NONE)
 		refuse(x, why.class == FAIL_FULL ? 503 : 429, why.text);
 	else
-		start_relay(x, user);
+		start_relay(x, user, is_arriving);
 }
 
+void relay_request(struct http_exchange *x, struct view user)
+{
+	admit_relay(x, user, false);
+}
+
+/* Laptops (H5). ---------------------------------------------------------------------------------------------------- */
+
+struct arrival_check {
+	struct job job; /* first: it is cast back */
+	struct node *node;
+	struct http_exchange *x;
+	char *user;
+	enum fail result;
+	struct failure why;
+};
+
+static void check_arrival(struct job *j)
+{
+	struct arrival_check *c = (struct arrival_check *)j;
+
+	c->result = node_await_account(c->node, view_str(c->user), true, &c->why);
+}
+
+static bool suits_arrival(struct http_exchange *x)
+{
+	for (unsigned i = 0; i < PAGE_LAPTOP_ROUTES; i++)
+		if (view_starts(http_request(x)->path, view_str(page_routes[i].path)))
+			return true;
+	return false;
+}
+
+static void on_arrival_checked(struct job *j)
+{
+	struct arrival_check *c = (struct arrival_check *)j;
+
+	if (http_is_answered(c->x)) {
+		/* nothing is left to do */
+	} else if (c->result == FAIL_NONE) {
+		http_resume(c->x);
+	} else if (c->result == FAIL_NOTFOUND && suits_arrival(c->x)) {
+		admit_relay(c->x, view_str(c->user), true);
+	} else {
+		refuse(c->x, 503, c->why.text);
+	}
+	page_release(c->node, c->x);
+	mem_free(c->user);
+	mem_free(c);
+}
+
+static void begin_arrival_check(struct http_exchange *x, struct view user)
+{
+	struct worker *w = page_worker(x);
+	struct arrival_check *c = mem_alloc(sizeof(*c));
+
+	*c = (struct arrival_check){
+		{ .work = check_arrival, .done = on_arrival_checked, .home = &w->q }, w->node, x, mem_str(user)
+	};
+	page_hold(x);
+	pass_submit(w->node->host->pass, &c->job);
+}
+
+/* A laptop's event stream stays local, and so reports the arrival. */
 void relay_or_resume(struct http_exchange *x, struct view user)
 {
 	if (upstream_is_needed(page_node(x), user))
 		relay_request(x, user);
+	else if (upstream_may_be_needed(page_node(x), user) && !view_equal(http_request(x)->path, VIEW("/jmap/events")))
+		begin_arrival_check(x, user);
 	else
 		http_resume(x);
 }

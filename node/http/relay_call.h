@@ -13,8 +13,11 @@
 #include "lib/base/fiber.h"
 #include "node/worker.h"
 
-#define RELAY_SERVICE   "http"
-#define RELAY_PIECE_MAX 65536u                      /* bytes of a body in one frame; ours */
+#define RELAY_SERVICE "http"
+#define RELAY_LAPTOP_SERVICE                                                                                           \
+	"laptop-http"          /* the caller adds "session": the cookie or token, if it has verified one               \
+				*/
+#define RELAY_PIECE_MAX 65536u /* bytes of a body in one frame; ours */
 #define RELAY_HEAD_MAX  ((size_t)8 * HTTP_HEAD_MAX) /* bytes of JSON, with escapes */
 #define RELAY_POLL_MS   5000                        /* between two checks of an idle connection; ours */
 

@@ -3,6 +3,7 @@
 #include "lib/base/json_make.h"
 #include "node/http/relay.h"
 #include "node/http/relay_call.h"
+#include "node/http/web_user.h"
 #include "node/requests.h"
 #include "replicate/cluster/host.h"
 #include "replicate/cluster/pass.h"
@@ -163,6 +164,34 @@ static bool read_head(struct passed_request *p, json_t *head, const char *client
 	return true;
 }
 
+/* (H5) Replaces the laptop's session, whose secret is unknown here, by a token that never leaves this node. */
+static bool restrict_to_user(struct passed_request *p, const json_t *head, struct view user)
+{
+	const char *session = json_string_value(json_object_get(head, "session"));
+	struct web_user vouched = { 0 };
+	struct buf field;
+	bool is_own;
+
+	p->host.laptop_user = user;
+	p->settings.n_routes = PAGE_LAPTOP_ROUTES;
+	p->peer.local = false;
+	(void)json_object_del(p->fields, "Cookie");
+	if (!session || !*session)
+		return user.len > 0;
+	arena_init(&vouched.arena);
+	buf_init(&field, SIZE_MAX);
+	is_own = web_session_read(view_str(session), &vouched.arena, &vouched.session) &&
+		 view_equal(vouched.session.user, user);
+	if (is_own) {
+		buf_puts(&field, "Bearer ");
+		web_user_put_token(p->host.worker->node, &vouched, &field);
+		(void)json_object_set_new(p->fields, "Authorization", json_make_text(buf_view(&field)));
+	}
+	buf_finish(&field);
+	web_user_finish(&vouched);
+	return is_own;
+}
+
 /* The limit keeps event streams from taking all of the transport's calls. */
 static void serve_request(void *node, struct pass_conn *c, const struct pass_request *r)
 {
@@ -176,6 +205,7 @@ static void serve_request(void *node, struct pass_conn *c, const struct pass_req
 
 	buf_init(&p.piece, RELAY_PIECE_MAX);
 	if (pass_read_json(c, RELAY_HEAD_MAX, &head, &p.why) == FAIL_NONE && read_head(&p, head, r->client) &&
+	    (strcmp(r->service, RELAY_SERVICE) == 0 || restrict_to_user(&p, head, r->user)) &&
 	    limiter_acquire(limiter, r->user, &p.why) == FAIL_NONE) {
 		resumable_wait(converse, &p);
 		limiter_release(limiter, r->user);
@@ -193,4 +223,5 @@ static void serve_request(void *node, struct pass_conn *c, const struct pass_req
 void relay_serve_start(struct node *n)
 {
 	pass_serve(n->host->pass, RELAY_SERVICE, serve_request, n);
+	pass_serve_limited(n->host->pass, RELAY_LAPTOP_SERVICE, serve_request, n);
 }

@@ -8,6 +8,7 @@
 
 #include "lib/auth/password.h"
 #include "lib/base/json_make.h"
+#include "node/catch_up.h"
 #include "node/http/upstreams.h"
 #include "node/login/unlock.h"
 #include "node/requests.h"
@@ -17,8 +18,9 @@
 
 #include "lib/base/banned.h"
 
-#define SERVICE   "session-keys"
-#define FRAME_MAX 131072u /* bytes; ours: an escaped password, or thousands of keys */
+#define SERVICE        "session-keys"
+#define LAPTOP_SERVICE "laptop-keys" /* while the account arrives; only operations that reveal no key */
+#define FRAME_MAX      131072u       /* bytes; ours: an escaped password, or thousands of keys */
 
 enum keys_operation { KEYS_NEEDED, KEYS_NEED_PASSWORD, KEYS_LOGIN, KEYS_ADD, KEYS_REMOVE, KEYS_OPEN, KEYS_OPERATIONS };
 
@@ -30,6 +32,7 @@ struct keys_call {
 	struct seal_keys *given, *opened; /* NULL unless the operation uses them */
 	struct arena *arena;              /* for a new session.secret; likewise */
 	bool is_passed;                   /* another node asks */
+	bool is_of_laptop;
 	bool yes;
 	bool is_unanswered;
 };
@@ -38,8 +41,14 @@ struct keys_call {
 
 static enum fail run_needed(struct keys_call *k, struct failure *why)
 {
-	(void)why;
+	struct seal_account a;
+
 	k->yes = unlock_is_needed(k->node, k->session.user);
+	if (!k->yes && upstream_may_be_needed(k->node, k->session.user)) {
+		k->yes = seal_account_init(&a, k->node->host, k->session.user, why) == FAIL_NONE &&
+			 seal_account_is_arriving(&a);
+		seal_account_finish(&a);
+	}
 	return FAIL_NONE;
 }
 
@@ -102,6 +111,11 @@ static const struct {
 	[KEYS_REMOVE] = { "remove", run_remove }, [KEYS_OPEN] = { "open", run_open },
 };
 
+static bool suits_laptop(enum keys_operation operation)
+{
+	return operation == KEYS_LOGIN || operation == KEYS_REMOVE;
+}
+
 /* Messages. -------------------------------------------------------------------------------------------------------- */
 
 static struct view text_of(const json_t *message, const char *key)
@@ -156,7 +170,8 @@ static json_t *answer_request(struct keys_call *k, const json_t *request)
 	k->password = text_of(request, "password");
 	k->hash = text_of(request, "hash");
 	for (unsigned i = 0; i < KEYS_OPERATIONS; i++)
-		if (view_equal(text_of(request, "operation"), view_str(operations[i].name)))
+		if (view_equal(text_of(request, "operation"), view_str(operations[i].name)) &&
+		    (!k->is_of_laptop || suits_laptop((enum keys_operation)i)))
 			f = operations[i].run(k, &why);
 	return json_pack("{s:b, s:o, s:o*}", "yes", (int)k->yes, "secret", json_make_text(k->session.secret), "error",
 			 f == FAIL_NONE ? NULL : json_make_text(view_str(why.text)));
@@ -170,7 +185,8 @@ static void serve_call(void *node, struct pass_conn *c, const struct pass_reques
 			       .given = seal_keys_create(),
 			       .opened = seal_keys_create(),
 			       .arena = &arena,
-			       .is_passed = true };
+			       .is_passed = true,
+			       .is_of_laptop = strcmp(r->service, SERVICE) != 0 };
 	json_t *request = NULL;
 	struct failure why;
 
@@ -188,6 +204,7 @@ static void serve_call(void *node, struct pass_conn *c, const struct pass_reques
 void session_keys_start(struct node *n)
 {
 	pass_serve(n->host->pass, SERVICE, serve_call, n);
+	pass_serve_limited(n->host->pass, LAPTOP_SERVICE, serve_call, n);
 }
 
 /* The caller. ------------------------------------------------------------------------------------------------------ */
@@ -204,12 +221,14 @@ static json_t *describe_call(const struct keys_call *k)
 static enum fail ask_holder(struct keys_call *k, json_t **answer, struct failure *why)
 {
 	struct limiter *limiter = k->node->requests->limiters[REQUEST_PASSED_HTTP];
+	const struct pass_request request = { k->is_of_laptop ? LAPTOP_SERVICE : SERVICE, k->session.user,
+					      .is_open_to_limited = k->is_of_laptop };
 	struct pass_conn *c = NULL;
 	enum fail f = limiter_acquire(limiter, k->session.user, why);
 
 	if (f != FAIL_NONE)
 		return f;
-	f = upstream_open(k->node, &(struct pass_request){ SERVICE, k->session.user }, &c, why);
+	f = upstream_open(k->node, &request, &c, why);
 	if (f == FAIL_NONE)
 		f = write_message(c, describe_call(k), k->given, why);
 	if (f == FAIL_NONE)
@@ -258,7 +277,10 @@ static enum fail perform(struct keys_call *k, struct failure *why)
 	json_t *answer = NULL;
 	enum fail f;
 
-	if (!upstream_is_needed(k->node, k->session.user))
+	k->is_of_laptop = suits_laptop(k->operation) && upstream_may_be_needed(k->node, k->session.user) &&
+			  is_worth_asking(k) &&
+			  node_await_account(k->node, k->session.user, true, NULL) == FAIL_NOTFOUND;
+	if (!k->is_of_laptop && !upstream_is_needed(k->node, k->session.user))
 		return operations[k->operation].run(k, why);
 	if (!is_worth_asking(k))
 		return FAIL_NONE;

@@ -29,6 +29,16 @@ bool upstream_is_needed(struct node *n, struct view user)
 	return is_needed;
 }
 
+bool upstream_may_be_needed(struct node *n, struct view user)
+{
+	struct directory *d = node_directory(n);
+	const bool may_be = (directory_is_limited(d, &n->id) || directory_is_thin(d, &n->id)) &&
+			    account_is_served(n->store, d, &n->id, user);
+
+	directory_unref(&d);
+	return may_be;
+}
+
 /* Under the lock. */
 static void expire(struct upstreams *u, int64_t now_ms)
 {

@@ -15,6 +15,8 @@ void upstreams_destroy(struct upstreams **u);
 
 /* True if this is a server, and does not serve the user now.  Does not block. */
 bool upstream_is_needed(struct node *n, struct view user);
+/* True if this is a laptop that has the user, and so needs a server while the account arrives.  Does not block. */
+bool upstream_may_be_needed(struct node *n, struct view user);
 /* As pass_open. */
 FAIL_CHECK enum fail upstream_open(struct node *n, const struct pass_request *r, struct pass_conn **out,
 				   struct failure *why);

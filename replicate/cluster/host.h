@@ -245,6 +245,8 @@ struct node_host {
 	/* Asks the other members for objects that are lacking here, or damaged; came[i]: it is here now. */
 	void (*repair)(struct node_host *h, struct oid *ids, bool *came, unsigned n);
 	struct summary_cache *summaries;
+	/* FAIL_LATER: the user's mail has not arrived at this node, and does not within moments. */
+	enum fail (*await_account)(struct node_host *h, struct view user, struct failure *why);
 	/* As search_index_ask. */
 	void (*ask_index)(struct node_host *h, struct search_question *q);
 	/* Has the mail indexed that waits for a full batch.  Does not block. */

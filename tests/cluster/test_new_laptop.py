@@ -1,39 +1,48 @@
-"""A laptop at which an account is slow to arrive lets a server serve its IMAP clients, and gains no rights by that."""
+"""A laptop at which an account is slow to arrive lets a server serve its clients, and gains no rights by that."""
 
+import base64
 import contextlib
 import functools
 import json
+import pathlib
 import socket
 import ssl
 import struct
 import subprocess
 import tempfile
+import time
 import unittest
 
 from case import ADA, BOB, CLIENT_S, PASSWORDS
 from nodes import Cluster, Member, until
 from support.imap_lines import Lines
+from support.jmap_client import USING, Client
 from support.sealed_logins import imap_login
 from support.sealing import git, seal
 from support.thin_case import NO_BODIES
+from support.web_session import Browser
 
 MESSAGES = 10_000  # their trees take 390 kB
 BYTES_PER_S = 7000
 
 
 def fill(node):
+    """Follows one imported message."""
     with Lines(node, ADA) as client:
         for first in range(1, MESSAGES, 500):
-            notes = (f"Subject: note {uid}\r\n\r\nx\r\n" for uid in range(first, first + 500))
+            notes = (f"Subject: note {uid}\r\n\r\nx\r\n" for uid in range(max(first, 2), first + 500))
             client.ok("APPEND INBOX" + "".join(f" {{{len(note)}+}}\r\n{note}" for note in notes))
 
 
 class Arrival(unittest.TestCase):
     def begin(self, is_sealed=False, grants=(ADA,)):
         self.cluster = self.enterContext(Cluster("north"))
-        self.north, self.laptop = self.cluster.members[0], Member("laptop", settings=NO_BODIES)
+        self.north, self.laptop = self.cluster.members[0], Member("laptop", settings=NO_BODIES, listeners=("https",))
         if is_sealed:
             seal(self.north)
+        with tempfile.TemporaryDirectory() as folder:
+            pathlib.Path(folder, "old.eml").write_text("Subject: old\n\nx\n")
+            self.north.cli("import", "eml", "--user", ADA, "--folder", "INBOX", folder)
         fill(self.north)
         self.cluster.members.append(self.laptop)
         self.proxies = self.cluster.between(self.north, self.laptop)
@@ -56,6 +65,30 @@ class Arrival(unittest.TestCase):
         self.cluster.cut(self.north, self.laptop)
         with Lines(self.laptop, ADA, "SELECT INBOX") as client:
             self.assertIn(f"* SEARCH {MESSAGES}\r", client.ok("SEARCH SEEN"))
+
+    def subject_in_webmail(self, is_sealed):
+        """Returns that of the newest message, which a client with a password finds."""
+        client, browser = Client(self.laptop), Browser(self.laptop)
+        found = client.call("Email/query", sort=[{"property": "size", "isAscending": False}], limit=1)
+        self.assertEqual(browser.post("/api/login", {"user": ADA, "password": PASSWORDS[ADA]})[1]["sealed"], is_sealed)
+        call = ["Email/get", {"accountId": client.account, "ids": found["ids"], "properties": ["subject"]}, "0"]
+        _, answer = browser.post("/jmap/api", {"using": USING, "methodCalls": [call]})
+        return answer["methodResponses"][0][1]["list"][0]["subject"]
+
+    def test_jmap_works_commands_wait_and_early_mail_joins_the_imported_inbox(self):
+        self.begin()
+        with Lines(self.north, ADA) as direct:
+            before = direct.ok("STATUS INBOX (UIDVALIDITY)").splitlines()[0]
+        self.assertEqual(self.subject_in_webmail(False), f"note {MESSAGES}")
+        self.assertLess(sum(sum(proxy.octets) for proxy in self.proxies), 200_000)
+        for words in ("search", ADA, "note"), ("export", "tar", ADA, "-"), ("import", "eml", "--user", ADA, self.laptop.folder):
+            self.assertIn("has not received the user's mail yet", self.laptop.cli(*words, check=False).stderr)
+        self.laptop.deliver(b"Subject: early\r\n\r\nx\r\n")
+        self.set_rate(None)
+        with Lines(self.north, ADA, "SELECT INBOX") as direct:
+            until("the mail is merged", lambda: f"* {MESSAGES + 1} EXISTS" in direct.ok("NOOP") + direct.ok("SELECT INBOX"))
+            self.assertIn(before, direct.ok("STATUS INBOX (UIDVALIDITY)"))
+            self.assertIn("Subject: note 7\r", direct.ok("UID FETCH 7 BODY[]"))
 
     def test_a_login_outlasts_a_failed_handshake(self):
         self.begin()
@@ -80,6 +113,7 @@ class Arrival(unittest.TestCase):
                 client.select()
                 self.assertIn(b"Subject: note 7\r", client.fetch("7", "BODY.PEEK[]")[1][0][1])
         self.assertEqual(self.north.log().count("session-taken-over"), 2)
+        self.assertEqual(self.subject_in_webmail(True), f"note {MESSAGES}")
 
 
 def send_frame(file, content):
@@ -105,6 +139,8 @@ class StolenKey(unittest.TestCase):
         cluster.join(laptop, cls.north, grants=(ADA,))
         cluster.wait_for_link(cls.north, laptop)
         laptop.cli("checkpoint")
+        with Lines(cls.north, BOB, "CREATE Plans", f"SETACL Plans {ADA} lr"), Lines(cls.north, ADA) as direct:
+            until("the folder is shared", lambda: "Plans" in direct.ok('LIST "" *'))
         cls.hash = git(laptop, "grep", "-h", "-o", "[$]argon2id[^ ]*", "refs/cluster").strip()
         cls.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         cls.tls.check_hostname, cls.tls.verify_mode = False, ssl.CERT_NONE
@@ -138,8 +174,6 @@ class StolenKey(unittest.TestCase):
         file = self.call(listener="sieve")
         send_frame(file, PASSWORDS[ADA].encode())
         self.assertIsNone(read_json(file))
-        with Lines(self.north, BOB, "CREATE Plans", f"SETACL Plans {ADA} lr"), Lines(self.north, ADA) as direct:
-            until("the folder is shared", lambda: "Plans" in direct.ok('LIST "" *'))
         file = self.call()
         send_frame(file, PASSWORDS[ADA].encode())
         self.assertEqual(read_json(file), {"result": "none"})
@@ -148,3 +182,32 @@ class StolenKey(unittest.TestCase):
         listing = file.read()
         self.assertIn(b"INBOX", listing)
         self.assertNotIn(b"Plans", listing)
+
+    def http(self, target, body=None, user=ADA, fields=None):
+        """Forges a session of `user`, if any.  Returns the status and the body, or None."""
+        session = base64.b64encode(f"1\n{user}\n{'a' * 16}\n{int(time.time()) + 600}\n-".encode()).decode() + "." + "0" * 64
+        file, content = self.call("laptop-http"), json.dumps(body).encode() if body else b""
+        send_frame(file, json.dumps({"method": "POST" if body else "GET", "target": target, "length": len(content), "base": "",
+                                     "local": True, "session": session if user else "", "fields": fields or {}}).encode())
+        with contextlib.suppress(OSError):
+            if content:
+                send_frame(file, content)
+            send_frame(file, b"")
+        return (head := read_json(file)) and (head["status"], head["status"] == 200 and read_json(file))
+
+    def test_jmap_gives_only_what_replication_would(self):
+        self.assertEqual([each["name"] for each in self.http("/.well-known/jmap")[1]["accounts"].values()], [ADA])
+        self.assertIsNone(self.http("/.well-known/jmap", user=BOB))
+        basic = base64.b64encode(f"{BOB}:{PASSWORDS[BOB]}".encode()).decode()
+        self.assertEqual(self.http("/.well-known/jmap", user=None, fields={"Authorization": f"Basic {basic}"})[0], 503)
+        for target in "/api/me", "/api/run", "/api/export", "/jmap/events", "/metrics":
+            self.assertEqual(self.http(target)[0], 404, target)
+        _, answer = self.http("/jmap/api", {"using": USING, "methodCalls": [["PushSubscription/set", {}, "0"]]})
+        self.assertEqual(answer["methodResponses"][0][1]["type"], "serverUnavailable")
+
+    def test_no_key_is_opened_for_it(self):
+        for operation, is_refused in ("open", True), ("add", True), ("remove", False):
+            file = self.call("laptop-keys")
+            send_frame(file, json.dumps({"operation": operation}).encode())
+            send_frame(file, b"")
+            self.assertEqual("error" in read_json(file), is_refused, operation)
