@@ -4,6 +4,7 @@
 
 #include "lib/base/log.h"
 #include "mailbox/users/released.h"
+#include "objstore/promise.h"
 #include "replicate/cluster/host.h"
 
 #include "lib/base/banned.h"
@@ -32,8 +33,9 @@ bool upstream_is_needed(struct node *n, struct view user)
 bool upstream_may_be_needed(struct node *n, struct view user)
 {
 	struct directory *d = node_directory(n);
-	const bool may_be = (directory_is_limited(d, &n->id) || directory_is_thin(d, &n->id)) &&
-			    account_is_served(n->store, d, &n->id, user);
+	const bool may_be =
+		(directory_is_limited(d, &n->id) || directory_is_thin(d, &n->id) || objstore_is_promisor(n->store)) &&
+		account_is_served(n->store, d, &n->id, user);
 
 	directory_unref(&d);
 	return may_be;

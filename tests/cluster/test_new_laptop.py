@@ -27,7 +27,7 @@ BYTES_PER_S = 7000
 
 
 def fill(node):
-    """Follows one imported message."""
+    """Follows one imported message, which is seen."""
     with Lines(node, ADA) as client:
         for first in range(1, MESSAGES, 500):
             notes = (f"Subject: note {uid}\r\n\r\nx\r\n" for uid in range(max(first, 2), first + 500))
@@ -40,9 +40,9 @@ class Arrival(unittest.TestCase):
         self.north, self.laptop = self.cluster.members[0], Member("laptop", settings=NO_BODIES, listeners=("https",))
         if is_sealed:
             seal(self.north)
-        with tempfile.TemporaryDirectory() as folder:
-            pathlib.Path(folder, "old.eml").write_text("Subject: old\n\nx\n")
-            self.north.cli("import", "eml", "--user", ADA, "--folder", "INBOX", folder)
+        self.old_mail = self.enterContext(tempfile.TemporaryDirectory())
+        pathlib.Path(self.old_mail, "old.eml").write_text("Subject: old\n\nx\n")
+        self.north.cli("import", "eml", "--user", ADA, "--folder", "INBOX", self.old_mail)
         fill(self.north)
         self.cluster.members.append(self.laptop)
         self.proxies = self.cluster.between(self.north, self.laptop)
@@ -64,7 +64,7 @@ class Arrival(unittest.TestCase):
             client.read_to(r"^\* BYE")
         self.cluster.cut(self.north, self.laptop)
         with Lines(self.laptop, ADA, "SELECT INBOX") as client:
-            self.assertIn(f"* SEARCH {MESSAGES}\r", client.ok("SEARCH SEEN"))
+            self.assertIn(f"* SEARCH 1 {MESSAGES}\r", client.ok("SEARCH SEEN"))
 
     def subject_in_webmail(self, is_sealed):
         """Returns that of the newest message, which a client with a password finds."""
@@ -81,7 +81,7 @@ class Arrival(unittest.TestCase):
             before = direct.ok("STATUS INBOX (UIDVALIDITY)").splitlines()[0]
         self.assertEqual(self.subject_in_webmail(False), f"note {MESSAGES}")
         self.assertLess(sum(sum(proxy.octets) for proxy in self.proxies), 200_000)
-        for words in ("search", ADA, "note"), ("export", "tar", ADA, "-"), ("import", "eml", "--user", ADA, self.laptop.folder):
+        for words in ("search", ADA, "note"), ("export", "tar", ADA, "-"), ("import", "eml", "--user", ADA, self.old_mail):
             self.assertIn("has not received the user's mail yet", self.laptop.cli(*words, check=False).stderr)
         self.laptop.deliver(b"Subject: early\r\n\r\nx\r\n")
         self.set_rate(None)
