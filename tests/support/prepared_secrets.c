@@ -5,11 +5,12 @@
  *     PREPARED_HASHES     how many password hashes the fixture asks for
  *     PREPARED_LOGINS     how many logins may match a prepared hash without computing it again
  *     PREPARED_<digest>   the argon2id hash of the password with this SHA-256 digest
- * Every later call reaches the real library. */
+ * Every later call reaches the real library, except that a long PBKDF2 derivation is not repeated. */
 #include <argon2.h>
 #include <dlfcn.h>
 #include <openssl/pem.h>
 #include <openssl/sha.h>
+#include <pthread.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -87,4 +88,50 @@ int argon2id_verify(const char *encoded, const void *pwd, const size_t pwdlen)
 	const char *hash = take_hash(pwd, pwdlen, &taken, getenv(PREFIX "LOGINS"));
 
 	return hash && strcmp(hash, encoded) == 0 ? ARGON2_OK : REAL(argon2id_verify)(encoded, pwd, pwdlen);
+}
+
+/* PBKDF2. ---------------------------------------------------------------------------------------------------------- */
+
+#define DERIVATIONS_MAX 64u
+#define LONG_ITERATIONS 100000
+
+/* Tests search a node's memory for keys, so a key is kept encrypted by its own inputs. */
+static struct derivation {
+	unsigned char name[SHA256_DIGEST_LENGTH], key[SHA256_DIGEST_LENGTH];
+} derivations[DERIVATIONS_MAX];
+static unsigned n_derivations;
+static pthread_mutex_t derivations_lock = PTHREAD_MUTEX_INITIALIZER;
+
+static void mask(const unsigned char *key, const struct derivation *inputs, unsigned char *out)
+{
+	for (size_t i = 0; i < SHA256_DIGEST_LENGTH; i++)
+		out[i] = key[i] ^ inputs->key[i];
+}
+
+int PKCS5_PBKDF2_HMAC(const char *pass, int passlen, const unsigned char *salt, int saltlen, int iter,
+		      const EVP_MD *digest, int keylen, unsigned char *out)
+{
+	struct derivation inputs;
+	int is_done = 0;
+
+	if (iter < LONG_ITERATIONS || digest != EVP_sha256() || keylen != SHA256_DIGEST_LENGTH)
+		return REAL(PKCS5_PBKDF2_HMAC)(pass, passlen, salt, saltlen, iter, digest, keylen, out);
+	REAL(PKCS5_PBKDF2_HMAC)(pass, passlen, salt, saltlen, 1, digest, sizeof(inputs), (unsigned char *)&inputs);
+	memcpy(inputs.name, &iter, sizeof(iter));
+	pthread_mutex_lock(&derivations_lock);
+	for (unsigned i = 0; i < DERIVATIONS_MAX && !is_done; i++) {
+		is_done = memcmp(derivations[i].name, inputs.name, sizeof(inputs.name)) == 0;
+		if (is_done)
+			mask(derivations[i].key, &inputs, out);
+	}
+	pthread_mutex_unlock(&derivations_lock);
+	if (!is_done && REAL(PKCS5_PBKDF2_HMAC)(pass, passlen, salt, saltlen, iter, digest, keylen, out)) {
+		mask(out, &inputs, inputs.key);
+		pthread_mutex_lock(&derivations_lock);
+		derivations[n_derivations++ % DERIVATIONS_MAX] = inputs;
+		pthread_mutex_unlock(&derivations_lock);
+		is_done = 1;
+	}
+	OPENSSL_cleanse(&inputs, sizeof(inputs));
+	return is_done;
 }

@@ -2,7 +2,8 @@
 
 Generating them is most of the cost of a test node, and no command imports them unchanged, so prepared_secrets.c hands them
 over.  They have full strength.  As many logins as there are users, with the password of a prepared hash, are not hashed again.
-The node verifies all other logins, and generates all further keys and hashes itself.
+The node verifies all other logins, and generates all further keys and hashes itself.  It derives the key of a sealed
+account once for each password and salt.
 """
 
 import contextlib
