@@ -7,6 +7,7 @@
 #include "admin/migration/command.h"
 #include "admin/commands/users/next_steps.h"
 #include "admin/paging.h"
+#include "mailbox/users/full_name.h"
 #include "services/credentials/password_policy.h"
 #include "services/credentials/seal_account.h"
 #include "admin/commands/users/sender_notes.h"
@@ -276,12 +277,19 @@ static int run_user_add(struct command_ctx *ctx, const struct command_args *args
 {
 	struct directory_op op = { .kind = DIRECTORY_USER_ADD, .name = view_str(args->words[0]) };
 	struct view rest = typed_trim(op.name);
+	struct failure why;
+	struct arena arena;
 	int code;
 
 	if (view_equal(view_cut(&rest, '@'), VIEW("*")))
 		return command_error(ctx, "a user named * is not a catch-all; to create one: %s alias add "
 					  "'*@DOMAIN' USER", called());
-	code = change_password(ctx, args, &op);
+	arena_init(&arena);
+	if (args->name && full_name_set(&op, view_str(args->name), &arena, &why) != FAIL_NONE)
+		code = command_refused(ctx, &why);
+	else
+		code = change_password(ctx, args, &op);
+	arena_finish(&arena);
 	if (code == COMMAND_DONE && !args->given[OPTION_ASK])
 		sender_note_permissions(ctx, view_str(args->words[0]));
 	if (code == COMMAND_DONE && ctx->tty && !args->given[OPTION_ASK])
@@ -573,7 +581,7 @@ COMMAND(domain_remove, "domain remove", HELP_USERS, NO_HOLDER,
 
 COMMAND(user_add, "user add", HELP_USERS, NO_HOLDER,
 	.run = run_user_add, .words = "USER", .least = 1, .most = 1,
-	.options = TAKES(PASSWORD_OPTIONS),
+	.options = TAKES(PASSWORD_OPTIONS, OPTION_FULL_NAME),
 	.users = USERS_NEW,
 	.input = { READS_PASSWORD },
 	.web = { WEB_ADMINS, .changes = true },

@@ -18,6 +18,8 @@
 	NODE(domain_add) NODE(domain_list) NODE(domain_remove) NODE(domain_set) \
 	NODE(user_add) NODE(user_list) NODE(user_remove) NODE(user_rename) NODE(user_set) NODE(user_suspend) \
 	NODE(user_resume) NODE(user_migrate) NODE(user_where) NODE(user_move) \
+	NODE(user_invite) NODE(user_import) NODE(user_leave) \
+	NODE(absence_set) NODE(absence_end) NODE(absence_show) \
 	NODE(passwd) \
 	NODE(seal_on) NODE(seal_off) NODE(seal_status) NODE(seal_rotate) NODE(seal_recover) \
 	NODE(login_link) \
@@ -203,6 +205,13 @@
 	OPTION(OPTION_RIGHTS, "--rights", "LETTERS", "the rights to grant, such as lrs or lrswite", FIELD(rights)) \
 	OPTION(OPTION_ALIAS_OF, "--alias-of", "DOMAIN", "deliver to the same addresses in DOMAIN; or none", \
 	       FIELD(alias_of)) \
+	OPTION(OPTION_FULL_NAME, "--name", "NAME", "the name that others see, such as 'Ada Lovelace'", FIELD(name), .once = true) \
+	OPTION(OPTION_GROUPS, "--groups", "ALIAS,…", "also make the user a member of these", FIELD(team.groups), .once = true) \
+	OPTION(OPTION_REPLY, "--reply", "TEXT", "the automatic reply to senders", FIELD(team.reply), .once = true) \
+	OPTION(OPTION_FORWARD, "--forward", "ADDRESS", "send a copy of new mail there", FIELD(team.forward), .once = true) \
+	OPTION(OPTION_FIRST_DAY, "--from", "DATE", "the first day, such as 2027-03-01; default: now", FIELD(from), .once = true) \
+	OPTION(OPTION_LAST_DAY, "--until", "DATE", "the last day; default: none", FIELD(team.until), .once = true) \
+	OPTION(OPTION_OLD_MAIL, "--old-mail", "WHO", "the user who may open the account from now on", FIELD(team.old_mail), .once = true) \
 	OPTION(OPTION_QUOTA, "--quota", "SIZE", "5G, 500M, none (unlimited) or default (the domain's)", FIELD(quota)) \
 	OPTION(OPTION_MESSAGES, "--messages", "N", "message count quota: a number, none or default", FIELD(messages)) \
 	OPTION(OPTION_SENT_COPY, "--sent-copy", "WHEN", "save sent mail in Sent: on, off or default", FIELD(sent_copy)) \
@@ -249,6 +258,9 @@ struct command_args {
 	} old_host;                   /* import dovecot */
 	const char *quota, *messages; /* limits of a user or domain */
 	const char *sent_copy;
+	struct {
+		const char *groups, *reply, *forward, *until, *old_mail;
+	} team;
 	const char *since, *folder, *message_id, *only, *ip, *from;
 	struct {
 		const char *to, *id, *until, *outcomes;

@@ -3,7 +3,7 @@
  * Names are stored in Normalization Form C, as IMAP clients send them.  macOS, and text copied from it, decomposes
  * accents.  A mailbox of an earlier import may be stored that way, so the exact name is tried first. */
 #include "admin/command_table.h"
-#include "mailbox/mime/text.h"
+#include "lib/base/user_input.h"
 
 #include "lib/base/banned.h"
 

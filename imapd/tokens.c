@@ -1,7 +1,7 @@
 #include "imapd/tokens.h"
 
 #include "imapd/utf7.h"
-#include "mailbox/mime/text.h"
+#include "lib/base/user_input.h"
 
 #include "lib/base/banned.h"
 

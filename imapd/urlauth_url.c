@@ -3,9 +3,9 @@
 #include "imapd/url.h"
 #include "lib/base/percent.h"
 #include "lib/base/rfc3339.h"
+#include "lib/base/user_input.h"
 #include "mailbox/mime/excerpt.h"
 #include "mailbox/mime/lines.h"
-#include "mailbox/mime/text.h"
 
 #include "lib/base/banned.h"
 

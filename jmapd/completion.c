@@ -8,6 +8,7 @@
 #include "mailbox/mime/address.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/subaddress.h"
+#include "mailbox/users/full_name.h"
 #include "mailbox/users/senders.h"
 
 #include "lib/base/banned.h"
@@ -38,7 +39,15 @@ struct colleagues {
 	uint64_t limit;
 	json_t *list;
 	bool has_more;
+	bool shows_names; /* a laptop knows only the addresses of other users */
 };
+
+static json_t *name_of(struct colleagues *found, const struct record *user, struct view full_name)
+{
+	if (full_name.len > 0)
+		return json_of_text(full_name);
+	return found->shows_names ? identity_name(&found->local, user->name) : NULL;
+}
 
 static void add_colleagues(struct colleagues *found, enum directory_table table)
 {
@@ -48,9 +57,11 @@ static void add_colleagues(struct colleagues *found, enum directory_table table)
 	for (size_t i = 0; i < directory_count(d, table) && !found->has_more; i++) {
 		const struct record *r = directory_record(d, table, i);
 		const struct view address = is_user ? directory_record_address(d, r) : r->name;
+		const struct view full_name = found->shows_names ? record_value(r, FULL_NAME_KEY) : VIEW_NONE;
 
 		/* A catch-all is not an address, and an alias with the name of a user has been listed. */
-		if (!view_equal(domain_of(address), found->domain) || !contains_nocase(address, found->text) ||
+		if (!view_equal(domain_of(address), found->domain) ||
+		    !(contains_nocase(address, found->text) || contains_nocase(full_name, found->text)) ||
 		    (!is_user && (address.at[0] == '@' || alias_is_pattern(address) || alias_has_only_actions(r) ||
 				  directory_match(d, address) != DIRECTORY_MATCH_ALIAS)))
 			continue;
@@ -58,8 +69,8 @@ static void add_colleagues(struct colleagues *found, enum directory_table table)
 		if (!found->has_more)
 			(void)json_array_append_new(found->list,
 						    json_pack("{s:o?, s:o}", "name",
-							      is_user ? identity_name(&found->local, r->name) : NULL,
-							      "email", json_of_text(address)));
+							      is_user ? name_of(found, r, full_name) : NULL, "email",
+							      json_of_text(address)));
 	}
 }
 
@@ -68,6 +79,7 @@ void colleague_query(struct call *c)
 	const json_t *text = call_arg(c, "text", JSON_STRING);
 	const uint64_t limit = call_number(c, "limit", COLLEAGUES_MAX);
 	struct colleagues found = { .text = text ? text_of_json(text) : VIEW(""),
+				    .shows_names = !c->request->login->is_restricted,
 				    .limit = limit < COLLEAGUES_MAX ? limit : COLLEAGUES_MAX };
 
 	if (c->error)

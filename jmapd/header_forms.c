@@ -1,9 +1,9 @@
 #include "jmapd/header_forms.h"
 
+#include "lib/base/user_input.h"
 #include "mailbox/mime/address.h"
 #include "mailbox/mime/date.h"
 #include "mailbox/mime/field.h"
-#include "mailbox/mime/text.h"
 #include "mailbox/mime/words.h"
 
 #include "lib/base/banned.h"

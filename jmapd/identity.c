@@ -7,10 +7,12 @@
  *     name "Ada Lovelace"
  *     text-signature "Ada\nAnalytical Engines"
  *
+ * An Identity without a name or a signature has that of the user's own address, whose default name is in the directory.
  * Changes made on both sides of a partition are therefore merged. */
 #include "jmapd/identity.h"
 #include "jmapd/small_types.h"
 #include "mailbox/table.h"
+#include "mailbox/users/full_name.h"
 #include "mailbox/users/groups.h"
 #include "mailbox/users/senders.h"
 
@@ -24,12 +26,13 @@
 static const struct property {
 	const char *name, *key;
 	bool is_list; /* a list of addresses or null; else a string */
+	bool is_signature;
 } properties[] = {
 	{ "name", "name", false },
 	{ "replyTo", "reply-to", true },
 	{ "bcc", "bcc", true },
-	{ "textSignature", "text-signature", false },
-	{ "htmlSignature", "html-signature", false },
+	{ "textSignature", "text-signature", false, true },
+	{ "htmlSignature", "html-signature", false, true },
 };
 #define PROPERTIES (sizeof(properties) / sizeof(properties[0]))
 
@@ -38,7 +41,8 @@ static const struct property {
 struct listing {
 	struct table_records records;
 	json_t *all;
-	struct view key, address; /* of the user */
+	struct view key, address, full_name; /* of the user */
+	const struct record *own;            /* the settings of that address; or NULL */
 };
 
 static json_t *id_of_address(struct view address)
@@ -62,14 +66,29 @@ static json_t *value_of(const struct record *r, const struct property *p)
 	return value ? value : default_of(p);
 }
 
+static bool has_line(const struct record *r, const char *key)
+{
+	return r && record_value(r, key).len > 0;
+}
+
+/* The two forms of a signature are inherited together. */
+static json_t *inherited_value(const struct listing *l, const struct record *r, const struct property *p)
+{
+	if (p->is_signature)
+		return value_of(has_line(r, "text-signature") || has_line(r, "html-signature") ? r : l->own, p);
+	if (p->is_list || has_line(r, p->key))
+		return value_of(r, p);
+	return has_line(l->own, p->key) || l->full_name.len == 0 ? value_of(l->own, p) : json_of_text(l->full_name);
+}
+
 /* Takes the references. */
-static void add_identity(json_t *all, json_t *id, json_t *email, const struct record *r, bool is_made)
+static void add_identity(struct listing *l, json_t *id, json_t *email, const struct record *r, bool is_made)
 {
 	json_t *one = json_pack("{s:o, s:o, s:b}", "id", id, "email", email, "mayDelete", is_made);
 
 	for (size_t i = 0; i < PROPERTIES; i++)
-		(void)json_object_set_new(one, properties[i].name, value_of(r, &properties[i]));
-	(void)json_array_append_new(all, one);
+		(void)json_object_set_new(one, properties[i].name, inherited_value(l, r, &properties[i]));
+	(void)json_array_append_new(l->all, one);
 }
 
 static const struct record *find_record(const struct table_records *records, struct view id)
@@ -95,7 +114,7 @@ static void add_address(void *ctx, struct view address)
 	json_t *id = id_of_sender(l, address);
 	const bool is_whole_domain = address.len > 0 && address.at[0] == '@';
 
-	add_identity(l->all, id, json_sprintf("%s%.*s", is_whole_domain ? "*" : "", VIEW_FMT(address)),
+	add_identity(l, id, json_sprintf("%s%.*s", is_whole_domain ? "*" : "", VIEW_FMT(address)),
 		     find_record(&l->records, text_of_json(id)), false);
 }
 
@@ -119,7 +138,7 @@ static void add_made(struct call *c, const struct directory *d, struct listing *
 		json_t *email = email_of(r);
 
 		if (may_send_as(c, d, email))
-			add_identity(l->all, json_of_text(r->name), json_incref(email), r, true);
+			add_identity(l, json_of_text(r->name), json_incref(email), r, true);
 		json_decref(email);
 	}
 }
@@ -147,7 +166,12 @@ json_t *identities_of(struct call *c)
 	}
 	f = home_read_table(c->mails->home, c->host->source, IDENTITIES_TABLE, &l.records, &why);
 	if (f == FAIL_NONE) {
+		json_t *own_id = id_of_address(l.key);
+
+		l.own = find_record(&l.records, text_of_json(own_id));
+		json_decref(own_id);
 		d = c->host->directory(c->host);
+		l.full_name = directory_full_name(d, l.key);
 		l.address = directory_address(d, l.key);
 		directory_each_sender(d, c->host->user, add_address, &l);
 		add_made(c, d, &l);
@@ -282,6 +306,24 @@ static json_t *put_asked(const json_t *asked, const json_t *known, struct buf *e
 	return NULL;
 }
 
+/* A change of one form ends the inheritance of both, so both are stored. */
+static void put_known_signature(const json_t *patch, const json_t *known, struct buf *edits)
+{
+	bool is_changed = false;
+
+	for (const struct property *p = properties; p < properties + PROPERTIES; p++) {
+		const json_t *asked = json_object_get(patch, p->name);
+
+		is_changed |= p->is_signature && asked && !json_equal(asked, json_object_get(known, p->name));
+	}
+	for (const struct property *p = properties; is_changed && p < properties + PROPERTIES; p++) {
+		const json_t *asked = json_object_get(patch, p->name), *value = json_object_get(known, p->name);
+
+		if (p->is_signature && json_string_length(value) > 0 && (!asked || json_equal(asked, value)))
+			put_line(p->key, value, edits);
+	}
+}
+
 static json_t *update(struct call *c, struct view id, const json_t *patch)
 {
 	json_t *known = find_identity(c, id), *error;
@@ -290,6 +332,7 @@ static json_t *update(struct call *c, struct view id, const json_t *patch)
 	if (!known)
 		return set_error("notFound", "there is no such Identity");
 	buf_init(&edits, RECORD_LEN_MAX);
+	put_known_signature(patch, known, &edits);
 	error = put_asked(patch, known, &edits);
 	if (!error && !buf_fits(&edits))
 		error = set_error("tooLarge", "the signatures are too long");

@@ -3,7 +3,7 @@
 
 #include "jmapd/mailbox.h"
 #include "jmapd/mailbox_rights.h"
-#include "mailbox/mime/text.h"
+#include "lib/base/user_input.h"
 
 #include "lib/base/banned.h"
 

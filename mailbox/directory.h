@@ -189,6 +189,12 @@ enum directory_op_kind {
 	DIRECTORY_NODE_DRAIN,      /* id, drain.  FAIL_EXISTS: it is so already.  FAIL_REFUSED: it is the last server */
 };
 
+/* A setting in a record, for a key that stands once.  An empty value removes the line. */
+struct directory_line {
+	const char *key;
+	struct view value;
+};
+
 /* Ops name users by key.  Only USER_ADD takes an address, and directory_user_by_address then finds the key. */
 struct directory_op {
 	enum directory_op_kind kind;
@@ -225,6 +231,8 @@ struct directory_op {
 	struct view alias_of;      /* of a domain: its primary domain (domain_alias.h) or "none"; no bytes: as it was */
 	struct view make_room;     /* of a user or domain: a policy (room_policy.h) or "default"; no bytes: as it was */
 	struct view sent_copy;     /* of a user: "on", "off" or "default" (sent_policy.h); no bytes: as it was */
+	const struct directory_line *lines; /* of USER_ADD, USER_SET and DOMAIN_SET */
+	unsigned n_lines;
 	int64_t time;              /* seconds since 1970 */
 	struct view node;          /* the committer's name in the commit */
 	uint32_t lane;              /* of the node that makes the change: directory_lane, or where NODE_LANE leads */

@@ -199,6 +199,25 @@ static struct record *with_line(struct directory_apply *a, struct record *r, con
 	return next;
 }
 
+/* An unchanged line keeps its stamp, so that it does not undo a change on another node. */
+enum fail directory_set_lines(struct directory_apply *a, struct view name, struct failure *why)
+{
+	for (unsigned i = 0; i < a->op->n_lines; i++) {
+		const struct directory_line *line = &a->op->lines[i];
+		const struct record *r = directory_find(a->next, a->table, name);
+		const struct view was = record_value(r, line->key);
+		struct record *next;
+
+		if (view_equal(was, line->value))
+			continue;
+		next = line->value.len > 0 ? record_with(r, line->key, line->value, a->stamp) : record_without(r, line->key, was);
+		if (!next)
+			return fail_with(why, FAIL_REFUSED, "the record of %.*s is full", VIEW_FMT(name));
+		directory_put(a->next, a->table, next);
+	}
+	return FAIL_NONE;
+}
+
 /* `r` with the password, both forms; consumes the reference. */
 static struct record *with_password(struct directory_apply *a, struct record *r)
 {
@@ -244,7 +263,8 @@ enum fail directory_user_add(struct directory_apply *a, struct failure *why)
 		user = with_line(a, user, HOLDERS_KEY, holders);
 	directory_put(a->next, DIRECTORY_USERS, user);
 	say(a, "user add");
-	return directory_name_added_user(a, key, why);
+	f = directory_set_lines(a, key, why);
+	return f == FAIL_NONE ? directory_name_added_user(a, key, why) : f;
 }
 
 enum fail directory_find_user(struct directory_apply *a, struct record **out, struct failure *why)

@@ -29,6 +29,8 @@ FAIL_CHECK enum fail directory_node_address(struct directory_apply *a, struct fa
 
 /* The user that the op names; sets a->name.  FAIL_NOTFOUND: there is none. */
 FAIL_CHECK enum fail directory_find_user(struct directory_apply *a, struct record **out, struct failure *why);
+/* Applies op->lines to the record of that name in a->table. */
+FAIL_CHECK enum fail directory_set_lines(struct directory_apply *a, struct view name, struct failure *why);
 /* Reads an address that a user is to have, into a->name. */
 FAIL_CHECK enum fail directory_read_user_name(struct directory_apply *a, struct view typed, struct failure *why);
 /* Renames (user_rename.c). */

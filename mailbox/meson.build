@@ -9,7 +9,7 @@ public = ['account_ref.h', 'acl.h', 'acl_op.h', 'address.h', 'attachments.h', 'c
   'url_keys.h', 'users/app_passwords.h', 'users/delegates.h', 'users/devices.h', 'users/domain_alias.h', 'users/ldap_link.h',
   'users/local_senders.h', 'users/migration.h', 'users/passkeys.h', 'users/placement.h', 'users/released.h',
   'users/room_policy.h', 'users/senders.h', 'users/suspension.h', 'users/user_names.h', 'users/web_login.h', 'voucher.h',
-  'alias_rule.h', 'subaddress.h', 'users/groups.h', 'users/sent_policy.h',
+  'alias_rule.h', 'subaddress.h', 'users/absence.h', 'users/full_name.h', 'users/groups.h', 'users/sent_policy.h',
   'webhook_address.h', 'change_source.h', 'old_uids.h', 'renumbering.h', 'uid_ranges.h']
 
 mailbox = static_library('mailbox',
@@ -104,6 +104,8 @@ mailbox = static_library('mailbox',
   'users/delegates.c',
   'users/devices.c',
   'users/domain_alias.c',
+  'users/absence.c',
+  'users/full_name.c',
   'users/groups.c',
   'users/ldap_link.c',
   'users/local_senders.c',

@@ -194,7 +194,7 @@ static enum fail set_limits(struct directory_apply *a, const struct record *was,
 	if (!next)
 		return fail_with(why, FAIL_REFUSED, "the record of %.*s is full", VIEW_FMT(a->name.whole));
 	directory_put(a->next, a->table, next);
-	return FAIL_NONE;
+	return directory_set_lines(a, a->name.whole, why);
 }
 
 enum fail directory_user_set(struct directory_apply *a, struct failure *why)

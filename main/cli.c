@@ -13,6 +13,7 @@
 #include "admin/commands/seal/seal.h"
 #include "admin/command_table.h"
 #include "admin/control.h"
+#include "admin/import/user_list.h"
 #include "lib/auth/password.h"
 #include "lib/base/clock.h"
 #include "lib/base/limits.h"
@@ -29,6 +30,8 @@
 #include "admin/export/tar_extract.h"
 
 #include "lib/base/banned.h"
+
+#define LIST_TEXT_MAX (1u << 20) /* bytes; ours */
 
 #define HELP_MAX           (64u << 10)
 #define STORE_HELD_POLL_US 10000
@@ -462,6 +465,23 @@ static int run_sieve_put(struct cli *cli)
 	return code;
 }
 
+static int run_with_list(struct cli *cli)
+{
+	struct failure why;
+	struct buf text;
+	enum fail f;
+	int code;
+
+	buf_init(&text, 4 * LIST_TEXT_MAX);
+	f = csv_read_file(cli->args.n > 0 ? cli->args.words[0] : "-", &text, &why);
+	if (f == FAIL_NONE && text.len > LIST_TEXT_MAX)
+		f = fail_with(&why, FAIL_REFUSED, "a list can have at most %u KiB", LIST_TEXT_MAX >> 10);
+	cli->input = buf_view(&text);
+	code = f == FAIL_NONE ? run_on_node(cli) : say(&why);
+	buf_finish(&text);
+	return code;
+}
+
 /* Exports. --------------------------------------------------------------------------------------------------------- */
 
 static enum unpack_how how_to_unpack(const struct cli *cli)
@@ -543,6 +563,8 @@ static int run_command(struct cli *cli)
 		code = run_reading(cli);
 	} else if (cli->command->cli == CLI_SCRIPT) {
 		code = run_sieve_put(cli);
+	} else if (cli->command->cli == CLI_LIST) {
+		code = run_with_list(cli);
 	} else if (cli->command->cli == CLI_EXPORT) {
 		code = run_export(cli);
 	} else {

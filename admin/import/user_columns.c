@@ -20,6 +20,9 @@ enum hint {
 	HINT_LOGIN = 1 << 6,
 	HINT_NAME = 1 << 7,
 	HINT_OTHER = 1 << 8, /* none of our three: "Old server", "First name" */
+	HINT_FIRST = 1 << 9,
+	HINT_LAST = 1 << 10,
+	HINT_GROUP = 1 << 11,
 };
 
 static const struct {
@@ -42,9 +45,12 @@ static const struct {
 	{ HINT_USER, "user owner mailbox benutzer nutzer postfach utilisateur usuario utente gebruiker" },
 	{ HINT_LOGIN, "login logon username account uid benutzername anmeldename konto identifiant gebruikersnaam" },
 	{ HINT_NAME, "name nom nombre nome naam" },
-	{ HINT_OTHER,
-	  "host hostname server port first last full display given real surname vorname nachname comment note "
-	  "notes quota hash hint recovery phone" },
+	{ HINT_OTHER, "host hostname server port full display real comment note notes quota hash hint recovery phone" },
+	{ HINT_OTHER | HINT_FIRST, "first given" },
+	{ HINT_OTHER | HINT_LAST, "last family" },
+	{ HINT_OTHER | HINT_FIRST | HINT_NAME, "vorname prénom voornaam" },
+	{ HINT_OTHER | HINT_LAST | HINT_NAME, "surname nachname familienname apellido apellidos cognome achternaam" },
+	{ HINT_OTHER | HINT_GROUP, "group groups gruppe gruppen groupe groupes grupo grupos" },
 	/* as imapsync calls them */
 	{ HINT_OLD | HINT_LOGIN, "user1" },
 	{ HINT_NEW | HINT_USER, "user2" },
@@ -251,4 +257,21 @@ enum fail import_columns_find(const struct csv_row *heading, const struct csv_ro
 	if (f == FAIL_NONE)
 		*out = found;
 	return f;
+}
+
+/* Lists of people. ------------------------------------------------------------------------------------------------- */
+
+enum person_column person_column_of(struct view heading)
+{
+	const unsigned hints = hints_of(heading);
+
+	if (hints & (HINT_PASSWORD | HINT_OLD | HINT_PATH))
+		return PERSON_OTHER;
+	if (hints & HINT_GROUP)
+		return PERSON_GROUPS;
+	if (hints & (HINT_ADDRESS | HINT_USER | HINT_LOGIN))
+		return hints & HINT_OTHER ? PERSON_OTHER : PERSON_ADDRESS;
+	if (!(hints & HINT_NAME))
+		return PERSON_OTHER;
+	return hints & HINT_FIRST ? PERSON_FIRST_NAME : hints & HINT_LAST ? PERSON_LAST_NAME : PERSON_NAME;
 }

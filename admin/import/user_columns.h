@@ -28,4 +28,16 @@ FAIL_CHECK enum fail import_columns_find(const struct csv_row *heading, const st
 /* True if the cell has the form of an email address. */
 bool csv_is_address(struct view cell);
 
+/* The columns of `user import`. */
+enum person_column {
+	PERSON_OTHER,
+	PERSON_ADDRESS,
+	PERSON_NAME,
+	PERSON_FIRST_NAME,
+	PERSON_LAST_NAME,
+	PERSON_GROUPS,
+	PERSON_COLUMNS
+};
+enum person_column person_column_of(struct view heading);
+
 #endif

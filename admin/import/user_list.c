@@ -250,24 +250,36 @@ static enum fail read_text(const char *path, struct buf *out, struct failure *wh
 	return f;
 }
 
+enum fail csv_read_file(const char *path, struct buf *out, struct failure *why)
+{
+	enum fail f = read_text(path, out, why);
+
+	if (f != FAIL_NONE)
+		return f;
+	f = text_decode(out, why);
+	if (f == FAIL_NONE && !view_is_utf8(buf_view(out)))
+		f = text_from_windows(out, why);
+	if (f != FAIL_NONE)
+		fail_prefix(why, "%s", path);
+	return f;
+}
+
+void csv_begin(struct import_user_list *p)
+{
+	drop_hint(p);
+	begin(p, find_separator(p));
+}
+
 enum fail import_user_list_read(const char *path, struct import_user_list *out, struct failure *why)
 {
 	enum fail f;
 
 	*out = (struct import_user_list){ 0 };
 	buf_init(&out->text, LIST_LEN_MAX);
-	f = read_text(path, &out->text, why);
-	if (f == FAIL_NONE) {
-		f = text_decode(&out->text, why);
-		if (f == FAIL_NONE && !view_is_utf8(buf_view(&out->text)))
-			f = text_from_windows(&out->text, why);
-		if (f != FAIL_NONE)
-			fail_prefix(why, "%s", path);
-	}
+	f = csv_read_file(path, &out->text, why);
 	if (f != FAIL_NONE)
 		return f;
-	drop_hint(out);
-	out->separator = find_separator(out);
+	csv_begin(out);
 	f = find_columns(out, why);
 	if (f != FAIL_NONE) {
 		fail_prefix(why, "%s:%u", path, out->line);
@@ -291,14 +303,21 @@ static void join_quotes(struct import_user_list *p, struct view *field)
 	field->len = len;
 }
 
+bool csv_next_row(struct import_user_list *p, struct csv_row *out)
+{
+	if (!take_filled_row(p, out))
+		return false;
+	for (size_t i = 0; i < out->n; i++)
+		join_quotes(p, &out->cells[i]);
+	return true;
+}
+
 bool import_user_list_next(struct import_user_list *p, struct import_user_row *out)
 {
 	struct csv_row row;
 
-	if (!take_filled_row(p, &row))
+	if (!csv_next_row(p, &row))
 		return false;
-	for (size_t i = 0; i < row.n; i++)
-		join_quotes(p, &row.cells[i]);
 	*out = (struct import_user_row){ row.line, typed_trim(cell_of(&row, p->columns.old)),
 					 typed_trim(cell_of(&row, p->columns.user)),
 					 cell_of(&row, p->columns.password) };

@@ -30,4 +30,10 @@ FAIL_CHECK enum fail import_user_list_read(const char *path, struct import_user_
 bool import_user_list_next(struct import_user_list *p, struct import_user_row *out);
 void import_user_list_finish(struct import_user_list *p);
 
+/* The same in steps, for lists with other columns: decode a file into p->text, find the separator, and read each row.
+ */
+FAIL_CHECK enum fail csv_read_file(const char *path, struct buf *out, struct failure *why);
+void csv_begin(struct import_user_list *p);
+bool csv_next_row(struct import_user_list *p, struct csv_row *out);
+
 #endif

@@ -4,7 +4,7 @@
 
 #include "admin/quota_check.h"
 #include "lib/base/limits.h"
-#include "mailbox/mime/text.h"
+#include "lib/base/user_input.h"
 #include "services/credentials/seal_account.h"
 
 #include "lib/base/banned.h"

@@ -17,7 +17,7 @@
 #define NO_AGING_DAYS 10000 /* chage(1) takes a maximum age from here on as "never" */
 
 struct passwd_entry {
-	const char *login, *address, *password, *home, *extra;
+	const char *login, *address, *password, *gecos, *home, *extra;
 	const char *scheme;                                 /* the default of its file */
 	const char *changed_day, *max_days, *inactive_days; /* if the line is from shadow(5) */
 };
@@ -49,7 +49,7 @@ static struct passwd_entry *parse_entry(struct host_plan *p, char *line, const c
 	e->password = password ? password : "";
 	e->changed_day = host_cut(&line, ":");
 	(void)host_cut(&line, ":");
-	e->max_days = host_cut(&line, ":");
+	e->gecos = e->max_days = host_cut(&line, ":");
 	e->home = host_cut(&line, ":");
 	e->inactive_days = host_cut(&line, ":");
 	e->extra = host_cut(&line, "");
@@ -213,6 +213,10 @@ static void add_fields(struct dovecot_user *d, const char *words, const char *pr
 
 static void add_entry_fields(struct dovecot_user *d, const struct passwd_entry *e)
 {
+	const size_t name_len = strcspn(e->gecos, ",");
+
+	if (strspn(e->gecos, "-" G_CSET_DIGITS) < name_len) /* shadow(5) has a number there */
+		d->user->full_name = host_text(d->plan, "%.*s", (int)name_len, e->gecos);
 	if (e->home[0])
 		g_hash_table_insert(d->fields, (char *)"home", (char *)e->home);
 	add_fields(d, e->extra, USERDB_PREFIX);

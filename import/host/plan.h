@@ -35,6 +35,7 @@ struct host_script {
 struct host_user {
 	const char *name;
 	const char *password;    /* "{SCHEME}…" or a crypt(3) hash; NULL: none */
+	const char *full_name;   /* or NULL */
 	const char *short_login; /* the login without a domain, or NULL */
 	bool is_suspended;
 	uint64_t quota_bytes, quota_messages; /* 0: no limit */

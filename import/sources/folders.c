@@ -6,7 +6,7 @@
 #include "imapd/utf7.h"
 #include "lib/base/array.h"
 #include "lib/base/limits.h"
-#include "mailbox/mime/text.h"
+#include "lib/base/user_input.h"
 
 #include "lib/base/banned.h"
 

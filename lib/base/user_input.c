@@ -93,6 +93,18 @@ bool user_input_is_composed(struct view utf8)
 	return true;
 }
 
+struct view text_compose(struct view utf8, struct arena *arena)
+{
+	char *composed = NULL;
+
+	if (!view_is_ascii(utf8) && view_find(utf8, 0, '\0') == utf8.len) /* GLib would stop there */
+		composed = g_utf8_normalize((const char *)utf8.at, (gssize)utf8.len, G_NORMALIZE_NFC);
+	if (composed && !view_equal(view_str(composed), utf8))
+		utf8 = arena_copy(arena, view_str(composed));
+	g_free(composed);
+	return utf8;
+}
+
 bool user_input_is_mailbox(struct view typed, struct view composed)
 {
 	return view_equal(typed, composed) || (!user_input_is_composed(typed) && composes_to(typed, composed));

@@ -17,6 +17,8 @@ struct view typed_trim(struct view utf8);
  * it differs from `utf8`, it lives in `arena`. */
 struct view typed_name(struct view utf8, struct arena *arena);
 
+/* `utf8` in Normalization Form C, as names are compared (RFC 5198 3); what is not in it already is put into `arena`. */
+struct view text_compose(struct view utf8, struct arena *arena);
 /* True if valid UTF-8 is in Normalization Form C, as mailbox names are.  Quick for most text. */
 bool user_input_is_composed(struct view utf8);
 /* True if `typed` is the mailbox name `composed`, in whatever normalization form. */

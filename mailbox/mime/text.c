@@ -157,18 +157,6 @@ void text_title_utf8(struct view v, struct buf *out)
 	}
 }
 
-struct view text_compose(struct view utf8, struct arena *arena)
-{
-	char *composed = NULL;
-
-	if (!view_is_ascii(utf8) && view_find(utf8, 0, '\0') == utf8.len) /* GLib would stop there */
-		composed = g_utf8_normalize((const char *)utf8.at, (gssize)utf8.len, G_NORMALIZE_NFC);
-	if (composed && !view_equal(view_str(composed), utf8))
-		utf8 = arena_copy(arena, view_str(composed));
-	g_free(composed);
-	return utf8;
-}
-
 void text_init(void)
 {
 	fill_folded_chars();

@@ -16,9 +16,6 @@ void text_fold_utf8(struct view utf8, struct buf *out);
 /* Appends UTF-8 as i;unicode-casemap orders it (RFC 5051 2.3): in title case, decomposed.  A NUL becomes "?". */
 void text_title_utf8(struct view utf8, struct buf *out);
 
-/* `utf8` in Normalization Form C, as names are compared (RFC 5198 3); what is not in it already is put into `arena`. */
-struct view text_compose(struct view utf8, struct arena *arena);
-
 /* Appends text in a charset as UTF-8, not folded.  No charset, or one that nobody knows: it is UTF-8 if it can be, else
  * Windows-1252.  Labels mean what they do in browsers (charset_decoder.h), and a byte order mark overrides them. */
 void text_to_utf8(struct view charset, struct view octets, struct buf *out);

@@ -180,7 +180,7 @@ enum fail directory_ldap_user(struct directory_apply *a, struct failure *why)
 	buf_printf(&a->subject, "ldap user %.*s", VIEW_FMT(a->op->name));
 	f = end_rewrite(a, &w, why);
 	buf_finish(&value);
-	return f;
+	return f == FAIL_NONE ? directory_set_lines(a, a->name.whole, why) : f;
 }
 
 /* Takes over the reference. */

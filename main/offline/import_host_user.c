@@ -4,6 +4,7 @@
 #include "admin/import/report.h"
 #include "lib/auth/foreign_hash.h"
 #include "lib/auth/password.h"
+#include "lib/base/text.h"
 #include "mailbox/quota.h"
 #include "main/offline/import_host.h"
 
@@ -89,7 +90,7 @@ static const char *size_text(struct host_plan *p, unsigned long long bytes)
 	return bytes < QUOTA_USABLE_MIN ? host_text(p, "%lluK", bytes / KIB) : host_text(p, "%llu", bytes);
 }
 
-static void set_limit(struct host_import *h, const char *user, const char *option, const char *value)
+static void set_option(struct host_import *h, const char *user, const char *option, const char *value)
 {
 	(void)host_import_change(h, user, HOST_WORDS("user", "set", option, value, "--", user), NULL);
 }
@@ -97,10 +98,24 @@ static void set_limit(struct host_import *h, const char *user, const char *optio
 static void set_quota(struct host_import *h, const struct host_user *u, bool is_lifted)
 {
 	if (u->quota_bytes > 0)
-		set_limit(h, u->name, "--quota", is_lifted ? "none" : size_text(h->plan, u->quota_bytes));
+		set_option(h, u->name, "--quota", is_lifted ? "none" : size_text(h->plan, u->quota_bytes));
 	if (u->quota_messages > 0)
-		set_limit(h, u->name, "--messages",
-			  is_lifted ? "none" : host_text(h->plan, "%llu", (unsigned long long)u->quota_messages));
+		set_option(h, u->name, "--messages",
+			   is_lifted ? "none" : host_text(h->plan, "%llu", (unsigned long long)u->quota_messages));
+}
+
+/* Old passwd files are in Latin-1. */
+static void set_name(struct host_import *h, const struct host_user *u)
+{
+	struct buf name;
+
+	buf_init(&name, SIZE_MAX);
+	buf_puts(&name, u->full_name);
+	if (view_is_utf8(buf_view(&name)) || text_from_windows(&name, NULL) == FAIL_NONE)
+		set_option(h, u->name, "--name", host_text(h->plan, "%.*s", VIEW_FMT(buf_view(&name))));
+	else
+		host_omit(h->plan, u->name, "the name, which is not text; see `user set`");
+	buf_finish(&name);
 }
 
 /* A suspended user gets the old password last, so that an interrupted import opens no closed account. */
@@ -119,6 +134,8 @@ static bool add_user(struct host_import *h, const struct host_user *u)
 	if (u->is_suspended && host_import_change(h, u->name, HOST_WORDS("user", "suspend", "--", u->name), NULL))
 		(void)host_import_change(h, u->name, HOST_WORDS("passwd", "--hash-stdin", "--", u->name), hash);
 	set_quota(h, u, false);
+	if (u->full_name)
+		set_name(h, u);
 	return true;
 }
 

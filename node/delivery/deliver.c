@@ -14,6 +14,8 @@
  * Users that other servers hold come last (remote_delivery.h), with those who have moved away meanwhile. */
 #include "node/delivery/deliver.h"
 
+#include "lib/base/user_input.h"
+#include "mailbox/users/absence.h"
 #include "mailbox/users/migration.h"
 #include "mailbox/replacement.h"
 #include "mailbox/webhook_address.h"
@@ -27,7 +29,6 @@
 #include "node/delivery/sieve_run.h"
 #include "node/delivery/sieve_cache.h"
 #include "mailbox/mime/pieces.h"
-#include "mailbox/mime/text.h"
 #include "queue/outbound/forward.h"
 #include "queue/outbound/old_server.h"
 #include "queue/outbound/postmaster.h"
@@ -73,6 +74,7 @@ struct delivering {
 		struct guid mailbox; /* that has the message, if `result` is FAIL_NONE */
 		char *mailbox_name;  /* its name, owned; NULL: that of folder_of */
 		bool is_duplicate;
+		bool is_absent; /* the user */
 		bool ignores_folder; /* the sender's choice of `folder` is not, or not yet, approved */
 		bool is_remote; /* other servers hold the user */
 		enum fail result;
@@ -671,7 +673,7 @@ static void run_scripts(struct delivering *d)
 	d->filed = scripts_ran;
 	for (struct errand *p = d->errands; p; p = p->next)
 		if (!p->before && p->user.len > 0 && !p->is_remote && !(d->given && d->given->skips_script) &&
-		    scripted_may_have(d->worker->node->scripted, p->user)) {
+		    (p->is_absent || scripted_may_have(d->worker->node->scripted, p->user))) {
 			d->filings++;
 			filing_run(make_filing(d, p));
 		}
@@ -782,6 +784,8 @@ static void begin_delivery(struct worker *w, struct smtp_delivery *delivery, con
 			take_given(d, dir, i);
 		else
 			resolve(d, dir, &delivery->recipients[i], &d->led_to[i]);
+	for (struct errand *p = d->errands; p; p = p->next)
+		p->is_absent = p->user.len > 0 && directory_absent_user(dir, p->user, d->date);
 	directory_unref(&dir);
 	if (is_worth_cutting(d)) {
 		d->cut_len = delivery->message->len;

@@ -1,7 +1,7 @@
 #include "node/delivery/detail_folder.h"
 
+#include "lib/base/user_input.h"
 #include "mailbox/account_ref.h"
-#include "mailbox/mime/text.h"
 #include "mailbox/snooze.h"
 #include "mailbox/subaddress.h"
 #include "node/delivery/sieve_cache.h"

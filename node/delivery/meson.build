@@ -9,6 +9,7 @@ public = ['bayes_train.h', 'callout.h', 'deliver.h', 'delivery_trace.h',
   'submit_dedup.h', 'webhook_host.h']
 
 delivery = static_library('delivery',
+  'absence.c',
   'arc_policy.c',
   'bayes_train.c',
   'callout.c',

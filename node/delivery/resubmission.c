@@ -1,8 +1,8 @@
 /* node/delivery/resubmission.c - a resumable job for each resubmission (resubmission.h). */
 #include "node/delivery/resubmission.h"
 
+#include "lib/base/user_input.h"
 #include "mailbox/mime/pieces.h"
-#include "mailbox/mime/text.h"
 #include "node/delivery/first_copy.h"
 #include "node/node_accounts.h"
 #include "node/requests.h"

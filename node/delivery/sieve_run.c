@@ -7,15 +7,16 @@
 #include "imapd/utf7.h"
 #include "lib/base/array.h"
 #include "lib/base/log.h"
+#include "lib/base/user_input.h"
 #include "lib/base/version.h"
 #include "mailbox/account_ref.h"
 #include "mailbox/directory_index.h"
-#include "mailbox/mime/text.h"
 #include "mailbox/scripts.h"
 #include "mailbox/subaddress.h"
 #include "mailbox/system_account.h"
 #include "mailbox/users/groups.h"
 #include "mailbox/users/room_policy.h"
+#include "node/delivery/absence.h"
 #include "node/delivery/sieve_cache.h"
 #include "node/delivery/sieve_send.h"
 #include "node/delivery/sieve_state.h"
@@ -41,6 +42,7 @@ struct filing_work {
 	} * places;
 	unsigned n_places, room_places;
 	struct failure trouble; /* of the script */
+	struct absence absence; /* zeros: the user is not absent */
 };
 
 void filing_remark(struct filing *f, const char *format, ...)
@@ -359,7 +361,8 @@ static void act(struct filing_work *w, struct filing_way *way, const struct siev
 		way->refusal = arena_copy(&w->filing->arena, a->text);
 		break;
 	case SIEVE_VACATION:
-		sieve_send_vacation(w->filing, w->home, &w->source, in, a);
+		if (w->absence.reply.len == 0)
+			sieve_send_vacation(w->filing, w->home, &w->source, in, a);
 		break;
 	case SIEVE_NOTIFY:
 		sieve_send_notify(w->filing, in, a);
@@ -386,6 +389,25 @@ static void run_for(struct filing_work *w, struct filing_way *way)
 		filing_remark(w->filing, "%s", out.remarks[i]);
 	if (out.failure.class != FAIL_NONE)
 		w->trouble = out.failure;
+}
+
+/* Mail that the user's script rejects gets neither a reply nor a forward. */
+static void apply_absence(struct filing_work *w)
+{
+	struct filing *f = w->filing;
+	bool is_accepted = false;
+
+	for (const struct filing_way *way = f->ways; way < f->ways + f->n_ways; way++) {
+		is_accepted |= !way->refusal.at;
+		if (!way->refusal.at && w->absence.reply.len > 0) {
+			struct sieve_input in = input_of(w, way);
+
+			find_addresses(w, &in);
+			absence_reply(f, &w->absence, &in, &w->host, w->home, &w->source);
+		}
+	}
+	if (is_accepted)
+		absence_forward(f, &w->absence);
 }
 
 /* True for one mailbox without :create: an op that nodes of all versions understand. */
@@ -517,9 +539,9 @@ static enum fail load_home(struct filing_work *w, struct failure *why)
 	struct oid commit;
 	enum fail f;
 
+	source_blocking(&w->source, node->store);
 	if (!account_head(node->store, w->filing->user, &commit))
 		return FAIL_NOTFOUND;
-	source_blocking(&w->source, node->store);
 	earlier = scripted_take_home(node->scripted, w->filing->user);
 	f = home_load_after(&w->source, &commit, earlier, &w->home, why);
 	home_unref(&earlier);
@@ -549,6 +571,7 @@ static void decide(struct filing_work *w)
 		keep_all(w);
 	for (unsigned i = 0; parsed == FAIL_NONE && i < f->n_ways; i++)
 		run_for(w, &f->ways[i]);
+	apply_absence(w);
 	check_quota(w);
 	describe_decision(w);
 	log_decision(w);
@@ -578,6 +601,11 @@ static void work(struct job *j)
 
 	buf_init(&w.text, SIEVE_SCRIPT_MAX);
 	loaded = load_script(&w, &why);
+	if (absence_find(f, &w.absence) && loaded == FAIL_NOTFOUND) {
+		w.home = w.home ? w.home : home_empty();
+		buf_puts(&w.text, "keep;");
+		loaded = FAIL_NONE;
+	}
 	if (loaded == FAIL_NONE) {
 		decide(&w);
 	} else if (loaded != FAIL_NOTFOUND) {

@@ -5,6 +5,7 @@
 #include "lib/base/json_make.h"
 #include "lib/base/log.h"
 #include "lib/base/version.h"
+#include "mailbox/users/absence.h"
 #include "mailbox/users/suspension.h"
 #include "node/client_policy.h"
 #include "node/http/api.h"
@@ -47,6 +48,8 @@ static json_t *describe_user(struct node *n, const struct api_call *call, const 
 				 (int)session_keys_are_needed(n, user.name), "by_link", (int)s->by_link, "node",
 				 n->host->name, "version", version_name, "elsewhere",
 				 failover_urls(n, dir, user.name, call));
+	if (json && directory_absent_user(dir, user.name, clock_unix_s(n->clock)))
+		(void)json_object_set_new(json, "absent", json_true());
 	if (json && s->by_sso)
 		(void)json_object_set_new(json, "by_sso", json_true());
 	if (json && page_has_manual())

@@ -2,7 +2,6 @@
 
 #include "lib/base/log.h"
 #include "lib/base/user_input.h"
-#include "mailbox/mime/text.h"
 #include "node/node_accounts.h"
 
 #include "lib/base/banned.h"

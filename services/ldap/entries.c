@@ -29,6 +29,7 @@ static const char *const known_attributes[] = { "objectClass",
 						"rfc822MailMember",
 						"mgrpRFC822MailMember",
 						"cn",
+						"displayName",
 						"sAMAccountName",
 						"krbLastPwdChange",
 						"ak-active" };
@@ -175,11 +176,20 @@ static void read_nis_alias(const struct ldap_found *found, struct arena *arena, 
 			end = append(end, without_display_name(typed_trim(view_cut(&rest, ','))), arena);
 }
 
+/* A `cn` of one word is mostly a login name. */
+static struct view full_name_of(const struct ldap_found *found)
+{
+	const struct view shown = first_value(found, "displayName"), common = first_value(found, "cn");
+
+	return shown.len == 0 && view_find(common, 0, ' ') < common.len ? common : shown;
+}
+
 static void read_attributes(const struct snapshot_reader *r, const struct ldap_found *found, struct ldap_entry *e)
 {
 	struct arena *arena = &r->snapshot->arena;
 
 	read_identity(r, found, e);
+	e->full_name = arena_copy(arena, full_name_of(found));
 	e->is_disabled = is_disabled(found);
 	collect(found, r->conf->mail_attribute, to_address, arena, &e->mails);
 	if (!e->mails)

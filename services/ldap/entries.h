@@ -17,6 +17,7 @@ struct ldap_entry {
 	struct view key;      /* the DN, normalized */
 	struct view id;       /* permanent, in hexadecimal; empty: the server gave none */
 	struct view password; /* the marker of mailbox/users/ldap_link.h */
+	struct view full_name;
 	bool is_disabled;
 	bool is_nis_alias;   /* a group that stands for a line of aliases(5): its name and members may lack a domain */
 	bool is_named_by_cn; /* such a group without an address attribute */

@@ -2,6 +2,7 @@
 #include "lib/base/progname.h"
 #include "mailbox/seal/seal.h"
 #include "mailbox/users/domain_alias.h"
+#include "mailbox/users/full_name.h"
 #include "mailbox/users/migration.h"
 #include "mailbox/users/suspension.h"
 #include "services/ldap/planner.h"
@@ -44,14 +45,20 @@ static struct ldap_link link_of(struct planner *p, const struct planned_user *wh
 	return (struct ldap_link){ who->entry->id, who->entry->dn, !who->user, logins, n };
 }
 
+/* False: the entry has no usable name, and the user's stays as it is. */
+static bool add_full_name(struct planner *p, const struct planned_user *who, struct directory_op *op)
+{
+	return who->entry->full_name.len > 0 &&
+	       full_name_set(op, who->entry->full_name, &p->plan->arena, NULL) == FAIL_NONE;
+}
+
 static enum fail link_user(struct planner *p, const struct planned_user *who, struct failure *why)
 {
 	const struct ldap_link link = link_of(p, who);
+	struct directory_op op = { DIRECTORY_LDAP_USER, who->key, .password = who->entry->password, .ldap = &link };
 
-	return planner_add(
-		p,
-		(struct directory_op){ DIRECTORY_LDAP_USER, who->key, .password = who->entry->password, .ldap = &link },
-		why);
+	(void)add_full_name(p, who, &op);
+	return planner_add(p, op, why);
 }
 
 /* Suspends the user for `reason`, or lifts LDAP's suspension if it is NULL. */
@@ -206,11 +213,14 @@ static enum fail rename_user(struct planner *p, struct planned_user *who, struct
 static struct view describe_update(struct planner *p, const struct planned_user *who)
 {
 	const struct ldap_link link = link_of(p, who);
+	struct directory_op named = { 0 };
 
 	if (!view_equal(ldap_link_of(who->user).dn, link.dn))
 		return link.dn;
 	if (!record_has(who->user, "password", who->entry->password))
 		return VIEW("the password has changed");
+	if (add_full_name(p, who, &named) && !view_equal(record_value(who->user, FULL_NAME_KEY), named.lines->value))
+		return VIEW("the name has changed");
 	return ldap_link_has_logins(who->user, &link) ? VIEW_NONE : VIEW("the login name has changed");
 }
 

@@ -4,10 +4,24 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "admin/import/people.h"
 #include "admin/import/user_list.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
+
+static void read_for_user_import(struct view text)
+{
+	struct people people;
+	struct failure why;
+	struct arena arena;
+
+	arena_init(&arena);
+	if (people_read(text, &arena, &people, &why) == FAIL_NONE)
+		for (unsigned i = 0; i < people.n; i++)
+			assert(people.at[i].address.len > 0 && (i == 0 || people.at[i].line > people.at[i - 1].line));
+	arena_finish(&arena);
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
@@ -27,5 +41,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 	}
 	import_user_list_finish(&people);
 	close(fd);
+	read_for_user_import(view_of(bytes, len));
 	return 0;
 }

@@ -151,6 +151,13 @@ class OtherSchemas(LdapCase):
         self.ldap.replace("cn=ak2,ou=users", **{"ak-active": "FALSE"})
         self.assertIn("suspend akira", self.sync())
 
+    def test_the_name_follows_the_entry(self):
+        self.sync(person("mk", cn="Marie Keller"))
+        self.assertIn('"Marie Keller"', self.node.cli("user", "list", "mk").stdout)
+        self.ldap.replace("uid=mk", displayName=" Marie Mu\u0308ller")
+        self.assertEqual((self.sync(), self.sync()), (["update mk"], []))
+        self.assertIn('"Marie Müller"', self.node.cli("user", "list", "mk").stdout)
+
     def test_a_uid_logs_in_unless_it_is_ambiguous(self):
         jane, john = "jane.doe@example.org", "john.doe@example.org"
         self.sync(person("JDoe", mail=jane, sAMAccountName="jdoe"), person("ada", mail="lovelace@example.org"))

@@ -1,5 +1,6 @@
 /* admin/commands/access/browser.c - web login commands: login links, logout and administrator rights. */
-#include "admin/command_table.h"
+#include "admin/commands/access/browser.h"
+
 #include "admin/commands/seal/seal.h"
 #include "lib/auth/login_link.h"
 #include "lib/base/progname.h"
@@ -28,6 +29,20 @@ static void put_place(const struct node_host *h, struct buf *out)
 			buf_printf(out, ":%u", h->services[i].port);
 }
 
+void command_make_link(const struct node_host *h, int64_t lifetime_s, struct buf *link, struct buf *value)
+{
+	struct buf token;
+
+	buf_init(&token, LOGIN_LINK_LEN);
+	login_link_make(h->rng, &token);
+	buf_decimal(value, (uint64_t)(clock_unix_s(h->clock) + lifetime_s));
+	buf_putc(value, ' ');
+	login_link_hash(buf_view(&token), value);
+	put_place(h, link);
+	buf_printf(link, "/admin/#link=%.*s", VIEW_FMT(buf_view(&token)));
+	buf_finish(&token);
+}
+
 static bool has_service(const struct node_host *h, const char *name)
 {
 	for (unsigned i = 0; i < h->n_services; i++)
@@ -49,22 +64,16 @@ static bool is_suspended(struct command_ctx *ctx, const char *name)
 static int run_login_link(struct command_ctx *ctx, const struct command_args *args)
 {
 	const struct node_host *h = ctx->host;
-	struct buf token, value, link;
+	struct buf value, link;
 	int code;
 
 	if (is_suspended(ctx, args->words[0]))
 		return command_error(ctx, "the user is suspended, and cannot log in");
-	buf_init(&token, LOGIN_LINK_LEN);
 	buf_init(&value, TEXT_MAX);
 	buf_init(&link, 2 * TEXT_MAX);
-	login_link_make(h->rng, &token);
-	buf_decimal(&value, (uint64_t)clock_unix_s(h->clock) + LOGIN_LINK_S);
-	buf_putc(&value, ' ');
-	login_link_hash(buf_view(&token), &value);
+	command_make_link(h, LOGIN_LINK_S, &link, &value);
 	code = change(ctx, args->words[0], BROWSER_LOGIN_LINK, buf_view(&value));
 	if (code == COMMAND_DONE) {
-		put_place(h, &link);
-		buf_printf(&link, "/admin/#link=%.*s", VIEW_FMT(buf_view(&token)));
 		if (args->given[OPTION_JSON])
 			code = command_json(ctx, json_pack("{s:o}", "link", json_make_text(buf_view(&link))));
 		else
@@ -75,7 +84,6 @@ static int run_login_link(struct command_ctx *ctx, const struct command_args *ar
 				    "change this, set listen { https = {\"[::]:443\"} } in %s\n",
 				    h->conf_path);
 	}
-	buf_finish(&token);
 	buf_finish(&value);
 	buf_finish(&link);
 	return code;

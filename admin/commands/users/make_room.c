@@ -3,7 +3,6 @@
 #include "lib/base/user_input.h"
 #include "mailbox/directory_state.h"
 #include "mailbox/escape.h"
-#include "mailbox/mime/text.h"
 #include "mailbox/seal/seal.h"
 #include "mailbox/users/room_policy.h"
 #include "services/dns/our_domain.h"

@@ -9,6 +9,7 @@
 #include "lib/base/user_input.h"
 #include "mailbox/quota.h"
 #include "mailbox/seal/seal.h"
+#include "mailbox/users/full_name.h"
 #include "mailbox/users/sent_policy.h"
 
 #include "lib/base/banned.h"
@@ -159,11 +160,11 @@ static enum fail read_sent_copy(struct command_ctx *ctx, const char *value, stru
 }
 
 /* All values are read first, so that a refused command changes nothing. */
-static int set(struct command_ctx *ctx, const struct command_args *args, enum directory_op_kind kind)
+static int set(struct command_ctx *ctx, const struct command_args *args, struct directory_op op)
 {
-	struct directory_op op = { .kind = kind, .name = view_str(args->words[0]) };
-	const bool changes_record =
-		args->quota || args->messages || args->seal || args->holders || args->alias_of || args->sent_copy;
+	const enum directory_op_kind kind = op.kind;
+	const bool changes_record = args->quota || args->messages || args->seal || args->holders || args->alias_of ||
+				    args->sent_copy || args->name;
 	char storage[LIMIT_LEN], messages[LIMIT_LEN];
 	struct failure why;
 	enum fail f = FAIL_NONE;
@@ -173,7 +174,7 @@ static int set(struct command_ctx *ctx, const struct command_args *args, enum di
 		f = fail_with(
 			&why, FAIL_REFUSED,
 			kind == DIRECTORY_USER_SET
-				? "give --quota SIZE, --messages N, --sent-copy on|off or --admin on|off"
+				? "give --quota SIZE, --messages N, --name NAME, --sent-copy on|off or --admin on|off"
 				: "give --quota SIZE, --messages N, --seal on|off, --alias-of DOMAIN, --unknown-via ROUTE or --holders N");
 	if (f == FAIL_NONE)
 		f = read_limit("--quota", args->quota, true, storage, &op.quota_storage, &why);
@@ -205,20 +206,32 @@ static int set(struct command_ctx *ctx, const struct command_args *args, enum di
 
 static int run_user_set(struct command_ctx *ctx, const struct command_args *args)
 {
-	return set(ctx, args, DIRECTORY_USER_SET);
+	struct directory_op op = { DIRECTORY_USER_SET, view_str(args->words[0]) };
+	struct failure why;
+	struct arena arena;
+	int code;
+
+	arena_init(&arena);
+	if (args->name && full_name_set(&op, view_str(args->name), &arena, &why) != FAIL_NONE)
+		code = command_refused(ctx, &why);
+	else
+		code = set(ctx, args, op);
+	arena_finish(&arena);
+	return code;
 }
 
 COMMAND(user_set, "user set", HELP_USERS, NO_HOLDER,
 	.run = run_user_set, .words = "USER", .least = 1, .most = 1,
-	.options = TAKES(OPTION_QUOTA, OPTION_MESSAGES, OPTION_SENT_COPY, OPTION_ADMIN, OPTION_ON_OLD_SERVER),
+	.options = TAKES(OPTION_FULL_NAME, OPTION_QUOTA, OPTION_MESSAGES, OPTION_SENT_COPY, OPTION_ADMIN,
+			 OPTION_ON_OLD_SERVER),
 	.web = { WEB_ADMINS, .changes = true },
-	.summary = "set a user's quota, Sent copy or administrator role",
+	.summary = "set a user's name, quota, Sent copy or role",
 	.details = "Mail for a user who is over quota is refused, and the sender is notified.\n"
 		   "Existing mail is kept.");
 
 static int run_domain_set(struct command_ctx *ctx, const struct command_args *args)
 {
-	return set(ctx, args, DIRECTORY_DOMAIN_SET);
+	return set(ctx, args, (struct directory_op){ DIRECTORY_DOMAIN_SET, view_str(args->words[0]) });
 }
 
 COMMAND(domain_set, "domain set", HELP_USERS, NO_HOLDER,

@@ -5,6 +5,8 @@
 #include "admin/paging.h"
 #include "admin/placement/names.h"
 #include "admin/remote/account_summary.h"
+#include "mailbox/users/absence.h"
+#include "mailbox/users/full_name.h"
 #include "mailbox/users/ldap_link.h"
 #include "mailbox/users/migration.h"
 #include "mailbox/users/sent_policy.h"
@@ -29,10 +31,10 @@ struct user_list {
 /* What is shown of a user. */
 struct user_line {
 	const struct record *record;
-	struct view address;
+	struct view address, full_name;
 	bool is_foreign; /* this limited node does not hold the user, and knows only the name */
 	bool is_measured;
-	bool is_sealed;
+	bool is_sealed, is_absent;
 	bool is_unavailable; /* no holder has answered */
 	enum migration_state migration;
 	struct quota limit, used;
@@ -66,6 +68,9 @@ static struct user_line line_of(const struct user_list *l, const struct record *
 {
 	struct user_line line = { .record = user,
 				  .address = directory_record_address(l->directory, user),
+				  .full_name = record_value(user, FULL_NAME_KEY),
+				  .is_absent = directory_absent_user(l->directory, user->name,
+								     clock_unix_s(l->ctx->host->clock)) != NULL,
 				  .is_foreign = is_foreign(l, user),
 				  .migration = migration_state_of(l->directory, user),
 				  .limit = directory_quota(l->directory, user->name),
@@ -91,6 +96,10 @@ static bool has_password(const struct record *user)
 static void put_text(struct buf *b, const struct user_line *u)
 {
 	printable_put(b, u->address);
+	if (u->full_name.len > 0)
+		buf_printf(b, " \"%.*s\"", VIEW_FMT(u->full_name));
+	if (u->is_absent)
+		buf_puts(b, " (absent)");
 	if (u->is_foreign)
 		buf_puts(b, " (not on this node)");
 	if (!u->is_foreign && !has_password(u->record))
@@ -141,6 +150,10 @@ static void print_json(const struct user_list *l, const struct paging_row *page,
 
 		(void)json_object_set_new(user, "suspended",
 					  line.is_foreign ? json_null() : json_boolean(user_is_suspended(line.record)));
+		if (line.full_name.len > 0)
+			(void)json_object_set_new(user, "full_name", json_make_text(line.full_name));
+		if (line.is_absent)
+			(void)json_object_set_new(user, "absent", json_true());
 		if (record_value(line.record, SENT_POLICY_KEY).len > 0)
 			(void)json_object_set_new(user, "sent_copy",
 						  json_make_text(record_value(line.record, SENT_POLICY_KEY)));
@@ -224,7 +237,7 @@ static void add_if_matching(struct user_list *l, const struct record *user)
 
 	if (l->paging.key == PAGING_UNSORTED && !view_equal(address, user->name)) /* the directory is in order of key */
 		l->paging.key = USER_KEY_NAME;
-	if (paging_matches(&l->paging, address))
+	if (paging_matches(&l->paging, address) || paging_matches(&l->paging, record_value(user, FULL_NAME_KEY)))
 		paging_add(&l->paging, (struct paging_row){ .item = user });
 }
 

@@ -1,0 +1,10 @@
+/* admin/commands/access/browser.h - login links, for the commands that make them. */
+#ifndef ADMIN_COMMANDS_ACCESS_BROWSER_H
+#define ADMIN_COMMANDS_ACCESS_BROWSER_H
+
+#include "admin/command_table.h"
+
+/* Appends a new link, and the value of the line BROWSER_LOGIN_LINK that makes it valid for so long. */
+void command_make_link(const struct node_host *h, int64_t lifetime_s, struct buf *link, struct buf *value);
+
+#endif

@@ -1,0 +1,205 @@
+/* admin/commands/users/invite.c - `user invite` and `user import`: new users with names, groups and login links. */
+#include "admin/commands/access/browser.h"
+#include "admin/import/people.h"
+#include "lib/base/array.h"
+#include "mailbox/account_ref.h"
+#include "mailbox/directory_batch.h"
+#include "mailbox/seal/seal.h"
+#include "mailbox/users/full_name.h"
+
+#include "lib/base/banned.h"
+
+#define INVITATION_S (7 * 86400) /* ours */
+
+/* All people are added in one change, or none. */
+struct inviting {
+	struct command_ctx *ctx;
+	bool updates; /* users who exist */
+	struct directory *draft;
+	struct directory_op *ops;
+	unsigned n_ops, room;
+	json_t *people; /* by address, in the order of the list */
+	struct buf notes;
+	struct arena arena; /* holds the strings of the ops */
+};
+
+static enum fail add_op(struct inviting *v, struct directory_op op, struct failure *why)
+{
+	ARRAY_RESERVE(v->ops, v->n_ops, v->room, 4);
+	v->ops[v->n_ops++] = op;
+	return directory_draft_apply(&v->draft, &op, why);
+}
+
+static enum fail check_new_user(struct inviting *v, const struct directory_user *user, struct failure *why)
+{
+	if (view_starts(user->address, VIEW("*@")))
+		return fail_with(why, FAIL_REFUSED, "%.*s cannot be a user", VIEW_FMT(user->address));
+	if (seal_is_default(v->draft, user->name))
+		return fail_with(why, FAIL_REFUSED,
+				 "the domain seals its new users, so add them with a password: %s user add", called());
+	if (account_is_stored(v->ctx->host->store, user->name))
+		return fail_with(
+			why, FAIL_EXISTS,
+			"a removed user has left mail under %.*s; to restore that user: %s user add, or to erase the mail: %s user remove --with-mail",
+			VIEW_FMT(user->address), called(), called());
+	return FAIL_NONE;
+}
+
+static enum fail add_link(struct inviting *v, struct view key, json_t *shown, struct failure *why)
+{
+	struct browser_line *line = arena_alloc(&v->arena, sizeof(*line));
+	struct buf link, value;
+
+	buf_init(&link, SIZE_MAX);
+	buf_init(&value, SIZE_MAX);
+	command_make_link(v->ctx->host, INVITATION_S, &link, &value);
+	*line = (struct browser_line){ .key = BROWSER_LOGIN_LINK, .value = arena_copy(&v->arena, buf_view(&value)) };
+	(void)json_object_set_new(shown, "link", json_make_text(buf_view(&link)));
+	buf_finish(&link);
+	buf_finish(&value);
+	return add_op(v, (struct directory_op){ DIRECTORY_USER_BROWSER, key, .browser = line }, why);
+}
+
+static enum fail add_to_groups(struct inviting *v, struct view address, struct view groups, struct failure *why)
+{
+	struct view *target = arena_alloc(&v->arena, sizeof(*target));
+	char *rest = arena_str(&v->arena, groups);
+	enum fail f = FAIL_NONE;
+
+	*target = address;
+	for (const char *group; f == FAIL_NONE && (group = strsep(&rest, ",; \n"));) {
+		const size_t known = directory_count(v->draft, DIRECTORY_ALIASES);
+
+		if (*group)
+			f = add_op(v,
+				   (struct directory_op){ DIRECTORY_ALIAS_ADD, view_str(group), .targets = target,
+							  .n_targets = 1 },
+				   why);
+		if (directory_count(v->draft, DIRECTORY_ALIASES) > known)
+			buf_printf(&v->notes, "note: the group %s is new\n", group);
+	}
+	return f;
+}
+
+static enum fail add_person(struct inviting *v, const struct person *p, struct failure *why)
+{
+	struct directory_op op = { DIRECTORY_USER_ADD, p->address };
+	struct directory_user user;
+	const char *address;
+	json_t *shown;
+
+	if (v->updates && directory_user_by_address(v->draft, p->address, &user))
+		op = (struct directory_op){ DIRECTORY_USER_SET, arena_copy(&v->arena, user.name) };
+	if ((p->name.len > 0 && full_name_set(&op, p->name, &v->arena, why) != FAIL_NONE) ||
+	    add_op(v, op, why) != FAIL_NONE)
+		return FAIL_REFUSED;
+	if (!directory_user_by_address(v->draft, p->address, &user))
+		return fail_with(why, FAIL_REFUSED, "%.*s cannot be a user", VIEW_FMT(p->address));
+	address = arena_str(&v->arena, user.address);
+	if (json_object_get(v->people, address))
+		return fail_with(why, FAIL_REFUSED, "%s is listed twice", address);
+	shown = json_pack("{s:s, s:o, s:n}", "user", address, "full_name",
+			  json_make_text(record_value(user.record, FULL_NAME_KEY)), "link");
+	(void)json_object_set_new(v->people, address, shown);
+	if (op.kind == DIRECTORY_USER_ADD && (check_new_user(v, &user, why) != FAIL_NONE ||
+					      add_link(v, arena_copy(&v->arena, user.name), shown, why) != FAIL_NONE))
+		return FAIL_REFUSED;
+	return add_to_groups(v, view_str(address), p->groups, why);
+}
+
+static void print_people(struct inviting *v, bool as_json)
+{
+	json_t *all = json_array(), *shown;
+	const char *address;
+
+	json_object_foreach(v->people, address, shown) {
+		const char *link = json_string_value(json_object_get(shown, "link"));
+
+		(void)json_array_append(all, shown);
+		if (!as_json)
+			command_out(v->ctx, "%s\t%s\t%s\n", address,
+				    json_string_value(json_object_get(shown, "full_name")), link ? link : "exists");
+	}
+	if (as_json)
+		(void)command_json(v->ctx, json_incref(all));
+	json_decref(all);
+	if (v->notes.len > 0)
+		v->ctx->err(v->ctx, buf_view(&v->notes));
+}
+
+static int add_people(struct inviting *v, const struct people *people)
+{
+	struct failure why;
+
+	for (const struct person *p = people->at; p < people->at + people->n; p++) {
+		if (add_person(v, p, &why) == FAIL_NONE)
+			continue;
+		if (p->line > 0)
+			fail_prefix(&why, "line %u", p->line);
+		return command_failed(v->ctx, &why);
+	}
+	return command_change(v->ctx, &(struct directory_op){ DIRECTORY_BATCH,
+							      view_str(v->updates ? "user import" : "user invite"),
+							      .batch = v->ops, .n_batch = v->n_ops });
+}
+
+static int invite(struct command_ctx *ctx, const struct command_args *args, const struct people *people, bool updates)
+{
+	struct inviting v = { ctx, updates, ctx->host->directory(ctx->host), .people = json_object() };
+	int code;
+
+	arena_init(&v.arena);
+	buf_init(&v.notes, SIZE_MAX);
+	if (people->ignored.len > 0)
+		buf_printf(&v.notes, "note: these columns are ignored: %.*s\n", VIEW_FMT(people->ignored));
+	code = add_people(&v, people);
+	if (code == COMMAND_DONE)
+		print_people(&v, args->given[OPTION_JSON]);
+	buf_finish(&v.notes);
+	arena_finish(&v.arena);
+	json_decref(v.people);
+	mem_free(v.ops);
+	directory_unref(&v.draft);
+	return code;
+}
+
+static int run_user_invite(struct command_ctx *ctx, const struct command_args *args)
+{
+	struct person one = { .address = view_str(args->words[0]),
+			      .name = view_str(args->name ? args->name : ""),
+			      .groups = view_str(args->team.groups ? args->team.groups : "") };
+
+	return invite(ctx, args, &(struct people){ &one, 1 }, false);
+}
+
+COMMAND(user_invite, "user invite", HELP_USERS, NO_HOLDER,
+	.run = run_user_invite, .words = "USER", .least = 1, .most = 1,
+	.options = TAKES(OPTION_FULL_NAME, OPTION_GROUPS, OPTION_JSON),
+	.users = USERS_NEW,
+	.web = { WEB_ADMINS, .changes = true },
+	.summary = "create a user who chooses their own password",
+	.details = "Prints a one-time link, which is valid for a week.  Missing groups are created.");
+
+static int run_user_import(struct command_ctx *ctx, const struct command_args *args)
+{
+	struct people people;
+	struct failure why;
+	struct arena arena;
+	int code;
+
+	arena_init(&arena);
+	code = people_read(ctx->input, &arena, &people, &why) == FAIL_NONE ? invite(ctx, args, &people, true)
+									   : command_failed(ctx, &why);
+	arena_finish(&arena);
+	return code;
+}
+
+COMMAND(user_import, "user import", HELP_USERS, NO_HOLDER,
+	.run = run_user_import, .words = "[FILE]", .most = 1,
+	.options = TAKES(OPTION_JSON),
+	.cli = CLI_LIST,
+	.web = { WEB_ADMINS, .changes = true },
+	.summary = "invite the people of a list or spreadsheet",
+	.details = "Without FILE, reads standard input.  Each line has an address and a name, unless\n"
+		   "a heading names the columns: address, name, first name, last name, groups.\n"
+		   "Existing users get the name and the groups, but no link.");

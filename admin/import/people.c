@@ -1,0 +1,169 @@
+#include "admin/import/people.h"
+
+#include "admin/import/user_list.h"
+#include "lib/base/text.h"
+#include "lib/base/user_input.h"
+
+#include "lib/base/banned.h"
+
+struct people_reader {
+	struct import_user_list list;
+	struct arena *arena;
+	size_t columns[PERSON_COLUMNS]; /* counted from 1; 0: there is none */
+	size_t width;                   /* of the heading; 0: there is none */
+	struct people *out;
+};
+
+static struct view joined(struct arena *arena, struct view first, const char *between, struct view second)
+{
+	struct view both;
+	struct buf text;
+
+	buf_init(&text, SIZE_MAX);
+	buf_put(&text, first);
+	buf_puts(&text, first.len > 0 && second.len > 0 ? between : "");
+	buf_put(&text, second);
+	both = arena_copy(arena, buf_view(&text));
+	buf_finish(&text);
+	return both;
+}
+
+static bool has_at(struct view cell)
+{
+	return view_find(cell, 0, '@') < cell.len;
+}
+
+/* Returns the first cell with an address, or row->n. */
+static size_t find_address(const struct csv_row *row)
+{
+	size_t i = 0;
+
+	while (i < row->n && !has_at(row->cells[i]))
+		i++;
+	return i;
+}
+
+/* With a heading. -------------------------------------------------------------------------------------------------- */
+
+/* Of several columns for a purpose, the first counts; for the address, the first that has one. */
+static enum fail read_heading(struct people_reader *r, const struct csv_row *heading, const struct csv_row *first,
+			      struct failure *why)
+{
+	for (size_t i = heading->n; i-- > 0;)
+		r->columns[person_column_of(heading->cells[i])] = i + 1;
+	for (size_t i = heading->n; i-- > 0;)
+		if (person_column_of(heading->cells[i]) == PERSON_ADDRESS && i < first->n && has_at(first->cells[i]))
+			r->columns[PERSON_ADDRESS] = i + 1;
+	r->columns[PERSON_OTHER] = 0;
+	for (size_t i = 0; i < heading->n; i++)
+		if (r->columns[person_column_of(heading->cells[i])] != i + 1)
+			r->out->ignored = joined(r->arena, r->out->ignored, ", ", view_head(heading->cells[i], 40));
+	if (r->columns[PERSON_ADDRESS])
+		return FAIL_NONE;
+	return fail_with(why, FAIL_REFUSED, "line %u has no address, and names no column for it", heading->line);
+}
+
+static struct view cell_of(const struct people_reader *r, const struct csv_row *row, enum person_column column)
+{
+	const size_t at = r->columns[column];
+
+	return at > 0 && at <= row->n ? arena_copy(r->arena, typed_trim(row->cells[at - 1])) : VIEW("");
+}
+
+/* Beside only a first or a last name, "Name" is the other one, as in "Vorname;Name" or "Nombre;Apellidos". */
+static struct view name_of(const struct people_reader *r, const struct csv_row *row)
+{
+	const struct view name = cell_of(r, row, PERSON_NAME);
+	const struct view first = r->columns[PERSON_FIRST_NAME] ? cell_of(r, row, PERSON_FIRST_NAME) : name;
+	const struct view last = r->columns[PERSON_LAST_NAME] ? cell_of(r, row, PERSON_LAST_NAME) : name;
+
+	if (name.len > 0 && !r->columns[PERSON_FIRST_NAME] == !r->columns[PERSON_LAST_NAME])
+		return name;
+	return joined(r->arena, first, " ", last);
+}
+
+/* Without a heading. ----------------------------------------------------------------------------------------------- */
+
+static bool may_be_password(struct view text)
+{
+	for (size_t i = 0; i < text.len; i++)
+		if (strchr("0123456789!#$%*+/=?@^_{|}~", text.at[i]))
+			return true;
+	return false;
+}
+
+/* Reads an address, with a name in another cell or as in "Ada Lovelace <ada@example.org>". */
+static enum fail read_line(struct people_reader *r, const struct csv_row *row, struct person *p, struct failure *why)
+{
+	const size_t at = find_address(row);
+	struct view cell = at < row->n ? row->cells[at] : VIEW("");
+	unsigned names = 0;
+
+	if (view_find(cell, 0, '<') < cell.len && cell.at[cell.len - 1] == '>') {
+		p->name = arena_copy(r->arena, typed_trim(view_cut(&cell, '<')));
+		names = p->name.len > 0;
+		cell.len--;
+	}
+	p->address = arena_copy(r->arena, typed_trim(cell));
+	for (size_t i = 0; i < row->n; i++)
+		if (i != at && row->cells[i].len > 0 && names++ == 0)
+			p->name = arena_copy(r->arena, row->cells[i]);
+	if (at == row->n || (names <= 1 && !may_be_password(p->name)))
+		return FAIL_NONE;
+	return fail_with(
+		why, FAIL_REFUSED,
+		"line %u is not just an address and a name; add a first line that names the columns: address, name, groups",
+		row->line);
+}
+
+/* The list. -------------------------------------------------------------------------------------------------------- */
+
+static enum fail read_row(struct people_reader *r, const struct csv_row *row, struct failure *why)
+{
+	struct person p = { row->line, cell_of(r, row, PERSON_ADDRESS), name_of(r, row),
+			    cell_of(r, row, PERSON_GROUPS) };
+
+	if (r->out->n == PEOPLE_MAX)
+		return fail_with(why, FAIL_REFUSED, "a list can have at most %u people", PEOPLE_MAX);
+	if (!r->columns[PERSON_ADDRESS] && read_line(r, row, &p, why) != FAIL_NONE)
+		return FAIL_REFUSED;
+	for (size_t i = r->width; r->width > 0 && i < row->n; i++)
+		if (row->cells[i].len > 0)
+			return fail_with(why, FAIL_REFUSED, "line %u has more columns than the heading", row->line);
+	r->out->at[r->out->n++] = p;
+	return p.address.len > 0 ? FAIL_NONE : fail_with(why, FAIL_REFUSED, "line %u has no address", row->line);
+}
+
+static enum fail read_rows(struct people_reader *r, struct failure *why)
+{
+	struct csv_row *row = arena_alloc(r->arena, 2 * sizeof(*row)), *heading = row + 1;
+	enum fail f = FAIL_NONE;
+	bool has_row;
+
+	csv_begin(&r->list);
+	has_row = csv_next_row(&r->list, row);
+	if (has_row && find_address(row) == row->n) {
+		*heading = *row;
+		r->width = heading->n;
+		has_row = csv_next_row(&r->list, row);
+		f = read_heading(r, heading, row, why);
+	}
+	for (; has_row && f == FAIL_NONE; has_row = csv_next_row(&r->list, row))
+		f = read_row(r, row, why);
+	return f == FAIL_NONE && r->out->n == 0 ? fail_with(why, FAIL_REFUSED, "the list names nobody") : f;
+}
+
+enum fail people_read(struct view text, struct arena *arena, struct people *out, struct failure *why)
+{
+	struct people_reader r = { .arena = arena, .out = out };
+	enum fail f;
+
+	*out = (struct people){ arena_alloc(arena, PEOPLE_MAX * sizeof(out->at[0])) };
+	buf_init(&r.list.text, SIZE_MAX);
+	buf_put(&r.list.text, text);
+	f = text_decode(&r.list.text, why);
+	if (f == FAIL_NONE)
+		f = read_rows(&r, why);
+	import_user_list_finish(&r.list);
+	return f;
+}

@@ -1,0 +1,25 @@
+/* admin/import/people.h - reads the list of `user import`: a table with a heading, or lines with an address and a name.
+ */
+#ifndef ADMIN_IMPORT_PEOPLE_H
+#define ADMIN_IMPORT_PEOPLE_H
+
+#include "lib/base/fail.h"
+#include "lib/base/mem.h"
+
+#define PEOPLE_MAX 5000u /* in one list; ours */
+
+struct person {
+	unsigned line; /* counted from 1 */
+	struct view address, name, groups;
+};
+
+struct people {
+	struct person *at;
+	unsigned n;
+	struct view ignored; /* the names of the columns that are not read */
+};
+
+/* Reads UTF-8 text into the arena.  FAIL_REFUSED: `why` names the line. */
+FAIL_CHECK enum fail people_read(struct view text, struct arena *arena, struct people *out, struct failure *why);
+
+#endif

@@ -1,0 +1,167 @@
+"""Names, and what happens when someone joins, is away or leaves."""
+
+import datetime
+import email
+import email.policy
+import imaplib
+import json
+import smtplib
+import unittest
+
+from case import ADA, BOB, CLIENT_S, PASSWORDS, message
+from nodes import Cluster, until
+from support.jmap_client import Client
+from support.relay import Relay
+from support.sending_node import EVE, FAY, Sender
+from support.web_session import Browser
+
+
+def day(offset):
+    return str(datetime.date.today() + datetime.timedelta(offset))
+
+
+class People(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.relay = cls.enterClassContext(Relay())
+        cls.cluster = cls.enterClassContext(Cluster("north", "south", make=lambda name: Sender(name, listeners=("https",))))
+        cls.north, cls.south = cls.cluster.members
+        cls.north.add_route("out", cls.relay.port)
+        cls.north.cli("route", "use", "--via", "out")
+
+    def setUp(self):
+        self.relay.mails.clear()
+
+    def json(self, *words, **more):
+        return json.loads(self.north.cli(*words, "--json", **more).stdout)
+
+    def refusal(self, *words, **more):
+        done = self.north.cli(*words, check=False, **more)
+        self.assertNotEqual(done.returncode, 0, words)
+        return done.stderr
+
+    def bring(self, subject, *to, node=None):
+        with smtplib.SMTP("127.0.0.1", (node or self.north).port["smtp"], local_hostname="client.example") as client:
+            client.sendmail(EVE, to, message(subject).replace(ADA.encode(), to[0].encode()))
+
+    def set_absence(self, user, *options):
+        self.north.cli("absence", "set", user, *options)
+        self.addCleanup(self.north.cli, "absence", "end", user)
+
+    def set_script(self, user, script):
+        self.north.cli("sieve", "put", user, "main", given=script)
+        self.north.cli("sieve", "activate", user, "main")
+        self.addCleanup(self.north.cli, "sieve", "activate", user, "-")
+
+    def test_a_name_and_a_signature_serve_all_addresses_until_one_has_its_own(self):
+        def shown():
+            return [(each["name"], each["textSignature"], each["htmlSignature"]) for each in client.call("Identity/get")["list"]]
+
+        self.north.cli("user", "add", "zo", "--name", " Zoe\u0308 Baum ", "--password-stdin", given="a long secret\n")
+        self.north.cli("alias", "add", "zb", "zo")
+        client = Client(self.north, "zo@example.org", "a long secret")
+        own, alias = (each["id"] for each in client.call("Identity/get")["list"])
+        client.call("Identity/set", update={own: {"textSignature": "Z", "htmlSignature": "<b>Z</b>"}})
+        self.assertEqual(shown(), [("Zoë Baum", "Z", "<b>Z</b>")] * 2)
+        client.call("Identity/set", update={alias: {"name": "Shop", "htmlSignature": "<i>Z</i>"}})
+        self.north.cli("user", "set", "zo", "--name", "Zoë Wald")
+        self.assertEqual(shown(), [("Zoë Wald", "Z", "<b>Z</b>"), ("Shop", "Z", "<i>Z</i>")])
+        self.assertEqual(client.call("Colleague/query", text="wald")["list"], [{"name": "Zoë Wald", "email": "zo@example.org"}])
+        self.assertEqual([each["full_name"] for each in self.json("user", "list", "--search", "WALD")], ["Zoë Wald"])
+        self.assertIn("one line", self.refusal("user", "set", "zo", "--name", "Z\r\nBcc: x@example.net"))
+        self.north.cli("user", "set", "zo", "--name", "")
+        self.assertEqual(shown()[0][0], "")
+
+    def test_lists_are_read_as_they_are_saved(self):
+        path = self.north.folder / "people.csv"
+        for number, (text, encoding) in enumerate((
+                ("Vorname;Name;E-Mail;Passwort\r\nJörg;Maß;{};x1\r\n", "cp1252"), ("Jörg Maß\t{}\r\n", "utf-16"),
+                ('Email Address,Display Name\n\n{}," Jörg Maß"\n', "utf-8-sig"), ("Jörg Maß <{}>", "utf-8"),
+                ("Last name,First name,Username,Email\nMaß,Jörg,jm,{}\n", "utf-8"))):
+            path.write_bytes(text.format(f"JM{number}@example.org").encode(encoding))
+            (added,) = self.json("user", "import", path)
+            self.assertEqual((added["user"], added["full_name"]), (f"jm{number}@example.org", "Jörg Maß"))
+        self.assertIsNone(self.json("user", "import", path)[0]["link"])
+
+    def test_a_wrong_line_adds_nobody(self):
+        self.north.cli("user", "invite", "gone")
+        self.bring("private", "gone@example.org")
+        self.north.cli("user", "remove", "gone")
+        for line, cause in (("x@example.net", "not a local domain"), ("x@example.org,hunter2", "names the columns"),
+                            ("First@example.org", "twice"), ("gone@example.org", "has left mail"), ("Max", "no address")):
+            self.assertRegex(self.refusal("user", "import", given=f"first@example.org\n{line}\n"), f"line 2.*{cause}")
+        self.assertEqual(self.json("user", "list", "--search", "first"), [])
+
+    def test_an_invited_user_is_in_the_groups_and_chooses_a_password(self):
+        (invited,) = self.json("user", "invite", "ines", "--groups", "crew, deck@example.org")
+        self.assertEqual(len(self.json("alias", "list", "--search", "ines@")), 2)
+        browser = Browser(self.north)
+        self.assertEqual(browser.post("/api/login", {"link": invited["link"].partition("=")[2]})[0], 200)
+        self.assertEqual(browser.run("passwd", "ines", "--password-stdin", given="her own secret")[1]["exit"], 0)
+        self.assertTrue(Client(self.north, invited["user"], "her own secret").account)
+        for words in ("user", "leave", BOB), ("user", "import"), ("absence", "show"), ("absence", "end", BOB):
+            self.assertEqual(browser.run(*words)[0], 403, words)
+
+    def test_an_absence_answers_once_and_forwards_while_the_filters_run(self):
+        self.set_script(ADA, 'require ["fileinto", "vacation"]; vacation "stale"; fileinto "Archive";')
+        self.set_absence(ADA, "--reply", 'Ill; ask "Bob" \\ 100%.\nGrüße', "--forward", BOB, "--from", day(-1), "--until", day(1))
+        until("the other node knows", lambda: ADA in self.south.cli("absence", "show").stdout)
+        self.cluster.settle()
+        self.bring("one", ADA, node=self.south)
+        self.bring("two", ADA)
+        _, to, content = self.relay.wait(1)[0]
+        reply = email.message_from_bytes(content, policy=email.policy.default)
+        self.assertEqual((to, reply.get_content().splitlines()), ([EVE], ['Ill; ask "Bob" \\ 100%.', "Grüße"]))
+        for user, mailbox in (ADA, "Archive"), (BOB, "INBOX"):
+            until("both are there", lambda u=user, m=mailbox: {"one", "two"} <= set(self.north.names(u, m).values()))
+        until("the queue is empty", lambda: not self.json("queue", "list"))
+        self.assertEqual(len(self.relay.mails), 1)
+        self.assertTrue(Browser(self.south).post("/api/login", {"user": ADA, "password": PASSWORDS[ADA]})[1]["absent"])
+
+    def test_colleagues_who_stand_in_for_each_other_get_one_copy(self):
+        self.set_absence(ADA, "--forward", BOB)
+        self.set_absence(BOB, "--forward", ADA)
+        self.bring("to one", ADA)
+        self.bring("to both", ADA, BOB)
+        until("the queue is empty", lambda: not self.json("queue", "list"))
+        for user in ADA, BOB:
+            self.assertEqual(sorted(s for s in self.north.names(user).values() if s.startswith("to ")), ["to both", "to one"])
+
+    def test_an_absence_keeps_to_its_dates_and_needs_no_account(self):
+        for name, first in ("later", day(2)), ("now", day(0)):
+            self.north.cli("user", "invite", name)
+            self.set_absence(name, "--forward", FAY, "--from", first)
+            self.bring(name, f"{name}@example.org")
+        until("the queue is empty", lambda: not self.json("queue", "list"))
+        self.assertEqual([email.message_from_bytes(content)["Subject"] for _, _, content in self.relay.mails], ["now"])
+        for option, value, cause in (("--until", day(-1), "has passed"), ("--from", "2040-02-30", "not a date"),
+                                     ("--forward", "nobody", "no user"), ("--forward", "now+x", "leads back")):
+            self.assertIn(cause, self.refusal("absence", "set", "now", "--reply", "Away", option, value))
+
+    def test_nothing_of_a_leaver_works_after_a_partition(self):
+        def logs_in(node, secret):
+            with imaplib.IMAP4("127.0.0.1", node.port["imap"], timeout=CLIENT_S) as client:
+                return client._simple_command("LOGIN", leo, secret)[0] == "OK"
+
+        leo, laptop = "leo@example.org", Sender("laptop")
+        self.cluster.add_user(leo)
+        self.north.cli("app-password", "add", leo, "phone")
+        self.north.cli("alias", "add", "staff", leo, BOB)
+        self.set_script(leo, f'redirect "{FAY}";')
+        self.cluster.members.append(laptop)
+        self.cluster.join(laptop, self.north, grants=(leo,))
+        self.assertIn("no user", self.refusal("user", "leave", leo, "--old-mail", "nobody"))
+        self.assertTrue(logs_in(self.north, "secret"))
+        self.cluster.cut(self.north, self.south)
+        late = self.south.cli("app-password", "add", leo, "late").stdout.strip()
+        self.assertIn("still has access", self.refusal("user", "leave", leo))
+        self.assertIn("no longer a member", self.north.cli("user", "leave", leo, "--old-mail", BOB, "--forward", BOB, "--yes").stderr)
+        self.assertEqual(self.json("app-password", "list", leo), [])
+        self.cluster.heal_now(self.north, self.south)
+        until("the other node knows", lambda: "suspended" in self.south.cli("user", "list", leo).stdout)
+        self.assertFalse(logs_in(self.south, late) or logs_in(self.north, "secret"))
+        self.assertEqual(self.json("alias", "list", "--search", "staff")[0]["targets"], [BOB])
+        self.assertIn(leo, [each["name"] for each in Client(self.north, BOB).session["accounts"].values()])
+        self.bring("for Leo", leo)
+        until("the successor has it", lambda: "for Leo" in self.north.names(BOB).values())
+        self.assertEqual(self.relay.mails, [])
