@@ -50,6 +50,11 @@ class Console(unittest.TestCase):
             reply=lambda: node.deliver(message("Re: Test")), silence_checks=silence_checks, back_up=back_up)
         relay.wait(1)
 
+    def test_people_join_are_away_and_leave(self):
+        node = self.start_node()
+        Flow("office_events", url_of(node)).run()
+        self.assertIn("all@example.org: cleo@example.org\n", node.cli("alias", "list").stdout)
+
     def test_tables_are_paged_searched_and_sorted(self):
         node = self.start_node(users=120)
         node.deliver(message("large", ("x" * 900 + "\r\n") * 20), user=user(77))

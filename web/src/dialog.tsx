@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 
-import { Checkbox, type CheckboxProps, Field, type FieldProps, type FormValues, valuesOf } from './forms.tsx';
+import { Checkbox, type CheckboxProps, Field, type FieldProps, Form, type FormValues, valuesOf } from './forms.tsx';
 import { t } from './i18n.ts';
 import { observable } from './observable.ts';
 
@@ -93,6 +93,23 @@ export function showDialog<V = FormValues>({ title, text, yes, no, isSafe, tick,
           </button>
         </div>
       </form>
+    ),
+  });
+}
+
+/* Shows a form that stays open, with its error, until `send` succeeds.  Resolves to the result of `send`. */
+export function showForm<T>(
+  title: string,
+  button: string,
+  send: (values: FormValues) => Promise<T>,
+  fields: ComponentChildren,
+): Promise<T | undefined> {
+  return showModal<T>({
+    title,
+    render: (close) => (
+      <Form send={async (values: FormValues) => close(await send(values))} button={button} cancel={() => close()} keep>
+        {fields}
+      </Form>
     ),
   });
 }

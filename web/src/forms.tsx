@@ -81,16 +81,22 @@ interface FormProps<V> {
   keep?: boolean;
   label?: string;
   kind?: string;
+  cancel?: () => void; // adds that button
   children?: ComponentChildren;
 }
 
 /* Submits { name: value } to `send`, then resets the fields unless `keep` is set. */
-export function Form<V = FormValues>({ send, button, keep, label, kind, children }: FormProps<V>): JSX.Element {
+export function Form<V = FormValues>({ send, button, keep, label, kind, cancel, children }: FormProps<V>): JSX.Element {
   const [isBusy, error, start] = useWork(async (form: HTMLFormElement) => {
     await send(valuesOf<V>(form));
     if (!keep) form.reset();
   });
   const submit = useRef<HTMLButtonElement>(null);
+  const main = (
+    <button ref={submit} type="submit" class="main" aria-disabled={isBusy}>
+      {isBusy ? t('Working…') : button}
+    </button>
+  );
 
   // The error appears above the button, which may be at or below the edge of the screen.
   useEffect(() => {
@@ -107,9 +113,16 @@ export function Form<V = FormValues>({ send, button, keep, label, kind, children
     >
       {children}
       {error && <ErrorMessage>{error}</ErrorMessage>}
-      <button ref={submit} type="submit" class="main" aria-disabled={isBusy}>
-        {isBusy ? t('Working…') : button}
-      </button>
+      {cancel ? (
+        <div class="actions">
+          <button type="button" onClick={cancel}>
+            {t('Cancel')}
+          </button>
+          {main}
+        </div>
+      ) : (
+        main
+      )}
     </form>
   );
 }

@@ -15,6 +15,7 @@ export interface Me {
   second_factor: boolean;
   sealed?: boolean; // an older node omits it
   by_link: boolean;
+  absent?: boolean; // an absence that an administrator has set is in force
   by_sso?: boolean;
   manual?: boolean; // the node serves /manual/
   node: string;
@@ -148,7 +149,8 @@ export async function logout(): Promise<void> {
 
 export async function refreshMe(): Promise<void> {
   const answer = await post<Me>('me', {});
-  const now = { ...me.get(), ...answer, manual: answer.manual }; // after a failover, an older node may omit fields
+  // After a failover, an older node may omit fields.
+  const now = { ...me.get(), ...answer, manual: answer.manual, absent: answer.absent };
 
   if (JSON.stringify(now) !== JSON.stringify(me.get())) me.set(now);
 }

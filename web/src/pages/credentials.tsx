@@ -16,10 +16,12 @@ export interface NewCredentials {
 }
 
 /* Returns a login link with the origin of this page, because the node may be behind a proxy. */
-export async function createLoginLink(user: string): Promise<string> {
-  const { link } = await read<{ link: string }>(['login-link', user]);
-
+export function linkHere(link: string): string {
   return `${location.origin}${location.pathname}${new URL(link).hash}`;
+}
+
+export async function createLoginLink(user: string): Promise<string> {
+  return linkHere((await read<{ link: string }>(['login-link', user])).link);
 }
 
 /* Runs a command that sets a password.  Returns what the node has generated: the password, if `typed` is empty, and the

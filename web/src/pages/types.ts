@@ -81,6 +81,8 @@ export interface ClusterStatus {
 
 export interface User {
   name: string;
+  full_name?: string;
+  absent?: boolean;
   admin: boolean | null; // null on a limited node, for users that it does not hold
   password: boolean | null;
   quota?: { storage?: number | null; storage_used?: number } | null;

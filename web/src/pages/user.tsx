@@ -1,5 +1,5 @@
 /* The administrator's page for one user. */
-import type { JSX } from 'preact';
+import { Fragment, type JSX } from 'preact';
 
 import { changeCredentials } from '../confirm_password.ts';
 import { showDialog } from '../dialog.tsx';
@@ -20,6 +20,7 @@ import { UserPlacement } from './placement.tsx';
 import { RestoreFromHistory } from './restore.tsx';
 import type { Alias, User } from './types.ts';
 import { Delegates, Senders, Shares } from './user_access.tsx';
+import { UserEvents } from './user_events.tsx';
 import { Password } from './user_password.tsx';
 
 function PasskeysAndFactor({ user }: { user: string }): JSX.Element {
@@ -178,7 +179,9 @@ export function UserPage({ name, isSelf }: { name: string; isSelf: boolean }): J
       {users && !user && <ErrorMessage>{t('No such user.')}</ErrorMessage>}
       {error && <ErrorMessage>{error}</ErrorMessage>}
       {user && (
-        <>
+        // A departure changes most sections.
+        <Fragment key={user.suspended}>
+          <UserEvents user={user} isSelf={isSelf} reload={reload} />
           <Password user={name} isSealed={isSealed || Boolean(sealStatus?.messages.sealed)} onChanged={reloadSeal} />
           <PasskeysAndFactor user={name} />
           <Section
@@ -211,7 +214,7 @@ export function UserPage({ name, isSelf }: { name: string; isSelf: boolean }): J
               </ActionButton>
             </Section>
           )}
-        </>
+        </Fragment>
       )}
     </Page>
   );

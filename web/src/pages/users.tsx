@@ -10,15 +10,27 @@ import { showToast } from '../notices.tsx';
 import { FormShortcut, Page, pageUrl, Section, Time } from '../page.tsx';
 import { type Paged, Table, useCommandTable } from '../table.tsx';
 import { Credentials, createLoginLink, type NewCredentials, runWithPassword } from './credentials.tsx';
+import { Invitations } from './invitations.tsx';
 import type { PageProps, User } from './types.ts';
 import { UserPage } from './user.tsx';
 
-function Name({ user: { name, admin, migration, password, sealed, suspended } }: { user: User }): JSX.Element {
+function Name({
+  user: { name, full_name, absent, admin, migration, password, sealed, suspended },
+}: {
+  user: User;
+}): JSX.Element {
   return (
     <div class="user-name">
       <Avatar email={name} />
       <span>
         <a href={pageUrl('users', name)}>{name}</a>
+        {full_name && (
+          <span class="quiet">
+            {' '}
+            <bdi>{full_name}</bdi>
+          </span>
+        )}
+        {absent && !suspended && <span class="mark">{t('away')}</span>}
         {admin && <span class="mark">{t('administrator')}</span>}
         {sealed && <span class="mark good">{t('sealed')}</span>}
         {suspended && <span class="mark bad">{t('suspended')}</span>}
@@ -69,6 +81,7 @@ function UserList({ sort = 'name' }: { sort?: string }): JSX.Element {
 
   return (
     <Page title={t('Users')} lead={t('Select a user to change their password, quota or other settings.')}>
+      <Invitations onAdded={users.reload} />
       <Table
         of={users}
         label={t('Users')}

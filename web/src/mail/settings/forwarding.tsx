@@ -1,9 +1,9 @@
 /* The vacation reply, and the forwarding of all mail. */
 import type { JSX } from 'preact';
-
+import { type Absence, AbsenceState } from '../../absence.tsx';
 import { ActionButton, Checkbox, Field, Form } from '../../forms.tsx';
 import { locale, t } from '../../i18n.ts';
-import { type Me, RequestError } from '../../node.ts';
+import { type Me, RequestError, refreshMe, run, useCommand } from '../../node.ts';
 import { showToast } from '../../notices.tsx';
 import { Page, Section } from '../../page.tsx';
 import type { Vacation } from '../../rules.ts';
@@ -120,9 +120,27 @@ function ForwardAll({ rules: { forward }, save }: RulesProps): JSX.Element {
   );
 }
 
+function AbsenceSection({ user }: { user: string }): JSX.Element | null {
+  const [[absence] = [], , reload] = useCommand<Absence[]>('absence', 'show', user);
+
+  async function end(): Promise<void> {
+    await run(['absence', 'end', user]);
+    await Promise.all([reload(), refreshMe()]);
+  }
+
+  if (!absence) return null;
+  return (
+    <Section title={t('Absence')} lead={t('An administrator has set this for you. Its reply replaces your vacation reply.')}>
+      <AbsenceState absence={absence} />
+      <ActionButton work={end}>{t('End the absence')}</ActionButton>
+    </Section>
+  );
+}
+
 export function Forwarding({ person }: { person: Me }): JSX.Element {
   return (
     <Page title={t('Forwarding and vacation')}>
+      <AbsenceSection user={person.user} />
       <WithRules user={person.user}>
         {(props) => (
           <>

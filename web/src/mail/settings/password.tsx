@@ -1,8 +1,6 @@
 /* The user's password, passkeys and two-factor authentication. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { encode } from 'uqr';
-
 import { changeCredentials, withPassword } from '../../confirm_password.ts';
 import { showDialog } from '../../dialog.tsx';
 import { ActionButton, Copyable, Field, Form } from '../../forms.tsx';
@@ -12,6 +10,7 @@ import { showToast } from '../../notices.tsx';
 import { Page, Section } from '../../page.tsx';
 import type { Passkey } from '../../pages/passkeys.tsx';
 import { PasswordForm } from '../../password_form.tsx';
+import { QrCode } from '../../qr_code.tsx';
 import { Passkeys } from './passkeys.tsx';
 
 interface TotpKey {
@@ -19,24 +18,11 @@ interface TotpKey {
   secret: string;
 }
 
-/* Black on white in both themes, as scanners expect. */
-function QrCode({ text }: { text: string }): JSX.Element {
-  const { data, size } = encode(text, { border: 3 });
-  const dark = data.flatMap((row, y) => row.flatMap((isDark, x) => (isDark ? [`M${x} ${y}h1v1h-1z`] : [])));
-
-  return (
-    <svg class="qr" viewBox={`0 0 ${size} ${size}`} role="img" aria-label={t('QR code for your authenticator app')}>
-      <rect width={size} height={size} fill="#fff" />
-      <path d={dark.join('')} fill="#000" />
-    </svg>
-  );
-}
-
 function Enrolment({ totp, confirm }: { totp: TotpKey; confirm: (values: { code: string }) => Promise<void> }): JSX.Element {
   return (
     <div class="card enrolment">
       <p>{t('Scan this code with an authenticator app, such as Aegis, Google Authenticator or your password manager.')}</p>
-      <QrCode text={totp.address} />
+      <QrCode text={totp.address} label={t('QR code for your authenticator app')} />
       <p>{t('Or enter this key manually:')}</p>
       <Copyable text={totp.secret} label={t('the key')} secret />
       <Form send={confirm} button={t('Turn on')} kind="bare" label={t('Two-factor authentication')}>

@@ -8,6 +8,7 @@ import { Avatar, Icon } from '../../icon.tsx';
 import { useManualUrl } from '../../manual.ts';
 import { Menu, type MenuItem } from '../../menu.tsx';
 import { logout, type Me } from '../../node.ts';
+import { pageUrl } from '../../page.tsx';
 import { leaveList } from '../frame.ts';
 import { preferences, setPreference } from '../preferences.ts';
 import { quota } from '../quota.ts';
@@ -54,6 +55,11 @@ export function SidebarFooter({ person }: { person: Me }): JSX.Element {
 
   return (
     <div class="sidebar-footer">
+      {person.absent && (
+        <a class="absence-notice" href={pageUrl('settings', 'forwarding')} onClick={() => leaveList()}>
+          {t('An absence reply or forward is on')}
+        </a>
+      )}
       <QuotaMeter />
       <Menu class="plain account-menu" label={t('Account menu')} items={() => accountMenu(person, helpUrl)}>
         <Avatar email={person.user} />

@@ -1,0 +1,43 @@
+/* People join, one is away and returns, and one leaves. */
+import { browse, check, facts, fill, login, open, same } from './browser.mjs';
+
+async function answer(page, opener, values, button) {
+  const dialog = page.getByRole('dialog');
+
+  if (opener) await page.getByRole('button', { name: opener }).click();
+  await fill(dialog, values);
+  await dialog.getByRole('button', { name: button }).click();
+}
+
+await browse(async (page) => {
+  await login(page);
+  await open(page, 'users');
+  await answer(page, 'Paste a list…', { 'List of people': 'Cleo <cleo@example.net>' }, 'Invite');
+  await page.getByRole('dialog').getByText('not a local domain').waitFor();
+  await answer(page, null, { 'List of people': 'Name\tEmail\tGroups\nCleo <b>\tcleo@example.org\tall' }, 'Invite');
+  await answer(page, 'Someone joins…', { 'Full name': 'Dan Roe', 'Email address': 'dan@example.org', Groups: 'all' }, 'Invite');
+  await page.getByRole('row', { name: 'Dan Roe' }).waitFor();
+  await page.getByRole('heading', { name: 'Cleo <b>' }).waitFor();
+  await check(page, 'the sheets');
+  same((await page.pdf()).toString('latin1').match(/\/Type \/Page\b/g).length, 2, 'printed pages');
+
+  await open(page, 'users', 'dan@example.org');
+  await answer(
+    page,
+    'Is leaving…',
+    { 'Colleague who may open the old mail': 'cleo@example.org', 'Automatic reply': 'Gone' },
+    'End access',
+  );
+  await page.getByRole('region', { name: 'Delegates' }).getByText('cleo@example.org').first().waitFor();
+
+  await open(page, 'users', facts.user);
+  await answer(page, 'Is away…', { 'Send a copy of new mail to': 'cleo@example.org', 'Last day': '2099-03-07' }, 'Save');
+  await page.getByText(/On until (March 7|7 March)/).waitFor();
+  await page.goto(new URL('/mail/', facts.url).href);
+  const notice = page.getByRole('link', { name: 'An absence reply or forward is on' });
+
+  await notice.click();
+  await page.getByText('Forwarding to cleo@example.org').waitFor();
+  await page.getByRole('button', { name: 'End the absence' }).click();
+  await notice.waitFor({ state: 'detached' });
+});

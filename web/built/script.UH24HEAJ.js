@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.5AB2A5NZ.js";import"./chunk.PBS2DT3M.js";import"./chunk.IR4ZQ7X6.js";import"./chunk.4KLMDKWC.js";import"./chunk.SUYZMFPW.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.HAOKVURA.js";import"./chunk.TNXTK34A.js";import"./chunk.PL42JSMF.js";import"./chunk.2NQHPJLU.js";import"./chunk.54XBDG2X.js";import"./chunk.RGXKQDCF.js";import"./chunk.PBS2DT3M.js";import"./chunk.IR4ZQ7X6.js";import"./chunk.4KLMDKWC.js";import"./chunk.SUYZMFPW.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};

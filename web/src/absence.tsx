@@ -1,0 +1,33 @@
+/* An absence that an administrator has set, as the console and the user see it. */
+import type { JSX } from 'preact';
+
+import { locale, t } from './i18n.ts';
+
+export interface Absence {
+  from: string | null;
+  until: string | null;
+  forward: string;
+  reply: string;
+}
+
+function stateOf({ from, until }: Absence): string {
+  const day = (time: string): string => new Date(time).toLocaleDateString(locale, { dateStyle: 'long' });
+
+  if (until && Date.parse(until) < Date.now()) return t('Ended on {day}', { day: day(until) });
+  if (from && Date.parse(from) > Date.now()) return t('Starts on {day}', { day: day(from) });
+  return until ? t('On until {day}', { day: day(until) }) : t('On');
+}
+
+export function AbsenceState({ absence }: { absence: Absence }): JSX.Element {
+  return (
+    <div class="card">
+      <strong>{stateOf(absence)}</strong>
+      {absence.forward && <p>{t('Forwarding to {address}', { address: absence.forward })}</p>}
+      {absence.reply && (
+        <p class="absence-reply" dir="auto">
+          {absence.reply}
+        </p>
+      )}
+    </div>
+  );
+}
