@@ -234,7 +234,7 @@ enum fail import_columns_find(const struct csv_row *heading, const struct csv_ro
 			      struct failure *why)
 {
 	struct chooser c = { .heading = heading };
-	struct import_columns found;
+	struct import_columns found = { 0 };
 	enum fail f;
 
 	for (size_t i = 0; i < heading->n; i++)

@@ -55,7 +55,7 @@ class People(unittest.TestCase):
 
     def test_a_name_and_a_signature_serve_all_addresses_until_one_has_its_own(self):
         def shown():
-            return [(each["name"], each["textSignature"], each["htmlSignature"]) for each in client.call("Identity/get")["list"]]
+            return [(one["name"], one["textSignature"], one["htmlSignature"]) for one in client.call("Identity/get")["list"]]
 
         self.north.cli("user", "add", "zo", "--name", " Zoe\u0308 Baum ", "--password-stdin", given="a long secret\n")
         self.north.cli("alias", "add", "zb", "zo")
@@ -104,7 +104,8 @@ class People(unittest.TestCase):
 
     def test_an_absence_answers_once_and_forwards_while_the_filters_run(self):
         self.set_script(ADA, 'require ["fileinto", "vacation"]; vacation "stale"; fileinto "Archive";')
-        self.set_absence(ADA, "--reply", 'Ill; ask "Bob" \\ 100%.\nGrüße', "--forward", BOB, "--from", day(-1), "--until", day(1))
+        self.set_absence(ADA, "--reply", 'Ill; ask "Bob" \\ 100%.\nGrüße', "--forward", BOB, "--from", day(-1),
+                         "--until", day(1))
         until("the other node knows", lambda: ADA in self.south.cli("absence", "show").stdout)
         self.cluster.settle()
         self.bring("one", ADA, node=self.south)
@@ -155,7 +156,8 @@ class People(unittest.TestCase):
         self.cluster.cut(self.north, self.south)
         late = self.south.cli("app-password", "add", leo, "late").stdout.strip()
         self.assertIn("still has access", self.refusal("user", "leave", leo))
-        self.assertIn("no longer a member", self.north.cli("user", "leave", leo, "--old-mail", BOB, "--forward", BOB, "--yes").stderr)
+        done = self.north.cli("user", "leave", leo, "--old-mail", BOB, "--forward", BOB, "--yes")
+        self.assertIn("no longer a member", done.stderr)
         self.assertEqual(self.json("app-password", "list", leo), [])
         self.cluster.heal_now(self.north, self.south)
         until("the other node knows", lambda: "suspended" in self.south.cli("user", "list", leo).stdout)
