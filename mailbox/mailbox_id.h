@@ -1,4 +1,4 @@
-/* mailbox/mailbox_id.h - the mark of a mailbox that an import created with mail (docs/internals/merge.md, "Absorption").
+/* mailbox/mailbox_id.h - the mark of a mailbox that an import created with mail (docs/internals/merge.md).
  *
  * It is part of the id, so it never changes, and all nodes rank two mailboxes alike. */
 #ifndef MAILBOX_MAILBOX_ID_H

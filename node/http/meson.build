@@ -54,4 +54,4 @@ http = static_library('http',
   'upstreams.c',
   'web_user.c',
   'xml.c',
-  kwargs: module, dependencies: [threads, crypto, jansson, ev, glib])
+  kwargs: module, dependencies: [threads, crypto, jansson, ev, glib, zlib])

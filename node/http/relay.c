@@ -156,10 +156,10 @@ static enum fail read_head(struct http_relay *r)
 /* Reads the final empty frame along with the last bytes: a client that has those may disconnect at once. */
 static enum fail read_piece(struct http_relay *r, uint64_t *left)
 {
-	enum fail f = pass_read_frame(r->conn, &r->piece, &r->why);
+	enum fail f = relay_read_piece(r->conn, r->request.is_open_to_limited, &r->piece, &r->why);
 
 	if (f == FAIL_NONE && r->piece.len > 0 && r->piece.len == *left)
-		f = pass_read_frame(r->conn, &r->piece, &r->why);
+		f = relay_read_piece(r->conn, r->request.is_open_to_limited, &r->piece, &r->why);
 	if (f != FAIL_NONE)
 		return f;
 	if (r->piece.len > *left)

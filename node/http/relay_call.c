@@ -1,5 +1,7 @@
 #include "node/http/relay_call.h"
 
+#include <zlib.h>
+
 #include "node/worker_call.h"
 
 #include "lib/base/banned.h"
@@ -7,6 +9,43 @@
 const char *const relay_request_fields[] = { "Authorization", "Content-Type", "Cookie", "Last-Event-ID", NULL };
 const char *const relay_response_fields[] = { "Content-Disposition", "Content-Security-Policy", "Content-Type",
 					      "X-Accel-Buffering", NULL };
+
+enum fail relay_write_piece(struct pass_conn *c, struct view piece, bool is_compressed, struct failure *why)
+{
+	uLongf len = compressBound(piece.len);
+	uint8_t *packed;
+	enum fail f;
+
+	if (!is_compressed || piece.len == 0)
+		return pass_write_frame(c, piece, why);
+	packed = mem_alloc(len);
+	f = compress(packed, &len, piece.at, piece.len) == Z_OK ? pass_write_frame(c, view_of(packed, len), why)
+								: fail_with(why, FAIL_LATER, "out of memory");
+	mem_free(packed);
+	return f;
+}
+
+enum fail relay_read_piece(struct pass_conn *c, bool is_compressed, struct buf *out, struct failure *why)
+{
+	uLongf len = RELAY_PIECE_MAX;
+	struct buf packed;
+	enum fail f;
+
+	if (!is_compressed)
+		return pass_read_frame(c, out, why);
+	buf_init(&packed, compressBound(RELAY_PIECE_MAX));
+	f = pass_read_frame(c, &packed, why);
+	if (f == FAIL_NONE && packed.len > 0) {
+		uint8_t *to = buf_reserve(out, len);
+
+		if (to && uncompress(to, &len, packed.at, packed.len) == Z_OK)
+			out->len += len;
+		else
+			f = fail_with(why, FAIL_REFUSED, "the holder's response is malformed");
+	}
+	buf_finish(&packed);
+	return f;
+}
 
 struct relay_step {
 	bool (*run)(void *ctx);

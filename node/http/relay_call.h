@@ -5,6 +5,8 @@
  *     holder   {"status": 200, "length": 977, "fields": {…}}
  *              the body in frames, then an empty frame
  *
+ * A laptop's link is slow, so each frame of a response body to it is a zlib stream.
+ *
  * An unknown length is -1.  The holder may respond before the request has ended; either end aborts by closing the
  * connection.  At each end, a fiber uses the connection, while the exchange belongs to a worker. */
 #ifndef NODE_HTTP_RELAY_CALL_H
@@ -12,6 +14,7 @@
 
 #include "lib/base/fiber.h"
 #include "node/worker.h"
+#include "replicate/cluster/pass.h"
 
 #define RELAY_SERVICE "http"
 #define RELAY_LAPTOP_SERVICE                                                                                           \
@@ -23,6 +26,10 @@
 
 /* The header fields that are passed; each list ends with NULL. */
 extern const char *const relay_request_fields[], *const relay_response_fields[];
+
+/* Write a piece of a response body, and append the next one to `out`.  An empty piece is never compressed. */
+FAIL_CHECK enum fail relay_write_piece(struct pass_conn *c, struct view piece, bool is_compressed, struct failure *why);
+FAIL_CHECK enum fail relay_read_piece(struct pass_conn *c, bool is_compressed, struct buf *out, struct failure *why);
 
 /* Lets the fiber wait for the exchange. */
 struct relay_waiter {

@@ -128,7 +128,8 @@ static bool send_response(struct passed_request *p)
 	while (p->progress == HTTP_GOES_ON) {
 		buf_release(&p->piece);
 		if (!await_step(p, take_piece) ||
-		    (p->piece.len > 0 && pass_write_frame(p->conn, buf_view(&p->piece), &p->why) != FAIL_NONE))
+		    (p->piece.len > 0 && relay_write_piece(p->conn, buf_view(&p->piece), p->host.laptop_user.len > 0,
+							   &p->why) != FAIL_NONE))
 			return false;
 	}
 	return p->progress == HTTP_COMPLETE && pass_write_frame(p->conn, VIEW(""), &p->why) == FAIL_NONE;

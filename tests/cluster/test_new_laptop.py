@@ -12,11 +12,12 @@ import subprocess
 import tempfile
 import time
 import unittest
+import zlib
 
 from case import ADA, BOB, CLIENT_S, PASSWORDS
 from nodes import Cluster, Member, until
 from support.imap_lines import Lines
-from support.jmap_client import USING, Client
+from support.jmap_client import USING, Client, node_with_https
 from support.sealed_logins import imap_login
 from support.sealing import git, seal
 from support.thin_case import NO_BODIES
@@ -36,7 +37,7 @@ def fill(node):
 
 class Arrival(unittest.TestCase):
     def begin(self, is_sealed=False, grants=(ADA,)):
-        self.cluster = self.enterContext(Cluster("north"))
+        self.cluster = self.enterContext(Cluster("north", make=node_with_https))
         self.north, self.laptop = self.cluster.members[0], Member("laptop", settings=NO_BODIES, listeners=("https",))
         if is_sealed:
             seal(self.north)
@@ -81,6 +82,9 @@ class Arrival(unittest.TestCase):
             before = direct.ok("STATUS INBOX (UIDVALIDITY)").splitlines()[0]
         self.assertEqual(self.subject_in_webmail(False), f"note {MESSAGES}")
         self.assertLess(sum(sum(proxy.octets) for proxy in self.proxies), 200_000)
+        client, content = Client(self.laptop), b"several pieces " * 10_000
+        blob = json.loads(Client(self.north).fetch(f"/jmap/upload/{client.account}/", content))["blobId"]
+        self.assertEqual(client.fetch(f"/jmap/download/{client.account}/{blob}/x"), content)
         for words in ("search", ADA, "note"), ("export", "tar", ADA, "-"), ("import", "eml", "--user", ADA, self.old_mail):
             self.assertIn("has not received the user's mail yet", self.laptop.cli(*words, check=False).stderr)
         self.laptop.deliver(b"Subject: early\r\n\r\nx\r\n")
@@ -121,10 +125,10 @@ def send_frame(file, content):
     file.flush()
 
 
-def read_json(file):
+def read_json(file, unpack=bytes):
     """Returns None if the connection has ended."""
     with contextlib.suppress(OSError, struct.error):
-        return json.loads(file.read(struct.unpack(">I", file.read(4))[0]))
+        return json.loads(unpack(file.read(struct.unpack(">I", file.read(4))[0])))
     return None
 
 
@@ -193,7 +197,7 @@ class StolenKey(unittest.TestCase):
             if content:
                 send_frame(file, content)
             send_frame(file, b"")
-        return (head := read_json(file)) and (head["status"], head["status"] == 200 and read_json(file))
+        return (head := read_json(file)) and (head["status"], head["status"] == 200 and read_json(file, zlib.decompress))
 
     def test_jmap_gives_only_what_replication_would(self):
         self.assertEqual([each["name"] for each in self.http("/.well-known/jmap")[1]["accounts"].values()], [ADA])
