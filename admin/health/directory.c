@@ -14,6 +14,7 @@
 #include "lib/base/units.h"
 #include "mailbox/directory_state.h"
 #include "mailbox/quota.h"
+#include "mailbox/users/absence.h"
 #include "mailbox/users/domain_alias.h"
 #include "mailbox/users/user_names.h"
 
@@ -97,6 +98,20 @@ static void check_quota(struct health *h, const struct record *r, const char *no
 			   "set it with a unit: %s %s set %.*s --quota 5G", called(), noun, VIEW_FMT(name));
 }
 
+static void check_absence(struct health *h, const struct record *user)
+{
+	const struct view name = directory_record_address(h->directory, user);
+	struct absence a;
+
+	if (absence_read(user, &h->arena, &a) && (a.last_s == 0 || a.last_s >= clock_unix_s(h->host->clock)) &&
+	    absence_forward_is_dead(h->directory, a.forward))
+		health_fix(h,
+			   health_report(h, HEALTH_ABSENCE, name,
+					 "the absence of %.*s forwards to %.*s, which nobody reads", VIEW_FMT(name),
+					 VIEW_FMT(a.forward)),
+			   "set another forward, or end it: %s absence end %.*s", called(), VIEW_FMT(name));
+}
+
 static void check_rename(struct health *h, const struct record *user)
 {
 	const struct view lost = user_lost_address(h->directory, user);
@@ -147,6 +162,7 @@ static bool check_record(struct health *h, enum directory_table t, size_t index)
 		check_quota(h, r, t == DIRECTORY_DOMAINS ? "domain" : "user");
 	if (t == DIRECTORY_USERS) {
 		check_rename(h, r);
+		check_absence(h, r);
 		check_password(h, r);
 	}
 	return h->n > before;

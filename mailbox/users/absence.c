@@ -2,6 +2,8 @@
 
 #include "lib/base/percent.h"
 #include "mailbox/directory_state.h"
+#include "mailbox/users/delegates.h"
+#include "mailbox/users/suspension.h"
 
 #include "lib/base/banned.h"
 
@@ -34,6 +36,30 @@ bool absence_read(const struct record *user, struct arena *arena, struct absence
 	out->forward = take_text(&rest, arena);
 	out->reply = take_text(&rest, arena);
 	return true;
+}
+
+static bool has_reader(const struct directory *d, const struct record *user, struct arena *arena)
+{
+	struct delegate delegate;
+	struct absence a;
+
+	return !user_is_suspended(user) || delegate_next(d, user, &(size_t){ 0 }, &delegate) ||
+	       (absence_read(user, arena, &a) && a.forward.len > 0);
+}
+
+bool absence_forward_is_dead(const struct directory *d, struct view forward)
+{
+	struct directory_targets to = { 0 };
+	struct arena arena;
+	bool is_dead;
+
+	arena_init(&arena);
+	is_dead = forward.len > 0 && directory_resolve(d, forward, &arena, &to, NULL) != FAIL_REFUSED &&
+		  to.n_outside == 0;
+	for (unsigned i = 0; i < to.n && is_dead; i++)
+		is_dead = !has_reader(d, directory_find(d, DIRECTORY_USERS, to.at[i].user), &arena);
+	arena_finish(&arena);
+	return is_dead;
 }
 
 static void put_text(struct view text, struct buf *out)

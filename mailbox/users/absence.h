@@ -21,6 +21,8 @@ struct absence {
 
 /* Reads the user's absence, whatever its dates, into the arena.  False: there is none. */
 bool absence_read(const struct record *user, struct arena *arena, struct absence *out);
+/* True if a forward leads to no existing address, or only to suspended users without a delegate or a forward. */
+bool absence_forward_is_dead(const struct directory *d, struct view forward);
 /* Appends the value of the line. */
 void absence_put(const struct absence *a, struct buf *out);
 /* Lends the record of the user with this key, if an absence is in force at that time; otherwise NULL. */

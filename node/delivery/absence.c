@@ -17,6 +17,10 @@ bool absence_find(struct filing *f, struct absence *out)
 
 	if (user && !is_found)
 		filing_remark(f, "this node sends no reply or forward for an absence");
+	if (is_found && absence_forward_is_dead(d, out->forward)) {
+		filing_remark(f, "not forwarded for the absence: nobody reads %.*s", VIEW_FMT(out->forward));
+		out->forward = VIEW_NONE;
+	}
 	directory_unref(&d);
 	return is_found;
 }

@@ -139,6 +139,17 @@ class People(unittest.TestCase):
                                      ("--forward", "nobody", "no user"), ("--forward", "now+x", "leads back")):
             self.assertIn(cause, self.refusal("absence", "set", "now", "--reply", "Away", option, value))
 
+    def test_a_forward_that_nobody_reads_is_a_finding_and_bounces_nothing(self):
+        self.north.cli("user", "invite", "temp")
+        self.set_absence(ADA, "--forward", "temp")
+        self.assertNotIn("absence", self.north.health())
+        self.north.cli("user", "leave", "temp")
+        self.assertIn("absence", self.north.health())
+        self.assertIn("joins no group", self.north.cli("user", "import", given="address,groups\ntemp,crew\n").stderr)
+        self.north.cli("user", "remove", "temp")
+        self.bring("kept", ADA)
+        self.assertEqual((self.json("queue", "list"), self.relay.mails), ([], []))
+
     def test_nothing_of_a_leaver_works_after_a_partition(self):
         def logs_in(node, secret):
             with imaplib.IMAP4("127.0.0.1", node.port["imap"], timeout=CLIENT_S) as client:

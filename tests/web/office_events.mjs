@@ -15,6 +15,7 @@ await browse(async (page) => {
   await answer(page, 'Paste a list…', { 'List of people': 'Cleo <cleo@example.net>' }, 'Invite');
   await page.getByRole('dialog').getByText('not a local domain').waitFor();
   await answer(page, null, { 'List of people': 'Name\tEmail\tGroups\nCleo <b>\tcleo@example.org\tall' }, 'Invite');
+  await page.getByText('the group all is new').waitFor();
   await answer(page, 'Someone joins…', { 'Full name': 'Dan Roe', 'Email address': 'dan@example.org', Groups: 'all' }, 'Invite');
   await page.getByRole('row', { name: 'Dan Roe' }).waitFor();
   await page.getByRole('heading', { name: 'Cleo <b>' }).waitFor();

@@ -21,7 +21,7 @@ function stateOf({ from, until }: Absence): string {
 export function AbsenceState({ absence }: { absence: Absence }): JSX.Element {
   return (
     <div class="card">
-      <strong>{stateOf(absence)}</strong>
+      <strong>{t('Absence')}</strong> <span class="mark">{stateOf(absence)}</span>
       {absence.forward && <p>{t('Forwarding to {address}', { address: absence.forward })}</p>}
       {absence.reply && (
         <p class="absence-reply" dir="auto">

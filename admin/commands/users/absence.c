@@ -59,6 +59,8 @@ static enum fail read_forward(const struct directory *d, struct view user, struc
 	a->forward = arena_copy(arena, address.whole);
 	if (directory_resolve(d, a->forward, arena, &targets, why) == FAIL_NOTFOUND)
 		return FAIL_NOTFOUND;
+	if (absence_forward_is_dead(d, a->forward))
+		return fail_with(why, FAIL_REFUSED, "nobody reads the mail of %.*s", VIEW_FMT(a->forward));
 	for (unsigned i = 0; i < targets.n; i++)
 		if (view_equal(targets.at[i].user, user))
 			return fail_with(why, FAIL_REFUSED, "%.*s leads back to the user, who would get all mail twice",

@@ -6,6 +6,8 @@
 #include "mailbox/directory_batch.h"
 #include "mailbox/seal/seal.h"
 #include "mailbox/users/full_name.h"
+#include "mailbox/users/groups.h"
+#include "mailbox/users/suspension.h"
 
 #include "lib/base/banned.h"
 
@@ -19,6 +21,7 @@ struct inviting {
 	struct directory_op *ops;
 	unsigned n_ops, room;
 	json_t *people; /* by address, in the order of the list */
+	json_t *groups; /* the set of those that were named */
 	struct buf notes;
 	struct arena arena; /* holds the strings of the ops */
 };
@@ -60,25 +63,35 @@ static enum fail add_link(struct inviting *v, struct view key, json_t *shown, st
 	return add_op(v, (struct directory_op){ DIRECTORY_USER_BROWSER, key, .browser = line }, why);
 }
 
+/* A group of one cannot be told from a personal alias, so that gets a note. */
+static enum fail add_to_group(struct inviting *v, const struct view *address, const char *group, struct failure *why)
+{
+	const struct directory_op op = { DIRECTORY_ALIAS_ADD, view_str(group), .targets = address, .n_targets = 1 };
+	const enum directory_match match = directory_match(v->draft, op.name);
+
+	if (match == DIRECTORY_MATCH_USER)
+		return fail_with(why, FAIL_REFUSED, "%s is a user, not a group", group);
+	if (match != DIRECTORY_MATCH_ALIAS)
+		buf_printf(&v->notes, "note: the group %s is new\n", group);
+	else if (!json_object_get(v->groups, group) && !directory_is_group(v->draft, op.name))
+		buf_printf(&v->notes, "note: %s has led to only one user until now\n", group);
+	(void)json_object_set_new(v->groups, group, json_true());
+	if (add_op(v, op, why) == FAIL_NONE)
+		return FAIL_NONE;
+	fail_prefix(why, "%s", group);
+	return FAIL_REFUSED;
+}
+
 static enum fail add_to_groups(struct inviting *v, struct view address, struct view groups, struct failure *why)
 {
 	struct view *target = arena_alloc(&v->arena, sizeof(*target));
 	char *rest = arena_str(&v->arena, groups);
-	enum fail f = FAIL_NONE;
 
 	*target = address;
-	for (const char *group; f == FAIL_NONE && (group = strsep(&rest, ",; \n"));) {
-		const size_t known = directory_count(v->draft, DIRECTORY_ALIASES);
-
-		if (*group)
-			f = add_op(v,
-				   (struct directory_op){ DIRECTORY_ALIAS_ADD, view_str(group), .targets = target,
-							  .n_targets = 1 },
-				   why);
-		if (directory_count(v->draft, DIRECTORY_ALIASES) > known)
-			buf_printf(&v->notes, "note: the group %s is new\n", group);
-	}
-	return f;
+	for (const char *group; (group = strsep(&rest, ",; \n"));)
+		if (*group && add_to_group(v, target, group, why) != FAIL_NONE)
+			return FAIL_REFUSED;
+	return FAIL_NONE;
 }
 
 static enum fail add_person(struct inviting *v, const struct person *p, struct failure *why)
@@ -101,6 +114,10 @@ static enum fail add_person(struct inviting *v, const struct person *p, struct f
 	shown = json_pack("{s:s, s:o, s:n}", "user", address, "full_name",
 			  json_make_text(record_value(user.record, FULL_NAME_KEY)), "link");
 	(void)json_object_set_new(v->people, address, shown);
+	if (user_is_suspended(user.record)) {
+		buf_printf(&v->notes, "note: %s is suspended, and joins no group\n", address);
+		return FAIL_NONE;
+	}
 	if (op.kind == DIRECTORY_USER_ADD && (check_new_user(v, &user, why) != FAIL_NONE ||
 					      add_link(v, arena_copy(&v->arena, user.name), shown, why) != FAIL_NONE))
 		return FAIL_REFUSED;
@@ -145,7 +162,8 @@ static int add_people(struct inviting *v, const struct people *people)
 
 static int invite(struct command_ctx *ctx, const struct command_args *args, const struct people *people, bool updates)
 {
-	struct inviting v = { ctx, updates, ctx->host->directory(ctx->host), .people = json_object() };
+	struct inviting v = { ctx, updates, ctx->host->directory(ctx->host), .people = json_object(),
+			      .groups = json_object() };
 	int code;
 
 	arena_init(&v.arena);
@@ -158,6 +176,7 @@ static int invite(struct command_ctx *ctx, const struct command_args *args, cons
 	buf_finish(&v.notes);
 	arena_finish(&v.arena);
 	json_decref(v.people);
+	json_decref(v.groups);
 	mem_free(v.ops);
 	directory_unref(&v.draft);
 	return code;

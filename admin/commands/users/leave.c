@@ -27,7 +27,14 @@ static void run_step(struct leaving *l, const char *const *words)
 
 	while (words[n])
 		n++;
-	l->has_failed |= command_run(l->ctx, n, words) != COMMAND_DONE;
+	if (command_run(l->ctx, n, words) != COMMAND_DONE) {
+		l->has_failed = true;
+		return;
+	}
+	for (int i = 0; i < n; i++)
+		if (strcmp(words[i], "--") != 0)
+			command_out(l->ctx, "%s%s", i == 0 ? "done: " : " ", words[i]);
+	command_out(l->ctx, "\n");
 }
 
 static bool has_absence(const struct command_args *args)
@@ -97,6 +104,8 @@ static void leave_groups(struct leaving *l)
 		if (record_has(alias, "target", l->user.address) && !record_is_from_ldap(alias) &&
 		    directory_is_group(l->directory, alias->name))
 			STEP(l, "alias", "remove", "--", arena_str(&l->arena, alias->name), l->address);
+		else
+			command_err(l->ctx, "note: %.*s still leads to this account\n", VIEW_FMT(alias->name));
 }
 
 static int leave(struct leaving *l)

@@ -24,6 +24,10 @@ function accountFixes({ subject }: Finding): Row[] {
     [['postmaster', 'queue-undeliverable'], { ...aliases, advice: t('Add an alias from postmaster to a user.') }],
     [['alias'], { ...aliases, advice: t('Remove the alias, or give it a valid recipient.') }],
     [
+      ['absence'],
+      { path: at('users', subject), label: t('Absence'), advice: t('Choose another forward, or end the absence.') },
+    ],
+    [
       ['rename-conflict'],
       { path: at('users', subject), label: t('Rename'), advice: t('Choose the address, which may be the present one.') },
     ],

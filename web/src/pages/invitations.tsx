@@ -6,6 +6,7 @@ import { showForm } from '../dialog.tsx';
 import { ActionButton, Copyable, Field } from '../forms.tsx';
 import { t } from '../i18n.ts';
 import { type CommandResult, run } from '../node.ts';
+import { loadNodeTexts, nodePhrase } from '../node_texts.ts';
 import { QrCode } from '../qr_code.tsx';
 import { linkHere } from './credentials.tsx';
 
@@ -59,7 +60,7 @@ function Sheet({ user, full_name, link }: Invited): JSX.Element {
         <h2>{full_name || user}</h2>
         <p>
           {t(
-            'Your address is {address}. Within a week, open this link or scan the code, and choose a password. It works once.',
+            'Your address is {address}. Within a week, open this link or scan the code, and choose a password. The link works once.',
             { address: user },
           )}
         </p>
@@ -76,12 +77,15 @@ function Sheet({ user, full_name, link }: Invited): JSX.Element {
 
 export function Invitations({ onAdded }: { onAdded: () => Promise<unknown> }): JSX.Element {
   const [invited, setInvited] = useState<Invited[]>([]);
+  const [notes, setNotes] = useState<string[]>([]);
 
   async function invite(ask: typeof askList): Promise<void> {
     const result = await ask();
 
     if (!result) return;
     setInvited((earlier) => [...(result.out as Invited[]), ...earlier.filter(({ link }) => link)]);
+    await loadNodeTexts();
+    setNotes(result.errors.match(/(?<=^note: ).+/gm) ?? []);
     await onAdded();
   }
   return (
@@ -96,6 +100,11 @@ export function Invitations({ onAdded }: { onAdded: () => Promise<unknown> }): J
           </>
         )}
       </div>
+      {notes.map((note) => (
+        <p key={note} class="quiet">
+          {nodePhrase(note)}
+        </p>
+      ))}
       {invited.map((person) => (
         <Sheet key={person.link ?? person.user} {...person} />
       ))}

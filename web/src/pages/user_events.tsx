@@ -63,7 +63,7 @@ function askAbsence({ name }: User, absence?: Absence): Promise<unknown> {
   );
 }
 
-function askDeparture({ name, sealed }: User): Promise<unknown> {
+function askDeparture({ name, sealed }: User, absence?: Absence): Promise<unknown> {
   const send = ({ laptops, ...rest }: FormValues): Promise<unknown> =>
     run(['user', 'leave', name, ...optionsOf(rest), ...(laptops ? ['--yes'] : [])]);
 
@@ -78,7 +78,7 @@ function askDeparture({ name, sealed }: User): Promise<unknown> {
       ) : (
         <Field label={t('Colleague who may open the old mail')} name="old-mail" type="email" />
       )}
-      <NewMail />
+      <NewMail absence={absence} />
       <Checkbox
         label={t('Remove laptops that run Posthorn for this user')}
         name="laptops"
@@ -105,7 +105,10 @@ export function UserEvents({
     await Promise.all([reload(), reloadAbsence()]);
   }
   return (
-    <Section title={user.full_name ?? t('Person')}>
+    <Section title={t('Person')}>
+      <p>
+        <bdi>{user.full_name ?? t('No name is set.')}</bdi>
+      </p>
       {user.suspended && (
         <p>
           <span class="mark bad">{t('suspended')}</span>
@@ -116,7 +119,7 @@ export function UserEvents({
         <ActionButton work={() => after(askName(user))}>{t('Change the name…')}</ActionButton>
         <ActionButton work={() => after(askAbsence(user, absence))}>{t('Is away…')}</ActionButton>
         {absence && <ActionButton work={() => after(run(['absence', 'end', user.name]))}>{t('End the absence')}</ActionButton>}
-        {!isSelf && <ActionButton work={() => after(askDeparture(user))}>{t('Is leaving…')}</ActionButton>}
+        {!isSelf && <ActionButton work={() => after(askDeparture(user, absence))}>{t('Is leaving…')}</ActionButton>}
       </div>
     </Section>
   );

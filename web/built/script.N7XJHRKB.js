@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.GKUFFIDW.js";import"./chunk.G2FMVEXH.js";import"./chunk.H2YOQVVL.js";import"./chunk.4KLMDKWC.js";import"./chunk.NPJJHKX4.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.YLJZQ6RA.js";import"./chunk.SKTVZB7L.js";import"./chunk.EMAXGU6I.js";import"./chunk.ZY7653ZN.js";import"./chunk.G2FMVEXH.js";import"./chunk.H2YOQVVL.js";import"./chunk.4KLMDKWC.js";import"./chunk.NPJJHKX4.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

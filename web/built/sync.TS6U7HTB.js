@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.R4MCBDO7.js";import"./chunk.6RE3RGIA.js";import"./chunk.J4TTH3GP.js";import"./chunk.FJLRXPAH.js";import"./chunk.EMAXGU6I.js";import"./chunk.ZY7653ZN.js";import"./chunk.G2FMVEXH.js";import"./chunk.H2YOQVVL.js";import"./chunk.4KLMDKWC.js";import"./chunk.NPJJHKX4.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
