@@ -251,7 +251,7 @@ class OneNode(unittest.TestCase):
         self.assertEqual((after.session["username"], after.account), (visitor, before.account))
         self.assertEqual({one["name"] for one in after.session["accounts"].values()}, {boss, visitor})
         self.assertEqual([(one["email"], one["textSignature"]) for one in after.call("Identity/get")["list"]],
-                         [(visitor, "Yours"), (guest, "")])
+                         [(visitor, "Yours"), (guest, "Yours")])
         request = {"using": list(after.session["capabilities"]),
                    "methodCalls": [["Principal/get", {"accountId": after.account}, "0"]]}
         principals = after.fetch("/jmap/api", json.dumps(request).encode()).decode()

@@ -73,8 +73,10 @@ class Compose(BrowserCase):
 
         reply = self.sent("Re: invoice")
         self.assertEqual((reply["From"], reply["To"], reply["Cc"]), ("sales+EU@example.org", "desk@example.org", BOB))
-        self.assertEqual(types(reply), ["multipart/alternative", "text/plain", "multipart/related", "text/html", "image/gif"])
-        self.assertRegex(body(reply, "plain"), r"\APaid\.\n\nOn .* wrote:\n> It is attached\.\n>\n> Ink \| 7\n>\n>   a\n> b\n")
+        self.assertEqual(types(reply),
+                         ["multipart/alternative", "text/plain", "multipart/related", "text/html", *["image/gif"] * 2])
+        self.assertRegex(body(reply, "plain"),
+                         r"\APaid\.\n\n-- \nAda \[logo\]\n\nOn .* wrote:\n> It is attached\.\n>\n> Ink \| 7\n>\n>   a\n> b\n")
         own, quote = body(reply, "html").split("<blockquote")
         self.assertNotIn("navy", own)
         for kept in ('<p class="lead">', '<table border="1">', '<td style="color: navy;">Ink', 'src="cid:code@example.net"',
