@@ -111,15 +111,19 @@ static json_t *mark(struct batches *b, const char *key, const struct email *e, c
 
 /* Mailboxes. ------------------------------------------------------------------------------------------------------- */
 
-/* Removes a copy from its mailbox, recoverably. */
-static void take_out(struct batches *b, const char *key, const struct mail_copy *copy)
+/* Removes a copy from its mailbox, recoverably unless it is a draft.  A laptop may be stolen, and anything can be made
+ * a draft, so its requests only hide the copy. */
+static void take_out(const struct call *c, struct batches *b, const char *key, const struct mail_copy *copy)
 {
-	struct op *marked = op_create(OP_FLAGS), *gone = op_create(OP_EXPUNGE);
+	struct op *marked = op_create(OP_FLAGS), *gone;
 
 	marked->flag_mode = FLAGS_ADD;
 	marked->flags = FLAG_DELETED;
-	gone->on = true;
 	batches_add(b, key, copy, marked);
+	if (c->request->login->is_restricted)
+		return;
+	gone = op_create(OP_EXPUNGE);
+	gone->on = true;
 	batches_add(b, key, copy, gone);
 }
 
@@ -181,7 +185,7 @@ static json_t *file_in(struct call *c, struct batches *b, const char *key, const
 		spare = spare < e->n ? find_spare(c->mails, e, wanted, spare + 1) : spare;
 	}
 	for (; spare < e->n; spare = find_spare(c->mails, e, wanted, spare + 1))
-		take_out(b, key, &e->copies[spare]);
+		take_out(c, b, key, &e->copies[spare]);
 	return NULL;
 }
 
@@ -328,7 +332,7 @@ void email_destroy_many(struct call *c, const json_t *all, json_t *errors)
 			(void)json_object_set_new(errors, key, set_error("notFound", "there is no such Email"));
 		else
 			for (size_t k = 0; k < e.n; k++)
-				take_out(b, key, &e.copies[k]);
+				take_out(c, b, key, &e.copies[k]);
 	}
 	batches_run(&b, errors);
 }

@@ -390,6 +390,8 @@ static json_t *check_destroy(struct call *c, const struct email_index_mailbox *b
 {
 	if (!box)
 		return set_error("notFound", "there is no such mailbox");
+	if (c->request->login->is_restricted) /* only so many deleted mailboxes are retained */
+		return set_error("forbidden", "the user's mail is still arriving");
 	if (home_has_children(c->mails->home, mailbox_info(box->mailbox)->name))
 		return set_error("mailboxHasChild", "the mailbox has child mailboxes; destroy or move them first");
 	if (box->emails > 0 && !call_flag(c, "onDestroyRemoveEmails", false))

@@ -137,7 +137,7 @@ class StolenKey(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cluster = cls.enterClassContext(Cluster("north"))
+        cluster = cls.enterClassContext(Cluster("north", make=node_with_https))
         cls.north, laptop = cluster.members[0], Member("laptop")
         cluster.members.append(laptop)
         cluster.join(laptop, cls.north, grants=(ADA,))
@@ -208,6 +208,29 @@ class StolenKey(unittest.TestCase):
             self.assertEqual(self.http(target)[0], 404, target)
         _, answer = self.http("/jmap/api", {"using": USING, "methodCalls": [["PushSubscription/set", {}, "0"]]})
         self.assertEqual(answer["methodResponses"][0][1]["type"], "serverUnavailable")
+
+    def jmap(self, account, name, **arguments):
+        calls = [[name, {"accountId": account, **arguments}, "0"]]
+        return self.http("/jmap/api", {"using": USING, "methodCalls": calls})[1]["methodResponses"][0][1]
+
+    def test_jmap_destroys_nothing_for_good(self):
+        with Lines(self.north, ADA, "CREATE Old", "APPEND Old {17+}\r\nSubject: kept\r\n\r\n") as direct:
+            own = Client(self.north).account
+            ids = self.jmap(own, "Email/query")["ids"]
+            self.jmap(own, "Email/set", update={ids[0]: {"keywords/$draft": True}})
+            self.assertEqual(self.jmap(own, "Email/set", destroy=ids)["destroyed"], ids)
+            self.assertEqual(self.jmap(own, "Email/query")["ids"], [])
+            self.assertIn("* 1 EXISTS", direct.ok("EXAMINE Old"))
+        old = self.jmap(own, "Mailbox/query", filter={"name": "Old"})["ids"]
+        self.assertEqual(self.jmap(own, "Mailbox/set", destroy=old)["notDestroyed"][old[0]]["type"], "forbidden")
+
+    def test_jmap_fetches_no_message_of_another_user(self):
+        self.north.deliver(b"Subject: private\r\n\r\nx\r\n", user=BOB)
+        bob = Client(self.north, BOB)
+        blob = bob.call("Email/get", ids=bob.call("Email/query")["ids"])["list"][0]["blobId"]
+        self.assertEqual(self.jmap(bob.account, "Mailbox/get")["type"], "accountNotFound")
+        for account in bob.account, Client(self.north).account:
+            self.assertEqual(self.http(f"/jmap/download/{account}/{blob}/x")[0], 404)
 
     def test_no_key_is_opened_for_it(self):
         for operation, is_refused in ("open", True), ("add", True), ("remove", False):
