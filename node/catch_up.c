@@ -8,8 +8,8 @@
 struct catching_up {
 	struct keeper_wait wait; /* first: it is cast back */
 	struct view user;
-	bool (*begin)(struct keeper *k, bool option, struct keeper_wait *w);
-	bool option;
+	bool is_ahead, may_be_passed;
+	bool wants_any_state; /* keeper_await_account instead of keeper_catch_up */
 	struct worker *worker;
 	struct worker_user *account;
 	struct worker_call *call;
@@ -28,15 +28,21 @@ static void on_caught_up(struct keeper_wait *w, enum fail class, const struct op
 	worker_call_done(c->call);
 }
 
+static bool begin_waiting(struct catching_up *c, struct keeper *k)
+{
+	if (c->wants_any_state)
+		return keeper_await_account(k, c->may_be_passed, &c->wait);
+	client_servers_note_login(k, c->worker->node->facts);
+	return keeper_catch_up(k, c->is_ahead, &c->wait);
+}
+
 static void start(struct worker *w, void *ctx, struct worker_call *call)
 {
 	struct catching_up *c = ctx;
 
 	c->call = call;
 	c->account = worker_use(w, c->user);
-	if (c->begin == keeper_catch_up)
-		client_servers_note_login(worker_user_keeper(c->account), w->node->facts);
-	if (!c->begin(worker_user_keeper(c->account), c->option, &c->wait))
+	if (!begin_waiting(c, worker_user_keeper(c->account)))
 		on_caught_up(&c->wait, FAIL_NONE, NULL, NULL);
 }
 
@@ -56,11 +62,14 @@ static enum fail await_keeper(struct node *n, struct catching_up c, struct failu
 
 enum fail node_catch_up(struct node *n, struct view user, bool is_ahead, struct failure *why)
 {
-	return await_keeper(n, (struct catching_up){ { on_caught_up }, user, keeper_catch_up, is_ahead }, why);
+	return await_keeper(n, (struct catching_up){ { on_caught_up }, user, .is_ahead = is_ahead }, why);
 }
 
 enum fail node_await_account(struct node *n, struct view user, bool may_be_passed, struct failure *why)
 {
-	return await_keeper(n, (struct catching_up){ { on_caught_up }, user, keeper_await_account, may_be_passed },
-			    why);
+	const struct catching_up c = {
+		{ on_caught_up }, user, .may_be_passed = may_be_passed, .wants_any_state = true
+	};
+
+	return await_keeper(n, c, why);
 }
