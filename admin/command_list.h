@@ -207,6 +207,12 @@
 	       FIELD(alias_of)) \
 	OPTION(OPTION_FULL_NAME, "--name", "NAME", "the name that others see, such as 'Ada Lovelace'", FIELD(name), .once = true) \
 	OPTION(OPTION_GROUPS, "--groups", "ALIAS,…", "also make the user a member of these", FIELD(team.groups), .once = true) \
+	OPTION(OPTION_MEMBERS, "--members", "WHO,…", "all members; replaces the present ones", FIELD(team.members), .once = true) \
+	OPTION(OPTION_SENDERS, "--senders", "WHO", "who may write to it: anyone, domain or members", FIELD(team.senders)) \
+	OPTION(OPTION_IS_GROUP, "--group", "on|off", "count as a group even with one member", FIELD(team.is_group)) \
+	OPTION(OPTION_IS_LIST, "--list", "on|off", "serve outside members as a mailing list does", FIELD(team.is_list)) \
+	OPTION(OPTION_GROUP_OWNER, "--owner", "USER", "who gets members' bounces; none: postmaster", FIELD(team.owner), .once = true) \
+	OPTION(OPTION_COPY_TO, "--copy-to", "ADDRESS", "send a copy of all the domain's mail there; or none", FIELD(team.copy_to), .once = true) \
 	OPTION(OPTION_REPLY, "--reply", "TEXT", "the automatic reply to senders", FIELD(team.reply), .once = true) \
 	OPTION(OPTION_FORWARD, "--forward", "ADDRESS", "send a copy of new mail there", FIELD(team.forward), .once = true) \
 	OPTION(OPTION_FIRST_DAY, "--from", "DATE", "the first day, such as 2027-03-01; default: now", FIELD(from), .once = true) \
@@ -260,6 +266,7 @@ struct command_args {
 	const char *sent_copy;
 	struct {
 		const char *groups, *reply, *forward, *until, *old_mail;
+		const char *members, *senders, *is_group, *is_list, *owner, *copy_to;
 	} team;
 	const char *since, *folder, *message_id, *only, *ip, *from;
 	struct {

@@ -95,6 +95,7 @@ struct directory_target {
 	struct view user;    /* key of a user of ours; empty: `address` is outside */
 	struct view detail;  /* of user+detail@…, as it was written; empty: INBOX */
 	struct view address; /* the target as it stands in the alias, or the address that was asked for */
+	const struct record *alias; /* on the way here, the last alias with settings (groups.h), or else the first; or NULL */
 	/* Of an address that a domain's old server serves (migration.h), which counts as outside: */
 	struct view old_route;    /* the route to that server; empty for all other targets */
 	struct view waiting_user; /* the user who is to move here, if there is one already */
@@ -104,6 +105,7 @@ struct directory_target {
 struct directory_targets {
 	struct directory_target *at; /* in the arena; each user and detail, and each outside address, once */
 	unsigned n, n_outside;
+	const struct record *closed; /* a closed group on the way that has not admitted the sender (groups.h), or NULL */
 };
 
 /* Where mail for `address` (without <>) goes.  Aliases name aliases to any depth, loops are cut, and targets of ours
@@ -153,6 +155,7 @@ enum directory_op_kind {
 				    an alias.  FAIL_EXISTS: it is taken.  FAIL_LATER: the cluster's format is too old */
 	DIRECTORY_ALIAS_ADD,     /* targets: one at least; those that are there already stay */
 	DIRECTORY_ALIAS_REMOVE,  /* targets; none: the whole alias */
+	DIRECTORY_ALIAS_SET,     /* lines (groups.h) */
 	DIRECTORY_NODE_FOUND,    /* id, key, name, targets (addresses): the first node; owns all lanes, works with 0 */
 	DIRECTORY_NODE_ADD,      /* id, key, name, targets, grants, speaks; other: the inviter, who gives some of its
 				    unused lanes.  FAIL_EXISTS: it is a member already.  FAIL_REFUSED: none to spare,
@@ -231,7 +234,7 @@ struct directory_op {
 	struct view alias_of;      /* of a domain: its primary domain (domain_alias.h) or "none"; no bytes: as it was */
 	struct view make_room;     /* of a user or domain: a policy (room_policy.h) or "default"; no bytes: as it was */
 	struct view sent_copy;     /* of a user: "on", "off" or "default" (sent_policy.h); no bytes: as it was */
-	const struct directory_line *lines; /* of USER_ADD, USER_SET and DOMAIN_SET */
+	const struct directory_line *lines; /* of USER_ADD, USER_SET, ALIAS_SET and DOMAIN_SET */
 	unsigned n_lines;
 	int64_t time;              /* seconds since 1970 */
 	struct view node;          /* the committer's name in the commit */

@@ -476,6 +476,18 @@ static enum fail alias_remove(struct directory_apply *a, struct failure *why)
 	return f;
 }
 
+static enum fail alias_set(struct directory_apply *a, struct failure *why)
+{
+	const enum fail f = read_alias_name(a, why);
+
+	if (f != FAIL_NONE)
+		return f;
+	if (!directory_find(a->next, DIRECTORY_ALIASES, a->name.whole))
+		return fail_with(why, FAIL_NOTFOUND, "there is no alias %.*s", VIEW_FMT(a->op->name));
+	say(a, "alias set");
+	return directory_set_lines(a, a->name.whole, why);
+}
+
 /* Objects. --------------------------------------------------------------------------------------------------------- */
 
 /* Cuts the subject to what fits a commit nicely, at a character. */
@@ -567,6 +579,7 @@ static const struct {
 	[DIRECTORY_USER_RENAME] = { DIRECTORY_USERS, directory_user_rename },
 	[DIRECTORY_ALIAS_ADD] = { DIRECTORY_ALIASES, alias_add },
 	[DIRECTORY_ALIAS_REMOVE] = { DIRECTORY_ALIASES, alias_remove },
+	[DIRECTORY_ALIAS_SET] = { DIRECTORY_ALIASES, alias_set },
 	[DIRECTORY_NODE_FOUND] = { DIRECTORY_NODES, directory_node_found },
 	[DIRECTORY_NODE_ADD] = { DIRECTORY_NODES, directory_node_add },
 	[DIRECTORY_NODE_LEAVE] = { DIRECTORY_NODES, directory_node_leave },

@@ -65,6 +65,7 @@ struct smtp_delivery {
 	const char *notice;     /* for the host to set: why the message was not taken, for the person who sends it */
 	bool junk;              /* for the host to set: it is for the folder of that kind */
 	bool proven;            /* for the host to set: one of our users wrote it, or this node did */
+	bool from_aligned;      /* for the host to set: SPF or DKIM has passed for the domain of From (RFC 7489 3.1) */
 	bool forged;            /* for the host to set: reverse_path seems to be of somebody else, who wants no mail about it */
 };
 
