@@ -32,6 +32,7 @@ static const struct query_kind {
 	{ "copies", copies_answer },
 	{ ERASURE_QUERY_KIND, erasure_query_answer },
 	{ "trace", trace_query_answer },
+	{ TRACE_SEARCH_QUERY, trace_query_answer },
 	{ BACKUP_SIZE_QUERY, backup_size_answer },
 	{ "logins", last_logins_answer },
 	{ "stats", stats_answer },

@@ -5,6 +5,8 @@
 #include <stdarg.h>
 #include <time.h>
 
+#include "admin/audit/audit.h"
+#include "admin/audit/words.h"
 #include "admin/command_help.h"
 #include "admin/command_table.h"
 #include "admin/remote/dispatch.h"
@@ -66,16 +68,51 @@ static int say_usage(struct command_ctx *ctx, const struct failure *why)
 	return COMMAND_USAGE;
 }
 
+static int run_parsed(struct command_ctx *ctx, const struct command *c, struct command_args *args, int argc,
+		      const char *const *argv)
+{
+	struct failure why;
+	struct arena arena;
+	int code;
+
+	arena_init(&arena);
+	if (user_words_read(ctx, c, &arena, args, &why) == FAIL_NONE)
+		code = remote_dispatch(ctx, c, args, argc, argv);
+	else
+		code = command_failed(ctx, &why);
+	arena_finish(&arena);
+	return code;
+}
+
+static int run_audited(struct command_ctx *ctx, const struct command *c, struct command_args *args, int argc,
+		       const char *const *argv)
+{
+	const struct audit_actor *actor = ctx->actor;
+	struct audit_action action;
+	struct buf words;
+	int code;
+
+	buf_init(&words, SIZE_MAX);
+	audit_put_words(&words, c, args, argc, argv);
+	audit_begin(&action, ctx->host, actor, buf_view(&words));
+	buf_finish(&words);
+	ctx->actor = NULL;
+	code = run_parsed(ctx, c, args, argc, argv);
+	ctx->actor = actor;
+	audit_end(&action, code);
+	if (action.failure.class != FAIL_NONE)
+		command_err(ctx, "note: this command is missing from the audit log: %s\n", action.failure.text);
+	return code;
+}
+
 static int run_found(struct command_ctx *ctx, const struct command *c, int argc, const char *const *argv)
 {
 	const char **words = mem_array((size_t)argc + 1, sizeof(words[0]));
 	struct command_args args;
 	struct failure why;
-	struct arena arena;
 	struct buf help;
 	int code;
 
-	arena_init(&arena);
 	if (command_parse(c, argc, argv, words, &args, &why) != FAIL_NONE) {
 		code = say_usage(ctx, &why);
 	} else if (args.given[OPTION_HELP]) {
@@ -84,12 +121,11 @@ static int run_found(struct command_ctx *ctx, const struct command *c, int argc,
 		ctx->out(ctx, buf_view(&help));
 		buf_finish(&help);
 		code = COMMAND_DONE;
-	} else if (user_words_read(ctx, c, &arena, &args, &why) != FAIL_NONE) {
-		code = command_failed(ctx, &why);
+	} else if (ctx->actor && audit_covers(c, &args)) {
+		code = run_audited(ctx, c, &args, argc, argv);
 	} else {
-		code = remote_dispatch(ctx, c, &args, argc, argv);
+		code = run_parsed(ctx, c, &args, argc, argv);
 	}
-	arena_finish(&arena);
 	mem_free(words);
 	return code;
 }

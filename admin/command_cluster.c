@@ -1,4 +1,5 @@
 /* admin/command_cluster.c - who is in the cluster: inviting, joining, leaving. */
+#include "admin/audit/audit.h"
 #include "admin/command_table.h"
 #include "admin/commands/cluster/filter_changes.h"
 #include "admin/placement/status.h"
@@ -510,6 +511,7 @@ static int run_cluster_leave(struct command_ctx *ctx, const struct command_args 
 		return command_failed(ctx, h->damage);
 	if (args->given[OPTION_ASK])
 		return warn_of_leaving(ctx);
+	audit_flush(h); /* the cluster will not hear of the result */
 	if (hand_all_over(h, &why) != FAIL_NONE)
 		return say_not_left(ctx, &why);
 	code = command_change(ctx, &op);
@@ -608,6 +610,7 @@ COMMAND(cluster_invite, "cluster invite", HELP_CLUSTER, NO_HOLDER,
 COMMAND(cluster_join, "cluster join", HELP_CLUSTER, NO_HOLDER,
 	.run = run_cluster_join, .words = "TOKEN", .least = 1, .most = 1,
 	.options = TAKES(OPTION_ADDRESS, OPTION_THIN),
+	.audit.hides_words = true,
 	.summary = "join this node to a cluster",
 	.details = "The node must have no users yet.");
 

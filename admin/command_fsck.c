@@ -733,6 +733,7 @@ COMMAND(fsck, "fsck", HELP_MAINTENANCE, NO_HOLDER,
 			 OPTION_ASK),
 	.input = { READS_BACKUP_KEY, .only_with = OPTION_KEY_STDIN },
 	.web = { WEB_ADMINS, .changes = true, .is_slow = true },
+	.audit.only_with = OPTION_REPAIR,
 	.summary = "check the store for damage, and repair it",
 	.details = "Reads the whole store, and reports the user, mailbox and UID of damaged mail.\n"
 		   "--repair fetches damaged or missing objects from other nodes, and with\n"

@@ -24,6 +24,7 @@
 	NODE(seal_on) NODE(seal_off) NODE(seal_status) NODE(seal_rotate) NODE(seal_recover) \
 	NODE(login_link) \
 	NODE(logout) \
+	NODE(audit) \
 	NODE(session_end) NODE(session_list) \
 	NODE(second_factor_on) NODE(second_factor_off) NODE(second_factor_show) \
 	NODE(passkey_list) NODE(passkey_remove) NODE(passkey_require) \

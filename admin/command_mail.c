@@ -292,6 +292,7 @@ COMMAND(log, "log", HELP_HISTORY, HOLDER_OF_USER,
 	.options = TAKES(OPTION_JSON, OPTION_COUNT),
 	.users = USERS_ALSO_REMOVED,
 	.web = { WEB_ONESELF },
+	.audit.is_exempt = true,
 	.summary = "show the history of a user's mail, newest first",
 	.details = "With MAILBOX, shows only the changes to that mailbox.");
 

@@ -70,6 +70,14 @@ struct command_web {
 	enum { VERIFIES_NEVER, VERIFIES_IF_SEALED, VERIFIES_ALWAYS } verifies;
 };
 
+/* The audit log records every command, except under OPTION_ASK or OPTION_DRY_RUN, and except subcommands with a verb
+ * such as `list` (audit/words.c).  `hides_urls` and `logged` above apply to it too, also on the command line. */
+struct command_audit {
+	bool is_exempt;        /* it changes nothing, and shows no message's text */
+	enum option only_with; /* the same, unless this option is given */
+	bool hides_words;      /* even its first argument is a secret */
+};
+
 /* The secret that the command line reads into ctx->input.  If the command takes OPTION_ASK, it is first run with that
  * option, so that nobody is asked for a secret in vain. */
 struct command_input {
@@ -145,6 +153,7 @@ struct command {
 	bool is_always_admitted; /* it runs even if hanging commands have taken all slots (control.h) */
 	struct command_routing routing;
 	struct command_web web;
+	struct command_audit audit;
 
 	struct command_input input;
 	const char *question; /* asked at a terminal if the command prints a warning under OPTION_ASK */

@@ -344,6 +344,7 @@ static int run_stop(struct command_ctx *ctx, const struct command_args *args)
 
 COMMAND(checkpoint, "checkpoint", HELP_MAINTENANCE, NO_HOLDER,
 	.run = run_checkpoint,
+	.audit.is_exempt = true,
 	.summary = "write the journal to packs, so that git can read it");
 
 COMMAND(status, "status", HELP_NODE, NO_HOLDER,
@@ -351,6 +352,7 @@ COMMAND(status, "status", HELP_NODE, NO_HOLDER,
 	.options = TAKES(OPTION_JSON, OPTION_VERBOSE),
 	.is_always_admitted = true,
 	.web = { WEB_ADMINS },
+	.audit.is_exempt = true,
 	.summary = "show this node's state, disk usage and health checks",
 	.details = "Exits with 1 if this node has an error or is not running.");
 

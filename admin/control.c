@@ -17,7 +17,9 @@
 #include <unistd.h>
 #include <utlist.h>
 
+#include "admin/audit/audit.h"
 #include "admin/command_table.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
 #include "lib/base/mem.h"
@@ -232,6 +234,15 @@ static bool may_command(int fd)
 	return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) == 0 && (peer.uid == geteuid() || peer.uid == 0);
 }
 
+/* True for a background import, which the audit log has as `import start`. */
+static bool is_own_process(int fd)
+{
+	struct ucred peer;
+	socklen_t len = sizeof(peer);
+
+	return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) == 0 && peer.pid == getpid();
+}
+
 static void be_patient(int fd)
 {
 	const struct timeval patience = { .tv_sec = CONTROL_PATIENCE_S }, second = { .tv_sec = 1 };
@@ -305,8 +316,9 @@ static int run_request(struct serving *s, const json_t *request)
 static void serve_request(int fd, struct node_host *h, struct limiter *limiter, struct view text)
 {
 	json_t *request = json_loadb((const char *)text.at, text.len, 0, NULL);
+	const struct audit_actor actor = { .user = json_get_text(request, "user"), .client = json_get_text(request, "client") };
 	struct serving s = { .ctx = { .host = h, .out = out, .err = err, .gone = is_gone, .read = read_frame,
-				      .send = send_output },
+				      .send = send_output, .actor = is_own_process(fd) ? NULL : &actor },
 			     .limiter = limiter,
 			     .fd = fd };
 	const struct timeval second = { .tv_sec = 1 };
@@ -395,8 +407,9 @@ static enum fail send_request(int fd, int argc, const char *const *argv, struct 
 
 	for (int i = 0; i < argc; i++)
 		(void)json_array_append_new(words, json_string(argv[i]));
-	request = json_pack("{s:O, s:s%, s:b}", "argv", words, "input", input.len > 0 ? (const char *)input.at : "",
-			    input.len, "tty", (int)tty);
+	request = json_pack("{s:O, s:s%, s:b, s:o, s:o}", "argv", words, "input", input.len > 0 ? (const char *)input.at : "",
+			    input.len, "tty", (int)tty, "user", json_make_text(audit_shell()->user), "client",
+			    json_make_text(audit_shell()->client));
 	text = request && json_array_size(words) == (size_t)argc ? json_dumps(request, JSON_COMPACT) : NULL;
 	json_decref(request);
 	json_decref(words);

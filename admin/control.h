@@ -1,7 +1,7 @@
 /* admin/control.h - the socket over which commands reach a running node: DATA/control, for the node's own user and root.
  *
  * Integers are big-endian.  Request: 4 octets of length (CONTROL_REQUEST_MAX at most), then JSON
- *     {"argv": ["user", "list"], "input": "…", "tty": true}
+ *     {"argv": ["user", "list"], "input": "…", "tty": true, "user": "root", "client": "192.0.2.7"}
  * Reply: frames of one octet of type, 4 of length, content; 'o' for standard output, 'e' for standard error, and at
  * last 'x' with the exit code as its one octet.  A reply that ends without 'x' was cut off.
  *

@@ -1,5 +1,7 @@
 #include "admin/web_command.h"
 
+#include "admin/audit/audit.h"
+
 #include "lib/base/banned.h"
 
 struct web_context {
@@ -37,12 +39,14 @@ static bool is_ending(struct command_ctx *ctx)
 
 int web_command_run(struct web_command *w, int argc, const char *const *argv)
 {
+	const struct audit_actor actor = { .is_browser = true, .user = w->user, .client = w->client };
 	struct web_context c = {
 		.ctx = { .host = w->host,
 			 .input = w->input,
 			 .strict = true,
 			 .web_user = w->user,
 			 .web_keys = w->keys,
+			 .actor = &actor,
 			 .out = put_output,
 			 .err = put_errors,
 			 .gone = is_ending },

@@ -10,6 +10,7 @@ struct web_command {
 	struct node_host *host;
 	const atomic_bool *is_stopping; /* once it is set, a long command ends early */
 	struct view user;               /* who runs the command */
+	struct view client;             /* that user's IP address */
 	struct seal_keys *keys;         /* the session's keys to sealed mail; the command adds those that it opens */
 	struct view input;
 	struct buf output, errors; /* the caller initializes both; a long command ends early if one overflows */

@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "admin/audit/audit.h"
 #include "admin/commands/node/certificate.h"
 #include "admin/command_help.h"
 #include "admin/commands/seal/seal.h"
@@ -150,7 +151,8 @@ static void put_stderr(struct command_ctx *ctx, struct view octets)
 static enum fail run_stopped(const struct call *call, const struct conf *conf, int *code, struct failure *why)
 {
 	struct speaking s = {
-		.ctx = { .input = call->input, .tty = isatty(STDERR_FILENO), .out = put_stdout, .err = put_stderr },
+		.ctx = { .input = call->input, .tty = isatty(STDERR_FILENO), .out = put_stdout, .err = put_stderr,
+			 .actor = audit_shell() },
 		.said = call->said,
 	};
 	enum fail f = stopped_open(conf, &s.ctx.host, why);
@@ -549,6 +551,8 @@ static int run_command(struct cli *cli)
 	int code;
 
 	cli->command = command_find(commands, cli->argc, cli->argv, &cli->named);
+	if (cli->command && !cli->command->run_local)
+		audit_identify_shell();
 	if (!cli->command) {
 		code = help_group(cli->argc, cli->argv);
 	} else if (cli->command->cli == CLI_OWN_PARSER) {

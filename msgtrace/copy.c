@@ -14,7 +14,7 @@ static const struct {
 	{ AT(account), MSGTRACE_NAME_MAX },    { AT(message_id), MSGTRACE_NAME_MAX },
 	{ AT(subject), MSGTRACE_SUBJECT_MAX }, { AT(mailbox), MSGTRACE_NAME_MAX },
 	{ AT(client), MSGTRACE_NAME_MAX },     { AT(remote), MSGTRACE_NAME_MAX },
-	{ AT(reason), MSGTRACE_REASON_MAX },
+	{ AT(reason), MSGTRACE_REASON_MAX },   { AT(from_name), MSGTRACE_SUBJECT_MAX },
 };
 
 struct view msgtrace_text(const struct msgtrace_entry *entry, unsigned i)

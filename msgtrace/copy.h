@@ -4,7 +4,7 @@
 
 #include "msgtrace/entry.h"
 
-#define MSGTRACE_TEXTS 13u /* members of an entry that are text */
+#define MSGTRACE_TEXTS 14u /* members of an entry that are text */
 
 /* Returns text member `i`.  The order is that of the stored columns. */
 struct view msgtrace_text(const struct msgtrace_entry *entry, unsigned i);

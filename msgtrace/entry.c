@@ -7,6 +7,7 @@
 #include "mailbox/mime/address.h"
 #include "mailbox/mime/field.h"
 #include "mailbox/mime/mime.h"
+#include "mailbox/mime/words.h"
 #include "msgtrace/copy.h"
 
 #include "lib/base/banned.h"
@@ -46,6 +47,22 @@ static void put_address(void *out, struct view mailbox, struct view host)
 		buf_printf(out, "%.*s@%.*s", VIEW_FMT(mailbox), VIEW_FMT(host));
 }
 
+static struct view display_name(struct view from, struct arena *arena)
+{
+	struct first_address first;
+	struct buf decoded;
+	struct view name;
+
+	first_address_init(&first);
+	buf_init(&decoded, 4 * FIELD_MAX);
+	if (address_first(from, &first) && first.name.len > 0)
+		words_decode(buf_view(&first.name), &decoded);
+	name = arena_copy(arena, buf_view(&decoded));
+	buf_finish(&decoded);
+	first_address_finish(&first);
+	return name;
+}
+
 /* Returns what is between < and >, if there are any: a comment may follow. */
 static struct view bare_id(struct view value)
 {
@@ -63,13 +80,14 @@ void msgtrace_read_header(struct view message, struct arena *arena, struct msgtr
 	struct buf text;
 	size_t at = 0;
 
-	entry->from = entry->message_id = entry->subject = VIEW_NONE;
+	entry->from = entry->from_name = entry->message_id = entry->subject = VIEW_NONE;
 	buf_init(&text, 2 * FIELD_MAX);
 	while (!(entry->from.len && entry->message_id.len && entry->subject.len) && field_next(header, &at, &f)) {
 		buf_clear(&text);
 		if (entry->from.len == 0 && view_equal_nocase(f.name, VIEW("From"))) {
 			address_each(view_sub(f.value, 0, FIELD_MAX), 1, put_address, &text);
 			entry->from = arena_copy(arena, buf_view(&text));
+			entry->from_name = display_name(view_sub(f.value, 0, FIELD_MAX), arena);
 		} else if (entry->message_id.len == 0 && view_equal_nocase(f.name, VIEW("Message-ID"))) {
 			field_unfold(view_sub(f.value, 0, FIELD_MAX), &text);
 			entry->message_id = msgtrace_clean(bare_id(buf_view(&text)), MSGTRACE_NAME_MAX, arena);

@@ -42,6 +42,7 @@ struct msgtrace_entry {
 	struct view id;         /* the trace id, which the log has as `trace` */
 	struct view sender;     /* of the envelope; also empty for <> */
 	struct view from;       /* the address in the From header */
+	struct view from_name;  /* its display name, decoded */
 	struct view recipient;  /* of the envelope, as written */
 	struct view user;       /* the local user that `recipient` led to */
 	struct view target;     /* the outside address that it led to */
@@ -60,7 +61,8 @@ const char *msgtrace_outcome_name(enum msgtrace_outcome outcome);
 /* Finds the outcome by its name, in any case.  False if there is none. */
 bool msgtrace_outcome_parse(struct view name, enum msgtrace_outcome *out);
 
-/* Sets `from`, `message_id` and `subject` from the header that `message` begins with.  The text is in `arena`. */
+/* Sets `from`, `from_name`, `message_id` and `subject` from the header that `message` begins with.  The text is in
+ * `arena`. */
 void msgtrace_read_header(struct view message, struct arena *arena, struct msgtrace_entry *entry);
 /* Returns the hash by which a purge names a Message-ID, as msgtrace_read_header gives it; none if that is empty. */
 struct oid msgtrace_fingerprint(struct view message_id);

@@ -18,6 +18,7 @@
 #define BUSY_MS        2000
 #define ENTRY_OVERHEAD 100u /* bytes in the file beyond an entry's text */
 #define FIRST_TEXT     3    /* the column, after time_ms, outcome and blob */
+#define NUMBER         16   /* the column; texts that were added later follow it */
 
 #define COLUMNS                                                                                                        \
 	"time_ms, outcome, blob, id, sender, author, recipient, user, target, account, message_id, subject, mailbox, " \
@@ -133,6 +134,13 @@ static struct view column_view(sqlite3_stmt *s, int column)
 	return view_of(at, (size_t)sqlite3_column_bytes(s, column));
 }
 
+static int text_column(unsigned i)
+{
+	const int column = FIRST_TEXT + (int)i;
+
+	return column < NUMBER ? column : column + 1;
+}
+
 /* Blocks. ---------------------------------------------------------------------------------------------------------- */
 
 /* Reads the next row of `s`, which selects whole rows of `blocks`.  False if there is none. */
@@ -182,10 +190,10 @@ static void insert_entry(struct trace_file *f, sqlite3_stmt *insert, const struc
 	for (unsigned i = 0; i < MSGTRACE_TEXTS; i++) {
 		struct view text = msgtrace_text(e, i);
 
-		(void)sqlite3_bind_text(insert, FIRST_TEXT + 1 + (int)i, (const char *)text.at, (int)text.len,
+		(void)sqlite3_bind_text(insert, 1 + text_column(i), (const char *)text.at, (int)text.len,
 					SQLITE_STATIC);
 	}
-	(void)sqlite3_bind_int64(insert, FIRST_TEXT + 1 + MSGTRACE_TEXTS, b->number * BLOCK_ENTRIES + b->n);
+	(void)sqlite3_bind_int64(insert, 1 + NUMBER, b->number * BLOCK_ENTRIES + b->n);
 	(void)step(f, insert);
 	(void)sqlite3_reset(insert);
 	if (b->n == 0 || e->time_ms < b->oldest_ms)
@@ -198,7 +206,7 @@ static void insert_entry(struct trace_file *f, sqlite3_stmt *insert, const struc
 static size_t insert_entries(struct trace_file *f, const struct msgtrace_copy *c, uint64_t room)
 {
 	sqlite3_stmt *last = prepare(f, "SELECT * FROM blocks ORDER BY number DESC LIMIT 1");
-	sqlite3_stmt *insert = prepare(f, "INSERT INTO entries VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?)");
+	sqlite3_stmt *insert = prepare(f, "INSERT INTO entries VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?)");
 	sqlite3_stmt *replace = prepare(f, "REPLACE INTO blocks VALUES(?,?,?,?)");
 	struct signature_block b = { 0 };
 	uint64_t used = 0;
@@ -234,6 +242,8 @@ enum fail msgtrace_file_append(const char *path, const struct msgtrace_copy *fir
 	execute(&f, "BEGIN IMMEDIATE");
 	if (f.is_blank)
 		execute(&f, schema);
+	if (select_number(&f, "SELECT count(*) FROM pragma_table_info('entries')") == NUMBER + 1)
+		execute(&f, "ALTER TABLE entries ADD COLUMN author_name");
 	written = insert_entries(&f, first, room);
 	execute(&f, "COMMIT");
 	result = close_file(&f, why);
@@ -261,8 +271,8 @@ static bool offer_row(struct trace_file *f, sqlite3_stmt *row, int64_t number, s
 	blob = column_view(row, 2);
 	if (blob.len == OID_LEN)
 		memcpy(e.blob.at, blob.at, OID_LEN);
-	for (unsigned i = 0; i < MSGTRACE_TEXTS; i++)
-		msgtrace_set_text(&e, i, column_view(row, FIRST_TEXT + (int)i));
+	for (unsigned i = 0; i < MSGTRACE_TEXTS && text_column(i) < sqlite3_column_count(row); i++)
+		msgtrace_set_text(&e, i, column_view(row, text_column(i)));
 	return msgtrace_offer(selector, &e);
 }
 

@@ -72,7 +72,7 @@ void msgtrace_record(struct msgtrace *t, const struct msgtrace_entry *entry)
 
 	assert(entry->outcome < MSGTRACE_OUTCOMES);
 	if (t->is_private && t->is_private(t->privacy_ctx, entry))
-		shown.from = shown.message_id = shown.subject = VIEW_NONE;
+		shown.from = shown.from_name = shown.message_id = shown.subject = VIEW_NONE;
 	c = msgtrace_copy_create(&shown);
 	c->entry.time_ms = entry->time_ms ? entry->time_ms : msgtrace_now_ms(t);
 	atomic_fetch_add(&t->totals[entry->outcome], 1);

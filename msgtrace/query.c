@@ -1,6 +1,9 @@
 /* msgtrace/query.c - searches the trace (query.h). */
 #include "msgtrace/query.h"
 
+#include "lib/base/user_input.h"
+#include "mailbox/mime/mime.h"
+#include "mailbox/users/full_name.h"
 #include "msgtrace/state.h"
 
 #include "lib/base/banned.h"
@@ -17,6 +20,8 @@ struct trace_search {
 	struct view user_name, message_id, id;
 	uint16_t message_id_hash, id_hash;
 	uint32_t outcomes;
+	const struct directory *directory;
+	struct buf words, text; /* folded: what is searched for, and the current entry */
 	struct trace_match {
 		struct msgtrace_copy *copy;
 		size_t order; /* in which it was found */
@@ -43,6 +48,17 @@ static void want_address(struct view text, struct wanted_address *out)
 	out->hash = msgtrace_hash_text(out->folded.whole);
 }
 
+/* Appends the text as searches compare it, and a space. */
+static void put_folded(struct buf *out, struct view text)
+{
+	struct arena arena;
+
+	arena_init(&arena);
+	if (text.len > 0 && view_is_utf8(text) && mime_fold(VIEW("utf-8"), typed_name(text, &arena), out) == FAIL_NONE)
+		buf_putc(out, ' ');
+	arena_finish(&arena);
+}
+
 static void read_filter(const struct msgtrace_filter *filter, struct arena *arena, struct trace_search *s)
 {
 	struct view id = view_trim(filter->id);
@@ -61,6 +77,10 @@ static void read_filter(const struct msgtrace_filter *filter, struct arena *aren
 	fingerprint = msgtrace_fingerprint(s->message_id);
 	s->message_id_hash = msgtrace_hash_oid(&fingerprint);
 	s->outcomes = filter->outcomes ? filter->outcomes : UINT32_MAX;
+	s->directory = filter->directory;
+	buf_init(&s->words, SIZE_MAX);
+	buf_init(&s->text, SIZE_MAX);
+	put_folded(&s->words, filter->search);
 }
 
 /* Matching. -------------------------------------------------------------------------------------------------------- */
@@ -104,6 +124,32 @@ static bool is_from(const struct wanted_address *w, const struct msgtrace_entry 
 static bool is_to(const struct wanted_address *w, const struct msgtrace_entry *e)
 {
 	return is_address(w, e->recipient) || is_address(w, e->user) || is_address(w, e->target);
+}
+
+static void put_user_names(struct trace_search *s, struct view user)
+{
+	if (user.len == 0)
+		return;
+	put_folded(&s->text, directory_address(s->directory, user));
+	put_folded(&s->text, directory_full_name(s->directory, user));
+}
+
+static bool has_words(struct trace_search *s, const struct msgtrace_entry *e)
+{
+	const struct view texts[] = { e->subject, e->from_name, e->from, e->sender, e->recipient, e->target };
+
+	buf_clear(&s->text);
+	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+		put_folded(&s->text, texts[i]);
+	put_user_names(s, e->user);
+	put_user_names(s, e->account);
+	for (struct view rest = buf_view(&s->words); rest.len > 0;) {
+		const struct view word = without_brackets(view_cut(&rest, ' '));
+
+		if (word.len > 0 && view_search(buf_view(&s->text), 0, word) == SIZE_MAX)
+			return false;
+	}
+	return true;
 }
 
 /* Leaves what an SMTP reply would have told the sender. */
@@ -161,7 +207,8 @@ static bool collect(void *ctx, const struct msgtrace_entry *entry)
 	if ((s->user.is_set && !show_to_user(s, &e)) || !(s->outcomes & 1u << e.outcome) ||
 	    (s->id.len && !view_equal(e.id, s->id)) ||
 	    (s->message_id.len && !view_equal(e.message_id, s->message_id)) ||
-	    (s->from.is_set && !is_from(&s->from, &e)) || (s->to.is_set && !is_to(&s->to, &e)))
+	    (s->from.is_set && !is_from(&s->from, &e)) || (s->to.is_set && !is_to(&s->to, &e)) ||
+	    (s->words.len && !has_words(s, &e)))
 		return false;
 	s->found[s->n] = (struct trace_match){ msgtrace_copy_create(&e), s->n };
 	s->n++;
@@ -212,6 +259,8 @@ static enum fail search_streams(struct msgtrace *running, struct msgtrace_stream
 		mem_free(s.found[i].copy);
 	}
 	mem_free(s.found);
+	buf_finish(&s.words);
+	buf_finish(&s.text);
 	arena_finish(&arena);
 	return result;
 }

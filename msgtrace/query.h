@@ -7,6 +7,7 @@
 
 #define MSGTRACE_LIMIT_MAX 10000u /* entries in one answer; ours */
 
+struct directory;
 struct msgtrace;
 
 /* An entry must match every member that is set.  Text may be as people type it: with blanks or <> around it, in any
@@ -17,6 +18,10 @@ struct msgtrace_filter {
 	struct view to;         /* matches `recipient`, `user` or `target` */
 	struct view message_id; /* case-sensitive */
 	struct view id;
+	/* Each of these words must be a part of the subject, an address or a name, in any case and normalization form.
+	 */
+	struct view search;
+	const struct directory *directory; /* for `search`: the users' addresses and full names */
 	/* A user's exact name in the directory: only mail to or from that user, and only what the user may know of it.
 	 * Where the user is only the sender, the recipient's Sieve script, mailboxes, quota and alias targets stay
 	 * hidden. */

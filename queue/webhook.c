@@ -24,7 +24,7 @@ struct webhook_id webhook_id_of(struct view url)
 
 const char *webhook_event_name(enum webhook_event event)
 {
-	static const char *const names[WEBHOOK_EVENTS] = { "delivered", "bounced", "health" };
+	static const char *const names[WEBHOOK_EVENTS] = { "delivered", "bounced", "health", "audit" };
 
 	return names[event];
 }

@@ -14,7 +14,7 @@
 #define WEBHOOK_OVERLAP_S  86400             /* how long a rotated secret still signs; ours */
 #define WEBHOOK_SECRET_TAG "whsec_"          /* precedes the base64 of a secret (Standard Webhooks) */
 
-enum webhook_event { WEBHOOK_DELIVERED, WEBHOOK_BOUNCED, WEBHOOK_HEALTH, WEBHOOK_EVENTS };
+enum webhook_event { WEBHOOK_DELIVERED, WEBHOOK_BOUNCED, WEBHOOK_HEALTH, WEBHOOK_AUDIT, WEBHOOK_EVENTS };
 
 struct webhook {
 	struct view id, url;
@@ -33,7 +33,7 @@ struct webhook_id {
 
 /* Derives the id from the URL, so that both sides of a partition create the same webhook. */
 struct webhook_id webhook_id_of(struct view url);
-const char *webhook_event_name(enum webhook_event event); /* "delivered", "bounced", "health" */
+const char *webhook_event_name(enum webhook_event event); /* "delivered", "bounced", "health", "audit" */
 
 /* Parses the record; `out` borrows from it.  Returns false if it is not a valid webhook. */
 bool webhook_read(const struct record *r, struct webhook *out);

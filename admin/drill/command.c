@@ -248,6 +248,7 @@ COMMAND(cluster_drill, "cluster drill", HELP_CLUSTER, NO_HOLDER,
 	.run = run_cluster_drill,
 	.options = TAKES(OPTION_COUNT, OPTION_JSON),
 	.web = { WEB_ADMINS, .is_slow = true },
+	.audit.is_exempt = true,
 	.summary = "show what would fail if a server were lost",
 	.details = "Checks the DNS, ports, certificates, relays and the copies of all mail, and\n"
 		   "changes nothing.  Exits with 1 if something would fail, or cannot be checked.\n"

@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "admin/audit/writer.h"
 #include "admin/health/directory.h"
 #include "admin/health/dns.h"
 #include "admin/health/events.h"
@@ -46,6 +47,7 @@ struct health_monitor {
 	size_t n_seen;
 	struct health_mail mail;
 	struct webhook_events *webhooks;
+	struct audit_writer *audit;
 	struct health_events announced;
 	pthread_mutex_t lock; /* protects the fields below */
 	struct backup_outcome backup;
@@ -157,6 +159,7 @@ void health_monitor_create(struct node_host *host)
 	m->webhooks = webhook_events_create(host);
 	host->health = m;
 	webhook_events_start(m->webhooks); /* first, so that it stops last */
+	m->audit = audit_writer_create(host, m->webhooks);
 	scheduler_add(m->host->scheduler, job, m, &m->job);
 	m->dns_upkeep = dns_upkeep_create(host);
 }
@@ -172,6 +175,7 @@ void health_monitor_destroy(struct health_monitor **at)
 
 	*at = NULL;
 	dns_watch_destroy(&m->dns);
+	audit_writer_destroy(&m->audit);
 	webhook_events_destroy(&m->webhooks);
 	dns_upkeep_destroy(&m->dns_upkeep);
 	health_queue_cache_destroy(&m->queue);
@@ -210,6 +214,11 @@ struct health_directory_cache *health_monitor_directory(struct health_monitor *m
 struct webhook_events *health_monitor_webhooks(struct health_monitor *m)
 {
 	return m->webhooks;
+}
+
+struct audit_writer *health_monitor_audit(struct health_monitor *m)
+{
+	return m->audit;
 }
 
 void health_monitor_note_account(struct health_monitor *m, struct view user, const struct home *h)

@@ -7,6 +7,7 @@
 
 #include "replicate/cluster/host.h"
 
+struct audit_writer;
 struct dns_upkeep;
 struct dns_watch;
 struct health_directory_cache;
@@ -30,6 +31,8 @@ struct health_reports_cache *health_monitor_reports(struct health_monitor *m);
 struct health_directory_cache *health_monitor_directory(struct health_monitor *m);
 /* Returns the source of events for webhooks, which the monitor starts and owns. */
 struct webhook_events *health_monitor_webhooks(struct health_monitor *m);
+/* The same for the writer of the audit log. */
+struct audit_writer *health_monitor_audit(struct health_monitor *m);
 /* Reports an account's new state, which may change the webhooks.  Does not block. */
 void health_monitor_note_account(struct health_monitor *m, struct view user, const struct home *h);
 

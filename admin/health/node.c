@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <sys/statvfs.h>
 
+#include "admin/audit/writer.h"
 #include "admin/health/checks.h"
 #include "admin/health/monitor.h"
 #include "lib/base/clock_trust.h"
@@ -402,6 +403,17 @@ static void check_trace(struct health *h)
 			   "check the free space and the permissions of %s", h->host->data);
 }
 
+static void check_audit(struct health *h)
+{
+	struct failure why;
+
+	if (h->host->health && audit_writer_check(health_monitor_audit(h->host->health), &why) != FAIL_NONE)
+		health_fix(h,
+			   health_report(h, HEALTH_AUDIT_FAILING, VIEW_NONE, "the audit log cannot be written: %s",
+					 why.text),
+			   "check the free space and the permissions of %s", h->host->data);
+}
+
 static void check_filters(struct health *h)
 {
 	const char *effect = h->status.filters_needed ? "is deferred" : "is accepted without it";
@@ -570,6 +582,7 @@ void health_check_node(struct health *h)
 	check_sealing(h);
 	check_placement(h);
 	check_trace(h);
+	check_audit(h);
 	if (h->host->trust)
 		check_clock(h);
 	check_other_runs(h);

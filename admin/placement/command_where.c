@@ -96,5 +96,6 @@ COMMAND(user_where, "user where", HELP_USERS, NO_HOLDER,
 	.run = run_user_where, .words = "USER", .least = 1, .most = 1,
 	.options = TAKES(OPTION_JSON),
 	.web = { WEB_ADMINS },
+	.audit.is_exempt = true,
 	.summary = "show which nodes hold a user's mail",
 	.details = "Also shows a move that is under way, and the nodes that have a copy now.");

@@ -272,6 +272,7 @@ COMMAND(deleted, "deleted", HELP_HISTORY, HOLDER_OF_USER,
 	.options = TAKES(OPTION_SINCE, OPTION_FOLDER, OPTION_COUNT, OPTION_JSON),
 	.users = USERS_ALSO_REMOVED,
 	.web = { WEB_ONESELF },
+	.audit.is_exempt = true,
 	.summary = "list recoverable deleted mail, newest first",
 	.details = "Deleted mail is kept for 30 days by default (keep_deleted).");
 

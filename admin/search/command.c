@@ -283,6 +283,7 @@ COMMAND(search, "search", HELP_HISTORY, HOLDER_OF_USER,
 	.options = TAKES(OPTION_COUNT, OPTION_JSON, OPTION_PASSWORD_STDIN),
 	.takes_query = true, .users = USERS_ALSO_REMOVED,
 	.input = { READS_PASSWORD, .only_with = OPTION_PASSWORD_STDIN },
+	.web.logged = 1,
 	.summary = "list a user's messages that match a query",
 	.details = "QUERY is as in webmail: words, \"a phrase\" or /a regular expression/, alone or\n"
 		   "after from:, to:, cc:, bcc:, subject:, body: or filename:; also in:FOLDER,\n"

@@ -1,6 +1,7 @@
 /* node/http/page_commands.c - runs commands for the web interface, as far as their rows allow (admin/command_row.h). */
 #include <jansson.h>
 
+#include "admin/audit/words.h"
 #include "admin/web_command.h"
 #include "lib/base/log.h"
 #include "mailbox/seal/seal_keys.h"
@@ -23,7 +24,7 @@ struct run {
 	struct web_user *person;
 	const struct command *command;
 	const char *words[API_WORDS_MAX];
-	int n_words;
+	int n_words, n_named; /* all, and those of the command's name */
 	struct command_args args;
 	bool is_own; /* the command's subject is the user who runs it */
 	struct web_command io;
@@ -75,6 +76,7 @@ static bool is_allowed(struct run *r, struct page_answer *out)
 	struct failure why;
 
 	r->command = c;
+	r->n_named = used;
 	if (!c || c->web.who == WEB_DENIED || (c->web.if_drained && !is_drained(r->node))) {
 		api_put_error(out, 403, "this command is not available over HTTP");
 		return false;
@@ -93,44 +95,13 @@ static bool is_allowed(struct run *r, struct page_answer *out)
 	return false;
 }
 
-/* Appends a word without the password of a URL, SCHEME://USER:PASSWORD@HOST.  A pasted one may contain / and @. */
-static void put_word(struct buf *out, const char *word)
-{
-	const char *scheme_end = strstr(word, "://");
-	const char *user_end = scheme_end ? strpbrk(scheme_end + strlen("://"), ":@") : NULL;
-	const char *host = user_end && *user_end == ':' ? strrchr(user_end, '@') : NULL;
-
-	if (host)
-		buf_printf(out, "%.*s:(password)%s", (int)(user_end - word), word, host);
-	else
-		buf_puts(out, word);
-}
-
-/* Appends the command and its arguments, omitting secrets. */
-static void put_words(const struct run *r, struct buf *out)
-{
-	const unsigned logged = r->command->web.logged;
-	const char *const *words = logged ? r->args.words : r->words;
-	const int n = logged && r->args.n > (int)logged ? (int)logged : logged ? r->args.n : r->n_words;
-
-	if (logged)
-		buf_puts(out, r->command->name);
-	for (int i = 0; i < n; i++) {
-		if (out->len > 0)
-			buf_putc(out, ' ');
-		put_word(out, r->command->web.hides_urls && strchr(words[i], '/') ? "(URL)" : words[i]);
-	}
-	if (logged && r->args.given[OPTION_DRY_RUN])
-		buf_puts(out, " --dry-run");
-}
-
 static void log_run(const struct run *r)
 {
 	struct log_line line;
 	struct buf words;
 
 	buf_init(&words, SIZE_MAX);
-	put_words(r, &words);
+	audit_put_words(&words, r->command, &r->args, r->n_words - r->n_named, r->words + r->n_named);
 	log_begin(&line, LOG_INFO, "web-command");
 	log_view(&line, "user", r->person->session.user);
 	log_view(&line, "address", r->call->address);
@@ -187,6 +158,7 @@ static void run(struct run *r, struct page_answer *out)
 	r->io.host = r->node->host;
 	r->io.is_stopping = &r->node->draining;
 	r->io.user = r->person->session.user;
+	r->io.client = r->call->address;
 	r->io.keys = session_keys(r);
 	r->io.input = api_text(r->call, "input");
 	if (r->command->web.is_slow)

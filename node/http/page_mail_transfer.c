@@ -9,6 +9,8 @@
 #include <sys/statvfs.h>
 #include <time.h>
 
+#include "admin/audit/audit.h"
+#include "admin/command.h"
 #include "admin/export/download.h"
 #include "admin/import/upload.h"
 #include "lib/base/json_make.h"
@@ -44,6 +46,7 @@ struct mail_transfer {
 	struct failure why;
 	struct stream *stream;
 	bool is_export, is_passed;
+	struct audit_action action;
 	struct unlocked unlocked; /* for an export */
 
 	/* Of an import: */
@@ -217,7 +220,18 @@ void page_mail_transfer_gone(struct http_exchange *x)
 	mem_free(t);
 }
 
-static void log_transfer(const struct mail_transfer *t, const char *event, bool is_done, const struct failure *why)
+static void begin_audit(struct mail_transfer *t, const char *verb)
+{
+	const struct audit_actor actor = { .is_browser = true, .user = t->user, .client = t->address };
+	struct buf words;
+
+	buf_init(&words, SIZE_MAX);
+	buf_printf(&words, "%s %s", verb, user_address(t->node->host, t->account).s);
+	audit_begin(&t->action, t->node->host, &actor, buf_view(&words));
+	buf_finish(&words);
+}
+
+static void log_transfer(struct mail_transfer *t, const char *event, bool is_done, const struct failure *why)
 {
 	struct log_line line;
 
@@ -229,6 +243,7 @@ static void log_transfer(const struct mail_transfer *t, const char *event, bool 
 	if (!is_done)
 		log_text(&line, "error", why->text);
 	log_end(&line);
+	audit_end(&t->action, is_done ? COMMAND_DONE : COMMAND_FAILED);
 }
 
 /* Export. ---------------------------------------------------------------------------------------------------------- */
@@ -239,6 +254,7 @@ static enum fail write_archive(struct stream *s, void *ctx, struct failure *why)
 	enum fail f;
 
 	t->stream = s;
+	begin_audit(t, "export");
 	f = export_download(t->node->host, (struct download_sink){ put_output, is_closed, t },
 			    arena_str(&t->arena, t->account), t->unlocked.keys, why);
 	log_transfer(t, "web-export", f == FAIL_NONE, why);
@@ -355,6 +371,7 @@ static enum fail write_import(struct stream *s, void *ctx, struct failure *why)
 	file.unpacked_max = free_space(conf->data) / UNPACKED_DISK_SHARE + 1;
 	t->stream = s;
 	t->errors = json_array();
+	begin_audit(t, "import");
 	outcome = import_upload(&t->import, &file, why);
 	log_transfer(t, "web-import", outcome == UPLOAD_DONE, why);
 	put_result(t, outcome, why->text);

@@ -23,7 +23,8 @@
 #define DROPS_KEPT_MS   3600000 /* after the last drop */
 #define DEDUPLICATION_S 3600    /* how long a health event's id stays taken */
 
-static const char *const types[WEBHOOK_EVENTS] = { "message.delivered", "message.bounced", "health.changed" };
+static const char *const types[WEBHOOK_EVENTS] = { "message.delivered", "message.bounced", "health.changed",
+						   "audit.recorded" };
 
 struct waiting_event {
 	struct waiting_event *prev, *next;
@@ -174,7 +175,8 @@ static void observe(void *ctx, const struct msgtrace_entry *t)
 static void set_wanted(struct webhook_events *e, unsigned wanted)
 {
 	atomic_store(&e->wanted, wanted);
-	msgtrace_observe(e->host->msgtrace, wanted & ~(1u << WEBHOOK_HEALTH) ? observe : NULL, e);
+	msgtrace_observe(e->host->msgtrace, wanted & (1u << WEBHOOK_DELIVERED | 1u << WEBHOOK_BOUNCED) ? observe : NULL,
+			 e);
 }
 
 static void take_subscribers(struct webhook_events *e, const struct table_records *all)

@@ -65,6 +65,12 @@ class OneHolder(RemoteCase):
         return until("a user is placed there",
                      lambda: self.holders(user := self.add_user(password=PASSWORD)) == [self.holder] and user)
 
+    def test_a_command_is_audited_only_where_it_was_given(self):
+        self.other.cli("search", self.user, "anything")
+        for node in self.holders(self.user):
+            entries = until("it has the entry", lambda node=node: ask(node, "audit", "--search", f"search {self.user}"))
+            self.assertEqual([entry["node"] for entry in entries], [f"{self.other.name}.example.org"])
+
     def test_mail_is_shown_recovered_and_purged(self):
         self.deliver(message("first"))
         uid = str(self.holder.uid_of("first", self.user))

@@ -62,6 +62,23 @@ class Rollback(unittest.TestCase):
                 self.cluster.sever(node, other)
         node.start()
 
+    def test_both_branches_keep_their_audit_entries(self):
+        def logouts(node):
+            return [line.split()[-1] for line in node.cli("audit", "--search", "logout").stdout.splitlines()]
+
+        north, south = self.enter("north", "south")
+        take_image(north)
+        self.cluster.heal_now(north, south)
+        north.cli("logout", ADA)
+        until("south has the entry", lambda: logouts(south) == [ADA])
+        later = self.enterContext(Later(waits=True))
+        north.serve_env = later.env
+        self.start_apart(north)
+        north.cli("logout", BOB)
+        until("north stores its entry alone", lambda: later.go_on(10) or not (north.data / "audit").stat().st_size)
+        self.cluster.heal_now(north, south)
+        until("both have both", lambda: logouts(north) == logouts(south) == [BOB, ADA])
+
     def test_both_branches_keep_their_mail_and_their_deletions(self):
         north, south = self.enter("north", "south")
         deliver(north, "kept", "deleted since", "deleted after")

@@ -77,6 +77,25 @@ class TraceQuery(unittest.TestCase):
         for words in ("--to", BOB), ("--outcome", "refused"), ("--until", "1h"):
             self.assertEqual(self.subjects(self.north, *words), [], words)
 
+    def test_a_search_finds_parts_of_subjects_and_names_on_every_node(self):
+        user, sealed = self.cluster.add_user("dm@example.org"), self.cluster.add_user("sealed@example.org")
+        self.south.cli("user", "set", user, "--name", "Dörte Maß")
+        self.south.cli("seal", "on", sealed, "--password-stdin", "--yes", given="secret\n")
+        for recipient in user, sealed:
+            self.south.deliver(b"From: =?utf-8?q?Rene=CC=81e_Roux?= <rr@supplier.example>\r\n"
+                               b"Subject: =?iso-8859-1?q?Gr=FCne_Rechnung?=\r\n\r\nText.\r\n", user=recipient)
+
+        def found(text, *words):
+            return [(entry["user"], entry["from_name"]) for entry in trace(self.north, *words, "--search", text)["entries"]]
+
+        for text in "GRÜNE", "gru\u0308ne rech", "RENÉE", "roux  rechnung", "rr@suppl", "DÖRTE", "<dm@example.org>":
+            self.assertEqual(found(text), [(user, "Rene\u0301e Roux")], text)
+        self.assertEqual(found("sealed@"), [(sealed, "")])
+        self.assertEqual(found("roux mahnung"), [])
+        self.assertEqual(found("roux", BOB), [])
+        self.south.cli("purge", user, "INBOX", str(*self.south.names(user)))
+        until("the purge has erased the entry", lambda: not found("roux"))
+
     def test_a_limit_keeps_the_newest(self):
         for limit in range(1, 6):
             result = trace(self.north, "--from", "early@example.net", "-n", str(limit))

@@ -39,6 +39,7 @@ fuzz_targets = {
   'age': [[], []],
   'api': [[], []],
   'arc': [[], []],
+  'audit_entry': [[], []],
   'auth': [[], []],
   'auth_record': [[], []],
   'backup_catalog': [[], []],
@@ -121,6 +122,7 @@ fuzz_targets = {
 }
 fuzzed_alone = { # of folders that are not traced
   'api': files('../../node/http/api.c'),
+  'audit_entry': files('../../admin/audit/entry.c'),
   'control': files('../../admin/command_options.c', '../../admin/control.c', '../../admin/import/protocol.c'),
   'credentials': files('../../node/http/credentials.c'),
   'import_people': files('../../admin/import/people.c', '../../admin/import/user_columns.c',

@@ -254,6 +254,13 @@ class Events(OneNode):
         self.addCleanup(self.node.cli, "webhook", "remove", hook.url)
         return hook
 
+    def test_an_audit_entry_is_posted(self):
+        hook = self.subscribe("audit")
+        self.assertEqual(hook.wait_for(1).data["command"], "webhook add (URL) audit")
+        self.node.cli("logout", BOB)
+        post = hook.wait_for(2)
+        self.assertEqual((post.type, post.data), ("audit.recorded", ask(self.node, "audit")[0]))
+
     def test_each_webhook_gets_its_events_and_posts_cause_none(self):
         delivered, bounced = self.subscribe("delivered"), self.subscribe("Bounced")
         bring(self.node, b"Message-ID: <in@example.net>\r\n" + letter("in"), BOB)

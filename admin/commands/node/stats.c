@@ -120,6 +120,7 @@ COMMAND(stats, "stats", HELP_NODE, NO_HOLDER,
 	.run = run_stats,
 	.options = TAKES(OPTION_JSON),
 	.web = { WEB_ADMINS, .is_slow = true },
+	.audit.is_exempt = true,
 	.summary = "count received, sent, rejected and deferred mail by day",
 	.details = "Sums the last 30 days of all nodes that can be reached.  --json also has the\n"
 		   "last 24 hours.");

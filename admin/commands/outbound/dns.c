@@ -133,6 +133,7 @@ COMMAND(dns, "dns", HELP_OUTBOUND, NO_HOLDER,
 	.run = run_dns, .words = "DOMAIN", .least = 1, .most = 1,
 	.options = TAKES(OPTION_ZONE, OPTION_MISSING, OPTION_JSON),
 	.web = { WEB_ADMINS, .is_slow = true },
+	.audit.is_exempt = true,
 	.summary = "show and check the DNS records for a domain",
 	.details = "Queries the DNS now, and accepts equivalent records.  Exits with 1 if a\n"
 		   "required record is wrong.  --zone prints all records in zone file format;\n"

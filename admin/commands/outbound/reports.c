@@ -269,6 +269,7 @@ COMMAND(reports, "reports", HELP_OUTBOUND, NO_HOLDER,
 	.run = run_reports, .words = "[DOMAIN]", .most = 1,
 	.options = TAKES(OPTION_TRACE_SINCE, OPTION_JSON),
 	.web = { WEB_ADMINS },
+	.audit.is_exempt = true,
 	.summary = "show received DMARC and TLS reports by sender and result",
 	.details = "Sums the reports that arrived for postmaster in the last 30 days.  The origin\n"
 		   "of mail is own (our nodes and relays), forwarded, or other (a forgery, or a\n"

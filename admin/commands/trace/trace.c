@@ -71,6 +71,7 @@ static enum fail read_filter(const struct command_args *args, int64_t now_s, str
 	if (read_text("--from", args->from, &out->from, why) != FAIL_NONE ||
 	    read_text("--to", args->trace.to, &out->to, why) != FAIL_NONE ||
 	    read_text("--message-id", args->message_id, &out->message_id, why) != FAIL_NONE ||
+	    read_text("--search", args->search, &out->search, why) != FAIL_NONE ||
 	    read_text("--id", args->trace.id, &out->id, why) != FAIL_NONE ||
 	    read_time(args->since, now_s, &out->since_ms, why) != FAIL_NONE ||
 	    read_time(args->trace.until, now_s, &out->until_ms, why) != FAIL_NONE)
@@ -128,6 +129,7 @@ static void put_entry(struct buf *b, const json_t *entry, bool is_verbose)
 	put_member(b, ": ", entry, "reason");
 	if (is_verbose) {
 		put_member(b, "\n    From: ", entry, "from");
+		put_member(b, "\n    Name: ", entry, "from_name");
 		put_member(b, "\n    Subject: ", entry, "subject");
 		put_member(b, "\n    Message-ID: ", entry, "message_id");
 		put_member(b, "\n    Mailbox: ", entry, "mailbox");
@@ -209,8 +211,10 @@ COMMAND(trace, "trace", HELP_TRACE, NO_HOLDER,
 	.run = run_trace, .words = "[USER]", .most = 1,
 	.options = TAKES(OPTION_TRACE_FROM, OPTION_TRACE_TO, OPTION_TRACE_MESSAGE_ID, OPTION_TRACE_ID,
 			 OPTION_TRACE_SINCE, OPTION_TRACE_UNTIL, OPTION_TRACE_OUTCOME, OPTION_COUNT, OPTION_VERBOSE,
-			 OPTION_JSON),
+			 OPTION_SEARCH, OPTION_JSON),
 	.web = { WEB_ONESELF },
+	.audit.is_exempt = true,
 	.summary = "show what happened to messages, on all nodes",
 	.details = "Lists the newest 100 matches, and names the nodes that did not answer.  With\n"
-		   "USER, shows only what that user sees in webmail.");
+		   "USER, shows only what that user sees in webmail.  --search finds parts of\n"
+		   "subjects, names and addresses.");

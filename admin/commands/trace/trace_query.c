@@ -29,17 +29,16 @@ struct text_field {
 	}
 
 static const struct text_field filter_fields[] = {
-	FILTER_FIELD(from), FILTER_FIELD(to), FILTER_FIELD(message_id), FILTER_FIELD(id), FILTER_FIELD(user), { NULL },
+	FILTER_FIELD(from),   FILTER_FIELD(to), FILTER_FIELD(message_id), FILTER_FIELD(id), FILTER_FIELD(user),
+	FILTER_FIELD(search), { NULL },
 };
 
 static const struct text_field entry_fields[] = {
-	ENTRY_FIELD(id),      ENTRY_FIELD(sender),
-	ENTRY_FIELD(from),    ENTRY_FIELD(recipient),
-	ENTRY_FIELD(user),    ENTRY_FIELD(target),
-	ENTRY_FIELD(account), ENTRY_FIELD(message_id),
-	ENTRY_FIELD(subject), ENTRY_FIELD(mailbox),
-	ENTRY_FIELD(client),  ENTRY_FIELD(remote),
-	ENTRY_FIELD(reason),  { NULL },
+	ENTRY_FIELD(id),        ENTRY_FIELD(sender),     ENTRY_FIELD(from),
+	ENTRY_FIELD(recipient), ENTRY_FIELD(user),       ENTRY_FIELD(target),
+	ENTRY_FIELD(account),   ENTRY_FIELD(message_id), ENTRY_FIELD(subject),
+	ENTRY_FIELD(mailbox),   ENTRY_FIELD(client),     ENTRY_FIELD(remote),
+	ENTRY_FIELD(reason),    ENTRY_FIELD(from_name),  { NULL },
 };
 
 static json_t *with_fields(json_t *object, const void *values, const struct text_field *fields)
@@ -87,6 +86,7 @@ enum fail trace_query_answer(struct node_host *h, const json_t *request, json_t 
 					  .until_ms = json_get_number(request, "until_ms"),
 					  .outcomes = (uint32_t)json_get_number(request, "outcomes") };
 	struct collector c = { .limit = (unsigned)limit };
+	struct directory *d;
 	struct failure error;
 	enum fail f;
 
@@ -96,8 +96,10 @@ enum fail trace_query_answer(struct node_host *h, const json_t *request, json_t 
 		*(struct view *)((char *)&filter + field->offset) = json_get_text(request, field->key);
 	filter.limit = c.limit + 1; /* the last shows whether there are more */
 	c.entries = json_array();
+	filter.directory = d = filter.search.len ? h->directory(h) : NULL;
 	f = h->msgtrace ? msgtrace_query(h->msgtrace, &filter, collect, &c, &error)
 			: msgtrace_query_stopped(h->data, &filter, collect, &c, &error);
+	directory_unref(&d);
 	*answer = json_pack("{s:o, s:b}", "entries", c.entries, "more", c.has_more);
 	if (f != FAIL_NONE)
 		(void)json_object_set_new(*answer, "error", json_make_text(view_str(error.text)));
@@ -186,7 +188,8 @@ json_t *trace_query(struct node_host *h, const struct msgtrace_filter *filter)
 	json_t *entries, *result;
 	bool has_more = false;
 
-	cluster_query(h, "trace", with_fields(request, filter, filter_fields), &answers);
+	cluster_query(h, filter->search.len ? TRACE_SEARCH_QUERY : "trace", with_fields(request, filter, filter_fields),
+		      &answers);
 	entries = merge_entries(&answers, filter->limit, &has_more);
 	result = json_pack("{s:o, s:b, s:o}", "entries", entries, "more", has_more, "unreached",
 			   list_unreached(&answers));

@@ -14,10 +14,10 @@
 
 #include "lib/base/banned.h"
 
-#define ALL_EVENTS   ((1u << WEBHOOK_EVENTS) - 1)
-#define TEST_POLL_MS 50
-#define TEST_MS      65000 /* a request's timeout, after that of a request ahead of it */
-#define TEST_KEPT_S  120   /* the entry outlives its post, so that the result can be read */
+#define DEFAULT_EVENTS (1u << WEBHOOK_DELIVERED | 1u << WEBHOOK_BOUNCED | 1u << WEBHOOK_HEALTH)
+#define TEST_POLL_MS   50
+#define TEST_MS        65000 /* a request's timeout, after that of a request ahead of it */
+#define TEST_KEPT_S    120   /* the entry outlives its post, so that the result can be read */
 
 /* The state of a command about one webhook. */
 struct webhook_command {
@@ -142,7 +142,7 @@ static enum fail add_event(struct view word, unsigned *events, struct failure *w
 		}
 	if (word.len == 0 || view_equal_nocase(word, VIEW("none")))
 		return FAIL_NONE;
-	return fail_with(why, FAIL_REFUSED, "an event is delivered, bounced or health; or give none");
+	return fail_with(why, FAIL_REFUSED, "an event is delivered, bounced, health or audit; or give none");
 }
 
 /* Reads the words after the URL, each of which may be a list with commas. */
@@ -150,7 +150,7 @@ static enum fail read_events(const struct command_args *args, unsigned *out, str
 {
 	enum fail f = FAIL_NONE;
 
-	*out = args->n == 1 ? ALL_EVENTS : 0;
+	*out = args->n == 1 ? DEFAULT_EVENTS : 0;
 	for (int i = 1; i < args->n; i++)
 		for (struct view rest = view_str(args->words[i]); rest.len > 0 && f == FAIL_NONE;)
 			f = add_event(typed_trim(view_cut(&rest, ',')), out, why);
@@ -189,13 +189,13 @@ static int run_webhook_add(struct command_ctx *ctx, const struct command_args *a
 }
 
 COMMAND(webhook_add, "webhook add", HELP_WEBHOOKS, NO_HOLDER,
-	.run = run_webhook_add, .words = "URL [EVENT…]", .least = 1, .most = 4,
+	.run = run_webhook_add, .words = "URL [EVENT…]", .least = 1, .most = 1 + WEBHOOK_EVENTS,
 	.options = TAKES(OPTION_JSON),
 	.web = { WEB_ADMINS, .changes = true, .hides_urls = true },
 	.summary = "post events to an HTTPS URL",
-	.details = "EVENT is delivered, bounced or health; the default is all three.  For a known\n"
-		   "URL, the events are replaced; none unsubscribes it.  Prints the signing secret.\n"
-		   "To post mail itself, give the URL as the target of an alias.");
+	.details = "EVENT is delivered, bounced, health or audit; default: all but audit.  For a\n"
+		   "known URL, the events are replaced; none unsubscribes it.  Prints the signing\n"
+		   "secret.  To post mail itself, give the URL as the target of an alias.");
 
 static enum fail remove_unused(struct webhook_command *c, struct failure *why)
 {

@@ -103,7 +103,7 @@ function storageFixes(): Row[] {
       },
     ],
     [
-      ['disk-*', 'write-failed', 'collection-failing', 'purge-failing', 'trace-failing'],
+      ['disk-*', 'write-failed', 'collection-failing', 'purge-failing', 'trace-failing', 'audit-failing'],
       {
         path: ['users', '', '-disk'],
         label: t('See disk use'),

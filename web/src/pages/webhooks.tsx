@@ -23,7 +23,12 @@ interface Secret {
 }
 
 function eventLabels(): Record<string, string> {
-  return { delivered: t('Mail was delivered'), bounced: t('Mail has bounced'), health: t('A health check has changed') };
+  return {
+    delivered: t('Mail was delivered'),
+    bounced: t('Mail has bounced'),
+    health: t('A health check has changed'),
+    audit: t('The audit log has a new entry'),
+  };
 }
 
 function EventBoxes({ chosen }: { chosen: string[] }): JSX.Element {

@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.DSYZH33T.js";import"./chunk.CHBSIU2F.js";import"./chunk.EIVTVPZU.js";import"./chunk.4KLMDKWC.js";import"./chunk.TGGZVUGK.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.5A7F4654.js";import"./chunk.DHSUISCS.js";import"./chunk.3OCZTNXE.js";import"./chunk.PZP7VYVN.js";import"./chunk.CHBSIU2F.js";import"./chunk.EIVTVPZU.js";import"./chunk.4KLMDKWC.js";import"./chunk.TGGZVUGK.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.R63JGA65.js";import"./chunk.N5M7XPUD.js";import"./chunk.7RZJ5WFN.js";import"./chunk.LW72FI54.js";import"./chunk.3OCZTNXE.js";import"./chunk.PZP7VYVN.js";import"./chunk.CHBSIU2F.js";import"./chunk.EIVTVPZU.js";import"./chunk.4KLMDKWC.js";import"./chunk.TGGZVUGK.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};

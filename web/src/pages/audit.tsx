@@ -1,0 +1,57 @@
+/* The audit log: who ran which command, on any server. */
+import type { JSX } from 'preact';
+
+import { date } from '../format.ts';
+import { t } from '../i18n.ts';
+import { Page } from '../page.tsx';
+import { Table, useCommandTable } from '../table.tsx';
+
+interface AuditEntry {
+  id: string;
+  time: string;
+  node: string;
+  via: 'browser' | 'shell';
+  user: string;
+  client: string;
+  command: string;
+  exit: number | null;
+}
+
+function actor({ user, via, client }: AuditEntry): JSX.Element {
+  return (
+    <>
+      <div>{user}</div>
+      <small>{[via === 'browser' ? t('In a browser') : t('On the command line'), client].filter(Boolean).join(' · ')}</small>
+    </>
+  );
+}
+
+function result({ exit }: AuditEntry): string {
+  if (exit === null) return t('Running or interrupted');
+  return exit === 0 ? t('Succeeded') : t('Failed');
+}
+
+export function Audit(): JSX.Element {
+  const entries = useCommandTable<AuditEntry>(['audit'], '-time');
+
+  return (
+    <Page
+      title={t('Audit log')}
+      lead={t('Who changed something, exported mail or created a login link, on any server. Entries are kept for 400 days.')}
+    >
+      <Table
+        of={entries}
+        label={t('Audit log')}
+        empty={t('Nothing has been recorded yet.')}
+        rowKey={({ id }) => id}
+        columns={[
+          { label: t('Time'), sort: '-time', kind: 'time', cell: ({ time }) => date(time) },
+          { label: t('Who'), cell: actor },
+          { label: t('Command'), cell: ({ command }) => <code lang="en">{command}</code> },
+          { label: t('Result'), cell: result },
+          { label: t('Server'), cell: ({ node }) => node },
+        ]}
+      />
+    </Page>
+  );
+}
