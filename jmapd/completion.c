@@ -4,11 +4,11 @@
 #include "jmapd/identity.h"
 #include "jmapd/memory.h"
 #include "jmapd/overview.h"
+#include "jmapd/principal.h"
 #include "mailbox/alias_rule.h"
 #include "mailbox/mime/address.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/subaddress.h"
-#include "mailbox/users/full_name.h"
 #include "mailbox/users/senders.h"
 
 #include "lib/base/banned.h"
@@ -39,14 +39,14 @@ struct colleagues {
 	uint64_t limit;
 	json_t *list;
 	bool has_more;
-	bool shows_names; /* a laptop knows only the addresses of other users */
+	const struct jmap_login *login;
 };
 
 static json_t *name_of(struct colleagues *found, const struct record *user, struct view full_name)
 {
 	if (full_name.len > 0)
 		return json_of_text(full_name);
-	return found->shows_names ? identity_name(&found->local, user->name) : NULL;
+	return found->login->is_restricted ? NULL : identity_name(&found->local, user->name);
 }
 
 static void add_colleagues(struct colleagues *found, enum directory_table table)
@@ -57,7 +57,7 @@ static void add_colleagues(struct colleagues *found, enum directory_table table)
 	for (size_t i = 0; i < directory_count(d, table) && !found->has_more; i++) {
 		const struct record *r = directory_record(d, table, i);
 		const struct view address = is_user ? directory_record_address(d, r) : r->name;
-		const struct view full_name = found->shows_names ? record_value(r, FULL_NAME_KEY) : VIEW_NONE;
+		const struct view full_name = principal_full_name(found->login, r);
 
 		/* A catch-all is not an address, and an alias with the name of a user has been listed. */
 		if (!view_equal(domain_of(address), found->domain) ||
@@ -79,7 +79,7 @@ void colleague_query(struct call *c)
 	const json_t *text = call_arg(c, "text", JSON_STRING);
 	const uint64_t limit = call_number(c, "limit", COLLEAGUES_MAX);
 	struct colleagues found = { .text = text ? text_of_json(text) : VIEW(""),
-				    .shows_names = !c->request->login->is_restricted,
+				    .login = c->request->login,
 				    .limit = limit < COLLEAGUES_MAX ? limit : COLLEAGUES_MAX };
 
 	if (c->error)

@@ -8,6 +8,7 @@
 
 #include "jmapd/session.h"
 #include "lib/base/user_input.h"
+#include "mailbox/users/full_name.h"
 
 #include "lib/base/banned.h"
 
@@ -42,14 +43,22 @@ bool principal_of_id(const struct directory *d, struct view id, struct directory
 	return found;
 }
 
+struct view principal_full_name(const struct jmap_login *login, const struct record *user)
+{
+	return !login->is_restricted || view_equal(user->name, login->user) ? record_value(user, FULL_NAME_KEY)
+									    : VIEW_NONE;
+}
+
 /* The directory, and the accounts that the user can access. */
 struct principals {
+	const struct jmap_login *login;
 	struct directory *directory;
 	struct jmap_accounts accounts;
 };
 
 static void principals_init(struct principals *p, struct call *c)
 {
+	p->login = c->request->login;
 	p->directory = c->host->directory(c->host);
 	c->request->login->list(c->request->login, &p->accounts);
 }
@@ -62,14 +71,8 @@ static void principals_finish(struct principals *p)
 
 struct principal {
 	struct view key, address;
+	struct view name; /* the full name, or else the address */
 };
-
-static struct principal principal_at(const struct principals *p, size_t i)
-{
-	const struct record *user = directory_record(p->directory, DIRECTORY_USERS, i);
-
-	return (struct principal){ user->name, directory_record_address(p->directory, user) };
-}
 
 static struct view domain_of(struct view user)
 {
@@ -80,6 +83,21 @@ static bool is_colleague(const struct principals *p, struct principal user)
 {
 	return view_equal(domain_of(user.address), domain_of(p->accounts.at[0].address)) ||
 	       jmap_accounts_find(&p->accounts, user.key);
+}
+
+/* The names of other organisations' users are not shown. */
+static struct principal principal_of(const struct principals *p, const struct record *record)
+{
+	const struct view full_name = principal_full_name(p->login, record);
+	struct principal user = { record->name, directory_record_address(p->directory, record) };
+
+	user.name = full_name.len > 0 && is_colleague(p, user) ? full_name : user.address;
+	return user;
+}
+
+static struct principal principal_at(const struct principals *p, size_t i)
+{
+	return principal_of(p, directory_record(p->directory, DIRECTORY_USERS, i));
 }
 
 static json_t *principals_state(const struct principals *p)
@@ -107,7 +125,7 @@ static json_t *describe(const struct call *c, const struct principals *p, struct
 		account ? json_pack("{s:o}", account->id, describe_account(c->request->login, account)) : json_null();
 
 	return json_pack("{s:o, s:s, s:o, s:o, s:n, s:n, s:{}, s:o}", "id", id_of_principal(user.key), "type", TYPE,
-			 "name", json_of_text(user.address), "email", json_of_text(user.address), "description",
+			 "name", json_of_text(user.name), "email", json_of_text(user.address), "description",
 			 "timeZone", "capabilities", "accounts", accounts);
 }
 
@@ -116,8 +134,7 @@ static json_t *put_one(struct call *c, struct view id, void *ctx)
 	const struct principals *p = ctx;
 	struct directory_user user;
 
-	return principal_of_id(p->directory, id, &user) ? describe(c, p, (struct principal){ user.name, user.address })
-							: NULL;
+	return principal_of_id(p->directory, id, &user) ? describe(c, p, principal_of(p, user.record)) : NULL;
 }
 
 static void put_all(struct call *c, json_t *list, void *ctx)
@@ -253,18 +270,28 @@ static bool prepare_filter(const struct principals *p, json_t *filter, unsigned 
 	return true;
 }
 
-static bool meets(const char *name, const json_t *value, struct view user)
+static bool name_contains(struct principal user, struct view text)
+{
+	json_t *normal = normalize(user.name);
+	const bool contains = view_search(text_of_json(normal), 0, text) != SIZE_MAX;
+
+	json_decref(normal);
+	return contains;
+}
+
+static bool meets(const char *name, const json_t *value, struct principal user)
 {
 	const struct view text = text_of_json(value);
 
 	if (json_is_object(value))
-		return json_object_getn(value, (const char *)user.at, user.len);
+		return json_object_getn(value, (const char *)user.address.at, user.address.len);
 	if (is_text_condition(name))
-		return text.len == 0 || view_search(user, 0, text) != SIZE_MAX;
+		return text.len == 0 || view_search(user.address, 0, text) != SIZE_MAX ||
+		       (strcmp(name, "email") != 0 && name_contains(user, text));
 	return strcmp(name, "type") == 0 && view_equal(text, VIEW(TYPE));
 }
 
-static bool matches(json_t *filter, struct view user)
+static bool matches(json_t *filter, struct principal user)
 {
 	const struct view how = text_of_json(json_object_get(filter, "operator"));
 	const bool any = view_equal(how, VIEW("OR")), none = view_equal(how, VIEW("NOT"));
@@ -331,9 +358,16 @@ static int by_address(const void *a, const void *b)
 	return view_compare(((const struct principal *)a)->address, ((const struct principal *)b)->address);
 }
 
-/* Lists the matching users by name.  Without a sort, those whose name starts with the text come first, for
+static int by_name(const void *a, const void *b)
+{
+	const int order = view_compare(((const struct principal *)a)->name, ((const struct principal *)b)->name);
+
+	return order != 0 ? order : by_address(a, b);
+}
+
+/* Lists the matching users.  Without a property to sort by, those whose address starts with the text come first, for
  * completion. */
-static void find_users(const struct principals *p, json_t *filter, bool is_sorted, struct results *out)
+static void find_users(const struct principals *p, json_t *filter, struct view sort, struct results *out)
 {
 	const size_t n = directory_count(p->directory, DIRECTORY_USERS);
 	const struct view text = searched_text(filter);
@@ -345,29 +379,31 @@ static void find_users(const struct principals *p, json_t *filter, bool is_sorte
 		for (size_t i = 0; i < n; i++) {
 			const struct principal user = principal_at(p, i);
 
-			if ((is_sorted || view_starts(user.address, text)) == (pass == 0) &&
-			    matches(filter, user.address) && (is_colleague(p, user) || view_equal(user.address, text)))
+			if ((sort.len > 0 || view_starts(user.address, text)) == (pass == 0) && matches(filter, user) &&
+			    (is_colleague(p, user) || view_equal(user.address, text)))
 				out->users[out->n++] = user;
 		}
-		qsort(out->users + first, out->n - first, sizeof(out->users[0]), by_address);
+		qsort(out->users + first, out->n - first, sizeof(out->users[0]),
+		      view_equal(sort, VIEW("name")) ? by_name : by_address);
 	}
 }
 
 void principal_query(struct call *c)
 {
 	const json_t *comparator = json_array_get(call_arg(c, "sort", JSON_ARRAY), 0);
+	const struct view sort = text_of_json(json_object_get(comparator, "property"));
 	json_t *filter = json_deep_copy(call_arg(c, "filter", JSON_OBJECT));
 	struct results r = { .is_descending = json_is_false(json_object_get(comparator, "isAscending")) };
 	struct principals p;
 
 	principals_init(&p, c);
-	if (comparator && !is_listed("name email", text_of_json(json_object_get(comparator, "property"))))
+	if (comparator && !is_listed("name email", sort))
 		call_fail(c, "unsupportedSort", "Principals can only be sorted by name or email");
 	if (filter && !prepare_filter(&p, filter, 0))
 		call_fail(c, "unsupportedFilter",
 			  "the conditions are accountIds, email, name, text, type and timeZone");
 	if (!c->error && call_mails(c)) {
-		find_users(&p, filter, comparator, &r);
+		find_users(&p, filter, sort, &r);
 		call_query_many(c, &(struct querying){ .n = r.n, .put = put_result, .find = find_result, .ctx = &r });
 		(void)json_object_set_new(c->out, "queryState", principals_state(&p));
 	}

@@ -9,5 +9,7 @@
 json_t *id_of_principal(struct view user);
 /* Looks a Principal up.  False: there is no such user. */
 bool principal_of_id(const struct directory *d, struct view id, struct directory_user *out);
+/* Lends the user's full name; empty if there is none.  A laptop learns only its own user's. */
+struct view principal_full_name(const struct jmap_login *login, const struct record *user);
 
 #endif
