@@ -42,6 +42,7 @@
 	NODE(sender_add) NODE(sender_list) NODE(sender_remove) \
 	LOCAL(sendmail) \
 	NODE(local_sender_add) NODE(local_sender_list) NODE(local_sender_remove) \
+	NODE(shared_mailbox_add) NODE(shared_mailbox_set) NODE(shared_mailbox_list) \
 	NODE(delegate_add) NODE(delegate_list) NODE(delegate_remove) \
 	NODE(share_add) NODE(share_list) NODE(share_remove) \
 	NODE(trace) \

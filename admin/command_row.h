@@ -59,13 +59,14 @@ struct command_web {
 		WEB_ADMINS,
 		WEB_ONESELF, /* administrators, and any user whose own name is the first argument */
 	} who;
-	bool changes;    /* a modifying command: logged with its user */
-	bool logs_in;    /* changes the credentials of the user in the first argument */
-	bool confirms;   /* users who run it for themselves confirm their password (web_user_is_confirmed) */
-	bool is_slow;    /* waits for other hosts, or takes minutes: it has a pool and a limit of its own */
-	bool hides_urls; /* an argument with a slash may be a secret URL, however mistyped, and is not logged */
-	bool if_drained; /* only on a drained node, on which no user depends */
-	unsigned logged; /* leading arguments that are safe to log; 0: all */
+	bool changes;     /* a modifying command: logged with its user */
+	bool logs_in;     /* changes the credentials of the user in the first argument */
+	bool confirms;    /* users who run it for themselves confirm their password (web_user_is_confirmed) */
+	bool for_members; /* with WEB_ONESELF: also for the members of the shared mailbox in the first argument */
+	bool is_slow;     /* waits for other hosts, or takes minutes: it has a pool and a limit of its own */
+	bool hides_urls;  /* an argument with a slash may be a secret URL, however mistyped, and is not logged */
+	bool if_drained;  /* only on a drained node, on which no user depends */
+	unsigned logged;  /* leading arguments that are safe to log; 0: all */
 	/* When the command verifies its input as a password or recovery key. */
 	enum { VERIFIES_NEVER, VERIFIES_IF_SEALED, VERIFIES_ALWAYS } verifies;
 };

@@ -199,7 +199,7 @@ static void list_one(void *ctx, struct view user)
 	if (f != FAIL_NONE)
 		return; /* an unreadable account is omitted */
 	ARRAY_RESERVE(l->at, l->n, l->room, 8);
-	l->at[l->n++] = (struct acl_others){ home, host->prefix };
+	l->at[l->n++] = (struct acl_others){ home, host->prefix, host->guest->is_member };
 }
 
 enum fail others_listed(struct imap_session *s, struct home **home, struct failure *why)

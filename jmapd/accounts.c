@@ -52,7 +52,8 @@ void jmap_accounts_complete(struct jmap_accounts *all)
 	qsort(all->at + 1, all->n - 1, sizeof(all->at[0]), by_owner);
 	for (size_t i = 1; i < all->n; i++)
 		sum = XXH3_64bits_withSeed(all->at[i].id, JMAP_ACCOUNT_LEN,
-					   sum + 2 * (uint64_t)all->at[i].access + all->at[i].is_read_only);
+					   sum + 8 * (uint64_t)all->at[i].is_member + 2 * (uint64_t)all->at[i].access +
+						   all->at[i].is_read_only);
 	for (const struct jmap_account *a = all->at; a < all->at + all->n; a++)
 		if (!view_equal(a->address, a->owner))
 			sum = XXH3_64bits_withSeed(a->address.at, a->address.len, sum);

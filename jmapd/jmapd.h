@@ -107,6 +107,7 @@ struct jmap_account {
 	char id[JMAP_ACCOUNT_LEN + 1];
 	enum jmap_access access;
 	bool is_read_only;
+	bool is_member; /* it is a shared mailbox of the user; set only in a list of accounts */
 };
 
 /* The accounts of a session: the user's own, then the others by owner. */

@@ -88,9 +88,9 @@ json_t *describe_account(const struct jmap_login *login, const struct jmap_accou
 	(void)json_object_set_new(
 		has, CAPABILITY_OWNER,
 		json_pack("{s:s, s:o}", "accountIdForPrincipal", own, "principalId", id_of_principal(account->owner)));
-	return json_pack("{s:o, s:b, s:b, s:o}", "name", json_of_text(account->address), "isPersonal",
-			 account->access == JMAP_OWNER, "isReadOnly", account->is_read_only, "accountCapabilities",
-			 has);
+	return json_pack("{s:o, s:b, s:b, s:o, s:o*}", "name", json_of_text(account->address), "isPersonal",
+			 account->access == JMAP_OWNER, "isReadOnly", account->is_read_only, "accountCapabilities", has,
+			 "isSharedMailbox", account->is_member ? json_true() : NULL);
 }
 
 json_t *session_state(struct jmap_login *login)

@@ -198,6 +198,8 @@ unsigned acl_rights(const struct home *h, const struct guid *mailbox, const stru
 	struct line line;
 	struct buf name;
 
+	if (person->is_member)
+		return ACL_OF_MEMBER;
 	buf_init(&name, SIZE_MAX);
 	put_name(&name, GRANTS, mailbox, person->name);
 	l = home_line(h, "setting", buf_view(&name));
@@ -499,6 +501,8 @@ struct home *acl_add_shared_mailboxes(struct home *h, const struct acl_others *o
 			mailbox_rename(m, buf_view(&name));
 			m->info.special_use = SPECIAL_NONE; /* it applies to the owner only */
 			home_put_mailbox(all, m);
+			if (others[i].is_subscribed)
+				home_set_line(all, "subscribe", m->info.name, VIEW(""), (struct stamp){ 0 });
 			mailbox_unref(&m);
 		}
 	buf_finish(&name);

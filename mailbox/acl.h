@@ -34,6 +34,7 @@ enum acl_right {                        /* RFC 4314 2.1, in output order */
 
 #define ACL_TO_REMOVE (ACL_MARK | ACL_EXPUNGE)   /* a message from a mailbox */
 #define ACL_TO_MOVE   (ACL_READ | ACL_TO_REMOVE) /* on the source; the target needs ACL_INSERT */
+#define ACL_OF_MEMBER (ACL_ALL - ACL_ADMINISTER)
 
 static inline bool acl_has(unsigned rights, unsigned needed)
 {
@@ -53,6 +54,7 @@ void acl_put_rights(struct buf *out, unsigned rights);
 struct acl_person {
 	struct view name; /* in the directory */
 	int64_t created;  /* seconds since 1970 */
+	bool is_member;   /* of the account, a shared mailbox: has ACL_OF_MEMBER everywhere, without a grant */
 };
 
 struct acl_grant {
@@ -67,8 +69,8 @@ bool acl_next(const struct home *h, const struct guid *mailbox, unsigned *at, st
 unsigned acl_rights(const struct home *h, const struct guid *mailbox, const struct acl_person *person);
 /* True if any mailbox is shared with the user. */
 bool acl_shares_any(const struct home *h, const struct acl_person *person);
-/* Gets the user's rights on the nearest existing ancestor of the mailbox `name`; 0 if there is none.  Fails as the
- * source does. */
+/* Gets the user's rights on the nearest existing ancestor of the mailbox `name`; if there is none, only a member
+ * has any.  Fails as the source does. */
 FAIL_CHECK enum fail acl_rights_above(struct home *h, struct source *s, struct view name,
 				      const struct acl_person *person, unsigned *out, struct failure *why);
 /* True if the user's rights allow the op.  A kind of op that no right covers is never allowed.  `s` must block. */
@@ -111,6 +113,7 @@ FAIL_CHECK enum fail acl_guest_state(struct home *h, struct source *s, const str
 struct acl_others {
 	struct home *home; /* made by acl_account_view */
 	struct view prefix;
+	bool is_subscribed; /* all its mailboxes */
 };
 struct home *acl_add_shared_mailboxes(struct home *h, const struct acl_others *others, unsigned n);
 

@@ -30,7 +30,7 @@ enum fail acl_rights_above(struct home *h, struct source *s, struct view name, c
 		if (f != FAIL_NOTFOUND)
 			return f;
 	}
-	*out = 0;
+	*out = person->is_member ? ACL_OF_MEMBER : 0;
 	return FAIL_NONE;
 }
 
@@ -119,7 +119,7 @@ bool acl_permits(struct home *h, struct source *s, const struct acl_person *pers
 
 void acl_op_set_guest(struct op *op, const struct acl_person *guest)
 {
-	if (!guest || op->kind != OP_APPEND)
+	if (!guest || guest->is_member || op->kind != OP_APPEND)
 		return;
 	op->value = arena_copy(&op->arena, guest->name);
 	op->before = guest->created;

@@ -14,6 +14,7 @@
 #include "mailbox/directory_batch.h"
 #include "mailbox/users/ldap_link.h"
 #include "mailbox/users/placement.h"
+#include "mailbox/users/shared_mailbox.h"
 #include "mailbox/run_start.h"
 #include "mailbox/state.h"
 #include "mailbox/users/user_names.h"
@@ -300,6 +301,8 @@ static enum fail user_password(struct directory_apply *a, struct failure *why)
 
 	if (f == FAIL_NONE)
 		f = ldap_link_check_local(user, why);
+	if (f == FAIL_NONE)
+		f = shared_mailbox_refuse_login(user, why);
 	if (f != FAIL_NONE)
 		return f;
 	directory_put(a->next, DIRECTORY_USERS, with_password(a, record_ref(user)));

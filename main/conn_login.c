@@ -31,18 +31,6 @@ void conn_login_end(struct conn *c)
 	login_destroy(&c->login);
 }
 
-/* Records the delegate, since the session's later log lines name only the user. */
-static void log_delegate(const struct login *l, bool allowed)
-{
-	struct log_line line;
-
-	log_begin(&line, allowed ? LOG_INFO : LOG_WARN, allowed ? "delegate" : "delegate-refused");
-	log_text(&line, "session", l->asker.session);
-	log_view(&line, "user", l->user);
-	log_view(&line, "delegate", l->person);
-	log_end(&line);
-}
-
 static bool is_app_password(const struct record *user, struct view hash)
 {
 	struct app app;
@@ -96,7 +84,7 @@ bool conn_login_is_valid(const struct conn *c, const struct directory *dir)
 	struct directory_user known;
 
 	if (is_at_wrong_server(c, dir) || !proof_holds(c, dir) ||
-	    (c->person && directory_is_suspended(dir, view_str(c->person))))
+	    (c->person && directory_refuses_login(dir, view_str(c->person))))
 		return false;
 	if (c->guest.name.at)
 		return directory_user(dir, c->guest.name, &known) && known.created == c->guest.created;
@@ -118,7 +106,7 @@ bool conn_login_shares(struct conn *c, const struct home *home)
 {
 	bool shares = acl_shares_any(home, &c->guest);
 
-	log_delegate(c->login, shares);
+	login_log_delegate(c->login->asker.session, c->login->user, c->login->person, shares);
 	if (!shares)
 		conn_login_forget(c);
 	return shares;
@@ -143,7 +131,7 @@ static bool admit_delegate(struct conn *c)
 	c->delegate_of = mem_str(l->user);
 	allowed = l->allowed && conn_login_is_valid(c, dir);
 	directory_unref(&dir);
-	log_delegate(l, allowed);
+	login_log_delegate(l->asker.session, l->user, l->person, allowed);
 	if (!allowed)
 		conn_login_forget(c);
 	return allowed;

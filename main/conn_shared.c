@@ -4,7 +4,9 @@
 #include <utlist.h>
 
 #include "lib/base/limits.h"
+#include "mailbox/directory_index.h"
 #include "mailbox/users/placement.h"
+#include "mailbox/users/shared_mailbox.h"
 #include "node/sharing.h"
 
 #include "lib/base/banned.h"
@@ -228,6 +230,19 @@ static struct visited *find_visited(struct worker *w, struct view owner)
 	return v;
 }
 
+static bool is_member(const struct conn *c, const struct directory *dir, struct view owner)
+{
+	return c->person && !c->delegate && shared_mailbox_has_member(dir, owner, view_str(c->person));
+}
+
+bool visits_are_valid(const struct conn *c, const struct directory *dir)
+{
+	for (const struct visit *v = c->visits; v; v = v->next)
+		if (v->person.is_member != is_member(c, dir, v->host.owner))
+			return false;
+	return true;
+}
+
 static struct visit *create(struct conn *c, const struct directory_user *owner, const struct directory_user *person)
 {
 	struct visit *v = mem_zalloc(sizeof(*v));
@@ -279,6 +294,7 @@ struct imap_host *visit_begin(struct imap_host *h, struct view user)
 			n++;
 		if (!v && n < VISITS_MAX) {
 			v = create(c, &owner, &person);
+			v->person.is_member = is_member(c, dir, owner.name);
 			LL_PREPEND(c->visits, v);
 		}
 	}
@@ -310,6 +326,7 @@ struct sharer_callback {
 	void (*each)(void *ctx, struct view user);
 	void *ctx;
 	struct directory *directory;
+	const struct conn *conn;
 };
 
 static void report_sharer(void *ctx, struct view owner, unsigned rights)
@@ -318,8 +335,17 @@ static void report_sharer(void *ctx, struct view owner, unsigned rights)
 	struct directory_user user;
 
 	(void)rights;
-	if (directory_user(callback->directory, owner, &user))
+	if (directory_user(callback->directory, owner, &user) && !is_member(callback->conn, callback->directory, owner))
 		callback->each(callback->ctx, user.address);
+}
+
+static void report_shared_mailboxes(const struct sharer_callback *callback, struct view user)
+{
+	const struct record *owner;
+
+	for (size_t at = 0; (owner = directory_next_user_with_delegate(callback->directory, user, &at));)
+		if (is_member(callback->conn, callback->directory, owner->name))
+			callback->each(callback->ctx, directory_record_address(callback->directory, owner));
 }
 
 bool visit_each_sharer(struct imap_host *h, void (*each)(void *ctx, struct view user), void *ctx)
@@ -330,8 +356,9 @@ bool visit_each_sharer(struct imap_host *h, void (*each)(void *ctx, struct view 
 	struct awaiting *a;
 
 	if (sharing_is_complete(n->sharing)) {
-		struct sharer_callback callback = { each, ctx, node_directory(n) };
+		struct sharer_callback callback = { each, ctx, node_directory(n), c };
 
+		report_shared_mailboxes(&callback, person.name);
 		sharing_each_owner(n->sharing, &person, report_sharer, &callback);
 		directory_unref(&callback.directory);
 		return true;

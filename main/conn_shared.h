@@ -11,6 +11,8 @@
 /* Implement `sharers` and `visit` of imap_host. */
 bool visit_each_sharer(struct imap_host *h, void (*each)(void *ctx, struct view user), void *ctx);
 struct imap_host *visit_begin(struct imap_host *h, struct view user);
+/* False if the user has joined or left a shared mailbox that the connection has visited, which must then end. */
+bool visits_are_valid(const struct conn *c, const struct directory *dir);
 /* Ends all of the connection's visits.  Call it after the session has ended. */
 void visits_end(struct conn *c);
 

@@ -1,5 +1,6 @@
 #include "lib/base/log.h"
 #include "mailbox/alias_rule.h"
+#include "mailbox/users/shared_mailbox.h"
 #include "main/conn_login.h"
 #include "main/conn_pass.h"
 #include "main/conn_state.h"
@@ -67,10 +68,15 @@ static enum fail host_recipient(struct smtp_host *h, struct view address, unsign
 	return f;
 }
 
+/* What a member sends as a shared mailbox is queued and filed in that account. */
 static enum fail host_sender(struct smtp_host *h, struct smtp_sender *who, struct failure *why)
 {
 	const struct conn *c = conn_of(h);
+	struct directory *dir = node_directory(c->worker->node);
 
+	if (who->login.len > 0 && !c->delegate)
+		who->login = arena_copy(who->arena, shared_mailbox_sending_account(dir, who->login, who->address));
+	directory_unref(&dir);
 	return submit_check_sender(c->worker->node, view_str(c->address), who, why);
 }
 
@@ -170,6 +176,8 @@ static void host_submit(struct smtp_host *h, struct smtp_session *s, struct smtp
 
 	(void)s;
 	c->delivery = d;
+	if (c->person && !c->delegate && !d->by_device && !view_equal(d->user, view_str(c->person)))
+		login_log_delegate(c->id, d->user, view_str(c->person), true);
 	submit(c->worker, view_str(c->address), d, delivered, c);
 }
 

@@ -11,6 +11,7 @@
 #include "main/conn_login.h"
 #include "main/conn_pass.h"
 #include "main/conn_proxy.h"
+#include "main/conn_shared.h"
 #include "main/conn_state.h"
 #include "main/conn_user.h"
 #include "main/settings.h"
@@ -230,7 +231,8 @@ static void check_users(struct task *t)
 	struct conn *conn, *next;
 
 	DL_FOREACH_SAFE(w->conns, conn, next)
-		if ((conn->user && !serves_user(conn, dir)) || !conn_login_is_valid(conn, dir))
+		if ((conn->user && !serves_user(conn, dir)) || !conn_login_is_valid(conn, dir) ||
+		    !visits_are_valid(conn, dir))
 			conn_drain(conn);
 	directory_unref(&dir);
 	mem_free(c);

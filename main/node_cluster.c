@@ -6,6 +6,7 @@
 #include "node/http/jmap_accounts.h"
 #include "mailbox/users/placement.h"
 #include "node/jobs/maintenance.h"
+#include "node/shared_mailboxes.h"
 #include "node/sharing.h"
 #include "replicate/cluster/addresses.h"
 #include "replicate/cluster/guests.h"
@@ -44,8 +45,9 @@ static void put_in_force(struct node *n, struct directory *next)
 		sealing_note_placement(n->sealing, old, next);
 		sharing_note_placement(n->sharing, old, next);
 	}
-	directory_unref(&old);
 	exchange_directory(&n->exchange, next);
+	shared_mailboxes_note_directory(n, old, next);
+	directory_unref(&old);
 	for (unsigned i = 0; i < n->n_workers; i++)
 		loop_check_users(&n->workers[i]); /* sessions of users and delegates that are gone end */
 	jmap_events_check(n->jmap_events, next);

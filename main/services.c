@@ -44,6 +44,7 @@
 #include "node/push/push.h"
 #include "node/reports/reporting.h"
 #include "node/requests.h"
+#include "node/shared_mailboxes.h"
 #include "node/sharing.h"
 #include "node/thread_files.h"
 #include "node/tls/acme_renew.h"
@@ -586,6 +587,7 @@ static service_function *const services[][SERVICE_STEPS] = {
 	  [SERVICE_RECONFIGURE] = reconfigure_upkeep,
 	  [SERVICE_STOP] = stop_upkeep,
 	  [SERVICE_DESTROY] = destroy_upkeep },
+	{ [SERVICE_START] = shared_mailboxes_start },
 	/* Periodic jobs that need nothing but their start. */
 	{ [SERVICE_START] = queue_erasure_start },
 	{ [SERVICE_START] = start_backups },

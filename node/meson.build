@@ -8,7 +8,7 @@ public = ['account_hold.h', 'budget.h', 'catch_up.h', 'client_address.h', 'clien
   'jobs/queue_erasure.h', 'jobs/thinning.h', 'jobs/thread_settling.h', 'jobs/waking.h', 'leaving.h', 'login/keyring.h',
   'login/login.h', 'login/oauth.h', 'login/old_login.h', 'login/unlock.h', 'node_accounts.h', 'node_state.h', 'peer_lag.h',
   'requests.h', 'sharing.h', 'thread_files.h', 'tls/acme_challenge.h', 'tls/acme_renew.h', 'tls/certificate_upload.h',
-  'tls/own_certificate.h', 'urlauth.h', 'worker.h', 'worker_call.h', 'worker_peers.h']
+  'tls/own_certificate.h', 'shared_mailboxes.h', 'urlauth.h', 'worker.h', 'worker_call.h', 'worker_peers.h']
 
 node = static_library('node',
   'account_hold.c',
@@ -24,6 +24,7 @@ node = static_library('node',
   'peer_lag.c',
   'peer_probe.c',
   'requests.c',
+  'shared_mailboxes.c',
   'sharing.c',
   'thread_files.c',
   'url_resolve.c',

@@ -5,6 +5,7 @@
 #include <utlist.h>
 
 #include "lib/base/resumable.h"
+#include "mailbox/users/shared_mailbox.h"
 #include "replicate/cluster/account_index.h"
 
 #include "lib/base/banned.h"
@@ -149,6 +150,15 @@ static bool is_indexed(struct sharing *s, struct view user, const struct home *h
 	return o ? oid_equal(&o->version, acl_version(h)) : acl_entries(h) == 0;
 }
 
+static bool is_shared_mailbox(struct node *n, struct view user)
+{
+	struct directory *d = node_directory(n);
+	const bool is = directory_is_shared_mailbox(d, user);
+
+	directory_unref(&d);
+	return is;
+}
+
 bool sharing_note(struct sharing *s, struct view user, const struct home *h)
 {
 	bool shares = acl_entries(h) > 0, may_differ;
@@ -158,7 +168,7 @@ bool sharing_note(struct sharing *s, struct view user, const struct home *h)
 	if (shares || s->owners)
 		note(s, user, h);
 	pthread_mutex_unlock(&s->lock);
-	if (shares)
+	if (shares || is_shared_mailbox(s->node, user))
 		s->listener.owner_changed(s->node, user);
 	return may_differ;
 }

@@ -17,8 +17,8 @@ void smtp_session_set_placer(struct smtp_session *s, smtp_placer *placer)
 
 bool smtp_mail_stays(struct smtp_session *s)
 {
-	const struct smtp_handover state = { s->mail.delivery.user, s->client, s->user != NULL, s->extended,
-					     s->secure };
+	const struct view user = s->user ? view_str(s->user) : s->mail.delivery.user;
+	const struct smtp_handover state = { user, s->client, s->user != NULL, s->extended, s->secure };
 	const enum smtp_place place = s->placer ? s->placer(s->host, &state) : SMTP_HERE;
 
 	if (place == SMTP_ELSEWHERE)

@@ -8,7 +8,7 @@
 #include "smtpd/smtpd.h"
 
 struct smtp_handover {
-	struct view user;   /* the sender's account */
+	struct view user;   /* the account of the login or device, also for mail from a shared mailbox */
 	const char *client; /* the name from EHLO or HELO */
 	bool is_logged_in;  /* as `user`; otherwise the client is a device */
 	bool extended, secure;

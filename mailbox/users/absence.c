@@ -43,7 +43,7 @@ static bool has_reader(const struct directory *d, const struct record *user, str
 	struct delegate delegate;
 	struct absence a;
 
-	return !user_is_suspended(user) || delegate_next(d, user, &(size_t){ 0 }, &delegate) ||
+	return user_may_log_in(user) || delegate_next(d, user, &(size_t){ 0 }, &delegate) ||
 	       (absence_read(user, arena, &a) && a.forward.len > 0);
 }
 

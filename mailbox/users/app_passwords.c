@@ -8,6 +8,7 @@
 #include "lib/base/user_input.h"
 #include "mailbox/directory_apply.h"
 #include "mailbox/directory_index.h"
+#include "mailbox/users/shared_mailbox.h"
 
 #include "lib/base/banned.h"
 
@@ -172,6 +173,8 @@ enum fail directory_app_add(struct directory_apply *a, struct failure *why)
 	enum fail f = directory_find_user(a, &user, why);
 
 	app.name = typed_trim(app.name);
+	if (f == FAIL_NONE)
+		f = shared_mailbox_refuse_login(user, why);
 	if (f == FAIL_NONE)
 		f = check_new(a, user, &app, why);
 	if (f != FAIL_NONE)

@@ -1,6 +1,7 @@
 #include "mailbox/users/suspension.h"
 
 #include "mailbox/directory_apply.h"
+#include "mailbox/users/shared_mailbox.h"
 
 #include "lib/base/banned.h"
 
@@ -22,11 +23,16 @@ bool user_is_suspended_by(const struct record *user, enum suspension_cause cause
 	return record_has(user, SUSPENSION_KEY, value_of(cause));
 }
 
-bool directory_is_suspended(const struct directory *d, struct view user)
+bool user_may_log_in(const struct record *user)
+{
+	return !user_is_suspended(user) && !user_is_shared_mailbox(user);
+}
+
+bool directory_refuses_login(const struct directory *d, struct view user)
 {
 	const struct record *r = directory_find(d, DIRECTORY_USERS, user);
 
-	return r && user_is_suspended(r);
+	return r && !user_may_log_in(r);
 }
 
 /* As record_with, but consumes `r`, which may be NULL. */

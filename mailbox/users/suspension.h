@@ -23,7 +23,9 @@ struct suspension {
 
 bool user_is_suspended(const struct record *user);
 bool user_is_suspended_by(const struct record *user, enum suspension_cause cause);
-/* The same by the name of the user's record; false if there is none. */
-bool directory_is_suspended(const struct directory *d, struct view user);
+/* False for a suspended user and for a shared mailbox (shared_mailbox.h), whatever credentials the record has. */
+bool user_may_log_in(const struct record *user);
+/* The opposite, by the name of the user's record; false if there is none. */
+bool directory_refuses_login(const struct directory *d, struct view user);
 
 #endif

@@ -46,7 +46,7 @@ const struct record *browser_find_link(const struct directory *d, struct view su
 		uint64_t until_s;
 
 		if (rest.len > 0 && view_equal(rest, sum) && view_decimal(until, INT64_MAX, &until_s) &&
-		    (int64_t)until_s > now_s && !user_is_suspended(user))
+		    (int64_t)until_s > now_s && user_may_log_in(user))
 			return user;
 	}
 	return NULL;

@@ -2,6 +2,7 @@
 
 #include "mailbox/directory_index.h"
 #include "mailbox/users/delegates.h"
+#include "mailbox/users/shared_mailbox.h"
 #include "node/http/jmap_accounts.h"
 #include "node/login/unlock.h"
 #include "node/requests.h"
@@ -56,8 +57,10 @@ static void list_accounts(struct node *n, struct view user, struct view person, 
 			jmap_accounts_add(out, owner->name, JMAP_DELEGATE, false);
 	if (!is_restricted && directory_user(d, user, &known))
 		sharing_each_owner(n->sharing, &(struct acl_person){ known.name, known.created }, add_sharer, &l);
-	for (struct jmap_account *a = out->at; a < out->at + out->n; a++)
+	for (struct jmap_account *a = out->at; a < out->at + out->n; a++) {
 		a->address = arena_copy(&out->arena, directory_address(d, a->owner));
+		a->is_member = a->access == JMAP_DELEGATE && directory_is_shared_mailbox(d, a->owner);
+	}
 	jmap_accounts_complete(out);
 	directory_unref(&d);
 }

@@ -1,6 +1,5 @@
 /* node/http/jmap_host.c - the callbacks of struct jmap_host (jmapd/jmapd.h), on one view of an account.  (D1) to (D5)
  * are in jmap_accounts.h. */
-#include "lib/base/log.h"
 #include "lib/mailauth/auth_record.h"
 #include "mailbox/acl_op.h"
 #include "mailbox/mime/outline.h"
@@ -18,6 +17,7 @@
 #include "node/http/jmap_summaries.h"
 #include "node/jobs/indexing.h"
 #include "node/jobs/thread_settling.h"
+#include "node/login/login.h"
 #include "node/node_accounts.h"
 #include "objstore/borrowed.h"
 #include "objstore/cold.h"
@@ -199,18 +199,6 @@ static enum fail host_quota(struct jmap_host *h, struct quota_usage *out, struct
 	return quota_usage_read(limit, ((struct account_view *)h)->current->whole, h->source, out, why);
 }
 
-/* The submission's own log lines name only the account. */
-static void log_delegate(struct view user, struct view delegate)
-{
-	struct log_line line;
-
-	log_begin(&line, LOG_INFO, "delegate");
-	log_text(&line, "session", "jmap");
-	log_view(&line, "user", user);
-	log_view(&line, "delegate", delegate);
-	log_end(&line);
-}
-
 /* (D1) */
 static void host_send(struct jmap_host *h, struct smtp_submission *l)
 {
@@ -219,7 +207,7 @@ static void host_send(struct jmap_host *h, struct smtp_submission *l)
 	const struct suspended_request s = account_view_suspend(v);
 
 	if (!view_equal(s.login->person, h->user))
-		log_delegate(h->user, s.login->person);
+		login_log_delegate("jmap", h->user, s.login->person, true);
 	inject_message(v->node, h->user, s.address, *r->held, l);
 	account_view_resume(v, &s);
 }

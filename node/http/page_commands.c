@@ -6,6 +6,7 @@
 #include "lib/base/log.h"
 #include "mailbox/seal/seal_keys.h"
 #include "mailbox/users/placement.h"
+#include "mailbox/users/shared_mailbox.h"
 #include "node/client_policy.h"
 #include "node/http/api.h"
 #include "node/http/session_keys.h"
@@ -26,7 +27,8 @@ struct run {
 	const char *words[API_WORDS_MAX];
 	int n_words, n_named; /* all, and those of the command's name */
 	struct command_args args;
-	bool is_own; /* the command's subject is the user who runs it */
+	bool is_own;    /* the command's subject is the user who runs it */
+	bool is_member; /* or a shared mailbox of that user */
 	struct web_command io;
 	int exit_code;
 };
@@ -46,15 +48,16 @@ static bool read_words(struct run *r)
 	return true;
 }
 
-static bool is_person(const struct run *r, const char *word)
+static void find_subject(struct run *r, const char *word)
 {
 	struct directory *dir = node_directory(r->node);
 	struct directory_user user;
-	bool same =
-		directory_user_by_address(dir, view_str(word), &user) && view_equal(user.name, r->person->session.user);
 
+	if (directory_user_by_address(dir, view_str(word), &user)) {
+		r->is_own = view_equal(user.name, r->person->session.user);
+		r->is_member = shared_mailbox_has_member(dir, user.name, r->person->session.user);
+	}
 	directory_unref(&dir);
-	return same;
 }
 
 static bool is_drained(struct node *n)
@@ -82,14 +85,15 @@ static bool is_allowed(struct run *r, struct page_answer *out)
 		return false;
 	}
 	if (command_parse(c, r->n_words - used, r->words + used, words, &r->args, &why) == FAIL_NONE && r->args.n > 0)
-		r->is_own = is_person(r, r->args.words[0]);
+		find_subject(r, r->args.words[0]);
 	if (web_command_has_refused_option(&r->args)) {
 		api_put_error(out, 403, "this option is not available over HTTP");
 		return false;
 	}
 	if (r->is_own && r->command->web.confirms)
 		return web_user_is_confirmed(r->node, r->person, r->call, out);
-	if (r->person->is_admin || (r->command->web.who == WEB_ONESELF && r->is_own))
+	if (r->person->is_admin || (r->command->web.who == WEB_ONESELF && r->is_own) ||
+	    (c->web.for_members && r->is_member))
 		return true;
 	api_put_error(out, 403, "only administrators may do this");
 	return false;

@@ -331,7 +331,7 @@ static enum login_outcome check_code(struct login *l)
 
 	if (!directory_user(dir, l->person, &user) || !view_equal(user.password, l->hash)) {
 		(void)fail_with(&w->why, FAIL_LATER, "the password has just been changed; try again");
-	} else if (user_is_suspended(user.record)) {
+	} else if (!user_may_log_in(user.record)) {
 		(void)fail_with(&w->why, FAIL_LOCKED, "this account is suspended; ask your administrator");
 	} else {
 		browser_put_credentials(user.record, &w->credentials);

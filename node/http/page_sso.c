@@ -184,7 +184,7 @@ static void admit(const struct sso_request *r)
 
 	if (!directory_user_by_address(dir, r->user, &user) || !directory_may_have(dir, &r->node->id, user.name))
 		refuse(r, "unknown", "there is no such user here");
-	else if (user_is_suspended(user.record))
+	else if (!user_may_log_in(user.record))
 		refuse(r, "suspended", "the user is suspended");
 	else if (migration_state_of(dir, user.record) != MIGRATION_DONE && !browser_is_admin(user.record))
 		refuse(r, "not-migrated", "the mailbox is still on the old server");

@@ -118,7 +118,7 @@ enum fail passkey_login_verify(struct node *n, struct api_call *call, const stru
 	struct passkey_login l = { .user = user };
 	const enum fail f = verify(n, call, dir, &l, why);
 
-	if (f == FAIL_NONE && user_is_suspended(l.user))
+	if (f == FAIL_NONE && !user_may_log_in(l.user))
 		return fail_with(why, FAIL_LOCKED, "this account is suspended; ask your administrator");
 	if (f == FAIL_NONE)
 		*out = l;

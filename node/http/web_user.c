@@ -70,7 +70,7 @@ static bool find(struct node *n, struct view value, bool is_token, struct web_us
 	buf_init(&credentials, SIZE_MAX);
 	good = web_session_read(value, &out->arena, &out->session) && out->session.is_token == is_token &&
 	       !web_user_session_has_ended(n, &out->session) && directory_user(dir, out->session.user, &user) &&
-	       !user_is_suspended(user.record);
+	       user_may_log_in(user.record);
 	if (good) {
 		browser_put_credentials(user.record, &credentials);
 		out->is_admin = browser_is_admin(user.record);
@@ -118,7 +118,7 @@ bool web_user_find_by_ticket(struct node *n, const struct directory *dir, struct
 	arena_init(&arena);
 	buf_init(&credentials, SIZE_MAX);
 	good = web_session_read(ticket, &arena, &s) && !web_user_session_has_ended(n, &s) &&
-	       directory_user(dir, s.user, out) && !user_is_suspended(out->record);
+	       directory_user(dir, s.user, out) && user_may_log_in(out->record);
 	if (good) {
 		put_ticket_credentials(out->record, &credentials);
 		good = is_signed(n, ticket, buf_view(&credentials));

@@ -172,13 +172,24 @@ static void note_outcome(struct login *l)
 	}
 }
 
+void login_log_delegate(const char *session, struct view user, struct view delegate, bool allowed)
+{
+	struct log_line line;
+
+	log_begin(&line, allowed ? LOG_INFO : LOG_WARN, allowed ? "delegate" : "delegate-refused");
+	log_text(&line, "session", session);
+	log_view(&line, "user", user);
+	log_view(&line, "delegate", delegate);
+	log_end(&line);
+}
+
 /* The password was right, so a device that keeps trying it gets nobody banned. */
 static void refuse_if_suspended(struct login *l)
 {
 	struct directory *dir = node_directory(node_of(l));
 	struct log_line line;
 
-	if (directory_is_suspended(dir, l->person)) {
+	if (directory_refuses_login(dir, l->person)) {
 		l->outcome = LOGIN_UNTRIED;
 		l->fits = false;
 		log_begin(&line, LOG_WARN, "login-suspended");

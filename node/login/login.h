@@ -95,6 +95,9 @@ void login_cancel(struct login *l);
 /* Counts a malformed token towards a ban, like a wrong password.  It needs no hash or delay. */
 void login_note_malformed(struct node *n, struct view address, struct view token);
 
+/* Records who acts for `user`, since the session's other log lines name only that account. */
+void login_log_delegate(const char *session, struct view user, struct view delegate, bool allowed);
+
 /* These return the user's own credentials for mail clients; empty if two-factor authentication is enabled. */
 struct view login_own_hash(const struct directory_user *person);
 struct view login_own_scram(const struct directory_user *person);

@@ -4,6 +4,7 @@
 #include "admin/commands/seal/seal.h"
 #include "lib/auth/login_link.h"
 #include "lib/base/progname.h"
+#include "mailbox/users/shared_mailbox.h"
 #include "mailbox/users/suspension.h"
 
 #include "lib/base/banned.h"
@@ -51,24 +52,29 @@ static bool has_service(const struct node_host *h, const char *name)
 	return false;
 }
 
-static bool is_suspended(struct command_ctx *ctx, const char *name)
+static enum fail check_may_log_in(struct command_ctx *ctx, const char *name, struct failure *why)
 {
 	struct directory *d = ctx->host->directory(ctx->host);
 	struct directory_user user;
-	const bool is = directory_user(d, view_str(name), &user) && user_is_suspended(user.record);
+	enum fail f = FAIL_NONE;
 
+	if (directory_user(d, view_str(name), &user))
+		f = user_is_suspended(user.record)
+			    ? fail_with(why, FAIL_REFUSED, "the user is suspended, and cannot log in")
+			    : shared_mailbox_refuse_login(user.record, why);
 	directory_unref(&d);
-	return is;
+	return f;
 }
 
 static int run_login_link(struct command_ctx *ctx, const struct command_args *args)
 {
 	const struct node_host *h = ctx->host;
 	struct buf value, link;
+	struct failure why;
 	int code;
 
-	if (is_suspended(ctx, args->words[0]))
-		return command_error(ctx, "the user is suspended, and cannot log in");
+	if (check_may_log_in(ctx, args->words[0], &why) != FAIL_NONE)
+		return command_failed(ctx, &why);
 	buf_init(&value, TEXT_MAX);
 	buf_init(&link, 2 * TEXT_MAX);
 	command_make_link(h, LOGIN_LINK_S, &link, &value);

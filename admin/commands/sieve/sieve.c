@@ -126,7 +126,7 @@ static int run_sieve_put(struct command_ctx *ctx, const struct command_args *arg
 COMMAND(sieve_put, "sieve put", HELP_SIEVE, HOLDER_OF_USER,
 	.run = run_sieve_put, .words = "USER NAME [FILE]", .least = 2, .most = 3,
 	.cli = CLI_SCRIPT,
-	.web = { WEB_ONESELF, .changes = true },
+	.web = { WEB_ONESELF, .for_members = true, .changes = true },
 	.summary = "store a user's Sieve script",
 	.details = "Without FILE, reads standard input.  Replaces a script of the same name.");
 
@@ -151,7 +151,7 @@ static int run_sieve_activate(struct command_ctx *ctx, const struct command_args
 
 COMMAND(sieve_activate, "sieve activate", HELP_SIEVE, HOLDER_OF_USER,
 	.run = run_sieve_activate, .words = "USER NAME", .least = 2, .most = 2,
-	.web = { WEB_ONESELF, .changes = true },
+	.web = { WEB_ONESELF, .for_members = true, .changes = true },
 	.summary = "select a user's active Sieve script",
 	.details = "The name - deactivates filtering.");
 
@@ -176,7 +176,7 @@ static int run_sieve_remove(struct command_ctx *ctx, const struct command_args *
 
 COMMAND(sieve_remove, "sieve remove", HELP_SIEVE, HOLDER_OF_USER,
 	.run = run_sieve_remove, .words = "USER NAME", .least = 2, .most = 2,
-	.web = { WEB_ONESELF, .changes = true },
+	.web = { WEB_ONESELF, .for_members = true, .changes = true },
 	.summary = "remove a Sieve script",
 	.details = "If the script was active, the user's mail is no longer filtered.");
 
@@ -214,7 +214,7 @@ static int run_sieve_get(struct command_ctx *ctx, const struct command_args *arg
 
 COMMAND(sieve_get, "sieve get", HELP_SIEVE, HOLDER_OF_USER,
 	.run = run_sieve_get, .words = "USER [NAME]", .least = 1, .most = 2,
-	.web = { WEB_ONESELF },
+	.web = { WEB_ONESELF, .for_members = true },
 	.summary = "print a Sieve script, by default the active script");
 
 static void list_one(const struct scripts *s, const struct record *r, json_t *array, struct buf *b)
@@ -254,5 +254,5 @@ static int run_sieve_list(struct command_ctx *ctx, const struct command_args *ar
 COMMAND(sieve_list, "sieve list", HELP_SIEVE, HOLDER_OF_USER,
 	.run = run_sieve_list, .words = "USER", .least = 1, .most = 1,
 	.options = TAKES(OPTION_JSON),
-	.web = { WEB_ONESELF },
+	.web = { WEB_ONESELF, .for_members = true },
 	.summary = "list a user's Sieve scripts");

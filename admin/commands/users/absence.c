@@ -141,7 +141,7 @@ static int run_absence_end(struct command_ctx *ctx, const struct command_args *a
 
 COMMAND(absence_end, "absence end", HELP_USERS, NO_HOLDER,
 	.run = run_absence_end, .words = "USER", .least = 1, .most = 1,
-	.web = { WEB_ONESELF, .changes = true },
+	.web = { WEB_ONESELF, .for_members = true, .changes = true },
 	.summary = "end a user's absence");
 
 static void put_text(struct view address, const struct absence *a, struct buf *text)
@@ -185,5 +185,5 @@ static int run_absence_show(struct command_ctx *ctx, const struct command_args *
 COMMAND(absence_show, "absence show", HELP_USERS, NO_HOLDER,
 	.run = run_absence_show, .words = "[USER]", .most = 1,
 	.options = TAKES(OPTION_JSON),
-	.web = { WEB_ONESELF },
+	.web = { WEB_ONESELF, .for_members = true },
 	.summary = "list absences, with their dates");

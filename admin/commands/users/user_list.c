@@ -10,6 +10,7 @@
 #include "mailbox/users/ldap_link.h"
 #include "mailbox/users/migration.h"
 #include "mailbox/users/sent_policy.h"
+#include "mailbox/users/shared_mailbox.h"
 #include "mailbox/users/suspension.h"
 #include "replicate/cluster/user_stats.h"
 
@@ -102,7 +103,9 @@ static void put_text(struct buf *b, const struct user_line *u)
 		buf_puts(b, " (absent)");
 	if (u->is_foreign)
 		buf_puts(b, " (not on this node)");
-	if (!u->is_foreign && !has_password(u->record))
+	if (user_is_shared_mailbox(u->record))
+		buf_puts(b, " (shared mailbox)");
+	else if (!u->is_foreign && !has_password(u->record))
 		buf_puts(b, " (no password)");
 	if (!u->is_foreign && browser_is_admin(u->record))
 		buf_puts(b, " (admin)");
@@ -150,6 +153,7 @@ static void print_json(const struct user_list *l, const struct paging_row *page,
 
 		(void)json_object_set_new(user, "suspended",
 					  line.is_foreign ? json_null() : json_boolean(user_is_suspended(line.record)));
+		(void)json_object_set_new(user, "shared_mailbox", json_boolean(user_is_shared_mailbox(line.record)));
 		if (line.full_name.len > 0)
 			(void)json_object_set_new(user, "full_name", json_make_text(line.full_name));
 		if (line.is_absent)
