@@ -106,6 +106,23 @@ class Compose(BrowserCase):
         self.assertEqual([part.get_content() for part in moved.iter_attachments()], ["the plan"])
         self.assertEqual(self.node.names(mailbox="Drafts"), {})
 
+    def test_a_member_sets_up_searches_and_answers_a_shared_mailbox(self):
+        team = "info@example.org"
+        login = f"{team}*{BOB}"
+        self.node.users[login] = self.node.users[BOB]
+        self.node.cli("shared-mailbox", "add", team, "--name", "Front desk", "--members", f"{ADA},{BOB}")
+        with self.node.reading(login) as client:
+            client.create("Orders")
+        self.node.deliver(mail("opening hours", sender=BOB, to=team).as_bytes(), user=team)
+        Flow("shared_mailbox", url_of(self.node), team=team).run()
+        reply = self.sent("Re: opening hours", login)
+        self.assertEqual(reply["From"], f"Front desk <{team}>")
+        self.assertIn("Your front desk", body(reply, "plain"))
+        script = self.node.cli("sieve", "get", team, "Rules").stdout
+        self.assertIn("We are closed.", script)
+        self.assertRegex(script, 'fileinto .*"Orders"')
+        self.assertNotIn("Rules", self.node.cli("sieve", "list", ADA).stdout)
+
     def test_a_group_is_not_a_members_own_address(self):
         customer = self.cluster.add_user("customer@example.org")
         self.node.cli("alias", "add", ALIAS, ADA, BOB)

@@ -4,7 +4,7 @@
  *     #settings/PAGE        the settings
  *
  * VIEW is a mailbox id, "starred", "snoozed", or "label:" and a keyword; the inbox if it is empty.  In an account that is not
- * the user's own, it begins with the account's id and "~". */
+ * the user's own, the route begins with the account's id and "~". */
 import { useLayoutEffect } from 'preact/hooks';
 
 import { observable } from '../observable.ts';
@@ -25,7 +25,7 @@ function parse(hash: string): Route {
   const [first = '', second = ''] = hash.slice(1).split('/').map(decodeURIComponent);
   const [, accountId, view = ''] = first.match(/^(?:([\w-]+)~)?(.*)$/s) ?? [];
 
-  return first === 'settings' ? { view: '', thread: '', settings: second } : { accountId, view, thread: second };
+  return view === 'settings' ? { accountId, view: '', thread: '', settings: second } : { accountId, view, thread: second };
 }
 
 function read(): Route {

@@ -7,6 +7,7 @@ export interface Account {
   name: string;
   isPersonal: boolean;
   isReadOnly: boolean;
+  isSharedMailbox?: true; // of which the user is a member
   accountCapabilities: Record<string, Record<string, unknown>>;
 }
 

@@ -6,7 +6,7 @@ import { failoverOrigin } from '../../failover.ts';
 import { plural, t } from '../../i18n.ts';
 import { lazy } from '../../lazy.ts';
 import type { MenuItem } from '../../menu.tsx';
-import { me, RequestError } from '../../node.ts';
+import { RequestError } from '../../node.ts';
 import { showToast } from '../../notices.tsx';
 import { emptyFolder, markFolderRead } from '../bulk.ts';
 import { folderChoices } from '../folders.tsx';
@@ -17,7 +17,7 @@ import { loadMailboxes } from '../store.ts';
 import type { Id, Mailbox } from '../types.ts';
 import { viewOf } from '../view.ts';
 import { createFolder } from './create.ts';
-import { imapNameOf, mayCreateTopLevel, nameOf, subtreeOf } from './tree.ts';
+import { accountName, imapNameOf, mayCreateTopLevel, nameOf, sharedMailboxIds, subtreeOf } from './tree.ts';
 
 const loadFilterScript = lazy(() => import('../settings/script.ts'));
 const loadSharing = lazy(() => import('../share.tsx'));
@@ -33,11 +33,11 @@ async function changeFolders(accountId: Id, change: object): Promise<void> {
 async function relocate(folder: Mailbox, change: Partial<Mailbox>): Promise<void> {
   const { accountId, id } = folder;
   const oldName = imapNameOf(folder);
-  const user = me.get()?.user;
+  const mayEditFilters = [ownAccountId(), ...sharedMailboxIds()].includes(accountId);
 
   await changeFolders(accountId, { update: { [id]: change } });
-  if (!user || accountId !== ownAccountId() || failoverOrigin()) return;
-  await (await loadFilterScript()).redirectFilters(user, oldName, imapNameOf({ ...folder, ...change }));
+  if (!mayEditFilters || failoverOrigin()) return;
+  await (await loadFilterScript()).redirectFilters(accountName(accountId), oldName, imapNameOf({ ...folder, ...change }));
 }
 
 export async function addFolder(accountId: Id, parent?: Mailbox): Promise<void> {

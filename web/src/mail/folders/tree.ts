@@ -116,6 +116,11 @@ export function otherAccountIds(): Id[] {
     .sort((a, b) => collator.compare(accountName(a), accountName(b)));
 }
 
+/* Returns those of them that are a team's, with the user as a member. */
+export function sharedMailboxIds(): Id[] {
+  return otherAccountIds().filter((id) => session.get()?.accounts[id]?.isSharedMailbox);
+}
+
 export function accountName(accountId: Id): string {
   return session.get()?.accounts[accountId]?.name ?? '';
 }

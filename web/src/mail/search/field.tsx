@@ -9,6 +9,7 @@ import { Icon, IconButton } from '../../icon.tsx';
 import { unreachable } from '../../node.ts';
 import { focusList } from '../selection.ts';
 import type { View } from '../view.ts';
+import { MatchesElsewhere } from './elsewhere.tsx';
 import { currentSearch, search } from './state.ts';
 import type { Problem } from './syntax.ts';
 
@@ -121,6 +122,7 @@ export function SearchScope({ view }: { view: View }): JSX.Element | undefined {
           <button type="button" aria-pressed={!everywhere} onClick={() => search.set({ words, everywhere: false })}>
             {t('Only {folder}', { folder: view.title })}
           </button>
+          {everywhere && !isOffline && <MatchesElsewhere shown={view.accountId} />}
         </div>
       )}
       <div role="status">

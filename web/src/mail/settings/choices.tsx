@@ -7,10 +7,10 @@ import { t } from '../../i18n.ts';
 import { showError } from '../../notices.tsx';
 import { createFolder } from '../folders/create.ts';
 import { flatten, folderTree, imapNameOf, isOutbox, pathOf } from '../folders/tree.ts';
-import { ownAccountId } from '../jmap.ts';
 import { editLabel } from '../labels/dialogs.tsx';
 import { allLabels, labelOf, useLabels } from '../labels/labels.ts';
 import { mailboxes } from '../store.ts';
+import { settingsAccountId } from './account.ts';
 
 export type Choices<T extends string> = readonly (readonly [value: T, text: string])[];
 
@@ -56,9 +56,9 @@ export function Select<T extends string>({
   );
 }
 
-/* Returns the user's own folders that mail can be filed in: [IMAP name, path for display]. */
-export function ownFolders(): Choices<string> {
-  return flatten(mailboxes.get() ? folderTree(ownAccountId()) : [])
+/* Returns the account's folders that mail can be filed in: [IMAP name, path for display]. */
+export function targetFolders(): Choices<string> {
+  return flatten(mailboxes.get() ? folderTree(settingsAccountId()) : [])
     .filter(({ folder }) => folder.role !== 'snoozed' && !isOutbox(folder))
     .map(({ folder }) => [imapNameOf(folder), pathOf(folder)]);
 }
@@ -70,7 +70,7 @@ async function askForFolder(): Promise<string | undefined> {
     field: { name: 'name', label: t('Name') },
   });
 
-  return typed && imapNameOf(await createFolder(ownAccountId(), typed.name));
+  return typed && imapNameOf(await createFolder(settingsAccountId(), typed.name));
 }
 
 interface CreatingProps extends SelectProps<string> {
@@ -96,7 +96,7 @@ function CreatingSelect({ choices, createText, create, onChoose, ...select }: Cr
 /* `value` is an IMAP name.  `none` is the text for ''; without it, a folder is required. */
 export function FolderSelect({ none, ...select }: SelectProps<string> & { none?: string }): JSX.Element {
   mailboxes.use();
-  const folders = ownFolders();
+  const folders = targetFolders();
   const { value } = select;
   const missing: Choices<string> = value && !folders.some(([name]) => name === value) ? [[value, value]] : [];
 

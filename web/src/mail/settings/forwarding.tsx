@@ -3,10 +3,11 @@ import type { JSX } from 'preact';
 import { type Absence, AbsenceState } from '../../absence.tsx';
 import { ActionButton, Checkbox, Field, Form } from '../../forms.tsx';
 import { locale, t } from '../../i18n.ts';
-import { type Me, RequestError, refreshMe, run, useCommand } from '../../node.ts';
+import { RequestError, refreshMe, run, useCommand } from '../../node.ts';
 import { showToast } from '../../notices.tsx';
 import { Page, Section } from '../../page.tsx';
 import type { Vacation } from '../../rules.ts';
+import { settingsTitle, settingsUser } from './account.ts';
 import { boundOf, dayOf, timeOf } from './vacation_days.ts';
 import { type RulesProps, WithRules } from './with_rules.tsx';
 
@@ -137,11 +138,11 @@ function AbsenceSection({ user }: { user: string }): JSX.Element | null {
   );
 }
 
-export function Forwarding({ person }: { person: Me }): JSX.Element {
+export function Forwarding(): JSX.Element {
   return (
-    <Page title={t('Forwarding and vacation')}>
-      <AbsenceSection user={person.user} />
-      <WithRules user={person.user}>
+    <Page title={settingsTitle(t('Forwarding and vacation'))}>
+      <AbsenceSection user={settingsUser()} />
+      <WithRules user={settingsUser()}>
         {(props) => (
           <>
             <VacationReply {...props} />

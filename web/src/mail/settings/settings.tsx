@@ -13,16 +13,21 @@ import {
   SlidersHorizontal,
   Smartphone,
 } from 'lucide-static';
-import type { ComponentType, JSX } from 'preact';
+import { type ComponentType, Fragment, type JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 
 import { failoverOrigin } from '../../failover.ts';
 import { rich, t } from '../../i18n.ts';
 import { Icon } from '../../icon.tsx';
 import { type Me, me, unreachable } from '../../node.ts';
-import { Page, pageUrl } from '../../page.tsx';
+import { Page } from '../../page.tsx';
 import { Deleted } from '../../pages/deleted.tsx';
 import { MakeRoom } from '../../pages/make_room.tsx';
+import { accountName, sharedMailboxIds } from '../folders/tree.ts';
+import { session } from '../jmap.ts';
+import { route } from '../location.ts';
+import type { Id } from '../types.ts';
+import { settingsUrl } from './account.ts';
 import { MailClients } from './clients.tsx';
 import { DeviceSettings } from './device.tsx';
 import { Filters } from './filters/filters.tsx';
@@ -63,12 +68,17 @@ function ThisDevice(): JSX.Element {
   );
 }
 
-function entries(): [Entry, ...Entry[]] {
-  return [
-    { route: 'general', title: t('General'), icon: SlidersHorizontal, content: General, survivesFailover: true },
+function entriesOf(sharedMailbox?: Id): [Entry, ...Entry[]] {
+  const ofEachAccount: [Entry, ...Entry[]] = [
     { route: 'signatures', title: t('Names and signatures'), icon: Signature, content: Signatures, survivesFailover: true },
     { route: 'filters', title: t('Filters'), icon: ListFilter, content: Filters },
     { route: 'forwarding', title: t('Forwarding and vacation'), icon: Forward, content: Forwarding },
+  ];
+
+  if (sharedMailbox) return ofEachAccount;
+  return [
+    { route: 'general', title: t('General'), icon: SlidersHorizontal, content: General, survivesFailover: true },
+    ...ofEachAccount,
     { route: 'clients', title: t('Mail clients'), icon: Smartphone, content: MailClients },
     { route: 'password', title: t('Password and two-factor'), icon: KeyRound, content: Password },
     { route: 'sealing', title: t('Sealed mailbox'), icon: LockKeyhole, content: Sealing },
@@ -81,7 +91,7 @@ function entries(): [Entry, ...Entry[]] {
 }
 
 function AfterFailover({ entry }: { entry: Entry }): JSX.Element {
-  const url = new URL(`/mail/${pageUrl('settings', entry.route)}`, failoverOrigin());
+  const url = new URL(`/mail/${settingsUrl(entry.route, route.get().accountId)}`, failoverOrigin());
 
   return (
     <Page title={entry.title}>
@@ -99,41 +109,73 @@ function AfterFailover({ entry }: { entry: Entry }): JSX.Element {
 }
 
 function PasswordHint(): JSX.Element {
-  const choose = <a href={pageUrl('settings', 'password')}>{t('Choose a password')}</a>;
+  const choose = <a href={settingsUrl('password')}>{t('Choose a password')}</a>;
 
   return <p class="card">{rich('You logged in with a one-time link. {choose} for future logins.', { choose })}</p>;
 }
 
+function Links({ accountId, current }: { accountId?: Id; current: string }): JSX.Element[] {
+  return entriesOf(accountId).map(({ route: page, title, icon }) => {
+    const url = settingsUrl(page, accountId);
+
+    return (
+      <a
+        key={url}
+        href={url}
+        aria-current={url === current ? 'page' : undefined}
+        aria-label={accountId && `${title} – ${accountName(accountId)}`}
+      >
+        <Icon of={icon} />
+        {title}
+      </a>
+    );
+  });
+}
+
+function Content({ entry, person }: { entry: Entry; person: Me }): JSX.Element {
+  const { accountId } = route.get();
+
+  if (accountId && !sharedMailboxIds().includes(accountId))
+    return <p class="card">{session.get() ? t('You are not a member of this shared mailbox.') : t('Loading…')}</p>;
+  if (failoverOrigin() && !entry.survivesFailover) return <AfterFailover entry={entry} />;
+  return (
+    <>
+      {accountId && <p class="card">{t('These settings belong to the shared mailbox, and apply to all its members.')}</p>}
+      <entry.content person={person} />
+    </>
+  );
+}
+
 export function Settings({ page }: { page: string }): JSX.Element | null {
   const person = me.use();
+  const { accountId } = route.use();
   const root = useRef<HTMLDivElement>(null);
-  const all = entries();
-  const current = all.find(({ route }) => route === page) ?? all[0];
+  const all = entriesOf(accountId);
+  const current = all.find((entry) => entry.route === page) ?? all[0];
+  const url = settingsUrl(current.route, accountId);
 
+  session.use();
   unreachable.use(); // a failover may have ended it
   useEffect(() => {
     root.current?.scrollIntoView();
-    root.current?.querySelector(`a[href$="/${current.route}"]`)?.scrollIntoView({ block: 'nearest', inline: 'center' });
-  }, [current.route]);
+    root.current?.querySelector(`a[href="${url}"]`)?.scrollIntoView({ block: 'nearest', inline: 'center' });
+  }, [url]);
   if (!person) return null;
   return (
     <div class="settings" ref={root}>
       <nav aria-label={t('Settings')}>
         <strong>{t('Settings')}</strong>
-        {all.map(({ route, title, icon }) => (
-          <a key={route} href={pageUrl('settings', route)} aria-current={route === current.route ? 'page' : undefined}>
-            <Icon of={icon} />
-            {title}
-          </a>
+        <Links current={url} />
+        {sharedMailboxIds().map((id) => (
+          <Fragment key={id}>
+            <span class="settings-account">{accountName(id)}</span>
+            <Links accountId={id} current={url} />
+          </Fragment>
         ))}
       </nav>
-      <div class="page" key={current.route}>
+      <div class="page" key={url}>
         {person.by_link && current.route !== 'password' && <PasswordHint />}
-        {failoverOrigin() && !current.survivesFailover ? (
-          <AfterFailover entry={current} />
-        ) : (
-          <current.content person={person} />
-        )}
+        <Content entry={current} person={person} />
       </div>
     </div>
   );

@@ -10,10 +10,13 @@ import { Await, Page, Section } from '../../page.tsx';
 import { formatAddress, isAddress, parseAddresses } from '../compose/addresses.ts';
 import { Editor } from '../compose/editor.tsx';
 import { signatureContent } from '../compose/signature.ts';
+import { sharedMailboxIds } from '../folders/tree.ts';
 import { textOfHtml } from '../html_text.ts';
 import { reloadIdentities, sendingAccounts } from '../identities.ts';
 import { callSet, loadSession } from '../jmap.ts';
+import { route } from '../location.ts';
 import type { Address, Identity } from '../types.ts';
+import { settingsTitle } from './account.ts';
 
 interface Entry {
   identity: Identity;
@@ -24,7 +27,9 @@ const SIGNATURE_MAX = 400_000; // characters, with its images; an Identity holds
 
 async function loadEntries(): Promise<Entry[]> {
   await loadSession();
-  const all = (await Promise.all(sendingAccounts().map(reloadIdentities))).flat();
+  const { accountId } = route.get();
+  const accounts = accountId ? [accountId] : sendingAccounts().filter((id) => !sharedMailboxIds().includes(id));
+  const all = (await Promise.all(accounts.map(reloadIdentities))).flat();
 
   return Promise.all(all.map(async (identity) => ({ identity, signature: await signatureContent(identity) })));
 }
@@ -120,7 +125,7 @@ function MailtoSection(): JSX.Element | null {
 export function Signatures(): JSX.Element {
   return (
     <Page
-      title={t('Names and signatures')}
+      title={settingsTitle(t('Names and signatures'))}
       lead={t('The name and signature that webmail uses for each of your sender addresses.')}
     >
       <Await of={useQuery(loadEntries)}>
@@ -128,7 +133,7 @@ export function Signatures(): JSX.Element {
           entries.map((entry) => <IdentityForm key={`${entry.identity.accountId} ${entry.identity.id}`} {...entry} />)
         }
       </Await>
-      <MailtoSection />
+      {!route.get().accountId && <MailtoSection />}
     </Page>
   );
 }

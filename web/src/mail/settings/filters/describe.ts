@@ -3,7 +3,7 @@ import { size } from '../../../format.ts';
 import { t } from '../../../i18n.ts';
 import type { Action, Condition } from '../../../rules.ts';
 import { labelOf } from '../../labels/labels.ts';
-import { type Choices, ownFolders } from '../choices.tsx';
+import { type Choices, targetFolders } from '../choices.tsx';
 
 const UNIT_BYTES = { K: 1024, M: 1024 ** 2 };
 
@@ -54,7 +54,7 @@ export function describeCondition(condition: Condition): string {
 }
 
 export function describeAction({ kind, value = '' }: Action): string {
-  if (kind === 'move') return t('Move to {folder}', { folder: textOf(ownFolders(), value) });
+  if (kind === 'move') return t('Move to {folder}', { folder: textOf(targetFolders(), value) });
   if (kind === 'label') return t('Add the label {label}', { label: labelOf(value).name });
   if (kind === 'forward') return t('Forward a copy to {address}', { address: value });
   return textOf(actionChoices(), kind);

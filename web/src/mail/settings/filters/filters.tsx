@@ -6,12 +6,13 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { join } from '../../../format.ts';
 import { locale, rich, t } from '../../../i18n.ts';
 import { Icon, IconButton } from '../../../icon.tsx';
-import type { Me } from '../../../node.ts';
 import { showError, showToast } from '../../../notices.tsx';
-import { Page, pageUrl } from '../../../page.tsx';
+import { Page } from '../../../page.tsx';
 import { expandFilter, type Filter, type StoredFilter } from '../../../rules.ts';
 import { useLabels } from '../../labels/labels.ts';
+import { route } from '../../location.ts';
 import { mailboxes } from '../../store.ts';
+import { settingsTitle, settingsUrl, settingsUser } from '../account.ts';
 import { type RulesProps, WithRules } from '../with_rules.tsx';
 import { describeAction, describeCondition } from './describe.ts';
 import { FilterEditor, NEW_FILTER } from './editor.tsx';
@@ -107,7 +108,7 @@ function FilterList({ rules, save }: RulesProps): JSX.Element {
       {rules.forward?.keep === false && (
         <p class="card">
           {rich('Filters do not run while all mail is forwarded without a copy. See {page}.', {
-            page: <a href={pageUrl('settings', 'forwarding')}>{t('Forwarding and vacation')}</a>,
+            page: <a href={settingsUrl('forwarding', route.get().accountId)}>{t('Forwarding and vacation')}</a>,
           })}
         </p>
       )}
@@ -143,15 +144,15 @@ function FilterList({ rules, save }: RulesProps): JSX.Element {
   );
 }
 
-export function Filters({ person }: { person: Me }): JSX.Element {
+export function Filters(): JSX.Element {
   return (
     <Page
-      title={t('Filters')}
+      title={settingsTitle(t('Filters'))}
       lead={t(
         'Filters run on new mail from top to bottom, until one moves or discards the message, or says to stop. Upper and lower case make no difference.',
       )}
     >
-      <WithRules user={person.user}>{(props) => <FilterList {...props} />}</WithRules>
+      <WithRules user={settingsUser()}>{(props) => <FilterList {...props} />}</WithRules>
     </Page>
   );
 }
