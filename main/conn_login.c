@@ -91,6 +91,11 @@ bool conn_login_is_valid(const struct conn *c, const struct directory *dir)
 	return !c->delegate || directory_may_open(dir, view_str(c->delegate_of), view_str(c->delegate));
 }
 
+bool conn_login_is_own(const struct conn *c)
+{
+	return c->person && !c->delegate;
+}
+
 void conn_login_forget(struct conn *c)
 {
 	mem_free(c->delegate);

@@ -31,6 +31,8 @@ bool conn_login_is_valid(const struct conn *c, const struct directory *dir);
 bool conn_login_is_by_password(const struct conn *c, const struct directory *dir);
 /* True if the loaded account shares anything with the guest (mailbox/acl.h).  Otherwise the login fails. */
 bool conn_login_shares(struct conn *c, const struct home *home);
+/* True if c->person has logged in to their own account, and not as a delegate or guest. */
+bool conn_login_is_own(const struct conn *c);
 /* Clears the connection's delegate, guest and password hash.  Safe to call without a login. */
 void conn_login_forget(struct conn *c);
 /* At shutdown, ends a queued or delayed login immediately.  Safe to call without one. */

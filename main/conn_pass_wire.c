@@ -1,5 +1,6 @@
 #include "main/conn_pass_wire.h"
 
+#include "main/conn_login.h"
 #include <arpa/inet.h>
 
 #include "lib/base/banned.h"
@@ -29,16 +30,16 @@ static json_t *login_fields(const struct login *l)
 			 text_of(l->by_app ? l->app.hash : l->hash), "app_created", (json_int_t)l->app.created);
 }
 
-static json_t *smtp_fields(const struct smtp_handover *s)
+static json_t *smtp_fields(const struct conn *c, const struct smtp_handover *s)
 {
-	return json_pack("{s:s, s:b, s:b, s:b}", "client", s->client, "logged_in", s->is_logged_in, "extended",
-			 s->extended, "secure", s->secure);
+	return json_pack("{s:s, s:b, s:b, s:b, s:b}", "client", s->client, "logged_in", s->is_logged_in, "extended",
+			 s->extended, "secure", s->secure, "own_login", conn_login_is_own(c));
 }
 
 json_t *passed_session_fields(const struct conn *c, const struct smtp_handover *smtp)
 {
 	return json_pack("{s:s, s:s, s:o}", "listener", listener_kind_name(c->kind), "session", c->id,
-			 smtp ? "smtp" : "login", smtp ? smtp_fields(smtp) : login_fields(c->login));
+			 smtp ? "smtp" : "login", smtp ? smtp_fields(c, smtp) : login_fields(c->login));
 }
 
 struct view passed_session_secret(const struct conn *c)
@@ -103,7 +104,7 @@ static struct login *read_login(json_t *fields, struct view user, struct view se
 	return l;
 }
 
-static bool read_smtp(json_t *fields, struct view user, struct smtp_handover *out)
+static bool read_smtp(json_t *fields, struct view user, struct passed_session *out)
 {
 	int is_logged_in, extended, secure;
 	const char *client;
@@ -112,7 +113,8 @@ static bool read_smtp(json_t *fields, struct view user, struct smtp_handover *ou
 			&extended, "secure", &secure) != 0 ||
 	    strlen(client) > SMTP_DOMAIN_MAX)
 		return false;
-	*out = (struct smtp_handover){ user, client, is_logged_in, extended, secure };
+	out->is_own_login = is_logged_in && json_is_true(json_object_get(fields, "own_login"));
+	out->smtp = (struct smtp_handover){ user, client, is_logged_in, extended, secure };
 	return true;
 }
 
@@ -124,7 +126,7 @@ bool passed_session_read(const struct pass_request *r, struct view secret, struc
 	    !read_kind(listener, &out->kind))
 		return false;
 	if (out->kind == LISTEN_SUBMISSION || out->kind == LISTEN_SUBMISSIONS)
-		return read_smtp(json_object_get(r->fields, "smtp"), r->user, &out->smtp);
+		return read_smtp(json_object_get(r->fields, "smtp"), r->user, out);
 	out->login = read_login(json_object_get(r->fields, "login"), r->user, secret);
 	return out->login != NULL;
 }

@@ -7,6 +7,7 @@
 #include "mailbox/directory_index.h"
 #include "mailbox/users/placement.h"
 #include "mailbox/users/shared_mailbox.h"
+#include "main/conn_login.h"
 #include "node/sharing.h"
 
 #include "lib/base/banned.h"
@@ -232,7 +233,7 @@ static struct visited *find_visited(struct worker *w, struct view owner)
 
 static bool is_member(const struct conn *c, const struct directory *dir, struct view owner)
 {
-	return c->person && !c->delegate && shared_mailbox_has_member(dir, owner, view_str(c->person));
+	return conn_login_is_own(c) && shared_mailbox_has_member(dir, owner, view_str(c->person));
 }
 
 bool visits_are_valid(const struct conn *c, const struct directory *dir)

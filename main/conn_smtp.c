@@ -74,7 +74,7 @@ static enum fail host_sender(struct smtp_host *h, struct smtp_sender *who, struc
 	const struct conn *c = conn_of(h);
 	struct directory *dir = node_directory(c->worker->node);
 
-	if (who->login.len > 0 && !c->delegate)
+	if (who->login.len > 0 && conn_login_is_own(c))
 		who->login = arena_copy(who->arena, shared_mailbox_sending_account(dir, who->login, who->address));
 	directory_unref(&dir);
 	return submit_check_sender(c->worker->node, view_str(c->address), who, why);
@@ -176,7 +176,7 @@ static void host_submit(struct smtp_host *h, struct smtp_session *s, struct smtp
 
 	(void)s;
 	c->delivery = d;
-	if (c->person && !c->delegate && !d->by_device && !view_equal(d->user, view_str(c->person)))
+	if (conn_login_is_own(c) && !d->by_device && !view_equal(d->user, view_str(c->person)))
 		login_log_delegate(c->id, d->user, view_str(c->person), true);
 	submit(c->worker, view_str(c->address), d, delivered, c);
 }

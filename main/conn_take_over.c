@@ -75,6 +75,7 @@ static void arrive(struct task *t)
 	} else {
 		smtp_session_take_over(c->smtp, &a->session.smtp);
 		c->has_logged_in = a->session.smtp.is_logged_in;
+		c->person = a->session.is_own_login ? mem_str(a->session.smtp.user) : NULL;
 		conn_take_over_settled(c, FAIL_NONE);
 	}
 	mem_free(a);

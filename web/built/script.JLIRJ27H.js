@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.NKLBQEM2.js";import"./chunk.YQNTHH6L.js";import"./chunk.E4HQU2O2.js";import"./chunk.4KLMDKWC.js";import"./chunk.OT3UERDJ.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

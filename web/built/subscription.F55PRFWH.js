@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.J7TGC577.js";import"./chunk.L76EY5AV.js";import"./chunk.C2IAZOJI.js";import"./chunk.XRD75HJC.js";import"./chunk.YQNTHH6L.js";import"./chunk.E4HQU2O2.js";import"./chunk.4KLMDKWC.js";import"./chunk.OT3UERDJ.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

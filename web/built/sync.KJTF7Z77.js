@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.BPKDZVDN.js";import"./chunk.HJJ4STLD.js";import"./chunk.25L3Z75O.js";import"./chunk.YAEC4RRW.js";import"./chunk.C2IAZOJI.js";import"./chunk.XRD75HJC.js";import"./chunk.YQNTHH6L.js";import"./chunk.E4HQU2O2.js";import"./chunk.4KLMDKWC.js";import"./chunk.OT3UERDJ.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
