@@ -6,6 +6,7 @@
 #include "lib/base/progname.h"
 #include "mailbox/users/shared_mailbox.h"
 #include "mailbox/users/suspension.h"
+#include "replicate/cluster/public_url.h"
 
 #include "lib/base/banned.h"
 
@@ -21,15 +22,6 @@ static int change(struct command_ctx *ctx, const char *user, const char *key, st
 
 /* Links. ----------------------------------------------------------------------------------------------------------- */
 
-/* Appends the base URL at which remote browsers reach this node. */
-static void put_place(const struct node_host *h, struct buf *out)
-{
-	buf_printf(out, "https://%s", h->name);
-	for (unsigned i = 0; i < h->n_services; i++)
-		if (strcmp(h->services[i].name, "https") == 0 && h->services[i].port != 443)
-			buf_printf(out, ":%u", h->services[i].port);
-}
-
 void command_make_link(const struct node_host *h, int64_t lifetime_s, struct buf *link, struct buf *value)
 {
 	struct buf token;
@@ -39,7 +31,7 @@ void command_make_link(const struct node_host *h, int64_t lifetime_s, struct buf
 	buf_decimal(value, (uint64_t)(clock_unix_s(h->clock) + lifetime_s));
 	buf_putc(value, ' ');
 	login_link_hash(buf_view(&token), value);
-	put_place(h, link);
+	public_url_put(h, link);
 	buf_printf(link, "/admin/#link=%.*s", VIEW_FMT(buf_view(&token)));
 	buf_finish(&token);
 }
