@@ -4,9 +4,11 @@
 #include "admin/commands/outbound/dns_publish.h"
 #include "admin/commands/seal/seal.h"
 #include "admin/command_table.h"
+#include "admin/commands/users/groups.h"
 #include "admin/migration/command.h"
 #include "admin/commands/users/next_steps.h"
 #include "admin/paging.h"
+#include "mailbox/users/archive.h"
 #include "mailbox/users/full_name.h"
 #include "services/credentials/password_policy.h"
 #include "services/credentials/seal_account.h"
@@ -31,9 +33,12 @@
 
 enum list_key { LIST_KEY_NAME, LIST_KEY_TARGET, LIST_KEY_CREATED };
 
+typedef void record_text(const struct directory *d, struct buf *b, const struct record *r);
+typedef json_t *record_json(const struct directory *d, const struct record *r);
+
 /* Adds the records whose line of text matches the search. */
 static void select_records(struct paging *p, const struct directory *d, enum directory_table t,
-			   void (*text)(struct buf *b, const struct record *r))
+			   record_text *text)
 {
 	struct buf line;
 
@@ -48,7 +53,7 @@ static void select_records(struct paging *p, const struct directory *d, enum dir
 			row.text = p->key == LIST_KEY_TARGET ? record_value(r, "target") : r->name;
 		buf_clear(&line);
 		if (p->search.len > 0)
-			text(&line, r);
+			text(d, &line, r);
 		if (paging_matches(p, buf_view(&line)))
 			paging_add(p, row);
 	}
@@ -57,7 +62,7 @@ static void select_records(struct paging *p, const struct directory *d, enum dir
 
 /* Prints the records of a table, as lines or, with --json, as an array. */
 static int list(struct command_ctx *ctx, const struct command_args *args, enum directory_table t,
-		void (*text)(struct buf *b, const struct record *r), json_t *(*json)(const struct record *r))
+		record_text *text, record_json *json)
 {
 	static const char *const keys[] = { [LIST_KEY_NAME] = "name", [LIST_KEY_TARGET] = "target",
 					    [LIST_KEY_CREATED] = "created", NULL };
@@ -82,9 +87,9 @@ static int list(struct command_ctx *ctx, const struct command_args *args, enum d
 		const struct record *r = with_urls ? with_urls : page[i].item;
 
 		if (args->given[OPTION_JSON])
-			(void)json_array_append_new(array, json(r));
+			(void)json_array_append_new(array, json(d, r));
 		else
-			text(&b, r);
+			text(d, &b, r);
 		record_unref(&with_urls);
 	}
 	if (args->given[OPTION_JSON])
@@ -157,7 +162,7 @@ static unsigned domain_holders(const struct record *r)
 }
 
 /* As it is kept, and as people read it. */
-static void text_domain(struct buf *b, const struct record *r)
+static void text_domain(const struct directory *d, struct buf *b, const struct record *r)
 {
 	const struct quota limit = domain_quota(r);
 	struct view ascii, utf8;
@@ -177,12 +182,14 @@ static void text_domain(struct buf *b, const struct record *r)
 		buf_puts(b, " (new users are sealed)");
 	if (domain_holders(r) > 0)
 		buf_printf(b, " (%u holder%s)", domain_holders(r), domain_holders(r) == 1 ? "" : "s");
+	if (domain_archive(d, r).len > 0)
+		buf_printf(b, " (all mail is copied to %.*s)", VIEW_FMT(domain_archive(d, r)));
 	migration_put_domain(b, r);
 	buf_putc(b, '\n');
 	arena_finish(&arena);
 }
 
-static json_t *json_domain(const struct record *r)
+static json_t *json_domain(const struct directory *d, const struct record *r)
 {
 	const struct quota limit = domain_quota(r);
 	json_t *json = json_named(r);
@@ -193,6 +200,8 @@ static json_t *json_domain(const struct record *r)
 	(void)json_object_set_new(json, "seal", json_boolean(record_has(r, SEAL_DOMAIN_KEY, VIEW("on"))));
 	if (domain_holders(r) > 0)
 		(void)json_object_set_new(json, "holders", json_integer(domain_holders(r)));
+	if (domain_archive(d, r).len > 0)
+		(void)json_object_set_new(json, "copy_to", json_make_text(domain_archive(d, r)));
 	migration_json_domain(json, r);
 	return json;
 }
@@ -524,7 +533,7 @@ static int run_alias_remove(struct command_ctx *ctx, const struct command_args *
 	return change_alias(ctx, args, DIRECTORY_ALIAS_REMOVE);
 }
 
-static void text_alias(struct buf *b, const struct record *r)
+static void text_alias(const struct directory *d, struct buf *b, const struct record *r)
 {
 	const char *before = ": ";
 
@@ -536,10 +545,11 @@ static void text_alias(struct buf *b, const struct record *r)
 		printable_put(b, r->lines[i].value);
 		before = ", ";
 	}
+	command_put_group(d, r, b);
 	buf_putc(b, '\n');
 }
 
-static json_t *json_alias(const struct record *r)
+static json_t *json_alias(const struct directory *d, const struct record *r)
 {
 	json_t *json = json_named(r), *targets = json_array();
 	struct buf name;
@@ -552,6 +562,7 @@ static json_t *json_alias(const struct record *r)
 		if (view_equal(r->lines[i].key, VIEW("target")))
 			(void)json_array_append_new(targets, json_make_text(r->lines[i].value));
 	(void)json_object_set_new(json, "targets", targets);
+	command_json_group(d, r, json);
 	return json;
 }
 

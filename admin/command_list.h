@@ -30,7 +30,7 @@
 	NODE(passkey_list) NODE(passkey_remove) NODE(passkey_require) \
 	NODE(app_password_add) NODE(app_password_list) NODE(app_password_remove) \
 	NODE(make_room_on) NODE(make_room_off) NODE(make_room_default) NODE(make_room_show) \
-	NODE(alias_add) NODE(alias_list) NODE(alias_remove) \
+	NODE(alias_add) NODE(alias_list) NODE(alias_remove) NODE(alias_set) \
 	NODE(webhook_add) NODE(webhook_list) NODE(webhook_remove) NODE(webhook_test) NODE(webhook_secret) \
 	NODE(webhook_rotate) \
 	NODE(route_add) NODE(route_use) NODE(route_list) NODE(route_remove) NODE(route_test) \

@@ -32,14 +32,15 @@ bool projection_needs_server(const struct directory *d, const struct node_id *me
 {
 	struct directory_targets targets;
 	struct arena arena;
-	bool discards;
+	bool may_refuse;
 
 	if (!directory_is_limited(d, me))
 		return false;
 	arena_init(&arena);
-	discards = directory_resolve(d, address, &arena, &targets, NULL) == FAIL_NONE && targets.n == 0;
+	may_refuse = directory_resolve(d, address, &arena, &targets, NULL) == FAIL_NONE &&
+		     (targets.n == 0 || targets.closed);
 	arena_finish(&arena);
-	return discards || subaddress_is_possible(d, address);
+	return may_refuse || subaddress_is_possible(d, address);
 }
 
 /* Records. --------------------------------------------------------------------------------------------------------- */

@@ -15,7 +15,7 @@ bool directory_is_projected(const struct directory *d);
 /* True if `me` must not send the directory itself to that node.  A limited node sends another none at all. */
 bool directory_is_withheld(const struct directory *d, const struct node_id *me, const struct node_id *node);
 /* True if `me` is a limited node that must leave this recipient to a server.  It lacks the stored delimiters, and must
- * discard nothing by a projection that may be months old. */
+ * discard or refuse nothing by a projection that may be months old. */
 bool projection_needs_server(const struct directory *d, const struct node_id *me, struct view address);
 
 /* Returns `d` with all users redacted, which has no commit.  `redacted` is the result for `was`; both are empty at

@@ -11,6 +11,7 @@
 #include "mailbox/directory_state.h"
 #include "mailbox/subaddress.h"
 #include "mailbox/users/domain_alias.h"
+#include "mailbox/users/groups.h"
 #include "mailbox/users/migration.h"
 #include "mailbox/users/user_names.h"
 
@@ -261,6 +262,7 @@ bool directory_targets_user(const struct directory *d, const struct record_line 
 /* An alias whose targets are being visited. */
 struct expansion {
 	const struct record *alias;
+	const struct record *group; /* as `alias` in struct directory_target */
 	size_t line;              /* the next one */
 	struct view local;        /* of the address that led here, as it was written */
 	struct view detail;       /* for targets without their own */
@@ -276,6 +278,7 @@ struct resolve {
 	const struct directory *d;
 	struct arena *arena; /* holds the targets, the expansions and what was seen */
 	struct directory_targets targets;
+	const struct group_poster *poster; /* NULL: closed groups are expanded, too */
 	unsigned room;
 	struct expansion *open; /* the innermost */
 	struct seen *seen;      /* aliases and targets */
@@ -320,6 +323,9 @@ static void add_target(struct resolve *r, struct directory_target t)
 {
 	const enum directory_match kind = t.user.len > 0 ? DIRECTORY_MATCH_USER : DIRECTORY_MATCH_OUTSIDE;
 
+	t.alias = r->open ? r->open->group : NULL;
+	if (t.user.len == 0 && group_is_list(t.alias) && group_was_left(t.alias, t.address, r->arena))
+		return;
 	if (r->open && !is_new(r, kind, t.user.len > 0 ? t.user : t.address, t.detail))
 		return;
 	make_room(r);
@@ -329,12 +335,20 @@ static void add_target(struct resolve *r, struct directory_target t)
 
 static void open_alias(struct resolve *r, const struct record *alias, const struct address *a, struct view detail)
 {
+	const struct record *group = r->open ? r->open->group : NULL;
 	struct expansion *e;
 
 	if (!is_new(r, DIRECTORY_MATCH_ALIAS, alias->name, has_wildcard(r->d, alias) ? a->local : VIEW_NONE))
 		return;
+	if (group_is_closed(alias) && !(r->poster && group_admits(r->d, alias, r->poster))) {
+		r->targets.closed = alias;
+		if (r->poster)
+			return;
+	}
+	if (group ? !group_is_list(group) && group_is_list(alias) : group_is_marked(alias))
+		group = alias;
 	e = arena_alloc(r->arena, sizeof(*e));
-	*e = (struct expansion){ .alias = alias, .local = a->spelled, .detail = detail, .parent = r->open };
+	*e = (struct expansion){ .alias = alias, .group = group, .local = a->spelled, .detail = detail, .parent = r->open };
 	r->open = e;
 }
 
@@ -484,6 +498,16 @@ enum fail directory_resolve_catch_all(const struct directory *d, struct view add
 	if (f == FAIL_NONE)
 		*out = r.targets;
 	return f;
+}
+
+void directory_restrict_targets(const struct directory *d, struct view address, bool to_catch_all,
+				const struct group_poster *poster, struct arena *arena, struct directory_targets *targets)
+{
+	struct resolve r = { .d = d, .arena = arena, .poster = poster, .to_catch_all = to_catch_all };
+
+	make_room(&r);
+	(void)expand(&r, address, NULL); /* fails only if no target is left */
+	*targets = r.targets;
 }
 
 bool directory_leads_outside(const struct directory *d, struct view address)

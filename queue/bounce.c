@@ -187,7 +187,7 @@ static void put_quoted_subject(const struct bounce *b, struct buf *out)
 
 static void put_opening(const struct bounce *b, struct buf *out)
 {
-	buf_puts(out, "Your message");
+	buf_puts(out, b->entry->passed.for_member ? "A message to a group that you look after" : "Your message");
 	put_quoted_subject(b, out);
 	if (b->kind == BOUNCE_FAILED) {
 		buf_puts(out, " was not delivered to:\r\n");

@@ -21,6 +21,8 @@
  *     passed-for club@example.org                      struct queue_forward_origin; its other members are flags
  *     passed-from fay@example.com
  *     passed-auth mx.example.org; arc=none; …          removed with the blob
+ *     list club@example.org
+ *     list-leave q83vEj…
  *     spool {"to":[…                                   the envelope of spooled mail
  *     envid QQ314159
  *     owner 0f3a…
@@ -266,9 +268,13 @@ bool queue_entry_read(const struct record *r, struct arena *arena, struct queue_
 	out->proven = has_word(flags, VIEW("proven"));
 	out->no_copy = has_word(flags, VIEW("nocopy"));
 	out->is_event = has_word(flags, VIEW("event"));
+	out->is_for_archive = has_word(flags, VIEW("archive"));
 	out->passed = (struct queue_forward_origin){ .address = record_value(r, "passed-for"),
 						     .author = record_value(r, "passed-from"),
 						     .auth_results = record_value(r, "passed-auth"),
+						     .list = record_value(r, "list"),
+						     .leave_token = record_value(r, "list-leave"),
+						     .for_member = has_word(flags, VIEW("member")),
 						     .forged = has_word(flags, VIEW("forged")),
 						     .only_copy = has_word(flags, VIEW("only")),
 						     .junk = has_word(flags, VIEW("junk")),
@@ -421,6 +427,11 @@ void queue_entry_put(const struct queue_entry *e, struct buf *edits)
 		table_put_edit(edits, '+', "passed-from", e->passed.author);
 	if (record_may_hold(e->passed.auth_results))
 		table_put_edit(edits, '+', "passed-auth", e->passed.auth_results);
+	if (e->passed.list.len)
+		table_put_edit(edits, '+', "list", e->passed.list);
+	if (e->passed.leave_token.len)
+		table_put_edit(edits, '+', "list-leave", e->passed.leave_token);
+	buf_printf(&value, "%s%s", e->passed.for_member ? "member " : "", e->is_for_archive ? "archive " : "");
 	buf_printf(&value, "%s%s%s", e->passed.forged ? "forged " : "", e->passed.only_copy ? "only " : "",
 		   e->passed.junk ? "junk " : "");
 	buf_printf(&value, "%s%s%s%s", e->no_copy ? "nocopy " : "", e->passed.by_alias ? "alias " : "",
@@ -540,7 +551,8 @@ void queue_put_remove_blob(const struct record *r, struct buf *edits)
 /* A script's own mail, such as a vacation reply, is proven and has the null sender. */
 bool queue_is_forward(const struct queue_entry *e)
 {
-	return e->passed.address.len > 0 && (e->passed.by_alias || !e->proven || e->passed.author.len > 0);
+	return e->passed.address.len > 0 && !e->is_for_archive &&
+	       (e->passed.by_alias || !e->proven || e->passed.author.len > 0);
 }
 
 bool queue_is_doubtful(const struct queue_recipient *r)

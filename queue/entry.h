@@ -77,6 +77,9 @@ struct queue_forward_origin {
 	struct view auth_results; /* as in struct smtp_delivery */
 	bool to_old_server;       /* not a forward, but mail for a domain's old server (mailbox/users/migration.h) */
 	bool has_catch_all;       /* as in struct directory_target */
+	bool for_member;          /* of a group: the entry's reverse path gets the bounce, and `author` gets none */
+	struct view list;         /* the list that it is sent as (queue/list.h), or empty; */
+	struct view leave_token;  /* and with which the recipient unsubscribes */
 };
 
 /* A report is worth no attention of postmaster's: if it cannot be delivered, it is dropped. */
@@ -100,6 +103,7 @@ struct queue_entry {
 	bool filed;          /* a copy is in Sent, or the sender keeps one */
 	bool no_copy;        /* written by a device or a node: no copy goes into Sent or Outbox */
 	bool is_event;       /* not mail, but an event for a webhook (queue/webhook.h) */
+	bool is_for_archive; /* a domain's copy of a message (queue/outbound/archive_copy.h) */
 	struct oid copy;     /* the blob of the Sent copy, if a node filed it; else none */
 	int64_t until;       /* a complete entry is kept until then, for queries and deduplication; or 0 */
 	bool shown;          /* a copy is in Outbox; removing it cancels the message */

@@ -15,6 +15,7 @@
 #include "mailbox/directory_state.h"
 #include "mailbox/quota.h"
 #include "mailbox/users/absence.h"
+#include "mailbox/users/archive.h"
 #include "mailbox/users/domain_alias.h"
 #include "mailbox/users/user_names.h"
 
@@ -112,6 +113,19 @@ static void check_absence(struct health *h, const struct record *user)
 			   "set another forward, or end it: %s absence end %.*s", called(), VIEW_FMT(name));
 }
 
+static void check_archive(struct health *h, const struct record *domain)
+{
+	const struct view archive = record_value(domain, ARCHIVE_KEY);
+
+	if (archive.len > 0 && archive_check(h->directory, archive, NULL) != FAIL_NONE)
+		health_fix(h,
+			   health_report(h, HEALTH_COPY_TO, domain->name,
+					 "the copies of the mail of %.*s are held, because %.*s is no longer a user",
+					 VIEW_FMT(domain->name), VIEW_FMT(archive)),
+			   "add that user again, or choose another: %s domain set %.*s --copy-to ADDRESS", called(),
+			   VIEW_FMT(domain->name));
+}
+
 static void check_rename(struct health *h, const struct record *user)
 {
 	const struct view lost = user_lost_address(h->directory, user);
@@ -154,8 +168,10 @@ static bool check_record(struct health *h, enum directory_table t, size_t index)
 	const struct record *r = directory_record(h->directory, t, index);
 	const size_t before = h->n;
 
-	if (t == DIRECTORY_DOMAINS)
+	if (t == DIRECTORY_DOMAINS) {
 		check_alias_domain(h, r);
+		check_archive(h, r);
+	}
 	if (t == DIRECTORY_ALIASES)
 		check_alias(h, r);
 	else

@@ -31,6 +31,8 @@ static const struct {
 	{ "Content-Type", true },
 	{ "References", true },
 	{ "In-Reply-To", true },
+	{ "List-Id", false },
+	{ "List-Post", false },
 	{ "List-Unsubscribe", false },
 	{ "List-Unsubscribe-Post", false }, /* receivers want both signed: RFC 8058 */
 	{ "TLS-Report-Domain", false },     /* RFC 8460 5.3 */

@@ -25,6 +25,28 @@ const struct record *directory_next_alias_domain(const struct directory *d, stru
 	return NULL;
 }
 
+const struct record *directory_domain_of(const struct directory *d, struct view address)
+{
+	const struct record *domain = NULL;
+	struct arena arena;
+	struct address a;
+
+	arena_init(&arena);
+	if (directory_read_address(d, address, &arena, &a, NULL) == FAIL_NONE)
+		domain = directory_find(d, DIRECTORY_DOMAINS, a.domain);
+	arena_finish(&arena);
+	return domain;
+}
+
+const struct record *directory_primary_domain(const struct directory *d, struct view address)
+{
+	const struct record *domain = directory_domain_of(d, address), *primary;
+
+	primary =
+		domain_alias_of(domain).len > 0 ? directory_find(d, DIRECTORY_DOMAINS, domain_alias_of(domain)) : NULL;
+	return primary ? primary : domain;
+}
+
 const struct record *directory_only_domain(const struct directory *d)
 {
 	const struct record *only = NULL;

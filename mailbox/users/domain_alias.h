@@ -17,5 +17,9 @@ struct view domain_alias_of(const struct record *domain);
 const struct record *directory_next_alias_domain(const struct directory *d, struct view primary, size_t *at);
 /* Lends the only domain that is not an alias domain.  NULL: there are several, or none. */
 const struct record *directory_only_domain(const struct directory *d);
+/* Lends the domain of an address; NULL if it is not local. */
+const struct record *directory_domain_of(const struct directory *d, struct view address);
+/* The same, but an alias domain is replaced by its primary domain. */
+const struct record *directory_primary_domain(const struct directory *d, struct view address);
 
 #endif

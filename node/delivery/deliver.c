@@ -21,6 +21,7 @@
 #include "mailbox/webhook_address.h"
 #include "msgtrace/msgtrace.h"
 #include "node/client_address.h"
+#include "node/delivery/closed_group.h"
 #include "node/delivery/delivery_note.h"
 #include "node/delivery/delivery_trace.h"
 #include "node/delivery/detail_folder.h"
@@ -53,6 +54,7 @@ struct delivering {
 	struct parts *parts;     /* the stored form of a large message, shared by all ops; NULL: whole */
 	struct view note;
 	bool may_refuse;         /* a Sieve reject can go into the reply, and then needs no bounce */
+	struct group_poster *poster; /* once a closed group has needed it */
 	bool reaches_postmaster; /* by an alias that leads outside, too */
 	int64_t date;            /* seconds since 1970 */
 	struct arena arena;
@@ -472,6 +474,8 @@ static struct errand *errand_to(struct delivering *d, const struct smtp_recipien
 	p = errand_for(d, VIEW_NONE, to->address.len > 0 ? to->address : r->address,
 		       webhook_address_is(to->address) ? r->address : VIEW_NONE);
 	p->forwarding.alias = r->address;
+	if (group_is_list(to->alias) && to->old_route.len == 0 && !webhook_address_is(to->address))
+		p->forwarding.list = arena_copy(&d->arena, to->alias->name);
 	p->forwarding.to_old_server = to->old_route.len > 0;
 	p->forwarding.has_catch_all = to->has_catch_all;
 	p->forwarding.to = to->address.len > 0 ? p->folder : VIEW_NONE;
@@ -500,7 +504,7 @@ static void forward(struct errand *p)
 	p->forwarding.junk = d->junk;
 	p->forwarding.auth_results = view_str(d->auth_results);
 	p->forwarding.by_alias = true;
-	p->forwarding.postmaster_has_it = p->whole->reaches_postmaster;
+	p->forwarding.postmaster_has_it = p->whole->reaches_postmaster || p->forwarding.refusal.len > 0; /* or must not */
 	p->forwarding.lasting_id = d->lasting_id;
 	p->forwarding.trace_id = d->trace_id;
 	p->forwarding.origin = (struct queue_origin){ client_address_untagged(d->address), d->account };
@@ -730,20 +734,71 @@ static bool falls_to_catch_all(const struct smtp_delivery *d, const struct direc
 	       (d->to_catch_all || old_server_has_mark(view_of(d->message->at, d->message->len), to->address));
 }
 
+/* SMTP has one reply for all recipients, so a closed group's refusal goes through the queue, which bounces it. */
+static struct errand *refusal_by(struct delivering *d, const struct smtp_recipient *r, const struct record *group)
+{
+	struct errand *p = errand_for(d, VIEW_NONE, group->name, VIEW_NONE);
+	char answer[FAILURE_TEXT_MAX + sizeof("5.7.2")];
+
+	(void)group_refuse(group, &p->why);
+	(void)snprintf(answer, sizeof(answer), "5.7.2 %s", p->why.text);
+	p->forwarding = (struct forwarding){ .alias = r->address, .to = p->folder, .refusal = arena_copy(&d->arena, view_str(answer)) };
+	return p;
+}
+
+/* If there are only such refusals, the reply can tell the sender.  False: there is more to do. */
+static bool refuse_for_groups(struct delivering *d)
+{
+	if (!d->poster || !d->errands || !d->may_refuse)
+		return false;
+	for (size_t i = 0; i < d->delivery->n; i++)
+		if (d->led_to[i].n != 1 || d->led_to[i].errands[0]->forwarding.refusal.len == 0)
+			return false;
+	for (struct errand *p = d->errands; p; p = p->next)
+		p->result = FAIL_REFUSED;
+	d->delivery->notice = d->delivery->recipients[0].why.text; /* which `finish` fills in */
+	errand_answered(d);
+	return true;
+}
+
+static enum fail find_targets(struct delivering *d, struct directory *dir, struct smtp_recipient *r, struct arena *arena,
+			      struct directory_targets *out)
+{
+	enum fail f = deliver_resolve(d->worker->node, dir, r->address, arena, out, &r->why);
+	const bool to_catch_all = f == FAIL_NONE && out->n > 0 && falls_to_catch_all(d->delivery, out->at);
+
+	if (to_catch_all)
+		f = directory_resolve_catch_all(dir, r->address, arena, out, &r->why);
+	if (f != FAIL_NONE || !out->closed)
+		return f;
+	if (!d->poster) {
+		d->poster = arena_alloc(&d->arena, sizeof(*d->poster));
+		*d->poster = closed_group_poster(d->delivery, &d->arena);
+	}
+	directory_restrict_targets(dir, postmaster_unqualify(dir, d->worker->node->name, r->address), to_catch_all, d->poster,
+				   arena, out);
+	return FAIL_NONE;
+}
+
 static void resolve(struct delivering *d, struct directory *dir, struct smtp_recipient *r, struct led_to *led_to)
 {
 	struct directory_targets targets;
+	struct view owner = VIEW_NONE;
 	struct arena arena;
 
 	arena_init(&arena);
-	r->result = deliver_resolve(d->worker->node, dir, r->address, &arena, &targets, &r->why);
-	if (r->result == FAIL_NONE && targets.n > 0 && falls_to_catch_all(d->delivery, targets.at))
-		r->result = directory_resolve_catch_all(dir, r->address, &arena, &targets, &r->why);
+	r->result = find_targets(d, dir, r, &arena, &targets);
 	if (r->result == FAIL_NONE) {
 		d->reaches_postmaster |= targets.n_outside > 0 && postmaster_is_among(dir, r->address, &targets);
-		led_to->errands = arena_alloc(&d->arena, targets.n * sizeof(struct errand *));
-		for (unsigned i = 0; i < targets.n; i++)
+		if (targets.n_outside > 0)
+			owner = arena_copy(&d->arena, group_bounce_address(dir, r->address, &arena));
+		led_to->errands = arena_alloc(&d->arena, (targets.n + 1) * sizeof(struct errand *));
+		for (unsigned i = 0; i < targets.n; i++) {
 			led_to->errands[led_to->n++] = errand_to(d, r, &targets.at[i], &arena);
+			led_to->errands[i]->forwarding.bounces_to = owner;
+		}
+		if (targets.closed)
+			led_to->errands[led_to->n++] = refusal_by(d, r, targets.closed);
 	}
 	arena_finish(&arena);
 }
@@ -787,6 +842,8 @@ static void begin_delivery(struct worker *w, struct smtp_delivery *delivery, con
 	for (struct errand *p = d->errands; p; p = p->next)
 		p->is_absent = p->user.len > 0 && directory_absent_user(dir, p->user, d->date);
 	directory_unref(&dir);
+	if (refuse_for_groups(d))
+		return;
 	if (is_worth_cutting(d)) {
 		d->cut_len = delivery->message->len;
 		budget_count_pieces(w->node, (int64_t)d->cut_len);

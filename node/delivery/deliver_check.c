@@ -53,8 +53,7 @@ static enum fail find_targets(struct node *n, const struct directory *dir, struc
 
 	/* It says itself where it leads, also in a domain with a catch-all. */
 	if ((f == FAIL_NONE || f == FAIL_NOTFOUND) && forward_is_return(address)) {
-		out->at = arena_alloc(arena, sizeof(out->at[0]));
-		out->n = out->n_outside = 1;
+		*out = (struct directory_targets){ arena_alloc(arena, sizeof(out->at[0])), .n = 1, .n_outside = 1 };
 		f = FAIL_NONE;
 	}
 	return f;

@@ -13,6 +13,7 @@
 #include "node/conf/conf_trust.h"
 #include "node/delivery/arc_policy.h"
 #include "node/delivery/bayes_train.h"
+#include "node/delivery/closed_group.h"
 #include "node/delivery/content_filter.h"
 #include "node/delivery/deliver.h"
 #include "node/delivery/delivery_trace.h"
@@ -20,6 +21,7 @@
 #include "node/delivery/sender_rule_cache.h"
 #include "node/reports/reporting.h"
 #include "node/requests.h"
+#include "queue/outbound/archive_copy.h"
 #include "smtpd/authors.h"
 
 #include "lib/base/banned.h"
@@ -160,6 +162,8 @@ static void judge(struct arriving *a, const struct sender_claims *claims, struct
 	q.input.client.address = view_of(claims->client->at, sizeof(claims->client->at));
 	find_authors(claims, &q.input);
 	is_verified = verify(a, &q, &verified);
+	a->delivery->from_aligned =
+		is_verified && !claims->is_ambiguous && claims->n_authors == 1 && closed_group_is_aligned(&a->origin);
 	rules_auth_results(&a->origin, &a->score);
 	strangers_look_up(n, &dns, a->address, &a->arena, &a->score);
 	rules_message(message, a->delivery->client, view_str(n->name), &a->score);
@@ -540,6 +544,7 @@ void arrival(struct worker *w, struct view address, bool by_lmtp, struct smtp_de
 	struct arriving *a;
 
 	conf_unref(&conf);
+	archive_copy_after_delivery(w->node->sender, d, &w->q, &done, &ctx);
 	if (!judged && !filtered && !needs_arc_status &&
 	    sender_rule_cache_is_empty(w->node->sender_rules, w->node->store)) {
 		deliver_unless_report(w, trusted, d, done, ctx);

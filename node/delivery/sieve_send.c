@@ -4,6 +4,7 @@
 #include "mailbox/mime/field.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/scripts.h"
+#include "mailbox/users/groups.h"
 #include "mailbox/users/senders.h"
 #include "node/delivery/arc_policy.h"
 #include "node/delivery/inbound.h"
@@ -38,6 +39,18 @@ static struct view lasting_id(struct filing *f, const char *kind)
 	id = arena_copy(&f->arena, buf_view(&b));
 	buf_finish(&b);
 	return id;
+}
+
+/* Returns who gets bounces instead of the sender, who has reached the user only as a member of a group; or empty. */
+static struct view group_owner(struct filing *f, const struct filing_way *way)
+{
+	struct directory *d = node_directory(f->node);
+	struct view owner = group_bounce_address(d, way->address, &f->arena);
+
+	for (unsigned i = 0; i < way->n_others && owner.len > 0; i++)
+		owner = group_bounce_address(d, way->others[i], &f->arena);
+	directory_unref(&d);
+	return owner;
 }
 
 static struct sieve_run_message *add_letter(struct filing *f, const char *kind, struct view to, struct view from,
@@ -129,6 +142,7 @@ bool sieve_send_redirect(struct filing *f, struct view message, const struct sie
 	l = add_letter(f, "redirect", arena_copy(&f->arena, a->to), f->delivery->reverse_path,
 		       arena_copy(&f->arena, buf_view(&b)));
 	l->forwarding.proven &= !a->header.at; /* the script may have changed the author */
+	l->forwarding.bounces_to = group_owner(f, f->ways);
 	l->forwarding.forged = f->delivery->forged;
 	l->forwarding.junk = f->delivery->junk;
 	if (!a->header.at || arc_policy_survives_edit(message, a->header))
@@ -160,11 +174,17 @@ void filing_bounce(struct filing *f, const struct filing_way *way)
 				 .node = view_str(f->node->name),
 				 .message = message,
 				 .now_s = f->date };
+	const struct view owner = group_owner(f, way);
 	struct buf subject, answer, text;
 
 	if (d->reverse_path.len == 0 || d->forged) {
 		filing_remark(f, "no bounce: %s", d->forged ? describe_distrust(d) : "the message has no sender");
 		return;
+	}
+	if (owner.len > 0) {
+		e.from = owner;
+		e.passed = (struct queue_forward_origin){ .address = way->address, .for_member = true };
+		to.address = f->address;
 	}
 	buf_init(&answer, sizeof(ANSWER_SIEVE_REJECT) + way->refusal.len);
 	buf_puts(&answer, ANSWER_SIEVE_REJECT);
@@ -175,8 +195,7 @@ void filing_bounce(struct filing *f, const struct filing_way *way)
 	mime_subject(view_sub(message, 0, MIME_HEADER_MAX), SUBJECT_MAX, &subject);
 	bounce.subject = buf_view(&subject);
 	bounce_put(&bounce, &text);
-	add_letter(f, "refusal", d->reverse_path, VIEW_NONE, arena_copy(&f->arena, buf_view(&text)))
-		->forwarding.proven = true;
+	add_letter(f, "refusal", e.from, VIEW_NONE, arena_copy(&f->arena, buf_view(&text)))->forwarding.proven = true;
 	buf_finish(&text);
 	buf_finish(&subject);
 	buf_finish(&answer);

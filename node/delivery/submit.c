@@ -8,12 +8,14 @@
 #include "lib/net/port_forwarder.h"
 #include "mailbox/address.h"
 #include "mailbox/system_account.h"
+#include "mailbox/users/archive.h"
 #include "mailbox/users/devices.h"
 #include "mailbox/users/migration.h"
 #include "mailbox/users/placement.h"
 #include "mailbox/users/senders.h"
 #include "node/account_hold.h"
 #include "node/client_address.h"
+#include "node/delivery/closed_group.h"
 #include "node/delivery/content_filter.h"
 #include "node/delivery/deliver.h"
 #include "node/delivery/delivery_trace.h"
@@ -502,6 +504,16 @@ static void draw_id(struct submitting *s)
 	buf_finish(&id);
 }
 
+/* The queue makes the copies for archives. */
+static bool is_all_queued(const struct submitting *s)
+{
+	struct directory *d = node_directory(s->worker->node);
+	const bool is = s->conf->undo_ms > 0 || release_of(s) || archive_is_used(d);
+
+	directory_unref(&d);
+	return is;
+}
+
 static enum place place_of(const struct submitting *s, struct view address)
 {
 	struct node *n = s->worker->node;
@@ -514,7 +526,7 @@ static enum place place_of(const struct submitting *s, struct view address)
 	if (is_local(s))
 		return PLACE_INSIDE;
 	if (f == FAIL_NONE)
-		return s->conf->undo_ms > 0 || release_of(s) ? PLACE_INSIDE : PLACE_HERE;
+		return is_all_queued(s) ? PLACE_INSIDE : PLACE_HERE;
 	return f == FAIL_LATER && deliver_is_for_others(n, address) ? PLACE_INSIDE : PLACE_HERE;
 }
 
@@ -641,6 +653,24 @@ static bool must_wait_for_upgrade(struct node *n, struct smtp_delivery *d)
 	return true;
 }
 
+/* Nobody gets the message then, so that the user can correct it.  Mail from a laptop or `sendmail` is bounced later. */
+static bool is_refused_by_group(const struct submitting *s)
+{
+	struct directory *dir = node_directory(s->worker->node);
+	struct smtp_delivery *d = s->delivery;
+	struct failure why;
+	const bool is = !is_local(s) && !directory_is_limited(dir, &s->worker->node->id) &&
+			closed_group_check_submission(dir, d, &why) != FAIL_NONE;
+
+	directory_unref(&dir);
+	if (!is)
+		return false;
+	for (size_t i = 0; i < d->n; i++)
+		d->recipients[i].result = fail_with(&d->recipients[i].why, FAIL_REFUSED, "%s", why.text);
+	d->notice = d->recipients->why.text;
+	return true;
+}
+
 static void put_off(struct task *t)
 {
 	finish((struct submitting *)t);
@@ -688,7 +718,7 @@ static void found(struct submit_dedup_check *r)
 {
 	struct submitting *s = (struct submitting *)((uint8_t *)r - offsetof(struct submitting, repeat));
 
-	if (must_wait_for_upgrade(s->worker->node, s->delivery)) {
+	if (must_wait_for_upgrade(s->worker->node, s->delivery) || is_refused_by_group(s)) {
 		s->queued.task.run = put_off;
 		runq_post(&s->worker->q, &s->queued.task); /* `done` must not run before submit() returns */
 	} else if (r->n_earlier > 0) {

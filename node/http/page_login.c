@@ -6,6 +6,7 @@
 #include "lib/base/log.h"
 #include "lib/base/version.h"
 #include "mailbox/users/absence.h"
+#include "mailbox/users/archive.h"
 #include "mailbox/users/suspension.h"
 #include "node/client_policy.h"
 #include "node/http/api.h"
@@ -50,6 +51,8 @@ static json_t *describe_user(struct node *n, const struct api_call *call, const 
 				 failover_urls(n, dir, user.name, call));
 	if (json && directory_absent_user(dir, user.name, clock_unix_s(n->clock)))
 		(void)json_object_set_new(json, "absent", json_true());
+	if (json && archive_of(dir, user.address).len > 0)
+		(void)json_object_set_new(json, "copy_to", json_make_text(archive_of(dir, user.address)));
 	if (json && s->by_sso)
 		(void)json_object_set_new(json, "by_sso", json_true());
 	if (json && page_has_manual())

@@ -7,6 +7,7 @@
 #include "node/http/transfer.h"
 #include "node/requests.h"
 #include "node/worker.h"
+#include "queue/list.h"
 
 #include "lib/base/banned.h"
 
@@ -72,6 +73,7 @@ const struct http_route page_routes[] = {
 	{ .path = "/.well-known/acme-challenge/", .methods = HTTP_GET, .in_clear = true, .begin = page_challenge },
 	{ .path = "/.well-known/mta-sts.txt", .methods = HTTP_GET, .begin = page_mta_sts },
 	{ .path = "/.well-known/webauthn", .methods = HTTP_GET, .begin = page_passkey_origins },
+	{ .path = LIST_LEAVE_PATH, .methods = HTTP_GET | HTTP_POST, .body_max = 4096, .end = page_unsubscribe },
 	{ .path = "/health", .methods = HTTP_GET, .in_clear = true, .begin = page_health },
 	{ .path = "/metrics", .methods = HTTP_GET, .begin = page_metrics },
 	/* Also without TLS: a client that asks this way can be misled anyway, and few sites have a certificate for

@@ -123,6 +123,8 @@ void page_jmap_gone(struct http_exchange *x);
 void page_challenge(struct http_exchange *x);
 /* GET /.well-known/mta-sts.txt: the policy of the domain that the host name belongs to. */
 void page_mta_sts(struct http_exchange *x);
+/* GET, POST /unsubscribe/TOKEN: leaves a list (queue/list.h). */
+void page_unsubscribe(struct http_exchange *x);
 /* GET /health: 200 while this node accepts and serves mail; else 503 with the reason. */
 void page_health(struct http_exchange *x);
 /* GET /metrics: for Prometheus. */

@@ -9,6 +9,7 @@
 #include "mailbox/system_account.h"
 #include "mailbox/table.h"
 #include "queue/outbound/account_io.h"
+#include "queue/outbound/archive_copy.h"
 #include "queue/outbound/local.h"
 #include "queue/outbound/local_sender.h"
 #include "queue/outbound/old_server.h"
@@ -518,7 +519,7 @@ static bool checkpoint(void *ctx)
 
 static bool is_proven(const struct trying *t)
 {
-	return t->entry.proven || !view_equal(t->user, CLUSTER_HOME);
+	return t->entry.proven || (!view_equal(t->user, CLUSTER_HOME) && !t->entry.is_for_archive);
 }
 
 /* A job. */
@@ -568,7 +569,7 @@ static void request_arc_set(struct trying *t, struct wire_request *request)
 	request->auth_results = arena_copy(&t->arena, t->entry.passed.auth_results);
 }
 
-/* Fails if the message cannot be read.  No server has it then. */
+/* Fails if the message cannot be read or archived.  No server has it then. */
 static enum fail send_mail(struct trying *t, struct failure *why)
 {
 	struct outgoing outgoing = {
@@ -584,9 +585,15 @@ static enum fail send_mail(struct trying *t, struct failure *why)
 
 	if (!account_io_has_message(t->env, &t->entry))
 		return fail_with(why, FAIL_NOTFOUND, "the text of a queued message is not on this node");
+	if (t->states->tries == 0 && archive_copy_queued(t->env, t->user, t->id, why) != FAIL_NONE)
+		return why->class;
 	fiber_offload(t->env->jobs, 0, begin_trace, t);
 	if (webhook_address_is(t->domain))
 		return post_to_webhook(t, why);
+	if (view_equal(t->user, CLUSTER_HOME)) { /* a limited node can write any entry into its users' accounts */
+		outgoing.request.list = arena_copy(&t->arena, t->entry.passed.list);
+		outgoing.request.leave_token = arena_copy(&t->arena, t->entry.passed.leave_token);
+	}
 	request_arc_set(t, &outgoing.request);
 	outgoing_attach(&outgoing);
 	t->way.trace_id = outgoing.request.trace_id = t->traced.id;
@@ -598,6 +605,8 @@ static enum fail send_mail(struct trying *t, struct failure *why)
 	t->way.is_junk = t->entry.passed.junk;
 	if (spool_has_entry(t->user, &t->entry))
 		local_send_spooled(&t->way, &t->entry, t->states->tries);
+	else if (t->entry.is_for_archive && !archive_copy_may_go_here(t->env->node.host, t->states->address, why))
+		smtp_client_settle(&t->mail, CLIENT_NEVER, CLIENT_GREETING, why->text);
 	else if (t->is_inside)
 		local_send(&t->way);
 	else if (t->way.old_route.len > 0)

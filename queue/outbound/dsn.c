@@ -58,8 +58,8 @@ static bool has_changed_hands(const struct directory *d, const struct directory_
 }
 
 /* Returns the recipient of DSNs: the reverse path (RFC 5321 6.1), or `own`, the address of the submitting user, if that
- * local address does not exist or is someone else's by now.  Empty: the author was removed; or a remote client wrote
- * the message, and forward_failed.h applies. */
+ * local address does not exist, is a closed group, or is someone else's by now.  Empty: the author was removed; or a
+ * remote client wrote the message, and forward_failed.h applies. */
 static struct view report_address(const struct sender_node *node, struct view user, struct view own,
 				  const struct queue_entry *e)
 {
@@ -75,7 +75,8 @@ static struct view report_address(const struct sender_node *node, struct view us
 	is_passed_on = f == FAIL_NONE && has_changed_hands(d, &targets, e);
 	if (view_equal(user, CLUSTER_HOME) ? !e->proven || is_passed_on : user_is_retired(d, user))
 		to = VIEW_NONE;
-	else if (!view_equal(user, CLUSTER_HOME) && (f == FAIL_NOTFOUND || is_passed_on))
+	else if (!view_equal(user, CLUSTER_HOME) &&
+		 (f == FAIL_NOTFOUND || is_passed_on || (f == FAIL_NONE && targets.closed)))
 		to = own;
 	arena_finish(&arena);
 	directory_unref(&d);

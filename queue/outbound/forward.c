@@ -8,6 +8,7 @@
 #include "mailbox/system_account.h"
 #include "mailbox/table.h"
 #include "mailbox/webhook_address.h"
+#include "queue/list.h"
 #include "queue/outbound/account_io.h"
 #include "queue/outbound/attempt.h"
 #include "queue/outbound/local.h"
@@ -67,7 +68,7 @@ static enum fail find_secrets(const struct sender_node *node, struct record **ou
 /* Rewriting the envelope. ------------------------------------------------------------------------------------------ */
 
 struct rewritten {
-	struct buf from, to;
+	struct buf from, to, leave_token;
 	struct view domain; /* of the alias; RCPT may name "postmaster" without one */
 	bool is_loop;       /* (O3) of old_server.h */
 	bool may_encode;    /* all nodes can reverse srs_forward_ascii */
@@ -95,6 +96,11 @@ static enum fail put_srs_sender(struct view secret, struct view from, int64_t no
 	return f;
 }
 
+static bool is_for_member(const struct forwarding *f)
+{
+	return f->bounces_to.len > 0 && f->from.len > 0 && !f->to_old_server && !webhook_address_is(f->to);
+}
+
 static enum fail rewrite(const struct forwarding *f, const struct record *secrets, int64_t now, struct rewritten *out,
 			 struct failure *why)
 {
@@ -104,6 +110,12 @@ static enum fail rewrite(const struct forwarding *f, const struct record *secret
 
 	if (f->to.len > 0) {
 		buf_put(&out->to, f->to);
+		if (f->list.len > 0 && n > 0)
+			list_put_token(all[0], &(struct list_member){ f->list, f->to }, &out->leave_token);
+		if (is_for_member(f)) {
+			buf_put(&out->from, f->bounces_to);
+			return n > 0 ? FAIL_NONE : r;
+		}
 		/* A local sender needs no SRS, nor does a webhook or our own old server. */
 		if (f->proven || f->to_old_server || webhook_address_is(f->to)) {
 			buf_put(&out->from, f->from);
@@ -141,10 +153,18 @@ static void put_id(const struct sender_node *node, const struct forwarding *f, c
 	buf_finish(&text);
 }
 
-static bool is_withheld(const struct sender_node *node, const struct forwarding *f, struct view to)
+/* Returns why the message is not to be sent; empty if it is. */
+static struct view find_refusal(const struct sender_node *node, const struct forwarding *f, const struct rewritten *r)
 {
-	return f->junk && !node->forwards_junk(node->host) && !local_has_address(node->host, to) &&
-	       !webhook_address_is(to);
+	const struct view to = buf_view(&r->to);
+	const char *objection = f->list.len > 0 ? list_objection(f->list, f->from, f->message) : NULL;
+
+	if (r->is_loop)
+		return LOOP_ANSWER;
+	if (f->junk && (f->list.len > 0 || !node->forwards_junk(node->host)) && !local_has_address(node->host, to) &&
+	    !webhook_address_is(to))
+		return JUNK_ANSWER;
+	return objection ? view_str(objection) : f->refusal;
 }
 
 static void log_withheld(const struct queue_entry *e)
@@ -183,15 +203,21 @@ static enum fail enqueue(const struct sender_node *node, const struct forwarding
 					     .by_alias = f->by_alias,
 					     .to_old_server = f->to_old_server,
 					     .has_catch_all = f->has_catch_all,
+					     .for_member = is_for_member(f),
+					     .list = f->list,
+					     .leave_token = buf_view(&r->leave_token),
 					     .postmaster_has_it = f->postmaster_has_it },
 				 .to = &to,
 				 .n = 1 };
 	struct buf id;
 	enum fail result;
 
-	if (r->is_loop || is_withheld(node, f, to.address)) {
+	to.answer = find_refusal(node, f, r);
+	if (to.answer.len > 0)
 		to.state = QUEUE_FAILED;
-		to.answer = r->is_loop ? LOOP_ANSWER : JUNK_ANSWER;
+	if (to.answer.len > 0 && f->list.len > 0) { /* one copy for postmaster, instead of a bounce for each member */
+		e.proven = false;
+		e.passed.forged = true;
 	}
 	buf_init(&id, QUEUE_ID_LEN);
 	put_id(node, f, r, &id);
@@ -238,6 +264,7 @@ static enum fail forward_now(const struct sender_node *node, const struct forwar
 	directory_unref(&d);
 	buf_init(&r.from, SMTP_PATH_MAX);
 	buf_init(&r.to, SMTP_PATH_MAX);
+	buf_init(&r.leave_token, SIZE_MAX);
 	if (result == FAIL_NONE)
 		result = rewrite(f, secrets, now, &r, why);
 	if (result == FAIL_NONE)
@@ -245,6 +272,7 @@ static enum fail forward_now(const struct sender_node *node, const struct forwar
 	record_unref(&secrets);
 	buf_finish(&r.from);
 	buf_finish(&r.to);
+	buf_finish(&r.leave_token);
 	arena_finish(&arena);
 	return result;
 }

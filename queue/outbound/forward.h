@@ -1,6 +1,6 @@
 /* queue/outbound/forward.h - forwards mail for a local alias to a remote address.  The message is queued in the system
  * account, and its sender is rewritten by SRS (lib/mailauth/srs.h).  A bounce to an SRS address is passed on to the
- * original sender.
+ * original sender.  A group's mail has the reverse path of its owner instead, so that no bounce reveals a member.
  *
  * Junk is not forwarded to other domains unless `forward_junk` is set, because it would harm our servers' reputation.
  * It enters the queue as failed, and is kept like any forward that cannot be bounced (forward_failed.h).  A webhook
@@ -23,6 +23,9 @@ struct forwarding {
 	struct view to;    /* the destination; empty: `alias` is an SRS address, which encodes it */
 	struct view from;  /* the sender, without <> */
 	struct view message;
+	struct view bounces_to;   /* replaces a reverse path that is not null: see group_bounce_address; or empty */
+	struct view list;         /* the list that `to` is a member of (queue/list.h); or empty */
+	struct view refusal;      /* if not empty, the message is only queued to be bounced, with this answer */
 	bool proven;              /* written by a local user or this node, so it is signed */
 	bool forged, junk;        /* as in struct smtp_delivery */
 	bool by_alias;            /* not sent by a Sieve script */

@@ -77,7 +77,7 @@ static enum fail bounce_to_remote_sender(const struct returning *t, struct failu
 			    .message = t->message,
 			    .now_s = clock_unix_s(t->node->host->clock),
 			    .is_last_copy = !t->is_from_script };
-	struct notice notice = { .to = t->entry->passed.author,
+	struct notice notice = { .to = t->entry->passed.for_member ? t->entry->from : t->entry->passed.author,
 				 .seed = bounce_seed(&b),
 				 .trace_id = t->entry->trace_id,
 				 .is_late = t->is_late };
@@ -304,10 +304,28 @@ static void log_discarded(const struct returning *t)
 
 /* ------------------------------------------------------------------------------------------------------------------ */
 
+/* (R6) */
+static enum fail hold_archive_copy(const struct returning *t, struct failure *why)
+{
+	struct queue_recipient next = *t->failed;
+	struct buf edits;
+	enum fail f;
+
+	next.state = QUEUE_HELD;
+	buf_init(&edits, RECORD_LEN_MAX);
+	queue_put_state(t->record, (unsigned)(t->failed - t->entry->to), &next, &edits);
+	f = account_io_change_entry(t->node, t->account, t->entry->id, buf_view(&edits), why);
+	buf_finish(&edits);
+	return f;
+}
+
 static enum fail settle(struct returning *t, bool *held, struct failure *why)
 {
 	enum fail f = FAIL_NONE;
 
+	*held = t->entry->is_for_archive;
+	if (*held)
+		return hold_archive_copy(t, why);
 	if (t->is_from_script && t->entry->passed.only_copy)
 		f = sender_leaves_account(t->node->host, t->entry->passed.address) ? spool_for_user(t, why)
 										   : keep_for_user(t, why);

@@ -115,7 +115,7 @@ static void deliver(struct route_try *w, struct smtp_delivery *d)
 		w->env->node.deliver(w->env->node.host, d);
 	for (unsigned i = 0; i < m->n; i++)
 		if (w->has_ended)
-			note_result(&d->recipients[i], d->notice != NULL, &m->recipients[i]);
+			note_result(&d->recipients[i], d->refusal_kind == SMTP_SIEVE_REJECTED, &m->recipients[i]);
 		else
 			m->recipients[i].result = CLIENT_LATER;
 }

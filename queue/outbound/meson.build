@@ -1,11 +1,12 @@
 uses = ['lib/base', 'lib/age', 'lib/net', 'lib/auth', 'lib/mailauth', 'lib/dnscheck/address.h', 'objstore', 'mailbox',
   'mailbox/mime', 'replicate', 'replicate/cluster', 'smtpd', 'reports/report.h', 'queue', 'msgtrace']
 public = ['change.h', 'entry_repair.h', 'envelope.h', 'forward.h', 'label_keys.h', 'late_mail.h', 'notice.h', 'old_server.h',
-  'postmaster.h', 'queue_trace.h', 'sender.h', 'sent_copy.h', 'smtp/smtp_client.h']
+  'archive_copy.h', 'postmaster.h', 'queue_trace.h', 'sender.h', 'sent_copy.h', 'smtp/smtp_client.h']
 
 outbound = static_library('outbound',
   'account_io.c',
   'after_restore.c',
+  'archive_copy.c',
   'attempt.c',
   'change.c',
   'conversion.c',

@@ -6,6 +6,7 @@
 #include "mailbox/system_account.h"
 #include "queue/entry.h"
 #include "queue/outbound/account_io.h"
+#include "queue/outbound/archive_copy.h"
 #include "queue/outbound/local.h"
 #include "queue/outbound/sender_state.h"
 #include "queue/route.h"
@@ -51,9 +52,13 @@ static bool is_in_queue(const struct notifying *t)
 static enum fail deliver_locally(const struct notifying *t, struct failure *why)
 {
 	struct smtp_recipient to = { .address = t->notice->to };
-	struct smtp_delivery d = {
-		.id = t->id, .trace_id = t->trace_id, .lasting_id = t->id, .proven = true, .recipients = &to, .n = 1
-	};
+	struct smtp_delivery d = { .id = t->id,
+				   .trace_id = t->trace_id,
+				   .lasting_id = t->id,
+				   .proven = !t->notice->is_foreign,
+				   .forged = t->notice->is_for_archive,
+				   .recipients = &to,
+				   .n = 1 };
 
 	local_deliver(t->node, &d, t->notice->text);
 	if (to.result != FAIL_NONE)
@@ -76,10 +81,11 @@ static enum fail enqueue(const struct notifying *t, enum queue_state state, stru
 				 .owner = view_equal(t->account, CLUSTER_HOME) ? view_str(me.s) : VIEW_NONE,
 				 .eight_bit = !view_is_ascii(n->text),
 				 .utf8 = !view_is_ascii(n->to),
-				 .proven = true,
+				 .proven = !n->is_foreign,
+				 .is_for_archive = n->is_for_archive,
 				 .filed = true,
 				 .no_copy = true,
-				 .passed = { .is_late = n->is_late },
+				 .passed = { .address = n->sealed_user, .is_late = n->is_late },
 				 .report = n->report,
 				 .until = now + (n->report ? REPORT_REMEMBERED_S : REMEMBERED_S),
 				 .to = &to,
@@ -96,6 +102,8 @@ static enum fail deliver_or_enqueue(const struct notifying *t, struct failure *w
 
 	if (has_queue && is_in_queue(t)) /* (N4) */
 		return FAIL_NONE;
+	if (has_queue && t->notice->is_for_archive && !archive_copy_may_go_here(t->node->host, t->notice->to, why))
+		return enqueue(t, QUEUE_PENDING, why);
 	f = t->is_local ? deliver_locally(t, why)
 			: fail_with(why, FAIL_LATER, "this node cannot send mail to other domains");
 	if (!has_queue)

@@ -24,7 +24,10 @@ struct notice {
 	struct view account;
 	struct view trace_id; /* of the message that it is about; or empty */
 	enum queue_report report;
-	bool is_late;  /* it returns mail for a removed user, so postmaster must not get it */
+	bool is_for_archive;     /* no notice, but a copy (archive_copy.h) … */
+	bool is_foreign;         /* … of a message that no local user wrote … */
+	struct view sealed_user; /* … or that concerns this sealed user */
+	bool is_late;            /* it returns mail for a removed user, so postmaster must not get it */
 	bool remember; /* the seed, for a day: (N4) then also holds after the recipient has deleted the notice */
 };
 

@@ -10,7 +10,7 @@
 /* A forward is shown with its original envelope, not with the one that SRS has made. */
 static struct msgtrace_entry describe(struct view account, const struct queue_entry *e, struct arena *arena)
 {
-	const bool is_notice = e->no_copy && e->from.len == 0;
+	const bool is_notice = e->no_copy && e->from.len == 0 && !e->is_for_archive;
 	struct msgtrace_entry t = { .id = arena_copy(arena, e->trace_id), .blob = e->blob };
 
 	t.sender = arena_copy(arena, queue_is_forward(e) ? e->passed.author : e->from);

@@ -5,7 +5,9 @@
 
 #include "lib/base/limits.h"
 #include "mailbox/system_account.h"
+#include "mailbox/users/groups.h"
 #include "queue/outbound/account_io.h"
+#include "queue/outbound/archive_copy.h"
 #include "queue/route.h"
 #include "queue/transient.h"
 
@@ -45,7 +47,7 @@ static enum fail add_entry(const struct sender_node *node, const struct delivery
 				      .at = now,
 				      .route = ROUTE_LOCAL,
 				      .notify = NOTIFY_FAILURE };
-	const struct queue_entry entry = {
+	struct queue_entry entry = {
 		.id = view_head(view_str(id.s), QUEUE_ID_LEN),
 		.trace_id = d->trace_id,
 		.created = now,
@@ -54,6 +56,7 @@ static enum fail add_entry(const struct sender_node *node, const struct delivery
 		.filed = true,
 		.until = now + REMEMBERED_S,
 		.spool = encoded,
+		.is_for_archive = view_starts(message, VIEW(ARCHIVE_COPY_START)),
 		.passed = { .address = d->recipients->address,
 			    .author = d->reverse_path,
 			    .forged = d->forged,
@@ -62,8 +65,20 @@ static enum fail add_entry(const struct sender_node *node, const struct delivery
 		.to = &to,
 		.n = 1,
 	};
+	struct directory *dir = node->host->directory(node->host);
+	struct arena arena;
+	struct view owner;
+	enum fail f;
 
-	return account_io_add_entry(node, CLUSTER_HOME, &entry, message, origin, why);
+	arena_init(&arena);
+	owner = group_bounce_address(dir, d->recipients->address, &arena);
+	directory_unref(&dir);
+	entry.passed.for_member = owner.len > 0 && entry.from.len > 0;
+	if (entry.passed.for_member)
+		entry.from = owner;
+	f = account_io_add_entry(node, CLUSTER_HOME, &entry, message, origin, why);
+	arena_finish(&arena);
+	return f;
 }
 
 enum fail spool_enqueue(const struct sender_node *node, const struct delivery_envelope *e, struct view message,

@@ -2,12 +2,16 @@
 
 #include "lib/base/log.h"
 #include "mailbox/mime/field.h"
+#include "mailbox/users/full_name.h"
+#include "mailbox/users/groups.h"
+#include "queue/list.h"
 #include "queue/outbound/conversion.h"
 #include "queue/outbound/postmaster.h"
 #include "queue/outbound/routing_cache.h"
 #include "queue/outbound/signatures.h"
 #include "queue/outbound/sized_job.h"
 #include "queue/outbound/utf8_header.h"
+#include "replicate/cluster/public_url.h"
 #include "smtpd/authors.h"
 
 #include "lib/base/banned.h"
@@ -19,6 +23,11 @@ struct wire_work {
 	struct smtp_authors authors;
 	struct wire_form *form;
 };
+
+static bool is_signed(const struct wire_request *r)
+{
+	return r->is_proven || r->list.len > 0;
+}
 
 static enum fail read_authors(void *ctx, struct buf *message, struct failure *why)
 {
@@ -91,6 +100,30 @@ static void replace_header(struct buf *message, size_t old_len, struct view head
 	message->len = header.len + body_len;
 }
 
+static void add_list_fields(const struct wire_work *w, struct buf *message)
+{
+	struct node_host *host = w->env->node.host;
+	struct directory *d = host->directory(host);
+	const struct record *alias = directory_alias(d, w->request->list);
+	const struct view stored = header_of(buf_view(message));
+	struct list_post post = { .list = w->request->list,
+				  .name = alias ? record_value(alias, FULL_NAME_KEY) : VIEW_NONE,
+				  .keeps_author = w->request->is_proven && w->authors.n == 1 &&
+						  directory_match(d, w->authors.at[0]) != DIRECTORY_MATCH_OUTSIDE };
+	struct buf url, header;
+
+	buf_init(&url, SIZE_MAX);
+	buf_init(&header, SIZE_MAX);
+	public_url_put(host, &url);
+	buf_printf(&url, LIST_LEAVE_PATH "%.*s", VIEW_FMT(w->request->leave_token));
+	post.leave_url = buf_view(&url);
+	list_put_header(&post, stored, &header);
+	replace_header(message, stored.len, buf_view(&header));
+	buf_finish(&header);
+	buf_finish(&url);
+	directory_unref(&d);
+}
+
 static struct signatures signatures_of(const struct wire_work *w, const struct buf *message)
 {
 	return (struct signatures){ .env = w->env,
@@ -108,7 +141,7 @@ static void rewrite_header(const struct wire_work *w, struct buf *message)
 	struct buf header;
 
 	buf_init(&s.fields, SIGNATURES_MAX);
-	if (w->request->is_proven)
+	if (is_signed(w->request))
 		sign(w, &s);
 	else /* the From address may be forged */
 		trace_printf(w->env->node.host->stories, s.id, "not signed: the author is not a local user");
@@ -172,7 +205,7 @@ static void convert(struct wire_work *w, struct buf *message)
 {
 	struct stories *stories = w->env->node.host->stories;
 
-	if (conversion_is_due(buf_view(message), w->request->is_proven))
+	if (conversion_is_due(buf_view(message), is_signed(w->request)))
 		(void)conversion_run(stories, w->request, MIME_8BIT, message);
 	w->form->is_7bit = w->request->is_7bit && conversion_run(stories, w->request, MIME_7BIT, message);
 	message->max = SIZE_MAX;
@@ -185,6 +218,11 @@ static enum fail make(void *ctx, struct buf *message, struct failure *why)
 	w->form->has_utf8_address = utf8_header_is_needed(buf_view(message));
 	convert(w, message);
 	(void)read_authors(w, message, why);
+	if (w->request->list.len > 0) {
+		add_list_fields(w, message);
+		(void)read_authors(w, message, why);
+		w->form->has_utf8_address |= !view_is_ascii(w->request->list);
+	}
 	rewrite_header(w, message);
 	w->form->reverse_path = find_reverse_path(w);
 	if (message->len > 0 && message->at[message->len - 1] != '\n')
@@ -212,6 +250,8 @@ static enum fail activate_keys(struct wire_work *w, struct failure *why)
 
 	if (f != FAIL_NONE)
 		return f;
+	if (w->request->list.len > 0 && w->authors.n < AUTHORS_MAX)
+		w->authors.at[w->authors.n++] = w->request->list;
 	is_changed = signatures_activate(w->env, w->routing, from);
 	for (size_t i = 0; i < w->authors.n; i++) {
 		const struct view domain = attempt_dns_domain(w->authors.at[i], &w->form->arena);
@@ -230,12 +270,12 @@ enum fail wire_form_init(struct wire_form *form, const struct attempt_env *env, 
 	enum fail f = routing_cache_read(env, &w.routing, why);
 
 	arena_init(&form->arena);
-	if (f == FAIL_NONE && request->is_proven && signatures_have_pending_key(env, w.routing))
+	if (f == FAIL_NONE && is_signed(request) && signatures_have_pending_key(env, w.routing))
 		f = activate_keys(&w, why);
 	if (f == FAIL_NONE && request->sealer.len > 0 && signatures_activate(env, w.routing, request->sealer))
 		f = reload_keys(&w, why);
 	if (f == FAIL_NONE) {
-		job.is_costly = (request->is_proven || request->sealer.len > 0) && w.routing->has_active_key;
+		job.is_costly = (is_signed(request) || request->sealer.len > 0) && w.routing->has_active_key;
 		f = sized_job_run(&job, env, why);
 	}
 	routing_snapshot_unref(&w.routing);

@@ -11,9 +11,10 @@
 struct wire_request {
 	struct view user, id, trace_id, from; /* of the queue entry */
 	struct oid stored;                    /* the message, for content_read */
-	bool is_proven;                       /* written by a local user or a node; nothing else is signed */
+	bool is_proven;                       /* written by a local user or a node; only that and list mail is signed */
 	struct view sealer;                   /* the domain that adds an ARC set, in DNS form; empty: none does */
 	struct view auth_results;             /* for that set, as in struct smtp_delivery */
+	struct view list, leave_token;        /* as in struct queue_forward_origin */
 	const struct provider *provider;
 	bool is_7bit; /* for a server without 8BITMIME */
 };

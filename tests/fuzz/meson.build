@@ -73,6 +73,7 @@ fuzz_targets = {
   'ldap_entry': [[], []],
   'letter': [[], []],
   'link': [[], []],
+  'list': [[], []],
   'maildir': [[], []],
   'mbox': [[], []],
   'milter': [[], []],

@@ -58,7 +58,7 @@ class Sending(unittest.TestCase):
         until("nothing waits", lambda: self.node.cli("queue", "list", "--json").stdout.strip() == "[]")
         self.assertEqual(self.relay.mails, [])
 
-    def test_who_writes_to_an_alias_hears_whom_it_did_not_reach(self):
+    def test_postmaster_hears_whom_an_alias_did_not_reach(self):
         self.node.cli("domain", "add", "club.example")
         self.node.cli("alias", "add", "members@club.example", EVE, FAY, BOB)
         self.relay.answers["RCPT"] = ["550 5.1.1 no such user"]
@@ -70,7 +70,7 @@ class Sending(unittest.TestCase):
         missed = FAY if reached == EVE else EVE
         self.assertIn(f"\r\n  {missed}\r\n".encode(), bounce)
         self.assertNotIn(f"  {reached}".encode(), bounce)
-        self.assertEqual((sender, list(self.node.names(BOB).values())), (ADA, ["to all members"]))
+        self.assertEqual((sender, list(self.node.names(BOB).values())), ("postmaster@club.example", ["to all members"]))
 
     def test_the_next_route_is_tried_at_once(self):
         with Relay() as second:

@@ -16,6 +16,7 @@ export interface Me {
   sealed?: boolean; // an older node omits it
   by_link: boolean;
   absent?: boolean; // an absence that an administrator has set is in force
+  copy_to?: string; // the address that gets a copy of all mail of the user's domain
   by_sso?: boolean;
   manual?: boolean; // the node serves /manual/
   node: string;
@@ -150,7 +151,7 @@ export async function logout(): Promise<void> {
 export async function refreshMe(): Promise<void> {
   const answer = await post<Me>('me', {});
   // After a failover, an older node may omit fields.
-  const now = { ...me.get(), ...answer, manual: answer.manual, absent: answer.absent };
+  const now = { ...me.get(), ...answer, manual: answer.manual, absent: answer.absent, copy_to: answer.copy_to };
 
   if (JSON.stringify(now) !== JSON.stringify(me.get())) me.set(now);
 }

@@ -63,7 +63,6 @@ static enum fail add_link(struct inviting *v, struct view key, json_t *shown, st
 	return add_op(v, (struct directory_op){ DIRECTORY_USER_BROWSER, key, .browser = line }, why);
 }
 
-/* A group of one cannot be told from a personal alias, so that gets a note. */
 static enum fail add_to_group(struct inviting *v, const struct view *address, const char *group, struct failure *why)
 {
 	const struct directory_op op = { DIRECTORY_ALIAS_ADD, view_str(group), .targets = address, .n_targets = 1 };
@@ -76,7 +75,8 @@ static enum fail add_to_group(struct inviting *v, const struct view *address, co
 	else if (!json_object_get(v->groups, group) && !directory_is_group(v->draft, op.name))
 		buf_printf(&v->notes, "note: %s has led to only one user until now\n", group);
 	(void)json_object_set_new(v->groups, group, json_true());
-	if (add_op(v, op, why) == FAIL_NONE)
+	if (add_op(v, op, why) == FAIL_NONE &&
+	    (match == DIRECTORY_MATCH_ALIAS || add_op(v, group_mark(op.name), why) == FAIL_NONE))
 		return FAIL_NONE;
 	fail_prefix(why, "%s", group);
 	return FAIL_REFUSED;

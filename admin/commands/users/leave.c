@@ -1,6 +1,8 @@
 /* admin/commands/users/leave.c - `user leave`: a series of other commands, each of which may be repeated. */
+#include "admin/commands/cluster/in_step.h"
 #include "admin/commands/seal/seal.h"
 #include "admin/commands/users/absence.h"
+#include "lib/base/resumable.h"
 #include "mailbox/directory_index.h"
 #include "mailbox/users/delegates.h"
 #include "mailbox/users/groups.h"
@@ -8,6 +10,9 @@
 #include "mailbox/users/passkeys.h"
 
 #include "lib/base/banned.h"
+
+#define SYNC_POLL_MS 500
+#define SYNC_WAIT_MS 30000 /* for a connected laptop; ours */
 
 #define STEP(l, ...) run_step(l, (const char *const[]){ __VA_ARGS__, NULL })
 
@@ -60,6 +65,42 @@ static int check(struct leaving *l)
 	return has_absence(l->args) ? command_set_absence(l->ctx, l->args, true) : COMMAND_DONE;
 }
 
+/* Waits while the laptop is connected, until this node has all of its mail.  That must hold twice in a row, so that the
+ * suspension has ended the sessions there. */
+static bool await_mail_of(struct node_host *h, const struct node_id *laptop)
+{
+	const int64_t until_ms = h->clock->steady_ms(h->clock) + SYNC_WAIT_MS;
+	struct peer_status *peers = mem_array(NODES_MAX, sizeof(peers[0]));
+	bool is_connected = h->peers != NULL;
+	unsigned in_a_row = 0;
+
+	while (is_connected && in_a_row < 2 && h->clock->steady_ms(h->clock) < until_ms) {
+		struct in_step step;
+		unsigned n;
+
+		resumable_sleep(SYNC_POLL_MS);
+		n = h->peers(h, peers, NODES_MAX);
+		is_connected = false;
+		for (unsigned i = 0; i < n; i++)
+			is_connected |= node_id_equal(&peers[i].id, laptop) && peers[i].connected;
+		in_step_compare(h, peers, n, &step);
+		in_a_row = in_step_with(&step, laptop) ? in_a_row + 1 : 0;
+		in_step_finish(&step);
+	}
+	mem_free(peers);
+	return in_a_row == 2;
+}
+
+/* Another user of the laptop may still be writing, and only a holder can compare the account. */
+static bool may_remove(struct leaving *l, const struct directory_node *laptop)
+{
+	struct node_host *h = l->ctx->host;
+
+	return (await_mail_of(h, &laptop->id) && laptop->n_grants == 1 &&
+		directory_holds(l->directory, identity_id(h->identity), l->user.name)) ||
+	       l->args->given[OPTION_YES];
+}
+
 static void remove_laptops(struct leaving *l)
 {
 	struct directory_node n;
@@ -67,13 +108,13 @@ static void remove_laptops(struct leaving *l)
 	for (size_t i = 0; i < directory_count(l->directory, DIRECTORY_NODES); i++) {
 		if (!directory_node_at(l->directory, i, &n) || n.left || !record_has(n.record, "grant", l->user.name))
 			continue;
-		if (l->args->given[OPTION_YES]) {
+		if (may_remove(l, &n)) {
 			STEP(l, "cluster", "remove", node_hex(&n.id).s);
 			continue;
 		}
 		(void)command_error(
 			l->ctx,
-			"the laptop %.*s still has access; to remove it, and lose what it has not synchronized: %s user leave --yes %s",
+			"the laptop %.*s still has access, because it may have mail that no server has; connect it and repeat this, or if it is lost: %s user leave --yes %s",
 			VIEW_FMT(n.name), called(), l->address);
 		l->has_failed = true;
 	}
@@ -85,7 +126,6 @@ static void end_access(struct leaving *l)
 	struct passkey passkey;
 	struct app app;
 
-	remove_laptops(l);
 	STEP(l, "user", "suspend", "--", l->address);
 	if (browser_is_admin(l->user.record))
 		STEP(l, "user", "set", "--admin=off", "--", l->address);
@@ -93,19 +133,34 @@ static void end_access(struct leaving *l)
 		STEP(l, "app-password", "remove", "--", l->address, arena_str(&l->arena, app.name));
 	for (size_t at = 0; passkey_next(l->user.record, &at, &passkey);)
 		STEP(l, "passkey", "remove", "--", l->address, arena_str(&l->arena, passkey.id));
+	remove_laptops(l);                                   /* first, because they can change the filters */
 	STEP(l, "sieve", "activate", "--", l->address, "-"); /* it may forward to a private address */
 }
 
+static bool has_other_targets(const struct record *alias, struct view address)
+{
+	for (size_t i = 0; i < alias->n; i++)
+		if (view_equal(alias->lines[i].key, VIEW("target")) && !view_equal(alias->lines[i].value, address))
+			return true;
+	return false;
+}
+
+/* A group is marked first, so that it does not become its last member's personal address. */
 static void leave_groups(struct leaving *l)
 {
 	const struct record *alias;
 
-	for (size_t at = 0; (alias = directory_next_alias_to(l->directory, l->user.address, &at));)
-		if (record_has(alias, "target", l->user.address) && !record_is_from_ldap(alias) &&
-		    directory_is_group(l->directory, alias->name))
-			STEP(l, "alias", "remove", "--", arena_str(&l->arena, alias->name), l->address);
-		else
+	for (size_t at = 0; (alias = directory_next_alias_to(l->directory, l->user.address, &at));) {
+		struct directory_op mark = group_mark(alias->name);
+
+		if (!record_has(alias, "target", l->user.address) || record_is_from_ldap(alias) ||
+		    !has_other_targets(alias, l->user.address) || !directory_is_group(l->directory, alias->name)) {
 			command_err(l->ctx, "note: %.*s still leads to this account\n", VIEW_FMT(alias->name));
+			continue;
+		}
+		l->has_failed |= !group_is_marked(alias) && command_change(l->ctx, &mark) != COMMAND_DONE;
+		STEP(l, "alias", "remove", "--", arena_str(&l->arena, alias->name), l->address);
+	}
 }
 
 static int leave(struct leaving *l)
@@ -139,5 +194,5 @@ COMMAND(user_leave, "user leave", HELP_USERS, NO_HOLDER,
 	.web = { WEB_ADMINS, .changes = true, .is_slow = true },
 	.summary = "end a person's access, and hand over their mail",
 	.details = "Suspends the user, removes app passwords, passkeys and group memberships, and\n"
-		   "turns off the filters.  With --yes, also removes the user's laptops.  No mail is\n"
-		   "deleted.  If a step fails, the others are still done; repeat the command.");
+		   "turns off the filters.  A laptop is removed once it has synchronized; --yes also\n"
+		   "removes a lost one.  If a step fails, the others are still done; repeat it.");

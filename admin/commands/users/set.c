@@ -6,11 +6,14 @@
 #include "admin/migration/command.h"
 #include "admin/placement/command.h"
 #include "admin/remote/account_summary.h"
+#include "lib/base/domain.h"
 #include "lib/base/user_input.h"
 #include "mailbox/quota.h"
 #include "mailbox/seal/seal.h"
+#include "mailbox/users/archive.h"
 #include "mailbox/users/full_name.h"
 #include "mailbox/users/sent_policy.h"
+#include "services/system/format_check.h"
 
 #include "lib/base/banned.h"
 
@@ -164,7 +167,7 @@ static int set(struct command_ctx *ctx, const struct command_args *args, struct 
 {
 	const enum directory_op_kind kind = op.kind;
 	const bool changes_record = args->quota || args->messages || args->seal || args->holders || args->alias_of ||
-				    args->sent_copy || args->name;
+				    args->sent_copy || op.n_lines > 0;
 	char storage[LIMIT_LEN], messages[LIMIT_LEN];
 	struct failure why;
 	enum fail f = FAIL_NONE;
@@ -175,7 +178,7 @@ static int set(struct command_ctx *ctx, const struct command_args *args, struct 
 			&why, FAIL_REFUSED,
 			kind == DIRECTORY_USER_SET
 				? "give --quota SIZE, --messages N, --name NAME, --sent-copy on|off or --admin on|off"
-				: "give --quota SIZE, --messages N, --seal on|off, --alias-of DOMAIN, --unknown-via ROUTE or --holders N");
+				: "give --quota SIZE, --messages N, --seal on|off, --alias-of DOMAIN, --copy-to ADDRESS, --unknown-via ROUTE or --holders N");
 	if (f == FAIL_NONE)
 		f = read_limit("--quota", args->quota, true, storage, &op.quota_storage, &why);
 	if (f == FAIL_NONE)
@@ -229,18 +232,57 @@ COMMAND(user_set, "user set", HELP_USERS, NO_HOLDER,
 	.details = "Mail for a user who is over quota is refused, and the sender is notified.\n"
 		   "Existing mail is kept.");
 
+static enum fail read_archive(struct command_ctx *ctx, const char *typed, struct arena *arena, struct view *out,
+			      struct failure *why)
+{
+	struct directory *d;
+	struct address a;
+	enum fail f;
+
+	if (view_equal_nocase(typed_trim(view_str(typed)), VIEW("none")))
+		return FAIL_NONE;
+	d = ctx->host->directory(ctx->host);
+	if (directory_read_address(d, view_str(typed), arena, &a, NULL) != FAIL_NONE ||
+	    !address_local_is_valid(a.local) || !domain_is_valid(a.domain)) {
+		f = fail_with(why, FAIL_REFUSED, "'%s' is not a mail address", typed);
+	} else {
+		*out = arena_copy(arena, a.whole);
+		f = archive_check(d, *out, why);
+	}
+	directory_unref(&d);
+	return f == FAIL_NONE ? format_check_cluster(ctx->host, FORMAT_ARCHIVE, "a copy of all mail", why) : f;
+}
+
 static int run_domain_set(struct command_ctx *ctx, const struct command_args *args)
 {
-	return set(ctx, args, (struct directory_op){ DIRECTORY_DOMAIN_SET, view_str(args->words[0]) });
+	struct directory_line line = { ARCHIVE_KEY };
+	struct failure why;
+	struct arena arena;
+	int code;
+
+	arena_init(&arena);
+	if (args->team.copy_to && read_archive(ctx, args->team.copy_to, &arena, &line.value, &why) != FAIL_NONE)
+		code = command_failed(ctx, &why);
+	else
+		code = set(ctx, args,
+			   (struct directory_op){ DIRECTORY_DOMAIN_SET, view_str(args->words[0]), .lines = &line,
+						  .n_lines = args->team.copy_to != NULL });
+	if (code == COMMAND_DONE && line.value.len > 0)
+		command_err(
+			ctx,
+			"note: whoever reads %.*s now reads all new mail of the domain, also that of sealed users\n",
+			VIEW_FMT(line.value));
+	arena_finish(&arena);
+	return code;
 }
 
 COMMAND(domain_set, "domain set", HELP_USERS, NO_HOLDER,
 	.run = run_domain_set, .words = "DOMAIN", .least = 1, .most = 1,
-	.options = TAKES(OPTION_ALIAS_OF, OPTION_QUOTA, OPTION_MESSAGES, OPTION_SEAL, OPTION_HOLDERS,
+	.options = TAKES(OPTION_ALIAS_OF, OPTION_QUOTA, OPTION_MESSAGES, OPTION_SEAL, OPTION_HOLDERS, OPTION_COPY_TO,
 			 OPTION_UNKNOWN_VIA, OPTION_OLD_IMAP, OPTION_OLD_POP3, OPTION_OLD_TLS, OPTION_ANY_CERTIFICATE,
 			 OPTION_ON_OLD_SERVER),
 	.web = { WEB_ADMINS, .changes = true },
-	.summary = "set a domain's quota, sealing, holders or old server",
+	.summary = "set a domain's quota, sealing, archive and more",
 	.details = "A user's own quota takes precedence.  With --seal on, user add seals each new\n"
 		   "user and prints the recovery key; existing users stay as they are.  With\n"
 		   "--holders 2, each new user is stored on two servers instead of all; existing\n"

@@ -28,6 +28,10 @@ function accountFixes({ subject }: Finding): Row[] {
       { path: at('users', subject), label: t('Absence'), advice: t('Choose another forward, or end the absence.') },
     ],
     [
+      ['copy-to'],
+      { path: at('domains', subject), label: t('Domain'), advice: t('Add that user again, or choose another address.') },
+    ],
+    [
       ['rename-conflict'],
       { path: at('users', subject), label: t('Rename'), advice: t('Choose the address, which may be the present one.') },
     ],

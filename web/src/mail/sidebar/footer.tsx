@@ -60,6 +60,9 @@ export function SidebarFooter({ person }: { person: Me }): JSX.Element {
           {t('An absence reply or forward is on')}
         </a>
       )}
+      {person.copy_to && (
+        <small class="copy-notice">{t('A copy of all your mail goes to {address}.', { address: person.copy_to })}</small>
+      )}
       <QuotaMeter />
       <Menu class="plain account-menu" label={t('Account menu')} items={() => accountMenu(person, helpUrl)}>
         <Avatar email={person.user} />

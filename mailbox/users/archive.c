@@ -1,0 +1,49 @@
+#include "mailbox/users/archive.h"
+
+#include "mailbox/directory_state.h"
+#include "mailbox/users/domain_alias.h"
+#include "mailbox/users/groups.h"
+
+#include "lib/base/banned.h"
+
+bool archive_is_used(const struct directory *d)
+{
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_DOMAINS); i++)
+		if (record_value(directory_record(d, DIRECTORY_DOMAINS, i), ARCHIVE_KEY).len > 0)
+			return true;
+	return false;
+}
+
+struct view domain_archive(const struct directory *d, const struct record *domain)
+{
+	if (domain && record_value(domain, ARCHIVE_KEY).len == 0 && domain_alias_of(domain).len > 0)
+		domain = directory_find_domain(d, domain_alias_of(domain));
+	return domain ? record_value(domain, ARCHIVE_KEY) : VIEW_NONE;
+}
+
+struct view archive_of(const struct directory *d, struct view address)
+{
+	return domain_archive(d, directory_domain_of(d, address));
+}
+
+/* True for an alias such as a renamed user's former address. */
+static bool names_only_users(const struct directory *d, const struct record *alias)
+{
+	for (size_t i = 0; i < alias->n; i++)
+		if (view_equal(alias->lines[i].key, VIEW("target")) &&
+		    directory_match(d, alias->lines[i].value) != DIRECTORY_MATCH_USER)
+			return false;
+	return !group_is_closed(alias);
+}
+
+/* A catch-all must not inherit everybody's mail when the archive's user is removed. */
+enum fail archive_check(const struct directory *d, struct view archive, struct failure *why)
+{
+	const enum directory_match match = directory_match(d, archive);
+	const struct record *alias = directory_alias(d, archive);
+
+	if (match == DIRECTORY_MATCH_OUTSIDE || match == DIRECTORY_MATCH_USER || (alias && names_only_users(d, alias)))
+		return FAIL_NONE;
+	return fail_with(why, FAIL_REFUSED, "%.*s is neither a user, a shared mailbox nor an outside address",
+			 VIEW_FMT(archive));
+}

@@ -1,0 +1,22 @@
+/* mailbox/users/archive.h - the address that gets a copy of all of a domain's mail, a line of the domain's record:
+ *
+ *     copy-to archive@example.org 9.0
+ *
+ * Alias domains inherit it.  queue/outbound/archive_copy.h sends the copies.  Nothing here blocks. */
+#ifndef MAILBOX_USERS_ARCHIVE_H
+#define MAILBOX_USERS_ARCHIVE_H
+
+#include "mailbox/directory.h"
+
+#define ARCHIVE_KEY    "copy-to"
+#define FORMAT_ARCHIVE 6u
+
+/* True if any domain has an archive. */
+bool archive_is_used(const struct directory *d);
+/* These lend the archive of a domain, which may be NULL, or of an address's domain; empty if there is none. */
+struct view domain_archive(const struct directory *d, const struct record *domain);
+struct view archive_of(const struct directory *d, struct view address);
+/* Checks that an address is outside, a user, or an open alias of users.  FAIL_REFUSED: it is not. */
+FAIL_CHECK enum fail archive_check(const struct directory *d, struct view archive, struct failure *why);
+
+#endif
