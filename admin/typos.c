@@ -136,7 +136,7 @@ void typos_explain(const struct directory *d, const struct directory_op *op, str
 	const bool is_node = op->kind >= DIRECTORY_NODE_FOUND && op->kind <= DIRECTORY_NODE_ADDRESS;
 	enum fail f = FAIL_NONE;
 
-	if (is_node || (why->class != FAIL_REFUSED && why->class != FAIL_NOTFOUND))
+	if (is_node || op->kind == DIRECTORY_BATCH || (why->class != FAIL_REFUSED && why->class != FAIL_NOTFOUND))
 		return;
 	if (!is_device)
 		f = typos_check_form(op->name, why);

@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.HDSYJBEJ.js";import"./chunk.YGQZ674R.js";import"./chunk.CYAJH3EV.js";import"./chunk.4KLMDKWC.js";import"./chunk.R5BZP2SS.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.6IBAKU67.js";import"./chunk.YKDWEZ52.js";import"./chunk.QFXUWIRR.js";import"./chunk.BWJ3WQV3.js";import"./chunk.YGQZ674R.js";import"./chunk.CYAJH3EV.js";import"./chunk.4KLMDKWC.js";import"./chunk.R5BZP2SS.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};
