@@ -95,7 +95,8 @@ class SharedMailboxes(PlacementCase):
                              (("login-link", self.team), "has no login")):
             self.assertIn(error, self.north.cli(*words, check=False).stderr, words)
         self.assertNotIn("new@example.org", listed(self.north))
-        self.assertEqual(listed(self.north)[self.team], {"address": self.team, "full_name": "Front desk", "members": [ADA, BOB]})
+        self.assertEqual(listed(self.north)[self.team],
+                         {"address": self.team, "full_name": "Front desk", "members": [ADA, BOB]})
         users = {row["name"]: row["shared_mailbox"] for row in json.loads(self.north.cli("user", "list", "--json").stdout)}
         self.assertEqual((users[self.team], users[ADA]), (True, False))
 

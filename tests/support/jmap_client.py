@@ -15,7 +15,7 @@ class Client:
     """A JMAP client for one user at one node."""
 
     def __init__(self, node, user=ADA, password=None, using=()):
-        self.using = using
+        self.using = [*USING, *using]
         self.base = f"https://127.0.0.1:{node.port['https']}"
         self.basic = base64.b64encode(f"{user}:{password or PASSWORDS[user]}".encode()).decode()
         self.session = json.loads(self.fetch("/.well-known/jmap"))
@@ -34,7 +34,7 @@ class Client:
     def calls(self, *calls):
         """Sends [[name, arguments], …]; returns the arguments of the responses."""
         calls = [[name, {"accountId": self.account, **arguments}, str(i)] for i, (name, arguments) in enumerate(calls)]
-        answer = json.loads(self.fetch("/jmap/api", json.dumps({"using": [*USING, *self.using], "methodCalls": calls}).encode()))
+        answer = json.loads(self.fetch("/jmap/api", json.dumps({"using": self.using, "methodCalls": calls}).encode()))
         return [{**arguments, "error": arguments.get("type")} if name == "error" else arguments
                 for name, arguments, _ in answer["methodResponses"]]
 
