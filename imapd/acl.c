@@ -66,6 +66,7 @@ static bool find_user(struct imap_session *s, struct view text, struct acl_perso
 	bool found;
 
 	buf_init(&name, USER_NAME_MAX);
+	*out = (struct acl_person){ 0 };
 	found = s->host->person(s->host, text, &name, &out->created);
 	out->name = arena_copy(&s->command.arena, buf_view(&name));
 	buf_finish(&name);
