@@ -1,6 +1,7 @@
 /* admin/restore/command_deleted.c - lists deleted mail, and undeletes it. */
 #include <stdlib.h>
 
+#include "admin/account_reading.h"
 #include "admin/command_table.h"
 #include "admin/quota_check.h"
 #include "admin/user_words.h"
@@ -253,12 +254,13 @@ static int list(struct search *s, const struct command_args *args)
 
 static int run_deleted(struct command_ctx *ctx, const struct command_args *args)
 {
+	const bool is_unused = command_account_is_unused(ctx, args->words[0]);
 	struct search s;
 	struct failure why;
 	int code;
 
 	search_begin(&s, ctx);
-	if (search(&s, args, &why) == FAIL_NONE)
+	if ((is_unused ? read_asked(&s, args, &why) : search(&s, args, &why)) == FAIL_NONE)
 		code = list(&s, args);
 	else
 		code = command_refused(ctx, &why);
