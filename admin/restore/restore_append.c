@@ -198,9 +198,17 @@ enum fail restore_append_message(struct restore_append *b, const struct restore_
 void restore_append_put_summary(const struct restore_append *b, struct view folder, size_t n, bool would,
 				struct buf *out)
 {
-	buf_printf(out, "%zu message%s from ", n, n == 1 ? "" : "s");
-	printable_put(out, folder);
-	buf_puts(out, would ? " would be restored to " : n == 1 ? " was restored to " : " were restored to ");
-	printable_put(out, buf_view(&b->into));
-	buf_putc(out, '\n');
+	struct buf from, into;
+
+	buf_init(&from, SIZE_MAX);
+	buf_init(&into, SIZE_MAX);
+	printable_put(&from, folder);
+	printable_put(&into, buf_view(&b->into));
+	buf_printf(out,
+		   would    ? "%zu message%s from %.*s would be restored to %.*s\n"
+		   : n == 1 ? "%zu message%s from %.*s was restored to %.*s\n"
+			    : "%zu message%s from %.*s were restored to %.*s\n",
+		   n, n == 1 ? "" : "s", VIEW_FMT(buf_view(&from)), VIEW_FMT(buf_view(&into)));
+	buf_finish(&from);
+	buf_finish(&into);
 }
