@@ -58,6 +58,7 @@ static enum fail add_link(struct inviting *v, struct view key, json_t *shown, st
 	command_make_link(v->ctx->host, INVITATION_S, &link, &value);
 	*line = (struct browser_line){ .key = BROWSER_LOGIN_LINK, .value = arena_copy(&v->arena, buf_view(&value)) };
 	(void)json_object_set_new(shown, "link", json_make_text(buf_view(&link)));
+	(void)json_object_set_new(shown, "expires", json_make_time(clock_unix_s(v->ctx->host->clock) + INVITATION_S));
 	buf_finish(&link);
 	buf_finish(&value);
 	return add_op(v, (struct directory_op){ DIRECTORY_USER_BROWSER, key, .browser = line }, why);
