@@ -11,6 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { chromium } from '../../web/node_modules/playwright-core/index.mjs';
 
 const AXE = readFileSync(new URL('../../web/node_modules/axe-core/axe.min.js', import.meta.url), 'utf8');
+const LAPTOP = { width: 1366, height: 768 };
 export const SOON_MS = 60_000; // timeout, allowing for a busy machine
 
 export const facts = JSON.parse(process.argv[2]);
@@ -123,8 +124,6 @@ export async function open(page, ...place) {
   }, place.map(encodeURIComponent).join('/'));
   await page.waitForFunction((hash) => location.hash === `#${hash}`, place.map(encodeURIComponent).join('/'));
   await page.locator('h1:focus').waitFor();
-  // A user's page is empty at first.  Its sections then load one by one, and move the buttons below them.
-  if (place[0] === 'users' && place[1]) await page.locator('main .section').first().waitFor();
   await page
     .getByText(/Loading…|Working…/)
     .first()
@@ -141,6 +140,46 @@ export async function fill(where, values) {
     else if (typeof value === 'boolean') await field.setChecked(value);
     else await field.fill(value);
   }
+}
+
+/* Fills in and submits the form or dialog with this name, and waits for its result or its question.  A dialog is opened first
+ * if need be. */
+export async function submit(page, name, values, button) {
+  const named = (role, text) => page.getByRole(role, { name: text, exact: true });
+  const form = named('dialog', name).or(named('form', name));
+  const opener = named('button', `${name}…`).or(named('button', `Change: ${name}`));
+
+  await form.or(opener).first().waitFor();
+  if (!(await form.count())) await opener.click();
+  await fill(form, values);
+  const pressed = await form.getByRole('button', { name: button, exact: true }).elementHandle();
+
+  await pressed.click();
+  await page.waitForFunction(
+    (element) =>
+      !element.isConnected ||
+      element.ariaDisabled === 'false' ||
+      [...document.querySelectorAll('dialog')].some((dialog) => !dialog.contains(element)),
+    pressed,
+  );
+}
+
+/* Returns the value of a fact on a page of the console. */
+export function fact(page, label) {
+  return page.locator(`.facts dt:text-is("${label}") + dd`);
+}
+
+/* Checks that a page of the console fits two screens of a laptop, and its navigation one. */
+export async function checkHeight(page, name) {
+  await page.setViewportSize(LAPTOP);
+  const height = await page.evaluate(() => document.documentElement.scrollHeight);
+
+  if (height > 2 * LAPTOP.height) throw new Error(`${name} is ${height} pixels high`);
+  same(
+    await page.locator('.sidebar nav').evaluate((nav) => nav.scrollHeight > nav.clientHeight),
+    false,
+    'the navigation scrolls',
+  );
 }
 
 /* Checks for axe's accessibility violations, and for a page wider than the screen. */

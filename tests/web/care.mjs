@@ -1,12 +1,5 @@
 /* An administrator's tasks, page by page; each page shows the result. */
-import { browse, facts, fill, login, open, same } from './browser.mjs';
-
-async function submit(page, form, typed, button) {
-  const where = page.getByRole('form', { name: form });
-
-  await fill(where, typed);
-  await where.getByRole('button', { name: button }).click();
-}
+import { browse, facts, login, open, same, submit } from './browser.mjs';
 
 const item = (page, text) => page.getByRole('row').filter({ hasText: text });
 
@@ -27,6 +20,7 @@ async function careForDomains(page) {
   await open(page, 'domains');
   await submit(page, 'Add a domain', { Domain: 'example.com' }, 'Add');
   await page.getByRole('heading', { name: 'example.com' }).waitFor();
+  await page.getByRole('button', { name: 'Recommended' }).click();
   await page.getByText('lets receivers verify the signatures on your mail').waitFor();
 }
 
@@ -60,8 +54,10 @@ async function renameThereAndBack(page) {
 
 async function careForPeople(page) {
   await open(page, 'users', facts.other);
-  await submit(page, 'Role and quota', { 'Mail quota': '5G' }, 'Save');
+  await submit(page, 'Storage', { 'Mail quota': '5G' }, 'Save');
   await page.getByRole('status').getByText('Saved.').waitFor();
+  await page.getByText('of 5 GiB').waitFor();
+  await open(page, 'users', facts.other, 'security');
   await page.getByRole('button', { name: 'Create a login link' }).click();
   const link = await page.getByText(/#link=/).textContent();
   await page.getByRole('button', { name: 'Log out', exact: true }).click();
@@ -71,6 +67,15 @@ async function careForPeople(page) {
   await page.getByText('You logged in with a one-time link. Choose a password').waitFor();
   await page.getByRole('button', { name: facts.other }).waitFor();
   same(new URL(page.url()).hash, '#settings/password', 'what is left of the link in the address');
+  await submit(
+    page,
+    'Your password',
+    { 'New password': 'my first password', 'Repeat password': 'my first password' },
+    'Set password',
+  );
+  await page.getByText('Your password is set.').waitFor();
+  await page.goto(link);
+  await page.getByText('ask your administrator for a new link').waitFor();
 }
 
 await browse(async (page) => {

@@ -14,22 +14,29 @@ await browse(async (page) => {
   }
 
   await login(page);
+  await open(page, 'settings', 'spam');
+  await row('Spam', 'Greylisting').getByText('south.example.org: 9 seconds overridden by its file').waitFor();
+  await change('Delay for suspicious mail', '10');
+  await row('Spam', 'Delay for suspicious mail: 10 minutes').getByText('Default: 4 minutes').waitFor();
   await open(page, 'settings');
-  await row('Spam', 'Greylisting').getByText('south.example.org: 9 overridden by its file').waitFor();
   await change('Largest message', 'huge');
   await dialog.getByText(/from 64K to 64M, not/).waitFor();
   await check(page, 'a refused value');
   await dialog.getByLabel('Value').fill('25 MB');
   await press('Save', dialog);
-  await row('Sending and receiving', 'Largest message: 25 MB').getByText('set for all nodes').waitFor();
+  await row('Mail', 'Largest message: 25 MiB').getByText('set for all nodes').waitFor();
   await change('Largest message', '10M', 'south.example.org');
-  await row('Sending and receiving', 'Largest message').getByText('south.example.org: 10M set for this node').waitFor();
+  await row('Mail', 'Largest message').getByText('south.example.org: 10 MiB set for this node').waitFor();
+  await open(page, 'settings', 'retention');
   await change('Empty folders automatically', 'Trash 7 days\nJunk 30 days');
   await dialog.getByText('0 messages are older than the new time').waitFor();
   await press('Shorten the time', dialog);
-  await row('Recent changes', 'Trash 7 days, Junk 30 days').waitFor();
+  await row('Retention', 'Trash 7 days, Junk 30 days').waitFor();
+  await open(page, 'settings', 'changes');
+  await page.getByRole('row', { name: 'Trash 7 days, Junk 30 days' }).waitFor();
+  await open(page, 'settings');
   await press('Change: Largest message');
-  await press('Reset to 50M', dialog);
-  await row('Sending and receiving', 'Largest message: 50M').waitFor();
+  await press('Reset to 50 MiB', dialog);
+  await row('Mail', 'Largest message: 50 MiB').waitFor();
   await check(page, 'the settings');
 });

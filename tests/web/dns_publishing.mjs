@@ -1,12 +1,31 @@
 /* An administrator connects a name server, reviews and publishes the records, and enforces MTA-STS. */
-import { browse, check, facts, login, open } from './browser.mjs';
+import { readFileSync } from 'node:fs';
+
+import { browse, check, checkHeight, facts, login, open, same } from './browser.mjs';
+
+async function readRecords(page) {
+  await open(page, 'domains', 'example.org');
+  const mx = page.getByRole('row').filter({ hasText: 'Priority 10' });
+
+  same((await mx.locator('.copy code').allTextContents()).join(' '), '@ north.example.org', 'the fields of MX');
+  for (const name of ['Recommended', 'Optional']) {
+    await page.getByRole('button', { name }).click();
+    await page.getByRole('table', { name }).getByText('not set').first().waitFor();
+    same(await page.locator('.mark.bad').count(), 0, `red records in ${name}`);
+    await checkHeight(page, name);
+  }
+  const [zone] = await Promise.all([page.waitForEvent('download'), page.getByText('Download the zone file').click()]);
+
+  same(/MX\s+10 north\.example\.org\./.test(readFileSync(await zone.path(), 'utf8')), true, 'MX in the zone file');
+}
 
 await browse(async (page) => {
   const dialog = page.getByRole('dialog');
   const press = (name, within = page) => within.getByRole('button', { name, exact: true }).click();
 
   await login(page);
-  await open(page, 'domains', 'example.org');
+  await readRecords(page);
+  await open(page, 'domains', 'example.org', 'publishing');
   await press('Connect a DNS provider');
   await dialog.getByLabel('DNS provider', { exact: true }).selectOption('rfc2136');
   await dialog.getByLabel('Primary name server').fill(facts.server);
@@ -23,10 +42,8 @@ await browse(async (page) => {
   await dialog.getByText('v=spf1 mx ip4:203.0.113.7 -all').waitFor();
   await check(page, 'the preview');
   await dialog.getByText(/Publishing diverts some or all of it/).waitFor();
-  const records = page.waitForRequest((request) => request.postData()?.includes('["dns","example.org",') ?? false);
   await press('Publish and divert mail', dialog);
   await page.getByText('kept up to date').waitFor();
-  await (await (await records).response()).finished(); // the list of records shrinks, which moves the form below it
   await page.getByLabel('Policy mode').selectOption('enforce');
   await press('Save', page.locator('form').filter({ has: page.getByLabel('Policy mode') }));
   await page.getByText('Saved.').waitFor();

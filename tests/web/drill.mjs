@@ -6,7 +6,7 @@ await browse(async (page) => {
   const button = section.getByRole('button', { name: 'Run the drill' });
 
   await login(page);
-  await open(page, 'nodes');
+  await open(page, 'checks');
   await button.click();
   await section.getByText('no usable MX host would remain').waitFor();
   await check(page, 'a drill with errors');

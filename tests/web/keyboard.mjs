@@ -23,11 +23,13 @@ await browse(async (page) => {
   await reach('Password');
   await page.keyboard.type(facts.password);
   await page.keyboard.press('Enter');
-  await page.getByRole('navigation').waitFor();
+  await page.getByRole('navigation').first().waitFor();
   await arrived(page, 'Overview');
-  await reach('Users');
+  await reach('People');
   await page.keyboard.press('Enter');
-  await page.locator('h1:focus').filter({ hasText: 'Users' }).waitFor();
+  await page.locator('h1:focus').filter({ hasText: 'People' }).waitFor();
+  await reach('Someone joins…');
+  await page.keyboard.press('Enter');
   await reach('Email address');
   await page.keyboard.type('dora@example.org');
   await page.keyboard.press('Enter');

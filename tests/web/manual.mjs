@@ -39,13 +39,17 @@ async function help(page, context) {
 
   await login(page);
   same(await openedBy(context, () => link.click()), '/manual/console.html', 'the help of the overview');
-  const routes = await page.locator('.sidebar nav a').evaluateAll((links) => links.map(({ hash }) => hash.slice(1)));
+  const routes = new Set(['#overview']);
+
+  // The set grows by the tabs of each area.
   for (const route of routes) {
-    await page.locator(`nav a[href='#${route}']`).dispatchEvent('click');
-    await page.locator(`nav a[href='#${route}'][aria-current]`).waitFor();
+    await page.evaluate((hash) => location.assign(hash), route);
+    await page.locator(`nav a[href='${route}'][aria-current]`).first().waitFor();
     topics.add(await link.evaluate(({ href }) => href));
+    for (const hash of await page.locator('nav a').evaluateAll((links) => links.map(({ hash }) => hash)))
+      routes.add(hash.split('/')[0]);
   }
-  same(topics.size, routes.length, 'distinct topics');
+  same(topics.size, routes.size, 'distinct topics');
   for (const topic of topics) {
     await page.goto(topic);
     same(await page.locator(topic.includes('#') ? 'article :target' : 'article h1').count(), 1, topic);

@@ -16,19 +16,33 @@ await browse(async (page) => {
   await page.getByRole('dialog').getByText('not a local domain').waitFor();
   await answer(page, null, { 'List of people': 'Name\tEmail\tGroups\nCleo <b>\tcleo@example.org\tall' }, 'Invite');
   await page.getByText('the group all is new').waitFor();
-  await answer(page, 'Someone joins…', { 'Full name': 'Dan Roe', 'Email address': 'dan@example.org', Groups: 'all' }, 'Invite');
+  await answer(
+    page,
+    'Someone joins…',
+    { 'Full name': 'Dan Roe', 'Email address': 'dan@example.org', 'all@example.org': true },
+    'Invite',
+  );
   await page.getByRole('row', { name: 'Dan Roe' }).waitFor();
   await page.getByRole('heading', { name: 'Cleo <b>' }).waitFor();
+  await page
+    .getByText(/The link works once, until \d+ \w+ \d{4}/)
+    .nth(1)
+    .waitFor();
   await check(page, 'the sheets');
   same((await page.pdf()).toString('latin1').match(/\/Type \/Page\b/g).length, 2, 'printed pages');
 
   await open(page, 'users', 'dan@example.org');
+  await page.getByRole('button', { name: 'Is leaving…' }).click();
+  await page.getByRole('dialog').waitFor();
+  same(await page.getByLabel('Remove laptops').count(), 0, 'questions about laptops');
   await answer(
     page,
-    'Is leaving…',
+    null,
     { 'Colleague who may open the old mail': 'cleo@example.org', 'Automatic reply': 'Gone' },
     'End access',
   );
+  await page.getByText('suspended').waitFor();
+  await open(page, 'users', 'dan@example.org', 'access');
   await page.getByRole('region', { name: 'Delegates' }).getByText('cleo@example.org').first().waitFor();
 
   await open(page, 'users', facts.user);

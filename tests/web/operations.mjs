@@ -1,21 +1,15 @@
 /* The console's pages for running a site.  `facts.task` names the function to run; test_operations.py checks the results. */
-import { arrived, browse, check, facts, fill, login, open, please, same } from './browser.mjs';
+import { arrived, browse, check, checkHeight, facts, fill, login, open, please, same, submit } from './browser.mjs';
 
 const item = (page, text) => page.getByRole('listitem').filter({ hasText: text });
 const press = (where, name) => where.getByRole('button', { name, exact: true }).click();
 
-async function submit(page, name, values, button) {
-  const form = page.getByRole('form', { name, exact: true });
-
-  await fill(form, values);
-  await press(form, button);
-  await form.getByRole('button', { name: button, exact: true }).or(page.getByRole('dialog')).first().waitFor();
-}
-
 async function answer(page, button, values = {}) {
-  await fill(page.getByRole('dialog'), values);
-  await press(page.getByRole('dialog'), button);
-  await page.getByRole('dialog').waitFor({ state: 'detached' });
+  const dialog = page.getByRole('dialog').last();
+
+  await fill(dialog, values);
+  await press(dialog, button);
+  await dialog.waitFor({ state: 'detached' });
 }
 
 const refusal = (page, text) => page.getByRole('alert').filter({ hasText: text }).waitFor();
@@ -31,6 +25,7 @@ async function inspect(page, name) {
     if (facts.pictures) await page.screenshot({ path: `${facts.pictures}/${name}-${colorScheme}.png`, fullPage: true });
     await check(page, `${name}, ${colorScheme}`);
   }
+  await checkHeight(page, name);
   // The one exception: a new machine has no console yet.
   const text = (await page.locator('main').innerText()).replace('posthorn setup --join ', '');
 
@@ -118,14 +113,14 @@ async function relays(page) {
 }
 
 async function access(page) {
-  await open(page, 'users', facts.other);
-  await submit(page, 'Shared folders', { 'Share with': 'nobody@example.org' }, 'Share');
+  await open(page, 'users', facts.other, 'access');
+  await submit(page, 'Share a folder', { 'Share with': 'nobody@example.org' }, 'Share');
   await refusal(page, 'nobody@example.org');
-  await submit(page, 'Shared folders', { 'Share with': facts.user, Access: { choose: 'Can read and change' } }, 'Share');
+  await submit(page, 'Share a folder', { 'Share with': facts.user, Access: { choose: 'Can read and change' } }, 'Share');
   await item(page, `${facts.user}: Can read and change`).waitFor();
-  await submit(page, 'Delegates', { Delegate: ` ${facts.user.toUpperCase()}` }, 'Add');
+  await submit(page, 'Add a delegate', { Delegate: ` ${facts.user.toUpperCase()}` }, 'Add');
   await item(page, `${facts.other}*${facts.user}`).waitFor();
-  await submit(page, 'Permitted senders', { 'Sender address': '@example.org' }, 'Add');
+  await submit(page, 'Permit a sender address', { 'Sender address': '@example.org' }, 'Add');
   await page.getByRole('button', { name: 'Remove: @example.org' }).waitFor();
   await inspect(page, 'user');
   await open(page, 'devices');
@@ -141,7 +136,7 @@ async function access(page) {
   await press(page, 'Remove: scanner');
   await answer(page, 'Remove');
   await page.getByText('No device may send').waitFor();
-  await open(page, 'users', facts.other);
+  await open(page, 'users', facts.other, 'access');
   for (const grant of [`INBOX, ${facts.user}`, facts.user, '@example.org']) {
     await press(page, `Remove: ${grant}`);
     await page.getByRole('button', { name: `Remove: ${grant}`, exact: true }).waitFor({ state: 'detached' });
@@ -156,7 +151,7 @@ async function imports(page) {
     await answer(page, 'Start import', { 'Password on the old server': facts.password });
   };
 
-  await open(page, 'users', facts.other);
+  await open(page, 'users', facts.other, 'storage');
   await page.getByRole('link', { name: 'Import mail for this user' }).click();
   await arrived(page, 'Import');
   await page.getByText('Loading…').waitFor({ state: 'detached' }); // the form below it moves
@@ -181,7 +176,7 @@ async function imports(page) {
   });
   await item(page, 'old.mbox').getByText('1 message imported.').waitFor();
   await inspect(page, 'import');
-  await open(page, 'users', facts.other);
+  await open(page, 'users', facts.other, 'storage');
   const [download] = await Promise.all([
     page.waitForEvent('download'),
     page.getByRole('link', { name: 'Download all mail' }).click(),
@@ -191,6 +186,7 @@ async function imports(page) {
 
 /* Returns the new key. */
 async function setTarget(page, { kind, fields }) {
+  await open(page, 'backups', 'target');
   const isChange = (await page.getByRole('heading', { name: 'Change the target' }).count()) > 0;
 
   await submit(page, 'Backup target', { 'Kind of target': { choose: kind }, ...fields }, 'Set target');
@@ -207,7 +203,6 @@ async function setTarget(page, { kind, fields }) {
 async function backups(page) {
   let key;
 
-  await open(page, 'backups');
   for (const target of facts.targets) {
     key = await setTarget(page, target);
     await page.getByRole('definition').filter({ hasText: target.shown }).waitFor();
@@ -216,9 +211,12 @@ async function backups(page) {
     await submit(page, 'Check the newest backup', { 'Backup key': key }, 'Verify');
     await page.getByText('The backup is intact.').waitFor();
   }
+  await inspect(page, 'backups');
+  await open(page, 'backups', 'credentials');
   await submit(page, 'Change the credentials', { 'Private SSH key': facts.targets.at(-1).fields['Private SSH key'] }, 'Save');
   await page.getByRole('status').getByText('Saved.').waitFor();
   await please('delete mail');
+  await open(page, 'backups', 'restore');
   await submit(page, 'Restore from a backup', { User: facts.other, 'Backup key': 'nonsense' }, 'Restore');
   await page.getByRole('alert').waitFor();
   await submit(
@@ -231,7 +229,7 @@ async function backups(page) {
     'Restore',
   );
   await page.getByText('The restore has finished.').waitFor();
-  await inspect(page, 'backups');
+  await inspect(page, 'restore');
 }
 
 async function pointInTime(page) {
@@ -240,7 +238,7 @@ async function pointInTime(page) {
     facts.time_ms,
   );
 
-  await open(page, 'users', facts.other);
+  await open(page, 'users', facts.other, 'restore');
   await page.getByRole('form', { name: 'Restore to a point in time' }).getByText('More options').click();
   await submit(
     page,
@@ -311,13 +309,19 @@ async function nodes(page) {
   await press(page, 'Address…: south.example.org');
   await answer(page, 'Save', { 'Host and port': facts.address });
   await page.getByRole('status').getByText('Saved.').waitFor();
+  await inspect(page, 'nodes');
+  await open(page, 'checks');
   await press(page, 'Check the data');
   await refusal(page, 'damaged or missing');
-  await inspect(page, 'nodes');
+  await inspect(page, 'checks');
   await press(page, 'Repair');
   await page.getByText('All damage was repaired.').waitFor();
   await press(page, 'Check the data');
   await page.getByText('No damage was found.').waitFor();
+  await open(page, 'users', facts.other);
+  await press(page, 'Is leaving…');
+  await answer(page, 'Cancel', { 'Remove laptops even if they are lost or offline': true });
+  await open(page, 'nodes');
   await press(page, 'Remove…: laptop.example.org');
   await answer(page, 'Remove');
   await row.waitFor({ state: 'detached' });

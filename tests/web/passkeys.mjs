@@ -68,7 +68,7 @@ async function useAsSecondFactor(page) {
 async function removeInConsole(page) {
   await page.goto(new URL('/admin/', facts.url).href);
   await page.getByRole('navigation').first().waitFor();
-  await open(page, 'users', facts.user);
+  await open(page, 'users', facts.user, 'security');
   await page.getByRole('button', { name: 'Remove: Security key' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
   await page.getByText('“Security key” can no longer log in.').waitFor();

@@ -1,15 +1,14 @@
 /* An administrator adds a user, who logs in and changes their mail settings. Names that look like HTML or scripts stay text. */
 import { createHmac } from 'node:crypto';
 
-import { arrived, browse, fill, login, open, same } from './browser.mjs';
+import { arrived, browse, fill, login, open, same, submit } from './browser.mjs';
 
 const EVIL = '<img src=x onerror=alert(1)>"\'&amp;';
 const CLEO = 'cleo@example.org';
 
 async function addPerson(page) {
   await open(page, 'users');
-  await page.getByLabel('Email address').fill(CLEO);
-  await page.getByRole('button', { name: 'Add', exact: true }).click();
+  await submit(page, 'Add with a password', { 'Email address': CLEO }, 'Add');
   await page.getByRole('link', { name: CLEO }).waitFor();
   return page.locator('.secret code').first().textContent();
 }
@@ -17,6 +16,7 @@ async function addPerson(page) {
 async function suspendAndResume(page) {
   await open(page, 'users', CLEO);
   await page.getByRole('button', { name: 'Suspend this user' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Suspend this user' }).click();
   await page.getByRole('button', { name: 'Lift the suspension' }).click();
   await page.getByRole('button', { name: 'Suspend this user' }).waitFor();
 }

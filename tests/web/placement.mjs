@@ -8,12 +8,12 @@ await browse(async (page) => {
   const dialog = page.getByRole('dialog');
 
   await login(page);
-  await open(page, 'users', facts.other);
+  await open(page, 'users', facts.other, 'storage');
   await section.getByLabel('north.example.org').uncheck();
   await press(section, 'Move to the selected servers');
   await section.getByText('Held by south.example.org.').waitFor();
 
-  await page.goto(`${facts.url}#domains/example.org`); // open() would wait for the DNS check
+  await open(page, 'domains', 'example.org', 'settings');
   await section.getByLabel('Servers per user').selectOption('1');
   await press(section, 'Save');
   await page.getByText('Saved.').waitFor();

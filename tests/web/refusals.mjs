@@ -1,7 +1,7 @@
 /* The node's refusals and health checks are shown in German. */
 import { readFileSync } from 'node:fs';
 
-import { arrived, browse, facts, open, same } from './browser.mjs';
+import { arrived, browse, facts, open, same, submit } from './browser.mjs';
 
 const de = JSON.parse(readFileSync(new URL('../../web/src/locales/de.json', import.meta.url), 'utf8'));
 
@@ -59,8 +59,13 @@ await browse(
     await admin.getByText('Es ist kein Backup eingerichtet').waitFor();
     same((await admin.locator('.findings [lang=en]').allTextContents()).join(), '', 'English in the health checks');
     await open(admin, 'users');
-    await admin.locator('[name=user]').fill(facts.user);
-    await admin.getByRole('button', { name: de.Add, exact: true }).click();
+    const paste = (list) => submit(admin, de['Paste a list'], { [de['List of people']]: list }, de.Invite);
+
+    await paste('eva@example.org\neva@example.org');
+    await admin.getByText('Zeile 2: eva@example.org steht zweimal in der Liste.').waitFor();
+    await paste('address;groups\neva@example.org;alle');
+    await admin.getByText('Die Gruppe alle ist neu').waitFor();
+    await submit(admin, de['Add with a password'], { [de['Email address']]: facts.user }, de.Add);
     await admin.getByText(`Den Benutzer ${facts.user} gibt es schon.`).waitFor();
 
     // A text that the catalogue does not have, as from a newer node.

@@ -8,8 +8,6 @@ await browse(async (page) => {
   await open(page, 'overview');
   await page.getByRole('link', { name: 'See the reports' }).first().click();
   await row(page, '192.0.2.25').filter({ hasText: 'Your servers' }).filter({ hasText: 'Failed' }).getByText('300').waitFor();
-  await row(page, 'Certificate expired').getByText('north.example.org').waitFor();
-  await row(page, '<b>odd</b>').waitFor();
   await row(page, 'Unknown sender').waitFor();
   for (const [width, height, colorScheme] of [
     [390, 844, 'dark'],
@@ -21,4 +19,8 @@ await browse(async (page) => {
   }
   await page.getByLabel('Period').selectOption('The last 7 days');
   await row(page, 'Unknown sender').waitFor({ state: 'detached' });
+  await open(page, 'reports', 'tls');
+  await row(page, 'Certificate expired').getByText('north.example.org').waitFor();
+  await row(page, '<b>odd</b>').waitFor();
+  await check(page, 'the TLS reports');
 });

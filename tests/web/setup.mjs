@@ -1,5 +1,5 @@
 /* A new administrator follows the guided setup from the login link, and the overview shows the result. */
-import { browse, check, facts, open, please, same } from './browser.mjs';
+import { browse, check, checkHeight, facts, open, please, same, submit } from './browser.mjs';
 
 const step = (page, title) => page.getByRole('button', { name: new RegExp(`^${title}`) });
 const done = (page, title) => page.getByRole('button', { name: `${title} done` }).waitFor();
@@ -9,7 +9,7 @@ async function choosePassword(page) {
   await page.getByLabel('New password').fill('Zwölf Boxkämpfer');
   await check(page, 'the first step');
   await page.getByLabel('Repeat password').fill('Zwölf Boxkämpfer');
-  await page.getByRole('button', { name: 'Change password' }).click();
+  await page.getByRole('button', { name: 'Set password' }).click();
   await done(page, 'Choose a password');
 }
 
@@ -22,6 +22,7 @@ async function followFixes(page) {
   same(await findings.getByRole('link').count(), await findings.count(), 'buttons');
   same(/posthorn [a-z]|systemctl|`/.exec(await page.getByRole('main').textContent()), null, 'a command');
   await check(page, 'the checklist');
+  await checkHeight(page, 'the checklist');
   await page.getByRole('link', { name: 'Change the quota' }).click();
   await page.getByRole('heading', { name: facts.user }).waitFor();
   await open(page, 'setup');
@@ -42,8 +43,7 @@ async function visitDnsAndCertificate(page) {
 
 async function addUser(page) {
   await step(page, 'Add users').click();
-  await page.getByLabel('Email address').fill('cleo@example.org');
-  await page.getByRole('button', { name: 'Add', exact: true }).click();
+  await submit(page, 'Add with a password', { 'Email address': 'cleo@example.org' }, 'Add');
   await done(page, 'Add users');
   await page.getByText('This is shown only once.').waitFor();
 }

@@ -52,5 +52,5 @@ await browse(async (page) => {
   await please('write code');
   await fill(page, { Code: readFileSync(facts.code, 'utf8') });
   await page.getByRole('button', { name: 'Log in' }).click();
-  await arrived(page, 'Users');
+  await arrived(page, 'People');
 });

@@ -1,28 +1,29 @@
 /* The console's tables are paged, searched and sorted by the node, on a desktop and on a phone. */
-import { browse, check, facts, login, open, same } from './browser.mjs';
+import { browse, check, checkHeight, facts, login, open, same } from './browser.mjs';
 
 const firstRow = (page, text) => page.locator('tbody tr:first-child').filter({ hasText: text }).waitFor();
 const sortBy = (page, label) => page.getByRole('columnheader').getByRole('button', { name: label }).click();
 
 async function pageThroughUsers(page) {
   await open(page, 'users');
-  await page.getByText('1–50 of 121').waitFor();
-  same(await page.getByRole('rowheader').count(), 50, 'rows');
+  await page.getByText('1–15 of 121').waitFor();
+  same(await page.getByRole('rowheader').count(), 15, 'rows');
+  await checkHeight(page, 'a full page of people');
   await page.getByRole('button', { name: 'Next page' }).click();
-  await firstRow(page, 'user00049');
+  await firstRow(page, 'user00014');
   await sortBy(page, 'Disk use');
   await firstRow(page, /user00077.*KiB/);
   await sortBy(page, 'Last login');
   await firstRow(page, facts.user);
-  await page.getByRole('searchbox').fill('USER0011');
+  await page.getByRole('main').getByRole('searchbox').fill('USER0011');
   await page.getByText('1–10 of 10').waitFor();
-  await page.getByRole('searchbox').fill('--<b>');
+  await page.getByRole('main').getByRole('searchbox').fill('--<b>');
   await page.getByText('Nothing matches “--<b>”.').waitFor();
 }
 
 async function recoverFromAnError(page) {
   await page.route('**/api/run', (route) => route.fulfill({ status: 500, json: { error: 'Out of order.' } }), { times: 1 });
-  await page.getByRole('searchbox').fill('user00003');
+  await page.getByRole('main').getByRole('searchbox').fill('user00003');
   await page.getByRole('alert').getByText('Out of order.').waitFor();
   await page.getByRole('button', { name: 'Try again' }).click();
   await firstRow(page, 'user00003');
@@ -33,10 +34,12 @@ async function shortenTheQueue(page) {
   await open(page, 'queue');
   await sortBy(page, 'Recipients');
   await firstRow(page, 'to00@example.net');
+  await firstRow(page, /scheduled for \d+ \w+ \d{4}/);
+  await checkHeight(page, 'a full page of the queue');
   await page.getByRole('button', { name: 'Next page' }).click();
-  await page.getByRole('button', { name: 'Drop…: letter 50' }).click();
+  await page.getByRole('button', { name: 'Drop…: letter 15' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Drop' }).click();
-  await page.getByText('1–50 of 50').waitFor();
+  await page.getByText('1–15 of 15').waitFor();
 }
 
 async function addAliasWithUrl(page) {
@@ -55,6 +58,7 @@ async function useAPhone(page) {
   await page.getByRole('button', { name: 'Menu' }).click();
   await page.locator('[aria-current]:focus').waitFor();
   await check(page, 'the drawer');
+  await page.getByRole('link', { name: 'Mail flow' }).click();
   await page.getByRole('link', { name: 'Queue' }).click();
   await firstRow(page, 'letter');
   await check(page, 'the queue on a phone');
@@ -65,6 +69,8 @@ await browse(async (page) => {
   await pageThroughUsers(page);
   await recoverFromAnError(page);
   await shortenTheQueue(page);
+  await open(page, 'trace');
+  await checkHeight(page, 'a full page of the trace');
   await addAliasWithUrl(page);
   await useAPhone(page);
 });

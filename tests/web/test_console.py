@@ -55,10 +55,21 @@ class Console(unittest.TestCase):
         Flow("office_events", url_of(node)).run()
         self.assertIn("all@example.org: cleo@example.org\n", node.cli("alias", "list").stdout)
 
+    def test_an_office_is_set_up_in_few_steps_then_changed_and_searched(self):
+        node = self.start_node()
+        for subject in "Quarterly figures", "Lunch":
+            node.deliver(message(subject))
+        Flow("office_setup", url_of(node)).run()
+        groups = {alias["name"]: alias["targets"] for alias in json.loads(node.cli("alias", "list", "--json").stdout)}
+        info, = json.loads(node.cli("shared-mailbox", "list", "--json").stdout)
+        self.assertEqual(len(groups["all@example.org"]), 12)  # with Ada, without Kim
+        for members, names in (groups["sales@example.org"], "cleo dan eva kim zoe"), (info["members"], "cleo dan max"):
+            self.assertCountEqual([address.split("@")[0] for address in members], names.split())
+
     def test_tables_are_paged_searched_and_sorted(self):
         node = self.start_node(users=120)
         node.deliver(message("large", ("x" * 900 + "\r\n") * 20), user=user(77))
-        for i in range(51):
+        for i in range(16):
             node.send(letter(f"letter {i}"), [f"to{i:02d}@example.net"], mail_options=["HOLDFOR=86400"])
         Flow("tables", url_of(node)).run()
         self.assertEqual([webhook["url"] for webhook in json.loads(node.cli("webhook", "list", "--json").stdout)],

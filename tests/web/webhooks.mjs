@@ -8,6 +8,7 @@ await browse(async (page) => {
 
   await login(page);
   await open(page, 'webhooks');
+  await press('Add a webhook for events…');
   await page.getByLabel('URL').fill(facts.hook);
   await press(/^Add$/);
   const first = await secret();

@@ -1,61 +1,49 @@
 /* The frame of the admin console: the sidebar, which on a phone is a drawer behind an app bar. */
-import { BookOpen, LogOut, Mail, Menu, X } from 'lucide-static';
+import { BookOpen, LogOut, Mail, Menu, Search, X } from 'lucide-static';
 import type { ComponentChildren, JSX } from 'preact';
-import { useEffect, useId, useRef, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 
+import type { Area } from './areas.tsx';
+import { valuesOf } from './forms.tsx';
 import { t } from './i18n.ts';
 import { Avatar, Icon, IconButton } from './icon.tsx';
 import { useManualUrl } from './manual.ts';
 import { logout } from './node.ts';
 import { pageUrl } from './page.tsx';
 
-export interface SidebarLink {
-  route: string;
-  label: string;
-  icon: string;
-  group?: string; // begins a group with this title, which the following links join
-}
-
 interface FrameProps {
-  links: SidebarLink[];
-  current: string; // a route
-  help: string; // its topic in the manual
+  areas: Area[];
+  current?: Area;
+  help: string; // the topic of the page in the manual
   user: string;
   children: ComponentChildren;
 }
 
-function groupsOf(links: SidebarLink[]): SidebarLink[][] {
-  const groups: SidebarLink[][] = [];
+function SearchForm({ onSearch }: { onSearch: () => void }): JSX.Element {
+  function search(form: HTMLFormElement): void {
+    const text = valuesOf(form).text?.trim();
 
-  for (const link of links) {
-    if (link.group || !groups.length) groups.push([]);
-    groups.at(-1)?.push(link);
+    if (!text) return;
+    location.hash = pageUrl('search', text);
+    onSearch();
   }
-  return groups;
-}
-
-function Group({ links, current, close }: { links: SidebarLink[]; current: string; close: () => void }): JSX.Element {
-  const id = useId();
-  const title = links[0]?.group;
-
   return (
-    <>
-      {title && (
-        <div id={id} class="group-title">
-          {title}
-        </div>
-      )}
-      <ul aria-labelledby={title && id}>
-        {links.map(({ route, label, icon }) => (
-          <li key={route}>
-            <a href={pageUrl(route)} aria-current={route === current ? 'page' : undefined} onClick={close}>
-              <Icon of={icon} />
-              {label}
-            </a>
-          </li>
-        ))}
-      </ul>
-    </>
+    <form
+      class="table-search"
+      onSubmit={(event) => {
+        event.preventDefault();
+        search(event.currentTarget);
+      }}
+    >
+      <Icon of={Search} />
+      <input
+        type="search"
+        name="text"
+        aria-label={t('Search everything')}
+        placeholder={t('Search everything')}
+        autocapitalize="none"
+      />
+    </form>
   );
 }
 
@@ -69,7 +57,7 @@ function Brand({ children }: { children: ComponentChildren }): JSX.Element {
   );
 }
 
-export function ConsoleFrame({ links, current, help, user, children }: FrameProps): JSX.Element {
+export function ConsoleFrame({ areas, current, help, user, children }: FrameProps): JSX.Element {
   const [isOpen, setOpen] = useState(false);
   const sidebar = useRef<HTMLElement>(null);
   const opener = useRef<HTMLButtonElement>(null);
@@ -101,10 +89,18 @@ export function ConsoleFrame({ links, current, help, user, children }: FrameProp
         <Brand>
           <IconButton class="phone-only" icon={X} label={t('Close')} onClick={close} />
         </Brand>
+        <SearchForm onSearch={close} />
         <nav aria-label={t('Administration')}>
-          {groupsOf(links).map((group) => (
-            <Group key={group[0]?.route} links={group} current={current} close={close} />
-          ))}
+          <ul>
+            {areas.map((area) => (
+              <li key={area.label}>
+                <a href={pageUrl(area.pages[0].route)} aria-current={area === current ? 'page' : undefined} onClick={close}>
+                  <Icon of={area.icon} />
+                  {area.label}
+                </a>
+              </li>
+            ))}
+          </ul>
         </nav>
         <div class="sidebar-footer">
           {helpUrl && (

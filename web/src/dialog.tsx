@@ -113,3 +113,16 @@ export function showForm<T>(
     ),
   });
 }
+
+interface DialogButtonProps {
+  title: string; // of the dialog, and of the button that opens it
+  button: string;
+  send: (values: FormValues) => Promise<unknown>;
+  kind?: string; // a class
+  children: ComponentChildren; // the fields
+}
+
+/* A button for showForm(). */
+export function DialogButton({ title, button, send, kind, children }: DialogButtonProps): JSX.Element {
+  return <button type="button" class={kind} onClick={() => showForm(title, button, send, children)}>{`${title}…`}</button>;
+}

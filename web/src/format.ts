@@ -71,3 +71,8 @@ export function quotaText(quota?: { storage?: number | null } | null): string {
 export function fold(text: string): string {
   return text.normalize('NFKD').replace(/\p{M}/gu, '').toLowerCase();
 }
+
+/* "bücher.example" → "xn--bcher-kva.example" */
+export function asciiDomain(domain: string): string {
+  return URL.canParse(`https://${domain}`) ? new URL(`https://${domain}`).hostname : domain;
+}

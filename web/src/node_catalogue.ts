@@ -4,6 +4,9 @@
  *     "there is no user %s": "Den Benutzer {1} gibt es nicht"          {1}: the first argument, unchanged
  *     "the last backup failed: %s": "… fehlgeschlagen: {text1}"        {text1}: the same, if it is a text of the node too
  *
+ * The key for a line of output lacks its "note: ", final period and line end.  A key that begins or ends with a blank, or
+ * begins with a comma, is part of a sentence, whose rest counts as an argument.
+ *
  * The types of JMAP errors and the names of health checks are keys too: they give the cause if the text itself is unknown.
  * en.json has only the texts that the pages word differently from the node. */
 import { type Language, language } from './i18n.ts';
@@ -17,15 +20,18 @@ const CATALOGUES: Record<Language, () => Promise<{ default: Record<string, strin
 };
 const CONVERSION = /%(?:\.\*)?(?:ll|z)?([sud])/;
 const PLACEHOLDER = /\{(text)?(\d)\}/g;
-const SMTP_CODE = /^[45]\d\d [45]\.\d+\.\d+ /;
+const SMTP_CODE = /^([45]\d\d )?[45]\.\d+\.\d+ /;
 const LINE_MAX = 1000; // characters; no text of the node is longer, and matching is not linear
 
 /* The HTTP API capitalizes a text, and adds a period. */
 function patternOf(format: string): RegExp {
-  const pieces = format.split(CONVERSION).map((piece, i) => {
-    if (i % 2) return piece === 's' ? '(.*?)' : '(-?\\d+)';
-    return piece.replaceAll('%%', '%').replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
-  });
+  const pieces = format
+    .replace(/^(?=,? )|(?<= )$/g, '%s')
+    .split(CONVERSION)
+    .map((piece, i) => {
+      if (i % 2) return piece === 's' ? '(.*?)' : '(-?\\d+)';
+      return piece.replaceAll('%%', '%').replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+    });
 
   return new RegExp(`^${pieces.join('')}\\.?$`, 'i');
 }

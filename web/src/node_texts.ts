@@ -1,5 +1,6 @@
 /* Texts that come from the node, which writes English, in the user's language.  node_catalogue.ts does the work, and is loaded
  * only once it is needed, or the page is idle. */
+import { date } from './format.ts';
 import { language, t } from './i18n.ts';
 
 /* English within a translation stands between these two, Unicode's left-to-right isolate. */
@@ -7,6 +8,11 @@ export const ENGLISH = /\u2066([^\u2069]*)\u2069/;
 
 export function asEnglish(text: string): string {
   return language === 'en' ? text : `\u2066${text}\u2069`;
+}
+
+/* The node writes times in UTC. */
+function withLocalTimes(text: string): string {
+  return text.replace(/\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/g, (time) => (Date.parse(time) ? date(time) : time));
 }
 
 let translate: ((line: string) => string | undefined) | undefined;
@@ -18,7 +24,7 @@ export async function loadNodeTexts(): Promise<void> {
 
 /* Translates a part of a sentence.  An unknown one follows the meaning of `name`, the name of a health check, if that is known. */
 export function nodePhrase(text: string, name = ''): string {
-  return translate?.(text) ?? [translate?.(name), asEnglish(text)].filter(Boolean).join(': ');
+  return withLocalTimes(translate?.(text) ?? [translate?.(name), asEnglish(text)].filter(Boolean).join(': '));
 }
 
 /* Translates a refusal, line by line.  An unknown line follows a lead-in: the meaning of `type`, the type of a JMAP error, if
@@ -34,5 +40,5 @@ export function nodeRefusal(text: string, type = '', tidy = (line: string) => li
       .trim();
   }
 
-  return text.split('\n').map(sentence).join('\n');
+  return withLocalTimes(text.split('\n').map(sentence).join('\n'));
 }

@@ -1,11 +1,9 @@
 /* The building blocks of the pages of the settings and of the admin console. */
-import { Plus } from 'lucide-static';
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useId, useRef } from 'preact/hooks';
 
 import { date, relativeTime } from './format.ts';
 import { t } from './i18n.ts';
-import { Icon } from './icon.tsx';
 import type { Query } from './node.ts';
 import { ErrorMessage } from './notices.tsx';
 
@@ -71,22 +69,6 @@ export function Time({ of }: { of: string }): JSX.Element {
     <time dateTime={of} title={date(of)}>
       {relativeTime(of)}
     </time>
-  );
-}
-
-/* A button above a long list that moves the focus to the form below it.  `form` is the form's label. */
-export function FormShortcut({ form }: { form: string }): JSX.Element {
-  function focus(): void {
-    const target = [...document.forms].find(({ ariaLabel }) => ariaLabel === form);
-
-    target?.scrollIntoView({ block: 'center' });
-    target?.querySelector('input')?.focus({ preventScroll: true });
-  }
-  return (
-    <button type="button" onClick={focus}>
-      <Icon of={Plus} />
-      {form}
-    </button>
   );
 }
 

@@ -1,5 +1,6 @@
 /* The form in which users choose their own password. */
 import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
 
 import { changeCredentials } from './confirm_password.ts';
 import { showModal } from './dialog.tsx';
@@ -30,15 +31,23 @@ function showNewKey(user: string, secret: string): Promise<unknown> {
 
 export function PasswordForm({ user, kind }: { user: string; kind?: string }): JSX.Element {
   const person = me.use();
+  const [isChosen, setChosen] = useState(false); // after a login by link
 
   async function change({ password, again }: { password: string; again: string }): Promise<void> {
     if (password !== again) throw new RequestError(t('The passwords do not match. Type the same password twice.'));
     const { said } = await changeCredentials(['passwd', user, '--password-stdin'], password);
 
     if (isRecoveryKey(said.trim())) await showNewKey(user, said.trim());
-    showToast(t('Password changed. Other browsers were logged out, and mail clients need the new password.'));
+    if (person?.by_link) setChosen(true);
+    else showToast(t('Password changed. Other browsers were logged out, and mail clients need the new password.'));
   }
 
+  if (isChosen)
+    return (
+      <p class="card good" role="status">
+        {t('Your password is set. Use it here and in your mail clients.')} <a href="/mail/">{t('Open your mail')}</a>
+      </p>
+    );
   if (person?.sealed && person.by_link)
     return (
       <>
@@ -49,7 +58,12 @@ export function PasswordForm({ user, kind }: { user: string; kind?: string }): J
       </>
     );
   return (
-    <Form send={change} button={t('Change password')} label={t('Your password')} kind={kind}>
+    <Form
+      send={change}
+      button={person?.by_link ? t('Set password') : t('Change password')}
+      label={t('Your password')}
+      kind={kind}
+    >
       <input hidden readonly autocomplete="username" value={user} />
       <Field label={t('New password')} name="password" type="password" autocomplete="new-password" required />
       <Field label={t('Repeat password')} name="again" type="password" autocomplete="new-password" required />

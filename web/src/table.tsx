@@ -11,6 +11,7 @@ import { ArrowDown, ArrowUp, ChevronLeft, ChevronRight, Search } from 'lucide-st
 import type { ComponentChildren, JSX } from 'preact';
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
 
+import { fold } from './format.ts';
 import { ActionButton } from './forms.tsx';
 import { t } from './i18n.ts';
 import { Icon } from './icon.tsx';
@@ -48,12 +49,16 @@ export interface TableState<R, P extends Paged<R> = Paged<R>> {
   reload: () => Promise<void>;
 }
 
-const PAGE_ROWS = 50;
+const PAGE_ROWS = 15; // with three lines each, they fit two screens of a laptop
 const TYPING_MS = 200;
 
 /* Loads again when the view or `load` changes, so `load` must come from useCallback(). */
-export function useTable<R, P extends Paged<R> = Paged<R>>(load: (view: TableView) => Promise<P>, sort = ''): TableState<R, P> {
-  const [view, setView] = useState<TableView>({ search: '', sort, offset: 0, limit: PAGE_ROWS });
+export function useTable<R, P extends Paged<R> = Paged<R>>(
+  load: (view: TableView) => Promise<P>,
+  sort = '',
+  search = '',
+): TableState<R, P> {
+  const [view, setView] = useState<TableView>({ search, sort, offset: 0, limit: PAGE_ROWS });
   const [state, setState] = useState<{ page?: P; error?: string; isLoading: boolean }>({ isLoading: true });
   const isUnreachable = unreachable.use();
   const newest = useRef(0);
@@ -94,12 +99,13 @@ function pagingOptions({ search, sort, offset, limit }: TableView): string[] {
 }
 
 /* useTable() for a command that takes PAGING_OPTIONS. */
-export function useCommandTable<R, P extends Paged<R> = Paged<R>>(argv: string[], sort = ''): TableState<R, P> {
+export function useCommandTable<R, P extends Paged<R> = Paged<R>>(argv: string[], sort = '', search = ''): TableState<R, P> {
   const key = JSON.stringify(argv);
 
   return useTable<R, P>(
     useCallback((view) => read<P>([...JSON.parse(key), ...pagingOptions(view)]), [key]),
     sort,
+    search,
   );
 }
 
@@ -182,7 +188,15 @@ export function PlainTable<R>({
   );
 }
 
-function SearchBox({ label, onSearch }: { label: string; onSearch: (text: string) => void }): JSX.Element {
+export function SearchBox({
+  label,
+  initial,
+  onSearch,
+}: {
+  label: string;
+  initial?: string;
+  onSearch: (text: string) => void;
+}): JSX.Element {
   const timer = useRef<number | undefined>(undefined);
 
   function onInput(text: string): void {
@@ -200,6 +214,8 @@ function SearchBox({ label, onSearch }: { label: string; onSearch: (text: string
         placeholder={t('Search')}
         autocapitalize="none"
         spellcheck={false}
+        defaultValue={initial}
+        onKeyDown={(event) => event.key === 'Enter' && event.preventDefault()} // it would submit a form around it
         onInput={(event) => onInput(event.currentTarget.value)}
       />
     </div>
@@ -249,7 +265,7 @@ export function Table<R>({ of: table, empty, searchable = true, children, ...lay
   return (
     <div class="paged">
       <div class="table-bar">
-        {searchable && <SearchBox label={layout.label} onSearch={(search) => change({ search })} />}
+        {searchable && <SearchBox label={layout.label} initial={view.search} onSearch={(search) => change({ search })} />}
         {children}
         <Pager of={table} />
       </div>
@@ -276,4 +292,25 @@ export function Table<R>({ of: table, empty, searchable = true, children, ...lay
       </div>
     </div>
   );
+}
+
+interface LocalTableProps<R> {
+  label: string;
+  empty: string;
+  rows: R[];
+  columns: [Column<R>, ...Column<R>[]];
+}
+
+/* Searches and pages rows that are all loaded, and keeps their order. */
+export function LocalTable<R extends object>({ rows, ...layout }: LocalTableProps<R>): JSX.Element {
+  const load = useCallback(
+    async ({ search, offset, limit }: TableView) => {
+      const found = rows.filter((row) => fold(Object.values(row).join(' ')).includes(fold(search.trim())));
+
+      return { total: found.length, offset, rows: found.slice(offset, offset + limit) };
+    },
+    [rows],
+  );
+
+  return <Table of={useTable<R>(load)} rowKey={(row) => JSON.stringify(row)} {...layout} />;
 }

@@ -32,7 +32,7 @@ export interface TraceEntry {
   reason: string;
 }
 
-interface TraceResult {
+export interface TraceResult {
   entries: TraceEntry[];
   more: boolean;
   unreached: { node: string; reason: string }[];
@@ -171,7 +171,15 @@ function columns(isAdmin: boolean, actions?: EntryActions): [Column<Row>, ...Col
 }
 
 /* The fields are named as the options of the command. */
-function SearchForm({ isAdmin, onSearch }: { isAdmin: boolean; onSearch: (options: string[]) => void }): JSX.Element {
+function SearchForm({
+  isAdmin,
+  text,
+  onSearch,
+}: {
+  isAdmin: boolean;
+  text?: string;
+  onSearch: (options: string[]) => void;
+}): JSX.Element {
   function search(values: FormValues): void {
     onSearch(Object.entries(values).flatMap(([name, value]) => (value?.trim() ? [`--${name}=${value.trim()}`] : [])));
   }
@@ -184,6 +192,7 @@ function SearchForm({ isAdmin, onSearch }: { isAdmin: boolean; onSearch: (option
         search(valuesOf(event.currentTarget));
       }}
     >
+      <Field label={t('Subject or name')} name="search" initial={text} placeholder={t('Any part of it')} />
       <Field label={t('From')} name="from" placeholder={t('Address or domain')} />
       <Field label={t('To')} name="to" placeholder={t('Address or domain')} />
       <Field
@@ -225,7 +234,11 @@ function Unreached({ nodes }: { nodes: TraceResult['unreached'] }): JSX.Element 
 function NoEntries({ isAdmin }: { isAdmin: boolean }): JSX.Element {
   return (
     <div class="quiet" role="status">
-      <p>{t('No entries match. From and To need a full address or a domain, not a part of one.')}</p>
+      <p>
+        {t(
+          'No entries match. From and To need a full address or a domain, not a part of one. For a part, use “Subject or name”.',
+        )}
+      </p>
       {isAdmin && (
         <p>
           {t(
@@ -243,9 +256,9 @@ async function loadPage(argv: string[], { limit }: TableView): Promise<TracePage
   return { ...rest, offset: 0, total: entries.length, rows: entries.map((entry, i) => ({ ...entry, key: String(i) })) };
 }
 
-/* Shows the trace of `user`; without one, that of all mail. */
-export function TraceSearch({ user, actions }: { user?: string; actions?: EntryActions }): JSX.Element {
-  const [options, setOptions] = useState<string[]>([]);
+/* Shows the trace of `user`; without one, that of all mail.  `text` is searched for at first. */
+export function TraceSearch({ user, text, actions }: { user?: string; text?: string; actions?: EntryActions }): JSX.Element {
+  const [options, setOptions] = useState(text ? [`--search=${text}`] : []);
   const load = useCallback(
     (view: TableView) => loadPage(['trace', ...(user ? [user] : []), ...options], view),
     [user, options],
@@ -254,7 +267,7 @@ export function TraceSearch({ user, actions }: { user?: string; actions?: EntryA
 
   return (
     <>
-      <SearchForm isAdmin={!user} onSearch={setOptions} />
+      <SearchForm isAdmin={!user} text={text} onSearch={setOptions} />
       {error && <ErrorMessage>{error}</ErrorMessage>}
       {isLoading && <Loading />}
       {page && !error && (
@@ -271,7 +284,7 @@ export function TraceSearch({ user, actions }: { user?: string; actions?: EntryA
             <NoEntries isAdmin={!user} />
           )}
           {page.more && view.limit < LIMIT_MAX && (
-            <ActionButton work={() => change({ limit: Math.min(2 * view.limit, LIMIT_MAX) })}>
+            <ActionButton work={() => change({ limit: Math.min(4 * view.limit, LIMIT_MAX) })}>
               {t('Show older entries')}
             </ActionButton>
           )}

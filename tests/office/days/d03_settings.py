@@ -13,7 +13,7 @@ EXTENDS_SITE = True
 SCRIPT = pathlib.Path(__file__).resolve().parents[2] / "web" / "office_settings.mjs"
 MESSAGE_MAX_MIB = 25
 RECIPIENTS_HOUR = 300
-SETTINGS = {"Largest message": f"{MESSAGE_MAX_MIB}M", "External recipients per user and hour": str(RECIPIENTS_HOUR)}
+SETTINGS = {"Largest message": f"{MESSAGE_MAX_MIB} MiB", "External recipients per user and hour": str(RECIPIENTS_HOUR)}
 
 
 def offered_size(site):

@@ -1,15 +1,16 @@
 /* The alias list. */
 import type { JSX } from 'preact';
 
-import { showDialog } from '../dialog.tsx';
-import { join } from '../format.ts';
-import { ActionButton, Field, Form, type FormValues } from '../forms.tsx';
+import { DialogButton, showDialog } from '../dialog.tsx';
+import { asciiDomain } from '../format.ts';
+import { ActionButton, Field, type FormValues } from '../forms.tsx';
 import { t } from '../i18n.ts';
-import { run } from '../node.ts';
+import { RequestError, read, run } from '../node.ts';
 import { showToast } from '../notices.tsx';
-import { FormShortcut, Page, pageUrl, Section, Time } from '../page.tsx';
+import { Page, pageUrl, Time } from '../page.tsx';
 import { Table, useCommandTable } from '../table.tsx';
-import type { Alias } from './types.ts';
+import { someOf } from './members.tsx';
+import type { Alias, PageProps } from './types.ts';
 
 /* Addresses are separated by blanks, commas or semicolons.  A URL may contain the last two, so it ends only at a blank. */
 function splitTargets(text: string): string[] {
@@ -22,7 +23,43 @@ function hostOf(target: string): string | undefined {
   return /^https:\/\/([^/?#]+)/.exec(target)?.[1];
 }
 
-function Targets({ targets }: Alias): JSX.Element {
+/* Catch-alls, webhooks and refusals are only on the page Aliases. */
+export function isGroup({ name, group, targets }: Alias): boolean {
+  return group && !name.includes('*') && !targets.some((target) => /^(https?)?:|,/.test(target));
+}
+
+export function aliasUrl(alias: Alias): string {
+  return pageUrl(isGroup(alias) ? 'groups' : 'aliases', alias.name);
+}
+
+export function targetNames({ targets }: Alias): string[] {
+  return targets.map((target) => hostOf(target) ?? target);
+}
+
+/* The commands that create an alias would change who gets the mail of an existing one. */
+export async function refuseExistingAlias(address: string): Promise<void> {
+  const normal = (text: string): string => text.toLowerCase().replace(/[^@]*$/, (domain) => asciiDomain(domain));
+
+  if ((await read<Alias[]>(['alias', 'list'])).some(({ name }) => normal(name) === normal(address)))
+    throw new RequestError(t('{address} exists already.', { address }));
+}
+
+export async function removeAlias(alias: Alias, onRemoved: () => unknown): Promise<void> {
+  const { name } = alias;
+  const text = t('Mail for this address will be rejected, and will no longer reach {recipients}.', {
+    recipients: someOf(targetNames(alias)),
+  });
+
+  if (!(await showDialog({ title: t('Remove {name}?', { name }), yes: t('Remove'), text }))) return;
+  await run(['alias', 'remove', name]);
+  await onRemoved();
+  showToast(t('{name} was removed.', { name }));
+}
+
+function Targets(alias: Alias): JSX.Element {
+  const { targets } = alias;
+
+  if (isGroup(alias)) return <a href={aliasUrl(alias)}>{someOf(targets)}</a>;
   return (
     <ul>
       {targets.map((target) => {
@@ -34,8 +71,8 @@ function Targets({ targets }: Alias): JSX.Element {
   );
 }
 
-export function Aliases(): JSX.Element {
-  const aliases = useCommandTable<Alias>(['alias', 'list'], 'name');
+export function Aliases({ rest: [search] }: PageProps): JSX.Element {
+  const aliases = useCommandTable<Alias>(['alias', 'list'], 'name', search);
   const { reload } = aliases;
 
   async function add({ address = '', targets = '' }: FormValues): Promise<void> {
@@ -43,60 +80,49 @@ export function Aliases(): JSX.Element {
     await reload();
     showToast(t('Alias {address} saved.', { address }));
   }
-  async function remove({ name, targets }: Alias): Promise<void> {
-    const text = t('Mail for this address will be rejected, and will no longer reach {recipients}.', {
-      recipients: join(targets.map((target) => hostOf(target) ?? target)),
-    });
-
-    if (!(await showDialog({ title: t('Remove {name}?', { name }), yes: t('Remove'), text }))) return;
-    await run(['alias', 'remove', name]);
-    await reload();
-    showToast(t('{name} was removed.', { name }));
-  }
   return (
-    <Page title={t('Aliases')} lead={t('Addresses that deliver to one or more recipients, such as info@ or office@.')}>
+    <Page
+      title={t('Aliases')}
+      lead={t('All addresses that have no mailbox of their own: further addresses of people, groups, forwards and catch-alls.')}
+    >
+      <DialogButton title={t('Add an alias')} button={t('Add')} send={add} kind="main">
+        <Field
+          label={t('Address')}
+          name="address"
+          required
+          autocomplete="off"
+          hint={t('*@example.org is a catch-all: it receives mail for all unknown addresses in the domain.')}
+        />
+        <Field
+          label={t('Recipients')}
+          name="targets"
+          lines={2}
+          required
+          hint={t(
+            'Addresses, or HTTPS URLs that receive each message as a webhook. If the alias already exists, they are added to it.',
+          )}
+        />
+      </DialogButton>
       <Table
         of={aliases}
         label={t('Aliases')}
         empty={t('No aliases yet.')}
         rowKey={({ name }) => name}
         columns={[
-          { label: t('Alias'), sort: 'name', cell: ({ name }) => name },
+          { label: t('Alias'), sort: 'name', cell: ({ name }) => <span class="unbroken">{name}</span> },
           { label: t('Recipients'), sort: 'target', cell: (alias) => <Targets {...alias} /> },
           { label: t('Created'), sort: '-created', kind: 'time', cell: ({ created }) => <Time of={created} /> },
           {
             label: t('Actions'),
             kind: 'actions',
             cell: (alias) => (
-              <ActionButton work={() => remove(alias)} about={alias.name}>
+              <ActionButton work={() => removeAlias(alias, reload)} about={alias.name}>
                 {t('Remove')}
               </ActionButton>
             ),
           },
         ]}
-      >
-        <FormShortcut form={t('Add an alias')} />
-      </Table>
-      <Section title={t('Add an alias')}>
-        <Form send={add} button={t('Add')} label={t('Add an alias')}>
-          <Field
-            label={t('Address')}
-            name="address"
-            required
-            autocomplete="off"
-            hint={t('*@example.org is a catch-all: it receives mail for all unknown addresses in the domain.')}
-          />
-          <Field
-            label={t('Recipients')}
-            name="targets"
-            lines={2}
-            required
-            hint={t(
-              'Addresses, or HTTPS URLs that receive each message as a webhook. If the alias already exists, they are added to it.',
-            )}
-          />
-        </Form>
-      </Section>
+      />
     </Page>
   );
 }

@@ -20,8 +20,10 @@ interface AuditEntry {
 function actor({ user, via, client }: AuditEntry): JSX.Element {
   return (
     <>
-      <div>{user}</div>
-      <small>{[via === 'browser' ? t('In a browser') : t('On the command line'), client].filter(Boolean).join(' · ')}</small>
+      <div class="unbroken">{user}</div>
+      <small class="unbroken">
+        {[via === 'browser' ? t('In a browser') : t('On the command line'), client].filter(Boolean).join(' · ')}
+      </small>
     </>
   );
 }
@@ -48,8 +50,8 @@ export function Audit(): JSX.Element {
           { label: t('Time'), sort: '-time', kind: 'time', cell: ({ time }) => date(time) },
           { label: t('Who'), cell: actor },
           { label: t('Command'), cell: ({ command }) => <code lang="en">{command}</code> },
-          { label: t('Result'), cell: result },
-          { label: t('Server'), cell: ({ node }) => node },
+          { label: t('Result'), cell: (entry) => <span class="unbroken">{result(entry)}</span> },
+          { label: t('Server'), cell: ({ node }) => <span class="unbroken">{node}</span> },
         ]}
       />
     </Page>

@@ -8,9 +8,11 @@ import { t } from '../i18n.ts';
 import { run, useCommand } from '../node.ts';
 import { showToast } from '../notices.tsx';
 import { Await, Page, Row, Rows, Section } from '../page.tsx';
+import { Tabs } from '../tabs.tsx';
 import { kindOf, SetCredentials, SetTarget, UnsavedKey } from './backup_target.tsx';
 import { Outcome, options } from './commands.tsx';
 import { BackupKeyField, RestoreFromBackup } from './restore.tsx';
+import type { PageProps } from './types.ts';
 
 interface Backup {
   file: string;
@@ -111,22 +113,49 @@ function Check(): JSX.Element {
 }
 
 /* The list comes from the target, which may be slow or refuse the login; the rest of the page works without it. */
-function Configured({ settings, target }: { settings: Settings; target: string }): JSX.Element {
+function Configured({
+  settings,
+  target,
+  tab,
+  children,
+}: {
+  settings: Settings;
+  target: string;
+  tab?: string;
+  children: JSX.Element;
+}): JSX.Element {
   const backups = useCommand<Backup[]>('backup', 'list');
   const [all = [], , reload] = backups;
-
-  return (
+  const kind = kindOf(target);
+  const times = [...new Set(all.map(({ time }) => time))];
+  const state = (
     <>
       <Target settings={settings} />
       <Await of={backups}>{(loaded) => <List backups={loaded} reload={reload} />}</Await>
       {all.length > 0 && <Check />}
-      {all.length > 0 && <RestoreFromBackup times={[...new Set(all.map(({ time }) => time))]} />}
-      {kindOf(target) !== 'directory' && <SetCredentials kind={kindOf(target)} reload={reload} />}
     </>
+  );
+  const restore = (
+    <Await of={backups}>
+      {() => (times.length ? <RestoreFromBackup times={times} /> : <p>{t('No backup yet. The first one will start soon.')}</p>)}
+    </Await>
+  );
+
+  return (
+    <Tabs
+      path={['backups']}
+      current={tab}
+      tabs={[
+        ['state', t('State'), state],
+        ['restore', t('Restore'), restore],
+        ['target', t('Change the target'), children],
+        kind !== 'directory' && ['credentials', t('Change the credentials'), <SetCredentials kind={kind} reload={reload} />],
+      ]}
+    />
   );
 }
 
-export function Backups(): JSX.Element {
+export function Backups({ rest: [tab] }: PageProps): JSX.Element {
   const settings = useCommand<Settings>('backup', 'show');
   const [, , reload] = settings;
 
@@ -139,12 +168,15 @@ export function Backups(): JSX.Element {
     >
       <UnsavedKey />
       <Await of={settings}>
-        {(loaded) => (
-          <>
-            {loaded.target && <Configured key={JSON.stringify(loaded)} settings={loaded} target={loaded.target} />}
-            <SetTarget reload={reload} isSet={Boolean(loaded.target)} />
-          </>
-        )}
+        {(loaded) =>
+          loaded.target ? (
+            <Configured key={JSON.stringify(loaded)} settings={loaded} target={loaded.target} tab={tab}>
+              <SetTarget reload={reload} isSet />
+            </Configured>
+          ) : (
+            <SetTarget reload={reload} isSet={false} />
+          )
+        }
       </Await>
     </Page>
   );

@@ -1,12 +1,14 @@
 /* The banned IP addresses. */
 import type { JSX } from 'preact';
 
+import { DialogButton } from '../dialog.tsx';
 import { date } from '../format.ts';
-import { ActionButton, Field, Form, type FormValues } from '../forms.tsx';
+import { ActionButton, Field, type FormValues } from '../forms.tsx';
 import { t } from '../i18n.ts';
 import { run } from '../node.ts';
-import { showToast } from '../notices.tsx';
-import { FormShortcut, Page, Section } from '../page.tsx';
+import { nodePhrase } from '../node_texts.ts';
+import { showToast, withLanguages } from '../notices.tsx';
+import { Page } from '../page.tsx';
 import { Table, useCommandTable } from '../table.tsx';
 
 interface Ban {
@@ -34,6 +36,20 @@ export function Bans(): JSX.Element {
       title={t('Blocked addresses')}
       lead={t('Connections from these addresses are refused. Clients that guess passwords are blocked automatically.')}
     >
+      <DialogButton title={t('Block an address')} button={t('Block')} send={add} kind="main">
+        <Field label={t('IP address or network')} name="address" required autocomplete="off" placeholder="192.0.2.7" />
+        <Field
+          label={t('duration|For')}
+          name="time"
+          initial="30d"
+          choices={[
+            ['1h', t('an hour')],
+            ['1d', t('a day')],
+            ['30d', t('30 days')],
+            ['365d', t('a year')],
+          ]}
+        />
+      </DialogButton>
       <Table
         of={bans}
         label={t('Blocked addresses')}
@@ -41,7 +57,7 @@ export function Bans(): JSX.Element {
         rowKey={({ address }) => address}
         columns={[
           { label: t('Address'), sort: 'address', cell: ({ address }) => address },
-          { label: t('Reason'), sort: 'cause', cell: ({ cause }) => <span lang="en">{cause}</span> },
+          { label: t('Reason'), sort: 'cause', cell: ({ cause }) => withLanguages(nodePhrase(cause)) },
           { label: t('Blocked until'), sort: 'until', kind: 'time', cell: ({ until }) => date(until) },
           {
             label: t('Actions'),
@@ -53,25 +69,7 @@ export function Bans(): JSX.Element {
             ),
           },
         ]}
-      >
-        <FormShortcut form={t('Block an address')} />
-      </Table>
-      <Section title={t('Block an address')}>
-        <Form send={add} button={t('Block')} label={t('Block an address')}>
-          <Field label={t('IP address or network')} name="address" required autocomplete="off" placeholder="192.0.2.7" />
-          <Field
-            label={t('duration|For')}
-            name="time"
-            initial="30d"
-            choices={[
-              ['1h', t('an hour')],
-              ['1d', t('a day')],
-              ['30d', t('30 days')],
-              ['365d', t('a year')],
-            ]}
-          />
-        </Form>
-      </Section>
+      />
     </Page>
   );
 }

@@ -5,8 +5,8 @@ import { showDialog } from '../dialog.tsx';
 import { date, join, relativeTime } from '../format.ts';
 import { ActionButton, Field, Form } from '../forms.tsx';
 import { t } from '../i18n.ts';
-import { RequestError, read, run, useQuery, withoutCommands } from '../node.ts';
-import { loadNodeTexts, nodeRefusal } from '../node_texts.ts';
+import { RequestError, run, useCommand, withoutCommands } from '../node.ts';
+import { nodeRefusal } from '../node_texts.ts';
 import { ErrorMessage, showToast } from '../notices.tsx';
 import { Await, Page, Section } from '../page.tsx';
 import { Acme } from './certificate_acme.tsx';
@@ -15,10 +15,6 @@ import type { PageProps, Status } from './types.ts';
 
 const RELOAD_MS = 3000;
 const FILE_MAX = 48 * 1024; // bytes: CERTIFICATE_PEM_MAX
-
-async function loadStatus(): Promise<Status> {
-  return (await Promise.all([read<Status>(['status']), loadNodeTexts()]))[0];
-}
 
 function describeRenewal({ state, next }: Status['renewal'], isSelfSigned: boolean): string {
   const time = next && date(new Date(1000 * next));
@@ -119,7 +115,7 @@ function Upload({ status, reload }: { status: Status; reload: () => Promise<void
 }
 
 export function CertificatePage({ person }: PageProps): JSX.Element {
-  const status = useQuery(loadStatus);
+  const status = useCommand<Status>('status');
   const [, , reload] = status;
 
   usePolling(reload, RELOAD_MS);

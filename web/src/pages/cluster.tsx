@@ -2,27 +2,23 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
-import { showDialog } from '../dialog.tsx';
+import { DialogButton, showDialog } from '../dialog.tsx';
 import { join, relativeTime } from '../format.ts';
-import { ActionButton, Copyable, Field, Form, type FormValues } from '../forms.tsx';
+import { ActionButton, Copyable, Field, type FormValues } from '../forms.tsx';
 import { plural, t } from '../i18n.ts';
-import { RequestError, read, run, useQuery } from '../node.ts';
-import { loadNodeTexts, nodePhrase } from '../node_texts.ts';
+import { RequestError, run, useCommand } from '../node.ts';
 import { showToast, withLanguages } from '../notices.tsx';
-import { Await, Page, Section } from '../page.tsx';
+import { Await, Page } from '../page.tsx';
 import { PlainTable } from '../table.tsx';
 import { backlogText, Diagram, linkState } from './cluster_diagram.tsx';
 import { Drill } from './cluster_drill.tsx';
 import { ClusterPlacement, loadOf } from './cluster_placement.tsx';
 import { options, splitList, usePolling } from './commands.tsx';
 import { DataCheck } from './data_check.tsx';
+import { problemText } from './health.tsx';
 import type { ClusterNode, ClusterStatus, Finding, PageProps } from './types.ts';
 
 const RELOAD_MS = 5000;
-
-async function loadStatus(): Promise<ClusterStatus> {
-  return (await Promise.all([read<ClusterStatus>(['cluster', 'status', '--verbose']), loadNodeTexts()]))[0];
-}
 
 function lastMerge({ self, link }: ClusterNode): string {
   if (self) return '';
@@ -53,10 +49,12 @@ function Health({ node, health }: { node: ClusterNode; health: Finding[] }): JSX
   if (!findings.length) return <span class="mark good unbroken">{t('Healthy')}</span>;
   return (
     <>
-      {findings.map(({ name, problem, severity }) => (
-        <div key={problem}>
-          <span class={severity === 'error' ? 'mark bad' : 'mark'}>{severity === 'error' ? t('Error') : t('Warning')}</span>{' '}
-          {withLanguages(nodePhrase(problem, name))}
+      {findings.map((finding) => (
+        <div key={finding.problem}>
+          <span class={finding.severity === 'error' ? 'mark bad' : 'mark'}>
+            {finding.severity === 'error' ? t('Error') : t('Warning')}
+          </span>{' '}
+          {withLanguages(problemText(finding))}
         </div>
       ))}
     </>
@@ -173,11 +171,36 @@ function Nodes({
   );
 }
 
-function Invite(): JSX.Element {
+function InviteFields(): JSX.Element {
   const [kind, setKind] = useState('server');
+
+  return (
+    <>
+      <p>{t('A new node replicates and serves all mail. Users can keep working while one node is down.')}</p>
+      <Field
+        label={t('Kind of node')}
+        name="kind"
+        choices={[
+          ['server', t('Server: serves all users')],
+          ['laptop', t('Laptop: holds only the mail of some users')],
+        ]}
+        initial={kind}
+        onInput={({ currentTarget }) => setKind(currentTarget.value)}
+      />
+      {kind === 'laptop' && <Field label={t('Users')} name="users" required hint={t('Separate addresses with commas.')} />}
+      <Field
+        label={t('Address of this node')}
+        name="address"
+        hint={t('Optional. Enter a host and port if other nodes cannot reach this node by its name.')}
+      />
+    </>
+  );
+}
+
+function Invite(): JSX.Element {
   const [token, setToken] = useState<string>();
 
-  async function invite({ users = '', address }: FormValues): Promise<void> {
+  async function invite({ kind, users = '', address }: FormValues): Promise<void> {
     const grants = splitList(users).map((user) => `--user=${user}`);
 
     setToken(undefined);
@@ -185,27 +208,10 @@ function Invite(): JSX.Element {
     setToken((await run(['cluster', 'invite', ...grants, ...options({ address })])).said.trim());
   }
   return (
-    <Section
-      title={t('Add a node')}
-      lead={t('A new node replicates and serves all mail. Users can keep working while one node is down.')}
-    >
-      <Form send={invite} button={t('Create a join token')} label={t('Add a node')} keep>
-        <Field
-          label={t('Kind of node')}
-          choices={[
-            ['server', t('Server: serves all users')],
-            ['laptop', t('Laptop: holds only the mail of some users')],
-          ]}
-          initial={kind}
-          onInput={({ currentTarget }) => setKind(currentTarget.value)}
-        />
-        {kind === 'laptop' && <Field label={t('Users')} name="users" required hint={t('Separate addresses with commas.')} />}
-        <Field
-          label={t('Address of this node')}
-          name="address"
-          hint={t('Optional. Enter a host and port if other nodes cannot reach this node by its name.')}
-        />
-      </Form>
+    <>
+      <DialogButton title={t('Add a node')} button={t('Create a join token')} send={invite} kind="main">
+        <InviteFields />
+      </DialogButton>
       {token && (
         <div class="card good" role="status">
           <p>
@@ -216,24 +222,31 @@ function Invite(): JSX.Element {
           <Copyable text={`posthorn setup --join ${token}`} label={t('the command')} secret />
         </div>
       )}
-    </Section>
+    </>
   );
 }
 
 export function Cluster({ person }: PageProps): JSX.Element {
-  const status = useQuery(loadStatus);
+  const status = useCommand<ClusterStatus>('cluster', 'status', '--verbose');
   const [, , reload] = status;
 
   usePolling(reload, RELOAD_MS);
   return (
     <Page
-      title={t('Nodes')}
+      title={t('Servers')}
       lead={t('Every node stores, accepts and serves mail. Changes made during a partition are merged afterwards.')}
     >
-      <Await of={status}>{(loaded) => <Nodes status={loaded} person={person} reload={reload} />}</Await>
-      <Drill />
       <Invite />
+      <Await of={status}>{(loaded) => <Nodes status={loaded} person={person} reload={reload} />}</Await>
+    </Page>
+  );
+}
+
+export function Checks({ person }: PageProps): JSX.Element {
+  return (
+    <Page title={t('Checks')}>
       <DataCheck node={person.node} />
+      <Drill />
     </Page>
   );
 }

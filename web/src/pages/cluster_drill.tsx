@@ -6,7 +6,7 @@ import { join, relativeTime } from '../format.ts';
 import { ActionButton } from '../forms.tsx';
 import { t } from '../i18n.ts';
 import { read, withoutCommands } from '../node.ts';
-import { loadNodeTexts, nodePhrase } from '../node_texts.ts';
+import { nodePhrase } from '../node_texts.ts';
 import { withLanguages } from '../notices.tsx';
 import { Section } from '../page.tsx';
 
@@ -94,7 +94,6 @@ export function Drill(): JSX.Element {
 
   async function runDrill(): Promise<void> {
     setReport(undefined);
-    await loadNodeTexts();
     setReport(await read<DrillReport>(['cluster', 'drill']));
   }
   return (

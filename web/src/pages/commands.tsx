@@ -5,6 +5,8 @@ import { useEffect, useId, useState } from 'preact/hooks';
 import { Field, type FieldProps } from '../forms.tsx';
 import { t } from '../i18n.ts';
 import { read, withoutCommands } from '../node.ts';
+import { nodePhrase } from '../node_texts.ts';
+import { withLanguages } from '../notices.tsx';
 import type { User } from './types.ts';
 
 const SUGGESTIONS = 10;
@@ -40,15 +42,19 @@ export function usePolling(reload: () => Promise<void>, intervalMs: number): voi
   }, [reload, intervalMs]);
 }
 
-/* A success, with the node's own account of it, which is in English. */
+/* A success, with the node's own account of it. */
 export function Outcome({ title, output }: { title: string; output: string }): JSX.Element {
   return (
     <div class="card good" role="status">
       <strong>{title}</strong>
       {output.trim() && (
         // biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users must be able to scroll it
-        <pre class="command-output" lang="en" tabIndex={0}>
-          {withoutCommands(output).trim()}
+        <pre class="command-output" tabIndex={0}>
+          {withLanguages(
+            withoutCommands(output)
+              .trim()
+              .replace(/.+/g, (line) => nodePhrase(line)),
+          )}
         </pre>
       )}
     </div>

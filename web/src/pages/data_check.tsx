@@ -5,6 +5,8 @@ import { useState } from 'preact/hooks';
 import { ActionButton, Form, type FormValues } from '../forms.tsx';
 import { plural, t } from '../i18n.ts';
 import { RequestError, run } from '../node.ts';
+import { nodePhrase } from '../node_texts.ts';
+import { withLanguages } from '../notices.tsx';
 import { Row, Rows, Section } from '../page.tsx';
 import { Outcome, options } from './commands.tsx';
 import { BackupKeyField } from './restore.tsx';
@@ -65,7 +67,7 @@ export function DataCheck({ node }: { node: string }): JSX.Element {
           </p>
           <Rows label={t('Data check')}>
             {left.slice(0, SHOWN_MAX).map((damage) => (
-              <Row key={JSON.stringify(damage)} title={placeOf(damage)} note={<span lang="en">{damage.what}</span>} />
+              <Row key={JSON.stringify(damage)} title={placeOf(damage)} note={withLanguages(nodePhrase(damage.what))} />
             ))}
           </Rows>
           <Form send={repair} button={t('Repair')} label={t('Repair')}>

@@ -1,12 +1,12 @@
 /* Printers and scanners that send mail without a login. */
 import type { JSX } from 'preact';
 
-import { showDialog } from '../dialog.tsx';
-import { ActionButton, Field, Form, type FormValues } from '../forms.tsx';
+import { DialogButton, showDialog } from '../dialog.tsx';
+import { ActionButton, Field, type FormValues } from '../forms.tsx';
 import { t } from '../i18n.ts';
 import { run, useCommand } from '../node.ts';
 import { showToast } from '../notices.tsx';
-import { Await, Page, Row, Rows, Section } from '../page.tsx';
+import { Await, Page, Row, Rows } from '../page.tsx';
 import { options } from './commands.tsx';
 
 interface Device {
@@ -37,6 +37,11 @@ export function Devices(): JSX.Element {
         'A printer or scanner that cannot log in may send mail from its IP address, with one sender address. It must use the submission port.',
       )}
     >
+      <DialogButton title={t('Add a device')} button={t('Add')} send={add} kind="main">
+        <Field label={t('Name')} name="name" required autocomplete="off" placeholder="scanner" />
+        <Field label={t('IP address or network')} name="ip" required placeholder="10.0.0.20" />
+        <Field label={t('Sender address')} name="from" required inputmode="email" hint={t('It must be a user or an alias.')} />
+      </DialogButton>
       <Await of={devices}>
         {(all) => (
           <Rows label={t('Devices')} none={t('No device may send without a login.')}>
@@ -50,19 +55,6 @@ export function Devices(): JSX.Element {
           </Rows>
         )}
       </Await>
-      <Section title={t('Add a device')}>
-        <Form send={add} button={t('Add')} label={t('Add a device')}>
-          <Field label={t('Name')} name="name" required autocomplete="off" placeholder="scanner" />
-          <Field label={t('IP address or network')} name="ip" required placeholder="10.0.0.20" />
-          <Field
-            label={t('Sender address')}
-            name="from"
-            required
-            inputmode="email"
-            hint={t('It must be a user or an alias.')}
-          />
-        </Form>
-      </Section>
     </Page>
   );
 }

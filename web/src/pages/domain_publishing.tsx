@@ -258,21 +258,15 @@ function PolicySection({ settings, reload }: SettingsProps): JSX.Element {
   );
 }
 
-/* Shows `children` between the provider and the policy, and calls `onChange` when the records may have changed. */
-export function Publishing(props: { name: string; onChange: () => unknown; children: JSX.Element }): JSX.Element {
-  const query = useCommand<DomainSettings[]>('dns', 'list', props.name);
-  const [, , reloadSettings] = query;
+export function Publishing({ name }: { name: string }): JSX.Element {
+  const query = useCommand<DomainSettings[]>('dns', 'list', name);
+  const [, , reload] = query;
 
-  async function reload(): Promise<void> {
-    props.onChange();
-    await reloadSettings();
-  }
   return (
     <Await of={query}>
       {([settings]) => (
         <>
           {settings && <ProviderSection settings={settings} reload={reload} />}
-          {props.children}
           {settings && <PolicySection settings={settings} reload={reload} />}
         </>
       )}

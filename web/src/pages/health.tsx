@@ -5,7 +5,7 @@ import type { JSX } from 'preact';
 import { plural, t } from '../i18n.ts';
 import { Icon } from '../icon.tsx';
 import { type Me, withoutCommands } from '../node.ts';
-import { nodePhrase } from '../node_texts.ts';
+import { ENGLISH, nodePhrase } from '../node_texts.ts';
 import { withLanguages } from '../notices.tsx';
 import { pageUrl } from '../page.tsx';
 import { fixFor } from './health_fixes.ts';
@@ -13,8 +13,17 @@ import type { Finding, Status } from './types.ts';
 
 const ICONS = { error: CircleAlert, warning: TriangleAlert, advice: Info };
 
+/* The checks of DNS end with a list such as "MX example.org is missing, A mail.example.org is wrong". */
+export function problemText({ problem, name }: Finding): string {
+  return nodePhrase(withoutCommands(problem), name).replace(ENGLISH, (whole, list: string) =>
+    /^([A-Z]+ \S+ is (missing|wrong)(, |$))+$/.test(list)
+      ? list.replaceAll('is missing', `(${t('missing')})`).replaceAll('is wrong', `(${t('differs')})`)
+      : whole,
+  );
+}
+
 function FindingRow({ finding, person }: { finding: Finding; person: Me }): JSX.Element {
-  const { name, severity, node, problem } = finding;
+  const { name, severity, node } = finding;
   const { path, label, advice, isPerNode } = fixFor(finding);
   const level = { error: t('Error'), warning: t('Warning'), advice: t('Advice') }[severity];
   const other = isPerNode && person.elsewhere.find((url) => new URL(url).hostname === node);
@@ -24,7 +33,7 @@ function FindingRow({ finding, person }: { finding: Finding; person: Me }): JSX.
       <Icon of={ICONS[severity]} />
       <div>
         <b>{node ? t('{severity} on {node}:', { severity: level, node }) : t('{severity}:', { severity: level })}</b>
-        {withLanguages(` ${nodePhrase(withoutCommands(problem), name)}.`)}
+        {withLanguages(` ${problemText(finding)}.`)}
         <small>
           {advice} <code>{name}</code>
         </small>

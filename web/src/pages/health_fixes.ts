@@ -46,7 +46,7 @@ function accountFixes({ subject }: Finding): Row[] {
   ];
 }
 
-function mailFixes(): Row[] {
+function mailFixes({ name }: Finding): Row[] {
   return [
     [
       ['webhook-*'],
@@ -55,7 +55,7 @@ function mailFixes(): Row[] {
     [
       ['dmarc-failing', 'tls-failing'],
       {
-        path: ['reports'],
+        path: name === 'tls-failing' ? ['reports', 'tls'] : ['reports'],
         label: t('See the reports'),
         advice: t('Find the senders that fail, and correct their DNS records.'),
       },
@@ -100,7 +100,7 @@ function storageFixes(): Row[] {
     [
       ['data-damaged', 'directory-damaged', 'file-damaged', 'mail-missing', 'queue-unreadable', 'snooze-failing'],
       {
-        path: ['nodes'],
+        path: ['checks'],
         label: t('Check and repair'),
         advice: t('A repair fetches damaged data from other nodes or the backup. Check the disk, too.'),
         isPerNode: true,
@@ -133,7 +133,7 @@ function nodeFixes(): Row[] {
     [
       ['no-client-host'],
       {
-        path: ['settings'],
+        path: ['settings', 'client_host'],
         label: t('Open the settings'),
         advice: t('Set client_host on the command line, to a name that no node has.'),
       },
@@ -167,7 +167,7 @@ function nodeFixes(): Row[] {
 
 /* A row for the exact name wins over one such as "queue-*".  The rest, and checks of newer releases, concern a node. */
 export function fixFor(finding: Finding): Fix {
-  const rows = [...accountFixes(finding), ...mailFixes(), ...storageFixes(), ...nodeFixes()];
+  const rows = [...accountFixes(finding), ...mailFixes(finding), ...storageFixes(), ...nodeFixes()];
   const fits = (name: string): boolean => name.endsWith('*') && finding.name.startsWith(name.slice(0, -1));
   const row = rows.find(([names]) => names.includes(finding.name)) ?? rows.find(([names]) => names.some(fits));
 

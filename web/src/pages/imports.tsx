@@ -6,8 +6,8 @@ import { showDialog } from '../dialog.tsx';
 import { folderName, relativeTime } from '../format.ts';
 import { ActionButton, Checkbox, Field, Form, type FormValues, valuesOf } from '../forms.tsx';
 import { plural, t } from '../i18n.ts';
-import { read, run, useQuery } from '../node.ts';
-import { loadNodeTexts, nodePhrase, nodeRefusal } from '../node_texts.ts';
+import { run, useCommand } from '../node.ts';
+import { nodePhrase, nodeRefusal } from '../node_texts.ts';
 import { ErrorMessage, showToast, withLanguages } from '../notices.tsx';
 import { Await, Page, Section } from '../page.tsx';
 import { DropZone, FileImports } from '../transfer/files.tsx';
@@ -40,10 +40,6 @@ interface ServerImport extends ImportRequest {
 
 const ACTIVE_MS = 1000;
 const IDLE_MS = 10000;
-
-async function loadImports(): Promise<ServerImport[]> {
-  return (await Promise.all([read<ServerImport[]>(['import', 'list']), loadNodeTexts()]))[0];
-}
 
 async function start(request: ImportRequest, password = ''): Promise<void> {
   const { user, host, login, master, folder, tls, follow } = request;
@@ -180,7 +176,7 @@ function ServerForm({ user, reload }: { user?: string; reload: () => Promise<voi
 }
 
 function FromServer({ user, node }: { user?: string; node: string }): JSX.Element {
-  const imports = useQuery(loadImports);
+  const imports = useCommand<ServerImport[]>('import', 'list');
   const [all, , reload] = imports;
 
   usePolling(reload, all?.some(({ ended }) => !ended) ? ACTIVE_MS : IDLE_MS);

@@ -2,57 +2,64 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
-import { showForm } from '../dialog.tsx';
-import { ActionButton, Copyable, Field } from '../forms.tsx';
+import { DialogButton } from '../dialog.tsx';
+import { date } from '../format.ts';
+import { ActionButton, Copyable, Field, type FormValues } from '../forms.tsx';
 import { t } from '../i18n.ts';
-import { type CommandResult, run } from '../node.ts';
-import { loadNodeTexts, nodePhrase } from '../node_texts.ts';
+import { type CommandResult, onUserChange, RequestError, run, useCommand, withoutCommands } from '../node.ts';
+import { nodePhrase, nodeRefusal } from '../node_texts.ts';
+import { showToast, withLanguages } from '../notices.tsx';
+import { observable } from '../observable.ts';
 import { QrCode } from '../qr_code.tsx';
-import { linkHere } from './credentials.tsx';
+import { isGroup } from './aliases.tsx';
+import { options } from './commands.tsx';
+import { Credentials, createLoginLink, linkHere, type NewCredentials, runWithPassword } from './credentials.tsx';
+import { GroupBoxes } from './members.tsx';
+import type { Alias } from './types.ts';
 
 interface Invited {
   user: string;
   full_name: string;
   link: string | null; // null: the user existed
+  expires?: string; // of the link
 }
 
 const EXAMPLE = 'address;name;groups\nada@example.org;Ada Lovelace;all sales';
 
-function askPerson(): Promise<CommandResult | undefined> {
-  return showForm(
-    t('Someone joins'),
-    t('Invite'),
-    ({ name = '', user = '', groups = '' }) =>
-      run(['user', 'invite', '--json', '--name', name, '--groups', groups, '--', user]),
+/* In the module, so that a visit to another page does not lose the links. */
+const sheets = observable<Invited[]>([]);
+
+onUserChange(() => sheets.set([]));
+
+function PersonFields(): JSX.Element {
+  const [aliases = []] = useCommand<Alias[]>('alias', 'list');
+
+  return (
     <>
       <p>{t('You get a link with which the person chooses a password.')}</p>
       <Field label={t('Full name')} name="name" autocomplete="off" />
       <Field label={t('Email address')} name="user" type="email" required autocomplete="off" />
-      <Field label={t('Groups')} name="groups" hint={t('Their addresses, separated by commas. Missing groups are created.')} />
-    </>,
+      <GroupBoxes groups={aliases.filter(isGroup)} />
+    </>
   );
 }
 
-function askList(): Promise<CommandResult | undefined> {
-  return showForm(
-    t('Several people join'),
-    t('Invite'),
-    ({ list }) => run(['user', 'import', '--json'], list),
-    <Field
-      label={t('List of people')}
-      name="list"
-      lines={10}
-      required
-      placeholder={EXAMPLE}
-      hint={t(
-        'An address and a name on each line, or a spreadsheet with the headings address, name and groups. Other columns are ignored.',
-      )}
-    />,
-  );
+function invitePerson({ name = '', user = '', ...groups }: FormValues): Promise<CommandResult> {
+  return run(['user', 'invite', '--json', '--name', name, '--groups', Object.keys(groups).join(), '--', user]);
 }
 
-function Sheet({ user, full_name, link }: Invited): JSX.Element {
-  if (!link) return <p>{t('{name} exists, and was updated.', { name: user })}</p>;
+/* The catalogue of the node's texts takes "line 3: …" for an error in a Sieve script. */
+function inviteList({ list }: FormValues): Promise<CommandResult> {
+  return run(['user', 'import', '--json'], list).catch((error) => {
+    const [, line, cause] = /^posthorn: line (\d+): (.+)/.exec(error.answer?.errors ?? '') ?? [];
+
+    if (!line || !cause) throw error;
+    throw new RequestError(t('Nobody was added. Line {line}: {text}', { line, text: nodeRefusal(cause, '', withoutCommands) }));
+  });
+}
+
+function Sheet({ user, full_name, link, expires }: Invited): JSX.Element {
+  if (!link || !expires) return <p>{t('{name} exists, and was updated.', { name: user })}</p>;
   return (
     <div class="card invitation-sheet">
       <QrCode text={linkHere(link)} label={t('QR code of the link')} />
@@ -60,8 +67,8 @@ function Sheet({ user, full_name, link }: Invited): JSX.Element {
         <h2>{full_name || user}</h2>
         <p>
           {t(
-            'Your address is {address}. Within a week, open this link or scan the code, and choose a password. The link works once.',
-            { address: user },
+            'Your address is {address}. Open this link or scan the code, and choose a password. The link works once, until {time}.',
+            { address: user, time: date(expires) },
           )}
         </p>
         <Copyable text={linkHere(link)} label={t('the link')} />
@@ -76,38 +83,77 @@ function Sheet({ user, full_name, link }: Invited): JSX.Element {
 }
 
 export function Invitations({ onAdded }: { onAdded: () => Promise<unknown> }): JSX.Element {
-  const [invited, setInvited] = useState<Invited[]>([]);
+  const invited = sheets.use();
   const [notes, setNotes] = useState<string[]>([]);
+  const [added, setAdded] = useState<NewCredentials>();
 
-  async function invite(ask: typeof askList): Promise<void> {
-    const result = await ask();
+  async function add({ user = '', name, password: typed }: FormValues): Promise<void> {
+    const made = await runWithPassword(['user', 'add', user, ...options({ name })], typed);
 
-    if (!result) return;
-    setInvited((earlier) => [...(result.out as Invited[]), ...earlier.filter(({ link }) => link)]);
-    await loadNodeTexts();
+    setAdded({ user, ...made }); // it cannot be shown again, whatever fails next
+    showToast(t('User {user} added.', { user }));
+    // A link does not open a sealed mailbox.
+    if (!made.recoveryKey) setAdded({ user, ...made, link: await createLoginLink(user) });
+    await onAdded();
+  }
+  async function show(result: CommandResult): Promise<void> {
+    sheets.set([...(result.out as Invited[]), ...sheets.get().filter(({ link }) => link)]);
     setNotes(result.errors.match(/(?<=^note: ).+/gm) ?? []);
     await onAdded();
   }
   return (
     <div class="invitations">
       <div class="actions">
-        <ActionButton work={() => invite(askPerson)}>{t('Someone joins…')}</ActionButton>
-        <ActionButton work={() => invite(askList)}>{t('Paste a list…')}</ActionButton>
+        <DialogButton
+          title={t('Someone joins')}
+          button={t('Invite')}
+          send={(values) => invitePerson(values).then(show)}
+          kind="main"
+        >
+          <PersonFields />
+        </DialogButton>
+        <DialogButton title={t('Paste a list')} button={t('Invite')} send={(values) => inviteList(values).then(show)}>
+          <Field
+            label={t('List of people')}
+            name="list"
+            lines={10}
+            required
+            placeholder={EXAMPLE}
+            hint={t(
+              'An address and a name on each line, or a spreadsheet with the headings address, name and groups. Other columns are ignored.',
+            )}
+          />
+        </DialogButton>
+        <DialogButton title={t('Add with a password')} button={t('Add')} send={add}>
+          <Field label={t('Email address')} name="user" type="email" required autocomplete="off" />
+          <Field label={t('Full name')} name="name" autocomplete="off" />
+          <Field
+            label={t('Password')}
+            name="password"
+            type="password"
+            autocomplete="new-password"
+            hint={t('Leave it empty to generate a password.')}
+          />
+        </DialogButton>
         {invited.some(({ link }) => link) && (
           <>
             <ActionButton work={() => print()}>{t('Print the sheets')}</ActionButton>
+            <ActionButton work={() => sheets.set([])}>{t('I have handed them out')}</ActionButton>
             <span role="status">{t('This is shown only once.')}</span>
           </>
         )}
       </div>
-      {notes.map((note) => (
-        <p key={note} class="quiet">
-          {nodePhrase(note)}
-        </p>
-      ))}
-      {invited.map((person) => (
-        <Sheet key={person.link ?? person.user} {...person} />
-      ))}
+      {added && <Credentials {...added} />}
+      <div class="invitation-sheets">
+        {notes.map((note) => (
+          <p key={note} class="quiet">
+            {withLanguages(nodePhrase(note))}
+          </p>
+        ))}
+        {invited.map((person) => (
+          <Sheet key={person.link ?? person.user} {...person} />
+        ))}
+      </div>
     </div>
   );
 }

@@ -1,5 +1,6 @@
 /* The policy by which mailboxes near their quota make room, of a user or a domain. */
 import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
 
 import { Field, Form, type FormValues } from '../forms.tsx';
 import { t } from '../i18n.ts';
@@ -17,6 +18,7 @@ interface Policy {
 export function MakeRoom({ subject }: { subject: string }): JSX.Element {
   const query = useCommand<Policy>('make-room', 'show', subject);
   const [, , reload] = query;
+  const [chosen, setChosen] = useState<string>();
   const states = [
     ['off', t('setting|Off')],
     ['on', t('setting|On')],
@@ -31,6 +33,7 @@ export function MakeRoom({ subject }: { subject: string }): JSX.Element {
   }
   function form(policy: Policy): JSX.Element {
     const [state, stateText] = states[policy.enabled ? 1 : 0];
+    const shown = chosen ?? (policy.inherited ? 'default' : state);
     const inherited = policy.inherited ? `${t('domain default')}: ${stateText}` : t('domain default');
 
     return (
@@ -38,15 +41,17 @@ export function MakeRoom({ subject }: { subject: string }): JSX.Element {
         <Field
           label={t('Delete the oldest mail')}
           name="state"
-          initial={policy.inherited ? 'default' : state}
+          initial={shown}
+          onInput={({ currentTarget }) => setChosen(currentTarget.value)}
           choices={subject.startsWith('@') ? states : [['default', inherited], ...states]}
         />
         <Field
           label={t('Further folders')}
           name="folders"
           lines={3}
+          disabled={shown !== 'on'}
           initial={policy.folders.join('\n')}
-          hint={t('One per line, such as Lists/News. They apply only with On.')}
+          hint={t('One per line, such as Lists/News. Their oldest mail is deleted once Trash and Junk are empty.')}
         />
       </Form>
     );

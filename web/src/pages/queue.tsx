@@ -2,23 +2,44 @@
 import type { JSX } from 'preact';
 
 import { showDialog } from '../dialog.tsx';
+import { date } from '../format.ts';
 import { ActionButton } from '../forms.tsx';
 import { t } from '../i18n.ts';
 import { run } from '../node.ts';
-import { showToast } from '../notices.tsx';
+import { nodePhrase } from '../node_texts.ts';
+import { showToast, withLanguages } from '../notices.tsx';
 import { Page, Time } from '../page.tsx';
 import { Table, useCommandTable } from '../table.tsx';
 import type { QueueEntry } from './types.ts';
 
+/* Rewords a status of admin/commands/queue/queue_status.c, whose time is in the node's zone.  A remote reply stays as it is. */
+function statusOf(text: string, at: string): string {
+  const time = date(at);
+  const states: Record<string, string> = {
+    'deferred until': t('deferred until {time}', { time }),
+    'scheduled for': t('scheduled for {time}', { time }),
+    'held since': t('held since {time}', { time }),
+    'dropped at': t('dropped on {time}', { time }),
+    'failed at': t('failed on {time}', { time }),
+    'sent at': t('sent on {time}', { time }),
+    'due now': t('due now'),
+  };
+  const [, words = '', reason, reply = ''] = /^(\w+ \w+)(?: [\d -]+:\d\d)?(?:: (.*?)( \(\d{3}\).*)?)?$/.exec(text) ?? [];
+
+  if (text.startsWith('in doubt: '))
+    return t('handed over on {time}, but never confirmed; a retry may send it twice', { time });
+  if (/^sending: .* received /.test(text)) return t('handed over on {time}, and not confirmed yet', { time });
+  if (!states[words]) return nodePhrase(text);
+  return states[words] + (reason ? `: ${nodePhrase(reason)}${reply}` : '');
+}
+
 function Recipients({ to }: Pick<QueueEntry, 'to'>): JSX.Element {
   return (
     <ul>
-      {to.map(({ address, text }) => (
+      {to.map(({ address, text, at }) => (
         <li key={address}>
           {address}
-          <div class="quiet" lang="en">
-            {text}
-          </div>
+          <div class="quiet">{withLanguages(statusOf(text, at))}</div>
         </li>
       ))}
     </ul>

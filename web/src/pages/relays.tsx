@@ -2,10 +2,10 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
-import { type Close, showDialog, showModal } from '../dialog.tsx';
+import { type Close, DialogButton, showDialog, showModal } from '../dialog.tsx';
 import { ActionButton, Checkbox, Field, Form, type FormValues } from '../forms.tsx';
 import { t } from '../i18n.ts';
-import { messageOf, RequestError, run, useCommand } from '../node.ts';
+import { messageOf, RequestError, read, run, useCommand } from '../node.ts';
 import { showToast, withLanguages } from '../notices.tsx';
 import { Await, Page, Row, Rows, Section } from '../page.tsx';
 import { MoreOptions, Outcome, options } from './commands.tsx';
@@ -127,12 +127,47 @@ async function replace(name: string, values: FormValues): Promise<void> {
   await store(name, values);
 }
 
-function AddRelay({ routing, reload }: { routing: Routing; reload: () => Promise<void> }): JSX.Element {
+function NewRelayFields({ routing }: { routing: Routing }): JSX.Element {
   const [preset, setPreset] = useState('');
 
+  return (
+    <>
+      <Field
+        label={t('Provider')}
+        name="preset"
+        choices={[['', t('Any SMTP server')], ...PROVIDERS]}
+        initial={preset}
+        onInput={({ currentTarget }) => setPreset(currentTarget.value)}
+      />
+      {preset === '' && <CustomFields />}
+      {preset === 'ses' && <Field label={t('Region')} name="region" required placeholder="eu-west-1" />}
+      {preset === 'mailgun' && (
+        <Field
+          label={t('Region')}
+          name="region"
+          choices={[
+            ['us', 'US'],
+            ['eu', 'EU'],
+          ]}
+        />
+      )}
+      <Credentials preset={preset} />
+      <Field label={t('Name')} name="name" autocomplete="off" placeholder={preset || 'relay'} />
+      <RecipientLimit />
+      <Checkbox
+        label={t('Test it, then send all mail through it')}
+        name="everything"
+        initial={!routing.routes.some(({ name }) => isUsed(routing, name))}
+      />
+    </>
+  );
+}
+
+function AddRelay({ routing, reload }: { routing: Routing; reload: () => Promise<void> }): JSX.Element {
   async function add({ name = '', everything, ...values }: FormValues): Promise<void> {
-    const route = name.trim().toLowerCase() || preset || 'relay';
-    const exists = routing.routes.some((relay) => relay.name === route);
+    const route = name.trim().toLowerCase() || values.preset || 'relay';
+    const { routes } = await read<Routing>(['route', 'list']); // an attempt that failed its test has stored one
+    const exists = routes.some((relay) => relay.name === route);
 
     if (exists && !(await showDialog({ title: t('Replace the relay “{name}”?', { name: route }), yes: t('Replace') }))) return;
     await (exists ? replace : store)(route, values);
@@ -144,41 +179,12 @@ function AddRelay({ routing, reload }: { routing: Routing; reload: () => Promise
     } finally {
       await reload();
     }
-    setPreset('');
     showToast(t('Saved.'));
   }
   return (
-    <Section title={t('Add a relay')}>
-      <Form send={add} button={t('Add')} label={t('Add a relay')}>
-        <Field
-          label={t('Provider')}
-          name="preset"
-          choices={[['', t('Any SMTP server')], ...PROVIDERS]}
-          initial={preset}
-          onInput={({ currentTarget }) => setPreset(currentTarget.value)}
-        />
-        {preset === '' && <CustomFields />}
-        {preset === 'ses' && <Field label={t('Region')} name="region" required placeholder="eu-west-1" />}
-        {preset === 'mailgun' && (
-          <Field
-            label={t('Region')}
-            name="region"
-            choices={[
-              ['us', 'US'],
-              ['eu', 'EU'],
-            ]}
-          />
-        )}
-        <Credentials preset={preset} />
-        <Field label={t('Name')} name="name" autocomplete="off" placeholder={preset || 'relay'} />
-        <RecipientLimit />
-        <Checkbox
-          label={t('Test it, then send all mail through it')}
-          name="everything"
-          initial={!routing.routes.some(({ name }) => isUsed(routing, name))}
-        />
-      </Form>
-    </Section>
+    <DialogButton title={t('Add a relay')} button={t('Add')} send={add} kind="main">
+      <NewRelayFields routing={routing} />
+    </DialogButton>
   );
 }
 

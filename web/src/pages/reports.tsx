@@ -1,13 +1,15 @@
 /* The DMARC and TLS reports that other providers have sent, by sender and result. */
 import type { JSX } from 'preact';
-import { useCallback, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 
-import { date, fold, join } from '../format.ts';
+import { date, join } from '../format.ts';
 import { Field } from '../forms.tsx';
 import { locale, t } from '../i18n.ts';
 import { useCommand } from '../node.ts';
 import { Await, Page, Section } from '../page.tsx';
-import { type Column, Table, type TableView, useTable } from '../table.tsx';
+import { LocalTable } from '../table.tsx';
+import { Tabs } from '../tabs.tsx';
+import type { PageProps } from './types.ts';
 
 interface Counted {
   domain: string;
@@ -81,27 +83,6 @@ function tlsText(result: string): string {
   );
 }
 
-interface RowsProps<R> {
-  label: string;
-  empty: string;
-  rows: R[];
-  columns: [Column<R>, ...Column<R>[]];
-}
-
-/* The node has sorted the rows, the most urgent first. */
-function ReportTable<R extends object>({ rows, ...layout }: RowsProps<R>): JSX.Element {
-  const load = useCallback(
-    async ({ search, offset, limit }: TableView) => {
-      const found = rows.filter((row) => fold(Object.values(row).join(' ')).includes(fold(search.trim())));
-
-      return { total: found.length, offset, rows: found.slice(offset, offset + limit) };
-    },
-    [rows],
-  );
-
-  return <Table of={useTable<R>(load)} rowKey={(row) => JSON.stringify(row)} {...layout} />;
-}
-
 function Dmarc({ rows }: { rows: DmarcRow[] }): JSX.Element {
   return (
     <Section
@@ -113,7 +94,7 @@ function Dmarc({ rows }: { rows: DmarcRow[] }): JSX.Element {
           {t('Some of your own mail has failed.')} <a href="#domains">{t('Check the SPF and DKIM records.')}</a>
         </p>
       )}
-      <ReportTable
+      <LocalTable
         label={t('DMARC results')}
         empty={t('No DMARC reports in this period.')}
         rows={rows}
@@ -138,7 +119,7 @@ function Tls({ rows }: { rows: TlsRow[] }): JSX.Element {
           {t('Some senders could not connect securely.')} <a href="#certificate">{t('Check the certificate.')}</a>
         </p>
       )}
-      <ReportTable
+      <LocalTable
         label={t('TLS results')}
         empty={t('No TLS reports in this period.')}
         rows={rows}
@@ -157,7 +138,7 @@ function Tls({ rows }: { rows: TlsRow[] }): JSX.Element {
 function Reporters({ rows }: { rows: Reporter[] }): JSX.Element {
   return (
     <Section title={t('Reporting providers')}>
-      <ReportTable
+      <LocalTable
         label={t('Reports by provider')}
         empty={t('Providers send reports daily once a domain has DMARC and TLS reporting records.')}
         rows={rows}
@@ -174,7 +155,7 @@ function Reporters({ rows }: { rows: Reporter[] }): JSX.Element {
   );
 }
 
-export function Reports(): JSX.Element {
+export function Reports({ rest: [tab] }: PageProps): JSX.Element {
   const [since, setSince] = useState('');
   const summary = useCommand<Summary>('reports', ...(since ? [`--since=${since}`] : []));
 
@@ -195,9 +176,15 @@ export function Reports(): JSX.Element {
         {({ dmarc, tls, reporters, omitted }) => (
           <>
             {omitted > 0 && <p class="quiet">{t('The smallest rows are left out. Choose a shorter period to see them.')}</p>}
-            <Dmarc rows={dmarc} />
-            <Tls rows={tls} />
-            <Reporters rows={reporters} />
+            <Tabs
+              path={['reports']}
+              current={tab}
+              tabs={[
+                ['dmarc', t('DMARC results'), <Dmarc rows={dmarc} />],
+                ['tls', t('TLS results'), <Tls rows={tls} />],
+                ['providers', t('Reports by provider'), <Reporters rows={reporters} />],
+              ]}
+            />
           </>
         )}
       </Await>

@@ -9,7 +9,11 @@ import { plural, t } from '../i18n.ts';
 import { run, useCommand } from '../node.ts';
 import { showToast } from '../notices.tsx';
 import { Await, Page, Row, Rows, Section } from '../page.tsx';
+import { LocalTable } from '../table.tsx';
+import { type Tab, Tabs } from '../tabs.tsx';
 import { type Described, type Topic, topics } from './settings_keys.ts';
+import { amountOf, unitsOf, withUnit } from './settings_units.ts';
+import type { PageProps } from './types.ts';
 
 type Origin = 'default' | 'cluster' | 'node' | 'file';
 
@@ -61,7 +65,11 @@ function itemsOf(list: string): string[] {
 function valueText(value: string, about?: Described): string {
   const choice = about?.choices?.find(([name]) => name === value.toLowerCase());
 
-  return choice?.[1] ?? ((value.startsWith('{') ? itemsOf(value).join(', ') : value) || t('setting|none'));
+  if (choice) return choice[1];
+  if (about?.count && /^\d+$/.test(value)) return about.count(Number(value));
+  const items = value.startsWith('{') ? itemsOf(value) : [value];
+
+  return items.map((item) => (about?.measure ? withUnit(item, about.measure) : item)).join(', ') || t('setting|none');
 }
 
 function originText(origin: Origin): string {
@@ -93,51 +101,66 @@ async function store(verb: 'set' | 'unset', words: string[], node: string): Prom
   return true;
 }
 
+function ValueFields({ setting, about: { choices, measure }, value }: SettingProps & { value: string }): JSX.Element {
+  const field = { label: t('Value'), name: 'value', autocomplete: 'off', autofocus: true };
+  const listed = choices?.find(([name]) => name === value.toLowerCase());
+
+  if (setting.list) return <Field {...field} lines={4} initial={itemsOf(value).join('\n')} />;
+  if (choices)
+    return <Field {...field} initial={listed?.[0] ?? value} choices={listed ? choices : [[value, value], ...choices]} />;
+  if (!measure) return <Field {...field} initial={value} required />;
+  const [n = value, unit] = amountOf(value, measure) ?? [];
+
+  return (
+    <div class="beside">
+      <Field {...field} initial={String(n)} required />
+      {(unit || !/^\d+$/.test(value)) && (
+        <Field
+          label={t('Unit')}
+          name="unit"
+          initial={unit?.suffix}
+          choices={unitsOf(measure).map(({ suffix, label }) => [suffix, label])}
+        />
+      )}
+    </div>
+  );
+}
+
+/* A value such as "never" or "25 MB" needs no unit. */
+function typedValue({ value = '', unit = '' }: FormValues): string {
+  return /^\d+$/.test(value.trim()) ? value.trim() + unit : value;
+}
+
 function Editor({ setting, about, close }: SettingProps & { close: (isChanged?: boolean) => void }): JSX.Element {
   const [node, setNode] = useState('');
   const own = node ? (setting.nodes.find(({ id }) => id === node)?.stored ?? null) : setting.cluster;
   const inherited = (node ? setting.cluster : null) ?? setting.default;
   const value = own ?? inherited;
-  const isListed = about.choices?.some(([name]) => name === value.toLowerCase());
 
   async function change(verb: 'set' | 'unset', ...words: string[]): Promise<void> {
     if (await store(verb, [setting.key, ...words], node)) close(true);
   }
   return (
-    <>
-      <Form send={({ value = '' }: FormValues) => change('set', value)} button={t('Save')} label={about.label} keep>
-        {setting.nodes.length > 1 && (
-          <Field
-            label={t('Applies to')}
-            initial={node}
-            choices={[['', t('All nodes')], ...setting.nodes.map(({ id, node: name }) => [id, name] as const)]}
-            onInput={(event) => setNode(event.currentTarget.value)}
-          />
-        )}
+    <Form send={(values: FormValues) => change('set', typedValue(values))} button={t('Save')} cancel={() => close()} keep>
+      <p>{about.text}</p>
+      {setting.nodes.length > 1 && (
         <Field
-          key={node}
-          label={t('Value')}
-          name="value"
-          hint={`${about.text} ${t('Default: {value}', { value: valueText(setting.default, about) })}`}
-          initial={setting.list ? itemsOf(value).join('\n') : isListed ? value.toLowerCase() : value}
-          lines={setting.list ? 4 : undefined}
-          choices={about.choices && (isListed ? about.choices : [[value, value], ...about.choices])}
-          required={!setting.list}
-          autocomplete="off"
-          autofocus
+          label={t('Applies to')}
+          initial={node}
+          choices={[['', t('All nodes')], ...setting.nodes.map(({ id, node: name }) => [id, name] as const)]}
+          onInput={(event) => setNode(event.currentTarget.value)}
         />
-      </Form>
-      <div class="actions">
-        {own !== null && (
-          <ActionButton work={() => change('unset')}>
-            {t('Reset to {value}', { value: valueText(inherited, about) })}
-          </ActionButton>
-        )}
-        <button type="button" onClick={() => close()}>
-          {t('Cancel')}
-        </button>
-      </div>
-    </>
+      )}
+      <ValueFields key={node} setting={setting} about={about} value={value} />
+      <p class="quiet">
+        {t('Default: {value}', { value: valueText(setting.default, about) })} <code>{setting.key}</code>
+      </p>
+      {own !== null && (
+        <ActionButton work={() => change('unset')}>
+          {t('Reset to {value}', { value: valueText(inherited, about) })}
+        </ActionButton>
+      )}
+    </Form>
   );
 }
 
@@ -177,10 +200,13 @@ function SettingRow({ setting, about, reload }: SettingProps & { reload: () => P
       note={
         <>
           <div>
-            {about.text} {setting.cluster !== null && t('Default: {value}', { value: valueText(setting.default, about) })}{' '}
-            <code>{setting.key}</code>
+            {about.text} {setting.cluster !== null && t('Default: {value}', { value: valueText(setting.default, about) })}
           </div>
-          {setting.scope !== 'browser' && <div>{t('For security, this can be changed only on a node itself.')}</div>}
+          {setting.scope !== 'browser' && (
+            <div>
+              {t('For security, this can be changed only on a node itself.')} <code>{setting.key}</code>
+            </div>
+          )}
           <Exceptions setting={setting} about={about} />
         </>
       }
@@ -196,15 +222,13 @@ function SettingRow({ setting, about, reload }: SettingProps & { reload: () => P
 
 function TopicSection({ topic, all, reload }: { topic: Topic; all: Setting[]; reload: () => Promise<unknown> }): JSX.Element {
   return (
-    <Section title={topic.title}>
-      <Rows label={topic.title}>
-        {topic.keys.flatMap((about) =>
-          all
-            .filter(({ key }) => key === about.key)
-            .map((setting) => <SettingRow key={setting.key} setting={setting} about={about} reload={reload} />),
-        )}
-      </Rows>
-    </Section>
+    <Rows label={topic.title}>
+      {topic.keys.flatMap((about) =>
+        all
+          .filter(({ key }) => key === about.key)
+          .map((setting) => <SettingRow key={setting.key} setting={setting} about={about} reload={reload} />),
+      )}
+    </Rows>
   );
 }
 
@@ -232,57 +256,60 @@ function Files({ all }: { all: Setting[] }): JSX.Element {
   );
 }
 
-function ChangeRow({ change, about }: { change: Change; about?: Described }): JSX.Element {
-  const facts = [
-    date(change.time),
-    change.user ?? change.node,
-    change.for && t('only for {node}', { node: change.for }),
-    change.was !== null && t('before: {value}', { value: valueText(change.was, about) }),
-  ];
+function Changes(): JSX.Element {
+  const described = topics().flatMap(({ keys }) => keys);
+  const aboutOf = (key: string): Described | undefined => described.find((about) => about.key === key);
+  const newValue = ({ key, value, was, for: node, lost }: Change): JSX.Element => (
+    <>
+      {value === null ? t('setting|reset') : valueText(value, aboutOf(key))} {node && `(${t('only for {node}', { node })})`}
+      {lost && <span class="mark bad">{t('lost to a change on another node')}</span>}
+      {was !== null && <div class="quiet">{t('before: {value}', { value: valueText(was, aboutOf(key)) })}</div>}
+    </>
+  );
 
   return (
-    <Row
-      title={`${about?.label ?? change.key}: ${change.value === null ? t('setting|reset') : valueText(change.value, about)}`}
-      note={facts.filter(Boolean).join(' · ')}
-      mark={change.lost && t('lost to a change on another node')}
-      markKind="bad"
-    />
+    <Await of={useCommand<Change[]>('config', 'log', `-n=${CHANGES_SHOWN}`)}>
+      {(changes) => (
+        <LocalTable
+          label={t('Recent changes')}
+          empty={t('No setting has been changed yet.')}
+          rows={changes.map((change) => ({ ...change, label: aboutOf(change.key)?.label ?? change.key }))}
+          columns={[
+            { label: t('Name'), cell: ({ label }) => label },
+            { label: t('Value'), cell: newValue },
+            { label: t('User'), cell: ({ user, node }) => user ?? node },
+            { label: t('Time'), kind: 'time', cell: ({ time }) => date(time) },
+          ]}
+        />
+      )}
+    </Await>
   );
 }
 
-export function Settings(): JSX.Element {
+/* "#settings/spam" is a tab, and "#settings/spam.greylist" the same with that setting first. */
+export function Settings({ rest: [asked] }: PageProps): JSX.Element {
   const settings = useCommand<Setting[]>('config', 'list');
-  const changes = useCommand<Change[]>('config', 'log', `-n=${CHANGES_SHOWN}`);
-  const reload = (): Promise<unknown> => Promise.all([settings[2](), changes[2]()]);
-  const described = topics().flatMap(({ keys }) => keys);
+  const [, , reload] = settings;
+  const isAsked = ({ key }: Described): number => Number(key === asked);
+  const sorted = topics().map((topic) => ({ ...topic, keys: topic.keys.toSorted((a, b) => isAsked(b) - isAsked(a)) }));
 
   return (
     <Page title={t('Settings')} lead={t('Changes take effect on all nodes at once. A node’s own file overrides them.')}>
       <Await of={settings}>
         {(all) => (
-          <>
-            {topics().map((topic) => (
-              <TopicSection key={topic.title} topic={topic} all={all} reload={reload} />
-            ))}
-            <Files all={all} />
-          </>
+          <Tabs
+            path={['settings']}
+            current={sorted.find(({ keys }) => keys.some(isAsked))?.name ?? asked}
+            tabs={[
+              ...sorted.map(
+                (topic): Tab => [topic.name, topic.title, <TopicSection topic={topic} all={all} reload={reload} />],
+              ),
+              ['files', t('Set on each node'), <Files all={all} />],
+              ['changes', t('Recent changes'), <Changes />],
+            ]}
+          />
         )}
       </Await>
-      <Section title={t('Recent changes')}>
-        <Await of={changes}>
-          {(all) => (
-            <Rows label={t('Recent changes')} none={t('No setting has been changed yet.')}>
-              {all.map((change) => (
-                <ChangeRow
-                  key={JSON.stringify(change)}
-                  change={change}
-                  about={described.find(({ key }) => key === change.key)}
-                />
-              ))}
-            </Rows>
-          )}
-        </Await>
-      </Section>
     </Page>
   );
 }

@@ -1,23 +1,38 @@
 /* The settings in plain words, by topic.  Their values, defaults and scopes come from the node (node/conf/conf_keys.c). */
-import { t } from '../i18n.ts';
+import { plural, t } from '../i18n.ts';
+import type { Measure } from './settings_units.ts';
 
 export type Choices = [value: string, text: string][];
+
+type Count = (n: number) => string;
 
 export interface Described {
   key: string;
   label: string;
   text: string;
   choices?: Choices;
+  measure?: Measure;
+  count?: Count;
 }
 
 export interface Topic {
+  name: string; // of its tab
   title: string;
   keys: Described[];
 }
 
-function about(key: string, label: string, text: string, choices?: Choices): Described {
-  return { key, label, text, choices };
+function about(key: string, label: string, text: string, kind?: Choices | Measure | Count): Described {
+  if (typeof kind === 'string') return { key, label, text, measure: kind };
+  return typeof kind === 'function' ? { key, label, text, count: kind } : { key, label, text, choices: kind };
 }
+
+const recipients: Count = (n) => plural('{n} recipient', '{n} recipients', n);
+const messages: Count = (n) => plural('{n} message', '{n} messages', n);
+const attempts: Count = (n) => plural('{n} attempt', '{n} attempts', n);
+const characters: Count = (n) => plural('{n} character', '{n} characters', n);
+const connections: Count = (n) => plural('{n} connection', '{n} connections', n);
+const errors: Count = (n) => plural('{n} error', '{n} errors', n);
+const servers: Count = (n) => plural('{n} server', '{n} servers', n);
 
 function yesOrNo(): Choices {
   return [
@@ -28,19 +43,30 @@ function yesOrNo(): Choices {
 
 function mailKeys(): Described[] {
   return [
-    about('limits.message_max', t('Largest message'), t('Larger messages are refused. From 64K to 64M.')),
-    about('limits.recipients', t('Recipients per message'), t('From 100 to 1000.')),
+    about(
+      'limits.message_max',
+      t('Largest message'),
+      t('Larger messages are refused. Attachments grow by a third when they are sent. At most 64 MiB.'),
+      'bytes',
+    ),
+    about('limits.recipients', t('Recipients per message'), t('From 100 to 1000.'), recipients),
     about(
       'limits.recipients_hour',
       t('External recipients per user and hour'),
       t('Further mail is held, which limits the damage of a stolen password.'),
+      recipients,
     ),
     about(
       'recipient_delimiter',
-      t('Recipient delimiter'),
-      t('Each of these characters begins a detail, as in ada+shop@example.org.'),
+      t('Separator for address tags'),
+      t('With +, mail to ada+shop@example.org reaches ada@example.org.'),
     ),
-    about('undo', t('Time to undo sending'), t('Seconds for which sent mail waits in Outbox, at most 3600.')),
+    about(
+      'undo',
+      t('Time to undo sending'),
+      t('How long sent mail waits in Outbox, where its sender can still stop it. At most an hour.'),
+      'seconds',
+    ),
     about('outbound_ip', t('IP versions for sending'), t('How other mail servers are contacted.'), [
       ['both', t('IPv4 and IPv6')],
       ['ipv4', 'IPv4'],
@@ -67,18 +93,37 @@ function spamKeys(): Described[] {
     about('spam.learn', t('Learn from users'), t('The filter learns from mail that is moved into or out of Junk.'), yesOrNo()),
     about(
       'spam.lists',
-      t('DNS blocklists'),
+      t('Lists of known spam servers (DNSBL)'),
       t('One per line, with the score that it adds, such as zen.spamhaus.org=4. Check its terms of use first.'),
     ),
-    about('spam.greylist', t('Greylisting'), t('Seconds for which doubtful mail is deferred. 0 turns it off.')),
+    about(
+      'spam.greylist',
+      t('Delay for suspicious mail'),
+      t('A suspicious sender must try again after this time, which most spammers do not (greylisting). 0 turns it off.'),
+      'seconds',
+    ),
     about('spam.forward_junk', t('Forward spam'), t('Whether aliases and filters forward spam to other domains.'), yesOrNo()),
-    about('spam.arc_seal', t('ARC for forwarded mail'), t('Tells receivers how the sender was authenticated here.'), yesOrNo()),
+    about(
+      'spam.arc_seal',
+      t('Vouch for forwarded mail (ARC)'),
+      t('Tells receivers how the sender was authenticated here.'),
+      yesOrNo(),
+    ),
     about('spam.trusted_sealers', t('Trusted forwarders'), t('Domains whose ARC seal can override a DMARC failure.')),
     about('spam.trusted', t('Trusted networks'), t('Mail from these is not checked, and they are never blocked.')),
-    about('spam.rspamd', t('rspamd server'), t('An external spam filter that scans mail.')),
-    about('spam.rspamd_controller', t('rspamd controller'), t('Where rspamd is trained.')),
-    about('spam.milters', t('Milters'), t('External filters, such as a virus scanner.')),
-    about('spam.filter_patience', t('Filter timeout'), t('Seconds per external filter and message, at most 120.')),
+    about('spam.rspamd', t('External spam filter (rspamd)'), t('The address of the rspamd server that scans mail.')),
+    about('spam.rspamd_controller', t('Training of the external spam filter'), t('Where rspamd is trained.')),
+    about(
+      'spam.milters',
+      t('Virus scanners and other filters (milters)'),
+      t('Each of these programs checks a message before it is accepted.'),
+    ),
+    about(
+      'spam.filter_patience',
+      t('Time to wait for an external filter'),
+      t('After this time, the filter counts as down. At most 2 minutes.'),
+      'seconds',
+    ),
     about('spam.filter_down', t('If a filter is down'), t('What happens to mail while an external filter does not answer.'), [
       ['accept', t('Accept it unfiltered')],
       ['defer', t('Ask the sender to retry')],
@@ -88,35 +133,76 @@ function spamKeys(): Described[] {
 
 function retentionKeys(): Described[] {
   return [
-    about('keep_deleted', t('Keep deleted mail'), t('How long deleted mail can be restored, such as 30 days or 1 year.')),
-    about('expire', t('Empty folders automatically'), t('One folder per line with its time, such as Trash 30 days; or off.')),
-    about('trace.keep', t('Keep the message trace'), t('How long its entries are kept. 0 turns it off.')),
-    about('trace.size', t('Size of the message trace'), t('Disk space per node. Beyond it, the oldest entries go.')),
+    about('keep_deleted', t('Keep deleted mail'), t('How long deleted mail can be restored.'), 'days'),
+    about(
+      'expire',
+      t('Empty folders automatically'),
+      t('One folder per line with its time, such as Trash 30 days; or off.'),
+      'days',
+    ),
+    about('trace.keep', t('Keep the message trace'), t('How long its entries are kept. 0 turns it off.'), 'days'),
+    about('trace.size', t('Size of the message trace'), t('Disk space per node. Beyond it, the oldest entries go.'), 'bytes'),
   ];
 }
 
 function protectionKeys(): Described[] {
   return [
-    about('limits.wrong_passwords', t('Wrong passwords per hour'), t('Beyond this, an IP address is blocked. 0: no limit.')),
-    about('limits.refused_mail', t('Refused messages per hour'), t('Beyond this, an IP address is blocked. 0: no limit.')),
+    about(
+      'limits.wrong_passwords',
+      t('Wrong passwords per hour'),
+      t('Beyond this, an IP address is blocked. 0: no limit.'),
+      attempts,
+    ),
+    about(
+      'limits.refused_mail',
+      t('Refused messages per hour'),
+      t('Beyond this, an IP address is blocked. 0: no limit.'),
+      messages,
+    ),
     about(
       'limits.password_min',
       t('Minimum password length'),
       t('Characters of a new password, at most 64. If empty: 8 in the browser, and no minimum on the command line.'),
+      characters,
     ),
-    about('limits.messages_address', t('Messages per IP address and hour'), t('Further mail is deferred. 0: no limit.')),
-    about('limits.connections', t('Connections per node'), t('Further clients are turned away. At most 8192.')),
-    about('limits.connections_address', t('Connections per IP address'), t('Further clients are turned away. At most 8192.')),
-    about('limits.errors', t('Errors per SMTP connection'), t('Beyond this, the connection is closed.')),
+    about(
+      'limits.messages_address',
+      t('Messages per IP address and hour'),
+      t('Further mail is deferred. 0: no limit.'),
+      messages,
+    ),
+    about('limits.connections', t('Connections per node'), t('Further clients are turned away. At most 8192.'), connections),
+    about(
+      'limits.connections_address',
+      t('Connections per IP address'),
+      t('Further clients are turned away. At most 8192.'),
+      connections,
+    ),
+    about('limits.errors', t('Errors per SMTP connection'), t('Beyond this, the connection is closed.'), errors),
   ];
 }
 
 function clusterKeys(): Described[] {
   return [
-    about('copies', t('Copies before confirming'), t('How many reachable nodes must store a change before it is confirmed.')),
-    about('writer_patience', t('Failover timeout'), t('Seconds until another node takes over a mailbox, at most 60.')),
-    about('takeover', t('Queue takeover'), t('Time until others send the queue of a silent node, such as 10min; or never.')),
-    about('log', t('Log level'), t('debug, info, warn or error. Add json for JSON lines.')),
+    about(
+      'copies',
+      t('Servers that store mail before it is confirmed'),
+      t('How many reachable nodes must store a change before it is confirmed.'),
+      servers,
+    ),
+    about(
+      'writer_patience',
+      t('Time to wait for a silent server'),
+      t('After this time, another server takes over its mailboxes. At most a minute.'),
+      'seconds',
+    ),
+    about(
+      'takeover',
+      t('Time until others send a silent server’s mail'),
+      t('Other servers then send what is in its queue. Enter never to turn this off.'),
+      'seconds',
+    ),
+    about('log', t('Detail of the log'), t('debug, info, warn or error. Add json for JSON lines.')),
     about('health.ignore', t('Ignored health checks'), t('Names of warnings to hide, one per line.')),
   ];
 }
@@ -124,19 +210,24 @@ function clusterKeys(): Described[] {
 function ldapKeys(): Described[] {
   return [
     about('ldap.url', t('LDAP servers'), t('They are tried in turn.')),
-    about('ldap.starttls', t('Require StartTLS'), t('With auto, only loopback is exempt.')),
+    about('ldap.starttls', t('Require encryption (StartTLS)'), t('With auto, only loopback is exempt.')),
     about('ldap.bind_dn', t('Search account'), t('If empty, searches are anonymous.')),
     about('ldap.secret', t('LDAP secret'), t('The password of that account, which is never shown.')),
-    about('ldap.base', t('Base DN'), t('The subtree with the users.')),
+    about('ldap.base', t('Where users are found (base DN)'), t('The subtree with the users.')),
     about('ldap.user_filter', t('User filter'), t('These entries become users.')),
-    about('ldap.group_base', t('Base DN of groups'), t('If empty, the base DN applies.')),
+    about('ldap.group_base', t('Where groups are found (base DN)'), t('If empty, the base DN applies.')),
     about('ldap.group_filter', t('Group filter'), t('Groups with an address become aliases.')),
     about('ldap.mail_attribute', t('Address attribute'), t('It has the main address of an entry.')),
     about('ldap.alias_attributes', t('Alias attributes'), t('They have further addresses.')),
     about('ldap.id_attribute', t('ID attribute'), t('If empty, the UUID identifies an entry.')),
-    about('ldap.interval', t('Synchronization interval'), t('With 0, only a command synchronizes.')),
-    about('ldap.timeout', t('LDAP timeout'), t('Seconds for each request.')),
-    about('ldap.password_cache', t('Logins without LDAP'), t('How long a confirmed password works while LDAP is down.')),
+    about('ldap.interval', t('Synchronization interval'), t('With 0, only a command synchronizes.'), 'seconds'),
+    about('ldap.timeout', t('LDAP timeout'), t('How long to wait for each answer.'), 'seconds'),
+    about(
+      'ldap.password_cache',
+      t('Logins without LDAP'),
+      t('How long a confirmed password works while LDAP is down.'),
+      'seconds',
+    ),
   ];
 }
 
@@ -158,6 +249,11 @@ function accessKeys(): Described[] {
     about('http.allow_outbound', t('Permitted private networks'), t('Webhooks and push messages may be sent to these.')),
     about('proxy_protocol.trusted', t('Load balancers'), t('These must name each client by the PROXY protocol.')),
     about('proxy_protocol.ports', t('Ports for load balancers'), t('If empty, the PROXY protocol applies to all ports.')),
+  ];
+}
+
+function signOnKeys(): Described[] {
+  return [
     about('oauth.introspection', t('Identity provider'), t('The URL at which access tokens are checked.')),
     about('oauth.client', t('OAuth client'), t('The name of this server at the identity provider.')),
     about('oauth.secret', t('OAuth secret'), t('Its password there, which is never shown.')),
@@ -179,12 +275,13 @@ function accessKeys(): Described[] {
 
 export function topics(): Topic[] {
   return [
-    { title: t('Sending and receiving'), keys: mailKeys() },
-    { title: t('settings|Spam'), keys: spamKeys() },
-    { title: t('Retention'), keys: retentionKeys() },
-    { title: t('Abuse protection'), keys: protectionKeys() },
-    { title: t('Cluster and logging'), keys: clusterKeys() },
-    { title: t('Certificates and access'), keys: accessKeys() },
-    { title: 'LDAP', keys: ldapKeys() },
+    { name: 'mail', title: t('Mail'), keys: mailKeys() },
+    { name: 'spam', title: t('settings|Spam'), keys: spamKeys() },
+    { name: 'retention', title: t('Retention'), keys: retentionKeys() },
+    { name: 'protection', title: t('Abuse protection'), keys: protectionKeys() },
+    { name: 'cluster', title: t('Servers'), keys: clusterKeys() },
+    { name: 'access', title: t('Network'), keys: accessKeys() },
+    { name: 'signon', title: t('Single sign-on'), keys: signOnKeys() },
+    { name: 'ldap', title: 'LDAP', keys: ldapKeys() },
   ];
 }

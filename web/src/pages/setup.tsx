@@ -11,9 +11,9 @@ import { ErrorMessage, showToast } from '../notices.tsx';
 import { observable } from '../observable.ts';
 import { Await, Loading, Page, pageUrl } from '../page.tsx';
 import { PasswordForm } from '../password_form.tsx';
+import { Invitations } from './invitations.tsx';
 import { isOpen, type Site, type Step, type StepName, stepsOf, useSite } from './site.ts';
 import type { PageProps } from './types.ts';
-import { AddUser } from './users.tsx';
 
 /* True after the setup has led to another page, which then offers the way back. */
 export const isGuided = observable(false);
@@ -121,7 +121,7 @@ function contentOf(name: StepName, props: StepProps): JSX.Element {
     case 'users':
       return (
         <>
-          <AddUser onAdded={props.reload} kind="bare" />
+          <Invitations onAdded={props.reload} />
           <Instruction text={t('You can also import their mail from another server.')}>
             <Lead to={['import']}>{t('Import mail')}</Lead>
           </Instruction>

@@ -3,7 +3,6 @@ import { useEffect } from 'preact/hooks';
 
 import { t } from '../i18n.ts';
 import { type Me, type Query, read, useCommand, useQuery } from '../node.ts';
-import { loadNodeTexts } from '../node_texts.ts';
 import type { Paged } from '../table.tsx';
 import type { ClusterStatus, Status, User } from './types.ts';
 
@@ -44,7 +43,6 @@ async function loadSite(): Promise<Site> {
     read<Status>(['status']),
     read<ClusterStatus>(['cluster', 'status']),
     read<Paged<User>>(['user', 'list', '--offset=0', '-n=0']),
-    loadNodeTexts(),
   ]);
 
   return { status, cluster, users: users.total };

@@ -5,6 +5,7 @@ import { t } from '../i18n.ts';
 import { Page } from '../page.tsx';
 import { type TraceEntry, TraceSearch } from '../trace.tsx';
 import { askForRule, type RuleAction } from './sender_rules.tsx';
+import type { PageProps } from './types.ts';
 
 const domainOf = (address: string): string => address.slice(address.lastIndexOf('@'));
 
@@ -48,10 +49,10 @@ function SenderButtons({ entry, close }: { entry: TraceEntry; close: () => void 
   );
 }
 
-export function Trace(): JSX.Element {
+export function Trace({ rest: [text] }: PageProps): JSX.Element {
   return (
     <Page title={t('Message trace')} lead={t('What happened to each message, on all nodes, and why.')}>
-      <TraceSearch actions={(entry, close) => <SenderButtons entry={entry} close={close} />} />
+      <TraceSearch text={text} actions={(entry, close) => <SenderButtons entry={entry} close={close} />} />
     </Page>
   );
 }

@@ -82,6 +82,7 @@ export interface ClusterStatus {
 export interface User {
   name: string;
   full_name?: string;
+  shared_mailbox?: boolean;
   absent?: boolean;
   admin: boolean | null; // null on a limited node, for users that it does not hold
   password: boolean | null;
@@ -97,6 +98,17 @@ export interface Alias {
   name: string;
   created: string;
   targets: string[];
+  full_name?: string | null;
+  group: boolean;
+  senders: 'anyone' | 'domain' | 'members';
+  list: boolean;
+  owner: string | null;
+}
+
+export interface SharedMailbox {
+  address: string;
+  full_name?: string | null;
+  members: string[];
 }
 
 export interface QueueEntry {
@@ -104,5 +116,5 @@ export interface QueueEntry {
   from: string;
   subject: string | null;
   created: string;
-  to: { address: string; state: string; text: string }[];
+  to: { address: string; state: string; at: string; text: string }[];
 }

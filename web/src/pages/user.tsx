@@ -1,16 +1,16 @@
-/* The administrator's page for one user. */
-import { Fragment, type JSX } from 'preact';
+/* The administrator's page for one user or shared mailbox. */
+import type { JSX } from 'preact';
 
 import { changeCredentials } from '../confirm_password.ts';
 import { showDialog } from '../dialog.tsx';
-import { quotaText } from '../format.ts';
-import { ActionButton, Field, Form, type FormValues } from '../forms.tsx';
+import { ActionButton } from '../forms.tsx';
 import { t } from '../i18n.ts';
-import { read, refreshMe, run, useCommand } from '../node.ts';
+import { useCommand } from '../node.ts';
 import { ErrorMessage, showToast } from '../notices.tsx';
-import { Await, Page, pageUrl, Row, Rows, Section } from '../page.tsx';
+import { Await, Page, pageUrl, Section } from '../page.tsx';
 import { SealState } from '../seal_state.tsx';
 import { useSealStatus } from '../sealing.ts';
+import { type Tab, Tabs } from '../tabs.tsx';
 import { ExportLink } from '../transfer/files.tsx';
 import { AppPasswords } from './app_passwords.tsx';
 import { Deleted } from './deleted.tsx';
@@ -18,10 +18,10 @@ import { MakeRoom } from './make_room.tsx';
 import { type Passkey, PasskeyList } from './passkeys.tsx';
 import { UserPlacement } from './placement.tsx';
 import { RestoreFromHistory } from './restore.tsx';
-import type { Alias, User } from './types.ts';
+import type { User } from './types.ts';
 import { Delegates, Senders, Shares } from './user_access.tsx';
-import { UserEvents } from './user_events.tsx';
 import { Password } from './user_password.tsx';
+import { UserSummary } from './user_summary.tsx';
 
 function PasskeysAndFactor({ user }: { user: string }): JSX.Element {
   const [factor, , reload] = useCommand<{ second_factor: string }>('second-factor', 'show', user);
@@ -50,67 +50,6 @@ function PasskeysAndFactor({ user }: { user: string }): JSX.Element {
   );
 }
 
-function RoleAndQuota({ user, reload }: { user: User; reload: () => Promise<void> }): JSX.Element {
-  async function change({ limit = '', admin = 'off' }: FormValues): Promise<void> {
-    await run(['user', 'set', user.name, '--quota', limit.trim() || 'default', '--admin', admin]);
-    await reload();
-    showToast(t('Saved.'));
-  }
-  return (
-    <Section title={t('Role and quota')}>
-      <Form send={change} button={t('Save')} keep label={t('Role and quota')}>
-        <Field
-          label={t('Administrator')}
-          name="admin"
-          initial={user.admin ? 'on' : 'off'}
-          choices={[
-            ['off', t('No: can access only their own account')],
-            ['on', t('Yes: can view and change all settings')],
-          ]}
-        />
-        <Field
-          label={t('Mail quota')}
-          name="limit"
-          placeholder={t('domain default')}
-          initial={quotaText(user.quota)}
-          hint={t('For example 5G or 500M, or none for no limit. Leave it empty for the default of the domain.')}
-        />
-      </Form>
-    </Section>
-  );
-}
-
-function Aliases({ user }: { user: string }): JSX.Element {
-  return (
-    <Section title={t('Aliases')}>
-      <Await of={useCommand<Alias[]>('alias', 'list', `--search=${user}`)}>
-        {(aliases) => (
-          <Rows label={t('Aliases')} none={t('No alias delivers to this user.')}>
-            {aliases
-              .filter(({ targets }) => targets.includes(user))
-              .map(({ name }) => (
-                <Row key={name} title={name} href={pageUrl('aliases')} />
-              ))}
-          </Rows>
-        )}
-      </Await>
-    </Section>
-  );
-}
-
-function Suspension({ user: { name, suspended }, reload }: { user: User; reload: () => Promise<void> }): JSX.Element {
-  async function toggle(): Promise<void> {
-    await run(['user', suspended ? 'resume' : 'suspend', name]);
-    await reload();
-    showToast(t('Saved.'));
-  }
-  return (
-    <Section title={t('Suspension')} lead={t('A suspended user cannot log in. Mail is kept, and new mail still arrives.')}>
-      <ActionButton work={toggle}>{suspended ? t('Lift the suspension') : t('Suspend this user')}</ActionButton>
-    </Section>
-  );
-}
-
 function Transfer({ user, isLocked }: { user: string; isLocked: boolean }): JSX.Element {
   return (
     <Section
@@ -129,93 +68,87 @@ function Transfer({ user, isLocked }: { user: string; isLocked: boolean }): JSX.
   );
 }
 
-async function rename(name: string, isSelf: boolean): Promise<void> {
-  const answer = await showDialog<{ address: string }>({
-    title: t('Rename {name}', { name }),
-    text: t('Mail clients must then log in with the new address.'),
-    field: { name: 'address', label: t('New address'), initial: name },
-    yes: t('Rename'),
-  });
-
-  if (!answer) return;
-  await run(['user', 'rename', name, answer.address]);
-  if (isSelf) await refreshMe();
-  const [renamed] = await read<User[]>(['user', 'list', answer.address]);
-
-  showToast(t('{name} was renamed.', { name }));
-  location.hash = pageUrl('users', renamed?.name ?? answer.address);
-}
-
-async function remove(name: string): Promise<void> {
-  const answer = await showDialog({
-    title: t('Remove {name}?', { name }),
-    text: t(
-      'The user can no longer log in, and new mail for them is rejected. Their mail is kept, and is available again if you add the same address later.',
-    ),
-    tick: {
-      name: 'mail',
-      label: t('Also delete all their mail'),
-      hint: t('On all nodes. It can then be restored only from a backup.'),
-    },
-    yes: t('Remove'),
-  });
-
-  if (!answer) return;
-  await run(['user', 'remove', name, ...(answer.mail ? ['--with-mail'] : [])]);
-  showToast(t('{name} was removed.', { name }));
-  location.hash = pageUrl('users');
-}
-
-export function UserPage({ name, isSelf }: { name: string; isSelf: boolean }): JSX.Element {
-  const [users, error, reload] = useCommand<User[]>('user', 'list', `--search=${name}`);
-  const user = users?.find((other) => other.name === name);
+function Security({ user: { name, sealed }, isLocked }: { user: User; isLocked: boolean }): JSX.Element {
   const seal = useSealStatus(name);
-  const [sealStatus, , reloadSeal] = seal;
-  const isSealed = Boolean(user?.sealed);
-  const isLocked = isSealed && !isSelf;
+  const [status, , reload] = seal;
 
   return (
-    <Page title={name} back={['users', t('Users')]}>
-      {users && !user && <ErrorMessage>{t('No such user.')}</ErrorMessage>}
-      {error && <ErrorMessage>{error}</ErrorMessage>}
-      {user && (
-        // A departure changes most sections.
-        <Fragment key={user.suspended}>
-          <UserEvents user={user} isSelf={isSelf} reload={reload} />
-          <Password user={name} isSealed={isSealed || Boolean(sealStatus?.messages.sealed)} onChanged={reloadSeal} />
-          <PasskeysAndFactor user={name} />
-          <Section
-            title={t('Sealed mailbox')}
-            lead={t('Users seal their mailbox in their own settings, as it needs their password.')}
-          >
-            <Await of={seal}>{(status) => <SealState status={status} />}</Await>
-          </Section>
-          <RoleAndQuota key={JSON.stringify(user)} user={user} reload={reload} />
-          <Aliases user={name} />
-          <AppPasswords isLocked={isLocked} user={name} />
-          <Shares user={name} isSealed={isSealed} />
-          <Delegates user={name} isSealed={isSealed} />
-          <Senders user={name} />
-          <Transfer user={name} isLocked={isLocked} />
-          <Section title={t('Deleted mail')}>
-            <Deleted user={name} />
-          </Section>
-          <MakeRoom subject={name} />
-          <RestoreFromHistory user={name} />
-          <UserPlacement user={name} />
-          <Section title={t('Rename')} lead={t('Mail, filters and shares are kept. The old address becomes an alias.')}>
-            <ActionButton work={() => rename(name, isSelf)}>{t('Rename…')}</ActionButton>
-          </Section>
-          {!isSelf && <Suspension user={user} reload={reload} />}
-          {!isSelf && (
-            <Section title={t('Remove')}>
-              <ActionButton work={() => remove(name)} kind="danger">
-                {t('Remove this user…')}
-              </ActionButton>
-            </Section>
-          )}
-        </Fragment>
-      )}
+    <>
+      <Password user={name} isSealed={Boolean(sealed || status?.messages.sealed)} onChanged={reload} />
+      <PasskeysAndFactor user={name} />
+      <Section
+        title={t('Sealed mailbox')}
+        lead={t('Users seal their mailbox in their own settings, as it needs their password.')}
+      >
+        <Await of={seal}>{(loaded) => <SealState status={loaded} />}</Await>
+      </Section>
+      <AppPasswords isLocked={isLocked} user={name} />
+    </>
+  );
+}
+
+function tabsOf(user: User, isSelf: boolean, reload: () => Promise<void>): (Tab | false)[] {
+  const { name } = user;
+  const isSealed = Boolean(user.sealed);
+  const isLocked = isSealed && !isSelf;
+
+  return [
+    ['summary', t('Summary'), <UserSummary user={user} isSelf={isSelf} reload={reload} />],
+    !user.shared_mailbox && ['security', t('Password and security'), <Security user={user} isLocked={isLocked} />],
+    [
+      'access',
+      t('Access'),
+      <>
+        <Shares user={name} isSealed={isSealed} />
+        <Delegates user={name} isSealed={isSealed} />
+        <Senders user={name} />
+      </>,
+    ],
+    [
+      'storage',
+      t('Storage'),
+      <>
+        <Transfer user={name} isLocked={isLocked} />
+        <MakeRoom subject={name} />
+        <UserPlacement user={name} />
+      </>,
+    ],
+    [
+      'restore',
+      t('Restore'),
+      <>
+        <Section title={t('Deleted mail')}>
+          <Deleted user={name} />
+        </Section>
+        <RestoreFromHistory user={name} />
+      </>,
+    ],
+  ];
+}
+
+interface UserPageProps {
+  name: string;
+  tab?: string;
+  list: [route: string, label: string]; // the page above it
+  isSelf?: boolean;
+}
+
+export function UserPage({ name, tab, list, isSelf = false }: UserPageProps): JSX.Element {
+  const query = useCommand<User[]>('user', 'list', `--search=${name}`);
+  const [users, , reload] = query;
+  const user = users?.find((other) => other.name === name);
+
+  return (
+    <Page title={name} back={list}>
+      <Await of={query}>
+        {() =>
+          user ? (
+            <Tabs path={[list[0], name]} current={tab} tabs={tabsOf(user, isSelf, reload)} />
+          ) : (
+            <ErrorMessage>{t('No such user.')}</ErrorMessage>
+          )
+        }
+      </Await>
     </Page>
   );
 }

@@ -1,8 +1,9 @@
 /* Who else may use a user's account, and as whom the user may send. */
 import type { ComponentChildren, JSX } from 'preact';
 
+import { DialogButton } from '../dialog.tsx';
 import { folderName } from '../format.ts';
-import { ActionButton, Field, Form, type FormValues } from '../forms.tsx';
+import { ActionButton, Field, type FormValues } from '../forms.tsx';
 import { t } from '../i18n.ts';
 import { run, useCommand } from '../node.ts';
 import { showToast } from '../notices.tsx';
@@ -15,6 +16,7 @@ interface GrantsProps<G> {
   title: string;
   lead: string;
   none: string;
+  action: string; // the title of the dialog that adds one
   button: string;
   isSealed?: boolean; // nothing can be granted
   show: (grant: G) => { title: string; note?: string; words: string[] }; // words: the arguments that remove it
@@ -22,7 +24,19 @@ interface GrantsProps<G> {
   children: ComponentChildren; // the fields of the form
 }
 
-function Grants<G>({ command, user, title, lead, none, button, isSealed, show, read, children }: GrantsProps<G>): JSX.Element {
+function Grants<G>({
+  command,
+  user,
+  title,
+  lead,
+  none,
+  action,
+  button,
+  isSealed,
+  show,
+  read,
+  children,
+}: GrantsProps<G>): JSX.Element {
   const grants = useCommand<G[]>(command, 'list', user);
   const [, , reload] = grants;
 
@@ -54,9 +68,10 @@ function Grants<G>({ command, user, title, lead, none, button, isSealed, show, r
       {isSealed ? (
         <p class="card">{t('This mailbox is sealed, so nobody else can read it.')}</p>
       ) : (
-        <Form send={add} button={button} label={title}>
+        <DialogButton title={action} button={button} send={add}>
+          <p>{lead}</p>
           {children}
-        </Form>
+        </DialogButton>
       )}
     </Section>
   );
@@ -92,6 +107,7 @@ export function Shares({ user, isSealed }: { user: string; isSealed: boolean }):
       title={t('Shared folders')}
       lead={t('Other users see these folders beside their own. Sharing a folder again changes the access.')}
       none={t('This user shares no folder.')}
+      action={t('Share a folder')}
       button={t('Share')}
       show={({ mailbox, with: who, rights }) => ({
         title: folderName(mailbox),
@@ -116,6 +132,7 @@ export function Delegates({ user, isSealed }: { user: string; isSealed: boolean 
       title={t('Delegates')}
       lead={t('A delegate can read, change, delete and send all mail of this user, with their own password.')}
       none={t('This user has no delegates.')}
+      action={t('Add a delegate')}
       button={t('Add')}
       show={({ delegate }) => ({
         title: delegate,
@@ -137,6 +154,7 @@ export function Senders({ user }: { user: string }): JSX.Element {
       title={t('Permitted senders')}
       lead={t('The user may send as these addresses, besides their own and their aliases.')}
       none={t('There are no further sender addresses.')}
+      action={t('Permit a sender address')}
       button={t('Add')}
       show={({ address }) => ({ title: address, words: [address] })}
       read={({ address }) => ({ words: [address] })}

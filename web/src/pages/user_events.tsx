@@ -1,15 +1,14 @@
-/* A person's name, absence and departure, each changed in one dialog. */
+/* A person's absence and departure, each changed in one dialog. */
 import type { JSX } from 'preact';
 
-import { type Absence, AbsenceState } from '../absence.tsx';
+import type { Absence } from '../absence.tsx';
 import { showForm } from '../dialog.tsx';
-import { ActionButton, Checkbox, Field, type FormValues } from '../forms.tsx';
+import { Checkbox, Field, type FormValues } from '../forms.tsx';
 import { t } from '../i18n.ts';
 import { boundOf, dayOf } from '../mail/settings/vacation_days.ts';
-import { run, useCommand } from '../node.ts';
-import { showToast } from '../notices.tsx';
-import { Section } from '../page.tsx';
-import type { User } from './types.ts';
+import { read, run } from '../node.ts';
+import { UserField } from './commands.tsx';
+import type { ClusterStatus, User } from './types.ts';
 
 /* { reply: 'Away', forward: '' } → ['--reply=Away'] */
 function optionsOf(values: FormValues): string[] {
@@ -19,22 +18,19 @@ function optionsOf(values: FormValues): string[] {
 function NewMail({ absence }: { absence?: Absence }): JSX.Element {
   return (
     <>
-      <Field label={t('Send a copy of new mail to')} name="forward" type="email" initial={absence?.forward} />
+      <UserField
+        required={false}
+        label={t('Send a copy of new mail to')}
+        name="forward"
+        type="email"
+        initial={absence?.forward}
+      />
       <Field label={t('Automatic reply')} name="reply" lines={3} dir="auto" initial={absence?.reply} />
     </>
   );
 }
 
-function askName({ name, full_name }: User): Promise<unknown> {
-  return showForm(
-    t('Change the name'),
-    t('Save'),
-    (values) => run(['user', 'set', name, '--name', values.name ?? '']),
-    <Field label={t('Full name')} name="name" initial={full_name} autocomplete="off" />,
-  );
-}
-
-function askAbsence({ name }: User, absence?: Absence): Promise<unknown> {
+export function askAbsence({ name }: User, absence?: Absence): Promise<unknown> {
   const send = ({ from = '', until = '', ...rest }: FormValues): Promise<unknown> =>
     run(['absence', 'set', name, ...optionsOf({ ...rest, from: boundOf('from', from), until: boundOf('until', until) })]);
 
@@ -63,7 +59,8 @@ function askAbsence({ name }: User, absence?: Absence): Promise<unknown> {
   );
 }
 
-function askDeparture({ name, sealed }: User, absence?: Absence): Promise<unknown> {
+export async function askDeparture({ name, sealed }: User, absence?: Absence): Promise<unknown> {
+  const { nodes } = await read<ClusterStatus>(['cluster', 'status']);
   const send = ({ laptops, ...rest }: FormValues): Promise<unknown> =>
     run(['user', 'leave', name, ...optionsOf(rest), ...(laptops ? ['--yes'] : [])]);
 
@@ -76,51 +73,16 @@ function askDeparture({ name, sealed }: User, absence?: Absence): Promise<unknow
       {sealed ? (
         <p>{t('This mailbox is sealed, so only its owner can export it.')}</p>
       ) : (
-        <Field label={t('Colleague who may open the old mail')} name="old-mail" type="email" />
+        <UserField label={t('Colleague who may open the old mail')} name="old-mail" required={false} />
       )}
       <NewMail absence={absence} />
-      <Checkbox
-        label={t('Remove laptops that run Posthorn for this user')}
-        name="laptops"
-        hint={t('Changes that they have not synchronized are lost.')}
-      />
-    </>,
-  );
-}
-
-export function UserEvents({
-  user,
-  isSelf,
-  reload,
-}: {
-  user: User;
-  isSelf: boolean;
-  reload: () => Promise<void>;
-}): JSX.Element {
-  const [[absence] = [], , reloadAbsence] = useCommand<Absence[]>('absence', 'show', user.name);
-
-  // A cancelled departure may have done some of its steps.
-  async function after(change: Promise<unknown>): Promise<void> {
-    if (await change) showToast(t('Saved.'));
-    await Promise.all([reload(), reloadAbsence()]);
-  }
-  return (
-    <Section title={t('Person')}>
-      <p>
-        <bdi>{user.full_name ?? t('No name is set.')}</bdi>
-      </p>
-      {user.suspended && (
-        <p>
-          <span class="mark bad">{t('suspended')}</span>
-        </p>
+      {nodes.some(({ users }) => users?.includes(name)) && (
+        <Checkbox
+          label={t('Remove laptops even if they are lost or offline')}
+          name="laptops"
+          hint={t('Changes that they have not synchronized are lost.')}
+        />
       )}
-      {absence && <AbsenceState absence={absence} />}
-      <div class="actions">
-        <ActionButton work={() => after(askName(user))}>{t('Change the name…')}</ActionButton>
-        <ActionButton work={() => after(askAbsence(user, absence))}>{t('Is away…')}</ActionButton>
-        {absence && <ActionButton work={() => after(run(['absence', 'end', user.name]))}>{t('End the absence')}</ActionButton>}
-        {!isSelf && <ActionButton work={() => after(askDeparture(user, absence))}>{t('Is leaving…')}</ActionButton>}
-      </div>
-    </Section>
+    </>,
   );
 }

@@ -2,8 +2,8 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
-import { showDialog } from '../dialog.tsx';
-import { ActionButton, Field, Form, type FormValues } from '../forms.tsx';
+import { DialogButton, showDialog } from '../dialog.tsx';
+import { ActionButton, Field, type FormValues } from '../forms.tsx';
 import { t } from '../i18n.ts';
 import { run } from '../node.ts';
 import { showToast } from '../notices.tsx';
@@ -54,25 +54,26 @@ export function Password({ user, isSealed, onChanged }: PasswordProps): JSX.Elem
       }
     >
       {credentials && <Credentials {...credentials} />}
-      <Form send={change} button={t('Change password')} label={t('Password')}>
-        <Field
-          label={t('New password')}
-          name="password"
-          type="password"
-          autocomplete="new-password"
-          hint={t('Leave it empty to generate a password. App passwords stay valid.')}
-        />
-        {isSealed && (
-          <Field
-            label={t('Recovery key or earlier password')}
-            name="secret"
-            type="password"
-            autocomplete="off"
-            hint={t('Without it, the new password cannot read existing mail.')}
-          />
-        )}
-      </Form>
       <div class="actions">
+        <DialogButton title={t('Set a new password')} button={t('Change password')} send={change}>
+          <p>{t('The old password stops working, in browsers and in mail clients.')}</p>
+          <Field
+            label={t('New password')}
+            name="password"
+            type="password"
+            autocomplete="new-password"
+            hint={t('Leave it empty to generate a password. App passwords stay valid.')}
+          />
+          {isSealed && (
+            <Field
+              label={t('Recovery key or earlier password')}
+              name="secret"
+              type="password"
+              autocomplete="off"
+              hint={t('Without it, the new password cannot read existing mail.')}
+            />
+          )}
+        </DialogButton>
         <ActionButton work={async () => setCredentials({ user, link: await createLoginLink(user) })}>
           {t('Create a login link')}
         </ActionButton>

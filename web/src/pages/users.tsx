@@ -1,29 +1,28 @@
 /* The user list. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 
-import { join, size } from '../format.ts';
-import { Field, Form, type FormValues } from '../forms.tsx';
+import { join } from '../format.ts';
 import { t } from '../i18n.ts';
 import { Avatar } from '../icon.tsx';
-import { showToast } from '../notices.tsx';
-import { FormShortcut, Page, pageUrl, Section, Time } from '../page.tsx';
+import { Page, pageUrl, Time } from '../page.tsx';
 import { type Paged, Table, useCommandTable } from '../table.tsx';
-import { Credentials, createLoginLink, type NewCredentials, runWithPassword } from './credentials.tsx';
 import { Invitations } from './invitations.tsx';
 import type { PageProps, User } from './types.ts';
 import { UserPage } from './user.tsx';
+import { diskUse } from './user_summary.tsx';
 
-function Name({
-  user: { name, full_name, absent, admin, migration, password, sealed, suspended },
-}: {
-  user: User;
-}): JSX.Element {
+export function userUrl({ name, shared_mailbox }: User): string {
+  return pageUrl(shared_mailbox ? 'shared' : 'users', name);
+}
+
+function Name({ user }: { user: User }): JSX.Element {
+  const { name, full_name, absent, admin, migration, password, sealed, shared_mailbox, suspended } = user;
+
   return (
     <div class="user-name">
-      <Avatar email={name} />
+      <Avatar name={full_name} email={name} />
       <span>
-        <a href={pageUrl('users', name)}>{name}</a>
+        <a href={userUrl(user)}>{name}</a>
         {full_name && (
           <span class="quiet">
             {' '}
@@ -35,43 +34,10 @@ function Name({
         {sealed && <span class="mark good">{t('sealed')}</span>}
         {suspended && <span class="mark bad">{t('suspended')}</span>}
         {migration && <span class="mark">{t('on the old server')}</span>}
-        {password === false && <span class="mark bad">{t('no password set')}</span>}
+        {shared_mailbox && <span class="mark">{t('shared mailbox')}</span>}
+        {password === false && !shared_mailbox && <span class="mark warn">{t('no password set')}</span>}
       </span>
     </div>
-  );
-}
-
-function diskUse({ disk, quota }: User): string {
-  if (typeof disk !== 'number') return t('unknown');
-  return quota?.storage ? t('{part} of {total}', { part: size(disk), total: size(quota.storage) }) : size(disk);
-}
-
-export function AddUser({ onAdded, kind }: { onAdded: () => Promise<unknown>; kind?: string }): JSX.Element {
-  const [added, setAdded] = useState<NewCredentials>();
-
-  async function add({ user = '', password: typed }: FormValues): Promise<void> {
-    setAdded(undefined);
-    const made = await runWithPassword(['user', 'add', user], typed);
-    setAdded({ user, ...made }); // it cannot be shown again, whatever fails next
-    showToast(t('User {user} added.', { user }));
-    // A link does not open a sealed mailbox.
-    if (!made.recoveryKey) setAdded({ user, ...made, link: await createLoginLink(user) });
-    await onAdded();
-  }
-  return (
-    <>
-      {added && <Credentials {...added} />}
-      <Form send={add} button={t('Add')} label={t('Add a user')} kind={kind}>
-        <Field label={t('Email address')} name="user" type="email" required autocomplete="off" />
-        <Field
-          label={t('Password')}
-          name="password"
-          type="password"
-          autocomplete="new-password"
-          hint={t('Leave it empty to generate a password.')}
-        />
-      </Form>
-    </>
   );
 }
 
@@ -80,11 +46,11 @@ function UserList({ sort = 'name' }: { sort?: string }): JSX.Element {
   const unreached = users.page?.unreached ?? [];
 
   return (
-    <Page title={t('Users')} lead={t('Select a user to change their password, quota or other settings.')}>
+    <Page title={t('People')} lead={t('Select a person who is away, is leaving, or needs a new password.')}>
       <Invitations onAdded={users.reload} />
       <Table
         of={users}
-        label={t('Users')}
+        label={t('People')}
         empty={t('No users yet.')}
         rowKey={({ name }) => name}
         columns={[
@@ -98,20 +64,16 @@ function UserList({ sort = 'name' }: { sort?: string }): JSX.Element {
               last_login ? <Time of={last_login} /> : <span class="quiet">{t('login|none recorded')}</span>,
           },
         ]}
-      >
-        <FormShortcut form={t('Add a user')} />
-      </Table>
+      />
       {unreached.length > 0 && (
         <p class="quiet">{t('No answer from {nodes}, so recent logins may be missing.', { nodes: join(unreached) })}</p>
       )}
-      <Section title={t('Add a user')}>
-        <AddUser onAdded={users.reload} />
-      </Section>
     </Page>
   );
 }
 
-/* "#users/ADDRESS" is a user's page, and "#users//-disk" the list in that order. */
-export function Users({ rest: [name, sort], person }: PageProps): JSX.Element {
-  return name ? <UserPage key={name} name={name} isSelf={name === person.user} /> : <UserList sort={sort} />;
+/* "#users/ADDRESS/TAB" is a user's page, and "#users//-disk" the list in that order. */
+export function Users({ rest: [name, detail], person }: PageProps): JSX.Element {
+  if (!name) return <UserList sort={detail} />;
+  return <UserPage name={name} tab={detail} list={['users', t('People')]} isSelf={name === person.user} />;
 }

@@ -1,13 +1,14 @@
 /* The webhooks: URLs to which mail and events are posted. */
 import type { JSX } from 'preact';
 
-import { showDialog, showModal } from '../dialog.tsx';
+import { DialogButton, showDialog, showModal } from '../dialog.tsx';
 import { join, relativeTime } from '../format.ts';
-import { ActionButton, Checkbox, Copyable, Field, Form, type FormValues, valuesOf } from '../forms.tsx';
+import { ActionButton, Checkbox, Copyable, Field, type FormValues, valuesOf } from '../forms.tsx';
 import { t } from '../i18n.ts';
 import { read, run, useCommand } from '../node.ts';
-import { showToast } from '../notices.tsx';
-import { Await, Page, Row, Rows, Section } from '../page.tsx';
+import { nodePhrase } from '../node_texts.ts';
+import { showToast, withLanguages } from '../notices.tsx';
+import { Await, Page, Row, Rows } from '../page.tsx';
 
 interface Webhook {
   id: string;
@@ -88,7 +89,7 @@ function Uses({ webhook: { aliases, events, failing_since: since, failure } }: {
       {since && (
         <>
           <div>{t('First failure: {time}.', { time: relativeTime(since) })}</div>
-          <div lang="en">{failure}</div>
+          <div>{withLanguages(nodePhrase(failure ?? ''))}</div>
         </>
       )}
     </>
@@ -183,6 +184,18 @@ export function Webhooks(): JSX.Element {
         'Mail and events are posted to your applications as signed JSON. To post mail, make the URL a recipient of an alias.',
       )}
     >
+      <DialogButton title={t('Add a webhook for events')} button={t('Add')} send={add} kind="main">
+        <Field
+          label={t('URL')}
+          name="url"
+          type="url"
+          required
+          autocomplete="off"
+          placeholder="https://"
+          hint={t('HTTPS only. An address in a private network must be permitted by the setting http.allow_outbound.')}
+        />
+        <EventBoxes chosen={['bounced', 'health']} />
+      </DialogButton>
       <Await of={webhooks}>
         {(all) => (
           <Rows label={t('Webhooks')} none={t('No webhooks yet.')}>
@@ -192,20 +205,6 @@ export function Webhooks(): JSX.Element {
           </Rows>
         )}
       </Await>
-      <Section title={t('Add a webhook for events')}>
-        <Form send={add} button={t('Add')} label={t('Add a webhook for events')}>
-          <Field
-            label={t('URL')}
-            name="url"
-            type="url"
-            required
-            autocomplete="off"
-            placeholder="https://"
-            hint={t('HTTPS only. An address in a private network must be permitted by the setting http.allow_outbound.')}
-          />
-          <EventBoxes chosen={['bounced', 'health']} />
-        </Form>
-      </Section>
     </Page>
   );
 }

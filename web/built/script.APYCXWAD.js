@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.43Q2EAQ7.js";import"./chunk.ND7OZFW7.js";import"./chunk.6J5HSKFV.js";import"./chunk.4KLMDKWC.js";import"./chunk.IUKZV4LE.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

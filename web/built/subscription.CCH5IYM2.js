@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.V6L73JKT.js";import"./chunk.PCJPUDPE.js";import"./chunk.FTHFR2I5.js";import"./chunk.JSC24ZKH.js";import"./chunk.ND7OZFW7.js";import"./chunk.6J5HSKFV.js";import"./chunk.4KLMDKWC.js";import"./chunk.IUKZV4LE.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

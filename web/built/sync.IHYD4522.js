@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.VVJUH7B3.js";import"./chunk.O3M5MZVU.js";import"./chunk.IGD62PAT.js";import"./chunk.DBBSMVES.js";import"./chunk.FTHFR2I5.js";import"./chunk.JSC24ZKH.js";import"./chunk.ND7OZFW7.js";import"./chunk.6J5HSKFV.js";import"./chunk.4KLMDKWC.js";import"./chunk.IUKZV4LE.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
