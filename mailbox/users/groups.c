@@ -4,6 +4,7 @@
 #include "mailbox/users/domain_alias.h"
 #include "mailbox/users/ldap_link.h"
 #include "mailbox/users/migration.h"
+#include "mailbox/users/suspension.h"
 #include "mailbox/webhook_address.h"
 
 #include "lib/base/banned.h"
@@ -146,7 +147,8 @@ struct view group_bounce_address(const struct directory *d, struct view address,
 	group = directory_alias(d, address);
 	if (!group_is_marked(group))
 		group = targets.at->alias;
-	if (group && directory_user(d, record_value(group, GROUP_OWNER_KEY), &owner))
+	if (group && directory_user(d, record_value(group, GROUP_OWNER_KEY), &owner) &&
+	    !user_is_suspended(owner.record))
 		return arena_copy(arena, owner.address);
 	return directory_join_address(VIEW("postmaster"), domain->name, arena);
 }

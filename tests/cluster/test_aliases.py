@@ -87,6 +87,8 @@ class Aliases(unittest.TestCase):
             self.assertEqual(refused.returncode, 1)
             self.assertRegex(refused.stderr, "north.* upgrade")
             self.assertIn("needs format 5", south.cli("user", "rename", ADA, "king@example.org", check=False).stderr)
+            for words in ("alias", "set", "all@example.org", "--list=on"), ("domain", "set", "example.org", "--copy-to", ADA):
+                self.assertIn("needs format 6", south.cli(*words, check=False).stderr)
 
 
 class Addresses(unittest.TestCase):

@@ -163,11 +163,22 @@ static void leave_groups(struct leaving *l)
 	}
 }
 
+static void end_delegations(struct leaving *l)
+{
+	const struct record *owner;
+
+	for (size_t at = 0; (owner = directory_next_user_with_delegate(l->directory, l->user.name, &at));)
+		if (directory_may_open(l->directory, owner->name, l->user.name))
+			STEP(l, "delegate", "remove", "--",
+			     arena_str(&l->arena, directory_record_address(l->directory, owner)), l->address);
+}
+
 static int leave(struct leaving *l)
 {
 	l->address = arena_str(&l->arena, l->user.address);
 	end_access(l);
 	leave_groups(l);
+	end_delegations(l);
 	if (l->successor.record && !directory_may_open(l->directory, l->user.name, l->successor.name))
 		STEP(l, "delegate", "add", "--", l->address, arena_str(&l->arena, l->successor.address));
 	if (has_absence(l->args))
