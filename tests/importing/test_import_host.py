@@ -587,6 +587,14 @@ class Dovecot(HostCase):
         self.assert_named(plan, f"max@{d}: the expiry", f"o'neil@{d}: the refusal", f"eve@{d}: Dovecot's refusal of mail")
         self.login("ada", "old ")
 
+    def test_full_names_come_from_the_gecos_field(self):
+        write(self.root / "users", f"ada:{HASH}:::Ada Lövelace,Room 1,,::\nmax:{HASH}:9000:0:90:7:::\n")
+        add_mail(self.root / "srv/ada", "first")
+        self.bring("dovecot", "-", "--root", self.root, "--domain", self.domain,
+                   given=SIMPLE + "userdb {\ndriver = static\n}\n")
+        users = json.loads(self.node.cli("user", "list", "--search", f"@{self.domain}", "--json").stdout)
+        self.assertEqual([user.get("full_name") for user in users], ["Ada Lövelace", None])
+
     def test_side_effects_of_forward_scripts_are_named(self):
         d = self.domain
         write(self.root / "users", f"ada:{HASH}\nbob:{HASH}\nmary-ann:{HASH}\n")
