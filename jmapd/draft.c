@@ -416,6 +416,8 @@ static void put_leaf(struct draft *d, const json_t *part, const char *type, bool
 			   view_equal_nocase(type_of(part, ""), VIEW("message/rfc822")));
 	else if (is_text)
 		put_quoted(d, value);
+	else if (view_starts_nocase(type_of(part, ""), VIEW("message/")) && is_lines(value))
+		put_message(d, value);
 	else
 		put_base64(d, value);
 }
@@ -437,6 +439,19 @@ static void end_multi(struct draft *d, unsigned boundary)
 	buf_printf(d->out, "--%s-%u--\r\n", d->secret.s, boundary);
 }
 
+/* Begins a multipart/report, whose report-type is the subtype of its second part (RFC 6522 3). */
+static void begin_report(struct draft *d, const json_t *parts, unsigned *boundary)
+{
+	struct view subtype = type_of(json_array_get(parts, 1), "text/plain");
+	struct buf type;
+
+	(void)view_cut(&subtype, '/');
+	buf_init(&type, SIZE_MAX);
+	buf_printf(&type, "multipart/report; report-type=%.*s", VIEW_FMT(subtype));
+	begin_multi(d, buf_view(&type), boundary);
+	buf_finish(&type);
+}
+
 static void put_structure(struct draft *d, const json_t *part, bool is_file)
 {
 	const struct view type = type_of(part, "");
@@ -449,7 +464,10 @@ static void put_structure(struct draft *d, const json_t *part, bool is_file)
 		return;
 	}
 	put_part_fields(d, part, is_file);
-	begin_multi(d, type, &boundary);
+	if (view_equal_nocase(type, VIEW("multipart/report")))
+		begin_report(d, inside, &boundary);
+	else
+		begin_multi(d, type, &boundary);
 	json_array_foreach(inside, i, one) {
 		next_part(d, boundary);
 		put_structure(d, one, false);

@@ -6,6 +6,7 @@
 #include "jmapd/push_subscription.h"
 #include "jmapd/reference.h"
 #include "jmapd/session.h"
+#include "jmapd/submission.h"
 
 #include "lib/base/banned.h"
 
@@ -60,6 +61,7 @@ static const struct method_entry {
 	{ "Colleague/query", CAPABILITY_SUBMISSION, colleague_query },
 	{ "Subaddress/parse", CAPABILITY_SUBMISSION, subaddress_parse },
 	{ "Recipient/query", CAPABILITY_SUBMISSION, recipient_query },
+	{ "Outbox/status", CAPABILITY_SUBMISSION, submission_outbox_status },
 	{ "EmailSubmission/get", CAPABILITY_SUBMISSION, submission_get },
 	{ "EmailSubmission/changes", CAPABILITY_SUBMISSION, submission_changes },
 	{ "EmailSubmission/query", CAPABILITY_SUBMISSION, submission_query },

@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "jmapd/email.h"
 #include "mailbox/table.h"
 #include "queue/answer.h"
 #include "queue/entry.h"
@@ -191,6 +192,39 @@ void submission_get(struct call *c)
 			.all = put_all,
 			.properties =
 				"identityId emailId threadId envelope sendAt undoStatus deliveryStatus dsnBlobIds mdnBlobIds outboxEmailId" });
+}
+
+/* Outbox/status. --------------------------------------------------------------------------------------------------- */
+
+/* Adds {emailId: deliveryStatus} if the entry is still being delivered. */
+static void add_status(json_t *statuses, const struct record *r)
+{
+	struct queue_entry e;
+	struct arena arena;
+
+	arena_init(&arena);
+	if (queue_entry_read(r, &arena, &e) && !queue_entry_is_complete(&e) && !queue_is_forward(&e)) {
+		json_t *id = id_of_email(&e.blob), *status = json_object();
+
+		json_decref(describe_recipients(&e, status));
+		(void)json_object_set_new(statuses, json_string_value(id), status);
+		json_decref(id);
+	}
+	arena_finish(&arena);
+}
+
+void submission_outbox_status(struct call *c)
+{
+	json_t *queued = json_object(), *shown = json_object(), *status;
+	struct email email;
+	const char *id;
+
+	if (call_mails(c) && read_all(c, c->mails->home, add_status, queued))
+		json_object_foreach(queued, id, status)
+			if (email_find_id(c->mails, view_str(id), &email))
+				(void)json_object_set(shown, id, status);
+	(void)json_object_set_new(c->out, "deliveryStatus", shown);
+	json_decref(queued);
 }
 
 /* EmailSubmission/changes. ----------------------------------------------------------------------------------------- */

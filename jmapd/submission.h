@@ -8,4 +8,7 @@
 /* Returns a reference to the object with this id; NULL if there is none or the call has failed. */
 json_t *submission_find(struct call *c, struct view id);
 
+/* Outbox/status, an extension: the deliveryStatus of each queued Email, whether it was submitted by JMAP or by SMTP. */
+void submission_outbox_status(struct call *c);
+
 #endif
