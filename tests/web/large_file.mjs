@@ -9,7 +9,7 @@ await browseMail(async (page) => {
   const letter = page.locator('.composer');
 
   /* The file is made in the page: it would take long to pass it there. */
-  async function attach(name) {
+  async function attach(name, bytes) {
     const dataTransfer = await page.evaluateHandle(
       ([called, size]) => {
         const data = new DataTransfer();
@@ -17,7 +17,7 @@ await browseMail(async (page) => {
         data.items.add(new File([new Uint8Array(size).fill(7)], called, { type: 'application/pdf' }));
         return data;
       },
-      [name, SIZE],
+      [name, bytes],
     );
 
     await letter.dispatchEvent('drop', { dataTransfer });
@@ -25,7 +25,7 @@ await browseMail(async (page) => {
 
   await page.getByRole('button', { name: 'Compose', exact: true }).click();
   await letter.getByLabel('Subject').fill('Large');
-  await attach('first.pdf');
+  await attach('first.pdf', SIZE);
   await please('wait for the draft');
 
   // The session ends once the upload has begun: if the page heard of that first, it would offer no composer.
@@ -38,7 +38,7 @@ await browseMail(async (page) => {
     { times: 1 },
   );
   const upload = page.waitForResponse((response) => response.url().includes('/jmap/upload/'));
-  await attach('second.pdf');
+  await attach('second.pdf', SIZE * 0.75); // together they fit into a message
   if ((await upload).status() !== 401) throw new Error('the upload was not refused');
   await page.getByRole('button', { name: 'Log in' }).waitFor();
 });

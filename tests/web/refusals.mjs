@@ -50,7 +50,7 @@ await browse(
       .setInputFiles({
         name: 'gross.bin',
         mimeType: 'application/octet-stream',
-        buffer: Buffer.alloc(900_000, 200), // over the limit only once it is encoded
+        buffer: Buffer.alloc(766_200, 200), // over the limit only together with the header and the text
       });
     await refused('Send', 'Die Nachricht ist zu groß');
 

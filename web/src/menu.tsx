@@ -1,4 +1,4 @@
-/* A button that opens a menu (WAI-ARIA's menu button pattern). */
+/* A button that opens a menu (WAI-ARIA's menu button pattern), and a context menu. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
@@ -23,13 +23,15 @@ interface MenuProps {
 
 const MARGIN_PX = 4;
 
-/* Places the menu below its button or, if it does not fit there, above. */
-function place(menu: HTMLElement, button: HTMLElement): void {
-  const { left, top, bottom } = button.getBoundingClientRect();
+export type Anchor = Pick<DOMRect, 'left' | 'top' | 'bottom'>;
+
+/* Places the menu below its anchor or, if it does not fit there, above; and focuses its first item. */
+function present(menu: HTMLElement, { left, top, bottom }: Anchor): void {
   const fitsBelow = bottom + menu.offsetHeight + MARGIN_PX <= innerHeight;
 
   menu.style.top = `${Math.max(MARGIN_PX, fitsBelow ? bottom : top - menu.offsetHeight)}px`;
   menu.style.left = `${Math.max(MARGIN_PX, Math.min(left, innerWidth - menu.offsetWidth - MARGIN_PX))}px`;
+  menu.querySelector('button')?.focus({ preventScroll: true });
 }
 
 function moveFocus(menu: HTMLElement, key: string): void {
@@ -41,6 +43,13 @@ function moveFocus(menu: HTMLElement, key: string): void {
   if (target !== undefined) items.at(target)?.focus();
 }
 
+function onMenuKey(event: KeyboardEvent & { currentTarget: HTMLElement }, close: () => void): void {
+  event.stopPropagation(); // no shortcuts of the page
+  if (event.key === 'Tab' || event.key === 'Escape') close();
+  else moveFocus(event.currentTarget, event.key);
+  if (event.key.startsWith('Arrow') || event.key === 'Escape') event.preventDefault();
+}
+
 export function Menu({ label, icon, class: kind, items, children }: MenuProps): JSX.Element {
   const id = useId();
   const button = useRef<HTMLButtonElement>(null);
@@ -48,21 +57,12 @@ export function Menu({ label, icon, class: kind, items, children }: MenuProps): 
   const [isOpen, setOpen] = useState(false);
 
   useLayoutEffect(() => {
-    if (!isOpen || !menu.current || !button.current) return;
-    place(menu.current, button.current);
-    menu.current.querySelector('button')?.focus({ preventScroll: true });
+    if (isOpen && menu.current && button.current) present(menu.current, button.current.getBoundingClientRect());
   }, [isOpen]);
 
   function close(): void {
     menu.current?.hidePopover();
     button.current?.focus({ preventScroll: true });
-  }
-
-  function onKeyDown(event: KeyboardEvent): void {
-    event.stopPropagation(); // no shortcuts of the page
-    if (event.key === 'Tab') close();
-    else if (menu.current) moveFocus(menu.current, event.key);
-    if (event.key.startsWith('Arrow')) event.preventDefault();
   }
 
   return (
@@ -87,12 +87,45 @@ export function Menu({ label, icon, class: kind, items, children }: MenuProps): 
         role="menu"
         class="popup-menu"
         aria-label={label}
-        onKeyDown={onKeyDown}
+        onKeyDown={(event) => onMenuKey(event, close)}
         onToggle={(event) => setOpen(event.newState === 'open')}
       >
         {isOpen && items().map((item) => item && <Item key={item.label} item={item} close={close} />)}
       </div>
     </>
+  );
+}
+
+interface ContextMenuProps {
+  label: string;
+  anchor: Anchor;
+  items: (MenuItem | false)[];
+  leave: () => void; // moves the focus back to where the menu was opened
+  onLeft: () => void;
+}
+
+/* Lasts while it has the focus.  An automatic popover would close when the mouse button that has opened it is released. */
+export function ContextMenu({ label, anchor, items, leave, onLeft }: ContextMenuProps): JSX.Element {
+  const menu = useRef<HTMLDivElement>(null);
+
+  useLayoutEffect(() => {
+    menu.current?.togglePopover(true);
+    if (menu.current) present(menu.current, anchor);
+  }, [anchor]);
+  return (
+    <div
+      ref={menu}
+      popover="manual"
+      role="menu"
+      class="popup-menu"
+      tabIndex={-1}
+      aria-label={label}
+      onKeyDown={(event) => onMenuKey(event, leave)}
+      onContextMenu={(event) => event.preventDefault()}
+      onFocusOut={({ currentTarget, relatedTarget }) => currentTarget.contains(relatedTarget as Node | null) || onLeft()}
+    >
+      {items.map((item) => item && <Item key={item.label} item={item} close={leave} />)}
+    </div>
   );
 }
 

@@ -149,6 +149,11 @@ export async function flagEmail(email: EmailSummary): Promise<void> {
   await change([email], () => ({ 'keywords/$flagged': email.keywords.$flagged ? null : true }));
 }
 
+/* $mdnsent also stands for a refusal (RFC 3503 3.1). */
+export async function declineReceipt(email: EmailSummary): Promise<void> {
+  await change([email], () => ({ 'keywords/$mdnsent': true }));
+}
+
 export async function setLabel(ids: Id[], { keyword, name }: Label, isSet: boolean): Promise<void> {
   const report = isSet
     ? plural('{n} conversation labelled {name}.', '{n} conversations labelled {name}.', ids.length, { name })

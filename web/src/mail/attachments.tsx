@@ -1,13 +1,17 @@
 /* The attachments of a message. */
+import { Download } from 'lucide-static';
 import { Fragment, type JSX } from 'preact';
 import { useCallback, useState } from 'preact/hooks';
-
+import { useWork } from '../forms.tsx';
+import { t } from '../i18n.ts';
+import { Icon } from '../icon.tsx';
 import { messageOf } from '../node.ts';
 import { ErrorMessage } from '../notices.tsx';
 import type { MailFile } from './body.ts';
 import { call } from './jmap.ts';
 import type { Email } from './types.ts';
 import { loadWinmail } from './viewers/chunks.ts';
+import { type Attachment, saveAll } from './viewers/download.tsx';
 import { kindOf } from './viewers/file_name.ts';
 import { Tiles } from './viewers/tiles.tsx';
 import { useLoaded } from './viewers/use_loaded.ts';
@@ -43,6 +47,20 @@ async function unpackOrExplain(file: MailFile): Promise<Unpacked> {
   }
 }
 
+function DownloadAll({ files, title }: { files: Attachment[]; title: string }): JSX.Element {
+  const [isBusy, error, save] = useWork(() => saveAll(files, title));
+
+  return (
+    <div class="actions download-all">
+      <button type="button" class="plain" aria-disabled={isBusy} onClick={() => save()}>
+        <Icon of={Download} />
+        {isBusy ? t('Working…') : t('Download all attachments')}
+      </button>
+      {error && <ErrorMessage>{error}</ErrorMessage>}
+    </div>
+  );
+}
+
 interface FilesProps {
   email: Email;
   files: MailFile[];
@@ -54,6 +72,7 @@ function FileList({ email, files }: FilesProps): JSX.Element {
   const [unpacked = []] = useLoaded(
     useCallback(() => Promise.all(listed.filter((file) => kindOf(file) === 'tnef').map(unpackOrExplain)), [listed]),
   );
+  const all = [...named, ...unpacked.flatMap((content) => content.files)];
   const hasBody = Object.values(email.bodyValues).some(({ value }) => value.trim());
 
   return (
@@ -64,7 +83,8 @@ function FileList({ email, files }: FilesProps): JSX.Element {
           {problem && <ErrorMessage>{problem}</ErrorMessage>}
         </Fragment>
       ))}
-      <Tiles files={[...named, ...unpacked.flatMap((content) => content.files)]} />
+      <Tiles files={all} />
+      {all.length > 1 && <DownloadAll files={all} title={email.subject?.trim() || t('Attachments')} />}
     </>
   );
 }

@@ -1,6 +1,7 @@
 /* The body parts of an Email (RFC 8621 4.1.4): their text, and which are inline images or attachments. */
 import { t } from '../i18n.ts';
 import { RequestError } from '../node.ts';
+import { IMPORTANCE_FIELDS } from './importance.ts';
 import { call } from './jmap.ts';
 import type { BlobRef, BodyPart, Email, EmailSummary, GetResponse, Id } from './types.ts';
 
@@ -44,6 +45,11 @@ const PROPERTIES = [
   'attachments',
   'bodyValues',
   'header:List-Unsubscribe:asURLs',
+  'header:List-Id:asText',
+  'header:Disposition-Notification-To:asAddresses',
+  'header:Disposition-Notification-Options:asText',
+  'header:Original-Recipient:asText',
+  ...IMPORTANCE_FIELDS,
 ];
 const SENDER_CHECKS = ['failedDmarc', 'oneClickUnsubscribeUrl']; // docs/reference/jmap.md
 const CONTENT_TYPE = 'header:Content-Type';

@@ -15,6 +15,7 @@ import { DISPLAYED_MAX, fetchEmail } from './body.ts';
 import { InlineComposers, useIsAnswering } from './compose.tsx';
 import { call } from './jmap.ts';
 import { LabelChips } from './labels/chips.tsx';
+import { printPart } from './print.ts';
 import { inBatches } from './queries.ts';
 import { type Load, MessageCard } from './reader/card.tsx';
 import { Highlighted } from './reader/highlight.tsx';
@@ -110,12 +111,6 @@ export async function printConversation(): Promise<void> {
   await printOpenThread?.();
 }
 
-/* Waits until the cards have been rendered and have their content. */
-async function settled(pane: HTMLElement | null): Promise<void> {
-  do await new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)));
-  while (pane?.isConnected && pane.querySelector('[aria-busy="true"]'));
-}
-
 /* The shortcuts press these buttons by their `data-key`. */
 function ReplyButtons({ target, load }: { target: EmailSummary; load: Load }): JSX.Element {
   const buttons: [key: string, label: string, icon: string, work: (email: Email) => unknown][] = [
@@ -162,9 +157,8 @@ function Thread({ thread, emails }: { thread: Id; emails: EmailSummary[] }): JSX
   async function printMessages(chosen: Id[]): Promise<void> {
     setExpanded(chosen, true);
     setPrinted(chosen);
-    await settled(pane.current);
     addEventListener('afterprint', () => setPrinted(undefined), { once: true });
-    if (pane.current) print();
+    if (pane.current) await printPart(pane.current);
   }
 
   useEffect(() => {

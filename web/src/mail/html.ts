@@ -155,6 +155,10 @@ export function loadSanitizer(): Promise<Workspace> {
   return workspace;
 }
 
+export function doctypeOf({ doctype }: Document): string {
+  return doctype ? new XMLSerializer().serializeToString(doctype) : '';
+}
+
 /* Makes `page` the content of a frame's document.  The doctype, or the lack of one, selects the layout rules (quirks mode) that
  * the message was written for; only the parser can set them.  The document keeps its Content Security Policy. */
 export function fillDocument(target: Document, { page, doctype }: Page): void {
@@ -255,8 +259,7 @@ interface SanitizeOptions {
 export async function sanitize(html: string, { loadsRemote = false, inline }: SanitizeOptions = {}): Promise<Sanitized> {
   const space = await loadSanitizer();
   const page = space.purifier.sanitize(html, RULES) as HTMLElement;
-  const declared = page.ownerDocument.doctype;
-  const doctype = declared ? new XMLSerializer().serializeToString(declared) : '';
+  const doctype = doctypeOf(page.ownerDocument);
   let hasRemote = false;
 
   for (const link of page.querySelectorAll('a, area')) secureLink(link);

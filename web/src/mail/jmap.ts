@@ -234,6 +234,11 @@ export function patchPath(property: string, member: string): string {
 
 export type Upload = Omit<BlobRef, 'name'>;
 
+/* Returns how many bytes the files of one message may have together.  The session must be loaded. */
+export function attachmentsMax(accountId: Id): number {
+  return Number(loadedSession().accounts[accountId]?.accountCapabilities[MAIL]?.maxSizeAttachmentsPerEmail);
+}
+
 /* Uploads into the user's own account, unless `accountId` names another. */
 export async function upload(
   blob: Blob,

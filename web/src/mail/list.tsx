@@ -4,8 +4,10 @@ import type { JSX, RefObject } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 
 import { t } from '../i18n.ts';
+import { ListContextMenu, openContextMenu } from './list/context_menu.tsx';
 import { dayHeading } from './list/dates.ts';
 import { type Geometry, geometryOf } from './list/geometry.ts';
+import { isByDate } from './list/order.ts';
 import { Row } from './list/row.tsx';
 import { route } from './location.ts';
 import { Failure, Placeholder } from './placeholder.tsx';
@@ -20,6 +22,7 @@ const HEADING_REM = 1.75;
 const SPARE_ROWS = 6; // rendered on each side of the viewport
 const SKELETON_ROWS = 8;
 const SCROLL_STEP_PX = 64; // scrolling by less renders nothing
+const RIGHT_BUTTON = 2;
 
 type Box = RefObject<HTMLDivElement | null>;
 
@@ -124,7 +127,7 @@ export function List({ view }: { view: View }): JSX.Element {
   const current = list;
   const length = list.total ?? (list.error ? 0 : SKELETON_ROWS);
   const geometry = useMemo(
-    () => geometryOf(list.rows, length, rowHeight, rem * HEADING_REM),
+    () => geometryOf(isByDate(list.order) ? list.rows : [], length, rowHeight, rem * HEADING_REM),
     [version.get(), length, rowHeight],
   );
   const { top, height } = useViewport(box);
@@ -157,6 +160,9 @@ export function List({ view }: { view: View }): JSX.Element {
         tabIndex={0}
         aria-label={view.title}
         aria-busy={list.total === undefined}
+        onContextMenu={(event) =>
+          event.target === event.currentTarget && event.button !== RIGHT_BUTTON && openContextMenu(event, cursor.get())
+        }
         aria-multiselectable="true"
         aria-activedescendant={isCursorShown ? `row-${cursor.get()}` : undefined}
       >
@@ -164,6 +170,7 @@ export function List({ view }: { view: View }): JSX.Element {
           <Rows geometry={geometry} first={first} last={last} />
         </div>
       </div>
+      <ListContextMenu />
       {list.total === 0 && (
         <Placeholder icon={list.isSearch ? SearchX : view.icon}>
           {list.isSearch ? t('No results.') : view.emptyText}

@@ -10,6 +10,7 @@ import { loadSanitizer } from './html.ts';
 import { loadSession, ownAccountId, session } from './jmap.ts';
 import { discoverLabels } from './labels/discovery.ts';
 import { followLanguage } from './language.ts';
+import { orderOf } from './list/order.ts';
 import { route } from './location.ts';
 import { loadPreferences, preferences } from './preferences.ts';
 import { fetchInbox, type Page } from './queries.ts';
@@ -57,14 +58,22 @@ function wantedQuery(): ListQuery {
   return { ...query, filter: query.filter && { operator: 'AND', conditions: [query.filter, terms] }, isSearch: true };
 }
 
+function withOrder(query: ListQuery): ListQuery {
+  const view = viewOf(route.get());
+
+  return { ...query, order: view && orderOf(view, query.isSearch) };
+}
+
+const identityOf = ({ accountId, filter, order }: ListQuery): string => JSON.stringify([accountId, filter, order]);
+
 /* Opens the list that the route and the search call for, unless it is open.  `inbox`: its first page, if that is at hand. */
 function followRoute(inbox?: Page): void {
   if (!mailboxes.get() || !session.get()) return;
-  const query = wantedQuery();
+  const query = withOrder(wantedQuery());
   const { accountId, view } = route.get();
 
-  if (query.accountId === list.accountId && JSON.stringify(query.filter) === JSON.stringify(list.filter)) return;
-  openList(query, accountId || view || query.isSearch ? undefined : inbox);
+  if (identityOf(query) === identityOf(list)) return;
+  openList(query, accountId || view || query.isSearch || query.order ? undefined : inbox);
   highlightedTerms.set(currentSearch(query.accountId).highlights);
   selectNone();
   setCursor(0);
@@ -175,7 +184,7 @@ async function load(signal: AbortSignal): Promise<void> {
   followRoute(inbox?.page);
   onAbort(
     signal,
-    [route, search, mailboxes].map(({ subscribe }) => subscribe(() => followRoute())),
+    [route, search, mailboxes, preferences].map(({ subscribe }) => subscribe(() => followRoute())),
   );
   onAbort(signal, [me.subscribe(retryAfterRecovery)]);
   if (!inbox) await loadAccount();

@@ -8,7 +8,9 @@ import { ErrorMessage } from '../notices.tsx';
 import type { MailFile } from './body.ts';
 import { fillDocument, sanitize } from './html.ts';
 import { fetchBlob } from './jmap.ts';
+import { usePrintPreparation } from './print.ts';
 import { keepFitted } from './reader/frame_size.ts';
+import { cutIntoStrips } from './reader/frame_strips.ts';
 import { addStyles, foldQuotes, type Look, lookOf } from './reader/frame_style.ts';
 import { highlightIn, useSplitter } from './reader/highlight.tsx';
 import { composeOnMailto } from './reader/mailto.ts';
@@ -114,6 +116,9 @@ function Frame({ html, files, title, loadsRemote = false, foldsQuotes, onRemote,
 
     if (look && body) highlightIn(body, split);
   }, [look, split]);
+  usePrintPreparation(frame, async (printed) => {
+    if (frame.current) await cutIntoStrips(frame.current, printed);
+  });
 
   return (
     <>

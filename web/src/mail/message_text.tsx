@@ -23,7 +23,7 @@ function renderBlock(block: Block, split: Splitter, mayFold: boolean): JSX.Eleme
   if (typeof block === 'string') return <div dir="auto">{withLinks(block, split)}</div>;
   const quote = <blockquote dir={block.direction}>{block.blocks.map((inner) => renderBlock(inner, split, false))}</blockquote>;
 
-  if (!mayFold || !isLongQuote(block.text)) return quote;
+  if (!mayFold || !(block.isHistory || isLongQuote(block.text))) return quote;
   return (
     <details open={split(block.text).length > 1}>
       <summary>{t('Quoted text')}</summary>

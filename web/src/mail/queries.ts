@@ -1,12 +1,26 @@
 /* The JMAP requests that fill the cache (store.ts), each in as few round trips as possible. */
+
+import { IMPORTANCE_FIELDS } from './importance.ts';
 import { call, callWithOptional, session } from './jmap.ts';
+import { isByDate, type Order } from './list/order.ts';
 import type { EmailSummary, Filter, GetResponse, Id, Mailbox, QueryResponse, Thread } from './types.ts';
 
 export const PAGE_ROWS = 40;
 export const BATCH_MAX = 500; // objects per /get or /set
 
 const SNOOZE = 'urn:posthorn:jmap:snooze';
-export const SUMMARY = ['threadId', 'mailboxIds', 'keywords', 'from', 'to', 'subject', 'receivedAt', 'hasAttachment', 'size'];
+export const SUMMARY = [
+  'threadId',
+  'mailboxIds',
+  'keywords',
+  'from',
+  'to',
+  'subject',
+  'receivedAt',
+  'hasAttachment',
+  'size',
+  ...IMPORTANCE_FIELDS,
+];
 
 /* HTML-escaped text, with <mark> around the hits (RFC 8621 5); null: no hit. */
 export interface Snippet {
@@ -23,12 +37,18 @@ declare module './types.ts' {
   }
 }
 
+export interface Listing {
+  accountId: Id;
+  order?: Order;
+  properties?: string[]; // further ones that its rows show
+}
+
 export interface Conversations {
   threads: Thread[];
   emails: EmailSummary[];
 }
 
-/* A part of a list.  A head is the newest matching Email of its conversation. */
+/* A part of a list.  A head is the first matching Email of its conversation, in the order of the list. */
 export interface Heads {
   query: QueryResponse;
   heads: EmailSummary[];
@@ -55,11 +75,22 @@ export function listTimeOf({ receivedAt, snoozed }: EmailSummary): string {
   return snoozed && snoozed.until > receivedAt ? snoozed.until : receivedAt;
 }
 
-/* The calls for some heads.  `index`: the position of the first in its request.  With the property `snoozed`, they are in the
- * order of listTimeOf. */
-function headCalls(index: number, accountId: Id, query: object, wanted: string[]): Pair<'Email/query', 'Email/get'> {
+interface HeadQuery {
+  order?: Order;
+  [argument: string]: unknown;
+}
+
+/* The calls for some heads.  `index`: the position of the first in its request.  With the property `snoozed`, their date is that
+ * of listTimeOf. */
+function headCalls(
+  index: number,
+  accountId: Id,
+  { order, ...query }: HeadQuery,
+  wanted: string[],
+): Pair<'Email/query', 'Email/get'> {
   const properties = wanted.filter((name) => name !== 'snoozed' || session.get()?.capabilities[SNOOZE]); // an older node
-  const sort = [{ property: properties.includes('snoozed') ? 'snoozedUntil' : 'receivedAt', isAscending: false }];
+  const newestFirst = { property: properties.includes('snoozed') ? 'snoozedUntil' : 'receivedAt', isAscending: false };
+  const sort = isByDate(order) ? [{ ...newestFirst, isAscending: order?.isAscending ?? false }] : [order, newestFirst];
 
   return [
     ['Email/query', { accountId, sort, collapseThreads: true, calculateTotal: true, ...query }],
@@ -77,7 +108,7 @@ function threadCalls(index: number, accountId: Id, ids: object): Pair<'Thread/ge
 type PageCalls = [[...ReturnType<typeof headCalls>, readonly ['Thread/get', object]], readonly ['Email/get', object]];
 
 /* The last call, for the Emails of the threads, is apart: it may be too large. */
-function pageCalls(index: number, accountId: Id, query: object, properties: string[] = []): PageCalls {
+function pageCalls(index: number, accountId: Id, query: HeadQuery, properties: string[] = []): PageCalls {
   const heads = headCalls(index, accountId, { limit: PAGE_ROWS, ...query }, [...SUMMARY, 'preview', ...properties]);
   const [threads, emails] = threadCalls(index + 2, accountId, { '#ids': resultOf(index + 1, 'Email/get', '/list/*/threadId') });
 
@@ -115,19 +146,17 @@ export async function fetchThreads(accountId: Id, ids: Id[]): Promise<Conversati
   return { threads, emails: emails?.list ?? (await fetchSummaries(accountId, emailIds)) };
 }
 
-/* `properties`: further ones of the heads. */
-export async function fetchPage(accountId: Id, filter: Filter, position: number, properties?: string[]): Promise<Page> {
-  return pageOf(...(await callWithOptional(...pageCalls(0, accountId, { filter, position }, properties))));
+export async function fetchPage({ accountId, order, properties }: Listing, filter: Filter, position: number): Promise<Page> {
+  return pageOf(...(await callWithOptional(...pageCalls(0, accountId, { filter, order, position }, properties))));
 }
 
 /* Fetches up to BATCH_MAX heads, with only threadId, receivedAt and `properties`. */
 export async function fetchBareHeads(
-  accountId: Id,
+  { accountId, order, properties = [] }: Listing,
   filter: Filter,
   position: number,
-  properties: string[] = [],
 ): Promise<Heads> {
-  const range = { filter, position, limit: BATCH_MAX };
+  const range = { filter, order, position, limit: BATCH_MAX };
   const [query, { list: heads }] = await call(...headCalls(0, accountId, range, ['threadId', 'receivedAt', ...properties]));
 
   return { query, heads };

@@ -1,10 +1,11 @@
-/* The submissions behind the messages in Outbox, which say when each is sent and to whom. */
-import { useCallback } from 'preact/hooks';
+/* The submissions behind the messages in Outbox, which say when each is sent and who has it so far. */
+import { useCallback, useEffect } from 'preact/hooks';
 
 import { useQuery } from '../node.ts';
 import { isQueued } from './folders/tree.ts';
 import { call } from './jmap.ts';
 import { inBatches } from './queries.ts';
+import { mailboxes } from './store.ts';
 import type { EmailSummary, GetResponse, Id, QueryResponse } from './types.ts';
 
 export interface Submission {
@@ -15,14 +16,28 @@ export interface Submission {
   envelope: { rcptTo: { email: string }[] };
 }
 
+export interface Delivery {
+  address: string;
+  delivered: 'queued' | 'yes' | 'unknown' | 'no'; // "unknown": another server has accepted it
+  smtpReply: string;
+}
+
 declare module './types.ts' {
   interface Responses {
     'EmailSubmission/query': QueryResponse;
     'EmailSubmission/get': GetResponse<Submission>;
+    'Outbox/status': { deliveryStatus: Record<Id, Record<string, Omit<Delivery, 'address'>>> };
   }
 }
 
-const loading = new Map<Id, Promise<Submission[]>>(); // by account: the rows of a list share a request
+interface Queued {
+  submission?: Submission; // if it can still be cancelled; mail that came by SMTP has none
+  deliveries: Delivery[];
+}
+
+type Outbox = (emailId: Id) => Queued;
+
+const loading = new Map<Id, Promise<Outbox>>(); // by account: the rows of a list share a request
 
 async function fetchPending(accountId: Id): Promise<Submission[]> {
   const [{ ids }] = await call(['EmailSubmission/query', { accountId, filter: { undoStatus: 'pending' } }]);
@@ -34,20 +49,37 @@ async function fetchPending(accountId: Id): Promise<Submission[]> {
   return pending;
 }
 
-async function findSubmission({ accountId, id }: EmailSummary): Promise<Submission | undefined> {
-  const pending = loading.get(accountId) ?? fetchPending(accountId).finally(() => loading.delete(accountId));
+async function fetchOutbox(accountId: Id): Promise<Outbox> {
+  const [pending, [status]] = await Promise.all([
+    fetchPending(accountId),
+    call(['Outbox/status', { accountId }]).catch(() => []), // an older node
+  ]);
 
-  loading.set(accountId, pending);
-  return (await pending).find(({ outboxEmailId }) => outboxEmailId === id);
+  return (emailId) => ({
+    submission: pending.find(({ outboxEmailId }) => outboxEmailId === emailId),
+    deliveries: Object.entries(status?.deliveryStatus[emailId] ?? {}).map(([address, state]) => ({ address, ...state })),
+  });
 }
 
-/* Returns the submission of an Email in Outbox, if it can still be cancelled.  Mail that came by SMTP has none. */
-export function useSubmission(email: EmailSummary | undefined): Submission | undefined {
-  const queued = email && isQueued(email) ? email : undefined;
-  const [submission] = useQuery(useCallback(async () => queued && findSubmission(queued), [queued?.id]));
+function loadOutbox(accountId: Id): Promise<Outbox> {
+  const outbox = loading.get(accountId) ?? fetchOutbox(accountId).finally(() => loading.delete(accountId));
 
-  return queued && submission?.outboxEmailId === queued.id ? submission : undefined;
+  loading.set(accountId, outbox);
+  return outbox;
 }
+
+/* Follows the delivery of an Email in Outbox. */
+export function useQueued(email: EmailSummary | undefined): Queued {
+  const { accountId, id } = email && isQueued(email) ? email : {};
+  const [outbox, , reload] = useQuery(
+    useCallback(async () => (accountId ? loadOutbox(accountId) : undefined), [accountId, id]),
+  );
+
+  useEffect(() => (id ? mailboxes.subscribe(reload) : undefined), [reload]); // they are reloaded after each change
+  return id && outbox ? outbox(id) : { deliveries: [] };
+}
+
+export const isSent = ({ delivered }: Delivery): boolean => delivered === 'yes' || delivered === 'unknown';
 
 export function isScheduled({ sendAt }: Submission): boolean {
   return Date.parse(sendAt) > Date.now();

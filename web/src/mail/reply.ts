@@ -18,3 +18,7 @@ export async function forwardAsAttachment(email: Email): Promise<void> {
 export async function resume(email: Email): Promise<void> {
   await (await loadComposer()).resume(email);
 }
+
+export async function sendAgain(email: Email): Promise<void> {
+  await (await loadComposer()).sendAgain(email);
+}

@@ -14,6 +14,7 @@ import { isDrawerOpen, startSearch, stopSearch } from './frame.ts';
 import { ownAccountId } from './jmap.ts';
 import { closeConversation, navigate, openConversation, route } from './location.ts';
 import { compose } from './open_composer.ts';
+import { isPrintKey } from './print.ts';
 import { search } from './search/state.ts';
 import { cursor, focusList, selectAll, selected, selectNone, selectTo, setCursor, targetThreads, toggle } from './selection.ts';
 import { indexOfThread, threadAt } from './store.ts';
@@ -76,8 +77,8 @@ function listShortcuts(): Shortcut[] {
     ['ArrowUp', t('Previous conversation'), () => step(-1)],
     ['PageDown', t('Page down'), () => step(PAGE_STEP)],
     ['PageUp', t('Page up'), () => step(-PAGE_STEP)],
-    ['Home', t('Newest conversation'), () => step(-Infinity)],
-    ['End', t('Oldest conversation'), () => step(Infinity)],
+    ['Home', t('First conversation'), () => step(-Infinity)],
+    ['End', t('Last conversation'), () => step(Infinity)],
     ['Shift+ArrowDown', t('Select downwards'), () => selectTo(cursor.get() + 1)],
     ['Shift+ArrowUp', t('Select upwards'), () => selectTo(cursor.get() - 1)],
     [' ', t('Select or deselect'), () => toggle(cursor.get())],
@@ -133,6 +134,11 @@ function onKeyDown(event: KeyboardEvent): void {
   const target = event.target instanceof Element ? event.target : document.body;
 
   if (event.defaultPrevented || event.altKey || event.isComposing) return;
+  if (isPrintKey(event) && route.get().thread && !target.closest('dialog')) {
+    event.preventDefault();
+    printConversation();
+    return;
+  }
   if (target.closest('dialog, .composer, [contenteditable="true"], textarea, select, input:not([type="checkbox"])')) {
     if (event.key === 'Escape' && target.id === 'search') {
       stopSearch();

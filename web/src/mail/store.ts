@@ -18,6 +18,7 @@ import {
   fetchThreads,
   type Heads,
   inBatches,
+  type Listing,
   listTimeOf,
   PAGE_ROWS,
   type Page,
@@ -25,12 +26,10 @@ import {
 } from './queries.ts';
 import type { EmailSummary, Filter, Id, Mailbox } from './types.ts';
 
-export interface ListQuery {
-  accountId: Id;
+export interface ListQuery extends Listing {
   filter?: Filter; // undefined: the list is empty
   mailbox?: Id; // set if the list is confined to one mailbox
   isSearch?: boolean;
-  properties?: string[]; // further ones that its rows show
   holds?: (email: EmailSummary) => boolean; // false for an Email that a change takes out of the list
 }
 
@@ -298,7 +297,7 @@ function outdatedVisibleThreads({ accountId, rows }: List): Id[] {
 async function loadPage(target: List, filter: Filter, number: number): Promise<void> {
   const { pages } = target; // refreshList() replaces the set
   const begun = epoch;
-  const page = await fetchPage(target.accountId, filter, number * PAGE_ROWS, target.properties);
+  const page = await fetchPage(target, filter, number * PAGE_ROWS);
 
   if (target !== list || begun !== epoch) return;
   keepPage(number, page);
@@ -365,7 +364,7 @@ export async function threadsInRange(first: number, last: number): Promise<Id[]>
       ids.push(row.threadId);
       continue;
     }
-    const { query, heads } = await fetchBareHeads(target.accountId, target.filter, index, target.properties);
+    const { query, heads } = await fetchBareHeads(target, target.filter, index);
     if (target !== list) return [];
     if (!heads.length) break;
     const threadIds = new Map(heads.map(({ id, threadId }) => [id, threadId]));

@@ -71,6 +71,8 @@ export interface EmailSummary {
   subject?: string | null;
   hasAttachment?: boolean;
   preview?: string;
+  'header:Importance:asText'?: string | null;
+  'header:X-Priority:asText'?: string | null;
   /* In Snoozed: when it returns.  Elsewhere: when it returned, which the sort `snoozedUntil` uses in place of receivedAt. */
   snoozed?: { until: string } | null;
 }
@@ -100,6 +102,10 @@ export interface Email extends EmailSummary {
   attachments: BodyPart[];
   bodyValues: Record<string, { value: string; isTruncated: boolean }>;
   'header:List-Unsubscribe:asURLs'?: string[] | null;
+  'header:List-Id:asText'?: string | null;
+  'header:Disposition-Notification-To:asAddresses'?: Address[] | null;
+  'header:Disposition-Notification-Options:asText'?: string | null;
+  'header:Original-Recipient:asText'?: string | null;
   // Missing on an older node, and for a message that is in no mailbox:
   failedDmarc?: boolean;
   oneClickUnsubscribeUrl?: string | null;

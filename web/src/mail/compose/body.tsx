@@ -9,7 +9,7 @@ import { Icon, IconButton } from '../../icon.tsx';
 import { contentOf } from './blobs.ts';
 import { editDraft } from './drafts.ts';
 import { Editor } from './editor.tsx';
-import { addFiles, attach, detach, extractImages } from './files.ts';
+import { addFiles, admitFiles, attach, detach, extractImages } from './files.ts';
 import { attachmentsOf, imagesOf } from './mime.ts';
 import { updateFile } from './state.ts';
 import type { Draft, DraftFile } from './types.ts';
@@ -49,6 +49,7 @@ function FormattedText({ draft, html }: { draft: Draft; html: string }): JSX.Ele
   function takeImages(inserted: string): string {
     const extracted = extractImages(inserted);
 
+    if (admitFiles(id, extracted.files).length < extracted.files.length) return '';
     addFiles(id, extracted.files);
     return extracted.html;
   }

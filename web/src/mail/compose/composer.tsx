@@ -13,8 +13,10 @@ import { closeDraft, discardDraft, isSaved } from './drafts.ts';
 import { toggleFormat } from './edits.ts';
 import { attach } from './files.ts';
 import { Header } from './header.tsx';
+import { ChosenOptions, OptionsMenu } from './options.tsx';
 import { send } from './outbox.ts';
 import { askSendTime, confirmSend, recipientError } from './send_checks.ts';
+import { continueAsNew } from './sent_elsewhere.ts';
 import { dropDraft, findDraft, isUntouched, updateDraft } from './state.ts';
 import type { Draft, SendError } from './types.ts';
 
@@ -99,6 +101,22 @@ export function MinimizedComposer({ draft }: { draft: Draft }): JSX.Element {
   );
 }
 
+function SentElsewhere({ draft }: { draft: Draft }): JSX.Element {
+  return (
+    <div class="composer-notice">
+      <p role="alert">{t('This draft was already sent from another tab or device, so it was not sent again.')}</p>
+      <div class="actions">
+        <button type="button" onClick={() => discardDraft(draft.id)}>
+          {t('Discard this copy')}
+        </button>
+        <button type="button" onClick={() => continueAsNew(draft)}>
+          {t('Continue as a new message')}
+        </button>
+      </div>
+    </div>
+  );
+}
+
 function Actions({ draft, onSend }: { draft: Draft; onSend: (isLater: boolean) => unknown }): JSX.Element {
   const picker = useRef<HTMLInputElement>(null);
 
@@ -110,7 +128,7 @@ function Actions({ draft, onSend }: { draft: Draft; onSend: (isLater: boolean) =
   return (
     // The focus stays until the click: a recipient that becomes a chip could move the button from under the pointer.
     <div class="composer-actions" onMouseDownCapture={(event) => event.preventDefault()}>
-      <button type="button" class="main" onClick={() => onSend(false)}>
+      <button type="button" class="main" disabled={draft.isSentElsewhere} onClick={() => onSend(false)}>
         {t('Send')}
       </button>
       <IconButton icon={Clock} label={t('Send later…')} onClick={() => onSend(true)} />
@@ -128,6 +146,7 @@ function Actions({ draft, onSend }: { draft: Draft; onSend: (isLater: boolean) =
       <button type="button" class="plain" aria-pressed={draft.html === undefined} onClick={switchFormat}>
         {t('Plain text')}
       </button>
+      <OptionsMenu draft={draft} />
       <IconButton icon={Trash2} class="last" label={t('Discard')} onClick={() => confirmDiscard(draft)} />
     </div>
   );
@@ -167,7 +186,7 @@ export function Composer({ draft, isInline = false }: { draft: Draft; isInline?:
     const current = findDraft(id);
 
     setTriedToSend(true);
-    if (!current || recipientError(current) || !(await confirmSend(current))) return;
+    if (!current || current.isSentElsewhere || recipientError(current) || !(await confirmSend(current))) return;
     const until = isLater ? await askSendTime() : undefined;
 
     if (until || !isLater) send(id, until);
@@ -222,9 +241,14 @@ export function Composer({ draft, isInline = false }: { draft: Draft; isInline?:
       {sendError && (
         <ErrorMessage dismiss={() => updateDraft(id, { sendError: undefined })}>{describe(sendError)}</ErrorMessage>
       )}
+      {draft.isSentElsewhere && <SentElsewhere draft={draft} />}
       <Header draft={draft} />
       <Text draft={draft} />
       <Attachments draft={draft} />
+      <ChosenOptions draft={draft} />
+      {draft.fileError && (
+        <ErrorMessage dismiss={() => updateDraft(id, { fileError: undefined })}>{draft.fileError}</ErrorMessage>
+      )}
       {error && <ErrorMessage>{error}</ErrorMessage>}
       <Actions draft={draft} onSend={onSend} />
     </section>

@@ -1,12 +1,16 @@
 /* Adds attachments and inline images to a draft. */
+
+import { join, size } from '../../format.ts';
+import { t } from '../../i18n.ts';
 import { messageOf, RequestError } from '../../node.ts';
 import type { MailFile } from '../body.ts';
+import { attachmentsMax } from '../jmap.ts';
 import type { Id } from '../types.ts';
 import { transferFile } from './blobs.ts';
 import { editDraft, isLost } from './drafts.ts';
 import { replaceDataImages } from './markup.ts';
 import { sentFiles } from './mime.ts';
-import { findDraft, updateFile } from './state.ts';
+import { findDraft, updateDraft, updateFile } from './state.ts';
 import type { DraftFile } from './types.ts';
 
 const uploads = new Map<string, Promise<void>>(); // by the id of the file
@@ -90,8 +94,30 @@ export function addFiles(id: string, files: DraftFile[]): void {
   startUploads(id);
 }
 
+/* Returns those of `files` that fit into the message.  The composer names the others. */
+export function admitFiles(id: string, files: DraftFile[]): DraftFile[] {
+  const draft = findDraft(id);
+
+  if (!draft || !files.length) return [];
+  const max = attachmentsMax(draft.accountId);
+  const refused: DraftFile[] = [];
+  let total = sentFiles(draft).reduce((sum, file) => sum + file.size, 0);
+
+  for (const file of files) {
+    if (total + file.size > max) refused.push(file);
+    else total += file.size;
+  }
+  const fileError = t('Too large to attach: {names}. The files of a message may have {size} in total.', {
+    names: join(refused.map((file) => `${file.name} (${size(file.size)})`)),
+    size: size(max),
+  });
+
+  updateDraft(id, { fileError: refused.length ? fileError : undefined });
+  return files.filter((file) => !refused.includes(file));
+}
+
 export function attach(id: string, blobs: Iterable<File>): void {
-  addFiles(id, [...blobs].map(fileOfBlob));
+  addFiles(id, admitFiles(id, [...blobs].map(fileOfBlob)));
 }
 
 export function detach(id: string, fileId: string): void {

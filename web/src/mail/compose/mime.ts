@@ -13,6 +13,7 @@
 import { utcTime } from '../../time.ts';
 import { textOfHtml } from '../html_text.ts';
 import { findIdentity, findWildcard, identitiesOf } from '../identities.ts';
+import { importanceFields } from '../importance.ts';
 import type { Address, Identity } from '../types.ts';
 import { shownCids } from './markup.ts';
 import type { Content, Draft, DraftFile } from './types.ts';
@@ -108,6 +109,8 @@ export async function emailOf(draft: Draft): Promise<object> {
     references,
     messageId: [messageId],
     sentAt: utcTime(new Date()),
+    ...(draft.importance && importanceFields(draft.importance)),
+    ...(draft.wantsReceipt && { 'header:Disposition-Notification-To:asAddresses': [senderOf(draft)] }),
     keywords: { $draft: true, $seen: true },
     ...(await bodyOf(draft)),
   };

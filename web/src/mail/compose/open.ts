@@ -38,6 +38,7 @@ export function openDraft({ messageId, ...start }: DraftStart): void {
     text: '',
     files: [],
     messageId: messageId ?? `${crypto.randomUUID()}@${user.replace(/.*@/, '')}`,
+    begunAt: new Date().toISOString(),
     revision: 0,
     savedRevision: 0,
     ...start,

@@ -3,7 +3,8 @@
  * (O1) The node holds the message, so it is sent even if the page is closed.
  * (O2) An unanswered request is retried, on any node, until it is answered.  It names the same Email, and an Email is sent to
  *      each recipient only once (node/delivery/submit_dedup.h).
- * (O3) A cancelled message gets a new Message-ID; otherwise the node would treat it as a duplicate. */
+ * (O3) A cancelled message gets a new Message-ID; otherwise the node would treat it as a duplicate.
+ * (O4) A draft that was sent elsewhere is not submitted (sent_elsewhere.ts).  A retry (O2) would find itself, and does not ask. */
 import { delay } from '../../concurrency.ts';
 import { date } from '../../format.ts';
 import { t } from '../../i18n.ts';
@@ -19,6 +20,7 @@ import { checkOwner, editDraft, hasErrorType, isLost, saveDraft } from './drafts
 import { finishUploads } from './files.ts';
 import { specialMailboxes } from './mailboxes.ts';
 import { identityOf, senderOf } from './mime.ts';
+import { stopIfSentElsewhere, variantOf } from './sent_elsewhere.ts';
 import { markSent, removeVersion } from './stale.ts';
 import { dropDraft, findDraft, updateDraft } from './state.ts';
 import type { Draft, SendError } from './types.ts';
@@ -82,9 +84,10 @@ function sendErrorOf(error: unknown): SendError {
   return { text: unnamed.length ? `${unnamed.join(', ')}: ${text}` : text, recipients };
 }
 
-export function reopen({ id, messageId }: Draft, sendError?: SendError): void {
+export function reopen({ id, messageId, cancelledIds = [] }: Draft, sendError?: SendError): void {
+  if (!sendError) updateDraft(id, { cancelledIds: [...cancelledIds, messageId] });
   updateDraft(id, { state: 'open', isMinimized: false, submission: undefined, until: undefined, sendError });
-  editDraft(id, { messageId: messageId.replace(/^[^@]*/, crypto.randomUUID()) }); // (O3)
+  editDraft(id, { messageId: variantOf(messageId) }); // (O3)
   saveDraft(id).catch(() => {}); // the composer shows the error
 }
 
@@ -136,9 +139,14 @@ function stillSending(id: string): Draft | undefined {
   return draft?.state === 'sending' ? draft : undefined;
 }
 
-async function trySending({ id, isSubmitted }: Draft): Promise<void> {
+async function trySending(pending: Draft): Promise<void> {
+  const { id, isSubmitted } = pending;
+
   try {
+    checkOwner(pending);
     await finishUploads(id);
+    if (!isSubmitted) await stopIfSentElsewhere(pending); // (O4)
+    if (!stillSending(id)) return;
     await saveDraft(id);
     const saved = stillSending(id);
 

@@ -1,11 +1,13 @@
-/* Prepares the composer for a reply, a forward or a stored draft. */
+/* Prepares the composer for a reply, a forward, a stored draft, or a message that is sent again. */
 import { date } from '../../format.ts';
 import { t } from '../../i18n.ts';
 import { RequestError } from '../../node.ts';
 import { filesOf, type MailFile, partText, sourceOf, untruncated } from '../body.ts';
+import { isOutgoing } from '../folders/tree.ts';
 import { quote, textOfHtml } from '../html_text.ts';
 import { identityFor, isOwnAddress, isSameAddress, loadIdentities, sendingAccountFor } from '../identities.ts';
-import type { Address, Email, Identity } from '../types.ts';
+import { importanceOf } from '../importance.ts';
+import type { Address, Email, Id, Identity } from '../types.ts';
 import { distinct, formatAddress } from './addresses.ts';
 import { revealComposer } from './composer.tsx';
 import { editDraft } from './drafts.ts';
@@ -166,12 +168,44 @@ export async function forward(shown: Email): Promise<void> {
   return openSigned(...(await startOfForward(email, files)), below);
 }
 
-/* Resumes editing a stored draft, in the format that it has. */
-export async function resume(shown: Email): Promise<void> {
+/* Returns what `shown` says and to whom, in the format that it has, for a draft in the account `into`. */
+async function copyOf(shown: Email, into: Id): Promise<DraftStart> {
   const email = await untruncated(shown);
-  const { accountId, id, inReplyTo, references, threadId: thread } = email;
   const { html, files } = hasHtml(email) ? await htmlOf(email) : { html: undefined, files: filesOf(email) };
-  const text = html === undefined ? await textOf(email) : '';
+
+  return {
+    accountId: into,
+    replyTo: email.replyTo,
+    to: email.to ?? [],
+    cc: email.cc ?? [],
+    bcc: email.bcc ?? [],
+    subject: email.subject ?? '',
+    inReplyTo: email.inReplyTo,
+    references: email.references,
+    importance: importanceOf(email),
+    wantsReceipt: Boolean(email['header:Disposition-Notification-To:asAddresses']?.length),
+    text: html === undefined ? await textOf(email) : '',
+    html,
+    files: files.map((file) => fileOfPart(file, into)),
+  };
+}
+
+/* Opens a copy of a sent message as a new one.  Only a message that the user has really sent keeps its Reply-To. */
+export async function sendAgain(email: Email): Promise<void> {
+  const [copy, identity] = await Promise.all([copyOf(email, sendingAccountFor(email.accountId)), identityFor(email)]);
+
+  openDraft({
+    ...copy,
+    identityId: identity?.id,
+    from: identity && { name: identity.name || null, email: identity.email },
+    replyTo: isOutgoing(email) && copy.accountId === email.accountId ? copy.replyTo : undefined,
+  });
+}
+
+/* Resumes editing a stored draft. */
+export async function resume(email: Email): Promise<void> {
+  const { accountId, id, inReplyTo, threadId: thread } = email;
+  const copy = await copyOf(email, accountId);
 
   await loadIdentities(accountId);
   const open = localDrafts.get().find(({ stored, state }) => state === 'open' && stored?.id === id);
@@ -180,20 +214,11 @@ export async function resume(shown: Email): Promise<void> {
   if (sendingAccountFor(accountId) !== accountId)
     throw new RequestError(t('This draft belongs to an account that you cannot send from.'));
   return openDraft({
-    accountId,
+    ...copy,
     stored: { accountId, id },
+    begunAt: email.receivedAt,
     place: inReplyTo ? { accountId, thread } : undefined,
     from: email.from?.[0],
-    replyTo: email.replyTo,
-    to: email.to ?? [],
-    cc: email.cc ?? [],
-    bcc: email.bcc ?? [],
-    subject: email.subject ?? '',
-    inReplyTo,
-    references,
     messageId: email.messageId?.[0],
-    text,
-    html,
-    files: files.map((file) => fileOfPart(file, accountId)),
   });
 }

@@ -1,4 +1,5 @@
 /* A message that is being written. */
+import type { Importance } from '../importance.ts';
 import type { Address, Id } from '../types.ts';
 
 export interface ThreadRef {
@@ -46,6 +47,8 @@ export interface Content extends Body {
   references?: string[] | null;
   files: DraftFile[];
   messageId: string;
+  importance?: Importance;
+  wantsReceipt?: boolean;
 }
 
 export interface SendError {
@@ -67,6 +70,10 @@ export interface Draft extends Content {
   stored?: EmailRef; // the version on the node
   attempt?: { revision: number; accountId: Id; email: object; fileIds: string[] }; // a save that has had no response
   saveError?: string;
+  fileError?: string; // why files were not added
+  begunAt?: string; // when it was opened, or when the resumed version was stored
+  isSentElsewhere?: boolean;
+  cancelledIds?: string[]; // the Message-IDs of its cancelled submissions, which may linger in Outbox
 
   until?: string; // the scheduled time
   isSubmitted?: boolean; // a node may have accepted it

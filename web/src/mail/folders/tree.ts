@@ -36,6 +36,14 @@ export function isQueued({ accountId, mailboxIds }: EmailSummary): boolean {
   return (outboxOf(accountId)?.id ?? '') in mailboxIds;
 }
 
+export function isInRole({ accountId, mailboxIds }: EmailSummary, role: string): boolean {
+  return mailboxesOf(accountId).some((mailbox) => mailbox.role === role && mailbox.id in mailboxIds);
+}
+
+export function isOutgoing(email: EmailSummary): boolean {
+  return isInRole(email, 'sent') || isQueued(email);
+}
+
 export function outboxOf(accountId: Id): Mailbox | undefined {
   return mailboxesOf(accountId).find(isOutbox);
 }

@@ -1,11 +1,8 @@
 /* Sends the reply to an invitation (iMIP, RFC 6047), and remembers it as a keyword of the invitation. */
 import { t } from '../../i18n.ts';
-import { messageOf, RequestError } from '../../node.ts';
-import { utcTime } from '../../time.ts';
-import { specialMailboxes } from '../compose/mailboxes.ts';
+import { RequestError } from '../../node.ts';
+import { recordAnswer, submitAnswer } from '../answer.ts';
 import { findIdentity, identityFor, isSameAddress, loadIdentities } from '../identities.ts';
-import { call, checkSet } from '../jmap.ts';
-import { changeMail, refetchEmails } from '../store.ts';
 import type { Address, Email, Identity, IdSet } from '../types.ts';
 import { type Answer, type Calendar, writeReply } from './calendar.ts';
 
@@ -46,41 +43,17 @@ function wordsOf(answer: Answer, values: { name: string; event: string }): { sub
   }[answer];
 }
 
-/* Stores and submits a message in one request, which can be retried on another node without sending it twice. */
-async function submit({ accountId, id: identityId }: Identity, message: object): Promise<void> {
-  const { drafts, sent } = await specialMailboxes(accountId);
-  const draft = { ...message, mailboxIds: { [drafts]: true }, keywords: { $draft: true, $seen: true } };
-  const filed = { [`mailboxIds/${drafts}`]: null, [`mailboxIds/${sent}`]: true, 'keywords/$draft': null };
-  const [stored, submitted] = await call(
-    ['Email/set', { accountId, create: { draft } }],
-    [
-      'EmailSubmission/set',
-      { accountId, create: { reply: { identityId, emailId: '#draft' } }, onSuccessUpdateEmail: { '#reply': filed } },
-    ],
-  );
-
-  checkSet(stored);
-  if (!submitted.created?.reply) await call(['Email/set', { accountId, destroy: [stored.created?.draft?.id] }]);
-  checkSet(submitted);
-}
-
 export async function sendAnswer(email: Email, calendar: Calendar, organizer: Address, answer: Answer): Promise<void> {
   const { identity, uri } = await findResponder(email, calendar);
   const from = { name: identity.name || null, email: identity.email };
-  const now = new Date();
   const { subject, text } = wordsOf(answer, {
     name: from.name ?? from.email,
     event: calendar.summary || (email.subject ?? ''),
   });
 
-  await submit(identity, {
-    from: [from],
+  await submitAnswer(email, identity, {
     to: [{ name: organizer.name, email: organizer.email }],
     subject,
-    messageId: [`${crypto.randomUUID()}@${from.email.replace(/.*@/, '')}`],
-    sentAt: utcTime(now),
-    inReplyTo: email.messageId,
-    references: [...(email.references ?? []), ...(email.messageId ?? [])],
     bodyStructure: {
       type: 'multipart/alternative',
       subParts: [
@@ -90,20 +63,13 @@ export async function sendAnswer(email: Email, calendar: Calendar, organizer: Ad
     },
     bodyValues: {
       text: { value: `${text}\n` },
-      calendar: { value: writeReply(calendar, { uri, name: from.name }, answer, now) },
+      calendar: { value: writeReply(calendar, { uri, name: from.name }, answer, new Date()) },
     },
   });
 }
 
-export async function rememberAnswer({ accountId, id }: Email, answer: Answer): Promise<void> {
+export async function rememberAnswer(email: Email, answer: Answer): Promise<void> {
   const patch = Object.fromEntries(ANSWERS.map((other) => [`keywords/${keywordOf(other)}`, other === answer || null]));
 
-  try {
-    checkSet((await changeMail(() => call(['Email/set', { accountId, update: { [id]: patch } }])))[0]);
-    await refetchEmails([id], accountId);
-  } catch (error) {
-    throw new RequestError(
-      t('Your answer was sent, but this message cannot record it: {reason}', { reason: messageOf(error) }),
-    );
-  }
+  await recordAnswer(email, patch);
 }

@@ -22,9 +22,9 @@ export function dayHeading(day: Date): string {
   return [t('Today'), t('Yesterday')][daysAgo(day)] ?? (isThisYear(day) ? longDays : longDates).format(day);
 }
 
-/* Returns the time for today and yesterday, otherwise the date. */
-export function rowTime(time: Date): string {
-  if ([0, 1].includes(daysAgo(time))) return times.format(time);
+/* Returns the time for today and, below the heading of its day, for yesterday; otherwise the date. */
+export function rowTime(time: Date, hasHeading: boolean): string {
+  if (daysAgo(time) === 0 || (hasHeading && daysAgo(time) === 1)) return times.format(time);
   return (isThisYear(time) ? shortDays : shortDates).format(time);
 }
 

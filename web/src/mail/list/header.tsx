@@ -1,6 +1,6 @@
 /* The bars above the list: the search field, and the title.  The toolbar of a selection takes the title's place, so that the
  * list does not move.  A phone shows one of the bars at a time. */
-import { ArrowLeft, Ellipsis, Menu as MenuIcon } from 'lucide-static';
+import { ArrowDownUp, ArrowLeft, Ellipsis, Menu as MenuIcon } from 'lucide-static';
 import type { JSX } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
 
@@ -17,6 +17,7 @@ import { selectAll, selected, selectNone } from '../selection.ts';
 import { list, version } from '../store.ts';
 import { Toolbar } from '../toolbar.tsx';
 import type { View } from '../view.ts';
+import { orderMenu } from './order.ts';
 
 export function DrawerButton(): JSX.Element {
   return <IconButton class="phone-only" icon={MenuIcon} label={t('Folders')} onClick={() => isDrawerOpen.set(true)} />;
@@ -75,6 +76,14 @@ export function ListHeader({ view }: { view: View }): JSX.Element {
         </h1>
         {!count && view.accountId !== ownAccountId() && <small class="list-account">{accountName(view.accountId)}</small>}
         <p role="status">{statusText(count)}</p>
+        {!count && (
+          <Menu
+            class={list.order ? 'icon-button list-order chosen' : 'icon-button list-order'}
+            icon={ArrowDownUp}
+            label={t('Sort')}
+            items={() => orderMenu(view, list.isSearch)}
+          />
+        )}
         {count ? <Toolbar /> : <FolderActions view={view} />}
       </div>
       <SearchScope view={view} />

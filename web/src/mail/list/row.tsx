@@ -1,25 +1,28 @@
 /* A row of the list.  It is an option of a list box, which may contain no controls: its checkbox, star and hover actions are for
  * the pointer only, and the toolbar and the keys offer the same. */
-import { Check, Paperclip, Star } from 'lucide-static';
+import { Check, CircleAlert, Paperclip, Star } from 'lucide-static';
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
-import { date } from '../../format.ts';
+import { date, size } from '../../format.ts';
 import { t } from '../../i18n.ts';
 import { Avatar, Icon } from '../../icon.tsx';
 import { me } from '../../node.ts';
 import { type Command, commands } from '../commands.ts';
-import { isQueued, nameOf, pathOf } from '../folders/tree.ts';
+import { isOutbox, isQueued, nameOf, pathOf } from '../folders/tree.ts';
+import { importanceOf } from '../importance.ts';
 import { LabelChips } from '../labels/chips.tsx';
 import { openConversation } from '../location.ts';
 import { listTimeOf } from '../queries.ts';
-import { isScheduled, useSubmission } from '../queued.ts';
+import { isScheduled, isSent, useQueued } from '../queued.ts';
 import { selected, selectNone, selectTo, setCursor, toggle } from '../selection.ts';
 import { emailsOf, findMailbox, list } from '../store.ts';
 import type { Address, EmailSummary, Id } from '../types.ts';
 import { withoutDiscarded, withoutQueuedCopies } from '../view.ts';
+import { contextMenu, openContextMenu } from './context_menu.tsx';
 import { rowTime, wakeTime } from './dates.ts';
 import { startDrag } from './drag.ts';
+import { isByDate } from './order.ts';
 import { useSwipe } from './swipe.ts';
 
 const LABELS_MAX = 2;
@@ -60,9 +63,11 @@ function namesOf(people: Address[]): string {
     .join(', ');
 }
 
-/* Returns the senders or, in Sent and Drafts, the recipients. */
+/* Returns the senders or, in Sent, Drafts, Outbox and a list that is sorted by them, the recipients. */
 function correspondents(head: EmailSummary, emails: EmailSummary[]): { text: string; face?: Address } {
-  if (['sent', 'drafts'].includes(findMailbox(list.mailbox)?.role ?? '')) {
+  const folder = findMailbox(list.mailbox);
+
+  if (list.order?.property === 'to' || (folder && (isOutbox(folder) || ['sent', 'drafts'].includes(folder.role ?? '')))) {
     const names = namesOf(head.to ?? []);
     return { text: names ? t('To: {names}', { names }) : t('(no recipient)'), face: head.to?.[0] };
   }
@@ -121,7 +126,7 @@ function Time({ head }: { head: EmailSummary }): JSX.Element {
   const { snoozed } = head;
   const time = list.properties?.includes('snoozed') ? listTimeOf(head) : head.receivedAt;
   const isInSnoozed = findMailbox(list.mailbox)?.role === 'snoozed';
-  const submission = useSubmission(head);
+  const { submission } = useQueued(head);
 
   if (submission && isScheduled(submission))
     return (
@@ -140,7 +145,7 @@ function Time({ head }: { head: EmailSummary }): JSX.Element {
     );
   return (
     <time class={time === head.receivedAt ? undefined : 'row-snoozed'} dateTime={time} title={date(head.receivedAt)}>
-      {rowTime(new Date(time))}
+      {rowTime(new Date(time), isByDate(list.order))}
     </time>
   );
 }
@@ -156,6 +161,17 @@ function FolderChip({ head }: { head: EmailSummary }): JSX.Element | null {
       <span class="label-chip label-grey" title={folders.map(pathOf).join(', ')}>
         {nameOf(first)}
       </span>
+    </span>
+  );
+}
+
+function QueuedMark({ email }: { email?: EmailSummary }): JSX.Element {
+  const { deliveries } = useQueued(email);
+  const sent = deliveries.filter(isSent).length;
+
+  return (
+    <span class="row-draft">
+      {sent ? t('Sent to {sent} of {total}', { sent, total: deliveries.length }) : t('Not sent yet')}
     </span>
   );
 }
@@ -184,7 +200,7 @@ function Summary({ head, index }: { head: EmailSummary; index: number }): JSX.El
         </span>
         {emails.length > 1 && <span class="row-count">{emails.length}</span>}
         {emails.some(({ keywords }) => keywords.$draft) && <span class="row-draft">{t('Draft')}</span>}
-        {emails.some(isQueued) && <span class="row-draft">{t('Not sent yet')}</span>}
+        {emails.some(isQueued) && <QueuedMark email={emails.findLast(isQueued)} />}
       </span>
       <span class="row-text">
         {list.isSearch && !list.mailbox && <FolderChip head={head} />}
@@ -199,6 +215,12 @@ function Summary({ head, index }: { head: EmailSummary; index: number }): JSX.El
         </span>
       </span>
       <span class="row-time">
+        {emails.some((email) => importanceOf(email) === 'high') && (
+          <span class="row-important" role="img" aria-label={t('High importance')} title={t('High importance')}>
+            <Icon of={CircleAlert} />
+          </span>
+        )}
+        {list.order?.property === 'size' && <span>{`${size(head.size)} ·`}</span>}
         {hasAttachment && <Icon of={Paperclip} />}
         <Time head={head} />
       </span>
@@ -227,7 +249,8 @@ export function Row({ head, index, top, isCursor, isSelected, isOpen }: RowProps
   const { offset, isArmed, handlers } = useSwipe((isRightward) => swipeCommand(isRightward)?.run);
   const [wasHovered, setHovered] = useState(false); // most rows never need their hover actions
   const swiped = offset ? swipeCommand(offset > 0) : undefined;
-  const classes = ['row', isCursor && 'cursor', isSelected && 'picked', isOpen && 'open'];
+  const hasMenu = contextMenu.use()?.head.threadId === head.threadId;
+  const classes = ['row', isCursor && 'cursor', isSelected && 'picked', isOpen && 'open', hasMenu && 'has-menu'];
 
   async function onClick(event: MouseEvent): Promise<void> {
     const isTap = event instanceof PointerEvent && event.pointerType === 'touch';
@@ -251,6 +274,7 @@ export function Row({ head, index, top, isCursor, isSelected, isOpen }: RowProps
       aria-selected={isSelected || (isOpen && !selected.get().size)}
       draggable={matchMedia('(pointer: fine)').matches || undefined}
       onClick={onClick}
+      onContextMenu={(event) => openContextMenu(event, index)}
       onMouseEnter={() => setHovered(true)}
       onDragStart={(event) => startDrag(event, isSelected ? [...selected.get()] : ids)}
       {...handlers}

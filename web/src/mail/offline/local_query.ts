@@ -7,9 +7,14 @@ export type Invocation = [name: string, args: Arguments, callId: string];
 
 type Saved = EmailSummary & Partial<Pick<Email, 'cc' | 'bcc'>>;
 
+interface Comparator {
+  property: string;
+  isAscending?: boolean;
+}
+
 export interface QueryArguments {
   filter?: Filter | null;
-  sort?: { property: string; isAscending?: boolean }[] | null;
+  sort?: Comparator[] | null;
   collapseThreads?: boolean;
   position?: number;
   limit?: number | null;
@@ -77,19 +82,32 @@ export function threadsOf(emails: Saved[]): Map<Id, Saved[]> {
   return threads;
 }
 
+const SORT_KEYS: Record<string, (email: Saved) => number | string> = {
+  receivedAt: ({ receivedAt }) => Date.parse(receivedAt),
+  snoozedUntil: ({ receivedAt, snoozed }) => Date.parse(snoozed?.until ?? receivedAt),
+  size: ({ size }) => size,
+  from: ({ from }) => fold(textOf(from).trim()),
+  to: ({ to }) => fold(textOf(to).trim()),
+  subject: ({ subject }) => fold(subject ?? '').replace(/^(?:(?:re|fwd?): *)+/, ''),
+};
+
+function comparatorOf({ property, isAscending = true }: Comparator): (a: Saved, b: Saved) => number {
+  const keyOf = SORT_KEYS[property];
+
+  if (!keyOf) throw new NotSaved(property);
+  return (a, b) => (Number(keyOf(a) > keyOf(b)) - Number(keyOf(a) < keyOf(b))) * (isAscending ? 1 : -1);
+}
+
 export function queryEmails(emails: Saved[], query: QueryArguments): QueryResponse & { position: number } {
   const { filter, sort, collapseThreads, position = 0, limit } = query;
-  const { property, isAscending = true } = sort?.[0] ?? { property: 'receivedAt', isAscending: false };
+  const comparators = (sort ?? [{ property: 'receivedAt', isAscending: false }]).map(comparatorOf);
   const threads = threadsOf(emails);
   const shown = new Set<Id>();
 
-  const timeOf = ({ receivedAt, snoozed }: Saved): number =>
-    Date.parse((property === 'snoozedUntil' && snoozed?.until) || receivedAt);
-
-  if (!['receivedAt', 'snoozedUntil'].includes(property) || position < 0 || 'anchor' in query) throw new NotSaved(property);
+  if (position < 0 || 'anchor' in query) throw new NotSaved('position');
   const ids = emails
     .filter((email) => matches(filter ?? {}, email, threads.get(email.threadId) ?? []))
-    .sort((a, b) => (timeOf(a) - timeOf(b)) * (isAscending ? 1 : -1))
+    .sort((a, b) => comparators.reduce((order, compare) => order || compare(a, b), 0))
     .filter(({ threadId }) => !collapseThreads || (!shown.has(threadId) && shown.add(threadId)))
     .map(({ id }) => id);
   return { ids: ids.slice(position, position + (limit ?? ids.length)), position, total: ids.length };

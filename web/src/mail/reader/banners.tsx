@@ -1,10 +1,11 @@
-/* The notes above the body of a message: forgery warnings, and a Reply-To that differs. */
-import { CornerUpLeft, ShieldAlert } from 'lucide-static';
+/* The notes above the body of a message: forgery warnings, a Reply-To that differs, and the importance. */
+import { ArrowDown, CircleAlert, CornerUpLeft, ShieldAlert } from 'lucide-static';
 import type { ComponentChildren, JSX } from 'preact';
 
 import { rich, t } from '../../i18n.ts';
 import { Icon } from '../../icon.tsx';
 import { isOwnAddress } from '../identities.ts';
+import { importanceOf } from '../importance.ts';
 import type { Address, Email } from '../types.ts';
 import { AddressList, divertedReplies } from './addresses.tsx';
 import { impersonationBy } from './impersonation.ts';
@@ -72,4 +73,11 @@ export function SenderBanners({ email, colleagues }: { email: Email; colleagues:
       )}
     </>
   );
+}
+
+export function ImportanceBanner({ email }: { email: Email }): JSX.Element | undefined {
+  const importance = importanceOf(email);
+
+  if (importance === 'high') return <Banner icon={CircleAlert}>{t('High importance')}</Banner>;
+  return importance && <Banner icon={ArrowDown}>{t('Low importance')}</Banner>;
 }

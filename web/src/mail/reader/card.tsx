@@ -1,16 +1,5 @@
 /* One message of a conversation: a header line and, if it is expanded, the body. */
-import {
-  ChevronDown,
-  Code,
-  Download,
-  EllipsisVertical,
-  Forward,
-  Paperclip,
-  Printer,
-  Reply,
-  ReplyAll,
-  Star,
-} from 'lucide-static';
+import { ChevronDown, Code, Download, EllipsisVertical, Paperclip, Printer, Star } from 'lucide-static';
 import type { JSX } from 'preact';
 import { useCallback, useEffect, useId, useState } from 'preact/hooks';
 
@@ -25,14 +14,16 @@ import { flagEmail, hasRight } from '../actions.ts';
 import { sourceOf } from '../body.ts';
 import { loadColleagues } from '../contacts.ts';
 import { loadIdentities } from '../identities.ts';
-import { forward, forwardAsAttachment, reply, resume } from '../reply.ts';
+import { messageCommands } from '../message_commands.ts';
+import { resume } from '../reply.ts';
 import type { Address, Email, EmailSummary } from '../types.ts';
 import { saveFile } from '../viewers/download.tsx';
 import { HeaderFields, nameOf, recipientSummary } from './addresses.tsx';
-import { SenderBanners } from './banners.tsx';
+import { ImportanceBanner, SenderBanners } from './banners.tsx';
 import { Highlighted } from './highlight.tsx';
 import { MessageBody } from './message_body.tsx';
 import { QueuedBanner } from './queued_banner.tsx';
+import { ReceiptBanner } from './receipt.tsx';
 import { showSource } from './source.tsx';
 import { ListBanner } from './unsubscribe.tsx';
 
@@ -72,13 +63,9 @@ function shortTime(time: string): string {
 
 function menuItems({ summary, load, print }: CardProps): (MenuItem | false)[] {
   const on = (work: (email: Email) => unknown) => (): Promise<unknown> => load(summary).then(work);
-  const isSent = !summary.keywords.$draft;
 
   return [
-    isSent && { label: t('Reply'), icon: Reply, run: on(reply) },
-    isSent && { label: t('Reply all'), icon: ReplyAll, run: on((email) => reply(email, true)) },
-    isSent && { label: t('Forward'), icon: Forward, run: on(forward) },
-    isSent && { label: t('Forward as attachment'), icon: Paperclip, run: on(forwardAsAttachment) },
+    ...messageCommands(summary, load),
     { label: t('Print message'), icon: Printer, run: print },
     { label: t('View source'), icon: Code, run: on((email) => showSource(sourceOf(email))) },
     { label: t('Download original'), icon: Download, run: on((email) => saveFile(sourceOf(email))) },
@@ -194,6 +181,8 @@ export function MessageCard(props: CardProps): JSX.Element {
               ) : (
                 <SenderBanners email={email} colleagues={content.colleagues} />
               )}
+              <ImportanceBanner email={email} />
+              <ReceiptBanner email={email} summary={summary} />
               <ListBanner email={email} keywords={summary.keywords} />
               <MessageBody email={email} title={t('Message')} onShown={() => setShown(true)} />
             </>

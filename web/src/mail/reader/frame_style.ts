@@ -1,6 +1,6 @@
 /* What the reader adds to the sanitized HTML of a message: default styles, limits, and folded quotes. */
 import { t } from '../../i18n.ts';
-import { isLongQuote } from './text_blocks.ts';
+import { isLongQuote, OUTLOOK_FIELDS } from './text_blocks.ts';
 
 /* "designed": it has tables or style sheets, and looks exactly as in a browser.  The others are formatted text, and get the
  * type of the page; "plain" text sets no colours either, so it follows the dark theme. */
@@ -55,27 +55,46 @@ export function addStyles(page: HTMLElement, look: Look): void {
 
 /* The quotes of Apple Mail and Thunderbird, Gmail, Proton Mail and Yahoo. */
 const QUOTE = 'blockquote[type="cite" i], blockquote.gmail_quote, blockquote.protonmail_quote, .yahoo_quoted';
-/* Outlook marks only where the earlier message begins. */
-const OUTLOOK_HEADER = '#divRplyFwdMsg, .WordSection1 > div:has(> div:only-child[style*="border-top:solid"] > p > b)';
+/* Outlook marks only where the earlier message begins: by an id, or by header fields below a line. */
+const OUTLOOK_MARK = '[id$="divRplyFwdMsg"], #mail-editor-reference-message-container, #OLK_SRC_BODY_SECTION';
+const RULED = 'div[style*="border" i], hr + *';
 
-function quotesIn(body: HTMLElement, look: Look): HTMLElement[][] {
-  const selector = look === 'designed' ? QUOTE : `${QUOTE}, blockquote`;
-  const header = body.querySelector<HTMLElement>(OUTLOOK_HEADER);
-  const siblings = [...(header?.parentElement?.children ?? [])] as HTMLElement[];
-  const tail = header && !header.closest(selector) ? siblings.slice(siblings.indexOf(header)) : [];
-  const outermost = [...body.querySelectorAll<HTMLElement>(selector)].filter(
-    (quote) => !quote.parentElement?.closest(selector) && !tail.some((element) => element.contains(quote)),
-  );
+const isElement = (node: Node): node is HTMLElement => node.nodeType === Node.ELEMENT_NODE;
 
-  return [...outermost.map((quote) => [quote]), ...(tail.length ? [tail] : [])];
+function textOf(nodes: Node[]): string {
+  const shown = nodes.filter(({ nodeName }) => nodeName !== 'STYLE');
+
+  // biome-ignore lint/performance/useDomNodeTextContent: the lines as they are displayed count
+  return shown.map((node) => (isElement(node) ? node.innerText : node.textContent)).join('\n');
 }
 
-/* Folds the long quotes, unless the message says nothing else.  `body` must be displayed. */
+/* Returns the nodes from `header` on.  Outlook wraps the header in any number of elements, and the history follows those. */
+function historyFrom(header: HTMLElement): Node[] {
+  const parent = header.parentElement;
+  const siblings: Node[] = [...(parent?.childNodes ?? [])];
+  const at = siblings.indexOf(header);
+
+  return parent?.matches('div') && !textOf(siblings.slice(0, at)).trim() ? historyFrom(parent) : siblings.slice(at);
+}
+
+function quotesIn(body: HTMLElement, look: Look): Node[][] {
+  const selector = look === 'designed' ? QUOTE : `${QUOTE}, blockquote`;
+  const header = [...body.querySelectorAll<HTMLElement>(`${OUTLOOK_MARK}, ${RULED}`)].find(
+    (element) => element.matches(OUTLOOK_MARK) || OUTLOOK_FIELDS.test(textOf([element]).trimStart()),
+  );
+  const history = header && !header.closest(selector) ? historyFrom(header) : [];
+  const outermost = [...body.querySelectorAll(selector)].filter(
+    (quote) => !quote.parentElement?.closest(selector) && !history.some((node) => node.contains(quote)),
+  );
+  const long = outermost.map((quote) => [quote]).filter((quote) => isLongQuote(textOf(quote)));
+
+  return history.length ? [...long, history] : long;
+}
+
+/* Folds the long quotes and Outlook's history, unless the message says nothing else.  `body` must be displayed. */
 export function foldQuotes(body: HTMLElement, look: Look): void {
-  // biome-ignore lint/performance/useDomNodeTextContent: the lines as they are displayed count
-  const textOf = (elements: HTMLElement[]): string => elements.map(({ innerText }) => innerText).join('\n');
-  const lengthOf = (elements: HTMLElement[]): number => textOf(elements).replace(/\s/g, '').length;
-  const quotes = quotesIn(body, look).filter((quote) => isLongQuote(textOf(quote)));
+  const lengthOf = (nodes: Node[]): number => textOf(nodes).replace(/\s/g, '').length;
+  const quotes = quotesIn(body, look);
 
   if (!quotes.length || lengthOf(quotes.flat()) >= lengthOf([body])) return;
   for (const quote of quotes) {

@@ -6,7 +6,7 @@ import { useState } from 'preact/hooks';
 import { date } from '../../format.ts';
 import { t } from '../../i18n.ts';
 import { loadComposer } from '../open_composer.ts';
-import { isScheduled, type Submission, useSubmission } from '../queued.ts';
+import { type Delivery, isScheduled, isSent, type Submission, useQueued } from '../queued.ts';
 import type { Email, EmailSummary } from '../types.ts';
 import { Banner } from './banners.tsx';
 
@@ -15,8 +15,35 @@ interface QueuedBannerProps {
   load: (email: EmailSummary) => Promise<Email>;
 }
 
+function describe(delivery: Delivery): string {
+  const { address, delivered } = delivery;
+
+  if (isSent(delivery)) return t('Sent to {address}', { address });
+  return delivered === 'queued'
+    ? t('Not yet sent to {address}', { address })
+    : t('Could not be sent to {address}', { address });
+}
+
+/* Returns why a delivery has not succeeded.  The node makes up a reply code of 250 for a recipient that is still queued. */
+function reasonOf(delivery: Delivery): string {
+  return isSent(delivery) ? '' : delivery.smtpReply.replace(/^250 (?:2\.0\.0 .*)?/, '');
+}
+
+function Deliveries({ deliveries }: { deliveries: Delivery[] }): JSX.Element {
+  return (
+    <>
+      {!deliveries.length && t('Not sent yet')}
+      {deliveries.map((delivery) => (
+        <span key={delivery.address} class="delivery">
+          <strong>{describe(delivery)}</strong> <bdi lang="en">{reasonOf(delivery)}</bdi>
+        </span>
+      ))}
+    </>
+  );
+}
+
 export function QueuedBanner({ summary, load }: QueuedBannerProps): JSX.Element | null {
-  const submission = useSubmission(summary);
+  const { submission, deliveries } = useQueued(summary);
   const [isBusy, setBusy] = useState(false);
 
   async function edit(pending: Submission): Promise<void> {
@@ -28,17 +55,23 @@ export function QueuedBanner({ summary, load }: QueuedBannerProps): JSX.Element 
     }
   }
 
-  if (!submission) return null;
+  if (!submission && !deliveries.length) return null;
   return (
     <Banner
       icon={Clock}
       actions={
-        <button type="button" disabled={isBusy} onClick={() => edit(submission)}>
-          {t('Cancel sending and edit')}
-        </button>
+        submission && (
+          <button type="button" disabled={isBusy} onClick={() => edit(submission)}>
+            {t('Cancel sending and edit')}
+          </button>
+        )
       }
     >
-      {isScheduled(submission) ? t('Scheduled for {time}', { time: date(submission.sendAt) }) : t('Not sent yet')}
+      {submission && isScheduled(submission) ? (
+        t('Scheduled for {time}', { time: date(submission.sendAt) })
+      ) : (
+        <Deliveries deliveries={deliveries} />
+      )}
     </Banner>
   );
 }

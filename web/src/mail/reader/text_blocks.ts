@@ -6,6 +6,7 @@ export interface Quote {
   blocks: Block[];
   text: string;
   direction?: Direction;
+  isHistory?: boolean; // the earlier messages, below the new text
 }
 
 /* A string is a paragraph, with the line ends of its lines and of the empty lines after it. */
@@ -74,15 +75,20 @@ function blocksOfLines(lines: string[], depth: number): Block[] {
 const ORIGINAL_MESSAGE =
   /^ {0,2}(?:-{4,8} ?(?:Original Message|Ursprüngliche Nachricht|Message d'origine|Mensaje original) ?-{4,8}|_{20,80}(?=\n(?:From|Von|De) ?:)) *$/im;
 
+/* The header fields with which Outlook introduces the earlier message, in the common languages. */
+export const OUTLOOK_FIELDS =
+  /^(?:From|Von|De|Van|Da|Från|Fra|Od)\s?:.*\n(?:.+\n)?(?:Sent|Date|Gesendet|Datum|Envoyé|Enviad[oa](?: el| em)?|Fecha|Verzonden|Inviato|Data|Skickat|Sendt|Wysłano)\s?:.*\n(?:To|An|À|Para|Aan|A|Till?|Do)\s?:/;
+const HISTORY = new RegExp(`${ORIGINAL_MESSAGE.source}|(?<=\\n\\s?\\n)${OUTLOOK_FIELDS.source}`, 'im');
+
 export function blocksOf(source: string): Block[] {
   const text = source.replace(/\r\n?/g, '\n').replace(/^\n+/, '').trimEnd();
-  const at = text.search(ORIGINAL_MESSAGE);
+  const at = text.search(HISTORY);
 
   if (at <= 0) return blocksOfLines(text.split('\n'), 0);
   const earlier = text.slice(at);
   return [
     ...blocksOfLines(text.slice(0, at - 1).split('\n'), 0),
-    { blocks: blocksOfLines(earlier.split('\n'), 1), text: earlier },
+    { blocks: blocksOfLines(earlier.split('\n'), 1), text: earlier, isHistory: true },
   ];
 }
 

@@ -21,7 +21,7 @@ import { useLoaded } from './use_loaded.ts';
 
 function Loading(): JSX.Element {
   return (
-    <p class="viewer-note quiet" role="status">
+    <p class="viewer-note quiet" role="status" aria-busy="true">
       {t('Loading…')}
     </p>
   );

@@ -5,6 +5,7 @@ import { failoverOrigin } from '../../failover.ts';
 import { blobUrl, fetchBlob } from '../jmap.ts';
 import type { BlobRef } from '../types.ts';
 import { fileName } from './file_name.ts';
+import { zip } from './zip.ts';
 
 /* A blob on the node or, with `bytes`, a file that was unpacked from that blob. */
 export interface Attachment extends BlobRef {
@@ -18,12 +19,24 @@ export async function bytesOf(file: Attachment): Promise<Uint8Array<ArrayBuffer>
   return file.bytes ?? new Uint8Array(await (await fetchBlob(file)).arrayBuffer());
 }
 
-/* Downloads a file from the current node.  A blob: URL has the origin of the page, so its type must not be one that runs. */
-export async function saveFile(file: Attachment): Promise<void> {
-  const url = URL.createObjectURL(new Blob([await bytesOf(file)], { type: 'application/octet-stream' }));
+/* A blob: URL has the origin of the page, so its type must not be one that runs. */
+function save(content: BlobPart[], name: string): void {
+  const url = URL.createObjectURL(new Blob(content, { type: 'application/octet-stream' }));
 
-  Object.assign(document.createElement('a'), { href: url, download: fileName(file) }).click();
+  Object.assign(document.createElement('a'), { href: url, download: name }).click();
   setTimeout(() => URL.revokeObjectURL(url), SAVE_MS);
+}
+
+/* Downloads a file from the current node. */
+export async function saveFile(file: Attachment): Promise<void> {
+  save([await bytesOf(file)], fileName(file));
+}
+
+/* Downloads files as one ZIP archive, which is named after `title`. */
+export async function saveAll(files: Attachment[], title: string): Promise<void> {
+  const entries = await Promise.all(files.map(async (file) => ({ name: fileName(file), bytes: await bytesOf(file) })));
+
+  save(zip(entries), fileName({ name: `${title.replace(/[/\\]/g, '_')}.zip`, type: 'application/zip' }));
 }
 
 interface FileProps {

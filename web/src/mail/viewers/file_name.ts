@@ -110,6 +110,7 @@ function defaultStem(type: string): string {
   const stems: Partial<Record<FileKind, string>> = { calendar: 'invite', message: 'message', tnef: 'winmail', pdf: 'document' };
 
   if (type.endsWith('-signature')) return 'signature';
+  if (type === 'message/disposition-notification') return 'read-receipt';
   if (type === 'message/delivery-status') return 'delivery-status';
   return stems[kindOf({ name: null, type })] ?? type.match(/^(image|audio|video|text)\//)?.[1] ?? 'attachment';
 }

@@ -12,6 +12,8 @@ import { plural, t } from '../../i18n.ts';
 import { IconButton } from '../../icon.tsx';
 import { messageOf } from '../../node.ts';
 import { ErrorMessage } from '../../notices.tsx';
+import { usePrintPreparation } from '../print.ts';
+import { drawSheets } from './pdf_print.ts';
 
 const PAGES_MAX = 2000;
 const CANVAS_PIXELS_MAX = 2 ** 24; // the limit of iOS
@@ -144,10 +146,12 @@ function Pages({ pdf, aspect }: Opened): JSX.Element {
   const tools = useRef<HTMLDivElement>(null);
   const [available, setAvailable] = useState(0);
   const [zoom, setZoom] = useState(1);
+  const [preparing, setPreparing] = useState(0); // the page that is being drawn for printing
   const width = Math.floor(Math.min(available, WIDTH_MAX) * zoom);
   const numbers = Array.from({ length: Math.min(pdf.numPages, PAGES_MAX) }, (_, i) => i + 1);
   const zoomBy = (factor: number): void => setZoom(Math.min(Math.max(zoom * factor, ZOOM.min), ZOOM.max));
 
+  usePrintPreparation(tools, (printed) => drawSheets(pdf, printed, setPreparing).finally(() => setPreparing(0)));
   useLayoutEffect(() => {
     const observer = new ResizeObserver(() => setAvailable(tools.current?.clientWidth ?? 0));
 
@@ -160,9 +164,14 @@ function Pages({ pdf, aspect }: Opened): JSX.Element {
     <>
       {width > 0 && numbers.map((number) => <Page key={number} pdf={pdf} aspect={aspect} number={number} width={width} />)}
       {pdf.numPages > PAGES_MAX && <p class="viewer-note">{t('Download the file to see the remaining pages.')}</p>}
+      <p class="pdf-print-note">{t('To print this PDF, use the Print button above it.')}</p>
       <div ref={tools} class="pdf-tools">
         <div>
-          <small>{plural('{n} page', '{n} pages', pdf.numPages)}</small>
+          <small>
+            {preparing
+              ? t('Preparing page {number} of {total}…', { number: preparing, total: pdf.numPages })
+              : plural('{n} page', '{n} pages', pdf.numPages)}
+          </small>
           <IconButton icon={ZoomOut} label={t('Zoom out')} onClick={() => zoomBy(1 / ZOOM.factor)} />
           <IconButton icon={ZoomIn} label={t('Zoom in')} onClick={() => zoomBy(ZOOM.factor)} />
         </div>

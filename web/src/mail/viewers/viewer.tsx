@@ -1,12 +1,15 @@
 /* The dialog that shows the attachments of a message, one at a time. */
-import { ChevronLeft, ChevronRight, Download, X } from 'lucide-static';
+import { ChevronLeft, ChevronRight, Download, Printer, X } from 'lucide-static';
 import type { JSX } from 'preact';
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import { size } from '../../format.ts';
+import { useWork } from '../../forms.tsx';
 import { t } from '../../i18n.ts';
 import { Icon, IconButton } from '../../icon.tsx';
+import { ErrorMessage } from '../../notices.tsx';
 import { useCloseOnBack } from '../location.ts';
+import { isPrintKey, printPart } from '../print.ts';
 import { Content } from './content.tsx';
 import { type Attachment, File } from './download.tsx';
 import { fileName, kindOf } from './file_name.ts';
@@ -32,6 +35,7 @@ export function Viewer({ files, first, onClosed }: ViewerProps): JSX.Element | n
   const file = files[at];
   const step = (by: number): void => setAt((now) => (now + by + files.length) % files.length);
   const close = (): void => dialog.current?.close(); // restores the focus
+  const [, printError, printFile] = useWork(() => stage.current && printPart(stage.current));
 
   useLayoutEffect(() => dialog.current?.showModal(), []);
   useCloseOnBack(() => {
@@ -45,6 +49,10 @@ export function Viewer({ files, first, onClosed }: ViewerProps): JSX.Element | n
 
   function onKeyDown(event: KeyboardEvent): void {
     event.stopPropagation(); // neither the shortcuts of the page, nor an outer viewer
+    if (isPrintKey(event)) {
+      event.preventDefault();
+      printFile();
+    }
     if (event.altKey || event.ctrlKey || event.metaKey || event.shiftKey) return;
     if (event.key === 'Escape' && !event.isTrusted) close(); // forwarded from the frame of a message
     if (usesArrows(event.target)) return;
@@ -67,12 +75,14 @@ export function Viewer({ files, first, onClosed }: ViewerProps): JSX.Element | n
             <IconButton icon={ChevronRight} label={t('Next attachment')} onClick={() => step(1)} />
           </div>
         )}
+        {kindOf(file) !== 'other' && <IconButton icon={Printer} label={t('Print')} onClick={() => printFile()} />}
         <File file={file} label={t('Download')} class="viewer-download">
           <Icon of={Download} />
         </File>
         <IconButton icon={X} label={t('Close')} onClick={close} />
       </div>
       <section ref={stage} class={`viewer-stage shows-${kindOf(file)}`} tabindex={0} autofocus aria-labelledby={id}>
+        {printError && <ErrorMessage>{printError}</ErrorMessage>}
         <Content key={at} file={file} />
       </section>
     </dialog>

@@ -16,6 +16,7 @@ import { settingsTitle, settingsUrl, settingsUser } from '../account.ts';
 import { type RulesProps, WithRules } from '../with_rules.tsx';
 import { describeAction, describeCondition } from './describe.ts';
 import { FilterEditor, NEW_FILTER } from './editor.tsx';
+import { proposedCondition } from './proposal.ts';
 
 type Command = 'up' | 'down' | 'edit' | 'delete';
 
@@ -51,7 +52,8 @@ function FilterList({ rules, save }: RulesProps): JSX.Element {
   const list = useRef<HTMLOListElement>(null);
   const addButton = useRef<HTMLButtonElement>(null);
   const [unsaved, setUnsaved] = useState<StoredFilter[]>(); // shown at once, so that a key can be pressed repeatedly
-  const [editing, setEditing] = useState<number>(); // the index; past the end for a new filter
+  const [proposed, setProposed] = useState(proposedCondition.get);
+  const [editing, setEditing] = useState(proposed && rules.filters.length); // the index; past the end for a new filter
   const [focus, setFocus] = useState<{ index: number; button: Command }>();
   const filters = unsaved ?? rules.filters;
   const latest = useRef(filters);
@@ -59,6 +61,7 @@ function FilterList({ rules, save }: RulesProps): JSX.Element {
   latest.current = filters;
   mailboxes.use();
   useLabels();
+  useLayoutEffect(() => proposedCondition.set(undefined), []);
   useLayoutEffect(() => {
     if (focus)
       (list.current?.children[focus.index]?.querySelector<HTMLElement>(`.${focus.button}`) ?? addButton.current)?.focus();
@@ -71,6 +74,7 @@ function FilterList({ rules, save }: RulesProps): JSX.Element {
 
   function closeEditor(index: number): void {
     setEditing(undefined);
+    setProposed(undefined);
     setFocus({ index, button: 'edit' });
   }
 
@@ -132,7 +136,9 @@ function FilterList({ rules, save }: RulesProps): JSX.Element {
         editing === undefined && <p class="quiet">{t('You have no filters yet.')}</p>
       )}
       {editing !== undefined && editing >= filters.length && (
-        <div class="card">{editor(editing, t('New filter'), NEW_FILTER)}</div>
+        <div class="card">
+          {editor(editing, t('New filter'), proposed ? { ...NEW_FILTER, conditions: [proposed] } : NEW_FILTER)}
+        </div>
       )}
       {editing === undefined && (
         <button ref={addButton} type="button" class="main" onClick={() => setEditing(filters.length)}>
