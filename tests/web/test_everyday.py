@@ -58,7 +58,8 @@ class Everyday(BrowserCase):
         relay = self.use_relay()
         archive = self.node.folder / "all.zip"
         request = {"Disposition-Notification-To": "Cleo <desk@example.net>"}
-        files = [(b"one", "text/plain", "März.txt"), (b"two", "text/plain", "märz.txt"), (pdf(1), "application/pdf", "../a.pdf")]
+        files = [(b"one", "text/plain", "März.txt"), (b"two", "text/plain", "märz.txt"),
+                 (pdf(1), "application/pdf", "../a.pdf")]
         history = "New words\n\nFrom: Ada\nSent: Monday\nTo: Cleo\nSubject: Plans\n\nOld words\n"
         self.node.deliver(mail("Files 1/2", *files).as_bytes(), mail("Outlook as text", text=history).as_bytes(),
                           *(html(*pair) for pair in HISTORIES.items()),

@@ -3,7 +3,7 @@ import { Forward, ListFilter, Paperclip, Pencil, Reply, ReplyAll, Send } from 'l
 
 import { t } from '../i18n.ts';
 import type { MenuItem } from '../menu.tsx';
-import { isOutgoing } from './folders/tree.ts';
+import { isOutgoing, sharedMailboxIds } from './folders/tree.ts';
 import { isOwnAddress } from './identities.ts';
 import { ownAccountId } from './jmap.ts';
 import { forward, forwardAsAttachment, reply, resume, sendAgain } from './reply.ts';
@@ -13,7 +13,7 @@ import type { Email, EmailSummary } from './types.ts';
 export function messageCommands(summary: EmailSummary, load: (email: EmailSummary) => Promise<Email>): (MenuItem | false)[] {
   const on = (work: (email: Email) => unknown) => (): Promise<unknown> => load(summary).then(work);
   const isOwn = isOutgoing(summary) || isOwnAddress(summary.from?.[0]?.email ?? '');
-  const mayFilter = !isOutgoing(summary) && summary.accountId === ownAccountId();
+  const mayFilter = !isOutgoing(summary) && [ownAccountId(), ...sharedMailboxIds()].includes(summary.accountId);
 
   if (summary.keywords.$draft) return [{ label: t('Continue editing'), icon: Pencil, run: on(resume) }];
   return [

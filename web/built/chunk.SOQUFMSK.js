@@ -1,0 +1,1 @@
+var i=["header:Importance:asText","header:X-Priority:asText"];function o(e){let t=i.map(r=>e[r]).find(Boolean)??"";return/^\s*(?:high|[12])/i.test(t)?"high":/^\s*(?:low|[45])/i.test(t)?"low":void 0}function n(e){return{"header:Importance:asText":e,"header:X-Priority:asText":e==="high"?"1":"5"}}export{i as a,o as b,n as c};

@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.QNZO6BOC.js";import"./chunk.ENVITQWT.js";import"./chunk.GFD7BVBX.js";import"./chunk.4KLMDKWC.js";import"./chunk.VL4OXHYY.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

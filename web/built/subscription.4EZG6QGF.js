@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.EEQG6L3D.js";import"./chunk.Q2RIYOIO.js";import"./chunk.TD3ZEFHV.js";import"./chunk.ENVITQWT.js";import"./chunk.GFD7BVBX.js";import"./chunk.4KLMDKWC.js";import"./chunk.VL4OXHYY.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

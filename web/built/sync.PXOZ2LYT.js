@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.JY32GOR2.js";import"./chunk.OQG7KHJC.js";import"./chunk.3BRQ3JMS.js";import"./chunk.BKPQGH7L.js";import"./chunk.TD3ZEFHV.js";import"./chunk.ENVITQWT.js";import"./chunk.GFD7BVBX.js";import"./chunk.4KLMDKWC.js";import"./chunk.VL4OXHYY.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
