@@ -1,8 +1,10 @@
 """`posthorn trace` and the sender rules across nodes, and what a user may see of the trace."""
 
+import contextlib
 import json
 import signal
 import smtplib
+import sqlite3
 import time
 import unittest
 
@@ -95,6 +97,17 @@ class TraceQuery(unittest.TestCase):
         self.assertEqual(found("roux", BOB), [])
         self.south.cli("purge", user, "INBOX", str(*self.south.names(user)))
         until("the purge has erased the entry", lambda: not found("roux"))
+
+    def test_a_file_without_names_is_read_and_continued(self):
+        self.south.stop()
+        with contextlib.closing(sqlite3.connect(*(self.south.data / "trace").glob("mail-*[0-9]"))) as file:
+            file.execute("ALTER TABLE entries DROP COLUMN author_name")
+        self.assertEqual(self.subjects(self.south, "--search", "early-1"), ["early-1"])
+        self.south.start()
+        self.addCleanup(self.south.start)
+        self.south.deliver(b"From: Quentin <q@example.net>\r\n\r\nText.\r\n", user=CLEO)
+        self.south.stop()
+        self.assertEqual([len(trace(self.south, "--search", text)["entries"]) for text in ("early-1", "quentin")], [1, 1])
 
     def test_a_limit_keeps_the_newest(self):
         for limit in range(1, 6):

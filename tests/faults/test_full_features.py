@@ -50,6 +50,15 @@ class FullDisk(unittest.TestCase):
         until("the warning clears", lambda: "maildrop" not in self.node.health())
         self.assertEqual(list(self.node.names(BOB).values()), ["cron"])
 
+    def test_an_audit_entry_waits_for_space(self):
+        self.fill()
+        self.node.cli("search", BOB, "anything", check=False)
+        self.in_time("it is reported", lambda: "audit-failing" in self.node.health())
+        self.control.write_text("")
+        self.in_time("the warning clears", lambda: "audit-failing" not in self.node.health())
+        self.assertEqual((self.node.data / "audit").read_text(), "")
+        self.assertEqual(self.node.cli("audit").stdout.count(f"search {BOB}"), 1)
+
     def test_snoozed_mail_returns_once_there_is_space(self):
         self.node.deliver(message("later"))
         snooze(self.node, {"later": utc(self.later.ahead_s + 600)})
