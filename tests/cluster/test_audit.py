@@ -75,6 +75,7 @@ class OneNode(unittest.TestCase):
     def test_secrets_are_left_out(self):
         given = ("cluster join hush", f"second-factor on {BOB} hush", "config set ldap.secret hush",
                  "alias remove x@example.org https://localhost/hush", f"purge {ADA} --message-id hush",
+                 "alias set x@example.org --members https://localhost/hush",
                  f"purge {ADA} --message-id=hush", "user add new@example.org --password-stdin")
         for words in given:
             self.node.cli(*words.split(), given="hush hush hush\n", check=False)

@@ -155,7 +155,7 @@ COMMAND(alias_set, "alias set", HELP_USERS, NO_HOLDER,
 	.run = run_alias_set, .words = "ADDRESS", .least = 1, .most = 1,
 	.options = TAKES(OPTION_MEMBERS, OPTION_FULL_NAME, OPTION_SENDERS, OPTION_IS_GROUP, OPTION_IS_LIST,
 			 OPTION_GROUP_OWNER),
-	.web = { WEB_ADMINS, .changes = true },
+	.web = { WEB_ADMINS, .changes = true, .hides_urls = true },
 	.summary = "set a group's members, and who may write to it",
 	.details = "With --members, a missing group is created.  A list signs the mail for its\n"
 		   "outside members, and lets them leave with one click.");
