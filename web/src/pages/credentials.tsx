@@ -38,7 +38,7 @@ export function Credentials({ user, password, recoveryKey, link }: NewCredential
   if (!password && !recoveryKey && !link) return null;
   return (
     <div class="card good" role="status">
-      <h3>{t('For {user}', { user })}</h3>
+      <h2>{t('For {user}', { user })}</h2>
       {password && (
         <div>
           {t('Password:')} <Copyable text={password} label={t('the password')} secret />
