@@ -8,6 +8,7 @@
  * begins with a comma, is part of a sentence, whose rest counts as an argument.
  *
  * The types of JMAP errors and the names of health checks are keys too: they give the cause if the text itself is unknown.
+ * So are the messages of strerror().
  * en.json has only the texts that the pages word differently from the node. */
 import { type Language, language } from './i18n.ts';
 import { asEnglish } from './node_texts.ts';

@@ -153,7 +153,9 @@ function Editor({ setting, about, close }: SettingProps & { close: (isChanged?: 
       )}
       <ValueFields key={node} setting={setting} about={about} value={value} />
       <p class="quiet">
-        {t('Default: {value}', { value: valueText(setting.default, about) })} <code>{setting.key}</code>
+        {t('Default: {value}', { value: valueText(setting.default, about) })}
+        <br />
+        <code>{setting.key}</code>
       </p>
       {own !== null && (
         <ActionButton work={() => change('unset')}>
