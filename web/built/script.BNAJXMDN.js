@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.GX3ABFQP.js";import"./chunk.6IKMV5DJ.js";import"./chunk.HP7FHPEV.js";import"./chunk.4KLMDKWC.js";import"./chunk.DJG3LL6Q.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.IITGU6DC.js";import"./chunk.VKCZYKQU.js";import"./chunk.BFPSMBOO.js";import"./chunk.6IKMV5DJ.js";import"./chunk.HP7FHPEV.js";import"./chunk.4KLMDKWC.js";import"./chunk.DJG3LL6Q.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.ST3DUJTL.js";import"./chunk.E2WHNOJV.js";import"./chunk.3VK2OTDT.js";import"./chunk.OLCUUPYN.js";import"./chunk.SOQUFMSK.js";import"./chunk.BFPSMBOO.js";import"./chunk.6IKMV5DJ.js";import"./chunk.HP7FHPEV.js";import"./chunk.4KLMDKWC.js";import"./chunk.DJG3LL6Q.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
