@@ -97,8 +97,10 @@ static int run_audited(struct command_ctx *ctx, const struct command *c, struct 
 	audit_begin(&action, ctx->host, actor, buf_view(&words));
 	buf_finish(&words);
 	ctx->actor = NULL;
+	ctx->audit = &action;
 	code = run_parsed(ctx, c, args, argc, argv);
 	ctx->actor = actor;
+	ctx->audit = NULL;
 	audit_end(&action, code);
 	if (action.failure.class != FAIL_NONE)
 		command_err(ctx, "note: this command is missing from the audit log: %s\n", action.failure.text);

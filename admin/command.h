@@ -29,6 +29,7 @@ struct command_ctx {
 	void (*send)(struct command_ctx *ctx, uint8_t type, struct view content);
 	const struct remote_caller *caller; /* the server that has passed the work on (remote/call.h), or NULL */
 	const struct audit_actor *actor;    /* for the audit log; NULL in a part of another command */
+	struct audit_action *audit;         /* the entry of the running command; or NULL */
 };
 
 /* Runs argv[0], … (without "posthorn" and its options) and returns the exit code.  Blocks. */

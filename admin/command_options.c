@@ -55,6 +55,8 @@ static enum fail refuse_option(const struct command *c, const char *word, struct
 			near_look(&near, option_words[i].word);
 	if (near.word)
 		return fail_with(why, FAIL_REFUSED, "%s: no option %s; is it %s?", c->name, word, near.word);
+	if (c->most == 0)
+		return fail_with(why, FAIL_REFUSED, "%s: no option %s; --help lists the options", c->name, word);
 	return fail_with(why, FAIL_REFUSED, "%s: no option %s; if it is an argument, put -- before it", c->name, word);
 }
 

@@ -110,6 +110,19 @@ const char *typos_in_our_domain(const struct directory *d, struct view address, 
 	return near.word && near.distance == 1 ? compose(a.local, view_str(near.word), arena) : NULL;
 }
 
+enum fail typos_check_outside(const struct directory *d, struct view address, struct arena *arena, struct failure *why)
+{
+	const char *meant = typos_in_our_domain(d, address, arena);
+	const enum directory_match match = meant ? directory_match(d, view_str(meant)) : DIRECTORY_MATCH_NONE;
+
+	if (directory_match(d, address) != DIRECTORY_MATCH_OUTSIDE ||
+	    (match != DIRECTORY_MATCH_USER && match != DIRECTORY_MATCH_ALIAS))
+		return FAIL_NONE;
+	return fail_with(why, FAIL_REFUSED,
+			 "%.*s is not in a local domain, so mail would be forwarded; did you mean %s?",
+			 VIEW_FMT(address), meant);
+}
+
 static void suggest(const struct directory *d, const struct directory_op *op, struct failure *why)
 {
 	const bool is_new = op->kind == DIRECTORY_USER_ADD || op->kind == DIRECTORY_ALIAS_ADD;

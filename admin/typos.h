@@ -21,4 +21,8 @@ const char *typos_in_our_domain(const struct directory *d, struct view address, 
 /* Improves `why` of a directory op that failed, if one of the op's addresses has such a mistake. */
 void typos_explain(const struct directory *d, const struct directory_op *op, struct failure *why);
 
+/* FAIL_REFUSED if an outside address is one of our users or aliases, but for a typo in the domain. */
+FAIL_CHECK enum fail typos_check_outside(const struct directory *d, struct view address, struct arena *arena,
+					 struct failure *why);
+
 #endif

@@ -95,7 +95,7 @@ struct directory_target {
 	struct view user;    /* key of a user of ours; empty: `address` is outside */
 	struct view detail;  /* of user+detail@…, as it was written; empty: INBOX */
 	struct view address; /* the target as it stands in the alias, or the address that was asked for */
-	const struct record *alias; /* on the way here, the last alias with settings (groups.h), or else the first; or NULL */
+	const struct record *alias; /* on the way here, the first list (groups.h), or else the first marked group; or NULL */
 	/* Of an address that a domain's old server serves (migration.h), which counts as outside: */
 	struct view old_route;    /* the route to that server; empty for all other targets */
 	struct view waiting_user; /* the user who is to move here, if there is one already */

@@ -6,6 +6,7 @@
 #include "admin/audit/file.h"
 #include "admin/audit/writer.h"
 #include "admin/health/monitor.h"
+#include "lib/base/json_get.h"
 #include "lib/base/json_make.h"
 #include "lib/base/printable.h"
 #include "msgtrace/msgtrace.h"
@@ -77,6 +78,18 @@ void audit_begin(struct audit_action *a, struct node_host *host, const struct au
 			      "client", printable_json(actor->client, NODE_NAME_MAX), "command",
 			      printable_json(words, WORDS_BYTES_MAX));
 	write_line(a, true);
+}
+
+void audit_note(struct audit_action *a, char sign, struct view address)
+{
+	struct buf words;
+
+	if (!a || json_get_text(a->fields, "command").len > WORDS_BYTES_MAX)
+		return;
+	buf_init(&words, SIZE_MAX);
+	buf_printf(&words, "%s (%c%.*s)", json_get_string(a->fields, "command"), sign, VIEW_FMT(address));
+	(void)json_object_set_new(a->fields, "command", printable_json(buf_view(&words), WORDS_BYTES_MAX));
+	buf_finish(&words);
 }
 
 void audit_end(struct audit_action *a, int code)

@@ -28,6 +28,8 @@ struct audit_action {
 
 /* Records that an action begins, so that a crash cannot hide it.  `words` must have no secrets. */
 void audit_begin(struct audit_action *a, struct node_host *host, const struct audit_actor *actor, struct view words);
+/* Adds to its words an address that they lack, after `sign`: + for added, - for removed.  `a` may be NULL. */
+void audit_note(struct audit_action *a, char sign, struct view address);
 /* Records its exit code, and frees the action. */
 void audit_end(struct audit_action *a, int code);
 /* As audit_writer_flush; does nothing on a stopped node. */

@@ -37,10 +37,17 @@ static void visit_lines(struct audit_listing *l, audit_visitor *visit)
 		l->failure = why;
 }
 
+static const char *result_of(const json_t *entry)
+{
+	const json_t *code = json_object_get(entry, "exit");
+
+	return json_is_null(code) ? "no result" : json_integer_value(code) == 0 ? "done" : "failed";
+}
+
 static bool line_matches(const struct paging *p, struct view line)
 {
 	json_t *entry = audit_entry_read(line);
-	bool matches = false;
+	bool matches = json_is_integer(json_object_get(entry, "exit")) && paging_matches(p, view_str(result_of(entry)));
 
 	(void)json_object_del(entry, "id");
 	for (void *at = json_object_iter(entry); at && !matches; at = json_object_iter_next(entry, at))
@@ -90,16 +97,14 @@ static void collect_entry(void *listing, struct view line)
 
 static void print_entry(struct command_ctx *ctx, const json_t *entry)
 {
-	const json_t *code = json_object_get(entry, "exit");
-	const char *result = json_is_null(code) ? "no result" : json_integer_value(code) == 0 ? "done" : "failed";
 	const char *client = json_get_string(entry, "client");
 	struct buf line, safe;
 
 	buf_init(&line, SIZE_MAX);
 	buf_init(&safe, SIZE_MAX);
 	buf_printf(&line, "%s  %s  %s (%s%s%s)  %s: %s", json_get_string(entry, "time"), json_get_string(entry, "node"),
-		   json_get_string(entry, "user"), json_get_string(entry, "via"), *client ? ", " : "", client, result,
-		   json_get_string(entry, "command"));
+		   json_get_string(entry, "user"), json_get_string(entry, "via"), *client ? ", " : "", client,
+		   result_of(entry), json_get_string(entry, "command"));
 	printable_put(&safe, buf_view(&line));
 	buf_putc(&safe, '\n');
 	ctx->out(ctx, buf_view(&safe));

@@ -44,6 +44,8 @@ enum fail archive_check(const struct directory *d, struct view archive, struct f
 
 	if (match == DIRECTORY_MATCH_OUTSIDE || match == DIRECTORY_MATCH_USER || (alias && names_only_users(d, alias)))
 		return FAIL_NONE;
-	return fail_with(why, FAIL_REFUSED, "%.*s is neither a user, a shared mailbox nor an outside address",
-			 VIEW_FMT(archive));
+	return fail_with(
+		why, FAIL_REFUSED,
+		"%.*s is neither a user, a shared mailbox nor an outside address; add it as a shared mailbox first",
+		VIEW_FMT(archive));
 }

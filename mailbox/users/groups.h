@@ -8,7 +8,7 @@
  *     senders members 9.0                  or domain: the group is closed
  *     list on 9.0                          outside members get list mail (queue/list.h)
  *     owner ada@example.org 9.0            the key of the user who gets members' bounces
- *     left-5c1f09… fay@example.com 9.0     has unsubscribed, but is a member through another alias or LDAP
+ *     left-5c1f09… fay@example.com 9.0     has unsubscribed, even if a member through another alias or LDAP
  *
  * Nothing here blocks. */
 #ifndef MAILBOX_USERS_GROUPS_H

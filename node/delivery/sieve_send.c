@@ -4,6 +4,7 @@
 #include "mailbox/mime/field.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/scripts.h"
+#include "mailbox/users/full_name.h"
 #include "mailbox/users/groups.h"
 #include "mailbox/users/senders.h"
 #include "node/delivery/arc_policy.h"
@@ -280,6 +281,25 @@ static struct view author_of(struct filing *f, struct view wanted)
 	return may ? wanted : f->address;
 }
 
+/* Gives a bare address the user's name. */
+static struct view with_full_name(struct filing *f, struct view author)
+{
+	struct directory *d = node_directory(f->node);
+	const struct view name = directory_full_name(d, f->user);
+	struct buf named;
+
+	buf_init(&named, SIZE_MAX);
+	buf_putc(&named, '"');
+	for (size_t i = 0; i < name.len; i++)
+		buf_putc(&named, is_one_of(name.at[i], VIEW("\"\\")) ? '\'' : name.at[i]);
+	buf_printf(&named, "\" <%.*s>", VIEW_FMT(author));
+	if (name.len > 0 && !is_one_of('<', author) && !is_one_of('(', author))
+		author = arena_copy(&f->arena, buf_view(&named));
+	buf_finish(&named);
+	directory_unref(&d);
+	return author;
+}
+
 static struct sieve_run_message *add_text(struct filing *f, const char *kind, const struct sieve_input *in,
 					  const struct sieve_action *a)
 {
@@ -287,7 +307,7 @@ static struct sieve_run_message *add_text(struct filing *f, const char *kind, co
 	struct sieve_run_message *l;
 	struct buf id, text;
 
-	letter.from = author_of(f, a->from);
+	letter.from = with_full_name(f, author_of(f, a->from));
 	buf_init(&id, SMTP_PATH_MAX);
 	buf_putc(&id, '<');
 	queue_id_put(f->node->rng, VIEW_NONE, &id);

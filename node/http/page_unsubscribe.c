@@ -1,7 +1,7 @@
 /* node/http/page_unsubscribe.c - lets an outside member leave a list (RFC 8058).
  *
  * Only POST changes anything, because virus scanners follow the links in mail.  The token is the only credential. */
-#include "lib/base/log.h"
+#include "admin/audit/audit.h"
 #include "mailbox/users/groups.h"
 #include "mailbox/users/ldap_link.h"
 #include "node/http/pages.h"
@@ -11,6 +11,27 @@
 #include "services/system/cluster_table.h"
 
 #include "lib/base/banned.h"
+
+/* A member has no account, so the browser names the language. */
+static const struct unsubscribe_texts {
+	const char *language, *title, *question, *done, *invalid, *later;
+} translations[] = {
+	{ "en", "Unsubscribe", "will get no more mail from", "gets no more mail from",
+	  "This link is incomplete or not valid.", "Please try again later." },
+	{ "de", "Abbestellen", "erhält dann keine E-Mails mehr von", "erhält keine E-Mails mehr von",
+	  "Dieser Link ist unvollständig oder ungültig.", "Bitte versuchen Sie es später erneut." },
+	{ "es", "Darse de baja", "dejará de recibir correo de", "ya no recibe correo de",
+	  "Este enlace está incompleto o no es válido.", "Vuelva a intentarlo más tarde." },
+	{ "fr", "Se désabonner", "ne recevra plus de messages de", "ne reçoit plus de messages de",
+	  "Ce lien est incomplet ou non valide.", "Veuillez réessayer plus tard." },
+};
+
+struct unsubscribing {
+	const struct unsubscribe_texts *texts;
+	struct view token, client;
+	bool leaves; /* else the page only asks */
+	struct arena arena;
+};
 
 /* FAIL_NOTFOUND: the token is not ours. */
 static enum fail read_token(struct node_host *h, struct view token, struct arena *arena, struct list_member *out,
@@ -28,90 +49,79 @@ static enum fail read_token(struct node_host *h, struct view token, struct arena
 	return is_valid ? FAIL_NONE : FAIL_NOTFOUND;
 }
 
-static bool is_member(const struct directory *d, const struct list_member *m, struct arena *arena)
+static enum fail change_list(struct node_host *h, struct unsubscribing *u, const struct list_member *m, bool is_direct,
+			     struct failure *why)
 {
-	struct directory_targets targets;
-
-	if (directory_resolve(d, m->list, arena, &targets, NULL) != FAIL_NONE)
-		return false;
-	for (unsigned i = 0; i < targets.n; i++)
-		if (view_equal(targets.at[i].address, m->address))
-			return true;
-	return false;
-}
-
-/* Makes the next change towards leaving.  FAIL_NOTFOUND: none is left. */
-static enum fail take_step(struct node_host *h, const struct list_member *m, struct arena *arena, struct failure *why)
-{
-	const struct directory_line line = group_leaving_line(m->address, arena);
-	struct directory_op op = { DIRECTORY_ALIAS_SET, m->list, .lines = &line, .n_lines = 1 };
-	struct directory *d = h->directory(h);
-	const struct record *list = directory_alias(d, m->list);
-	bool is_due = list && is_member(d, m, arena);
-
-	if (is_due && !record_is_from_ldap(list) && record_has(list, "target", m->address))
-		op = (struct directory_op){ DIRECTORY_ALIAS_REMOVE, m->list, .targets = &m->address, .n_targets = 1 };
-	else if (is_due)
-		is_due = !record_has(list, line.key, line.value);
-	directory_unref(&d);
-	return is_due ? h->change(h, &op, why) : FAIL_NOTFOUND;
-}
-
-static enum fail leave(struct node_host *h, const struct list_member *m, struct arena *arena, struct failure *why)
-{
-	enum fail f = take_step(h, m, arena, why);
-
-	if (f == FAIL_NONE)
-		log_say(LOG_INFO, "list-left", "list", arena_str(arena, m->list), "member",
-			arena_str(arena, m->address), NULL);
-	if (f == FAIL_NONE || f == FAIL_CONFLICT) /* a direct member may also be one through another alias */
-		f = take_step(h, m, arena, why);
-	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
-}
-
-static void respond(struct node *n, bool leaves, struct page_answer *out)
-{
-	struct list_member m;
-	struct failure why;
-	struct arena arena;
+	const struct directory_line line = group_leaving_line(m->address, &u->arena);
+	const struct directory_op ops[] = { { DIRECTORY_ALIAS_SET, m->list, .lines = &line, .n_lines = 1 },
+					    { DIRECTORY_ALIAS_REMOVE, m->list, .targets = &m->address,
+					      .n_targets = 1 } };
+	struct audit_action action;
+	struct buf words;
 	enum fail f;
 
-	arena_init(&arena);
-	f = read_token(n->host, view_str(out->ctx), &arena, &m, &why);
-	if (f == FAIL_NONE && leaves)
-		f = leave(n->host, &m, &arena, &why);
+	buf_init(&words, SIZE_MAX);
+	buf_printf(&words, "unsubscribe %.*s", VIEW_FMT(m->list));
+	audit_begin(&action, h, &(struct audit_actor){ true, m->address, u->client }, buf_view(&words));
+	f = h->change(
+		h,
+		&(struct directory_op){ DIRECTORY_BATCH, buf_view(&words), .batch = ops, .n_batch = is_direct ? 2 : 1 },
+		why);
+	audit_end(&action, f != FAIL_NONE);
+	buf_finish(&words);
+	return f == FAIL_NONE ? f : FAIL_LATER;
+}
+
+static enum fail leave(struct node_host *h, struct unsubscribing *u, const struct list_member *m, struct failure *why)
+{
+	struct directory *d = h->directory(h);
+	const struct record *list = directory_alias(d, m->list);
+	const bool is_due = list && !group_was_left(list, m->address, &u->arena);
+	const bool is_direct = is_due && !record_is_from_ldap(list) && record_has(list, "target", m->address);
+
+	directory_unref(&d);
+	return is_due ? change_list(h, u, m, is_direct, why) : FAIL_NONE;
+}
+
+static void respond(struct node *n, struct page_answer *out)
+{
+	struct unsubscribing *u = out->ctx;
+	const struct unsubscribe_texts *t = u->texts;
+	struct list_member m;
+	struct failure why;
+	enum fail f = read_token(n->host, u->token, &u->arena, &m, &why);
+
+	if (f == FAIL_NONE && u->leaves)
+		f = leave(n->host, u, &m, &why);
 	out->status = f == FAIL_NONE ? 200 : f == FAIL_NOTFOUND ? 404 : 503;
 	out->type = "text/html; charset=utf-8";
-	buf_puts(&out->body, "<!doctype html><html lang=en><meta name=viewport content='width=device-width'>"
-			     "<title>Unsubscribe</title><h1>Unsubscribe</h1><p>");
+	buf_printf(
+		&out->body,
+		"<!doctype html><html lang=%s><meta name=viewport content='width=device-width'><title>%s</title><h1>%s</h1><p>",
+		t->language, t->title, t->title);
 	if (f == FAIL_NONE) {
 		xml_put_text(&out->body, m.address);
-		buf_puts(&out->body, leaves ? " gets no more mail from " : " will get no more mail from ");
+		buf_printf(&out->body, " %s ", u->leaves ? t->done : t->question);
 		xml_put_text(&out->body, m.list);
-		buf_puts(&out->body, leaves ? "." : ".<form method=post><button>Unsubscribe</button></form>");
-	} else {
-		buf_puts(&out->body, f == FAIL_NOTFOUND
-					     ? "This link is not valid.  Check that you have copied all of it."
-					     : "The server cannot do this now.  Please try again later.");
 	}
-	arena_finish(&arena);
-	mem_free(out->ctx);
-}
-
-static void make_question(struct node *n, struct page_answer *out)
-{
-	respond(n, false, out);
-}
-
-static void make_confirmation(struct node *n, struct page_answer *out)
-{
-	respond(n, true, out);
+	buf_puts(&out->body, f == FAIL_NONE ? "." : f == FAIL_NOTFOUND ? t->invalid : t->later);
+	if (f == FAIL_NONE && !u->leaves)
+		buf_printf(&out->body, "<form method=post><button>%s</button></form>", t->title);
+	arena_finish(&u->arena);
+	mem_free(u);
 }
 
 void page_unsubscribe(struct http_exchange *x)
 {
 	const struct http_request *r = http_request(x);
+	struct unsubscribing *u = mem_alloc(sizeof(*u));
 
-	page_answer_later(x, r->method == HTTP_POST ? make_confirmation : make_question,
-			  mem_str(view_from(r->path, strlen(LIST_LEAVE_PATH))));
+	*u = (struct unsubscribing){ translations, .leaves = r->method == HTTP_POST };
+	arena_init(&u->arena);
+	u->token = arena_copy(&u->arena, view_from(r->path, strlen(LIST_LEAVE_PATH)));
+	u->client = arena_copy(&u->arena, r->address);
+	for (size_t i = 0; i < sizeof(translations) / sizeof(translations[0]); i++)
+		if (view_starts_nocase(http_field(x, "accept-language"), view_str(translations[i].language)))
+			u->texts = &translations[i];
+	page_answer_later(x, respond, u);
 }

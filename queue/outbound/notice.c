@@ -60,6 +60,8 @@ static enum fail deliver_locally(const struct notifying *t, struct failure *why)
 				   .recipients = &to,
 				   .n = 1 };
 
+	if (t->notice->is_for_archive)
+		(void)snprintf(d.verdict, sizeof(d.verdict), "a copy for the domain's archive");
 	local_deliver(t->node, &d, t->notice->text);
 	if (to.result != FAIL_NONE)
 		*why = to.why;

@@ -7,6 +7,8 @@
 
 #include "lib/base/banned.h"
 
+#define UNDO_MAX_S 60 /* a shorter delay is webmail's time to undo, which the sender has not chosen */
+
 /* A forward is shown with its original envelope, not with the one that SRS has made. */
 static struct msgtrace_entry describe(struct view account, const struct queue_entry *e, struct arena *arena)
 {
@@ -47,12 +49,14 @@ static void describe_added(const struct queue_entry *e, const struct queue_recip
 		buf_printf(reason, "queued as %.*s for %.*s on the old server", VIEW_FMT(e->id), VIEW_FMT(r->address));
 	else if (queue_is_forward(e))
 		buf_printf(reason, "forwarded to %.*s by %s, and queued as %.*s", VIEW_FMT(r->address),
-			   e->passed.by_alias ? "an alias" : "the Sieve script", VIEW_FMT(e->id));
+			   e->passed.by_alias ? "an alias" : "the Sieve script or an absence", VIEW_FMT(e->id));
 	else
 		buf_printf(reason, "queued as %.*s", VIEW_FMT(e->id));
 	if (r->state == QUEUE_HELD)
 		buf_printf(reason, ", and held: %.*s", VIEW_FMT(r->answer));
-	else if (r->later)
+	else if (e->is_for_archive)
+		buf_puts(reason, "; a copy for the domain's archive");
+	else if (r->later > e->created + UNDO_MAX_S)
 		buf_puts(reason, ", to be sent at the time that its sender chose");
 	t->reason = buf_view(reason);
 }

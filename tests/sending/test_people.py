@@ -82,6 +82,12 @@ class People(unittest.TestCase):
             (added,) = self.json("user", "import", path)
             self.assertEqual((added["user"], added["full_name"]), (f"jm{number}@example.org", "Jörg Maß"))
         self.assertIsNone(self.json("user", "import", path)[0]["link"])
+        self.assertIn("user import", self.north.cli("audit", "--search", "jm0@").stdout)
+
+    def test_a_mistyped_domain_or_group_is_refused(self):
+        for words in ("absence", "set", ADA, "--forward"), ("domain", "set", "example.org", "--copy-to"):
+            self.assertIn(f"did you mean {BOB}", self.refusal(*words, "bob@exmaple.org"))
+        self.assertIn("not the address of a group", self.refusal("user", "invite", "kai", "--groups", "Customer Service"))
 
     def test_a_wrong_line_adds_nobody(self):
         self.north.cli("user", "invite", "gone")
@@ -103,6 +109,7 @@ class People(unittest.TestCase):
             self.assertEqual(browser.run(*words)[0], 403, words)
 
     def test_an_absence_answers_once_and_forwards_while_the_filters_run(self):
+        self.north.cli("user", "set", ADA, "--name", "Löw, Ada")
         self.set_script(ADA, 'require ["fileinto", "vacation"]; vacation "stale"; fileinto "Archive";')
         self.set_absence(ADA, "--reply", 'Ill; ask "Bob" \\ 100%.\nGrüße', "--forward", BOB, "--from", day(-1),
                          "--until", day(1))
@@ -113,6 +120,7 @@ class People(unittest.TestCase):
         _, to, content = self.relay.wait(1)[0]
         reply = email.message_from_bytes(content, policy=email.policy.default)
         self.assertEqual((to, reply.get_content().splitlines()), ([EVE], ['Ill; ask "Bob" \\ 100%.', "Grüße"]))
+        self.assertEqual([(one.display_name, one.addr_spec) for one in reply["From"].addresses], [("Löw, Ada", ADA)])
         for user, mailbox in (ADA, "Archive"), (BOB, "INBOX"):
             until("both are there", lambda u=user, m=mailbox: {"one", "two"} <= set(self.north.names(u, m).values()))
         until("the queue is empty", lambda: not self.json("queue", "list"))

@@ -14,7 +14,10 @@ function stateOf({ from, until }: Absence): string {
   const day = (time: string): string => new Date(time).toLocaleDateString(locale, { dateStyle: 'long' });
 
   if (until && Date.parse(until) < Date.now()) return t('Ended on {day}', { day: day(until) });
-  if (from && Date.parse(from) > Date.now()) return t('Starts on {day}', { day: day(from) });
+  if (from && Date.parse(from) > Date.now())
+    return until
+      ? t('From {first} to {last}', { first: day(from), last: day(until) })
+      : t('Starts on {day}', { day: day(from) });
   return until ? t('On until {day}', { day: day(until) }) : t('On');
 }
 

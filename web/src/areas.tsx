@@ -95,6 +95,14 @@ export function searchPage(): ConsolePage {
 
 function SearchPage({ rest: [text = ''] }: PageProps): JSX.Element {
   const hits = areas().flatMap(({ pages }) => pages.map(({ route, label }) => ({ title: label, href: pageUrl(route) })));
+  const tasks = [
+    { title: t('Copy of all mail'), href: pageUrl('domains'), note: t('To archive all mail, choose its domain.') },
+    {
+      title: t('Absence'),
+      href: pageUrl('users'),
+      note: t('For vacation or illness, choose the person, and set an automatic reply or forwarding.'),
+    },
+  ];
 
-  return <SearchResults text={text} pages={hits} />;
+  return <SearchResults text={text} pages={[...tasks, ...hits]} />;
 }

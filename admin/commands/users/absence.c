@@ -2,6 +2,7 @@
 
 #include <time.h>
 
+#include "admin/typos.h"
 #include "lib/base/domain.h"
 #include "lib/base/rfc3339.h"
 #include "lib/base/user_input.h"
@@ -57,6 +58,8 @@ static enum fail read_forward(const struct directory *d, struct view user, struc
 	    !address_local_is_valid(address.local) || !domain_is_valid(address.domain))
 		return fail_with(why, FAIL_REFUSED, "'%.*s' is not a mail address", VIEW_FMT(a->forward));
 	a->forward = arena_copy(arena, address.whole);
+	if (typos_check_outside(d, a->forward, arena, why) != FAIL_NONE)
+		return FAIL_REFUSED;
 	if (directory_resolve(d, a->forward, arena, &targets, why) == FAIL_NOTFOUND)
 		return FAIL_NOTFOUND;
 	if (absence_forward_is_dead(d, a->forward))

@@ -108,14 +108,10 @@ static int check_wildcard(struct adding *a, const struct address *target)
 
 static int check_outside(struct adding *a, struct view text, const struct address *target)
 {
-	const char *meant = typos_in_our_domain(a->d, text, &a->arena);
-	const enum directory_match match = meant ? directory_match(a->d, view_str(meant)) : DIRECTORY_MATCH_NONE;
+	struct failure why;
 
-	if (match == DIRECTORY_MATCH_USER || match == DIRECTORY_MATCH_ALIAS) {
-		const int code = command_doubt(a->ctx,
-					       "%.*s is not in a local domain, so mail would be forwarded; did you "
-					       "mean %s?",
-					       VIEW_FMT(text), meant);
+	if (typos_check_outside(a->d, text, &a->arena, &why) != FAIL_NONE) {
+		const int code = command_doubt(a->ctx, "%s", why.text);
 
 		if (code == COMMAND_DONE)
 			command_err(a->ctx, "note: it is added as typed; to undo that: %s alias remove %.*s %.*s\n",

@@ -1,6 +1,7 @@
 /* admin/commands/users/groups.c - `alias set`: a group's members and settings (mailbox/users/groups.h). */
 #include "admin/commands/users/groups.h"
 
+#include "admin/audit/audit.h"
 #include "admin/commands/users/alias_check.h"
 #include "lib/base/user_input.h"
 #include "mailbox/users/full_name.h"
@@ -11,6 +12,7 @@
 #include "lib/base/banned.h"
 
 struct group_change {
+	struct command_ctx *ctx;
 	struct directory *directory;
 	struct address name;
 	struct directory_line lines[5];
@@ -93,6 +95,8 @@ static void read_members(struct group_change *c, const char *typed)
 	for (const char *word; (word = strsep(&rest, ",; \t\r\n"));)
 		if (*word) {
 			wanted[add.n_targets++] = view_str(word);
+			if (group_is_list(alias) && group_was_left(alias, view_str(word), &c->arena))
+				command_err(c->ctx, "note: %s has unsubscribed, and is added again\n", word);
 			(void)json_object_set_new(set, normalize(c, view_str(word)), json_true());
 		}
 	for (size_t i = 0; alias && i < alias->n; i++) {
@@ -103,6 +107,8 @@ static void read_members(struct group_change *c, const char *typed)
 			former[remove.n_targets++] = line->value;
 	}
 	json_decref(set);
+	for (unsigned i = 0; i < remove.n_targets; i++)
+		audit_note(c->ctx->audit, '-', former[i]);
 	c->ops[c->n_ops++] = add;
 	if (remove.n_targets > 0)
 		c->ops[c->n_ops++] = remove;
@@ -121,6 +127,8 @@ static int change_group(struct command_ctx *ctx, const struct command_args *args
 		return command_failed(ctx, &why);
 	if (c->name.local.len == 0 || view_find(c->name.local, 0, '*') < c->name.local.len)
 		return command_error(ctx, "a catch-all or pattern cannot be a group; give it a group as its target");
+	if (directory_user_by_address(c->directory, c->name.whole, &(struct directory_user){ 0 }))
+		return command_error(ctx, "%s is a user, not a group", args->words[0]);
 	if (read_settings(c, args, &why) != FAIL_NONE)
 		return command_refused(ctx, &why);
 	if (c->n_lines == 0) {
@@ -141,7 +149,7 @@ static int change_group(struct command_ctx *ctx, const struct command_args *args
 
 static int run_alias_set(struct command_ctx *ctx, const struct command_args *args)
 {
-	struct group_change c = { ctx->host->directory(ctx->host) };
+	struct group_change c = { ctx, ctx->host->directory(ctx->host) };
 	int code;
 
 	arena_init(&c.arena);

@@ -1,4 +1,5 @@
 /* admin/commands/users/invite.c - `user invite` and `user import`: new users with names, groups and login links. */
+#include "admin/audit/audit.h"
 #include "admin/commands/access/browser.h"
 #include "admin/import/people.h"
 #include "lib/base/array.h"
@@ -87,11 +88,18 @@ static enum fail add_to_groups(struct inviting *v, struct view address, struct v
 {
 	struct view *target = arena_alloc(&v->arena, sizeof(*target));
 	char *rest = arena_str(&v->arena, groups);
+	const char *separators = strchr(rest, '@') ? ",; \n" : ",;\n"; /* "Customer Service" is not two groups */
 
 	*target = address;
-	for (const char *group; (group = strsep(&rest, ",; \n"));)
+	for (const char *word; (word = strsep(&rest, separators));) {
+		const char *group = arena_str(&v->arena, view_trim(view_str(word)));
+
+		if (strchr(group, ' '))
+			return fail_with(why, FAIL_REFUSED,
+					 "'%s' is not the address of a group; separate several with commas", group);
 		if (*group && add_to_group(v, target, group, why) != FAIL_NONE)
 			return FAIL_REFUSED;
+	}
 	return FAIL_NONE;
 }
 
@@ -134,6 +142,8 @@ static void print_people(struct inviting *v, bool as_json)
 		const char *link = json_string_value(json_object_get(shown, "link"));
 
 		(void)json_array_append(all, shown);
+		if (v->updates)
+			audit_note(v->ctx->audit, '+', view_str(address));
 		if (!as_json)
 			command_out(v->ctx, "%s\t%s\t%s\n", address,
 				    json_string_value(json_object_get(shown, "full_name")), link ? link : "exists");

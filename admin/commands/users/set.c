@@ -6,6 +6,7 @@
 #include "admin/migration/command.h"
 #include "admin/placement/command.h"
 #include "admin/remote/account_summary.h"
+#include "admin/typos.h"
 #include "lib/base/domain.h"
 #include "lib/base/user_input.h"
 #include "mailbox/quota.h"
@@ -235,11 +236,12 @@ COMMAND(user_set, "user set", HELP_USERS, NO_HOLDER,
 static enum fail read_archive(struct command_ctx *ctx, const char *typed, struct arena *arena, struct view *out,
 			      struct failure *why)
 {
+	const struct view word = typed_trim(view_str(typed));
 	struct directory *d;
 	struct address a;
 	enum fail f;
 
-	if (view_equal_nocase(typed_trim(view_str(typed)), VIEW("none")))
+	if (view_equal_nocase(word, VIEW("none")) || view_equal_nocase(word, VIEW("off")))
 		return FAIL_NONE;
 	d = ctx->host->directory(ctx->host);
 	if (directory_read_address(d, view_str(typed), arena, &a, NULL) != FAIL_NONE ||
@@ -247,7 +249,7 @@ static enum fail read_archive(struct command_ctx *ctx, const char *typed, struct
 		f = fail_with(why, FAIL_REFUSED, "'%s' is not a mail address", typed);
 	} else {
 		*out = arena_copy(arena, a.whole);
-		f = archive_check(d, *out, why);
+		f = typos_check_outside(d, *out, arena, why) == FAIL_NONE ? archive_check(d, *out, why) : FAIL_REFUSED;
 	}
 	directory_unref(&d);
 	return f == FAIL_NONE ? format_check_cluster(ctx->host, FORMAT_ARCHIVE, "a copy of all mail", why) : f;

@@ -155,7 +155,7 @@ function GroupList(): JSX.Element {
     >
       <DialogButton title={t('Add a group')} button={t('Add')} send={add} kind="main">
         <div class="beside">
-          <Field label={t('Address')} name="address" type="email" required autocomplete="off" />
+          <Field label={t('Address')} name="address" inputMode="email" required autocomplete="off" />
           <Field label={t('Name')} name="name" autocomplete="off" />
         </div>
         <MemberFields />

@@ -24,7 +24,7 @@ interface Invited {
   expires?: string; // of the link
 }
 
-const EXAMPLE = 'address;name;groups\nada@example.org;Ada Lovelace;all sales';
+const EXAMPLE = 'address;name;groups\nada@example.org;Ada Lovelace;all,sales';
 
 /* In the module, so that a visit to another page does not lose the links. */
 const sheets = observable<Invited[]>([]);

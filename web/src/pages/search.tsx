@@ -14,6 +14,7 @@ import type { Alias, User } from './types.ts';
 import { userUrl } from './users.tsx';
 
 const SHOWN_MAX = 6; // of each kind
+const ASKED_MAX = 100; // a message has several entries in the trace
 
 export interface Hit {
   title: string;
@@ -38,7 +39,7 @@ function Hits({ title, hits }: { title: string; hits: Hit[] }): JSX.Element {
 function Found<T>({ title, argv, hits }: { title: string; argv: string[]; hits: (result: T) => Hit[] }): JSX.Element {
   return (
     <Section title={title}>
-      <Await of={useCommand<T>(...argv, `-n=${SHOWN_MAX + 1}`)}>{(result) => <Hits title={title} hits={hits(result)} />}</Await>
+      <Await of={useCommand<T>(...argv, `-n=${ASKED_MAX}`)}>{(result) => <Hits title={title} hits={hits(result)} />}</Await>
     </Section>
   );
 }
@@ -53,13 +54,14 @@ function aliasHit(alias: Alias): Hit {
 
 function traceHits({ entries, unreached }: TraceResult, text: string): Hit[] {
   const href = pageUrl('trace', text);
+  const messages = [...new Map(entries.map((entry) => [entry.message_id || entry.id, entry])).values()];
 
   return [
     ...unreached.map(({ node, reason }) => ({
       href,
       title: t('Entries of {node} are missing: {reason}.', { node, reason: nodePhrase(reason) }),
     })),
-    ...entries.map(({ subject, from, sender, recipient, time }) => ({
+    ...messages.map(({ subject, from, sender, recipient, time }) => ({
       href,
       title: subject || t('No subject'),
       note: `${date(time)} · ${from || sender} → ${recipient}`,

@@ -171,13 +171,8 @@ function protectionKeys(): Described[] {
       t('Further mail is deferred. 0: no limit.'),
       messages,
     ),
-    about('limits.connections', t('Connections per node'), t('Further clients are turned away. At most 8192.'), connections),
-    about(
-      'limits.connections_address',
-      t('Connections per IP address'),
-      t('Further clients are turned away. At most 8192.'),
-      connections,
-    ),
+    about('limits.connections', t('Connections per node'), t('Further clients are turned away.'), connections),
+    about('limits.connections_address', t('Connections per IP address'), t('Further clients are turned away.'), connections),
     about('limits.errors', t('Errors per SMTP connection'), t('Beyond this, the connection is closed.'), errors),
   ];
 }

@@ -31,7 +31,7 @@ function MailboxList(): JSX.Element {
       <DialogButton title={t('Add a shared mailbox')} button={t('Add')} send={add} kind="main">
         <p>{t('Members see this mailbox beside their own, and can read, answer and delete all its mail.')}</p>
         <div class="beside">
-          <Field label={t('Address')} name="address" type="email" required autocomplete="off" />
+          <Field label={t('Address')} name="address" inputMode="email" required autocomplete="off" />
           <Field label={t('Name')} name="name" autocomplete="off" hint={t('Recipients see it as the sender.')} />
         </div>
         <MembersField />

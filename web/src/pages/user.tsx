@@ -100,7 +100,7 @@ function tabsOf(user: User, isSelf: boolean, reload: () => Promise<void>): (Tab 
       t('Access'),
       <>
         <Shares user={name} isSealed={isSealed} />
-        <Delegates user={name} isSealed={isSealed} />
+        {!user.shared_mailbox && <Delegates user={name} isSealed={isSealed} />}
         <Senders user={name} />
       </>,
     ],

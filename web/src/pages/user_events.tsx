@@ -73,7 +73,12 @@ export async function askDeparture({ name, sealed }: User, absence?: Absence): P
       {sealed ? (
         <p>{t('This mailbox is sealed, so only its owner can export it.')}</p>
       ) : (
-        <UserField label={t('Colleague who may open the old mail')} name="old-mail" required={false} />
+        <UserField
+          label={t('Colleague who may open the old mail')}
+          name="old-mail"
+          required={false}
+          hint={t('This colleague can also delete it, and send from the address.')}
+        />
       )}
       <NewMail absence={absence} />
       {nodes.some(({ users }) => users?.includes(name)) && (

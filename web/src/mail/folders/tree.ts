@@ -121,12 +121,16 @@ export function subtreeOf({ accountId, id }: Mailbox): Mailbox[] {
 export function otherAccountIds(): Id[] {
   return Object.keys(session.get()?.accounts ?? {})
     .filter((id) => id !== ownAccountId())
-    .sort((a, b) => collator.compare(accountName(a), accountName(b)));
+    .sort((a, b) => Number(isShared(b)) - Number(isShared(a)) || collator.compare(accountName(a), accountName(b)));
 }
 
 /* Returns those of them that are a team's, with the user as a member. */
 export function sharedMailboxIds(): Id[] {
-  return otherAccountIds().filter((id) => session.get()?.accounts[id]?.isSharedMailbox);
+  return otherAccountIds().filter(isShared);
+}
+
+function isShared(accountId: Id): boolean {
+  return Boolean(session.get()?.accounts[accountId]?.isSharedMailbox);
 }
 
 export function accountName(accountId: Id): string {

@@ -17,7 +17,7 @@ import { type ComponentType, Fragment, type JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 
 import { failoverOrigin } from '../../failover.ts';
-import { rich, t } from '../../i18n.ts';
+import { t } from '../../i18n.ts';
 import { Icon } from '../../icon.tsx';
 import { type Me, me, unreachable } from '../../node.ts';
 import { Page } from '../../page.tsx';
@@ -26,6 +26,7 @@ import { MakeRoom } from '../../pages/make_room.tsx';
 import { accountName, sharedMailboxIds } from '../folders/tree.ts';
 import { session } from '../jmap.ts';
 import { route } from '../location.ts';
+import { PasswordHint } from '../password_hint.tsx';
 import type { Id } from '../types.ts';
 import { settingsUrl } from './account.ts';
 import { MailClients } from './clients.tsx';
@@ -106,12 +107,6 @@ function AfterFailover({ entry }: { entry: Entry }): JSX.Element {
       </div>
     </Page>
   );
-}
-
-function PasswordHint(): JSX.Element {
-  const choose = <a href={settingsUrl('password')}>{t('Choose a password')}</a>;
-
-  return <p class="card">{rich('You logged in with a one-time link. {choose} for future logins.', { choose })}</p>;
 }
 
 function Links({ accountId, current }: { accountId?: Id; current: string }): JSX.Element[] {

@@ -10,6 +10,7 @@ import { Menu, type MenuItem } from '../../menu.tsx';
 import { logout, type Me } from '../../node.ts';
 import { pageUrl } from '../../page.tsx';
 import { leaveList } from '../frame.ts';
+import { PasswordHint } from '../password_hint.tsx';
 import { preferences, setPreference } from '../preferences.ts';
 import { quota } from '../quota.ts';
 import { showShortcuts } from '../shortcuts.tsx';
@@ -55,6 +56,7 @@ export function SidebarFooter({ person }: { person: Me }): JSX.Element {
 
   return (
     <div class="sidebar-footer">
+      {person.by_link && <PasswordHint />}
       {person.absent && (
         <a class="absence-notice" href={pageUrl('settings', 'forwarding')} onClick={() => leaveList()}>
           {t('An absence reply or forward is on')}

@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.GQVZDW2N.js";import"./chunk.3P3USIBY.js";import"./chunk.C2GHIYSB.js";import"./chunk.4KLMDKWC.js";import"./chunk.DJG3LL6Q.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

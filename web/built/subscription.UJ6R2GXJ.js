@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.D4XA2ZF5.js";import"./chunk.XIWFHCTN.js";import"./chunk.ASZEH3AC.js";import"./chunk.3P3USIBY.js";import"./chunk.C2GHIYSB.js";import"./chunk.4KLMDKWC.js";import"./chunk.DJG3LL6Q.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

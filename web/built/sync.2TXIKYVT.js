@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.KW2MN3BJ.js";import"./chunk.E2WHNOJV.js";import"./chunk.JMCVARPZ.js";import"./chunk.4OHUL2KS.js";import"./chunk.SOQUFMSK.js";import"./chunk.ASZEH3AC.js";import"./chunk.3P3USIBY.js";import"./chunk.C2GHIYSB.js";import"./chunk.4KLMDKWC.js";import"./chunk.DJG3LL6Q.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
