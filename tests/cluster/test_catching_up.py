@@ -260,6 +260,7 @@ class SlowLink(unittest.TestCase):
         self.check_deferral()
 
     def test_so_is_that_of_a_user_who_has_read_mail_at_the_other_server(self):
+        self.north.names()  # south must hear of a login before the large message fills the link
         self.begin_large_message()
         self.assertIn("large", self.north.names().values())
         self.check_deferral()
