@@ -1,5 +1,5 @@
 /* An office is set up in few steps; its groups and its shared mailbox are then changed, and found by the search. */
-import { browse, check, checkHeight, fact, facts, fill, login, open, same, submit } from './browser.mjs';
+import { browse, check, checkHeight, fact, facts, fill, login, open, please, same, submit } from './browser.mjs';
 
 const NAMES = 'Ben Cleo Dan Eva Finn Gus Hana Ivo Jon Kim Lea Max'.split(' ');
 
@@ -49,12 +49,21 @@ async function change(page, label, values, shown) {
 
 async function changeTeams(page) {
   await page.getByRole('link', { name: 'info@example.org' }).click();
-  await change(page, 'Members', { ...boxes(['Ben'], false), ...boxes(['Max']) }, 'max@');
+  await please('forward');
+  await page.getByRole('button', { name: 'Change: Members' }).click();
+  await page.getByLabel('Ben Roe').uncheck();
+  await page.getByLabel('Max Roe').check();
+  await page.getByRole('button', { name: 'Save' }).click();
+  await page.getByRole('dialog').filter({ hasText: 'still forward to ben@example.net' }).getByRole('button').click();
+  await fact(page, 'Members').getByText('max@').waitFor();
   await check(page, 'a shared mailbox');
   await open(page, 'groups');
-  await submit(page, 'Add a group', { Address: 'All@example.org', ...boxes(['Ben']) }, 'Add');
-  await page.getByText('exists already').waitFor();
-  await page.keyboard.press('Escape');
+  for (const Address of ['All@example.org', ' all']) {
+    await submit(page, 'Add a group', { Address, ...boxes(['Ben']) }, 'Add');
+    await page.getByText('exists already').waitFor();
+    await page.keyboard.press('Escape');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+  }
   await page.getByRole('link', { name: 'sales@example.org' }).click();
   await change(page, 'Members', { ...boxes(['Ben'], false), 'Other groups or outside addresses': 'zoe@example.net' }, 'zoe@');
   await change(page, 'Who may write to it', { 'Who may write to it': { choose: 'Only members' } }, 'Only members');

@@ -59,7 +59,12 @@ class Console(unittest.TestCase):
         node = self.start_node()
         for subject in "Quarterly figures", "Lunch":
             node.deliver(message(subject))
-        Flow("office_setup", url_of(node)).run()
+
+        def forward():
+            node.cli("sieve", "put", "info", "main", given='redirect "ben@example.net";')
+            node.cli("sieve", "activate", "info", "main")
+
+        Flow("office_setup", url_of(node)).run(forward=forward)
         groups = {alias["name"]: alias["targets"] for alias in json.loads(node.cli("alias", "list", "--json").stdout)}
         info, = json.loads(node.cli("shared-mailbox", "list", "--json").stdout)
         self.assertEqual(len(groups["all@example.org"]), 12)  # with Ada, without Kim

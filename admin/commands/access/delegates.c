@@ -2,6 +2,7 @@
 #include "mailbox/users/delegates.h"
 #include "admin/command_table.h"
 #include "admin/commands/seal/seal.h"
+#include "admin/commands/users/forward_notes.h"
 
 #include "lib/base/banned.h"
 
@@ -32,7 +33,11 @@ COMMAND(delegate_add, "delegate add", HELP_ACCESS, HOLDER_OF_USER,
 
 static int run_delegate_remove(struct command_ctx *ctx, const struct command_args *args)
 {
-	return change(ctx, DIRECTORY_DELEGATE_REMOVE, args);
+	const int code = change(ctx, DIRECTORY_DELEGATE_REMOVE, args);
+
+	if (code == COMMAND_DONE)
+		forward_notes_print(ctx, view_str(args->words[0]));
+	return code;
 }
 
 COMMAND(delegate_remove, "delegate remove", HELP_ACCESS, NO_HOLDER,

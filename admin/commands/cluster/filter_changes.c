@@ -1,10 +1,9 @@
 /* admin/commands/cluster/filter_changes.c - the Sieve scripts that a node has changed (filter_changes.h). */
 #include "admin/commands/cluster/filter_changes.h"
 
+#include "admin/commands/users/forward_notes.h"
 #include "admin/remote/tasks.h"
-#include "filter/sieve/sieve.h"
 #include "lib/base/json_get.h"
-#include "lib/base/limits.h"
 #include "mailbox/history.h"
 #include "mailbox/scripts.h"
 
@@ -70,8 +69,6 @@ static void note_sending(void *change, const char *command, struct view to)
 static void note_script(struct review *r, const struct record *script, bool was_activated, int64_t time)
 {
 	bool was_edited = is_its_change(r, script_stamp(script), &time);
-	struct sieve_script *parsed = NULL;
-	struct buf text;
 	json_t *change;
 
 	if (!was_edited && !was_activated)
@@ -81,11 +78,7 @@ static void note_script(struct review *r, const struct record *script, bool was_
 			   json_make_text(script->name), "active",
 			   view_equal(script->name, home_active_script(r->home)), "edited", was_edited, "activated",
 			   was_activated, "time", json_make_time(time), "forwards", "vacation", false);
-	buf_init(&text, SIEVE_SCRIPT_MAX);
-	if (script_text(script, &text) && sieve_parse(buf_view(&text), &parsed, NULL) == FAIL_NONE)
-		sieve_each_sending(parsed, note_sending, change);
-	sieve_script_destroy(&parsed);
-	buf_finish(&text);
+	forward_notes_each(script, note_sending, change);
 	(void)json_array_append_new(r->changes, change);
 }
 

@@ -1,6 +1,7 @@
 /* admin/commands/users/shared_mailbox.c - `shared-mailbox add`, `set` and `list`. */
 #include "mailbox/users/shared_mailbox.h"
 #include "admin/command_table.h"
+#include "admin/commands/users/forward_notes.h"
 #include "lib/base/array.h"
 #include "mailbox/account_ref.h"
 #include "mailbox/directory_batch.h"
@@ -149,6 +150,8 @@ static int commit_edit(const struct mailbox_edit *e)
 	buf_printf(&subject, "shared-mailbox %.*s", VIEW_FMT(e->mailbox.name));
 	batch.name = buf_view(&subject);
 	code = e->n_ops > 0 ? command_change(e->ctx, &batch) : COMMAND_DONE;
+	if (code == COMMAND_DONE && e->n_ops > 0 && e->ops[e->n_ops - 1].kind == DIRECTORY_DELEGATE_REMOVE)
+		forward_notes_print(e->ctx, e->mailbox.name);
 	buf_finish(&subject);
 	return code;
 }

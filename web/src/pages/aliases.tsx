@@ -38,9 +38,15 @@ export function targetNames({ targets }: Alias): string[] {
 
 /* The commands that create an alias would change who gets the mail of an existing one. */
 export async function refuseExistingAlias(address: string): Promise<void> {
-  const normal = (text: string): string => text.toLowerCase().replace(/[^@]*$/, (domain) => asciiDomain(domain));
+  const typed = address.trim();
+  const domainOf = (domain: string): string => (typed.includes('@') ? `@${asciiDomain(domain.slice(1))}` : '');
+  const normal = (text: string): string =>
+    text
+      .normalize()
+      .toLowerCase()
+      .replace(/@[^@]*$/, domainOf);
 
-  if ((await read<Alias[]>(['alias', 'list'])).some(({ name }) => normal(name) === normal(address)))
+  if ((await read<Alias[]>(['alias', 'list'])).some(({ name }) => normal(name) === normal(typed)))
     throw new RequestError(t('{address} exists already.', { address }));
 }
 

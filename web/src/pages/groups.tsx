@@ -11,7 +11,7 @@ import { LocalTable } from '../table.tsx';
 import { isGroup, refuseExistingAlias, removeAlias } from './aliases.tsx';
 import { options, splitList, UserField } from './commands.tsx';
 import { EditableFact, Facts } from './facts.tsx';
-import { MembersField, someOf, teamColumns } from './members.tsx';
+import { MembersField, showMemberNotes, someOf, teamColumns } from './members.tsx';
 import type { Alias, PageProps } from './types.ts';
 
 function senderChoices(): [Alias['senders'], string][] {
@@ -57,7 +57,7 @@ function membersOption({ members = '', others = '' }: FormValues): string {
 }
 
 function GroupFacts({ group, reload }: { group: Alias; reload: () => Promise<void> }): JSX.Element {
-  const set = (option: string): Promise<unknown> => run(['alias', 'set', option, '--', group.name]);
+  const set = (option: string): Promise<unknown> => run(['alias', 'set', option, '--', group.name]).then(showMemberNotes);
 
   return (
     <Facts>

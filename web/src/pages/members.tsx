@@ -1,11 +1,12 @@
 /* The members of a group or of a shared mailbox. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-
+import { showModal } from '../dialog.tsx';
 import { fold } from '../format.ts';
 import { Checkbox } from '../forms.tsx';
 import { plural, t } from '../i18n.ts';
-import { useCommand } from '../node.ts';
+import { type CommandResult, useCommand } from '../node.ts';
+import { nodeRefusal } from '../node_texts.ts';
 import { Await, pageUrl } from '../page.tsx';
 import { type Column, SearchBox } from '../table.tsx';
 import type { Alias, User } from './types.ts';
@@ -96,4 +97,25 @@ export function teamColumns(route: string): [Column<Team>, ...Column<Team>[]] {
     { label: t('Name'), cell: ({ full_name }) => <bdi>{full_name}</bdi> },
     { label: t('Members'), cell: ({ members }) => someOf(members) },
   ];
+}
+
+/* Shows what the node says about a change of members: that mail may go to someone who should not get it. */
+export async function showMemberNotes(result: CommandResult): Promise<CommandResult> {
+  const notes = result.errors.match(/(?<=^note: ).*(?:the filters of|has unsubscribed).*/gm);
+
+  if (notes)
+    await showModal({
+      title: t('Please check'),
+      render: (close) => (
+        <>
+          {notes.map((note) => (
+            <p key={note}>{nodeRefusal(note)}</p>
+          ))}
+          <button type="button" onClick={() => close()}>
+            {t('Close')}
+          </button>
+        </>
+      ),
+    });
+  return result;
 }

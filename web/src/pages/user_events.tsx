@@ -8,6 +8,7 @@ import { t } from '../i18n.ts';
 import { boundOf, dayOf } from '../mail/settings/vacation_days.ts';
 import { read, run } from '../node.ts';
 import { UserField } from './commands.tsx';
+import { showMemberNotes } from './members.tsx';
 import type { ClusterStatus, User } from './types.ts';
 
 /* { reply: 'Away', forward: '' } → ['--reply=Away'] */
@@ -62,7 +63,7 @@ export function askAbsence({ name }: User, absence?: Absence): Promise<unknown> 
 export async function askDeparture({ name, sealed }: User, absence?: Absence): Promise<unknown> {
   const { nodes } = await read<ClusterStatus>(['cluster', 'status']);
   const send = ({ laptops, ...rest }: FormValues): Promise<unknown> =>
-    run(['user', 'leave', name, ...optionsOf(rest), ...(laptops ? ['--yes'] : [])]);
+    run(['user', 'leave', name, ...optionsOf(rest), ...(laptops ? ['--yes'] : [])]).then(showMemberNotes);
 
   return showForm(
     t('{name} is leaving', { name }),

@@ -11,7 +11,7 @@ import { showToast } from '../notices.tsx';
 import { Await, pageUrl, Time } from '../page.tsx';
 import { aliasUrl, isGroup, refuseExistingAlias } from './aliases.tsx';
 import { EditableFact, Fact, Facts } from './facts.tsx';
-import { GroupBoxes, MembersField } from './members.tsx';
+import { GroupBoxes, MembersField, showMemberNotes } from './members.tsx';
 import type { Alias, SharedMailbox, User } from './types.ts';
 import { askAbsence, askDeparture } from './user_events.tsx';
 
@@ -138,7 +138,7 @@ function SharingFact({ name }: { name: string }): JSX.Element {
     <EditableFact
       label={t('Members')}
       value={mailbox.members.join(', ')}
-      save={({ members }) => run(['shared-mailbox', 'set', `--members=${members}`, '--', name])}
+      save={({ members }) => run(['shared-mailbox', 'set', `--members=${members}`, '--', name]).then(showMemberNotes)}
       reload={reload}
     >
       <p>{t('Members see this mailbox beside their own, and can read, answer and delete all its mail.')}</p>

@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.GAXFBTDM.js";import"./chunk.4E3GZ3VT.js";import"./chunk.4J57J55P.js";import"./chunk.4KLMDKWC.js";import"./chunk.VMYUNTDO.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.B67TAMWB.js";import"./chunk.5S7LVHDT.js";import"./chunk.W4EBPW3Z.js";import"./chunk.4E3GZ3VT.js";import"./chunk.4J57J55P.js";import"./chunk.4KLMDKWC.js";import"./chunk.VMYUNTDO.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

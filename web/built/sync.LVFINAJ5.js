@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.X2436P27.js";import"./chunk.6MQRMUJR.js";import"./chunk.QZX2S5JW.js";import"./chunk.VHKG2QNU.js";import"./chunk.SOQUFMSK.js";import"./chunk.W4EBPW3Z.js";import"./chunk.4E3GZ3VT.js";import"./chunk.4J57J55P.js";import"./chunk.4KLMDKWC.js";import"./chunk.VMYUNTDO.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
