@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.U4CMGZ62.js";import"./chunk.NRJVCQS4.js";import"./chunk.IXPWBPQJ.js";import"./chunk.4KLMDKWC.js";import"./chunk.PJYDINPP.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.XTHLFGMA.js";import"./chunk.KSUYF5F5.js";import"./chunk.BYMO4WQ2.js";import"./chunk.NRJVCQS4.js";import"./chunk.IXPWBPQJ.js";import"./chunk.4KLMDKWC.js";import"./chunk.PJYDINPP.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

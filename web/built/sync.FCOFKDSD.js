@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.BKZIBZMX.js";import"./chunk.RM4EVF4Z.js";import"./chunk.B53L6MR3.js";import"./chunk.NX5KBKNV.js";import"./chunk.SOQUFMSK.js";import"./chunk.BYMO4WQ2.js";import"./chunk.NRJVCQS4.js";import"./chunk.IXPWBPQJ.js";import"./chunk.4KLMDKWC.js";import"./chunk.PJYDINPP.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
