@@ -88,6 +88,7 @@ class People(unittest.TestCase):
         for words in ("absence", "set", ADA, "--forward"), ("domain", "set", "example.org", "--copy-to"):
             self.assertIn(f"did you mean {BOB}", self.refusal(*words, "bob@exmaple.org"))
         self.assertIn("not the address of a group", self.refusal("user", "invite", "kai", "--groups", "Customer Service"))
+        self.assertIn("without accents", self.refusal("user", "invite", "kai", "--groups", "Comptabilité"))
 
     def test_a_wrong_line_adds_nobody(self):
         self.north.cli("user", "invite", "gone")

@@ -1,12 +1,16 @@
 /* Outbox follows a message that only some of its recipients have. */
-import { check, facts, please } from './browser.mjs';
+import { check, facts, please, same } from './browser.mjs';
 import { browseMail, folder, row } from './mail.mjs';
 
 await browseMail(async (page) => {
+  await folder(page, 'Sent').click();
+  await row(page, 'Sent to 1 of 3').waitFor();
   await folder(page, 'Outbox').click();
+  await page.getByRole('heading', { name: 'Outbox' }).waitFor();
   await row(page, 'Sent to 1 of 3').click();
   await page.getByText(`Sent to ${facts.other}`, { exact: true }).waitFor();
   await page.getByText(/Not yet sent to dora@example.net.*mailbox busy/).waitFor();
+  same(await page.locator('.row-count').count(), 0, 'conversations with several messages');
   await check(page, 'Outbox');
   await please('accept dora');
   await page.getByText('Sent to dora@example.net', { exact: true }).waitFor();

@@ -5,6 +5,7 @@ import email
 import functools
 import re
 import shutil
+import imaplib
 import smtplib
 import subprocess
 import unittest
@@ -93,9 +94,13 @@ class Everyday(BrowserCase):
     def test_outbox_says_who_has_the_message(self):
         relay = self.use_relay()
         relay.refusals = dict.fromkeys(["dora@example.net", "emil@example.net"], "451 4.2.0 mailbox busy")
+        text = f"From: {ADA}\r\nTo: {BOB}\r\nMessage-ID: <partly@example.org>\r\nSubject: Partly\r\n\r\nHello\r\n"
         with smtplib.SMTP("127.0.0.1", self.node.port["submission"], "laptop.example") as client:
             client.login(ADA, PASSWORDS[ADA])
-            client.sendmail(ADA, [BOB, *relay.refusals], f"From: {ADA}\r\nTo: {BOB}\r\nSubject: Partly\r\n\r\nHello\r\n")
+            client.sendmail(ADA, [BOB, *relay.refusals], text)
+        with imaplib.IMAP4("127.0.0.1", self.node.port["imap"]) as client:
+            client.login(ADA, PASSWORDS[ADA])
+            client.append("Sent", r"(\Seen)", None, text.encode())
 
         def accept_dora():
             del relay.refusals["dora@example.net"]

@@ -1,5 +1,6 @@
 /* Looks up the node's texts in locales/node/.  A key there is a string literal of the C sources, with its printf conversions;
- * web/catalogues checks that it still exists.  A translation has no final period, and may leave out arguments.
+ * web/catalogues checks that it still exists, and describes the keys of assembled texts.
+ * A translation has no final period, and may leave out arguments.
  *
  *     "there is no user %s": "Den Benutzer {1} gibt es nicht"          {1}: the first argument, unchanged
  *     "the last backup failed: %s": "… fehlgeschlagen: {text1}"        {text1}: the same, if it is a text of the node too

@@ -72,6 +72,11 @@ static enum fail add_to_group(struct inviting *v, const struct view *address, co
 
 	if (match == DIRECTORY_MATCH_USER)
 		return fail_with(why, FAIL_REFUSED, "%s is a user, not a group", group);
+	if (match != DIRECTORY_MATCH_ALIAS && !view_is_ascii(op.name) && !strchr(group, '@'))
+		return fail_with(
+			why, FAIL_REFUSED,
+			"the group %s would get an address that many senders cannot use; write it without accents, or give its full address",
+			group);
 	if (match != DIRECTORY_MATCH_ALIAS)
 		buf_printf(&v->notes, "note: the group %s is new\n", group);
 	else if (!json_object_get(v->groups, group) && !directory_is_group(v->draft, op.name))

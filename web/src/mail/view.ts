@@ -57,21 +57,23 @@ function isOutside(mailboxIds: Id[], email: EmailSummary): boolean {
   return Object.keys(email.mailboxIds).some((id) => !mailboxIds.includes(id));
 }
 
-/* Until it is delivered, a message is both in Sent and, as another Email, in Outbox.  Only Outbox itself shows the latter. */
+/* Until it is delivered, a message is both in Sent and, as another Email, in Outbox.  Outbox shows only the latter, and other
+ * folders only the former. */
 export function withoutQueuedCopies(emails: EmailSummary[]): EmailSummary[] {
   const outbox = outboxOf(list.accountId)?.id;
 
-  if (!outbox || outbox === list.mailbox) return emails;
-  const hasSentCopy = ({ from, receivedAt }: EmailSummary): boolean =>
+  if (!outbox) return emails;
+  const isPreferred = (email: EmailSummary): boolean => isOutside([outbox], email) !== (outbox === list.mailbox);
+  const hasPreferredCopy = ({ from, receivedAt }: EmailSummary): boolean =>
     emails.some(
       (other) =>
-        isOutside([outbox], other) &&
+        isPreferred(other) &&
         !other.keywords.$draft &&
         other.from?.[0]?.email === from?.[0]?.email &&
         Math.abs(Date.parse(other.receivedAt) - Date.parse(receivedAt)) <= SUBMISSION_MS,
     );
 
-  return emails.filter((email) => isOutside([outbox], email) || !hasSentCopy(email));
+  return emails.filter((email) => isPreferred(email) || email.keywords.$draft || !hasPreferredCopy(email));
 }
 
 /* Returns those Emails of a thread that the list counts. */

@@ -19,7 +19,7 @@ function MailboxList(): JSX.Element {
 
   async function add({ address = '', name, members }: FormValues): Promise<void> {
     if (!members) throw new RequestError(t('Select at least one member.'));
-    await run(['shared-mailbox', 'add', ...options({ name, members }), '--', address]);
+    await run(['shared-mailbox', 'add', ...options({ name, members }), '--', address.replace(/@$/, '')]);
     await reload();
     showToast(t('Saved.'));
   }

@@ -1,5 +1,5 @@
 /* The options of a draft: its importance, and the request for a read receipt. */
-import { ArrowDown, CircleAlert, Ellipsis, MailCheck } from 'lucide-static';
+import { ArrowDown, ChevronsUp, Ellipsis, MailCheck } from 'lucide-static';
 import type { JSX } from 'preact';
 
 import { t } from '../../i18n.ts';
@@ -15,7 +15,7 @@ function optionsOf({ id, importance, wantsReceipt = false }: Draft): MenuItem[] 
   });
 
   return [
-    { label: t('High importance'), icon: CircleAlert, ...toggle('high') },
+    { label: t('High importance'), icon: ChevronsUp, ...toggle('high') },
     { label: t('Low importance'), icon: ArrowDown, ...toggle('low') },
     {
       label: t('Request a read receipt'),

@@ -1,6 +1,6 @@
 /* A row of the list.  It is an option of a list box, which may contain no controls: its checkbox, star and hover actions are for
  * the pointer only, and the toolbar and the keys offer the same. */
-import { Check, CircleAlert, Paperclip, Star } from 'lucide-static';
+import { Check, ChevronsUp, Paperclip, Star } from 'lucide-static';
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
@@ -200,7 +200,7 @@ function Summary({ head, index }: { head: EmailSummary; index: number }): JSX.El
         </span>
         {emails.length > 1 && <span class="row-count">{emails.length}</span>}
         {emails.some(({ keywords }) => keywords.$draft) && <span class="row-draft">{t('Draft')}</span>}
-        {emails.some(isQueued) && <QueuedMark email={emails.findLast(isQueued)} />}
+        {thread.some(isQueued) && <QueuedMark email={thread.findLast(isQueued)} />}
       </span>
       <span class="row-text">
         {list.isSearch && !list.mailbox && <FolderChip head={head} />}
@@ -217,7 +217,7 @@ function Summary({ head, index }: { head: EmailSummary; index: number }): JSX.El
       <span class="row-time">
         {emails.some((email) => importanceOf(email) === 'high') && (
           <span class="row-important" role="img" aria-label={t('High importance')} title={t('High importance')}>
-            <Icon of={CircleAlert} />
+            <Icon of={ChevronsUp} />
           </span>
         )}
         {list.order?.property === 'size' && <span>{`${size(head.size)} ·`}</span>}

@@ -1,5 +1,5 @@
 /* The notes above the body of a message: forgery warnings, a Reply-To that differs, and the importance. */
-import { ArrowDown, CircleAlert, CornerUpLeft, ShieldAlert } from 'lucide-static';
+import { ArrowDown, ChevronsUp, CornerUpLeft, ShieldAlert } from 'lucide-static';
 import type { ComponentChildren, JSX } from 'preact';
 
 import { rich, t } from '../../i18n.ts';
@@ -78,6 +78,6 @@ export function SenderBanners({ email, colleagues }: { email: Email; colleagues:
 export function ImportanceBanner({ email }: { email: Email }): JSX.Element | undefined {
   const importance = importanceOf(email);
 
-  if (importance === 'high') return <Banner icon={CircleAlert}>{t('High importance')}</Banner>;
+  if (importance === 'high') return <Banner icon={ChevronsUp}>{t('High importance')}</Banner>;
   return importance && <Banner icon={ArrowDown}>{t('Low importance')}</Banner>;
 }

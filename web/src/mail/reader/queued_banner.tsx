@@ -38,6 +38,9 @@ function Deliveries({ deliveries }: { deliveries: Delivery[] }): JSX.Element {
           <strong>{describe(delivery)}</strong> <bdi lang="en">{reasonOf(delivery)}</bdi>
         </span>
       ))}
+      {deliveries.some(({ delivered }) => delivered === 'queued') && (
+        <span class="delivery">{t('The server keeps trying. You need not send it again.')}</span>
+      )}
     </>
   );
 }

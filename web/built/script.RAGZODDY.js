@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.J7QFGDSK.js";import"./chunk.GALDTVH6.js";import"./chunk.HW3IYU2H.js";import"./chunk.4KLMDKWC.js";import"./chunk.PJYDINPP.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

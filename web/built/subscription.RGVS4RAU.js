@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.TXLHCKCQ.js";import"./chunk.HJBQ2WDG.js";import"./chunk.THK2OVCY.js";import"./chunk.GALDTVH6.js";import"./chunk.HW3IYU2H.js";import"./chunk.4KLMDKWC.js";import"./chunk.PJYDINPP.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

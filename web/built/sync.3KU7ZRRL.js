@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.GOEU3P52.js";import"./chunk.RM4EVF4Z.js";import"./chunk.NC2DFJWH.js";import"./chunk.JAOYOF36.js";import"./chunk.SOQUFMSK.js";import"./chunk.THK2OVCY.js";import"./chunk.GALDTVH6.js";import"./chunk.HW3IYU2H.js";import"./chunk.4KLMDKWC.js";import"./chunk.PJYDINPP.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
