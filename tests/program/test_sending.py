@@ -242,7 +242,7 @@ class Limits(unittest.TestCase):
         self.assertLess(abs(note["Date"].datetime.timestamp() - time.time()), 60)
         self.assertRegex(note["Message-ID"], r"^<[0-9a-f]{32}@example\.org>$")
         relay.wait(2)
-        until("the results are recorded", lambda: node.log().count(" mail-sent ") == 3)
+        until("the results are recorded", lambda: node.log().count(" mail-sent ") == 3 and len(node.queued()) == 1)
         self.assertEqual([to["state"] for entry in json.loads(node.cli("queue", "list", "--json").stdout)
                           for to in entry["to"]], ["held"])
 
