@@ -3,9 +3,9 @@
 import base64
 import email
 import functools
+import imaplib
 import re
 import shutil
-import imaplib
 import smtplib
 import subprocess
 import unittest
