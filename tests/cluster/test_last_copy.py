@@ -22,8 +22,8 @@ def bodies(node):
 
 def rot(node):
     """Flips a bit of the largest body, which the node does not notice."""
-    node.cli("checkpoint")
     assert node.stop() == 0
+    node.cli("checkpoint")  # only now: a running node may store the body again, as for Outbox or Sent
     damage_objects(node, bodies(node)[0])
     node.start()
 
@@ -154,8 +154,8 @@ class Retries(LastCopy):
         octets = relayed("resubmitted")
         body = octets.partition(b"\r\n\r\n")[2]  # the node completes the header
         north.send(octets, to=[BOB])
-        north.cli("checkpoint")
         self.assertEqual(north.stop(), 0)
+        north.cli("checkpoint")
         damage_objects(north, git(north, "ls-tree", "-r", f"refs/mail/{BOB}:INBOX").splitlines()[-1].split()[2])
         north.start()
         north.send(octets, to=[BOB])
@@ -168,8 +168,8 @@ class Retries(LastCopy):
         north.do("MOVE", "1:*", "Trash", user=BOB)
         north.send(octets, to=[BOB])
         self.assertEqual(north.names(BOB), {})
-        north.cli("checkpoint")
         self.assertEqual(north.stop(), 0)
+        north.cli("checkpoint")
         damage_objects(north, git(north, "ls-tree", "-r", f"refs/mail/{BOB}:Trash").splitlines()[-1].split()[2])
         north.start()
         north.send(octets, to=[BOB])

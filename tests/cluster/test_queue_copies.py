@@ -23,8 +23,8 @@ def text_of(octets):
 
 def rot(node, where):
     """Flips a bit of the largest body whose path contains `where`, and leaves the node stopped."""
-    node.cli("checkpoint")
     assert node.stop() == 0
+    node.cli("checkpoint")
     refs = git(node, "for-each-ref", "--format=%(refname)", "refs/mail/").split()
     rows = [line.split(None, 4) for ref in refs for line in git(node, "ls-tree", "-rl", ref).splitlines()]
     damage_objects(node, max((row for row in rows if where in row[4]), key=lambda row: int(row[3]))[2])
