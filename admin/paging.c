@@ -6,6 +6,8 @@
 #include "lib/base/array.h"
 #include "lib/base/json_get.h"
 #include "lib/base/user_input.h"
+#include "mailbox/mime/accents.h"
+#include "mailbox/mime/text.h"
 
 #include "lib/base/banned.h"
 
@@ -36,6 +38,21 @@ static enum fail read_sort(struct paging *p, const char *typed, const char *cons
 	return refuse_key(typed, keys, why);
 }
 
+/* Returns the text without case and accents; but an ASCII text as it is. */
+static struct view comparable(struct view text, struct arena *arena)
+{
+	struct buf folded;
+
+	if (view_is_ascii(text))
+		return text;
+	buf_init(&folded, SIZE_MAX);
+	text_fold_utf8(typed_name(text, arena), &folded);
+	(void)accents_strip(&folded);
+	text = arena_copy(arena, buf_view(&folded));
+	buf_finish(&folded);
+	return text;
+}
+
 enum fail paging_init(struct paging *p, const struct command_args *args, const char *const *keys, struct failure *why)
 {
 	*p = (struct paging){ .key = PAGING_UNSORTED,
@@ -47,7 +64,7 @@ enum fail paging_init(struct paging *p, const struct command_args *args, const c
 		return FAIL_REFUSED;
 	arena_init(&p->arena);
 	if (args->search)
-		p->search = typed_name(typed_trim(view_str(args->search)), &p->arena);
+		p->search = comparable(typed_trim(view_str(args->search)), &p->arena);
 	return FAIL_NONE;
 }
 
@@ -57,7 +74,6 @@ void paging_finish(struct paging *p)
 	arena_finish(&p->arena);
 }
 
-/* typed_name leaves a text alone if it is all ASCII. */
 static bool contains_nocase(struct view text, struct view part)
 {
 	for (; text.len >= part.len; text = view_from(text, 1))
@@ -74,7 +90,7 @@ bool paging_matches(const struct paging *p, struct view text)
 	if (p->search.len == 0)
 		return true;
 	arena_init(&arena);
-	matches = contains_nocase(typed_name(text, &arena), p->search);
+	matches = contains_nocase(comparable(text, &arena), p->search);
 	arena_finish(&arena);
 	return matches;
 }

@@ -2,6 +2,7 @@
 #include "msgtrace/query.h"
 
 #include "lib/base/user_input.h"
+#include "mailbox/mime/accents.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/users/full_name.h"
 #include "msgtrace/state.h"
@@ -81,6 +82,7 @@ static void read_filter(const struct msgtrace_filter *filter, struct arena *aren
 	buf_init(&s->words, SIZE_MAX);
 	buf_init(&s->text, SIZE_MAX);
 	put_folded(&s->words, filter->search);
+	(void)accents_strip(&s->words);
 }
 
 /* Matching. -------------------------------------------------------------------------------------------------------- */
@@ -143,6 +145,7 @@ static bool has_words(struct trace_search *s, const struct msgtrace_entry *e)
 		put_folded(&s->text, texts[i]);
 	put_user_names(s, e->user);
 	put_user_names(s, e->account);
+	(void)accents_strip(&s->text);
 	for (struct view rest = buf_view(&s->words); rest.len > 0;) {
 		const struct view word = without_brackets(view_cut(&rest, ' '));
 
