@@ -44,9 +44,23 @@ static const char *public_word(const struct command *c, const char *previous, co
 {
 	if (strcmp(previous, "--message-id") == 0 && command_takes(c, OPTION_MESSAGE_ID))
 		return "(ID)";
-	if (view_starts(view_str(word), VIEW("--message-id=")))
-		return "--message-id=(ID)";
 	return c->web.hides_urls && strchr(word, '/') ? "(URL)" : word;
+}
+
+/* Writes --NAME=VALUE as two words, so that a search finds the command however it was spelled. */
+static void put_argument(struct buf *out, const struct command *c, const char *previous, const char *word)
+{
+	const char *shown = public_word(c, previous, word), *equals = strchr(shown, '=');
+	char *option;
+
+	if (!equals || !view_starts(view_str(shown), VIEW("--"))) {
+		put_word(out, shown);
+		return;
+	}
+	option = mem_str(view_of(shown, (size_t)(equals - shown)));
+	put_word(out, option);
+	put_word(out, public_word(c, option, equals + 1));
+	mem_free(option);
 }
 
 void audit_put_words(struct buf *out, const struct command *c, const struct command_args *args, int argc,
@@ -59,7 +73,7 @@ void audit_put_words(struct buf *out, const struct command *c, const struct comm
 	buf_puts(out, c->name);
 	for (int i = 0; i < n && !c->audit.hides_words; i++)
 		if (strcmp(words[i], "--json") != 0 && strcmp(words[i], "--") != 0) /* the console adds these */
-			put_word(out, public_word(c, i > 0 ? words[i - 1] : "", words[i]));
+			put_argument(out, c, i > 0 ? words[i - 1] : "", words[i]);
 	if (logged && args->given[OPTION_DRY_RUN])
 		buf_puts(out, " --dry-run");
 }

@@ -64,6 +64,11 @@ class OneNode(unittest.TestCase):
         self.assertRegex(self.node.cli("audit", "--search", "CAROL").stdout,
                          rf"^\S+Z  north.example.org  carol \(shell, 192.0.2.7\)  done: login-link {BOB}\n$")
 
+    def test_an_option_is_found_however_it_was_spelled(self):
+        self.node.cli("user", "set", BOB, "--quota=7G")
+        self.node.cli("user", "set", BOB, "--quota", "7G")
+        self.assertEqual(commands(self.node, "--search", "quota 7g"), [f"user set {BOB} --quota 7G"] * 2)
+
     def test_only_administrators_read_it(self):
         self.assertEqual([self.browser(user).run("audit")[0] for user in (ADA, BOB)], [200, 403])
 
