@@ -67,7 +67,8 @@ class People(unittest.TestCase):
         self.north.cli("user", "set", "zo", "--name", "Zoë Wald")
         self.assertEqual(shown(), [("Zoë Wald", "Z", "<b>Z</b>"), ("Shop", "Z", "<i>Z</i>")])
         self.assertEqual(client.call("Colleague/query", text="wald")["list"], [{"name": "Zoë Wald", "email": "zo@example.org"}])
-        self.assertEqual([each["full_name"] for each in self.json("user", "list", "--search", "WALD")], ["Zoë Wald"])
+        for typed in "WALD", "zoe w", "ZOE\u0308":
+            self.assertEqual([each["full_name"] for each in self.json("user", "list", "--search", typed)], ["Zoë Wald"])
         self.assertIn("one line", self.refusal("user", "set", "zo", "--name", "Z\r\nBcc: x@example.net"))
         self.north.cli("user", "set", "zo", "--name", "")
         self.assertEqual(shown()[0][0], "")
@@ -108,6 +109,20 @@ class People(unittest.TestCase):
         self.assertTrue(Client(self.north, invited["user"], "her own secret").account)
         for words in ("user", "leave", BOB), ("user", "import"), ("absence", "show"), ("absence", "end", BOB):
             self.assertEqual(browser.run(*words)[0], 403, words)
+
+    def test_a_lost_invitation_is_replaced_only_on_request_and_only_without_a_password(self):
+        def status(invited):
+            return Browser(self.north).post("/api/login", {"link": invited["link"].partition("=")[2]})[0]
+
+        (lost,) = self.json("user", "invite", "lou", "--name", "Lou Lang")
+        self.assertIn("invite --yes", self.refusal("user", "invite", "lou", "--name", "Lou Kurz"))
+        (new,) = self.json("user", "invite", "lou", "--yes")
+        self.assertEqual((new["full_name"], status(lost) == 200, status(new)), ("Lou Lang", False, 200))
+        self.north.cli("user", "leave", "lou")
+        self.north.cli("shared-mailbox", "add", "lobby@example.org")
+        self.addCleanup(self.north.cli, "user", "remove", "lobby")
+        for user in "lou", "lobby", BOB:
+            self.assertIn("already exists", self.refusal("user", "invite", user, "--yes"))
 
     def test_an_absence_answers_once_and_forwards_while_the_filters_run(self):
         self.north.cli("user", "set", ADA, "--name", "Löw, Ada")
@@ -152,7 +167,8 @@ class People(unittest.TestCase):
         self.north.cli("user", "invite", "temp")
         self.set_absence(ADA, "--forward", "temp")
         self.assertNotIn("absence", self.north.health())
-        self.north.cli("user", "leave", "temp")
+        self.assertIn(f"the absence of {ADA} forwards to temp@", self.north.cli("user", "leave", "temp").stderr)
+        self.assertTrue(self.json("absence", "show", ADA)[0]["forward_is_dead"])
         self.assertIn("absence", self.north.health())
         self.assertIn("joins no group", self.north.cli("user", "import", given="address,groups\ntemp,crew\n").stderr)
         self.north.cli("user", "remove", "temp")

@@ -147,7 +147,7 @@ COMMAND(absence_end, "absence end", HELP_USERS, NO_HOLDER,
 	.web = { WEB_ONESELF, .for_members = true, .changes = true },
 	.summary = "end a user's absence");
 
-static void put_text(struct view address, const struct absence *a, struct buf *text)
+static void put_text(struct view address, const struct absence *a, bool is_dead, struct buf *text)
 {
 	printable_put(text, address);
 	if (a->first_s)
@@ -155,7 +155,7 @@ static void put_text(struct view address, const struct absence *a, struct buf *t
 	if (a->last_s)
 		buf_printf(text, " until %s", rfc3339_format(a->last_s).s);
 	if (a->forward.len > 0)
-		buf_printf(text, ", forwarded to %.*s", VIEW_FMT(a->forward));
+		buf_printf(text, ", forwarded to %.*s%s", VIEW_FMT(a->forward), is_dead ? ", which nobody reads" : "");
 	for (struct view rest = a->reply; rest.len > 0;) {
 		buf_puts(text, "\n  ");
 		printable_put(text, typed_trim(view_cut(&rest, '\n')));
@@ -171,11 +171,14 @@ static void put_user(const struct directory *d, const struct record *user, json_
 
 	arena_init(&arena);
 	if (absence_read(user, &arena, &a)) {
-		put_text(address, &a, text);
-		(void)json_array_append_new(
-			array, json_pack("{s:o, s:o, s:o, s:o, s:o}", "user", json_make_text(address), "from",
-					 json_make_time(a.first_s), "until", json_make_time(a.last_s), "forward",
-					 json_make_text(a.forward), "reply", json_make_text(a.reply)));
+		const bool is_dead = absence_forward_is_dead(d, a.forward);
+
+		put_text(address, &a, is_dead, text);
+		(void)json_array_append_new(array,
+					    json_pack("{s:o, s:o, s:o, s:o, s:b, s:o}", "user", json_make_text(address),
+						      "from", json_make_time(a.first_s), "until",
+						      json_make_time(a.last_s), "forward", json_make_text(a.forward),
+						      "forward_is_dead", is_dead, "reply", json_make_text(a.reply)));
 	}
 	arena_finish(&arena);
 }

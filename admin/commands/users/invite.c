@@ -8,6 +8,7 @@
 #include "mailbox/seal/seal.h"
 #include "mailbox/users/full_name.h"
 #include "mailbox/users/groups.h"
+#include "mailbox/users/ldap_link.h"
 #include "mailbox/users/suspension.h"
 
 #include "lib/base/banned.h"
@@ -18,6 +19,7 @@
 struct inviting {
 	struct command_ctx *ctx;
 	bool updates; /* users who exist */
+	bool renews;  /* the link of a user who has no password yet */
 	struct directory *draft;
 	struct directory_op *ops;
 	unsigned n_ops, room;
@@ -108,6 +110,11 @@ static enum fail add_to_groups(struct inviting *v, struct view address, struct v
 	return FAIL_NONE;
 }
 
+static bool has_open_invitation(const struct directory_user *user)
+{
+	return user->password.len == 0 && user_may_log_in(user->record) && !record_is_from_ldap(user->record);
+}
+
 static enum fail add_person(struct inviting *v, const struct person *p, struct failure *why)
 {
 	struct directory_op op = { DIRECTORY_USER_ADD, p->address };
@@ -115,8 +122,13 @@ static enum fail add_person(struct inviting *v, const struct person *p, struct f
 	const char *address;
 	json_t *shown;
 
-	if (v->updates && directory_user_by_address(v->draft, p->address, &user))
+	if (directory_user_by_address(v->draft, p->address, &user) && (v->updates || has_open_invitation(&user))) {
+		if (!v->updates && !v->renews) /* or a newcomer of the same name would get a colleague's mail */
+			return fail_with(why, FAIL_EXISTS,
+					 "user %.*s already exists; for a new link: %s user invite --yes",
+					 VIEW_FMT(user.address), called());
 		op = (struct directory_op){ DIRECTORY_USER_SET, arena_copy(&v->arena, user.name) };
+	}
 	if ((p->name.len > 0 && full_name_set(&op, p->name, &v->arena, why) != FAIL_NONE) ||
 	    add_op(v, op, why) != FAIL_NONE)
 		return FAIL_REFUSED;
@@ -132,8 +144,10 @@ static enum fail add_person(struct inviting *v, const struct person *p, struct f
 		buf_printf(&v->notes, "note: %s is suspended, and joins no group\n", address);
 		return FAIL_NONE;
 	}
-	if (op.kind == DIRECTORY_USER_ADD && (check_new_user(v, &user, why) != FAIL_NONE ||
-					      add_link(v, arena_copy(&v->arena, user.name), shown, why) != FAIL_NONE))
+	if (op.kind == DIRECTORY_USER_ADD && check_new_user(v, &user, why) != FAIL_NONE)
+		return FAIL_REFUSED;
+	if ((op.kind == DIRECTORY_USER_ADD || v->renews) &&
+	    add_link(v, arena_copy(&v->arena, user.name), shown, why) != FAIL_NONE)
 		return FAIL_REFUSED;
 	return add_to_groups(v, view_str(address), p->groups, why);
 }
@@ -178,7 +192,11 @@ static int add_people(struct inviting *v, const struct people *people)
 
 static int invite(struct command_ctx *ctx, const struct command_args *args, const struct people *people, bool updates)
 {
-	struct inviting v = { ctx, updates, ctx->host->directory(ctx->host), .people = json_object(),
+	struct inviting v = { ctx,
+			      updates,
+			      args->given[OPTION_YES],
+			      ctx->host->directory(ctx->host),
+			      .people = json_object(),
 			      .groups = json_object() };
 	int code;
 
@@ -209,11 +227,12 @@ static int run_user_invite(struct command_ctx *ctx, const struct command_args *a
 
 COMMAND(user_invite, "user invite", HELP_USERS, NO_HOLDER,
 	.run = run_user_invite, .words = "USER", .least = 1, .most = 1,
-	.options = TAKES(OPTION_FULL_NAME, OPTION_GROUPS, OPTION_JSON),
+	.options = TAKES(OPTION_FULL_NAME, OPTION_GROUPS, OPTION_YES, OPTION_JSON),
 	.users = USERS_NEW,
 	.web = { WEB_ADMINS, .changes = true },
 	.summary = "create a user who chooses their own password",
-	.details = "Prints a one-time link, which is valid for a week.  Missing groups are created.");
+	.details = "Prints a one-time link, which is valid for a week.  Missing groups are created.\n"
+		   "With --yes, a user who has not chosen a password yet gets a new link.");
 
 static int run_user_import(struct command_ctx *ctx, const struct command_args *args)
 {

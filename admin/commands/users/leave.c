@@ -4,6 +4,7 @@
 #include "admin/commands/users/absence.h"
 #include "lib/base/resumable.h"
 #include "mailbox/directory_index.h"
+#include "mailbox/users/absence.h"
 #include "mailbox/users/delegates.h"
 #include "mailbox/users/groups.h"
 #include "mailbox/users/ldap_link.h"
@@ -173,6 +174,32 @@ static void end_delegations(struct leaving *l)
 			     arena_str(&l->arena, directory_record_address(l->directory, owner)), l->address);
 }
 
+static void set_absence(struct leaving *l)
+{
+	if (command_set_absence(l->ctx, l->args, false) == COMMAND_DONE)
+		command_out(l->ctx, "done: absence set %s\n", l->address);
+	else
+		l->has_failed = true;
+}
+
+/* Names the absent colleagues for whom the user was standing in. */
+static void note_dead_forwards(struct leaving *l)
+{
+	struct node_host *h = l->ctx->host;
+	struct directory *d = h->directory(h);
+
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_USERS); i++) {
+		const struct record *user = directory_record(d, DIRECTORY_USERS, i);
+		struct absence a;
+
+		if (absence_read(user, &l->arena, &a) && (a.last_s == 0 || a.last_s >= clock_unix_s(h->clock)) &&
+		    absence_forward_is_dead(d, a.forward) && !absence_forward_is_dead(l->directory, a.forward))
+			command_err(l->ctx, "note: the absence of %.*s forwards to %.*s, which nobody reads\n",
+				    VIEW_FMT(directory_record_address(d, user)), VIEW_FMT(a.forward));
+	}
+	directory_unref(&d);
+}
+
 static int leave(struct leaving *l)
 {
 	l->address = arena_str(&l->arena, l->user.address);
@@ -182,7 +209,8 @@ static int leave(struct leaving *l)
 	if (l->successor.record && !directory_may_open(l->directory, l->user.name, l->successor.name))
 		STEP(l, "delegate", "add", "--", l->address, arena_str(&l->arena, l->successor.address));
 	if (has_absence(l->args))
-		l->has_failed |= command_set_absence(l->ctx, l->args, false) != COMMAND_DONE;
+		set_absence(l);
+	note_dead_forwards(l);
 	return l->has_failed ? COMMAND_FAILED : COMMAND_DONE;
 }
 
