@@ -9,6 +9,7 @@
 #include "mailbox/mime/address.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/subaddress.h"
+#include "mailbox/users/groups.h"
 #include "mailbox/users/senders.h"
 
 #include "lib/base/banned.h"
@@ -42,11 +43,23 @@ struct colleagues {
 	const struct jmap_login *login;
 };
 
-static json_t *name_of(struct colleagues *found, const struct record *user, struct view full_name)
+static json_t *describe_user(struct colleagues *found, const struct record *user, struct view address,
+			     struct view full_name)
 {
+	json_t *name = NULL;
+
 	if (full_name.len > 0)
-		return json_of_text(full_name);
-	return found->login->is_restricted ? NULL : identity_name(&found->local, user->name);
+		name = json_of_text(full_name);
+	else if (!found->login->is_restricted)
+		name = identity_name(&found->local, user->name);
+	return json_pack("{s:o?, s:o}", "name", name, "email", json_of_text(address));
+}
+
+/* A member who writes as a group gives it their own name, which a client must not learn. */
+static json_t *describe_alias(const struct directory *d, struct view address, struct view full_name)
+{
+	return json_pack("{s:o?, s:o, s:o*}", "name", full_name.len > 0 ? json_of_text(full_name) : NULL, "email",
+			 json_of_text(address), "isGroup", directory_is_group(d, address) ? json_true() : NULL);
 }
 
 static void add_colleagues(struct colleagues *found, enum directory_table table)
@@ -66,11 +79,10 @@ static void add_colleagues(struct colleagues *found, enum directory_table table)
 				  directory_match(d, address) != DIRECTORY_MATCH_ALIAS)))
 			continue;
 		found->has_more = json_array_size(found->list) == found->limit;
-		if (!found->has_more)
-			(void)json_array_append_new(found->list,
-						    json_pack("{s:o?, s:o}", "name",
-							      is_user ? name_of(found, r, full_name) : NULL, "email",
-							      json_of_text(address)));
+		if (found->has_more)
+			return;
+		(void)json_array_append_new(found->list, is_user ? describe_user(found, r, address, full_name)
+								 : describe_alias(d, address, full_name));
 	}
 }
 

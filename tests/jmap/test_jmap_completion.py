@@ -36,6 +36,9 @@ class Completion(unittest.TestCase):
         self.assertEqual(ada.call("Colleague/query", text=7)["error"], "invalidArguments")
         self.assertEqual([one["email"] for one in Client(self.node, eve, self.node.users[eve]).call("Colleague/query")["list"]],
                          [eve, "info@stranger.example"])
+        self.node.cli("alias", "set", "crew@example.org", "--members", f"{ADA},{BOB}", "--name", "The crew")
+        self.assertEqual(ada.call("Colleague/query", text="crew")["list"],
+                         [{"name": "The crew", "email": "crew@example.org", "isGroup": True}])
 
     def test_every_recipient_is_listed(self):
         crowd = [f"guest{n}@example.net" for n in range(1200)]
