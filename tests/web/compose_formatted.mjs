@@ -19,6 +19,7 @@ await browseMail(async (page) => {
   await signature.getByAltText('logo').waitFor();
   await form.getByRole('button', { name: 'Save' }).click();
   await page.getByText(`Saved for ${facts.user}.`).waitFor();
+  await page.getByRole('form', { name: 'sales@example.org' }).getByAltText('logo').waitFor(); // it inherits the signature
   await check(page, 'signatures');
   await page.goto(`${facts.url}#`);
 

@@ -1,9 +1,10 @@
 /* A member of a group answers mail to it and from it; test_compose.py examines what is sent. */
+import { facts, same } from './browser.mjs';
 import { composerOf } from './composer.mjs';
 import { browseMail, row } from './mail.mjs';
 
 await browseMail(async (page) => {
-  const { answer, send } = composerOf(page);
+  const { composer, to, compose, answer, send } = composerOf(page);
 
   await answer('to the group', 'Reply all');
   await send();
@@ -17,4 +18,11 @@ await browseMail(async (page) => {
   await page.getByRole('link', { name: 'Sent', exact: true }).click();
   await answer('my offer', 'Reply');
   await send();
+
+  // Bob has written as the group, and his name must not lead to it.
+  const offers = composer.getByRole('listbox').getByRole('option');
+  await compose();
+  await to.pressSequentially('bob');
+  await offers.filter({ hasText: facts.other }).waitFor();
+  same(await offers.count(), 1, 'offers for a colleague');
 });

@@ -31,9 +31,17 @@ await browse(async (page) => {
   await check(page, 'the sheets');
   same((await page.pdf()).toString('latin1').match(/\/Type \/Page\b/g).length, 2, 'printed pages');
 
+  await open(page, 'users', 'cleo@example.org');
+  await page.reload(); // which loses the sheets
+  await page.getByRole('button', { name: 'Invite again' }).click();
+  await page.getByRole('heading', { name: 'Cleo <b>' }).waitFor();
+
   await open(page, 'users', 'dan@example.org');
+  await answer(page, 'Is away…', { 'Automatic reply': 'Ill today' }, 'Save');
+  await page.getByRole('paragraph').getByText('Ill today').waitFor();
   await page.getByRole('button', { name: 'Is leaving…' }).click();
-  await page.getByRole('dialog').waitFor();
+  await page.getByRole('dialog', { name: 'is leaving' }).waitFor();
+  same(await page.getByLabel('Automatic reply').inputValue(), '', 'the reply of a departure');
   same(await page.getByLabel('Remove laptops').count(), 0, 'questions about laptops');
   await answer(
     page,

@@ -128,11 +128,12 @@ class Compose(BrowserCase):
         self.node.cli("alias", "add", ALIAS, ADA, BOB)
         colleagues = mail("from a colleague", sender=ALIAS)
         colleagues["Cc"] = customer
+        self.node.deliver(mail("signed by a member", sender=f"Bob <{ALIAS}>").as_bytes())
         self.node.deliver(mail("to the group", sender=BOB, to=ALIAS).as_bytes(), colleagues.as_bytes(),
                           invitation("Staff meeting", f"ATTENDEE;RSVP=TRUE:mailto:{ALIAS}"))
         with self.node.reading() as client:
             client.append("Sent", None, None, mail("my offer", sender=ALIAS, to=customer).as_bytes())
-        Flow("compose_groups", url_of(self.node)).run()
+        Flow("compose_groups", url_of(self.node), other=BOB).run()
         expected = {"Re: to the group": (ADA, BOB, ALIAS), "Re: from a colleague": (ADA, ALIAS, None),
                     "Re: my offer": (ALIAS, customer, None), "Declined: Staff meeting": (ADA, f"Bob <{BOB}>", None)}
         for subject, people in expected.items():

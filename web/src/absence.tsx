@@ -7,6 +7,7 @@ export interface Absence {
   from: string | null;
   until: string | null;
   forward: string;
+  forward_is_dead: boolean; // nobody reads that address, so nothing is forwarded
   reply: string;
 }
 
@@ -22,10 +23,13 @@ function stateOf({ from, until }: Absence): string {
 }
 
 export function AbsenceState({ absence }: { absence: Absence }): JSX.Element {
+  const address = absence.forward;
+
   return (
     <div class="card">
       <strong>{t('Absence')}</strong> <span class="mark">{stateOf(absence)}</span>
-      {absence.forward && <p>{t('Forwarding to {address}', { address: absence.forward })}</p>}
+      {address && !absence.forward_is_dead && <p>{t('Forwarding to {address}', { address })}</p>}
+      {absence.forward_is_dead && <p class="mark bad">{t('Not forwarded: nobody reads {address}', { address })}</p>}
       {absence.reply && (
         <p class="absence-reply" dir="auto">
           {absence.reply}

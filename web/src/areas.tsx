@@ -97,6 +97,7 @@ function SearchPage({ rest: [text = ''] }: PageProps): JSX.Element {
   const hits = areas().flatMap(({ pages }) => pages.map(({ route, label }) => ({ title: label, href: pageUrl(route) })));
   const tasks = [
     { title: t('Copy of all mail'), href: pageUrl('domains'), note: t('To archive all mail, choose its domain.') },
+    { title: t('DNS records'), href: pageUrl('domains'), note: 'MX, SPF, DKIM, DMARC' },
     {
       title: t('Absence'),
       href: pageUrl('users'),

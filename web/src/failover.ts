@@ -8,6 +8,7 @@ export interface RequestOptions {
   headers?: Record<string, string>;
   body?: string | Blob;
   signal?: AbortSignal;
+  cache?: RequestCache;
   onProgress?: (fraction: number) => void; // of the upload, 0…1
 }
 

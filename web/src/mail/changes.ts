@@ -46,7 +46,9 @@ export function watchChanges(onChange: (accountId: Id, types: string[]) => void)
   async function listen(): Promise<boolean> {
     const { eventSourceUrl, accounts } = await loadSession();
     const path = pathOf(eventSourceUrl, { types: '*', closeafter: 'no', ping: '30' });
-    const stream = await request(path, { headers: { Accept: 'text/event-stream' }, signal: stop.signal }).catch((error) => {
+    // With its cache, Firefox would wait 20 s for another tab's response to the same URL.
+    const options = { headers: { Accept: 'text/event-stream' }, signal: stop.signal, cache: 'no-store' } as const;
+    const stream = await request(path, options).catch((error) => {
       if (!(error instanceof RequestError && error.status === 404)) throw error;
     });
 

@@ -3,8 +3,12 @@ import { me } from '../node.ts';
 import { call } from './jmap.ts';
 import type { Address } from './types.ts';
 
+export interface Colleague extends Address {
+  isGroup?: boolean;
+}
+
 interface Colleagues {
-  list: Address[];
+  list: Colleague[];
   hasMore: boolean;
 }
 
@@ -34,11 +38,11 @@ function load(): Promise<Colleagues> {
 }
 
 /* Returns the colleagues; of a large domain, only the first (docs/limits.md).  Never fails. */
-export async function loadColleagues(): Promise<Address[]> {
+export async function loadColleagues(): Promise<Colleague[]> {
   return (await load()).list;
 }
 
 /* Returns the colleagues whose address contains `text`, if loadColleagues() does not know them all. */
-export async function searchColleagues(text: string): Promise<Address[]> {
+export async function searchColleagues(text: string): Promise<Colleague[]> {
   return (await load()).hasMore ? (await call(['Colleague/query', { text, limit: 20 }]))[0].list : [];
 }

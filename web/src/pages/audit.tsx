@@ -41,6 +41,9 @@ export function Audit(): JSX.Element {
       title={t('Audit log')}
       lead={t('Who changed something, exported mail or created a login link, on any server. Entries are kept for 400 days.')}
     >
+      <p class="quiet">
+        {t('Search for an address, or for a part of the command: “admin on” finds who was made an administrator.')}
+      </p>
       <Table
         of={entries}
         label={t('Audit log')}

@@ -10,6 +10,10 @@ export function Facts({ children }: { children: ComponentChildren }): JSX.Elemen
   return <dl class="facts">{children}</dl>;
 }
 
+export function None(): JSX.Element {
+  return <span class="quiet">{t('setting|none')}</span>;
+}
+
 interface FactProps {
   label: string;
   value: ComponentChildren;
@@ -20,7 +24,7 @@ export function Fact({ label, value, children }: FactProps): JSX.Element {
   return (
     <div>
       <dt>{label}</dt>
-      <dd>{value || <span class="quiet">{t('setting|none')}</span>}</dd>
+      <dd>{value || <None />}</dd>
       {children && <dd class="actions">{children}</dd>}
     </div>
   );

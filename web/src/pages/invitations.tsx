@@ -10,6 +10,7 @@ import { type CommandResult, onUserChange, RequestError, run, useCommand, withou
 import { nodePhrase, nodeRefusal } from '../node_texts.ts';
 import { showToast, withLanguages } from '../notices.tsx';
 import { observable } from '../observable.ts';
+import { pageUrl } from '../page.tsx';
 import { QrCode } from '../qr_code.tsx';
 import { isGroup } from './aliases.tsx';
 import { options } from './commands.tsx';
@@ -24,12 +25,26 @@ interface Invited {
   expires?: string; // of the link
 }
 
-const EXAMPLE = 'address;name;groups\nada@example.org;Ada Lovelace;all,sales';
+const EXAMPLE = 'ada@example.org;Ada Lovelace;all,sales';
 
 /* In the module, so that a visit to another page does not lose the links. */
 const sheets = observable<Invited[]>([]);
 
 onUserChange(() => sheets.set([]));
+
+/* A user's new link replaces the earlier one. */
+function addSheets({ out }: CommandResult): void {
+  const added = out as Invited[];
+  const renewed = new Set(added.filter(({ link }) => link).map(({ user }) => user));
+
+  sheets.set([...added, ...sheets.get().filter(({ user, link }) => link && !renewed.has(user))]);
+}
+
+/* Shows a new sheet for a user who has not chosen a password. */
+export async function inviteAgain(user: string): Promise<void> {
+  addSheets(await run(['user', 'invite', '--json', '--yes', '--', user]));
+  location.hash = pageUrl('users');
+}
 
 function PersonFields(): JSX.Element {
   const [aliases = []] = useCommand<Alias[]>('alias', 'list');
@@ -97,7 +112,7 @@ export function Invitations({ onAdded }: { onAdded: () => Promise<unknown> }): J
     await onAdded();
   }
   async function show(result: CommandResult): Promise<void> {
-    sheets.set([...(result.out as Invited[]), ...sheets.get().filter(({ link }) => link)]);
+    addSheets(result);
     setNotes(result.errors.match(/(?<=^note: ).+/gm) ?? []);
     await onAdded();
   }
@@ -118,7 +133,7 @@ export function Invitations({ onAdded }: { onAdded: () => Promise<unknown> }): J
             name="list"
             lines={10}
             required
-            placeholder={EXAMPLE}
+            placeholder={`${t('address;name;groups')}\n${EXAMPLE}`}
             hint={t(
               'An address and a name on each line, or a spreadsheet with the headings address, name and groups. Other columns are ignored.',
             )}

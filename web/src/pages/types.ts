@@ -84,6 +84,7 @@ export interface User {
   full_name?: string;
   shared_mailbox?: boolean;
   absent?: boolean;
+  ldap?: string; // the DN
   admin: boolean | null; // null on a limited node, for users that it does not hold
   password: boolean | null;
   quota?: { storage?: number | null; storage_used?: number } | null;

@@ -60,11 +60,16 @@ export function askAbsence({ name }: User, absence?: Absence): Promise<unknown> 
   );
 }
 
-export async function askDeparture({ name, sealed }: User, absence?: Absence): Promise<unknown> {
+/* A departure replaces the absence, whose sick note must not become a permanent reply.  A repeated one offers what it has set. */
+export async function askDeparture({ name, sealed, suspended }: User, absence?: Absence): Promise<unknown> {
   const { nodes } = await read<ClusterStatus>(['cluster', 'status']);
-  const send = ({ laptops, ...rest }: FormValues): Promise<unknown> =>
-    run(['user', 'leave', name, ...optionsOf(rest), ...(laptops ? ['--yes'] : [])]).then(showMemberNotes);
 
+  async function send({ laptops, ...rest }: FormValues): Promise<unknown> {
+    const result = await run(['user', 'leave', name, ...optionsOf(rest), ...(laptops ? ['--yes'] : [])]);
+
+    if (absence && !rest.forward?.trim() && !rest.reply?.trim()) await run(['absence', 'end', name]);
+    return showMemberNotes(result);
+  }
   return showForm(
     t('{name} is leaving', { name }),
     t('End access'),
@@ -81,7 +86,7 @@ export async function askDeparture({ name, sealed }: User, absence?: Absence): P
           hint={t('This colleague can also delete it, and send from the address.')}
         />
       )}
-      <NewMail absence={absence} />
+      <NewMail absence={suspended ? absence : absence && { ...absence, reply: '' }} />
       {nodes.some(({ users }) => users?.includes(name)) && (
         <Checkbox
           label={t('Remove laptops even if they are lost or offline')}

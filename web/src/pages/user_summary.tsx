@@ -10,7 +10,8 @@ import { RequestError, read, refreshMe, run, useCommand } from '../node.ts';
 import { showToast } from '../notices.tsx';
 import { Await, pageUrl, Time } from '../page.tsx';
 import { aliasUrl, isGroup, refuseExistingAlias } from './aliases.tsx';
-import { EditableFact, Fact, Facts } from './facts.tsx';
+import { EditableFact, Fact, Facts, None } from './facts.tsx';
+import { inviteAgain } from './invitations.tsx';
 import { GroupBoxes, MembersField, showMemberNotes } from './members.tsx';
 import type { Alias, SharedMailbox, User } from './types.ts';
 import { askAbsence, askDeparture } from './user_events.tsx';
@@ -75,7 +76,7 @@ async function toggleSuspension({ name, suspended }: User): Promise<unknown> {
 }
 
 function Links({ to }: { to: [text: string, href: string][] }): ComponentChildren {
-  if (!to.length) return <span class="quiet">{t('setting|none')}</span>;
+  if (!to.length) return <None />;
   return to.map(([text, href], i) => [
     i > 0 && ', ',
     <a key={href} href={href}>
@@ -147,7 +148,7 @@ function SharingFact({ name }: { name: string }): JSX.Element {
   );
 }
 
-function LoginFacts({ user: { name, admin, last_login, password, sealed, suspended }, reload }: UserProps): JSX.Element {
+function LoginFacts({ user: { name, admin, last_login, ldap, password, sealed, suspended }, reload }: UserProps): JSX.Element {
   const [factor] = useCommand<{ second_factor: string }>('second-factor', 'show', name);
   const roles: [string, string][] = [
     ['off', t('No: can access only their own account')],
@@ -166,7 +167,11 @@ function LoginFacts({ user: { name, admin, last_login, password, sealed, suspend
   return (
     <>
       <Fact label={t('Last login')} value={last_login ? <Time of={last_login} /> : t('login|none recorded')} />
-      <Fact label={t('Security')} value={security} />
+      <Fact label={t('Security')} value={security}>
+        {password === false && !suspended && !ldap && (
+          <ActionButton work={() => inviteAgain(name)}>{t('Invite again')}</ActionButton>
+        )}
+      </Fact>
       <EditableFact
         label={t('Administrator')}
         value={roles[admin ? 1 : 0]?.[1]}
@@ -182,7 +187,8 @@ function LoginFacts({ user: { name, admin, last_login, password, sealed, suspend
 
 export function UserSummary({ user, isSelf, reload }: UserProps & { isSelf: boolean }): JSX.Element {
   const { name, full_name, shared_mailbox: isShared, suspended } = user;
-  const [[absence] = [], absenceError, reloadAbsence] = useCommand<Absence[]>('absence', 'show', name);
+  const absences = useCommand<Absence[]>('absence', 'show', name);
+  const [[absence] = [], , reloadAbsence] = absences;
   const set = (option: string): Promise<unknown> => run(['user', 'set', name, option]);
 
   // A cancelled departure may have done some of its steps.
@@ -208,7 +214,10 @@ export function UserSummary({ user, isSelf, reload }: UserProps & { isSelf: bool
         </Fact>
         <AliasFacts name={name} />
         <SharingFact name={name} />
-        <Fact label={t('Absence')} value={absence ? <AbsenceState absence={absence} /> : absenceError}>
+        <Fact
+          label={t('Absence')}
+          value={<Await of={absences}>{() => (absence ? <AbsenceState absence={absence} /> : <None />)}</Await>}
+        >
           {absence && <ActionButton work={() => after(run(['absence', 'end', name]))}>{t('End the absence')}</ActionButton>}
           <ActionButton work={() => after(askAbsence(user, absence))}>{t('Is away…')}</ActionButton>
         </Fact>

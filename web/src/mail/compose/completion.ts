@@ -2,7 +2,7 @@
 import { fold } from '../../format.ts';
 import { me, onUserChange } from '../../node.ts';
 import { observable } from '../../observable.ts';
-import { loadColleagues, searchColleagues } from '../contacts.ts';
+import { type Colleague, loadColleagues, searchColleagues } from '../contacts.ts';
 import { call } from '../jmap.ts';
 import type { Address, Email, Filter } from '../types.ts';
 import { isAddress } from './addresses.ts';
@@ -13,7 +13,7 @@ declare module '../types.ts' {
   }
 }
 
-interface Contact extends Address {
+interface Contact extends Colleague {
   score: number;
   words: string; // folded, each after a space
 }
@@ -36,19 +36,17 @@ onUserChange(() => {
   searched.clear();
 });
 
-/* The first name that is seen for an address stays, so the newest must come first. */
-function add(addresses: (Address & { count?: number })[], score: number): void {
-  for (const { name, email, count = 1 } of addresses.filter((address) => isAddress(address.email))) {
+/* The first name that is seen for an address stays, so the newest must come first.  But a group has only the name that the
+ * node gives it: under that of a member who wrote as the group, mail for this person would reach all members. */
+function add(addresses: (Colleague & { count?: number })[], score: number): void {
+  for (const { name, email, isGroup, count = 1 } of addresses.filter((address) => isAddress(address.email))) {
     const old = known.get(email.toLowerCase());
-    const text = fold(`${old?.words ?? ''} ${name ?? ''} ${email}`);
+    const kept = isGroup ? undefined : old;
+    const text = fold(`${kept?.words ?? ''} ${name ?? ''} ${email}`);
     const words = new Set([...text.split(' '), ...text.split(/[\s.@_+<>"'(),-]+/)]);
+    const learned = { name: kept?.name || name, email: kept?.email ?? email, isGroup, words: ` ${[...words].join(' ')}` };
 
-    known.set(email.toLowerCase(), {
-      name: old?.name || name,
-      email: old?.email ?? email,
-      score: (old?.score ?? 0) + score * count,
-      words: ` ${[...words].join(' ')}`,
-    });
+    known.set(email.toLowerCase(), { ...(kept?.isGroup ? kept : learned), score: (old?.score ?? 0) + score * count });
   }
   contactsVersion.set(contactsVersion.get() + 1);
 }
@@ -118,7 +116,7 @@ export function matchContacts(typed: string, chosen: Address[]): Address[] {
 export async function searchContacts(typed: string): Promise<void> {
   const text = typed.trim().toLowerCase();
   const filter: Filter = { operator: 'OR', conditions: [{ from: text }, { to: text }, { cc: text }] };
-  const isNew = ({ email }: Address): boolean => !known.has(email.toLowerCase());
+  const isNew = ({ email, isGroup }: Colleague): boolean => isGroup || !known.has(email.toLowerCase());
 
   if (text.length < 2 || searched.has(text)) return;
   searched.add(text);

@@ -57,11 +57,18 @@ function useUnsaved(address: string): { current?: () => Promise<void> } {
   return unsaved;
 }
 
-function IdentityForm({ identity, signature }: Entry): JSX.Element {
+function IdentityForm({ identity, signature, onSaved }: Entry & { onSaved: () => Promise<void> }): JSX.Element {
   const { accountId, id, name, email, replyTo } = identity;
   const [html, setHtml] = useState(signature);
   const edited = useRef({ name, replyTo: replyTo?.map(formatAddress).join(', ') ?? '', html }).current;
   const unsaved = useUnsaved(email);
+
+  // Saving another address can change what this one inherits.  The old values would override that.
+  useEffect(() => {
+    if (unsaved.current) return;
+    Object.assign(edited, { name, html: signature });
+    setHtml(signature);
+  }, [name, signature]);
 
   function edit(change: Partial<typeof edited>): void {
     Object.assign(edited, change);
@@ -76,7 +83,8 @@ function IdentityForm({ identity, signature }: Entry): JSX.Element {
     const htmlSignature = textSignature || content.includes('<img') ? content : '';
     const patch = { name: typed.name.trim(), textSignature, htmlSignature, replyTo: addressesOf(typed.replyTo) };
     await callSet('Identity/set', { accountId, update: { [id]: patch } });
-    await reloadIdentities(accountId);
+    await reloadIdentities(accountId); // the page may have been left
+    await onSaved();
     showToast(t('Saved for {address}.', { address: email }));
   }
 
@@ -123,14 +131,18 @@ function MailtoSection(): JSX.Element | null {
 }
 
 export function Signatures(): JSX.Element {
+  const query = useQuery(loadEntries);
+
   return (
     <Page
       title={settingsTitle(t('Names and signatures'))}
-      lead={t('The name and signature that webmail uses for each of your sender addresses.')}
+      lead={t('The name and signature of the first address also serve the others, unless you change them there.')}
     >
-      <Await of={useQuery(loadEntries)}>
+      <Await of={query}>
         {(entries) =>
-          entries.map((entry) => <IdentityForm key={`${entry.identity.accountId} ${entry.identity.id}`} {...entry} />)
+          entries.map((entry) => (
+            <IdentityForm key={`${entry.identity.accountId} ${entry.identity.id}`} {...entry} onSaved={query[2]} />
+          ))
         }
       </Await>
       {!route.get().accountId && <MailtoSection />}

@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.6EIKEXBZ.js";import"./chunk.Z4XMYLJB.js";import"./chunk.FOHGK4BJ.js";import"./chunk.4KLMDKWC.js";import"./chunk.UL37FLTX.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

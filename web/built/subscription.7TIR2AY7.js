@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.BY2LPW27.js";import"./chunk.LW5RPI7G.js";import"./chunk.E2D77KK4.js";import"./chunk.Z4XMYLJB.js";import"./chunk.FOHGK4BJ.js";import"./chunk.4KLMDKWC.js";import"./chunk.UL37FLTX.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.WR6XLOV3.js";import"./chunk.IGUY3ZBL.js";import"./chunk.ACVZ5CVT.js";import"./chunk.6HB3PYBG.js";import"./chunk.SOQUFMSK.js";import"./chunk.E2D77KK4.js";import"./chunk.Z4XMYLJB.js";import"./chunk.FOHGK4BJ.js";import"./chunk.4KLMDKWC.js";import"./chunk.UL37FLTX.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
