@@ -142,15 +142,14 @@ static void put_text(struct buf *out, const json_t *status)
 	buf_printf(out, "%s: %s\n", user, json_get_bool(status, "sealed") ? "sealed" : "not sealed");
 	if (json_get_bool(status, "sealed"))
 		buf_printf(out, "  key: %s, %s on %s\n  messages: %lld encrypted, %lld still to encrypt\n",
-			   json_string_value(json_object_get(status, "key")),
-			   json_get_bool(status, "open") ? "open" : "closed", holder ? holder : "this node", sealed,
-			   plain);
+			   json_get_string(status, "key"), json_get_bool(status, "open") ? "open" : "closed",
+			   holder ? holder : "this node", sealed, plain);
 	else if (sealed > locked)
 		buf_printf(out, "  messages: %lld still to decrypt, which goes on while the user is logged in\n",
 			   sealed - locked);
 	json_array_foreach(json_object_get(status, "plaintext_on"), i, node) {
 		buf_puts(out, "  readable copies of old mail are not yet erased on: ");
-		printable_put(out, view_str(json_string_value(node)));
+		printable_put(out, json_text_of(node));
 		buf_putc(out, '\n');
 	}
 	if (json_get_bool(status, "needs_recovery"))
@@ -159,7 +158,7 @@ static void put_text(struct buf *out, const json_t *status)
 		buf_printf(out, "  old mail waits below Locked/; run: %s seal recover %s\n", called(), user);
 	json_array_foreach(json_object_get(status, "old_app_passwords"), i, app) {
 		buf_puts(out, "  this app password has no key, and must be made again: ");
-		printable_put(out, view_str(json_string_value(app)));
+		printable_put(out, json_text_of(app));
 		buf_putc(out, '\n');
 	}
 }
