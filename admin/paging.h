@@ -1,6 +1,6 @@
 /* admin/paging.h - searches, sorts and pages the output of a list command.
  *
- *     --search TEXT   only entries that contain TEXT, ignoring case
+ *     --search TEXT   only entries that contain TEXT, ignoring case and accents
  *     --sort KEY      ascending by KEY; -KEY is descending.  Equal entries keep the command's own order
  *     --offset N      skips N entries.  The JSON is then {"total": matches, "offset": N, "rows": […]}, not an array
  *     -n N            at most N entries

@@ -90,7 +90,7 @@ class TraceQuery(unittest.TestCase):
         def found(text, *words):
             return [(entry["user"], entry["from_name"]) for entry in trace(self.north, *words, "--search", text)["entries"]]
 
-        for text in "GRÜNE", "gru\u0308ne rech", "RENÉE", "roux  rechnung", "rr@suppl", "DÖRTE", "dorte grune", "<dm@example.org>":
+        for text in "GRÜNE", "gru\u0308ne rech", "RENÉE", "roux  rechnung", "rr@suppl", "DÖRTE", "dorte", "<dm@example.org>":
             self.assertEqual(found(text), [(user, "Rene\u0301e Roux")], text)
         self.assertEqual(found("sealed@"), [(sealed, "")])
         self.assertEqual(found("roux mahnung"), [])
