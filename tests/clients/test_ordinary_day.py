@@ -171,6 +171,12 @@ class Sweeps(unittest.TestCase):
             node.deliver(message("tick", random.randbytes(8).hex()), user=BOB)
             until("it is indexed", lambda node=node, before=before: status(node)["search_index"]["indexed"] > before)
 
+    def passes_without_sweep(self):
+        """A node that has fetched the account as a whole may sweep, and again when a pin of that time is released."""
+        before = self.packs()
+        self.pass_time(31)
+        return self.packs() == before
+
     def test_only_a_large_deletion_walks_a_large_store(self):
         self.later = self.enterContext(Later(waits=True))
         self.cluster = cluster = self.enterContext(Cluster("north", "south", make=lambda name: Member(
@@ -181,6 +187,7 @@ class Sweeps(unittest.TestCase):
         for node in cluster.members:
             wait_for_index(node, 10_502)
         self.pass_time(31)
+        until("the setup causes no further sweep", self.passes_without_sweep)
         packs = self.packs()
         cluster.cut(north, south)
         self.enterContext(Lines(north, ADA, "SELECT INBOX", "STORE 1 +FLAGS (\\Deleted)", "CLOSE"))

@@ -83,6 +83,7 @@ class TraceQuery(unittest.TestCase):
         user, sealed = self.cluster.add_user("dm@example.org"), self.cluster.add_user("sealed@example.org")
         self.south.cli("user", "set", user, "--name", "Dörte Maß")
         self.south.cli("seal", "on", sealed, "--password-stdin", "--yes", given="secret\n")
+        until("sealing has erased the user's trace", lambda: f"plaintext-erased user={sealed}" in self.south.log())
         for recipient in user, sealed:
             self.south.deliver(b"From: =?utf-8?q?Rene=CC=81e_Roux?= <rr@supplier.example>\r\n"
                                b"Subject: =?iso-8859-1?q?Gr=FCne_Rechnung?=\r\n\r\nText.\r\n", user=recipient)
