@@ -241,6 +241,8 @@ enum fail directory_user_add(struct directory_apply *a, struct failure *why)
 
 	if (f == FAIL_NONE)
 		f = directory_check_migrated(a, user_with_address(a->next, a->name.whole), why);
+	if (f == FAIL_NONE)
+		f = shared_mailbox_refuse_address(a->next, a->name.whole, why);
 	if (f != FAIL_NONE)
 		return f;
 	if (user_with_address(a->next, a->name.whole))
@@ -410,6 +412,8 @@ static enum fail alias_add(struct directory_apply *a, struct failure *why)
 	enum fail f = read_alias_name(a, why);
 	struct record *alias;
 
+	if (f == FAIL_NONE)
+		f = shared_mailbox_refuse_address(a->next, a->name.whole, why);
 	if (f != FAIL_NONE)
 		return f;
 	if (user_with_address(a->next, a->name.whole))

@@ -5,6 +5,7 @@
 #include "mailbox/users/delegates.h"
 #include "mailbox/users/groups.h"
 #include "mailbox/users/senders.h"
+#include "mailbox/users/user_names.h"
 
 #include "lib/base/banned.h"
 
@@ -47,4 +48,13 @@ enum fail shared_mailbox_refuse_login(const struct record *user, struct failure 
 	if (user_is_shared_mailbox(user))
 		return fail_with(why, FAIL_REFUSED, "a shared mailbox has no login; its members use their own");
 	return FAIL_NONE;
+}
+
+enum fail shared_mailbox_refuse_address(const struct directory *d, struct view address, struct failure *why)
+{
+	const struct record *user = user_with_address(d, address);
+
+	if (!user || !user_is_shared_mailbox(user))
+		return FAIL_NONE;
+	return fail_with(why, FAIL_EXISTS, "the shared mailbox %.*s already exists", VIEW_FMT(address));
 }

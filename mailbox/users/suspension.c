@@ -23,6 +23,11 @@ bool user_is_suspended_by(const struct record *user, enum suspension_cause cause
 	return record_has(user, SUSPENSION_KEY, value_of(cause));
 }
 
+bool user_has_left(const struct record *user)
+{
+	return user_is_suspended_by(user, SUSPENSION_BY_ADMIN) && record_has(user, SUSPENSION_LEFT_KEY, VIEW("yes"));
+}
+
 bool user_may_log_in(const struct record *user)
 {
 	return !user_is_suspended(user) && !user_is_shared_mailbox(user);
@@ -53,6 +58,17 @@ static struct record *suspended(const struct record *user, enum suspension_cause
 	return record_value(user, BROWSER_LOGIN_LINK).len > 0 ? with_line(r, BROWSER_LOGIN_LINK, VIEW("-"), stamp) : r;
 }
 
+static struct record *resumed(const struct record *user, enum suspension_cause cause)
+{
+	struct record *r = record_without(user, SUSPENSION_KEY, value_of(cause)), *next;
+
+	if (!r || cause != SUSPENSION_BY_ADMIN || !user_has_left(user))
+		return r;
+	next = record_without(r, SUSPENSION_LEFT_KEY, VIEW("yes"));
+	record_unref(&r);
+	return next;
+}
+
 enum fail directory_user_suspend(struct directory_apply *a, struct failure *why)
 {
 	const struct suspension *s = a->op->suspension;
@@ -63,8 +79,7 @@ enum fail directory_user_suspend(struct directory_apply *a, struct failure *why)
 		return f;
 	if (user_is_suspended_by(user, s->cause) != s->is_lifted)
 		return fail_with(why, FAIL_EXISTS, "the user is %s suspended", s->is_lifted ? "not" : "already");
-	next = s->is_lifted ? record_without(user, SUSPENSION_KEY, value_of(s->cause))
-			    : suspended(user, s->cause, a->stamp);
+	next = s->is_lifted ? resumed(user, s->cause) : suspended(user, s->cause, a->stamp);
 	if (!next)
 		return fail_with(why, FAIL_REFUSED, "the record of %.*s is full", VIEW_FMT(a->name.whole));
 	directory_put(a->next, DIRECTORY_USERS, next);

@@ -7,11 +7,14 @@
  *     each-suspension ldap 12.0
  *
  * Suspending also changes `logged-out` and voids the login link (web_login.h), so browser sessions do not come back
- * when the user is resumed.  Nothing here blocks. */
+ * when the user is resumed.  The line `left yes` tells a departure from other suspensions, for display only.
+ * Nothing here blocks. */
 #ifndef MAILBOX_USERS_SUSPENSION_H
 #define MAILBOX_USERS_SUSPENSION_H
 
 #include "mailbox/directory.h"
+
+#define SUSPENSION_LEFT_KEY "left"
 
 enum suspension_cause { SUSPENSION_BY_ADMIN, SUSPENSION_BY_LDAP };
 
@@ -23,6 +26,8 @@ struct suspension {
 
 bool user_is_suspended(const struct record *user);
 bool user_is_suspended_by(const struct record *user, enum suspension_cause cause);
+/* True if the user was suspended by `user leave`. */
+bool user_has_left(const struct record *user);
 /* False for a suspended user and for a shared mailbox (shared_mailbox.h), whatever credentials the record has. */
 bool user_may_log_in(const struct record *user);
 /* The opposite, by the name of the user's record; false if there is none. */

@@ -4,6 +4,7 @@
 #include "mailbox/directory_apply.h"
 #include "mailbox/directory_index.h"
 #include "mailbox/state.h"
+#include "mailbox/users/shared_mailbox.h"
 #include "mailbox/users/user_names.h"
 
 #include "lib/base/banned.h"
@@ -78,6 +79,8 @@ static enum fail check_new_address(const struct renaming *r, struct failure *why
 		return fail_with(why, FAIL_REFUSED, "a user cannot be named *");
 	if (view_equal(address, r->former) && user_lost_address(r->before, r->user).len > 0)
 		return FAIL_NONE;
+	if (shared_mailbox_refuse_address(r->before, address, why) != FAIL_NONE)
+		return FAIL_EXISTS;
 	if (user_with_address(r->before, address))
 		return fail_with(why, FAIL_EXISTS, "user %.*s already exists", VIEW_FMT(address));
 	if (directory_find(r->before, DIRECTORY_ALIASES, address) && !leads_only_to_user(r, address))

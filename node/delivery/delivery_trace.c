@@ -3,6 +3,7 @@
 
 #include <stdarg.h>
 
+#include "mailbox/users/groups.h"
 #include "msgtrace/msgtrace.h"
 #include "node/client_address.h"
 #include "node/delivery/sieve_run.h"
@@ -115,7 +116,8 @@ void delivery_trace_result(struct node *n, const struct smtp_delivery *d, const 
 
 /* Mail that reaches no mailbox. ------------------------------------------------------------------------------------ */
 
-/* Records `e` for each user that its recipient leads to, so that they find it; once if it leads to none. */
+/* Records `e` for each user that its recipient leads to, so that they find it; once if it leads to none.  What a closed
+ * group refuses is not its members' mail. */
 static void record_for_users(struct node *n, struct msgtrace_entry e)
 {
 	struct directory *dir = node_directory(n);
@@ -125,6 +127,8 @@ static void record_for_users(struct node *n, struct msgtrace_entry e)
 	arena_init(&arena);
 	if (e.recipient.len > 0 && directory_resolve(dir, e.recipient, &arena, &targets, NULL) != FAIL_NONE)
 		targets.n = 0;
+	else if (targets.closed && e.outcome == MSGTRACE_REFUSED)
+		directory_restrict_targets(dir, e.recipient, false, &(struct group_poster){ 0 }, &arena, &targets);
 	for (unsigned i = 0; i < targets.n; i++) {
 		if (targets.at[i].user.len == 0)
 			continue;

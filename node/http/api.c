@@ -309,7 +309,7 @@ json_t *api_sentence(const char *text)
 
 	buf_init(&b, SIZE_MAX);
 	buf_puts(&b, text);
-	if (b.len > 0)
+	if (b.len > 0 && strcspn(text, "@.") >= strcspn(text, " ")) /* an address or a domain stays as it is */
 		b.at[0] = ascii_upper(b.at[0]);
 	buf_putc(&b, '.');
 	json = json_make_text(buf_view(&b));

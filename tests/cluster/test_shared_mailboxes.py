@@ -85,6 +85,11 @@ class SharedMailboxes(PlacementCase):
         self.north.cli("alias", "add", "sales", ADA)
         for words, error in ((("shared-mailbox", "add", self.team), "already exists"),
                              (("shared-mailbox", "add", ADA), "is a user"),
+                             (("user", "invite", self.team), f"the shared mailbox {self.team} already"),
+                             (("user", "rename", ADA, self.team), f"the shared mailbox {self.team} already"),
+                             (("alias", "add", self.team, ADA), f"the shared mailbox {self.team} already"),
+                             (("alias", "set", self.team, "--group", "on"), "is a shared mailbox, not a group"),
+                             (("user", "invite", "new", "--groups", self.team), "is a shared mailbox, not a group"),
                              (("shared-mailbox", "add", "sales"), "alias remove"),
                              (("shared-mailbox", "add", "*@example.org"), "cannot contain"),
                              (("shared-mailbox", "add", "new", "--members", "ada,nobody"), "no user nobody"),

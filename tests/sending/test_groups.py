@@ -102,6 +102,8 @@ class Groups(unittest.TestCase):
                            ("any@second.example", GOOD), ("staff+x@second.example", GOOD)):
             with self.assertRaisesRegex(smtplib.SMTPDataError, "55.*only from its own domain", msg=(to, author)):
                 self.bring("intruder", to, author=author)
+        traced = json.loads(self.node.cli("trace", "--to", "open@example.org", "--json").stdout)["entries"]
+        self.assertEqual([(entry["outcome"], entry["user"]) for entry in traced], [("refused", "")])
         self.bring("intruder", CLEO, group)
         self.assertIn(b"Status: 5.7.2", self.sent()[GOOD][1])
         self.set_script(CLEO, f'redirect "{group}";')

@@ -124,6 +124,13 @@ class People(unittest.TestCase):
         for user in "lou", "lobby", BOB:
             self.assertIn("already exists", self.refusal("user", "invite", user, "--yes"))
 
+    def test_a_departure_differs_from_a_later_suspension(self):
+        self.north.cli("user", "invite", "lea")
+        for verb, state in ("leave", (True, True)), ("resume", (False, None)), ("suspend", (True, None)), ("leave", (True, True)):
+            self.north.cli("user", verb, "lea")
+            (user,) = self.json("user", "list", "lea")
+            self.assertEqual((user["suspended"], user.get("left")), state, verb)
+
     def test_an_absence_answers_once_and_forwards_while_the_filters_run(self):
         self.north.cli("user", "set", ADA, "--name", "Löw, Ada")
         self.set_script(ADA, 'require ["fileinto", "vacation"]; vacation "stale"; fileinto "Archive";')
@@ -203,7 +210,7 @@ class People(unittest.TestCase):
         self.assertIn("no longer a member", done.stderr)
         self.assertEqual(self.json("app-password", "list", leo), [])
         self.cluster.heal_now(self.north, self.south)
-        until("the other node knows", lambda: "suspended" in self.south.cli("user", "list", leo).stdout)
+        until("the other node knows", lambda: "(suspended) (has left)" in self.south.cli("user", "list", leo).stdout)
         self.assertFalse(logs_in(self.south, late) or logs_in(self.north, "secret"))
         (staff,) = self.json("alias", "list", "--search", "staff")
         self.assertEqual((staff["targets"], staff["group"]), ([BOB], True))

@@ -6,10 +6,20 @@
 #include "lib/base/user_input.h"
 #include "mailbox/users/full_name.h"
 #include "mailbox/users/groups.h"
+#include "mailbox/users/shared_mailbox.h"
 #include "mailbox/webhook_address.h"
 #include "services/system/format_check.h"
 
 #include "lib/base/banned.h"
+
+enum fail command_refuse_as_group(const struct directory *d, struct view typed, struct failure *why)
+{
+	struct directory_user user;
+
+	if (directory_user_by_address(d, typed, &user) && user_is_shared_mailbox(user.record))
+		return fail_with(why, FAIL_REFUSED, "%.*s is a shared mailbox, not a group", VIEW_FMT(typed));
+	return fail_with(why, FAIL_REFUSED, "%.*s is a user, not a group", VIEW_FMT(typed));
+}
 
 struct group_change {
 	struct command_ctx *ctx;
@@ -127,8 +137,10 @@ static int change_group(struct command_ctx *ctx, const struct command_args *args
 		return command_failed(ctx, &why);
 	if (c->name.local.len == 0 || view_find(c->name.local, 0, '*') < c->name.local.len)
 		return command_error(ctx, "a catch-all or pattern cannot be a group; give it a group as its target");
-	if (directory_user_by_address(c->directory, c->name.whole, &(struct directory_user){ 0 }))
-		return command_error(ctx, "%s is a user, not a group", args->words[0]);
+	if (directory_user_by_address(c->directory, c->name.whole, &(struct directory_user){ 0 })) {
+		(void)command_refuse_as_group(c->directory, view_str(args->words[0]), &why);
+		return command_error(ctx, "%s", why.text);
+	}
 	if (read_settings(c, args, &why) != FAIL_NONE)
 		return command_refused(ctx, &why);
 	if (c->n_lines == 0) {

@@ -1,6 +1,7 @@
 /* admin/commands/users/invite.c - `user invite` and `user import`: new users with names, groups and login links. */
 #include "admin/audit/audit.h"
 #include "admin/commands/access/browser.h"
+#include "admin/commands/users/groups.h"
 #include "admin/import/people.h"
 #include "lib/base/array.h"
 #include "mailbox/account_ref.h"
@@ -73,7 +74,7 @@ static enum fail add_to_group(struct inviting *v, const struct view *address, co
 	const enum directory_match match = directory_match(v->draft, op.name);
 
 	if (match == DIRECTORY_MATCH_USER)
-		return fail_with(why, FAIL_REFUSED, "%s is a user, not a group", group);
+		return command_refuse_as_group(v->draft, op.name, why);
 	if (match != DIRECTORY_MATCH_ALIAS && !view_is_ascii(op.name) && !strchr(group, '@'))
 		return fail_with(
 			why, FAIL_REFUSED,

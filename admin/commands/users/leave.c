@@ -9,6 +9,7 @@
 #include "mailbox/users/groups.h"
 #include "mailbox/users/ldap_link.h"
 #include "mailbox/users/passkeys.h"
+#include "mailbox/users/suspension.h"
 
 #include "lib/base/banned.h"
 
@@ -121,6 +122,15 @@ static void remove_laptops(struct leaving *l)
 	}
 }
 
+static void mark_as_left(struct leaving *l)
+{
+	const struct directory_line line = { SUSPENSION_LEFT_KEY, VIEW("yes") };
+	struct directory_op op = { DIRECTORY_USER_SET, view_str(l->address), .lines = &line, .n_lines = 1 };
+
+	if (!user_has_left(l->user.record))
+		l->has_failed |= command_change(l->ctx, &op) != COMMAND_DONE;
+}
+
 /* The suspension alone ends all logins, also with credentials that are added during a partition. */
 static void end_access(struct leaving *l)
 {
@@ -128,6 +138,8 @@ static void end_access(struct leaving *l)
 	struct app app;
 
 	STEP(l, "user", "suspend", "--", l->address);
+	if (!l->has_failed)
+		mark_as_left(l);
 	if (browser_is_admin(l->user.record))
 		STEP(l, "user", "set", "--admin=off", "--", l->address);
 	for (size_t at = 0; app_password_next(l->user.record, &at, &app);)

@@ -63,10 +63,10 @@ static enum fail check_left_mail(const struct mailbox_edit *e, struct failure *w
 	return f;
 }
 
-static enum fail refuse_taken_address(const struct directory_user *user, struct failure *why)
+static enum fail refuse_taken_address(const struct directory *d, const struct directory_user *user, struct failure *why)
 {
-	if (user_is_shared_mailbox(user->record))
-		return fail_with(why, FAIL_EXISTS, "the shared mailbox %.*s already exists", VIEW_FMT(user->address));
+	if (shared_mailbox_refuse_address(d, user->address, why) != FAIL_NONE)
+		return FAIL_EXISTS;
 	return fail_with(why, FAIL_EXISTS,
 			 "%.*s is a user; to turn the account into a shared mailbox, first run `%s user remove`, "
 			 "which keeps the mail",
@@ -81,7 +81,7 @@ static enum fail create_new(struct mailbox_edit *e, struct failure *why)
 	enum fail f;
 
 	if (directory_user_by_address(e->directory, op.name, &e->mailbox))
-		return refuse_taken_address(&e->mailbox, why);
+		return refuse_taken_address(e->directory, &e->mailbox, why);
 	if (strpbrk(e->args->words[0], "/*%")) /* it becomes part of IMAP mailbox names */
 		return fail_with(why, FAIL_REFUSED, "the address of a shared mailbox cannot contain /, * or %%");
 	append_op(e, op);

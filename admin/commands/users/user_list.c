@@ -111,6 +111,8 @@ static void put_text(struct buf *b, const struct user_line *u)
 		buf_puts(b, " (admin)");
 	if (user_is_suspended(u->record))
 		buf_puts(b, " (suspended)");
+	if (user_has_left(u->record))
+		buf_puts(b, " (has left)");
 	if (u->migration != MIGRATION_DONE)
 		buf_puts(b, u->migration == MIGRATION_WAITING ? " (on the old server)" : " (switching)");
 	if (record_is_from_ldap(u->record))
@@ -156,6 +158,8 @@ static void print_json(const struct user_list *l, const struct paging_row *page,
 		(void)json_object_set_new(user, "shared_mailbox", json_boolean(user_is_shared_mailbox(line.record)));
 		if (line.full_name.len > 0)
 			(void)json_object_set_new(user, "full_name", json_make_text(line.full_name));
+		if (user_has_left(line.record))
+			(void)json_object_set_new(user, "left", json_true());
 		if (line.is_absent)
 			(void)json_object_set_new(user, "absent", json_true());
 		if (record_value(line.record, SENT_POLICY_KEY).len > 0)
