@@ -64,7 +64,7 @@ async function careForPeople(page) {
   await page.getByRole('heading', { name: 'Log in' }).waitFor();
   await page.goto('about:blank');
   await page.goto(link);
-  await page.getByText('You logged in with a one-time link. Choose a password').waitFor();
+  await page.getByRole('main').getByText('You logged in with a one-time link. Choose a password').waitFor();
   await page.getByRole('button', { name: facts.other }).waitFor();
   same(new URL(page.url()).hash, '#settings/password', 'what is left of the link in the address');
   await submit(
@@ -75,7 +75,12 @@ async function careForPeople(page) {
   );
   await page.getByText('Your password is set.').waitFor();
   await page.goto(link);
+  const proceed = page.getByRole('button', { name: `Continue as ${facts.other}` });
+
+  await proceed.waitFor();
   await page.getByText('ask your administrator for a new link').waitFor();
+  await proceed.click();
+  await page.waitForURL(/#settings/);
 }
 
 await browse(async (page) => {

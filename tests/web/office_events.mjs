@@ -49,7 +49,8 @@ await browse(async (page) => {
     { 'Colleague who may open the old mail': 'cleo@example.org', 'Automatic reply': 'Gone' },
     'End access',
   );
-  await page.getByText('suspended').waitFor();
+  await page.getByText('has left', { exact: true }).waitFor();
+  await page.getByRole('link', { name: 'cleo@example.org' }).waitFor();
   await open(page, 'users', 'dan@example.org', 'access');
   await page.getByRole('region', { name: 'Delegates' }).getByText('cleo@example.org').first().waitFor();
 

@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 
 import { locale, t } from './i18n.ts';
+import { type Bound, dayOf, timeOf } from './mail/settings/vacation_days.ts';
 
 export interface Absence {
   from: string | null;
@@ -11,15 +12,23 @@ export interface Absence {
   reply: string;
 }
 
-function stateOf({ from, until }: Absence): string {
-  const day = (time: string): string => new Date(time).toLocaleDateString(locale, { dateStyle: 'long' });
+/* A bound that was set in another time zone falls within a day, and is shown with its time. */
+function boundText(bound: Bound, time: string): string {
+  const isWholeDay = Date.parse(time) === timeOf(bound, dayOf(bound, time));
 
-  if (until && Date.parse(until) < Date.now()) return t('Ended on {day}', { day: day(until) });
-  if (from && Date.parse(from) > Date.now())
-    return until
-      ? t('From {first} to {last}', { first: day(from), last: day(until) })
-      : t('Starts on {day}', { day: day(from) });
-  return until ? t('On until {day}', { day: day(until) }) : t('On');
+  return new Date(time).toLocaleString(locale, { dateStyle: 'long', timeStyle: isWholeDay ? undefined : 'short' });
+}
+
+function stateOf({ from, until }: Absence): string {
+  const last = until && boundText('until', until);
+
+  if (last && Date.parse(until) < Date.now()) return t('Ended on {day}', { day: last });
+  if (from && Date.parse(from) > Date.now()) {
+    const first = boundText('from', from);
+
+    return last ? t('From {first} to {last}', { first, last }) : t('Starts on {day}', { day: first });
+  }
+  return last ? t('On until {day}', { day: last }) : t('On');
 }
 
 export function AbsenceState({ absence }: { absence: Absence }): JSX.Element {

@@ -50,9 +50,19 @@ export function join(words: string[]): string {
   return lists.format(words);
 }
 
-/* Returns the IMAP name of a folder for display. */
+/* Returns the IMAP name of a folder for display: the names that the server gives to its own folders are translated. */
 export function folderName(name: string): string {
-  return name === 'INBOX' ? t('Inbox') : name;
+  const names = new Map([
+    ['INBOX', t('Inbox')],
+    ['Snoozed', t('Snoozed')],
+    ['Drafts', t('Drafts')],
+    ['Sent', t('folder|Sent')],
+    ['Archive', t('folder|Archive')],
+    ['Junk', t('folder|Junk')],
+    ['Trash', t('Trash')],
+  ]);
+
+  return names.get(name) ?? name;
 }
 
 /* Returns a quota in the syntax of --quota: "5G" for 5 GiB; '' if none is set. */

@@ -1,6 +1,6 @@
 /* The shell of both apps: login, the banner for an unreachable node, dialogs, errors and toasts. */
 import { type ComponentType, type JSX, render } from 'preact';
-import { useEffect } from 'preact/hooks';
+import { useEffect, useLayoutEffect } from 'preact/hooks';
 
 import { hasSavedLogin } from './device_storage.ts';
 import { closeDialogs, Dialogs } from './dialog.tsx';
@@ -41,6 +41,18 @@ function Unreachable(): JSX.Element {
   );
 }
 
+/* The user must see that a link has failed: the session may be somebody else's. */
+function Continue({ user }: { user: string }): JSX.Element {
+  return (
+    <main class="page">
+      <h1>{t('You are still logged in')}</h1>
+      <button type="button" class="main" onClick={() => linkError.set('')}>
+        {t('Continue as {user}', { user })}
+      </button>
+    </main>
+  );
+}
+
 function App({ inside: Inside }: { inside: Inside }): JSX.Element {
   const error = linkError.use();
   const person = me.use();
@@ -53,11 +65,13 @@ function App({ inside: Inside }: { inside: Inside }): JSX.Element {
       clearErrors(); // those of the previous login
     else closeDialogs();
   }, [user]);
+  useLayoutEffect(() => (person === null ? () => linkError.set('') : undefined), [person === null]); // a login ends it
   return (
     <>
       {isUnreachable && (isOffline ? <Offline /> : <Unreachable />)}
       {error && <ErrorMessage>{error}</ErrorMessage>}
-      {person ? <Inside person={person} /> : person === null && <Login />}
+      {person && (error ? <Continue user={person.user} /> : <Inside person={person} />)}
+      {person === null && <Login />}
       <Dialogs />
       <div class="errors">{person && <Errors />}</div>
       <Toast />

@@ -3,7 +3,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useCallback, useState } from 'preact/hooks';
 
 import { showModal } from './dialog.tsx';
-import { date } from './format.ts';
+import { date, folderName } from './format.ts';
 import { ActionButton, Field, type FormValues, valuesOf } from './forms.tsx';
 import { t } from './i18n.ts';
 import { read } from './node.ts';
@@ -89,7 +89,7 @@ function Facts({ entry }: { entry: TraceEntry }): JSX.Element {
     [t('Time'), date(entry.time)],
     [t('Outcome'), <Outcome key="outcome" of={entry} />],
     [t('Reason'), reasonOf(entry)],
-    [t('Folder'), entry.mailbox],
+    [t('Folder'), folderName(entry.mailbox)],
     [t('Subject'), entry.subject],
     [t('From'), entry.from],
     [t('Envelope sender'), entry.sender || t('(no sender)')],

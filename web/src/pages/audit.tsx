@@ -5,6 +5,7 @@ import { date } from '../format.ts';
 import { t } from '../i18n.ts';
 import { Page } from '../page.tsx';
 import { Table, useCommandTable } from '../table.tsx';
+import { auditLabel } from './audit_labels.ts';
 
 interface AuditEntry {
   id: string;
@@ -23,6 +24,17 @@ function actor({ user, via, client }: AuditEntry): JSX.Element {
       <div class="unbroken">{user}</div>
       <small class="unbroken">
         {[via === 'browser' ? t('In a browser') : t('On the command line'), client].filter(Boolean).join(' · ')}
+      </small>
+    </>
+  );
+}
+
+function action({ command }: AuditEntry): JSX.Element {
+  return (
+    <>
+      <div>{auditLabel(command)}</div>
+      <small>
+        <code lang="en">{command}</code>
       </small>
     </>
   );
@@ -52,7 +64,7 @@ export function Audit(): JSX.Element {
         columns={[
           { label: t('Time'), sort: '-time', kind: 'time', cell: ({ time }) => date(time) },
           { label: t('Who'), cell: actor },
-          { label: t('Command'), cell: ({ command }) => <code lang="en">{command}</code> },
+          { label: t('What'), cell: action },
           { label: t('Result'), cell: (entry) => <span class="unbroken">{result(entry)}</span> },
           { label: t('Server'), cell: ({ node }) => <span class="unbroken">{node}</span> },
         ]}

@@ -5,7 +5,7 @@ import { useState } from 'preact/hooks';
 import { DialogButton } from '../dialog.tsx';
 import { date } from '../format.ts';
 import { ActionButton, Copyable, Field, type FormValues } from '../forms.tsx';
-import { t } from '../i18n.ts';
+import { plural, t } from '../i18n.ts';
 import { type CommandResult, onUserChange, RequestError, run, useCommand, withoutCommands } from '../node.ts';
 import { nodePhrase, nodeRefusal } from '../node_texts.ts';
 import { showToast, withLanguages } from '../notices.tsx';
@@ -112,6 +112,9 @@ export function Invitations({ onAdded }: { onAdded: () => Promise<unknown> }): J
     await onAdded();
   }
   async function show(result: CommandResult): Promise<void> {
+    const links = (result.out as Invited[]).filter(({ link }) => link);
+
+    if (links.length) showToast(plural('{n} person was added.', '{n} people were added.', links.length));
     addSheets(result);
     setNotes(result.errors.match(/(?<=^note: ).+/gm) ?? []);
     await onAdded();

@@ -11,8 +11,9 @@ import { showToast } from '../notices.tsx';
 import { Await, Page, Row, Rows, Section } from '../page.tsx';
 import { LocalTable } from '../table.tsx';
 import { type Tab, Tabs } from '../tabs.tsx';
+import { ExpiryFields, expiryText, typedExpiry } from './settings_expiry.tsx';
 import { type Described, type Topic, topics } from './settings_keys.ts';
-import { amountOf, unitsOf, withUnit } from './settings_units.ts';
+import { amountOf, itemsOf, unitsOf, withUnit } from './settings_units.ts';
 import type { PageProps } from './types.ts';
 
 type Origin = 'default' | 'cluster' | 'node' | 'file';
@@ -57,15 +58,12 @@ interface SettingProps {
 
 const CHANGES_SHOWN = 50;
 
-/* "{a, "b, c"}" → ['a', '"b, c"'] */
-function itemsOf(list: string): string[] {
-  return (list.replace(/^\{(.*)\}$/, '$1').match(/"(?:[^"\\]|\\.)*"|[^,\s][^,]*/g) ?? []).map((item) => item.trim());
-}
-
 function valueText(value: string, about?: Described): string {
   const choice = about?.choices?.find(([name]) => name === value.toLowerCase());
 
   if (choice) return choice[1];
+  if (about?.key === 'expire') return expiryText(value);
+  if (about?.off === value.toLowerCase()) return t('setting|Off');
   if (about?.count && /^\d+$/.test(value)) return about.count(Number(value));
   const items = value.startsWith('{') ? itemsOf(value) : [value];
 
@@ -101,19 +99,31 @@ async function store(verb: 'set' | 'unset', words: string[], node: string): Prom
   return true;
 }
 
-function ValueFields({ setting, about: { choices, measure }, value }: SettingProps & { value: string }): JSX.Element {
-  const field = { label: t('Value'), name: 'value', autocomplete: 'off', autofocus: true };
+function ValueFields({
+  setting,
+  about: { choices, measure, off },
+  value: stored,
+}: SettingProps & { value: string }): JSX.Element {
+  const value = off === stored.toLowerCase() ? '' : stored;
+  const field = {
+    label: t('Value'),
+    name: 'value',
+    autocomplete: 'off',
+    autofocus: true,
+    placeholder: off && t('setting|Off'),
+  };
   const listed = choices?.find(([name]) => name === value.toLowerCase());
 
+  if (setting.key === 'expire') return <ExpiryFields value={value} />;
   if (setting.list) return <Field {...field} lines={4} initial={itemsOf(value).join('\n')} />;
   if (choices)
     return <Field {...field} initial={listed?.[0] ?? value} choices={listed ? choices : [[value, value], ...choices]} />;
-  if (!measure) return <Field {...field} initial={value} required />;
+  if (!measure) return <Field {...field} initial={value} required={!off} />;
   const [n = value, unit] = amountOf(value, measure) ?? [];
 
   return (
     <div class="beside">
-      <Field {...field} initial={String(n)} required />
+      <Field {...field} initial={String(n)} required={!off} />
       {(unit || !/^\d+$/.test(value)) && (
         <Field
           label={t('Unit')}
@@ -127,7 +137,11 @@ function ValueFields({ setting, about: { choices, measure }, value }: SettingPro
 }
 
 /* A value such as "never" or "25 MB" needs no unit. */
-function typedValue({ value = '', unit = '' }: FormValues): string {
+function typedValue({ key, off }: Described, values: FormValues): string {
+  const { value = '', unit = '' } = values;
+
+  if (key === 'expire') return typedExpiry(values);
+  if (off && !value.trim()) return off;
   return /^\d+$/.test(value.trim()) ? value.trim() + unit : value;
 }
 
@@ -141,7 +155,12 @@ function Editor({ setting, about, close }: SettingProps & { close: (isChanged?: 
     if (await store(verb, [setting.key, ...words], node)) close(true);
   }
   return (
-    <Form send={(values: FormValues) => change('set', typedValue(values))} button={t('Save')} cancel={() => close()} keep>
+    <Form
+      send={(values: FormValues) => change('set', typedValue(about, values))}
+      button={t('Save')}
+      cancel={() => close()}
+      keep
+    >
       <p>{about.text}</p>
       {setting.nodes.length > 1 && (
         <Field

@@ -13,6 +13,7 @@ export interface Described {
   choices?: Choices;
   measure?: Measure;
   count?: Count;
+  off?: string; // the node's word for what an empty field means
 }
 
 export interface Topic {
@@ -39,6 +40,17 @@ function yesOrNo(): Choices {
     ['yes', t('setting|On')],
     ['no', t('setting|Off')],
   ];
+}
+
+function logLevels(): Choices {
+  const levels: Choices = [
+    ['debug', t('Everything, for debugging')],
+    ['info', t('Ordinary events')],
+    ['warn', t('Warnings and errors')],
+    ['error', t('Errors only')],
+  ];
+
+  return [...levels, ...levels.map(([level, text]): Choices[0] => [`${level} json`, `${text} (JSON)`])];
 }
 
 function mailKeys(): Described[] {
@@ -134,12 +146,7 @@ function spamKeys(): Described[] {
 function retentionKeys(): Described[] {
   return [
     about('keep_deleted', t('Keep deleted mail'), t('How long deleted mail can be restored.'), 'days'),
-    about(
-      'expire',
-      t('Empty folders automatically'),
-      t('One folder per line with its time, such as Trash 30 days; or off.'),
-      'days',
-    ),
+    about('expire', t('Empty folders automatically'), t('Mail is deleted from these folders after that time.')),
     about('trace.keep', t('Keep the message trace'), t('How long its entries are kept. 0 turns it off.'), 'days'),
     about('trace.size', t('Size of the message trace'), t('Disk space per node. Beyond it, the oldest entries go.'), 'bytes'),
   ];
@@ -191,13 +198,16 @@ function clusterKeys(): Described[] {
       t('After this time, another server takes over its mailboxes. At most a minute.'),
       'seconds',
     ),
-    about(
-      'takeover',
-      t('Time until others send a silent server’s mail'),
-      t('Other servers then send what is in its queue. Enter never to turn this off.'),
-      'seconds',
-    ),
-    about('log', t('Detail of the log'), t('debug, info, warn or error. Add json for JSON lines.')),
+    {
+      ...about(
+        'takeover',
+        t('Time until others send a silent server’s mail'),
+        t('Other servers then send what is in its queue. Leave it empty to turn this off.'),
+        'seconds',
+      ),
+      off: 'never',
+    },
+    about('log', t('Detail of the log'), t('Which events the servers write to their logs.'), logLevels()),
     about('health.ignore', t('Ignored health checks'), t('Names of warnings to hide, one per line.')),
   ];
 }
@@ -205,7 +215,10 @@ function clusterKeys(): Described[] {
 function ldapKeys(): Described[] {
   return [
     about('ldap.url', t('LDAP servers'), t('They are tried in turn.')),
-    about('ldap.starttls', t('Require encryption (StartTLS)'), t('With auto, only loopback is exempt.')),
+    about('ldap.starttls', t('Require encryption (StartTLS)'), t('Protects passwords on their way to the LDAP server.'), [
+      ['auto', t('On, except to this machine')],
+      ...yesOrNo(),
+    ]),
     about('ldap.bind_dn', t('Search account'), t('If empty, searches are anonymous.')),
     about('ldap.secret', t('LDAP secret'), t('The password of that account, which is never shown.')),
     about('ldap.base', t('Where users are found (base DN)'), t('The subtree with the users.')),
@@ -229,11 +242,14 @@ function ldapKeys(): Described[] {
 function accessKeys(): Described[] {
   return [
     about('client_host', t('Name for mail clients'), t('One host name for all servers, so that clients fail over.')),
-    about(
-      'tls.acme',
-      t('Automatic certificate'),
-      t('Your contact address for the certificate authority, or no. Setting it accepts the authority’s terms.'),
-    ),
+    {
+      ...about(
+        'tls.acme',
+        t('Automatic certificate'),
+        t('Your contact address for the certificate authority. Setting it accepts the authority’s terms.'),
+      ),
+      off: 'no',
+    },
     about('tls.acme_names', t('Further names in the certificate'), t('Host names, one per line.')),
     about('tls.acme_dns', t('Validate by DNS'), t('Proves the names through your DNS provider instead of port 80.'), yesOrNo()),
     about('http.trusted', t('Reverse proxies'), t('These may report the address of a client.')),

@@ -1,4 +1,4 @@
-/* The sizes and times of settings (lib/base/user_input.h), as a number and a unit in the user's language. */
+/* The values of settings: lists, and sizes and times (lib/base/user_input.h) as a number and a unit in the user's language. */
 import { size } from '../format.ts';
 import { locale } from '../i18n.ts';
 
@@ -15,6 +15,11 @@ export interface Unit {
 const DAY_S = 86400;
 const SECONDS = { s: 1, mi: 60, h: 3600, d: DAY_S, w: 7 * DAY_S, mo: 30 * DAY_S, y: 365 * DAY_S }; // by their first letters
 const BYTES = { k: 2 ** 10, m: 2 ** 20, g: 2 ** 30, t: 2 ** 40 };
+
+/* "{a, "b, c"}" → ['a', '"b, c"'] */
+export function itemsOf(list: string): string[] {
+  return (list.replace(/^\{(.*)\}$/, '$1').match(/"(?:[^"\\]|\\.)*"|[^,\s][^,]*/g) ?? []).map((item) => item.trim());
+}
 
 function timeUnit(suffix: string, factor: number, unit: string): Unit {
   const { format } = new Intl.NumberFormat(locale, { style: 'unit', unit, unitDisplay: 'long' });
@@ -47,11 +52,9 @@ export function amountOf(value: string, measure: Measure): [n: number, unit: Uni
   return unit && [total / unit.factor, unit];
 }
 
-/* "240" → "4 minutes"; "Trash 30d" → "Trash 30 days" */
+/* "240" → "4 minutes" */
 export function withUnit(value: string, measure: Measure): string {
-  return value.replace(/(?<!\S)\d+ *[a-z]*$/i, (text) => {
-    const [n = 0, unit] = amountOf(text, measure) ?? [];
+  const [n = 0, unit] = amountOf(value, measure) ?? [];
 
-    return unit?.format(n) ?? text;
-  });
+  return unit?.format(n) ?? value;
 }

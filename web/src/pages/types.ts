@@ -92,6 +92,7 @@ export interface User {
   last_login: string | null;
   sealed: boolean | null;
   suspended: boolean | null;
+  left?: boolean; // the suspension is a departure
   migration?: 'waiting' | 'switching';
 }
 

@@ -114,9 +114,9 @@ export function Shares({ user, isSealed }: { user: string; isSealed: boolean }):
         note: `${who}: ${rightsText(rights)}`,
         words: [mailbox, who],
       })}
-      read={({ mailbox, who, rights }) => ({ words: [mailbox, who], options: options({ rights }) })}
+      read={({ mailbox, who, rights }) => ({ words: [mailbox?.trim() || 'INBOX', who], options: options({ rights }) })}
     >
-      <Field label={t('Folder')} name="mailbox" required initial="INBOX" hint={t('Write a subfolder as Projects/Alpha.')} />
+      <Field label={t('Folder')} name="mailbox" placeholder={t('Inbox')} hint={t('Write a subfolder as Projects/Alpha.')} />
       <UserField label={t('Share with')} name="who" />
       <Field label={t('Access')} name="rights" choices={levels()} />
     </Grants>

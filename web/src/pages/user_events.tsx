@@ -33,7 +33,16 @@ function NewMail({ absence }: { absence?: Absence }): JSX.Element {
 
 export function askAbsence({ name }: User, absence?: Absence): Promise<unknown> {
   const send = ({ from = '', until = '', ...rest }: FormValues): Promise<unknown> =>
-    run(['absence', 'set', name, ...optionsOf({ ...rest, from: boundOf('from', from), until: boundOf('until', until) })]);
+    run([
+      'absence',
+      'set',
+      name,
+      ...optionsOf({
+        ...rest,
+        from: boundOf('from', from, absence?.from ?? ''),
+        until: boundOf('until', until, absence?.until ?? ''),
+      }),
+    ]);
 
   return showForm(
     t('{name} is away', { name }),

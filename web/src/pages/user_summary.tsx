@@ -26,6 +26,10 @@ export function diskUse({ disk, quota }: User): string {
   return quota?.storage ? t('{part} of {total}', { part: size(disk), total: size(quota.storage) }) : size(disk);
 }
 
+export function SuspensionMark({ user: { suspended, left } }: { user: User }): JSX.Element | null {
+  return suspended ? <span class="mark bad">{left ? t('has left') : t('suspended')}</span> : null;
+}
+
 async function rename(name: string, isSelf: boolean): Promise<void> {
   const answer = await showDialog<{ address: string }>({
     title: t('Rename {name}', { name }),
@@ -65,10 +69,15 @@ async function remove({ name, shared_mailbox }: User): Promise<void> {
   location.hash = pageUrl(shared_mailbox ? 'shared' : 'users');
 }
 
-async function toggleSuspension({ name, suspended }: User): Promise<unknown> {
+async function toggleSuspension({ name, suspended, left }: User): Promise<unknown> {
+  const back = {
+    title: t('{name} is back', { name }),
+    text: t('The user can log in again. Groups, the absence and access to the old mail stay as they are now.'),
+    yes: t('Allow logins'),
+  };
   const text = t('A suspended user cannot log in. Mail is kept, and new mail still arrives.');
 
-  if (suspended) return run(['user', 'resume', name]);
+  if (suspended) return (!left || (await showDialog(back))) && run(['user', 'resume', name]);
   return (
     (await showDialog({ title: t('Suspend {name}?', { name }), text, yes: t('Suspend this user') })) &&
     run(['user', 'suspend', name])
@@ -148,7 +157,23 @@ function SharingFact({ name }: { name: string }): JSX.Element {
   );
 }
 
-function LoginFacts({ user: { name, admin, last_login, ldap, password, sealed, suspended }, reload }: UserProps): JSX.Element {
+function OldMailFact({ name }: { name: string }): JSX.Element {
+  const query = useCommand<{ delegate: string }[]>('delegate', 'list', name);
+
+  return (
+    <Fact
+      label={t('Who may open the old mail')}
+      value={
+        <Await of={query}>{(all) => <Links to={all.map(({ delegate }) => [delegate, pageUrl('users', delegate)])} />}</Await>
+      }
+    >
+      <a href={pageUrl('users', name, 'access')}>{t('Change')}</a>
+    </Fact>
+  );
+}
+
+function LoginFacts({ user, reload }: UserProps): JSX.Element {
+  const { name, admin, last_login, ldap, password, sealed, suspended } = user;
   const [factor] = useCommand<{ second_factor: string }>('second-factor', 'show', name);
   const roles: [string, string][] = [
     ['off', t('No: can access only their own account')],
@@ -156,7 +181,7 @@ function LoginFacts({ user: { name, admin, last_login, ldap, password, sealed, s
   ];
   const security = (
     <>
-      {suspended && <span class="mark bad">{t('suspended')}</span>}
+      <SuspensionMark user={user} />
       {password === false && <span class="mark warn">{t('no password set')}</span>}
       {sealed && <span class="mark good">{t('sealed')}</span>}
       {factor &&
@@ -199,7 +224,7 @@ export function UserSummary({ user, isSelf, reload }: UserProps & { isSelf: bool
   return (
     <>
       {/* A departure changes most of them. */}
-      <Facts key={suspended}>
+      <Facts key={`${suspended} ${user.left}`}>
         <EditableFact label={t('Name')} value={full_name} save={(values) => set(`--name=${values.name}`)} reload={reload}>
           <Field
             label={t('Full name')}
@@ -212,6 +237,7 @@ export function UserSummary({ user, isSelf, reload }: UserProps & { isSelf: bool
         <Fact label={t('Address')} value={name}>
           <ActionButton work={() => rename(name, isSelf)}>{t('Rename…')}</ActionButton>
         </Fact>
+        {user.left && <OldMailFact name={name} />}
         <AliasFacts name={name} />
         <SharingFact name={name} />
         <Fact
@@ -224,7 +250,7 @@ export function UserSummary({ user, isSelf, reload }: UserProps & { isSelf: bool
         <EditableFact
           label={t('Storage')}
           value={diskUse(user)}
-          save={({ limit = '' }) => set(`--quota=${limit.trim() || 'default'}`)}
+          save={({ limit = '' }) => set(`--quota=${limit.trim().replace(/^0$/, 'none') || 'default'}`)}
           reload={reload}
         >
           <Field
@@ -232,7 +258,7 @@ export function UserSummary({ user, isSelf, reload }: UserProps & { isSelf: bool
             name="limit"
             placeholder={t('domain default')}
             initial={quotaText(user.quota)}
-            hint={t('For example 5G or 500M, or none for no limit. Leave it empty for the default of the domain.')}
+            hint={t('For example 5G or 500M, or 0 for no limit. Leave it empty for the default of the domain.')}
           />
         </EditableFact>
         {!isShared && <LoginFacts user={user} reload={reload} />}
@@ -243,7 +269,7 @@ export function UserSummary({ user, isSelf, reload }: UserProps & { isSelf: bool
             <>
               <ActionButton work={() => after(askDeparture(user, absence))}>{t('Is leaving…')}</ActionButton>
               <ActionButton work={() => after(toggleSuspension(user))}>
-                {suspended ? t('Lift the suspension') : `${t('Suspend this user')}…`}
+                {user.left ? t('Is back…') : suspended ? t('Lift the suspension') : `${t('Suspend this user')}…`}
               </ActionButton>
             </>
           )}

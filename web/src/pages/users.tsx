@@ -9,7 +9,7 @@ import { type Paged, Table, useCommandTable } from '../table.tsx';
 import { Invitations } from './invitations.tsx';
 import type { PageProps, User } from './types.ts';
 import { UserPage } from './user.tsx';
-import { diskUse } from './user_summary.tsx';
+import { diskUse, SuspensionMark } from './user_summary.tsx';
 
 export function userUrl({ name, shared_mailbox }: User): string {
   return pageUrl(shared_mailbox ? 'shared' : 'users', name);
@@ -32,10 +32,10 @@ function Name({ user }: { user: User }): JSX.Element {
         {absent && !suspended && <span class="mark">{t('away')}</span>}
         {admin && <span class="mark">{t('administrator')}</span>}
         {sealed && <span class="mark good">{t('sealed')}</span>}
-        {suspended && <span class="mark bad">{t('suspended')}</span>}
+        <SuspensionMark user={user} />
         {migration && <span class="mark">{t('on the old server')}</span>}
         {shared_mailbox && <span class="mark">{t('shared mailbox')}</span>}
-        {password === false && !shared_mailbox && <span class="mark warn">{t('no password set')}</span>}
+        {password === false && !shared_mailbox && !suspended && <span class="mark warn">{t('no password set')}</span>}
       </span>
     </div>
   );

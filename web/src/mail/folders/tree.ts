@@ -1,6 +1,7 @@
 /* How folders are named, ordered and nested, and what the user may do with them. */
 import { Archive, Clock, File, Folder, Inbox, OctagonAlert, Send, SendHorizontal, Trash2 } from 'lucide-static';
 
+import { folderName } from '../../format.ts';
 import { locale, t } from '../../i18n.ts';
 import { ownAccountId, session } from '../jmap.ts';
 import type { Place } from '../location.ts';
@@ -51,18 +52,9 @@ export function outboxOf(accountId: Id): Mailbox | undefined {
 /* Translates the names that the server gives to its own folders. */
 export function nameOf(folder: Mailbox): string {
   const { role, name } = folder;
-  const names: Record<string, string> = {
-    'inbox/INBOX': t('Inbox'),
-    'snoozed/Snoozed': t('Snoozed'),
-    'drafts/Drafts': t('Drafts'),
-    'sent/Sent': t('folder|Sent'),
-    'archive/Archive': t('folder|Archive'),
-    'junk/Junk': t('folder|Junk'),
-    'trash/Trash': t('Trash'),
-  };
 
   if (isOutbox(folder)) return t('Outbox');
-  return (role && names[`${role}/${name}`]) || name;
+  return role === name.toLowerCase() ? folderName(name) : name;
 }
 
 /* "Projects / 2026" */

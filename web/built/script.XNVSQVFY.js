@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.SAG4ZIIL.js";import"./chunk.UPQ33SXL.js";import"./chunk.WHNUE4OR.js";import"./chunk.4KLMDKWC.js";import"./chunk.GRLAPBUY.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.WYXMNX65.js";import"./chunk.GIU37AZI.js";import"./chunk.2Q6DMULG.js";import"./chunk.UPQ33SXL.js";import"./chunk.WHNUE4OR.js";import"./chunk.4KLMDKWC.js";import"./chunk.GRLAPBUY.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.4EBH6D3T.js";import"./chunk.W5R7QSAN.js";import"./chunk.VCOTZWCU.js";import"./chunk.YTEF4EDX.js";import"./chunk.SOQUFMSK.js";import"./chunk.2Q6DMULG.js";import"./chunk.UPQ33SXL.js";import"./chunk.WHNUE4OR.js";import"./chunk.4KLMDKWC.js";import"./chunk.GRLAPBUY.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};

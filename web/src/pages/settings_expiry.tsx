@@ -1,0 +1,65 @@
+/* The setting `expire`, "{Trash 30 days, News 12h}", as a field for each folder. */
+import type { JSX } from 'preact';
+
+import { folderName } from '../format.ts';
+import { Field, type FormValues } from '../forms.tsx';
+import { t } from '../i18n.ts';
+import { amountOf, itemsOf, withUnit } from './settings_units.ts';
+
+const USUAL = ['Trash', 'Junk'];
+const PREFIX = 'folder:'; // of the fields' names
+const DAY_S = 86400;
+
+function rulesOf(value: string): [folder: string, time: string][] {
+  return itemsOf(value).flatMap((item) => {
+    const text = item.replace(/^"(.*)"$/, (_, quoted) => quoted.replace(/\\(.)/g, '$1'));
+    const [, folder, time] = /^(.+?) +(\d+ *[a-z]+)$/i.exec(text) ?? [];
+
+    return folder && time ? [[USUAL.find((name) => name.toLowerCase() === folder.toLowerCase()) ?? folder, time]] : [];
+  });
+}
+
+export function expiryText(value: string): string {
+  const rules = rulesOf(value).map(([folder, time]) => `${folderName(folder)} ${withUnit(time, 'days')}`);
+
+  return rules.join(', ') || t('setting|Off');
+}
+
+/* A time that is not in whole days stays as it was written. */
+function daysOf(time = ''): string {
+  const [n, unit] = amountOf(time, 'days') ?? [];
+
+  return unit?.factor === DAY_S ? String(n) : time;
+}
+
+export function ExpiryFields({ value }: { value: string }): JSX.Element {
+  const times = new Map(rulesOf(value));
+
+  return (
+    <>
+      {[...new Set([...USUAL, ...times.keys()])].map((folder) => (
+        <Field
+          key={folder}
+          label={t('Days in {folder}', { folder: folderName(folder) })}
+          name={PREFIX + folder}
+          initial={daysOf(times.get(folder))}
+          placeholder={t('no limit')}
+          inputmode="numeric"
+          autocomplete="off"
+        />
+      ))}
+      <div class="beside">
+        <Field label={t('Another folder')} name="other" autocomplete="off" />
+        <Field label={t('Days in that folder')} name="time" inputmode="numeric" autocomplete="off" />
+      </div>
+    </>
+  );
+}
+
+export function typedExpiry({ other = '', time = '', ...fields }: FormValues): string {
+  const listed = Object.entries(fields).filter(([name, days]) => name.startsWith(PREFIX) && days?.trim());
+  const rules = listed.map(([name, days]) => `${name.slice(PREFIX.length)} ${days?.trim()}`);
+
+  if (other.trim() || time.trim()) rules.push(`${other.trim()} ${time.trim()}`); // the node refuses half a rule
+  return rules.length ? `{${rules.map((rule) => JSON.stringify(rule.replace(/ \d+$/, '$& days'))).join(', ')}}` : 'off';
+}
