@@ -583,22 +583,33 @@ struct control_talk {
 	struct buf *said; /* NULL: standard output and error */
 };
 
-enum fail control_talk_on(int fd, int argc, const char *const *argv, struct control_talk **out, struct failure *why)
+enum fail control_talk_begin(int fd, int argc, const char *const *argv, struct failure *why)
 {
-	struct control_talk *t;
-	enum fail f = send_request(fd, argc, argv, VIEW_NONE, isatty(STDERR_FILENO), why);
+	const enum fail f = send_request(fd, argc, argv, VIEW_NONE, isatty(STDERR_FILENO), why);
 
-	if (f != FAIL_NONE) {
+	if (f != FAIL_NONE)
 		(void)close(fd);
-		return f;
-	}
+	return f;
+}
+
+struct control_talk *control_talk_continue(int fd)
+{
+	struct control_talk *t = mem_zalloc(sizeof(*t));
+
 	(void)fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK);
-	t = mem_zalloc(sizeof(*t));
 	t->fd = fd;
 	buf_init(&t->out, TELL_AHEAD + CONTROL_FRAME_MAX + 8);
 	buf_init(&t->in, HEARD_MAX);
-	*out = t;
-	return FAIL_NONE;
+	return t;
+}
+
+enum fail control_talk_on(int fd, int argc, const char *const *argv, struct control_talk **out, struct failure *why)
+{
+	const enum fail f = control_talk_begin(fd, argc, argv, why);
+
+	if (f == FAIL_NONE)
+		*out = control_talk_continue(fd);
+	return f;
 }
 
 enum fail control_talk_open(const char *data, int argc, const char *const *argv, struct control_talk **out,

@@ -52,6 +52,10 @@ FAIL_CHECK enum fail control_talk_open(const char *data, int argc, const char *c
 /* The same over a socket, taken over, whose other end control_serve has. */
 FAIL_CHECK enum fail control_talk_on(int fd, int argc, const char *const *argv, struct control_talk **out,
 				     struct failure *why);
+/* The two halves of control_talk_on, for two processes: the one that talks cannot choose the command.  The first closes
+ * the socket if it fails. */
+FAIL_CHECK enum fail control_talk_begin(int fd, int argc, const char *const *argv, struct failure *why);
+struct control_talk *control_talk_continue(int fd);
 /* From now on, what the command says to people is appended to `said`, and not printed. */
 void control_talk_capture(struct control_talk *t, struct buf *said);
 /* Sends nothing more, and reads until the command has ended.  Blocks. */

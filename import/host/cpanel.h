@@ -25,7 +25,7 @@ struct cpanel_options {
 	bool is_dry_run;  /* messages are unpacked as empty files */
 };
 
-/* Blocks on the disk. */
+/* Archives need the plan's scratch directory.  Blocks on the disk. */
 void cpanel_read(struct host_plan *p, const struct cpanel_options *options);
 
 #endif

@@ -306,7 +306,7 @@ static enum fail unpack_file(struct backup_tar *t, const char *path, struct fail
 	enum fail f = n < 0 ? fail_errno(why, errno, "cannot read it") : FAIL_NONE;
 
 	if (f == FAIL_NONE && !t->plan->scratch)
-		f = scratch_create(&t->plan->scratch, why);
+		f = fail_with(why, FAIL_REFUSED, "%s", t->plan->no_scratch.text);
 	if (f != FAIL_NONE)
 		return f;
 	t->directory = unused_directory(t->plan, path);

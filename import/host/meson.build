@@ -1,5 +1,5 @@
 uses = ['lib/base', 'objstore', 'mailbox', 'filter/sieve', 'import/sources']
-public = ['cpanel.h', 'dovecot.h', 'files.h', 'plan.h', 'scratch.h']
+public = ['cpanel.h', 'dovecot.h', 'files.h', 'plan.h', 'plan_packet.h', 'scratch.h']
 
 import_host = static_library('import_host',
   'cpanel.c',
@@ -14,6 +14,7 @@ import_host = static_library('import_host',
   'dovecot_variables.c',
   'files.c',
   'plan.c',
+  'plan_packet.c',
   'postfix.c',
   'postfix_conf.c',
   'postfix_pattern.c',

@@ -69,11 +69,12 @@ struct host_plan {
 	GPtrArray *lists, *maps; /* all that host_list and host_map have returned */
 	struct host_table domains, users, aliases;
 	GPtrArray *omissions;
-	GHashTable *incomplete;   /* the names of aliases with a target that was omitted */
-	GHashTable *spellings;    /* targets that have capitals, by "ALIAS TARGET" */
-	const char *delimiters;   /* of subaddresses; NULL: unknown */
-	const char *short_logins; /* what lets users log in without a domain, or NULL */
-	struct scratch *scratch;  /* unpacked archives, or NULL */
+	GHashTable *incomplete;    /* the names of aliases with a target that was omitted */
+	GHashTable *spellings;     /* targets that have capitals, by "ALIAS TARGET" */
+	const char *delimiters;    /* of subaddresses; NULL: unknown */
+	const char *short_logins;  /* what lets users log in without a domain, or NULL */
+	struct scratch *scratch;   /* for unpacked archives; the plan owns it */
+	struct failure no_scratch; /* why that is NULL */
 };
 
 void host_plan_init(struct host_plan *p);

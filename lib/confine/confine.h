@@ -17,8 +17,10 @@
 /* A file, or a directory with everything below it.  The rule follows the inode, so it ends when the path is replaced.
  */
 struct confine_path {
-	const char *path; /* skipped if NULL or missing */
-	bool is_writable; /* including creating, renaming and removing; never symbolic links or devices */
+	const char *path;    /* skipped if NULL or missing */
+	bool is_writable;    /* including creating, renaming and removing; never devices */
+	bool has_symlinks;   /* they may be created in it */
+	bool is_only_listed; /* its directories can be read, but not its files */
 };
 
 /* Fails if the kernel cannot do confine_files. */
@@ -32,7 +34,9 @@ enum confine_profile {
 	/* Memory, clocks, random numbers, and reading, writing and polling the descriptors that it has.  It cannot open
 	 * files, so load iconv modules, OpenSSL's configuration and the time zone before. */
 	CONFINE_COMPUTE,
-	/* The same, and threads, files and sockets. */
+	/* The same, and files, without changing their owner or mode. */
+	CONFINE_READER,
+	/* The same as CONFINE_COMPUTE, and threads, files and sockets. */
 	CONFINE_SERVER,
 };
 

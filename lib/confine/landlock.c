@@ -77,6 +77,12 @@ static void allow(struct ruleset *r, const char *path, uint64_t rights)
 	(void)close(fd);
 }
 
+static uint64_t rights_of(const struct confine_path *p)
+{
+	return (p->is_only_listed ? LANDLOCK_ACCESS_FS_READ_DIR : READING) | (p->is_writable ? WRITING : 0) |
+	       (p->has_symlinks ? LANDLOCK_ACCESS_FS_MAKE_SYM : 0);
+}
+
 static void allow_sanitizer(struct ruleset *r)
 {
 	const char *options = secure_getenv("LSAN_OPTIONS");
@@ -108,7 +114,7 @@ enum fail confine_files(const struct confine_path *paths, size_t n, struct failu
 	if (r.fd < 0)
 		return fail_errno(why, errno, "cannot create a Landlock ruleset");
 	for (size_t i = 0; i < n; i++)
-		allow(&r, paths[i].path, paths[i].is_writable ? READING | WRITING : READING);
+		allow(&r, paths[i].path, rights_of(&paths[i]));
 	if (CONFINE_HAS_SANITIZER)
 		allow_sanitizer(&r);
 	if (!r.error &&

@@ -32,19 +32,22 @@ static const char computing[] =
 	"getuid getuid32 geteuid geteuid32 getgid getgid32 getegid getegid32 getrandom sched_yield sched_getaffinity "
 	"getcpu sysinfo uname ";
 
-/* Also allowed with CONFINE_SERVER.  Landlock decides which files they reach. */
-static const char serving[] =
-	/* files */
+/* Also allowed with CONFINE_READER and CONFINE_SERVER.  Landlock decides which files they reach. */
+static const char using_files[] =
 	"open openat creat stat stat64 lstat lstat64 newfstatat fstatat64 statx statfs statfs64 fstatfs fstatfs64 "
 	"access faccessat faccessat2 readlink readlinkat getdents getdents64 getcwd mkdir mkdirat rmdir unlink "
-	"unlinkat rename renameat renameat2 link linkat chmod fchmod fchmodat fchown fchown32 utimensat "
-	"utimensat_time64 umask memfd_create "
+	"unlinkat link linkat utimensat utimensat_time64 ftruncate ftruncate64 fadvise64 fadvise64_64 "
+	"arm_fadvise64_64 dup ";
+
+/* Also allowed with CONFINE_SERVER. */
+static const char serving[] =
+	/* files */
+	"rename renameat renameat2 chmod fchmod fchmodat fchown fchown32 umask memfd_create "
 	/* their contents */
 	"preadv preadv2 pwritev pwritev2 fsync fdatasync syncfs sync_file_range sync_file_range2 arm_sync_file_range "
-	"msync mincore ftruncate ftruncate64 fallocate fadvise64 fadvise64_64 arm_fadvise64_64 readahead "
-	"copy_file_range sendfile sendfile64 flock "
+	"msync mincore fallocate readahead copy_file_range sendfile sendfile64 flock "
 	/* descriptors and events */
-	"dup dup2 dup3 pipe pipe2 eventfd eventfd2 epoll_create epoll_create1 epoll_ctl epoll_wait "
+	"dup2 dup3 pipe pipe2 eventfd eventfd2 epoll_create epoll_create1 epoll_ctl epoll_wait "
 	"epoll_pwait epoll_pwait2 select _newselect pselect6 pselect6_time64 timerfd_create timerfd_settime "
 	"timerfd_settime64 timerfd_gettime timerfd_gettime64 "
 	/* sockets */
@@ -106,14 +109,28 @@ static void allow_computing(struct filter *f)
 	allow_if(f, SCMP_SYS(tgkill), 0, (uint32_t)getpid());
 }
 
-static void allow_serving(struct filter *f)
+static void allow_using_files(struct filter *f)
 {
-	static const uint32_t families[] = { AF_UNIX, AF_INET, AF_INET6 };
 	static const uint32_t ioctls[] = { FIONREAD, FIONBIO, FIOCLEX, TIOCOUTQ, TCGETS, SIOCGIFINDEX, SIOCGIFNAME };
 	/* Not F_SETOWN, by which the kernel would signal another process. */
 	static const uint32_t fcntls[] = { F_DUPFD,     F_DUPFD_CLOEXEC, F_GETFD,      F_SETFD,     F_GETFL,
 					   F_SETFL,     F_GETLK,         F_SETLK,      F_SETLKW,    F_OFD_GETLK,
 					   F_OFD_SETLK, F_OFD_SETLKW,    F_GETPIPE_SZ, F_SETPIPE_SZ };
+
+	allow_all(f, using_files);
+	if (CONFINE_HAS_SANITIZER) /* it may use the following calls with any arguments */
+		return;
+	for (size_t i = 0; i < COUNT(ioctls); i++)
+		allow_if(f, SCMP_SYS(ioctl), 1, ioctls[i]);
+	for (size_t i = 0; i < COUNT(fcntls); i++) {
+		allow_if(f, SCMP_SYS(fcntl), 1, fcntls[i]);
+		allow_if(f, SCMP_SYS(fcntl64), 1, fcntls[i]);
+	}
+}
+
+static void allow_serving(struct filter *f)
+{
+	static const uint32_t families[] = { AF_UNIX, AF_INET, AF_INET6 };
 #ifdef __s390__
 	const unsigned clone_flags = 1;
 #else
@@ -128,12 +145,6 @@ static void allow_serving(struct filter *f)
 				 SCMP_A2(SCMP_CMP_EQ, 0)));
 	if (CONFINE_HAS_SANITIZER) /* it may use the following calls with any arguments */
 		return;
-	for (size_t i = 0; i < COUNT(ioctls); i++)
-		allow_if(f, SCMP_SYS(ioctl), 1, ioctls[i]);
-	for (size_t i = 0; i < COUNT(fcntls); i++) {
-		allow_if(f, SCMP_SYS(fcntl), 1, fcntls[i]);
-		allow_if(f, SCMP_SYS(fcntl64), 1, fcntls[i]);
-	}
 	allow_if(f, SCMP_SYS(prlimit64), 0, 0);
 	/* A filter cannot read the flags of clone3, so the C library must fall back to clone. */
 	note(f, seccomp_rule_add(f->ctx, SCMP_ACT_ALLOW, SCMP_SYS(clone), 1,
@@ -149,6 +160,10 @@ enum fail confine_calls(enum confine_profile profile, struct failure *why)
 	note(&f, seccomp_attr_set(f.ctx, SCMP_FLTATR_API_SYSRAWRC, 1));
 	note(&f, seccomp_attr_set(f.ctx, SCMP_FLTATR_CTL_TSYNC, 1));
 	allow_computing(&f);
+	if (profile != CONFINE_COMPUTE)
+		allow_using_files(&f);
+	if (profile == CONFINE_READER)
+		allow_all(&f, "symlink symlinkat ");
 	if (profile == CONFINE_SERVER)
 		allow_serving(&f);
 	if (CONFINE_HAS_SANITIZER)

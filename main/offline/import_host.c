@@ -4,8 +4,10 @@
 #include "import/host/cpanel.h"
 #include "import/host/dovecot.h"
 #include "import/host/files.h"
+#include "import/host/plan_packet.h"
 #include "mailbox/alias_rule.h"
 #include "mailbox/subaddress.h"
+#include "main/offline/host_reader.h"
 #include "main/offline/subprocess.h"
 
 #include "lib/base/banned.h"
@@ -40,32 +42,95 @@ static char *run_doveconf(struct host_import *h, const char *root)
 	return NULL;
 }
 
-static void read_dovecot(struct host_import *h, const struct command_args *args)
-{
-	const char *root = args->old_host.root;
-	const struct dovecot_options options = { .root = root ? host_real_path(h->plan, root) : "/",
-						 .passwd = args->old_host.passwd,
-						 .virtual_maps = args->old_host.virtual_maps,
-						 .domain = args->old_host.domain };
-	char *text = args->n == 0 ? run_doveconf(h, root)
-				  : host_read_required(h->plan, strcmp(args->words[0], "-") == 0 ? "/dev/stdin"
-												 : args->words[0]);
+struct plan_reader {
+	struct host_reader reader;
+	const struct command_args *args;
+	char *doveconf; /* NULL for cPanel */
+	bool is_dry_run;
+};
 
-	if (text)
-		dovecot_read(h->plan, text, &options);
+static void read_confined(struct host_reader *reader, struct buf *answer)
+{
+	const struct plan_reader *r = (const struct plan_reader *)reader;
+	const struct command_args *args = r->args;
+	const char *root = args->old_host.root;
+	struct host_plan *p = reader->plan;
+
+	if (r->doveconf)
+		dovecot_read(p, r->doveconf,
+			     &(struct dovecot_options){ .root = root ? host_real_path(p, root) : "/",
+							.passwd = args->old_host.passwd,
+							.virtual_maps = args->old_host.virtual_maps,
+							.domain = args->old_host.domain });
+	else
+		cpanel_read(p, &(struct cpanel_options){ args->words, (size_t)args->n, root, r->is_dry_run });
+	host_plan_put(p, answer);
 }
 
-static void read_plan(struct host_import *h, const struct import_call *call)
+static GPtrArray *given_paths(struct host_plan *p, const struct command_args *args)
+{
+	char *tables = host_text(p, "%s", args->old_host.virtual_maps ? args->old_host.virtual_maps : ""), *table;
+	const char *const others[] = { args->old_host.root, args->old_host.passwd,
+				       p->scratch ? scratch_path(p->scratch) : NULL };
+	GPtrArray *paths = host_list(p);
+
+	for (int i = 0; i < args->n; i++)
+		g_ptr_array_add(paths, (char *)args->words[i]);
+	for (size_t i = 0; i < G_N_ELEMENTS(others); i++)
+		if (others[i])
+			g_ptr_array_add(paths, (char *)others[i]);
+	while ((table = host_next_item(&tables, ",")))
+		g_ptr_array_add(paths, table);
+	return paths;
+}
+
+/* False: the plan must not be applied. */
+static bool await_plan(struct host_import *h, struct plan_reader *r)
+{
+	struct packet_reader packet;
+	struct failure why;
+	struct buf answer;
+	enum fail f;
+
+	buf_init(&answer, SIZE_MAX);
+	f = host_reader_run(&r->reader, &answer, &why);
+	if (f == FAIL_NONE) {
+		packet = (struct packet_reader){ buf_view(&answer) };
+		g_ptr_array_set_size(h->plan->omissions, 0); /* the reader has inherited them */
+		host_plan_take(h->plan, &packet);
+		if (!packet_is_complete(&packet))
+			f = fail_with(&why, FAIL_CORRUPT, HOST_MALFORMED);
+	}
+	buf_finish(&answer);
+	if (f != FAIL_NONE)
+		host_error(h->plan, "the old host", "%s", why.text);
+	return f == FAIL_NONE;
+}
+
+static bool read_plan(struct host_import *h, const struct import_call *call)
 {
 	const struct command_args *args = call->args;
+	struct plan_reader r = { .args = args, .is_dry_run = h->is_dry_run };
 	const char *root = args->old_host.root;
+	struct host_plan *p = h->plan;
 
-	if (root && !host_is_directory(root))
-		host_error(h->plan, root, "--root needs a directory");
-	else if (call->command->format == MAIL_IN_DOVECOT)
-		read_dovecot(h, args);
-	else
-		cpanel_read(h->plan, &(struct cpanel_options){ args->words, (size_t)args->n, root, h->is_dry_run });
+	if (root && !host_is_directory(root)) {
+		host_error(p, root, "--root needs a directory");
+		return false;
+	}
+	if (call->command->format == MAIL_IN_DOVECOT) {
+		r.doveconf = args->n == 0 ? run_doveconf(h, root)
+					  : host_read_required(p, strcmp(args->words[0], "-") == 0 ? "/dev/stdin"
+												   : args->words[0]);
+		if (!r.doveconf)
+			return false;
+	} else {
+		(void)!scratch_create(&p->scratch, &p->no_scratch); /* an error only if there is an archive */
+	}
+	h->given = given_paths(p, args);
+	r.reader = (struct host_reader){ h->conf, p, "/", h->given, p->scratch, read_confined };
+	host_reader_check(h->conf);
+	return await_plan(h, &r);
 }
 
 /* Applying. -------------------------------------------------------------------------------------------------------- */
@@ -359,13 +424,14 @@ int import_host_run(const struct import_call *call, const struct conf *conf)
 	buf_init(&h.said, SIZE_MAX);
 	if (!as_json && call->args->n > 0)
 		import_print_notice("reading %s%s", call->args->words[0], call->args->n > 1 ? " and more" : "");
-	read_plan(&h, call);
-	if (plan.domains.items->len > 0 && apply_plan(&h, !as_json && !h.is_dry_run))
+	(void)!scratch_create(&h.spool, NULL); /* a reader that needs it reports its lack */
+	if (read_plan(&h, call) && plan.domains.items->len > 0 && apply_plan(&h, !as_json && !h.is_dry_run))
 		code = report(&h, as_json);
 	else
 		code = give_up(&plan);
 	buf_finish(&h.said);
 	host_plan_finish(&plan);
+	scratch_destroy(&h.spool); /* last, because the other remover has inherited its pipe */
 	return code;
 }
 

@@ -14,10 +14,14 @@ int import_host_run(const struct import_call *call, const struct conf *conf);
 /* The arguments of a command. */
 #define HOST_WORDS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
+#define HOST_MALFORMED "the process that read these files has given a malformed answer"
+
 struct host_import {
 	struct host_plan *plan;
 	const struct conf *conf;
 	bool is_dry_run;
+	GPtrArray *given;           /* as in struct host_reader */
+	struct scratch *spool;      /* for the readers of mail, or NULL */
 	const char *new_delimiters; /* what recipient_delimiter was set to, or NULL */
 	struct buf said;            /* the output of the last command */
 };

@@ -4,6 +4,8 @@
 #include "admin/control.h"
 #include "admin/import/report.h"
 #include "admin/import/sender.h"
+#include "import/host/plan_packet.h"
+#include "main/offline/host_reader.h"
 #include "main/offline/import_host.h"
 #include "main/offline/stopped.h"
 
@@ -74,7 +76,15 @@ json_t *host_import_list(struct host_import *h, const char *what, const char *co
 	return by_name;
 }
 
-/* Mail. ------------------------------------------------------------------------------------------------------------ */
+/* Mail, in the confined reader. ------------------------------------------------------------------------------------ */
+
+struct mail_reader {
+	struct host_reader reader;
+	struct host_import *host;
+	struct host_user *user;
+	const struct host_mail *mail;
+	pid_t stand_in; /* for a stopped node, or 0 */
+};
 
 struct mail_transfer {
 	struct import_observer observer;
@@ -117,46 +127,42 @@ static void add_results(struct mail_transfer *t)
 			   (unsigned long long)missing);
 }
 
-static enum fail send_source(struct mail_transfer *t, struct import_source *source, struct failure *why)
+static enum fail send_source(struct mail_reader *r, struct mail_transfer *t, struct import_source *source,
+			     struct failure *why)
 {
-	const char *words[IMPORT_WORDS_MAX];
-	const int n = import_sender_words(&t->sender, words);
 	struct control_talk *talk = NULL;
 	struct host_import *h = t->host;
-	pid_t child = 0;
 	int fd = -1;
-	enum fail f = connect_node(h, &fd, &child, why);
+	enum fail f = host_reader_connect(&r->reader, &fd, why);
 
-	if (f == FAIL_NONE)
-		f = control_talk_on(fd, n, words, &talk, why);
+	buf_clear(&h->said);
 	if (f == FAIL_NONE) {
+		talk = control_talk_continue(fd);
 		control_talk_capture(talk, &h->said);
 		f = import_send(&t->sender, source, talk, why);
 		control_talk_drain(talk);
 	}
 	control_talk_close(&talk);
-	if (child > 0)
-		(void)waitpid(child, NULL, 0);
 	if (f != FAIL_NONE && h->said.len > 0) /* the control socket carries no error class */
 		return fail_with(why, strstr(refusal(h), "quota") ? FAIL_FULL : FAIL_REFUSED, "%s", refusal(h));
 	return f;
 }
 
-static enum fail transfer(struct host_import *h, struct host_user *u, const struct host_mail *m,
-			  struct import_source *source, struct failure *why)
+static enum fail transfer(struct mail_reader *r, struct import_source *source, struct failure *why)
 {
-	struct mail_transfer t = { .observer = { take_notice, show_progress, -1 }, .host = h, .user = u };
+	struct mail_transfer t = { .observer = { take_notice, show_progress, -1 }, .host = r->host, .user = r->user };
+	const struct host_mail *m = r->mail;
 	enum fail f;
 
 	t.sender = (struct import_sender){ .observer = &t.observer,
 					   .kind = m->format,
 					   .old = m->identity ? &m->identity : &m->path,
 					   .n_old = 1,
-					   .user = u->name,
+					   .user = r->user->name,
 					   .into = m->folder,
 					   .roles = m->roles,
 					   .mailboxes = json_array() };
-	f = send_source(&t, source, why);
+	f = send_source(r, &t, source, why);
 	import_progress_end();
 	add_results(&t);
 	json_decref(t.sender.mailboxes);
@@ -185,18 +191,25 @@ static enum fail open_source(const struct host_mail *m, struct import_source **o
 	return import_source_open_maildir(m->path, out, why);
 }
 
-enum fail host_import_mail(struct host_import *h, struct host_user *u, const struct host_mail *m)
+/* The answer has the outcome, the numbers of messages and of new ones, and the omissions. */
+static void read_confined(struct host_reader *reader, struct buf *answer)
 {
+	struct mail_reader *r = (struct mail_reader *)reader;
+	const struct host_mail *m = r->mail;
 	struct import_source *source = NULL;
+	struct host_import *h = r->host;
+	struct host_user *u = r->user;
 	struct failure why;
 	enum fail f;
 
+	g_ptr_array_set_size(h->plan->omissions, 0);
+	u->messages = u->imported = 0;
 	fence_set(&m->fence);
 	f = open_source(m, &source, &why);
 	if (f == FAIL_NONE && h->is_dry_run)
 		count_messages(h, u, source);
 	else if (f == FAIL_NONE)
-		f = transfer(h, u, m, source, &why);
+		f = transfer(r, source, &why);
 	fence_set(NULL);
 	if (f == FAIL_NOTFOUND && !source)
 		host_omit(h->plan, u->name, "%s", why.text);
@@ -207,5 +220,64 @@ enum fail host_import_mail(struct host_import *h, struct host_user *u, const str
 			host_error(h->plan, u->name, "%s: %s", source->skipped->at[i].path,
 				   source->skipped->at[i].reason);
 	import_source_close(&source);
+	packet_put_u32(answer, f);
+	packet_put_i64(answer, (int64_t)u->messages);
+	packet_put_i64(answer, (int64_t)u->imported);
+	host_omissions_put(h->plan, answer);
+}
+
+/* Mail, in the command's own process. ------------------------------------------------------------------------------ */
+
+/* The reader gets a connection on which it can only import mail for this user. */
+static enum fail begin_import(struct host_reader *reader, int *out, struct failure *why)
+{
+	struct mail_reader *r = (struct mail_reader *)reader;
+	const char *words[IMPORT_WORDS_MAX];
+	const int n =
+		import_sender_words(&(struct import_sender){ .kind = r->mail->format, .user = r->user->name }, words);
+	int fd = -1;
+	enum fail f = connect_node(r->host, &fd, &r->stand_in, why);
+
+	if (f == FAIL_NONE)
+		f = control_talk_begin(fd, n, words, why);
+	if (f == FAIL_NONE)
+		*out = fd;
+	return f;
+}
+
+static enum fail take_answer(struct host_plan *p, struct host_user *u, struct view answer)
+{
+	struct packet_reader packet = { answer };
+	const enum fail f = (enum fail)packet_u32(&packet, FAIL_LOCKED);
+
+	u->messages += (uint64_t)packet_i64(&packet, 0, INT64_MAX);
+	u->imported += (uint64_t)packet_i64(&packet, 0, INT64_MAX);
+	host_omissions_take(p, &packet);
+	if (packet_is_complete(&packet))
+		return f;
+	host_error(p, u->name, HOST_MALFORMED);
+	return FAIL_CORRUPT;
+}
+
+enum fail host_import_mail(struct host_import *h, struct host_user *u, const struct host_mail *m)
+{
+	struct mail_reader r = { { h->conf, h->plan, m->fence.root, h->given, h->spool, read_confined,
+				   h->is_dry_run ? NULL : begin_import },
+				 h,
+				 u,
+				 m };
+	struct failure why;
+	struct buf answer;
+	enum fail f;
+
+	buf_init(&answer, SIZE_MAX);
+	f = host_reader_run(&r.reader, &answer, &why);
+	if (r.stand_in > 0)
+		(void)waitpid(r.stand_in, NULL, 0);
+	if (f == FAIL_NONE)
+		f = take_answer(h->plan, u, buf_view(&answer));
+	else
+		host_error(h->plan, u->name, "%s: %s", m->path, why.text);
+	buf_finish(&answer);
 	return f;
 }

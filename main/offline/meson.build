@@ -1,4 +1,4 @@
-uses = ['lib/base', 'lib/age', 'lib/net', 'lib/auth', 'lib/dnscheck', 'lib/dnspublish', 'objstore', 'mailbox', 'mailbox/mime',
+uses = ['lib/base', 'lib/age', 'lib/confine', 'lib/net', 'lib/auth', 'lib/dnscheck', 'lib/dnspublish', 'objstore', 'mailbox', 'mailbox/mime',
   'merge', 'replicate', 'replicate/cluster', 'replicate/erasure', 'filter/score', 'sendmail', 'node/conf', 'backup',
   'import/sources', 'import/host', 'import', 'services/system', 'services/dns', 'services/bucket', 'admin']
 public = ['backup_prune.h', 'import.h', 'init.h', 'init_from.h', 'self_signed.h', 'setup.h', 'stopped.h', 'thin_conf.h']
@@ -6,6 +6,7 @@ public = ['backup_prune.h', 'import.h', 'init.h', 'init_from.h', 'self_signed.h'
 offline = static_library('offline',
   'hostname.c',
   'backup_prune.c',
+  'host_reader.c',
   'import.c',
   'import_host.c',
   'import_host_node.c',

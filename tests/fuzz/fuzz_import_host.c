@@ -1,11 +1,13 @@
 /* The configuration of an old host.  The sections are the output of `doveconf -n`, and then the files below.  Every
- * name in the plan has a domain there, no name is both a user and an alias, and all mail is below the root. */
+ * name in the plan has a domain there, no name is both a user and an alias, and all mail is below the root.
+ * Its packet is accepted, and gives the same packet again.  The whole input is also read as a packet. */
 #include <fcntl.h>
 #include <unistd.h>
 
 #include "import/host/cpanel.h"
 #include "import/host/dovecot.h"
 #include "import/host/files.h"
+#include "import/host/plan_packet.h"
 #include "import/host/scratch.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -39,6 +41,37 @@ static void write_file(const char *root, const char *name, struct view content)
 	g_free(path);
 }
 
+static void check_packet(struct host_plan *p)
+{
+	struct packet_reader reader;
+	struct buf packet, again;
+	struct host_plan copy;
+
+	buf_init(&packet, SIZE_MAX);
+	buf_init(&again, SIZE_MAX);
+	host_plan_init(&copy);
+	host_plan_put(p, &packet);
+	reader = (struct packet_reader){ buf_view(&packet) };
+	host_plan_take(&copy, &reader);
+	host_plan_put(&copy, &again);
+	assert(packet_is_complete(&reader) && view_equal(buf_view(&packet), buf_view(&again)));
+	host_plan_finish(&copy);
+	buf_finish(&again);
+	buf_finish(&packet);
+}
+
+static void take_as_packet(struct view input)
+{
+	struct packet_reader reader = { input };
+	struct host_plan plan;
+
+	host_plan_init(&plan);
+	host_plan_take(&plan, &reader);
+	if (!reader.is_malformed)
+		check_packet(&plan);
+	host_plan_finish(&plan);
+}
+
 static void check_and_finish(struct host_plan *p, const char *root)
 {
 	for (unsigned i = 0; i < p->users.items->len; i++) {
@@ -55,6 +88,7 @@ static void check_and_finish(struct host_plan *p, const char *root)
 		assert(g_hash_table_contains(p->domains.by_name, strchr(a->name, '@') + 1));
 		assert(a->targets->len > 0 && !g_hash_table_contains(p->users.by_name, a->name));
 	}
+	check_packet(p);
 	host_plan_finish(p);
 }
 
@@ -75,7 +109,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	dovecot_read(&plan, arena_str(&plan.arena, doveconf), &(struct dovecot_options){ .root = root });
 	check_and_finish(&plan, root);
 	host_plan_init(&plan);
+	(void)fail_with(&plan.no_scratch, FAIL_REFUSED, "no archives");
 	cpanel_read(&plan, &(struct cpanel_options){ .paths = &root, .n_paths = 1, .root = root });
 	check_and_finish(&plan, root);
+	take_as_packet(view_of(data, len));
 	return 0;
 }

@@ -1,0 +1,37 @@
+/* main/offline/host_reader.h - the confined child process in which an import reads the files of an old host.
+ *
+ * The import runs as root, and customers have written those files.  A reader can write only to its scratch directory,
+ * cannot read the node's data directory or a device, and cannot run a program or open a socket. */
+#ifndef MAIN_OFFLINE_HOST_READER_H
+#define MAIN_OFFLINE_HOST_READER_H
+
+#include "import/host/plan.h"
+#include "import/host/scratch.h"
+#include "lib/base/buf.h"
+#include "node/conf/conf.h"
+
+struct host_reader {
+	const struct conf *conf;
+	struct host_plan *plan;
+	const char *root;              /* what it may read, besides the system's libraries */
+	const GPtrArray *given;        /* the paths that the administrator has named, and where archives are unpacked */
+	const struct scratch *scratch; /* or NULL */
+
+	/* Runs in the child. */
+	void (*read)(struct host_reader *r, struct buf *answer);
+	/* Runs in the parent for host_reader_connect, at most once, and returns a socket.  NULL: the reader gets none.
+	 */
+	enum fail (*connect)(struct host_reader *r, int *fd, struct failure *why);
+
+	int channel; /* internal */
+};
+
+/* Prints a notice if this kernel cannot confine a reader's access to files. */
+void host_reader_check(const struct conf *conf);
+/* Forks the reader, and waits for its answer, which is untrusted.  The process must be single-threaded.
+ * FAIL_CORRUPT: the reader has crashed. */
+FAIL_CHECK enum fail host_reader_run(struct host_reader *r, struct buf *answer, struct failure *why);
+/* In the child: has the parent call `connect`. */
+FAIL_CHECK enum fail host_reader_connect(struct host_reader *r, int *fd, struct failure *why);
+
+#endif
