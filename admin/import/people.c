@@ -92,18 +92,40 @@ static bool may_be_password(struct view text)
 	return false;
 }
 
-/* Reads an address, with a name in another cell or as in "Ada Lovelace <ada@example.org>". */
+static bool is_blank(uint8_t c)
+{
+	return c == ' ' || c == '\t';
+}
+
+/* Returns the word with the '@', and sets the name to the other words: "Ada Lovelace ada@example.org". */
+static struct view split_at_blanks(struct arena *arena, struct view cell, struct person *p)
+{
+	size_t begin = view_find(cell, 0, '@'), end = begin;
+
+	while (begin > 0 && !is_blank(cell.at[begin - 1]))
+		begin--;
+	while (end < cell.len && !is_blank(cell.at[end]))
+		end++;
+	if (cell.at[begin] == '@' || cell.at[end - 1] == '@') /* a blank within the address */
+		return cell;
+	p->name = joined(arena, typed_trim(view_sub(cell, 0, begin)), " ", typed_trim(view_from(cell, end)));
+	return view_sub(cell, begin, end - begin);
+}
+
+/* Reads an address, with a name in another cell, beside it, or as in "Ada Lovelace <ada@example.org>". */
 static enum fail read_line(struct people_reader *r, const struct csv_row *row, struct person *p, struct failure *why)
 {
 	const size_t at = find_address(row);
 	struct view cell = at < row->n ? row->cells[at] : VIEW("");
-	unsigned names = 0;
+	unsigned names;
 
 	if (view_find(cell, 0, '<') < cell.len && cell.at[cell.len - 1] == '>') {
 		p->name = arena_copy(r->arena, typed_trim(view_cut(&cell, '<')));
-		names = p->name.len > 0;
 		cell.len--;
+	} else if (has_at(cell)) {
+		cell = split_at_blanks(r->arena, cell, p);
 	}
+	names = p->name.len > 0;
 	p->address = arena_copy(r->arena, typed_trim(cell));
 	for (size_t i = 0; i < row->n; i++)
 		if (i != at && row->cells[i].len > 0 && names++ == 0)

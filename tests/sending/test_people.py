@@ -78,6 +78,7 @@ class People(unittest.TestCase):
         for number, (text, encoding) in enumerate((
                 ("Vorname;Name;E-Mail;Passwort\r\nJörg;Maß;{};x1\r\n", "cp1252"), ("Jörg Maß\t{}\r\n", "utf-16"),
                 ('Email Address,Display Name\n\n{}," Jörg Maß"\n', "utf-8-sig"), ("Jörg Maß <{}>", "utf-8"),
+                ("Jörg Maß {}\n", "utf-8"), ("{}  Jörg Maß", "utf-8"),
                 ("Last name,First name,Username,Email\nMaß,Jörg,jm,{}\n", "utf-8"))):
             path.write_bytes(text.format(f"JM{number}@example.org").encode(encoding))
             (added,) = self.json("user", "import", path)
@@ -96,6 +97,7 @@ class People(unittest.TestCase):
         self.bring("private", "gone@example.org")
         self.north.cli("user", "remove", "gone")
         for line, cause in (("x@example.net", "not a local domain"), ("x@example.org,hunter2", "names the columns"),
+                            ("x@example.org hunter2", "names the columns"), ("x@example.org y@example.org", "names the columns"),
                             ("First@example.org", "twice"), ("gone@example.org", "has left mail"), ("Max", "no address")):
             self.assertRegex(self.refusal("user", "import", given=f"first@example.org\n{line}\n"), f"line 2.*{cause}")
         self.assertEqual(self.json("user", "list", "--search", "first"), [])

@@ -54,6 +54,13 @@ await browse(async (page) => {
   await open(page, 'users', 'dan@example.org', 'access');
   await page.getByRole('region', { name: 'Delegates' }).getByText('cleo@example.org').first().waitFor();
 
+  await open(page, 'users', 'dan@example.org');
+  await answer(page, 'Is back…', {}, 'Allow logins');
+  await page.getByRole('button', { name: 'Suspend this user' }).waitFor();
+  await page.getByText('Gone').waitFor({ state: 'detached' });
+  await open(page, 'users', 'dan@example.org', 'access');
+  await page.getByText('This user has no delegates.').waitFor();
+
   await open(page, 'users', facts.user);
   await answer(page, 'Is away…', { 'Send a copy of new mail to': 'cleo@example.org', 'Last day': '2099-03-07' }, 'Save');
   await page.getByText(/On until (March 7|7 March)/).waitFor();
@@ -63,5 +70,10 @@ await browse(async (page) => {
   await notice.click();
   await page.getByText('Forwarding to cleo@example.org').waitFor();
   await page.getByRole('button', { name: 'End the absence' }).click();
+  await notice.waitFor({ state: 'detached' });
+  await page.getByLabel('Message', { exact: true }).fill('On holiday');
+  await page.getByRole('button', { name: 'Turn on' }).click();
+  await notice.waitFor();
+  await page.getByRole('button', { name: 'Turn off' }).click();
   await notice.waitFor({ state: 'detached' });
 });

@@ -196,14 +196,14 @@ export function withoutCommands(text: string): string {
     .replace(/: (sudo )?\S*posthorn .*/g, '');
 }
 
-/* Turns command output into a sentence: "posthorn: no such user\n" → "No such user".  An address keeps its case. */
+/* Turns command output into a sentence: "posthorn: no such user\n" → "No such user".  An address or a key keeps its case. */
 async function commandError(result: CommandResult): Promise<RequestError> {
   const lines = (result.errors || result.said)
     .trim()
     .replace(/^posthorn: /gm, '')
     .split('\n');
   const text = lines.filter((line) => withoutCommands(line) !== '').join('\n');
-  const tidy = (line: string): string => withoutCommands(line).replace(/^(?!\S*[@.]\w)./, (first) => first.toUpperCase());
+  const tidy = (line: string): string => withoutCommands(line).replace(/^(?!\S*[@._]\w)./, (first) => first.toUpperCase());
 
   await loadNodeTexts();
   return new RequestError(text ? nodeRefusal(text, '', tidy) : t('The command failed.'), { ...result });

@@ -4,6 +4,7 @@
  *
  *     "there is no user %s": "Den Benutzer {1} gibt es nicht"          {1}: the first argument, unchanged
  *     "the last backup failed: %s": "… fehlgeschlagen: {text1}"        {text1}: the same, if it is a text of the node too
+ *     "stored in %.*s": "abgelegt in {folder1}"                        {folder1}: the same, as the pages name that folder
  *
  * The key for a line of output lacks its "note: ", final period and line end.  A key that begins or ends with a blank, or
  * begins with a comma, is part of a sentence, whose rest counts as an argument.
@@ -11,6 +12,7 @@
  * The types of JMAP errors and the names of health checks are keys too: they give the cause if the text itself is unknown.
  * So are the messages of strerror().
  * en.json has only the texts that the pages word differently from the node. */
+import { folderName } from './format.ts';
 import { type Language, language } from './i18n.ts';
 import { asEnglish } from './node_texts.ts';
 
@@ -21,7 +23,7 @@ const CATALOGUES: Record<Language, () => Promise<{ default: Record<string, strin
   fr: () => import('./locales/node/fr.json'),
 };
 const CONVERSION = /%(?:\.\*)?(?:ll|z)?([sud])/;
-const PLACEHOLDER = /\{(text)?(\d)\}/g;
+const PLACEHOLDER = /\{(text|folder)?(\d)\}/g;
 const SMTP_CODE = /^([45]\d\d )?[45]\.\d+\.\d+ /;
 const LINE_MAX = 1000; // characters; no text of the node is longer, and matching is not linear
 
@@ -49,10 +51,11 @@ export async function loadTranslator(): Promise<(line: string) => string | undef
       const values = pattern.exec(text);
 
       if (values)
-        return translation.replace(PLACEHOLDER, (_, isText, n) => {
+        return translation.replace(PLACEHOLDER, (_, kind, n) => {
           const value = values[n] ?? '';
 
-          return isText && value ? (translate(value) ?? asEnglish(value)) : value;
+          if (kind === 'folder') return folderName(value);
+          return kind && value ? (translate(value) ?? asEnglish(value)) : value;
         });
     }
     return undefined;

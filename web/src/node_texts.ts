@@ -11,7 +11,7 @@ export function asEnglish(text: string): string {
 }
 
 /* The node writes times in UTC. */
-function withLocalTimes(text: string): string {
+export function withLocalTimes(text: string): string {
   return text.replace(/\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/g, (time) => (Date.parse(time) ? date(time) : time));
 }
 

@@ -102,9 +102,10 @@ async function leaveDuring(leave: () => void, work: () => Promise<boolean>): Pro
 async function confirmCancellation(ids: Id[]): Promise<boolean> {
   if (!(await departureOf(ids)).cancelsSending) return true;
   const agreed = await showDialog({
-    title: t('Cancel sending?'),
-    text: t('A message that is taken out of Outbox will not be sent.'),
-    yes: t('Do not send'),
+    title: t('Stop sending?'),
+    text: t('A message that is taken out of Outbox is not sent any further. Recipients who already have it keep it.'),
+    yes: t('Stop sending'),
+    no: t('Keep it in Outbox'),
   });
 
   return Boolean(agreed);

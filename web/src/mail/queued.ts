@@ -81,6 +81,11 @@ export function useQueued(email: EmailSummary | undefined): Queued {
 
 export const isSent = ({ delivered }: Delivery): boolean => delivered === 'yes' || delivered === 'unknown';
 
+/* Returns why a delivery has not succeeded.  The node makes up a reply code of 250 for a recipient that is still queued. */
+export function reasonOf(delivery: Delivery): string {
+  return isSent(delivery) ? '' : delivery.smtpReply.replace(/^250 (?:2\.0\.0 .*)?/, '');
+}
+
 export function isScheduled({ sendAt }: Submission): boolean {
   return Date.parse(sendAt) > Date.now();
 }

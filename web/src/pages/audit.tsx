@@ -3,7 +3,8 @@ import type { JSX } from 'preact';
 
 import { date } from '../format.ts';
 import { t } from '../i18n.ts';
-import { Page } from '../page.tsx';
+import { withLocalTimes } from '../node_texts.ts';
+import { Page, pageUrl } from '../page.tsx';
 import { Table, useCommandTable } from '../table.tsx';
 import { auditLabel } from './audit_labels.ts';
 
@@ -34,7 +35,7 @@ function action({ command }: AuditEntry): JSX.Element {
     <>
       <div>{auditLabel(command)}</div>
       <small>
-        <code lang="en">{command}</code>
+        <code lang="en">{withLocalTimes(command)}</code>
       </small>
     </>
   );
@@ -54,7 +55,8 @@ export function Audit(): JSX.Element {
       lead={t('Who changed something, exported mail or created a login link, on any server. Entries are kept for 400 days.')}
     >
       <p class="quiet">
-        {t('Search for an address, or for a part of the command: “admin on” finds who was made an administrator.')}
+        {t('Search for an address, or for a part of the command: “admin on” finds who was made an administrator.')}{' '}
+        <a href={pageUrl('settings', 'changes')}>{t('The values of changed settings')}</a>
       </p>
       <Table
         of={entries}

@@ -141,7 +141,7 @@ function typedValue({ key, off }: Described, values: FormValues): string {
   const { value = '', unit = '' } = values;
 
   if (key === 'expire') return typedExpiry(values);
-  if (off && !value.trim()) return off;
+  if (off && ['', off].includes(value.trim())) return off;
   return /^\d+$/.test(value.trim()) ? value.trim() + unit : value;
 }
 

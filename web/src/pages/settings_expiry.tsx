@@ -4,11 +4,13 @@ import type { JSX } from 'preact';
 import { folderName } from '../format.ts';
 import { Field, type FormValues } from '../forms.tsx';
 import { t } from '../i18n.ts';
+import { RequestError } from '../node.ts';
 import { amountOf, itemsOf, withUnit } from './settings_units.ts';
 
 const USUAL = ['Trash', 'Junk'];
 const PREFIX = 'folder:'; // of the fields' names
 const DAY_S = 86400;
+const DAYS_MAX = 3650; // EXPIRY_MAX_S
 
 function rulesOf(value: string): [folder: string, time: string][] {
   return itemsOf(value).flatMap((item) => {
@@ -56,10 +58,19 @@ export function ExpiryFields({ value }: { value: string }): JSX.Element {
   );
 }
 
+function isValid(rule: string): boolean {
+  const [, time = ''] = /^\S.* (\d+ *[a-z]*)$/i.exec(rule) ?? [];
+  const [n = 0, unit] = amountOf(time, 'days') ?? [];
+
+  return unit ? n > 0 && n * unit.factor <= DAYS_MAX * DAY_S : time !== '';
+}
+
+/* An empty field, or 0, means no limit. */
 export function typedExpiry({ other = '', time = '', ...fields }: FormValues): string {
-  const listed = Object.entries(fields).filter(([name, days]) => name.startsWith(PREFIX) && days?.trim());
+  const listed = Object.entries(fields).filter(([name, days]) => name.startsWith(PREFIX) && !/^\s*0*\s*$/.test(days ?? ''));
   const rules = listed.map(([name, days]) => `${name.slice(PREFIX.length)} ${days?.trim()}`);
 
-  if (other.trim() || time.trim()) rules.push(`${other.trim()} ${time.trim()}`); // the node refuses half a rule
+  if (other.trim() || time.trim()) rules.push(`${other.trim()} ${time.trim()}`);
+  if (!rules.every(isValid)) throw new RequestError(t('Give each folder a number of days, up to {n}.', { n: DAYS_MAX }));
   return rules.length ? `{${rules.map((rule) => JSON.stringify(rule.replace(/ \d+$/, '$& days'))).join(', ')}}` : 'off';
 }

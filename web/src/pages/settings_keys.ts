@@ -108,12 +108,15 @@ function spamKeys(): Described[] {
       t('Lists of known spam servers (DNSBL)'),
       t('One per line, with the score that it adds, such as zen.spamhaus.org=4. Check its terms of use first.'),
     ),
-    about(
-      'spam.greylist',
-      t('Delay for suspicious mail'),
-      t('A suspicious sender must try again after this time, which most spammers do not (greylisting). 0 turns it off.'),
-      'seconds',
-    ),
+    {
+      ...about(
+        'spam.greylist',
+        t('Delay for suspicious mail'),
+        t('A suspicious sender must try again after this time, which most spammers do not (greylisting). 0 turns it off.'),
+        'seconds',
+      ),
+      off: '0',
+    },
     about('spam.forward_junk', t('Forward spam'), t('Whether aliases and filters forward spam to other domains.'), yesOrNo()),
     about(
       'spam.arc_seal',
@@ -146,8 +149,15 @@ function spamKeys(): Described[] {
 function retentionKeys(): Described[] {
   return [
     about('keep_deleted', t('Keep deleted mail'), t('How long deleted mail can be restored.'), 'days'),
-    about('expire', t('Empty folders automatically'), t('Mail is deleted from these folders after that time.')),
-    about('trace.keep', t('Keep the message trace'), t('How long its entries are kept. 0 turns it off.'), 'days'),
+    about(
+      'expire',
+      t('Empty folders automatically'),
+      t('Mail is deleted from these folders after that time. An empty field means no limit.'),
+    ),
+    {
+      ...about('trace.keep', t('Keep the message trace'), t('How long its entries are kept. 0 turns it off.'), 'days'),
+      off: '0',
+    },
     about('trace.size', t('Size of the message trace'), t('Disk space per node. Beyond it, the oldest entries go.'), 'bytes'),
   ];
 }

@@ -1,4 +1,4 @@
-/* A person's absence and departure, each changed in one dialog. */
+/* A person's absence, departure and return, each changed in one dialog. */
 import type { JSX } from 'preact';
 
 import type { Absence } from '../absence.tsx';
@@ -71,7 +71,11 @@ export function askAbsence({ name }: User, absence?: Absence): Promise<unknown> 
 
 /* A departure replaces the absence, whose sick note must not become a permanent reply.  A repeated one offers what it has set. */
 export async function askDeparture({ name, sealed, suspended }: User, absence?: Absence): Promise<unknown> {
-  const { nodes } = await read<ClusterStatus>(['cluster', 'status']);
+  const [{ nodes }, absences] = await Promise.all([
+    read<ClusterStatus>(['cluster', 'status']),
+    read<(Absence & { user: string })[]>(['absence', 'show']),
+  ]);
+  const awaiting = absences.filter(({ forward, until }) => forward === name && !(Date.parse(until ?? '') < Date.now()));
 
   async function send({ laptops, ...rest }: FormValues): Promise<unknown> {
     const result = await run(['user', 'leave', name, ...optionsOf(rest), ...(laptops ? ['--yes'] : [])]);
@@ -95,6 +99,11 @@ export async function askDeparture({ name, sealed, suspended }: User, absence?: 
           hint={t('This colleague can also delete it, and send from the address.')}
         />
       )}
+      {awaiting.map(({ user }) => (
+        <p key={user} class="card">
+          {t('The absence of {user} forwards to this person. Choose another stand-in there.', { user })}
+        </p>
+      ))}
       <NewMail absence={suspended ? absence : absence && { ...absence, reply: '' }} />
       {nodes.some(({ users }) => users?.includes(name)) && (
         <Checkbox
@@ -103,6 +112,34 @@ export async function askDeparture({ name, sealed, suspended }: User, absence?: 
           hint={t('Changes that they have not synchronized are lost.')}
         />
       )}
+    </>,
+  );
+}
+
+/* Undoes what can be undone of a departure. */
+export async function askReturn({ name }: User, absence?: Absence): Promise<unknown> {
+  const delegates = (await read<{ delegate: string }[]>(['delegate', 'list', name])).map(({ delegate }) => delegate);
+
+  async function send(ticked: FormValues): Promise<unknown> {
+    if (ticked.absence) await run(['absence', 'end', name]);
+    for (const delegate of delegates.filter((each) => ticked[each])) await run(['delegate', 'remove', '--', name, delegate]);
+    return run(['user', 'resume', name]);
+  }
+  return showForm(
+    t('{name} is back', { name }),
+    t('Allow logins'),
+    send,
+    <>
+      <p>{t('The user can log in again. Afterwards, add them to their groups and shared mailboxes.')}</p>
+      {absence && <Checkbox label={t('End the automatic reply and the forward')} name="absence" initial />}
+      {delegates.map((delegate) => (
+        <Checkbox
+          key={delegate}
+          label={t('End the access of {name} to this mailbox', { name: delegate })}
+          name={delegate}
+          initial
+        />
+      ))}
     </>,
   );
 }

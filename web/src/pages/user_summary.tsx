@@ -14,7 +14,7 @@ import { EditableFact, Fact, Facts, None } from './facts.tsx';
 import { inviteAgain } from './invitations.tsx';
 import { GroupBoxes, MembersField, showMemberNotes } from './members.tsx';
 import type { Alias, SharedMailbox, User } from './types.ts';
-import { askAbsence, askDeparture } from './user_events.tsx';
+import { askAbsence, askDeparture, askReturn } from './user_events.tsx';
 
 interface UserProps {
   user: User;
@@ -69,15 +69,10 @@ async function remove({ name, shared_mailbox }: User): Promise<void> {
   location.hash = pageUrl(shared_mailbox ? 'shared' : 'users');
 }
 
-async function toggleSuspension({ name, suspended, left }: User): Promise<unknown> {
-  const back = {
-    title: t('{name} is back', { name }),
-    text: t('The user can log in again. Groups, the absence and access to the old mail stay as they are now.'),
-    yes: t('Allow logins'),
-  };
+async function toggleSuspension({ name, suspended }: User): Promise<unknown> {
   const text = t('A suspended user cannot log in. Mail is kept, and new mail still arrives.');
 
-  if (suspended) return (!left || (await showDialog(back))) && run(['user', 'resume', name]);
+  if (suspended) return run(['user', 'resume', name]);
   return (
     (await showDialog({ title: t('Suspend {name}?', { name }), text, yes: t('Suspend this user') })) &&
     run(['user', 'suspend', name])
@@ -268,7 +263,7 @@ export function UserSummary({ user, isSelf, reload }: UserProps & { isSelf: bool
           {!isShared && (
             <>
               <ActionButton work={() => after(askDeparture(user, absence))}>{t('Is leaving…')}</ActionButton>
-              <ActionButton work={() => after(toggleSuspension(user))}>
+              <ActionButton work={() => after(user.left ? askReturn(user, absence) : toggleSuspension(user))}>
                 {user.left ? t('Is back…') : suspended ? t('Lift the suspension') : `${t('Suspend this user')}…`}
               </ActionButton>
             </>

@@ -14,7 +14,7 @@ import { importanceOf } from '../importance.ts';
 import { LabelChips } from '../labels/chips.tsx';
 import { openConversation } from '../location.ts';
 import { listTimeOf } from '../queries.ts';
-import { isScheduled, isSent, useQueued } from '../queued.ts';
+import { isScheduled, isSent, reasonOf, useQueued } from '../queued.ts';
 import { selected, selectNone, selectTo, setCursor, toggle } from '../selection.ts';
 import { emailsOf, findMailbox, list } from '../store.ts';
 import type { Address, EmailSummary, Id } from '../types.ts';
@@ -169,6 +169,7 @@ function QueuedMark({ email }: { email?: EmailSummary }): JSX.Element {
   const { deliveries } = useQueued(email);
   const sent = deliveries.filter(isSent).length;
 
+  if (!sent && !deliveries.some(reasonOf)) return <span class="row-count">{t('In Outbox')}</span>; // nothing has gone wrong
   return (
     <span class="row-draft">
       {sent ? t('Sent to {sent} of {total}', { sent, total: deliveries.length }) : t('Not sent yet')}

@@ -6,7 +6,7 @@ import { useState } from 'preact/hooks';
 import { date } from '../../format.ts';
 import { t } from '../../i18n.ts';
 import { loadComposer } from '../open_composer.ts';
-import { type Delivery, isScheduled, isSent, type Submission, useQueued } from '../queued.ts';
+import { type Delivery, isScheduled, isSent, reasonOf, type Submission, useQueued } from '../queued.ts';
 import type { Email, EmailSummary } from '../types.ts';
 import { Banner } from './banners.tsx';
 
@@ -22,11 +22,6 @@ function describe(delivery: Delivery): string {
   return delivered === 'queued'
     ? t('Not yet sent to {address}', { address })
     : t('Could not be sent to {address}', { address });
-}
-
-/* Returns why a delivery has not succeeded.  The node makes up a reply code of 250 for a recipient that is still queued. */
-function reasonOf(delivery: Delivery): string {
-  return isSent(delivery) ? '' : delivery.smtpReply.replace(/^250 (?:2\.0\.0 .*)?/, '');
 }
 
 function Deliveries({ deliveries }: { deliveries: Delivery[] }): JSX.Element {

@@ -1,9 +1,13 @@
 /* The account whose settings are open: the user's own, or a shared mailbox of theirs. */
 import { me } from '../../node.ts';
+import { observable } from '../../observable.ts';
 import { accountName } from '../folders/tree.ts';
 import { ownAccountId } from '../jmap.ts';
 import { route, urlOf } from '../location.ts';
 import type { Id } from '../types.ts';
+
+/* Counts the changes of vacation replies in this tab. */
+export const vacationChanges = observable(0);
 
 export const settingsAccountId = (): Id => route.get().accountId ?? ownAccountId();
 

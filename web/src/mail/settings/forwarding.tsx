@@ -7,7 +7,7 @@ import { RequestError, refreshMe, run, useCommand } from '../../node.ts';
 import { showToast } from '../../notices.tsx';
 import { Page, Section } from '../../page.tsx';
 import type { Vacation } from '../../rules.ts';
-import { settingsTitle, settingsUser } from './account.ts';
+import { settingsTitle, settingsUser, vacationChanges } from './account.ts';
 import { boundOf, dayOf, timeOf } from './vacation_days.ts';
 import { type RulesProps, WithRules } from './with_rules.tsx';
 
@@ -22,6 +22,11 @@ function stateOf({ from, until }: Vacation): string {
   return Number.isNaN(last) ? t('On') : t('On until {day}', { day: days.format(last) });
 }
 
+function announce(text: string): void {
+  vacationChanges.set(vacationChanges.get() + 1);
+  showToast(text);
+}
+
 function VacationReply({ rules: { away, idle }, save }: RulesProps): JSX.Element {
   const shown = away ?? idle;
 
@@ -32,12 +37,12 @@ function VacationReply({ rules: { away, idle }, save }: RulesProps): JSX.Element
       away: { text, subject, from: boundOf('from', from, shown?.from), until: boundOf('until', until, shown?.until) },
       idle: undefined,
     });
-    showToast(t('The vacation reply is saved.'));
+    announce(t('The vacation reply is saved.'));
   }
 
   async function turnOff(): Promise<void> {
     await save({ away: null, idle: shown });
-    showToast(t('The vacation reply is off.'));
+    announce(t('The vacation reply is off.'));
   }
 
   return (
@@ -127,6 +132,7 @@ function AbsenceSection({ user }: { user: string }): JSX.Element | null {
   async function end(): Promise<void> {
     await run(['absence', 'end', user]);
     await Promise.all([reload(), refreshMe()]);
+    showToast(t('The absence has ended.'));
   }
 
   if (!absence) return null;

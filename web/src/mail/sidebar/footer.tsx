@@ -8,12 +8,12 @@ import { Avatar, Icon } from '../../icon.tsx';
 import { useManualUrl } from '../../manual.ts';
 import { Menu, type MenuItem } from '../../menu.tsx';
 import { logout, type Me } from '../../node.ts';
-import { pageUrl } from '../../page.tsx';
 import { leaveList } from '../frame.ts';
 import { PasswordHint } from '../password_hint.tsx';
 import { preferences, setPreference } from '../preferences.ts';
 import { quota } from '../quota.ts';
 import { showShortcuts } from '../shortcuts.tsx';
+import { AbsenceNotices } from './absence_notices.tsx';
 
 function openSettings(): void {
   leaveList();
@@ -57,11 +57,7 @@ export function SidebarFooter({ person }: { person: Me }): JSX.Element {
   return (
     <div class="sidebar-footer">
       {person.by_link && <PasswordHint />}
-      {person.absent && (
-        <a class="absence-notice" href={pageUrl('settings', 'forwarding')} onClick={() => leaveList()}>
-          {t('An absence reply or forward is on')}
-        </a>
-      )}
+      <AbsenceNotices person={person} />
       {person.copy_to && (
         <small class="copy-notice">{t('A copy of all your mail goes to {address}.', { address: person.copy_to })}</small>
       )}

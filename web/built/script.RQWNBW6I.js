@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.CFK4E5FP.js";import"./chunk.EE57F4BD.js";import"./chunk.QILJS5K5.js";import"./chunk.4KLMDKWC.js";import"./chunk.B54ZY437.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.RNOPWQC3.js";import"./chunk.D6STNTO7.js";import"./chunk.QFRNEPH5.js";import"./chunk.EE57F4BD.js";import"./chunk.QILJS5K5.js";import"./chunk.4KLMDKWC.js";import"./chunk.B54ZY437.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.HWRQD3ZF.js";import"./chunk.VRPAZNHY.js";import"./chunk.KHUZX7NU.js";import"./chunk.M5U74YHR.js";import"./chunk.SOQUFMSK.js";import"./chunk.QFRNEPH5.js";import"./chunk.EE57F4BD.js";import"./chunk.QILJS5K5.js";import"./chunk.4KLMDKWC.js";import"./chunk.B54ZY437.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
