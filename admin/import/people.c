@@ -92,9 +92,21 @@ static bool may_be_password(struct view text)
 	return false;
 }
 
-static bool is_blank(uint8_t c)
+static bool ends_word(uint8_t c)
 {
-	return c == ' ' || c == '\t';
+	return c == ' ' || c == '\t' || c == ',' || c == ';';
+}
+
+/* Drops what people put between a name and an address. */
+static struct view without_marks(struct view name)
+{
+	static const char marks[] = " \t,;:|-";
+
+	while (name.len > 0 && memchr(marks, name.at[0], sizeof(marks) - 1))
+		name = view_from(name, 1);
+	while (name.len > 0 && memchr(marks, name.at[name.len - 1], sizeof(marks) - 1))
+		name.len--;
+	return typed_trim(name);
 }
 
 /* Returns the word with the '@', and sets the name to the other words: "Ada Lovelace ada@example.org". */
@@ -102,13 +114,13 @@ static struct view split_at_blanks(struct arena *arena, struct view cell, struct
 {
 	size_t begin = view_find(cell, 0, '@'), end = begin;
 
-	while (begin > 0 && !is_blank(cell.at[begin - 1]))
+	while (begin > 0 && !ends_word(cell.at[begin - 1]))
 		begin--;
-	while (end < cell.len && !is_blank(cell.at[end]))
+	while (end < cell.len && !ends_word(cell.at[end]))
 		end++;
 	if (cell.at[begin] == '@' || cell.at[end - 1] == '@') /* a blank within the address */
 		return cell;
-	p->name = joined(arena, typed_trim(view_sub(cell, 0, begin)), " ", typed_trim(view_from(cell, end)));
+	p->name = joined(arena, without_marks(view_sub(cell, 0, begin)), " ", without_marks(view_from(cell, end)));
 	return view_sub(cell, begin, end - begin);
 }
 

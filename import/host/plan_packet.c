@@ -19,12 +19,18 @@ static void require(struct passing *c, bool condition)
 		packet_require(c->in, condition);
 }
 
-static void pass_flag(struct passing *c, bool *flag)
+/* Passes whether something follows; `is_there` counts only for writing. */
+static bool follows(struct passing *c, bool is_there)
 {
 	if (c->in)
-		*flag = packet_bool(c->in);
-	else
-		packet_put_u32(c->out, *flag);
+		return packet_bool(c->in) && !c->in->is_malformed;
+	packet_put_u32(c->out, is_there);
+	return is_there;
+}
+
+static void pass_flag(struct passing *c, bool *flag)
+{
+	*flag = follows(c, *flag);
 }
 
 static void pass_number(struct passing *c, uint64_t *n)
@@ -41,13 +47,6 @@ static void pass_text(struct passing *c, const char **text)
 		*text = arena_str(&c->plan->arena, packet_bytes(c->in, UINT32_MAX));
 	else
 		packet_put_bytes(c->out, view_str(*text));
-}
-
-/* Passes whether something follows; `is_there` counts only for writing. */
-static bool follows(struct passing *c, bool is_there)
-{
-	pass_flag(c, &is_there);
-	return is_there && !(c->in && c->in->is_malformed);
 }
 
 static void pass_optional(struct passing *c, const char **text)

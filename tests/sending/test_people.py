@@ -78,12 +78,14 @@ class People(unittest.TestCase):
         for number, (text, encoding) in enumerate((
                 ("Vorname;Name;E-Mail;Passwort\r\nJörg;Maß;{};x1\r\n", "cp1252"), ("Jörg Maß\t{}\r\n", "utf-16"),
                 ('Email Address,Display Name\n\n{}," Jörg Maß"\n', "utf-8-sig"), ("Jörg Maß <{}>", "utf-8"),
-                ("Jörg Maß {}\n", "utf-8"), ("{}  Jörg Maß", "utf-8"),
+                ("Jörg Maß {}\n", "utf-8"), ("{} - Jörg Maß", "utf-8"),
                 ("Last name,First name,Username,Email\nMaß,Jörg,jm,{}\n", "utf-8"))):
             path.write_bytes(text.format(f"JM{number}@example.org").encode(encoding))
             (added,) = self.json("user", "import", path)
             self.assertEqual((added["user"], added["full_name"]), (f"jm{number}@example.org", "Jörg Maß"))
         self.assertIsNone(self.json("user", "import", path)[0]["link"])
+        mixed = self.json("user", "import", given="Al, al@example.org\nBo, bo@example.org\nGül Y; guel@example.org\n")
+        self.assertEqual([each["full_name"] for each in mixed], ["Al", "Bo", "Gül Y"])
         self.assertIn("user import", self.north.cli("audit", "--search", "jm0@").stdout)
 
     def test_a_mistyped_domain_or_group_is_refused(self):
@@ -97,7 +99,8 @@ class People(unittest.TestCase):
         self.bring("private", "gone@example.org")
         self.north.cli("user", "remove", "gone")
         for line, cause in (("x@example.net", "not a local domain"), ("x@example.org,hunter2", "names the columns"),
-                            ("x@example.org hunter2", "names the columns"), ("x@example.org y@example.org", "names the columns"),
+                            ("x@example.org hunter2", "names the columns"),
+                            ("x@example.org y@example.org", "names the columns"),
                             ("First@example.org", "twice"), ("gone@example.org", "has left mail"), ("Max", "no address")):
             self.assertRegex(self.refusal("user", "import", given=f"first@example.org\n{line}\n"), f"line 2.*{cause}")
         self.assertEqual(self.json("user", "list", "--search", "first"), [])
@@ -128,7 +131,8 @@ class People(unittest.TestCase):
 
     def test_a_departure_differs_from_a_later_suspension(self):
         self.north.cli("user", "invite", "lea")
-        for verb, state in ("leave", (True, True)), ("resume", (False, None)), ("suspend", (True, None)), ("leave", (True, True)):
+        for verb, state in (("leave", (True, True)), ("resume", (False, None)), ("suspend", (True, None)),
+                            ("leave", (True, True))):
             self.north.cli("user", verb, "lea")
             (user,) = self.json("user", "list", "lea")
             self.assertEqual((user["suspended"], user.get("left")), state, verb)

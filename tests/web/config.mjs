@@ -36,6 +36,10 @@ await browse(async (page) => {
   await dialog.getByText('0 messages are older than the new time').waitFor();
   await press('Shorten the time', dialog);
   await row('Retention', 'Trash 7 days, Junk 30 days, News, "old" 2 90 days').waitFor();
+  await change('Keep the message trace', '0');
+  await row('Retention', 'Keep the message trace: Off').waitFor();
+  await open(page, 'trace');
+  await page.getByText('The message trace is turned off').waitFor();
   await open(page, 'settings', 'cluster');
   await change('Time until others send', '');
   await row('Servers', 'server’s mail: Off').waitFor();

@@ -54,6 +54,9 @@ await browse(async (page) => {
   await open(page, 'users', 'dan@example.org', 'access');
   await page.getByRole('region', { name: 'Delegates' }).getByText('cleo@example.org').first().waitFor();
 
+  await open(page, 'users', facts.user);
+  await answer(page, 'Is away…', { 'Send a copy of new mail to': 'dan@example.org' }, 'Save');
+  await page.getByText('dan@example.org has left.').waitFor();
   await open(page, 'users', 'dan@example.org');
   await answer(page, 'Is back…', {}, 'Allow logins');
   await page.getByRole('button', { name: 'Suspend this user' }).waitFor();

@@ -6,7 +6,7 @@ import { showModal } from './dialog.tsx';
 import { date, folderName } from './format.ts';
 import { ActionButton, Field, type FormValues, valuesOf } from './forms.tsx';
 import { t } from './i18n.ts';
-import { read } from './node.ts';
+import { read, useCommand } from './node.ts';
 import { loadNodeTexts, nodePhrase } from './node_texts.ts';
 import { ErrorMessage } from './notices.tsx';
 import { Loading } from './page.tsx';
@@ -230,10 +230,18 @@ function Unreached({ nodes }: { nodes: TraceResult['unreached'] }): JSX.Element 
   );
 }
 
+function OffNotice(): JSX.Element | null {
+  const [settings] = useCommand<{ key: string; value: string }[]>('config', 'list');
+
+  if (!settings?.some(({ key, value }) => key === 'trace.keep' && /^0(?!\d)/.test(value))) return null;
+  return <p class="card bad">{t('The message trace is turned off in the settings, so nothing is recorded.')}</p>;
+}
+
 /* Users never see refusals without a recipient. */
 function NoEntries({ isAdmin }: { isAdmin: boolean }): JSX.Element {
   return (
     <div class="quiet" role="status">
+      {isAdmin && <OffNotice />}
       <p>
         {t(
           'No entries match. From and To need a full address or a domain, not a part of one. For a part, use “Subject or name”.',

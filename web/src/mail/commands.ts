@@ -103,7 +103,9 @@ async function confirmCancellation(ids: Id[]): Promise<boolean> {
   if (!(await departureOf(ids)).cancelsSending) return true;
   const agreed = await showDialog({
     title: t('Stop sending?'),
-    text: t('A message that is taken out of Outbox is not sent any further. Recipients who already have it keep it.'),
+    text: t(
+      'A message that is taken out of Outbox is not sent any further. If some recipients already have it, it stays in Sent with all its recipients.',
+    ),
     yes: t('Stop sending'),
     no: t('Keep it in Outbox'),
   });

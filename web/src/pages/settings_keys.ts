@@ -152,10 +152,15 @@ function retentionKeys(): Described[] {
     about(
       'expire',
       t('Empty folders automatically'),
-      t('Mail is deleted from these folders after that time. An empty field means no limit.'),
+      t('Mail is deleted from these folders after that time. An empty field or 0 means no limit.'),
     ),
     {
-      ...about('trace.keep', t('Keep the message trace'), t('How long its entries are kept. 0 turns it off.'), 'days'),
+      ...about(
+        'trace.keep',
+        t('Keep the message trace'),
+        t('Older entries are deleted. 0 turns the trace off, and deletes all of them.'),
+        'days',
+      ),
       off: '0',
     },
     about('trace.size', t('Size of the message trace'), t('Disk space per node. Beyond it, the oldest entries go.'), 'bytes'),

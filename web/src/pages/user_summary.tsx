@@ -152,6 +152,13 @@ function SharingFact({ name }: { name: string }): JSX.Element {
   );
 }
 
+/* `user list` fails for an address that is not a user's. */
+function StandInMark({ address }: { address: string }): JSX.Element | null {
+  const [[standIn] = []] = useCommand<User[]>('user', 'list', address);
+
+  return standIn?.left ? <p class="mark bad">{t('{name} has left. Choose another stand-in.', { name: address })}</p> : null;
+}
+
 function OldMailFact({ name }: { name: string }): JSX.Element {
   const query = useCommand<{ delegate: string }[]>('delegate', 'list', name);
 
@@ -237,7 +244,20 @@ export function UserSummary({ user, isSelf, reload }: UserProps & { isSelf: bool
         <SharingFact name={name} />
         <Fact
           label={t('Absence')}
-          value={<Await of={absences}>{() => (absence ? <AbsenceState absence={absence} /> : <None />)}</Await>}
+          value={
+            <Await of={absences}>
+              {() =>
+                absence ? (
+                  <>
+                    <AbsenceState absence={absence} />
+                    {absence.forward && !absence.forward_is_dead && <StandInMark address={absence.forward} />}
+                  </>
+                ) : (
+                  <None />
+                )
+              }
+            </Await>
+          }
         >
           {absence && <ActionButton work={() => after(run(['absence', 'end', name]))}>{t('End the absence')}</ActionButton>}
           <ActionButton work={() => after(askAbsence(user, absence))}>{t('Is away…')}</ActionButton>

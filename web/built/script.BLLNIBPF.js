@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.VVMJM3NB.js";import"./chunk.XKIZ2F4Z.js";import"./chunk.LLW5AYRQ.js";import"./chunk.4KLMDKWC.js";import"./chunk.BYPEKARR.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

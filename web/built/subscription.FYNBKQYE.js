@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.FF6FDGJO.js";import"./chunk.V5IMROTK.js";import"./chunk.O5HNTQVQ.js";import"./chunk.XKIZ2F4Z.js";import"./chunk.LLW5AYRQ.js";import"./chunk.4KLMDKWC.js";import"./chunk.BYPEKARR.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.B5FOGWHT.js";import"./chunk.LPOKJCLI.js";import"./chunk.CFXRX3NR.js";import"./chunk.R2KJKD6U.js";import"./chunk.SOQUFMSK.js";import"./chunk.O5HNTQVQ.js";import"./chunk.XKIZ2F4Z.js";import"./chunk.LLW5AYRQ.js";import"./chunk.4KLMDKWC.js";import"./chunk.BYPEKARR.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
