@@ -15,4 +15,12 @@ await browseMail(async (page) => {
   await please('accept dora');
   await page.getByText('Sent to dora@example.net', { exact: true }).waitFor();
   await row(page, 'Sent to 2 of 3').waitFor();
+  await page.getByRole('button', { name: 'Archive', exact: true }).first().click();
+  await page.getByText('Some recipients already have the message.').waitFor();
+  await page.getByRole('button', { name: 'Stop sending' }).click();
+  await page.getByText('Sending was cancelled.').waitFor();
+  await folder(page, 'Sent').click();
+  await page.getByRole('heading', { name: 'Sent', exact: true }).waitFor();
+  await row(page, 'Partly').click();
+  await page.getByText('Sending was stopped when only some').first().waitFor();
 });

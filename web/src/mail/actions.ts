@@ -6,6 +6,7 @@ import { isQueued, nameOf, outboxOf } from './folders/tree.ts';
 import { callSet, patchPath } from './jmap.ts';
 import type { Label } from './labels/labels.ts';
 import { inBatches } from './queries.ts';
+import { isSent, loadOutbox } from './queued.ts';
 import {
   applyOptimistic,
   changeMail,
@@ -20,7 +21,7 @@ import {
 } from './store.ts';
 import { copyEmails, removeEmails } from './transfer.ts';
 import type { EmailSummary, Id, Mailbox, MailboxRights } from './types.ts';
-import { withoutDiscarded } from './view.ts';
+import { isCopyOf, withoutDiscarded } from './view.ts';
 
 type Patches = Map<Id, Patch>;
 
@@ -216,6 +217,20 @@ export function undoOfferOf({ cancelsSending, leavesQueued }: Departure): typeof
     forgetUndo();
     showToast(`${text} ${t('Sending was cancelled.')}`);
   };
+}
+
+/* Returns the copies in Sent of the queued messages of a departure that some recipients already have. */
+export async function partlySentOf({ accountId, emails }: Departure): Promise<EmailSummary[]> {
+  const outbox = await loadOutbox(accountId);
+
+  return emails
+    .filter(({ id }) => outbox(id).deliveries.some(isSent))
+    .flatMap((email) => emailsOf(email.threadId, accountId).filter((other) => isCopyOf(email, other) && !isQueued(other)));
+}
+
+/* Without this mark, the copy in Sent would say that all its recipients have the message. */
+export function markPartlySent(emails: EmailSummary[]): Promise<boolean> {
+  return change(emails.filter(mayTag), () => ({ 'keywords/$partlysent': true }));
 }
 
 function leavePatch(sources: Id[]): Patch {

@@ -18,7 +18,7 @@ import {
 import { showDialog } from '../dialog.tsx';
 import { plural, t } from '../i18n.ts';
 import { showError } from '../notices.tsx';
-import { copy, departureOf, destroy, markRead, move, setLabel, setStar } from './actions.ts';
+import { copy, departureOf, destroy, markPartlySent, markRead, move, partlySentOf, setLabel, setStar } from './actions.ts';
 import { type FilingRole, filingFolder, findFilingFolder } from './folders/create.ts';
 import { isOutbox, mayCreateTopLevel, otherAccountIds, outboxOf } from './folders/tree.ts';
 import { chooseFolder } from './folders.tsx';
@@ -98,29 +98,39 @@ async function leaveDuring(leave: () => void, work: () => Promise<boolean>): Pro
   setCursor(before.index);
 }
 
-/* Asks first if taking these conversations out would cancel a message.  False: the user has declined. */
-async function confirmCancellation(ids: Id[]): Promise<boolean> {
-  if (!(await departureOf(ids)).cancelsSending) return true;
-  const agreed = await showDialog({
+function confirmCancellation(isPartlySent: boolean): Promise<unknown> {
+  return showDialog({
     title: t('Stop sending?'),
-    text: t(
-      'A message that is taken out of Outbox is not sent any further. If some recipients already have it, it stays in Sent with all its recipients.',
-    ),
+    text: isPartlySent
+      ? t('Some recipients already have the message. If it is taken out of Outbox, the others do not get it.')
+      : t('A message that is taken out of Outbox is not sent any further.'),
     yes: t('Stop sending'),
     no: t('Keep it in Outbox'),
   });
-
-  return Boolean(agreed);
 }
 
-/* Runs `work`, which takes conversations out of the list, and moves on from them at once. */
+/* Runs `work`, which takes conversations out of the list, and moves on from them at once.  Asks first if that cancels a message. */
 export async function takeOut(ids: Id[], work: () => Promise<boolean>): Promise<void> {
-  if (outboxOf(list.accountId)?.totalThreads && !(await confirmCancellation(ids))) return;
-  await leaveDuring(() => {
-    if (ids.includes(route.get().thread)) openNext(new Set(ids));
-    deselect(ids);
-    if (!route.get().thread) focusList();
-  }, work);
+  const departure = outboxOf(list.accountId)?.totalThreads ? await departureOf(ids) : undefined;
+  let partlySent: EmailSummary[] = [];
+
+  if (departure?.cancelsSending) {
+    if (!(await confirmCancellation((await partlySentOf(departure)).length > 0))) return;
+    partlySent = await partlySentOf(departure); // sending has gone on meanwhile
+  }
+  await leaveDuring(
+    () => {
+      if (ids.includes(route.get().thread)) openNext(new Set(ids));
+      deselect(ids);
+      if (!route.get().thread) focusList();
+    },
+    async () => {
+      const isDone = await work();
+
+      if (isDone) await markPartlySent(partlySent);
+      return isDone;
+    },
+  );
 }
 
 /* Moves conversations to a folder, or copies them if the user may not remove them here. */

@@ -61,7 +61,7 @@ async function fetchOutbox(accountId: Id): Promise<Outbox> {
   });
 }
 
-function loadOutbox(accountId: Id): Promise<Outbox> {
+export function loadOutbox(accountId: Id): Promise<Outbox> {
   const outbox = loading.get(accountId) ?? fetchOutbox(accountId).finally(() => loading.delete(accountId));
 
   loading.set(accountId, outbox);

@@ -57,6 +57,15 @@ function isOutside(mailboxIds: Id[], email: EmailSummary): boolean {
   return Object.keys(email.mailboxIds).some((id) => !mailboxIds.includes(id));
 }
 
+/* True if `other` is the same outgoing message: in Sent, or in Outbox. */
+export function isCopyOf({ from, receivedAt }: EmailSummary, other: EmailSummary): boolean {
+  return (
+    !other.keywords.$draft &&
+    other.from?.[0]?.email === from?.[0]?.email &&
+    Math.abs(Date.parse(other.receivedAt) - Date.parse(receivedAt)) <= SUBMISSION_MS
+  );
+}
+
 /* Until it is delivered, a message is both in Sent and, as another Email, in Outbox.  Outbox shows only the latter, and other
  * folders only the former. */
 export function withoutQueuedCopies(emails: EmailSummary[]): EmailSummary[] {
@@ -64,14 +73,8 @@ export function withoutQueuedCopies(emails: EmailSummary[]): EmailSummary[] {
 
   if (!outbox) return emails;
   const isPreferred = (email: EmailSummary): boolean => isOutside([outbox], email) !== (outbox === list.mailbox);
-  const hasPreferredCopy = ({ from, receivedAt }: EmailSummary): boolean =>
-    emails.some(
-      (other) =>
-        isPreferred(other) &&
-        !other.keywords.$draft &&
-        other.from?.[0]?.email === from?.[0]?.email &&
-        Math.abs(Date.parse(other.receivedAt) - Date.parse(receivedAt)) <= SUBMISSION_MS,
-    );
+  const hasPreferredCopy = (email: EmailSummary): boolean =>
+    emails.some((other) => isPreferred(other) && isCopyOf(email, other));
 
   return emails.filter((email) => isPreferred(email) || email.keywords.$draft || !hasPreferredCopy(email));
 }

@@ -1,4 +1,4 @@
-/* The note on a message that waits in Outbox. */
+/* The note on a message that waits in Outbox, or was stopped there. */
 import { Clock } from 'lucide-static';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
@@ -53,6 +53,8 @@ export function QueuedBanner({ summary, load }: QueuedBannerProps): JSX.Element 
     }
   }
 
+  if (summary.keywords.$partlysent)
+    return <Banner icon={Clock}>{t('Sending was stopped when only some of the recipients had this message.')}</Banner>;
   if (!submission && !deliveries.length) return null;
   return (
     <Banner

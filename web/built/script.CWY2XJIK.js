@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.EDAEF24E.js";import"./chunk.3NN37P7C.js";import"./chunk.YD7C5O53.js";import"./chunk.4KLMDKWC.js";import"./chunk.7Y7UJDM7.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.53XFYXQ6.js";import"./chunk.GFGVSUL2.js";import"./chunk.FHUS64C3.js";import"./chunk.3NN37P7C.js";import"./chunk.YD7C5O53.js";import"./chunk.4KLMDKWC.js";import"./chunk.7Y7UJDM7.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.TJPFTD3Q.js";import"./chunk.PYCGPI2H.js";import"./chunk.PPTHL4C6.js";import"./chunk.AK7IC7Y2.js";import"./chunk.SOQUFMSK.js";import"./chunk.FHUS64C3.js";import"./chunk.3NN37P7C.js";import"./chunk.YD7C5O53.js";import"./chunk.4KLMDKWC.js";import"./chunk.7Y7UJDM7.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
