@@ -32,7 +32,8 @@ def readable(node, octets, user=ADA):
     """How many messages in INBOX end with these bytes."""
     with node.reading(user) as client:
         answers = [client.uid("FETCH", uid, "(BODY.PEEK[])") for uid in client.uid("SEARCH", "ALL")[1][0].split()]
-    return sum(kind == "OK" and data[0][1].endswith(octets) for kind, data in answers)
+    # A damaged message may be replaced, and so expunged, after the search.  Its UID then has no data.
+    return sum(kind == "OK" and data != [None] and data[0][1].endswith(octets) for kind, data in answers)
 
 
 class LastCopy(unittest.TestCase):
