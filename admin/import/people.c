@@ -112,7 +112,7 @@ static struct view without_marks(struct view name)
 /* Returns the word with the '@', and sets the name to the other words: "Ada Lovelace ada@example.org". */
 static struct view split_at_blanks(struct arena *arena, struct view cell, struct person *p)
 {
-	size_t begin = view_find(cell, 0, '@'), end = begin;
+	size_t begin = view_find(cell, 0, '@'), end = begin, brackets;
 
 	while (begin > 0 && !ends_word(cell.at[begin - 1]))
 		begin--;
@@ -120,8 +120,10 @@ static struct view split_at_blanks(struct arena *arena, struct view cell, struct
 		end++;
 	if (cell.at[begin] == '@' || cell.at[end - 1] == '@') /* a blank within the address */
 		return cell;
+	brackets = (cell.at[begin] == '(' && cell.at[end - 1] == ')') ||
+		   (cell.at[begin] == '[' && cell.at[end - 1] == ']');
 	p->name = joined(arena, without_marks(view_sub(cell, 0, begin)), " ", without_marks(view_from(cell, end)));
-	return view_sub(cell, begin, end - begin);
+	return view_sub(cell, begin + brackets, end - begin - 2 * brackets);
 }
 
 /* Reads an address, with a name in another cell, beside it, or as in "Ada Lovelace <ada@example.org>". */

@@ -78,7 +78,7 @@ class People(unittest.TestCase):
         for number, (text, encoding) in enumerate((
                 ("Vorname;Name;E-Mail;Passwort\r\nJörg;Maß;{};x1\r\n", "cp1252"), ("Jörg Maß\t{}\r\n", "utf-16"),
                 ('Email Address,Display Name\n\n{}," Jörg Maß"\n', "utf-8-sig"), ("Jörg Maß <{}>", "utf-8"),
-                ("Jörg Maß {}\n", "utf-8"), ("{} - Jörg Maß", "utf-8"),
+                ("Jörg Maß {}\n", "utf-8"), ("{} - Jörg Maß", "utf-8"), ("Jörg Maß ({})", "utf-8"),
                 ("Last name,First name,Username,Email\nMaß,Jörg,jm,{}\n", "utf-8"))):
             path.write_bytes(text.format(f"JM{number}@example.org").encode(encoding))
             (added,) = self.json("user", "import", path)

@@ -36,6 +36,11 @@ await browse(async (page) => {
   await dialog.getByText('0 messages are older than the new time').waitFor();
   await press('Shorten the time', dialog);
   await row('Retention', 'Trash 7 days, Junk 30 days, News, "old" 2 90 days').waitFor();
+  await press('Change: Empty folders automatically');
+  await dialog.getByLabel('Another folder').fill('trash'); // as the page names it, in any case
+  await dialog.getByLabel('Days in that folder').fill('8');
+  await press('Save', dialog);
+  await row('Retention', 'automatically: Trash 8 days, Junk 30 days, News').waitFor();
   await change('Keep the message trace', '0');
   await row('Retention', 'Keep the message trace: Off').waitFor();
   await open(page, 'trace');

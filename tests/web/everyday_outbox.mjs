@@ -18,7 +18,7 @@ await browseMail(async (page) => {
   await page.getByRole('button', { name: 'Archive', exact: true }).first().click();
   await page.getByText('Some recipients already have the message.').waitFor();
   await page.getByRole('button', { name: 'Stop sending' }).click();
-  await page.getByText('Sending was cancelled.').waitFor();
+  await page.getByText('Archive. Sending was stopped.').waitFor();
   await folder(page, 'Sent').click();
   await page.getByRole('heading', { name: 'Sent', exact: true }).waitFor();
   await row(page, 'Partly').click();

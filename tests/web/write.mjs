@@ -106,7 +106,7 @@ await browseMail(async (page) => {
   await page.locator('.message-banner').getByText('Scheduled for').waitFor();
   await page.getByRole('button', { name: 'Archive', exact: true }).first().click();
   await page.getByRole('button', { name: 'Stop sending' }).click();
-  await page.getByText('moved to Archive. Sending was cancelled.').waitFor();
+  await page.getByText('moved to Archive. Sending was stopped.').waitFor();
   same(await page.getByRole('button', { name: 'Undo', exact: true }).count(), 0, 'offers to undo a cancellation');
 
   // A signature appears below the next message.

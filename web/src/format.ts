@@ -50,9 +50,9 @@ export function join(words: string[]): string {
   return lists.format(words);
 }
 
-/* Returns the IMAP name of a folder for display: the names that the server gives to its own folders are translated. */
-export function folderName(name: string): string {
-  const names = new Map([
+/* The translations of the names that the server gives to its own folders. */
+function folderNames(): Map<string, string> {
+  return new Map([
     ['INBOX', t('Inbox')],
     ['Snoozed', t('Snoozed')],
     ['Drafts', t('Drafts')],
@@ -61,8 +61,16 @@ export function folderName(name: string): string {
     ['Junk', t('folder|Junk')],
     ['Trash', t('Trash')],
   ]);
+}
 
-  return names.get(name) ?? name;
+/* Returns the IMAP name of a folder for display. */
+export function folderName(name: string): string {
+  return folderNames().get(name) ?? name;
+}
+
+/* The reverse, for a name that the user has typed. */
+export function imapName(typed: string): string {
+  return [...folderNames()].find(([, shown]) => fold(shown) === fold(typed))?.[0] ?? typed;
 }
 
 /* Returns a quota in the syntax of --quota: "5G" for 5 GiB; '' if none is set. */

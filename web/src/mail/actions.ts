@@ -215,7 +215,7 @@ export function undoOfferOf({ cancelsSending, leavesQueued }: Departure): typeof
     if (!cancelsSending)
       return offerUndo(leavesQueued ? `${text} ${t('A message in Outbox will still be sent.')}` : text, revert);
     forgetUndo();
-    showToast(`${text} ${t('Sending was cancelled.')}`);
+    showToast(`${text} ${t('Sending was stopped.')}`);
   };
 }
 

@@ -1,7 +1,7 @@
 /* The setting `expire`, "{Trash 30 days, News 12h}", as a field for each folder. */
 import type { JSX } from 'preact';
 
-import { folderName } from '../format.ts';
+import { folderName, imapName } from '../format.ts';
 import { Field, type FormValues } from '../forms.tsx';
 import { t } from '../i18n.ts';
 import { RequestError } from '../node.ts';
@@ -68,9 +68,11 @@ function isValid(rule: string): boolean {
 /* An empty field, or 0, means no limit. */
 export function typedExpiry({ other = '', time = '', ...fields }: FormValues): string {
   const listed = Object.entries(fields).filter(([name, days]) => name.startsWith(PREFIX) && !/^\s*0*\s*$/.test(days ?? ''));
-  const rules = listed.map(([name, days]) => `${name.slice(PREFIX.length)} ${days?.trim()}`);
+  const times = new Map(listed.map(([name, days]) => [name.slice(PREFIX.length), days]));
 
-  if (other.trim() || time.trim()) rules.push(`${other.trim()} ${time.trim()}`);
+  if (other.trim() || time.trim()) times.set(imapName(other.trim()), time);
+  const rules = [...times].map(([folder, days]) => `${folder} ${days?.trim()}`);
+
   if (!rules.every(isValid)) throw new RequestError(t('Give each folder a number of days, up to {n}.', { n: DAYS_MAX }));
   return rules.length ? `{${rules.map((rule) => JSON.stringify(rule.replace(/ \d+$/, '$& days'))).join(', ')}}` : 'off';
 }

@@ -174,8 +174,7 @@ function OldMailFact({ name }: { name: string }): JSX.Element {
   );
 }
 
-function LoginFacts({ user, reload }: UserProps): JSX.Element {
-  const { name, admin, last_login, ldap, password, sealed, suspended } = user;
+function LoginFacts({ user: { name, admin, last_login, ldap, password, sealed, suspended }, reload }: UserProps): JSX.Element {
   const [factor] = useCommand<{ second_factor: string }>('second-factor', 'show', name);
   const roles: [string, string][] = [
     ['off', t('No: can access only their own account')],
@@ -183,7 +182,6 @@ function LoginFacts({ user, reload }: UserProps): JSX.Element {
   ];
   const security = (
     <>
-      <SuspensionMark user={user} />
       {password === false && <span class="mark warn">{t('no password set')}</span>}
       {sealed && <span class="mark good">{t('sealed')}</span>}
       {factor &&
@@ -236,7 +234,14 @@ export function UserSummary({ user, isSelf, reload }: UserProps & { isSelf: bool
             hint={t('Recipients see it as the sender.')}
           />
         </EditableFact>
-        <Fact label={t('Address')} value={name}>
+        <Fact
+          label={t('Address')}
+          value={
+            <>
+              {name} <SuspensionMark user={user} />
+            </>
+          }
+        >
           <ActionButton work={() => rename(name, isSelf)}>{t('Rename…')}</ActionButton>
         </Fact>
         {user.left && <OldMailFact name={name} />}

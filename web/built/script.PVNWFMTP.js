@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.U4OQOSWK.js";import"./chunk.DWPFOFHC.js";import"./chunk.YTDYKMRV.js";import"./chunk.4KLMDKWC.js";import"./chunk.GFP657JM.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.SL4LKVAK.js";import"./chunk.Q5P4N5IL.js";import"./chunk.R3K3FG7M.js";import"./chunk.DWPFOFHC.js";import"./chunk.YTDYKMRV.js";import"./chunk.4KLMDKWC.js";import"./chunk.GFP657JM.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

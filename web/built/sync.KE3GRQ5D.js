@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.PH53O4BK.js";import"./chunk.5ET3L4KV.js";import"./chunk.6Q5GRII4.js";import"./chunk.AKCICGXR.js";import"./chunk.SOQUFMSK.js";import"./chunk.R3K3FG7M.js";import"./chunk.DWPFOFHC.js";import"./chunk.YTDYKMRV.js";import"./chunk.4KLMDKWC.js";import"./chunk.GFP657JM.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
