@@ -49,7 +49,7 @@ await browse(async (page) => {
   await change('Time until others send', '');
   await row('Servers', 'server’s mail: Off').waitFor();
   await open(page, 'settings', 'changes');
-  await page.getByRole('row', { name: 'Trash 7 days, Junk 30 days' }).waitFor();
+  await page.getByRole('row', { name: 'automatically Trash 7 days, Junk 30 days' }).waitFor();
   await open(page, 'settings');
   await press('Change: Largest message');
   await press('Reset to 50 MiB', dialog);
