@@ -91,6 +91,14 @@ class Everyday(BrowserCase):
             self.assertEqual([part.get_filename() for part in sent.get_payload()[1:]], ["small.bin"])
         self.assertEqual(self.stored("Drafts"), [])
 
+    def test_a_received_copy_of_ones_own_message_is_explained(self):
+        text = f"From: {ADA}\r\nTo: all@example.org\r\nMessage-ID: <all@example.org>\r\nSubject: To all of us\r\n\r\nHello\r\n"
+        with imaplib.IMAP4("127.0.0.1", self.node.port["imap"]) as client:
+            client.login(ADA, PASSWORDS[ADA])
+            client.append("Sent", r"(\Seen)", None, text.encode())
+        self.node.deliver(text.encode())
+        Flow("everyday_own_copy", url_of(self.node)).run()
+
     def test_outbox_says_who_has_the_message(self):
         relay = self.use_relay()
         relay.refusals = dict.fromkeys(["dora@example.net", "emil@example.net"], "451 4.2.0 mailbox busy")

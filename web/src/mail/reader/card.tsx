@@ -22,6 +22,7 @@ import { HeaderFields, nameOf, recipientSummary } from './addresses.tsx';
 import { ImportanceBanner, SenderBanners } from './banners.tsx';
 import { Highlighted } from './highlight.tsx';
 import { MessageBody } from './message_body.tsx';
+import { OwnCopyBanner } from './own_copy_banner.tsx';
 import { QueuedBanner } from './queued_banner.tsx';
 import { ReceiptBanner } from './receipt.tsx';
 import { showSource } from './source.tsx';
@@ -160,6 +161,7 @@ export function MessageCard(props: CardProps): JSX.Element {
         </span>
       </header>
       <QueuedBanner summary={summary} load={load} />
+      <OwnCopyBanner summary={summary} />
       {isExpanded && (
         <div class="message-content">
           {isLoading && <Loading />}

@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.IMX46LSW.js";import"./chunk.JM2GTRPE.js";import"./chunk.H6FAAK4Q.js";import"./chunk.4KLMDKWC.js";import"./chunk.IH6PXL5Z.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.HKWBTVAU.js";import"./chunk.2MU76BVW.js";import"./chunk.RAIY5JWC.js";import"./chunk.JM2GTRPE.js";import"./chunk.H6FAAK4Q.js";import"./chunk.4KLMDKWC.js";import"./chunk.IH6PXL5Z.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

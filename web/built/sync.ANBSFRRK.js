@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.7DDRCERB.js";import"./chunk.C4S7PHUU.js";import"./chunk.6XD4X6KU.js";import"./chunk.JJEGJ5B4.js";import"./chunk.SOQUFMSK.js";import"./chunk.RAIY5JWC.js";import"./chunk.JM2GTRPE.js";import"./chunk.H6FAAK4Q.js";import"./chunk.4KLMDKWC.js";import"./chunk.IH6PXL5Z.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
