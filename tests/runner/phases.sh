@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # tests/runner/phases.sh - the runs of ./test that have several phases.  ./test defines the builds and the single phases.
 
-readonly supplement_budget_s=360 # for the process tests, at most
-readonly supplement_least_s=60   # and at least
-readonly overrun_s=150           # by which they may exceed their budget on a slow machine
-readonly sanitized_seeds_s=850   # what a supplement with seeds takes on a slow machine
+readonly supplement_budget_s=360 # for the process tests
 readonly changed_fuzz_s=100      # for all chosen fuzzers together
 
 phase() { # TITLE COMMAND…
@@ -65,20 +62,13 @@ fuzz_chosen() {
 	phase "fuzzers" fuzz $((seconds < fuzz_seconds ? seconds : fuzz_seconds)) "${names[@]}"
 }
 
-# Prints the budget for the process tests of a supplement.
-budget_within() { # SECONDS
-	local budget=$(($1 - overrun_s))
-	echo $((budget > supplement_budget_s ? supplement_budget_s : budget < supplement_least_s ? supplement_least_s : budget))
-}
-
 run_changed() { # IS_SUPPLEMENT [BASE]
-	local left_s=$sanitized_seeds_s choice options=(--names "$build/chosen")
+	local choice options=(--names "$build/chosen")
 	choice=$(tests/affected "${@:2}")
 	echo "testing the changes since $(chosen base)"
 	build_both
 	if "$1"; then
-		left_s=${TEST_SECONDS_LEFT:-$left_s}
-		options+=(--budget "$(budget_within "$left_s")")
+		options+=(--budget "$supplement_budget_s")
 	else
 		phase "unit tests and transcripts" quick
 	fi
@@ -86,11 +76,7 @@ run_changed() { # IS_SUPPLEMENT [BASE]
 	start_process_tests "$build" "${options[@]}"
 	fuzz_chosen
 	if grep -qx seeds <<<"$choice"; then
-		if ((left_s >= sanitized_seeds_s)); then
-			phase "seeds" seeds "$build"
-		else
-			echo "time: the seeds with sanitizers do not fit into $left_s s, and are left to ./test --sanitize" | tee -a "$times"
-		fi
+		phase "seeds" seeds "$build"
 	fi
 	await_process_tests
 	chosen left | xargs --no-run-if-empty echo "less affected, and left to ./test --sanitize:"
