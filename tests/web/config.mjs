@@ -41,6 +41,16 @@ await browse(async (page) => {
   await dialog.getByLabel('Days in that folder').fill('8');
   await press('Save', dialog);
   await row('Retention', 'automatically: Trash 8 days, Junk 30 days, News').waitFor();
+  for (const [folder, days] of [
+    ['Keep', '0'],
+    ['Trash', '9'],
+  ]) {
+    await press('Change: Empty folders automatically');
+    await dialog.getByLabel('Another folder').fill(folder);
+    await dialog.getByLabel('Days in that folder').fill(days);
+    await press('Save', dialog);
+    await row('Retention', new RegExp(`Trash ${folder === 'Trash' ? 9 : 8} days, .*Keep no limit`)).waitFor();
+  }
   await change('Keep the message trace', '0');
   await row('Retention', 'Keep the message trace: Off').waitFor();
   await open(page, 'trace');

@@ -11,18 +11,21 @@ const USUAL = ['Trash', 'Junk'];
 const PREFIX = 'folder:'; // of the fields' names
 const DAY_S = 86400;
 const DAYS_MAX = 3650; // EXPIRY_MAX_S
+const NEVER = /^(never|off|0+)$/i; // such a rule may be an exception to another, so it is kept
 
 function rulesOf(value: string): [folder: string, time: string][] {
   return itemsOf(value).flatMap((item) => {
     const text = item.replace(/^"(.*)"$/, (_, quoted) => quoted.replace(/\\(.)/g, '$1'));
-    const [, folder, time] = /^(.+?) +(\d+ *[a-z]+)$/i.exec(text) ?? [];
+    const [, folder, time] = /^(.+?) +(\d+ *[a-z]+|never|off)$/i.exec(text) ?? [];
 
     return folder && time ? [[USUAL.find((name) => name.toLowerCase() === folder.toLowerCase()) ?? folder, time]] : [];
   });
 }
 
 export function expiryText(value: string): string {
-  const rules = rulesOf(value).map(([folder, time]) => `${folderName(folder)} ${withUnit(time, 'days')}`);
+  const rules = rulesOf(value).map(
+    ([folder, time]) => `${folderName(folder)} ${NEVER.test(time) ? t('no limit') : withUnit(time, 'days')}`,
+  );
 
   return rules.join(', ') || t('setting|Off');
 }
@@ -31,6 +34,7 @@ export function expiryText(value: string): string {
 function daysOf(time = ''): string {
   const [n, unit] = amountOf(time, 'days') ?? [];
 
+  if (NEVER.test(time)) return '0';
   return unit?.factor === DAY_S ? String(n) : time;
 }
 
@@ -59,19 +63,29 @@ export function ExpiryFields({ value }: { value: string }): JSX.Element {
 }
 
 function isValid(rule: string): boolean {
-  const [, time = ''] = /^\S.* (\d+ *[a-z]*)$/i.exec(rule) ?? [];
+  const [, time = ''] = /^\S.* (\d+ *[a-z]*|never)$/i.exec(rule) ?? [];
   const [n = 0, unit] = amountOf(time, 'days') ?? [];
 
   return unit ? n > 0 && n * unit.factor <= DAYS_MAX * DAY_S : time !== '';
 }
 
+/* Users may have a folder whose real name is the translation of another's, and a rule deletes mail.  So nothing is guessed. */
+function exactFolder(typed: string): string {
+  const name = imapName(typed);
+
+  if (name.toLowerCase() === typed.toLowerCase()) return name;
+  throw new RequestError(
+    t('The folder that is shown as “{typed}” is named {name} on the server. Enter that name.', { typed, name }),
+  );
+}
+
 /* An empty field, or 0, means no limit. */
 export function typedExpiry({ other = '', time = '', ...fields }: FormValues): string {
-  const listed = Object.entries(fields).filter(([name, days]) => name.startsWith(PREFIX) && !/^\s*0*\s*$/.test(days ?? ''));
+  const listed = Object.entries(fields).filter(([name, days]) => name.startsWith(PREFIX) && days?.trim());
   const times = new Map(listed.map(([name, days]) => [name.slice(PREFIX.length), days]));
 
-  if (other.trim() || time.trim()) times.set(imapName(other.trim()), time);
-  const rules = [...times].map(([folder, days]) => `${folder} ${days?.trim()}`);
+  if (other.trim() || time.trim()) times.set(exactFolder(other.trim()), time);
+  const rules = [...times].map(([folder, days = '']) => `${folder} ${days.trim().replace(NEVER, 'never')}`);
 
   if (!rules.every(isValid)) throw new RequestError(t('Give each folder a number of days, up to {n}.', { n: DAYS_MAX }));
   return rules.length ? `{${rules.map((rule) => JSON.stringify(rule.replace(/ \d+$/, '$& days'))).join(', ')}}` : 'off';

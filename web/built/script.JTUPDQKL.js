@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.ER7MCY6B.js";import"./chunk.IPFTWVU7.js";import"./chunk.KU3X6TND.js";import"./chunk.4KLMDKWC.js";import"./chunk.L6ED6U2R.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

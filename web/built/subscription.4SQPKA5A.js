@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.C5ATFDZT.js";import"./chunk.L5ISMPWR.js";import"./chunk.XMDMWSK3.js";import"./chunk.IPFTWVU7.js";import"./chunk.KU3X6TND.js";import"./chunk.4KLMDKWC.js";import"./chunk.L6ED6U2R.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.2WJS6GCR.js";import"./chunk.GH35KS2D.js";import"./chunk.GMOYV67O.js";import"./chunk.GVPLUZ3G.js";import"./chunk.SOQUFMSK.js";import"./chunk.XMDMWSK3.js";import"./chunk.IPFTWVU7.js";import"./chunk.KU3X6TND.js";import"./chunk.4KLMDKWC.js";import"./chunk.L6ED6U2R.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
