@@ -98,6 +98,8 @@ static bool is_replaced(const struct list_post *post, const struct field *f)
 
 static void put_field(const char *name, struct view value, struct buf *out)
 {
+	while (value.len > 0 && is_one_of(value.at[value.len - 1], VIEW(" \t\r\n")))
+		value.len--; /* a blank last line, once trimmed, would end the header */
 	buf_printf(out, "%s: ", name);
 	buf_put(out, view_trim(value));
 	buf_puts(out, "\r\n");
