@@ -48,4 +48,4 @@ import_sources = static_library('import_sources',
   'uidlist.c',
   'upload.c',
   'wrong_format.c',
-  kwargs: module, dependencies: [libarchive, zlib, xxhash])
+  kwargs: module, dependencies: [glib, libarchive, zlib, xxhash])

@@ -1,5 +1,7 @@
 #include "import/sources/recode.h"
 
+#include <glib.h>
+
 #include "lib/base/banned.h"
 
 #define HEAD_MAX (256u << 10) /* bytes of UTF-16 that are decoded to find the line end; ours */
@@ -22,16 +24,42 @@ struct view without_preamble(struct view text)
 	return without_bom(view_from(text, at == text.len ? at : line));
 }
 
-/* Without a byte order mark, every other byte of ASCII in UTF-16 is 0.  Empty: it is not UTF-16. */
-static struct view utf16_charset(struct view head)
+/* Without a byte order mark, every other byte of ASCII in UTF-16 is 0. */
+static enum utf16_order order_of(struct view head)
 {
 	const uint8_t *b = head.at;
 
 	if (view_starts(head, VIEW("\xff\xfe")) || (head.len >= 4 && b[0] && !b[1] && b[2] && !b[3]))
-		return VIEW("UTF-16LE");
+		return UTF16_LITTLE;
 	if (view_starts(head, VIEW("\xfe\xff")) || (head.len >= 4 && !b[0] && b[1] && !b[2] && b[3]))
-		return VIEW("UTF-16BE");
-	return VIEW_NONE;
+		return UTF16_BIG;
+	return NOT_UTF16;
+}
+
+/* A NUL or a lone surrogate becomes "?". */
+static void put_unit(struct recoder *r, uint16_t unit, struct buf *out)
+{
+	const bool is_high = (unit & 0xfc00) == 0xd800, is_low = (unit & 0xfc00) == 0xdc00;
+	uint32_t c = unit ? unit : '?';
+	char utf8[6];
+
+	if (is_low)
+		c = r->surrogate ? 0x10000u + ((r->surrogate & 0x3ffu) << 10 | (unit & 0x3ffu)) : '?';
+	else if (r->surrogate)
+		buf_putc(out, '?');
+	r->surrogate = is_high ? unit : 0;
+	if (!is_high && !(unit == 0xfeff && r->n_read == 2))
+		buf_put(out, view_of(utf8, (size_t)g_unichar_to_utf8(c, utf8)));
+}
+
+/* UTF-16 needs no tables.  A charset converter would need a helper, whose failure would garble the imported mail. */
+static void put_utf16(struct recoder *r, struct view bytes, struct buf *out)
+{
+	const unsigned shift = r->order == UTF16_LITTLE ? 8 : 0;
+
+	for (size_t i = 0; i < bytes.len; r->last_byte = bytes.at[i++])
+		if (++r->n_read % 2 == 0)
+			put_unit(r, (uint16_t)(bytes.at[i] << shift | r->last_byte << (8 - shift)), out);
 }
 
 /* True if the first line ends in CR CR LF; or in CR alone, as most lines do. */
@@ -52,19 +80,15 @@ static bool has_cr_ends(struct view head)
 
 bool recoder_init(struct recoder *r, struct view head)
 {
-	const struct view charset = utf16_charset(head);
 	struct buf utf8;
 
 	buf_init(&utf8, SIZE_MAX);
-	*r = (struct recoder){ .is_utf16 = charset.len > 0 };
-	if (r->is_utf16) {
-		text_to_utf8(charset, view_sub(head, 0, HEAD_MAX), &utf8);
-		text_decoder_init(&r->decoder, charset);
-		r->decoder.as_is = true;
-	}
-	r->has_cr_ends = has_cr_ends(r->is_utf16 ? buf_view(&utf8) : head);
+	*r = (struct recoder){ order_of(head) };
+	if (r->order != NOT_UTF16)
+		put_utf16(&(struct recoder){ r->order }, view_sub(head, 0, HEAD_MAX), &utf8);
+	r->has_cr_ends = has_cr_ends(r->order != NOT_UTF16 ? buf_view(&utf8) : head);
 	buf_finish(&utf8);
-	return r->is_utf16 || r->has_cr_ends;
+	return r->order != NOT_UTF16 || r->has_cr_ends;
 }
 
 static void put_pending_line_ends(struct recoder *r, struct buf *out)
@@ -94,17 +118,15 @@ void recoder_feed(struct recoder *r, struct view piece, struct buf *out)
 	struct buf utf8;
 
 	buf_init(&utf8, SIZE_MAX);
-	if (r->is_utf16)
-		text_decoder_feed(&r->decoder, piece, &utf8);
-	put_text(r, r->is_utf16 ? buf_view(&utf8) : piece, out);
+	if (r->order != NOT_UTF16)
+		put_utf16(r, piece, &utf8);
+	put_text(r, r->order != NOT_UTF16 ? buf_view(&utf8) : piece, out);
 	buf_finish(&utf8);
 }
 
 void recoder_finish(struct recoder *r, struct buf *out)
 {
 	put_pending_line_ends(r, out);
-	if (r->is_utf16)
-		text_decoder_finish(&r->decoder, out);
 }
 
 void recode(struct view file, struct buf *out)

@@ -5,11 +5,13 @@
 #define IMPORT_SOURCES_RECODE_H
 
 #include "lib/base/buf.h"
-#include "mailbox/mime/text.h"
 
 struct recoder {
-	bool is_utf16, has_cr_ends;
-	struct text_decoder decoder;
+	enum utf16_order { NOT_UTF16, UTF16_LITTLE, UTF16_BIG } order;
+	uint64_t n_read;    /* bytes of UTF-16 */
+	uint8_t last_byte;  /* of those */
+	uint16_t surrogate; /* a high one that awaits its pair; or 0 */
+	bool has_cr_ends;
 	size_t pending_crs; /* at the end of the last piece */
 };
 
