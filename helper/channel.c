@@ -6,31 +6,38 @@
 #include <sys/socket.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/fiber.h"
 
 #include "lib/base/banned.h"
 
-#define SLICE_MS 100
-
 /* A slice counts for no more than its length: a helper must not time out because the node was stopped with it. */
+static bool await_slice(struct channel *c, short events)
+{
+	const int64_t slice_us = (int64_t)CHANNEL_SLICE_MS * 1000, begin_us = clock_steady_us(clock_system());
+	const int ready = fiber_poll(&(struct pollfd){ .fd = c->fd, .events = events }, 1, CHANNEL_SLICE_MS);
+	const int64_t took_us = clock_steady_us(clock_system()) - begin_us;
+
+	c->left_us -= took_us < slice_us ? took_us : slice_us;
+	return ready > 0;
+}
+
 static enum channel_result await(struct channel *c, short events)
 {
-	struct pollfd p = { .fd = c->fd, .events = events };
-	const int64_t slice_us = (int64_t)SLICE_MS * 1000;
-	int ready = 0;
+	enum channel_result result = CHANNEL_OK;
+	struct jobs *replaced = NULL;
 
-	while (c->has_timeout && ready <= 0) {
-		const int64_t begin_us = clock_steady_us(clock_system());
-		int64_t took_us;
-
+	while (c->has_timeout && result == CHANNEL_OK) {
 		if (c->cancel && atomic_load(c->cancel))
-			return CHANNEL_CANCELLED;
-		if (c->left_us <= 0)
-			return CHANNEL_TIMEOUT;
-		ready = poll(&p, 1, SLICE_MS);
-		took_us = clock_steady_us(clock_system()) - begin_us;
-		c->left_us -= took_us < slice_us ? took_us : slice_us;
+			result = CHANNEL_CANCELLED;
+		else if (c->left_us <= 0)
+			result = CHANNEL_TIMEOUT;
+		else if (await_slice(c, events))
+			break;
+		else if (!replaced)
+			replaced = jobs_begin_long_wait();
 	}
-	return CHANNEL_OK;
+	jobs_end_long_wait(replaced);
+	return result;
 }
 
 static int flags_of(const struct channel *c)

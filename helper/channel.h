@@ -9,7 +9,8 @@
 
 #include "lib/base/buf.h"
 
-#define CHANNEL_FRAMES_MAX 2u /* sent at once */
+#define CHANNEL_FRAMES_MAX 2u  /* sent at once */
+#define CHANNEL_SLICE_MS   100 /* a wait is long after this time (jobs_begin_long_wait) */
 
 enum channel_result {
 	CHANNEL_OK,

@@ -5,9 +5,10 @@
 #include <unistd.h>
 
 #include "helper/channel.h"
+#include "helper/failures.h"
 #include "helper/process.h"
 #include "lib/base/clock_steady.h"
-#include "lib/base/log.h"
+#include "lib/base/fiber.h"
 #include "lib/base/mem.h"
 #include "lib/base/packet.h"
 #include "mailbox/mime/charset.h"
@@ -17,12 +18,22 @@
 #define RETIRE_INTERVAL_S 10u
 #define US_PER_S          INT64_C(1000000)
 
-/* While it is busy, only its caller touches the other fields. */
+/* The slots of a role end where those of the next begin. */
+static const unsigned first_slot[HELPER_ROLES + 1] = {
+	[HELPER_CHECK] = 0,
+	[HELPER_TRAIN] = 16,
+	[HELPER_INDEX] = 17,
+	[HELPER_READ] = 20,
+	[HELPER_ROLES] = SPAWNER_SLOTS,
+};
+
 struct helper {
 	bool is_busy;
-	int fd; /* -1: the slot is empty */
-	enum helper_role role;
 	struct buf party;
+	uint64_t serial;
+	int64_t used_ms;
+	/* While it is busy, only its caller touches the rest. */
+	int fd; /* -1: the slot is empty */
 	int64_t started_ms;
 	unsigned calls;
 	int exit_status; /* of the last one that was discarded; 0: unknown */
@@ -32,10 +43,10 @@ struct helper_pool {
 	struct spawner *spawner;
 	struct periodic *job;
 	pthread_mutex_t lock;
-	pthread_cond_t released;
+	struct fiber_cond released[HELPER_ROLES];
 	struct helper slots[SPAWNER_SLOTS];
-	struct helper_status status;
-	int64_t failed_ms;
+	uint64_t starts[HELPER_ROLES];
+	struct helper_failures failures;
 };
 
 static unsigned slot_of(const struct helper_pool *pool, const struct helper *h)
@@ -95,69 +106,70 @@ static void discard(struct helper_pool *pool, struct helper *h, enum channel_res
 		(void)fail_with(why, FAIL_CORRUPT, "its process is gone");
 }
 
-static void note_failure(struct helper_pool *pool, const struct helper_call *call, const struct failure *why,
-			 const char *meaning)
-{
-	struct log_line l;
-
-	pthread_mutex_lock(&pool->lock);
-	pool->status.failures[call->role]++;
-	(void)fail_with(&pool->status.last, why->class, "%s helper: %s", helper_role_name(call->role), why->text);
-	pool->failed_ms = clock_system_steady_ms();
-	pthread_mutex_unlock(&pool->lock);
-	log_begin(&l, LOG_WARN, "helper-failed");
-	log_text(&l, "role", helper_role_name(call->role));
-	if (call->party.len > 0)
-		log_view(&l, "user", call->party);
-	log_text(&l, "error", why->text);
-	log_text(&l, "meaning", meaning);
-	log_end(&l);
-}
-
 /* Choosing a helper. ----------------------------------------------------------------------------------------------- */
 
-static bool suits(const struct helper *h, const struct helper_call *call)
+static bool is_for(const struct helper *h, const struct helper_call *call)
 {
-	return h->fd >= 0 && h->role == call->role && view_equal(buf_view(&h->party), call->party);
+	return h->serial == call->serial && view_equal(buf_view(&h->party), call->party);
 }
 
-/* Higher is better.  The helper of another party is replaced rather than left to age: there may be thousands. */
-static int rank(const struct helper *h, const struct helper_call *call)
+/* Higher is better.  Background work goes from user to user, so its helper is replaced rather than left to age, as is
+ * that of PARSE_ALONE by the next such one.  Of the others, the least recently used goes first. */
+static int64_t rank(const struct helper *h, const struct helper_call *call)
 {
-	if (suits(h, call))
-		return 3;
 	if (h->fd < 0)
 		return 1;
-	return h->role == call->role ? 2 : 0;
+	if (is_for(h, call))
+		return 3;
+	return helper_role_is_background(call->role) || (h->serial && call->serial) ? 2 : -h->used_ms;
+}
+
+/* NULL: the call must wait.  The caller has the lock. */
+static struct helper *choose(struct helper_pool *pool, const struct helper_call *call)
+{
+	struct helper *best = NULL;
+	unsigned n_own = 0;
+
+	for (struct helper *h = pool->slots + first_slot[call->role]; h < pool->slots + first_slot[call->role + 1]; h++)
+		if (h->is_busy)
+			n_own += is_for(h, call);
+		else if (!best || rank(h, call) > rank(best, call))
+			best = h;
+	return n_own < HELPER_USER_MAX || view_equal(call->party, PARSE_INBOUND) ? best : NULL; /* (H4) */
 }
 
 static struct helper *acquire(struct helper_pool *pool, const struct helper_call *call)
 {
-	struct helper *best = NULL;
+	int64_t patience_ms = clock_system_steady_ms() + CHANNEL_SLICE_MS;
+	struct jobs *replaced = NULL;
+	struct helper *h;
 
 	pthread_mutex_lock(&pool->lock);
-	for (;;) {
-		for (struct helper *h = pool->slots; h < pool->slots + SPAWNER_SLOTS; h++)
-			if (!h->is_busy && (!best || rank(h, call) > rank(best, call)))
-				best = h;
-		if (best)
-			break;
-		pthread_cond_wait(&pool->released, &pool->lock);
+	while (!(h = choose(pool, call))) {
+		if (fiber_cond_wait(&pool->released[call->role], &pool->lock, patience_ms))
+			continue;
+		replaced = jobs_begin_long_wait(); /* (H4) */
+		patience_ms = FIBER_FOREVER;
 	}
-	best->is_busy = true;
+	if (h->fd >= 0 && !is_for(h, call)) /* (H3) */
+		retire(pool, h);
+	h->is_busy = true;
+	h->serial = call->serial;
+	buf_clear(&h->party);
+	buf_put(&h->party, call->party);
 	pthread_mutex_unlock(&pool->lock);
-	if (best->fd >= 0 && !suits(best, call))
-		retire(pool, best);
-	return best;
+	jobs_end_long_wait(replaced);
+	return h;
 }
 
-static void release(struct helper_pool *pool, struct helper *h)
+static void release(struct helper_pool *pool, struct helper *h, enum helper_role role)
 {
 	if (is_spent(h))
 		retire(pool, h);
 	pthread_mutex_lock(&pool->lock);
 	h->is_busy = false;
-	pthread_cond_signal(&pool->released);
+	h->used_ms = clock_system_steady_ms();
+	fiber_cond_broadcast(&pool->released[role]); /* the first in line may be at its user's limit */
 	pthread_mutex_unlock(&pool->lock);
 }
 
@@ -196,13 +208,10 @@ static enum fail start(struct helper_pool *pool, struct helper *h, const struct 
 		discard(pool, h, result, why);
 		return why->class = FAIL_LATER;
 	}
-	h->role = call->role;
-	buf_clear(&h->party);
-	buf_put(&h->party, call->party);
 	h->started_ms = clock_system_steady_ms();
 	h->calls = 0;
 	pthread_mutex_lock(&pool->lock);
-	pool->status.starts[call->role]++;
+	pool->starts[call->role]++;
 	pthread_mutex_unlock(&pool->lock);
 	return FAIL_NONE;
 }
@@ -239,7 +248,7 @@ static enum fail run(struct helper_pool *pool, struct helper *h, const struct he
 		f = exchange(pool, h, call, why);
 		if (f != FAIL_LATER)
 			return f;
-		note_failure(pool, call, why, "it was idle, and is replaced");
+		helper_failures_note_replaced(&pool->failures, call, why);
 	}
 	f = start(pool, h, call, why);
 	return f == FAIL_NONE ? exchange(pool, h, call, why) : f;
@@ -263,35 +272,34 @@ static enum fail run_with_charsets(struct helper_pool *pool, struct helper *h, c
 
 enum fail helper_pool_call(struct helper_pool *pool, const struct helper_call *call, struct failure *why)
 {
-	static const char *const losses[HELPER_ROLES] = {
-		[HELPER_CHECK] = "one message is delivered unchecked",
-		[HELPER_TRAIN] = "the spam filter does not learn from one message",
-		[HELPER_INDEX] = "one message is not indexed; searches read it instead",
-	};
 	struct helper *h = acquire(pool, call);
 	struct failure fault;
-	const enum fail f = run_with_charsets(pool, h, call, &fault);
+	enum fail f = run_with_charsets(pool, h, call, &fault);
 
-	release(pool, h);
+	if (f == FAIL_CORRUPT && call->task == HELPER_PARSE) { /* (H2) */
+		helper_failures_note_replaced(&pool->failures, call, &fault);
+		f = run_with_charsets(pool, h, call, &fault);
+	}
+	release(pool, h, call->role);
 	if (f == FAIL_NONE)
 		return f;
 	if (f == FAIL_LATER)
 		fail_prefix(&fault, "it cannot be started");
 	if (f != FAIL_AGAIN)
-		note_failure(pool, call, &fault, losses[call->role]);
+		helper_failures_note(&pool->failures, call, &fault);
 	return fail_with(why, f, "%s helper: %s", helper_role_name(call->role), fault.text);
 }
 
 /* The pool. -------------------------------------------------------------------------------------------------------- */
 
-struct helper_pool *helper_pool_create(struct spawner *spawner, struct scheduler *scheduler)
+struct helper_pool *helper_pool_create(struct spawner *spawner, struct scheduler *scheduler, struct helper_users users)
 {
 	const struct periodic_job job = { .name = "helpers", .interval_s = RETIRE_INTERVAL_S, .run = retire_idle };
 	struct helper_pool *pool = mem_zalloc(sizeof(*pool));
 
 	pool->spawner = spawner;
 	pthread_mutex_init(&pool->lock, NULL);
-	pthread_cond_init(&pool->released, NULL);
+	helper_failures_init(&pool->failures, users);
 	for (struct helper *h = pool->slots; h < pool->slots + SPAWNER_SLOTS; h++) {
 		h->fd = -1;
 		buf_init(&h->party, SIZE_MAX);
@@ -312,19 +320,19 @@ void helper_pool_destroy(struct helper_pool **at)
 			retire(pool, h);
 		buf_finish(&h->party);
 	}
-	pthread_cond_destroy(&pool->released);
+	helper_failures_finish(&pool->failures);
 	pthread_mutex_destroy(&pool->lock);
 	mem_free(pool);
 }
 
 void helper_pool_status(struct helper_pool *pool, struct helper_status *out)
 {
+	*out = (struct helper_status){ 0 };
+	helper_failures_report(&pool->failures, out);
 	pthread_mutex_lock(&pool->lock);
-	*out = pool->status;
+	memcpy(out->starts, pool->starts, sizeof(out->starts));
 	for (const struct helper *h = pool->slots; h < pool->slots + SPAWNER_SLOTS; h++)
 		out->running += h->is_busy || h->fd >= 0;
-	if (clock_system_steady_ms() - pool->failed_ms > (int64_t)HELPER_WARNING_S * 1000)
-		out->last = (struct failure){ FAIL_NONE };
 	pthread_mutex_unlock(&pool->lock);
 	out->is_lost = spawner_is_gone(pool->spawner);
 	if (out->is_lost)

@@ -20,10 +20,9 @@
 #define BUFFER_KEPT     (1u << 20) /* bytes; a larger buffer is freed after each request */
 
 static bool (*const tasks[HELPER_TASKS])(struct packet_reader *, struct view, struct buf *) = {
-	[HELPER_VERIFY] = helper_serve_verify,
-	[HELPER_TOKENIZE] = helper_serve_tokenize,
-	[HELPER_EXTRACT] = helper_serve_extract,
-	[HELPER_REPORT] = helper_serve_report,
+	[HELPER_VERIFY] = helper_serve_verify,   [HELPER_TOKENIZE] = helper_serve_tokenize,
+	[HELPER_EXTRACT] = helper_serve_extract, [HELPER_REPORT] = helper_serve_report,
+	[HELPER_PARSE] = helper_serve_parse,     [HELPER_PARSE_MANY] = helper_serve_parse_many,
 };
 
 void helper_process_preload(void)
@@ -54,7 +53,7 @@ static void confine(enum helper_role role)
 {
 	struct failure ignored;
 
-	if (role != HELPER_CHECK)
+	if (helper_role_is_background(role))
 		(void)setpriority(PRIO_PROCESS, 0, BACKGROUND_NICE);
 	(void)setrlimit(RLIMIT_CORE, &(struct rlimit){ 0, 0 });
 	if (!CONFINE_HAS_SANITIZER) /* its shadow memory takes terabytes of addresses */

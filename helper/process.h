@@ -20,5 +20,7 @@ bool helper_serve_verify(struct packet_reader *arguments, struct view message, s
 bool helper_serve_tokenize(struct packet_reader *arguments, struct view message, struct buf *answer);
 bool helper_serve_extract(struct packet_reader *arguments, struct view message, struct buf *answer);
 bool helper_serve_report(struct packet_reader *arguments, struct view message, struct buf *answer);
+bool helper_serve_parse(struct packet_reader *arguments, struct view message, struct buf *answer);
+bool helper_serve_parse_many(struct packet_reader *arguments, struct view message, struct buf *answer);
 
 #endif

@@ -41,7 +41,7 @@ struct order {
 
 const char *helper_role_name(enum helper_role role)
 {
-	static const char *const names[HELPER_ROLES] = { "check", "train", "index" };
+	static const char *const names[HELPER_ROLES] = { "check", "train", "index", "read" };
 
 	return names[role];
 }
@@ -202,7 +202,7 @@ static _Noreturn void await_first_order(const char *user, int control, pid_t nod
 		_exit(0);
 	execute_spawner(program);
 	log_say(LOG_ERROR, "spawner-failed", "error", strerror(errno), "user", user, "meaning",
-		"this user cannot execute the program, so mail is neither checked nor indexed", NULL);
+		"this user cannot execute the program, so mail is not checked, indexed or parsed for clients", NULL);
 	_exit(1);
 }
 

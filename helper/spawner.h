@@ -11,17 +11,23 @@
 
 #include "lib/base/fail.h"
 
-#define SPAWNER_SLOTS 20u /* helpers at once; ours: more than the threads that call them */
+#define SPAWNER_SLOTS 36u /* helpers at once; pool.c divides them among the roles */
 
 enum helper_role {
 	HELPER_CHECK, /* inbound mail: its sender, its words, the report in it */
 	HELPER_TRAIN, /* stored mail, for the Bayesian filter */
 	HELPER_INDEX, /* stored mail, for summaries and the search index */
+	HELPER_READ,  /* stored mail that a client, a script or a peer waits for */
 };
-#define HELPER_ROLES (HELPER_INDEX + 1u)
+#define HELPER_ROLES (HELPER_READ + 1u)
 
-/* Returns "check", "train" or "index". */
+/* Returns "check", "train", "index" or "read". */
 const char *helper_role_name(enum helper_role role);
+
+static inline bool helper_role_is_background(enum helper_role role)
+{
+	return role == HELPER_TRAIN || role == HELPER_INDEX;
+}
 
 /* True if this process was executed as the spawner.  It must then call spawner_main. */
 bool spawner_is_invoked(int argc, char **argv);

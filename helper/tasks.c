@@ -52,6 +52,7 @@ enum fail helper_tokenize(struct helper_pool *pool, struct view message, struct 
 	struct features features = { 0 };
 	struct buf answer;
 	const struct helper_call call = { .role = HELPER_TRAIN,
+					  .party = parse_party(),
 					  .task = HELPER_TOKENIZE,
 					  .message = message,
 					  .answer = &answer,
@@ -171,6 +172,7 @@ enum fail helper_read_report(struct helper_pool *pool, struct view message, stru
 	struct report_answer decoded = { .report = out };
 	struct buf answer;
 	const struct helper_call call = { .role = HELPER_CHECK,
+					  .party = parse_party(),
 					  .task = HELPER_REPORT,
 					  .message = message,
 					  .answer = &answer,

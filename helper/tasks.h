@@ -1,4 +1,5 @@
-/* helper/tasks.h - the tasks that take a single call of a helper.  They block, and fail as helper_pool_call does. */
+/* helper/tasks.h - the tasks that take a single call of a helper.  They block, and fail as helper_pool_call does.
+ * The first two need a scope, which names the party (mailbox/mime/isolation.h). */
 #ifndef HELPER_TASKS_H
 #define HELPER_TASKS_H
 

@@ -26,6 +26,7 @@ static bool decode(void *verification, struct view answer)
 static enum fail run_round(struct helper_pool *pool, struct verification *v, struct buf *answer, struct failure *why)
 {
 	struct helper_call call = { .role = HELPER_CHECK,
+				    .party = parse_party(),
 				    .task = HELPER_VERIFY,
 				    .message = v->rounds == 0 ? v->request->input.message : VIEW_NONE,
 				    .answer = answer,

@@ -156,6 +156,20 @@ static void note_trouble(struct imap_session *s, struct fetch *f, enum fail fail
 	log_end(&line);
 }
 
+static void try_message(void *fetch, struct reading *r)
+{
+	const struct fetch *f = fetch;
+	enum fetch_trouble trouble;
+	struct failure why;
+	struct buf unused;
+
+	if (f->changed && r->message->modseq <= r->session->command.fetch.changed_since)
+		return;
+	buf_init(&unused, IMAP_OUT_HIGH);
+	(void)!fetch_put(r, f->items, f->n, 0, &unused, &trouble, &why);
+	buf_finish(&unused);
+}
+
 /* Puts the message at hand.  RUN_DONE: it is out, or it cannot be. */
 static enum run put_one(struct imap_session *s, struct fetch *f, struct buf *out)
 {
@@ -175,6 +189,7 @@ static enum run put_one(struct imap_session *s, struct fetch *f, struct buf *out
 		fail = fetch_put(&f->reading, f->items, f->n, f->seq, out, &trouble, &why);
 	if (fail == FAIL_AGAIN) {
 		reading_rest(&f->reading);
+		reading_parse_ahead(&f->reading, &f->walk, try_message, f);
 		session_look_ahead(s, &f->walk, f->wants_octets);
 		return RUN_WARM;
 	}

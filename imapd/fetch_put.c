@@ -100,7 +100,7 @@ static enum fail locate(struct putting *p, bool inside, struct located *out)
 	out->exists = fail == FAIL_NONE;
 	if (!out->within.at)
 		out->within = VIEW("");
-	return fail == FAIL_NOTFOUND ? FAIL_NONE : fail;
+	return fail == FAIL_NONE || fail == FAIL_NOTFOUND ? parse_check(p->why) : fail;
 }
 
 static enum fail read_located(struct putting *p, const struct located *l, uint32_t at, uint32_t len, struct view *out)
@@ -343,11 +343,11 @@ static enum fail find_preview(struct reading *r, struct view *out, struct failur
 	}
 	*out = VIEW("");
 	if ((fail = reading_searchable(r, &excerpt, &summary, why)) != FAIL_NONE)
-		return reading_stand_in_if_locked(r, fail);
+		return reading_stand_in_if_locked(r, fail, why);
 	buf_clear(&r->scratch);
 	mime_preview(excerpt, &summary, PREVIEW_MAX, &r->scratch);
 	*out = buf_view(&r->scratch);
-	return FAIL_NONE;
+	return parse_check(why);
 }
 
 /* RFC 8970 3.2 */

@@ -24,6 +24,7 @@
 
 struct imap_session;
 struct outline_request;
+struct parse_batch;
 struct url_request;
 
 /* What a session needs of its node.  Answers may come before a call returns. */
@@ -58,6 +59,8 @@ struct imap_host {
 	void (*settle_threads)(struct imap_host *h, struct imap_session *s);
 	/* Runs a URLAUTH request (mailbox/mime/url_request.h); then imap_session_resume.  NULL: URLAUTH is not offered. */
 	void (*run_url)(struct imap_host *h, struct imap_session *s, struct url_request *r);
+	/* Runs the batch in a job, for the account's owner; then imap_session_resume.  Only a node needs it. */
+	void (*parse)(struct imap_host *h, struct parse_batch *batch);
 	/* Finds a user by what a client wrote: appends the name in the directory, and says when the user was made. */
 	bool (*person)(struct imap_host *h, struct view text, struct buf *name, int64_t *created);
 	/* The reverse: appends the address of the user with that name in the directory.  NULL: they are equal. */

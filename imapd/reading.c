@@ -6,6 +6,8 @@
 
 #define KEEP_MAX       262144u /* octets of a buffer that the next message may find */
 #define IN_PARTS_LEAST 262144u /* octets of a message that are kept for its next part */
+#define AHEAD_MAX      64u     /* messages that are parsed ahead … */
+#define AHEAD_BYTES    524288u /* … and their bytes */
 
 void reading_init(struct reading *r, struct imap_session *s)
 {
@@ -159,7 +161,22 @@ enum fail reading_bytes(struct reading *r, uint32_t at, uint32_t len, struct vie
 	return fail;
 }
 
-enum fail reading_stand_in_if_locked(struct reading *r, enum fail fail)
+/* Forgets what was built, if it awaits a helper or has found none. */
+static enum fail check_built(struct reading *r, struct failure *why)
+{
+	const enum fail fail = parse_check(why);
+
+	if (fail != FAIL_NONE) {
+		reading_rest(r);
+		buf_clear(&r->built_summary);
+		buf_clear(&r->built_texts);
+		buf_clear(&r->built_ordering);
+		r->is_locked = false;
+	}
+	return fail;
+}
+
+enum fail reading_stand_in_if_locked(struct reading *r, enum fail fail, struct failure *why)
 {
 	if (fail != FAIL_LOCKED)
 		return fail;
@@ -168,7 +185,7 @@ enum fail reading_stand_in_if_locked(struct reading *r, enum fail fail)
 		ordering_build(LOCKED_STAND_IN, &r->built_ordering);
 	}
 	r->is_locked = true;
-	return FAIL_NONE;
+	return check_built(r, why);
 }
 
 /* Makes what the cache lacks: the summary and its texts at once. */
@@ -180,9 +197,10 @@ static enum fail build(struct reading *r, struct failure *why)
 	if (r->built_summary.len > 0)
 		return FAIL_NONE;
 	fail = reading_excerpt(r, &excerpt, why);
-	if (fail == FAIL_NONE)
-		session_build_summary(r->session, r->message, excerpt, &r->built_summary, &r->built_texts);
-	return reading_stand_in_if_locked(r, fail);
+	if (fail != FAIL_NONE)
+		return reading_stand_in_if_locked(r, fail, why);
+	session_build_summary(r->session, r->message, excerpt, &r->built_summary, &r->built_texts);
+	return check_built(r, why);
 }
 
 enum fail reading_summary(struct reading *r, struct failure *why)
@@ -218,9 +236,11 @@ enum fail reading_ordering(struct reading *r, struct failure *why)
 	if (r->built_ordering.len == 0) {
 		struct view excerpt;
 
-		if ((fail = reading_excerpt(r, &excerpt, why)) == FAIL_NONE)
+		if ((fail = reading_excerpt(r, &excerpt, why)) == FAIL_NONE) {
 			session_build_ordering(r->session, r->message, excerpt, &r->built_ordering);
-		if ((fail = reading_stand_in_if_locked(r, fail)) != FAIL_NONE)
+			fail = check_built(r, why);
+		}
+		if ((fail = reading_stand_in_if_locked(r, fail, why)) != FAIL_NONE)
 			return fail;
 	}
 	fail = ordering_open(buf_view(&r->built_ordering), &r->ordering);
@@ -260,12 +280,15 @@ enum fail reading_header(struct reading *r, struct view *out, struct failure *wh
 	return fail == FAIL_NONE && !r->is_locked ? reading_bytes(r, 0, r->summary.header_len, out, why) : fail;
 }
 
-static enum fail open_skeleton(struct reading *r, struct view skeleton, struct summary *out)
+static enum fail open_skeleton(struct reading *r, struct view skeleton, struct summary *out, struct failure *why)
 {
+	enum fail fail;
+
 	buf_clear(&r->scratch);
 	buf_clear(&r->within);
 	summary_build(skeleton, &r->scratch, &r->within);
-	return summary_open(buf_view(&r->scratch), out);
+	fail = parse_check(why);
+	return fail == FAIL_NONE ? summary_open(buf_view(&r->scratch), out) : fail;
 }
 
 enum fail reading_searchable(struct reading *r, struct view *bytes, struct summary *summary, struct failure *why)
@@ -275,11 +298,39 @@ enum fail reading_searchable(struct reading *r, struct view *bytes, struct summa
 
 	if (fail == FAIL_NOTFOUND && r->only_local && session_cached_outline(r->session, r->message, &outline)) {
 		*bytes = outline.skeleton;
-		return open_skeleton(r, outline.skeleton, summary);
+		return open_skeleton(r, outline.skeleton, summary, why);
 	}
 	if (fail != FAIL_NONE || (fail = reading_check_size(r, bytes->len, why)) != FAIL_NONE ||
 	    (fail = reading_summary(r, why)) != FAIL_NONE)
 		return fail;
 	*summary = r->summary;
 	return FAIL_NONE;
+}
+
+void reading_parse_ahead(const struct reading *r, const struct walk *walk,
+			 void (*attempt)(void *ctx, struct reading *r), void *ctx)
+{
+	struct imap_session *s = r->session;
+	struct source *source = s->host->source(s->host);
+	struct walk ahead = *walk;
+	struct parse_scope scope;
+	struct reading next;
+	struct message m;
+	uint64_t bytes = 0;
+	uint32_t seq;
+
+	if (!parse_batch_is_due(&s->parsing))
+		return;
+	reading_init(&next, s);
+	next.only_local = true;
+	for (unsigned i = 0; i < AHEAD_MAX && source->n_missing == 0 && !session_is_late(s); i++) {
+		if (walk_next(&ahead, source, &m, &seq, NULL) != FAIL_NONE || m.size > AHEAD_BYTES - bytes)
+			break;
+		bytes += m.size;
+		reading_begin(&next, &m);
+		parse_scope_enter_deferred(&scope, &s->parsing);
+		attempt(ctx, &next);
+		parse_scope_leave(&scope);
+	}
+	reading_finish(&next);
 }

@@ -36,8 +36,8 @@ void reading_begin(struct reading *r, const struct message *m);
 void reading_release(struct reading *r);
 /* Before the command rests: the cache's memory goes with the step. */
 void reading_rest(struct reading *r);
-/* Each reads what is not there yet.  FAIL_AGAIN: it is named in source->missing.  FAIL_NOTFOUND: it was expunged, and
- * its octets are gone. */
+/* Each reads what is not there yet.  FAIL_AGAIN: it is named in source->missing, or awaits a helper.  FAIL_NOTFOUND: it
+ * was expunged, and its octets are gone. */
 FAIL_CHECK enum fail reading_summary(struct reading *r, struct failure *why);
 FAIL_CHECK enum fail reading_texts(struct reading *r, struct failure *why);
 FAIL_CHECK enum fail reading_ordering(struct reading *r, struct failure *why);
@@ -55,10 +55,14 @@ FAIL_CHECK enum fail reading_bytes(struct reading *r, uint32_t at, uint32_t len,
 /* FAIL_CORRUPT unless `size` is the message's recorded size. */
 FAIL_CHECK enum fail reading_check_size(const struct reading *r, size_t size, struct failure *why);
 /* Returns `fail`, except that FAIL_LOCKED becomes FAIL_NONE, and the stand-in takes the message's place. */
-FAIL_CHECK enum fail reading_stand_in_if_locked(struct reading *r, enum fail fail);
+FAIL_CHECK enum fail reading_stand_in_if_locked(struct reading *r, enum fail fail, struct failure *why);
 
 /* Call it before a command's first reading_thread.  Returns RUN_WAIT once in a sealed account; *asked is initially
  * false. */
 enum run reading_await_threads(struct imap_session *s, bool *asked);
+
+/* If `r` awaits a helper, has attempt() read the next messages of the walk too, so that one batch serves them all. */
+void reading_parse_ahead(const struct reading *r, const struct walk *walk,
+			 void (*attempt)(void *ctx, struct reading *r), void *ctx);
 
 #endif

@@ -69,8 +69,10 @@ static enum fail check_charset(struct view charset, struct failure *why)
 	return fail == FAIL_NONE ? fail : fail_with(why, FAIL_EXISTS, "The charset is unknown");
 }
 
-static enum run refuse(struct imap_session *s, enum fail fail, const struct failure *why)
+static enum run refuse(struct imap_session *s, enum fail fail, struct failure *why)
 {
+	if (parse_check(why) != FAIL_NONE) /* a helper converts the search strings too */
+		return session_fail(s, why->class, why);
 	if (fail == FAIL_EXISTS)
 		return session_no(
 			s, "[BADCHARSET (UTF-8 US-ASCII ISO-8859-1)] Unknown charset or invalid search string");
@@ -135,14 +137,14 @@ static void note_hit(struct imap_session *s, struct search *w)
 		ranges_add(&w->uids, m->uid);
 }
 
-/* An outage of the bucket fails the command, because it would hide most of the mail. */
+/* An outage of the bucket or the helpers fails the command, because it would hide most of the mail. */
 static void note_unread(struct imap_session *s, struct search *w, enum fail fail, const struct failure *why)
 {
 	struct log_line line;
 
 	if (fail == FAIL_NOTFOUND || fail == FAIL_LOCKED) /* it was expunged, or the client is told */
 		return;
-	if (fail == FAIL_LATER && source_has_bucket(s->host->source(s->host))) {
+	if (fail == FAIL_LATER && (source_has_bucket(s->host->source(s->host)) || parse_check(NULL) != FAIL_NONE)) {
 		(void)session_fail(s, fail, why);
 		return;
 	}
@@ -178,6 +180,18 @@ static enum run take_hit(struct imap_session *s, struct search *w)
 	return RUN_DONE;
 }
 
+static void try_message(void *search, struct reading *r)
+{
+	struct search *w = search;
+	unsigned at = query_begin(&w->query);
+	struct failure why;
+
+	while (at < QUERY_MISMATCH && !session_is_late(r->session) &&
+	       search_step(&w->query, &w->proposal.question, r, &at, &why) == FAIL_NONE)
+		continue;
+	(void)query_begin(&w->query); /* forgets this message's header */
+}
+
 /* Asks the message at hand.  A message that cannot be read is no hit. */
 static enum run ask_one(struct imap_session *s, struct search *w)
 {
@@ -201,6 +215,7 @@ static enum run ask_one(struct imap_session *s, struct search *w)
 			  w->reading.range.len > 0;
 		if (fail == FAIL_AGAIN) {
 			reading_rest(&w->reading);
+			reading_parse_ahead(&w->reading, &w->walk, try_message, w);
 			session_look_ahead(s, &w->walk, w->query.nodes[0].cost > QUERY_COST_SUMMARY);
 			return RUN_WARM;
 		}

@@ -51,6 +51,8 @@ static void end_work(struct imap_session *s)
 	s->catch_up = CATCH_UP_UNDECIDED;
 	s->has_followed = false;
 	renumberings_finish(&s->followed);
+	parse_batch_finish(&s->parsing);
+	s->parses_selected = false;
 	news_finish(s);
 	imap_command_finish(&s->command);
 	imap_command_init(&s->command);
@@ -319,7 +321,7 @@ static void look_ahead(struct imap_session *s, const struct walk *walk,
 	bool expunged;
 	uint32_t seq;
 
-	if (session_is_thin(s))
+	if (session_is_thin(s) || parse_batch_is_due(&s->parsing))
 		return;
 	while (source->n_missing < MISSING_MAX && !session_is_late(s) &&
 	       walk_next(&ahead, source, &m, &seq, NULL) == FAIL_NONE &&
@@ -608,8 +610,14 @@ static void end_stage(struct imap_session *s, struct buf *out)
 static void warm(struct imap_session *s, struct buf *out)
 {
 	static const struct failure why = { FAIL_LATER, "Cannot read from disk; try again later" };
-	const struct source *source = s->host->source(s->host);
+	struct source *source = s->host->source(s->host);
 
+	if (parse_batch_is_due(&s->parsing)) {
+		source->n_missing = s->stuck_times = 0; /* the next try names it again */
+		s->waiting = 1;
+		s->host->parse(s->parses_selected ? s->selected : s->host, &s->parsing);
+		return;
+	}
 	if (source->n_missing == 0)
 		return;
 	s->stuck_times = oid_equal(&source->missing[0], &s->stuck) ? s->stuck_times + 1 : 0;
@@ -628,7 +636,15 @@ static void warm(struct imap_session *s, struct buf *out)
 
 static void run(struct imap_session *s, struct buf *out)
 {
-	switch (run_stage(s, out)) {
+	struct parse_scope scope;
+	enum run next;
+
+	parse_scope_enter_deferred(&scope, &s->parsing);
+	next = run_stage(s, out);
+	parse_scope_leave(&scope);
+	if (next == RUN_DONE || next == RUN_LINE) /* the next stage may read another account */
+		parse_batch_finish(&s->parsing);
+	switch (next) {
 	case RUN_DONE:
 		end_stage(s, out);
 		break;

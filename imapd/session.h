@@ -28,6 +28,7 @@
 #include "imapd/run.h"
 #include "imapd/shown.h"
 #include "imapd/together.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/mime/ordering.h"
 #include "mailbox/mime/outline.h"
@@ -78,6 +79,8 @@ struct imap_session {
 	int64_t lent;          /* octets of memory that the host gave for large output */
 	struct summary_reader summaries;
 	bool reads_summaries; /* `summaries` is open: within a step */
+	struct parse_batch parsing; /* what the command has asked of helpers */
+	bool parses_selected;       /* … about the selected mailbox, whichever account the command is for */
 	struct oid stuck;     /* first of what was missing the last time … */
 	unsigned stuck_times; /* … and so often without getting on */
 

@@ -71,17 +71,20 @@ bool session_cached_fields(struct imap_session *s, const struct message *m, cons
 
 void session_build_ordering(struct imap_session *s, const struct message *m, struct view octets, struct buf *ordering)
 {
+	const unsigned substitutes = parse_substitutes();
 	struct summary_entry entry = { 0 };
 
 	buf_clear(ordering);
 	ordering_build(octets, ordering);
 	entry.ordering = buf_view(ordering);
-	keep_cached(s, *m, &entry);
+	if (parse_substitutes() == substitutes)
+		keep_cached(s, *m, &entry);
 }
 
 void session_build_summary(struct imap_session *s, const struct message *m, struct view octets, struct buf *summary,
 			   struct buf *texts)
 {
+	const unsigned substitutes = parse_substitutes();
 	struct summary_entry entry = { 0 };
 	struct buf ordering, header;
 
@@ -96,7 +99,8 @@ void session_build_summary(struct imap_session *s, const struct message *m, stru
 	entry.texts = buf_view(texts);
 	entry.ordering = buf_view(&ordering);
 	entry.header = buf_view(&header);
-	keep_cached(s, *m, &entry);
+	if (parse_substitutes() == substitutes)
+		keep_cached(s, *m, &entry);
 	buf_finish(&ordering);
 	buf_finish(&header);
 }

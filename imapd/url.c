@@ -120,6 +120,7 @@ enum fail url_read(struct imap_session *s, const struct imap_url *url, struct re
 		return fail;
 	reading_begin(r, message);
 	r->elsewhere = url->mailbox.at;
+	s->parses_selected = !r->elsewhere;
 	fail = fetch_section(r, &url->section, &octets, why);
 	if (fail != FAIL_NONE)
 		return fail;

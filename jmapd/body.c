@@ -4,6 +4,7 @@
 #include "jmapd/method.h"
 #include "mailbox/mime/field.h"
 #include "mailbox/mime/html.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/mime/structure.h"
 #include "mailbox/mime/text.h"
 #include "mailbox/mime/transfer.h"
@@ -467,6 +468,7 @@ bool body_put_part(struct view message, size_t entity, struct buf *out)
 /* Returns the EmailBodyValue: CRLF becomes LF, and the text is cut to `max` bytes at a character boundary. */
 static json_t *put_value(const struct entity *e, struct view raw, size_t max)
 {
+	const unsigned substitutes = parse_substitutes();
 	struct buf octets, text, lines;
 	struct view all, charset = param_get(&e->type, VIEW("charset"));
 	bool known, cut;
@@ -479,6 +481,7 @@ static json_t *put_value(const struct entity *e, struct view raw, size_t max)
 	if (kind_of(e) == KIND_HTML)
 		charset = html_charset(charset, buf_view(&octets));
 	text_to_utf8(charset, buf_view(&octets), &text);
+	known &= parse_substitutes() == substitutes;
 	for (size_t i = 0; i < text.len; i++)
 		if (text.at[i] != '\r' || i + 1 == text.len || text.at[i + 1] != '\n')
 			buf_putc(&lines, text.at[i]);

@@ -3,6 +3,7 @@
  * A request has only one account open at a time, so that copies in opposite directions cannot deadlock.  Each object is
  * read while the target account is suspended. */
 #include "jmapd/email.h"
+#include "mailbox/mime/isolation.h"
 
 #include "lib/base/banned.h"
 
@@ -29,8 +30,11 @@ static bool is_within_account(const struct call *c)
 static void read_in(struct jmap_host *h, struct source_read *r)
 {
 	struct call from = { .request = r->call->request, .host = h };
+	struct parse_scope scope;
 
+	parse_scope_enter(&scope, h->user);
 	r->read(&from, r);
+	parse_scope_leave(&scope);
 	if (from.error && !r->error)
 		r->error = set_error("serverUnavailable", from.text);
 }

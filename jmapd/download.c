@@ -2,6 +2,7 @@
 #include "jmapd/memory.h"
 #include "jmapd/method.h"
 #include "jmapd/overview.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/parts.h"
 
 #include "lib/base/banned.h"
@@ -111,6 +112,8 @@ enum fail jmap_download(struct jmap_host *h, struct view blob_id, struct buf *ou
 	for (; f == FAIL_NONE && parts.at; depth++)
 		f = depth < DEPTH_MAX ? go_into(&octets, view_cut(&parts, '-'), why)
 				      : fail_with(why, FAIL_NOTFOUND, "the part is nested too deeply");
+	if (parse_check(why) != FAIL_NONE)
+		f = FAIL_LATER;
 	if (f == FAIL_NONE)
 		buf_put(out, buf_view(&octets));
 	buf_finish(&octets);

@@ -5,6 +5,7 @@
 #include "jmapd/email_diff.h"
 #include "jmapd/email_order.h"
 #include "jmapd/email_rows.h"
+#include "mailbox/mime/isolation.h"
 
 #include "lib/base/banned.h"
 
@@ -159,7 +160,7 @@ void email_index_learn_thread(struct email_index *m, const struct oid *blob, str
 
 	buf_init(&bytes, ORDERING_LEN_MAX);
 	ordering_build(message, &bytes);
-	if (ordering_open(buf_view(&bytes), &ordering) == FAIL_NONE)
+	if (parse_check(NULL) == FAIL_NONE && ordering_open(buf_view(&bytes), &ordering) == FAIL_NONE)
 		for (size_t i = 0; i < n; i++)
 			set_thread(m, &m->rows[&copies[i] - m->rows], ordering.thread.at);
 	buf_finish(&bytes);

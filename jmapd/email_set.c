@@ -5,7 +5,6 @@
 #include "mailbox/acl_op.h"
 #include "mailbox/mime/date.h"
 #include "mailbox/mime/field.h"
-#include "mailbox/mime/scan.h"
 
 #include "lib/base/banned.h"
 
@@ -218,14 +217,10 @@ static int64_t find_received(struct call *c, struct view message)
 {
 	const int64_t now = clock_unix_s(c->host->clock);
 	int64_t date = INT64_MIN;
-	struct view header;
-	struct scan scan;
 	struct field f;
 	size_t at = 0;
 
-	scan_init(&scan, message, SCAN_FLAT);
-	header = entity_header(&scan, &scan.at[0]);
-	while (date == INT64_MIN && field_next(header, &at, &f)) {
+	while (date == INT64_MIN && field_next(message, &at, &f)) {
 		struct view last = VIEW("");
 
 		if (!view_equal_nocase(f.name, VIEW("Received")))
@@ -234,7 +229,6 @@ static int64_t find_received(struct call *c, struct view message)
 			last = view_cut(&f.value, ';');
 		date = date_instant(last);
 	}
-	scan_finish(&scan);
 	return date > 0 && date < now ? date : now;
 }
 

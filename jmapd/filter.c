@@ -20,7 +20,7 @@ struct test {
 	bool *boxes;      /* by mailbox index: the condition names the mailbox */
 	struct query_term *terms;
 	unsigned n_terms;
-	const struct regex *pattern;
+	const struct pattern *pattern;
 };
 
 struct filter {

@@ -7,6 +7,7 @@
 #include "jmapd/reference.h"
 #include "jmapd/session.h"
 #include "jmapd/submission.h"
+#include "mailbox/mime/isolation.h"
 
 #include "lib/base/banned.h"
 
@@ -101,13 +102,21 @@ static bool open_account(struct call *c)
 	return account.at && call_open_account(c, account);
 }
 
+/* A method that writes reports its failures object by object. */
 static void run_method(const struct method_entry *m, struct call *c)
 {
+	struct parse_scope scope;
+	struct failure why;
+
+	parse_scope_enter(&scope, c->host->user);
 	if (m->writes)
 		c->host->begin_write(c->host);
 	m->run(c);
 	if (m->writes)
 		c->host->end_write(c->host);
+	else if (parse_check(&why) != FAIL_NONE)
+		call_fail_with(c, FAIL_LATER, &why);
+	parse_scope_leave(&scope);
 }
 
 static void run_call(struct request *r, const json_t *using, const json_t *asked)

@@ -1,5 +1,6 @@
 /* main/conn_imap.c - what an IMAP session needs of its node: logins (conn_login.h), the user's state (conn_user.h), ops. */
 #include "lib/base/log.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/mime/outline.h"
 #include "main/conn_login.h"
 #include "main/conn_state.h"
@@ -51,6 +52,11 @@ static void accept_login(struct conn *c)
 
 /* After it. ----------------------------------------------------------------------------------------------------------- */
 
+static struct view owner_of(struct imap_host *h)
+{
+	return h->owner.len > 0 ? h->owner : keeper_user(worker_user_keeper(conn_of(h)->user));
+}
+
 static struct home *host_home(struct imap_host *h)
 {
 	return keeper_shown(worker_user_keeper(conn_of(h)->user));
@@ -98,7 +104,7 @@ static void host_submit(struct imap_host *h, struct imap_session *s, struct op *
 	struct op_wait *o = mem_alloc(sizeof(*o));
 
 	(void)s;
-	*o = (struct op_wait){ { op_done }, c, number, lesson_begin(c->worker->node->lessons, host_home(h), op) };
+	*o = (struct op_wait){ { op_done }, c, number, lesson_begin(c->worker->node->lessons, owner_of(h), host_home(h), op) };
 	keeper_submit(worker_user_keeper(c->user), op, &o->wait);
 }
 
@@ -160,22 +166,25 @@ static void host_quota(struct imap_host *h, struct quota *limit)
 	directory_unref(&dir);
 }
 
-struct asking_index {
+/* A job after which the session goes on. */
+struct session_job {
 	struct job job;
 	struct conn *conn;
 	struct search_question *question;
+	struct parse_batch *batch;
+	struct view owner;
 };
 
 static void ask_index(struct job *j)
 {
-	struct asking_index *a = (struct asking_index *)j;
+	struct session_job *a = (struct session_job *)j;
 
 	indexing_ask(a->conn->worker->node->indexing, a->question);
 }
 
-static void index_answered(struct job *j)
+static void session_job_done(struct job *j)
 {
-	struct asking_index *a = (struct asking_index *)j;
+	struct session_job *a = (struct session_job *)j;
 	struct conn *c = a->conn;
 
 	mem_free(a);
@@ -186,11 +195,30 @@ static void index_answered(struct job *j)
 static void host_ask_index(struct imap_host *h, struct imap_session *s, struct search_question *q)
 {
 	struct conn *c = conn_of(h);
-	struct asking_index *a = mem_alloc(sizeof(*a));
+	struct session_job *a = mem_alloc(sizeof(*a));
 
 	(void)s;
-	q->user = h->owner.len > 0 ? h->owner : keeper_user(worker_user_keeper(c->user));
-	*a = (struct asking_index){ { .work = ask_index, .done = index_answered, .home = &c->worker->q }, c, q };
+	q->user = owner_of(h);
+	*a = (struct session_job){ { .work = ask_index, .done = session_job_done, .home = &c->worker->q }, c, q };
+	jobs_submit(c->worker->node->jobs, &a->job);
+}
+
+static void run_parse_batch(struct job *j)
+{
+	struct session_job *a = (struct session_job *)j;
+
+	parse_batch_run(a->batch, a->owner);
+}
+
+static void host_parse(struct imap_host *h, struct parse_batch *batch)
+{
+	struct conn *c = conn_of(h);
+	struct session_job *a = mem_alloc(sizeof(*a));
+
+	*a = (struct session_job){ .job = { .work = run_parse_batch, .done = session_job_done, .home = &c->worker->q },
+				   .conn = c,
+				   .batch = batch,
+				   .owner = owner_of(h) };
 	jobs_submit(c->worker->node->jobs, &a->job);
 }
 
@@ -243,7 +271,8 @@ static void host_fetch_outlines(struct imap_host *h, struct imap_session *s, con
 	(void)s;
 	*f = (struct fetching_outlines){ .task.run = outlines_came, .conn = conn_of(h), .request = *r };
 	f->need = (struct need){
-		.ids = f->request.stored, .came = f->came, .n = r->n, .outlines = f->request.ids, .done = outlines_answered
+		.ids = f->request.stored, .came = f->came, .n = r->n, .outlines = f->request.ids,
+		.user = owner_of(h), .done = outlines_answered
 	};
 	links_need(f->conn->worker->node->links, &f->need);
 }
@@ -334,6 +363,7 @@ static void create(struct conn *c)
 		.home = host_home,
 		.source = host_source,
 		.warm = host_warm,
+		.parse = host_parse,
 		.submit = host_submit,
 		.catch_up = host_catch_up,
 		.claim_recent = host_claim_recent,

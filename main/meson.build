@@ -1,6 +1,6 @@
 uses = ['lib/base', 'lib/confine', 'lib/age', 'lib/net', 'lib/auth', 'lib/acme', 'lib/oidc', 'lib/mailauth', 'objstore',
   'mailbox', 'mailbox/mime', 'mailbox/search', 'msgtrace', 'reports', 'merge', 'replicate', 'replicate/cluster',
-  'replicate/erasure', 'filter/managesieve', 'filter/bayes/features.h', 'filter/score', 'helper/pool.h', 'helper/spawner.h',
+  'replicate/erasure', 'filter/managesieve', 'filter/bayes/features.h', 'filter/score', 'helper/parsing.h', 'helper/pool.h', 'helper/spawner.h',
   'smtpd', 'sendmail', 'imapd', 'popd', 'httpd', 'queue', 'queue/outbound', 'jmapd', 'node/conf', 'backup', 'import',
   'services/system', 'services/credentials', 'services/ldap', 'services/bucket', 'admin', 'node', 'node/reports',
   'node/delivery', 'node/push', 'node/http', 'main/offline']

@@ -6,6 +6,7 @@
 #include "admin/health/monitor.h"
 #include "admin/import/background.h"
 #include "admin/remote/ldap_accounts.h"
+#include "helper/parsing.h"
 #include "helper/pool.h"
 #include "lib/base/periodic.h"
 #include "lib/oidc/provider.h"
@@ -56,6 +57,7 @@
 #include "replicate/cluster/links.h"
 #include "replicate/cluster/pass_node.h"
 #include "replicate/cluster/sealed_users.h"
+#include "replicate/cluster/user_address.h"
 #include "replicate/cluster/user_stats.h"
 #include "replicate/erasure/redaction.h"
 #include "replicate/projections.h"
@@ -97,6 +99,33 @@ static void destroy_host(struct node *n)
 	stories_destroy(&n->host->stories);
 	clock_trust_destroy(&n->host->trust);
 	facts_destroy(&n->facts);
+}
+
+/* Helper processes. ------------------------------------------------------------------------------------------------ */
+
+static bool is_user_sealed(void *host, struct view user)
+{
+	return sealed_users_include(host, user);
+}
+
+static void put_user_address(void *host, struct view user, struct buf *out)
+{
+	buf_puts(out, user_address(host, user).s);
+}
+
+static void create_helpers(struct node *n)
+{
+	struct serving *s = serving_of_node(n);
+
+	n->helpers = helper_pool_create(s->spawner, n->host->scheduler,
+					(struct helper_users){ is_user_sealed, put_user_address, n->host });
+	s->parsing = helper_parsing_create(n->helpers);
+}
+
+static void destroy_helpers(struct node *n)
+{
+	helper_parsing_destroy(&serving_of_node(n)->parsing);
+	helper_pool_destroy(&n->helpers);
 }
 
 /* The bucket. ------------------------------------------------------------------------------------------------------ */
@@ -160,12 +189,11 @@ static void destroy_logins(struct node *n)
 	guard_destroy(&n->guard);
 }
 
-/* Thread pools, helper processes and the memory budget. ------------------------------------------------------------ */
+/* Thread pools and the memory budget. ------------------------------------------------------------------------------ */
 
 static void create_pools(struct node *n)
 {
 	n->budget = budget_create();
-	n->helpers = helper_pool_create(serving_of_node(n)->spawner, n->host->scheduler);
 	n->threading = thread_files_create(n);
 	n->summarizer = summarizer_create(n->cache);
 	n->requests = requests_create(n->clock);
@@ -193,7 +221,6 @@ static void close_pools(struct node *n)
 static void destroy_pools(struct node *n)
 {
 	thread_files_destroy(&n->threading);
-	helper_pool_destroy(&n->helpers);
 	budget_destroy(&n->budget);
 }
 
@@ -549,6 +576,7 @@ typedef void service_function(struct node *n);
 /* A row for each service, after those that it uses.  It has a function for each step that concerns it. */
 static service_function *const services[][SERVICE_STEPS] = {
 	{ [SERVICE_CREATE] = create_host, [SERVICE_START] = start_host, [SERVICE_DESTROY] = destroy_host },
+	{ [SERVICE_CREATE] = create_helpers, [SERVICE_DESTROY] = destroy_helpers },
 	{ [SERVICE_CREATE] = create_bucket, [SERVICE_DESTROY] = destroy_bucket },
 	{ [SERVICE_CREATE] = create_trace,
 	  [SERVICE_RECONFIGURE] = reconfigure_trace,

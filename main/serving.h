@@ -35,6 +35,7 @@ struct serving { /* the node, and what only its main thread touches */
 	struct thinning *thinning;
 	struct pickup *pickup;
 	struct spawner *spawner; /* of helper processes */
+	struct helper_parsing *parsing;
 };
 
 static inline struct serving *serving_of(struct node_host *h)

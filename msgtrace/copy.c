@@ -1,6 +1,10 @@
 /* msgtrace/copy.c - entries that own their text (copy.h). */
 #include "msgtrace/copy.h"
 
+#include <utlist.h>
+
+#include "mailbox/mime/isolation.h"
+
 #include "lib/base/banned.h"
 
 #define AT(member) offsetof(struct msgtrace_entry, member)
@@ -61,7 +65,7 @@ struct msgtrace_copy *msgtrace_copy_create(const struct msgtrace_entry *entry)
 {
 	struct view cut[MSGTRACE_TEXTS];
 	struct msgtrace_copy *c;
-	size_t size = sizeof(*c), len = 0;
+	size_t size = sizeof(*c) + entry->undecoded.len, len = 0;
 
 	for (unsigned i = 0; i < MSGTRACE_TEXTS; i++) {
 		cut[i] = view_head(msgtrace_text(entry, i), texts[i].max);
@@ -75,5 +79,40 @@ struct msgtrace_copy *msgtrace_copy_create(const struct msgtrace_entry *entry)
 		msgtrace_set_text(&c->entry, i, clean_into(cut[i], c->text + len));
 		len += cut[i].len;
 	}
+	if (entry->undecoded.len > 0)
+		c->entry.undecoded.at = memcpy(c->text + len, entry->undecoded.at, entry->undecoded.len);
 	return c;
+}
+
+static struct msgtrace_copy *create_decoded(const struct msgtrace_copy *c)
+{
+	struct msgtrace_entry entry = c->entry, header;
+	struct msgtrace_copy *decoded;
+	struct arena arena;
+
+	arena_init(&arena);
+	msgtrace_decode_header(entry.undecoded, &arena, &header);
+	entry.from_name = header.from_name;
+	entry.subject = header.subject;
+	entry.undecoded = VIEW_NONE;
+	decoded = msgtrace_copy_create(&entry);
+	decoded->size = c->size; /* the backlog has counted that */
+	arena_finish(&arena);
+	return decoded;
+}
+
+void msgtrace_copies_decode(struct msgtrace_copy **list)
+{
+	struct parse_scope scope;
+
+	parse_scope_enter(&scope, PARSE_INBOUND); /* the entries of sealed users have no such fields */
+	for (struct msgtrace_copy *c = *list, *decoded; c; c = c->next) {
+		if (c->entry.undecoded.len == 0)
+			continue;
+		decoded = create_decoded(c);
+		DL_REPLACE_ELEM(*list, c, decoded);
+		mem_free(c);
+		c = decoded;
+	}
+	parse_scope_leave(&scope);
 }

@@ -1,4 +1,4 @@
-/* msgtrace/copy.h - entries that own their text.  Internal to msgtrace/.  Nothing here blocks. */
+/* msgtrace/copy.h - entries that own their text.  Internal to msgtrace/. */
 #ifndef MSGTRACE_COPY_H
 #define MSGTRACE_COPY_H
 
@@ -22,5 +22,10 @@ struct msgtrace_copy {
 
 /* Returns a copy with all text cut and cleaned, in one block for mem_free. */
 struct msgtrace_copy *msgtrace_copy_create(const struct msgtrace_entry *entry);
+
+/* As msgtrace_read_header, but in the caller's scope (mailbox/mime/isolation.h). */
+void msgtrace_decode_header(struct view message, struct arena *arena, struct msgtrace_entry *entry);
+/* Replaces the entries of a list that have `undecoded` fields.  Each keeps its `size`.  Waits for a helper. */
+void msgtrace_copies_decode(struct msgtrace_copy **list);
 
 #endif

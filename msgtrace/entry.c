@@ -6,6 +6,7 @@
 
 #include "mailbox/mime/address.h"
 #include "mailbox/mime/field.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/mime/words.h"
 #include "msgtrace/copy.h"
@@ -73,7 +74,7 @@ static struct view bare_id(struct view value)
 	return view_trim(view_sub(value, 0, view_find(value, 0, '>')));
 }
 
-void msgtrace_read_header(struct view message, struct arena *arena, struct msgtrace_entry *entry)
+void msgtrace_decode_header(struct view message, struct arena *arena, struct msgtrace_entry *entry)
 {
 	struct view header = view_sub(message, 0, MSGTRACE_HEADER_MAX);
 	struct field f;
@@ -97,6 +98,37 @@ void msgtrace_read_header(struct view message, struct arena *arena, struct msgtr
 		}
 	}
 	buf_finish(&text);
+}
+
+/* Appends the first field of that name that has a value, as far as it is read. */
+static void put_field(struct view header, struct view name, struct buf *out)
+{
+	struct field f;
+
+	for (size_t at = 0; field_next(header, &at, &f);)
+		if (view_equal_nocase(f.name, name) && view_trim(f.value).len > 0) {
+			buf_printf(out, "%.*s:", VIEW_FMT(name));
+			field_unfold(view_sub(f.value, 0, FIELD_MAX), out);
+			buf_puts(out, "\r\n");
+			return;
+		}
+}
+
+void msgtrace_read_header(struct view message, struct arena *arena, struct msgtrace_entry *entry)
+{
+	struct parse_scope scope;
+	struct buf fields;
+
+	buf_init(&fields, SIZE_MAX);
+	parse_scope_enter_deferred(&scope, NULL);
+	msgtrace_decode_header(message, arena, entry);
+	if (parse_check(NULL) != FAIL_NONE) {
+		put_field(view_sub(message, 0, MSGTRACE_HEADER_MAX), VIEW("From"), &fields);
+		put_field(view_sub(message, 0, MSGTRACE_HEADER_MAX), VIEW("Subject"), &fields);
+	}
+	parse_scope_leave(&scope);
+	entry->undecoded = fields.len > 0 ? arena_copy(arena, buf_view(&fields)) : VIEW_NONE;
+	buf_finish(&fields);
 }
 
 /* The hash need not be cryptographic: a collision only makes a purge remove one more of the same user's entries. */

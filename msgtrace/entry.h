@@ -54,6 +54,9 @@ struct msgtrace_entry {
 	struct view remote; /* the server that it was offered to */
 	struct view reason;
 	struct oid blob; /* of the message, for purges; or none */
+	/* The header fields From and Subject, if only a helper can decode them.  The trace's writer then has that done.
+	 */
+	struct view undecoded;
 };
 
 /* Returns "delivered", "junked", …: the name in commands and JSON. */
@@ -62,7 +65,7 @@ const char *msgtrace_outcome_name(enum msgtrace_outcome outcome);
 bool msgtrace_outcome_parse(struct view name, enum msgtrace_outcome *out);
 
 /* Sets `from`, `from_name`, `message_id` and `subject` from the header that `message` begins with.  The text is in
- * `arena`. */
+ * `arena`.  Does not wait for a helper, but sets `undecoded`. */
 void msgtrace_read_header(struct view message, struct arena *arena, struct msgtrace_entry *entry);
 /* Returns the hash by which a purge names a Message-ID, as msgtrace_read_header gives it; none if that is empty. */
 struct oid msgtrace_fingerprint(struct view message_id);

@@ -72,7 +72,7 @@ void msgtrace_record(struct msgtrace *t, const struct msgtrace_entry *entry)
 
 	assert(entry->outcome < MSGTRACE_OUTCOMES);
 	if (t->is_private && t->is_private(t->privacy_ctx, entry))
-		shown.from = shown.from_name = shown.message_id = shown.subject = VIEW_NONE;
+		shown.from = shown.from_name = shown.message_id = shown.subject = shown.undecoded = VIEW_NONE;
 	c = msgtrace_copy_create(&shown);
 	c->entry.time_ms = entry->time_ms ? entry->time_ms : msgtrace_now_ms(t);
 	atomic_fetch_add(&t->totals[entry->outcome], 1);
@@ -105,6 +105,8 @@ void msgtrace_lock_streams(struct msgtrace *t)
 		t->backlogs[k].fresh = NULL;
 	}
 	pthread_mutex_unlock(&t->lock);
+	for (unsigned k = 0; k < MSGTRACE_KINDS; k++)
+		msgtrace_copies_decode(&t->streams[k].pending);
 }
 
 void msgtrace_unlock_streams(struct msgtrace *t)

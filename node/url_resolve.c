@@ -2,6 +2,7 @@
 
 #include "lib/base/resumable.h"
 #include "mailbox/account_ref.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/url_keys.h"
 #include "mailbox/users/placement.h"
 #include "mailbox/users/suspension.h"
@@ -292,9 +293,16 @@ static enum fail verify_token(const struct url_resolver *r, struct url_target *t
 
 static enum fail read_content(const struct url_resolver *r, struct url_target *t, struct failure *why)
 {
+	enum fail f;
+	struct parse_scope scope;
+
 	if (!budget_await(r->node, r->reserved, *r->reserved + CONTENT_COPIES * t->message.size))
 		return fail_with(why, FAIL_LATER, "the server is low on memory; try again later");
-	return urlauth_url_read(r->url, &t->source, &t->message, r->request, why);
+	parse_scope_enter(&scope, t->shared ? PARSE_ALONE : r->issuer.name);
+	f = urlauth_url_read(r->url, &t->source, &t->message, r->request, why);
+	f = parse_check(why) == FAIL_NONE ? f : FAIL_LATER;
+	parse_scope_leave(&scope);
+	return f;
 }
 
 /* FAIL_AGAIN: the URL is invalid in this state of the account, which is older than `clock`. */

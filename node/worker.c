@@ -6,6 +6,7 @@
 #include <utlist.h>
 
 #include "lib/base/clock_trust.h"
+#include "mailbox/mime/isolation.h"
 #include "objstore/borrowed.h"
 #include "replicate/cluster/host.h"
 #include "node/worker_peers.h"
@@ -424,9 +425,12 @@ void worker_init(struct worker *w, struct node *node, unsigned index,
 static void *worker_thread(void *arg)
 {
 	struct worker *w = arg;
+	struct parse_scope scope;
 
 	own = w;
+	parse_scope_enter_deferred(&scope, NULL); /* a loop never waits for a helper */
 	ev_run(w->loop, 0);
+	parse_scope_leave(&scope);
 	return NULL;
 }
 

@@ -217,6 +217,15 @@ bool access_read(struct access *a, const struct oid *id, enum object_type *type,
 		objstore_read(a->o->store, id, type, out, NULL) == FAIL_NONE);
 }
 
+void access_put_owner(struct access *a, const struct oid *id, struct buf *user)
+{
+	struct access_account account;
+
+	for (size_t i = 0; account_at(a, i, &account); i++)
+		if (reaches(a, &account, id, false) && account_of_ref(account.reachable->ref, user))
+			return;
+}
+
 bool access_id_is_guessable(enum object_type type, struct view bytes)
 {
 	struct message_piece piece;

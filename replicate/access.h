@@ -40,6 +40,8 @@ bool access_read(struct access *a, const struct oid *id, enum object_type *type,
 /* The same for the base of a delta, which is part of a state that the peer has, and that no account may reach any more.
  * So any commit or tree will do whose id cannot be guessed.  Starts no walk. */
 bool access_read_base(struct access *a, const struct oid *id, struct buf *out);
+/* Appends the user in whose account access_read has found the object, if that is still known. */
+void access_put_owner(struct access *a, const struct oid *id, struct buf *user);
 /* True if this account reaches the object, or the peer has sent it lately. */
 bool access_allows_in(struct access *a, struct view user, const struct oid *id);
 /* True if this account has a message with the same id, tree of pieces and key. */

@@ -57,6 +57,7 @@ struct body_want {
 	size_t cost;
 	int64_t asked_ms;
 	enum fail result; /* of the job */
+	char user[];      /* whose message it is */
 };
 
 struct bodies {
@@ -112,10 +113,12 @@ static struct body_want *find_want(const struct bodies *b, const struct oid *id,
 
 /* Queues a want for a body, or, with `message`, for an outline. */
 static struct body_want *want_create(struct bodies *b, const struct oid *id, const struct oid *message, uint64_t size,
-				     uint64_t avoided)
+				     uint64_t avoided, struct view user)
 {
-	struct body_want *w = mem_zalloc(sizeof(*w));
+	struct body_want *w = mem_zalloc(sizeof(*w) + user.len + 1);
 
+	if (user.len > 0)
+		memcpy(w->user, user.at, user.len);
 	w->key = (struct body_key){ *id, message != NULL };
 	if (message)
 		w->message = *message;
@@ -203,7 +206,7 @@ static void begin_need(struct bodies *b, struct need *n)
 		struct body_want *w = find_want(b, &n->ids[i], message != NULL);
 
 		if (!w && !is_stored(b, &n->ids[i], message))
-			w = want_create(b, &n->ids[i], message, 0, avoided);
+			w = want_create(b, &n->ids[i], message, 0, avoided, n->user);
 		if (w)
 			set_urgent(b, w, true);
 		else
@@ -270,7 +273,7 @@ static void store_outlines(struct bodies *b)
 		if (!w->key.is_outline)
 			continue;
 		all = mem_grow(all, n + 1, sizeof(all[0]));
-		all[n++] = (struct received_outline){ w->message, buf_view(&w->bytes) };
+		all[n++] = (struct received_outline){ w->message, buf_view(&w->bytes), view_str(w->user) };
 	}
 	if (n > 0)
 		set_results(b, true, outline_keep(b->peers->o.summarizer, all, n, &b->why));
@@ -406,7 +409,7 @@ static struct body_want *next_ahead(struct bodies *b)
 		if (find_want(b, &item.id, message != NULL) || is_stored(b, &item.id, message))
 			continue;
 		avoided = prefetch_non_holders(b->peers->prefetch, item.account);
-		want_create(b, &item.id, message, item.size, avoided)->stage = item.stage;
+		want_create(b, &item.id, message, item.size, avoided, prefetch_user(item.account))->stage = item.stage;
 		break;
 	}
 	return b->ahead;

@@ -24,6 +24,7 @@
 
 #include "lib/base/log.h"
 #include "mailbox/account_ref.h"
+#include "mailbox/mime/isolation.h"
 #include "objstore/cold.h"
 #include "objstore/promise.h"
 #include "replicate/derive.h"
@@ -270,10 +271,13 @@ static void marked(struct job *j)
 static bool take_derived(struct fetch *f, struct deriver *d, const struct fetch_blob *m, size_t *work)
 {
 	const struct blob *piece;
+	struct parse_scope scope;
 
 	if (oid_is_none(&m->whole) || proof_is_running(f) || objstore_has(f->store, &m->id))
 		return false;
+	parse_scope_enter(&scope, view_str(f->user));
 	piece = derive_piece(d, &m->whole, &m->id);
+	parse_scope_leave(&scope);
 	if (!piece || piece->len != m->len)
 		return false;
 	fetch_take_blob(f, view_of(piece->at, piece->len));

@@ -8,6 +8,7 @@
  *      neither the journal nor peers.
  * (F2) Small messages are sealed as soon as their op is submitted, several at a time.  (F1) is checked again at the
  *      op's turn, since the key may have changed. */
+#include "mailbox/mime/isolation.h"
 #include "mailbox/mime/pieces.h"
 #include "mailbox/table.h"
 #include "replicate/keeper_state.h"
@@ -19,6 +20,7 @@ struct cutting {
 	struct flight *flight;  /* NULL: it was refused meanwhile */
 	struct keeper *waiting; /* for this job; NULL: the op's turn has not come */
 	struct op *op;          /* a reference */
+	char *user;
 	struct age_key public, label_key;
 	bool is_labelled;
 	struct rng *rng; /* NULL: nothing is sealed */
@@ -27,11 +29,14 @@ struct cutting {
 static void cut_op(struct job *j)
 {
 	struct cutting *c = (struct cutting *)j;
+	struct parse_scope scope;
 
+	parse_scope_enter(&scope, view_str(c->user));
 	if (c->rng && pieces_sealing_is_due(c->op, &c->public))
 		pieces_seal_op(c->op, &c->public, c->is_labelled ? &c->label_key : NULL, c->rng);
 	else
 		pieces_cut_op(c->op);
+	parse_scope_leave(&scope);
 }
 
 static void end_cutting(struct job *j)
@@ -42,6 +47,7 @@ static void end_cutting(struct job *j)
 	if (c->flight)
 		c->flight->cutting = NULL;
 	op_unref(&c->op);
+	mem_free(c->user);
 	mem_free(c);
 	if (!k)
 		return;
@@ -70,6 +76,7 @@ static void begin_cutting(struct keeper *k, struct flight *p)
 	*p->cutting = (struct cutting){ .job = { .work = cut_op, .done = end_cutting, .home = k->env->home },
 					.flight = p,
 					.op = op_ref(p->op),
+					.user = mem_str(view_str(k->user)),
 					.public = k->seal.public,
 					.rng = k->seal.is_on ? k->env->rng : NULL };
 	p->cutting->is_labelled =

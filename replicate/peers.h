@@ -170,6 +170,7 @@ struct need {
 	bool *came;                   /* of each, once done: it is here, durable */
 	unsigned n;
 	const struct oid *outlines;   /* if not NULL, the outlines of these messages are wanted; `ids` are their stored forms */
+	struct view user;             /* whose outlines they are */
 	bool are_promised;            /* they were absent, not damaged: one that is here meanwhile has come */
 	void (*done)(struct need *n); /* once; may be called before peers_need returns */
 	void (*denied)(struct need *n, const struct node_id *peer, const struct oid *id); /* it lacks that; may be NULL */

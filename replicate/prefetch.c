@@ -285,6 +285,11 @@ uint64_t prefetch_non_holders(const struct prefetch *f, const struct prefetch_ac
 	return slots;
 }
 
+struct view prefetch_user(const struct prefetch_account *account)
+{
+	return view_str(account->user);
+}
+
 static void mark_stale(void *ctx, const char *ref, const struct oid *commit)
 {
 	struct prefetch *f = ctx;

@@ -3,6 +3,7 @@
  * A want is answered by one piece of at most WIRE_PIECE_MAX octets; the peer asks for the rest, so an object that is not
  * through stays in memory for a moment.  No more is read ahead than what goes out in one answer, and none while much is on its
  * way already.  Answers are in the order of the wants. */
+#include "mailbox/mime/isolation.h"
 #include "mailbox/mime/outline.h"
 #include "replicate/delta.h"
 #include "replicate/peers_state.h"
@@ -57,10 +58,18 @@ static void make_outline(struct serving *s, struct wire_object *o)
 {
 	struct source source;
 	struct failure why;
+	struct parse_scope scope;
+	struct buf user; /* a want names none, so it is known only for a limited peer; empty: PARSE_ALONE */
 
+	buf_init(&user, USER_NAME_MAX);
+	if (s->access)
+		access_put_owner(s->access, &o->id, &user);
 	source_blocking(&source, s->peers->o.store);
 	buf_clear(&s->octets);
+	parse_scope_enter(&scope, buf_view(&user));
 	o->lacking = outline_produce(&source, &o->id, &s->octets, &why) != FAIL_NONE;
+	parse_scope_leave(&scope);
+	buf_finish(&user);
 	o->type = OBJECT_BLOB;
 	o->octets = o->lacking ? VIEW_NONE : arena_copy(&s->arena, buf_view(&s->octets));
 	o->len = o->octets.len;

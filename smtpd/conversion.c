@@ -21,5 +21,8 @@ void smtp_conversion_run(struct smtp_conversion *c)
 {
 	const enum fail f = smtp_complete_convert(c->message, &c->converted, &c->why);
 
-	c->outcome = f == FAIL_NONE ? SMTP_CONVERSION_DONE : SMTP_CONVERSION_FAILED;
+	if (f == FAIL_LATER)
+		c->outcome = SMTP_CONVERSION_NO_HELPER;
+	else
+		c->outcome = f == FAIL_NONE ? SMTP_CONVERSION_DONE : SMTP_CONVERSION_FAILED;
 }

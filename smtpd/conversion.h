@@ -1,6 +1,7 @@
 /* smtpd/conversion.h - converts a submitted message that SMTP could not carry on (mailbox/mime/convert.h).
  *
- * The session converts small messages itself, and passes large ones to its host, which may use any thread. */
+ * The session checks small messages itself.  It passes the others, and all that need conversion, to its host, which may
+ * use any thread. */
 #ifndef SMTPD_CONVERSION_H
 #define SMTPD_CONVERSION_H
 
@@ -15,6 +16,7 @@ struct smtp_conversion {
 		SMTP_CONVERSION_NOT_NEEDED,
 		SMTP_CONVERSION_DONE,      /* see `converted` */
 		SMTP_CONVERSION_FAILED,    /* see `why` */
+		SMTP_CONVERSION_NO_HELPER, /* temporary */
 		SMTP_CONVERSION_NO_MEMORY, /* set by the host */
 	} outcome;
 	struct buf converted;

@@ -246,6 +246,8 @@ static const char *apply_conversion(struct smtp_session *s)
 	case SMTP_CONVERSION_FAILED:
 		return smtp_reply_in_words(&s->mail.arena, buf_fits(&c->converted) ? "554 5.6.5 " : "552 5.3.4 ",
 					   c->why.text);
+	case SMTP_CONVERSION_NO_HELPER:
+		return smtp_reply_of(FAIL_LATER);
 	case SMTP_CONVERSION_NO_MEMORY:
 		return smtp_reply_of(FAIL_FULL);
 	case SMTP_CONVERSION_NOT_NEEDED:
@@ -290,7 +292,7 @@ static void begin_conversion(struct smtp_session *s)
 	smtp_complete_drop_bom(&s->mail.body.octets);
 	c->message = buf_view(&s->mail.body.octets);
 	buf_init(&c->converted, MESSAGE_LEN_MAX);
-	if (c->message.len > SMTP_CONVERSION_INLINE_MAX && s->host->convert) {
+	if (s->host->convert && (c->message.len > SMTP_CONVERSION_INLINE_MAX || smtp_conversion_memory(c) > 0)) {
 		s->phase = SMTP_PHASE_CONVERT;
 		s->host->convert(s->host, c);
 		return;

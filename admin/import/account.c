@@ -18,6 +18,7 @@
 #include "lib/base/user_input.h"
 #include "mailbox/delete_empty.h"
 #include "mailbox/imports.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/mime/pieces.h"
 #include "mailbox/nodes.h"
 #include "mailbox/seal/seal.h"
@@ -337,12 +338,15 @@ enum fail import_make_form(struct import *i, struct view octets, struct parts **
 	const unsigned format = directory_format(d);
 	struct age_key key;
 	const enum fail f = i->home ? seal_current_key(i->home, &i->source.source, &key, why) : FAIL_NOTFOUND;
+	struct parse_scope scope;
 
 	directory_unref(&d);
+	parse_scope_enter(&scope, i->user);
 	if (f == FAIL_NONE)
 		*out = pieces_seal(octets, &key, host->rng);
 	else if (f == FAIL_NOTFOUND)
 		*out = format >= FORMAT_PARTS ? pieces_cut(octets) : NULL;
+	parse_scope_leave(&scope);
 	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
 }
 

@@ -8,6 +8,7 @@
 #include "lib/base/array.h"
 #include "lib/base/limits.h"
 #include "lib/base/parse_time.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/mime/mime.h"
 
 #include "lib/base/banned.h"
@@ -237,18 +238,21 @@ static int list(struct search *s, const struct command_args *args)
 	json_t *array = args->given[OPTION_JSON] ? json_array() : NULL;
 	size_t most = args->given[OPTION_COUNT] && args->count < s->n ? args->count : s->n;
 	struct source *source = &s->source.source;
+	struct parse_scope scope;
 
 	if (s->n)
 		qsort(s->found, s->n, sizeof(s->found[0]), newest_first);
 	else if (!array)
 		command_err(s->ctx,
 			    "No deleted mail found.  Mail that users delete is often still in the Trash folder.\n");
+	parse_scope_enter(&scope, view_str(args->words[0]));
 	for (size_t i = 0; i < most && !command_is_gone(s->ctx); i++) {
 		if (array)
 			(void)json_array_append_new(array, command_json_mail(source, &s->found[i], "deleted"));
 		else
 			command_put_mail(s->ctx, source, &s->found[i]);
 	}
+	parse_scope_leave(&scope);
 	return array ? command_json(s->ctx, array) : COMMAND_DONE;
 }
 

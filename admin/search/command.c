@@ -4,6 +4,7 @@
 #include "admin/account_reading.h"
 #include "admin/search/reader.h"
 #include "lib/base/array.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/mime/text.h"
 #include "mailbox/seal/seal_keys.h"
 
@@ -240,15 +241,20 @@ static enum fail search_account(struct mail_search *s, json_t *array, struct fai
 {
 	struct source *source = node_host_source(&s->source, s->ctx->host);
 	enum fail f = command_pin_home(s->ctx, s->args->words[0], PIN_EXPORT, source, &s->home, why);
+	struct parse_scope scope;
 
 	if (f == FAIL_NONE)
 		f = command_unlock_account(s->ctx, s->args, s->home, source, why);
+	parse_scope_enter(&scope, s->user);
 	search_reader_init(&s->reader, s->ctx->host, source->keys);
 	if (f == FAIL_NONE)
 		f = evaluate_query(s, why);
 	if (f == FAIL_NONE)
+		f = parse_check(why);
+	if (f == FAIL_NONE)
 		f = list_hits(s, array, why);
 	search_reader_finish(&s->reader);
+	parse_scope_leave(&scope);
 	seal_keys_unref(&source->keys);
 	command_unpin_home(s->ctx, PIN_EXPORT, &s->home);
 	return f;

@@ -1,8 +1,11 @@
 /* body (RFC 5173): the text of a message's parts, each decoded once however many rules test it. */
+#include <assert.h>
+
 #include "filter/sieve/compose.h"
 #include "filter/sieve/words.h"
 #include "lib/base/banned.h"
 #include "mailbox/mime/html.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/mime/param.h"
 #include "mailbox/mime/scan.h"
 #include "mailbox/mime/text.h"
@@ -109,7 +112,6 @@ static bool is_html(const struct mail_part *p)
 struct value *mail_shown_text(struct mail *m, struct mail_part *p)
 {
 	struct value *text = part_text(m, p);
-	struct html_reader h;
 	struct buf shown;
 
 	if (!is_html(p))
@@ -117,9 +119,7 @@ struct value *mail_shown_text(struct mail *m, struct mail_part *p)
 	if (p->shown.text.at)
 		return &p->shown;
 	buf_init(&shown, 4 * text->text.len + HTML_NAME_MAX);
-	html_init(&h);
-	html_feed(&h, text->text, &shown, NULL);
-	html_finish(&h, &shown, NULL);
+	html_to_text(text->text, &shown);
 	p->shown.text = arena_copy(&m->texts, buf_view(&shown));
 	buf_finish(&shown);
 	return &p->shown;
@@ -168,10 +168,11 @@ static bool match_raw(struct run *r, struct matching *m)
 	return run_match(r, m, &mail->raw);
 }
 
-bool test_body(struct run *r, const struct node *n)
+bool body_matches(struct run *r, const struct node *n)
 {
 	struct matching m;
 
+	assert(!parsers_are_isolated());
 	run_begin_match(r, n, &m);
 	m.values = NULL; /* RFC 5173 6 */
 	m.arena = &r->mail.texts;

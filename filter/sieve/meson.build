@@ -2,11 +2,12 @@ uses = ['lib/base', 'lib/regex',
   'mailbox/mime/address.h', 'mailbox/mime/base64.h', 'mailbox/mime/date.h', 'mailbox/mime/encode.h',
   'mailbox/mime/field.h', 'mailbox/mime/html.h', 'mailbox/mime/html_names.h', 'mailbox/mime/mime.h',
   'mailbox/mime/param.h', 'mailbox/mime/scan.h', 'mailbox/mime/text.h', 'mailbox/mime/transfer.h',
-  'mailbox/mime/words.h']
+  'mailbox/mime/isolation.h', 'mailbox/mime/parse_task.h', 'mailbox/mime/words.h']
 public = ['sieve.h']
 
 sieve = static_library('sieve',
   'body.c',
+  'body_isolated.c',
   'commands.c',
   'compose.c',
   'date.c',

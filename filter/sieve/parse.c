@@ -4,11 +4,11 @@
 #include <stdarg.h>
 
 #include "lib/base/array.h"
+#include "lib/base/text.h"
 #include "lib/base/units.h"
 
 #include "lib/base/banned.h"
 #include "lib/base/limits.h"
-#include "mailbox/mime/text.h"
 
 const struct view extension_names[EXTENSIONS_COUNT] = {
 #define X(name, text) [EXT_##name] = { (const uint8_t *)(text), sizeof(text) - 1 },
@@ -510,6 +510,20 @@ static bool read_script(struct parser *p, struct view text)
 	return p->token.kind == TOKEN_END || parse_refuse(p, p->token.line, "unmatched }");
 }
 
+/* A script is no mail, and is parsed on event loops, so no helper converts it. */
+static void put_windows_byte(uint8_t byte, struct buf *out)
+{
+	struct buf c;
+
+	buf_init(&c, SIZE_MAX);
+	buf_putc(&c, byte);
+	if (text_from_windows(&c, NULL) == FAIL_NONE)
+		buf_put(out, buf_view(&c));
+	else /* unassigned: a control character, as in browsers */
+		buf_put(out, view_of((uint8_t[]){ 0xc2, byte }, 2));
+	buf_finish(&c);
+}
+
 void sieve_to_utf8(struct view text, struct buf *out)
 {
 	if (view_is_utf8(text)) {
@@ -522,7 +536,7 @@ void sieve_to_utf8(struct view text, struct buf *out)
 		if (len > 0)
 			buf_put(out, view_sub(text, 0, len));
 		else
-			text_to_utf8(VIEW_NONE, view_sub(text, 0, 1), out);
+			put_windows_byte(text.at[0], out);
 		text = view_from(text, len > 0 ? len : 1);
 	}
 }

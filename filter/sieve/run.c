@@ -4,6 +4,7 @@
 
 #include "lib/base/banned.h"
 #include "lib/base/limits.h"
+#include "mailbox/mime/isolation.h"
 
 #define PASSES_MAX 200u /* comparisons with the whole message that a run may make beyond SIEVE_STEPS_MAX */
 
@@ -65,6 +66,7 @@ static void run_block(struct run *r, const struct node *n, bool *done)
 
 void run_commands(struct run *r, const struct node *first)
 {
+	const unsigned substitutes = parse_substitutes();
 	bool done = false;
 
 	for (const struct node *n = first; n && r->state == RUN_ON && run_charge(r, n, 1); n = n->next) {
@@ -72,6 +74,8 @@ void run_commands(struct run *r, const struct node *first)
 			n->word->run(r, n);
 		else
 			run_block(r, n, &done);
+		if (parse_substitutes() != substitutes) /* no rule may discard mail for text that it did not see */
+			run_fail(r, n->line, RUN_UNPARSED);
 	}
 }
 
@@ -119,7 +123,7 @@ struct view run_option(struct run *r, const struct node *n, enum tag tag)
 
 /* Matching. -------------------------------------------------------------------------------------------------------- */
 
-static bool are_constant(const struct list *l)
+bool list_is_constant(const struct list *l)
 {
 	for (size_t i = 0; i < l->n; i++)
 		if (l->at[i].pieces)
@@ -135,7 +139,7 @@ void run_begin_match(struct run *r, const struct node *n, struct matching *m)
 	*m = (struct matching){ .node = n, .match = n->match, .n_keys = n->keys.n, .arena = r->arena };
 	if (script_has(r->frame->script, EXT_VARIABLES))
 		m->values = &r->matched;
-	if (are_constant(&n->keys)) {
+	if (list_is_constant(&n->keys)) {
 		m->keys = n->keys.n ? &n->keys.at->key : NULL;
 		m->stride = sizeof(*n->keys.at);
 		return;

@@ -42,6 +42,7 @@ struct run {
 	size_t part;                    /* the current one of `foreverypart`, in mail.parts */
 	unsigned loops;                 /* that are running */
 	const struct node *ending_loop; /* of RUN_BREAKING */
+	struct body_verdicts *verdicts; /* the last answer of a helper (body_isolated.c); or NULL */
 
 	enum run_state state;
 	struct failure failure;
@@ -57,6 +58,8 @@ struct run {
 	size_t n_remarks, room_remarks;
 };
 
+#define RUN_UNPARSED "the server cannot parse this message"
+
 /* Fails the run with the error "line …: …", worded for the user. */
 void run_fail(struct run *r, unsigned line, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 /* Adds a string literal to the remarks of the outcome. */
@@ -68,6 +71,8 @@ bool run_test(struct run *r, const struct node *n);
 
 /* Returns the string with its variables expanded. */
 struct view run_text(struct run *r, const struct string *s);
+/* True if no string of the list has variables. */
+bool list_is_constant(const struct list *l);
 /* As run_text, for a tag's value; empty if the tag is absent. */
 struct view run_option(struct run *r, const struct node *n, enum tag tag);
 

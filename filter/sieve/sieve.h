@@ -5,8 +5,8 @@
  * of a struct sieve_host, and produces a struct sieve_outcome.
  *
  * Everything is bounded by SIEVE_*_MAX (lib/base/limits.h): every run ends after a number of steps that is linear in
- * the message.  Blocks only if the host's callbacks do.  A parsed script is immutable, so several threads may run it at
- * once. */
+ * the message.  Blocks if the host's callbacks do, and in a node for the helper that reads bodies and charsets
+ * (mailbox/mime/isolation.h).  A parsed script is immutable, so several threads may run it at once. */
 #ifndef FILTER_SIEVE_SIEVE_H
 #define FILTER_SIEVE_SIEVE_H
 

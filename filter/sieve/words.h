@@ -50,7 +50,9 @@ bool match_mime_value(struct run *r, struct matching *m, const struct mail_field
 bool test_date(struct run *r, const struct node *n); /* date.c */
 bool test_currentdate(struct run *r, const struct node *n);
 
-bool test_body(struct run *r, const struct node *n); /* body.c */
+bool test_body(struct run *r, const struct node *n);
+bool body_matches(struct run *r, const struct node *n);
+/* the same in this process, which must not be a node */ /* body.c */
 
 bool test_environment(struct run *r, const struct node *n); /* environment.c */
 bool test_mailboxexists(struct run *r, const struct node *n);

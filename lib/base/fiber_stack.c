@@ -18,6 +18,8 @@
 #include <sanitizer/tsan_interface.h>
 #endif
 
+#include "lib/base/stack_local.h"
+
 #include "lib/base/banned.h"
 
 /* Only touched pages take memory, as long as a stack is smaller than a huge page.  The deepest JSON that Jansson
@@ -26,6 +28,18 @@
 #define GUARD_SIZE (64u << 10)               /* inaccessible bytes below it: a multiple of every page size */
 
 static _Thread_local struct fiber_stack *target; /* of the switch in progress */
+static _Thread_local void *volatile local;       /* of the running stack */
+
+/* Not inlined: after a switch, a caller could reuse the address of another thread's `local`. */
+__attribute__((noinline)) void *stack_local_get(void)
+{
+	return local;
+}
+
+__attribute__((noinline)) void stack_local_set(void *value)
+{
+	local = value;
+}
 
 /* `saved` is NULL if `from` is left for good.  Inlined, because ThreadSanitizer counts a return for the new stack. */
 static inline __attribute__((always_inline)) void begin_switch(struct fiber_stack *from, struct fiber_stack *to,
@@ -52,6 +66,7 @@ static void end_switch(void *saved)
 static void enter(void)
 {
 	end_switch(NULL);
+	stack_local_set(NULL);
 	target->entry();
 }
 
@@ -92,6 +107,7 @@ void fiber_stack_finish(struct fiber_stack *s)
 void fiber_stack_switch(struct fiber_stack *from, struct fiber_stack *to)
 {
 	volatile bool is_back = false;
+	void *volatile own = stack_local_get();
 	void *saved = NULL;
 
 	(void)getcontext(&from->context);
@@ -101,6 +117,7 @@ void fiber_stack_switch(struct fiber_stack *from, struct fiber_stack *to)
 		(void)setcontext(&to->context);
 	}
 	end_switch(saved);
+	stack_local_set(own);
 }
 
 void fiber_stack_leave(struct fiber_stack *from, struct fiber_stack *to)

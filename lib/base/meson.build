@@ -2,8 +2,8 @@ uses = []
 public = ['array.h', 'backoff.h', 'banned.h', 'base64url.h', 'buf.h', 'calendar.h', 'cancel.h', 'clock.h', 'clock_steady.h',
   'clock_trust.h', 'domain.h', 'fail.h', 'fiber.h', 'file.h', 'jobs.h', 'json_get.h', 'json_make.h', 'limiter.h', 'limits.h',
   'log.h', 'machine_memory.h', 'mem.h', 'network.h', 'packet.h', 'parse_time.h', 'percent.h', 'periodic.h', 'printable.h',
-  'privilege.h', 'progname.h', 'resumable.h', 'rfc3339.h', 'rng.h', 'session.h', 'suggest.h', 'tags.h', 'text.h', 'units.h',
-  'user_input.h', 'version.h', 'view.h']
+  'privilege.h', 'progname.h', 'resumable.h', 'rfc3339.h', 'rng.h', 'session.h', 'stack_local.h', 'suggest.h', 'tags.h',
+  'text.h', 'units.h', 'user_input.h', 'version.h', 'view.h']
 
 version_c = custom_target(output: 'version.c', command: [files('describe'), '@OUTPUT@'], build_always_stale: true)
 base = static_library('base',

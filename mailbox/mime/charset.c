@@ -1,9 +1,11 @@
 #include "mailbox/mime/charset.h"
 
+#include <assert.h>
 #include <iconv.h>
 #include <stdatomic.h>
 
 #include "lib/base/banned.h"
+#include "mailbox/mime/isolation.h"
 
 /* iconv names and their aliases in mail, reduced to lower-case letters and digits.  Text labelled KS C 5601 is really
  * Microsoft's code page 949 (WHATWG Encoding, 4.2).  Code pages and ISO 8859 parts are looked up by number. */
@@ -228,6 +230,7 @@ void *charset_open(struct view charset)
 {
 	struct known k = find_charset(charset);
 
+	assert(!parsers_are_isolated());
 	if (on_missing && k.iconv[0] && !was_preloaded[k.index])
 		on_missing((unsigned)k.index);
 	keep_loaded(&k);

@@ -18,6 +18,7 @@
 #include "mailbox/mime/encode.h"
 #include "mailbox/mime/field_convert.h"
 #include "mailbox/mime/field_encode.h"
+#include "mailbox/mime/isolated.h"
 #include "mailbox/mime/scan.h"
 #include "mailbox/mime/transfer.h"
 
@@ -338,6 +339,8 @@ enum fail mime_convert(struct view message, enum mime_transport transport, struc
 	enum fail f = FAIL_NONE;
 	struct buf normal;
 
+	if (parsers_are_isolated())
+		return isolated_mime_convert(message, transport, out, why);
 	buf_init(&normal, out->max);
 	if (lines_find_faults(message, LINE_BARE_END)) {
 		f = normalize(message, &normal, why);

@@ -8,7 +8,7 @@
  * A signature covers the encoded form.  Sign after converting.  An S/MIME or OpenPGP signature survives unless the
  * signed part itself is illegal, which RFC 1847 2.1 forbids.
  *
- * Time and memory are linear in the size of the message.  Nothing here blocks. */
+ * Time and memory are linear in the size of the message.  In a node, mime_convert waits for a helper (isolation.h). */
 #ifndef MAILBOX_MIME_CONVERT_H
 #define MAILBOX_MIME_CONVERT_H
 
@@ -25,7 +25,8 @@ enum mime_transport {
 bool mime_needs_conversion(struct view message, enum mime_transport transport);
 
 /* Appends the converted message to the empty buffer `out`.  FAIL_REFUSED: the result is longer than out->max, which
- * buf_fits then shows; or the structure is beyond the limits of lib/base/limits.h; or a boundary is itself illegal. */
+ * buf_fits then shows; or the structure is beyond the limits of lib/base/limits.h; or a boundary is itself illegal; or
+ * helpers fail on it.  FAIL_LATER: there is no helper. */
 FAIL_CHECK enum fail mime_convert(struct view message, enum mime_transport transport, struct buf *out,
 				  struct failure *why);
 

@@ -2,6 +2,7 @@
  * no field, so a scan then finds the true structure.  Pieces that turn out not to be attachments are read after all. */
 #include "mailbox/mime/excerpt.h"
 
+#include "mailbox/mime/isolation.h"
 #include "mailbox/mime/summary.h"
 
 #include "lib/base/banned.h"
@@ -48,12 +49,20 @@ static enum fail put_pieces(struct source *s, const struct piece_list *list, str
 /* True if the range lies in a body that is not text.  Ranges must ascend; *next is the first entity to look at. */
 static bool is_attachment(const struct scan *s, size_t *next, uint64_t at, uint64_t len)
 {
-	for (; *next < s->n; ++*next) {
+	for (; *next < s->n && !s->is_opaque; ++*next) {
 		const struct entity *e = &s->at[*next];
 
 		if (summary_kind_of(e) == SUMMARY_LEAF && e->body_at + e->body_len >= at + len)
 			return e->body_at <= at;
 	}
+	return false;
+}
+
+static bool has_placeholder(const struct piece_list *list)
+{
+	for (size_t i = 0; i < list->n; i++)
+		if (list->at[i].width)
+			return true;
 	return false;
 }
 
@@ -65,8 +74,12 @@ static enum fail fill_in_text(struct source *s, const struct piece_list *list, u
 	struct scan scan;
 	struct buf text;
 
-	buf_init(&text, OBJECT_LEN_MAX);
 	scan_init(&scan, view_of(excerpt, len), SCAN_ALL);
+	if (scan.is_opaque && (result = parse_check(why)) != FAIL_NONE) {
+		scan_finish(&scan);
+		return result;
+	}
+	buf_init(&text, OBJECT_LEN_MAX);
 	for (const struct message_piece *p = list->at; p < list->at + list->n; at += piece_length(p++)) {
 		if (!p->width || is_attachment(&scan, &entity, at, piece_length(p)))
 			continue;
@@ -90,7 +103,7 @@ enum fail excerpt_read(struct source *s, const struct oid *stored, struct buf *o
 	if (f != FAIL_NONE || list.n == 0)
 		return f;
 	f = put_pieces(s, &list, out, why);
-	if (f == FAIL_NONE)
+	if (f == FAIL_NONE && has_placeholder(&list))
 		f = fill_in_text(s, &list, out->at + start, out->len - start, why);
 	if (f != FAIL_NONE)
 		out->len = start;

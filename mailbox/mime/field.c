@@ -46,6 +46,16 @@ bool field_next(struct view header, size_t *at, struct field *out)
 	return true;
 }
 
+struct view header_of_message(struct view message)
+{
+	struct field f;
+	size_t at = 0;
+
+	while (field_next(message, &at, &f))
+		continue;
+	return view_sub(message, 0, view_find(message, at, '\n') + 1);
+}
+
 void field_unfold(struct view value, struct buf *out)
 {
 	size_t start = out->len;

@@ -17,6 +17,9 @@ struct field {
 /* The field at `*at`, which moves on.  False at the empty line or the end of `header`. */
 bool field_next(struct view header, size_t *at, struct field *out);
 
+/* Returns the header that a message begins with, with its empty line. */
+struct view header_of_message(struct view message);
+
 /* Appends a value without its folds: CR and LF go, a TAB becomes a space, blanks at both ends go. */
 void field_unfold(struct view value, struct buf *out);
 

@@ -38,11 +38,37 @@ static void put_words(struct view text, struct buf *out)
 	}
 }
 
+/* Copies the encoded words, and encodes the text between them.  Blanks between two words are no text (RFC 2047 6.2). */
+static void put_around_words(struct view text, struct buf *out)
+{
+	const size_t start = out->len;
+
+	while (text.len > 0) {
+		const size_t word_len = encoded_word_len(text);
+		size_t len = word_len;
+
+		while (word_len == 0 && len < text.len && encoded_word_len(view_from(text, len)) == 0)
+			len++;
+		if (view_trim(view_sub(text, 0, len)).len > 0) {
+			buf_puts(out, out->len > start ? "\r\n " : "");
+			if (word_len > 0)
+				buf_put(out, view_sub(text, 0, len));
+			else
+				put_words(view_sub(text, 0, len), out);
+		}
+		text = view_from(text, len);
+	}
+}
+
 /* Encoded words do not nest, so those that the text has already are decoded first. */
 static void put_text(struct view text, struct buf *out)
 {
 	struct buf decoded;
 
+	if (words_need_helper(text)) { /* an SMTP session rewrites a sender, and cannot wait */
+		put_around_words(text, out);
+		return;
+	}
 	buf_init(&decoded, SIZE_MAX);
 	if (text.len <= MIME_HEADER_MAX && view_search(text, 0, VIEW("=?")) != SIZE_MAX) {
 		words_decode(text, &decoded);

@@ -1,7 +1,10 @@
 #include "mailbox/mime/html.h"
 
+#include <assert.h>
+
 #include "lib/base/limits.h"
 #include "mailbox/mime/field.h"
+#include "mailbox/mime/isolated.h"
 #include "mailbox/mime/scan.h"
 
 #include "lib/base/banned.h"
@@ -11,6 +14,7 @@
 
 void html_init(struct html_reader *h)
 {
+	assert(!parsers_are_isolated());
 	*h = (struct html_reader){ .state = HTML_TEXT };
 }
 
@@ -45,6 +49,7 @@ struct view html_meta_charset(struct view octets)
 {
 	struct view rest = view_sub(octets, 0, PRESCAN_MAX);
 
+	assert(!parsers_are_isolated());
 	while (rest.len > 0) {
 		struct view tag = view_cut(&rest, '>');
 
@@ -55,12 +60,25 @@ struct view html_meta_charset(struct view octets)
 	return VIEW_NONE;
 }
 
+/* Has a helper find the label, and returns it as a view into `head`. */
+static struct view ask_meta_charset(struct view head)
+{
+	struct view found = VIEW_NONE;
+	struct buf label;
+
+	buf_init(&label, head.len);
+	if (isolated_text(AS_HTML_META_CHARSET, VIEW_NONE, head, &label) && label.len > 0)
+		found = view_sub(head, view_search(head, 0, buf_view(&label)), label.len);
+	buf_finish(&label);
+	return found;
+}
+
 struct view html_charset(struct view declared, struct view octets)
 {
 	if (declared.len > 0 ||
 	    (view_is_utf8(octets) && view_find(octets, 0, '\033') == octets.len)) /* ESC: ISO 2022 */
 		return declared;
-	return html_meta_charset(octets);
+	return parsers_are_isolated() ? ask_meta_charset(view_sub(octets, 0, PRESCAN_MAX)) : html_meta_charset(octets);
 }
 
 /* Characters. ------------------------------------------------------------------------------------------------------ */
@@ -513,4 +531,17 @@ void html_finish(struct html_reader *h, struct buf *text, struct buf *aside)
 	else if (h->state == HTML_OPEN)
 		put_seen(h, VIEW("<"), text);
 	h->state = HTML_TEXT;
+}
+
+void html_to_text(struct view utf8, struct buf *text)
+{
+	struct html_reader h;
+
+	if (parsers_are_isolated()) {
+		(void)isolated_text(AS_HTML_TO_TEXT, VIEW_NONE, utf8, text);
+		return;
+	}
+	html_init(&h);
+	html_feed(&h, utf8, text, NULL);
+	html_finish(&h, text, NULL);
 }

@@ -65,6 +65,9 @@ void html_feed(struct html_reader *h, struct view utf8, struct buf *text, struct
 /* Flushes a character that was held back at the end of the input. */
 void html_finish(struct html_reader *h, struct buf *text, struct buf *aside);
 
+/* Appends the visible text of a whole document.  A node may call this and html_charset, which use a helper. */
+void html_to_text(struct view utf8, struct buf *text);
+
 /* True if a part's header declares it as HTML. */
 bool html_is_type(struct view header);
 

@@ -1,7 +1,7 @@
 uses = ['lib/base', 'lib/age', 'objstore', 'mailbox']
 public = ['accents.h', 'base64.h', 'cache.h', 'cache_address.h', 'convert.h', 'encode.h', 'excerpt.h', 'field.h',
-  'header_digest.h', 'lines.h', 'locked.h', 'mime.h', 'ordering.h', 'outline.h', 'pieces.h', 'summarizer.h', 'text.h', 'thread_index.h',
-  'thread_table.h', 'threader.h', 'url_request.h']
+  'header_digest.h', 'isolation.h', 'lines.h', 'locked.h', 'mime.h', 'ordering.h', 'outline.h', 'pieces.h', 'summarizer.h', 'text.h',
+  'thread_index.h', 'thread_table.h', 'threader.h', 'url_request.h']
 
 mime = static_library('mime',
   'accents.c',
@@ -25,6 +25,11 @@ mime = static_library('mime',
   'header_digest.c',
   'html.c',
   'html_names.c',
+  'isolated_convert.c',
+  'isolated_scan.c',
+  'isolated_summary.c',
+  'isolated_text.c',
+  'isolation.c',
   'lines.c',
   'mapped.c',
   'ordering.c',

@@ -15,7 +15,9 @@
 
 #include "lib/base/limits.h"
 #include "mailbox/mime/excerpt.h"
+#include "mailbox/mime/isolated.h"
 #include "mailbox/mime/ordering.h"
+#include "mailbox/mime/preview.h"
 #include "mailbox/mime/structure.h"
 #include "mailbox/mime/summary.h"
 #include "objstore/octets.h"
@@ -44,18 +46,6 @@ static bool next_gap(struct view *gaps, struct gap *out)
 	return true;
 }
 
-static bool is_preview(struct view text)
-{
-	for (unsigned n = 0; text.len > 0; n++) {
-		const size_t len = view_char(text);
-
-		if (len == 0 || text.at[0] < ' ' || n == OUTLINE_PREVIEW_MAX)
-			return false;
-		text = view_from(text, len);
-	}
-	return true;
-}
-
 enum fail outline_open(struct view bytes, struct outline *out)
 {
 	size_t gaps_len, preview_len;
@@ -78,11 +68,27 @@ enum fail outline_open(struct view bytes, struct outline *out)
 			return FAIL_CORRUPT;
 		size += gap.len;
 	}
-	if (size > OBJECT_LEN_MAX || !is_preview(o.preview))
+	if (size > OBJECT_LEN_MAX || !preview_is_valid(o.preview, OUTLINE_PREVIEW_MAX))
 		return FAIL_CORRUPT;
 	o.size = (uint32_t)size;
 	*out = o;
 	return FAIL_NONE;
+}
+
+bool outline_is_of(struct view bytes, struct view message)
+{
+	uint32_t done = 0;
+	struct outline o;
+	struct gap gap;
+
+	if (outline_open(bytes, &o) != FAIL_NONE || o.size != message.len)
+		return false;
+	for (struct view gaps = o.gaps; next_gap(&gaps, &gap); done = gap.at) {
+		if (!view_starts(message, view_sub(o.skeleton, done, gap.at - done)))
+			return false;
+		message = view_from(message, gap.at - done + gap.len);
+	}
+	return view_equal(message, view_from(o.skeleton, done));
 }
 
 struct view outline_range(const struct outline *o, uint32_t at, uint32_t len)
@@ -118,6 +124,10 @@ bool outline_scan(const struct outline *o, struct scan *out)
 	bool has_gap = next_gap(&gaps, &gap);
 
 	scan_init(out, o->skeleton, SCAN_ALL);
+	if (out->is_opaque) {
+		out->at[0].omitted = o->size - (uint32_t)o->skeleton.len;
+		return false;
+	}
 	for (struct entity *e = out->at; e < out->at + out->n; e++) {
 		e->omitted_before = omitted;
 		if (!has_gap || e->kind != ENTITY_LEAF || e->body_len > 0 || e->body_at != gap.at)
@@ -136,8 +146,11 @@ bool outline_scan(const struct outline *o, struct scan *out)
 bool outline_summarize(const struct outline *o, struct buf *summary, struct buf *texts)
 {
 	struct scan scan;
-	const bool built = outline_scan(o, &scan) && summary_of_scan(&scan, summary, texts);
+	bool built;
 
+	if (parsers_are_isolated())
+		return isolated_outline_summarize(o, summary, texts);
+	built = outline_scan(o, &scan) && summary_of_scan(&scan, summary, texts);
 	scan_finish(&scan);
 	return built;
 }
@@ -202,6 +215,8 @@ bool outline_build(struct view message, struct buf *out)
 	struct scan scan;
 	bool built;
 
+	if (parsers_are_isolated())
+		return isolated_outline_build(message, out);
 	buf_init(&summary, MIME_SUMMARY_MAX);
 	buf_init(&texts, MIME_SUMMARY_MAX);
 	buf_init(&preview, (size_t)OUTLINE_PREVIEW_MAX * UTF8_MAX);
@@ -252,6 +267,7 @@ static bool derive(const struct received_outline *in, struct arena *arena, struc
 	valid = outline_open(in->bytes, &o) == FAIL_NONE && outline_summarize(&o, &summary, &texts);
 	if (valid) {
 		ordering_build(o.skeleton, &ordering);
+		valid = parse_substitutes() == 0;
 		*out = (struct summary_entry){ .blob = in->id,
 					       .summary = arena_copy(arena, buf_view(&summary)),
 					       .texts = arena_copy(arena, buf_view(&texts)),
@@ -272,12 +288,17 @@ enum fail outline_keep(struct summarizer *s, const struct received_outline *outl
 	size_t valid = 0;
 
 	arena_init(&arena);
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; i < n && f != FAIL_LATER; i++) {
+		struct parse_scope scope;
+
+		parse_scope_enter(&scope, outlines[i].user);
 		if (derive(&outlines[i], &arena, &entries[valid]))
 			valid++;
-		else
+		else if ((f = parse_check(why)) == FAIL_NONE)
 			f = fail_with(why, FAIL_REFUSED, "the outline of message %s is malformed",
 				      oid_hex(&outlines[i].id).s);
+		parse_scope_leave(&scope);
+	}
 	if (!summarizer_put(s, entries, valid))
 		f = fail_with(why, FAIL_LATER, "the summary cache cannot be written");
 	arena_finish(&arena);

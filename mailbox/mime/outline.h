@@ -40,10 +40,11 @@ struct outline_request {
 struct received_outline {
 	struct oid id;     /* message.blob */
 	struct view bytes; /* untrusted */
+	struct view user;  /* whose message it is, as a party (isolation.h) */
 };
 
 /* Validates the outlines, and writes the valid ones to the cache.  Blocks.  FAIL_REFUSED: at least one is malformed.
- * Other failures: the cache cannot be written. */
+ * Other failures: the cache cannot be written, or there is no helper. */
 FAIL_CHECK enum fail outline_keep(struct summarizer *s, const struct received_outline *outlines, size_t n,
 				  struct failure *why);
 /* True if the cache has an outline under this id (cache_address.id).  Does not block, page faults apart. */
@@ -61,6 +62,8 @@ struct outline {
 
 /* FAIL_CORRUPT: not an outline of this version. */
 FAIL_CHECK enum fail outline_open(struct view bytes, struct outline *out);
+/* True if `bytes` is an outline whose skeleton has the bytes of this message. */
+bool outline_is_of(struct view bytes, struct view message);
 /* Returns `len` bytes of the message from offset `at`, or VIEW_NONE if the outline lacks any of them. */
 struct view outline_range(const struct outline *o, uint32_t at, uint32_t len);
 /* Appends what summary_build would for the message.  False: the outline contradicts itself. */

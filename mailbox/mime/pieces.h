@@ -1,7 +1,8 @@
 /* mailbox/mime/pieces.h - decides where a message is cut for storage (mailbox/parts.h).
  *
  * The header and each large body become pieces of their own.  No reader depends on these rules, so they may change.
- * Cutting takes some milliseconds per MB, so it belongs in a job.  All calls are safe from any thread. */
+ * Cutting takes some milliseconds per MB, so it belongs in a job.  In a node, a helper finds the bodies (isolation.h);
+ * without its answer, all that follows the header is one piece.  All calls are safe from any thread. */
 #ifndef MAILBOX_MIME_PIECES_H
 #define MAILBOX_MIME_PIECES_H
 

@@ -7,6 +7,7 @@
 #include "lib/base/limits.h"
 #include "mailbox/mime/field.h"
 #include "mailbox/mime/html.h"
+#include "mailbox/mime/isolated.h"
 #include "mailbox/mime/param.h"
 #include "mailbox/mime/scan.h"
 #include "mailbox/mime/summary.h"
@@ -156,6 +157,10 @@ void mime_preview(struct view message, const struct summary *s, size_t max, stru
 	size_t start = out->len;
 	struct summary_entity e;
 
+	if (parsers_are_isolated()) {
+		isolated_preview(message, s, false, max, out);
+		return;
+	}
 	for (uint32_t i = 0; message.len == s->message_len && out->len == start && i < n && summary_entity(s, i, &e);
 	     i++)
 		if (e.kind == SUMMARY_TEXT)
@@ -168,6 +173,10 @@ void mime_words(struct view message, const struct summary *s, size_t max, struct
 	const size_t start = out->len;
 	struct summary_entity e;
 
+	if (parsers_are_isolated()) {
+		isolated_preview(message, s, true, max, out);
+		return;
+	}
 	for (uint32_t i = 0; i < n && out->len - start < max && summary_entity(s, i, &e); i++) {
 		if (e.kind != SUMMARY_TEXT)
 			continue;
@@ -175,4 +184,16 @@ void mime_words(struct view message, const struct summary *s, size_t max, struct
 			buf_putc(out, ' ');
 		put_part(message, &e, true, max - (out->len - start), out);
 	}
+}
+
+bool preview_is_valid(struct view text, size_t max)
+{
+	for (size_t n = 0; text.len > 0; n++) {
+		const size_t len = view_char(text);
+
+		if (len == 0 || text.at[0] < ' ' || n == max)
+			return false;
+		text = view_from(text, len);
+	}
+	return true;
 }

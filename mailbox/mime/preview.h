@@ -8,4 +8,7 @@
  * `max` characters. */
 void mime_words(struct view message, const struct summary *s, size_t max, struct buf *out);
 
+/* True if the text is at most `max` characters of UTF-8, without control characters. */
+bool preview_is_valid(struct view text, size_t max);
+
 #endif

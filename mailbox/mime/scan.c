@@ -15,6 +15,7 @@
 #include "lib/base/banned.h"
 #include "lib/base/limits.h"
 #include "mailbox/mime/field.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/mime/transfer.h"
 
 struct open {
@@ -68,12 +69,12 @@ enum kept kept_of(struct view name)
 	return KEPT_FIELDS;
 }
 
-static void keep_fields(struct view header, struct entity *e)
+void entity_keep_fields(const struct scan *s, struct entity *e)
 {
+	const struct view header = view_sub(entity_header(s, e), 0, MIME_HEADER_MAX);
 	struct field f;
 	size_t at = 0;
 
-	header = view_sub(header, 0, MIME_HEADER_MAX);
 	while (field_next(header, &at, &f)) {
 		enum kept kept = kept_of(f.name);
 
@@ -269,7 +270,7 @@ static enum entity_kind open_entity(struct scanner *s, bool in_digest)
 	skip_header(s);
 	e->header_len = (uint32_t)s->pos - e->header_at;
 	e->body_at = (uint32_t)s->pos;
-	keep_fields(entity_header(s->scan, e), e);
+	entity_keep_fields(s->scan, e);
 	find_type(s, e, in_digest);
 	o->entity = s->scan->n - 1;
 	o->lines_before = s->lines;
@@ -333,12 +334,12 @@ static bool is_digest(const struct scanner *s, size_t level)
 	return view_equal_nocase(s->scan->at[s->path[level].entity].type.subtype, VIEW("digest"));
 }
 
-void scan_init(struct scan *scan, struct view message, enum scan_mode mode)
+void scan_parse(struct scan *scan, struct view message, enum scan_mode mode)
 {
 	struct scanner s = { .scan = scan, .m = message, .mode = mode };
 	struct hit hit;
 
-	assert(message.len <= UINT32_MAX);
+	assert(!parsers_are_isolated() && message.len <= UINT32_MAX);
 	*scan = (struct scan){ .message = message };
 	arena_init(&scan->memory);
 	while (open_entity(&s, false) == ENTITY_MESSAGE)
@@ -353,6 +354,22 @@ void scan_init(struct scan *scan, struct view message, enum scan_mode mode)
 			digest = false;
 	}
 	close_entities(&s, 0, message.len, s.lines);
+}
+
+void scan_init_opaque(struct scan *s, struct view message)
+{
+	struct entity *e;
+
+	*s = (struct scan){ .message = message, .is_opaque = true };
+	arena_init(&s->memory);
+	e = add_entity(s);
+	e->size = 1;
+	e->header_len = e->body_at = (uint32_t)header_of_message(message).len;
+	e->body_len = (uint32_t)message.len - e->body_at;
+	entity_keep_fields(s, e);
+	for (enum kept content = KEPT_TYPE; content < KEPT_FIELDS; content++)
+		e->kept[content] = VIEW_NONE;
+	set_type(e, VIEW("application"), VIEW("octet-stream"));
 }
 
 void scan_finish(struct scan *s)

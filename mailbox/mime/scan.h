@@ -42,14 +42,22 @@ struct scan {
 	struct entity *at; /* at[0] is the message; then depth first */
 	size_t n, room;
 	struct arena memory;
+	bool is_opaque; /* from scan_init_opaque */
 };
 
 /* SCAN_DECODED: of an ENTITY_ENCODED, where another such one is shown as octets.  SCAN_FLAT: the message is one leaf. */
 enum scan_mode { SCAN_ALL, SCAN_DECODED, SCAN_FLAT };
 
-/* `message` must outlive the scan. */
+/* Scans a message, which must outlive the scan.  A node has a helper do that (isolation.h). */
 void scan_init(struct scan *s, struct view message, enum scan_mode mode);
+/* The same in this process, which must not be a node. */
+void scan_parse(struct scan *s, struct view message, enum scan_mode mode);
+/* The substitute for a scan: the whole body is one application/octet-stream, without a transfer encoding. */
+void scan_init_opaque(struct scan *s, struct view message);
 void scan_finish(struct scan *s);
+
+/* Sets `kept` and `repeated` from the entity's header. */
+void entity_keep_fields(const struct scan *s, struct entity *e);
 
 static inline struct view entity_header(const struct scan *s, const struct entity *e)
 {

@@ -36,6 +36,7 @@
 #include "mailbox/mime/address.h"
 #include "mailbox/mime/date.h"
 #include "mailbox/mime/field.h"
+#include "mailbox/mime/isolated.h"
 #include "mailbox/mime/structure.h"
 #include "mailbox/mime/text.h"
 
@@ -248,6 +249,10 @@ void summary_build_from(struct view message, enum scan_mode mode, struct buf *su
 {
 	struct scan scan;
 
+	if (parsers_are_isolated()) {
+		isolated_summary_build(message, mode, summary, texts);
+		return;
+	}
 	scan_init(&scan, message, mode);
 	if (!summary_of_scan(&scan, summary, texts)) {
 		bool fits;
@@ -308,6 +313,20 @@ enum fail summary_texts_open(struct view octets, struct summary_texts *out)
 	texts.sent = (int64_t)read64(octets.at + 4);
 	*out = texts;
 	return FAIL_NONE;
+}
+
+void summary_pack_parts(const struct summary *s, struct buf *out)
+{
+	packet_put_u32(out, s->message_len);
+	packet_put_bytes(out, s->parts);
+}
+
+struct summary summary_unpack_parts(struct packet_reader *r)
+{
+	struct summary s = { .message_len = packet_u32(r, UINT32_MAX) };
+
+	s.parts = packet_bytes(r, MIME_SUMMARY_MAX);
+	return s;
 }
 
 uint32_t summary_entities(const struct summary *s)

@@ -2,6 +2,7 @@
 #ifndef MIME_SUMMARY_H
 #define MIME_SUMMARY_H
 
+#include "lib/base/packet.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/mime/scan.h"
 
@@ -20,6 +21,10 @@ void summary_build_from(struct view message, enum scan_mode mode, struct buf *su
 /* The same from a scan.  False: the summary would exceed MIME_SUMMARY_MAX, and nothing was appended. */
 bool summary_of_scan(const struct scan *s, struct buf *summary, struct buf *texts);
 enum summary_kind summary_kind_of(const struct entity *e);
+
+/* These pass a helper as much of a summary as summary_entity needs. */
+void summary_pack_parts(const struct summary *s, struct buf *out);
+struct summary summary_unpack_parts(struct packet_reader *r);
 
 uint32_t summary_entities(const struct summary *s);
 /* False if there is no such entity, or it does not lie within the message. */

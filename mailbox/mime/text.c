@@ -7,6 +7,7 @@
 #include "mailbox/mime/charset.h"
 #include "mailbox/mime/charset_decoder.h"
 #include "mailbox/mime/field.h"
+#include "mailbox/mime/isolated.h"
 #include "mailbox/mime/words.h"
 
 /* ---- case ---- */
@@ -359,6 +360,8 @@ enum fail mime_fold(struct view charset, struct view text, struct buf *out)
 		good = kind == CHARSET_UTF8 ? view_is_utf8(text) : view_is_ascii(text);
 		if (good)
 			text_fold_utf8(text, out);
+	} else if (parsers_are_isolated()) {
+		good = isolated_text(AS_MIME_FOLD, charset, text, out);
 	} else {
 		struct charset_decoder *conversion = charset_decoder_open(charset);
 
@@ -394,8 +397,17 @@ static void decode_text(struct charset_decoder *(*open_decoder)(struct view), st
 	charset_decoder_close(&conversion);
 }
 
+bool text_needs_converter(struct view charset, struct view octets)
+{
+	return charset_kind(charset) == CHARSET_OTHER || !view_is_utf8(octets);
+}
+
 void text_to_utf8(struct view charset, struct view octets, struct buf *out)
 {
+	if (parsers_are_isolated() && text_needs_converter(charset, octets)) {
+		(void)isolated_text(AS_TEXT_TO_UTF8, charset, octets, out);
+		return;
+	}
 	(void)cut_bom(&octets, charset_kind(charset) == CHARSET_OTHER, &charset);
 	decode_text(charset_decoder_open, charset, octets, out);
 }

@@ -19,11 +19,14 @@ void text_title_utf8(struct view utf8, struct buf *out);
 /* Appends text in a charset as UTF-8, not folded.  No charset, or one that nobody knows: it is UTF-8 if it can be, else
  * Windows-1252.  Labels mean what they do in browsers (charset_decoder.h), and a byte order mark overrides them. */
 void text_to_utf8(struct view charset, struct view octets, struct buf *out);
-/* The same by charset_decoder_open_registered. */
+/* False if the text is UTF-8 already.  For other text, a node asks a helper (isolation.h). */
+bool text_needs_converter(struct view charset, struct view octets);
+/* As text_to_utf8, by charset_decoder_open_registered, in this process. */
 void text_to_utf8_registered(struct view charset, struct view octets, struct buf *out);
 
 /* Text in a charset, in pieces that may end within a character, to UTF-8, folded unless `as_is` is set behind
- * text_decoder_init.  No charset, or one that nobody knows: each piece is UTF-8 if it can be, else Windows-1252. */
+ * text_decoder_init.  No charset, or one that nobody knows: each piece is UTF-8 if it can be, else Windows-1252.
+ * Not for a node. */
 struct text_decoder {
 	bool as_is;
 	struct charset_decoder *conversion; /* NULL: none is needed */

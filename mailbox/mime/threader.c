@@ -6,6 +6,7 @@
 #include "mailbox/account_ref.h"
 #include "mailbox/acl_op.h"
 #include "mailbox/mime/cache_address.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/mime/thread_index.h"
 #include "mailbox/pending.h"
 #include "mailbox/seal/seal.h"
@@ -130,7 +131,7 @@ static bool build_ordering(struct threading *g, struct view header, struct order
 {
 	buf_clear(&g->ordering);
 	ordering_build(header, &g->ordering);
-	return ordering_open(buf_view(&g->ordering), out) == FAIL_NONE;
+	return parse_check(NULL) == FAIL_NONE && ordering_open(buf_view(&g->ordering), out) == FAIL_NONE;
 }
 
 /* False: this node cannot read the message now. */
@@ -631,11 +632,15 @@ enum fail threader_decide(struct threader *t, struct op *const *earlier, size_t 
 {
 	struct threading g;
 	enum fail f = begin_threading(&g, t, why);
+	struct parse_scope scope;
 
 	g.source.read = read_locally;
+	parse_scope_enter(&scope, t->user);
 	if (f == FAIL_NONE)
 		f = seal_key_id_is_none(&g.sealed_to) ? decide_in_state(&g, earlier, n, op, out)
 						      : defer_op(&g, op, out);
+	f = f == FAIL_NONE ? parse_check(why) : f;
+	parse_scope_leave(&scope);
 	end_threading(&g);
 	return f;
 }
@@ -644,13 +649,17 @@ enum fail threader_settle(struct threader *t, struct seal_keys *keys, struct thr
 {
 	struct threading g;
 	enum fail f = begin_threading(&g, t, why);
+	struct parse_scope scope;
 
 	g.source.keys = keys;
 	g.edits = out;
+	parse_scope_enter(&scope, t->user);
 	if (f == FAIL_NONE && (seal_key_id_is_none(&g.sealed_to) || seal_keys_find(keys, &g.sealed_to)))
 		f = settle_state(&g);
 	else if (f == FAIL_NONE)
 		f = defer_plain_lines(&g);
+	f = f == FAIL_NONE ? parse_check(why) : f;
+	parse_scope_leave(&scope);
 	end_threading(&g);
 	return f;
 }

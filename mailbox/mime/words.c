@@ -7,6 +7,7 @@
 #include "lib/base/limits.h"
 #include "mailbox/mime/base64.h"
 #include "mailbox/mime/field.h"
+#include "mailbox/mime/isolated.h"
 #include "mailbox/mime/text.h"
 
 typedef void decode_charset(struct view charset, struct view octets, struct buf *out);
@@ -107,12 +108,37 @@ static void decode_words(struct view v, decode_charset *to_utf8, struct buf *out
 	}
 }
 
+static void refuse_if_converted(struct view charset, struct view octets, struct buf *out)
+{
+	out->refused |= text_needs_converter(charset, octets);
+}
+
+bool words_need_helper(struct view value)
+{
+	struct buf probe;
+	bool needs;
+
+	if (!parsers_are_isolated())
+		return false;
+	buf_init(&probe, SIZE_MAX);
+	decode_words(value, refuse_if_converted, &probe);
+	needs = !buf_fits(&probe);
+	buf_finish(&probe);
+	return needs;
+}
+
 void words_decode(struct view value, struct buf *out)
 {
-	decode_words(value, text_to_utf8, out);
+	if (words_need_helper(value))
+		(void)isolated_text(AS_WORDS_DECODE, VIEW_NONE, value, out);
+	else
+		decode_words(value, text_to_utf8, out);
 }
 
 void words_decode_registered(struct view value, struct buf *out)
 {
-	decode_words(value, text_to_utf8_registered, out);
+	if (words_need_helper(value))
+		(void)isolated_text(AS_WORDS_DECODE_REGISTERED, VIEW_NONE, value, out);
+	else
+		decode_words(value, text_to_utf8_registered, out);
 }

@@ -10,4 +10,7 @@ void words_decode(struct view value, struct buf *out);
 /* The same by text_to_utf8_registered. */
 void words_decode_registered(struct view value, struct buf *out);
 
+/* True if those two would wait for a helper (isolation.h): this is a node, and the value is not all UTF-8. */
+bool words_need_helper(struct view value);
+
 #endif

@@ -1,6 +1,7 @@
 /* mailbox/search/feed_draft.c - reads and parses messages in batches, for a new segment and for the summary cache. */
 #include "mailbox/mime/cache_address.h"
 #include "mailbox/mime/excerpt.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/mime/outline.h"
 #include "mailbox/search/feed_state.h"
 
@@ -62,7 +63,7 @@ static bool is_interrupted(const struct batch *b)
 	return b->unavailable.class != FAIL_NONE || atomic_load(&b->f->ix->stop);
 }
 
-static void parse_batch(void *ctx)
+static void index_batch(void *ctx)
 {
 	struct batch *b = ctx;
 	struct search_index *ix = b->f->ix;
@@ -120,17 +121,20 @@ enum fail feed_fill_draft(struct feeding *f, struct segment_draft *draft, size_t
 {
 	struct batch *b = mem_zalloc(sizeof(*b));
 	enum fail worst = FAIL_NONE;
+	struct parse_scope scope;
 
 	b->f = f;
 	b->draft = draft;
 	for (unsigned i = 0; i < BATCH_MAX; i++)
 		buf_init(&b->octets[i], SIZE_MAX);
+	parse_scope_enter(&scope, view_str(f->m->user->name));
 	while (*next < end && !(draft && segment_draft_is_full(draft)) && !is_interrupted(b)) {
 		enum fail fail = read_batch(f, b, next, end, why);
 
 		worst = fail == FAIL_NONE ? worst : fail;
-		search_run_low_priority(f->ix, parse_batch, b);
+		search_run_low_priority(f->ix, index_batch, b);
 	}
+	parse_scope_leave(&scope);
 	if (b->unavailable.class != FAIL_NONE) {
 		worst = fail_with(why, b->unavailable.class, "%s", b->unavailable.text);
 		f->has_halted = true;

@@ -1,5 +1,5 @@
 uses = ['lib/base', 'lib/age', 'lib/regex', 'objstore', 'mailbox', 'mailbox/mime', 'mailbox/mime/summary_check.h',
-  'mailbox/mime/text_reader.h']
+  'mailbox/mime/param.h', 'mailbox/mime/parse_task.h', 'mailbox/mime/scan.h', 'mailbox/mime/summary.h', 'mailbox/mime/text_reader.h']
 public = ['extract.h', 'index.h', 'pattern.h', 'query.h', 'syntax.h']
 
 search = static_library('search',
@@ -25,6 +25,7 @@ search = static_library('search',
   'segment_read.c',
   'segment_write.c',
   'syntax.c',
+  'term_match.c',
   'term_set.c',
   'terms.c',
   kwargs: module, link_with: regex, dependencies: [threads, glib, xxhash])

@@ -4,6 +4,8 @@
 
 #include "lib/base/limits.h"
 #include "lib/regex/regex.h"
+#include "mailbox/mime/parse_task.h"
+#include "mailbox/mime/summary.h"
 #include "mailbox/mime/text.h"
 #include "mailbox/mime/text_reader.h"
 
@@ -11,6 +13,11 @@
 
 #define UTF8_CHAR_MAX   6     /* bytes that g_unichar_to_utf8 may write */
 #define COMBINING_FIRST 0xccu /* the first byte of U+0300: nothing below it composes with its predecessor */
+
+struct pattern {
+	struct regex *compiled;
+	struct view text; /* for a helper, which compiles it again */
+};
 
 /* Preparing text. -------------------------------------------------------------------------------------------------- */
 
@@ -60,18 +67,20 @@ static void fold_character(uint32_t c, struct buf *out)
 	buf_finish(&folded);
 }
 
-enum fail pattern_compile(struct pattern_work *work, struct view text, struct arena *arena, const struct regex **out,
+enum fail pattern_compile(struct pattern_work *work, struct view text, struct arena *arena, const struct pattern **out,
 			  struct failure *why)
 {
 	struct buf composed;
-	struct regex *re;
+	struct pattern *re;
 	enum fail f;
 
 	if (++work->patterns > PATTERNS_MAX)
 		return fail_with(why, FAIL_REFUSED, "the search has too many regular expressions");
 	buf_init(&composed, SIZE_MAX);
 	put_composed(text, &composed);
-	f = regex_create_for_search(buf_view(&composed), fold_character, arena, &re, why);
+	re = arena_alloc(arena, sizeof(*re));
+	re->text = arena_copy(arena, text);
+	f = regex_create_for_search(buf_view(&composed), fold_character, arena, &re->compiled, why);
 	buf_finish(&composed);
 	if (f == FAIL_NONE)
 		*out = re;
@@ -88,7 +97,12 @@ enum fail pattern_check_work(const struct pattern_work *work, struct failure *wh
 	return FAIL_NONE;
 }
 
-bool pattern_matches(struct pattern_work *work, const struct regex *re, struct view folded)
+static uint64_t allowance_of(const struct pattern_work *work)
+{
+	return PATTERN_STEPS_FREE + PATTERN_STEPS_PER_BYTE * work->bytes;
+}
+
+bool pattern_matches(struct pattern_work *work, const struct pattern *re, struct view folded)
 {
 	uint64_t allowed, left;
 	struct buf text;
@@ -98,19 +112,19 @@ bool pattern_matches(struct pattern_work *work, const struct regex *re, struct v
 	if (work->is_exhausted)
 		return false;
 	work->bytes += folded.len + 1;
-	left = allowed = PATTERN_STEPS_FREE + PATTERN_STEPS_PER_BYTE * work->bytes - work->steps;
+	left = allowed = allowance_of(work) - work->steps;
 	buf_init(&text, SIZE_MAX);
 	put_composed(folded, &text);
 	if (text.len > 0 && text.at[text.len - 1] == '\n') /* no empty line follows */
 		text.len--;
-	is_found = regex_match(re, buf_view(&text), NULL, 0, &groups, &left);
+	is_found = regex_match(re->compiled, buf_view(&text), NULL, 0, &groups, &left);
 	buf_finish(&text);
 	work->steps += allowed - left;
 	work->is_exhausted = left == 0;
 	return is_found;
 }
 
-bool pattern_matches_field(struct pattern_work *work, const struct regex *re, const struct summary_texts *texts,
+bool pattern_matches_field(struct pattern_work *work, const struct pattern *re, const struct summary_texts *texts,
 			   enum summary_text field)
 {
 	struct view rest = texts->text[field];
@@ -126,7 +140,7 @@ bool pattern_matches_field(struct pattern_work *work, const struct regex *re, co
 struct pattern_reader {
 	struct text_reader reader; /* first: it is cast back */
 	struct pattern_work *work;
-	const struct regex *re;
+	const struct pattern *re;
 };
 
 static bool take_whole(struct text_reader *r, struct view text)
@@ -148,17 +162,70 @@ static bool take_chunk(struct text_reader *r, struct buf *window)
 	return is_found;
 }
 
-bool pattern_matches_body(struct pattern_work *work, const struct regex *re, struct view message,
+/* In a helper, each message has a fresh allowance.  The answer is the verdict, and the work that it took. */
+static void serve_pattern(struct packet_reader *arguments, struct view message, struct buf *answer)
+{
+	const struct summary summary = summary_unpack_parts(arguments);
+	struct pattern_work work = { 0 };
+	const struct pattern *re = NULL;
+	struct arena arena;
+
+	arena_init(&arena);
+	if (pattern_compile(&work, packet_bytes(arguments, UINT32_MAX), &arena, &re, NULL) == FAIL_NONE) {
+		packet_put_u32(answer, pattern_matches_body(&work, re, message, &summary));
+		packet_put_u32(answer, work.is_exhausted);
+		packet_put_i64(answer, (int64_t)work.bytes);
+		packet_put_i64(answer, (int64_t)work.steps);
+	}
+	arena_finish(&arena);
+}
+
+static bool read_verdict(struct packet_reader *r, struct pattern_work *work)
+{
+	const bool is_found = packet_bool(r);
+
+	work->is_exhausted |= packet_bool(r);
+	work->bytes += (uint64_t)packet_i64(r, 0, UINT32_MAX);
+	work->steps += (uint64_t)packet_i64(r, 0, (int64_t)UINT32_MAX * PATTERN_STEPS_PER_BYTE);
+	work->is_exhausted |= work->steps >= allowance_of(work);
+	return is_found;
+}
+
+static void check_pattern(struct packet_reader *arguments, struct view message, struct packet_reader *answer)
+{
+	(void)arguments;
+	(void)message;
+	(void)read_verdict(answer, &(struct pattern_work){ 0 });
+}
+
+const struct parse_handler parse_handler_pattern = { serve_pattern, check_pattern };
+
+static bool ask_pattern(struct pattern_work *work, const struct pattern *re, struct view message,
+			const struct summary *summary)
+{
+	struct parse_call c;
+	bool is_found;
+
+	parse_call_init(&c, PARSE_PATTERN, message);
+	summary_pack_parts(summary, &c.arguments);
+	packet_put_bytes(&c.arguments, re->text);
+	is_found = !work->is_exhausted && parse_call_run(&c) == FAIL_NONE && read_verdict(&c.reader, work);
+	parse_call_finish(&c);
+	return is_found;
+}
+
+bool pattern_matches_body(struct pattern_work *work, const struct pattern *re, struct view message,
 			  const struct summary *summary)
 {
 	struct pattern_reader p = {
 		{ .take = take_chunk,
 		  .take_ascii = take_whole,
-		  .ascii = regex_is_ascii(re),
+		  .ascii = regex_is_ascii(re->compiled),
 		  .keeps_max = MIME_TEXT_MAX },
 		work,
 		re,
 	};
 
-	return texts_read(message, summary, &p.reader);
+	return parsers_are_isolated() ? ask_pattern(work, re, message, summary)
+				      : texts_read(message, summary, &p.reader);
 }

@@ -2,7 +2,7 @@
  *
  * A pattern sees the same decoded and case-folded text as other search terms do, but with accents composed, so that "."
  * matches "ü".  The patterns of a query share an allowance of work, which grows with the text that they are given.
- * Nothing here blocks. */
+ * In a node, pattern_matches_body waits for a helper (mailbox/mime/isolation.h). */
 #ifndef MAILBOX_SEARCH_PATTERN_H
 #define MAILBOX_SEARCH_PATTERN_H
 
@@ -13,7 +13,7 @@
 #define PATTERN_STEPS_FREE     100000000u /* about a second */
 #define PATTERN_STEPS_PER_BYTE 64u        /* ordinary patterns take less than 10 */
 
-struct regex;
+struct pattern;
 
 /* Zeroed at first. */
 struct pattern_work {
@@ -24,17 +24,17 @@ struct pattern_work {
 
 /* Compiles UTF-8 into `arena`.  FAIL_REFUSED: `why` is for the user. */
 FAIL_CHECK enum fail pattern_compile(struct pattern_work *work, struct view text, struct arena *arena,
-				     const struct regex **out, struct failure *why);
+				     const struct pattern **out, struct failure *why);
 /* FAIL_REFUSED if the allowance is exhausted. */
 FAIL_CHECK enum fail pattern_check_work(const struct pattern_work *work, struct failure *why);
 
 /* True if the pattern occurs in text from mime_fold. */
-bool pattern_matches(struct pattern_work *work, const struct regex *re, struct view folded);
+bool pattern_matches(struct pattern_work *work, const struct pattern *re, struct view folded);
 /* The same for a header field.  An address in angle brackets is also tried by itself. */
-bool pattern_matches_field(struct pattern_work *work, const struct regex *re, const struct summary_texts *texts,
+bool pattern_matches_field(struct pattern_work *work, const struct pattern *re, const struct summary_texts *texts,
 			   enum summary_text field);
 /* The same for the text parts of a message. */
-bool pattern_matches_body(struct pattern_work *work, const struct regex *re, struct view message,
+bool pattern_matches_body(struct pattern_work *work, const struct pattern *re, struct view message,
 			  const struct summary *summary);
 
 #endif

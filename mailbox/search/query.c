@@ -4,7 +4,8 @@
 
 #include "lib/base/array.h"
 #include "mailbox/mime/accents.h"
-#include "mailbox/mime/text_reader.h"
+#include "mailbox/mime/isolation.h"
+#include "mailbox/search/term_match.h"
 
 #include "lib/base/banned.h"
 
@@ -230,25 +231,15 @@ static bool header_matches(struct query *q, const struct query_node *node, struc
 	if (!q->header_name.at || !view_equal_nocase(q->header_name, node->name)) {
 		buf_clear(&q->header_values);
 		mime_header_values(header, node->name, &q->header_values);
-		q->header_name = node->name;
+		q->header_name = parse_check(NULL) == FAIL_NONE ? node->name : VIEW_NONE;
 	}
 	return q->header_values.len > 0 && field_has_terms(node, buf_view(&q->header_values));
-}
-
-static bool text_has_term(const struct query_term *term, bool in_headers, struct view bytes,
-			  const struct summary *summary)
-{
-	if (term->is_loose)
-		return (in_headers && visible_headers_contain(bytes, summary, term->joined)) ||
-		       visible_text_contains(bytes, summary, term->folded);
-	return (in_headers && mime_headers_contain(bytes, summary, term->joined)) ||
-	       mime_text_contains(bytes, summary, term->folded);
 }
 
 static bool text_has_terms(const struct query_node *node, struct view bytes, const struct summary *summary)
 {
 	for (unsigned i = 0; i < node->n_terms; i++)
-		if (!text_has_term(&node->terms[i], node->op == QUERY_TEXT, bytes, summary))
+		if (!term_matches(&node->terms[i], node->op == QUERY_TEXT, bytes, summary))
 			return false;
 	return true;
 }
@@ -368,7 +359,8 @@ enum fail query_step(struct query *q, const struct query_message *m, unsigned *a
 
 	if (node->first)
 		*at = node->first;
-	else if (hint != QUERY_UNKNOWN || (fail = test_leaf(q, node, m, &match, why)) == FAIL_NONE)
+	else if (hint != QUERY_UNKNOWN ||
+		 ((fail = test_leaf(q, node, m, &match, why)) == FAIL_NONE && (fail = parse_check(why)) == FAIL_NONE))
 		*at = node->next[match];
 	return fail;
 }

@@ -5,8 +5,8 @@
  * mismatch, with the cheapest operands first.  The state of an evaluation is therefore a single node number: it can be
  * suspended between any two nodes, and uses no stack however deeply the query nests.
  *
- * Nothing here does I/O.  Messages are read through struct query_reader, so a call blocks only if the reader does.
- * One thread at a time per query. */
+ * Nothing here does I/O.  Messages are read through struct query_reader, and searched by a helper if this is a node
+ * (mailbox/mime/isolation.h).  One thread at a time per query. */
 #ifndef MAILBOX_SEARCH_QUERY_H
 #define MAILBOX_SEARCH_QUERY_H
 
@@ -73,7 +73,7 @@ struct query_node {
 	unsigned n_uids, n_terms;
 	/* In place of terms, for QUERY_SUMMARY, QUERY_BODY and QUERY_TEXT.  Of the header, it sees only the summary
 	 * texts: most patterns would match somewhere in trace fields and signatures. */
-	const struct regex *pattern;
+	const struct pattern *pattern;
 	const void *arg; /* for query_reader.test */
 
 	/* Set by query_link. */
@@ -144,7 +144,7 @@ struct query_message {
 
 /* Starts on a new message, and returns the first position. */
 unsigned query_begin(struct query *q);
-/* Evaluates the node *at and advances *at.  If the reader fails, *at is unchanged and the step can be repeated. */
+/* Evaluates the node *at and advances *at.  If the reader or parse_check fails, the step can be repeated. */
 FAIL_CHECK enum fail query_step(struct query *q, const struct query_message *m, unsigned *at, struct failure *why);
 /* Evaluates the whole query.  A node for which the reader fails counts as a mismatch. */
 bool query_matches(struct query *q, const struct query_message *m);

@@ -15,6 +15,7 @@
 #include "node/delivery/deliver.h"
 
 #include "lib/base/user_input.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/users/absence.h"
 #include "mailbox/users/migration.h"
 #include "mailbox/replacement.h"
@@ -23,6 +24,7 @@
 #include "node/client_address.h"
 #include "node/delivery/closed_group.h"
 #include "node/delivery/delivery_note.h"
+#include "node/delivery/delivery_party.h"
 #include "node/delivery/delivery_trace.h"
 #include "node/delivery/detail_folder.h"
 #include "node/delivery/first_copy.h"
@@ -705,12 +707,17 @@ static bool mark_chosen_folders(struct delivering *d)
 static void prepare_delivery(struct job *j)
 {
 	struct delivering *d = delivering_of_job(j);
+	struct parse_scope scope;
 
 	for (struct errand *p = d->errands; p; p = p->next)
 		if (p->ignores_folder)
 			p->ignores_folder = !detail_names_ordinary_folder(d->worker->node, p->user, p->folder);
+	parse_scope_enter(&scope, delivery_party(d->worker->node, d->delivery, &d->arena));
+	if (d->note.len == 0)
+		d->note = delivery_note(d->delivery, &d->arena);
 	if (d->cut_len)
 		d->parts = pieces_cut(view_of(d->delivery->message->at, d->delivery->message->len));
+	parse_scope_leave(&scope);
 }
 
 static void delivery_prepared(struct job *j)
@@ -816,6 +823,20 @@ static void take_given(struct delivering *d, struct directory *dir, size_t i)
 	d->led_to[i].errands[0]->address = r->address;
 }
 
+/* Empty: the subject needs a charset converter, and so a job. */
+static struct view note_without_helper(struct delivering *d)
+{
+	struct parse_scope scope;
+	struct view note;
+
+	parse_scope_enter_deferred(&scope, NULL);
+	note = delivery_note(d->delivery, &d->arena);
+	if (parse_check(NULL) != FAIL_NONE)
+		note = VIEW_NONE;
+	parse_scope_leave(&scope);
+	return note;
+}
+
 static void begin_delivery(struct worker *w, struct smtp_delivery *delivery, const struct delivery_envelope *given,
 			   bool may_refuse, void (*done)(void *ctx), void *ctx)
 {
@@ -828,7 +849,7 @@ static void begin_delivery(struct worker *w, struct smtp_delivery *delivery, con
 	d->ctx = ctx;
 	d->open = 1;
 	arena_init(&d->arena);
-	d->note = delivery_note(delivery, &d->arena);
+	d->note = note_without_helper(d);
 	d->given = given;
 	d->may_refuse = may_refuse;
 	d->date = given ? given->date : clock_unix_s(w->node->clock);
@@ -848,7 +869,7 @@ static void begin_delivery(struct worker *w, struct smtp_delivery *delivery, con
 		d->cut_len = delivery->message->len;
 		budget_count_pieces(w->node, (int64_t)d->cut_len);
 	}
-	if (!mark_chosen_folders(d) && !d->cut_len) {
+	if (!mark_chosen_folders(d) && !d->cut_len && d->note.len > 0) {
 		run_scripts(d);
 		return;
 	}

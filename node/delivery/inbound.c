@@ -8,6 +8,7 @@
 #include "lib/mailauth/auth_record.h"
 #include "lib/net/dns.h"
 #include "mailbox/mime/field.h"
+#include "mailbox/mime/isolation.h"
 #include "node/client_address.h"
 #include "node/client_policy.h"
 #include "node/conf/conf_trust.h"
@@ -16,6 +17,7 @@
 #include "node/delivery/closed_group.h"
 #include "node/delivery/content_filter.h"
 #include "node/delivery/deliver.h"
+#include "node/delivery/delivery_party.h"
 #include "node/delivery/delivery_trace.h"
 #include "node/delivery/report_intake.h"
 #include "node/delivery/sender_rule_cache.h"
@@ -447,8 +449,11 @@ static void check(struct arriving *a)
 static void look(struct job *j)
 {
 	struct arriving *a = (struct arriving *)j;
+	struct parse_scope scope;
 
+	parse_scope_enter(&scope, delivery_party(a->worker->node, a->delivery, &a->arena));
 	check(a);
+	parse_scope_leave(&scope);
 	limiter_release(a->worker->node->requests->limiters[REQUEST_INBOUND], VIEW_NONE);
 }
 

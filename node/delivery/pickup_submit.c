@@ -3,6 +3,7 @@
 #include <sysexits.h>
 
 #include "lib/base/units.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/system_account.h"
 #include "node/delivery/deliver.h"
@@ -285,6 +286,8 @@ static enum fail enqueue_or_bounce(struct picked_mail *p, struct failure *why)
 	p->refusal = check_size(p);
 	if (!p->refusal)
 		p->refusal = make_message(p);
+	if (parse_check(why) != FAIL_NONE)
+		return FAIL_LATER;
 	if (!p->refusal)
 		p->refusal = check_recipients(p);
 	if (!p->refusal)
@@ -298,14 +301,17 @@ enum fail pickup_submit(struct node *n, const struct drop_file *file, const stru
 	struct picked_mail p = { .node = n, .mail = mail, .id = drop_id(file), .written_s = file->written_ms / 1000 };
 	struct directory *d = node_directory(n);
 	enum fail f = deliver_check_member(n, why);
+	struct parse_scope scope;
 
 	arena_init(&p.arena);
 	if (f == FAIL_NONE)
 		f = local_account_by_uid(file->owner, &p.account, why);
 	if (f == FAIL_NONE)
 		f = local_identity_init(&p.identity, d, n->name, &p.account, &p.arena, why);
+	parse_scope_enter(&scope, PARSE_ALONE);
 	if (f == FAIL_NONE)
 		f = enqueue_or_bounce(&p, why);
+	parse_scope_leave(&scope);
 	if (f == FAIL_NONE) {
 		log_verdict(&p);
 		*verdict = (struct pickup_verdict){ refusals[p.refusal].exit_code, p.reason };

@@ -1,7 +1,9 @@
 #include "node/delivery/report_intake.h"
 
+#include "mailbox/mime/isolation.h"
 #include "node/client_address.h"
 #include "node/delivery/deliver.h"
+#include "node/delivery/delivery_party.h"
 #include "node/delivery/delivery_trace.h"
 #include "node/reports/receive.h"
 #include "node/requests.h"
@@ -26,8 +28,14 @@ static void receive(struct job *j)
 {
 	struct report_intake *in = (struct report_intake *)j;
 	struct node *n = in->worker->node;
+	struct arena arena;
+	struct parse_scope scope;
 
+	arena_init(&arena);
+	parse_scope_enter(&scope, delivery_party(n, in->delivery, &arena));
 	in->outcome.class = report_receive(n, &in->arrival, &in->outcome);
+	parse_scope_leave(&scope);
+	arena_finish(&arena);
 	limiter_release(n->requests->limiters[REQUEST_INBOUND], VIEW_NONE);
 }
 

@@ -7,6 +7,7 @@
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
 #include "lib/base/periodic.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/seal/seal.h"
 #include "node/delivery/bayes_train.h"
 #include "replicate/cluster/host.h"
@@ -29,6 +30,7 @@ struct lesson {
 	struct lesson *next;
 	struct arena arena;
 	enum op_kind kind;
+	struct view user;
 	struct oid state; /* a commit */
 	struct guid from;
 	struct view to;
@@ -214,10 +216,13 @@ static void take_lesson(struct lessons *l, const struct lesson *lesson)
 	struct failure why;
 	struct source s;
 	struct home *h;
+	struct parse_scope scope;
 
 	source_blocking(&s, l->node->store);
 	if (home_load(&s, &lesson->state, &h, &why) == FAIL_NONE) {
+		parse_scope_enter(&scope, lesson->user);
 		teach(l, conf, lesson, &s, h);
+		parse_scope_leave(&scope);
 		home_unref(&h);
 	}
 	conf_unref(&conf);
@@ -355,7 +360,7 @@ static void note_appended(struct lesson *lesson)
 	op_unref(&lesson->append);
 }
 
-struct lesson *lesson_begin(struct lessons *l, struct home *h, struct op *op)
+struct lesson *lesson_begin(struct lessons *l, struct view user, struct home *h, struct op *op)
 {
 	struct lesson *lesson;
 
@@ -364,6 +369,7 @@ struct lesson *lesson_begin(struct lessons *l, struct home *h, struct op *op)
 	lesson = mem_zalloc(sizeof(*lesson));
 	arena_init(&lesson->arena);
 	lesson->kind = op->kind;
+	lesson->user = arena_copy(&lesson->arena, user);
 	lesson->state = *home_commit(h);
 	lesson->from = op->mailbox;
 	lesson->to = arena_copy(&lesson->arena, op->kind == OP_APPEND ? op->name : op->target);

@@ -19,7 +19,7 @@ void lessons_destroy(struct lessons **l);
 struct lesson;
 /* Returns the sample that a user's op on the account `h` may yield, or NULL.  Call it before the op is submitted.  Does
  * not block. */
-struct lesson *lesson_begin(struct lessons *l, struct home *h, struct op *op);
+struct lesson *lesson_begin(struct lessons *l, struct view user, struct home *h, struct op *op);
 /* Queues the sample, unless `result` is NULL because the op has failed.  Takes ownership of `lesson`, which may be
  * NULL.  Does not block. */
 void lesson_end(struct lessons *l, struct lesson *lesson, const struct op_result *result);

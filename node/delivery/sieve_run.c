@@ -11,6 +11,7 @@
 #include "lib/base/version.h"
 #include "mailbox/account_ref.h"
 #include "mailbox/directory_index.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/scripts.h"
 #include "mailbox/subaddress.h"
 #include "mailbox/system_account.h"
@@ -359,6 +360,7 @@ static void act(struct filing_work *w, struct filing_way *way, const struct siev
 		break;
 	case SIEVE_REJECT:
 		way->refusal = arena_copy(&w->filing->arena, a->text);
+		sieve_send_prepare_bounce(w->filing);
 		break;
 	case SIEVE_VACATION:
 		if (w->absence.reply.len == 0)
@@ -560,6 +562,19 @@ static enum fail load_script(struct filing_work *w, struct failure *why)
 	return name.len > 0 ? home_read_script(w->home, &w->source, name, &w->text, why) : FAIL_NOTFOUND;
 }
 
+/* Without a helper, the script has not seen the message.  Nothing is done, and the sender tries again. */
+static void postpone(struct filing_work *w)
+{
+	struct filing *f = w->filing;
+
+	while (w->n_places > 0)
+		blob_unref(&w->places[--w->n_places].message.blob);
+	for (unsigned i = 0; i < f->n_ways; i++)
+		f->ways[i].refusal = VIEW_NONE;
+	f->letters = NULL;
+	f->result = FAIL_LATER;
+}
+
 static void decide(struct filing_work *w)
 {
 	struct filing *f = w->filing;
@@ -572,6 +587,10 @@ static void decide(struct filing_work *w)
 	for (unsigned i = 0; parsed == FAIL_NONE && i < f->n_ways; i++)
 		run_for(w, &f->ways[i]);
 	apply_absence(w);
+	if (parse_check(&f->why) != FAIL_NONE) {
+		postpone(w);
+		return;
+	}
 	check_quota(w);
 	describe_decision(w);
 	log_decision(w);
@@ -598,6 +617,7 @@ static void work(struct job *j)
 				 .message = view_of(came->at, came->len) };
 	struct failure why;
 	enum fail loaded;
+	struct parse_scope scope;
 
 	buf_init(&w.text, SIEVE_SCRIPT_MAX);
 	loaded = load_script(&w, &why);
@@ -607,7 +627,9 @@ static void work(struct job *j)
 		loaded = FAIL_NONE;
 	}
 	if (loaded == FAIL_NONE) {
+		parse_scope_enter(&scope, f->user);
 		decide(&w);
+		parse_scope_leave(&scope);
 	} else if (loaded != FAIL_NOTFOUND) {
 		log_trouble(f, &why);
 		filing_overrule(f, &why);

@@ -51,9 +51,10 @@ struct filing {
 	unsigned n_also;
 	struct sieve_run_message *letters;
 	struct view mailboxes; /* the names of those that get the message, joined by ", " */
+	struct view subject;   /* decoded, for the bounce after a reject */
 	bool has_filed;        /* fileinto has chosen one of them */
 	struct view remark;    /* what did not go as the script wanted, also without `decides`; or empty */
-	enum fail result;      /* of filing_send; on failure the message cannot be accepted now */
+	enum fail result;      /* of filing_run or filing_send; on failure the message cannot be accepted now */
 	struct failure why;
 
 	struct arena arena; /* holds the result */

@@ -174,9 +174,10 @@ void filing_bounce(struct filing *f, const struct filing_way *way)
 				 .domain = domain_of(f->address),
 				 .node = view_str(f->node->name),
 				 .message = message,
+				 .subject = f->subject,
 				 .now_s = f->date };
 	const struct view owner = group_owner(f, way);
-	struct buf subject, answer, text;
+	struct buf answer, text;
 
 	if (d->reverse_path.len == 0 || d->forged) {
 		filing_remark(f, "no bounce: %s", d->forged ? describe_distrust(d) : "the message has no sender");
@@ -191,15 +192,22 @@ void filing_bounce(struct filing *f, const struct filing_way *way)
 	buf_puts(&answer, ANSWER_SIEVE_REJECT);
 	buf_put(&answer, way->refusal);
 	to.answer = buf_view(&answer);
-	buf_init(&subject, 2 * SUBJECT_MAX);
 	buf_init(&text, BOUNCE_LEN_MAX);
-	mime_subject(view_sub(message, 0, MIME_HEADER_MAX), SUBJECT_MAX, &subject);
-	bounce.subject = buf_view(&subject);
 	bounce_put(&bounce, &text);
 	add_letter(f, "refusal", e.from, VIEW_NONE, arena_copy(&f->arena, buf_view(&text)))->forwarding.proven = true;
 	buf_finish(&text);
-	buf_finish(&subject);
 	buf_finish(&answer);
+}
+
+void sieve_send_prepare_bounce(struct filing *f)
+{
+	const struct blob *message = f->delivery->message;
+	struct buf subject;
+
+	buf_init(&subject, 2 * SUBJECT_MAX);
+	mime_subject(view_sub(view_of(message->at, message->len), 0, MIME_HEADER_MAX), SUBJECT_MAX, &subject);
+	f->subject = arena_copy(&f->arena, buf_view(&subject));
+	buf_finish(&subject);
 }
 
 /* Script errors. --------------------------------------------------------------------------------------------------- */

@@ -22,4 +22,7 @@ void filing_also(struct filing *f, const struct home *home, struct source *s, st
 void sieve_send_error_notice(struct filing *f, const struct home *home, struct source *s,
 			     const struct failure *trouble);
 
+/* Decodes the subject for filing_bounce, which runs on an event loop. */
+void sieve_send_prepare_bounce(struct filing *f);
+
 #endif

@@ -247,22 +247,15 @@ static void decode_part(const struct body *b, size_t i, struct buf *out)
 static void put_text_part(struct payload_writer *w, size_t i, enum body_list list)
 {
 	struct view charset = param_get(&w->body.scan.at[i].type, VIEW("charset"));
-	struct text_decoder decoder;
 	struct buf bytes, text;
 
 	decode_part(&w->body, i, &bytes);
 	buf_init(&text, SIZE_MAX);
-	text_decoder_init(&decoder, list == BODY_HTML ? html_charset(charset, buf_view(&bytes)) : charset);
-	decoder.as_is = true;
-	for (size_t at = 0; at < bytes.len; at += PIECE_LEN) {
-		text_decoder_feed(&decoder, view_sub(buf_view(&bytes), at, PIECE_LEN), &text);
-		put_escaped(w, buf_view(&text));
-		buf_clear(&text);
-	}
-	text_decoder_finish(&decoder, &text);
-	put_escaped(w, buf_view(&text));
-	buf_finish(&text);
+	text_to_utf8(list == BODY_HTML ? html_charset(charset, buf_view(&bytes)) : charset, buf_view(&bytes), &text);
 	buf_finish(&bytes);
+	for (struct view rest = buf_view(&text); rest.len > 0; rest = view_from(rest, view_head(rest, PIECE_LEN).len))
+		put_escaped(w, view_head(rest, PIECE_LEN));
+	buf_finish(&text);
 }
 
 /* Writes the parts of that kind as one string, separated by a line break; null if there are none. */

@@ -2,6 +2,7 @@
 
 #include <utlist.h>
 
+#include "mailbox/mime/isolation.h"
 #include "mailbox/mime/outline.h"
 #include "node/http/jmap_account_view.h"
 #include "node/http/jmap_summaries.h"
@@ -134,7 +135,7 @@ static void read_ordering(void *ctx, const struct mail_copy *c, struct buf *out)
 
 	if (jmap_summaries_read(v->node, v->source.keys, c, CACHED_ORDERING, out))
 		return;
-	v->awaits_bodies = v->awaits_bodies || account_view_is_incomplete(v);
+	v->awaits_bodies = v->awaits_bodies || account_view_is_incomplete(v) || parse_check(NULL) != FAIL_NONE;
 	if (source_has_remote_bodies(&v->source) && v->n_unthreaded < UNTHREADED_MAX)
 		v->unthreaded[v->n_unthreaded++] = mail_copy_cache_address(c, NULL).id;
 }

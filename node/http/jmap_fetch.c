@@ -56,9 +56,9 @@ bool jmap_fetch_body(struct node *n, const struct oid *id)
 	return came;
 }
 
-void jmap_fetch_outlines(struct node *n, struct outline_request *r)
+void jmap_fetch_outlines(struct node *n, struct view user, struct outline_request *r)
 {
 	bool came[OUTLINE_REQUEST_MAX] = { 0 };
 
-	await_need(n, &(struct need){ .ids = r->stored, .came = came, .n = r->n, .outlines = r->ids });
+	await_need(n, &(struct need){ .ids = r->stored, .came = came, .n = r->n, .outlines = r->ids, .user = user });
 }

@@ -11,6 +11,6 @@
 /* Fetches a promised body.  True: it is stored now. */
 bool jmap_fetch_body(struct node *n, const struct oid *id);
 /* Fetches outlines into the summary cache. */
-void jmap_fetch_outlines(struct node *n, struct outline_request *r);
+void jmap_fetch_outlines(struct node *n, struct view user, struct outline_request *r);
 
 #endif

@@ -154,7 +154,7 @@ static uint32_t *list_uids(const struct op *op, unsigned *n)
 static enum fail change_and_learn(struct account_view *v, struct op *op, struct failure *why)
 {
 	struct lessons *lessons = v->node->lessons;
-	struct lesson *lesson = lesson_begin(lessons, v->current->whole, op);
+	struct lesson *lesson = lesson_begin(lessons, v->host.user, v->current->whole, op);
 	struct op_result done = { 0 };
 	unsigned came;
 	enum fail f;
@@ -296,7 +296,7 @@ static void host_fetch_outlines(struct jmap_host *h, struct outline_request *r)
 	struct account_view *v = (struct account_view *)h;
 	const struct suspended_request s = account_view_suspend(v);
 
-	jmap_fetch_outlines(v->node, r);
+	jmap_fetch_outlines(v->node, h->user, r);
 	account_view_resume(v, &s);
 }
 

@@ -1,14 +1,17 @@
 #include "node/http/jmap_summaries.h"
 
 #include "mailbox/mime/excerpt.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/mime/summarizer.h"
 
 #include "lib/base/banned.h"
 
-static void build_and_keep(struct node *n, const struct cache_address *address, struct view excerpt,
+/* False: there is no helper. */
+static bool build_and_keep(struct node *n, const struct cache_address *address, struct view excerpt,
 			   enum cached_kind kind, struct buf *out)
 {
+	const unsigned substitutes = parse_substitutes();
 	struct summary_entry entry = { 0 };
 	struct arena boxes;
 	struct buf summary;
@@ -23,10 +26,11 @@ static void build_and_keep(struct node *n, const struct cache_address *address, 
 		entry.texts = buf_view(out);
 	}
 	arena_init(&boxes);
-	if (cache_address_prepare(address, &entry, &boxes))
+	if (parse_substitutes() == substitutes && cache_address_prepare(address, &entry, &boxes))
 		summarizer_keep(n->summarizer, &entry);
 	arena_finish(&boxes);
 	buf_finish(&summary);
+	return parse_check(NULL) == FAIL_NONE;
 }
 
 bool jmap_summaries_read(struct node *n, struct seal_keys *keys, const struct mail_copy *c, enum cached_kind kind,
@@ -44,9 +48,8 @@ bool jmap_summaries_read(struct node *n, struct seal_keys *keys, const struct ma
 	source_blocking(&local, n->store);
 	local.keys = keys;
 	buf_init(&excerpt, OBJECT_LEN_MAX);
-	is_read = excerpt_read(&local, &c->stored, &excerpt, NULL) == FAIL_NONE;
-	if (is_read)
-		build_and_keep(n, &address, buf_view(&excerpt), kind, out);
+	is_read = excerpt_read(&local, &c->stored, &excerpt, NULL) == FAIL_NONE &&
+		  build_and_keep(n, &address, buf_view(&excerpt), kind, out);
 	buf_finish(&excerpt);
 	return is_read;
 }

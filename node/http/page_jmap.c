@@ -7,6 +7,7 @@
 #include <utlist.h>
 
 #include "lib/base/percent.h"
+#include "mailbox/mime/isolation.h"
 #include "node/budget.h"
 #include "node/catch_up.h"
 #include "node/client_policy.h"
@@ -178,15 +179,18 @@ static void answer_transfer(struct asking *a, struct jmap_login *login, bool is_
 	struct jmap_account account;
 	struct jmap_host *h;
 	struct failure why;
+	struct parse_scope scope;
 
 	if (login->open(login, view_cut(&rest, '/'), &account, &h, &why) != FAIL_NONE) {
 		put_problem(out, 404, why.text);
 		return;
 	}
+	parse_scope_enter(&scope, h->user);
 	if (is_upload)
 		answer_upload(a, h, &account, out);
 	else
 		answer_download(a, h, view_cut(&rest, '/'), out);
+	parse_scope_leave(&scope);
 	login->close(login, h);
 }
 

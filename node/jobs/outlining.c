@@ -5,8 +5,10 @@
 #include "helper/tasks.h"
 #include "lib/base/log.h"
 #include "lib/base/periodic.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/every_message.h"
 #include "mailbox/mime/excerpt.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/mime/outline.h"
 #include "objstore/cold.h"
 #include "replicate/cluster/host.h"
@@ -57,22 +59,29 @@ static enum fail keep_extract(struct outlining *o, const struct unoutlined *u, c
 static enum fail make_outline(struct outlining *o, const char *ref, const struct unoutlined *u, struct failure *why)
 {
 	const struct extractor extractor = helper_extractor(o->node->helpers);
-	struct extract_request q = { .user = view_str(ref), .with_outline = true, .stop = periodic_stop_flag(o->job) };
-	struct buf excerpt, packet;
+	struct extract_request q = { .with_outline = true, .stop = periodic_stop_flag(o->job) };
+	struct buf excerpt, packet, user;
 	struct source source;
 	struct extract e;
 	enum fail f;
+	struct parse_scope scope;
 
 	source_blocking(&source, o->node->store);
 	source.may_be_gone = true;
 	buf_init(&excerpt, OBJECT_LEN_MAX);
 	buf_init(&packet, EXTRACT_LEN_MAX);
+	buf_init(&user, USER_NAME_MAX);
+	(void)account_of_ref(ref, &user);
+	q.user = buf_view(&user);
+	parse_scope_enter(&scope, q.user);
 	f = excerpt_read(&source, &u->stored, &excerpt, why);
+	parse_scope_leave(&scope);
 	q.message = buf_view(&excerpt);
 	if (f == FAIL_NONE)
 		f = extractor.run(extractor.ctx, &q, &packet, &e, why);
 	if (f == FAIL_NONE && !periodic_is_stopping(o->job))
 		f = keep_extract(o, u, &e, why);
+	buf_finish(&user);
 	buf_finish(&packet);
 	buf_finish(&excerpt);
 	return f == FAIL_NOTFOUND || f == FAIL_CORRUPT ? FAIL_NONE : f;

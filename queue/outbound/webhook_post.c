@@ -5,6 +5,7 @@
 #include "lib/auth/webhook_signature.h"
 #include "lib/base/limits.h"
 #include "lib/net/fetch.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/system_account.h"
 #include "queue/outbound/account_io.h"
 #include "queue/outbound/forward.h"
@@ -62,17 +63,21 @@ static enum fail write_body(void *ctx, struct buf *message, struct failure *why)
 {
 	struct posting *p = ctx;
 	const struct sender_node *node = &p->attempt->env->node;
+	enum fail f;
+	struct parse_scope scope;
 
-	(void)why;
 	p->now_s = clock_unix_s(node->host->clock);
 	sign_with(p, p->webhook.secret);
 	if (p->now_s < p->webhook.old_until_s)
 		sign_with(p, p->webhook.old_secret);
+	parse_scope_enter(&scope, PARSE_ALONE);
 	if (p->attempt->entry->is_event)
 		take_piece(p, webhook_event_body(buf_view(message)));
 	else
 		node->write_payload(node->host, p->attempt->entry, buf_view(message), take_piece, p);
-	return FAIL_NONE;
+	f = parse_check(why);
+	parse_scope_leave(&scope);
+	return f;
 }
 
 /* The request. ----------------------------------------------------------------------------------------------------- */

@@ -2,6 +2,7 @@
 
 #include "lib/base/log.h"
 #include "mailbox/mime/field.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/users/full_name.h"
 #include "mailbox/users/groups.h"
 #include "queue/list.h"
@@ -214,8 +215,11 @@ static void convert(struct wire_work *w, struct buf *message)
 static enum fail make(void *ctx, struct buf *message, struct failure *why)
 {
 	struct wire_work *w = ctx;
+	enum fail f;
+	struct parse_scope scope;
 
 	w->form->has_utf8_address = utf8_header_is_needed(buf_view(message));
+	parse_scope_enter(&scope, PARSE_ALONE);
 	convert(w, message);
 	(void)read_authors(w, message, why);
 	if (w->request->list.len > 0) {
@@ -223,6 +227,10 @@ static enum fail make(void *ctx, struct buf *message, struct failure *why)
 		(void)read_authors(w, message, why);
 		w->form->has_utf8_address |= !view_is_ascii(w->request->list);
 	}
+	f = parse_check(why);
+	parse_scope_leave(&scope);
+	if (f != FAIL_NONE)
+		return f;
 	rewrite_header(w, message);
 	w->form->reverse_path = find_reverse_path(w);
 	if (message->len > 0 && message->at[message->len - 1] != '\n')

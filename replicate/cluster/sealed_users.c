@@ -58,22 +58,31 @@ bool sealed_users_include(struct node_host *host, struct view user)
 	return f != FAIL_NOTFOUND;
 }
 
-bool sealed_users_receive(struct node_host *host, struct view address)
+struct view sealed_users_find(struct node_host *host, struct view address, struct arena *arena)
 {
 	struct directory_targets targets = { 0 };
+	struct view found = VIEW_NONE;
 	struct directory *d;
-	struct arena arena;
-	bool found = false;
 
 	if (address.len == 0)
-		return false;
+		return found;
 	d = host->directory(host);
-	arena_init(&arena);
-	if (directory_resolve(d, address, &arena, &targets, NULL) == FAIL_NONE)
-		for (unsigned i = 0; i < targets.n && !found; i++)
-			found = sealed_users_include(host, migration_target_user(&targets.at[i]));
-	arena_finish(&arena);
+	if (directory_resolve(d, address, arena, &targets, NULL) == FAIL_NONE)
+		for (unsigned i = 0; i < targets.n && found.len == 0; i++)
+			if (sealed_users_include(host, migration_target_user(&targets.at[i])))
+				found = arena_copy(arena, migration_target_user(&targets.at[i]));
 	directory_unref(&d);
+	return found;
+}
+
+bool sealed_users_receive(struct node_host *host, struct view address)
+{
+	struct arena arena;
+	bool found;
+
+	arena_init(&arena);
+	found = sealed_users_find(host, address, &arena).len > 0;
+	arena_finish(&arena);
 	return found;
 }
 

@@ -14,6 +14,8 @@ struct msgtrace_entry;
 bool sealed_users_include(struct node_host *host, struct view user);
 /* True if mail to the address reaches such a user, directly or through aliases.  `address` may be empty. */
 bool sealed_users_receive(struct node_host *host, struct view address);
+/* Returns the first of those users; empty: there is none. */
+struct view sealed_users_find(struct node_host *host, struct view address, struct arena *arena);
 /* True if such a user sent or gets the message of a trace entry; for msgtrace_set_privacy. */
 bool sealed_users_are_traced(void *node_host, const struct msgtrace_entry *entry);
 

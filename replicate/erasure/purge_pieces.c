@@ -2,6 +2,7 @@
 #include "replicate/erasure/purge_pieces.h"
 
 #include "mailbox/every_message.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/mime/pieces.h"
 #include "mailbox/purges.h"
 #include "msgtrace/entry.h"
@@ -133,6 +134,7 @@ static void add_derived_form(struct piece_search *s, const struct oid *message)
 		return;
 	add_queued_forms(s, buf_view(&s->bytes));
 	parts = pieces_cut(buf_view(&s->bytes));
+	s->is_incomplete |= parse_check(NULL) != FAIL_NONE;
 	if (parts && add_piece(s, &parts->id))
 		add_entries(s, buf_view(&parts->tree));
 	parts_unref(&parts);
@@ -158,6 +160,7 @@ bool purge_pieces_find(struct node_host *host, const char *ref, struct op *op)
 	struct piece_search s = { .store = host->store, .op = op };
 	const struct every_message walk = { host->store, host->rng, add_stored_form, &s };
 	struct oid head;
+	struct parse_scope scope;
 
 	if (op->n_blobs == 0 || !objstore_ref(host->store, ref, &head) || !may_have_parts(host, &head))
 		return true;
@@ -168,8 +171,10 @@ bool purge_pieces_find(struct node_host *host, const char *ref, struct op *op)
 	for (unsigned i = 0; i < op->n_blobs; i++)
 		(void)oid_set_add(&s.messages, &op->blobs[i], NULL);
 	(void)!every_message_walk(&walk, &head, NULL); /* add_stored_form never fails */
+	parse_scope_enter(&scope, PARSE_ALONE);
 	for (unsigned i = 0; i < op->n_blobs && !op->unlisted; i++)
 		add_derived_form(&s, &op->blobs[i]);
+	parse_scope_leave(&scope);
 	buf_finish(&s.bytes);
 	oid_set_finish(&s.found);
 	oid_set_finish(&s.messages);

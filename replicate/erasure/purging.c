@@ -148,7 +148,7 @@ static enum fail take_out_again(struct purge_check *c, struct failure *why)
 	add_pieces(c, op);
 	f = change_home(c, op, why);
 	if (f == FAIL_NONE && !is_listed)
-		return fail_with(why, FAIL_LATER, "the bucket is unavailable");
+		return fail_with(why, FAIL_LATER, "the bucket or a helper process is unavailable");
 	if (f == FAIL_NONE) {
 		u->searched = c->commit;
 		u->searched_for = c->record->blob;

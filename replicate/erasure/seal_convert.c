@@ -7,6 +7,7 @@
  */
 #include "replicate/erasure/seal_convert.h"
 
+#include "mailbox/mime/isolation.h"
 #include "mailbox/mime/pieces.h"
 #include "mailbox/seal/seal_progress.h"
 #include "replicate/erasure/form_batch.h"
@@ -39,10 +40,13 @@ static enum fail add_form(struct converting *c, const struct guid *mailbox, cons
 {
 	const struct view bytes = buf_view(&c->bytes);
 	const struct age_key *label_key = m->date >= c->pass->label_since_s ? c->pass->label_key : NULL;
-	struct parts *parts = c->pass->public
-				      ? pieces_seal_labelled(bytes, c->pass->public, label_key, c->pass->host->rng)
-				      : pieces_cut(bytes);
+	struct parts *parts;
+	struct parse_scope scope;
 
+	parse_scope_enter(&scope, c->pass->user);
+	parts = c->pass->public ? pieces_seal_labelled(bytes, c->pass->public, label_key, c->pass->host->rng)
+				: pieces_cut(bytes);
+	parse_scope_leave(&scope);
 	return form_batch_add(&c->batch, mailbox, m, parts, parts ? NULL : blob_create(bytes), why);
 }
 

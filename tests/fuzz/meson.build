@@ -69,6 +69,7 @@ fuzz_targets = {
   'http': [[http_host], [http_host_include]],
   'imap': [[imap_host], [imap_host_include]],
   'imap_source': [[], []],
+  'isolation': [[], []],
   'import_host': [[], []],
   'import_people': [[], []],
   'jmap': [[tests_share], []],

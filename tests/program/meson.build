@@ -16,3 +16,7 @@ if get_option('b_sanitize') == 'none'
     link_args: archives + ['-no-pie', '-Wl,-z,lazy', '-Wl,--unresolved-symbols=ignore-all'], link_depends: posthorn,
     dependencies: [threads, crypto, glib, idn2, jansson, ldns, xxhash])
 endif
+
+process_test_tools += executable('posthorn-faulty', 'faulty_parsers.c', objects: posthorn.extract_objects('main.c'),
+  implicit_include_directories: false, c_args: shown['all'], link_with: program_parts, dependencies: [program_needs, quick_crypto],
+  link_args: '-Wl,--wrap=scan_parse,--wrap=html_feed,--wrap=charset_decoder_feed,--wrap=helper_serve_parse')

@@ -1,69 +1,28 @@
 """The helper processes that parse mail: what they can reach, and what it costs when one crashes or hangs."""
 
 import concurrent.futures
-import ctypes
-import fcntl
 import json
 import os
 import pathlib
 import re
 import signal
 import smtplib
-import struct
-import termios
 import unittest
 
 from case import ADA, BOB, CLIENT_S, message
 from nodes import Member, until
 from program.test_monitoring import metric
 from support.dns_server import DnsServer
+from support.helper_processes import as_root, has_request, named, proc, state, writable_memory
 from support.systemd_host import children
 
 ZONES = {"example.net": '@ TXT "v=spf1 ip4:127.0.0.1 -all"\n_dmarc TXT "v=DMARC1; p=reject"\n',
          "strict.example": '@ TXT "v=spf1 -all"\n_dmarc TXT "v=DMARC1; p=reject"\n'}
 SECRET = "a secret of the node's environment"
-SYS_PIDFD_GETFD = 438  # on all architectures
 WORDS = {"koi8-r": "щедрость", "windows-1251": "журавль", "cp866": "облако", "iso-8859-7": "θάλασσα", "iso-8859-2": "źdźbło",
          "windows-1255": "שלום", "iso-8859-16": "țărână", "shift_jis": "東京都庁", "euc-jp": "大阪城内",
          "euc-kr": "안녕하세요", "gb18030": "图书馆员", "big5": "臺灣銀行", "tis-620": "ภาษาไทย", "utf-7": "größer",
          "utf-16": "smørbrød", "macintosh": "château", "iso-2022-jp": "北海道産"}
-
-as_root = unittest.skipUnless(os.geteuid() == 0, "only root can look into a helper")
-
-
-def proc(pid, name):
-    return pathlib.Path(f"/proc/{pid}/{name}")
-
-
-def state(pid):
-    """Returns the letter of proc(5), or "Z" for a process that is gone."""
-    try:
-        return proc(pid, "stat").read_text().rpartition(")")[2].split()[0]
-    except OSError:
-        return "Z"
-
-
-def named(parent, name):
-    return [pid for pid in children(parent) if state(pid) != "Z" and proc(pid, "comm").read_text() == name + "\n"]
-
-
-def has_request(helper):
-    """True if the helper's socket has unread bytes."""
-    handle = os.pidfd_open(helper)
-    socket = ctypes.CDLL(None).syscall(SYS_PIDFD_GETFD, handle, 0, 0)
-    try:
-        return struct.unpack("i", fcntl.ioctl(socket, termios.FIONREAD, bytes(4)))[0] > 0
-    finally:
-        os.close(socket)
-        os.close(handle)
-
-
-def writable_memory(pid):
-    """Yields the writable mappings, except for a sanitizer's vast ones."""
-    with proc(pid, "mem").open("rb", buffering=0) as memory:
-        for start, end in re.findall(r"^(\w+)-(\w+) rw", proc(pid, "maps").read_text(), re.M):
-            if (length := int(end, 16) - int(start, 16)) < 64 << 20:
-                yield os.pread(memory.fileno(), length, int(start, 16))
 
 
 class Helpers(unittest.TestCase):
@@ -86,11 +45,14 @@ class Helpers(unittest.TestCase):
         until("the helper has stopped", lambda: state(helper) == "T")
         return helper
 
-    def send(self, word, author="sender@example.net"):
-        """Sends a message by SMTP, and returns its unfolded header as stored."""
+    def hand_over(self, word, author="sender@example.net"):
         text = message("hello", f"About {word}.\r\n").replace(b"sender@example.net", author.encode())
         with smtplib.SMTP("127.0.0.1", self.node.port["smtp"], local_hostname="client.example", timeout=CLIENT_S) as client:
             client.sendmail("sender@example.net", [ADA], text)
+
+    def send(self, word, author="sender@example.net"):
+        """Sends a message by SMTP, and returns its unfolded header as stored."""
+        self.hand_over(word, author)
         return self.node.do("FETCH", self.search(word)[0], "(BODY.PEEK[HEADER])")[0][1].replace(b"\r\n\t", b" ").decode()
 
     def search(self, word):
@@ -120,6 +82,7 @@ class Helpers(unittest.TestCase):
     def test_a_helper_has_no_files_no_network_and_no_secrets(self):
         self.assertEqual(children(self.spawner), [])
         self.start_helpers()
+        self.node.do("FETCH", "1", "(PREVIEW)")
         node = self.node.process.pid
         secrets = [SECRET.encode(), str(self.node.data).encode(), b"PRIVATE KEY-----\nM", b"$argon2id$v=19"]
         self.node.suspend()  # a running node may unmap what is about to be read
@@ -128,7 +91,7 @@ class Helpers(unittest.TestCase):
         finally:
             os.kill(node, signal.SIGCONT)
         is_sanitized = b"__asan_init" in pathlib.Path(self.node.posthorn).read_bytes()  # it keeps stderr, for its reports
-        for role in ("check", "index"):
+        for role in ("check", "index", "read"):
             helper = self.helper(role)
             self.assertEqual(proc(helper, "cmdline").read_text().rstrip("\0"), f"posthorn: {role} helper")
             self.assertEqual(sorted(os.listdir(proc(helper, "fd"))), ["0", "2"] if is_sanitized else ["0"])
@@ -202,10 +165,16 @@ class Helpers(unittest.TestCase):
         os.kill(self.spawner, signal.SIGKILL)
         until("it has died", lambda: state(self.spawner) == "Z")
         self.assertIn("restart the node", self.node.health()["helper-failing"]["fix"])
-        self.assert_unchecked(self.send("herons"))
+        self.hand_over("herons")
+        self.assert_unchecked(self.node.do("FETCH", "1", "(BODY.PEEK[])")[0][1].replace(b"\r\n\t", b" ").decode())
+        with self.node.reading() as client:
+            for command in ("SEARCH BODY herons", "FETCH 1 BODYSTRUCTURE"):
+                status, (text,) = client.uid(*command.split())
+                self.assertEqual((status, text.split()[0]), ("NO", b"[UNAVAILABLE]"))
         until("indexing is put off", lambda: "search-index-incomplete" in self.node.log())
         self.node.stop()
         self.node.start()
         self.wait_for_index(1)
+        self.assertEqual(self.search("herons"), ["1"])
         self.assertEqual(metric(self.node, 'helper_starts_total{role="index"}'), 1)
         self.assertNotIn("helper-failing", self.node.health())

@@ -10,6 +10,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/units.h"
 #include "mailbox/account_ref.h"
+#include "mailbox/mime/isolation.h"
 #include "mailbox/mime/pieces.h"
 #include "mailbox/seal/seal.h"
 #include "mailbox/system_account.h"
@@ -117,12 +118,19 @@ static void count_saving(struct split *s, const struct parts *parts)
 static struct parts *read_and_cut(struct split *s, const struct message *m)
 {
 	struct parts *parts = NULL;
+	struct parse_scope scope;
 
 	buf_clear(&s->bytes);
+	parse_scope_enter(&scope, s->user);
 	if (objstore_read(s->source.store, &m->blob, NULL, &s->bytes, NULL) == FAIL_NONE)
 		parts = pieces_cut(buf_view(&s->bytes));
 	else
 		s->sum.unreadable++;
+	if (parse_check(NULL) != FAIL_NONE) { /* a later run cuts it better */
+		parts_unref(&parts);
+		s->sum.unreadable++;
+	}
+	parse_scope_leave(&scope);
 	if (object_set_put(s->read, &m->blob, parts ? CONVERTIBLE : STAYS_WHOLE) && parts) {
 		s->sum.bytes += m->size;
 		count_saving(s, parts);

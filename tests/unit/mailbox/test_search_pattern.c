@@ -7,7 +7,7 @@
 static enum fail run_without_free_steps(const char *pattern)
 {
 	struct pattern_work work = { .steps = PATTERN_STEPS_FREE };
-	const struct regex *re = NULL;
+	const struct pattern *re = NULL;
 	struct arena arena;
 	uint8_t text[4096];
 

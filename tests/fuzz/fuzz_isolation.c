@@ -1,0 +1,158 @@
+/* The tasks of mailbox/mime/parse_task.h.  The input is 8 bytes and a message, which is read three times: in this
+ * process, through honest helpers, which must give the same results, and through helpers whose answers the 8 bytes
+ * damage. */
+#include <assert.h>
+
+#include "filter/sieve/sieve.h"
+#include "helper/parsing.h"
+#include "helper/process.h"
+#include "jmapd/body.h"
+#include "mailbox/mime/convert.h"
+#include "mailbox/mime/ordering.h"
+#include "mailbox/mime/outline.h"
+#include "mailbox/mime/parse_task.h"
+#include "mailbox/mime/pieces.h"
+#include "mailbox/mime/preview.h"
+#include "mailbox/search/term_match.h"
+#include "tests/fuzz/fuzz.h"
+
+#include "lib/base/banned.h"
+
+static struct sieve_script *script;
+
+int LLVMFuzzerInitialize(int *argc, char ***argv)
+{
+	(void)argc;
+	(void)argv;
+	mime_init();
+	assert(sieve_parse(VIEW("require [\"body\", \"fileinto\", \"variables\", \"foreverypart\", \"extracttext\"];"
+				"if body :contains \"hello\" { fileinto \"a\"; }"
+				"if body :raw :matches \"*=?*\" { fileinto \"b\"; }"
+				"foreverypart { extracttext :first 2 \"t\"; }"
+				"if body :content \"\" :contains \"${t}e\" { fileinto \"c\"; }"),
+			   &script, NULL) == FAIL_NONE);
+	return 0;
+}
+
+struct damage {
+	uint32_t place, value;
+};
+
+static enum fail answer_call(void *damage, struct view party, uint64_t serial, struct parse_call *const *calls,
+			     size_t n)
+{
+	struct parse_call *c = calls[0];
+	const struct damage *d = damage;
+	struct buf arguments;
+
+	(void)party;
+	(void)serial;
+	assert(n == 1);
+	buf_init(&arguments, SIZE_MAX);
+	helper_put_parse_arguments(c, &arguments);
+	parsers_isolate(NULL, NULL);
+	assert(helper_serve_parse(&(struct packet_reader){ buf_view(&arguments) }, c->input.at ? c->input : VIEW(""),
+				  &c->answer));
+	parsers_isolate(answer_call, damage);
+	buf_finish(&arguments);
+	assert(d || helper_check_parse_answer(c));
+	if (d && c->answer.len >= sizeof(d->value))
+		memcpy(c->answer.at + d->place % (c->answer.len - sizeof(d->value) + 1), &d->value, sizeof(d->value));
+	return helper_check_parse_answer(c) ? FAIL_NONE : FAIL_CORRUPT;
+}
+
+static void read_as_imap(struct view message, struct arena *arena, struct buf *out)
+{
+	struct pattern_work work = { 0 };
+	const struct pattern *pattern;
+	struct summary summary;
+	struct buf bytes;
+
+	buf_init(&bytes, SIZE_MAX);
+	summary_build(message, &bytes, out);
+	buf_put(out, buf_view(&bytes));
+	assert(summary_open(buf_view(&bytes), &summary) == FAIL_NONE);
+	ordering_build(message, out);
+	mime_header_values(message, VIEW_NONE, out);
+	mime_preview(message, &summary, 20, out);
+	mime_words(message, &summary, 40, out);
+	buf_putc(out, term_matches(&(struct query_term){ VIEW("hello"), VIEW("hello") }, true, message, &summary));
+	assert(pattern_compile(&work, VIEW("l+o"), arena, &pattern, NULL) == FAIL_NONE);
+	buf_putc(out, pattern_matches_body(&work, pattern, message, &summary));
+	buf_finish(&bytes);
+}
+
+static int put_json(const char *text, size_t len, void *out)
+{
+	buf_put(out, view_of(text, len));
+	return 0;
+}
+
+static void read_as_jmap(struct view message, struct buf *out)
+{
+	struct body body;
+	json_t *all;
+
+	body_init(&body, message, VIEW("B"), NULL);
+	all = json_pack("[o, o]", body_structure(&body), body_values(&body, 0, 0, NULL, NULL));
+	assert(json_dump_callback(all, put_json, out, 0) == 0);
+	json_decref(all);
+	body_finish(&body);
+}
+
+static void read_in_transit(struct view message, struct arena *arena, struct buf *out)
+{
+	struct parts *parts = pieces_cut_from(message, 8);
+	struct sieve_outcome outcome;
+	struct outline outline;
+	struct failure why;
+	struct buf bytes;
+
+	buf_put(out, parts ? buf_view(&parts->tree) : VIEW_NONE);
+	parts_unref(&parts);
+	sieve_run(script, &(struct sieve_input){ .message = message }, NULL, arena, &outcome);
+	for (size_t i = 0; i < outcome.n_actions; i++)
+		buf_put(out, outcome.actions[i].mailbox);
+	buf_init(&bytes, 4096);
+	buf_put(out,
+		mime_convert(message, MIME_7BIT, &bytes, &why) == FAIL_NONE ? buf_view(&bytes) : view_str(why.text));
+	buf_clear(&bytes);
+	if (outline_build(message, &bytes) && outline_open(buf_view(&bytes), &outline) == FAIL_NONE)
+		buf_putc(out, outline_summarize(&outline, out, out));
+	buf_finish(&bytes);
+}
+
+static struct view read_all(struct view message, struct arena *arena)
+{
+	struct view results;
+	struct buf out;
+
+	buf_init(&out, SIZE_MAX);
+	read_as_imap(message, arena, &out);
+	read_as_jmap(message, &out);
+	read_in_transit(message, arena, &out);
+	results = arena_copy(arena, buf_view(&out));
+	buf_finish(&out);
+	return results;
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
+{
+	struct damage damage;
+	const struct view message = view_from(view_of(bytes, len), sizeof(damage));
+	struct arena arena;
+	struct view expected;
+
+	if (len < sizeof(damage))
+		return 0;
+	memcpy(&damage, bytes, sizeof(damage));
+	arena_init(&arena);
+	expected = read_all(message, &arena);
+	parsers_isolate(answer_call, NULL);
+	assert(view_equal(read_all(message, &arena), expected));
+	parsers_isolate(answer_call, &damage);
+	(void)read_all(message, &arena);
+	parsers_isolate(NULL, NULL);
+	arena_finish(&arena);
+	return 0;
+}
