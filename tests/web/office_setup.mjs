@@ -30,7 +30,7 @@ async function setUp(page) {
   await page.getByRole('button', { name: 'Add a group…' }).click();
   await page.getByRole('button', { name: 'Select all' }).click();
   await check(page, 'a new group');
-  await submit(page, 'Add a group', { Address: 'all@example.org' }, 'Add');
+  await submit(page, 'Add a group', { Address: 'all@' }, 'Add');
   await submit(page, 'Add a group', { Address: 'sales@example.org', ...boxes(NAMES.slice(0, 4)) }, 'Add');
   await go('Shared mailboxes');
   await submit(page, 'Add a shared mailbox', { Address: 'info@example.org', Name: 'Desk', ...boxes(NAMES.slice(0, 3)) }, 'Add');
@@ -58,7 +58,7 @@ async function changeTeams(page) {
   await fact(page, 'Members').getByText('max@').waitFor();
   await check(page, 'a shared mailbox');
   await open(page, 'groups');
-  for (const Address of ['All@example.org', ' all']) {
+  for (const Address of ['All@example.org', ' all', 'all@']) {
     await submit(page, 'Add a group', { Address, ...boxes(['Ben']) }, 'Add');
     await page.getByText('exists already').waitFor();
     await page.keyboard.press('Escape');

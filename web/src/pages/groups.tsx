@@ -142,7 +142,9 @@ function GroupList(): JSX.Element {
   const query = useQuery(loadGroups);
   const [, , reload] = query;
 
-  async function add({ address = '', name, senders, ...values }: FormValues): Promise<void> {
+  async function add({ address: typed = '', name, senders, ...values }: FormValues): Promise<void> {
+    const address = typed.trim().replace(/@$/, '');
+
     await refuseExistingAlias(address);
     await run(['alias', 'set', membersOption(values), ...options({ name, senders }), '--', address]);
     await reload();
