@@ -58,7 +58,9 @@ await browse(async (page) => {
   await answer(page, 'Is away…', { 'Send a copy of new mail to': 'dan@example.org' }, 'Save');
   await page.getByText('dan@example.org has left.').waitFor();
   await open(page, 'users', 'dan@example.org');
-  await answer(page, 'Is back…', {}, 'Allow logins');
+  await page.getByRole('button', { name: 'Is back…' }).click();
+  await page.getByText('groups and shared mailboxes are not restored').waitFor();
+  await answer(page, null, {}, 'Allow logins');
   await page.getByRole('button', { name: 'Suspend this user' }).waitFor();
   await page.getByText('Gone').waitFor({ state: 'detached' });
   await open(page, 'users', 'dan@example.org', 'access');

@@ -130,7 +130,7 @@ export async function askReturn({ name }: User, absence?: Absence): Promise<unkn
     t('Allow logins'),
     send,
     <>
-      <p>{t('The user can log in again. Afterwards, add them to their groups and shared mailboxes.')}</p>
+      <p>{t('The user can log in again. Their groups and shared mailboxes are not restored: add them again.')}</p>
       {absence && <Checkbox label={t('End the automatic reply and the forward')} name="absence" initial />}
       {delegates.map((delegate) => (
         <Checkbox
