@@ -1,5 +1,5 @@
 /* An administrator's tasks, page by page; each page shows the result. */
-import { browse, facts, login, open, same, submit } from './browser.mjs';
+import { arrived, browse, facts, login, open, same, submit } from './browser.mjs';
 
 const item = (page, text) => page.getByRole('row').filter({ hasText: text });
 
@@ -64,9 +64,15 @@ async function careForPeople(page) {
   await page.getByRole('heading', { name: 'Log in' }).waitFor();
   await page.goto('about:blank');
   await page.goto(link);
-  await page.getByRole('main').getByText('You logged in with a one-time link. Choose a password').waitFor();
+  await page.getByRole('main').getByText('You logged in with a one-time link. Choose a password now').waitFor();
   await page.getByRole('button', { name: facts.other }).waitFor();
   same(new URL(page.url()).hash, '#settings/password', 'what is left of the link in the address');
+  const proceed = page.getByRole('button', { name: `Continue as ${facts.other}` });
+
+  await page.goto(link);
+  await page.getByText('you need no new link').waitFor();
+  await proceed.click();
+  await arrived(page, 'Password and two-factor');
   await submit(
     page,
     'Your password',
@@ -75,10 +81,9 @@ async function careForPeople(page) {
   );
   await page.getByText('Your password is set.').waitFor();
   await page.goto(link);
-  const proceed = page.getByRole('button', { name: `Continue as ${facts.other}` });
-
   await proceed.waitFor();
   await page.getByText('ask your administrator for a new link').waitFor();
+  same(await page.getByText('you need no new link').count(), 0, 'requests to choose a password');
   await proceed.click();
   await page.waitForURL(/#settings/);
 }

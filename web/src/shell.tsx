@@ -42,10 +42,11 @@ function Unreachable(): JSX.Element {
 }
 
 /* The user must see that a link has failed: the session may be somebody else's. */
-function Continue({ user }: { user: string }): JSX.Element {
+function Continue({ person: { user, by_link } }: { person: Me }): JSX.Element {
   return (
     <main class="page">
       <h1>{t('You are still logged in')}</h1>
+      {by_link && <p>{t('If {user} is your address, you need no new link. Continue, and choose a password.', { user })}</p>}
       <button type="button" class="main" onClick={() => linkError.set('')}>
         {t('Continue as {user}', { user })}
       </button>
@@ -70,7 +71,7 @@ function App({ inside: Inside }: { inside: Inside }): JSX.Element {
     <>
       {isUnreachable && (isOffline ? <Offline /> : <Unreachable />)}
       {error && <ErrorMessage>{error}</ErrorMessage>}
-      {person && (error ? <Continue user={person.user} /> : <Inside person={person} />)}
+      {person && (error ? <Continue person={person} /> : <Inside person={person} />)}
       {person === null && <Login />}
       <Dialogs />
       <div class="errors">{person && <Errors />}</div>

@@ -97,7 +97,7 @@ export function Password({ person }: { person: Me }): JSX.Element {
       lead={t('Your password is used to log in here, and by mail clients that have no app password.')}
     >
       {person.by_link && !person.sealed && (
-        <p class="card">{t('You logged in with a one-time link. Choose a password for future logins.')}</p>
+        <p class="card">{t('You logged in with a one-time link. Choose a password now: the link will not work again.')}</p>
       )}
       <PasswordForm user={person.user} />
       <Passkeys user={person.user} query={passkeys} />
