@@ -1,10 +1,11 @@
 /* An administrator changes settings for all nodes and for one, sees a file's override, and confirms a shorter retention. */
-import { browse, check, login, open } from './browser.mjs';
+import { browse, check, fill, login, open } from './browser.mjs';
 
 await browse(async (page) => {
   const dialog = page.getByRole('dialog').last();
   const press = (name, within = page) => within.getByRole('button', { name }).click();
   const row = (section, text) => page.getByRole('list', { name: section }).getByRole('listitem').filter({ hasText: text });
+  const nameFolder = (name) => fill(dialog, { 'Another folder': { choose: 'Enter a name…' }, 'Name of the folder': name });
 
   async function change(label, value, node) {
     await press(`Change: ${label}`);
@@ -30,14 +31,14 @@ await browse(async (page) => {
   await open(page, 'settings', 'retention');
   await press('Change: Empty folders automatically');
   await dialog.getByLabel('Days in Trash').fill('7');
-  await dialog.getByLabel('Another folder').fill('News, "old" 2');
+  await nameFolder('News, "old" 2');
   await dialog.getByLabel('Days in that folder').fill('90');
   await press('Save', dialog);
   await dialog.getByText('0 messages are older than the new time').waitFor();
   await press('Shorten the time', dialog);
   await row('Retention', 'Trash 7 days, Junk 30 days, News, "old" 2 90 days').waitFor();
   await press('Change: Empty folders automatically');
-  await dialog.getByLabel('Another folder').fill('trash'); // as the page names it, in any case
+  await nameFolder('trash'); // as the page names it, in any case
   await dialog.getByLabel('Days in that folder').fill('8');
   await press('Save', dialog);
   await row('Retention', 'automatically: Trash 8 days, Junk 30 days, News').waitFor();
@@ -46,7 +47,7 @@ await browse(async (page) => {
     ['Trash', '9'],
   ]) {
     await press('Change: Empty folders automatically');
-    await dialog.getByLabel('Another folder').fill(folder);
+    await nameFolder(folder);
     await dialog.getByLabel('Days in that folder').fill(days);
     await press('Save', dialog);
     await row('Retention', new RegExp(`Trash ${folder === 'Trash' ? 9 : 8} days, .*Keep no limit`)).waitFor();

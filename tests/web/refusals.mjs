@@ -1,9 +1,25 @@
 /* The node's refusals and health checks are shown in German. */
 import { readFileSync } from 'node:fs';
 
-import { arrived, browse, facts, open, same, submit } from './browser.mjs';
+import { arrived, browse, facts, fill, open, same, submit } from './browser.mjs';
 
 const de = JSON.parse(readFileSync(new URL('../../web/src/locales/de.json', import.meta.url), 'utf8'));
+
+async function addExpiryRule(page) {
+  const press = (name) => page.getByRole('button', { name: de[name] }).click();
+  const choose = (text) => fill(page, { [de['Another folder']]: { choose: text } });
+
+  await open(page, 'settings', 'retention');
+  await press('Empty folders automatically');
+  await choose(de['Enter a name…']);
+  await fill(page, { [de['Name of the folder']]: 'Entwürfe', [de['Days in that folder']]: '90' });
+  await press('Save');
+  await page.getByText('Wählen Sie ihn aus der Liste.').waitFor();
+  await choose('Entwürfe');
+  await press('Save');
+  await press('Shorten the time');
+  await page.getByText('Entwürfe 90 Tage').waitFor();
+}
 
 await browse(
   async (page) => {
@@ -58,6 +74,7 @@ await browse(
     await admin.goto(new URL('/admin/', facts.url).href);
     await admin.getByText('Es ist kein Backup eingerichtet').waitFor();
     same((await admin.locator('.findings [lang=en]').allTextContents()).join(), '', 'English in the health checks');
+    await addExpiryRule(admin);
     await open(admin, 'users');
     const paste = (list) => submit(admin, de['Paste a list'], { [de['List of people']]: list }, de.Invite);
 

@@ -36,4 +36,6 @@ class Languages(unittest.TestCase):
         limited = functools.partial(make, settings="limits { message_max = 1M }\n")
         node = self.enterContext(Cluster("north", make=limited)).members[0]
         node.cli("user", "set", ADA, "--admin", "on")
+        node.cli("config", "set", "expire", "Trash 30 days", "Sent never")
         Flow("refusals", url_of(node, "mail/")).run()
+        self.assertRegex(node.cli("config", "get", "expire").stdout, r"Trash 30 days\W+Sent never\W+Drafts 90 days")

@@ -51,7 +51,7 @@ export function join(words: string[]): string {
 }
 
 /* The translations of the names that the server gives to its own folders. */
-function folderNames(): Map<string, string> {
+export function folderNames(): Map<string, string> {
   return new Map([
     ['INBOX', t('Inbox')],
     ['Snoozed', t('Snoozed')],

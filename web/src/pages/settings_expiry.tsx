@@ -1,7 +1,8 @@
 /* The setting `expire`, "{Trash 30 days, News 12h}", as a field for each folder. */
 import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
 
-import { folderName, imapName } from '../format.ts';
+import { folderName, folderNames, imapName } from '../format.ts';
 import { Field, type FormValues } from '../forms.tsx';
 import { t } from '../i18n.ts';
 import { RequestError } from '../node.ts';
@@ -9,6 +10,7 @@ import { amountOf, itemsOf, withUnit } from './settings_units.ts';
 
 const USUAL = ['Trash', 'Junk'];
 const PREFIX = 'folder:'; // of the fields' names
+const BY_NAME = '*'; // the choice for a folder that is not in the list
 const DAY_S = 86400;
 const DAYS_MAX = 3650; // EXPIRY_MAX_S
 const NEVER = /^(never|off|0+)$/i; // such a rule may be an exception to another, so it is kept
@@ -38,6 +40,24 @@ function daysOf(time = ''): string {
   return unit?.factor === DAY_S ? String(n) : time;
 }
 
+function NewRuleFields(): JSX.Element {
+  const [chosen, setChosen] = useState('');
+
+  return (
+    <>
+      <Field
+        label={t('Another folder')}
+        name="chosen"
+        choices={[['', t('Choose a folder')], ...folderNames(), [BY_NAME, t('Enter a name…')]]}
+        initial={chosen}
+        onInput={({ currentTarget }) => setChosen(currentTarget.value)}
+      />
+      {chosen === BY_NAME && <Field label={t('Name of the folder')} name="other" required autocomplete="off" />}
+      {chosen && <Field label={t('Days in that folder')} name="time" required inputmode="numeric" autocomplete="off" />}
+    </>
+  );
+}
+
 export function ExpiryFields({ value }: { value: string }): JSX.Element {
   const times = new Map(rulesOf(value));
 
@@ -54,10 +74,7 @@ export function ExpiryFields({ value }: { value: string }): JSX.Element {
           autocomplete="off"
         />
       ))}
-      <div class="beside">
-        <Field label={t('Another folder')} name="other" autocomplete="off" />
-        <Field label={t('Days in that folder')} name="time" inputmode="numeric" autocomplete="off" />
-      </div>
+      <NewRuleFields />
     </>
   );
 }
@@ -74,17 +91,15 @@ function exactFolder(typed: string): string {
   const name = imapName(typed);
 
   if (name.toLowerCase() === typed.toLowerCase()) return name;
-  throw new RequestError(
-    t('The folder that is shown as “{typed}” is named {name} on the server. Enter that name.', { typed, name }),
-  );
+  throw new RequestError(t('“{typed}” is a standard folder. Choose it from the list.', { typed }));
 }
 
 /* An empty field, or 0, means no limit. */
-export function typedExpiry({ other = '', time = '', ...fields }: FormValues): string {
+export function typedExpiry({ chosen, other = '', time = '', ...fields }: FormValues): string {
   const listed = Object.entries(fields).filter(([name, days]) => name.startsWith(PREFIX) && days?.trim());
   const times = new Map(listed.map(([name, days]) => [name.slice(PREFIX.length), days]));
 
-  if (other.trim() || time.trim()) times.set(exactFolder(other.trim()), time);
+  if (chosen) times.set(chosen === BY_NAME ? exactFolder(other.trim()) : chosen, time);
   const rules = [...times].map(([folder, days = '']) => `${folder} ${days.trim().replace(NEVER, 'never')}`);
 
   if (!rules.every(isValid)) throw new RequestError(t('Give each folder a number of days, up to {n}.', { n: DAYS_MAX }));
