@@ -154,20 +154,29 @@ static enum fail read_line(struct people_reader *r, const struct csv_row *row, s
 
 /* The list. -------------------------------------------------------------------------------------------------------- */
 
-static enum fail read_row(struct people_reader *r, const struct csv_row *row, struct failure *why)
+static enum fail read_person(struct people_reader *r, const struct csv_row *row, struct person *p, struct failure *why)
 {
-	struct person p = { row->line, cell_of(r, row, PERSON_ADDRESS), name_of(r, row),
-			    cell_of(r, row, PERSON_GROUPS) };
-
-	if (r->out->n == PEOPLE_MAX)
-		return fail_with(why, FAIL_REFUSED, "a list can have at most %u people", PEOPLE_MAX);
-	if (!r->columns[PERSON_ADDRESS] && read_line(r, row, &p, why) != FAIL_NONE)
+	*p = (struct person){ row->line, cell_of(r, row, PERSON_ADDRESS), name_of(r, row),
+			      cell_of(r, row, PERSON_GROUPS) };
+	if (!r->columns[PERSON_ADDRESS] && read_line(r, row, p, why) != FAIL_NONE)
 		return FAIL_REFUSED;
 	for (size_t i = r->width; r->width > 0 && i < row->n; i++)
 		if (row->cells[i].len > 0)
 			return fail_with(why, FAIL_REFUSED, "line %u has more columns than the heading", row->line);
+	return p->address.len > 0 ? FAIL_NONE : fail_with(why, FAIL_REFUSED, "line %u has no address", row->line);
+}
+
+static enum fail read_row(struct people_reader *r, const struct csv_row *row, struct failure *why)
+{
+	struct failure wrong;
+	struct person p;
+
+	if (r->out->n == PEOPLE_MAX)
+		return fail_with(why, FAIL_REFUSED, "a list can have at most %u people", PEOPLE_MAX);
+	if (read_person(r, row, &p, &wrong) != FAIL_NONE)
+		p.error = arena_str(r->arena, view_str(wrong.text));
 	r->out->at[r->out->n++] = p;
-	return p.address.len > 0 ? FAIL_NONE : fail_with(why, FAIL_REFUSED, "line %u has no address", row->line);
+	return FAIL_NONE;
 }
 
 static enum fail read_rows(struct people_reader *r, struct failure *why)

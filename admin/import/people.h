@@ -11,6 +11,7 @@
 struct person {
 	unsigned line; /* counted from 1 */
 	struct view address, name, groups;
+	const char *error; /* why the line cannot be read, with its number; or NULL */
 };
 
 struct people {
@@ -19,7 +20,7 @@ struct people {
 	struct view ignored; /* the names of the columns that are not read */
 };
 
-/* Reads UTF-8 text into the arena.  FAIL_REFUSED: `why` names the line. */
+/* Reads UTF-8 text into the arena.  A wrong line only sets its `error`.  FAIL_REFUSED: the list is unusable. */
 FAIL_CHECK enum fail people_read(struct view text, struct arena *arena, struct people *out, struct failure *why);
 
 #endif

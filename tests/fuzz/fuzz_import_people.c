@@ -19,7 +19,8 @@ static void read_for_user_import(struct view text)
 	arena_init(&arena);
 	if (people_read(text, &arena, &people, &why) == FAIL_NONE)
 		for (unsigned i = 0; i < people.n; i++)
-			assert(people.at[i].address.len > 0 && (i == 0 || people.at[i].line > people.at[i - 1].line));
+			assert((people.at[i].error || people.at[i].address.len > 0) &&
+			       (i == 0 || people.at[i].line > people.at[i - 1].line));
 	arena_finish(&arena);
 }
 

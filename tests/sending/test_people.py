@@ -103,6 +103,8 @@ class People(unittest.TestCase):
                             ("x@example.org y@example.org", "names the columns"),
                             ("First@example.org", "twice"), ("gone@example.org", "has left mail"), ("Max", "no address")):
             self.assertRegex(self.refusal("user", "import", given=f"first@example.org\n{line}\n"), f"line 2.*{cause}")
+        self.assertRegex(self.refusal("user", "import", given="x@example.net\nMax\nfirst@example.org\n" + "Max\n" * 200),
+                         r"line 1: .*\n.*line 2 .*\n.*line 4 (.*\n){98}.*more lines are wrong\n$")
         self.assertEqual(self.json("user", "list", "--search", "first"), [])
 
     def test_an_invited_user_is_in_the_groups_and_chooses_a_password(self):

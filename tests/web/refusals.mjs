@@ -78,8 +78,8 @@ await browse(
     await open(admin, 'users');
     const paste = (list) => submit(admin, de['Paste a list'], { [de['List of people']]: list }, de.Invite);
 
-    await paste('eva@example.org\neva@example.org');
-    await admin.getByText('Zeile 2: eva@example.org steht zweimal in der Liste.').waitFor();
+    await paste('eva@example.org\neva@example.org\nMax');
+    await admin.getByText('Zeile 2: eva@example.org steht zweimal in der Liste. Zeile 3 hat keine Adresse.').waitFor();
     await paste('address;groups\neva@example.org;alle');
     await admin.getByText('Die Gruppe alle ist neu').waitFor();
     await submit(admin, de['Add with a password'], { [de['Email address']]: facts.user }, de.Add);

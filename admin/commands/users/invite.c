@@ -14,7 +14,8 @@
 
 #include "lib/base/banned.h"
 
-#define INVITATION_S (7 * 86400) /* ours */
+#define INVITATION_S    (7 * 86400) /* ours */
+#define WRONG_LINES_MAX 100u        /* reported for one list; ours */
 
 /* All people are added in one change, or none. */
 struct inviting {
@@ -175,17 +176,31 @@ static void print_people(struct inviting *v, bool as_json)
 		v->ctx->err(v->ctx, buf_view(&v->notes));
 }
 
+static enum fail add_line(struct inviting *v, const struct person *p, struct failure *why)
+{
+	if (p->error)
+		return fail_with(why, FAIL_REFUSED, "%s", p->error);
+	if (add_person(v, p, why) == FAIL_NONE)
+		return FAIL_NONE;
+	if (p->line > 0)
+		fail_prefix(why, "line %u", p->line);
+	return FAIL_REFUSED;
+}
+
 static int add_people(struct inviting *v, const struct people *people)
 {
+	unsigned wrong = 0;
 	struct failure why;
 
 	for (const struct person *p = people->at; p < people->at + people->n; p++) {
-		if (add_person(v, p, &why) == FAIL_NONE)
+		if (add_line(v, p, &why) == FAIL_NONE)
 			continue;
-		if (p->line > 0)
-			fail_prefix(&why, "line %u", p->line);
-		return command_failed(v->ctx, &why);
+		if (++wrong > WRONG_LINES_MAX)
+			return command_error(v->ctx, "more lines are wrong");
+		(void)command_failed(v->ctx, &why);
 	}
+	if (wrong > 0)
+		return COMMAND_FAILED;
 	return command_change(v->ctx, &(struct directory_op){ DIRECTORY_BATCH,
 							      view_str(v->updates ? "user import" : "user invite"),
 							      .batch = v->ops, .n_batch = v->n_ops });

@@ -64,12 +64,19 @@ function invitePerson({ name = '', user = '', ...groups }: FormValues): Promise<
 }
 
 /* The catalogue of the node's texts takes "line 3: …" for an error in a Sieve script. */
+function listError(error: string): string {
+  const [, line, cause = error] = /^line (\d+): (.+)/.exec(error) ?? [];
+  const text = nodeRefusal(cause, '', withoutCommands);
+
+  return line ? t('Line {line}: {text}', { line, text }) : text.charAt(0).toUpperCase() + text.slice(1);
+}
+
 function inviteList({ list }: FormValues): Promise<CommandResult> {
   return run(['user', 'import', '--json'], list).catch((error) => {
-    const [, line, cause] = /^posthorn: line (\d+): (.+)/.exec(error.answer?.errors ?? '') ?? [];
+    const errors: string[] = error.answer?.errors?.match(/(?<=^posthorn: ).+/gm) ?? [];
 
-    if (!line || !cause) throw error;
-    throw new RequestError(t('Nobody was added. Line {line}: {text}', { line, text: nodeRefusal(cause, '', withoutCommands) }));
+    if (!errors[0]?.startsWith('line ')) throw error;
+    throw new RequestError([t('Nobody was added.'), ...errors.map(listError)].join('\n'));
   });
 }
 
