@@ -126,6 +126,18 @@ static struct view split_at_blanks(struct arena *arena, struct view cell, struct
 	return view_sub(cell, begin + brackets, end - begin - 2 * brackets);
 }
 
+static bool may_be_name_part(struct view cell)
+{
+	return cell.len > 0 && (cell.at[0] < 'a' || cell.at[0] > 'z') && !may_be_password(cell);
+}
+
+/* True for "Lovelace, Ada, ADDRESS", but not for "Ada Lovelace, Sales, ADDRESS" or "ada, secret, ADDRESS". */
+static bool has_comma_in_name(const struct people_reader *r, const struct csv_row *row)
+{
+	return r->list.separator == ',' && row->n == 3 && may_be_name_part(row->cells[0]) &&
+	       may_be_name_part(row->cells[1]) && view_find(row->cells[0], 0, ' ') == row->cells[0].len;
+}
+
 /* Reads an address, with a name in another cell, beside it, or as in "Ada Lovelace <ada@example.org>". */
 static enum fail read_line(struct people_reader *r, const struct csv_row *row, struct person *p, struct failure *why)
 {
@@ -141,6 +153,10 @@ static enum fail read_line(struct people_reader *r, const struct csv_row *row, s
 	}
 	names = p->name.len > 0;
 	p->address = arena_copy(r->arena, typed_trim(cell));
+	if (names == 0 && has_comma_in_name(r, row)) {
+		p->name = joined(r->arena, row->cells[0], ", ", row->cells[1]);
+		return FAIL_NONE;
+	}
 	for (size_t i = 0; i < row->n; i++)
 		if (i != at && row->cells[i].len > 0 && names++ == 0)
 			p->name = arena_copy(r->arena, row->cells[i]);

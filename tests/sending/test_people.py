@@ -86,6 +86,7 @@ class People(unittest.TestCase):
         self.assertIsNone(self.json("user", "import", path)[0]["link"])
         mixed = self.json("user", "import", given="Al, al@example.org\nBo, bo@example.org\nGül Y; guel@example.org\n")
         self.assertEqual([each["full_name"] for each in mixed], ["Al", "Bo", "Gül Y"])
+        self.assertEqual(self.json("user", "import", given="Weiß, Anna, aw@example.org")[0]["full_name"], "Weiß, Anna")
         self.assertIn("user import", self.north.cli("audit", "--search", "jm0@").stdout)
 
     def test_a_mistyped_domain_or_group_is_refused(self):
@@ -101,6 +102,10 @@ class People(unittest.TestCase):
         for line, cause in (("x@example.net", "not a local domain"), ("x@example.org,hunter2", "names the columns"),
                             ("x@example.org hunter2", "names the columns"),
                             ("x@example.org y@example.org", "names the columns"),
+                            ("Anna Weiß, Sales, x@example.org", "names the columns"),
+                            ("Anna, secret, x@example.org", "names the columns"),
+                            ("Anna, Hunter2, x@example.org", "names the columns"),
+                            ("Anna, x@example.org, Sales", "names the columns"),
                             ("First@example.org", "twice"), ("gone@example.org", "has left mail"), ("Max", "no address")):
             self.assertRegex(self.refusal("user", "import", given=f"first@example.org\n{line}\n"), f"line 2.*{cause}")
         self.assertRegex(self.refusal("user", "import", given="x@example.net\nMax\nfirst@example.org\n" + "Max\n" * 200),
