@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.ORJXMZSQ.js";import"./chunk.MYDKPDWD.js";import"./chunk.6J4MMPOD.js";import"./chunk.4KLMDKWC.js";import"./chunk.HJGCBRIZ.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.MJKX6B5P.js";import"./chunk.FKIAXT3J.js";import"./chunk.APZ4KCH4.js";import"./chunk.MYDKPDWD.js";import"./chunk.6J4MMPOD.js";import"./chunk.4KLMDKWC.js";import"./chunk.HJGCBRIZ.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

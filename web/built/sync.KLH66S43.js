@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.5VWZSTK5.js";import"./chunk.3EGUVEFX.js";import"./chunk.T4KPBSYU.js";import"./chunk.3E7BMFDI.js";import"./chunk.SOQUFMSK.js";import"./chunk.APZ4KCH4.js";import"./chunk.MYDKPDWD.js";import"./chunk.6J4MMPOD.js";import"./chunk.4KLMDKWC.js";import"./chunk.HJGCBRIZ.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
