@@ -14,6 +14,7 @@ await browse(async (page) => {
   await open(page, 'users');
   await answer(page, 'Paste a list…', { 'List of people': 'Cleo <cleo@example.net>' }, 'Invite');
   await page.getByRole('dialog').getByText('not a local domain').waitFor();
+  same(await page.getByLabel('List of people').evaluate((list) => getComputedStyle(list).whiteSpace), 'pre', 'wrapping');
   await answer(page, null, { 'List of people': 'Name\tEmail\tGroups\nCleo <b>\tcleo@example.org\tall' }, 'Invite');
   await page.getByText('the group all is new').waitFor();
   await answer(

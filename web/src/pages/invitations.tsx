@@ -142,6 +142,8 @@ export function Invitations({ onAdded }: { onAdded: () => Promise<unknown> }): J
             label={t('List of people')}
             name="list"
             lines={10}
+            wrap="off" // errors name lines by number
+            spellcheck={false}
             required
             placeholder={`${t('address;name;groups')}\n${EXAMPLE}`}
             hint={t(
