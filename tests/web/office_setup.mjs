@@ -66,6 +66,11 @@ async function changeTeams(page) {
   }
   await page.getByRole('link', { name: 'sales@example.org' }).click();
   await change(page, 'Members', { ...boxes(['Ben'], false), 'Other groups or outside addresses': 'zoe@example.net' }, 'zoe@');
+  await page.getByRole('button', { name: 'Change: Who may write to it' }).click();
+  await fill(page.getByRole('dialog'), { 'Who may write to it': { choose: 'Only members' } });
+  await page.getByText('other senders is refused').waitFor();
+  await fill(page.getByRole('dialog'), { 'Who may write to it': { choose: 'Anyone' } });
+  await page.getByText('other senders is refused').waitFor({ state: 'detached' });
   await change(page, 'Who may write to it', { 'Who may write to it': { choose: 'Only members' } }, 'Only members');
   await change(page, 'Mailing list', { 'Send as a mailing list': true }, 'On');
   await change(page, 'Owner', { Owner: facts.user }, facts.user);

@@ -1,5 +1,6 @@
 /* Groups: the aliases whose members each get a copy. */
 import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
 
 import { DialogButton } from '../dialog.tsx';
 import { ActionButton, Checkbox, Field, type FormValues } from '../forms.tsx';
@@ -22,14 +23,17 @@ function senderChoices(): [Alias['senders'], string][] {
   ];
 }
 
-function SendersField({ initial }: { initial?: string }): JSX.Element {
+function SendersField({ initial = 'anyone' }: { initial?: string }): JSX.Element {
+  const [senders, setSenders] = useState(initial);
+
   return (
     <Field
       label={t('Who may write to it')}
       name="senders"
       choices={senderChoices()}
-      initial={initial}
-      hint={t('Mail from other senders is refused.')}
+      initial={senders}
+      onInput={(event) => setSenders(event.currentTarget.value)}
+      hint={senders !== 'anyone' && t('Mail from other senders is refused.')}
     />
   );
 }
