@@ -42,6 +42,7 @@ await browse(async (page) => {
   await page.getByRole('paragraph').getByText('Ill today').waitFor();
   await page.getByRole('button', { name: 'Is leaving…' }).click();
   await page.getByRole('dialog', { name: 'is leaving' }).waitFor();
+  await page.getByText('Working…').waitFor({ state: 'detached' });
   same(await page.getByLabel('Automatic reply').inputValue(), '', 'the reply of a departure');
   same(await page.getByLabel('Remove laptops').count(), 0, 'questions about laptops');
   await answer(

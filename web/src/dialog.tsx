@@ -2,9 +2,9 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 
+import { dialogStack } from './dialog_stack.ts';
 import { Checkbox, type CheckboxProps, Field, type FieldProps, Form, type FormValues, valuesOf } from './forms.tsx';
 import { t } from './i18n.ts';
-import { observable } from './observable.ts';
 
 /* Closes the dialog.  Escape does so without a result. */
 export type Close<T> = (result?: T) => void;
@@ -15,7 +15,6 @@ interface ModalOptions<T> {
   render: (close: Close<T>) => ComponentChildren;
 }
 
-const open = observable<JSX.Element[]>([]);
 let serial = 0;
 
 function Modal<T>({ title, kind, render, onClosed }: ModalOptions<T> & { onClosed: Close<T> }): JSX.Element {
@@ -42,20 +41,20 @@ export function showModal<T = void>(options: ModalOptions<T>): Promise<T | undef
     const modal = <Modal key={serial++} {...options} onClosed={onClosed} />;
 
     function onClosed(result?: T): void {
-      open.set(open.get().filter((other) => other !== modal));
+      dialogStack.set(dialogStack.get().filter((other) => other !== modal));
       resolve(result);
     }
-    open.set([...open.get(), modal]);
+    dialogStack.set([...dialogStack.get(), modal]);
   });
 }
 
 export function Dialogs(): JSX.Element[] {
-  return open.use();
+  return dialogStack.use();
 }
 
 /* Removes all dialogs, without results. */
 export function closeDialogs(): void {
-  open.set([]);
+  dialogStack.set([]);
 }
 
 interface Question {

@@ -2,6 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 
+import { dialogStack } from './dialog_stack.ts';
 import { t } from './i18n.ts';
 import { messageOf } from './node.ts';
 import { ErrorMessage, showError, showToast } from './notices.tsx';
@@ -52,6 +53,8 @@ interface ActionButtonProps {
 /* A button that runs `work` and shows its error. */
 export function ActionButton({ work, kind, about, children }: ActionButtonProps): JSX.Element {
   const [isBusy, error, start] = useWork(work);
+  const dialogsAtClick = useRef(0);
+  const isAsking = dialogStack.use().length > dialogsAtClick.current; // the work waits for the user
 
   return (
     <>
@@ -60,9 +63,12 @@ export function ActionButton({ work, kind, about, children }: ActionButtonProps)
         class={kind}
         aria-disabled={isBusy}
         aria-label={about && `${children}: ${about}`}
-        onClick={() => start()}
+        onClick={() => {
+          dialogsAtClick.current = dialogStack.get().length;
+          start();
+        }}
       >
-        {isBusy ? t('Working…') : children}
+        {isBusy && !isAsking ? t('Working…') : children}
       </button>
       {error && <ErrorMessage>{error}</ErrorMessage>}
     </>
