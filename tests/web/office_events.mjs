@@ -52,6 +52,9 @@ await browse(async (page) => {
     'End access',
   );
   await page.getByText('has left', { exact: true }).waitFor();
+  await page.getByRole('button', { name: 'Change the departure…' }).waitFor();
+  await page.getByRole('button', { name: 'Turn off' }).waitFor();
+  same(await page.getByRole('button', { name: /Is leaving|Is away|End the absence/ }).count(), 0, 'buttons for current staff');
   await page.getByRole('link', { name: 'cleo@example.org' }).waitFor();
   await open(page, 'users', 'dan@example.org', 'access');
   await page.getByRole('region', { name: 'Delegates' }).getByText('cleo@example.org').first().waitFor();

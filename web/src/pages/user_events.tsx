@@ -31,7 +31,7 @@ function NewMail({ absence }: { absence?: Absence }): JSX.Element {
   );
 }
 
-export function askAbsence({ name }: User, absence?: Absence): Promise<unknown> {
+export function askAbsence({ name, left }: User, absence?: Absence): Promise<unknown> {
   const send = ({ from = '', until = '', ...rest }: FormValues): Promise<unknown> =>
     run([
       'absence',
@@ -45,11 +45,13 @@ export function askAbsence({ name }: User, absence?: Absence): Promise<unknown> 
     ]);
 
   return showForm(
-    t('{name} is away', { name }),
+    left ? t('Reply and forward') : t('{name} is away', { name }),
     t('Save'),
     send,
     <>
-      <p>{t('The mailbox keeps all mail, and its filters stay as they are. The user sees this setting, and can end it.')}</p>
+      {!left && (
+        <p>{t('The mailbox keeps all mail, and its filters stay as they are. The user sees this setting, and can end it.')}</p>
+      )}
       <NewMail absence={absence} />
       <Field
         label={t('First day')}

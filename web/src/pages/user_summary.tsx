@@ -248,7 +248,7 @@ export function UserSummary({ user, isSelf, reload }: UserProps & { isSelf: bool
         <AliasFacts name={name} />
         <SharingFact name={name} />
         <Fact
-          label={t('Absence')}
+          label={user.left ? t('Reply and forward') : t('Absence')}
           value={
             <Await of={absences}>
               {() =>
@@ -264,8 +264,14 @@ export function UserSummary({ user, isSelf, reload }: UserProps & { isSelf: bool
             </Await>
           }
         >
-          {absence && <ActionButton work={() => after(run(['absence', 'end', name]))}>{t('End the absence')}</ActionButton>}
-          <ActionButton work={() => after(askAbsence(user, absence))}>{t('Is away…')}</ActionButton>
+          {absence && (
+            <ActionButton work={() => after(run(['absence', 'end', name]))}>
+              {user.left ? t('Turn off') : t('End the absence')}
+            </ActionButton>
+          )}
+          <ActionButton work={() => after(askAbsence(user, absence))} about={user.left ? t('Reply and forward') : undefined}>
+            {user.left ? t('Change') : t('Is away…')}
+          </ActionButton>
         </Fact>
         <EditableFact
           label={t('Storage')}
@@ -287,7 +293,9 @@ export function UserSummary({ user, isSelf, reload }: UserProps & { isSelf: bool
         <div class="actions">
           {!isShared && (
             <>
-              <ActionButton work={() => after(askDeparture(user, absence))}>{t('Is leaving…')}</ActionButton>
+              <ActionButton work={() => after(askDeparture(user, absence))}>
+                {user.left ? t('Change the departure…') : t('Is leaving…')}
+              </ActionButton>
               <ActionButton work={() => after(user.left ? askReturn(user, absence) : toggleSuspension(user))}>
                 {user.left ? t('Is back…') : suspended ? t('Lift the suspension') : `${t('Suspend this user')}…`}
               </ActionButton>
