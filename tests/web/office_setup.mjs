@@ -39,6 +39,7 @@ async function setUp(page) {
   same(steps, 24, 'fields and clicks');
   await go('People');
   await page.getByRole('heading', { name: 'Max Roe' }).waitFor(); // leaving the page has not lost the sheets
+  await page.getByText('13 people and 1 shared mailbox').waitFor();
   await go('Shared mailboxes');
 }
 

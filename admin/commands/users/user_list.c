@@ -25,6 +25,7 @@ struct user_list {
 	bool is_limited; /* this node holds only some users */
 	bool asks_holders;
 	struct paging paging;
+	unsigned n_shared; /* shared mailboxes among the matches */
 	json_t *unreached; /* the names of the nodes whose logins are missing */
 	json_t *summaries; /* of the users on other servers */
 };
@@ -177,8 +178,10 @@ static void print_json(const struct user_list *l, const struct paging_row *page,
 		(void)json_array_append_new(json, user);
 	}
 	json = paging_json(&l->paging, json);
-	if (json_is_object(json))
+	if (json_is_object(json)) {
 		(void)json_object_set(json, "unreached", l->unreached);
+		(void)json_object_set_new(json, "shared_mailboxes", json_integer(l->n_shared));
+	}
 	(void)command_json(l->ctx, json);
 }
 
@@ -245,8 +248,10 @@ static void add_if_matching(struct user_list *l, const struct record *user)
 
 	if (l->paging.key == PAGING_UNSORTED && !view_equal(address, user->name)) /* the directory is in order of key */
 		l->paging.key = USER_KEY_NAME;
-	if (paging_matches(&l->paging, address) || paging_matches(&l->paging, record_value(user, FULL_NAME_KEY)))
+	if (paging_matches(&l->paging, address) || paging_matches(&l->paging, record_value(user, FULL_NAME_KEY))) {
 		paging_add(&l->paging, (struct paging_row){ .item = user });
+		l->n_shared += user_is_shared_mailbox(user);
+	}
 }
 
 /* `only`: the one user to list, or NULL. */

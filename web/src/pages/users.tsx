@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 
 import { join } from '../format.ts';
-import { t } from '../i18n.ts';
+import { plural, t } from '../i18n.ts';
 import { Avatar } from '../icon.tsx';
 import { Page, pageUrl, Time } from '../page.tsx';
 import { type Paged, Table, useCommandTable } from '../table.tsx';
@@ -42,8 +42,9 @@ function Name({ user }: { user: User }): JSX.Element {
 }
 
 function UserList({ sort = 'name' }: { sort?: string }): JSX.Element {
-  const users = useCommandTable<User, Paged<User> & { unreached: string[] }>(['user', 'list'], sort);
+  const users = useCommandTable<User, Paged<User> & { unreached: string[]; shared_mailboxes?: number }>(['user', 'list'], sort);
   const unreached = users.page?.unreached ?? [];
+  const { total = 0, shared_mailboxes: shared = 0 } = users.page ?? {};
 
   return (
     <Page title={t('People')} lead={t('Select a person who is away, is leaving, or needs a new password.')}>
@@ -64,7 +65,16 @@ function UserList({ sort = 'name' }: { sort?: string }): JSX.Element {
               last_login ? <Time of={last_login} /> : <span class="quiet">{t('login|none recorded')}</span>,
           },
         ]}
-      />
+      >
+        {shared > 0 && (
+          <span class="quiet">
+            {join([
+              plural('{n} person', '{n} people', total - shared),
+              plural('{n} shared mailbox', '{n} shared mailboxes', shared),
+            ])}
+          </span>
+        )}
+      </Table>
       {unreached.length > 0 && (
         <p class="quiet">{t('No answer from {nodes}, so recent logins may be missing.', { nodes: join(unreached) })}</p>
       )}
