@@ -138,6 +138,11 @@ static bool has_comma_in_name(const struct people_reader *r, const struct csv_ro
 	       may_be_name_part(row->cells[1]) && view_find(row->cells[0], 0, ' ') == row->cells[0].len;
 }
 
+static bool has_dot_in_domain(struct view address)
+{
+	return view_find(address, view_find(address, 0, '@'), '.') < address.len;
+}
+
 /* Reads an address, with a name in another cell, beside it, or as in "Ada Lovelace <ada@example.org>". */
 static enum fail read_line(struct people_reader *r, const struct csv_row *row, struct person *p, struct failure *why)
 {
@@ -162,6 +167,8 @@ static enum fail read_line(struct people_reader *r, const struct csv_row *row, s
 			p->name = arena_copy(r->arena, row->cells[i]);
 	if (at == row->n || (names <= 1 && !may_be_password(p->name)))
 		return FAIL_NONE;
+	if (!has_dot_in_domain(p->address)) /* "ada@example,org" is two cells */
+		return fail_with(why, FAIL_REFUSED, "line %u has no dot after the @; check the address", row->line);
 	return fail_with(
 		why, FAIL_REFUSED,
 		"line %u is not just an address and a name; add a first line that names the columns: address, name, groups",

@@ -103,6 +103,7 @@ class People(unittest.TestCase):
                             ("x@example.org hunter2", "names the columns"),
                             ("x@example.org y@example.org", "names the columns"),
                             ("Anna Weiß, Sales, x@example.org", "names the columns"),
+                            ("Rita, rita@example,org", "no dot"), ("Rita <rita@example,org>", "no dot"),
                             ("Anna, secret, x@example.org", "names the columns"),
                             ("Anna, Hunter2, x@example.org", "names the columns"),
                             ("Anna, x@example.org, Sales", "names the columns"),
