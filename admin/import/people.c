@@ -175,6 +175,44 @@ static enum fail read_line(struct people_reader *r, const struct csv_row *row, s
 		row->line);
 }
 
+/* Recipients, copied from a mail client. --------------------------------------------------------------------------- */
+
+/* Takes "NAME <ADDRESS>" and the separator after it.  False: something else comes next. */
+static bool take_recipient(struct arena *arena, struct view *rest, struct person *p)
+{
+	struct view address, name;
+
+	if (view_find(*rest, 0, '>') == rest->len)
+		return false;
+	address = view_cut(rest, '>');
+	name = typed_trim(view_cut(&address, '<'));
+	if (name.len >= 2 && (name.at[0] == '"' || name.at[0] == '\'') && name.at[name.len - 1] == name.at[0])
+		name = view_sub(name, 1, name.len - 2);
+	if (view_equal(name, address))
+		name = VIEW("");
+	if (!has_at(address) || may_be_password(name) || view_find(name, 0, ';') < name.len)
+		return false;
+	*p = (struct person){ 1, arena_copy(arena, typed_trim(address)), arena_copy(arena, name), VIEW("") };
+	*rest = without_marks(*rest);
+	return true;
+}
+
+/* Reads a text that is one line such as "Ada <ada@example.org>; Roe, Ben <ben@example.org>".  False: it is not. */
+static bool read_recipients(struct people_reader *r)
+{
+	struct view after = buf_view(&r->list.text);
+	struct view rest = typed_trim(view_cut(&after, '\n'));
+	unsigned n = 0;
+
+	while (n < PEOPLE_MAX && take_recipient(r->arena, &rest, &r->out->at[n]))
+		n++;
+	if (n < 2 || rest.len > 0 || typed_trim(after).len > 0)
+		return false;
+	r->out->n = n;
+	r->out->is_one_line = true;
+	return true;
+}
+
 /* The list. -------------------------------------------------------------------------------------------------------- */
 
 static enum fail read_person(struct people_reader *r, const struct csv_row *row, struct person *p, struct failure *why)
@@ -230,7 +268,7 @@ enum fail people_read(struct view text, struct arena *arena, struct people *out,
 	buf_init(&r.list.text, SIZE_MAX);
 	buf_put(&r.list.text, text);
 	f = text_decode(&r.list.text, why);
-	if (f == FAIL_NONE)
+	if (f == FAIL_NONE && !read_recipients(&r))
 		f = read_rows(&r, why);
 	import_user_list_finish(&r.list);
 	return f;

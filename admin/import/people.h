@@ -18,6 +18,7 @@ struct people {
 	struct person *at;
 	unsigned n;
 	struct view ignored; /* the names of the columns that are not read */
+	bool is_one_line;    /* recipients from a mail client; otherwise each person has a line */
 };
 
 /* Reads UTF-8 text into the arena.  A wrong line only sets its `error`.  FAIL_REFUSED: the list is unusable. */

@@ -20,7 +20,8 @@ static void read_for_user_import(struct view text)
 	if (people_read(text, &arena, &people, &why) == FAIL_NONE)
 		for (unsigned i = 0; i < people.n; i++)
 			assert((people.at[i].error || people.at[i].address.len > 0) &&
-			       (i == 0 || people.at[i].line > people.at[i - 1].line));
+			       (people.is_one_line ? people.at[i].line == 1
+						   : i == 0 || people.at[i].line > people.at[i - 1].line));
 	arena_finish(&arena);
 }
 
