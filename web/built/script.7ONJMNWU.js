@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.WZJ7TCRO.js";import"./chunk.NX6OGKIQ.js";import"./chunk.5Z76IA2A.js";import"./chunk.4KLMDKWC.js";import"./chunk.FXJ5IFBZ.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.IJLDIUFZ.js";import"./chunk.MSDITGPP.js";import"./chunk.WMITFXGQ.js";import"./chunk.NX6OGKIQ.js";import"./chunk.5Z76IA2A.js";import"./chunk.4KLMDKWC.js";import"./chunk.FXJ5IFBZ.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

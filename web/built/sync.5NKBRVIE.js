@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.I43ZCCTU.js";import"./chunk.T3OOL2BD.js";import"./chunk.CANOBVZF.js";import"./chunk.KZOQTAQ3.js";import"./chunk.SOQUFMSK.js";import"./chunk.WMITFXGQ.js";import"./chunk.NX6OGKIQ.js";import"./chunk.5Z76IA2A.js";import"./chunk.4KLMDKWC.js";import"./chunk.FXJ5IFBZ.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
