@@ -1,7 +1,6 @@
 /* helper/parsing.h - runs the tasks of mailbox/mime/parse_task.h in helpers.
  *
- * An input on which helpers have failed is remembered for an hour, so that each reader does not wait for more failures.
- */
+ * An input on which helpers have failed is remembered for an hour, so that later readers do not wait. */
 #ifndef HELPER_PARSING_H
 #define HELPER_PARSING_H
 

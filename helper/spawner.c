@@ -202,7 +202,7 @@ static _Noreturn void await_first_order(const char *user, int control, pid_t nod
 		_exit(0);
 	execute_spawner(program);
 	log_say(LOG_ERROR, "spawner-failed", "error", strerror(errno), "user", user, "meaning",
-		"this user cannot execute the program, so mail is not checked, indexed or parsed for clients", NULL);
+		"this user cannot execute the program, so mail cannot be checked, indexed or shown", NULL);
 	_exit(1);
 }
 

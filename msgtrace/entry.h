@@ -54,8 +54,7 @@ struct msgtrace_entry {
 	struct view remote; /* the server that it was offered to */
 	struct view reason;
 	struct oid blob; /* of the message, for purges; or none */
-	/* The header fields From and Subject, if only a helper can decode them.  The trace's writer then has that done.
-	 */
+	/* The header fields From and Subject, if only a helper can decode them.  The trace's writer asks it. */
 	struct view undecoded;
 };
 

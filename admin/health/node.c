@@ -488,9 +488,10 @@ static void check_helpers(struct health *h)
 {
 	if (h->status.helpers_lost)
 		health_fix(h,
-			   health_report(h, HEALTH_HELPER_FAILING, VIEW_NONE,
-					 "no helper process can be started, so mail is neither checked nor indexed: %s",
-					 h->status.helpers.text),
+			   health_report(
+				   h, HEALTH_HELPER_FAILING, VIEW_NONE,
+				   "no helper process can be started, so mail cannot be checked, indexed or shown: %s",
+				   h->status.helpers.text),
 			   "restart the node: %s", called_restart());
 	else if (h->status.helpers.class != FAIL_NONE)
 		health_fix(h,

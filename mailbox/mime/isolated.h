@@ -21,6 +21,7 @@ enum text_function {
 	AS_WORDS_DECODE,
 	AS_WORDS_DECODE_REGISTERED,
 	AS_MIME_FOLD,
+	AS_HEADER_VALUES, /* `charset` is the name of the field */
 	AS_HTML_META_CHARSET,
 	AS_HTML_TO_TEXT,
 };

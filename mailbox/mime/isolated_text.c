@@ -32,6 +32,9 @@ static bool apply(enum text_function function, struct view charset, struct view 
 		break;
 	case AS_MIME_FOLD:
 		return mime_fold(charset, bytes, out) == FAIL_NONE;
+	case AS_HEADER_VALUES:
+		mime_header_values(bytes, charset, out);
+		break;
 	case AS_HTML_META_CHARSET:
 		text_to_utf8(VIEW("utf-8"), html_meta_charset(bytes), out);
 		break;

@@ -8,6 +8,7 @@
 #include "mailbox/mime/charset.h"
 #include "mailbox/mime/field.h"
 #include "mailbox/mime/html.h"
+#include "mailbox/mime/isolated.h"
 #include "mailbox/mime/param.h"
 #include "mailbox/mime/scan.h"
 #include "mailbox/mime/summary.h"
@@ -88,7 +89,7 @@ static void fold_params(const struct field *f, bool file_names_only, struct buf 
 	arena_finish(&arena);
 }
 
-void mime_header_values(struct view header, struct view name, struct buf *out)
+static void fold_values(struct view header, struct view name, struct buf *out)
 {
 	struct field f;
 	size_t at = 0;
@@ -109,6 +110,24 @@ void mime_header_values(struct view header, struct view name, struct buf *out)
 			fold_params(&f, false, out);
 		buf_putc(out, '\n');
 	}
+}
+
+/* A header can have tens of thousands of values in other charsets, so a helper gets all or none of them. */
+void mime_header_values(struct view header, struct view name, struct buf *out)
+{
+	const size_t start = out->len;
+	struct parse_scope scope;
+	bool needs_helper;
+
+	parse_scope_enter_deferred(&scope, NULL);
+	fold_values(header, name, out);
+	needs_helper = parse_check(NULL) != FAIL_NONE;
+	parse_scope_leave(&scope);
+	if (!needs_helper)
+		return;
+	out->len = start;
+	if (!isolated_text(AS_HEADER_VALUES, name, header_of_message(view_sub(header, 0, MIME_HEADER_MAX)), out))
+		out->len = start;
 }
 
 /* Appends what webmail shows of a header, a value on each line. */

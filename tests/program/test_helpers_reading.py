@@ -138,6 +138,17 @@ class OneNode(unittest.TestCase):
         self.assertIn(b'BODYSTRUCTURE ("text" "plain"', fetch(self.node, 3, "BODYSTRUCTURE"))
         self.assertEqual(self.node.do("SEARCH", "BODY", "herons"), [b"1 4"])
 
+    def test_honest_answers_at_the_limits_are_accepted(self):
+        parameters = "".join(f";\r\n p{i}=x" for i in range(200))
+        nested = "".join(f"--{i}.\r\nContent-Type: multipart/mixed; boundary={i + 1}.\r\n\r\n" for i in range(80))
+        self.node.deliver(typed("deep", "multipart/mixed; boundary=0.", nested),
+                          typed("parameters", "text/plain" + parameters, "x"),
+                          typed("wide", "multipart/digest; boundary=b", "--b\r\n\r\n\r\nx\r\n" * 2500),
+                          b"X-Word: \xe4\r\n" * 20_000 + b"X-Word: =?koi8-r?q?her=6Fns?=\r\n" + message("words"))
+        self.assertEqual(len(emails(Client(self.node))), 4)
+        self.assertEqual(self.node.do("SEARCH", "HEADER", "X-Word", "herons"), [b"4"])
+        self.assertNotIn("helper-failed", self.node.log())
+
     def test_offsets_cuts_and_envelopes_of_a_lying_helper_are_refused(self):
         sent = [message("LIE-CRLF"), with_attachment("offset", "LIE-OFFSET"), with_attachment("cut", "LIE-CUT")]
         self.node.deliver(*sent)

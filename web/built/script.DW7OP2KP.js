@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.3UXZKD2U.js";import"./chunk.S57E7XW6.js";import"./chunk.QVFQE3FW.js";import"./chunk.4KLMDKWC.js";import"./chunk.5MJA5OBL.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.W6B7PTEN.js";import"./chunk.EMKRAFM3.js";import"./chunk.JXXDBHYP.js";import"./chunk.S57E7XW6.js";import"./chunk.QVFQE3FW.js";import"./chunk.4KLMDKWC.js";import"./chunk.5MJA5OBL.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.QSPPLSEB.js";import"./chunk.HZEJN25W.js";import"./chunk.7XOHFLPM.js";import"./chunk.J6IX6Z5S.js";import"./chunk.SOQUFMSK.js";import"./chunk.JXXDBHYP.js";import"./chunk.S57E7XW6.js";import"./chunk.QVFQE3FW.js";import"./chunk.4KLMDKWC.js";import"./chunk.5MJA5OBL.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
