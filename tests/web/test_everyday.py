@@ -95,7 +95,7 @@ class Everyday(BrowserCase):
         text = f"From: {ADA}\r\nTo: all@example.org\r\nMessage-ID: <all@example.org>\r\nSubject: To all of us\r\n\r\nHello\r\n"
         with imaplib.IMAP4("127.0.0.1", self.node.port["imap"]) as client:
             client.login(ADA, PASSWORDS[ADA])
-            client.append("Sent", r"(\Seen)", None, text.encode())
+            client.append("Sent", r"(\Seen)", '"22-Nov-2026 10:00:00 +0000"', text.encode())  # it has waited in Outbox
         self.node.deliver(text.encode())
         Flow("everyday_own_copy", url_of(self.node)).run()
 

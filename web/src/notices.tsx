@@ -9,6 +9,7 @@ import { observable } from './observable.ts';
 export interface ToastAction {
   name: string;
   work: () => unknown;
+  validMs?: number; // for how long it can work
 }
 
 const TOAST_MS = 6000;
@@ -23,7 +24,7 @@ let toastTimer: number | undefined;
 export function showToast(text: string, action?: ToastAction): void {
   clearTimeout(toastTimer);
   toast.set({ text, action });
-  toastTimer = setTimeout(hideToast, action ? TOAST_WITH_ACTION_MS : TOAST_MS);
+  toastTimer = setTimeout(hideToast, action ? (action.validMs ?? TOAST_WITH_ACTION_MS) : TOAST_MS);
 }
 
 /* Withdraws the report of a success that was shown before the server had confirmed it. */

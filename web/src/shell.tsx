@@ -44,7 +44,7 @@ function Unreachable(): JSX.Element {
 /* The user must see that a link has failed: the session may be somebody else's. */
 function Continue({ person: { user, by_link } }: { person: Me }): JSX.Element {
   return (
-    <main class="page">
+    <main class="login page">
       <h1>{t('You are still logged in')}</h1>
       {by_link && <p>{t('If {user} is your address, you need no new link. Continue, and choose a password.', { user })}</p>}
       <button type="button" class="main" onClick={() => linkError.set('')}>

@@ -129,6 +129,7 @@ function offerUndo(draft: Draft): void {
   showToast(until ? t('Scheduled: the message stays in Outbox until {time}.', { time: date(until) }) : t('Sent.'), {
     name: t('Undo'),
     work: undo,
+    validMs: HOLD_S * 1000,
   });
 }
 

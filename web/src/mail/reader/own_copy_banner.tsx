@@ -6,11 +6,15 @@ import { t } from '../../i18n.ts';
 import { isInRole, isOutgoing } from '../folders/tree.ts';
 import { emailsOf } from '../store.ts';
 import type { EmailSummary } from '../types.ts';
-import { isCopyOf } from '../view.ts';
 import { Banner } from './banners.tsx';
 
+/* Their times differ by the wait in Outbox. */
+function looksAlike(one: EmailSummary, other: EmailSummary): boolean {
+  return one.from?.[0]?.email === other.from?.[0]?.email && one.subject === other.subject && one.preview === other.preview;
+}
+
 export function OwnCopyBanner({ summary }: { summary: EmailSummary }): JSX.Element | null {
-  const isSentCopy = (other: EmailSummary): boolean => isInRole(other, 'sent') && isCopyOf(summary, other);
+  const isSentCopy = (other: EmailSummary): boolean => isInRole(other, 'sent') && looksAlike(summary, other);
 
   if (isOutgoing(summary) || !isInRole(summary, 'inbox')) return null;
   if (!emailsOf(summary.threadId, summary.accountId).some(isSentCopy)) return null;

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.UJ6MOYSM.js";import"./chunk.FBALSIW4.js";import"./chunk.Z3FSQMLX.js";import"./chunk.B6LVHUR6.js";import"./chunk.NO4C5EUZ.js";import"./chunk.4KLMDKWC.js";import"./chunk.5MJA5OBL.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.6NPTACWQ.js";import"./chunk.HZEJN25W.js";import"./chunk.H62QUWND.js";import"./chunk.UQ3CEMUK.js";import"./chunk.SOQUFMSK.js";import"./chunk.Z3FSQMLX.js";import"./chunk.B6LVHUR6.js";import"./chunk.NO4C5EUZ.js";import"./chunk.4KLMDKWC.js";import"./chunk.5MJA5OBL.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
