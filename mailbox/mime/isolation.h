@@ -22,7 +22,7 @@
 /* True in a serving node. */
 bool parsers_are_isolated(void);
 
-/* A party is a user's key, or one of these. */
+/* A party is a user's key, a webhook's address, or one of these. */
 #define PARSE_INBOUND VIEW("*") /* mail in transit that concerns no sealed user: the shared check helpers */
 #define PARSE_ALONE   VIEW("")  /* a helper for this scope alone; starting it takes a few milliseconds */
 

@@ -101,6 +101,10 @@ static void put_text(const struct scan *s, enum kept kept, struct buf *out)
 
 	if (!e->kept[kept].at)
 		return;
+	if (s->is_opaque) { /* a charset converter may be what has failed */
+		text_fold_utf8(view_trim(e->kept[kept]), out);
+		return;
+	}
 	if (!(e->repeated & 1u << kept)) {
 		put_field(kept, e->kept[kept], out);
 		return;

@@ -1,5 +1,6 @@
 #include "mailbox/search/term_match.h"
 
+#include "mailbox/mime/field.h"
 #include "mailbox/mime/parse_task.h"
 #include "mailbox/mime/summary.h"
 #include "mailbox/mime/text_reader.h"
@@ -26,6 +27,22 @@ static void check_term(struct packet_reader *arguments, struct view message, str
 
 const struct parse_handler parse_handler_term = { serve_term, check_term };
 
+/* For a message whose body the helpers fail on. */
+static bool header_has_term(const struct query_term *term, struct view header)
+{
+	struct buf bytes, texts;
+	struct summary summary;
+	bool is_found;
+
+	buf_init(&bytes, SIZE_MAX);
+	buf_init(&texts, SIZE_MAX);
+	summary_build(header, &bytes, &texts);
+	is_found = summary_open(buf_view(&bytes), &summary) == FAIL_NONE && term_matches(term, true, header, &summary);
+	buf_finish(&texts);
+	buf_finish(&bytes);
+	return is_found;
+}
+
 static bool ask_term(const struct query_term *term, bool in_headers, struct view message, const struct summary *summary)
 {
 	struct parse_call c;
@@ -37,7 +54,10 @@ static bool ask_term(const struct query_term *term, bool in_headers, struct view
 	packet_put_u32(&c.arguments, term->is_loose);
 	packet_put_bytes(&c.arguments, term->folded);
 	packet_put_bytes(&c.arguments, term->joined);
-	is_found = parse_call_run(&c) == FAIL_NONE && packet_bool(&c.reader);
+	if (parse_call_run(&c) == FAIL_CORRUPT && in_headers && header_of_message(message).len < message.len)
+		is_found = header_has_term(term, header_of_message(message));
+	else
+		is_found = packet_bool(&c.reader);
 	parse_call_finish(&c);
 	return is_found;
 }

@@ -70,7 +70,7 @@ static enum fail write_body(void *ctx, struct buf *message, struct failure *why)
 	sign_with(p, p->webhook.secret);
 	if (p->now_s < p->webhook.old_until_s)
 		sign_with(p, p->webhook.old_secret);
-	parse_scope_enter(&scope, PARSE_ALONE);
+	parse_scope_enter(&scope, p->attempt->entry->passed.address);
 	if (p->attempt->entry->is_event)
 		take_piece(p, webhook_event_body(buf_view(message)));
 	else

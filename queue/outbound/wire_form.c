@@ -3,6 +3,7 @@
 #include "lib/base/log.h"
 #include "mailbox/mime/field.h"
 #include "mailbox/mime/isolation.h"
+#include "mailbox/system_account.h"
 #include "mailbox/users/full_name.h"
 #include "mailbox/users/groups.h"
 #include "queue/list.h"
@@ -219,7 +220,7 @@ static enum fail make(void *ctx, struct buf *message, struct failure *why)
 	struct parse_scope scope;
 
 	w->form->has_utf8_address = utf8_header_is_needed(buf_view(message));
-	parse_scope_enter(&scope, PARSE_ALONE);
+	parse_scope_enter(&scope, view_equal(w->request->user, CLUSTER_HOME) ? PARSE_ALONE : w->request->user);
 	convert(w, message);
 	(void)read_authors(w, message, why);
 	if (w->request->list.len > 0) {

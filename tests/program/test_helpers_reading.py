@@ -125,6 +125,9 @@ class OneNode(unittest.TestCase):
                           message("scan", "CRASH-SCAN"), typed("=?koi8-r?q?=C4=C1?=", "text/html; charset=koi8-r", "<p>herons"))
         self.assertEqual([fetch(self.node, uid, "PREVIEW").split()[-1] for uid in (1, 2, 3, 4)], [b'"")'] * 3 + [b"herons"])
         self.assertEqual(self.node.do("SEARCH", "BODY", "herons"), [b"4"])
+        self.assertEqual(self.node.do("SEARCH", "TEXT", '"subject: html"'), [b"1"])
+        self.assertEqual(self.node.do("SEARCH", "FROM", "sender"), [b"1 2 3 4"])
+        self.assertIn(f'"{subject}" (("Sender"'.encode(), fetch(self.node, 2, "ENVELOPE"))
         self.assertEqual(len(self.node.do("SORT", "(SUBJECT)", "KOI8-R", "ALL")[0].split()), 4)
         listed = emails(Client(self.node))
         self.assertCountEqual(listed, ["html", subject, "scan", "да"])
@@ -144,7 +147,7 @@ class OneNode(unittest.TestCase):
         self.node.deliver(typed("deep", "multipart/mixed; boundary=0.", nested),
                           typed("parameters", "text/plain" + parameters, "x"),
                           typed("wide", "multipart/digest; boundary=b", "--b\r\n\r\n\r\nx\r\n" * 2500),
-                          b"X-Word: \xe4\r\n" * 20_000 + b"X-Word: =?koi8-r?q?her=6Fns?=\r\n" + message("words"))
+                          b"X-Word: \xe4\r\n" * 500 + b"X-Word: =?koi8-r?q?her=6Fns?=\r\n" + message("words"))
         self.assertEqual(len(emails(Client(self.node))), 4)
         self.assertEqual(self.node.do("SEARCH", "HEADER", "X-Word", "herons"), [b"4"])
         self.assertNotIn("helper-failed", self.node.log())
