@@ -16,6 +16,7 @@ export const SUMMARY = [
   'from',
   'to',
   'subject',
+  'messageId',
   'receivedAt',
   'hasAttachment',
   'size',

@@ -69,6 +69,7 @@ export interface EmailSummary {
   from?: Address[] | null;
   to?: Address[] | null;
   subject?: string | null;
+  messageId?: string[] | null;
   hasAttachment?: boolean;
   preview?: string;
   'header:Importance:asText'?: string | null;

@@ -177,7 +177,7 @@ function OldMailFact({ name }: { name: string }): JSX.Element {
 function LoginFacts({ user: { name, admin, last_login, ldap, password, sealed, suspended }, reload }: UserProps): JSX.Element {
   const [factor] = useCommand<{ second_factor: string }>('second-factor', 'show', name);
   const roles: [string, string][] = [
-    ['off', t('No: can access only their own account')],
+    ['off', t('No: has no access to this console')],
     ['on', t('Yes: can view and change all settings')],
   ];
   const security = (

@@ -8,15 +8,11 @@ import { emailsOf } from '../store.ts';
 import type { EmailSummary } from '../types.ts';
 import { Banner } from './banners.tsx';
 
-/* Their times differ by the wait in Outbox. */
-function looksAlike(one: EmailSummary, other: EmailSummary): boolean {
-  return one.from?.[0]?.email === other.from?.[0]?.email && one.subject === other.subject && one.preview === other.preview;
-}
-
 export function OwnCopyBanner({ summary }: { summary: EmailSummary }): JSX.Element | null {
-  const isSentCopy = (other: EmailSummary): boolean => isInRole(other, 'sent') && looksAlike(summary, other);
+  const id = summary.messageId?.[0];
+  const isSentCopy = (other: EmailSummary): boolean => isInRole(other, 'sent') && other.messageId?.[0] === id;
 
-  if (isOutgoing(summary) || !isInRole(summary, 'inbox')) return null;
+  if (!id || isOutgoing(summary) || !isInRole(summary, 'inbox')) return null;
   if (!emailsOf(summary.threadId, summary.accountId).some(isSentCopy)) return null;
   return <Banner icon={Inbox}>{t('You were among the recipients, and this is your copy. The message was sent once.')}</Banner>;
 }

@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.BGX3L6UD.js";import"./chunk.RMKVZLF5.js";import"./chunk.O6NTHGU7.js";import"./chunk.4KLMDKWC.js";import"./chunk.E5ER3OO6.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.CAXHOYUG.js";import"./chunk.7W6UVPKE.js";import"./chunk.MGUOZJ2X.js";import"./chunk.RMKVZLF5.js";import"./chunk.O6NTHGU7.js";import"./chunk.4KLMDKWC.js";import"./chunk.E5ER3OO6.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.R4LQOBB5.js";import"./chunk.4IMO2SCJ.js";import"./chunk.6KEHFG3T.js";import"./chunk.PT63ZOMS.js";import"./chunk.SOQUFMSK.js";import"./chunk.MGUOZJ2X.js";import"./chunk.RMKVZLF5.js";import"./chunk.O6NTHGU7.js";import"./chunk.4KLMDKWC.js";import"./chunk.E5ER3OO6.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
