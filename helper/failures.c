@@ -101,7 +101,7 @@ void helper_failures_note_replaced(struct helper_failures *all, const struct hel
 void helper_failures_note(struct helper_failures *all, const struct helper_call *call, const struct failure *why)
 {
 	static const char *const losses[HELPER_TASKS] = {
-		[HELPER_VERIFY] = "one message is delivered unchecked",
+		[HELPER_VERIFY] = "one message skips some or all checks",
 		[HELPER_TOKENIZE] = "the spam filter does not learn from one message",
 		[HELPER_EXTRACT] = "one message is not indexed; searches read it instead",
 		[HELPER_REPORT] = "one report is delivered as ordinary mail",

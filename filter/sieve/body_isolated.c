@@ -158,7 +158,7 @@ static bool ask_helper(struct run *r, struct body_verdicts *v)
 	if (parse_call_run(&c) == FAIL_NONE)
 		read_verdicts(&c.reader, v);
 	else
-		run_fail(r, due->line, RUN_UNPARSED);
+		run_fail_unparsed(r, due->line);
 	parse_call_finish(&c);
 	return r->state != RUN_FAILED;
 }

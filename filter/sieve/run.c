@@ -24,6 +24,14 @@ void run_fail(struct run *r, unsigned line, const char *fmt, ...)
 	r->state = RUN_FAILED;
 }
 
+void run_fail_unparsed(struct run *r, unsigned line)
+{
+	if (r->state == RUN_FAILED)
+		return;
+	run_fail(r, line, "the server cannot parse this message");
+	r->failure.class = FAIL_CORRUPT;
+}
+
 void run_remark(struct run *r, const char *remark)
 {
 	for (size_t i = 0; i < r->n_remarks; i++)
@@ -75,7 +83,7 @@ void run_commands(struct run *r, const struct node *first)
 		else
 			run_block(r, n, &done);
 		if (parse_substitutes() != substitutes) /* no rule may discard mail for text that it did not see */
-			run_fail(r, n->line, RUN_UNPARSED);
+			run_fail_unparsed(r, n->line);
 	}
 }
 

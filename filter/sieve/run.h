@@ -58,10 +58,10 @@ struct run {
 	size_t n_remarks, room_remarks;
 };
 
-#define RUN_UNPARSED "the server cannot parse this message"
-
 /* Fails the run with the error "line …: …", worded for the user. */
 void run_fail(struct run *r, unsigned line, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
+/* Fails the run with FAIL_CORRUPT, because helpers have failed on the message. */
+void run_fail_unparsed(struct run *r, unsigned line);
 /* Adds a string literal to the remarks of the outcome. */
 void run_remark(struct run *r, const char *remark);
 /* Charges steps and checks the limits.  Returns false if the run has failed. */

@@ -124,13 +124,20 @@ static bool judges_words(struct node *n)
 	return is_on && learning_is_ready(n->learning);
 }
 
-/* False: a helper has failed, and the message goes on without results. */
-static bool verify(struct arriving *a, const struct verify_request *q, struct verify_result *out)
+/* False: a helper has failed, and the message goes on without results.  Only the words need the MIME and charset
+ * parsers, whose failure must not spare a forgery its DMARC verdict: then q->with_features is cleared. */
+static bool verify(struct arriving *a, struct verify_request *q, struct verify_result *out)
 {
 	const struct dns_source dns = { ask, a };
 	struct failure why;
+	enum fail f = helper_verify(a->worker->node->helpers, &dns, q, &a->arena, out, &why);
 
-	if (helper_verify(a->worker->node->helpers, &dns, q, &a->arena, out, &why) == FAIL_NONE) {
+	if (f == FAIL_CORRUPT && q->with_features) {
+		q->with_features = false;
+		delivery_trace_add_verdict(a->delivery, "words not checked (%s)", why.text);
+		f = helper_verify(a->worker->node->helpers, &dns, q, &a->arena, out, &why);
+	}
+	if (f == FAIL_NONE) {
 		a->origin = out->results;
 		a->detail = out->detail;
 		arc_policy_record(a->worker->node, &a->origin, a->delivery);
@@ -176,9 +183,9 @@ static void judge(struct arriving *a, const struct sender_claims *claims, struct
 
 static void verify_only_arc(struct arriving *a, struct view message)
 {
-	const struct verify_request q = { .input = { .client = { .unix_s = clock_unix_s(a->worker->node->clock) },
-						     .message = message },
-					  .arc = VERIFY_ONLY_ARC };
+	struct verify_request q = { .input = { .client = { .unix_s = clock_unix_s(a->worker->node->clock) },
+					       .message = message },
+				    .arc = VERIFY_ONLY_ARC };
 	struct verify_result verified;
 
 	(void)verify(a, &q, &verified);

@@ -215,14 +215,22 @@ void sieve_send_prepare_bounce(struct filing *f)
 static void put_notice(const struct filing *f, const struct guid *id, struct view script, const struct failure *trouble,
 		       struct buf *b)
 {
+	const bool is_unparsed = trouble->class == FAIL_CORRUPT; /* the script is not at fault */
 	const struct notice_header header = { .from_name = f->node->name,
 					      .to = f->address,
-					      .subject = VIEW("Your mail filter does not work"),
+					      .subject = is_unparsed ? VIEW("A message was not filtered")
+								     : VIEW("Your mail filter does not work"),
 					      .date_s = f->date,
 					      .id = *id,
 					      .domain = domain_of(f->address) };
 
 	notice_header_put(&header, b);
+	if (is_unparsed) {
+		buf_puts(b, "The server cannot parse a message that has just arrived, so your filters were skipped.\r\n"
+			    "The message is in INBOX, or in Junk if it is spam.  Your filters need no change.\r\n"
+			    "This notice is sent at most once a day.\r\n");
+		return;
+	}
 	buf_printf(
 		b,
 		"The script \"%.*s\" that filters your mail has an error:\r\n\r\n  %s\r\n\r\n"

@@ -16,11 +16,14 @@ from nodes import Cluster, Member, until
 from support.dns_server import DnsServer
 from support.helper_processes import as_root, has_request, named, state, writable_memory
 from support.jmap_client import Client
+from support.spam_samples import teach
 
 FAULTY = pathlib.Path(program()).resolve().parent.parent / "tests" / "program" / "posthorn-faulty"
 ATTACHMENT = random.Random(1).randbytes(100_000)
 OPAQUE = b'BODYSTRUCTURE ("application" "octet-stream" NIL NIL NIL "7bit"'
-SCRIPT = 'require "body"; if not body :contains "herons" { discard; }'
+ZONES = {"example.net": '@ TXT "v=spf1 ip4:127.0.0.1 -all"\n',
+         "strict.example": '@ TXT "v=spf1 -all"\n_dmarc TXT "v=DMARC1; p=reject"\n'}
+SCRIPT = 'require "body"; if not body :contains ["herons", "Your filters"] { discard; }'
 
 
 def faulty_node(name, **more):
@@ -108,7 +111,7 @@ class ThreeNodes(unittest.TestCase):
 class OneNode(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.dns = cls.enterClassContext(DnsServer({"example.net": '@ TXT "v=spf1 ip4:127.0.0.1 -all"\n'}))
+        cls.dns = cls.enterClassContext(DnsServer(ZONES))
 
     def setUp(self):
         self.node = self.enterContext(faulty_node("north", settings=self.dns.setting + "spam {\n  trusted = {}\n}\n"))
@@ -170,6 +173,17 @@ class OneNode(unittest.TestCase):
         self.assertEqual({"herons", "storks", "CRASH-SCAN", "LIE-SIEVE"} - set(self.node.names().values()), {"storks"})
         self.assertEqual(self.node.names(BOB), {})
         self.assertIn("line 1: the server cannot parse this message", self.node.log())
+        until("the user is told", lambda: "A message was not filtered" in self.node.names().values())
+
+    def test_a_crash_on_the_words_does_not_spare_a_forgery_its_verdict(self):
+        teach(self.node, self.node.imap())
+        with smtplib.SMTP("127.0.0.1", self.node.port["smtp"], local_hostname="client.example", timeout=CLIENT_S) as smtp:
+            forged = message("forged", "CRASH-SCAN").replace(b"sender@example.net", b"sender@strict.example")
+            with self.assertRaisesRegex(smtplib.SMTPDataError, r"^\(550.*DMARC"):
+                smtp.sendmail("sender@strict.example", [BOB], forged)
+            smtp.sendmail("sender@example.net", [BOB], message("genuine", "CRASH-SCAN"))
+        self.assertIn(b"spf=pass", fetch(self.node, 1, "BODY.PEEK[]", BOB))
+        self.assertIn("words not checked", self.node.cli("trace", "--search", "genuine").stdout)
 
     def test_without_helpers_all_that_needs_one_fails_temporarily(self):
         os.kill(self.spawner, signal.SIGKILL)
