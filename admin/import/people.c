@@ -215,15 +215,21 @@ static bool read_recipients(struct people_reader *r)
 
 /* The list. -------------------------------------------------------------------------------------------------------- */
 
+/* Below a heading too, a line without separators may have been pasted from elsewhere. */
 static enum fail read_person(struct people_reader *r, const struct csv_row *row, struct person *p, struct failure *why)
 {
-	*p = (struct person){ row->line, cell_of(r, row, PERSON_ADDRESS), name_of(r, row),
-			      cell_of(r, row, PERSON_GROUPS) };
-	if (!r->columns[PERSON_ADDRESS] && read_line(r, row, p, why) != FAIL_NONE)
+	*p = (struct person){ row->line, VIEW(""), VIEW(""), VIEW("") };
+	if (r->columns[PERSON_ADDRESS] && row->n > 1)
+		*p = (struct person){ row->line, cell_of(r, row, PERSON_ADDRESS), name_of(r, row),
+				      cell_of(r, row, PERSON_GROUPS) };
+	else if (read_line(r, row, p, why) != FAIL_NONE)
 		return FAIL_REFUSED;
 	for (size_t i = r->width; r->width > 0 && i < row->n; i++)
 		if (row->cells[i].len > 0)
 			return fail_with(why, FAIL_REFUSED, "line %u has more columns than the heading", row->line);
+	if (p->address.len == 0 && find_address(row) < row->n)
+		return fail_with(why, FAIL_REFUSED, "line %u has its address in another column than the heading says",
+				 row->line);
 	return p->address.len > 0 ? FAIL_NONE : fail_with(why, FAIL_REFUSED, "line %u has no address", row->line);
 }
 
