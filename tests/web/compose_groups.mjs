@@ -4,12 +4,16 @@ import { composerOf } from './composer.mjs';
 import { browseMail, row } from './mail.mjs';
 
 await browseMail(async (page) => {
-  const { composer, to, compose, answer, send } = composerOf(page);
+  const { composer, button, to, compose, answer, send } = composerOf(page);
 
   await answer('to the group', 'Reply all');
   await send();
   await answer('from a colleague', 'Reply');
   await send();
+  await page.locator('.message').nth(1).waitFor();
+  await page.getByRole('button', { name: 'Reply all', exact: true }).first().click();
+  await composer.getByText('This continues your own reply, which went only to').waitFor();
+  await button('Discard').click();
 
   await row(page, 'Staff meeting').click();
   await page.getByRole('button', { name: 'Decline' }).click();

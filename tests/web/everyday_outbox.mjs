@@ -10,6 +10,7 @@ await browseMail(async (page) => {
   await row(page, 'Sent to 1 of 3').click();
   await page.getByText(`Sent to ${facts.other}`, { exact: true }).waitFor();
   await page.getByText(/Not yet sent to dora@example.net.*mailbox busy/).waitFor();
+  await page.getByText('The server keeps trying to reach dora@example.net and emil@example.net.').waitFor();
   same(await page.locator('.row-count').count(), 0, 'conversations with several messages');
   await check(page, 'Outbox');
   await please('accept dora');

@@ -5,7 +5,7 @@ import { t } from '../i18n.ts';
 function labels(): [label: string, commands: RegExp][] {
   return [
     [t('Change the administrator role'), /^user set .*--admin/],
-    [t('Add people'), /^user (add|invite|import)/],
+    [t('Add or invite people'), /^user (add|invite|import)/],
     [t('Record a departure'), /^user leave/],
     [t('Remove an account'), /^user remove/],
     [t('Suspend this user'), /^user suspend/],

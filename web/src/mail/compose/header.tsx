@@ -60,6 +60,21 @@ function From({ draft }: { draft: Draft }): JSX.Element | null {
   );
 }
 
+/* After a private reply, "Reply all" is easily taken for an answer to the whole conversation. */
+function OwnReplyNotice({ draft: { to, cc, onlyRecipient } }: { draft: Draft }): JSX.Element | null {
+  if (!onlyRecipient || distinct([...to, ...cc], [onlyRecipient]).length) return null;
+  return (
+    <div class="composer-notice" role="note">
+      <Icon of={TriangleAlert} />
+      <p>
+        {t('This continues your own reply, which went only to {address}. To reach others, answer an earlier message.', {
+          address: onlyRecipient.email,
+        })}
+      </p>
+    </div>
+  );
+}
+
 /* Points out that the reply goes to a Reply-To which is not the sender. */
 function ReplyToNotice({ draft: { id, to, redirect } }: { draft: Draft }): JSX.Element | null {
   const targets = distinct(redirect?.replyTo ?? [], redirect && [redirect.sender]);
@@ -130,6 +145,7 @@ export function Header({ draft }: { draft: Draft }): JSX.Element {
         />
       </div>
       <ReplyToNotice draft={draft} />
+      <OwnReplyNotice draft={draft} />
     </>
   );
 }

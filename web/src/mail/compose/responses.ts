@@ -75,7 +75,11 @@ async function startOf(email: Email, keyword: '$answered' | '$forwarded'): Promi
   ];
 }
 
-function recipientsOf(email: Email, toAll: boolean, own?: Address): Pick<DraftStart, 'to' | 'cc' | 'redirect'> {
+function recipientsOf(
+  email: Email,
+  toAll: boolean,
+  own?: Address,
+): Pick<DraftStart, 'to' | 'cc' | 'redirect' | 'onlyRecipient'> {
   const isOwn = ({ email: address }: Address): boolean =>
     isOwnAddress(address) || isOwnAddress(address, email.accountId) || isSameAddress(address, own?.email ?? '');
   const others = (addresses?: Address[] | null): Address[] => distinct(addresses ?? []).filter((address) => !isOwn(address));
@@ -85,10 +89,13 @@ function recipientsOf(email: Email, toAll: boolean, own?: Address): Pick<DraftSt
   // A reply to the user's own message goes to its recipients, and one to a note to themselves goes back to them.
   const to = [authors, others(email.to), others(email.cc), email.from ?? []].find((list) => list.length) ?? [];
   const isRedirected = sender && replyTo.some((address) => !isSameAddress(address.email, sender.email));
+  const cc = toAll ? distinct(others([...(email.to ?? []), ...(email.cc ?? [])]), to) : [];
+  const isOwnReply = isOutgoing(email) && Boolean(email.inReplyTo?.length);
 
   return {
     to,
-    cc: toAll ? distinct(others([...(email.to ?? []), ...(email.cc ?? [])]), to) : [],
+    cc,
+    onlyRecipient: toAll && isOwnReply && to.length + cc.length === 1 ? to[0] : undefined,
     redirect: isRedirected ? { sender, replyTo } : undefined,
   };
 }

@@ -64,6 +64,7 @@ export interface Draft extends Content {
   isMinimized?: boolean;
   answers?: EmailRef & { keyword: '$answered' | '$forwarded' }; // gets the keyword when the draft is sent
   redirect?: { sender: Address; replyTo: Address[] }; // the Reply-To of the answered message is not its sender
+  onlyRecipient?: Address; // "Reply all" was used on the user's own reply, which went to nobody else
 
   revision: number; // counts the user's changes
   savedRevision: number;

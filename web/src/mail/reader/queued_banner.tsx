@@ -3,7 +3,7 @@ import { Clock } from 'lucide-static';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
-import { date } from '../../format.ts';
+import { date, join } from '../../format.ts';
 import { t } from '../../i18n.ts';
 import { loadComposer } from '../open_composer.ts';
 import { type Delivery, isScheduled, isSent, reasonOf, type Submission, useQueued } from '../queued.ts';
@@ -25,6 +25,8 @@ function describe(delivery: Delivery): string {
 }
 
 function Deliveries({ deliveries }: { deliveries: Delivery[] }): JSX.Element {
+  const waiting = deliveries.filter(({ delivered }) => delivered === 'queued').map(({ address }) => address);
+
   return (
     <>
       {!deliveries.length && t('Not sent yet')}
@@ -33,8 +35,8 @@ function Deliveries({ deliveries }: { deliveries: Delivery[] }): JSX.Element {
           <strong>{describe(delivery)}</strong> <bdi lang="en">{reasonOf(delivery)}</bdi>
         </span>
       ))}
-      {deliveries.some(({ delivered }) => delivered === 'queued') && (
-        <span class="delivery">{t('The server keeps trying. You need not send it again.')}</span>
+      {waiting.length > 0 && (
+        <span class="delivery">{t('The server keeps trying to reach {addresses}.', { addresses: join(waiting) })}</span>
       )}
     </>
   );

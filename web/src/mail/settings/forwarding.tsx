@@ -106,7 +106,7 @@ function ForwardAll({ rules: { forward }, save }: RulesProps): JSX.Element {
   }
 
   return (
-    <Section title={t('Forwarding')} lead={t('Forward all your incoming mail to another address.')}>
+    <Section title={t('Forwarding')} lead={t('Forward all incoming mail to another address.')}>
       {forward && (
         <div class="actions">
           <span class="mark good state">{t('Forwarding to {address}', { address: forward.to })}</span>

@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.5VBHAVZX.js";import"./chunk.NXB4F4GS.js";import"./chunk.2ZHPQ5MY.js";import"./chunk.4KLMDKWC.js";import"./chunk.MLXSZP54.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

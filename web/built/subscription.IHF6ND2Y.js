@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.JA55XDLE.js";import"./chunk.A5ABHRTE.js";import"./chunk.G6TL3TZH.js";import"./chunk.NXB4F4GS.js";import"./chunk.2ZHPQ5MY.js";import"./chunk.4KLMDKWC.js";import"./chunk.MLXSZP54.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.N2J6AIPU.js";import"./chunk.LBDMZ3W7.js";import"./chunk.PNIBANIF.js";import"./chunk.YD4CCHQX.js";import"./chunk.SOQUFMSK.js";import"./chunk.G6TL3TZH.js";import"./chunk.NXB4F4GS.js";import"./chunk.2ZHPQ5MY.js";import"./chunk.4KLMDKWC.js";import"./chunk.MLXSZP54.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
