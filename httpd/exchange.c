@@ -223,6 +223,8 @@ static struct http_pair copy_field(struct http_exchange *x, const char *name, st
 
 void http_add_field(struct http_exchange *x, const char *name, struct view value)
 {
+	if (x->is_refused)
+		return;
 	assert(x->n_response_fields < EXCHANGE_RESPONSE_FIELDS_MAX);
 	x->response_fields[x->n_response_fields++] = copy_field(x, name, value);
 }
@@ -231,7 +233,7 @@ void http_set_field(struct http_exchange *x, const char *name, struct view value
 {
 	struct http_pair *field = find_response_field(x, name);
 
-	if (field)
+	if (field && !x->is_refused)
 		*field = copy_field(x, name, value);
 	else
 		http_add_field(x, name, value);
@@ -381,6 +383,10 @@ static void answer_whole(struct http_exchange *x, unsigned status, const char *t
 
 void http_answer(struct http_exchange *x, unsigned status, const char *type, struct buf *body)
 {
+	if (x->is_refused) {
+		buf_release(body);
+		return;
+	}
 	release_out(x);
 	x->out = *body;
 	buf_init(body, body->max);
@@ -390,6 +396,8 @@ void http_answer(struct http_exchange *x, unsigned status, const char *type, str
 
 void http_answer_static(struct http_exchange *x, unsigned status, const char *type, struct view body)
 {
+	if (x->is_refused)
+		return;
 	release_out(x);
 	x->out = (struct buf){ .at = (uint8_t *)body.at, .len = body.len };
 	x->is_static = true;
@@ -414,6 +422,8 @@ void http_answer_text(struct http_exchange *x, unsigned status, const char *fmt,
 
 void http_begin(struct http_exchange *x, unsigned status, const char *type, uint64_t length)
 {
+	if (x->is_refused)
+		return;
 	begin_answer(x, status, type, length);
 	tell_session(x);
 }
@@ -426,8 +436,8 @@ void http_set_producer(struct http_exchange *x, struct http_producer *p)
 
 bool http_send(struct http_exchange *x, struct view piece)
 {
-	assert(x->status != 0 && !x->is_ended);
-	if (!x->session || x->head_only)
+	assert(x->status != 0 && (!x->is_ended || x->is_refused));
+	if (!x->session || x->head_only || x->is_refused)
 		return true;
 	if (x->out.len - x->at + piece.len > HTTP_HELD_MAX)
 		return false;
@@ -441,6 +451,8 @@ bool http_send(struct http_exchange *x, struct view piece)
 void http_end(struct http_exchange *x)
 {
 	assert(x->status != 0);
+	if (x->is_refused)
+		return;
 	if (x->length != HTTP_UNKNOWN && x->sent < x->length && !x->head_only)
 		x->is_aborted = true;
 	end_answer(x);
@@ -448,10 +460,21 @@ void http_end(struct http_exchange *x)
 
 void http_abort(struct http_exchange *x)
 {
+	if (x->is_refused)
+		return;
 	if (x->status == 0)
 		begin_answer(x, 500, NULL, 0);
 	x->is_aborted = true;
 	end_answer(x);
+}
+
+void exchange_refuse(struct http_exchange *x, unsigned status, const char *text)
+{
+	if (x->status == 0)
+		http_answer_text(x, status, "%s", text);
+	else if (!x->is_ended)
+		http_abort(x);
+	x->is_refused = true;
 }
 
 void exchange_pulled(struct http_exchange *x, size_t len)

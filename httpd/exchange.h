@@ -2,8 +2,8 @@
  *
  * A route has a path, its methods and its callbacks.  The session calls `begin` once the request header is complete,
  * `body` with each piece of the body, and `end` after the last piece.  Any of them may respond, or start asynchronous
- * work and respond later.  All calls here must be made on the session's thread, and none blocks.  Output for a client
- * that has disconnected is dropped.
+ * work and respond later.  All calls here must be made on the session's thread, and none blocks.  Output is dropped if
+ * the client has disconnected, or if the session has refused the request meanwhile, as for a malformed body.
  *
  *     static void hello(struct http_exchange *x)
  *     {

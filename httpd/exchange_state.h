@@ -52,6 +52,7 @@ struct http_exchange {
 	struct http_producer *producer;
 	bool is_static; /* `out` is borrowed */
 	bool is_ended, is_aborted;
+	bool is_refused; /* by the session: the route's response is dropped */
 
 	/* HTTP/2 only: */
 	int32_t stream;
@@ -68,6 +69,8 @@ struct http_exchange {
 struct http_exchange *exchange_create(struct http_session *s);
 /* Detaches the exchange from its connection or stream, and frees it unless it is held. */
 void exchange_detach(struct http_exchange **x);
+/* Responds in the route's place, or aborts a response that has begun.  The route may still be working on it. */
+void exchange_refuse(struct http_exchange *x, unsigned status, const char *text);
 /* Returns the exchange's approximate memory use in bytes. */
 size_t exchange_memory(const struct http_exchange *x);
 /* Adds a request header field, borrowing the views.  False, with nothing added, if there are too many. */

@@ -15,10 +15,7 @@ static void refuse(struct http_session *s, const struct head_error *no)
 
 	s->one.closes = true;
 	x->is_whole = true;
-	if (x->status == 0)
-		http_answer_text(x, no->status, "%s", no->words);
-	else if (!x->is_ended)
-		http_abort(x);
+	exchange_refuse(x, no->status, no->words);
 }
 
 /* The request header. ---------------------------------------------------------------------------------------------- */

@@ -246,7 +246,7 @@ static void expire_streams(struct http2 *t)
 		} else if (!x->has_head && now_ms - x->since_ms > HTTP_HEAD_TIMEOUT_MS) {
 			t->is_broken = true; /* no other frame may interrupt a header block (RFC 9113 6.10) */
 		} else if (x->status == 0 && serve_is_too_slow(x)) {
-			http_answer_text(x, 408, "The request timed out.");
+			exchange_refuse(x, 408, "The request timed out.");
 			submit(t, x);
 		}
 		if (is_needless(t, x))

@@ -1,6 +1,8 @@
 /* httpd/serve.c - routes a request, and passes its body to the route.
  *
  * Plaintext requests from remote clients are redirected to https://, unless the route allows them. */
+#include <stdio.h>
+
 #include "httpd/authority.h"
 #include "httpd/exchange_state.h"
 #include "httpd/forwarded.h"
@@ -148,7 +150,11 @@ static const struct method *find_method(struct view name)
 
 static void refuse_body(struct http_exchange *x, const struct http_route *route)
 {
-	http_answer_text(x, 413, "The request body is too large: the limit is %s.", units_size(route->body_max).s);
+	char text[96];
+
+	(void)snprintf(text, sizeof(text), "The request body is too large: the limit is %s.",
+		       units_size(route->body_max).s);
+	exchange_refuse(x, 413, text);
 }
 
 /* Returns the route that is to respond, or NULL if a response was already sent. */
@@ -211,10 +217,7 @@ static bool take_piece(struct http_exchange *x, struct view piece)
 		return false;
 	x->taken += piece.len;
 	if (x->taken > x->route->body_max) {
-		if (x->status == 0)
-			refuse_body(x, x->route);
-		else
-			http_abort(x);
+		refuse_body(x, x->route);
 		return false;
 	}
 	if (!x->route->body)

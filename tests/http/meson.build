@@ -35,6 +35,7 @@ foreach transcript : [
     'proxy',
     'proxy-host',
     'proxy-host-untrusted',
+    'refused-meanwhile',
     'routes',
     'slow',
     'streams',

@@ -7,6 +7,7 @@ import json
 import pathlib
 import re
 import smtplib
+import socket
 import ssl
 import subprocess
 import unittest
@@ -76,6 +77,13 @@ class Http(NodeCase):
         """{'name{label="value"}': number}"""
         lines = self.curl("http", "/metrics")[2].splitlines()
         return {name: int(number) for name, number in (line.rsplit(" ", 1) for line in lines if line[0] != "#")}
+
+    def test_a_malformed_body_is_refused_while_the_page_is_being_made(self):
+        for path in "/health", "/metrics":
+            with socket.create_connection(("127.0.0.1", self.node.port["http"]), CLIENT_S) as client:
+                client.sendall(f"GET {path} HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\nx\r\n".encode())
+                self.assertEqual(client.recv(12), b"HTTP/1.1 400")
+            self.assertEqual(answers(self.node.port["http"], path), 200)
 
     def test_health_answers_by_both_http_versions(self):
         for version, status in ("--http1.1", "HTTP/1.1 200 OK"), ("--http2", "HTTP/2 200 "):
