@@ -202,6 +202,14 @@ class People(unittest.TestCase):
         self.bring("kept", ADA)
         self.assertEqual((self.json("queue", "list"), self.relay.mails), ([], []))
 
+    def test_a_leavers_mail_can_go_to_their_former_group(self):
+        self.north.cli("user", "invite", "uwe")
+        self.north.cli("alias", "add", "buyers", "uwe@example.org", ADA, BOB)
+        self.assertIn("leads back", self.refusal("absence", "set", "uwe", "--forward", "buyers"))
+        self.north.cli("user", "leave", "uwe", "--forward", "buyers")
+        self.bring("for Uwe", "uwe@example.org")
+        until("the group has it", lambda: all("for Uwe" in self.north.names(user).values() for user in (ADA, BOB)))
+
     def test_nothing_of_a_leaver_works_after_a_partition(self):
         def logs_in(node, secret):
             with imaplib.IMAP4("127.0.0.1", node.port["imap"], timeout=CLIENT_S) as client:

@@ -7,6 +7,7 @@
 #include "lib/base/rfc3339.h"
 #include "lib/base/user_input.h"
 #include "mailbox/users/absence.h"
+#include "mailbox/users/groups.h"
 #include "services/system/format_check.h"
 
 #include "lib/base/banned.h"
@@ -48,8 +49,8 @@ static enum fail read_period(const struct command_args *args, int64_t now_s, str
 	return a->last_s && a->last_s < now_s ? fail_with(why, FAIL_REFUSED, "the last day has passed") : FAIL_NONE;
 }
 
-static enum fail read_forward(const struct directory *d, struct view user, struct arena *arena, struct absence *a,
-			      struct failure *why)
+static enum fail read_forward(const struct directory *d, struct view user, bool leaves_groups, struct arena *arena,
+			      struct absence *a, struct failure *why)
 {
 	struct directory_targets targets = { 0 };
 	struct address address;
@@ -64,6 +65,8 @@ static enum fail read_forward(const struct directory *d, struct view user, struc
 		return FAIL_NOTFOUND;
 	if (absence_forward_is_dead(d, a->forward))
 		return fail_with(why, FAIL_REFUSED, "nobody reads the mail of %.*s", VIEW_FMT(a->forward));
+	if (leaves_groups && directory_is_group(d, a->forward))
+		return FAIL_NONE;
 	for (unsigned i = 0; i < targets.n; i++)
 		if (view_equal(targets.at[i].user, user))
 			return fail_with(why, FAIL_REFUSED, "%.*s leads back to the user, who would get all mail twice",
@@ -71,8 +74,8 @@ static enum fail read_forward(const struct directory *d, struct view user, struc
 	return FAIL_NONE;
 }
 
-static enum fail read_absence(struct command_ctx *ctx, const struct command_args *args, struct arena *arena,
-			      struct absence *a, struct failure *why)
+static enum fail read_absence(struct command_ctx *ctx, const struct command_args *args, bool leaves_groups,
+			      struct arena *arena, struct absence *a, struct failure *why)
 {
 	struct directory_user user;
 	struct directory *d;
@@ -88,7 +91,7 @@ static enum fail read_absence(struct command_ctx *ctx, const struct command_args
 	d = ctx->host->directory(ctx->host);
 	f = command_find_user(ctx, d, args->words[0], &user, why);
 	if (f == FAIL_NONE && a->forward.len > 0)
-		f = read_forward(d, user.name, arena, a, why);
+		f = read_forward(d, user.name, leaves_groups, arena, a, why);
 	directory_unref(&d);
 	return f == FAIL_NONE ? read_period(args, clock_unix_s(ctx->host->clock), arena, a, why) : f;
 }
@@ -114,7 +117,7 @@ int command_set_absence(struct command_ctx *ctx, const struct command_args *args
 	arena_init(&arena);
 	buf_init(&value, SIZE_MAX);
 	if (format_check_cluster(ctx->host, FORMAT_ABSENCE, "an absence", &why) != FAIL_NONE ||
-	    read_absence(ctx, args, &arena, &a, &why) != FAIL_NONE) {
+	    read_absence(ctx, args, is_trial, &arena, &a, &why) != FAIL_NONE) {
 		code = command_failed(ctx, &why);
 	} else if (!is_trial) {
 		absence_put(&a, &value);
