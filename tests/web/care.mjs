@@ -26,9 +26,9 @@ async function careForDomains(page) {
 
 async function careForBans(page) {
   await open(page, 'blocked');
-  await submit(page, 'Block an address', { 'IP address or network': 'no address' }, 'Block');
+  await submit(page, 'Block an IP address', { 'IP address or network': 'no address' }, 'Block');
   await page.getByRole('alert').waitFor();
-  await submit(page, 'Block an address', { 'IP address or network': '192.0.2.7' }, 'Block');
+  await submit(page, 'Block an IP address', { 'IP address or network': '192.0.2.7' }, 'Block');
   await page.getByRole('button', { name: 'Unblock: 192.0.2.7' }).click();
   await item(page, '192.0.2.7').waitFor({ state: 'detached' });
 }

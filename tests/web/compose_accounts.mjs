@@ -7,6 +7,8 @@ await browseMail(async (page) => {
   const { composer, text, to, saved, answer, send } = composerOf(page);
   const inboxOf = (user) => page.getByRole('group', { name: user }).getByRole('link', { name: 'Inbox' });
 
+  await page.getByRole('searchbox').fill('subject:team');
+  await page.getByRole('button', { name: `1 result in ${facts.team}` }).waitFor();
   await inboxOf(facts.team).click();
   await answer('for the team', 'Reply all');
   await showsImage(text, 'code');

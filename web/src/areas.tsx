@@ -70,7 +70,7 @@ export function areas(): [Area, ...Area[]] {
         page('trace', t('Message trace'), Trace, 'trace.html'),
         page('queue', t('Queue'), Queue, 'sending.html#the-queue'),
         page('senders', t('Sender rules'), SenderRules, 'trace.html#allowing-and-blocking-senders'),
-        page('blocked', t('Blocked addresses'), Bans, 'spam.html#bans'),
+        page('blocked', t('Blocked IP addresses'), Bans, 'spam.html#bans'),
         page('relays', t('Relays'), Relays, 'sending.html#relays'),
         page('devices', t('Devices'), Devices, 'sending.html#printers-and-scanners'),
         page('reports', t('Reports'), Reports, 'reports.html'),

@@ -4,7 +4,7 @@ import type { JSX, RefObject } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 
 import { t } from '../i18n.ts';
-import { accountName, sharedMailboxIds } from './folders/tree.ts';
+import { accountName, otherAccountIds } from './folders/tree.ts';
 import { ListContextMenu, openContextMenu } from './list/context_menu.tsx';
 import { dayHeading } from './list/dates.ts';
 import { type Geometry, geometryOf } from './list/geometry.ts';
@@ -117,7 +117,7 @@ function Rows({ geometry, first, last }: { geometry: Geometry; first: number; la
 
 /* The matches in other accounts are counted above the list. */
 function noResults(): string {
-  return sharedMailboxIds().length ? t('No results in {mailbox}.', { mailbox: accountName(list.accountId) }) : t('No results.');
+  return otherAccountIds().length ? t('No results in {mailbox}.', { mailbox: accountName(list.accountId) }) : t('No results.');
 }
 
 export function List({ view }: { view: View }): JSX.Element {

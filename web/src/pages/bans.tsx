@@ -33,10 +33,10 @@ export function Bans(): JSX.Element {
   }
   return (
     <Page
-      title={t('Blocked addresses')}
+      title={t('Blocked IP addresses')}
       lead={t('Connections from these addresses are refused. Clients that guess passwords are blocked automatically.')}
     >
-      <DialogButton title={t('Block an address')} button={t('Block')} send={add} kind="main">
+      <DialogButton title={t('Block an IP address')} button={t('Block')} send={add} kind="main">
         <Field label={t('IP address or network')} name="address" required autocomplete="off" placeholder="192.0.2.7" />
         <Field
           label={t('duration|For')}
@@ -52,7 +52,7 @@ export function Bans(): JSX.Element {
       </DialogButton>
       <Table
         of={bans}
-        label={t('Blocked addresses')}
+        label={t('Blocked IP addresses')}
         empty={t('No addresses are blocked.')}
         rowKey={({ address }) => address}
         columns={[

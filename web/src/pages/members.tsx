@@ -94,7 +94,7 @@ export function teamColumns(route: string): [Column<Team>, ...Column<Team>[]] {
         </a>
       ),
     },
-    { label: t('Name'), cell: ({ full_name }) => <bdi>{full_name}</bdi> },
+    { label: t('Name'), cell: ({ full_name }) => <bdi class="unbroken">{full_name}</bdi> },
     { label: t('Members'), cell: ({ members }) => someOf(members) },
   ];
 }

@@ -90,7 +90,11 @@ export async function askDeparture({ name, sealed, suspended }: User, absence?: 
     t('End access'),
     send,
     <>
-      <p>{t('Logins, sessions, app passwords, filters and group memberships end now. No mail on the servers is deleted.')}</p>
+      <p>
+        {t(
+          'Logins, app passwords, filters, and memberships of groups and shared mailboxes end now. No mail on the servers is deleted.',
+        )}
+      </p>
       {sealed ? (
         <p>{t('This mailbox is sealed, so only its owner can export it.')}</p>
       ) : (

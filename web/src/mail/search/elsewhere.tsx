@@ -4,7 +4,8 @@ import { useCallback } from 'preact/hooks';
 
 import { plural, t } from '../../i18n.ts';
 import { useQuery } from '../../node.ts';
-import { accountName, sharedMailboxIds } from '../folders/tree.ts';
+import { accountName } from '../folders/tree.ts';
+import { sendingAccounts } from '../identities.ts';
 import { call, ownAccountId, session } from '../jmap.ts';
 import { navigate } from '../location.ts';
 import type { Id } from '../types.ts';
@@ -37,7 +38,7 @@ function Matches({ accountId }: { accountId: Id }): JSX.Element | null {
 
 export function MatchesElsewhere({ shown }: { shown: Id }): JSX.Element[] {
   session.use();
-  const searched = [ownAccountId(), ...sharedMailboxIds()];
+  const searched = [...new Set([ownAccountId(), ...sendingAccounts()])]; // also a leaver's
 
   return searched.filter((id) => id !== shown).map((id) => <Matches key={id} accountId={id} />);
 }

@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.OWODNO7Y.js";import"./chunk.HD5NZTUH.js";import"./chunk.DAHSWWD2.js";import"./chunk.4KLMDKWC.js";import"./chunk.PFB3LVHC.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

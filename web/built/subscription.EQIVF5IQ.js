@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.PSZJUTMQ.js";import"./chunk.PFTCRHQG.js";import"./chunk.XJI3KJTD.js";import"./chunk.HD5NZTUH.js";import"./chunk.DAHSWWD2.js";import"./chunk.4KLMDKWC.js";import"./chunk.PFB3LVHC.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.YE5BN2EY.js";import"./chunk.TCAMG57Q.js";import"./chunk.CPISLK4Q.js";import"./chunk.C7LZVP24.js";import"./chunk.SOQUFMSK.js";import"./chunk.XJI3KJTD.js";import"./chunk.HD5NZTUH.js";import"./chunk.DAHSWWD2.js";import"./chunk.4KLMDKWC.js";import"./chunk.PFB3LVHC.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
