@@ -38,6 +38,7 @@ await browse(async (page) => {
   await page.getByRole('heading', { name: 'Cleo <b>' }).waitFor();
 
   await open(page, 'users', 'dan@example.org');
+  await page.getByText('Replies and forwards set in webmail are not shown.').waitFor();
   await answer(page, 'Is away…', { 'Automatic reply': 'Ill today' }, 'Save');
   await page.getByRole('paragraph').getByText('Ill today').waitFor();
   await page.getByRole('button', { name: 'Is leaving…' }).click();
@@ -72,7 +73,12 @@ await browse(async (page) => {
   await page.getByText('This user has no delegates.').waitFor();
 
   await open(page, 'users', facts.user);
-  await answer(page, 'Is away…', { 'Send a copy of new mail to': 'cleo@example.org', 'Last day': '2099-03-07' }, 'Save');
+  await answer(
+    page,
+    'Change the absence…',
+    { 'Send a copy of new mail to': 'cleo@example.org', 'Last day': '2099-03-07' },
+    'Save',
+  );
   await page.getByText(/On until (March 7|7 March)/).waitFor();
   await page.goto(new URL('/mail/', facts.url).href);
   const notice = page.getByRole('link', { name: 'An absence reply or forward is on' });

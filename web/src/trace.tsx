@@ -80,8 +80,11 @@ function destinationOf({ recipient, user, target }: TraceEntry): string {
   return destination.toLowerCase() === recipient.toLowerCase() ? '' : destination;
 }
 
-function reasonOf({ reason }: TraceEntry): string {
-  return reason.replace(/(.+?)(; |$)/g, (_, clause, end) => nodePhrase(clause) + end);
+/* Another server's "try again later" must not read as advice to the user. */
+function reasonOf({ outcome, reason }: TraceEntry): string {
+  const text = reason.replace(/(.+?)(; |$)/g, (_, clause, end) => nodePhrase(clause) + end);
+
+  return outcome === 'deferred' ? t('A retry follows automatically. Cause: “{text}”', { text }) : text;
 }
 
 function Facts({ entry }: { entry: TraceEntry }): JSX.Element {
@@ -93,7 +96,7 @@ function Facts({ entry }: { entry: TraceEntry }): JSX.Element {
     [t('Subject'), entry.subject],
     [t('From'), entry.from],
     [t('Envelope sender'), entry.sender || t('(no sender)')],
-    [t('Sent by user'), entry.account],
+    [t('Sent from the account'), entry.account],
     [t('To'), entry.recipient],
     [t('Passed on to'), destinationOf(entry)],
     [t('Sending IP address'), entry.client],

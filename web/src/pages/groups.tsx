@@ -157,7 +157,9 @@ function GroupList(): JSX.Element {
   return (
     <Page
       title={t('Groups')}
-      lead={t('Each member gets a copy of the mail to a group, such as all@, and replies under their own address.')}
+      lead={t(
+        'Each member gets a copy of the mail to a group, such as all@. Replies come from the member, who can also choose the group as sender.',
+      )}
     >
       <DialogButton title={t('Add a group')} button={t('Add')} send={add} kind="main">
         <div class="beside">

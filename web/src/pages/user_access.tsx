@@ -152,8 +152,10 @@ export function Senders({ user }: { user: string }): JSX.Element {
       command="sender"
       user={user}
       title={t('Permitted senders')}
-      lead={t('The user may send as these addresses, besides their own and their aliases.')}
-      none={t('There are no further sender addresses.')}
+      lead={t(
+        'The user can already send as their aliases, their groups, and the mailboxes that they may open. Permit others here.',
+      )}
+      none={t('No other address has been permitted.')}
       action={t('Permit a sender address')}
       button={t('Add')}
       show={({ address }) => ({ title: address, words: [address] })}

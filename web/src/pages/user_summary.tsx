@@ -258,7 +258,7 @@ export function UserSummary({ user, isSelf, reload }: UserProps & { isSelf: bool
                     {absence.forward && !absence.forward_is_dead && <StandInMark address={absence.forward} />}
                   </>
                 ) : (
-                  <None />
+                  <span class="quiet">{t('None set here. Replies and forwards set in webmail are not shown.')}</span>
                 )
               }
             </Await>
@@ -270,7 +270,7 @@ export function UserSummary({ user, isSelf, reload }: UserProps & { isSelf: bool
             </ActionButton>
           )}
           <ActionButton work={() => after(askAbsence(user, absence))} about={user.left ? t('Reply and forward') : undefined}>
-            {user.left ? t('Change') : t('Is away…')}
+            {user.left ? t('Change') : absence ? t('Change the absence…') : t('Is away…')}
           </ActionButton>
         </Fact>
         <EditableFact

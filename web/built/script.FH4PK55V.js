@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.NEUZFLTG.js";import"./chunk.RZQFLRLG.js";import"./chunk.JQCU2WLO.js";import"./chunk.4KLMDKWC.js";import"./chunk.LFZEB5ZT.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.QIJGLMXT.js";import"./chunk.M5TF3VVK.js";import"./chunk.C5SKCHML.js";import"./chunk.RZQFLRLG.js";import"./chunk.JQCU2WLO.js";import"./chunk.4KLMDKWC.js";import"./chunk.LFZEB5ZT.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

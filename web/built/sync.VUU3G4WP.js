@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.TRNIK5L7.js";import"./chunk.GOQIO3NP.js";import"./chunk.ZUM5IMXI.js";import"./chunk.HYAR2MIW.js";import"./chunk.SOQUFMSK.js";import"./chunk.C5SKCHML.js";import"./chunk.RZQFLRLG.js";import"./chunk.JQCU2WLO.js";import"./chunk.4KLMDKWC.js";import"./chunk.LFZEB5ZT.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
