@@ -88,7 +88,8 @@ class People(unittest.TestCase):
         self.assertEqual([each["full_name"] for each in mixed], ["Al", "Bo", "Gül Y"])
         self.assertEqual(self.json("user", "import", given="Weiß, Anna, aw@example.org")[0]["full_name"], "Weiß, Anna")
         loose = "Name\tEmail\nRoth, Tim <tim@example.org>\nLea K;lea@example.org\nUte\tute@example.org\n"
-        self.assertEqual([each["full_name"] for each in self.json("user", "import", given=loose)], ["Roth, Tim", "Lea K", "Ute"])
+        names = [each["full_name"] for each in self.json("user", "import", given=loose)]
+        self.assertEqual(names, ["Roth, Tim", "Lea K", "Ute"])
         self.assertIn("another column", self.refusal("user", "import", given="Name;Email\nkim@example.org;\n"))
         line = 'Roe, Al <al@example.org>; "Bo B" <bo@example.org>, cy@example.org <cy@example.org>;\r\n\r\n'
         self.assertEqual([each["full_name"] for each in self.json("user", "import", given=line)], ["Roe, Al", "Bo B", ""])

@@ -76,7 +76,9 @@ function mailKeys(): Described[] {
     about(
       'undo',
       t('Time to undo sending'),
-      t('How long sent mail waits in Outbox, where its sender can still stop it. At most an hour. Webmail has its own 10 seconds.'),
+      t(
+        'How long sent mail waits in Outbox, where its sender can still stop it. At most an hour. Webmail has its own 10 seconds.',
+      ),
       'seconds',
     ),
     about('outbound_ip', t('IP versions for sending'), t('How other mail servers are contacted.'), [
