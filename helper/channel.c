@@ -33,7 +33,7 @@ static enum channel_result await(struct channel *c, short events)
 			result = CHANNEL_TIMEOUT;
 		else if (await_slice(c, events))
 			break;
-		else if (!replaced)
+		else if (!replaced && !c->keeps_thread)
 			replaced = jobs_begin_long_wait();
 	}
 	jobs_end_long_wait(replaced);

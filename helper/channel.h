@@ -22,9 +22,10 @@ enum channel_result {
 
 struct channel {
 	int fd;
-	bool has_timeout;          /* false: calls block for ever, and the next two are ignored */
+	bool has_timeout;          /* false: calls block for ever, and the next three are ignored */
 	int64_t left_us;           /* how long all further calls may wait together */
 	const atomic_bool *cancel; /* may be NULL */
+	bool keeps_thread;         /* no other thread takes the place of a job that waits for long */
 	size_t sent;               /* bytes so far */
 };
 

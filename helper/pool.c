@@ -138,9 +138,15 @@ static struct helper *choose(struct helper_pool *pool, const struct helper_call 
 	return n_own < HELPER_USER_MAX || view_equal(call->party, PARSE_INBOUND) ? best : NULL; /* (H4) */
 }
 
+/* The checks of inbound mail have a thread for each slot.  In a burst, further threads could only wait too. */
+static bool keeps_thread(const struct helper_call *call)
+{
+	return (call->task == HELPER_VERIFY || call->task == HELPER_REPORT) && view_equal(call->party, PARSE_INBOUND);
+}
+
 static struct helper *acquire(struct helper_pool *pool, const struct helper_call *call)
 {
-	int64_t patience_ms = clock_system_steady_ms() + CHANNEL_SLICE_MS;
+	int64_t patience_ms = keeps_thread(call) ? FIBER_FOREVER : clock_system_steady_ms() + CHANNEL_SLICE_MS;
 	struct jobs *replaced = NULL;
 	struct helper *h;
 
@@ -179,9 +185,11 @@ static struct channel open_channel(const struct helper *h, const struct helper_c
 {
 	const int64_t timeout_s = HELPER_TIMEOUT_S + HELPER_TIMEOUT_PER_MIB_S * (int64_t)(message_len >> 20);
 
-	return (struct channel){
-		.fd = h->fd, .has_timeout = true, .left_us = timeout_s * US_PER_S, .cancel = call->cancel
-	};
+	return (struct channel){ .fd = h->fd,
+				 .has_timeout = true,
+				 .left_us = timeout_s * US_PER_S,
+				 .cancel = call->cancel,
+				 .keeps_thread = keeps_thread(call) };
 }
 
 static enum fail cancel(struct helper_pool *pool, struct helper *h, struct failure *why)

@@ -10,7 +10,7 @@
  * (H3) A helper that was taken over sees later messages.  So it serves one role and one party, and is replaced after
  *      HELPER_CALLS_MAX calls or HELPER_AGE_MAX_S.
  * (H4) A helper that hangs delays only its own call: no user gets more than HELPER_USER_MAX helpers of a role, and a
- *      job that waits for long has another thread take its place.
+ *      job that waits for long has another thread take its place, except in the checks of inbound mail.
  *
  * Safe from any thread, but not for event loops. */
 #ifndef HELPER_POOL_H

@@ -8,15 +8,17 @@ import pathlib
 import random
 import signal
 import smtplib
+import time
 import unittest
 
 from case import ADA, BOB, CLIENT_S, PASSWORDS, message
 from node import program
 from nodes import Cluster, Member, until
 from support.dns_server import DnsServer
-from support.helper_processes import as_root, has_request, named, state, writable_memory
+from support.helper_processes import as_root, has_request, named, proc, state, writable_memory
 from support.jmap_client import Client
 from support.spam_samples import teach
+from support.waiting_case import POOL_THREADS
 
 FAULTY = pathlib.Path(program()).resolve().parent.parent / "tests" / "program" / "posthorn-faulty"
 ATTACHMENT = random.Random(1).randbytes(100_000)
@@ -232,6 +234,28 @@ class OneNode(unittest.TestCase):
         self.node.deliver(message("secret-id", "CRASH-SCAN"))
         self.assertRegex(self.node.health()["helper-failing"]["problem"], rf"a message of \d+ bytes of {ADA}")
         self.assertNotIn("secret-id", self.node.log())
+
+    def test_a_burst_that_waits_for_check_helpers_adds_no_threads(self):
+        def count_threads():
+            return len(os.listdir(proc(self.node.process.pid, "task")))
+
+        before = count_threads()
+        os.kill(self.spawner, signal.SIGSTOP)
+        try:
+            clients = [self.enterContext(smtplib.SMTP("127.0.0.1", self.node.port["smtp"], "client.example", CLIENT_S))
+                       for _ in range(3 * POOL_THREADS)]
+            for i, client in enumerate(clients):
+                client.ehlo()
+                client.mail("sender@example.net")
+                client.rcpt(ADA)
+                client.docmd("DATA")
+                client.send(message(f"burst {i}") + b".\r\n")
+            until("the checks wait", lambda: count_threads() >= before + POOL_THREADS)
+            time.sleep(0.5)  # a stand-in would start after 0.1 s
+            self.assertLess(count_threads(), before + 2 * POOL_THREADS)
+        finally:
+            os.kill(self.spawner, signal.SIGCONT)
+        self.assertEqual({client.getreply()[0] for client in clients}, {250})
 
     @as_root
     def test_stopped_helpers_delay_only_the_requests_that_need_them(self):
