@@ -3,6 +3,7 @@
 import contextlib
 import functools
 import json
+import os
 import re
 import smtplib
 import time
@@ -20,6 +21,7 @@ from support.relay import Relay
 from support.sending_node import EVE, FAY, Sender
 
 SIZE = 400_000  # bytes of an attachment
+LASTING = (".pack", ".idx", ".owners")  # a merge leaves the last beside a pack that has garbage
 
 
 class StoredOnceCase(unittest.TestCase):
@@ -49,8 +51,7 @@ class StoredOnceCase(unittest.TestCase):
     def measure(self):
         """Returns the bytes in each node's packs, on the link and in the backup."""
         self.pack()
-        packs = {node.name: until("the packs stand still", functools.partial(pack_bytes, node))
-                 for node in self.cluster.members}
+        packs = {node.name: settled_pack_bytes(node) for node in self.cluster.members}
         until("a backup is made", lambda: self.north.cli("backup", "run", check=False).returncode == 0)
         return {**packs, "link": self.on_the_link(),
                 "backup": sum(path.stat().st_size for path in self.backup.files(".pack.age"))}
@@ -85,9 +86,14 @@ def pack_bytes(node):
     listed = sorted(packs.iterdir())
     with contextlib.suppress(FileNotFoundError):
         size = sum(path.stat().st_size for path in listed if path.suffix == ".pack")
-        if listed == sorted(packs.iterdir()) and all(path.suffix in (".pack", ".idx") for path in listed):
+        if listed == sorted(packs.iterdir()) and all(path.suffix in LASTING for path in listed):
             return size
     return None
+
+
+def settled_pack_bytes(node):
+    packs = node.data / "objects" / "pack"
+    return until(lambda: f"the packs stand still: {sorted(os.listdir(packs))}", lambda: pack_bytes(node))
 
 
 class Receiving(StoredOnceCase):
