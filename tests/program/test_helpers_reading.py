@@ -8,7 +8,6 @@ import pathlib
 import random
 import signal
 import smtplib
-import time
 import unittest
 
 from case import ADA, BOB, CLIENT_S, PASSWORDS, message
@@ -250,8 +249,7 @@ class OneNode(unittest.TestCase):
                 client.rcpt(ADA)
                 client.docmd("DATA")
                 client.send(message(f"burst {i}") + b".\r\n")
-            until("the checks wait", lambda: count_threads() >= before + POOL_THREADS)
-            time.sleep(0.5)  # a stand-in would start after 0.1 s
+            until("the first checks have timed out", lambda: "helper-failed" in self.node.log())
             self.assertLess(count_threads(), before + 2 * POOL_THREADS)
         finally:
             os.kill(self.spawner, signal.SIGCONT)
