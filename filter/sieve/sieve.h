@@ -144,7 +144,7 @@ struct sieve_outcome {
 	size_t n_remember;
 	size_t header_len; /* bytes of the original header with its empty line: see `header` of an action */
 	/* The script's error, worded for the user: "line 3: …"; class FAIL_NONE on success.  After an error, the only
-	 * action is SIEVE_KEEP, and `remember` is empty. */
+	 * action is SIEVE_KEEP, and `remember` is empty.  FAIL_CORRUPT: helpers have failed on the message. */
 	struct failure failure;
 	/* Why a command was not carried out as written: distinct string literals, worded for the user. */
 	const char *const *remarks;
