@@ -1,5 +1,5 @@
 project('posthorn', 'c',
-  version: '1.0.0',
+  version: '1.1.0',
   license: 'ISC',
   meson_version: '>=1.0',
   default_options: ['c_std=c17', 'warning_level=2', 'buildtype=debugoptimized', 'b_pie=true', 'b_ndebug=false', 'b_lundef=false'])
@@ -49,6 +49,8 @@ argon2 = dependency('libargon2')
 crypt = cc.find_library('crypt')
 jansson = dependency('jansson')
 expat = dependency('expat')
+libical = cc.find_library('ical', has_headers: 'libical/ical.h') # its pkg-config file adds libraries that we do not use
+icu = dependency('icu-i18n')
 nghttp2 = dependency('libnghttp2')
 cjose = dependency('cjose')
 psl = dependency('libpsl')
@@ -67,11 +69,12 @@ gmime = dependency('gmime-3.0', required: get_option('tests'))
 # A subdirectory without a meson.build is part of the module around it.
 # `shown/MODULE` holds links to just what the module may include, so a wrong include does not compile.
 modules = [
-  'lib/base', 'lib/confine', 'lib/regex',
+  'lib/base', 'lib/confine', 'lib/regex', 'lib/xml',
   'lib/age', 'lib/net', 'lib/auth', 'lib/acme', 'lib/webpush', 'lib/webauthn', 'lib/oidc',
   'lib/mailauth', 'lib/dnscheck', 'lib/dnspublish',
   'objstore',
   'mailbox', 'mailbox/mime', 'mailbox/search',
+  'ical',
   'msgtrace',
   'reports',
   'merge',
@@ -88,6 +91,8 @@ modules = [
   'backup',
   'import/sources', 'import/host', 'import',
   'services/system', 'services/credentials', 'services/ldap', 'services/dns', 'services/bucket',
+  'groupware',
+  'davd',
   'admin',
   'node', 'node/reports', 'node/delivery', 'node/push', 'node/http',
   'main/offline', 'main',

@@ -1,22 +1,25 @@
 #include "admin/account_reading.h"
 
 #include "admin/user_words.h"
+#include "groupware/collection.h"
+#include "lib/base/user_input.h"
 #include "mailbox/seal/seal.h"
 #include "mailbox/users/released.h"
 #include "services/credentials/seal_change.h"
 
 #include "lib/base/banned.h"
 
-static enum fail open_keys(struct command_ctx *ctx, const char *user, struct source *s, struct failure *why)
+enum fail command_open_keys(struct command_ctx *ctx, struct view user, struct view secret, struct seal_keys **out,
+			    struct failure *why)
 {
 	struct seal_opened opened;
 	struct seal_account a;
-	enum fail f = seal_account_init(&a, ctx->host, view_str(user), why);
+	enum fail f = seal_account_init(&a, ctx->host, user, why);
 
 	seal_opened_init(&opened);
 	if (f == FAIL_NONE && a.slots.n > 0)
-		f = seal_open(&a, ctx->input, &opened, why);
-	s->keys = seal_keys_ref(opened.keys);
+		f = seal_open(&a, secret, &opened, why);
+	*out = seal_keys_ref(opened.keys);
 	seal_opened_finish(&opened);
 	seal_account_finish(&a);
 	return f;
@@ -29,7 +32,7 @@ enum fail command_unlock_account(struct command_ctx *ctx, const struct command_a
 	enum fail f;
 
 	if (args->given[OPTION_PASSWORD_STDIN])
-		return open_keys(ctx, args->words[0], s, why);
+		return command_open_keys(ctx, view_str(args->words[0]), ctx->input, &s->keys, why);
 	f = seal_current_key(h, s, &key, why);
 	if (f == FAIL_NONE)
 		return fail_with(
@@ -50,4 +53,38 @@ bool command_account_is_unused(struct command_ctx *ctx, const char *user)
 
 	directory_unref(&d);
 	return is_served && command_head(ctx, user, ref, &head, NULL) == FAIL_NOTFOUND;
+}
+
+/* A name counts before a title. */
+enum fail command_find_collection(struct groupware_account *a, bool is_calendar, struct view typed,
+				  struct collection **out, struct failure *why)
+{
+	const struct view wanted = text_compose(typed, &a->arena);
+	struct collection *c = NULL, *found = NULL;
+	struct collection_properties properties;
+	struct buf titles;
+	enum fail f = collection_list(a, &c, why);
+
+	buf_init(&titles, SIZE_MAX);
+	for (; c && f == FAIL_NONE; c = c->next) {
+		struct view title;
+
+		if (c->is_calendar != is_calendar)
+			continue;
+		f = collection_read_properties(c, &properties, why);
+		title = f == FAIL_NONE ? collection_property(properties, PROPERTY_TITLE) : VIEW("");
+		if (view_equal(c->name, wanted) || view_equal(collection_leaf(c->name), wanted) ||
+		    (!found && view_equal(text_compose(title, &a->arena), wanted)))
+			found = c;
+		buf_puts(&titles, titles.len > 0 ? ", " : "");
+		printable_put(&titles, title);
+	}
+	if (f == FAIL_NONE && !found)
+		f = fail_with(why, FAIL_NOTFOUND, "there is no %s %.*s; the user has: %.*s",
+			      is_calendar ? "calendar" : "address book", VIEW_FMT(view_head(typed, 100)),
+			      VIEW_FMT(buf_view(&titles)));
+	buf_finish(&titles);
+	if (f == FAIL_NONE)
+		*out = found;
+	return f;
 }

@@ -271,6 +271,8 @@ static int change_password(struct command_ctx *ctx, const struct command_args *a
 	if (code == COMMAND_DONE && is_first) {
 		char *key = key_of(ctx, op);
 
+		if (op->kind == DIRECTORY_USER_ADD && account_is_stored(ctx->host->store, view_str(key)))
+			command_err(ctx, "This user has the mail that a removed user left under the address.\n");
 		code = command_seal_new_user(ctx, key, is_hash ? VIEW_NONE : make ? buf_view(&made) : ctx->input,
 					     op->kind == DIRECTORY_USER_ADD);
 		mem_free(key);
@@ -597,8 +599,9 @@ COMMAND(user_add, "user add", HELP_USERS, NO_HOLDER,
 	.input = { READS_PASSWORD },
 	.web = { WEB_ADMINS, .changes = true },
 	.summary = "create a user",
-	.details = "USER is a mail address.  Prompts for the password.  If a removed user of the\n"
-		   "same name left mail in the store, the new user receives it.");
+	.details = "USER is a mail address.  Prompts for the password.  If a user of the same name\n"
+		   "was removed without --with-mail, the new user receives that user's mail,\n"
+		   "calendars and contacts.");
 
 COMMAND(user_remove, "user remove", HELP_USERS, HOLDER_OF_USER,
 	.run = run_user_remove, .words = "USER", .least = 1, .most = 1,

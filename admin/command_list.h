@@ -43,6 +43,7 @@
 	LOCAL(sendmail) \
 	NODE(local_sender_add) NODE(local_sender_list) NODE(local_sender_remove) \
 	NODE(shared_mailbox_add) NODE(shared_mailbox_set) NODE(shared_mailbox_list) \
+	NODE(room_add) NODE(room_list) \
 	NODE(delegate_add) NODE(delegate_list) NODE(delegate_remove) \
 	NODE(share_add) NODE(share_list) NODE(share_remove) \
 	NODE(trace) \
@@ -52,14 +53,15 @@
 	NODE(cluster_invite) NODE(cluster_join) NODE(cluster_status) NODE(cluster_address) NODE(cluster_drain) \
 	NODE(cluster_rebalance) NODE(cluster_drill) NODE(cluster_leave) NODE(cluster_remove) \
 	LOCAL(import_cpanel) LOCAL(import_dovecot) NODE(import_maildir) NODE(import_mbox) NODE(import_eml) \
-	NODE(import_imap) NODE(import_start) NODE(import_list) NODE(import_cancel) \
+	NODE(import_imap) NODE(import_ics) NODE(import_vcf) NODE(import_dav) \
+	NODE(import_start) NODE(import_list) NODE(import_cancel) \
 	NODE(log) \
 	NODE(search) \
 	NODE(show) \
 	NODE(deleted) \
 	NODE(undelete) \
 	NODE(restore) \
-	NODE(export_maildir) NODE(export_mbox) NODE(export_tar) \
+	NODE(export_maildir) NODE(export_mbox) NODE(export_tar) NODE(export_ics) NODE(export_vcf) \
 	LOCAL(sieve_check) NODE(sieve_put) NODE(sieve_activate) NODE(sieve_get) NODE(sieve_list) NODE(sieve_remove) \
 	NODE(purge) \
 	NODE(queue_list) NODE(queue_show) NODE(queue_retry) NODE(queue_drop) NODE(queue_hold) \
@@ -173,6 +175,10 @@
 	OPTION(OPTION_HOST_ROOT, "--root", "PATH", "where the old host's files are mounted or copied", \
 	       FIELD(old_host.root)) \
 	OPTION(OPTION_INTO, "--folder", "NAME", "import into this mailbox, or below it", FIELD(folder)) \
+	OPTION(OPTION_INTO_COLLECTION, "--collection", "NAME", "import into this calendar or address book", \
+	       FIELD(folder), .once = true) \
+	OPTION(OPTION_COLLECTION, "--collection", "NAME", "only this calendar or address book", FIELD(folder), \
+	       .once = true) \
 	OPTION(OPTION_AS, "--as", "NAME", "the user name on the source server, if it differs", FIELD(as)) \
 	OPTION(OPTION_MASTER, "--master", "NAME", "log in as this master user", FIELD(master)) \
 	OPTION(OPTION_TOKEN_STDIN, "--token-stdin", NULL, "log in with an OAuth access token from standard input") \

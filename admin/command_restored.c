@@ -111,7 +111,7 @@ static enum fail renew_user(struct renewing *r, struct view user, struct failure
 	if (f != FAIL_NONE) {
 		fail_prefix(why, "%.*s", VIEW_FMT(user));
 	} else if (!view_equal(user, CLUSTER_HOME)) {
-		r->mailboxes += home_mailboxes(next);
+		r->mailboxes += home_mailboxes(next, WITH_COLLECTIONS);
 		r->people++;
 	}
 	home_unref(&next);

@@ -118,7 +118,7 @@ enum command_cli {
 	CLI_OWN_PARSER, /* run_local gets the arguments unparsed */
 	CLI_SCRIPT,     /* reads a Sieve script into ctx->input */
 	CLI_LIST,       /* reads the text file in the first argument into ctx->input */
-	CLI_IMPORT,     /* reads mail in `format`, and sends it to the node (import/protocol.h) */
+	CLI_IMPORT,     /* reads data in `format`, and sends it to the node (import/protocol.h) */
 	CLI_EXPORT,     /* unpacks the command's output, a tar archive, into `format` */
 };
 
@@ -130,6 +130,9 @@ enum command_format {
 	MAIL_IN_IMAP,
 	MAIL_IN_CPANEL,
 	MAIL_IN_DOVECOT,
+	COLLECTIONS_IN_ICS,
+	COLLECTIONS_IN_VCF,
+	COLLECTIONS_IN_DAV,
 };
 
 struct cli;

@@ -612,15 +612,6 @@ enum fail control_talk_on(int fd, int argc, const char *const *argv, struct cont
 	return f;
 }
 
-enum fail control_talk_open(const char *data, int argc, const char *const *argv, struct control_talk **out,
-			    struct failure *why)
-{
-	int fd = -1;
-	enum fail f = control_connect(data, &fd, why);
-
-	return f == FAIL_NONE ? control_talk_on(fd, argc, argv, out, why) : f;
-}
-
 void control_talk_close(struct control_talk **at)
 {
 	struct control_talk *t = *at;

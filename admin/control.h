@@ -46,10 +46,7 @@ FAIL_CHECK enum fail control_ask_on(int fd, int argc, const char *const *argv, s
 
 /* A call that goes on: a command that takes frames. */
 struct control_talk;
-/* As control_call. */
-FAIL_CHECK enum fail control_talk_open(const char *data, int argc, const char *const *argv, struct control_talk **out,
-				       struct failure *why);
-/* The same over a socket, taken over, whose other end control_serve has. */
+/* As control_call, over a socket, taken over, whose other end control_serve has. */
 FAIL_CHECK enum fail control_talk_on(int fd, int argc, const char *const *argv, struct control_talk **out,
 				     struct failure *why);
 /* The two halves of control_talk_on, for two processes: the one that talks cannot choose the command.  The first closes

@@ -29,11 +29,11 @@ enum fail command_find_mailbox(struct home *h, struct source *s, struct view typ
 			       struct failure *why)
 {
 	struct arena arena;
-	enum fail f = home_find(h, s, typed, out, why);
+	enum fail f = home_find_any(h, s, typed, out, why);
 
 	arena_init(&arena);
 	if (f == FAIL_NOTFOUND)
-		f = home_find(h, s, text_compose(typed, &arena), out, why);
+		f = home_find_any(h, s, text_compose(typed, &arena), out, why);
 	arena_finish(&arena);
 	return f;
 }

@@ -97,7 +97,8 @@ const char *typos_similar_name(const struct directory *d, struct view address, s
 	return near.is_near && near.distance > 0 ? compose(view_str(near.word), a.domain, arena) : NULL;
 }
 
-const char *typos_in_our_domain(const struct directory *d, struct view address, struct arena *arena)
+/* Returns the same address in a local domain that is one keystroke away from its own, or NULL. */
+static const char *typos_in_our_domain(const struct directory *d, struct view address, struct arena *arena)
 {
 	struct near near = { 0 };
 	struct address a;

@@ -15,9 +15,6 @@ FAIL_CHECK enum fail typos_check_host(struct view host, struct failure *why);
 /* Returns the user or alias that an unknown local address resembles, in `arena`, or NULL. */
 const char *typos_similar_name(const struct directory *d, struct view address, struct arena *arena);
 
-/* Returns the same address in a local domain that is one keystroke away from its own, or NULL. */
-const char *typos_in_our_domain(const struct directory *d, struct view address, struct arena *arena);
-
 /* Improves `why` of a directory op that failed, if one of the op's addresses has such a mistake. */
 void typos_explain(const struct directory *d, const struct directory_op *op, struct failure *why);
 

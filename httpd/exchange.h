@@ -31,11 +31,18 @@ enum http_method {
 	HTTP_PATCH = 8,
 	HTTP_DELETE = 16,
 	HTTP_OPTIONS = 32, /* answered by the session unless the route accepts it */
+	/* WebDAV (RFC 4918 9, RFC 3253 3.6, RFC 4791 5.3.1): */
+	HTTP_PROPFIND = 64,
+	HTTP_PROPPATCH = 128,
+	HTTP_REPORT = 256,
+	HTTP_MKCOL = 512,
+	HTTP_MKCALENDAR = 1024,
+	HTTP_MOVE = 2048,
 };
 
 struct http_route {
 	const char *path; /* "/health"; with a trailing '/', a prefix.  The longest match wins */
-	unsigned methods; /* bit mask of enum http_method */
+	unsigned methods; /* bit mask of enum http_method; routes with different methods may have the same path */
 	bool any_case;    /* match the path case-insensitively */
 	bool in_clear;    /* serve remote clients without TLS instead of redirecting to https:// */
 	bool endless;     /* responses may stream indefinitely; they are cut off at shutdown */

@@ -155,6 +155,8 @@ static const char *reason_phrase(unsigned status)
 		{ 202, "Accepted" },
 		{ 204, "No Content" },
 		{ 206, "Partial Content" },
+		{ 207, "Multi-Status" },
+		{ 301, "Moved Permanently" },
 		{ 302, "Found" },
 		{ 303, "See Other" },
 		{ 304, "Not Modified" },
@@ -178,6 +180,7 @@ static const char *reason_phrase(unsigned status)
 		{ 501, "Not Implemented" },
 		{ 503, "Service Unavailable" },
 		{ 505, "HTTP Version Not Supported" },
+		{ 507, "Insufficient Storage" },
 	};
 
 	for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++)

@@ -16,8 +16,11 @@ static const struct method {
 	const char *name;
 	enum http_method method;
 } methods[] = {
-	{ "GET", HTTP_GET },     { "HEAD", HTTP_GET },      { "POST", HTTP_POST },       { "PUT", HTTP_PUT },
-	{ "PATCH", HTTP_PATCH }, { "DELETE", HTTP_DELETE }, { "OPTIONS", HTTP_OPTIONS },
+	{ "GET", HTTP_GET },         { "HEAD", HTTP_GET },          { "POST", HTTP_POST },
+	{ "PUT", HTTP_PUT },         { "PATCH", HTTP_PATCH },       { "DELETE", HTTP_DELETE },
+	{ "OPTIONS", HTTP_OPTIONS }, { "PROPFIND", HTTP_PROPFIND }, { "PROPPATCH", HTTP_PROPPATCH },
+	{ "REPORT", HTTP_REPORT },   { "MKCOL", HTTP_MKCOL },       { "MKCALENDAR", HTTP_MKCALENDAR },
+	{ "MOVE", HTTP_MOVE },
 };
 
 #define N_METHODS (sizeof(methods) / sizeof(methods[0]))
@@ -76,25 +79,36 @@ static bool fits(const struct http_route *route, struct view path)
 	return own.at[own.len - 1] == '/' && own.len > 1 ? view_starts(path, own) : view_equal(path, own);
 }
 
-static const struct http_route *find_route(const struct http_settings *settings, struct view path)
+static size_t rank(const struct http_route *route, enum http_method method)
+{
+	return 2 * strlen(route->path) + ((route->methods & method) != 0);
+}
+
+static const struct http_route *find_route(const struct http_settings *settings, const struct http_request *r)
 {
 	const struct http_route *best = NULL;
 
 	for (unsigned i = 0; i < settings->n_routes; i++)
-		if (fits(&settings->routes[i], path) &&
-		    (!best || strlen(settings->routes[i].path) > strlen(best->path)))
+		if (fits(&settings->routes[i], r->path) &&
+		    (!best || rank(&settings->routes[i], r->method) > rank(best, r->method)))
 			best = &settings->routes[i];
 	return best;
 }
 
+/* Lists the methods of all routes with that route's path; without a route, of the whole server. */
 static void set_allow(struct http_exchange *x, const struct http_route *route)
 {
+	const struct http_settings *settings = x->session->settings;
+	unsigned allowed = route ? 0 : ~0u;
 	struct buf allow;
 
+	for (unsigned i = 0; route && i < settings->n_routes; i++)
+		if (strcmp(settings->routes[i].path, route->path) == 0)
+			allowed |= settings->routes[i].methods;
 	buf_init(&allow, 128);
 	buf_puts(&allow, "OPTIONS");
 	for (size_t i = 0; i < N_METHODS; i++)
-		if (methods[i].method != HTTP_OPTIONS && (!route || route->methods & methods[i].method))
+		if (methods[i].method != HTTP_OPTIONS && allowed & methods[i].method)
 			buf_printf(&allow, ", %s", methods[i].name);
 	http_set_field(x, "Allow", buf_view(&allow));
 	buf_finish(&allow);
@@ -174,7 +188,7 @@ static const struct http_route *admit(struct http_exchange *x, const struct head
 		http_answer_text(x, 400, "The request URI or the host name is malformed.");
 		return NULL;
 	}
-	route = find_route(x->session->settings, r->path);
+	route = find_route(x->session->settings, r);
 	if (route && route->set_fields)
 		route->set_fields(x);
 	if (r->method == HTTP_OPTIONS && !(route && route->methods & HTTP_OPTIONS)) {

@@ -98,7 +98,7 @@ static void find_parents(struct names *n)
 void names_gather(struct names *out, const struct home *h)
 {
 	*out = (struct names){ 0 };
-	for (unsigned i = 0; i < home_mailboxes(h); i++)
+	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL); i++)
 		add(out, (struct name){ .name = home_mailbox_name(h, i), .mailbox = i });
 	for (unsigned i = 0; i < home_subscriptions(h); i++)
 		add(out,

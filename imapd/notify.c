@@ -202,7 +202,7 @@ static enum run tell_all(struct imap_session *s, struct beginning *b, struct buf
 {
 	const struct notify *n = b->notify;
 
-	for (; b->at < home_mailboxes(n->listed); b->at++) {
+	for (; b->at < home_mailboxes(n->listed, ONLY_MAIL); b->at++) {
 		if (session_is_full(out) || session_is_late(s))
 			return RUN_MORE;
 		if (notify_put_initial(s, &n->command.notify, n->listed, b->at, out) != FAIL_NONE)

@@ -228,7 +228,7 @@ static void put_changed(void *ctx, struct mailbox *m)
 /* Reports the names that no longer exist, unless the mailbox was renamed. */
 static void put_deleted(struct diff *d)
 {
-	for (unsigned i = 0; i < home_mailboxes(d->was); i++) {
+	for (unsigned i = 0; i < home_mailboxes(d->was, ONLY_MAIL); i++) {
 		const struct view name = home_mailbox_name(d->was, i);
 		const struct mailbox_info *was;
 		struct mailbox *m;
@@ -278,7 +278,7 @@ enum fail notify_put_changes(struct imap_session *s, const struct imap_notify *a
 	struct failure why;
 
 	buf_init(&responses, SIZE_MAX);
-	if (events != 0 && found(&d, home_changed(is, was, d.source, put_changed, &d, &why))) {
+	if (events != 0 && found(&d, home_changed(is, was, ONLY_MAIL, d.source, put_changed, &d, &why))) {
 		if (events & NOTIFY_NAME)
 			put_deleted(&d);
 		put_subscriptions(&d, is, was);

@@ -111,6 +111,8 @@ static enum fail read_blob(struct reading *r, struct failure *why)
 	if (r->octets.len > 0)
 		return FAIL_NONE;
 	r->blob = r->message->blob;
+	if (!r->elsewhere && read_ahead_take(&r->session->read_ahead, &r->blob, &r->octets))
+		return FAIL_NONE;
 	return reading_whole(r, &r->octets, why);
 }
 
@@ -321,6 +323,7 @@ void reading_parse_ahead(const struct reading *r, const struct walk *walk,
 
 	if (!parse_batch_is_due(&s->parsing))
 		return;
+	read_ahead_finish(&s->read_ahead);
 	reading_init(&next, s);
 	next.only_local = true;
 	for (unsigned i = 0; i < AHEAD_MAX && source->n_missing == 0 && !session_is_late(s); i++) {
@@ -331,6 +334,8 @@ void reading_parse_ahead(const struct reading *r, const struct walk *walk,
 		parse_scope_enter_deferred(&scope, &s->parsing);
 		attempt(ctx, &next);
 		parse_scope_leave(&scope);
+		if (next.octets.len > 0)
+			read_ahead_keep(&s->read_ahead, &next.blob, &next.octets);
 	}
 	reading_finish(&next);
 }

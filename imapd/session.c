@@ -52,6 +52,7 @@ static void end_work(struct imap_session *s)
 	s->has_followed = false;
 	renumberings_finish(&s->followed);
 	parse_batch_finish(&s->parsing);
+	read_ahead_finish(&s->read_ahead);
 	s->parses_selected = false;
 	news_finish(s);
 	imap_command_finish(&s->command);

@@ -24,6 +24,7 @@
 #include "imapd/lex.h"
 #include "imapd/news.h"
 #include "imapd/ranges.h"
+#include "imapd/read_ahead.h"
 #include "imapd/rights.h"
 #include "imapd/run.h"
 #include "imapd/shown.h"
@@ -80,6 +81,7 @@ struct imap_session {
 	struct summary_reader summaries;
 	bool reads_summaries; /* `summaries` is open: within a step */
 	struct parse_batch parsing; /* what the command has asked of helpers */
+	struct read_ahead read_ahead;
 	bool parses_selected;       /* … about the selected mailbox, whichever account the command is for */
 	struct oid stuck;     /* first of what was missing the last time … */
 	unsigned stuck_times; /* … and so often without getting on */

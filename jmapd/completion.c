@@ -4,11 +4,10 @@
 #include "jmapd/identity.h"
 #include "jmapd/memory.h"
 #include "jmapd/overview.h"
-#include "jmapd/principal.h"
-#include "mailbox/alias_rule.h"
 #include "mailbox/mime/address.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/subaddress.h"
+#include "mailbox/users/colleagues.h"
 #include "mailbox/users/groups.h"
 #include "mailbox/users/senders.h"
 
@@ -36,7 +35,7 @@ static bool contains_nocase(struct view text, struct view wanted)
 struct colleagues {
 	struct directory *directory;
 	struct source local; /* a thin node does not fetch an account for a name */
-	struct view domain, text;
+	struct view text;
 	uint64_t limit;
 	json_t *list;
 	bool has_more;
@@ -62,27 +61,20 @@ static json_t *describe_alias(const struct directory *d, struct view address, st
 			 json_of_text(address), "isGroup", directory_is_group(d, address) ? json_true() : NULL);
 }
 
-static void add_colleagues(struct colleagues *found, enum directory_table table)
+static void add_colleagues(struct colleagues *found, struct view user)
 {
-	const struct directory *d = found->directory;
-	const bool is_user = table == DIRECTORY_USERS;
+	const struct colleague_viewer viewer = { user, found->login->is_restricted };
+	struct colleague c;
 
-	for (size_t i = 0; i < directory_count(d, table) && !found->has_more; i++) {
-		const struct record *r = directory_record(d, table, i);
-		const struct view address = is_user ? directory_record_address(d, r) : r->name;
-		const struct view full_name = principal_full_name(found->login, r);
-
-		/* A catch-all is not an address, and an alias with the name of a user has been listed. */
-		if (!view_equal(domain_of(address), found->domain) ||
-		    !(contains_nocase(address, found->text) || contains_nocase(full_name, found->text)) ||
-		    (!is_user && (address.at[0] == '@' || alias_is_pattern(address) || alias_has_only_actions(r) ||
-				  directory_match(d, address) != DIRECTORY_MATCH_ALIAS)))
+	for (size_t at = 0; colleague_next(found->directory, &viewer, &at, &c);) {
+		if (!contains_nocase(c.address, found->text) && !contains_nocase(c.full_name, found->text))
 			continue;
 		found->has_more = json_array_size(found->list) == found->limit;
 		if (found->has_more)
 			return;
-		(void)json_array_append_new(found->list, is_user ? describe_user(found, r, address, full_name)
-								 : describe_alias(d, address, full_name));
+		(void)json_array_append_new(found->list,
+					    c.is_user ? describe_user(found, c.record, c.address, c.full_name)
+						      : describe_alias(found->directory, c.address, c.full_name));
 	}
 }
 
@@ -97,11 +89,9 @@ void colleague_query(struct call *c)
 	if (c->error)
 		return;
 	found.directory = c->host->directory(c->host);
-	found.domain = domain_of(directory_address(found.directory, c->host->user));
 	found.list = json_array();
 	source_blocking(&found.local, c->host->source->store);
-	add_colleagues(&found, DIRECTORY_USERS);
-	add_colleagues(&found, DIRECTORY_ALIASES);
+	add_colleagues(&found, c->host->user);
 	directory_unref(&found.directory);
 	call_count_answer(c, found.list);
 	(void)json_object_set_new(c->out, "list", found.list);

@@ -105,7 +105,7 @@ enum fail email_index_changes(const struct email_index *m, struct home *was, str
 	enum fail f = FAIL_NONE;
 
 	*out = (struct mail_changes){ 0 };
-	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(was); i++) {
+	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(was, ONLY_MAIL); i++) {
 		struct mailbox *old;
 		const struct email_index_mailbox *new;
 

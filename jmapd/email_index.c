@@ -77,14 +77,14 @@ static void set_boxes(struct email_index *m, struct email_index_mailbox *boxes, 
 static enum fail find_boxes(const struct email_index *m, struct home *h, struct source *s,
 			    struct email_index_mailbox **out, unsigned *n, struct failure *why)
 {
-	struct email_index_mailbox *boxes = mem_array(m->n_boxes + home_mailboxes(h) + 1, sizeof(boxes[0]));
+	struct email_index_mailbox *boxes = mem_array(m->n_boxes + home_mailboxes(h, ONLY_MAIL) + 1, sizeof(boxes[0]));
 
 	*n = m->n_boxes;
 	for (unsigned i = 0; i < m->n_boxes; i++) {
 		boxes[i] = m->boxes[i];
 		boxes[i].mailbox = NULL;
 	}
-	for (unsigned i = 0; i < home_mailboxes(h); i++) {
+	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL); i++) {
 		struct mailbox *mailbox;
 		enum fail f = home_mailbox(h, s, i, &mailbox, why);
 		unsigned at;

@@ -158,11 +158,13 @@ struct jmap_state {
 	uint64_t modseq;      /* identifies the account state */
 	uint64_t came;        /* changes whenever messages are added to a mailbox */
 	uint64_t preferences; /* changes whenever the Preferences do */
+	uint64_t collections; /* for an event stream to set: counts changes of calendars and address books */
 };
 FAIL_CHECK enum fail jmap_state_read(struct home *h, struct source *s, struct jmap_state *out, struct failure *why);
 
 /* Parses the types that a client subscribes to, "Email,Mailbox" or "*", into a bit mask.  Ignores unknown types. */
 unsigned jmap_push_types(struct view names);
+#define JMAP_PUSH_COLLECTIONS (1u << 16) /* webmail's type "Collections", which "*" does not include */
 /* Returns a new StateChange (7.1) for these types, or NULL if none of them has changed. */
 json_t *jmap_state_change(struct view user, unsigned types, const struct jmap_state *was, const struct jmap_state *is);
 

@@ -199,9 +199,9 @@ bool jmap_mailbox_diff(struct call *c, struct home *was, struct jmap_mailbox_dif
 	enum fail f = find_touched(c, was, touched, &why);
 
 	*out = (struct jmap_mailbox_diff){ json_array(), json_array(), json_array(), false };
-	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(c->mails->home); i++)
+	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(c->mails->home, ONLY_MAIL); i++)
 		f = note_box(c, was, i, touched, out, &why);
-	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(was); i++) {
+	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(was, ONLY_MAIL); i++) {
 		f = home_mailbox(was, c->host->source, i, &old, &why);
 		if (f == FAIL_NONE && !email_index_find_mailbox(c->mails, &mailbox_info(old)->id))
 			(void)json_array_append_new(out->destroyed, id_of_box(&mailbox_info(old)->id));

@@ -289,7 +289,7 @@ static void plan_creation(struct call *c, const char *key, const json_t *asked, 
 	name = buf_view(&buffer);
 	if (mailbox_name_check_new(name, NULL) == FAIL_NONE && !email_index_find_named(c->mails, name) &&
 	    !json_object_getn(planned, (const char *)name.at, name.len) &&
-	    home_mailboxes(c->mails->home) + json_object_size(planned) < MAILBOXES_MAX) {
+	    home_mailboxes(c->mails->home, ONLY_MAIL) + json_object_size(planned) < MAILBOXES_MAX) {
 		(void)op_batch_add(batch, &(struct op_step){ .kind = OP_CREATE, .name = name });
 		(void)op_batch_add(batch, &(struct op_step){ .kind = OP_SUBSCRIBE, .name = name, .on = on });
 		(void)json_object_setn_new(planned, (const char *)name.at, name.len, json_string(key));

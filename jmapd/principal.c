@@ -8,7 +8,7 @@
 
 #include "jmapd/session.h"
 #include "lib/base/user_input.h"
-#include "mailbox/users/full_name.h"
+#include "mailbox/users/colleagues.h"
 
 #include "lib/base/banned.h"
 
@@ -45,8 +45,7 @@ bool principal_of_id(const struct directory *d, struct view id, struct directory
 
 struct view principal_full_name(const struct jmap_login *login, const struct record *user)
 {
-	return !login->is_restricted || view_equal(user->name, login->user) ? record_value(user, FULL_NAME_KEY)
-									    : VIEW_NONE;
+	return colleague_full_name(&(struct colleague_viewer){ login->user, login->is_restricted }, user);
 }
 
 /* The directory, and the accounts that the user can access. */

@@ -15,7 +15,8 @@ static const char *const types[] = { "Mailbox", "Email", "Thread", "EmailSubmiss
 #define DELIVERY    (1u << (N_TYPES - 1))
 #define SESSION     (1u << N_TYPES)
 
-#define SESSION_TYPE "ShareNotification" /* share_notification.c */
+#define SESSION_TYPE     "ShareNotification" /* share_notification.c */
+#define COLLECTIONS_TYPE "Collections"
 
 unsigned jmap_push_types(struct view names)
 {
@@ -29,6 +30,8 @@ unsigned jmap_push_types(struct view names)
 				mask |= 1u << i;
 		if (view_equal(name, VIEW(SESSION_TYPE)) || view_equal(name, VIEW("*")))
 			mask |= SESSION;
+		if (view_equal(name, VIEW(COLLECTIONS_TYPE)))
+			mask |= JMAP_PUSH_COLLECTIONS;
 	}
 	return mask;
 }
@@ -54,7 +57,7 @@ enum fail jmap_state_read(struct home *h, struct source *s, struct jmap_state *o
 {
 	struct jmap_state state = { .modseq = home_modseq(h), .preferences = preferences_version(h) };
 
-	for (unsigned i = 0; i < home_mailboxes(h); i++) {
+	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL); i++) {
 		struct mailbox *m;
 		enum fail f = home_mailbox(h, s, i, &m, why);
 
@@ -72,6 +75,9 @@ json_t *jmap_state_change(struct view user, unsigned mask, const struct jmap_sta
 	char account[JMAP_ACCOUNT_LEN + 1];
 	json_t *changed = json_object();
 
+	if (mask & JMAP_PUSH_COLLECTIONS && was->collections != is->collections)
+		(void)json_object_set_new(changed, COLLECTIONS_TYPE,
+					  json_sprintf("%llu", (unsigned long long)is->collections));
 	if (was->modseq == is->modseq)
 		mask &= DELIVERY;
 	if (was->came == is->came)

@@ -6,9 +6,10 @@
 
 #include "lib/base/banned.h"
 
-#define GRANTS   "acl/"     /* followed by the mailbox id, '/' and the grantee */
-#define REMOVALS "acl-end/" /* the same; each revocation has a new random value */
-#define KNOWN    8u         /* bytes of the hash */
+#define GRANTS        "acl/"     /* followed by the mailbox id, '/' and the grantee */
+#define REMOVALS      "acl-end/" /* the same; each revocation has a new random value */
+#define ON_COLLECTION "collection"
+#define KNOWN         8u /* bytes of the hash */
 
 /* Rights. ---------------------------------------------------------------------------------------------------------- */
 
@@ -142,7 +143,8 @@ static bool read_line(const struct home_line *l, struct line *out)
 		return false;
 	out->grant.who = name;
 	out->grant.since = (int64_t)since;
-	out->known = rest;
+	out->known = view_cut(&rest, ' ');
+	out->grant.is_on_collection = view_equal(rest, VIEW(ON_COLLECTION));
 	return true;
 }
 
@@ -207,13 +209,28 @@ unsigned acl_rights(const struct home *h, const struct guid *mailbox, const stru
 	return l && read_line(l, &line) && is_for(&line, person) && counts(h, &line) ? line.grant.rights : 0;
 }
 
+unsigned acl_collection_rights(const struct home *h, const struct guid *collection, const struct acl_person *person,
+			       struct view domain)
+{
+	struct buf everyone;
+	unsigned rights;
+
+	buf_init(&everyone, SIZE_MAX);
+	buf_printf(&everyone, "@%.*s", VIEW_FMT(domain));
+	rights = acl_rights(h, collection, person) |
+		 acl_rights(h, collection, &(struct acl_person){ .name = buf_view(&everyone) });
+	buf_finish(&everyone);
+	return rights;
+}
+
 bool acl_shares_any(const struct home *h, const struct acl_person *person)
 {
 	const struct line_range grants = home_line_range(h, "setting", VIEW(GRANTS));
 	struct line line;
 
 	for (unsigned i = grants.first; i < grants.end; i++)
-		if (read_line(home_line_at(h, i), &line) && is_for(&line, person) && counts(h, &line))
+		if (read_line(home_line_at(h, i), &line) && !line.grant.is_on_collection && is_for(&line, person) &&
+		    counts(h, &line))
 			return true;
 	return false;
 }
@@ -264,6 +281,8 @@ static void put_grant(struct buf *out, const struct home *h, const struct guid *
 	buf_decimal(out, (uint64_t)g->since);
 	buf_putc(out, ' ');
 	put_known(out, h, mailbox, g->who);
+	if (g->is_on_collection)
+		buf_puts(out, " " ON_COLLECTION);
 }
 
 static struct op *setting(const char *kind, const struct guid *mailbox, struct view who, const struct buf *value)
@@ -280,18 +299,31 @@ static struct op *setting(const char *kind, const struct guid *mailbox, struct v
 }
 
 /* The user may have been created on a node whose clock was ahead. */
-struct op *acl_op_grant(const struct home *h, const struct guid *mailbox, const struct acl_person *person,
-			unsigned rights, int64_t now)
+static struct op *grant_op(const struct home *h, const struct guid *mailbox, const struct acl_person *person,
+			   struct acl_grant grant)
 {
-	const struct acl_grant grant = { person->name, rights, now > person->created ? now : person->created };
 	struct buf value;
 	struct op *op;
 
+	if (grant.since < person->created)
+		grant.since = person->created;
 	buf_init(&value, SETTING_LEN_MAX);
 	put_grant(&value, h, mailbox, &grant);
 	op = setting(GRANTS, mailbox, person->name, &value);
 	buf_finish(&value);
 	return op;
+}
+
+struct op *acl_op_grant(const struct home *h, const struct guid *mailbox, const struct acl_person *person,
+			unsigned rights, int64_t now)
+{
+	return grant_op(h, mailbox, person, (struct acl_grant){ person->name, rights, now, false });
+}
+
+struct op *acl_op_grant_collection(const struct home *h, const struct guid *collection, const struct acl_person *person,
+				   unsigned rights, int64_t now)
+{
+	return grant_op(h, collection, person, (struct acl_grant){ person->name, rights, now, true });
 }
 
 struct op *acl_op_revoke(const struct guid *mailbox, struct view who, const struct guid *seed)
@@ -368,7 +400,7 @@ enum fail acl_account_view(struct home *h, struct source *s, const struct acl_pe
 	enum fail worst = FAIL_NONE;
 
 	drop_lines(view);
-	for (unsigned i = home_mailboxes(h); i-- > 0;) {
+	for (unsigned i = home_mailboxes(h, WITH_COLLECTIONS); i-- > 0;) {
 		struct view name = home_entry_at(h, i)->name;
 		struct mailbox *m;
 		enum fail f = home_find(h, s, name, &m, why);
@@ -418,7 +450,7 @@ enum fail acl_guest_state(struct home *h, struct source *s, const struct acl_per
 		struct line line;
 
 		if (!read_line(home_line_at(h, i), &line) || !(line.grant.rights & ACL_LOOKUP) ||
-		    !is_for(&line, person) || !counts(h, &line))
+		    line.grant.is_on_collection || !is_for(&line, person) || !counts(h, &line))
 			continue;
 		f = home_find_id(h, s, &line.mailbox, &m, why);
 		if (f == FAIL_NONE)
@@ -465,7 +497,7 @@ enum fail acl_guest_view(struct home *h, struct source *s, const struct acl_pers
 	view->n_tables = 0;
 	if (home_table_id(h, THREADS_TABLE, &threads)) /* a message has one thread id for everybody */
 		(void)home_put_table(view, THREADS_TABLE, &threads);
-	for (unsigned i = 0; i < home_mailboxes(view); i++) {
+	for (unsigned i = 0; i < home_mailboxes(view, WITH_COLLECTIONS); i++) {
 		const struct mailbox_info *info = &home_entry_at(view, i)->mailbox->info; /* `h` keeps it */
 
 		copy_entries(view, h, GRANTS, &info->id);
@@ -487,7 +519,7 @@ struct home *acl_add_shared_mailboxes(struct home *h, const struct acl_others *o
 
 	buf_init(&name, SIZE_MAX);
 	for (unsigned i = 0; i < n; i++)
-		for (unsigned k = 0; k < home_mailboxes(others[i].home); k++) {
+		for (unsigned k = 0; k < home_mailboxes(others[i].home, WITH_COLLECTIONS); k++) {
 			struct mailbox *m = home_entry_at(others[i].home, k)->mailbox;
 
 			if (!m)

@@ -5,7 +5,7 @@
  *     setting acl/6f1e0c…/bob@example.org lrs%201795359399%200c3f5e9a1b2d4c6e 9.0
  *
  * Its value holds the rights, the time of the grant (seconds since 1970), and a hash of the owner's state at that time:
- * the mailboxes absorbed into this mailbox, and the grantee's last revocation.
+ * the mailboxes absorbed into this mailbox, and the grantee's last revocation.  The word `collection` may follow.
  *
  *  (A1) A grant is valid only while its hash is current.  So a merge never exposes private mail: neither a mailbox that
  *       is absorbed into a shared one, nor a mailbox whose grant was revoked on another node.
@@ -61,13 +61,17 @@ struct acl_grant {
 	struct view who;
 	unsigned rights; /* never 0 */
 	int64_t since;
+	bool is_on_collection; /* no mail protocol takes notice of it; `who` may then be @DOMAIN */
 };
 
 /* Reads the mailbox's next valid grant (A1), starting at line *at, and advances *at.  False: no more grants. */
 bool acl_next(const struct home *h, const struct guid *mailbox, unsigned *at, struct acl_grant *out);
 /* Returns the user's rights on the mailbox. */
 unsigned acl_rights(const struct home *h, const struct guid *mailbox, const struct acl_person *person);
-/* True if any mailbox is shared with the user. */
+/* The same for a collection (collection.h), which may also be shared with the user's whole domain. */
+unsigned acl_collection_rights(const struct home *h, const struct guid *collection, const struct acl_person *person,
+			       struct view domain);
+/* True if any mailbox with mail is shared with the user. */
 bool acl_shares_any(const struct home *h, const struct acl_person *person);
 /* Gets the user's rights on the nearest existing ancestor of the mailbox `name`; if there is none, only a member
  * has any.  Fails as the source does. */
@@ -88,6 +92,8 @@ bool acl_is_over_limit(const struct home *h, unsigned rights);
  * is random. */
 struct op *acl_op_grant(const struct home *h, const struct guid *mailbox, const struct acl_person *person,
 			unsigned rights, int64_t now);
+struct op *acl_op_grant_collection(const struct home *h, const struct guid *collection, const struct acl_person *person,
+				   unsigned rights, int64_t now);
 struct op *acl_op_revoke(const struct guid *mailbox, struct view who, const struct guid *seed);
 
 /* Builds the account as `person` sees it: the mailboxes on which they have any of `rights`, all subscribed, and no

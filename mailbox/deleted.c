@@ -179,7 +179,7 @@ bool deleted_mailbox_read(const struct tree_entry *e, struct arena *arena, struc
 		return false;
 	m.time = (int64_t)time;
 	buf_init(&name, MAILBOX_NAME_MAX);
-	good = unescape_name(&name, view_from(rest, 2)) && mailbox_name_check(buf_view(&name), NULL) == FAIL_NONE;
+	good = unescape_name(&name, view_from(rest, 2)) && mailbox_name_may_be_stored(buf_view(&name));
 	if (good) {
 		m.name = arena_copy(arena, buf_view(&name));
 		*out = m;

@@ -125,6 +125,8 @@ FAIL_CHECK enum fail run_purge(struct draft *d, struct failure *why);
 FAIL_CHECK enum fail run_purged(struct draft *d, struct failure *why);
 /* op_store.c */
 FAIL_CHECK enum fail run_store(struct draft *d, struct failure *why);
+/* op_replace.c */
+FAIL_CHECK enum fail run_replace(struct draft *d, struct failure *why);
 /* op_batch.c */
 FAIL_CHECK enum fail run_batch(struct draft *d, struct failure *why);
 /* op_import.c */
@@ -155,7 +157,11 @@ FAIL_CHECK enum fail draft_create_first(struct draft *d, struct failure *why);
 /* Makes the mailbox and the parents that are not there.  FAIL_EXISTS, FAIL_REFUSED. */
 FAIL_CHECK enum fail draft_create(struct draft *d, struct view name, enum special_use use, struct mailbox **out,
 				  struct failure *why);
-/* The same, in the place of a mailbox that has the name and never had a message.  `uidvalidity` 0: the next. */
+/* Makes a collection whose name is valid and free.  FAIL_REFUSED: there are too many. */
+FAIL_CHECK enum fail draft_create_collection(struct draft *d, struct view name, struct mailbox **out, struct failure *why);
+/* Removes a mailbox or a collection. */
+FAIL_CHECK enum fail draft_delete(struct draft *d, struct mailbox *m, struct failure *why);
+/* As draft_create, in the place of a mailbox that has the name and never had a message.  `uidvalidity` 0: the next. */
 FAIL_CHECK enum fail draft_create_anew(struct draft *d, struct view name, uint32_t uidvalidity, struct mailbox **out,
 				       struct failure *why);
 

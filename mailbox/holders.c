@@ -76,7 +76,7 @@ static int holder_order(const void *x, const void *y)
 
 enum fail holders_list(struct home *h, struct home *other, struct source *s, struct holders *out, struct failure *why)
 {
-	enum fail f = home_changed(h, other, s, add_live, out, why);
+	enum fail f = home_changed(h, other, WITH_COLLECTIONS, s, add_live, out, why);
 
 	if (f == FAIL_NONE)
 		f = list_deleted(h, other, s, out, why);
@@ -259,7 +259,7 @@ enum fail holders_may_lack(struct home *was, struct home *is, struct source *s, 
 {
 	struct tracing t = { .source = s, .why = why };
 	struct holders changed = { 0 };
-	enum fail f = home_changed(was, is, s, add_live, &changed, why);
+	enum fail f = home_changed(was, is, WITH_COLLECTIONS, s, add_live, &changed, why);
 
 	for (size_t i = 0; i < changed.n && f == FAIL_NONE && !t.may_lack; i++)
 		f = trace_mailbox(&t, changed.at[i].mailbox, is);
@@ -320,7 +320,7 @@ static enum fail check_uids(struct mailbox *was, struct home *is, struct source 
 enum fail holders_contradict(struct home *was, struct home *is, struct source *s, bool *out, struct failure *why)
 {
 	struct holders changed = { 0 };
-	enum fail f = home_changed(was, is, s, add_live, &changed, why);
+	enum fail f = home_changed(was, is, WITH_COLLECTIONS, s, add_live, &changed, why);
 
 	*out = false;
 	for (size_t i = 0; i < changed.n && f == FAIL_NONE && !*out; i++)
@@ -351,14 +351,14 @@ static enum fail note_common(struct mailbox *a, struct mailbox *b, struct source
 
 enum fail holders_common_past(struct home *a, struct home *b, struct source *s, struct lanes *out, struct failure *why)
 {
-	for (unsigned i = 0; i < home_mailboxes(a); i++) {
+	for (unsigned i = 0; i < home_mailboxes(a, WITH_COLLECTIONS); i++) {
 		struct mailbox *ours, *theirs;
 		enum fail f = home_mailbox(a, s, i, &ours, why);
 
 		if (f == FAIL_NONE && ours->info.messages == 0)
 			continue;
 		if (f == FAIL_NONE)
-			f = home_find(b, s, ours->info.name, &theirs, why);
+			f = home_find_any(b, s, ours->info.name, &theirs, why);
 		if (f == FAIL_NONE)
 			f = note_common(ours, theirs, s, out, why);
 		if (f != FAIL_NONE && f != FAIL_NOTFOUND)

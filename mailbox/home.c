@@ -5,6 +5,7 @@
 
 #include "lib/base/user_input.h"
 #include "mailbox/account_ref.h"
+#include "mailbox/collection.h"
 #include "mailbox/escape.h"
 #include "mailbox/state.h"
 
@@ -34,7 +35,7 @@ static int git_order(const void *a, const void *b)
 	return home_entry_order(((const struct home_entry *)a)->escaped, ((const struct home_entry *)b)->escaped);
 }
 
-/* By bytes, with INBOX first. */
+/* By bytes, with INBOX first and collections last. */
 static int name_order(const void *a, const void *b)
 {
 	struct view x = ((const struct home_entry *)a)->name, y = ((const struct home_entry *)b)->name;
@@ -42,6 +43,8 @@ static int name_order(const void *a, const void *b)
 
 	if (x_inbox != y_inbox)
 		return x_inbox ? -1 : 1;
+	if (mailbox_name_is_collection(x) != mailbox_name_is_collection(y))
+		return mailbox_name_is_collection(x) ? 1 : -1;
 	return view_compare(x, y);
 }
 
@@ -326,6 +329,11 @@ enum fail mailbox_name_check(struct view name, struct failure *why)
 	return FAIL_NONE;
 }
 
+bool mailbox_name_may_be_stored(struct view name)
+{
+	return (mailbox_name_is_collection(name) ? collection_name_check : mailbox_name_check)(name, NULL) == FAIL_NONE;
+}
+
 enum fail mailbox_name_check_new(struct view name, struct failure *why)
 {
 	enum fail f = mailbox_name_check(name, why);
@@ -434,13 +442,21 @@ static enum fail entry_mailbox(struct home_entry *e, struct source *s, struct ma
 	return f;
 }
 
-enum fail home_find(struct home *h, struct source *s, struct view name, struct mailbox **out, struct failure *why)
+static enum fail no_such_mailbox(struct view name, struct failure *why)
+{
+	return fail_with(why, FAIL_NOTFOUND, "no mailbox \"%.*s\"", VIEW_FMT(view_head(name, 100)));
+}
+
+enum fail home_find_any(struct home *h, struct source *s, struct view name, struct mailbox **out, struct failure *why)
 {
 	struct home_entry *e = entry_named(h, name);
 
-	if (!e)
-		return fail_with(why, FAIL_NOTFOUND, "no mailbox \"%.*s\"", VIEW_FMT(view_head(name, 100)));
-	return entry_mailbox(e, s, out, why);
+	return e ? entry_mailbox(e, s, out, why) : no_such_mailbox(name, why);
+}
+
+enum fail home_find(struct home *h, struct source *s, struct view name, struct mailbox **out, struct failure *why)
+{
+	return mailbox_name_is_collection(name) ? no_such_mailbox(name, why) : home_find_any(h, s, name, out, why);
 }
 
 /* Returns NULL if no mailbox in h->by_id has the id. */
@@ -559,7 +575,7 @@ static const struct sorted_set *by_name(const struct home *h)
 	struct home *cached = (struct home *)h; /* an order is derived: no change that anybody sees */
 
 	if (sorted_count(&h->by_name) == 0)
-		for (unsigned i = 0; i < home_mailboxes(h); i++)
+		for (unsigned i = 0; i < home_mailboxes(h, WITH_COLLECTIONS); i++)
 			sorted_put(&cached->by_name, home_entry_at(h, i));
 	return &h->by_name;
 }
@@ -579,7 +595,7 @@ bool home_has_children(const struct home *h, struct view name)
 	buf_put(&prefix, name);
 	buf_putc(&prefix, '/');
 	i = (unsigned)sorted_rank(by_name(h), &(struct home_entry){ .name = buf_view(&prefix) });
-	has = i < home_mailboxes(h) && view_starts(nth(h, i)->name, buf_view(&prefix));
+	has = i < home_mailboxes(h, ONLY_MAIL) && view_starts(nth(h, i)->name, buf_view(&prefix));
 	buf_finish(&prefix);
 	return has;
 }
@@ -590,7 +606,7 @@ bool home_names_are_composed(const struct home *h)
 
 	if (h->is_composed)
 		return true;
-	for (unsigned i = 0; i < home_mailboxes(h); i++)
+	for (unsigned i = 0; i < home_mailboxes(h, WITH_COLLECTIONS); i++)
 		if (!user_input_is_composed(home_entry_at(h, i)->name))
 			return false;
 	subscriptions = home_line_range(h, "subscribe", VIEW(""));
@@ -601,9 +617,18 @@ bool home_names_are_composed(const struct home *h)
 	return true;
 }
 
-unsigned home_mailboxes(const struct home *h)
+/* Their escaped names begin with "%2F". */
+struct entry_range home_collection_entries(const struct home *h)
 {
-	return (unsigned)sorted_count(&h->entries);
+	return (struct entry_range){ (unsigned)sorted_rank(&h->entries, &(struct home_entry){ .escaped = VIEW("%2F") }),
+				     (unsigned)sorted_rank(&h->entries, &(struct home_entry){ .escaped = VIEW("%2G") }) };
+}
+
+unsigned home_mailboxes(const struct home *h, enum mailbox_choice which)
+{
+	const struct entry_range omitted = which == ONLY_MAIL ? home_collection_entries(h) : (struct entry_range){ 0 };
+
+	return (unsigned)sorted_count(&h->entries) - (omitted.end - omitted.first);
 }
 
 struct view home_mailbox_name(const struct home *h, unsigned i)
@@ -616,7 +641,7 @@ enum fail home_mailbox(struct home *h, struct source *s, unsigned i, struct mail
 	return entry_mailbox(nth(h, i), s, out, why);
 }
 
-enum fail home_changed(struct home *h, const struct home *was, struct source *s,
+enum fail home_changed(struct home *h, const struct home *was, enum mailbox_choice which, struct source *s,
 		       void (*each)(void *ctx, struct mailbox *m), void *ctx, struct failure *why)
 {
 	const struct sorted_set nothing = { &home_entries_in_git_order };
@@ -630,7 +655,8 @@ enum fail home_changed(struct home *h, const struct home *was, struct source *s,
 			struct mailbox *m;
 			enum fail f;
 
-			if (!e || (old && oid_equal(&old->tree, &e->tree)))
+			if (!e || (old && oid_equal(&old->tree, &e->tree)) ||
+			    (which == ONLY_MAIL && mailbox_name_is_collection(e->name)))
 				continue;
 			f = entry_mailbox(e, s, &m, why);
 			if (f != FAIL_NONE && f != FAIL_AGAIN)

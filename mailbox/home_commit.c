@@ -24,7 +24,7 @@ static bool read_mailbox_entry(const struct tree_entry *e, const struct home *wa
 		return true;
 	}
 	buf_init(&name, MAILBOX_NAME_MAX);
-	good = unescape_name(&name, e->name) && mailbox_name_check(buf_view(&name), NULL) == FAIL_NONE;
+	good = unescape_name(&name, e->name) && mailbox_name_may_be_stored(buf_view(&name));
 	if (good)
 		home_entries_add(out, buf_view(&name), &e->id);
 	buf_finish(&name);
@@ -74,7 +74,7 @@ static bool read_entry(struct home *h, const struct tree_entry *e, const struct 
 	}
 	if (e->is_tree && view_starts(e->name, VIEW(".")))
 		return home_add_table(h, e->name, &e->id);
-	return !divided && home_mailboxes(h) < HOME_ENTRIES_MAX && read_mailbox_entry(e, was, &h->entries);
+	return !divided && home_mailboxes(h, WITH_COLLECTIONS) < HOME_ENTRIES_MAX && read_mailbox_entry(e, was, &h->entries);
 }
 
 static bool read_trailer(struct home *h, struct view line)
@@ -159,7 +159,7 @@ static enum fail read_root(struct home *h, struct source *s, const struct home *
 		f = fanout_read(&reader, &tree, &h->entry_shards, &h->entries, why);
 	while (f == FAIL_NONE && !bad && tree_next(&tree, &e, &bad))
 		bad = !read_entry(h, &e, was, divided);
-	if (f == FAIL_NONE && (bad || type != OBJECT_TREE || home_mailboxes(h) > HOME_ENTRIES_MAX))
+	if (f == FAIL_NONE && (bad || type != OBJECT_TREE || home_mailboxes(h, WITH_COLLECTIONS) > HOME_ENTRIES_MAX))
 		f = fail_with(why, FAIL_CORRUPT, "the tree of commit %s is malformed", oid_hex(&h->commit).s);
 	buf_finish(&b);
 	return f;

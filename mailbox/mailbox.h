@@ -185,13 +185,25 @@ bool home_covers(const struct home *h, uint64_t modseq);
 bool home_is_shared(const struct home *h);           /* UIDs are given by lanes */
 uint64_t home_shared_since(const struct home *h);    /* … by changes with a greater clock than this; 0: by none yet */
 
-/* FAIL_NOTFOUND.  INBOX in any case; the mailbox is lent as long as the home lives. */
+/* Calendars and address books are mailboxes too (collection.h).  What stores, copies or erases data must include them,
+ * and what shows or interprets mail must not. */
+enum mailbox_choice { ONLY_MAIL, WITH_COLLECTIONS };
+
+static inline bool mailbox_name_is_collection(struct view name)
+{
+	return name.len > 0 && name.at[0] == '/';
+}
+
+/* FAIL_NOTFOUND.  INBOX in any case; the mailbox is lent as long as the home lives.  home_find finds no collection, so it
+ * may be given any name from a mail client. */
+FAIL_CHECK enum fail home_find_any(struct home *h, struct source *s, struct view name, struct mailbox **out,
+				   struct failure *why);
 FAIL_CHECK enum fail home_find(struct home *h, struct source *s, struct view name, struct mailbox **out,
 			       struct failure *why);
 FAIL_CHECK enum fail home_find_id(struct home *h, struct source *s, const struct guid *id, struct mailbox **out,
 				  struct failure *why);
-/* In order of name (octets; INBOX first). */
-unsigned home_mailboxes(const struct home *h);
+/* In order of name (octets; INBOX first, collections last). */
+unsigned home_mailboxes(const struct home *h, enum mailbox_choice which);
 struct view home_mailbox_name(const struct home *h, unsigned i);
 FAIL_CHECK enum fail home_mailbox(struct home *h, struct source *s, unsigned i, struct mailbox **out,
 				  struct failure *why);
@@ -201,7 +213,7 @@ bool home_has_children(const struct home *h, struct view name);
 bool home_names_are_composed(const struct home *h);
 /* Calls each() for the mailboxes of `h` that are other than in `was` (NULL: for all).  Reads these first, so that no callback comes
  * before a FAIL_AGAIN. */
-FAIL_CHECK enum fail home_changed(struct home *h, const struct home *was, struct source *s,
+FAIL_CHECK enum fail home_changed(struct home *h, const struct home *was, enum mailbox_choice which, struct source *s,
 				  void (*each)(void *ctx, struct mailbox *m), void *ctx, struct failure *why);
 /* Subscriptions may name mailboxes that are not there (RFC 9051 6.3.7). In order of name. */
 unsigned home_subscriptions(const struct home *h);

@@ -72,6 +72,8 @@ void op_unref(struct op **at)
 	mem_free(op->messages);
 	mem_free(op->arrivals);
 	mem_free(op->steps);
+	mem_free(op->removals);
+	op_unref(&op->next_record);
 	lane_set_unref(&op->reachable);
 	arena_finish(&op->arena);
 	mem_free(op);
@@ -298,6 +300,8 @@ static enum fail run(struct draft *d, struct failure *why)
 		return run_import(d, why);
 	case OP_STORE:
 		return run_store(d, why);
+	case OP_REPLACE:
+		return run_replace(d, why);
 	}
 	assert(false);
 	return FAIL_REFUSED;
@@ -396,7 +400,7 @@ enum fail applying_run(struct applying *a, struct source *s, struct home **next,
 	a->made = true;
 	if (d->result->changed) {
 		d->change->frees |= d->op->kind == OP_FORGET || d->op->kind == OP_PURGE || d->op->kind == OP_STORE ||
-				    (!d->keeps && (d->op->kind == OP_EXPUNGE || d->op->kind == OP_DELETE));
+				    (!d->keeps && (d->op->kind == OP_EXPUNGE || d->op->kind == OP_DELETE || d->op->kind == OP_REPLACE));
 		*next = home_ref(d->next);
 		return FAIL_NONE;
 	}

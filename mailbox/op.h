@@ -37,6 +37,8 @@ enum op_kind {
 	                   the op (op_import.c)                                                                        */
 	OP_STORE,       /* mailbox, uids, forms: these messages have these stored forms from now on, also as deleted
 	                   mail, as far as that suits the account.  result->n: how many.  Other nodes get the state    */
+	OP_REPLACE,     /* name: a collection; collection_step, removals, messages or arrivals, next_record (collection.h).
+	                   FAIL_EXISTS: a version to remove is gone.  Other nodes get the state                         */
 };
 
 #define FORGET_ALL (INT64_C(1) << 40) /* for op->before: later than any clock, however wrong */
@@ -47,7 +49,15 @@ struct uid_range {
 
 enum flag_mode { FLAGS_ADD, FLAGS_REMOVE, FLAGS_REPLACE };
 
+enum collection_step {
+	COLLECTION_CHANGE, /* FAIL_NOTFOUND unless it exists */
+	COLLECTION_ENSURE, /* it is created if need be */
+	COLLECTION_CREATE, /* FAIL_EXISTS if it exists */
+	COLLECTION_DELETE,
+};
+
 struct op_message { /* one that comes in */
+	struct guid guid;             /* REPLACE; zeros: it follows from the op's seed */
 	struct blob *blob;            /* the op's own reference */
 	struct parts *parts;          /* likewise: how it is stored, from format 4 on; NULL: whole */
 	bool promised;                /* on a thin node, or sealed or cut by a peer: `blob` has an id and a length, but no bytes */
@@ -117,7 +127,7 @@ struct op {
 	                                 hold of it, all but those whose modseq it is (RFC 7162 3.1.3).
 	                                 PURGE: FAIL_LATER unless that is the name of the state; it is not sent to peers */
 	uint64_t unchanged_since;
-	bool on;                      /* SUBSCRIBE; IMPORT: into a mailbox that never had a message; FIRST: it is shared; EXPUNGE, MOVE, DELETE: what goes stays as
+	bool on;                      /* SUBSCRIBE; IMPORT: into a mailbox that never had a message; FIRST: it is shared; EXPUNGE, MOVE, DELETE, REPLACE: what goes stays as
 	                                 deleted mail, in homes of format 2; DELIVER: nothing changes if the messages came in lately with the same
 	                                 seed; PURGE: there, its name does; UNDELETE: of a mailbox that was deleted,
 	                                 messages come back too that had no UID yet */
@@ -153,7 +163,20 @@ struct op {
 	struct op_place *places;      /* DELIVER: for each message one, if they go to several mailboxes; else NULL (op_sorted.c) */
 	struct op_step *steps;        /* of a batch; else NULL.  Other nodes get the state, not the op (op_batch.c) */
 	unsigned n_steps;
+	enum collection_step collection_step; /* REPLACE */
+	struct op_removal {           /* REPLACE */
+		struct guid guid;
+		uint32_t uid;
+	} *removals;
+	unsigned n_removals;
+	struct op *next_record;       /* REPLACE, and each of its records: the next OP_RECORD of the same commit; a reference */
 };
+
+/* True if its messages go into mailboxes, and so are cut into pieces and sealed. */
+static inline bool op_fills_mailbox(const struct op *op)
+{
+	return op->kind == OP_DELIVER || op->kind == OP_APPEND || op->kind == OP_REPLACE;
+}
 
 struct op *op_create(enum op_kind kind);
 /* Returns an OP_RECORD with copies of the arguments. */

@@ -18,7 +18,7 @@
 
 bool op_batch_pays_off(const struct home *h, size_t n_new)
 {
-	return home_mailboxes(h) + home_subscriptions(h) + n_new >= NAMES_MIN;
+	return home_mailboxes(h, WITH_COLLECTIONS) + home_subscriptions(h) + n_new >= NAMES_MIN;
 }
 
 static bool changes_mailboxes(enum op_kind kind)

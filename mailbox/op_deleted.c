@@ -238,10 +238,12 @@ static enum fail find_deleted_mailbox(struct draft *d, struct undeleting *u, str
 static enum fail make_again(struct draft *d, struct mailbox **out, struct failure *why)
 {
 	struct mailbox *m = NULL;
-	enum fail f = draft_named(d, d->apart->info.name, &m, why);
+	const struct view name = d->apart->info.name;
+	enum fail f = home_find_any(d->next, d->source, name, &m, why);
 
 	if (f == FAIL_NOTFOUND)
-		f = draft_create(d, d->apart->info.name, d->apart->info.special_use, &m, why);
+		f = mailbox_name_is_collection(name) ? draft_create_collection(d, name, &m, why)
+						     : draft_create(d, name, d->apart->info.special_use, &m, why);
 	if (f == FAIL_NONE)
 		*out = draft_touch(d, m);
 	return f;
@@ -386,7 +388,7 @@ static enum fail read_forgetful(struct draft *d, struct failure *why)
 {
 	enum fail worst = FAIL_NONE;
 
-	for (unsigned i = 0; i < home_mailboxes(d->was); i++) {
+	for (unsigned i = 0; i < home_mailboxes(d->was, WITH_COLLECTIONS); i++) {
 		struct mailbox *m, *all;
 		enum fail f = home_mailbox(d->was, d->source, i, &m, why);
 
@@ -407,7 +409,7 @@ static bool begin_forgetful(struct draft *d, struct forgetting *g)
 	enum fail f = FAIL_NONE;
 
 	mailbox_unref(&d->apart);
-	while (g->at < home_mailboxes(d->was) && f == FAIL_NONE && (!m || !has_old(d, m)))
+	while (g->at < home_mailboxes(d->was, WITH_COLLECTIONS) && f == FAIL_NONE && (!m || !has_old(d, m)))
 		f = home_mailbox(d->was, d->source, g->at++, &m, NULL);
 	if (f == FAIL_NONE && (!m || !has_old(d, m)))
 		return false;

@@ -2,6 +2,7 @@
 #include <assert.h>
 
 #include "mailbox/acl.h"
+#include "mailbox/collection.h"
 #include "mailbox/delete_empty.h"
 #include "mailbox/draft.h"
 #include "mailbox/mailbox_id.h"
@@ -80,7 +81,7 @@ static enum fail create_one(struct draft *d, struct view name, enum special_use 
 		f = find_above(d, name, &above, why);
 	if (f != FAIL_NONE)
 		return f;
-	if (home_mailboxes(d->next) + d->n_touched >= MAILBOXES_MAX || d->n_touched == DRAFT_TOUCHED_MAX)
+	if (home_mailboxes(d->next, WITH_COLLECTIONS) + d->n_touched >= MAILBOXES_MAX || d->n_touched == DRAFT_TOUCHED_MAX)
 		return fail_with(why, FAIL_REFUSED, "a user can have at most %u mailboxes", MAILBOXES_MAX);
 	d->result->used_run |= d->uid_floor > 0;
 	if (uidvalidity == 0)
@@ -133,12 +134,21 @@ enum fail draft_create(struct draft *d, struct view name, enum special_use use, 
 	return f;
 }
 
+enum fail draft_create_collection(struct draft *d, struct view name, struct mailbox **out, struct failure *why)
+{
+	const struct entry_range all = home_collection_entries(d->next);
+
+	if (all.end - all.first >= COLLECTIONS_MAX)
+		return fail_with(why, FAIL_REFUSED, "a user can have at most %u calendars and address books", COLLECTIONS_MAX);
+	return create_one(d, name, SPECIAL_NONE, 0, false, out, why);
+}
+
 enum fail draft_create_anew(struct draft *d, struct view name, uint32_t uidvalidity, struct mailbox **out,
 			    struct failure *why)
 {
 	int was = home_index(d->next, name);
 	struct view good = name;
-	enum fail f = was < 0 ? new_name(d, name, &good, why) : FAIL_NONE;
+	enum fail f = was < 0 || mailbox_name_is_collection(name) ? new_name(d, name, &good, why) : FAIL_NONE;
 	enum special_use use = was < 0 ? SPECIAL_NONE : home_entry_at(d->next, (unsigned)was)->mailbox->info.special_use;
 
 	if (f == FAIL_NONE)
@@ -183,7 +193,13 @@ enum fail run_delete(struct draft *d, struct failure *why)
 	if (d->op->if_unchanged && (m->info.messages > 0 || mailbox_has_pending(m)))
 		return fail_with(why, FAIL_EXISTS, "mailbox \"%.*s\" has new mail; try again",
 				 VIEW_FMT(view_head(m->info.name, 100)));
-	f = draft_bury_mailbox(d, m, why);
+	return draft_delete(d, m, why);
+}
+
+enum fail draft_delete(struct draft *d, struct mailbox *m, struct failure *why)
+{
+	const enum fail f = draft_bury_mailbox(d, m, why);
+
 	if (f != FAIL_NONE)
 		return f;
 	d->where = arena_copy(&d->arena, m->info.name);
@@ -224,9 +240,9 @@ static enum fail plan(struct draft *d, struct view from, struct view to, struct 
 {
 	struct home *h = d->next;
 
-	r->old = arena_alloc(&d->arena, home_mailboxes(h) * sizeof(struct view));
-	r->new = arena_alloc(&d->arena, home_mailboxes(h) * sizeof(struct view));
-	for (unsigned i = 0; i < home_mailboxes(h); i++) {
+	r->old = arena_alloc(&d->arena, home_mailboxes(h, WITH_COLLECTIONS) * sizeof(struct view));
+	r->new = arena_alloc(&d->arena, home_mailboxes(h, WITH_COLLECTIONS) * sizeof(struct view));
+	for (unsigned i = 0; i < home_mailboxes(h, WITH_COLLECTIONS); i++) {
 		struct view name = home_entry_at(h, i)->name, whole;
 		struct mailbox *m;
 		struct buf b;

@@ -241,8 +241,8 @@ enum fail draft_arrive(struct draft *d, struct mailbox *to, struct flag_set *set
 enum fail draft_add_message(struct draft *d, struct mailbox *m, struct flag_set *set, unsigned i, struct failure *why)
 {
 	const struct op_message *in = &d->op->messages[i];
-	struct message msg = { .guid = guid_derive(&d->op->seed, i), .size = in->blob->len,
-			       .date = in->date, .blob = in->blob->id };
+	struct message msg = { .guid = guid_is_none(&in->guid) ? guid_derive(&d->op->seed, i) : in->guid,
+			       .size = in->blob->len, .date = in->date, .blob = in->blob->id };
 	enum fail f = FAIL_NONE;
 
 	if (in->parts) {
@@ -288,7 +288,7 @@ static enum fail draft_of_use(struct draft *d, struct view name, struct mailbox 
 
 	if (!special_use_of(name, &use))
 		return FAIL_NOTFOUND;
-	for (unsigned i = 0; i < home_mailboxes(d->was) && f == FAIL_NONE; i++) {
+	for (unsigned i = 0; i < home_mailboxes(d->was, ONLY_MAIL) && f == FAIL_NONE; i++) {
 		struct mailbox *m;
 
 		f = home_mailbox(d->was, d->source, i, &m, why);

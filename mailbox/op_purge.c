@@ -39,7 +39,7 @@ static bool is_purged(const struct draft *d, const struct oid *blob)
 
 static unsigned count_mailboxes(const struct draft *d)
 {
-	return home_mailboxes(d->was) + deleted_mailboxes_count(d->deleted);
+	return home_mailboxes(d->was, WITH_COLLECTIONS) + deleted_mailboxes_count(d->deleted);
 }
 
 /* Returns the i-th mailbox, borrowed. */
@@ -47,9 +47,9 @@ static enum fail find_mailbox(struct draft *d, unsigned i, struct mailbox **out,
 {
 	int64_t time;
 
-	if (i < home_mailboxes(d->was))
+	if (i < home_mailboxes(d->was, WITH_COLLECTIONS))
 		return home_mailbox(d->was, d->source, i, out, why);
-	return deleted_mailbox(d->deleted, i - home_mailboxes(d->was), d->source, out, &time, why);
+	return deleted_mailbox(d->deleted, i - home_mailboxes(d->was, WITH_COLLECTIONS), d->source, out, &time, why);
 }
 
 /* Continues after FAIL_AGAIN, so that the source can record as many missing objects as possible. */
@@ -162,7 +162,7 @@ static enum fail end_mailbox(struct draft *d, struct failure *why)
 {
 	struct purging *p = d->work;
 	unsigned n = count_mailboxes(d);
-	bool was_deleted = p->at >= home_mailboxes(d->was);
+	bool was_deleted = p->at >= home_mailboxes(d->was, WITH_COLLECTIONS);
 	enum fail f = FAIL_NONE;
 
 	purge_pending(d);
@@ -201,11 +201,11 @@ static enum fail purge_messages(struct draft *d, struct failure *why)
 
 static bool has_any_mail(struct draft *d)
 {
-	bool any = home_mailboxes(d->was) == 0;
+	bool any = home_mailboxes(d->was, WITH_COLLECTIONS) == 0;
 
 	for (unsigned i = 0; i < d->was->n_tables; i++)
 		any |= !view_equal(d->was->tables[i].name, PURGES_TABLE);
-	for (unsigned i = 0; i < home_mailboxes(d->was) && !any; i++) {
+	for (unsigned i = 0; i < home_mailboxes(d->was, WITH_COLLECTIONS) && !any; i++) {
 		struct mailbox *m = NULL;
 		enum fail f = home_mailbox(d->was, d->source, i, &m, NULL);
 
@@ -230,7 +230,7 @@ static enum fail purge_all(struct draft *d, struct failure *why)
 	d->result->changed = has_any_mail(d);
 	if (!d->result->changed)
 		return FAIL_NONE;
-	for (unsigned i = home_mailboxes(d->was); i-- > 0;) {
+	for (unsigned i = home_mailboxes(d->was, WITH_COLLECTIONS); i-- > 0;) {
 		struct mailbox *m = NULL;
 		enum fail f = home_mailbox(d->was, d->source, i, &m, why);
 

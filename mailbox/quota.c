@@ -57,7 +57,7 @@ enum fail home_used(struct home *h, struct source *s, struct quota *out, struct 
 	struct quota used = { 0 };
 	enum fail worst = FAIL_NONE;
 
-	for (unsigned i = 0; i < home_mailboxes(h); i++) {
+	for (unsigned i = 0; i < home_mailboxes(h, WITH_COLLECTIONS); i++) {
 		struct mailbox *m;
 		enum fail f = home_mailbox(h, s, i, &m, why);
 

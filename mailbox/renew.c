@@ -36,7 +36,7 @@ static void write_commit(const struct home *h, struct home *next, const struct r
 
 	buf_init(&subject, COMMIT_LEN_MAX);
 	buf_init(&trailers, COMMIT_LEN_MAX);
-	buf_printf(&subject, "renew %u mailboxes", home_mailboxes(next));
+	buf_printf(&subject, "renew %u mailboxes", home_mailboxes(next, WITH_COLLECTIONS));
 	buf_puts(&trailers, "Op: renew\nStamp: ");
 	put_stamp_text(&trailers, (struct stamp){ next->clock, by->lane });
 	buf_putc(&trailers, '\n');
@@ -58,7 +58,7 @@ enum fail home_renew(struct home *h, struct source *s, const struct renewal *by,
 	made = home_copy(h);
 	made->clock += step - 1;
 	(void)home_advance(made, by->lane, &by->run);
-	for (unsigned i = 0; i < home_mailboxes(made) && f == FAIL_NONE; i++)
+	for (unsigned i = 0; i < home_mailboxes(made, WITH_COLLECTIONS) && f == FAIL_NONE; i++)
 		f = renew_mailbox(made, i, s, by, c, why);
 	if (by->skips && !home_is_shared(made)) /* else any MODSEQ up to ours would count as one of this past (home_covers) */
 		home_set_line(made, "shared", view_of("", 0), view_of("", 0), (struct stamp){ made->clock, by->lane });

@@ -37,6 +37,15 @@ static struct view join(struct view local, struct view domain, struct arena *are
 	return joined;
 }
 
+/* A quote would be read differently when the rule is typed again. */
+static bool is_plain(struct view local)
+{
+	for (const char *c = " @*\"<"; *c; c++)
+		if (view_find(local, 0, (uint8_t)*c) < local.len)
+			return false;
+	return true;
+}
+
 /* Splits an address, or "@DOMAIN", into the forms that rules have.  Without '@', the text is a domain. */
 static bool split(struct view text, struct arena *arena, struct view *local, struct view *domain)
 {
@@ -68,8 +77,7 @@ enum fail sender_rule_parse_sender(struct view typed, struct arena *arena, struc
 		return fail_with(why, FAIL_REFUSED, "'%.*s' is an IP address; give a mail address or a domain",
 				 VIEW_FMT(text));
 	if (!split(text, arena, &local, &domain) || !view_is_ascii(domain) || !domain_is_valid(domain) ||
-	    !has_dot(domain) || view_find(local, 0, ' ') < local.len || view_find(local, 0, '@') < local.len ||
-	    view_find(local, 0, '*') < local.len || local.len + 1 + domain.len > USER_NAME_MAX)
+	    !has_dot(domain) || !is_plain(local) || local.len + 1 + domain.len > USER_NAME_MAX)
 		return fail_with(why, FAIL_REFUSED, "'%.*s' is not a mail address or a domain",
 				 VIEW_FMT(view_head(typed, SHOWN_MAX)));
 	*out = join(local, domain, arena);

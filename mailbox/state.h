@@ -87,7 +87,16 @@ struct home {
 
 extern const struct sorted_kind home_entries_in_git_order, home_lines_by_key;
 
-/* Entry `i` in git's order; there are home_mailboxes(h). */
+/* True for the name of a mailbox or a collection. */
+bool mailbox_name_may_be_stored(struct view name);
+
+/* The entries of collections are adjacent in git's order. */
+struct entry_range {
+	unsigned first, end;
+};
+struct entry_range home_collection_entries(const struct home *h);
+
+/* Entry `i` in git's order; there are home_mailboxes(h, WITH_COLLECTIONS). */
 static inline struct home_entry *home_entry_at(const struct home *h, unsigned i)
 {
 	return sorted_at(&h->entries, i);

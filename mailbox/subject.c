@@ -20,6 +20,7 @@ const char *op_name(enum op_kind kind)
 		[OP_FORMAT] = "format",       [OP_UNDELETE] = "undelete", [OP_FORGET] = "forget",
 		[OP_PURGE] = "purge",         [OP_PURGED] = "purged",
 		[OP_RECORD] = "record",       [OP_IMPORT] = "import",   [OP_STORE] = "store",
+		[OP_REPLACE] = "replace",
 	};
 
 	return names[kind];

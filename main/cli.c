@@ -516,14 +516,26 @@ static enum fail run_apart(struct cli *cli, int *archive, pid_t *child, struct f
 	return *child < 0 ? fail_errno(why, errno, "cannot start a process") : FAIL_NONE;
 }
 
+static bool is_file_name(const char *path)
+{
+	const char *suffix = strrchr(path, '.');
+
+	return strcmp(path, "-") == 0 || (suffix && (strcmp(suffix, ".ics") == 0 || strcmp(suffix, ".vcf") == 0));
+}
+
 static int run_export(struct cli *cli)
 {
 	struct unpacking *u = NULL;
 	struct failure why;
 	pid_t child = -1;
 	int archive = -1, status = 0;
-	enum fail f = unpack_begin(cli->args.words[cli->args.n - 1], how_to_unpack(cli), &u, &why);
+	const char *path = cli->args.words[cli->args.n - 1];
+	enum fail f;
 
+	if (command_takes(cli->command, OPTION_COLLECTION) && !cli->args.folder && is_file_name(path))
+		f = fail_with(&why, FAIL_REFUSED, "name a directory, or one collection, as in --collection default");
+	else
+		f = unpack_begin(path, how_to_unpack(cli), &u, &why);
 	if (f == FAIL_NONE)
 		f = run_apart(cli, &archive, &child, &why);
 	if (f == FAIL_NONE)

@@ -3,11 +3,14 @@
 #include <utlist.h>
 
 #include "admin/health/monitor.h"
+#include "groupware/groupware.h"
 #include "mailbox/acl.h"
+#include "mailbox/collection.h"
 #include "mailbox/purges.h"
 #include "mailbox/scripts.h"
 #include "mailbox/seal/seal.h"
 #include "mailbox/snooze.h"
+#include "mailbox/users/shared_mailbox.h"
 #include "main/conn_login.h"
 #include "main/conn_pass.h"
 #include "main/conn_proxy.h"
@@ -51,7 +54,8 @@ unsigned loop_account_traits(const struct home *h)
 {
 	return (sender_concerns(h) ? ACCOUNT_HAS_QUEUE : 0u) | (home_has_purges(h) ? ACCOUNT_HAS_PURGES : 0u) |
 	       (acl_entries(h) > 0 ? ACCOUNT_SHARES : 0u) | (home_names_are_composed(h) ? 0u : ACCOUNT_NEEDS_REPAIR) |
-	       (home_has_snoozes(h) ? ACCOUNT_SNOOZES : 0u) | (home_was_ever_sealed(h) ? ACCOUNT_SEALED : 0u);
+	       (home_has_snoozes(h) ? ACCOUNT_SNOOZES : 0u) | (home_was_ever_sealed(h) ? ACCOUNT_SEALED : 0u) |
+	       (home_has_subscriptions(h) ? ACCOUNT_SUBSCRIBES : 0u);
 }
 
 static bool label_key(struct keeper_env *env, struct age_key *out)
@@ -59,6 +63,15 @@ static bool label_key(struct keeper_env *env, struct age_key *out)
 	const struct worker *w = (struct worker *)((uint8_t *)env - offsetof(struct worker, env));
 
 	return label_keys_current(serving_of(w->node->host)->label_keys, out);
+}
+
+static bool is_room(struct node *n, struct view user)
+{
+	struct directory *d = node_directory(n);
+	const bool is = directory_is_room(d, user);
+
+	directory_unref(&d);
+	return is;
 }
 
 /* Notifies each interested part of the node that an account has a new durable state. */
@@ -71,8 +84,10 @@ static void note_news(struct keeper_env *env, struct keeper *k)
 	indexing_note_change(w->node->indexing, keeper_user(k));
 	if (h) {
 		scripted_note(w->node->scripted, keeper_user(k), home_active_script(h).len > 0);
-		if (sharing_note(w->node->sharing, keeper_user(k), h))
+		if (sharing_note(w->node->sharing, keeper_user(k), h)) {
 			guests_note_grants(serving_of(w->node->host)->guests, keeper_user(k));
+			jmap_events_note_grants(w->node->jmap_events);
+		}
 		settings_note(serving_of(w->node->host), keeper_user(k), h);
 		health_monitor_note_account(w->node->host->health, keeper_user(k), h);
 		push_note(w->node->push, keeper_user(k), keeper_shown(k));
@@ -89,6 +104,10 @@ static void note_news(struct keeper_env *env, struct keeper *k)
 		sealing_look(w->node->sealing, keeper_user(k));
 	if (traits & ACCOUNT_SNOOZES)
 		watch_user(w->node->waking, keeper_user(k));
+	if (h && home_collections_version(h) != 0 && is_room(w->node, keeper_user(k)))
+		watch_user(serving_of(w->node->host)->booking, keeper_user(k));
+	if (traits & ACCOUNT_SUBSCRIBES)
+		watch_user(serving_of(w->node->host)->subscribing, keeper_user(k));
 	if (traits & ACCOUNT_HAS_QUEUE)
 		sender_look(w->node->sender, keeper_user(k), home_commit(h));
 	worker_note_news(w, keeper_user(k));
@@ -168,6 +187,7 @@ static void on_aging(struct ev_loop *loop, ev_timer *t, int revents)
 		conn_rest(c);
 	worker_age(w);
 	jmap_desk_age(w->node->jmap);
+	groupware_age(w->node->host->groupware);
 }
 
 /* Draining. -------------------------------------------------------------------------------------------------------- */

@@ -2,7 +2,7 @@ uses = ['lib/base', 'lib/confine', 'lib/age', 'lib/net', 'lib/auth', 'lib/acme',
   'mailbox', 'mailbox/mime', 'mailbox/search', 'msgtrace', 'reports', 'merge', 'replicate', 'replicate/cluster',
   'replicate/erasure', 'filter/managesieve', 'filter/bayes/features.h', 'filter/score', 'helper/parsing.h', 'helper/pool.h', 'helper/spawner.h',
   'smtpd', 'sendmail', 'imapd', 'popd', 'httpd', 'queue', 'queue/outbound', 'jmapd', 'node/conf', 'backup', 'import',
-  'services/system', 'services/credentials', 'services/ldap', 'services/bucket', 'admin', 'node', 'node/reports',
+  'services/system', 'services/credentials', 'services/ldap', 'services/bucket', 'ical', 'groupware', 'admin', 'node', 'node/reports',
   'node/delivery', 'node/push', 'node/http', 'main/offline']
 public = ['backup_services.h']
 
@@ -43,11 +43,11 @@ mainlib = static_library('mainlib',
   'settings.c',
   kwargs: module, dependencies: [threads, crypto, ev, jansson])
 
-program_parts = [mainlib, offline, http, push, delivery, node_reports, node, conf, admin, bucket_service, dns_service, ldap_service, credentials_service, system_service, backup, outbound, erasure, cluster, import_connection, import_host, import_sources, webpush, webauthn, oidc, age, acme, imapd, popd,
-  managesieve, httpd, jmapd, sendmail, smtpd, replicate, auth, queue, dnspublish, dnscheck, helper, bayes, external_filters, score, reports, mailauth, search, sieve, mime, net, merge,
-  msgtrace, mailbox, objstore, confine, base]
+program_parts = [mainlib, offline, http, push, delivery, node_reports, node, conf, admin, davd, groupware, bucket_service, dns_service, ldap_service, credentials_service, system_service, backup, outbound, erasure, cluster, import_connection, import_host, import_sources, webpush, webauthn, oidc, age, acme, imapd, popd,
+  managesieve, httpd, jmapd, sendmail, smtpd, replicate, auth, queue, dnspublish, dnscheck, helper, bayes, external_filters, score, reports, mailauth, search, sieve, ical, mime, net, merge,
+  msgtrace, mailbox, objstore, xml, confine, base]
 program_needs = [threads, crypto, ssl, argon2, jansson, nghttp2, ev, idn2, unbound, curl, git2, xxhash, deflate, zlib,
-  libarchive, expat, glib, ldns, lmdb, sqlite, lz4, psl, cjose, seccomp]
+  libarchive, expat, glib, ldns, lmdb, sqlite, lz4, psl, cjose, seccomp, libical, icu]
 quick_crypto = not get_option('fuzzing') ? [] : declare_dependency(sources: '../tests/support/quick_crypto.c',
   link_args: '-Wl,--wrap=PKCS5_PBKDF2_HMAC', dependencies: dependency('nettle'))
 posthorn = executable('posthorn', 'main.c', kwargs: module, link_with: program_parts, dependencies: [program_needs, quick_crypto],

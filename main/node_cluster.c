@@ -1,5 +1,6 @@
 #include "main/node_cluster.h"
 
+#include "groupware/groupware.h"
 #include "services/bucket/settings.h"
 #include "admin/cluster_query.h"
 #include "lib/base/log.h"
@@ -52,6 +53,7 @@ static void put_in_force(struct node *n, struct directory *next)
 		loop_check_users(&n->workers[i]); /* sessions of users and delegates that are gone end */
 	jmap_events_check(n->jmap_events, next);
 	jmap_desk_check(n->jmap, next);
+	groupware_check(n->host->groupware, next);
 	purging_look_at_all(n->purging);
 	redaction_wake(n->redaction);
 	upkeep_wake(n->upkeep);

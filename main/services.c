@@ -6,6 +6,9 @@
 #include "admin/health/monitor.h"
 #include "admin/import/background.h"
 #include "admin/remote/ldap_accounts.h"
+#include "groupware/contacts.h"
+#include "groupware/free_busy.h"
+#include "groupware/groupware.h"
 #include "helper/parsing.h"
 #include "helper/pool.h"
 #include "lib/base/periodic.h"
@@ -38,6 +41,7 @@
 #include "node/jobs/maintenance.h"
 #include "node/jobs/outlining.h"
 #include "node/jobs/queue_erasure.h"
+#include "node/jobs/subscribing.h"
 #include "node/jobs/thinning.h"
 #include "node/jobs/waking.h"
 #include "node/login/keyring.h"
@@ -226,9 +230,16 @@ static void destroy_pools(struct node *n)
 
 /* JMAP, and web requests that are passed on. ----------------------------------------------------------------------- */
 
+static void forget_calendars(void *groupware, struct view user)
+{
+	groupware_forget(groupware, user);
+}
+
 static void create_web(struct node *n)
 {
 	n->jmap = jmap_desk_create(n);
+	n->host->groupware = groupware_create(n->host);
+	keyring_listen(n->keyring, (struct keyring_listener){ .closed = forget_calendars, .ctx = n->host->groupware });
 	n->jmap_events = jmap_events_create(n);
 	n->upstreams = upstreams_create();
 }
@@ -242,6 +253,7 @@ static void destroy_web(struct node *n)
 {
 	jmap_events_destroy(&n->jmap_events);
 	jmap_desk_destroy(&n->jmap);
+	groupware_destroy(&n->host->groupware);
 }
 
 /* LDAP. ------------------------------------------------------------------------------------------------------------ */
@@ -469,6 +481,11 @@ static void report_snooze_failure(struct node *n, const struct failure *why)
 	health_monitor_note_snooze(n->host->health, why);
 }
 
+static void report_room_failure(struct node *n, const struct failure *why)
+{
+	health_monitor_note_room(n->host->health, why);
+}
+
 static void create_upkeep(struct node *n)
 {
 	struct serving *s = serving_of_node(n);
@@ -476,6 +493,9 @@ static void create_upkeep(struct node *n)
 	n->upkeep = upkeep_start(n);
 	s->waking = (struct waking_owner){ n, report_snooze_failure };
 	n->waking = waking_start(&s->waking);
+	s->booking_owner = (struct booking_owner){ n, report_room_failure };
+	s->booking = booking_start(&s->booking_owner);
+	s->subscribing = subscribing_start(n);
 	s->forgetting = forgetting_start(n, s->loop);
 	pthread_mutex_lock(&n->changing); /* its first change of the directory needs the pointer */
 	s->guests = guests_start(n->host);
@@ -491,6 +511,8 @@ static void reconfigure_upkeep(struct node *n)
 static void stop_upkeep(struct node *n)
 {
 	watch_stop(n->waking);
+	watch_stop(serving_of_node(n)->booking);
+	watch_stop(serving_of_node(n)->subscribing);
 	guests_stop(serving_of_node(n)->guests);
 }
 
@@ -500,6 +522,8 @@ static void destroy_upkeep(struct node *n)
 
 	guests_destroy(&s->guests);
 	forgetting_stop(&s->forgetting);
+	watch_destroy(&s->subscribing);
+	watch_destroy(&s->booking);
 	watch_destroy(&n->waking);
 	upkeep_destroy(&n->upkeep);
 }
@@ -522,6 +546,8 @@ static void create_calls(struct node *n)
 {
 	n->host->imports = background_imports_create(n->host);
 	holder_calls_serve(n);
+	free_busy_serve(n->host);
+	contacts_serve(n->host);
 	urlauth_serve(n);
 	sender_serve_handovers(n->sender);
 	backup_services_start(n);

@@ -5,6 +5,7 @@
 #include <ev.h>
 
 #include "lib/net/accept.h"
+#include "node/jobs/booking.h"
 #include "node/jobs/waking.h"
 #include "node/node_state.h"
 #include "replicate/cluster/host.h"
@@ -20,6 +21,9 @@ struct serving { /* the node, and what only its main thread touches */
 	struct message_ids *purged;    /* since the start; any thread */
 	struct guests *guests;         /* any thread */
 	struct waking_owner waking;
+	struct booking_owner booking_owner;
+	struct watch *booking;     /* of rooms */
+	struct watch *subscribing; /* to calendars */
 	struct ev_loop *loop;
 	ev_signal terminate, interrupt, reload;
 	ev_timer certificate; /* once a day */

@@ -14,6 +14,7 @@
 #include "node/conf/host.h"
 #include "node/delivery/filter_health.h"
 #include "node/delivery/pickup.h"
+#include "node/delivery/submit.h"
 #include "node/dnsbl_health.h"
 #include "node/jobs/clock_record.h"
 #include "node/jobs/indexing.h"
@@ -162,6 +163,11 @@ static enum fail host_send_notice(struct node_host *h, struct view to, struct vi
 	const struct notice notice = { .to = to, .text = text, .seed = *seed, .remember = true };
 
 	return sender_send_notice(serving_of(h)->node.sender, &notice, why);
+}
+
+static enum fail host_prepare_mail(struct node_host *h, struct prepared_mail *m, struct failure *why)
+{
+	return submit_prepare(&serving_of(h)->node, m, why);
 }
 
 static enum fail host_part(struct node_host *h, struct failure *why)
@@ -324,6 +330,7 @@ void serving_init_host(struct serving *s, const struct conf *conf)
 		.stories = stories_create(),
 		.test_route = host_test_route,
 		.send_notice = host_send_notice,
+		.prepare_mail = host_prepare_mail,
 	};
 	host_describe(&s->host, conf);
 }

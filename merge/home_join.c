@@ -144,7 +144,7 @@ static enum fail run(struct join *j, struct home **same, struct failure *why)
 	if (f != FAIL_NONE || worst != FAIL_NONE)
 		return f != FAIL_NONE ? f : worst;
 	join_lines(j);
-	if (home_mailboxes(j->next) > HOME_ENTRIES_MAX)
+	if (home_mailboxes(j->next, WITH_COLLECTIONS) > HOME_ENTRIES_MAX)
 		return fail_with(why, FAIL_REFUSED, "the merged account would have more than %u mailboxes",
 				 HOME_ENTRIES_MAX);
 	*same = same_as(j);

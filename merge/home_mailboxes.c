@@ -120,7 +120,7 @@ enum fail join_take_common(struct join *j, unsigned i, struct group **out, struc
 	struct group *g;
 
 	for (unsigned s = 0; s < 2; s++) {
-		enum fail f = home_find(j->sides[s], j->source, name, &m[s], why);
+		enum fail f = home_find_any(j->sides[s], j->source, name, &m[s], why);
 
 		if (f != FAIL_NONE)
 			return f;

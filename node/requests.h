@@ -20,6 +20,8 @@
 #define REQUESTS_TOKENS_MAX               512u  /* access tokens at the identity provider */
 #define REQUESTS_LDAP_MAX                 512u  /* passwords at the LDAP server */
 #define REQUESTS_JMAP_MAX                 2048u /* JMAP_REQUESTS_MAX per user */
+#define REQUESTS_DAV_MAX                  2048u
+#define REQUESTS_DAV_PER_USER_MAX         32u   /* a client may ask for all of its calendars at once */
 #define REQUESTS_PASSED_HTTP_MAX          2048u /* HTTP requests to and from other nodes, with event streams */
 #define REQUESTS_PASSED_HTTP_PER_USER_MAX 64u
 #define REQUESTS_COMMANDS_MAX             512u /* local commands from web pages; API_COMMANDS_OF_ONE_MAX per user */
@@ -47,6 +49,7 @@ enum request_kind {
 	REQUEST_TOKEN,         /* no key: logins are queued per address (lib/auth/logins.h) */
 	REQUEST_LDAP,          /* the same */
 	REQUEST_JMAP,          /* key: the user */
+	REQUEST_DAV,           /* key: the user */
 	REQUEST_PASSED_HTTP,   /* key: the user */
 	REQUEST_SSO,           /* key: the client's address */
 	REQUEST_COMMAND,       /* key: the user */
@@ -60,7 +63,7 @@ enum request_kind {
 
 struct requests {
 	struct resumable_pool *checks; /* of messages and tokens: they wait for the DNS, filters and the provider */
-	struct resumable_pool *pages;  /* JMAP, logins and commands by HTTP: they wait for commits, peers and memory */
+	struct resumable_pool *pages;  /* JMAP, DAV, logins and web commands: they wait for commits, peers and memory */
 	struct resumable_pool *slow_commands; /* can start a thread for each, so none queues behind a backup or fsck */
 	struct limiter *limiters[REQUEST_KINDS];
 	struct fiber_loop *check_loop, *page_loop, *command_loop;

@@ -17,6 +17,7 @@ struct share {
 	struct grantee *grantee;
 	unsigned rights;
 	int64_t since;
+	bool is_of_collection;
 	struct share *prev, *next; /* of the grantee */
 	struct share *next_of_owner;
 };
@@ -73,7 +74,11 @@ static void add_share(void *ctx, const struct acl_grant *grant)
 		HASH_ADD(hh, to->sharing->grantees, name, g->len, g);
 	}
 	share = mem_alloc(sizeof(*share));
-	*share = (struct share){ .owner = to->owner, .grantee = g, .rights = grant->rights, .since = grant->since };
+	*share = (struct share){ .owner = to->owner,
+				 .grantee = g,
+				 .rights = grant->rights,
+				 .since = grant->since,
+				 .is_of_collection = grant->is_on_collection };
 	DL_APPEND(g->shares, share);
 	LL_PREPEND2(to->owner->shares, share, next_of_owner);
 }
@@ -199,8 +204,8 @@ void sharing_forget(struct sharing *s, struct view user)
 	s->listener.owner_changed(s->node, user);
 }
 
-void sharing_each_owner(struct sharing *s, const struct acl_person *person,
-			void (*each)(void *ctx, struct view owner, unsigned rights), void *ctx)
+static void each_owner(struct sharing *s, const struct acl_person *person, bool of_collections,
+		       void (*each)(void *ctx, struct view owner, unsigned rights), void *ctx)
 {
 	struct found_owner {
 		struct view name;
@@ -215,7 +220,7 @@ void sharing_each_owner(struct sharing *s, const struct acl_person *person,
 	pthread_mutex_lock(&s->lock);
 	HASH_FIND(hh, s->grantees, person->name.at, person->name.len, g);
 	for (const struct share *share = g ? g->shares : NULL; share; share = share->next) {
-		if (share->since < person->created) /* acl.h, A2 */
+		if (share->is_of_collection != of_collections || share->since < person->created) /* acl.h, A2 */
 			continue;
 		if (!found || share->owner != last) {
 			struct found_owner *f = arena_alloc(&arena, sizeof(*f));
@@ -230,6 +235,18 @@ void sharing_each_owner(struct sharing *s, const struct acl_person *person,
 	for (; found; found = found->next)
 		each(ctx, found->name, found->rights);
 	arena_finish(&arena);
+}
+
+void sharing_each_owner(struct sharing *s, const struct acl_person *person,
+			void (*each)(void *ctx, struct view owner, unsigned rights), void *ctx)
+{
+	each_owner(s, person, false, each, ctx);
+}
+
+void sharing_each_collection_owner(struct sharing *s, const struct acl_person *person,
+				   void (*each)(void *ctx, struct view owner, unsigned rights), void *ctx)
+{
+	each_owner(s, person, true, each, ctx);
 }
 
 /* The initial scan. ------------------------------------------------------------------------------------------------ */

@@ -25,10 +25,13 @@ bool sharing_note(struct sharing *s, struct view user, const struct home *h);
 void sharing_note_placement(struct sharing *s, const struct directory *was, const struct directory *is);
 /* Removes an account whose ref was deleted. */
 void sharing_forget(struct sharing *s, struct view user);
-/* Calls each() for the users who let `person` list a mailbox, as far as they are indexed yet.  `rights`: the union of
- * the rights on those mailboxes.  The names are valid only during the call. */
+/* Calls each() for the users who let `person` list a mailbox with mail, as far as they are indexed yet.  `rights`: the
+ * union of the rights on those mailboxes.  The names are valid only during the call. */
 void sharing_each_owner(struct sharing *s, const struct acl_person *person,
 			void (*each)(void *ctx, struct view owner, unsigned rights), void *ctx);
+/* The same for calendars and address books.  `person` may be named @DOMAIN. */
+void sharing_each_collection_owner(struct sharing *s, const struct acl_person *person,
+				   void (*each)(void *ctx, struct view owner, unsigned rights), void *ctx);
 /* True if the initial scan is complete. */
 bool sharing_is_complete(struct sharing *s);
 /* Waits until it is.  A resumable job (lib/base/resumable.h) holds no thread meanwhile. */

@@ -41,7 +41,9 @@ static uint64_t number_in(struct view name, struct view key)
 
 static uint32_t rank_of(const struct body_walk *w, const struct tree_entry *e, uint32_t of_parent)
 {
-	if (of_parent == RANK_STAYS || tree_entry_is_attachment(e))
+	const bool is_collection = view_starts(e->name, VIEW("%2F")); /* a calendar or an address book */
+
+	if (of_parent == RANK_STAYS || tree_entry_is_attachment(e) || is_collection)
 		return RANK_STAYS;
 	if (!e->is_tree &&
 	    (!tree_entry_is_body(e) || pack_class_of(OBJECT_BLOB, number_in(e->name, VIEW(",S="))) != PACK_BULK))

@@ -302,14 +302,42 @@ static void note_trouble(struct objstore *s, struct failure *why)
 	__atomic_add_fetch(&s->failed_syncs, 1, __ATOMIC_RELAXED);
 }
 
+/* Returns 0 if it is unknown. */
+static uint64_t free_bytes(struct objstore *s)
+{
+	struct disk_room room;
+
+	return s->disk->room(s->disk, &room, NULL) == FAIL_NONE ? room.free : 0;
+}
+
 /* There is no room for messages; all else goes on. */
 static void note_full(struct objstore *s, const struct failure *why)
 {
+	s->free_when_full = free_bytes(s);
 	if (__atomic_exchange_n(&s->full, true, __ATOMIC_RELAXED))
 		return;
 	log_say(LOG_ERROR, "disk-full", "error", why->text, "meaning",
 		"this node accepts no new mail; deleting mail still works, and frees space", NULL);
 	housekeepers_sweep(s, true); /* history gives way */
+}
+
+/* The next message would end that state too, but a load balancer sends none to a node that reports it. */
+void commit_check_space(struct objstore *s)
+{
+	static const struct spare_want mail = { .mail = true };
+	struct journal *j = &s->journal;
+	struct failure why;
+
+	if (spares_are_short(j) || spares_allow_mail(j, &why) || spares_make(j, &mail, &why))
+		return;
+	pthread_mutex_lock(&s->commit_lock);
+	/* Without a gain, the message that was refused still does not fit. */
+	if (free_bytes(s) > s->free_when_full + j->piece_len && __atomic_exchange_n(&s->full, false, __ATOMIC_RELAXED)) {
+		if (s->trouble == FAIL_FULL)
+			__atomic_store_n(&s->read_only, false, __ATOMIC_RELAXED);
+		log_say(LOG_INFO, "disk-has-room", NULL);
+	}
+	pthread_mutex_unlock(&s->commit_lock);
 }
 
 static void commit_taken(struct objstore *s, struct change *taken)

@@ -29,6 +29,7 @@
 #define TELL_AGAIN_S  3600
 #define SWEEP_SHORT_S 1
 #define RETRY_MAX_S   60
+#define SPACE_CHECK_S 2
 #define SWEEP_REST    20 /* a sweep is followed by a pause of so many times its processor time: on a busy machine it mostly waits */
 
 #define SMALL_STORE    10000u /* objects, which are walked in about 20 ms */
@@ -59,6 +60,18 @@ static void keep_spare(struct objstore *s)
 		"the disk is nearly full; once it is full, no new mail is accepted", NULL);
 }
 
+static void watch_full_disk(struct objstore *s)
+{
+	struct housekeeper *k = &s->spares;
+
+	if (!__atomic_load_n(&s->full, __ATOMIC_RELAXED)) {
+		k->space_s = 0;
+	} else if (now_s() >= k->space_s) {
+		commit_check_space(s);
+		k->space_s = now_s() + SPACE_CHECK_S;
+	}
+}
+
 /* One at once, the others ahead of need: writing zeros while mail comes in takes half of the disk from it. */
 static void keep_spares(struct objstore *s)
 {
@@ -66,6 +79,7 @@ static void keep_spares(struct objstore *s)
 
 	keep_spare(s);
 	reserve_refill(&s->journal);
+	watch_full_disk(s);
 	(void)!spares_make_ahead(&s->journal, true, &why); /* there is one yet; a lack of it will be said */
 }
 
@@ -123,7 +137,9 @@ static int64_t earlier_alarm(int64_t a_s, int64_t b_s)
 
 static int64_t next_alarm_s(const struct housekeeper *k)
 {
-	return earlier_alarm(earlier_alarm(k->sweep_s, k->pins_s), earlier_alarm(k->repack_s, k->weigh_s));
+	int64_t at_s = earlier_alarm(earlier_alarm(k->sweep_s, k->pins_s), earlier_alarm(k->repack_s, k->weigh_s));
+
+	return earlier_alarm(at_s, k->space_s);
 }
 
 static bool wait_until_due(struct housekeeper *k)

@@ -43,6 +43,7 @@ struct housekeeper {
 	int64_t rests_s; /* steady: not before that */
 	int64_t pins_s;  /* its work's own, steady: when a pin that kept deleted mail may expire; 0: none will */
 	int64_t repack_s; /* its work's own, steady: when it goes on splitting or merging; 0: when it is woken */
+	int64_t space_s; /* its work's own, steady: when it checks a full disk for new space; 0: the disk is not full */
 	int64_t told_s; /* its work's own, steady: when a lack of them was last said; 0: never */
 };
 
@@ -85,6 +86,7 @@ struct objstore {
 	bool was_partial;                        /* atomically: a ref under OBJSTORE_PARTIAL has moved since the start */
 	bool sweep_owed;                         /* atomically (swept.h) */
 	bool full;                               /* atomically: the last change that brought messages found no room */
+	uint64_t free_when_full;                 /* bytes on the disk when that change was refused: under commit_lock */
 	enum fail trouble;                       /* of what failed last, which is said once: under commit_lock */
 };
 
@@ -92,6 +94,8 @@ struct objstore {
 bool commit_some(struct objstore *s);
 /* A collection has ended: mail that waits for room may have some. */
 void commit_has_room(struct objstore *s);
+/* Ends the state `full` if the disk has gained space, and a segment for mail can be made.  Blocks. */
+void commit_check_space(struct objstore *s);
 /* The thread's loop, until queue.ending. */
 void *commit_loop(void *store);
 

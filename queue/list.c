@@ -1,17 +1,13 @@
 #include "queue/list.h"
 
-#include <openssl/crypto.h>
-
-#include "lib/age/cipher.h"
-#include "lib/base/base64url.h"
 #include "mailbox/mime/address.h"
 #include "mailbox/mime/field.h"
 #include "mailbox/mime/field_encode.h"
 #include "mailbox/mime/words.h"
+#include "queue/signing.h"
 
 #include "lib/base/banned.h"
 
-#define MAC_LEN        16u
 #define SHOWN_NAME_MAX 100u /* bytes of the author's name, and of the list's */
 
 /* The header. ------------------------------------------------------------------------------------------------------ */
@@ -167,43 +163,23 @@ const char *list_objection(struct view list, struct view reverse_path, struct vi
 
 /* Unsubscribing. --------------------------------------------------------------------------------------------------- */
 
-/* The secret also serves SRS, so a key is derived from it. */
-static void compute_mac(struct view secret, struct view text, uint8_t out[AGE_KEY_LEN])
-{
-	uint8_t key[AGE_KEY_LEN];
-
-	cipher_hmac(secret, VIEW("List-Unsubscribe\n"), key);
-	cipher_hmac(view_of(key, sizeof(key)), text, out);
-}
+#define TOKEN_PURPOSE "List-Unsubscribe\n"
 
 void list_put_token(struct view secret, const struct list_member *member, struct buf *out)
 {
-	uint8_t mac[AGE_KEY_LEN];
 	struct buf text;
 
 	buf_init(&text, SIZE_MAX);
 	buf_printf(&text, "%.*s\n%.*s", VIEW_FMT(member->list), VIEW_FMT(member->address));
-	compute_mac(secret, buf_view(&text), mac);
-	buf_put(&text, view_of(mac, MAC_LEN));
-	base64url_put(out, buf_view(&text));
+	secret_put_token(secret, TOKEN_PURPOSE, buf_view(&text), out);
 	buf_finish(&text);
 }
 
 bool list_read_token(struct view secret, struct view token, struct arena *arena, struct list_member *out)
 {
-	uint8_t mac[AGE_KEY_LEN];
-	struct view text = VIEW_NONE;
-	struct buf bytes;
+	struct view text;
 
-	buf_init(&bytes, SIZE_MAX);
-	if (base64url_read(token, &bytes))
-		text = arena_copy(arena, buf_view(&bytes));
-	buf_finish(&bytes);
-	if (text.len <= MAC_LEN)
-		return false;
-	text.len -= MAC_LEN;
-	compute_mac(secret, text, mac);
-	if (CRYPTO_memcmp(mac, text.at + text.len, MAC_LEN) != 0)
+	if (!secret_read_token(secret, TOKEN_PURPOSE, token, arena, &text))
 		return false;
 	out->list = view_cut(&text, '\n');
 	out->address = text;

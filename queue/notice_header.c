@@ -10,14 +10,15 @@
 #define WORD_BYTES 45u /* in an encoded word: RFC 2047 2 allows 75 characters in all */
 
 /* RFC 2047.  Text that looks like an encoded word is itself encoded. */
-static void put_unstructured(struct buf *out, struct view text)
+static bool needs_encoding(struct view text)
+{
+	return !view_is_ascii(text) || view_search(text, 0, VIEW("=?")) != SIZE_MAX;
+}
+
+static void put_encoded(struct buf *out, struct view text)
 {
 	const char *between = "";
 
-	if (view_is_ascii(text) && view_search(text, 0, VIEW("=?")) == SIZE_MAX) {
-		buf_put(out, text);
-		return;
-	}
 	while (text.len) {
 		struct view piece = view_head(text, WORD_BYTES);
 
@@ -29,6 +30,14 @@ static void put_unstructured(struct buf *out, struct view text)
 		between = "\r\n ";
 		text = view_from(text, piece.len);
 	}
+}
+
+static void put_phrase(struct buf *out, struct view name)
+{
+	if (needs_encoding(name) || view_find(name, 0, '"') < name.len || view_find(name, 0, '\\') < name.len)
+		put_encoded(out, name);
+	else
+		buf_printf(out, "\"%.*s\"", VIEW_FMT(name));
 }
 
 static void put_domain(struct buf *out, struct view domain)
@@ -43,7 +52,10 @@ static void put_domain(struct buf *out, struct view domain)
 
 void notice_header_put(const struct notice_header *h, struct buf *out)
 {
-	buf_printf(out, "From: %s%s<", h->from_name ? h->from_name : "", h->from_name ? " " : "");
+	buf_printf(out, "From: %s", h->from_name ? h->from_name : "");
+	if (h->from_phrase.len > 0)
+		put_phrase(out, h->from_phrase);
+	buf_puts(out, h->from_name || h->from_phrase.len > 0 ? " <" : "<");
 	if (h->from.len > 0) {
 		answer_put(out, h->from, false);
 	} else {
@@ -52,8 +64,15 @@ void notice_header_put(const struct notice_header *h, struct buf *out)
 	}
 	buf_puts(out, ">\r\nTo: <");
 	answer_put(out, h->to, false);
+	for (size_t i = 0; i < h->n_also_to; i++) {
+		buf_puts(out, ">,\r\n <");
+		answer_put(out, h->also_to[i], false);
+	}
 	buf_puts(out, ">\r\nSubject: ");
-	put_unstructured(out, h->subject);
+	if (needs_encoding(h->subject))
+		put_encoded(out, h->subject);
+	else
+		buf_put(out, h->subject);
 	buf_puts(out, "\r\nDate: ");
 	bounce_put_date(out, h->date_s);
 	buf_puts(out, " +0000\r\nMessage-ID: <");

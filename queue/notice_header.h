@@ -12,9 +12,12 @@ enum notice_origin {
 };
 
 struct notice_header {
-	const char *from_name; /* display name, ASCII without specials; NULL: none */
-	struct view from;      /* empty: postmaster at `domain` */
+	const char *from_name;   /* display name, ASCII without specials; NULL: none */
+	struct view from_phrase; /* instead of that: any name, in UTF-8 */
+	struct view from;        /* empty: postmaster at `domain` */
 	struct view to;
+	const struct view *also_to; /* further addresses for the To field */
+	size_t n_also_to;
 	struct view subject; /* UTF-8, on one line */
 	int64_t date_s;
 	struct guid id;          /* the Message-ID is <id@domain> */

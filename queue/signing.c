@@ -10,10 +10,16 @@
  *     each-secret 6f1e0c…  */
 #include "queue/signing.h"
 
+#include <openssl/crypto.h>
+
+#include "lib/age/cipher.h"
+#include "lib/base/base64url.h"
 #include "lib/base/limits.h"
 #include "mailbox/table.h"
 
 #include "lib/base/banned.h"
+
+#define MAC_LEN 16u /* bytes, in a token */
 
 static bool read_time(const struct record *r, const char *key, int64_t *out)
 {
@@ -99,4 +105,47 @@ void secret_make(struct rng *rng, struct buf *edits)
 	table_put_edit(edits, '!', "each-secret", VIEW_NONE);
 	table_put_edit(edits, '+', "each-secret", buf_view(&hex));
 	buf_finish(&hex);
+}
+
+/* A secret has several uses, so a key is derived from it. */
+static void compute_mac(struct view secret, const char *purpose, struct view text, uint8_t out[AGE_KEY_LEN])
+{
+	uint8_t key[AGE_KEY_LEN];
+
+	cipher_hmac(secret, view_str(purpose), key);
+	cipher_hmac(view_of(key, sizeof(key)), text, out);
+}
+
+void secret_put_token(struct view secret, const char *purpose, struct view text, struct buf *out)
+{
+	uint8_t mac[AGE_KEY_LEN];
+	struct buf bytes;
+
+	compute_mac(secret, purpose, text, mac);
+	buf_init(&bytes, SIZE_MAX);
+	buf_put(&bytes, text);
+	buf_put(&bytes, view_of(mac, MAC_LEN));
+	base64url_put(out, buf_view(&bytes));
+	buf_finish(&bytes);
+}
+
+bool secret_read_token(struct view secret, const char *purpose, struct view token, struct arena *arena,
+		       struct view *out)
+{
+	uint8_t mac[AGE_KEY_LEN];
+	struct view text = VIEW_NONE;
+	struct buf bytes;
+
+	buf_init(&bytes, SIZE_MAX);
+	if (base64url_read(token, &bytes))
+		text = arena_copy(arena, buf_view(&bytes));
+	buf_finish(&bytes);
+	if (text.len <= MAC_LEN)
+		return false;
+	text.len -= MAC_LEN;
+	compute_mac(secret, purpose, text, mac);
+	if (CRYPTO_memcmp(mac, text.at + text.len, MAC_LEN) != 0)
+		return false;
+	*out = text;
+	return true;
 }

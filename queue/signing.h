@@ -47,4 +47,10 @@ unsigned secrets_read(const struct record *r, struct view out[SECRETS_MAX]);
 /* Appends the edits that create the first secret.  They fail with FAIL_EXISTS if there is one. */
 void secret_make(struct rng *rng, struct buf *edits);
 
+/* Appends a token for a URL: the text, which is not hidden, and its MAC.  It is valid only for that `purpose`. */
+void secret_put_token(struct view secret, const char *purpose, struct view text, struct buf *out);
+/* Gets the text back.  False: the token was not made with this secret. */
+bool secret_read_token(struct view secret, const char *purpose, struct view token, struct arena *arena,
+		       struct view *out);
+
 #endif

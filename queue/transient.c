@@ -35,6 +35,7 @@ struct op *transient_prepare(struct op *entry, int64_t now_s)
 {
 	assert(entry->kind == OP_RECORD && entry->n_messages == 1);
 	entry->attaches_mail = false; /* (T2) */
+	parts_unref(&entry->messages[0].parts);
 	return transient_list(&entry->messages[0].blob->id, now_s);
 }
 

@@ -15,8 +15,8 @@
 #include "mailbox/nodes.h"
 #include "mailbox/op.h"
 #include "mailbox/table.h"
+#include "mailbox/thin/safeguard.h" /* TRANSIENT_TABLE */
 
-#define TRANSIENT_TABLE VIEW(".transient")
 /* Earlier programs kept label keys (queue/outbound/label_keys.h) in this table, as transient attachments. */
 #define TRANSIENT_KEYS_TABLE VIEW(".label-keys")
 

@@ -15,7 +15,7 @@ void client_servers_note_login(struct keeper *k, struct facts *facts)
 	const struct keeper_env *env = k->env;
 	const struct view user = keeper_user(k);
 	const int64_t now_s = clock_unix_s(env->clock);
-	uint8_t subject[1 + sizeof(uint64_t)] = { 'l' };
+	uint8_t subject[1 + sizeof(uint64_t)] = { COUNT_READS_MAIL };
 	const struct fact fact = { .kind = FACT_COUNT,
 				   .by = env->me,
 				   .subject = view_of(subject, sizeof(subject)),

@@ -6,6 +6,7 @@
 #include <utlist.h>
 
 #include "lib/age/age.h"
+#include "replicate/client_servers.h"
 #include "replicate/code.h"
 
 #include "lib/base/banned.h"
@@ -386,6 +387,14 @@ static bool is_echo(const struct entry *e, const struct node_id *peer, const str
 	return node_id_equal(&e->from, peer) && (is_own_report || e->number >= told->upto[LINK_BEGAN]);
 }
 
+/* True if the fact says that a user reads mail at a server.  Only servers need to know. */
+static bool names_reader(const struct entry *e)
+{
+	const struct view subject = subject_of(e);
+
+	return kind_of(e) == FACT_COUNT && subject.len > 0 && subject.at[0] == COUNT_READS_MAIL;
+}
+
 bool facts_tell(struct facts *f, struct facts_peer peer, struct facts_told *told, int64_t now_s, struct buf *out)
 {
 	size_t before = out->len;
@@ -399,7 +408,7 @@ bool facts_tell(struct facts *f, struct facts_peer peer, struct facts_told *told
 		for (struct entry *e = first_after(f->kinds[kind], told->upto[kind]); e; e = e->next) {
 			if (out->len - before + CODE_MAX > FACTS_FRAME_MAX)
 				break;
-			if (e->until_s > now_s && !is_echo(e, &peer.id, told))
+			if (e->until_s > now_s && !is_echo(e, &peer.id, told) && !(peer.is_limited && names_reader(e)))
 				put(out, e);
 			told->upto[kind] = e->number;
 		}

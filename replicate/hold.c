@@ -73,6 +73,8 @@ unsigned hold_rank(const struct hold_policy *p, const struct mailbox_info *mailb
 	struct arena arena;
 	struct view folded;
 
+	if (mailbox_name_is_collection(mailbox->name))
+		return HOLD_ALWAYS;
 	arena_init(&arena);
 	folded = typed_name(mailbox->name, &arena);
 	for (unsigned i = 0; i < p->first.n + p->skip.n; i++) {
@@ -92,6 +94,8 @@ enum hold_want hold_wants(const struct hold_policy *p, unsigned rank, const stru
 {
 	const bool lacks_outline = message_is_sealed(m) && !m->deleted.clock; /* no server can make one */
 
+	if (rank == HOLD_ALWAYS)
+		return HOLD_WHOLE;
 	if (rank == HOLD_SKIPPED || (p->newer_s != HOLD_ANY_AGE && m->date <= now_s - p->newer_s))
 		return lacks_outline ? HOLD_TEXT : HOLD_OUTLINE;
 	if (m->size < p->smaller)

@@ -9,6 +9,7 @@
 
 #define HOLD_FORMAT    4u          /* the first format in which a node can be thin */
 #define HOLD_NAMES_MAX 64u         /* in each list; ours */
+#define HOLD_ALWAYS    254u        /* the rank of a collection, which is held whole and never evicted */
 #define HOLD_SKIPPED   255u        /* the rank of a skipped mailbox */
 #define HOLD_UNLIMITED UINT64_MAX  /* for `smaller` and `disk` */
 #define HOLD_ANY_AGE   INT64_MAX   /* for `newer_s` */
@@ -46,8 +47,8 @@ static inline uint64_t hold_disk_bound(const struct hold_policy *p)
 	return p->is_thin && p->disk != HOLD_UNLIMITED ? p->disk : 0;
 }
 
-/* Returns how early a mailbox is fetched: its position in `first`, HOLD_NAMES_MAX if no name matches, or HOLD_SKIPPED.
- * Of several names that match, the longest decides. */
+/* Returns how early a mailbox is fetched: its position in `first`, HOLD_NAMES_MAX if no name matches, HOLD_ALWAYS or
+ * HOLD_SKIPPED.  Of several names that match, the longest decides. */
 unsigned hold_rank(const struct hold_policy *p, const struct mailbox_info *mailbox);
 
 enum hold_want {

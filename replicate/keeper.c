@@ -377,7 +377,8 @@ static uint32_t uid_bound(struct keeper *k, const struct flight *p)
 static void note_step(struct keeper *k, struct flight *p)
 {
 	op_keep_asked(p->op, &p->result);
-	if (p->op->kind == OP_IMPORT || p->op->kind == OP_STORE || p->op->n_pieces || p->op->steps)
+	if (p->op->kind == OP_IMPORT || p->op->kind == OP_STORE || p->op->kind == OP_REPLACE || p->op->n_pieces ||
+	    p->op->steps)
 		replica_jumped(k->replica, p->after); /* the wire format has no such op */
 	else
 		replica_step(k->replica, p->after, p->op);
@@ -394,6 +395,12 @@ struct run_start keeper_run(struct keeper *k, const struct home *h)
 	struct home_beginning user = { 0 };
 
 	return run_start_of(env->store, h, env->format, env->user(env, view_str(k->user), &user) ? &user : NULL, env->lane);
+}
+
+static bool keeps_deleted(const struct keeper *k)
+{
+	return home_format(k->tip) > 1 &&
+	       ((k->env->keeps_deleted && !objstore_is_short(k->env->store)) || keeper_must_keep_deleted(k));
 }
 
 /* Kinds whose result does not depend on chance travel without their seed. */
@@ -422,9 +429,12 @@ static void prepare(struct keeper *k, struct op *op)
 	case OP_MOVE:
 	case OP_EXPUNGE:
 	case OP_DELETE:
-		op->on = home_format(k->tip) > 1 &&
-			 ((k->env->keeps_deleted && !objstore_is_short(k->env->store)) || keeper_must_keep_deleted(k));
+		op->on = keeps_deleted(k);
 		op->seed = none;
+		break;
+	case OP_REPLACE:
+		op->on = keeps_deleted(k);
+		k->env->rng->fill(k->env->rng, op->seed.at, GUID_LEN);
 		break;
 	case OP_FORMAT:
 	case OP_RECORD:

@@ -145,7 +145,7 @@ static bool must_cut(const struct keeper *k, struct flight *p)
 
 enum fail keeper_prepare_forms(struct keeper *k, struct flight *p)
 {
-	const bool brings_mail = p->op->kind == OP_DELIVER || p->op->kind == OP_APPEND;
+	const bool brings_mail = op_fills_mailbox(p->op);
 	enum fail f = brings_mail && !p->cutting ? read_seal(k, &p->why) : FAIL_NONE;
 
 	if (f == FAIL_AGAIN)

@@ -20,8 +20,9 @@ void keeper_estimate_freed(struct keeper *k, struct flight *p)
 
 	if (!p->change->frees || (p->op && (p->op->kind == OP_PURGE || p->op->kind == OP_STORE)))
 		return;
-	if (!k->tip || (home_changed(k->tip, p->after, &k->source, add_size, &before, NULL) == FAIL_NONE &&
-			home_changed(p->after, k->tip, &k->source, add_size, &after, NULL) == FAIL_NONE))
+	if (!k->tip ||
+	    (home_changed(k->tip, p->after, WITH_COLLECTIONS, &k->source, add_size, &before, NULL) == FAIL_NONE &&
+	     home_changed(p->after, k->tip, WITH_COLLECTIONS, &k->source, add_size, &after, NULL) == FAIL_NONE))
 		p->change->freed_bytes = TREES_BYTES + (before > after ? before - after : 0);
 	k->source.n_missing = n_missing;
 }

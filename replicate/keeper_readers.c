@@ -125,7 +125,8 @@ static bool awaits_first_uids(struct keeper *k)
 		return true;
 	if (k->readers.has_uids || !k->durable || !home_is_shared(k->durable) || k->env->standing.behind)
 		return false;
-	if (!awaits && home_changed(k->durable, NULL, &k->source, note_pending, &awaits, NULL) == FAIL_AGAIN) {
+	if (!awaits &&
+	    home_changed(k->durable, NULL, WITH_COLLECTIONS, &k->source, note_pending, &awaits, NULL) == FAIL_AGAIN) {
 		keeper_warm_source(k);
 		return true;
 	}

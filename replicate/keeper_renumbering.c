@@ -56,7 +56,7 @@ static enum fail compare_mailbox(struct renumbering_search *s, struct mailbox *i
 {
 	const struct mailbox_info *info = mailbox_info(is);
 	struct mailbox *was;
-	enum fail f = home_find(s->side, s->source, info->name, &was, &s->why);
+	enum fail f = home_find_any(s->side, s->source, info->name, &was, &s->why);
 	const bool has_absorbed = f == FAIL_NONE && !guid_equal(&mailbox_info(was)->id, &info->id);
 
 	s->plan->holds |= has_absorbed && mailbox_has_pending(is);
@@ -88,7 +88,7 @@ static enum fail search_side(struct renumbering_search *s, struct home *side, st
 	enum fail f;
 
 	s->side = side;
-	f = home_changed(after, side, s->source, search_mailbox, s, &s->why);
+	f = home_changed(after, side, WITH_COLLECTIONS, s->source, search_mailbox, s, &s->why);
 	return f == FAIL_NONE ? s->result : f;
 }
 
@@ -224,7 +224,9 @@ static bool awaits_uids(struct keeper *k)
 
 	if (k->warming)
 		return true;
-	if (home_changed(k->durable, k->hold.shown, &k->source, search_pending, &s, NULL) != FAIL_AGAIN && !s.must_read)
+	if (home_changed(k->durable, k->hold.shown, WITH_COLLECTIONS, &k->source, search_pending, &s, NULL) !=
+		    FAIL_AGAIN &&
+	    !s.must_read)
 		return s.is_found;
 	keeper_warm_source(k);
 	return true;

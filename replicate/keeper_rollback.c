@@ -43,9 +43,12 @@ static enum fail find_added(struct keeper *k, struct source *s, const struct op 
 	return f;
 }
 
-static bool brings_mail(const struct op *op)
+/* True if the op adds mail, or has a sealed user's queued mail erased later. */
+static bool must_not_be_lost(const struct op *op)
 {
-	return op->kind == OP_DELIVER || op->kind == OP_APPEND || (op->kind == OP_RECORD && op->n_messages > 0);
+	if (op->kind == OP_RECORD)
+		return op->n_messages > 0 || view_equal(op->target, TRANSIENT_TABLE);
+	return op->kind == OP_DELIVER || op->kind == OP_APPEND;
 }
 
 /* Mail that this node has moved, deleted or sent since is left out. */
@@ -55,7 +58,7 @@ static void note_unheard(void *ctx, struct op *op)
 	struct keeper *k = l->taking->keeper;
 	enum fail f;
 
-	if (!brings_mail(op) || !lanes_get(&l->used, op->lane))
+	if (!must_not_be_lost(op) || !lanes_get(&l->used, op->lane))
 		return;
 	f = find_added(k, l->taking->source, op);
 	l->waits |= f == FAIL_AGAIN;
@@ -145,7 +148,7 @@ enum fail keeper_check_rollback(struct taking *t, struct failure *why)
 
 	if (!home_is_shared(t->theirs) || keeper_is_returning(k) || env->is_lane_contested)
 		return FAIL_NONE;
-	f = home_changed(t->theirs, k->tip, t->source, look_at_mailbox, &l, why);
+	f = home_changed(t->theirs, k->tip, WITH_COLLECTIONS, t->source, look_at_mailbox, &l, why);
 	if (f == FAIL_NONE)
 		look_at_runs(&l);
 	l.is_ambiguous |= l.run == 0;

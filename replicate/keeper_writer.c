@@ -121,7 +121,7 @@ void keeper_settle(struct keeper *k)
 
 	if (k->settled && !home_is_shared(k->settled))
 		home_unref(&k->settled); /* what had to wait for the founder may not wait any more */
-	f = home_changed(k->tip, k->settled, keeper_source(k, &room), keeper_is_stray(k) ? pass_role_on : look_at, &s, &why);
+	f = home_changed(k->tip, k->settled, WITH_COLLECTIONS, keeper_source(k, &room), keeper_is_stray(k) ? pass_role_on : look_at, &s, &why);
 
 	if (f == FAIL_AGAIN) {
 		keeper_warm_source(k);

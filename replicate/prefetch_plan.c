@@ -26,7 +26,7 @@ static struct prefetch_item *add_item(struct planning *g, enum prefetch_stage st
 						 .date = g->message->date,
 						 .uid = g->message->uid,
 						 .stage = (uint8_t)stage,
-						 .rank = (uint8_t)g->rank };
+						 .rank = (uint8_t)(g->rank == HOLD_ALWAYS ? 0 : g->rank) };
 	return &p->items[p->n++];
 }
 
@@ -44,7 +44,7 @@ static enum fail plan_message(void *ctx, const struct message *m, struct failure
 	enum prefetch_stage stage = g->rank == HOLD_SKIPPED ? PREFETCH_SKIPPED_OUTLINE : PREFETCH_OUTLINE;
 
 	g->message = m;
-	if (p->cache && !message_is_sealed(m) && !outline_is_kept(p->cache, &m->blob))
+	if (p->cache && g->rank != HOLD_ALWAYS && !message_is_sealed(m) && !outline_is_kept(p->cache, &m->blob))
 		add_item(g, stage, message_stored(m))->message = m->blob;
 	return want == HOLD_OUTLINE ? FAIL_NONE : hold_each_absent(&g->source, m, want, plan_body, g, why);
 }
@@ -87,7 +87,7 @@ static enum fail plan_all(struct planning *g, struct home *h)
 
 	g->plan->n = 0;
 	g->plan->is_complete = true;
-	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(h); i++) {
+	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(h, WITH_COLLECTIONS); i++) {
 		struct mailbox *m;
 
 		f = home_mailbox(h, &g->source, i, &m, g->why);
@@ -119,7 +119,7 @@ static void plan_changed_mailbox(void *ctx, struct mailbox *m)
 	if (g->result != FAIL_NONE)
 		return;
 	g->rank = hold_rank(&g->plan->policy, info);
-	if (home_find(g->was, &g->source, info->name, &before, NULL) != FAIL_NONE ||
+	if (home_find_any(g->was, &g->source, info->name, &before, NULL) != FAIL_NONE ||
 	    !guid_equal(&mailbox_info(before)->id, &info->id) ||
 	    hold_rank(&g->plan->policy, mailbox_info(before)) != g->rank) {
 		g->has_removals |= info->messages > 0; /* it may have been renamed */
@@ -135,9 +135,11 @@ static void plan_changed_mailbox(void *ctx, struct mailbox *m)
  * removed messages must go, because a purged message must not be stored again. */
 static bool plan_changes(struct planning *g, struct home *h)
 {
-	if (home_changed(h, g->was, &g->source, plan_changed_mailbox, g, g->why) != FAIL_NONE || g->result != FAIL_NONE)
+	if (home_changed(h, g->was, WITH_COLLECTIONS, &g->source, plan_changed_mailbox, g, g->why) != FAIL_NONE ||
+	    g->result != FAIL_NONE)
 		return false;
-	return !g->plan->has_items || (!g->has_removals && home_mailboxes(h) >= home_mailboxes(g->was));
+	return !g->plan->has_items ||
+	       (!g->has_removals && home_mailboxes(h, WITH_COLLECTIONS) >= home_mailboxes(g->was, WITH_COLLECTIONS));
 }
 
 enum fail prefetch_plan_make(struct prefetch_plan *p, struct failure *why)

@@ -2,14 +2,11 @@
  * path from the root, without namespace prefixes. */
 #include "reports/dmarc_xml.h"
 
-#include <expat.h>
 #include <limits.h>
 
-#include "lib/base/banned.h"
+#include "lib/xml/expat_names.h"
 
-#if XML_MAJOR_VERSION == 2 && XML_MINOR_VERSION < 9 /* which deprecates the older name */
-#define XML_GetCurrentLineNumber64 XML_GetCurrentLineNumber
-#endif
+#include "lib/base/banned.h"
 
 #define DEPTH_MAX      16u
 #define NAME_LEN_MAX   64u   /* bytes of an element's name that are compared */

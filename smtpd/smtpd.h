@@ -63,6 +63,7 @@ struct smtp_delivery {
 				   Delivered-To (RFC 5321 4.4) */
 	size_t added_len;       /* octets at the beginning of `message` that the client did not send */
 	const char *notice;     /* for the host to set: why the message was not taken, for the person who sends it */
+	struct view spared;     /* for the host to set: users to whom `junk` does not apply; a key on each line */
 	bool junk;              /* for the host to set: it is for the folder of that kind */
 	bool proven;            /* for the host to set: one of our users wrote it, or this node did */
 	bool from_aligned;      /* for the host to set: SPF or DKIM has passed for the domain of From (RFC 7489 3.1) */

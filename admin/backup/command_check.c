@@ -63,7 +63,7 @@ static enum fail count_home(struct checking *c, const struct oid *head, struct f
 	struct home *home = NULL;
 	enum fail f = home_load(&c->then, head, &home, why);
 
-	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(home); i++) {
+	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(home, WITH_COLLECTIONS); i++) {
 		struct mailbox *m;
 
 		f = home_mailbox(home, &c->then, i, &m, why);

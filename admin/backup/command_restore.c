@@ -150,7 +150,7 @@ static enum fail note_there(struct bringing *b, struct home *now, struct view na
 	struct mailbox_cursor c;
 	struct message msg;
 	struct mailbox *m;
-	enum fail f = home_find(now, &b->now.source, name, &m, why);
+	enum fail f = home_find_any(now, &b->now.source, name, &m, why);
 
 	if (f == FAIL_NONE)
 		mailbox_seek_uid(m, 1, &c);
@@ -288,7 +288,7 @@ static enum fail bring_home(struct bringing *b, struct home *home, struct failur
 	enum fail f = FAIL_NONE;
 	bool any = false;
 
-	for (unsigned i = 0; i < home_mailboxes(home) && f == FAIL_NONE; i++) {
+	for (unsigned i = 0; i < home_mailboxes(home, WITH_COLLECTIONS) && f == FAIL_NONE; i++) {
 		struct mailbox *m;
 
 		if (!command_is_folder(b->args->folder ? view_str(b->args->folder) : VIEW_NONE,
@@ -589,8 +589,8 @@ static enum fail read_words(struct bringing *b, const struct directory *d, int64
 		f = fail_with(why, FAIL_REFUSED, "name a user, or use --all");
 	if (f == FAIL_NONE && args->at)
 		f = parse_time(view_str(args->at), clock_unix_s(b->ctx->host->clock), at, why);
-	if (f == FAIL_NONE && args->into)
-		f = mailbox_name_check_new(view_str(args->into), why);
+	if (f == FAIL_NONE)
+		f = restore_append_check_target(args, why);
 	if (f == FAIL_NONE && args->n == 1 && !directory_user(d, view_str(args->words[0]), user))
 		f = fail_with(why, FAIL_NOTFOUND,
 			      "there is no user %s; to list users: %s user list; if the user was removed, first run: "

@@ -1,5 +1,5 @@
-/* admin/export/command.c - streams a user's mail as a tar archive, which the command line extracts
- * (admin/export/tar_extract.h), or as a ZIP archive (download.h). */
+/* admin/export/command.c - streams a user's mail, calendars or contacts as a tar archive, which the command line
+ * extracts (admin/export/tar_extract.h), or as a ZIP archive (download.h). */
 #include <stdarg.h>
 
 #include "admin/account_reading.h"
@@ -91,7 +91,7 @@ static unsigned count_mailboxes(const struct export *e)
 {
 	unsigned n = 0;
 
-	for (unsigned i = 0; i < home_mailboxes(e->home); i++)
+	for (unsigned i = 0; i < home_mailboxes(e->home, ONLY_MAIL); i++)
 		n += command_is_folder(e->folder, home_mailbox_name(e->home, i));
 	return n;
 }
@@ -100,7 +100,7 @@ static enum fail put_mailboxes(struct export *e, put_mailbox *put, struct failur
 {
 	enum fail f = FAIL_NONE;
 
-	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(e->home); i++) {
+	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(e->home, ONLY_MAIL); i++) {
 		struct mailbox *m;
 
 		if (!command_is_folder(e->folder, home_mailbox_name(e->home, i)))
@@ -123,7 +123,13 @@ static enum fail put_mailboxes(struct export *e, put_mailbox *put, struct failur
 	return f;
 }
 
-static enum fail put_all(struct export *e, put_mailbox *put, struct failure *why)
+static void say_entries(struct export *e, const char *one, const char *many)
+{
+	command_err(e->ctx, "%llu %s in %u file%s\n", (unsigned long long)e->entries, e->entries == 1 ? one : many,
+		    e->collections, e->collections == 1 ? "" : "s");
+}
+
+static enum fail put_all(struct export *e, struct view user, put_mailbox *put, struct failure *why)
 {
 	unsigned mailboxes = count_mailboxes(e);
 	enum fail f;
@@ -135,9 +141,13 @@ static enum fail put_all(struct export *e, put_mailbox *put, struct failure *why
 	f = put_mailboxes(e, put, why);
 	if (f != FAIL_NONE)
 		return f;
+	if (e->folder.len == 0)
+		export_collections_beside_mail(e, user);
 	tar_end(&e->archive);
 	command_err(e->ctx, "%llu message%s of %u mailbox%s\n", (unsigned long long)e->messages,
 		    e->messages == 1 ? "" : "s", mailboxes, mailboxes == 1 ? "" : "es");
+	if (e->collections > 0)
+		say_entries(e, "event or contact", "events and contacts");
 	return FAIL_NONE;
 }
 
@@ -157,7 +167,7 @@ static int export_mail(struct command_ctx *ctx, const struct command_args *args,
 	if (f == FAIL_NONE)
 		f = command_unlock_account(ctx, args, e.home, e.source, &why);
 	if (f == FAIL_NONE)
-		f = put_all(&e, put, &why);
+		f = put_all(&e, view_str(args->words[0]), put, &why);
 	seal_keys_unref(&e.source->keys);
 	command_unpin_home(ctx, PIN_EXPORT, &e.home);
 	buf_finish(&e.octets);
@@ -213,6 +223,66 @@ COMMAND(export_tar, "export tar", HELP_IMPORT, HOLDER_OF_USER,
 	.details = "PATH is a new file, or - for standard output.  Exits with 1 if anything is\n"
 		   "missing.");
 
+static int export_entries(struct command_ctx *ctx, const struct command_args *args, bool is_calendar)
+{
+	struct export e = { .ctx = ctx, .folder = args->folder ? view_str(args->folder) : VIEW_NONE };
+	struct node_host_source patient;
+	struct failure why;
+	enum fail f = FAIL_NONE;
+
+	e.source = node_host_source(&patient, ctx->host);
+	tar_init(&e.archive, ctx);
+	if (!command_account_is_unused(ctx, args->words[0]))
+		f = command_home(ctx, args->words[0], e.source, &e.home, &why);
+	if (e.home)
+		f = command_unlock_account(ctx, args, e.home, e.source, &why);
+	if (f == FAIL_NONE)
+		f = export_collections(&e, view_str(args->words[0]), is_calendar, &why);
+	if (f == FAIL_NONE) {
+		tar_end(&e.archive);
+		say_entries(&e, is_calendar ? "event or task" : "contact",
+			    is_calendar ? "events and tasks" : "contacts");
+	}
+	seal_keys_unref(&e.source->keys);
+	home_unref(&e.home);
+	tar_finish(&e.archive);
+	if (f != FAIL_NONE)
+		return command_failed(ctx, &why);
+	return e.lacks ? COMMAND_FAILED : COMMAND_DONE;
+}
+
+static int run_export_ics(struct command_ctx *ctx, const struct command_args *args)
+{
+	return export_entries(ctx, args, true);
+}
+
+COMMAND(export_ics, "export ics", HELP_IMPORT, HOLDER_OF_USER,
+	.run = run_export_ics, .words = "USER PATH", .least = 2, .most = 2,
+	.routing.needs_mail = true,
+	.options = TAKES(OPTION_COLLECTION, OPTION_PASSWORD_STDIN),
+	.users = USERS_ALSO_REMOVED, .cli = CLI_EXPORT, .format = COLLECTIONS_IN_ICS,
+	.input = { READS_PASSWORD, .only_with = OPTION_PASSWORD_STDIN },
+	.summary = "export a user's calendars as iCalendar files",
+	.details = "PATH is a new directory, which gets a file for each calendar.  With\n"
+		   "--collection, it is a new file, or - for standard output.  Exits with 1 if\n"
+		   "anything is missing.");
+
+static int run_export_vcf(struct command_ctx *ctx, const struct command_args *args)
+{
+	return export_entries(ctx, args, false);
+}
+
+COMMAND(export_vcf, "export vcf", HELP_IMPORT, HOLDER_OF_USER,
+	.run = run_export_vcf, .words = "USER PATH", .least = 2, .most = 2,
+	.routing.needs_mail = true,
+	.options = TAKES(OPTION_COLLECTION, OPTION_PASSWORD_STDIN),
+	.users = USERS_ALSO_REMOVED, .cli = CLI_EXPORT, .format = COLLECTIONS_IN_VCF,
+	.input = { READS_PASSWORD, .only_with = OPTION_PASSWORD_STDIN },
+	.summary = "export a user's contacts as vCard files",
+	.details = "PATH is a new directory, which gets a file for each address book.  With\n"
+		   "--collection, it is a new file, or - for standard output.  Exits with 1 if\n"
+		   "anything is missing.");
+
 static void end_download(struct export *e)
 {
 	if (e->lacks) {
@@ -256,6 +326,8 @@ enum fail export_download(struct node_host *host, struct download_sink sink, con
 						 : command_pin_home(ctx, user, PIN_EXPORT, e.source, &e.home, why);
 	if (f == FAIL_NONE && e.home)
 		f = put_mailboxes(&e, export_mbox, why);
+	if (f == FAIL_NONE && e.home)
+		export_collections_beside_mail(&e, view_str(user));
 	if (f == FAIL_NONE)
 		end_download(&e);
 	command_unpin_home(ctx, PIN_EXPORT, &e.home);

@@ -1,5 +1,5 @@
 /* admin/export/export.h - exports a user's mail as Maildir or mbox files in a tar archive (tar_write.h), or as mbox
- * files in a ZIP archive (download.h).  Blocks. */
+ * files in a ZIP archive (download.h); and calendars and address books, as a file each.  Blocks. */
 #ifndef ADMIN_EXPORT_EXPORT_H
 #define ADMIN_EXPORT_EXPORT_H
 
@@ -7,18 +7,22 @@
 #include "admin/export/tar_write.h"
 #include "admin/export/zip_write.h"
 
+#define EXPORT_COLLECTIONS_DIRECTORY "calendars-and-contacts"
+
 struct export
 {
 	struct command_ctx *ctx;
 	struct source *source;
 	struct home *home;  /* pinned: a snapshot for the whole export */
-	struct view folder; /* only this mailbox; empty: all */
+	struct view folder; /* only this mailbox or collection; empty: all */
 	struct tar_writer archive;
 	struct zip_writer *zip; /* takes the place of `archive`, for mbox only; NULL: none */
 	struct buf omissions;   /* the reports, if there is a `zip` */
 	const char *top;        /* prefix of all names: "", or a directory with its '/' */
 	struct buf octets;      /* the current message */
 	uint64_t messages;      /* exported so far */
+	uint64_t entries;       /* likewise: events, tasks and contacts, */
+	unsigned collections;   /* and their files */
 	uint64_t locked;        /* messages of the current mailbox that no key opens */
 	bool lacks;             /* something was omitted, and reported */
 };
@@ -51,5 +55,12 @@ void export_maildir_top(struct export *e);
 /* Writes the mailbox as an mbox file.  A tar archive gets one member per message, for the reader to concatenate.
  * "Work/2026" becomes Work.sbd/2026, as in Thunderbird. */
 FAIL_CHECK enum fail export_mbox(struct export *e, struct mailbox *m, struct failure *why);
+
+/* These report a collection that cannot be read.
+ *
+ * Writes NAME.ics for each calendar, or NAME.vcf for each address book.  FAIL_NOTFOUND: there is no e->folder. */
+FAIL_CHECK enum fail export_collections(struct export *e, struct view user, bool is_calendar, struct failure *why);
+/* Writes all that are not empty into EXPORT_COLLECTIONS_DIRECTORY. */
+void export_collections_beside_mail(struct export *e, struct view user);
 
 #endif

@@ -306,7 +306,7 @@ enum fail export_maildir(struct export *e, struct mailbox *m, struct failure *wh
 
 void export_maildir_top(struct export *e)
 {
-	size_t names = home_subscriptions(e->home) + home_mailboxes(e->home);
+	size_t names = home_subscriptions(e->home) + home_mailboxes(e->home, ONLY_MAIL);
 	struct buf b;
 
 	buf_init(&b, (names + 1) * FOLDER_NAME_MAX);
@@ -318,7 +318,7 @@ void export_maildir_top(struct export *e)
 	}
 	put_file_of(e, view_str(e->top), "subscriptions", buf_view(&b));
 	buf_clear(&b);
-	for (unsigned i = 0; i < home_mailboxes(e->home); i++) {
+	for (unsigned i = 0; i < home_mailboxes(e->home, ONLY_MAIL); i++) {
 		struct mailbox *m;
 
 		if (!command_is_folder(e->folder, home_mailbox_name(e->home, i)) ||

@@ -20,6 +20,7 @@
 
 #define CHECK_S        5
 #define SNOOZE_KEPT_MS 60000
+#define ROOM_KEPT_MS   60000
 #define PROXY_KEPT_MS  600000
 #define CROWD_KEPT_MS  600000
 #define HIDDEN_KEPT_MS 21600000
@@ -51,7 +52,7 @@ struct health_monitor {
 	struct health_events announced;
 	pthread_mutex_t lock; /* protects the fields below */
 	struct backup_outcome backup;
-	struct recent_failure snooze, proxy, crowding, hidden_client;
+	struct recent_failure snooze, room, proxy, crowding, hidden_client;
 };
 
 static char *key_of(const struct health_finding *f)
@@ -269,6 +270,16 @@ void health_monitor_note_snooze(struct health_monitor *m, const struct failure *
 struct failure health_monitor_snooze(struct health_monitor *m)
 {
 	return failure_within(m, &m->snooze, SNOOZE_KEPT_MS);
+}
+
+void health_monitor_note_room(struct health_monitor *m, const struct failure *why)
+{
+	note_failure(m, &m->room, why);
+}
+
+struct failure health_monitor_room(struct health_monitor *m)
+{
+	return failure_within(m, &m->room, ROOM_KEPT_MS);
 }
 
 void health_monitor_note_proxy(struct health_monitor *m, const struct failure *why)

@@ -53,6 +53,10 @@ void health_monitor_note_snooze(struct health_monitor *m, const struct failure *
 /* Returns that failure; its class is FAIL_NONE if there is none.  Any thread. */
 struct failure health_monitor_snooze(struct health_monitor *m);
 
+/* The same for a room that cannot answer its invitations. */
+void health_monitor_note_room(struct health_monitor *m, const struct failure *why);
+struct failure health_monitor_room(struct health_monitor *m);
+
 /* The same for a load balancer's connection without a valid PROXY header.  It expires after 10 minutes. */
 void health_monitor_note_proxy(struct health_monitor *m, const struct failure *why);
 struct failure health_monitor_proxy(struct health_monitor *m);

@@ -430,6 +430,18 @@ static void check_filters(struct health *h)
 	}
 }
 
+static void check_rooms(struct health *h)
+{
+	const struct failure why = health_monitor_room(h->host->health);
+
+	if (why.class != FAIL_NONE)
+		health_fix(
+			h,
+			health_report(h, HEALTH_ROOM_FAILING, VIEW_NONE, "a room cannot answer invitations: %s",
+				      why.text),
+			"see room-failed in the log for the room, and remove the cause; the node retries automatically");
+}
+
 static void check_snoozing(struct health *h)
 {
 	const struct failure why = health_monitor_snooze(h->host->health);
@@ -567,6 +579,7 @@ void health_check_node(struct health *h)
 			   "other hosts");
 	if (h->host->health) {
 		check_snoozing(h);
+		check_rooms(h);
 		check_balancers(h);
 		check_connections(h);
 		check_hidden_clients(h);

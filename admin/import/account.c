@@ -568,7 +568,7 @@ static enum fail take_role(struct import *i, struct failure *why)
 {
 	enum fail f = FAIL_NONE;
 
-	for (unsigned k = 0; k < home_mailboxes(i->home) && f == FAIL_NONE; k++) {
+	for (unsigned k = 0; k < home_mailboxes(i->home, ONLY_MAIL) && f == FAIL_NONE; k++) {
 		struct mailbox *m;
 
 		f = home_mailbox(i->home, &i->source.source, k, &m, why);

@@ -122,6 +122,34 @@ void import_print(const json_t *mailboxes)
 			(unsigned long long)total(mailboxes, "deleted_there"));
 }
 
+void import_print_collections(const json_t *collections)
+{
+	struct buf name;
+
+	buf_init(&name, SIZE_MAX);
+	if (json_array_size(collections) > 0)
+		(void)printf("%-*s %9s %9s %9s %12s %9s\n", NAME_COLUMNS, "collection", "there", "new", "updated",
+			     "kept here", "missing");
+	for (size_t i = 0; i < json_array_size(collections); i++) {
+		const json_t *c = json_array_get(collections, i);
+
+		buf_clear(&name);
+		printable_put(&name, json_get_text(c, "collection"));
+		buf_putc(&name, '\0');
+		print_row((const char *)name.at, (uint64_t)json_get_number(c, "there"),
+			  (uint64_t)json_get_number(c, "new"), (uint64_t)json_get_number(c, "updated"),
+			  (uint64_t)json_get_number(c, "kept"), (uint64_t)json_get_number(c, "missing"));
+	}
+	buf_finish(&name);
+}
+
+void import_print_json(json_t *result)
+{
+	(void)json_dumpf(result, stdout, JSON_INDENT(2));
+	(void)puts("");
+	json_decref(result);
+}
+
 uint64_t import_print_skipped(const struct skipped_files *skipped)
 {
 	uint64_t with_mail = 0;

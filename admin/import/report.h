@@ -15,6 +15,10 @@ void import_progress_end(void);
 void import_print_notice(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 /* Prints the node's results, one for each mailbox. */
 void import_print(const json_t *mailboxes);
+/* The same for calendars and address books; nothing if there are none. */
+void import_print_collections(const json_t *collections);
+/* Prints the result of --json, and releases it. */
+void import_print_json(json_t *result);
 /* Returns the number of source messages that are neither present locally nor were deleted locally. */
 uint64_t import_count_missing(const json_t *mailboxes);
 

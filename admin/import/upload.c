@@ -6,6 +6,7 @@
 
 #include "admin/import/account.h"
 #include "admin/unattended.h"
+#include "import/collections/files.h"
 #include "import/sources/skipped.h"
 #include "lib/base/limits.h"
 
@@ -149,10 +150,14 @@ static void report_skipped(struct upload_run *r)
 	struct failure note;
 
 	for (size_t k = 0; k < skipped->n; k++) {
-		if (!skipped->at[k].has_mail)
+		const struct view path = view_str(skipped->at[k].path);
+
+		if (!skipped->at[k].has_mail && !collection_file_has_suffix(path, true) &&
+		    !collection_file_has_suffix(path, false))
 			continue;
-		(void)fail_with(&note, FAIL_REFUSED, "%s was left out; unpack the archive, and import this file alone",
-				skipped->at[k].path);
+		(void)fail_with(&note, FAIL_REFUSED, "%s was left out; unpack the archive, and import this file %s",
+				skipped->at[k].path,
+				skipped->at[k].has_mail ? "alone" : "in the calendar or the contacts");
 		r->u->unreadable(r->u, note.text);
 	}
 }

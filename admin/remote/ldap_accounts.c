@@ -3,7 +3,9 @@
 #include "admin/remote/tasks.h"
 #include "admin/unattended.h"
 #include "lib/base/json_get.h"
+#include "mailbox/account_ref.h"
 #include "mailbox/seal/seal.h"
+#include "mailbox/users/placement.h"
 #include "services/credentials/seal_account.h"
 
 #include "lib/base/banned.h"
@@ -31,7 +33,8 @@ enum fail task_removed_accounts(struct command_ctx *ctx, const json_t *request, 
 	return FAIL_NONE;
 }
 
-/* This node is first: it may hand an account over while the others are asked. */
+/* Returns, by the id of each server, an object whose keys are the refs of removed users there; or null if the server
+ * did not answer.  This node is first: it may hand an account over while the others are asked. */
 static json_t *list_removed(struct node_host *host, const struct directory *d)
 {
 	struct unattended unattended;
@@ -52,6 +55,50 @@ static json_t *list_removed(struct node_host *host, const struct directory *d)
 		remote_call_finish(&call);
 	}
 	return all;
+}
+
+/* The servers that have not answered could be all the holders of the user.  They may not have learned of its removal,
+ * and so not have handed its mail to the servers that keep it now. */
+static enum fail find_removed(struct node_host *host, const struct directory *d, struct view key, struct view address,
+			      json_t **answers, struct failure *why)
+{
+	const unsigned wanted = placement_wanted(d, key);
+	char ref[REF_NAME_MAX + 1];
+	bool has_keeper = false;
+	unsigned silent = 0;
+	const json_t *refs;
+	struct node_id id;
+	const char *hex;
+
+	if (!*answers)
+		*answers = list_removed(host, d);
+	home_ref_name(key, ref);
+	json_object_foreach(*answers, hex, refs) {
+		if (json_object_get(refs, ref))
+			return FAIL_NONE;
+		if (json_is_null(refs))
+			silent++;
+		else if (node_id_of_hex(view_str(hex), &id) && placement_role(d, &id, key) == PLACEMENT_HOLDER)
+			has_keeper = true;
+	}
+	if (has_keeper && (wanted == 0 || silent < wanted))
+		return FAIL_NOTFOUND;
+	return fail_with(
+		why, FAIL_LATER,
+		"a server that does not answer may have a removed user's mail for %.*s; see: %s cluster status",
+		VIEW_FMT(address), called());
+}
+
+enum fail remote_find_left_mail(struct command_ctx *ctx, const struct directory_user *user, json_t **answers,
+				struct failure *why)
+{
+	struct directory *d = ctx->host->directory(ctx->host);
+	enum fail f = account_is_stored(ctx->host->store, user->name) ? FAIL_NONE : FAIL_NOTFOUND;
+
+	if (f == FAIL_NOTFOUND && remote_is_needed(ctx, d))
+		f = find_removed(ctx->host, d, user->name, user->address, answers, why);
+	directory_unref(&d);
+	return f;
 }
 
 /* seal_account_guards_password knows no removed user. */
@@ -90,4 +137,4 @@ static enum fail ask_sealed(struct node_host *host, const struct directory *d, s
 	return f;
 }
 
-const struct ldap_accounts remote_ldap_accounts = { list_removed, ask_sealed };
+const struct ldap_accounts remote_ldap_accounts = { find_removed, ask_sealed };

@@ -147,7 +147,7 @@ static enum fail leave_out(struct restoring *r, struct point_in_time_message *m,
 	struct source *s = &r->source.source;
 	struct oid_set there;
 	struct mailbox *target;
-	enum fail f = home_find(r->past.now, s, buf_view(&r->bring.into), &target, why);
+	enum fail f = home_find_any(r->past.now, s, buf_view(&r->bring.into), &target, why);
 
 	*left = n;
 	if (f != FAIL_NONE)
@@ -215,7 +215,7 @@ static enum fail check(struct restoring *r, struct directory *d, struct failure 
 				 "give the time to restore from: --at 2026-12-18, --at '2026-12-18 09:00', --at 2h");
 	if (parse_time(view_str(r->args->at), clock_unix_s(h->clock), &r->past.at, why) != FAIL_NONE)
 		return FAIL_REFUSED;
-	if (r->args->into && mailbox_name_check_new(view_str(r->args->into), why) != FAIL_NONE)
+	if (restore_append_check_target(r->args, why) != FAIL_NONE)
 		return FAIL_REFUSED;
 	if (is_dry(r))
 		return FAIL_NONE;

@@ -5,6 +5,7 @@
 #include "admin/command_table.h"
 #include "admin/quota_check.h"
 #include "admin/user_words.h"
+#include "groupware/moved.h"
 #include "lib/base/array.h"
 #include "lib/base/limits.h"
 #include "lib/base/parse_time.h"
@@ -119,7 +120,7 @@ static enum fail look_at_home(struct search *s, struct home *h, struct failure *
 	int64_t time = 0;
 	enum fail f = home_deleted(h, &s->source.source, &gone, why);
 
-	for (unsigned i = 0; i < home_mailboxes(h) && f == FAIL_NONE; i++) {
+	for (unsigned i = 0; i < home_mailboxes(h, WITH_COLLECTIONS) && f == FAIL_NONE; i++) {
 		f = home_mailbox(h, &s->source.source, i, &m, why);
 		if (f == FAIL_NONE)
 			f = look_at_mailbox(s, m, 0, why);
@@ -201,9 +202,11 @@ void command_put_mail(struct command_ctx *ctx, struct source *s, const struct co
 	printable_put(&line, m->mailbox);
 	buf_printf(&line, " %u, %llu B, ", m->uid, (unsigned long long)m->size);
 	if (f == FAIL_NONE) {
-		buf_puts(&line, "from ");
-		printable_put(&line, buf_view(&from));
-		buf_puts(&line, ": ");
+		if (!mailbox_name_is_collection(m->mailbox)) {
+			buf_puts(&line, "from ");
+			printable_put(&line, buf_view(&from));
+			buf_puts(&line, ": ");
+		}
 		printable_put(&line, buf_view(&subject));
 	} else {
 		buf_puts(&line, f == FAIL_LOCKED ? "sealed" : f == FAIL_CORRUPT ? "damaged" : "content unavailable");
@@ -326,14 +329,49 @@ static struct op *undelete_op(const struct search *s, const struct command_mail 
 
 static void tell_back(struct search *s, const struct command_mail *f, unsigned came)
 {
+	const bool is_collection = mailbox_name_is_collection(f->mailbox);
 	struct buf line;
 
 	buf_init(&line, 4 * MAILBOX_NAME_MAX);
-	buf_printf(&line, "%u message%s back in ", came, came == 1 ? " is" : "s are");
+	buf_printf(&line, "%u %s%s back in ", came, is_collection ? "version" : "message", came == 1 ? " is" : "s are");
 	printable_put(&line, f->mailbox);
-	buf_putc(&line, '\n');
+	buf_puts(&line, is_collection ? "; each entry shows its newest\n" : "\n");
 	s->ctx->out(s->ctx, buf_view(&line));
 	buf_finish(&line);
+}
+
+static bool has_versions(const struct search *s)
+{
+	for (size_t i = 0; i < s->n; i++)
+		if (mailbox_name_is_collection(s->found[i].mailbox))
+			return true;
+	return false;
+}
+
+/* An event or a contact that was moved to another collection would be in both afterwards. */
+static enum fail leave_moved(struct search *s, struct view user, struct failure *why)
+{
+	struct deleted_version *all = arena_alloc(&s->arena, s->n * sizeof(all[0]));
+	struct groupware_account *a = NULL;
+	size_t n = 0;
+	enum fail f = groupware_open(s->ctx->host, &(struct groupware_access){ user }, &a, why);
+
+	for (size_t i = 0; i < s->n; i++)
+		all[i] = (struct deleted_version){ s->found[i].mailbox, s->found[i].stored, s->found[i].time };
+	if (f == FAIL_NONE)
+		f = moved_mark(a, all, s->n, why);
+	groupware_close(&a);
+	if (f != FAIL_NONE)
+		return f;
+	for (size_t i = 0; i < s->n; i++)
+		if (!all[i].was_moved)
+			s->found[n++] = s->found[i];
+	if (n < s->n)
+		command_out(s->ctx,
+			    "Versions of moved events or contacts stay deleted: %zu.  To undelete one, give its UID.\n",
+			    s->n - n);
+	s->n = n;
+	return FAIL_NONE;
 }
 
 static enum fail put_back(struct search *s, struct view user, struct failure *why)
@@ -378,6 +416,8 @@ static enum fail undelete(struct search *s, const struct command_args *args, str
 	if (f == FAIL_NONE && s->n == 0)
 		f = fail_with(why, FAIL_NOTFOUND, "no such deleted mail; to list deleted mail: %s deleted %s", called(),
 			      user_word_address(s->ctx, args->words[0]).s);
+	if (f == FAIL_NONE && s->n_uids == 0 && has_versions(s))
+		f = leave_moved(s, user.name, why);
 	if (f == FAIL_NONE)
 		f = put_back(s, user.name, why);
 	directory_unref(&d);

@@ -49,7 +49,7 @@ static enum fail look_there(struct point_in_time *p, struct point_in_time_folder
 	enum fail f = home_find_id(p->now, s, &folder->id, &m, why);
 
 	if (f == FAIL_NOTFOUND)
-		f = home_find(p->now, s, folder->name, &m, why);
+		f = home_find_any(p->now, s, folder->name, &m, why);
 	folder->looked = true;
 	if (f == FAIL_NOTFOUND)
 		return FAIL_NONE;
@@ -220,7 +220,7 @@ static enum fail take_state(struct point_in_time *p, const struct oid *commit, s
 	struct home *then = NULL;
 	enum fail f = home_load(s, commit, &then, why);
 
-	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(then); i++) {
+	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(then, WITH_COLLECTIONS); i++) {
 		struct mailbox *m;
 
 		if (!command_is_folder(p->folder, home_mailbox_name(then, i)))
@@ -298,7 +298,7 @@ static enum fail look_at_home(struct leavings *l, struct failure *why)
 	int64_t time = 0;
 	enum fail f = home_deleted(now, l->source, &gone, why);
 
-	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(now); i++) {
+	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(now, WITH_COLLECTIONS); i++) {
 		f = home_mailbox(now, l->source, i, &m, why);
 		if (f == FAIL_NONE)
 			f = look_at_mailbox(l, m, 0, why);
@@ -374,7 +374,7 @@ static enum fail take_leavings(struct leavings *l, struct failure *why)
 
 	qsort(l->at, l->n, sizeof(l->at[0]), by_guid);
 	keep_first(l);
-	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(p->now); i++) {
+	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(p->now, WITH_COLLECTIONS); i++) {
 		struct mailbox *m;
 
 		f = home_mailbox(p->now, l->source, i, &m, why);

@@ -5,6 +5,7 @@
 #include "admin/quota_check.h"
 #include "lib/base/limits.h"
 #include "lib/base/user_input.h"
+#include "mailbox/collection.h"
 #include "services/credentials/seal_account.h"
 
 #include "lib/base/banned.h"
@@ -75,22 +76,44 @@ enum fail restore_append_set_target(struct restore_append *b, const struct comma
 	arena_init(&arena);
 	buf_clear(&b->into);
 	b->made = false;
-	if (args->into)
+	if (mailbox_name_is_collection(folder))
+		buf_put(&b->into, view_sub(folder, 0, folder.len - collection_leaf(folder).len));
+	if (args->into && mailbox_name_is_collection(folder) && mailbox_name_is_collection(view_str(args->into)))
+		buf_put(&b->into, text_compose(collection_leaf(view_str(args->into)), &arena));
+	else if (args->into)
 		buf_put(&b->into, text_compose(view_str(args->into), &arena));
-	else if (localtime_r(&at, &day) && strftime(text, sizeof(text), "Restored %Y-%m-%d", &day) > 0)
+	else if (localtime_r(&at, &day) && strftime(text, sizeof(text), RESTORED_PREFIX "%Y-%m-%d", &day) > 0)
 		buf_puts(&b->into, text);
 	if (!args->into || !args->folder) {
-		buf_putc(&b->into, '/');
-		buf_put(&b->into, folder);
+		buf_putc(&b->into, mailbox_name_is_collection(folder) ? ' ' : '/');
+		buf_put(&b->into, mailbox_name_is_collection(folder) ? collection_leaf(folder) : folder);
 	}
 	arena_finish(&arena);
-	return mailbox_name_check_new(buf_view(&b->into), why);
+	if (!mailbox_name_is_collection(folder))
+		return mailbox_name_check_new(buf_view(&b->into), why);
+	for (size_t i = b->into.len - collection_leaf(buf_view(&b->into)).len; i < b->into.len; i++)
+		b->into.at[i] = b->into.at[i] == '/' ? ' ' : b->into.at[i]; /* collections have no hierarchy */
+	b->made = true;                                                     /* by the op that fills it */
+	return collection_name_check(buf_view(&b->into), why);
+}
+
+enum fail restore_append_check_target(const struct command_args *args, struct failure *why)
+{
+	if (!args->into)
+		return FAIL_NONE;
+	return args->folder && mailbox_name_is_collection(view_str(args->folder)) &&
+			       mailbox_name_is_collection(view_str(args->into))
+		       ? collection_name_check(view_str(args->into), why)
+		       : mailbox_name_check_new(view_str(args->into), why);
 }
 
 static struct op *name_op(const struct restore_append *b, enum op_kind kind)
 {
-	struct op *op = op_create(kind);
+	struct op *op;
 
+	if (mailbox_name_is_collection(buf_view(&b->into)))
+		return op_create_replace(buf_view(&b->into), COLLECTION_ENSURE);
+	op = op_create(kind);
 	op->name = arena_copy(&op->arena, buf_view(&b->into));
 	return op;
 }

@@ -44,8 +44,11 @@ void restore_content_finish(struct restore_content *c);
 
 void restore_append_init(struct restore_append *b, struct command_ctx *ctx, struct view user);
 void restore_append_finish(struct restore_append *b);
+/* FAIL_REFUSED: --into is not a valid name. */
+FAIL_CHECK enum fail restore_append_check_target(const struct command_args *args, struct failure *why);
 /* Chooses the target for mail from `folder` as of `time`: --into, or "Restored 2026-12-18", with the folder below it
- * unless both --into and --folder were given.  FAIL_REFUSED: that is not a valid mailbox name. */
+ * unless both --into and --folder were given.  A collection is restored beside the others of its kind, as
+ * "/calendars/Restored 2026-12-18 default".  FAIL_REFUSED: that is not a valid mailbox name. */
 FAIL_CHECK enum fail restore_append_set_target(struct restore_append *b, const struct command_args *args, int64_t time,
 					       struct view folder, struct failure *why);
 /* Appends a message with its date, flags and keywords (as in struct message), without \Deleted. */

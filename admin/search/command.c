@@ -108,7 +108,7 @@ static enum fail evaluate_query(struct mail_search *s, struct failure *why)
 	s->reader.query = &s->typed.query;
 	s->reader.names = names;
 	s->progress_due_ms = now_ms(s) + PROGRESS_MS;
-	for (unsigned i = 0; i < home_mailboxes(s->home) && f == FAIL_NONE; i++)
+	for (unsigned i = 0; i < home_mailboxes(s->home, ONLY_MAIL) && f == FAIL_NONE; i++)
 		f = search_mailbox(s, i, why);
 	if (s->shows_progress)
 		command_err(s->ctx, "\r\033[K");

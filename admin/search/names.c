@@ -36,7 +36,7 @@ static enum fail find_mailboxes(const struct typed_condition *c, struct home *h,
 {
 	bool is_found = false;
 
-	for (unsigned i = 0; i < home_mailboxes(h); i++) {
+	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL); i++) {
 		struct mailbox *m;
 		const enum fail f = home_mailbox(h, s, i, &m, why);
 
@@ -49,7 +49,7 @@ static enum fail find_mailboxes(const struct typed_condition *c, struct home *h,
 		return FAIL_NONE;
 	if (!is_named(c, VIEW("anywhere")) && !is_named(c, VIEW("all")))
 		return fail_with(why, FAIL_NOTFOUND, "there is no folder %.*s", VIEW_FMT(view_head(c->name, 100)));
-	for (unsigned i = 0; i < home_mailboxes(h); i++)
+	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL); i++)
 		out[i] = true;
 	return FAIL_NONE;
 }
@@ -92,7 +92,7 @@ enum fail search_names_resolve(struct typed_query *q, struct home *h, struct sou
 		const struct typed_condition *c = q->query.nodes[i].arg;
 
 		if (c && c->kind == TYPED_FOLDER) {
-			names[i].mailboxes = arena_alloc(&q->arena, home_mailboxes(h) + 1);
+			names[i].mailboxes = arena_alloc(&q->arena, home_mailboxes(h, ONLY_MAIL) + 1);
 			f = find_mailboxes(c, h, s, names[i].mailboxes, why);
 		} else if (c && c->kind == TYPED_LABEL) {
 			f = find_keyword(c, h, s, &q->arena, &names[i].keyword, why);

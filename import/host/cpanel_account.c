@@ -50,7 +50,8 @@ static void omit_account_extras(struct cpanel_account *a)
 		const char *path, *what;
 	} extras[] = {
 		{ ".spamassassin/user_prefs", "SpamAssassin's settings; see `sender-rule`" },
-		{ ".caldav", "calendars and contacts" },
+		{ ".caldav/.sharing", "the sharing of calendars and contacts; see `share add`" },
+		{ ".caldav/.proxy_config", "the delegation of calendars; see `delegate add`" },
 		{ ".forward", "the file .forward" },
 		{ "mail/archive", "the mail archive in mail/archive; use `import maildir`" },
 	};
@@ -82,6 +83,25 @@ static void omit_orphans(struct cpanel_account *a, GHashTable *used)
 			if (host_is_directory(path) && !g_hash_table_contains(used, path))
 				host_omit(p, path, "mail without a user; use `import maildir`");
 		}
+	}
+}
+
+/* cPanel creates empty collections for every login. */
+static void omit_orphan_collections(struct cpanel_account *a, GHashTable *used)
+{
+	struct host_plan *p = a->plan;
+	const GPtrArray *logins = list(a, a->home, ".caldav");
+
+	for (unsigned i = 0; i < logins->len; i++) {
+		const char *login = logins->pdata[i], *path = host_text(p, "%s/.caldav/%s", a->home, login);
+		const GPtrArray *names =
+			login[0] != '.' && !g_hash_table_contains(used, path) ? list(a, path, ".") : NULL;
+		bool is_empty = true;
+
+		for (unsigned k = 0; names && k < names->len && is_empty; k++)
+			is_empty = *(const char *)names->pdata[k] == '.' || list(a, path, names->pdata[k])->len == 0;
+		if (!is_empty)
+			host_omit(p, path, "calendars or contacts without a user; use `import ics` and `import vcf`");
 	}
 }
 
@@ -121,6 +141,16 @@ static void add_scripts(struct cpanel_account *a, struct host_user *u, const cha
 						    host_path(a->plan, home, active), a->home_fence });
 }
 
+/* `login` is the address, or the name of the account. */
+static void add_collections(struct cpanel_account *a, struct host_user *u, const char *login, GHashTable *used)
+{
+	char *path = host_text(a->plan, "%s/.caldav/%s", a->home, login);
+
+	if (host_exists(path))
+		u->collections = (struct host_mail){ HOST_CALDAV, path, .fence.root = a->home_fence };
+	g_hash_table_add(used, path);
+}
+
 static void set_quota(struct host_plan *p, struct host_user *u, const char *bytes)
 {
 	if (bytes && bytes[0] && strcmp(bytes, "unlimited") != 0 &&
@@ -151,6 +181,7 @@ static void read_users(struct cpanel_account *a, const char *domain, GHashTable 
 		set_quota(p, u, g_hash_table_lookup(quotas, name));
 		add_mail(a, u, (struct host_mail){ .path = path });
 		add_scripts(a, u, path);
+		add_collections(a, u, host_text(p, "%s@%s", name, domain), used);
 		omit_user_extras(a, u->name, host_path(p, etc, name));
 		g_hash_table_add(used, path);
 	}
@@ -205,7 +236,7 @@ static void take_default_address(struct cpanel_account *a)
 		host_add_target(p, name, name);
 }
 
-static struct host_user *add_default_user(struct cpanel_account *a)
+static struct host_user *add_default_user(struct cpanel_account *a, GHashTable *used)
 {
 	struct host_user *u = host_add_user(a->plan, a->default_address);
 
@@ -214,13 +245,14 @@ static struct host_user *add_default_user(struct cpanel_account *a)
 		host_set_password(a->plan, u, a->password ? a->password : "", "CRYPT");
 		a->plan->short_logins = "default accounts";
 		add_scripts(a, u, a->home);
+		add_collections(a, u, a->name, used);
 		take_default_address(a);
 	}
 	return u;
 }
 
 /* Every account has one, and most are unused. */
-static void read_default_account(struct cpanel_account *a)
+static void read_default_account(struct cpanel_account *a, GHashTable *used)
 {
 	struct host_mail mail = { .path = host_path(a->plan, a->home, "mail"), .fence.has_other_users = true };
 	const bool has_mail = has_default_mail(a, mail.path);
@@ -241,7 +273,7 @@ static void read_default_account(struct cpanel_account *a)
 		mail.folder = DEFAULT_FOLDER;
 		host_omit(a->plan, a->name, "the login of the default account, whose mail goes to %s", u->name);
 	} else {
-		u = add_default_user(a);
+		u = add_default_user(a, used);
 	}
 	if (u && has_mail)
 		add_mail(a, u, mail);
@@ -331,8 +363,9 @@ void cpanel_read_account(struct cpanel_account *a)
 		host_error(
 			p, a->name,
 			"the users and mail on a linked mail node; import that host, or the account below worker_pkgacct in the unpacked backup");
-	read_default_account(a);
+	read_default_account(a, used);
 	omit_orphans(a, used);
+	omit_orphan_collections(a, used);
 	omit_account_extras(a);
 	cpanel_omit_unused(a);
 }

@@ -53,7 +53,7 @@ static const struct member_rule {
 	{ "sieve", NEED_CONTENT, true },
 	{ "*.sieve", NEED_CONTENT, true },
 	{ ".autorespond", NEED_NAME, true },
-	{ ".caldav", NEED_NAME, true },
+	{ ".caldav", NEED_CONTENT, true },
 	{ ".forward", NEED_NAME, true },
 	{ ".spamassassin", NEED_NAME, true },
 	{ "addons", NEED_CONTENT },

@@ -18,9 +18,11 @@ struct host_domain {
 	const char *state; /* "new", "exists" or "failed", once the plan is applied */
 };
 
-/* One place with mail of a user. */
+#define HOST_CALDAV "caldav" /* the format of cPanel's calendars and contacts */
+
+/* One place with mail of a user, or with the calendars and contacts. */
 struct host_mail {
-	const char *format; /* "maildir" or "mbox" */
+	const char *format; /* "maildir", "mbox" or HOST_CALDAV */
 	const char *path;
 	const char *identity; /* names the source in later runs, where `path` is temporary; else NULL */
 	const char *folder;   /* as --folder, or NULL */
@@ -40,10 +42,12 @@ struct host_user {
 	bool is_suspended;
 	uint64_t quota_bytes, quota_messages; /* 0: no limit */
 	GPtrArray *mail, *scripts;
+	struct host_mail collections;      /* its path is NULL if there are none */
 	const char *active_script;         /* or NULL */
 	const struct host_alias *forwards; /* the forwarder of the same name, which became a script; or NULL */
 	const char *state;
-	uint64_t messages, imported; /* in the source, and new here */
+	uint64_t messages, imported;        /* in the source, and new here */
+	uint64_t entries, entries_imported; /* the same for events, tasks and contacts */
 };
 
 struct host_alias {

@@ -85,7 +85,8 @@ static void pass_targets(struct passing *c, struct host_alias *a)
 static void pass_mail(struct passing *c, struct host_mail *m)
 {
 	pass_text(c, &m->format);
-	require(c, strcmp(m->format, "maildir") == 0 || strcmp(m->format, "mbox") == 0);
+	require(c, strcmp(m->format, "maildir") == 0 || strcmp(m->format, "mbox") == 0 ||
+			   strcmp(m->format, HOST_CALDAV) == 0);
 	pass_text(c, &m->path);
 	pass_optional(c, &m->identity);
 	pass_optional(c, &m->folder);
@@ -114,6 +115,8 @@ static void pass_user(struct passing *c, struct host_user *u)
 	pass_number(c, &u->quota_messages);
 	for (unsigned i = 0; (m = next_item(c, &u->mail, i, sizeof(*m))); i++)
 		pass_mail(c, m);
+	if (follows(c, u->collections.path != NULL))
+		pass_mail(c, &u->collections);
 	for (unsigned i = 0; (s = next_item(c, &u->scripts, i, sizeof(*s))); i++) {
 		pass_text(c, &s->name);
 		pass_text(c, &s->text);

@@ -193,7 +193,14 @@ bool view_steers(struct view v)
 
 bool view_is_ascii(struct view v)
 {
-	for (size_t i = 0; i < v.len; i++)
+	size_t i = 0;
+
+	for (uint64_t word; i + sizeof(word) <= v.len; i += sizeof(word)) {
+		memcpy(&word, v.at + i, sizeof(word));
+		if (word & UINT64_C(0x8080808080808080))
+			return false;
+	}
+	for (; i < v.len; i++)
 		if (v.at[i] >= 0x80)
 			return false;
 	return true;

@@ -13,6 +13,12 @@
 #define LABEL_MAX   63u
 #define DOMAIN_LEN  253u
 
+/* The client's names that lead back to its address (RFC 7208 5.5). */
+struct validated_names {
+	struct view at[HOSTS_MAX];
+	size_t n;
+};
+
 struct check {
 	const struct dns_source *dns;
 	const struct spf_client *client;
@@ -20,6 +26,8 @@ struct check {
 	struct view sender; /* with a local part */
 	unsigned lookups, voids;
 	struct view why;
+	struct validated_names for_macros; /* looked up once, because a record may have any number of %{p} */
+	bool has_names_for_macros;
 	/* Only for spf_audit(); otherwise NULL and empty. */
 	struct spf_audit *audit;
 	struct view host, include, mx_of;
@@ -180,18 +188,27 @@ static enum verdict match_mx(struct check *c, struct view name, const struct spf
 	return VERDICT_NONE;
 }
 
-/* Returns a validated name of the client, preferring `domain` or a subdomain of it; empty if there is none. */
-static struct view find_validated(struct check *c, const struct dns_answer *names, struct view domain)
+static struct validated_names validate(struct check *c, const struct dns_answer *names)
 {
-	struct view found = VIEW_NONE;
+	struct validated_names valid = { 0 };
 	struct dns_answer answer;
 
 	for (size_t i = 0; i < names->n && i < HOSTS_MAX; i++) {
-		struct view name = names->at[i].name;
+		ask(c, names->at[i].name, address_type(c), &answer);
+		if (has_client(c, &answer, 32, 128))
+			valid.at[valid.n++] = names->at[i].name;
+	}
+	return valid;
+}
 
-		ask(c, name, address_type(c), &answer);
-		if (!has_client(c, &answer, 32, 128))
-			continue;
+/* Returns one of the names, preferring `domain` or a subdomain of it; empty if there is none. */
+static struct view choose_name(struct validated_names valid, struct view domain)
+{
+	struct view found = VIEW_NONE;
+
+	for (size_t i = 0; i < valid.n; i++) {
+		const struct view name = valid.at[i];
+
 		if (view_equal_nocase(name, domain))
 			return name;
 		if (found.len == 0 || (domain_is_within(name, domain) && !domain_is_within(found, domain)))
@@ -212,7 +229,7 @@ static enum verdict match_ptr(struct check *c, struct view domain, const struct 
 	v = ask_term(c, domain_reverse_dns(c->client->address, c->arena), DNS_PTR, &names);
 	if (v != VERDICT_PASS)
 		return v == VERDICT_TEMPERROR ? VERDICT_NONE : v;
-	name = find_validated(c, &names, plain(domain));
+	name = choose_name(validate(c, &names), plain(domain));
 	return name.len > 0 && domain_is_within(name, plain(domain)) ? VERDICT_PASS : VERDICT_NONE;
 }
 
@@ -239,11 +256,16 @@ static enum verdict match_include(struct check *c, struct view name, const struc
 static struct view validated(void *ctx)
 {
 	struct judging *j = ctx;
+	struct check *c = j->check;
 	struct dns_answer names;
 	struct view name;
 
-	ask(j->check, domain_reverse_dns(j->check->client->address, j->check->arena), DNS_PTR, &names);
-	name = find_validated(j->check, &names, plain(j->domain));
+	if (!c->has_names_for_macros) {
+		ask(c, domain_reverse_dns(c->client->address, c->arena), DNS_PTR, &names);
+		c->for_macros = validate(c, &names);
+		c->has_names_for_macros = true;
+	}
+	name = choose_name(c->for_macros, plain(j->domain));
 	return name.len > 0 ? name : VIEW("unknown");
 }
 

@@ -167,6 +167,8 @@ static void transfer_init(struct fetch_transfer *t, const struct fetch *f, struc
 				      .cancel = { f->is_cancelled, f->ctx } };
 	set_request(t);
 	curl_handle_set(t->curl, CURLOPT_PROTOCOLS_STR, f->here && !f->guard && is_here(f->url) ? "http" : "https");
+	curl_handle_set(t->curl, CURLOPT_FOLLOWLOCATION, (long)(f->redirects_max > 0));
+	curl_handle_set(t->curl, CURLOPT_MAXREDIRS, (long)f->redirects_max);
 	curl_handle_set(t->curl, CURLOPT_RESOLVE, t->places);
 	if (f->guard) {
 		curl_handle_set(t->curl, CURLOPT_DISALLOW_USERNAME_IN_URL, 1L);
@@ -195,6 +197,8 @@ static enum fail perform(struct fetch_transfer *t, const struct buf *body, struc
 		return FAIL_NONE;
 	if (t->refused > 0 && t->admitted == 0)
 		return fail_with(why, FAIL_REFUSED, FETCH_NOT_PUBLIC);
+	if (code == CURLE_PEER_FAILED_VERIFICATION && t->fetch->is_url_secret)
+		return fail_with(why, FAIL_REFUSED, "the server's certificate is not trusted");
 	if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_UNSUPPORTED_PROTOCOL ||
 	    code == CURLE_URL_MALFORMAT || code == CURLE_LOGIN_DENIED)
 		return fail_with(why, FAIL_REFUSED, "%s", error);
@@ -246,7 +250,7 @@ enum fail fetch_text(const struct fetch *f, struct buf *out, struct failure *why
 		result = check_text(&t, &body, why);
 	if (result == FAIL_NONE)
 		buf_put(out, buf_view(&body));
-	else
+	else if (!f->is_url_secret)
 		fail_prefix(why, "%s", f->url);
 	transfer_finish(&t);
 	buf_finish(&body);

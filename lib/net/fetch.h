@@ -1,6 +1,6 @@
 /* lib/net/fetch.h - small HTTPS requests to untrusted servers.
  *
- * Only https (or, if the caller allows it, http to loopback); no redirects, proxy or cookies. The certificate must
+ * Only https (or, if the caller allows it, http to loopback); no proxy or cookies. The certificate must
  * match the host. Safe from any thread; waits (lib/base/fiber.h) for at most FETCH_TIMEOUT_MS. SIGPIPE must be ignored.
  */
 #ifndef LIB_NET_FETCH_H
@@ -28,6 +28,7 @@ struct fetch {
 	struct view body;           /* POST body, whose Content-Type is in `headers`; VIEW_NONE: see `form` */
 	const char *form;           /* POST body, as application/x-www-form-urlencoded; NULL: GET */
 	const char *credentials;    /* "USER:PASSWORD" (RFC 7617); NULL: none */
+	unsigned redirects_max;     /* that are followed, to https URLs that the guard admits */
 	bool here;                  /* http is allowed if the host is 127.0.0.1 or [::1] */
 	bool takes_errors;          /* the text of a 4xx answer is returned like that of a 200 (RFC 6749 5.2) */
 	bool is_url_secret;         /* `why` does not name the host either */

@@ -18,7 +18,9 @@
 	X(PARSE_PREVIEW, preview)                                                                                      \
 	X(PARSE_TERM, term)                                                                                            \
 	X(PARSE_PATTERN, pattern)                                                                                      \
-	X(PARSE_SIEVE_BODY, sieve_body)
+	X(PARSE_SIEVE_BODY, sieve_body)                                                                                \
+	X(PARSE_OCCURRENCES, occurrences)                                                                              \
+	X(PARSE_INVITATION, invitation)
 
 enum parse_task {
 #define X(id, name) id,

@@ -48,8 +48,7 @@ struct parts *pieces_cut(struct view message)
 
 static bool is_due(const struct op *op, const struct op_message *m)
 {
-	return !m->parts && m->blob->len >= PARTS_BODY_MIN &&
-	       (op->kind == OP_DELIVER || op->kind == OP_APPEND || op->attaches_mail);
+	return !m->parts && m->blob->len >= PARTS_BODY_MIN && (op_fills_mailbox(op) || op->attaches_mail);
 }
 
 bool pieces_are_due(const struct op *op)
@@ -110,8 +109,7 @@ static bool is_sealing_due(const struct op *op, const struct op_message *m, cons
 {
 	const struct seal_key_id key = seal_key_id_of(public);
 
-	return (op->kind == OP_DELIVER || op->kind == OP_APPEND) && m->blob->len > 0 &&
-	       !(m->parts && seal_key_id_equal(&m->parts->key, &key));
+	return op_fills_mailbox(op) && m->blob->len > 0 && !(m->parts && seal_key_id_equal(&m->parts->key, &key));
 }
 
 bool pieces_sealing_is_due(const struct op *op, const struct age_key *public)

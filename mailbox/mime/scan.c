@@ -200,17 +200,33 @@ static void show_as_text(struct entity *e)
 	set_type(e, VIEW("text"), VIEW("plain"));
 }
 
-/* Are the octets from `v` on a message in that encoding, as they are said to be?  Some programs say so and write it as
+/* Returns the header that begins at pos, without moving.  It ends at a boundary: the next part says nothing about it. */
+static struct view peek_header(struct scanner *s)
+{
+	const size_t pos = s->pos;
+	const uint32_t lines = s->lines;
+	struct view header;
+
+	skip_header(s);
+	header = view_sub(s->m, pos, s->pos - pos);
+	s->pos = pos;
+	s->lines = lines;
+	return header;
+}
+
+/* Are the octets from pos on a message in that encoding, as they are said to be?  Some programs say so and write it as
  * it is: then its header has a colon, or an "=" that encodes nothing. */
-static bool is_encoded(struct view v, enum part_encoding encoding)
+static bool is_encoded(struct scanner *s, enum part_encoding encoding)
 {
 	struct field f;
+	struct view v;
 	size_t at = 0;
 
+	if (encoding != PART_BASE64 && encoding != PART_QUOTED_PRINTABLE)
+		return false;
+	v = peek_header(s);
 	if (encoding == PART_BASE64)
 		return !field_next(v, &at, &f) || f.name.len == 0;
-	if (encoding != PART_QUOTED_PRINTABLE)
-		return false;
 	v = view_sub(v, 0, MIME_HEADER_MAX);
 	while (field_next(v, &at, &f))
 		for (size_t i = view_find(f.whole, 0, '='); i < f.whole.len; i = view_find(f.whole, i + 1, '=')) {
@@ -242,7 +258,7 @@ static void find_kind(struct scanner *s, struct entity *e, struct view *boundary
 		set_type(e, VIEW("application"), VIEW("octet-stream"));
 	} else if (multipart) {
 		e->kind = ENTITY_MULTIPART;
-	} else if (!is_encoded(view_from(s->m, s->pos), transfer_encoding(e->kept[KEPT_ENCODING]))) {
+	} else if (!is_encoded(s, transfer_encoding(e->kept[KEPT_ENCODING]))) {
 		e->kind = ENTITY_MESSAGE;
 	} else if (s->mode == SCAN_DECODED) {
 		set_type(e, VIEW("application"), VIEW("octet-stream"));

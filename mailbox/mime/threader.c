@@ -246,7 +246,7 @@ static enum fail catch_up(struct threading *g)
 		if (t->guest_index)
 			(void)thread_index_rewind(t->guest_index);
 	}
-	f = home_changed(g->home, t->indexed, &g->source, index_mailbox, g, g->why);
+	f = home_changed(g->home, t->indexed, ONLY_MAIL, &g->source, index_mailbox, g, g->why);
 	if (f == FAIL_NONE)
 		f = g->failed;
 	home_unref(&t->indexed);
@@ -285,7 +285,7 @@ static enum fail catch_up_for_guest(struct threading *g)
 		t->guest_created = g->guest.created;
 	}
 	g->visible = t->guest_index;
-	f = home_changed(g->home, NULL, &g->source, index_if_readable, g, g->why);
+	f = home_changed(g->home, NULL, ONLY_MAIL, &g->source, index_if_readable, g, g->why);
 	return f != FAIL_NONE ? f : g->failed;
 }
 
@@ -316,7 +316,7 @@ static void load_index(struct threading *g)
 	buf_init(&file, THREAD_INDEX_FILE_MAX);
 	t->host->load(t->host, t->user, &file);
 	if (thread_index_parse(t->index, buf_view(&file)) &&
-	    home_changed(g->home, NULL, &g->source, count_messages, &total, NULL) == FAIL_NONE &&
+	    home_changed(g->home, NULL, ONLY_MAIL, &g->source, count_messages, &total, NULL) == FAIL_NONE &&
 	    thread_index_count(t->index) > 2 * total + SAVE_MIN) {
 		thread_index_clear(t->index);
 		t->n_unsaved = SAVE_MIN;

@@ -64,9 +64,10 @@ static bool is_small(struct index_backlog *b, const struct oid *indexed, const s
 	else if (home_load(&b->source, indexed, &b->indexed, NULL) != FAIL_NONE)
 		return false;
 	return home_load_after(&b->source, newest, b->indexed, &b->newest, NULL) == FAIL_NONE && has_same_sealing(b) &&
-	       home_changed(b->indexed, b->newest, &b->source, note_older, b, NULL) == FAIL_NONE && !b->is_urgent &&
-	       home_changed(b->newest, b->indexed, &b->source, note_newer, b, NULL) == FAIL_NONE && !b->is_urgent &&
-	       b->added < SEARCH_BATCH;
+	       home_changed(b->indexed, b->newest, ONLY_MAIL, &b->source, note_older, b, NULL) == FAIL_NONE &&
+	       !b->is_urgent &&
+	       home_changed(b->newest, b->indexed, ONLY_MAIL, &b->source, note_newer, b, NULL) == FAIL_NONE &&
+	       !b->is_urgent && b->added < SEARCH_BATCH;
 }
 
 /* Finds the fully indexed state, or zeros for a new account.  False: a run is due anyway, or costs less than loading

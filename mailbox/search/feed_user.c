@@ -165,7 +165,7 @@ static enum fail feed_mailboxes(struct search_index *ix, struct indexed_user *u,
 {
 	enum fail worst = FAIL_NONE;
 
-	for (unsigned i = 0; i < home_mailboxes(h); i++) {
+	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL); i++) {
 		struct indexed_mailbox *m;
 		struct mailbox *state;
 		struct failure own = { 0 }; /* a later success may write to it too */
@@ -187,7 +187,7 @@ static enum fail feed_mailboxes(struct search_index *ix, struct indexed_user *u,
 static enum fail count_mailboxes(struct search_index *ix, struct indexed_user *u, struct home *h, struct source *source,
 				 struct failure *why)
 {
-	for (unsigned i = 0; i < home_mailboxes(h); i++) {
+	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL); i++) {
 		struct mailbox *state;
 		enum fail fail = home_mailbox(h, source, i, &state, why);
 
@@ -218,7 +218,8 @@ static void list_mailbox(void *ctx, struct mailbox *m)
 /* True if the index has exactly the mailboxes of `last`, and none needs work unless it has changed since. */
 static bool is_settled(struct search_index *ix, const struct indexed_user *u, const struct home *last)
 {
-	if (!last || !oid_equal(&u->complete, &u->commit) || HASH_COUNT(u->mailboxes) != home_mailboxes(last) ||
+	if (!last || !oid_equal(&u->complete, &u->commit) ||
+	    HASH_COUNT(u->mailboxes) != home_mailboxes(last, ONLY_MAIL) ||
 	    (u->again_s > 0 && clock_unix_s(ix->clock) >= u->again_s))
 		return false;
 	for (const struct indexed_mailbox *m = u->mailboxes; m; m = m->hh.next)
@@ -270,9 +271,9 @@ static enum fail feed_state(struct search_index *ix, struct indexed_user *u, str
 	struct mailbox_list before = { 0 }, after = { 0 };
 	enum fail fail;
 
-	if (home_mailboxes(h) >= MANY_MAILBOXES && is_settled(ix, u, last) &&
-	    home_changed(last, h, source, list_mailbox, &before, NULL) == FAIL_NONE &&
-	    home_changed(h, last, source, list_mailbox, &after, NULL) == FAIL_NONE)
+	if (home_mailboxes(h, ONLY_MAIL) >= MANY_MAILBOXES && is_settled(ix, u, last) &&
+	    home_changed(last, h, ONLY_MAIL, source, list_mailbox, &before, NULL) == FAIL_NONE &&
+	    home_changed(h, last, ONLY_MAIL, source, list_mailbox, &after, NULL) == FAIL_NONE)
 		fail = feed_changes(ix, u, &before, &after, source, again_s, why);
 	else if ((fail = count_mailboxes(ix, u, h, source, why)) == FAIL_NONE)
 		fail = feed_mailboxes(ix, u, h, last, source, again_s, why);
@@ -364,7 +365,7 @@ static enum fail feed_home(struct search_index *ix, struct indexed_user *u, stru
 		save_checkpoint(ix, u, !last);
 	}
 	if (fail == FAIL_NONE && last &&
-	    home_mailboxes(h) >= MANY_MAILBOXES) { /* after a first run, it holds all trees */
+	    home_mailboxes(h, ONLY_MAIL) >= MANY_MAILBOXES) { /* after a first run, it holds all trees */
 		home_unref(&ix->recent);
 		ix->recent = home_ref(h);
 	}

@@ -1,9 +1,8 @@
 /* mailbox/search/lookup.c - answers a question from the segments of a mailbox (index.h). */
-#include <stdlib.h>
-
 #include "lib/base/array.h"
 #include "mailbox/search/index_state.h"
 #include "mailbox/search/segment.h"
+#include "mailbox/uid_ranges.h"
 
 #include "lib/base/banned.h"
 
@@ -19,33 +18,15 @@ static void add_uid(struct search_uids *u, uint32_t uid)
 	u->at[u->n++] = (struct uid_range){ uid, uid };
 }
 
-static int compare_ranges(const void *a, const void *b)
-{
-	uint32_t x = ((const struct uid_range *)a)->first, y = ((const struct uid_range *)b)->first;
-
-	return x < y ? -1 : x > y;
-}
-
 /* Merges the sorted ranges of several segments into one set. */
 static void put_in_order(struct search_uids *u)
 {
-	unsigned kept = 0;
 	bool in_order = true;
 
 	for (unsigned i = 1; i < u->n; i++)
 		in_order &= u->at[i - 1].last < u->at[i].first;
-	if (in_order)
-		return;
-	qsort(u->at, u->n, sizeof(*u->at), compare_ranges);
-	for (unsigned i = 0; i < u->n; i++) {
-		struct uid_range *before = kept ? &u->at[kept - 1] : NULL;
-
-		if (!before || u->at[i].first > before->last + 1)
-			u->at[kept++] = u->at[i];
-		else if (u->at[i].last > before->last)
-			before->last = u->at[i].last;
-	}
-	u->n = kept;
+	if (!in_order)
+		u->n = uid_ranges_normalize(u->at, u->n);
 }
 
 /* One segment. ----------------------------------------------------------------------------------------------------- */

@@ -59,7 +59,7 @@ static enum fail list_account(struct feeding *f, struct view user, struct seal_k
 	fail = home_load(f->source, &commit, &h, why);
 	if (fail == FAIL_NONE && keys)
 		fail = seal_slots_select_in_use(h, f->source, keys, &f->source->keys, why);
-	for (unsigned i = 0; fail == FAIL_NONE && i < home_mailboxes(h); i++)
+	for (unsigned i = 0; fail == FAIL_NONE && i < home_mailboxes(h, ONLY_MAIL); i++)
 		if ((fail = home_mailbox(h, f->source, i, &mailbox, why)) == FAIL_NONE)
 			fail = list_mailbox(f, mailbox, why);
 	if (fail == FAIL_NONE && !seal_key_id_is_none(&f->m->user->key) &&

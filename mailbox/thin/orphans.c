@@ -102,7 +102,7 @@ static enum fail walk_home(struct search *s, struct home *h, struct failure *why
 	int64_t time;
 
 	s->is_deleted = false;
-	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(h); i++) {
+	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(h, WITH_COLLECTIONS); i++) {
 		s->shown_in = home_mailbox_name(h, i);
 		f = home_mailbox(h, s->source, i, &m, why);
 		if (f == FAIL_NONE)

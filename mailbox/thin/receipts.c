@@ -44,7 +44,7 @@ static enum fail put_deleted_trees(struct home *h, struct source *s, struct buf 
 {
 	enum fail worst = FAIL_NONE;
 
-	for (unsigned i = 0; i < home_mailboxes(h); i++) {
+	for (unsigned i = 0; i < home_mailboxes(h, WITH_COLLECTIONS); i++) {
 		struct mailbox *m;
 		enum fail f = home_mailbox(h, s, i, &m, why);
 
@@ -205,7 +205,7 @@ static enum fail search_deleted_mailboxes(struct unseen_search *u, struct home *
 
 enum fail unseen_search_run(struct unseen_search *u, struct home *h, struct source *s, struct failure *why)
 {
-	for (; u->mailbox < home_mailboxes(h); u->mailbox++, u->uid = 1) {
+	for (; u->mailbox < home_mailboxes(h, WITH_COLLECTIONS); u->mailbox++, u->uid = 1) {
 		struct mailbox *m;
 		enum fail f = home_mailbox(h, s, u->mailbox, &m, why);
 

@@ -20,7 +20,7 @@
  *      side is believed if its mailbox says that entries are lacking since then.  But once a rollback is proved that
  *      the runs cannot place, all such messages of its lane return that are newer than any that both sides have.
  * (G7) From format 6 on, queued mail returns if its record vanishes before the time in its line `until`, or after
- *      such a rollback.
+ *      such a rollback.  Its record in TRANSIENT_TABLE returns with it.
  *
  * An amendment is a change of the node's own on top of that state, so the peer converges with it. */
 #ifndef MAILBOX_THIN_SAFEGUARD_H
@@ -29,6 +29,8 @@
 #include "mailbox/run_start.h"
 #include "mailbox/thin/orphans.h"
 #include "objstore/oid_set.h"
+
+#define TRANSIENT_TABLE VIEW(".transient") /* see queue/transient.h */
 
 struct safeguard {
 	struct view user, node; /* author and committer of the amendment */

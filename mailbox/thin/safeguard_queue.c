@@ -116,23 +116,48 @@ enum fail amending_lacks_queued(const struct amending *a, struct home *side, con
 	return f;
 }
 
-/* Only the origin is new, so that a node which has sent the message meanwhile wins with its lines. */
-static enum fail return_entry(struct amending *a, const struct home *side, struct view table, const struct record *lost,
-			      struct failure *why)
+/* Only the origin is new, so that a node which has sent the message meanwhile wins with its lines.  NULL: too large. */
+static struct record *renew_origin(struct amending *a, const struct record *lost)
 {
 	struct record_line *lines = arena_alloc(&a->arena, lost->n * sizeof(lines[0]));
-	struct record *r;
-	enum fail f;
 
 	memcpy(lines, lost->lines, lost->n * sizeof(lines[0]));
 	lines[0].stamp = a->stamp;
-	r = record_of_lines(lost->name, lines, lost->n);
+	return record_of_lines(lost->name, lines, lost->n);
+}
+
+/* Returns the record that gets a sealed user's message erased once it is sent.  A full table holds up no mail. */
+static enum fail return_transient(struct amending *a, const struct home *side, const struct record *entry,
+				  struct failure *why)
+{
+	const struct table_attachment message = table_attachment_read(record_value(entry, "blob"));
+	const struct oid_hex name = oid_hex(&message.id);
+	struct record *r = NULL, *lost = NULL;
+	enum fail f = home_read_record(a->next, a->source, TRANSIENT_TABLE, view_str(name.s), &r, why);
+
+	if (f == FAIL_NOTFOUND)
+		f = home_read_record(side, a->source, TRANSIENT_TABLE, view_str(name.s), &lost, why);
+	if (lost)
+		r = renew_origin(a, lost);
+	if (lost && r)
+		f = home_put_record(a->next, a->source, TRANSIENT_TABLE, r->name, r, NULL, a->change, why);
+	record_unref(&lost);
+	record_unref(&r);
+	return f == FAIL_NOTFOUND || f == FAIL_FULL ? FAIL_NONE : f;
+}
+
+static enum fail return_entry(struct amending *a, const struct home *side, struct view table, const struct record *lost,
+			      struct failure *why)
+{
+	struct record *r = renew_origin(a, lost);
+	enum fail f;
+
 	if (!r)
 		return fail_with(why, FAIL_REFUSED, "the queue entry %.*s is too large", VIEW_FMT(lost->name));
 	f = home_copy_record(a->next, side, a->source, table, r, a->change, why);
 	record_unref(&r);
 	a->report.returned += f == FAIL_NONE;
-	return f;
+	return f == FAIL_NONE ? return_transient(a, side, lost, why) : f;
 }
 
 enum fail amending_return_queued(struct amending *a, struct home *side, struct failure *why)

@@ -73,7 +73,7 @@ static enum fail add_by_use(struct room_mailboxes *list, enum special_use use, s
 {
 	enum fail f = FAIL_NONE;
 
-	for (unsigned i = 0; i < home_mailboxes(h) && f == FAIL_NONE; i++) {
+	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL) && f == FAIL_NONE; i++) {
 		struct mailbox *m;
 
 		f = home_mailbox(h, s, i, &m, why);

@@ -8,6 +8,7 @@
 #include "mailbox/directory_index.h"
 #include "mailbox/subaddress.h"
 #include "mailbox/users/domain_alias.h"
+#include "mailbox/users/groups.h"
 #include "mailbox/users/migration.h"
 
 #include "lib/base/banned.h"
@@ -45,6 +46,12 @@ bool directory_resolves_to(const struct directory *d, struct view address, struc
 			leads |= view_equal(migration_target_user(&targets.at[i]), user);
 	arena_finish(&arena);
 	return leads;
+}
+
+bool directory_is_address_of(const struct directory *d, struct view address, struct view user)
+{
+	return directory_resolves_to(d, address, user) && !directory_is_group(d, address) &&
+	       directory_match(d, address) != DIRECTORY_MATCH_CATCH_ALL;
 }
 
 static bool is_alias_domain_of(const struct directory *d, struct view domain, struct view primary)

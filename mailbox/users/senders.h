@@ -25,6 +25,8 @@ bool sender_names_user(const struct directory *d, const struct sender_allowed *a
 
 /* True if mail to `address` reaches the user. */
 bool directory_resolves_to(const struct directory *d, struct view address, struct view user);
+/* The same, but groups and catch-alls do not count: the address stands for this user alone. */
+bool directory_is_address_of(const struct directory *d, struct view address, struct view user);
 
 /* Checks that the user may send as `address`.  FAIL_REFUSED: not allowed; `why` is meant for the user. */
 FAIL_CHECK enum fail directory_may_send(const struct directory *d, struct view user, struct view address,

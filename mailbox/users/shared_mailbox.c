@@ -3,7 +3,6 @@
 #include "mailbox/directory_index.h"
 #include "mailbox/directory_state.h"
 #include "mailbox/users/delegates.h"
-#include "mailbox/users/groups.h"
 #include "mailbox/users/senders.h"
 #include "mailbox/users/user_names.h"
 
@@ -21,24 +20,31 @@ bool directory_is_shared_mailbox(const struct directory *d, struct view user)
 	return r && user_is_shared_mailbox(r);
 }
 
+bool user_is_room(const struct record *user)
+{
+	return user_is_shared_mailbox(user) && view_equal(record_value(user, ROOM_KEY), VIEW("yes"));
+}
+
+bool directory_is_room(const struct directory *d, struct view user)
+{
+	const struct record *r = directory_find(d, DIRECTORY_USERS, user);
+
+	return r && user_is_room(r);
+}
+
 bool shared_mailbox_has_member(const struct directory *d, struct view mailbox, struct view user)
 {
 	return directory_is_shared_mailbox(d, mailbox) && directory_may_open(d, mailbox, user);
 }
 
 /* Groups and catch-alls do not count: a member may send private mail from those, which must not be filed for all. */
-static bool is_address_of(const struct directory *d, struct view address, struct view mailbox)
-{
-	return directory_resolves_to(d, address, mailbox) && !directory_is_group(d, address) &&
-	       directory_match(d, address) != DIRECTORY_MATCH_CATCH_ALL;
-}
-
 struct view shared_mailbox_sending_account(const struct directory *d, struct view user, struct view address)
 {
 	const struct record *mailbox;
 
 	for (size_t at = 0; address.len > 0 && (mailbox = directory_next_user_with_delegate(d, user, &at));)
-		if (shared_mailbox_has_member(d, mailbox->name, user) && is_address_of(d, address, mailbox->name))
+		if (shared_mailbox_has_member(d, mailbox->name, user) &&
+		    directory_is_address_of(d, address, mailbox->name))
 			return mailbox->name;
 	return user;
 }

@@ -12,9 +12,12 @@
 #include "mailbox/directory.h"
 
 #define SHARED_MAILBOX_KEY "shared-mailbox"
+#define ROOM_KEY           "room" /* "yes": the shared mailbox is a room, which answers invitations by itself */
 
 bool user_is_shared_mailbox(const struct record *user);
 bool directory_is_shared_mailbox(const struct directory *d, struct view user);
+bool user_is_room(const struct record *user);
+bool directory_is_room(const struct directory *d, struct view user);
 /* False also if `mailbox` is an ordinary user. */
 bool shared_mailbox_has_member(const struct directory *d, struct view mailbox, struct view user);
 

@@ -13,6 +13,7 @@
 #include "import/imap_connection.h"
 #include "lib/auth/ask_password.h"
 #include "lib/base/limits.h"
+#include "main/offline/import_collections.h"
 #include "main/offline/import_host.h"
 #include "main/offline/stopped.h"
 
@@ -41,7 +42,9 @@ struct moving {
 	struct import_transport *wire; /* connection to the IMAP server */
 	struct import_source *source;
 	struct control_talk *talk;
-	pid_t child; /* stands in for a stopped node; 0: none */
+	pid_t child;                  /* stands in for a stopped node; 0: none */
+	struct skipped_files skipped; /* those of the source that are no calendars or contacts of Takeout */
+	json_t *collections;          /* the results for the others */
 };
 
 static int say(const struct failure *why)
@@ -63,6 +66,13 @@ static void print_progress(struct import_observer *o, struct view mailbox, uint6
 		import_progress(mailbox, done, total);
 }
 
+enum fail import_connect(const struct conf *conf, int *fd, pid_t *child, struct failure *why)
+{
+	const enum fail f = control_connect(conf->data, fd, why);
+
+	return f == FAIL_NOTFOUND ? stopped_serve(conf, fd, child, why) : f;
+}
+
 /* One user. -------------------------------------------------------------------------------------------------------- */
 
 /* Opens the control connection, with a command line that names the user and the import mode. */
@@ -70,12 +80,9 @@ static enum fail open_talk(struct moving *m, struct failure *why)
 {
 	const char *words[IMPORT_WORDS_MAX];
 	int n = import_sender_words(&m->sender, words);
-	enum fail f = control_talk_open(m->conf->data, n, words, &m->talk, why);
-	int fd;
+	int fd = -1;
+	const enum fail f = import_connect(m->conf, &fd, &m->child, why);
 
-	if (f != FAIL_NOTFOUND)
-		return f;
-	f = stopped_serve(m->conf, &fd, &m->child, why);
 	return f == FAIL_NONE ? control_talk_on(fd, n, words, &m->talk, why) : f;
 }
 
@@ -120,18 +127,15 @@ static int report(const struct moving *m)
 	uint64_t lacking = import_count_missing(m->sender.mailboxes);
 
 	import_progress_end();
-	lacking += import_print_skipped(m->source->skipped);
+	lacking += import_print_skipped(&m->skipped);
 	if (m->call->args->given[OPTION_JSON]) {
-		json_t *all = json_pack("{s:s, s:O, s:I, s:o}", "user", m->sender.user, "mailboxes",
-					m->sender.mailboxes, "unreadable", (json_int_t)m->sender.complaints, "skipped",
-					import_skipped_json(m->source->skipped));
-		char *text = json_dumps(all, JSON_INDENT(2));
-
-		(void)puts(text);
-		free(text);
-		json_decref(all);
+		import_print_json(json_pack("{s:s, s:O, s:I, s:o, s:O}", "user", m->sender.user, "mailboxes",
+					    m->sender.mailboxes, "unreadable", (json_int_t)m->sender.complaints,
+					    "skipped", import_skipped_json(&m->skipped), "collections",
+					    m->collections));
 	} else {
 		import_print(m->sender.mailboxes);
+		import_print_collections(m->collections);
 	}
 	if (m->sender.complaints > IMPORT_COMPLAINTS_MAX && !m->source->skipped)
 		(void)fprintf(stderr, "posthorn: %u more could not be read\n",
@@ -142,7 +146,7 @@ static int report(const struct moving *m)
 static int move_person(const struct import_call *call, const struct conf *conf, const struct person *p)
 {
 	struct import_observer terminal = { print_notice, print_progress, -1 };
-	struct moving m = { .call = call, .conf = conf };
+	struct moving m = { .call = call, .conf = conf, .collections = json_array() };
 	struct failure why;
 	int code = COMMAND_DONE;
 	enum fail f;
@@ -161,15 +165,21 @@ static int move_person(const struct import_call *call, const struct conf *conf, 
 		f = open_talk(&m, &why);
 	if (f == FAIL_NONE)
 		f = import_send(&m.sender, m.source, m.talk, &why);
-	if (f == FAIL_NONE || json_array_size(m.sender.mailboxes))
-		code = report(&m);
+	control_talk_close(&m.talk);
+	if (m.child > 0)
+		(void)waitpid(m.child, NULL, 0);
+	if (f == FAIL_NONE || json_array_size(m.sender.mailboxes)) {
+		const bool is_complete =
+			import_collections_of_takeout(conf, p->user, m.source->skipped, &m.skipped, m.collections);
+
+		code = report(&m) == COMMAND_DONE && is_complete ? COMMAND_DONE : COMMAND_FAILED;
+	}
 	if (f != FAIL_NONE)
 		code = say(&why);
 	import_source_close(&m.source);
 	import_connection_close(&m.wire);
-	control_talk_close(&m.talk);
-	if (m.child > 0)
-		(void)waitpid(m.child, NULL, 0);
+	skipped_finish(&m.skipped);
+	json_decref(m.collections);
 	json_decref(m.sender.mailboxes);
 	return code;
 }
@@ -284,6 +294,8 @@ int import_run(const struct import_call *call, const struct conf *conf)
 
 	if (command_takes(call->command, OPTION_HOST_ROOT))
 		return import_host_run(call, conf);
+	if (call->command->holder == HOLDER_OF_USER)
+		return import_collections_run(call, conf);
 	if (!args->all == !args->owner || (!is_imap && !args->all == !args->n)) {
 		import_print_notice(
 			"name the source and the user: %s import %s %s --user USER; or for many users: --all FILE",

@@ -3,6 +3,8 @@
 #ifndef MAIN_OFFLINE_IMPORT_H
 #define MAIN_OFFLINE_IMPORT_H
 
+#include <sys/types.h>
+
 #include "admin/command_table.h"
 #include "node/conf/conf.h"
 
@@ -15,5 +17,8 @@ struct import_call {
 
 /* Returns the exit code. */
 int import_run(const struct import_call *call, const struct conf *conf);
+
+/* Opens a control connection to the node.  If the node is stopped, *child stands in for it, and must be waited for. */
+FAIL_CHECK enum fail import_connect(const struct conf *conf, int *fd, pid_t *child, struct failure *why);
 
 #endif

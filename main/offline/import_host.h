@@ -32,8 +32,8 @@ bool host_import_ask(struct host_import *h, const char *what, const char *const 
 bool host_import_change(struct host_import *h, const char *what, const char *const *words, const char *input);
 /* Runs a command that lists, and returns a new object with the entries by name; NULL if it fails. */
 json_t *host_import_list(struct host_import *h, const char *what, const char *const *words);
-/* Imports one place with mail; a dry run counts its messages.  FAIL_FULL: the user is over quota.  Every failure is
- * also an error in the plan. */
+/* Imports one place with mail or collections; a dry run only counts.  FAIL_FULL: the user is over quota.  Every failure
+ * is also an error in the plan. */
 enum fail host_import_mail(struct host_import *h, struct host_user *u, const struct host_mail *m);
 
 /* Applies all of one user.  `here` is the entry of `user list`, or NULL. */

@@ -2,23 +2,16 @@
 #include <sys/wait.h>
 
 #include "admin/control.h"
+#include "admin/import/collections_sender.h"
 #include "admin/import/report.h"
 #include "admin/import/sender.h"
+#include "import/collections/cpanel.h"
 #include "import/host/plan_packet.h"
+#include "lib/base/json_get.h"
 #include "main/offline/host_reader.h"
 #include "main/offline/import_host.h"
-#include "main/offline/stopped.h"
 
 #include "lib/base/banned.h"
-
-/* *child stands in for a stopped node. */
-static enum fail connect_node(struct host_import *h, int *fd, pid_t *child, struct failure *why)
-{
-	const enum fail f = control_connect(h->conf->data, fd, why);
-
-	buf_clear(&h->said);
-	return f == FAIL_NOTFOUND ? stopped_serve(h->conf, fd, child, why) : f;
-}
 
 /* Returns the output of a failed command as one line. */
 static const char *refusal(struct host_import *h)
@@ -33,8 +26,9 @@ bool host_import_ask(struct host_import *h, const char *what, const char *const 
 	int fd = -1, code = COMMAND_FAILED;
 	struct failure why;
 	pid_t child = 0;
-	enum fail f = connect_node(h, &fd, &child, &why);
+	enum fail f = import_connect(h->conf, &fd, &child, &why);
 
+	buf_clear(&h->said);
 	if (f == FAIL_NONE)
 		f = control_ask_on(fd, (int)g_strv_length((char **)words), words, input ? view_str(input) : VIEW_NONE,
 				   &h->said, &code, &why);
@@ -127,22 +121,27 @@ static void add_results(struct mail_transfer *t)
 			   (unsigned long long)missing);
 }
 
-static enum fail send_source(struct mail_reader *r, struct mail_transfer *t, struct import_source *source,
-			     struct failure *why)
+static enum fail open_talk(struct mail_reader *r, struct control_talk **out, struct failure *why)
 {
-	struct control_talk *talk = NULL;
-	struct host_import *h = t->host;
 	int fd = -1;
-	enum fail f = host_reader_connect(&r->reader, &fd, why);
+	const enum fail f = host_reader_connect(&r->reader, &fd, why);
 
-	buf_clear(&h->said);
+	buf_clear(&r->host->said);
 	if (f == FAIL_NONE) {
-		talk = control_talk_continue(fd);
-		control_talk_capture(talk, &h->said);
-		f = import_send(&t->sender, source, talk, why);
-		control_talk_drain(talk);
+		*out = control_talk_continue(fd);
+		control_talk_capture(*out, &r->host->said);
 	}
-	control_talk_close(&talk);
+	return f;
+}
+
+/* Returns the outcome `f`, with the node's words if it has any. */
+static enum fail close_talk(struct host_import *h, struct control_talk **talk, enum fail f, struct failure *why)
+{
+	if (*talk)
+		control_talk_drain(*talk);
+	control_talk_close(talk);
+	if (f == FAIL_LOCKED)
+		return f;
 	if (f != FAIL_NONE && h->said.len > 0) /* the control socket carries no error class */
 		return fail_with(why, strstr(refusal(h), "quota") ? FAIL_FULL : FAIL_REFUSED, "%s", refusal(h));
 	return f;
@@ -152,6 +151,7 @@ static enum fail transfer(struct mail_reader *r, struct import_source *source, s
 {
 	struct mail_transfer t = { .observer = { take_notice, show_progress, -1 }, .host = r->host, .user = r->user };
 	const struct host_mail *m = r->mail;
+	struct control_talk *talk = NULL;
 	enum fail f;
 
 	t.sender = (struct import_sender){ .observer = &t.observer,
@@ -162,7 +162,10 @@ static enum fail transfer(struct mail_reader *r, struct import_source *source, s
 					   .into = m->folder,
 					   .roles = m->roles,
 					   .mailboxes = json_array() };
-	f = send_source(r, &t, source, why);
+	f = open_talk(r, &talk, why);
+	if (f == FAIL_NONE)
+		f = import_send(&t.sender, source, talk, why);
+	f = close_talk(r->host, &talk, f, why);
 	import_progress_end();
 	add_results(&t);
 	json_decref(t.sender.mailboxes);
@@ -191,6 +194,72 @@ static enum fail open_source(const struct host_mail *m, struct import_source **o
 	return import_source_open_maildir(m->path, out, why);
 }
 
+static enum fail read_mail(struct mail_reader *r, struct import_source **source, struct failure *why)
+{
+	const enum fail f = open_source(r->mail, source, why);
+
+	if (f != FAIL_NONE)
+		return f;
+	if (!r->host->is_dry_run)
+		return transfer(r, *source, why);
+	count_messages(r->host, r->user, *source);
+	return FAIL_NONE;
+}
+
+/* Calendars and contacts, in the confined reader.  It counts them as messages. ------------------------------------- */
+
+struct collections_transfer {
+	struct collections_sender sender; /* first: it is cast back */
+	struct mail_reader *reader;
+};
+
+static bool has_collections(const struct host_mail *m)
+{
+	return strcmp(m->format, HOST_CALDAV) == 0;
+}
+
+static void take_omission(struct collection_sink *sink, const char *text, bool is_error)
+{
+	const struct mail_reader *r = ((struct collections_transfer *)sink)->reader;
+
+	(is_error ? host_error : host_omit)(r->host->plan, r->user->name, "%s", text);
+}
+
+static enum fail count_resource(struct collection_sink *sink, struct view text, struct failure *why)
+{
+	(void)text;
+	(void)why;
+	((struct collections_transfer *)sink)->reader->user->messages++;
+	return FAIL_NONE;
+}
+
+static enum fail read_caldav(struct collections_sender *s, struct failure *why)
+{
+	return cpanel_collections_read(&s->sink, ((struct collections_transfer *)s)->reader->mail->path, why);
+}
+
+static enum fail read_collections(struct mail_reader *r, struct failure *why)
+{
+	struct collections_transfer t = { { .sink = { .put = count_resource, .omit = take_omission },
+					    .user = r->user->name,
+					    .read = read_caldav },
+					  r };
+	enum fail f;
+
+	if (r->host->is_dry_run)
+		return read_caldav(&t.sender, why);
+	t.sender.results = json_array();
+	f = open_talk(r, &t.sender.talk, why);
+	if (f == FAIL_NONE)
+		f = collections_send(&t.sender, why);
+	for (size_t i = 0; i < json_array_size(t.sender.results); i++) {
+		r->user->messages += (uint64_t)json_get_number(json_array_get(t.sender.results, i), "there");
+		r->user->imported += (uint64_t)json_get_number(json_array_get(t.sender.results, i), "new");
+	}
+	json_decref(t.sender.results);
+	return close_talk(r->host, &t.sender.talk, f, why);
+}
+
 /* The answer has the outcome, the numbers of messages and of new ones, and the omissions. */
 static void read_confined(struct host_reader *reader, struct buf *answer)
 {
@@ -205,11 +274,7 @@ static void read_confined(struct host_reader *reader, struct buf *answer)
 	g_ptr_array_set_size(h->plan->omissions, 0);
 	u->messages = u->imported = 0;
 	fence_set(&m->fence);
-	f = open_source(m, &source, &why);
-	if (f == FAIL_NONE && h->is_dry_run)
-		count_messages(h, u, source);
-	else if (f == FAIL_NONE)
-		f = transfer(r, source, &why);
+	f = has_collections(m) ? read_collections(r, &why) : read_mail(r, &source, &why);
 	fence_set(NULL);
 	if (f == FAIL_NOTFOUND && !source)
 		host_omit(h->plan, u->name, "%s", why.text);
@@ -228,7 +293,7 @@ static void read_confined(struct host_reader *reader, struct buf *answer)
 
 /* Mail, in the command's own process. ------------------------------------------------------------------------------ */
 
-/* The reader gets a connection on which it can only import mail for this user. */
+/* The reader gets a connection on which it can only import mail, or only collections, for this user. */
 static enum fail begin_import(struct host_reader *reader, int *out, struct failure *why)
 {
 	struct mail_reader *r = (struct mail_reader *)reader;
@@ -236,22 +301,23 @@ static enum fail begin_import(struct host_reader *reader, int *out, struct failu
 	const int n =
 		import_sender_words(&(struct import_sender){ .kind = r->mail->format, .user = r->user->name }, words);
 	int fd = -1;
-	enum fail f = connect_node(r->host, &fd, &r->stand_in, why);
+	enum fail f = import_connect(r->host->conf, &fd, &r->stand_in, why);
 
 	if (f == FAIL_NONE)
-		f = control_talk_begin(fd, n, words, why);
+		f = has_collections(r->mail) ? control_talk_begin(fd, COLLECTIONS_WORDS("ics", r->user->name), why)
+					     : control_talk_begin(fd, n, words, why);
 	if (f == FAIL_NONE)
 		*out = fd;
 	return f;
 }
 
-static enum fail take_answer(struct host_plan *p, struct host_user *u, struct view answer)
+static enum fail take_answer(struct host_plan *p, struct host_user *u, bool are_entries, struct view answer)
 {
 	struct packet_reader packet = { answer };
 	const enum fail f = (enum fail)packet_u32(&packet, FAIL_LOCKED);
 
-	u->messages += (uint64_t)packet_i64(&packet, 0, INT64_MAX);
-	u->imported += (uint64_t)packet_i64(&packet, 0, INT64_MAX);
+	*(are_entries ? &u->entries : &u->messages) += (uint64_t)packet_i64(&packet, 0, INT64_MAX);
+	*(are_entries ? &u->entries_imported : &u->imported) += (uint64_t)packet_i64(&packet, 0, INT64_MAX);
 	host_omissions_take(p, &packet);
 	if (packet_is_complete(&packet))
 		return f;
@@ -275,7 +341,7 @@ enum fail host_import_mail(struct host_import *h, struct host_user *u, const str
 	if (r.stand_in > 0)
 		(void)waitpid(r.stand_in, NULL, 0);
 	if (f == FAIL_NONE)
-		f = take_answer(h->plan, u, buf_view(&answer));
+		f = take_answer(h->plan, u, has_collections(m), buf_view(&answer));
 	else
 		host_error(h->plan, u->name, "%s: %s", m->path, why.text);
 	buf_finish(&answer);

@@ -1,4 +1,5 @@
 /* main/offline/import_host_report.c - prints the plan of a host's import (import_host.h).  It shows no password. */
+#include "admin/import/report.h"
 #include "lib/base/units.h"
 #include "main/offline/import_host.h"
 
@@ -69,6 +70,12 @@ static void print_user(const struct host_import *h, const void *item)
 
 		print_detail(m->format, host_shown(p, m->path));
 	}
+	if (u->entries > 0)
+		print_detail("events and contacts",
+			     host_text(p, "%llu%s", (unsigned long long)u->entries,
+				       h->is_dry_run
+					       ? ""
+					       : host_text(p, ", %llu new", (unsigned long long)u->entries_imported)));
 	if (strcmp(u->state, "exists") == 0)
 		print_detail("password", "unchanged");
 	if (u->quota_bytes > 0)
@@ -168,13 +175,14 @@ static json_t *user_json(struct host_plan *p, const void *item)
 {
 	const struct host_user *u = item;
 
-	return json_pack("{s:s, s:s, s:b, s:{s:o, s:o}, s:o, s:o, s:o, s:o, s:I, s:I}", "name", u->name, "state",
-			 u->state, "suspended", (int)u->is_suspended, "quota", "storage", limit_json(u->quota_bytes),
-			 "messages", limit_json(u->quota_messages), "scripts", list_json(p, u->scripts, script_json),
-			 "active_script", text_json(p, u->active_script), "forwards",
-			 list_json(p, u->forwards ? u->forwards->targets : NULL, text_json), "mail",
+	return json_pack("{s:s, s:s, s:b, s:{s:o, s:o}, s:o, s:o, s:o, s:o, s:I, s:I, s:I, s:I}", "name", u->name,
+			 "state", u->state, "suspended", (int)u->is_suspended, "quota", "storage",
+			 limit_json(u->quota_bytes), "messages", limit_json(u->quota_messages), "scripts",
+			 list_json(p, u->scripts, script_json), "active_script", text_json(p, u->active_script),
+			 "forwards", list_json(p, u->forwards ? u->forwards->targets : NULL, text_json), "mail",
 			 list_json(p, u->mail, mail_json), "messages", (json_int_t)u->messages, "imported",
-			 (json_int_t)u->imported);
+			 (json_int_t)u->imported, "entries", (json_int_t)u->entries, "entries_imported",
+			 (json_int_t)u->entries_imported);
 }
 
 static json_t *alias_json(struct host_plan *p, const void *item)
@@ -205,13 +213,10 @@ static json_t *rules_json(void)
 void host_import_print_json(const struct host_import *h)
 {
 	struct host_plan *p = h->plan;
-	json_t *all = json_pack(
+
+	import_print_json(json_pack(
 		"{s:b, s:s?, s:o, s:o, s:o, s:o, s:o}", "dry_run", (int)h->is_dry_run, "recipient_delimiter",
 		h->new_delimiters, "domains", list_json(p, p->domains.items, domain_json), "users",
 		list_json(p, p->users.items, user_json), "aliases", list_json(p, p->aliases.items, alias_json),
-		"not_carried", list_json(p, p->omissions, omission_json), "rules", rules_json());
-
-	(void)json_dumpf(all, stdout, JSON_INDENT(2));
-	(void)puts("");
-	json_decref(all);
+		"not_carried", list_json(p, p->omissions, omission_json), "rules", rules_json()));
 }

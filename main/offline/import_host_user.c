@@ -205,12 +205,13 @@ static void put_scripts(struct host_import *h, const struct host_user *u, bool i
 static void import_mail(struct host_import *h, struct host_user *u, const struct host_mail *m, bool is_old_quota)
 {
 	const unsigned n_omissions = h->plan->omissions->len;
-	const uint64_t messages = u->messages;
+	const uint64_t messages = u->messages, entries = u->entries;
 
 	if (host_import_mail(h, u, m) != FAIL_FULL || !is_old_quota)
 		return;
 	g_ptr_array_set_size(h->plan->omissions, (int)n_omissions);
 	u->messages = messages;
+	u->entries = entries;
 	set_quota(h, u, true);
 	(void)host_import_mail(h, u, m);
 	set_quota(h, u, false);
@@ -219,6 +220,8 @@ static void import_mail(struct host_import *h, struct host_user *u, const struct
 
 void host_import_user(struct host_import *h, struct host_user *u, const json_t *here)
 {
+	bool is_old_quota;
+
 	if (u->quota_bytes < QUOTA_USABLE_MIN) /* see size_text */
 		u->quota_bytes = (u->quota_bytes + KIB - 1) / KIB * KIB;
 	if (!here && !add_user(h, u)) {
@@ -228,8 +231,11 @@ void host_import_user(struct host_import *h, struct host_user *u, const json_t *
 	u->state = here ? "exists" : "new";
 	if (here)
 		omit_differences(h, u, here);
+	is_old_quota = has_quota(u) && (!here || has_same_quota(u, here));
 	for (unsigned i = 0; i < u->mail->len; i++)
-		import_mail(h, u, u->mail->pdata[i], has_quota(u) && (!here || has_same_quota(u, here)));
+		import_mail(h, u, u->mail->pdata[i], is_old_quota);
+	if (u->collections.path)
+		import_mail(h, u, &u->collections, is_old_quota);
 	if (u->scripts->len > 0)
 		put_scripts(h, u, !here);
 }

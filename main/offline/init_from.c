@@ -265,7 +265,7 @@ static enum fail count(struct founding *s, struct source *source, struct view us
 	struct mailbox *m;
 
 	(void)user;
-	for (unsigned i = 0; i < home_mailboxes(h) && f == FAIL_NONE; i++) {
+	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL) && f == FAIL_NONE; i++) {
 		f = home_mailbox(h, source, i, &m, why);
 		s->messages += f == FAIL_NONE ? mailbox_info(m)->messages : 0;
 	}

@@ -1,6 +1,6 @@
 uses = ['lib/base', 'lib/age', 'lib/confine', 'lib/net', 'lib/auth', 'lib/dnscheck', 'lib/dnspublish', 'objstore', 'mailbox', 'mailbox/mime',
   'merge', 'replicate', 'replicate/cluster', 'replicate/erasure', 'filter/score', 'sendmail', 'node/conf', 'backup',
-  'import/sources', 'import/host', 'import', 'services/system', 'services/dns', 'services/bucket', 'admin']
+  'import/sources', 'import/host', 'import', 'services/system', 'services/dns', 'services/bucket', 'groupware', 'admin']
 public = ['backup_prune.h', 'import.h', 'init.h', 'init_from.h', 'self_signed.h', 'setup.h', 'stopped.h', 'thin_conf.h']
 
 offline = static_library('offline',
@@ -8,6 +8,7 @@ offline = static_library('offline',
   'backup_prune.c',
   'host_reader.c',
   'import.c',
+  'import_collections.c',
   'import_host.c',
   'import_host_node.c',
   'import_host_report.c',

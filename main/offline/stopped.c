@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "groupware/groupware.h"
 #include "mailbox/subaddress.h"
 #include "services/bucket/bucket.h"
 #include "admin/control.h"
@@ -168,7 +169,7 @@ static void fill_in(struct stopped *s, const struct home *h, struct view user, s
 	op->lane = op->writer = directory_lane(s->newest, identity_id(s->identity));
 	op->run = run_start_in(s->host.store, h, s->newest, user, op->lane);
 	s->host.rng->fill(s->host.rng, op->seed.at, GUID_LEN);
-	if (op->kind == OP_EXPUNGE || op->kind == OP_DELETE || op->kind == OP_MOVE)
+	if (op->kind == OP_EXPUNGE || op->kind == OP_DELETE || op->kind == OP_MOVE || op->kind == OP_REPLACE)
 		op->on = home_format(h) > 1;
 	op->format = directory_format(s->newest);
 }
@@ -177,7 +178,7 @@ static void fill_in(struct stopped *s, const struct home *h, struct view user, s
 static enum fail prepare_forms(struct node_host *h, const struct home *home, struct source *s, struct op *op,
 			       struct failure *why)
 {
-	const bool brings_mail = op->kind == OP_DELIVER || op->kind == OP_APPEND;
+	const bool brings_mail = op_fills_mailbox(op);
 	struct age_key public;
 	enum fail f = brings_mail ? seal_current_key(home, s, &public, why) : FAIL_NOTFOUND;
 
@@ -295,6 +296,7 @@ enum fail stopped_open(const struct conf *conf, struct node_host **out, struct f
 	apply_settings(&s->host);
 	host_describe(&s->host, conf);
 	s->host.bucket = bucket_open(&s->host);
+	s->host.groupware = groupware_create(&s->host);
 	if (directory_load(store, &s->newest, &s->damage) != FAIL_NONE) {
 		rescue_advise(&s->damage);
 		s->newest = directory_empty();
@@ -312,6 +314,7 @@ void stopped_close(struct node_host **h)
 	*h = NULL;
 	if (!s)
 		return;
+	groupware_destroy(&s->host.groupware);
 	bucket_close(&s->host.bucket);
 	directory_unref(&s->newest);
 	conf_unref(&s->conf);

@@ -11,10 +11,13 @@
  * Before any errand begins, the scripts of users who have one are run (filing.h).  What they want becomes the op of the
  * user's first errand, which then stands for the others to that user.
  *
+ * Once the mailboxes have it, a scheduling message in it is applied to the calendars (invitations.h).
+ *
  * Users that other servers hold come last (remote_delivery.h), with those who have moved away meanwhile. */
 #include "node/delivery/deliver.h"
 
 #include "lib/base/user_input.h"
+#include "mailbox/collection.h"
 #include "mailbox/mime/isolation.h"
 #include "mailbox/users/absence.h"
 #include "mailbox/users/migration.h"
@@ -28,6 +31,7 @@
 #include "node/delivery/delivery_trace.h"
 #include "node/delivery/detail_folder.h"
 #include "node/delivery/first_copy.h"
+#include "node/delivery/invitations.h"
 #include "node/delivery/remote_delivery.h"
 #include "node/delivery/sieve_run.h"
 #include "node/delivery/sieve_cache.h"
@@ -37,6 +41,7 @@
 #include "queue/outbound/postmaster.h"
 #include "node/budget.h"
 #include "node/worker_call.h"
+#include "node/delivery/known_sender.h"
 
 #include "lib/base/banned.h"
 
@@ -54,6 +59,8 @@ struct delivering {
 	struct job preparing;
 	size_t cut_len;          /* bytes counted for `parts`, which are no larger than their message */
 	struct parts *parts;     /* the stored form of a large message, shared by all ops; NULL: whole */
+	size_t form_len;         /* bytes counted for `form` */
+	struct forward_form form; /* of a large message with several forwards */
 	struct view note;
 	bool may_refuse;         /* a Sieve reject can go into the reply, and then needs no bounce */
 	struct group_poster *poster; /* once a closed group has needed it */
@@ -77,6 +84,7 @@ struct delivering {
 		struct filing_way *way;   /* in there */
 		struct guid mailbox; /* that has the message, if `result` is FAIL_NONE */
 		char *mailbox_name;  /* its name, owned; NULL: that of folder_of */
+		struct invitee *invitee; /* of the first errand to a user; or NULL */
 		bool is_duplicate;
 		bool is_absent; /* the user */
 		bool ignores_folder; /* the sender's choice of `folder` is not, or not yet, approved */
@@ -136,7 +144,7 @@ static void judge_recipient(struct smtp_recipient *r, const struct led_to *led_t
 
 static struct view folder_of(const struct errand *p)
 {
-	if (p->whole->delivery->junk)
+	if (delivery_is_junk_for(p->whole->delivery, p->user))
 		return VIEW("\\Junk");
 	return p->folder.len && !p->ignores_folder ? p->folder : VIEW("INBOX");
 }
@@ -192,9 +200,11 @@ static void finish(struct task *t)
 			filing_finish(p->filing);
 	atomic_fetch_sub(&n->queue, 1);
 	d->done(d->ctx);
-	if (d->cut_len)
-		budget_count_pieces(n, -(int64_t)d->cut_len);
+	if (d->cut_len || d->form_len)
+		budget_count_pieces(n, -(int64_t)(d->cut_len + d->form_len));
 	parts_unref(&d->parts);
+	parts_unref(&d->form.parts);
+	blob_unref(&d->form.blob);
 	arena_finish(&d->arena);
 	mem_free(d);
 }
@@ -258,19 +268,67 @@ static void deliver_remotely(struct delivering *d, size_t n)
 	remote_delivery_start(d->worker, d->remote, &d->finish);
 }
 
-static void errand_answered(struct delivering *d)
+static void end_local_part(struct delivering *d)
 {
-	size_t n_remote;
+	const size_t n_remote = d->given ? 0 : count_remote(d);
 
-	if (--d->open > 0)
-		return;
-	n_remote = d->given ? 0 : count_remote(d);
 	if (n_remote > 0) {
 		deliver_remotely(d, n_remote);
 		return;
 	}
 	d->finish.run = finish;
 	runq_post(&d->worker->q, &d->finish);
+}
+
+/* The sender is asked to retry only if that adds no second copy to the mailbox. */
+static void take_invitee_results(struct task *t)
+{
+	struct delivering *d = (struct delivering *)((uint8_t *)t - offsetof(struct delivering, finish));
+
+	for (struct errand *p = d->errands; p && d->delivery->lasting_id.len > 0; p = p->next)
+		if (p->invitee && p->invitee->result != FAIL_NONE) {
+			p->result = p->invitee->result;
+			p->why = p->invitee->why;
+		}
+	end_local_part(d);
+}
+
+static bool is_refused(const struct errand *p)
+{
+	return p->filing && p->filing->decides && p->way->refusal.at;
+}
+
+static bool has_reached_user(const struct errand *p)
+{
+	return !p->before && p->user.len > 0 && !p->is_remote && p->result == FAIL_NONE && !is_refused(p);
+}
+
+/* False: there is nothing to apply. */
+static bool begin_invitations(struct delivering *d)
+{
+	struct invitee *users;
+	size_t n = 0;
+
+	for (const struct errand *p = d->errands; p; p = p->next)
+		n += has_reached_user(p);
+	if (n == 0 || d->worker->env.format < FORMAT_COLLECTIONS || !invitations_may_be_in(d->delivery))
+		return false;
+	users = arena_alloc(&d->arena, n * sizeof(users[0]));
+	n = 0;
+	for (struct errand *p = d->errands; p; p = p->next)
+		if (has_reached_user(p)) {
+			p->invitee = &users[n++];
+			p->invitee->user = p->user;
+		}
+	d->finish.run = take_invitee_results;
+	invitations_apply(d->worker, d->delivery, users, n, &d->finish);
+	return true;
+}
+
+static void errand_answered(struct delivering *d)
+{
+	if (--d->open == 0 && !begin_invitations(d))
+		end_local_part(d);
 }
 
 /* There and back. ----------------------------------------------------------------------------------------------------- */
@@ -494,6 +552,11 @@ static void forwarded(struct task *t)
 	errand_answered(p->whole);
 }
 
+static struct view forwarded_bytes(const struct smtp_delivery *d)
+{
+	return view_from(view_of(d->message->at, d->message->len), d->own_len);
+}
+
 static void forward(struct errand *p)
 {
 	const struct smtp_delivery *d = p->whole->delivery;
@@ -510,7 +573,8 @@ static void forward(struct errand *p)
 	p->forwarding.lasting_id = d->lasting_id;
 	p->forwarding.trace_id = d->trace_id;
 	p->forwarding.origin = (struct queue_origin){ client_address_untagged(d->address), d->account };
-	p->forwarding.message = view_from(view_of(d->message->at, d->message->len), d->own_len);
+	p->forwarding.message = forwarded_bytes(d);
+	p->forwarding.form = p->whole->form;
 	sender_forward(p->whole->worker->node->sender, &p->forwarding);
 }
 
@@ -554,11 +618,6 @@ static void filing_answered(struct delivering *d)
 static void filing_done(struct filing *f)
 {
 	filing_answered(f->ctx);
-}
-
-static bool is_refused(const struct errand *p)
-{
-	return p->filing && p->filing->decides && p->way->refusal.at;
 }
 
 /* Only if nobody wants it, and the other side is a server that can tell its sender. */
@@ -717,6 +776,9 @@ static void prepare_delivery(struct job *j)
 		d->note = delivery_note(d->delivery, &d->arena);
 	if (d->cut_len)
 		d->parts = pieces_cut(view_of(d->delivery->message->at, d->delivery->message->len));
+	if (d->form_len)
+		d->form = (struct forward_form){ blob_create(forwarded_bytes(d->delivery)),
+						 pieces_cut(forwarded_bytes(d->delivery)) };
 	parse_scope_leave(&scope);
 }
 
@@ -732,6 +794,15 @@ static bool is_worth_cutting(const struct delivering *d)
 	while (p && (p->user.len == 0 || p->is_remote))
 		p = p->next;
 	return p && d->delivery->message->len >= PARTS_BODY_MIN && d->worker->env.format >= FORMAT_PARTS;
+}
+
+static bool is_worth_forming(const struct delivering *d)
+{
+	unsigned n = 0;
+
+	for (const struct errand *p = d->errands; p; p = p->next)
+		n += p->user.len == 0 && !p->forwarding.to_old_server;
+	return n > 1 && d->delivery->message->len >= PARTS_BODY_MIN;
 }
 
 /* True if the old server has refused the recipient, or has sent the message back. */
@@ -865,11 +936,11 @@ static void begin_delivery(struct worker *w, struct smtp_delivery *delivery, con
 	directory_unref(&dir);
 	if (refuse_for_groups(d))
 		return;
-	if (is_worth_cutting(d)) {
-		d->cut_len = delivery->message->len;
-		budget_count_pieces(w->node, (int64_t)d->cut_len);
-	}
-	if (!mark_chosen_folders(d) && !d->cut_len && d->note.len > 0) {
+	d->cut_len = is_worth_cutting(d) ? delivery->message->len : 0;
+	d->form_len = is_worth_forming(d) ? 2 * delivery->message->len : 0; /* the blob and its pieces */
+	if (d->cut_len || d->form_len)
+		budget_count_pieces(w->node, (int64_t)(d->cut_len + d->form_len));
+	if (!mark_chosen_folders(d) && !d->cut_len && !d->form_len && d->note.len > 0) {
 		run_scripts(d);
 		return;
 	}

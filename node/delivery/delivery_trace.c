@@ -6,6 +6,7 @@
 #include "mailbox/users/groups.h"
 #include "msgtrace/msgtrace.h"
 #include "node/client_address.h"
+#include "node/delivery/known_sender.h"
 #include "node/delivery/sieve_run.h"
 
 #include "lib/base/banned.h"
@@ -91,7 +92,7 @@ void delivery_trace_result(struct node *n, const struct smtp_delivery *d, const 
 	struct buf reason;
 	bool is_news;
 
-	e.outcome = d->junk ? MSGTRACE_JUNKED : MSGTRACE_DELIVERED;
+	e.outcome = delivery_is_junk_for(d, r->user) ? MSGTRACE_JUNKED : MSGTRACE_DELIVERED;
 	e.recipient = r->recipient;
 	e.user = r->user;
 	e.mailbox = r->mailbox;
@@ -106,7 +107,8 @@ void delivery_trace_result(struct node *n, const struct smtp_delivery *d, const 
 		buf_printf(&reason, "stored in %.*s", VIEW_FMT(e.mailbox));
 	add_clause(&reason, r->remark);
 	if (d->junk)
-		add_clause(&reason, VIEW("classified as spam"));
+		add_clause(&reason, delivery_is_junk_for(d, r->user) ? VIEW("classified as spam")
+								     : VIEW("the sender is a contact"));
 	add_clause(&reason, view_str(d->verdict));
 	e.reason = buf_view(&reason);
 	if (is_news)

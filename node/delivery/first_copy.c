@@ -95,7 +95,7 @@ static bool find_first(const struct first_copy *c, struct home *h, struct source
 	if (!guid_is_none(&c->mailbox))
 		return home_find_id(h, s, &c->mailbox, &m, NULL) == FAIL_NONE &&
 		       mailbox_find_recent(m, s, &c->guid, out, &is_found, NULL) == FAIL_NONE && is_found;
-	for (unsigned i = 0; i < home_mailboxes(h) && !is_found; i++)
+	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL) && !is_found; i++)
 		if (home_mailbox(h, s, i, &m, NULL) != FAIL_NONE ||
 		    mailbox_find_recent(m, s, &c->guid, out, &is_found, NULL) != FAIL_NONE)
 			return false;

@@ -19,6 +19,7 @@
 #include "node/delivery/deliver.h"
 #include "node/delivery/delivery_party.h"
 #include "node/delivery/delivery_trace.h"
+#include "node/delivery/known_sender.h"
 #include "node/delivery/report_intake.h"
 #include "node/delivery/sender_rule_cache.h"
 #include "node/reports/reporting.h"
@@ -41,6 +42,7 @@ struct arriving {
 	struct dmarc_detail detail; /* for aggregate reports; zeroed if there is none */
 	struct score score;
 	struct sender_match match;
+	struct view spared; /* the recipients who have the author as a contact */
 	bool judged, filtered;
 	bool needs_arc_status; /* although it is not judged */
 	bool is_trusted;       /* the client is exempt from sender authentication */
@@ -259,11 +261,25 @@ static void apply_allow_rule(struct arriving *a)
 								       : "the rule is no exception from DMARC");
 }
 
+/* Address books are read only if the score would have an effect. */
+static void apply_contacts(struct arriving *a, const struct sender_claims *claims)
+{
+	bool is_all;
+
+	if (!a->delivery->from_aligned || a->score.is_junk || !score_should_greylist(&a->score))
+		return;
+	a->spared = known_sender_find_users(a->worker->node, a->delivery, claims->authors[0], &a->arena, &is_all);
+	if (!is_all)
+		return;
+	a->score.is_allowed = a->filtering.allowed = true;
+	score_add(&a->score, VIEW("KNOWN_CONTACT"), 0);
+}
+
 static bool must_wait(const struct arriving *a)
 {
 	const struct auth_results *o = &a->origin;
 
-	return score_should_greylist(&a->score) &&
+	return score_should_greylist(&a->score) && a->spared.len == 0 &&
 	       strangers_must_wait(a->worker->node, a->address, o->spf == VERDICT_PASS ? o->sender : VIEW_NONE,
 				   a->delivery);
 }
@@ -405,7 +421,8 @@ static void ask_filters(struct arriving *a)
 
 static bool is_refused(const struct arriving *a)
 {
-	return is_blocked(a) || is_rejected_by_dmarc(a) || score_verdict(&a->score) == SCORE_TO_REFUSE;
+	return is_blocked(a) || is_rejected_by_dmarc(a) ||
+	       (score_verdict(&a->score) == SCORE_TO_REFUSE && a->spared.len == 0);
 }
 
 /* A greylisted message is counted when it comes again. */
@@ -440,6 +457,7 @@ static void check(struct arriving *a)
 		verify_only_arc(a, message);
 	apply_allow_rule(a);
 	if (a->judged) {
+		apply_contacts(a, &claims);
 		a->waits = is_refused(a) ? awaits_arc_key(a) || awaits_real_address(a, message) : must_wait(a);
 		report_hidden_client(a);
 		note_score(a);
@@ -528,8 +546,19 @@ static bool settle(const struct arriving *a)
 		return true;
 	}
 	d->junk = score_verdict(&a->score) != SCORE_ACCEPT || a->filtering.verdict == FILTER_JUNK;
+	d->spared = a->filtering.verdict == FILTER_JUNK ? VIEW_NONE : a->spared;
 	d->forged = d->junk || is_forged(&a->origin);
 	return content_filter_settles(&a->filtering, d);
+}
+
+static void end_arrival(void *arriving)
+{
+	struct arriving *a = arriving;
+
+	a->delivery->spared = VIEW_NONE;
+	a->done(a->ctx);
+	arena_finish(&a->arena);
+	mem_free(a);
 }
 
 static void looked(struct job *j)
@@ -537,11 +566,9 @@ static void looked(struct job *j)
 	struct arriving *a = (struct arriving *)j;
 
 	if (settle(a))
-		a->done(a->ctx);
+		end_arrival(a);
 	else
-		deliver_unless_report(a->worker, a->is_trusted, a->delivery, a->done, a->ctx);
-	arena_finish(&a->arena);
-	mem_free(a);
+		deliver_unless_report(a->worker, a->is_trusted, a->delivery, end_arrival, a);
 }
 
 void arrival(struct worker *w, struct view address, bool by_lmtp, struct smtp_delivery *d, void (*done)(void *ctx),

@@ -116,7 +116,7 @@ void scripted_keep_home(struct scripted *s, struct view user, struct home **h)
 	struct home *evicted = NULL;
 	const struct scripted_user *u;
 
-	if (*h && home_mailboxes(*h) + home_subscriptions(*h) >= LARGE_ITEMS_MIN) {
+	if (*h && home_mailboxes(*h, ONLY_MAIL) + home_subscriptions(*h) >= LARGE_ITEMS_MIN) {
 		pthread_mutex_lock(&s->lock);
 		u = find(s, user);
 		if (u && s->n_homes == HOMES_MAX)

@@ -17,7 +17,9 @@
 #include "mailbox/system_account.h"
 #include "mailbox/users/groups.h"
 #include "mailbox/users/room_policy.h"
+#include "mailbox/users/suspension.h"
 #include "node/delivery/absence.h"
+#include "node/delivery/known_sender.h"
 #include "node/delivery/sieve_cache.h"
 #include "node/delivery/sieve_send.h"
 #include "node/delivery/sieve_state.h"
@@ -128,7 +130,7 @@ static struct mailbox *find_by_use(struct filing_work *w, enum special_use use)
 {
 	struct mailbox *m;
 
-	for (unsigned i = 0; i < home_mailboxes(w->home); i++)
+	for (unsigned i = 0; i < home_mailboxes(w->home, ONLY_MAIL); i++)
 		if (home_mailbox(w->home, &w->source, i, &m, NULL) == FAIL_NONE && mailbox_info(m)->special_use == use)
 			return m;
 	return NULL;
@@ -216,9 +218,9 @@ static int zone_at(int64_t unix_s)
 }
 
 /* Mail from users and trusted networks is not checked. */
-static int spam_percent(const struct smtp_delivery *d)
+static int spam_percent(const struct smtp_delivery *d, struct view user)
 {
-	if (d->junk)
+	if (delivery_is_junk_for(d, user))
 		return 100;
 	return d->auth_results[0] ? 0 : -1;
 }
@@ -244,7 +246,7 @@ static struct sieve_input input_of(const struct filing_work *w, const struct fil
 				     .login = user_address_copy(w->filing->node->host, d->user, &w->filing->arena),
 				     .unix_s = w->filing->date,
 				     .zone_min = zone_at(w->filing->date),
-				     .spam_percent = spam_percent(d),
+				     .spam_percent = spam_percent(d, w->filing->user),
 				     .host = node,
 				     .domain = view_from(node, view_find(node, 0, '.') + 1),
 				     .remote_host = d->client,
@@ -336,12 +338,25 @@ static void file_into(struct filing_work *w, const struct filing_way *way, const
 	if (find_destination(w, &to).len == 0) {
 		filing_remark(w->filing, "the Sieve script names the mailbox %.*s, which does not exist",
 			      VIEW_FMT(to.name));
-		if (w->filing->delivery->junk)
+		if (delivery_is_junk_for(w->filing->delivery, w->filing->user))
 			to = (struct op_place){ .name = way->folder };
 	} else {
 		w->filing->has_filed = true;
 	}
 	add_place(w, out, a, to);
+}
+
+/* `user leave` turns the script off, but a node that had not heard of that may have turned one on. */
+static bool may_script_send(struct filing *f, const struct sieve_action *a)
+{
+	struct directory *d = node_directory(f->node);
+	struct directory_user user;
+	const bool has_left = directory_user(d, f->user, &user) && user_has_left(user.record);
+
+	directory_unref(&d);
+	if (has_left)
+		filing_remark(f, "nothing sent to %.*s: the user has left", VIEW_FMT(a->to));
+	return !has_left;
 }
 
 static void act(struct filing_work *w, struct filing_way *way, const struct sieve_input *in,
@@ -355,7 +370,7 @@ static void act(struct filing_work *w, struct filing_way *way, const struct siev
 		file_into(w, way, out, a);
 		break;
 	case SIEVE_REDIRECT:
-		if (!sieve_send_redirect(w->filing, w->message, out, a)) /* it would loop */
+		if (!may_script_send(w->filing, a) || !sieve_send_redirect(w->filing, w->message, out, a))
 			add_place(w, out, a, (struct op_place){ .name = way->folder });
 		break;
 	case SIEVE_REJECT:
@@ -367,7 +382,8 @@ static void act(struct filing_work *w, struct filing_way *way, const struct siev
 			sieve_send_vacation(w->filing, w->home, &w->source, in, a);
 		break;
 	case SIEVE_NOTIFY:
-		sieve_send_notify(w->filing, in, a);
+		if (may_script_send(w->filing, a))
+			sieve_send_notify(w->filing, in, a);
 		break;
 	}
 }
@@ -380,8 +396,13 @@ static void run_for(struct filing_work *w, struct filing_way *way)
 	if (may_answer(buf_view(&w->text)))
 		find_addresses(w, &in);
 	sieve_run(w->script, &in, &w->host, &w->filing->arena, &out);
-	for (size_t i = 0; i < out.n_actions; i++)
-		act(w, way, &in, &out, &out.actions[i]);
+	way->is_discarded = true;
+	for (size_t i = 0; i < out.n_actions; i++) {
+		const struct sieve_action *a = &out.actions[i];
+
+		way->is_discarded &= a->kind != SIEVE_KEEP && a->kind != SIEVE_FILE && a->kind != SIEVE_REDIRECT;
+		act(w, way, &in, &out, a);
+	}
 	for (size_t i = 0; i < out.n_remember; i++) {
 		struct sieve_state_item t = sieve_state_item_of("duplicate", out.remember[i].id);
 
@@ -393,15 +414,15 @@ static void run_for(struct filing_work *w, struct filing_way *way)
 		w->trouble = out.failure;
 }
 
-/* Mail that the user's script rejects gets neither a reply nor a forward. */
+/* Mail that the user's script rejects or discards gets neither a reply nor a forward. */
 static void apply_absence(struct filing_work *w)
 {
 	struct filing *f = w->filing;
 	bool is_accepted = false;
 
 	for (const struct filing_way *way = f->ways; way < f->ways + f->n_ways; way++) {
-		is_accepted |= !way->refusal.at;
-		if (!way->refusal.at && w->absence.reply.len > 0) {
+		is_accepted |= !way->is_discarded;
+		if (!way->is_discarded && w->absence.reply.len > 0) {
 			struct sieve_input in = input_of(w, way);
 
 			find_addresses(w, &in);

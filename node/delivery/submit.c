@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "groupware/schedule.h"
 #include "lib/base/clock_trust.h"
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
@@ -126,14 +127,21 @@ struct submitting {
 	struct account_hold *hold; /* of the sender's account, if it has a placement */
 	struct queue_entry entry;
 	struct queue_origin origin;
-	struct op *creation; /* of the entry, until it is posted */
-	struct conf *conf;   /* a reference */
+	struct op *creation;            /* of the entry, until it is posted */
+	struct prepared_mail *prepared; /* whose op gets the entry; NULL: it is stored */
+	struct conf *conf;              /* a reference */
 	struct arena arena;
 };
 
 static bool is_local(const struct submitting *s)
 {
 	return s->delivery->local_account.len > 0;
+}
+
+/* True if no mail client has submitted it.  It then brings its queue id, and is queued for all recipients. */
+static bool is_from_program(const struct submitting *s)
+{
+	return s->delivery->lasting_id.len > 0;
 }
 
 static void finish(struct submitting *s)
@@ -193,7 +201,7 @@ static struct view owner_of(struct submitting *s)
 	bool sends = !directory_node(d, &n->id, &me) || me.n_grants == 0;
 
 	directory_unref(&d);
-	sends &= !sender_leaves_account(n->host, s->delivery->user);
+	sends &= !sender_leaves_account(n->host, s->delivery->user) && !(s->prepared && s->prepared->is_from_any_node);
 	return sends ? arena_copy(&s->arena, view_str(node_hex(&n->id).s)) : VIEW_NONE;
 }
 
@@ -315,7 +323,7 @@ static void fill_state(const struct submitting *s, enum place place, const char 
 	if (r->state != QUEUE_PENDING)
 		return;
 	r->later = release_of(s);
-	r->at = r->later ? r->later : now + (is_local(s) ? 0 : s->conf->undo_ms / 1000);
+	r->at = r->later ? r->later : now + (is_from_program(s) ? 0 : s->conf->undo_ms / 1000);
 }
 
 /* Some mail clients name a recipient twice. */
@@ -363,7 +371,7 @@ static void fill_entry(struct submitting *s, struct view message, struct queue_e
 				   .draft = d->draft,
 				   .jmap = d->jmap,
 				   .proven = is_local(s),
-				   .until = s->repeat.key.len || is_local(s) ? now + SUBMIT_DEDUP_KEPT_S : 0,
+				   .until = s->repeat.key.len || is_from_program(s) ? now + SUBMIT_DEDUP_KEPT_S : 0,
 				   .ret_full = view_equal_nocase(d->ret, VIEW("FULL")),
 				   .ret_headers = view_equal_nocase(d->ret, VIEW("HDRS")),
 				   .eight_bit = !view_is_ascii(message),
@@ -421,6 +429,26 @@ static void listed_as_transient(struct task *t)
 	queued(t);
 }
 
+static void put_off(struct task *t)
+{
+	finish((struct submitting *)t);
+}
+
+/* `done` must not run before submit() returns. */
+static void finish_later(struct submitting *s)
+{
+	s->queued.task.run = put_off;
+	runq_post(&s->worker->q, &s->queued.task);
+}
+
+static void hand_back(struct submitting *s, struct op *entry)
+{
+	if (is_transient(s))
+		op_add_record(s->prepared->op, transient_prepare(entry, s->entry.created));
+	op_add_record(s->prepared->op, entry);
+	finish_later(s);
+}
+
 static void enqueue(struct submitting *s)
 {
 	const struct blob *taken = s->delivery->message;
@@ -437,6 +465,10 @@ static void enqueue(struct submitting *s)
 	queue_entry_put(&s->entry, &edits);
 	op->edits = arena_copy(&op->arena, buf_view(&edits));
 	buf_finish(&edits);
+	if (s->prepared) {
+		hand_back(s, op);
+		return;
+	}
 	s->origin = (struct queue_origin){ .client = client_address_untagged(s->delivery->address),
 					   .time_ms = queue_trace_now_ms(s->worker->node->host) };
 	if (!is_transient(s)) {
@@ -499,7 +531,7 @@ static void draw_id(struct submitting *s)
 
 	buf_init(&id, QUEUE_ID_LEN);
 	queue_id_put(s->worker->node->rng, s->repeat.key, &id);
-	s->id = is_local(s) ? s->delivery->lasting_id : arena_copy(&s->arena, buf_view(&id));
+	s->id = is_from_program(s) ? s->delivery->lasting_id : arena_copy(&s->arena, buf_view(&id));
 	s->delivery->queued = s->id;
 	buf_finish(&id);
 }
@@ -523,7 +555,7 @@ static enum place place_of(const struct submitting *s, struct view address)
 
 	if (f == FAIL_REFUSED)
 		return PLACE_OUTSIDE;
-	if (is_local(s))
+	if (is_from_program(s))
 		return PLACE_INSIDE;
 	if (f == FAIL_NONE)
 		return is_all_queued(s) ? PLACE_INSIDE : PLACE_HERE;
@@ -659,7 +691,7 @@ static bool is_refused_by_group(const struct submitting *s)
 	struct directory *dir = node_directory(s->worker->node);
 	struct smtp_delivery *d = s->delivery;
 	struct failure why;
-	const bool is = !is_local(s) && !directory_is_limited(dir, &s->worker->node->id) &&
+	const bool is = !is_from_program(s) && !directory_is_limited(dir, &s->worker->node->id) &&
 			closed_group_check_submission(dir, d, &why) != FAIL_NONE;
 
 	directory_unref(&dir);
@@ -669,11 +701,6 @@ static bool is_refused_by_group(const struct submitting *s)
 		d->recipients[i].result = fail_with(&d->recipients[i].why, FAIL_REFUSED, "%s", why.text);
 	d->notice = d->recipients->why.text;
 	return true;
-}
-
-static void put_off(struct task *t)
-{
-	finish((struct submitting *)t);
 }
 
 /* A laptop cannot reach other users' copies, and a local address may have become a remote one. */
@@ -719,8 +746,7 @@ static void found(struct submit_dedup_check *r)
 	struct submitting *s = (struct submitting *)((uint8_t *)r - offsetof(struct submitting, repeat));
 
 	if (must_wait_for_upgrade(s->worker->node, s->delivery) || is_refused_by_group(s)) {
-		s->queued.task.run = put_off;
-		runq_post(&s->worker->q, &s->queued.task); /* `done` must not run before submit() returns */
+		finish_later(s);
 	} else if (r->n_earlier > 0) {
 		s->resubmission = (struct resubmission){ s->worker, r, earlier_secured };
 		resubmission_secure(&s->resubmission);
@@ -740,10 +766,12 @@ static void hold_account(struct submitting *s)
 	directory_unref(&d);
 }
 
-void submit(struct worker *w, struct view address, struct smtp_delivery *d, void (*done)(void *ctx), void *ctx)
+void submit_for(struct worker *w, struct view address, struct smtp_delivery *d, struct prepared_mail *prepared,
+		void (*done)(void *ctx), void *ctx)
 {
 	struct submitting *s = mem_zalloc(sizeof(*s));
 
+	s->prepared = prepared;
 	s->worker = w;
 	s->delivery = d;
 	s->address = address;
@@ -756,4 +784,9 @@ void submit(struct worker *w, struct view address, struct smtp_delivery *d, void
 		.node = w->node, .delivery = d, .home = &w->q, .found = found, .arena = &s->arena
 	};
 	submit_dedup_begin(&s->repeat);
+}
+
+void submit(struct worker *w, struct view address, struct smtp_delivery *d, void (*done)(void *ctx), void *ctx)
+{
+	submit_for(w, address, d, NULL, done, ctx);
 }

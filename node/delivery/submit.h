@@ -19,4 +19,12 @@ FAIL_CHECK enum fail submit_check_recipient(struct node *n, struct view address,
  * Mail of a local account is queued for all recipients, as d->lasting_id.  FAIL_EXISTS: the queue has that id. */
 void submit(struct worker *w, struct view address, struct smtp_delivery *d, void (*done)(void *ctx), void *ctx);
 
+struct prepared_mail;
+/* As `submit`.  Unless `prepared` is NULL, the queue entry is added to its op, and not stored. */
+void submit_for(struct worker *w, struct view address, struct smtp_delivery *d, struct prepared_mail *prepared,
+		void (*done)(void *ctx), void *ctx);
+/* Implements node_host.prepare_mail: submits the mail as that of a device, for all recipients through the queue, but
+ * adds the queue entry to m->op instead of storing it.  Waits, as worker_call does. */
+FAIL_CHECK enum fail submit_prepare(struct node *n, struct prepared_mail *m, struct failure *why);
+
 #endif

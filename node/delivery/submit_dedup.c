@@ -210,7 +210,7 @@ void submit_dedup_begin(struct submit_dedup_check *r)
 {
 	r->is_known = arena_alloc(r->arena, r->delivery->n * sizeof(r->is_known[0]));
 	r->delivered_as = arena_alloc(r->arena, r->delivery->n * sizeof(r->delivered_as[0]));
-	r->key = r->delivery->local_account.len > 0 ? VIEW_NONE : key_of(r->delivery, r->arena);
+	r->key = r->delivery->lasting_id.len > 0 ? VIEW_NONE : key_of(r->delivery, r->arena);
 	if (r->key.len > 0 && !begin(r))
 		return;
 	if (r->key.len == 0 || is_new(r))

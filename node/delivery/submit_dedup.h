@@ -2,8 +2,8 @@
  * again, to this node or another.
  *
  * Two submissions are the same if user, sender, header and body are equal; by JMAP, the Date may differ.  Messages
- * without a client-supplied Message-ID never match, nor do those of local accounts.  Sent messages are remembered for a
- * day (queue/entry.h).  Of two concurrent submissions, the second waits for the outcome of the first.
+ * without a client-supplied Message-ID never match, nor do those that bring their queue id.  Sent messages are
+ * remembered for a day (queue/entry.h).  Of two concurrent submissions, the second waits for the outcome of the first.
  *
  * An entry does not show that a local recipient's copy is readable.  Unless resubmission.h finds that it is, the caller
  * delivers to such a recipient again, under the first id (first_copy.h). */

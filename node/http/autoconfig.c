@@ -92,6 +92,18 @@ static struct view choose_host(struct node *n, struct arena *arena)
 	return has_certificate(n, host) ? host : view_str(n->name);
 }
 
+/* Without a listener of its own, the node may have been reached through a proxy that serves HTTPS. */
+static uint16_t choose_dav_port(struct http_exchange *x)
+{
+	const struct node_host *h = page_node(x)->host;
+	const struct http_request *r = http_request(x);
+	const uint16_t own = autoconfig_port(h->services, h->n_services, "https");
+
+	if (own != 0 || !r->secure)
+		return own;
+	return r->port != 0 ? r->port : 443;
+}
+
 bool autoconfig_find(struct http_exchange *x, struct view text, struct arena *arena, struct autoconfig_settings *out)
 {
 	struct node *n = page_node(x);
@@ -104,7 +116,8 @@ bool autoconfig_find(struct http_exchange *x, struct view text, struct arena *ar
 	}
 	*out = (struct autoconfig_settings){ .address = address.whole,
 					     .domain = address.domain,
-					     .host = choose_host(n, arena) };
+					     .host = choose_host(n, arena),
+					     .dav_port = choose_dav_port(x) };
 	autoconfig_pick_servers(n->host->services, n->host->n_services, out);
 	if (!is_ours(n, out->domain, arena))
 		http_answer_text(x, 404, "This server does not host that domain.");

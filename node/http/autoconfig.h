@@ -22,6 +22,7 @@ struct autoconfig_settings {
 	struct view host;    /* of all servers: a name in the certificate */
 	struct autoconfig_server servers[AUTOCONFIG_SERVERS_MAX]; /* non-loopback only; per protocol, the best first */
 	unsigned n_servers;
+	uint16_t dav_port; /* of CalDAV and CardDAV, by HTTPS; 0: they are not offered */
 };
 
 /* Returns the port of a service; 0 if there is none. */

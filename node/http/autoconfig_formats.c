@@ -1,8 +1,9 @@
 /* node/http/autoconfig_formats.c - writes the settings of autoconfig.h in each mail client vendor's format. */
 #include <xxhash.h>
 
+#include "davd/davd.h"
+#include "lib/xml/xml.h"
 #include "node/http/autoconfig.h"
-#include "node/http/xml.h"
 
 #include "lib/base/banned.h"
 
@@ -14,6 +15,21 @@ static void put_number(struct buf *b, const char *name, unsigned number)
 }
 
 /* Thunderbird. ----------------------------------------------------------------------------------------------------- */
+
+static void put_thunderbird_dav(const struct autoconfig_settings *s, const char *element, const char *type,
+				struct buf *out)
+{
+	if (s->dav_port == 0)
+		return;
+	buf_printf(out, "<%s type=\"%s\">\n", element, type);
+	xml_put(out, "username", VIEW("%EMAILADDRESS%"));
+	xml_put(out, "authentication", VIEW("http-basic"));
+	buf_puts(out, "<serverURL>https://");
+	xml_put_text(out, s->host);
+	if (s->dav_port != 443)
+		buf_printf(out, ":%u", s->dav_port);
+	buf_printf(out, DAV_ROOT_PATH "</serverURL>\n</%s>\n", element);
+}
 
 /* wiki.mozilla.org/Thunderbird:Autoconfiguration:ConfigFileFormat.  The client takes the first server that it can use,
  * and fills in the address. */
@@ -37,7 +53,10 @@ void autoconfig_put_thunderbird(const struct autoconfig_settings *s, struct buf 
 		xml_put(out, "username", VIEW("%EMAILADDRESS%"));
 		buf_printf(out, "</%s>\n", element);
 	}
-	buf_puts(out, "</emailProvider>\n</clientConfig>\n");
+	buf_puts(out, "</emailProvider>\n");
+	put_thunderbird_dav(s, "addressBook", "carddav", out);
+	put_thunderbird_dav(s, "calendar", "caldav", out);
+	buf_puts(out, "</clientConfig>\n");
 }
 
 /* Outlook. --------------------------------------------------------------------------------------------------------- */
@@ -121,6 +140,25 @@ static void put_apple_server(const struct autoconfig_settings *s, const struct a
 	xml_put(out, "string", s->address);
 }
 
+/* developer.apple.com/documentation/devicemanagement/caldav and carddav.  `keys` begins the names of the keys. */
+static void put_apple_dav(const struct autoconfig_settings *s, uint64_t part, const char *type, const char *keys,
+			  struct buf *out)
+{
+	if (s->dav_port == 0)
+		return;
+	buf_puts(out, "<dict>\n");
+	put_names(out, s, part, type);
+	buf_printf(out, "<key>%sAccountDescription</key>\n", keys);
+	xml_put(out, "string", s->address);
+	buf_printf(out, "<key>%sHostName</key>\n", keys);
+	xml_put(out, "string", s->host);
+	buf_printf(out, "<key>%sPort</key>\n", keys);
+	put_number(out, "integer", s->dav_port);
+	buf_printf(out, "<key>%sUseSSL</key>\n<true/>\n<key>%sUsername</key>\n", keys, keys);
+	xml_put(out, "string", s->address);
+	buf_puts(out, "</dict>\n");
+}
+
 /* developer.apple.com/documentation/devicemanagement/mail.  The device asks for the password. */
 void autoconfig_put_apple(const struct autoconfig_settings *s, struct buf *out)
 {
@@ -137,6 +175,8 @@ void autoconfig_put_apple(const struct autoconfig_settings *s, struct buf *out)
 	put_string(out, "EmailAddress", s->address);
 	put_apple_server(s, imap ? imap : autoconfig_find_server(s, "pop3"), "Incoming", out);
 	put_apple_server(s, autoconfig_find_server(s, "smtp"), "Outgoing", out);
-	buf_puts(out,
-		 "<key>OutgoingPasswordSameAsIncomingPassword</key>\n<true/>\n</dict>\n</array>\n</dict>\n</plist>\n");
+	buf_puts(out, "<key>OutgoingPasswordSameAsIncomingPassword</key>\n<true/>\n</dict>\n");
+	put_apple_dav(s, 2, "com.apple.caldav.account", "CalDAV", out);
+	put_apple_dav(s, 3, "com.apple.carddav.account", "CardDAV", out);
+	buf_puts(out, "</array>\n</dict>\n</plist>\n");
 }

@@ -30,6 +30,18 @@ void cors_allow_nodes(struct http_exchange *x)
 		allow(x);
 }
 
+void cors_allow_nodes_dav(struct http_exchange *x)
+{
+	cors_allow_nodes(x);
+	if (!failover_is_origin(x))
+		return;
+	if (http_request(x)->method == HTTP_OPTIONS)
+		http_set_field(x, "Access-Control-Allow-Methods",
+			       VIEW("GET, POST, PUT, DELETE, MOVE, PROPFIND, PROPPATCH, REPORT, MKCOL"));
+	else
+		http_set_field(x, "Access-Control-Expose-Headers", VIEW("ETag"));
+}
+
 void cors_allow_clients(struct http_exchange *x)
 {
 	struct conf *conf = node_conf(page_node(x));

@@ -9,6 +9,8 @@
 
 /* For a route's `set_fields`.  Both allow the pages of other nodes; the second also allows the configured origins. */
 void cors_allow_nodes(struct http_exchange *x);
+/* The same, with the methods and header fields of DAV. */
+void cors_allow_nodes_dav(struct http_exchange *x);
 void cors_allow_clients(struct http_exchange *x);
 
 /* Responds to a preflight request.  False: the request is not a preflight, and no response was sent. */

@@ -8,9 +8,12 @@
 #include <stdlib.h>
 #include <uthash.h>
 #include <utlist.h>
+#include <xxhash.h>
 
 #include "jmapd/jmapd.h"
+#include "mailbox/collection.h"
 #include "mailbox/directory_index.h"
+#include "mailbox/table.h"
 #include "mailbox/users/delegates.h"
 #include "node/http/api.h"
 #include "node/http/jmap_shared_states.h"
@@ -20,9 +23,10 @@
 
 #include "lib/base/banned.h"
 
-#define STREAMS_MAX 32u  /* per user; beyond that, the oldest ends; ours */
-#define PING_MIN_S  5u   /* RFC 8620 7.3: at most 30 */
-#define PING_MAX_S  900u /* RFC 8620 7.3: at least 300.  Also the interval for detecting dead clients */
+#define STREAMS_MAX   32u  /* per user; beyond that, the oldest ends; ours */
+#define PING_MIN_S    5u   /* RFC 8620 7.3: at most 30 */
+#define PING_MAX_S    900u /* RFC 8620 7.3: at least 300.  Also the interval for detecting dead clients */
+#define VERSION_SLOTS 4096u
 
 /* A user with at least one stream. */
 struct listened {
@@ -39,6 +43,9 @@ struct jmap_events {
 	pthread_mutex_t lock;
 	struct listened *all; /* uthash by user */
 	atomic_uint n;        /* entries in `all` */
+	/* The last noted version of accounts' collections, by a hash of the user.  A collision costs a needless event.
+	 */
+	_Atomic uint64_t collection_versions[VERSION_SLOTS];
 };
 
 struct jmap_stream {
@@ -60,11 +67,12 @@ struct jmap_stream {
 	ev_timer quiet;
 
 	/* Under the lock of the table: */
-	struct listened *of;   /* NULL: not in the table */
-	struct oid records[2]; /* of user and person, in the directory */
-	bool is_posted;        /* `news` is queued */
-	bool may_have_shared;  /* the user had other accounts when they were last read, or they are being read */
-	bool is_shared_stale;  /* they must be read again */
+	struct listened *of;         /* NULL: not in the table */
+	struct oid records[2];       /* of user and person, in the directory */
+	bool is_posted;              /* `news` is queued */
+	bool may_have_shared;        /* the user had other accounts when they were last read, or they are being read */
+	bool is_shared_stale;        /* they must be read again */
+	uint64_t collection_changes; /* so far, in any account whose collections the user may read */
 	bool must_end;
 	bool is_gone; /* the exchange is over: `news` frees the stream */
 	struct jmap_stream *prev, *next;
@@ -222,6 +230,7 @@ static void hear(struct task *t)
 	s->is_shared_stale &= !must_read;
 	s->may_have_shared |= must_read;
 	now = s->of ? s->of->state : s->told;
+	now.collections = s->collection_changes;
 	pthread_mutex_unlock(&e->lock);
 	if (s->is_gone) {
 		free_stream(s);
@@ -262,6 +271,72 @@ static void notify_delegates(struct node *n, struct view user)
 	directory_unref(&dir);
 }
 
+/* `who`: a user, @DOMAIN, or empty for everybody. */
+static void wake_for_collections(struct jmap_events *e, const struct directory *dir, struct view who)
+{
+	const bool is_one = who.len > 0 && who.at[0] != '@';
+	struct listened *l;
+	struct jmap_stream *s;
+
+	pthread_mutex_lock(&e->lock);
+	l = e->all;
+	if (is_one)
+		HASH_FIND(hh, e->all, who.at, who.len, l);
+	for (; l; l = is_one ? NULL : l->hh.next) {
+		const struct view address = who.len > 0 ? directory_address(dir, view_of(l->user, l->len)) : who;
+
+		if (!is_one && !view_equal(view_from(address, view_find(address, 0, '@')), who))
+			continue;
+		DL_FOREACH(l->streams, s)
+			if (s->types & JMAP_PUSH_COLLECTIONS) {
+				s->collection_changes++;
+				wake(s);
+			}
+	}
+	pthread_mutex_unlock(&e->lock);
+}
+
+struct collection_news {
+	struct jmap_events *events;
+	struct directory *directory;
+};
+
+static void wake_grantee(void *collection_news, const struct acl_grant *grant)
+{
+	const struct collection_news *news = collection_news;
+
+	if (grant->is_on_collection)
+		wake_for_collections(news->events, news->directory, grant->who);
+}
+
+static void note_collections(struct jmap_events *e, struct view user, const struct home *h)
+{
+	const uint64_t hash = XXH3_64bits(user.at, user.len);
+	struct collection_news news = { e };
+	struct oid properties = { 0 };
+	struct directory_user known;
+	struct delegate delegate;
+	uint64_t version = home_collections_version(h);
+
+	if (!home_table_id(h, COLLECTIONS_TABLE, &properties) && version == 0)
+		return;
+	version = XXH3_64bits_withSeed(properties.at, OID_LEN, version ^ hash);
+	if (atomic_exchange(&e->collection_versions[hash % VERSION_SLOTS], version) == version)
+		return;
+	news.directory = node_directory(e->node);
+	wake_for_collections(e, news.directory, user);
+	acl_each_grant(h, wake_grantee, &news);
+	if (directory_user(news.directory, user, &known))
+		for (size_t at = 0; delegate_next(news.directory, known.record, &at, &delegate);)
+			wake_for_collections(e, news.directory, delegate.name);
+	directory_unref(&news.directory);
+}
+
+void jmap_events_note_grants(struct jmap_events *e)
+{
+	wake_for_collections(e, NULL, VIEW(""));
+}
+
 void jmap_events_note(struct jmap_events *e, struct view user, struct home *h, struct source *source)
 {
 	struct jmap_stream *s;
@@ -272,6 +347,7 @@ void jmap_events_note(struct jmap_events *e, struct view user, struct home *h, s
 	if (atomic_load(&e->n) == 0)
 		return;
 	notify_delegates(e->node, user);
+	note_collections(e, user, h);
 	pthread_mutex_lock(&e->lock);
 	HASH_FIND(hh, e->all, user.at, user.len, l);
 	pthread_mutex_unlock(&e->lock);
@@ -415,6 +491,7 @@ static void begin(struct jmap_stream *s)
 
 	pthread_mutex_lock(&s->node->jmap_events->lock);
 	now = s->of->state;
+	now.collections = s->collection_changes;
 	must_end = s->must_end; /* set since enter() */
 	pthread_mutex_unlock(&s->node->jmap_events->lock);
 	http_set_field(s->x, "X-Accel-Buffering", VIEW("no")); /* nginx would buffer the events */

@@ -27,6 +27,8 @@ void jmap_stream_destroy(struct jmap_stream **s);
 void jmap_events_note(struct jmap_events *e, struct view user, struct home *h, struct source *s);
 /* Notifies the user's streams that another user's account, or the access to it, may have changed.  Any thread. */
 void jmap_events_note_shares(struct node *n, struct view user);
+/* Notifies the streams that ask for "Collections" that some account's grants may have changed.  Any thread. */
+void jmap_events_note_grants(struct jmap_events *e);
 /* Ends the streams of users whose record or holders differ in the new directory, and notifies delegates.  Any
  * thread. */
 void jmap_events_check(struct jmap_events *e, const struct directory *dir);

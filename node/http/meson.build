@@ -1,8 +1,8 @@
-uses = ['lib/base', 'lib/age', 'lib/net', 'lib/auth', 'lib/acme', 'lib/webauthn', 'lib/oidc', 'lib/mailauth/auth_record.h',
+uses = ['lib/base', 'lib/xml', 'lib/age', 'lib/net', 'lib/auth', 'lib/acme', 'lib/webauthn', 'lib/oidc', 'lib/mailauth/auth_record.h',
   'objstore', 'mailbox', 'mailbox/mime', 'mailbox/search', 'merge', 'replicate', 'replicate/cluster', 'filter/bayes/features.h',
   'filter/score', 'helper/pool.h', 'helper/spawner.h', 'smtpd', 'imapd', 'popd', 'httpd', 'queue', 'queue/outbound/change.h',
   'jmapd', 'node/conf', 'import/sources', 'services/system', 'services/credentials', 'services/dns', 'admin', 'node',
-  'node/delivery', 'node/push']
+  'node/delivery', 'node/push', 'ical', 'groupware', 'davd']
 public = ['api.h', 'jmap_accounts.h', 'jmap_events.h', 'pages.h', 'relay.h', 'session_keys.h', 'upstreams.h']
 
 # The web interface (web/) is compiled in.
@@ -15,6 +15,7 @@ http = static_library('http',
   'autoconfig.c',
   'autoconfig_formats.c',
   'base_url.c',
+  'client_request.c',
   'cors.c',
   'credentials.c',
   'failover.c',
@@ -31,6 +32,7 @@ http = static_library('http',
   'page_autoconfig.c',
   'page_challenge.c',
   'page_commands.c',
+  'page_dav.c',
   'page_files.c',
   'page_health.c',
   'page_jmap.c',
@@ -54,5 +56,4 @@ http = static_library('http',
   'transfer.c',
   'upstreams.c',
   'web_user.c',
-  'xml.c',
   kwargs: module, dependencies: [threads, crypto, jansson, ev, glib, zlib])

@@ -1,8 +1,7 @@
 /* node/http/page_autoconfig.c - the HTTP handlers for mail client autoconfiguration (autoconfig.h). */
-#include "lib/base/text.h"
+#include "lib/xml/xml.h"
 #include "node/http/api.h"
 #include "node/http/autoconfig.h"
-#include "node/http/xml.h"
 
 #include "lib/base/banned.h"
 
@@ -90,14 +89,16 @@ void page_autodiscover(struct http_exchange *x)
 
 void page_autodiscover_end(struct http_exchange *x)
 {
-	struct buf *body = http_body(x), address;
-	struct failure why;
+	const struct xml_element *root;
+	struct view address = VIEW_NONE;
+	struct arena arena;
 
-	buf_init(&address, AUTODISCOVER_MAX);
-	if (text_decode(body, &why) == FAIL_NONE && xml_find_text(buf_view(body), "EMailAddress", &address) &&
-	    address.len > 0)
-		answer(x, buf_view(&address), "text/xml; charset=utf-8", autoconfig_put_outlook);
+	arena_init(&arena);
+	if (xml_read(buf_view(http_body(x)), &arena, &root, NULL) == FAIL_NONE)
+		address = xml_trimmed(xml_find(root, "EMailAddress"));
+	if (address.len > 0)
+		answer(x, address, "text/xml; charset=utf-8", autoconfig_put_outlook);
 	else
 		http_answer_text(x, 400, "This must be XML with the mail address in an element EMailAddress.");
-	buf_finish(&address);
+	arena_finish(&arena);
 }

@@ -2,10 +2,10 @@
  *
  * Only POST changes anything, because virus scanners follow the links in mail.  The token is the only credential. */
 #include "admin/audit/audit.h"
+#include "lib/xml/xml.h"
 #include "mailbox/users/groups.h"
 #include "mailbox/users/ldap_link.h"
 #include "node/http/pages.h"
-#include "node/http/xml.h"
 #include "queue/list.h"
 #include "queue/signing.h"
 #include "services/system/cluster_table.h"

@@ -1,5 +1,6 @@
 #include "node/http/pages.h"
 
+#include "davd/davd.h"
 #include "node/budget.h"
 #include "node/http/api.h"
 #include "node/http/cors.h"
@@ -24,12 +25,28 @@
 		.begin = page_jmap_begin, .body = page_jmap_body, .end = page_jmap_end, .gone = page_jmap_gone         \
 	}
 
+#define DAV(where, how)                                                                                                \
+	{                                                                                                              \
+		.path = (where), .methods = (how), .body_max = DAV_BODY_MAX, .set_fields = page_dav_set_fields,        \
+		.begin = page_dav_begin, .body = page_dav_body, .end = page_dav_end, .gone = page_dav_gone             \
+	}
+
 const struct http_route page_routes[] = {
 	JMAP("/.well-known/jmap", HTTP_GET, 0),
 	JMAP("/jmap/api", HTTP_POST, JMAP_BODY_MAX),
 	JMAP("/jmap/download/", HTTP_GET, 0),
 	JMAP("/jmap/upload/", HTTP_POST, JMAP_BODY_MAX),
+	DAV(DAV_ROOT_PATH, DAV_METHODS),
 	/* PAGE_LAPTOP_ROUTES end here. */
+	DAV("/dav", DAV_METHODS),
+	DAV("/", HTTP_PROPFIND),
+	{ .path = "/.well-known/caldav", .methods = HTTP_GET | HTTP_PROPFIND, .begin = page_dav_well_known },
+	{ .path = "/.well-known/carddav", .methods = HTTP_GET | HTTP_PROPFIND, .begin = page_dav_well_known },
+	{ .path = DAV_LINK_PATH,
+	  .methods = HTTP_GET,
+	  .begin = page_published_begin,
+	  .end = page_published_end,
+	  .gone = page_dav_gone },
 	{ .path = "/", .methods = HTTP_GET, .begin = page_mail_front },
 	{ .path = "/admin", .methods = HTTP_GET, .begin = page_admin_front },
 	{ .path = "/admin/", .methods = HTTP_GET, .begin = page_file },
@@ -234,6 +251,8 @@ static void made(struct job *j)
 		http_set_field(m->x, "Set-Cookie", buf_view(&m->answer.cookie));
 	if (m->answer.location)
 		http_set_field(m->x, "Location", view_str(m->answer.location));
+	if (m->answer.set_fields)
+		m->answer.set_fields(m->x, m->answer.ctx);
 	if (m->spool && spool_len(m->spool) > 0)
 		transfer_send(m->x, m->answer.status, m->answer.type, &m->spool);
 	else

@@ -10,7 +10,7 @@ struct api_call;
 extern const struct http_route page_routes[];
 extern const unsigned page_n_routes;
 /* So many of the first routes are open to requests that a laptop passes on (relay.h). */
-#define PAGE_LAPTOP_ROUTES 4u
+#define PAGE_LAPTOP_ROUTES 5u
 
 /* The host of each session that serves these routes. */
 struct page_host {
@@ -31,6 +31,7 @@ struct page_answer {
 	char *location;    /* of a redirect, on the heap; freed automatically */
 	size_t reserved;   /* bytes that `make` has reserved in the memory budget; released automatically */
 	void *ctx;
+	void (*set_fields)(struct http_exchange *x, void *ctx); /* sets more header fields; may be NULL */
 };
 
 #define PAGE_NO_MEMORY "the server is short of memory; try again in a moment" /* with 503 */
@@ -118,6 +119,18 @@ void page_jmap_begin(struct http_exchange *x);
 void page_jmap_body(struct http_exchange *x, struct view piece);
 void page_jmap_end(struct http_exchange *x);
 void page_jmap_gone(struct http_exchange *x);
+
+/* CalDAV and CardDAV: /dav/…, and PROPFIND / */
+void page_dav_set_fields(struct http_exchange *x);
+void page_dav_begin(struct http_exchange *x);
+void page_dav_body(struct http_exchange *x, struct view piece);
+void page_dav_end(struct http_exchange *x);
+void page_dav_gone(struct http_exchange *x);
+/* GET /published/TOKEN.ics: a published calendar.  Its `gone` is page_dav_gone. */
+void page_published_begin(struct http_exchange *x);
+void page_published_end(struct http_exchange *x);
+/* /.well-known/caldav, /.well-known/carddav: redirects to /dav/ (RFC 6764 5). */
+void page_dav_well_known(struct http_exchange *x);
 
 /* GET /.well-known/acme-challenge/TOKEN: the response to the CA's challenge. */
 void page_challenge(struct http_exchange *x);

@@ -5,8 +5,9 @@
  *      one of the two is behind, and the answer is 503.
  * (H3) What this node vouches for travels apart from the client's header fields, of which only a few are passed.
  * (H4) Each node holds one piece of a body at a time, so the slower end sets the pace.
- * (H5) A laptop passes JMAP requests on while the account is arriving.  It may be stolen, so the holder gives it only
- *      what replication would: that user's account.  For the same reason, it takes the laptop's word for a session.
+ * (H5) A laptop passes JMAP and DAV requests on while the account is arriving.  It may be stolen, so the holder gives
+ *      it only what replication would: that user's account.  For the same reason, it takes the laptop's word for a
+ *      session.
  *
  * Logins, sessions and commands stay on the node that the client uses (session_keys.h). */
 #ifndef NODE_HTTP_RELAY_H

@@ -6,9 +6,20 @@
 
 #include "lib/base/banned.h"
 
-const char *const relay_request_fields[] = { "Authorization", "Content-Type", "Cookie", "Last-Event-ID", NULL };
-const char *const relay_response_fields[] = { "Content-Disposition", "Content-Security-Policy", "Content-Type",
-					      "X-Accel-Buffering", NULL };
+const char *const relay_request_fields[] = { "Authorization",         "Content-Type", "Cookie",
+					     "Last-Event-ID",         "Brief",        "Depth",
+					     "Destination",           "If-Match",     "If-None-Match",
+					     "If-Schedule-Tag-Match", "Overwrite",    "Prefer",
+					     "Schedule-Reply",        "User-Agent",   NULL };
+const char *const relay_response_fields[] = { "Content-Disposition",
+					      "Content-Security-Policy",
+					      "Content-Type",
+					      "X-Accel-Buffering",
+					      "Allow",
+					      "ETag",
+					      "Preference-Applied",
+					      "Schedule-Tag",
+					      NULL };
 
 enum fail relay_write_piece(struct pass_conn *c, struct view piece, bool is_compressed, struct failure *why)
 {

@@ -184,6 +184,8 @@ static bool restrict_to_user(struct passed_request *p, const json_t *head, struc
 	is_own = web_session_read(view_str(session), &vouched.arena, &vouched.session) &&
 		 view_equal(vouched.session.user, user);
 	if (is_own) {
+		/* The laptop has checked the expiry by its own clock, which may differ from this one. */
+		vouched.session.until_s = clock_unix_s(p->host.worker->node->clock) + WEB_SESSION_S;
 		buf_puts(&field, "Bearer ");
 		web_user_put_token(p->host.worker->node, &vouched, &field);
 		(void)json_object_set_new(p->fields, "Authorization", json_make_text(buf_view(&field)));

@@ -101,7 +101,7 @@ static enum fail rename_mailboxes(struct repair *r, bool *any, struct failure *w
 	struct view last = VIEW_NONE;
 	enum fail worst = FAIL_NONE;
 
-	for (unsigned i = 0; i < home_mailboxes(r->home) && worst != FAIL_LATER; i++) {
+	for (unsigned i = 0; i < home_mailboxes(r->home, ONLY_MAIL) && worst != FAIL_LATER; i++) {
 		const struct view from = decomposed_part(home_mailbox_name(r->home, i));
 		struct failure one;
 

@@ -189,7 +189,7 @@ static enum fail expire(struct visit *v, struct failure *why)
 {
 	enum fail f = FAIL_NONE;
 
-	for (unsigned i = 0; i < home_mailboxes(v->home) && f == FAIL_NONE; i++) {
+	for (unsigned i = 0; i < home_mailboxes(v->home, ONLY_MAIL) && f == FAIL_NONE; i++) {
 		struct mailbox *m;
 
 		f = home_mailbox(v->home, &v->source, i, &m, why);

@@ -79,6 +79,8 @@ static enum fail offer_message(struct message_walk *w, const struct message *m, 
 	unsigned rank = m->deleted.clock ? HOLD_SKIPPED : w->rank;
 	enum hold_want want = hold_wants(w->list->policy, rank, m, w->list->now_s);
 
+	if (rank == HOLD_ALWAYS)
+		return eviction_keep(w->eviction, message_stored(m), !oid_is_none(&m->parts), why);
 	if (!oid_is_none(&m->parts))
 		return offer_pieces(w, m, want, why);
 	if (m->size > 0) /* not a tombstone */
@@ -109,7 +111,7 @@ static enum fail offer_account(struct message_walk *w, struct home *h, struct so
 	enum fail f = FAIL_NONE;
 
 	w->each = offer_message;
-	for (unsigned i = 0; i < home_mailboxes(h) && f == FAIL_NONE; i++) {
+	for (unsigned i = 0; i < home_mailboxes(h, WITH_COLLECTIONS) && f == FAIL_NONE; i++) {
 		struct mailbox *m;
 
 		f = home_mailbox(h, s, i, &m, why);

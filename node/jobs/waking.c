@@ -335,21 +335,20 @@ static bool has_due(const struct wake_visit *v)
 	return next_due(v->snoozes, -1) <= v->now_s;
 }
 
-/* (W2) Returns how long this node leaves the work to others. */
-static int64_t patience_ms(const struct wake_visit *v, const struct directory *d)
+int64_t waking_patience_ms(const struct directory *d, const struct node_id *me, struct view user, unsigned writer)
 {
 	int64_t turn = 1;
 
-	if (mailbox_writer(v->inbox) == v->lane)
+	if (writer == directory_lane(d, me))
 		return 0;
 	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES) && turn < TURNS_MAX; i++) {
 		struct directory_node n;
 
-		if (!directory_node_at(d, i, &n) || n.left || n.lane == mailbox_writer(v->inbox))
+		if (!directory_node_at(d, i, &n) || n.left || n.lane == writer)
 			continue;
-		if (directory_node_is_server(&n) && placement_role(d, &n.id, v->user) != PLACEMENT_HOLDER)
+		if (directory_node_is_server(&n) && placement_role(d, &n.id, user) != PLACEMENT_HOLDER)
 			continue;
-		if (node_id_equal(&n.id, &v->node->id))
+		if (node_id_equal(&n.id, me))
 			break;
 		turn++;
 	}
@@ -393,7 +392,7 @@ static enum fail visit_home(struct wake_visit *v, const struct directory *d, int
 	}
 	if (s->due_since_ms == 0)
 		s->due_since_ms = v->now_ms;
-	turn_ms = s->due_since_ms + patience_ms(v, d);
+	turn_ms = s->due_since_ms + waking_patience_ms(d, &v->node->id, v->user, mailbox_writer(v->inbox));
 	if (turn_ms <= v->now_ms)
 		return wake_due(v);
 	*next_ms = turn_ms;

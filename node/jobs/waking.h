@@ -26,4 +26,7 @@ struct waking_owner {
 /* Returns the watch; tell it of each new state of an account with that trait.  `owner` is borrowed. */
 struct watch *waking_start(struct waking_owner *owner);
 
+/* (W2) Returns how long the node `me` leaves work on the account to others.  `writer` is the lane that writes INBOX. */
+int64_t waking_patience_ms(const struct directory *d, const struct node_id *me, struct view user, unsigned writer);
+
 #endif

@@ -154,7 +154,7 @@ static enum fail examine_delivery(struct examining *e, const struct history_comm
 	if (f == FAIL_NONE)
 		f = home_load_after(source, &c->commit.parents[0], after, &e->before, why);
 	if (f == FAIL_NONE)
-		f = home_changed(after, e->before, source, examine_mailbox, e, why);
+		f = home_changed(after, e->before, ONLY_MAIL, source, examine_mailbox, e, why);
 	if (e->is_news)
 		e->found.delivery_clock = c->clock;
 	home_unref(&e->before);

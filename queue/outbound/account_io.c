@@ -6,6 +6,7 @@
 #include "mailbox/op.h"
 #include "mailbox/table.h"
 #include "queue/outbound/entry_repair.h"
+#include "queue/outbound/forward.h"
 #include "queue/transient.h"
 #include "replicate/cluster/sealed_users.h"
 
@@ -158,6 +159,13 @@ static bool is_transient(struct node_host *host, const struct queue_entry *e, st
 enum fail account_io_add_entry(const struct sender_node *node, struct view user, const struct queue_entry *e,
 			       struct view message, struct queue_origin origin, struct failure *why)
 {
+	return account_io_add_formed_entry(node, user, e, message, &(struct forward_form){ 0 }, origin, why);
+}
+
+enum fail account_io_add_formed_entry(const struct sender_node *node, struct view user, const struct queue_entry *e,
+				      struct view message, const struct forward_form *form, struct queue_origin origin,
+				      struct failure *why)
+{
 	struct queue_table table = queue_table_of(e->id);
 	struct node_host *host = node->host;
 	enum fail f = FAIL_NONE;
@@ -167,8 +175,13 @@ enum fail account_io_add_entry(const struct sender_node *node, struct view user,
 
 	buf_init(&edits, RECORD_LEN_MAX);
 	queue_entry_put(e, &edits);
-	op = make_op(node, view_str(table.s), e->id, buf_view(&edits), message);
+	op = make_op(node, view_str(table.s), e->id, buf_view(&edits), form->blob ? VIEW_NONE : message);
 	buf_finish(&edits);
+	if (form->blob) {
+		op->attaches_mail = true;
+		op_add_message(op, blob_ref(form->blob), clock_unix_s(host->clock), 0, NULL, 0);
+		op->messages[0].parts = form->parts ? parts_ref(form->parts) : NULL;
+	}
 	op->attaches_mail &= e->spool.len == 0; /* (S3) of spool.h */
 	origin.time_ms = queue_trace_now_ms(host);
 	if (message.len > 0 && is_transient(host, e, origin.account))

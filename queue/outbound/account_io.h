@@ -33,6 +33,12 @@ FAIL_CHECK enum fail account_io_change(const struct sender_node *node, struct vi
 /* Adds a queue entry with that id, unless there is one.  If that one cannot read its message, it gets `message`. */
 FAIL_CHECK enum fail account_io_add_entry(const struct sender_node *node, struct view user, const struct queue_entry *e,
 					  struct view message, struct queue_origin origin, struct failure *why);
+/* The same, with the form that `message` may already have (forward.h). */
+struct forward_form;
+FAIL_CHECK enum fail account_io_add_formed_entry(const struct sender_node *node, struct view user,
+						 const struct queue_entry *e, struct view message,
+						 const struct forward_form *form, struct queue_origin origin,
+						 struct failure *why);
 /* As account_io_change, for a queue entry. */
 FAIL_CHECK enum fail account_io_change_entry(const struct sender_node *node, struct view user, struct view id,
 					     struct view edits, struct failure *why);

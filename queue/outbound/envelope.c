@@ -26,13 +26,19 @@ static const struct envelope_field texts[] = {
 	{ "helo", AT(delivery.client) },
 	{ "account", AT(delivery.account) },
 	{ "login", AT(delivery.user) },
+	{ "spared", AT(delivery.spared) },
 	{ "head", AT(head) },
 	{ NULL, 0 },
 };
 
 static const struct envelope_field flags[] = {
-	{ "junk", AT(delivery.junk) },    { "proven", AT(delivery.proven) },    { "forged", AT(delivery.forged) },
-	{ "may_refuse", AT(may_refuse) }, { "skips_script", AT(skips_script) }, { NULL, 0 },
+	{ "junk", AT(delivery.junk) },
+	{ "proven", AT(delivery.proven) },
+	{ "forged", AT(delivery.forged) },
+	{ "may_refuse", AT(may_refuse) },
+	{ "skips_script", AT(skips_script) },
+	{ "aligned", AT(delivery.from_aligned) },
+	{ NULL, 0 },
 };
 
 void envelope_init_empty(struct delivery_envelope *out, const struct delivery_envelope *e, size_t capacity,

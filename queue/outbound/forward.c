@@ -222,7 +222,7 @@ static enum fail enqueue(const struct sender_node *node, const struct forwarding
 	buf_init(&id, QUEUE_ID_LEN);
 	put_id(node, f, r, &id);
 	e.id = buf_view(&id);
-	result = account_io_add_entry(node, CLUSTER_HOME, &e, f->message, f->origin, why);
+	result = account_io_add_formed_entry(node, CLUSTER_HOME, &e, f->message, &f->form, f->origin, why);
 	if (result == FAIL_NONE && to.state == QUEUE_FAILED)
 		log_withheld(&e);
 	buf_finish(&id);
@@ -241,6 +241,7 @@ static enum fail enqueue_marked(const struct sender_node *node, const struct for
 	old_server_put_mark(f->to, &message);
 	buf_put(&message, f->message);
 	marked.message = buf_view(&message);
+	marked.form = (struct forward_form){ 0 };
 	result = enqueue(node, &marked, r, now, why);
 	buf_finish(&message);
 	return result;

@@ -13,6 +13,12 @@
 #include "queue/outbound/queue_trace.h"
 #include "queue/outbound/sender.h"
 
+/* A message that is hashed and cut once, for all of its forwards. */
+struct forward_form {
+	struct blob *blob;   /* NULL: each forward makes its own */
+	struct parts *parts; /* or NULL */
+};
+
 /* A request to forward a message.  Must be the first member of a block from mem_alloc, or of an object that outlives
  * the request.  The caller keeps all views valid until `done`. */
 struct forwarding {
@@ -23,6 +29,7 @@ struct forwarding {
 	struct view to;    /* the destination; empty: `alias` is an SRS address, which encodes it */
 	struct view from;  /* the sender, without <> */
 	struct view message;
+	struct forward_form form; /* of `message`; lent */
 	struct view bounces_to;   /* replaces a reverse path that is not null: see group_bounce_address; or empty */
 	struct view list;         /* the list that `to` is a member of (queue/list.h); or empty */
 	struct view refusal;      /* if not empty, the message is only queued to be bounced, with this answer */

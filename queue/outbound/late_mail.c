@@ -4,6 +4,7 @@
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
 #include "lib/base/resumable.h"
+#include "mailbox/collection.h"
 #include "mailbox/seal/sender_label.h"
 #include "mailbox/state.h"
 #include "mailbox/subaddress.h"
@@ -416,7 +417,7 @@ enum fail late_mail_return(struct node_host *host, struct view user, int64_t rem
 	struct mailbox *mailbox;
 	enum fail f = account_io_load(host, user, &l.source, &l.home, why);
 
-	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(l.home); i++) {
+	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(l.home, ONLY_MAIL); i++) {
 		f = home_mailbox(l.home, &l.source, i, &mailbox, why);
 		if (f == FAIL_NONE)
 			f = check_mailbox(&l, mailbox, why);
@@ -428,7 +429,8 @@ enum fail late_mail_return(struct node_host *host, struct view user, int64_t rem
 	if (f == FAIL_NONE && l.n > 0)
 		log_late(&l);
 	if (f == FAIL_NONE)
-		*n = l.n + (l.has_deleted_mail || home_table_id(l.home, DELETED_TABLE, &(struct oid){ 0 }));
+		*n = l.n + (l.has_deleted_mail || home_collections_version(l.home) != 0 ||
+			    home_table_id(l.home, DELETED_TABLE, &(struct oid){ 0 }));
 	home_unref(&l.home);
 	directory_unref(&l.directory);
 	return f;

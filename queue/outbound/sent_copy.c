@@ -108,7 +108,7 @@ static enum fail find_sent(struct home *h, struct source *s, struct mailbox **ou
 	enum fail f = FAIL_NONE;
 
 	*out = NULL;
-	for (unsigned i = 0; i < home_mailboxes(h) && f == FAIL_NONE && !*out; i++) {
+	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL) && f == FAIL_NONE && !*out; i++) {
 		struct mailbox *m;
 
 		f = home_mailbox(h, s, i, &m, why);
@@ -219,7 +219,7 @@ static enum fail search_account(struct copy_search *q, struct home *h, struct ma
 
 	if (f == FAIL_NONE)
 		f = search_from(q, &c, SPECIAL_SENT, why);
-	for (unsigned i = 0; i < home_mailboxes(h) && f == FAIL_NONE && !q->is_found; i++) {
+	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL) && f == FAIL_NONE && !q->is_found; i++) {
 		struct mailbox *m;
 
 		if (home_mailbox(h, q->source, i, &m, NULL) != FAIL_NONE || m == sent || !keeps_copies(mailbox_info(m)))

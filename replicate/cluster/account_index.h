@@ -11,7 +11,8 @@
 
 #include "replicate/cluster/host.h"
 
-/* These values are saved.  A new trait or a new meaning needs a new HEADER in account_index.c. */
+/* These values are saved.  A new meaning needs a new HEADER in account_index.c; so does a new trait, unless it comes
+ * with a new format of accounts. */
 enum account_trait {
 	ACCOUNT_HAS_QUEUE = 1 << 0,
 	ACCOUNT_HAS_PURGES = 1 << 1,
@@ -19,6 +20,7 @@ enum account_trait {
 	ACCOUNT_NEEDS_REPAIR = 1 << 3, /* of mailbox names */
 	ACCOUNT_SNOOZES = 1 << 4,
 	ACCOUNT_SEALED = 1 << 5,     /* now, or at an earlier time */
+	ACCOUNT_SUBSCRIBES = 1 << 6, /* to calendars */
 	ACCOUNT_UNREADABLE = 1 << 7, /* such an account is not saved, so the next start reads it */
 };
 

@@ -47,7 +47,7 @@ struct guest_check {
 	struct guests *guests;
 	struct directory *directory;
 	struct directory_user owner;
-	struct view *names; /* the lines that the record should have; borrowed from the directory */
+	struct view *names; /* the lines that the record should have; borrowed */
 	unsigned n;
 	int64_t now_ms;
 };
@@ -122,6 +122,8 @@ static void add_grantee(void *check, const struct acl_grant *grant)
 
 	if (directory_user(c->directory, grant->who, &guest) && grant->since >= guest.created) /* acl.h, A2 */
 		add_name(c, guest.name);
+	else if (grant->is_on_collection && view_starts(grant->who, VIEW("@")))
+		add_name(c, grant->who);
 }
 
 /* Adds the names in the record, and returns their number. */

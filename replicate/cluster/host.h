@@ -150,8 +150,10 @@ struct node_policy {
 struct account_index;
 struct background_imports;
 struct bucket;
+struct groupware;
 struct health_monitor;
 struct msgtrace;
+struct prepared_mail;
 struct seal_keys;
 struct search_question;
 struct summary_cache;
@@ -217,6 +219,9 @@ struct node_host {
 	 * sending/notice.h.  Within a day, further calls with the same seed do nothing.  Not on a worker's thread. */
 	enum fail (*send_notice)(struct node_host *h, struct view to, struct view text, const struct guid *seed,
 				 struct failure *why);
+	/* Checks a user's message as a submission, and returns its queue entry for the caller to commit
+	 * (groupware/schedule.h).  Not on a worker's thread. */
+	enum fail (*prepare_mail)(struct node_host *h, struct prepared_mail *m, struct failure *why);
 	/* Returns what became of the last use of that relay.  FAIL_REFUSED: it refused our login.  FAIL_LATER: it could not
 	 * be used for another reason.  Does not block. */
 	enum fail (*check_route)(struct node_host *h, struct view route, struct failure *why);
@@ -235,6 +240,7 @@ struct node_host {
 	struct account_index *accounts; /* replicate/cluster/account_index.h */
 	struct remnants *remnants; /* replicate/erasure/remnants.h */
 	struct msgtrace *msgtrace; /* msgtrace/query.h */
+	struct groupware *groupware; /* groupware/groupware.h */
 	struct pass *pass; /* replicate/cluster/pass.h */
 	/* The other members, `room` at most; returns how many. */
 	unsigned (*peers)(struct node_host *h, struct peer_status *out, unsigned room);

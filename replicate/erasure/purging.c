@@ -8,9 +8,10 @@
  *    other mail shares stay.
  * 3. Record in the account that this node is done.
  * A holder does the same for the servers that do not hold the user (erasure_query.h).
- * When all nodes that may have the mail are done, the store is checked once more for copies that arrived meanwhile.  A
- * day later the purge record is deleted.  That of a retired account is only marked as ended, because a rolled-back node
- * can bring mail at any time; such mail is returned, and gets a new purge. */
+ * When all nodes that may have the mail are done, the store is checked once more for copies that arrived meanwhile, and
+ * again whenever a slow peer's state brings a listed object back.  A day later the purge record is deleted.  That of a
+ * retired account is only marked as ended, because a rolled-back node can bring mail at any time; such mail is
+ * returned, and gets a new purge. */
 #include "replicate/erasure/purging.h"
 
 #include <pthread.h>
@@ -56,7 +57,8 @@ struct purged_user {
 	struct failure trouble; /* under the lock; FAIL_NONE unless it is in purging.stalled */
 	struct purged_user *prev, *next;
 	struct open_purge *open; /* a hash table */
-	bool looked;             /* the final check has been made */
+	bool looked;             /* the final check has been made … */
+	size_t n_left;           /* … and has left so many listed objects, because other mail has them */
 	struct oid searched;     /* the state in which pieces were last looked for, so that a retry is cheap … */
 	struct oid searched_for; /* … and the purge record then */
 	char name[];             /* NUL-terminated */
@@ -368,18 +370,24 @@ static bool guards_retired(const struct purge_check *c)
 	return !is_limited && is_retired(c);
 }
 
-static bool has_any(const struct purge_check *c)
+/* Returns how many of the listed messages and pieces the store has. */
+static size_t count_stored(const struct purge_check *c)
 {
-	bool any = c->purge.n_blobs == 0 || c->purge.unlisted;
+	size_t n = 0;
 
-	for (unsigned i = 0; i < c->purge.n_blobs && !any; i++)
-		any = objstore_has(c->purging->node.host->store, &c->purge.blobs[i]);
-	for (unsigned i = 0; i < c->purge.n_pieces && !any; i++)
-		any = objstore_has(c->purging->node.host->store, &c->purge.pieces[i]);
-	return any;
+	for (unsigned i = 0; i < c->purge.n_blobs; i++)
+		n += objstore_has(c->purging->node.host->store, &c->purge.blobs[i]);
+	for (unsigned i = 0; i < c->purge.n_pieces; i++)
+		n += objstore_has(c->purging->node.host->store, &c->purge.pieces[i]);
+	return n;
 }
 
-/* Completes a purge that all nodes have done. */
+static bool has_any(const struct purge_check *c)
+{
+	return c->purge.n_blobs == 0 || c->purge.unlisted || count_stored(c) > 0;
+}
+
+/* Completes a purge that all nodes have done.  That is logged only when the copies that arrived meanwhile are gone. */
 static enum fail end_purge(const struct purge_check *c, struct failure *why)
 {
 	struct purged_user *u = c->user;
@@ -389,16 +397,17 @@ static enum fail end_purge(const struct purge_check *c, struct failure *why)
 	size_t n_kept = 0; /* do_purge has logged them */
 	enum fail f = FAIL_NONE;
 
-	if (was_open) {
+	if (!u->looked && has_any(c))
+		f = erase(c, &n_kept, why);
+	else if (!u->looked) /* a copy may have arrived, been summarized and been collected meanwhile */
+		f = forget_derived(c, why);
+	u->n_left += n_kept;
+	if (f == FAIL_NONE && was_open) {
 		HASH_DEL(u->open, was_open);
 		mem_free(was_open);
 		log_purge(c, "purged-everywhere", "the last node has removed the mail, too");
 		u->ended_s = clock_unix_s(clock_trust_for_stamps(trust));
 	}
-	if (!u->looked && has_any(c))
-		f = erase(c, &n_kept, why);
-	else if (!u->looked) /* a copy may have arrived, been summarized and been collected meanwhile */
-		f = forget_derived(c, why);
 	if (f != FAIL_NONE || now_s < c->purge.created + KEPT_S || now_s < u->ended_s + KEPT_S)
 		return f;
 	if (!is_retired(c))
@@ -519,10 +528,18 @@ static enum fail purge_anew(struct purge_check *c, struct failure *why)
 	return take_out_again(c, why);
 }
 
+/* Makes the final check due again if the store has more of the listed objects than that check has left. */
+static void note_stored(struct purged_user *u, size_t n_stored)
+{
+	u->looked &= n_stored <= u->n_left;
+	u->n_left = u->looked ? n_stored : 0; /* end_purge counts anew */
+}
+
 static void look_at_home(struct purge_check *c, struct outcome *o)
 {
 	struct table_records all = { 0 };
 	struct home *h = NULL;
+	size_t n_stored = 0;
 	struct arena arena;
 	struct source s;
 
@@ -539,9 +556,13 @@ static void look_at_home(struct purge_check *c, struct outcome *o)
 	for (size_t i = 0; i < all.n && o->fail == FAIL_NONE; i++) {
 		c->record = all.at[i];
 		purge_read(c->record, &arena, &c->purge);
-		if (!has_ended(c->record) && purge_is_done_by(c->record, own_id(c->purging)))
-			o->fail = follow_up(c, o);
+		if (has_ended(c->record) || !purge_is_done_by(c->record, own_id(c->purging)))
+			continue;
+		n_stored += count_stored(c);
+		o->fail = follow_up(c, o);
 	}
+	if (o->fail == FAIL_NONE)
+		note_stored(c->user, n_stored);
 	for (size_t i = 0; i < all.n && o->fail == FAIL_NONE; i++) {
 		c->record = all.at[i];
 		purge_read(c->record, &arena, &c->purge);

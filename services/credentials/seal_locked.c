@@ -78,7 +78,7 @@ static enum fail each_mailbox(struct seal_account *a,
 	struct mailbox *m;
 
 	source_blocking(&source, a->host->store);
-	for (unsigned i = home_mailboxes(a->home); i-- > 0 && f == FAIL_NONE;) {
+	for (unsigned i = home_mailboxes(a->home, ONLY_MAIL); i-- > 0 && f == FAIL_NONE;) {
 		f = home_mailbox(a->home, &source, i, &m, why);
 		if (f == FAIL_NONE)
 			f = each(a, mailbox_info(m), why);

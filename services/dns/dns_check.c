@@ -176,14 +176,17 @@ static void find_services(struct looking *l)
 		{ "pop3s", "pop3s" },
 		{ "sieve", "sieve" },
 		{ "https", "autodiscover" }, /* Outlook's */
+		{ "https", "caldavs" },      /* RFC 6764 3; clients find the path at /.well-known/ */
+		{ "https", "carddavs" },
 	};
+	const size_t n_public = sizeof(public) / sizeof(public[0]);
 	const struct node_host *h = l->host;
-	struct zone_service *out = arena_alloc(l->arena, (h->n_services + 1) * sizeof(out[0]));
+	struct zone_service *out = arena_alloc(l->arena, (h->n_services * n_public + 1) * sizeof(out[0]));
 
 	l->facts.services = out;
 	for (unsigned i = 0; i < h->n_services; i++) {
 		l->facts.serves_pages = l->facts.serves_pages || strcmp(h->services[i].name, "https") == 0;
-		for (size_t k = 0; k < sizeof(public) / sizeof(public[0]); k++)
+		for (size_t k = 0; k < n_public; k++)
 			if (strcmp(h->services[i].name, public[k].service) == 0)
 				out[l->facts.n_services++] =
 					(struct zone_service){ public[k].name, h->services[i].port };

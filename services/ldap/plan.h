@@ -19,9 +19,11 @@ struct ldap_snapshot;
 
 /* What a plan must know of accounts, which may be on other servers.  Both calls block. */
 struct ldap_accounts {
-	/* Returns, by the id of each server, an object whose keys are the refs of removed users there; or null if the
-	 * server did not answer. */
-	json_t *(*list_removed)(struct node_host *host, const struct directory *d);
+	/* Looks on all servers for an account that a removed user has left.  *answers is NULL at first, and keeps the
+	 * servers' answers for the next call; release it.  FAIL_NOTFOUND: there is none.  FAIL_LATER: no server that
+	 * would keep it answers. */
+	enum fail (*find_removed)(struct node_host *host, const struct directory *d, struct view key,
+				  struct view address, json_t **answers, struct failure *why);
 	/* Asks a holder whether an account has sealed mail.  Its user may have been removed. */
 	enum fail (*ask_sealed)(struct node_host *host, const struct directory *d, struct view key, bool *is_sealed,
 				struct failure *why);

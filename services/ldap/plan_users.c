@@ -288,16 +288,13 @@ static enum fail check_adoption(struct planner *p, const struct planned_user *wh
 /* Adding a user reopens the account that a removed user has left. */
 static enum fail check_removed(struct planner *p, const struct planned_user *who, struct failure *why)
 {
-	const enum fail f = planner_find_removed(p, who->key);
+	const enum fail f = p->accounts->find_removed(p->host, p->before, who->key, who->address, &p->removed, why);
 	bool is_sealed = false;
 
 	if (f == FAIL_NOTFOUND)
 		return FAIL_NONE;
 	if (f != FAIL_NONE)
-		return fail_with(
-			why, f,
-			"a server that does not answer may have a removed user's mail for %.*s; see: %s cluster status",
-			VIEW_FMT(who->address), called());
+		return f;
 	if (check_succession(p, who->address, "a removed user", why) != FAIL_NONE ||
 	    p->accounts->ask_sealed(p->host, p->before, who->key, &is_sealed, why) != FAIL_NONE)
 		return FAIL_REFUSED;

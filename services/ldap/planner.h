@@ -36,7 +36,7 @@ struct planner {
 	struct planner_item *users;       /* id: the record in `before` */
 	struct planner_item *entries;     /* id: the entry of a user */
 	struct planner_item *adopted;     /* the request's addresses: the reason why one was skipped, or NULL */
-	json_t *removed;                  /* from accounts->list_removed; or NULL */
+	json_t *removed;                  /* for accounts->find_removed */
 	struct planner_losses {
 		unsigned lost, of;
 	} user_losses, alias_losses;
@@ -56,10 +56,6 @@ bool planner_adopts(const struct planner *p, struct view address);
 /* Gives an address the directory's form.  FAIL_NOTFOUND: its domain is not local, but *out is set.  FAIL_REFUSED: it is
  * no address. */
 FAIL_CHECK enum fail planner_read_address(struct planner *p, struct view text, struct view *out, struct failure *why);
-
-/* Looks on all servers for an account that a removed user has left.  FAIL_NOTFOUND: there is none.  FAIL_LATER: no
- * server that would keep it answers. */
-FAIL_CHECK enum fail planner_find_removed(struct planner *p, struct view key);
 
 void planner_plan_users(struct planner *p);
 /* After the users. */

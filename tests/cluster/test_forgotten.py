@@ -15,8 +15,9 @@ from node import program
 from nodes import Cluster, Member, until
 from support.member_record import record
 from support.old_releases import FORMAT_5, older_program
+from support.rollback import roll_back, take_image
 from support.thin_case import NO_BODIES
-from test_rollback import CAROL, deliver, roll_back, take_image
+from test_rollback import CAROL, deliver
 
 
 def line(node, of, key):

@@ -16,6 +16,7 @@ import zlib
 
 from case import ADA, BOB, CLIENT_S, PASSWORDS
 from nodes import Cluster, Member, until
+from support.dav import Dav, event
 from support.imap_lines import Lines
 from support.jmap_client import USING, Client, node_with_https
 from support.sealed_logins import imap_login
@@ -187,11 +188,13 @@ class StolenKey(unittest.TestCase):
         self.assertIn(b"INBOX", listing)
         self.assertNotIn(b"Plans", listing)
 
-    def http(self, target, body=None, user=ADA, fields=None):
+    def http(self, target, body=None, user=ADA, fields=None, method=None, clock_ahead_s=0):
         """Forges a session of `user`, if any.  Returns the status and the body, or None."""
-        session = base64.b64encode(f"1\n{user}\n{'a' * 16}\n{int(time.time()) + 600}\n-".encode()).decode() + "." + "0" * 64
+        expiry = int(time.time()) + clock_ahead_s + 600
+        session = base64.b64encode(f"1\n{user}\n{'a' * 16}\n{expiry}\n-".encode()).decode() + "." + "0" * 64
         file, content = self.call("laptop-http"), json.dumps(body).encode() if body else b""
-        send_frame(file, json.dumps({"method": "POST" if body else "GET", "target": target, "length": len(content), "base": "",
+        method = method or ("POST" if body else "GET")
+        send_frame(file, json.dumps({"method": method, "target": target, "length": len(content), "base": "",
                                      "local": True, "session": session if user else "", "fields": fields or {}}).encode())
         with contextlib.suppress(OSError):
             if content:
@@ -208,6 +211,19 @@ class StolenKey(unittest.TestCase):
             self.assertEqual(self.http(target)[0], 404, target)
         _, answer = self.http("/jmap/api", {"using": USING, "methodCalls": [["PushSubscription/set", {}, "0"]]})
         self.assertEqual(answer["methodResponses"][0][1]["type"], "serverUnavailable")
+
+    def test_a_session_is_accepted_although_the_clock_of_the_laptop_is_wrong(self):
+        for days in -365, 365:
+            self.assertEqual(self.http("/.well-known/jmap", clock_ahead_s=days * 86400)[0], 200, days)
+
+    def test_dav_only_reads_the_own_account(self):
+        ada, shared = Dav(self.north), f"/dav/calendars/{ADA}/{BOB},default/"
+        self.north.cli("share", "add", BOB, "/calendars/default", ADA)
+        ada.etags(shared)
+        ada.put(ada.calendar + "a.ics", event("a"))
+        self.assertEqual([self.http(target, method=method)[0] for method, target in (
+            ("PROPFIND", ada.calendar), ("PROPFIND", shared), ("DELETE", ada.calendar + "a.ics"))], [207, 404, 503])
+        self.assertEqual(list(ada.etags(ada.calendar)), ["a.ics"])
 
     def jmap(self, account, name, **arguments):
         calls = [[name, {"accountId": account, **arguments}, "0"]]

@@ -1,6 +1,7 @@
 """Octets between two nodes, TLS included, counted at the proxies between them."""
 
 import contextlib
+import json
 import pathlib
 import random
 import smtplib
@@ -111,7 +112,7 @@ class Octets(Counting):
                                           ("over several connections", at_random[::-1], CONNECTIONS)):
             share = len(changes) // connections
             with self.counted() as count, ThreadPoolExecutor(connections) as pool:
-                list(pool.map(lambda i: self.send_all(changes[i * share:(i + 1) * share]), range(connections)))
+                list(pool.map(self.send_all, [changes[i * share:(i + 1) * share] for i in range(connections)]))
             octets = count[0] / len(changes)
             print(f"a flag change in a run of {len(changes)} different ones, {how}: {octets} octets")
             self.assertLessEqual(octets, 30)
@@ -128,6 +129,14 @@ class Octets(Counting):
         print(f"a message of {len(stored[0])} octets, {deflated} deflated: {octets} octets")
         self.assertLessEqual(octets, deflated + 250)
 
+
+class Idle(Counting):
+    """Has a cluster of its own: mail that other tests mark as answered trains the spam filter, which is replicated later."""
+
+    def has_report(self, node):
+        nodes = json.loads(node.cli("cluster", "status", "--json", check=False).stdout)["nodes"]
+        return all(each["version"] for each in nodes)
+
     def idle(self):
         before = self.quiet()
         time.sleep(IDLE_S)
@@ -137,6 +146,7 @@ class Octets(Counting):
 
     def test_an_idle_link(self):
         """Nothing passes but a PING and its PONG.  If they come while we look, the next ones are far away."""
+        until("each node has the other's first report", lambda: all(map(self.has_report, self.cluster.members)))
         if octets := self.idle():
             self.assertLessEqual(octets, IDLE_MINUTE * PING_S / 60)
             self.assertEqual(self.idle(), 0)

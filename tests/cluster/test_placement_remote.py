@@ -167,6 +167,17 @@ class OneHolder(RemoteCase):
         for member in self.running():
             until("the mail is found", lambda member=member: "Subject: first" in member.cli(*show, check=False).stdout)
 
+    def test_no_server_gives_away_the_mail_of_a_removed_user(self):
+        self.deliver(message("private"))
+        self.seal(self.user)
+        self.holder.cli("user", "remove", self.user)
+        until("both know", lambda: self.other.cli("user", "list", self.user, check=False).returncode)
+        for member in (self.other, self.holder):
+            for words, reason in ((("user", "invite"), "has left mail"), (("shared-mailbox", "add"), "has left mail"),
+                                  (("shared-mailbox", "add", "--yes"), "has been sealed")):
+                self.assertIn(reason, member.cli(*words, self.user, check=False).stderr, (member.name, words))
+        self.other.cli("user", "invite", "newcomer@example.org")
+
     def test_without_a_holder_only_the_directory_can_be_changed(self):
         sealed = self.neighbour()
         self.seal(sealed)
@@ -177,6 +188,8 @@ class OneHolder(RemoteCase):
         for words in (("log", self.user), ("user", "remove", self.user, "--with-mail"), ("passwd", sealed, "--make-password"),
                       ("app-password", "add", sealed, "phone"), ("seal", "status"), ("share", "list"), ("queue", "list")):
             self.assertIn(f"is on {self.holder.name}", self.refusal(*words))
+        self.assertIn("may have a removed user's mail", self.refusal("user", "invite", "doubtful@example.org"))
+        self.other.cli("shared-mailbox", "add", "--yes", "doubtful@example.org")
         self.other.cli("passwd", self.user, "--make-password")
         self.assertIn("removed later", self.other.cli("logout", sealed).stderr)
         self.assertIsNone(ask(self.other, "user", "list", sealed)[0]["sealed"])

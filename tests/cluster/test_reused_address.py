@@ -16,10 +16,10 @@ from support.corruption import git
 from support.laptop_case import LaptopCase
 from support.old_releases import FORMAT_5, older_program
 from support.relay import Relay
+from support.rollback import roll_back, take_image
 from support.sealing import label_keys, seal
 from support.sending_node import EVE, Sender, letter
 from support.web_session import Browser
-from test_rollback import roll_back, take_image
 
 NEW = "the next person"
 

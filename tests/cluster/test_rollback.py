@@ -4,7 +4,6 @@ import base64
 import random
 import re
 import shutil
-import subprocess
 import unittest
 
 from case import ADA, BOB, message
@@ -12,23 +11,10 @@ from node import program
 from nodes import Cluster, Member, until
 from support.clock_offset import Later
 from support.old_releases import FORMAT_5, older_program
+from support.rollback import roll_back, take_image
 from support.sealing import seal
 
 CAROL = "carol@example.org"
-
-
-def take_image(node):
-    node.stop()
-    subprocess.run(["cp", "-a", node.data, node.folder / "image"], check=True)
-    node.start()
-
-
-def roll_back(node):
-    """As with a snapshot of the whole disk, the key stays the file that it was, so the node cannot tell.  The image is kept."""
-    node.stop()
-    subprocess.run(["rm", "-rf", *(path for path in node.data.iterdir() if path.name != "node.key")], check=True)
-    image = [path for path in (node.folder / "image").iterdir() if path.name != "node.key"]
-    subprocess.run(["cp", "-a", *image, node.data], check=True)
 
 
 def deliver(node, *subjects, user=ADA):

@@ -11,7 +11,7 @@ from support.clock_offset import Later
 from support.plaintext import find_markers, marked_message, node_files
 from support.relay import Relay
 from support.sealing import seal, seal_status
-from support.sending_node import EVE, Sender
+from support.sending_node import EVE, FAY, Sender
 
 LARGE = 100_000  # bytes: stored in parts
 HOUR_S = 3600
@@ -25,6 +25,10 @@ def wait_until_erased(node, *users):
 def batches(node):
     """Returns, for each erased account, how many accounts its erasure served."""
     return [int(n) for n in re.findall(r" plaintext-erased .* batch=(\d+)", node.log())]
+
+
+def erased_from_queue(node):
+    return sum(int(n) for n in re.findall(r" queue-erased messages=(\d+)", node.log()))
 
 
 class Restore(unittest.TestCase):
@@ -117,7 +121,9 @@ class Work(SealedUsersCase):
         seal(self.node, ADA)
         wait_until_erased(self.node, ADA)
         self.node.send(marked_message("sent", EVE, ADA))
-        relay.wait(1)
+        self.node.cli("alias", "add", "team@example.org", ADA, EVE, FAY)
+        self.node.deliver(marked_message("forwarded", "team@example.org", size=LARGE), user="team@example.org")
+        relay.wait(3)
         until("the delivery is recorded", lambda: not self.node.queued())
-        until("the hourly erasure runs", lambda: " queue-erased " in self.node.log() or self.later.go_on(HOUR_S // 4))
-        self.assertEqual(find_markers(node_files(self.node), ["sent"]), {})
+        until("the hourly erasure has taken both", lambda: erased_from_queue(self.node) >= 2 or self.later.go_on(HOUR_S // 4))
+        self.assertEqual(find_markers(node_files(self.node), ["sent", "forwarded"]), {})

@@ -81,6 +81,25 @@ class SharedMailboxes(PlacementCase):
     def subjects(self, node, user, name):
         return sorted(node.names(user, self.folder(name)).values())
 
+    def test_each_listed_name_has_a_status_or_says_that_it_has_none(self):
+        client = self.member(self.other, ADA)
+        self.assertEqual(client.create(self.folder("INBOX/Open"))[0], "OK")
+        until("the subfolder is listed", lambda: b"INBOX/Open" in b"".join(self.imap(self.holder, BOB).list('""', "*")[1]))
+        for pattern in "%", '"Other Users/%"', f'"Other Users/{self.team}*"':
+            for line in client.list('""', pattern)[1]:
+                flags, _, name = line.decode().partition(' "/" ')
+                has_none = "\\Noselect" in flags or "\\NonExistent" in flags
+                self.assertEqual(client.status(name, "(MESSAGES)")[0], "NO" if has_none else "OK", line)
+
+    def test_a_member_can_move_mail_to_the_trash_when_it_is_full(self):
+        self.holder.deliver(message("large", "x" * 70 + "\r\n" * 50000), user=self.team)
+        self.north.cli("user", "set", self.team, "--quota", "50K")
+        client = self.member(self.other, ADA)
+        until("it is full", lambda: client.append(self.folder("Drafts"), None, None, message("more"))[0] == "NO")
+        client.select(self.folder("INBOX"))
+        self.assertEqual(client.uid("MOVE", "1", self.folder("Trash"))[0], "OK")
+        self.assertEqual(self.subjects(self.holder, BOB, "Trash"), ["large"])
+
     def test_mistakes_are_explained_and_change_nothing(self):
         self.north.cli("alias", "add", "sales", ADA)
         for words, error in ((("shared-mailbox", "add", self.team), "already exists"),

@@ -138,7 +138,7 @@ class ThinDisk(unittest.TestCase):
         self.join(hold())
         self.wait_until_idle(21, complete=20)
         self.assertEqual(read(self.laptop, "large"), with_file("large", size=BOUND))
-        until("it is dropped", lambda: hold_status(self.laptop)["disk"]["dropped_bytes"] >= BOUND)
+        until("it is dropped", lambda: (hold_status(self.laptop)["disk"] or {}).get("dropped_bytes", 0) >= BOUND)
         self.wait_until_idle(21, complete=20)
 
     def damage_the_server(self):

@@ -21,6 +21,7 @@ from case import ADA, CLIENT_S, PASSWORDS, NodeCase, message
 from node import Node, program
 from nodes import until
 from support import preload
+from support.attachments import with_attachment
 from support.relay import Halt, Relay
 from support.sending_node import Sender, letter
 
@@ -282,6 +283,25 @@ class AlmostFullDisk(MountedDisk):
         with open(self.mount / "filler", "wb") as filler:
             os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(self.mount).free - (60 << 20))
         self.assertRegex(self.node.cli("status").stdout, r"warning \[disk-low\]: .* will soon be full: \d+ MiB of 700 MiB are free")
+
+
+class FreedDisk(MountedDisk):
+    SIZE_MB = 100
+
+    @classmethod
+    def setUpClass(cls):
+        cls.make_mount_point()
+        cls.mounted("-t", "tmpfs", "-o", f"size={cls.SIZE_MB}m,mode=0755", "posthorn")
+        cls.start_node()
+
+    def test_the_error_ends_although_no_mail_arrives(self):
+        with open(self.mount / "filler", "wb") as filler:
+            subprocess.run(["cat", "/dev/zero"], stdout=filler, stderr=subprocess.DEVNULL, check=False)
+        until("mail is refused", lambda: self.try_delivery(with_attachment("big", random.randbytes(1 << 20)))[0] == 452)
+        self.assertIn("[disk-full]", self.node.cli("status", check=False).stdout)
+        (self.mount / "filler").unlink()
+        until("the node notices the space", lambda: " disk-has-room" in self.node.log())
+        self.assertNotRegex(self.node.cli("status", check=False).stdout, r"\[(disk-full|write-failed)\]")
 
 
 class FullDisk(MountedDisk):

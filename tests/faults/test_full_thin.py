@@ -61,7 +61,7 @@ class FullServer(ThinCase):
             return condition()
 
         until("the mail is given up", lambda: after_a_while(lambda: "moved" not in deleted(self.north)))
-        self.assertGreaterEqual(self.north.log().count("deleted-mail-forgotten"), 2)  # "seen" went in an earlier round
+        until("that is logged, after the round that took 'seen'", lambda: self.north.log().count("deleted-mail-forgotten") >= 2)
         until("mail is accepted again", lambda: after_a_while(lambda: self.accepts("after", 3000)))
 
         os.remove(self.mount / "filler")

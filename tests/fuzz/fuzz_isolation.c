@@ -6,6 +6,8 @@
 #include "filter/sieve/sieve.h"
 #include "helper/parsing.h"
 #include "helper/process.h"
+#include "ical/itip.h"
+#include "ical/occurrences.h"
 #include "jmapd/body.h"
 #include "mailbox/mime/convert.h"
 #include "mailbox/mime/ordering.h"
@@ -122,6 +124,24 @@ static void read_in_transit(struct view message, struct arena *arena, struct buf
 	buf_finish(&bytes);
 }
 
+/* The window is short, because libical may search it second by second. */
+static void read_as_invitation(struct view message, struct arena *arena, struct buf *out)
+{
+	const struct ical_window window = { .range = { FUZZ_NOW_S, FUZZ_NOW_S + 30 * ICAL_DAY_S } };
+	struct ical_occurrences found;
+	struct ical_resource event;
+
+	if (itip_extract(message, arena, &event, NULL) != FAIL_NONE)
+		return;
+	buf_put(out, event.text);
+	assert(ical_find_occurrences(event.root, &window, arena, &found, NULL) == FAIL_NONE);
+	buf_putc(out, found.is_incomplete);
+	for (size_t i = 0; i < found.n; i++)
+		ical_put(ical_single_out(ical_list_instances(event.root, arena)[found.at[i].instance], &found.at[i],
+					 arena),
+			 out);
+}
+
 static struct view read_all(struct view message, struct arena *arena)
 {
 	struct view results;
@@ -131,6 +151,7 @@ static struct view read_all(struct view message, struct arena *arena)
 	read_as_imap(message, arena, &out);
 	read_as_jmap(message, &out);
 	read_in_transit(message, arena, &out);
+	read_as_invitation(message, arena, &out);
 	results = arena_copy(arena, buf_view(&out));
 	buf_finish(&out);
 	return results;

@@ -142,10 +142,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		return 0;
 	commit.at[2] = 1; /* the same state, read again with the shards of the first */
 	if (home_load_after(&g.source, &commit, h, &after, NULL) == FAIL_NONE) {
-		assert(home_mailboxes(after) == home_mailboxes(h) && home_settings(after) == home_settings(h));
+		assert(home_mailboxes(after, WITH_COLLECTIONS) == home_mailboxes(h, WITH_COLLECTIONS) && home_settings(after) == home_settings(h));
 		home_unref(&after);
 	}
-	for (unsigned i = 0; i < home_mailboxes(h) && i < 4; i++) {
+	for (unsigned i = 0; i < home_mailboxes(h, WITH_COLLECTIONS) && i < 4; i++) {
 		struct view name = home_mailbox_name(h, i);
 		struct mailbox *m;
 

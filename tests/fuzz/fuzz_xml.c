@@ -1,38 +1,48 @@
-/* Any document is refused or yields a text, which round-trips through our XML writer. */
+/* Any document is refused or yields a tree, whose content reads the same once it has been written again. */
 #include <assert.h>
 
-#include "node/http/xml.h"
+#include "lib/xml/xml.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"
 
-#define NAME "EMailAddress"
-#define MAX  65536u
-
-/* Writes the text as an element and parses it into `back`. */
-static void pass(struct view text, struct buf *back)
+static const struct xml_element *read_back(struct buf *document, struct arena *arena)
 {
-	struct buf document;
+	const struct xml_element *root;
 
-	buf_init(&document, 8 * MAX);
-	buf_init(back, MAX);
-	xml_put(&document, NAME, text);
-	assert(xml_find_text(buf_view(&document), NAME, back));
-	buf_finish(&document);
+	buf_puts(document, "</x>");
+	assert(xml_read(buf_view(document), arena, &root, NULL) == FAIL_NONE);
+	buf_clear(document);
+	return root;
+}
+
+static void assert_same_content(const struct xml_element *a, const struct xml_element *b)
+{
+	assert(view_equal(a->text, b->text));
+	for (a = a->children, b = b->children; a && b; a = a->next, b = b->next) {
+		assert(view_equal(xml_local_name(a->name), xml_local_name(b->name)));
+		assert_same_content(a, b);
+	}
+	assert(!a && !b);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *octets, size_t len)
 {
-	struct buf text, once, twice;
+	const struct xml_element *root;
+	struct arena arena;
+	struct buf document;
 
-	buf_init(&text, MAX);
-	if (xml_find_text(view_of(octets, len), NAME, &text)) {
-		pass(buf_view(&text), &once);
-		pass(buf_view(&once), &twice);
-		assert(once.len <= text.len && view_equal(buf_view(&once), buf_view(&twice)));
-		buf_finish(&twice);
-		buf_finish(&once);
+	arena_init(&arena);
+	buf_init(&document, SIZE_MAX);
+	buf_puts(&document, "<x>");
+	xml_put_text(&document, view_of(octets, len));
+	assert(read_back(&document, &arena)->text.len <= len);
+	if (len <= XML_NODES_MAX && xml_read(view_of(octets, len), &arena, &root, NULL) == FAIL_NONE) {
+		buf_puts(&document, "<x>");
+		xml_put_content(&document, root);
+		assert_same_content(root, read_back(&document, &arena));
 	}
-	buf_finish(&text);
+	buf_finish(&document);
+	arena_finish(&arena);
 	return 0;
 }

@@ -83,7 +83,7 @@ bool batches_early(const struct home *h, size_t n_new) REPLACES(op_batch_pays_of
 /* A few new mailboxes reach the code for accounts with hundreds. */
 bool batches_early(const struct home *h, size_t n_new)
 {
-	return home_mailboxes(h) + n_new >= BATCH_MIN;
+	return home_mailboxes(h, ONLY_MAIL) + n_new >= BATCH_MIN;
 }
 
 /* Objects and states. */

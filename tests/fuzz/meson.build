@@ -24,6 +24,7 @@ replaced = {
   'auth': ['PKCS5_PBKDF2_HMAC', 'argon2_verify', 'crypt_rn'],
   'broker': ['broker_connect', 'broker_is_started', 'fsync'],
   'control': ['command_run'],
+  'dav': ['directory_load_commit', 'free_busy_of_address', 'groupware_open', 'resource_overlaps'],
   'dns_zone': ['dial_and_wait', 'ldns_pkt_tsig_verify', 'resumable_sleep'],
   'jmap': ['op_batch_pays_off'],
   'ldap_entry': ['ldap_client_run', 'ldap_client_search'],
@@ -58,6 +59,7 @@ fuzz_targets = {
   'control': [[], []],
   'convert': [[], []],
   'credentials': [[], []],
+  'dav': [[], []],
   'delta': [[], []],
   'account_copy': [[], []],
   'runs': [[], []],
@@ -67,9 +69,11 @@ fuzz_targets = {
   'dns_zone': [[], []],
   'helper': [[], []],
   'http': [[http_host], [http_host_include]],
+  'ical': [[], []],
   'imap': [[imap_host], [imap_host_include]],
   'imap_source': [[], []],
   'isolation': [[], []],
+  'import_collections': [[], []],
   'import_host': [[], []],
   'import_people': [[], []],
   'jmap': [[tests_share], []],
@@ -145,7 +149,6 @@ fuzzed_alone = { # of folders that are not traced
   'smtp_client': files('../../queue/outbound/smtp/smtp_client.c', '../../queue/outbound/smtp/smtp_client_data.c',
     '../../queue/outbound/smtp/smtp_client_mail.c', '../../queue/outbound/smtp/smtp_client_reply.c'),
   'webhook_payload': files('../../node/delivery/webhook_payload.c'),
-  'xml': files('../../node/http/xml.c'),
 }
 foreach name, needs : get_option('fuzzing') ? fuzz_targets : {}
   link_args = ['-fsanitize=fuzzer']

@@ -222,7 +222,7 @@ void node_claim_all(struct node *n)
 	struct source source;
 
 	source_blocking(&source, n->store);
-	for (unsigned i = 0; i < home_mailboxes(n->home); i++) {
+	for (unsigned i = 0; i < home_mailboxes(n->home, ONLY_MAIL); i++) {
 		const struct mailbox_info *info;
 		struct mailbox *mailbox;
 		struct failure why;

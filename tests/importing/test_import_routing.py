@@ -161,11 +161,12 @@ class GrownHost(OldHost):
         (self.folder / "users").write_text("".join(f"{name}@example.org:{text}\n" for name, text in HASHES.items()))
         if dovecot.is_24():
             with (self.folder / "dovecot.conf").open("a") as file:
-                file.write("auth_allow_weak_schemes = yes\n")
+                file.write("auth_allow_weak_schemes = yes\npassdb_default_password_scheme = CRYPT\n")
 
     def has_finished(self, last_subject):
         log = (self.folder / "postfix.log").read_text()
-        return f"message-id=<{last_subject}@" in log and log.count(": removed") == log.count(": message-id=")
+        queued, removed = (collections.Counter(re.findall(rf"(\w+): {event}", log)) for event in ("message-id=", "removed"))
+        return f"message-id=<{last_subject}@" in log and queued <= removed  # Postfix 3.10 also logs what it discards at once
 
 
 class Server:

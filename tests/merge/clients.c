@@ -113,7 +113,7 @@ static void tell(struct world *w, unsigned i, struct home *h)
 		printf("%u: %llu.%u %.*s\n", i, (unsigned long long)modseq_clock(h->modseq), modseq_tag(h->modseq),
 		       VIEW_FMT(rest));
 	}
-	for (unsigned k = 0; k < home_mailboxes(h); k++) {
+	for (unsigned k = 0; k < home_mailboxes(h, ONLY_MAIL); k++) {
 		struct mailbox *m = NULL;
 		struct mailbox_cursor c;
 		struct message msg;
@@ -248,7 +248,7 @@ void wander(struct world *w, unsigned i)
 {
 	struct home *h = w->nodes[i];
 
-	for (unsigned k = 0; k < home_mailboxes(h); k++) {
+	for (unsigned k = 0; k < home_mailboxes(h, ONLY_MAIL); k++) {
 		struct mailbox *m = NULL;
 		struct box *b;
 		struct shown *cache, is;
@@ -282,7 +282,7 @@ void show(struct world *w, unsigned i, struct home *next)
 {
 	if (w->verbose)
 		tell(w, i, next);
-	for (unsigned k = 0; k < home_mailboxes(next); k++) {
+	for (unsigned k = 0; k < home_mailboxes(next, ONLY_MAIL); k++) {
 		struct mailbox *m = NULL;
 
 		if (home_mailbox(next, &w->memory.source, k, &m, NULL) == FAIL_NONE)

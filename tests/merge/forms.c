@@ -123,7 +123,7 @@ static struct entries list_entries(struct world *w, struct home *h)
 	struct mailbox *m;
 	int64_t time;
 
-	for (unsigned i = 0; i < home_mailboxes(h); i++)
+	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL); i++)
 		if (home_mailbox(h, &w->memory.source, i, &m, NULL) == FAIL_NONE)
 			list_mailbox(w, m, false, &all);
 	if (home_deleted(h, &w->memory.source, &deleted, NULL) != FAIL_NONE)

@@ -18,7 +18,8 @@ struct op *private_op(struct home *h, struct source *s, struct rng *rng)
 	struct guid seed;
 
 	/* Prefer the first names: clients create those, and similar ones on other nodes. */
-	if (home_mailbox(h, s, (unsigned)rng_below(rng, 1 + rng_below(rng, home_mailboxes(h))), &m, NULL) != FAIL_NONE)
+	if (home_mailbox(h, s, (unsigned)rng_below(rng, 1 + rng_below(rng, home_mailboxes(h, ONLY_MAIL))), &m, NULL) !=
+	    FAIL_NONE)
 		return NULL;
 	rng->fill(rng, seed.at, GUID_LEN);
 	if (rng_below(rng, 4) == 0)
@@ -93,7 +94,7 @@ static bool look_at_sides(struct home *const sides[2], struct source *s, const s
 			  struct guids *open, struct guids *closed)
 {
 	for (unsigned side = 0; side < 2; side++) {
-		for (unsigned i = 0; i < home_mailboxes(sides[side]); i++) {
+		for (unsigned i = 0; i < home_mailboxes(sides[side], ONLY_MAIL); i++) {
 			struct mailbox *m = NULL;
 			unsigned steps = 0;
 			bool shared;
@@ -128,7 +129,7 @@ static bool is_open_to(struct home *joined, struct home *const sides[2], struct 
 	struct guids open = { 0 }, closed = { 0 };
 	bool known = look_at_sides(sides, s, person, &open, &closed), broken = false;
 
-	for (unsigned i = 0; i < home_mailboxes(joined) && known && !broken; i++) {
+	for (unsigned i = 0; i < home_mailboxes(joined, ONLY_MAIL) && known && !broken; i++) {
 		struct mailbox *m = NULL;
 
 		broken = home_mailbox(joined, s, i, &m, NULL) == FAIL_NONE &&

@@ -280,7 +280,7 @@ static void do_mailboxes(struct world *w, unsigned i)
 
 static void settle(struct world *w, unsigned i, bool impatient)
 {
-	for (unsigned k = 0; k < home_mailboxes(w->nodes[i]); k++) {
+	for (unsigned k = 0; k < home_mailboxes(w->nodes[i], ONLY_MAIL); k++) {
 		struct mailbox *m = NULL;
 		unsigned writer;
 
@@ -594,7 +594,7 @@ static bool is_done(struct world *w)
 	for (unsigned i = 1; i < w->n_nodes; i++)
 		if (!oid_equal(home_commit(w->nodes[0]), home_commit(w->nodes[i])))
 			return false;
-	for (unsigned k = 0; k < home_mailboxes(w->nodes[0]); k++) {
+	for (unsigned k = 0; k < home_mailboxes(w->nodes[0], ONLY_MAIL); k++) {
 		struct mailbox *m = NULL;
 
 		if (home_mailbox(w->nodes[0], &w->memory.source, k, &m, NULL) != FAIL_NONE || mailbox_has_pending(m))
@@ -625,7 +625,7 @@ static void check_messages(struct world *w)
 {
 	struct instances left = { 0 };
 
-	for (unsigned k = 0; k < home_mailboxes(w->nodes[0]); k++) {
+	for (unsigned k = 0; k < home_mailboxes(w->nodes[0], ONLY_MAIL); k++) {
 		struct mailbox *m = NULL;
 		struct mailbox_cursor c;
 		struct message msg;
@@ -681,7 +681,7 @@ static void check_buried(struct world *w)
 	struct mailbox *m = NULL;
 	int64_t time;
 
-	for (unsigned k = 0; k < home_mailboxes(w->nodes[0]); k++) {
+	for (unsigned k = 0; k < home_mailboxes(w->nodes[0], ONLY_MAIL); k++) {
 		if (home_mailbox(w->nodes[0], &w->memory.source, k, &m, NULL) != FAIL_NONE)
 			continue;
 		note_octets(w, &left, m);

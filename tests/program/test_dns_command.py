@@ -192,10 +192,12 @@ class Stopped(unittest.TestCase):
         node = self.enterContext(Node(users={ADA: "secret"}, settings=dns.setting))
         self.assertNotIn(("_imaps._tcp.example.org", "SRV"), looked(node))  # only this machine reaches it
         node.stop()
-        node.settings += 'listen { submissions = {"[::]:465"} }\n'
+        node.settings += 'listen { submissions = {"[::]:465"} https = {"[::]:443"} }\n'
         port = node.port["imaps"]
         node.conf.write_text(node.conf_text().replace(f"127.0.0.1:{port}", f"192.0.2.7:{port}"))
         entries = looked(node)
         self.assertEqual(entries["_imaps._tcp.example.org", "SRV"]["value"], f"0 1 {port} node.example.org")
         self.assertEqual(entries["_submissions._tcp.example.org", "SRV"]["value"], "0 1 465 node.example.org")
+        for name in ("_caldavs", "_carddavs"):
+            self.assertEqual(entries[f"{name}._tcp.example.org", "SRV"]["value"], "0 1 443 node.example.org")
         self.assertNotIn(("_imap._tcp.example.org", "SRV"), entries)

@@ -43,6 +43,12 @@ def assert_gone(test, node, text=SECRET):
     node.cli("fsck")
 
 
+def count_done(node):
+    """Returns how many nodes have done the only purge, as far as this node knows."""
+    node.cli("checkpoint")
+    return git(node.data, "-c", "safe.directory=*", "grep", "-h", "", f"refs/mail/{ADA}:.purged").count(b"done ")
+
+
 def wait_for(node, event):
     until(f"{node.name} says {event}", lambda: event in node.log())
 
@@ -127,6 +133,13 @@ class Purge(unittest.TestCase):
         self.node.deliver(message("new"))
         self.assertEqual(list(self.node.names().values()), ["new"])
 
+    def test_adding_a_user_says_if_that_restores_mail(self):
+        self.node.deliver(secret())
+        for options, is_restored in ((), True), (("--with-mail",), False):
+            self.node.cli("user", "remove", *options, ADA)
+            said = self.node.cli("user", "add", "--make-password", ADA).stderr
+            self.assertEqual("the mail that a removed user left" in said, is_restored, said)
+
     def test_mail_that_a_user_left_can_go_later(self):
         self.node.deliver(secret())
         self.node.cli("user", "remove", ADA)
@@ -188,6 +201,48 @@ class Cluster3(unittest.TestCase):
         for node in self.cluster.members:
             wait_for(node, "purged-everywhere")
             assert_gone(self, node)
+
+
+class CameBack(unittest.TestCase):
+    def test_the_end_is_logged_only_when_the_copy_that_a_peer_brought_back_is_gone(self):
+        cluster = self.enterContext(Cluster("north", "south"))
+        north, south = cluster.members
+        north.deliver(secret())
+        cluster.settle()
+        cluster.cut(north, south)
+        south.do("COPY", "1:*", "Archive")
+        north.cli("user", "remove", "--with-mail", ADA)
+        wait_for(north, "purged ")
+        cluster.heal_now(north, south)
+        wait_for(north, "purged-everywhere")
+        north.kill()
+        self.assertEqual(files_with(north, SECRET), [])
+
+    def test_a_copy_that_a_slow_peer_brings_back_after_the_end_is_erased(self):
+        cluster = self.enterContext(Cluster("north", "south", "east"))
+        north, south, east = cluster.members
+        north.deliver(secret(), message("kept"))
+        cluster.settle()
+        cluster.cut(north, south)
+        cluster.cut(east, south)
+        south.do("COPY", "1:*", "Archive")
+        north.cli("purge", ADA, "--message-id", "1@example.net")
+        wait_for(east, "purged ")
+        until("north knows that east has purged", lambda: count_done(north) == 2)
+        cluster.cut(north, east)
+        for proxy in cluster.between(east, south):
+            proxy.delay_s = 0.3
+        cluster.heal_now(east, south)
+        until("east has the copy", lambda: files_with(east, SECRET) or "purged-everywhere" in east.log())
+        cluster.cut(east, south)
+        east.deliver(message("late"))
+        cluster.heal_now(north, south)
+        wait_for(north, "purged-everywhere")
+        assert_gone(self, north)
+        cluster.heal_now(north, east)
+        until("north has merged east's state", lambda: "late" in north.names().values())
+        until("north has erased the copy", lambda: not files_with(north, SECRET))
+        assert_gone(self, north)
 
 
 class LongAway(unittest.TestCase):

@@ -69,6 +69,8 @@ class SettingUp(unittest.TestCase):
         self.assertEqual(servers, [
             (tag, kind, HOST, str(self.node.port[service]), "SSL", "password-cleartext", "%EMAILADDRESS%")
             for tag, kind, service in (("incomingServer", "imap", "imaps"), ("outgoingServer", "smtp", "submissions"))])
+        self.assertEqual([(server.get("type"), server.findtext("serverURL")) for server in ElementTree.fromstring(text)[1:]],
+                         [(kind, f"https://{HOST}:{self.node.port['https']}/dav/") for kind in ("carddav", "caldav")])
         same = (f"/mail/config-v1.1.xml?emailaddress={wanted}" for wanted in ("nobody%40EXAMPLE.org", "a%26%3Cb@example.org"))
         for path in *same, "/.well-known/autoconfig/mail/config-v1.1.xml?a=b&emailaddress=x@example.org":
             self.assertEqual(self.ask(path)[::2], (200, text), path)
@@ -107,7 +109,12 @@ class SettingUp(unittest.TestCase):
         status, fields, text = self.ask("/mail/profile.mobileconfig?emailaddress=a%26b%2Bc@example.org")
         self.assertEqual((status, fields["content-type"]), (200, "application/x-apple-aspen-config"))
         profile = plistlib.loads(text)
-        account, = profile["PayloadContent"]
+        account, *others = profile["PayloadContent"]
+        for keys, other in zip(("CalDAV", "CardDAV"), others, strict=True):
+            self.assertEqual(other["PayloadType"], f"com.apple.{keys.lower()}.account")
+            self.assertEqual([other[keys + key] for key in ("HostName", "Port", "UseSSL", "Username")],
+                             [HOST, self.node.port["https"], True, "a&b+c@example.org"])
+        self.assertEqual(len({payload["PayloadUUID"] for payload in profile["PayloadContent"]}), 3)
         self.assertEqual((profile["PayloadType"], account["PayloadType"]), ("Configuration", "com.apple.mail.managed"))
         self.assertNotEqual(profile["PayloadUUID"], account["PayloadUUID"])
         for way, service in ("Incoming", "imaps"), ("Outgoing", "submissions"):

@@ -35,7 +35,8 @@ class Limits(unittest.TestCase):
     def test_dangerous_commands_and_options_are_refused(self):
         path = str(self.node.folder / "some-file")
         for line in (f"import maildir {path} --user {ADA}", f"import mbox {path} --user {ADA}",
-                     f"import eml {path} --user {ADA}",
+                     f"import eml {path} --user {ADA}", f"import ics {ADA} {path}", f"import vcf {ADA} {path}",
+                     f"import dav {ADA} 127.0.0.1", f"export ics {ADA} {path}", f"export vcf {ADA} {path}",
                      f"import imap 127.0.0.1:{self.node.port['imap']} --all {path}", f"export maildir {ADA} {path}",
                      f"export mbox {ADA} {path}", f"export tar {ADA} {path}", f"show {ADA} INBOX 1", f"purge {ADA} INBOX 1",
                      "cluster leave", "cluster join x", "stop", "restored", "split", "init", "setup", f"sieve check {path}",

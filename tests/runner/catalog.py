@@ -9,7 +9,7 @@ ROOT = TESTS.parent
 TIMES = TESTS / "runner" / "times.txt"
 COVERAGE = TESTS / "runner" / "coverage.txt"
 FOLDERS = ("cluster", "sending", "clients", "program", "jmap", "importing", "backups", "crash", "faults", "histories",
-           "office", "web", "runner")
+           "office", "web", "groupware", "runner")
 
 
 class Cost(NamedTuple):

@@ -2,6 +2,7 @@
 
 import email
 import email.policy
+import email.utils
 import functools
 import http.client
 import json
@@ -15,6 +16,7 @@ from case import ADA, BOB
 from nodes import Cluster, until
 from support.arc import records_of
 from support.dns_server import DnsServer
+from support.plaintext import marked_message
 from support.relay import Relay
 from support.sending_node import EVE, FAY, Sender, letter
 
@@ -126,6 +128,25 @@ class Groups(unittest.TestCase):
             self.assertIn(CLEO, self.node.bounce(subject, BOB))
         self.assertEqual((self.sent(), self.has(ADA, "Not delivered: from inside")), ({}, 0))
 
+    def test_a_member_of_several_groups_gets_one_copy_also_of_their_own_post(self):
+        groups = [self.group(f"circle{i}", [ADA, BOB, EVE]) for i in range(3)]
+        self.node.send(letter("to all circles"), [*groups, BOB])
+        until("the queue is empty", lambda: self.node.cli("queue", "list", "--json").stdout.strip() == "[]")
+        self.assertEqual([self.has(user, "to all circles") for user in (ADA, BOB)], [1, 1])
+        self.assertEqual([to for _, to, _ in self.relay.mails], [[EVE]])
+
+    def test_a_bounce_names_no_member_to_an_outsider(self):
+        group = self.group("board", [ADA, FAY])
+        self.relay.refusals[FAY] = "550 5.1.1 no such user"
+        self.bring("who is on it", group)
+        self.assertEqual((self.sent(), self.has(ADA, "who is on it")), ({}, 1))
+
+    def test_a_new_alias_of_a_member_leaves_the_group_alone(self):
+        group = self.group("desk", [ADA, BOB])
+        self.node.cli("alias", "add", "countess", ADA)
+        self.bring("still both", group)
+        self.assertEqual([self.has(user, "still both") for user in (ADA, BOB)], [1, 1])
+
     def test_a_post_is_signed_for_the_domain_of_its_from_field(self):
         def received():
             octets = self.sent()[FAY][1]
@@ -149,6 +170,16 @@ class Groups(unittest.TestCase):
         for head in b"Auto-Submitted: auto-replied\r\n", b"List-Id: Chess <club.example.org>\r\n":
             self.bring("withheld", group, head=head)
         self.assertEqual((self.sent(), self.has(BOB, "withheld")), ({}, 2))
+
+    def test_a_large_post_reaches_each_outside_member_once_although_it_is_retried(self):
+        group = self.group("gallery", [BOB, EVE, FAY], "--list", "on")
+        post = f"Received: by good.example; {email.utils.formatdate()}\r\n".encode()
+        post += marked_message("large", group, GOOD, 200_000)
+        for members in {EVE, FAY}, set():
+            with smtplib.SMTP("127.0.0.1", self.node.port["smtp"], "client.example") as client:
+                client.sendmail(GOOD, [group], post)
+            bodies = {to: octets.split(b"\r\n\r\n", 1)[1] for to, (_, octets) in self.sent().items()}
+            self.assertEqual(bodies, dict.fromkeys(members, post.split(b"\r\n\r\n", 1)[1]))
 
     def test_one_click_leaves_lists_that_contain_each_other(self):
         inner = self.group("inner", [EVE])

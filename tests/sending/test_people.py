@@ -171,6 +171,17 @@ class People(unittest.TestCase):
         self.assertEqual(len(self.relay.mails), 1)
         self.assertTrue(Browser(self.south).post("/api/login", {"user": ADA, "password": PASSWORDS[ADA]})[1]["absent"])
 
+    def test_an_absence_leaves_out_what_the_filters_discard(self):
+        self.set_script(ADA, 'if header :is "subject" "unwanted" { discard; }')
+        self.set_absence(ADA, "--reply", "Away", "--forward", BOB)
+        self.bring("unwanted", ADA)
+        until("the queue is empty", lambda: not self.json("queue", "list"))
+        self.assertEqual(self.relay.mails, [])
+        self.bring("wanted", ADA)
+        self.relay.wait(1)
+        until("the forward has arrived", lambda: "wanted" in self.north.names(BOB).values())
+        self.assertNotIn("unwanted", self.north.names(BOB).values())
+
     def test_colleagues_who_stand_in_for_each_other_get_one_copy(self):
         self.set_absence(ADA, "--forward", BOB)
         self.set_absence(BOB, "--forward", ADA)
@@ -210,6 +221,18 @@ class People(unittest.TestCase):
         self.north.cli("user", "leave", "uwe", "--forward", "buyers")
         self.bring("for Uwe", "uwe@example.org")
         until("the group has it", lambda: all("for Uwe" in self.north.names(user).values() for user in (ADA, BOB)))
+
+    def test_a_filter_that_is_turned_on_for_a_leaver_sends_nothing(self):
+        ute = self.cluster.add_user("ute@example.org")
+        self.north.cli("user", "leave", ute)
+        self.set_script(ute, f'require "enotify"; notify "mailto:{FAY}"; redirect "{FAY}";')
+        self.bring("kept", ute)
+        until("the queue is empty", lambda: not self.json("queue", "list"))
+        self.assertEqual(self.relay.mails, [])
+        self.assertIn("kept", self.north.cli("search", ute, "kept").stdout)
+        self.north.cli("user", "resume", ute)
+        self.bring("forwarded", ute)
+        self.assertEqual([to for _, to, _ in self.relay.wait(2)], [[FAY], [FAY]])
 
     def test_nothing_of_a_leaver_works_after_a_partition(self):
         def logs_in(node, secret):

@@ -142,7 +142,7 @@ static void each_in_live_mailboxes(struct sim_node *n, unsigned user, void (*eac
 	struct home *h = sim_home(n->sim, n->index, user);
 	struct mailbox *m;
 
-	for (unsigned i = 0; h && i < home_mailboxes(h); i++)
+	for (unsigned i = 0; h && i < home_mailboxes(h, ONLY_MAIL); i++)
 		if (home_mailbox(h, &n->source, i, &m, NULL) == FAIL_NONE)
 			each_in_mailbox(n, m, each, ctx);
 }
@@ -254,7 +254,7 @@ void bodies_say_state(struct sim_node *n, struct home *h)
 		if (receipt_node(home_setting_name(h, i), &node))
 			printf("\t\t%.*s %.*s\n", VIEW_FMT(home_setting_name(h, i)),
 			       VIEW_FMT(home_setting(h, home_setting_name(h, i))));
-	for (unsigned i = 0; i < home_mailboxes(h); i++)
+	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL); i++)
 		if (home_mailbox(h, &n->source, i, &m, NULL) == FAIL_NONE)
 			say_mailbox(n, m, NULL);
 	if (home_deleted(h, &n->source, &deleted, NULL) != FAIL_NONE)

@@ -62,9 +62,9 @@ static struct mailbox *some_mailbox(struct sim *sim, unsigned node, unsigned use
 	struct home *h = sim_home(sim, node, user);
 	struct mailbox *m = NULL;
 
-	if (!h || home_mailboxes(h) == 0)
+	if (!h || home_mailboxes(h, ONLY_MAIL) == 0)
 		return NULL;
-	if (home_mailbox(h, sim_source(sim, node), sim_below(sim, 2) ? 0 : sim_below(sim, home_mailboxes(h)), &m, NULL) != FAIL_NONE)
+	if (home_mailbox(h, sim_source(sim, node), sim_below(sim, 2) ? 0 : sim_below(sim, home_mailboxes(h, ONLY_MAIL)), &m, NULL) != FAIL_NONE)
 		return NULL;
 	return mailbox_info(m)->messages ? m : NULL;
 }

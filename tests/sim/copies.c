@@ -50,11 +50,19 @@ static bool may_have_bytes(struct sim_node *n, unsigned user, const struct lette
 }
 
 /* Only a message that is stored whole can be found without a read, which the disk might fail. */
+static bool has_all_whole(const struct sim_node *n, const struct op *op)
+{
+	for (unsigned i = 0; i < op->n_messages; i++)
+		if (!objstore_has(n->store, &op->messages[i].blob->id))
+			return false;
+	return true;
+}
+
 void copies_look_before_rollback(const struct sim_node *n)
 {
 	for (struct asked *a = n->sim->asked; a && n->up; a = a->next)
-		if (a->kind == OP_DELIVER && a->node != n->index && a->op->n_messages == 1)
-			a->was_copied |= objstore_has(n->store, &a->op->messages[0].blob->id);
+		if (a->kind == OP_DELIVER && a->node != n->index)
+			a->was_copied |= has_all_whole(n, a->op);
 }
 
 /* A delivery is answered as soon as its wait ends.  Each peer that it has waited for in vain is late by then. */

@@ -66,6 +66,8 @@ foreach seed : ['198', '209', '289', '1011']
   test('a rollback among removals that have left no deleted mail, seed ' + seed, sim, args: ['--snapshots', seed, seed], suite: ['sim', 'seeds'],
     timeout: 300)
 endforeach
+test('a peer has a delivery of two messages, and is rolled back before its ACK arrives', sim,
+  args: ['--rollbacks', '1100033', '1100033'], suite: ['sim', 'seeds'])
 test('rollbacks', sim, args: ['--rollbacks', '1', all_seeds ? '40' : '6'], suite: ['sim', 'seeds'], timeout: 600)
 scenarios = executable('scenarios', 'play.c', 'scenarios_mailboxes.c', 'scenarios_messages.c', 'scenarios_sealed.c', 'scenarios_thin.c',
   'scenarios_copies.c', 'scenarios_forgotten.c', 'scenarios_placed.c', 'scenarios_rollback.c', 'scenarios_trouble.c',

@@ -89,7 +89,7 @@ static void note_state(struct sim_node *n, unsigned user, const struct oid *comm
 
 	if (home_load(&n->source, commit, &h, NULL) != FAIL_NONE)
 		return;
-	for (unsigned i = 0; i < home_mailboxes(h); i++)
+	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL); i++)
 		if (home_mailbox(h, &n->source, i, &m, NULL) == FAIL_NONE)
 			note_mailbox(n, user, m);
 	home_unref(&h);

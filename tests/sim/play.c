@@ -137,7 +137,7 @@ void play_expect_mailboxes(struct sim *sim, unsigned user, const char *names)
 		struct buf is;
 
 		buf_init(&is, OBJECT_LEN_MAX);
-		for (unsigned i = 0; i < home_mailboxes(h); i++)
+		for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL); i++)
 			if (!everybody_has(home_mailbox_name(h, i)))
 				buf_printf(&is, "%s%.*s", is.len ? "," : "", VIEW_FMT(home_mailbox_name(h, i)));
 		compare(sim, node, "the list of mailboxes", &is, names);
@@ -310,7 +310,7 @@ void play_heal(struct sim *sim)
 
 static bool has_pending(struct sim *sim, unsigned node, struct home *h)
 {
-	for (unsigned i = 0; i < home_mailboxes(h); i++) {
+	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL); i++) {
 		struct mailbox *m;
 
 		if (home_mailbox(h, sim_source(sim, node), i, &m, NULL) != FAIL_NONE || mailbox_has_pending(m))

@@ -82,6 +82,41 @@ static void a_snapshot_with_memory_keeps_what_it_has_queued_and_not_sent(struct 
 		sim_broken(sim, "the queue is not as north has left it");
 }
 
+/* Without that record, no node would erase the plaintext of a sealed user's message. */
+static void a_snapshot_with_memory_keeps_queued_mail_transient(struct sim *sim)
+{
+	const struct oid id = object_id(OBJECT_BLOB, VIEW("sealed"));
+	const struct oid_hex name = oid_hex(&id);
+	struct sim_node *north = &sim->nodes[NORTH];
+	struct record *listed = NULL;
+	struct store_run run;
+
+	play_append(sim, NORTH, A, "INBOX", "old");
+	sim_settle(sim);
+	sim_image(sim, NORTH);
+	run = objstore_run(north->store);
+	play_append(sim, NORTH, A, "INBOX", "since");
+	play_flag(sim, NORTH, A, "INBOX", "old", "+\\Seen");
+	play_create(sim, NORTH, A, "Plans");
+	sim_settle(sim);
+	sim_cut(sim, NODES(NORTH), NODES(SOUTH));
+	if (!sim_restore_unseen(sim, NORTH))
+		sim_broken(sim, "north is not rolled back");
+	north->store->run.current = run;
+	if (play_try(sim, NORTH, A, op_create_record(VIEW(".transient"), view_str(name.s), VIEW("+queued 1\n"))) !=
+	    FAIL_NONE)
+		sim_broken(sim, "the message is not listed");
+	enqueue(sim, "sealed", "+from <>\n");
+	play_heal(sim);
+	sim_settle(sim);
+	if (!is_queued_on_south(sim, "sealed"))
+		sim_broken(sim, "queued mail is lost");
+	if (home_read_record(sim_home(sim, SOUTH, A), &sim->nodes[SOUTH].source, VIEW(".transient"), view_str(name.s),
+			     &listed, NULL) != FAIL_NONE)
+		sim_broken(sim, "the message is no longer transient");
+	record_unref(&listed);
+}
+
 /* Neither state shows the rollback: north has more changes of its lane than south, and south has one of its own. */
 static void a_snapshot_with_memory_loses_no_queued_mail_of_either_branch(struct sim *sim)
 {
@@ -172,6 +207,8 @@ const struct scenario rollback_scenarios[] = {
 	  a_snapshot_with_memory_loses_no_mail_once_its_link_has_broken, 2, 1 },
 	{ "a_snapshot_with_memory_keeps_what_it_has_queued_and_not_sent",
 	  a_snapshot_with_memory_keeps_what_it_has_queued_and_not_sent, 2, 1 },
+	{ "a_snapshot_with_memory_keeps_queued_mail_transient", a_snapshot_with_memory_keeps_queued_mail_transient, 2,
+	  1 },
 	{ "a_snapshot_with_memory_loses_no_queued_mail_of_either_branch",
 	  a_snapshot_with_memory_loses_no_queued_mail_of_either_branch, 2, 1 },
 	{ 0 },

@@ -378,7 +378,7 @@ static struct box *box_with(struct sim *sim, unsigned node, unsigned user, const
 
 static bool is_there(const struct home *h, const struct oid *tree)
 {
-	for (unsigned i = 0; i < home_mailboxes(h); i++)
+	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL); i++)
 		if (oid_equal(&home_entry_at(h, i)->tree, tree))
 			return true;
 	return false;
@@ -581,7 +581,7 @@ void shown_state(struct sim *sim, struct sim_node *n, unsigned user, const struc
 		if (s && !oid_is_none(&s->tree) && !is_there(h, &s->tree))
 			shown_unhold(sim, s);
 	}
-	for (unsigned i = 0; i < home_mailboxes(h); i++) {
+	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL); i++) {
 		struct mailbox *m;
 
 		if (box_with(sim, n->index, user, &home_entry_at(h, i)->tree))
@@ -632,7 +632,7 @@ void sim_wander(struct sim *sim, unsigned wanderer, unsigned node)
 
 		if (!shown || home_load(&n->source, home_commit(shown), &h, NULL) != FAIL_NONE)
 			continue;
-		for (unsigned i = 0; i < home_mailboxes(h); i++) {
+		for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL); i++) {
 			struct mailbox *m;
 
 			if (home_mailbox(h, &n->source, i, &m, NULL) == FAIL_NONE)
@@ -824,7 +824,7 @@ void shown_check_end(struct sim *sim, unsigned node)
 			continue;
 		if (!sim_home(sim, node, user) || home_load(&n->source, home_commit(sim_home(sim, node, user)), &h, NULL) != FAIL_NONE)
 			sim_broken(sim, "%s shows nothing", n->name);
-		for (unsigned i = 0; i < home_mailboxes(h); i++) {
+		for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL); i++) {
 			struct mailbox_cursor c;
 			struct message msg;
 			struct mailbox *m = NULL;

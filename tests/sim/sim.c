@@ -233,7 +233,7 @@ static bool has_pending(struct sim *sim, struct sim_node *n, unsigned user)
 {
 	struct home *h = sim_home(sim, n->index, user);
 
-	for (unsigned i = 0; i < home_mailboxes(h); i++) {
+	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL); i++) {
 		struct mailbox *m;
 
 		if (home_mailbox(h, &n->source, i, &m, NULL) != FAIL_NONE || mailbox_has_pending(m))

@@ -310,12 +310,12 @@ static bool some_message(struct sim_node *n, unsigned user, struct mailbox **m, 
 	struct mailbox_cursor c;
 	unsigned at;
 
-	if (!h || home_mailboxes(h) == 0)
+	if (!h || home_mailboxes(h, ONLY_MAIL) == 0)
 		return false;
-	at = sim_below(n->sim, home_mailboxes(h));
+	at = sim_below(n->sim, home_mailboxes(h, ONLY_MAIL));
 	for (unsigned tried = 0;; tried++) {
-		if (tried == home_mailboxes(h) ||
-		    home_mailbox(h, &n->source, (at + tried) % home_mailboxes(h), m, NULL) != FAIL_NONE)
+		if (tried == home_mailboxes(h, ONLY_MAIL) ||
+		    home_mailbox(h, &n->source, (at + tried) % home_mailboxes(h, ONLY_MAIL), m, NULL) != FAIL_NONE)
 			return false;
 		if (mailbox_info(*m)->messages > 0)
 			break;

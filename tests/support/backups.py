@@ -83,9 +83,9 @@ def known(node, user):
             for name, (status, messages) in node.mailboxes(user).items()}
 
 
-def begin_from(test, address, key, *words, name="new", env=None):
+def begin_from(test, address, key, *words, name="new", env=None, **more):
     """Creates a site from the newest backup at `address`, outside the cluster; returns its node and the command's output."""
-    new = Member(name, serve_env=env)
+    new = Member(name, serve_env=env, **more)
     new.write_conf()
     test.addCleanup(release, [*new.port.values(), new.peers_port])
     test.addCleanup(shutil.rmtree, new.folder, ignore_errors=True)

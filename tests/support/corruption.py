@@ -41,11 +41,11 @@ def message_id(node, user, uid):
 
 def damage_objects(node, *ids):
     """Flips a bit in each packed copy of these objects."""
-    hit = set()
+    hit, ids = set(), set(ids)
     for index in node.data.glob("objects/pack/*.idx"):
         for line in git(node, "show-index", given=index.read_bytes()).splitlines():
             offset, found = line.split()[:2]
             if found in ids:
                 flip(index.with_suffix(".pack"), int(offset) + 12)
                 hit.add(found)
-    assert hit == set(ids), f"not in a pack: {set(ids) - hit}"
+    assert hit == ids, f"not in a pack: {ids - hit}"

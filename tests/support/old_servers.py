@@ -100,8 +100,11 @@ class Cyrus(Server):
         self.own("state", "state/db", "state/socket", "mail")
         places = {"configdirectory": f"{self.folder}/state", "partition-default": f"{self.folder}/mail"}
         self.write("etc/imapd.conf", "".join(f"{key}: {value}\n" for key, value in {**places, **self.settings}.items()))
-        self.write("etc/cyrus.conf", 'START {\nrecover cmd="ctl_cyrusdb -r"\n}\nSERVICES {\n'
-                   f'imap cmd="imapd" listen="127.0.0.1:{self.port}" prefork=0\n}}\nEVENTS {{\n}}\n')
+        self.write("etc/cyrus.conf",
+                   f'START {{\nrecover cmd="ctl_cyrusdb -r"\n}}\nSERVICES {{\n{self.services()}}}\nEVENTS {{\n}}\n')
+
+    def services(self):
+        return f'imap cmd="imapd" listen="127.0.0.1:{self.port}" prefork=0\n'
 
 
 class Courier(Server):

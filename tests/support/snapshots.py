@@ -11,6 +11,7 @@ import pathlib
 import subprocess
 
 from nodes import Cluster, Member
+from support.dav_cluster import client as dav_client
 from support.s3_servers import BUCKET
 from support.thin_case import NO_BODIES
 
@@ -53,10 +54,10 @@ class ArchivedMember(Member):
 
 
 class ArchivedCluster(Cluster):
-    def __init__(self, folder, users, s3=None):
+    def __init__(self, folder, users, s3=None, **more):
         """`users`: {user: password}, as for any node."""
         archives = sorted(pathlib.Path(folder).glob(f"*{SUFFIX}"))
-        super().__init__(*archives, make=lambda archive: ArchivedMember(archive, s3, users=users))
+        super().__init__(*archives, make=lambda archive: ArchivedMember(archive, s3, users=users, **more))
 
     def found(self):
         """Gives each node its peers' current addresses before any starts, so that none connects to the archived ports."""
@@ -102,3 +103,16 @@ def told(node):
                      for name, (status, messages) in node.mailboxes(user).items()}
         seen[user] = {"password": node.users[user], "list": attributes(node, user), "mailboxes": mailboxes}
     return {"directory": directory(node), "users": seen}
+
+
+def collections(node):
+    """Returns the stored calendars and address books that each user sees, likewise.  The node needs the listener `https`."""
+    def describe(dav, path, name):
+        state = dav.sync(path)
+        return {"name": name, "token": state.token, "etags": state.changed,
+                "texts": dav.multiget(path, *state.changed) if state.changed else {}}
+
+    def of_user(dav):
+        return {path: describe(dav, path, name) for path, name in dav.collections().items() if not path.endswith("/directory/")}
+
+    return {user: of_user(dav_client(node, user)) for user in node.users}

@@ -189,7 +189,7 @@ static void a_new_user_gets_mailboxes_before_anybody_sees_the_state(void **state
 	assert_null(keeper_home(t->keeper));
 	settle(t);
 	assert_int_equal(a->uid, 1);
-	assert_int_equal(home_mailboxes(keeper_home(t->keeper)), 6);
+	assert_int_equal(home_mailboxes(keeper_home(t->keeper), ONLY_MAIL), 6);
 	assert_true(home_is_subscribed(keeper_home(t->keeper), VIEW("Trash")));
 	assert_true(t->news > 0);
 }

@@ -160,12 +160,12 @@ static void rename_takes_children_along_and_makes_parents(void **state)
 	struct box_test *t = *state;
 
 	assert_int_equal(named(t, OP_CREATE, VIEW("a/b/c"), VIEW_NONE), FAIL_NONE);
-	assert_int_equal(home_mailboxes(t->home), 3);
+	assert_int_equal(home_mailboxes(t->home, ONLY_MAIL), 3);
 	append(t, VIEW("a/b/c"), 0, NULL, "x");
 	assert_int_equal(named(t, OP_RENAME, VIEW("a"), VIEW("x/y")), FAIL_NONE);
 	reload(t);
 	assert_messages(t, VIEW("x/y/b/c"), "1:");
-	assert_int_equal(home_mailboxes(t->home), 4);
+	assert_int_equal(home_mailboxes(t->home, ONLY_MAIL), 4);
 	assert_int_equal(named(t, OP_RENAME, VIEW("x"), VIEW("x/z")), FAIL_REFUSED);
 	assert_int_equal(named(t, OP_RENAME, VIEW("x/y/b"), VIEW("x/y")), FAIL_EXISTS);
 	assert_int_equal(named(t, OP_RENAME, VIEW("gone"), VIEW("here")), FAIL_NOTFOUND);
@@ -246,7 +246,7 @@ static void the_tree_is_in_order_whatever_the_mailboxes_are_called(void **state)
 		assert_int_equal(named(t, OP_SUBSCRIBE, view_str(names[i]), VIEW_NONE), FAIL_NONE);
 	}
 	reload(t);
-	assert_int_equal(home_mailboxes(t->home), sizeof(names) / sizeof(names[0]));
+	assert_int_equal(home_mailboxes(t->home, ONLY_MAIL), sizeof(names) / sizeof(names[0]));
 	assert_int_equal(objstore_checkpoint(t->store->store, &t->why), FAIL_NONE);
 	free(store_shell(t->store, "git fsck --strict"));
 }
@@ -287,7 +287,7 @@ static void more_mailboxes_than_the_store_holds_are_refused(void **state)
 		mailbox_unref(&m);
 	}
 	assert_int_equal(named(t, OP_CREATE, long_name(name, n), VIEW_NONE), FAIL_REFUSED);
-	assert_int_equal(home_mailboxes(t->home), n);
+	assert_int_equal(home_mailboxes(t->home, ONLY_MAIL), n);
 }
 
 static void a_commit_says_what_was_done(void **state)
@@ -316,7 +316,7 @@ static void names_that_are_none_are_refused(void **state)
 
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
 		assert_int_equal(named(t, OP_CREATE, view_str(bad[i]), VIEW_NONE), FAIL_REFUSED);
-	assert_int_equal(home_mailboxes(t->home), 0);
+	assert_int_equal(home_mailboxes(t->home, ONLY_MAIL), 0);
 }
 
 static void entries_of_messages_have_one_spelling(void **state)

@@ -382,11 +382,11 @@ static void the_inbox_of_a_user_made_on_every_side_is_one(void **state)
 	for (unsigned i = 0; i < NODES; i++)
 		deliver(t, i, "INBOX", "one");
 	heal(t);
-	assert_int_equal(home_mailboxes(t->nodes[0]), 6);
+	assert_int_equal(home_mailboxes(t->nodes[0], ONLY_MAIL), 6);
 	assert_box(t, 0, "INBOX", "1: 3w");
 	deliver(t, 1, "INBOX", "two");
 	heal(t);
-	assert_int_equal(home_mailboxes(t->nodes[0]), 6);
+	assert_int_equal(home_mailboxes(t->nodes[0], ONLY_MAIL), 6);
 }
 
 static void a_mailbox_that_became_part_of_two_loses_nothing(void **state)

@@ -330,6 +330,12 @@ static void messages_within_messages_show_envelope_and_structure(void **state)
 		  NULL,
 		  "((\"message\" \"rfc822\" NIL NIL NIL \"7bit\" 12 (NIL \"s\"" NO_ONE
 		  ") " TEXT_OF("0", "0") " 1) \"mixed\")" },
+		/* The "=" in the next part's header does not make an encoded message a plain one. */
+		{ "Content-Type: multipart/mixed; boundary=b\n\n--b\nContent-Type: message/rfc822\n"
+		  "Content-Transfer-Encoding: quoted-printable\n\nSubject: a=3Db\n--b\nX: =x\n\ny\n--b--\n",
+		  NULL,
+		  "((\"message\" \"rfc822\" NIL NIL NIL \"quoted-printable\" 14 (NIL \"a=b\"" NO_ONE
+		  ") " TEXT_OF("0", "0") " 0)" TEXT_OF("1", "0") " \"mixed\")" },
 		{ "Content-Type: message/delivery-status\n\nx\n", NULL,
 		  "(\"message\" \"delivery-status\" NIL NIL NIL \"7bit\" 3)" },
 	};

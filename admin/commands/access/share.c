@@ -1,9 +1,13 @@
 /* admin/commands/access/share.c - commands for shared mailboxes (mailbox/acl.h). */
+#include "groupware/share.h"
+#include "admin/account_reading.h"
 #include "admin/command_table.h"
 #include "admin/remote/tasks.h"
 #include "admin/user_words.h"
 #include "lib/base/json_get.h"
 #include "mailbox/acl.h"
+#include "mailbox/collection.h"
+#include "mailbox/directory_state.h"
 #include "replicate/cluster/account_index.h"
 
 #include "lib/base/banned.h"
@@ -15,6 +19,7 @@
 struct sharing {
 	struct command_ctx *ctx;
 	struct directory *directory;
+	struct arena *arena;
 	char *owner;
 	struct view mailbox;
 	struct acl_person person;
@@ -37,6 +42,23 @@ static enum fail load_home(struct sharing *s, struct source *source, struct home
 	return f;
 }
 
+/* Clients give a collection a random name, so people know only its title. */
+static enum fail change_collection(struct sharing *s, struct failure *why)
+{
+	const struct groupware_access access = { view_str(s->owner), view_str(s->owner) };
+	struct groupware_account *a = NULL;
+	struct collection *c;
+	enum fail f = groupware_open(s->ctx->host, &access, &a, why);
+
+	if (f == FAIL_NONE)
+		f = command_find_collection(a, collection_is_calendar(s->mailbox), collection_leaf(s->mailbox), &c,
+					    why);
+	if (f == FAIL_NONE)
+		f = share_set_rights(c, &s->person, s->rights, &s->changed, why);
+	groupware_close(&a);
+	return f;
+}
+
 /* Sets *op to the op that this state needs, or to NULL if the rights are already correct. */
 static enum fail find_change(const struct sharing *s, const struct home *home, const struct guid *mailbox,
 			     struct op **op, struct failure *why)
@@ -51,8 +73,10 @@ static enum fail find_change(const struct sharing *s, const struct home *home, c
 		return fail_with(why, FAIL_REFUSED, "%s cannot share more: the limit on ACL entries is reached",
 				 user_word_address(s->ctx, s->owner).s);
 	h->rng->fill(h->rng, &seed, sizeof(seed));
-	*op = s->rights ? acl_op_grant(home, mailbox, &s->person, s->rights, clock_unix_s(h->clock))
-			: acl_op_revoke(mailbox, s->person.name, &seed);
+	if (s->rights == 0)
+		*op = acl_op_revoke(mailbox, s->person.name, &seed);
+	else
+		*op = acl_op_grant(home, mailbox, &s->person, s->rights, clock_unix_s(h->clock));
 	return FAIL_NONE;
 }
 
@@ -79,6 +103,20 @@ static enum fail change_once(struct sharing *s, bool *done, struct failure *why)
 	return f;
 }
 
+/* Finds a user or, for a collection, @DOMAIN. */
+static bool find_grantee(struct sharing *s, const struct command_args *args, struct directory_user *out)
+{
+	const struct view who = view_str(args->words[2]);
+	struct address domain;
+
+	if (!view_starts(who, VIEW("@")) || !mailbox_name_is_collection(view_str(args->words[1])))
+		return directory_user(s->directory, who, out);
+	if (directory_read_address(s->directory, who, s->arena, &domain, NULL) != FAIL_NONE)
+		return false;
+	*out = (struct directory_user){ .name = domain.whole };
+	return s->rights == 0 || directory_find(s->directory, DIRECTORY_DOMAINS, domain.domain);
+}
+
 /* Looks up the owner and the grantee.  False: see `why`. */
 static bool find_people(struct sharing *s, const struct command_args *args, struct failure *why)
 {
@@ -87,15 +125,21 @@ static bool find_people(struct sharing *s, const struct command_args *args, stru
 
 	if (!directory_user(s->directory, view_str(args->words[0]), &owner))
 		unknown = args->words[0];
-	else if (!directory_user(s->directory, view_str(args->words[2]), &person))
+	else if (!find_grantee(s, args, &person))
 		unknown = args->words[2];
-	if (unknown)
+	if (unknown && unknown[0] == '@')
+		(void)fail_with(
+			why, FAIL_NOTFOUND,
+			"there is no user %s; a calendar or an address book can be shared with a domain of this cluster",
+			unknown);
+	else if (unknown)
 		(void)fail_with(why, FAIL_NOTFOUND, "there is no user %s", unknown);
 	else if (view_equal(owner.name, person.name))
 		(void)fail_with(why, FAIL_REFUSED, "the owner of a mailbox always has all rights");
 	else
 		*s = (struct sharing){ .ctx = s->ctx,
 				       .directory = s->directory,
+				       .arena = s->arena,
 				       .owner = mem_str(owner.name),
 				       .mailbox = view_str(args->words[1]),
 				       .person = { person.name, person.created },
@@ -108,6 +152,8 @@ static enum fail change_all(struct sharing *s, struct failure *why)
 	enum fail f = FAIL_NONE;
 	bool done = false;
 
+	if (collection_name_check(s->mailbox, NULL) == FAIL_NONE)
+		return change_collection(s, why);
 	for (unsigned i = 0; i < TRIES && !done && f == FAIL_NONE; i++)
 		f = change_once(s, &done, why);
 	if (f != FAIL_NONE || done)
@@ -118,12 +164,14 @@ static enum fail change_all(struct sharing *s, struct failure *why)
 
 static int change(struct command_ctx *ctx, const struct command_args *args, unsigned rights)
 {
-	struct sharing s = { .ctx = ctx, .rights = rights };
+	struct arena arena;
+	struct sharing s = { .ctx = ctx, .arena = &arena, .rights = rights };
 	struct failure why;
 	bool done;
 
 	if (ctx->host->damage)
 		return command_failed(ctx, ctx->host->damage);
+	arena_init(&arena);
 	s.directory = ctx->host->directory(ctx->host);
 	done = find_people(&s, args, &why) && change_all(&s, &why) == FAIL_NONE;
 	if (done && rights == 0 && !s.changed)
@@ -132,6 +180,7 @@ static int change(struct command_ctx *ctx, const struct command_args *args, unsi
 			    user_word_address(ctx, s.owner).s, VIEW_FMT(directory_address(s.directory, s.person.name)),
 			    called());
 	mem_free(s.owner);
+	arena_finish(&arena);
 	directory_unref(&s.directory);
 	return done ? COMMAND_DONE : command_failed(ctx, &why);
 }
@@ -152,9 +201,7 @@ static int grant(struct command_ctx *ctx, const struct command_args *args, unsig
 	int code = change(ctx, args, rights);
 
 	if (code == COMMAND_DONE && !(rights & ACL_LOOKUP))
-		command_err(
-			ctx,
-			"note: without the right l, mail clients do not list the mailbox; to read it: --rights lrs\n");
+		command_err(ctx, "note: without the right l, clients do not list it; to read it: --rights lrs\n");
 	return code;
 }
 
@@ -182,7 +229,9 @@ COMMAND(share_add, "share add", HELP_ACCESS, HOLDER_OF_USER,
 	.details = "LETTERS are IMAP ACL rights: l (list), r (read), s (mark as seen), w (set other\n"
 		   "flags), i (insert), t (mark as deleted), e (expunge), k (create child\n"
 		   "mailboxes), x (delete or rename) and a (administer).  The default is lrs.\n"
-		   "Replaces WHO's previous rights on the mailbox.");
+		   "Replaces WHO's previous rights on the mailbox.  MAILBOX may be a calendar, such\n"
+		   "as /calendars/default, or an address book, such as /contacts/default; lr reads\n"
+		   "it, lrswite changes it, and WHO may be @DOMAIN.");
 
 static int run_share_remove(struct command_ctx *ctx, const struct command_args *args)
 {
@@ -222,7 +271,7 @@ static void put_grant(struct listing *l, const struct mailbox_info *info, const 
 
 static enum fail put_mailboxes(struct listing *l, struct home *home, struct source *source, struct failure *why)
 {
-	for (unsigned i = 0; acl_entries(home) > 0 && i < home_mailboxes(home); i++) {
+	for (unsigned i = 0; acl_entries(home) > 0 && i < home_mailboxes(home, WITH_COLLECTIONS); i++) {
 		struct mailbox *mailbox;
 		struct acl_grant grant;
 		enum fail f = home_mailbox(home, source, i, &mailbox, why);
@@ -232,7 +281,8 @@ static enum fail put_mailboxes(struct listing *l, struct home *home, struct sour
 		for (unsigned at = 0; acl_next(home, &mailbox_info(mailbox)->id, &at, &grant);) {
 			struct directory_user person;
 
-			if (directory_user(l->directory, grant.who, &person) && grant.since >= person.created)
+			if (view_starts(grant.who, VIEW("@")) ||
+			    (directory_user(l->directory, grant.who, &person) && grant.since >= person.created))
 				put_grant(l, mailbox_info(mailbox), &grant);
 		}
 	}

@@ -174,7 +174,7 @@ static enum fail report_user(struct survey *s, struct view user, struct failure 
 	if (!objstore_pin_ref(s->source.store, ref, PIN_REQUEST, &commit))
 		return FAIL_NONE;
 	f = home_load(&s->source, &commit, &h, why);
-	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(h); i++) {
+	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(h, WITH_COLLECTIONS); i++) {
 		struct mailbox *m;
 
 		f = home_mailbox(h, &s->source, i, &m, why);

@@ -75,7 +75,7 @@ static enum fail find_mailbox(struct home *h, struct source *s, struct view type
 
 	arena_init(&arena);
 	typed = typed_name(typed, &arena);
-	for (unsigned i = 0; f == FAIL_NOTFOUND && i < home_mailboxes(h); i++)
+	for (unsigned i = 0; f == FAIL_NOTFOUND && i < home_mailboxes(h, WITH_COLLECTIONS); i++)
 		if (view_equal_nocase(typed_name(home_mailbox_name(h, i), &arena), typed))
 			f = home_mailbox(h, s, i, out, why);
 	arena_finish(&arena);
@@ -91,7 +91,7 @@ static enum fail walk_mailboxes(struct fetching *f, const char *user, const char
 
 	if (result == FAIL_NONE && typed)
 		result = find_mailbox(h, &f->source, view_str(typed), &top, why);
-	for (unsigned i = 0; result == FAIL_NONE && i < home_mailboxes(h); i++) {
+	for (unsigned i = 0; result == FAIL_NONE && i < home_mailboxes(h, WITH_COLLECTIONS); i++) {
 		if (top && !is_below(home_mailbox_name(h, i), mailbox_info(top)->name))
 			continue;
 		result = home_mailbox(h, &f->source, i, &m, why);

@@ -190,7 +190,7 @@ static enum fail split_mailbox(struct split *s, struct mailbox *mailbox, struct 
 static enum fail split_state(struct split *s, struct home *h, struct failure *why)
 {
 	struct deleted_mailboxes *deleted = NULL;
-	const unsigned live = home_mailboxes(h);
+	const unsigned live = home_mailboxes(h, WITH_COLLECTIONS);
 	enum fail f = home_deleted(h, &s->source, &deleted, why);
 
 	for (unsigned i = 0; f == FAIL_NONE && i < live + deleted_mailboxes_count(deleted); i++) {

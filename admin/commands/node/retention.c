@@ -83,7 +83,7 @@ static enum fail count_account(struct census *c, struct home *h, struct failure 
 	c->home = h;
 	if (c->next->keep_deleted_s < c->now->keep_deleted_s)
 		f = count_deleted_mailboxes(c, h, why);
-	for (unsigned i = 0; i < home_mailboxes(h) && f == FAIL_NONE; i++) {
+	for (unsigned i = 0; i < home_mailboxes(h, WITH_COLLECTIONS) && f == FAIL_NONE; i++) {
 		struct mailbox *m;
 		int64_t after_s;
 

@@ -132,7 +132,7 @@ static int change_group(struct command_ctx *ctx, const struct command_args *args
 	struct failure why;
 	int code;
 
-	if (format_check_cluster(ctx->host, FORMAT_GROUPS, "a group's settings", &why) != FAIL_NONE ||
+	if (format_check_cluster(ctx->host, FORMAT_GROUPS, "configuring a group", &why) != FAIL_NONE ||
 	    directory_read_address(c->directory, view_str(args->words[0]), &c->arena, &c->name, &why) != FAIL_NONE)
 		return command_failed(ctx, &why);
 	if (c->name.local.len == 0 || view_find(c->name.local, 0, '*') < c->name.local.len)
@@ -202,11 +202,10 @@ void command_put_group(const struct directory *d, const struct record *alias, st
 void command_json_group(const struct directory *d, const struct record *alias, json_t *out)
 {
 	const struct view senders = group_is_closed(alias) ? record_value(alias, GROUP_SENDERS_KEY) : VIEW("anyone");
-	const struct view owner = owner_of(d, alias);
 
 	(void)json_object_update_new(out, json_pack("{s:o, s:b, s:o, s:b, s:o}", "full_name",
 						    json_make_text(record_value(alias, FULL_NAME_KEY)), "group",
 						    group_is_marked(alias) || directory_is_group(d, alias->name),
 						    "senders", json_make_text(senders), "list", group_is_list(alias),
-						    "owner", owner.len > 0 ? json_make_text(owner) : json_null()));
+						    "owner", json_make_optional(owner_of(d, alias))));
 }

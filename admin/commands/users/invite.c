@@ -3,8 +3,8 @@
 #include "admin/commands/access/browser.h"
 #include "admin/commands/users/groups.h"
 #include "admin/import/people.h"
+#include "admin/remote/ldap_accounts.h"
 #include "lib/base/array.h"
-#include "mailbox/account_ref.h"
 #include "mailbox/directory_batch.h"
 #include "mailbox/seal/seal.h"
 #include "mailbox/users/full_name.h"
@@ -25,8 +25,9 @@ struct inviting {
 	struct directory *draft;
 	struct directory_op *ops;
 	unsigned n_ops, room;
-	json_t *people; /* by address, in the order of the list */
-	json_t *groups; /* the set of those that were named */
+	json_t *people;  /* by address, in the order of the list */
+	json_t *groups;  /* the set of those that were named */
+	json_t *removed; /* for remote_find_left_mail */
 	struct buf notes;
 	struct arena arena; /* holds the strings of the ops */
 };
@@ -40,17 +41,20 @@ static enum fail add_op(struct inviting *v, struct directory_op op, struct failu
 
 static enum fail check_new_user(struct inviting *v, const struct directory_user *user, struct failure *why)
 {
+	enum fail f;
+
 	if (view_starts(user->address, VIEW("*@")))
 		return fail_with(why, FAIL_REFUSED, "%.*s cannot be a user", VIEW_FMT(user->address));
 	if (seal_is_default(v->draft, user->name))
 		return fail_with(why, FAIL_REFUSED,
 				 "the domain seals its new users, so add them with a password: %s user add", called());
-	if (account_is_stored(v->ctx->host->store, user->name))
+	f = remote_find_left_mail(v->ctx, user, &v->removed, why);
+	if (f == FAIL_NONE)
 		return fail_with(
 			why, FAIL_EXISTS,
 			"a removed user has left mail under %.*s; to restore that user: %s user add, or to erase the mail: %s user remove --with-mail",
 			VIEW_FMT(user->address), called(), called());
-	return FAIL_NONE;
+	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
 }
 
 static enum fail add_link(struct inviting *v, struct view key, json_t *shown, struct failure *why)
@@ -227,6 +231,7 @@ static int invite(struct command_ctx *ctx, const struct command_args *args, cons
 	arena_finish(&v.arena);
 	json_decref(v.people);
 	json_decref(v.groups);
+	json_decref(v.removed);
 	mem_free(v.ops);
 	directory_unref(&v.draft);
 	return code;
@@ -245,7 +250,7 @@ COMMAND(user_invite, "user invite", HELP_USERS, NO_HOLDER,
 	.run = run_user_invite, .words = "USER", .least = 1, .most = 1,
 	.options = TAKES(OPTION_FULL_NAME, OPTION_GROUPS, OPTION_YES, OPTION_JSON),
 	.users = USERS_NEW,
-	.web = { WEB_ADMINS, .changes = true },
+	.web = { WEB_ADMINS, .changes = true, .is_slow = true },
 	.summary = "create a user who chooses their own password",
 	.details = "Prints a one-time link, which is valid for a week.  Missing groups are created.\n"
 		   "With --yes, a user who has not chosen a password yet gets a new link.");
@@ -268,7 +273,7 @@ COMMAND(user_import, "user import", HELP_USERS, NO_HOLDER,
 	.run = run_user_import, .words = "[FILE]", .most = 1,
 	.options = TAKES(OPTION_JSON),
 	.cli = CLI_LIST,
-	.web = { WEB_ADMINS, .changes = true },
+	.web = { WEB_ADMINS, .changes = true, .is_slow = true },
 	.summary = "invite the people of a list or spreadsheet",
 	.details = "Without FILE, reads standard input.  Each line has an address and a name, unless\n"
 		   "a heading names the columns: address, name, first name, last name, groups.\n"

@@ -1,9 +1,9 @@
-/* admin/commands/users/shared_mailbox.c - `shared-mailbox add`, `set` and `list`. */
+/* admin/commands/users/shared_mailbox.c - `shared-mailbox add`, `set` and `list`; `room add` and `list`. */
 #include "mailbox/users/shared_mailbox.h"
 #include "admin/command_table.h"
 #include "admin/commands/users/forward_notes.h"
+#include "admin/remote/ldap_accounts.h"
 #include "lib/base/array.h"
-#include "mailbox/account_ref.h"
 #include "mailbox/directory_batch.h"
 #include "mailbox/seal/seal.h"
 #include "mailbox/users/delegates.h"
@@ -41,26 +41,40 @@ static enum fail find_existing(struct mailbox_edit *e, struct failure *why)
 			 address, called());
 }
 
+static enum fail check_never_sealed(const struct mailbox_edit *e, struct failure *why)
+{
+	struct node_host *h = e->ctx->host;
+	struct directory *d = h->directory(h);
+	struct node_host_source source;
+	struct home *home = NULL;
+	enum fail f = home_load_user(node_host_source(&source, h), e->mailbox.name, &home, why);
+	bool is_sealed = home && home_was_ever_sealed(home);
+
+	if (f == FAIL_NONE && !home)
+		f = remote_ldap_accounts.ask_sealed(h, d, e->mailbox.name, &is_sealed, why);
+	if (f == FAIL_NONE && is_sealed)
+		f = fail_with(why, FAIL_REFUSED, "the mail of %.*s has been sealed, so it cannot be a shared mailbox",
+			      VIEW_FMT(e->mailbox.address));
+	home_unref(&home);
+	directory_unref(&d);
+	return f;
+}
+
 /* A new user gets the mail that a removed one has left, and the members would read it. */
 static enum fail check_left_mail(const struct mailbox_edit *e, struct failure *why)
 {
-	struct node_host_source source;
-	struct home *home = NULL;
-	enum fail f;
+	json_t *answers = NULL;
+	const enum fail f = remote_find_left_mail(e->ctx, &e->mailbox, &answers, why);
 
-	if (!account_is_stored(e->ctx->host->store, e->mailbox.name))
-		return FAIL_NONE;
+	json_decref(answers);
+	if (f != FAIL_NONE)
+		return f == FAIL_NOTFOUND || e->args->given[OPTION_YES] ? FAIL_NONE : f;
 	if (!e->args->given[OPTION_YES])
 		return fail_with(why, FAIL_EXISTS,
 				 "a removed user has left mail under %.*s; to let the members read it, repeat this "
 				 "with --yes, or to erase it: %s user remove --with-mail",
 				 VIEW_FMT(e->mailbox.address), called());
-	f = home_load_user(node_host_source(&source, e->ctx->host), e->mailbox.name, &home, why);
-	if (f == FAIL_NONE && home && home_was_ever_sealed(home))
-		f = fail_with(why, FAIL_REFUSED, "the mail of %.*s has been sealed, so it cannot be a shared mailbox",
-			      VIEW_FMT(e->mailbox.address));
-	home_unref(&home);
-	return f;
+	return check_never_sealed(e, why);
 }
 
 static enum fail refuse_taken_address(const struct directory *d, const struct directory_user *user, struct failure *why)
@@ -73,11 +87,11 @@ static enum fail refuse_taken_address(const struct directory *d, const struct di
 			 VIEW_FMT(user->address), called());
 }
 
-static enum fail create_new(struct mailbox_edit *e, struct failure *why)
+static enum fail create_marked(struct mailbox_edit *e, bool is_room, struct failure *why)
 {
-	static const struct directory_line mark = { SHARED_MAILBOX_KEY, VIEW("yes") };
-	const struct directory_op op = { DIRECTORY_USER_ADD, view_str(e->args->words[0]), .lines = &mark,
-					 .n_lines = 1 };
+	static const struct directory_line marks[] = { { SHARED_MAILBOX_KEY, VIEW("yes") }, { ROOM_KEY, VIEW("yes") } };
+	const struct directory_op op = { DIRECTORY_USER_ADD, view_str(e->args->words[0]), .lines = marks,
+					 .n_lines = is_room ? 2 : 1 };
 	enum fail f;
 
 	if (directory_user_by_address(e->directory, op.name, &e->mailbox))
@@ -91,6 +105,16 @@ static enum fail create_new(struct mailbox_edit *e, struct failure *why)
 	if (f == FAIL_NONE && seal_is_default(e->directory, e->mailbox.name))
 		command_err(e->ctx, "note: the domain seals its new users, but a shared mailbox is not sealed\n");
 	return f == FAIL_NONE ? check_left_mail(e, why) : f;
+}
+
+static enum fail create_new(struct mailbox_edit *e, struct failure *why)
+{
+	return create_marked(e, false, why);
+}
+
+static enum fail create_room(struct mailbox_edit *e, struct failure *why)
+{
+	return create_marked(e, true, why);
 }
 
 /* Its name and members. -------------------------------------------------------------------------------------------- */
@@ -188,7 +212,7 @@ static int run_shared_mailbox_add(struct command_ctx *ctx, const struct command_
 COMMAND(shared_mailbox_add, "shared-mailbox add", HELP_ACCESS, NO_HOLDER,
 	.run = run_shared_mailbox_add, .words = "ADDRESS", .least = 1, .most = 1,
 	.options = TAKES(OPTION_FULL_NAME, OPTION_MEMBERS, OPTION_YES),
-	.web = { WEB_ADMINS, .changes = true },
+	.web = { WEB_ADMINS, .changes = true, .is_slow = true },
 	.summary = "create a mailbox for a team",
 	.details = "It has no login.  Its members open it beside their own mail, and send as it.\n"
 		   "With --yes, it takes over the mail of a removed user with that address.\n"
@@ -207,6 +231,20 @@ COMMAND(shared_mailbox_set, "shared-mailbox set", HELP_ACCESS, NO_HOLDER,
 	.web = { WEB_ADMINS, .changes = true },
 	.summary = "change a shared mailbox's name or members",
 	.details = "A removed member loses access at once, also in open sessions.");
+
+static int run_room_add(struct command_ctx *ctx, const struct command_args *args)
+{
+	return edit_mailbox(ctx, args, create_room);
+}
+
+COMMAND(room_add, "room add", HELP_ACCESS, NO_HOLDER,
+	.run = run_room_add, .words = "ADDRESS", .least = 1, .most = 1,
+	.options = TAKES(OPTION_FULL_NAME, OPTION_MEMBERS, OPTION_YES),
+	.web = { WEB_ADMINS, .changes = true, .is_slow = true },
+	.summary = "create a room that meetings can book",
+	.details = "It answers invitations from its own domain, and accepts them while it is free.\n"
+		   "It is a shared mailbox, whose members can edit its calendar.\n"
+		   "`shared-mailbox set` changes it, and `user remove` removes it.");
 
 /* Listing. --------------------------------------------------------------------------------------------------------- */
 
@@ -246,3 +284,20 @@ COMMAND(shared_mailbox_list, "shared-mailbox list", HELP_ACCESS, NO_HOLDER,
 	.options = TAKES(OPTION_JSON),
 	.web = { WEB_ADMINS },
 	.summary = "list shared mailboxes and their members");
+
+static void put_room(const struct directory *d, const struct record *user, json_t *array, struct buf *text)
+{
+	if (user_is_room(user))
+		put_mailbox(d, user, array, text);
+}
+
+static int run_room_list(struct command_ctx *ctx, const struct command_args *args)
+{
+	return command_list_users(ctx, args, put_room);
+}
+
+COMMAND(room_list, "room list", HELP_ACCESS, NO_HOLDER,
+	.run = run_room_list,
+	.options = TAKES(OPTION_JSON),
+	.web = { WEB_ADMINS },
+	.summary = "list rooms and their members");

@@ -120,12 +120,45 @@ static void the_domain_explains_itself(void **state)
 	assert_string_equal(why, "");
 }
 
+static void ask_and_count(void *queries, struct view name, enum dns_type type, struct arena *arena,
+			  struct dns_answer *out)
+{
+	static const struct dns_fact facts[] = {
+		{ "names.example", DNS_TXT, "v=spf1 exists:%{p}.%{p}.%{p}.no.example exists:%{p}.yes.example -all" },
+		{ "9.2.0.192.in-addr.arpa", DNS_PTR, "host.example" },
+		{ "host.example", DNS_A, "192.0.2.9" },
+		{ "host.example.yes.example", DNS_A, "127.0.0.2" },
+		{ NULL },
+	};
+
+	++*(unsigned *)queries;
+	dns_facts_ask((void *)facts, name, type, arena, out);
+}
+
+static void the_validated_name_is_looked_up_once(void **state)
+{
+	const struct spf_client client = { .address = VIEW("\xc0\x00\x02\x09"),
+					   .helo = VIEW("host.example"),
+					   .sender = VIEW("ada@names.example") };
+	unsigned queries = 0;
+	struct view explanation;
+	struct arena arena;
+
+	(void)state;
+	arena_init(&arena);
+	assert_int_equal(spf_check(&(struct dns_source){ ask_and_count, &queries }, &client, &arena, &explanation),
+			 VERDICT_PASS);
+	assert_int_equal(queries, 5); /* the record, PTR and A, and two terms */
+	arena_finish(&arena);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(records_are_judged),
 		cmocka_unit_test(without_a_sender_the_client_is_asked_about),
 		cmocka_unit_test(the_domain_explains_itself),
+		cmocka_unit_test(the_validated_name_is_looked_up_once),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

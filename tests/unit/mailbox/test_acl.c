@@ -280,7 +280,7 @@ static void others_see_what_is_shared_and_an_empty_inbox(void **state)
 	grant(t, NORTH, "Sent", ACL_READ);
 	assert_int_equal(acl_account_view(t->nodes[NORTH], &t->memory.source, &bob, ACL_READ, &empty, &view, NULL),
 			 FAIL_NONE);
-	assert_int_equal(home_mailboxes(view), 2);
+	assert_int_equal(home_mailboxes(view, ONLY_MAIL), 2);
 	assert_true(view_equal(home_mailbox_name(view, 0), VIEW("INBOX")));
 	assert_true(view_equal(home_mailbox_name(view, 1), VIEW("Sent")));
 	assert_int_equal(home_mailbox(view, &t->memory.source, 0, &inbox, NULL), FAIL_NONE);

@@ -622,7 +622,7 @@ static void all_mail_of_a_user_can_go(void **state)
 	heal(t);
 	for (unsigned i = 0; i < NODES; i++) {
 		assert_box(t, i, "INBOX", "", "");
-		assert_int_equal(home_mailboxes(t->nodes[i]), 6);
+		assert_int_equal(home_mailboxes(t->nodes[i], ONLY_MAIL), 6);
 		assert_false(purge(t, i, NULL, 0));
 	}
 }

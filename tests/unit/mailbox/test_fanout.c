@@ -120,7 +120,7 @@ static void assert_canonical(struct merge_test *t, struct home *h, const struct 
 	assert_int_equal(home_load_after(&t->memory.source, home_commit(h), known, &read, &t->why), FAIL_NONE);
 	assert_int_equal(read->entry_shards.top != NULL, divided);
 	assert_int_equal(read->line_shards.top != NULL, divided);
-	for (unsigned i = 0; i < home_mailboxes(h); i++)
+	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL); i++)
 		assert_true(view_equal(home_mailbox_name(read, i), home_mailbox_name(h, i)));
 	fanout_finish(&read->entry_shards);
 	fanout_finish(&read->line_shards);
@@ -161,7 +161,7 @@ static void format_3_stays_plain_until_it_is_merged_with_format_4(void **state)
 	set_folders(t, 0, 0, 10, false);
 	set_folders(t, 1, 200, 230, true);
 	hear(t, 0, 1);
-	assert_int_equal(home_mailboxes(t->nodes[0]), 6 + 220);
+	assert_int_equal(home_mailboxes(t->nodes[0], ONLY_MAIL), 6 + 220);
 	assert_int_equal(home_subscriptions(t->nodes[0]), 6 + 220);
 	assert_canonical(t, t->nodes[0], t->nodes[1], true);
 }
@@ -222,7 +222,7 @@ static void a_load_asks_for_many_missing_shards_at_once(void **state)
 	for (; (f = home_load(&t->memory.source, home_commit(t->nodes[0]), &read, &t->why)) == FAIL_AGAIN; rounds++)
 		t->memory.source.n_missing = 0;
 	assert_int_equal(f, FAIL_NONE);
-	assert_int_equal(home_mailboxes(read), 706);
+	assert_int_equal(home_mailboxes(read, ONLY_MAIL), 706);
 	assert_in_range(rounds, 1, 10);
 	home_unref(&read);
 }
@@ -257,7 +257,7 @@ static void a_shard_in_the_wrong_place_is_damage(void **state)
 	memcpy(root.at + 10, root.at + 40, OID_LEN); /* ".%0" gets the tree of ".%1" */
 	assert_int_equal(load_with_root(t, buf_view(&root), &read), FAIL_CORRUPT);
 	assert_int_equal(load_with_root(t, view_from(buf_view(&root), 30), &read), FAIL_NONE); /* as salvaged */
-	assert_in_range(home_mailboxes(read), 100, 155);
+	assert_in_range(home_mailboxes(read, ONLY_MAIL), 100, 155);
 	home_unref(&read);
 	buf_finish(&root);
 }

@@ -29,8 +29,8 @@ static void assert_order(struct box_test *t)
 	struct home *stored = NULL;
 
 	assert_int_equal(home_load(&t->source, home_commit(t->home), &stored, NULL), FAIL_NONE);
-	assert_int_equal(home_mailboxes(stored), home_mailboxes(t->home));
-	for (unsigned i = 0; i < home_mailboxes(stored); i++)
+	assert_int_equal(home_mailboxes(stored, ONLY_MAIL), home_mailboxes(t->home, ONLY_MAIL));
+	for (unsigned i = 0; i < home_mailboxes(stored, ONLY_MAIL); i++)
 		assert_true(view_equal(home_mailbox_name(stored, i), home_mailbox_name(t->home, i)));
 	home_unref(&stored);
 }
@@ -43,7 +43,7 @@ static void a_batch_is_one_commit_and_gives_each_mailbox_its_own_id(void **state
 	create_many(t);
 	assert_int_equal(home_clock(t->home), 1);
 	reload(t);
-	assert_int_equal(home_mailboxes(t->home), MANY + 3);
+	assert_int_equal(home_mailboxes(t->home, ONLY_MAIL), MANY + 3);
 	assert_int_equal(home_subscriptions(t->home), MANY);
 	for (unsigned i = 0; i < MANY + 3; i++)
 		assert_int_equal(home_mailbox(t->home, &t->source, i, &m, NULL), FAIL_NONE);
@@ -146,8 +146,8 @@ static void loading_the_next_state_reads_only_what_changed(void **state)
 	assert_int_equal(append(t, VIEW("d1"), 0, NULL, "text"), FAIL_NONE);
 	assert_int_equal(named(t, OP_DELETE, VIEW("d0"), VIEW_NONE), FAIL_NONE);
 	assert_int_equal(home_load_after(&counted.source, home_commit(t->home), was, &next, NULL), FAIL_NONE);
-	assert_int_equal(home_mailboxes(next), MANY + 2);
-	for (unsigned i = 0; i < home_mailboxes(next); i++) {
+	assert_int_equal(home_mailboxes(next, ONLY_MAIL), MANY + 2);
+	for (unsigned i = 0; i < home_mailboxes(next, ONLY_MAIL); i++) {
 		struct mailbox *m;
 
 		assert_int_equal(home_mailbox(next, &counted.source, i, &m, NULL), FAIL_NONE);

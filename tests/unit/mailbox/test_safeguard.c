@@ -660,6 +660,31 @@ static void queued_mail_returns_if_it_vanishes_before_its_time(void **state)
 	assert_false(oid_equal(&lost, &returned)); /* it has a new origin */
 }
 
+static void queued_mail_of_a_sealed_user_returns_as_transient(void **state)
+{
+	struct checking *c = *state;
+	struct home *past = home_ref(c->t->home);
+	const struct oid id = object_id(OBJECT_BLOB, VIEW("plaintext"));
+	struct table_records listed = { 0 };
+
+	run(c, op_create_record(VIEW(".transient"), view_str(oid_hex(&id).s), VIEW("+queued 1732287159\n")), false);
+	change_entry(c, "0sealed", "+until 1732373559\n", "plaintext");
+	change_entry(c, "0plain", "+until 1732373559\n", "of a plain user");
+	roll_back_to(c, past);
+	for (unsigned i = 0; i < 3; i++)
+		assert_int_equal(append(c->t, PLANS, 0, NULL, "another"), FAIL_NONE);
+	c->is_full_member = true;
+	c->by.run.id = 1;
+	assert_retains(c, 0);
+	assert_int_equal(c->report.returned, 2);
+	assert_int_equal(home_read_table(c->t->home, &c->t->source, VIEW(".transient"), &listed, NULL), FAIL_NONE);
+	assert_int_equal(listed.n, 1);
+	assert_true(view_equal(listed.at[0]->name, view_str(oid_hex(&id).s)));
+	assert_true(view_equal(record_value(listed.at[0], "queued"), VIEW("1732287159")));
+	assert_false(stamp_is_seen(home_seen(c->was), record_origin(listed.at[0]))); /* so no merge drops it again */
+	table_records_finish(&listed);
+}
+
 /* Here the server has the branch after the rollback, and the peer the lost one. */
 static void a_rolled_back_node_keeps_its_new_mail_and_not_what_was_deleted_long_ago(void **state)
 {
@@ -709,6 +734,7 @@ int main(void)
 		CLAIM(a_removal_keeps_its_trace_whatever_the_retention),
 		CLAIM(a_rolled_back_node_keeps_its_new_mail_and_not_what_was_deleted_long_ago),
 		CLAIM(queued_mail_returns_if_it_vanishes_before_its_time),
+		CLAIM(queued_mail_of_a_sealed_user_returns_as_transient),
 		CLAIM(a_real_successor_contradicts_nothing),
 		CLAIM(a_full_member_may_remove_mail_with_any_trace),
 		CLAIM(a_full_member_may_lack_mail_whose_trace_can_have_expired),

@@ -1,8 +1,8 @@
 /* Autoconfiguration responses for mail clients, and parsing of their XML requests. */
 #include "tests/unit/unit.h"
 
+#include "lib/xml/xml.h"
 #include "node/http/autoconfig.h"
-#include "node/http/xml.h"
 
 #include "lib/base/banned.h"
 
@@ -14,7 +14,8 @@ static void an_address_is_found_in_plain_xml(void **state)
 		{ "<?xml version=\"1.0\"?>\r\n<Autodiscover xmlns=\"x\"><Request><EMailAddress>a@b.example</EMailAddress>"
 		  "</Request></Autodiscover>",
 		  "a@b.example" },
-		{ "<a:EMailAddress\n x='1'>o&apos;hara&amp;co@b.example</a:EMailAddress >", "o'hara&co@b.example" },
+		{ "<a:EMailAddress\n xmlns:a='x'>o&apos;hara&amp;co@b.example</a:EMailAddress >",
+		  "o'hara&co@b.example" },
 		{ "<!-- <EMailAddress>no</EMailAddress> --><EMailAddress>a</EMailAddress>", "a" },
 		{ "<EMailAddress></EMailAddress>", "" },
 		{ "<!DOCTYPE a [<!ENTITY x \"y\">]><EMailAddress>&x;</EMailAddress>", NULL },
@@ -29,17 +30,20 @@ static void an_address_is_found_in_plain_xml(void **state)
 		{ "<EMailAddresses>a</EMailAddresses>", NULL },
 		{ "", NULL },
 	};
-	struct buf out;
+	struct arena arena;
 
 	(void)state;
-	buf_init(&out, 256);
+	arena_init(&arena);
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		buf_clear(&out);
-		if (xml_find_text(view_str(cases[i].document), "EMailAddress", &out) != (cases[i].text != NULL) ||
-		    (cases[i].text && !view_equal(buf_view(&out), view_str(cases[i].text))))
-			fail_msg("%s: %.*s", cases[i].document, VIEW_FMT(buf_view(&out)));
+		const struct xml_element *root;
+		struct view found = VIEW_NONE;
+
+		if (xml_read(view_str(cases[i].document), &arena, &root, NULL) == FAIL_NONE)
+			found = xml_trimmed(xml_find(root, "EMailAddress"));
+		if (!view_equal(found, view_str(cases[i].text ? cases[i].text : "")))
+			fail_msg("%s: %.*s", cases[i].document, VIEW_FMT(found));
 	}
-	buf_finish(&out);
+	arena_finish(&arena);
 }
 
 static void text_stays_text(void **state)
@@ -48,8 +52,8 @@ static void text_stays_text(void **state)
 
 	(void)state;
 	buf_init(&out, 256);
-	xml_put_text(&out, VIEW("<a href=\"x\">&'\x01\xff\xc3\xa9\xef\xbf\xbf"));
-	assert_true(view_equal(buf_view(&out), VIEW("&lt;a href=&quot;x&quot;&gt;&amp;&apos;??\xc3\xa9?")));
+	xml_put_text(&out, VIEW("<a href=\"x\">&'\r\x01\xff\xc3\xa9\xef\xbf\xbf"));
+	assert_true(view_equal(buf_view(&out), VIEW("&lt;a href=&quot;x&quot;&gt;&amp;&apos;&#13;??\xc3\xa9?")));
 	buf_finish(&out);
 }
 

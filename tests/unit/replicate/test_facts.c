@@ -197,6 +197,30 @@ static void counts_of_all_nodes_add_up(void **state)
 	facts_destroy(&g);
 }
 
+static void a_limited_node_is_not_told_who_reads_mail_where(void **state)
+{
+	const struct facts_peer laptop = { .id = west, .is_limited = true };
+	struct facts *f = facts_create(), *server = facts_create(), *limited = facts_create();
+	struct facts_told to_server = { { 0 } }, to_laptop = { { 0 } };
+	const struct view reader = VIEW("lhash-ada"), wrong_passwords = VIEW("\1network");
+	struct buf frame;
+
+	(void)state;
+	(void)facts_count(f, &north, reader, 1, NOW + 100, NOW);
+	(void)facts_count(f, &north, wrong_passwords, 1, NOW + 100, NOW);
+	buf_init(&frame, FACTS_FRAME_MAX);
+	assert_true(facts_tell(f, laptop, &to_laptop, NOW, &frame));
+	assert_true(facts_take(limited, full(&north), buf_view(&frame), NOW));
+	assert_int_equal(facts_count(limited, &west, reader, 0, 0, NOW), 0);
+	assert_int_equal(facts_count(limited, &west, wrong_passwords, 0, 0, NOW), 1);
+	(void)tell(f, &north, server, &south, &to_server);
+	assert_int_equal(facts_count(server, &south, reader, 0, 0, NOW), 1);
+	buf_finish(&frame);
+	facts_destroy(&f);
+	facts_destroy(&server);
+	facts_destroy(&limited);
+}
+
 static void what_cannot_be_read_is_refused(void **state)
 {
 	struct facts *f = facts_create(), *g = facts_create();
@@ -229,6 +253,7 @@ int main(void)
 		cmocka_unit_test(a_peer_is_told_each_change_once),
 		cmocka_unit_test(who_comes_later_hears_all),
 		cmocka_unit_test(counts_of_all_nodes_add_up),
+		cmocka_unit_test(a_limited_node_is_not_told_who_reads_mail_where),
 		cmocka_unit_test(what_cannot_be_read_is_refused),
 		cmocka_unit_test(a_restarted_node_gets_its_own_facts_back),
 	};

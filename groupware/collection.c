@@ -1,0 +1,107 @@
+#include "groupware/collection.h"
+
+#include "groupware/account.h"
+#include "groupware/subscription.h"
+
+#include "lib/base/banned.h"
+
+enum fail collection_mailbox(struct collection *c, struct mailbox **out, struct failure *why)
+{
+	const enum fail f = home_find_any(c->account->home, c->account->source, c->name, out, why);
+
+	if (f != FAIL_NOTFOUND || !collection_is_default(c->name))
+		return f;
+	*out = NULL;
+	return FAIL_NONE;
+}
+
+static unsigned granted_rights(const struct groupware_account *a, const struct mailbox *m)
+{
+	struct directory_user user;
+	struct view domain;
+
+	if (!m || !directory_user(a->directory, a->user, &user))
+		return 0;
+	domain = user.address;
+	while (view_find(domain, 0, '@') < domain.len)
+		(void)view_cut(&domain, '@');
+	return acl_collection_rights(a->home, &mailbox_info(m)->id, &(struct acl_person){ user.name, user.created },
+				     domain);
+}
+
+enum fail collection_find(struct groupware_account *a, struct view name, struct collection **out, struct failure *why)
+{
+	struct collection c = { .account = a, .name = name, .is_calendar = collection_is_calendar(name) };
+	struct mailbox *m = NULL;
+	const enum fail f = mailbox_name_is_collection(name) ? collection_mailbox(&c, &m, why) : FAIL_NOTFOUND;
+
+	if (f != FAIL_NONE && f != FAIL_NOTFOUND)
+		return f;
+	c.rights = a->is_guest ? granted_rights(a, m) : ACL_ALL;
+	if (a->user.len > 0 && collection_is_subscription(name))
+		c.rights &= ~RIGHTS_TO_WRITE;
+	if (f == FAIL_NOTFOUND || !acl_has(c.rights, RIGHTS_TO_READ))
+		return fail_with(why, FAIL_NOTFOUND, "there is no such %s",
+				 c.is_calendar ? "calendar" : "address book");
+	c.name = arena_copy(&a->arena, name);
+	*out = memcpy(arena_room(&a->arena, sizeof(c)), &c, sizeof(c));
+	return FAIL_NONE;
+}
+
+static enum fail append(struct groupware_account *a, struct view name, struct collection ***end, struct failure *why)
+{
+	const enum fail f = collection_find(a, name, *end, why);
+
+	if (**end)
+		*end = &(**end)->next;
+	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
+}
+
+static enum fail append_kind(struct groupware_account *a, struct view first, struct collection ***end,
+			     struct failure *why)
+{
+	enum fail f = append(a, first, end, why);
+
+	for (unsigned i = home_mailboxes(a->home, ONLY_MAIL);
+	     i < home_mailboxes(a->home, WITH_COLLECTIONS) && f == FAIL_NONE; i++) {
+		const struct view name = home_mailbox_name(a->home, i);
+
+		if (collection_is_calendar(name) == collection_is_calendar(first) && !view_equal(name, first))
+			f = append(a, name, end, why);
+	}
+	return f;
+}
+
+enum fail collection_list(struct groupware_account *a, struct collection **first, struct failure *why)
+{
+	struct collection *all = NULL, **end = &all;
+	enum fail f = append_kind(a, VIEW(CALENDARS_PREFIX COLLECTION_DEFAULT), &end, why);
+
+	if (f == FAIL_NONE)
+		f = append_kind(a, VIEW(CONTACTS_PREFIX COLLECTION_DEFAULT), &end, why);
+	if (f == FAIL_NONE)
+		*first = all;
+	return f;
+}
+
+enum fail collection_create(struct groupware_account *a, struct view name, struct collection_properties properties,
+			    struct collection **out, struct failure *why)
+{
+	struct op *op;
+	enum fail f;
+
+	if (a->is_guest)
+		return account_deny(a, "only the owner can create calendars and address books", why);
+	if (collection_name_check(name, why) != FAIL_NONE || subscription_check(a, name, properties, why) != FAIL_NONE)
+		return FAIL_REFUSED;
+	if (collection_is_default(name))
+		return fail_with(why, FAIL_EXISTS, "the collection already exists");
+	op = op_create_replace(name, COLLECTION_CREATE);
+	f = properties_add_first(a, properties, op, why);
+	if (f != FAIL_NONE) {
+		op_unref(&op);
+		return f;
+	}
+	f = groupware_apply(a, op, why);
+	return f == FAIL_NONE && out ? collection_find(a, name, out, why) : f;
+}

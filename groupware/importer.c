@@ -1,0 +1,347 @@
+#include "groupware/importer.h"
+
+#include <stdlib.h>
+
+#include "ical/files.h"
+#include "lib/base/array.h"
+
+#include "lib/base/banned.h"
+
+#define TRIES_MAX 10u /* of a batch, while other nodes change its resources */
+
+/* Which copy is newer. --------------------------------------------------------------------------------------------- */
+
+/* vCard also writes "2027-01-04T09:00:00.5Z". */
+static int64_t time_of(struct view value)
+{
+	uint8_t plain[sizeof("20270104T090000") - 1];
+	struct ical_time t;
+	size_t len = 0;
+
+	for (size_t i = 0; i < value.len && len < sizeof(plain); i++)
+		if (value.at[i] != '-' && value.at[i] != ':')
+			plain[len++] = value.at[i];
+	return ical_time_parse(view_of(plain, len), &t) ? t.wall : ICAL_TIME_MIN;
+}
+
+/* ICAL_TIME_MIN: it does not say. */
+static int64_t last_modified(const struct ical_resource *r)
+{
+	int64_t last = time_of(ical_value(r->root, "REV"));
+
+	ICAL_EACH_INSTANCE(c, r->root) {
+		const int64_t time = time_of(ical_value(c, "LAST-MODIFIED"));
+
+		last = time > last ? time : last;
+	}
+	return last;
+}
+
+/* Some clients drop the time when they edit; then that of the edit counts. */
+static bool is_newer(const struct ical_resource *r, const struct version *stored)
+{
+	const uint32_t sequence = ical_sequence(ical_main(r->root)),
+		       here = ical_sequence(ical_main(stored->resource.root));
+	const int64_t stated = last_modified(&stored->resource);
+
+	if (sequence != here)
+		return sequence > here;
+	return last_modified(r) > (stated != ICAL_TIME_MIN ? stated : version_stamp_time(version_newest_stamp(stored)));
+}
+
+static struct view without_stamps(const struct ical_component *root, struct arena *arena)
+{
+	struct ical_component *copy = ical_copy(root, arena);
+
+	ICAL_EACH_INSTANCE(c, copy)
+		ical_remove(c, "DTSTAMP");
+	return ical_write(copy, arena);
+}
+
+/* Many feeds give each event the time of the request as its DTSTAMP. */
+static bool differs(const struct ical_resource *r, const struct version *stored, struct arena *arena)
+{
+	return !view_equal(without_stamps(r->root, arena), without_stamps(stored->resource.root, arena));
+}
+
+/* Batches. --------------------------------------------------------------------------------------------------------- */
+
+/* One attempt to store the batch. */
+struct batch_attempt {
+	const struct import_destination *to;
+	struct collection *target, *others; /* `others` may include the target */
+	struct collection_properties properties;
+	struct resource_edit *edits;
+	size_t n_edits;
+	struct import_tally tally;
+};
+
+static void refuse(struct batch_attempt *b, const struct ical_resource *r, const char *cause)
+{
+	b->to->refuse(b->to->ctx, ical_title(r->root, &b->target->account->arena), cause);
+	b->tally.missing++;
+}
+
+/* The user may have moved it since an earlier import. */
+static enum fail find_stored(struct batch_attempt *b, struct view uid, struct collection **in, struct resource *out,
+			     struct failure *why)
+{
+	enum fail f = resource_find_uid(b->target, uid, out, why);
+
+	*in = b->target;
+	for (struct collection *c = b->others; c && f == FAIL_NOTFOUND; c = c->next)
+		if (c->is_calendar == b->target->is_calendar && collection_has_originals(c->name)) {
+			f = resource_find_uid(c, uid, out, why);
+			*in = c;
+		}
+	return f;
+}
+
+static enum fail plan_update(struct batch_attempt *b, struct collection *in, struct resource_edit edit,
+			     struct failure *why)
+{
+	struct version stored;
+	struct arena arena;
+	bool is_due;
+	enum fail f;
+
+	arena_init(&arena);
+	f = resource_read(in, edit.before, &arena, &stored, why);
+	is_due = f == FAIL_NONE &&
+		 (b->to->mode == IMPORT_MIRROR ? differs(edit.after, &stored, &arena) : is_newer(edit.after, &stored));
+	arena_finish(&arena);
+	if (!is_due) {
+		b->tally.kept++;
+		return f;
+	}
+	edit.name = edit.before->name;
+	if (in == b->target) {
+		b->edits[b->n_edits++] = edit;
+		return FAIL_NONE;
+	}
+	b->tally.updated++;
+	return edit_resource(in, &edit, why);
+}
+
+static enum fail plan_edit(struct batch_attempt *b, const struct ical_resource *r, struct failure *why)
+{
+	struct arena *arena = &b->target->account->arena;
+	struct resource *before = arena_room(arena, sizeof(*before));
+	struct collection *in;
+	const enum fail f = find_stored(b, r->uid, &in, before, why);
+
+	if (f == FAIL_NONE)
+		return plan_update(b, in, (struct resource_edit){ .before = before, .after = r, .is_silent = true },
+				   why);
+	if (f != FAIL_NOTFOUND)
+		return f;
+	if (collection_takes(b->target, b->properties, r->kind))
+		b->edits[b->n_edits++] =
+			(struct resource_edit){ edit_derive_name(r, arena), .after = r, .is_silent = true };
+	else
+		refuse(b, r, "the collection does not take this kind of entry; choose another");
+	return FAIL_NONE;
+}
+
+/* A resource that is refused costs only itself. */
+static enum fail apply_edits(struct batch_attempt *b, struct failure *why)
+{
+	enum fail f = FAIL_NONE;
+	size_t failed;
+
+	while (b->n_edits > 0 && (f = edit_resources(b->target, b->edits, b->n_edits, &failed, why)) == FAIL_REFUSED &&
+	       failed < b->n_edits) {
+		refuse(b, b->edits[failed].after, why->text);
+		b->edits[failed] = b->edits[--b->n_edits];
+		f = FAIL_NONE;
+	}
+	for (size_t i = 0; i < b->n_edits; i++)
+		++*(b->edits[i].before ? &b->tally.updated : &b->tally.fresh);
+	return f;
+}
+
+static enum fail try_batch(struct importer *s, struct groupware_account *a, struct failure *why)
+{
+	struct batch_attempt b = { &s->to, .edits = arena_room(&a->arena, s->n_batch * sizeof(b.edits[0])) };
+	struct import_tally *sum = s->to.tally;
+	enum fail f = collection_find(a, s->to.collection, &b.target, why);
+
+	if (f == FAIL_NONE)
+		f = collection_read_properties(b.target, &b.properties, why);
+	if (f == FAIL_NONE && s->to.mode == IMPORT_MISSING)
+		f = collection_list(a, &b.others, why);
+	for (size_t i = 0; i < s->n_batch && f == FAIL_NONE; i++)
+		f = plan_edit(&b, &s->batch[i], why);
+	if (f == FAIL_NONE)
+		f = apply_edits(&b, why);
+	if (f == FAIL_NONE)
+		*sum = (struct import_tally){ sum->fresh + b.tally.fresh, sum->updated + b.tally.updated,
+					      sum->kept + b.tally.kept, sum->missing + b.tally.missing };
+	return f;
+}
+
+enum fail importer_flush(struct importer *s, struct failure *why)
+{
+	enum fail f = s->n_batch > 0 ? FAIL_CONFLICT : FAIL_NONE;
+
+	for (unsigned tries = 0; f == FAIL_CONFLICT && tries < TRIES_MAX; tries++) {
+		struct groupware_account *a = NULL;
+
+		f = groupware_open(s->to.host, &s->to.access, &a, why);
+		if (f == FAIL_NONE)
+			f = try_batch(s, a, why);
+		groupware_close(&a);
+	}
+	if (f != FAIL_NONE)
+		s->to.tally->missing += s->n_batch;
+	s->n_batch = s->batch_bytes = 0;
+	arena_reset(&s->arena);
+	return f;
+}
+
+static bool is_in_batch(const struct importer *s, struct view uid)
+{
+	for (size_t i = 0; i < s->n_batch; i++)
+		if (view_equal(s->batch[i].uid, uid))
+			return true;
+	return false;
+}
+
+static enum fail parse(struct importer *s, struct view text, struct ical_resource *out, struct failure *why)
+{
+	const enum fail f = ical_resource_parse(arena_copy(&s->arena, text), &s->arena, out, why);
+
+	return f == FAIL_NONE && out->uid.len == 0 ? fail_with(why, FAIL_REFUSED, "a contact has no UID") : f;
+}
+
+enum fail importer_put(struct importer *s, struct view text, struct failure *why)
+{
+	struct ical_resource r;
+	enum fail f = parse(s, text, &r, why);
+
+	if (f == FAIL_NONE && is_in_batch(s, r.uid)) { /* it is to be compared with the stored one */
+		f = importer_flush(s, why);
+		f = f == FAIL_NONE ? parse(s, text, &r, why) : f;
+	}
+	if (f != FAIL_NONE)
+		return f;
+	if (!s->batch)
+		s->batch = mem_array(IMPORT_BATCH_RESOURCES, sizeof(s->batch[0]));
+	s->batch[s->n_batch++] = r;
+	s->batch_bytes += text.len;
+	if (s->n_batch == IMPORT_BATCH_RESOURCES || s->batch_bytes >= IMPORT_BATCH_BYTES)
+		return importer_flush(s, why);
+	return FAIL_NONE;
+}
+
+void importer_finish(struct importer *s)
+{
+	mem_free(s->batch);
+	arena_finish(&s->arena);
+}
+
+/* Files. ----------------------------------------------------------------------------------------------------------- */
+
+struct file_import {
+	struct importer importer;
+	struct view *uids; /* that the file has */
+	size_t n_uids, capacity;
+	struct arena arena;
+	enum fail result;
+	struct failure *why;
+};
+
+static bool note_uid(void *file_import, const struct ical_resource *r)
+{
+	struct file_import *s = file_import;
+
+	ARRAY_RESERVE(s->uids, s->n_uids, s->capacity, 64);
+	s->uids[s->n_uids++] = arena_copy(&s->arena, r->uid);
+	if (parse_substitutes() > 0)
+		s->result = fail_with(s->why, FAIL_LATER, "the file's charset cannot be converted now");
+	return s->result == FAIL_NONE;
+}
+
+static bool take_from_file(void *file_import, const struct ical_resource *r)
+{
+	struct file_import *s = file_import;
+
+	if (note_uid(s, r))
+		s->result = importer_put(&s->importer, r->text, s->why);
+	return s->result == FAIL_NONE;
+}
+
+static void skip_in_file(void *file_import, struct view title, const char *cause)
+{
+	const struct import_destination *to = &((struct file_import *)file_import)->importer.to;
+
+	to->tally->missing++;
+	to->refuse(to->ctx, title, cause);
+}
+
+static int compare_uids(const void *a, const void *b)
+{
+	return view_compare(*(const struct view *)a, *(const struct view *)b);
+}
+
+static enum fail delete_others(struct file_import *s, struct groupware_account *a, struct failure *why)
+{
+	struct resource_edit *edits = arena_room(&a->arena, IMPORT_BATCH_RESOURCES * sizeof(edits[0]));
+	struct resources all = { 0 };
+	struct collection *c;
+	size_t n = 0, failed;
+	enum fail f = collection_find(a, s->importer.to.collection, &c, why);
+
+	if (f == FAIL_NONE)
+		f = resource_list(c, NULL, &all, why);
+	if (s->n_uids > 0)
+		qsort(s->uids, s->n_uids, sizeof(s->uids[0]), compare_uids);
+	for (size_t i = 0; i < all.n && f == FAIL_NONE; i++) {
+		if (s->n_uids == 0 || !bsearch(&all.at[i].uid, s->uids, s->n_uids, sizeof(s->uids[0]), compare_uids))
+			edits[n++] = (struct resource_edit){ all.at[i].name, &all.at[i], .is_silent = true };
+		if (n == IMPORT_BATCH_RESOURCES || (n > 0 && i + 1 == all.n)) {
+			f = edit_resources(c, edits, n, &failed, why);
+			n = 0;
+		}
+	}
+	return f;
+}
+
+static enum fail read_file(const struct import_destination *to, struct buf *file,
+			   bool (*take)(void *file_import, const struct ical_resource *r), struct failure *why)
+{
+	struct file_import s = { .importer.to = *to, .why = why };
+	struct groupware_account *a = NULL;
+	struct parse_scope scope;
+	enum fail f;
+
+	parse_scope_enter(&scope, to->access.owner);
+	ical_file_decode(file);
+	f = ical_file_read(buf_view(file), &(struct ical_file_reader){ take, skip_in_file, &s }, why);
+	parse_scope_leave(&scope);
+	f = f == FAIL_NONE ? s.result : f;
+	if (f == FAIL_NONE)
+		f = importer_flush(&s.importer, why);
+	if (f == FAIL_NONE && to->mode == IMPORT_MIRROR && to->tally->missing == 0) {
+		f = groupware_open(to->host, &to->access, &a, why);
+		f = f == FAIL_NONE ? delete_others(&s, a, why) : f;
+	}
+	groupware_close(&a);
+	importer_finish(&s.importer);
+	arena_finish(&s.arena);
+	mem_free(s.uids);
+	return f;
+}
+
+/* The entries that a mirror is to lose may take the space that its new ones need.  Then they are deleted first. */
+enum fail import_collection_file(const struct import_destination *to, struct buf *file, struct failure *why)
+{
+	const uint64_t was_missing = to->tally->missing;
+	enum fail f = read_file(to, file, take_from_file, why);
+
+	if (f != FAIL_FULL || to->mode != IMPORT_MIRROR)
+		return f;
+	to->tally->missing = was_missing;
+	f = read_file(to, file, note_uid, why);
+	return f == FAIL_NONE ? read_file(to, file, take_from_file, why) : f;
+}

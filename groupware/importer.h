@@ -1,0 +1,53 @@
+/* groupware/importer.h - stores many events or contacts in a collection, and sends nothing.  Calls block.
+ *
+ * Resources are stored in batches, each in one commit, and the account is closed in between, so that its other writers
+ * never wait for the source.  The caller must not have it open for writing.  FAIL_FULL: over quota. */
+#ifndef GROUPWARE_IMPORTER_H
+#define GROUPWARE_IMPORTER_H
+
+#include "groupware/edit.h"
+
+#define IMPORT_BATCH_RESOURCES 1000u      /* ours */
+#define IMPORT_BATCH_BYTES     (8u << 20) /* ours */
+
+struct import_tally {
+	uint64_t fresh, updated, kept, missing;
+};
+
+/* What becomes of a resource whose UID is known. */
+enum import_mode {
+	IMPORT_MISSING,     /* it replaces an older one, in whichever collection that is */
+	IMPORT_WITH_COPIES, /* the same, but other collections do not count */
+	IMPORT_MIRROR,      /* it replaces the one in the collection if it differs in more than DTSTAMP */
+};
+
+struct import_destination {
+	struct node_host *host;
+	struct groupware_access access; /* with is_writing */
+	struct view collection;
+	enum import_mode mode;
+	struct import_tally *tally; /* is added to */
+	/* Called for each resource that is left out. */
+	void (*refuse)(void *ctx, struct view title, const char *cause);
+	void *ctx;
+};
+
+/* Starts as zeros, except for `to`, which may change after a flush. */
+struct importer {
+	struct import_destination to;
+	struct ical_resource *batch;
+	size_t n_batch, batch_bytes;
+	struct arena arena;
+};
+
+/* Adds a well-formed resource with a UID. */
+FAIL_CHECK enum fail importer_put(struct importer *s, struct view text, struct failure *why);
+/* Stores the last batch. */
+FAIL_CHECK enum fail importer_flush(struct importer *s, struct failure *why);
+void importer_finish(struct importer *s);
+
+/* Imports an .ics or .vcf file, which it converts to UTF-8 in place.  IMPORT_MIRROR also deletes what the file lacks,
+ * unless something was left out.  FAIL_REFUSED: it is no such file. */
+FAIL_CHECK enum fail import_collection_file(const struct import_destination *to, struct buf *file, struct failure *why);
+
+#endif

@@ -1,0 +1,28 @@
+uses = ['lib/base', 'lib/age', 'lib/net', 'objstore', 'mailbox', 'mailbox/mime', 'ical', 'msgtrace', 'replicate', 'replicate/cluster',
+  'queue', 'services/system', 'services/credentials/web_secrets.h']
+public = ['collection.h', 'contacts.h', 'edit.h', 'free_busy.h', 'groupware.h', 'importer.h', 'moved.h', 'receive.h',
+  'resource.h', 'room.h', 'schedule.h', 'share.h', 'subscription.h']
+
+groupware = static_library('groupware',
+  'account.c',
+  'cache.c',
+  'collection.c',
+  'conflict_notice.c',
+  'contacts.c',
+  'edit.c',
+  'free_busy.c',
+  'importer.c',
+  'index.c',
+  'moved.c',
+  'properties.c',
+  'resource.c',
+  'receive.c',
+  'room.c',
+  'schedule.c',
+  'settle.c',
+  'share.c',
+  'stored.c',
+  'subscription.c',
+  'sync.c',
+  'time_range.c',
+  kwargs: module, dependencies: [threads, jansson, xxhash])

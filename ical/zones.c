@@ -1,0 +1,141 @@
+#include "ical/zones.h"
+
+#include <libical/ical.h>
+#include <pthread.h>
+#include <unicode/ucal.h>
+#include <unicode/ustring.h>
+
+#include "ical/resource.h"
+
+#include "lib/base/banned.h"
+
+#define NAME_MAX_LEN 64 /* bytes of a zone's name, with the NUL */
+
+struct ical_component *ical_find_zone(const struct ical_component *calendar, struct view id, struct arena *arena)
+{
+	ICAL_EACH_CHILD(c, calendar)
+		if (ical_is(c->name, "VTIMEZONE") && view_equal(ical_text(view_trim(ical_value(c, "TZID")), arena), id))
+			return c;
+	return NULL;
+}
+
+/* The name becomes part of a path, and so has no dots. */
+static bool is_plain_name(struct view name)
+{
+	for (size_t i = 0; i < name.len; i++)
+		if (!ascii_is_digit(name.at[i]) &&
+		    !(ascii_lower(name.at[i]) >= 'a' && ascii_lower(name.at[i]) <= 'z') && !strchr("/_+-", name.at[i]))
+			return false;
+	return name.len > 0 && name.len < NAME_MAX_LEN && name.at[0] >= 'A' && name.at[0] <= 'Z';
+}
+
+static struct ical_component *read_system_zone(struct view name, struct arena *arena)
+{
+	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* of libical's list of zones */
+	struct ical_component *zone = NULL;
+	icaltimezone *known;
+	icalcomponent *definition;
+	char *text;
+
+	if (!is_plain_name(name))
+		return NULL;
+	pthread_mutex_lock(&lock);
+	known = icaltimezone_get_builtin_timezone(arena_str(arena, name));
+	definition = known ? icaltimezone_get_component(known) : NULL;
+	text = definition ? icalcomponent_as_ical_string_r(definition) : NULL;
+	pthread_mutex_unlock(&lock);
+	if (text && ical_parse(arena_copy(arena, view_str(text)), arena, &zone, NULL) != FAIL_NONE)
+		zone = NULL;
+	icalmemory_free_buffer(text);
+	return zone;
+}
+
+typedef int32_t name_lookup(const UChar *name, int32_t len, UChar *out, int32_t room, UErrorCode *status);
+
+/* Finds "Europe/Berlin" for "W. Europe Standard Time". */
+static int32_t look_up_windows_name(const UChar *name, int32_t len, UChar *out, int32_t room, UErrorCode *status)
+{
+	return ucal_getTimeZoneIDForWindowsID(name, len, NULL, out, room, status);
+}
+
+/* Returns an empty name if ICU has none. */
+static struct view translate_name(struct view name, name_lookup *look_up, struct arena *arena)
+{
+	UChar given[NAME_MAX_LEN], found[NAME_MAX_LEN];
+	char *text = arena_alloc(arena, NAME_MAX_LEN);
+	UErrorCode status = U_ZERO_ERROR;
+	int32_t len = 0;
+
+	(void)u_strFromUTF8(given, NAME_MAX_LEN, &len, (const char *)name.at, (int32_t)name.len, &status);
+	len = look_up(given, len, found, NAME_MAX_LEN, &status);
+	(void)u_strToUTF8(text, NAME_MAX_LEN - 1, NULL, found, len, &status);
+	return U_SUCCESS(status) ? view_str(text) : VIEW("");
+}
+
+/* Debian 13's tzdata lacks former names such as Asia/Calcutta, which ICU and many clients still use. */
+static struct ical_component *read_zone_or_successor(struct view name, struct arena *arena)
+{
+	struct ical_component *zone = read_system_zone(name, arena);
+
+#if U_ICU_VERSION_MAJOR_NUM >= 74
+	if (!zone && is_plain_name(name))
+		zone = read_system_zone(translate_name(name, ucal_getIanaTimeZoneID, arena), arena);
+#endif
+	return zone;
+}
+
+static struct ical_component *find_system_zone(struct view id, struct arena *arena)
+{
+	struct ical_component *zone = read_zone_or_successor(translate_name(id, look_up_windows_name, arena), arena);
+
+	/* "/mozilla.org/20050126_1/Europe/Berlin" */
+	for (struct view rest = view_sub(id, 0, 4 * NAME_MAX_LEN); !zone && rest.len > 0; (void)view_cut(&rest, '/'))
+		zone = read_zone_or_successor(rest, arena);
+	if (zone)
+		(void)ical_set(zone, "TZID", ical_escape(id, arena), arena);
+	return zone;
+}
+
+bool ical_zone_is_known(struct view id, struct arena *arena)
+{
+	return find_system_zone(id, arena) != NULL;
+}
+
+struct zone_search {
+	struct view ids[ICAL_ZONES_MAX];
+	unsigned n;
+};
+
+static void note_zone(struct zone_search *s, struct view id)
+{
+	for (unsigned i = 0; i < s->n; i++)
+		if (view_equal(s->ids[i], id))
+			return;
+	if (id.len > 0 && s->n < ICAL_ZONES_MAX)
+		s->ids[s->n++] = id;
+}
+
+/* Some readers need a zone before its first use. */
+static void add_first(struct ical_component *calendar, struct ical_component *zone)
+{
+	zone->next = calendar->children;
+	calendar->children = zone;
+}
+
+void ical_add_zones(struct ical_component *calendar, const struct ical_component *from, struct arena *arena)
+{
+	struct zone_search named = { .n = 0 };
+
+	ICAL_EACH_INSTANCE(c, calendar)
+		ICAL_EACH_LINE(l, c)
+			note_zone(&named, ical_param(l, "TZID"));
+	for (unsigned i = 0; i < named.n; i++) {
+		struct ical_component *zone = from ? ical_find_zone(from, named.ids[i], arena) : NULL;
+
+		if (ical_find_zone(calendar, named.ids[i], arena))
+			continue;
+		zone = zone ? ical_copy(zone, arena) : find_system_zone(named.ids[i], arena);
+		if (zone)
+			add_first(calendar, zone);
+	}
+}

@@ -1,0 +1,170 @@
+/* iCalendar and vCard (ical/).  The input has up to three sections: a resource, and two edits of it.  The first is also
+ * read as an exported file and as a stored version, and the second as a scheduling message about the first. */
+#include <assert.h>
+
+#include "ical/fields.h"
+#include "ical/files.h"
+#include "ical/itip.h"
+#include "ical/merge.h"
+#include "mailbox/mime/mime.h"
+#include "tests/fuzz/fuzz.h"
+
+#include "lib/base/banned.h"
+
+#define OWN VIEW("ada@example.org")
+
+int LLVMFuzzerInitialize(int *argc, char ***argv)
+{
+	(void)argc;
+	(void)argv;
+	mime_init();
+	return 0;
+}
+
+static struct ical_resource written(const struct ical_component *root, struct arena *arena)
+{
+	struct ical_resource r;
+
+	assert(ical_resource_parse(ical_write(root, arena), arena, &r, NULL) == FAIL_NONE);
+	return r;
+}
+
+/* Writing a resource changes none of its fields. */
+static void check_resource(const struct ical_resource *r, struct arena *arena)
+{
+	const struct ical_resource again = written(r->root, arena);
+	const struct ical_fields before = ical_fields_of(r->root, arena), after = ical_fields_of(again.root, arena);
+
+	assert(view_equal(ical_write(again.root, arena), again.text) && before.n == after.n);
+	for (size_t i = 0; i < before.n; i++)
+		assert(before.at[i].key == after.at[i].key && before.at[i].value == after.at[i].value);
+	assert(fuzz_is_line(ical_title(r->root, arena)));
+	if (r->kind == ICAL_CONTACT)
+		return;
+	assert(ical_extent(r->root).all.from < ical_extent(r->root).all.to);
+	assert(view_equal(ical_title(written(ical_redact(r->root, arena), arena).root, arena), VIEW("Busy")));
+}
+
+/* Files. ----------------------------------------------------------------------------------------------------------- */
+
+static bool take_resource(void *arena, const struct ical_resource *r)
+{
+	assert(r->uid.len > 0);
+	check_resource(r, arena);
+	return true;
+}
+
+static void take_skipped(void *arena, struct view title, const char *why)
+{
+	(void)arena_copy(arena, title);
+	assert(why[0]);
+}
+
+static void read_as_file(struct view bytes, struct arena *arena)
+{
+	struct failure why;
+	struct buf text;
+
+	buf_init(&text, SIZE_MAX);
+	buf_put(&text, bytes);
+	ical_file_decode(&text);
+	(void)ical_file_property(buf_view(&text), "X-WR-CALNAME", arena);
+	if (ical_file_read(buf_view(&text), &(struct ical_file_reader){ take_resource, take_skipped, arena }, &why) !=
+	    FAIL_NONE)
+		assert(why.class == FAIL_REFUSED);
+	buf_finish(&text);
+}
+
+/* Versions. -------------------------------------------------------------------------------------------------------- */
+
+/* Returns the version's message, which must read back. */
+static struct view stored(const struct version *v, struct arena *arena)
+{
+	struct view message;
+	struct version back;
+	struct buf b;
+
+	buf_init(&b, SIZE_MAX);
+	version_put(v, &b);
+	message = arena_copy(arena, buf_view(&b));
+	assert(version_read(message, arena, &back, NULL) == FAIL_NONE);
+	buf_clear(&b);
+	version_put(&back, &b);
+	assert(view_equal(buf_view(&b), message));
+	buf_finish(&b);
+	return message;
+}
+
+static struct version edited(const struct version *before, const struct ical_resource *r, unsigned side,
+			     struct arena *arena)
+{
+	return version_edit(before, VIEW("name"), r, version_next_stamp(before, FUZZ_NOW_S, side), arena);
+}
+
+/* The order does not matter, and a result that meets its sources again has no conflict with them. */
+static void check_merge(struct version a, struct version b, struct arena *arena)
+{
+	struct version_merge one, other, again;
+
+	version_merge((struct version[]){ a, b }, 2, arena, &one);
+	version_merge((struct version[]){ b, a }, 2, arena, &other);
+	assert(view_equal(stored(&one.result, arena), stored(&other.result, arena)));
+	version_merge((struct version[]){ a, one.result, b }, 3, arena, &again);
+	assert(view_equal(again.result.resource.text, one.result.resource.text));
+}
+
+/* Scheduling. ------------------------------------------------------------------------------------------------------ */
+
+static bool is_own(void *ctx, struct view address)
+{
+	(void)ctx;
+	return view_equal_nocase(address, OWN);
+}
+
+static void apply_message(const struct version *event, struct ical_component *message, const char *sender,
+			  struct arena *arena)
+{
+	struct itip_arrival a = {
+		ical_copy(message, arena), ical_address(ical_find(ical_main(message), sender)), event, { is_own }
+	};
+
+	if (itip_apply(&a, arena, NULL) == FAIL_NONE)
+		(void)ical_write(a.result, arena);
+}
+
+/* Reads a section as a stored version, or else as an edit of `base`, which may be NULL. */
+static bool take_version(struct view *input, const struct version *base, struct arena *arena, struct version *out)
+{
+	const struct view text = fuzz_take_section(input);
+	struct ical_resource r;
+
+	if (!base && version_read(text, arena, out, NULL) == FAIL_NONE)
+		return true;
+	if (ical_resource_parse(text, arena, &r, NULL) != FAIL_NONE)
+		return false;
+	check_resource(&r, arena);
+	*out = edited(base, &r, (unsigned)input->len, arena);
+	return true;
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
+{
+	struct view input = view_of(bytes, len);
+	struct version base, a, b;
+	struct arena arena;
+
+	arena_init(&arena);
+	read_as_file(view_sub(input, 0, view_find(input, 0, FUZZ_SEPARATOR)), &arena);
+	if (take_version(&input, NULL, &arena, &base) && take_version(&input, &base, &arena, &a)) {
+		(void)stored(&base, &arena);
+		if (base.resource.kind != ICAL_CONTACT && a.resource.kind != ICAL_CONTACT) {
+			apply_message(&base, a.resource.root, "ORGANIZER", &arena);
+			apply_message(&base, a.resource.root, "ATTENDEE", &arena);
+			apply_message(NULL, a.resource.root, "ORGANIZER", &arena);
+		}
+		if (take_version(&input, &base, &arena, &b))
+			check_merge(a, b, &arena);
+	}
+	arena_finish(&arena);
+	return 0;
+}
