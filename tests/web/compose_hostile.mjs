@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 
 import { facts, same } from './browser.mjs';
 import { composerOf, transfer } from './composer.mjs';
-import { browseMail, folder } from './mail.mjs';
+import { browseMail, folder, isForReminders } from './mail.mjs';
 
 const OURS = /^\/(jmap|api\/me|mail\/[\w.-]+\.(html|svg|js|png|webmanifest)$)/;
 const FORBIDDEN = `script, style, link, meta, base, iframe, object, embed, svg, math, form, input, button, select, textarea,
@@ -27,6 +27,7 @@ await browseMail(
     await context.route(
       (url) => url.protocol.startsWith('http') && (url.host !== node || !OURS.test(url.pathname)),
       (route) => {
+        if (isForReminders(route.request())) return route.continue();
         requests.push(route.request().url());
         return route.abort();
       },

@@ -5,10 +5,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 
 import { facts, same } from './browser.mjs';
-import { browseMail, row, shown } from './mail.mjs';
+import { browseMail, isForReminders, row, shown } from './mail.mjs';
 
 const FOLDER = new URL('hostile/', import.meta.url);
-const OURS = /^\/(jmap|api\/me|mail\/(message\.html|icon\.svg|[\w-]+\.[A-Z\d]{8}\.js$))/; // the last: chunks of the page
+const OURS = /^\/(jmap|api\/me|mail\/(message\.html|icon\.svg|[\w.-]+\.[A-Z\d]{8}\.js$))/; // the last: chunks of the page
 const WHILE_MS = 250; // long enough for a hidden script to have run
 
 function read(name) {
@@ -51,6 +51,7 @@ await browseMail(
     await context.route(
       (url) => url.protocol.startsWith('http') && (url.host !== node || !OURS.test(url.pathname)),
       async (route) => {
+        if (isForReminders(route.request())) return route.continue();
         asked.push(
           `${route.request().resourceType()} ${route.request().url()} ${route.request().headers().referer ?? ''}`.trim(),
         );

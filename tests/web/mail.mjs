@@ -20,6 +20,13 @@ export function folder(page, name) {
   return page.getByRole('navigation', { name: 'Folders' }).getByRole('link', { name });
 }
 
+/* True for the requests by which the page looks for reminders.  No markup can make one: they need a script. */
+export function isForReminders(request) {
+  const { host, pathname } = new URL(request.url());
+
+  return host === new URL(facts.url).host && pathname.startsWith('/dav/') && ['PROPFIND', 'REPORT'].includes(request.method());
+}
+
 /* An HTML message. */
 export function shown(page) {
   return page.frameLocator('iframe.html');

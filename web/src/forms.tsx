@@ -139,6 +139,7 @@ export interface FieldProps {
   initial?: string; // the value at first and after a reset; a re-render keeps the typed text
   lines?: number; // makes it a text area
   choices?: readonly (readonly [value: string, text: string])[]; // makes it a drop-down list
+  elementRef?: (element: HTMLInputElement | null) => void;
   onInput?: (event: Event & { currentTarget: { value: string } }) => void;
   [attribute: string]: unknown;
 }
@@ -154,7 +155,7 @@ function Control({
   return (
     <select {...attributes}>
       {choices.map(([value, text]) => (
-        <option key={value} value={value} selected={value === initial}>
+        <option key={value} value={value} selected={value === ('value' in attributes ? attributes.value : initial)}>
           {text}
         </option>
       ))}
@@ -163,9 +164,9 @@ function Control({
 }
 
 /* A labelled input. */
-export function Field({ label, hint, lines, choices, initial, ...more }: FieldProps): JSX.Element {
+export function Field({ label, hint, lines, choices, initial, elementRef, ...more }: FieldProps): JSX.Element {
   const id = useId();
-  const attributes = { id, 'aria-describedby': hint ? `${id}-hint` : undefined, ...more };
+  const attributes = { id, ref: elementRef, 'aria-describedby': hint ? `${id}-hint` : undefined, ...more };
 
   return (
     <div class="field">

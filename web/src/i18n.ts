@@ -60,6 +60,13 @@ export async function loadCatalogue(): Promise<void> {
   document.documentElement.lang = loaded ? language : 'en';
 }
 
+/* Adds the texts of a part that is loaded on demand.  They stay English if that fails. */
+export async function addCatalogue(sources: Partial<typeof CATALOGUES>): Promise<void> {
+  const loaded = await sources[language]?.().catch(() => undefined);
+
+  catalogue = { ...catalogue, ...loaded?.default };
+}
+
 function lookUp(key: string): string | string[] | undefined {
   if (!catalogue) throw new Error(`"${key}" is translated before the catalogue is loaded`);
   return catalogue[key];

@@ -1,14 +1,15 @@
 /* Webmail: the sidebar, the conversation list and the reading pane. */
 import { FolderX, MailOpen } from 'lucide-static';
 import type { JSX } from 'preact';
-import { useEffect, useLayoutEffect } from 'preact/hooks';
+import { useCallback, useEffect, useLayoutEffect } from 'preact/hooks';
 
 import { enableFailover } from '../failover.ts';
 import { rich, t } from '../i18n.ts';
 import { lazy } from '../lazy.ts';
-import { type Me, useQuery } from '../node.ts';
+import { type Me, type Query, useQuery } from '../node.ts';
 import { Await, Loading } from '../page.tsx';
 import { mountApp } from '../shell.tsx';
+import { type App, loadApps } from './apps.tsx';
 import { BottomBar } from './bottom_bar.tsx';
 import { Composers } from './compose.tsx';
 import { Conversation } from './conversation.tsx';
@@ -21,8 +22,8 @@ import { accountErrors, loadAccount, startMail } from './live.ts';
 import { route } from './location.ts';
 import { startDevice } from './offline/start.ts';
 import { Failure, Placeholder } from './placeholder.tsx';
-import { useShortcuts } from './shortcuts.tsx';
-import { Sidebar } from './sidebar/sidebar.tsx';
+import { useShortcuts } from './shortcuts.ts';
+import { MailSidebar, Sidebar } from './sidebar/sidebar.tsx';
 import { mailboxes } from './store.ts';
 import { type View, viewOf } from './view.ts';
 
@@ -107,9 +108,31 @@ function Content(): JSX.Element {
   return view ? <Panes view={view} thread={thread} /> : <NoView />;
 }
 
+/* undefined: the route is one of mail. */
+function useApp(): Query<App> | undefined {
+  const { app } = route.use();
+  const [apps, ...rest] = useQuery(useCallback(async () => app && loadApps(), [Boolean(app)]));
+
+  return app && [apps?.[app], ...rest];
+}
+
+function AppPage({ app }: { app: Query<App> }): JSX.Element {
+  const [loaded, error, retry] = app;
+
+  if (loaded) return <loaded.Page />;
+  return (
+    <div class="pane whole">
+      <AppBar />
+      {error ? <Failure cause={error} retry={retry} /> : <Loading />}
+    </div>
+  );
+}
+
 function Mail({ person }: { person: Me }): JSX.Element {
   const isDrawerShown = isDrawerOpen.use();
   const { thread } = route.use();
+  const app = useApp();
+  const Navigation = app ? app[0]?.Sidebar : MailSidebar;
 
   useLayoutEffect(startMail, []);
   useShortcuts();
@@ -125,12 +148,10 @@ function Mail({ person }: { person: Me }): JSX.Element {
   }, [isDrawerShown]);
   return (
     <div class={`mail${thread ? ' reading' : ''}${isDrawerShown ? ' drawer-open' : ''}`}>
-      <Sidebar person={person} />
+      <Sidebar person={person}>{Navigation && <Navigation />}</Sidebar>
       <div class="drawer-backdrop" aria-hidden="true" onClick={() => isDrawerOpen.set(false)} />
-      <main inert={isDrawerShown}>
-        <Content />
-      </main>
-      <BottomBar />
+      <main inert={isDrawerShown}>{app ? <AppPage app={app} /> : <Content />}</main>
+      {!app && <BottomBar />}
       <Composers />
     </div>
   );

@@ -25,7 +25,7 @@ import { chooseFolder } from './folders.tsx';
 import { ownAccountId } from './jmap.ts';
 import { chooseLabel } from './labels/dialogs.tsx';
 import type { Label } from './labels/labels.ts';
-import { closeConversation, replaceConversation, route } from './location.ts';
+import { closeConversation, replaceConversation, route, showsMail } from './location.ts';
 import { cursor, deselect, focusList, select, selected, setCursor } from './selection.ts';
 import { chooseSnoozeTime, snoozeConversations } from './snooze_menu.tsx';
 import { emailsOf, findMailbox, indexOfThread, list, mailboxesOf, mailboxOf, threadAt } from './store.ts';
@@ -92,7 +92,7 @@ async function leaveDuring(leave: () => void, work: () => Promise<boolean>): Pro
   const now = here();
 
   if (isDone || now.list !== after.list || now.thread !== after.thread || now.selection !== after.selection) return;
-  if (route.get().settings !== undefined) return;
+  if (!showsMail()) return;
   if (before.thread !== now.thread) replaceConversation(before.thread);
   select(before.selection);
   setCursor(before.index);

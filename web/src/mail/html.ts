@@ -5,9 +5,10 @@
  * 3. The document in that frame, message.html, has a Content Security Policy that loads nothing remote (node/http/page_files.c).
  *
  * Only what can run or load is removed.  Whatever carries meaning or layout is kept, or replaced by an inert equivalent. */
-import DOMPurify, { type Config, type DOMPurify as Purifier, type UponSanitizeAttributeHookEvent } from 'dompurify';
+import type { Config, DOMPurify as Purifier, UponSanitizeAttributeHookEvent } from 'dompurify';
 
 import { t } from '../i18n.ts';
+import { lazy } from '../lazy.ts';
 import { cidOf } from './body.ts';
 import { FORM_CONTROLS, measureControls, replaceControls, SUBSTITUTES } from './reader/substitutes.ts';
 
@@ -125,6 +126,7 @@ interface Workspace {
 const WORKSPACE_TIMEOUT_MS = 30_000; // then the next message tries again
 
 let workspace: Promise<Workspace> | undefined;
+const loadPurifier = lazy(() => import('dompurify'));
 
 /* Makes an invisible frame with message.html, and a DOMPurify in it: the policy of the main page would reject inline styles. */
 async function makeWorkspace(): Promise<Workspace> {
@@ -142,7 +144,7 @@ async function makeWorkspace(): Promise<Workspace> {
     workspace = undefined;
     throw new Error(t('The server is not responding.'));
   }
-  const purifier = DOMPurify(hidden.defaultView);
+  const purifier = (await loadPurifier()).default(hidden.defaultView);
 
   purifier.addHook('uponSanitizeElement', beforeElement);
   purifier.addHook('uponSanitizeAttribute', beforeAttribute);

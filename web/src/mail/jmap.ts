@@ -23,9 +23,9 @@ export function pathOf(template: string, values: Record<string, string> = {}): s
   return template.replace(/^https?:\/\/[^/]+/, '').replace(/\{(\w+)\}/g, (_, name) => encodeURIComponent(values[name] ?? ''));
 }
 
-async function errorOf(response: Response): Promise<RequestError> {
+export async function errorOf(response: Response, problem: Promise<object> = response.json()): Promise<RequestError> {
   const { status } = response;
-  const error = await httpError(status, await response.json().catch(() => ({})));
+  const error = await httpError(status, await problem.catch(() => ({})));
 
   return Object.assign(error, { status, lost: status >= 502 || [401, 429].includes(status) });
 }

@@ -3,6 +3,7 @@ import { prefetchChunks } from '../lazy.ts';
 import { type Me, me, messageOf } from '../node.ts';
 import { observable } from '../observable.ts';
 import { forgetUndo } from './actions.ts';
+import { loadInMail } from './apps.tsx';
 import { bulkChanges } from './bulk.ts';
 import { watchChanges } from './changes.ts';
 import { otherAccountIds } from './folders/tree.ts';
@@ -152,6 +153,7 @@ function afterFirstList(signal: AbortSignal): void {
     followChanges(signal);
     prefetchChunks();
     loadSanitizer().catch(ignore); // retried for the first message that needs it
+    loadInMail().then(({ watchReminders }) => watchReminders(signal), ignore);
     discoverLabels(signal).catch(ignore);
     onAbort(signal, [session.subscribe(followSession)]);
   }

@@ -1,7 +1,7 @@
 /* The webmail route.  It is in the URL so that the browser's Back button works, above all on a phone.
  *
  *     #VIEW                 a list            #VIEW/THREAD         a conversation in that list
- *     #settings/PAGE        the settings
+ *     #settings/PAGE        the settings      #calendar/PAGE, #contacts/PAGE
  *
  * VIEW is a mailbox id, "starred", "snoozed", or "label:" and a keyword; the inbox if it is empty.  In an account that is not
  * the user's own, the route begins with the account's id and "~". */
@@ -10,7 +10,10 @@ import { useLayoutEffect } from 'preact/hooks';
 import { observable } from '../observable.ts';
 import type { Id } from './types.ts';
 
+export type AppName = 'calendar' | 'contacts';
+
 export interface Place {
+  app?: AppName; // `view` is then its page
   accountId?: Id; // undefined: the user's own
   view: string;
 }
@@ -18,6 +21,7 @@ export interface Place {
 export interface Route extends Place {
   thread: Id; // '': none is open
   settings?: string; // the open page of the settings; '' for the first
+  page?: string; // of the app
 }
 
 function parse(hash: string): Route {
@@ -25,6 +29,7 @@ function parse(hash: string): Route {
   const [first = '', second = ''] = hash.slice(1).split('/').map(decodeURIComponent);
   const [, accountId, view = ''] = first.match(/^(?:([\w-]+)~)?(.*)$/s) ?? [];
 
+  if (first === 'calendar' || first === 'contacts') return { view: '', thread: '', app: first, page: second };
   return view === 'settings' ? { accountId, view: '', thread: '', settings: second } : { accountId, view, thread: second };
 }
 
@@ -70,13 +75,27 @@ export function useCloseOnBack(close: () => boolean): void {
   }, []);
 }
 
-export function urlOf({ accountId, view }: Place, thread?: Id): string {
+/* False on the pages of the settings, the calendar and the contacts. */
+export function showsMail(): boolean {
+  return route.get().settings === undefined && !route.get().app;
+}
+
+export function appUrl(app: AppName, page = ''): string {
+  return `#${app}${page && `/${encodeURIComponent(page)}`}`;
+}
+
+export function urlOf({ app, accountId, view }: Place, thread?: Id): string {
+  if (app) return appUrl(app, view);
   return `#${accountId ? `${accountId}~` : ''}${encodeURIComponent(view)}${thread ? `/${thread}` : ''}`;
 }
 
 export function navigate(place: Place, thread?: Id): void {
   location.hash = urlOf(place, thread);
   route.set(read()); // `hashchange` comes later than the next key may
+}
+
+export function openApp(app: AppName, page: string): void {
+  navigate({ app, view: page });
 }
 
 /* Opens another conversation in place of the open one, which Back should not return to.  undefined: none. */

@@ -7,12 +7,12 @@ import { showModal } from '../dialog.tsx';
 import { useWork } from '../forms.tsx';
 import { t } from '../i18n.ts';
 import { Avatar, IconButton } from '../icon.tsx';
-import { me, RequestError, useQuery } from '../node.ts';
+import { me, useQuery } from '../node.ts';
 import { ErrorMessage } from '../notices.tsx';
 import { Await } from '../page.tsx';
 import { call, callSet, session } from './jmap.ts';
 import { ColleagueField } from './sharing/colleague_field.tsx';
-import { getPrincipals, LEVELS, type Level, levelOf, type Principal, RIGHTS, searchPrincipals } from './sharing/principals.ts';
+import { findColleague, getPrincipals, LEVELS, type Level, levelOf, type Principal, RIGHTS } from './sharing/principals.ts';
 import type { Id, Mailbox } from './types.ts';
 
 interface Share extends Principal {
@@ -31,18 +31,6 @@ async function loadShares(accountId: Id, id: Id): Promise<Share[]> {
 async function setLevel({ accountId, id }: Mailbox, principal: Principal, level?: Level): Promise<void> {
   const patch = { [`shareWith/${principal.id}`]: level ? RIGHTS[level] : null };
   await callSet('Mailbox/set', { accountId, update: { [id]: patch } });
-}
-
-/* Accepts an address, "Name <address>", or a part of an address that fits only one user. */
-async function findColleague(typed: string): Promise<Principal> {
-  const address = (typed.match(/<(.*)>/)?.[1] ?? typed).trim().normalize().toLowerCase();
-  const [first, second] = await searchPrincipals(address, 2);
-
-  if (first && (first.email === address || (!second && !address.includes('@')))) return first;
-  if (second) throw new RequestError(t('Several colleagues match “{address}”. Enter the whole address.', { address }));
-  throw new RequestError(
-    t('No colleague has the address “{address}”. Folders can be shared only with users of this server.', { address }),
-  );
 }
 
 function describe(level: Level): [name: string, meaning: string] {

@@ -1,5 +1,7 @@
-/* Address completion: everyone the user has written to, their colleagues, and those who have written to them. */
+/* Address completion: the user's address books, everyone they have written to, their colleagues, and those who have written to them. */
 import { fold } from '../../format.ts';
+import { addressBooks } from '../../groupware/collections.ts';
+import { loadAllCards } from '../../groupware/contacts/cards.ts';
 import { me, onUserChange } from '../../node.ts';
 import { observable } from '../../observable.ts';
 import { type Colleague, loadColleagues, searchColleagues } from '../contacts.ts';
@@ -21,20 +23,58 @@ interface Contact extends Colleague {
 const SHOWN = 8;
 const RECENT = 250; // messages of the inbox
 const FOUND_MAX = 20; // messages of a search
-const SCORES = { recipient: 3, colleague: 2, sender: 0.01 };
+const SCORES = { card: 4, recipient: 3, colleague: 2, sender: 0.01 };
 
 /* Changes whenever contacts are added. */
 export const contactsVersion = observable(0);
 
 const known = new Map<string, Contact>(); // by address in lower case
+let inAddressBooks = new Map<string, Contact>(); // the same; apart, because a card can be changed or deleted
 const searched = new Set<string>();
 let isLoaded = false;
 
 onUserChange(() => {
   isLoaded = false;
   known.clear();
+  inAddressBooks.clear();
   searched.clear();
 });
+
+function wordsOf(unfolded: string): string {
+  const text = fold(unfolded);
+
+  return ` ${[...new Set([...text.split(' '), ...text.split(/[\s.@_+<>"'(),-]+/)])].join(' ')}`;
+}
+
+async function readAddressBooks(): Promise<void> {
+  const requester = me.get()?.user;
+  const found = (await loadAllCards()).flatMap(({ name, emails, card }) =>
+    emails.filter(isAddress).map((email): [string, Contact] => {
+      const words = wordsOf(`${name} ${email} ${card.text('NICKNAME')} ${card.text('ORG').replaceAll(';', ' ')}`);
+
+      return [email.toLowerCase(), { name: name === email ? null : name, email, words, score: SCORES.card }];
+    }),
+  );
+
+  if (requester !== me.get()?.user) return;
+  inAddressBooks = new Map(found);
+  contactsVersion.set(contactsVersion.get() + 1);
+}
+
+addressBooks.listing.subscribe(({ all, error }) => isLoaded && all && !error && readAddressBooks().catch(() => {}));
+
+/* A card names an address, unless it is a group's.  How often the user writes there still counts. */
+function candidates(): Contact[] {
+  const cards = [...inAddressBooks].map(([key, card]) => {
+    const other = known.get(key);
+
+    return other?.isGroup
+      ? other
+      : { ...card, words: card.words + (other?.words ?? ''), score: card.score + (other?.score ?? 0) };
+  });
+
+  return [...cards, ...[...known].flatMap(([key, contact]) => (inAddressBooks.has(key) ? [] : contact))];
+}
 
 /* The first name that is seen for an address stays, so the newest must come first.  But a group has only the name that the
  * node gives it: under that of a member who wrote as the group, mail for this person would reach all members. */
@@ -42,9 +82,8 @@ function add(addresses: (Colleague & { count?: number })[], score: number): void
   for (const { name, email, isGroup, count = 1 } of addresses.filter((address) => isAddress(address.email))) {
     const old = known.get(email.toLowerCase());
     const kept = isGroup ? undefined : old;
-    const text = fold(`${kept?.words ?? ''} ${name ?? ''} ${email}`);
-    const words = new Set([...text.split(' '), ...text.split(/[\s.@_+<>"'(),-]+/)]);
-    const learned = { name: kept?.name || name, email: kept?.email ?? email, isGroup, words: ` ${[...words].join(' ')}` };
+    const words = wordsOf(`${kept?.words ?? ''} ${name ?? ''} ${email}`);
+    const learned = { name: kept?.name || name, email: kept?.email ?? email, isGroup, words };
 
     known.set(email.toLowerCase(), { ...(kept?.isGroup ? kept : learned), score: (old?.score ?? 0) + score * count });
   }
@@ -88,6 +127,7 @@ async function addRecipients(position: number): Promise<void> {
 export async function loadContacts(): Promise<void> {
   if (isLoaded) return;
   isLoaded = true;
+  readAddressBooks().catch(() => {}); // the next change tries again
   try {
     await Promise.all([addRecipients(0), addFrom(loadColleagues(), SCORES.colleague), addFrom(recentSenders(), SCORES.sender)]);
   } catch {
@@ -105,7 +145,7 @@ export function matchContacts(typed: string, chosen: Address[]): Address[] {
   const except = new Set(chosen.map(({ email }) => email.toLowerCase()));
 
   if (!wanted.length) return [];
-  return [...known.values()]
+  return candidates()
     .filter(({ words, email }) => wanted.every((word) => words.includes(` ${word}`)) && !except.has(email.toLowerCase()))
     .sort((a, b) => b.score - a.score)
     .slice(0, SHOWN)

@@ -4,9 +4,7 @@ import { RequestError } from '../../node.ts';
 import { recordAnswer, submitAnswer } from '../answer.ts';
 import { findIdentity, identityFor, isSameAddress, loadIdentities } from '../identities.ts';
 import type { Address, Email, Identity, IdSet } from '../types.ts';
-import { type Answer, type Calendar, writeReply } from './calendar.ts';
-
-export const ANSWERS: Answer[] = ['ACCEPTED', 'TENTATIVE', 'DECLINED'];
+import { ANSWERS, type Answer, type Calendar, writeReply } from './calendar.ts';
 
 const keywordOf = (answer: Answer): string => `$invitation-${answer.toLowerCase()}`;
 
@@ -19,7 +17,7 @@ export function answerIn(keywords: IdSet): Answer | undefined {
 
 /* Returns who answers: the attendee that the message was sent to, or else any that is the user.  A user who was invited through a
  * mailing list or a group is no attendee, and answers under their own address. */
-async function findResponder(email: Email, { attendees }: Calendar): Promise<{ identity: Identity; uri: string }> {
+export async function findResponder(email: Email, { attendees }: Calendar): Promise<{ identity: Identity; uri: string }> {
   const addressed = await identityFor(email);
   const identities = await loadIdentities(email.accountId);
 

@@ -7,7 +7,8 @@ import { decodeText } from '../viewers/charset.ts';
 import { Expander, type Rule, wallTime } from './rules.ts';
 import { browserZone, type Component, findZone, type Property, rawValues, UTC, type Zone } from './zones.ts';
 
-export type Answer = 'ACCEPTED' | 'TENTATIVE' | 'DECLINED';
+export const ANSWERS = ['ACCEPTED', 'TENTATIVE', 'DECLINED'] as const;
+export type Answer = (typeof ANSWERS)[number];
 
 export interface Participant extends Address {
   uri: string; // as the organizer wrote it
@@ -25,6 +26,7 @@ export interface Schedule {
 }
 
 export interface Calendar {
+  text: string; // of the whole file
   method: string;
   sequence: number;
   isCancelled: boolean;
@@ -69,8 +71,8 @@ function isUsable(line: string): boolean {
 }
 
 /* Skips the lines that are invalid or of no use here: ical.js would reject the whole file for one of them. */
-function parse(bytes: Uint8Array, charset?: string): Component {
-  const lines = decodeText(unfold(bytes), charset)
+function parse(text: string): Component {
+  const lines = text
     .replace(/\r?\n[ \t]/g, '')
     .split(/[\r\n]+/)
     .map((line) => line.slice(0, LINE_MAX).trim())
@@ -214,7 +216,8 @@ class Timing {
 
 /* Returns the first event of a file; undefined: it has none.  Throws if the file is invalid. */
 export function readCalendar(bytes: Uint8Array, charset: string | undefined, now: number): Calendar | undefined {
-  const root = parse(bytes, charset);
+  const text = decodeText(unfold(bytes), charset);
+  const root = parse(text);
   const all = root.getAllSubcomponents('vevent');
   const uid = all[0] && textOf(all[0], 'uid');
   const related = all.filter((other, i) => i === 0 || (uid && textOf(other, 'uid') === uid));
@@ -227,6 +230,7 @@ export function readCalendar(bytes: Uint8Array, charset: string | undefined, now
   const start = event.getFirstProperty('dtstart') ?? event.getFirstProperty('recurrence-id');
 
   return {
+    text,
     method,
     sequence: Number(textOf(event, 'sequence')) || 0,
     isCancelled: method === 'CANCEL' || textOf(event, 'status').toUpperCase() === 'CANCELLED',

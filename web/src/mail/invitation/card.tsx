@@ -1,12 +1,12 @@
 /* The card that shows an event, and the buttons that answer an invitation. */
-import { Check, CircleQuestionMark, X } from 'lucide-static';
-import type { ComponentChildren, JSX } from 'preact';
+import type { JSX } from 'preact';
 import { useEffect, useId, useState } from 'preact/hooks';
 
 import { size } from '../../format.ts';
 import { useWork } from '../../forms.tsx';
+import { recordInCalendar, type Standing } from '../../groupware/calendar/invitation.ts';
+import { CalendarRows, useStanding } from '../../groupware/calendar/invitation_rows.tsx';
 import { plural, t } from '../../i18n.ts';
-import { Icon } from '../../icon.tsx';
 import { messageOf, RequestError } from '../../node.ts';
 import { ErrorMessage } from '../../notices.tsx';
 import { identities, isOwnAddress, loadIdentities } from '../identities.ts';
@@ -16,13 +16,12 @@ import type { Address, Email } from '../types.ts';
 import { charsetOfType } from '../viewers/charset.ts';
 import { type Attachment, bytesOf } from '../viewers/download.tsx';
 import { fileName } from '../viewers/file_name.ts';
-import { ANSWERS, answerIn, rememberAnswer, sendAnswer } from './answer.ts';
-import { type Answer, type Calendar, type Participant, readCalendar, type Schedule } from './calendar.ts';
+import { answerIn, findResponder, rememberAnswer, sendAnswer } from './answer.ts';
+import { ANSWERS, type Answer, type Calendar, type Participant, readCalendar, type Schedule } from './calendar.ts';
+import { AnswerButtons, AttendeeList, nameAndAddress, Row } from './parts.tsx';
 import { describeRecurrence, describeTime, describeUpcoming, formatOf } from './wording.ts';
 
 const CALENDAR_MAX = 2 << 20; // bytes
-const LISTED_MAX = 200; // attendees
-const ICONS: Record<Answer, string> = { ACCEPTED: Check, TENTATIVE: CircleQuestionMark, DECLINED: X };
 
 /* undefined: the file has no event. */
 export async function loadCalendar(file: Attachment): Promise<Calendar | undefined> {
@@ -38,8 +37,6 @@ export async function loadCalendar(file: Attachment): Promise<Calendar | undefin
     throw new RequestError(t('{name} is not a valid calendar file: {reason}', { name, reason: messageOf(error) }));
   }
 }
-
-const nameAndAddress = ({ name, email }: Address): string => (name && email ? `${name} <${email}>` : (name ?? email));
 
 function describeReply(attendee: Participant): string | undefined {
   const values = { name: attendee.name ?? attendee.email };
@@ -60,15 +57,6 @@ function describeKind({ method, isCancelled, isInstance, sequence, attendees: [f
   return sequence > 0 ? t('Updated invitation') : t('Invitation');
 }
 
-function Row({ label, children }: { label: string; children: ComponentChildren }): JSX.Element {
-  return (
-    <>
-      <dt>{label}</dt>
-      <dd>{children}</dd>
-    </>
-  );
-}
-
 function Times({ schedule }: { schedule: Schedule }): JSX.Element {
   const { unknownZone: zone, recurrence } = schedule;
 
@@ -87,58 +75,31 @@ function Times({ schedule }: { schedule: Schedule }): JSX.Element {
   );
 }
 
-function Attendees({ of }: { of: Participant[] }): JSX.Element {
-  const statuses: Record<string, string> = { ACCEPTED: t('accepted'), TENTATIVE: t('maybe'), DECLINED: t('declined') };
-
-  return (
-    <details>
-      <summary>{plural('{n} person', '{n} people', of.length)}</summary>
-      <ul>
-        {of.slice(0, LISTED_MAX).map((attendee, i) => (
-          <li key={i}>
-            <bdi>{nameAndAddress(attendee)}</bdi> <small>{statuses[attendee.status]}</small>
-          </li>
-        ))}
-      </ul>
-    </details>
-  );
-}
-
-function Answers({ email, calendar, organizer }: CardProps & { organizer: Address }): JSX.Element {
+/* The calendar knows best, since the user may have answered there.  The reply is mailed first: it matters most, and needs no
+ * calendar. */
+function Answers({
+  email,
+  calendar,
+  organizer,
+  standing,
+}: CardProps & { organizer: Address; standing?: Standing }): JSX.Element {
   version.use();
-  const stored = answerIn((findEmail(email.id, email.accountId) ?? email).keywords);
-  const [unrecorded, setUnrecorded] = useState<Answer>(); // sent, but not (yet) a keyword
-  const given = unrecorded ?? stored;
+  const remembered = answerIn((findEmail(email.id, email.accountId) ?? email).keywords);
+  const recorded = standing?.state === 'current' ? ANSWERS.find((answer) => answer === standing.answer) : undefined;
+  const [sent, setSent] = useState<Answer>(); // but not (yet) recorded
+  const given = sent ?? recorded ?? remembered;
   const [isBusy, error, choose] = useWork(async (answer: Answer) => {
-    if (answer === given) return;
-    await sendAnswer(email, calendar, organizer, answer);
-    setUnrecorded(answer);
+    if (answer !== given) await sendAnswer(email, calendar, organizer, answer);
+    setSent(answer);
     await rememberAnswer(email, answer);
-    setUnrecorded(undefined);
+    if (answer !== recorded)
+      await recordInCalendar(email.accountId, calendar, (await findResponder(email, calendar)).identity.email, answer);
   });
-  const labels = { ACCEPTED: t('Accept'), TENTATIVE: t('Maybe'), DECLINED: t('Decline') };
-  const reports = { ACCEPTED: t('You accepted.'), TENTATIVE: t('You answered “maybe”.'), DECLINED: t('You declined.') };
 
+  useEffect(() => setSent((answer) => (answer === recorded ? undefined : answer)), [recorded]);
   return (
     <>
-      <div class="actions">
-        {ANSWERS.map((answer) => (
-          <button
-            key={answer}
-            type="button"
-            class={answer === given ? 'main' : undefined}
-            aria-pressed={answer === given}
-            aria-disabled={isBusy}
-            onClick={() => choose(answer)}
-          >
-            <Icon of={ICONS[answer]} />
-            {labels[answer]}
-          </button>
-        ))}
-        <span class="quiet" role="status">
-          {isBusy ? t('Sending…') : given && reports[given]}
-        </span>
-      </div>
+      <AnswerButtons given={given} isBusy={isBusy} choose={choose} />
       {error && <ErrorMessage>{error}</ErrorMessage>}
     </>
   );
@@ -153,8 +114,10 @@ export function Card({ email, calendar }: CardProps): JSX.Element {
   const id = useId();
   const { method, isCancelled, summary, location, description, comment, organizer, attendees, schedule, otherEvents } =
     calendar;
+  const standing = useStanding(email.accountId, calendar);
+  const isSuperseded = standing?.state === 'outdated' || standing?.state === 'cancelled';
   // An attached message has no id; it was sent to someone else.
-  const isAnswerable = method === 'REQUEST' && !isCancelled && Boolean(email.id) && !email.keywords.$draft;
+  const isAnswerable = method === 'REQUEST' && !isCancelled && !isSuperseded && Boolean(email.id) && !email.keywords.$draft;
 
   identities.use();
   useEffect(() => {
@@ -188,7 +151,10 @@ export function Card({ email, calendar }: CardProps): JSX.Element {
           )}
           {method !== 'REPLY' && attendees.length > 0 && (
             <Row label={t('Invited')}>
-              <Attendees of={attendees} />
+              <details>
+                <summary>{plural('{n} person', '{n} people', attendees.length)}</summary>
+                <AttendeeList of={attendees} />
+              </details>
             </Row>
           )}
           {comment && <Row label={t('Comment')}>{comment}</Row>}
@@ -200,13 +166,14 @@ export function Card({ email, calendar }: CardProps): JSX.Element {
               </details>
             </Row>
           )}
+          {standing && <CalendarRows accountId={email.accountId} message={calendar} standing={standing} />}
         </dl>
         {otherEvents > 0 && (
           <p class="quiet">{plural('The file has {n} more event.', 'The file has {n} more events.', otherEvents)}</p>
         )}
         {isAnswerable && !organizer?.email && <p class="quiet">{t('This invitation has no address to answer to.')}</p>}
         {isAnswerable && organizer?.email && !isOwnAddress(organizer.email, email.accountId) && (
-          <Answers email={email} calendar={calendar} organizer={organizer} />
+          <Answers email={email} calendar={calendar} organizer={organizer} standing={standing} />
         )}
       </div>
     </section>

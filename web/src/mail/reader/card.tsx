@@ -11,6 +11,7 @@ import { unreachable, useQuery } from '../../node.ts';
 import { ErrorMessage } from '../../notices.tsx';
 import { Loading } from '../../page.tsx';
 import { flagEmail, hasRight } from '../actions.ts';
+import { loadInMail } from '../apps.tsx';
 import { sourceOf } from '../body.ts';
 import { loadColleagues } from '../contacts.ts';
 import { loadIdentities } from '../identities.ts';
@@ -114,6 +115,12 @@ function MessageStar({ summary }: { summary: EmailSummary }): JSX.Element | null
   ) : null;
 }
 
+function AddSender({ sender }: { sender: Address }): JSX.Element | undefined {
+  const [loaded] = useQuery(loadInMail);
+
+  return loaded && <loaded.AddSender sender={sender} />;
+}
+
 export function MessageCard(props: CardProps): JSX.Element {
   const { summary, isExpanded, isPrinted, load, markRead } = props;
   const detailsId = useId();
@@ -153,6 +160,7 @@ export function MessageCard(props: CardProps): JSX.Element {
         )}
         <span class="trailing">
           {!isExpanded && summary.hasAttachment && <Icon of={Paperclip} />}
+          {email?.from?.[0] && <AddSender sender={email.from[0]} />}
           <time datetime={summary.receivedAt} title={date(summary.receivedAt)}>
             {shortTime(summary.receivedAt)}
           </time>

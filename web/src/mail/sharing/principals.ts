@@ -1,4 +1,6 @@
 /* The site's users as Principals (RFC 9670 2), and the levels at which a folder is shared with them. */
+import { t } from '../../i18n.ts';
+import { RequestError } from '../../node.ts';
 import { call } from '../jmap.ts';
 import { inBatches } from '../queries.ts';
 import type { GetResponse, Id, MailboxRights, QueryResponse } from '../types.ts';
@@ -22,6 +24,16 @@ export async function searchPrincipals(text: string, limit: number): Promise<Pri
     ['Principal/get', { '#ids': { resultOf: '0', name: 'Principal/query', path: '/ids' }, properties: ['email'] }],
   );
   return list;
+}
+
+/* Accepts an address, "Name <address>", or a part of an address that fits only one user. */
+export async function findColleague(typed: string): Promise<Principal> {
+  const address = (typed.match(/<(.*)>/)?.[1] ?? typed).trim().normalize().toLowerCase();
+  const [first, second] = await searchPrincipals(address, 2);
+
+  if (first && (first.email === address || (!second && !address.includes('@')))) return first;
+  if (second) throw new RequestError(t('Several colleagues match “{address}”. Enter the whole address.', { address }));
+  throw new RequestError(t('No colleague has the address “{address}”. Only users of this server can be chosen.', { address }));
 }
 
 export async function getPrincipals(ids: Id[]): Promise<Principal[]> {

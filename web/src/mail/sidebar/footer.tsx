@@ -12,7 +12,7 @@ import { leaveList } from '../frame.ts';
 import { PasswordHint } from '../password_hint.tsx';
 import { preferences, setPreference } from '../preferences.ts';
 import { quota } from '../quota.ts';
-import { showShortcuts } from '../shortcuts.tsx';
+import { showShortcuts } from '../shortcuts.ts';
 import { AbsenceNotices } from './absence_notices.tsx';
 
 function openSettings(): void {

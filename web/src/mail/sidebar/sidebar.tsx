@@ -7,6 +7,7 @@ import { plural, t } from '../../i18n.ts';
 import { Icon, IconButton } from '../../icon.tsx';
 import type { Me } from '../../node.ts';
 import { setLabel, setStar } from '../actions.ts';
+import { AppLinks } from '../apps.tsx';
 import { acceptsMail, fileIn, may } from '../commands.ts';
 import { addFolder, folderMenu } from '../folders/menu.ts';
 import {
@@ -95,7 +96,7 @@ interface SectionProps {
   children: ComponentChildren;
 }
 
-function Section({ foldKey, title, unread = 0, add, children }: SectionProps): JSX.Element {
+export function Section({ foldKey, title, unread = 0, add, children }: SectionProps): JSX.Element {
   const id = useId();
   const { isOpen, toggle } = foldOf(foldKey);
 
@@ -241,19 +242,28 @@ function startComposing(): void {
   compose();
 }
 
-export function Sidebar({ person }: { person: Me }): JSX.Element {
+export function MailSidebar(): JSX.Element {
   return (
-    <aside class="sidebar" aria-label={t('Sidebar')}>
-      <div class="brand">
-        <img class="logo" src="icon.svg" alt="" />
-        <strong>{t('Posthorn')}</strong>
-        <IconButton class="phone-only" icon={X} label={t('Close')} onClick={() => isDrawerOpen.set(false)} />
-      </div>
+    <>
       <button type="button" class="main compose-button" onClick={startComposing}>
         <Icon of={Pencil} />
         {t('Compose')}
       </button>
       <Navigation />
+    </>
+  );
+}
+
+export function Sidebar({ person, children }: { person: Me; children: ComponentChildren }): JSX.Element {
+  return (
+    <aside class="sidebar" aria-label={t('Sidebar')}>
+      <div class="brand">
+        <img class="logo" src="icon.svg" alt="" />
+        <strong>{t('Posthorn')}</strong>
+        <AppLinks />
+        <IconButton class="phone-only" icon={X} label={t('Close')} onClick={() => isDrawerOpen.set(false)} />
+      </div>
+      {children}
       <SidebarFooter person={person} />
     </aside>
   );

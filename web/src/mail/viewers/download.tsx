@@ -20,7 +20,7 @@ export async function bytesOf(file: Attachment): Promise<Uint8Array<ArrayBuffer>
 }
 
 /* A blob: URL has the origin of the page, so its type must not be one that runs. */
-function save(content: BlobPart[], name: string): void {
+export function saveBytes(content: BlobPart[], name: string): void {
   const url = URL.createObjectURL(new Blob(content, { type: 'application/octet-stream' }));
 
   Object.assign(document.createElement('a'), { href: url, download: name }).click();
@@ -29,14 +29,14 @@ function save(content: BlobPart[], name: string): void {
 
 /* Downloads a file from the current node. */
 export async function saveFile(file: Attachment): Promise<void> {
-  save([await bytesOf(file)], fileName(file));
+  saveBytes([await bytesOf(file)], fileName(file));
 }
 
 /* Downloads files as one ZIP archive, which is named after `title`. */
 export async function saveAll(files: Attachment[], title: string): Promise<void> {
   const entries = await Promise.all(files.map(async (file) => ({ name: fileName(file), bytes: await bytesOf(file) })));
 
-  save(zip(entries), fileName({ name: `${title.replace(/[/\\]/g, '_')}.zip`, type: 'application/zip' }));
+  saveBytes(zip(entries), fileName({ name: `${title.replace(/[/\\]/g, '_')}.zip`, type: 'application/zip' }));
 }
 
 interface FileProps {

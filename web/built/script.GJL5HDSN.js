@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.KQLCMVAL.js";import"./chunk.5C744AI2.js";import"./chunk.MSOX3WDA.js";import"./chunk.4KLMDKWC.js";import"./chunk.EDZEBGFW.js";import"./chunk.2SBF4ASK.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

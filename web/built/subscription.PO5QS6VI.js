@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.PM2MN3LR.js";import"./chunk.33AMPDH3.js";import"./chunk.67RHDTJ2.js";import"./chunk.5C744AI2.js";import"./chunk.MSOX3WDA.js";import"./chunk.4KLMDKWC.js";import"./chunk.EDZEBGFW.js";import"./chunk.2SBF4ASK.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

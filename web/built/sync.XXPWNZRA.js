@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.XGBMHINS.js";import"./chunk.J4J33J4Q.js";import"./chunk.5O3YSGWN.js";import"./chunk.QCLMXIRR.js";import"./chunk.SOQUFMSK.js";import"./chunk.67RHDTJ2.js";import"./chunk.5C744AI2.js";import"./chunk.MSOX3WDA.js";import"./chunk.4KLMDKWC.js";import"./chunk.EDZEBGFW.js";import"./chunk.2SBF4ASK.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};

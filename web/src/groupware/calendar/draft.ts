@@ -1,0 +1,106 @@
+/* The fields of an event that the editor shows.  Only those that have changed are written back. */
+import { isSameAddress } from '../../mail/identities.ts';
+import type { Address } from '../../mail/types.ts';
+import { principal } from '../collections.ts';
+import { Component, escapeText, paramOf, withParams } from '../content.ts';
+import { attendeeOf, findLine } from './people.ts';
+import { durationOf, MINUTE_MS, readWhen, type When, writeUtc } from './times.ts';
+
+export interface Guest extends Address {
+  isRoom?: boolean;
+}
+
+export interface Draft {
+  title: string;
+  location: string;
+  notes: string;
+  when: When;
+  rule: string; // the value of RRULE
+  reminders: number[]; // minutes before the start
+  guests: Guest[]; // without the organizer
+  isFree: boolean;
+  isPrivate: boolean;
+}
+
+export const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
+
+/* NaN: the alarm is of a kind that the editor leaves alone, such as one at a fixed time. */
+export function minutesBefore(alarm: Component): number {
+  const trigger = alarm.first('TRIGGER');
+  const isPlain = paramOf(trigger, 'RELATED').toUpperCase() !== 'END' && ['DISPLAY', 'AUDIO'].includes(alarm.word('ACTION'));
+
+  return isPlain ? 0 - durationOf(trigger?.value ?? '') / MINUTE_MS : Number.NaN;
+}
+
+export function readDraft(event: Component, root: Component, rule: string): Draft {
+  const organizers = event.all('ORGANIZER').map((line) => attendeeOf(line).email);
+
+  return {
+    title: event.text('SUMMARY'),
+    location: event.text('LOCATION'),
+    notes: event.text('DESCRIPTION'),
+    when: readWhen(event, root),
+    rule,
+    reminders: [...new Set(event.within('VALARM').map(minutesBefore).filter(Number.isFinite))],
+    guests: event
+      .all('ATTENDEE')
+      .map(attendeeOf)
+      .filter(({ email }) => !organizers.some((organizer) => isSameAddress(organizer, email))),
+    isFree: event.word('TRANSP') === 'TRANSPARENT',
+    isPrivate: !['', 'PUBLIC'].includes(event.word('CLASS')),
+  };
+}
+
+function writeReminders(event: Component, was: number[], is: number[]): void {
+  const removed = was.filter((minutes) => !is.includes(minutes));
+
+  event.children = event.children.filter((child) => child.name !== 'VALARM' || !removed.includes(minutesBefore(child)));
+  for (const minutes of new Set(is))
+    if (!was.includes(minutes) && !event.within('VALARM').map(minutesBefore).includes(minutes))
+      event.children.push(
+        new Component('VALARM')
+          .add('ACTION', 'DISPLAY')
+          .add('DESCRIPTION', event.first('SUMMARY')?.value || 'Reminder')
+          .add('TRIGGER', `${minutes > 0 ? '-' : ''}PT${Math.abs(minutes)}M`),
+      );
+}
+
+function addOrganizer(event: Component): void {
+  const { name, addresses } = principal();
+  const params = withParams('', { CN: name === addresses[0] ? '' : name });
+
+  event.add('ORGANIZER', `mailto:${addresses[0]}`, params);
+  event.add('ATTENDEE', `mailto:${addresses[0]}`, `${params};ROLE=CHAIR;PARTSTAT=ACCEPTED`);
+}
+
+function writeGuests(event: Component, was: Guest[], is: Guest[]): void {
+  const lacking = (list: Guest[]) => (guest: Guest) => !list.some(({ email }) => isSameAddress(email, guest.email));
+
+  for (const { email } of was.filter(lacking(is))) {
+    const line = findLine(event, 'ATTENDEE', [email]);
+
+    if (line) event.change(line);
+  }
+  for (const { name, email, isRoom } of is.filter(lacking(was))) {
+    const params = { CN: name ?? '', CUTYPE: isRoom ? 'ROOM' : '', PARTSTAT: 'NEEDS-ACTION', RSVP: 'TRUE' };
+
+    if (!event.first('ORGANIZER')) addOrganizer(event);
+    if (!findLine(event, 'ATTENDEE', [email])) event.add('ATTENDEE', `mailto:${email}`, withParams('', params));
+  }
+}
+
+/* Writes what differs, except for the time, the rule and the privacy (series.ts).  Other forms of a changed text would contradict it. */
+export function writeDraft(event: Component, was: Draft, is: Draft): void {
+  if (is.title !== was.title) event.set('SUMMARY', escapeText(is.title.trim()));
+  if (is.location !== was.location)
+    event.remove('GEO', 'X-APPLE-STRUCTURED-LOCATION').set('LOCATION', escapeText(is.location.trim()));
+  if (is.notes !== was.notes) event.remove('X-ALT-DESC').set('DESCRIPTION', escapeText(is.notes));
+  if (is.isFree !== was.isFree) event.set('TRANSP', is.isFree ? 'TRANSPARENT' : 'OPAQUE');
+  writeReminders(event, was.reminders, is.reminders);
+  writeGuests(event, was.guests, is.guests);
+  touch(event);
+}
+
+export function touch(event: Component): void {
+  event.set('DTSTAMP', writeUtc(Date.now())).set('LAST-MODIFIED', writeUtc(Date.now()));
+}
