@@ -23,6 +23,7 @@ from nodes import SOON_S
 
 OWN = {"\\Sent", "\\Drafts"}  # mailboxes whose messages were not delivered there
 OUTBOX = "Outbox"
+OTHERS = b'"Other Users/'
 LISTED = re.compile(rb'\((.*?)\) (?:"."|NIL) (.+)$')
 
 
@@ -194,11 +195,11 @@ def failures(octets):
     return [(str(about).strip(), recipient) for recipient in failed or ()]
 
 
-def mailboxes(client):
+def mailboxes(client, with_shared=False):
     """Returns (name as used in a command, special uses) of the selectable mailboxes."""
     for line in client.list()[1]:
         uses, name = LISTED.match(line).groups()
-        if b"\\Noselect" not in uses and b"\\NonExistent" not in uses:
+        if b"\\Noselect" not in uses and b"\\NonExistent" not in uses and (with_shared or not name.startswith(OTHERS)):
             yield name.decode(), set(uses.decode().split())
 
 

@@ -30,7 +30,7 @@ def look(person, imap):
     except (Trouble, OSError) as trouble:
         return [str(trouble)]
     with imap(person) as client:
-        there = {name.strip('"'): ids(client, name) for name, _ in mailboxes(client)}
+        there = {name.strip('"'): ids(client, name) for name, _ in mailboxes(client, with_shared=True)}
     wanted = person.should_see(there, seen)
     return [f"{message} is seen {seen[message]} times, and {wanted[message]} times there" for message in seen | wanted
             if seen[message] != wanted[message]]

@@ -50,9 +50,9 @@ class Staff:
 
     def live_one(self, number):
         person = self.people[number]
-        password = self.world.people.get(person.address)
-        if not password:
-            return  # the user has left
+        if person.address in self.world.left:
+            return
+        password = self.world.people[person.address]
         if password != person.password:
             person.take_password(password)
         site = self.world.servers[(number + self.rounds) % len(self.world.servers)]
@@ -64,7 +64,7 @@ class Staff:
 
     def faults(self):
         """Returns the final discrepancies in what the mail clients show."""
-        present = [person for person in self.people if person.address in self.world.people]
+        present = [person for person in self.people if person.address not in self.world.left]
         return settle(present, lambda person: self.world.imap(person.address))
 
     def troubles(self):

@@ -31,6 +31,7 @@ import namespaces
 from clock import Clock
 from health import Health
 from ledger import Ledger
+from meetings import Meetings
 from nodes import until
 from others import DOMAIN, NETWORK, Others, reverse
 from support.ca import Authority
@@ -44,7 +45,7 @@ SHARED = f"team@{DOMAIN}"  # the first three are its delegates
 OWNER = f"ada@{DOMAIN}"  # of the laptop
 SEALED = f"cleo@{DOMAIN}"
 TRAVELLER = f"ben@{DOMAIN}"  # shares the thin laptop with SEALED
-LISTEN = 'listen { peers = {"[::]:2525"}  pop3 = {"[::]:110"}  sieve = {"[::]:4190"} }'  # docs/users.md
+LISTEN = 'listen { peers = {"[::]:2525"}  pop3 = {"[::]:110"}  sieve = {"[::]:4190"}  https = {"[::]:443"} }'
 SLOW = ("rate", "256kbit", "burst", "4kb", "latency", "1s")  # for tc-tbf(8)
 PORTS = {"imap": 143, "imaps": 993, "submission": 587, "submissions": 465, "pop": 110, "sieve": 4190}
 CLIENT_S = 120
@@ -111,9 +112,10 @@ class World:
         self.people = dict(list(PEOPLE.items())[:users])
         self.alias, self.shared, self.owner = ALIAS, SHARED, OWNER
         self.sealed, self.traveller = SEALED, TRAVELLER
-        self.successors = {}  # {address of a user who has left: {users who get that mail}}
-        self.ledger, self.health = Ledger(), Health()
-        self.bucket = self.cron = None  # until their days
+        self.behind = {f"postmaster@{DOMAIN}": {OWNER}}  # {alias: {who gets its mail}}
+        self.left = set()  # the addresses of those who have left
+        self.ledger, self.health, self.meetings = Ledger(), Health(), Meetings(self)
+        self.bucket = self.cron = self.routine = None  # until their days
         self.switch = f"posthorn-{os.getpid()}-office"
         self.unplugged, self.cuts = set(), []
 
@@ -173,16 +175,16 @@ class World:
         finally:
             client.shutdown()
 
-    def send(self, sender, recipients, octets, site=None):
-        """Submits a message as a mail client does."""
+    def send(self, sender, recipients, octets, site=None, login=None):
+        """Submits a message as a mail client does.  `login`: the user who sends it, if that is not the sender."""
         with ((site or self.north).inside(),
               smtplib.SMTP("127.0.0.1", 587, local_hostname="pc.example", timeout=CLIENT_S) as client):
-            client.login(*self.login(sender))
+            client.login(*self.login(login or sender))
             return client.sendmail(sender, recipients, octets)
 
     def expand(self, recipients):
         """Returns the users that the addresses expand to."""
-        behind = {ALIAS: set(self.people), f"postmaster@{DOMAIN}": {OWNER}} | self.successors
+        behind = {ALIAS: set(self.people)} | self.behind
         return set().union(*(behind.get(address, {address}) for address in recipients))
 
     # Network. ---------------------------------------------------------------------------------------------------------

@@ -4,8 +4,10 @@ import email.message
 import email.utils
 import smtplib
 
+TEXT = "Hello.\n"
 
-def letter(world, sender, recipients, subject, text="Hello.\n"):
+
+def letter(world, sender, recipients, subject, text=TEXT):
     """Returns (Message-ID, bytes)."""
     message = email.message.EmailMessage()
     message["From"] = sender
@@ -17,14 +19,14 @@ def letter(world, sender, recipients, subject, text="Hello.\n"):
     return message["Message-ID"], message.as_bytes(policy=email.policy.SMTP)
 
 
-def write(world, sender, recipients, subject, site=None):
+def write(world, sender, recipients, subject, site=None, text=TEXT, login=None):
     """Submits a message at its sender's server and records it; returns its Message-ID."""
-    message_id, octets = letter(world, sender, recipients, subject)
+    message_id, octets = letter(world, sender, recipients, subject, text)
     try:
         if sender in world.outside.people:
             refused = world.outside.send(sender, recipients, octets)
         else:
-            refused = world.send(sender, recipients, octets, site)
+            refused = world.send(sender, recipients, octets, site, login)
     except smtplib.SMTPRecipientsRefused as error:
         refused = error.recipients
     except smtplib.SMTPServerDisconnected:

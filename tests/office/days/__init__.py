@@ -45,6 +45,15 @@ def wait_until_well(*sites):
           lambda: all(is_well(site) for site in sites))
 
 
+def can_log_in(site, user, password):
+    with site.inside(), smtplib.SMTP("127.0.0.1", 587, timeout=60) as client:
+        try:
+            client.login(user, password)
+        except smtplib.SMTPAuthenticationError:
+            return False
+    return True
+
+
 def inbox(world, person, site):
     """Returns the UIDVALIDITY and UIDs of the user's INBOX, by which mail clients recognize their cached messages."""
     with world.imap(person, site) as client:

@@ -12,16 +12,26 @@ def process(site):
     return site.machine.shown("MainPID")
 
 
+def version(site):
+    return site.run("posthorn version").stdout
+
+
+def checksum(site):
+    """Of the running program."""
+    return site.run(f"cksum </proc/{process(site)}/exe").stdout
+
+
 def upgrade(world, site, other):
     before = process(site)
-    assert not world.older or "0.1.0" in site.run("posthorn version").stdout
+    assert not world.older or version(site).startswith("posthorn 1.0.0"), version(site)
+    old = checksum(site)
     with mail_goes_on(world, other):
         world.install(site)
         if not world.package:
             site.run("systemctl restart posthorn")
         assert process(site) != before, "the package has not restarted the node"
         linked(site, other)
-    assert "0.1.0" not in site.run("posthorn version").stdout
+    assert not world.older or checksum(site) != old, "the old program is still running"
 
 
 def live(world):
@@ -35,6 +45,5 @@ def live(world):
         says(site, "posthorn cluster status", f"format {NEWEST_FORMAT}")
         archive.check(world, site)
     assert inbox(world, world.owner, world.north)[0] == validity, "mail clients would download all mail again"
-    world.north.run("posthorn split")
     world.publish_domain()
     wait_until_well(*world.sites)

@@ -6,7 +6,7 @@ import shutil
 import smtplib
 import subprocess
 
-from days import linked, says
+from days import says
 from nodes import until
 
 EXTENDS_SITE = True
@@ -31,9 +31,6 @@ def check_settings(world):
 def live(world):
     site = world.north
     site.run(f"posthorn user set {world.owner} --admin on")
-    world.configure(site, 'listen { https = {"[::]:443"} }')
-    site.run("systemctl restart posthorn")
-    linked(site, world.south)
     facts = {"url": f"https://{site.host}/admin/", "user": world.owner, "password": world.people[world.owner],
              "chromium": shutil.which("chromium"),
              "settings": SETTINGS}

@@ -1,13 +1,46 @@
-"""A machine is lost with its disk, and a new one replaces it."""
+"""A machine is lost with its disk while users send mail through it, and a new one replaces it."""
+
+import concurrent.futures
+import contextlib
+import itertools
 
 import archive
-from days import in_step, linked, mail_goes_on, place, wait_until_well
+from days import in_step, linked, mail_goes_on, passed_to, place, wait_until_well
+from nodes import until
+from writing import write
+
+SENDERS = 4
+ACKNOWLEDGED = 20  # messages, before the machine is lost
+LENGTHS = (100, 10_000, 100, 300_000)
+
+
+def keep_sending(world, site, sent):
+    """Ends when the site is gone.  The ledger gets every message that it has acknowledged."""
+    with contextlib.suppress(OSError):
+        for length in itertools.cycle(LENGTHS):
+            text = archive.noise(f"load {len(sent)}", length)
+            sent.append(write(world, world.owner, [world.owner, world.traveller, world.sealed], "under load", site, text))
+
+
+def destroy_under_load(world, site):
+    sent = []
+    with concurrent.futures.ThreadPoolExecutor(SENDERS) as pool:
+        senders = [pool.submit(keep_sending, world, site, sent) for _ in range(SENDERS)]
+        try:
+            until("the site is busy", lambda: len(sent) >= ACKNOWLEDGED)
+            assert not any(sender.done() for sender in senders), "a sender has given up"
+        finally:
+            world.unplug(site)  # so nothing leaves it after this moment
+            site.run("systemctl kill --signal=KILL posthorn; systemctl stop posthorn; rm -rf /var/lib/posthorn /etc/posthorn")
+    world.plug(site)
+    for sender in senders:
+        sender.result()
 
 
 def live(world):
     site = world.south
-    with mail_goes_on(world, world.north):
-        site.run("systemctl kill --signal=KILL posthorn; systemctl stop posthorn; rm -rf /var/lib/posthorn /etc/posthorn")
+    with mail_goes_on(world, world.north, interrupted=passed_to(world, site, world.north)):
+        destroy_under_load(world, site)
         world.health.names(world.north, "peer-disconnected", about=site.host)
         world.north.run(f"posthorn cluster remove {site.name}")
         site.run("install -d -o posthorn -g posthorn -m 0700 /var/lib/posthorn && mkdir -p /etc/posthorn")

@@ -1,7 +1,7 @@
-"""A whole-disk image is restored.  The node cannot detect that, so it is told before it starts."""
+"""A whole-disk image is restored.  Nobody tells the node."""
 
 import archive
-from days import DAY_S, linked, says, wait_until_well
+from days import DAY_S, HOUR_S, linked, wait_until_well
 from writing import letter, write
 
 DATA = "/var/lib/posthorn"
@@ -20,12 +20,13 @@ def live(world):
     world.go_on(DAY_S)
     # The files keep their identity, as on a restored disk image: only their contents are old.
     site.run(f"systemctl stop posthorn && find {DATA} -mindepth 1 -not -name node.key -delete && cp -a /root/image/. {DATA}")
-    says(site, "posthorn restored", "switches to a new UID range when it starts")
     site.run("systemctl start posthorn")
     linked(site, world.south)
+    world.health.names(site, "rolled-back")
     world.health.names(site, "bucket-read-only")
     site.run("posthorn bucket adopt")
     archive.check(world, site)
     write(world, world.owner, [world.alias], "after it was put back", site)
+    world.go_on(DAY_S + HOUR_S)  # the rollback is reported for a day
     wait_until_well(*world.servers)
     site.run("rm -r /root/image")

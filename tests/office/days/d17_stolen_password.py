@@ -2,9 +2,8 @@
 
 import imaplib
 import json
-import smtplib
 
-from days import HOUR_S, says
+from days import HOUR_S, can_log_in, says
 from nodes import until
 from writing import letter
 
@@ -22,15 +21,6 @@ def spam(world, victim):
 
 def waiting(world, victim, site):
     return json.loads(site.run(f"posthorn queue list {victim} --json").stdout)
-
-
-def can_log_in(site, user, password):
-    with site.inside(), smtplib.SMTP("127.0.0.1", 587, timeout=60) as client:
-        try:
-            client.login(user, password)
-        except smtplib.SMTPAuthenticationError:
-            return False
-    return True
 
 
 def live(world):
