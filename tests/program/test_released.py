@@ -12,11 +12,12 @@ import unittest
 
 TESTS = pathlib.Path(__file__).resolve().parent.parent
 sys.path.insert(1, str(TESTS / "clients"))
-from case import ADA, CLIENT_S, message  # noqa: E402
+from case import ADA, BOB, CLIENT_S, message  # noqa: E402
+from support import dav_cluster  # noqa: E402
 from support.backups import Place, begin_from  # noqa: E402
 from support.old_releases import FIRST_RELEASE  # noqa: E402
 from support.s3_servers import Garage  # noqa: E402
-from support.snapshots import ArchivedCluster, told  # noqa: E402
+from support.snapshots import ArchivedCluster, collections, told  # noqa: E402
 from test_scram import Exchange, authenticate  # noqa: E402
 
 NEW_FLAGS = {b"\\Flagged", b"$New"}
@@ -74,6 +75,10 @@ def without_new_fields(now, then):
     if isinstance(now, list) and isinstance(then, list) and len(now) == len(then):
         return list(map(without_new_fields, now, then))
     return now
+
+
+def texts_of(seen):
+    return {(user, path): one["texts"] for user, of_user in seen.items() for path, one in of_user.items()}
 
 
 class Released(unittest.TestCase):
@@ -165,6 +170,29 @@ class Released(unittest.TestCase):
     def test_sealed_placed_and_renamed_users(self):
         self.try_all("placed")
 
+    def check_merge(self, cluster):
+        """Changes two fields of an event that has been merged before, on both sides of a partition."""
+        here, there = (dav_cluster.client(node, ADA) for node in cluster.members)
+        cluster.cut(*cluster.members)
+        dav_cluster.edit(here, here.calendar + "both.ics", summary="renamed again")
+        dav_cluster.edit(there, here.calendar + "both.ics", description="bring cake")
+        cluster.heal_now(*cluster.members)
+        merged = dav_cluster.lines(dav_cluster.converge(cluster.members, ADA, here.calendar)["both.ics"])
+        self.assertLessEqual({"SUMMARY:renamed again", "DESCRIPTION:bring cake", "LOCATION:Attic"}, set(merged))
+
+    def test_calendars_contacts_and_teams(self):
+        for folder, expected, users in archives("office"):
+            with self.subTest(folder.parent.name), ArchivedCluster(folder, users, listeners=("https",)) as cluster:
+                for node in cluster.members:
+                    self.check_shown(node, expected)
+                    self.check_commands(node, expected)
+                    self.assertEqual(collections(node), expected["collections"])
+                    self.assertIn(b"UID:weekly", dav_cluster.client(node, ADA).fetch_link(expected["link"]).expect(200).body)
+                self.check_merge(cluster)
+                self.go_on(cluster)
+                cluster.members[0].deliver(message("filed"), user=BOB)
+                self.assertIn("filed", cluster.members[0].names(BOB, "Work").values())
+
     def test_format_4_from_a_later_release_whose_peer_was_not_upgraded(self):
         for folder, expected, users in archives("behind"):
             with self.subTest(folder.parent.name), ArchivedCluster(folder, users) as cluster:
@@ -187,15 +215,17 @@ class Released(unittest.TestCase):
                     self.assertIn("no damage found\n", node.cli("fsck").stdout)
 
     def test_the_backups_of_a_release_are_restored(self):
-        for folder, expected, users in archives("parts") + archives("placed"):
+        for folder, expected, users in archives("parts") + archives("placed") + archives("office"):
             with self.subTest(str(folder.relative_to(TESTS))):
                 place = Place(self)
                 for file in (folder / "backup").iterdir():
                     shutil.copyfile(file, place.folder / file.name)
-                node, _ = begin_from(self, str(place.folder), expected["backup_key"])
+                node, _ = begin_from(self, str(place.folder), expected["backup_key"], listeners=("https",))
                 node.users = users
                 shown = told(node)
                 self.assertEqual(shown["directory"], expected["directory"])
                 for user, then in expected["users"].items():
                     self.assertEqual(*({name: mailbox["messages"] for name, mailbox in seen["mailboxes"].items()}
                                        for seen in (shown["users"][user], then)))
+                if "collections" in expected:
+                    self.assertEqual(texts_of(collections(node)), texts_of(expected["collections"]))
