@@ -486,6 +486,23 @@ static void index_read_mailboxes(struct home *h)
 	}
 }
 
+enum fail home_find_use(struct home *h, struct source *s, enum special_use use, struct mailbox **out,
+			struct failure *why)
+{
+	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL); i++) {
+		struct mailbox *m;
+		const enum fail f = home_mailbox(h, s, i, &m, why);
+
+		if (f != FAIL_NONE)
+			return f;
+		if (m->info.special_use == use) {
+			*out = m;
+			return FAIL_NONE;
+		}
+	}
+	return fail_with(why, FAIL_NOTFOUND, "no mailbox has the use %s", special_use_name(use));
+}
+
 enum fail home_find_id(struct home *h, struct source *s, const struct guid *id, struct mailbox **out,
 		       struct failure *why)
 {

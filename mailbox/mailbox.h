@@ -202,6 +202,9 @@ FAIL_CHECK enum fail home_find(struct home *h, struct source *s, struct view nam
 			       struct failure *why);
 FAIL_CHECK enum fail home_find_id(struct home *h, struct source *s, const struct guid *id, struct mailbox **out,
 				  struct failure *why);
+/* The first mailbox by name that has the use. */
+FAIL_CHECK enum fail home_find_use(struct home *h, struct source *s, enum special_use use, struct mailbox **out,
+				   struct failure *why);
 /* In order of name (octets; INBOX first, collections last). */
 unsigned home_mailboxes(const struct home *h, enum mailbox_choice which);
 struct view home_mailbox_name(const struct home *h, unsigned i);

@@ -284,18 +284,10 @@ static enum fail add_messages(struct draft *d, struct mailbox *m, struct failure
 static enum fail draft_of_use(struct draft *d, struct view name, struct mailbox **out, struct failure *why)
 {
 	enum special_use use;
-	enum fail f = FAIL_NONE;
+	struct mailbox *m;
+	const enum fail f = special_use_of(name, &use) ? home_find_use(d->was, d->source, use, &m, why) : FAIL_NOTFOUND;
 
-	if (!special_use_of(name, &use))
-		return FAIL_NOTFOUND;
-	for (unsigned i = 0; i < home_mailboxes(d->was, ONLY_MAIL) && f == FAIL_NONE; i++) {
-		struct mailbox *m;
-
-		f = home_mailbox(d->was, d->source, i, &m, why);
-		if (f == FAIL_NONE && m->info.special_use == use)
-			return draft_named(d, home_mailbox_name(d->was, i), out, why);
-	}
-	return f == FAIL_NONE ? FAIL_NOTFOUND : f;
+	return f == FAIL_NONE ? draft_named(d, m->info.name, out, why) : f;
 }
 
 enum fail draft_for_delivery(struct draft *d, struct view name, struct mailbox **out, struct failure *why)

@@ -31,7 +31,9 @@
 #include "node/delivery/delivery_trace.h"
 #include "node/delivery/detail_folder.h"
 #include "node/delivery/first_copy.h"
+#include "node/delivery/inbound_dedup.h"
 #include "node/delivery/invitations.h"
+#include "node/delivery/moved_copy.h"
 #include "node/delivery/remote_delivery.h"
 #include "node/delivery/sieve_run.h"
 #include "node/delivery/sieve_cache.h"
@@ -62,6 +64,7 @@ struct delivering {
 	size_t form_len;         /* bytes counted for `form` */
 	struct forward_form form; /* of a large message with several forwards */
 	struct view note;
+	bool is_late;            /* it may be a retry whose first copy was moved */
 	bool may_refuse;         /* a Sieve reject can go into the reply, and then needs no bounce */
 	struct group_poster *poster; /* once a closed group has needed it */
 	bool reaches_postmaster; /* by an alias that leads outside, too */
@@ -76,6 +79,7 @@ struct delivering {
 		struct worker *worker;
 		struct worker_user *user_at; /* while the op is under way */
 		struct op *retried;          /* the same op if it may be a retry; a reference */
+		struct job following;        /* directs `retried` to a first copy that was moved */
 		struct first_copy first;
 		struct forwarding forwarding; /* of one without a user: `folder` is an address outside */
 		struct view user, folder;
@@ -403,12 +407,39 @@ static void share_parts(const struct delivering *d, struct op *op)
 			op->messages[i].parts = parts_ref(d->parts);
 }
 
+static void errand_submit(struct errand *p, struct op *op)
+{
+	const bool is_filed = p->filing && p->filing->decides;
+	struct keeper *k = worker_user_keeper(p->user_at);
+
+	keeper_submit(k, op, &p->wait);
+	while (is_filed && p->filing->n_also > 0)
+		keeper_submit(k, p->filing->also[--p->filing->n_also], NULL);
+}
+
+static struct errand *errand_of_job(struct job *j)
+{
+	return (struct errand *)((uint8_t *)j - offsetof(struct errand, following));
+}
+
+static void follow_first_copy(struct job *j)
+{
+	struct errand *p = errand_of_job(j);
+
+	moved_copy_follow(p->worker->node->store, p->user, p->retried);
+}
+
+static void first_copy_followed(struct job *j)
+{
+	struct errand *p = errand_of_job(j);
+
+	errand_submit(p, op_ref(p->retried));
+}
+
 /* On the user's worker. */
 static void errand_run(struct errand *p)
 {
-	bool is_filed = p->filing && p->filing->decides;
-	struct op *op = is_filed ? take_op(p->filing) : make_op(p);
-	struct keeper *k;
+	struct op *op = p->filing && p->filing->decides ? take_op(p->filing) : make_op(p);
 
 	if (op->on)
 		op->seed = first_copy_seed(p->whole->delivery->lasting_id, p->user, p->folder);
@@ -416,10 +447,13 @@ static void errand_run(struct errand *p)
 	p->retried = op->on && op->kind == OP_DELIVER ? op_ref(op) : NULL;
 	p->wait.done = errand_done;
 	p->user_at = worker_use(p->worker, p->user);
-	k = worker_user_keeper(p->user_at);
-	keeper_submit(k, op, &p->wait);
-	while (is_filed && p->filing->n_also > 0)
-		keeper_submit(k, p->filing->also[--p->filing->n_also], NULL);
+	if (!p->retried || !p->whole->is_late) {
+		errand_submit(p, op);
+		return;
+	}
+	op_unref(&op);
+	p->following = (struct job){ .work = follow_first_copy, .done = first_copy_followed, .home = &p->worker->q };
+	jobs_submit(p->worker->node->jobs, &p->following);
 }
 
 static void errand_arrive(struct task *t)
@@ -923,6 +957,7 @@ static void begin_delivery(struct worker *w, struct smtp_delivery *delivery, con
 	d->note = note_without_helper(d);
 	d->given = given;
 	d->may_refuse = may_refuse;
+	d->is_late = delivery->lasting_id.len > 0 && inbound_dedup_is_late(delivery, clock_unix_s(w->node->clock));
 	d->date = given ? given->date : clock_unix_s(w->node->clock);
 	atomic_fetch_add(&w->node->queue, 1);
 	d->led_to = arena_alloc(&d->arena, delivery->n * sizeof(struct led_to));

@@ -17,5 +17,8 @@ struct retry_id {
 
 /* Sets d->lasting_id, which then points into `id`, if the message may be resent.  The message must be unmodified. */
 void inbound_dedup_identify(struct smtp_delivery *d, int64_t now_s, struct retry_id *id);
+/* True if the user has had the time to move a first copy: this node or the server before it got the message that long
+ * ago. */
+bool inbound_dedup_is_late(const struct smtp_delivery *d, int64_t now_s);
 
 #endif

@@ -105,17 +105,11 @@ static enum fail read_id(struct copy_ids *ids, struct source *s, const struct oi
 /* Sets *out to NULL if the user has no Sent mailbox. */
 static enum fail find_sent(struct home *h, struct source *s, struct mailbox **out, struct failure *why)
 {
-	enum fail f = FAIL_NONE;
+	const enum fail f = home_find_use(h, s, SPECIAL_SENT, out, why);
 
-	*out = NULL;
-	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL) && f == FAIL_NONE && !*out; i++) {
-		struct mailbox *m;
-
-		f = home_mailbox(h, s, i, &m, why);
-		if (f == FAIL_NONE && mailbox_info(m)->special_use == SPECIAL_SENT)
-			*out = m;
-	}
-	return f;
+	if (f != FAIL_NONE)
+		*out = NULL;
+	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
 }
 
 static enum fail seek_newest(struct mailbox *m, struct source *s, struct mailbox_cursor *c, struct failure *why)

@@ -28,9 +28,9 @@ def rot(node):
     node.start()
 
 
-def readable(node, octets, user=ADA):
-    """How many messages in INBOX end with these bytes."""
-    with node.reading(user) as client:
+def readable(node, octets, user=ADA, mailbox="INBOX"):
+    """How many messages in the mailbox end with these bytes."""
+    with node.reading(user, mailbox) as client:
         answers = [client.uid("FETCH", uid, "(BODY.PEEK[])") for uid in client.uid("SEARCH", "ALL")[1][0].split()]
     # A damaged message may be replaced, and so expunged, after the search.  Its UID then has no data.
     return sum(kind == "OK" and data != [None] and data[0][1].endswith(octets) for kind, data in answers)
@@ -175,6 +175,20 @@ class Retries(LastCopy):
         north.start()
         north.send(octets, to=[BOB])
         self.assertEqual(readable(north, octets.partition(b"\r\n\r\n")[2], BOB), 1)
+
+    def test_a_retry_replaces_a_moved_copy_that_is_unreadable(self):
+        north, = self.enter("north")
+        octets = relayed("moved", age_s=300)
+        bring(north, octets)
+        north.do("MOVE", "1:*", "Trash")
+        self.assertEqual(north.stop(), 0)
+        north.cli("checkpoint")
+        damage_objects(north, git(north, "ls-tree", "-r", f"refs/mail/{ADA}:Trash").splitlines()[-1].split()[2])
+        north.start()
+        bring(north, octets)
+        self.assertEqual(north.names(ADA), {})
+        until("Trash has one readable copy",
+              lambda: len(north.names(ADA, "Trash")) == 1 and readable(north, octets, mailbox="Trash") == 1)
 
     def test_a_retry_repairs_a_spool_entry(self):
         north, south = self.enter("north", "south")

@@ -68,6 +68,27 @@ class Retries(ClusterCase):
         self.bring(north, octets)
         self.assertEqual((self.subjects(north), self.subjects(north, "Archive")), (["filed"], ["filed"]))
 
+    def test_it_is_recognised_where_the_user_has_moved_it(self):
+        north, south = self.cluster.members
+        octets = relayed("moved", age_s=300)
+        self.bring(north, octets)
+        north.do("MOVE", "1:*", "Archive", user=self.user)
+        self.bring(north, octets)
+        self.cluster.settle([self.user])
+        self.bring(south, octets)
+        self.bring(south, relayed("as late", age_s=300))
+        self.assertEqual((self.subjects(south), self.subjects(south, "Archive")), (["as late"], ["moved"]))
+
+    def test_the_copies_of_a_script_are_recognised_where_the_user_has_moved_them(self):
+        north, _ = self.cluster.members
+        north.cli("sieve", "put", self.user, "main", given='require ["fileinto", "copy"];\nfileinto :copy "Archive";\n')
+        north.cli("sieve", "activate", self.user, "main")
+        octets = relayed("filed", age_s=300)
+        self.bring(north, octets)
+        north.do("MOVE", "1:*", "Trash", user=self.user)
+        self.bring(north, octets)
+        self.assertEqual([self.subjects(north, name) for name in ("INBOX", "Archive", "Trash")], [[], ["filed"], ["filed"]])
+
     def test_an_alias_forwards_it_once(self):
         north, _ = self.cluster.members
         relay = self.enterContext(Relay())

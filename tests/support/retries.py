@@ -6,16 +6,17 @@ import email.utils
 import functools
 import random
 import smtplib
+import time
 
 from case import ADA
 
 LARGE = 200_000  # bytes: such a body is a piece of its own
 
 
-def relayed(subject, size=3000):
+def relayed(subject, size=3000, age_s=0):
     body = base64.encodebytes(random.Random(subject).randbytes(size)).replace(b"\n", b"\r\n")
-    return (f"Received: by mx.example.net; {email.utils.formatdate()}\r\nFrom: {ADA}\r\nSubject: {subject}\r\n"
-            f"Message-ID: <{subject}@example.net>\r\n\r\n").encode() + body
+    return (f"Received: by mx.example.net; {email.utils.formatdate(time.time() - age_s)}\r\nFrom: {ADA}\r\n"
+            f"Subject: {subject}\r\nMessage-ID: <{subject}@example.net>\r\n\r\n").encode() + body
 
 
 def bring(node, octets, user=ADA):
