@@ -267,22 +267,82 @@ static unsigned count_errors(const struct host_plan *p)
 	return errors;
 }
 
-/* True if the old host refuses or discards the mail that the existing alias delivers. */
+/* True if the old host refuses or discards mail, and the existing alias does something else. */
 static bool is_overruled(const struct host_alias *a, const json_t *here)
 {
 	const char *target = json_string_value(json_array_get(json_object_get(here, "targets"), 0));
+	const enum alias_action planned = alias_action_of(view_str(a->targets->pdata[0]));
 
-	return target && alias_action_of(view_str(target)) == ALIAS_DELIVERS &&
-	       alias_action_of(view_str(a->targets->pdata[0])) != ALIAS_DELIVERS;
+	return target && planned != ALIAS_DELIVERS && alias_action_of(view_str(target)) != planned;
 }
 
-static void apply_aliases(struct host_import *h, const json_t *here, const json_t *users, bool shows_progress)
+static bool discards(const json_t *alias)
+{
+	const char *target = json_string_value(json_array_get(json_object_get(alias, "targets"), 0));
+
+	return target && alias_action_of(view_str(target)) == ALIAS_DISCARDS;
+}
+
+/* Also removes the alias from `here`. */
+static void remove_discard(struct host_import *h, json_t *here, const char *name)
+{
+	if (!host_import_change(h, name, HOST_WORDS("alias", "remove", "--", name), NULL))
+		return;
+	host_omit(h->plan, name, "the existing rule :discard, which is removed as it could swallow mail");
+	(void)json_object_del(here, name);
+}
+
+/* True if this run would not make the alias discard, whatever an earlier run has done. */
+static bool must_not_discard(const struct host_plan *p, const struct host_alias *a)
+{
+	return alias_action_of(view_str(a->targets->pdata[0])) == ALIAS_REFUSES ||
+	       (host_is_wildcard_discard(a) && count_errors(p) > 0);
+}
+
+/* True if the error is about a user or an alias that the node does not have. */
+static bool is_missing(const struct host_plan *p, const char *name, const json_t *aliases, const json_t *users)
+{
+	const struct host_user *u = g_hash_table_lookup(p->users.by_name, name);
+
+	if (u)
+		return strcmp(u->state, "failed") == 0;
+	return !json_object_get(users, name) && !json_object_get(aliases, name);
+}
+
+static gboolean is_matched_by(const void *address, const void *rule)
+{
+	return g_pattern_match_simple(rule, address);
+}
+
+/* The plan need not have these rules: the old host may have dropped them, or the administrator has added them. */
+static void remove_discards_of_missing(struct host_import *h, json_t *here, const json_t *users)
+{
+	GPtrArray *missing = host_list(h->plan);
+	const char *rule;
+	json_t *alias;
+	void *next;
+
+	for (unsigned i = 0; i < h->plan->omissions->len; i++) {
+		const struct host_omission *o = h->plan->omissions->pdata[i];
+		const char *name = o->is_error ? host_address(h->plan, o->what) : NULL;
+
+		if (name && is_missing(h->plan, name, here, users))
+			g_ptr_array_add(missing, (char *)name);
+	}
+	json_object_foreach_safe(here, next, rule, alias)
+		if (discards(alias) && g_ptr_array_find_with_equal_func(missing, rule, is_matched_by, NULL))
+			remove_discard(h, here, host_text(h->plan, "%s", rule));
+}
+
+static void apply_aliases(struct host_import *h, json_t *here, const json_t *users, bool shows_progress)
 {
 	for (unsigned i = 0; i < h->plan->aliases.items->len; i++) {
 		struct host_alias *a = h->plan->aliases.items->pdata[i];
 
 		if (shows_progress && (i + 1) % ALIASES_PER_NOTICE == 0)
 			import_print_notice("alias %u of %u", i + 1, h->plan->aliases.items->len);
+		if (discards(json_object_get(here, a->name)) && must_not_discard(h->plan, a))
+			remove_discard(h, here, a->name);
 		if (json_object_get(users, a->name)) {
 			a->state = "failed";
 			host_error(h->plan, a->name,
@@ -380,6 +440,7 @@ static bool apply_plan(struct host_import *h, bool shows_progress)
 		apply_domains(h, domains, true);
 		apply_users(h, users, aliases, shows_progress);
 		apply_aliases(h, aliases, users, shows_progress);
+		remove_discards_of_missing(h, aliases, users);
 	}
 	json_decref(aliases);
 	json_decref(users);

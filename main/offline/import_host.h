@@ -1,5 +1,6 @@
 /* main/offline/import_host.h - `import cpanel` and `import dovecot`: applies a plan (import/host/plan.h) to the
- * node by ordinary commands.  It only adds what is missing, so it can be repeated. */
+ * node by ordinary commands.  It adds what is missing, and removes only rules that could discard wanted mail, so it can
+ * be repeated. */
 #ifndef MAIN_OFFLINE_IMPORT_HOST_H
 #define MAIN_OFFLINE_IMPORT_HOST_H
 

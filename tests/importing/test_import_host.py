@@ -188,6 +188,49 @@ class Cpanel(HostCase):
         self.assertEqual(by_name(self.bring("cpanel", self.home), "aliases", "state"), {"*": "new", "all": "new"})
         self.deliver(message("discarded"), f"nobody@{d}")
 
+    def discard_unknown_addresses(self, more=""):
+        add_mail(self.home / "mail", "for the default account")
+        write(self.forwarders, f"*: :blackhole:\n{more}")
+        self.bring("cpanel", self.home)
+        self.deliver(message("discarded"), f"cy@{self.domain}")
+
+    def assert_refused(self, name):
+        self.assertRaises(smtplib.SMTPRecipientsRefused, self.deliver, message(name), f"{name}@{self.domain}")
+
+    def test_an_earlier_discard_swallows_no_mail_of_a_user_who_could_not_be_created(self):
+        self.discard_unknown_addresses(f"cy@{self.domain}: :blackhole:\n")
+        write(self.forwarders, "*: :blackhole:\n")
+        self.set_users(ada=HASH, bob=HASH, cy=HASH)
+        (self.mail / "cy/cur").mkdir(parents=True)
+        self.bring("cpanel", self.home, "--dry-run")
+        self.deliver(message("discarded"), f"cy@{self.domain}")
+        plan = self.bring("cpanel", self.home, code=1)
+        self.assert_refused("cy")
+        self.assertEqual(by_name(plan, "users", "state")["cy"], "failed")
+        self.assertEqual(by_name(plan, "aliases", "state"), {"*": "failed"})
+        self.assert_named(plan, *(f"{name}@{self.domain}: the existing rule :discard" for name in ("*", "cy")))
+        self.assertEqual(by_name(self.bring("cpanel", self.home), "aliases", "state"), {"*": "new"})
+        self.deliver(message("kept"), f"cy@{self.domain}")
+        self.assertEqual(self.select(self.login("cy"), "INBOX"), 1)
+
+    def test_an_earlier_discard_swallows_no_mail_for_a_new_pipe(self):
+        self.discard_unknown_addresses(f"orders@{self.domain}: /dev/null\n")
+        write(self.forwarders, f"*: :blackhole:\ntickets@{self.domain}: |/bin/t\norders@{self.domain}: |/bin/o, /dev/null\n")
+        self.bring("cpanel", self.home)
+        for name in ("tickets", "orders"):
+            self.assert_refused(name)
+        write(self.forwarders, "*: :blackhole:\n")
+        self.assert_named(self.bring("cpanel", self.home), "the rule :discard, as the alias exists with other targets")
+
+    def test_a_discard_that_the_old_host_lacks_is_removed_only_if_it_takes_a_missing_user(self):
+        self.discard_unknown_addresses()
+        self.node.cli("alias", "add", f"spam-*@{self.domain}", ":discard")
+        write(self.forwarders)
+        self.set_users(ada=HASH, bob=HASH, **{"cy+di": HASH})
+        self.bring("cpanel", self.home, code=1)
+        self.assert_refused("cy+di")
+        self.deliver(message("discarded"), f"spam-trap@{self.domain}")
+
     def test_a_rule_that_an_older_member_prevents_is_named_and_no_error(self):
         programs = {"north": older_program(FORMAT_5)}
         write(self.forwarders, f"gone@{self.domain}: :fail: left us\n")
