@@ -54,6 +54,11 @@ def setUpModule():
     dns.start({"example.org": node.cli("dkim", "rotate", "example.org").stdout})
 
 
+def await_next_second():
+    later = int(time.time()) + 1
+    until("a later second has begun", lambda: time.time() >= later)
+
+
 class Office(unittest.TestCase):
     def setUp(self):
         self.sent()
@@ -319,8 +324,7 @@ class Organizing(Office):
         self.node.cli("user", "rename", renamed, "dorothy@example.org")
         self.node.cli("alias", "remove", renamed)
         self.node.cli("user", "remove", removed, "--with-mail")
-        later = int(time.time()) + 1
-        until("a later second has begun", lambda: time.time() >= later)
+        await_next_second()
         successors = [Person(self.node, self.cluster.add_user(each)) for each in (renamed, removed)]
         self.ada.move("inherited", 2, 14)
         self.ada.change("inherited", "Attic", "Cellar")
@@ -334,6 +338,50 @@ class Organizing(Office):
         self.sent()
         self.assertEqual([each.subjects("") for each in successors],
                          [["Invitation: inherited", "Updated invitation: inherited"], []])
+
+    def test_an_alias_a_group_or_a_renamed_user_hears_nothing_of_a_removed_users_meetings(self):
+        to_alias, to_group, to_user, first = (self.cluster.add_user(f"gone{n}@example.org") for n in range(4))
+        heir, member, renamed = (self.person(name) for name in ("heir", "member", "to-be-renamed"))
+        self.node.cli("user", "rename", first, last := "gone-later@example.org")
+        self.ada.add(meeting("bequeathed", ADA, to_alias, to_group, to_user, first, GIL, location="Attic"))
+        self.ada.add(meeting("bequeathed-too", ADA, last, location="Attic"))
+        self.sent()
+        await_next_second()
+        self.node.cli("alias", "remove", first)
+        for address in to_alias, to_group, to_user, last:
+            self.node.cli("user", "remove", address, "--with-mail")
+        self.node.cli("alias", "add", to_alias, heir.address)
+        self.node.cli("alias", "add", to_group, member.address, HAL)
+        self.node.cli("user", "rename", renamed.address, to_user)
+        self.node.users[to_user] = self.node.users[renamed.address]
+        for address in first, last:
+            self.node.cli("alias", "add", address, heir.address)
+        for uid in "bequeathed", "bequeathed-too":
+            self.ada.change(uid, "Attic", "Cellar")
+        self.assertEqual(self.methods(), [(GIL, "REQUEST")])
+        self.assertEqual([self.node.names(each) for each in (heir.address, member.address, to_user)], 3 * [{}])
+        self.ada.add(meeting("afresh", ADA, to_alias, to_group, to_user, location="Attic"))
+        self.sent()
+        self.ada.change("afresh", "Attic", "Cellar")
+        self.sent()
+        for each in heir.address, member.address, to_user:
+            self.assertCountEqual(self.node.names(each).values(), ["Invitation: afresh", "Updated invitation: afresh"])
+
+    def test_updates_follow_a_renamed_user_and_the_forward_of_one_who_has_left(self):
+        renamed, left, removed = (self.cluster.add_user(f"{name}@example.org") for name in ("fay", "gus", "ida"))
+        deputy, other = self.person("deputy"), self.person("other-deputy")
+        self.ada.add(meeting("handed-over", ADA, renamed, left, removed, location="Attic"))
+        self.sent()
+        await_next_second()
+        self.node.cli("user", "rename", renamed, "faye@example.org")
+        self.node.users["faye@example.org"] = self.node.users[renamed]
+        self.node.cli("user", "leave", left, "--forward", deputy.address)
+        self.node.cli("user", "remove", removed)
+        self.node.cli("alias", "add", removed, other.address)
+        self.ada.change("handed-over", "Attic", "Cellar")
+        for each in "faye@example.org", deputy.address, other.address:
+            until(f"{each} has the update",
+                  lambda each=each: "Updated invitation: handed-over" in self.node.names(each).values())
 
     def test_the_sending_limit_holds_invitations(self):
         eager = self.person("eager")
