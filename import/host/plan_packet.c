@@ -174,6 +174,18 @@ void host_plan_take(struct host_plan *p, struct packet_reader *r)
 	pass_plan(&(struct passing){ p, .in = r });
 }
 
+void host_mail_put(struct host_plan *p, const struct host_mail *m, struct buf *out)
+{
+	struct host_mail copy = *m;
+
+	pass_mail(&(struct passing){ p, .out = out }, &copy);
+}
+
+void host_mail_take(struct host_plan *p, struct host_mail *m, struct packet_reader *r)
+{
+	pass_mail(&(struct passing){ p, .in = r }, m);
+}
+
 void host_omissions_put(struct host_plan *p, struct buf *out)
 {
 	pass_omissions(&(struct passing){ p, .out = out });
@@ -181,5 +193,12 @@ void host_omissions_put(struct host_plan *p, struct buf *out)
 
 void host_omissions_take(struct host_plan *p, struct packet_reader *r)
 {
+	unsigned i = p->omissions->len;
+
 	pass_omissions(&(struct passing){ p, .in = r });
+	for (; i < p->omissions->len; i++) { /* the reader does not know where archives were unpacked */
+		struct host_omission *o = p->omissions->pdata[i];
+
+		o->reason = host_shown(p, o->reason);
+	}
 }

@@ -11,6 +11,10 @@ void host_plan_put(struct host_plan *p, struct buf *out);
 /* Fills an empty plan.  If the reader is marked afterwards, the plan must not be applied. */
 void host_plan_take(struct host_plan *p, struct packet_reader *r);
 
+/* The same for one place with mail; `m` is zeros before it is taken. */
+void host_mail_put(struct host_plan *p, const struct host_mail *m, struct buf *out);
+void host_mail_take(struct host_plan *p, struct host_mail *m, struct packet_reader *r);
+
 /* The same for the omissions alone, which are appended to those of the plan. */
 void host_omissions_put(struct host_plan *p, struct buf *out);
 void host_omissions_take(struct host_plan *p, struct packet_reader *r);

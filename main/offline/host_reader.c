@@ -21,6 +21,15 @@
 #define CONNECT VIEW("C")
 #define ANSWER  VIEW("A")
 
+/* The launcher gets START with a reader's channel, on which the request follows its length; and later END, to which the
+ * reply is a struct ending. */
+#define START VIEW("S")
+#define END   VIEW("E")
+
+struct ending {
+	int error, status; /* errno of fork, or 0; and from waitpid */
+};
+
 #define ANSWER_MAX (1u << 30) /* bytes; ours: far more than the scripts of 150,000 users */
 
 /* The child. ------------------------------------------------------------------------------------------------------- */
@@ -96,13 +105,24 @@ static enum fail confine(const struct host_reader *r, struct failure *why)
 	return f;
 }
 
-static _Noreturn void become_reader(struct host_reader *r, pid_t parent)
+/* As fork, but the child dies with its parent. */
+static pid_t fork_dependent(void)
+{
+	const pid_t parent = getpid();
+	pid_t child;
+
+	(void)fflush(stdout);
+	child = fork();
+	if (child == 0 && (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent))
+		_exit(1);
+	return child;
+}
+
+static _Noreturn void become_reader(struct host_reader *r)
 {
 	struct failure why;
 	struct buf answer;
 
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)
-		_exit(1);
 	if (r->scratch)
 		(void)g_setenv("TMPDIR", scratch_path(r->scratch), true);
 	if (r->conf->is_confined && confine(r, &why) != FAIL_NONE) {
@@ -159,31 +179,144 @@ static bool receive_answer(struct host_reader *r, struct buf *answer)
 	return n == 0;
 }
 
-enum fail host_reader_run(struct host_reader *r, struct buf *answer, struct failure *why)
+/* Returns the child's status; a crashed one keeps its own. */
+static int end_child(pid_t child)
 {
-	const pid_t parent = getpid();
-	int ends[2], status = 0, error;
-	bool is_answered;
-	pid_t child;
+	int status = 0;
+
+	(void)kill(child, SIGKILL);
+	(void)waitpid(child, &status, 0);
+	return status;
+}
+
+static enum fail fail_unanswered(struct ending end, struct failure *why)
+{
+	if (end.error != 0)
+		return fail_errno(why, end.error, "cannot start a process");
+	return fail_with(why, FAIL_CORRUPT, "the process that read these files has ended with %s %d",
+			 WIFSIGNALED(end.status) ? "signal" : "exit code",
+			 WIFSIGNALED(end.status) ? WTERMSIG(end.status) : WEXITSTATUS(end.status));
+}
+
+/* Forks a child that is connected to its parent.  In the child, *child is 0. */
+static enum fail fork_connected(pid_t *child, int *socket, struct failure *why)
+{
+	int ends[2], error;
+	pid_t pid;
 
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
 		return fail_errno(why, errno, "cannot create a socket");
-	(void)fflush(stdout);
-	child = fork();
+	pid = fork_dependent();
 	error = errno;
-	r->channel = ends[child == 0];
-	(void)close(ends[child != 0]);
-	if (child == 0)
-		become_reader(r, parent);
-	is_answered = child > 0 && receive_answer(r, answer);
-	(void)close(r->channel);
-	if (child < 0)
+	(void)close(ends[pid != 0]);
+	if (pid < 0) {
+		(void)close(ends[0]);
 		return fail_errno(why, error, "cannot start a process");
-	(void)kill(child, SIGKILL); /* a crashed one keeps its status */
-	(void)waitpid(child, &status, 0);
-	if (is_answered)
-		return FAIL_NONE;
-	return fail_with(why, FAIL_CORRUPT, "the process that read these files has ended with %s %d",
-			 WIFSIGNALED(status) ? "signal" : "exit code",
-			 WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
+	}
+	*child = pid;
+	*socket = ends[pid == 0];
+	return FAIL_NONE;
+}
+
+enum fail host_reader_run(struct host_reader *r, struct buf *answer, struct failure *why)
+{
+	struct ending end = { 0 };
+	bool is_answered;
+	pid_t child = -1;
+	const enum fail f = fork_connected(&child, &r->channel, why);
+
+	if (f != FAIL_NONE)
+		return f;
+	if (child == 0)
+		become_reader(r);
+	is_answered = receive_answer(r, answer);
+	(void)close(r->channel);
+	end.status = end_child(child);
+	return is_answered ? FAIL_NONE : fail_unanswered(end, why);
+}
+
+/* The launcher. ---------------------------------------------------------------------------------------------------- */
+
+static bool receive_all(int socket, void *bytes, size_t len)
+{
+	return recv(socket, bytes, len, MSG_WAITALL) == (ssize_t)len;
+}
+
+/* Only the reader gets the request, so that none stays in the launcher's memory. */
+static _Noreturn void become_launched(const struct host_launcher *l, int channel)
+{
+	struct host_reader *r = NULL;
+	uint8_t *request;
+	size_t len = 0;
+
+	(void)close(l->control);
+	if (!receive_all(channel, &len, sizeof(len)))
+		_exit(1);
+	request = mem_zalloc(len);
+	if (receive_all(channel, request, len))
+		r = l->prepare(l->ctx, view_of(request, len));
+	mem_free(request);
+	if (!r)
+		_exit(1);
+	r->channel = channel;
+	become_reader(r);
+}
+
+static _Noreturn void become_launcher(const struct host_launcher *l)
+{
+	uint8_t order;
+	int channel;
+
+	while (descriptor_receive(l->control, &order, 1, &channel)) {
+		const pid_t child = fork_dependent();
+		struct ending end = { child < 0 ? errno : 0 };
+
+		if (child == 0)
+			become_launched(l, channel);
+		(void)close(channel);
+		if (!receive_all(l->control, &order, 1))
+			break;
+		if (child > 0)
+			end.status = end_child(child);
+		(void)descriptor_send(l->control, view_of(&end, sizeof(end)), -1, 0);
+	}
+	_exit(0);
+}
+
+enum fail host_launcher_start(struct host_launcher *l, struct failure *why)
+{
+	const enum fail f = fork_connected(&l->pid, &l->control, why);
+
+	if (f == FAIL_NONE && l->pid == 0)
+		become_launcher(l);
+	return f;
+}
+
+enum fail host_launcher_run(struct host_launcher *l, struct host_reader *r, struct view request, struct buf *answer,
+			    struct failure *why)
+{
+	bool is_started, is_answered;
+	struct ending end = { 0 };
+	int ends[2];
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
+		return fail_errno(why, errno, "cannot create a socket");
+	r->channel = ends[0];
+	is_started = descriptor_send(l->control, START, ends[1], 0);
+	(void)close(ends[1]);
+	is_answered = is_started && descriptor_send(r->channel, view_of(&request.len, sizeof(request.len)), -1, 0) &&
+		      descriptor_send(r->channel, request, -1, 0) && receive_answer(r, answer);
+	(void)close(r->channel);
+	if (!is_started || !descriptor_send(l->control, END, -1, 0) || !receive_all(l->control, &end, sizeof(end)))
+		return fail_with(why, FAIL_CORRUPT, "the process that starts the readers has ended");
+	return is_answered ? FAIL_NONE : fail_unanswered(end, why);
+}
+
+void host_launcher_stop(struct host_launcher *l)
+{
+	if (l->pid <= 0)
+		return;
+	(void)close(l->control);
+	(void)end_child(l->pid);
+	l->pid = 0;
 }

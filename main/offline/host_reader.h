@@ -5,6 +5,8 @@
 #ifndef MAIN_OFFLINE_HOST_READER_H
 #define MAIN_OFFLINE_HOST_READER_H
 
+#include <sys/types.h>
+
 #include "import/host/plan.h"
 #include "import/host/scratch.h"
 #include "lib/base/buf.h"
@@ -33,5 +35,25 @@ void host_reader_check(const struct conf *conf);
 FAIL_CHECK enum fail host_reader_run(struct host_reader *r, struct buf *answer, struct failure *why);
 /* In the child: has the parent call `connect`. */
 FAIL_CHECK enum fail host_reader_connect(struct host_reader *r, int *fd, struct failure *why);
+
+/* A process that forks readers in the caller's place.  They have the caller's memory as it was when the launcher
+ * started, and so nothing of a plan that is read later. */
+struct host_launcher {
+	/* Runs in each new reader, before it is confined, and returns what it is to do; NULL: the request is malformed.
+	 */
+	struct host_reader *(*prepare)(void *ctx, struct view request);
+	void *ctx;
+
+	pid_t pid; /* internal */
+	int control;
+};
+
+/* The process must be single-threaded. */
+FAIL_CHECK enum fail host_launcher_start(struct host_launcher *l, struct failure *why);
+/* As host_reader_run, for the reader that `prepare` makes of the request.  Of `r`, only `connect` is used. */
+FAIL_CHECK enum fail host_launcher_run(struct host_launcher *l, struct host_reader *r, struct view request,
+				       struct buf *answer, struct failure *why);
+/* Does nothing if the launcher has not started. */
+void host_launcher_stop(struct host_launcher *l);
 
 #endif

@@ -486,13 +486,15 @@ int import_host_run(const struct import_call *call, const struct conf *conf)
 	if (!as_json && call->args->n > 0)
 		import_print_notice("reading %s%s", call->args->words[0], call->args->n > 1 ? " and more" : "");
 	(void)!scratch_create(&h.spool, NULL); /* a reader that needs it reports its lack */
-	if (read_plan(&h, call) && plan.domains.items->len > 0 && apply_plan(&h, !as_json && !h.is_dry_run))
+	if (host_import_start_launcher(&h) && read_plan(&h, call) && plan.domains.items->len > 0 &&
+	    apply_plan(&h, !as_json && !h.is_dry_run))
 		code = report(&h, as_json);
 	else
 		code = give_up(&plan);
+	host_launcher_stop(&h.launcher);
 	buf_finish(&h.said);
 	host_plan_finish(&plan);
-	scratch_destroy(&h.spool); /* last, because the other remover has inherited its pipe */
+	scratch_destroy(&h.spool); /* last, because the launcher and the other remover have inherited its pipe */
 	return code;
 }
 

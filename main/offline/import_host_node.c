@@ -271,8 +271,6 @@ static void read_confined(struct host_reader *reader, struct buf *answer)
 	struct failure why;
 	enum fail f;
 
-	g_ptr_array_set_size(h->plan->omissions, 0);
-	u->messages = u->imported = 0;
 	fence_set(&m->fence);
 	f = has_collections(m) ? read_collections(r, &why) : read_mail(r, &source, &why);
 	fence_set(NULL);
@@ -291,7 +289,55 @@ static void read_confined(struct host_reader *reader, struct buf *answer)
 	host_omissions_put(h->plan, answer);
 }
 
+static char *take_text(struct host_plan *p, struct packet_reader *packet)
+{
+	return arena_str(&p->arena, packet_bytes(packet, UINT32_MAX));
+}
+
+/* The plan is empty here.  The request has the user's name, the place, and the given paths. */
+static struct host_reader *prepare_reader(void *host, struct view request)
+{
+	struct host_import *h = host;
+	struct host_plan *p = h->plan;
+	struct mail_reader *r = arena_alloc(&p->arena, sizeof(*r));
+	struct host_user *u = arena_alloc(&p->arena, sizeof(*u));
+	struct host_mail *m = arena_alloc(&p->arena, sizeof(*m));
+	struct packet_reader packet = { request };
+	GPtrArray *given = host_list(p);
+
+	u->name = take_text(p, &packet);
+	host_mail_take(p, m, &packet);
+	while (packet_bool(&packet))
+		g_ptr_array_add(given, take_text(p, &packet));
+	*r = (struct mail_reader){ { h->conf, p, m->fence.root, given, h->spool, read_confined }, h, u, m };
+	return packet_is_complete(&packet) ? &r->reader : NULL;
+}
+
 /* Mail, in the command's own process. ------------------------------------------------------------------------------ */
+
+bool host_import_start_launcher(struct host_import *h)
+{
+	struct failure why;
+
+	h->launcher = (struct host_launcher){ prepare_reader, h };
+	if (host_launcher_start(&h->launcher, &why) == FAIL_NONE)
+		return true;
+	host_error(h->plan, "the old host", "%s", why.text);
+	return false;
+}
+
+static void put_request(const struct mail_reader *r, struct buf *out)
+{
+	const GPtrArray *given = r->host->given;
+
+	packet_put_bytes(out, view_str(r->user->name));
+	host_mail_put(r->host->plan, r->mail, out);
+	for (unsigned i = 0; i < given->len; i++) {
+		packet_put_u32(out, true);
+		packet_put_bytes(out, view_str(given->pdata[i]));
+	}
+	packet_put_u32(out, false);
+}
 
 /* The reader gets a connection on which it can only import mail, or only collections, for this user. */
 static enum fail begin_import(struct host_reader *reader, int *out, struct failure *why)
@@ -327,17 +373,16 @@ static enum fail take_answer(struct host_plan *p, struct host_user *u, bool are_
 
 enum fail host_import_mail(struct host_import *h, struct host_user *u, const struct host_mail *m)
 {
-	struct mail_reader r = { { h->conf, h->plan, m->fence.root, h->given, h->spool, read_confined,
-				   h->is_dry_run ? NULL : begin_import },
-				 h,
-				 u,
-				 m };
+	struct mail_reader r = { { .connect = h->is_dry_run ? NULL : begin_import }, h, u, m };
+	struct buf request, answer;
 	struct failure why;
-	struct buf answer;
 	enum fail f;
 
+	buf_init(&request, SIZE_MAX);
 	buf_init(&answer, SIZE_MAX);
-	f = host_reader_run(&r.reader, &answer, &why);
+	put_request(&r, &request);
+	f = host_launcher_run(&h->launcher, &r.reader, buf_view(&request), &answer, &why);
+	buf_finish(&request);
 	if (r.stand_in > 0)
 		(void)waitpid(r.stand_in, NULL, 0);
 	if (f == FAIL_NONE)

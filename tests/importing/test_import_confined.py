@@ -32,8 +32,8 @@ class Readers(NodeCase):
                    "PROBE_NODE": str(next(path for path in self.node.data.iterdir() if path.is_file())), **more}
             return self.node.cli("import", "cpanel", "--json", str(self.root / "home"), check=False, env=env)
 
-    def abilities(self, at):
-        done = self.probe(at)
+    def abilities(self, at, **more):
+        done = self.probe(at, **more)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         if "can reach all files" in done.stderr:
             self.skipTest("this kernel has no Landlock")
@@ -44,6 +44,12 @@ class Readers(NodeCase):
 
     def test_a_reader_of_mail_can_only_read_its_account(self):
         self.assertEqual(self.abilities(MAIL), {""})
+
+    def test_a_reader_of_mail_has_no_password_hash_in_memory(self):
+        self.assertEqual(self.abilities(MAIL, PROBE_REVERSED=HASH[::-1]), {""})
+
+    def test_the_probe_finds_what_is_in_memory(self):
+        self.assertEqual(self.abilities(MAIL, PROBE_REVERSED=str(self.node.data)[::-1]), {"secret"})
 
     def test_a_crash_in_settings_imports_nothing(self):
         done = self.probe(PLAN, PROBE_CRASH="1")
