@@ -10,12 +10,13 @@
 #include "mailbox/table.h"
 #include "mailbox/users/sent_policy.h"
 #include "queue/outbound/account_io.h"
+#include "queue/outbound/burst_index.h"
 #include "queue/outbound/outbox_index.h"
 
 #include "lib/base/banned.h"
 
 #define LOOKED_AT  50u  /* the newest messages in Sent */
-#define RECENT_MAX 200u /* messages in each other mailbox */
+#define RECENT_MAX 200u /* recent messages in a mailbox; more are a burst, which is searched by an index */
 #define SENT_SALT  1u
 #define IDS_KEPT   4096u
 #define ID_MAX     (4 * 998u) /* bytes of a decoded Message-ID */
@@ -29,6 +30,7 @@ struct copy_id {
 };
 
 struct copy_ids {
+	struct burst_index *bursts;
 	pthread_mutex_t lock;
 	struct {
 		struct oid blob;
@@ -40,12 +42,14 @@ struct copy_ids *copy_ids_create(void)
 {
 	struct copy_ids *ids = mem_zalloc(sizeof(*ids));
 
+	ids->bursts = burst_index_create();
 	pthread_mutex_init(&ids->lock, NULL);
 	return ids;
 }
 
 void copy_ids_destroy(struct copy_ids **ids)
 {
+	burst_index_destroy(&(*ids)->bursts);
 	pthread_mutex_destroy(&(*ids)->lock);
 	mem_free(*ids);
 	*ids = NULL;
@@ -119,15 +123,19 @@ static enum fail seek_newest(struct mailbox *m, struct source *s, struct mailbox
 	return mailbox_seek_seq(m, s, n > LOOKED_AT ? n - LOOKED_AT + 1 : 1, c, why);
 }
 
-/* The search for the client's copy of a queued message. */
+/* The search for a copy of a queued message. */
 struct copy_search {
 	struct copy_ids *ids;
+	struct view user;
 	struct source *source;
 	const struct queue_entry *entry;
 	int64_t now_s;
 	struct copy_id id;
-	uint32_t our_uid; /* of the node's copy in Sent; 0: none is filed yet */
+	uint32_t our_uid;     /* of the node's copy in Sent; 0: none is filed yet */
+	enum special_use use; /* of the mailbox that is being searched */
+	bool is_for_ours;     /* the node's unmodified copy is wanted, and not the client's */
 	bool is_found;
+	struct message match; /* if `is_found` */
 };
 
 static int64_t arrival_of(const struct message *msg)
@@ -140,24 +148,25 @@ static bool is_recent(const struct message *msg, const struct queue_entry *e)
 	return arrival_of(msg) >= e->created - COPY_WAIT_S;
 }
 
-/* UIDs ascend with the time of arrival, so bisection finds the first recent message without loading the mailbox.
+/* UIDs ascend with the time of arrival, so bisection finds the first message since then without loading the mailbox.
  * A time in the future comes from a clock that has been corrected since. */
-static void seek_recent(const struct copy_search *q, struct mailbox *m, struct mailbox_cursor *c)
+static uint32_t first_uid_since(const struct copy_search *q, struct mailbox *m, int64_t since_s)
 {
 	uint32_t low = 1, high = mailbox_info(m)->uidnext;
 
 	while (low < high) {
 		const uint32_t middle = low + (high - low) / 2;
+		struct mailbox_cursor c;
 		struct message msg;
 
-		mailbox_seek_uid(m, middle, c);
-		if (mailbox_next(c, q->source, &msg, NULL, NULL) != FAIL_NONE ||
-		    (is_recent(&msg, q->entry) && arrival_of(&msg) <= q->now_s + CLOCK_SKEW_S))
+		mailbox_seek_uid(m, middle, &c);
+		if (mailbox_next(&c, q->source, &msg, NULL, NULL) != FAIL_NONE ||
+		    (arrival_of(&msg) >= since_s && arrival_of(&msg) <= q->now_s + CLOCK_SKEW_S))
 			high = middle;
 		else
 			low = msg.uid + 1;
 	}
-	mailbox_seek_uid(m, low, c);
+	return low;
 }
 
 /* Clients also move the draft or the Outbox entry to Trash, and some drafts have no \Draft flag. */
@@ -166,9 +175,9 @@ static bool may_be_discarded_draft(const struct message *msg, const struct queue
 	return msg->date < e->created || oid_equal(&msg->blob, &e->blob) || oid_equal(&msg->blob, &e->draft);
 }
 
-static bool is_copy(const struct copy_search *q, const struct message *msg, enum special_use use)
+static bool is_copy(const struct copy_search *q, const struct message *msg)
 {
-	const bool is_in_sent = use == SPECIAL_SENT;
+	const bool is_in_sent = q->use == SPECIAL_SENT;
 	const struct queue_entry *e = q->entry;
 	struct copy_id id;
 
@@ -176,7 +185,7 @@ static bool is_copy(const struct copy_search *q, const struct message *msg, enum
 		return false;
 	if ((msg->flags & FLAG_DELETED) && (q->our_uid > 0 || !is_in_sent))
 		return false;
-	if (use == SPECIAL_TRASH && may_be_discarded_draft(msg, e))
+	if (q->use == SPECIAL_TRASH && may_be_discarded_draft(msg, e))
 		return false;
 	if (!is_in_sent && oid_equal(&msg->blob, &e->copy))
 		return false; /* the user has copied the node's, and wants both */
@@ -187,16 +196,80 @@ static bool is_copy(const struct copy_search *q, const struct message *msg, enum
 	       oid_equal(&id.hash, &q->id.hash) && (is_in_sent || !id.is_delivered);
 }
 
-static enum fail search_from(struct copy_search *q, struct mailbox_cursor *c, enum special_use use, struct failure *why)
+static bool is_ours(const struct message *msg, const struct queue_entry *e)
+{
+	return oid_equal(&msg->blob, &e->copy) && msg->flags == FLAG_SEEN && !msg->keywords.len;
+}
+
+static bool try_message(void *search, const struct message *msg)
+{
+	struct copy_search *q = search;
+
+	q->is_found = q->is_for_ours ? is_ours(msg, q->entry) : is_copy(q, msg);
+	q->match = *msg;
+	return q->is_found;
+}
+
+/* FAIL_NOTFOUND: the end of the mailbox was reached. */
+static enum fail search_from(struct copy_search *q, struct mailbox_cursor *c, struct failure *why)
 {
 	enum fail f = FAIL_NONE;
 	struct message msg;
 
-	for (unsigned i = 0; i < RECENT_MAX && f == FAIL_NONE && !q->is_found; i++) {
-		f = mailbox_next(c, q->source, &msg, NULL, why);
-		q->is_found = f == FAIL_NONE && is_copy(q, &msg, use);
-	}
-	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
+	for (unsigned i = 0; i < RECENT_MAX && f == FAIL_NONE && !q->is_found; i++)
+		if ((f = mailbox_next(c, q->source, &msg, NULL, why)) == FAIL_NONE)
+			(void)try_message(q, &msg);
+	return f;
+}
+
+/* Old mail that is being imported or moved is not read. */
+static bool read_id_in_burst(void *search, const struct message *msg, struct oid *hash)
+{
+	const struct copy_search *q = search;
+	struct copy_id id = { 0 };
+
+	if (msg->date >= arrival_of(msg) - CLOCK_SKEW_S &&
+	    read_id(q->ids, q->source, message_stored(msg), &id, NULL) != FAIL_NONE)
+		return false;
+	*hash = id.hash;
+	return true;
+}
+
+/* A damaged mailbox counts as having no copy. */
+static void search_recent(struct copy_search *q, struct mailbox *m)
+{
+	const struct queue_entry *e = q->entry;
+	struct burst_query burst = { .user = q->user,
+				     .mailbox = m,
+				     .source = q->source,
+				     .first_uid = first_uid_since(q, m, e->created - COPY_WAIT_S),
+				     .wanted = { q->is_for_ours ? e->copy : e->blob, q->id.hash },
+				     .read_id = q->is_for_ours ? NULL : read_id_in_burst,
+				     .matches = try_message,
+				     .ctx = q };
+	struct mailbox_cursor c;
+
+	q->use = mailbox_info(m)->special_use;
+	mailbox_seek_uid(m, burst.first_uid, &c);
+	if (search_from(q, &c, NULL) != FAIL_NONE || q->is_found)
+		return;
+	burst.end_uid = first_uid_since(q, m, e->created + 2 * (int64_t)COPY_LATE_S);
+	q->is_found = burst_index_find(q->ids->bursts, &burst);
+}
+
+/* The copy of a scheduled message is among the newest, and not among those that followed its submission. */
+static enum fail search_sent(struct copy_search *q, struct mailbox *sent, struct failure *why)
+{
+	struct mailbox_cursor c;
+	enum fail f = seek_newest(sent, q->source, &c, why);
+
+	q->use = SPECIAL_SENT;
+	if (f == FAIL_NONE)
+		f = search_from(q, &c, why);
+	if (f != FAIL_NOTFOUND)
+		return f;
+	search_recent(q, sent);
+	return FAIL_NONE;
 }
 
 /* A match in the others is probably the draft, and will not last. */
@@ -205,21 +278,15 @@ static bool keeps_copies(const struct mailbox_info *info)
 	return info->special_use != SPECIAL_DRAFTS && !view_equal(info->name, OUTBOX);
 }
 
-/* A damaged mailbox other than Sent counts as having no copy. */
 static enum fail search_account(struct copy_search *q, struct home *h, struct mailbox *sent, struct failure *why)
 {
-	struct mailbox_cursor c;
-	enum fail f = seek_newest(sent, q->source, &c, why);
+	const enum fail f = search_sent(q, sent, why);
 
-	if (f == FAIL_NONE)
-		f = search_from(q, &c, SPECIAL_SENT, why);
 	for (unsigned i = 0; i < home_mailboxes(h, ONLY_MAIL) && f == FAIL_NONE && !q->is_found; i++) {
 		struct mailbox *m;
 
-		if (home_mailbox(h, q->source, i, &m, NULL) != FAIL_NONE || m == sent || !keeps_copies(mailbox_info(m)))
-			continue;
-		seek_recent(q, m, &c);
-		(void)search_from(q, &c, mailbox_info(m)->special_use, NULL);
+		if (home_mailbox(h, q->source, i, &m, NULL) == FAIL_NONE && m != sent && keeps_copies(mailbox_info(m)))
+			search_recent(q, m);
 	}
 	return f;
 }
@@ -333,7 +400,7 @@ static bool is_wanted(struct node_host *host, struct view user, struct home *h, 
 enum fail sent_copy_file(const struct sender_node *node, struct copy_ids *ids, struct view user, struct home *h,
 			 struct source *s, const struct record *r, const struct queue_entry *e, struct failure *why)
 {
-	struct copy_search q = { .ids = ids, .source = s, .entry = e, .now_s = clock_unix_s(node->host->clock) };
+	struct copy_search q = { ids, user, s, e, clock_unix_s(node->host->clock) };
 	struct mailbox *sent = NULL;
 	enum fail f = queue_is_canceled(e) ? FAIL_NONE : find_sent(h, s, &sent, why);
 	bool files;
@@ -433,17 +500,15 @@ bool sent_copy_check_is_due(const struct queue_entry *e, int64_t now_s, int64_t 
 }
 
 /* Finds the node's unmodified copy in Sent.  ours->uid stays 0 if there is none. */
-static enum fail find_ours(struct mailbox *m, struct source *s, const struct queue_entry *e, struct message *ours,
-			   struct failure *why)
+static enum fail find_ours(struct copy_search q, struct mailbox *sent, struct message *ours, struct failure *why)
 {
-	struct mailbox_cursor c;
-	struct message msg;
-	enum fail f = seek_newest(m, s, &c, why);
+	enum fail f;
 
-	while (f == FAIL_NONE && ours->uid == 0 && (f = mailbox_next(&c, s, &msg, NULL, why)) == FAIL_NONE)
-		if (oid_equal(&msg.blob, &e->copy) && msg.flags == FLAG_SEEN && !msg.keywords.len)
-			*ours = msg;
-	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
+	q.is_for_ours = true;
+	f = search_sent(&q, sent, why);
+	if (q.is_found)
+		*ours = q.match;
+	return f;
 }
 
 enum fail sent_copy_deduplicate(const struct sender_node *node, struct copy_ids *ids, struct view user, struct home *h,
@@ -451,11 +516,11 @@ enum fail sent_copy_deduplicate(const struct sender_node *node, struct copy_ids 
 {
 	struct message ours = { 0 };
 	struct mailbox *sent;
-	struct copy_search q = { .ids = ids, .source = s, .entry = e, .now_s = clock_unix_s(node->host->clock) };
+	struct copy_search q = { ids, user, s, e, clock_unix_s(node->host->clock) };
 	enum fail f = find_sent(h, s, &sent, why);
 
 	if (f == FAIL_NONE && sent)
-		f = find_ours(sent, s, e, &ours, why);
+		f = find_ours(q, sent, &ours, why);
 	lend_keys(node, user, s);
 	q.our_uid = ours.uid;
 	if (f == FAIL_NONE && ours.uid > 0 && read_id(ids, s, message_stored(&ours), &q.id, NULL) == FAIL_NONE)

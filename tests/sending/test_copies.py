@@ -3,6 +3,7 @@
 import functools
 import json
 import poplib
+import smtplib
 import unittest
 
 from case import ADA, BOB, PASSWORDS
@@ -10,8 +11,11 @@ from node import free_ports
 from nodes import Cluster, until
 from support.clock_offset import Later
 from support.corruption import git
+from support.imap_lines import Lines
 from support.relay import Relay
 from support.sending_node import Sender, letter
+
+BURST = 250  # more than a node compares one by one
 
 
 def identified(name, sender=ADA):
@@ -84,6 +88,10 @@ class NeedlessCopies(unittest.TestCase):
             client.create(mailbox)
             self.assertEqual(client.append(mailbox, flags, date, identified(name))[0], "OK")
 
+    def append_all(self, mailbox, names):
+        with Lines(self.node, ADA) as client:
+            client.ok(f"APPEND {mailbox}" + "".join(f" {{{len(text)}+}}\r\n{text.decode()}" for text in map(identified, names)))
+
     def test_the_clients_copy_counts_in_any_folder_but_a_draft_or_a_delivery_does_not(self):
         for name, mailbox, flags in (("project", "Projects", "()"), ("inbox", "INBOX", "()"), ("draft", "Drafts", "()"),
                                      ("unfinished", "Projects", "(\\Draft)")):
@@ -110,6 +118,23 @@ class NeedlessCopies(unittest.TestCase):
         self.append("Projects", "own")
         self.send("own")
         self.assertEqual(self.sent(), [])
+
+    def test_each_message_of_a_mail_merge_has_one_copy(self):
+        ways = {way: [f"{way}-{i}" for i in range(BURST)] for way in ("Sent", "Archive", "late", "none")}
+        with smtplib.SMTP("127.0.0.1", self.node.port["submission"], local_hostname="laptop.example") as client:
+            client.login(ADA, PASSWORDS[ADA])
+            for way, names in ways.items():
+                if way in ("Sent", "Archive"):
+                    self.append_all(way, names)
+                for name in names:
+                    client.sendmail(ADA, [BOB], identified(name))
+        self.advance(30)
+        until("the node has decided", lambda: self.filed() == 4 * BURST)
+        expected = sorted(ways["Sent"] + ways["late"] + ways["none"])
+        self.assertEqual(self.sent(), expected)
+        self.append_all("Sent", ways["late"])
+        self.advance(600)
+        until("the node's copies are removed", lambda: self.sent() == expected)
 
     def test_copies_fill_no_quota_by_default_and_can_be_switched(self):
         self.node.cli("user", "set", ADA, "--quota", "100K", "--sent-copy", "Off")
