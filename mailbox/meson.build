@@ -12,7 +12,7 @@ public = ['account_ref.h', 'acl.h', 'acl_op.h', 'address.h', 'attachments.h', 'c
   'users/shared_mailbox.h',
   'users/room_policy.h', 'users/senders.h', 'users/suspension.h', 'users/user_names.h', 'users/web_login.h', 'voucher.h',
   'alias_rule.h', 'subaddress.h', 'users/absence.h', 'users/full_name.h', 'users/groups.h', 'users/sent_policy.h',
-  'webhook_address.h', 'change_source.h', 'collection.h', 'old_uids.h', 'renumbering.h', 'uid_ranges.h']
+  'webhook_address.h', 'change_source.h', 'collection.h', 'newest.h', 'old_uids.h', 'renumbering.h', 'uid_ranges.h']
 
 mailbox = static_library('mailbox',
   'account_ref.c',
@@ -44,6 +44,7 @@ mailbox = static_library('mailbox',
   'mailbox.c',
   'mailbox_text.c',
   'message.c',
+  'newest.c',
   'nodes.c',
   'nodes_lanes.c',
   'old_uids.c',

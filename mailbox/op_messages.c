@@ -4,6 +4,7 @@
 #include "mailbox/draft.h"
 #include "mailbox/replacement.h"
 #include "mailbox/forms.h"
+#include "mailbox/newest.h"
 #include "mailbox/users/placement.h"
 #include "mailbox/thin/receipts.h"
 
@@ -313,9 +314,9 @@ static bool is_supplied(const struct op *op, const struct guid *mailbox)
 	return false;
 }
 
-/* As mailbox_find_recent, for any of the guids. */
+/* As mailbox_find_recent, for any of the guids.  `is_kept`: the mailbox stays in memory, so loading all of it pays. */
 static enum fail find_recent_of(struct mailbox *m, struct source *s, const struct guid *guids, unsigned n_guids,
-				struct message *out, bool *is_found, struct failure *why)
+				bool is_kept, struct message *out, bool *is_found, struct failure *why)
 {
 	uint32_t n = m->info.messages;
 	const struct pending_entry *entry = NULL;
@@ -332,7 +333,8 @@ static enum fail find_recent_of(struct mailbox *m, struct source *s, const struc
 		pending_message(entry, out);
 	if (entry || n == 0)
 		return FAIL_NONE;
-	f = mailbox_seek_seq(m, s, n > COME_LATELY ? n - COME_LATELY + 1 : 1, &c, why);
+	f = is_kept ? mailbox_seek_seq(m, s, n > COME_LATELY ? n - COME_LATELY + 1 : 1, &c, why)
+		    : mailbox_seek_newest(m, s, COME_LATELY, &c, why);
 	while (f == FAIL_NONE && !*is_found && (f = mailbox_next(&c, s, out, NULL, why)) == FAIL_NONE)
 		for (unsigned i = 0; i < n_guids; i++)
 			*is_found |= guid_equal(&out->guid, &guids[i]);
@@ -342,7 +344,7 @@ static enum fail find_recent_of(struct mailbox *m, struct source *s, const struc
 enum fail mailbox_find_recent(struct mailbox *m, struct source *s, const struct guid *guid, struct message *out,
 			      bool *is_found, struct failure *why)
 {
-	return find_recent_of(m, s, guid, 1, out, is_found, why);
+	return find_recent_of(m, s, guid, 1, false, out, is_found, why);
 }
 
 /* Only the state decides, since every node must get the same result.  Whoever made the op checks the bytes. */
@@ -356,7 +358,7 @@ enum fail draft_has_come(struct draft *d, struct mailbox *m, unsigned i, bool *h
 		guids[k] = guid_derive(&seed, i);
 		seed = seed_of_replacement(&seed);
 	}
-	return find_recent_of(m, d->source, guids, n, &msg, has, why);
+	return find_recent_of(m, d->source, guids, n, true, &msg, has, why);
 }
 
 enum fail run_add(struct draft *d, struct failure *why)

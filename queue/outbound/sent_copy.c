@@ -5,6 +5,7 @@
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
 #include "mailbox/mime/mime.h"
+#include "mailbox/newest.h"
 #include "mailbox/op.h"
 #include "mailbox/seal/seal_keys.h"
 #include "mailbox/table.h"
@@ -114,13 +115,6 @@ static enum fail find_sent(struct home *h, struct source *s, struct mailbox **ou
 	if (f != FAIL_NONE)
 		*out = NULL;
 	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
-}
-
-static enum fail seek_newest(struct mailbox *m, struct source *s, struct mailbox_cursor *c, struct failure *why)
-{
-	uint32_t n = mailbox_info(m)->messages;
-
-	return mailbox_seek_seq(m, s, n > LOOKED_AT ? n - LOOKED_AT + 1 : 1, c, why);
 }
 
 /* The search for a copy of a queued message. */
@@ -261,7 +255,7 @@ static void search_recent(struct copy_search *q, struct mailbox *m)
 static enum fail search_sent(struct copy_search *q, struct mailbox *sent, struct failure *why)
 {
 	struct mailbox_cursor c;
-	enum fail f = seek_newest(sent, q->source, &c, why);
+	enum fail f = mailbox_seek_newest(sent, q->source, LOOKED_AT, &c, why);
 
 	q->use = SPECIAL_SENT;
 	if (f == FAIL_NONE)

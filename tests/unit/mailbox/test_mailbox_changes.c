@@ -1,4 +1,5 @@
 /* Large mailboxes: ops applied incrementally, diffs between two states, sequence numbers. */
+#include "mailbox/newest.h"
 #include "tests/unit/box_help.h"
 
 #include "lib/base/banned.h"
@@ -244,6 +245,43 @@ static void sequence_numbers_follow_the_messages(void **state)
 	assert_int_equal(mailbox_next(&c, &t->source, &msg, NULL, NULL), FAIL_NOTFOUND);
 }
 
+static unsigned n_reads;
+
+static enum fail read_counted(struct source *s, const struct oid *id, enum object_type *type, struct buf *out,
+			      struct failure *why)
+{
+	n_reads++;
+	return objstore_read(s->store, id, type, out, why);
+}
+
+static void the_newest_messages_are_found_without_reading_the_others(void **state)
+{
+	static const uint32_t counts[] = { 1, 50, 1000, MANY * 2 / 3, MANY };
+	struct box_test *t = *state;
+	struct source counting = { .read = read_counted, .store = t->source.store };
+	struct op *op = op_create(OP_APPEND);
+	struct mailbox_cursor c;
+	struct message msg;
+
+	named(t, OP_CREATE, VIEW("INBOX"), VIEW_NONE);
+	op->name = VIEW("INBOX");
+	for (unsigned i = 0; i < MANY; i++)
+		op_add_message(op, blob_create(VIEW("x")), 0, i % 3 ? 0 : FLAG_DELETED, NULL, 0);
+	assert_int_equal(apply(t, op), FAIL_NONE);
+	assert_int_equal(apply(t, select_op(OP_EXPUNGE, VIEW("INBOX"), &(struct uid_range){ 1, MANY })), FAIL_NONE);
+	for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
+		uint32_t n = 0;
+
+		reload(t);
+		n_reads = 0;
+		assert_int_equal(mailbox_seek_newest(box(t, VIEW("INBOX")), &counting, counts[i], &c, NULL), FAIL_NONE);
+		while (mailbox_next(&c, &counting, &msg, NULL, NULL) == FAIL_NONE)
+			n++;
+		assert_int_equal(n, counts[i] < MANY ? counts[i] : MANY * 2 / 3);
+		assert_in_range(n_reads, 1, counts[i] / 20 + 4);
+	}
+}
+
 static void runs_of_uids_are_those_of_the_messages(void **state)
 {
 	struct box_test *t = *state;
@@ -277,6 +315,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(the_difference_of_two_states_leads_from_one_to_the_other, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(sequence_numbers_follow_the_messages, setup, teardown),
+		cmocka_unit_test_setup_teardown(the_newest_messages_are_found_without_reading_the_others, setup,
+						teardown),
 		cmocka_unit_test_setup_teardown(runs_of_uids_are_those_of_the_messages, setup, teardown),
 	};
 
