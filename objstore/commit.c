@@ -321,6 +321,20 @@ static void note_full(struct objstore *s, const struct failure *why)
 	housekeepers_sweep(s, true); /* history gives way */
 }
 
+/* Free space and a spare segment prove nothing: a quota or a thin volume may refuse writes all the same. */
+static bool takes_writes(struct disk *d)
+{
+	static const char path[] = JOURNAL_FOLDER "/probe.tmp"; /* which a start removes */
+	struct disk_file *f;
+	bool takes;
+
+	if (d->open(d, path, DISK_CREATE | DISK_WRITE, &f, NULL))
+		return false;
+	takes = !d->write(d, f, view_str(path), 0, NULL) && !d->sync(d, f, NULL);
+	d->close(d, &f);
+	return !d->remove(d, path, NULL) && takes;
+}
+
 /* The next message would end that state too, but a load balancer sends none to a node that reports it. */
 void commit_check_space(struct objstore *s)
 {
@@ -328,7 +342,7 @@ void commit_check_space(struct objstore *s)
 	struct journal *j = &s->journal;
 	struct failure why;
 
-	if (spares_are_short(j) || spares_allow_mail(j, &why) || spares_make(j, &mail, &why))
+	if (spares_are_short(j) || spares_allow_mail(j, &why) || spares_make(j, &mail, &why) || !takes_writes(s->disk))
 		return;
 	pthread_mutex_lock(&s->commit_lock);
 	/* Without a gain, the message that was refused still does not fit. */

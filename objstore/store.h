@@ -94,7 +94,7 @@ struct objstore {
 bool commit_some(struct objstore *s);
 /* A collection has ended: mail that waits for room may have some. */
 void commit_has_room(struct objstore *s);
-/* Ends the state `full` if the disk has gained space, and a segment for mail can be made.  Blocks. */
+/* Ends the state `full` if the disk has gained space, takes writes, and has a segment for mail.  Blocks. */
 void commit_check_space(struct objstore *s);
 /* The thread's loop, until queue.ending. */
 void *commit_loop(void *store);

@@ -193,7 +193,8 @@ class FullHolder(PlacementCase):
         self.plan(holder.name, "pwrite ENOSPC")
         self.addCleanup(self.plan, holder.name, "")
         self.assertRaises(smtplib.SMTPException, holder.deliver, message("refused"), user=user)
-        self.assertIn("write-failed", holder.health())
+        # The second takes the place of the first once replication has tried to write again.
+        self.assertEqual(len({"write-failed", "disk-full"} & set(holder.health())), 1)
 
     def submit(self, server, user):
         with smtplib.SMTP("127.0.0.1", server.port["submission"], local_hostname="client.example") as client:

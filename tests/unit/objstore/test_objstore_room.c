@@ -3,6 +3,7 @@
 
 #include "lib/base/limits.h"
 #include "objstore/collect.h"
+#include "objstore/writable.h"
 #include "tests/unit/store_help.h"
 
 #include "lib/base/banned.h"
@@ -158,6 +159,47 @@ static void on_a_full_disk_mail_is_refused_and_deleting_works(void **state)
 	put(t, REF, &at, LONG_LEN);
 }
 
+static uint64_t free_now;
+
+static enum fail as_told(struct disk *d, struct disk_room *out, struct failure *why)
+{
+	(void)d;
+	(void)why;
+	*out = (struct disk_room){ free_now, UINT64_C(100) << 30 };
+	return FAIL_NONE;
+}
+
+static enum fail over_quota(struct disk *d, struct disk_file *f, struct view octets, uint64_t at, struct failure *why)
+{
+	(void)d;
+	(void)f;
+	(void)octets;
+	(void)at;
+	return fail_with(why, FAIL_FULL, "the quota is exceeded");
+}
+
+static void free_space_ends_a_full_disk_only_if_writes_work(void **state)
+{
+	struct store_test *t = *state;
+	const struct disk working = *t->disk;
+	struct oid at = { 0 };
+
+	free_now = UINT64_C(10) << 30;
+	t->disk->room = as_told;
+	put(t, REF, &at, 1);
+	housekeepers_work(t->store);
+	t->disk->write = over_quota;
+	for (unsigned i = 0; i < 10 && !t->store->full; i++)
+		assert_int_equal(store_put(t->store, REF, &at, "1", VIEW("refused")), FAIL_FULL);
+	assert_true(t->store->full);
+	free_now *= 2;
+	commit_check_space(t->store);
+	assert_true(objstore_is_read_only(t->store));
+	t->disk->write = working.write;
+	commit_check_space(t->store);
+	assert_false(objstore_is_read_only(t->store));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, store_setup, store_teardown)
@@ -167,6 +209,7 @@ int main(void)
 		TEST(what_is_pinned_stays),
 		TEST(a_journal_that_is_emptied_early_has_one_spare_segment),
 		TEST(on_a_full_disk_mail_is_refused_and_deleting_works),
+		TEST(free_space_ends_a_full_disk_only_if_writes_work),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
