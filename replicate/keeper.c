@@ -514,9 +514,11 @@ static bool apply_next(struct keeper *k)
 		flights_append(&k->hold.parked, list_shift(&k->waiting));
 		return true;
 	}
-	if (!p->applying && keeper_thread_messages(k, p))
+	p->class = p->applying ? FAIL_NONE : keeper_await_seal(k, p);
+	if (p->class == FAIL_NONE && !p->applying && keeper_thread_messages(k, p))
 		return false;
-	p->class = p->applying ? FAIL_NONE : keeper_prepare_forms(k, p);
+	if (p->class == FAIL_NONE && !p->applying)
+		p->class = keeper_prepare_forms(k, p);
 	if (p->class == FAIL_AGAIN || (!p->applying && keeper_spare_unseen(k, p)))
 		return false;
 	if (p->class == FAIL_NONE && !p->applying)

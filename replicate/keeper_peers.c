@@ -513,6 +513,7 @@ void keeper_link_down(struct keeper *k, unsigned slot)
 	keeper_relink_readers(k, slot, false);
 	k->probe.asked &= ~(UINT64_C(1) << slot);
 	k->probe.answered &= k->probe.asked;
+	keeper_note_seal_head(k, slot, false);
 	k->missed |= !oid_is_none(&keeper_peer(k, slot)->lacked);
 	forget_peer(k, slot);
 	while (*at) {
@@ -573,6 +574,7 @@ static void take_head(struct keeper *k, unsigned slot, const struct replica_mess
 	uint64_t position;
 
 	keeper_note_head(k, slot, &m->commit);
+	keeper_note_seal_head(k, slot, oid_is_none(&m->commit) || replica_find(k->replica, &m->commit, &position));
 	if (oid_is_none(&m->commit))
 		return;
 	if (!k->durable || !replica_find(k->replica, &m->commit, &position)) {
@@ -658,7 +660,8 @@ bool keeper_tick(struct keeper *k)
 		k->to_settle = true;
 	keeper_go_on(k);
 	k->ticking = k->retry_at || k->waits_since || k->landed.first || k->leaves || k->others_at || k->readers.first ||
-		     k->hold.shown || k->thin_duty_at > now || k->offers_end || keeper_awaits_holder(k);
+		     k->hold.shown || k->thin_duty_at > now || k->offers_end || keeper_awaits_holder(k) ||
+		     k->awaited_seal.ends > now;
 	if (!k->ticking)
 		DL_DELETE2(k->env->ticking, k, tick_prev, tick_next);
 	return k->ticking;

@@ -192,6 +192,10 @@ struct keeper {
 		bool is_on;
 		struct age_key public;
 	} seal;
+	struct {                           /* keeper_seal.c */
+		uint64_t asked, lacking;   /* bit: slot of a holder that owes its head; that has nothing more than we */
+		int64_t ends;              /* steady: mail waits until then; 0: it has not waited */
+	} awaited_seal;
 	bool ticking;
 	struct keeper *tick_prev, *tick_next; /* in env->ticking */
 	struct writer_habit habits[WRITER_HABITS];
@@ -271,6 +275,12 @@ bool keeper_is_late(const struct keeper *k);
 /* As applying_run, of which a piece also ends when the keeper is late. */
 FAIL_CHECK enum fail keeper_apply(struct keeper *k, struct applying *a, struct source *s, struct home **next,
 				  struct failure *why);
+
+/* keeper_seal.c: checks that the op's mail would not be stored readable for a sealed user.  FAIL_AGAIN: the op waits for
+ * peers, and keeper_go_on follows.  FAIL_LATER is the op's failure, with p->why. */
+FAIL_CHECK enum fail keeper_await_seal(struct keeper *k, struct flight *p);
+/* The peer has named its head.  `is_known`: it has none, or one of our states; false also when its link has ended. */
+void keeper_note_seal_head(struct keeper *k, unsigned slot, bool is_known);
 
 /* keeper_cut.c: gives the messages of the next op the stored form that suits the account.  FAIL_AGAIN: a job is at work,
  * nothing is applied meanwhile, and keeper_go_on follows.  Any other failure is the op's, with p->why. */

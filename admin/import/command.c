@@ -9,6 +9,7 @@
 #include "mailbox/table.h"
 #include "mailbox/users/migration.h"
 #include "objstore/octets.h"
+#include "replicate/cluster/sealed_users.h"
 
 #include "lib/base/banned.h"
 
@@ -240,6 +241,8 @@ enum fail import_begin(struct import *i, const struct directory *d, struct failu
 
 	if (f == FAIL_NONE)
 		f = import_load(i, why);
+	if (f == FAIL_NONE)
+		f = sealed_users_check_arrival(i->ctx->host, i->user, i->home, why);
 	(void)home_beginning_of(d, i->user, &from);
 	return f == FAIL_NONE ? find_first_here(i, from.created, why) : f;
 }

@@ -3,6 +3,7 @@
 #include "mailbox/mime/pieces.h"
 #include "mailbox/seal/seal.h"
 #include "node/node_accounts.h"
+#include "replicate/cluster/sealed_users.h"
 
 #include "lib/base/banned.h"
 
@@ -19,7 +20,9 @@ static enum fail seal_upload(struct node *n, struct view user, struct view octet
 	f = home_load_user(&source, user, &home, why);
 	if (f != FAIL_NONE)
 		return f;
-	f = home ? seal_current_key(home, &source, &key, why) : FAIL_NOTFOUND;
+	f = sealed_users_check_arrival(n->host, user, home, why);
+	if (f == FAIL_NONE)
+		f = home ? seal_current_key(home, &source, &key, why) : FAIL_NOTFOUND;
 	*out = f == FAIL_NONE ? pieces_seal(octets, &key, n->rng) : NULL;
 	home_unref(&home);
 	return f == FAIL_NOTFOUND ? FAIL_NONE : f;

@@ -2,6 +2,7 @@
 
 #include "lib/auth/password.h"
 #include "mailbox/seal/seal.h"
+#include "mailbox/seal/seal_password.h"
 #include "mailbox/users/migration.h"
 #include "mailbox/users/released.h"
 #include "msgtrace/entry.h"
@@ -9,28 +10,21 @@
 
 #include "lib/base/banned.h"
 
+_Static_assert(SEAL_PASSWORD_ITERATIONS == PASSWORD_SEALED_ITERATIONS, "sealed users are recognized by this number");
+
 static enum fail read_cached(struct source *s, const struct oid *id, enum object_type *type, struct buf *out,
 			     struct failure *why)
 {
 	return objstore_read_nowait(s->store, id, type, out, why);
 }
 
-/* Asked for every message, so it does not decode the keys: MECHANISM$ITERATIONS:SALT$KEYS. */
-static bool has_sealed_iterations(struct view scram)
-{
-	uint64_t iterations;
-
-	(void)view_cut(&scram, '$');
-	return view_decimal(view_cut(&scram, ':'), UINT32_MAX, &iterations) && iterations == PASSWORD_SEALED_ITERATIONS;
-}
-
-/* A server without the account can tell by the password, which has more iterations if it also protects mail. */
-static bool is_sealed_elsewhere(struct node_host *host, struct view user)
+/* A node without the account can tell by the password.  `is_keyless`: no state here was ever sealed. */
+static bool is_sealed_elsewhere(struct node_host *host, struct view user, bool is_keyless)
 {
 	struct directory *d = host->directory(host);
-	struct directory_user known;
-	const bool is = directory_user(d, user, &known) && has_sealed_iterations(known.scram) &&
-			account_is_elsewhere(host->store, d, identity_id(host->identity), user);
+	const bool is = seal_password_is_set(d, user) &&
+			((is_keyless && directory_members(d) > 1) ||
+			 account_is_elsewhere(host->store, d, identity_id(host->identity), user));
 
 	directory_unref(&d);
 	return is;
@@ -42,20 +36,52 @@ bool sealed_users_include(struct node_host *host, struct view user)
 	struct home *h = NULL;
 	struct failure why;
 	struct age_key key;
-	enum fail f;
+	bool is;
 
-	if (user.len > 0 && is_sealed_elsewhere(host, user))
-		return true;
-	if (user.len == 0 || (host->accounts && !account_index_may_have(host->accounts, user, ACCOUNT_SEALED)))
+	if (user.len == 0)
 		return false;
+	if (host->accounts && !account_index_may_have(host->accounts, user, ACCOUNT_SEALED))
+		return is_sealed_elsewhere(host, user, true);
 	if (!host->accounts) /* a stopped node has no event loop */
 		source_blocking(&source, host->store);
-	f = home_load_user(&source, user, &h, &why);
-	if (f != FAIL_NONE)
+	if (home_load_user(&source, user, &h, &why) != FAIL_NONE)
 		return true;
-	f = h ? seal_current_key(h, &source, &key, &why) : FAIL_NOTFOUND;
+	is = is_sealed_elsewhere(host, user, !h || !home_was_ever_sealed(h)) ||
+	     (h && seal_current_key(h, &source, &key, &why) != FAIL_NOTFOUND);
 	home_unref(&h);
-	return f != FAIL_NOTFOUND;
+	return is;
+}
+
+static bool has_sent_all(const struct peer_status *peers, unsigned n, const struct node_id *server)
+{
+	for (unsigned i = 0; i < n; i++)
+		if (node_id_equal(&peers[i].id, server))
+			return peers[i].connected && peers[i].compared && !peers[i].is_comparing &&
+			       peers[i].incoming_users == 0;
+	return false;
+}
+
+static bool awaits_holder(struct node_host *host, const struct directory *d, struct view user)
+{
+	struct peer_status *peers = mem_array(NODES_MAX, sizeof(peers[0]));
+	const unsigned n = host->peers ? host->peers(host, peers, NODES_MAX) : 0;
+	struct directory_node holder;
+	bool awaits = false;
+
+	for (size_t at = 0; !awaits && placement_next_holder(d, user, &at, &holder);)
+		awaits = !node_id_equal(&holder.id, identity_id(host->identity)) && !has_sent_all(peers, n, &holder.id);
+	mem_free(peers);
+	return awaits;
+}
+
+enum fail sealed_users_check_arrival(struct node_host *host, struct view user, const struct home *h,
+				     struct failure *why)
+{
+	struct directory *d = host->directory(host);
+	const bool is_early = seal_password_is_ahead(d, user, h) && awaits_holder(host, d, user);
+
+	directory_unref(&d);
+	return is_early ? seal_password_defer(why) : FAIL_NONE;
 }
 
 struct view sealed_users_find(struct node_host *host, struct view address, struct arena *arena)

@@ -12,7 +12,6 @@ from support.sealing import label_keys, seal
 from support.shared_pieces import files_with
 
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs" / "reference" / "sealing.md"
-SECRET = "k3xq9vbw7zpl2mdr"
 
 
 class LabelKeys(unittest.TestCase):
@@ -83,25 +82,6 @@ class LabelKeys(unittest.TestCase):
                        check=True)
         [mail] = (place.path / "mail").iterdir()
         self.assertIn(b"Subject: first", mail.read_bytes())
-
-
-class MissingAccount(unittest.TestCase):
-    def test_a_new_server_that_lacks_the_account_seals_its_mail_once_that_arrives(self):
-        cluster = self.enterContext(Cluster("north"))
-        north, south = cluster.members[0], Member("south")
-        cluster.members.append(south)
-        seal(north)
-        south.init()
-        token = north.cli("cluster", "invite", "--address", cluster.address(south, north)).stdout.strip()
-        south.cli("cluster", "join", "--address", cluster.address(north, south), token)
-        cluster.sever(north, south)
-        south.start()
-        south.deliver(message(SECRET))
-        self.assertNotEqual(files_with(south, SECRET.encode()), [])
-        cluster.heal_now(north, south)
-        for node in north, south:
-            until(f"{node.name} has the message", lambda node=node: list(node.names().values()) == [SECRET])
-            until(f"{node.name} has erased the plaintext", lambda node=node: not files_with(node, SECRET.encode()))
 
 
 if __name__ == "__main__":
