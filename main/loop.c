@@ -37,6 +37,7 @@
 #include "replicate/erasure/purging.h"
 #include "replicate/erasure/remnants.h"
 #include "replicate/erasure/sealing.h"
+#include "replicate/keeper_purges.h"
 
 #include "lib/base/banned.h"
 
@@ -99,7 +100,7 @@ static void note_news(struct keeper_env *env, struct keeper *k)
 		(void)label_key(env, &(struct age_key){ 0 }); /* so that peers have it before mail needs it */
 	}
 	if (traits & ACCOUNT_HAS_PURGES)
-		purging_look(w->node->purging, keeper_user(k));
+		purging_look(w->node->purging, keeper_user(k), keeper_take_unpurged(k));
 	if (traits & ACCOUNT_SEALED)
 		sealing_look(w->node->sealing, keeper_user(k));
 	if (traits & ACCOUNT_SNOOZES)

@@ -214,6 +214,8 @@ static void publish(struct keeper *k, struct flight *p)
 		k->fetched_flying = NULL;
 		k->env->fill(k->env, k, p->slot, &p->fetched->commit, true);
 	}
+	if (p->theirs)
+		(void)keeper_note_unpurged(k, p->theirs);
 	keeper_plan_thin_duty(k, p->theirs ? p->slot : PEERS_MAX);
 	k->env->news(k->env, k);
 	if (p->op && k->env->changed)

@@ -358,6 +358,8 @@ static enum fail take_fetched(struct keeper *k, unsigned slot, struct fetched **
 		replica_owe(k->replica, slot, &fetched->commit, replica_tip(k->replica));
 		k->env->fill(k->env, k, slot, &fetched->commit, true);
 		fetched_destroy(f_at);
+		if (keeper_note_unpurged(k, t.theirs)) /* our state stays, but the messages of that one are fetched */
+			k->env->news(k->env, k);
 	} else if (f != FAIL_AGAIN) {
 		say_refused(k, slot, &why);
 		keeper_peer(k, slot)->refused = true;

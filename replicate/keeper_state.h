@@ -154,6 +154,7 @@ struct keeper {
 	uint64_t overdue;                  /* bit: slot of a late peer for which mail has waited in vain, too */
 	int64_t overdue_ms;                /* steady: when a bit of it was last set */
 	bool told_alone;                   /* that mail has too few copies for lack of links was logged */
+	bool has_unpurged;                 /* keeper_take_unpurged */
 	bool missed;                       /* what a peer told could not be had, and nothing has been taken in since */
 	bool lacking;                      /* refs/partial/USER stood when it was looked last: states may lack messages … */
 	uint64_t whole_from;               /* … and none does from that position of the trail on */
@@ -315,6 +316,9 @@ void keeper_ask_refused(struct keeper *k, unsigned slot);
 /* Where steps may begin.  While messages are being fetched, and ever after, states of before are none: they may name messages
  * that were removed since, and will not come.  Its pin may have expired. */
 struct home *keeper_known_state(struct keeper *k, const struct oid *commit);
+
+/* keeper_purges.c: notes a peer's state that was taken in.  True if its purge records differ from those of k->durable. */
+bool keeper_note_unpurged(struct keeper *k, const struct home *theirs);
 
 /* keeper_background.c */
 /* True if a peer has announced a state that has not been applied here yet. */

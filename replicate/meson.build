@@ -1,7 +1,8 @@
 uses = ['lib/base', 'lib/age', 'objstore', 'mailbox', 'mailbox/mime', 'merge']
 public = ['account_copy.h', 'backlog.h', 'columns.h', 'delta.h', 'derive.h', 'exchange.h', 'fetched.h', 'gossip.h', 'hold.h',
   'hold_walk.h', 'keeper.h', 'keeper_limited.h', 'link_activity.h', 'membership.h', 'partial.h', 'peers.h', 'projections.h',
-  'mover.h', 'probe.h', 'query.h', 'readmission.h', 'replica.h', 'verifier.h', 'verify_walk.h', 'wire.h', 'client_servers.h']
+  'mover.h', 'probe.h', 'query.h', 'readmission.h', 'replica.h', 'verifier.h', 'verify_walk.h', 'wire.h', 'client_servers.h',
+  'keeper_purges.h']
 
 replicate = static_library('replicate',
   'access.c',
@@ -41,6 +42,7 @@ replicate = static_library('replicate',
   'keeper_limited.c',
   'keeper_peers.c',
   'keeper_placement.c',
+  'keeper_purges.c',
   'keeper_readers.c',
   'keeper_renumbering.c',
   'keeper_rollback.c',

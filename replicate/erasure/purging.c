@@ -9,9 +9,9 @@
  * 3. Record in the account that this node is done.
  * A holder does the same for the servers that do not hold the user (erasure_query.h).
  * When all nodes that may have the mail are done, the store is checked once more for copies that arrived meanwhile, and
- * again whenever a slow peer's state brings a listed object back.  A day later the purge record is deleted.  That of a
- * retired account is only marked as ended, because a rolled-back node can bring mail at any time; such mail is
- * returned, and gets a new purge. */
+ * again after each state of a slow peer that lacks a part of the purge record, or brings a listed object back.  A day
+ * later the purge record is deleted.  That of a retired account is only marked as ended, because a rolled-back node can
+ * bring mail at any time; such mail is returned, and gets a new purge. */
 #include "replicate/erasure/purging.h"
 
 #include <pthread.h>
@@ -30,6 +30,7 @@
 #include "replicate/erasure/erasure_query.h"
 #include "replicate/erasure/purge_pieces.h"
 #include "replicate/partial.h"
+#include "replicate/peers.h"
 
 #include "lib/base/banned.h"
 
@@ -48,6 +49,12 @@ struct open_purge {
 	struct guid name;
 };
 
+/* An account to which a peer may have brought purged mail since its last check. */
+struct returned_to {
+	UT_hash_handle hh;
+	char name[]; /* not terminated */
+};
+
 /* State of an account that has purges. */
 struct purged_user {
 	int64_t retry_ms;       /* delay after the last failure; 0: none */
@@ -59,6 +66,8 @@ struct purged_user {
 	struct open_purge *open; /* a hash table */
 	bool looked;             /* the final check has been made … */
 	size_t n_left;           /* … and has left so many listed objects, because other mail has them */
+	bool may_be_back;        /* a peer may have brought purged mail since the last erasure … */
+	int64_t fetch_ms;        /* … or is still sending it: between checks for the end of that; 0: it is not */
 	struct oid searched;     /* the state in which pieces were last looked for, so that a retry is cheap … */
 	struct oid searched_for; /* … and the purge record then */
 	char name[];             /* NUL-terminated */
@@ -67,8 +76,9 @@ struct purged_user {
 struct purging {
 	struct purging_node node;
 	struct watch *watch;
-	pthread_mutex_t lock; /* protects `stalled` */
+	pthread_mutex_t lock; /* protects these two */
 	struct purged_user *stalled;
+	struct returned_to *returned; /* a hash table */
 };
 
 /* One purge. ------------------------------------------------------------------------------------------------------- */
@@ -522,6 +532,8 @@ static enum fail purge_anew(struct purge_check *c, struct failure *why)
 
 	c->has_user = is_there_again(c);
 	f = is_retired(c) ? return_late_mail(c, &n_gained, why) : FAIL_NONE;
+	if (f == FAIL_NONE && n_gained == 0 && c->user->may_be_back)
+		return erase(c, &(size_t){ 0 }, why);
 	if (f != FAIL_NONE || n_gained == 0 || !guards_retired(c))
 		return f;
 	c->purge.name = arena_copy(c->arena, view_str(name.s));
@@ -638,6 +650,32 @@ static void user_destroy(struct purged_user *u)
 	mem_free(u);
 }
 
+static bool take_returned(struct purging *p, struct view name)
+{
+	struct returned_to *found;
+	bool is_found;
+
+	pthread_mutex_lock(&p->lock);
+	HASH_FIND(hh, p->returned, name.at, name.len, found);
+	is_found = found != NULL;
+	if (found)
+		HASH_DEL(p->returned, found);
+	pthread_mutex_unlock(&p->lock);
+	mem_free(found);
+	return is_found;
+}
+
+/* Makes the final check due again after a slow peer's state, and once more when its messages have been fetched. */
+static void note_returned(struct purging *p, struct purged_user *u, struct view name)
+{
+	const bool has_returned = take_returned(p, name);
+	const bool is_fetching = (has_returned || u->fetch_ms) && peers_is_partial(p->node.host->store, name);
+
+	u->may_be_back |= has_returned || (u->fetch_ms && !is_fetching);
+	u->looked &= !u->may_be_back;
+	u->fetch_ms = is_fetching ? backoff_next(u->fetch_ms, RETRY_MS, RETRY_MAX_MS) : 0;
+}
+
 static int64_t look(void *ctx, struct view name, void **own)
 {
 	struct purging *p = ctx;
@@ -647,6 +685,7 @@ static int64_t look(void *ctx, struct view name, void **own)
 
 	*own = u;
 	home_ref_name(name, c.ref);
+	note_returned(p, u, name);
 	look_at_home(&c, &o);
 	if (o.fail != FAIL_NONE)
 		return note_failure(&c, &o);
@@ -654,9 +693,12 @@ static int64_t look(void *ctx, struct view name, void **own)
 	u->failing_ms = 0;
 	u->retry_ms = 0;
 	u->looked = o.ended && !o.open;
+	u->may_be_back = false;
 	u->ask_ms = o.is_asking ? erasure_query_backoff_ms(u->ask_ms) : 0;
 	if (o.is_asking)
 		return clock_steady_ms(p->node.host->clock) + u->ask_ms;
+	if (u->fetch_ms)
+		return clock_steady_ms(p->node.host->clock) + u->fetch_ms;
 	if (o.any)
 		return clock_steady_ms(p->node.host->clock) + (int64_t)KEPT_S * 1000;
 	user_destroy(u);
@@ -685,8 +727,18 @@ struct purging *purging_start(const struct purging_node *node)
 	return p;
 }
 
-void purging_look(struct purging *p, struct view user)
+void purging_look(struct purging *p, struct view user, bool may_be_back)
 {
+	struct returned_to *r;
+
+	pthread_mutex_lock(&p->lock);
+	HASH_FIND(hh, p->returned, user.at, user.len, r);
+	if (may_be_back && !r) {
+		r = mem_zalloc(sizeof(*r) + user.len);
+		memcpy(r->name, user.at, user.len);
+		HASH_ADD_KEYPTR(hh, p->returned, r->name, user.len, r);
+	}
+	pthread_mutex_unlock(&p->lock);
 	watch_user(p->watch, user);
 }
 
@@ -710,8 +762,14 @@ void purging_stop(struct purging *p)
 void purging_destroy(struct purging **at)
 {
 	struct purging *p = *at;
+	struct returned_to *r = p->returned;
 
 	*at = NULL;
+	HASH_CLEAR(hh, p->returned);
+	for (struct returned_to *next; r; r = next) {
+		next = r->hh.next;
+		mem_free(r);
+	}
 	watch_destroy(&p->watch);
 	pthread_mutex_destroy(&p->lock);
 	mem_free(p);

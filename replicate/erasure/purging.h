@@ -35,8 +35,9 @@ struct purging_node {
 };
 
 struct purging *purging_start(const struct purging_node *node);
-/* Schedules a check of an account that has purges and has changed.  Does not block. */
-void purging_look(struct purging *p, struct view user);
+/* Schedules a check of an account that has purges and has changed.  `may_be_back`: a peer's state may have brought
+ * purged mail (replicate/keeper_purges.h).  Does not block. */
+void purging_look(struct purging *p, struct view user, bool may_be_back);
 /* Schedules a check of all such accounts, after a directory change.  Does not block. */
 void purging_look_at_all(struct purging *p);
 /* Tells why a purge has been failing for five minutes or more; FAIL_NONE if none has.  Does not block. */

@@ -1,5 +1,6 @@
 """Permanent erasure: `posthorn purge` and `posthorn user remove --with-mail`, on all nodes and in all files."""
 
+import shutil
 import subprocess
 import unittest
 
@@ -47,6 +48,10 @@ def count_done(node):
     """Returns how many nodes have done the only purge, as far as this node knows."""
     node.cli("checkpoint")
     return git(node.data, "-c", "safe.directory=*", "grep", "-h", "", f"refs/mail/{ADA}:.purged").count(b"done ")
+
+
+def has_secret(node):
+    return bool(files_with(node, SECRET) or objects_with(node, SECRET))
 
 
 def wait_for(node, event):
@@ -243,6 +248,32 @@ class CameBack(unittest.TestCase):
         until("north has merged east's state", lambda: "late" in north.names().values())
         until("north has erased the copy", lambda: not files_with(north, SECRET))
         assert_gone(self, north)
+
+    def test_a_whole_account_that_a_peer_brings_back_after_the_end_is_erased(self):
+        """South returns with a state from before the purge, which north fetches after its final check."""
+        cluster = self.enterContext(Cluster("north", "south"))
+        north, south = cluster.members
+        north.deliver(secret())
+        cluster.settle()
+        south.stop()
+        subprocess.run(["cp", "-a", south.data, south.folder / "copy"], check=True)
+        south.start()
+        cluster.heal_now(north, south)
+        north.cli("user", "remove", "--with-mail", ADA)
+        for node in north, south:
+            wait_for(node, "purged-everywhere")
+        self.assertFalse(has_secret(north))
+        cluster.cut(north, south)
+        south.stop()
+        shutil.rmtree(south.data)
+        (south.folder / "copy").rename(south.data)
+        south.start()
+        south.do("STORE", "1:*", "+FLAGS", r"(\Seen)")
+        cluster.heal_now(north, south)
+        until("all is fetched", lambda: "All nodes are in step." in north.cli("cluster", "status", check=False).stdout)
+        for node in north, south:
+            until(f"{node.name} has erased the copy", lambda node=node: not has_secret(node))
+            assert_gone(self, node)
 
 
 class LongAway(unittest.TestCase):
