@@ -8,11 +8,13 @@
 #include "lib/age/age.h"
 #include "replicate/client_servers.h"
 #include "replicate/code.h"
+#include "replicate/gossip_report.h"
 
 #include "lib/base/banned.h"
 
-#define COUNTERS_MAX 64u /* nodes whose counters are summed; the most links that a node has */
-#define LINK_BEGAN   0   /* no kind has this index of facts_told; it has the first change since the link began */
+#define COUNTERS_MAX 64u  /* nodes whose counters are summed; the most links that a node has */
+#define LINK_BEGAN   0    /* no kind has this index of facts_told; it has the first change since the link began */
+#define PIECES_MAX   256u /* of a report: the number of a piece is one byte */
 #define NAME_MAX_LEN (1 + NODE_ID_LEN + FACT_SUBJECT_MAX)
 #define CODE_MAX     (1 + 1 + NODE_ID_LEN + 1 + FACT_SUBJECT_MAX + VARINT_LEN_MAX + 1 + FACT_TEXT_MAX + VARINT_LEN_MAX)
 
@@ -395,6 +397,84 @@ static bool names_reader(const struct entry *e)
 	return kind_of(e) == FACT_COUNT && subject.len > 0 && subject.at[0] == COUNT_READS_MAIL;
 }
 
+/* Returns the name of another piece of the same report. */
+static struct name name_of_piece(const struct entry *e, unsigned number)
+{
+	struct name name = e->name;
+
+	name.at[name.len - 1] = (uint8_t)number;
+	return name;
+}
+
+/* Appends the text of the report that `e` is part of.  False: it is incomplete, or another piece changed later. */
+static bool collect_report(const struct facts *f, const struct entry *e, struct buf *text)
+{
+	bool is_part = false;
+
+	for (unsigned i = 0; i < PIECES_MAX && subject_of(e).len == NODE_ID_LEN + 1; i++) {
+		const struct name name = name_of_piece(e, i);
+		const struct entry *piece;
+
+		HASH_FIND(hh, f->entries, name.at, name.len, piece);
+		if (!piece || piece->rank != e->rank || piece->number > e->number)
+			return false;
+		is_part |= piece == e;
+		buf_put(text, view_of(piece->text, piece->text_len));
+		if (piece->text_len < FACT_TEXT_MAX)
+			return is_part;
+	}
+	return false;
+}
+
+/* The rank is one more, so that these pieces do not mix with those of the whole report, which an older server sends. */
+static void put_report(struct buf *out, const struct entry *e, struct view text)
+{
+	struct entry piece = { .rank = e->rank + 1, .until_s = e->until_s, .text_len = FACT_TEXT_MAX };
+
+	for (unsigned i = 0; piece.text_len == FACT_TEXT_MAX; i++) {
+		piece.name = name_of_piece(e, i);
+		piece.text_len = text.len < FACT_TEXT_MAX ? text.len : FACT_TEXT_MAX;
+		if (piece.text_len > 0)
+			memcpy(piece.text, text.at, piece.text_len);
+		text = view_from(text, piece.text_len);
+		put(out, &piece);
+	}
+}
+
+/* (F3) Appends what a limited node gets for a piece of a report: for the last to change, all of the restricted report.
+ * False: that takes more than `room` bytes.  It always fits into an empty frame. */
+static bool put_restricted(const struct facts *f, const struct entry *e, const struct node_id *peer, size_t room,
+			   struct buf *out)
+{
+	struct buf whole, restricted, pieces;
+	bool fits;
+
+	buf_init(&whole, SIZE_MAX);
+	buf_init(&restricted, PIECES_MAX * FACT_TEXT_MAX - 1);
+	buf_init(&pieces, SIZE_MAX);
+	if (collect_report(f, e, &whole) && gossip_report_restrict(buf_view(&whole), peer, &restricted))
+		put_report(&pieces, e, buf_view(&restricted));
+	fits = pieces.len <= room;
+	if (fits)
+		buf_put(out, buf_view(&pieces));
+	buf_finish(&pieces);
+	buf_finish(&restricted);
+	buf_finish(&whole);
+	return fits;
+}
+
+/* Appends what the peer gets of the fact.  False: that may take more than `room` bytes. */
+static bool put_for(const struct facts *f, const struct entry *e, struct facts_peer peer, size_t room, struct buf *out)
+{
+	if (peer.is_limited && kind_of(e) == FACT_REPORT)
+		return put_restricted(f, e, &peer.id, room, out);
+	if (CODE_MAX > room)
+		return false;
+	if (!peer.is_limited || !names_reader(e))
+		put(out, e);
+	return true;
+}
+
 bool facts_tell(struct facts *f, struct facts_peer peer, struct facts_told *told, int64_t now_s, struct buf *out)
 {
 	size_t before = out->len;
@@ -406,10 +486,9 @@ bool facts_tell(struct facts *f, struct facts_peer peer, struct facts_told *told
 		if (kind == FACT_LABEL_KEY && (peer.is_limited || !f->shares_keys)) /* (F3), (F5) */
 			continue;
 		for (struct entry *e = first_after(f->kinds[kind], told->upto[kind]); e; e = e->next) {
-			if (out->len - before + CODE_MAX > FACTS_FRAME_MAX)
+			if (e->until_s > now_s && !is_echo(e, &peer.id, told) &&
+			    !put_for(f, e, peer, FACTS_FRAME_MAX - (out->len - before), out))
 				break;
-			if (e->until_s > now_s && !is_echo(e, &peer.id, told) && !(peer.is_limited && names_reader(e)))
-				put(out, e);
 			told->upto[kind] = e->number;
 		}
 	}

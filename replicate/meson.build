@@ -31,6 +31,7 @@ replicate = static_library('replicate',
   'fetch_share.c',
   'fetched.c',
   'gossip.c',
+  'gossip_report.c',
   'hold.c',
   'hold_walk.c',
   'keeper.c',
@@ -84,4 +85,4 @@ replicate = static_library('replicate',
   'walk.c',
   'wire.c',
   'wire_context.c',
-  kwargs: module, dependencies: [threads, crypto, deflate, xxhash])
+  kwargs: module, dependencies: [threads, crypto, deflate, jansson, xxhash])

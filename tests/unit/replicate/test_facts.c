@@ -197,6 +197,71 @@ static void counts_of_all_nodes_add_up(void **state)
 	facts_destroy(&g);
 }
 
+static struct fact piece_of(uint8_t subject[NODE_ID_LEN + 1], unsigned number)
+{
+	memcpy(subject, south.at, NODE_ID_LEN);
+	subject[NODE_ID_LEN] = (uint8_t)number;
+	return (struct fact){ .kind = FACT_REPORT, .subject = view_of(subject, NODE_ID_LEN + 1), .until_s = NOW + 100 };
+}
+
+/* Notes the pieces of south's report, at most `n` of them. */
+static void note_report(struct facts *f, uint64_t rank, const char *text, unsigned n)
+{
+	uint8_t subject[NODE_ID_LEN + 1];
+
+	for (unsigned i = 0; i < n && i * FACT_TEXT_MAX <= strlen(text); i++) {
+		struct fact piece = piece_of(subject, i);
+
+		piece.rank = rank;
+		piece.text = view_sub(view_str(text), (size_t)i * FACT_TEXT_MAX, FACT_TEXT_MAX);
+		(void)facts_note(f, &piece, NOW);
+	}
+}
+
+/* Asserts that a new limited node is sent these pieces of south's report, and no others. */
+static void assert_sent_to_laptop(struct facts *f, struct facts_told *told, const char *expected)
+{
+	struct facts *laptop = facts_create();
+	uint8_t subject[NODE_ID_LEN + 1];
+	struct known_fact piece;
+	struct buf frame, text;
+
+	buf_init(&frame, FACTS_FRAME_MAX);
+	buf_init(&text, SIZE_MAX);
+	for (; facts_tell(f, (struct facts_peer){ west, true }, told, NOW, &frame); buf_clear(&frame))
+		assert_true(facts_take(laptop, full(&north), buf_view(&frame), NOW));
+	for (unsigned i = 0; i <= UINT8_MAX; i++)
+		if (facts_find(laptop, FACT_REPORT, piece_of(subject, i).subject, NOW, &piece))
+			buf_put(&text, view_of(piece.text, piece.text_len));
+	buf_putc(&text, '\0');
+	assert_string_equal((const char *)text.at, expected);
+	buf_finish(&text);
+	buf_finish(&frame);
+	facts_destroy(&laptop);
+}
+
+#define REPORT(findings) "{\"version\":\"1.1.0\",\"health\":[" findings "],\"https\":443}"
+#define OF_BOB           "{\"name\":\"mail-missing\",\"subject\":\"bob@example.org\"}"
+#define OF_OTHER_LAPTOP  "{\"name\":\"changes-postponed\",\"subject\":\"0011223344556677\",\"problem\":\"bob\"}"
+#define OF_WEST          "{\"name\":\"changes-postponed\",\"subject\":\"776573742e2e2e00\",\"problem\":\"ada\"}"
+
+static void a_limited_node_gets_of_a_report_only_the_finding_about_its_changes(void **state)
+{
+	struct facts *f = facts_create();
+	struct facts_told told = { { 0 } }, anew = { { 0 } };
+
+	(void)state;
+	note_report(f, 1, REPORT(OF_BOB "," OF_WEST "," OF_OTHER_LAPTOP), 2);
+	assert_sent_to_laptop(f, &told, "");
+	note_report(f, 1, REPORT(OF_BOB "," OF_WEST "," OF_OTHER_LAPTOP), UINT8_MAX);
+	assert_sent_to_laptop(f, &told, REPORT(OF_WEST));
+	assert_sent_to_laptop(f, &told, "");
+	note_report(f, 2, REPORT(OF_BOB), UINT8_MAX); /* the last pieces of the longer report remain */
+	assert_sent_to_laptop(f, &told, REPORT(""));
+	assert_sent_to_laptop(f, &anew, REPORT(""));
+	facts_destroy(&f);
+}
+
 static void a_limited_node_is_not_told_who_reads_mail_where(void **state)
 {
 	const struct facts_peer laptop = { .id = west, .is_limited = true };
@@ -254,6 +319,7 @@ int main(void)
 		cmocka_unit_test(who_comes_later_hears_all),
 		cmocka_unit_test(counts_of_all_nodes_add_up),
 		cmocka_unit_test(a_limited_node_is_not_told_who_reads_mail_where),
+		cmocka_unit_test(a_limited_node_gets_of_a_report_only_the_finding_about_its_changes),
 		cmocka_unit_test(what_cannot_be_read_is_refused),
 		cmocka_unit_test(a_restarted_node_gets_its_own_facts_back),
 	};
