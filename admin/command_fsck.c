@@ -5,6 +5,7 @@
  * left.  A tree that came shows what is missing below it, so it is asked, mended and checked again as long as something comes. */
 #include "admin/commands/maintenance/fsck_repair.h"
 #include "admin/placement/copies.h"
+#include "admin/remote/call.h"
 #include "lib/base/limits.h"
 #include "mailbox/account_ref.h"
 #include "mailbox/escape.h"
@@ -583,6 +584,25 @@ static bool put_purge(struct buf *b, const struct objstore_damage *d)
 	return is_message;
 }
 
+/* Names a server that a running node is not connected to: a purge would remove its copy too.  False: there is none. */
+static bool put_absent_server(struct buf *b, struct node_host *h)
+{
+	struct directory *d = h->directory(h);
+	struct directory_node n;
+	bool is_found = false;
+
+	for (size_t i = 0; h->peers && i < directory_count(d, DIRECTORY_NODES) && !is_found; i++)
+		is_found = directory_node_at(d, i, &n) && directory_node_is_server(&n) &&
+			   !node_id_equal(&n.id, identity_id(h->identity)) && !remote_is_linked(h, &n.id);
+	if (is_found)
+		buf_printf(b,
+			   " - %.*s is not connected, and may have a copy.  If it is lost for good, remove it with\n"
+			   "   `cluster remove`, then repair again.\n",
+			   VIEW_FMT(n.name));
+	directory_unref(&d);
+	return is_found;
+}
+
 static void put_last_resort(struct buf *b, const struct check *left)
 {
 	bool only_messages = first_current(left) != NULL;
@@ -628,7 +648,8 @@ static void tell_next_steps(const struct check *left, const struct command_args 
 	if (first_current(left) && !args->given[OPTION_KEY_STDIN])
 		buf_printf(&b, " - If there is a backup: %s fsck --repair --key-stdin%s < KEY-FILE\n", called(),
 			   ctx->host->damage ? " --from TARGET" : "");
-	put_last_resort(&b, left);
+	if (!first_current(left) || !put_absent_server(&b, ctx->host))
+		put_last_resort(&b, left);
 	ctx->err(ctx, buf_view(&b));
 	buf_finish(&b);
 }

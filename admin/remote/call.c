@@ -47,7 +47,7 @@ bool remote_next_server(const struct node_host *h, const struct directory *d, si
 	return false;
 }
 
-static bool is_linked(struct node_host *h, const struct node_id *node)
+bool remote_is_linked(struct node_host *h, const struct node_id *node)
 {
 	struct directory *d = h->directory(h);
 	const size_t room = directory_count(d, DIRECTORY_NODES);
@@ -72,7 +72,7 @@ static enum fail call_linked(struct command_ctx *ctx, const struct node_id *node
 	drop_answer(call);
 	if (!ctx->host->pass)
 		return fail_with(why, FAIL_LATER, "this node is stopped");
-	if (!is_linked(ctx->host, node))
+	if (!remote_is_linked(ctx->host, node))
 		return fail_with(why, FAIL_LATER, "it is not connected");
 	f = pass_open_node(ctx->host->pass, node, &request, &conn, why);
 	return f == FAIL_NONE ? remote_relay(ctx, conn, call, earlier, why) : f;

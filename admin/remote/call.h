@@ -33,6 +33,8 @@ struct remote_call {
 
 void remote_call_finish(struct remote_call *call);
 
+/* True if this node, which must be running, is connected to that one. */
+bool remote_is_linked(struct node_host *h, const struct node_id *node);
 /* True if this is a server that may lack accounts, and the work was not passed to it. */
 bool remote_is_needed(const struct command_ctx *ctx, const struct directory *d);
 /* True if work on the account, given by its exact name, is to be passed on. */

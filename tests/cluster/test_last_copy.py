@@ -51,6 +51,21 @@ class LastCopy(unittest.TestCase):
 
 
 class Releases(LastCopy):
+    def test_no_purge_is_advised_while_a_server_is_down(self):
+        octets = relayed("kept", LARGE)
+        north, south = self.enter("north", "south")
+        bring(north, octets)
+        self.cluster.settle(messages=1)
+        self.assertEqual(south.stop(), 0)
+        rot(north)
+        advice = north.cli("fsck", "--repair", check=False).stderr
+        self.assertIn("south.example.org is not connected, and may have a copy", advice)
+        self.assertNotIn(" purge ", advice)
+        south.start()
+        self.cluster.wait_for_link(north, south)
+        north.cli("fsck", "--repair")
+        self.assertEqual(readable(north, octets), 1)
+
     def test_a_drained_node_repairs_the_holder_before_it_erases(self):
         octets = relayed("drained", LARGE)
         north, south = self.two_with_damage_on_north(octets)
