@@ -27,7 +27,8 @@ static bool has_left(struct mailbox *m, struct source *s, const struct guid *gui
 	uint32_t unused;
 
 	return mailbox_deleted(m, s, &deleted, NULL) == FAIL_NONE &&
-	       mailbox_uid_of(deleted, s, guid, next > RECENT_UIDS ? next - RECENT_UIDS : 1, &unused, NULL) == FAIL_NONE;
+	       mailbox_uid_of(deleted, s, guid, next > RECENT_UIDS ? next - RECENT_UIDS : 1, &unused, NULL) ==
+		       FAIL_NONE;
 }
 
 static bool has_recent(struct mailbox *m, struct source *s, const struct guid *guid)

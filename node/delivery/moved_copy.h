@@ -7,7 +7,7 @@
 
 #include "mailbox/op.h"
 
-/* Changes the mailboxes that `op` names, an OP_DELIVER with its seed.  An unreadable account changes nothing.  Blocks. */
+/* Changes the mailboxes that `op` names, an OP_DELIVER with its seed; none if the account is unreadable.  Blocks. */
 void moved_copy_follow(struct objstore *store, struct view user, struct op *op);
 
 #endif
