@@ -84,11 +84,11 @@ def place(world, person, *holders):
           lambda: {copy["node"] for copy in where()["copies"]} == {site.host for site in holders})
 
 
-def linked(one, other):
-    """Waits until the first site reports a link to the second."""
+def linked(one, other, seconds=60):
+    """Waits until the first site reports a link to the second, over which it has nothing more to fetch."""
     until(lambda: f"{one.name} and {other.name} are linked: {one.run('posthorn cluster status', check=False).stdout}",
           lambda: any(line.startswith(other.host) and "  connected  " in line
-                      for line in one.run("posthorn cluster status", check=False).stdout.splitlines()))
+                      for line in one.run("posthorn cluster status", check=False).stdout.splitlines()), seconds)
 
 
 def passed_to(world, holder, site):

@@ -5,13 +5,14 @@ from days import in_step, linked, mail_goes_on, queues_empty, wait_until_well
 from writing import write
 
 EXTENDS_SITE = True
+FIRST_SYNC_S = 240  # at the end of the month, the recent mail is about 3 MB, or 100 s of the slow link
 
 
 def join_thin(world):
     laptop = world.notebook
     token = world.north.run(f"posthorn cluster invite --user {world.traveller} --user {world.sealed}").stdout.strip()
     laptop.run(f"posthorn setup --join {token} --thin --name {laptop.host}")
-    linked(laptop, world.north)
+    linked(laptop, world.north, FIRST_SYNC_S)
 
 
 def stored(world, person):
