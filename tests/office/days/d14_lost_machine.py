@@ -3,6 +3,7 @@
 import concurrent.futures
 import contextlib
 import itertools
+import sys
 
 import archive
 from days import in_step, linked, mail_goes_on, passed_to, place, wait_until_well
@@ -22,8 +23,15 @@ def keep_sending(world, site, sent):
             sent.append(write(world, world.owner, [world.owner, world.traveller, world.sealed], "under load", site, text))
 
 
+def acknowledged_alone(site):
+    """Returns the log lines that say that mail was acknowledged without its second copy."""
+    lines = site.run("journalctl --unit=posthorn --output=cat").stdout.splitlines()
+    return [line for line in lines if " copy-late " in line or " alone " in line]
+
+
 def destroy_under_load(world, site):
     sent = []
+    earlier = len(acknowledged_alone(site))
     with concurrent.futures.ThreadPoolExecutor(SENDERS) as pool:
         senders = [pool.submit(keep_sending, world, site, sent) for _ in range(SENDERS)]
         try:
@@ -35,6 +43,8 @@ def destroy_under_load(world, site):
     world.plug(site)
     for sender in senders:
         sender.result()
+    for line in acknowledged_alone(site)[earlier:]:  # the tally shows no cause, and this log is gone by then
+        print(f"before {site.name} was lost: {line}", file=sys.stderr)
 
 
 def live(world):
