@@ -135,6 +135,10 @@ class FullDisk(unittest.TestCase):
         finally:
             self.disk.write_text("")
 
+    def configure(self, node, key, value):
+        node.cli("config", "set", key, value, "--node", node.name)
+        self.addCleanup(node.cli, "config", "unset", key, "--node", node.name)
+
     def test_a_session_that_is_ahead_is_deferred(self):
         jmap = Client(self.south)
         jmap.call("Email/query")
@@ -179,12 +183,10 @@ class FullDisk(unittest.TestCase):
         user = self.cluster.add_user("late@example.org")
         self.north.deliver(message("old"), user=user)
         self.cluster.settle([user])
-        for node, *setting in (self.south, "client_host", "mail.example.org"), (self.north, "limits.connections", "1"):
-            node.cli("config", "set", *setting, "--node", node.name)
-            self.addCleanup(node.cli, "config", "unset", setting[0], "--node", node.name)
-        is_deferred = self.assertRaisesRegex(AssertionError, r"NO \[UNAVAILABLE\]")
-        with self.missing_a_message(user), Lines(self.north, user), is_deferred:
-            Lines(self.south, user)
+        self.configure(self.south, "client_host", "mail.example.org")
+        with self.missing_a_message(user), Lines(self.north, user):
+            self.configure(self.north, "limits.connections", "1")  # not earlier: a client that has just left may still count
+            self.assertRaisesRegex(AssertionError, r"NO \[UNAVAILABLE\]", Lines, self.south, user)
 
     def test_an_account_that_could_not_be_stored_is_not_shown_as_empty(self):
         user = self.cluster.add_user("new@example.org")
