@@ -178,6 +178,11 @@ static inline bool op_fills_mailbox(const struct op *op)
 	return op->kind == OP_DELIVER || op->kind == OP_APPEND || op->kind == OP_REPLACE;
 }
 
+static inline bool op_brings_mail(const struct op *op)
+{
+	return op->n_messages > 0 || op->n_arrivals > 0;
+}
+
 struct op *op_create(enum op_kind kind);
 /* Returns an OP_RECORD with copies of the arguments. */
 struct op *op_create_record(struct view table, struct view name, struct view edits);

@@ -29,7 +29,7 @@ static unsigned count_of(uint64_t slots)
 
 static bool brings_mail(const struct flight *p)
 {
-	return p->op && (p->op->n_messages > 0 || p->op->n_arrivals > 0);
+	return p->op && op_brings_mail(p->op);
 }
 
 /* Checks. ---------------------------------------------------------------------------------------------------------- */

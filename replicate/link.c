@@ -409,6 +409,7 @@ static void take_hello(struct link *l, struct wire_message *m)
 		note_reach(l, m);
 		reach_changed(p);
 		link_begin_directory(l, &h->directory);
+		link_tell_clock(l);
 		digest_begin(l);
 		resume_link(l);
 		prefetch_link_up(p->prefetch);
@@ -528,6 +529,8 @@ static void take_user(struct link *l, struct wire_message *m)
 		for (unsigned i = 0; i < r->n; i++) {
 			r->steps[i] = m->steps.steps[i];
 			m->steps.steps[i].op = NULL;
+			if (r->steps[i].op && op_brings_mail(r->steps[i].op))
+				link_note_storing(l, m->ref, true);
 		}
 	}
 	if (l->has_references)
@@ -683,8 +686,10 @@ void peers_send(struct peers *p, unsigned slot, struct view user, struct replica
 			link_owed(l);
 		else if (view_equal(user, CLUSTER_HOME))
 			l->cluster_home_comes = false;
-		if (m->type == WIRE_ACK)
+		if (m->type == WIRE_ACK) {
 			step_transfer_note_ack(l, user, &m->commit);
+			link_note_storing(l, user, false);
+		}
 	}
 	prefetch_note_change(p->prefetch, user); /* (R1) whatever is sent about a user is durable */
 	replica_message_destroy(&m);

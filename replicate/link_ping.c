@@ -7,7 +7,9 @@
 #include "lib/base/banned.h"
 
 #define LACKING_PINGS (UINT64_C(1) << 63) /* numbers from here on: PINGs that are not for the time */
+#define CLOCK_PONG    (LACKING_PINGS - 1) /* answers no PING */
 #define PROGRESS_MS   250                 /* between signs of progress: well below KEEPER_COPY_MS */
+#define STORING_MS    10000               /* the longest that a peer's client waits for small mail */
 
 static uint64_t our_clock(const struct link *l)
 {
@@ -75,6 +77,11 @@ void link_take_ping(struct link *l, const struct wire_message *m)
 					    .clock_s = tell_clock(l) });
 }
 
+void link_tell_clock(struct link *l)
+{
+	link_take_ping(l, &(struct wire_message){ .type = WIRE_PING, .number = CLOCK_PONG });
+}
+
 void link_take_pong(struct link *l, const struct wire_message *m)
 {
 	note_clock(l, m->clock_s);
@@ -106,16 +113,43 @@ static bool is_receiving_mail(const struct link *l)
 	return l->transfers.asked || (!l->thin_told && (l->asked || l->partial_len > 0));
 }
 
-/* The peer repeats steps that a full disk refuses, and its client should not wait for those. */
-static bool is_storing_mail(const struct link *l)
+void link_note_storing(struct link *l, struct view user, bool is_storing)
 {
-	return l->transfers.first && !l->transfers.asked && !objstore_is_read_only(l->peers->o.store);
+	const unsigned bucket = link_activity_bucket(user);
+	const uint64_t bit = UINT64_C(1) << bucket % 64;
+
+	if (is_storing) {
+		l->storing.buckets[bucket / 64] |= bit;
+		l->storing.newest_ms = l->heard_ms;
+	} else {
+		l->storing.buckets[bucket / 64] &= ~bit;
+	}
+}
+
+/* Steps that are refused get no ACK, so they are forgotten in the end. */
+static bool has_steps_to_store(struct link *l, int64_t now)
+{
+	uint64_t any = 0;
+
+	for (unsigned i = 0; i < LINK_ACTIVITY_BUCKETS / 64; i++) {
+		if (now - l->storing.newest_ms > STORING_MS)
+			l->storing.buckets[i] = 0;
+		any |= l->storing.buckets[i];
+	}
+	return any && !l->thin_told;
+}
+
+/* The peer repeats steps that a full disk refuses, and its client should not wait for those. */
+static bool is_storing_mail(struct link *l, int64_t now)
+{
+	return (l->transfers.first || has_steps_to_store(l, now)) && !l->transfers.asked &&
+	       !objstore_is_read_only(l->peers->o.store);
 }
 
 /* A link that has stalled shows nothing, but a slow disk does. */
 void link_show_progress(struct link *l, int64_t now)
 {
-	const bool is_storing = is_storing_mail(l);
+	const bool is_storing = is_storing_mail(l, now);
 
 	if (l->version < WIRE_VERSION_BODIES || !(is_storing || is_receiving_mail(l))) {
 		l->shown_ms = 0;

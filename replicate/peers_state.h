@@ -204,6 +204,10 @@ struct link {
 	unsigned n_yielded; /* newer links with the same node that have yielded to this one */
 	unsigned n_replaced; /* links with the same node before it, each of which was replaced while it was alive */
 	int64_t progress_ms;      /* steady: when objects or a part of a frame last arrived */
+	struct {                  /* link_ping.c: STEPS whose mail came with them, and that have no ACK yet */
+		uint64_t buckets[LINK_ACTIVITY_BUCKETS / 64]; /* a bit for their accounts */
+		int64_t newest_ms;    /* steady */
+	} storing;
 	int64_t shown_ms;         /* steady: of link_show_progress; 0: no mail is arriving */
 	size_t partial_len;       /* bytes of the frame that is arriving */
 	int64_t put_ms;           /* steady: of the last message that was put out */
@@ -308,6 +312,10 @@ void link_ping(struct link *l);
 bool link_is_ping_due(const struct link *l, int64_t now);
 /* Tells a peer whose long frame is arriving that the link works. */
 void link_keep_alive(struct link *l, int64_t now);
+/* Call this before the first DIGEST: once the states are compared, the peer sends the mail that it takes to be due. */
+void link_tell_clock(struct link *l);
+/* The account's actor gets steps that bring mail; or it is done with them. */
+void link_note_storing(struct link *l, struct view user, bool is_storing);
 /* Tells a peer whose clients may be waiting that its bodies are arriving, or being stored. */
 void link_show_progress(struct link *l, int64_t now);
 /* The peer has shown that. */

@@ -6,12 +6,14 @@ import unittest
 
 from case import ADA, BOB, message
 from nodes import Cluster, Member, until
+from support import preload
 from support.attachments import append, attachment, bodies, with_attachment
 from support.old_releases import FORMAT_5, older_program
 from support.sealing import seal
 
 MB = 1 << 20
 LARGE = 9 * MB  # more than a node fetches before it adopts a state
+STALLED_S = 2.5  # longer than a silent peer is waited for
 
 
 class Copies(unittest.TestCase):
@@ -107,6 +109,21 @@ class Copies(unittest.TestCase):
         self.south.deliver(with_attachment("forwarded", content, width=72))
         self.cluster.settle([ADA, BOB], messages=4)
         self.assertLess(self.crossed() - before, 2.2 * MB)
+
+    def test_small_mail_waits_for_a_peer_whose_disk_is_slow(self):
+        shim = self.enterContext(preload.shared_object("faults/shim.c"))
+        disk = shim.parent / "disk"
+        disk.touch()
+        self.enter(serve_env={"LD_PRELOAD": str(shim), "SHIM_CONTROL": str(disk)})
+        self.addCleanup(disk.write_text, "")
+        mail = message("urgent")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            disk.write_text("fdatasync STALL pwrite STALL")
+            delivery = pool.submit(self.south.deliver, mail)
+            self.assertRaises(TimeoutError, delivery.result, STALLED_S)
+            disk.write_text("")
+            delivery.result()
+        self.assert_survives(mail)
 
     def test_a_link_that_ends_during_the_wait_is_logged(self):
         self.enter()

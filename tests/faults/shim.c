@@ -3,7 +3,7 @@
  * $SHIM_CONTROL names a file whose text is "CALL ERROR CALL ERROR …", such as "pwrite ENOSPC fdatasync EIO"; it is
  * read at each call, so a test changes its mind while the node runs.  An empty or missing file means a sound disk.
  * Calls: pwrite (and what makes room), fdatasync (and fsync), create (opening for writing, renaming), send (every other time, as
- * if a client read just then).
+ * if a client read just then).  With the error STALL, the call waits until the text changes.
  *
  * $SHIM_FILE_SYSTEM is the type that every file system says it is, in hexadecimal: statfs(2) lists them. */
 #include <dlfcn.h>
@@ -18,7 +18,8 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#define CONTROL_MAX 256
+#define CONTROL_MAX   256
+#define STALL_POLL_US 10000
 
 static int error_named(const char *name)
 {
@@ -54,10 +55,13 @@ static int planned(const char *call)
 
 	if (control < 0)
 		return 0;
-	n = syscall(SYS_pread64, control, text, CONTROL_MAX, 0);
-	text[n > 0 ? n : 0] = '\0';
-	at = strstr(text, call);
-	return at ? error_named(at + strlen(call) + 1) : 0;
+	for (;; usleep(STALL_POLL_US)) {
+		n = syscall(SYS_pread64, control, text, CONTROL_MAX, 0);
+		text[n > 0 ? n : 0] = '\0';
+		at = strstr(text, call);
+		if (!at || strncmp(at + strlen(call), " STALL", strlen(" STALL")) != 0)
+			return at ? error_named(at + strlen(call) + 1) : 0;
+	}
 }
 
 #define REAL(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
