@@ -248,6 +248,7 @@ static void hand_over(struct fetch *f)
 		return;
 	}
 	f->phase = FETCH_HANDED;
+	fetched->lacks_bodies = f->large;
 	fetch_share_offer(f, fetched->objects);
 	DL_APPEND(l->fills, f);
 	step_transfer_note_fetched(l, user_of(f));

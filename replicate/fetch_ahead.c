@@ -14,7 +14,9 @@
  * (A4) Such a state of a thin peer waits if it has changes of a server that are unknown here.  That server has the
  *      forms, and until it has sent them, this node serves its own.
  * (A5) In any account, our state is also retained if a message has not arrived, and is here with other content under
- *      the same guid, or as the attachment of the same record (cluster/displaced_retry.h). */
+ *      the same guid, or as the attachment of the same record (cluster/displaced_retry.h).
+ * (A6) All bodies come first if the keeper asks for that, because it is to retain messages that the peer may be about
+ *      to sweep (keeper_rollback.c). */
 #include <utlist.h>
 
 #include "mailbox/attachments.h"
@@ -88,7 +90,7 @@ static bool has_seal_table(struct view root)
 void ahead_note_roots(struct fetch *f, struct view theirs, struct view ours)
 {
 	f->may_displace = ours.len > 0 && !f->leaves_bodies && (has_seal_table(theirs) || has_seal_table(ours));
-	f->bodies_first = f->may_displace && !f->proof;
+	f->bodies_first = (f->may_displace || f->fetched->bodies_first) && !f->proof;
 }
 
 enum fail ahead_choose(struct fetch *f, struct failure *why)
@@ -97,7 +99,7 @@ enum fail ahead_choose(struct fetch *f, struct failure *why)
 	bool defers_plain;
 	enum fail fail;
 
-	if (!f->bodies_first || f->blob_octets <= FETCH_SMALL_MAX)
+	if (!f->bodies_first || f->fetched->bodies_first || f->blob_octets <= FETCH_SMALL_MAX)
 		return FAIL_NONE;
 	fail = state_pair_init(&p, f, why);
 	defers_plain = !p.is_theirs_newer && !seal_key_id_is_none(&p.newer.key); /* (A1) */
@@ -339,13 +341,14 @@ enum fail ahead_check_forms(struct fetch *f, struct failure *why)
 	struct state_pair p;
 	enum fail fail;
 
+	fail = f->bodies_first && f->fetched->objects->n_blobs > 0 ? store_bodies(f, why) : FAIL_NONE;
+	if (fail != FAIL_NONE)
+		return fail;
 	if (!f->may_displace) {
 		check_unsealed(f);
 		return FAIL_NONE;
 	}
 	fail = state_pair_init(&p, f, why);
-	if (fail == FAIL_NONE && f->bodies_first && f->fetched->objects->n_blobs > 0)
-		fail = store_bodies(f, why);
 	if (fail == FAIL_NONE)
 		fail = find_displaced(&p, &message, &has_retry, why);
 	if (has_retry || !oid_is_none(&message))

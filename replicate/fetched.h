@@ -10,6 +10,8 @@ struct fetched {
 	bool doubted;            /* messages of `held` may lack, and never come (fetch.c, F4) */
 	bool background;         /* no client waits for it (fetch_queue.c) */
 	bool bodies_later;       /* the disk has no space for mail, but clients need the state (fetch.c, F5) */
+	bool bodies_first;       /* none of its messages is left for later, unless the peer lacks it (fetch_ahead.c, A6) */
+	bool lacks_bodies;       /* it was handed over without some of its messages */
 	struct objstore *store;
 	struct change *objects; /* its commit and trees, and the small blobs beside them; not its messages */
 	struct fetched_slot {   /* open addressing by id: 1 + index in objects, 0: free */

@@ -8,7 +8,7 @@ bool keeper_is_behind(const struct keeper *k)
 	bool behind = k->fetching || k->incoming;
 
 	for (unsigned i = 0; i < k->n_peers && !behind; i++)
-		behind = !oid_is_none(&k->peers[i].lacked);
+		behind = keeper_peer_is_ahead(&k->peers[i]);
 	return behind;
 }
 

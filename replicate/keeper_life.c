@@ -87,7 +87,7 @@ static bool owes_peers(const struct keeper *k)
 	bool owes = k->retry_at != 0 && replica_peers(k->replica) > 0;
 
 	for (unsigned i = 0; i < k->n_peers && !owes; i++)
-		owes = !oid_is_none(&k->peers[i].lacked) || !oid_is_none(&k->peers[i].filling);
+		owes = keeper_peer_is_ahead(&k->peers[i]) || !oid_is_none(&k->peers[i].filling);
 	return owes;
 }
 

@@ -14,7 +14,7 @@
 #include "lib/base/banned.h"
 
 #define POSTPONED_MS 5000   /* a shorter wait is normal while servers exchange changes; ours */
-#define HAND_OVER_MS 120000 /* within which a linked former holder has offered what it still has; ours */
+#define HAND_OVER_MS 120000 /* within which a linked full member has offered what it still has; ours */
 
 /* Steps. ----------------------------------------------------------------------------------------------------------- */
 
@@ -62,19 +62,36 @@ static bool misses_server(const struct taking *t)
 	return env->awaits_lane(env, t->slot, env->lane, true);
 }
 
-/* True if changes of that lane may still come from another member.  A node that has handed the account over cannot send
- * its own changes again if the new holder has lost them, so it is not awaited for ever.  That needs format 6, in which
- * a dropped message returns if a node has it after all. */
+/* True if every linked full member has our state, and has announced no other. */
+static bool is_level_with_servers(const struct taking *t)
+{
+	struct keeper *k = t->keeper;
+	uint64_t changes, bytes;
+
+	for (unsigned slot = 0; slot < PEERS_MAX; slot++)
+		if (replica_is_up(k->replica, slot) && k->env->trusts(k->env, slot) &&
+		    !(replica_has(k->replica, slot, replica_tip(k->replica)) &&
+		      replica_behind(k->replica, slot, &changes, &bytes)))
+			return false;
+	return true;
+}
+
+/* True if changes of that lane may still come from another member.  A full member cannot send its own changes if it was
+ * rolled back, or has handed the account to a holder that has lost them, so it is not awaited for ever.  That needs
+ * format 6, in which a dropped message returns if a node has it after all. */
 static bool awaits_changes(const struct taking *t, uint32_t lane, bool from_full)
 {
 	struct keeper *k = t->keeper;
 	const struct postponed *p = keeper_peer(k, t->slot)->postponed;
+	const bool is_stray = keeper_is_stray_lane(k, lane);
 
 	if (!k->env->awaits_lane(k->env, t->slot, lane, from_full))
 		return false;
-	if (k->env->limited || k->env->format < FORMAT_RUNS || !keeper_is_stray_lane(k, lane) || misses_server(t))
+	if (k->env->limited || k->env->format < FORMAT_RUNS || misses_server(t) ||
+	    !(is_stray || k->env->awaits_lane(k->env, t->slot, lane, true)))
 		return true;
-	if (is_postponed(k, p) && p->linked_ms != 0 && keeper_now_ms(k) - p->linked_ms >= HAND_OVER_MS)
+	if (is_postponed(k, p) && p->linked_ms != 0 && keeper_now_ms(k) - p->linked_ms >= HAND_OVER_MS &&
+	    (is_stray || is_level_with_servers(t)))
 		return false;
 	keeper_ask_again_later(k);
 	return true;
@@ -91,7 +108,7 @@ static bool awaits_other_peer(const struct taking *t)
 	const struct keeper *k = t->keeper;
 
 	for (unsigned i = 0; i < k->n_peers; i++)
-		if (k->peers[i].slot != t->slot && !oid_is_none(&k->peers[i].lacked))
+		if (k->peers[i].slot != t->slot && keeper_peer_is_ahead(&k->peers[i]))
 			return true;
 	for (const struct incoming *i = k->incoming; i; i = i->next)
 		if (i->slot != t->slot)
@@ -123,20 +140,6 @@ static enum fail check_may_drop(const struct taking *t, struct failure *why)
 		return FAIL_NONE;
 	keeper_ask_again_later(k);
 	return fail_with(why, FAIL_LATER, "it names messages that the peer lacks, and that may have arrived since");
-}
-
-/* True if every linked full member has our state, and has announced no other. */
-static bool is_level_with_servers(const struct taking *t)
-{
-	struct keeper *k = t->keeper;
-	uint64_t changes, bytes;
-
-	for (unsigned slot = 0; slot < PEERS_MAX; slot++)
-		if (replica_is_up(k->replica, slot) && k->env->trusts(k->env, slot) &&
-		    !(replica_has(k->replica, slot, replica_tip(k->replica)) &&
-		      replica_behind(k->replica, slot, &changes, &bytes)))
-			return false;
-	return true;
 }
 
 /* A thin node drops the bodies of its own messages once any server has them (H1), and its state does not show that.

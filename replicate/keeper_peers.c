@@ -85,6 +85,11 @@ static void lacks(struct keeper *k, unsigned slot, const struct oid *commit)
 	keeper_peer(k, slot)->lacked = *commit;
 }
 
+bool keeper_peer_is_ahead(const struct keeper_peer *p)
+{
+	return !oid_is_none(&p->lacked) || !oid_is_none(&p->repeated);
+}
+
 void keeper_note_lacking(struct keeper *k, unsigned slot, const struct oid *commit)
 {
 	if (!k->durable && replica_is_up(k->replica, slot) && oid_is_none(&keeper_peer(k, slot)->lacked))
@@ -432,13 +437,14 @@ void keeper_next_fetch(struct keeper *k)
 
 	for (unsigned turn = 0, first = first_to_fetch_from(k); turn < k->n_peers && !k->fetching && may; turn++) {
 		unsigned i = (first + turn) % k->n_peers, slot = k->peers[i].slot;
-		struct oid commit = k->peers[i].lacked;
+		const bool is_repeated = !oid_is_none(&k->peers[i].repeated);
+		struct oid *wanted = is_repeated ? &k->peers[i].repeated : &k->peers[i].lacked, commit = *wanted;
 		struct fetched *f;
 
 		if (oid_is_none(&commit) || !replica_is_up(k->replica, slot))
 			continue;
-		k->peers[i].lacked = none;
-		if (is_known(k, slot, &commit))
+		*wanted = none;
+		if (!is_repeated && is_known(k, slot, &commit))
 			continue;
 		k->fetching = true;
 		k->env->n_fetching++;
@@ -447,7 +453,8 @@ void keeper_next_fetch(struct keeper *k)
 		f = fetched_create(k->env->store, &commit, k->durable ? home_commit(k->durable) : &none);
 		f->doubted = is_lacking(k);
 		f->background = k->background;
-		f->bodies_later = !(k->env->thin_links >> slot & 1) && keeper_lags_for_disk(k);
+		f->bodies_first = is_repeated;
+		f->bodies_later = !is_repeated && !(k->env->thin_links >> slot & 1) && keeper_lags_for_disk(k);
 		k->env->fetch(k->env, k, slot, f);
 	}
 }
@@ -516,7 +523,7 @@ void keeper_link_down(struct keeper *k, unsigned slot)
 	k->probe.asked &= ~(UINT64_C(1) << slot);
 	k->probe.answered &= k->probe.asked;
 	keeper_note_seal_head(k, slot, false);
-	k->missed |= !oid_is_none(&keeper_peer(k, slot)->lacked);
+	k->missed |= keeper_peer_is_ahead(keeper_peer(k, slot));
 	forget_peer(k, slot);
 	while (*at) {
 		struct incoming *i = *at;

@@ -46,7 +46,7 @@ static uint64_t servers_ahead(const struct keeper *k)
 	for (const struct incoming *i = k->incoming; i; i = i->next)
 		slots |= UINT64_C(1) << i->slot;
 	for (unsigned i = 0; i < k->n_peers; i++)
-		slots |= (uint64_t)!oid_is_none(&k->peers[i].lacked) << k->peers[i].slot;
+		slots |= (uint64_t)keeper_peer_is_ahead(&k->peers[i]) << k->peers[i].slot;
 	return slots & linked_servers(k);
 }
 

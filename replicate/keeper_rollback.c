@@ -244,7 +244,7 @@ void keeper_report_untraced(struct keeper *k, unsigned returned, unsigned retain
 enum fail keeper_retain_untraced(struct taking *t, struct home *after, struct home **amended, struct failure *why)
 {
 	struct keeper *k = t->keeper;
-	struct safeguard_report report;
+	struct safeguard_report report = { 0 };
 	struct looking own = { .taking = t };
 	struct oid_set brought_again;
 	struct safeguard by;
@@ -261,12 +261,21 @@ enum fail keeper_retain_untraced(struct taking *t, struct home *after, struct ho
 	/* Deleted mail needs its body, which only the servers are sure to have. */
 	by.retains_doubtful[0] = !k->env->limited && !objstore_is_promisor(k->env->store);
 	by.retains_doubtful[1] = by.retains_doubtful[0] && !(k->env->thin_links >> t->slot & 1);
+	if (t->fetched)
+		by.earlier = t->fetched->held;
+	if (t->fetched && t->fetched->lacks_bodies)
+		by.bodies = t->fetched->bodies_first ? PEER_BODIES_STORED : PEER_BODIES_UNKNOWN;
 	by.spared = &brought_again;
 	look_at_runs(&own);
 	by.rolled_back = own.used;
 	f = home_retain_untraced(k->tip, after, &by, t->source, amended, t->change, &report, why);
 	lanes_finish(&own.used);
 	oid_set_finish(&brought_again);
+	if (f == FAIL_NONE && report.bodiless > 0 && by.bodies == PEER_BODIES_UNKNOWN) {
+		keeper_peer(k, t->slot)->repeated = t->fetched->commit;
+		home_unref(amended);
+		return fail_with(why, FAIL_LATER, "it has mail that must be retained, whose bodies are fetched first");
+	}
 	if (f != FAIL_NONE || !*amended)
 		return f;
 	keeper_ask_again_later(k); /* the peer is told the amendment then, or asked for its state again */

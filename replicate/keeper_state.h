@@ -100,6 +100,7 @@ struct keeper_peer {
 	unsigned slot;
 	bool refused;        /* it told what was not believed, and still waits for an answer */
 	struct oid lacked;   /* its head, which is still to be fetched; zeros: none */
+	struct oid repeated; /* a head that is fetched again before that, with its bodies first; zeros: none */
 	struct oid filling;  /* a state that is owed an ACK once its messages are here; zeros: none */
 	struct home *theirs; /* the last state that it told (PIN_REPLICA): its next steps may begin there; NULL: none */
 	struct postponed *postponed; /* its last state that keeper_check_limited did not accept; NULL: none */
@@ -301,6 +302,8 @@ bool keeper_take_in(struct keeper *k);
 void keeper_note_told(struct keeper *k);
 /* Made when it is first asked for; lent until the next one is. */
 struct keeper_peer *keeper_peer(struct keeper *k, unsigned slot);
+/* True if a state of it is still to be fetched. */
+bool keeper_peer_is_ahead(const struct keeper_peer *p);
 void keeper_forget_peers(struct keeper *k);
 /* Peers are told our head a little later, and asked for theirs. */
 void keeper_ask_again_later(struct keeper *k);

@@ -32,6 +32,13 @@
 
 #define TRANSIENT_TABLE VIEW(".transient") /* see queue/transient.h */
 
+/* Which bodies came with a peer's state.  The peer may have swept the others since. */
+enum peer_bodies {
+	PEER_BODIES_ALL,
+	PEER_BODIES_STORED, /* all that the peer had, and they are pinned in the store */
+	PEER_BODIES_UNKNOWN,
+};
+
 struct safeguard {
 	struct view user, node; /* author and committer of the amendment */
 	uint32_t lane;
@@ -47,6 +54,8 @@ struct safeguard {
 	struct lanes rolled_back; /* this node's lanes of which the peer has changes that `was` lacks; borrowed */
 	struct home *theirs;      /* the peer's own state, for (G6) */
 	bool retains_doubtful[2]; /* (G6) may make deleted mail of this node's messages, and of the peer's */
+	struct oid earlier;       /* this node's state when it began to fetch `theirs`; zeros: none */
+	enum peer_bodies bodies;  /* of `theirs` */
 	size_t n_readable;        /* the first objects of the change, which the source reads */
 	/* True if changes of this lane may still come from a server. */
 	bool (*awaits_server)(void *ctx, uint32_t lane);
@@ -58,6 +67,7 @@ struct safeguard_report {
 	unsigned revived;       /* of these, deleted messages of which the new state had no entry left */
 	unsigned resealed;      /* and messages that it has only in another sealed form */
 	unsigned returned;      /* messages that are back in their mailboxes (G6) or in the queue (G7) */
+	unsigned bodiless;      /* doubtful messages of the peer that were left out, since their bodies are not here */
 	unsigned purges;        /* (G3) */
 	unsigned seal_changes;  /* records (G5) */
 	struct orphans dropped; /* (G4); the caller frees it.  Its names live as long as `is` */

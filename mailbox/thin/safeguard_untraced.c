@@ -7,6 +7,7 @@
 
 #include "mailbox/converged.h"
 #include "mailbox/presence.h"
+#include "mailbox/seal/seal_progress.h"
 #include "mailbox/thin/safeguard_state.h"
 
 #include "lib/base/banned.h"
@@ -20,6 +21,11 @@ enum testimony {
 	TESTIMONY_OUTDATED,  /* it has not removed the message since format 6 began, and kept no exact record before */
 	TESTIMONY_REMOVED_SOME, /* it has removed messages without an entry since that one arrived in a run */
 };
+
+static bool is_doubtful(enum testimony said)
+{
+	return said == TESTIMONY_NONE || said == TESTIMONY_OUTDATED;
+}
 
 static struct oid key_of_guid(const struct guid *guid)
 {
@@ -70,16 +76,44 @@ static bool has_absorbed(const struct home *h, const struct guid *mailbox)
 	return is_winner;
 }
 
+/* Reads the message or the entry of deleted mail at that UID.  FAIL_NOTFOUND: there is neither. */
+static enum fail read_uid(struct source *s, struct mailbox *m, uint32_t uid, struct message *out, struct failure *why)
+{
+	struct mailbox *deleted;
+	enum fail f = mailbox_message(m, s, uid, out, why);
+
+	if (f == FAIL_NOTFOUND && (f = mailbox_deleted(m, s, &deleted, why)) == FAIL_NONE)
+		f = mailbox_message(deleted, s, uid, out, why);
+	return f;
+}
+
 static enum fail check_uid(struct source *s, struct mailbox *m, const struct message *lacked, bool *names_another,
 			   struct failure *why)
 {
-	struct mailbox *deleted;
 	struct message there;
-	enum fail f = mailbox_message(m, s, lacked->uid, &there, why);
+	const enum fail f = read_uid(s, m, lacked->uid, &there, why);
 
-	if (f == FAIL_NOTFOUND && (f = mailbox_deleted(m, s, &deleted, why)) == FAIL_NONE)
-		f = mailbox_message(deleted, s, lacked->uid, &there, why);
 	*names_another = f == FAIL_NONE && !guid_equal(&there.guid, &lacked->guid);
+	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
+}
+
+/* A fetch takes time.  What this node knew of when it began was judged when it left, even if no entry remains. */
+static enum fail hear_own_past(const struct amending *a, const struct held_message *lacked, enum testimony *said,
+			       struct failure *why)
+{
+	struct message there;
+	struct home *earlier;
+	struct mailbox *m;
+	enum fail f = home_load_after(a->source, &a->by->earlier, a->was, &earlier, why);
+
+	if (f != FAIL_NONE)
+		return f;
+	f = home_find_id(earlier, a->source, &lacked->holder->mailbox->info.id, &m, why);
+	if (f == FAIL_NONE)
+		f = read_uid(a->source, m, lacked->message.uid, &there, why);
+	if (f == FAIL_NONE && guid_equal(&there.guid, &lacked->message.guid))
+		*said = TESTIMONY_TOMBSTONE;
+	home_unref(&earlier);
 	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
 }
 
@@ -280,13 +314,28 @@ static enum fail judge_suspects(const struct amending *a, struct home *side, con
 	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
 }
 
-/* A limited node returns only what it can supply, or the server would drop it again (G4).  This may wait for the disk,
- * but only on such a node, and for a message that has vanished without a trace. */
-static bool can_supply(const struct amending *a, const struct home *side, const struct message *m)
+/* This may wait for the disk, but only for a message that has vanished without a trace. */
+static bool is_here(const struct amending *a, const struct message *m)
 {
 	const struct presence_probe probe = { .store = a->source->store, .is_partial = true };
 
-	return !a->by->is_limited || side != a->was || presence_of(&probe, m) == PRESENCE_HERE;
+	return presence_of(&probe, m) == PRESENCE_HERE;
+}
+
+/* A limited node returns only what it can supply, or the server would drop it again (G4). */
+static bool can_supply(const struct amending *a, const struct home *side, const struct message *m)
+{
+	return !a->by->is_limited || side != a->was || is_here(a, m);
+}
+
+/* The tree of its pieces may be in the store, or only among the fetched objects. */
+static bool has_body(struct amending *a, const struct home *side, const struct message *m)
+{
+	const bool has = side == a->was || a->by->bodies == PEER_BODIES_ALL ||
+			 (a->by->bodies == PEER_BODIES_STORED && (is_here(a, m) || seal_form_is_stored(a->source, m)));
+
+	a->report.bodiless += !has;
+	return has;
 }
 
 static enum fail decide(struct amending *a, const struct home *side, enum retention rule, struct held_messages *gone,
@@ -298,13 +347,13 @@ static enum fail decide(struct amending *a, const struct home *side, enum retent
 
 	for (size_t i = 0; i < gone->n; i++) {
 		const struct message *m = &gone->at[i].message;
-		const bool is_doubtful = said[i] == TESTIMONY_NONE || said[i] == TESTIMONY_OUTDATED;
 		const bool is_spared = a->by->spared && oid_set_find(a->by->spared, &m->blob);
 
 		if (said[i] == TESTIMONY_NEVER_HAD && can_supply(a, side, m))
 			returning[n_returning++] = gone->at[i];
 		else if (rule == RETAIN_DOUBTFUL && !is_spared &&
-			 (said[i] == TESTIMONY_DELETED || (is_doubtful && is_recent(a->by, side, m))))
+			 (said[i] == TESTIMONY_DELETED ||
+			  (is_doubtful(said[i]) && is_recent(a->by, side, m) && has_body(a, side, m))))
 			gone->at[n_doubtful++] = gone->at[i];
 	}
 	gone->n = n_doubtful;
@@ -334,6 +383,9 @@ enum fail amending_return_untraced(struct amending *a, struct home *side, enum r
 			said[i] = entry->message.size > 0 ? TESTIMONY_DELETED : TESTIMONY_TOMBSTONE;
 		else
 			f = hear(a, side, &gone->at[i], &said[i], why);
+		if (f == FAIL_NONE && is_doubtful(said[i]) && side != a->was && gone->at[i].message.uid > 0 &&
+		    !oid_is_none(&a->by->earlier))
+			f = hear_own_past(a, &gone->at[i], &said[i], why);
 		if (said[i] == TESTIMONY_NEVER_HAD && can_supply(a, side, &gone->at[i].message))
 			lanes_set(&a->reused, gone->at[i].message.origin.lane, 1);
 	}

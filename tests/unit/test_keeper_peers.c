@@ -73,10 +73,9 @@ static bool trusts(struct keeper_env *env, unsigned slot)
 
 static bool awaits_lane(struct keeper_env *env, unsigned slot, uint32_t lane, bool from_full)
 {
-	(void)env;
 	(void)slot;
 	(void)from_full;
-	return lane != THEIR;
+	return lane == OUR ? !(env->links >> OTHER & 1) : lane != THEIR;
 }
 
 static void lane_lost(struct keeper_env *env, struct keeper *k)
@@ -775,6 +774,42 @@ static void a_node_that_begins_waits_for_what_could_not_be_had(void **state)
 	assert_int_equal(home_clock(keeper_home(t->keeper)), home_clock(t->common) + 2);
 }
 
+/* The limited peer has a change of a server, and lacks a body.  Returns whether its state was taken. */
+static bool offer_with_lost_body(struct lie_test *t, int64_t after_ms)
+{
+	static const struct oid body = { { 1 } };
+	struct change *c = change_create();
+	struct home *after;
+	struct op *op = set_colour(t, 5, &after, c);
+
+	steady += after_ms;
+	tell(t, replica_message_create(WIRE_HEAD, home_commit(after)));
+	oid_set_init(&t->owed->unproven, 0);
+	(void)oid_set_add(&t->owed->unproven, &body, NULL);
+	bring(t, t->keeper, c);
+	home_unref(&after);
+	op_unref(&op);
+	change_destroy(&c);
+	return has_moved(t);
+}
+
+/* It may have been rolled back, and be waiting for this node in the same way. */
+static void a_server_that_has_our_state_is_not_awaited_for_ever(void **state)
+{
+	struct lie_test *t = *state;
+
+	t->env.clock = slow_clock();
+	t->env.format = FORMAT_RUNS;
+	t->env.links |= UINT64_C(1) << OTHER;
+	t->slow = true;
+	keeper_link_up(t->keeper, OTHER);
+	assert_false(offer_with_lost_body(t, 1000));
+	assert_false(offer_with_lost_body(t, 120000)); /* it has not said what it has */
+	keeper_message(t->keeper, OTHER, replica_message_create(WIRE_ACK, home_commit(t->common)));
+	assert_true(offer_with_lost_body(t, 1000));
+	keeper_link_down(t->keeper, OTHER);
+}
+
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
@@ -790,6 +825,7 @@ int main(void)
 		CLAIM(steps_without_end_are_not_kept),
 		CLAIM(one_that_went_is_not_heard),
 		CLAIM(a_node_that_begins_waits_for_what_could_not_be_had),
+		CLAIM(a_server_that_has_our_state_is_not_awaited_for_ever),
 		CLAIM(who_is_not_believed_is_asked_again_when_another_says_the_same),
 		CLAIM(what_follows_an_acknowledged_change_at_once_needs_no_tick),
 		CLAIM(what_could_not_be_written_of_a_user_whom_only_a_peer_knows_is_fetched_again),

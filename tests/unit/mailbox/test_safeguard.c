@@ -475,6 +475,46 @@ static void mail_that_a_full_member_lacks_without_a_trace_is_retained(void **sta
 	assert_messages(c->t, INBOX, "2:");
 }
 
+/* Compares our newest state with an older one of the peer. */
+static void assert_retains_of(struct checking *c, struct home *theirs, unsigned n, unsigned bodiless)
+{
+	struct box_test *t = c->t;
+	struct change *change = change_create();
+	struct home *amended;
+
+	c->by.theirs = theirs;
+	c->by.retains_doubtful[1] = true;
+	assert_int_equal(home_retain_untraced(t->home, t->home, &c->by, &t->source, &amended, change, &c->report, NULL),
+			 FAIL_NONE);
+	assert_int_equal(c->report.retained, n);
+	assert_int_equal(c->report.bodiless, bodiless);
+	home_unref(&amended);
+	change_destroy(&change);
+}
+
+static void mail_of_an_outdated_state_is_retained_only_with_its_body(void **state)
+{
+	struct checking *c = *state;
+
+	expunge(c, false);
+	forget_tombstones(c);
+	assert_retains_of(c, c->was, 1, 0);
+	c->by.bodies = PEER_BODIES_UNKNOWN;
+	assert_retains_of(c, c->was, 0, 1);
+	c->by.bodies = PEER_BODIES_STORED;
+	assert_retains_of(c, c->was, 1, 0);
+}
+
+static void a_trace_counts_that_was_erased_during_the_fetch(void **state)
+{
+	struct checking *c = *state;
+
+	expunge(c, false);
+	c->by.earlier = *home_commit(c->t->home);
+	forget_tombstones(c);
+	assert_retains_of(c, c->was, 0, 0);
+}
+
 static void a_removal_keeps_its_trace_whatever_the_retention(void **state)
 {
 	struct checking *c = *state;
@@ -731,6 +771,8 @@ int main(void)
 		CLAIM(mail_that_the_peer_never_had_returns_however_old_it_is),
 		CLAIM(mail_whose_uid_names_another_returns_though_no_deleted_mail_is_kept),
 		CLAIM(mail_that_a_rolled_back_laptop_never_had_returns),
+		CLAIM(mail_of_an_outdated_state_is_retained_only_with_its_body),
+		CLAIM(a_trace_counts_that_was_erased_during_the_fetch),
 		CLAIM(a_removal_keeps_its_trace_whatever_the_retention),
 		CLAIM(a_rolled_back_node_keeps_its_new_mail_and_not_what_was_deleted_long_ago),
 		CLAIM(queued_mail_returns_if_it_vanishes_before_its_time),
