@@ -548,6 +548,8 @@ void shown_to_clients(struct sim_node *n, unsigned user, struct keeper *k)
 	int64_t *began = &n->accounts[user].hold_began;
 	const bool has_no_clients = n->accounts[user].has_no_clients;
 
+	if (n->unshown >> user & 1)
+		return; /* awaits_uids would judge the state before */
 	n->accounts[user].has_no_clients = false;
 	if (keeper_shown(k) != keeper_home(k))
 		*began = *began ? *began : sim->now;
