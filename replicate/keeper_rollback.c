@@ -261,8 +261,9 @@ enum fail keeper_retain_untraced(struct taking *t, struct home *after, struct ho
 	/* Deleted mail needs its body, which only the servers are sure to have. */
 	by.retains_doubtful[0] = !k->env->limited && !objstore_is_promisor(k->env->store);
 	by.retains_doubtful[1] = by.retains_doubtful[0] && !(k->env->thin_links >> t->slot & 1);
-	if (t->fetched)
-		by.earlier = t->fetched->held;
+	by.earlier[0] = t->fetched ? t->fetched->held : *home_commit(t->base);
+	if (keeper_peer(k, t->slot)->theirs)
+		by.earlier[1] = *home_commit(keeper_peer(k, t->slot)->theirs);
 	if (t->fetched && t->fetched->lacks_bodies)
 		by.bodies = t->fetched->bodies_first ? PEER_BODIES_STORED : PEER_BODIES_UNKNOWN;
 	by.spared = &brought_again;

@@ -54,7 +54,7 @@ struct safeguard {
 	struct lanes rolled_back; /* this node's lanes of which the peer has changes that `was` lacks; borrowed */
 	struct home *theirs;      /* the peer's own state, for (G6) */
 	bool retains_doubtful[2]; /* (G6) may make deleted mail of this node's messages, and of the peer's */
-	struct oid earlier;       /* this node's state when it began to fetch `theirs`; zeros: none */
+	struct oid earlier[2];    /* states that this node has had or merged before `theirs`; zeros: none */
 	enum peer_bodies bodies;  /* of `theirs` */
 	size_t n_readable;        /* the first objects of the change, which the source reads */
 	/* True if changes of this lane may still come from a server. */

@@ -25,6 +25,7 @@ struct amending {
 	struct change *change;
 	struct arena arena;
 	struct oid_set purged; /* messages that a purge in `was` lists */
+	struct oid_set known;  /* see amending_note_known */
 	bool all_purged;
 	bool is_trusted;      /* only (G6) and (G7) apply */
 	bool may_lack[2];     /* (G6) must examine `was`, and the peer's state */
@@ -52,6 +53,9 @@ FAIL_CHECK enum fail amending_retain(struct amending *a, struct home *side, enum
 FAIL_CHECK enum fail amending_return_untraced(struct amending *a, struct home *side, enum retention rule,
 					      struct held_messages messages[2], const struct held_messages *others,
 					      struct failure *why);
+/* (G6) Notes which of the peer's messages in `gone` an earlier state of this node had, or had a trace of.  They were
+ * judged when they left it.  `differing`: what the peer's state and that one have instead of each other. */
+void amending_note_known(struct amending *a, const struct held_messages *gone, struct held_messages differing[2]);
 /* Notes as reused the lanes of which `side` has a run, and yet lacks changes from before format 6. */
 void amending_note_forks(struct amending *a, const struct home *side);
 /* True if the other side may have seen another change with this stamp of `side`: a message has proved that of its lane,

@@ -36,11 +36,9 @@ static struct oid key_of_guid(const struct guid *guid)
 static void remove_traced(const struct amending *a, struct held_messages *gone, const struct held_messages *entries)
 {
 	struct oid_set traces;
-	uint64_t secret;
 	size_t n = 0;
 
-	memcpy(&secret, a->by->seed.at, sizeof(secret));
-	oid_set_init(&traces, secret);
+	oid_set_init(&traces, a->known.secret);
 	for (size_t i = 0; i < entries->n; i++) {
 		const struct oid key = key_of_guid(&entries->at[i].message.guid);
 
@@ -57,6 +55,33 @@ static void remove_traced(const struct amending *a, struct held_messages *gone, 
 	}
 	gone->n = n;
 	oid_set_finish(&traces);
+}
+
+void amending_note_known(struct amending *a, const struct held_messages *gone, struct held_messages differing[2])
+{
+	struct oid_set unknown;
+
+	remove_traced(a, &differing[0], &differing[1]);
+	oid_set_init(&unknown, a->known.secret);
+	for (size_t i = 0; i < differing[0].n; i++) {
+		const struct oid key = key_of_guid(&differing[0].at[i].message.guid);
+
+		(void)oid_set_add(&unknown, &key, NULL);
+	}
+	for (size_t i = 0; i < gone->n; i++) {
+		const struct oid key = key_of_guid(&gone->at[i].message.guid);
+
+		if (gone->at[i].deleted_time == NOT_DELETED && !oid_set_find(&unknown, &key))
+			(void)oid_set_add(&a->known, &key, NULL);
+	}
+	oid_set_finish(&unknown);
+}
+
+static bool was_known(const struct amending *a, const struct home *side, const struct message *m)
+{
+	const struct oid key = key_of_guid(&m->guid);
+
+	return side != a->was && oid_set_find(&a->known, &key);
 }
 
 /* Evidence. -------------------------------------------------------------------------------------------------------- */
@@ -76,44 +101,16 @@ static bool has_absorbed(const struct home *h, const struct guid *mailbox)
 	return is_winner;
 }
 
-/* Reads the message or the entry of deleted mail at that UID.  FAIL_NOTFOUND: there is neither. */
-static enum fail read_uid(struct source *s, struct mailbox *m, uint32_t uid, struct message *out, struct failure *why)
-{
-	struct mailbox *deleted;
-	enum fail f = mailbox_message(m, s, uid, out, why);
-
-	if (f == FAIL_NOTFOUND && (f = mailbox_deleted(m, s, &deleted, why)) == FAIL_NONE)
-		f = mailbox_message(deleted, s, uid, out, why);
-	return f;
-}
-
 static enum fail check_uid(struct source *s, struct mailbox *m, const struct message *lacked, bool *names_another,
 			   struct failure *why)
 {
+	struct mailbox *deleted;
 	struct message there;
-	const enum fail f = read_uid(s, m, lacked->uid, &there, why);
+	enum fail f = mailbox_message(m, s, lacked->uid, &there, why);
 
+	if (f == FAIL_NOTFOUND && (f = mailbox_deleted(m, s, &deleted, why)) == FAIL_NONE)
+		f = mailbox_message(deleted, s, lacked->uid, &there, why);
 	*names_another = f == FAIL_NONE && !guid_equal(&there.guid, &lacked->guid);
-	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
-}
-
-/* A fetch takes time.  What this node knew of when it began was judged when it left, even if no entry remains. */
-static enum fail hear_own_past(const struct amending *a, const struct held_message *lacked, enum testimony *said,
-			       struct failure *why)
-{
-	struct message there;
-	struct home *earlier;
-	struct mailbox *m;
-	enum fail f = home_load_after(a->source, &a->by->earlier, a->was, &earlier, why);
-
-	if (f != FAIL_NONE)
-		return f;
-	f = home_find_id(earlier, a->source, &lacked->holder->mailbox->info.id, &m, why);
-	if (f == FAIL_NONE)
-		f = read_uid(a->source, m, lacked->message.uid, &there, why);
-	if (f == FAIL_NONE && guid_equal(&there.guid, &lacked->message.guid))
-		*said = TESTIMONY_TOMBSTONE;
-	home_unref(&earlier);
 	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
 }
 
@@ -383,9 +380,8 @@ enum fail amending_return_untraced(struct amending *a, struct home *side, enum r
 			said[i] = entry->message.size > 0 ? TESTIMONY_DELETED : TESTIMONY_TOMBSTONE;
 		else
 			f = hear(a, side, &gone->at[i], &said[i], why);
-		if (f == FAIL_NONE && is_doubtful(said[i]) && side != a->was && gone->at[i].message.uid > 0 &&
-		    !oid_is_none(&a->by->earlier))
-			f = hear_own_past(a, &gone->at[i], &said[i], why);
+		if (is_doubtful(said[i]) && was_known(a, side, &gone->at[i].message))
+			said[i] = TESTIMONY_TOMBSTONE;
 		if (said[i] == TESTIMONY_NEVER_HAD && can_supply(a, side, &gone->at[i].message))
 			lanes_set(&a->reused, gone->at[i].message.origin.lane, 1);
 	}

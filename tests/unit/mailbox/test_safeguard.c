@@ -510,8 +510,18 @@ static void a_trace_counts_that_was_erased_during_the_fetch(void **state)
 	struct checking *c = *state;
 
 	expunge(c, false);
-	c->by.earlier = *home_commit(c->t->home);
+	c->by.earlier[0] = *home_commit(c->t->home);
 	forget_tombstones(c);
+	assert_retains_of(c, c->was, 0, 0);
+}
+
+static void mail_that_has_left_this_node_before_is_not_retained(void **state)
+{
+	struct checking *c = *state;
+
+	delete_plans(c, false);
+	assert_retains_of(c, c->was, 1, 0);
+	c->by.earlier[1] = *home_commit(c->was);
 	assert_retains_of(c, c->was, 0, 0);
 }
 
@@ -773,6 +783,7 @@ int main(void)
 		CLAIM(mail_that_a_rolled_back_laptop_never_had_returns),
 		CLAIM(mail_of_an_outdated_state_is_retained_only_with_its_body),
 		CLAIM(a_trace_counts_that_was_erased_during_the_fetch),
+		CLAIM(mail_that_has_left_this_node_before_is_not_retained),
 		CLAIM(a_removal_keeps_its_trace_whatever_the_retention),
 		CLAIM(a_rolled_back_node_keeps_its_new_mail_and_not_what_was_deleted_long_ago),
 		CLAIM(queued_mail_returns_if_it_vanishes_before_its_time),
