@@ -72,6 +72,14 @@ static struct view translate_name(struct view name, name_lookup *look_up, struct
 	return U_SUCCESS(status) ? view_str(text) : VIEW("");
 }
 
+#if U_ICU_VERSION_MAJOR_NUM >= 74
+/* A function of ICU whose address is taken is bound at startup, and the tests' client is linked without ICU. */
+static int32_t look_up_successor(const UChar *name, int32_t len, UChar *out, int32_t room, UErrorCode *status)
+{
+	return ucal_getIanaTimeZoneID(name, len, out, room, status);
+}
+#endif
+
 /* Debian 13's tzdata lacks former names such as Asia/Calcutta, which ICU and many clients still use. */
 static struct ical_component *read_zone_or_successor(struct view name, struct arena *arena)
 {
@@ -79,7 +87,7 @@ static struct ical_component *read_zone_or_successor(struct view name, struct ar
 
 #if U_ICU_VERSION_MAJOR_NUM >= 74
 	if (!zone && is_plain_name(name))
-		zone = read_system_zone(translate_name(name, ucal_getIanaTimeZoneID, arena), arena);
+		zone = read_system_zone(translate_name(name, look_up_successor, arena), arena);
 #endif
 	return zone;
 }
