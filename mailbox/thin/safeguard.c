@@ -172,7 +172,6 @@ static enum fail make_amendment(struct amending *a, struct home *is, struct home
 				struct safeguard_report *report, struct failure *why)
 {
 	const struct safeguard *by = a->by;
-	uint64_t secret;
 	bool is_amended;
 	enum fail f;
 
@@ -180,8 +179,6 @@ static enum fail make_amendment(struct amending *a, struct home *is, struct home
 		return fail_with(why, FAIL_REFUSED, "the account's change counter is exhausted");
 	arena_init(&a->arena);
 	oid_set_init(&a->purged, 0); /* servers chose these ids */
-	memcpy(&secret, by->seed.at, sizeof(secret));
-	oid_set_init(&a->known, secret);
 	a->next = home_copy(is);
 	(void)home_advance(a->next, by->lane, &by->run);
 	a->stamp = (struct stamp){ a->next->clock, by->lane };
@@ -200,7 +197,6 @@ static enum fail make_amendment(struct amending *a, struct home *is, struct home
 	}
 	home_unref(&a->next);
 	lanes_finish(&a->reused);
-	oid_set_finish(&a->known);
 	oid_set_finish(&a->purged);
 	arena_finish(&a->arena);
 	return f;

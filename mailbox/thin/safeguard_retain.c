@@ -318,20 +318,22 @@ static void retaining_finish(struct retaining *r)
 	deleted_mailboxes_destroy(&r->deleted);
 }
 
-/* (G6) The peer's state may be outdated, and its mail have been forgotten since. */
-static enum fail compare_with_earlier(struct retaining *r, const struct oid *commit, struct failure *why)
+enum fail amending_compare_earlier(struct amending *a, const struct oid *commit, const struct held_messages *gone,
+				   enum testimony *said, struct failure *why)
 {
-	struct retaining past = { .a = r->a, .side = r->side, .rule = r->rule, .messages[1].has_tombstones = true };
-	enum fail f = home_load_after(r->a->source, commit, r->a->was, &past.later, why);
+	struct retaining r = {
+		.a = a, .side = a->by->theirs, .rule = RETAIN_DOUBTFUL, .messages[1].has_tombstones = true
+	};
+	enum fail f = home_load_after(a->source, commit, a->was, &r.later, why);
 
 	if (f != FAIL_NONE)
-		return f == FAIL_NOTFOUND ? FAIL_NONE : f;
-	f = compare(&past, why);
+		return f;
+	f = compare(&r, why);
 	if (f == FAIL_NONE)
-		amending_note_known(r->a, &r->messages[0], past.messages);
-	retaining_finish(&past);
-	home_unref(&past.later);
-	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
+		amending_dismiss_known(a, gone, said, r.messages);
+	retaining_finish(&r);
+	home_unref(&r.later);
+	return f;
 }
 
 /* (G6) The other side may have deleted mail that the merge has dropped too. */
@@ -342,12 +344,8 @@ static enum fail return_untraced(struct retaining *r, struct failure *why)
 				   .later = amending_other_side(r->a, r->side),
 				   .rule = r->rule,
 				   .messages[1].has_tombstones = true };
-	const struct oid *earlier = r->a->by->earlier;
 	enum fail f = compare(&other, why);
 
-	for (unsigned i = 0; i < 2 && f == FAIL_NONE && r->side != r->a->was; i++)
-		if (!oid_is_none(&earlier[i]))
-			f = compare_with_earlier(r, &earlier[i], why);
 	if (f == FAIL_NONE)
 		f = amending_return_untraced(r->a, r->side, r->rule, r->messages, &other.messages[1], why);
 	retaining_finish(&other);

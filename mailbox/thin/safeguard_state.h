@@ -16,6 +16,16 @@ enum retention {
 	RETAIN_ALL,      /* (G1) and (G2) */
 };
 
+/* What the other side's mailbox says about a message that it lacks. */
+enum testimony {
+	TESTIMONY_NEVER_HAD,
+	TESTIMONY_NONE,
+	TESTIMONY_DELETED,   /* it has the message as deleted mail */
+	TESTIMONY_TOMBSTONE, /* it has moved or purged the message */
+	TESTIMONY_OUTDATED,  /* it has not removed the message since format 6 began, and kept no exact record before */
+	TESTIMONY_REMOVED_SOME, /* it has removed messages without an entry since that one arrived in a run */
+};
+
 struct amending {
 	const struct safeguard *by;
 	struct home *was;
@@ -25,7 +35,6 @@ struct amending {
 	struct change *change;
 	struct arena arena;
 	struct oid_set purged; /* messages that a purge in `was` lists */
-	struct oid_set known;  /* see amending_note_known */
 	bool all_purged;
 	bool is_trusted;      /* only (G6) and (G7) apply */
 	bool may_lack[2];     /* (G6) must examine `was`, and the peer's state */
@@ -53,9 +62,14 @@ FAIL_CHECK enum fail amending_retain(struct amending *a, struct home *side, enum
 FAIL_CHECK enum fail amending_return_untraced(struct amending *a, struct home *side, enum retention rule,
 					      struct held_messages messages[2], const struct held_messages *others,
 					      struct failure *why);
-/* (G6) Notes which of the peer's messages in `gone` an earlier state of this node had, or had a trace of.  They were
- * judged when they left it.  `differing`: what the peer's state and that one have instead of each other. */
-void amending_note_known(struct amending *a, const struct held_messages *gone, struct held_messages differing[2]);
+/* (G6) Compares the peer's state with an earlier one of this node, for amending_dismiss_known: safeguard_retain.c */
+FAIL_CHECK enum fail amending_compare_earlier(struct amending *a, const struct oid *commit,
+					      const struct held_messages *gone, enum testimony *said,
+					      struct failure *why);
+/* Ends the doubt about those messages in `gone` that the earlier state had, or had a trace of: they were judged when
+ * they left it.  `differing`: what the two states have instead of each other.  safeguard_untraced.c */
+void amending_dismiss_known(const struct amending *a, const struct held_messages *gone, enum testimony *said,
+			    struct held_messages differing[2]);
 /* Notes as reused the lanes of which `side` has a run, and yet lacks changes from before format 6. */
 void amending_note_forks(struct amending *a, const struct home *side);
 /* True if the other side may have seen another change with this stamp of `side`: a message has proved that of its lane,

@@ -12,19 +12,17 @@
 
 #include "lib/base/banned.h"
 
-/* What the other side's mailbox says about a message that it lacks. */
-enum testimony {
-	TESTIMONY_NEVER_HAD,
-	TESTIMONY_NONE,
-	TESTIMONY_DELETED,   /* it has the message as deleted mail */
-	TESTIMONY_TOMBSTONE, /* it has moved or purged the message */
-	TESTIMONY_OUTDATED,  /* it has not removed the message since format 6 began, and kept no exact record before */
-	TESTIMONY_REMOVED_SOME, /* it has removed messages without an entry since that one arrived in a run */
-};
-
 static bool is_doubtful(enum testimony said)
 {
 	return said == TESTIMONY_NONE || said == TESTIMONY_OUTDATED;
+}
+
+static uint64_t secret_of(const struct amending *a)
+{
+	uint64_t secret;
+
+	memcpy(&secret, a->by->seed.at, sizeof(secret));
+	return secret;
 }
 
 static struct oid key_of_guid(const struct guid *guid)
@@ -38,7 +36,7 @@ static void remove_traced(const struct amending *a, struct held_messages *gone, 
 	struct oid_set traces;
 	size_t n = 0;
 
-	oid_set_init(&traces, a->known.secret);
+	oid_set_init(&traces, secret_of(a));
 	for (size_t i = 0; i < entries->n; i++) {
 		const struct oid key = key_of_guid(&entries->at[i].message.guid);
 
@@ -57,12 +55,13 @@ static void remove_traced(const struct amending *a, struct held_messages *gone, 
 	oid_set_finish(&traces);
 }
 
-void amending_note_known(struct amending *a, const struct held_messages *gone, struct held_messages differing[2])
+void amending_dismiss_known(const struct amending *a, const struct held_messages *gone, enum testimony *said,
+			    struct held_messages differing[2])
 {
 	struct oid_set unknown;
 
 	remove_traced(a, &differing[0], &differing[1]);
-	oid_set_init(&unknown, a->known.secret);
+	oid_set_init(&unknown, secret_of(a));
 	for (size_t i = 0; i < differing[0].n; i++) {
 		const struct oid key = key_of_guid(&differing[0].at[i].message.guid);
 
@@ -71,17 +70,27 @@ void amending_note_known(struct amending *a, const struct held_messages *gone, s
 	for (size_t i = 0; i < gone->n; i++) {
 		const struct oid key = key_of_guid(&gone->at[i].message.guid);
 
-		if (gone->at[i].deleted_time == NOT_DELETED && !oid_set_find(&unknown, &key))
-			(void)oid_set_add(&a->known, &key, NULL);
+		if (is_doubtful(said[i]) && !oid_set_find(&unknown, &key))
+			said[i] = TESTIMONY_TOMBSTONE;
 	}
 	oid_set_finish(&unknown);
 }
 
-static bool was_known(const struct amending *a, const struct home *side, const struct message *m)
+/* The peer's state may be outdated, and the trace of its mail have been erased since. */
+static enum fail hear_own_past(struct amending *a, const struct held_messages *gone, enum testimony *said,
+			       struct failure *why)
 {
-	const struct oid key = key_of_guid(&m->guid);
+	enum fail f = FAIL_NONE;
 
-	return side != a->was && oid_set_find(&a->known, &key);
+	for (unsigned state = 0; state < 2 && f == FAIL_NONE; state++) {
+		size_t i = 0;
+
+		while (i < gone->n && !is_doubtful(said[i]))
+			i++;
+		if (i < gone->n && !oid_is_none(&a->by->earlier[state]))
+			f = amending_compare_earlier(a, &a->by->earlier[state], gone, said, why);
+	}
+	return f == FAIL_AGAIN ? f : FAIL_NONE; /* a state that cannot be read proves nothing */
 }
 
 /* Evidence. -------------------------------------------------------------------------------------------------------- */
@@ -380,11 +389,11 @@ enum fail amending_return_untraced(struct amending *a, struct home *side, enum r
 			said[i] = entry->message.size > 0 ? TESTIMONY_DELETED : TESTIMONY_TOMBSTONE;
 		else
 			f = hear(a, side, &gone->at[i], &said[i], why);
-		if (is_doubtful(said[i]) && was_known(a, side, &gone->at[i].message))
-			said[i] = TESTIMONY_TOMBSTONE;
 		if (said[i] == TESTIMONY_NEVER_HAD && can_supply(a, side, &gone->at[i].message))
 			lanes_set(&a->reused, gone->at[i].message.origin.lane, 1);
 	}
+	if (f == FAIL_NONE && side != a->was && a->by->retains_doubtful[1])
+		f = hear_own_past(a, gone, said, why);
 	if (f == FAIL_NONE)
 		f = judge_suspects(a, side, gone, said, why);
 	if (f == FAIL_NONE)
