@@ -4,6 +4,7 @@
 #include "mailbox/users/released.h"
 #include "placed.h"
 #include "play.h"
+#include "replicate/peers_state.h"
 
 #include "lib/base/banned.h"
 
@@ -285,6 +286,18 @@ static void a_former_holder_is_restored_and_takes_mail(struct sim *sim)
 	expect_messages(sim, SOUTH, 3);
 }
 
+static bool has_fetched_from_north(const struct sim_node *n)
+{
+	const struct link *l = peers_link(n->peers, &n->sim->nodes[NORTH].id);
+
+	return l && l->fills;
+}
+
+static bool may_make_changes(const struct sim_node *n)
+{
+	return standing_check(&n->env.standing, NULL) == FAIL_NONE;
+}
+
 /* North is lost when south has the state of its mail, but not yet the bodies. */
 static void lose_bodies(struct sim *sim)
 {
@@ -299,10 +312,13 @@ static void lose_bodies(struct sim *sim)
 	sim_stop(sim, NORTH); /* its trail is gone, so south must fetch */
 	sim_heal(sim);
 	sim_open(sim, SOUTH, A);
+	run_until(sim, SOUTH, has_fetched_from_north);
+	sim_cut(sim, NODES(NORTH), NODES(SOUTH)); /* south asks for the bodies as soon as it shows the state */
 	run_until(sim, SOUTH, shows_many);
 	if (!sim_lose(sim, NORTH))
 		sim_broken(sim, "north is not lost");
 	sim_heal(sim);
+	run_until(sim, SOUTH, may_make_changes);
 }
 
 static void expect_handed_over(struct sim *sim, unsigned from, unsigned to)
