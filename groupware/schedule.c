@@ -117,10 +117,15 @@ static int64_t passed_on_at(const struct directory *d, struct view address)
 static bool means_predecessor(const struct directory *d, const struct version *v, struct view address,
 			      struct arena *arena)
 {
+	struct view names[DIRECTORY_NAMES_TRIED];
+	int64_t passed_on_s = 0;
 	struct address read;
-	const int64_t passed_on_s =
-		directory_read_address(d, address, arena, &read, NULL) == FAIL_NONE ? passed_on_at(d, read.whole) : 0;
+	size_t n = 0;
 
+	if (directory_read_address(d, address, arena, &read, NULL) == FAIL_NONE)
+		n = directory_names_tried(d, &read, arena, names);
+	for (size_t i = 0; i < n && passed_on_s == 0; i++)
+		passed_on_s = passed_on_at(d, names[i]);
 	return passed_on_s > 0 && named_since(v, address, arena) < passed_on_s;
 }
 

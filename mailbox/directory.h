@@ -133,6 +133,10 @@ enum directory_match {
 };
 /* Returns what takes mail for the address in the first step, without expanding any alias. */
 enum directory_match directory_match(const struct directory *d, struct view address);
+/* Lists the names that steps 1 and 2 above look up, up to the first that exists, and returns their number. */
+#define DIRECTORY_NAMES_TRIED 4
+size_t directory_names_tried(const struct directory *d, const struct address *a, struct arena *arena,
+			     struct view out[DIRECTORY_NAMES_TRIED]);
 
 /* The tables, in order of name.  There can be no others: an older node would not merge them, and so never agree with a newer one
  * (docs/merge.md).  What is new goes into lines of records. */

@@ -193,6 +193,23 @@ enum directory_match directory_match(const struct directory *d, struct view addr
 	return kind;
 }
 
+size_t directory_names_tried(const struct directory *d, const struct address *a, struct arena *arena,
+			     struct view out[DIRECTORY_NAMES_TRIED])
+{
+	const struct address domains[2] = { *a, in_primary(d, a, arena) };
+	size_t n = 0;
+	struct match m;
+
+	while (n < DIRECTORY_NAMES_TRIED && (n == 0 || !match_name(d, out[n - 1], &m))) {
+		const struct address *in = &domains[n / 2];
+
+		out[n] = n % 2 ? directory_join_address(subaddress_base(d, in->local, in->domain), in->domain, arena)
+			       : in->whole;
+		n++;
+	}
+	return n;
+}
+
 /* Wildcard targets. ------------------------------------------------------------------------------------------------ */
 
 bool directory_is_wildcard(const struct directory *d, struct view target)

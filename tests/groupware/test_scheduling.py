@@ -367,6 +367,22 @@ class Organizing(Office):
         for each in heir.address, member.address, to_user:
             self.assertCountEqual(self.node.names(each).values(), ["Invitation: afresh", "Updated invitation: afresh"])
 
+    def test_a_subaddress_or_an_alias_domain_leads_no_meeting_to_the_next_user_of_an_address(self):
+        self.node.cli("domain", "add", "example.info", "--alias-of", "example.org")
+        gone, stays = self.cluster.add_user("kit@example.org"), self.person("lou")
+        spellings = {"detail": "{}+work@example.org", "domain": "{}@example.info", "both": "{}+work@example.info"}
+        for uid, spelling in spellings.items():
+            self.ada.add(meeting(uid, ADA, spelling.format("kit"), spelling.format("lou"), location="Attic"))
+        self.sent()
+        await_next_second()
+        self.node.cli("user", "remove", gone, "--with-mail")
+        self.cluster.add_user(gone)
+        for uid in spellings:
+            self.ada.change(uid, "Attic", "Cellar")
+        self.sent()
+        self.assertEqual(self.node.names(gone), {})
+        self.assertEqual(sum(name.startswith("Updated") for name in self.node.names(stays.address).values()), 3)
+
     def test_updates_follow_a_renamed_user_and_the_forward_of_one_who_has_left(self):
         renamed, left, removed = (self.cluster.add_user(f"{name}@example.org") for name in ("fay", "gus", "ida"))
         deputy, other = self.person("deputy"), self.person("other-deputy")
