@@ -521,6 +521,8 @@ static bool apply_next(struct keeper *k)
 		return false;
 	if (p->class == FAIL_NONE && !p->applying)
 		p->class = keeper_prepare_forms(k, p);
+	if (!p->applying)
+		keeper_spare_retained(k, p->op);
 	if (p->class == FAIL_AGAIN || (!p->applying && keeper_spare_unseen(k, p)))
 		return false;
 	if (p->class == FAIL_NONE && !p->applying)

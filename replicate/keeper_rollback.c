@@ -11,6 +11,8 @@
 
 #include "lib/base/banned.h"
 
+#define RETAINED_S 3600 /* for which retained mail is not forgotten, even for want of space; ours */
+
 struct looking {
 	struct taking *taking;
 	struct lanes used; /* our current or former lanes in which the peer has changes unknown here */
@@ -239,6 +241,18 @@ void keeper_report_untraced(struct keeper *k, unsigned returned, unsigned retain
 		log_text(&line, "remedy", "posthorn undelete");
 	log_end(&line);
 	objstore_note_retained(k->env->store);
+}
+
+/* An op that was already waiting would remove the mail before a peer or the administrator has seen it. */
+void keeper_spare_retained(const struct keeper *k, struct op *op)
+{
+	int64_t spared_from;
+
+	if (op->kind != OP_FORGET || !k->env->keeps_deleted)
+		return;
+	spared_from = clock_unix_s(k->env->clock) - RETAINED_S;
+	if (objstore_other_runs(k->env->store).retained_s > spared_from && op->before > spared_from)
+		op->before = spared_from;
 }
 
 enum fail keeper_retain_untraced(struct taking *t, struct home *after, struct home **amended, struct failure *why)

@@ -392,6 +392,8 @@ FAIL_CHECK enum fail keeper_retain_untraced(struct taking *t, struct home *after
 					    struct failure *why);
 /* Tells the log and the health checks how many messages (G6) has returned to their mailboxes, and made deleted mail. */
 void keeper_report_untraced(struct keeper *k, unsigned returned, unsigned retained);
+/* Before an op is applied: lowers the cutoff of OP_FORGET to spare the mail that (G6) has just retained. */
+void keeper_spare_retained(const struct keeper *k, struct op *op);
 /* True if the account's list of runs is long, and no other member can have a branch that is unknown here. */
 bool keeper_may_shorten_runs(const struct keeper *k);
 

@@ -25,6 +25,8 @@ test('peers whose states wait do not keep a server from being fetched', sim, arg
 test('the power fails as a renumbering ends', sim, args: ['--large', '8200042', '8200042'], suite: ['sim', 'seeds'], timeout: 300)
 test('delayed steps bring back no mail that was forgotten meanwhile', sim, args: ['--sealed', '8300105', '8300105'],
   suite: ['sim', 'seeds'], timeout: 300)
+test('mail is not forgotten as soon as it is retained', sim, args: ['--sealed', '8500361', '8500361'], suite: ['sim', 'seeds'],
+  timeout: 300)
 test('a late fetch leaves no ref on a former target', sim, args: ['--placed', '3009', '3009'], suite: ['sim', 'seeds'], timeout: 300)
 test('a message that a clone has expunged stays so', sim, args: ['--clones', '3044', '3044'], suite: ['sim', 'seeds'], timeout: 300)
 test('placed accounts', sim, args: ['--placed', '1', all_seeds ? '25' : '6'], suite: ['sim', 'seeds'], timeout: 1200, priority: 1)

@@ -1,11 +1,13 @@
 /* tests/sim/scenarios_thin.c - deleted mail between a server (north), a thin full member (south) and a limited node
  * that is not thin (docs/internals/replication.md, "Rules for thin nodes" and "Amendments"). */
 #include "bodies.h"
+#include "objstore/run.h"
 #include "play.h"
 
 #include "lib/base/banned.h"
 
 #define LAPTOP   2u
+#define HOUR_MS  3600000
 #define RELAY_MS 60000 /* ample for linked nodes to exchange states and receipts */
 
 static void add_laptop(struct sim *sim)
@@ -87,6 +89,20 @@ static void a_thin_member_restores_no_deleted_mail_that_its_receipt_covers(struc
 		expect_entries(sim, i, 0);
 }
 
+static void a_server_forgets_no_mail_within_an_hour_of_retaining_some(struct sim *sim)
+{
+	add_laptop(sim);
+	play_append(sim, NORTH, A, "INBOX", "deleted");
+	play_expunge(sim, NORTH, A, "INBOX", "deleted");
+	objstore_note_retained(sim->nodes[NORTH].store);
+	sim_run(sim, RELAY_MS);
+	forget_all(sim, NORTH);
+	expect_entries(sim, NORTH, 1);
+	sim_clock_jumps(sim, NORTH, HOUR_MS);
+	forget_all(sim, NORTH);
+	expect_entries(sim, NORTH, 0);
+}
+
 #define SCENARIO(f)                                                                                                    \
 	{                                                                                                              \
 #f, f, 2, 1, .thin = true                                                                              \
@@ -95,5 +111,6 @@ static void a_thin_member_restores_no_deleted_mail_that_its_receipt_covers(struc
 const struct scenario thin_scenarios[] = {
 	SCENARIO(a_limited_node_forgets_no_deleted_mail),
 	SCENARIO(a_thin_member_restores_no_deleted_mail_that_its_receipt_covers),
+	SCENARIO(a_server_forgets_no_mail_within_an_hour_of_retaining_some),
 	{ 0 },
 };
