@@ -95,6 +95,39 @@ static enum fail mend_all(struct objstore *s, struct failure *why)
 	return result;
 }
 
+static bool is_in_another_pack(const struct pack_list *packs, const struct pack *pack, const struct oid *id)
+{
+	for (struct pack_search found = pack_search_begin(packs, id); pack_search_next(&found);)
+		if (found.pack != pack && pack_still_has(found.pack, found.row))
+			return true;
+	return false;
+}
+
+/* A restart forgets which packs are damaged, and reads may find only the good copy that a repair has added.  So this
+ * reads every object that is stored twice, which marks those packs again. */
+static void check_duplicates(struct objstore *s)
+{
+	size_t n;
+	struct pack **all = packs_hold_each(&s->packs, &n);
+	struct pack_list *packs = packs_hold(&s->packs);
+	struct buf object;
+
+	buf_init(&object, OBJECT_LEN_MAX);
+	for (size_t i = 0; i < n; i++) {
+		for (uint32_t row = 0; row < all[i]->n && !all[i]->cold && !pack_is_damaged(all[i]); row++) {
+			const struct oid id = pack_id_at(all[i], row);
+
+			buf_clear(&object);
+			if (pack_still_has(all[i], row) && is_in_another_pack(packs, all[i], &id))
+				(void)!pack_read(all[i], row, false, NULL, &object, NULL);
+		}
+		pack_unref(all[i]);
+	}
+	buf_finish(&object);
+	packs_let_go(&packs);
+	mem_free(all);
+}
+
 enum fail objstore_mend(struct objstore *s, struct failure *why)
 {
 	struct oid restored;
@@ -109,6 +142,8 @@ enum fail objstore_mend(struct objstore *s, struct failure *why)
 		result = restore_end(s, &restored, why);
 	if (!result && restoring)
 		result = collect_now(s, why); /* or git would still see the ref */
+	if (!result)
+		check_duplicates(s);
 	if (result || !packs_any_damaged(&s->packs))
 		return result;
 	collector_lock_awaited(s);

@@ -231,7 +231,7 @@ FAIL_CHECK enum fail objstore_sweep(struct objstore *s, struct failure *why);
 FAIL_CHECK enum fail objstore_repack(struct objstore *s, struct failure *why);
 
 /* The same as objstore_checkpoint, and writes packs in which damage was met since they were opened anew: without objects that are damaged there and
- * whole elsewhere, or that nothing reaches.  Blocks for long. */
+ * whole elsewhere, or that nothing reaches.  It also checks the objects that are stored twice.  Blocks for long. */
 FAIL_CHECK enum fail objstore_mend(struct objstore *s, struct failure *why);
 
 /* True if a fetch needs an account's earlier states, which may have the only copy of a message.  An erasure asks once it

@@ -243,6 +243,21 @@ static void a_damaged_pack_without_its_idx_loses_only_the_damaged_object(void **
 	free(store_shell(t, "git fsck --strict --full --no-dangling"));
 }
 
+static void a_repair_that_a_restart_interrupts_leaves_no_damaged_copy(void **state)
+{
+	struct store_test *t = *state;
+	uint8_t octets[64];
+	struct view message = damaged_in_a_pack(t, octets);
+
+	assert_int_equal(read_blob(t, message), FAIL_CORRUPT);
+	restore(t, OBJECT_BLOB, message);
+	assert_int_equal(objstore_checkpoint(t->store, NULL), FAIL_NONE);
+	store_reopen(t);
+	assert_int_equal(objstore_mend(t->store, NULL), FAIL_NONE);
+	assert_int_equal(fsck(t).damaged, 0);
+	assert_int_equal(read_blob(t, message), FAIL_NONE);
+}
+
 static enum fail no_room(struct disk *d, struct disk_file *f, struct view octets, uint64_t at, struct failure *why)
 {
 	(void)d;
@@ -355,6 +370,7 @@ int main(void)
 		TEST(damage_that_nobody_makes_good_stays_and_is_told),
 		TEST(an_idx_with_flipped_bits_is_written_anew),
 		TEST(a_damaged_pack_without_its_idx_loses_only_the_damaged_object),
+		TEST(a_repair_that_a_restart_interrupts_leaves_no_damaged_copy),
 		TEST(on_a_full_disk_the_rebuilt_idx_is_used_from_memory),
 		TEST(a_collection_keeps_what_a_damaged_commit_may_reference),
 		TEST(blobs_that_are_on_their_way_are_no_damage),
