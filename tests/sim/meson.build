@@ -28,6 +28,8 @@ test('delayed steps bring back no mail that was forgotten meanwhile', sim, args:
 test('mail is not forgotten as soon as it is retained', sim, args: ['--sealed', '8500361', '8500361'], suite: ['sim', 'seeds'],
   timeout: 300)
 test('a crash interrupts the repair of a pack', sim, args: ['--placed', '9100010', '9100010'], suite: ['sim', 'seeds'], timeout: 300)
+test('a peer is set back to a snapshot while its ACK is in flight', sim, args: ['--snapshots', '9100837', '9100837'],
+  suite: ['sim', 'seeds'], timeout: 300)
 test('a late fetch leaves no ref on a former target', sim, args: ['--placed', '3009', '3009'], suite: ['sim', 'seeds'], timeout: 300)
 test('a message that a clone has expunged stays so', sim, args: ['--clones', '3044', '3044'], suite: ['sim', 'seeds'], timeout: 300)
 test('placed accounts', sim, args: ['--placed', '1', all_seeds ? '25' : '6'], suite: ['sim', 'seeds'], timeout: 1200, priority: 1)

@@ -2,6 +2,7 @@
  * rolled back too, and an image from before format 6.  The node is used before it reaches a peer.
  *
  * Such a node can assign a UID twice, as a clone can, so the clients are those of clones.c.  It may lose no mail. */
+#include "bodies.h"
 #include "histories.h"
 #include "objstore/store.h"
 #include "state.h"
@@ -27,6 +28,7 @@ static struct snapshot take(struct sim_node *n)
 /* The run of a snapshot with memory goes on until one of its links is found dead. */
 static void resume(struct sim *sim, struct sim_node *n, const struct snapshot *from, bool has_memory)
 {
+	copies_look_before_rollback(n);
 	sim_crash(sim, n->index);
 	shown_disk_lost(sim, n, LOST_UNSEEN);
 	sim_clock_jumps(sim, n->index, from->wall_ms - n->clock.clock.unix_ms(&n->clock.clock));
