@@ -386,6 +386,7 @@ static void incoming_destroy(struct keeper *k, struct incoming *i)
 	taking_destroy(&i->taking);
 	replica_message_destroy(&i->message);
 	forget_fetched(k, i->slot, &i->fetched);
+	oid_set_finish(&i->warmed);
 	mem_free(i);
 }
 
@@ -408,7 +409,7 @@ bool keeper_take_in(struct keeper *k)
 		return false; /* what it brought is read through it: one at a time */
 	f = i->message ? take_steps(k, i) : take_fetched(k, i->slot, &i->fetched);
 	if (f == FAIL_AGAIN) {
-		keeper_warm_source(k);
+		keeper_warm_incoming(k);
 		return false;
 	}
 	incoming_shift(k);
@@ -464,6 +465,7 @@ static void enqueue(struct keeper *k, unsigned slot, struct replica_message *m, 
 	struct incoming *i = mem_zalloc(sizeof(*i));
 
 	*i = (struct incoming){ .slot = slot, .message = m, .fetched = f };
+	oid_set_init(&i->warmed, 0); /* each member costs a job, which outweighs any collision */
 	*k->incoming_last = i;
 	k->incoming_last = &i->next;
 	k->n_incoming++;

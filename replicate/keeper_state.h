@@ -5,6 +5,7 @@
 #include "mailbox/old_uids.h"
 #include "mailbox/users/released.h"
 #include "mailbox/seal/seal.h"
+#include "objstore/oid_set.h"
 #include "replicate/keeper.h"
 
 #define KEEPER_FIRST_CLOCK 1u /* of an account's first state, in the lane of the node that created the user */
@@ -66,6 +67,8 @@ struct incoming {
 	struct replica_message *message; /* STEPS, … */
 	struct taking *taking;           /* … of which some may be applied */
 	struct fetched *fetched;
+	unsigned attempts;     /* that have ended in a wait */
+	struct oid_set warmed; /* objects that the later ones have waited for: keeper_warm_incoming */
 };
 
 /* Who asks us for UIDs, mailbox by mailbox: the role of the writer goes where it is used. */
@@ -273,6 +276,8 @@ void keeper_expire_offers(struct keeper *k, int64_t now);
 void keeper_source_begin(struct keeper *k);
 /* After FAIL_AGAIN: reads what k->source lacks or, if that is nothing, rests for as long as it worked.  keeper_go_on follows. */
 void keeper_warm_source(struct keeper *k);
+/* The same after an attempt to take in k->incoming, and so that some attempt completes even if memory is short. */
+void keeper_warm_incoming(struct keeper *k);
 bool keeper_is_late(const struct keeper *k);
 /* As applying_run, of which a piece also ends when the keeper is late. */
 FAIL_CHECK enum fail keeper_apply(struct keeper *k, struct applying *a, struct source *s, struct home **next,

@@ -15,6 +15,7 @@
 #include "lib/base/banned.h"
 
 #define PROMISED_ASKED_MS 1000 /* as KEEPER_ASKED_MS, for a promised body: the next link may come at any time */
+#define ATTEMPTS_USUAL    64u  /* to take in a peer's state; ours */
 #define COLD_AHEAD_MAX    (4u << 20) /* bytes; more from the bucket would push the first object out of its cache */
 
 struct warming {
@@ -112,6 +113,9 @@ static enum fail read_own(struct source *s, const struct oid *id, enum object_ty
 		buf_put(out, flying->octets);
 		return FAIL_NONE;
 	}
+	if (k->incoming && oid_set_find(&k->incoming->warmed, id) &&
+	    objstore_read_local(s->store, id, type, out, NULL) == FAIL_NONE)
+		return FAIL_NONE;
 	f = keeper_read(k->env, s, id, type, out, why);
 	if (f != FAIL_NOTFOUND)
 		return f;
@@ -256,4 +260,14 @@ void keeper_warm_source(struct keeper *k)
 		k->env->rest(k->env, &k->rested, keeper_now_ms(k) - k->turn_began);
 	else
 		runq_post(k->env->home, &k->rested);
+}
+
+/* A merge begins anew after each miss, so it needs all its objects in the page cache at once.  If that keeps failing,
+ * an object is left to a job only once, and after that read_own waits for the disk. */
+void keeper_warm_incoming(struct keeper *k)
+{
+	if (++k->incoming->attempts > ATTEMPTS_USUAL)
+		for (unsigned i = 0; i < k->source.n_missing; i++)
+			(void)oid_set_add(&k->incoming->warmed, &k->source.missing[i], NULL);
+	keeper_warm_source(k);
 }

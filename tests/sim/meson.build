@@ -30,6 +30,8 @@ test('mail is not forgotten as soon as it is retained', sim, args: ['--sealed', 
 test('a crash interrupts the repair of a pack', sim, args: ['--placed', '9100010', '9100010'], suite: ['sim', 'seeds'], timeout: 300)
 test('a peer is set back to a snapshot while its ACK is in flight', sim, args: ['--snapshots', '9100837', '9100837'],
   suite: ['sim', 'seeds'], timeout: 300)
+test('a merge completes although the page cache keeps losing its objects', sim, args: ['--thin', '9200835', '9200835'],
+  suite: ['sim', 'seeds'], timeout: 300)
 test('a late fetch leaves no ref on a former target', sim, args: ['--placed', '3009', '3009'], suite: ['sim', 'seeds'], timeout: 300)
 test('a message that a clone has expunged stays so', sim, args: ['--clones', '3044', '3044'], suite: ['sim', 'seeds'], timeout: 300)
 test('placed accounts', sim, args: ['--placed', '1', all_seeds ? '25' : '6'], suite: ['sim', 'seeds'], timeout: 1200, priority: 1)
