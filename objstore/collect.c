@@ -338,6 +338,9 @@ static void mark_live(struct mark *m, struct roots *r)
 	m->cut.n = 0;
 	m->history = history;
 	m->older = true;
+	for (size_t i = 0; i < r->refs.n; i++) /* as older states, which hold up no erasure */
+		if (ref_is_partial(r->refs.at[i].name))
+			mark_retained(m, &r->refs.at[i].id);
 }
 
 /* As collector_mark_all, but of history only what names no deleted message. */

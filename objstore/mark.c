@@ -537,6 +537,24 @@ static void mark_pin(struct mark *m, const struct oid *id)
 		mark_as_lacking(m, id); /* (K6) */
 }
 
+void mark_retained(struct mark *m, const struct oid *partial)
+{
+	enum object_type type;
+	struct tree_entry e;
+	struct commit c;
+	bool bad = false;
+
+	if (!mark_load_commit(m, partial, &c) || !mark_load(m, &c.tree, &type) || type != OBJECT_TREE)
+		return; /* the walk of the ref reports that */
+	for (struct view rest = buf_view(&m->octets); tree_next(&rest, &e, &bad);) {
+		if (!view_equal(e.name, OBJSTORE_RETAINED))
+			continue;
+		m->partial = true;
+		mark_pin(m, &e.id);
+		return;
+	}
+}
+
 static bool erasure_is_blocked(const struct mark *m)
 {
 	return m->erasure && !oid_is_none(&m->erasure->named);

@@ -88,6 +88,8 @@ void mark_from(struct mark *m, const struct oid *id, const char *name);
 /* Marks what is pinned, but no history, after all refs: most of it is in one's.  Sets `blocking` in the pins that were the
  * first to reach a message. */
 void mark_pins(struct mark *m, struct pinned *pins, size_t n);
+/* Marks the entry OBJSTORE_RETAINED of a partial ref's commit, with its messages, as if that were pinned. */
+void mark_retained(struct mark *m, const struct oid *partial);
 /* Marks the trees that expired pins still keep; after all else, as nothing may take such a tree for whole. */
 void mark_expired_pins(struct mark *m, const struct pinned *pins, size_t n);
 /* True if the object was first seen in an older or pinned state that lacks something. */

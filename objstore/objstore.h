@@ -26,6 +26,9 @@ struct objstore;
  * that it does not find.  refs/partial/NAME says of refs/…/NAME that blobs are lacking.  They keep no deleted messages. */
 #define OBJSTORE_PARTIAL "refs/partial/"
 
+/* The exception: this entry of such a ref's tree keeps all messages below it, unless they are erased. */
+#define OBJSTORE_RETAINED VIEW("retained")
+
 /* Refs that begin so hold mail: trees of messages, and of texts whose names begin with a dot. */
 #define OBJSTORE_MAIL "refs/mail/"
 

@@ -15,8 +15,7 @@
 
 #include "lib/base/banned.h"
 
-#define AHEAD    VIEW("ahead")
-#define RETAINED VIEW("retained")
+#define AHEAD VIEW("ahead")
 
 static void ref_name(struct view user, char out[REF_NAME_MAX + 1])
 {
@@ -118,7 +117,7 @@ static struct oid retained_in(struct objstore *store, const struct oid *id)
 	    commit_parse(buf_view(&bytes), &commit, NULL) == FAIL_NONE &&
 	    objstore_read(store, &commit.tree, NULL, &tree, NULL) == FAIL_NONE)
 		for (struct view rest = buf_view(&tree); tree_next(&rest, &e, &bad);)
-			if (view_equal(e.name, RETAINED))
+			if (view_equal(e.name, OBJSTORE_RETAINED))
 				list = e.id;
 	buf_finish(&tree);
 	buf_finish(&bytes);
@@ -162,7 +161,7 @@ static struct oid put_tree(const struct fetch *f, struct change *c, const struct
 		return *ahead;
 	buf_init(&tree, OBJECT_LEN_MAX);
 	tree_put(&tree, &(struct tree_entry){ true, AHEAD, *ahead });
-	tree_put(&tree, &(struct tree_entry){ true, RETAINED, f->retained });
+	tree_put(&tree, &(struct tree_entry){ true, OBJSTORE_RETAINED, f->retained });
 	id = change_add(c, OBJECT_TREE, buf_view(&tree));
 	buf_finish(&tree);
 	return id;

@@ -350,6 +350,59 @@ static void a_missing_message_of_the_newest_state_is_damage_despite_its_pin(void
 	objstore_unpin(t->store, &at, PIN_SESSION);
 }
 
+static struct oid add_tree_of(struct change *c, const struct tree_entry *only)
+{
+	struct oid id;
+	struct buf b;
+
+	buf_init(&b, OBJECT_LEN_MAX);
+	tree_put(&b, only);
+	id = change_add(c, OBJECT_TREE, buf_view(&b));
+	buf_finish(&b);
+	return id;
+}
+
+/* Creates the ref PARTIAL, which retains a state with just that message.  Returns its commit. */
+static struct oid retain(struct store_test *t, const struct oid *message)
+{
+	struct commit commit = { .author = VIEW("a <a> 0 +0000"), .committer = VIEW("a <a> 0 +0000") };
+	struct change *c = change_create();
+	const struct oid root = add_tree_of(c, &(struct tree_entry){ false, VIEW("1"), *message });
+	const struct oid list = add_tree_of(c, &(struct tree_entry){ true, VIEW("00000000"), root });
+	struct oid id;
+	struct buf b;
+
+	buf_init(&b, COMMIT_LEN_MAX);
+	commit.tree = add_tree_of(c, &(struct tree_entry){ true, OBJSTORE_RETAINED, list });
+	commit_put(&b, &commit);
+	id = change_add(c, OBJECT_COMMIT, buf_view(&b));
+	change_move_ref(c, PARTIAL, &(struct oid){ 0 }, &id);
+	assert_int_equal(objstore_commit(t->store, c, NULL), FAIL_NONE);
+	change_destroy(&c);
+	buf_finish(&b);
+	return id;
+}
+
+static void a_sweep_keeps_the_messages_of_a_retained_state(void **state)
+{
+	static const struct oid none;
+	static uint8_t bytes[256 << 10];
+	struct store_test *t = *state;
+	struct oid at = none, message, partial;
+
+	t->rng.rng.fill(&t->rng.rng, bytes, sizeof(bytes));
+	message = object_id(OBJECT_BLOB, view_of(bytes, sizeof(bytes)));
+	assert_int_equal(store_put(t->store, REF, &at, "1", view_of(bytes, sizeof(bytes))), FAIL_NONE);
+	partial = retain(t, &message);
+	put_lacking(t, &at);
+	assert_int_equal(objstore_sweep(t->store, NULL), FAIL_NONE);
+	assert_true(objstore_has(t->store, &message));
+	assert_int_equal(store_put(t->store, REF, &at, "1", VIEW("another form")), FAIL_NONE);
+	set_ref(t, PARTIAL, &partial, &none);
+	assert_int_equal(objstore_sweep(t->store, NULL), FAIL_NONE);
+	assert_false(objstore_has(t->store, &message));
+}
+
 /* A state that comes from elsewhere names one that was here, and was given up before its messages came. */
 static void history_is_cut_where_something_has_gone(void **state)
 {
@@ -412,6 +465,7 @@ int main(void)
 		TEST(many_refs_share_the_history_that_is_kept),
 		TEST(history_may_begin_at_two_children_of_one_commit),
 		TEST(history_is_cut_where_messages_never_came),
+		TEST(a_sweep_keeps_the_messages_of_a_retained_state),
 		TEST(a_pinned_state_whose_message_never_came_is_no_damage),
 		TEST(a_sweep_cuts_history_at_a_pinned_incomplete_state),
 		TEST(a_missing_message_of_the_newest_state_is_damage_despite_its_pin),
