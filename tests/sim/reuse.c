@@ -172,7 +172,7 @@ static void finish_purges(struct reuse *r)
 	struct sim *sim = r->sim;
 
 	for (unsigned round = 0, quiet = 0; quiet < 3; round++) {
-		bool has_worked = false;
+		bool is_busy = false;
 
 		if (round == ROUNDS_MAX)
 			sim_broken(sim, "R4: the purges do not end");
@@ -181,8 +181,8 @@ static void finish_purges(struct reuse *r)
 			if (is_removed(r, user) && !r->is_purged[user])
 				purge(r, &sim->nodes[0], user);
 		for (struct sim_node *n = sim->nodes; n < sim->nodes + sim->n_nodes; n++)
-			has_worked |= work(r, n, false);
-		quiet = has_worked ? 0 : quiet + 1;
+			is_busy |= work(r, n, false) || !sim_is_linked(sim, n); /* it may have mail to bounce */
+		quiet = is_busy ? 0 : quiet + 1;
 	}
 }
 

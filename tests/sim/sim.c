@@ -203,7 +203,7 @@ static bool is_here(const struct sim_node *n)
 	return n->up && !n->away;
 }
 
-static bool is_linked(struct sim *sim, struct sim_node *n)
+bool sim_is_linked(struct sim *sim, struct sim_node *n)
 {
 	for (unsigned i = 0; i < sim->n_nodes; i++) {
 		const struct sim_node *other = &sim->nodes[i];
@@ -337,7 +337,7 @@ static const char *unrest(struct sim *sim, struct sim_node *n, struct sim_node *
 {
 	if ((n->may_commit && !sim->o.placed) || (!node_is_idle(n) && !waits_in_vain(sim, n)))
 		return "is not idle";
-	if (!is_linked(sim, n))
+	if (!sim_is_linked(sim, n))
 		return "is not linked with all";
 	if (!n->grants && !oid_equal(directory_commit(n->directory), directory_commit(first->directory)))
 		return "P6: has another directory";

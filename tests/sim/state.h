@@ -299,6 +299,9 @@ struct sim {
 /* The accounts' keys, SIM_USERS_MAX of them; set by sim_create. */
 extern const char *const *sim_users;
 
+/* True if it has a link with each node that it should have one with. */
+bool sim_is_linked(struct sim *sim, struct sim_node *n);
+
 /* It holds all users with all their mail. */
 static inline bool sim_is_server(const struct sim_node *n)
 {
