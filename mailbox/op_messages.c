@@ -517,7 +517,7 @@ static enum fail begin_expunge(struct draft *d, struct failure *why)
 	if (f != FAIL_NONE)
 		return f;
 	d->where = m->info.name;
-	d->keeps_drafts = d->format >= FORMAT_PARTS && home_has_receipts(d->was);
+	d->keeps_drafts = home_has_receipts(d->was);
 	m = draft_touch(d, m);
 	draft_begin_burying(d, m);
 	pass_begin(d, m, d->op->uids, d->op->n_uids, expunge_one, put_removed);

@@ -33,6 +33,8 @@ test('a peer is set back to a snapshot while its ACK is in flight', sim, args: [
 test('a merge completes although the page cache keeps losing its objects', sim, args: ['--thin', '9200835', '9200835'],
   suite: ['sim', 'seeds'], timeout: 300)
 test('a sweep keeps the forms of a retained state', sim, args: ['--sealed', '9300096', '9300096'], suite: ['sim', 'seeds'], timeout: 300)
+test('a server that has not heard of format 4 keeps drafts for a thin node', sim, args: ['--thin', '9500001', '9500001'],
+  suite: ['sim', 'seeds'], timeout: 300)
 test('mail of a laptop that links late is bounced', sim, args: ['--reused', '9400205', '9400205'], suite: ['sim', 'seeds'], timeout: 300)
 test('a late fetch leaves no ref on a former target', sim, args: ['--placed', '3009', '3009'], suite: ['sim', 'seeds'], timeout: 300)
 test('a message that a clone has expunged stays so', sim, args: ['--clones', '3044', '3044'], suite: ['sim', 'seeds'], timeout: 300)
