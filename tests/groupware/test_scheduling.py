@@ -334,6 +334,7 @@ class Organizing(Office):
         self.assertEqual([each.subjects("") for each in successors], [[], []])
         self.assertIn("invitation-withheld", self.node.log())
         self.ada.change("inherited", "END:VEVENT", f"ATTENDEE{attendee(renamed)}\r\nEND:VEVENT")
+        self.sent()  # the queue keeps no order
         self.ada.change("inherited", "Cellar", "Roof")
         self.sent()
         self.assertEqual([each.subjects("") for each in successors],
