@@ -61,9 +61,11 @@ struct directory *directory_ref(struct directory *d);
 void directory_unref(struct directory **d);
 const struct oid *directory_commit(const struct directory *d); /* zeros for an empty one */
 
-/* Whether a node that holds some users alone can go on with `theirs` as it is: they have seen all that `ours` has but changes of
- * its own, which are about its lane, and have written that down. */
-bool directory_replaces(const struct directory *theirs, const struct directory *ours, const struct node_id *me);
+/* True if a limited node can adopt `theirs` without a merge.  Either it has all changes of `ours` but the node's own, which
+ * concern a lane that it records.  Or all servers offer it, so they have lost the other changes in a rollback, and will never
+ * get them from a limited node.  `servers` is the number of those that offer it. */
+bool directory_replaces(const struct directory *theirs, const struct directory *ours, const struct node_id *me,
+			unsigned servers);
 
 /* Looking up. -------------------------------------------------------------------------------------------------------
  */

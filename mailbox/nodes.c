@@ -392,10 +392,41 @@ static bool has_seen_all_but(const struct lanes *theirs, const struct lanes *our
 	return true;
 }
 
-bool directory_replaces(const struct directory *theirs, const struct directory *ours, const struct node_id *me)
+static unsigned count_servers(const struct directory *d)
+{
+	struct directory_node n;
+	unsigned servers = 0;
+
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++)
+		servers += directory_node_at(d, i, &n) && directory_node_is_server(&n);
+	return servers;
+}
+
+/* False if the node would lose access to mail that it stores, and may have the last copy of. */
+static bool keeps_held_users(const struct directory *theirs, const struct directory *ours,
+			     const struct directory_node *here)
+{
+	for (size_t i = 0; i < here->record->n; i++) {
+		const struct record_line *line = &here->record->lines[i];
+		const struct record *was = directory_find(ours, DIRECTORY_USERS, line->value);
+		const struct record *is = directory_find(theirs, DIRECTORY_USERS, line->value);
+
+		if (view_equal(line->key, VIEW("grant")) && was &&
+		    !(is && stamp_equal(record_origin(is), record_origin(was)) &&
+		      directory_may_have(theirs, &here->id, line->value)))
+			return false;
+	}
+	return directory_format(theirs) >= directory_format(ours);
+}
+
+bool directory_replaces(const struct directory *theirs, const struct directory *ours, const struct node_id *me,
+			unsigned servers)
 {
 	struct directory_node there, here;
 
-	return directory_node(theirs, me, &there) && directory_node(ours, me, &here) && there.n_grants > 0 &&
-	       there.lane == here.lane && has_seen_all_but(&theirs->seen, &ours->seen, there.record);
+	if (!directory_node(theirs, me, &there) || !directory_node(ours, me, &here) || there.n_grants == 0 ||
+	    there.lane != here.lane)
+		return false;
+	return has_seen_all_but(&theirs->seen, &ours->seen, there.record) ||
+	       (servers > 0 && servers >= count_servers(ours) && keeps_held_users(theirs, ours, &here));
 }

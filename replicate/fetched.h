@@ -12,6 +12,7 @@ struct fetched {
 	bool bodies_later;       /* the disk has no space for mail, but clients need the state (fetch.c, F5) */
 	bool bodies_first;       /* none of its messages is left for later, unless the peer lacks it (fetch_ahead.c, A6) */
 	bool lacks_bodies;       /* it was handed over without some of its messages */
+	unsigned servers;        /* of a directory: how many linked servers had it as their latest when the fetch began */
 	struct objstore *store;
 	struct change *objects; /* its commit and trees, and the small blobs beside them; not its messages */
 	struct fetched_slot {   /* open addressing by id: 1 + index in objects, 0: free */

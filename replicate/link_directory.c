@@ -69,10 +69,23 @@ void link_put_directory(struct link *l)
 	link_put(l, &m);
 }
 
+static unsigned count_servers_at(const struct peers *p, const struct oid *directory)
+{
+	unsigned n = 0;
+
+	for (unsigned slot = 0; slot < PEERS_MAX; slot++) {
+		const struct link *l = p->slots[slot];
+
+		n += l && !l->member.limited && !l->member.thin && oid_equal(&l->directory, directory);
+	}
+	return n;
+}
+
 /* One at a time: the newest that was told meanwhile is looked at when that has come (fetch.c). */
 static void fetch_directory(struct link *l)
 {
 	struct oid ours = { { 0 } };
+	struct fetched *theirs;
 
 	for (const struct fetch *f = l->fetches; f; f = f->next)
 		if (!f->user[0])
@@ -82,7 +95,9 @@ static void fetch_directory(struct link *l)
 	l->directory_ms = peers_now_ms(l->peers);
 	l->directories.asked = l->directories.told;
 	(void)objstore_ref(l->peers->o.store, DIRECTORY_REF, &ours);
-	fetch_begin(l, "", fetched_create(l->peers->o.store, &l->directory, &ours));
+	theirs = fetched_create(l->peers->o.store, &l->directory, &ours);
+	theirs->servers = count_servers_at(l->peers, &l->directory);
+	fetch_begin(l, "", theirs);
 }
 
 void link_fetch_directory(struct link *l)

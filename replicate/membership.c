@@ -530,14 +530,14 @@ static enum fail move_fetched_ref(struct objstore *s, struct change *c, const st
 }
 
 static enum fail join(struct objstore *s, const struct node_id *me, struct directory *ours, struct directory *theirs,
-		      struct directory **next, struct failure *why)
+		      unsigned servers, struct directory **next, struct failure *why)
 {
 	struct change *c = change_create();
 	struct join_report report;
 	struct directory *joined;
 	enum fail f = FAIL_NONE;
 
-	if (directory_replaces(theirs, ours, me))
+	if (directory_replaces(theirs, ours, me, servers))
 		joined = directory_ref(theirs);
 	else
 		f = directory_join(ours, theirs, &joined, c, &report, why);
@@ -634,8 +634,11 @@ enum fail membership_join_directory(struct objstore *s, struct clock *clock, str
 	if (f == FAIL_NONE)
 		f = directory_load_commit(s, &theirs->commit, ours, &d, why);
 	if (f == FAIL_NONE) {
+		/* If ours has changed during the fetch, a server has offered a newer one meanwhile. */
+		const bool is_current = oid_equal(&theirs->held, directory_commit(ours));
+
 		note_other_runs(s, me, ours, d);
-		f = join(s, me, ours, d, next, why);
+		f = join(s, me, ours, d, is_current ? theirs->servers : 0, next, why);
 	}
 	if (f == FAIL_NONE && leave_old_lane(s, clock, node, me, ours, next, why) != FAIL_NONE)
 		log_say(LOG_ERROR, "lane-not-changed", "error", why->text, NULL);

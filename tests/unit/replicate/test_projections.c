@@ -8,7 +8,7 @@
 #define ADA VIEW("ada@example.org")
 #define BOB VIEW("bob@example.org")
 
-enum { SERVER, ADAS_LAPTOP, BOBS_LAPTOP };
+enum { SERVER, ADAS_LAPTOP, BOBS_LAPTOP, SECOND_SERVER };
 
 static struct node_key key_of(unsigned node)
 {
@@ -126,6 +126,38 @@ static void a_laptop_reads_only_its_own_projection(void **state)
 	directory_unref(&d);
 }
 
+static void a_laptop_drops_a_change_that_all_servers_have_lost(void **state)
+{
+	const struct node_id laptop = id_of(ADAS_LAPTOP), server = id_of(SERVER);
+	struct directory *snapshot = cluster(FORMAT_MAX), *lost;
+
+	(void)state;
+	add_node(&snapshot, SECOND_SERVER, VIEW_NONE, FORMAT_MAX);
+	lost = directory_ref(snapshot);
+	add_users(&lost, 1);
+	assert_true(directory_replaces(lost, snapshot, &laptop, 1));
+	assert_false(directory_replaces(snapshot, lost, &laptop, 1)); /* the other server may have the change */
+	assert_true(directory_replaces(snapshot, lost, &laptop, 2));
+	assert_false(directory_replaces(snapshot, lost, &server, 2));
+	directory_unref(&lost);
+	directory_unref(&snapshot);
+}
+
+static void a_laptop_keeps_its_user_whom_the_servers_have_lost(void **state)
+{
+	const struct node_id adas = id_of(ADAS_LAPTOP), bobs = id_of(BOBS_LAPTOP);
+	struct directory *snapshot = cluster(FORMAT_MAX), *lost;
+
+	(void)state;
+	change(&snapshot, (struct directory_op){ .kind = DIRECTORY_USER_REMOVE, .name = ADA });
+	lost = directory_ref(snapshot);
+	add_user(&lost, ADA);
+	assert_false(directory_replaces(snapshot, lost, &adas, 1));
+	assert_true(directory_replaces(snapshot, lost, &bobs, 1));
+	directory_unref(&lost);
+	directory_unref(&snapshot);
+}
+
 static void a_projection_does_not_depend_on_earlier_ones(void **state)
 {
 	struct directory *d = cluster(FORMAT_MAX);
@@ -208,6 +240,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_laptop_reads_only_its_own_projection),
+		cmocka_unit_test(a_laptop_drops_a_change_that_all_servers_have_lost),
+		cmocka_unit_test(a_laptop_keeps_its_user_whom_the_servers_have_lost),
 		cmocka_unit_test(a_projection_does_not_depend_on_earlier_ones),
 		cmocka_unit_test(a_change_costs_the_same_with_more_users),
 		cmocka_unit_test(nothing_is_projected_while_a_server_is_old),
