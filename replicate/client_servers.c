@@ -7,8 +7,9 @@
 
 #include "lib/base/banned.h"
 
-#define PERIOD_S     86400 /* a server announces a user once in this time */
-#define KEPT_PERIODS 7     /* a client may stay logged in for days; ours */
+#define COUNT_READS_MAIL 'l'   /* begins the subject of a FACT_COUNT; a hash of the user's name follows */
+#define PERIOD_S         86400 /* a server announces a user once in this time */
+#define KEPT_PERIODS     7     /* a client may stay logged in for days; ours */
 
 void client_servers_note_login(struct keeper *k, struct facts *facts)
 {

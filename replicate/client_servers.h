@@ -6,8 +6,6 @@
 #include "replicate/gossip.h"
 #include "replicate/keeper.h"
 
-#define COUNT_READS_MAIL 'l' /* begins the subject of such a FACT_COUNT; a hash of the user's name follows */
-
 /* Tells the other servers that the user reads mail here, and learns whether they have said so.  Call it on the keeper's
  * worker, before keeper_catch_up. */
 void client_servers_note_login(struct keeper *k, struct facts *facts);

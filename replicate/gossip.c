@@ -6,7 +6,6 @@
 #include <utlist.h>
 
 #include "lib/age/age.h"
-#include "replicate/client_servers.h"
 #include "replicate/code.h"
 #include "replicate/gossip_report.h"
 
@@ -389,12 +388,14 @@ static bool is_echo(const struct entry *e, const struct node_id *peer, const str
 	return node_id_equal(&e->from, peer) && (is_own_report || e->number >= told->upto[LINK_BEGAN]);
 }
 
-/* True if the fact says that a user reads mail at a server.  Only servers need to know. */
-static bool names_reader(const struct entry *e)
+/* (F3) True if the fact counts what a user does, or says who has written to one.  A hash hides no name that can be
+ * guessed. */
+static bool is_about_user(const struct entry *e)
 {
 	const struct view subject = subject_of(e);
 
-	return kind_of(e) == FACT_COUNT && subject.len > 0 && subject.at[0] == COUNT_READS_MAIL;
+	return kind_of(e) == FACT_SEEN ||
+	       (kind_of(e) == FACT_COUNT && subject.len > 0 && subject.at[0] > COUNT_OF_NETWORK_MAX);
 }
 
 /* Returns the name of another piece of the same report. */
@@ -470,7 +471,7 @@ static bool put_for(const struct facts *f, const struct entry *e, struct facts_p
 		return put_restricted(f, e, &peer.id, room, out);
 	if (CODE_MAX > room)
 		return false;
-	if (!peer.is_limited || !names_reader(e))
+	if (!peer.is_limited || !is_about_user(e))
 		put(out, e);
 	return true;
 }

@@ -262,24 +262,33 @@ static void a_limited_node_gets_of_a_report_only_the_finding_about_its_changes(v
 	facts_destroy(&f);
 }
 
-static void a_limited_node_is_not_told_who_reads_mail_where(void **state)
+static void a_limited_node_is_not_told_what_users_do(void **state)
 {
 	const struct facts_peer laptop = { .id = west, .is_limited = true };
 	struct facts *f = facts_create(), *server = facts_create(), *limited = facts_create();
 	struct facts_told to_server = { { 0 } }, to_laptop = { { 0 } };
-	const struct view reader = VIEW("lhash-ada"), wrong_passwords = VIEW("\1network");
+	const struct view of_users[] = { VIEW("lhash-ada"), VIEW("phash-ada"), VIEW("\4hash-ada") };
+	const struct view of_networks[] = { VIEW("\1network"), VIEW("\2network"), VIEW("\3network") };
+	const struct fact greylisted = { .kind = FACT_SEEN, .subject = VIEW("bob-to-ada"), .until_s = NOW + 100 };
 	struct buf frame;
 
 	(void)state;
-	(void)facts_count(f, &north, reader, 1, NOW + 100, NOW);
-	(void)facts_count(f, &north, wrong_passwords, 1, NOW + 100, NOW);
+	assert_true(facts_note(f, &greylisted, NOW));
+	for (unsigned i = 0; i < 3; i++) {
+		(void)facts_count(f, &north, of_users[i], 1, NOW + 100, NOW);
+		(void)facts_count(f, &north, of_networks[i], 1, NOW + 100, NOW);
+	}
 	buf_init(&frame, FACTS_FRAME_MAX);
 	assert_true(facts_tell(f, laptop, &to_laptop, NOW, &frame));
 	assert_true(facts_take(limited, full(&north), buf_view(&frame), NOW));
-	assert_int_equal(facts_count(limited, &west, reader, 0, 0, NOW), 0);
-	assert_int_equal(facts_count(limited, &west, wrong_passwords, 0, 0, NOW), 1);
 	(void)tell(f, &north, server, &south, &to_server);
-	assert_int_equal(facts_count(server, &south, reader, 0, 0, NOW), 1);
+	assert_false(facts_find(limited, FACT_SEEN, greylisted.subject, NOW, NULL));
+	assert_true(facts_find(server, FACT_SEEN, greylisted.subject, NOW, NULL));
+	for (unsigned i = 0; i < 3; i++) {
+		assert_int_equal(facts_count(limited, &west, of_users[i], 0, 0, NOW), 0);
+		assert_int_equal(facts_count(limited, &west, of_networks[i], 0, 0, NOW), 1);
+		assert_int_equal(facts_count(server, &south, of_users[i], 0, 0, NOW), 1);
+	}
 	buf_finish(&frame);
 	facts_destroy(&f);
 	facts_destroy(&server);
@@ -318,7 +327,7 @@ int main(void)
 		cmocka_unit_test(a_peer_is_told_each_change_once),
 		cmocka_unit_test(who_comes_later_hears_all),
 		cmocka_unit_test(counts_of_all_nodes_add_up),
-		cmocka_unit_test(a_limited_node_is_not_told_who_reads_mail_where),
+		cmocka_unit_test(a_limited_node_is_not_told_what_users_do),
 		cmocka_unit_test(a_limited_node_gets_of_a_report_only_the_finding_about_its_changes),
 		cmocka_unit_test(what_cannot_be_read_is_refused),
 		cmocka_unit_test(a_restarted_node_gets_its_own_facts_back),
