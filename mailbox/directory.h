@@ -63,7 +63,8 @@ const struct oid *directory_commit(const struct directory *d); /* zeros for an e
 
 /* True if a limited node can adopt `theirs` without a merge.  Either it has all changes of `ours` but the node's own, which
  * concern a lane that it records.  Or all servers offer it, so they have lost the other changes in a rollback, and will never
- * get them from a limited node.  `servers` is the number of those that offer it. */
+ * get them from a limited node; it must then keep the node's format and users.  `servers` is the number of those that offer
+ * it, or 0 if that is unknown. */
 bool directory_replaces(const struct directory *theirs, const struct directory *ours, const struct node_id *me,
 			unsigned servers);
 

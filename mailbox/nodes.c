@@ -408,15 +408,17 @@ static bool keeps_held_users(const struct directory *theirs, const struct direct
 {
 	for (size_t i = 0; i < here->record->n; i++) {
 		const struct record_line *line = &here->record->lines[i];
-		const struct record *was = directory_find(ours, DIRECTORY_USERS, line->value);
-		const struct record *is = directory_find(theirs, DIRECTORY_USERS, line->value);
+		const struct record *was, *is;
 
-		if (view_equal(line->key, VIEW("grant")) && was &&
-		    !(is && stamp_equal(record_origin(is), record_origin(was)) &&
-		      directory_may_have(theirs, &here->id, line->value)))
+		if (!view_equal(line->key, VIEW("grant")) ||
+		    !(was = directory_find(ours, DIRECTORY_USERS, line->value)))
+			continue;
+		is = directory_find(theirs, DIRECTORY_USERS, line->value);
+		if (!is || !stamp_equal(record_origin(is), record_origin(was)) ||
+		    !directory_may_have(theirs, &here->id, line->value))
 			return false;
 	}
-	return directory_format(theirs) >= directory_format(ours);
+	return true;
 }
 
 bool directory_replaces(const struct directory *theirs, const struct directory *ours, const struct node_id *me,
@@ -427,6 +429,8 @@ bool directory_replaces(const struct directory *theirs, const struct directory *
 	if (!directory_node(theirs, me, &there) || !directory_node(ours, me, &here) || there.n_grants == 0 ||
 	    there.lane != here.lane)
 		return false;
-	return has_seen_all_but(&theirs->seen, &ours->seen, there.record) ||
-	       (servers > 0 && servers >= count_servers(ours) && keeps_held_users(theirs, ours, &here));
+	if (has_seen_all_but(&theirs->seen, &ours->seen, there.record))
+		return true;
+	return servers > 0 && servers >= count_servers(ours) && directory_format(theirs) >= directory_format(ours) &&
+	       keeps_held_users(theirs, ours, &here);
 }
