@@ -1,8 +1,11 @@
 /* queue/schedule.c - the retry schedule and the choice of the sending node (schedule.h). */
 #include "queue/schedule.h"
 
+#include <assert.h>
+
 #include "lib/base/backoff.h"
 #include "lib/base/clock_trust.h"
+#include "lib/base/limits.h"
 #include "queue/route.h"
 
 #include "lib/base/banned.h"
@@ -130,4 +133,12 @@ enum queue_turn queue_turn(const struct queue_entry *e, const struct queue_clust
 	if (!s->is_first)
 		return TURN_OTHERS;
 	return has_no_owner(e, s) ? TURN_TAKE : turn_after_silence(e, s);
+}
+
+/* A node that seems connected may have given up the link already, and taken the message itself. */
+int64_t queue_takeover_delay_s(const struct queue_entry *e, const struct queue_cluster_view *s)
+{
+	static_assert(QUEUE_STALLED_LINK_S * 1000 > PEER_ANSWER_MS, "a dead link must end first");
+
+	return e->owner.len > 0 && s->has_sender ? QUEUE_STALLED_LINK_S : QUEUE_TAKEOVER_DELAY_S;
 }

@@ -13,6 +13,7 @@
 #define QUEUE_IN_DOUBT_S       (30 * 60)   /* between an unanswered final dot and the next attempt */
 #define QUEUE_TAKEOVER_S       (10 * 60)   /* the default of `takeover` */
 #define QUEUE_TAKEOVER_DELAY_S 5           /* between taking over a message and sending it */
+#define QUEUE_STALLED_LINK_S   20          /* by then, a link that owes an answer has given it or has ended */
 #define QUEUE_START_S          (10 * 60)   /* how long a starting node waits for a peer to synchronize with */
 #define QUEUE_PAUSE_MAX_S      (4 * 3600)  /* exceeds every retry interval */
 #define QUEUE_TRIES_MIN        12u         /* attempts before a message may expire: half a day */
@@ -63,7 +64,7 @@ enum queue_turn {
 	TURN_OTHERS, /* another node is responsible */
 	TURN_OURS,   /* this node sends what is due */
 	/* This node makes itself the owner (queue_put_owner), durably on all connected nodes, and checks again after
-	 * QUEUE_TAKEOVER_DELAY_S. */
+	 * queue_takeover_delay_s. */
 	TURN_TAKE,
 	/* The owner is gone, or no eligible node is reachable.  Meanwhile this node delivers to the local recipients
 	 * (ROUTE_LOCAL) whose mailboxes it holds; mailboxes discard duplicates. */
@@ -74,5 +75,7 @@ enum queue_turn {
 bool queue_may_be_stale(const struct queue_entry *e, const struct queue_cluster_view *s);
 /* Returns this node's responsibility for the message. */
 enum queue_turn queue_turn(const struct queue_entry *e, const struct queue_cluster_view *s);
+/* Returns the time between TURN_TAKE and the first attempt. */
+int64_t queue_takeover_delay_s(const struct queue_entry *e, const struct queue_cluster_view *s);
 
 #endif

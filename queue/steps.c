@@ -8,15 +8,15 @@
 
 #define UNCLAIMED VIEW("not delivered, and postmaster has no mailbox here that takes it: ")
 
-void queue_put_takeover(const struct record *r, const struct queue_entry *e, struct view me, int64_t now,
+void queue_put_takeover(const struct record *r, const struct queue_entry *e, struct view me, int64_t first_at,
 			struct buf *edits)
 {
 	for (unsigned i = 0; i < e->n; i++) {
 		struct queue_recipient next = e->to[i];
 
-		if (next.state != QUEUE_PENDING || next.at > now || view_equal(next.route, ROUTE_LOCAL))
+		if (next.state != QUEUE_PENDING || next.at >= first_at || view_equal(next.route, ROUTE_LOCAL))
 			continue;
-		next.at = now + QUEUE_TAKEOVER_DELAY_S;
+		next.at = first_at;
 		queue_put_state(r, i, &next, edits);
 	}
 	queue_put_owner(r, me, edits); /* last: the edits above expect the old owner */

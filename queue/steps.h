@@ -9,10 +9,10 @@
 #include "lib/base/rng.h"
 #include "queue/entry.h"
 
-/* Makes this node the owner of a message whose owner is gone or unset.  Due recipients are delayed by
- * QUEUE_TAKEOVER_DELAY_S, so that two nodes that take over at once notice before they send.  Local recipients
- * (ROUTE_LOCAL) are not delayed, because mailboxes discard duplicates. */
-void queue_put_takeover(const struct record *r, const struct queue_entry *e, struct view me, int64_t now,
+/* Makes this node the owner of a message whose owner is gone or unset.  No recipient is due before `first_at`, so
+ * that two nodes that take over at once notice before they send.  Local recipients (ROUTE_LOCAL) are not delayed,
+ * because mailboxes discard duplicates. */
+void queue_put_takeover(const struct record *r, const struct queue_entry *e, struct view me, int64_t first_at,
 			struct buf *edits);
 /* Cancels the message for the recipients whose server cannot have it yet. */
 void queue_put_dropped(const struct record *r, const struct queue_entry *e, int64_t now, struct buf *edits);

@@ -5,6 +5,7 @@
 #include "mailbox/users/placement.h"
 #include "queue/outbound/account_io.h"
 #include "queue/outbound/sender_state.h"
+#include "queue/schedule.h"
 #include "queue/steps.h"
 #include "replicate/cluster/pass.h"
 
@@ -55,7 +56,7 @@ static enum fail ask_owner(struct node_host *host, struct view account, const st
 }
 
 enum fail handover_take(const struct sender_node *node, struct view account, const struct record *r,
-			const struct queue_entry *e, int64_t now_s, const char *meaning, struct failure *why)
+			const struct queue_entry *e, int64_t first_at, const char *meaning, struct failure *why)
 {
 	const struct node_hex me = node_hex(identity_id(node->host->identity));
 	struct log_line l;
@@ -63,7 +64,7 @@ enum fail handover_take(const struct sender_node *node, struct view account, con
 	enum fail f;
 
 	buf_init(&edits, RECORD_LEN_MAX);
-	queue_put_takeover(r, e, view_str(me.s), now_s, &edits);
+	queue_put_takeover(r, e, view_str(me.s), first_at, &edits);
 	f = account_io_change_entry(node, account, e->id, buf_view(&edits), why);
 	buf_finish(&edits);
 	if (f != FAIL_NONE)
@@ -82,7 +83,7 @@ enum fail handover_request(const struct sender_node *node, struct view account, 
 
 	if (f != FAIL_NONE)
 		return f;
-	return handover_take(node, account, r, e, clock_unix_s(node->host->clock),
+	return handover_take(node, account, r, e, clock_unix_s(node->host->clock) + QUEUE_TAKEOVER_DELAY_S,
 			     "the sending node no longer holds the account", why);
 }
 

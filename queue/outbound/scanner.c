@@ -77,7 +77,8 @@ static void soonest(int64_t *at, int64_t other)
 static enum fail take_entry(struct looking *l, const struct record *r, const struct queue_entry *e, struct failure *why)
 {
 	const char *meaning = e->owner.len > 0 ? "the sending node is gone" : "the accepting node does not send mail";
-	const enum fail f = handover_take(&l->scanner->env->node, l->user, r, e, l->now_s, meaning, why);
+	const int64_t first_at = l->now_s + queue_takeover_delay_s(e, &l->scanner->view.sight);
+	const enum fail f = handover_take(&l->scanner->env->node, l->user, r, e, first_at, meaning, why);
 
 	return f == FAIL_EXISTS ? FAIL_NONE : f;
 }

@@ -38,6 +38,7 @@ test('a server that has not heard of format 4 keeps drafts for a thin node', sim
 test('mail of a laptop that links late is bounced', sim, args: ['--reused', '9400205', '9400205'], suite: ['sim', 'seeds'], timeout: 300)
 test('a laptop drops a move that the servers have lost', sim, args: ['--placed', '9600054', '9600054'], suite: ['sim', 'seeds'],
   timeout: 300)
+test('a takeover over a stalled link', sim, args: ['--sending', '9710105', '9710105'], suite: ['sim', 'seeds'], timeout: 300)
 test('a late fetch leaves no ref on a former target', sim, args: ['--placed', '3009', '3009'], suite: ['sim', 'seeds'], timeout: 300)
 test('a message that a clone has expunged stays so', sim, args: ['--clones', '3044', '3044'], suite: ['sim', 'seeds'], timeout: 300)
 test('placed accounts', sim, args: ['--placed', '1', all_seeds ? '25' : '6'], suite: ['sim', 'seeds'], timeout: 1200, priority: 1)

@@ -318,12 +318,13 @@ static void run_attempts(struct post *p)
 
 static void take_over(struct post *p, unsigned node, const struct record *r, const struct queue_entry *e)
 {
+	const int64_t first_at = now_s(p, node) + queue_takeover_delay_s(e, &p->senders[node].view->sight);
 	struct node_hex me = node_hex(&p->sim->nodes[node].id);
 	struct op *op = op_create(OP_RECORD);
 	struct buf edits;
 
 	buf_init(&edits, RECORD_LEN_MAX);
-	queue_put_takeover(r, e, view_str(me.s), now_s(p, node), &edits);
+	queue_put_takeover(r, e, view_str(me.s), first_at, &edits);
 	op->name = arena_copy(&op->arena, r->name);
 	op->target = arena_copy(&op->arena, view_str(queue_table_of(r->name).s));
 	op->edits = arena_copy(&op->arena, buf_view(&edits));

@@ -165,6 +165,19 @@ static void a_message_belongs_to_its_owner(void **state)
 	assert_int_equal(queue_turn(&ours, &s), TURN_OTHERS);
 }
 
+static void a_takeover_outlasts_a_stalled_link_with_another_sender(void **state)
+{
+	const struct queue_entry unowned = { .created = NOW }, owned = { .owner = VIEW("0f3a00000000000f") };
+	struct queue_cluster_view s = healthy();
+
+	(void)state;
+	s.has_sender = true;
+	assert_int_equal(queue_takeover_delay_s(&owned, &s), 20);
+	assert_int_equal(queue_takeover_delay_s(&unowned, &s), 5);
+	s.has_sender = false;
+	assert_int_equal(queue_takeover_delay_s(&owned, &s), 5);
+}
+
 static void the_first_node_takes_what_nobody_has(void **state)
 {
 	struct queue_entry e = { .created = NOW };
@@ -313,6 +326,7 @@ int main(void)
 		cmocka_unit_test(what_waits_longer_than_any_pause_is_due),
 		cmocka_unit_test(only_what_can_go_on_is_due),
 		cmocka_unit_test(a_message_belongs_to_its_owner),
+		cmocka_unit_test(a_takeover_outlasts_a_stalled_link_with_another_sender),
 		cmocka_unit_test(the_first_node_takes_what_nobody_has),
 		cmocka_unit_test(an_owner_that_is_silent_for_long_loses_it),
 		cmocka_unit_test(mail_of_a_node_that_has_left_is_nobodys),

@@ -84,7 +84,7 @@ static void only_what_leaves_waits_after_it_was_taken(void **state)
 	buf_init(&edits, 4096);
 	buf_init(&expected, 100);
 	assert_true(queue_entry_read(r, &arena, &e));
-	queue_put_takeover(r, &e, VIEW("0f3a000000000001"), NOW, &edits);
+	queue_put_takeover(r, &e, VIEW("0f3a000000000001"), NOW + QUEUE_TAKEOVER_DELAY_S, &edits);
 	buf_printf(&expected, "+each-at-0 waits %d 0 - -\n", NOW + QUEUE_TAKEOVER_DELAY_S);
 	assert_int_not_equal(view_search(buf_view(&edits), 0, buf_view(&expected)), SIZE_MAX);
 	assert_int_equal(view_search(buf_view(&edits), 0, VIEW("each-at-1")), SIZE_MAX);
