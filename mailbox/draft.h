@@ -3,6 +3,7 @@
 #define MAILBOX_DRAFT_H
 
 #include "mailbox/op.h"
+#include "mailbox/refused.h"
 #include "mailbox/state.h"
 
 #define DRAFT_TOUCHED_MAX 80u /* a rename of INBOX and MAILBOX_DEPTH_MAX parents made */
@@ -161,6 +162,8 @@ FAIL_CHECK enum fail draft_create(struct draft *d, struct view name, enum specia
 FAIL_CHECK enum fail draft_create_collection(struct draft *d, struct view name, struct mailbox **out, struct failure *why);
 /* Removes a mailbox or a collection. */
 FAIL_CHECK enum fail draft_delete(struct draft *d, struct mailbox *m, struct failure *why);
+/* As home_next_uidvalidity, and above those that were refused. */
+uint32_t draft_next_uidvalidity(struct draft *d, int64_t time);
 /* As draft_create, in the place of a mailbox that has the name and never had a message.  `uidvalidity` 0: the next. */
 FAIL_CHECK enum fail draft_create_anew(struct draft *d, struct view name, uint32_t uidvalidity, struct mailbox **out,
 				       struct failure *why);

@@ -49,6 +49,7 @@ void op_keep_asked(struct op *op, const struct op_result *result)
 {
 	lane_set_unref(&op->reachable);
 	op->reachable = result->asks ? lane_set_create(&result->asked, 1) : NULL;
+	op->run.refused = NULL;
 	if (!result->used_run)
 		op->run = (struct run_start){ 0 };
 }
@@ -322,6 +323,7 @@ static void draft_begin(struct draft *d, struct home *h, const struct op *op, st
 	d->format = home_format(h);
 	d->keeps = op->on && d->format >= 2;
 	*result = (struct op_result){ .changed = true, .modseq = modseq_of(d->stamp), .used_run = used_run };
+	result->skips_refused = op->run.refused && op->run.refused->clock > h->clock;
 	arena_init(&result->arena);
 }
 

@@ -231,6 +231,7 @@ struct op_result {
 	uint32_t asked;
 	bool has_followed;            /* op->view made a difference; `from` and `modified` have its UIDs */
 	bool used_run;                /* op->run made a difference */
+	bool skips_refused;           /* so did op->run.refused, so no other node can repeat the op */
 	struct uid_range *modified;   /* FLAGS with if_unchanged: UIDs that were left alone */
 	unsigned n_modified;
 	uint64_t modseq;              /* of the new state */

@@ -80,7 +80,7 @@ static enum fail begin_new(struct draft *d, struct mailbox **out, struct failure
 	if (f == FAIL_NONE)
 		f = draft_create_anew(d, d->op->name, uidvalidity, out, why);
 	if (f == FAIL_NONE && uidvalidity == 0 && (*out)->info.uidvalidity == d->op->old.uidvalidity) /* (I2) */
-		(*out)->info.uidvalidity = home_next_uidvalidity(d->next, d->op->time, d->stamp);
+		(*out)->info.uidvalidity = draft_next_uidvalidity(d, d->op->time);
 	return f;
 }
 

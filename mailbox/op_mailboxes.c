@@ -59,6 +59,17 @@ uint32_t home_next_uidvalidity(struct home *h, int64_t time, struct stamp by)
 	return next;
 }
 
+uint32_t draft_next_uidvalidity(struct draft *d, int64_t time)
+{
+	const struct refused *refused = d->op->run.refused;
+
+	if (refused && refused->uidvalidity > d->next->uidvalidity) {
+		d->next->uidvalidity = refused->uidvalidity;
+		d->result->skips_refused = true;
+	}
+	return home_next_uidvalidity(d->next, time, d->stamp);
+}
+
 /* The nearest mailbox above that was there before the op; NULL: there is none, or nothing is shared.  Programs that do not
  * know of grants do not know format 3, either: with them, all would not come to one state. */
 static enum fail find_above(struct draft *d, struct view name, struct mailbox **out, struct failure *why)
@@ -85,7 +96,7 @@ static enum fail create_one(struct draft *d, struct view name, enum special_use 
 		return fail_with(why, FAIL_REFUSED, "a user can have at most %u mailboxes", MAILBOXES_MAX);
 	d->result->used_run |= d->uid_floor > 0;
 	if (uidvalidity == 0)
-		uidvalidity = home_next_uidvalidity(d->next, run_floor_uidvalidity(d->uid_floor, d->op->time), d->stamp);
+		uidvalidity = draft_next_uidvalidity(d, run_floor_uidvalidity(d->uid_floor, d->op->time));
 	if (is_imported && d->format >= FORMAT_RUNS)
 		mailbox_id_mark_imported(&id);
 	m = mailbox_create(name, &id, uidvalidity, d->stamp);

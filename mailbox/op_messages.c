@@ -161,8 +161,11 @@ static enum fail give_uid(struct draft *d, struct mailbox *m, struct message *ms
 {
 	const uint32_t floor = d->shared ? run_floor_in_lane(d->uid_floor, d->op->lane) : d->uid_floor;
 	const uint32_t least = m->info.uidnext > floor ? m->info.uidnext : floor;
-	uint64_t uid = d->shared ? lane_next_uid(d->op->lane, least) : least;
+	const uint32_t refused = refused_uid(d->op->run.refused, &m->info.id);
+	const uint32_t from = refused >= least ? refused + 1 : least;
+	uint64_t uid = d->shared ? lane_next_uid(d->op->lane, from) : from;
 
+	d->result->skips_refused |= from > least;
 	d->result->used_run |= least > m->info.uidnext;
 	if (uid > UID_LAST)
 		return fail_with(why, FAIL_REFUSED, "mailbox %.*s has no UIDs left", VIEW_FMT(m->info.name));

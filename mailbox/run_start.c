@@ -1,4 +1,5 @@
 /* mailbox/run_start.c - the floor of a run, and the stamp of an account's next change (run_start.h). */
+#include "mailbox/refused.h"
 #include "mailbox/state.h"
 #include "mailbox/system_account.h"
 #include "objstore/run.h"
@@ -90,8 +91,9 @@ struct run_start run_start_in(struct objstore *s, const struct home *h, const st
 
 bool home_advance(struct home *h, uint32_t lane, const struct run_start *run)
 {
-	const bool is_raised = run->floor > h->clock + 1, begins = run->id && !runs_is_open(h->runs, lane, run->id);
-	const struct stamp stamp = { is_raised ? run->floor : h->clock + 1, lane };
+	const uint64_t least = run->refused && run->refused->clock >= run->floor ? run->refused->clock + 1 : run->floor;
+	const bool is_raised = least > h->clock + 1, begins = run->id && !runs_is_open(h->runs, lane, run->id);
+	const struct stamp stamp = { is_raised ? least : h->clock + 1, lane };
 	bool shortens;
 
 	if (begins)

@@ -13,6 +13,7 @@ struct directory;
 struct home;
 struct home_beginning;
 struct objstore;
+struct refused;
 
 #define RUN_FLOOR_MAX 2080000000u /* ours: reached after 33 years, and 67 million below 2^31 */
 
@@ -22,6 +23,8 @@ struct run_start {
 	uint32_t floor; /* the least UID and clock of the change */
 	uint32_t born;  /* when the account began, in seconds since 1970; 0: not known */
 	bool shortens;  /* all nodes with the account are in step, so the change may shorten its list (runs.h, U5) */
+	/* What the change skips (refused.h); lent, and NULL if there is nothing.  No peer learns of it. */
+	const struct refused *refused;
 };
 
 /* Returns the floor of a run that began `age_ms` after the account. */

@@ -384,8 +384,10 @@ static void commit_taken(struct objstore *s, struct change *taken)
 		note_trouble(s, &why);
 		if (result != FAIL_FULL) /* an image of the disk may have the batch, whose stamps and UIDs would be given again */
 			run_state_begin_anew(s);
-		for (struct change *c = taken; c; c = c->next)
+		for (struct change *c = taken; c; c = c->next) {
 			c->only_with_mail |= result == FAIL_FULL && m.listed && !brings_mail(c);
+			c->may_be_on_disk = result != FAIL_FULL && c->result == FAIL_NONE;
+		}
 		fail_all(s, taken, &why);
 	} else if (m.changes) {
 		publish(s, &m);

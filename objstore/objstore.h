@@ -190,7 +190,8 @@ struct change {
 	bool frees;                       /* messages are deleted: their octets are collected within minutes */
 	uint64_t freed_bytes;             /* … or within a day, if this estimate is given and is a small part of the store */
 	enum fail result;                 /* FAIL_NONE: durable.  FAIL_CONFLICT: the ref was not at `old`.  */
-	struct failure why;               /* FAIL_FULL, FAIL_LATER: disk trouble; nothing of it was written. */
+	struct failure why;               /* FAIL_FULL, FAIL_LATER: disk trouble; nothing of it counts. */
+	bool may_be_on_disk;              /* FAIL_LATER: its write has failed, but a snapshot of the disk may have it */
 	bool only_with_mail;              /* FAIL_FULL: there is no room for mail, but there may be for this alone */
 };
 

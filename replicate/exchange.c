@@ -374,6 +374,7 @@ void exchange_worker_finish(struct exchange_worker *w)
 {
 	lane_set_unref(&w->env->used);
 	lane_set_unref(&w->env->reachable);
+	keeper_forget_refused(w->env);
 	for (unsigned slot = 0; slot < PEERS_MAX; slot++) {
 		lane_set_unref(&w->peers[slot].reach);
 		backlog_clear(&w->backlogs[slot]);

@@ -272,6 +272,8 @@ static void land_oldest(struct keeper *k)
 	}
 	if (p->class != FAIL_NONE && p->change)
 		k->falling = true;
+	if (p->change && p->change->may_be_on_disk)
+		keeper_note_refused(k, p->after);
 	if (p->class != FAIL_NONE && p->theirs) {
 		keeper_note_missed(k, p->slot);
 		keeper_note_lacking(k, p->slot, home_commit(p->theirs));
@@ -380,7 +382,7 @@ static void note_step(struct keeper *k, struct flight *p)
 {
 	op_keep_asked(p->op, &p->result);
 	if (p->op->kind == OP_IMPORT || p->op->kind == OP_STORE || p->op->kind == OP_REPLACE || p->op->n_pieces ||
-	    p->op->steps)
+	    p->op->steps || p->result.skips_refused)
 		replica_jumped(k->replica, p->after); /* the wire format has no such op */
 	else
 		replica_step(k->replica, p->after, p->op);
@@ -395,8 +397,11 @@ struct run_start keeper_run(struct keeper *k, const struct home *h)
 {
 	struct keeper_env *env = k->env;
 	struct home_beginning user = { 0 };
+	struct run_start start =
+		run_start_of(env->store, h, env->format, env->user(env, view_str(k->user), &user) ? &user : NULL, env->lane);
 
-	return run_start_of(env->store, h, env->format, env->user(env, view_str(k->user), &user) ? &user : NULL, env->lane);
+	start.refused = start.id ? keeper_refused(k) : NULL;
+	return start;
 }
 
 static bool keeps_deleted(const struct keeper *k)

@@ -140,6 +140,7 @@ struct keeper_env {
 	const struct threader_host *threading; /* NULL: all messages keep their computed thread ids */
 	unsigned n_fetching;    /* keepers for which a fetch is under way */
 	struct keeper *ticking; /* those that have a deadline */
+	struct keeper_refused *refused; /* by user; see keeper_forget_refused */
 	struct keeper_asked {
 		struct oid id;
 		bool open;     /* it is being asked for */
@@ -158,6 +159,8 @@ struct keeper *keeper_create(struct keeper_env *env, struct view user);
 /* Only when keeper_is_idle.  Where links stay, keeper_tell_rest comes before it: nobody else tells peers what they lack yet. */
 void keeper_destroy(struct keeper **k);
 void keeper_tell_rest(struct keeper *k);
+/* Frees env->refused.  No keeper may apply an op afterwards. */
+void keeper_forget_refused(struct keeper_env *env);
 bool keeper_is_idle(const struct keeper *k);
 /* Lets go of all states before the newest, which are kept for peers, so that what only they name can be erased.  Nothing
  * happens unless keeper_is_idle. */

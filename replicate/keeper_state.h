@@ -241,6 +241,11 @@ void keeper_forget_copies(struct keeper *k, unsigned slot);
 void keeper_drop_state(struct keeper *k);
 void keeper_begin_replica(struct keeper *k);
 
+/* keeper_refused.c: notes the state of a change whose write has failed. */
+void keeper_note_refused(struct keeper *k, const struct home *after);
+/* Returns NULL if the account has had no such change. */
+const struct refused *keeper_refused(const struct keeper *k);
+
 /* keeper_placement.c */
 /* True if the account is not placed on this node.  Its changes still go to the holders, but theirs do not come here. */
 bool keeper_is_stray(const struct keeper *k);

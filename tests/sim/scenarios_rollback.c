@@ -169,6 +169,29 @@ static void a_refused_change_in_the_image_hides_no_mail(struct sim *sim)
 	play_expect(sim, A, "INBOX", "1 old, ^ since");
 }
 
+/* The floor does not rise between the refusal and the next message.  The checks of P1 decide. */
+static void a_refused_message_in_the_image_shares_no_uid(struct sim *sim)
+{
+	struct op *op;
+
+	play_append(sim, NORTH, A, "INBOX", "old");
+	sim_settle(sim);
+	for (unsigned i = 0; i < 20; i++) {
+		sim_disk_fails(sim, NORTH, 2);
+		do {
+			op = play_op(OP_APPEND, "INBOX", "");
+			op_add_message(op, blob_create(VIEW("refused")), 1732287159, 0, NULL, 0);
+		} while (play_try(sim, NORTH, A, op) == FAIL_NONE);
+		sim_disk_fails(sim, NORTH, 0);
+		sim_image(sim, NORTH);
+		play_append(sim, NORTH, A, "INBOX", "since");
+		sim_settle(sim);
+		if (!sim_restore_unseen(sim, NORTH))
+			sim_broken(sim, "north is not rolled back");
+		sim_settle(sim);
+	}
+}
+
 static void change_in_new_run(struct sim *sim, unsigned i)
 {
 	objstore_continue_run(sim->nodes[NORTH].store);
@@ -203,6 +226,7 @@ const struct scenario rollback_scenarios[] = {
 	{ "a_lost_branch_is_recognised_after_many_runs_apart", a_lost_branch_is_recognised_after_many_runs_apart, 2,
 	  1 },
 	{ "a_refused_change_in_the_image_hides_no_mail", a_refused_change_in_the_image_hides_no_mail, 2, 1 },
+	{ "a_refused_message_in_the_image_shares_no_uid", a_refused_message_in_the_image_shares_no_uid, 2, 1 },
 	{ "a_snapshot_with_memory_loses_no_mail_once_its_link_has_broken",
 	  a_snapshot_with_memory_loses_no_mail_once_its_link_has_broken, 2, 1 },
 	{ "a_snapshot_with_memory_keeps_what_it_has_queued_and_not_sent",

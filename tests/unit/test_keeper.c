@@ -108,6 +108,7 @@ static int teardown(void **state)
 	sync_fails = false;
 	settle(t);
 	keeper_destroy(&t->keeper);
+	keeper_forget_refused(&t->env);
 	jobs_destroy(&t->jobs);
 	runq_finish(&t->loop);
 	objstore_close(&t->store);
@@ -257,6 +258,46 @@ static void what_was_built_on_a_failed_change_fails_with_it(void **state)
 	settle(t);
 	assert_int_equal(after->uid, 2);
 	assert_int_equal(messages(t), 2);
+}
+
+static uint32_t uidvalidity_of(struct keep_test *t, const char *name)
+{
+	struct source s;
+	struct mailbox *m;
+
+	source_blocking(&s, t->store);
+	assert_int_equal(home_find(keeper_home(t->keeper), &s, view_str(name), &m, NULL), FAIL_NONE);
+	return mailbox_info(m)->uidvalidity;
+}
+
+/* A snapshot of the disk may have the refused changes. */
+static void the_numbers_of_a_failed_write_are_not_given_again(void **state)
+{
+	struct keep_test *t = *state;
+	struct answer *first, *refused, *after;
+	uint64_t clock;
+
+	t->env.format = FORMAT_RUNS;
+	open_keeper(t);
+	first = deliver(t);
+	create(t, "Home");
+	settle(t);
+	clock = home_clock(keeper_home(t->keeper));
+	sync_fails = true;
+	create(t, "Work");
+	refused = deliver(t);
+	settle(t);
+	assert_int_equal(refused->class, FAIL_LATER);
+	sync_fails = false;
+	keeper_destroy(&t->keeper);
+	open_keeper(t);
+	create(t, "Work");
+	settle(t);
+	assert_int_equal(home_clock(keeper_home(t->keeper)), clock + 3);
+	assert_int_equal(uidvalidity_of(t, "Work"), uidvalidity_of(t, "Home") + 2 * LANES);
+	after = deliver(t);
+	settle(t);
+	assert_int_equal(after->uid, first->uid + 2);
 }
 
 static struct answer *subscribe(struct keep_test *t, const char *name)
@@ -618,6 +659,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(an_answer_waits_for_the_disk_and_so_does_what_is_shown, setup, teardown),
 		cmocka_unit_test_setup_teardown(refusals_and_ops_without_effect_wait_for_those_before_them, setup, teardown),
 		cmocka_unit_test_setup_teardown(what_was_built_on_a_failed_change_fails_with_it, setup, teardown),
+		cmocka_unit_test_setup_teardown(the_numbers_of_a_failed_write_are_not_given_again, setup, teardown),
 		cmocka_unit_test_setup_teardown(an_op_without_effect_fails_with_the_change_that_it_relied_on, setup, teardown),
 		cmocka_unit_test_setup_teardown(without_room_for_mail_all_else_goes_on, setup, teardown),
 		cmocka_unit_test_setup_teardown(without_room_for_mail_an_op_without_effect_is_applied_again, setup, teardown),
