@@ -158,6 +158,19 @@ static void a_laptop_keeps_its_user_whom_the_servers_have_lost(void **state)
 	directory_unref(&snapshot);
 }
 
+static void a_laptop_keeps_a_format_that_the_servers_have_lost(void **state)
+{
+	const struct node_id laptop = id_of(ADAS_LAPTOP);
+	struct directory *snapshot = cluster(FORMAT_MAX - 1), *lost = directory_ref(snapshot);
+
+	(void)state;
+	change(&lost, (struct directory_op){ .kind = DIRECTORY_NODE_SPEAKS, .id = id_of(SERVER) });
+	assert_int_equal(directory_format(lost), FORMAT_MAX);
+	assert_false(directory_replaces(snapshot, lost, &laptop, 1));
+	directory_unref(&lost);
+	directory_unref(&snapshot);
+}
+
 static void a_projection_does_not_depend_on_earlier_ones(void **state)
 {
 	struct directory *d = cluster(FORMAT_MAX);
@@ -242,6 +255,7 @@ int main(void)
 		cmocka_unit_test(a_laptop_reads_only_its_own_projection),
 		cmocka_unit_test(a_laptop_drops_a_change_that_all_servers_have_lost),
 		cmocka_unit_test(a_laptop_keeps_its_user_whom_the_servers_have_lost),
+		cmocka_unit_test(a_laptop_keeps_a_format_that_the_servers_have_lost),
 		cmocka_unit_test(a_projection_does_not_depend_on_earlier_ones),
 		cmocka_unit_test(a_change_costs_the_same_with_more_users),
 		cmocka_unit_test(nothing_is_projected_while_a_server_is_old),
