@@ -112,6 +112,20 @@ const struct change_object *fetched_find(const struct fetched *f, const struct o
 	return s && s->index ? &f->objects->objects[s->index - 1] : NULL;
 }
 
+void fetched_drop_commits(struct fetched *f, const struct oid *kept)
+{
+	struct change *c = f->objects;
+	size_t n = 0;
+
+	for (size_t i = 0; i < c->n_objects; i++)
+		if (c->objects[i].type != OBJECT_COMMIT || oid_equal(&c->objects[i].id, kept))
+			c->objects[n++] = c->objects[i];
+	c->n_objects = n;
+	for (f->n_slots = 1; f->n_slots < n;) /* a merge has added objects without slots */
+		f->n_slots *= 2;
+	grow(f);
+}
+
 /* Ahead. ------------------------------------------------------------------------------------------------------------- */
 
 /* True for a tree that names no tree, other than trees of pieces that are stored, or will be with it. */

@@ -39,6 +39,9 @@ void fetched_add(struct fetched *f, enum object_type type, const struct oid *id,
 /* NULL: not there. */
 const struct change_object *fetched_find(const struct fetched *f, const struct oid *id);
 
+/* Removes all commits but `kept` from `objects`. */
+void fetched_drop_commits(struct fetched *f, const struct oid *kept);
+
 /* Moves the leaves and the trees of pieces over to `to`, and a tree that lists them behind them: its id.  What is in it stays in the store
  * for as long as `f` lives. */
 struct oid fetched_put_ahead(struct fetched *f, struct change *to);

@@ -27,6 +27,9 @@ static void launch(struct taking *t, struct home *after, bool is_amended)
 		change_rely_on(p->change, &p->made_from.at[i], PIN_MERGE);
 	t->made_from = (struct step_bases){ 0 };
 	p->fetched = t->fetched;
+	/* A later commit of the peer may name a state with unproven bodies as its parent.  History must end there. */
+	if (t->fetched && t->fetched->unproven.n > 0)
+		fetched_drop_commits(t->fetched, home_commit(after));
 	if (t->fetched) {
 		fetched_rely_on_pins(t->fetched);
 		k->fetched_flying = t->fetched;

@@ -165,6 +165,22 @@ static void a_guessed_body_is_as_unproven_as_an_absent_one(void **state)
 	assert_false(side_is_partial(north(w), ANNA));
 }
 
+static void an_amended_state_keeps_its_trees_without_its_commit(void **state)
+{
+	struct world *w = *state;
+	struct fetched *f = (struct fetched *)offer(w, delivery(OWN, NULL));
+	const size_t n = f->objects->n_objects;
+	const struct oid amendment = change_add(f->objects, OBJECT_COMMIT, VIEW("amendment"));
+
+	assert_non_null(fetched_find(f, &f->commit));
+	fetched_drop_commits(f, &amendment);
+	assert_null(fetched_find(f, &f->commit));
+	assert_non_null(fetched_find(f, &amendment));
+	assert_int_equal(f->objects->n_objects, n);
+	for (size_t i = 0; i < n; i++)
+		assert_ptr_equal(fetched_find(f, &f->objects->objects[i].id), &f->objects->objects[i]);
+}
+
 static void a_body_that_it_sends_is_proven(void **state)
 {
 	struct world *w = *state;
@@ -301,6 +317,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		CLAIM(another_users_objects_do_not_exist_for_it),
 		CLAIM(a_guessed_body_is_as_unproven_as_an_absent_one),
+		CLAIM(an_amended_state_keeps_its_trees_without_its_commit),
 		CLAIM(a_body_that_it_sends_is_proven),
 		CLAIM(a_reached_piece_that_is_gone_is_fetched_again),
 		CLAIM(a_false_message_id_is_refused),
