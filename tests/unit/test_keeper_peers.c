@@ -171,6 +171,7 @@ static int teardown(void **state)
 	keeper_link_down(t->keeper, SLOT);
 	settle(t);
 	keeper_destroy(&t->keeper);
+	keeper_forget_refused(&t->env);
 	lane_set_unref(&t->env.reachable);
 	home_unref(&t->common);
 	jobs_destroy(&t->jobs);
@@ -787,6 +788,7 @@ static bool offer_with_lost_body(struct lie_test *t, int64_t after_ms)
 	oid_set_init(&t->owed->unproven, 0);
 	(void)oid_set_add(&t->owed->unproven, &body, NULL);
 	bring(t, t->keeper, c);
+	assert_false(objstore_has(t->files->store, home_commit(after))); /* or a later merge would make it history */
 	home_unref(&after);
 	op_unref(&op);
 	change_destroy(&c);
