@@ -14,7 +14,6 @@ import re
 import threading
 
 SUBJECT = re.compile(rb"^Subject: (letter \d+)\r\n", re.MULTILINE)
-LOSS_NOTICE = re.compile(rb"From: Mail system <[^>]+>\r\nTo: <([^>]+)>\r\nSubject: Mail could not be recovered\r\n")
 TRACE_MAX = 4096  # bytes of header fields that a node may put in front of a message
 
 
@@ -81,7 +80,6 @@ class Ledger:
         self.letters = {}   # {subject: Letter}
         self.former = set()  # Letters of users that were removed with their mail
         self.named = {}     # {(user, mailbox, UIDVALIDITY, UID): {"size" or "letter": (value, the node that showed it)}}
-        self.bereaved = set()  # users with a letter that no disk is promised to hold since one was lost
         self.acknowledged = self.late = self.excused = 0
 
     def new_letter(self, user, size, seed):
@@ -114,8 +112,6 @@ class Ledger:
                 self.excused += was_due and not letter.is_due()
             if letter.deletion and letter not in kept[1]:
                 letter.deletion.lose(node)
-            if not (letter.copies and letter.copies.remain()):
-                self.bereaved.add(letter.user)
 
     def remove_user(self, user):
         for letter in self.letters.values():
@@ -138,10 +134,7 @@ class Ledger:
         return self.named.get(place, {}).get("letter", (None,))[0]
 
     def note_text(self, node, place, text):
-        """Checks a message that the node has returned, byte for byte.  A notice of lost mail excuses no letter."""
-        notice = LOSS_NOTICE.match(text)
-        if notice and notice[1].decode() == place[0] and place[0] in self.bereaved:
-            return
+        """Checks a message that the node has returned, byte for byte."""
         subject = SUBJECT.search(text, 0, 2 * TRACE_MAX)
         letter = subject and self.letters.get(subject[1].decode())
         if not letter or letter.user != place[0]:
