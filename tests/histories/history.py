@@ -297,7 +297,7 @@ class History:
         return not self.nodes.is_in_step() and f"not in step: {[member.links() for member in self.nodes.members]}"
 
     def delete_unreadable(self, member):
-        """Deletes entries whose bytes went with a disk, as the manual says.  Call it when no due letter is unread."""
+        """Deletes entries whose bytes went with a disk, as the manual says, and their notices.  No due letter is unread."""
         places, _ = self.survey(member, lambda place: not self.ledger.letter_at(place))
         for place in places:
             if not self.ledger.letter_at(place):

@@ -51,6 +51,7 @@ class Clients:
         """Returns once the node has acknowledged the letter."""
         text = letter.text()
         letter.attempts += 1
+        letter.sent_to.add(member.name)
         letter.story.append(f"sent to {member.name}")
         if way == "imap":
             with session(member, letter.user) as client:

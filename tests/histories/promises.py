@@ -2,7 +2,8 @@
 
 An acknowledged message may be missing for one reason only: every disk that was promised to hold it has been destroyed or
 rolled back.  An acknowledgement promises the disk of that node and of one other.  It promises the first alone if it was
-logged as late or alone, or if that node is the only server.
+logged as late or alone, or if that node is the only server.  The product's notice of lost mail may list only
+such messages.
 """
 
 import base64
@@ -14,6 +15,9 @@ import re
 import threading
 
 SUBJECT = re.compile(rb"^Subject: (letter \d+)\r\n", re.MULTILINE)
+LOSS_NOTICE = re.compile(rb"From: Mail system <[^>]+>\r\nTo: <([^>]+)>\r\nSubject: Mail could not be recovered\r\n"
+                         rb".*?\r\n\r\n(\d+) messages? \w+ removed", re.DOTALL)
+LISTED_SIZE = re.compile(rb"^  received [^,]+, ([\d.]+) (KiB|MiB), in ", re.MULTILINE)
 TRACE_MAX = 4096  # bytes of header fields that a node may put in front of a message
 
 
@@ -46,6 +50,7 @@ class Letter:
         self.length, self.digest = 0, b""
         self.story = []        # what happened to it, for the report of a failure
         self.attempts = 0
+        self.sent_to = set()   # names of nodes
         self.copies = None     # Copies, once it was acknowledged or all nodes have shown it
         self.is_moved = False  # a client has begun to move it; that outlives a deletion elsewhere in the old mailbox
         self.is_deleted = False  # a client has begun to delete it
@@ -69,9 +74,22 @@ class Letter:
         self.length, self.digest = len(text), hashlib.sha256(text).digest()
         return text
 
+    def has_copies(self):
+        return self.copies is not None and self.copies.remain()
+
     def is_due(self):
         """True if every node must show it."""
-        return self.copies is not None and self.copies.remain() and not self.is_deleted
+        return self.has_copies() and not self.is_deleted
+
+
+def listed_sizes(notice):
+    """Returns the least and the greatest size that each line of a notice can stand for, in ascending order."""
+    sizes = []
+    for number, unit in LISTED_SIZE.findall(notice):
+        value, factor = float(number), 1 << (10 if unit == b"KiB" else 20)
+        rounding = 0.05 if value < 10 else 0.5
+        sizes.append(((value - rounding) * factor, (value + rounding) * factor))
+    return sorted(sizes)
 
 
 class Ledger:
@@ -80,6 +98,7 @@ class Ledger:
         self.letters = {}   # {subject: Letter}
         self.former = set()  # Letters of users that were removed with their mail
         self.named = {}     # {(user, mailbox, UIDVALIDITY, UID): {"size" or "letter": (value, the node that showed it)}}
+        self.lost = {}      # {Letter: its attempts when the last disk that may have held it alone was lost}
         self.acknowledged = self.late = self.excused = 0
 
     def new_letter(self, user, size, seed):
@@ -106,12 +125,15 @@ class Ledger:
     def lose(self, node, kept=((), ())):
         """The node's disk is destroyed, or replaced by an image that holds `kept`."""
         for letter in self.letters.values():
+            was_there = letter.has_copies() if letter.copies else node in letter.sent_to
             if letter.copies and letter not in kept[0]:
                 was_due = letter.is_due()
                 letter.copies.lose(node)
                 self.excused += was_due and not letter.is_due()
             if letter.deletion and letter not in kept[1]:
                 letter.deletion.lose(node)
+            if was_there and not letter.has_copies() and letter not in self.former:
+                self.lost[letter] = letter.attempts
 
     def remove_user(self, user):
         for letter in self.letters.values():
@@ -133,8 +155,19 @@ class Ledger:
     def letter_at(self, place):
         return self.named.get(place, {}).get("letter", (None,))[0]
 
+    def check_notice(self, node, user, count, text):
+        """Each message that the notice counts must have the size of another attempt of a lost letter of that user."""
+        lengths = sorted(letter.length for letter, times in self.lost.items() if letter.user == user for _ in range(times))
+        sizes, unused = listed_sizes(text), iter(lengths)
+        is_matched = all(any(least - TRACE_MAX <= length <= most for length in unused) for least, most in sizes)
+        if not 0 < count == len(sizes) or not is_matched:
+            raise Broken(f"{node} reports the loss of mail that had a copy; only {lengths} bytes had none: {text[:3000]!r}")
+
     def note_text(self, node, place, text):
         """Checks a message that the node has returned, byte for byte."""
+        if (notice := LOSS_NOTICE.match(text)) and notice[1].decode() == place[0]:
+            self.check_notice(node, place[0], int(notice[2]), text)
+            return
         subject = SUBJECT.search(text, 0, 2 * TRACE_MAX)
         letter = subject and self.letters.get(subject[1].decode())
         if not letter or letter.user != place[0]:

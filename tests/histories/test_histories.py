@@ -3,6 +3,7 @@
 import unittest
 
 import history
+from promises import Broken, Ledger
 
 LARGEST = 10 * history.MB  # beyond what one step between nodes carries
 
@@ -20,3 +21,29 @@ class Histories(unittest.TestCase):
 
     def test_three_nodes_outlive_a_partition_a_reused_address_and_a_drain(self):
         self.keeps_its_promises(3, 3, "partition meet reuse drain")
+
+
+class LossNotices(unittest.TestCase):
+    """The verdict on the product's notice.  North is rolled back, and had the only copy of one letter of 50 kB."""
+
+    def setUp(self):
+        self.ledger = Ledger()
+        for size, has_second_copy in ((50_000, False), (90_000, True)):
+            letter = self.ledger.new_letter("ada@example.org", size, size)
+            letter.text()
+            letter.attempts = 1
+            self.ledger.acknowledge(letter, "north", "lmtp", has_second_copy)
+        self.ledger.lose("north")
+
+    def notify(self, user, *sizes):
+        lines = "".join(f"  received 2027-01-01 12:00 UTC, {size}, in INBOX\r\n" for size in sizes)
+        text = (f"From: Mail system <postmaster@example.org>\r\nTo: <{user}>\r\nSubject: Mail could not be recovered\r\n"
+                f"MIME-Version: 1.0\r\n\r\n{len(sizes)} messages were removed from your account:\r\n\r\n{lines}")
+        self.ledger.note_text("north", (user, "INBOX", 1, 1), text.encode())
+
+    def test_a_notice_may_list_only_letters_that_lost_every_copy(self):
+        self.notify("ada@example.org", "49 KiB")
+        for wrong in (("ada@example.org", "88 KiB"), ("ada@example.org", "49 KiB", "49 KiB"), ("ada@example.org",),
+                      ("bob@example.org", "49 KiB")):
+            with self.subTest(wrong), self.assertRaisesRegex(Broken, "had a copy"):
+                self.notify(*wrong)
