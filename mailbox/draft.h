@@ -7,6 +7,7 @@
 #include "mailbox/state.h"
 
 #define DRAFT_TOUCHED_MAX 80u /* a rename of INBOX and MAILBOX_DEPTH_MAX parents made */
+#define FIRST_MAILBOXES   6u  /* that draft_create_first makes */
 
 /* Edits of one mailbox's messages, ascending by UID. */
 struct edits {
@@ -162,7 +163,7 @@ FAIL_CHECK enum fail draft_create(struct draft *d, struct view name, enum specia
 FAIL_CHECK enum fail draft_create_collection(struct draft *d, struct view name, struct mailbox **out, struct failure *why);
 /* Removes a mailbox or a collection. */
 FAIL_CHECK enum fail draft_delete(struct draft *d, struct mailbox *m, struct failure *why);
-/* As home_next_uidvalidity, and above those that were refused. */
+/* As home_next_uidvalidity, and above those that the op's run skips. */
 uint32_t draft_next_uidvalidity(struct draft *d, int64_t time);
 /* As draft_create, in the place of a mailbox that has the name and never had a message.  `uidvalidity` 0: the next. */
 FAIL_CHECK enum fail draft_create_anew(struct draft *d, struct view name, uint32_t uidvalidity, struct mailbox **out,

@@ -323,7 +323,7 @@ static void draft_begin(struct draft *d, struct home *h, const struct op *op, st
 	d->format = home_format(h);
 	d->keeps = op->on && d->format >= 2;
 	*result = (struct op_result){ .changed = true, .modseq = modseq_of(d->stamp), .used_run = used_run };
-	result->skips_refused = op->run.refused && op->run.refused->clock > h->clock;
+	result->skips_numbers = op->run.refused && op->run.refused->clock > h->clock;
 	arena_init(&result->arena);
 }
 
@@ -448,6 +448,11 @@ static uint32_t count_predecessors(struct view key)
 
 	(void)view_cut(&local, '+');
 	return view_decimal(local, UINT16_MAX, &number) && number > 0 ? (uint32_t)number - 1 : 0;
+}
+
+uint32_t home_first_lead(struct view user, uint32_t lane)
+{
+	return count_predecessors(user) * SUCCESSOR_LEAD_S + (FIRST_MAILBOXES << lane_bits(lane));
 }
 
 void home_first(struct view user, const struct home_beginning *from, struct home **out, struct change *c)

@@ -231,7 +231,7 @@ struct op_result {
 	uint32_t asked;
 	bool has_followed;            /* op->view made a difference; `from` and `modified` have its UIDs */
 	bool used_run;                /* op->run made a difference */
-	bool skips_refused;           /* so did op->run.refused, so no other node can repeat the op */
+	bool skips_numbers;           /* so did a part of it that no peer learns, so no other node can repeat the op */
 	struct uid_range *modified;   /* FLAGS with if_unchanged: UIDs that were left alone */
 	unsigned n_modified;
 	uint64_t modseq;              /* of the new state */
@@ -271,7 +271,10 @@ struct home_beginning {
 	bool shared;         /* UIDs are given by lanes from the beginning */
 	unsigned format;     /* home_format */
 	uint64_t run;        /* that created the record; 0: not known */
+	bool has_rivals;     /* other nodes created the record too, and each version has a first state of its own */
 };
 void home_first(struct view user, const struct home_beginning *from, struct home **out, struct change *c);
+/* Returns how far the UIDVALIDITYs of a first state can be ahead of its time, if `lane` has created the record. */
+uint32_t home_first_lead(struct view user, uint32_t lane);
 
 #endif

@@ -61,11 +61,15 @@ uint32_t home_next_uidvalidity(struct home *h, int64_t time, struct stamp by)
 
 uint32_t draft_next_uidvalidity(struct draft *d, int64_t time)
 {
-	const struct refused *refused = d->op->run.refused;
+	const struct run_start *run = &d->op->run;
 
-	if (refused && refused->uidvalidity > d->next->uidvalidity) {
-		d->next->uidvalidity = refused->uidvalidity;
-		d->result->skips_refused = true;
+	if (run->refused && run->refused->uidvalidity > d->next->uidvalidity) {
+		d->next->uidvalidity = run->refused->uidvalidity;
+		d->result->skips_numbers = true;
+	}
+	if (run->rival_lead > 0 && d->op->time + run->rival_lead >= time) {
+		time = d->op->time + run->rival_lead + 1;
+		d->result->skips_numbers = true;
 	}
 	return home_next_uidvalidity(d->next, time, d->stamp);
 }
@@ -468,7 +472,7 @@ enum fail draft_create_first(struct draft *d, struct failure *why)
 	static const struct {
 		const char *name;
 		enum special_use use;
-	} first[] = {
+	} first[FIRST_MAILBOXES] = {
 		{ "INBOX", SPECIAL_NONE }, { "Drafts", SPECIAL_DRAFTS }, { "Sent", SPECIAL_SENT },
 		{ "Junk", SPECIAL_JUNK },  { "Trash", SPECIAL_TRASH },   { "Archive", SPECIAL_ARCHIVE },
 	};

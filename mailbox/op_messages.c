@@ -165,7 +165,7 @@ static enum fail give_uid(struct draft *d, struct mailbox *m, struct message *ms
 	const uint32_t from = refused >= least ? refused + 1 : least;
 	uint64_t uid = d->shared ? lane_next_uid(d->op->lane, from) : from;
 
-	d->result->skips_refused |= from > least;
+	d->result->skips_numbers |= from > least;
 	d->result->used_run |= least > m->info.uidnext;
 	if (uid > UID_LAST)
 		return fail_with(why, FAIL_REFUSED, "mailbox %.*s has no UIDs left", VIEW_FMT(m->info.name));

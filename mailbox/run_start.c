@@ -58,10 +58,11 @@ static uint32_t born_of(const struct home *h)
 	return l && view_decimal(l->value, UINT32_MAX, &seconds) ? (uint32_t)seconds : 0;
 }
 
-struct run_start run_start_of(struct objstore *s, const struct home *h, unsigned format,
+struct run_start run_start_of(struct objstore *s, const struct home *h, unsigned format, struct view key,
 			      const struct home_beginning *user, uint32_t lane)
 {
-	struct run_start start = { 0 };
+	const bool may_have_rivals = user ? user->has_rivals : home_is_shared(h); /* a removed record tells nothing */
+	struct run_start start = { .rival_lead = may_have_rivals ? home_first_lead(key, lane) : 0 };
 	struct store_run run;
 	bool is_earlier;
 
@@ -86,7 +87,7 @@ struct run_start run_start_in(struct objstore *s, const struct home *h, const st
 {
 	struct home_beginning from;
 
-	return run_start_of(s, h, directory_format(d), home_beginning_of(d, user, &from) ? &from : NULL, lane);
+	return run_start_of(s, h, directory_format(d), user, home_beginning_of(d, user, &from) ? &from : NULL, lane);
 }
 
 bool home_advance(struct home *h, uint32_t lane, const struct run_start *run)

@@ -25,6 +25,9 @@ struct run_start {
 	bool shortens;  /* all nodes with the account are in step, so the change may shorten its list (runs.h, U5) */
 	/* What the change skips (refused.h); lent, and NULL if there is nothing.  No peer learns of it. */
 	const struct refused *refused;
+	/* If the user was created on several nodes, a peer may have a first state with UIDVALIDITYs of this node's lane
+	 * that this node has not seen.  New ones skip so many seconds from now.  No peer learns of this either. */
+	uint32_t rival_lead;
 };
 
 /* Returns the floor of a run that began `age_ms` after the account. */
@@ -39,8 +42,8 @@ int64_t run_floor_uidvalidity(uint32_t floor, int64_t time_s);
 uint64_t directory_floor(uint64_t id);
 
 /* Returns what a change of `lane` to `h` carries.  `format` is the cluster's; `user` is NULL if the directory has no
- * record of the account. */
-struct run_start run_start_of(struct objstore *s, const struct home *h, unsigned format,
+ * record with that key. */
+struct run_start run_start_of(struct objstore *s, const struct home *h, unsigned format, struct view key,
 			      const struct home_beginning *user, uint32_t lane);
 /* The same for the account with that key in `d`. */
 struct run_start run_start_in(struct objstore *s, const struct home *h, const struct directory *d, struct view user,

@@ -382,7 +382,7 @@ static void note_step(struct keeper *k, struct flight *p)
 {
 	op_keep_asked(p->op, &p->result);
 	if (p->op->kind == OP_IMPORT || p->op->kind == OP_STORE || p->op->kind == OP_REPLACE || p->op->n_pieces ||
-	    p->op->steps || p->result.skips_refused)
+	    p->op->steps || p->result.skips_numbers)
 		replica_jumped(k->replica, p->after); /* the wire format has no such op */
 	else
 		replica_step(k->replica, p->after, p->op);
@@ -397,8 +397,8 @@ struct run_start keeper_run(struct keeper *k, const struct home *h)
 {
 	struct keeper_env *env = k->env;
 	struct home_beginning user = { 0 };
-	struct run_start start =
-		run_start_of(env->store, h, env->format, env->user(env, view_str(k->user), &user) ? &user : NULL, env->lane);
+	const struct view key = view_str(k->user);
+	struct run_start start = run_start_of(env->store, h, env->format, key, env->user(env, key, &user) ? &user : NULL, env->lane);
 
 	start.refused = start.id ? keeper_refused(k) : NULL;
 	return start;

@@ -53,6 +53,50 @@ static void a_mailbox_made_with_mail_on_both_sides_is_one_with_all_of_it(struct 
 	play_expect(sim, A, "Work", "1 from north \\Seen, 2 from south $Work");
 }
 
+/* North and south add the same user, and north's record wins.  Only the third node has made a first state from south's
+ * record, with UIDVALIDITYs of south's lane.  The simulator fails if south assigns one of them again. */
+static void hide_a_first_state_from_south(struct sim *sim)
+{
+	const unsigned east = 2;
+
+	sim_settle(sim);
+	sim_cut(sim, NODES(NORTH), NODES(SOUTH, east));
+	play_add_user(sim, NORTH, B);
+	play_add_user(sim, SOUTH, B);
+	while (!play_has_user(sim, east, B))
+		sim_run(sim, 10);
+	sim_cut(sim, NODES(SOUTH), NODES(east));
+	sim_open(sim, east, B);
+	sim_join(sim, NODES(NORTH), NODES(SOUTH));
+	play_add_user(sim, NORTH, C);
+	while (!play_has_user(sim, SOUTH, C))
+		sim_run(sim, 10);
+}
+
+static void a_new_mailbox_skips_the_uidvalidities_of_an_unseen_first_state(struct sim *sim)
+{
+	hide_a_first_state_from_south(sim);
+	play_create(sim, SOUTH, B, "Work");
+	sim_heal(sim);
+	sim_settle(sim);
+	play_expect_mailboxes(sim, B, "Work");
+}
+
+static void a_purge_skips_them_although_the_record_is_gone(struct sim *sim)
+{
+	struct op *purge = op_create(OP_PURGE);
+
+	hide_a_first_state_from_south(sim);
+	play_deliver(sim, SOUTH, B, "INBOX", "to be purged");
+	play_remove_user(sim, SOUTH, B);
+	purge->name = VIEW("0123456789abcdef");
+	if (play_try(sim, SOUTH, B, purge) != FAIL_NONE)
+		sim_broken(sim, "the purge is refused");
+	sim->letters->may_go = true; /* the only one, which was purged */
+	sim_heal(sim);
+	sim_settle(sim);
+}
+
 /* Sharing. --------------------------------------------------------------------------------------------------------- */
 
 /* The shared one is the older, so it stays, and takes in the other's mail: the simulator looks at what its join opens. */
@@ -217,6 +261,9 @@ const struct scenario mailbox_scenarios[] = {
 	SCENARIO(a_mailbox_made_empty_on_both_sides_is_one),
 	SCENARIO(a_mailbox_made_on_both_sides_and_used_on_one_is_one),
 	SCENARIO(a_mailbox_made_with_mail_on_both_sides_is_one_with_all_of_it),
+	{ "a_new_mailbox_skips_the_uidvalidities_of_an_unseen_first_state",
+	  a_new_mailbox_skips_the_uidvalidities_of_an_unseen_first_state, 3, 1 },
+	{ "a_purge_skips_them_although_the_record_is_gone", a_purge_skips_them_although_the_record_is_gone, 3, 1 },
 	SCENARIO(a_private_mailbox_with_the_name_of_a_shared_one_stays_private),
 	SCENARIO(renamed_twice_while_a_peer_is_stale),
 	SCENARIO(renamed_twice_here_and_once_there),
