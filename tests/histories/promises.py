@@ -188,6 +188,8 @@ class Ledger:
                 raise Broken(f"{holders} show mail of the address's former user: {letter}")
             if holders and letter.deletion and letter.deletion.remain() and not letter.is_moved:
                 raise Broken(f"deleted mail is back at {holders}: {letter}")
+            if holders and letter.attempts == 1:  # it has survived after all, so no later notice may list it
+                self.lost.pop(letter, None)
             if holders:
                 letter.copies, letter.deletion = Copies(holders), None
             elif letter.is_expunged:

@@ -41,6 +41,11 @@ class LossNotices(unittest.TestCase):
                 f"MIME-Version: 1.0\r\n\r\n{len(sizes)} messages were removed from your account:\r\n\r\n{lines}")
         self.ledger.note_text("north", (user, "INBOX", 1, 1), text.encode())
 
+    def test_a_notice_may_not_list_a_letter_that_has_survived(self):
+        self.ledger.settle({"south": set(self.ledger.letters.values())})
+        with self.assertRaisesRegex(Broken, "had a copy"):
+            self.notify("ada@example.org", "49 KiB")
+
     def test_a_notice_may_list_only_letters_that_lost_every_copy(self):
         self.notify("ada@example.org", "49 KiB")
         for wrong in (("ada@example.org", "88 KiB"), ("ada@example.org", "49 KiB", "49 KiB"), ("ada@example.org",),
