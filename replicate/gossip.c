@@ -388,14 +388,14 @@ static bool is_echo(const struct entry *e, const struct node_id *peer, const str
 	return node_id_equal(&e->from, peer) && (is_own_report || e->number >= told->upto[LINK_BEGAN]);
 }
 
-/* (F3) True if the fact counts what a user does, or says who has written to one.  A hash hides no name that can be
- * guessed. */
+/* (F3) True if the fact shows what a user does, or when one gets mail.  A hash hides no name that can be guessed. */
 static bool is_about_user(const struct entry *e)
 {
 	const struct view subject = subject_of(e);
 
-	return kind_of(e) == FACT_SEEN ||
-	       (kind_of(e) == FACT_COUNT && subject.len > 0 && subject.at[0] > COUNT_OF_NETWORK_MAX);
+	if (kind_of(e) == FACT_COUNT)
+		return subject.len > 0 && subject.at[0] > COUNT_OF_NETWORK_MAX;
+	return kind_of(e) == FACT_SEEN || kind_of(e) == FACT_SPENT || kind_of(e) == FACT_PUSHED;
 }
 
 /* Returns the name of another piece of the same report. */

@@ -7,8 +7,8 @@
  * (F1) Of two facts about one subject, the greater rank wins; with equal ranks, the greater text.  The later expiry
  *      always wins.  So the order of arrival does not matter.
  * (F2) There are at most FACTS_MAX facts of a kind.  Beyond that, the least recently changed one is evicted.
- * (F3) A limited node is sent no label keys, no greylisted mail, only the counts of networks, and reports only as
- *      gossip_report.h restricts them.  Nothing but label keys is accepted from it, and too few of those to evict any.
+ * (F3) A limited node is sent no label keys, no facts about users, and reports only as gossip_report.h restricts them.
+ *      Nothing but label keys is accepted from it, and too few of those to evict any.
  * (F4) A label key does not expire, so that a wrong clock cannot keep it from a peer.  Each node forgets it by itself.
  * (F5) Label keys are sent only after facts_share_label_keys, or once a peer has sent one.  So they cost a cluster
  *      without sealed mail no traffic.

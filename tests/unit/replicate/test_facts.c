@@ -269,12 +269,14 @@ static void a_limited_node_is_not_told_what_users_do(void **state)
 	struct facts_told to_server = { { 0 } }, to_laptop = { { 0 } };
 	const struct view of_users[] = { VIEW("lhash-ada"), VIEW("phash-ada"), VIEW("\4hash-ada") };
 	const struct view of_networks[] = { VIEW("\1network"), VIEW("\2network"), VIEW("\3network") };
-	const struct fact greylisted = { .kind = FACT_SEEN, .subject = VIEW("bob-to-ada"), .until_s = NOW + 100 };
+	const struct fact actions[] = { { .kind = FACT_SEEN, .subject = VIEW("bob-to-ada"), .until_s = NOW + 100 },
+					{ .kind = FACT_SPENT, .subject = VIEW("code-of-ada"), .until_s = NOW + 100 },
+					{ .kind = FACT_PUSHED, .subject = VIEW("lane-of-ada"), .until_s = NOW + 100 } };
 	struct buf frame;
 
 	(void)state;
-	assert_true(facts_note(f, &greylisted, NOW));
 	for (unsigned i = 0; i < 3; i++) {
+		assert_true(facts_note(f, &actions[i], NOW));
 		(void)facts_count(f, &north, of_users[i], 1, NOW + 100, NOW);
 		(void)facts_count(f, &north, of_networks[i], 1, NOW + 100, NOW);
 	}
@@ -282,9 +284,9 @@ static void a_limited_node_is_not_told_what_users_do(void **state)
 	assert_true(facts_tell(f, laptop, &to_laptop, NOW, &frame));
 	assert_true(facts_take(limited, full(&north), buf_view(&frame), NOW));
 	(void)tell(f, &north, server, &south, &to_server);
-	assert_false(facts_find(limited, FACT_SEEN, greylisted.subject, NOW, NULL));
-	assert_true(facts_find(server, FACT_SEEN, greylisted.subject, NOW, NULL));
 	for (unsigned i = 0; i < 3; i++) {
+		assert_false(facts_find(limited, actions[i].kind, actions[i].subject, NOW, NULL));
+		assert_true(facts_find(server, actions[i].kind, actions[i].subject, NOW, NULL));
 		assert_int_equal(facts_count(limited, &west, of_users[i], 0, 0, NOW), 0);
 		assert_int_equal(facts_count(limited, &west, of_networks[i], 0, 0, NOW), 1);
 		assert_int_equal(facts_count(server, &south, of_users[i], 0, 0, NOW), 1);
