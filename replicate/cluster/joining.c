@@ -183,7 +183,8 @@ static enum fail tell_another(struct node_host *h, struct failure *why)
 		return FAIL_NONE;
 	return fail_with(why, FAIL_LATER,
 			 "%s reaches no other node that holds all users, so no other node would learn of the new "
-			 "node: reconnect those nodes, or remove the ones that are permanently gone, then try again",
+			 "node.  `posthorn status` there names them: reconnect them, or remove the ones that are "
+			 "permanently gone or never finished joining, then try again",
 			 h->name);
 }
 

@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import re
 import smtplib
 import subprocess
 import threading
@@ -118,3 +119,23 @@ class LargeJoin(unittest.TestCase):
         until(lambda: f"north has been refused: {north.links()}", lambda: "has no record" in north.links()["south"]["state"])
         north.deliver(message("after the restart"))
         self.assertNotIn("node-refused", north.log())
+
+    def test_the_messages_lead_from_an_abandoned_join_to_a_new_one(self):
+        north = self.north
+        north.deliver(message("before"))
+        slow, joined = self.begin_delayed_join()
+        slow.cut()
+        slow.released.set()
+        self.assertRaises(RuntimeError, joined.result)
+        self.south.stop()
+        erased = with_one_worker("south")
+        self.cluster.members.append(erased)
+        erased.init()
+        erased.start()
+        token = north.cli("cluster", "invite", "--address", self.cluster.address(erased, north)).stdout.strip()
+        join = ("cluster", "join", "--address", self.cluster.address(north, erased), token)
+        self.assertRegex(erased.cli(*join, check=False).stderr, "`posthorn status` there .* never finished joining")
+        advice = re.search(r"south\S* is not connected .*\n.* cluster remove (\w+)", north.cli("status", check=False).stdout)
+        north.cli("cluster", "remove", advice[1])
+        erased.cli(*join)
+        self.cluster.settle(messages=1, members=[north, erased])

@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.IDCFK55L.js";import"./chunk.236MDASG.js";import"./chunk.YRIHI4MJ.js";import"./chunk.4KLMDKWC.js";import"./chunk.LPCNQMKC.js";import"./chunk.O6CTGQ4G.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.QQS7EWV7.js";import"./chunk.ENYGO7XS.js";import"./chunk.6CHCG6YE.js";import"./chunk.236MDASG.js";import"./chunk.YRIHI4MJ.js";import"./chunk.4KLMDKWC.js";import"./chunk.LPCNQMKC.js";import"./chunk.O6CTGQ4G.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

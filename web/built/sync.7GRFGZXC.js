@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.3SR4R5TS.js";import"./chunk.GTUUFHV2.js";import"./chunk.RZEIH6U5.js";import"./chunk.Q5C4B7UU.js";import"./chunk.SOQUFMSK.js";import"./chunk.6CHCG6YE.js";import"./chunk.236MDASG.js";import"./chunk.YRIHI4MJ.js";import"./chunk.4KLMDKWC.js";import"./chunk.LPCNQMKC.js";import"./chunk.O6CTGQ4G.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
