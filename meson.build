@@ -2,7 +2,7 @@ project('posthorn', 'c',
   version: '1.1.0',
   license: 'ISC',
   meson_version: '>=1.0',
-  default_options: ['c_std=c17', 'warning_level=2', 'buildtype=debugoptimized', 'b_pie=true', 'b_ndebug=false', 'b_lundef=false'])
+  default_options: ['c_std=c2x', 'warning_level=2', 'buildtype=debugoptimized', 'b_pie=true', 'b_ndebug=false', 'b_lundef=false'])
 
 cc = meson.get_compiler('c')
 add_project_arguments(cc.get_supported_arguments(
