@@ -1,9 +1,6 @@
 // node session.js PORT USER PASSWORD - a session as webmail has one, with ImapFlow: a line of JSON for each thing that it found.
 // Ends once it is told of new mail.
-import { webcrypto } from "node:crypto";
 import { ImapFlow } from "imapflow";
-
-globalThis.crypto ??= webcrypto; // Node.js 18, which Debian 12 has
 
 const [port, user, pass] = process.argv.slice(2);
 const client = new ImapFlow({

@@ -7,7 +7,6 @@ import { pathToFileURL } from "node:url";
 
 const settings = JSON.parse(process.argv[2]);
 const load = createRequire(`${settings.modules}/`);
-globalThis.crypto ??= (await import("node:crypto")).webcrypto; // Node.js 18, which Debian 12 has
 const { ImapFlow } = await import(pathToFileURL(load.resolve("imapflow")));
 const { default: nodemailer } = await import(pathToFileURL(load.resolve("nodemailer")));
 

@@ -118,7 +118,7 @@ function park(element: Element): void {
 
 /* Returns nodes that are safe to insert into the editor. */
 export function toEditable(html: string): DocumentFragment {
-  const fragment = DOMPurify.sanitize(html, RULES); // in an inert document
+  const fragment = DOMPurify.sanitize(html, RULES) as DocumentFragment; // in an inert document; only XML can fail to parse
 
   modernize(fragment);
   keepWhiteSpace(fragment);

@@ -1,5 +1,5 @@
-/* PDF, drawn by pdf.js.  Its scripting sandbox is not included, and it may use neither eval nor WebAssembly, which the Content
- * Security Policy forbids.  Only the pages near the viewport have a canvas. */
+/* PDF, drawn by pdf.js.  Its scripting sandbox is not included, and it may not use WebAssembly, which the Content Security
+ * Policy forbids.  Only the pages near the viewport have a canvas. */
 import { ZoomIn, ZoomOut } from 'lucide-static';
 import type { PDFDocumentProxy, PDFPageProxy, PDFWorker } from 'pdfjs-dist';
 import libraryUrl from 'pdfjs-dist/legacy/build/pdf.min.mjs';
@@ -51,7 +51,6 @@ function useDocument(bytes: Uint8Array): { opened?: Opened; locked?: PasswordReq
     const task = pdfjs.getDocument({
       data: bytes.slice(), // the worker takes the buffer
       worker,
-      isEvalSupported: false,
       useWasm: false,
       wasmUrl: new URL('.', import.meta.url).href, // has the JPEG 2000 decoder in JavaScript
       verbosity: pdfjs.VerbosityLevel.ERRORS,

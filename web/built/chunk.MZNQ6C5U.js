@@ -746,23 +746,6 @@ import{a as e,b as L,f as h,g as y}from"./chunk.K6GGTT4M.js";import{o as P}from"
 </svg>
 `;var R=`
 <svg
-  class="lucide lucide-ellipsis"
-  xmlns="http://www.w3.org/2000/svg"
-  width="24"
-  height="24"
-  viewBox="0 0 24 24"
-  fill="none"
-  stroke="currentColor"
-  stroke-width="2"
-  stroke-linecap="round"
-  stroke-linejoin="round"
->
-  <circle cx="12" cy="12" r="1" />
-  <circle cx="19" cy="12" r="1" />
-  <circle cx="5" cy="12" r="1" />
-</svg>
-`;var q=`
-<svg
   class="lucide lucide-ellipsis-vertical"
   xmlns="http://www.w3.org/2000/svg"
   width="24"
@@ -777,6 +760,23 @@ import{a as e,b as L,f as h,g as y}from"./chunk.K6GGTT4M.js";import{o as P}from"
   <circle cx="12" cy="12" r="1" />
   <circle cx="12" cy="5" r="1" />
   <circle cx="12" cy="19" r="1" />
+</svg>
+`;var q=`
+<svg
+  class="lucide lucide-ellipsis"
+  xmlns="http://www.w3.org/2000/svg"
+  width="24"
+  height="24"
+  viewBox="0 0 24 24"
+  fill="none"
+  stroke="currentColor"
+  stroke-width="2"
+  stroke-linecap="round"
+  stroke-linejoin="round"
+>
+  <circle cx="12" cy="12" r="1" />
+  <circle cx="19" cy="12" r="1" />
+  <circle cx="5" cy="12" r="1" />
 </svg>
 `;var De=`
 <svg
@@ -1806,9 +1806,9 @@ import{a as e,b as L,f as h,g as y}from"./chunk.K6GGTT4M.js";import{o as P}from"
   stroke-linecap="round"
   stroke-linejoin="round"
 >
-  <path d="M18 21a8 8 0 0 0-16 0" />
-  <circle cx="10" cy="8" r="5" />
-  <path d="M22 20c0-3.37-2-6.5-4-8a5 5 0 0 0-.45-8.3" />
+  <path d="M14 21a6 6 0 0 0-12 0" />
+  <path d="M22 17a6 6 0 0 0-6-6 4 4 0 1 0-3.2-6.4" />
+  <circle cx="8" cy="11" r="4" />
 </svg>
 `;var At=`
 <svg
@@ -1823,9 +1823,9 @@ import{a as e,b as L,f as h,g as y}from"./chunk.K6GGTT4M.js";import{o as P}from"
   stroke-linecap="round"
   stroke-linejoin="round"
 >
-  <path d="M16 21v-2a4 4 0 0 0-4-4H6a4 4 0 0 0-4 4v2" />
-  <path d="M16 3.128a4 4 0 0 1 0 7.744" />
-  <path d="M22 21v-2a4 4 0 0 0-3-3.87" />
-  <circle cx="9" cy="7" r="4" />
+  <path d="M14 22v-1a3 3 0 0 0-3-3H5a3 3 0 0 0-3 3v1" />
+  <path d="M22 16v-1a3 3 0 0 0-3-3h-4" />
+  <circle cx="16" cy="5" r="3" />
+  <circle cx="8" cy="11" r="3" />
 </svg>
 `;var v=A([]);function Pt(){document.activeElement===document.body&&document.querySelector("h1")?.focus({preventScroll:!0})}function G(r){let[t,o]=n(!1),[f,a]=n(),l=x(!0);m(()=>()=>{l.current=!1},[]);async function p(...s){if(!t){o(!0),a(void 0);try{await r(...s)}catch(d){l.current?a(P(d)):y(d)}o(!1),requestAnimationFrame(Pt)}}return[t,f,p]}function Gf({work:r,kind:t,about:o,children:f}){let[a,l,p]=G(r),s=x(0),d=v.use().length>s.current;return e(B,{children:[e("button",{type:"button",class:t,"aria-disabled":a,"aria-label":o&&`${f}: ${o}`,onClick:()=>{s.current=v.get().length,p()},children:a&&!d?u("Working…"):f}),l&&e(h,{children:l})]})}function Lt(r){return Object.fromEntries(new FormData(r))}function jf({send:r,button:t,keep:o,label:f,kind:a,cancel:l,children:p}){let[s,d,j]=G(async i=>{await r(Lt(i)),o||i.reset()}),S=x(null),M=e("button",{ref:S,type:"submit",class:"main","aria-disabled":s,children:s?u("Working…"):t});return m(()=>{d&&S.current?.scrollIntoView({block:"nearest"})},[d]),e("form",{"aria-label":f,class:a,onSubmit:i=>{i.preventDefault(),j(i.currentTarget)},children:[p,d&&e(h,{children:d}),l?e("div",{class:"actions",children:[e("button",{type:"button",onClick:l,children:u("Cancel")}),M]}):M]})}function yt({lines:r,choices:t,initial:o,attributes:f}){return r?e("textarea",{rows:r,defaultValue:o,...f}):t?e("select",{...f,children:t.map(([a,l])=>e("option",{value:a,selected:a===("value"in f?f.value:o),children:l},a))}):e("input",{autocapitalize:"none",spellcheck:!1,defaultValue:o,...f})}function zf({label:r,hint:t,lines:o,choices:f,initial:a,elementRef:l,...p}){let s=c(),d={id:s,ref:l,"aria-describedby":t?`${s}-hint`:void 0,...p};return e("div",{class:"field",children:[e("label",{for:s,children:r}),e(yt,{lines:o,choices:f,initial:a,attributes:d}),t&&e("small",{id:`${s}-hint`,children:t})]})}function Wf({label:r,hint:t,initial:o,...f}){let a=c();return e("div",{class:"checkbox",children:[e("input",{type:"checkbox",id:a,"aria-describedby":t?`${a}-hint`:void 0,defaultChecked:o,...f}),e("label",{for:a,children:r}),t&&e("small",{id:`${a}-hint`,children:t})]})}function If({text:r,label:t,secret:o}){let[f,a]=n(!1);async function l(){await navigator.clipboard.writeText(r),a(!0),L(u("Copied."))}return e("span",{class:o?"copy secret":"copy",children:[e("code",{children:r}),navigator.clipboard&&e("button",{type:"button","aria-label":u("Copy {item}",{item:t}),onClick:l,children:f?u("Copied"):u("Copy")})]})}function Dt({of:r}){return e("span",{class:"icon","aria-hidden":"true",dangerouslySetInnerHTML:{__html:r}})}function Kf({icon:r,label:t,onClick:o,pressed:f,class:a=""}){return e("button",{type:"button",class:`icon-button ${a}`,"aria-label":t,title:t,"aria-pressed":f,onClick:o,children:e(Dt,{of:r})})}var Ft=8;function Rt(r){let t=[...r.normalize().matchAll(/([\p{L}\p{N}])[\p{L}\p{M}\p{N}']*/gu)].map(([,o])=>o);return`${t[0]??"?"}${t.length>1?t.at(-1):""}`.toUpperCase()}function Jf({name:r,email:t}){let o=[...t.toLowerCase()].reduce((f,a)=>f+a.charCodeAt(0),0)%Ft;return e("span",{class:`avatar colour-${o}`,"aria-hidden":"true","data-initials":Rt(r||t.replace(/@.*/,""))})}export{de as a,D as b,ue as c,z as d,pe as e,ie as f,ne as g,xe as h,me as i,ce as j,F as k,he as l,ge as m,we as n,Ce as o,W as p,I as q,ke as r,ve as s,Se as t,Me as u,g as v,Be as w,Ae as x,Pe as y,Le as z,ye as A,X as B,R as C,q as D,De as E,Fe as F,Re as G,qe as H,Te as I,He as J,be as K,Ue as L,Oe as M,Ve as N,N as O,Ee as P,K as Q,Ge as R,je as S,ze as T,We as U,J as V,Ie as W,Z as X,T as Y,Xe as Z,Q as _,Ne as $,Ke as aa,$ as ba,Je as ca,Ze as da,Y as ea,Qe as fa,$e as ga,Ye as ha,_e as ia,et as ja,_ as ka,tt as la,w as ma,rt as na,at as oa,ot as pa,ee as qa,ft as ra,lt as sa,st as ta,dt as ua,te as va,ut as wa,pt as xa,it as ya,nt as za,H as Aa,xt as Ba,mt as Ca,ct as Da,ht as Ea,b as Fa,gt as Ga,re as Ha,ae as Ia,oe as Ja,wt as Ka,Ct as La,kt as Ma,vt as Na,C as Oa,St as Pa,U as Qa,k as Ra,Mt as Sa,Bt as Ta,O as Ua,V as Va,E as Wa,At as Xa,fe as Ya,le as Za,se as _a,v as $a,G as ab,Gf as bb,Lt as cb,jf as db,zf as eb,Wf as fb,If as gb,Dt as hb,Kf as ib,Jf as jb};
