@@ -167,7 +167,7 @@ static void login(void *host, struct view name, struct view password)
 static void scram_keys(void *host, struct view name, struct scram_keys *out)
 {
 	const struct host_user *user = find_user((struct host *)host, name);
-	static const uint8_t salt[16] = "sixteen octets..";
+	static const uint8_t salt[] = "sixteen octets..";
 
 	scram_derive(user && user->password ? view_str(user->password) : VIEW("nobody's"), salt, SCRAM_ITERATIONS, out, NULL);
 }
