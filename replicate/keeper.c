@@ -134,6 +134,15 @@ static enum fail find_uids(struct keeper *k, struct flight *p, bool *waits, stru
 	return f == FAIL_NOTFOUND ? FAIL_NONE : f;
 }
 
+/* (K4) The writer's patience pauses while any mail of the account flows to a peer (C2), and so does this wait. */
+static bool has_waited_for_uids(const struct keeper *k, const struct flight *p, int64_t now)
+{
+	const int64_t wait_ms = k->env->writer_patience_ms + KEEPER_UID_MS;
+
+	return now - (p->extended_ms ? p->extended_ms : p->landed_ms) >= wait_ms &&
+	       (now - k->extended_ms >= wait_ms || now - p->landed_ms >= KEEPER_COPY_MAX_MS);
+}
+
 static bool may_answer(struct keeper *k, struct flight *p, int64_t now)
 {
 	struct failure why;
@@ -147,10 +156,11 @@ static bool may_answer(struct keeper *k, struct flight *p, int64_t now)
 	if (k->hold.has_begun && !k->hold.is_stalled && p->class == FAIL_NONE && !(p->op && p->op->kind == OP_DELIVER))
 		return false; /* its client would not see the change */
 	/* What a command brings in is told with its UIDs; nobody asks a delivery for them. */
-	if (p->class != FAIL_NONE || !p->result.pending || !p->op || p->op->kind == OP_DELIVER || keeper_is_stray(k) ||
-	    now - (p->extended_ms ? p->extended_ms : p->landed_ms) >= k->env->writer_patience_ms + KEEPER_UID_MS)
+	if (p->class != FAIL_NONE || !p->result.pending || !p->op || p->op->kind == OP_DELIVER || keeper_is_stray(k))
 		return true;
 	f = find_uids(k, p, &waits, &why);
+	if (has_waited_for_uids(k, p, now))
+		return true;
 	if (f == FAIL_AGAIN) {
 		if (!k->warming)
 			keeper_warm_source(k);

@@ -229,7 +229,7 @@ static bool ends_wait(struct keeper *k, struct flight *p, int64_t now)
 	if (missing & prompt && now - p->landed_ms < KEEPER_COPY_MS)
 		return false;
 	if (brings_mail(p) && is_flowing(k, p, missing & ~k->overdue, now)) {
-		p->extended_ms = now;
+		k->extended_ms = p->extended_ms = now;
 		if (k->waits_since)
 			k->waits_since = now; /* the writer cannot give a UID before it has the message */
 		return false;

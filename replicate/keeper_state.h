@@ -168,6 +168,7 @@ struct keeper {
 	unsigned n_unheard;
 	struct home *settled;              /* the state in which all was looked at; NULL: none */
 	int64_t waits_since;               /* steady: since when a writer that can be reached owes us UIDs; 0: not */
+	int64_t extended_ms;               /* steady: the latest `extended_ms` of any flight */
 	int64_t others_at;                 /* steady: peers hear then who else has what we told them; 0: not … */
 	unsigned others_left;              /* … and so many times more */
 	bool leaves;                       /* some peers are left to others */

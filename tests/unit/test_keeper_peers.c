@@ -725,6 +725,40 @@ static void mail_waits_while_its_bytes_flow_but_not_for_ever(void **state)
 	assert_int_equal(wait_while_flowing(&small, 1000), 10);
 }
 
+static void count_answer_with_uid(struct keeper_wait *wait, enum fail class, const struct op_result *result,
+				  const struct failure *why)
+{
+	count_answer(wait, class, result, why);
+	assert_true(result->pending);
+	assert_int_not_equal(result->to[0], 0);
+}
+
+/* The writer stays silent.  The node takes over only when other mail has stopped flowing. */
+static void an_append_waits_for_its_uid_as_long_as_the_writer_is_waited_for(void **state)
+{
+	struct lie_test *t = *state;
+	struct twice append = { .wait.done = count_answer_with_uid, .test = t }, first = { .test = t }, mail = first;
+	struct op *op = op_create(OP_APPEND);
+
+	t->env.lane = THEIR; /* which so becomes the writer */
+	deliver(&first, 2, 10);
+	t->env.lane = OUR;
+	t->env.writer_patience_ms = 2000;
+	op->name = op->target = VIEW("INBOX");
+	op_add_message(op, blob_create(VIEW("Subject: draft\r\n\r\n")), 1000, 0, NULL, 0);
+	keeper_submit(t->keeper, op, &append.wait);
+	settle(t);
+	tell_of_our_head(t, WIRE_ACK, false);
+	deliver(&mail, 1, 1000000);
+	(void)wait_while_flowing(&mail, 20);
+	for (unsigned s = 0; s < 3; s++) {
+		steady += 1000;
+		keeper_tick(t->keeper);
+		settle(t);
+	}
+	assert_int_equal(append.answers, 1);
+}
+
 static void a_silent_peer_is_reported_until_it_confirms(void **state)
 {
 	struct lie_test *t = *state;
@@ -838,6 +872,7 @@ int main(void)
 		CLAIM(a_state_without_its_bodies_is_no_copy_of_mail),
 		CLAIM(a_duplicate_waits_for_the_copy_of_the_first),
 		CLAIM(mail_waits_while_its_bytes_flow_but_not_for_ever),
+		CLAIM(an_append_waits_for_its_uid_as_long_as_the_writer_is_waited_for),
 		CLAIM(a_silent_peer_is_reported_until_it_confirms),
 		CLAIM(a_peer_that_was_late_only_with_the_bodies_is_waited_for_again),
 	};
