@@ -39,13 +39,15 @@ class Roundcube(NodeCase):
 
     def read_in_order(self):
         browser = self.browser
-        self.assertEqual(browser.subjects("list", mbox="INBOX", sort="subject_ASC"),
-                         ["anvils", "bells", "Re: bells", "Cymbals", "drums"])
-        self.assertEqual(browser.subjects("list", mbox="INBOX", sort="subject_DESC")[0], "drums")
-        rows, _ = browser.ask("list", mbox="INBOX", threads=1)
+        browser.set_list_options(mbox="INBOX", sort="subject_ASC")
+        self.assertEqual(browser.subjects("list", mbox="INBOX"), ["anvils", "bells", "Re: bells", "Cymbals", "drums"])
+        browser.set_list_options(mbox="INBOX", sort="subject_DESC")
+        self.assertEqual(browser.subjects("list", mbox="INBOX")[:2], ["drums", "Cymbals"])
+        browser.set_list_options(mbox="INBOX", threads=1)
+        rows, _ = browser.ask("list", mbox="INBOX")
         self.assertEqual([columns["subject"] for _, columns, flags in rows if flags.get("depth")], ["Re: bells"])
         self.assertLessEqual({"UID SORT", "UID THREAD"}, self.wire.commands())
-        browser.ask("list", mbox="INBOX", threads=0)
+        browser.set_list_options(mbox="INBOX", threads=0)
         self.assertEqual(browser.subjects("search", mbox="INBOX", q="grüße", headers="text"), ["Cymbals"])
 
     def file_and_delete(self):

@@ -75,5 +75,12 @@ class Browser:
         rows = [(uid, json.loads(columns), json.loads(flags)) for uid, columns, flags in ROW.findall(answer["exec"])]
         return rows, answer
 
+    def set_list_options(self, **options):
+        """Sets `sort` or `threads`.  Roundcube takes them as a preference since its fix for cross-site requests, and with
+        the request for a list before that; each release ignores the other way."""
+        fields = {f"_value[{name}]": value for name, value in options.items()}
+        self.ask("save-pref", {"_name": "list_params"} | fields)
+        self.ask("list", **options)
+
     def subjects(self, action, form=None, **query):
         return [html.unescape(columns["subject"]) for _, columns, _ in self.ask(action, form, **query)[0]]
