@@ -15,6 +15,7 @@
 #include "queue/outbound/account_io.h"
 #include "queue/outbound/label_keys.h"
 #include "replicate/cluster/election.h"
+#include "replicate/cluster/missing.h"
 
 #include "lib/base/banned.h"
 
@@ -31,6 +32,7 @@ struct late_mail {
 	struct directory *directory;
 	struct source source;
 	struct home *home;
+	struct oid_set missing; /* (L8) */
 	bool has_deleted_mail;
 	bool awaits_server; /* (L3) */
 	bool has_turn;      /* (L2) */
@@ -305,6 +307,30 @@ static enum fail name_sender(struct late_mail *l, const struct message *m, struc
 	return f;
 }
 
+struct loss_search {
+	const struct oid_set *missing;
+	bool is_lost;
+};
+
+static void note_lack(void *search, const struct oid *id, enum object_type type, enum presence presence)
+{
+	struct loss_search *s = search;
+
+	(void)type;
+	(void)presence;
+	if (oid_set_find(s->missing, id))
+		s->is_lost = true;
+}
+
+/* (L8) */
+static bool is_lost(const struct late_mail *l, const struct message *m)
+{
+	struct loss_search s = { .missing = &l->missing };
+
+	(void)presence_of(&(struct presence_probe){ .store = l->host->store, .lacks = note_lack, .ctx = &s }, m);
+	return s.is_lost;
+}
+
 static enum fail return_message(struct late_mail *l, const struct message *m, struct failure *why)
 {
 	struct buf bytes;
@@ -315,6 +341,9 @@ static enum fail return_message(struct late_mail *l, const struct message *m, st
 				 : content_read(&l->source, message_stored(m), &bytes, why);
 	if (f == FAIL_LOCKED || f == FAIL_CORRUPT) {
 		note_unreturned(l, m, VIEW_NONE, why->text);
+		f = FAIL_NONE;
+	} else if (f == FAIL_NOTFOUND && is_lost(l, m)) {
+		note_unreturned(l, m, VIEW_NONE, "no node has its content");
 		f = FAIL_NONE;
 	} else if (f == FAIL_NOTFOUND) {
 		f = fail_with(why, FAIL_LATER, "a message that is to be returned to its sender has not arrived yet");
@@ -417,6 +446,8 @@ enum fail late_mail_return(struct node_host *host, struct view user, int64_t rem
 	struct mailbox *mailbox;
 	enum fail f = account_io_load(host, user, &l.source, &l.home, why);
 
+	oid_set_init(&l.missing, 0); /* no sender can choose which bodies are lost */
+	missing_collect(host, user, &l.missing);
 	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(l.home, ONLY_MAIL); i++) {
 		f = home_mailbox(l.home, &l.source, i, &mailbox, why);
 		if (f == FAIL_NONE)
@@ -431,6 +462,7 @@ enum fail late_mail_return(struct node_host *host, struct view user, int64_t rem
 	if (f == FAIL_NONE)
 		*n = l.n + (l.has_deleted_mail || home_collections_version(l.home) != 0 ||
 			    home_table_id(l.home, DELETED_TABLE, &(struct oid){ 0 }));
+	oid_set_finish(&l.missing);
 	home_unref(&l.home);
 	directory_unref(&l.directory);
 	return f;

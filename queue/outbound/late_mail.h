@@ -12,7 +12,9 @@
  * (L6) Clocks can be wrong, so a delivery that the purge has not seen is late whatever its date, unless the former user
  *      has read or moved it.
  * (L7) The bounce quotes the whole message, or a stand-in if the message is sealed, is Junk, is dated before the
- *      removal, or is from an address that has changed hands too. */
+ *      removal, or is from an address that has changed hands too.
+ * (L8) A body that no node has (replicate/cluster/missing.h) is not waited for.  Its only holder may be lost, or may
+ *      have erased it while another node, which still lacked it, copied the message. */
 #ifndef QUEUE_OUTBOUND_LATE_MAIL_H
 #define QUEUE_OUTBOUND_LATE_MAIL_H
 

@@ -8,6 +8,7 @@
 
 #include "mailbox/nodes.h"
 #include "replicate/cluster/datafile.h"
+#include "replicate/cluster/host.h"
 #include "replicate/peers.h"
 
 #include "lib/base/banned.h"
@@ -72,6 +73,19 @@ bool missing_next_id(struct view *ids, struct oid *out)
 		return false;
 	*ids = view_from(*ids, OID_HEX_LEN);
 	return true;
+}
+
+void missing_collect(const struct node_host *host, struct view user, struct oid_set *out)
+{
+	struct missing_account a;
+	struct buf record;
+	struct oid id;
+
+	missing_read(host->data, &record);
+	for (struct view rest = buf_view(&record); missing_next(&rest, &a);)
+		while (view_equal(a.user, user) && missing_next_id(&a.ids, &id))
+			(void)oid_set_add(out, &id, NULL);
+	buf_finish(&record);
 }
 
 bool missing_is_current(struct objstore *s, const struct missing_account *a)

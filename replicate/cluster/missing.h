@@ -1,7 +1,7 @@
 /* replicate/cluster/missing.h - the record of mail that no node has: the file DATA/missing.
  *
- * node/jobs/missing_watch.h writes it.  `status` and `fsck` read it, also after a restart and on a stopped node.  It
- * exists only while mail is missing, and has a line for each such account:
+ * node/jobs/missing_watch.h writes it.  `status`, `fsck` and purges read it, also after a restart and on a stopped
+ * node.  It exists only while mail is missing, and has a line for each such account:
  *
  *     MESSAGES IDS USER
  *
@@ -12,6 +12,9 @@
 
 #include "mailbox/directory.h"
 #include "mailbox/unreadable.h"
+#include "objstore/oid_set.h"
+
+struct node_host;
 
 struct missing_account {
 	struct view user;
@@ -31,6 +34,8 @@ void missing_put(struct buf *text, struct view user, const struct unreadable_lis
 bool missing_next(struct view *text, struct missing_account *out);
 bool missing_next_id(struct view *ids, struct oid *out);
 
+/* Adds to `out` the user's objects that no node has, according to the node's record.  Blocks. */
+void missing_collect(const struct node_host *host, struct view user, struct oid_set *out);
 /* True if the account still lacks one of these objects.  Blocks. */
 bool missing_is_current(struct objstore *s, const struct missing_account *a);
 /* True if a member other than `me` may have mail of this user. */

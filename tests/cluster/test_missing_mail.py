@@ -59,11 +59,14 @@ class Interrupted(unittest.TestCase):
         for each in self.sent:
             append(self.north, each)
 
-    def lose_north(self):
+    def send_only_the_list(self):
         for proxy in self.cluster.between(self.north, self.south):
             proxy.rate = 100_000
         self.cluster.heal_now(self.south, self.north)
         until("south lists the mail", lambda: count(self.south) == MESSAGES)
+
+    def lose_north(self):
+        self.send_only_the_list()
         self.assertEqual(self.south.health().keys() & {"mail-missing", "mail-incomplete"}, set())
         self.assertIn("not yet replicated", self.south.cli("fsck").stdout)
         self.assertEqual((step(self.north)[0], step(self.south)[0]), (False, False))
@@ -145,6 +148,22 @@ class Interrupted(unittest.TestCase):
             self.south.cli("purge", ADA, "INBOX", str(uid))
         until("the error is gone", lambda: "mail-missing" not in self.south.health())
         self.south.cli("fsck")
+
+    def test_the_purge_of_a_user_who_was_removed_meanwhile_does_not_wait_for_them(self):
+        self.begin("south", "west")
+        west = self.cluster.members[2]
+        self.cluster.cut(self.south, west)
+        west.cli("user", "remove", "--with-mail", ADA)
+        self.north.deliver(*self.sent)
+        self.send_only_the_list()
+        self.north.kill()
+        self.south.cli("cluster", "remove", "north")
+        self.cluster.heal_now(self.south, west)
+        for node in self.south, west:
+            until(f"{node.name} has purged", lambda node=node: "purged-everywhere" in node.log(), 120)
+        self.assertRegex(self.south.log() + west.log(), "mail-of-removed-user .*no node has its content")
+        finding = until("south reports it", lambda: self.south.health().get("mail-of-removed-user"))
+        self.assertIn("could not be bounced", finding["problem"])
 
     def test_the_error_ends_when_the_user_deletes_them(self):
         self.begin("south")

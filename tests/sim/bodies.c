@@ -169,7 +169,7 @@ void bodies_each(struct sim_node *n, unsigned user, void (*each)(void *ctx, cons
 	each_in_deleted_mailboxes(n, user, each, ctx);
 }
 
-static bool is_anywhere(const struct sim *sim, const struct oid *id)
+bool bodies_is_anywhere(const struct sim *sim, const struct oid *id)
 {
 	for (unsigned i = 0; i < sim->n_nodes; i++)
 		if (sim->nodes[i].up && !sim->nodes[i].away && objstore_has(sim->nodes[i].store, id))
@@ -207,7 +207,7 @@ struct missing bodies_missing(struct sim_node *n, const struct message *m)
 
 	list_absent(n, m, &absent);
 	for (size_t i = 0; i < absent.n; i++)
-		*(is_anywhere(n->sim, &absent.at[i]) ? &missing.elsewhere : &missing.nowhere) = true;
+		*(bodies_is_anywhere(n->sim, &absent.at[i]) ? &missing.elsewhere : &missing.nowhere) = true;
 	oid_list_finish(&absent);
 	return missing;
 }
@@ -546,7 +546,7 @@ static void give_up_on(struct sim_node *n, unsigned user, struct home *h)
 	if (orphans_find(h, &n->source, n->directory, &o, &why) != FAIL_NONE)
 		sim_broken(sim, "%s cannot look for orphans: %s", n->name, why.text);
 	for (size_t i = 0; i < o.n; i++) {
-		if (is_anywhere(sim, &o.at[i].missing))
+		if (bodies_is_anywhere(sim, &o.at[i].missing))
 			continue;
 		if (!may_be_lost(sim, &o.at[i].blob) && !is_expired(n, user, &o.at[i].blob))
 			sim_broken(sim, "B2: no node has the body of message %.8s, which a thin node has named",

@@ -18,6 +18,8 @@ struct missing {
 	bool elsewhere, nowhere;
 };
 struct missing bodies_missing(struct sim_node *n, const struct message *m);
+/* True if a node that is up has the object. */
+bool bodies_is_anywhere(const struct sim *sim, const struct oid *id);
 /* Aborts unless `bytes` are the message with this id. */
 void bodies_check_bytes(struct sim_node *n, const struct oid *blob, struct view bytes);
 

@@ -5,10 +5,12 @@
  * no system account: what is queued there counts as durable. */
 #include "purged.h"
 
+#include "bodies.h"
 #include "lib/base/clock_trust.h"
 #include "mailbox/system_account.h"
 #include "queue/outbound/late_mail.h"
 #include "replicate/cluster/identity_state.h"
+#include "replicate/cluster/missing.h"
 #include "replicate/cluster/watch.h"
 #include "replicate/erasure/purging.h"
 
@@ -53,6 +55,23 @@ void watch_stop(struct watch *w)
 void watch_destroy(struct watch **w)
 {
 	(void)w;
+}
+
+/* This replaces the record of node/jobs/missing_watch.c, which has a verdict only if all other nodes have answered. */
+void missing_collect(const struct node_host *host, struct view user, struct oid_set *out)
+{
+	const struct sim_node *n = ((const struct purging_host *)host)->node;
+	struct unreadable_list absent;
+	struct failure why;
+
+	for (const struct sim_node *other = n->sim->nodes; other < n->sim->nodes + n->sim->n_nodes; other++)
+		if (other != n && !(other->up && peers_link(n->peers, &other->id)))
+			return;
+	if (unreadable_find(n->store, user, false, &absent, &why) == FAIL_NONE)
+		for (size_t i = 0; i < absent.n; i++)
+			if (!bodies_is_anywhere(n->sim, &absent.at[i].object))
+				(void)oid_set_add(out, &absent.at[i].object, NULL);
+	unreadable_finish(&absent);
 }
 
 /* The host. -------------------------------------------------------------------------------------------------------- */
