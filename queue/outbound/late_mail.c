@@ -307,6 +307,18 @@ static enum fail name_sender(struct late_mail *l, const struct message *m, struc
 	return f;
 }
 
+/* (L8) */
+static bool is_only_on_servers(const struct late_mail *l)
+{
+	struct directory_node n;
+
+	for (size_t i = 0; i < directory_count(l->directory, DIRECTORY_NODES); i++)
+		if (directory_node_at(l->directory, i, &n) && !directory_node_is_server(&n) &&
+		    directory_may_have(l->directory, &n.id, l->user))
+			return false;
+	return true;
+}
+
 struct loss_search {
 	const struct oid_set *missing;
 	bool is_lost;
@@ -447,7 +459,8 @@ enum fail late_mail_return(struct node_host *host, struct view user, int64_t rem
 	enum fail f = account_io_load(host, user, &l.source, &l.home, why);
 
 	oid_set_init(&l.missing, 0); /* no sender can choose which bodies are lost */
-	missing_collect(host, user, &l.missing);
+	if (is_only_on_servers(&l))
+		missing_collect(host, user, &l.missing);
 	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(l.home, ONLY_MAIL); i++) {
 		f = home_mailbox(l.home, &l.source, i, &mailbox, why);
 		if (f == FAIL_NONE)

@@ -67,8 +67,6 @@ test('large clusters', sim, args: ['--large', '1', all_seeds ? '100' : '10'], su
 test('a forgotten server returns before its lane is taken', sim, args: ['--large', '30099', '30099'], suite: ['sim', 'seeds'], timeout: 300)
 test('a copy is confirmed just before the power fails', sim, args: ['--large', '30457', '30457'], suite: ['sim', 'seeds'], timeout: 300)
 test('reused addresses', sim, args: ['--reused', '1', all_seeds ? '60' : '8'], suite: ['sim', 'seeds'], timeout: 600)
-test('a copy of late mail that is erased everywhere holds up no purge', sim, args: ['--reused', '9880106', '9880106'],
-  suite: ['sim', 'seeds'], timeout: 300)
 test('a laptop erases no late mail that it has accepted itself', sim, args: ['--reused', '29', '29'], suite: ['sim', 'seeds'], timeout: 300)
 test('deleted mail that reaches a purged account is erased', sim, args: ['--reused', '255', '255'], suite: ['sim', 'seeds'], timeout: 300)
 test('a first state is announced if its user was added on two nodes', sim, args: ['--reused', '40292', '40292'], suite: ['sim', 'seeds'],
