@@ -56,7 +56,7 @@ struct backup_share {
 		char *ref;
 		struct oid id;
 		bool is_skipped; /* it is damaged, has a gap, or has left this node */
-	} * tips;
+	} *tips;
 	size_t n_tips, room_tips;
 	bool skips_gaps; /* leaves an account with a missing message to another node */
 };

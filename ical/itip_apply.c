@@ -254,7 +254,7 @@ struct written_ids {
 	struct written_id {
 		struct view id;
 		struct ical_component *instance;
-	} * at;
+	} *at;
 	size_t n;
 };
 

@@ -57,7 +57,7 @@ struct side {
 		struct ical_component *c;
 		uint64_t key, shared; /* hashes of RECURRENCE-ID's value, 0 for the master; and of SHARED_NAMES */
 		bool is_chosen;       /* for the message at hand */
-	} * at;                       /* sorted by key */
+	} *at;                        /* sorted by key */
 	size_t n;
 };
 

@@ -32,7 +32,7 @@ static inline int64_t version_stamp_time(uint64_t stamp)
 struct version_map {
 	struct version_pair {
 		uint64_t key, value;
-	} * at;
+	} *at;
 	size_t n;
 };
 

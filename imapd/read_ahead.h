@@ -11,7 +11,7 @@ struct read_ahead {
 	struct read_ahead_entry {
 		struct oid blob;
 		struct buf bytes;
-	} * at;
+	} *at;
 	size_t n, capacity;
 };
 

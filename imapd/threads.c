@@ -40,7 +40,7 @@ struct map {
 	struct map_entry {
 		uint64_t key; /* 0: free */
 		uint32_t value;
-	} * at;
+	} *at;
 	uint32_t n, room;
 };
 

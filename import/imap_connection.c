@@ -346,9 +346,9 @@ static enum fail connect_again(struct import_transport *wire, struct failure *wh
 
 enum fail import_tls_parse(const char *word, enum import_tls *out, struct failure *why)
 {
-	static const char *const words[] = {
-		[IMPORT_TLS_IMPLICIT] = "implicit", [IMPORT_TLS_STARTTLS] = "starttls", [IMPORT_TLS_OFF] = "off"
-	};
+	static const char *const words[] = { [IMPORT_TLS_IMPLICIT] = "implicit",
+					     [IMPORT_TLS_STARTTLS] = "starttls",
+					     [IMPORT_TLS_OFF] = "off" };
 
 	for (enum import_tls mode = IMPORT_TLS_IMPLICIT; mode <= IMPORT_TLS_OFF; mode++)
 		if (view_equal_nocase(view_trim(view_str(word)), view_str(words[mode]))) {

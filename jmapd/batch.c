@@ -13,7 +13,7 @@ struct batch {
 	struct one {
 		uint32_t uid;
 		const char *key;
-	} * at;
+	} *at;
 	size_t n, room;
 	struct batch *next;
 };

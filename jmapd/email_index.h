@@ -47,7 +47,7 @@ struct email_index {
 		uint32_t emails, unread;
 		uint32_t threads, unread_threads; /* set by email_index_build_threads */
 		bool is_counted;                  /* while one thread is counted */
-	} * boxes;
+	} *boxes;
 	unsigned n_boxes;
 	unsigned *by_id;        /* indexes of `boxes`, sorted by id */
 	struct mail_copy *rows; /* the copies of an Email are adjacent, by box and UID; a replaced row is zeroed */

@@ -43,7 +43,7 @@ struct found {
 		} at[SORTS_MAX];
 		unsigned n;
 		bool asks_threads;
-	} * order;
+	} *order;
 	struct {
 		int64_t number;
 		struct view text;
@@ -236,7 +236,7 @@ struct query {
 	struct moved { /* Emails whose position in the results may have changed, sorted by blob */
 		struct oid blob;
 		bool was; /* existed in the old state */
-	} * moved;
+	} *moved;
 	size_t n_moved, room;
 };
 

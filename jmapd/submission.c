@@ -318,7 +318,7 @@ static bool fits_condition(struct call *c, const json_t *filter, const json_t *o
 /* RFC 8620 5.5: an operator has conditions below it. */
 static bool fits(struct call *c, const json_t *filter, const json_t *one)
 {
-	const struct view operator= text_of_json(json_object_get(filter, "operator"));
+	const struct view operator = text_of_json(json_object_get(filter, "operator"));
 	const json_t *below;
 	bool all = true, any = false;
 	size_t i;

@@ -42,7 +42,7 @@ struct deleted_mailboxes {
 		struct view name;
 		struct oid tree;
 		struct mailbox *mailbox; /* NULL: not read yet */
-	} * at;
+	} *at;
 };
 
 /* Parses an entry of the table; the name is allocated in `arena`.  False: the entry is malformed. */

@@ -18,7 +18,7 @@ struct refused {
 	struct refused_uid {
 		struct guid mailbox;
 		uint32_t last;
-	} * uids; /* owned */
+	} *uids; /* owned */
 	unsigned n_uids;
 };
 

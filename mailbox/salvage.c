@@ -338,7 +338,7 @@ struct found_commits {
 	struct found_commit {
 		uint64_t clock; /* of the tip: UINT64_MAX */
 		struct oid id, tree;
-	} * at;
+	} *at;
 	size_t n;
 };
 

@@ -26,7 +26,7 @@ struct trace_search {
 	struct trace_match {
 		struct msgtrace_copy *copy;
 		size_t order; /* in which it was found */
-	} * found;
+	} *found;
 	size_t n;
 };
 

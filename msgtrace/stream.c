@@ -54,7 +54,7 @@ struct stream_path {
 struct stream_files {
 	struct stream_file {
 		uint64_t number, bytes;
-	} * at; /* oldest first */
+	} *at; /* oldest first */
 	size_t n;
 	uint64_t bytes;
 };

@@ -13,12 +13,12 @@ struct maildrop_duplicates {
 	struct seen_guid {
 		uint64_t key; /* 0: free */
 		uint32_t times;
-	} * seen;
+	} *seen;
 	size_t room; /* a power of two */
 	struct duplicate {
 		uint32_t number; /* message number */
 		uint32_t time;   /* 2: the second occurrence of its GUID */
-	} * at;
+	} *at;
 	size_t n;
 	bool complete;
 };

@@ -303,7 +303,7 @@ static void put_status(const struct bounce *b, const struct queue_recipient *r, 
 	char class = sent ? '2' : open || is_expired(b, r, a) ? '4' : '5';
 
 	buf_puts(out, "Status: ");
-	if (a->status.len && a->status.at[0] == (uint8_t) class)
+	if (a->status.len && a->status.at[0] == (uint8_t)class)
 		buf_put(out, a->status);
 	else
 		buf_printf(out, "%c.%s", class, is_expired(b, r, a) ? "4.7" : "0.0");
@@ -312,10 +312,9 @@ static void put_status(const struct bounce *b, const struct queue_recipient *r, 
 
 static void put_recipient(const struct bounce *b, const struct queue_recipient *r, bool global, struct buf *out)
 {
-	static const char *const actions[] = {
-		[BOUNCE_FAILED] = "failed",         [BOUNCE_DELAYED] = "delayed",        [BOUNCE_SENT] = "relayed",
-		[BOUNCE_CANCELED_LATE] = "relayed", [BOUNCE_CANCEL_PENDING] = "delayed", [BOUNCE_CANCELED] = "failed"
-	};
+	static const char *const actions[] = { [BOUNCE_FAILED] = "failed",          [BOUNCE_DELAYED] = "delayed",
+					       [BOUNCE_SENT] = "relayed",           [BOUNCE_CANCELED_LATE] = "relayed",
+					       [BOUNCE_CANCEL_PENDING] = "delayed", [BOUNCE_CANCELED] = "failed" };
 	bool delivered = b->kind == BOUNCE_SENT && is_here(r);
 	struct answer a;
 

@@ -119,7 +119,7 @@ static const struct requester {
 /* False if no request is older than the fetch's, which has that number. */
 static bool take_for_others(struct link *l, const struct wire_object *o, uint64_t oldest)
 {
-	void (*take)(struct link * l, const struct wire_object *o) = NULL;
+	void (*take)(struct link *l, const struct wire_object *o) = NULL;
 
 	for (size_t i = 0; i < sizeof(requesters) / sizeof(requesters[0]); i++) {
 		const uint64_t number = requesters[i].next_answer(l);

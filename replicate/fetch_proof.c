@@ -24,7 +24,7 @@ struct proof {
 		struct oid stored;
 		uint64_t size; /* LEN_UNKNOWN: of an attachment */
 		struct seal_key_id key;
-	} * claims;
+	} *claims;
 	size_t n_claims, claims_capacity;
 	struct fetch_blob *reached; /* set aside while the proof runs */
 	size_t n_reached;

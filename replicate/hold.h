@@ -20,7 +20,7 @@ struct hold_names {
 	struct hold_name {
 		struct view name;     /* matched without regard to case or normalization form */
 		enum special_use use; /* if set, also matches the mailbox with this use, whatever its name */
-	} * at;
+	} *at;
 	unsigned n;
 };
 

@@ -54,9 +54,9 @@ bool report_kind_read(struct view name, enum report_kind *out)
 
 struct view report_origin_name(enum report_origin origin)
 {
-	static const char *const names[] = {
-		[REPORT_OWN] = "own", [REPORT_FORWARDED] = "forwarded", [REPORT_OTHER] = "other"
-	};
+	static const char *const names[] = { [REPORT_OWN] = "own",
+					     [REPORT_FORWARDED] = "forwarded",
+					     [REPORT_OTHER] = "other" };
 
 	return view_str(names[origin]);
 }

@@ -17,7 +17,7 @@ struct smtp_submission {
 	struct submission_recipient {
 		struct view path;  /* likewise: "<eve@example.net>" */
 		char refusal[160]; /* result: "550 5.1.1 no such user"; empty: accepted, or not checked */
-	} * to;
+	} *to;
 	size_t n;            /* at least 1 */
 	struct view message; /* with any line endings */
 	struct oid draft;    /* as in smtp_delivery */

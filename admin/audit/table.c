@@ -24,7 +24,7 @@ struct audit_records {
 	struct audit_record {
 		char name[sizeof(struct node_hex) + 24];
 		int64_t newest_s; /* for expiry */
-	} * at;
+	} *at;
 	size_t n, room;
 };
 

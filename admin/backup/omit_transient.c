@@ -8,7 +8,7 @@ struct entry_ids {
 	struct arena arena;
 	struct entry_id {
 		struct view table, name;
-	} * at;
+	} *at;
 	size_t n;
 };
 

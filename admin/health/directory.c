@@ -27,7 +27,7 @@ struct health_directory_cache {
 	struct faulty_record {
 		enum directory_table table;
 		size_t index;
-	} * faulty;
+	} *faulty;
 	size_t n;
 };
 

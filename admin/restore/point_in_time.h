@@ -31,7 +31,7 @@ struct point_in_time {
 		struct view name;     /* its name at that time, or its last name */
 		struct oid_set there; /* messages that it has now, or that are in `messages` */
 		bool looked;
-	} * folders;
+	} *folders;
 	unsigned n_folders;
 	struct point_in_time_message *messages; /* sorted by folder */
 	size_t n_messages, room;

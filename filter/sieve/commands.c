@@ -299,9 +299,7 @@ static bool check_global(struct parser *p, struct node *n)
 
 #define ANY EXTENSIONS_COUNT
 #define SIEVE_COMMAND(name, needs, arguments, tags, run, check, example)                                               \
-	{                                                                                                              \
-		name, example, needs, arguments, tags, NULL, run, check                                                \
-	}
+	{ name, example, needs, arguments, tags, NULL, run, check }
 #define EXAMPLE_IF "if header :contains \"subject\" \"invoice\" { fileinto \"Work\"; }"
 
 const struct word command_words[] = {

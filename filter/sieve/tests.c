@@ -305,9 +305,7 @@ static bool test_string(struct run *r, const struct node *n)
 
 #define ANY EXTENSIONS_COUNT
 #define TEST(name, needs, arguments, tags, test, check, example)                                                       \
-	{                                                                                                              \
-		name, example, needs, arguments, tags, test, NULL, check                                               \
-	}
+	{ name, example, needs, arguments, tags, test, NULL, check }
 
 const struct word test_words[] = {
 	TEST("address", ANY, "ll", TAGS_MATCH | TAGS_PART | TAGS_INDEX | TAGS_MIME, test_address, check_address,

@@ -28,7 +28,7 @@ struct courier_keywords {
 		struct view key;      /* of the message, see maildir_name.h */
 		struct view keywords; /* as keyword_put makes them */
 		uint64_t rank;        /* of two lines for one message, the higher rank wins */
-	} * at;
+	} *at;
 };
 void courier_keywords_init(struct courier_keywords *c);
 void courier_keywords_finish(struct courier_keywords *c);

@@ -51,7 +51,7 @@ bool network_read(struct view text, struct network *out)
 		return false;
 	out->bits = bits.at ? first + (unsigned)n : 128;
 	for (unsigned i = out->bits; i < 128; i++)
-		out->at[i / 8] &= (uint8_t) ~(0x80u >> i % 8);
+		out->at[i / 8] &= (uint8_t)~(0x80u >> i % 8);
 	return true;
 }
 

@@ -29,7 +29,7 @@ struct zone_facts {
 		bool takes_mail;     /* other servers can reach it */
 		struct view address; /* the public address that it has reported: 4 or 16 bytes, or empty */
 		bool is_old;         /* its release does not know `client_host` */
-	} * hosts;                   /* the nodes that store the domain's mail */
+	} *hosts;                    /* the nodes that store the domain's mail */
 	size_t n_hosts;
 	struct view client_host; /* the name that mail clients are given; empty: each host gives its own */
 	bool direct;             /* the hosts deliver directly, not only through relays */
@@ -37,13 +37,13 @@ struct zone_facts {
 		struct view name;    /* "ses" */
 		struct view include; /* the SPF include that allows the relay; empty: unknown */
 		bool own_sender;     /* it uses its own envelope sender domain, whose SPF record applies */
-	} * relays;                  /* in use */
+	} *relays;                   /* in use */
 	size_t n_relays;
 	const struct zone_key {
 		struct view selector;
 		struct view record; /* as dkim_record (lib/mailauth/dkim.h) */
 		bool signs;
-	} * keys;
+	} *keys;
 	size_t n_keys;
 	bool keys_are_coming; /* other nodes may have keys and settings that have not replicated here yet */
 	struct view sts_id;   /* of the MTA-STS policy that the nodes serve; empty: there is none */
@@ -55,7 +55,7 @@ struct zone_facts {
 	const struct zone_service {
 		const char *name; /* "imaps", as in an SRV record */
 		uint16_t port;
-	} * services;
+	} *services;
 	size_t n_services;
 	bool serves_pages; /* serves HTTP to other hosts */
 	/* The TLSA data (lib/net/dns.h) for the node's certificate, or empty; and a test whether published TLSA data

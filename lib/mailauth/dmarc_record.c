@@ -41,9 +41,9 @@ static bool tag_is(struct view text, const char *name, const char *value)
 
 const char *dmarc_policy_name(enum dmarc_policy policy)
 {
-	static const char *const words[] = {
-		[DMARC_NOTHING] = "none", [DMARC_QUARANTINE] = "quarantine", [DMARC_REJECT] = "reject"
-	};
+	static const char *const words[] = { [DMARC_NOTHING] = "none",
+					     [DMARC_QUARANTINE] = "quarantine",
+					     [DMARC_REJECT] = "reject" };
 
 	return words[policy];
 }

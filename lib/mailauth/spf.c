@@ -330,7 +330,7 @@ static void explain(struct judging *j, struct view exp)
 
 static enum verdict match(struct judging *j, const struct spf_term *t)
 {
-	static enum verdict (*const asking[])(struct check * c, struct view name, const struct spf_term *t) = {
+	static enum verdict (*const asking[])(struct check *c, struct view name, const struct spf_term *t) = {
 		[SPF_INCLUDE] = match_include, [SPF_A] = match_a,           [SPF_MX] = match_mx,
 		[SPF_PTR] = match_ptr,         [SPF_EXISTS] = match_exists,
 	};

@@ -8,11 +8,8 @@
 
 #include "lib/base/banned.h"
 
-#define IPV4(a, b, c, bits)                                                                                            \
-	{                                                                                                              \
-		{ [10] = 0xff, 0xff, (a), (b), (c) }, NETWORK_IPV4_BITS + (bits)                                       \
-	}
-#define LENGTH(array) (sizeof(array) / sizeof((array)[0]))
+#define IPV4(a, b, c, bits) { { [10] = 0xff, 0xff, (a), (b), (c) }, NETWORK_IPV4_BITS + (bits) }
+#define LENGTH(array)       (sizeof(array) / sizeof((array)[0]))
 
 /* From IANA's registries of special-purpose addresses (RFC 6890). */
 static const struct network special[] = {

@@ -165,9 +165,9 @@ static enum fail dial_by_dns(const struct dial_policy *policy, struct view host,
 
 enum fail dial_by_policy(const struct dial_policy *policy, const struct host_port *to, int *fd, struct failure *why)
 {
-	static const int families[] = {
-		[DIAL_BOTH] = AF_UNSPEC, [DIAL_IPV4_ONLY] = AF_INET, [DIAL_IPV6_ONLY] = AF_INET6
-	};
+	static const int families[] = { [DIAL_BOTH] = AF_UNSPEC,
+					[DIAL_IPV4_ONLY] = AF_INET,
+					[DIAL_IPV6_ONLY] = AF_INET6 };
 	struct host_lookup lookup = { .to = *to, .family = AF_UNSPEC, .cancel_fd = policy->cancel_fd };
 	char host[HOST_PORT_MAX + 1], port[6];
 	struct network address;

@@ -154,7 +154,7 @@ static bool put_class(struct reader *r, struct view name)
 }
 
 /* Makes a step that matches the set in r->ranges. */
-static struct tree *make_set(struct reader *r, bool not )
+static struct tree *make_set(struct reader *r, bool not)
 {
 	struct regex_set *s = &r->re->sets[r->re->n_sets];
 
@@ -245,16 +245,16 @@ static struct tree *read_set(struct reader *r)
 			longer = put_folded(r, from, to, longer);
 	}
 	(void)skip(r, ']');
-	set = make_set(r, not );
+	set = make_set(r, not);
 	return longer && !not ? make(r, (struct tree){ .kind = TREE_EITHER, .a = set, .b = longer }) : set;
 }
 
 /* Atoms. ----------------------------------------------------------------------------------------------------------- */
 
-static struct tree *read_class(struct reader *r, const char *name, bool not )
+static struct tree *read_class(struct reader *r, const char *name, bool not)
 {
 	(void)put_class(r, view_str(name));
-	return make_set(r, not );
+	return make_set(r, not);
 }
 
 static struct tree *make_backref(struct reader *r, uint32_t group)

@@ -15,7 +15,7 @@ struct backtracker {
 	struct trail_entry {
 		uint32_t slot, old;
 		uint32_t other; /* the branch still to try; or NO_PLACE */
-	} * trail;
+	} *trail;
 	size_t n, room;
 	uint64_t *steps;
 };

@@ -33,7 +33,7 @@ struct regex_range {
 };
 
 struct regex_set {
-	bool not ;
+	bool not;
 	struct regex_range *ranges;
 	size_t n;
 };

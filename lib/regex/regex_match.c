@@ -175,9 +175,8 @@ bool regex_takes(const struct regex *re, const struct regex_step *s, uint32_t c)
 		return false;
 	set = &re->sets[s->a];
 	if (re->nocase && c < 0x80)
-		return (in_ranges(set, ascii_lower((uint8_t)c)) || in_ranges(set, ascii_upper((uint8_t)c))) !=
-		       set->not ;
-	return in_ranges(set, c) != set->not ;
+		return (in_ranges(set, ascii_lower((uint8_t)c)) || in_ranges(set, ascii_upper((uint8_t)c))) != set->not;
+	return in_ranges(set, c) != set->not;
 }
 
 /* Keeps the leftmost match, and of those the longest. */

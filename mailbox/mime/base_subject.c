@@ -108,26 +108,26 @@ struct view subject_base(struct view subject, bool *is_reply)
 
 /* What mail clients write for "Re" and "Fwd", in title case and decomposed (NFKD). */
 static const char *const local_prefixes[] = {
-	"RE FW FWD",                            /* English */
-	"AW WG ANTWORT WTR",                    /* German */
-	"ANTW DOORST",                          /* Dutch */
-	"SV VS VB VL FS",                       /* Nordic languages */
-	"TR RÉP RÉF REF",                       /* French */
-	"R I RIF",                              /* Italian */
-	"RV RES ENC",                           /* Spanish, Portuguese */
-	"ODP PD ODG",                           /* Polish, Czech, Croatian */
-	"VÁ TOVÁBBÍTÁS",                        /* Hungarian */
-	"ATS ATB YML",                          /* Lithuanian, Latvian, Welsh */
-	"YNT İLT ILT",                          /* Turkish */
-	"BLS TRS",                              /* Indonesian */
-	"ΑΠ ΑΠΑΝΤ ΣΧΕΤ ΠΡΘ",                    /* Greek */
-	"ОТВ ОТВЕТ НА HA ПЕРЕСЛ ВІДП",          /* Russian, Ukrainian */
-	"回复 回覆 答复 答覆 转发 轉寄 轉發",   /* Chinese */
-	"返信 転送",                            /* Japanese */
-	"회신 답장 전달", /* Korean */
-	"השב תשובה הועבר",                      /* Hebrew */
-	"رد پاسخ",                              /* Arabic, Persian */
-	"ตอบกลับ ส่งต่อ",                          /* Thai */
+	"RE FW FWD",                          /* English */
+	"AW WG ANTWORT WTR",                  /* German */
+	"ANTW DOORST",                        /* Dutch */
+	"SV VS VB VL FS",                     /* Nordic languages */
+	"TR RÉP RÉF REF",                     /* French */
+	"R I RIF",                            /* Italian */
+	"RV RES ENC",                         /* Spanish, Portuguese */
+	"ODP PD ODG",                         /* Polish, Czech, Croatian */
+	"VÁ TOVÁBBÍTÁS",                      /* Hungarian */
+	"ATS ATB YML",                        /* Lithuanian, Latvian, Welsh */
+	"YNT İLT ILT",                        /* Turkish */
+	"BLS TRS",                            /* Indonesian */
+	"ΑΠ ΑΠΑΝΤ ΣΧΕΤ ΠΡΘ",                  /* Greek */
+	"ОТВ ОТВЕТ НА HA ПЕРЕСЛ ВІДП",        /* Russian, Ukrainian */
+	"回复 回覆 答复 答覆 转发 轉寄 轉發", /* Chinese */
+	"返信 転送",                          /* Japanese */
+	"회신 답장 전달",          /* Korean */
+	"השב תשובה הועבר",                    /* Hebrew */
+	"رد پاسخ",                            /* Arabic, Persian */
+	"ตอบกลับ ส่งต่อ",                        /* Thai */
 };
 
 static bool is_local_prefix(struct view word)

@@ -24,7 +24,7 @@ struct thread_table {
 	struct thread_table_record {
 		struct record *lines; /* NULL: there is no such record */
 		bool is_read;
-	} * records; /* THREAD_TABLE_RECORDS, or NULL */
+	} *records; /* THREAD_TABLE_RECORDS, or NULL */
 };
 
 /* Reads the record of `h` that has this key, unless it is cached.  Fails as the source does. */

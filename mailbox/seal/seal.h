@@ -10,7 +10,7 @@
 
 #define SEAL_TABLE       VIEW(".seal")
 #define SEAL_STATE       VIEW("state") /* the record with the line below */
-#define SEAL_CURRENT_KEY "current" /* the public key that new mail is encrypted to, "age1…"; "-": sealing is off */
+#define SEAL_CURRENT_KEY "current"     /* the public key that new mail is encrypted to, "age1…"; "-": sealing is off */
 
 /* Reads the public key that the account's new mail is encrypted to.  FAIL_NOTFOUND: the account is not sealed.
  * FAIL_AGAIN: as the source.  FAIL_CORRUPT. */

@@ -59,7 +59,7 @@ struct search_question {
 		bool is_loose;            /* as in struct query_term */
 		struct search_uids may;   /* out: the indexed messages that may contain the text */
 		struct search_uids sure;  /* out: those of them that are known to contain it */
-	} * texts;
+	} *texts;
 	unsigned n;
 	struct search_uids known; /* out: the indexed messages */
 	bool answered;            /* out; false: the mailbox is not indexed (yet) */

@@ -81,9 +81,8 @@ void search_question_finish(struct search_question *q)
 
 /* Returns the paths of the mailbox's segments, or NULL if it has no usable index.  Sets *key to theirs. */
 static char (*paths_of(struct search_index *ix, const struct search_question *q, unsigned *n,
-		       const struct age_key **key))[SEARCH_PATH_MAX]
-{
-	char(*paths)[SEARCH_PATH_MAX] = NULL;
+		       const struct age_key **key)) [SEARCH_PATH_MAX] {
+	char (*paths)[SEARCH_PATH_MAX] = NULL;
 	struct indexed_mailbox *m;
 	struct indexed_user *u;
 
@@ -107,7 +106,7 @@ static enum fail ask_all(struct search_index *ix, struct search_question *q, str
 {
 	const struct age_key *key;
 	unsigned n = 0;
-	char(*paths)[SEARCH_PATH_MAX] = paths_of(ix, q, &n, &key);
+	char (*paths)[SEARCH_PATH_MAX] = paths_of(ix, q, &n, &key);
 	enum fail f = paths ? FAIL_NONE : fail_with(why, FAIL_LATER, "not indexed");
 
 	for (unsigned i = 0; i < n && f == FAIL_NONE; i++) {

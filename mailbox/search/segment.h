@@ -29,7 +29,7 @@ struct segment_draft {
 	struct term_set terms; /* the value is `n` as of the term's last message */
 	struct segment_pair {
 		uint32_t term, message;
-	} * pairs;
+	} *pairs;
 	size_t n_pairs, room_pairs;
 };
 

@@ -10,7 +10,7 @@ struct term_set {
 		uint32_t offset, len; /* in `keys` */
 		uint32_t hash;
 		uint32_t value; /* the caller's; 0 at first */
-	} * entries;
+	} *entries;
 	uint32_t n;
 	uint32_t *slots, n_slots; /* an entry's number plus 1, or 0 */
 	struct buf keys;

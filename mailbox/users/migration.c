@@ -80,9 +80,9 @@ bool old_server_takes_logins(const struct directory *d)
 
 const char *migration_state_name(enum migration_state state)
 {
-	static const char *const names[] = {
-		[MIGRATION_DONE] = "done", [MIGRATION_WAITING] = "waiting", [MIGRATION_SWITCHING] = "switching"
-	};
+	static const char *const names[] = { [MIGRATION_DONE] = "done",
+					     [MIGRATION_WAITING] = "waiting",
+					     [MIGRATION_SWITCHING] = "switching" };
 
 	return names[state];
 }

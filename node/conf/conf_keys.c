@@ -338,9 +338,9 @@ static enum fail take_takeover(struct loading *l, const struct key *k, const str
 static enum fail take_ip_versions(struct loading *l, const struct key *k, const struct conf_setting *s,
 				  struct failure *why)
 {
-	static const char *const names[] = {
-		[DIAL_BOTH] = "both", [DIAL_IPV4_ONLY] = "ipv4", [DIAL_IPV6_ONLY] = "ipv6"
-	};
+	static const char *const names[] = { [DIAL_BOTH] = "both",
+					     [DIAL_IPV4_ONLY] = "ipv4",
+					     [DIAL_IPV6_ONLY] = "ipv6" };
 
 	for (unsigned i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
 		if (!view_equal_nocase(view_trim(view_str(s->values[0].text)), view_str(names[i])))

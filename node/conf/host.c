@@ -97,7 +97,7 @@ static int compare_rules(const void *a, const void *b)
 /* Adds the effective rules, sorted, so that their order in the file makes no difference. */
 static void add_expiry(struct node_policy *p, const struct expiry *e)
 {
-	char(*rules)[sizeof(p->limits[0].value)] = mem_array(e->n + 1, sizeof(rules[0]));
+	char (*rules)[sizeof(p->limits[0].value)] = mem_array(e->n + 1, sizeof(rules[0]));
 	struct buf all;
 	unsigned n = 0;
 

@@ -286,9 +286,9 @@ static bool must_wait(const struct arriving *a)
 
 static void note_score(const struct arriving *a)
 {
-	static const char *const verdicts[] = {
-		[SCORE_ACCEPT] = "take", [SCORE_TO_JUNK] = "junk", [SCORE_TO_REFUSE] = "refuse"
-	};
+	static const char *const verdicts[] = { [SCORE_ACCEPT] = "take",
+						[SCORE_TO_JUNK] = "junk",
+						[SCORE_TO_REFUSE] = "refuse" };
 	struct log_line l;
 	struct buf text, tests;
 

@@ -42,7 +42,7 @@ struct filing_work {
 	struct place {
 		struct op_place to;
 		struct op_message message;
-	} * places;
+	} *places;
 	unsigned n_places, room_places;
 	struct failure trouble; /* of the script */
 	struct absence absence; /* zeros: the user is not absent */

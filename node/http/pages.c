@@ -14,22 +14,32 @@
 
 /* Routes whose body is short enough to read without a login. */
 #define API_OPEN(name, how, cors, start, run)                                                                          \
-	{                                                                                                              \
-		.path = "/api/" name, .methods = (how), .body_max = API_OPEN_MAX, .set_fields = (cors),                \
-		.begin = (start), .end = (run)                                                                         \
-	}
+	{ .path = "/api/" name,                                                                                        \
+	  .methods = (how),                                                                                            \
+	  .body_max = API_OPEN_MAX,                                                                                    \
+	  .set_fields = (cors),                                                                                        \
+	  .begin = (start),                                                                                            \
+	  .end = (run) }
 
 #define JMAP(where, how, max)                                                                                          \
-	{                                                                                                              \
-		.path = (where), .methods = (how) | HTTP_OPTIONS, .body_max = (max), .set_fields = cors_allow_clients, \
-		.begin = page_jmap_begin, .body = page_jmap_body, .end = page_jmap_end, .gone = page_jmap_gone         \
-	}
+	{ .path = (where),                                                                                             \
+	  .methods = (how) | HTTP_OPTIONS,                                                                             \
+	  .body_max = (max),                                                                                           \
+	  .set_fields = cors_allow_clients,                                                                            \
+	  .begin = page_jmap_begin,                                                                                    \
+	  .body = page_jmap_body,                                                                                      \
+	  .end = page_jmap_end,                                                                                        \
+	  .gone = page_jmap_gone }
 
 #define DAV(where, how)                                                                                                \
-	{                                                                                                              \
-		.path = (where), .methods = (how), .body_max = DAV_BODY_MAX, .set_fields = page_dav_set_fields,        \
-		.begin = page_dav_begin, .body = page_dav_body, .end = page_dav_end, .gone = page_dav_gone             \
-	}
+	{ .path = (where),                                                                                             \
+	  .methods = (how),                                                                                            \
+	  .body_max = DAV_BODY_MAX,                                                                                    \
+	  .set_fields = page_dav_set_fields,                                                                           \
+	  .begin = page_dav_begin,                                                                                     \
+	  .body = page_dav_body,                                                                                       \
+	  .end = page_dav_end,                                                                                         \
+	  .gone = page_dav_gone }
 
 const struct http_route page_routes[] = {
 	JMAP("/.well-known/jmap", HTTP_GET, 0),

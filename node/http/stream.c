@@ -33,7 +33,7 @@ struct stream {
 	bool is_posted;
 };
 
-#define STREAM_OF(at, member) ((struct stream *)((char *)(at)-offsetof(struct stream, member)))
+#define STREAM_OF(at, member) ((struct stream *)((char *)(at) - offsetof(struct stream, member)))
 
 /* The writer's thread. --------------------------------------------------------------------------------------------- */
 

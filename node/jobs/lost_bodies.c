@@ -50,7 +50,7 @@ struct suspect {
 		uint64_t round;   /* of the latest one */
 		int64_t at_ms;    /* monotonic */
 		bool is_repeated; /* in another round, so it was no transient read error */
-	} * denials;
+	} *denials;
 	unsigned n_denials;
 };
 

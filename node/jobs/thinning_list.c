@@ -152,7 +152,7 @@ struct account_tips {
 	struct account_tip {
 		struct oid newest;
 		const struct confirmed_state *confirmed; /* or NULL */
-	} * at;
+	} *at;
 	size_t n;
 };
 

@@ -15,9 +15,9 @@
 
 #define TRIES 8u /* of a change that conflicts with other writers */
 
-static const enum queue_state targets[] = {
-	[QUEUE_ACTION_RETRY] = QUEUE_PENDING, [QUEUE_ACTION_DROP] = QUEUE_DROPPED, [QUEUE_ACTION_HOLD] = QUEUE_HELD
-};
+static const enum queue_state targets[] = { [QUEUE_ACTION_RETRY] = QUEUE_PENDING,
+					    [QUEUE_ACTION_DROP] = QUEUE_DROPPED,
+					    [QUEUE_ACTION_HOLD] = QUEUE_HELD };
 
 void queue_change_init(struct queue_change *c, struct node_host *host, enum queue_action action,
 		       queue_change_report *report, void *arg)

@@ -21,7 +21,7 @@ static struct network cut_to(const struct network *n, unsigned bits)
 		return cut;
 	cut.bits = bits;
 	for (unsigned i = bits; i < 128; i++)
-		cut.at[i / 8] &= (uint8_t) ~(0x80u >> i % 8);
+		cut.at[i / 8] &= (uint8_t)~(0x80u >> i % 8);
 	return cut;
 }
 

@@ -82,7 +82,7 @@ static enum fail erase_pasts(const struct purging_node *node, struct seal_erase_
 			     struct failure *why)
 {
 	struct erased_account *accounts = mem_array(n, sizeof(accounts[0]));
-	char(*refs)[REF_NAME_MAX + 1] = mem_array(n, sizeof(refs[0]));
+	char (*refs)[REF_NAME_MAX + 1] = mem_array(n, sizeof(refs[0]));
 	enum fail f;
 
 	for (size_t i = 0; i < n; i++) {

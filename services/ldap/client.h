@@ -34,7 +34,7 @@ struct ldap_found {
 		struct view attribute; /* without options */
 		struct view bytes;
 		struct ldap_value *next;
-	} * values;       /* in the server's order */
+	} *values;        /* in the server's order */
 	bool is_referral; /* the entries at and below `dn` are on another server */
 };
 

@@ -406,7 +406,7 @@ static void an_answer_without_a_window_times_out(void **state)
 #define TWICE(name)                                                                                                    \
 	cmocka_unit_test_setup_teardown(name, setup, teardown),                                                        \
 	{                                                                                                              \
-#name " by octet", name, setup_by_octet, teardown, NULL                                                \
+		#name " by octet", name, setup_by_octet, teardown, NULL                                                \
 	}
 
 int main(void)

@@ -83,7 +83,7 @@ struct entries {
 		bool mailbox_deleted;
 		enum entry_place place;
 		struct message m; /* its views are not used */
-	} * at;
+	} *at;
 	size_t n;
 };
 

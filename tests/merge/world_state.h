@@ -21,7 +21,7 @@ struct shown {
 	struct seen_message {
 		uint32_t uid;
 		uint64_t flags; /* a hash of flags and keywords */
-	} * at;
+	} *at;
 	size_t n;
 };
 
@@ -32,7 +32,7 @@ struct box { /* a mailbox that some node has had */
 	struct named { /* by UID: the message it names */
 		struct guid guid;
 		struct oid blob;
-	} * names;
+	} *names;
 	size_t n_names;
 	struct shown shown[WORLD_NODES + 1]; /* per node; last: the roaming client's cache */
 };

@@ -428,10 +428,7 @@ static void a_message_in_any_stored_form_is_not_missing(struct sim *sim)
 		sim_broken(sim, "north waits for a message that it never had");
 }
 
-#define SCENARIO(f, n)                                                                                                 \
-	{                                                                                                              \
-		.name = #f, .run = (f), .nodes = (n), .users = 1, .placed = true                                       \
-	}
+#define SCENARIO(f, n) { .name = #f, .run = (f), .nodes = (n), .users = 1, .placed = true }
 
 const struct scenario placed_scenarios[] = {
 	SCENARIO(a_move_under_load_renumbers_nothing, 4),

@@ -165,10 +165,7 @@ static void a_server_becomes_thin_only_once_another_has_its_sealed_mail(struct s
 	sealed_finish(sim);
 }
 
-#define SCENARIO(f)                                                                                                    \
-	{                                                                                                              \
-#f, f, 2, 1, .thin = true, .sealed = true                                                              \
-	}
+#define SCENARIO(f) { #f, f, 2, 1, .thin = true, .sealed = true }
 
 const struct scenario sealed_scenarios[] = {
 	SCENARIO(mail_outlives_the_server_that_has_sealed_it),

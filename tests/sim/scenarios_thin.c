@@ -103,10 +103,7 @@ static void a_server_forgets_no_mail_within_an_hour_of_retaining_some(struct sim
 	expect_entries(sim, NORTH, 0);
 }
 
-#define SCENARIO(f)                                                                                                    \
-	{                                                                                                              \
-#f, f, 2, 1, .thin = true                                                                              \
-	}
+#define SCENARIO(f) { #f, f, 2, 1, .thin = true }
 
 const struct scenario thin_scenarios[] = {
 	SCENARIO(a_limited_node_forgets_no_deleted_mail),

@@ -221,9 +221,9 @@ COMMAND(second_factor_off, "second-factor off", HELP_ACCESS, NO_HOLDER,
 
 static int run_second_factor_show(struct command_ctx *ctx, const struct command_args *args)
 {
-	static const char *const states[] = {
-		[SECOND_FACTOR_OFF] = "off", [SECOND_FACTOR_WAITS] = "waits", [SECOND_FACTOR_ON] = "on"
-	};
+	static const char *const states[] = { [SECOND_FACTOR_OFF] = "off",
+					      [SECOND_FACTOR_WAITS] = "waits",
+					      [SECOND_FACTOR_ON] = "on" };
 	const char *state = NULL;
 	bool has_totp = false;
 	struct directory *d;

@@ -20,7 +20,7 @@ struct head_sums {
 	struct head_sum {
 		struct node_id member;
 		uint64_t sum;
-	} * at;
+	} *at;
 	size_t n;
 	struct oid_set unused; /* heads that are left out */
 };

@@ -16,7 +16,7 @@ struct config_call {
 		struct node_id id;
 		const char *name;
 		bool is_this;
-	} * nodes; /* this node, then the others that get the stored settings */
+	} *nodes; /* this node, then the others that get the stored settings */
 	unsigned n_nodes;
 	const struct config_node *named; /* by --node; NULL: none is */
 };

@@ -19,14 +19,8 @@ struct text_field {
 	size_t offset;
 };
 
-#define FILTER_FIELD(name)                                                                                             \
-	{                                                                                                              \
-#name, offsetof(struct msgtrace_filter, name)                                                          \
-	}
-#define ENTRY_FIELD(name)                                                                                              \
-	{                                                                                                              \
-#name, offsetof(struct msgtrace_entry, name)                                                           \
-	}
+#define FILTER_FIELD(name) { #name, offsetof(struct msgtrace_filter, name) }
+#define ENTRY_FIELD(name)  { #name, offsetof(struct msgtrace_entry, name) }
 
 static const struct text_field filter_fields[] = {
 	FILTER_FIELD(from),   FILTER_FIELD(to), FILTER_FIELD(message_id), FILTER_FIELD(id), FILTER_FIELD(user),

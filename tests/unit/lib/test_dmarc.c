@@ -7,10 +7,7 @@
 
 #include "lib/base/banned.h"
 
-#define RECORD(domain, tags)                                                                                           \
-	{                                                                                                              \
-		"_dmarc." domain, DNS_TXT, "v=DMARC1; " tags                                                           \
-	}
+#define RECORD(domain, tags) { "_dmarc." domain, DNS_TXT, "v=DMARC1; " tags }
 
 static struct dns_fact facts[] = {
 	RECORD("trying.example", "p=reject; sp=quarantine; t=y"),

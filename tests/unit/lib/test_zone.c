@@ -356,7 +356,8 @@ static void a_broken_record_is_for_a_person_to_mend(void **state)
 static void a_relay_is_allowed_too(void **state)
 {
 	static const char *const right[] = {
-		"v=spf1 include:mailgun.org ~all", "v=spf1 include:_spf.example.net include:mailgun.org -all",
+		"v=spf1 include:mailgun.org ~all",
+		"v=spf1 include:_spf.example.net include:mailgun.org -all",
 		"v=spf1 ip4:203.0.113.0/24 -all", /* all its addresses, listed explicitly */
 	};
 	struct zone_test *t = *state;

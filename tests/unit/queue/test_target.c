@@ -15,30 +15,12 @@ struct fact {
 	uint16_t preference;
 };
 
-#define MX(name, preference, host)                                                                                     \
-	{                                                                                                              \
-		name, host, DNS_MX, preference                                                                         \
-	}
-#define A(name, address)                                                                                               \
-	{                                                                                                              \
-		name, address, DNS_A, 0                                                                                \
-	}
-#define AAAA(name, address)                                                                                            \
-	{                                                                                                              \
-		name, address, DNS_AAAA, 0                                                                             \
-	}
-#define ALIAS(name, other)                                                                                             \
-	{                                                                                                              \
-		name, other, DNS_CNAME, 0                                                                              \
-	}
-#define TLSA(name, record)                                                                                             \
-	{                                                                                                              \
-		"_25._tcp." name, record, DNS_TLSA, 0                                                                  \
-	}
-#define SILENT(name, type)                                                                                             \
-	{                                                                                                              \
-		name, NULL, type, 0                                                                                    \
-	}
+#define MX(name, preference, host) { name, host, DNS_MX, preference }
+#define A(name, address)           { name, address, DNS_A, 0 }
+#define AAAA(name, address)        { name, address, DNS_AAAA, 0 }
+#define ALIAS(name, other)         { name, other, DNS_CNAME, 0 }
+#define TLSA(name, record)         { "_25._tcp." name, record, DNS_TLSA, 0 }
+#define SILENT(name, type)         { name, NULL, type, 0 }
 
 struct target_test {
 	const struct fact *facts; /* ends with an entry without a name */
