@@ -2,9 +2,15 @@ project('posthorn', 'c',
   version: '1.1.0',
   license: 'ISC',
   meson_version: '>=1.0',
-  default_options: ['c_std=c2x', 'warning_level=2', 'buildtype=debugoptimized', 'b_pie=true', 'b_ndebug=false', 'b_lundef=false'])
+  default_options: ['warning_level=2', 'buildtype=debugoptimized', 'b_pie=true', 'b_ndebug=false', 'b_lundef=false'])
 
 cc = meson.get_compiler('c')
+compilers = {'gcc': '>=16', 'clang': '>=22'}
+if cc.get_id() not in compilers or not cc.version().version_compare(compilers[cc.get_id()])
+  error(('Posthorn is written in C23 and needs GCC 16 or clang 22, but the compiler is @0@ @1@. On Debian, run '
+    + '"apt install clang-22", and set up a new build directory with CC=clang-22.').format(cc.get_id(), cc.version()))
+endif
+add_project_arguments('-std=c23', language: 'c') # the meson of Debian 12 does not know c_std=c23
 add_project_arguments(cc.get_supported_arguments(
   '-Wconversion', '-Wshadow', '-Wstrict-prototypes', '-Wmissing-prototypes', '-Wvla', '-Wno-sign-conversion',
   '-Wno-missing-field-initializers', '-fstack-protector-strong', '-fstack-clash-protection', '-fcf-protection',

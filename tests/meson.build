@@ -1,6 +1,6 @@
 # The release flags under clang, which the other tests are not built with: there some banned calls are macros.
-test('banned-calls-fortified', find_program('clang', native: true), suite: 'unit',
-  args: ['-x', 'c', '-std=c2x', '-D_GNU_SOURCE', '-O2', '-D_FORTIFY_SOURCE=3', '-Werror', '-fsyntax-only',
+test('banned-calls-fortified', find_program('clang-22', native: true), suite: 'unit',
+  args: ['-x', 'c', '-std=c23', '-D_GNU_SOURCE', '-O2', '-D_FORTIFY_SOURCE=3', '-Werror', '-fsyntax-only',
     meson.project_source_root() / 'lib/base/banned.h'])
 # What several programs of the tests are linked with; it is built once.
 tests_share = static_library('tests_share', 'crash/disk_sim.c', 'merge/memory.c', 'merge/tables.c',

@@ -72,7 +72,8 @@ static int teardown(void **state)
 static void expect_read(struct known_test *t, int64_t now_s, int64_t kept_since_s, const char *const *ids, size_t n,
 			int64_t due_s)
 {
-	struct view table = view_str(queue_table_of(VIEW(FIRST)).s);
+	const struct queue_table name = queue_table_of(VIEW(FIRST));
+	struct view table = view_str(name.s);
 	struct table_records all = { 0 };
 	struct oid tree;
 	size_t *which;
