@@ -21,7 +21,7 @@ struct known_window {
 	uint64_t zone; /* a hash */
 	bool is_incomplete;
 	size_t n;
-	struct ical_occurrence at[];
+	struct ical_occurrence at[] COUNTED_BY(n);
 };
 
 struct index_entry {

@@ -1,6 +1,8 @@
 /* jmapd/method.c - the generic X/get and X/query methods (RFC 8620 5). */
 #include "jmapd/method.h"
 
+#include <stdckdint.h>
+
 #include "jmapd/memory.h"
 
 #include "lib/base/banned.h"
@@ -121,11 +123,12 @@ size_t call_query_limit(struct call *c)
 	const json_t *position = call_arg(c, "position", JSON_INTEGER);
 	const uint64_t limit = call_number(c, "limit", SIZE_MAX);
 	const json_int_t from = position ? json_integer_value(position) : 0;
+	size_t end;
 
 	if (from < 0 || call_arg(c, "anchor", JSON_STRING) || call_flag(c, "calculateTotal", false) ||
-	    limit > SIZE_MAX - (uint64_t)from)
+	    ckd_add(&end, from, limit))
 		return SIZE_MAX;
-	return (size_t)from + limit;
+	return end;
 }
 
 /* Returns the index of the first result, from `position`, or `anchor` and `anchorOffset`. */

@@ -87,7 +87,7 @@ void lanes_keep_newest(struct lanes *l, struct lanes *rest);
 struct lane_set {
 	unsigned refs; /* atomic */
 	unsigned n;
-	uint32_t at[];
+	uint32_t at[] COUNTED_BY(n);
 };
 
 struct lane_set *lane_set_create(const uint32_t *lanes, unsigned n); /* ascending */

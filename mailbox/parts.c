@@ -5,6 +5,7 @@
  * (P3) The pieces of a message stand for at most OBJECT_LEN_MAX bytes, however often they name one blob. */
 #include "mailbox/parts.h"
 
+#include <stdckdint.h>
 #include <assert.h>
 
 #include "lib/base/array.h"
@@ -527,15 +528,22 @@ static uint64_t list_length(const struct piece_list *list)
 	return length;
 }
 
+static uint64_t saturating_add(uint64_t a, uint64_t b)
+{
+	uint64_t sum;
+
+	return ckd_add(&sum, a, b) ? UINT64_MAX : sum;
+}
+
 /* Continues after FAIL_AGAIN, so that the source notes as many missing pieces as it can. */
 static enum fail read_pieces(struct source *s, const struct piece_list *list, uint64_t at, uint64_t len,
 			     struct buf *out, struct failure *why)
 {
-	const uint64_t end = len > UINT64_MAX - at ? UINT64_MAX : at + len;
+	const uint64_t end = saturating_add(at, len);
 	enum fail result = FAIL_NONE;
 	uint64_t offset = 0;
 
-	if (smaller(end, list_length(list)) > at + smaller(out->max - out->len, UINT64_MAX - at))
+	if (smaller(end, list_length(list)) > saturating_add(at, out->max - out->len))
 		return fail_with(why, FAIL_REFUSED, "the message is too large");
 	for (size_t i = 0; i < list->n && offset < end && (!result || result == FAIL_AGAIN); i++) {
 		const struct message_piece *p = &list->at[i];

@@ -395,7 +395,7 @@ struct telling {
 	struct task task;
 	struct worker *worker;
 	size_t len;
-	uint8_t user[];
+	uint8_t user[] COUNTED_BY(len);
 };
 
 static bool shows(const struct conn *c, struct view user)

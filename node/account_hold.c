@@ -10,7 +10,7 @@ struct account_hold {
 	struct worker *worker;
 	struct worker_user *user_at;
 	size_t len;
-	uint8_t user[];
+	uint8_t user[] COUNTED_BY(len);
 };
 
 static void begin_hold(struct task *t)

@@ -19,7 +19,7 @@ struct posted_op {
 	struct worker_user *user_at;
 	struct op *op;
 	size_t len;
-	uint8_t user[];
+	uint8_t user[] COUNTED_BY(len);
 };
 
 static void one_done(struct keeper_wait *w, enum fail class, const struct op_result *result, const struct failure *why)

@@ -28,14 +28,14 @@ struct share_owner {
 	struct oid version; /* acl_version of that state */
 	struct share *shares;
 	size_t len;
-	uint8_t name[];
+	uint8_t name[] COUNTED_BY(len);
 };
 
 struct grantee {
 	UT_hash_handle hh;
 	struct share *shares; /* never empty */
 	size_t len;
-	uint8_t name[];
+	uint8_t name[] COUNTED_BY(len);
 };
 
 struct sharing {

@@ -18,7 +18,7 @@ struct cold_range {
 	int64_t used_ms;
 	uint64_t at;
 	size_t len;
-	uint8_t bytes[];
+	uint8_t bytes[] COUNTED_BY(len);
 };
 
 static size_t cost_of(const struct cold_range *r)

@@ -1,5 +1,7 @@
 #include "replicate/delta.h"
 
+#include <stdckdint.h>
+
 #include "replicate/code.h"
 
 #include "lib/base/banned.h"
@@ -83,10 +85,9 @@ bool delta_apply(struct view base, struct view delta, struct buf *out)
 			continue;
 		}
 		from = copied + (uint64_t)code_take_signed(&r);
-		if (from > base.len || len > base.len - from)
+		if (ckd_add(&copied, from, len) || copied > base.len)
 			return false;
 		buf_put(out, view_sub(base, from, len));
-		copied = from + len;
 	}
 	return !r.bad && buf_fits(out);
 }

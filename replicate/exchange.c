@@ -64,7 +64,7 @@ struct told {
 	bool whole;
 	struct oid commit; /* FILLED */
 	size_t len;
-	uint8_t user[];
+	uint8_t user[] COUNTED_BY(len);
 };
 
 /* (B6) of membership.h */

@@ -29,7 +29,7 @@ struct asked {
 	struct join_report report;
 	struct directory *directory; /* a reference */
 	size_t len;
-	uint8_t user[];
+	uint8_t user[] COUNTED_BY(len);
 };
 
 static void take_asked(struct task *task)

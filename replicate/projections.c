@@ -23,7 +23,7 @@ struct projected_object {
 	enum object_type type;
 	UT_hash_handle hh;
 	size_t len;
-	uint8_t bytes[];
+	uint8_t bytes[] COUNTED_BY(len);
 };
 
 struct projected_node {

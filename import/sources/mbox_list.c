@@ -1,5 +1,6 @@
 #include "import/sources/mbox_list.h"
 
+#include <stdckdint.h>
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -145,9 +146,11 @@ static bool is_end_of_body(const struct pass *p, uint64_t at)
 
 static void end_header(struct pass *p, uint64_t body)
 {
+	int64_t end;
+
 	mbox_metadata_read(&p->notes, buf_view(&p->fields));
-	if (p->notes.length < INT64_MAX - body && is_end_of_body(p, body + p->notes.length))
-		p->body_end = body + p->notes.length;
+	if (!ckd_add(&end, body, p->notes.length) && is_end_of_body(p, end))
+		p->body_end = end;
 }
 
 /* A server assigns UIDs in file order.  A UID that does not fit came with a message copied from elsewhere; the server

@@ -23,7 +23,7 @@ struct login_queue {
 	unsigned guesses;   /* wrong passwords seen by logins_early */
 	int64_t guessed_ms; /* when the first of them was seen */
 	size_t len;
-	uint8_t name[];
+	uint8_t name[] COUNTED_BY(len);
 };
 
 struct logins {

@@ -1,5 +1,7 @@
 #include "lib/base/view.h"
 
+#include <stdckdint.h>
+
 #include "lib/base/banned.h"
 
 int view_compare(struct view a, struct view b)
@@ -108,9 +110,8 @@ static bool number(struct view v, unsigned base, uint64_t max, uint64_t *out)
 			digit = c - (unsigned)'0';
 		else if (c >= 'a' && c <= 'f')
 			digit = c - (unsigned)'a' + 10;
-		if (digit >= base || digit > max || n > max / base || n * base > max - digit)
+		if (digit >= base || ckd_mul(&n, n, base) || ckd_add(&n, n, digit) || n > max)
 			return false;
-		n = n * base + digit;
 	}
 	*out = n;
 	return true;

@@ -10,6 +10,10 @@
 #include <stdint.h>
 #include <string.h>
 
+/* Marks a flexible array whose length is the member `n`, for _FORTIFY_SOURCE and UBSan.  Set `n` before any element is
+ * used.  It does not suit an array with spare elements, or with a NUL after the counted ones. */
+#define COUNTED_BY(n) __attribute__((counted_by(n)))
+
 struct view {
 	const uint8_t *at;
 	size_t len;

@@ -13,6 +13,8 @@
  * (O1) An outline is made only if it yields the message's own summary. */
 #include "mailbox/mime/outline.h"
 
+#include <stdckdint.h>
+
 #include "lib/base/limits.h"
 #include "mailbox/mime/excerpt.h"
 #include "mailbox/mime/isolated.h"
@@ -93,14 +95,14 @@ bool outline_is_of(struct view bytes, struct view message)
 
 struct view outline_range(const struct outline *o, uint32_t at, uint32_t len)
 {
-	uint32_t omitted = 0;
+	uint32_t omitted = 0, end;
 	struct gap gap;
 
-	if (at > o->size || len > o->size - at)
+	if (ckd_add(&end, at, len) || end > o->size)
 		return VIEW_NONE;
 	if (len == 0)
 		return VIEW("");
-	for (struct view gaps = o->gaps; next_gap(&gaps, &gap) && gap.at + omitted < at + len; omitted += gap.len)
+	for (struct view gaps = o->gaps; next_gap(&gaps, &gap) && gap.at + omitted < end; omitted += gap.len)
 		if (gap.at + omitted + gap.len > at)
 			return VIEW_NONE;
 	return view_sub(o->skeleton, at - omitted, len);

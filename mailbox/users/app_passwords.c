@@ -57,7 +57,7 @@ static void app_password_put(struct buf *out, const struct app *app)
 
 struct app_index {
 	size_t n;
-	struct app_password_of_user at[]; /* in order of app.start */
+	struct app_password_of_user at[] COUNTED_BY(n); /* in order of app.start */
 };
 
 static int compare_starts(const void *a, const void *b)
@@ -87,11 +87,14 @@ static const struct app_index *index_of(const struct directory *d)
 {
 	struct app_index **shared = &((struct directory *)d)->apps;
 	struct app_index *index = __atomic_load_n(shared, __ATOMIC_ACQUIRE), *built;
+	size_t n;
 
 	if (index)
 		return index;
-	built = mem_zalloc(sizeof(*built) + list_apps(d, NULL) * sizeof(built->at[0]));
-	built->n = list_apps(d, built->at);
+	n = list_apps(d, NULL);
+	built = mem_zalloc(sizeof(*built) + n * sizeof(built->at[0]));
+	built->n = n;
+	list_apps(d, built->at);
 	qsort(built->at, built->n, sizeof(built->at[0]), compare_starts);
 	if (__atomic_compare_exchange_n(shared, &index, built, false, __ATOMIC_ACQ_REL, __ATOMIC_ACQUIRE))
 		return built;

@@ -18,7 +18,7 @@ struct spender {
 	} recipients, refused;
 	bool told;
 	size_t len;
-	uint8_t name[];
+	uint8_t name[] COUNTED_BY(len);
 };
 
 struct allowance {

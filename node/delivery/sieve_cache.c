@@ -14,7 +14,7 @@ struct scripted_user {
 	UT_hash_handle hh;
 	bool has_script;
 	size_t len;
-	uint8_t name[];
+	uint8_t name[] COUNTED_BY(len);
 };
 
 struct scripted {

@@ -35,7 +35,7 @@ struct listened {
 	struct jmap_stream *streams; /* the oldest first */
 	unsigned n;
 	size_t len;
-	uint8_t user[];
+	uint8_t user[] COUNTED_BY(len);
 };
 
 struct jmap_events {

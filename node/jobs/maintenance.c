@@ -31,7 +31,7 @@
 struct soon {
 	UT_hash_handle hh;
 	size_t len;
-	uint8_t name[];
+	uint8_t name[] COUNTED_BY(len);
 };
 
 struct upkeep {

@@ -28,7 +28,7 @@ struct subscriber {
 	uint64_t start_clock; /* of the account when the node started; CLOCK_UNKNOWN until a state has been seen */
 	struct announcer announcer;
 	size_t len;
-	uint8_t user[];
+	uint8_t user[] COUNTED_BY(len);
 };
 #define CLOCK_UNKNOWN UINT64_MAX
 

@@ -14,14 +14,14 @@ struct states {
 	struct oid at[MISSED_STATES_MAX]; /* the oldest first */
 	unsigned n;
 	size_t len;
-	uint8_t user[];
+	uint8_t user[] COUNTED_BY(len);
 };
 
 struct taken {
 	struct taken *next;
 	struct oid state; /* the first without its copy in Outbox */
 	size_t len;
-	uint8_t id[];
+	uint8_t id[] COUNTED_BY(len);
 };
 
 struct missed_states {

@@ -18,7 +18,7 @@ struct destination {
 	unsigned running;
 	UT_hash_handle hh;
 	size_t len;
-	uint8_t domain[];
+	uint8_t domain[] COUNTED_BY(len);
 };
 
 /* Exists while the message has tasks. */

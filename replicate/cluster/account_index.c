@@ -31,7 +31,7 @@ struct indexed_account {
 	struct indexed_account *prev, *next; /* in `notable` */
 	struct row row;
 	uint16_t len;
-	uint8_t name[];
+	uint8_t name[] COUNTED_BY(len);
 };
 
 struct account_index {

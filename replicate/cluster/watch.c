@@ -17,7 +17,7 @@ struct watched {
 	size_t at;        /* index in watch->heap */
 	void *own;
 	size_t len;
-	uint8_t name[];
+	uint8_t name[] COUNTED_BY(len);
 };
 
 struct watch {

@@ -40,7 +40,7 @@ struct released_account {
 	uint64_t releases;  /* counts them: there may be another during an erasure */
 	uint64_t pin_epoch; /* (R2) at the latest release */
 	size_t len;
-	uint8_t name[];
+	uint8_t name[] COUNTED_BY(len);
 };
 
 struct trace_request {
