@@ -10,16 +10,16 @@ struct groupware_account;
 
 /* Gets the keys that a user's password or recovery key opens; NULL if there are none.  Release them after a failure
  * too. */
-FAIL_CHECK enum fail command_open_keys(struct command_ctx *ctx, struct view user, struct view secret,
-				       struct seal_keys **out, struct failure *why);
+enum fail command_open_keys(struct command_ctx *ctx, struct view user, struct view secret, struct seal_keys **out,
+			    struct failure *why);
 /* With --password-stdin, sets s->keys to the keys that the input opens: the password of the user in the first word, or
  * a recovery key.  Release them after a failure too.  FAIL_LOCKED: the account is sealed, and the option is missing. */
-FAIL_CHECK enum fail command_unlock_account(struct command_ctx *ctx, const struct command_args *args, struct home *h,
-					    struct source *s, struct failure *why);
+enum fail command_unlock_account(struct command_ctx *ctx, const struct command_args *args, struct home *h,
+				 struct source *s, struct failure *why);
 /* True if this node serves the user, who has no mail yet. */
 bool command_account_is_unused(struct command_ctx *ctx, const char *user);
 /* Finds a calendar or an address book as it was typed: "/calendars/work", "work", or its title.  FAIL_NOTFOUND. */
-FAIL_CHECK enum fail command_find_collection(struct groupware_account *a, bool is_calendar, struct view typed,
-					     struct collection **out, struct failure *why);
+enum fail command_find_collection(struct groupware_account *a, bool is_calendar, struct view typed,
+				  struct collection **out, struct failure *why);
 
 #endif

@@ -32,7 +32,6 @@ void cluster_query(struct node_host *h, const char *kind, const json_t *request,
 void cluster_answers_finish(struct cluster_answers *answers);
 
 /* Answers another node's query: the query_handler of replicate/query.h, with a struct node_host as `host`. */
-FAIL_CHECK enum fail cluster_query_answer(void *host, struct view kind, struct view request, struct buf *out,
-					  struct failure *why);
+enum fail cluster_query_answer(void *host, struct view kind, struct view request, struct buf *out, struct failure *why);
 
 #endif

@@ -41,8 +41,7 @@ struct paging {
 };
 
 /* `keys` ends with NULL.  FAIL_REFUSED: an unknown key or a bad offset; there is then nothing to finish. */
-FAIL_CHECK enum fail paging_init(struct paging *p, const struct command_args *args, const char *const *keys,
-				 struct failure *why);
+enum fail paging_init(struct paging *p, const struct command_args *args, const char *const *keys, struct failure *why);
 void paging_finish(struct paging *p);
 /* True if the text contains the value of --search, or if there is none. */
 bool paging_matches(const struct paging *p, struct view text);

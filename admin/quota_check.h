@@ -8,7 +8,7 @@
 /* Checks that `adds` fits into the user's account, in a mailbox that need not exist yet.  Blocks.
  * `earlier` is a state of the account or NULL; with it, repeated checks read only the mailboxes that changed.
  * FAIL_FULL: over quota; `why` gives the numbers and the command that raises the limit. */
-FAIL_CHECK enum fail quota_check_command(struct command_ctx *ctx, struct view user, const struct home *earlier,
-					 struct view mailbox, struct quota adds, struct failure *why);
+enum fail quota_check_command(struct command_ctx *ctx, struct view user, const struct home *earlier,
+			      struct view mailbox, struct quota adds, struct failure *why);
 
 #endif

@@ -11,8 +11,8 @@
 
 /* Replaces the addresses of renamed users in `args` by their keys, which live in the arena.  FAIL_NOTFOUND: a word is
  * no user's address, but would be taken for a key. */
-FAIL_CHECK enum fail user_words_read(struct command_ctx *ctx, const struct command *c, struct arena *arena,
-				     struct command_args *args, struct failure *why);
+enum fail user_words_read(struct command_ctx *ctx, const struct command *c, struct arena *arena,
+			  struct command_args *args, struct failure *why);
 
 /* Returns the address for such a word. */
 struct user_address user_word_address(struct command_ctx *ctx, const char *word);

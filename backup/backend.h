@@ -38,22 +38,22 @@ struct backup_backend_ops {
 
 /* Each opens an address of its own scheme.  `secret` is p->secret or the contents of p->secret_file; "" if neither is
  * set. */
-FAIL_CHECK enum fail backup_open_directory(const struct backup_target_config *p, const char *secret,
-					   struct backup_target **out, struct failure *why);
+enum fail backup_open_directory(const struct backup_target_config *p, const char *secret, struct backup_target **out,
+				struct failure *why);
 
-FAIL_CHECK enum fail backup_open_s3(const struct backup_target_config *p, const char *secret,
-				    struct backup_target **out, struct failure *why);
+enum fail backup_open_s3(const struct backup_target_config *p, const char *secret, struct backup_target **out,
+			 struct failure *why);
 
-FAIL_CHECK enum fail backup_open_sftp(const struct backup_target_config *p, const char *secret,
-				      struct backup_target **out, struct failure *why);
+enum fail backup_open_sftp(const struct backup_target_config *p, const char *secret, struct backup_target **out,
+			   struct failure *why);
 
-FAIL_CHECK enum fail backup_open_git(const struct backup_target_config *p, const char *secret,
-				     struct backup_target **out, struct failure *why);
+enum fail backup_open_git(const struct backup_target_config *p, const char *secret, struct backup_target **out,
+			  struct failure *why);
 
 /* A directory or git repository of this host, through the broker (proxy.h). */
 struct backup_target *backup_open_proxy(const char *address);
 /* Has the broker run backup_check_dedicated. */
-FAIL_CHECK enum fail backup_proxy_check_dedicated(const char *path, struct failure *why);
+enum fail backup_proxy_check_dedicated(const char *path, struct failure *why);
 
 /* True for the name of a backup's file (catalog.h), or of a probe. */
 bool backup_name_is_ours(const char *name);
@@ -63,8 +63,7 @@ struct backup_file *backup_files_add(struct backup_files *f, struct view name, u
 void backup_files_sort(struct backup_files *f);
 
 /* Reads `len` bytes into `to`; fewer only at the end of the source. */
-FAIL_CHECK enum fail backup_source_fill(struct backup_source *s, void *to, size_t len, size_t *got,
-					struct failure *why);
+enum fail backup_source_fill(struct backup_source *s, void *to, size_t len, size_t *got, struct failure *why);
 
 /* A source that reads from a string. */
 struct backup_text {
@@ -85,7 +84,7 @@ char *backup_concat(const char *before, struct view v, const char *after);
 void backup_free_secret(char *secret); /* accepts NULL */
 /* If `secret` is a private key, writes it to an in-memory file private to this process, because the libraries read keys
  * only from files.  Otherwise sets *fd to -1 and `path` to "". */
-FAIL_CHECK enum fail backup_key_to_memfd(const char *secret, int *fd, char *path, size_t path_max, struct failure *why);
+enum fail backup_key_to_memfd(const char *secret, int *fd, char *path, size_t path_max, struct failure *why);
 
 /* The contents of BACKUP_MARKER_FILE. */
 extern const char backup_marker_text[];

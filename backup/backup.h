@@ -66,8 +66,7 @@ void backup_share_add(struct backup_share *s, const char *ref, const struct oid 
 void backup_share_finish(struct backup_share *s);
 /* Uploads the present states of the refs as further packs of a run, and sets the tips' ids.  No other node may upload
  * for that run meanwhile.  Fails as backup_target_put does. */
-FAIL_CHECK enum fail backup_send_share(struct backup *b, struct backup_share *s, struct backup_result *out,
-				       struct failure *why);
+enum fail backup_send_share(struct backup *b, struct backup_share *s, struct backup_result *out, struct failure *why);
 
 /* The source of a run's accounts, if this node does not have them all (holders.h). */
 struct backup_cluster {
@@ -84,8 +83,7 @@ uint64_t backup_mail_size(struct objstore *s);
 /* Makes a backup.  If it is complete, and the target is not append-only, prunes old runs and the files that no run
  * needs.  Retention: all runs of the last day, one per day for a month, and one per month forever.  Fails
  * as backup_target_put does.  `cluster` is NULL without placement. */
-FAIL_CHECK enum fail backup_run(struct backup *b, struct backup_cluster *cluster, struct backup_result *out,
-				struct failure *why);
+enum fail backup_run(struct backup *b, struct backup_cluster *cluster, struct backup_result *out, struct failure *why);
 
 struct backup_check_result {
 	unsigned packs;
@@ -94,7 +92,7 @@ struct backup_check_result {
 
 /* Downloads all packs that the run needs, and verifies their checksums.  The next run uploads the contents of damaged
  * packs again. */
-FAIL_CHECK enum fail backup_check(struct backup *b, const struct catalog *c, const struct catalog_file *run,
-				  struct backup_check_result *out, struct failure *why);
+enum fail backup_check(struct backup *b, const struct catalog *c, const struct catalog_file *run,
+		       struct backup_check_result *out, struct failure *why);
 
 #endif

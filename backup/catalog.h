@@ -73,7 +73,7 @@ struct catalog {
 /* True if the name is one of those above. */
 bool catalog_is_name(const char *name);
 /* Lists the target into `out`, which must be zeroed.  Blocks, and fails as backup_target_list does. */
-FAIL_CHECK enum fail catalog_read(struct backup_target *t, int64_t now, struct catalog *out, struct failure *why);
+enum fail catalog_read(struct backup_target *t, int64_t now, struct catalog *out, struct failure *why);
 void catalog_finish(struct catalog *c);
 
 bool catalog_stem_equal(const struct catalog_stem *a, const struct catalog_stem *b);

@@ -22,7 +22,7 @@ struct bundle_index {
 };
 
 /* Adds the lines of `text` to an empty index.  FAIL_CORRUPT: a line is malformed, out of order or truncated. */
-FAIL_CHECK enum fail bundle_index_read(struct bundle_index *index, struct view text, struct failure *why);
+enum fail bundle_index_read(struct bundle_index *index, struct view text, struct failure *why);
 void bundle_index_write(const struct bundle_index *index, struct buf *out);
 void bundle_index_finish(struct bundle_index *index); /* leaves it empty */
 

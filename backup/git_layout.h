@@ -48,9 +48,9 @@ struct git_layout {
 };
 
 /* Lists the branches, and fetches the index if it has moved; that replaces the scratch repository. */
-FAIL_CHECK enum fail layout_read(struct git_layout *l, struct failure *why);
+enum fail layout_read(struct git_layout *l, struct failure *why);
 void layout_finish(struct git_layout *l);
-FAIL_CHECK enum fail layout_new_scratch(struct git_layout *l, struct failure *why);
+enum fail layout_new_scratch(struct git_layout *l, struct failure *why);
 
 const struct layout_branch *layout_find(const struct layout_branches *branches, const char *name);
 /* Returns the bundle that holds an indexed file; NULL if `file` is NULL or does not exist (G3). */
@@ -59,12 +59,12 @@ const struct layout_branch *layout_bundle_of(const struct git_layout *l, const s
 /* Looks up the tree of a fetched commit or, unless `name` is NULL, that directory of it.  Returns libgit2's code. */
 int layout_tree(const struct git_layout *l, const git_oid *commit, const char *name, git_tree **out);
 /* Pushes a branch with one short file.  Fails as remote_push does. */
-FAIL_CHECK enum fail layout_push_text(struct git_layout *l, const char *branch, const git_oid *old, const char *name,
-				      struct view text, git_oid *id, struct failure *why);
+enum fail layout_push_text(struct git_layout *l, const char *branch, const git_oid *old, const char *name,
+			   struct view text, git_oid *id, struct failure *why);
 /* Pushes l->index.  FAIL_CONFLICT: another node has moved the index since layout_read. */
-FAIL_CHECK enum fail layout_push_index(struct git_layout *l, struct failure *why);
+enum fail layout_push_index(struct git_layout *l, struct failure *why);
 
 /* Bundles all loose files except `keep`, merges small bundles, and pushes l->removals (git_compact.c). */
-FAIL_CHECK enum fail layout_compact(struct git_layout *l, const char *keep, struct failure *why);
+enum fail layout_compact(struct git_layout *l, const char *keep, struct failure *why);
 
 #endif

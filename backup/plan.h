@@ -35,7 +35,7 @@ void plan_finish(struct plan *p);
 void plan_mark_stored(struct plan *p, const struct oid *id);
 /* Adds the commit and all objects reachable from its tree, but not its parents.  The commit must be pinned.
  * FAIL_CORRUPT: a tree is damaged or missing on this node. */
-FAIL_CHECK enum fail plan_add(struct plan *p, const struct oid *commit, struct failure *why);
+enum fail plan_add(struct plan *p, const struct oid *commit, struct failure *why);
 /* True if nothing is missing below a commit that was added. */
 bool plan_is_whole(const struct plan *p, const struct oid *commit);
 

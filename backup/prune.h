@@ -5,7 +5,7 @@
 #include "backup/backup.h"
 
 /* Prunes after a complete run.  Reuses the catalog read before that run, because a listing grows with every backup. */
-FAIL_CHECK enum fail backup_prune(struct backup *b, struct catalog *c, struct failure *why);
+enum fail backup_prune(struct backup *b, struct catalog *c, struct failure *why);
 
 struct pruning {
 	struct backup_target *target;
@@ -23,7 +23,7 @@ struct pruning {
 };
 
 /* By the same schedule, but without a node, and in a target where one that was taken over may have added files. */
-FAIL_CHECK enum fail backup_prune_append_only(struct pruning *p, int64_t now, struct failure *why);
+enum fail backup_prune_append_only(struct pruning *p, int64_t now, struct failure *why);
 /* Returns the number of runs of an append-only target that should have been pruned long ago, and takes them out of the
  * catalog.  Does not block. */
 unsigned backup_count_overdue(struct catalog *c);

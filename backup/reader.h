@@ -12,9 +12,9 @@ struct backup_reader;
 
 /* `folder` must be an empty directory that only the reader uses.  `b` and `c` must outlive the reader.  FAIL_REFUSED:
  * wrong key. */
-FAIL_CHECK enum fail backup_reader_open(struct backup *b, const struct catalog *c, const struct catalog_file *run,
-					const struct age_key *secret, const char *folder, struct backup_reader **out,
-					struct failure *why);
+enum fail backup_reader_open(struct backup *b, const struct catalog *c, const struct catalog_file *run,
+			     const struct age_key *secret, const char *folder, struct backup_reader **out,
+			     struct failure *why);
 /* Leaves the fetched packs in the directory. */
 void backup_reader_close(struct backup_reader **r);
 
@@ -22,7 +22,7 @@ void backup_reader_close(struct backup_reader **r);
 bool backup_reader_ref(const struct backup_reader *r, const char *name, struct oid *out);
 void backup_reader_each_ref(const struct backup_reader *r, void (*each)(void *ctx, struct view name), void *ctx);
 /* As objstore_read.  FAIL_LATER: the target is unreachable.  FAIL_FULL: not enough free space for a pack. */
-FAIL_CHECK enum fail backup_reader_read(struct backup_reader *r, const struct oid *id, enum object_type *type,
-					struct buf *out, struct failure *why);
+enum fail backup_reader_read(struct backup_reader *r, const struct oid *id, enum object_type *type, struct buf *out,
+			     struct failure *why);
 
 #endif

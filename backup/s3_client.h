@@ -47,15 +47,15 @@ struct s3_request {
 };
 
 /* Parses the address, endpoint and credentials.  Does not connect. */
-FAIL_CHECK enum fail s3_client_init(struct s3_client *c, struct backup_target *target,
-				    const struct backup_target_config *p, const char *secret, struct failure *why);
+enum fail s3_client_init(struct s3_client *c, struct backup_target *target, const struct backup_target_config *p,
+			 const char *secret, struct failure *why);
 void s3_client_finish(struct s3_client *c);
 
 /* Sends the request, and retries transient failures.  FAIL_NOTFOUND: no such file or upload.  FAIL_CONFLICT: a
  * retention rule forbids a DELETE.  Call s3_request_finish afterwards, even after a failure. */
-FAIL_CHECK enum fail s3_request_run(struct s3_client *c, struct s3_request *r, struct failure *why);
+enum fail s3_request_run(struct s3_client *c, struct s3_request *r, struct failure *why);
 /* As s3_request_run, without retries; for optional requests. */
-FAIL_CHECK enum fail s3_request_try(struct s3_client *c, struct s3_request *r, struct failure *why);
+enum fail s3_request_try(struct s3_client *c, struct s3_request *r, struct failure *why);
 void s3_request_finish(struct s3_request *r);
 
 /* Classifies a complete response, and names the cause of a failure (s3_error.c).  `body` is empty if it was a file. */

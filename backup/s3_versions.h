@@ -11,10 +11,9 @@
 
 /* Adds the first version of each file to `out`, and to `queries` (which frees keys and values) the query that reads it,
  * by the file's name.  Without `queries`, only the names count.  FAIL_NOTFOUND: the server does not keep versions. */
-FAIL_CHECK enum fail s3_versions_list(struct s3_client *c, struct backup_files *out, GHashTable *queries,
-				      struct failure *why);
+enum fail s3_versions_list(struct s3_client *c, struct backup_files *out, GHashTable *queries, struct failure *why);
 
 /* Deletes every version of the file, if it has any. */
-FAIL_CHECK enum fail s3_versions_erase(struct s3_client *c, const char *name, struct failure *why);
+enum fail s3_versions_erase(struct s3_client *c, const char *name, struct failure *why);
 
 #endif

@@ -16,11 +16,10 @@ struct sent {
 
 /* Uploads items[0..n] as a pack, and calls `content` with each object's length.  An unreadable object is replaced by a
  * placeholder blob and counted in *lost; `noted` is cleared for it and for all later trees and commits. */
-FAIL_CHECK enum fail send_pack(struct backup *b, const char *name, struct plan_item *items, uint32_t n, size_t *lost,
-			       void (*content)(void *ctx, uint32_t len), void *ctx, struct sent *out,
-			       struct failure *why);
+enum fail send_pack(struct backup *b, const char *name, struct plan_item *items, uint32_t n, size_t *lost,
+		    void (*content)(void *ctx, uint32_t len), void *ctx, struct sent *out, struct failure *why);
 /* Uploads the bytes, encrypted to `public` unless it is NULL. */
-FAIL_CHECK enum fail send_bytes(struct backup *b, const char *name, const struct age_key *public, struct view octets,
-				struct sent *out, struct failure *why);
+enum fail send_bytes(struct backup *b, const char *name, const struct age_key *public, struct view octets,
+		     struct sent *out, struct failure *why);
 
 #endif

@@ -19,7 +19,7 @@ struct sftp_host {
 };
 
 /* Call sftp_host_finish afterwards, also after a failure. */
-FAIL_CHECK enum fail sftp_host_init(struct sftp_host *h, struct transfer *t, const char *url, struct failure *why);
+enum fail sftp_host_init(struct sftp_host *h, struct transfer *t, const char *url, struct failure *why);
 void sftp_host_finish(struct sftp_host *h);
 
 /* As transfer_run.  Pins the first key that is seen if the target has no fingerprint yet. */

@@ -84,10 +84,9 @@ struct backup_files {
 };
 
 /* Appends the contents of a secret_file.  A command started as root calls this before it drops privileges. */
-FAIL_CHECK enum fail backup_read_secret(const char *path, struct buf *out, struct failure *why);
+enum fail backup_read_secret(const char *path, struct buf *out, struct failure *why);
 /* Parses the address and reads the secret.  Does not connect. */
-FAIL_CHECK enum fail backup_target_open(const struct backup_target_config *p, struct backup_target **out,
-					struct failure *why);
+enum fail backup_target_open(const struct backup_target_config *p, struct backup_target **out, struct failure *why);
 void backup_target_close(struct backup_target **t);
 /* Sets a cancellation callback.  Soon after `ends` returns true, every call fails with FAIL_LATER, even if the target
  * is not responding.  The thread that uses the target polls `ends` a few times per second. */
@@ -96,15 +95,15 @@ void backup_target_watch(struct backup_target *t, bool (*ends)(void *ctx), void 
 /* Initializes the target, once, for `posthorn backup init`, and tests it as backup_target_probe does.
  * Existing files are kept.  A local directory must already exist.  Afterwards, an unmounted disk is detected by the
  * absence of `posthorn-backup.txt`. */
-FAIL_CHECK enum fail backup_target_begin(struct backup_target *t, struct failure *why);
+enum fail backup_target_begin(struct backup_target *t, struct failure *why);
 /* Tests that a file can be written, read and listed, and tries to remove it.  If that is refused, the target becomes
  * append-only. */
-FAIL_CHECK enum fail backup_target_probe(struct backup_target *t, struct failure *why);
+enum fail backup_target_probe(struct backup_target *t, struct failure *why);
 bool backup_target_is_append_only(const struct backup_target *t);
 
 /* FAIL_REFUSED: p->host_key is set but is no fingerprint, or that kind of target has no host key.  Does not connect;
  * backup_target_open makes the same check. */
-FAIL_CHECK enum fail backup_check_host_key(const struct backup_target_config *p, struct failure *why);
+enum fail backup_check_host_key(const struct backup_target_config *p, struct failure *why);
 /* Returns the host key's fingerprint ("SHA256:…"), to be stored and passed in struct backup_target_config; NULL if none
  * was seen yet or the backend has no host keys.  A different key fails every call with FAIL_REFUSED. */
 const char *backup_target_host_key(const struct backup_target *t);
@@ -112,44 +111,41 @@ const char *backup_target_host_key(const struct backup_target *t);
 /* Uploads all data of `from` as `name` (backup_name_is_valid).  On FAIL_NONE the upload has been verified: by length,
  * and by checksum where the protocol has one.  FAIL_EXISTS: the file exists, and is left unchanged.  Errors of `from`
  * are passed on.  Needs up to 64 MiB of memory with S3. */
-FAIL_CHECK enum fail backup_target_put(struct backup_target *t, const char *name, struct backup_source *from,
-				       struct failure *why);
+enum fail backup_target_put(struct backup_target *t, const char *name, struct backup_source *from, struct failure *why);
 
 /* Streams a file to `to`.  The data is valid only if the call returns FAIL_NONE.  FAIL_NOTFOUND: no such file. */
-FAIL_CHECK enum fail backup_target_get(struct backup_target *t, const char *name, struct backup_sink *to,
-				       struct failure *why);
+enum fail backup_target_get(struct backup_target *t, const char *name, struct backup_sink *to, struct failure *why);
 
 /* For a bucket only: appends `len` bytes from offset `at` of a file that has `file_len`; fewer if it is truncated. */
-FAIL_CHECK enum fail backup_s3_get_range(struct backup_target *t, const char *name, uint64_t file_len, uint64_t at,
-					 uint64_t len, struct buf *out, struct failure *why);
+enum fail backup_s3_get_range(struct backup_target *t, const char *name, uint64_t file_len, uint64_t at, uint64_t len,
+			      struct buf *out, struct failure *why);
 
 enum bucket_versioning { VERSIONING_OFF, VERSIONING_ON, VERSIONING_UNKNOWN /* the server refuses to tell */ };
 /* For a bucket only: asks whether it keeps deleted files as old versions.  If so, removing a file deletes all its
  * versions from now on, and succeeds if there is none. */
-FAIL_CHECK enum fail backup_s3_prepare_erasing(struct backup_target *t, enum bucket_versioning *out,
-					       struct failure *why);
+enum fail backup_s3_prepare_erasing(struct backup_target *t, enum bucket_versioning *out, struct failure *why);
 /* For a bucket only: adds to `out`, which must be finished in any case, the deleted files of which it keeps a version.
  */
-FAIL_CHECK enum fail backup_s3_list_deleted(struct backup_target *t, struct backup_files *out, struct failure *why);
+enum fail backup_s3_list_deleted(struct backup_target *t, struct backup_files *out, struct failure *why);
 
 /* FAIL_REFUSED: the local directory has other contents than backups.  Blocks. */
-FAIL_CHECK enum fail backup_check_dedicated(const char *path, struct failure *why);
+enum fail backup_check_dedicated(const char *path, struct failure *why);
 
 /* Lists all files, except those whose names cannot be Posthorn's. */
-FAIL_CHECK enum fail backup_target_list(struct backup_target *t, struct backup_files *out, struct failure *why);
+enum fail backup_target_list(struct backup_target *t, struct backup_files *out, struct failure *why);
 void backup_files_finish(struct backup_files *f);
 /* Returns the file of that name in a list that is sorted, as those of backup_target_list are; or NULL. */
 const struct backup_file *backup_files_find(const struct backup_files *f, const char *name);
 
 /* FAIL_NOTFOUND: no such file.  FAIL_CONFLICT, with BACKUP_PRUNING: it is under retention. */
-FAIL_CHECK enum fail backup_target_remove(struct backup_target *t, const char *name, struct failure *why);
+enum fail backup_target_remove(struct backup_target *t, const char *name, struct failure *why);
 
 /* Allows the target to postpone removals until backup_target_compact, which then makes them in one step. */
 void backup_target_defer_removals(struct backup_target *t);
 /* Performs the maintenance that is due after a run; listings do not change.  A git remote merges branches, and leaves
  * the file `keep` where earlier versions of Posthorn see it.  A bucket deletes removed files whose retention has ended.
  * FAIL_CONFLICT: another node won the race. */
-FAIL_CHECK enum fail backup_target_compact(struct backup_target *t, const char *keep, struct failure *why);
+enum fail backup_target_compact(struct backup_target *t, const char *keep, struct failure *why);
 
 /* True if every backend accepts the name: 1 to BACKUP_NAME_MAX of a-z, 0-9, '.', '_' and '-', starting with a letter or
  * digit, without "..", and not ending in ".lock" or a dot. */

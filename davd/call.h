@@ -52,7 +52,7 @@ enum fail dav_deny(struct dav_call *call, const char *cause);
 /* Refuses a method that the target does not have. */
 enum fail dav_refuse_method(struct dav_call *call, const struct dav_target *t);
 /* Accounts for the response so far.  Fails if it is too long, or if the node is short of memory. */
-FAIL_CHECK enum fail dav_check_memory(struct dav_call *call);
+enum fail dav_check_memory(struct dav_call *call);
 /* True if the request has this preference (RFC 7240): "return=minimal". */
 bool dav_prefers(const struct dav_call *call, const char *preference);
 /* True if that is what follows the "?" in the request's URL. */
@@ -61,21 +61,21 @@ bool dav_has_query(const struct dav_call *call, const char *query);
 struct view dav_join(struct view first, struct view second, struct arena *arena);
 
 /* The methods. */
-FAIL_CHECK enum fail dav_run_get(struct dav_call *call, struct dav_target *t);
-FAIL_CHECK enum fail dav_run_put(struct dav_call *call, struct dav_target *t);
-FAIL_CHECK enum fail dav_run_delete(struct dav_call *call, struct dav_target *t);
-FAIL_CHECK enum fail dav_run_move(struct dav_call *call, struct dav_target *t);
-FAIL_CHECK enum fail dav_run_propfind(struct dav_call *call, struct dav_target *t);
-FAIL_CHECK enum fail dav_run_proppatch(struct dav_call *call, struct dav_target *t);
-FAIL_CHECK enum fail dav_run_mkcol(struct dav_call *call, struct dav_target *t);
-FAIL_CHECK enum fail dav_run_report(struct dav_call *call, struct dav_target *t);
-FAIL_CHECK enum fail dav_run_post(struct dav_call *call, struct dav_target *t);
+enum fail dav_run_get(struct dav_call *call, struct dav_target *t);
+enum fail dav_run_put(struct dav_call *call, struct dav_target *t);
+enum fail dav_run_delete(struct dav_call *call, struct dav_target *t);
+enum fail dav_run_move(struct dav_call *call, struct dav_target *t);
+enum fail dav_run_propfind(struct dav_call *call, struct dav_target *t);
+enum fail dav_run_proppatch(struct dav_call *call, struct dav_target *t);
+enum fail dav_run_mkcol(struct dav_call *call, struct dav_target *t);
+enum fail dav_run_report(struct dav_call *call, struct dav_target *t);
+enum fail dav_run_post(struct dav_call *call, struct dav_target *t);
 
 /* The parts of GET and POST that have files of their own. */
-FAIL_CHECK enum fail dav_run_outbox(struct dav_call *call);
-FAIL_CHECK enum fail dav_run_export(struct dav_call *call, struct dav_target *t);
-FAIL_CHECK enum fail dav_run_published(struct dav_call *call);
+enum fail dav_run_outbox(struct dav_call *call);
+enum fail dav_run_export(struct dav_call *call, struct dav_target *t);
+enum fail dav_run_published(struct dav_call *call);
 /* Parses the body as one event or contact. */
-FAIL_CHECK enum fail dav_parse_resource(struct dav_call *call, const struct dav_target *t, struct ical_resource *out);
+enum fail dav_parse_resource(struct dav_call *call, const struct dav_target *t, struct ical_resource *out);
 
 #endif

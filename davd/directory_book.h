@@ -17,6 +17,6 @@ struct resources directory_book_list(struct dav_call *call);
 const struct dav_card *directory_book_find(struct dav_call *call, struct view name);
 struct view directory_book_token(struct dav_call *call);
 /* As resource_list_changes. */
-FAIL_CHECK enum fail directory_book_changes(struct dav_call *call, struct view token, struct resource_changes *out);
+enum fail directory_book_changes(struct dav_call *call, struct view token, struct resource_changes *out);
 
 #endif

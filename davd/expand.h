@@ -8,6 +8,6 @@
 bool dav_read_range(const struct xml_element *e, struct ical_span *out);
 /* Gets the item, which has been read, with one instance for each occurrence in item->expansion.  If the occurrences
  * cannot all be found, it is the text as it is stored, so that none is hidden from the client. */
-FAIL_CHECK enum fail dav_expand(struct dav_item *item, struct view *out);
+enum fail dav_expand(struct dav_item *item, struct view *out);
 
 #endif

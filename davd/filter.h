@@ -10,12 +10,12 @@
 struct dav_filter;
 
 /* Reads the `filter` element of a query. */
-FAIL_CHECK enum fail dav_filter_read(struct dav_call *call, const struct xml_element *e, bool is_calendar,
-				     const struct dav_filter **out);
+enum fail dav_filter_read(struct dav_call *call, const struct xml_element *e, bool is_calendar,
+			  const struct dav_filter **out);
 /* Returns a range in which every match has an occurrence; or NULL. */
 const struct ical_span *dav_filter_range(const struct dav_filter *filter);
 /* Tests a resource, and reads it only if necessary.  `zone`: as in struct ical_window. */
-FAIL_CHECK enum fail dav_filter_test(const struct dav_filter *filter, const struct ical_component *zone,
-				     struct dav_item *item, bool *out);
+enum fail dav_filter_test(const struct dav_filter *filter, const struct ical_component *zone, struct dav_item *item,
+			  bool *out);
 
 #endif

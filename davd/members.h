@@ -5,15 +5,14 @@
 
 #include "davd/target.h"
 
-FAIL_CHECK enum fail dav_members_list(struct dav_call *call, const struct dav_target *t, const struct ical_span *range,
-				      struct resources *out);
-FAIL_CHECK enum fail dav_members_find(struct dav_call *call, const struct dav_target *t, struct view name,
-				      struct resource *out);
+enum fail dav_members_list(struct dav_call *call, const struct dav_target *t, const struct ical_span *range,
+			   struct resources *out);
+enum fail dav_members_find(struct dav_call *call, const struct dav_target *t, struct view name, struct resource *out);
 /* The text lives until call->scratch is reset. */
-FAIL_CHECK enum fail dav_members_read(struct dav_call *call, const struct dav_target *t, const struct resource *r,
-				      struct view *out);
-FAIL_CHECK enum fail dav_members_token(struct dav_call *call, const struct dav_target *t, struct view *out);
-FAIL_CHECK enum fail dav_members_changes(struct dav_call *call, const struct dav_target *t, struct view token,
-					 struct resource_changes *out);
+enum fail dav_members_read(struct dav_call *call, const struct dav_target *t, const struct resource *r,
+			   struct view *out);
+enum fail dav_members_token(struct dav_call *call, const struct dav_target *t, struct view *out);
+enum fail dav_members_changes(struct dav_call *call, const struct dav_target *t, struct view token,
+			      struct resource_changes *out);
 
 #endif

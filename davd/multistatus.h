@@ -15,14 +15,14 @@ struct dav_wanted {
 };
 
 /* Reads the DAV:prop, DAV:allprop or DAV:propname in `parent`, which may be NULL; the default is DAV:allprop. */
-FAIL_CHECK enum fail dav_wanted_read(struct dav_call *call, const struct xml_element *parent, struct dav_wanted *out);
+enum fail dav_wanted_read(struct dav_call *call, const struct xml_element *parent, struct dav_wanted *out);
 
 void multistatus_begin(struct dav_call *call);
 /* Appends a DAV:response with the item's properties, and resets call->scratch. */
-FAIL_CHECK enum fail multistatus_put_item(const struct dav_wanted *wanted, struct dav_item *item);
+enum fail multistatus_put_item(const struct dav_wanted *wanted, struct dav_item *item);
 /* The same for each of the target's resources in the list. */
-FAIL_CHECK enum fail multistatus_put_members(struct dav_call *call, const struct dav_wanted *wanted,
-					     struct dav_target *t, struct resources list);
+enum fail multistatus_put_members(struct dav_call *call, const struct dav_wanted *wanted, struct dav_target *t,
+				  struct resources list);
 /* Appends a DAV:response with only a status, "404 Not Found", for the item's href, or else for the member `name`. */
 void multistatus_put_status(const struct dav_item *item, struct view name, const char *status);
 /* Appends the DAV:response which says that there are more results (RFC 6352 8.6.2). */

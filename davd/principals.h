@@ -5,19 +5,19 @@
 #include "davd/properties.h"
 
 /* For the table of properties. */
-FAIL_CHECK enum fail principal_put_name(struct dav_item *item);
-FAIL_CHECK enum fail principal_put_type(struct dav_item *item);
-FAIL_CHECK enum fail principal_put_addresses(struct dav_item *item);
-FAIL_CHECK enum fail principal_put_email(struct dav_item *item);
+enum fail principal_put_name(struct dav_item *item);
+enum fail principal_put_type(struct dav_item *item);
+enum fail principal_put_addresses(struct dav_item *item);
+enum fail principal_put_email(struct dav_item *item);
 /* Only the user's own principal has these. */
-FAIL_CHECK enum fail principal_put_calendar_home(struct dav_item *item);
-FAIL_CHECK enum fail principal_put_contacts_home(struct dav_item *item);
-FAIL_CHECK enum fail principal_put_inbox(struct dav_item *item);
-FAIL_CHECK enum fail principal_put_outbox(struct dav_item *item);
-FAIL_CHECK enum fail principal_put_directory(struct dav_item *item);
+enum fail principal_put_calendar_home(struct dav_item *item);
+enum fail principal_put_contacts_home(struct dav_item *item);
+enum fail principal_put_inbox(struct dav_item *item);
+enum fail principal_put_outbox(struct dav_item *item);
+enum fail principal_put_directory(struct dav_item *item);
 
 /* For the table of reports (RFC 3744 9.4, 9.5). */
-FAIL_CHECK enum fail principal_report_search(struct dav_call *call, struct dav_target *t);
-FAIL_CHECK enum fail principal_report_searchable(struct dav_call *call, struct dav_target *t);
+enum fail principal_report_search(struct dav_call *call, struct dav_target *t);
+enum fail principal_report_searchable(struct dav_call *call, struct dav_target *t);
 
 #endif

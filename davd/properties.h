@@ -30,8 +30,8 @@ extern const struct dav_property dav_properties[];
 const struct dav_property *dav_property_find(struct view name);
 enum dav_kind dav_item_kind(const struct dav_item *item);
 /* Fills in item->text. */
-FAIL_CHECK enum fail dav_item_read(struct dav_item *item);
+enum fail dav_item_read(struct dav_item *item);
 /* Appends the value of a property that a client has stored.  FAIL_NOTFOUND. */
-FAIL_CHECK enum fail dav_put_stored_property(struct dav_item *item, struct view name);
+enum fail dav_put_stored_property(struct dav_item *item, struct view name);
 
 #endif

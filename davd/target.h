@@ -57,12 +57,12 @@ void dav_put_href(struct buf *out, const struct dav_target *t, struct view membe
 void dav_put_user_href(struct buf *out, const char *folder, struct view key, const char *rest);
 
 /* Opens an account as call->account, in place of the one that was open.  Fails as groupware_open does. */
-FAIL_CHECK enum fail dav_open_account(struct dav_call *call, struct view owner, bool is_writing);
+enum fail dav_open_account(struct dav_call *call, struct view owner, bool is_writing);
 /* Opens the account and the collection, if it is a stored one.  FAIL_NOTFOUND. */
-FAIL_CHECK enum fail dav_target_open(struct dav_call *call, struct dav_target *t, bool is_writing);
+enum fail dav_target_open(struct dav_call *call, struct dav_target *t, bool is_writing);
 /* The same for PROPFIND and PROPPATCH.  It also opens a home set, which has stored properties but no resources. */
-FAIL_CHECK enum fail dav_target_open_properties(struct dav_call *call, struct dav_target *t, bool is_writing);
+enum fail dav_target_open_properties(struct dav_call *call, struct dav_target *t, bool is_writing);
 /* Fills in t->properties, which are empty unless a collection was opened. */
-FAIL_CHECK enum fail dav_target_read_properties(struct dav_call *call, struct dav_target *t);
+enum fail dav_target_read_properties(struct dav_call *call, struct dav_target *t);
 
 #endif

@@ -12,7 +12,7 @@ struct text_match {
 };
 
 /* Reads a CALDAV:text-match, a CARDDAV:text-match or a DAV:match. */
-FAIL_CHECK enum fail text_match_read(struct dav_call *call, const struct xml_element *e, struct text_match *out);
+enum fail text_match_read(struct dav_call *call, const struct xml_element *e, struct text_match *out);
 bool text_match_test(const struct text_match *m, struct view text);
 
 #endif

@@ -11,13 +11,13 @@ uint64_t account_keys_hash(const struct groupware_account *a);
 /* Sets is_denied, and returns FAIL_REFUSED. */
 enum fail account_deny(struct groupware_account *a, const char *cause, struct failure *why);
 /* Lends the state of the user's own account; NULL if the user is the owner, or this node does not have it. */
-FAIL_CHECK enum fail account_home_of_user(struct groupware_account *a, struct home **out, struct failure *why);
+enum fail account_home_of_user(struct groupware_account *a, struct home **out, struct failure *why);
 
 /* Lends the collection's mailbox in the current state; NULL for a default collection that was never written. */
-FAIL_CHECK enum fail collection_mailbox(struct collection *c, struct mailbox **out, struct failure *why);
+enum fail collection_mailbox(struct collection *c, struct mailbox **out, struct failure *why);
 
 /* Adds the records for a new collection's properties to its OP_REPLACE (properties.c). */
-FAIL_CHECK enum fail properties_add_first(struct groupware_account *a, struct collection_properties properties,
-					  struct op *op, struct failure *why);
+enum fail properties_add_first(struct groupware_account *a, struct collection_properties properties, struct op *op,
+			       struct failure *why);
 
 #endif

@@ -22,10 +22,9 @@ struct collection {
 };
 
 /* Lists the collections that the user may read: the calendars, then the address books, each with the default first. */
-FAIL_CHECK enum fail collection_list(struct groupware_account *a, struct collection **first, struct failure *why);
+enum fail collection_list(struct groupware_account *a, struct collection **first, struct failure *why);
 /* FAIL_NOTFOUND, also if the user may not read it. */
-FAIL_CHECK enum fail collection_find(struct groupware_account *a, struct view name, struct collection **out,
-				     struct failure *why);
+enum fail collection_find(struct groupware_account *a, struct view name, struct collection **out, struct failure *why);
 
 /* Properties are named as in XML, "{NAMESPACE}NAME".  Any name can be stored.  These have a meaning here, and plain
  * text as their value: */
@@ -53,14 +52,12 @@ struct collection_properties {
 };
 
 /* Reads the properties as the user sees them.  There is always a PROPERTY_TITLE. */
-FAIL_CHECK enum fail collection_read_properties(struct collection *c, struct collection_properties *out,
-						struct failure *why);
+enum fail collection_read_properties(struct collection *c, struct collection_properties *out, struct failure *why);
 /* Returns one of them; VIEW_NONE if it is not there. */
 struct view collection_property(struct collection_properties all, const char *name);
 /* Changes properties.  A guest's changes are stored in the guest's account, for the guest alone.  The node's own
  * properties are common, and not changed together with others.  FAIL_REFUSED: a limit above. */
-FAIL_CHECK enum fail collection_set_properties(struct collection *c, struct collection_properties changes,
-					       struct failure *why);
+enum fail collection_set_properties(struct collection *c, struct collection_properties changes, struct failure *why);
 /* Returns the parent of the owner's calendars or address books, for the two calls that read and set properties only.
  * Apple's clients keep default alarms and the user's own card there. */
 struct collection *collection_home_set(struct groupware_account *a, bool is_calendar);
@@ -70,8 +67,7 @@ bool collection_takes(const struct collection *c, struct collection_properties a
 const struct ical_component *collection_zone(struct collection_properties all, struct arena *arena);
 
 /* FAIL_EXISTS.  FAIL_REFUSED: a bad name, a limit, or see subscription_check.  `out` may be NULL. */
-FAIL_CHECK enum fail collection_create(struct groupware_account *a, struct view name,
-				       struct collection_properties properties, struct collection **out,
-				       struct failure *why);
+enum fail collection_create(struct groupware_account *a, struct view name, struct collection_properties properties,
+			    struct collection **out, struct failure *why);
 
 #endif

@@ -7,7 +7,7 @@
 
 /* Sends the owner each of the `n` merged versions that has losses, durably.  Several nodes send one and the same mail.
  * In a subscription nothing is lost, since its source has the truth. */
-FAIL_CHECK enum fail conflict_notice_send(struct collection *c, const struct version *versions, size_t n,
-					  const struct version_merge *merge, struct failure *why);
+enum fail conflict_notice_send(struct collection *c, const struct version *versions, size_t n,
+			       const struct version_merge *merge, struct failure *why);
 
 #endif

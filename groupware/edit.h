@@ -28,17 +28,17 @@ struct resource_edit {
 
 /* Stores or deletes one resource.  A known UID under a new name is refused, unless the stored resource is the user's
  * copy of an invitation: that is replaced. */
-FAIL_CHECK enum fail edit_resource(struct collection *c, struct resource_edit *e, struct failure *why);
+enum fail edit_resource(struct collection *c, struct resource_edit *e, struct failure *why);
 /* The same for several resources with different names and UIDs: all of them or none.  *failed is the one at fault, or
  * `n`. */
-FAIL_CHECK enum fail edit_resources(struct collection *c, struct resource_edit *edits, size_t n, size_t *failed,
-				    struct failure *why);
+enum fail edit_resources(struct collection *c, struct resource_edit *edits, size_t n, size_t *failed,
+			 struct failure *why);
 /* Moves a resource to e->name in `to`, a collection of the same account, where it replaces e->before.  Sends nothing.
  * Between two collections it takes two commits, and the copy comes first. */
-FAIL_CHECK enum fail edit_move(struct collection *from, const struct resource *r, struct collection *to,
-			       struct resource_edit *e, struct failure *why);
+enum fail edit_move(struct collection *from, const struct resource *r, struct collection *to, struct resource_edit *e,
+		    struct failure *why);
 /* Deletes a collection.  Unless `is_silent`, that cancels or declines its meetings.  It is denied for a default one. */
-FAIL_CHECK enum fail edit_delete_collection(struct collection *c, bool is_silent, struct failure *why);
+enum fail edit_delete_collection(struct collection *c, bool is_silent, struct failure *why);
 
 /* Returns a name for a resource that comes without one.  It follows from the UID, and so is the same on every node. */
 struct view edit_derive_name(const struct ical_resource *r, struct arena *arena);

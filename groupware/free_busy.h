@@ -23,8 +23,8 @@ struct busy_periods {
 };
 
 /* Finds the busy time of one calendar.  FAIL_REFUSED: a limit above. */
-FAIL_CHECK enum fail free_busy_of_calendar(struct collection *c, struct ical_span range, struct arena *arena,
-					   struct busy_periods *out, struct failure *why);
+enum fail free_busy_of_calendar(struct collection *c, struct ical_span range, struct arena *arena,
+				struct busy_periods *out, struct failure *why);
 
 struct free_busy_question {
 	struct view user;    /* who asks, by key */
@@ -36,8 +36,8 @@ struct free_busy_question {
  * must have no account open for writing.  Any failure means "unknown", never "free": FAIL_NOTFOUND: the address is not
  * that of one user in the domain of the user who asks.  FAIL_LOCKED: the account is sealed.  FAIL_LATER: no holder
  * answers.  FAIL_REFUSED: a limit above. */
-FAIL_CHECK enum fail free_busy_of_address(struct node_host *host, const struct free_busy_question *q,
-					  struct arena *arena, struct busy_periods *out, struct failure *why);
+enum fail free_busy_of_address(struct node_host *host, const struct free_busy_question *q, struct arena *arena,
+			       struct busy_periods *out, struct failure *why);
 /* Returns the request status for its result (RFC 5546 3.6): "2.0;Success". */
 const char *free_busy_status(enum fail result);
 

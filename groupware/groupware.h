@@ -46,11 +46,11 @@ struct groupware_account {
 /* Opens an account, and enters a parse scope for its owner; so accounts are closed in the reverse order of opening.
  * FAIL_NOTFOUND: there is no such user, or this node does not hold the account.  FAIL_LOCKED: it is sealed, and `user`
  * is not its owner.  FAIL_LATER: it has not arrived here yet. */
-FAIL_CHECK enum fail groupware_open(struct node_host *host, const struct groupware_access *access,
-				    struct groupware_account **out, struct failure *why);
+enum fail groupware_open(struct node_host *host, const struct groupware_access *access, struct groupware_account **out,
+			 struct failure *why);
 void groupware_close(struct groupware_account **a);
 
 /* Applies an op, which it takes over, waits until that is durable, and moves on to the account's newest state. */
-FAIL_CHECK enum fail groupware_apply(struct groupware_account *a, struct op *op, struct failure *why);
+enum fail groupware_apply(struct groupware_account *a, struct op *op, struct failure *why);
 
 #endif

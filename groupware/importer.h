@@ -41,13 +41,13 @@ struct importer {
 };
 
 /* Adds a well-formed resource with a UID. */
-FAIL_CHECK enum fail importer_put(struct importer *s, struct view text, struct failure *why);
+enum fail importer_put(struct importer *s, struct view text, struct failure *why);
 /* Stores the last batch. */
-FAIL_CHECK enum fail importer_flush(struct importer *s, struct failure *why);
+enum fail importer_flush(struct importer *s, struct failure *why);
 void importer_finish(struct importer *s);
 
 /* Imports an .ics or .vcf file, which it converts to UTF-8 in place.  IMPORT_MIRROR also deletes what the file lacks,
  * unless something was left out.  FAIL_REFUSED: it is no such file. */
-FAIL_CHECK enum fail import_collection_file(const struct import_destination *to, struct buf *file, struct failure *why);
+enum fail import_collection_file(const struct import_destination *to, struct buf *file, struct failure *why);
 
 #endif

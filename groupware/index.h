@@ -50,7 +50,7 @@ struct resource_index {
 
 /* Takes the account's TURN_TO_INDEX, and brings the index to the collection's current state.  On failure the turn has
  * ended. */
-FAIL_CHECK enum fail index_enter(struct collection *c, struct resource_index **out, struct failure *why);
+enum fail index_enter(struct collection *c, struct resource_index **out, struct failure *why);
 void index_leave(struct collection *c);
 
 #define INDEX_EACH(e, x) for (struct index_entry * (e) = (x)->entries; (e); (e) = (e)->hh.next)

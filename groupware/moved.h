@@ -17,7 +17,6 @@ struct deleted_version {
 };
 
 /* Compares the versions with each other, and with the account's resources.  Blocks. */
-FAIL_CHECK enum fail moved_mark(struct groupware_account *a, struct deleted_version *all, size_t n,
-				struct failure *why);
+enum fail moved_mark(struct groupware_account *a, struct deleted_version *all, size_t n, struct failure *why);
 
 #endif

@@ -15,10 +15,9 @@ struct received_itip {
  * is from a local user; that of a room, only from its own domain.  Repeating the call changes nothing.
  * FAIL_REFUSED: the message does not apply.  FAIL_LOCKED: the account is sealed, and its keys are closed.  FAIL_FULL.
  * FAIL_LATER. */
-FAIL_CHECK enum fail receive_itip(struct node_host *host, struct view user, const struct received_itip *m,
-				  struct failure *why);
+enum fail receive_itip(struct node_host *host, struct view user, const struct received_itip *m, struct failure *why);
 /* Applies a message to one calendar because the user says so, which stands in for the proof of its sender.  Sends
  * nothing.  Fails as edit_resource does; also with FAIL_REFUSED if the message does not apply. */
-FAIL_CHECK enum fail receive_confirmed(struct collection *c, const struct ical_resource *message, struct failure *why);
+enum fail receive_confirmed(struct collection *c, const struct ical_resource *message, struct failure *why);
 
 #endif

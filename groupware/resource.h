@@ -34,37 +34,35 @@ struct resources {
 };
 
 /* Lists the resources that may have an occurrence in the range; NULL: all. */
-FAIL_CHECK enum fail resource_list(struct collection *c, const struct ical_span *range, struct resources *out,
-				   struct failure *why);
+enum fail resource_list(struct collection *c, const struct ical_span *range, struct resources *out,
+			struct failure *why);
 /* FAIL_NOTFOUND. */
-FAIL_CHECK enum fail resource_find(struct collection *c, struct view name, struct resource *out, struct failure *why);
-FAIL_CHECK enum fail resource_find_uid(struct collection *c, struct view uid, struct resource *out,
-				       struct failure *why);
+enum fail resource_find(struct collection *c, struct view name, struct resource *out, struct failure *why);
+enum fail resource_find_uid(struct collection *c, struct view uid, struct resource *out, struct failure *why);
 
 /* Read the text that the user may see, and its parsed version. */
-FAIL_CHECK enum fail resource_read_text(struct collection *c, const struct resource *r, struct arena *arena,
-					struct view *out, struct failure *why);
-FAIL_CHECK enum fail resource_read(struct collection *c, const struct resource *r, struct arena *arena,
-				   struct version *out, struct failure *why);
+enum fail resource_read_text(struct collection *c, const struct resource *r, struct arena *arena, struct view *out,
+			     struct failure *why);
+enum fail resource_read(struct collection *c, const struct resource *r, struct arena *arena, struct version *out,
+			struct failure *why);
 /* Calls each() for every resource, with concurrent versions merged even where the result cannot be stored, as on a
  * stopped node.  Not for guests.  A failure of each() ends the walk. */
-FAIL_CHECK enum fail resource_export(struct collection *c,
-				     enum fail (*each)(void *ctx, const struct version *v, struct failure *why),
-				     void *ctx, struct failure *why);
+enum fail resource_export(struct collection *c,
+			  enum fail (*each)(void *ctx, const struct version *v, struct failure *why), void *ctx,
+			  struct failure *why);
 
 /* As ical_find_occurrences, but cached.  `instance` counts in what resource_read gives.  Not for is_by_id. */
-FAIL_CHECK enum fail resource_find_occurrences(struct collection *c, const struct resource *r,
-					       const struct ical_window *window, struct arena *arena,
-					       struct ical_occurrences *out, struct failure *why);
+enum fail resource_find_occurrences(struct collection *c, const struct resource *r, const struct ical_window *window,
+				    struct arena *arena, struct ical_occurrences *out, struct failure *why);
 /* Tells whether it has an occurrence in the window, or may have one (RFC 4791 9.9).  Mostly reads nothing. */
-FAIL_CHECK enum fail resource_overlaps(struct collection *c, const struct resource *r, const struct ical_window *window,
-				       bool *out, struct failure *why);
+enum fail resource_overlaps(struct collection *c, const struct resource *r, const struct ical_window *window, bool *out,
+			    struct failure *why);
 
 /* Synchronization (RFC 6578). -------------------------------------------------------------------------------------- */
 
 /* Gets a URI that names the collection's state, alike on all nodes.  Reads no resource.  After a listing it names the
  * state that was listed. */
-FAIL_CHECK enum fail resource_sync_token(struct collection *c, struct view *out, struct failure *why);
+enum fail resource_sync_token(struct collection *c, struct view *out, struct failure *why);
 
 struct resource_changes {
 	struct resources changed;
@@ -75,7 +73,7 @@ struct resource_changes {
 
 /* Lists what has changed since `token`; everything if it is empty.  FAIL_REFUSED: this node cannot tell, and the client
  * must start again. */
-FAIL_CHECK enum fail resource_list_changes(struct collection *c, struct view token, struct resource_changes *out,
-					   struct failure *why);
+enum fail resource_list_changes(struct collection *c, struct view token, struct resource_changes *out,
+				struct failure *why);
 
 #endif

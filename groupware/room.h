@@ -13,6 +13,6 @@
 
 /* Stores the answers that are due, and thereby sends them.  `a` is open for writing.  An event that fails does not keep
  * the others from their answers. */
-FAIL_CHECK enum fail room_answer_all(struct groupware_account *a, int64_t now, struct failure *why);
+enum fail room_answer_all(struct groupware_account *a, int64_t now, struct failure *why);
 
 #endif

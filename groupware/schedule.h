@@ -18,8 +18,8 @@ struct schedule_change {
 
 /* Adds the queue entries of the messages to `op`, an OP_REPLACE for the calendar (op_add_record).  FAIL_REFUSED or
  * FAIL_LATER: the user may not send them, or not now. */
-FAIL_CHECK enum fail schedule_add_messages(struct collection *c, struct schedule_change *change, struct op *op,
-					   struct arena *arena, struct failure *why);
+enum fail schedule_add_messages(struct collection *c, struct schedule_change *change, struct op *op,
+				struct arena *arena, struct failure *why);
 /* After a client has stored a new meeting in `c`: removes the copy that was delivered to another calendar, unless the
  * user has answered there.  A failure is logged. */
 void schedule_remove_delivered(struct collection *c, struct ical_component *stored, struct arena *arena);

@@ -9,7 +9,7 @@
 #include "groupware/index.h"
 
 /* As index_enter, but settles the collection first.  If that fails, it is logged, and the rivals stay. */
-FAIL_CHECK enum fail settle_and_enter(struct collection *c, struct resource_index **out, struct failure *why);
+enum fail settle_and_enter(struct collection *c, struct resource_index **out, struct failure *why);
 
 /* Versions of one resource. */
 struct siblings {
@@ -22,7 +22,7 @@ struct siblings {
 /* Returns the versions of the resource that `e` is a version of; or NULL, unless `e` is the newest of them. */
 struct siblings *siblings_of(const struct resource_index *x, const struct index_entry *e, struct arena *arena);
 /* Reads them, and merges them without storing anything. */
-FAIL_CHECK enum fail siblings_merge(struct collection *c, const struct siblings *s, struct arena *arena,
-				    struct version *out, struct failure *why);
+enum fail siblings_merge(struct collection *c, const struct siblings *s, struct arena *arena, struct version *out,
+			 struct failure *why);
 
 #endif

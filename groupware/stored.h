@@ -11,13 +11,13 @@ uint64_t stored_hash_name(struct view name);
 uint64_t stored_name_hash_of(const struct guid *guid);
 
 /* Reads a message of a collection.  FAIL_REFUSED: it is no version. */
-FAIL_CHECK enum fail stored_read_message(struct source *s, const struct message *m, struct arena *arena,
-					 struct version *out, struct failure *why);
+enum fail stored_read_message(struct source *s, const struct message *m, struct arena *arena, struct version *out,
+			      struct failure *why);
 /* Read a version, or only its text, without regard to privacy.  FAIL_CONFLICT: the current state no longer has it. */
-FAIL_CHECK enum fail stored_read(struct collection *c, const struct resource_place *place, struct arena *arena,
-				 struct version *out, struct failure *why);
-FAIL_CHECK enum fail stored_read_text(struct collection *c, const struct resource_place *place, struct arena *arena,
-				      struct view *out, struct failure *why);
+enum fail stored_read(struct collection *c, const struct resource_place *place, struct arena *arena,
+		      struct version *out, struct failure *why);
+enum fail stored_read_text(struct collection *c, const struct resource_place *place, struct arena *arena,
+			   struct view *out, struct failure *why);
 
 /* Returns what a listing says of a version, without its place.  Its views are those of `v`. */
 struct resource stored_describe(const struct version *v);

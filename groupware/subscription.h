@@ -15,18 +15,18 @@
 
 /* Checks a collection that is to be created.  FAIL_REFUSED: it has only one of the prefix and a source, the source is
  * no https URL, or the account is sealed. */
-FAIL_CHECK enum fail subscription_check(const struct groupware_account *a, struct view name,
-					struct collection_properties properties, struct failure *why);
+enum fail subscription_check(const struct groupware_account *a, struct view name,
+			     struct collection_properties properties, struct failure *why);
 /* Makes a subscription due at once. */
-FAIL_CHECK enum fail subscription_refresh(struct collection *c, struct failure *why);
+enum fail subscription_refresh(struct collection *c, struct failure *why);
 
 /* Finds a subscription that is new or was refreshed; or, if `with_aged`, whose last fetch is too long ago.
  * FAIL_NOTFOUND: none is due. */
-FAIL_CHECK enum fail subscription_find_due(struct groupware_account *a, bool with_aged, struct view *name,
-					   struct view *url, struct failure *why);
+enum fail subscription_find_due(struct groupware_account *a, bool with_aged, struct view *name, struct view *url,
+				struct failure *why);
 /* Stores the differences from a feed, and the outcome.  If `feed` is NULL, the fetch has failed for the reason in
  * `why`. The caller must not have the account open for writing.  Fails only if the outcome cannot be stored. */
-FAIL_CHECK enum fail subscription_store(struct node_host *host, struct view user, struct view name, struct buf *feed,
-					struct failure *why);
+enum fail subscription_store(struct node_host *host, struct view user, struct view name, struct buf *feed,
+			     struct failure *why);
 
 #endif

@@ -61,7 +61,7 @@ void helper_pool_destroy(struct helper_pool **pool);
 
 /* Has a helper run the task, and decodes its answer.  Logs and counts a failure.
  * FAIL_CORRUPT: (H2).  FAIL_LATER: no helper could be started.  FAIL_AGAIN: cancelled. */
-FAIL_CHECK enum fail helper_pool_call(struct helper_pool *pool, const struct helper_call *call, struct failure *why);
+enum fail helper_pool_call(struct helper_pool *pool, const struct helper_call *call, struct failure *why);
 
 struct helper_status {
 	unsigned running;

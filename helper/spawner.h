@@ -36,15 +36,14 @@ _Noreturn void spawner_main(char **argv);
 struct spawner;
 
 /* Forks the spawner, which becomes `user` if the caller is root.  Call it on the main thread, before others start. */
-FAIL_CHECK enum fail spawner_create(const char *user, struct spawner **out, struct failure *why);
+enum fail spawner_create(const char *user, struct spawner **out, struct failure *why);
 /* Ends the spawner and all helpers.  Blocks briefly. */
 void spawner_destroy(struct spawner **s);
 
 /* The rest is safe from any thread.  The caller must own the slot. */
 
 /* Orders a helper for an empty slot, and returns its socket.  Does not block.  FAIL_LATER: the order cannot be sent. */
-FAIL_CHECK enum fail spawner_start_helper(struct spawner *s, unsigned slot, enum helper_role role, int *out,
-					  struct failure *why);
+enum fail spawner_start_helper(struct spawner *s, unsigned slot, enum helper_role role, int *out, struct failure *why);
 /* Has the slot's helper killed.  Does not block. */
 void spawner_kill_helper(struct spawner *s, unsigned slot);
 /* The same, but waits for up to 10 s.  True: *out is how the helper ended, as from waitpid(2). */

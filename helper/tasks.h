@@ -10,11 +10,9 @@
 #include "reports/report.h"
 
 /* As features_read, for training.  Inbound mail is tokenized by helper_verify. */
-FAIL_CHECK enum fail helper_tokenize(struct helper_pool *pool, struct view message, struct features *out,
-				     struct failure *why);
+enum fail helper_tokenize(struct helper_pool *pool, struct view message, struct features *out, struct failure *why);
 /* As report_mail_read, with its failures too. */
-FAIL_CHECK enum fail helper_read_report(struct helper_pool *pool, struct view message, struct report *out,
-					struct failure *why);
+enum fail helper_read_report(struct helper_pool *pool, struct view message, struct report *out, struct failure *why);
 /* Returns an extractor for the search index.  No helper sees the mail of two users. */
 struct extractor helper_extractor(struct helper_pool *pool);
 

@@ -32,8 +32,7 @@ struct verify_result {
 
 /* Runs the checks; `out` points into `arena` and `q`.  Blocks while a helper computes, and waits for `dns` by
  * resumable_wait.  Needs a scope, which names the party.  Fails as helper_pool_call does. */
-FAIL_CHECK enum fail helper_verify(struct helper_pool *pool, const struct dns_source *dns,
-				   const struct verify_request *q, struct arena *arena, struct verify_result *out,
-				   struct failure *why);
+enum fail helper_verify(struct helper_pool *pool, const struct dns_source *dns, const struct verify_request *q,
+			struct arena *arena, struct verify_result *out, struct failure *why);
 
 #endif

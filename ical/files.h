@@ -21,6 +21,6 @@ void ical_file_decode(struct buf *text);
 struct view ical_file_property(struct view text, const char *name, struct arena *arena);
 /* Reads a decoded file.  Each resource has a UID; a missing one is derived from its content.  vCard 2.1 becomes 3.0.
  * FAIL_REFUSED: it has neither a VCALENDAR nor a VCARD, or is in the format vCalendar 1.0. */
-FAIL_CHECK enum fail ical_file_read(struct view text, const struct ical_file_reader *reader, struct failure *why);
+enum fail ical_file_read(struct view text, const struct ical_file_reader *reader, struct failure *why);
 
 #endif

@@ -60,7 +60,7 @@ struct itip_change {
 /* True if two versions of a meeting have the same attendees, and do not differ in what those are told. */
 bool itip_tells_the_same(struct ical_component *a, struct ical_component *b, struct arena *arena);
 /* Finds the messages that a change calls for.  FAIL_REFUSED: it exceeds a limit above. */
-FAIL_CHECK enum fail itip_plan(struct itip_change *c, struct arena *arena, struct failure *why);
+enum fail itip_plan(struct itip_change *c, struct arena *arena, struct failure *why);
 /* Appends the body of a mail for the message (RFC 6047), whose type is ITIP_MAIL_TYPE; and returns its subject. */
 struct view itip_put_mail(const struct itip_message *m, struct arena *arena, struct buf *out);
 #define ITIP_BOUNDARY  "=_itip"
@@ -72,8 +72,7 @@ struct view itip_put_mail(const struct itip_message *m, struct arena *arena, str
 bool itip_may_be_in(struct view mail);
 /* Finds a mail's scheduling message.  A node has a helper do that.  FAIL_NOTFOUND: there is none, or it is malformed.
  * FAIL_LATER: no helper is available. */
-FAIL_CHECK enum fail itip_extract(struct view mail, struct arena *arena, struct ical_resource *out,
-				  struct failure *why);
+enum fail itip_extract(struct view mail, struct arena *arena, struct ical_resource *out, struct failure *why);
 
 struct itip_arrival {
 	struct ical_component *message;
@@ -87,6 +86,6 @@ struct itip_arrival {
 
 /* Applies a message.  FAIL_REFUSED: it changes nothing, for the reason in `why`.  FAIL_LATER: no helper is available.
  */
-FAIL_CHECK enum fail itip_apply(struct itip_arrival *a, struct arena *arena, struct failure *why);
+enum fail itip_apply(struct itip_arrival *a, struct arena *arena, struct failure *why);
 
 #endif

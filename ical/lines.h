@@ -39,8 +39,7 @@ struct ical_component {
 
 /* Parses exactly one component.  Any line ends, empty lines and a byte order mark are accepted.  FAIL_REFUSED: `why`
  * names the line and its fault, or the limit. */
-FAIL_CHECK enum fail ical_parse(struct view text, struct arena *arena, struct ical_component **out,
-				struct failure *why);
+enum fail ical_parse(struct view text, struct arena *arena, struct ical_component **out, struct failure *why);
 /* Cuts one line with its continuations and its end off the front of `rest`. */
 struct view ical_cut_folded(struct view *rest);
 /* Unfolds such a line, and splits it.  False: it is no content line. */

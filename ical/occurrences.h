@@ -30,8 +30,8 @@ struct ical_occurrences {
 
 /* Finds the occurrences in a window.  Rules more frequent than daily are not evaluated.  FAIL_LATER: no helper is
  * available. */
-FAIL_CHECK enum fail ical_find_occurrences(const struct ical_component *calendar, const struct ical_window *window,
-					   struct arena *arena, struct ical_occurrences *out, struct failure *why);
+enum fail ical_find_occurrences(const struct ical_component *calendar, const struct ical_window *window,
+				struct arena *arena, struct ical_occurrences *out, struct failure *why);
 
 /* Returns the instances in an array, for `instance` to index. */
 struct ical_component **ical_list_instances(const struct ical_component *calendar, struct arena *arena);

@@ -25,8 +25,7 @@ struct ical_resource {
 };
 
 /* Parses and checks a resource.  FAIL_REFUSED: `why` says what is wrong. */
-FAIL_CHECK enum fail ical_resource_parse(struct view text, struct arena *arena, struct ical_resource *out,
-					 struct failure *why);
+enum fail ical_resource_parse(struct view text, struct arena *arena, struct ical_resource *out, struct failure *why);
 
 /* Returns the first instance from `c` on; or NULL. */
 struct ical_component *ical_next_instance(struct ical_component *c);

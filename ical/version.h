@@ -50,7 +50,7 @@ struct version {
 };
 
 /* FAIL_CORRUPT: the message is no version. */
-FAIL_CHECK enum fail version_read(struct view message, struct arena *arena, struct version *out, struct failure *why);
+enum fail version_read(struct view message, struct arena *arena, struct version *out, struct failure *why);
 void version_put(const struct version *v, struct buf *out);
 
 uint64_t version_newest_stamp(const struct version *v);

@@ -13,10 +13,10 @@ void notify_sort_names(struct imap_notify *asked);
 
 /* Appends the initial response of NOTIFY SET for the mailbox with this index: STATUS, LIST with \NoAccess, or nothing
  * (3.1).  FAIL_AGAIN: nothing was appended. */
-FAIL_CHECK enum fail notify_put_initial(struct imap_session *s, const struct imap_notify *asked, struct home *home,
-					unsigned index, struct buf *out);
+enum fail notify_put_initial(struct imap_session *s, const struct imap_notify *asked, struct home *home, unsigned index,
+			     struct buf *out);
 /* Appends the events between two states.  FAIL_AGAIN: nothing was appended.  A damaged mailbox has no events. */
-FAIL_CHECK enum fail notify_put_changes(struct imap_session *s, const struct imap_notify *asked, struct home *was,
-					struct home *is, struct buf *out);
+enum fail notify_put_changes(struct imap_session *s, const struct imap_notify *asked, struct home *was, struct home *is,
+			     struct buf *out);
 
 #endif

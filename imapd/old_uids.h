@@ -15,8 +15,8 @@
 #include "imapd/session.h"
 
 /* As session_resolve, for a change or a copy: adds the new UIDs, and lists them in s->followed. */
-FAIL_CHECK enum fail old_uids_resolve(struct imap_session *s, const struct imap_set *set, bool uids,
-				      struct uid_range **out, unsigned *n, struct failure *why);
+enum fail old_uids_resolve(struct imap_session *s, const struct imap_set *set, bool uids, struct uid_range **out,
+			   unsigned *n, struct failure *why);
 /* True if `m` is a ghost for which that has added a new UID. */
 bool old_uids_is_replaced(const struct imap_session *s, const struct message *m);
 /* (O4) Notes that the client is being told of the removal of these UIDs. */

@@ -66,7 +66,7 @@ enum fail imap_parse_head(struct imap_parser *p, struct view text, struct imap_d
 enum fail imap_parse_rest(struct imap_parser *p, imap_parse *parse)
 {
 	if (!p->failed)
-		parse(p);
+		(void)parse(p);
 	imap_blanks(p);
 	if (!p->failed && !imap_at_end(p))
 		imap_expected(p, "the end of the command");

@@ -14,6 +14,6 @@ FAIL_CHECK enum run quota_check_append(struct imap_session *s, struct view mailb
 FAIL_CHECK enum run quota_check_copy(struct imap_session *s, const struct uid_range *uids, unsigned n);
 
 /* Sets *out to the total size of the messages with \Deleted, in octets (RFC 9208 4.1.4). */
-FAIL_CHECK enum fail quota_deleted(struct imap_session *s, struct mailbox *mailbox, uint64_t *out, struct failure *why);
+enum fail quota_deleted(struct imap_session *s, struct mailbox *mailbox, uint64_t *out, struct failure *why);
 
 #endif

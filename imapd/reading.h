@@ -38,24 +38,23 @@ void reading_release(struct reading *r);
 void reading_rest(struct reading *r);
 /* Each reads what is not there yet.  FAIL_AGAIN: it is named in source->missing, or awaits a helper.  FAIL_NOTFOUND: it
  * was expunged, and its octets are gone. */
-FAIL_CHECK enum fail reading_summary(struct reading *r, struct failure *why);
-FAIL_CHECK enum fail reading_texts(struct reading *r, struct failure *why);
-FAIL_CHECK enum fail reading_ordering(struct reading *r, struct failure *why);
-FAIL_CHECK enum fail reading_thread(struct reading *r, uint8_t out[THREAD_ID_LEN], struct failure *why);
-FAIL_CHECK enum fail reading_header(struct reading *r, struct view *out, struct failure *why);
+enum fail reading_summary(struct reading *r, struct failure *why);
+enum fail reading_texts(struct reading *r, struct failure *why);
+enum fail reading_ordering(struct reading *r, struct failure *why);
+enum fail reading_thread(struct reading *r, uint8_t out[THREAD_ID_LEN], struct failure *why);
+enum fail reading_header(struct reading *r, struct view *out, struct failure *why);
 /* What a text search looks at: the excerpt, or with `only_local` at least the skeleton (mime/outline.h). */
-FAIL_CHECK enum fail reading_searchable(struct reading *r, struct view *bytes, struct summary *summary,
-					struct failure *why);
+enum fail reading_searchable(struct reading *r, struct view *bytes, struct summary *summary, struct failure *why);
 /* Appends the whole message. */
-FAIL_CHECK enum fail reading_whole(struct reading *r, struct buf *out, struct failure *why);
+enum fail reading_whole(struct reading *r, struct buf *out, struct failure *why);
 /* Gets the message, or its excerpt if it is stored in parts. */
-FAIL_CHECK enum fail reading_excerpt(struct reading *r, struct view *out, struct failure *why);
+enum fail reading_excerpt(struct reading *r, struct view *out, struct failure *why);
 /* Gets bytes of the message from the cheapest place.  They last until the next call. */
-FAIL_CHECK enum fail reading_bytes(struct reading *r, uint32_t at, uint32_t len, struct view *out, struct failure *why);
+enum fail reading_bytes(struct reading *r, uint32_t at, uint32_t len, struct view *out, struct failure *why);
 /* FAIL_CORRUPT unless `size` is the message's recorded size. */
-FAIL_CHECK enum fail reading_check_size(const struct reading *r, size_t size, struct failure *why);
+enum fail reading_check_size(const struct reading *r, size_t size, struct failure *why);
 /* Returns `fail`, except that FAIL_LOCKED becomes FAIL_NONE, and the stand-in takes the message's place. */
-FAIL_CHECK enum fail reading_stand_in_if_locked(struct reading *r, enum fail fail, struct failure *why);
+enum fail reading_stand_in_if_locked(struct reading *r, enum fail fail, struct failure *why);
 
 /* Call it before a command's first reading_thread.  Returns RUN_WAIT once in a sealed account; *asked is initially
  * false. */

@@ -33,7 +33,7 @@ bool rights_are_stale(const struct imap_session *s);
 /* Returns the rights of the session's user on the mailbox. */
 unsigned rights_on(const struct imap_session *s, const struct guid *mailbox);
 /* Sets *out to a new reference to the account state, with only the mailboxes that LIST may show. */
-FAIL_CHECK enum fail rights_listed(struct imap_session *s, struct home **out, struct failure *why);
+enum fail rights_listed(struct imap_session *s, struct home **out, struct failure *why);
 /* Makes `op` remove `flags`, and the space-separated `keywords` that are not in `but` (may be NULL). */
 void rights_op_take(struct op *op, unsigned flags, struct view keywords, const struct imap_flags *but);
 

@@ -10,11 +10,11 @@
 
 /* Appends the node for `key`, with its data in the command's arena.  Add all keys, in order.  FAIL_EXISTS: the charset
  * is unknown or the string is invalid (BADCHARSET).  After FAIL_AGAIN, repeat the call. */
-FAIL_CHECK enum fail search_add_key(struct imap_session *s, const struct imap_search_key *key, struct query *q,
-				    struct failure *why);
+enum fail search_add_key(struct imap_session *s, const struct imap_search_key *key, struct query *q,
+			 struct failure *why);
 /* Runs query_step on the message of `r`.  `index` is the index's answer, which may be empty.  Fails as the reading_
  * functions do. */
-FAIL_CHECK enum fail search_step(struct query *q, const struct search_question *index, struct reading *r, unsigned *at,
-				 struct failure *why);
+enum fail search_step(struct query *q, const struct search_question *index, struct reading *r, unsigned *at,
+		      struct failure *why);
 
 #endif

@@ -29,7 +29,7 @@ void others_enter_target(struct imap_session *s);
 
 /* Replaces the reference *home by a state that also has the other users' mailboxes that LIST may show.  *home is NULL
  * after a failure. */
-FAIL_CHECK enum fail others_listed(struct imap_session *s, struct home **home, struct failure *why);
+enum fail others_listed(struct imap_session *s, struct home **home, struct failure *why);
 /* True if LIST may report the STATUS of this mailbox, which belongs to a state from others_listed. */
 bool others_may_read(struct imap_session *s, const struct mailbox_info *info);
 

@@ -35,8 +35,8 @@ enum run arrangement_begin(struct imap_session *s, struct arrangement *a);
 /* True if no message needs to be examined: the search is for all messages, and their order is cached. */
 bool arrangement_has_all(const struct imap_search *search, const struct arrangement *a);
 /* Adds the message of `r`.  After FAIL_AGAIN, repeat the call. */
-FAIL_CHECK enum fail arrangement_take(struct arrangement *a, const struct imap_search *search, struct reading *r,
-				      struct failure *why);
+enum fail arrangement_take(struct arrangement *a, const struct imap_search *search, struct reading *r,
+			   struct failure *why);
 /* Orders the messages, whose UIDs are in `found`.  RUN_DONE: the order is complete. */
 enum run arrangement_settle(struct imap_session *s, struct arrangement *a, const struct ranges *found);
 /* These return the first and the last UID of a non-empty order. */

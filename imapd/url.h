@@ -15,10 +15,10 @@ struct imap_url {
 };
 
 /* Parses a URL.  *out points into the command.  FAIL_REFUSED: the URL has none of the forms above. */
-FAIL_CHECK enum fail url_parse(struct imap_command *c, struct view text, struct imap_url *out, struct failure *why);
+enum fail url_parse(struct imap_command *c, struct view text, struct imap_url *out, struct failure *why);
 /* Appends the bytes that `url` refers to, read through `r`.  `message` must stay valid while `r` is in use.
  * FAIL_NOTFOUND: no such message or part.  After FAIL_AGAIN, repeat the call. */
-FAIL_CHECK enum fail url_read(struct imap_session *s, const struct imap_url *url, struct reading *r,
-			      struct message *message, struct buf *out, struct failure *why);
+enum fail url_read(struct imap_session *s, const struct imap_url *url, struct reading *r, struct message *message,
+		   struct buf *out, struct failure *why);
 
 #endif

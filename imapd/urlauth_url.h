@@ -27,12 +27,12 @@ struct urlauth_url {
 };
 
 /* *out borrows from `text`.  FAIL_REFUSED: `why` says what is wrong. */
-FAIL_CHECK enum fail urlauth_url_create(struct view text, struct urlauth_url **out, struct failure *why);
+enum fail urlauth_url_create(struct view text, struct urlauth_url **out, struct failure *why);
 void urlauth_url_destroy(struct urlauth_url **url);
 
 /* Appends r->items of the URL's section of `m` to the answer in `r`.  Reads no other attachment.  `s` must block.
  * FAIL_NOTFOUND: there is no such part.  Otherwise fails as content_read does. */
-FAIL_CHECK enum fail urlauth_url_read(const struct urlauth_url *url, struct source *s, const struct message *m,
-				      struct url_request *r, struct failure *why);
+enum fail urlauth_url_read(const struct urlauth_url *url, struct source *s, const struct message *m,
+			   struct url_request *r, struct failure *why);
 
 #endif

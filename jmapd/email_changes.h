@@ -16,8 +16,8 @@ struct mail_changes {
 	size_t n, room;
 };
 /* Lists the changes from the older state `was` to the index's state. */
-FAIL_CHECK enum fail email_index_changes(const struct email_index *m, struct home *was, struct source *s,
-					 struct mail_changes *out, struct failure *why);
+enum fail email_index_changes(const struct email_index *m, struct home *was, struct source *s, struct mail_changes *out,
+			      struct failure *why);
 void mail_changes_finish(struct mail_changes *c);
 
 #endif

@@ -23,8 +23,8 @@ void copy_list_add(struct copy_list *l, const struct mail_copy *c);
 
 /* Adds the differences between two states of the mailbox with the index `box`.  `was` is NULL for a new mailbox, `is`
  * for a deleted mailbox.  May block. */
-FAIL_CHECK enum fail email_diff_add_mailbox(struct email_diff *d, uint32_t box, struct mailbox *was, struct mailbox *is,
-					    struct source *s, struct failure *why);
+enum fail email_diff_add_mailbox(struct email_diff *d, uint32_t box, struct mailbox *was, struct mailbox *is,
+				 struct source *s, struct failure *why);
 /* Sorts both lists by mail_copy_compare. */
 void email_diff_sort(struct email_diff *d);
 void email_diff_finish(struct email_diff *d);

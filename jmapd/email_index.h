@@ -66,7 +66,7 @@ struct email_index *email_index_clone(const struct email_index *m);
 void email_index_destroy(struct email_index **m);
 /* Moves the index to the state `h`, whose reference it takes.  Costs a diff with the previous state, and after many
  * changes a pass over all copies. */
-FAIL_CHECK enum fail email_index_update(struct email_index *m, struct home *h, struct source *s, struct failure *why);
+enum fail email_index_update(struct email_index *m, struct home *h, struct source *s, struct failure *why);
 
 /* Returns the *n adjacent copies of an Email, or NULL. */
 const struct mail_copy *email_index_find(const struct email_index *m, const struct oid *blob, size_t *n);
@@ -87,8 +87,8 @@ void email_index_sort_by_date(const struct mail_copy **copies, size_t n);
 /* Returns all *n copies of the Email that `copy` belongs to. */
 const struct mail_copy *email_index_copies_of(const struct email_index *m, const struct mail_copy *copy, size_t *n);
 /* Reads the mailbox's record of a copy. */
-FAIL_CHECK enum fail email_index_message(const struct email_index *m, const struct mail_copy *c, struct source *s,
-					 struct message *out, struct failure *why);
+enum fail email_index_message(const struct email_index *m, const struct mail_copy *c, struct source *s,
+			      struct message *out, struct failure *why);
 /* Returns the mailbox with this id, or NULL. */
 const struct email_index_mailbox *email_index_find_mailbox(const struct email_index *m, const struct guid *id);
 /* Returns the mailbox with this full name, or NULL. */

@@ -160,7 +160,7 @@ struct jmap_state {
 	uint64_t preferences; /* changes whenever the Preferences do */
 	uint64_t collections; /* for an event stream to set: counts changes of calendars and address books */
 };
-FAIL_CHECK enum fail jmap_state_read(struct home *h, struct source *s, struct jmap_state *out, struct failure *why);
+enum fail jmap_state_read(struct home *h, struct source *s, struct jmap_state *out, struct failure *why);
 
 /* Parses the types that a client subscribes to, "Email,Mailbox" or "*", into a bit mask.  Ignores unknown types. */
 unsigned jmap_push_types(struct view names);
@@ -175,6 +175,6 @@ json_t *jmap_session_change(const struct jmap_accounts *accounts, unsigned types
 
 /* Appends the content of a blob: a message, a body part or an upload.  FAIL_NOTFOUND: no such blob.  FAIL_LATER:
  * h->memory refused the reservation, or the node is thin and offline.  FAIL_LOCKED: its key is not open. */
-FAIL_CHECK enum fail jmap_download(struct jmap_host *h, struct view blob_id, struct buf *out, struct failure *why);
+enum fail jmap_download(struct jmap_host *h, struct view blob_id, struct buf *out, struct failure *why);
 
 #endif

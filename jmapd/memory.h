@@ -8,7 +8,7 @@
 #define ANSWER_MAX     (80u << 20) /* approximate bytes per response; ours: the text of the largest message */
 
 /* Reserves `bytes` for work that ends before the next reservation.  FAIL_LATER: the node is short of memory. */
-FAIL_CHECK enum fail jmap_reserve(struct jmap_host *h, uint64_t bytes, struct failure *why);
+enum fail jmap_reserve(struct jmap_host *h, uint64_t bytes, struct failure *why);
 
 /* Counts `json`, which may be NULL, as part of the response.  Fails the call if the response would exceed ANSWER_MAX
  * (requestTooLarge), or if the node is short of memory (serverUnavailable). */

@@ -23,14 +23,13 @@ void overview_fetch_outlines(struct call *c, const json_t *ids);
  * (RFC 8621 4.1.1).  An Email that cannot be read is still listed. */
 void overview_find_threads(struct call *c, const json_t *ids);
 /* Replaces the contents of `o`.  FAIL_LATER: the node is short of memory, or is thin and offline. */
-FAIL_CHECK enum fail overview_read(struct jmap_host *h, const struct mail_copy *c, struct overview *o,
-				   struct failure *why);
+enum fail overview_read(struct jmap_host *h, const struct mail_copy *c, struct overview *o, struct failure *why);
 /* After overview_read has returned FAIL_CORRUPT: replaces the contents of `o` by a stand-in, for a list. */
 void overview_set_damaged(struct overview *o);
 /* As overview_read, for searches: fetches nothing, and prefers the excerpt if `wants_text`.  FAIL_NOTFOUND: this thin
  * node has neither. */
-FAIL_CHECK enum fail overview_read_local(struct jmap_host *h, const struct mail_copy *c, bool wants_text,
-					 struct overview *o, struct failure *why);
+enum fail overview_read_local(struct jmap_host *h, const struct mail_copy *c, bool wants_text, struct overview *o,
+			      struct failure *why);
 /* For an Email without a summary: fails the call if the reason is an outage of the bucket. */
 void overview_fail_if_unavailable(struct call *c, const struct mail_copy *copy);
 /* Returns the excerpt, or the outline's skeleton. */

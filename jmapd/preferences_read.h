@@ -7,6 +7,6 @@
 #include "mailbox/mailbox.h"
 
 /* Gets a new {key: value}.  `s` must block. */
-FAIL_CHECK enum fail preferences_read(const struct home *h, struct source *s, json_t **out, struct failure *why);
+enum fail preferences_read(const struct home *h, struct source *s, json_t **out, struct failure *why);
 
 #endif

@@ -75,8 +75,8 @@ unsigned acl_collection_rights(const struct home *h, const struct guid *collecti
 bool acl_shares_any(const struct home *h, const struct acl_person *person);
 /* Gets the user's rights on the nearest existing ancestor of the mailbox `name`; if there is none, only a member
  * has any.  Fails as the source does. */
-FAIL_CHECK enum fail acl_rights_above(struct home *h, struct source *s, struct view name,
-				      const struct acl_person *person, unsigned *out, struct failure *why);
+enum fail acl_rights_above(struct home *h, struct source *s, struct view name, const struct acl_person *person,
+			   unsigned *out, struct failure *why);
 /* True if the user's rights allow the op.  A kind of op that no right covers is never allowed.  `s` must block. */
 bool acl_permits(struct home *h, struct source *s, const struct acl_person *person, const struct op *op);
 /* Calls each() for every valid grant of the account. */
@@ -99,20 +99,19 @@ struct op *acl_op_revoke(const struct guid *mailbox, struct view who, const stru
 /* Builds the account as `person` sees it: the mailboxes on which they have any of `rights`, all subscribed, and no
  * settings.  Mail clients require an INBOX: if it is not shared, an empty one with the id `inbox` is substituted,
  * unless `inbox` is NULL.  May return FAIL_AGAIN.  Unreadable mailboxes are omitted. */
-FAIL_CHECK enum fail acl_account_view(struct home *h, struct source *s, const struct acl_person *person,
-				      unsigned rights, const struct guid *inbox, struct home **out,
-				      struct failure *why);
+enum fail acl_account_view(struct home *h, struct source *s, const struct acl_person *person, unsigned rights,
+			   const struct guid *inbox, struct home **out, struct failure *why);
 
 /* Builds an account that can be shown to `person` without further checks.  It has the mailboxes that they may list,
  * with those mailboxes' ACLs; one that they may not read is empty.  It has no other settings, and no table but that of
  * thread ids.  Its MODSEQ
  * is that of acl_guest_state.  Fails as acl_account_view. */
-FAIL_CHECK enum fail acl_guest_view(struct home *h, struct source *s, const struct acl_person *person,
-				    struct home **out, struct failure *why);
+enum fail acl_guest_view(struct home *h, struct source *s, const struct acl_person *person, struct home **out,
+			 struct failure *why);
 /* Computes a nonzero hash of what `person` can see of the account.  Unlike the account's MODSEQ, it does not reveal
  * changes to private mail.  Fails as the source does. */
-FAIL_CHECK enum fail acl_guest_state(struct home *h, struct source *s, const struct acl_person *person, uint64_t *out,
-				     struct failure *why);
+enum fail acl_guest_state(struct home *h, struct source *s, const struct acl_person *person, uint64_t *out,
+			  struct failure *why);
 
 /* acl_add_shared_mailboxes returns an account that also has other users' mailboxes, for listing.  Their names get a
  * prefix. */

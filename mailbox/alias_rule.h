@@ -23,10 +23,10 @@ enum alias_action alias_action_of(struct view target);
 /* True if every target of the alias is an action. */
 bool alias_has_only_actions(const struct record *alias);
 /* Gives an action its stored form, ":discard" or ":refuse:TEXT".  FAIL_REFUSED: the text does not fit an SMTP reply. */
-FAIL_CHECK enum fail alias_action_read(struct view typed, struct arena *arena, struct view *out, struct failure *why);
+enum fail alias_action_read(struct view typed, struct arena *arena, struct view *out, struct failure *why);
 
 /* Returns FAIL_NOTFOUND, with the text of a refusing target in `why`. */
-FAIL_CHECK enum fail alias_refuse(struct view target, struct failure *why);
+enum fail alias_refuse(struct view target, struct failure *why);
 /* True for such a failure, whose text is meant for the sender. */
 bool alias_has_refused(const struct failure *why);
 

@@ -21,6 +21,6 @@ struct attachment_walk {
 };
 
 /* Walks the state whose root tree is `root`, without reading records.  Also fails as the source does. */
-FAIL_CHECK enum fail attachment_walk_run(const struct attachment_walk *w, const struct oid *root, struct failure *why);
+enum fail attachment_walk_run(const struct attachment_walk *w, const struct oid *root, struct failure *why);
 
 #endif

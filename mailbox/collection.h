@@ -17,7 +17,7 @@
 #define COLLECTIONS_MAX    1000u                /* of an account; ours */
 
 /* FAIL_REFUSED unless the name is a prefix above and one level, as mailbox_name_check_new allows it. */
-FAIL_CHECK enum fail collection_name_check(struct view name, struct failure *why);
+enum fail collection_name_check(struct view name, struct failure *why);
 /* Returns what follows the prefix. */
 struct view collection_leaf(struct view name);
 bool collection_is_calendar(struct view name);

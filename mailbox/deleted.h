@@ -15,11 +15,10 @@
 /* In a mailbox that is being modified. ----------------------------------------------------------------------------- */
 
 /* Returns the mailbox's deleted mail, unshared so that it can be modified.  *out is borrowed. */
-FAIL_CHECK enum fail mailbox_own_deleted(struct mailbox *m, struct source *s, struct mailbox **out,
-					 struct failure *why);
+enum fail mailbox_own_deleted(struct mailbox *m, struct source *s, struct mailbox **out, struct failure *why);
 /* Applies the edits (ascending by UID, below uidnext) to the deleted mail.  The caller updates info.deleted_mail. */
-FAIL_CHECK enum fail mailbox_edit_deleted(struct mailbox *m, const struct edit *edits, size_t n, struct source *s,
-					  struct change *c, struct failure *why);
+enum fail mailbox_edit_deleted(struct mailbox *m, const struct edit *edits, size_t n, struct source *s,
+			       struct change *c, struct failure *why);
 /* Adds the trees of the deleted mail to `c`, if they have changed. */
 void mailbox_write_deleted(struct mailbox *m, struct change *c);
 /* Records that there is no entry, or none any more, of a message that left at `modseq`. */
@@ -48,8 +47,8 @@ struct deleted_mailboxes {
 /* Parses an entry of the table; the name is allocated in `arena`.  False: the entry is malformed. */
 bool deleted_mailbox_read(const struct tree_entry *e, struct arena *arena, struct deleted_mailbox *out);
 /* Reads the deleted mailboxes in the tree `id`.  FAIL_CORRUPT: the tree is malformed. */
-FAIL_CHECK enum fail deleted_mailboxes_read(struct source *s, const struct oid *id, struct deleted_mailboxes **out,
-					    struct failure *why);
+enum fail deleted_mailboxes_read(struct source *s, const struct oid *id, struct deleted_mailboxes **out,
+				 struct failure *why);
 struct deleted_mailboxes *deleted_mailboxes_create(void);
 struct deleted_mailbox *deleted_mailboxes_find(const struct deleted_mailboxes *d, const struct guid *id);
 /* Inserts `m`, replacing any entry with the same id.  Copies the name and takes a reference to the mailbox. */
@@ -57,7 +56,6 @@ void deleted_mailboxes_put(struct deleted_mailboxes *d, const struct deleted_mai
 void deleted_mailboxes_remove(struct deleted_mailboxes *d, const struct guid *id);
 void deleted_mailboxes_remove_oldest(struct deleted_mailboxes *d);
 /* Adds the table to `c` and stores it in `h`; an empty table is removed.  FAIL_REFUSED: the table is too large. */
-FAIL_CHECK enum fail home_put_deleted(struct home *h, const struct deleted_mailboxes *d, struct change *c,
-				      struct failure *why);
+enum fail home_put_deleted(struct home *h, const struct deleted_mailboxes *d, struct change *c, struct failure *why);
 
 #endif

@@ -6,7 +6,6 @@
 
 /* Replaces the reference *draft by the state that the op would lead to, without making its objects.  The result is only
  * for lookups and further calls of this function.  Fails as directory_apply. */
-FAIL_CHECK enum fail directory_draft_apply(struct directory **draft, const struct directory_op *op,
-					   struct failure *why);
+enum fail directory_draft_apply(struct directory **draft, const struct directory_op *op, struct failure *why);
 
 #endif

@@ -14,9 +14,8 @@ struct every_message {
 };
 
 /* Walks the commit `head` and its ancestors.  Trees and commits that are missing or damaged are skipped. */
-FAIL_CHECK enum fail every_message_walk(const struct every_message *e, const struct oid *head, struct failure *why);
+enum fail every_message_walk(const struct every_message *e, const struct oid *head, struct failure *why);
 /* The same for the states whose root trees are the entries of the tree `list`. */
-FAIL_CHECK enum fail every_message_walk_roots(const struct every_message *e, const struct oid *list,
-					      struct failure *why);
+enum fail every_message_walk_roots(const struct every_message *e, const struct oid *list, struct failure *why);
 
 #endif

@@ -41,7 +41,7 @@ struct expired {
 };
 
 /* Finds the expired messages in mailbox `m` of `h`, whose expiry period is `after_s` seconds. */
-FAIL_CHECK enum fail expiry_find(const struct home *h, struct mailbox *m, struct source *s, int64_t after_s,
-				 int64_t now, struct arena *arena, struct expired *out, struct failure *why);
+enum fail expiry_find(const struct home *h, struct mailbox *m, struct source *s, int64_t after_s, int64_t now,
+		      struct arena *arena, struct expired *out, struct failure *why);
 
 #endif

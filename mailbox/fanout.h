@@ -60,12 +60,12 @@ struct fanout_reader {
  * fanout_write would not produce, as a salvage leaves it, is accepted: `out` stays empty, so that the next write
  * replaces it.  Fails as the source and read_leaf; FAIL_CORRUPT: a shard is malformed, or an item is in the wrong one.
  */
-FAIL_CHECK enum fail fanout_read(const struct fanout_reader *r, struct view *tree, struct fanout *out,
-				 struct sorted_set *items, struct failure *why);
+enum fail fanout_read(const struct fanout_reader *r, struct view *tree, struct fanout *out, struct sorted_set *items,
+		      struct failure *why);
 
 /* Finds the entry `name` in a tree that may be divided; *out is zeros if there is none.  If a shard on the way is no
  * longer stored, *out is its id, which changes at least whenever the entry does.  Blocks.  Fails as objstore_read. */
-FAIL_CHECK enum fail fanout_find(struct objstore *s, const struct oid *tree, struct view name, struct oid *out,
-				 struct failure *why);
+enum fail fanout_find(struct objstore *s, const struct oid *tree, struct view name, struct oid *out,
+		      struct failure *why);
 
 #endif

@@ -12,12 +12,12 @@ unsigned message_format(const struct message *m);
 
 /* Gives `m`, a message from an older state of that mailbox, the form that it has in `newest`, if it is still there.
  * FAIL_AGAIN: as the source. */
-FAIL_CHECK enum fail message_follow_form(struct message *m, const struct guid *mailbox, struct home *newest,
-					 struct source *s, struct failure *why);
+enum fail message_follow_form(struct message *m, const struct guid *mailbox, struct home *newest, struct source *s,
+			      struct failure *why);
 
 /* As mailbox_diff, but also reports entries that differ only in what no client sees, such as their form. */
-FAIL_CHECK enum fail mailbox_diff_exact(struct mailbox *a, struct mailbox *b, struct source *s, uint64_t *next,
-					void (*each)(void *ctx, const struct message *was, const struct message *is),
-					void *ctx, struct failure *why);
+enum fail mailbox_diff_exact(struct mailbox *a, struct mailbox *b, struct source *s, uint64_t *next,
+			     void (*each)(void *ctx, const struct message *was, const struct message *is), void *ctx,
+			     struct failure *why);
 
 #endif

@@ -31,8 +31,7 @@ struct history {
 
 /* Reads a commit and queues it, unless it was reached before.  FAIL_NOTFOUND: history is truncated before this commit,
  * which is not corruption. */
-FAIL_CHECK enum fail history_reach(struct history *h, const struct oid *id, struct history_commit **out,
-				   struct failure *why);
+enum fail history_reach(struct history *h, const struct oid *id, struct history_commit **out, struct failure *why);
 /* Returns the newest queued commit, or NULL.  The order is the same on all nodes that have the same commits, and no
  * commit precedes its children. */
 struct history_commit *history_next(struct history *h);

@@ -20,8 +20,7 @@ struct holders {
 };
 
 /* Lists the mailboxes of `h` that are not the same in `other`, which may be NULL.  Zero `out` first. */
-FAIL_CHECK enum fail holders_list(struct home *h, struct home *other, struct source *s, struct holders *out,
-				  struct failure *why);
+enum fail holders_list(struct home *h, struct home *other, struct source *s, struct holders *out, struct failure *why);
 /* Returns the first holder with this id that is not paired, and is deleted if `deleted_only`; or NULL. */
 struct holder *holders_find(const struct holders *l, const struct guid *id, bool deleted_only);
 void holders_finish(struct holders *l);
@@ -41,20 +40,17 @@ struct held_messages {
 
 /* Appends to out[i] the messages of of[i] that the other holder does not have in the same place, in the same form and
  * with the same deletion time.  One holder may be NULL. */
-FAIL_CHECK enum fail holders_compare(const struct holder *const of[2], struct source *s, struct held_messages out[2],
-				     struct failure *why);
+enum fail holders_compare(const struct holder *const of[2], struct source *s, struct held_messages out[2],
+			  struct failure *why);
 /* Sets *out to false if every live message of `was` is certainly in its place in `is`, or has an entry of deleted mail
  * there.  Unlike holders_compare, this reads none of the mail that `is` has gained. */
-FAIL_CHECK enum fail holders_may_lack(struct home *was, struct home *is, struct source *s, bool *out,
-				      struct failure *why);
+enum fail holders_may_lack(struct home *was, struct home *is, struct source *s, bool *out, struct failure *why);
 /* Sets *out to true if a mailbox of `is` cannot be a later state of that in `was`: a counter is lower, a UID below
  * the old UIDNEXT names a message that it did not name, or a change has an old MODSEQ. */
-FAIL_CHECK enum fail holders_contradict(struct home *was, struct home *is, struct source *s, bool *out,
-					struct failure *why);
+enum fail holders_contradict(struct home *was, struct home *is, struct source *s, bool *out, struct failure *why);
 /* Raises `out` to the origins of messages that neither state has changed since the two parted.  All earlier changes of
  * those lanes are then common to both.  Reads only the newest messages of each mailbox. */
-FAIL_CHECK enum fail holders_common_past(struct home *a, struct home *b, struct source *s, struct lanes *out,
-					 struct failure *why);
+enum fail holders_common_past(struct home *a, struct home *b, struct source *s, struct lanes *out, struct failure *why);
 /* Sorts by message id; of equal ones, the latest deletion time comes first. */
 void held_messages_sort(struct held_messages *l);
 /* Returns the first message with this id in a sorted list, or NULL. */

@@ -6,7 +6,7 @@
 
 /* Puts the cursor before the last `n` messages, or before the first if there are fewer; it has no sequence numbers.
  * Fails as the source does.  It asks for one tree at a time, so it suits a source that blocks. */
-FAIL_CHECK enum fail mailbox_seek_newest(struct mailbox *m, struct source *s, uint32_t n, struct mailbox_cursor *out,
-					 struct failure *why);
+enum fail mailbox_seek_newest(struct mailbox *m, struct source *s, uint32_t n, struct mailbox_cursor *out,
+			      struct failure *why);
 
 #endif

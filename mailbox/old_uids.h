@@ -22,14 +22,13 @@ void old_uid_ops_finish(struct old_uid_ops *ops);
  * with FAIL_EXISTS if another node has recorded the same. */
 void old_uids_record(const struct guid *mailbox, const struct renumberings *r, int64_t now_s, struct old_uid_ops *out);
 /* Adds ops that remove the oldest records that are due: a few more than `out` has ops. */
-FAIL_CHECK enum fail old_uids_expire(const struct home *h, struct source *s, int64_t now_s, struct old_uid_ops *out,
-				     struct failure *why);
+enum fail old_uids_expire(const struct home *h, struct source *s, int64_t now_s, struct old_uid_ops *out,
+			  struct failure *why);
 
 bool home_has_old_uids(const struct home *h);
 /* Calls each() for the mailbox's records that may list one of `uids`.  Each is sorted by `from`, and has no `to`. */
-FAIL_CHECK enum fail old_uids_each(const struct home *h, struct source *s, const struct guid *mailbox,
-				   const struct uid_range *uids, unsigned n,
-				   void (*each)(void *ctx, const struct renumberings *record), void *ctx,
-				   struct failure *why);
+enum fail old_uids_each(const struct home *h, struct source *s, const struct guid *mailbox,
+			const struct uid_range *uids, unsigned n,
+			void (*each)(void *ctx, const struct renumberings *record), void *ctx, struct failure *why);
 
 #endif

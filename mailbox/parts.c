@@ -5,8 +5,8 @@
  * (P3) The pieces of a message stand for at most OBJECT_LEN_MAX bytes, however often they name one blob. */
 #include "mailbox/parts.h"
 
-#include <stdckdint.h>
 #include <assert.h>
+#include <stdckdint.h>
 
 #include "lib/base/array.h"
 #include "mailbox/seal/seal_keys.h"

@@ -87,11 +87,11 @@ void parts_add_to_change(const struct parts *p, struct change *c);
 /* Appends the message whose stored form is `stored`.  Fails as the source does, and then leaves `out` as it was; after
  * FAIL_AGAIN the source has noted the missing pieces.  FAIL_CORRUPT: the object is no message.  FAIL_REFUSED: it is
  * longer than `out` may grow; no piece was read.  FAIL_LOCKED: it is sealed, and source.keys lacks its key. */
-FAIL_CHECK enum fail content_read(struct source *s, const struct oid *stored, struct buf *out, struct failure *why);
+enum fail content_read(struct source *s, const struct oid *stored, struct buf *out, struct failure *why);
 /* The same for at most `len` bytes from offset `at`.  Reads only the pieces that overlap them.  A large piece is handed
  * to source.keep, since clients read an attachment range by range. */
-FAIL_CHECK enum fail content_read_range(struct source *s, const struct oid *stored, uint64_t at, uint64_t len,
-					struct buf *out, struct failure *why);
+enum fail content_read_range(struct source *s, const struct oid *stored, uint64_t at, uint64_t len, struct buf *out,
+			     struct failure *why);
 
 /* Returns FAIL_LOCKED, and tells a user why the message cannot be read. */
 enum fail piece_fail_locked(struct failure *why);
@@ -109,13 +109,13 @@ struct piece_list {
 	size_t n; /* 0: the message is stored whole */
 };
 /* Reads the stored form of a message in parts as it is, so a sealed one needs no key.  Fails as content_read does. */
-FAIL_CHECK enum fail parts_read(struct source *s, const struct oid *stored, struct parts **out, struct failure *why);
+enum fail parts_read(struct source *s, const struct oid *stored, struct parts **out, struct failure *why);
 
 /* Lists the pieces of a message in parts, or appends a message that is stored whole.  Fails as content_read does. */
-FAIL_CHECK enum fail content_open(struct source *s, const struct oid *stored, struct piece_list *pieces,
-				  struct buf *whole, struct failure *why);
+enum fail content_open(struct source *s, const struct oid *stored, struct piece_list *pieces, struct buf *whole,
+		       struct failure *why);
 void piece_list_finish(struct piece_list *pieces);
 /* Appends the bytes of the message that the piece stands for.  Fails as content_read does. */
-FAIL_CHECK enum fail piece_read(struct source *s, const struct message_piece *p, struct buf *out, struct failure *why);
+enum fail piece_read(struct source *s, const struct message_piece *p, struct buf *out, struct failure *why);
 
 #endif

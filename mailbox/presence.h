@@ -30,7 +30,7 @@ enum presence presence_of(const struct presence_probe *p, const struct message *
 
 /* The same, but PRESENCE_HERE means that every byte was read and hashed just now, also from the bucket.  The store
  * records the damage that is met.  FAIL_LATER: the bucket is unavailable, so there is no answer. */
-FAIL_CHECK enum fail presence_verify(const struct presence_probe *p, const struct message *m, enum presence *out,
-				     struct failure *why);
+enum fail presence_verify(const struct presence_probe *p, const struct message *m, enum presence *out,
+			  struct failure *why);
 
 #endif

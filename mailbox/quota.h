@@ -39,7 +39,7 @@ struct quota directory_quota(const struct directory *d, struct view user);
 bool quota_is_set(const struct quota *limit);
 
 /* Returns the total usage of all mailboxes. */
-FAIL_CHECK enum fail home_used(struct home *h, struct source *s, struct quota *out, struct failure *why);
+enum fail home_used(struct home *h, struct source *s, struct quota *out, struct failure *why);
 
 /* An account's limits, and what counts against them. */
 struct quota_usage {
@@ -47,8 +47,8 @@ struct quota_usage {
 };
 
 /* Reads the usage of `h`.  Without a limit nothing is read, and `used` is zero.  Fails as the source does. */
-FAIL_CHECK enum fail quota_usage_read(struct quota limit, struct home *h, struct source *s, struct quota_usage *out,
-				      struct failure *why);
+enum fail quota_usage_read(struct quota limit, struct home *h, struct source *s, struct quota_usage *out,
+			   struct failure *why);
 
 /* Subtracts what the current command removes, such as the draft that it replaces (RFC 8508 3.4). */
 void quota_release(struct quota_usage *usage, struct quota freed);
@@ -61,7 +61,7 @@ struct quota_change {
 
 /* Admits a change if it adds no message, or if the account is within both limits afterwards; usage->used then includes
  * it.  FAIL_FULL: over quota; `why` gives the numbers. */
-FAIL_CHECK enum fail quota_admit(struct quota_usage *usage, const struct quota_change *change, struct failure *why);
+enum fail quota_admit(struct quota_usage *usage, const struct quota_change *change, struct failure *why);
 
 /* Returns `percent` of one limit, rounded up. */
 uint64_t quota_share(uint64_t limit, unsigned percent);

@@ -30,11 +30,11 @@ struct op_view op_view_of(const struct mailbox *m);
 /* False if no message can have been renumbered between two states of a mailbox.  Reads nothing. */
 bool renumbering_is_possible(struct op_view was, const struct mailbox *is);
 /* Replaces `out` with the messages of `was` that have another UID, or none, in the later `is`; sorted by `from`. */
-FAIL_CHECK enum fail renumberings_between(struct mailbox *was, struct mailbox *is, struct source *s,
-					  struct renumberings *out, struct failure *why);
+enum fail renumberings_between(struct mailbox *was, struct mailbox *is, struct source *s, struct renumberings *out,
+			       struct failure *why);
 /* Sets each `to` from the pending messages of `m`, and from those with a UID of at least `first`.  Drops the entries
  * whose guid is not among them, or has two UIDs, and sorts the others by `from`. */
-FAIL_CHECK enum fail renumberings_locate(struct renumberings *r, struct mailbox *m, uint32_t first, struct source *s,
-					 struct failure *why);
+enum fail renumberings_locate(struct renumberings *r, struct mailbox *m, uint32_t first, struct source *s,
+			      struct failure *why);
 
 #endif

@@ -18,21 +18,19 @@ struct view home_active_script(const struct home *h);
 struct stamp home_activation_stamp(const struct home *h);
 struct stamp script_stamp(const struct record *r);
 /* Reads all scripts: one record each, named after the script.  Otherwise like home_read_table. */
-FAIL_CHECK enum fail home_read_scripts(const struct home *h, struct source *s, struct table_records *out,
-				       struct failure *why);
+enum fail home_read_scripts(const struct home *h, struct source *s, struct table_records *out, struct failure *why);
 /* Appends the text of the script; `text` must have room for SIEVE_SCRIPT_MAX more.  False, and `text` unchanged: the
  * record has none. */
 bool script_text(const struct record *r, struct buf *text);
 /* Like script_text, by name.  FAIL_NOTFOUND: no such script.  May return FAIL_AGAIN. */
-FAIL_CHECK enum fail home_read_script(const struct home *h, struct source *s, struct view name, struct buf *text,
-				      struct failure *why);
+enum fail home_read_script(const struct home *h, struct source *s, struct view name, struct buf *text,
+			   struct failure *why);
 
 /* Checks that the script may be stored in addition to `all`.  FAIL_REFUSED: invalid name, or the text is too long.
  * FAIL_FULL: too many scripts.  text.at is NULL if only the length is known. */
-FAIL_CHECK enum fail script_check_new(const struct table_records *all, struct view name, struct view text,
-				      struct failure *why);
+enum fail script_check_new(const struct table_records *all, struct view name, struct view text, struct failure *why);
 /* FAIL_REFUSED: the OP_RECORD stores a script that nodes of this format cannot read. */
-FAIL_CHECK enum fail script_check_format(const struct op *op, unsigned format, struct failure *why);
+enum fail script_check_format(const struct op *op, unsigned format, struct failure *why);
 
 /* Return ops that change the scripts. */
 struct op *script_put_op(struct view name, struct view text);

@@ -24,10 +24,9 @@ struct sender_rule {
 
 /* Converts an address or a domain, as typed, into a rule's `sender`, which lives in `arena`: lower case, with the
  * domain in ASCII.  FAIL_REFUSED: it is neither. */
-FAIL_CHECK enum fail sender_rule_parse_sender(struct view typed, struct arena *arena, struct view *out,
-					      struct failure *why);
+enum fail sender_rule_parse_sender(struct view typed, struct arena *arena, struct view *out, struct failure *why);
 /* Adds a comma-separated list of IP addresses and networks.  FAIL_REFUSED: one is invalid, or there are too many. */
-FAIL_CHECK enum fail sender_rule_parse_networks(struct sender_rule *rule, struct view list, struct failure *why);
+enum fail sender_rule_parse_networks(struct sender_rule *rule, struct view list, struct failure *why);
 
 /* Reads a record; out->sender points into it.  False: this release does not understand the rule, which is then ignored.
  */

@@ -45,8 +45,7 @@ bool home_has_snoozes(const struct home *h);
 /* True if `s` is of the table that `h` has. */
 bool snoozes_are_of(const struct snoozes *s, const struct home *h);
 /* Reads all lines, and skips those that it does not understand.  `source` must be blocking. */
-FAIL_CHECK enum fail snoozes_read(const struct home *h, struct source *source, struct snoozes *out,
-				  struct failure *why);
+enum fail snoozes_read(const struct home *h, struct source *source, struct snoozes *out, struct failure *why);
 void snoozes_copy(struct snoozes *to, const struct snoozes *from);
 void snoozes_finish(struct snoozes *s);
 /* Returns the message's line of that kind with the latest time, or NULL. */

@@ -52,25 +52,25 @@ struct table_records {
 
 /* Reads all records of a table; a missing table is empty.  Zero `out` first.  After FAIL_AGAIN, call again with the
  * same `out`.  FAIL_CORRUPT: the table is malformed. */
-FAIL_CHECK enum fail home_read_table(const struct home *h, struct source *s, struct view table,
-				     struct table_records *out, struct failure *why);
+enum fail home_read_table(const struct home *h, struct source *s, struct view table, struct table_records *out,
+			  struct failure *why);
 /* Like home_read_table, but reads only the records whose names `fits` accepts. */
-FAIL_CHECK enum fail home_find_records(const struct home *h, struct source *s, struct view table,
-				       bool (*fits)(void *ctx, struct view name), void *ctx, struct table_records *out,
-				       struct failure *why);
+enum fail home_find_records(const struct home *h, struct source *s, struct view table,
+			    bool (*fits)(void *ctx, struct view name), void *ctx, struct table_records *out,
+			    struct failure *why);
 /* Like home_find_records, but `fits` gets the tree entry of every record, in order.  An unchanged id means an unchanged
  * record. */
-FAIL_CHECK enum fail home_find_entries(const struct home *h, struct source *s, struct view table,
-				       bool (*fits)(void *ctx, const struct table_entry *e), void *ctx,
-				       struct table_records *out, struct failure *why);
+enum fail home_find_entries(const struct home *h, struct source *s, struct view table,
+			    bool (*fits)(void *ctx, const struct table_entry *e), void *ctx, struct table_records *out,
+			    struct failure *why);
 /* Like home_read_table, for `records` that are zeros or from another state of the table: reads only those that differ.
  * On failure, `records` is unchanged. */
-FAIL_CHECK enum fail home_update_table(const struct home *h, struct source *s, struct view table,
-				       struct table_records *records, struct failure *why);
+enum fail home_update_table(const struct home *h, struct source *s, struct view table, struct table_records *records,
+			    struct failure *why);
 void table_records_finish(struct table_records *r);
 /* Reads one record; the caller gets a reference.  FAIL_NOTFOUND; FAIL_AGAIN; FAIL_CORRUPT. */
-FAIL_CHECK enum fail home_read_record(const struct home *h, struct source *s, struct view table, struct view name,
-				      struct record **out, struct failure *why);
+enum fail home_read_record(const struct home *h, struct source *s, struct view table, struct view name,
+			   struct record **out, struct failure *why);
 
 /* Appends an edit of a record, for OP_RECORD.  Edits are lines of text, applied in order:
  *

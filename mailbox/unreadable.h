@@ -19,8 +19,8 @@ struct unreadable_list {
 /* Walks all mailboxes, deleted mail and records; an account without a state has nothing to list.  `verifies`: as
  * presence_verify, which reads everything.  Finish `out` in any case.  Blocks.  Fails if a tree cannot be read, or as
  * presence_verify. */
-FAIL_CHECK enum fail unreadable_find(struct objstore *s, struct view user, bool verifies, struct unreadable_list *out,
-				     struct failure *why);
+enum fail unreadable_find(struct objstore *s, struct view user, bool verifies, struct unreadable_list *out,
+			  struct failure *why);
 void unreadable_finish(struct unreadable_list *l);
 
 /* Returns the number of different messages in the list. */

@@ -35,13 +35,13 @@ struct url_grant {
 };
 
 /* Gets a reference to the record with the keys, or NULL if there is none, which all functions below accept. */
-FAIL_CHECK enum fail url_keys_read(const struct home *h, struct source *s, struct record **out, struct failure *why);
+enum fail url_keys_read(const struct home *h, struct source *s, struct record **out, struct failure *why);
 bool url_keys_can_sign(const struct record *keys);
 /* Returns an op that adds a key. */
 struct op *url_keys_op_add(struct rng *rng);
 /* Makes an op that revokes the URLs of a mailbox, or of all if it is NULL.  FAIL_REFUSED: URL_RESETS_MAX. */
-FAIL_CHECK enum fail url_keys_op_reset(const struct record *keys, const struct guid *mailbox, struct rng *rng,
-				       struct op **out, struct failure *why);
+enum fail url_keys_op_reset(const struct record *keys, const struct guid *mailbox, struct rng *rng, struct op **out,
+			    struct failure *why);
 
 /* Appends a token, in hexadecimal.  Needs url_keys_can_sign.  `clock` is the account's home_clock. */
 void url_token_put(const struct record *keys, const struct url_grant *grant, uint64_t clock, struct buf *out);

@@ -56,9 +56,8 @@ struct vouched_node {
 
 /* Checks the chain that the owner of `key` presents to the node `me`.  FAIL_EXISTS: it is a member already.
  * FAIL_REFUSED: `why` is for the presenting node. */
-FAIL_CHECK enum fail voucher_check_chain(const struct directory *d, const struct node_key *me,
-					 const struct node_key *key, struct view chain, struct vouched_node *out,
-					 struct failure *why);
+enum fail voucher_check_chain(const struct directory *d, const struct node_key *me, const struct node_key *key,
+			      struct view chain, struct vouched_node *out, struct failure *why);
 
 struct voucher_grants {
 	struct view users[NODE_GRANTS_MAX]; /* keys, borrowed from the directory */
@@ -67,7 +66,7 @@ struct voucher_grants {
 
 /* Finds the granted users, less those that were removed.  FAIL_REFUSED: a limited node is left with none; or `d` has
  * never had one of them, whose mail would become unreadable on the node if it took this directory. */
-FAIL_CHECK enum fail voucher_find_grants(const struct directory *d, const struct voucher *v, struct voucher_grants *out,
-					 struct failure *why);
+enum fail voucher_find_grants(const struct directory *d, const struct voucher *v, struct voucher_grants *out,
+			      struct failure *why);
 
 #endif

@@ -7,6 +7,6 @@
 #define KEY_PROMPT "Backup key: "
 
 /* Reads all of standard input: a key may have several lines, or comments before it. */
-FAIL_CHECK enum fail cli_read_key(struct buf *out, struct failure *why);
+enum fail cli_read_key(struct buf *out, struct failure *why);
 
 #endif

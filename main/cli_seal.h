@@ -9,9 +9,9 @@
 bool cli_seal_reads_stdin(const struct command_args *args);
 
 /* Appends a secret.  `again`: a terminal asks twice.  FAIL_NOTFOUND: standard input has no more lines. */
-FAIL_CHECK enum fail cli_seal_read(const struct command_args *args, const char *prompt, bool again, struct buf *input,
-				   struct failure *why);
+enum fail cli_seal_read(const struct command_args *args, const char *prompt, bool again, struct buf *input,
+			struct failure *why);
 /* Makes a recovery key, prints it, and appends it once the user has typed it back.  FAIL_REFUSED: the user has not. */
-FAIL_CHECK enum fail cli_seal_confirm_key(struct buf *input, struct failure *why);
+enum fail cli_seal_confirm_key(struct buf *input, struct failure *why);
 
 #endif

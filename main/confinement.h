@@ -13,7 +13,7 @@
 
 /* Confines the process as far as the kernel can, and logs what it cannot.  Call it after dropping privileges, and
  * before any thread starts.  Fails if the broker cannot be started. */
-FAIL_CHECK enum fail confinement_enter(const struct conf *conf, struct failure *why);
+enum fail confinement_enter(const struct conf *conf, struct failure *why);
 /* Removes the Unix socket of a listener.  Blocks. */
 void confinement_unlink_socket(const char *path);
 /* Ends the broker. */

@@ -19,7 +19,7 @@ void settings_start(struct node *n);
 void settings_destroy(struct serving *s);
 
 /* Reads the file again.  On failure nothing has changed.  Blocks on disk. */
-FAIL_CHECK enum fail settings_reload_file(struct serving *s, struct failure *why);
+enum fail settings_reload_file(struct serving *s, struct failure *why);
 /* Puts the newest stored settings in force: first when the store is open (S1).  Any thread but a worker's; blocks on
  * disk. */
 void settings_refresh(struct serving *s);

@@ -16,8 +16,8 @@ struct msgtrace_erasure {
 
 /* Removes the entries of these messages, and those that share a trace id with them, such as their bounces.  Entries
  * that concern only other users stay, as those users' copies do.  Any thread.  Blocks.  FAIL_LATER: call again. */
-FAIL_CHECK enum fail msgtrace_erase(struct msgtrace *t, const struct msgtrace_erasure *what, struct failure *why);
+enum fail msgtrace_erase(struct msgtrace *t, const struct msgtrace_erasure *what, struct failure *why);
 /* The same on a stopped node, whose data directory is `data`. */
-FAIL_CHECK enum fail msgtrace_erase_stopped(const char *data, const struct msgtrace_erasure *what, struct failure *why);
+enum fail msgtrace_erase_stopped(const char *data, const struct msgtrace_erasure *what, struct failure *why);
 
 #endif

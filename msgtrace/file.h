@@ -12,13 +12,13 @@
 
 /* Appends entries from the list `first`, at least one, until about `room` bytes are used.  Creates the file if it is
  * missing.  *n: how many were written. */
-FAIL_CHECK enum fail msgtrace_file_append(const char *path, const struct msgtrace_copy *first, uint64_t room, size_t *n,
-					  struct failure *why);
+enum fail msgtrace_file_append(const char *path, const struct msgtrace_copy *first, uint64_t room, size_t *n,
+			       struct failure *why);
 /* Offers the entries to the selector, newest first. */
-FAIL_CHECK enum fail msgtrace_file_scan(const char *path, struct msgtrace_selector *selector, struct failure *why);
+enum fail msgtrace_file_scan(const char *path, struct msgtrace_selector *selector, struct failure *why);
 /* Removes the entries that match, and leaves none of their bytes in the file.  Deletes the file if none remain. */
-FAIL_CHECK enum fail msgtrace_file_remove(const char *path, struct msgtrace_selector *selector, struct failure *why);
+enum fail msgtrace_file_remove(const char *path, struct msgtrace_selector *selector, struct failure *why);
 /* Deletes the file and its journal. */
-FAIL_CHECK enum fail msgtrace_file_delete(const char *path, struct failure *why);
+enum fail msgtrace_file_delete(const char *path, struct failure *why);
 
 #endif

@@ -29,7 +29,7 @@ void msgtrace_set_limits(struct msgtrace *t, struct msgtrace_limits limits);
 /* Writes the backlog now, and removes what is beyond the limits.  Any thread.  Blocks. */
 void msgtrace_flush(struct msgtrace *t);
 /* Returns why writing has failed repeatedly, up to now; FAIL_NONE if it works.  Any thread; does not block. */
-FAIL_CHECK enum fail msgtrace_check(struct msgtrace *t, struct failure *why);
+enum fail msgtrace_check(struct msgtrace *t, struct failure *why);
 
 /* Decides whether an entry must be recorded without `from`, `message_id` and `subject`.  It must not block. */
 typedef bool msgtrace_is_private(void *ctx, const struct msgtrace_entry *entry);

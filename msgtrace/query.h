@@ -36,10 +36,10 @@ typedef void msgtrace_visitor(void *ctx, const struct msgtrace_entry *entry);
 
 /* Calls `visit` for each match, newest first.  Sees everything that was recorded before the call.  Any thread.
  * FAIL_CORRUPT, FAIL_LATER: a part of the trace cannot be read; the matches in the rest have been visited. */
-FAIL_CHECK enum fail msgtrace_query(struct msgtrace *t, const struct msgtrace_filter *filter, msgtrace_visitor *visit,
-				    void *ctx, struct failure *why);
+enum fail msgtrace_query(struct msgtrace *t, const struct msgtrace_filter *filter, msgtrace_visitor *visit, void *ctx,
+			 struct failure *why);
 /* The same on a stopped node, whose data directory is `data`. */
-FAIL_CHECK enum fail msgtrace_query_stopped(const char *data, const struct msgtrace_filter *filter,
-					    msgtrace_visitor *visit, void *ctx, struct failure *why);
+enum fail msgtrace_query_stopped(const char *data, const struct msgtrace_filter *filter, msgtrace_visitor *visit,
+				 void *ctx, struct failure *why);
 
 #endif

@@ -33,15 +33,14 @@ struct msgtrace_stream {
 /* Sets up a stream of each kind.  Does not touch the disk. */
 void msgtrace_streams_init(struct msgtrace_stream streams[MSGTRACE_KINDS], const char *data, bool is_read_only);
 /* Writes the pending entries, and deletes the oldest files beyond `bound` bytes.  What fails stays pending. */
-FAIL_CHECK enum fail msgtrace_stream_write(struct msgtrace_stream *s, uint64_t bound, struct failure *why);
+enum fail msgtrace_stream_write(struct msgtrace_stream *s, uint64_t bound, struct failure *why);
 /* Deletes the oldest files until the rest fit into `bound` bytes. */
-FAIL_CHECK enum fail msgtrace_stream_trim(struct msgtrace_stream *s, uint64_t bound, struct failure *why);
+enum fail msgtrace_stream_trim(struct msgtrace_stream *s, uint64_t bound, struct failure *why);
 /* Offers all entries to the selector, newest first.  Goes on after a failure. */
-FAIL_CHECK enum fail msgtrace_stream_scan(struct msgtrace_stream *s, struct msgtrace_selector *selector,
-					  struct failure *why);
+enum fail msgtrace_stream_scan(struct msgtrace_stream *s, struct msgtrace_selector *selector, struct failure *why);
 /* Removes the entries that match.  `at_any_cost`: a file that cannot be rewritten on a full disk is deleted. */
-FAIL_CHECK enum fail msgtrace_stream_remove(struct msgtrace_stream *s, struct msgtrace_selector *selector,
-					    bool at_any_cost, struct failure *why);
+enum fail msgtrace_stream_remove(struct msgtrace_stream *s, struct msgtrace_selector *selector, bool at_any_cost,
+				 struct failure *why);
 void msgtrace_stream_drop_pending(struct msgtrace_stream *s);
 
 #endif

@@ -5,8 +5,8 @@
 #include "node/node_state.h"
 
 /* Waits as worker_call does.  FAIL_LATER: the node is known to be behind. */
-FAIL_CHECK enum fail node_catch_up(struct node *n, struct view user, bool is_ahead, struct failure *why);
+enum fail node_catch_up(struct node *n, struct view user, bool is_ahead, struct failure *why);
 /* The same for keeper_await_account, with its FAIL_NOTFOUND. */
-FAIL_CHECK enum fail node_await_account(struct node *n, struct view user, bool may_be_passed, struct failure *why);
+enum fail node_await_account(struct node *n, struct view user, bool may_be_passed, struct failure *why);
 
 #endif

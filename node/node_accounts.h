@@ -6,15 +6,14 @@
 #include "node/node_state.h"
 
 /* Converts every account to lanes (OP_SHARE), and waits until the change is durable.  Blocks. */
-FAIL_CHECK enum fail node_share_homes(struct node *n, struct failure *why);
+enum fail node_share_homes(struct node *n, struct failure *why);
 /* Takes ownership of `op`, applies it to the user's account, and blocks until it is durable.  *came, unless NULL:
  * the number of messages added. */
-FAIL_CHECK enum fail node_change_home(struct node *n, struct view user, struct op *op, unsigned *came,
-				      struct failure *why);
+enum fail node_change_home(struct node *n, struct view user, struct op *op, unsigned *came, struct failure *why);
 
 /* Flags and expunges messages as a client would, so they are retained as deleted mail.  Blocks. */
-FAIL_CHECK enum fail node_expunge(struct node *n, struct view user, const struct guid *mailbox,
-				  const struct uid_range *uids, unsigned n_uids, struct failure *why);
+enum fail node_expunge(struct node *n, struct view user, const struct guid *mailbox, const struct uid_range *uids,
+		       unsigned n_uids, struct failure *why);
 
 /* Like node_change_home, but asynchronous: `done` is called on the worker's thread.  `result` may be NULL. */
 typedef void node_op_done(void *ctx, struct view user, enum fail class, const struct op_result *result,
@@ -36,7 +35,7 @@ void node_post_change(struct node *n, struct view user, struct op *op, struct no
 
 /* As objstore_commit, for a change on behalf of `user`.  A resumable job (lib/base/resumable.h) gives up its thread
  * meanwhile, which matters because back-pressure may delay the change for long. */
-FAIL_CHECK enum fail node_commit(struct node *n, struct view user, struct change *c, struct failure *why);
+enum fail node_commit(struct node *n, struct view user, struct change *c, struct failure *why);
 
 /* Makes the user's account actor release older states (keeper_forget_past).  Blocks. */
 void node_forget_past(struct node *n, struct view user);

@@ -7,7 +7,7 @@
 
 /* Blocks until the peer has read what this node has of the pinned state `commit`.  FAIL_NOTFOUND: the peer lacks a
  * body, or cannot read it.  FAIL_LATER: the link has ended, or this node is stopping. */
-FAIL_CHECK enum fail peer_probe(struct node *n, const struct node_id *peer, struct view user, const struct oid *commit,
-				enum probe_scope scope, struct failure *why);
+enum fail peer_probe(struct node *n, const struct node_id *peer, struct view user, const struct oid *commit,
+		     enum probe_scope scope, struct failure *why);
 
 #endif

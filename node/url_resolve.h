@@ -20,14 +20,14 @@ struct url_resolver {
 };
 
 /* Parses the request, and checks all that needs no account.  Call url_resolver_finish after a failure too. */
-FAIL_CHECK enum fail url_resolver_init(struct url_resolver *r, struct node *n, struct url_request *request,
-				       size_t *reserved, struct failure *why);
+enum fail url_resolver_init(struct url_resolver *r, struct node *n, struct url_request *request, size_t *reserved,
+			    struct failure *why);
 void url_resolver_finish(struct url_resolver *r);
 
 /* `keys` are those of the session, or NULL. */
-FAIL_CHECK enum fail url_resolver_authorize(struct url_resolver *r, struct seal_keys *keys, struct failure *why);
-FAIL_CHECK enum fail url_resolver_reset(struct url_resolver *r, struct failure *why);
+enum fail url_resolver_authorize(struct url_resolver *r, struct seal_keys *keys, struct failure *why);
+enum fail url_resolver_reset(struct url_resolver *r, struct failure *why);
 /* FAIL_LOCKED: the issuer asks for a sealed message, whose key is not open on this node. */
-FAIL_CHECK enum fail url_resolver_fetch(struct url_resolver *r, struct failure *why);
+enum fail url_resolver_fetch(struct url_resolver *r, struct failure *why);
 
 #endif

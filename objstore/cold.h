@@ -70,20 +70,20 @@ void objstore_cold_drop_cache(struct objstore *s);
 /* True if a bucket has the object and no damage of it is known.  Does not block. */
 bool objstore_is_cold(struct objstore *s, const struct oid *id);
 /* As objstore_read, but FAIL_LATER instead of waiting for the bucket. */
-FAIL_CHECK enum fail objstore_read_local(struct objstore *s, const struct oid *id, enum object_type *type,
-					 struct buf *out, struct failure *why);
+enum fail objstore_read_local(struct objstore *s, const struct oid *id, enum object_type *type, struct buf *out,
+			      struct failure *why);
 
 /* The next four block for long, and fail as the bucket or the disk does. */
 
 /* Uploads, downloads or deletes one pack, if that is due.  *worked: it has, so call it again. */
-FAIL_CHECK enum fail objstore_cold_step(struct objstore *s, bool *worked, struct failure *why);
+enum fail objstore_cold_step(struct objstore *s, bool *worked, struct failure *why);
 /* Lists the bucket, and notes which files are missing or unknown.  Does nothing if none is used. */
-FAIL_CHECK enum fail objstore_cold_survey(struct objstore *s, struct failure *why);
+enum fail objstore_cold_survey(struct objstore *s, struct failure *why);
 /* Reads every cold object, and notes those that are damaged.  If progress() returns false, it stops with FAIL_LATER. */
-FAIL_CHECK enum fail objstore_cold_check(struct objstore *s, bool (*progress)(void *ctx, uint64_t done, uint64_t total),
-					 void *ctx, struct failure *why);
+enum fail objstore_cold_check(struct objstore *s, bool (*progress)(void *ctx, uint64_t done, uint64_t total), void *ctx,
+			      struct failure *why);
 /* Downloads and indexes one of the unknown files that the last survey has found.  *worked: there was one. */
-FAIL_CHECK enum fail objstore_cold_adopt(struct objstore *s, bool *worked, struct failure *why);
+enum fail objstore_cold_adopt(struct objstore *s, bool *worked, struct failure *why);
 
 /* Counts the files that hold mail and that the listing lacks, or has with another length.  Sorts it.  Does not block.
  */

@@ -29,13 +29,13 @@ struct cold_pack {
 /* Returns a pack whose rows are all dropped.  It is in no list, and not saved.  Sorts `rows`. */
 struct pack *cold_pack_create(struct disk *d, const struct cold_file *file, struct pack_row *rows, uint32_t n);
 /* Parses a record.  FAIL_CORRUPT: it is damaged. */
-FAIL_CHECK enum fail cold_pack_parse(struct disk *d, const struct oid *name, struct view record, struct pack **out,
-				     struct failure *why);
+enum fail cold_pack_parse(struct disk *d, const struct oid *name, struct view record, struct pack **out,
+			  struct failure *why);
 /* Reads the record of that name.  Blocks. */
-FAIL_CHECK enum fail cold_pack_open(struct disk *d, const struct oid *name, struct pack **out, struct failure *why);
+enum fail cold_pack_open(struct disk *d, const struct oid *name, struct pack **out, struct failure *why);
 void cold_pack_destroy(struct cold_pack **c);
 /* Replaces the record, durably.  Blocks. */
-FAIL_CHECK enum fail cold_pack_save(const struct pack *p, struct failure *why);
+enum fail cold_pack_save(const struct pack *p, struct failure *why);
 
 /* Both do nothing if the row is in that state already. */
 void cold_pack_hold(struct pack *p, uint32_t row);

@@ -57,13 +57,13 @@ void cold_tier_destroy(struct cold_tier **t);
 /* Deletes the files that have erased mail, once their other rows are downloaded.  Without `has_cold`, the
  * caller's erasure has found none, and does not wait for those of others.  Blocks for long.
  * FAIL_LATER: the bucket is unavailable, such a row is damaged, or (B5). */
-FAIL_CHECK enum fail cold_finish_erasures(struct objstore *s, bool has_cold, struct failure *why);
+enum fail cold_finish_erasures(struct objstore *s, bool has_cold, struct failure *why);
 
 /* cold_read.c */
 enum read_patience { READ_NOWAIT, READ_DISK, READ_BUCKET }; /* what a read may wait for */
 /* As packs_read, for a blob that no local pack has. */
-FAIL_CHECK enum fail cold_read(struct objstore *s, const struct oid *id, enum read_patience patience, struct buf *out,
-			       struct failure *why);
+enum fail cold_read(struct objstore *s, const struct oid *id, enum read_patience patience, struct buf *out,
+		    struct failure *why);
 /* True if a cold pack lists the object, readable or not.  Does not block. */
 bool cold_has(struct objstore *s, const struct oid *id);
 /* Returns the failure of a store that has cold packs, but no bucket. */
@@ -74,15 +74,14 @@ enum fail cold_fail_unconfigured(struct failure *why);
 /* Chooses the oldest bodies in local packs, so that at most `staying` bytes of them stay (cold_plan.c). */
 void cold_plan_make(struct objstore *s, uint64_t staying, struct cold_plan *out);
 /* Uploads the next bodies of the plan as one pack (cold_upload.c). */
-FAIL_CHECK enum fail cold_upload(struct objstore *s, struct cold_bucket *b, struct cold_plan *plan,
-				 struct failure *why);
+enum fail cold_upload(struct objstore *s, struct cold_bucket *b, struct cold_plan *plan, struct failure *why);
 /* Gives an unknown file a record. */
-FAIL_CHECK enum fail cold_adopt(struct objstore *s, struct cold_bucket *b, const struct oid *name, struct failure *why);
+enum fail cold_adopt(struct objstore *s, struct cold_bucket *b, const struct oid *name, struct failure *why);
 /* Moves the readable rows to local packs, and drops those that are there already (cold_download.c). */
-FAIL_CHECK enum fail cold_download(struct objstore *s, struct cold_bucket *b, struct pack *p, struct failure *why);
+enum fail cold_download(struct objstore *s, struct cold_bucket *b, struct pack *p, struct failure *why);
 /* True if a download would drop a row. */
 bool cold_can_download(struct objstore *s, const struct pack *p);
 /* Reads all rows, and records which are damaged. */
-FAIL_CHECK enum fail cold_verify(struct objstore *s, struct cold_bucket *b, struct pack *p, struct failure *why);
+enum fail cold_verify(struct objstore *s, struct cold_bucket *b, struct pack *p, struct failure *why);
 
 #endif

@@ -49,7 +49,7 @@ struct eviction;
  * counts. */
 void eviction_offer(struct eviction *e, const struct oid *body, int64_t date_s, unsigned priority);
 /* Keeps a blob, or all below a tree, even if it is offered.  FAIL_NOTFOUND, FAIL_CORRUPT: a tree is unreadable. */
-FAIL_CHECK enum fail eviction_keep(struct eviction *e, const struct oid *id, bool is_tree, struct failure *why);
+enum fail eviction_keep(struct eviction *e, const struct oid *id, bool is_tree, struct failure *why);
 
 struct eviction_order {
 	/* Offers and keeps bodies.  It must keep each body that a message in the newest state of any ref names, unless
@@ -73,7 +73,7 @@ struct eviction_result {
  * if the others that go free enough.  Walks the whole store; blocks for long.
  * FAIL_REFUSED: not in promisor mode.  FAIL_CORRUPT: damage hides what names the bodies.  FAIL_FULL, FAIL_LATER: the
  * disk failed. */
-FAIL_CHECK enum fail objstore_evict(struct objstore *s, const struct eviction_order *order, struct eviction_result *out,
-				    struct failure *why);
+enum fail objstore_evict(struct objstore *s, const struct eviction_order *order, struct eviction_result *out,
+			 struct failure *why);
 
 #endif

@@ -26,12 +26,12 @@ void change_require_format(struct change *c, unsigned format);
 /* Returns the number in the file; 0 if it is missing or damaged, until objstore_require_format.  Does not block. */
 unsigned objstore_format(struct objstore *s);
 /* Raises the file to `format`, or rebuilds it.  Blocks.  FAIL_FULL, FAIL_LATER: it cannot be written. */
-FAIL_CHECK enum fail objstore_require_format(struct objstore *s, unsigned format, struct failure *why);
+enum fail objstore_require_format(struct objstore *s, unsigned format, struct failure *why);
 
 /* For a store that is not open.  Both block.
  * FAIL_NOTFOUND, FAIL_CORRUPT: the file is missing or damaged.  FAIL_REFUSED: it names a format above FORMAT_MAX. */
-FAIL_CHECK enum fail format_file_read(struct disk *d, unsigned *out, struct failure *why);
+enum fail format_file_read(struct disk *d, unsigned *out, struct failure *why);
 /* Raises the file from `*known`, which is 0 if there is none, and updates that. */
-FAIL_CHECK enum fail format_file_raise(struct disk *d, unsigned format, unsigned *known, struct failure *why);
+enum fail format_file_raise(struct disk *d, unsigned format, unsigned *known, struct failure *why);
 
 #endif

@@ -11,9 +11,8 @@
 
 /* Adds the refs of the last collection to `r`, and sets *sequence to the first batch that they do not include.  Damage
  * is logged. */
-FAIL_CHECK enum fail packed_refs_read(struct disk *d, struct refs *r, uint64_t *sequence, struct failure *why);
-FAIL_CHECK enum fail packed_refs_write(struct disk *d, const struct refs_snapshot *s, uint64_t sequence,
-				       struct failure *why);
+enum fail packed_refs_read(struct disk *d, struct refs *r, uint64_t *sequence, struct failure *why);
+enum fail packed_refs_write(struct disk *d, const struct refs_snapshot *s, uint64_t sequence, struct failure *why);
 
 /* How packed-refs differs from what the node wrote. */
 struct packed_refs_change {
@@ -22,9 +21,9 @@ struct packed_refs_change {
 	size_t moved;   /* of those, the ones with another target */
 	size_t strange; /* refs that the node did not write */
 };
-FAIL_CHECK enum fail packed_refs_compare(struct disk *d, struct packed_refs_change *out, struct failure *why);
+enum fail packed_refs_compare(struct disk *d, struct packed_refs_change *out, struct failure *why);
 /* Rewrites packed-refs from the node's copy if another program has changed it, and then sets *restored.  Creates
  * posthorn-refs in a data directory from an older release. */
-FAIL_CHECK enum fail packed_refs_restore(struct disk *d, bool *restored, struct failure *why);
+enum fail packed_refs_restore(struct disk *d, bool *restored, struct failure *why);
 
 #endif

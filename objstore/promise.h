@@ -17,11 +17,11 @@
 bool objstore_is_promisor(struct objstore *s);
 /* Enters promisor mode, unless the store is in it.  Call it before a state without its bodies is committed.  Blocks.
  * FAIL_FULL, FAIL_LATER: the disk failed. */
-FAIL_CHECK enum fail objstore_begin_promises(struct objstore *s, struct failure *why);
+enum fail objstore_begin_promises(struct objstore *s, struct failure *why);
 /* Leaves promisor mode, and cuts history before the commits that lack bodies.  From before the call, new states must
  * come with their bodies or with a ref under OBJSTORE_PARTIAL.  Walks the whole store; blocks for long.
  * FAIL_AGAIN: the newest state of a ref still lacks a body; the mode stays. */
-FAIL_CHECK enum fail objstore_end_promises(struct objstore *s, struct failure *why);
+enum fail objstore_end_promises(struct objstore *s, struct failure *why);
 
 /* True if the entry is a body, judged by the form of its name. */
 bool tree_entry_is_body(const struct tree_entry *e);

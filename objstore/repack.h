@@ -32,13 +32,13 @@ struct repack {
 };
 
 /* Writes the entries to new packs, which are durable and listed when it returns FAIL_NONE. */
-FAIL_CHECK enum fail repack_copy(struct repack *r, const struct pack_extent *extents, size_t n, struct failure *why);
+enum fail repack_copy(struct repack *r, const struct pack_extent *extents, size_t n, struct failure *why);
 
 /* Moves these entries of the pack, in file order, to new packs, and removes the pack.  It needs free space for one
  * piece (repack.c).  The caller holds one reference to the pack, and no pack list. */
-FAIL_CHECK enum fail repack_move(struct repack *r, struct pack *p, const struct pack_extent *extents, size_t n,
-				 struct failure *why);
+enum fail repack_move(struct repack *r, struct pack *p, const struct pack_extent *extents, size_t n,
+		      struct failure *why);
 /* The same for all entries. */
-FAIL_CHECK enum fail repack_move_all(struct repack *r, struct pack *p, struct failure *why);
+enum fail repack_move_all(struct repack *r, struct pack *p, struct failure *why);
 
 #endif

@@ -33,9 +33,9 @@ struct restorer {
 	struct change *batch; /* NULL at first */
 	size_t batch_bytes;
 };
-FAIL_CHECK enum fail restorer_add(struct restorer *r, enum object_type type, struct view bytes, struct failure *why);
+enum fail restorer_add(struct restorer *r, enum object_type type, struct view bytes, struct failure *why);
 /* Makes everything that was added durable. */
-FAIL_CHECK enum fail restorer_flush(struct restorer *r, struct failure *why);
+enum fail restorer_flush(struct restorer *r, struct failure *why);
 
 /* Calls each() for every readable commit in the store, referenced or not, possibly more than once.  each() must not
  * change the store.  Blocks for long. */

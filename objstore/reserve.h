@@ -13,6 +13,6 @@ uint64_t reserve_budget(struct journal *j);
 /* Makes the reserve whole again, as far as there is space.  Call it right after freeing some, before others take it. */
 void reserve_refill(struct journal *j);
 /* Overwrites stale data in the reserve's segments, without releasing their space. */
-FAIL_CHECK enum fail reserve_wipe(struct journal *j, struct failure *why);
+enum fail reserve_wipe(struct journal *j, struct failure *why);
 
 #endif

@@ -13,19 +13,18 @@ struct spare_want {
 };
 
 /* Creates and fills a spare segment unless one exists.  FAIL_FULL: not enough free space. */
-FAIL_CHECK enum fail spares_make(struct journal *j, const struct spare_want *want, struct failure *why);
+enum fail spares_make(struct journal *j, const struct spare_want *want, struct failure *why);
 /* Preallocates the reserve and further spare segments: one, plus one for each segment filled since the journal was
  * opened or renewed, up to four.  `gently` spreads each over seconds instead of saturating the disk, unless it is
  * needed soon. */
-FAIL_CHECK enum fail spares_make_ahead(struct journal *j, bool gently, struct failure *why);
+enum fail spares_make_ahead(struct journal *j, bool gently, struct failure *why);
 /* Takes a suitable spare segment for exclusive use, with the next generation (`life`).  If there is none, creates one
  * as spares_make does. */
-FAIL_CHECK enum fail spares_take(struct journal *j, const struct spare_want *want, struct segment **out,
-				 struct failure *why);
+enum fail spares_take(struct journal *j, const struct spare_want *want, struct segment **out, struct failure *why);
 
 /* Checks that a change may add messages.  FAIL_FULL: the reserve is incomplete and cannot be refilled, or would not
  * suffice to collect the journal. */
-FAIL_CHECK enum fail spares_allow_mail(struct journal *j, struct failure *why);
+enum fail spares_allow_mail(struct journal *j, struct failure *why);
 
 /* True if free space is so low that a collection may be unable to write its output. */
 bool spares_are_short(struct journal *j);
@@ -53,9 +52,9 @@ void spares_trim(struct journal *j);
 /* While set, used segments are not recycled, because they still contain their old data. */
 void spares_set_renewing(struct journal *j, bool to);
 /* Removes the spare segments that were used. */
-FAIL_CHECK enum fail spares_remove_used(struct journal *j, struct failure *why);
+enum fail spares_remove_used(struct journal *j, struct failure *why);
 /* Checks that old segments are gone.  FAIL_CORRUPT: a damaged one is kept that may have batches before `sequence`. */
-FAIL_CHECK enum fail spares_check_renewed(struct journal *j, uint64_t sequence, struct failure *why);
+enum fail spares_check_renewed(struct journal *j, uint64_t sequence, struct failure *why);
 
 /* The table of segments. */
 struct segment *segment_create(uint32_t number);

@@ -6,11 +6,11 @@
 
 /* Writes the settings and hooks that stop git from changing the store, unless they are already correct.
  * `promisor`: also the settings of a partial clone. */
-FAIL_CHECK enum fail stock_git_instruct(struct disk *d, bool promisor, struct failure *why);
+enum fail stock_git_instruct(struct disk *d, bool promisor, struct failure *why);
 /* Calls tell() for each ref that another program has moved, as git sees it; the store uses its own refs.  The caller
  * holds the collector's lock. */
-FAIL_CHECK enum fail stock_git_check(struct objstore *s, void (*tell)(void *ctx, const char *what), void *ctx,
-				     struct failure *why);
+enum fail stock_git_check(struct objstore *s, void (*tell)(void *ctx, const char *what), void *ctx,
+			  struct failure *why);
 
 /* Writes settings, hooks and rebuilt pack indexes, and undoes such moves.  Failures are logged.  The caller holds the
  * collector's lock, unless it is not needed yet. */

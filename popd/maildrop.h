@@ -40,14 +40,13 @@ void maildrop_mark(struct maildrop *d, uint32_t number, uint64_t octets);
 void maildrop_unmark_all(struct maildrop *d);
 
 /* Looks up a message.  FAIL_NOTFOUND: it does not exist or is marked; `why` tells the client which. */
-FAIL_CHECK enum fail maildrop_message(const struct maildrop *d, struct source *s, uint32_t number, struct message *out,
-				      struct failure *why);
+enum fail maildrop_message(const struct maildrop *d, struct source *s, uint32_t number, struct message *out,
+			   struct failure *why);
 /* Positions a cursor at the first message.  Requires d->mailbox. */
-FAIL_CHECK enum fail maildrop_walk(const struct maildrop *d, struct source *s, struct mailbox_cursor *out,
-				   struct failure *why);
+enum fail maildrop_walk(const struct maildrop *d, struct source *s, struct mailbox_cursor *out, struct failure *why);
 
 /* Finds duplicate GUIDs.  Call it before maildrop_put_id. */
-FAIL_CHECK enum fail maildrop_find_duplicates(struct maildrop *d, struct source *s, struct failure *why);
+enum fail maildrop_find_duplicates(struct maildrop *d, struct source *s, struct failure *why);
 void maildrop_put_id(const struct maildrop *d, uint32_t number, const struct message *m, struct buf *out);
 
 #endif

@@ -38,7 +38,7 @@ struct mx_hosts {
 
 /* Finds the hosts for `domain`, spelled as in an address.  `out` is allocated in `arena`.  FAIL_REFUSED: the domain
  * permanently accepts no mail.  FAIL_LATER: temporary DNS failure.  `why` is worded for the sender. */
-FAIL_CHECK enum fail mx_find(const struct mx_env *w, struct view domain, struct arena *arena, struct mx_hosts *out,
-			     struct failure *why);
+enum fail mx_find(const struct mx_env *w, struct view domain, struct arena *arena, struct mx_hosts *out,
+		  struct failure *why);
 
 #endif

@@ -76,7 +76,7 @@ bool via_choice_of(struct view name, enum via_choice *out);
 
 /* Parses "direct,ses" or "direct=3,ses"; `out` borrows from `text`.  *weighted: a weight was given.  FAIL_REFUSED:
  * `why` describes the error. */
-FAIL_CHECK enum fail via_read_routes(struct view text, struct via *out, bool *weighted, struct failure *why);
+enum fail via_read_routes(struct view text, struct via *out, bool *weighted, struct failure *why);
 /* Appends the routes in that syntax, with weights for VIA_WEIGHT. */
 void via_put_routes(const struct via *v, struct buf *out);
 

@@ -32,7 +32,7 @@ void route_note_failed(struct route_health *h, struct view route, struct view do
  * other reason, FAIL_NONE once it works. */
 void route_note_outcome(struct route_health *h, struct view relay, enum fail class, const char *reason);
 /* Returns what route_note_outcome was told last; FAIL_NONE if nothing. */
-FAIL_CHECK enum fail route_last_outcome(const struct route_health *h, struct view relay, struct failure *why);
+enum fail route_last_outcome(const struct route_health *h, struct view relay, struct failure *why);
 
 struct route_state {
 	unsigned failures;       /* consecutive */

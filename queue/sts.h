@@ -45,13 +45,12 @@ void sts_find(const struct sts_env *w, struct view domain, struct view kept, str
 /* Reads the id from the TXT records of _mta-sts.DOMAIN.  Returns false unless there is exactly one. */
 bool sts_read_id(const struct dns_answer *a, struct view *id);
 /* Parses a policy; its patterns point into `text`.  FAIL_REFUSED: malformed. */
-FAIL_CHECK enum fail sts_read_policy(struct view text, struct arena *arena, struct sts_policy *out,
-				     struct failure *why);
+enum fail sts_read_policy(struct view text, struct arena *arena, struct sts_policy *out, struct failure *why);
 /* True if a pattern matches `host`; "*" matches one label. */
 bool sts_matches(const struct sts_policy *p, struct view host);
 
 /* Applies an enforced policy to `t`: removes hosts that do not match, and requires valid certificates from the rest.
  * Hosts with DANE are unchanged.  FAIL_LATER: no host would remain, and `t` is unchanged. */
-FAIL_CHECK enum fail sts_apply(const struct sts_policy *p, struct view domain, struct mx_hosts *t, struct failure *why);
+enum fail sts_apply(const struct sts_policy *p, struct view domain, struct mx_hosts *t, struct failure *why);
 
 #endif

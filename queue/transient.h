@@ -38,8 +38,8 @@ struct op *transient_note_erased(const struct record *r, const struct node_id *n
 
 /* Calls each() for the queue entries and keys whose attachment is among `listed`, the records of the table.  Fails as
  * home_read_table does. */
-FAIL_CHECK enum fail transient_each_queued(const struct home *h, struct source *s, const struct table_records *listed,
-					   void (*each)(void *ctx, struct view table, struct view id, size_t index),
-					   void *ctx, struct failure *why);
+enum fail transient_each_queued(const struct home *h, struct source *s, const struct table_records *listed,
+				void (*each)(void *ctx, struct view table, struct view id, size_t index), void *ctx,
+				struct failure *why);
 
 #endif

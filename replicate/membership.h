@@ -55,7 +55,7 @@ struct standing {
 
 /* Checks whether the node may make a change now.  FAIL_AGAIN: this is decided soon, and changes wait.  FAIL_LATER: not
  * until an administrator intervenes.  `why` is shown to users, and says what to do. */
-FAIL_CHECK enum fail standing_check(const struct standing *s, struct failure *why);
+enum fail standing_check(const struct standing *s, struct failure *why);
 
 /* Startup. --------------------------------------------------------------------------------------------------------- */
 
@@ -132,17 +132,17 @@ bool membership_has_told(const struct membership *m, const struct oid *commit);
 
 /* Fills in the op's time, node and lane, applies it to `d`, the newest directory, and commits it.  Blocks.  Fails as
  * directory_change; also FAIL_REFUSED: this node may not make the change, or it would not be replicated. */
-FAIL_CHECK enum fail membership_change(const struct directory *d, struct objstore *s, struct clock *clock,
-				       struct view node, const struct node_id *me, struct directory_op *op,
-				       struct directory **next, struct failure *why);
+enum fail membership_change(const struct directory *d, struct objstore *s, struct clock *clock, struct view node,
+			    const struct node_id *me, struct directory_op *op, struct directory **next,
+			    struct failure *why);
 /* True if the cluster has ever had more than one node.  A node that was always alone has no lanes to switch, and its
  * UIDs belong to no lane. */
 bool membership_has_lanes(const struct directory *d);
 /* Merges a peer's directory into `ours`, the newest one, and commits the result.  *next is a reference to the new
  * current directory.  Blocks. */
-FAIL_CHECK enum fail membership_join_directory(struct objstore *s, struct clock *clock, struct view node,
-					       const struct node_id *me, struct directory *ours, struct fetched *theirs,
-					       struct directory **next, struct failure *why);
+enum fail membership_join_directory(struct objstore *s, struct clock *clock, struct view node, const struct node_id *me,
+				    struct directory *ours, struct fetched *theirs, struct directory **next,
+				    struct failure *why);
 
 /* Admitting a node.
  *
@@ -184,7 +184,7 @@ enum parting { PARTING_ASK, PARTING_HOLD, PARTING_STATES, PARTING_ASK_AGAIN, PAR
 /* Checks the heir's answer to PARTING_ASK or PARTING_ASK_AGAIN: it is missing messages of `users` users, and the link
  * has been up since `linked_ms`.  *since: `linked_ms` of the first answer; initially zero.  FAIL_LATER: the heir cannot
  * take over, and `why` gives the reason. */
-FAIL_CHECK enum fail parting_check(int64_t *since, uint64_t users, int64_t linked_ms, struct failure *why);
+enum fail parting_check(int64_t *since, uint64_t users, int64_t linked_ms, struct failure *why);
 /* Polls one user in PARTING_STATES: true if the heir in `slot` has confirmed the newest state.  Sends it our head on
  * the first poll (*looks is 0), and periodically afterwards. */
 bool parting_look(struct keeper *k, unsigned slot, unsigned *looks);

@@ -116,7 +116,7 @@ void mover_note_leaving(struct mover *m, bool is_leaving);
 /* Ends an exchange_visit. */
 void mover_visited(struct mover *m);
 /* The query_handler of COPIES_QUERY. */
-FAIL_CHECK enum fail mover_answer(struct mover *m, struct view request, struct buf *out, struct failure *why);
+enum fail mover_answer(struct mover *m, struct view request, struct buf *out, struct failure *why);
 
 /* exchange_placement.c */
 /* Carries out the item's outcome on the account's worker, then calls mover_visited.  Borrows `item` until then. */

@@ -44,6 +44,6 @@ struct prefetch_plan {
 
 /* Fills in the results.  Costs what has changed since the previous plan, if that state is still stored, and no queued
  * message has been removed.  Blocks.  Fails as objstore_read does. */
-FAIL_CHECK enum fail prefetch_plan_make(struct prefetch_plan *p, struct failure *why);
+enum fail prefetch_plan_make(struct prefetch_plan *p, struct failure *why);
 
 #endif

@@ -29,6 +29,6 @@ struct readmission {
 };
 
 /* Makes the node a member again.  Blocks.  After any failure, another attempt resumes the steps. */
-FAIL_CHECK enum fail readmission_run(const struct readmission *r, struct failure *why);
+enum fail readmission_run(const struct readmission *r, struct failure *why);
 
 #endif

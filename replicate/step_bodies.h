@@ -32,7 +32,7 @@ bool step_is_extended(const struct op *op);
 struct op *step_for_trail(struct op *op);
 /* The reverse: makes a copy with the bytes from `s`.  A sealed message gets only its pieces.  Fails as the source does.
  */
-FAIL_CHECK enum fail step_read_bodies(const struct op *op, struct source *s, struct op **out, struct failure *why);
+enum fail step_read_bodies(const struct op *op, struct source *s, struct op **out, struct failure *why);
 /* Adds a message of another op, in the same form. */
 void step_add_message(struct op *op, const struct op_message *m);
 

@@ -46,7 +46,7 @@ void verifier_end_occasions(struct verifier *v, bool (*find_ended)(void *ctx, st
 enum copy_verdict verifier_check(struct verifier *v, struct view user, const struct oid *occasion, int64_t *budget,
 				 struct oid_list *absent);
 /* The query_handler of VERIFY_QUERY. */
-FAIL_CHECK enum fail verifier_answer(struct verifier *v, struct view request, struct buf *out, struct failure *why);
+enum fail verifier_answer(struct verifier *v, struct view request, struct buf *out, struct failure *why);
 
 /* For thin peers, which may not query. */
 

@@ -12,7 +12,7 @@
 /* Parses a report into `out`, which is initialized and empty.  It may be in any namespace, such as that of RFC 9990,
  * and unknown elements are ignored.  A DTD is refused, so no entity is ever expanded. FAIL_NOTFOUND: the text is not a
  * report.  FAIL_REFUSED: it is a malformed report, or exceeds a limit. */
-FAIL_CHECK enum fail dmarc_xml_read(struct view text, struct clock *clock, struct report *out, struct failure *why);
+enum fail dmarc_xml_read(struct view text, struct clock *clock, struct report *out, struct failure *why);
 
 /* Appends the report, about a domain that publishes `policy`. */
 void dmarc_xml_put(const struct report *r, const struct dmarc_record *policy, struct buf *out);

@@ -17,12 +17,11 @@ bool report_mail_is_announced(struct view message);
 
 /* Parses the message's only report into `out`, which is initialized and empty.  The node runs it in a helper process.
  * FAIL_NOTFOUND: there is none.  FAIL_REFUSED: there are several, or one is malformed or exceeds a limit. */
-FAIL_CHECK enum fail report_mail_read(struct view message, struct clock *clock, struct report *out,
-				      struct failure *why);
+enum fail report_mail_read(struct view message, struct clock *clock, struct report *out, struct failure *why);
 
 /* Parses one file, compressed or not, likewise.  *budget is how many bytes may still be unpacked.  `domain`: as for
  * tls_json_read. */
-FAIL_CHECK enum fail report_file_read(struct view data, struct view domain, struct clock *clock, size_t *budget,
-				      struct report *out, struct failure *why);
+enum fail report_file_read(struct view data, struct view domain, struct clock *clock, size_t *budget,
+			   struct report *out, struct failure *why);
 
 #endif

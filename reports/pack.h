@@ -9,7 +9,7 @@
 /* Appends the file that `data` holds, or `data` itself if it is not compressed.  The format is told by the first bytes,
  * because reporters get media types and names wrong.  FAIL_REFUSED: the data is damaged, holds several files, or does
  * not fit `out`. */
-FAIL_CHECK enum fail report_unpack(struct view data, struct buf *out, struct failure *why);
+enum fail report_unpack(struct view data, struct buf *out, struct failure *why);
 
 /* Appends `text` in the gzip format; the same text gives the same bytes.  `out` must have no limit. */
 void report_gzip(struct view text, struct buf *out);

@@ -21,10 +21,10 @@ struct rua_list {
 /* Finds the domain's DMARC record and its mailto URIs.  One in another organization is left out unless that
  * organization agrees (RFC 7489 7.1).  The results live in `arena`.  FAIL_LATER: a query failed; `out` has what is
  * certain. */
-FAIL_CHECK enum fail rua_find_dmarc(const struct dns_source *dns, struct view domain, struct arena *arena,
-				    struct dmarc_record *record, struct rua_list *out, struct failure *why);
+enum fail rua_find_dmarc(const struct dns_source *dns, struct view domain, struct arena *arena,
+			 struct dmarc_record *record, struct rua_list *out, struct failure *why);
 /* Finds the mailto and https URIs of the domain's TLSRPT record (RFC 8460 3), likewise. */
-FAIL_CHECK enum fail rua_find_tls(const struct dns_source *dns, struct view domain, struct arena *arena,
-				  struct rua_list *out, struct failure *why);
+enum fail rua_find_tls(const struct dns_source *dns, struct view domain, struct arena *arena, struct rua_list *out,
+		       struct failure *why);
 
 #endif

@@ -28,8 +28,7 @@ struct stored_report {
 void stored_report_put(const struct report *r, struct view domain, struct view reporter, struct buf *name,
 		       struct buf *edits);
 /* Checks that the record `name` can be added.  FAIL_EXISTS: it is there.  FAIL_FULL: a limit is reached. */
-FAIL_CHECK enum fail stored_reports_admit(const struct home *h, struct source *s, struct view name,
-					  struct failure *why);
+enum fail stored_reports_admit(const struct home *h, struct source *s, struct view name, struct failure *why);
 
 struct stored_filter {
 	struct view domain; /* empty: any */

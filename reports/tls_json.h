@@ -10,7 +10,7 @@
 /* Parses a report into `out`, which is initialized and empty.  Its domain is that of the first policy; the policies'
  * texts are not kept.  FAIL_NOTFOUND: the text is not a report.  FAIL_REFUSED: it is a malformed report, or exceeds a
  * limit.  `domain`, which may be empty, is for policies that name none, as Postfix writes them. */
-FAIL_CHECK enum fail tls_json_read(struct view text, struct view domain, struct report *out, struct failure *why);
+enum fail tls_json_read(struct view text, struct view domain, struct report *out, struct failure *why);
 
 /* Appends the report, with one policy for each that its rows name. */
 void tls_json_put(const struct report *r, struct buf *out);

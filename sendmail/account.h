@@ -17,7 +17,7 @@ struct local_account {
 
 bool local_account_by_name(struct view name, struct local_account *out);
 /* Always fills in `out`.  FAIL_LATER: the name service has failed, so the name is not known. */
-FAIL_CHECK enum fail local_account_by_uid(uid_t uid, struct local_account *out, struct failure *why);
+enum fail local_account_by_uid(uid_t uid, struct local_account *out, struct failure *why);
 
 /* True for root, nobody and the accounts of services (Debian Policy 9.2.2). */
 bool local_account_is_system(const struct local_account *a);

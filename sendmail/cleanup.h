@@ -19,6 +19,6 @@ struct cleanup {
 };
 
 /* FAIL_REFUSED: the account may not send as one of the senders.  FAIL_CORRUPT: the message is malformed, or loops. */
-FAIL_CHECK enum fail cleanup_run(struct cleanup *c, struct failure *why);
+enum fail cleanup_run(struct cleanup *c, struct failure *why);
 
 #endif

@@ -21,8 +21,8 @@ struct local_identity {
 };
 
 /* FAIL_LATER: there is no postmaster yet. */
-FAIL_CHECK enum fail local_identity_init(struct local_identity *id, const struct directory *d, const char *node_name,
-					 const struct local_account *account, struct arena *arena, struct failure *why);
+enum fail local_identity_init(struct local_identity *id, const struct directory *d, const char *node_name,
+			      const struct local_account *account, struct arena *arena, struct failure *why);
 
 /* Returns the address that gets mail for `address`. */
 struct view local_identity_recipient(const struct local_identity *id, struct view address);
@@ -31,7 +31,7 @@ struct view local_identity_recipient(const struct local_identity *id, struct vie
 struct view local_identity_sender(const struct local_identity *id, struct view address);
 /* Checks that the account may send as the full `address`.  Sets *user if that takes a user's permission.
  * FAIL_REFUSED: `why` names the command that grants it. */
-FAIL_CHECK enum fail local_identity_check(const struct local_identity *id, struct view address, struct view *user,
-					  struct failure *why);
+enum fail local_identity_check(const struct local_identity *id, struct view address, struct view *user,
+			       struct failure *why);
 
 #endif

@@ -18,15 +18,15 @@ bool input_read_line(FILE *in, struct buf *line);
 /* Reads a message into the empty `out`.  Drops a byte order mark and an mbox "From " line, ends the header at the first
  * line that is no field, and ends the last line.  Blocks.  FAIL_FULL: it is longer than out->max.  FAIL_LATER: the
  * input has failed or was cut off. */
-FAIL_CHECK enum fail input_read_message(FILE *in, enum input_dots dots, struct buf *out, struct failure *why);
+enum fail input_read_message(FILE *in, enum input_dots dots, struct buf *out, struct failure *why);
 
 /* Calls take() for each address in a list such as `root, Ada <ada@example.org>`, and returns its first failure. */
 typedef enum fail input_taker(struct drop_mail *m, struct view path, struct failure *why);
-FAIL_CHECK enum fail input_each_address(struct view list, input_taker *take, struct drop_mail *m, struct failure *why);
+enum fail input_each_address(struct view list, input_taker *take, struct drop_mail *m, struct failure *why);
 
 /* Adds the recipients in such a list.  Plain addresses may also be separated by spaces, as in scripts. */
-FAIL_CHECK enum fail input_add_recipients(struct drop_mail *m, struct view list, struct failure *why);
+enum fail input_add_recipients(struct drop_mail *m, struct view list, struct failure *why);
 /* Adds the recipients in To, Cc and Bcc; in a message with Resent- fields, those in their Resent- forms. */
-FAIL_CHECK enum fail input_add_header_recipients(struct drop_mail *m, struct failure *why);
+enum fail input_add_header_recipients(struct drop_mail *m, struct failure *why);
 
 #endif

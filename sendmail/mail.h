@@ -27,15 +27,15 @@ void drop_mail_init(struct drop_mail *m);
 void drop_mail_finish(struct drop_mail *m);
 
 /* These copy one address, with or without <>.  FAIL_REFUSED: it is invalid.  FAIL_FULL: too many recipients. */
-FAIL_CHECK enum fail drop_set_sender(struct drop_mail *m, struct view path, struct failure *why);
-FAIL_CHECK enum fail drop_add_recipient(struct drop_mail *m, struct view path, struct failure *why);
+enum fail drop_set_sender(struct drop_mail *m, struct view path, struct failure *why);
+enum fail drop_add_recipient(struct drop_mail *m, struct view path, struct failure *why);
 
 /* FAIL_REFUSED if the full name or a DSN parameter is invalid. */
-FAIL_CHECK enum fail drop_check_parameters(const struct drop_mail *m, struct failure *why);
+enum fail drop_check_parameters(const struct drop_mail *m, struct failure *why);
 
 /* Appends what precedes the message in the file `name`. */
 void drop_put_envelope(const struct drop_mail *m, const char *name, struct buf *out);
 /* Parses the file `name` into the empty `m`, which borrows from `file`.  FAIL_CORRUPT: it has another form. */
-FAIL_CHECK enum fail drop_parse(struct view file, const char *name, struct drop_mail *m, struct failure *why);
+enum fail drop_parse(struct view file, const char *name, struct drop_mail *m, struct failure *why);
 
 #endif

@@ -23,7 +23,7 @@ struct sendmail_options {
 
 /* Parses the arguments after the program's name.  `o` holds the defaults.  The empty `m` gets the envelope, and borrows
  * from `argv`.  Fails for any usage error. */
-FAIL_CHECK enum fail sendmail_options_parse(int argc, const char *const *argv, struct sendmail_options *o,
-					    struct drop_mail *m, struct failure *why);
+enum fail sendmail_options_parse(int argc, const char *const *argv, struct sendmail_options *o, struct drop_mail *m,
+				 struct failure *why);
 
 #endif

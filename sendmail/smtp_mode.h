@@ -17,6 +17,6 @@ struct smtp_mode {
 };
 
 /* Serves one session.  Blocks.  FAIL_LATER: the input ended within a message, which is not sent. */
-FAIL_CHECK enum fail smtp_mode_serve(const struct smtp_mode *mode, struct failure *why);
+enum fail smtp_mode_serve(const struct smtp_mode *mode, struct failure *why);
 
 #endif

@@ -28,16 +28,16 @@ struct drop_name {
 };
 
 /* Creates the spool unless it exists.  Root gives it to `user`. */
-FAIL_CHECK enum fail drop_create(const char *spool, const char *user, struct failure *why);
+enum fail drop_create(const char *spool, const char *user, struct failure *why);
 
 /* Stores the message durably.  *lock is a descriptor for the caller to close (D4). */
-FAIL_CHECK enum fail drop_write(const char *spool, const struct drop_mail *m, struct drop_name *name, int *lock,
-				struct failure *why);
+enum fail drop_write(const char *spool, const struct drop_mail *m, struct drop_name *name, int *lock,
+		     struct failure *why);
 
 /* The remaining calls are for root and the user of the node. */
 
 /* Opens the directory of the files.  FAIL_NOTFOUND: there is none.  FAIL_REFUSED: its owner or mode is wrong. */
-FAIL_CHECK enum fail drop_open(const char *spool, int *directory, struct failure *why);
+enum fail drop_open(const char *spool, int *directory, struct failure *why);
 
 struct drop_file {
 	struct drop_name name;
@@ -50,7 +50,7 @@ struct drop_file {
 /* False if `name` is no valid name, or there is no such file. */
 bool drop_find(int directory, struct view name, struct drop_file *out);
 /* Lists the files, oldest first; *out is for mem_free. */
-FAIL_CHECK enum fail drop_list(int directory, struct drop_file **out, size_t *n, struct failure *why);
+enum fail drop_list(int directory, struct drop_file **out, size_t *n, struct failure *why);
 /* Returns the id of the message in the queue and the trace, which does not reveal the name (D2). */
 struct drop_name drop_id(const struct drop_file *file);
 
@@ -58,9 +58,9 @@ enum drop_reading { DROP_WHOLE, DROP_UNLESS_LOCKED, DROP_ENVELOPE };
 
 /* Reads the file into the unbounded `bytes`, and parses it into `m`.  FAIL_NOTFOUND: it is gone, or is skipped by (D4).
  * FAIL_CORRUPT: it is no mail. */
-FAIL_CHECK enum fail drop_read(int directory, const struct drop_file *file, enum drop_reading how, struct buf *bytes,
-			       struct drop_mail *m, struct failure *why);
+enum fail drop_read(int directory, const struct drop_file *file, enum drop_reading how, struct buf *bytes,
+		    struct drop_mail *m, struct failure *why);
 /* Removes the file durably. */
-FAIL_CHECK enum fail drop_remove(int directory, const struct drop_file *file, struct failure *why);
+enum fail drop_remove(int directory, const struct drop_file *file, struct failure *why);
 
 #endif

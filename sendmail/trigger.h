@@ -13,7 +13,7 @@
 int trigger_ask(const char *spool, const struct drop_name *name, struct failure *why);
 
 /* Returns a non-blocking listener that every account can connect to. */
-FAIL_CHECK enum fail trigger_listen(const char *spool, int *listener, struct failure *why);
+enum fail trigger_listen(const char *spool, int *listener, struct failure *why);
 void trigger_remove(const char *spool);
 /* True if the client has stopped waiting for its verdict.  Does not block. */
 bool trigger_has_left(int client);

@@ -24,7 +24,7 @@ void smtp_complete_hide(struct buf *message);
 void smtp_complete_drop_bom(struct buf *message);
 
 /* As mime_convert for MIME_8BIT.  A message that begins with text is all body. */
-FAIL_CHECK enum fail smtp_complete_convert(struct view message, struct buf *out, struct failure *why);
+enum fail smtp_complete_convert(struct view message, struct buf *out, struct failure *why);
 
 /* True if only text, and no header field, precedes the first empty line.  After trace fields it would be invisible. */
 bool smtp_complete_is_bare_text(struct view message);

@@ -27,8 +27,8 @@ struct originator_policy {
 /* Appends the rewritten message, or nothing if it needs no change.  A From that the rule cannot help stays, so the
  * caller must check the authors afterwards (authors.h).  FAIL_REFUSED: (O3); sets *forbidden, and not `why`.
  * FAIL_CORRUPT: there are too many such fields. */
-FAIL_CHECK enum fail originator_rewrite(const struct originator_policy *p, struct view message, struct buf *out,
-					struct view *forbidden, struct failure *why);
+enum fail originator_rewrite(const struct originator_policy *p, struct view message, struct buf *out,
+			     struct view *forbidden, struct failure *why);
 
 /* Appends a header field with one mailbox.  The display name may be empty. */
 void originator_put_field(struct view field, struct view name, struct view address, struct buf *out);

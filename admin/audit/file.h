@@ -9,10 +9,10 @@
 #include "lib/base/fail.h"
 
 /* Adds the file's lines to `lines`.  A missing file is empty, and a torn line is skipped. */
-FAIL_CHECK enum fail audit_file_read(const char *data, json_t *lines, struct failure *why);
+enum fail audit_file_read(const char *data, json_t *lines, struct failure *why);
 /* Appends a line.  With `syncs`, it survives a power cut. */
-FAIL_CHECK enum fail audit_file_append(const char *data, struct view line, bool syncs, struct failure *why);
+enum fail audit_file_append(const char *data, struct view line, bool syncs, struct failure *why);
 /* Replaces all lines.  A power cut may bring the old ones back. */
-FAIL_CHECK enum fail audit_file_replace(const char *data, json_t *lines, struct failure *why);
+enum fail audit_file_replace(const char *data, json_t *lines, struct failure *why);
 
 #endif

@@ -23,6 +23,6 @@ void audit_writer_flush(struct audit_writer *w);
 /* Returns a copy of the waiting lines (file.h). */
 json_t *audit_writer_waiting(struct audit_writer *w);
 /* Fails if a restart would lose lines, or if the system account has refused them for a minute. */
-FAIL_CHECK enum fail audit_writer_check(struct audit_writer *w, struct failure *why);
+enum fail audit_writer_check(struct audit_writer *w, struct failure *why);
 
 #endif

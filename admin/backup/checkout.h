@@ -21,17 +21,17 @@ struct backup_checkout {
 
 /* Checks out the newest run that the key decrypts, made no later than `at` (0: any time).  FAIL_NOTFOUND: no such run.
  * FAIL_REFUSED: the key matches no run.  FAIL_FULL: not enough free space.  FAIL_LATER: another checkout is open. */
-FAIL_CHECK enum fail backup_checkout_open(struct backup *b, int64_t at, const struct age_key *secret,
-					  struct backup_checkout *out, struct failure *why);
+enum fail backup_checkout_open(struct backup *b, int64_t at, const struct age_key *secret, struct backup_checkout *out,
+			       struct failure *why);
 /* As backup_checkout_open, but fetches packs on demand, so FAIL_FULL comes from the reader.  `b` and `secret` must
  * outlive the checkout. */
-FAIL_CHECK enum fail backup_checkout_open_lazy(struct backup *b, int64_t at, const struct age_key *secret,
-					       struct backup_checkout *out, struct failure *why);
+enum fail backup_checkout_open_lazy(struct backup *b, int64_t at, const struct age_key *secret,
+				    struct backup_checkout *out, struct failure *why);
 void backup_checkout_close(struct backup_checkout *c);
 
 /* Finds the run for that time and key, as backup_checkout_open does. */
-FAIL_CHECK enum fail backup_find_run(const struct catalog *c, int64_t at, const struct age_key *public,
-				     const struct catalog_file **out, struct failure *why);
+enum fail backup_find_run(const struct catalog *c, int64_t at, const struct age_key *public,
+			  const struct catalog_file **out, struct failure *why);
 /* Appends a note if the key does not decrypt newer backups made up to `at` (0: any time), and another if a backup is
  * dated in the future. */
 void backup_put_choice_notes(const struct catalog *c, int64_t at, const struct age_key *public, struct buf *out);

@@ -10,8 +10,8 @@
 
 /* As backup_run, with the accounts of all servers.  Names the accounts that are left out, in the log and to the
  * command's caller. */
-FAIL_CHECK enum fail backup_run_on_holders(struct command_ctx *ctx, struct backup *b, struct backup_result *out,
-					   struct failure *why);
+enum fail backup_run_on_holders(struct command_ctx *ctx, struct backup *b, struct backup_result *out,
+				struct failure *why);
 
 /* A path is usually a target on one host only, but any holder may need it.  If the cluster places users, replaces
  * b->target with that of the server that has the last backup there, or else of any that has the target.  `b` must have

@@ -18,13 +18,12 @@ struct backup_job {
 
 /* Opens the cluster's target.  FAIL_NOTFOUND: no target is configured.  FAIL_REFUSED: the input is not a key.  Also
  * fails as backup_target_open does. */
-FAIL_CHECK enum fail backup_job_begin(struct backup_job *w, struct command_ctx *ctx, struct failure *why);
+enum fail backup_job_begin(struct backup_job *w, struct command_ctx *ctx, struct failure *why);
 /* As backup_job_begin, for reading from a target that the user has named; NULL: the cluster's. */
-FAIL_CHECK enum fail backup_job_begin_at(struct backup_job *w, struct command_ctx *ctx,
-					 const struct backup_target_config *place, struct failure *why);
+enum fail backup_job_begin_at(struct backup_job *w, struct command_ctx *ctx, const struct backup_target_config *place,
+			      struct failure *why);
 /* The same for the configured target, as of a time that the user typed (struct backup_target_config); NULL: now. */
-FAIL_CHECK enum fail backup_job_begin_as_of(struct backup_job *w, struct command_ctx *ctx, const char *as_of,
-					    struct failure *why);
+enum fail backup_job_begin_as_of(struct backup_job *w, struct command_ctx *ctx, const char *as_of, struct failure *why);
 /* True if the node is stopping or the client has disconnected.  A callback for backup_target_watch; `ctx` is a struct
  * backup_job. */
 bool backup_job_is_cancelled(void *ctx);

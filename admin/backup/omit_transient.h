@@ -8,6 +8,6 @@
 /* If the account's state *commit has such queue entries or keys, replaces it with a new commit that lacks them, and
  * moves its PIN_BACKUP there.  No ref moves.  FAIL_CORRUPT: the account is damaged.  Also fails as objstore_commit
  * does.  Blocks. */
-FAIL_CHECK enum fail backup_omit_transient(void *node_host, struct oid *commit, struct failure *why);
+enum fail backup_omit_transient(void *node_host, struct oid *commit, struct failure *why);
 
 #endif

@@ -22,7 +22,6 @@ void backup_relay_answer(struct backup_target *t, json_t *answer, const struct f
 
 /* Runs the other node's calls on `t` until that node answers, and fails as its answer says.  `answer` is NULL if none
  * is expected.  FAIL_LATER also: the connection has ended, or `t` was cancelled (backup_target_watch). */
-FAIL_CHECK enum fail backup_relay_serve(struct pass_conn *c, struct backup_target *t, json_t **answer,
-					struct failure *why);
+enum fail backup_relay_serve(struct pass_conn *c, struct backup_target *t, json_t **answer, struct failure *why);
 
 #endif

@@ -15,11 +15,11 @@
 /* Stores `state`, which is read through `backup`, and waits until this node serves the account.  *n_held: (V3).
  * Blocks for long.  FAIL_REFUSED: going on from this state would assign UIDs twice.  FAIL_CONFLICT: a state has
  * arrived meanwhile.  Otherwise fails as `backup` and objstore_commit do. */
-FAIL_CHECK enum fail backup_revive(struct command_ctx *ctx, struct view user, const struct home *state,
-				   struct source *backup, size_t *n_held, struct failure *why);
+enum fail backup_revive(struct command_ctx *ctx, struct view user, const struct home *state, struct source *backup,
+			size_t *n_held, struct failure *why);
 /* (V3) for an account that this node has: if it is incomplete, as after an interruption, holds the queued mail of
  * `state` whose messages are yet to come.  Fails as queue_change_apply. */
-FAIL_CHECK enum fail backup_revive_resume(struct command_ctx *ctx, struct view user, const struct home *state,
-					  struct source *backup, size_t *n_held, struct failure *why);
+enum fail backup_revive_resume(struct command_ctx *ctx, struct view user, const struct home *state,
+			       struct source *backup, size_t *n_held, struct failure *why);
 
 #endif

@@ -24,15 +24,14 @@ enum backup_round {
 
 /* Uploads to b->target the accounts that the request still needs.  FAIL_REFUSED: the request is invalid.  Also fails as
  * backup_send_share.  Blocks. */
-FAIL_CHECK enum fail backup_share_upload(struct node_host *h, struct backup *b, json_t *request, json_t **answer,
-					 struct failure *why);
+enum fail backup_share_upload(struct node_host *h, struct backup *b, json_t *request, json_t **answer,
+			      struct failure *why);
 
 /* Each handles a call of its service, and closes the connection.  They block for a long time. */
 void backup_serve_share(struct node_host *h, struct pass_conn *c);
 void backup_serve_target(struct node_host *h, struct pass_conn *c);
 
 /* The cluster_query_handler for backup_mail_size. */
-FAIL_CHECK enum fail backup_size_answer(struct node_host *h, const json_t *request, json_t **answer,
-					struct failure *why);
+enum fail backup_size_answer(struct node_host *h, const json_t *request, json_t **answer, struct failure *why);
 
 #endif

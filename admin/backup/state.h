@@ -24,24 +24,22 @@ struct backups {
 
 /* Reads the settings.  FAIL_NOTFOUND: no target is configured; the error says how to set one up.  FAIL_REFUSED: this
  * node does not hold the settings. */
-FAIL_CHECK enum fail backups_read(struct node_host *host, struct backups *out, struct failure *why);
+enum fail backups_read(struct node_host *host, struct backups *out, struct failure *why);
 void backups_finish(struct backups *b); /* safe after a failed read, and safe to repeat */
 /* Sets or replaces the target. */
-FAIL_CHECK enum fail backups_write(struct node_host *host, const struct backups *b, struct failure *why);
+enum fail backups_write(struct node_host *host, const struct backups *b, struct failure *why);
 /* Replaces the target's password, token or SSH key, and makes it append-only if `b` is. */
-FAIL_CHECK enum fail backups_write_secret(struct node_host *host, const struct backups *b, struct failure *why);
+enum fail backups_write_secret(struct node_host *host, const struct backups *b, struct failure *why);
 
 /* Returns a struct backup without a target, keys and callbacks.  Does not block. */
 struct backup backups_on_host(struct node_host *h);
 /* Opens the target and fills in `out`; the caller adds callbacks.  Close with backup_target_close(&out->target). */
-FAIL_CHECK enum fail backups_open(struct node_host *host, const struct backups *b, struct backup *out,
-				  struct failure *why);
+enum fail backups_open(struct node_host *host, const struct backups *b, struct backup *out, struct failure *why);
 /* FAIL_REFUSED: this node is thin, and so cannot make backups. */
-FAIL_CHECK enum fail backups_check_node(struct node_host *host, struct failure *why);
+enum fail backups_check_node(struct node_host *host, struct failure *why);
 /* Makes a backup, and records it if it is complete.  First waits for a backup already running on this node.
  * Permanently lowers the calling thread's priority. */
-FAIL_CHECK enum fail backups_run(struct command_ctx *ctx, struct backup *b, struct backup_result *out,
-				 struct failure *why);
+enum fail backups_run(struct command_ctx *ctx, struct backup *b, struct backup_result *out, struct failure *why);
 /* Reports to the health monitor the outcome of a run or check that started with the settings `b`.  `result` is read
  * only if `f` is FAIL_NONE. */
 void backups_note_outcome(struct node_host *host, const struct backups *b, enum fail f,
@@ -53,6 +51,6 @@ void backups_send_heartbeat(struct node_host *host, int64_t *told_s);
 void backups_clear_heartbeat(struct node_host *host);
 #define BACKUPS_HEARTBEAT_TIMEOUT_S 1800 /* without a heartbeat for this long, a backup is presumed dead */
 /* Fails if the last complete run is overdue, or its age is unknown. */
-FAIL_CHECK enum fail backups_check_age(struct node_host *host, const struct backups *b, struct failure *why);
+enum fail backups_check_age(struct node_host *host, const struct backups *b, struct failure *why);
 
 #endif

@@ -15,7 +15,7 @@ struct download_sink {
 /* Writes the archive to the sink: an mbox for each mailbox, laid out as in Thunderbird, and a file for each
  * calendar and address book.  What cannot be read is listed in a last file, EXPORT_OMISSIONS_FILE.  Blocks.  After a
  * failure the archive has no end. `keys` open sealed mail; may be NULL. */
-FAIL_CHECK enum fail export_download(struct node_host *host, struct download_sink sink, const char *user,
-				     struct seal_keys *keys, struct failure *why);
+enum fail export_download(struct node_host *host, struct download_sink sink, const char *user, struct seal_keys *keys,
+			  struct failure *why);
 
 #endif

@@ -43,23 +43,23 @@ struct export_cursor {
 };
 /* Returns the next message; `out` is valid until the next call.  FAIL_NOTFOUND: no more messages.  After any failure
  * the cursor holds no resources. */
-FAIL_CHECK enum fail export_next(struct export *e, struct export_cursor *c, struct message *out, struct failure *why);
+enum fail export_next(struct export *e, struct export_cursor *c, struct message *out, struct failure *why);
 
 /* export_maildir and export_mbox fail only if the archive cannot continue; they just report an unreadable mailbox.
  *
  * Writes the mailbox as Maildir++, as Dovecot and Courier do: INBOX at the top, dovecot-uidlist, dovecot-keywords. */
-FAIL_CHECK enum fail export_maildir(struct export *e, struct mailbox *m, struct failure *why);
+enum fail export_maildir(struct export *e, struct mailbox *m, struct failure *why);
 /* Writes the top-level files of a Maildir: subscriptions and special-use.  Call it before export_maildir. */
 void export_maildir_top(struct export *e);
 
 /* Writes the mailbox as an mbox file.  A tar archive gets one member per message, for the reader to concatenate.
  * "Work/2026" becomes Work.sbd/2026, as in Thunderbird. */
-FAIL_CHECK enum fail export_mbox(struct export *e, struct mailbox *m, struct failure *why);
+enum fail export_mbox(struct export *e, struct mailbox *m, struct failure *why);
 
 /* These report a collection that cannot be read.
  *
  * Writes NAME.ics for each calendar, or NAME.vcf for each address book.  FAIL_NOTFOUND: there is no e->folder. */
-FAIL_CHECK enum fail export_collections(struct export *e, struct view user, bool is_calendar, struct failure *why);
+enum fail export_collections(struct export *e, struct view user, bool is_calendar, struct failure *why);
 /* Writes all that are not empty into EXPORT_COLLECTIONS_DIRECTORY. */
 void export_collections_beside_mail(struct export *e, struct view user);
 

@@ -19,10 +19,10 @@ struct unpacking;
 
 /* Prepares the destination.  `path` must not exist or, if a directory is needed, may be an empty one; "-" is standard
  * output, for a single file.  FAIL_EXISTS: the file exists, or the directory is not empty. */
-FAIL_CHECK enum fail unpack_begin(const char *path, enum unpack_how how, struct unpacking **out, struct failure *why);
+enum fail unpack_begin(const char *path, enum unpack_how how, struct unpacking **out, struct failure *why);
 /* Extracts the archive from `fd`.  A file is renamed into place once complete.  FAIL_LATER: the archive is
  * truncated. */
-FAIL_CHECK enum fail unpack_run(struct unpacking *u, int fd, struct failure *why);
+enum fail unpack_run(struct unpacking *u, int fd, struct failure *why);
 /* Frees `u`.  After a failure, removes the partial file and keeps the complete ones. */
 void unpack_end(struct unpacking **u);
 

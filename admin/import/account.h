@@ -92,48 +92,48 @@ static inline bool import_follows(const struct import *i)
 }
 
 /* Loads the account of i->user, and creates it if it was never used. */
-FAIL_CHECK enum fail import_begin(struct import *i, const struct directory *d, struct failure *why);
+enum fail import_begin(struct import *i, const struct directory *d, struct failure *why);
 /* Frees all that `i` holds. */
 void import_end(struct import *i);
 
 /* Adds a message of the current mailbox, with a copy of its keywords.  The result is valid until the next call. */
 struct import_message *import_add(struct import *i, const struct import_listed *listed);
 /* Determines which messages are new. */
-FAIL_CHECK enum fail import_compare(struct import *i, struct failure *why);
+enum fail import_compare(struct import *i, struct failure *why);
 /* Does the same for a message that was added after import_compare.  False: its content is wanted. */
 bool import_match(struct import *i, struct import_message *m);
 /* Sets *out to the message in parts, sealed if the account is; or to NULL if it is stored whole. */
-FAIL_CHECK enum fail import_make_form(struct import *i, struct view octets, struct parts **out, struct failure *why);
+enum fail import_make_form(struct import *i, struct view octets, struct parts **out, struct failure *why);
 /* Stores the content of a new message, or of one that is to be healed. */
-FAIL_CHECK enum fail import_store(struct import *i, struct import_message *m, struct view octets, struct failure *why);
+enum fail import_store(struct import *i, struct import_message *m, struct view octets, struct failure *why);
 /* Adds the received messages to the account, and applies the source's changes.  FAIL_FULL: over quota. */
-FAIL_CHECK enum fail import_finish(struct import *i, struct failure *why);
+enum fail import_finish(struct import *i, struct failure *why);
 /* Resets the state of the current mailbox. */
 void import_clear(struct import *i);
 /* Reads the account's latest state. */
-FAIL_CHECK enum fail import_load(struct import *i, struct failure *why);
+enum fail import_load(struct import *i, struct failure *why);
 
 /* Internal to admin/import/. --------------------------------------------------------------------------------------- */
 
 /* Writes the received messages that are not stored yet. */
-FAIL_CHECK enum fail import_flush_batch(struct import *i, struct failure *why);
+enum fail import_flush_batch(struct import *i, struct failure *why);
 /* Returns an op on the mailbox of that name. */
 struct op *import_mailbox_op(enum op_kind kind, struct view name);
-FAIL_CHECK enum fail import_change(struct import *i, struct op *op, struct failure *why);
+enum fail import_change(struct import *i, struct op *op, struct failure *why);
 /* Brings i->records up to date with i->home. */
-FAIL_CHECK enum fail import_load_records(struct import *i, struct failure *why);
+enum fail import_load_records(struct import *i, struct failure *why);
 /* Removes a record of IMPORTS_TABLE. */
-FAIL_CHECK enum fail import_remove_record(struct import *i, struct view name, struct failure *why);
+enum fail import_remove_record(struct import *i, struct view name, struct failure *why);
 /* Finds the local mailbox, which may have been renamed, and sets i->here to its name.  FAIL_NOTFOUND. */
-FAIL_CHECK enum fail import_find_local_mailbox(struct import *i, struct mailbox **out, struct failure *why);
+enum fail import_find_local_mailbox(struct import *i, struct mailbox **out, struct failure *why);
 /* Lists the messages of the local mailbox; none if it does not exist. */
-FAIL_CHECK enum fail import_list_local(struct import *i, struct import_local_list *out, struct failure *why);
+enum fail import_list_local(struct import *i, struct import_local_list *out, struct failure *why);
 struct import_local_message *import_find_guid(const struct import_local_list *h, uint64_t guid);
 /* Returns the first bytes of the guid that a message gets if the current mailbox is imported under `name`. */
 uint64_t import_guid_for(const struct import *i, struct view name, uint32_t uid, const struct oid *blob);
 /* Returns the closest valid mailbox name, with composed accents as IMAP clients send them. */
 struct view import_valid_name(struct import *i, struct view name);
 /* Applies the source's flag changes to the local mailbox and, with --follow, its deletions. */
-FAIL_CHECK enum fail import_apply_changes(struct import *i, const struct import_local_list *here, struct failure *why);
+enum fail import_apply_changes(struct import *i, const struct import_local_list *here, struct failure *why);
 
 #endif

@@ -30,10 +30,10 @@ void background_imports_destroy(struct background_imports **b);
 
 /* Queues an import, with a copy of the request.  FAIL_EXISTS: the user has one that has not ended.  FAIL_LATER: too
  * many are waiting. */
-FAIL_CHECK enum fail background_imports_start(struct background_imports *b, const struct import_request *request,
-					      struct failure *why);
+enum fail background_imports_start(struct background_imports *b, const struct import_request *request,
+				   struct failure *why);
 /* Cancels the user's import; it ends a moment later.  FAIL_NOTFOUND: none is waiting or running. */
-FAIL_CHECK enum fail background_imports_cancel(struct background_imports *b, const char *user, struct failure *why);
+enum fail background_imports_cancel(struct background_imports *b, const char *user, struct failure *why);
 /* Returns a new array with each user's latest import, newest first (docs/reference/import.md). */
 json_t *background_imports_list(struct background_imports *b);
 /* Returns the user's entry of that list, or NULL. */

@@ -26,6 +26,6 @@ struct collections_sender {
 };
 
 /* Sends the source, and waits until the node has ended the command.  What was read before a failure is stored. */
-FAIL_CHECK enum fail collections_send(struct collections_sender *s, struct failure *why);
+enum fail collections_send(struct collections_sender *s, struct failure *why);
 
 #endif

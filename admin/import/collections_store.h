@@ -26,8 +26,8 @@ struct collections_store {
 
 /* Points s->importer at a collection, which it creates if need be.  `is_chosen`: its title is the value of
  * --collection.  FAIL_FULL: over quota. */
-FAIL_CHECK enum fail collections_store_begin(struct collections_store *s, const struct source_collection *c,
-					     bool is_chosen, struct failure *why);
+enum fail collections_store_begin(struct collections_store *s, const struct source_collection *c, bool is_chosen,
+				  struct failure *why);
 void collections_store_finish(struct collections_store *s);
 
 #endif

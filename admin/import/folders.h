@@ -14,16 +14,16 @@ void import_folders_add(struct import_folders *f, struct view source_and_name);
 /* Detects whether the current mailbox, if new in the source, is a vanished mailbox under a new name.  If so, reads the
  * old record into i->was and renames the local mailbox, unless it was renamed locally.  Call it after the new messages
  * have been received. */
-FAIL_CHECK enum fail import_folders_move(struct import *i, struct failure *why);
+enum fail import_folders_move(struct import *i, struct failure *why);
 /* True if the source has a mailbox of that name.  Call it after import_folders_move. */
 bool import_folders_has(const struct import *i, struct view name);
 /* Renames the local mailbox of i->was, but only if it still has the name that an import gave it, the new name is free,
  * and no other source has mail in it. */
-FAIL_CHECK enum fail import_folders_rename(struct import *i, struct failure *why);
+enum fail import_folders_rename(struct import *i, struct failure *why);
 
 /* Deletes the local mail of all other vanished mailboxes, and each mailbox that is then empty.  Call it after the last
  * mailbox.  Calls `each` per mailbox, with its counts in `i`.  FAIL_REFUSED: so much has vanished that the source
  * server is probably faulty; nothing is deleted. */
-FAIL_CHECK enum fail import_folders_delete(struct import *i, void (*each)(struct import *i), struct failure *why);
+enum fail import_folders_delete(struct import *i, void (*each)(struct import *i), struct failure *why);
 
 #endif

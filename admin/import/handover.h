@@ -6,13 +6,13 @@
 
 /* Looks for a file import of the current mailbox.  If there is one, sets i->handed_over, adds its messages to i->was,
  * and follows a rename.  Call it after the new messages have been received. */
-FAIL_CHECK enum fail import_handover_begin(struct import *i, struct failure *why);
+enum fail import_handover_begin(struct import *i, struct failure *why);
 /* Marks i->handed_over as continued, once the source's own record is written. */
-FAIL_CHECK enum fail import_handover_commit(struct import *i, struct failure *why);
+enum fail import_handover_commit(struct import *i, struct failure *why);
 /* True if `r` is the record of a file import that the current source continues. */
 bool import_handover_includes(const struct import *i, const struct record *r);
 
 /* Prints a note for each of the user's mailboxes that has mail, and a file import that was not continued. */
-FAIL_CHECK enum fail import_handover_report(struct command_ctx *ctx, struct view user, struct failure *why);
+enum fail import_handover_report(struct command_ctx *ctx, struct view user, struct failure *why);
 
 #endif

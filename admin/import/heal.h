@@ -6,13 +6,13 @@
 #include "admin/import/account.h"
 
 /* Lists the unreadable messages of the local mailbox in i->unreadable. */
-FAIL_CHECK enum fail import_heal_begin(struct import *i, struct failure *why);
+enum fail import_heal_begin(struct import *i, struct failure *why);
 /* Returns the unreadable local message with this short guid, or NULL. */
 const struct import_local_message *import_heal_find(const struct import *i, uint64_t guid);
 /* Stores the content of `local`, unless the source's message has changed. */
-FAIL_CHECK enum fail import_heal_store(struct import *i, const struct import_local_message *local, struct view octets,
-				       struct failure *why);
+enum fail import_heal_store(struct import *i, const struct import_local_message *local, struct view octets,
+			    struct failure *why);
 /* Packs what was stored. */
-FAIL_CHECK enum fail import_heal_end(struct import *i, struct failure *why);
+enum fail import_heal_end(struct import *i, struct failure *why);
 
 #endif

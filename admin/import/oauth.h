@@ -11,13 +11,12 @@ struct import_oauth;
 
 /* Checks --oauth, --client-id and --authority, and reads --secret-file.  Fails with
  * a message that names the option or the file. */
-FAIL_CHECK enum fail import_oauth_create(const struct command_args *args, struct import_oauth **out,
-					 struct failure *why);
+enum fail import_oauth_create(const struct command_args *args, struct import_oauth **out, struct failure *why);
 /* Has the user sign in as `account` with a browser, unless that account is signed in already.  *out is lent, and
  * refreshes the access token for each login after the first.  FAIL_REFUSED: declined, expired, or a wrong client.
  * FAIL_LATER: the provider is unreachable.  Blocks until the user has answered. */
-FAIL_CHECK enum fail import_oauth_sign_in(struct import_oauth *o, const char *account,
-					  struct import_token_provider **out, struct failure *why);
+enum fail import_oauth_sign_in(struct import_oauth *o, const char *account, struct import_token_provider **out,
+			       struct failure *why);
 void import_oauth_destroy(struct import_oauth **o);
 
 #endif

@@ -8,11 +8,11 @@
 #include "admin/import/account.h"
 
 /* Reads the source's own record into i->was, if there is one, and sets i->record and i->target. */
-FAIL_CHECK enum fail import_origin_find(struct import *i, struct failure *why);
+enum fail import_origin_find(struct import *i, struct failure *why);
 /* Continues from an existing record if the messages show that this source was imported before under another name, so
  * that messages moved or deleted locally do not reappear.  For a source without a record, once its messages have
  * arrived. */
-FAIL_CHECK enum fail import_origin_recognize(struct import *i, struct failure *why);
+enum fail import_origin_recognize(struct import *i, struct failure *why);
 
 /* The other sources that were imported into the mailbox of i->was.  Identical messages share one copy. */
 struct import_sharers {
@@ -21,7 +21,7 @@ struct import_sharers {
 	size_t n;
 };
 
-FAIL_CHECK enum fail import_sharers_read(struct import *i, struct import_sharers *out, struct failure *why);
+enum fail import_sharers_read(struct import *i, struct import_sharers *out, struct failure *why);
 bool import_sharers_have(const struct import_sharers *s, uint64_t guid);
 void import_sharers_finish(struct import_sharers *s);
 

@@ -22,6 +22,6 @@ struct people {
 };
 
 /* Reads UTF-8 text into the arena.  A wrong line only sets its `error`.  FAIL_REFUSED: the list is unusable. */
-FAIL_CHECK enum fail people_read(struct view text, struct arena *arena, struct people *out, struct failure *why);
+enum fail people_read(struct view text, struct arena *arena, struct people *out, struct failure *why);
 
 #endif

@@ -31,11 +31,10 @@ struct imported {
 
 /* Reads the record of the mailbox `name` of the source `of`; 0 stands for any source.  Without a record, `out` is empty
  * but for `record` and `is_shared_name`.  Never fails with FAIL_NOTFOUND. */
-FAIL_CHECK enum fail imported_read(struct home *h, struct source *s, struct view source, struct view name, uint64_t of,
-				   struct imported *out, struct failure *why);
+enum fail imported_read(struct home *h, struct source *s, struct view source, struct view name, uint64_t of,
+			struct imported *out, struct failure *why);
 /* Like imported_read, for a given record of IMPORTS_TABLE. */
-FAIL_CHECK enum fail imported_read_record(struct source *s, const struct record *r, struct imported *out,
-					  struct failure *why);
+enum fail imported_read_record(struct source *s, const struct record *r, struct imported *out, struct failure *why);
 /* Returns the name of a mailbox's record, from "SOURCE\nNAME". */
 struct oid_hex imported_record_name(struct view source_and_name);
 /* Like imported_record_name, from the two parts. */

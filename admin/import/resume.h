@@ -6,10 +6,10 @@
 #include "admin/import/account.h"
 
 /* Stores the messages that remain from an interrupted import, as if just received.  Call it after import_compare. */
-FAIL_CHECK enum fail import_resume_load(struct import *i, struct failure *why);
+enum fail import_resume_load(struct import *i, struct failure *why);
 /* Records the received messages when the import of the current mailbox ends before they are added to it. */
 void import_resume_save(struct import *i);
 /* Removes the resume record once the mailbox has been imported. */
-FAIL_CHECK enum fail import_resume_remove(struct import *i, struct failure *why);
+enum fail import_resume_remove(struct import *i, struct failure *why);
 
 #endif

@@ -32,7 +32,7 @@ struct import_sender {
 /* Writes the command with which to open the control connection, and returns the number of its words. */
 int import_sender_words(const struct import_sender *s, const char *words[IMPORT_WORDS_MAX]);
 /* Sends all mailboxes, and waits until the node has ended the command.  Blocks. */
-FAIL_CHECK enum fail import_send(struct import_sender *s, struct import_source *source, struct control_talk *talk,
-				 struct failure *why);
+enum fail import_send(struct import_sender *s, struct import_source *source, struct control_talk *talk,
+		      struct failure *why);
 
 #endif

@@ -23,8 +23,8 @@ struct import_columns {
 size_t import_columns_known(const struct csv_row *row);
 /* Finds the columns by the heading; the first row of data helps where the names leave a choice.  FAIL_REFUSED: the
  * choice would be a guess, and a wrong guess could send a password as a user name. */
-FAIL_CHECK enum fail import_columns_find(const struct csv_row *heading, const struct csv_row *first,
-					 struct import_columns *out, struct failure *why);
+enum fail import_columns_find(const struct csv_row *heading, const struct csv_row *first, struct import_columns *out,
+			      struct failure *why);
 /* True if the cell has the form of an email address. */
 bool csv_is_address(struct view cell);
 

@@ -25,14 +25,14 @@ struct import_user_list {
 
 /* Reads the list; "-" is standard input.  FAIL_REFUSED: the file is not text, or its columns are ambiguous; the list
  * then has no lines. */
-FAIL_CHECK enum fail import_user_list_read(const char *path, struct import_user_list *out, struct failure *why);
+enum fail import_user_list_read(const char *path, struct import_user_list *out, struct failure *why);
 /* Reads the next non-empty line below the heading.  False: there are no more. */
 bool import_user_list_next(struct import_user_list *p, struct import_user_row *out);
 void import_user_list_finish(struct import_user_list *p);
 
 /* The same in steps, for lists with other columns: decode a file into p->text, find the separator, and read each row.
  */
-FAIL_CHECK enum fail csv_read_file(const char *path, struct buf *out, struct failure *why);
+enum fail csv_read_file(const char *path, struct buf *out, struct failure *why);
 void csv_begin(struct import_user_list *p);
 bool csv_next_row(struct import_user_list *p, struct csv_row *out);
 

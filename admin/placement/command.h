@@ -11,7 +11,7 @@ typedef int placement_command(struct command_ctx *ctx, const struct command_args
 int command_with_placement(struct command_ctx *ctx, const struct command_args *args, placement_command *run);
 
 /* Reads the value of `domain set --holders`, for directory_op.holders.  FAIL_REFUSED: it is not valid. */
-FAIL_CHECK enum fail command_read_holders(const char *typed, struct view *out, struct failure *why);
+enum fail command_read_holders(const char *typed, struct view *out, struct failure *why);
 /* Prints what follows from that value, once it is set. */
 void command_note_holders(struct command_ctx *ctx, struct view holders);
 /* Prints a note if so few holders put mail at risk.  0 stands for all servers. */

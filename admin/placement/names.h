@@ -8,8 +8,8 @@
 #include "mailbox/users/placement.h"
 
 /* Finds a user by the name that was typed.  FAIL_NOTFOUND: there is none. */
-FAIL_CHECK enum fail placement_find_user(const struct directory *d, const char *typed, struct directory_user *out,
-					 struct failure *why);
+enum fail placement_find_user(const struct directory *d, const char *typed, struct directory_user *out,
+			      struct failure *why);
 /* Returns the number of servers that accept users. */
 unsigned placement_count_accepting(const struct directory *d);
 /* Returns the number of users that are moving. */

@@ -45,13 +45,13 @@ bool remote_next_server(const struct node_host *h, const struct directory *d, si
 
 /* Runs the task on a server that serves call->user, and fails as the task does.  If it has not begun, FAIL_LATER: no
  * holder answers, and `why` names them; FAIL_NOTFOUND: there is no such user, nor mail of a removed one. */
-FAIL_CHECK enum fail remote_call_holder(struct command_ctx *ctx, struct remote_call *call, struct failure *why);
+enum fail remote_call_holder(struct command_ctx *ctx, struct remote_call *call, struct failure *why);
 /* Runs the task on that node. */
-FAIL_CHECK enum fail remote_call_node(struct command_ctx *ctx, const struct node_id *node, struct remote_call *call,
-				      struct failure *why);
+enum fail remote_call_node(struct command_ctx *ctx, const struct node_id *node, struct remote_call *call,
+			   struct failure *why);
 /* The same for any server, also this one. */
-FAIL_CHECK enum fail remote_call_server(struct command_ctx *ctx, const struct node_id *node, struct remote_call *call,
-					struct failure *why);
+enum fail remote_call_server(struct command_ctx *ctx, const struct node_id *node, struct remote_call *call,
+			     struct failure *why);
 
 /* Work on all accounts. -------------------------------------------------------------------------------------------- */
 
@@ -64,11 +64,11 @@ typedef void remote_collect(void *arg, const struct node_id *node, json_t *answe
 /* Runs the task on the other servers in turn, if remote_is_needed, and lends each answer to collect().  Prints a note
  * for each server that does not answer, and if a user has moved meanwhile.  FAIL_LATER: no other server serves some
  * user.  Otherwise fails as a task did. */
-FAIL_CHECK enum fail remote_call_all(struct command_ctx *ctx, struct remote_call *call, remote_collect *collect,
-				     void *arg, struct failure *why);
+enum fail remote_call_all(struct command_ctx *ctx, struct remote_call *call, remote_collect *collect, void *arg,
+			  struct failure *why);
 /* The same for a task that answers with an array of objects.  Takes over `request`.  Appends the objects to `rows`,
  * and, if there were any, sorts all by the string `key`, or in reverse by "-KEY"; equal ones keep their order. */
-FAIL_CHECK enum fail remote_gather(struct command_ctx *ctx, const char *task, json_t *request, const char *key,
-				   json_t *rows, struct failure *why);
+enum fail remote_gather(struct command_ctx *ctx, const char *task, json_t *request, const char *key, json_t *rows,
+			struct failure *why);
 
 #endif

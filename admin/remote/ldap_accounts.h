@@ -10,7 +10,7 @@ extern const struct ldap_accounts remote_ldap_accounts;
 
 /* As find_removed, for a user who is not in the node's directory yet.  It asks other servers only if users are placed.
  */
-FAIL_CHECK enum fail remote_find_left_mail(struct command_ctx *ctx, const struct directory_user *user, json_t **answers,
-					   struct failure *why);
+enum fail remote_find_left_mail(struct command_ctx *ctx, const struct directory_user *user, json_t **answers,
+				struct failure *why);
 
 #endif

@@ -35,13 +35,12 @@ struct remote_caller {
 	json_t *earlier; /* the servers that have done their share: their remote_awaited, by id */
 };
 
-FAIL_CHECK enum fail remote_write(struct pass_conn *c, uint8_t type, struct view content, struct failure *why);
-FAIL_CHECK enum fail remote_write_keys(struct pass_conn *c, const struct seal_keys *keys, struct failure *why);
+enum fail remote_write(struct pass_conn *c, uint8_t type, struct view content, struct failure *why);
+enum fail remote_write_keys(struct pass_conn *c, const struct seal_keys *keys, struct failure *why);
 /* Consumes the reference. */
-FAIL_CHECK enum fail remote_write_json(struct pass_conn *c, uint8_t type, json_t *json, struct failure *why);
+enum fail remote_write_json(struct pass_conn *c, uint8_t type, json_t *json, struct failure *why);
 /* Replaces `frame` with the next one, into which *content points. */
-FAIL_CHECK enum fail remote_read(struct pass_conn *c, struct buf *frame, uint8_t *type, struct view *content,
-				 struct failure *why);
+enum fail remote_read(struct pass_conn *c, struct buf *frame, uint8_t *type, struct view *content, struct failure *why);
 /* True if the caller waits for the server after this frame of an import. */
 bool remote_ends_turn(uint8_t type);
 

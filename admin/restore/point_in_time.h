@@ -39,11 +39,10 @@ struct point_in_time {
 
 /* Fills in `folders` and `messages`.  FAIL_NOTFOUND: there was no mail at that time, or it is no longer retained; `why`
  * names the oldest available time. */
-FAIL_CHECK enum fail point_in_time_read(struct point_in_time *p, struct failure *why);
+enum fail point_in_time_read(struct point_in_time *p, struct failure *why);
 void point_in_time_finish(struct point_in_time *p); /* frees all but the caller's members */
 
 /* Adds the blob ids of a mailbox's messages to `set`. */
-FAIL_CHECK enum fail point_in_time_add_blobs(struct oid_set *set, struct mailbox *m, struct source *s,
-					     struct failure *why);
+enum fail point_in_time_add_blobs(struct oid_set *set, struct mailbox *m, struct source *s, struct failure *why);
 
 #endif

@@ -37,26 +37,25 @@ struct restore_content {
 
 /* Reads the message `blob` of `size` bytes; finish `out` in any case.  Fails as content_read does, but FAIL_LOCKED
  * means that it is sealed to a key that the account no longer has. */
-FAIL_CHECK enum fail restore_read(struct restore_append *b, struct source *s, const struct oid *stored,
-				  const struct oid *blob, uint64_t size, struct restore_content *out,
-				  struct failure *why);
+enum fail restore_read(struct restore_append *b, struct source *s, const struct oid *stored, const struct oid *blob,
+		       uint64_t size, struct restore_content *out, struct failure *why);
 void restore_content_finish(struct restore_content *c);
 
 void restore_append_init(struct restore_append *b, struct command_ctx *ctx, struct view user);
 void restore_append_finish(struct restore_append *b);
 /* FAIL_REFUSED: --into is not a valid name. */
-FAIL_CHECK enum fail restore_append_check_target(const struct command_args *args, struct failure *why);
+enum fail restore_append_check_target(const struct command_args *args, struct failure *why);
 /* Chooses the target for mail from `folder` as of `time`: --into, or "Restored 2026-12-18", with the folder below it
  * unless both --into and --folder were given.  A collection is restored beside the others of its kind, as
  * "/calendars/Restored 2026-12-18 default".  FAIL_REFUSED: that is not a valid mailbox name. */
-FAIL_CHECK enum fail restore_append_set_target(struct restore_append *b, const struct command_args *args, int64_t time,
-					       struct view folder, struct failure *why);
+enum fail restore_append_set_target(struct restore_append *b, const struct command_args *args, int64_t time,
+				    struct view folder, struct failure *why);
 /* Appends a message with its date, flags and keywords (as in struct message), without \Deleted. */
-FAIL_CHECK enum fail restore_append_message(struct restore_append *b, const struct restore_content *c, int64_t date,
-					    unsigned flags, struct view keywords, struct failure *why);
+enum fail restore_append_message(struct restore_append *b, const struct restore_content *c, int64_t date,
+				 unsigned flags, struct view keywords, struct failure *why);
 /* Makes all appended messages durable.  FAIL_FULL, also from restore_append_message: over quota, or the disk is full.
  */
-FAIL_CHECK enum fail restore_append_flush(struct restore_append *b, struct failure *why);
+enum fail restore_append_flush(struct restore_append *b, struct failure *why);
 /* Appends a line such as "3 messages from INBOX were restored to Restored 2026-12-18/INBOX". */
 void restore_append_put_summary(const struct restore_append *b, struct view folder, size_t n, bool would,
 				struct buf *out);

@@ -12,7 +12,7 @@
 
 /* Copies the slots of `then` that have a key which the account lacks.  Blocks.  FAIL_LOCKED: there are none.  Otherwise
  * fails as `source` and seal_account_change do. */
-FAIL_CHECK enum fail restore_keys(struct node_host *host, struct view user, const struct home *then,
-				  struct source *source, struct failure *why);
+enum fail restore_keys(struct node_host *host, struct view user, const struct home *then, struct source *source,
+		       struct failure *why);
 
 #endif

@@ -11,7 +11,7 @@ struct search_name {
 };
 
 /* Gets an entry for each node, in the query's arena.  `s` must block.  FAIL_NOTFOUND: there is no such folder. */
-FAIL_CHECK enum fail search_names_resolve(struct typed_query *q, struct home *h, struct source *s,
-					  struct search_name **out, struct failure *why);
+enum fail search_names_resolve(struct typed_query *q, struct home *h, struct source *s, struct search_name **out,
+			       struct failure *why);
 
 #endif

@@ -41,8 +41,7 @@ struct match_values {
 };
 
 /* Prepares a key.  FAIL_REFUSED: the regular expression is invalid or too large. */
-FAIL_CHECK enum fail key_init(struct key *k, struct match m, struct view text, struct arena *arena,
-			      struct failure *why);
+enum fail key_init(struct key *k, struct match m, struct view text, struct arena *arena, struct failure *why);
 
 /* True if the value matches the key.  For MATCHES and REGEX, a match fills in `values`, which may be NULL.  Decrements
  * `steps`, and returns false when they run out. */

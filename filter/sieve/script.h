@@ -230,7 +230,7 @@ static inline bool script_has(const struct sieve_script *s, enum extension e)
 }
 
 /* Parses a script into `out`, which must be zeroed except for its arena. */
-FAIL_CHECK enum fail script_read(struct view text, struct sieve_script *out, struct failure *why);
+enum fail script_read(struct view text, struct sieve_script *out, struct failure *why);
 
 extern const struct word command_words[], test_words[]; /* a NULL name ends each */
 

@@ -27,11 +27,11 @@ void sieve_to_utf8(struct view text, struct buf *out);
 /* Parses a script as sieve_to_utf8 reads it, with any line endings.  `text` may be freed afterwards.  FAIL_REFUSED: the
  * script is invalid, and `why` says "line 3: …" for its author.  Included scripts are not checked, since they may be
  * uploaded later (RFC 6609 3.2). */
-FAIL_CHECK enum fail sieve_parse(struct view text, struct sieve_script **out, struct failure *why);
+enum fail sieve_parse(struct view text, struct sieve_script **out, struct failure *why);
 void sieve_script_destroy(struct sieve_script **s);
 
 /* Checks whether sieve_parse would accept the script. */
-FAIL_CHECK enum fail sieve_check(struct view text, struct failure *why);
+enum fail sieve_check(struct view text, struct failure *why);
 
 /* Reports each command that can send mail, whatever its conditions: "redirect" and "notify" with their recipient, which
  * is empty if it depends on variables, and "vacation" without one. */

@@ -9,7 +9,7 @@
 #include "import/collections/sink.h"
 
 /* Reads the user's directory, within the fence (sources/fence.h). */
-FAIL_CHECK enum fail cpanel_collections_read(struct collection_sink *s, const char *path, struct failure *why);
+enum fail cpanel_collections_read(struct collection_sink *s, const char *path, struct failure *why);
 /* Returns the first line of a collection's value in the text of .metadata; empty if there is none. */
 struct view cpanel_collection_property(struct view metadata, struct view collection, const char *key);
 

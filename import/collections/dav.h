@@ -13,7 +13,6 @@ struct dav_login {
 	void (*progress)(struct view title, uint64_t done, uint64_t all);
 };
 
-FAIL_CHECK enum fail dav_collections_read(struct collection_sink *s, const struct dav_login *login,
-					  struct failure *why);
+enum fail dav_collections_read(struct collection_sink *s, const struct dav_login *login, struct failure *why);
 
 #endif

@@ -13,8 +13,8 @@ enum collection_files {
 };
 
 /* Reads a file, a directory or an archive; "-" is standard input. */
-FAIL_CHECK enum fail collection_files_read(struct collection_sink *s, const char *path, enum collection_files wanted,
-					   struct failure *why);
+enum fail collection_files_read(struct collection_sink *s, const char *path, enum collection_files wanted,
+				struct failure *why);
 
 /* True if the name ends as those of calendars, or of address books, do. */
 bool collection_file_has_suffix(struct view name, bool is_calendar);

@@ -23,7 +23,6 @@ struct dav_entry {
 };
 
 /* FAIL_REFUSED: it is not a well-formed multistatus, or has a DOCTYPE. */
-FAIL_CHECK enum fail multistatus_parse(struct view xml, struct arena *arena, struct dav_entry **first,
-				       struct failure *why);
+enum fail multistatus_parse(struct view xml, struct arena *arena, struct dav_entry **first, struct failure *why);
 
 #endif

@@ -32,10 +32,10 @@ void collection_sink_omit(struct collection_sink *s, bool is_error, const char *
 	__attribute__((format(printf, 3, 4)));
 
 /* Puts the resources of a file into `c`, which is begun if there are any.  `origin` names the file in messages. */
-FAIL_CHECK enum fail collection_sink_put_file(struct collection_sink *s, const struct source_collection *c,
-					      const char *origin, struct view text, struct failure *why);
+enum fail collection_sink_put_file(struct collection_sink *s, const struct source_collection *c, const char *origin,
+				   struct view text, struct failure *why);
 /* The same for a file that a server has stored as one resource.  If it is well-formed, it keeps its bytes. */
-FAIL_CHECK enum fail collection_sink_put_stored(struct collection_sink *s, const struct source_collection *c,
-						const char *origin, struct view text, struct failure *why);
+enum fail collection_sink_put_stored(struct collection_sink *s, const struct source_collection *c, const char *origin,
+				     struct view text, struct failure *why);
 
 #endif

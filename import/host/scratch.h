@@ -9,7 +9,7 @@
 struct scratch;
 
 /* The process must be single-threaded. */
-FAIL_CHECK enum fail scratch_create(struct scratch **out, struct failure *why);
+enum fail scratch_create(struct scratch **out, struct failure *why);
 /* Returns the real path. */
 const char *scratch_path(const struct scratch *s);
 /* Blocks until the directory is removed. */

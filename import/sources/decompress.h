@@ -24,16 +24,15 @@ struct unpacker_member {
 /* Begins to read `fd`, a regular file at offset 0, which stays the caller's.  With PACKING_COMPRESSED the content is
  * one member, whatever it is; with PACKING_ARCHIVE the members of an archive come one by one.  `path` is for messages.
  * All calls fail with FAIL_CORRUPT if the file is damaged, truncated or encrypted. */
-FAIL_CHECK enum fail unpacker_open(int fd, const char *path, enum packing depth, struct unpacker **out,
-				   struct failure *why);
+enum fail unpacker_open(int fd, const char *path, enum packing depth, struct unpacker **out, struct failure *why);
 /* The same with PACKING_ARCHIVE, in bounded memory, for a file that is not trusted.  FAIL_REFUSED, also from later
  * calls: it is compressed by another method than deflate.  FAIL_FULL: its list of members or a header is too long. */
-FAIL_CHECK enum fail unpacker_open_untrusted(int fd, const char *path, struct unpacker **out, struct failure *why);
+enum fail unpacker_open_untrusted(int fd, const char *path, struct unpacker **out, struct failure *why);
 /* Moves to the next member that is no directory; its name lives until the next call.  FAIL_NOTFOUND: there is none. */
-FAIL_CHECK enum fail unpacker_next(struct unpacker *u, struct unpacker_member *out, struct failure *why);
+enum fail unpacker_next(struct unpacker *u, struct unpacker_member *out, struct failure *why);
 /* Returns the next piece of the member, which lives until the next call.  A piece is 64 KiB, except for the last; an
  * empty piece marks the end.  The member has then passed its checksum; that of a tar archive comes with the last. */
-FAIL_CHECK enum fail unpacker_read(struct unpacker *u, struct view *out, struct failure *why);
+enum fail unpacker_read(struct unpacker *u, struct view *out, struct failure *why);
 void unpacker_close(struct unpacker **u); /* takes NULL */
 
 #endif

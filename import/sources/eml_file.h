@@ -26,7 +26,7 @@ void eml_metadata_finish(struct eml_metadata *l);
 
 /* Appends the message with CRLF line ends, and fills in `l`.  `spooled` locates the content; NULL: it is at `path`.
  * FAIL_REFUSED: not a message, longer than out->max, or in an unsupported format. */
-FAIL_CHECK enum fail eml_file_read(struct eml_metadata *l, const char *path, const struct spooled *spooled,
-				   struct buf *out, struct failure *why);
+enum fail eml_file_read(struct eml_metadata *l, const char *path, const struct spooled *spooled, struct buf *out,
+			struct failure *why);
 
 #endif

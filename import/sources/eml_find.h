@@ -13,11 +13,10 @@
 
 /* Adds the mailboxes below a directory, and the directory itself if it has messages; or those in an archive.  Other
  * files go to out->skipped.  FAIL_REFUSED: `path` is neither a directory nor an archive. */
-FAIL_CHECK enum fail eml_find(const char *path, struct folders *out, struct failure *why);
+enum fail eml_find(const char *path, struct folders *out, struct failure *why);
 /* Calls `letter` for each message file of the mailbox in the directory `path`, in no particular order. */
-FAIL_CHECK enum fail eml_each(const char *path, void (*letter)(void *ctx, const char *path), void *ctx,
-			      struct failure *why);
+enum fail eml_each(const char *path, void (*letter)(void *ctx, const char *path), void *ctx, struct failure *why);
 /* As eml_find, for a file that is known to be an archive, such as out->upload. */
-FAIL_CHECK enum fail eml_find_in_archive(const char *path, struct folders *out, struct failure *why);
+enum fail eml_find_in_archive(const char *path, struct folders *out, struct failure *why);
 
 #endif

@@ -26,10 +26,10 @@ struct eml_list {
 };
 
 /* Replaces the list with the messages of `folder` (eml_find.h).  Zero `l` before the first call. */
-FAIL_CHECK enum fail eml_list_read(struct eml_list *l, const struct folder *folder, struct failure *why);
+enum fail eml_list_read(struct eml_list *l, const struct folder *folder, struct failure *why);
 void eml_list_finish(struct eml_list *l);
 
 /* Appends the content of a message.  FAIL_CONFLICT: the file has changed since it was listed. */
-FAIL_CHECK enum fail eml_list_message(const struct eml *m, struct buf *out, struct failure *why);
+enum fail eml_list_message(const struct eml *m, struct buf *out, struct failure *why);
 
 #endif

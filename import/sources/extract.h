@@ -17,6 +17,6 @@ struct extraction {
 
 /* Reads the whole file, or into->upload.  FAIL_CORRUPT: it is damaged.  FAIL_FULL: there is no space for its content.
  */
-FAIL_CHECK enum fail extract_archive(struct folders *into, const char *path, struct extraction *e, struct failure *why);
+enum fail extract_archive(struct folders *into, const char *path, struct extraction *e, struct failure *why);
 
 #endif

@@ -61,7 +61,7 @@ void folders_add(struct folders *f, struct view name, const char *path);
 /* Like folders_add, with all members given. */
 void folders_add_folder(struct folders *f, struct folder folder);
 /* Like readdir(3); *out is NULL at the end.  Errors are reported, or unread entries would seem deleted. */
-FAIL_CHECK enum fail folders_next_entry(DIR *d, const char *path, struct dirent **out, struct failure *why);
+enum fail folders_next_entry(DIR *d, const char *path, struct dirent **out, struct failure *why);
 /* True if the file may exist although stat(2) failed with `error`.  The caller then adds it, and reading it reports the
  * error. */
 bool folders_may_exist(int error);
@@ -82,10 +82,10 @@ void folders_subscribe(struct folders *f, struct view name);
 
 /* Describes the next mailbox, like import_source_next_mailbox; `open` reads it and fills in the details.  Skips
  * mailboxes that were removed meanwhile. */
-FAIL_CHECK enum fail folders_next_mailbox(struct folders *f,
-					  enum fail (*open)(void *ctx, const struct folder *folder,
-							    struct import_source_mailbox *out, struct failure *why),
-					  void *ctx, struct import_source_mailbox *out, struct failure *why);
+enum fail folders_next_mailbox(struct folders *f,
+			       enum fail (*open)(void *ctx, const struct folder *folder,
+						 struct import_source_mailbox *out, struct failure *why),
+			       void *ctx, struct import_source_mailbox *out, struct failure *why);
 
 /* Like import_source_mailbox_name. */
 bool folders_name(const struct folders *f, size_t i, struct view *out);

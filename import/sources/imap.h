@@ -37,8 +37,8 @@ struct import_login {
 
 /* Logs in.  `w` and the data that `login` points to must outlive the source.  FAIL_REFUSED: the login was rejected;
  * `why` has the server's text.  This call and those of the source wait while the server throttles, and need a `why`. */
-FAIL_CHECK enum fail import_source_open_imap(struct import_transport *w, const struct import_login *login,
-					     struct import_source **out, struct failure *why);
+enum fail import_source_open_imap(struct import_transport *w, const struct import_login *login,
+				  struct import_source **out, struct failure *why);
 /* Announces the UIDs that will be read next, in ascending order, so that they are prefetched.  Otherwise each message
  * takes a round trip. */
 void import_source_imap_prefetch(struct import_source *s, const uint32_t *uids, size_t n);

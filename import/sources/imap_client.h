@@ -35,17 +35,17 @@ struct imap_attempts {
 };
 
 /* Logs in over a wire that is connected.  Call imap_client_finish in any case.  FAIL_REFUSED, FAIL_LATER. */
-FAIL_CHECK enum fail imap_client_start(struct imap_client *s, struct import_transport *w, const struct import_login *l,
-				       struct failure *why);
+enum fail imap_client_start(struct imap_client *s, struct import_transport *w, const struct import_login *l,
+			    struct failure *why);
 /* Frees the session.  `is_idle`: no command is in progress, so it can log out. */
 void imap_client_finish(struct imap_client *s, bool is_idle);
 
 /* Sends a command and passes each untagged response to `each`, with retries; `each` may see a response twice.
  * FAIL_REFUSED: the server kept refusing.  FAIL_LATER: it is unreachable.  FAIL_CONFLICT: see imap_client_resume. */
-FAIL_CHECK enum fail imap_client_command(struct imap_client *s, struct view command,
-					 void (*each)(void *ctx, struct view response), void *ctx, struct failure *why);
+enum fail imap_client_command(struct imap_client *s, struct view command, void (*each)(void *ctx, struct view response),
+			      void *ctx, struct failure *why);
 /* Selects a mailbox read-only, and fills in s->selected.  Fails as imap_client_command does. */
-FAIL_CHECK enum fail imap_client_examine(struct imap_client *s, struct view name, struct failure *why);
+enum fail imap_client_examine(struct imap_client *s, struct view name, struct failure *why);
 
 /* Returns how many messages one command may name, `wanted` at most. */
 unsigned imap_client_batch(const struct imap_client *s, unsigned wanted);
@@ -54,7 +54,7 @@ unsigned imap_client_batch(const struct imap_client *s, unsigned wanted);
 
 /* Makes the session ready for a command: connects, logs in and selects again if needed.  FAIL_LATER: the session has
  * given up.  FAIL_CONFLICT: the selected mailbox is gone, or has a new UIDVALIDITY. */
-FAIL_CHECK enum fail imap_client_resume(struct imap_client *s, struct failure *why);
+enum fail imap_client_resume(struct imap_client *s, struct failure *why);
 /* Decides whether a command that failed with `f` and `why` is sent again, and waits until it may be.  A backoff time
  * that the server names is always obeyed; otherwise there are at most `pauses_max` pauses. */
 bool imap_client_retry(struct imap_client *s, struct imap_attempts *a, enum fail f, unsigned pauses_max,

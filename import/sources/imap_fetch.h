@@ -36,6 +36,6 @@ void imap_fetch_finish(struct imap_fetch *f);
 void imap_fetch_reset(struct imap_fetch *f);
 /* Appends the message to `out`.  FAIL_NOTFOUND, FAIL_REFUSED: only this message is unavailable.  FAIL_LATER: the server
  * delivers nothing, so the mailbox must be imported later.  Blocks. */
-FAIL_CHECK enum fail imap_fetch_read(struct imap_fetch *f, uint32_t uid, struct buf *out, struct failure *why);
+enum fail imap_fetch_read(struct imap_fetch *f, uint32_t uid, struct buf *out, struct failure *why);
 
 #endif

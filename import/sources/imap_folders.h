@@ -24,7 +24,7 @@ struct imap_folders {
 };
 
 /* Lists the mailboxes in import order.  Call imap_folders_finish in any case.  FAIL_LATER, FAIL_REFUSED. */
-FAIL_CHECK enum fail imap_folders_list(struct imap_folders *s, struct imap_client *session, struct failure *why);
+enum fail imap_folders_list(struct imap_folders *s, struct imap_client *session, struct failure *why);
 void imap_folders_finish(struct imap_folders *s);
 
 #endif

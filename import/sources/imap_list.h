@@ -21,7 +21,7 @@ struct imap_list {
 void imap_list_init(struct imap_list *l);
 void imap_list_finish(struct imap_list *l);
 /* Replaces the list with that of the selected mailbox.  Fails as imap_client_command does.  Blocks. */
-FAIL_CHECK enum fail imap_list_read(struct imap_list *l, struct imap_client *s, struct failure *why);
+enum fail imap_list_read(struct imap_list *l, struct imap_client *s, struct failure *why);
 /* Returns NULL if the UID is not listed. */
 struct imap_listed *imap_list_find(const struct imap_list *l, uint32_t uid);
 

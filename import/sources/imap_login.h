@@ -14,7 +14,7 @@ struct imap_server_capabilities {
 
 /* Reads the greeting, starts TLS if needed, and logs in.  FAIL_REFUSED: the login was rejected; `why` has the server's
  * text. */
-FAIL_CHECK enum fail imap_login(struct imap_protocol_stream *t, const struct import_login *l,
-				struct imap_server_capabilities *a, struct failure *why);
+enum fail imap_login(struct imap_protocol_stream *t, const struct import_login *l, struct imap_server_capabilities *a,
+		     struct failure *why);
 
 #endif

@@ -25,16 +25,15 @@ void imap_protocol_discard_input(struct imap_protocol_stream *t);
 
 /* Reads the next response with its literals, without the final line end; it is valid until the next call.  FAIL_LATER:
  * the connection is lost, or the server sent BYE. */
-FAIL_CHECK enum fail imap_protocol_read(struct imap_protocol_stream *t, struct view *response, struct failure *why);
+enum fail imap_protocol_read(struct imap_protocol_stream *t, struct view *response, struct failure *why);
 /* Sends a command, prefixed with a new tag. */
-FAIL_CHECK enum fail imap_protocol_send(struct imap_protocol_stream *t, struct view command, struct failure *why);
+enum fail imap_protocol_send(struct imap_protocol_stream *t, struct view command, struct failure *why);
 /* True if the response completes the last command.  *f is then FAIL_NONE, or FAIL_REFUSED with the server's text. */
 bool imap_protocol_is_completion(const struct imap_protocol_stream *t, struct view response, enum fail *f,
 				 struct failure *why);
 /* Sends a command and reads all responses up to its completion.  `each` may be NULL. */
-FAIL_CHECK enum fail imap_protocol_command(struct imap_protocol_stream *t, struct view command,
-					   void (*each)(void *ctx, struct view response), void *ctx,
-					   struct failure *why);
+enum fail imap_protocol_command(struct imap_protocol_stream *t, struct view command,
+				void (*each)(void *ctx, struct view response), void *ctx, struct failure *why);
 
 /* True for the untagged response `name`, as in "* LIST …" or "* 12 FETCH …".  *rest is what follows the name. */
 bool imap_is_response(struct view response, const char *name, struct view *rest);

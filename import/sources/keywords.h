@@ -33,7 +33,7 @@ struct courier_keywords {
 void courier_keywords_init(struct courier_keywords *c);
 void courier_keywords_finish(struct courier_keywords *c);
 /* Reads the keywords of a Maildir.  There may be none. */
-FAIL_CHECK enum fail courier_keywords_read(struct courier_keywords *c, const char *maildir, struct failure *why);
+enum fail courier_keywords_read(struct courier_keywords *c, const char *maildir, struct failure *why);
 /* Parses the text of ":list". */
 void courier_keywords_parse(struct courier_keywords *c, struct view text);
 /* Returns the keywords of a message; empty if it has none. */

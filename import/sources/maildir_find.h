@@ -12,6 +12,6 @@
 
 /* Finds the mailboxes and subscriptions at `path`, or in its Maildir/ or mail/ if it is a home directory.
  * FAIL_NOTFOUND: there is no mailbox.  FAIL_REFUSED: `path` holds the mail of several users. */
-FAIL_CHECK enum fail maildir_find(const char *path, struct folders *out, struct failure *why);
+enum fail maildir_find(const char *path, struct folders *out, struct failure *why);
 
 #endif

@@ -37,13 +37,12 @@ struct maildir_list {
 };
 
 /* Replaces the list with the messages at `path` and their server's metadata.  Zero `l` before the first call. */
-FAIL_CHECK enum fail maildir_list_read(struct maildir_list *l, const char *path, struct failure *why);
+enum fail maildir_list_read(struct maildir_list *l, const char *path, struct failure *why);
 void maildir_list_finish(struct maildir_list *l);
 
 /* Opens the file of a message for reading, even if it was renamed.  FAIL_NOTFOUND: it was deleted. */
-FAIL_CHECK enum fail maildir_list_open(struct maildir_list *l, struct maildir_file *file, int *fd, struct failure *why);
+enum fail maildir_list_open(struct maildir_list *l, struct maildir_file *file, int *fd, struct failure *why);
 /* Like maildir_list_open, but returns the file's status. */
-FAIL_CHECK enum fail maildir_list_stat(struct maildir_list *l, struct maildir_file *file, struct stat *out,
-				       struct failure *why);
+enum fail maildir_list_stat(struct maildir_list *l, struct maildir_file *file, struct stat *out, struct failure *why);
 
 #endif

@@ -5,6 +5,6 @@
 #include "import/sources/folders.h"
 
 /* Takes ownership of `files`, which must be finalized, and leaves it empty.  Fails only for Google Takeout. */
-FAIL_CHECK enum fail mbox_open(struct folders *files, struct import_source **out, struct failure *why);
+enum fail mbox_open(struct folders *files, struct import_source **out, struct failure *why);
 
 #endif

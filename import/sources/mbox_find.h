@@ -14,9 +14,9 @@
 #include "lib/base/fail.h"
 
 /* Adds the mailboxes of these files, archives and directories.  Other files in them go to out->skipped. */
-FAIL_CHECK enum fail mbox_find(const char *const *paths, size_t n, struct folders *out, struct failure *why);
+enum fail mbox_find(const char *const *paths, size_t n, struct folders *out, struct failure *why);
 /* Adds the mailboxes of out->upload, which is an archive or compressed. */
-FAIL_CHECK enum fail mbox_find_in_upload(struct folders *out, struct failure *why);
+enum fail mbox_find_in_upload(struct folders *out, struct failure *why);
 
 /* Strips the suffix that programs add to a mailbox name: "Sent.mbox", "Sent.sbd". */
 struct view mbox_name_without_ending(struct view name);

@@ -1,10 +1,10 @@
 #include "import/sources/mbox_list.h"
 
-#include <stdckdint.h>
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <xxhash.h>

@@ -38,12 +38,12 @@ struct mbox_list {
 
 /* Replaces the list with the messages of `file`.  Zero `l` before the first call.  FAIL_REFUSED: the file does not
  * begin with a From_ line. */
-FAIL_CHECK enum fail mbox_list_read(struct mbox_list *l, const struct folder *file, struct failure *why);
+enum fail mbox_list_read(struct mbox_list *l, const struct folder *file, struct failure *why);
 void mbox_list_finish(struct mbox_list *l);
 
 /* Appends the content of a message, with CRLF.  FAIL_CONFLICT: the file has changed since it was listed.  FAIL_REFUSED:
  * the message is longer than out->max. */
-FAIL_CHECK enum fail mbox_list_message(const struct mbox_list *l, const struct mbox_message *m, struct buf *out,
-				       struct failure *why);
+enum fail mbox_list_message(const struct mbox_list *l, const struct mbox_message *m, struct buf *out,
+			    struct failure *why);
 
 #endif

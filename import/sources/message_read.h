@@ -16,9 +16,9 @@ void line_ends_put(struct line_ends *l, struct view piece);
 /* Appends all of the newly opened `fd`, with CRLF.  Decompresses gzip, bzip2, xz and zstd, detected by the first bytes,
  * since file names do not tell.  `path` is for error messages.  FAIL_REFUSED: longer than out->max, encrypted, or in an
  * unsupported compression format.  FAIL_CORRUPT: the compressed data is damaged. */
-FAIL_CHECK enum fail octets_read(int fd, const char *path, struct buf *out, struct failure *why);
+enum fail octets_read(int fd, const char *path, struct buf *out, struct failure *why);
 
 /* Appends a file unchanged.  FAIL_NOTFOUND: it does not exist.  FAIL_REFUSED: longer than out->max. */
-FAIL_CHECK enum fail message_read_raw_file(const char *path, struct buf *out, struct failure *why);
+enum fail message_read_raw_file(const char *path, struct buf *out, struct failure *why);
 
 #endif

@@ -19,7 +19,7 @@ struct proxy_login {
 	struct buf unread; /* what the server has sent since */
 };
 
-FAIL_CHECK enum fail proxy_login_imap(struct import_transport *w, struct proxy_login *l, struct failure *why);
-FAIL_CHECK enum fail proxy_login_pop3(struct import_transport *w, struct proxy_login *l, struct failure *why);
+enum fail proxy_login_imap(struct import_transport *w, struct proxy_login *l, struct failure *why);
+enum fail proxy_login_pop3(struct import_transport *w, struct proxy_login *l, struct failure *why);
 
 #endif

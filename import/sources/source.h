@@ -58,17 +58,15 @@ struct import_source {
 };
 
 /* Returns the next mailbox, INBOX first.  Views live until the next call.  FAIL_NOTFOUND: there are no more. */
-FAIL_CHECK enum fail import_source_next_mailbox(struct import_source *s, struct import_source_mailbox *out,
-						struct failure *why);
+enum fail import_source_next_mailbox(struct import_source *s, struct import_source_mailbox *out, struct failure *why);
 /* Returns the next message of the current mailbox, in order of UID, or as the source server would show them.  `key`
  * lives until the next mailbox, `keywords` until the next message.  FAIL_NOTFOUND: there are no more. */
-FAIL_CHECK enum fail import_source_next_message(struct import_source *s, struct import_source_message *out,
-						struct failure *why);
+enum fail import_source_next_message(struct import_source *s, struct import_source_message *out, struct failure *why);
 /* Appends the content of a message of the current mailbox, with CRLF line ends.  FAIL_NOTFOUND: it was deleted
  * meanwhile.  FAIL_CONFLICT: the file was rewritten since it was listed; open the source again.  FAIL_REFUSED: longer
  * than out->max, or in an unsupported compression format. */
-FAIL_CHECK enum fail import_source_read(struct import_source *s, const struct import_source_message *m, struct buf *out,
-					struct failure *why);
+enum fail import_source_read(struct import_source *s, const struct import_source_message *m, struct buf *out,
+			     struct failure *why);
 /* Returns the name of the mailbox at index `i`.  False: `i` is out of range. */
 bool import_source_mailbox_name(const struct import_source *s, size_t i, struct view *out);
 /* Appends the local name for a mailbox that is imported into `folder`, which may be empty.  Mailboxes go below that
@@ -77,15 +75,14 @@ void import_source_put_target(const struct import_source_mailbox *m, struct view
 void import_source_close(struct import_source **s); /* takes NULL */
 
 /* Opens a user's Maildir in any layout, or the home directory that contains it.  FAIL_NOTFOUND: there is none. */
-FAIL_CHECK enum fail import_source_open_maildir(const char *path, struct import_source **out, struct failure *why);
+enum fail import_source_open_maildir(const char *path, struct import_source **out, struct failure *why);
 /* Opens mbox files, or directories of them.  A file in /var/mail is INBOX, and any other is named after its file; but
  * messages from Google Takeout go into the mailboxes that their labels name.  FAIL_NOTFOUND: a path does not exist.
  * FAIL_REFUSED: a file is not an mbox. */
-FAIL_CHECK enum fail import_source_open_mbox(const char *const *paths, size_t n, struct import_source **out,
-					     struct failure *why);
+enum fail import_source_open_mbox(const char *const *paths, size_t n, struct import_source **out, struct failure *why);
 /* Opens a directory with one file per message; subdirectories are mailboxes too (eml_find.h).  FAIL_NOTFOUND: it does
  * not exist, or has no message.  FAIL_REFUSED: it is neither a directory nor an archive. */
-FAIL_CHECK enum fail import_source_open_eml(const char *path, struct import_source **out, struct failure *why);
+enum fail import_source_open_eml(const char *path, struct import_source **out, struct failure *why);
 /* Puts advice into `why` if `path` holds mail in another format.  Call it after one of the three above has failed. */
 void import_source_explain(const char *path, bool as_maildir, struct failure *why);
 

@@ -30,7 +30,7 @@ struct spooled {
 };
 
 /* Appends bytes.  FAIL_FULL: beyond `len_max`, or the disk is almost full; the node may need the rest. */
-FAIL_CHECK enum fail spool_put(struct spool *s, struct view bytes, struct failure *why);
+enum fail spool_put(struct spool *s, struct view bytes, struct failure *why);
 void spool_finish(struct spool *s);
 
 #endif

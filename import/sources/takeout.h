@@ -14,6 +14,6 @@
 /* True if any of the files is from Takeout. */
 bool takeout_detect(const struct folders *files);
 /* Opens the source and takes ownership of `files`.  A file that is not from Takeout becomes a mailbox of its name. */
-FAIL_CHECK enum fail takeout_open(struct folders *files, struct import_source **out, struct failure *why);
+enum fail takeout_open(struct folders *files, struct import_source **out, struct failure *why);
 
 #endif

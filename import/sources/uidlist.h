@@ -27,7 +27,7 @@ struct uidlist {
 /* Parses a list.  The lines are allocated in `arena`, and their keys point into `text`.  An unterminated last line,
  * which the server is still writing, is skipped.  FAIL_CORRUPT: not a UID list, or one that its server would reject
  * too. */
-FAIL_CHECK enum fail uidlist_parse(struct view text, struct arena *arena, struct uidlist *out, struct failure *why);
+enum fail uidlist_parse(struct view text, struct arena *arena, struct uidlist *out, struct failure *why);
 /* Returns the line of a message; NULL if it has none. */
 const struct uid_line *uidlist_find(const struct uidlist *list, struct view key);
 

@@ -27,13 +27,12 @@ struct import_upload {
 /* Opens the upload, which must outlive the source.  FAIL_NOTFOUND: it holds no mail.  FAIL_CORRUPT: the archive is
  * damaged.  FAIL_REFUSED: its compression method is not allowed.  FAIL_FULL, also from later calls: it exceeds a limit.
  */
-FAIL_CHECK enum fail import_source_open_upload(struct import_upload *upload, struct import_source **out,
-					       struct failure *why);
+enum fail import_source_open_upload(struct import_upload *upload, struct import_source **out, struct failure *why);
 
 /* For the readers: counts memory that they keep for an upload.  `upload` may be NULL. */
 void import_upload_count(struct import_upload *upload, size_t bytes);
 /* FAIL_FULL: more than UPLOAD_METADATA_MAX has been counted.  FAIL_LATER: the import was cancelled.
  * `upload` may be NULL. */
-FAIL_CHECK enum fail import_upload_check(const struct import_upload *upload, struct failure *why);
+enum fail import_upload_check(const struct import_upload *upload, struct failure *why);
 
 #endif

@@ -68,7 +68,7 @@ bool acme_is_key(struct view pem);
  * FAIL_LATER: the server is unreachable, has an internal error, or rate-limits us. FAIL_REFUSED: it issues no
  * certificate; `why` quotes it and says what to do. FAIL_CONFLICT: some names failed, and the caller does not want the
  * rest. */
-FAIL_CHECK enum fail acme_get_certificate(const struct acme_order *o, struct buf *out, struct failure *why);
+enum fail acme_get_certificate(const struct acme_order *o, struct buf *out, struct failure *why);
 
 /* Returns the Unix time at which to renew the first certificate in `pem`: after two thirds of its lifetime. 0: there is
  * no certificate. */
@@ -86,8 +86,7 @@ struct acme_window {
 
 /* Fetches the renewal window of the first certificate in `pem`, which this server issued; `o` needs no names. Blocks.
  * FAIL_NOTFOUND: the server offers none. FAIL_LATER, FAIL_REFUSED: as acme_get_certificate. */
-FAIL_CHECK enum fail acme_get_window(const struct acme_order *o, struct view pem, struct acme_window *out,
-				     struct failure *why);
+enum fail acme_get_window(const struct acme_order *o, struct view pem, struct acme_window *out, struct failure *why);
 
 /* Appends the key authorization for `token` (RFC 8555 8.1). */
 void acme_put_key_authorization(struct buf *out, struct view token, struct view thumbprint);

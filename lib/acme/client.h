@@ -25,26 +25,24 @@ struct reply {
 };
 
 /* Fetches the directory. FAIL_REFUSED also if the account key is invalid. */
-FAIL_CHECK enum fail acme_client_open(struct client *c, const struct acme_order *o, struct failure *why);
+enum fail acme_client_open(struct client *c, const struct acme_order *o, struct failure *why);
 void acme_client_close(struct client *c);
 
 /* Sets c->account. */
-FAIL_CHECK enum fail acme_account_open(struct client *c, struct failure *why);
+enum fail acme_account_open(struct client *c, struct failure *why);
 
 /* Waits before an order or authorization is polled: as long as `last` asks for, else for `default_ms`. FAIL_LATER: the
  * node stops, or the delay is too long to wait for. */
-FAIL_CHECK enum fail acme_client_pause(struct client *c, const struct reply *last, unsigned default_ms,
-				       struct failure *why);
+enum fail acme_client_pause(struct client *c, const struct reply *last, unsigned default_ms, struct failure *why);
 
 /* Sends an unauthenticated GET. Always free *out with acme_reply_finish. */
-FAIL_CHECK enum fail acme_client_get(struct client *c, const char *url, struct reply *out, struct failure *why);
+enum fail acme_client_get(struct client *c, const char *url, struct reply *out, struct failure *why);
 /* Posts `payload` and takes over its reference; NULL means POST-as-GET (RFC 8555 6.3). Always free *out with
  * acme_reply_finish. */
-FAIL_CHECK enum fail acme_client_post(struct client *c, const char *url, json_t *payload, struct reply *out,
-				      struct failure *why);
+enum fail acme_client_post(struct client *c, const char *url, json_t *payload, struct reply *out, struct failure *why);
 /* As acme_client_post, to the URL that the directory gives for `service`. */
-FAIL_CHECK enum fail acme_client_post_to(struct client *c, const char *service, json_t *payload, struct reply *out,
-					 struct failure *why);
+enum fail acme_client_post_to(struct client *c, const char *service, json_t *payload, struct reply *out,
+			      struct failure *why);
 void acme_reply_finish(struct reply *r);
 
 /* Describes a problem document (RFC 7807) and its remedy in `why`. Returns its failure class. */

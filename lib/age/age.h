@@ -34,8 +34,8 @@ void age_put_public(const struct age_key *key, struct buf *out);
 void age_put_secret(const struct age_key *key, struct buf *out);
 /* Parses a key, skipping whitespace and comment lines as `age-keygen` writes them.  FAIL_REFUSED: not a valid key; the
  * error never quotes the input. */
-FAIL_CHECK enum fail age_read_public(struct view text, struct age_key *out, struct failure *why);
-FAIL_CHECK enum fail age_read_secret(struct view text, struct age_key *out, struct failure *why);
+enum fail age_read_public(struct view text, struct age_key *out, struct failure *why);
+enum fail age_read_secret(struct view text, struct age_key *out, struct failure *why);
 /* Wipes the key from memory. */
 void age_forget(struct age_key *key);
 
@@ -59,9 +59,9 @@ struct age_open;
 struct age_open *age_open_begin(const struct age_key *secret);
 /* FAIL_REFUSED: not an age file, or encrypted to another key.  FAIL_CORRUPT: the file is damaged.  After a failure,
  * only age_open_end may be called. */
-FAIL_CHECK enum fail age_open_add(struct age_open *o, struct view sealed, struct buf *out, struct failure *why);
+enum fail age_open_add(struct age_open *o, struct view sealed, struct buf *out, struct failure *why);
 /* Appends the remaining plaintext and frees `o`.  A NULL `out` abandons the file, and returns FAIL_NONE. */
-FAIL_CHECK enum fail age_open_end(struct age_open **o, struct buf *out, struct failure *why);
+enum fail age_open_end(struct age_open **o, struct buf *out, struct failure *why);
 
 /* Decrypting many files that are whole in memory. ------------------------------------------------------------------ */
 
@@ -79,12 +79,10 @@ struct age_payload {
 };
 
 /* Fails as age_open_add does. */
-FAIL_CHECK enum fail age_open_header(const struct age_identity *i, struct view file, struct age_payload *out,
-				     struct failure *why);
+enum fail age_open_header(const struct age_identity *i, struct view file, struct age_payload *out, struct failure *why);
 /* Appends the plaintext, which is shorter than `file`; `out` must have room for that.  FAIL_CORRUPT: the file is
  * damaged, and the plaintext is incomplete. */
-FAIL_CHECK enum fail age_open_payload(const struct age_payload *p, struct view file, struct buf *out,
-				      struct failure *why);
+enum fail age_open_payload(const struct age_payload *p, struct view file, struct buf *out, struct failure *why);
 
 /* Decrypting part of a file that age_seal_begin has begun. --------------------------------------------------------- */
 
@@ -95,7 +93,7 @@ struct age_range {
 /* Returns the chunks of the file that hold a range, which is not empty, of its `total` bytes of plaintext. */
 struct age_range age_locate(struct age_range plain, uint64_t total);
 /* Decrypts those chunks with the key of struct age_payload, and appends the range.  FAIL_CORRUPT: they are damaged. */
-FAIL_CHECK enum fail age_open_range(const struct age_key *key, struct age_range plain, uint64_t total,
-				    struct view chunks, struct buf *out, struct failure *why);
+enum fail age_open_range(const struct age_key *key, struct age_range plain, uint64_t total, struct view chunks,
+			 struct buf *out, struct failure *why);
 
 #endif

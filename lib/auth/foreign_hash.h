@@ -17,7 +17,7 @@
 
 /* Appends the form of `typed` to store.  FAIL_REFUSED: unsupported, malformed or too costly (hash_cost.h).  Takes as
  * long as a password check. */
-FAIL_CHECK enum fail foreign_hash_read(struct view typed, struct buf *out, struct failure *why);
+enum fail foreign_hash_read(struct view typed, struct buf *out, struct failure *why);
 /* True if the stored hash is anything other than argon2id with our parameters. */
 bool foreign_hash_is(struct view text);
 /* No password fits a hash that is too costly. */

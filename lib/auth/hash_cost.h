@@ -10,6 +10,6 @@
 
 /* Reads the cost parameters of a hash in its stored form (foreign_hash.h); computes nothing.  FAIL_REFUSED: one is
  * beyond its limit or cannot be read. */
-FAIL_CHECK enum fail hash_cost_check(struct view hash, struct failure *why);
+enum fail hash_cost_check(struct view hash, struct failure *why);
 
 #endif

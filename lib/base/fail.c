@@ -65,7 +65,7 @@ void fail_prefix(struct failure *why, const char *fmt, ...)
 	vsnprintf(first, sizeof(first), fmt, args);
 	va_end(args);
 	memcpy(rest, why->text, sizeof(rest));
-	fail_with(why, why->class, "%s: %s", first, rest);
+	(void)fail_with(why, why->class, "%s: %s", first, rest);
 }
 
 const char *fail_name(enum fail class)

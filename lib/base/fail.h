@@ -2,14 +2,14 @@
  *
  * A call that can fail returns `enum fail`; the class says what the caller does next, the text of `struct failure` what
  * a person does next.  Parameters run: object, inputs, results, why.  A result is untouched unless the call returned
- * FAIL_NONE.  `why` may be NULL where nobody will read it.
+ * FAIL_NONE.  `why` may be NULL where nobody will read it.  The compiler objects if a class is ignored.
  *
  * What only a bug can cause is an assert, left on in release builds.  Running out of memory ends the process
  * (base/mem.h): the store is safe at any instant, so starting again is the recovery. */
 #ifndef BASE_FAIL_H
 #define BASE_FAIL_H
 
-enum fail {
+enum [[nodiscard]] fail {
 	FAIL_NONE = 0,
 	FAIL_NOTFOUND, /* no such mailbox, UID, user or object; the store is sound            */
 	FAIL_EXISTS,   /* the name is taken                                                   */
@@ -29,7 +29,7 @@ struct failure {
 	char text[FAILURE_TEXT_MAX];
 };
 
-#define FAIL_CHECK __attribute__((warn_unused_result))
+#define FAIL_CHECK __attribute__((warn_unused_result)) /* for results of other types */
 
 /* Notes class and text in `why` (unless NULL) and returns the class. */
 enum fail fail_with(struct failure *why, enum fail class, const char *fmt, ...) __attribute__((format(printf, 3, 4)));

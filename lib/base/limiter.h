@@ -24,7 +24,7 @@ struct limiter *limiter_create(const struct limiter_limits *limits, struct clock
 void limiter_destroy(struct limiter **l);
 
 /* Takes a slot.  FAIL_LATER: `key` has its share.  FAIL_FULL: all slots are taken, which is logged once a minute. */
-FAIL_CHECK enum fail limiter_acquire(struct limiter *l, struct view key, struct failure *why);
+enum fail limiter_acquire(struct limiter *l, struct view key, struct failure *why);
 void limiter_release(struct limiter *l, struct view key);
 
 /* True if limiter_acquire has returned FAIL_FULL within LIMITER_REPORTED_MS. */

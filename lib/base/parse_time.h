@@ -7,6 +7,6 @@
 
 /* Parses `text` into seconds since 1970, in the process's time zone unless the text names one. Case and spacing are
  * free. FAIL_REFUSED: the time is invalid or in the future; `why` gives examples. */
-FAIL_CHECK enum fail parse_time(struct view text, int64_t now, int64_t *out, struct failure *why);
+enum fail parse_time(struct view text, int64_t now, int64_t *out, struct failure *why);
 
 #endif

@@ -38,7 +38,7 @@ void periodic_stop(struct periodic *p);
 void scheduler_destroy(struct scheduler **s);
 
 /* FAIL_LATER: a job is delayed, because no thread can be started; `why` names it.  Any thread; does not block. */
-FAIL_CHECK enum fail scheduler_check(struct scheduler *s, struct failure *why);
+enum fail scheduler_check(struct scheduler *s, struct failure *why);
 
 /* Runs the job now or, if it is running, once more afterwards.  Any thread, also after the stop; does not block. */
 void periodic_wake(struct periodic *p);

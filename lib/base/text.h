@@ -6,9 +6,9 @@
 #include "lib/base/fail.h"
 
 /* Converts `text` in place to UTF-8 with '\n' line endings. FAIL_REFUSED: it is not text. */
-FAIL_CHECK enum fail text_decode(struct buf *text, struct failure *why);
+enum fail text_decode(struct buf *text, struct failure *why);
 /* Converts Windows-1252, which spreadsheets still write, to UTF-8. Line endings stay. FAIL_REFUSED: it is not
  * Windows-1252 text. */
-FAIL_CHECK enum fail text_from_windows(struct buf *text, struct failure *why);
+enum fail text_from_windows(struct buf *text, struct failure *why);
 
 #endif

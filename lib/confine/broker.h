@@ -24,14 +24,14 @@ typedef void broker_serve_fn(const void *ctx, enum broker_service service, const
 
 /* Forks the broker, which keeps no descriptor but its socket and the standard ones.  Call it before any thread starts.
  */
-FAIL_CHECK enum fail broker_start(broker_serve_fn *serve, const void *ctx, struct failure *why);
+enum fail broker_start(broker_serve_fn *serve, const void *ctx, struct failure *why);
 /* Ends the broker, if there is one. */
 void broker_stop(void);
 bool broker_is_started(void);
 /* True if it was started, and has ended by itself.  Does not block. */
 bool broker_is_lost(void);
 /* Returns a connection to a service; the caller closes it.  FAIL_LATER: the broker is gone. */
-FAIL_CHECK enum fail broker_connect(enum broker_service service, const char *path, int *out, struct failure *why);
+enum fail broker_connect(enum broker_service service, const char *path, int *out, struct failure *why);
 
 /* A file to read that may be outside the Landlock rules. */
 struct broker_file {

@@ -24,11 +24,11 @@ struct confine_path {
 };
 
 /* Fails if the kernel cannot do confine_files. */
-FAIL_CHECK enum fail confine_files_check(struct failure *why);
+enum fail confine_files_check(struct failure *why);
 /* Denies opening, creating and removing any file but these (`n` may be 0).  Does not hide names or metadata, and does
  * not limit connecting to Unix sockets.  Landlock binds only the calling thread and later ones, so this fails if the
  * process has ever started a thread. */
-FAIL_CHECK enum fail confine_files(const struct confine_path *paths, size_t n, struct failure *why);
+enum fail confine_files(const struct confine_path *paths, size_t n, struct failure *why);
 
 enum confine_profile {
 	/* Memory, clocks, random numbers, and reading, writing and polling the descriptors that it has.  It cannot open
@@ -43,7 +43,7 @@ enum confine_profile {
 /* Limits all threads to the profile's system calls.  No profile can run programs, fork, or trace or signal another
  * process: ask an unconfined process to kill one.  Other calls fail with ENOSYS, on which libraries fall back to older
  * calls. */
-FAIL_CHECK enum fail confine_calls(enum confine_profile profile, struct failure *why);
+enum fail confine_calls(enum confine_profile profile, struct failure *why);
 
 /* What the two calls have put in force in this process. */
 bool confine_has_files(void);

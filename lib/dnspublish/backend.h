@@ -69,8 +69,8 @@ struct rest_api {
 };
 
 /* Sends `body`, which may be NULL and is consumed.  `out` may be NULL.  FAIL_NOTFOUND: HTTP status 404. */
-FAIL_CHECK enum fail rest_call(struct provider_zone *z, const char *method, const char *path, json_t *body,
-			       json_t **out, struct failure *why);
+enum fail rest_call(struct provider_zone *z, const char *method, const char *path, json_t *body, json_t **out,
+		    struct failure *why);
 /* The `check` and `read` of a backend with an HTTP API. */
 enum fail rest_check(const struct provider_account *a, struct failure *why);
 enum fail rest_read(struct provider_zone *z, struct view name, struct provider_record **first, struct failure *why);

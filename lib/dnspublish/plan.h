@@ -57,21 +57,20 @@ struct plan {
 
 /* Makes the plan, which lives as long as `arena` and the zone.  Changes nothing.  Blocks, and fails as provider_read.
  */
-FAIL_CHECK enum fail plan_make(const struct plan_request *request, struct arena *arena, struct plan *out,
-			       struct failure *why);
+enum fail plan_make(const struct plan_request *request, struct arena *arena, struct plan *out, struct failure *why);
 /* Plans to make `wanted` our only TXT record at its name, or to leave none if its value is empty.  Needs only
  * request->zone and request->claims.  FAIL_REFUSED also if the name is an alias. */
-FAIL_CHECK enum fail plan_make_text(const struct plan_request *request, struct provider_record wanted,
-				    struct arena *arena, struct plan *out, struct failure *why);
+enum fail plan_make_text(const struct plan_request *request, struct provider_record wanted, struct arena *arena,
+			 struct plan *out, struct failure *why);
 
 /* Finds the addresses of a name: at the provider or, outside the zone, by the resolver.  FAIL_LATER: no answer. */
-FAIL_CHECK enum fail plan_read_addresses(const struct plan_request *request, struct view name, struct arena *arena,
-					 struct zone_addresses *out, struct failure *why);
+enum fail plan_read_addresses(const struct plan_request *request, struct view name, struct arena *arena,
+			      struct zone_addresses *out, struct failure *why);
 /* True if the record of `client_host` with this address is claimed. */
 bool plan_claims_client_address(const struct plan_request *request, struct view address, struct arena *arena);
 /* Plans to give `client_host` exactly these addresses, and claims them all.  Fails as provider_read. */
-FAIL_CHECK enum fail plan_make_client_addresses(const struct plan_request *request, const struct zone_addresses *wanted,
-						struct arena *arena, struct plan *out, struct failure *why);
+enum fail plan_make_client_addresses(const struct plan_request *request, const struct zone_addresses *wanted,
+				     struct arena *arena, struct plan *out, struct failure *why);
 
 /* Prepends a copy of `text` to a list. */
 void plan_line_add(struct plan_line **first, struct view text, struct arena *arena);

@@ -40,21 +40,21 @@ struct provider_change {
 struct provider_zone;
 
 /* Checks the form of the account.  Does not block. */
-FAIL_CHECK enum fail provider_check_account(const struct provider_account *a, struct failure *why);
+enum fail provider_check_account(const struct provider_account *a, struct failure *why);
 
 /* Opens the closest zone that contains `name`.  `a` must outlive it.  FAIL_NOTFOUND: the account has no such zone. */
-FAIL_CHECK enum fail provider_open(const struct provider_account *a, struct view name, struct cancel cancel,
-				   struct provider_zone **out, struct failure *why);
+enum fail provider_open(const struct provider_account *a, struct view name, struct cancel cancel,
+			struct provider_zone **out, struct failure *why);
 void provider_close(struct provider_zone **z);
 struct view provider_apex(const struct provider_zone *z);
 
 /* Lends the A, AAAA, CNAME, MX, SRV and TXT records at exactly `name`, without wildcards, as they were when first read.
  * FAIL_NOTFOUND: the name is outside the zone, or delegated. */
-FAIL_CHECK enum fail provider_read(struct provider_zone *z, struct view name, const struct provider_record **first,
-				   struct failure *why);
+enum fail provider_read(struct provider_zone *z, struct view name, const struct provider_record **first,
+			struct failure *why);
 /* Applies the changes: atomically, except at DigitalOcean, where a failure leaves the earlier ones applied.
  * FAIL_CONFLICT: a record set has changed since it was read. */
-FAIL_CHECK enum fail provider_apply(struct provider_zone *z, const struct provider_change *first, struct failure *why);
+enum fail provider_apply(struct provider_zone *z, const struct provider_change *first, struct failure *why);
 
 /* Returns "MX" for DNS_MX. */
 const char *provider_type_name(enum dns_type type);

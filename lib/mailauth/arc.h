@@ -61,7 +61,7 @@ struct arc_result arc_verify_hashed(const struct dns_source *dns, struct arc_has
  * auth_results_put_summary, and decides the chain status: the message may have been changed since it arrived.
  *
  * FAIL_REFUSED: the chain has ended, is full or was not validated; or as dkim_sign. */
-FAIL_CHECK enum fail arc_seal(struct view message, struct view results, const struct dkim_signer *signer,
-			      struct buf *out, struct failure *why);
+enum fail arc_seal(struct view message, struct view results, const struct dkim_signer *signer, struct buf *out,
+		   struct failure *why);
 
 #endif

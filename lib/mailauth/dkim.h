@@ -26,11 +26,11 @@ struct dkim_key; /* a private key; immutable */
 
 /* Appends a new private key to `pem`: PKCS #8 in PEM, without a passphrase.
  * FAIL_LATER: libcrypto has no random numbers. FAIL_REFUSED: `pem` is full. */
-FAIL_CHECK enum fail dkim_key_make(enum dkim_algorithm algorithm, struct buf *pem, struct failure *why);
+enum fail dkim_key_make(enum dkim_algorithm algorithm, struct buf *pem, struct failure *why);
 
 /* Parses such a key, or one made by openssl or opendkim-genkey. FAIL_REFUSED: not a PEM key, or neither Ed25519 nor RSA
  * of 1024 to 4096 bits (RFC 8301 3.2). */
-FAIL_CHECK enum fail dkim_key_read(struct view pem, struct dkim_key **out, struct failure *why);
+enum fail dkim_key_read(struct view pem, struct dkim_key **out, struct failure *why);
 void dkim_key_destroy(struct dkim_key **key);
 
 /* Appends the record to publish: "v=DKIM1; k=rsa; p=…". */
@@ -57,7 +57,6 @@ struct dkim_signer {
  *
  * FAIL_REFUSED: invalid domain or selector; no From field, or several; too many signed fields; the message begins with
  * white space; `out` is full. */
-FAIL_CHECK enum fail dkim_sign(struct view message, const struct dkim_signer *signer, struct buf *out,
-			       struct failure *why);
+enum fail dkim_sign(struct view message, const struct dkim_signer *signer, struct buf *out, struct failure *why);
 
 #endif

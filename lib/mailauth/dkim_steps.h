@@ -16,10 +16,10 @@ void dkim_hash_arc_seal(const struct view *fields, size_t n, struct arena *arena
 enum verdict dkim_check_key(const struct dns_source *dns, struct dkim_check *check, struct arena *arena);
 
 /* Appends an ARC-Message-Signature field.  Fails as dkim_sign. */
-FAIL_CHECK enum fail dkim_sign_arc_message(struct view message, unsigned instance, const struct dkim_signer *signer,
-					   struct buf *out, struct failure *why);
+enum fail dkim_sign_arc_message(struct view message, unsigned instance, const struct dkim_signer *signer,
+				struct buf *out, struct failure *why);
 /* Appends an ARC-Seal field that covers the `n` fields in `covered`, and itself. */
-FAIL_CHECK enum fail dkim_sign_arc_seal(const struct view *covered, size_t n, unsigned instance, enum verdict status,
-					const struct dkim_signer *signer, struct buf *out, struct failure *why);
+enum fail dkim_sign_arc_seal(const struct view *covered, size_t n, unsigned instance, enum verdict status,
+			     const struct dkim_signer *signer, struct buf *out, struct failure *why);
 
 #endif

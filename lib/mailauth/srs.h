@@ -28,17 +28,16 @@
  * some answer MAIL with 5yz. This node must accept such a recipient too, or it would reject the bounces.
  *
  * FAIL_REFUSED: not an address, or the result would exceed SMTP_PATH_MAX. */
-FAIL_CHECK enum fail srs_forward(struct view secret, struct view sender, struct view our_domain, int64_t unix_s,
-				 struct buf *out, struct failure *why);
+enum fail srs_forward(struct view secret, struct view sender, struct view our_domain, int64_t unix_s, struct buf *out,
+		      struct failure *why);
 
 /* The same, but the local part of a non-ASCII sender is encoded, if that fits: SRS0=HASH=TTU=example.com=BASE32. With
  * both domains in ASCII, the result needs no SMTPUTF8. */
-FAIL_CHECK enum fail srs_forward_ascii(struct view secret, struct view sender, struct view our_domain, int64_t unix_s,
-				       struct buf *out, struct failure *why);
+enum fail srs_forward_ascii(struct view secret, struct view sender, struct view our_domain, int64_t unix_s,
+			    struct buf *out, struct failure *why);
 
 /* Appends the address to which a bounce for `local_part` is returned.
  * FAIL_NOTFOUND: not an SRS address. FAIL_REFUSED: it is forged or expired. */
-FAIL_CHECK enum fail srs_reverse(struct view secret, struct view local_part, int64_t unix_s, struct buf *out,
-				 struct failure *why);
+enum fail srs_reverse(struct view secret, struct view local_part, int64_t unix_s, struct buf *out, struct failure *why);
 
 #endif

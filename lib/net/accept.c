@@ -15,7 +15,7 @@ static void pause_for_a_while(struct acceptor *a, int error)
 {
 	struct failure why;
 
-	fail_errno(&why, error, "accept");
+	(void)fail_errno(&why, error, "accept");
 	log_say(LOG_ERROR, "accept-failed", "protocol", a->protocol, "error", why.text, NULL);
 	ev_io_stop(a->loop, &a->io);
 	ev_timer_set(&a->pause, PAUSE_S, 0);

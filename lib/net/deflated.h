@@ -23,7 +23,7 @@ void deflated_destroy(struct deflated **d);
 bool deflated_has_input(const struct deflated *d);
 /* Appends at most `room` inflated bytes to `in`; the rest stays pending, however far the input expands. FAIL_REFUSED:
  * the data is corrupt, or the peer has ended its stream. */
-FAIL_CHECK enum fail deflated_take(struct deflated *d, struct buf *in, size_t room, struct failure *why);
+enum fail deflated_take(struct deflated *d, struct buf *in, size_t room, struct failure *why);
 /* Compresses `octets` into `going`. With `flush`, emits everything, so that the peer can decode it. */
 void deflated_add(struct deflated *d, struct view octets, bool flush);
 /* Frees the memory that an idle connection does not need; harmless if it is not idle. False: nothing was freed. */

@@ -13,7 +13,7 @@
 /* Connects to `to`, and waits (lib/base/fiber.h). *fd is non-blocking and close-on-exec. The addresses of a name are
  * tried in turn, starting at index `first` and wrapping around. FAIL_LATER: all failed; `why` describes the last
  * failure. */
-FAIL_CHECK enum fail dial_and_wait(const struct host_port *to, unsigned first, int *fd, struct failure *why);
+enum fail dial_and_wait(const struct host_port *to, unsigned first, int *fd, struct failure *why);
 /* Waits until the socket is ready for `events`, as fiber_poll does.  Returns 0, ETIMEDOUT, EINTR, or ECANCELED once
  * `cancel_fd` (-1: none) is readable. */
 int dial_await(int fd, short events, int cancel_fd, int timeout_ms);
@@ -30,8 +30,7 @@ struct dial_policy {
 };
 
 /* As dial_and_wait, from the first address on.  An IP address and "localhost" are dialled whatever their version. */
-FAIL_CHECK enum fail dial_by_policy(const struct dial_policy *policy, const struct host_port *to, int *fd,
-				    struct failure *why);
+enum fail dial_by_policy(const struct dial_policy *policy, const struct host_port *to, int *fd, struct failure *why);
 /* Returns HOST:PORT for an address of 4 or 16 bytes. */
 struct host_port dial_address(struct view address, unsigned port);
 /* True if an address of 4 or 16 bytes is of one of these versions. */

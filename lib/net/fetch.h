@@ -47,13 +47,12 @@ bool fetch_accepts_url(const char *url, bool here);
 /* Checks a URL that a user chose, as far as that needs no lookup, and appends its origin (RFC 6454 6.2).  FAIL_REFUSED:
  * it is not an https URL, has a user name, or names an address that the guard does not admit.  `guard` may be NULL.
  * Does not block. */
-FAIL_CHECK enum fail fetch_check_url(const char *url, const struct address_guard *guard, struct buf *origin,
-				     struct failure *why);
+enum fail fetch_check_url(const char *url, const struct address_guard *guard, struct buf *origin, struct failure *why);
 
 /* Appends the response body to `out`. FAIL_LATER: the server is unreachable, or reports an internal error.
  * FAIL_REFUSED: the response is not a text of the required type that fits `out`, the certificate is invalid, or the
  * guard admits none of the host's addresses. */
-FAIL_CHECK enum fail fetch_text(const struct fetch *f, struct buf *out, struct failure *why);
+enum fail fetch_text(const struct fetch *f, struct buf *out, struct failure *why);
 
 struct fetch_status {
 	unsigned code;         /* any, 301 and 500 too */
@@ -61,6 +60,6 @@ struct fetch_status {
 };
 /* Makes the request, and reads only the head of the response.  Fails as fetch_text does if there is no response; `why`
  * does not quote the URL, which may be a secret. */
-FAIL_CHECK enum fail fetch_status(const struct fetch *f, struct fetch_status *out, struct failure *why);
+enum fail fetch_status(const struct fetch *f, struct fetch_status *out, struct failure *why);
 
 #endif

@@ -16,6 +16,6 @@ struct host_lookup {
 
 /* Sets *out to the addresses, which the caller frees with freeaddrinfo.  Waits (lib/base/fiber.h).
  * FAIL_NOTFOUND: only /etc/hosts was asked, and lacks the name.  FAIL_LATER: the lookup failed or was canceled. */
-FAIL_CHECK enum fail host_lookup_run(const struct host_lookup *query, struct addrinfo **out, struct failure *why);
+enum fail host_lookup_run(const struct host_lookup *query, struct addrinfo **out, struct failure *why);
 
 #endif

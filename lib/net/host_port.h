@@ -12,7 +12,7 @@ struct host_port {
 };
 
 /* FAIL_REFUSED: it is not HOST:PORT. */
-FAIL_CHECK enum fail host_port_read(struct view text, struct host_port *out, struct failure *why);
+enum fail host_port_read(struct view text, struct host_port *out, struct failure *why);
 /* Splits the address for getaddrinfo(3). `host` (without brackets) needs HOST_PORT_MAX + 1 bytes, `port` needs 6. */
 void host_port_split(const struct host_port *a, char *host, char *port);
 

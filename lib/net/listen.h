@@ -21,8 +21,7 @@ struct listener {
  * a listener exists, *fd is -1. A stale unix socket is replaced, but no other file at its path; anyone who can reach
  * the socket may connect. FAIL_EXISTS: the address is in use, or another file has the path. FAIL_REFUSED: the port is
  * below 1024 and we are not root. Otherwise as fail_errno. */
-FAIL_CHECK enum fail listen_open(const struct listener *l, const struct listener *all, unsigned n, int *fd,
-				 struct failure *why);
+enum fail listen_open(const struct listener *l, const struct listener *all, unsigned n, int *fd, struct failure *why);
 
 /* True if the addresses are equal, or one includes the other, as 0.0.0.0:25 includes 127.0.0.1:25. */
 bool listen_overlaps(const struct listener *a, const struct listener *b);

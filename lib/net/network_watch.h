@@ -8,7 +8,7 @@
 #include "lib/base/fail.h"
 
 /* Opens a non-blocking, close-on-exec socket that collects such changes.  Fails as fail_errno. */
-FAIL_CHECK enum fail network_watch_open(int *fd, struct failure *why);
+enum fail network_watch_open(int *fd, struct failure *why);
 /* True if anything has changed since the last call. */
 bool network_watch_changed(int fd);
 

@@ -21,6 +21,6 @@ struct proxy_header {
 /* Parses the header at the start of a connection's input.  TLVs are skipped, except that a checksum is verified.
  * FAIL_AGAIN: all of `input` is the start of a header, and is shorter than PROXY_HEADER_MAX; `why` is not set.
  * FAIL_NOTFOUND: `input` is another protocol.  FAIL_REFUSED: the header is malformed or too long. */
-FAIL_CHECK enum fail proxy_header_parse(struct view input, struct proxy_header *out, struct failure *why);
+enum fail proxy_header_parse(struct view input, struct proxy_header *out, struct failure *why);
 
 #endif

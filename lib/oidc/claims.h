@@ -28,7 +28,7 @@ bool claims_are_from(const json_t *claims, const char *issuer);
 const char *claims_user_field(const json_t *claims, const char *field);
 /* Appends the user's name from that claim.  FAIL_NOTFOUND: the claim is missing.  FAIL_REFUSED: the provider does not
  * vouch for it. */
-FAIL_CHECK enum fail claims_user(const json_t *claims, const char *field, struct buf *out, struct failure *why);
+enum fail claims_user(const json_t *claims, const char *field, struct buf *out, struct failure *why);
 /* True if claims_user lacks the name, or cannot tell whether it is verified. */
 bool claims_need_userinfo(const json_t *claims, const char *field);
 

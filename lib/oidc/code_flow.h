@@ -28,18 +28,18 @@ struct code_flow {
 /* Begins a flow.  Makes a new seed unless there is a valid one. */
 void code_flow_begin(struct code_flow *flow, unsigned options, struct rng *rng);
 /* Appends the URL to send the browser to.  `must_prompt`: the user is to log in even with a session at the provider. */
-FAIL_CHECK enum fail code_flow_put_url(const struct oidc_client *c, const struct code_flow *flow, bool must_prompt,
-				       struct buf *out, struct failure *why);
+enum fail code_flow_put_url(const struct oidc_client *c, const struct code_flow *flow, bool must_prompt,
+			    struct buf *out, struct failure *why);
 
 /* Resumes a flow from the query of the callback.  False: this browser has not begun it. */
 bool code_flow_resume(struct code_flow *flow, struct view query);
 /* Redeems the code in the query.  Returns the claims of the ID token, completed from the UserInfo endpoint if
  * claims_user needs that for `field`.  `secret` is empty for a public client.  FAIL_REFUSED: the code is invalid or
  * used, or comes from another issuer.  FAIL_CONFLICT: the login had to be fresh, and is not. */
-FAIL_CHECK enum fail code_flow_redeem(const struct oidc_client *c, const struct code_flow *flow, struct view query,
-				      struct view secret, const char *field, json_t **out, struct failure *why);
+enum fail code_flow_redeem(const struct oidc_client *c, const struct code_flow *flow, struct view query,
+			   struct view secret, const char *field, json_t **out, struct failure *why);
 
 /* Appends the URL of the provider's logout page (RP-Initiated Logout 2).  FAIL_NOTFOUND: it has none. */
-FAIL_CHECK enum fail code_flow_put_logout_url(const struct oidc_client *c, struct buf *out, struct failure *why);
+enum fail code_flow_put_logout_url(const struct oidc_client *c, struct buf *out, struct failure *why);
 
 #endif

@@ -6,6 +6,6 @@
 
 /* Keys and URLs in the token's own header are ignored.  FAIL_NOTFOUND: the set has no suitable key.  FAIL_REFUSED: the
  * signature is wrong. */
-FAIL_CHECK enum fail jwks_verify(const json_t *set, const char *issuer, const struct jwt *token, struct failure *why);
+enum fail jwks_verify(const json_t *set, const char *issuer, const struct jwt *token, struct failure *why);
 
 #endif

@@ -19,7 +19,7 @@ struct jwt {
 bool jwt_has_form(struct view text);
 /* Parses a token; finish `out` even on failure.  FAIL_REFUSED: it is malformed, or not signed with a public-key
  * algorithm. */
-FAIL_CHECK enum fail jwt_parse(struct view text, struct jwt *out, struct failure *why);
+enum fail jwt_parse(struct view text, struct jwt *out, struct failure *why);
 void jwt_finish(struct jwt *t);
 
 #endif

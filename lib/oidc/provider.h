@@ -41,13 +41,12 @@ struct oidc_client {
 };
 
 /* Makes a request, and returns the response as a new object. */
-FAIL_CHECK enum fail oidc_request(const struct oidc_client *c, const struct fetch *request, json_t **out,
-				  struct failure *why);
+enum fail oidc_request(const struct oidc_client *c, const struct fetch *request, json_t **out, struct failure *why);
 /* Returns a copy of the metadata. */
-FAIL_CHECK enum fail oidc_metadata(const struct oidc_client *c, json_t **out, struct failure *why);
+enum fail oidc_metadata(const struct oidc_client *c, json_t **out, struct failure *why);
 /* Lends a URL of the metadata, such as "token_endpoint".  NULL: it is missing or insecure. */
 const char *oidc_endpoint(const json_t *metadata, const char *name, struct failure *why);
 /* FAIL_REFUSED: the provider has not signed the token. */
-FAIL_CHECK enum fail oidc_verify_signature(const struct oidc_client *c, const struct jwt *token, struct failure *why);
+enum fail oidc_verify_signature(const struct oidc_client *c, const struct jwt *token, struct failure *why);
 
 #endif

@@ -16,10 +16,10 @@ struct oidc_resource {
 	const char *scope; /* and this one, unless it is NULL */
 };
 
-FAIL_CHECK enum fail oidc_check_access_token(const struct oidc_client *c, const struct oidc_resource *resource,
-					     const struct jwt *token, struct failure *why);
-FAIL_CHECK enum fail oidc_check_id_token(const struct oidc_client *c, struct view nonce, const struct jwt *token,
-					 struct failure *why);
+enum fail oidc_check_access_token(const struct oidc_client *c, const struct oidc_resource *resource,
+				  const struct jwt *token, struct failure *why);
+enum fail oidc_check_id_token(const struct oidc_client *c, struct view nonce, const struct jwt *token,
+			      struct failure *why);
 /* True if a valid ID token was issued within OIDC_MAX_AGE_S of its `auth_time`; false without that claim. */
 bool oidc_login_is_fresh(const struct oidc_client *c, const json_t *claims);
 

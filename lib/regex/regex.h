@@ -13,8 +13,7 @@
 struct regex;
 
 /* Compiles the pattern into `arena`.  `nocase`: ASCII letters match case-insensitively.  FAIL_REFUSED: see `why`. */
-FAIL_CHECK enum fail regex_create(struct view pattern, bool nocase, struct arena *arena, struct regex **out,
-				  struct failure *why);
+enum fail regex_create(struct view pattern, bool nocase, struct arena *arena, struct regex **out, struct failure *why);
 
 /* Appends a non-ASCII character as the searched text has it: one or more characters, in UTF-8. */
 typedef void regex_fold(uint32_t c, struct buf *out);
@@ -22,8 +21,8 @@ typedef void regex_fold(uint32_t c, struct buf *out);
 /* The same for an expression that a user types into a search field, for case-folded text with LF line ends.  "^" and
  * "$" match at each line, and "." matches no LF.  Perl's "(?:", lazy repetitions and escapes within [ ] are understood,
  * and unknown escapes and backreferences are refused. */
-FAIL_CHECK enum fail regex_create_for_search(struct view pattern, regex_fold *fold, struct arena *arena,
-					     struct regex **out, struct failure *why);
+enum fail regex_create_for_search(struct view pattern, regex_fold *fold, struct arena *arena, struct regex **out,
+				  struct failure *why);
 /* True if the expression was written in ASCII. */
 bool regex_is_ascii(const struct regex *re);
 

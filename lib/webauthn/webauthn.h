@@ -29,9 +29,8 @@ struct webauthn_response {
 
 /* Parses a response; the views live in `arena`.  FAIL_REFUSED: it is malformed, of the other ceremony, from an insecure
  * or embedded page, or made without the user. */
-FAIL_CHECK enum fail webauthn_read(enum webauthn_ceremony ceremony, struct view client_data,
-				   struct view authenticator_data, struct arena *arena, struct webauthn_response *out,
-				   struct failure *why);
+enum fail webauthn_read(enum webauthn_ceremony ceremony, struct view client_data, struct view authenticator_data,
+			struct arena *arena, struct webauthn_response *out, struct failure *why);
 /* True if the credential is bound to this relying party ID. */
 bool webauthn_is_for(const struct webauthn_response *r, struct view rp_id);
 /* True if `signature` was made over the response with the private half of `key`. */

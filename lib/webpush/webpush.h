@@ -19,8 +19,7 @@ struct webpush_keys {
 };
 
 /* Decodes keys from base64url.  FAIL_REFUSED: one has the wrong length, or the point is not on the curve. */
-FAIL_CHECK enum fail webpush_keys_read(struct view p256dh, struct view auth, struct webpush_keys *out,
-				       struct failure *why);
+enum fail webpush_keys_read(struct view p256dh, struct view auth, struct webpush_keys *out, struct failure *why);
 /* Appends the body of a push message, in the content coding aes128gcm.  Draws a private key (32 bytes), then a salt
  * (16 bytes), from `rng`. */
 void webpush_encrypt(const struct webpush_keys *to, struct view plaintext, struct rng *rng, struct buf *out);

@@ -28,8 +28,7 @@ struct xml_element {
 #define XML_EACH(e, parent) for (const struct xml_element *(e) = (parent)->children; (e); (e) = (e)->next)
 
 /* Parses a document into the arena.  FAIL_REFUSED: it is malformed, has a DOCTYPE, or exceeds a limit. */
-FAIL_CHECK enum fail xml_read(struct view document, struct arena *arena, const struct xml_element **out,
-			      struct failure *why);
+enum fail xml_read(struct view document, struct arena *arena, const struct xml_element **out, struct failure *why);
 
 bool xml_is(const struct xml_element *e, const char *name);
 /* Returns the first child with that name; NULL if there is none, or if `parent` is NULL. */

@@ -27,7 +27,6 @@ bool mime_needs_conversion(struct view message, enum mime_transport transport);
 /* Appends the converted message to the empty buffer `out`.  FAIL_REFUSED: the result is longer than out->max, which
  * buf_fits then shows; or the structure is beyond the limits of lib/base/limits.h; or a boundary is itself illegal; or
  * helpers fail on it.  FAIL_LATER: there is no helper. */
-FAIL_CHECK enum fail mime_convert(struct view message, enum mime_transport transport, struct buf *out,
-				  struct failure *why);
+enum fail mime_convert(struct view message, enum mime_transport transport, struct buf *out, struct failure *why);
 
 #endif

@@ -9,6 +9,6 @@
 #include "mailbox/parts.h"
 
 /* Appends the excerpt of the message whose stored form is `stored`.  Fails as content_read and parse_check do. */
-FAIL_CHECK enum fail excerpt_read(struct source *s, const struct oid *stored, struct buf *out, struct failure *why);
+enum fail excerpt_read(struct source *s, const struct oid *stored, struct buf *out, struct failure *why);
 
 #endif

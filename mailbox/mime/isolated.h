@@ -12,8 +12,8 @@ struct outline;
 void isolated_summary_build(struct view message, enum scan_mode mode, struct buf *summary, struct buf *texts);
 bool isolated_outline_build(struct view message, struct buf *out);
 bool isolated_outline_summarize(const struct outline *o, struct buf *summary, struct buf *texts);
-FAIL_CHECK enum fail isolated_mime_convert(struct view message, enum mime_transport transport, struct buf *out,
-					   struct failure *why);
+enum fail isolated_mime_convert(struct view message, enum mime_transport transport, struct buf *out,
+				struct failure *why);
 
 /* The functions that take bytes and perhaps a charset, and append UTF-8. */
 enum text_function {

@@ -57,7 +57,7 @@ void parse_scope_leave(struct parse_scope *s);
 struct view parse_party(void);
 /* Tells whether the results of the current scope so far may be used.  FAIL_LATER: no helper could be had.  FAIL_AGAIN:
  * run the batch, and repeat the calls in a new scope. */
-FAIL_CHECK enum fail parse_check(struct failure *why);
+enum fail parse_check(struct failure *why);
 /* Returns the number of substitutes in the current scope so far.  Compare it before and after a call. */
 unsigned parse_substitutes(void);
 

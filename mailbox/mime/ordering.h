@@ -43,7 +43,7 @@ struct ordering {
 void ordering_build(struct view header, struct buf *out);
 
 /* Parses an ordering.  FAIL_CORRUPT: not an ordering of this version. */
-FAIL_CHECK enum fail ordering_open(struct view octets, struct ordering *out);
+enum fail ordering_open(struct view octets, struct ordering *out);
 uint64_t ordering_reference(const struct ordering *o, uint32_t i);
 
 /* True if the header has an In-Reply-To or References field. */

@@ -25,7 +25,7 @@
 bool outline_build(struct view message, struct buf *out);
 /* The same for the message whose stored form is `stored` (message_stored).  Reads no attachment.  Fails as the source
  * does.  FAIL_REFUSED: the message has no outline; a thin node then fetches it in order to list it. */
-FAIL_CHECK enum fail outline_produce(struct source *s, const struct oid *stored, struct buf *out, struct failure *why);
+enum fail outline_produce(struct source *s, const struct oid *stored, struct buf *out, struct failure *why);
 
 /* Keeping. --------------------------------------------------------------------------------------------------------- */
 
@@ -45,8 +45,7 @@ struct received_outline {
 
 /* Validates the outlines, and writes the valid ones to the cache.  Blocks.  FAIL_REFUSED: at least one is malformed.
  * Other failures: the cache cannot be written, or there is no helper. */
-FAIL_CHECK enum fail outline_keep(struct summarizer *s, const struct received_outline *outlines, size_t n,
-				  struct failure *why);
+enum fail outline_keep(struct summarizer *s, const struct received_outline *outlines, size_t n, struct failure *why);
 /* True if the cache has an outline under this id (cache_address.id).  Does not block, page faults apart. */
 bool outline_is_kept(struct summary_cache *c, const struct oid *id);
 
@@ -61,7 +60,7 @@ struct outline {
 };
 
 /* FAIL_CORRUPT: not an outline of this version. */
-FAIL_CHECK enum fail outline_open(struct view bytes, struct outline *out);
+enum fail outline_open(struct view bytes, struct outline *out);
 /* True if `bytes` is an outline whose skeleton has the bytes of this message. */
 bool outline_is_of(struct view bytes, struct view message);
 /* Returns `len` bytes of the message from offset `at`, or VIEW_NONE if the outline lacks any of them. */

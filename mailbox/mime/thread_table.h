@@ -28,11 +28,10 @@ struct thread_table {
 };
 
 /* Reads the record of `h` that has this key, unless it is cached.  Fails as the source does. */
-FAIL_CHECK enum fail thread_table_read(struct thread_table *t, const struct home *h, struct source *s, uint64_t key,
-				       struct failure *why);
+enum fail thread_table_read(struct thread_table *t, const struct home *h, struct source *s, uint64_t key,
+			    struct failure *why);
 /* The same for all records. */
-FAIL_CHECK enum fail thread_table_read_all(struct thread_table *t, const struct home *h, struct source *s,
-					   struct failure *why);
+enum fail thread_table_read_all(struct thread_table *t, const struct home *h, struct source *s, struct failure *why);
 /* True if the cache is of the table that `h` has. */
 bool thread_table_is_of(const struct thread_table *t, const struct home *h);
 void thread_table_copy(struct thread_table *to, const struct thread_table *from);

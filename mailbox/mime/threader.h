@@ -38,14 +38,13 @@ void threader_destroy(struct threader **t);
 /* Decides for the messages of `op`, and adds to `out` what must be stored first.  `earlier`: the n ops before it that
  * may not be durable yet.  Blocks: reads the account's mail that is new since the last call.  After a failure, the
  * remaining messages have their computed ids. */
-FAIL_CHECK enum fail threader_decide(struct threader *t, struct op *const *earlier, size_t n, const struct op *op,
-				     struct thread_edits *out, struct failure *why);
+enum fail threader_decide(struct threader *t, struct op *const *earlier, size_t n, const struct op *op,
+			  struct thread_edits *out, struct failure *why);
 
 /* Adds to `out` the decisions for the deferred replies, and encrypts or decrypts the ids that are not stored as the
  * account now wants.  If `keys` lack the current key, it only defers the ids that are stored plain.  Blocks: the first
  * call that finds a deferred reply reads the orderings of all mail.  Use a threader for this or for threader_decide,
  * not for both. */
-FAIL_CHECK enum fail threader_settle(struct threader *t, struct seal_keys *keys, struct thread_edits *out,
-				     struct failure *why);
+enum fail threader_settle(struct threader *t, struct seal_keys *keys, struct thread_edits *out, struct failure *why);
 
 #endif

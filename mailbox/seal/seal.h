@@ -14,7 +14,7 @@
 
 /* Reads the public key that the account's new mail is encrypted to.  FAIL_NOTFOUND: the account is not sealed.
  * FAIL_AGAIN: as the source.  FAIL_CORRUPT. */
-FAIL_CHECK enum fail seal_current_key(const struct home *h, struct source *s, struct age_key *out, struct failure *why);
+enum fail seal_current_key(const struct home *h, struct source *s, struct age_key *out, struct failure *why);
 
 /* True if the account has the table, so that its messages may be sealed, or may have been.  Reads nothing. */
 bool home_was_ever_sealed(const struct home *h);
@@ -26,8 +26,7 @@ struct seal_state {
 };
 
 /* Fails as the source does.  A malformed key counts as none. */
-FAIL_CHECK enum fail seal_read_state(const struct home *h, struct source *s, struct seal_state *out,
-				     struct failure *why);
+enum fail seal_read_state(const struct home *h, struct source *s, struct seal_state *out, struct failure *why);
 
 #define SEAL_DOMAIN_KEY "seal" /* a line of a domain's record: "on" if its new users are sealed */
 

@@ -39,7 +39,7 @@ const struct age_key *seal_keys_derived(const struct seal_keys *keys, const stru
 
 /* Unwraps the key of the piece `file`, whose object id is `blob`, and remembers it.  The set must have the key `id`.
  * FAIL_CORRUPT: the piece is not an age file for that key. */
-FAIL_CHECK enum fail seal_keys_unwrap(struct seal_keys *keys, const struct seal_key_id *id, const struct oid *blob,
-				      struct view file, struct age_payload *out, struct failure *why);
+enum fail seal_keys_unwrap(struct seal_keys *keys, const struct seal_key_id *id, const struct oid *blob,
+			   struct view file, struct age_payload *out, struct failure *why);
 
 #endif

@@ -17,6 +17,6 @@ bool seal_password_is_set(const struct directory *d, struct view user);
  * lost. */
 bool seal_password_is_ahead(const struct directory *d, struct view user, const struct home *h);
 /* Fills in `why` for mail that must wait for that state, and returns FAIL_LATER. */
-FAIL_CHECK enum fail seal_password_defer(struct failure *why);
+enum fail seal_password_defer(struct failure *why);
 
 #endif

@@ -9,7 +9,7 @@ void seal_piece_encrypt(struct view plain, const struct age_key *public, struct 
 			struct buf *out);
 /* Appends the `len` bytes that the blob holds.  FAIL_CORRUPT: it holds something else, or is not for this key.
  * FAIL_REFUSED: `out` may not grow that much. */
-FAIL_CHECK enum fail seal_piece_decrypt(struct view blob, const struct age_payload *payload, size_t len,
-					struct buf *out, struct failure *why);
+enum fail seal_piece_decrypt(struct view blob, const struct age_payload *payload, size_t len, struct buf *out,
+			     struct failure *why);
 
 #endif

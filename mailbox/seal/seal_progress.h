@@ -18,10 +18,10 @@
 /* Calls each() for the live, pending and deleted messages of `h` that are not empty, including those of deleted
  * mailboxes.  With `since`, an earlier state, it skips those that are the same there.  Anything but FAIL_NONE from
  * each() ends the walk, and is its result.  Also fails as the source does. */
-FAIL_CHECK enum fail seal_each_message(struct home *h, struct home *since, struct source *s,
-				       enum fail (*each)(void *ctx, const struct guid *mailbox, const struct message *m,
-							 struct failure *why),
-				       void *ctx, struct failure *why);
+enum fail seal_each_message(struct home *h, struct home *since, struct source *s,
+			    enum fail (*each)(void *ctx, const struct guid *mailbox, const struct message *m,
+					      struct failure *why),
+			    void *ctx, struct failure *why);
 
 /* True if the source's store has every blob of the message's stored form. */
 bool seal_form_is_stored(struct source *s, const struct message *m);
@@ -32,7 +32,7 @@ struct seal_census {
 };
 
 /* Reads all trees of the account.  Fails as the source does. */
-FAIL_CHECK enum fail seal_census_take(struct home *h, struct source *s, struct seal_census *out, struct failure *why);
+enum fail seal_census_take(struct home *h, struct source *s, struct seal_census *out, struct failure *why);
 
 /* Erasure. --------------------------------------------------------------------------------------------------------- */
 
@@ -62,8 +62,7 @@ enum seal_erasure_stage {
 };
 
 /* Fails as the source does; otherwise call seal_erasure_finish. */
-FAIL_CHECK enum fail seal_erasure_read(const struct home *h, struct source *s, struct seal_erasure *out,
-				       struct failure *why);
+enum fail seal_erasure_read(const struct home *h, struct source *s, struct seal_erasure *out, struct failure *why);
 void seal_erasure_finish(struct seal_erasure *e);
 /* The plaintext is gone from a node if the account is sealed, has no plain message, and this is SEAL_ERASURE_DONE. */
 enum seal_erasure_stage seal_erasure_stage_of(const struct seal_erasure *e, const struct seal_eraser *who);

@@ -68,8 +68,8 @@ bool seal_slots_open(const struct seal_slots *s, const struct age_key *identity,
 /* Sets *out to a new set with those of the `open` keys that a recovery key in use has; NULL if `open` is.  Work that
  * passes mail on, as plaintext or under the current key, must use no others: `passwd --new-key` needs no secret, and
  * the old keys may still be open.  Fails as the source does. */
-FAIL_CHECK enum fail seal_slots_select_in_use(const struct home *h, struct source *s, const struct seal_keys *open,
-					      struct seal_keys **out, struct failure *why);
+enum fail seal_slots_select_in_use(const struct home *h, struct source *s, const struct seal_keys *open,
+				   struct seal_keys **out, struct failure *why);
 
 /* Adds a slot with those of `keys` that the login lacks, if there are any.  `previous`, unless NULL, is another login's
  * identity to put in: this login then also opens what that one is given behind a partition. */

@@ -44,7 +44,7 @@ static inline enum fail feed_stopped(struct failure *why)
 
 /* Reads f->missing from *next up to `end` into the draft, and advances *next.  Without a draft, it only fills the
  * summary cache.  FAIL_AGAIN: stopped.  Other failures: some messages are missing, and the draft has the rest. */
-FAIL_CHECK enum fail feed_fill_draft(struct feeding *f, struct segment_draft *draft, size_t *next, size_t end,
-				     struct failure *why);
+enum fail feed_fill_draft(struct feeding *f, struct segment_draft *draft, size_t *next, size_t end,
+			  struct failure *why);
 
 #endif

@@ -79,8 +79,8 @@ bool search_text_is_indexable(struct view folded);
  * Other failures: some messages could not be read or indexed; retry later.  *again_s: when to call again so that
  * expunged mail leaves the index and text that a thin node lacked enters it, in seconds since 1970; 0: there is none.
  */
-FAIL_CHECK enum fail search_index_feed(struct search_index *ix, struct objstore *store, struct view user,
-				       struct seal_keys *keys, int64_t *again_s, struct failure *why);
+enum fail search_index_feed(struct search_index *ix, struct objstore *store, struct view user, struct seal_keys *keys,
+			    int64_t *again_s, struct failure *why);
 
 #define SEARCH_BATCH  32u  /* new messages that are worth a run, which starts a helper process; ours */
 #define SEARCH_WAIT_S 3600 /* how long fewer may wait; ours */
@@ -97,8 +97,8 @@ enum search_urgency search_index_urgency(struct search_index *ix, struct objstor
 
 /* Gives the summary cache what it lacks of the user's mail, the newest first.  With `is_first_pass`, only as much as
  * clients list first.  For the thread that calls search_index_feed, and fails likewise.  Needs search_index_attach. */
-FAIL_CHECK enum fail search_index_refill(struct search_index *ix, struct objstore *store, struct view user,
-					 struct seal_keys *keys, bool is_first_pass, struct failure *why);
+enum fail search_index_refill(struct search_index *ix, struct objstore *store, struct view user, struct seal_keys *keys,
+			      bool is_first_pass, struct failure *why);
 
 /* Removes a user's index from memory and disk. */
 void search_index_forget(struct search_index *ix, struct view user);

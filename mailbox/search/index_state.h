@@ -155,7 +155,7 @@ void search_checkpoint_read(const struct search_index *ix, struct indexed_user *
 
 /* Updates the index of one mailbox (feed.c).  `was`: the mailbox's state at the previous update, or NULL if unknown.
  * FAIL_AGAIN: ix->stop is set.  Other failures: the index is incomplete. */
-FAIL_CHECK enum fail search_update_mailbox(struct search_index *ix, struct indexed_mailbox *m, struct mailbox *was,
-					   struct mailbox *state, struct source *source, struct failure *why);
+enum fail search_update_mailbox(struct search_index *ix, struct indexed_mailbox *m, struct mailbox *was,
+				struct mailbox *state, struct source *source, struct failure *why);
 
 #endif

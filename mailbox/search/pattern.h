@@ -23,10 +23,10 @@ struct pattern_work {
 };
 
 /* Compiles UTF-8 into `arena`.  FAIL_REFUSED: `why` is for the user. */
-FAIL_CHECK enum fail pattern_compile(struct pattern_work *work, struct view text, struct arena *arena,
-				     const struct pattern **out, struct failure *why);
+enum fail pattern_compile(struct pattern_work *work, struct view text, struct arena *arena, const struct pattern **out,
+			  struct failure *why);
 /* FAIL_REFUSED if the allowance is exhausted. */
-FAIL_CHECK enum fail pattern_check_work(const struct pattern_work *work, struct failure *why);
+enum fail pattern_check_work(const struct pattern_work *work, struct failure *why);
 
 /* True if the pattern occurs in text from mime_fold. */
 bool pattern_matches(struct pattern_work *work, const struct pattern *re, struct view folded);

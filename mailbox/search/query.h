@@ -98,8 +98,8 @@ void query_init(struct query *q, unsigned slots_max);
 /* Frees the nodes.  Accepts a zeroed struct. */
 void query_finish(struct query *q);
 /* Folds `text` into `arena`.  Fails as mime_fold does, with an output limit of `max` bytes. */
-FAIL_CHECK enum fail query_term_fold(struct view charset, struct view text, size_t max, struct arena *arena,
-				     struct query_term *out);
+enum fail query_term_fold(struct view charset, struct view text, size_t max, struct arena *arena,
+			  struct query_term *out);
 /* Makes a folded term match as in webmail, not as in IMAP: regardless of accents (mailbox/mime/accents.h), and for
  * QUERY_TEXT only in the header fields that a reader sees. */
 void query_term_loosen(struct query_term *term, struct arena *arena);
@@ -145,7 +145,7 @@ struct query_message {
 /* Starts on a new message, and returns the first position. */
 unsigned query_begin(struct query *q);
 /* Evaluates the node *at and advances *at.  If the reader or parse_check fails, the step can be repeated. */
-FAIL_CHECK enum fail query_step(struct query *q, const struct query_message *m, unsigned *at, struct failure *why);
+enum fail query_step(struct query *q, const struct query_message *m, unsigned *at, struct failure *why);
 /* Evaluates the whole query.  A node for which the reader fails counts as a mismatch. */
 bool query_matches(struct query *q, const struct query_message *m);
 /* True if `value` lies strictly between the bounds. */

@@ -40,16 +40,15 @@ bool segment_draft_is_full(const struct segment_draft *d);
 void segment_draft_finish(struct segment_draft *d);
 /* Writes the file without fsync, so a power failure may damage it.  FAIL_FULL: the disk is full; no file is left.
  * Returns FAIL_AGAIN soon after another thread sets *stop. */
-FAIL_CHECK enum fail segment_write(struct segment_draft *d, const char *path, const struct age_key *key,
-				   const atomic_bool *stop, struct failure *why);
+enum fail segment_write(struct segment_draft *d, const char *path, const struct age_key *key, const atomic_bool *stop,
+			struct failure *why);
 
 /* Reading. --------------------------------------------------------------------------------------------------------- */
 
 struct segment;
 
 /* FAIL_REFUSED: the file has another version, or is not plain or encrypted as `key` says. */
-FAIL_CHECK enum fail segment_open(const char *path, const struct age_key *key, struct segment **out,
-				  struct failure *why);
+enum fail segment_open(const char *path, const struct age_key *key, struct segment **out, struct failure *why);
 void segment_close(struct segment **s);
 uint32_t segment_count(const struct segment *s);
 /* Returns the messages sorted by UID.  Valid until the segment is closed. */
@@ -59,7 +58,7 @@ const struct segment_message *segment_messages(const struct segment *s);
 enum segment_verdict { VERDICT_ABSENT = 0, VERDICT_POSSIBLE = 1, VERDICT_PROVEN = 3 };
 struct search_text;
 /* Writes a verdict on the text (index.h) for each message to `out`. */
-FAIL_CHECK enum fail segment_find(struct segment *s, const struct search_text *text, uint8_t *out, struct failure *why);
+enum fail segment_find(struct segment *s, const struct search_text *text, uint8_t *out, struct failure *why);
 
 /* Merging. --------------------------------------------------------------------------------------------------------- */
 
@@ -69,7 +68,7 @@ struct segment_part {
 };
 /* Merges the parts into a new file, written as by segment_write.  No UID may be in two parts.  Returns FAIL_AGAIN soon
  * after another thread sets *stop. */
-FAIL_CHECK enum fail segment_merge(const struct segment_part *parts, size_t n, const char *path,
-				   const struct age_key *key, const atomic_bool *stop, struct failure *why);
+enum fail segment_merge(const struct segment_part *parts, size_t n, const char *path, const struct age_key *key,
+			const atomic_bool *stop, struct failure *why);
 
 #endif

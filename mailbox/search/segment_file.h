@@ -63,7 +63,7 @@ struct segment {
 
 uint64_t segment_checksum(struct view octets);
 /* Reads the content of a block.  FAIL_CORRUPT, FAIL_LATER. */
-FAIL_CHECK enum fail segment_read_block(const struct segment *s, uint32_t block, struct buf *out, struct failure *why);
+enum fail segment_read_block(const struct segment *s, uint32_t block, struct buf *out, struct failure *why);
 
 struct segment_entry {
 	struct view term;
@@ -92,7 +92,6 @@ void segment_writer_begin(struct segment_writer *w, const char *path, const stru
 /* Appends an entry.  Terms must be ascending. */
 void segment_writer_put(struct segment_writer *w, struct view term, const uint32_t *numbers, uint32_t n);
 /* Completes the file and frees `w`.  The file is removed on failure, or if `messages` is NULL. */
-FAIL_CHECK enum fail segment_writer_end(struct segment_writer *w, const struct segment_message *messages,
-					struct failure *why);
+enum fail segment_writer_end(struct segment_writer *w, const struct segment_message *messages, struct failure *why);
 
 #endif

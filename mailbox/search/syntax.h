@@ -34,7 +34,7 @@ struct typed_query {
 
 /* Parses UTF-8.  `me` is the address that "from:me" stands for.  Dates are in the process's time zone.  FAIL_REFUSED:
  * a value is invalid, or there is no term.  Call typed_query_finish after a failure too. */
-FAIL_CHECK enum fail typed_query_init(struct typed_query *q, struct view text, struct view me, struct failure *why);
+enum fail typed_query_init(struct typed_query *q, struct view text, struct view me, struct failure *why);
 void typed_query_finish(struct typed_query *q);
 
 #endif

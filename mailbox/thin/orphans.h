@@ -22,13 +22,12 @@ struct orphans {
 };
 
 /* Searches the state `h`, which is in s->store.  Fails as the source does. */
-FAIL_CHECK enum fail orphans_find(struct home *h, struct source *s, const struct directory *d, struct orphans *out,
-				  struct failure *why);
+enum fail orphans_find(struct home *h, struct source *s, const struct directory *d, struct orphans *out,
+		       struct failure *why);
 /* Stores again the missing whole messages of `h` that the account has, or lately had, in parts: a thin node has moved
  * or copied them while a server converted them.  Call it only while refs/partial/ has a ref, so that a collection finds
  * them.  *n: how many.  Fails as the source and objstore_commit do. */
-FAIL_CHECK enum fail orphans_reassemble(struct home *h, struct source *s, struct rng *rng, size_t *n,
-					struct failure *why);
+enum fail orphans_reassemble(struct home *h, struct source *s, struct rng *rng, size_t *n, struct failure *why);
 /* Returns the op that removes these from all mailboxes and from deleted mail. */
 struct op *orphans_removal(const struct orphans *o);
 

@@ -20,8 +20,8 @@
 #define RECEIPT_PATIENCE_S (366 * 86400) /* how long deleted mail waits for a receipt; ours */
 
 /* Makes the op that writes the node's receipt for the state `h`.  *out is NULL if the receipt in `h` is up to date. */
-FAIL_CHECK enum fail receipt_make(struct home *h, struct source *s, const struct node_id *node, struct op **out,
-				  struct failure *why);
+enum fail receipt_make(struct home *h, struct source *s, const struct node_id *node, struct op **out,
+		       struct failure *why);
 /* Returns the op that writes a receipt for nothing, on behalf of a thin node whose first one has not arrived. */
 struct op *receipt_make_empty(const struct node_id *node);
 /* True if the setting with this name is a receipt; *out is its node. */
@@ -43,7 +43,7 @@ struct unseen_search {
 bool unseen_search_init(struct unseen_search *u, const struct home *h, const struct directory *d, struct view user,
 			const struct op *forget);
 /* Lowers u->before.  `h` is that of unseen_search_init.  Also yields with FAIL_AGAIN when the source is late. */
-FAIL_CHECK enum fail unseen_search_run(struct unseen_search *u, struct home *h, struct source *s, struct failure *why);
+enum fail unseen_search_run(struct unseen_search *u, struct home *h, struct source *s, struct failure *why);
 void unseen_search_finish(struct unseen_search *u);
 
 #endif

@@ -77,17 +77,16 @@ struct safeguard_report {
  * state that must be committed instead, whose objects are added to `c`.  Costs what differs; with unproven bodies, it
  * reads all trees.  On failure, `c` has objects that nothing names. FAIL_LATER: it has a purge that a server may have
  * begun; wait for that server.  FAIL_REFUSED: no honest node makes such a state.  Also fails as the source does. */
-FAIL_CHECK enum fail home_safeguard(struct home *was, struct home *is, const struct safeguard *by, struct source *s,
-				    struct home **amended, struct change *c, struct safeguard_report *report,
-				    struct failure *why);
+enum fail home_safeguard(struct home *was, struct home *is, const struct safeguard *by, struct source *s,
+			 struct home **amended, struct change *c, struct safeguard_report *report, struct failure *why);
 /* The same with (G6) and (G7) alone.  Costs what `is` has changed or removed, unless it lacks a message. */
-FAIL_CHECK enum fail home_retain_untraced(struct home *was, struct home *is, const struct safeguard *by,
-					  struct source *s, struct home **amended, struct change *c,
-					  struct safeguard_report *report, struct failure *why);
+enum fail home_retain_untraced(struct home *was, struct home *is, const struct safeguard *by, struct source *s,
+			       struct home **amended, struct change *c, struct safeguard_report *report,
+			       struct failure *why);
 /* Sets *out to true if `is` cannot follow `was`, whatever its stamps say, because clients would see a counter go back
  * or a UID name another message, or would miss a change.  `c` has objects of `is` from number `n_readable` on.  Costs
  * what `is` has changed. */
-FAIL_CHECK enum fail home_contradicts(struct home *was, struct home *is, struct source *s, const struct change *c,
-				      size_t n_readable, bool *out, struct failure *why);
+enum fail home_contradicts(struct home *was, struct home *is, struct source *s, const struct change *c,
+			   size_t n_readable, bool *out, struct failure *why);
 
 #endif

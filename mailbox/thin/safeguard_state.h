@@ -55,17 +55,16 @@ struct edit amending_edit(struct amending *a, const struct message *m);
 /* Returns the record with this name, or NULL. */
 const struct record *amending_find_record(const struct table_records *all, struct view name);
 /* Applies the rule to what the new state lacks of `side`, which is a->was or the peer's state: safeguard_retain.c */
-FAIL_CHECK enum fail amending_retain(struct amending *a, struct home *side, enum retention rule, struct failure *why);
+enum fail amending_retain(struct amending *a, struct home *side, enum retention rule, struct failure *why);
 /* (G6) messages[0] are those of `side` that are gone from their places, and messages[1] what the new state has instead.
  * `others` is what the other side has instead.  Leaves in messages[0] what is to become deleted mail.
  * safeguard_untraced.c */
-FAIL_CHECK enum fail amending_return_untraced(struct amending *a, struct home *side, enum retention rule,
-					      struct held_messages messages[2], const struct held_messages *others,
-					      struct failure *why);
+enum fail amending_return_untraced(struct amending *a, struct home *side, enum retention rule,
+				   struct held_messages messages[2], const struct held_messages *others,
+				   struct failure *why);
 /* (G6) Compares the peer's state with an earlier one of this node, for amending_dismiss_known: safeguard_retain.c */
-FAIL_CHECK enum fail amending_compare_earlier(struct amending *a, const struct oid *commit,
-					      const struct held_messages *gone, enum testimony *said,
-					      struct failure *why);
+enum fail amending_compare_earlier(struct amending *a, const struct oid *commit, const struct held_messages *gone,
+				   enum testimony *said, struct failure *why);
 /* Ends the doubt about those messages in `gone` that the earlier state had, or had a trace of: they were judged when
  * they left it.  `differing`: what the two states have instead of each other.  safeguard_untraced.c */
 void amending_dismiss_known(const struct amending *a, const struct held_messages *gone, enum testimony *said,
@@ -76,12 +75,12 @@ void amending_note_forks(struct amending *a, const struct home *side);
  * or this node was rolled back, and the peer knows the stamp only by a base (runs.h).  safeguard_untraced.c */
 bool amending_doubts(const struct amending *a, const struct home *side, struct stamp origin);
 /* (G7) Sets *out to true if `is` has lost queued mail of `side`; and returns it: safeguard_queue.c */
-FAIL_CHECK enum fail amending_lacks_queued(const struct amending *a, struct home *side, const struct home *is,
-					   bool *out, struct failure *why);
-FAIL_CHECK enum fail amending_return_queued(struct amending *a, struct home *side, struct failure *why);
+enum fail amending_lacks_queued(const struct amending *a, struct home *side, const struct home *is, bool *out,
+				struct failure *why);
+enum fail amending_return_queued(struct amending *a, struct home *side, struct failure *why);
 /* (G4): safeguard_bodies.c */
-FAIL_CHECK enum fail amending_drop_unproven(struct amending *a, struct failure *why);
+enum fail amending_drop_unproven(struct amending *a, struct failure *why);
 /* (G5): safeguard_seal.c */
-FAIL_CHECK enum fail amending_keep_seal(struct amending *a, struct failure *why);
+enum fail amending_keep_seal(struct amending *a, struct failure *why);
 
 #endif

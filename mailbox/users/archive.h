@@ -17,6 +17,6 @@ bool archive_is_used(const struct directory *d);
 struct view domain_archive(const struct directory *d, const struct record *domain);
 struct view archive_of(const struct directory *d, struct view address);
 /* Checks that an address is outside, a user, or an open alias of users.  FAIL_REFUSED: it is not. */
-FAIL_CHECK enum fail archive_check(const struct directory *d, struct view archive, struct failure *why);
+enum fail archive_check(const struct directory *d, struct view archive, struct failure *why);
 
 #endif

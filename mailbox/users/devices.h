@@ -27,8 +27,7 @@ bool device_next(const struct record *user, size_t *at, struct device *out);
  * An empty `as` matches any device at that address.  FAIL_NOTFOUND: no such device.  FAIL_REFUSED: the device has
  * another sender address, which `why` names.
  * `is_shared`: strangers may connect from that address too, so a device's network does not cover it. */
-FAIL_CHECK enum fail directory_device(const struct directory *d, struct view client, bool is_shared, struct view as,
-				      struct arena *arena, struct view *user, struct view *sends_as,
-				      struct failure *why);
+enum fail directory_device(const struct directory *d, struct view client, bool is_shared, struct view as,
+			   struct arena *arena, struct view *user, struct view *sends_as, struct failure *why);
 
 #endif

@@ -14,7 +14,6 @@
 /* Lends the name of the user with this key; empty if there is none. */
 struct view directory_full_name(const struct directory *d, struct view user);
 /* Makes the op set a typed name, which is trimmed and composed in the arena.  A blank one removes the name. */
-FAIL_CHECK enum fail full_name_set(struct directory_op *op, struct view typed, struct arena *arena,
-				   struct failure *why);
+enum fail full_name_set(struct directory_op *op, struct view typed, struct arena *arena, struct failure *why);
 
 #endif

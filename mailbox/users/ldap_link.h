@@ -37,12 +37,12 @@ bool directory_user_by_login(const struct directory *d, struct view typed, struc
 
 /* Checks that a user's password, or the targets of an alias, may be changed by hand.  `r` may be NULL.
  * FAIL_REFUSED: it comes from LDAP. */
-FAIL_CHECK enum fail ldap_link_check_local(const struct record *r, struct failure *why);
+enum fail ldap_link_check_local(const struct record *r, struct failure *why);
 
 /* DIRECTORY_LDAP_USER, which also takes op->password, and DIRECTORY_LDAP_ALIAS (directory_apply.h).  Without op->ldap,
  * the record becomes a local one.  FAIL_EXISTS: the name is taken, and the op does not adopt it. */
 struct directory_apply;
-FAIL_CHECK enum fail directory_ldap_user(struct directory_apply *a, struct failure *why);
-FAIL_CHECK enum fail directory_ldap_alias(struct directory_apply *a, struct failure *why);
+enum fail directory_ldap_user(struct directory_apply *a, struct failure *why);
+enum fail directory_ldap_alias(struct directory_apply *a, struct failure *why);
 
 #endif

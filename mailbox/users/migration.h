@@ -69,7 +69,7 @@ static inline struct view migration_target_user(const struct directory_target *t
 bool migration_find_target(const struct directory *d, struct view address, struct arena *arena,
 			   struct directory_target *out);
 /* As directory_resolve, for an address that the old server does not know (resolve.c). */
-FAIL_CHECK enum fail directory_resolve_catch_all(const struct directory *d, struct view address, struct arena *arena,
-						 struct directory_targets *out, struct failure *why);
+enum fail directory_resolve_catch_all(const struct directory *d, struct view address, struct arena *arena,
+				      struct directory_targets *out, struct failure *why);
 
 #endif

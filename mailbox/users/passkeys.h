@@ -38,6 +38,6 @@ const struct record *passkey_find_user(const struct directory *d, struct view id
 				       struct passkey *out);
 
 /* FAIL_REFUSED: the user has PASSKEYS_MAX already. */
-FAIL_CHECK enum fail passkey_check_room(const struct record *user, struct failure *why);
+enum fail passkey_check_room(const struct record *user, struct failure *why);
 
 #endif

@@ -49,8 +49,8 @@ bool released_is_back(const struct released *r, uint32_t lane, const struct lane
 /* True if the ref exists.  Does not block. */
 bool released_exists(struct objstore *s, struct view user);
 /* FAIL_NOTFOUND: there is no such ref.  FAIL_CORRUPT: its commit is lost.  Otherwise fails as the source. */
-FAIL_CHECK enum fail released_read(struct objstore *s, struct source *source, struct view user, struct released *out,
-				   struct failure *why);
+enum fail released_read(struct objstore *s, struct source *source, struct view user, struct released *out,
+			struct failure *why);
 /* Makes `c` set the ref, or remove it if `r` is NULL.  Does not block. */
 void released_put(struct objstore *s, struct view user, const struct released *r, struct change *c);
 

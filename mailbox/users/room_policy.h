@@ -41,11 +41,11 @@ void room_each_changed_user(const struct directory *was, const struct directory 
 			    void (*each)(void *ctx, struct view user), void *ctx);
 
 /* Returns at most how much the policy can free.  Reads no message. */
-FAIL_CHECK enum fail room_reclaimable(struct room_policy policy, const struct quota *limit, struct home *h,
-				      struct source *s, struct quota *out, struct failure *why);
+enum fail room_reclaimable(struct room_policy policy, const struct quota *limit, struct home *h, struct source *s,
+			   struct quota *out, struct failure *why);
 /* Reads the usage by which deliveries are admitted: without the mail that the user's policy can free. */
-FAIL_CHECK enum fail room_usage_read(const struct directory *d, struct view user, struct home *h, struct source *s,
-				     struct quota_usage *out, struct failure *why);
+enum fail room_usage_read(const struct directory *d, struct view user, struct home *h, struct source *s,
+			  struct quota_usage *out, struct failure *why);
 
 /* The mail that goes from one mailbox. */
 struct room_step {
@@ -57,7 +57,7 @@ struct room_step {
 };
 
 /* Chooses the mail that is to go now; *out is a list in `arena`, or NULL.  The source must block. */
-FAIL_CHECK enum fail room_plan(struct room_policy policy, const struct quota *limit, struct home *h, struct source *s,
-			       int64_t now_s, struct arena *arena, struct room_step **out, struct failure *why);
+enum fail room_plan(struct room_policy policy, const struct quota *limit, struct home *h, struct source *s,
+		    int64_t now_s, struct arena *arena, struct room_step **out, struct failure *why);
 
 #endif

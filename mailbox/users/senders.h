@@ -29,8 +29,7 @@ bool directory_resolves_to(const struct directory *d, struct view address, struc
 bool directory_is_address_of(const struct directory *d, struct view address, struct view user);
 
 /* Checks that the user may send as `address`.  FAIL_REFUSED: not allowed; `why` is meant for the user. */
-FAIL_CHECK enum fail directory_may_send(const struct directory *d, struct view user, struct view address,
-					struct failure *why);
+enum fail directory_may_send(const struct directory *d, struct view user, struct view address, struct failure *why);
 
 /* Calls each() once for the user's own address, each alias that resolves to the user, and each allowed address.
  * `@example.org` means every address in that domain. */

@@ -26,8 +26,8 @@ bool shared_mailbox_has_member(const struct directory *d, struct view mailbox, s
 struct view shared_mailbox_sending_account(const struct directory *d, struct view user, struct view address);
 
 /* Checks that the user can be given a credential.  FAIL_REFUSED: it is a shared mailbox. */
-FAIL_CHECK enum fail shared_mailbox_refuse_login(const struct record *user, struct failure *why);
+enum fail shared_mailbox_refuse_login(const struct record *user, struct failure *why);
 /* FAIL_EXISTS if a shared mailbox has this address. */
-FAIL_CHECK enum fail shared_mailbox_refuse_address(const struct directory *d, struct view address, struct failure *why);
+enum fail shared_mailbox_refuse_address(const struct directory *d, struct view address, struct failure *why);
 
 #endif

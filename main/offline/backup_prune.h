@@ -8,6 +8,6 @@
 #include "admin/command_table.h"
 
 /* Prunes the target, and prints what it did.  Blocks. */
-FAIL_CHECK enum fail backup_prune_command(const struct command_args *args, struct failure *why);
+enum fail backup_prune_command(const struct command_args *args, struct failure *why);
 
 #endif

@@ -32,9 +32,9 @@ struct host_reader {
 void host_reader_check(const struct conf *conf);
 /* Forks the reader, and waits for its answer, which is untrusted.  The process must be single-threaded.
  * FAIL_CORRUPT: the reader has crashed. */
-FAIL_CHECK enum fail host_reader_run(struct host_reader *r, struct buf *answer, struct failure *why);
+enum fail host_reader_run(struct host_reader *r, struct buf *answer, struct failure *why);
 /* In the child: has the parent call `connect`. */
-FAIL_CHECK enum fail host_reader_connect(struct host_reader *r, int *fd, struct failure *why);
+enum fail host_reader_connect(struct host_reader *r, int *fd, struct failure *why);
 
 /* A process that forks readers in the caller's place.  They have the caller's memory as it was when the launcher
  * started, and so nothing of a plan that is read later. */
@@ -49,10 +49,10 @@ struct host_launcher {
 };
 
 /* The process must be single-threaded. */
-FAIL_CHECK enum fail host_launcher_start(struct host_launcher *l, struct failure *why);
+enum fail host_launcher_start(struct host_launcher *l, struct failure *why);
 /* As host_reader_run, for the reader that `prepare` makes of the request.  Of `r`, only `connect` is used. */
-FAIL_CHECK enum fail host_launcher_run(struct host_launcher *l, struct host_reader *r, struct view request,
-				       struct buf *answer, struct failure *why);
+enum fail host_launcher_run(struct host_launcher *l, struct host_reader *r, struct view request, struct buf *answer,
+			    struct failure *why);
 /* Does nothing if the launcher has not started. */
 void host_launcher_stop(struct host_launcher *l);
 

@@ -19,6 +19,6 @@ struct import_call {
 int import_run(const struct import_call *call, const struct conf *conf);
 
 /* Opens a control connection to the node.  If the node is stopped, *child stands in for it, and must be waited for. */
-FAIL_CHECK enum fail import_connect(const struct conf *conf, int *fd, pid_t *child, struct failure *why);
+enum fail import_connect(const struct conf *conf, int *fd, pid_t *child, struct failure *why);
 
 #endif

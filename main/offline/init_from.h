@@ -24,7 +24,7 @@ struct init_from_result {
 
 /* Fills the store of `conf`, which init_data has created and which must be unused.  FAIL_EXISTS: it has mail or users.
  * After any other failure the call can be retried. */
-FAIL_CHECK enum fail init_from_backup(const struct conf *conf, const struct init_from *from,
-				      struct init_from_result *out, struct failure *why);
+enum fail init_from_backup(const struct conf *conf, const struct init_from *from, struct init_from_result *out,
+			   struct failure *why);
 
 #endif

@@ -7,6 +7,6 @@
 
 /* Removes an ACME certificate that cannot be loaded, so that a new one is ordered, and replaces such a self-signed one.
  * Logs what it does.  *conf may be replaced, as it says which files are in use; fails as conf_load.  Blocks on disk. */
-FAIL_CHECK enum fail own_certificate_repair(struct conf **conf, struct failure *why);
+enum fail own_certificate_repair(struct conf **conf, struct failure *why);
 
 #endif

@@ -9,12 +9,12 @@
 
 /* Opens a stopped node's store as a host for the command line.  `conf` must outlive the host.  FAIL_CONFLICT: another
  * process has the store open. */
-FAIL_CHECK enum fail stopped_open(const struct conf *conf, struct node_host **out, struct failure *why);
+enum fail stopped_open(const struct conf *conf, struct node_host **out, struct failure *why);
 void stopped_close(struct node_host **h);
 
 /* Serves one control call (admin/control.h) for the stopped node in a child process, which runs as the owner of the
  * data directory.  Commands can also change accounts there, if the node has no peers.  *fd is the caller's end of the
  * connection.  The process must be single-threaded. */
-FAIL_CHECK enum fail stopped_serve(const struct conf *conf, int *fd, pid_t *child, struct failure *why);
+enum fail stopped_serve(const struct conf *conf, int *fd, pid_t *child, struct failure *why);
 
 #endif

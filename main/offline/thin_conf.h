@@ -15,7 +15,7 @@ struct thin_conf {
 };
 
 /* Appends an empty section, unless `conf` has one.  FAIL_REFUSED: the administrator must add it. */
-FAIL_CHECK enum fail thin_conf_add(const struct conf *conf, struct thin_conf *out, struct failure *why);
+enum fail thin_conf_add(const struct conf *conf, struct thin_conf *out, struct failure *why);
 /* Closes the file; without `keep`, removes the section first. */
 void thin_conf_finish(struct thin_conf *t, bool keep);
 

@@ -14,10 +14,10 @@ struct conf_balancers {
 };
 
 /* FAIL_REFUSED: the network is so wide that strangers could claim any address. */
-FAIL_CHECK enum fail conf_balancers_check_network(const struct network *n, const char *typed, struct failure *why);
+enum fail conf_balancers_check_network(const struct network *n, const char *typed, struct failure *why);
 /* Parses the setting "ports".  On failure, *line is the line of the invalid value. */
-FAIL_CHECK enum fail conf_balancers_take_ports(struct conf_balancers *b, const struct conf_setting *s,
-					       struct arena *arena, unsigned *line, struct failure *why);
+enum fail conf_balancers_take_ports(struct conf_balancers *b, const struct conf_setting *s, struct arena *arena,
+				    unsigned *line, struct failure *why);
 
 bool conf_balancers_has_address(const struct conf_balancers *b, const struct network *address);
 bool conf_balancers_has_port(const struct conf_balancers *b, uint16_t port);

@@ -31,15 +31,14 @@ unsigned conf_key_count(void);
 struct conf_key conf_key_at(unsigned index);
 /* Finds a key as typed: in any case, with '.', '_', '-' or a space between its words.  FAIL_NOTFOUND: `why` names the
  * key that was probably meant. */
-FAIL_CHECK enum fail conf_key_find(struct view typed, struct conf_key *out, struct failure *why);
+enum fail conf_key_find(struct view typed, struct conf_key *out, struct failure *why);
 
 /* Turns the words of a command into a valid value.  An item that is masked as conf_value_public masks one of `previous`
  * stands for that item.  FAIL_REFUSED: `why` names the valid values. */
-FAIL_CHECK enum fail conf_value_from_words(const struct conf_key *key, const char *const *words, unsigned n,
-					   struct view previous, struct arena *arena, struct view *out,
-					   struct failure *why);
+enum fail conf_value_from_words(const struct conf_key *key, const char *const *words, unsigned n, struct view previous,
+				struct arena *arena, struct view *out, struct failure *why);
 /* FAIL_REFUSED: the key cannot be stored, or the value is invalid. */
-FAIL_CHECK enum fail conf_value_check(const struct conf_key *key, struct view value, struct failure *why);
+enum fail conf_value_check(const struct conf_key *key, struct view value, struct failure *why);
 /* Returns the value with "***" in place of secrets: also of a DNS list's access key, and of the login in a URL. */
 struct view conf_value_public(const struct conf_key *key, struct view value, struct arena *arena);
 /* Returns the items of both lists as one list. */

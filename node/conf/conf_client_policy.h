@@ -16,7 +16,7 @@ struct conf_strangers {
 };
 
 /* Parses the setting "lists" of `spam`.  On failure, *line is the line of the invalid value. */
-FAIL_CHECK enum fail conf_strangers_take_lists(struct conf_strangers *c, const struct conf_setting *s,
-					       struct arena *arena, unsigned *line, struct failure *why);
+enum fail conf_strangers_take_lists(struct conf_strangers *c, const struct conf_setting *s, struct arena *arena,
+				    unsigned *line, struct failure *why);
 
 #endif

@@ -19,7 +19,7 @@ enum special_use conf_special_use(struct view name);
 /* True if the setting is `expire = off`. */
 bool conf_expiry_is_off(const struct conf_setting *s);
 /* Parses the setting into *e.  FAIL_REFUSED: a value is invalid; *line is its line. */
-FAIL_CHECK enum fail conf_expiry_take(struct expiry *e, const struct conf_setting *s, struct arena *arena,
-				      unsigned *line, struct failure *why);
+enum fail conf_expiry_take(struct expiry *e, const struct conf_setting *s, struct arena *arena, unsigned *line,
+			   struct failure *why);
 
 #endif

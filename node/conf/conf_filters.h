@@ -17,7 +17,7 @@ struct conf_filters {
 
 /* Parses one of the settings "rspamd", "rspamd_controller", "milters", "filter_patience" and "filter_down".  On
  * failure, *line is the line of the invalid value. */
-FAIL_CHECK enum fail conf_filters_take(struct conf_filters *f, const struct conf_setting *s, struct arena *arena,
-				       unsigned *line, struct failure *why);
+enum fail conf_filters_take(struct conf_filters *f, const struct conf_setting *s, struct arena *arena, unsigned *line,
+			    struct failure *why);
 
 #endif

@@ -8,7 +8,7 @@
 #include "replicate/hold.h"
 
 /* Parses a setting of the section, or its start, into *p.  FAIL_REFUSED: a value is invalid; *line is its line. */
-FAIL_CHECK enum fail conf_hold_take(struct hold_policy *p, const struct conf_setting *s, struct arena *arena,
-				    unsigned *line, struct failure *why);
+enum fail conf_hold_take(struct hold_policy *p, const struct conf_setting *s, struct arena *arena, unsigned *line,
+			 struct failure *why);
 
 #endif

@@ -22,20 +22,19 @@ struct loading {
 };
 
 /* Stores the value of one setting in l->c.  FAIL_REFUSED: the key is unknown, or the value invalid. */
-FAIL_CHECK enum fail conf_take_setting(struct loading *l, const struct conf_setting *s, struct failure *why);
+enum fail conf_take_setting(struct loading *l, const struct conf_setting *s, struct failure *why);
 /* The same for the addresses of one kind of listener, and of the DNS resolvers. */
-FAIL_CHECK enum fail conf_take_listeners(struct loading *l, enum listener_kind kind, const struct conf_setting *s,
-					 struct failure *why);
-FAIL_CHECK enum fail conf_take_resolvers(struct loading *l, const char *key, const struct conf_setting *s,
-					 struct failure *why);
+enum fail conf_take_listeners(struct loading *l, enum listener_kind kind, const struct conf_setting *s,
+			      struct failure *why);
+enum fail conf_take_resolvers(struct loading *l, const char *key, const struct conf_setting *s, struct failure *why);
 /* Resolves a relative `path` against the configuration file's directory. */
 const char *conf_resolve_path(struct conf *c, const char *path);
 /* Returns a setting of the key, without values. */
 struct conf_setting conf_key_setting(const struct conf_key *key);
 
 /* Convert between a value as one line (conf_catalog.h) and a setting.  FAIL_REFUSED: it is no list. */
-FAIL_CHECK enum fail conf_value_read(const struct conf_key *key, struct view text, struct arena *arena,
-				     struct conf_setting *out, struct failure *why);
+enum fail conf_value_read(const struct conf_key *key, struct view text, struct arena *arena, struct conf_setting *out,
+			  struct failure *why);
 struct view conf_value_write(const struct conf_key *key, const struct conf_setting *s, struct arena *arena);
 
 #endif

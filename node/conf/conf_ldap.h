@@ -25,15 +25,14 @@ struct conf_ldap_server {
 /* These parse a setting.  FAIL_REFUSED: its value is invalid. */
 
 /* `url` and `alias_attributes`. */
-FAIL_CHECK enum fail conf_ldap_take_list(struct conf_ldap *c, const struct conf_setting *s, struct arena *arena,
-					 struct failure *why);
+enum fail conf_ldap_take_list(struct conf_ldap *c, const struct conf_setting *s, struct arena *arena,
+			      struct failure *why);
 /* A DN, a filter or the name of an attribute, according to the key.  *out is NULL for `off`, where the key has that. */
-FAIL_CHECK enum fail conf_ldap_take_text(const struct conf_setting *s, struct arena *arena, const char **out,
-					 struct failure *why);
+enum fail conf_ldap_take_text(const struct conf_setting *s, struct arena *arena, const char **out, struct failure *why);
 
 /* True if the section is complete enough to be used. */
 bool conf_ldap_is_on(const struct conf *conf);
 /* Appends the password of `bind_dn`, if there is one.  Blocks on disk.  FAIL_LATER: its file cannot be read. */
-FAIL_CHECK enum fail conf_ldap_secret(const struct conf *conf, struct buf *out, struct failure *why);
+enum fail conf_ldap_secret(const struct conf *conf, struct buf *out, struct failure *why);
 
 #endif

@@ -13,10 +13,10 @@ struct conf_origins {
 
 /* Appends the origin as browsers send it: "HTTPS://App.example.org:443/" becomes "https://app.example.org".
  * FAIL_REFUSED: `text` is neither an origin nor "*". */
-FAIL_CHECK enum fail conf_origin_read(struct view text, struct buf *out, struct failure *why);
+enum fail conf_origin_read(struct view text, struct buf *out, struct failure *why);
 /* Parses the setting.  On failure, *line is the line of the invalid value. */
-FAIL_CHECK enum fail conf_origins_take(struct conf_origins *c, const struct conf_setting *s, struct arena *arena,
-				       unsigned *line, struct failure *why);
+enum fail conf_origins_take(struct conf_origins *c, const struct conf_setting *s, struct arena *arena, unsigned *line,
+			    struct failure *why);
 /* True if the value of an Origin header field is an allowed origin. */
 bool conf_origins_allow(const struct conf_origins *c, struct view origin);
 

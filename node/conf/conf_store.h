@@ -23,7 +23,7 @@ struct settings_record_name conf_store_name(const struct node_id *node);
 struct settings_record_name conf_store_report_name(const struct node_id *node);
 
 /* Reads the table into `out`, which must be zeroed.  It is empty if the node has no system account. */
-FAIL_CHECK enum fail conf_store_load(struct objstore *store, struct table_records *out, struct failure *why);
+enum fail conf_store_load(struct objstore *store, struct table_records *out, struct failure *why);
 /* Returns the value stored for the node alone, or for the cluster if `node` is NULL; empty: there is none. */
 struct view conf_store_value(const struct table_records *table, const struct node_id *node, const struct conf_key *key);
 /* Lists the cluster's settings, then the node's if `node` is not NULL. */

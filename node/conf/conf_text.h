@@ -34,8 +34,8 @@ struct conf_setting {
 
 /* Parses decoded text (lib/base/text.h); the settings are allocated in `arena`.  FAIL_REFUSED: `why` has the first
  * error, as "LINE: …". */
-FAIL_CHECK enum fail conf_text_read(struct view text, struct arena *arena, struct conf_setting **out, unsigned *n,
-				    struct failure *why);
+enum fail conf_text_read(struct view text, struct arena *arena, struct conf_setting **out, unsigned *n,
+			 struct failure *why);
 /* True if the value is "off" or "no", with which a node opts out of a stored setting. */
 bool conf_text_is_off(const struct conf_setting *s);
 

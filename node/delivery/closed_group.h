@@ -13,7 +13,7 @@
 bool closed_group_is_aligned(const struct auth_results *results);
 struct group_poster closed_group_poster(const struct smtp_delivery *d, struct arena *arena);
 /* FAIL_REFUSED if a recipient of the submission leads only to groups that do not admit its user. */
-FAIL_CHECK enum fail closed_group_check_submission(const struct directory *dir, const struct smtp_delivery *d,
-						   struct failure *why);
+enum fail closed_group_check_submission(const struct directory *dir, const struct smtp_delivery *d,
+					struct failure *why);
 
 #endif

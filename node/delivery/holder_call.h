@@ -19,7 +19,7 @@ struct holder_call {
 struct guid holder_call_key(const struct directory *d, struct view user);
 
 /* Opens a call to a holder of the user, for holder_call_deliver.  Fails if none accepts, or at the limit. */
-FAIL_CHECK enum fail holder_call_open(struct holder_call *c, struct node *n, struct view user, struct failure *why);
+enum fail holder_call_open(struct holder_call *c, struct node *n, struct view user, struct failure *why);
 /* Fills in the results of `e`, which may have no recipients, and ends the call.  After FAIL_LATER, the holder may have
  * stored the message. */
 void holder_call_deliver(struct holder_call *c, struct delivery_envelope *e);

@@ -11,7 +11,7 @@ struct pickup_verdict {
 };
 
 /* On FAIL_NONE the queue entry or the bounce is durable; any failure is temporary.  Blocks; not for workers or jobs. */
-FAIL_CHECK enum fail pickup_submit(struct node *n, const struct drop_file *file, const struct drop_mail *mail,
-				   struct pickup_verdict *verdict, struct failure *why);
+enum fail pickup_submit(struct node *n, const struct drop_file *file, const struct drop_mail *mail,
+			struct pickup_verdict *verdict, struct failure *why);
 
 #endif

@@ -7,7 +7,6 @@
 
 void webhook_host_write_payload(struct node *n, const struct queue_entry *e, struct view message,
 				void (*take)(void *ctx, struct view piece), void *ctx);
-FAIL_CHECK enum fail webhook_host_post(struct node *n, const struct fetch *request, struct fetch_status *out,
-				       struct failure *why);
+enum fail webhook_host_post(struct node *n, const struct fetch *request, struct fetch_status *out, struct failure *why);
 
 #endif

@@ -23,7 +23,7 @@ struct jmap_node_login {
 
 /* Admits a request, and fills in the callbacks of l->login, which must be called from a resumable job.  FAIL_LATER: the
  * user already has JMAP_REQUESTS_MAX requests.  FAIL_FULL: the node has REQUESTS_JMAP_MAX. */
-FAIL_CHECK enum fail jmap_access_begin(struct jmap_node_login *l, struct failure *why);
+enum fail jmap_access_begin(struct jmap_node_login *l, struct failure *why);
 void jmap_access_end(struct jmap_node_login *l);
 
 #endif

@@ -7,7 +7,6 @@
 /* Posts `form` for `user` to an https URL on a public address, without cookies or credentials, and follows no
  * redirect.  Call from a resumable job.  Fails unless the status is 2xx, or if too many requests wait for other
  * hosts. */
-FAIL_CHECK enum fail jmap_post_form(struct node *n, struct view user, const char *url, const char *form,
-				    struct failure *why);
+enum fail jmap_post_form(struct node *n, struct view user, const char *url, const char *form, struct failure *why);
 
 #endif

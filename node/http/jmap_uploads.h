@@ -22,8 +22,8 @@ struct jmap_uploads {
 };
 
 /* Stores an upload, and returns its id.  Blocks, and fails as node_commit does. */
-FAIL_CHECK enum fail jmap_uploads_add(struct jmap_uploads *u, struct node *n, struct view user, struct view octets,
-				      struct oid *id, struct failure *why);
+enum fail jmap_uploads_add(struct jmap_uploads *u, struct node *n, struct view user, struct view octets, struct oid *id,
+			   struct failure *why);
 /* Returns NULL if there is no such upload, or it has expired. */
 const struct jmap_upload *jmap_uploads_find(const struct jmap_uploads *u, struct clock *clock, const struct oid *id);
 /* True if some upload has not expired. */

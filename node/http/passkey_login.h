@@ -27,11 +27,11 @@ json_t *passkey_descriptors(const struct record *user, struct view rp_id);
 bool passkey_login_is_given(const struct api_call *call);
 /* Verifies the response: as a second factor of `user`, or by itself if that is NULL.  FAIL_LATER: the challenge is no
  * longer valid.  FAIL_REFUSED: anything else, which counts as a guess; the log has the cause, and `why` does not. */
-FAIL_CHECK enum fail passkey_login_verify(struct node *n, struct api_call *call, const struct directory *dir,
-					  const struct record *user, struct passkey_login *out, struct failure *why);
+enum fail passkey_login_verify(struct node *n, struct api_call *call, const struct directory *dir,
+			       const struct record *user, struct passkey_login *out, struct failure *why);
 /* True if the passkey may replace the password: the authenticator has verified the user, now and at registration. */
 bool passkey_login_is_sufficient(const struct passkey_login *l);
 /* Uses up the response.  FAIL_LATER: another request was first. */
-FAIL_CHECK enum fail passkey_login_accept(struct node *n, const struct passkey_login *l, struct failure *why);
+enum fail passkey_login_accept(struct node *n, const struct passkey_login *l, struct failure *why);
 
 #endif

@@ -18,7 +18,7 @@
 #define PASSKEY_CHALLENGE_MS 300000 /* time to answer; WebAuthn 15.1 */
 
 /* Finds the relying party ID for the request's host (P1).  FAIL_REFUSED: the host is an IP address. */
-FAIL_CHECK enum fail passkey_site_id(struct node *n, struct api_call *call, struct view *out, struct failure *why);
+enum fail passkey_site_id(struct node *n, struct api_call *call, struct view *out, struct failure *why);
 /* Returns a new array of the hosts at which all passkeys are accepted (P2). */
 json_t *passkey_site_hosts(struct node *n);
 bool passkey_site_has_host(struct node *n, struct view host);
@@ -28,9 +28,9 @@ json_t *passkey_site_challenge(struct node *n, struct view purpose);
 json_t *passkey_site_handle(struct node *n, struct view user);
 
 /* FAIL_LATER: the challenge has expired, was answered before, or is not one of ours for this purpose. */
-FAIL_CHECK enum fail passkey_site_check(struct node *n, struct view text, struct view purpose,
-					struct webauthn_challenge *out, struct failure *why);
+enum fail passkey_site_check(struct node *n, struct view text, struct view purpose, struct webauthn_challenge *out,
+			     struct failure *why);
 /* Marks a challenge as answered.  FAIL_LATER: another request was first. */
-FAIL_CHECK enum fail passkey_site_spend(struct node *n, const struct webauthn_challenge *c, struct failure *why);
+enum fail passkey_site_spend(struct node *n, const struct webauthn_challenge *c, struct failure *why);
 
 #endif

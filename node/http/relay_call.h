@@ -28,8 +28,8 @@
 extern const char *const relay_request_fields[], *const relay_response_fields[];
 
 /* Write a piece of a response body, and append the next one to `out`.  An empty piece is never compressed. */
-FAIL_CHECK enum fail relay_write_piece(struct pass_conn *c, struct view piece, bool is_compressed, struct failure *why);
-FAIL_CHECK enum fail relay_read_piece(struct pass_conn *c, bool is_compressed, struct buf *out, struct failure *why);
+enum fail relay_write_piece(struct pass_conn *c, struct view piece, bool is_compressed, struct failure *why);
+enum fail relay_read_piece(struct pass_conn *c, bool is_compressed, struct buf *out, struct failure *why);
 
 /* Lets the fiber wait for the exchange. */
 struct relay_waiter {

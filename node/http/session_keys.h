@@ -17,11 +17,11 @@ bool session_keys_need_password(struct node *n, struct view user);
 
 /* Gives a new session the keys that its verified password opens, as unlock_add_session does.  A password without a key
  * succeeds, so that the user can recover the mail.  So does an administrator's if no holder answers. */
-FAIL_CHECK enum fail session_keys_add_login(const struct login *l, struct web_session *s, struct arena *arena,
-					    struct failure *why);
+enum fail session_keys_add_login(const struct login *l, struct web_session *s, struct arena *arena,
+				 struct failure *why);
 /* As unlock_add_session and unlock_remove_session. */
-FAIL_CHECK enum fail session_keys_add(struct node *n, struct web_session *s, struct seal_keys *keys,
-				      struct arena *arena, struct failure *why);
+enum fail session_keys_add(struct node *n, struct web_session *s, struct seal_keys *keys, struct arena *arena,
+			   struct failure *why);
 void session_keys_remove(struct node *n, const struct web_session *s);
 /* Adds the session's keys to `out`, if they can be opened. */
 void session_keys_open(struct node *n, const struct web_session *s, struct seal_keys *out);

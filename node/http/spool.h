@@ -33,21 +33,21 @@ bool spool_add(struct spool *s, struct view piece);
 /* True if spool_flush should be called before more is added. */
 bool spool_is_due(const struct spool *s);
 /* Moves the buffered bytes to the file, if one is available.  Blocks.  FAIL_FULL, FAIL_LATER: writing failed. */
-FAIL_CHECK enum fail spool_flush(struct spool *s, struct failure *why);
+enum fail spool_flush(struct spool *s, struct failure *why);
 
 /* Takes over a whole body and the reservation that was made for it, which may be too small.  Blocks.
  * FAIL_LATER: there is neither a file nor memory for it. */
-FAIL_CHECK enum fail spool_take(struct spool *s, struct buf *body, size_t *reserved, struct failure *why);
+enum fail spool_take(struct spool *s, struct buf *body, size_t *reserved, struct failure *why);
 
 /* Appends up to SPOOL_PIECE bytes from `offset` on to `out`, after spool_take.  Blocks. */
-FAIL_CHECK enum fail spool_read(struct spool *s, uint64_t offset, struct buf *out, struct failure *why);
+enum fail spool_read(struct spool *s, uint64_t offset, struct buf *out, struct failure *why);
 /* Returns the whole body; nothing may be added after that.  If it is on disk, it takes spool_len bytes of memory, which
  * the caller has reserved.  Blocks. */
-FAIL_CHECK enum fail spool_view(struct spool *s, struct view *out, struct failure *why);
+enum fail spool_view(struct spool *s, struct view *out, struct failure *why);
 /* Ends that view, and frees its memory. */
 void spool_release_view(struct spool *s);
 /* As spool_view, but lends a file that holds the whole body; not for SPOOL_ENCRYPTED.
  * FAIL_FULL: no file is available. */
-FAIL_CHECK enum fail spool_file(struct spool *s, int *fd, struct failure *why);
+enum fail spool_file(struct spool *s, int *fd, struct failure *why);
 
 #endif

@@ -18,8 +18,7 @@ bool upstream_is_needed(struct node *n, struct view user);
 /* True if this is a laptop that has the user, and so needs a server while the account arrives.  Does not block. */
 bool upstream_may_be_needed(struct node *n, struct view user);
 /* As pass_open. */
-FAIL_CHECK enum fail upstream_open(struct node *n, const struct pass_request *r, struct pass_conn **out,
-				   struct failure *why);
+enum fail upstream_open(struct node *n, const struct pass_request *r, struct pass_conn **out, struct failure *why);
 void upstream_note_upload(struct node *n, struct view user, const struct node_id *holder);
 void upstream_log_failure(struct view user, const struct failure *why);
 

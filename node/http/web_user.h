@@ -49,8 +49,8 @@ bool web_user_find_by_ticket(struct node *n, const struct directory *dir, struct
 void web_user_begin_session(struct node *n, struct web_session *s, struct view credentials, struct api_call *call,
 			    struct buf *cookie);
 /* Gives the keys that a login's password opens, if there are any, to a session that is about to begin. */
-FAIL_CHECK enum fail web_user_give_keys(struct node *n, struct web_session *s, const struct login *l,
-					struct api_call *call, struct failure *why);
+enum fail web_user_give_keys(struct node *n, struct web_session *s, const struct login *l, struct api_call *call,
+			     struct failure *why);
 /* Re-signs the session after users change their own credentials, so that it continues while their other sessions
  * end. */
 void web_user_renew_session(struct node *n, const struct web_user *p, const struct api_call *call, struct buf *cookie);

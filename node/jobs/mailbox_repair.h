@@ -16,6 +16,6 @@
 /* True if a mailbox or a subscription needs the repair.  Does not block. */
 bool mailbox_repair_is_due(const struct home *h);
 /* Repairs the outermost decomposed level of each name; mailbox_repair_is_due then tells of the rest.  Blocks. */
-FAIL_CHECK enum fail mailbox_repair_run(struct node *n, struct view user, const struct home *h, struct failure *why);
+enum fail mailbox_repair_run(struct node *n, struct view user, const struct home *h, struct failure *why);
 
 #endif

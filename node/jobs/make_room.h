@@ -9,10 +9,10 @@
 #include "node/node_state.h"
 
 /* Sets *out if make_room_run may have work.  Blocks only if the source does. */
-FAIL_CHECK enum fail make_room_is_due(const struct directory *d, struct view user, struct home *h, struct source *s,
-				      bool *out, struct failure *why);
+enum fail make_room_is_due(const struct directory *d, struct view user, struct home *h, struct source *s, bool *out,
+			   struct failure *why);
 /* Makes room if that is due, and then replaces *h by the account's new state.  Blocks. */
-FAIL_CHECK enum fail make_room_run(struct node *n, const struct directory *d, struct view user, struct home **h,
-				   struct source *s, struct failure *why);
+enum fail make_room_run(struct node *n, const struct directory *d, struct view user, struct home **h, struct source *s,
+			struct failure *why);
 
 #endif

@@ -11,6 +11,6 @@
 /* Adds the job, once the workers run.  It ends with the scheduler. */
 void queue_erasure_start(struct node *n);
 /* Erases them now, for a purge or a sealing; the job records that later.  Blocks, and fails as objstore_erase. */
-FAIL_CHECK enum fail queue_erasure_run(struct node *n, struct failure *why);
+enum fail queue_erasure_run(struct node *n, struct failure *why);
 
 #endif

@@ -10,10 +10,10 @@
 #include "node/node_state.h"
 
 /* Sets *out if usage has crossed the threshold in either direction.  Blocks only if the source does. */
-FAIL_CHECK enum fail quota_notice_is_due(const struct directory *d, struct view user, struct home *h, struct source *s,
-					 bool *out, struct failure *why);
+enum fail quota_notice_is_due(const struct directory *d, struct view user, struct home *h, struct source *s, bool *out,
+			      struct failure *why);
 /* Sends the warning if one is due, and records the transition in the account.  Blocks. */
-FAIL_CHECK enum fail quota_notice_send(struct node *n, const struct directory *d, struct view user, struct home *h,
-				       struct source *s, struct failure *why);
+enum fail quota_notice_send(struct node *n, const struct directory *d, struct view user, struct home *h,
+			    struct source *s, struct failure *why);
 
 #endif

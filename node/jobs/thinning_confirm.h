@@ -9,7 +9,7 @@
  * confirmed names them too: that of another user, or a later one of this user.  Blocks for a round trip, and at most
  * about 10 s.  FAIL_LATER: no server is linked, or none has all of them yet.  A *server of an older release has not
  * read them (peer_probe.h). */
-FAIL_CHECK enum fail thinning_confirm_bodies(struct node *n, struct view user, struct oid *commit,
-					     struct node_id *server, struct failure *why);
+enum fail thinning_confirm_bodies(struct node *n, struct view user, struct oid *commit, struct node_id *server,
+				  struct failure *why);
 
 #endif

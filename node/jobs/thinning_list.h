@@ -24,6 +24,6 @@ struct thinning_list {
 
 /* The `list` of an eviction_order; `ctx` is a struct thinning_list.  Offers the bodies of the confirmed states, and
  * keeps those of all messages that these states do not have.  Fails if a tree of a current state cannot be read. */
-FAIL_CHECK enum fail thinning_list_bodies(void *ctx, struct eviction *e, struct failure *why);
+enum fail thinning_list_bodies(void *ctx, struct eviction *e, struct failure *why);
 
 #endif

@@ -16,8 +16,8 @@ bool oauth_accepts_tokens(const struct conf *conf);
 /* Verifies the token with the provider's keys, or introspects it (RFC 7662), and appends its user's name to `out`.
  * *field is the claim that had the name.  FAIL_REFUSED: the token is invalid or expired.  FAIL_LATER: the provider is
  * unavailable, or the node is stopping.  Run it in a resumable job (lib/base/resumable.h). */
-FAIL_CHECK enum fail oauth_token_user(const struct oidc_client *c, const struct conf *conf, struct view token,
-				      struct buf *out, const char **field, struct failure *why);
+enum fail oauth_token_user(const struct oidc_client *c, const struct conf *conf, struct view token, struct buf *out,
+			   const char **field, struct failure *why);
 
 /* Notes whether the last token or single sign-on failed because of the provider or its settings. */
 void oauth_note_trouble(struct node *n, bool has_failed);

@@ -17,10 +17,9 @@ struct unlocked {
 
 /* These succeed without keys if the account is not sealed.  FAIL_LOCKED: this login cannot read the mail.  FAIL_LATER:
  * its slot has not reached this node yet, or cannot be read.  `why` is for the user. */
-FAIL_CHECK enum fail unlock_login(const struct login *l, struct unlocked *out, struct failure *why);
+enum fail unlock_login(const struct login *l, struct unlocked *out, struct failure *why);
 /* Also FAIL_NOTFOUND: the session is older than the current key, and must log in again. */
-FAIL_CHECK enum fail unlock_session(struct node *n, const struct web_session *s, struct unlocked *out,
-				    struct failure *why);
+enum fail unlock_session(struct node *n, const struct web_session *s, struct unlocked *out, struct failure *why);
 /* Does not block. */
 void unlocked_finish(struct unlocked *u);
 
@@ -31,8 +30,8 @@ bool unlock_is_needed(struct node *n, struct view user);
 
 /* Gives `keys` to a browser session, and s->secret a value in `arena` if it has none.  Does nothing if there are no
  * keys. */
-FAIL_CHECK enum fail unlock_add_session(struct node *n, struct web_session *s, const struct seal_keys *keys,
-					struct arena *arena, struct failure *why);
+enum fail unlock_add_session(struct node *n, struct web_session *s, const struct seal_keys *keys, struct arena *arena,
+			     struct failure *why);
 /* Removes the session's slot.  After a failure, it goes when the session would have expired. */
 void unlock_remove_session(struct node *n, const struct web_session *s);
 

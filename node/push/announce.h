@@ -46,8 +46,8 @@ struct announcement {
 };
 
 /* Claims what is due.  Blocks on disk.  After a failure, nothing is claimed. */
-FAIL_CHECK enum fail announcer_claim(struct announcer *a, const struct announcing *account, struct announcement *out,
-				     struct failure *why);
+enum fail announcer_claim(struct announcer *a, const struct announcing *account, struct announcement *out,
+			  struct failure *why);
 void announcer_finish(struct announcer *a);
 
 #endif

@@ -17,7 +17,7 @@ struct push_request {
 /* Sends the payload if the subscription is still valid, and destroys a subscription that cannot work.  In a fiber.
  * FAIL_NOTFOUND: the subscription has ended, also by this attempt.  FAIL_REFUSED: the message was refused.  FAIL_LATER:
  * another attempt may succeed; *retry_after_s is set if the service says when. */
-FAIL_CHECK enum fail push_request_send(const struct push_request *r, int64_t *retry_after_s, struct failure *why);
+enum fail push_request_send(const struct push_request *r, int64_t *retry_after_s, struct failure *why);
 
 /* True for a StateChange, false for a PushVerification. */
 bool push_is_state_change(const json_t *payload);

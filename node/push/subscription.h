@@ -22,7 +22,7 @@ json_t *subscriptions_verified(const struct record *clients);
 /* True if the subscription has not expired, and the credentials that made it still open the account. */
 bool subscription_is_valid(struct node *n, const struct record *clients, const json_t *subscription);
 /* FAIL_NOTFOUND: the subscription has no keys.  FAIL_REFUSED: they are invalid. */
-FAIL_CHECK enum fail subscription_read_keys(const json_t *subscription, struct webpush_keys *out, struct failure *why);
+enum fail subscription_read_keys(const json_t *subscription, struct webpush_keys *out, struct failure *why);
 /* Returns a new StateChange with the types that the subscription asks for, or NULL if none has changed. */
 json_t *subscription_state_change(struct view user, const json_t *subscription, const struct announcement *a);
 

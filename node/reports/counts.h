@@ -32,7 +32,7 @@ size_t counts_add(struct report_counts *c, struct view domain, const struct repo
 struct report *counts_next(const struct report_counts *c, struct report *r);
 
 /* Saves the counts as a new record.  Blocks. */
-FAIL_CHECK enum fail counts_save(struct node *n, const struct report_counts *c, struct failure *why);
+enum fail counts_save(struct node *n, const struct report_counts *c, struct failure *why);
 /* Adds the counts of a record; a record without counts adds nothing. */
 void counts_load(struct report_counts *c, const struct record *r);
 

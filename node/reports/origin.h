@@ -8,7 +8,7 @@
 #include "reports/report.h"
 
 /* Sets REPORT_ORIGIN in all rows of a report about our domain `domain`.  Blocks on the disk, and waits for the DNS. */
-FAIL_CHECK enum fail origin_judge_rows(struct node *n, const struct dns_source *dns, struct view domain,
-				       struct report *r, struct failure *why);
+enum fail origin_judge_rows(struct node *n, const struct dns_source *dns, struct view domain, struct report *r,
+			    struct failure *why);
 
 #endif

@@ -20,6 +20,6 @@ struct report_arrival {
 
 /* Stores the message's report; run it in a resumable job.  Not FAIL_NONE or FAIL_EXISTS: (I1) the message is to be
  * delivered, and the log says why if it seems to be a report.  Otherwise `outcome` describes the report. */
-FAIL_CHECK enum fail report_receive(struct node *n, const struct report_arrival *a, struct failure *outcome);
+enum fail report_receive(struct node *n, const struct report_arrival *a, struct failure *outcome);
 
 #endif

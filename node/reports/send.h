@@ -7,11 +7,11 @@
 
 /* Finds the local domain that reports come from: the oldest whose DKIM key is published.  FAIL_NOTFOUND: there is none.
  */
-FAIL_CHECK enum fail reports_find_submitter(struct node *n, struct arena *arena, struct view *out, struct failure *why);
+enum fail reports_find_submitter(struct node *n, struct arena *arena, struct view *out, struct failure *why);
 
 /* Queues or posts each report, until *stop is set.  What an earlier call has sent, on any node, is not sent again
  * within a week.  FAIL_LATER: a recipient's DNS or web server failed.  Any other failure is this node's. */
-FAIL_CHECK enum fail reports_send(struct node *n, const struct report_counts *c, struct view submitter,
-				  const atomic_bool *stop, struct failure *why);
+enum fail reports_send(struct node *n, const struct report_counts *c, struct view submitter, const atomic_bool *stop,
+		       struct failure *why);
 
 #endif

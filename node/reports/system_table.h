@@ -10,17 +10,16 @@
 bool system_table_is_usable(struct node *n);
 
 /* Reads the records whose names `is_wanted` accepts into `out`, which must be zeroed. */
-FAIL_CHECK enum fail system_table_find(struct node *n, struct view table,
-				       bool (*is_wanted)(void *ctx, struct view name), void *ctx,
-				       struct table_records *out, struct failure *why);
+enum fail system_table_find(struct node *n, struct view table, bool (*is_wanted)(void *ctx, struct view name),
+			    void *ctx, struct table_records *out, struct failure *why);
 /* The same for the names that begin with `prefix`. */
-FAIL_CHECK enum fail system_table_read(struct node *n, struct view table, struct view prefix, struct table_records *out,
-				       struct failure *why);
+enum fail system_table_read(struct node *n, struct view table, struct view prefix, struct table_records *out,
+			    struct failure *why);
 /* Applies the edits to a record, or removes it if there are none.  The change is durable on return. */
-FAIL_CHECK enum fail system_table_change(struct node *n, struct view table, struct view name, struct view edits,
-					 struct failure *why);
+enum fail system_table_change(struct node *n, struct view table, struct view name, struct view edits,
+			      struct failure *why);
 /* Removes the records that were created `age_s` ago or more, until *stop is set. */
-FAIL_CHECK enum fail system_table_expire(struct node *n, struct view table, int64_t age_s, const atomic_bool *stop,
-					 struct failure *why);
+enum fail system_table_expire(struct node *n, struct view table, int64_t age_s, const atomic_bool *stop,
+			      struct failure *why);
 
 #endif

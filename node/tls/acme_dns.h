@@ -8,8 +8,8 @@
 
 /* Publishes the TXT record for the host `name`, and waits until the resolver sees it.  After two minutes it returns
  * anyway: the resolver may have cached the record's absence, but the CA asks the zone's own servers. */
-FAIL_CHECK enum fail acme_dns_publish(struct node *n, struct periodic *job, const char *name, struct view value,
-				      struct failure *why);
+enum fail acme_dns_publish(struct node *n, struct periodic *job, const char *name, struct view value,
+			   struct failure *why);
 /* Removes the record.  A failure is logged; the next order for that name then removes it. */
 void acme_dns_withdraw(struct node *n, const char *name);
 

@@ -26,7 +26,7 @@ struct acme_state {
  * or CA, is zero. */
 void acme_state_read(const char *data, const char *name, const char *server, struct acme_state *out);
 /* Replaces the file, durably. */
-FAIL_CHECK enum fail acme_state_write(const char *data, const char *name, const char *server,
-				      const struct acme_state *s, struct failure *why);
+enum fail acme_state_write(const char *data, const char *name, const char *server, const struct acme_state *s,
+			   struct failure *why);
 
 #endif

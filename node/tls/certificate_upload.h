@@ -11,6 +11,6 @@
 /* Stores the PEM text and puts it in force.  An empty text returns to the certificate from ACME, or to the self-signed
  * one.  FAIL_REFUSED: TLS cannot use it, or the configuration file names a certificate.  FAIL_NOTFOUND: there is none
  * to remove.  A failure changes nothing.  Blocks. */
-FAIL_CHECK enum fail certificate_upload_set(struct node *n, struct view pem, struct failure *why);
+enum fail certificate_upload_set(struct node *n, struct view pem, struct failure *why);
 
 #endif

@@ -10,7 +10,7 @@
 #include "queue/outbound/sender.h"
 
 /* Holds the user's queued messages that were created before `before_s`; *n is their number. */
-FAIL_CHECK enum fail after_restore_hold(const struct sender_node *node, struct view user, const struct home *h,
-					struct source *s, int64_t before_s, unsigned *n, struct failure *why);
+enum fail after_restore_hold(const struct sender_node *node, struct view user, const struct home *h, struct source *s,
+			     int64_t before_s, unsigned *n, struct failure *why);
 
 #endif

@@ -23,8 +23,7 @@ void archive_copy_after_delivery(struct sender *s, struct smtp_delivery *d, stru
 				 void **ctx);
 
 /* (A2) Sends the copies of a queued message, unless that has been done.  Waits (lib/base/fiber.h). */
-FAIL_CHECK enum fail archive_copy_queued(const struct attempt_env *env, struct view account, struct view id,
-					 struct failure *why);
+enum fail archive_copy_queued(const struct attempt_env *env, struct view account, struct view id, struct failure *why);
 
 /* True if archive_check accepts the address now. */
 bool archive_copy_may_go_here(struct node_host *host, struct view archive, struct failure *why);

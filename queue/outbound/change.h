@@ -42,10 +42,9 @@ enum queue_state queue_change_target(const struct queue_change *c, const struct 
 
 /* Applies the action to the message with the full ID `id`.  FAIL_NOTFOUND: no such message.  FAIL_CORRUPT: its record
  * is damaged.  FAIL_EXISTS: other writers kept changing it.  Otherwise as node_host.change_home. */
-FAIL_CHECK enum fail queue_change_apply(struct queue_change *c, struct view account, struct view id,
-					struct failure *why);
+enum fail queue_change_apply(struct queue_change *c, struct view account, struct view id, struct failure *why);
 
 /* Drops one message for all recipients that it has not been sent to.  Fails as queue_change_apply. */
-FAIL_CHECK enum fail queue_cancel(struct node_host *host, struct view account, struct view id, struct failure *why);
+enum fail queue_cancel(struct node_host *host, struct view account, struct view id, struct failure *why);
 
 #endif

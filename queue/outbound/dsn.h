@@ -9,8 +9,8 @@
 /* True if a DSN is due, or a recipient must be marked as notified. */
 bool dsn_is_due(const struct queue_entry *e, int64_t now_s);
 /* Sends the DSNs that are due for the message, and records them.  Blocks. */
-FAIL_CHECK enum fail dsn_send(const struct sender_node *node, struct view user, const struct record *r,
-			      const struct queue_entry *e, struct failure *why);
+enum fail dsn_send(const struct sender_node *node, struct view user, const struct record *r,
+		   const struct queue_entry *e, struct failure *why);
 
 /* True if the message was sent although it was dropped or held: the request reached the sending node too late. */
 bool dsn_has_late_recall(const struct queue_entry *e);
@@ -18,13 +18,13 @@ bool dsn_has_late_recall(const struct queue_entry *e);
  * not sent.  That notice must wait until all eligible nodes have synchronized. */
 bool dsn_awaits_recall(const struct queue_entry *e);
 /* Tells the sender that the message was canceled in time.  Blocks. */
-FAIL_CHECK enum fail dsn_send_canceled(const struct sender_node *node, struct view user, const struct queue_entry *e,
-				       struct failure *why);
+enum fail dsn_send_canceled(const struct sender_node *node, struct view user, const struct queue_entry *e,
+			    struct failure *why);
 /* Tells the sender that another node may still send the canceled message.  Blocks. */
-FAIL_CHECK enum fail dsn_send_cancel_pending(const struct sender_node *node, struct view user,
-					     const struct queue_entry *e, struct failure *why);
+enum fail dsn_send_cancel_pending(const struct sender_node *node, struct view user, const struct queue_entry *e,
+				  struct failure *why);
 /* Logs a late recall, notifies the sender if the message was dropped, and records the notice.  Blocks. */
-FAIL_CHECK enum fail dsn_send_late_recall(const struct sender_node *node, struct view user, const struct record *r,
-					  const struct queue_entry *e, struct failure *why);
+enum fail dsn_send_late_recall(const struct sender_node *node, struct view user, const struct record *r,
+			       const struct queue_entry *e, struct failure *why);
 
 #endif

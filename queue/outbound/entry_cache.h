@@ -50,9 +50,9 @@ bool entry_cache_is_fresh(const struct entry_cache *k, const struct oid *tree, i
 
 /* Reads the records that changed, are due, or are bare and older than `kept_since_s`.  (*which)[i] is the index of
  * out->at[i] in k->at.  The caller frees *which and fills in those entries, or they are read again. */
-FAIL_CHECK enum fail entry_cache_read(struct entry_cache *k, const struct home *h, struct source *s, struct view table,
-				      int64_t now_s, int64_t kept_since_s, struct table_records *out, size_t **which,
-				      struct failure *why);
+enum fail entry_cache_read(struct entry_cache *k, const struct home *h, struct source *s, struct view table,
+			   int64_t now_s, int64_t kept_since_s, struct table_records *out, size_t **which,
+			   struct failure *why);
 /* Ends a scan, recording that `tree` was read. */
 void entry_cache_end(struct entry_cache *k, const struct oid *tree);
 

@@ -14,10 +14,10 @@ struct entry_retry {
 };
 
 /* Repairs the entry in the user's queue.  In a fiber, `jobs` reads the disk. */
-FAIL_CHECK enum fail entry_repair(struct node_host *host, struct jobs *jobs, struct view user,
-				  const struct entry_retry *retry, struct failure *why);
+enum fail entry_repair(struct node_host *host, struct jobs *jobs, struct view user, const struct entry_retry *retry,
+		       struct failure *why);
 /* The same from `retry`, the record as it was before a merge (replicate/cluster/displaced_retry.h).  Blocks. */
-FAIL_CHECK enum fail entry_repair_from_record(struct node_host *host, struct view user, struct view table,
-					      const struct record *retry, struct failure *why);
+enum fail entry_repair_from_record(struct node_host *host, struct view user, struct view table,
+				   const struct record *retry, struct failure *why);
 
 #endif

@@ -32,8 +32,8 @@ void envelope_add(struct delivery_envelope *e, struct view address, struct envel
 /* Returns a new object. */
 json_t *envelope_to_json(const struct delivery_envelope *e);
 /* `out` is in `arena`, and has no message yet.  FAIL_CORRUPT: `json` is NULL, or is no envelope. */
-FAIL_CHECK enum fail envelope_from_json(const json_t *json, struct arena *arena, struct delivery_envelope *out,
-					struct failure *why);
+enum fail envelope_from_json(const json_t *json, struct arena *arena, struct delivery_envelope *out,
+			     struct failure *why);
 
 /* Returns a new object with the recipients' results. */
 json_t *envelope_results_to_json(const struct delivery_envelope *e);

@@ -23,7 +23,7 @@
 
 /* Applies these rules to the entry's failed recipients that have not been reported yet.  Idempotent, also across nodes.
  * *held: (R4) or (R6) has changed the entry.  Blocks. */
-FAIL_CHECK enum fail forward_failed_settle(const struct sender_node *node, struct view user, const struct record *r,
-					   const struct queue_entry *e, bool *held, struct failure *why);
+enum fail forward_failed_settle(const struct sender_node *node, struct view user, const struct record *r,
+				const struct queue_entry *e, bool *held, struct failure *why);
 
 #endif

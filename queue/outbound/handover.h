@@ -13,11 +13,10 @@
 /* True if the entry's owner is a member that is no holder of the account.  Does not block. */
 bool handover_is_due(struct node_host *host, struct view account, const struct queue_entry *e);
 /* Makes this node the owner (queue_put_takeover), and logs that with `meaning`.  Waits (lib/base/fiber.h). */
-FAIL_CHECK enum fail handover_take(const struct sender_node *node, struct view account, const struct record *r,
-				   const struct queue_entry *e, int64_t first_at, const char *meaning,
-				   struct failure *why);
+enum fail handover_take(const struct sender_node *node, struct view account, const struct record *r,
+			const struct queue_entry *e, int64_t first_at, const char *meaning, struct failure *why);
 /* The same, if the owner agrees. */
-FAIL_CHECK enum fail handover_request(const struct sender_node *node, struct view account, const struct record *r,
-				      const struct queue_entry *e, struct failure *why);
+enum fail handover_request(const struct sender_node *node, struct view account, const struct record *r,
+			   const struct queue_entry *e, struct failure *why);
 
 #endif

@@ -10,7 +10,7 @@ struct copy_ids;
 /* True if the Sent copy, the Outbox copy or a DSN is due. */
 bool housekeeping_is_due(struct view user, const struct queue_entry *e, int64_t now_s);
 /* Brings the copies and DSNs up to date.  FAIL_NOTFOUND: the message is no longer queued.  Blocks. */
-FAIL_CHECK enum fail housekeeping_run(const struct attempt_env *w, struct copy_ids *ids, struct view user,
-				      struct view id, struct failure *why);
+enum fail housekeeping_run(const struct attempt_env *w, struct copy_ids *ids, struct view user, struct view id,
+			   struct failure *why);
 
 #endif

@@ -21,8 +21,8 @@ void label_key_list_add(struct label_key_list *l, struct label_key key);
 void label_key_list_finish(struct label_key_list *l);
 
 /* Appends the stored keys; a missing file has none.  Blocks. */
-FAIL_CHECK enum fail label_key_file_read(const char *data, struct label_key_list *out, struct failure *why);
+enum fail label_key_file_read(const char *data, struct label_key_list *out, struct failure *why);
 /* Replaces the stored keys, unless they are the same.  Blocks. */
-FAIL_CHECK enum fail label_key_file_write(const char *data, const struct label_key_list *keys, struct failure *why);
+enum fail label_key_file_write(const char *data, const struct label_key_list *keys, struct failure *why);
 
 #endif

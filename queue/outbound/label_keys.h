@@ -31,7 +31,6 @@ void label_keys_destroy(struct label_keys **k);
  * Blocks. */
 int64_t label_keys_needed_since(struct node_host *host);
 /* Reads a key.  FAIL_LATER: it may still arrive.  FAIL_NOTFOUND: it will not.  Blocks. */
-FAIL_CHECK enum fail label_keys_find(struct node_host *host, struct view name, struct age_key *out,
-				     struct failure *why);
+enum fail label_keys_find(struct node_host *host, struct view name, struct age_key *out, struct failure *why);
 
 #endif

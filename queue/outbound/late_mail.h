@@ -31,7 +31,6 @@
 /* Returns to their senders the late messages of an account that was purged at `removed_s` (Unix time), and logs how
  * many others it has.  *n: all messages in its mailboxes, and one more if it has deleted mail.  Blocks.  FAIL_LATER:
  * (L3), or a body or a label's key has not arrived yet. */
-FAIL_CHECK enum fail late_mail_return(struct node_host *host, struct view user, int64_t removed_s, size_t *n,
-				      struct failure *why);
+enum fail late_mail_return(struct node_host *host, struct view user, int64_t removed_s, size_t *n, struct failure *why);
 
 #endif

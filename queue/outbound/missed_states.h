@@ -27,9 +27,9 @@ struct missed_states_user {
 
 /* Examines the states added since the last call, and records the recipients for which a cancellation came too late.
  * `tables`: the user's entry cache before this scan.  Blocks. */
-FAIL_CHECK enum fail missed_states_scan(struct missed_states *p, const struct sender_node *node, struct view user,
-					const struct entry_cache tables[QUEUE_TABLES], struct missed_states_user *seen,
-					struct failure *why);
+enum fail missed_states_scan(struct missed_states *p, const struct sender_node *node, struct view user,
+			     const struct entry_cache tables[QUEUE_TABLES], struct missed_states_user *seen,
+			     struct failure *why);
 void missed_states_user_finish(struct missed_states_user *seen);
 /* Forgets the states of an account that this node does not serve. */
 void missed_states_discard(struct missed_states *p, struct view user, struct missed_states_user *seen);

@@ -32,11 +32,11 @@ struct notice {
 };
 
 /* Delivers or queues the notice, durably.  Blocks; never call it on a worker or in one of the node's jobs. */
-FAIL_CHECK enum fail sender_send_notice(struct sender *s, const struct notice *n, struct failure *why);
+enum fail sender_send_notice(struct sender *s, const struct notice *n, struct failure *why);
 /* Copies the notice and sends it in the background; a failure is logged.  Any thread; does not block. */
 void sender_post_notice(struct sender *s, const struct notice *n);
 
 /* As sender_send_notice.  Internal to queue/outbound/. */
-FAIL_CHECK enum fail notice_send(const struct sender_node *node, const struct notice *n, struct failure *why);
+enum fail notice_send(const struct sender_node *node, const struct notice *n, struct failure *why);
 
 #endif

@@ -42,7 +42,7 @@ bool old_server_blocks_node(struct node_host *host, const struct connection_env 
 
 /* If `route` leads to an old server, tries a recipient there: Postfix refuses a client only at RCPT.  FAIL_LATER: the
  * server blocks this node.  Waits. */
-FAIL_CHECK enum fail old_server_test(struct sender *s, const struct route *route, struct failure *why);
+enum fail old_server_test(struct sender *s, const struct route *route, struct failure *why);
 
 /* Asks the relay `route` whether it accepts r->address from the null sender, and sets the result in `r`.  Only a reply
  * to RCPT gives CLIENT_NEVER.  `deadline_ms` is steady.  Waits (lib/base/fiber.h). */

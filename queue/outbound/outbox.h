@@ -11,14 +11,12 @@
 #include "queue/outbound/outbox_index.h"
 
 /* Sets *taken if the message had a copy in Outbox that is now gone. */
-FAIL_CHECK enum fail outbox_is_canceled(const struct attempt_env *w, struct view user, const struct home *h,
-					struct source *s, const struct queue_entry *e, bool *taken,
-					struct failure *why);
+enum fail outbox_is_canceled(const struct attempt_env *w, struct view user, const struct home *h, struct source *s,
+			     const struct queue_entry *e, bool *taken, struct failure *why);
 /* True if the Outbox copy must be added or removed. */
 bool outbox_is_due(struct view user, const struct queue_entry *e, int64_t now_s);
 /* Adds or removes the Outbox copy as needed; *changed: it did either.  Blocks. */
-FAIL_CHECK enum fail outbox_update(const struct attempt_env *w, struct view user, const struct home *h,
-				   struct source *s, const struct queue_entry *e, int64_t now_s, bool *changed,
-				   struct failure *why);
+enum fail outbox_update(const struct attempt_env *w, struct view user, const struct home *h, struct source *s,
+			const struct queue_entry *e, int64_t now_s, bool *changed, struct failure *why);
 
 #endif

@@ -15,7 +15,7 @@ struct outbox_index *outbox_index_create(void);
 void outbox_index_destroy(struct outbox_index **o);
 
 /* Sets *uid to the UID of the message with this blob in the user's Outbox in state `h`, or to 0 if there is none. */
-FAIL_CHECK enum fail outbox_index_find(struct outbox_index *o, struct view user, const struct home *h, struct source *s,
-				       const struct oid *blob, uint32_t *uid, struct failure *why);
+enum fail outbox_index_find(struct outbox_index *o, struct view user, const struct home *h, struct source *s,
+			    const struct oid *blob, uint32_t *uid, struct failure *why);
 
 #endif

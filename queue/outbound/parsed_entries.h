@@ -21,8 +21,8 @@ void parsed_entries_destroy(struct parsed_entries **cache);
 
 /* Sets *out to a reference to the current state of the user's entry `id`.  Waits (lib/base/fiber.h).
  * FAIL_NOTFOUND: there is no such entry.  FAIL_CORRUPT: its record is not a valid entry. */
-FAIL_CHECK enum fail parsed_entries_read(const struct attempt_env *env, struct view user, struct view id,
-					 struct parsed_entry **out, struct failure *why);
+enum fail parsed_entries_read(const struct attempt_env *env, struct view user, struct view id,
+			      struct parsed_entry **out, struct failure *why);
 void parsed_entry_unref(struct parsed_entry **p);
 
 #endif

@@ -31,8 +31,7 @@ void routing_cache_destroy(struct routing_cache **r);
 
 /* Sets *out to a reference to the latest snapshot, which is empty if there is no system account yet.  Waits
  * (lib/base/fiber.h). */
-FAIL_CHECK enum fail routing_cache_read(const struct attempt_env *env, struct routing_snapshot **out,
-					struct failure *why);
+enum fail routing_cache_read(const struct attempt_env *env, struct routing_snapshot **out, struct failure *why);
 void routing_snapshot_unref(struct routing_snapshot **n);
 
 #endif

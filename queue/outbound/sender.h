@@ -79,9 +79,9 @@ void sender_stop(struct sender *s);
 void sender_destroy(struct sender **s);
 
 /* As test_route in replicate/cluster/host.h.  Waits (lib/base/resumable.h). */
-FAIL_CHECK enum fail sender_test_route(struct sender *s, struct view route, struct view id, struct failure *why);
+enum fail sender_test_route(struct sender *s, struct view route, struct view id, struct failure *why);
 /* As check_route in replicate/cluster/host.h. */
-FAIL_CHECK enum fail sender_check_route(struct sender *s, struct view route, struct failure *why);
+enum fail sender_check_route(struct sender *s, struct view route, struct failure *why);
 /* As is_sending in replicate/cluster/host.h. */
 bool sender_is_sending(struct sender *s, struct view account, struct view id, struct view address);
 

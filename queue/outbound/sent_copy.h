@@ -22,32 +22,30 @@ void copy_ids_destroy(struct copy_ids **ids);
 
 /* Files a copy of the queued message `r`, unless none is needed or the message was canceled, and marks the entry as
  * filed.  A complete entry loses its blob.  `h` is the current state of the account.  Blocks. */
-FAIL_CHECK enum fail sent_copy_file(const struct sender_node *node, struct copy_ids *ids, struct view user,
-				    struct home *h, struct source *s, const struct record *r,
-				    const struct queue_entry *e, struct failure *why);
+enum fail sent_copy_file(const struct sender_node *node, struct copy_ids *ids, struct view user, struct home *h,
+			 struct source *s, const struct record *r, const struct queue_entry *e, struct failure *why);
 
 /* Returns the id of Sent, and the guid that the node's copy of the entry's message has there.  FAIL_NOTFOUND: no node
  * has filed a copy, or the user has no such mailbox.  Blocks. */
-FAIL_CHECK enum fail sent_copy_locate(struct node_host *host, struct view user, const struct queue_entry *e,
-				      struct guid *mailbox, struct guid *guid, struct failure *why);
+enum fail sent_copy_locate(struct node_host *host, struct view user, const struct queue_entry *e, struct guid *mailbox,
+			   struct guid *guid, struct failure *why);
 /* Files `retry`, a resubmission of the entry's message, as the node's copy.  The old copy stays.  Blocks. */
-FAIL_CHECK enum fail sent_copy_refile(struct node_host *host, struct view user, const struct queue_entry *e,
-				      struct blob *retry, unsigned flags, struct failure *why);
+enum fail sent_copy_refile(struct node_host *host, struct view user, const struct queue_entry *e, struct blob *retry,
+			   unsigned flags, struct failure *why);
 
 /* True if it is time to check Sent for a duplicate.  Otherwise lowers *due_s to the time of a future check. */
 bool sent_copy_check_is_due(const struct queue_entry *e, int64_t now_s, int64_t *due_s);
 /* Removes the node's copy from Sent if there is another copy.  Blocks. */
-FAIL_CHECK enum fail sent_copy_deduplicate(const struct sender_node *node, struct copy_ids *ids, struct view user,
-					   struct home *h, struct source *s, const struct queue_entry *e,
-					   struct failure *why);
+enum fail sent_copy_deduplicate(const struct sender_node *node, struct copy_ids *ids, struct view user, struct home *h,
+				struct source *s, const struct queue_entry *e, struct failure *why);
 
 /* Expunges a message.  With a nonzero `modseq`, only if the message is unchanged since then.  Blocks. */
-FAIL_CHECK enum fail sent_copy_remove(const struct sender_node *node, struct view user, struct view mailbox,
-				      uint32_t uid, uint64_t modseq, struct failure *why);
+enum fail sent_copy_remove(const struct sender_node *node, struct view user, struct view mailbox, uint32_t uid,
+			   uint64_t modseq, struct failure *why);
 
 /* Appends the message to a mailbox, flagged \Seen.  `salt` differs for each purpose; copies that several nodes make for
  * the same purpose merge into one.  Blocks. */
-FAIL_CHECK enum fail sent_copy_append(const struct sender_node *node, struct view user, struct view mailbox,
-				      const struct queue_entry *e, uint8_t salt, struct failure *why);
+enum fail sent_copy_append(const struct sender_node *node, struct view user, struct view mailbox,
+			   const struct queue_entry *e, uint8_t salt, struct failure *why);
 
 #endif

@@ -23,8 +23,8 @@ struct signatures {
 void signatures_add(struct signatures *s, struct view domain);
 /* Adds an ARC set that attests `auth_results`, which may be empty.  The key is the domain's active RSA key, else that
  * of a domain that contains this node's name.  FAIL_NOTFOUND: there is none.  Otherwise fails as arc_seal. */
-FAIL_CHECK enum fail signatures_add_arc_set(struct signatures *s, struct view domain, struct view auth_results,
-					    struct failure *why);
+enum fail signatures_add_arc_set(struct signatures *s, struct view domain, struct view auth_results,
+				 struct failure *why);
 
 /* True if signatures_activate may have something to do for some domain. */
 bool signatures_have_pending_key(const struct attempt_env *w, const struct routing_snapshot *routing);

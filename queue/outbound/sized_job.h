@@ -22,6 +22,6 @@ struct sized_job {
 };
 
 /* Fails as content_read or `work`; FAIL_LATER if the node stops first.  Waits (lib/base/fiber.h). */
-FAIL_CHECK enum fail sized_job_run(const struct sized_job *job, const struct attempt_env *env, struct failure *why);
+enum fail sized_job_run(const struct sized_job *job, const struct attempt_env *env, struct failure *why);
 
 #endif

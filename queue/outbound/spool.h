@@ -20,18 +20,17 @@
 #define SPOOL_QUICK_TRIES 6u /* retries after 2, 4, … 64 s, because a move or the directory may just be late; ours */
 
 /* Spools the message, which lacks e->head, durably.  All targets of `e` are one user's.  Waits (lib/base/fiber.h). */
-FAIL_CHECK enum fail spool_enqueue(const struct sender_node *node, const struct delivery_envelope *e,
-				   struct view message, struct failure *why);
+enum fail spool_enqueue(const struct sender_node *node, const struct delivery_envelope *e, struct view message,
+			struct failure *why);
 /* True if the account's entry is a spool entry. */
 bool spool_has_entry(struct view account, const struct queue_entry *e);
 /* Reads the envelope of a spool entry, as envelope_from_json. */
-FAIL_CHECK enum fail spool_read_envelope(const struct queue_entry *entry, struct arena *arena,
-					 struct delivery_envelope *out, struct failure *why);
+enum fail spool_read_envelope(const struct queue_entry *entry, struct arena *arena, struct delivery_envelope *out,
+			      struct failure *why);
 
 /* (S3) Returns how many more messages may be listed as transient in `h`, the system account.  Blocks. */
 size_t spool_erasure_capacity(const struct home *h, struct source *s);
 /* (S3) Lists the entry's message.  Blocks. */
-FAIL_CHECK enum fail spool_list_for_erasure(struct node_host *host, const struct queue_entry *entry,
-					    struct failure *why);
+enum fail spool_list_for_erasure(struct node_host *host, const struct queue_entry *entry, struct failure *why);
 
 #endif

@@ -21,18 +21,18 @@ struct transit_text {
 
 /* Takes the contents of `text`, also on failure.  Waits (lib/base/fiber.h).
  * FAIL_LATER: no file can be written, and another large text already exceeds the memory limit for that reason. */
-FAIL_CHECK enum fail transit_text_init(struct transit_text *t, const struct attempt_env *env, struct buf *text,
-				       struct failure *why);
+enum fail transit_text_init(struct transit_text *t, const struct attempt_env *env, struct buf *text,
+			    struct failure *why);
 /* Begins a text that is built by transit_text_append. */
 void transit_text_init_empty(struct transit_text *t);
 /* Blocks on the disk.  Fails as transit_text_init, or if the file cannot be extended; the text must be finished anyway.
  */
-FAIL_CHECK enum fail transit_text_append(struct transit_text *t, const struct attempt_env *env, struct view piece,
-					 struct failure *why);
+enum fail transit_text_append(struct transit_text *t, const struct attempt_env *env, struct view piece,
+			      struct failure *why);
 void transit_text_finish(struct transit_text *t, const struct attempt_env *env);
 
 /* Fills the empty buffer `out` with the bytes from `offset` on, up to its maximum, if the text is in a file.  Waits. */
-FAIL_CHECK enum fail transit_text_read(const struct transit_text *t, const struct attempt_env *env, size_t offset,
-				       struct buf *out, struct failure *why);
+enum fail transit_text_read(const struct transit_text *t, const struct attempt_env *env, size_t offset, struct buf *out,
+			    struct failure *why);
 
 #endif

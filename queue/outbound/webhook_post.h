@@ -20,6 +20,6 @@ struct webhook_attempt {
 
 /* Posts the entry to the webhook with the address of `to`, and sets the result of `to`.  Fails, with nothing sent, if
  * the message or the webhook cannot be read.  Waits (lib/base/fiber.h). */
-FAIL_CHECK enum fail webhook_post(struct webhook_attempt *a, struct smtp_client_recipient *to, struct failure *why);
+enum fail webhook_post(struct webhook_attempt *a, struct smtp_client_recipient *to, struct failure *why);
 
 #endif

@@ -28,8 +28,8 @@ struct wire_form {
 };
 
 /* Fails as sized_job_run and transit_text_init.  Waits (lib/base/fiber.h). */
-FAIL_CHECK enum fail wire_form_init(struct wire_form *form, const struct attempt_env *env,
-				    const struct wire_request *request, struct failure *why);
+enum fail wire_form_init(struct wire_form *form, const struct attempt_env *env, const struct wire_request *request,
+			 struct failure *why);
 void wire_form_finish(struct wire_form *form, const struct attempt_env *env);
 
 #endif

@@ -17,7 +17,7 @@ typedef enum fail displaced_record_repair(struct node_host *host, struct view us
 
 /* Does that for the state `h` of a running server, while no bodies are arriving.  *n: how many messages.  Blocks.
  * Fails as the store and node_host.change_home do. */
-FAIL_CHECK enum fail displaced_retry_restore(struct node_host *host, struct view user, struct home *h,
-					     displaced_record_repair *repair, size_t *n, struct failure *why);
+enum fail displaced_retry_restore(struct node_host *host, struct view user, struct home *h,
+				  displaced_record_repair *repair, size_t *n, struct failure *why);
 
 #endif

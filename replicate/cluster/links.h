@@ -122,11 +122,11 @@ void links_ping(struct links *ls);
 void links_resume(struct links *ls);
 /* Asks a peer for how many users it is still missing messages.  *linked_ms: when the link that carried the answer came
  * up (monotonic clock).  FAIL_LATER: no answer. */
-FAIL_CHECK enum fail links_lacking(struct links *ls, const struct node_id *peer, uint64_t *users, int64_t *linked_ms,
-				   struct failure *why);
+enum fail links_lacking(struct links *ls, const struct node_id *peer, uint64_t *users, int64_t *linked_ms,
+			struct failure *why);
 /* Waits until a peer that holds all users has the newest directory.  FAIL_LATER: none has it after 10 s. */
-FAIL_CHECK enum fail links_tell_directory(struct links *ls, struct failure *why);
+enum fail links_tell_directory(struct links *ls, struct failure *why);
 /* As links_tell_directory; then closes all links, even on failure. */
-FAIL_CHECK enum fail links_part(struct links *ls, struct failure *why);
+enum fail links_part(struct links *ls, struct failure *why);
 
 #endif

@@ -26,7 +26,7 @@ struct missing_account {
  * replaces it.  Blocks. */
 void missing_read(const char *data, struct buf *out);
 /* Replaces the record, or removes it if `text` is empty.  Blocks.  Fails as datafile_replace. */
-FAIL_CHECK enum fail missing_write(const char *data, struct view text, struct failure *why);
+enum fail missing_write(const char *data, struct view text, struct failure *why);
 
 /* Appends an account's line, unless the list is empty. */
 void missing_put(struct buf *text, struct view user, const struct unreadable_list *missing);

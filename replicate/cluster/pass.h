@@ -43,11 +43,10 @@ struct pass_request {
 
 /* Opens a call to another node that serves r->user (account_is_served).  Linked holders are tried first, in an order
  * that is the same on all nodes.  Waits.  FAIL_LATER: no holder accepted, and none has acted. */
-FAIL_CHECK enum fail pass_open(struct pass *p, const struct pass_request *r, struct pass_conn **out,
-			       struct failure *why);
+enum fail pass_open(struct pass *p, const struct pass_request *r, struct pass_conn **out, struct failure *why);
 /* The same to a given node, whether or not it serves the user. */
-FAIL_CHECK enum fail pass_open_node(struct pass *p, const struct node_id *node, const struct pass_request *r,
-				    struct pass_conn **out, struct failure *why);
+enum fail pass_open_node(struct pass *p, const struct node_id *node, const struct pass_request *r,
+			 struct pass_conn **out, struct failure *why);
 /* True if the node is linked, but several recent calls in a row got no answer; `why` is the last error. */
 bool pass_is_failing(struct pass *p, const struct node_id *node, struct failure *why);
 /* Runs a resumable job, in which a worker can make calls.  As jobs_submit; the caller bounds their number. */
@@ -74,12 +73,12 @@ void pass_set_timeout(struct pass_conn *c, int timeout_ms);
 
 /* These four wait.  A frame is its length in 4 bytes, big-endian, and then its bytes; it may be empty.
  * FAIL_LATER: the connection was closed or cut, or timed out.  After any failure, the call can only be ended. */
-FAIL_CHECK enum fail pass_write_frame(struct pass_conn *c, struct view bytes, struct failure *why);
+enum fail pass_write_frame(struct pass_conn *c, struct view bytes, struct failure *why);
 /* Appends the next frame to `out`.  FAIL_REFUSED: it does not fit. */
-FAIL_CHECK enum fail pass_read_frame(struct pass_conn *c, struct buf *out, struct failure *why);
-FAIL_CHECK enum fail pass_write_json(struct pass_conn *c, const json_t *object, struct failure *why);
+enum fail pass_read_frame(struct pass_conn *c, struct buf *out, struct failure *why);
+enum fail pass_write_json(struct pass_conn *c, const json_t *object, struct failure *why);
 /* FAIL_REFUSED: the frame has more than `max` bytes, or is no JSON object. */
-FAIL_CHECK enum fail pass_read_json(struct pass_conn *c, size_t max, json_t **out, struct failure *why);
+enum fail pass_read_json(struct pass_conn *c, size_t max, json_t **out, struct failure *why);
 /* Waits until there is input, or the connection has ended.  False: the time is up; the call can go on. */
 bool pass_await_input(struct pass_conn *c, int timeout_ms);
 /* Makes all reads and writes fail, including one that is waiting.  Any thread, as long as the call has not ended. */

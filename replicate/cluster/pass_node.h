@@ -29,7 +29,6 @@ void pass_set_addresses(struct pass *p, const struct addresses *a);
 void pass_tick(struct pass *p);
 
 /* Answers PASS_DIAL_BACK_QUERY, by which a peer that cannot dial this node asks it for a connection. */
-FAIL_CHECK enum fail pass_answer_dial_back(struct node_host *h, const json_t *request, json_t **answer,
-					   struct failure *why);
+enum fail pass_answer_dial_back(struct node_host *h, const json_t *request, json_t **answer, struct failure *why);
 
 #endif

@@ -83,7 +83,7 @@ bool pass_may_talk_to(struct pass *p, const struct node_key *key);
 /* True if this node is a full member, and the one with that key is a member of any kind. */
 bool pass_may_serve(struct pass *p, const struct node_key *key);
 /* Counts work that pass_stop waits for, until pass_leave.  FAIL_LATER: the node is draining, or has too much. */
-FAIL_CHECK enum fail pass_enter(struct pass *p, struct failure *why);
+enum fail pass_enter(struct pass *p, struct failure *why);
 void pass_leave(struct pass *p);
 /* Takes over `tls` and `fd`. */
 struct pass_conn *pass_conn_create(struct pass *p, const struct node_id *peer, struct tls *tls, int fd);
@@ -92,7 +92,7 @@ void pass_conn_use(struct pass_conn *c, enum pass_use use);
 void pass_pool_put(struct pass_conn *c);
 
 /* pass_frames.c */
-FAIL_CHECK enum fail pass_handshake(struct pass_conn *c, struct failure *why);
+enum fail pass_handshake(struct pass_conn *c, struct failure *why);
 
 /* pass_dial.c: waits for an idle or new connection; not in a resumable job.  NULL: see `why`. */
 struct pass_conn *pass_connect(struct pass_member *m, int64_t deadline_ms, struct failure *why);

@@ -22,11 +22,11 @@ void rescue_add_address(struct rescue *r, const struct host_port *address);
 
 /* Stores each object that a member has, and sets came[i], which must start as false.  An unreachable member is logged
  * and not dialled again.  Fails only on a store error. */
-FAIL_CHECK enum fail rescue_fetch(struct rescue *r, const struct oid *ids, bool *came, unsigned n, struct failure *why);
+enum fail rescue_fetch(struct rescue *r, const struct oid *ids, bool *came, unsigned n, struct failure *why);
 
 /* As directory_load, but first fetches what is damaged or missing.  If that fails, `why` says what to do. */
-FAIL_CHECK enum fail rescue_load_directory(struct objstore *store, const struct identity *me, const char *data,
-					   struct directory **out, struct failure *why);
+enum fail rescue_load_directory(struct objstore *store, const struct identity *me, const char *data,
+				struct directory **out, struct failure *why);
 /* Appends repair advice to an error from directory_load. */
 void rescue_advise(struct failure *why);
 

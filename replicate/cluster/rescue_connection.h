@@ -18,7 +18,6 @@ struct rescue_request {
 
 /* Requests the objects, and adds those that arrive to the restorer.  Sets `trouble` if the member is unreachable or the
  * connection fails.  Fails as restorer_add.  Blocks. */
-FAIL_CHECK enum fail rescue_connection_fetch(const struct rescue_request *order, struct failure *trouble,
-					     struct failure *why);
+enum fail rescue_connection_fetch(const struct rescue_request *order, struct failure *trouble, struct failure *why);
 
 #endif

@@ -13,7 +13,7 @@
 #include "replicate/cluster/host.h"
 
 /* Runs the member's end.  FAIL_REFUSED: the server has refused.  FAIL_LATER: another attempt may succeed. */
-FAIL_CHECK enum fail returning_ask(struct tls *tls, int fd, struct node_host *h, struct failure *why);
+enum fail returning_ask(struct tls *tls, int fd, struct node_host *h, struct failure *why);
 /* Runs the server's end, once the first frame has passed voucher_check_chain.  Logs the outcome. */
 void returning_serve(struct tls *tls, int fd, struct node_host *h, const struct vouched_node *node);
 

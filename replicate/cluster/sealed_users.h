@@ -21,7 +21,7 @@ bool sealed_users_are_traced(void *node_host, const struct msgtrace_entry *entry
 
 /* For code that stores mail before an op names it; `h` is the account's state, or NULL.  FAIL_LATER: the user is
  * sealed, and another server may still send the state with the key.  Blocks. */
-FAIL_CHECK enum fail sealed_users_check_arrival(struct node_host *host, struct view user, const struct home *h,
-						struct failure *why);
+enum fail sealed_users_check_arrival(struct node_host *host, struct view user, const struct home *h,
+				     struct failure *why);
 
 #endif

@@ -7,6 +7,6 @@
 
 /* Adds this node with a lane that was never used, removes all other nodes, and forgets where users were placed.  *d is
  * the newest directory, and is replaced by each change; the host's copy is not.  Fails as directory_change.  Blocks. */
-FAIL_CHECK enum fail cluster_take_over(const struct node_host *h, struct directory **d, struct failure *why);
+enum fail cluster_take_over(const struct node_host *h, struct directory **d, struct failure *why);
 
 #endif

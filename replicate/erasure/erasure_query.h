@@ -24,12 +24,10 @@ struct erasure_query {
 
 /* Asks the servers that are not recorded yet, if this node is a full node that serves the account.  *is_open is set if
  * there were any: then call again later.  Blocks for seconds.  Fails as node_host.change_home. */
-FAIL_CHECK enum fail erasure_query_run(struct node_host *h, const struct erasure_query *q, bool *is_open,
-				       struct failure *why);
+enum fail erasure_query_run(struct node_host *h, const struct erasure_query *q, bool *is_open, struct failure *why);
 /* Returns the delay before that call, given the previous delay or 0. */
 int64_t erasure_query_backoff_ms(int64_t previous_ms);
 /* The cluster_query_handler (admin/cluster_query.h). */
-FAIL_CHECK enum fail erasure_query_answer(struct node_host *h, const json_t *request, json_t **answer,
-					  struct failure *why);
+enum fail erasure_query_answer(struct node_host *h, const json_t *request, json_t **answer, struct failure *why);
 
 #endif

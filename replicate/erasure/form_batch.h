@@ -17,10 +17,10 @@ struct form_batch {
 
 /* Adds a form for the entry `m` of that mailbox: `parts`, or else `whole`.  Takes over the reference, also on failure.
  * Both calls fail as node_host.change_home does. */
-FAIL_CHECK enum fail form_batch_add(struct form_batch *b, const struct guid *mailbox, const struct message *m,
-				    struct parts *parts, struct blob *whole, struct failure *why);
+enum fail form_batch_add(struct form_batch *b, const struct guid *mailbox, const struct message *m, struct parts *parts,
+			 struct blob *whole, struct failure *why);
 /* Applies what has been added, and waits until it is durable. */
-FAIL_CHECK enum fail form_batch_flush(struct form_batch *b, struct failure *why);
+enum fail form_batch_flush(struct form_batch *b, struct failure *why);
 /* Discards what has not been flushed. */
 void form_batch_finish(struct form_batch *b);
 

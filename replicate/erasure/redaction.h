@@ -17,8 +17,8 @@ void redaction_replace_directory(struct objstore *store, const char *data, const
 				 struct directory **d);
 /* Call this before a peer's directory is stored, with `lock` of redaction_start.  `r` is NULL on a stopped node.
  * Blocks.  FAIL_LATER: the disk failed. */
-FAIL_CHECK enum fail redaction_note_fetched(struct redaction *r, const char *data, const struct fetched *directory,
-					    struct failure *why);
+enum fail redaction_note_fetched(struct redaction *r, const char *data, const struct fetched *directory,
+				 struct failure *why);
 
 /* Starts the job that erases.  `lock` is held by whoever changes the directory. */
 struct redaction *redaction_start(struct node_host *host, pthread_mutex_t *lock);

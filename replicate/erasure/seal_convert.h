@@ -25,6 +25,6 @@ struct seal_pass_result {
 
 /* Converts messages for a bounded time.  Blocks.  Fails as the source and node_host.change_home do; what it has
  * converted until then stays, and is counted in *out. */
-FAIL_CHECK enum fail seal_convert(const struct seal_pass *pass, struct seal_pass_result *out, struct failure *why);
+enum fail seal_convert(const struct seal_pass *pass, struct seal_pass_result *out, struct failure *why);
 
 #endif

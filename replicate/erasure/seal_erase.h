@@ -16,8 +16,7 @@ struct seal_erase_task {
 
 /* Sets *is_due if this node must call seal_erase.  If it only has to look for plaintext, it does, and records the
  * outcome in the account.  Reads no other account.  Blocks.  FAIL_AGAIN: the account is still being fetched. */
-FAIL_CHECK enum fail seal_erase_check(struct node_host *host, const struct seal_erase_task *t, bool *is_due,
-				      struct failure *why);
+enum fail seal_erase_check(struct node_host *host, const struct seal_erase_task *t, bool *is_due, struct failure *why);
 
 /* Erases, and confirms that in the accounts.  After a failure or a crash, a later call finishes the work.  Returns how
  * many of the tasks, from the first on, have a result: at least one.  Blocks for long. */

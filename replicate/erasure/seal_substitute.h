@@ -11,7 +11,7 @@
 /* Does that for the state `h` of a running server.  `is_receiving`: a missing form may be on its way, and is replaced
  * only by one that suits the account better.  *n: how many entries.  Blocks.  Fails as the store and
  * node_host.change_home do. */
-FAIL_CHECK enum fail seal_substitute(struct node_host *host, struct view user, struct home *h, bool is_receiving,
-				     size_t *n, struct failure *why);
+enum fail seal_substitute(struct node_host *host, struct view user, struct home *h, bool is_receiving, size_t *n,
+			  struct failure *why);
 
 #endif

@@ -21,10 +21,9 @@ bool bucket_is_owner(const struct node_host *host, const struct bucket_settings 
 
 /* Waits until no pack is moving, lets edit() change the settings, saves them and puts them in force.  New strings must
  * last until this returns.  If edit() fails, nothing changes.  Blocks for long. */
-FAIL_CHECK enum fail bucket_change(struct bucket *b,
-				   enum fail (*edit)(void *ctx, struct bucket_settings *s, struct failure *why),
-				   void *ctx, struct failure *why);
+enum fail bucket_change(struct bucket *b, enum fail (*edit)(void *ctx, struct bucket_settings *s, struct failure *why),
+			void *ctx, struct failure *why);
 /* As objstore_cold_step.  Once a recall is complete, it removes the settings. */
-FAIL_CHECK enum fail bucket_step(struct bucket *b, bool *worked, struct failure *why);
+enum fail bucket_step(struct bucket *b, bool *worked, struct failure *why);
 
 #endif

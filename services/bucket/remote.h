@@ -22,7 +22,6 @@ void bucket_remote_configure(struct bucket_remote *r, const struct bucket_settin
 struct bucket_settings bucket_remote_settings(struct bucket_remote *r);
 
 /* Tests that files can be written, read, listed and deleted for good.  FAIL_REFUSED: the bucket is unsuitable. */
-FAIL_CHECK enum fail bucket_remote_probe(struct bucket_remote *r, enum bucket_versioning *versioning,
-					 struct failure *why);
+enum fail bucket_remote_probe(struct bucket_remote *r, enum bucket_versioning *versioning, struct failure *why);
 
 #endif

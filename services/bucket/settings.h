@@ -20,9 +20,9 @@ struct bucket_settings {
 };
 
 /* FAIL_NOTFOUND: there is no bucket.  FAIL_CORRUPT: the file is damaged.  These two block on disk. */
-FAIL_CHECK enum fail bucket_settings_read(const char *data, struct bucket_settings *out, struct failure *why);
+enum fail bucket_settings_read(const char *data, struct bucket_settings *out, struct failure *why);
 /* Replaces the file, or removes it if there is no address. */
-FAIL_CHECK enum fail bucket_settings_write(const char *data, const struct bucket_settings *s, struct failure *why);
+enum fail bucket_settings_write(const char *data, const struct bucket_settings *s, struct failure *why);
 /* The strings must be UTF-8. */
 struct bucket_settings bucket_settings_copy(const struct bucket_settings *s);
 void bucket_settings_finish(struct bucket_settings *s);

@@ -34,8 +34,7 @@ struct client_text client_table_name(unsigned i);
 struct client_text client_fingerprint(struct view credentials);
 
 /* Reads the user's record; *out is a reference, or NULL if there is none.  Fails as cluster_table_read. */
-FAIL_CHECK enum fail client_record_read(struct node_host *host, struct view user, struct record **out,
-					struct failure *why);
+enum fail client_record_read(struct node_host *host, struct view user, struct record **out, struct failure *why);
 /* These accept a NULL record. */
 bool client_record_has(const struct record *r, const char *kind, struct view id);
 /* Returns a new reference to the entry, or NULL. */
@@ -52,15 +51,14 @@ struct client_change {
 };
 
 /* Reads the record.  Finish `c` even on failure.  Fails as cluster_table_check. */
-FAIL_CHECK enum fail client_change_init(struct client_change *c, struct node_host *host, struct view user,
-					struct failure *why);
+enum fail client_change_init(struct client_change *c, struct node_host *host, struct view user, struct failure *why);
 void client_change_finish(struct client_change *c);
 /* Sets an entry, or removes it if `entry` is NULL. */
 void client_change_set(struct client_change *c, const char *kind, struct view id, const json_t *entry);
 /* Makes the change fail with FAIL_EXISTS if this entry has changed since it was read. */
 void client_change_expect(struct client_change *c, const char *kind, struct view id);
 /* Waits until the change is durable. */
-FAIL_CHECK enum fail client_change_commit(struct client_change *c, struct failure *why);
+enum fail client_change_commit(struct client_change *c, struct failure *why);
 /* Waits for at most `wait_ms`, which may be 0, and logs a failure: for work that must go on without the record. */
 void client_change_submit(struct client_change *c, int64_t wait_ms);
 

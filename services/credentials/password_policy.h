@@ -8,8 +8,7 @@
 
 /* Checks a password that somebody has chosen.  FAIL_REFUSED: it is too short.  Without the setting, the default applies
  * in the browser only, so that existing scripts keep working. */
-FAIL_CHECK enum fail password_policy_check(struct node_host *host, bool is_browser, struct view password,
-					   struct failure *why);
+enum fail password_policy_check(struct node_host *host, bool is_browser, struct view password, struct failure *why);
 /* True if the password is shorter than the default. */
 bool password_policy_is_weak(struct view password);
 

@@ -39,14 +39,12 @@ struct seal_account {
 };
 
 /* Reads the user's newest durable state.  Finish `a` even on failure.  FAIL_NOTFOUND: no such user. */
-FAIL_CHECK enum fail seal_account_init(struct seal_account *a, struct node_host *host, struct view user,
-				       struct failure *why);
+enum fail seal_account_init(struct seal_account *a, struct node_host *host, struct view user, struct failure *why);
 void seal_account_finish(struct seal_account *a);
 /* False if the account has never been sealed.  Much cheaper than seal_account_init for a large account. */
 bool seal_account_may_exist(struct node_host *host, struct view user);
 /* Counts the messages by their stored form.  Reads all mailboxes. */
-FAIL_CHECK enum fail seal_account_count(const struct seal_account *a, uint64_t *plain, uint64_t *sealed,
-					struct failure *why);
+enum fail seal_account_count(const struct seal_account *a, uint64_t *plain, uint64_t *sealed, struct failure *why);
 /* True if any message is sealed, or that cannot be told. */
 bool seal_account_has_sealed_mail(const struct seal_account *a);
 /* True if a node has written a slot for the password, whether or not it can be read here. */
@@ -57,9 +55,9 @@ bool seal_account_is_arriving(const struct seal_account *a);
 bool seal_account_guards_password(struct node_host *host, const char *user);
 
 /* Applies an op, which it takes over, to the account.  FAIL_LATER: this stopped node has peers. */
-FAIL_CHECK enum fail seal_account_change(struct seal_account *a, struct op *op, struct failure *why);
+enum fail seal_account_change(struct seal_account *a, struct op *op, struct failure *why);
 /* Makes the edits of a->slots durable, if there are any. */
-FAIL_CHECK enum fail seal_account_save_slots(struct seal_account *a, struct failure *why);
+enum fail seal_account_save_slots(struct seal_account *a, struct failure *why);
 
 /* Passwords. ------------------------------------------------------------------------------------------------------- */
 

@@ -6,9 +6,9 @@
 #include "services/credentials/seal_account.h"
 
 /* Moves the messages that a->home has.  Their mailboxes stay, with their special uses and subscriptions. */
-FAIL_CHECK enum fail seal_locked_move_away(struct seal_account *a, struct failure *why);
+enum fail seal_locked_move_away(struct seal_account *a, struct failure *why);
 /* Moves them back, and deletes the mailboxes below Locked/.  FAIL_EXISTS: one of them has mail that a->home lacks,
  * and stays. */
-FAIL_CHECK enum fail seal_locked_move_back(struct seal_account *a, struct failure *why);
+enum fail seal_locked_move_back(struct seal_account *a, struct failure *why);
 
 #endif

@@ -13,9 +13,9 @@ struct web_secrets {
 };
 
 /* Reads the secrets; finish `out` even on failure.  FAIL_REFUSED: not held here; `why` names a node that holds them. */
-FAIL_CHECK enum fail web_secrets_read(struct node_host *host, struct web_secrets *out, struct failure *why);
+enum fail web_secrets_read(struct node_host *host, struct web_secrets *out, struct failure *why);
 /* The same, but creates the first secret if there is none.  May also fail like cluster_table_check. */
-FAIL_CHECK enum fail web_secrets_ensure(struct node_host *host, struct web_secrets *out, struct failure *why);
+enum fail web_secrets_ensure(struct node_host *host, struct web_secrets *out, struct failure *why);
 void web_secrets_finish(struct web_secrets *s);
 
 #endif

@@ -8,10 +8,10 @@
 #include "replicate/cluster/host.h"
 
 /* Creates a pending key of type "rsa" or "ed25519".  *out lives in `arena`. */
-FAIL_CHECK enum fail dkim_keys_create(struct node_host *host, struct view domain, struct view type, struct arena *arena,
-				      struct signing_key *out, struct failure *why);
+enum fail dkim_keys_create(struct node_host *host, struct view domain, struct view type, struct arena *arena,
+			   struct signing_key *out, struct failure *why);
 /* Creates the first key of a domain, unless it has one. */
-FAIL_CHECK enum fail dkim_keys_create_first(struct node_host *host, struct view domain, struct failure *why);
+enum fail dkim_keys_create_first(struct node_host *host, struct view domain, struct failure *why);
 /* Notes that the records of the domain's keys (empty: of all keys) have been shown or published, so that outbound mail
  * begins to look for them.  Does nothing on a stopped node; a failure is logged. */
 void dkim_keys_note_shown(struct node_host *host, struct view domain);

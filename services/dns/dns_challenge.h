@@ -10,7 +10,6 @@
 /* True if the zone of the host `name` has a provider. */
 bool dns_challenge_is_possible(struct node_host *host, const char *name);
 /* Publishes the response for `name`, or withdraws it if `value` is empty.  Either removes what a crash has left. */
-FAIL_CHECK enum fail dns_challenge_set(struct node_host *host, const char *name, struct view value,
-				       struct failure *why);
+enum fail dns_challenge_set(struct node_host *host, const char *name, struct view value, struct failure *why);
 
 #endif

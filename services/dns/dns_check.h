@@ -16,21 +16,21 @@ struct dns_check {
 
 /* Checks the domain that `word` names.  Uses no cache, and blocks on the DNS until it answers or *cancelled (may be
  * NULL) is set.  FAIL_NOTFOUND: the domain is not ours.  FAIL_REFUSED: this node cannot know what it needs. */
-FAIL_CHECK enum fail dns_check_run(struct node_host *host, struct cancel cancel, const char *word,
-				   const atomic_bool *cancelled, struct dns_check *out, struct failure *why);
+enum fail dns_check_run(struct node_host *host, struct cancel cancel, const char *word, const atomic_bool *cancelled,
+			struct dns_check *out, struct failure *why);
 /* Frees the result. Call it after a failure too. */
 void dns_check_finish(struct dns_check *c);
 
 typedef enum fail dns_check_use(void *arg, const struct dns_source *resolver, const struct zone_facts *facts,
 				struct failure *why);
 /* Like dns_check_run, but calls `use` in place of the check.  The facts live in `arena`. */
-FAIL_CHECK enum fail dns_check_with_facts(struct node_host *host, struct cancel cancel, const char *word,
-					  struct arena *arena, dns_check_use *use, void *arg, struct failure *why);
+enum fail dns_check_with_facts(struct node_host *host, struct cancel cancel, const char *word, struct arena *arena,
+			       dns_check_use *use, void *arg, struct failure *why);
 /* Returns `client_host` as a copy in `arena`, or nothing. */
 struct view dns_check_client_host(struct node_host *host, struct arena *arena);
 /* Fills in only out->hosts, out->self and out->client_host, in `arena`.  Blocks on the disk. */
-FAIL_CHECK enum fail dns_check_find_hosts(struct node_host *host, struct arena *arena, struct zone_facts *out,
-					  struct failure *why);
+enum fail dns_check_find_hosts(struct node_host *host, struct arena *arena, struct zone_facts *out,
+			       struct failure *why);
 /* Returns the ASCII form of a node's or a domain's name, as a copy in `arena`. */
 struct view dns_check_host_name(struct view name, struct arena *arena);
 

@@ -32,7 +32,7 @@ void dns_failover_destroy(struct dns_failover **f);
 /* Has the next run compare the records with the provider's.  Any thread; does not block. */
 void dns_failover_retry(struct dns_failover *f);
 /* Fails if the records cannot be kept up to date, and names the domain whose provider has them.  Any thread. */
-FAIL_CHECK enum fail dns_failover_check(struct dns_failover *f, char domain[SMTP_DOMAIN_MAX + 1], struct failure *why);
+enum fail dns_failover_check(struct dns_failover *f, char domain[SMTP_DOMAIN_MAX + 1], struct failure *why);
 /* Returns the port at which other servers probe this one; 0 if it serves no remote mail clients. */
 unsigned dns_failover_port(const struct node_host *host);
 

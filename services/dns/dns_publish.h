@@ -20,16 +20,16 @@ void dns_publication_init(struct dns_publication *p, struct node_host *host, str
 void dns_publication_finish(struct dns_publication *p);
 
 /* Reads the settings of the domain that `word` names into p->domain.  FAIL_NOTFOUND: the domain is not ours. */
-FAIL_CHECK enum fail dns_publication_load(struct dns_publication *p, const char *word, struct failure *why);
+enum fail dns_publication_load(struct dns_publication *p, const char *word, struct failure *why);
 /* The same for a domain with the closest zone around the host `name`; if p->is_unattended, only for one whose records
  * are published.  FAIL_NOTFOUND: there is none. */
-FAIL_CHECK enum fail dns_publication_load_around(struct dns_publication *p, struct view name, struct failure *why);
+enum fail dns_publication_load_around(struct dns_publication *p, struct view name, struct failure *why);
 /* Opens the zone that contains `name` with the domain's account.  FAIL_REFUSED also if it has none. */
-FAIL_CHECK enum fail dns_publication_open(struct dns_publication *p, struct view name, struct failure *why);
+enum fail dns_publication_open(struct dns_publication *p, struct view name, struct failure *why);
 /* Opens the domain's zone and fills in p->plan.  Changes nothing. */
-FAIL_CHECK enum fail dns_publication_plan(struct dns_publication *p, struct failure *why);
+enum fail dns_publication_plan(struct dns_publication *p, struct failure *why);
 /* Carries out p->plan, and logs its changes. */
-FAIL_CHECK enum fail dns_publication_apply(struct dns_publication *p, struct failure *why);
+enum fail dns_publication_apply(struct dns_publication *p, struct failure *why);
 
 /* Adds the names of the domain's DKIM records that no message in transit can need any more. */
 void dns_publish_list_expired_keys(struct node_host *host, const struct table_records *keys, struct view domain,

@@ -22,14 +22,14 @@ struct dns_domain {
 void dns_table_parse(const struct record *r, struct view name, struct arena *arena, struct dns_domain *out);
 
 /* The remaining calls block, and fail as those of cluster_table.h. */
-FAIL_CHECK enum fail dns_table_read(struct node_host *host, struct view name, struct arena *arena,
-				    struct dns_domain *out, struct failure *why);
+enum fail dns_table_read(struct node_host *host, struct view name, struct arena *arena, struct dns_domain *out,
+			 struct failure *why);
 /* Stores d->account, d->zone and d->is_automatic.  The claims stay, for a provider that is connected later. */
-FAIL_CHECK enum fail dns_table_set_account(struct node_host *host, const struct dns_domain *d, struct failure *why);
-FAIL_CHECK enum fail dns_table_set_automatic(struct node_host *host, struct view name, struct failure *why);
-FAIL_CHECK enum fail dns_table_set_sts(struct node_host *host, struct view name, bool enforces, struct failure *why);
+enum fail dns_table_set_account(struct node_host *host, const struct dns_domain *d, struct failure *why);
+enum fail dns_table_set_automatic(struct node_host *host, struct view name, struct failure *why);
+enum fail dns_table_set_sts(struct node_host *host, struct view name, bool enforces, struct failure *why);
 /* Adds the claims (`kind` '+') or drops them ('-'). */
-FAIL_CHECK enum fail dns_table_change_claims(struct node_host *host, struct view name, char kind,
-					     const struct plan_line *claims, struct failure *why);
+enum fail dns_table_change_claims(struct node_host *host, struct view name, char kind, const struct plan_line *claims,
+				  struct failure *why);
 
 #endif

@@ -12,7 +12,7 @@ struct mta_sts_policy {
 
 /* Builds the policy, in `arena`.  Blocks on the disk.  FAIL_NOTFOUND: the domain is not ours.  FAIL_REFUSED: this node
  * holds only some users, or no node has a public name. */
-FAIL_CHECK enum fail mta_sts_policy(struct node_host *host, const char *domain, struct arena *arena,
-				    struct mta_sts_policy *out, struct failure *why);
+enum fail mta_sts_policy(struct node_host *host, const char *domain, struct arena *arena, struct mta_sts_policy *out,
+			 struct failure *why);
 
 #endif

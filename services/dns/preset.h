@@ -8,8 +8,8 @@
 
 /* Sets the route's host, port and TLS mode, and the provider's fixed user name or an empty one.  `region` may be empty.
  * *by_token: the password is also the user name.  FAIL_REFUSED: unknown preset or region. */
-FAIL_CHECK enum fail preset_read(struct view name, struct view region, struct arena *arena, struct route *out,
-				 bool *by_token, struct failure *why);
+enum fail preset_read(struct view name, struct view region, struct arena *arena, struct route *out, bool *by_token,
+		      struct failure *why);
 /* Returns the name of the preset that `host` belongs to; empty if there is none. */
 struct view preset_of_host(struct view host);
 /* Returns the domain that an SPF record must include for the relay, or "" if unknown.  *own_sender: the relay's

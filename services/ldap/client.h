@@ -21,11 +21,11 @@ typedef enum fail ldap_client_work(struct ldap_client *c, void *ctx, struct fail
 
 /* Connects, binds as `ldap.bind_dn`, and returns the result of work().  After FAIL_LATER it tries the next server.
  * Blocks on disk; a resumable job is then suspended (lib/base/resumable.h). */
-FAIL_CHECK enum fail ldap_client_run(const struct conf *conf, struct ldap_failover *failover, ldap_client_work *work,
-				     void *ctx, struct failure *why);
+enum fail ldap_client_run(const struct conf *conf, struct ldap_failover *failover, ldap_client_work *work, void *ctx,
+			  struct failure *why);
 
 /* Makes a simple bind.  FAIL_REFUSED: the password is wrong or empty, or the account is locked. */
-FAIL_CHECK enum fail ldap_client_bind(struct ldap_client *c, const char *dn, struct view password, struct failure *why);
+enum fail ldap_client_bind(struct ldap_client *c, const char *dn, struct view password, struct failure *why);
 
 /* A search result. */
 struct ldap_found {
@@ -49,7 +49,7 @@ struct ldap_query {
 
 /* Succeeds only if take() has had all pages (RFC 2696), with all ranges of each attribute.  FAIL_NOTFOUND: the base
  * does not exist. */
-FAIL_CHECK enum fail ldap_client_search(struct ldap_client *c, const struct ldap_query *q, struct failure *why);
+enum fail ldap_client_search(struct ldap_client *c, const struct ldap_query *q, struct failure *why);
 
 /* Returns a copy in lower case.  Does not wait. */
 struct view ldap_client_fold_case(struct view text, struct arena *arena);

@@ -34,8 +34,8 @@ struct ldap_snapshot {
 };
 
 /* Reads a complete snapshot from one server into `out`, which must be zeroed, and finished in any case.  Blocks. */
-FAIL_CHECK enum fail ldap_snapshot_read(const struct conf *conf, struct ldap_failover *failover,
-					struct ldap_snapshot *out, struct failure *why);
+enum fail ldap_snapshot_read(const struct conf *conf, struct ldap_failover *failover, struct ldap_snapshot *out,
+			     struct failure *why);
 void ldap_snapshot_finish(struct ldap_snapshot *s);
 
 /* A password to verify, for the entry `id`, which was last seen at `dn`. */
@@ -45,7 +45,7 @@ struct ldap_credentials {
 
 /* Finds the entry and binds as it.  Waits as ldap_client_run.  FAIL_REFUSED: the password is wrong, or the entry is no
  * longer an enabled user.  FAIL_LATER: no server could tell. */
-FAIL_CHECK enum fail ldap_entry_verify(const struct conf *conf, struct ldap_failover *failover,
-				       const struct ldap_credentials *credentials, struct failure *why);
+enum fail ldap_entry_verify(const struct conf *conf, struct ldap_failover *failover,
+			    const struct ldap_credentials *credentials, struct failure *why);
 
 #endif

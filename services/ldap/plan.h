@@ -51,9 +51,8 @@ void ldap_plan_finish(struct ldap_plan *plan);
 
 /* Fills an empty plan, whose ops borrow from the snapshot.  Blocks.  FAIL_REFUSED: the plan is complete, but
  * must not be applied: it needs confirmation, or an address cannot be adopted. */
-FAIL_CHECK enum fail ldap_plan_make(struct ldap_plan *plan, struct node_host *host,
-				    const struct ldap_accounts *accounts, struct directory *d,
-				    const struct ldap_snapshot *snapshot, const struct ldap_request *request,
-				    struct failure *why);
+enum fail ldap_plan_make(struct ldap_plan *plan, struct node_host *host, const struct ldap_accounts *accounts,
+			 struct directory *d, const struct ldap_snapshot *snapshot, const struct ldap_request *request,
+			 struct failure *why);
 
 #endif

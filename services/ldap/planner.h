@@ -48,14 +48,14 @@ struct planner_item *planner_put(struct planner *p, struct planner_item **table,
 struct planner_item *planner_find(struct planner_item *table, struct view key);
 
 /* Applies the op to the draft, and adds it to the plan.  Copies its name and link.  Fails as directory_apply. */
-FAIL_CHECK enum fail planner_add(struct planner *p, struct directory_op op, struct failure *why);
+enum fail planner_add(struct planner *p, struct directory_op op, struct failure *why);
 void planner_note_change(struct planner *p, const char *action, struct view address, struct view detail);
 void planner_note_skipped(struct planner *p, struct view dn, struct view address, const char *reason);
 bool planner_adopts(const struct planner *p, struct view address);
 
 /* Gives an address the directory's form.  FAIL_NOTFOUND: its domain is not local, but *out is set.  FAIL_REFUSED: it is
  * no address. */
-FAIL_CHECK enum fail planner_read_address(struct planner *p, struct view text, struct view *out, struct failure *why);
+enum fail planner_read_address(struct planner *p, struct view text, struct view *out, struct failure *why);
 
 void planner_plan_users(struct planner *p);
 /* After the users. */

@@ -22,8 +22,8 @@ void ldap_service_destroy(struct ldap_service **s);
 
 /* Reads LDAP, fills the empty plan, and applies it in one commit.  Only its lists are valid afterwards.  Blocks.
  * FAIL_REFUSED: as ldap_plan_make. */
-FAIL_CHECK enum fail ldap_service_synchronize(struct ldap_service *s, const struct ldap_request *request,
-					      struct ldap_plan *plan, struct failure *why);
+enum fail ldap_service_synchronize(struct ldap_service *s, const struct ldap_request *request, struct ldap_plan *plan,
+				   struct failure *why);
 /* Returns an object with synchronized, node, error, login_error and skipped. */
 json_t *ldap_service_status(struct ldap_service *s);
 /* Returns the index of the server that is tried first; it may exceed their number. */
@@ -43,6 +43,6 @@ struct ldap_login {
 
 /* Verifies the password by a bind or, if no server answers, by `ldap.password_cache`.  For a resumable job.
  * FAIL_REFUSED: it is wrong.  FAIL_LATER: it cannot be verified now. */
-FAIL_CHECK enum fail ldap_service_verify(struct ldap_service *s, const struct ldap_login *login, struct failure *why);
+enum fail ldap_service_verify(struct ldap_service *s, const struct ldap_login *login, struct failure *why);
 
 #endif

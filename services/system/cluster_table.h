@@ -9,15 +9,13 @@
 
 /* Reads the table's records into `out`, which must be zeroed; a missing table is empty.  FAIL_REFUSED: this node does
  * not hold the system account; `why` names a node that does. */
-FAIL_CHECK enum fail cluster_table_read(struct node_host *host, struct view table, struct table_records *out,
-					struct failure *why);
+enum fail cluster_table_read(struct node_host *host, struct view table, struct table_records *out, struct failure *why);
 /* The same for the records whose names `fits` accepts. */
-FAIL_CHECK enum fail cluster_table_select(struct node_host *host, struct view table,
-					  bool (*fits)(void *ctx, struct view name), void *fits_ctx,
-					  struct table_records *out, struct failure *why);
+enum fail cluster_table_select(struct node_host *host, struct view table, bool (*fits)(void *ctx, struct view name),
+			       void *fits_ctx, struct table_records *out, struct failure *why);
 /* The same for one record; *out is a reference, or NULL if there is no such record. */
-FAIL_CHECK enum fail cluster_table_read_record(struct node_host *host, struct view table, struct view name,
-					       struct record **out, struct failure *why);
+enum fail cluster_table_read_record(struct node_host *host, struct view table, struct view name, struct record **out,
+				    struct failure *why);
 /* True if another node holds the system account.  Does not block. */
 bool cluster_table_is_shared(const struct directory *d, const struct node_id *me);
 /* True if a connected peer has been compared with this node, and the system account is no longer being fetched. */
@@ -29,10 +27,10 @@ bool cluster_table_await(struct node_host *host, struct cancel cancel, struct vi
 const struct record *cluster_table_find(const struct table_records *r, struct view name);
 
 /* Checks that a record could be changed now.  FAIL_LATER: the node is stopped, or some nodes run an older version. */
-FAIL_CHECK enum fail cluster_table_check(struct node_host *host, struct failure *why);
+enum fail cluster_table_check(struct node_host *host, struct failure *why);
 /* Applies the edits (mailbox/table.h) to a record, or removes it if there are none.  The change is durable on
  * return. */
-FAIL_CHECK enum fail cluster_table_change(struct node_host *host, struct view table, struct view name,
-					  struct view edits, struct failure *why);
+enum fail cluster_table_change(struct node_host *host, struct view table, struct view name, struct view edits,
+			       struct failure *why);
 
 #endif

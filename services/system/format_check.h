@@ -6,11 +6,9 @@
 
 /* Succeeds if the cluster has at least that format.  FAIL_LATER: `why` says that `feature`, such as "sealing", needs
  * it, and names the nodes to upgrade. */
-FAIL_CHECK enum fail format_check_cluster(struct node_host *h, unsigned format, const char *feature,
-					  struct failure *why);
+enum fail format_check_cluster(struct node_host *h, unsigned format, const char *feature, struct failure *why);
 /* The same for a feature that early builds of release 0.2.0 lack, although they have its format.  A node whose version
  * is not known, such as a laptop, is assumed to have it. */
-FAIL_CHECK enum fail format_check_builds(struct node_host *h, unsigned format, const char *feature,
-					 struct failure *why);
+enum fail format_check_builds(struct node_host *h, unsigned format, const char *feature, struct failure *why);
 
 #endif

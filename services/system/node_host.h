@@ -17,9 +17,8 @@ struct source *node_host_source(struct node_host_source *s, struct node_host *ho
 
 /* Checks that accounts can be changed now, by the ops of format 2.  FAIL_LATER: the node is stopped, or some nodes run
  * an older version. */
-FAIL_CHECK enum fail node_host_check_home(struct node_host *host, struct failure *why);
+enum fail node_host_check_home(struct node_host *host, struct failure *why);
 /* As change_home of struct node_host, but also on a stopped node that has no peers.  `n` may be NULL.  Blocks. */
-FAIL_CHECK enum fail node_host_change_home(struct node_host *h, struct view user, struct op *op, unsigned *n,
-					   struct failure *why);
+enum fail node_host_change_home(struct node_host *h, struct view user, struct op *op, unsigned *n, struct failure *why);
 
 #endif

@@ -32,7 +32,7 @@ void stats_destroy(struct stats_recorder **r);
 uint64_t stats_disk_use(const struct objstore_room *room);
 
 /* The cluster_query_handler that returns this node's rows. */
-FAIL_CHECK enum fail stats_answer(struct node_host *h, const json_t *request, json_t **answer, struct failure *why);
+enum fail stats_answer(struct node_host *h, const json_t *request, json_t **answer, struct failure *why);
 /* Reads one row.  False: it has another shape. */
 bool stats_read_row(const json_t *row, struct stats_hour *out);
 

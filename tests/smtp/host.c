@@ -203,7 +203,7 @@ bool host_answer(struct host *h)
 
 		r->result = user ? user->at_delivery : FAIL_NONE;
 		if (r->result != FAIL_NONE)
-			fail_with(&r->why, r->result, "as the test wants it");
+			(void)fail_with(&r->why, r->result, "as the test wants it");
 		if (r->result != FAIL_NONE)
 			continue;
 		buf_put(&who, r->address);

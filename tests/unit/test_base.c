@@ -156,10 +156,10 @@ static void text_is_cut_between_characters(void **state)
 	assert_int_equal(view_head(text, 3).len, 2);
 	assert_int_equal(view_head(text, 0).len, 0);
 	for (int before = 0; before < 4; before++) {
-		fail_with(&why, FAIL_LATER, "%*s%0*d", before, "", (int)FAILURE_TEXT_MAX - 10, 0);
+		(void)fail_with(&why, FAIL_LATER, "%*s%0*d", before, "", (int)FAILURE_TEXT_MAX - 10, 0);
 		fail_prefix(&why, "€€€€€");
 		assert_true(view_is_utf8(view_str(why.text)));
-		fail_with(&why, FAIL_LATER, "%0*d€€€€€", (int)FAILURE_TEXT_MAX - 10 - before, 0);
+		(void)fail_with(&why, FAIL_LATER, "%0*d€€€€€", (int)FAILURE_TEXT_MAX - 10 - before, 0);
 		assert_true(view_is_utf8(view_str(why.text)));
 		assert_true(view_search(view_str(why.text), 0, VIEW("...")) < FAILURE_TEXT_MAX);
 	}

@@ -25,9 +25,9 @@ static void flags_and_keywords_are_set_removed_and_replaced(void **state)
 	struct box_test *t = *state;
 	struct view in = VIEW("INBOX");
 
-	named(t, OP_CREATE, in, VIEW_NONE);
-	append(t, in, FLAG_SEEN, "$Junk", "one");
-	append(t, in, 0, NULL, "two");
+	assert_int_equal(named(t, OP_CREATE, in, VIEW_NONE), FAIL_NONE);
+	assert_int_equal(append(t, in, FLAG_SEEN, "$Junk", "one"), FAIL_NONE);
+	assert_int_equal(append(t, in, 0, NULL, "two"), FAIL_NONE);
 	assert_messages(t, in, "1:S+$Junk 2:");
 	assert_int_equal(flag(t, in, 1, 2, FLAGS_ADD, FLAG_FLAGGED, "a/b+c"), FAIL_NONE);
 	assert_messages(t, in, "1:FS+$Junk+a%2fb%2bc 2:F+a%2fb%2bc");
@@ -49,11 +49,11 @@ static void a_message_changed_since_is_left_alone(void **state)
 	struct op *op;
 	uint64_t before;
 
-	named(t, OP_CREATE, in, VIEW_NONE);
-	append(t, in, 0, NULL, "one");
-	append(t, in, 0, NULL, "two");
+	assert_int_equal(named(t, OP_CREATE, in, VIEW_NONE), FAIL_NONE);
+	assert_int_equal(append(t, in, 0, NULL, "one"), FAIL_NONE);
+	assert_int_equal(append(t, in, 0, NULL, "two"), FAIL_NONE);
 	before = mailbox_info(box(t, in))->highestmodseq;
-	flag(t, in, 2, 2, FLAGS_ADD, FLAG_SEEN, NULL);
+	assert_int_equal(flag(t, in, 2, 2, FLAGS_ADD, FLAG_SEEN, NULL), FAIL_NONE);
 	op = select_op(OP_FLAGS, in, &range);
 	op->if_unchanged = true;
 	op->unchanged_since = before;
@@ -70,7 +70,7 @@ static void before_lanes_count_no_other_node_gives_uids_in_what_it_made(void **s
 	struct view in = VIEW("Folder");
 	struct op *op = op_create(OP_CREATE);
 
-	named(t, OP_CREATE, VIEW("INBOX"), VIEW_NONE);
+	assert_int_equal(named(t, OP_CREATE, VIEW("INBOX"), VIEW_NONE), FAIL_NONE);
 	op->name = in;
 	op->lane = 9;
 	assert_int_equal(apply(t, op), FAIL_NONE);
@@ -94,10 +94,10 @@ static void a_message_is_left_alone_for_who_knows_a_foreign_state(void **state)
 	struct view in = VIEW("INBOX");
 	struct op *op;
 
-	named(t, OP_CREATE, in, VIEW_NONE);
+	assert_int_equal(named(t, OP_CREATE, in, VIEW_NONE), FAIL_NONE);
 	assert_int_equal(apply(t, op_create(OP_SHARE)), FAIL_NONE);
-	append(t, in, 0, NULL, "one");
-	append(t, in, 0, NULL, "two");
+	assert_int_equal(append(t, in, 0, NULL, "one"), FAIL_NONE);
+	assert_int_equal(append(t, in, 0, NULL, "two"), FAIL_NONE);
 	op = select_op(OP_FLAGS, in, &range);
 	op->if_unchanged = true;
 	op->unchanged_since = modseq_of((struct stamp){ 100, 3 });
@@ -115,10 +115,10 @@ static void moves_keep_the_guid_and_copies_get_their_own(void **state)
 	struct message one, copy, moved;
 	struct op *op;
 
-	named(t, OP_CREATE, VIEW("INBOX"), VIEW_NONE);
-	named(t, OP_CREATE, VIEW("Old"), VIEW_NONE);
-	append(t, VIEW("INBOX"), FLAG_SEEN, "work", "one");
-	append(t, VIEW("INBOX"), 0, NULL, "two");
+	assert_int_equal(named(t, OP_CREATE, VIEW("INBOX"), VIEW_NONE), FAIL_NONE);
+	assert_int_equal(named(t, OP_CREATE, VIEW("Old"), VIEW_NONE), FAIL_NONE);
+	assert_int_equal(append(t, VIEW("INBOX"), FLAG_SEEN, "work", "one"), FAIL_NONE);
+	assert_int_equal(append(t, VIEW("INBOX"), 0, NULL, "two"), FAIL_NONE);
 	assert_int_equal(mailbox_message(box(t, VIEW("INBOX")), &t->source, 1, &one, NULL), FAIL_NONE);
 	op = select_op(OP_COPY, VIEW("INBOX"), &all);
 	op->target = VIEW("Old");
@@ -145,13 +145,13 @@ static void expunge_takes_only_the_deleted(void **state)
 	struct uid_range some = { 1, 3 };
 	struct view in = VIEW("INBOX");
 
-	named(t, OP_CREATE, in, VIEW_NONE);
+	assert_int_equal(named(t, OP_CREATE, in, VIEW_NONE), FAIL_NONE);
 	for (int i = 0; i < 5; i++)
-		append(t, in, i % 2 ? 0 : FLAG_DELETED, NULL, "x");
+		assert_int_equal(append(t, in, i % 2 ? 0 : FLAG_DELETED, NULL, "x"), FAIL_NONE);
 	assert_int_equal(apply(t, select_op(OP_EXPUNGE, in, &some)), FAIL_NONE);
 	assert_messages(t, in, "2: 4: 5:T");
 	assert_int_equal(mailbox_info(box(t, in))->deleted, 1);
-	append(t, in, 0, NULL, "x");
+	assert_int_equal(append(t, in, 0, NULL, "x"), FAIL_NONE);
 	assert_messages(t, in, "2: 4: 5:T 6:");
 }
 
@@ -161,7 +161,7 @@ static void rename_takes_children_along_and_makes_parents(void **state)
 
 	assert_int_equal(named(t, OP_CREATE, VIEW("a/b/c"), VIEW_NONE), FAIL_NONE);
 	assert_int_equal(home_mailboxes(t->home, ONLY_MAIL), 3);
-	append(t, VIEW("a/b/c"), 0, NULL, "x");
+	assert_int_equal(append(t, VIEW("a/b/c"), 0, NULL, "x"), FAIL_NONE);
 	assert_int_equal(named(t, OP_RENAME, VIEW("a"), VIEW("x/y")), FAIL_NONE);
 	reload(t);
 	assert_messages(t, VIEW("x/y/b/c"), "1:");
@@ -178,13 +178,13 @@ static void renaming_inbox_moves_its_messages_and_leaves_it(void **state)
 	struct box_test *t = *state;
 	uint32_t validity;
 
-	named(t, OP_CREATE, VIEW("INBOX"), VIEW_NONE);
-	append(t, VIEW("INBOX"), FLAG_SEEN, "k", "x");
+	assert_int_equal(named(t, OP_CREATE, VIEW("INBOX"), VIEW_NONE), FAIL_NONE);
+	assert_int_equal(append(t, VIEW("INBOX"), FLAG_SEEN, "k", "x"), FAIL_NONE);
 	validity = mailbox_info(box(t, VIEW("INBOX")))->uidvalidity;
 	assert_int_equal(named(t, OP_RENAME, VIEW("INBOX"), VIEW("Old/mail")), FAIL_NONE);
 	assert_messages(t, VIEW("INBOX"), "");
 	assert_messages(t, VIEW("Old/mail"), "1:S+k");
-	append(t, VIEW("INBOX"), 0, NULL, "y");
+	assert_int_equal(append(t, VIEW("INBOX"), 0, NULL, "y"), FAIL_NONE);
 	assert_messages(t, VIEW("INBOX"), "2:");
 	assert_int_equal(mailbox_info(box(t, VIEW("INBOX")))->uidvalidity, validity);
 	assert_int_not_equal(mailbox_info(box(t, VIEW("Old/mail")))->uidvalidity, validity);
@@ -195,9 +195,9 @@ static void a_mailbox_that_got_mail_is_not_deleted_as_empty(void **state)
 {
 	struct box_test *t = *state;
 
-	named(t, OP_CREATE, VIEW("empty"), VIEW_NONE);
-	named(t, OP_CREATE, VIEW("x"), VIEW_NONE);
-	append(t, VIEW("x"), 0, NULL, "late");
+	assert_int_equal(named(t, OP_CREATE, VIEW("empty"), VIEW_NONE), FAIL_NONE);
+	assert_int_equal(named(t, OP_CREATE, VIEW("x"), VIEW_NONE), FAIL_NONE);
+	assert_int_equal(append(t, VIEW("x"), 0, NULL, "late"), FAIL_NONE);
 	assert_int_equal(apply(t, op_create_delete_empty(VIEW("x"))), FAIL_EXISTS);
 	assert_messages(t, VIEW("x"), "1:");
 	assert_int_equal(apply(t, op_create_delete_empty(VIEW("empty"))), FAIL_NONE);
@@ -209,11 +209,11 @@ static void a_mailbox_made_again_has_a_new_uidvalidity(void **state)
 	struct box_test *t = *state;
 	uint32_t first;
 
-	named(t, OP_CREATE, VIEW("x"), VIEW_NONE);
+	assert_int_equal(named(t, OP_CREATE, VIEW("x"), VIEW_NONE), FAIL_NONE);
 	first = mailbox_info(box(t, VIEW("x")))->uidvalidity;
 	assert_int_equal(named(t, OP_DELETE, VIEW("x"), VIEW_NONE), FAIL_NONE);
 	reload(t);
-	named(t, OP_CREATE, VIEW("x"), VIEW_NONE);
+	assert_int_equal(named(t, OP_CREATE, VIEW("x"), VIEW_NONE), FAIL_NONE);
 	assert_true(mailbox_info(box(t, VIEW("x")))->uidvalidity > first);
 }
 
@@ -440,8 +440,8 @@ static void a_message_knows_when_it_came_into_its_mailbox(void **state)
 	struct box_test *t = *state;
 	struct op *op;
 
-	named(t, OP_CREATE, VIEW("Before"), VIEW_NONE);
-	append(t, VIEW("Before"), 0, NULL, "one");
+	assert_int_equal(named(t, OP_CREATE, VIEW("Before"), VIEW_NONE), FAIL_NONE);
+	assert_int_equal(append(t, VIEW("Before"), 0, NULL, "one"), FAIL_NONE);
 	for (unsigned format = 2; format <= FORMAT_MAX; format++) {
 		assert_int_equal(apply(t, op_create(OP_FORMAT)), FAIL_NONE);
 		assert_int_equal(home_format(t->home), format);
@@ -449,13 +449,13 @@ static void a_message_knows_when_it_came_into_its_mailbox(void **state)
 	assert_int_equal(saved(t, VIEW("Before")), 0); /* not noted before format 3 */
 	assert_true(deliver_once(t, 1, 0));
 	assert_int_equal(saved(t, VIEW("INBOX")), 1000); /* its date */
-	named(t, OP_CREATE, VIEW("Sent"), VIEW_NONE);
-	append(t, VIEW("Sent"), 0, NULL, "two");
+	assert_int_equal(named(t, OP_CREATE, VIEW("Sent"), VIEW_NONE), FAIL_NONE);
+	assert_int_equal(append(t, VIEW("Sent"), 0, NULL, "two"), FAIL_NONE);
 	assert_int_equal(saved(t, VIEW("Sent")), 1732287159);
 	for (enum op_kind kind = OP_COPY; kind <= OP_MOVE; kind++) {
 		struct view target = kind == OP_COPY ? VIEW("Copies") : VIEW("Moved");
 
-		named(t, OP_CREATE, target, VIEW_NONE);
+		assert_int_equal(named(t, OP_CREATE, target, VIEW_NONE), FAIL_NONE);
 		op = select_op(kind, VIEW("INBOX"), &all);
 		op->target = target;
 		assert_int_equal(apply(t, op), FAIL_NONE);

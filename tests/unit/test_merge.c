@@ -169,7 +169,7 @@ static void a_message_came_with_the_move_that_counts(void **state)
 	int64_t last;
 
 	for (unsigned format = 2; format <= FORMAT_MAX; format++)
-		named(t, 0, OP_FORMAT, "", "");
+		assert_int_equal(named(t, 0, OP_FORMAT, "", ""), FAIL_NONE);
 	deliver(t, 0, "INBOX", "one");
 	hear(t, 1, 0);
 	select_uid(t, 0, OP_MOVE, 1, "Trash");
@@ -186,7 +186,7 @@ static void a_guid_that_is_there_twice_is_never_lost(void **state)
 {
 	struct merge_test *t = *state;
 
-	named(t, 0, OP_CREATE, "A", "");
+	assert_int_equal(named(t, 0, OP_CREATE, "A", ""), FAIL_NONE);
 	deliver(t, 0, "INBOX", "one");
 	hear(t, 1, 0);
 	select_uid(t, 0, OP_MOVE, 1, "A");
@@ -269,7 +269,7 @@ static void a_mailbox_made_on_one_side_is_kept_as_it_is(void **state)
 	struct merge_test *t = *state;
 	struct oid tree;
 
-	named(t, 1, OP_CREATE, "New", "");
+	assert_int_equal(named(t, 1, OP_CREATE, "New", ""), FAIL_NONE);
 	deliver(t, 1, "New", "one");
 	tree = *mailbox_tree(box(t, 1, "New"));
 	deliver(t, 0, "INBOX", "two");
@@ -282,7 +282,7 @@ static void a_deleted_mailbox_lives_on_with_what_was_new(void **state)
 	struct merge_test *t = *state;
 	struct guid id;
 
-	named(t, 0, OP_CREATE, "A", "");
+	assert_int_equal(named(t, 0, OP_CREATE, "A", ""), FAIL_NONE);
 	deliver(t, 0, "A", "old");
 	id = mailbox_info(box(t, 0, "A"))->id;
 	hear(t, 1, 0);
@@ -299,12 +299,12 @@ static void a_mailbox_that_comes_back_names_no_uid_twice(void **state)
 {
 	struct merge_test *t = *state;
 
-	named(t, 0, OP_CREATE, "A", "");
+	assert_int_equal(named(t, 0, OP_CREATE, "A", ""), FAIL_NONE);
 	hear(t, 1, 0);
 	t->reachable = 3; /* node 1 leaves UIDs to node 0 */
 	for (unsigned i = 0; i < 5; i++)
 		deliver(t, 0, "A", "shown on node 0 as 1 to 5");
-	named(t, 0, OP_DELETE, "A", "");
+	assert_int_equal(named(t, 0, OP_DELETE, "A", ""), FAIL_NONE);
 	deliver(t, 1, "A", "waits");
 	hear(t, 0, 1);
 	assert_int_equal(apply(t, 0, op_of(OP_SETTLE, "A")), FAIL_NONE);
@@ -315,10 +315,10 @@ static void a_deleted_mailbox_without_news_stays_deleted(void **state)
 {
 	struct merge_test *t = *state;
 
-	named(t, 0, OP_CREATE, "A", "");
+	assert_int_equal(named(t, 0, OP_CREATE, "A", ""), FAIL_NONE);
 	deliver(t, 0, "A", "old");
 	hear(t, 1, 0);
-	named(t, 0, OP_DELETE, "A", "");
+	assert_int_equal(named(t, 0, OP_DELETE, "A", ""), FAIL_NONE);
 	deliver(t, 1, "INBOX", "elsewhere");
 	hear(t, 0, 1);
 	assert_box(t, 0, "A", "none");
@@ -329,11 +329,11 @@ static void two_mailboxes_of_one_name_become_one(void **state)
 	struct merge_test *t = *state;
 	struct guid id;
 
-	named(t, 0, OP_CREATE, "A", "");
+	assert_int_equal(named(t, 0, OP_CREATE, "A", ""), FAIL_NONE);
 	id = mailbox_info(box(t, 0, "A"))->id;
 	deliver(t, 0, "A", "here");
 	deliver(t, 1, "INBOX", "later");
-	named(t, 1, OP_CREATE, "A", "");
+	assert_int_equal(named(t, 1, OP_CREATE, "A", ""), FAIL_NONE);
 	deliver(t, 1, "A", "there");
 	hear(t, 0, 1);
 	assert_true(guid_equal(&mailbox_info(box(t, 0, "A"))->id, &id)); /* the older */
@@ -345,9 +345,9 @@ static void a_stale_node_neither_loses_nor_revives_messages_of_a_united_mailbox(
 {
 	struct merge_test *t = *state;
 
-	named(t, 0, OP_CREATE, "A", "");
+	assert_int_equal(named(t, 0, OP_CREATE, "A", ""), FAIL_NONE);
 	deliver(t, 1, "INBOX", "later");
-	named(t, 1, OP_CREATE, "A", "");
+	assert_int_equal(named(t, 1, OP_CREATE, "A", ""), FAIL_NONE);
 	deliver(t, 1, "A", "stays");
 	deliver(t, 1, "A", "goes on node 1");
 	deliver(t, 1, "A", "goes on node 0");
@@ -362,11 +362,11 @@ static void a_stale_node_neither_loses_nor_revives_messages_of_a_united_mailbox(
 		op->uids = &range;
 		op->n_uids = 1;
 		op->flags = FLAG_DELETED;
-		apply(t, node, op);
+		assert_int_equal(apply(t, node, op), FAIL_NONE);
 		op = op_of(OP_EXPUNGE, "A");
 		op->uids = &range;
 		op->n_uids = 1;
-		apply(t, node, op);
+		assert_int_equal(apply(t, node, op), FAIL_NONE);
 	}
 	deliver(t, 1, "A", "new");
 	heal(t);
@@ -393,23 +393,23 @@ static void a_mailbox_that_became_part_of_two_loses_nothing(void **state)
 {
 	struct merge_test *t = *state;
 
-	named(t, 0, OP_CREATE, "A", "");
-	named(t, 0, OP_CREATE, "B", "");
-	named(t, 0, OP_CREATE, "L", "");
+	assert_int_equal(named(t, 0, OP_CREATE, "A", ""), FAIL_NONE);
+	assert_int_equal(named(t, 0, OP_CREATE, "B", ""), FAIL_NONE);
+	assert_int_equal(named(t, 0, OP_CREATE, "L", ""), FAIL_NONE);
 	deliver(t, 0, "L", "one");
 	for (unsigned i = 1; i < NODES; i++)
 		hear(t, i, 0);
-	named(t, 0, OP_RENAME, "L", "C");
-	named(t, 1, OP_RENAME, "A", "C");
-	named(t, 2, OP_RENAME, "L", "D");
-	named(t, 3, OP_RENAME, "B", "D");
+	assert_int_equal(named(t, 0, OP_RENAME, "L", "C"), FAIL_NONE);
+	assert_int_equal(named(t, 1, OP_RENAME, "A", "C"), FAIL_NONE);
+	assert_int_equal(named(t, 2, OP_RENAME, "L", "D"), FAIL_NONE);
+	assert_int_equal(named(t, 3, OP_RENAME, "B", "D"), FAIL_NONE);
 	hear(t, 0, 1);
 	assert_box(t, 0, "C", "1w");
 	hear(t, 2, 3);
 	assert_box(t, 2, "D", "1w");
 	heal(t);
-	named(t, 0, OP_SETTLE, "C", "");
-	named(t, 0, OP_SETTLE, "D", "");
+	assert_int_equal(named(t, 0, OP_SETTLE, "C", ""), FAIL_NONE);
+	assert_int_equal(named(t, 0, OP_SETTLE, "D", ""), FAIL_NONE);
 	assert_int_equal(mailbox_info(box(t, 0, "C"))->messages + mailbox_info(box(t, 0, "D"))->messages, 1);
 }
 
@@ -419,13 +419,13 @@ static void the_newer_name_stays(void **state)
 {
 	struct merge_test *t = *state;
 
-	named(t, 0, OP_CREATE, "A", "");
+	assert_int_equal(named(t, 0, OP_CREATE, "A", ""), FAIL_NONE);
 	hear(t, 1, 0);
 	hear(t, 2, 0);
-	named(t, 0, OP_RENAME, "A", "B");
-	named(t, 1, OP_SUBSCRIBE, "x", "on");
-	named(t, 1, OP_RENAME, "A", "C");
-	named(t, 2, OP_SUBSCRIBE, "y", "on");
+	assert_int_equal(named(t, 0, OP_RENAME, "A", "B"), FAIL_NONE);
+	assert_int_equal(named(t, 1, OP_SUBSCRIBE, "x", "on"), FAIL_NONE);
+	assert_int_equal(named(t, 1, OP_RENAME, "A", "C"), FAIL_NONE);
+	assert_int_equal(named(t, 2, OP_SUBSCRIBE, "y", "on"), FAIL_NONE);
 	heal(t);
 	assert_box(t, 0, "A", "none");
 	assert_box(t, 0, "B", "none");
@@ -436,11 +436,11 @@ static void renamed_twice_with_a_stale_peer(void **state)
 {
 	struct merge_test *t = *state;
 
-	named(t, 0, OP_CREATE, "A", "");
+	assert_int_equal(named(t, 0, OP_CREATE, "A", ""), FAIL_NONE);
 	hear(t, 1, 0);
-	named(t, 0, OP_RENAME, "A", "B");
+	assert_int_equal(named(t, 0, OP_RENAME, "A", "B"), FAIL_NONE);
 	hear(t, 2, 0);
-	named(t, 0, OP_RENAME, "B", "C");
+	assert_int_equal(named(t, 0, OP_RENAME, "B", "C"), FAIL_NONE);
 	deliver(t, 1, "A", "to the old name");
 	deliver(t, 2, "B", "to the middle one");
 	heal(t);
@@ -453,12 +453,12 @@ static void renamed_here_and_the_old_name_made_again_there(void **state)
 {
 	struct merge_test *t = *state;
 
-	named(t, 0, OP_CREATE, "A", "");
+	assert_int_equal(named(t, 0, OP_CREATE, "A", ""), FAIL_NONE);
 	deliver(t, 0, "A", "old");
 	hear(t, 1, 0);
-	named(t, 0, OP_RENAME, "A", "B");
-	named(t, 1, OP_DELETE, "A", "");
-	named(t, 1, OP_CREATE, "A", "");
+	assert_int_equal(named(t, 0, OP_RENAME, "A", "B"), FAIL_NONE);
+	assert_int_equal(named(t, 1, OP_DELETE, "A", ""), FAIL_NONE);
+	assert_int_equal(named(t, 1, OP_CREATE, "A", ""), FAIL_NONE);
 	deliver(t, 1, "A", "new");
 	hear(t, 0, 1);
 	assert_box(t, 0, "A", "32:");
@@ -469,14 +469,14 @@ static void renames_of_two_to_one_name_unite_them(void **state)
 {
 	struct merge_test *t = *state;
 
-	named(t, 0, OP_CREATE, "A", "");
-	named(t, 0, OP_CREATE, "B", "");
+	assert_int_equal(named(t, 0, OP_CREATE, "A", ""), FAIL_NONE);
+	assert_int_equal(named(t, 0, OP_CREATE, "B", ""), FAIL_NONE);
 	deliver(t, 0, "A", "a");
 	deliver(t, 0, "B", "b");
 	hear(t, 1, 0);
 	hear(t, 2, 0);
-	named(t, 0, OP_RENAME, "A", "C");
-	named(t, 1, OP_RENAME, "B", "C");
+	assert_int_equal(named(t, 0, OP_RENAME, "A", "C"), FAIL_NONE);
+	assert_int_equal(named(t, 1, OP_RENAME, "B", "C"), FAIL_NONE);
 	deliver(t, 2, "B", "to what was united");
 	heal(t);
 	assert_box(t, 0, "A", "none");
@@ -489,15 +489,15 @@ static void a_child_follows_its_renamed_parent(void **state)
 {
 	struct merge_test *t = *state;
 
-	named(t, 0, OP_CREATE, "Old", "");
+	assert_int_equal(named(t, 0, OP_CREATE, "Old", ""), FAIL_NONE);
 	hear(t, 1, 0);
-	named(t, 0, OP_RENAME, "Old", "New");
-	named(t, 1, OP_CREATE, "Old/child/x", "");
+	assert_int_equal(named(t, 0, OP_RENAME, "Old", "New"), FAIL_NONE);
+	assert_int_equal(named(t, 1, OP_CREATE, "Old/child/x", ""), FAIL_NONE);
 	hear(t, 0, 1);
 	assert_box(t, 0, "Old", "none");
 	assert_box(t, 0, "Old/child", "none");
 	assert_box(t, 0, "New/child/x", "");
-	named(t, 1, OP_SUBSCRIBE, "z", "on"); /* who still has the old names comes to the same */
+	assert_int_equal(named(t, 1, OP_SUBSCRIBE, "z", "on"), FAIL_NONE); /* who still has the old names comes to the same */
 	heal(t);
 	assert_box(t, 1, "New/child/x", "");
 }
@@ -512,7 +512,7 @@ static void a_child_that_would_get_too_long_a_name_stays(void **state)
 	memset(child, 'c', sizeof(child));
 	memcpy(child, "Old/", 4);
 	child[sizeof(child) - 1] = '\0';
-	named(t, 0, OP_CREATE, "Old", "");
+	assert_int_equal(named(t, 0, OP_CREATE, "Old", ""), FAIL_NONE);
 	hear(t, 1, 0);
 	assert_int_equal(named(t, 0, OP_RENAME, "Old", long_name), FAIL_NONE);
 	assert_int_equal(named(t, 1, OP_CREATE, child, ""), FAIL_NONE);
@@ -527,14 +527,14 @@ static void subscriptions_and_settings_merge_by_themselves(void **state)
 {
 	struct merge_test *t = *state;
 
-	named(t, 0, OP_SUBSCRIBE, "common", "on");
-	named(t, 0, OP_SETTING, "vacation", "on");
+	assert_int_equal(named(t, 0, OP_SUBSCRIBE, "common", "on"), FAIL_NONE);
+	assert_int_equal(named(t, 0, OP_SETTING, "vacation", "on"), FAIL_NONE);
 	hear(t, 1, 0);
 	hear(t, 2, 0);
-	named(t, 0, OP_SUBSCRIBE, "common", "");
-	named(t, 1, OP_SUBSCRIBE, "new", "on");
-	named(t, 1, OP_SETTING, "vacation", "");
-	named(t, 2, OP_SETTING, "language", "eo");
+	assert_int_equal(named(t, 0, OP_SUBSCRIBE, "common", ""), FAIL_NONE);
+	assert_int_equal(named(t, 1, OP_SUBSCRIBE, "new", "on"), FAIL_NONE);
+	assert_int_equal(named(t, 1, OP_SETTING, "vacation", ""), FAIL_NONE);
+	assert_int_equal(named(t, 2, OP_SETTING, "language", "eo"), FAIL_NONE);
 	heal(t);
 	assert_false(home_is_subscribed(t->nodes[0], VIEW("common")));
 	assert_true(home_is_subscribed(t->nodes[0], VIEW("new")));

@@ -22,8 +22,8 @@ struct config_call {
 };
 
 /* Reads the table, and finds the node of --node.  Call config_call_finish, also after a failure.  Blocks. */
-FAIL_CHECK enum fail config_call_init(struct config_call *c, struct command_ctx *ctx, const struct command_args *args,
-				      struct failure *why);
+enum fail config_call_init(struct config_call *c, struct command_ctx *ctx, const struct command_args *args,
+			   struct failure *why);
 void config_call_finish(struct config_call *c);
 
 #endif

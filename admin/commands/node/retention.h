@@ -9,7 +9,7 @@
 bool retention_is_shorter(const struct conf *now, const struct conf *next);
 /* Counts the messages of all users that are already older than a time that `next` shortens.  Both are stored settings.
  * Blocks.  Also fails as remote_call_all. */
-FAIL_CHECK enum fail retention_count(struct command_ctx *ctx, const struct conf_lines *now,
-				     const struct conf_lines *next, uint64_t *out, struct failure *why);
+enum fail retention_count(struct command_ctx *ctx, const struct conf_lines *now, const struct conf_lines *next,
+			  uint64_t *out, struct failure *why);
 
 #endif

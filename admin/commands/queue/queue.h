@@ -29,7 +29,6 @@ struct queue_named {
 };
 
 /* FAIL_REFUSED: the word is not an id, or is ambiguous.  Blocks. */
-FAIL_CHECK enum fail queue_find_named(struct command_ctx *ctx, const char *word, struct queue_named *out,
-				      struct failure *why);
+enum fail queue_find_named(struct command_ctx *ctx, const char *word, struct queue_named *out, struct failure *why);
 
 #endif

@@ -24,17 +24,17 @@ int command_seal_new_user(struct command_ctx *ctx, const char *user, struct view
 
 /* Gets the keys for a new app password: from the input, the browser's session, or the keyring.  *keys is NULL if the
  * user is not sealed.  FAIL_LOCKED: none of these has them. */
-FAIL_CHECK enum fail command_seal_find_keys(struct command_ctx *ctx, const char *user, struct seal_keys **keys,
-					    struct failure *why);
+enum fail command_seal_find_keys(struct command_ctx *ctx, const char *user, struct seal_keys **keys,
+				 struct failure *why);
 /* Gives them to an app password, before it is added to the directory. */
-FAIL_CHECK enum fail command_seal_add_app(struct command_ctx *ctx, const char *user, struct view letters,
-					  struct view hash, const struct seal_keys *keys, struct failure *why);
+enum fail command_seal_add_app(struct command_ctx *ctx, const char *user, struct view letters, struct view hash,
+			       const struct seal_keys *keys, struct failure *why);
 /* Removes the slots of an app password by its hash, or of a browser session by its id; no id: of all sessions.  The
  * login is revoked already, so a failure is only a note. */
 void command_seal_revoke_app(struct command_ctx *ctx, const char *user, struct view hash);
 void command_seal_revoke_session(struct command_ctx *ctx, const char *user, struct view id);
 
 /* FAIL_REFUSED: the user is sealed, and so cannot have a delegate. */
-FAIL_CHECK enum fail command_seal_check_delegate(struct command_ctx *ctx, const char *user, struct failure *why);
+enum fail command_seal_check_delegate(struct command_ctx *ctx, const char *user, struct failure *why);
 
 #endif

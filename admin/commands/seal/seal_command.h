@@ -27,8 +27,8 @@ void seal_command_use_session(struct seal_command *c);
 
 /* Seals the account as seal_begin does, and tells the user what to do.  Without `recovery`, makes such a key and prints
  * it. */
-FAIL_CHECK enum fail seal_command_begin(struct seal_command *c, struct view password, bool is_current,
-					const struct age_key *recovery, struct failure *why);
+enum fail seal_command_begin(struct seal_command *c, struct view password, bool is_current,
+			     const struct age_key *recovery, struct failure *why);
 /* Prints a recovery key, as text or in JSON. */
 void seal_command_put_recovery_key(struct seal_command *c, const struct age_key *key);
 /* Warns if the password is too short to protect mail against offline guessing. */

@@ -6,7 +6,7 @@
 #include "lib/base/fail.h"
 
 /* Appends the script as UTF-8.  A NULL or "-" path reads standard input.  FAIL_REFUSED: not text, or too long. */
-FAIL_CHECK enum fail script_file_read(const char *path, struct buf *out, struct failure *why);
+enum fail script_file_read(const char *path, struct buf *out, struct failure *why);
 /* Reads and validates the script, prints the result, and returns the exit code. */
 int script_file_check(const char *path);
 

@@ -24,7 +24,6 @@ void alias_put_name(struct buf *out, const struct record *alias);
 bool alias_is_undeliverable(const struct directory *d, const struct record *alias);
 
 /* Reads the value of --alias-of.  FAIL_REFUSED: it is empty.  FAIL_LATER: an older node would refuse the mail. */
-FAIL_CHECK enum fail alias_check_primary(struct command_ctx *ctx, const char *value, struct view *out,
-					 struct failure *why);
+enum fail alias_check_primary(struct command_ctx *ctx, const char *value, struct view *out, struct failure *why);
 
 #endif

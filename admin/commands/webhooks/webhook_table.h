@@ -11,17 +11,16 @@
 bool webhook_table_is_url(struct view word);
 /* Checks a typed URL, and returns its stored form: only the scheme changes its case.  FAIL_REFUSED; `why` does not
  * quote the URL. */
-FAIL_CHECK enum fail webhook_table_read_url(struct view word, struct arena *arena, struct view *out,
-					    struct failure *why);
+enum fail webhook_table_read_url(struct view word, struct arena *arena, struct view *out, struct failure *why);
 
 /* True for another full node that is not known to support webhooks.  Does not block. */
 bool webhook_table_is_old_node(struct node_host *host, const struct directory_node *node);
 /* Creates the webhook for a checked URL, unless it exists.  FAIL_LATER: as cluster_table_check, or a node needs an
  * upgrade.  FAIL_REFUSED: the URL has a literal address that this node may not connect to. */
-FAIL_CHECK enum fail webhook_table_create(struct command_ctx *ctx, struct view url, struct failure *why);
+enum fail webhook_table_create(struct command_ctx *ctx, struct view url, struct failure *why);
 /* Finds a webhook by its id, address or URL, as typed.  *record is a reference, which `out` borrows from.
  * FAIL_NOTFOUND: there is none. */
-FAIL_CHECK enum fail webhook_table_find(struct command_ctx *ctx, struct view word, struct record **record,
-					struct webhook *out, struct failure *why);
+enum fail webhook_table_find(struct command_ctx *ctx, struct view word, struct record **record, struct webhook *out,
+			     struct failure *why);
 
 #endif

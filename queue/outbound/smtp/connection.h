@@ -57,7 +57,7 @@ void connection_close(struct call **c);
 
 /* Connects, negotiates TLS and logs in according to the plan, but sends no message.  On failure, *stage is the stage
  * reached. */
-FAIL_CHECK enum fail connection_test(const struct connection_env *w, const struct connection_plan *plan,
-				     enum smtp_client_stage *stage, struct failure *why);
+enum fail connection_test(const struct connection_env *w, const struct connection_plan *plan,
+			  enum smtp_client_stage *stage, struct failure *why);
 
 #endif

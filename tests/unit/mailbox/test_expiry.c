@@ -52,9 +52,9 @@ static void a_message_goes_so_long_after_it_came(void **state)
 
 	arena_init(&arena);
 	to_newest_format(t);
-	named(t, OP_CREATE, VIEW("Trash"), VIEW_NONE);
-	append(t, VIEW("Trash"), 0, NULL, "one"); /* its old date does not matter */
-	append(t, VIEW("Trash"), 0, NULL, "two");
+	assert_int_equal(named(t, OP_CREATE, VIEW("Trash"), VIEW_NONE), FAIL_NONE);
+	assert_int_equal(append(t, VIEW("Trash"), 0, NULL, "one"), FAIL_NONE); /* its old date does not matter */
+	assert_int_equal(append(t, VIEW("Trash"), 0, NULL, "two"), FAIL_NONE);
 	begin(t, VIEW("Trash"), "1");
 	assert_int_equal(look(t, VIEW("Trash"), SAVED + AFTER - 1, &arena).n, 0);
 	found = look(t, VIEW("Trash"), SAVED + AFTER, &arena);
@@ -73,8 +73,8 @@ static void what_was_there_before_has_the_whole_time(void **state)
 	struct arena arena;
 
 	arena_init(&arena);
-	named(t, OP_CREATE, VIEW("Trash"), VIEW_NONE);
-	append(t, VIEW("Trash"), 0, NULL, "one"); /* format 1 records no save date */
+	assert_int_equal(named(t, OP_CREATE, VIEW("Trash"), VIEW_NONE), FAIL_NONE);
+	assert_int_equal(append(t, VIEW("Trash"), 0, NULL, "one"), FAIL_NONE); /* format 1 records no save date */
 	to_newest_format(t);
 	found = look(t, VIEW("Trash"), SAVED + 1000000, &arena);
 	assert_int_equal(found.since, 0);

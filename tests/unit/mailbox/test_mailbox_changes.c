@@ -73,8 +73,8 @@ static void an_op_done_in_pieces_makes_what_it_makes_at_once(void **state)
 	struct uid_range some[] = { { 5, 1100 }, { 1200, 1200 }, { 1300, UID_LAST } };
 	struct box_test *t = *state;
 
-	named(t, OP_CREATE, VIEW("INBOX"), VIEW_NONE);
-	named(t, OP_CREATE, VIEW("Old"), VIEW_NONE);
+	assert_int_equal(named(t, OP_CREATE, VIEW("INBOX"), VIEW_NONE), FAIL_NONE);
+	assert_int_equal(named(t, OP_CREATE, VIEW("Old"), VIEW_NONE), FAIL_NONE);
 	deliver_many(t);
 	for (unsigned i = 0; i < sizeof(ops) / sizeof(ops[0]); i++) {
 		struct op *op = op_create(ops[i].kind);
@@ -151,14 +151,16 @@ static void random_op(struct box_test *t, struct rng *r)
 	switch (rng_below(r, 5)) {
 	case 0:
 	case 1:
-		append(t, in, (unsigned)rng_below(r, 32), NULL, "x");
+		assert_int_equal(append(t, in, (unsigned)rng_below(r, 32), NULL, "x"), FAIL_NONE);
 		break;
 	case 2:
 	case 3:
-		flag(t, in, range.first, range.last, (enum flag_mode)rng_below(r, 3), (unsigned)rng_below(r, 32), NULL);
+		assert_int_equal(flag(t, in, range.first, range.last, (enum flag_mode)rng_below(r, 3),
+				      (unsigned)rng_below(r, 32), NULL),
+				 FAIL_NONE);
 		break;
 	default:
-		apply(t, select_op(OP_EXPUNGE, in, &range));
+		assert_int_equal(apply(t, select_op(OP_EXPUNGE, in, &range)), FAIL_NONE);
 	}
 }
 
@@ -192,7 +194,7 @@ static void the_difference_of_two_states_leads_from_one_to_the_other(void **stat
 	struct mailbox *before;
 
 	rng_seed(&seeded, 4711);
-	named(t, OP_CREATE, VIEW("INBOX"), VIEW_NONE);
+	assert_int_equal(named(t, OP_CREATE, VIEW("INBOX"), VIEW_NONE), FAIL_NONE);
 	before = mailbox_ref(box(t, VIEW("INBOX")));
 	for (int round = 0; round < 60; round++) {
 		for (uint64_t n = rng_below(&seeded.rng, 40); n > 0; n--)
@@ -224,7 +226,7 @@ static void sequence_numbers_follow_the_messages(void **state)
 	struct mailbox_cursor c;
 	uint32_t seq = 0, below, uid = 0;
 
-	named(t, OP_CREATE, VIEW("INBOX"), VIEW_NONE);
+	assert_int_equal(named(t, OP_CREATE, VIEW("INBOX"), VIEW_NONE), FAIL_NONE);
 	op->name = VIEW("INBOX");
 	for (unsigned i = 0; i < 2500; i++)
 		op_add_message(op, blob_create(VIEW("x")), 0, i % 3 ? 0 : FLAG_DELETED, NULL, 0);
@@ -263,7 +265,7 @@ static void the_newest_messages_are_found_without_reading_the_others(void **stat
 	struct mailbox_cursor c;
 	struct message msg;
 
-	named(t, OP_CREATE, VIEW("INBOX"), VIEW_NONE);
+	assert_int_equal(named(t, OP_CREATE, VIEW("INBOX"), VIEW_NONE), FAIL_NONE);
 	op->name = VIEW("INBOX");
 	for (unsigned i = 0; i < MANY; i++)
 		op_add_message(op, blob_create(VIEW("x")), 0, i % 3 ? 0 : FLAG_DELETED, NULL, 0);
@@ -290,7 +292,7 @@ static void runs_of_uids_are_those_of_the_messages(void **state)
 	uint32_t first, last, at = 3;
 	enum fail f;
 
-	named(t, OP_CREATE, VIEW("INBOX"), VIEW_NONE);
+	assert_int_equal(named(t, OP_CREATE, VIEW("INBOX"), VIEW_NONE), FAIL_NONE);
 	op->name = VIEW("INBOX");
 	for (unsigned i = 1; i <= 300; i++)
 		op_add_message(op, blob_create(VIEW("x")), 0, i % 10 ? 0 : FLAG_DELETED, NULL, 0);

@@ -99,15 +99,15 @@ static void what_is_used_is_what_the_mailboxes_hold(void **state)
 	struct uid_range first = { 1, 1 };
 	struct quota used;
 
-	named(t, OP_CREATE, VIEW("Work"), VIEW_NONE);
-	append(t, VIEW("Work"), 0, NULL, "12345");
-	append(t, VIEW("Work"), FLAG_DELETED, NULL, "123");
-	named(t, OP_CREATE, VIEW("Other"), VIEW_NONE);
-	append(t, VIEW("Other"), 0, NULL, "1");
+	assert_int_equal(named(t, OP_CREATE, VIEW("Work"), VIEW_NONE), FAIL_NONE);
+	assert_int_equal(append(t, VIEW("Work"), 0, NULL, "12345"), FAIL_NONE);
+	assert_int_equal(append(t, VIEW("Work"), FLAG_DELETED, NULL, "123"), FAIL_NONE);
+	assert_int_equal(named(t, OP_CREATE, VIEW("Other"), VIEW_NONE), FAIL_NONE);
+	assert_int_equal(append(t, VIEW("Other"), 0, NULL, "1"), FAIL_NONE);
 	assert_int_equal(home_used(t->home, &t->source, &used, &t->why), FAIL_NONE);
 	assert_int_equal(used.octets, 9);
 	assert_int_equal(used.messages, 3);
-	flag(t, VIEW("Work"), 1, 1, FLAGS_ADD, FLAG_DELETED, NULL);
+	assert_int_equal(flag(t, VIEW("Work"), 1, 1, FLAGS_ADD, FLAG_DELETED, NULL), FAIL_NONE);
 	assert_int_equal(apply(t, select_op(OP_EXPUNGE, VIEW("Work"), &first)), FAIL_NONE);
 	assert_int_equal(home_used(t->home, &t->source, &used, &t->why), FAIL_NONE);
 	assert_int_equal(used.octets, 4);

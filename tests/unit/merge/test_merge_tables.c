@@ -269,7 +269,7 @@ static void what_is_missing_is_asked_for_and_nothing_is_done(void **state)
 
 	deliver(t, 0, "INBOX", "here");
 	deliver(t, 1, "INBOX", "there");
-	named(t, 1, OP_CREATE, "A", "");
+	assert_int_equal(named(t, 1, OP_CREATE, "A", ""), FAIL_NONE);
 	set_line(t, 0, "one", "to", "b");
 	set_line(t, 0, "two", "to", "c");
 	set_line(t, 1, "one", "to", "d");
