@@ -5,8 +5,7 @@ test('banned-calls-fortified', find_program('clang-22', native: true), suite: 'u
 # What several programs of the tests are linked with; it is built once.
 tests_share = static_library('tests_share', 'crash/disk_sim.c', 'merge/memory.c', 'merge/tables.c',
   'unit/peers_help.c', 'unit/store_help.c', c_args: shown['all'], dependencies: [cmocka, threads])
-# Under a sanitizer a random history costs five times as much: there a part of them is run, and all in a plain build (./test).
-all_seeds = get_option('b_sanitize') == 'none'
+process_test_tools = []
 subdir('unit')
 subdir('merge')
 transcripts = declare_dependency(include_directories: '.', link_with: static_library('transcript', 'transcript.c',
@@ -17,8 +16,7 @@ subdir('pop')
 subdir('http')
 subdir('fuzz')
 subdir('crash')
-process_test_tools = []
 subdir('program')
 subdir('cluster')
-alias_target('process-test-programs', posthorn, process_test_tools)
 subdir('sim')
+alias_target('process-test-programs', posthorn, process_test_tools)

@@ -4,7 +4,7 @@ merge_needs = [tests_share, merge, mime, mailbox, age, objstore, base]
 # seeds: histories FIRST LAST; merge_model.py ORACLE FIRST LAST.
 histories = executable('histories', 'clients.c', 'forms.c', 'histories.c', 'private.c', 'world.c', '../unit/seal_help.c',
   c_args: shown['all'], link_with: merge_needs, dependencies: [threads, crypto])
-test('histories', histories, args: ['0', all_seeds ? '600' : '60'], suite: ['merge', 'seeds'], timeout: 300)
+process_test_tools += histories # tests/runner/seeds.py
 
 oracle = executable('oracle', 'oracle.c', '../unit/seal_help.c',
   c_args: shown['all'], link_with: merge_needs, dependencies: [threads, crypto])

@@ -1,8 +1,11 @@
-"""The process test files, and what tests/record has stored about them.  A file is named like "cluster/test_lanes"."""
+"""The process test files, and what tests/record has stored about them.  A file is named like "cluster/test_lanes", and a range
+of seeds like "seeds/thin"."""
 
 import pathlib
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import NamedTuple
+
+from runner.seeds import RANGES
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 ROOT = TESTS.parent
@@ -24,10 +27,19 @@ class Costs(dict[str, Cost]):
         return Cost()
 
 
-def find(patterns: Collection[str] = (), tests: pathlib.Path = TESTS) -> list[str]:
-    """Returns the files whose name contains one of the patterns; without patterns, all."""
-    names = [f"{folder}/{path.stem}" for folder in FOLDERS for path in sorted((tests / folder).glob("test_*.py"))]
-    return [name for name in names if not patterns or any(pattern in name for pattern in patterns)]
+def files(tests: pathlib.Path = TESTS) -> list[str]:
+    return [f"{folder}/{path.stem}" for folder in FOLDERS for path in sorted((tests / folder).glob("test_*.py"))]
+
+
+def find(patterns: Collection[str] = ()) -> list[str]:
+    """Returns the files and the ranges of seeds whose name contains one of the patterns; without patterns, all."""
+    return [name for name in (*files(), *RANGES) if not patterns or any(pattern in name for pattern in patterns)]
+
+
+def in_turn(names: Sequence[str], commit: str) -> list[str]:
+    """Returns the names as a ring that begins at a place which follows from the commit's hash."""
+    start = int(commit, 16) % len(names)
+    return [*names[start:], *names[:start]]
 
 
 def read_rows(path: pathlib.Path) -> list[list[str]]:
@@ -47,8 +59,13 @@ def write_costs(costs: Costs) -> None:
                (f"{name} {max(cost.wall_s, 1):.0f} {cost.cpu_s:.0f}" for name, cost in costs.items()))
 
 
+def read_lists(path: pathlib.Path) -> dict[str, list[str]]:
+    """Reads rows of a key and its test files, which are written without `test_`."""
+    return {key: [name.replace("/", "/test_") for name in names] for key, *names in read_rows(path)}
+
+
 def read_coverage() -> dict[str, list[str]]:
-    return {source: [name.replace("/", "/test_") for name in names] for source, *names in read_rows(COVERAGE)}
+    return read_lists(COVERAGE)
 
 
 def write_coverage(coverage: Mapping[str, list[str]]) -> None:

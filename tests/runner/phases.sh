@@ -1,8 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # tests/runner/phases.sh - the runs of ./test that have several phases.  ./test defines the builds and the single phases.
 
-readonly supplement_budget_s=360 # for the process tests
-readonly changed_fuzz_s=100      # for all chosen fuzzers together
+readonly changed_fuzz_s=100 # for all chosen fuzzers together
 
 phase() { # TITLE COMMAND…
 	local began=$SECONDS
@@ -10,7 +9,7 @@ phase() { # TITLE COMMAND…
 	echo "time: $1 took $((SECONDS - began)) s" | tee -a "$times"
 }
 
-# The process tests wait more than they work, so the fuzzers and the seeds run beside them.
+# The process tests wait more than they work, so the fuzzers and the pinned seeds run beside them.
 start_process_tests() { # BUILD [ARGUMENT…]
 	real_log=$1/real.log
 	logs+=("$real_log")
@@ -41,12 +40,12 @@ run_matching() { # PATTERN
 	phase "the matching tests" matching "$1"
 }
 
-run_everything() { # BUILD FUZZ_SECONDS; BUILD is for the process tests and the seeds
+run_suite() { # BUILD FUZZ_SECONDS [--standard]; BUILD is for the process tests and the seeds
 	run_quick
 	phase "the optimised build" build_plain
-	start_process_tests "$1"
+	start_process_tests "$1" "${@:3}"
 	phase "fuzzers" fuzz "$2"
-	phase "seeds" seeds "$1"
+	phase "pinned seeds" pinned_seeds "$1"
 	await_process_tests
 }
 
@@ -62,30 +61,53 @@ fuzz_chosen() {
 	phase "fuzzers" fuzz $((seconds < fuzz_seconds ? seconds : fuzz_seconds)) "${names[@]}"
 }
 
-run_changed() { # IS_SUPPLEMENT [BASE]
-	local choice options=(--names "$build/chosen")
-	choice=$(tests/affected "${@:2}")
+start_chosen() { # [ARGUMENT…]
 	echo "testing the changes since $(chosen base)"
-	build_both
-	if "$1"; then
-		options+=(--budget "$supplement_budget_s")
-	else
-		phase "unit tests and transcripts" quick
-	fi
-	chosen process >"$build/chosen"
-	start_process_tests "$build" "${options[@]}"
+	{ chosen process && chosen seeds; } >"$build/chosen"
+	start_process_tests "$build" --names "$build/chosen" "$@"
 	fuzz_chosen
-	if grep -qx seeds <<<"$choice"; then
-		phase "seeds" seeds "$build"
-	fi
+}
+
+run_changed() { # [BASE]
+	local choice
+	choice=$(tests/affected "$@")
+	build_both
+	phase "unit tests and transcripts" quick
+	start_chosen
+	[[ -z $(chosen seeds) ]] || phase "pinned seeds" pinned_seeds "$build"
 	await_process_tests
-	chosen left | xargs --no-run-if-empty echo "less affected, and left to ./test --sanitize:"
+	chosen left | xargs --no-run-if-empty echo "less affected, and left to ./test --all:"
+}
+
+# Prints the files and the ranges of seeds that have run to their end.
+finished() { # BUILD
+	sed -n 's/ took [0-9]* s, [0-9]* s of CPU$//p' "$1/real.log"
+}
+
+run_supplement() { # SECONDS
+	local choice others
+	choice=$(tests/affected)
+	others=$(tests/real --list --others)
+	build_both
+	start_chosen --budget $(($1 - SECONDS))
+	await_process_tests
+	# With sanitizers, a range of seeds runs only in part, so it keeps its turn.
+	grep -vxFf <(finished "$build" | grep -v ^seeds/) <<<"$others" >"$plain/in-turn" || true
+	start_process_tests "$plain" --names "$plain/in-turn" --budget $(($1 - SECONDS))
+	await_process_tests
+	{
+		grep -vxFf <(finished "$plain") "$plain/in-turn" | xargs --no-run-if-empty echo "not run, and left to ./test --all:" || true
+		echo "ran $(finished "$build" | wc -l) of the $(wc -l <"$build/chosen") files and ranges of seeds that the changes" \
+			"since $(chosen base | cut -c -10) affect most, and $(chosen fuzzer | wc -l) fuzzers, with sanitizers"
+		echo "ran $(finished "$plain" | wc -l) of the $(wc -l <"$plain/in-turn") others, in turn from $(head -n 1 "$plain/in-turn")"
+	} >>"$times"
 }
 
 # Runs one of the functions above, then prints the time of each phase.
 run_timed() { # FUNCTION [ARGUMENT…]
 	times=$(mktemp) real=
 	trap 'rm -f "$times"; [[ -z $real ]] || kill "$real" 2>/dev/null' EXIT
+	phase "installing what is missing" tests/prepare
 	"$@"
 	echo
 	cat "$times"

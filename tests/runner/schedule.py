@@ -2,6 +2,8 @@
 
 import math
 import os
+import re
+import select
 import signal
 import subprocess
 import sys
@@ -24,6 +26,10 @@ def share(name: str, cost: Cost) -> float:
     if name in TIMING_SENSITIVE:
         return 1
     return min(max(cost.cpu_s / cost.wall_s, BROWSER_SHARE_MIN if name.startswith("web/") else SHARE_MIN), 1)
+
+
+def core_seconds(name: str, cost: Cost) -> float:
+    return share(name, cost) * cost.wall_s
 
 
 def longest_first(names: Collection[str]) -> list[str]:
@@ -61,38 +67,60 @@ class Child:
 
     def __init__(self, name: str, environment: Mapping[str, str]) -> None:
         self.name, self.began = name, time.monotonic()
-        self.output = tempfile.TemporaryFile("w+", errors="replace")  # noqa: SIM115
+        self.output = tempfile.TemporaryFile()  # noqa: SIM115
         self.process = subprocess.Popen([sys.executable, TESTS / "real", "--file", name], stdout=self.output,
                                         stderr=self.output, env=environment, start_new_session=True)
+        self.pidfd = os.pidfd_open(self.process.pid)
 
-    def report(self, cost: Cost) -> None:
+    def close(self) -> str:
+        """Returns the output so far."""
+        os.close(self.pidfd)
         with self.output:
-            self.output.seek(0)
-            text = self.output.read()
+            # The process shares the file's offset, and may still be writing.
+            return os.pread(self.output.fileno(), os.fstat(self.output.fileno()).st_size, 0).decode(errors="replace")
+
+    def finish(self) -> tuple[Cost, bool]:
+        """Reaps the process and prints its output.  Returns its cost, and whether a test failed."""
+        _, status, usage = os.wait4(self.process.pid, 0)
+        self.process.returncode = os.waitstatus_to_exitcode(status)
+        cost, text = Cost(time.monotonic() - self.began, usage.ru_utime + usage.ru_stime), self.close()
         print(f"{text}{self.name} took {cost.wall_s:.0f} s, {cost.cpu_s:.0f} s of CPU", flush=True)
         if "\nreal: " not in text:
             print(f"{self.name} was broken off\nreal: 0 passed, 1 failed, 0 skipped", flush=True)
+        return cost, status != 0
+
+    def cut_off(self) -> bool:
+        """Prints the results so far, before the process is ended.  Returns whether a test has failed."""
+        text = re.sub(r"(?m)^real: .*\n", "", self.close())
+        passed, failed = (len(re.findall(rf"(?m)^{outcome} +[\d.]+ s  ", text)) for outcome in ("passed", "failed"))
+        print(f"{text}\n{self.name} was stopped when the time was up\nreal: {passed} passed, {failed} failed", flush=True)
+        return failed > 0
 
 
 def run(queue: Queue, environment: Callable[[str], Mapping[str, str]] = lambda name: os.environ,
         on_end: Callable[[str, Cost], None] = lambda name, cost: None) -> int:
-    """Runs each file in a process of its own, and prints its output when it has ended.  Returns 1 if a test failed."""
+    """Runs each file in a process of its own, and prints its output when it has ended.  Stops the files that still run when
+    the queue's budget is used up.  Returns 1 if a test failed."""
     running: dict[int, Child] = {}
-    failed, began = False, time.monotonic()
+    failures, began = [], time.monotonic()
     try:
-        while True:
-            while name := queue.take([child.name for child in running.values()], time.monotonic() - began):
+        while (elapsed_s := time.monotonic() - began) < queue.budget_s:
+            while name := queue.take([child.name for child in running.values()], elapsed_s):
                 child = Child(name, environment(name))
-                running[child.process.pid] = child
+                running[child.pidfd] = child
             if not running:
-                print(f"time: process tests took {time.monotonic() - began:.0f} s", flush=True)
-                return int(failed)
-            pid, status, usage = os.wait4(-1, 0)
-            child = running.pop(pid)
-            failed |= status != 0
-            cost = Cost(time.monotonic() - child.began, usage.ru_utime + usage.ru_stime)
-            child.report(cost)
-            on_end(child.name, cost)
+                break
+            timeout_s = None if math.isinf(queue.budget_s) else queue.budget_s - elapsed_s
+            for pidfd in select.select(running, [], [], timeout_s)[0]:
+                child = running.pop(pidfd)
+                cost, has_failed = child.finish()
+                failures.append(has_failed)
+                on_end(child.name, cost)
+        failures += [child.cut_off() for child in running.values()]
     finally:
-        for pid in running:
-            os.killpg(pid, signal.SIGTERM)  # with its nodes and servers
+        for child in running.values():
+            os.killpg(child.process.pid, signal.SIGTERM)  # with its nodes and servers
+    if not failures:
+        print("real: 0 passed, 0 failed, 0 skipped")
+    print(f"time: process tests took {time.monotonic() - began:.0f} s", flush=True)
+    return int(any(failures))

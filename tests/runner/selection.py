@@ -24,7 +24,7 @@ class Selection:
     def __init__(self, root: pathlib.Path, changes: Collection[Change], coverage: Mapping[str, list[str]]) -> None:
         self.changes, self.coverage = changes, coverage
         self.references = References(root)
-        self.tests = {f"tests/{name}.py": name for name in catalog.find(tests=root / "tests")}
+        self.tests = {f"tests/{name}.py": name for name in catalog.files(root / "tests")}
         self.sources: dict[str, float] = collections.defaultdict(float)  # the affected C sources, with weights
         for change in changes:
             sources = self.references.sources_with(change.path)

@@ -1,8 +1,10 @@
 """No test is in the tree without being run."""
 
+import re
 import unittest
 
-from runner.catalog import TESTS, find
+from runner import standard
+from runner.catalog import ROOT, TESTS, Cost, Costs, files, find, in_turn, read_lists
 
 
 class Catalog(unittest.TestCase):
@@ -15,5 +17,34 @@ class Catalog(unittest.TestCase):
             self.assertEqual([name for name in names if f"'{name}'" not in listed], [], folder)
 
     def test_every_file_of_process_tests_is_found(self):
-        files = [path for path in TESTS.glob("*/test_*.py") if path.parent.name != "vm"]  # tests/vm/run has those
-        self.assertCountEqual([f"{path.parent.name}/{path.stem}" for path in files], find())
+        paths = [path for path in TESTS.glob("*/test_*.py") if path.parent.name != "vm"]  # tests/vm/run has those
+        self.assertCountEqual([f"{path.parent.name}/{path.stem}" for path in paths], files())
+
+    def test_each_name_comes_first_at_some_commit(self):
+        self.assertEqual(["".join(in_turn("abc", commit)) for commit in ("0c", "0d", "0e")], ["abc", "bca", "cab"])
+
+    def test_the_whole_run_has_the_ranges_of_seeds(self):
+        self.assertIn("seeds/thin", find())
+
+
+class StandardRun(unittest.TestCase):
+    def test_every_guide_of_the_manual_has_a_test(self):
+        index = (ROOT / "docs" / "README.md").read_text().partition("\n## Reference")[0]
+        rows = {feature for feature, names in read_lists(standard.FEATURES).items() if names and feature.endswith(".md")}
+        self.assertEqual(rows, set(re.findall(r"\]\((\S+\.md)\)", index)))
+
+    def test_its_files_exist(self):
+        self.assertEqual(standard.files() - set(files()), set())
+
+    def test_given_files_stay_whatever_they_cost(self):
+        self.assertEqual(standard.cover("a", "b", {"x.c": ["b"]}, Costs(a=Cost(90, 90), b=Cost(1, 1)), budget_s=10), {"a"})
+
+    def test_the_budget_goes_to_the_source_that_is_not_covered_yet(self):
+        coverage = {"x.c": ["a", "b"], "y.c": ["slow", "c"]}
+        costs = Costs(Costs.fromkeys("abc", Cost(10, 10)), slow=Cost(90, 90))
+        self.assertEqual(standard.cover("a", ["b", "c", "slow"], coverage, costs, budget_s=20), {"a", "c"})
+
+    def test_cheap_files_come_before_a_dear_one_that_covers_less_for_its_time(self):
+        coverage = {"x.c": ["dear", "a"], "y.c": ["dear", "b"]}
+        costs = Costs(a=Cost(2, 2), b=Cost(2, 2), dear=Cost(20, 20))
+        self.assertEqual(standard.cover([], costs, coverage, costs, budget_s=20), {"a", "b"})

@@ -1,10 +1,16 @@
 """How test files are ranked by their coverage, and when they start."""
 
+import contextlib
+import io
+import os
+import pathlib
+import tempfile
+import time
 import unittest
 
 from runner.catalog import Cost, Costs
 from runner.ranking import rank
-from runner.schedule import Queue
+from runner.schedule import Queue, run
 
 
 def started(queue, elapsed_s=0):
@@ -32,6 +38,37 @@ class Starting(unittest.TestCase):
     def test_a_file_that_would_end_after_the_budget_is_left(self):
         queue = Queue("ab", Costs(a=Cost(50, 1), b=Cost(40, 1)), budget_s=100)
         self.assertEqual((started(queue, elapsed_s=60), queue.waiting), ("b", ["a"]))
+
+
+class Budget(unittest.TestCase):
+    def run_file(self, first_test):
+        """Runs a file whose second test never ends; the time is up soon after that test has begun.  Returns the exit code and
+        the output."""
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        os.mkfifo(directory / "begun")
+        header = f"import signal, unittest\nBEGUN = '{directory}/begun'\nclass Case(unittest.TestCase):\n"
+        (directory / "test_endless.py").write_text(
+            f"{header} def test_1(self): {first_test}\n def test_2(self): open(BEGUN, 'w').close(); signal.pause()\n")
+        (directory / "test_observer.py").write_text(f"{header} def test(self): open(BEGUN).close()\n")
+        queue, began = Queue([f"{directory}/test_endless", f"{directory}/test_observer"], Costs(), at_once=2), time.monotonic()
+
+        def end_soon(name, cost):
+            queue.budget_s = time.monotonic() - began + 0.1
+
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            code = run(queue, on_end=end_soon)
+        os.wait()  # returns only if the file was stopped
+        return code, output.getvalue()
+
+    def test_a_file_is_stopped_when_the_time_is_up_and_that_is_no_failure(self):
+        code, output = self.run_file("pass")
+        self.assertEqual(code, 0)
+        self.assertIn("test_endless was stopped when the time was up\nreal: 1 passed, 0 failed\n", output)
+
+    def test_a_failure_before_that_counts(self):
+        code, output = self.run_file("self.fail()")
+        self.assertEqual(code, 1)
+        self.assertIn("was up\nreal: 0 passed, 1 failed\n", output)
 
 
 class Ranking(unittest.TestCase):

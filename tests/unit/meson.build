@@ -196,7 +196,7 @@ unit_tests = {
 }
 # most take well under a second; need and peers move some hundred MB through two stores, a minute under ASan on two busy cores
 # Under a sanitizer, to optimize them takes longer than it saves.
-quickly_built = all_seeds ? [] : ['optimization=0']
+quickly_built = get_option('b_sanitize') == 'none' ? [] : ['optimization=0']
 fs = import('fs')
 foreach path, others : unit_tests
   name = fs.name(path)
