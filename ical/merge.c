@@ -385,6 +385,7 @@ static void build_result(struct merging *m, struct version *result)
 {
 	const struct version *equal = find_equal(m, true);
 
+	// NOLINTNEXTLINE(clang-analyzer-core.NullDereference): a NULL from find_equal is no element of `versions`
 	*result = (struct version){ .name = m->versions->name };
 	if (equal)
 		result->resource = equal->resource;

@@ -37,7 +37,8 @@ static enum session_want run(struct http_session *s, struct buf *in, struct buf 
 
 	do {
 		want = http_session_step(s, in, out);
-		assert(buf_fits(out) && ++steps < STEPS_MAX);
+		steps++;
+		assert(buf_fits(out) && steps < STEPS_MAX);
 		assert(http_session_memory(s) <= (size_t)HTTP_STREAMS_MAX * (HTTP_HOST_ECHO_MAX + 4 * HTTP_HEAD_MAX));
 		if (heard->len < 16)
 			buf_put(heard, view_sub(buf_view(out), 0, 16));
