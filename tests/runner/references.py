@@ -38,7 +38,14 @@ class References:
     def scan_c(self, path: str, text: str) -> None:
         for header in INCLUDE.findall(text):
             beside = os.path.normpath(f"{os.path.dirname(path)}/{header}")
-            self.includers[beside if beside in self.paths else header].add(path)
+            if beside in self.paths:
+                found = [beside]
+            elif "/" in header:
+                found = [header]
+            else:  # a test's host, whose directory meson.build names
+                found = [other for other in self.paths if other.startswith("tests/") and other.endswith(f"/{header}")]
+            for included in found:
+                self.includers[included].add(path)
 
     def scan_script(self, path: str, text: str) -> None:
         for package, names in IMPORT.findall(text):

@@ -83,11 +83,14 @@ class Selection:
         return chosen, left
 
     def fuzzers(self) -> list[str]:
-        """Returns the fuzzers that have changed, or that include a header from the directory of a changed C file."""
+        """Returns the fuzzers that have changed, or that include a header from the directory of a changed C file, also through
+        a header of the tests."""
         directories = {os.path.dirname(change.path) for change in self.changes
                        if change.weight == 1 and change.path.endswith((".c", ".h")) and not FUZZER.match(change.path)}
         paths = {change.path for change in self.changes if change.weight == 1}.union(
             *(users for header, users in self.references.includers.items() if os.path.dirname(header) in directories))
+        for host in [path for path in paths if path.startswith("tests/") and path.endswith(".h")]:
+            paths |= self.references.sources_with(host)
         names = {match[1] for match in map(FUZZER.match, paths) if match}
         return sorted(name for name in names if f"tests/fuzz/fuzz_{name}.c" in self.references.paths)
 

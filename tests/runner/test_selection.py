@@ -134,6 +134,12 @@ class Choice(RepositoryCase):
         self.assertEqual(self.select("popd/list.c").fuzzers(), ["pop"])
         self.assertEqual(self.select("tests/fuzz/corpus/other/input").fuzzers(), ["other", "pop"])
 
+    def test_a_fuzzer_reaches_its_module_through_a_header_of_the_tests(self):
+        self.append("tests/pop/host.h", '#include "popd/retr.h"\n')
+        self.append("tests/fuzz/fuzz_other.c", '#include "host.h"\n')
+        self.base = self.commit()
+        self.assertEqual(self.select("popd/list.c").fuzzers(), ["other", "pop"])
+
     def test_seeds_run_only_for_simulated_code(self):
         self.assertFalse(self.select("popd/list.c").needs_seeds())
         self.assertTrue(self.select("merge/flags.c").needs_seeds())
