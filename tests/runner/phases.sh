@@ -18,8 +18,13 @@ start_process_tests() { # BUILD [ARGUMENT…]
 	real=$!
 }
 
+# Makes sure that the tally finds a failure in the log of a tests/real that has failed: it may have been killed.
+count_as_failed() { # LOG
+	grep -qE '^real: [0-9]+ passed, [1-9]' "$1" || printf '\ntests/real was broken off\nreal: 0 passed, 1 failed\n' >>"$1"
+}
+
 await_process_tests() {
-	wait "$real" || true
+	wait "$real" || count_as_failed "$real_log"
 	real=
 	cat "$real_log"
 	grep '^time: ' "$real_log" >>"$times" || true

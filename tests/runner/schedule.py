@@ -12,6 +12,7 @@ import time
 from collections.abc import Callable, Collection, Mapping, Sequence
 
 from runner.catalog import TESTS, Cost, Costs, read_costs
+from runner.seeds import RANGES
 
 CORES = len(os.sched_getaffinity(0))
 SHARE_MIN = 1 / 3  # of a core: a file that mostly waits must still meet its deadlines when it works
@@ -23,7 +24,7 @@ TIMING_SENSITIVE = {f"cluster/test_{name}" for name in ("copies", "copies_by_way
 
 def share(name: str, cost: Cost) -> float:
     """Returns the part of a core that is reserved for a file."""
-    if name in TIMING_SENSITIVE:
+    if name in TIMING_SENSITIVE or name in RANGES:  # random histories never wait
         return 1
     return min(max(cost.cpu_s / cost.wall_s, BROWSER_SHARE_MIN if name.startswith("web/") else SHARE_MIN), 1)
 

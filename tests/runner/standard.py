@@ -8,7 +8,7 @@ from runner.references import References
 from runner.schedule import core_seconds
 
 FEATURES = catalog.TESTS / "runner" / "features.txt"
-BUDGET_S = 720  # of reserved time, on all cores together
+BUDGET_S = 900  # of reserved time, on all cores together
 REPEAT_WORTH = 0.5  # of a source file, after each chosen test file that has it in its row
 
 

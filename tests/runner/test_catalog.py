@@ -4,7 +4,7 @@ import re
 import unittest
 
 from runner import standard
-from runner.catalog import ROOT, TESTS, Cost, Costs, files, find, in_turn, read_lists
+from runner.catalog import ROOT, TESTS, Cost, Costs, files, find, in_turn, read_lists, read_rows
 
 
 class Catalog(unittest.TestCase):
@@ -30,11 +30,17 @@ class Catalog(unittest.TestCase):
 class StandardRun(unittest.TestCase):
     def test_every_guide_of_the_manual_has_a_test(self):
         index = (ROOT / "docs" / "README.md").read_text().partition("\n## Reference")[0]
-        rows = {feature for feature, names in read_lists(standard.FEATURES).items() if names and feature.endswith(".md")}
-        self.assertEqual(rows, set(re.findall(r"\]\((\S+\.md)\)", index)))
+        rows = [feature for feature, *names in read_rows(standard.FEATURES) if names and feature.endswith(".md")]
+        self.assertCountEqual(rows, re.findall(r"\]\((\S+\.md)\)", index),
+                              "each guide needs one row in tests/runner/features.txt")
 
-    def test_its_files_exist(self):
-        self.assertEqual(standard.files() - set(files()), set())
+    def test_no_row_replaces_another(self):
+        self.assertEqual([feature for feature, *_ in read_rows(standard.FEATURES)], list(read_lists(standard.FEATURES)))
+
+    def test_its_tests_exist(self):
+        for file, _, word in (name.partition(":") for name in standard.files()):
+            self.assertTrue(file in files() and word in (TESTS / f"{file}.py").read_text(),
+                            f"tests/runner/features.txt names {file}:{word}, which does not exist; leave out `test_`")
 
     def test_given_files_stay_whatever_they_cost(self):
         self.assertEqual(standard.cover("a", "b", {"x.c": ["b"]}, Costs(a=Cost(90, 90), b=Cost(1, 1)), budget_s=10), {"a"})
