@@ -29,7 +29,8 @@ class References:
         self.includers: dict[str, set[str]] = collections.defaultdict(set)  # by path
         self.importers: dict[str, set[str]] = collections.defaultdict(set)  # by path
         self.quoters: dict[str, set[str]] = collections.defaultdict(set)  # by the name of a file or directory
-        listed = git(root, "ls-files", "--cached", "--others", "--exclude-standard", "*.[ch]", "tests/*.py", "tests/*.mjs")
+        listed = git(root, "ls-files", "--cached", "--others", "--exclude-standard", "*.[ch]", "tests/*.py", "tests/*.mjs",
+                     check=False)  # an unpacked archive has no repository
         self.paths = {path for path in listed.splitlines() if (root / path).is_file()}
         for path in self.paths:
             scan = self.scan_c if path.endswith((".c", ".h")) else self.scan_script
