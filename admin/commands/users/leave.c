@@ -1,8 +1,7 @@
 /* admin/commands/users/leave.c - `user leave`: a series of other commands, each of which may be repeated. */
-#include "admin/commands/cluster/in_step.h"
 #include "admin/commands/seal/seal.h"
 #include "admin/commands/users/absence.h"
-#include "lib/base/resumable.h"
+#include "admin/commands/users/leave_laptops.h"
 #include "mailbox/directory_index.h"
 #include "mailbox/users/absence.h"
 #include "mailbox/users/delegates.h"
@@ -12,9 +11,6 @@
 #include "mailbox/users/suspension.h"
 
 #include "lib/base/banned.h"
-
-#define SYNC_POLL_MS 500
-#define SYNC_WAIT_MS 30000 /* for a connected laptop; ours */
 
 #define STEP(l, ...) run_step(l, (const char *const[]){ __VA_ARGS__, NULL })
 
@@ -67,61 +63,6 @@ static int check(struct leaving *l)
 	return has_absence(l->args) ? command_set_absence(l->ctx, l->args, true) : COMMAND_DONE;
 }
 
-/* Waits while the laptop is connected, until this node has all of its mail.  That must hold twice in a row, so that the
- * suspension has ended the sessions there. */
-static bool await_mail_of(struct node_host *h, const struct node_id *laptop)
-{
-	const int64_t until_ms = h->clock->steady_ms(h->clock) + SYNC_WAIT_MS;
-	struct peer_status *peers = mem_array(NODES_MAX, sizeof(peers[0]));
-	bool is_connected = h->peers != NULL;
-	unsigned in_a_row = 0;
-
-	while (is_connected && in_a_row < 2 && h->clock->steady_ms(h->clock) < until_ms) {
-		struct in_step step;
-		unsigned n;
-
-		resumable_sleep(SYNC_POLL_MS);
-		n = h->peers(h, peers, NODES_MAX);
-		is_connected = false;
-		for (unsigned i = 0; i < n; i++)
-			is_connected |= node_id_equal(&peers[i].id, laptop) && peers[i].connected;
-		in_step_compare(h, peers, n, &step);
-		in_a_row = in_step_with(&step, laptop) ? in_a_row + 1 : 0;
-		in_step_finish(&step);
-	}
-	mem_free(peers);
-	return in_a_row == 2;
-}
-
-/* Another user of the laptop may still be writing, and only a holder can compare the account. */
-static bool may_remove(struct leaving *l, const struct directory_node *laptop)
-{
-	struct node_host *h = l->ctx->host;
-
-	return (await_mail_of(h, &laptop->id) && laptop->n_grants == 1 &&
-		directory_holds(l->directory, identity_id(h->identity), l->user.name)) ||
-	       l->args->given[OPTION_YES];
-}
-
-static void remove_laptops(struct leaving *l)
-{
-	struct directory_node n;
-
-	for (size_t i = 0; i < directory_count(l->directory, DIRECTORY_NODES); i++) {
-		if (!directory_node_at(l->directory, i, &n) || n.left || !record_has(n.record, "grant", l->user.name))
-			continue;
-		if (may_remove(l, &n)) {
-			STEP(l, "cluster", "remove", node_hex(&n.id).s);
-			continue;
-		}
-		(void)command_error(
-			l->ctx,
-			"the laptop %.*s still has access, because it may have mail that no server has; connect it and repeat this, or if it is lost: %s user leave --yes %s",
-			VIEW_FMT(n.name), called(), l->address);
-		l->has_failed = true;
-	}
-}
-
 static void mark_as_left(struct leaving *l)
 {
 	const struct directory_line line = { SUSPENSION_LEFT_KEY, VIEW("yes") };
@@ -146,7 +87,8 @@ static void end_access(struct leaving *l)
 		STEP(l, "app-password", "remove", "--", l->address, arena_str(&l->arena, app.name));
 	for (size_t at = 0; passkey_next(l->user.record, &at, &passkey);)
 		STEP(l, "passkey", "remove", "--", l->address, arena_str(&l->arena, passkey.id));
-	remove_laptops(l);                                   /* first, because they can change the filters */
+	/* The laptops come first, because they can change the filters. */
+	l->has_failed |= leave_laptops(l->ctx, l->args, l->directory, &l->user) != COMMAND_DONE;
 	STEP(l, "sieve", "activate", "--", l->address, "-"); /* it may forward to a private address */
 }
 
