@@ -245,6 +245,9 @@ static void report_amended(struct keeper *k, const struct safeguard_report *repo
 			"a limited node cannot change the keys of a sealed account; if nobody has tried that, remove the node",
 			NULL);
 	}
+	if (report->undone > 0)
+		log_say(LOG_WARN, "leaver-changes-undone", "user", k->user, "meaning",
+			"the user has left, so the deletions, filters and shares from the laptop were undone", NULL);
 	if (report->returned > 0)
 		keeper_report_untraced(k, report->returned, 0);
 	if (report->dropped.n > 0 && k->env->bodies_lost)

@@ -101,6 +101,8 @@ static void write_commit(struct amending *a, const struct oid *parent)
 			   a->report.retained, a->report.dropped.n, a->report.purges, a->report.purges == 1 ? "" : "s");
 	if (a->report.returned > 0)
 		buf_printf(&subject, ", %u returned", a->report.returned);
+	if (a->report.undone > 0)
+		buf_printf(&subject, ", %u undone", a->report.undone);
 	if (a->report.seal_changes > 0)
 		buf_puts(&subject, ", keys restored");
 	buf_puts(&trailers, "Op: amend\nStamp: ");
@@ -162,6 +164,8 @@ static enum fail amend(struct amending *a, struct failure *why)
 		f = amending_keep_seal(a, why);
 	if (f == FAIL_NONE && a->by->unproven)
 		f = amending_drop_unproven(a, why);
+	if (f == FAIL_NONE && !a->all_purged && !a->is_trusted)
+		f = amending_undo_for_leaver(a, why);
 	if (f == FAIL_NONE && !a->all_purged)
 		f = keep_mail(a, why);
 	return f;
@@ -184,7 +188,7 @@ static enum fail make_amendment(struct amending *a, struct home *is, struct home
 	a->stamp = (struct stamp){ a->next->clock, by->lane };
 	f = amend(a, why);
 	is_amended = by->unproven || a->report.retained > 0 || a->report.returned > 0 || a->report.purges > 0 ||
-		     a->report.seal_changes > 0;
+		     a->report.seal_changes > 0 || a->report.undone > 0;
 	if (f == FAIL_NONE && is_amended)
 		f = home_write(a->next, a->change, why);
 	if (f == FAIL_NONE && is_amended) /* history must not name unproven bodies either */

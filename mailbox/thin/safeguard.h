@@ -22,6 +22,11 @@
  * (G7) From format 6 on, queued mail returns if its record vanishes before the time in its line `until`, or after
  *      such a rollback.  Its record in TRANSIENT_TABLE returns with it.
  *
+ * For a limited peer, if the user has left (leaver.h):
+ *
+ * (G8) Mail that it has deleted or moved to Trash since then returns to its mailbox.  It activates or edits no filter,
+ *      and shares no mailbox; these changes have no date, so earlier ones are undone too.
+ *
  * An amendment is a change of the node's own on top of that state, so the peer converges with it. */
 #ifndef MAILBOX_THIN_SAFEGUARD_H
 #define MAILBOX_THIN_SAFEGUARD_H
@@ -70,6 +75,7 @@ struct safeguard_report {
 	unsigned bodiless;      /* doubtful messages of the peer that were left out, since their bodies are not here */
 	unsigned purges;        /* (G3) */
 	unsigned seal_changes;  /* records (G5) */
+	unsigned undone;        /* messages and settings (G8) */
 	struct orphans dropped; /* (G4); the caller frees it.  Its names live as long as `is` */
 };
 

@@ -78,6 +78,12 @@ bool amending_doubts(const struct amending *a, const struct home *side, struct s
 enum fail amending_lacks_queued(const struct amending *a, struct home *side, const struct home *is, bool *out,
 				struct failure *why);
 enum fail amending_return_queued(struct amending *a, struct home *side, struct failure *why);
+/* Makes `n` messages of `side` pending in `found`, a mailbox of the new state.  A new origin keeps them there.
+ * safeguard_untraced.c */
+enum fail amending_make_pending(struct amending *a, const struct home *side, struct mailbox *found,
+				const struct held_message *lacked, size_t n, struct failure *why);
+/* (G8) Does nothing unless the user has left: safeguard_leaver.c */
+enum fail amending_undo_for_leaver(struct amending *a, struct failure *why);
 /* (G4): safeguard_bodies.c */
 enum fail amending_drop_unproven(struct amending *a, struct failure *why);
 /* (G5): safeguard_seal.c */

@@ -200,19 +200,14 @@ static enum fail hear(const struct amending *a, const struct home *side, const s
 
 /* Returning. ------------------------------------------------------------------------------------------------------- */
 
-/* Makes `n` messages of one mailbox pending there, or in INBOX if it is gone.  A new origin keeps them there. */
-static enum fail return_to_mailbox(struct amending *a, const struct home *side, const struct held_message *lacked,
-				   size_t n, struct failure *why)
+enum fail amending_make_pending(struct amending *a, const struct home *side, struct mailbox *found,
+				const struct held_message *lacked, size_t n, struct failure *why)
 {
 	const struct pending *waiting;
-	struct mailbox *found, *m;
 	struct pending *more;
-	enum fail f = home_find_id(a->next, a->source, &lacked->holder->mailbox->info.id, &found, why);
+	struct mailbox *m;
+	const enum fail f = mailbox_pending(found, a->source, &waiting, why);
 
-	if (f == FAIL_NOTFOUND)
-		f = home_find(a->next, a->source, VIEW("INBOX"), &found, why);
-	if (f == FAIL_NONE)
-		f = mailbox_pending(found, a->source, &waiting, why);
 	if (f != FAIL_NONE)
 		return f;
 	more = pending_copy(waiting);
@@ -232,8 +227,23 @@ static enum fail return_to_mailbox(struct amending *a, const struct home *side, 
 	mailbox_write(m, a->change);
 	home_put_mailbox(a->next, m);
 	mailbox_unref(&m);
-	a->report.returned += (unsigned)n;
 	return FAIL_NONE;
+}
+
+/* Returns `n` messages of one mailbox there, or to INBOX if it is gone. */
+static enum fail return_to_mailbox(struct amending *a, const struct home *side, const struct held_message *lacked,
+				   size_t n, struct failure *why)
+{
+	struct mailbox *found;
+	enum fail f = home_find_id(a->next, a->source, &lacked->holder->mailbox->info.id, &found, why);
+
+	if (f == FAIL_NOTFOUND)
+		f = home_find(a->next, a->source, VIEW("INBOX"), &found, why);
+	if (f == FAIL_NONE)
+		f = amending_make_pending(a, side, found, lacked, n, why);
+	if (f == FAIL_NONE)
+		a->report.returned += (unsigned)n;
+	return f;
 }
 
 /* The messages of one holder are adjacent. */
