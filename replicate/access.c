@@ -35,6 +35,7 @@ struct access_account {
 	struct reachable *reachable;
 	struct oid announced[ANNOUNCED_MAX]; /* a ring; zeros: unused */
 	unsigned n_announced;
+	bool is_withheld; /* its user has left: the peer may name its objects, but not fetch them */
 };
 
 struct access {
@@ -42,6 +43,7 @@ struct access {
 	const struct peers_options *o;
 	struct reachable **cache;
 	struct node_id peer;
+	bool has_leavers;
 	pthread_mutex_t lock; /* protects the accounts; never held while reading */
 	struct access_account *accounts;
 	size_t n_accounts;
@@ -204,7 +206,7 @@ static bool any_reaches(struct access *a, const struct oid *id, bool may_walk)
 		if (strcmp(account.reachable->ref, DIRECTORY_REF) == 0 &&
 		    projections_commit(a->o->projections, &a->peer, &projection))
 			continue;
-		if (reaches(a, &account, id, may_walk))
+		if (!account.is_withheld && reaches(a, &account, id, may_walk))
 			return true;
 	}
 	return false;
@@ -344,6 +346,7 @@ void access_note(struct access *a, struct view user, const struct oid *commit)
 		a->accounts = mem_grow(a->accounts, a->n_accounts + 1, sizeof(a->accounts[0]));
 		account = &a->accounts[a->n_accounts++];
 		*account = (struct access_account){ .reachable = use_reachable(a, ref) };
+		account->is_withheld = a->has_leavers && user.len > 0 && a->o->host->is_leaver(a->o->host, user);
 	}
 	if (commit)
 		account->announced[account->n_announced++ % ANNOUNCED_MAX] = *commit;
@@ -365,8 +368,10 @@ static void note_if_held(void *ctx, const char *name, const struct oid *id)
 struct access *access_create(const struct peers_options *o, struct reachable **cache, const struct node_id *peer)
 {
 	struct access *a = mem_zalloc(sizeof(*a));
+	struct peer_member member;
 
 	*a = (struct access){ .refs = 1, .o = o, .cache = cache, .peer = *peer };
+	a->has_leavers = o->host->member(o->host, peer, &member) && member.n_leavers > 0;
 	pthread_mutex_init(&a->lock, NULL);
 	objstore_each_ref(o->store, OBJSTORE_MAIL, note_if_held, a);
 	access_note(a, VIEW_NONE, NULL);

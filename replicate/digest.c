@@ -125,7 +125,7 @@ void digest_take(struct link *l, const struct wire_digest *d)
 		};
 		uint64_t bucket = bucket_of(g.told[i].user);
 
-		if (g.sums.sums[bucket] == d->sums[bucket])
+		if (g.sums.sums[bucket] == d->sums[bucket] || link_withholds(l, m.ref))
 			continue;
 		link_put(l, &m);
 		(void)backlog_put(&l->unconfirmed, m.ref, &(struct replica_message){ .commit = m.commit });

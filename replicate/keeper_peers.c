@@ -10,6 +10,7 @@
 
 #include "lib/base/log.h"
 #include "mailbox/change_source.h"
+#include "mailbox/thin/leaver.h"
 #include "replicate/peers.h"
 
 #include "lib/base/banned.h"
@@ -504,10 +505,23 @@ void keeper_filled(struct keeper *k, unsigned slot, const struct oid *commit)
 
 /* Peers. ------------------------------------------------------------------------------------------------------------- */
 
+/* True if the peer, which holds the account, is a laptop that only hands in its changes. */
+static bool is_leavers_laptop(const struct keeper *k, unsigned slot)
+{
+	return !k->env->trusts(k->env, slot) && k->env->directory && leaver_is(k->env->directory, keeper_user(k));
+}
+
+static void follow_holder(struct keeper *k, unsigned slot)
+{
+	replica_up(k->replica, slot);
+	if (is_leavers_laptop(k, slot))
+		replica_mute(k->replica, slot);
+}
+
 void keeper_link_up(struct keeper *k, unsigned slot)
 {
 	if (k->env->holds(k->env, slot, view_str(k->user)))
-		replica_up(k->replica, slot);
+		follow_holder(k, slot);
 	replica_set_kinds(k->replica, k->env->thin_links, k->env->referring_links);
 	keeper_relink_readers(k, slot, true);
 	k->told_alone = false;
@@ -569,8 +583,10 @@ void keeper_directory_moved(struct keeper *k)
 	for (unsigned slot = 0; slot < PEERS_MAX; slot++) {
 		bool holds = k->env->links >> slot & 1 && k->env->holds(k->env, slot, view_str(k->user));
 
-		if (holds && !is_sent_to(k, slot))
-			replica_up(k->replica, slot);
+		if (holds && is_leavers_laptop(k, slot) && replica_is_up(k->replica, slot))
+			replica_mute(k->replica, slot);
+		else if (holds && !is_sent_to(k, slot))
+			follow_holder(k, slot);
 		else if (!holds && is_sent_to(k, slot))
 			keeper_note_offer(k, slot);
 		if (!holds && is_sent_to(k, slot))

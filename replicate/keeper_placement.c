@@ -170,8 +170,8 @@ void keeper_expire_offers(struct keeper *k, int64_t now)
 		return;
 	k->offers_end = 0;
 	for (unsigned slot = 0; slot < PEERS_MAX; slot++) {
-		if (!replica_is_muted(k->replica, slot))
-			continue;
+		if (!replica_is_muted(k->replica, slot) || !k->env->trusts(k->env, slot))
+			continue; /* a leaver's laptop stays muted */
 		if (keeper_is_behind(k) || k->flying.first)
 			k->offers_end = now + OFFER_MS;
 		else

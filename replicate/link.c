@@ -300,6 +300,7 @@ void link_close(struct link **at)
 	lane_set_unref(&l->reach_told);
 	backlog_clear(&l->unconfirmed);
 	backlog_clear(&l->offers);
+	backlog_clear(&l->hand_in.unacked);
 	buf_finish(&l->out);
 	mem_free(l);
 }
@@ -504,6 +505,8 @@ static void take_user(struct link *l, struct wire_message *m)
 	}
 	if (l->access)
 		access_note(l->access, m->ref, NULL); /* the account may be newer than the link */
+	if (m->type == WIRE_HEAD || m->type == WIRE_STEPS)
+		hand_in_note_state(l, m->ref, m->type == WIRE_STEPS ? &m->steps.result : &m->commit);
 	if ((m->type == WIRE_HEAD || m->type == WIRE_STEPS) && view_equal(m->ref, CLUSTER_HOME))
 		l->cluster_home_comes = true;
 	if (m->type == WIRE_HEAD && m->want && l->thin)
@@ -686,6 +689,8 @@ void peers_send(struct peers *p, unsigned slot, struct view user, struct replica
 			link_owed(l);
 		else if (view_equal(user, CLUSTER_HOME))
 			l->cluster_home_comes = false;
+		if (m->type == WIRE_ACK && !w.partial)
+			hand_in_note_ack(l, user, &m->commit);
 		if (m->type == WIRE_ACK) {
 			step_transfer_note_ack(l, user, &m->commit);
 			link_note_storing(l, user, false);
@@ -705,15 +710,19 @@ void peers_directory_moved(struct peers *p)
 {
 	for (unsigned i = 0; i < PEERS_MAX; i++) {
 		struct link *l = p->slots[i];
+		unsigned n_leavers;
 
 		if (!l)
 			continue;
+		n_leavers = l->member.n_leavers;
 		link_put_directory(l);
 		digest_directory_moved(l);
 		if (!p->o.host->member(p->o.host, &l->id, &l->member))
 			link_end(l, true, NO_MEMBER);
 		else if (l->format_max < l->member.format)
 			link_end(l, true, TOO_OLD, l->member.format, l->format_max);
+		else if (l->member.n_leavers != n_leavers)
+			link_end(l, true, "a user of the laptop has left or returned, so the nodes reconnect");
 		check_own_lane(l);
 		link_check_thin(l);
 	}
@@ -752,6 +761,7 @@ void link_tick(struct link *l)
 	bodies_link_tick(l, now);
 	link_check_thin(l);
 	serve_tick(l, now);
+	hand_in_tick(l, now);
 	if (!l->over && l->slot != SLOT_NONE)
 		link_check_directory(l);
 }

@@ -7,6 +7,7 @@
 #include "mailbox/converged.h"
 #include "mailbox/directory_index.h"
 #include "mailbox/store_format.h"
+#include "mailbox/thin/leaver.h"
 #include "mailbox/voucher.h"
 #include "objstore/run.h"
 #include "replicate/keeper.h"
@@ -145,7 +146,8 @@ static void hold_for_others(struct membership *m)
  *
  * A full member makes these directory changes on its own, one at a time.  It records the format that it and its linked
  * laptops support, and the lane that such a laptop now uses, because no node accepts a laptop's directory.  It also
- * records which members are thin, gives lanes to members that have few, and signs vouchers. */
+ * records which members are thin, gives lanes to members that have few, signs vouchers, and removes the laptops of
+ * users who have left. */
 
 /* True if the next format waits for a node.  The timeout for a laptop uses the trusted clock. */
 static bool format_waits(const struct membership *m, const struct directory *d)
@@ -288,13 +290,46 @@ static bool has_duty(struct membership *m, const struct directory *d, struct dir
 	return may_give_lanes(m, d) && (directory_has_poor(d, &m->me, &op->id) || peer_needs_voucher(m, d, &me, op));
 }
 
+/* True if all users of the laptop have left, and this node is a server that holds them. */
+static bool may_remove(struct membership *m, const struct node_id *laptop)
+{
+	struct directory *d = m->host->directory(m->host);
+	struct directory_node n;
+	const bool is_server = !directory_is_limited(d, &m->me) && !peers_is_thin(m->peers);
+	const bool may = is_server && directory_node(d, laptop, &n) && !n.left && leaver_node_is_unused(d, &n) &&
+			 leaver_node_is_held_by(d, &n, &m->me);
+
+	directory_unref(&d);
+	return may;
+}
+
+/* Begins to remove a leaver's laptop that has handed everything in.  False: there is none. */
+static bool remove_done_laptop(struct membership *m)
+{
+	for (unsigned slot = 0; slot < PEERS_MAX; slot++) {
+		const struct link *l = peers_slot(m->peers, slot);
+		struct log_line line;
+
+		if (!l || !link_has_handed_in(l) || !may_remove(m, link_id(l)))
+			continue;
+		log_begin(&line, LOG_INFO, "laptop-removed");
+		log_text(&line, "peer", node_hex(link_id(l)).s);
+		log_text(&line, "meaning", "its users have left, and it has handed in all of its changes");
+		log_end(&line);
+		m->changing = true;
+		m->host->change(m->host, &(struct directory_op){ .kind = DIRECTORY_NODE_LEAVE, .id = *link_id(l) });
+		return true;
+	}
+	return false;
+}
+
 static void do_duties(struct membership *m)
 {
 	struct directory *d;
 	struct directory_op op;
 
-	if (m->changing || m->parted || (!m->has_duties && clock_steady_ms(m->clock) < m->duties_at) ||
-	    standing_check(&m->standing, NULL) != FAIL_NONE)
+	if (m->changing || m->parted || standing_check(&m->standing, NULL) != FAIL_NONE || remove_done_laptop(m) ||
+	    (!m->has_duties && clock_steady_ms(m->clock) < m->duties_at))
 		return;
 	d = m->host->directory(m->host);
 	m->duties_at = clock_steady_ms(m->clock) + DUTIES_MS;

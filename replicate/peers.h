@@ -36,6 +36,7 @@ struct peer_member {
 	char name[NODE_NAME_MAX + 1];
 	bool thin; /* in link_up: as its HELLO says, which holds for as long as the link lasts */
 	bool takes_references; /* in link_up: steps to it may refer to their messages (step_bodies.h) */
+	unsigned n_leavers; /* among the users of a limited member (mailbox/thin/leaver.h) */
 };
 
 struct peers_host {
@@ -57,6 +58,8 @@ struct peers_host {
 	void (*directory)(struct peers_host *h, struct fetched *f);
 	/* The link has something to send, or is to be closed. */
 	void (*stirred)(struct peers_host *h, struct link *l);
+	/* As leaver_is (mailbox/thin/leaver.h); asked only about members whose n_leavers is not 0. */
+	bool (*is_leaver)(struct peers_host *h, struct view user);
 };
 
 struct peers_options {
@@ -129,6 +132,8 @@ bool link_is_thin(const struct link *l);
 /* Asks of how many users the peer lacks messages; link_lacking is true once it has answered that. */
 void link_ask_lacking(struct link *l);
 bool link_lacking(const struct link *l, uint64_t *users);
+/* True if the peer has leavers, has had time to learn that, and has no change that is not durable here, with its messages. */
+bool link_has_handed_in(const struct link *l);
 /* Every second or so, of each link. */
 void link_tick(struct link *l);
 /* The peer's refs/cluster, as it told last. */

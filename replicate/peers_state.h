@@ -247,6 +247,11 @@ struct link {
 	bool comparing;           /* a PING is out behind our buckets: the peer's heads come before its PONG */
 	bool compared;
 	struct backlog unconfirmed; /* our HEADs of the comparison that the peer has not answered */
+	struct {                  /* link_leavers.c */
+		struct backlog unacked; /* the peer's newest states that have no complete ACK yet */
+		int64_t quiet_ms;       /* steady: since when nothing is left to hand in; 0: something is */
+		bool has_pinged;        /* since then */
+	} hand_in;
 	struct backlog offers;    /* incomplete accounts that the peer has announced without holding them */
 	bool cluster_home_comes;  /* the peer has told a state of it, which we have not acknowledged yet */
 	struct fetch *fetches;    /* not handed over yet; oldest first, like the next */
@@ -334,6 +339,14 @@ struct lane_set *reach_linked(const struct peers *p);
 void reach_changed(struct peers *p);
 /* Lanes that were lost a while ago are named no longer. */
 void reach_tick(struct peers *p);
+
+/* link_leavers.c */
+/* True if the peer is sent no state of this user, who has left. */
+bool link_withholds(const struct link *l, struct view user);
+/* The peer has announced a state; this node has acknowledged one, with its messages. */
+void hand_in_note_state(struct link *l, struct view user, const struct oid *commit);
+void hand_in_note_ack(struct link *l, struct view user, const struct oid *commit);
+void hand_in_tick(struct link *l, int64_t now);
 
 /* digest.c */
 void digest_begin(struct link *l);

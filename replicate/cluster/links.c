@@ -7,6 +7,7 @@
 
 #include "lib/base/log.h"
 #include "lib/base/resumable.h"
+#include "mailbox/thin/leaver.h"
 #include "replicate/cluster/links_state.h"
 #include "replicate/probe.h"
 #include "replicate/cluster/pass_node.h"
@@ -39,6 +40,7 @@ static bool member(struct peers_host *h, const struct node_id *id, struct peer_m
 
 	if (known) {
 		*out = (struct peer_member){ n.lane, n.n_grants > 0, directory_format(d), "" };
+		out->n_leavers = leaver_count(d, &n);
 		snprintf(out->name, sizeof(out->name), "%.*s", VIEW_FMT(view_sub(n.name, 0, NODE_NAME_MAX)));
 	}
 	directory_unref(&d);
@@ -53,6 +55,15 @@ static bool holds(struct peers_host *h, const struct node_id *id, struct view us
 
 	directory_unref(&d);
 	return both;
+}
+
+static bool is_leaver(struct peers_host *h, struct view user)
+{
+	struct directory *d = links_directory(links_of(h));
+	const bool is = leaver_is(d, user);
+
+	directory_unref(&d);
+	return is;
 }
 
 static bool has_others(const struct links *ls)
@@ -693,7 +704,7 @@ struct links *links_start(const struct links_node *node)
 	ls->loop = node->loop;
 	ls->roaming.suspended_ms = clock_suspended_ms();
 	ls->host = (struct peers_host){ member,  holds,   link_up, link_down, reach,  compared,
-					message, fetched, filled,  directory, stirred };
+					message, fetched, filled,  directory, stirred, is_leaver };
 	ls->dialler = dialler_create(node->q);
 	ls->peers = peers_create(&(struct peers_options){ .host = &ls->host,
 							  .store = node->store,

@@ -2,6 +2,7 @@
 #include <assert.h>
 
 #include "lib/base/log.h"
+#include "mailbox/thin/leaver.h"
 #include "mailbox/users/released.h"
 #include "objstore/writable.h"
 #include "replicate/cluster/pass_state.h"
@@ -80,7 +81,7 @@ static bool is_between_full_members(struct pass_conn *c)
 static bool admit_limited(struct pass *p, struct pass_conn *c, const struct pass_service *service)
 {
 	struct directory *d = p->host->directory(p->host);
-	const bool has_user = directory_may_have(d, pass_peer(c), c->request.user);
+	const bool has_user = directory_may_have(d, pass_peer(c), c->request.user) && !leaver_is(d, c->request.user);
 
 	directory_unref(&d);
 	c->request.client = c->source;
