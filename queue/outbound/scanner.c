@@ -13,6 +13,7 @@
 #include "queue/outbound/entry_cache.h"
 #include "queue/outbound/handover.h"
 #include "queue/outbound/housekeeping.h"
+#include "queue/outbound/leaver_mail.h"
 #include "queue/outbound/local.h"
 #include "queue/outbound/outbox.h"
 #include "queue/outbound/ownership.h"
@@ -333,6 +334,8 @@ static enum fail look_at_entry(struct looking *l, const struct record *r, struct
 			begin_task(l, &e, VIEW_NONE);
 		return FAIL_NONE;
 	}
+	if (turn == TURN_TAKE && leaver_mail_is_late(l->scanner->env->node.host, l->directory, l->user, r, &e))
+		return leaver_mail_hold(&l->scanner->env->node, l->directory, l->user, r, &e, why);
 	if (turn == TURN_TAKE)
 		return take_entry(l, r, &e, why);
 	l->is_left = turn == TURN_DELIVER;
