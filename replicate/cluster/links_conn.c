@@ -68,6 +68,8 @@ void links_end_conn(struct link_conn *c, const char *why)
 		links_note_failed(ls, &id, refuses, words);
 	if (is_forgotten)
 		links_note_forgotten(ls, &id);
+	else if (known && refuses)
+		links_note_removed(ls, &id);
 }
 
 void links_close_all(struct links *ls)

@@ -1,12 +1,13 @@
 /* replicate/cluster/links_returning.c - the connections of returning.h, on the links' loop.
  *
  * When a member has no record of this node, the next connection to it presents this node's vouchers.  So they share the
- * addresses and the backoff of links.
+ * addresses and the backoff of links.  A removed node does the same, to find its stranded mail (stranded.h).
  *
  * An accepted connection counts as unauthenticated, with the timeout and the limit of a handshake, until its vouchers
  * are verified.  Only then does it get a thread. */
 #include <unistd.h>
 
+#include "lib/base/backoff.h"
 #include "replicate/cluster/joining_wire.h"
 #include "replicate/cluster/links_state.h"
 #include "replicate/cluster/returning.h"
@@ -14,7 +15,9 @@
 
 #include "lib/base/banned.h"
 
-#define NEWCOMER_TRIES 4u /* about 3 s, in which a member normally hears of a new node from its inviter */
+#define NEWCOMER_TRIES   4u     /* about 3 s, in which a member normally hears of a new node from its inviter */
+#define COMPARE_FIRST_MS 2000   /* between a removed node's comparisons with a server; doubled each time, */
+#define COMPARE_MAX_MS   300000 /* up to this; ours */
 
 struct return_thread {
 	struct task done; /* must be first: the task is cast to this struct */
@@ -22,6 +25,7 @@ struct return_thread {
 	struct tls *tls;
 	int fd;
 	bool dialled;
+	bool is_removed;     /* if accepted: the peer was a member */
 	struct node_id peer; /* if dialled, like the next two */
 	enum fail outcome;
 	struct failure why;
@@ -42,9 +46,25 @@ void links_note_forgotten(struct links *ls, const struct node_id *id)
 	directory_unref(&d);
 }
 
+void links_note_removed(struct links *ls, const struct node_id *id)
+{
+	const int64_t now_ms = ls->node.clock->steady_ms(ls->node.clock);
+	struct link_member *m = links_member(ls, id);
+	struct directory *d = links_directory(ls);
+
+	if (m && m->refuses && now_ms >= m->compares_ms && !directory_is_limited(d, id)) {
+		m->compares_ms = now_ms + backoff_after(++m->comparisons, COMPARE_FIRST_MS, COMPARE_MAX_MS);
+		m->needs_vouchers = true;
+		m->tries -= m->tries > 0; /* the same address again */
+		m->next = 0;
+	}
+	directory_unref(&d);
+}
+
 static void note_outcome(const struct return_thread *t, struct link_member *m)
 {
-	links_note_failed(t->links, &m->id, false, TLS_PEER_NO_RECORD);
+	links_note_failed(t->links, &m->id, false,
+			  m->refuses && t->outcome != FAIL_NONE ? t->why.text : TLS_PEER_NO_RECORD);
 	if (t->outcome == FAIL_NONE) {
 		m->tries = 0;
 		m->next = 0;
@@ -61,6 +81,8 @@ static void finish_exchange(struct task *task)
 
 	if (m)
 		note_outcome(t, m);
+	if (t->is_removed)
+		t->links->serves_removed = false;
 	t->links->jobs--;
 	tls_destroy(&t->tls);
 	(void)close(t->fd);
@@ -75,6 +97,8 @@ static void *run_exchange(void *thread)
 
 	if (t->dialled)
 		t->outcome = returning_ask(t->tls, t->fd, ls->node.host, &t->why);
+	else if (t->is_removed)
+		returning_serve_removed(t->tls, t->fd, ls->node.host);
 	else
 		returning_serve(t->tls, t->fd, ls->node.host, &t->node);
 	runq_post(ls->node.q, &t->done);
@@ -82,7 +106,8 @@ static void *run_exchange(void *thread)
 	return NULL;
 }
 
-/* Passes the socket to a thread, and frees the connection.  The count rises before the check, as for a newcomer. */
+/* Passes the socket to a thread, and frees the connection.  The count rises before the check, as for a newcomer.
+ * `node` is NULL if the peer was removed. */
 static void start_exchange(struct link_conn *c, const struct vouched_node *node)
 {
 	struct return_thread *t = mem_alloc(sizeof(*t));
@@ -95,8 +120,10 @@ static void start_exchange(struct link_conn *c, const struct vouched_node *node)
 				     .fd = c->stream.fd,
 				     .dialled = c->dialled,
 				     .peer = c->id,
-				     .node = *node,
+				     .is_removed = !node,
 				     .frame = c->in };
+	if (node)
+		t->node = *node;
 	stream_watch(&c->stream, 0);
 	if (atomic_fetch_add(&ls->newcomers, 1) >= NEWCOMERS_MAX || atomic_load(&ls->lets_nobody_in) ||
 	    pthread_create(&thread, NULL, run_exchange, t) != 0) {
@@ -107,6 +134,7 @@ static void start_exchange(struct link_conn *c, const struct vouched_node *node)
 	}
 	pthread_detach(thread);
 	ls->jobs++;
+	ls->serves_removed |= !node;
 	buf_init(&c->in, 0);
 	links_release_conn(c);
 }
@@ -130,6 +158,29 @@ static void check_vouchers(struct link_conn *c, struct view chain)
 	links_end_conn(c, why.text);
 }
 
+/* True if the peer is a former member, and this node a server that can tell what the cluster has. */
+static bool is_from_removed(struct link_conn *c)
+{
+	const struct node_key *key = tls_peer_key(c->stream.tls);
+	struct directory *d = links_directory(c->links);
+	const bool is = directory_has_record(d, key) && !directory_has_member(d, key) &&
+			!directory_is_limited(d, &c->links->node.id);
+
+	directory_unref(&d);
+	return is;
+}
+
+/* Removed nodes get one thread among them, so that a stolen one cannot keep others from joining. */
+static void take_vouchers(struct link_conn *c, struct view chain)
+{
+	if (!is_from_removed(c))
+		check_vouchers(c, chain);
+	else if (c->links->serves_removed)
+		links_end_conn(c, "this node is busy with a removed node");
+	else
+		start_exchange(c, NULL);
+}
+
 static void read_vouchers(struct link_conn *c)
 {
 	enum stream_result r = STREAM_MOVED;
@@ -142,7 +193,7 @@ static void read_vouchers(struct link_conn *c)
 		if (has_head && (c->in.at[0] != 'v' || len > VOUCHER_CHAIN_LEN_MAX))
 			break;
 		if (c->in.len >= JOINING_HEAD_LEN + len) {
-			check_vouchers(c, view_sub(buf_view(&c->in), JOINING_HEAD_LEN, len));
+			take_vouchers(c, view_sub(buf_view(&c->in), JOINING_HEAD_LEN, len));
 			return;
 		}
 		r = stream_read(&c->stream, &c->in, JOINING_HEAD_LEN + len - c->in.len, &why);

@@ -43,6 +43,8 @@ struct link_member {
 	bool needs_vouchers;        /* it has no record of this node: the next connection is one of returning.h */
 	bool was_synchronized;      /* in this run, this node has had all that it announced */
 	int64_t refused_ms;         /* steady: its first refusal; 0: there was none */
+	unsigned comparisons;       /* of stranded.h, that were begun with it; … */
+	int64_t compares_ms;        /* … steady: when the next is due */
 	unsigned tries;             /* that failed in a row */
 	double next;                /* ev_now: not before that */
 	int64_t lost;               /* seconds since 1970: the last link; 0: there was none */
@@ -80,6 +82,7 @@ struct links {
 	int64_t ran_ms;             /* steady, when this node was last seen running; 0: not yet */
 	unsigned jobs;              /* under way, whose end comes here */
 	atomic_uint newcomers;
+	bool serves_removed;        /* one of them is a removed node (stranded.h) */
 	atomic_bool lets_nobody_in; /* the node is about to end */
 	ev_timer retry;             /* while links are not read, as too many wait */
 	bool stopping;
@@ -139,6 +142,8 @@ void links_check_refusals(struct links *ls);
 /* links_returning.c: forgotten members. */
 /* After links_note_failed: the member has no record of this node. */
 void links_note_forgotten(struct links *ls, const struct node_id *id);
+/* After links_note_failed: the member has refused this node as a former one. */
+void links_note_removed(struct links *ls, const struct node_id *id);
 /* Continues a connection that has shaken hands with TLS_RETURNING, and may free it. */
 void links_step_returning(struct link_conn *c);
 

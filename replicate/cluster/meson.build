@@ -2,7 +2,7 @@ uses = ['lib/base', 'lib/age', 'lib/net', 'lib/auth', 'objstore', 'mailbox', 'ma
 public = ['account_index.h', 'addresses.h', 'bans.h', 'datafile.h', 'displaced_retry.h', 'election.h', 'guests.h', 'host.h',
   'identity.h', 'invitations.h', 'joining.h', 'links.h', 'missing.h', 'pass.h', 'pass_node.h', 'peer_status.h', 'place.h',
   'reach.h', 'rescue.h', 'sealed_users.h', 'takeover.h', 'token.h', 'trace.h', 'unreceived.h', 'user_address.h', 'user_stats.h',
-  'public_url.h', 'watch.h']
+  'public_url.h', 'stranded.h', 'watch.h']
 
 cluster = static_library('cluster',
   'account_index.c',
@@ -37,6 +37,7 @@ cluster = static_library('cluster',
   'rescue_connection.c',
   'returning.c',
   'sealed_users.c',
+  'stranded.c',
   'takeover.c',
   'tls_peer.c',
   'token.c',

@@ -3,6 +3,7 @@
 
 #include "lib/base/log.h"
 #include "replicate/cluster/joining_wire.h"
+#include "replicate/cluster/stranded.h"
 #include "replicate/cluster/tls_peer.h"
 #include "replicate/readmission.h"
 
@@ -31,6 +32,12 @@ enum fail returning_ask(struct tls *tls, int fd, struct node_host *h, struct fai
 		f = joining_send_directory(&w, h, tls_peer_key(tls), why);
 		if (f == FAIL_NONE)
 			f = joining_receive(&w, &type, &text, why);
+	}
+	if (f == FAIL_NONE && type == 's') {
+		const struct node_id server = node_id_of_key(tls_peer_key(tls));
+
+		stranded_report(&w, h, &server);
+		f = fail_with(why, FAIL_REFUSED, "this node was removed from the cluster");
 	}
 	if (f == FAIL_NONE && type != 'k')
 		f = fail_with(why, type == 'e' ? FAIL_REFUSED : FAIL_LATER, "%.*s", VIEW_FMT(buf_view(&text)));
@@ -127,4 +134,13 @@ void returning_serve(struct tls *tls, int fd, struct node_host *h, const struct 
 		(void)joining_send(&w, f == FAIL_REFUSED ? 'e' : 'l', view_str(why.text), NULL);
 	log_outcome(&node->voucher, f, &why);
 	fetched_destroy(&s.theirs);
+}
+
+void returning_serve_removed(struct tls *tls, int fd, struct node_host *h)
+{
+	struct joining_wire w = { .tls = tls, .fd = fd, .clock = h->clock };
+	const struct node_id removed = node_id_of_key(tls_peer_key(tls));
+
+	joining_begin(&w, EXCHANGE_MS);
+	stranded_inquire(&w, h, &removed);
 }

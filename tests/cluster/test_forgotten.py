@@ -227,7 +227,8 @@ class Forgotten(unittest.TestCase):
         vouchers = line(east, east, "voucher"), line(east, south, "voucher")
         self.forget(east)
         north.cli("cluster", "remove", "south")
-        self.assertRegex(present(south, north, vouchers[1]), "^e .*was removed")
+        self.assertEqual(present(south, north, vouchers[1]), "s ")  # it is only asked for its stranded mail
+        self.assertNotIn("south", north.links())
         self.assertRegex(present(east, north, *vouchers), "^e .*no current member")
 
     def test_a_node_of_another_cluster_is_refused(self):
