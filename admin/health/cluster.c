@@ -1,14 +1,19 @@
 /* admin/health/cluster.c - health checks of the other nodes. */
 #include "admin/health/checks.h"
 #include "lib/base/clock_trust.h"
+#include "lib/base/json_get.h"
 #include "lib/base/units.h"
+#include "mailbox/thin/leaver.h"
 #include "mailbox/users/placement.h"
 #include "replicate/cluster/pass.h"
+#include "replicate/cluster/stranded.h"
 #include "services/system/node_report.h"
 
 #include "lib/base/banned.h"
 
-#define LOST_S 86400 /* a node that holds all users and is silent for this long needs an administrator; ours */
+#define LOST_S     86400 /* a node that holds all users and is silent for this long needs an administrator; ours */
+#define STRANDED_S (7 * 86400) /* after a removed node was last heard from, its mail is reported for so long; ours */
+#define NAMED_MAX  5u          /* users in one finding */
 
 static void check_link(struct health *h, const struct peer_status *p, const struct directory_node *member)
 {
@@ -194,10 +199,94 @@ static void check_postponed_by(struct health *h, const struct peer_status *serve
 	json_decref(report);
 }
 
+static void check_leaver(struct health *h, const struct peer_status *p, const struct directory_node *member)
+{
+	if (!health_is_laptop(h) && leaver_node_is_unused(h->directory, member))
+		health_fix(
+			h,
+			health_report(
+				h, HEALTH_LAPTOP_OF_LEAVER, view_str(node_hex(&p->id).s),
+				"the user of the laptop %s has left; it gets no more mail, but may have mail that no server has",
+				p->name),
+			"connect it: it then hands in its mail, and is removed.  If it is lost: %s cluster remove %s",
+			called(), node_hex(&p->id).s);
+}
+
+static void put_stranded_users(const struct health *h, json_t *users, struct buf *out)
+{
+	const char *user;
+	json_t *counts;
+	size_t n = 0;
+
+	json_object_foreach(users, user, counts) {
+		if (n == NAMED_MAX) {
+			buf_printf(out, ", +%zu", json_object_size(users) - n);
+			return;
+		}
+		buf_puts(out, n++ > 0 ? ", " : "");
+		stranded_put_user(h->directory, view_str(user), counts, out);
+	}
+}
+
+/* `other` is the removed node; or, on that node, the server that it has compared its mail with. */
+static void report_stranded(struct health *h, const struct directory_node *other, json_t *users)
+{
+	const struct node_hex id = node_hex(&other->id);
+	struct buf names;
+
+	buf_init(&names, SIZE_MAX);
+	put_stranded_users(h, users, &names);
+	if (other->left)
+		health_fix(
+			h,
+			health_report(h, HEALTH_MAIL_STRANDED, view_str(id.s),
+				      "the removed node %.*s has mail that the cluster lacks: %.*s",
+				      VIEW_FMT(other->name), VIEW_FMT(buf_view(&names))),
+			"do not erase that node yet.  For each user, run there: posthorn export maildir USER DIR; then here: %s import maildir DIR --user USER",
+			called());
+	else
+		health_fix(
+			h,
+			health_report(h, HEALTH_MAIL_STRANDED, view_str(id.s),
+				      "this node was removed, but has mail that %.*s lacks: %.*s",
+				      VIEW_FMT(other->name), VIEW_FMT(buf_view(&names))),
+			"do not erase this node yet.  For each user, run here: %s export maildir USER DIR; then on a server: posthorn import maildir DIR --user USER",
+			called());
+	buf_finish(&names);
+}
+
+static bool is_linked(const struct health *h, const struct node_id *id)
+{
+	for (const struct peer_status *p = h->peers; p < h->peers + h->n_peers; p++)
+		if (node_id_equal(&p->id, id))
+			return p->connected;
+	return false;
+}
+
+/* A rollback can undo a removal; a link then carries the mail. */
+static void check_stranded(struct health *h)
+{
+	json_t *all = stranded_read(h->host), *entry;
+	const char *hex;
+
+	json_object_foreach(all, hex, entry) {
+		struct directory_node other;
+		struct node_id id;
+
+		if (!node_id_of_hex(view_str(hex), &id) || !directory_node(h->directory, &id, &other) ||
+		    is_linked(h, &id))
+			continue;
+		if (!other.left || h->now_s - json_get_number(entry, "at") < STRANDED_S)
+			report_stranded(h, &other, json_object_get(entry, "users"));
+	}
+	json_decref(all);
+}
+
 void health_check_peers(struct health *h)
 {
 	const bool is_laptop = health_is_laptop(h);
 
+	check_stranded(h);
 	if (health_has_left(h))
 		return;
 	if (is_laptop)
@@ -214,6 +303,7 @@ void health_check_peers(struct health *h)
 		check_passing(h, p);
 		check_prefetch(h, p);
 		check_postponed(h, p);
+		check_leaver(h, p, &member);
 		if (p->connected && is_laptop)
 			check_postponed_by(h, p);
 		else if (p->connected)

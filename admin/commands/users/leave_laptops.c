@@ -1,38 +1,83 @@
-/* admin/commands/users/leave_laptops.c - ends the access of a leaver's laptops (leave_laptops.h). */
+/* admin/commands/users/leave_laptops.c - ends the access of a leaver's laptops (leave_laptops.h).
+ *
+ * The servers do that by themselves (mailbox/thin/leaver.h).  The command only dates the departure, and reports. */
 #include "admin/commands/users/leave_laptops.h"
 
-#include "admin/commands/cluster/in_step.h"
+#include "admin/commands/cluster/filter_changes.h"
 #include "lib/base/resumable.h"
+#include "mailbox/thin/leaver.h"
+#include "mailbox/users/suspension.h"
 
 #include "lib/base/banned.h"
 
-#define SYNC_POLL_MS 500
-#define SYNC_WAIT_MS 30000 /* for a connected laptop; ours */
+#define POLL_MS     100
+#define WAIT_MS     30000 /* for a connected laptop; ours */
+#define RECONNECT_S 3     /* the departure ends the laptop's link, and it dials again at once; ours */
 
-/* Waits while the laptop is connected, until this node has all of its mail.  That must hold twice in a row, so that the
- * suspension has ended the sessions there. */
-static bool await_mail_of(struct node_host *h, const struct node_id *laptop)
+static bool next_laptop(const struct directory *d, struct view user, size_t *at, struct directory_node *out)
 {
-	const int64_t until_ms = h->clock->steady_ms(h->clock) + SYNC_WAIT_MS;
+	while (*at < directory_count(d, DIRECTORY_NODES))
+		if (directory_node_at(d, (*at)++, out) && !out->left && record_has(out->record, "grant", user))
+			return true;
+	return false;
+}
+
+/* Mail is dated in seconds.  So the departure is dated at the next full second, and that is awaited: what was written
+ * before the command is then older, and what is written after it is not. */
+static int date_departure(struct command_ctx *ctx, const struct directory_user *user)
+{
+	struct clock *clock = ctx->host->clock;
+	const int64_t now_ms = clock->unix_ms(clock);
+	struct directory_line line = { LEAVER_TIME_KEY };
+	struct directory_op op = { DIRECTORY_USER_SET, user->address, .lines = &line, .n_lines = 1 };
+	char since[sizeof("-9223372036854775808")];
+	int code;
+
+	(void)snprintf(since, sizeof(since), "%lld", (long long)(now_ms / 1000) + 1);
+	line.value = view_str(since);
+	code = command_change(ctx, &op);
+	resumable_sleep((unsigned)(1000 - now_ms % 1000));
+	return code;
+}
+
+static bool is_within_reach(struct node_host *h, const struct node_id *laptop)
+{
 	struct peer_status *peers = mem_array(NODES_MAX, sizeof(peers[0]));
-	bool is_connected = h->peers != NULL;
-	unsigned in_a_row = 0;
+	const unsigned n = h->peers ? h->peers(h, peers, NODES_MAX) : 0;
+	bool is = false;
 
-	while (is_connected && in_a_row < 2 && h->clock->steady_ms(h->clock) < until_ms) {
-		struct in_step step;
-		unsigned n;
-
-		resumable_sleep(SYNC_POLL_MS);
-		n = h->peers(h, peers, NODES_MAX);
-		is_connected = false;
-		for (unsigned i = 0; i < n; i++)
-			is_connected |= node_id_equal(&peers[i].id, laptop) && peers[i].connected;
-		in_step_compare(h, peers, n, &step);
-		in_a_row = in_step_with(&step, laptop) ? in_a_row + 1 : 0;
-		in_step_finish(&step);
-	}
+	for (const struct peer_status *p = peers; p < peers + n; p++)
+		if (node_id_equal(&p->id, laptop))
+			is = p->connected || clock_unix_s(h->clock) - p->since <= RECONNECT_S;
 	mem_free(peers);
-	return in_a_row == 2;
+	return is;
+}
+
+/* Waits while the laptop is connected.  True if a server has removed it. */
+static bool await_removal(struct node_host *h, const struct node_id *laptop)
+{
+	const int64_t until_ms = h->clock->steady_ms(h->clock) + WAIT_MS;
+
+	for (;;) {
+		const bool may_wait = h->clock->steady_ms(h->clock) < until_ms && is_within_reach(h, laptop);
+		struct directory *d = h->directory(h);
+		struct directory_node n;
+		const bool is_removed = directory_node(d, laptop, &n) && n.left;
+
+		directory_unref(&d);
+		if (is_removed || !may_wait)
+			return is_removed;
+		resumable_sleep(POLL_MS);
+	}
+}
+
+static bool is_unused(struct node_host *h, const struct directory_node *laptop)
+{
+	struct directory *d = h->directory(h);
+	const bool is = leaver_node_is_unused(d, laptop);
+
+	directory_unref(&d);
+	return is;
 }
 
 static int remove_laptop(struct command_ctx *ctx, const struct node_id *laptop)
@@ -45,26 +90,39 @@ static int remove_laptop(struct command_ctx *ctx, const struct node_id *laptop)
 	return code;
 }
 
+static int end_access(struct command_ctx *ctx, const struct command_args *args, const struct directory_node *laptop)
+{
+	const bool has_other_user = !is_unused(ctx->host, laptop);
+
+	if (!has_other_user && await_removal(ctx->host, &laptop->id)) {
+		command_err(ctx, "note: the laptop %.*s has handed in its mail, and is no longer a member\n",
+			    VIEW_FMT(laptop->name));
+		filter_changes_report(ctx, &laptop->id, false);
+	} else if (args->given[OPTION_YES]) {
+		return remove_laptop(ctx, &laptop->id);
+	} else if (has_other_user) {
+		command_err(
+			ctx,
+			"note: the laptop %.*s stays a member for its other users, but gets no more mail of this one\n",
+			VIEW_FMT(laptop->name));
+	} else {
+		command_err(
+			ctx,
+			"note: the laptop %.*s gets no more mail; when it connects, it hands in what it has, and is removed\n",
+			VIEW_FMT(laptop->name));
+	}
+	return COMMAND_DONE;
+}
+
 int leave_laptops(struct command_ctx *ctx, const struct command_args *args, const struct directory *before,
 		  const struct directory_user *user)
 {
-	const bool is_holder = directory_holds(before, identity_id(ctx->host->identity), user->name);
+	struct directory_node laptop;
 	bool has_failed = false;
-	struct directory_node n;
 
-	for (size_t i = 0; i < directory_count(before, DIRECTORY_NODES); i++) {
-		if (!directory_node_at(before, i, &n) || n.left || !record_has(n.record, "grant", user->name))
-			continue;
-		/* Another user of the laptop may still be writing, and only a holder can compare the account. */
-		if ((await_mail_of(ctx->host, &n.id) && n.n_grants == 1 && is_holder) || args->given[OPTION_YES]) {
-			has_failed |= remove_laptop(ctx, &n.id) != COMMAND_DONE;
-			continue;
-		}
-		(void)command_error(
-			ctx,
-			"the laptop %.*s still has access, because it may have mail that no server has; connect it and repeat this, or if it is lost: %s user leave --yes %.*s",
-			VIEW_FMT(n.name), called(), VIEW_FMT(user->address));
-		has_failed = true;
-	}
+	if (!user_has_left(user->record) && next_laptop(before, user->name, &(size_t){ 0 }, &laptop))
+		has_failed = date_departure(ctx, user) != COMMAND_DONE;
+	for (size_t at = 0; next_laptop(before, user->name, &at, &laptop);)
+		has_failed |= end_access(ctx, args, &laptop) != COMMAND_DONE;
 	return has_failed ? COMMAND_FAILED : COMMAND_DONE;
 }

@@ -112,11 +112,18 @@ export async function askDeparture({ name, sealed, suspended }: User, absence?: 
       ))}
       <NewMail absence={suspended ? absence : absence && { ...absence, reply: '' }} />
       {nodes.some(({ users }) => users?.includes(name)) && (
-        <Checkbox
-          label={t('Remove laptops even if they are lost or offline')}
-          name="laptops"
-          hint={t('Changes that they have not synchronized are lost.')}
-        />
+        <>
+          <p>
+            {t(
+              'Laptops get no more mail. When they next connect, they hand in their changes. Mail written there from now on is held.',
+            )}
+          </p>
+          <Checkbox
+            label={t('Remove laptops even if they are lost or offline')}
+            name="laptops"
+            hint={t('Changes that they have not synchronized are lost.')}
+          />
+        </>
       )}
     </>,
   );
