@@ -120,6 +120,7 @@ class LeaversLaptop(unittest.TestCase):
     def test_a_thin_laptop_hands_in_its_bodies_and_can_delete_none_of_the_servers(self):
         self.enter("north", settings=NO_BODIES)
         self.north.deliver(mail("contract"))
+        until("the laptop has its header", lambda: "contract" in self.laptop.names().values())
         self.go_offline()
         self.laptop.deliver(mail("offline"))
         self.north.cli("user", "leave", ADA)
