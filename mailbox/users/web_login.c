@@ -3,9 +3,13 @@
 
 #include "mailbox/directory_apply.h"
 #include "mailbox/directory_index.h"
+#include "mailbox/state.h"
+#include "mailbox/users/passkeys.h"
 #include "mailbox/users/suspension.h"
 
 #include "lib/base/banned.h"
+
+#define LINK_STAMPS_KEY "login-link-stamps"
 
 bool browser_is_admin(const struct record *user)
 {
@@ -37,6 +41,76 @@ bool browser_has_totp(const struct record *user)
 	       !view_equal(record_value(user, BROWSER_SECOND_FACTOR), VIEW(BROWSER_PASSKEY_ONLY));
 }
 
+static const struct record_line *find_line(const struct record *user, const char *key)
+{
+	for (const struct record_line *line = user->lines; line < user->lines + user->n; line++)
+		if (view_equal(line->key, view_str(key)))
+			return line;
+	return NULL;
+}
+
+static bool link_depends_on(const struct record_line *line)
+{
+	static const char *const keys[] = { BROWSER_LOGIN_LINK, "password", BROWSER_SECOND_FACTOR, PASSKEY_KEY,
+					    BROWSER_LOGGED_OUT };
+
+	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
+		if (view_equal(line->key, view_str(keys[i])))
+			return true;
+	return false;
+}
+
+/* Stamps, not values: a value can come back, as "off" does, and the link must not come back with it. */
+static void put_link_stamps(const struct record *user, struct buf *out)
+{
+	for (const struct record_line *line = user->lines; line < user->lines + user->n; line++) {
+		if (!link_depends_on(line))
+			continue;
+		if (out->len > 0)
+			buf_putc(out, ' ');
+		put_stamp_text(out, line->stamp);
+	}
+}
+
+static bool has_credentials_newer_than(const struct record *user, struct stamp stamp)
+{
+	for (const struct record_line *line = user->lines; line < user->lines + user->n; line++)
+		if (link_depends_on(line) && stamp_is_newer(line->stamp, stamp))
+			return true;
+	return false;
+}
+
+/* A change on the other side of a partition may have an older stamp than the link, so the order of stamps decides only
+ * for a link that was stored without a list of them. */
+static bool is_link_revoked(const struct record *user)
+{
+	const struct record_line *link = find_line(user, BROWSER_LOGIN_LINK), *then = find_line(user, LINK_STAMPS_KEY);
+	struct buf now;
+	bool has_changed;
+
+	if (!then || !stamp_equal(then->stamp, link->stamp))
+		return has_credentials_newer_than(user, link->stamp);
+	buf_init(&now, SIZE_MAX);
+	put_link_stamps(user, &now);
+	has_changed = !view_equal(buf_view(&now), then->value);
+	buf_finish(&now);
+	return has_changed;
+}
+
+/* Consumes `user`, which has a new link.  NULL: the record is full. */
+static struct record *with_link_stamps(struct record *user, struct stamp stamp)
+{
+	struct record *next;
+	struct buf stamps;
+
+	buf_init(&stamps, SIZE_MAX);
+	put_link_stamps(user, &stamps);
+	next = record_with(user, LINK_STAMPS_KEY, buf_view(&stamps), stamp);
+	buf_finish(&stamps);
+	record_unref(&user);
+	return next;
+}
+
 const struct record *browser_find_link(const struct directory *d, struct view sum, int64_t now_s)
 {
 	const struct record *user;
@@ -46,7 +120,7 @@ const struct record *browser_find_link(const struct directory *d, struct view su
 		uint64_t until_s;
 
 		if (rest.len > 0 && view_equal(rest, sum) && view_decimal(until, INT64_MAX, &until_s) &&
-		    (int64_t)until_s > now_s && user_may_log_in(user))
+		    (int64_t)until_s > now_s && user_may_log_in(user) && !is_link_revoked(user))
 			return user;
 	}
 	return NULL;
@@ -77,6 +151,8 @@ enum fail directory_user_browser(struct directory_apply *a, struct failure *why)
 	if (line->was.at && !view_equal(record_value(user, line->key), line->was))
 		return fail_with(why, FAIL_NOTFOUND, "this setting was changed concurrently: reload and try again");
 	next = record_with(user, line->key, line->value, a->stamp);
+	if (next && strcmp(line->key, BROWSER_LOGIN_LINK) == 0 && !view_equal(line->value, VIEW("-")))
+		next = with_link_stamps(next, a->stamp);
 	if (!next)
 		return fail_with(why, FAIL_REFUSED, "the record of %.*s is full", VIEW_FMT(a->address));
 	directory_put(a->next, DIRECTORY_USERS, next);

@@ -4,6 +4,7 @@
  *     admin yes                         the user is an administrator; or "no"
  *     logged-out 9f2c01d84be7a356       changes to end all of the user's sessions
  *     login-link 1795363000 6f1e0c…     a one-time link: expiry (seconds since 1970), SHA-256 of its token; or "-"
+ *     login-link-stamps 9.0 5.1         the stamps that the link and the user's credentials had when it was made
  *     second-factor on 1b2c… 77e0…      TOTP seed and check (lib/auth/totp.h); "waits" instead of "on" until the
  *                                       first correct code; BROWSER_PASSKEY_ONLY; or "off"
  *
@@ -47,7 +48,8 @@ bool browser_has_second_factor(const struct record *user);
 /* True if it is on, and accepts a code as well as a passkey. */
 bool browser_has_totp(const struct record *user);
 
-/* Returns the user with an unexpired login link whose token has the SHA-256 `sum` (hexadecimal), or NULL. */
+/* Returns the user with an unexpired login link whose token has the SHA-256 `sum` (hexadecimal), or NULL.
+ * Any change of the password, the second factor, the passkeys or `logged-out` revokes a link. */
 const struct record *browser_find_link(const struct directory *d, struct view sum, int64_t now_s);
 
 /* Appends everything that a session depends on.  The text changes with the password, the second factor and

@@ -789,6 +789,22 @@ static void a_login_link_is_found_until_it_is_used_or_over(void **state)
 	assert_null(browser_find_link(t->d, VIEW("6f1e"), 1999));
 }
 
+static void a_link_stored_without_stamps_lasts_until_credentials_change(void **state)
+{
+	struct directory_test *t = *state;
+	const struct directory_line link = { BROWSER_LOGIN_LINK, VIEW("2000 6f1e") };
+	struct directory_op store = { DIRECTORY_USER_SET, VIEW("ada@example.org"), .lines = &link, .n_lines = 1 };
+
+	domain(t, "example.org");
+	user(t, "ada@example.org");
+	assert_int_equal(change_line(t, BROWSER_LOGIN_LINK, "2000 77e0", NULL), FAIL_NONE); /* its stamps stay behind */
+	assert_int_equal(change(t, &store), FAIL_NONE);
+	assert_int_equal(change_line(t, BROWSER_ADMIN, "yes", NULL), FAIL_NONE);
+	assert_ptr_equal(browser_find_link(t->d, VIEW("6f1e"), 1000), ada(t));
+	assert_int_equal(change_line(t, BROWSER_LOGGED_OUT, "9f2c", NULL), FAIL_NONE);
+	assert_null(browser_find_link(t->d, VIEW("6f1e"), 1000));
+}
+
 static void sessions_depend_on_all_that_logs_somebody_in(void **state)
 {
 	static const struct {
@@ -932,6 +948,7 @@ int main(void)
 		TEST(an_old_directory_cannot_be_changed),
 		TEST(git_is_content),
 		TEST(a_login_link_is_found_until_it_is_used_or_over),
+		TEST(a_link_stored_without_stamps_lasts_until_credentials_change),
 		TEST(sessions_depend_on_all_that_logs_somebody_in),
 		cmocka_unit_test(records_that_are_none_are_seen),
 		TEST(the_cluster_s_home_is_no_user_s),

@@ -98,7 +98,8 @@ async function logInWithPasskey(page) {
 async function recover(page, key) {
   await choose(page, 'Account menu', 'Log out');
   await page.getByLabel('Email address').waitFor();
-  await page.goto(facts.link);
+  await please('make a link');
+  await page.goto(readFileSync(facts.linkFile, 'utf8'));
   await page.getByText('a login link does not open it').waitFor();
   await check(page, 'the recovery');
   await fill(page, { 'Recovery key or earlier password': `${key} `, 'Password from now on': THIRD, 'Repeat password': THIRD });

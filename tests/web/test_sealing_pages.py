@@ -26,8 +26,9 @@ class Sealing(unittest.TestCase):
     def test_a_user_seals_recovers_and_unseals(self):
         self.node.deliver(message("from before"))
         self.node.cli("app-password", "add", ADA, "old phone")
-        token = self.node.cli("login-link", ADA).stdout.strip().partition("#")[2]
-        Flow("sealing", url_of(self.node, "mail/"), link=url_of(self.node, f"admin/#{token}")).run(
+        link = self.node.folder / "link"
+        Flow("sealing", url_of(self.node, "mail/"), linkFile=str(link)).run(
+            make_a_link=lambda: link.write_text(self.node.cli("login-link", ADA).stdout.strip()),
             expect_unsealed=lambda: self.assertFalse(seal_status(self.node)["sealed"]),
             read_by_imap=lambda password: self.assert_reads(ADA, password))
 

@@ -43,6 +43,7 @@ export function Password({ user, isSealed, onChanged }: PasswordProps): JSX.Elem
   }
   async function logOut(): Promise<void> {
     await run(['logout', user]);
+    setCredentials((shown) => (shown?.link ? undefined : shown)); // the link is revoked
     showToast(t('Logged out.'));
   }
   return (
