@@ -505,6 +505,7 @@ static void say_what_comes(const char *when)
 static void say_where(struct machine *m)
 {
 	const char *shared;
+	struct buf url;
 	unsigned n;
 
 	(void)conf_listeners(m->conf, LISTEN_HTTPS, &n);
@@ -520,7 +521,10 @@ static void say_where(struct machine *m)
 			return;
 	}
 	shared = ask_client_host(m);
-	(void)printf("\nWebmail for all users:\nhttps://%s/\n", strchr(shared, '.') ? shared : m->conf->name);
+	buf_init(&url, SIZE_MAX);
+	host_put_web_url(m->conf, strchr(shared, '.') ? shared : m->conf->name, &url);
+	(void)printf("\nWebmail for all users:\n%.*s/\n", VIEW_FMT(buf_view(&url)));
+	buf_finish(&url);
 }
 
 /* Laptops. --------------------------------------------------------------------------------------------------------- */

@@ -45,6 +45,17 @@ uint16_t host_listening_port(const struct conf *conf, enum listener_kind kind, u
 	return port;
 }
 
+void host_put_web_url(const struct conf *conf, const char *name, struct buf *out)
+{
+	uint16_t port = host_port(conf, LISTEN_HTTPS);
+
+	if (port == 0 && conf->balancers.n_trusted == 0)
+		port = host_listening_port(conf, LISTEN_HTTPS, 443);
+	buf_printf(out, "https://%s", name);
+	if (port != 0 && port != 443)
+		buf_printf(out, ":%u", port);
+}
+
 static void add_service(struct node_host *h, const struct conf *conf, enum listener_kind kind)
 {
 	const uint16_t port = host_port(conf, kind);

@@ -16,7 +16,7 @@ class WebLogin(NodeCase):
 
     def link(self, user=ADA):
         text = self.node.cli("login-link", user).stdout.strip()
-        self.assertRegex(text, r"^https://node\.example\.org/admin/#link=[0-9a-f]{48}$")
+        self.assertRegex(text, rf"^https://node\.example\.org:{self.node.port['https']}/admin/#link=[0-9a-f]{{48}}$")
         return text.partition("#link=")[2]
 
     def by_link(self, user=ADA):

@@ -6,7 +6,8 @@
 #include "lib/base/progname.h"
 #include "mailbox/users/shared_mailbox.h"
 #include "mailbox/users/suspension.h"
-#include "replicate/cluster/public_url.h"
+#include "node/conf/host.h"
+#include "services/system/node_host.h"
 
 #include "lib/base/banned.h"
 
@@ -22,8 +23,9 @@ static int change(struct command_ctx *ctx, const char *user, const char *key, st
 
 /* Links. ----------------------------------------------------------------------------------------------------------- */
 
-void command_make_link(const struct node_host *h, int64_t lifetime_s, struct buf *link, struct buf *value)
+void command_make_link(struct node_host *h, int64_t lifetime_s, struct buf *link, struct buf *value)
 {
+	struct conf *conf = node_host_conf(h);
 	struct buf token;
 
 	buf_init(&token, LOGIN_LINK_LEN);
@@ -31,9 +33,10 @@ void command_make_link(const struct node_host *h, int64_t lifetime_s, struct buf
 	buf_decimal(value, (uint64_t)(clock_unix_s(h->clock) + lifetime_s));
 	buf_putc(value, ' ');
 	login_link_hash(buf_view(&token), value);
-	public_url_put(h, link);
+	host_put_web_url(conf, h->name, link);
 	buf_printf(link, "/admin/#link=%.*s", VIEW_FMT(buf_view(&token)));
 	buf_finish(&token);
+	conf_unref(&conf);
 }
 
 static bool has_service(const struct node_host *h, const char *name)
@@ -60,7 +63,7 @@ static enum fail check_may_log_in(struct command_ctx *ctx, const char *name, str
 
 static int run_login_link(struct command_ctx *ctx, const struct command_args *args)
 {
-	const struct node_host *h = ctx->host;
+	struct node_host *h = ctx->host;
 	struct buf value, link;
 	struct failure why;
 	int code;
@@ -93,7 +96,8 @@ COMMAND(login_link, "login-link", HELP_ACCESS, NO_HOLDER,
 	.web = { WEB_ADMINS, .changes = true },
 	.summary = "print a one-time web login link, valid for an hour",
 	.details = "Use it for a first login or a forgotten password.  It invalidates the user's\n"
-		   "previous link.");
+		   "previous link.  A change of the password, second factor or passkeys revokes\n"
+		   "it, and so does `logout`.");
 
 /* Sessions. -------------------------------------------------------------------------------------------------------- */
 
@@ -117,7 +121,7 @@ COMMAND(logout, "logout", HELP_ACCESS, NO_HOLDER,
 	.run = run_logout, .words = "USER", .least = 1, .most = 1,
 	.web = { WEB_ONESELF, .changes = true, .logs_in = true },
 	.summary = "end a user's web sessions on all nodes",
-	.details = "Sessions of mail clients are not affected.");
+	.details = "Also revokes an unused login link.  Sessions of mail clients are not affected.");
 
 /* Administrators. -------------------------------------------------------------------------------------------------- */
 

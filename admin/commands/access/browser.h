@@ -5,6 +5,6 @@
 #include "admin/command_table.h"
 
 /* Appends a new link, and the value of the line BROWSER_LOGIN_LINK that makes it valid for so long. */
-void command_make_link(const struct node_host *h, int64_t lifetime_s, struct buf *link, struct buf *value);
+void command_make_link(struct node_host *h, int64_t lifetime_s, struct buf *link, struct buf *value);
 
 #endif
