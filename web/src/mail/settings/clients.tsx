@@ -13,7 +13,6 @@ interface Server {
   hostname: string;
   port: string;
   security: string;
-  username: string;
 }
 
 function urlFor(path: string, user: string): string {
@@ -37,7 +36,6 @@ async function findServers(user: string): Promise<Server[]> {
       hostname: text('hostname'),
       port: text('port'),
       security: text('socketType').replace(/^SSL$/, 'SSL/TLS'),
-      username: text('username'),
     };
   });
 }
@@ -53,7 +51,7 @@ function Servers({ user, servers }: { user: string; servers: Server[] }): JSX.El
       <dl>
         <dt>{t('User name')}</dt>
         <dd>
-          <Copyable text={servers[0]?.username || user} label={t('the user name')} />
+          <Copyable text={user} label={t('the user name')} />
         </dd>
         {servers.map(({ protocol, hostname, port, security }) => (
           <Fragment key={`${protocol} ${hostname} ${port}`}>
