@@ -14,14 +14,14 @@ import {
   emailsOf,
   findMailbox,
   list,
-  mailboxOf,
+  loadMatches,
   openThreads,
   type Patch,
   refetchEmails,
 } from './store.ts';
 import { copyEmails, removeEmails } from './transfer.ts';
-import type { EmailSummary, Id, Mailbox, MailboxRights } from './types.ts';
-import { isCopyOf, withoutDiscarded } from './view.ts';
+import type { EmailSummary, Filter, Id, Mailbox, MailboxRights } from './types.ts';
+import { authoredMailboxIds, isCopyOf, listedEmailsOf, preferring, shownEmailsOf } from './view.ts';
 
 type Patches = Map<Id, Patch>;
 
@@ -108,12 +108,22 @@ async function change(
   return update(accountId, patches);
 }
 
-/* Resolves to the Emails of each thread. */
-async function conversations(ids: Id[]): Promise<EmailSummary[][]> {
-  const { accountId } = list;
+/* Fetches what listedEmailsOf and shownEmailsOf need.  Rejects if another list has been opened meanwhile, in which the same
+ * threads stand for other Emails. */
+async function loadChosen(ids: Id[]): Promise<void> {
+  const { accountId, filter } = list;
 
   await openThreads(ids, accountId);
-  return ids.map((id) => emailsOf(id, accountId));
+  await loadMatches(ids);
+  if (list.accountId !== accountId || JSON.stringify(list.filter) !== JSON.stringify(filter))
+    throw new Error(t('Nothing was changed, because another list was opened meanwhile.'));
+}
+
+/* A star, a label or an unread mark is set on the listed Emails.  It is removed from all that the rows show, or it would stay
+ * visible. */
+async function emailsToMark(ids: Id[], isSet: boolean): Promise<EmailSummary[][]> {
+  await loadChosen(ids);
+  return ids.map(isSet ? listedEmailsOf : shownEmailsOf);
 }
 
 /* Keywords. --------------------------------------------------------------------------------------------------------- */
@@ -132,12 +142,12 @@ export function markEmailsRead(emails: EmailSummary[], isRead = true): Promise<b
 }
 
 export async function markRead(ids: Id[], isRead: boolean): Promise<boolean> {
-  return markEmailsRead((await conversations(ids)).flat(), isRead);
+  return markEmailsRead((await emailsToMark(ids, !isRead)).flat(), isRead);
 }
 
-/* Only the last Email of a conversation gets a star, so that other clients show one flag. */
+/* Only the last listed Email of a conversation gets a star, so that other clients show one flag. */
 export async function setStar(ids: Id[], isStarred: boolean): Promise<void> {
-  const threads = (await conversations(ids)).map((emails) => withoutDiscarded(emails).filter(mayTag));
+  const threads = (await emailsToMark(ids, isStarred)).map((emails) => emails.filter(mayTag));
   const unstarred = threads.filter((emails) => !emails.some(({ keywords }) => keywords.$flagged));
 
   await change(isStarred ? unstarred.flatMap((emails) => emails.slice(-1)) : threads.flat(), () => ({
@@ -161,7 +171,7 @@ export async function setLabel(ids: Id[], { keyword, name }: Label, isSet: boole
     : plural('{name} removed from {n} conversation.', '{name} removed from {n} conversations.', ids.length, { name });
 
   await change(
-    (await conversations(ids)).flat().filter(mayTag),
+    (await emailsToMark(ids, isSet)).flat().filter(mayTag),
     () => ({ [patchPath('keywords', keyword)]: isSet || null }),
     report,
   );
@@ -178,30 +188,41 @@ export interface Departure {
   leavesQueued: boolean; // an Email of these conversations stays in Outbox
 }
 
-/* In a folder, a move takes the Emails of that folder.  In other lists, it takes all but the user's own replies and drafts.
- * It leaves queued mail in Outbox if there is anything else to move: taking it out cancels its delivery. */
+/* Whether an Email in this mailbox alone matches a filter.  undefined: that depends on more than the mailbox. */
+function matchesIn(mailbox: Id, filter: Filter): boolean | undefined {
+  if ('inMailbox' in filter) return filter.inMailbox === mailbox;
+  if ('inMailboxOtherThan' in filter && (filter.inMailboxOtherThan as Id[]).includes(mailbox)) return false;
+  if (!('operator' in filter)) return undefined;
+  const results = (filter.conditions as Filter[]).map((condition) => matchesIn(mailbox, condition));
+  const decisive = filter.operator !== 'AND';
+  const result = results.includes(decisive) ? decisive : results.includes(undefined) ? undefined : !decisive;
+
+  return filter.operator === 'NOT' && result !== undefined ? !result : result;
+}
+
+/* A move takes the listed Emails.  One that is in several mailboxes leaves only those that the list is about, and rather others
+ * than Sent and Drafts.  Queued mail stays in Outbox if there is anything else to move: taking it out cancels its delivery. */
 export async function departureOf(ids: Id[]): Promise<Departure> {
-  const { accountId, mailbox } = list;
-  const authored = ['sent', 'drafts'].map((role) => mailboxOf(role, accountId)?.id);
+  await loadChosen(ids);
+  const { accountId, mailbox, filter = {}, holds } = list;
+  const authored = authoredMailboxIds(accountId);
   const outbox = outboxOf(accountId)?.id ?? '';
-  const threads = await conversations(ids);
+  const threads = ids.map((id) => emailsOf(id));
 
   function sourcesOf({ mailboxIds }: EmailSummary): Id[] {
-    const all = Object.keys(mailboxIds);
-    const filed = all.filter((id) => (mailbox ? id === mailbox : !authored.includes(id)));
+    const listed = preferring(Object.keys(mailboxIds), (id) => matchesIn(id, filter) !== false);
 
-    return mailbox || filed.length ? filed : all;
+    return preferring(listed, (id) => !authored.includes(id));
   }
 
-  function leaving(emails: EmailSummary[]): EmailSummary[] {
-    if (mailbox) return emails.filter(({ mailboxIds }) => mailboxIds[mailbox]);
-    const unqueued = emails.filter(({ mailboxIds }) => !mailboxIds[outbox]);
-    const shown = withoutDiscarded(unqueued.length ? unqueued : emails);
-    const received = shown.filter(({ mailboxIds }) => Object.keys(mailboxIds).some((id) => !authored.includes(id)));
-    return received.length ? received : shown;
+  function leaving(thread: Id): EmailSummary[] {
+    const mayBeUnlisted = !holds || (!mailbox && ids.length === 1); // the open conversation may just have lost its star
+    const listed = listedEmailsOf(thread).filter((email) => mayBeUnlisted || holds(email));
+
+    return preferring(listed, ({ mailboxIds }) => !mailboxIds[outbox]);
   }
 
-  const emails = threads.flatMap(leaving);
+  const emails = ids.flatMap(leaving);
   const cancelled = emails.filter((email) => sourcesOf(email).includes(outbox));
   const leavesQueued = threads.flat().some((email) => isQueued(email) && !cancelled.includes(email));
 

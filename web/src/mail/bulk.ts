@@ -3,29 +3,14 @@ import { t } from '../i18n.ts';
 import { hideToast, showToast } from '../notices.tsx';
 import { observable } from '../observable.ts';
 import { call, checkSet } from './jmap.ts';
-import { BATCH_MAX, inBatches } from './queries.ts';
+import { BATCH_MAX, fetchMatchingIds, inBatches } from './queries.ts';
 import { changeMail, type Patch } from './store.ts';
 import type { Filter, Id, Mailbox } from './types.ts';
-
-const QUERY_MAX = 20_000; // ids per Email/query
 
 /* How many bulk changes are running.  The page does not follow the node's changes meanwhile: each batch is one. */
 export const bulkChanges = observable(0);
 
 type Step = [filter: Filter, patch: Patch | 'destroy'];
-
-async function matchingIds(accountId: Id, filter: Filter): Promise<Id[]> {
-  const all: Id[] = [];
-
-  for (;;) {
-    const [{ ids, total }] = await call([
-      'Email/query',
-      { accountId, filter, position: all.length, limit: QUERY_MAX, calculateTotal: true },
-    ]);
-    all.push(...ids);
-    if (!ids.length || all.length >= total) return all;
-  }
-}
 
 async function changeBatch(accountId: Id, ids: Id[], patch: Step[1]): Promise<void> {
   const change = patch === 'destroy' ? { destroy: ids } : { update: Object.fromEntries(ids.map((id) => [id, patch])) };
@@ -45,7 +30,7 @@ export async function changeAll(accountId: Id, ...steps: Step[]): Promise<void> 
   addEventListener('beforeunload', warnOfLeaving);
   try {
     // Queued behind the user's pending changes, which may add matches.
-    const matches = await changeMail(() => Promise.all(steps.map(([filter]) => matchingIds(accountId, filter))));
+    const matches = await changeMail(() => Promise.all(steps.map(([filter]) => fetchMatchingIds(accountId, filter))));
     const total = matches.reduce((sum, ids) => sum + ids.length, 0);
     let done = 0;
 

@@ -28,9 +28,9 @@ import type { Label } from './labels/labels.ts';
 import { closeConversation, replaceConversation, route, showsMail } from './location.ts';
 import { cursor, deselect, focusList, select, selected, setCursor } from './selection.ts';
 import { chooseSnoozeTime, snoozeConversations } from './snooze_menu.tsx';
-import { emailsOf, findMailbox, indexOfThread, list, mailboxesOf, mailboxOf, threadAt } from './store.ts';
+import { findMailbox, indexOfThread, list, mailboxesOf, mailboxOf, threadAt } from './store.ts';
 import type { EmailSummary, Id, Mailbox, MailboxRights } from './types.ts';
-import { withoutDiscarded } from './view.ts';
+import { shownEmailsOf } from './view.ts';
 
 export interface Command {
   label: string;
@@ -58,13 +58,13 @@ function mayFileIn(role: FilingRole): boolean {
   return folder ? folder.myRights.mayAddItems && folder.id !== list.mailbox : mayCreateTopLevel(list.accountId);
 }
 
-/* Returns the cached Emails of these threads. */
+/* Returns the cached Emails that the rows of these threads show. */
 export function emailsIn(ids: Id[]): EmailSummary[] {
-  return ids.flatMap((id) => emailsOf(id));
+  return ids.flatMap(shownEmailsOf);
 }
 
 export function hasLabel(ids: Id[], { keyword }: Label): boolean {
-  return ids.every((id) => emailsOf(id).some(({ keywords }) => keywords[keyword] === true));
+  return ids.every((id) => shownEmailsOf(id).some(({ keywords }) => keywords[keyword] === true));
 }
 
 /* Opens the conversation below the open one or, at the end of the list, the one above. */
@@ -170,6 +170,15 @@ async function deleteForGood(ids: Id[]): Promise<void> {
   if (agreed) await takeOut(ids, () => destroy(ids));
 }
 
+/* A search finds mail in Trash too, and deleting only such mail means the same as in that folder. */
+async function discard(ids: Id[]): Promise<void> {
+  const found = list.isSearch ? await departureOf(ids) : undefined;
+  const trash = mailboxOf('trash', list.accountId)?.id;
+  const isInTrash = found?.emails.every((email) => found.sourcesOf(email).every((id) => id === trash));
+
+  await (mayFileIn('trash') && !isInTrash ? fileInRole(ids, 'trash') : deleteForGood(ids));
+}
+
 function toInbox(ids: Id[], label: string, icon: string): Command | undefined {
   const inbox = mailboxOf('inbox', list.accountId);
 
@@ -185,10 +194,7 @@ export const commands = {
 
   restore: (ids) => (['archive', 'trash', 'snoozed'].some(isIn) ? toInbox(ids, t('Move to Inbox'), Inbox) : undefined),
 
-  delete: (ids) =>
-    offerIf(may('mayRemoveItems'), t('Delete'), Trash2, () =>
-      mayFileIn('trash') ? fileInRole(ids, 'trash') : deleteForGood(ids),
-    ),
+  delete: (ids) => offerIf(may('mayRemoveItems'), t('Delete'), Trash2, () => discard(ids)),
 
   junk: (ids) =>
     isIn('junk')
@@ -220,7 +226,7 @@ export const commands = {
     }),
 
   star(ids) {
-    const isStarred = ids.every((id) => withoutDiscarded(emailsOf(id)).some(({ keywords }) => keywords.$flagged));
+    const isStarred = ids.every((id) => shownEmailsOf(id).some(({ keywords }) => keywords.$flagged));
 
     return isStarred
       ? offerIf(may('maySetKeywords'), t('Remove star'), StarOff, () => setStar(ids, false))
@@ -228,9 +234,7 @@ export const commands = {
   },
 
   read(ids) {
-    const isRead = ids.every(
-      (id) => emailsOf(id).length && withoutDiscarded(emailsOf(id)).every(({ keywords }) => keywords.$seen),
-    );
+    const isRead = ids.map(shownEmailsOf).every((emails) => emails.length && emails.every(({ keywords }) => keywords.$seen));
 
     if (!isRead) return offerIf(may('maySetSeen'), t('Mark as read'), MailOpen, () => markRead(ids, true));
     return offerIf(may('maySetSeen'), t('Mark as unread'), Mail, () =>

@@ -7,6 +7,7 @@ import type { EmailSummary, Filter, GetResponse, Id, Mailbox, QueryResponse, Thr
 
 export const PAGE_ROWS = 40;
 export const BATCH_MAX = 500; // objects per /get or /set
+const QUERY_MAX = 20_000; // ids per Email/query
 
 const SNOOZE = 'urn:posthorn:jmap:snooze';
 export const SUMMARY = [
@@ -161,6 +162,20 @@ export async function fetchBareHeads(
   const [query, { list: heads }] = await call(...headCalls(0, accountId, range, ['threadId', 'receivedAt', ...properties]));
 
   return { query, heads };
+}
+
+/* Fetches the ids of all Emails that match, however many. */
+export async function fetchMatchingIds(accountId: Id, filter: Filter): Promise<Id[]> {
+  const all: Id[] = [];
+
+  for (;;) {
+    const [{ ids, total }] = await call([
+      'Email/query',
+      { accountId, filter, position: all.length, limit: QUERY_MAX, calculateTotal: true },
+    ]);
+    all.push(...ids);
+    if (!ids.length || all.length >= total) return all;
+  }
 }
 
 /* Fetches all mailboxes and the first page of the inbox in one request.  A result reference can replace only a whole argument,

@@ -2,9 +2,11 @@
 import { showDialog } from '../dialog.tsx';
 import { t } from '../i18n.ts';
 import { localTime, utcTime } from '../time.ts';
+import type { Departure } from './actions.ts';
 import { call, callSet, checkSet } from './jmap.ts';
 import { inBatches } from './queries.ts';
 import type { EmailSummary, Id, Mailbox } from './types.ts';
+import { preferring } from './view.ts';
 
 export interface SnoozeChoice {
   label: string;
@@ -78,17 +80,19 @@ async function snoozedMailboxId(accountId: Id, mailboxes: Mailbox[]): Promise<Id
 }
 
 /* Moves the Emails to Snoozed, or changes their time if they are there.  Moving them elsewhere cancels it. */
-export async function snooze(accountId: Id, emails: EmailSummary[], until: Date): Promise<void> {
+export async function snooze({ accountId, emails, sourcesOf }: Departure, until: Date): Promise<void> {
   if (!emails.length) return;
   const [{ list: mailboxes }] = await call(['Mailbox/get', { accountId, properties: ['role'] }]);
   const own = mailboxes.filter(({ role }) => role === 'sent' || role === 'drafts').map(({ id }) => id);
-  const received = emails.filter((email) => Object.keys(email.mailboxIds).some((id) => !own.includes(id)));
-  const chosen = received.length > 0 ? received : emails; // the user's own replies stay out of the inbox
+  const isReceived = (email: EmailSummary): boolean => sourcesOf(email).some((id) => !own.includes(id));
+  const threads = [...Map.groupBy(emails, ({ threadId }) => threadId).values()];
+  const chosen = threads.flatMap((thread) => preferring(thread, isReceived)); // the user's own replies stay out of the inbox
   const target = await snoozedMailboxId(accountId, mailboxes);
   const snoozed = { until: utcTime(until) };
 
   function patchOf(email: EmailSummary): [Id, object] {
-    const ids = [target, ...own.filter((id) => email.mailboxIds[id])];
+    const stays = (id: Id): boolean => own.includes(id) || !sourcesOf(email).includes(id);
+    const ids = [target, ...Object.keys(email.mailboxIds).filter(stays)];
 
     return [email.id, { mailboxIds: Object.fromEntries(ids.map((id) => [id, true])), snoozed }];
   }

@@ -79,5 +79,5 @@ export async function snoozeConversations(ids: Id[], until: Date): Promise<boole
 
   if (wasSnoozed) showToast(report);
   else undoOfferOf(departure)(report, () => commit(accountId, new Map(), () => restoreMailboxes(accountId, emails)));
-  return commit(accountId, folder && !wasSnoozed ? leavePatches(departure) : new Map(), () => snooze(accountId, emails, until));
+  return commit(accountId, folder && !wasSnoozed ? leavePatches(departure) : new Map(), () => snooze(departure, until));
 }

@@ -8,10 +8,13 @@
  * the account of the list, unless they are given another. */
 import { me, messageOf } from '../node.ts';
 import { observable } from '../observable.ts';
+import { utcTime } from '../time.ts';
 import { call, ownAccountId, session } from './jmap.ts';
+import { route } from './location.ts';
 import {
   type Conversations,
   fetchBareHeads,
+  fetchMatchingIds,
   fetchPage,
   fetchSnippets,
   fetchSummaries,
@@ -39,10 +42,17 @@ export interface Row {
   day: number; // the local midnight before it arrived, in ms since 1970
 }
 
+/* The Emails of a thread that a search has found. */
+interface Matches {
+  ids: Id[];
+  asOf?: List['pages']; // they are up to date until refreshList() replaces this set
+}
+
 interface List extends ListQuery {
   rows: (Row | undefined)[]; // sparse
   pages: Set<number>; // those that are up to date
   snippets: Map<Id, Snippet>;
+  matches: Map<Id, Matches>; // of a search, by thread
   total?: number; // undefined: not loaded yet
   error?: string;
   isIncomplete?: boolean;
@@ -74,7 +84,7 @@ let changes: Promise<unknown> = Promise.resolve(); // the queue of pending chang
 let epoch = 0; // counts completed changes; a response from an earlier epoch is stale
 
 function createList(query: ListQuery): List {
-  return { ...query, rows: [], pages: new Set(), snippets: new Map() };
+  return { ...query, rows: [], pages: new Set(), snippets: new Map(), matches: new Map() };
 }
 
 function cacheOf(accountId: Id): AccountCache {
@@ -221,11 +231,51 @@ export function emailsOf(thread: Id, accountId = list.accountId): EmailSummary[]
   return (threads.get(thread) ?? []).flatMap((id) => emails.get(id) ?? []);
 }
 
+/* The matches of a search. ------------------------------------------------------------------------------------------ */
+
+/* Until loadMatches has asked for the others, the head is the only known match of its thread. */
+function noteMatches({ isSearch, matches }: List, heads: EmailSummary[]): void {
+  if (!isSearch) return;
+  for (const { id, threadId } of heads) {
+    const known = matches.get(threadId)?.ids ?? [];
+
+    if (!known.includes(id)) matches.set(threadId, { ids: threadId === route.get().thread ? [...known, id] : [id] });
+  }
+}
+
+/* JMAP has no condition for a thread, so the time of arrival narrows a search down to these Emails. */
+function periodOf(emails: EmailSummary[]): Filter {
+  const times = emails.map(({ receivedAt }) => Date.parse(receivedAt)).sort((a, b) => a - b);
+
+  return { after: utcTime(new Date(times[0] ?? 0)), before: utcTime(new Date((times.at(-1) ?? 0) + 1000)) };
+}
+
+/* Finds out which Emails of these cached threads a search matches.  A thread that matches no more keeps its last matches, since
+ * it may still be selected.  The open one loses none: reading it takes its messages out of "is:unread". */
+export async function loadMatches(threads: Id[]): Promise<void> {
+  const { accountId, filter, isSearch, matches, pages } = list;
+  const unsure = threads.filter((id) => matches.get(id)?.asOf !== pages && emailsOf(id, accountId).length > 1);
+
+  if (!isSearch || !filter || !unsure.length) return;
+  const period = periodOf(unsure.flatMap((id) => emailsOf(id, accountId)));
+  const found = new Set(await fetchMatchingIds(accountId, { operator: 'AND', conditions: [period, filter] }));
+
+  for (const thread of unsure) {
+    const known = matches.get(thread)?.ids ?? [];
+    const isKept = (id: Id): boolean => thread === route.get().thread && known.includes(id);
+    const ids = emailsOf(thread, accountId).flatMap(({ id }) => (found.has(id) || isKept(id) ? id : []));
+
+    matches.set(thread, { ids: ids.length ? ids : known, asOf: pages });
+  }
+  notifyChange();
+}
+
 /* The list. --------------------------------------------------------------------------------------------------------- */
 
 function keepRows(position: number, { query, heads }: Heads): void {
   const byId = new Map(heads.map((head) => [head.id, head]));
 
+  noteMatches(list, heads);
   list.total = query.total;
   list.isIncomplete = query.isIncomplete;
   list.rows.length = Math.min(list.rows.length, query.total);
@@ -302,7 +352,9 @@ async function loadPage(target: List, filter: Filter, number: number): Promise<v
   if (target !== list || begun !== epoch) return;
   keepPage(number, page);
   if (pages !== target.pages) target.pages.delete(number);
-  if (target.isSearch) loadSnippets(target, page.query.ids).catch(() => {}); // the rows show their previews instead
+  if (!target.isSearch) return;
+  loadSnippets(target, page.query.ids).catch(() => {}); // the rows show their previews instead
+  loadMatches(page.threads.map(({ id }) => id)).catch(() => {}); // an action asks again
 }
 
 const filling = new WeakSet<List>();
@@ -367,6 +419,8 @@ export async function threadsInRange(first: number, last: number): Promise<Id[]>
     const { query, heads } = await fetchBareHeads(target, target.filter, index);
     if (target !== list) return [];
     if (!heads.length) break;
+    noteMatches(target, heads);
+    for (const { threadId } of heads) cacheOf(target.accountId).outdated.add(threadId); // it may be cached from long ago
     const threadIds = new Map(heads.map(({ id, threadId }) => [id, threadId]));
     ids.push(...query.ids.slice(0, last - index + 1).flatMap((id) => threadIds.get(id) ?? []));
   }

@@ -6,7 +6,7 @@ import { iconOf, nameOf, outboxOf } from './folders/tree.ts';
 import { ownAccountId } from './jmap.ts';
 import { labelOf } from './labels/labels.ts';
 import type { Place } from './location.ts';
-import { findMailbox, type ListQuery, list, mailboxesOf, mailboxOf } from './store.ts';
+import { emailsOf, findMailbox, type ListQuery, list, mailboxesOf, mailboxOf } from './store.ts';
 import type { EmailSummary, Id, Mailbox } from './types.ts';
 
 const SUBMISSION_MS = 10_000; // between saving a message and queueing it
@@ -53,6 +53,16 @@ function discardedMailboxIds(accountId: Id): Id[] {
     .map(({ id }) => id);
 }
 
+/* Returns the ids of Sent and Drafts. */
+export function authoredMailboxIds(accountId: Id): Id[] {
+  return ['sent', 'drafts'].flatMap((role) => mailboxOf(role, accountId)?.id ?? []);
+}
+
+/* Returns the items that pass the test, or all if none does. */
+export function preferring<T>(items: T[], test: (item: T) => boolean): T[] {
+  return items.some(test) ? items.filter(test) : items;
+}
+
 function isOutside(mailboxIds: Id[], email: EmailSummary): boolean {
   return Object.keys(email.mailboxIds).some((id) => !mailboxIds.includes(id));
 }
@@ -79,12 +89,29 @@ export function withoutQueuedCopies(emails: EmailSummary[]): EmailSummary[] {
   return emails.filter((email) => isPreferred(email) || email.keywords.$draft || !hasPreferredCopy(email));
 }
 
-/* Returns those Emails of a thread that the list counts. */
-export function withoutDiscarded(emails: EmailSummary[]): EmailSummary[] {
+/* Leaves out the Emails in Trash and Junk, unless that folder is open or there are no others. */
+function withoutDiscarded(emails: EmailSummary[]): EmailSummary[] {
   const hidden = discardedMailboxIds(list.accountId).filter((id) => id !== list.mailbox);
-  const shown = emails.filter((email) => isOutside(hidden, email));
 
-  return shown.length ? shown : emails;
+  return preferring(emails, (email) => isOutside(hidden, email));
+}
+
+/* Returns the cached Emails for which a thread is in the list, and to which an action applies: those in the folder, those with
+ * the label or a star, or the matches of the search.  Of a conversation that is open without being listed, its received mail. */
+export function listedEmailsOf(thread: Id): EmailSummary[] {
+  const all = emailsOf(thread);
+  const matches = list.matches.get(thread)?.ids;
+  const listed = all.filter((email) => (list.isSearch ? matches?.includes(email.id) : list.holds?.(email)));
+
+  if (listed.length || matches?.length) return listed;
+  return preferring(withoutDiscarded(all), (email) => isOutside(authoredMailboxIds(list.accountId), email));
+}
+
+/* Returns the cached Emails that a row counts, and whose stars, labels and unread marks it shows. */
+export function shownEmailsOf(thread: Id): EmailSummary[] {
+  const isApart = list.isSearch || discardedMailboxIds(list.accountId).includes(list.mailbox ?? '');
+
+  return isApart ? listedEmailsOf(thread) : withoutDiscarded(emailsOf(thread));
 }
 
 export function queryOf({ accountId, folder, keyword }: View): ListQuery {

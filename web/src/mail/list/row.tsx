@@ -18,7 +18,7 @@ import { isScheduled, isSent, reasonOf, useQueued } from '../queued.ts';
 import { selected, selectNone, selectTo, setCursor, toggle } from '../selection.ts';
 import { emailsOf, findMailbox, list } from '../store.ts';
 import type { Address, EmailSummary, Id } from '../types.ts';
-import { withoutDiscarded, withoutQueuedCopies } from '../view.ts';
+import { shownEmailsOf, withoutQueuedCopies } from '../view.ts';
 import { contextMenu, openContextMenu } from './context_menu.tsx';
 import { rowTime, wakeTime } from './dates.ts';
 import { startDrag } from './drag.ts';
@@ -179,7 +179,8 @@ function QueuedMark({ email }: { email?: EmailSummary }): JSX.Element {
 
 function Summary({ head, index }: { head: EmailSummary; index: number }): JSX.Element {
   const thread = emailsOf(head.threadId);
-  const emails = thread.length ? withoutQueuedCopies(withoutDiscarded(thread)) : [head];
+  const shown = withoutQueuedCopies(shownEmailsOf(head.threadId));
+  const emails = shown.length ? shown : [head];
   const { text, face } = correspondents(head, emails);
   const isUnread = emails.some(({ keywords }) => !keywords.$seen);
   const isStarred = emails.some(({ keywords }) => keywords.$flagged);
