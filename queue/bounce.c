@@ -19,6 +19,7 @@
 #include "queue/reason.h"
 #include "queue/route.h"
 #include "queue/schedule.h"
+#include "queue/steps.h"
 
 #include "lib/base/banned.h"
 
@@ -32,7 +33,9 @@ static bool is_news(const struct queue_entry *e, const struct queue_recipient *r
 {
 	unsigned notify = r->notify ? r->notify : NOTIFY_FAILURE | NOTIFY_DELAY;
 
-	switch (kind) { /* NOTIFY does not apply to notices about cancellations */
+	switch (kind) { /* NOTIFY does not apply to notices about cancellations and holds */
+	case BOUNCE_HELD:
+		return queue_awaits_release(e, r);
 	case BOUNCE_CANCELED_LATE:
 		return (r->state == QUEUE_SENT && r->recall == RECALL_DROPPED) || queue_is_doubtful(r);
 	case BOUNCE_CANCEL_PENDING:
@@ -57,6 +60,7 @@ static bool is_news(const struct queue_entry *e, const struct queue_recipient *r
 	case BOUNCE_CANCELED_LATE:
 	case BOUNCE_CANCEL_PENDING:
 	case BOUNCE_CANCELED:
+	case BOUNCE_HELD:
 		break;
 	}
 	return false;
@@ -80,6 +84,8 @@ struct guid bounce_seed(const struct bounce *b)
 	buf_init(&text, 64 + 8 * SMTP_RECIPIENTS_MAX);
 	buf_put(&text, b->entry->id);
 	buf_printf(&text, " %d", (int)b->kind);
+	if (b->kind == BOUNCE_HELD) /* a message can be held again */
+		buf_printf(&text, " at %lld", (long long)queue_held_since(b->entry));
 	for (unsigned i = 0; i < b->n; i++)
 		buf_printf(&text, " %u", b->to[i]);
 	seed = guid_of_text(buf_view(&text));
@@ -185,9 +191,39 @@ static void put_quoted_subject(const struct bounce *b, struct buf *out)
 	buf_putc(out, '"');
 }
 
+static const char *name_message(const struct bounce *b)
+{
+	const struct queue_entry *e = b->entry;
+
+	if (b->kind == BOUNCE_HELD && queue_is_forward(e) && !e->passed.by_alias)
+		return "Your forward of the message";
+	return e->passed.for_member ? "A message to a group that you look after" : "Your message";
+}
+
+/* The list of recipients may be long, so all that the sender needs to know precedes it. */
+static void put_hold(const struct bounce *b, struct buf *out)
+{
+	const struct queue_recipient *r = &b->entry->to[b->to[0]];
+	const bool is_manual = r->recall == RECALL_HELD && !view_equal(r->answer, VIEW(QUEUE_OLD_COPY));
+
+	buf_puts(out, " is on hold.\r\n\r\nReason: ");
+	put_sentence(out, is_manual ? VIEW("an administrator has put it on hold") : r->answer);
+	buf_puts(out, "\r\n\r\nIt is sent only if your administrator releases it.  Do not resend it, or it may\r\n"
+		      "arrive twice.  Ask your administrator, and give this queue ID: ");
+	buf_put(out, b->entry->id);
+	if (b->entry->shown)
+		buf_puts(out, "\r\nTo cancel the message, delete it from your Outbox folder.");
+	buf_printf(out, "\r\n\r\nOn hold for %u recipient%s:\r\n\r\n", b->n, b->n == 1 ? "" : "s");
+	for (unsigned i = 0; i < b->n; i++) {
+		buf_puts(out, "  ");
+		answer_put(out, address_of(b, &b->entry->to[b->to[i]]), false);
+		buf_puts(out, "\r\n");
+	}
+}
+
 static void put_opening(const struct bounce *b, struct buf *out)
 {
-	buf_puts(out, b->entry->passed.for_member ? "A message to a group that you look after" : "Your message");
+	buf_puts(out, name_message(b));
 	put_quoted_subject(b, out);
 	if (b->kind == BOUNCE_FAILED) {
 		buf_puts(out, " was not delivered to:\r\n");
@@ -199,6 +235,8 @@ static void put_opening(const struct bounce *b, struct buf *out)
 		buf_puts(out, " was canceled, but may still be sent to:\r\n");
 	} else if (b->kind == BOUNCE_CANCELED) {
 		buf_puts(out, " was canceled in time.  It was not sent to:\r\n");
+	} else if (b->kind == BOUNCE_HELD) {
+		put_hold(b, out);
 	} else {
 		buf_puts(out, " is delayed.  You need not resend it: delivery will be retried\r\nuntil ");
 		bounce_put_date(out, queue_since(b->entry) + QUEUE_LIFETIME_S);
@@ -271,7 +309,7 @@ static void put_text_part(const struct bounce *b, struct buf *out)
 
 	buf_init(&text, out->max);
 	put_opening(b, &text);
-	for (unsigned i = 0; i < b->n; i++)
+	for (unsigned i = 0; i < b->n && b->kind != BOUNCE_HELD; i++)
 		put_story(b, &b->entry->to[b->to[i]], &text);
 	if (b->kind == BOUNCE_CANCELED_LATE)
 		buf_puts(&text,
@@ -299,7 +337,7 @@ static void put_text_part(const struct bounce *b, struct buf *out)
 static void put_status(const struct bounce *b, const struct queue_recipient *r, const struct answer *a, struct buf *out)
 {
 	bool sent = b->kind == BOUNCE_SENT || b->kind == BOUNCE_CANCELED_LATE;
-	bool open = b->kind == BOUNCE_DELAYED || b->kind == BOUNCE_CANCEL_PENDING;
+	bool open = b->kind == BOUNCE_DELAYED || b->kind == BOUNCE_CANCEL_PENDING || b->kind == BOUNCE_HELD;
 	char class = sent ? '2' : open || is_expired(b, r, a) ? '4' : '5';
 
 	buf_puts(out, "Status: ");
@@ -312,9 +350,11 @@ static void put_status(const struct bounce *b, const struct queue_recipient *r, 
 
 static void put_recipient(const struct bounce *b, const struct queue_recipient *r, bool global, struct buf *out)
 {
-	static const char *const actions[] = { [BOUNCE_FAILED] = "failed",          [BOUNCE_DELAYED] = "delayed",
-					       [BOUNCE_SENT] = "relayed",           [BOUNCE_CANCELED_LATE] = "relayed",
-					       [BOUNCE_CANCEL_PENDING] = "delayed", [BOUNCE_CANCELED] = "failed" };
+	static const char *const actions[] = {
+		[BOUNCE_FAILED] = "failed",         [BOUNCE_DELAYED] = "delayed",        [BOUNCE_SENT] = "relayed",
+		[BOUNCE_CANCELED_LATE] = "relayed", [BOUNCE_CANCEL_PENDING] = "delayed", [BOUNCE_CANCELED] = "failed",
+		[BOUNCE_HELD] = "delayed"
+	};
 	bool delivered = b->kind == BOUNCE_SENT && is_here(r);
 	struct answer a;
 
@@ -450,7 +490,8 @@ static const char *news_of(const struct bounce *b)
 					    [BOUNCE_DELAYED] = "Delivery delayed",
 					    [BOUNCE_CANCELED_LATE] = "Canceled too late",
 					    [BOUNCE_CANCEL_PENDING] = "Canceled, but may still be sent",
-					    [BOUNCE_CANCELED] = "Canceled in time" };
+					    [BOUNCE_CANCELED] = "Canceled in time",
+					    [BOUNCE_HELD] = "On hold" };
 
 	if (b->kind != BOUNCE_SENT)
 		return news[b->kind];

@@ -21,6 +21,7 @@ enum bounce_kind {
 	BOUNCE_CANCELED_LATE,  /* canceled too late */
 	BOUNCE_CANCEL_PENDING, /* canceled, but an unreachable node may still send it */
 	BOUNCE_CANCELED,       /* that node is reachable again and has not sent it */
+	BOUNCE_HELD,           /* not sent until an administrator releases it */
 };
 
 /* Writes to `to`, which must hold e->n elements, the indexes of the recipients for which a DSN of this kind is due, and

@@ -9,6 +9,7 @@
  *     recalled 6f1e0c…                                 the message at the time of the recall
  *     each-apart 0 unsure                              recipient; dropped (enum queue_apart), or unsure
  *     each-told 0 late                                 recipient; late, or end
+ *     told-held 1795359399                             the time of the last hold that the sender was told of
  *     filed yes                                        or the blob of the Sent copy, if a node filed it
  *     shown yes
  *     until 1795445799
@@ -237,7 +238,7 @@ bool queue_entry_read(const struct record *r, struct arena *arena, struct queue_
 {
 	struct view from = record_value(r, "from"), flags = record_value(r, "flags");
 	struct table_attachment message = table_attachment_read(record_value(r, "blob"));
-	uint64_t until = 0, release = 0, retried = 0;
+	uint64_t until = 0, release = 0, retried = 0, told_held = 0;
 	struct stamp *newest;
 	bool whole = true;
 
@@ -260,6 +261,8 @@ bool queue_entry_read(const struct record *r, struct arena *arena, struct queue_
 		out->release = (int64_t)release;
 	if (view_decimal(record_value(r, "retried"), INT64_MAX, &retried))
 		out->retried = (int64_t)retried;
+	if (view_decimal(record_value(r, "told-held"), INT64_MAX, &told_held))
+		out->told_held = (int64_t)told_held;
 	(void)oid_of_hex(record_value(r, "draft"), &out->draft);
 	out->jmap = record_value(r, "jmap");
 	out->spool = record_value(r, "spool");
@@ -456,6 +459,16 @@ int64_t queue_since(const struct queue_entry *e)
 	return e->release > e->created ? e->release : e->created;
 }
 
+int64_t queue_held_since(const struct queue_entry *e)
+{
+	int64_t since = 0;
+
+	for (unsigned i = 0; i < e->n; i++)
+		if (e->to[i].state == QUEUE_HELD && e->to[i].at > since)
+			since = e->to[i].at;
+	return since;
+}
+
 bool queue_is_canceled(const struct queue_entry *e)
 {
 	for (unsigned i = 0; i < e->n; i++)
@@ -501,6 +514,15 @@ void queue_put_notified(unsigned i, bool end, struct buf *edits)
 
 	(void)snprintf(value, sizeof(value), "%u %s", i, end ? "end" : "late");
 	table_put_edit(edits, '+', "each-told", view_str(value));
+}
+
+void queue_put_told_held(const struct queue_entry *e, struct buf *edits)
+{
+	char text[24];
+
+	(void)snprintf(text, sizeof(text), "%lld", (long long)queue_held_since(e));
+	queue_put_expect_blob(e, edits);
+	table_put_edit(edits, '+', "told-held", view_str(text));
 }
 
 void queue_put_recall(const struct record *r, unsigned i, enum queue_recall recall, struct buf *edits)

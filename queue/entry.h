@@ -91,6 +91,7 @@ struct queue_entry {
 	int64_t created;
 	int64_t release;   /* time of a scheduled send; 0: immediately */
 	int64_t retried;   /* time of the last manual retry, which overrides earlier host failures; or 0 */
+	int64_t told_held; /* the queue_held_since of which the sender was last notified; or 0 */
 	struct oid blob;   /* none: the entry is complete and the message was removed */
 	struct oid stored; /* its stored form, for content_read: `blob` is only its identity */
 	struct view from;  /* reverse path, without <> */
@@ -144,6 +145,8 @@ bool queue_is_forward(const struct queue_entry *e);
 bool queue_is_canceled(const struct queue_entry *e);
 /* Returns the earliest time at which the message could have been sent. */
 int64_t queue_since(const struct queue_entry *e);
+/* Returns the time of the latest hold that still lasts; 0 if no recipient is held. */
+int64_t queue_held_since(const struct queue_entry *e);
 
 /* Appends the edits that set recipient i to the state of `next`.  The op fails with FAIL_EXISTS if the recipient's
  * state or the owner no longer matches `r`. */
@@ -152,6 +155,8 @@ void queue_put_state(const struct record *r, unsigned i, const struct queue_reci
 void queue_put_owner(const struct record *r, struct view owner, struct buf *edits);
 /* Appends unconditional edits that mark the sender as notified. */
 void queue_put_notified(unsigned i, bool end, struct buf *edits);
+/* Appends the edits that mark the sender as notified of the current hold.  They require the entry's message. */
+void queue_put_told_held(const struct queue_entry *e, struct buf *edits);
 /* Appends unconditional edits that replace the recall of recipient i. */
 void queue_put_recall(const struct record *r, unsigned i, enum queue_recall recall, struct buf *edits);
 /* Appends unconditional edits that record `apart`, which must not be APART_NO. */

@@ -89,6 +89,14 @@ bool queue_is_unclaimed(const struct queue_recipient *r)
 	return r->state == QUEUE_HELD && view_starts(r->answer, UNCLAIMED);
 }
 
+bool queue_awaits_release(const struct queue_entry *e, const struct queue_recipient *r)
+{
+	const bool has_failed =
+		e->is_for_archive ? !view_equal(r->answer, VIEW(QUEUE_OLD_COPY)) : queue_is_unclaimed(r);
+
+	return r->state == QUEUE_HELD && (r->recall == RECALL_HELD || !has_failed);
+}
+
 void queue_put_dot(const struct record *r, unsigned i, const struct queue_recipient *is, struct view route, int64_t now,
 		   struct buf *edits)
 {

@@ -29,6 +29,9 @@ void queue_put_unclaimed(const struct record *r, const struct queue_entry *e, un
 			 struct buf *edits);
 /* True if queue_put_unclaimed has held the recipient. */
 bool queue_is_unclaimed(const struct queue_recipient *r);
+/* True if the recipient is held until an administrator decides whether the message is sent.  Other held mail has
+ * failed, and is kept only because it cannot be bounced (queue/outbound/forward_failed.h). */
+bool queue_awaits_release(const struct queue_entry *e, const struct queue_recipient *r);
 /* Records, before the final dot, that a server may have the message for recipient i, whose state is `is`. */
 void queue_put_dot(const struct record *r, unsigned i, const struct queue_recipient *is, struct view route, int64_t now,
 		   struct buf *edits);

@@ -13,6 +13,7 @@
 #include "objstore/promise.h"
 #include "queue/entry_presence.h"
 #include "queue/outbound/change.h"
+#include "queue/steps.h"
 #include "replicate/partial.h"
 #include "replicate/peers.h"
 
@@ -194,7 +195,7 @@ static void count_held(void *holding, struct view account, const struct queue_en
 	(void)account;
 	(void)away;
 	for (unsigned i = 0; i < e->n; i++)
-		h->n += queue_change_affects(&h->change, &e->to[i]);
+		h->n += queue_change_affects(&h->change, e, &e->to[i]);
 }
 
 static bool is_unreadable(struct objstore *store, const struct record *record)
@@ -217,6 +218,7 @@ static enum fail hold_queue(const struct reviving *r, const struct home *state, 
 	enum fail f = FAIL_NONE;
 
 	queue_change_init(&h.change, r->ctx->host, QUEUE_ACTION_HOLD, count_held, &h);
+	h.change.reason = only_unreadable ? VIEW_NONE : VIEW(QUEUE_OLD_COPY);
 	for (unsigned i = 0; i < QUEUE_TABLES && f == FAIL_NONE; i++) {
 		const struct queue_table table = queue_table_at(i);
 		struct table_records all = { 0 };

@@ -226,6 +226,7 @@ enum fail task_queue_change(struct command_ctx *ctx, const json_t *request, json
 		return fail_with(why, FAIL_REFUSED, "the holder runs an older release; upgrade it");
 	queue_change_init(&change, ctx->host, (enum queue_action)action, encode_report, (void *)answer);
 	change.sparing = json_get_bool(request, "sparing");
+	change.keeps_holds = json_get_bool(request, "keeps_holds");
 	f = queue_place_change(ctx, &place, &change, why);
 	queue_change_finish(&change);
 	return f;
@@ -260,7 +261,8 @@ enum fail queue_place_change(struct command_ctx *ctx, const struct queue_place *
 
 	if (!p->remote)
 		return queue_change_apply(c, p->user, p->id, why);
-	call.request = json_pack("{s:i, s:b}", "action", (int)c->action, "sparing", c->sparing);
+	call.request = json_pack("{s:i, s:b, s:b}", "action", (int)c->action, "sparing", c->sparing, "keeps_holds",
+				 c->keeps_holds);
 	f = queue_call_holder(ctx, p->remote, &call, why);
 	if (f == FAIL_NONE && c->report)
 		visit_encoded(p->remote, decode_report, &(struct remote_report){ c, call.answer });

@@ -205,7 +205,7 @@ static struct view owner_of(struct submitting *s)
 	return sends ? arena_copy(&s->arena, view_str(node_hex(&n->id).s)) : VIEW_NONE;
 }
 
-/* Why mail is held: for `queue list`, and for postmaster. */
+/* Why mail is held: for `queue list`, the sender and postmaster. */
 static const char *const held_words[] = {
 	[OVERDRAWN_RECIPIENTS] = "this user writes to too many recipients within an hour",
 	[OVERDRAWN_REFUSED] = "servers refused too many recipients of this user within an hour",

@@ -49,8 +49,10 @@ static bool is_ahead(const struct queue_change *c, int64_t at_s)
 	return at_s != 0 && at_s > clock_trust_for_deadline(c->host->trust);
 }
 
-bool queue_change_affects(const struct queue_change *c, const struct queue_recipient *r)
+bool queue_change_affects(const struct queue_change *c, const struct queue_entry *e, const struct queue_recipient *r)
 {
+	if (c->keeps_holds && queue_awaits_release(e, r))
+		return false;
 	if (r->state == QUEUE_DOT)
 		return !c->sparing || queue_is_in_doubt(r, c->now_s);
 	if (queue_is_scheduled(r) && is_ahead(c, r->at))
@@ -96,10 +98,14 @@ static void put_edits(const struct queue_change *c, const struct record *r, cons
 	for (unsigned i = 0; i < e->n; i++) {
 		struct queue_recipient next = e->to[i];
 
-		if (!queue_change_affects(c, &next))
+		if (!queue_change_affects(c, e, &next))
 			continue;
 		next.state = queue_change_target(c, e, &next);
 		next.at = next.state == QUEUE_PENDING ? retry_due(&e->to[i], now_s) : now_s;
+		if (c->reason.len > 0) {
+			next.answer = c->reason;
+			next.stage = ANSWER_STAGE_UNKNOWN;
+		}
 		if (queue_change_reschedules(c, e, &e->to[i]))
 			next.at = next.later = e->release;
 		queue_put_state(r, i, &next, edits);

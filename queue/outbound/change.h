@@ -21,6 +21,8 @@ struct queue_change {
 	/* Set by the caller for a retry of many messages: it skips deliveries in progress, which would be sent twice,
 	 * and sends no scheduled mail early. */
 	bool sparing;
+	bool keeps_holds;   /* set by the caller: the retry releases no mail that awaits it (queue_awaits_release) */
+	struct view reason; /* set by the caller for a hold: replaces the last answer; or empty */
 	int64_t now_s;
 	queue_change_report *report; /* may be NULL */
 	void *arg;
@@ -32,7 +34,7 @@ void queue_change_init(struct queue_change *c, struct node_host *host, enum queu
 void queue_change_finish(struct queue_change *c);
 
 /* True if the action changes the recipient.  Does not block. */
-bool queue_change_affects(const struct queue_change *c, const struct queue_recipient *r);
+bool queue_change_affects(const struct queue_change *c, const struct queue_entry *e, const struct queue_recipient *r);
 /* True if the action returns a held recipient to its scheduled time.  Does not block. */
 bool queue_change_reschedules(const struct queue_change *c, const struct queue_entry *e,
 			      const struct queue_recipient *r);

@@ -203,9 +203,9 @@ static void log_recall(const struct queue_entry *e, const struct queue_recipient
 }
 
 /* The message may be gone by now; the notice then has no subject to quote. */
-static enum fail deliver_recall(const struct sender_node *node, struct view user, struct bounce *b, struct failure *why)
+static enum fail send_notice(const struct sender_node *node, struct view user, struct view to, struct bounce *b,
+			     struct failure *why)
 {
-	const struct user_address own = user_address(node->host, user);
 	const struct queue_entry *e = b->entry;
 	struct buf octets, subject;
 	enum fail f;
@@ -218,7 +218,7 @@ static enum fail deliver_recall(const struct sender_node *node, struct view user
 		b->message = buf_view(&octets);
 		b->subject = buf_view(&subject);
 	}
-	f = send_report(node, user, view_str(own.s), b, why);
+	f = send_report(node, user, to, b, why);
 	buf_finish(&octets);
 	buf_finish(&subject);
 	return f;
@@ -240,7 +240,7 @@ static enum fail tell_of_recall(const struct sender_node *node, struct view user
 	b.n = bounce_find(e, b.kind, b.now_s, to);
 	b.to = to;
 	if (b.n > 0 && !view_equal(user, CLUSTER_HOME))
-		f = deliver_recall(node, user, &b, why);
+		f = send_notice(node, user, view_str(own.s), &b, why);
 	mem_free(to);
 	return f;
 }
@@ -286,4 +286,73 @@ enum fail dsn_send_late_recall(const struct sender_node *node, struct view user,
 			log_recall(e, &e->to[i]);
 	buf_finish(&edits);
 	return f;
+}
+
+/* Holds. ----------------------------------------------------------------------------------------------------------- */
+
+bool dsn_hold_is_due(const struct queue_entry *e)
+{
+	const int64_t since = queue_held_since(e);
+
+	return since != 0 && since != e->told_held;
+}
+
+static bool resolves(const struct directory *d, struct view address, struct arena *arena)
+{
+	struct directory_targets targets;
+
+	return directory_resolve(d, address, arena, &targets, NULL) == FAIL_NONE;
+}
+
+/* Returns whose mail it is: the user who submitted it, whatever the reverse path; the user whose script sent it; or the
+ * local sender of a program's or an alias's mail.  Empty for mail of the node itself, and of strangers. */
+static struct view hold_reader(const struct sender_node *node, struct view user, const struct queue_entry *e,
+			       struct arena *arena)
+{
+	const bool is_nobodys = e->is_event || e->is_for_archive || e->spool.len > 0 || e->report != QUEUE_NO_REPORT;
+	const bool is_system = view_equal(user, CLUSTER_HOME);
+	const bool is_queued_notice = !is_system && e->no_copy && e->from.len == 0; /* on a limited node */
+	struct directory *d = node->host->directory(node->host);
+	struct view reader;
+
+	if (is_nobodys || is_queued_notice)
+		reader = VIEW_NONE;
+	else if (!is_system)
+		reader = directory_address(d, user);
+	else if (e->passed.address.len > 0 && !e->passed.by_alias)
+		reader = user_is_retired(d, e->passed.address) ? VIEW_NONE : directory_address(d, e->passed.address);
+	else
+		reader = report_address(node, user, VIEW_NONE, e);
+	reader = reader.len > 0 && resolves(d, reader, arena) ? arena_copy(arena, reader) : VIEW_NONE;
+	directory_unref(&d);
+	return reader;
+}
+
+enum fail dsn_send_hold(const struct sender_node *node, struct view user, const struct queue_entry *e,
+			struct failure *why)
+{
+	struct queue_entry addressed = *e;
+	struct bounce b = { .entry = &addressed,
+			    .kind = BOUNCE_HELD,
+			    .node = view_str(node->hostname),
+			    .now_s = clock_unix_s(node->host->clock) };
+	enum fail f = FAIL_NONE;
+	struct arena arena;
+	struct buf edits;
+	unsigned *to;
+
+	arena_init(&arena);
+	buf_init(&edits, RECORD_LEN_MAX);
+	addressed.from = hold_reader(node, user, e, &arena);
+	b.domain = attempt_domain(addressed.from);
+	b.to = to = arena_alloc(&arena, e->n * sizeof(to[0]));
+	b.n = bounce_find(&addressed, b.kind, b.now_s, to);
+	if (b.n > 0)
+		f = send_notice(node, user, addressed.from, &b, why);
+	queue_put_told_held(e, &edits);
+	if (f == FAIL_NONE)
+		f = account_io_change_entry(node, user, e->id, buf_view(&edits), why);
+	buf_finish(&edits);
+	arena_finish(&arena);
+	return f == FAIL_EXISTS ? FAIL_NONE : f;
 }

@@ -1,5 +1,5 @@
-/* queue/outbound/dsn.h - sends DSNs (queue/bounce.h) and notices about cancellations to senders.  Internal to
- * queue/outbound/. */
+/* queue/outbound/dsn.h - sends DSNs (queue/bounce.h) and notices about holds and cancellations to senders.
+ * Internal to queue/outbound/. */
 #ifndef QUEUE_OUTBOUND_DSN_H
 #define QUEUE_OUTBOUND_DSN_H
 
@@ -11,6 +11,12 @@ bool dsn_is_due(const struct queue_entry *e, int64_t now_s);
 /* Sends the DSNs that are due for the message, and records them.  Blocks. */
 enum fail dsn_send(const struct sender_node *node, struct view user, const struct record *r,
 		   const struct queue_entry *e, struct failure *why);
+
+/* True if the message is held, for whatever reason, and dsn_send_hold has yet to be called for this hold. */
+bool dsn_hold_is_due(const struct queue_entry *e);
+/* Tells the sender that the message is held, and records that.  Only local addresses are told.  Blocks. */
+enum fail dsn_send_hold(const struct sender_node *node, struct view user, const struct queue_entry *e,
+			struct failure *why);
 
 /* True if the message was sent although it was dropped or held: the request reached the sending node too late. */
 bool dsn_has_late_recall(const struct queue_entry *e);

@@ -21,7 +21,7 @@ static bool is_to_be_filed(const struct queue_entry *e, int64_t now_s)
 bool housekeeping_is_due(struct view user, const struct queue_entry *e, int64_t now_s)
 {
 	return is_to_be_filed(e, now_s) || outbox_is_due(user, e, now_s) || dsn_is_due(e, now_s) ||
-	       dsn_has_late_recall(e);
+	       dsn_hold_is_due(e) || dsn_has_late_recall(e);
 }
 
 static enum fail run_due(const struct attempt_env *w, struct copy_ids *ids, struct view user, struct home *h,
@@ -39,6 +39,8 @@ static enum fail run_due(const struct attempt_env *w, struct copy_ids *ids, stru
 		f = outbox_update(w, user, h, s, e, now_s, &changed, why);
 	if (f == FAIL_NONE && has_message && dsn_is_due(e, now_s))
 		f = dsn_send(&w->node, user, r, e, why);
+	if (f == FAIL_NONE && has_message && !changed && dsn_hold_is_due(e)) /* the notice refers to the Outbox copy */
+		f = dsn_send_hold(&w->node, user, e, why);
 	if (f != FAIL_NONE)
 		return f;
 	if (dsn_has_late_recall(e))

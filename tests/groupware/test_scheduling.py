@@ -406,6 +406,7 @@ class Organizing(Office):
         self.addCleanup(self.node.cli, "config", "unset", "limits.recipients_hour")
         eager.add(meeting("many", eager.address, GIL, HAL))
         self.assertEqual([to["state"] for to in self.node.queued()], ["held", "held"])
+        until("the organizer is told", lambda: any(s.startswith("On hold: ") for s in self.node.names(eager.address).values()))
         self.node.cli("queue", "retry", json.loads(self.node.cli("queue", "list", "--json").stdout)[0]["id"])
         self.assertEqual(self.methods(), [(GIL, "REQUEST"), (HAL, "REQUEST")])
 

@@ -243,6 +243,12 @@ class Running(SendmailCase):
         self.send(EVE)
         self.relayed()
 
+    def test_the_sender_of_held_mail_is_told(self):
+        self.node.cli("local-sender", "add", "daemon", BOB)
+        self.addCleanup(self.node.cli, "local-sender", "remove", "daemon", BOB)
+        self.send("-f", BOB, *(f"m{i}@example.net" for i in range(21)), uid=DAEMON)
+        self.assertEqual(self.arrived(BOB)["Subject"], f"On hold: {self.subject}")
+
     def test_smtp_on_standard_input(self):
         done = self.sendmail("-bs", uid=WEB, code=os.EX_IOERR, given=(
             f"HELO a\nDATA\nMAIL FROM:<{BOB}>\nRCPT TO:<root>\nDATA\n.\n"

@@ -170,9 +170,12 @@ class Notices(LaptopCase):
         self.laptop.send(letter("to two"), to=[EVE, "gus@example.net"])
         until("the notice is queued", lambda: len(waits(self.laptop)) == 2 and self.outbox())
         self.assertEqual(self.outbox(), ["to two"])
+        until("Ada is told offline", lambda: list(self.laptop.names(ADA).values()) == ["On hold: to two"])
         self.cluster.heal_now(self.laptop, self.north)
         self.assertEqual(self.relay.wait(1)[0][:2], ("", [FAY]))
         until("bob has it", lambda: self.received(BOB) == [f"Mail of {ADA} is held"])
+        self.cluster.settle()
+        self.assertEqual(self.received(ADA), ["On hold: to two"])
 
 
 class Undo(LaptopCase):

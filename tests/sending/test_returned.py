@@ -319,12 +319,14 @@ class QueueCommands(ForwardingCase):
         shown = {one["subject"]: one for one in json.loads(self.node.cli("queue", "show", "--json", *ids).stdout)}
         self.assertEqual({subject: one["forwarded_for"] for subject, one in shown.items()},
                          {"Not delivered: bounced": None, "forwarded": CLUB, "redirected": ADA})
+        self.put("keep;")
         self.node.cli("queue", "hold", *ids)
         self.assertEqual(self.states(), ["held"] * 3)
+        until("Ada is told of her forward", lambda: "On hold: redirected" in self.node.names(ADA).values())
         self.node.cli("queue", "drop", shown["redirected"]["id"])
         self.node.cli("queue", "retry", shown["forwarded"]["id"])
         self.assertEqual(self.relay.wait(1)[0][1], [FAY])
-        self.node.cli("queue", "retry")
+        self.node.cli("queue", "retry", "--held")
         self.assertEqual(self.relay.wait(2)[1][:2], ("", [GOOD]))
         until("the queue is empty", lambda: not waits(self.node))
         self.assertEqual(len(self.relay.mails), 2)

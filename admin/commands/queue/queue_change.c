@@ -18,6 +18,7 @@ struct changing {
 	/* With `all`: the retried messages by previous state, and those whose sending node is unreachable. */
 	unsigned waited, held, unsure, apart;
 	unsigned scheduled; /* messages that keep their send time */
+	unsigned kept;      /* messages that stay on hold */
 };
 
 static const char *outcome(enum queue_action action, enum queue_state was)
@@ -44,10 +45,15 @@ static bool is_granted(enum queue_action action, enum queue_state was)
 	return was == QUEUE_PENDING || was == QUEUE_HELD || (was == QUEUE_DROPPED && action == QUEUE_ACTION_DROP);
 }
 
+static bool stays_held(const struct changing *c, const struct queue_entry *e, const struct queue_recipient *r)
+{
+	return c->change.keeps_holds && queue_awaits_release(e, r);
+}
+
 static bool stays_scheduled(const struct changing *c, const struct queue_entry *e, const struct queue_recipient *r)
 {
-	return queue_is_scheduled(r) ? !queue_change_affects(&c->change, r)
-				     : queue_change_reschedules(&c->change, e, r);
+	return queue_is_scheduled(r) ? !queue_change_affects(&c->change, e, r)
+				     : !stays_held(c, e, r) && queue_change_reschedules(&c->change, e, r);
 }
 
 /* `away`: the sending node, if it is unreachable. */
@@ -58,7 +64,11 @@ static void put_outcome(const struct changing *c, const struct queue_entry *e, c
 					     [QUEUE_ACTION_DROP] = "dropped on this node, but ",
 					     [QUEUE_ACTION_HOLD] = "held on this node, but " };
 
-	if (away.len == 0 || !queue_change_affects(&c->change, r)) {
+	if (stays_held(c, e, r)) {
+		buf_puts(b, "stays on hold");
+		return;
+	}
+	if (away.len == 0 || !queue_change_affects(&c->change, e, r)) {
 		buf_puts(b,
 			 stays_scheduled(c, e, r) ? "will be sent as scheduled" : outcome(c->change.action, r->state));
 		return;
@@ -84,8 +94,8 @@ static void tell_outcome(struct changing *c, struct view user, const struct queu
 	buf_init(&words, RECORD_LEN_MAX);
 	for (unsigned i = 0; i < e->n; i++) {
 		enum queue_state was = e->to[i].state;
-		bool changes = queue_change_affects(&c->change, &e->to[i]),
-		     done = is_granted(c->change.action, was) && !(away.len && changes);
+		bool changes = queue_change_affects(&c->change, e, &e->to[i]),
+		     done = is_granted(c->change.action, was) && !(away.len && changes) && !stays_held(c, e, &e->to[i]);
 
 		c->failed |= !done && !c->all;
 		buf_clear(&words);
@@ -120,6 +130,8 @@ static void count_tried(struct changing *c, const struct queue_entry *e, bool ap
 	for (unsigned i = 0; i < e->n; i++) {
 		const struct queue_recipient *r = &e->to[i];
 
+		if (stays_held(c, e, r))
+			continue;
 		scheduled |= stays_scheduled(c, e, r);
 		held |= r->state == QUEUE_HELD;
 		unsure |= queue_is_in_doubt(r, c->list.now) ||
@@ -153,6 +165,10 @@ static void tell_all(struct changing *c)
 	buf_printf(&c->list.out, "retrying %u message%s now%.*s\n", n, n == 1 ? "" : "s", VIEW_FMT(buf_view(&kinds)));
 	if (c->scheduled > 0)
 		buf_printf(&c->list.out, "%u will be sent as scheduled\n", c->scheduled);
+	if (c->kept > 0)
+		buf_printf(&c->list.out,
+			   "%u left on hold; release with `queue retry ID`, or all with `queue retry --held`\n",
+			   c->kept);
 	if (c->apart > 0)
 		buf_printf(&c->list.out, "%u not retried yet: the sending node is unreachable\n", c->apart);
 	buf_finish(&kinds);
@@ -172,14 +188,18 @@ static void change_each(void *arg, const struct queue_found *f)
 	struct changing *c = arg;
 	const struct queue_place place = { f->user, f->entry.id, f->remote };
 	struct failure why;
-	bool changes = false, scheduled = false;
+	bool changes = false, scheduled = false, is_kept = false;
 
 	for (unsigned i = 0; i < f->entry.n; i++) {
-		changes |= queue_change_affects(&c->change, &f->entry.to[i]);
+		changes |= queue_change_affects(&c->change, &f->entry, &f->entry.to[i]);
+		is_kept |= stays_held(c, &f->entry, &f->entry.to[i]);
 		scheduled |= queue_is_scheduled(&f->entry.to[i]);
 	}
+	c->kept += is_kept;
 	if (scheduled && !changes)
 		report(c, f->user, &f->entry, VIEW_NONE);
+	else if (is_kept && !changes)
+		tell_outcome(c, f->user, &f->entry, VIEW_NONE);
 	if (changes && queue_place_change(c->ctx, &place, &c->change, &why) != FAIL_NONE &&
 	    why.class != FAIL_NOTFOUND) {
 		(void)command_failed(c->ctx, &why);
@@ -229,6 +249,7 @@ static int run_changes(struct command_ctx *ctx, const struct command_args *args,
 	queue_listing_begin(&c.list, ctx, args->given[OPTION_JSON]);
 	queue_change_init(&c.change, ctx->host, action, report, &c);
 	c.change.sparing = c.all;
+	c.change.keeps_holds = c.all && !args->given[OPTION_HELD];
 	for (int i = 0; i < args->n; i++)
 		if (change_word(&c, args->words[i], &why) != FAIL_NONE)
 			code = command_refused(ctx, &why);
@@ -248,13 +269,13 @@ static int run_queue_retry(struct command_ctx *ctx, const struct command_args *a
 
 COMMAND(queue_retry, "queue retry", HELP_QUEUE, NO_HOLDER,
 	.run = run_queue_retry, .words = "[USER|ID…]", .most = IDS_MAX,
-	.options = TAKES(OPTION_JSON),
+	.options = TAKES(OPTION_HELD, OPTION_JSON),
 	.users = USERS_ALSO_REMOVED,
 	.web = { WEB_ADMINS, .changes = true },
 	.summary = "attempt delivery now",
-	.details = "Retries all messages, or those with the given users or IDs.  Includes held\n"
-		   "messages, and messages in doubt, which may be delivered twice.  The node must\n"
-		   "be running.");
+	.details = "Retries all messages, or those with the given users or IDs.  Held messages are\n"
+		   "released only by USER, ID or --held.  Includes messages in doubt, which may be\n"
+		   "delivered twice.  The node must be running.");
 
 static int run_queue_drop(struct command_ctx *ctx, const struct command_args *args)
 {
@@ -280,5 +301,5 @@ COMMAND(queue_hold, "queue hold", HELP_QUEUE, NO_HOLDER,
 	.options = TAKES(OPTION_JSON),
 	.users = USERS_ALSO_REMOVED,
 	.web = { WEB_ADMINS, .changes = true },
-	.summary = "put messages on hold until queue retry",
+	.summary = "put messages on hold until they are released",
 	.details = "With USER, holds all of the user's queued messages.  The node must be running.");

@@ -41,12 +41,16 @@ def live(world):
     for lost in world.sites:
         lost.run(CLEAR)
     begin_anew(world, site, key)
-    assert seen(world, site) == before, f"{seen(world, site)} is not {before}"
+    until("the sender is told that the mail is held", lambda: inbox(world, world.owner, site) != before[world.owner])
+    after = seen(world, site)
+    validity, [uids] = after[world.owner]
+    after[world.owner] = validity, [uids.rpartition(b" ")[0]]  # without that notice
+    assert after == before, f"{after} is not {before}"
     archive.check(world, site)
     world.health.names(site, "queue-held")
     world.outside.open("example.com")
     says(site, "posthorn queue list", "rosa@example.com  held since")  # it may have gone out since the backup
-    site.run("posthorn queue retry")
+    site.run("posthorn queue retry --held")
     for server in (world.south, world.west):
         world.join(server)
     site.run("posthorn cluster rebalance")

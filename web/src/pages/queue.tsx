@@ -84,7 +84,7 @@ export function Queue(): JSX.Element {
   async function retryAll(): Promise<void> {
     await run(['queue', 'retry']);
     await queue.reload();
-    showToast(t('Retrying all messages except scheduled ones.'));
+    showToast(t('Retrying all messages except held and scheduled ones.'));
   }
   return (
     <Page
