@@ -19,7 +19,7 @@
 
 #include "lib/base/banned.h"
 
-#define HEAD "# Made by the pages of Posthorn.  If you change it, they show it as text.\n"
+#define HEAD SCRIPT_OF_WEBMAIL "  If you change it, they show it as text.\n"
 #define MARK "# posthorn-rules "
 #define REQUIRE                                                                                                        \
 	"require [\"copy\", \"date\", \"fileinto\", \"imap4flags\", \"mailbox\", \"relational\", \"special-use\", "    \

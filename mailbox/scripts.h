@@ -11,6 +11,8 @@
 
 #define SCRIPTS_TABLE  VIEW(".sieve")
 #define SCRIPTS_ACTIVE VIEW("sieve/active") /* the setting */
+/* The start of a script that webmail has generated (web/src/rules.ts). */
+#define SCRIPT_OF_WEBMAIL "# Made by the pages of Posthorn."
 
 /* Returns the name of the active script, which may no longer exist; empty if none is active.  Lives as long as `h`. */
 struct view home_active_script(const struct home *h);

@@ -132,6 +132,7 @@ static void run_discard(struct run *r, const struct node *n)
 {
 	(void)n;
 	r->keep = false;
+	r->discard_block = r->block;
 }
 
 static bool is_mailbox_name(struct view name)

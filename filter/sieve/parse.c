@@ -593,3 +593,8 @@ static const char all_extensions[] = EXTENSIONS(X);
 #undef X
 const char *const sieve_extensions = all_extensions + 1;
 const char *const sieve_notify_methods = "mailto";
+
+bool sieve_tests_spam(const struct sieve_script *s)
+{
+	return script_has(s, EXT_SPAMTEST) || script_has(s, EXT_SPAMTESTPLUS);
+}

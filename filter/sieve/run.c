@@ -75,8 +75,10 @@ static void run_block(struct run *r, const struct node *n, bool *done)
 void run_commands(struct run *r, const struct node *first)
 {
 	const unsigned substitutes = parse_substitutes();
+	const struct node *outer = r->block;
 	bool done = false;
 
+	r->block = first;
 	for (const struct node *n = first; n && r->state == RUN_ON && run_charge(r, n, 1); n = n->next) {
 		if (n->word->run)
 			n->word->run(r, n);
@@ -85,6 +87,7 @@ void run_commands(struct run *r, const struct node *first)
 		if (parse_substitutes() != substitutes) /* no rule may discard mail for text that it did not see */
 			run_fail_unparsed(r, n->line);
 	}
+	r->block = outer;
 }
 
 /* Strings. --------------------------------------------------------------------------------------------------------- */
@@ -230,7 +233,7 @@ struct sieve_action *run_act(struct run *r, enum sieve_action_kind kind, const s
 
 	r->actions = list_grow(r->arena, r->actions, r->n_actions, &r->room_actions, sizeof(*a));
 	a = &r->actions[r->n_actions++];
-	*a = (struct sieve_action){ .kind = kind, .line = n ? n->line : 0 };
+	*a = (struct sieve_action){ .kind = kind, .line = n ? n->line : 0, .block = r->block };
 	if (kind <= SIEVE_REDIRECT)
 		a->header = mail_header(&r->mail);
 	if (kind <= SIEVE_FILE)
@@ -247,6 +250,7 @@ static void keep_only(struct run *r)
 	*r->actions = plain;
 	r->n_actions = 1;
 	r->n_remember = 0;
+	r->discard_block = NULL;
 }
 
 void sieve_run(const struct sieve_script *s, const struct sieve_input *in, struct sieve_host *host, struct arena *arena,
@@ -270,6 +274,7 @@ void sieve_run(const struct sieve_script *s, const struct sieve_input *in, struc
 				       .n_actions = r.n_actions,
 				       .remember = r.remember,
 				       .n_remember = r.n_remember,
+				       .discard_block = r.discard_block,
 				       .header_len = r.mail.header_len,
 				       .failure = r.failure,
 				       .remarks = r.remarks,

@@ -33,6 +33,8 @@ struct run {
 	struct arena *arena;
 	struct mail mail;
 	struct frame *frame;
+	const struct node *block;         /* the first command of the block that is running */
+	const struct node *discard_block; /* that of the last `discard`; or NULL */
 	struct match_values matched;
 	struct global *globals;
 	struct included *included;

@@ -33,6 +33,9 @@ void sieve_script_destroy(struct sieve_script **s);
 /* Checks whether sieve_parse would accept the script. */
 enum fail sieve_check(struct view text, struct failure *why);
 
+/* True if the script requires the extension "spamtest" or "spamtestplus". */
+bool sieve_tests_spam(const struct sieve_script *s);
+
 /* Reports each command that can send mail, whatever its conditions: "redirect" and "notify" with their recipient, which
  * is empty if it depends on variables, and "vacation" without one. */
 void sieve_each_sending(const struct sieve_script *s, void (*each)(void *ctx, const char *command, struct view to),
@@ -94,7 +97,8 @@ enum sieve_action_kind {
 
 struct sieve_action {
 	enum sieve_action_kind kind;
-	unsigned line; /* in the script; 0: implicit, as for the implicit keep */
+	unsigned line;     /* in the script; 0: implicit, as for the implicit keep */
+	const void *block; /* equal for the commands of one block, and for those outside all blocks */
 
 	/* KEEP, FILE, REDIRECT: the header after `editheader`, with the empty line.  It replaces the first `header_len`
 	 * bytes (struct sieve_outcome).  at NULL: the message is unchanged. */
@@ -142,7 +146,8 @@ struct sieve_outcome {
 	size_t n_actions;
 	const struct sieve_memory *remember;
 	size_t n_remember;
-	size_t header_len; /* bytes of the original header with its empty line: see `header` of an action */
+	const void *discard_block; /* where `discard` has run, as `block` of an action; NULL: it has not */
+	size_t header_len;         /* bytes of the original header with its empty line: see `header` of an action */
 	/* The script's error, worded for the user: "line 3: …"; class FAIL_NONE on success.  After an error, the only
 	 * action is SIEVE_KEEP, and `remember` is empty.  FAIL_CORRUPT: helpers have failed on the message. */
 	struct failure failure;

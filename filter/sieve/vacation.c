@@ -72,21 +72,84 @@ static bool is_automatic(struct run *r)
 	       view_search(suppress, 0, VIEW("OOF")) != SIZE_MAX || view_equal_nocase(suppress, VIEW("All"));
 }
 
+static bool is_separator(uint8_t c)
+{
+	return c == '-' || c == '_' || c == '.';
+}
+
+static bool is_letter(uint8_t c)
+{
+	return c >= 0x80 || (ascii_lower(c) >= 'a' && ascii_lower(c) <= 'z');
+}
+
+/* Returns the length of `phrase` at the start of `text`, where '-', '_' and '.' may stand between its letters; 0 if
+ * `text` starts otherwise. */
+static size_t spelled_len(struct view text, struct view phrase)
+{
+	size_t at = 0;
+
+	for (size_t i = 0; i < phrase.len; i++, at++) {
+		while (i > 0 && at < text.len && is_separator(text.at[at]))
+			at++;
+		if (at == text.len || ascii_lower(text.at[at]) != phrase.at[i])
+			return 0;
+	}
+	return at;
+}
+
+/* Finds "no_reply", "shop-Do.Not.Reply2" and "shopnoreply", but not "bruno.reply". */
+static bool says_no_reply(struct view address)
+{
+	static const char *const phrases[] = { "noreply",      "noreplies",     "donotreply",    "dontreply",
+					       "donotrespond", "noresponse",    "nepasrepondre", "nichtantworten",
+					       "keineantwort", "noresponder",   "nocontestar",   "naoresponda",
+					       "naoresponder", "nonrispondere", "mailerdaemon" };
+
+	for (size_t at = 0; at < address.len; at++) {
+		const bool starts_word = at == 0 || !is_letter(address.at[at - 1]);
+
+		for (size_t i = 0; i < sizeof(phrases) / sizeof(*phrases); i++) {
+			const size_t len = spelled_len(view_from(address, at), view_str(phrases[i]));
+
+			if (len == strlen(phrases[i]) || (len > 0 && starts_word))
+				return true;
+		}
+	}
+	return false;
+}
+
+static bool ends_nocase(struct view text, struct view end)
+{
+	return text.len > end.len && view_equal_nocase(view_from(text, text.len - end.len), end);
+}
+
 /* True if the address is an unattended one. */
 static bool is_machine(struct view address)
 {
-	static const char *const names[] = { "mailer-daemon", "listserv",   "majordomo",   "noreply",
-					     "no-reply",      "donotreply", "do-not-reply" };
+	static const char *const names[] = { "listserv", "majordomo", "bounce", "bounces" };
 	struct view local = address;
+	size_t first_len = 0;
 
 	while (local.len && local.at[local.len - 1] != '@')
 		local.len--;
 	local.len -= local.len > 0;
+	while (first_len < local.len && is_letter(local.at[first_len]))
+		first_len++;
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
-		if (view_equal_nocase(local, view_str(names[i])))
+		if (view_equal_nocase(view_sub(local, 0, first_len), view_str(names[i])))
 			return true;
-	return view_starts_nocase(local, VIEW("owner-")) ||
-	       (local.len > 8 && view_equal_nocase(view_from(local, local.len - 8), VIEW("-request")));
+	return says_no_reply(address) || view_starts_nocase(local, VIEW("owner-")) ||
+	       ends_nocase(local, VIEW("-request")) || ends_nocase(local, VIEW("-bounces"));
+}
+
+/* A sending service puts an address of its own into the envelope. */
+static bool has_no_reply_author(struct run *r)
+{
+	const uint32_t at = mail_find(&r->mail, VIEW("from"), NO_FIELD);
+	size_t count = 0;
+	const struct mailbox_name *authors = at == NO_FIELD ? NULL : mail_addresses(&r->mail, at, &count);
+
+	return count > 0 && says_no_reply(view_head(authors->all.text, SMTP_PATH_MAX));
 }
 
 /* Returns the address from which the user answers mail to `address`; empty if that is not one of theirs.  A script may
@@ -137,7 +200,7 @@ static const char *find_obstacle(struct run *r, const struct node *n, struct vie
 		return "no vacation reply: the message is a bounce, or has no valid sender";
 	if (is_automatic(r))
 		return "no vacation reply: the message is automated, or from a mailing list";
-	if (is_machine(person))
+	if (is_machine(person) || has_no_reply_author(r))
 		return "no vacation reply: the sender is an unattended address";
 	if (own_address(r, n, person).len)
 		return "no vacation reply: the sender is the user";

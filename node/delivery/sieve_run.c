@@ -359,6 +359,88 @@ static bool may_script_send(struct filing *f, const struct sieve_action *a)
 	return !has_left;
 }
 
+/* True if the action files the message into Trash or Junk. */
+static bool throws_away(struct filing_work *w, const struct sieve_action *a)
+{
+	enum special_use use;
+	struct mailbox *m;
+
+	if (a->kind != SIEVE_FILE)
+		return false;
+	if (special_use_of(a->special_use, &use))
+		return use == SPECIAL_TRASH || use == SPECIAL_JUNK;
+	if (home_find(w->home, &w->source, find_name(w, a->mailbox), &m, NULL) != FAIL_NONE)
+		return false;
+	return mailbox_info(m)->special_use == SPECIAL_TRASH || mailbox_info(m)->special_use == SPECIAL_JUNK;
+}
+
+/* Returns the block of the script that discards the message or throws it away; NULL if the user gets to read it.  A
+ * redirect in that same block is the reason why no copy is kept. */
+static const void *find_dropping_block(struct filing_work *w, const struct sieve_outcome *out)
+{
+	const void *block = out->discard_block;
+
+	for (size_t i = 0; i < out->n_actions; i++) {
+		const struct sieve_action *a = &out->actions[i];
+
+		if (throws_away(w, a))
+			block = a->block;
+		else if (a->kind == SIEVE_KEEP || a->kind == SIEVE_FILE)
+			return NULL;
+	}
+	for (size_t i = 0; i < out->n_actions; i++)
+		if (out->actions[i].kind == SIEVE_REDIRECT && out->actions[i].block == block)
+			return NULL;
+	return block;
+}
+
+/* Webmail's filters are made for wanted mail, and have no test for spam.  Any other script decides for itself, and so
+ * does one to which the user has added such a test. */
+static bool ignores_spam(const struct filing_work *w)
+{
+	return view_starts(buf_view(&w->text), VIEW(SCRIPT_OF_WEBMAIL)) && !sieve_tests_spam(w->script);
+}
+
+static bool forwards_junk(struct node *n)
+{
+	struct conf *conf = node_conf(n);
+	const bool forwards = conf->forward_junk;
+
+	conf_unref(&conf);
+	return forwards;
+}
+
+/* Leaves spam in Junk, without flags, unless the script deletes it. */
+static void keep_spam_in_junk(struct filing_work *w, struct sieve_outcome *out)
+{
+	struct filing *f = w->filing;
+	struct sieve_action *actions = arena_alloc(&f->arena, (out->n_actions + 1) * sizeof(*actions));
+	bool is_kept = false, is_deleted = false;
+	size_t n = 0;
+
+	for (size_t i = 0; i < out->n_actions; i++) {
+		const struct sieve_action *a = &out->actions[i];
+
+		if (throws_away(w, a)) {
+			is_deleted = true;
+			actions[n++] = *a;
+		} else if (a->kind == SIEVE_KEEP || a->kind == SIEVE_FILE) {
+			is_kept = true;
+			if (a->kind == SIEVE_FILE || a->n_flags > 0)
+				filing_remark(f, "the filter was not applied: the message is spam");
+		} else if (a->kind == SIEVE_REDIRECT && !forwards_junk(f->node)) {
+			is_kept = true;
+			filing_remark(f, "not forwarded to %.*s: the message is spam", VIEW_FMT(a->to));
+		} else {
+			actions[n++] = *a;
+		}
+	}
+	if (is_kept && !is_deleted)
+		actions[n++] = (struct sieve_action){ .kind = SIEVE_KEEP };
+	out->actions = actions;
+	out->n_actions = n;
+}
+
 static void act(struct filing_work *w, struct filing_way *way, const struct sieve_input *in,
 		const struct sieve_outcome *out, const struct sieve_action *a)
 {
@@ -392,16 +474,24 @@ static void run_for(struct filing_work *w, struct filing_way *way)
 {
 	struct sieve_input in = input_of(w, way);
 	struct sieve_outcome out;
+	const void *dropping;
 
 	if (may_answer(buf_view(&w->text)))
 		find_addresses(w, &in);
 	sieve_run(w->script, &in, &w->host, &w->filing->arena, &out);
-	way->is_discarded = true;
+	if (ignores_spam(w) && delivery_is_junk_for(w->filing->delivery, w->filing->user))
+		keep_spam_in_junk(w, &out);
+	dropping = find_dropping_block(w, &out);
+	way->is_discarded = dropping != NULL;
 	for (size_t i = 0; i < out.n_actions; i++) {
 		const struct sieve_action *a = &out.actions[i];
 
-		way->is_discarded &= a->kind != SIEVE_KEEP && a->kind != SIEVE_FILE && a->kind != SIEVE_REDIRECT;
-		act(w, way, &in, &out, a);
+		way->is_discarded |= a->kind == SIEVE_REJECT;
+		/* `vacation` beside `discard` is how an unread address answers (RFC 5230 4.7). */
+		if (a->kind == SIEVE_VACATION && dropping && a->block != dropping)
+			filing_remark(w->filing, "no vacation reply: the script discards the message");
+		else
+			act(w, way, &in, &out, a);
 	}
 	for (size_t i = 0; i < out.n_remember; i++) {
 		struct sieve_state_item t = sieve_state_item_of("duplicate", out.remember[i].id);

@@ -19,7 +19,7 @@ struct filing_way {
 	struct view detail;  /* that the target of an alias has added */
 	struct view folder;  /* the default mailbox, as op->name of OP_DELIVER */
 	struct view refusal; /* result: the reason for a reject; at NULL: not rejected */
-	bool is_discarded;   /* result: the script neither stores nor redirects the message */
+	bool is_discarded;   /* result: the script rejects or discards the message, or files it as trash */
 };
 
 /* Mail that the script sends. */

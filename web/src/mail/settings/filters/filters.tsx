@@ -116,6 +116,7 @@ function FilterList({ rules, save }: RulesProps): JSX.Element {
           })}
         </p>
       )}
+      <p class="quiet">{t('Spam stays in Junk. A filter can delete it, but does not file, mark or forward it.')}</p>
       {filters.length > 0 ? (
         <ol ref={list} class={editing === undefined ? 'rows filters' : 'rows filters editing'} aria-label={t('Filters')}>
           {filters.map((filter, index) => (
