@@ -1,6 +1,7 @@
 /* admin/commands/trace/sender_rules.c - `posthorn sender-rule`: the allow list and the block list
  * (mailbox/sender_rules.h). */
 #include "mailbox/sender_rules.h"
+#include "admin/commands/trace/sender_obstacles.h"
 #include "admin/paging.h"
 #include "lib/base/json_get.h"
 #include "services/system/cluster_table.h"
@@ -94,6 +95,33 @@ static enum fail store(struct command_ctx *ctx, const struct sender_rule *rule, 
 	return f;
 }
 
+static int report_allowed(struct command_ctx *ctx, const struct command_args *args, const struct sender_rule *rule)
+{
+	json_t *obstacles = sender_obstacles_find(ctx, rule);
+	struct buf text;
+
+	if (rule->skips_dmarc && rule->n_networks == 0)
+		command_err(ctx,
+			    "note: anyone can now forge mail from %.*s; add --ip to limit the rule to its servers\n",
+			    VIEW_FMT(rule->sender));
+	if (args->given[OPTION_JSON])
+		return command_json(
+			ctx, json_pack("{s:o, s:o}", "sender", json_make_text(rule->sender), "obstacles", obstacles));
+	buf_init(&text, SIZE_MAX);
+	if (json_array_size(obstacles) > 0)
+		buf_printf(&text, "the rule is saved, but mail from %.*s is still kept out:\n", VIEW_FMT(rule->sender));
+	for (size_t i = 0; i < json_array_size(obstacles); i++) {
+		buf_puts(&text, "  ");
+		sender_obstacle_put(&text, json_array_get(obstacles, i));
+		buf_putc(&text, '\n');
+	}
+	if (text.len > 0)
+		ctx->out(ctx, buf_view(&text));
+	buf_finish(&text);
+	json_decref(obstacles);
+	return COMMAND_DONE;
+}
+
 static int set_rule(struct command_ctx *ctx, const struct command_args *args, enum sender_action action)
 {
 	struct sender_rule rule = { .action = action, .skips_dmarc = args->given[OPTION_SKIP_DMARC] };
@@ -107,10 +135,8 @@ static int set_rule(struct command_ctx *ctx, const struct command_args *args, en
 		code = command_refused(ctx, &why);
 	else if (store(ctx, &rule, &why) != FAIL_NONE)
 		code = command_failed(ctx, &why);
-	else if (rule.skips_dmarc && rule.n_networks == 0)
-		command_err(ctx,
-			    "note: anyone can now forge mail from %.*s; add --ip to limit the rule to its servers\n",
-			    VIEW_FMT(rule.sender));
+	else if (action == SENDER_ALLOW)
+		code = report_allowed(ctx, args, &rule);
 	arena_finish(&arena);
 	return code;
 }
@@ -122,12 +148,14 @@ static int run_sender_rule_allow(struct command_ctx *ctx, const struct command_a
 
 COMMAND(sender_rule_allow, "sender-rule allow", HELP_TRACE, NO_HOLDER,
 	.run = run_sender_rule_allow, .words = "SENDER", .least = 1, .most = 1,
-	.options = TAKES(OPTION_SKIP_DMARC, OPTION_RULE_IP),
-	.web = { WEB_ADMINS, .changes = true },
+	.options = TAKES(OPTION_SKIP_DMARC, OPTION_RULE_IP, OPTION_JSON),
+	.web = { WEB_ADMINS, .changes = true, .is_slow = true },
 	.summary = "exempt a sender from greylisting and the spam score",
 	.details = "SENDER is an address, or a domain with its subdomains.  Replaces an existing\n"
 		   "rule for SENDER.  The sender's DMARC policy still applies, unless you give\n"
-		   "--skip-dmarc; anyone can then forge the sender, so limit the rule with --ip.");
+		   "--skip-dmarc; anyone can then forge the sender, so limit the rule with --ip.\n"
+		   "Names the filters, closed groups and block rules that have stopped the sender's\n"
+		   "latest mail, and that the rule does not override.");
 
 static int run_sender_rule_block(struct command_ctx *ctx, const struct command_args *args)
 {

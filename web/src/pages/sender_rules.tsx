@@ -29,6 +29,12 @@ interface Suggestion {
   needsException: boolean; // from DMARC
 }
 
+/* From `sender-rule allow`: what still keeps the sender's mail out. */
+interface Obstacle {
+  kind: 'user-filter' | 'closed-group' | 'content-filter' | 'block-rule' | 'dmarc';
+  name: string;
+}
+
 function describe(sender: string): string {
   return sender.startsWith('@') ? t('Everyone at {domain}', { domain: sender.slice(1) }) : sender;
 }
@@ -87,6 +93,37 @@ function confirmAllowed(sender: string, networks: string, lacksException: boolea
   return t('Mail from {sender} is allowed.', { sender });
 }
 
+function explain({ kind, name }: Obstacle): string {
+  return {
+    'user-filter': t('A filter of {name} drops it. That user must change the filter.', { name }),
+    'closed-group': t('The closed group {name} refuses it. Make the sender a member, or open the group.', { name }),
+    'content-filter': t('A content filter drops it. Allow the sender in that filter’s own settings.'),
+    'block-rule': t('The rule for {name} blocks it. Remove that rule.', { name }),
+    dmarc: t('It fails DMARC. Allow its From address with the exception from DMARC.'),
+  }[kind];
+}
+
+function showObstacles(sender: string, obstacles: Obstacle[]): void {
+  showModal({
+    title: t('Mail from this sender is still kept out'),
+    render: (close) => (
+      <>
+        <p>{t('The rule for {sender} is saved, but does not override what stopped the latest mail:', { sender })}</p>
+        <ul>
+          {obstacles.map((obstacle) => (
+            <li key={obstacle.kind + obstacle.name}>{explain(obstacle)}</li>
+          ))}
+        </ul>
+        <div class="actions">
+          <button type="button" class="main" onClick={() => close()}>
+            {t('Close')}
+          </button>
+        </div>
+      </>
+    ),
+  });
+}
+
 function RuleForm({
   action,
   suggestion,
@@ -100,14 +137,13 @@ function RuleForm({
   const needsException = suggestion?.needsException ?? false;
   const [isBusy, error, save] = useWork(async ({ sender = '', dmarc, networks = '' }: FormValues) => {
     const options = [...(dmarc ? ['--skip-dmarc'] : []), ...(networks.trim() ? [`--ip=${networks}`] : [])];
+    const { out } = await run(['sender-rule', action, ...options, ...(isAllow ? ['--json'] : []), '--', sender]);
+    const obstacles = isAllow ? (out as { obstacles: Obstacle[] }).obstacles : [];
 
-    await run(['sender-rule', action, ...options, '--', sender]);
     close();
-    showToast(
-      isAllow
-        ? confirmAllowed(sender, networks.trim(), needsException && !dmarc)
-        : t('Mail from {sender} is blocked.', { sender }),
-    );
+    if (!isAllow) showToast(t('Mail from {sender} is blocked.', { sender }));
+    else if (obstacles.some(({ kind }) => kind !== 'dmarc')) showObstacles(sender, obstacles);
+    else showToast(confirmAllowed(sender, networks.trim(), obstacles.length > 0));
   });
 
   return (
@@ -122,6 +158,7 @@ function RuleForm({
           ? t('Future mail from this sender skips greylisting and the spam score. So does forged mail, unless DMARC stops it.')
           : t('Future mail from this sender is refused, for all users.')}
       </p>
+      {isAllow && <p>{t('Users’ filters, content filters and closed groups still apply.')}</p>}
       <SenderField senders={suggestion?.senders} />
       {needsException && (
         <p class="card bad">
