@@ -28,6 +28,7 @@ static const struct imap_row rows[] = {
 	{ NAME("UNSUBSCRIBE"),   AUTH,     false, imap_parse_mailbox,      imap_run_subscribe },    /* 6.3.8 */
 	{ NAME("LIST"),          AUTH,     false, imap_parse_list,         imap_run_list },         /* 6.3.9 */
 	{ NAME("LSUB"),          AUTH,     false, imap_parse_lsub,         imap_run_lsub },         /* RFC 3501 6.3.9 */
+	{ NAME("XLIST"),         AUTH,     false, imap_parse_lsub,         imap_run_list },         /* Gmail's; see list.c */
 	{ NAME("NAMESPACE"),     AUTH,     false, imap_parse_nothing,      imap_run_namespace },    /* 6.3.10 */
 	{ NAME("STATUS"),        AUTH,     false, imap_parse_status,       imap_run_status },       /* 6.3.11 */
 	{ NAME("APPEND"),        AUTH,     false, imap_parse_append,       imap_run_append },       /* 6.3.12 */

@@ -1,6 +1,9 @@
 /* imapd/list.c - LIST and LSUB (RFC 9051 6.3.9, RFC 3501 6.3.9, RFC 5258, RFC 5819, RFC 6154).
  *
- * All names are gathered from one state of the home, marked by what was asked, and told one by one. */
+ * All names are gathered from one state of the home, marked by what was asked, and told one by one.
+ *
+ * XLIST is Gmail's forerunner of RFC 6154, and the only way in which Outlook 2013 and 2016 learn the special uses.  It
+ * is a plain LIST that marks INBOX as \Inbox, and the folder for junk also as \Spam. */
 #include "imapd/commands.h"
 #include "imapd/list.h"
 #include "imapd/match.h"
@@ -130,19 +133,34 @@ static void put_attributes(struct buf *out, const struct name *name, bool subscr
 		put_attribute(out, "\\Snoozed");
 }
 
+static bool is_xlist(const struct imap_session *s)
+{
+	return view_equal(s->command.name, VIEW("XLIST"));
+}
+
+static void put_xlist_attributes(struct buf *out, const struct name *name)
+{
+	if (view_equal(name->name, VIEW("INBOX")))
+		put_attribute(out, "\\Inbox");
+	if (name->use == SPECIAL_JUNK)
+		put_attribute(out, "\\Spam");
+}
+
 static void put_list(struct imap_session *s, const struct name *name, struct buf *out)
 {
 	const struct imap_list *c = &s->command.list;
 	bool recursive = c->select & LIST_SELECT_RECURSIVEMATCH;
 	bool tells_subscribed = (c->select & LIST_SELECT_SUBSCRIBED) || (c->returns & LIST_RETURN_SUBSCRIBED);
 
-	buf_puts(out, "* LIST (");
+	buf_printf(out, "* %.*s (", VIEW_FMT(s->command.name));
 	if (name->mailbox == NAMES_NO_MAILBOX) {
 		put_attribute(out, "\\NonExistent");
 		if (!c->extended) /* for clients that know no other; it is implied (RFC 5258 3) */
 			put_attribute(out, "\\Noselect");
 	}
 	put_attributes(out, name, name->subscribed && tells_subscribed);
+	if (is_xlist(s))
+		put_xlist_attributes(out, name);
 	buf_puts(out, ") \"/\" ");
 	session_put_name(s, out, name->name);
 	if (recursive && name->child_chosen && (c->select & LIST_SELECT_SUBSCRIBED))
@@ -247,7 +265,7 @@ static bool asks_delimiter(const struct imap_list *c)
 enum run imap_run_list(struct imap_session *s, struct buf *out)
 {
 	if (asks_delimiter(&s->command.list)) {
-		buf_puts(out, "* LIST (\\Noselect) \"/\" \"\"\r\n");
+		buf_printf(out, "* %.*s (\\Noselect) \"/\" \"\"\r\n", VIEW_FMT(s->command.name));
 		return session_ok(s, "Done");
 	}
 	return run_list(s, false, out);

@@ -35,6 +35,7 @@ static const struct need {
 	{ "UNSUBSCRIBE", 0, 0, 0 },
 	{ "LIST", 0, 0, 0 }, /* rights_listed */
 	{ "LSUB", 0, 0, 0 },
+	{ "XLIST", 0, 0, 0 },
 	{ "NAMESPACE", 0, 0, 0 },
 	{ "STATUS", ACL_READ, 0, 0 },
 	{ "APPEND", ACL_INSERT, 0, 0 },

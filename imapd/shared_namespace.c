@@ -82,8 +82,8 @@ static unsigned find_names(struct imap_command *c, struct view *names[2])
 /* True for commands that apply to the user's own account, whichever mailbox is selected. */
 static bool is_for_own(const struct imap_command *c)
 {
-	static const char *const names[] = { "NAMESPACE", "SUBSCRIBE", "UNSUBSCRIBE", "NOTIFY",
-					     "LIST",      "LSUB",      "GETQUOTA",    "SETQUOTA" };
+	static const char *const names[] = { "NAMESPACE", "SUBSCRIBE", "UNSUBSCRIBE", "NOTIFY",  "LIST",
+					     "LSUB",      "XLIST",     "GETQUOTA",    "SETQUOTA" };
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
 		if (view_equal(c->name, view_str(names[i])))

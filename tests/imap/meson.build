@@ -51,6 +51,7 @@ foreach transcript : [
     'mailboxes/subscribe',
     'mailboxes/subscribe-missing',
     'mailboxes/unselect',
+    'mailboxes/xlist',
     'messages/append',
     'messages/append-binary',
     'messages/append-date',
