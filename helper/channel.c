@@ -4,11 +4,31 @@
 #include <errno.h>
 #include <poll.h>
 #include <sys/socket.h>
+#include <time.h>
 
 #include "lib/base/clock.h"
 #include "lib/base/fiber.h"
 
 #include "lib/base/banned.h"
+
+#define US_PER_S INT64_C(1000000)
+
+/* Counts the CPU time that the helper has used since the last look.  Quick calls never get here. */
+static void count_cpu(struct channel *c)
+{
+	struct timespec used;
+	clockid_t clock;
+	int64_t cpu_us;
+
+	if (c->helper <= 0 || clock_getcpuclockid(c->helper, &clock) != 0 || clock_gettime(clock, &used) != 0)
+		return;
+	cpu_us = used.tv_sec * US_PER_S + used.tv_nsec / 1000;
+	if (c->cpu_us > 0 && cpu_us > c->cpu_us) {
+		c->cpu_left_us -= cpu_us - c->cpu_us;
+		c->stalled_us = 0;
+	}
+	c->cpu_us = cpu_us;
+}
 
 /* A slice counts for no more than its length: a helper must not time out because the node was stopped with it. */
 static bool await_slice(struct channel *c, short events)
@@ -16,8 +36,12 @@ static bool await_slice(struct channel *c, short events)
 	const int64_t slice_us = (int64_t)CHANNEL_SLICE_MS * 1000, begin_us = clock_steady_us(clock_system());
 	const int ready = fiber_poll(&(struct pollfd){ .fd = c->fd, .events = events }, 1, CHANNEL_SLICE_MS);
 	const int64_t took_us = clock_steady_us(clock_system()) - begin_us;
+	const int64_t counted_us = took_us < slice_us ? took_us : slice_us;
 
-	c->left_us -= took_us < slice_us ? took_us : slice_us;
+	c->left_us -= counted_us;
+	c->stalled_us += counted_us;
+	if (ready <= 0)
+		count_cpu(c);
 	return ready > 0;
 }
 
@@ -29,7 +53,9 @@ static enum channel_result await(struct channel *c, short events)
 	while (c->has_timeout && result == CHANNEL_OK) {
 		if (c->cancel && atomic_load(c->cancel))
 			result = CHANNEL_CANCELLED;
-		else if (c->left_us <= 0)
+		else if (c->cpu_left_us <= 0)
+			result = CHANNEL_CPU_SPENT;
+		else if (c->left_us <= 0 || c->stalled_us >= CHANNEL_STALL_S * US_PER_S)
 			result = CHANNEL_TIMEOUT;
 		else if (await_slice(c, events))
 			break;

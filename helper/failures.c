@@ -69,15 +69,32 @@ static void add_message(struct helper_failures *all, struct view name)
 
 /* Noting. ---------------------------------------------------------------------------------------------------------- */
 
+/* Background work is the first to starve on a busy machine, and loses nothing by it: it is tried again. */
+static bool is_put_off(const struct helper_call *call, const struct failure *why)
+{
+	return why->class == FAIL_LATER && helper_role_is_background(call->role);
+}
+
+/* Returns for how long the health check reports the failure. */
+static int64_t reported_s(const struct helper_call *call, const struct failure *why)
+{
+	if (is_put_off(call, why))
+		return 0;
+	return why->class == FAIL_CORRUPT ? HELPER_WARNING_S : HELPER_NOTICE_S;
+}
+
 static void note_failure(struct helper_failures *all, const struct helper_call *call, const struct failure *why,
 			 struct view name, const char *meaning)
 {
+	const int64_t reported_ms = reported_s(call, why) * 1000;
 	struct log_line l;
 
 	pthread_mutex_lock(&all->lock);
 	all->counts[call->role]++;
 	(void)fail_with(&all->last, why->class, "%s helper: %s", helper_role_name(call->role), why->text);
 	all->last_ms = clock_system_steady_ms();
+	if (all->reported_until_ms < all->last_ms + reported_ms)
+		all->reported_until_ms = all->last_ms + reported_ms;
 	if (name.len > 0)
 		add_message(all, name);
 	pthread_mutex_unlock(&all->lock);
@@ -113,7 +130,8 @@ void helper_failures_note(struct helper_failures *all, const struct helper_call 
 	buf_init(&name, FAILURE_NAME_MAX - 1);
 	if (why->class == FAIL_CORRUPT && call->message.len > 0 && !call->is_nameless)
 		put_name(&all->users, call, &name);
-	note_failure(all, call, why, buf_view(&name), losses[call->task]);
+	note_failure(all, call, why, buf_view(&name),
+		     is_put_off(call, why) ? "the work is put off" : losses[call->task]);
 	buf_finish(&name);
 }
 
@@ -135,7 +153,7 @@ void helper_failures_report(struct helper_failures *all, struct helper_status *o
 	for (size_t i = 0; i < FAILURES_NAMED_MAX && all->messages[i].name[0] && is_recent(all->messages[i].failed_ms);
 	     i++)
 		buf_printf(&text, "%s%s", i == 0 ? "; affected mail: " : ", ", all->messages[i].name);
-	if (all->last.class != FAIL_NONE && is_recent(all->last_ms))
+	if (all->last.class != FAIL_NONE && clock_system_steady_ms() < all->reported_until_ms)
 		(void)fail_with(&out->last, all->last.class, "%.*s", VIEW_FMT(buf_view(&text)));
 	pthread_mutex_unlock(&all->lock);
 	buf_finish(&text);

@@ -15,6 +15,7 @@ struct helper_failures {
 	uint64_t counts[HELPER_ROLES];
 	struct failure last;
 	int64_t last_ms;
+	int64_t reported_until_ms;
 	struct failed_message {
 		char name[FAILURE_NAME_MAX];
 		int64_t failed_ms;

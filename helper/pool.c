@@ -33,7 +33,8 @@ struct helper {
 	uint64_t serial;
 	int64_t used_ms;
 	/* While it is busy, only its caller touches the rest. */
-	int fd; /* -1: the slot is empty */
+	int fd;    /* -1: the slot is empty */
+	pid_t pid; /* as it said before it saw any mail */
 	int64_t started_ms;
 	unsigned calls;
 	int exit_status; /* of the last one that was discarded; 0: unknown */
@@ -94,8 +95,10 @@ static void discard(struct helper_pool *pool, struct helper *h, enum channel_res
 
 	forget(h);
 	h->exit_status = has_status ? status : 0;
-	if (result == CHANNEL_TIMEOUT)
-		(void)fail_with(why, FAIL_CORRUPT, "it did not answer in time");
+	if (result == CHANNEL_CPU_SPENT)
+		(void)fail_with(why, FAIL_CORRUPT, "it has used up its CPU time");
+	else if (result == CHANNEL_TIMEOUT) /* (H5) */
+		(void)fail_with(why, FAIL_LATER, "it did not answer in time");
 	else if (result != CHANNEL_CLOSED)
 		(void)fail_with(why, FAIL_CORRUPT, "its answer is malformed");
 	else if (has_status && WIFSIGNALED(status))
@@ -183,11 +186,13 @@ static void release(struct helper_pool *pool, struct helper *h, enum helper_role
 
 static struct channel open_channel(const struct helper *h, const struct helper_call *call, size_t message_len)
 {
-	const int64_t timeout_s = HELPER_TIMEOUT_S + HELPER_TIMEOUT_PER_MIB_S * (int64_t)(message_len >> 20);
+	const int64_t cpu_s = HELPER_CPU_S + HELPER_CPU_PER_MIB_S * (int64_t)(message_len >> 20);
 
 	return (struct channel){ .fd = h->fd,
 				 .has_timeout = true,
-				 .left_us = timeout_s * US_PER_S,
+				 .left_us = HELPER_WAIT_FACTOR * cpu_s * US_PER_S,
+				 .helper = h->pid,
+				 .cpu_left_us = cpu_s * US_PER_S,
 				 .cancel = call->cancel,
 				 .keeps_thread = keeps_thread(call) };
 }
@@ -206,9 +211,12 @@ static enum fail start(struct helper_pool *pool, struct helper *h, const struct 
 
 	if (spawner_start_helper(pool->spawner, slot_of(pool, h), call->role, &h->fd, why) != FAIL_NONE)
 		return FAIL_LATER;
+	h->pid = 0;
 	c = open_channel(h, call, 0);
-	buf_init(&greeting, 0);
+	buf_init(&greeting, sizeof(h->pid));
 	result = channel_receive(&c, &greeting);
+	if (greeting.len == sizeof(h->pid))
+		memcpy(&h->pid, greeting.at, sizeof(h->pid));
 	buf_finish(&greeting);
 	if (result == CHANNEL_CANCELLED)
 		return cancel(pool, h, why);
@@ -224,7 +232,7 @@ static enum fail start(struct helper_pool *pool, struct helper *h, const struct 
 	return FAIL_NONE;
 }
 
-/* FAIL_LATER: the helper had ended before it got any of the request. */
+/* FAIL_LATER: the helper had ended before it got any of the request, or has stalled (H5). */
 static enum fail exchange(struct helper_pool *pool, struct helper *h, const struct helper_call *call,
 			  struct failure *why)
 {
@@ -245,7 +253,9 @@ static enum fail exchange(struct helper_pool *pool, struct helper *h, const stru
 	if (result == CHANNEL_CANCELLED)
 		return cancel(pool, h, why);
 	discard(pool, h, result, why); /* (H2) */
-	return why->class = c.sent == 0 ? FAIL_LATER : FAIL_CORRUPT;
+	if (c.sent == 0)
+		why->class = FAIL_LATER;
+	return why->class;
 }
 
 static enum fail run(struct helper_pool *pool, struct helper *h, const struct helper_call *call, struct failure *why)
@@ -259,6 +269,8 @@ static enum fail run(struct helper_pool *pool, struct helper *h, const struct he
 		helper_failures_note_replaced(&pool->failures, call, why);
 	}
 	f = start(pool, h, call, why);
+	if (f == FAIL_LATER)
+		fail_prefix(why, "it cannot be started");
 	return f == FAIL_NONE ? exchange(pool, h, call, why) : f;
 }
 
@@ -291,8 +303,6 @@ enum fail helper_pool_call(struct helper_pool *pool, const struct helper_call *c
 	release(pool, h, call->role);
 	if (f == FAIL_NONE)
 		return f;
-	if (f == FAIL_LATER)
-		fail_prefix(&fault, "it cannot be started");
 	if (f != FAIL_AGAIN)
 		helper_failures_note(&pool->failures, call, &fault);
 	return fail_with(why, f, "%s helper: %s", helper_role_name(call->role), fault.text);

@@ -82,6 +82,7 @@ int helper_process_run(enum helper_role role, int fd)
 {
 	struct channel c = { .fd = fd };
 	struct buf request, message, answer;
+	const pid_t pid = getpid();
 	bool is_sound;
 
 	charset_require_preload(exit_for_charset);
@@ -89,7 +90,7 @@ int helper_process_run(enum helper_role role, int fd)
 	buf_init(&request, SIZE_MAX);
 	buf_init(&message, SIZE_MAX);
 	buf_init(&answer, SIZE_MAX);
-	is_sound = channel_send(&c, (struct view[]){ VIEW_NONE }, 1) == CHANNEL_OK;
+	is_sound = channel_send(&c, (struct view[]){ view_of(&pid, sizeof(pid)) }, 1) == CHANNEL_OK;
 	while (is_sound && channel_receive(&c, &request) == CHANNEL_OK && channel_receive(&c, &message) == CHANNEL_OK) {
 		is_sound = answer_request(&c, buf_view(&request), message.at ? buf_view(&message) : VIEW(""), &answer);
 		empty(&request);

@@ -25,6 +25,8 @@ void faulty_scan_parse(struct scan *s, struct view message, enum scan_mode mode)
 {
 	if (has(message, "CRASH-SCAN"))
 		abort();
+	for (volatile bool spins = has(message, "SPIN-SCAN"); spins;)
+		;
 	real_scan_parse(s, message, mode);
 	if (has(message, "LIE-OFFSET"))
 		s->at[s->n - 1].body_len += (uint32_t)message.len;

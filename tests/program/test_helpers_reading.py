@@ -145,6 +145,13 @@ class OneNode(unittest.TestCase):
         self.assertIn(b'BODYSTRUCTURE ("text" "plain"', fetch(self.node, 3, "BODYSTRUCTURE"))
         self.assertEqual(self.node.do("SEARCH", "BODY", "herons"), [b"1 4"])
 
+    def test_a_message_that_uses_up_the_cpu_time_is_named(self):
+        teach(self.node, self.node.imap())  # so a check helper reads the words; an index helper yields to other tests
+        with smtplib.SMTP("127.0.0.1", self.node.port["smtp"], local_hostname="client.example", timeout=CLIENT_S) as smtp:
+            smtp.sendmail("sender@example.net", [BOB], message("endless", "SPIN-SCAN"))
+        until("it is reported", lambda: "used up its CPU time" in self.node.log(), CLIENT_S)
+        self.assertIn("affected mail: ", self.node.health()["helper-failing"]["problem"])
+
     def test_honest_answers_at_the_limits_are_accepted(self):
         parameters = "".join(f";\r\n p{i}=x" for i in range(200))
         nested = "".join(f"--{i}.\r\nContent-Type: multipart/mixed; boundary={i + 1}.\r\n\r\n" for i in range(80))
