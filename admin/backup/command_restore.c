@@ -11,6 +11,7 @@
 #include "admin/remote/call.h"
 #include "admin/restore/restore_append.h"
 #include "admin/restore/restore_keys.h"
+#include "admin/restore/subfolders.h"
 #include "lib/base/limits.h"
 #include "lib/base/parse_time.h"
 #include "mailbox/escape.h"
@@ -291,8 +292,8 @@ static enum fail bring_home(struct bringing *b, struct home *home, struct failur
 	for (unsigned i = 0; i < home_mailboxes(home, WITH_COLLECTIONS) && f == FAIL_NONE; i++) {
 		struct mailbox *m;
 
-		if (!command_is_folder(b->args->folder ? view_str(b->args->folder) : VIEW_NONE,
-				       home_mailbox_name(home, i)))
+		if (!subfolders_include(b->args->folder ? view_str(b->args->folder) : VIEW_NONE,
+					home_mailbox_name(home, i), NULL))
 			continue;
 		any = true;
 		f = home_mailbox(home, &b->then, i, &m, why);
@@ -399,6 +400,17 @@ static enum fail revive(struct bringing *b, struct failure *why)
 	return FAIL_NONE;
 }
 
+static void tell_nothing_missing(struct bringing *b)
+{
+	const char *text = "nothing to restore: all mail in the backup is still in place";
+
+	if (b->message_id.len > 0)
+		text = "no such message is missing";
+	else if (b->args->folder)
+		text = "nothing to restore: the mail of this folder and its subfolders is still in place";
+	command_out(b->ctx, "%.*s: %s\n", VIEW_FMT(view_str(b->address.s)), text);
+}
+
 static enum fail bring_user(struct bringing *b, struct view user, struct failure *why)
 {
 	struct home *home = NULL;
@@ -430,9 +442,7 @@ static enum fail bring_user(struct bringing *b, struct view user, struct failure
 	if (f == FAIL_NONE && b->lacks == lacked && !is_selective(b))
 		unreceived_strike(b->ctx->host, user);
 	if (f == FAIL_NONE && b->came == 0 && b->lacks == lacked && unreadable == 0)
-		command_out(b->ctx, "%.*s: %s\n", VIEW_FMT(view_str(b->address.s)),
-			    b->message_id.len > 0 ? "no such message is missing"
-						  : "nothing to restore: all mail in the backup is still in place");
+		tell_nothing_missing(b);
 	return f;
 }
 

@@ -129,6 +129,12 @@ static void tell_rest(struct restoring *r)
 	if (unreadable > 0)
 		command_out(r->ctx, "Messages that are listed but unreadable: %zu.  To repair them: %s fsck --repair\n",
 			    unreadable, called());
+	else if (r->past.folder.len > 0)
+		command_out(
+			r->ctx,
+			"%s mail that was in %s or its subfolders at %.*s is still in place, or was already restored.  "
+			"No other folder was checked.\n",
+			r->came > 0 ? "Other" : "All", r->args->folder, VIEW_FMT(buf_view(&then)));
 	else
 		command_out(r->ctx, "%s mail that existed at %.*s is still in place, or was already restored.\n",
 			    r->came > 0 ? "Other" : "All", VIEW_FMT(buf_view(&then)));
@@ -259,4 +265,4 @@ COMMAND(restore, "restore", HELP_HISTORY, HOLDER_OF_USER,
 	.summary = "restore a user's mail from a point in time",
 	.details = "Messages that have since been moved or deleted are copied, with their dates and\n"
 		   "flags, to a mailbox such as \"Restored 2026-12-18/INBOX\".  Nothing else\n"
-		   "changes.  In a cluster, the node must be running.");
+		   "changes.  --folder includes subfolders.  In a cluster, the node must be running.");

@@ -4,6 +4,7 @@
 #include "admin/account_reading.h"
 #include "admin/command_table.h"
 #include "admin/quota_check.h"
+#include "admin/restore/subfolders.h"
 #include "admin/user_words.h"
 #include "groupware/moved.h"
 #include "lib/base/array.h"
@@ -72,6 +73,12 @@ static bool is_asked(const struct search *s, uint32_t uid)
 	return s->n_uids == 0;
 }
 
+/* A UID belongs to one mailbox, so it leaves out the subfolders. */
+static bool is_asked_folder(const struct search *s, struct view name)
+{
+	return s->n_uids > 0 ? command_is_folder(s->folder, name) : subfolders_include(s->folder, name, NULL);
+}
+
 /* Searching. ------------------------------------------------------------------------------------------------------- */
 
 /* Collects the matching messages of `m`.  `time`: when the mailbox was deleted; 0: each message has its own time. */
@@ -101,7 +108,7 @@ static enum fail look_at_mailbox(struct search *s, struct mailbox *m, int64_t ti
 	enum fail f = FAIL_NONE;
 
 	/* Mail deleted from Outbox was sent or cancelled; undeleted, it would look as if it were still queued. */
-	if (!command_is_folder(s->folder, name) || (s->folder.len == 0 && view_equal(name, VIEW("Outbox"))))
+	if (!is_asked_folder(s, name) || (s->folder.len == 0 && view_equal(name, VIEW("Outbox"))))
 		return FAIL_NONE;
 	name = arena_copy(&s->arena, name);
 	if (time)
@@ -443,4 +450,5 @@ COMMAND(undelete, "undelete", HELP_HISTORY, HOLDER_OF_USER,
 	.web = { WEB_ONESELF, .changes = true },
 	.summary = "restore deleted mail to its original mailbox",
 	.details = "Without options, restores everything except Outbox.  Deleted mailboxes are\n"
-		   "recreated.  The node must be running.");
+		   "recreated.  --folder includes subfolders, unless UIDs are given.  The node must\n"
+		   "be running.");

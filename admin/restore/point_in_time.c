@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "admin/restore/subfolders.h"
 #include "lib/base/array.h"
 #include "lib/base/limits.h"
 #include "mailbox/history.h"
@@ -223,7 +224,7 @@ static enum fail take_state(struct point_in_time *p, const struct oid *commit, s
 	for (unsigned i = 0; f == FAIL_NONE && i < home_mailboxes(then, WITH_COLLECTIONS); i++) {
 		struct mailbox *m;
 
-		if (!command_is_folder(p->folder, home_mailbox_name(then, i)))
+		if (!subfolders_include(p->folder, home_mailbox_name(then, i), NULL))
 			continue;
 		f = home_mailbox(then, s, i, &m, why);
 		if (f == FAIL_NONE)
@@ -385,7 +386,7 @@ static enum fail take_leavings(struct leavings *l, struct failure *why)
 		const struct point_in_time_message *msg = &l->at[i].message;
 
 		if (l->at[i].whole && msg->date <= p->at && !is_later(l->back, l->at[i].origin) &&
-		    command_is_folder(p->folder, p->folders[msg->folder].name))
+		    subfolders_include(p->folder, p->folders[msg->folder].name, NULL))
 			f = note_message(p, msg, l->source, why);
 	}
 	return f;
@@ -454,7 +455,7 @@ static enum fail check_folder(const struct point_in_time *p, struct failure *why
 	enum fail f;
 
 	for (unsigned i = 0; i < p->n_folders; i++)
-		if (command_is_folder(p->folder, p->folders[i].name))
+		if (subfolders_include(p->folder, p->folders[i].name, NULL))
 			return FAIL_NONE;
 	if (p->folder.len == 0)
 		return FAIL_NONE;

@@ -23,7 +23,7 @@ struct point_in_time {
 	struct command_ctx *ctx; /* the caller sets ctx, now, at and folder */
 	struct home *now;        /* pinned by command_pin_home */
 	int64_t at;
-	struct view folder; /* only this folder; empty: all */
+	struct view folder; /* only this folder and its subfolders; empty: all */
 
 	struct arena arena;
 	struct point_in_time_folder {

@@ -3,6 +3,7 @@
 #include <time.h>
 
 #include "admin/quota_check.h"
+#include "admin/restore/subfolders.h"
 #include "lib/base/limits.h"
 #include "lib/base/user_input.h"
 #include "mailbox/collection.h"
@@ -72,6 +73,7 @@ enum fail restore_append_set_target(struct restore_append *b, const struct comma
 	struct tm day;
 	char text[32];
 	struct arena arena;
+	struct view below;
 
 	arena_init(&arena);
 	buf_clear(&b->into);
@@ -87,6 +89,8 @@ enum fail restore_append_set_target(struct restore_append *b, const struct comma
 	if (!args->into || !args->folder) {
 		buf_putc(&b->into, mailbox_name_is_collection(folder) ? ' ' : '/');
 		buf_put(&b->into, mailbox_name_is_collection(folder) ? collection_leaf(folder) : folder);
+	} else if (subfolders_include(view_str(args->folder), folder, &below)) {
+		buf_put(&b->into, below);
 	}
 	arena_finish(&arena);
 	if (!mailbox_name_is_collection(folder))

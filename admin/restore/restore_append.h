@@ -45,9 +45,9 @@ void restore_append_init(struct restore_append *b, struct command_ctx *ctx, stru
 void restore_append_finish(struct restore_append *b);
 /* FAIL_REFUSED: --into is not a valid name. */
 enum fail restore_append_check_target(const struct command_args *args, struct failure *why);
-/* Chooses the target for mail from `folder` as of `time`: --into, or "Restored 2026-12-18", with the folder below it
- * unless both --into and --folder were given.  A collection is restored beside the others of its kind, as
- * "/calendars/Restored 2026-12-18 default".  FAIL_REFUSED: that is not a valid mailbox name. */
+/* Chooses the target for mail from `folder` as of `time`: --into, or "Restored 2026-12-18", followed by the folder,
+ * or only by its part below --folder if --into was given too.  A collection is restored beside the others of its kind,
+ * as "/calendars/Restored 2026-12-18 default".  FAIL_REFUSED: that is not a valid mailbox name. */
 enum fail restore_append_set_target(struct restore_append *b, const struct command_args *args, int64_t time,
 				    struct view folder, struct failure *why);
 /* Appends a message with its date, flags and keywords (as in struct message), without \Deleted. */
