@@ -6,6 +6,8 @@
 
 #include "lib/base/banned.h"
 
+#define TITLE_ROWS_MAX 20u /* above the heading; ours */
+
 struct people_reader {
 	struct import_user_list list;
 	struct arena *arena;
@@ -45,20 +47,76 @@ static size_t find_address(const struct csv_row *row)
 
 /* With a heading. -------------------------------------------------------------------------------------------------- */
 
-/* Of several columns for a purpose, the first counts; for the address, the first that has one. */
+/* Returns 0 unless the row names a column for the address, and more the more columns it names. */
+static size_t rate_heading(const struct csv_row *row)
+{
+	bool has_address = false;
+	size_t known = 0;
+
+	for (size_t i = 0; i < row->n; i++) {
+		const enum person_column column = person_heading_of(row->cells[i]).column;
+
+		has_address |= column == PERSON_ADDRESS || column == PERSON_PRINCIPAL_NAME;
+		known += column != PERSON_OTHER;
+	}
+	return has_address ? known : 0;
+}
+
+/* A title may mention an address, as in "Exported by it@example.org". */
+static bool has_address_cell(const struct csv_row *row)
+{
+	for (size_t i = 0; i < row->n; i++) {
+		const struct view cell = row->cells[i];
+
+		if (csv_is_address(cell) || (has_at(cell) && cell.at[cell.len - 1] == '>'))
+			return true;
+	}
+	return false;
+}
+
+/* Returns the line of the heading, or 0.  A title, or PowerShell's #TYPE line, may precede it.  A title such as "User
+ * list" looks like a heading too, so the best row above the first person counts, and the last of equals. */
+static unsigned find_heading(struct import_user_list list, struct csv_row *row)
+{
+	size_t least = 1;
+	unsigned line = 0;
+
+	for (unsigned i = 0; i <= TITLE_ROWS_MAX && csv_next_raw_row(&list, row) && !has_address_cell(row); i++) {
+		const bool mentions_address = find_address(row) < row->n;
+		const size_t rating = mentions_address ? 0 : rate_heading(row);
+
+		if (mentions_address && line > 0 && least > 1)
+			break;
+		if (mentions_address) /* it may be a person, so only an unmistakable heading can follow */
+			least = 2;
+		if (rating >= least) {
+			least = rating;
+			line = row->line;
+		}
+	}
+	return line;
+}
+
+/* Of several columns for a purpose, the first of the highest rank counts.  An address in the first row adds to it. */
 static enum fail read_heading(struct people_reader *r, const struct csv_row *heading, const struct csv_row *first,
 			      struct failure *why)
 {
-	for (size_t i = heading->n; i-- > 0;)
-		r->columns[person_column_of(heading->cells[i])] = i + 1;
-	for (size_t i = heading->n; i-- > 0;)
-		if (person_column_of(heading->cells[i]) == PERSON_ADDRESS && i < first->n && has_at(first->cells[i]))
-			r->columns[PERSON_ADDRESS] = i + 1;
-	r->columns[PERSON_OTHER] = 0;
+	unsigned ranks[PERSON_COLUMNS] = { 0 };
+
+	for (size_t i = 0; i < heading->n; i++) {
+		const struct person_heading h = person_heading_of(heading->cells[i]);
+		const bool has_address = h.column == PERSON_ADDRESS && i < first->n && has_at(first->cells[i]);
+		const unsigned rank = 1 + h.rank + (has_address ? PERSON_RANK_MAX + 1 : 0);
+
+		if (h.column != PERSON_OTHER && rank > ranks[h.column]) {
+			ranks[h.column] = rank;
+			r->columns[h.column] = i + 1;
+		}
+	}
 	for (size_t i = 0; i < heading->n; i++)
-		if (r->columns[person_column_of(heading->cells[i])] != i + 1)
+		if (r->columns[person_heading_of(heading->cells[i]).column] != i + 1)
 			r->out->ignored = joined(r->arena, r->out->ignored, ", ", view_head(heading->cells[i], 40));
-	if (r->columns[PERSON_ADDRESS])
+	if (r->columns[PERSON_ADDRESS] || r->columns[PERSON_PRINCIPAL_NAME])
 		return FAIL_NONE;
 	return fail_with(why, FAIL_REFUSED, "line %u has no address, and names no column for it", heading->line);
 }
@@ -70,13 +128,39 @@ static struct view cell_of(const struct people_reader *r, const struct csv_row *
 	return at > 0 && at <= row->n ? arena_copy(r->arena, typed_trim(row->cells[at - 1])) : VIEW("");
 }
 
+/* Exchange lists all addresses of a mailbox in one cell, as "smtp:alias@example.org+SMTP:primary@example.org". */
+static struct view primary_of(struct view addresses)
+{
+	const size_t mark = view_search(addresses, 0, VIEW("SMTP:"));
+	struct view primary;
+	size_t end;
+
+	if (mark == SIZE_MAX)
+		return view_find(addresses, 0, ':') < addresses.len && has_at(addresses) ? VIEW("") : addresses;
+	primary = view_from(addresses, mark + strlen("SMTP:"));
+	end = view_find(primary, 0, '@');
+	while (end < primary.len && !strchr("+,;| }\n", primary.at[end]))
+		end++;
+	return view_sub(primary, 0, end);
+}
+
+static struct view address_of(const struct people_reader *r, const struct csv_row *row)
+{
+	const struct view address = primary_of(cell_of(r, row, PERSON_ADDRESS));
+	const struct view principal = cell_of(r, row, PERSON_PRINCIPAL_NAME);
+
+	return has_at(address) || principal.len == 0 ? address : principal;
+}
+
 /* Beside only a first or a last name, "Name" is the other one, as in "Vorname;Name" or "Nombre;Apellidos". */
 static struct view name_of(const struct people_reader *r, const struct csv_row *row)
 {
-	const struct view name = cell_of(r, row, PERSON_NAME);
+	const struct view shown = cell_of(r, row, PERSON_DISPLAY_NAME), name = cell_of(r, row, PERSON_NAME);
 	const struct view first = r->columns[PERSON_FIRST_NAME] ? cell_of(r, row, PERSON_FIRST_NAME) : name;
 	const struct view last = r->columns[PERSON_LAST_NAME] ? cell_of(r, row, PERSON_LAST_NAME) : name;
 
+	if (shown.len > 0)
+		return shown;
 	if (name.len > 0 && !r->columns[PERSON_FIRST_NAME] == !r->columns[PERSON_LAST_NAME])
 		return name;
 	return joined(r->arena, first, " ", last);
@@ -219,9 +303,8 @@ static bool read_recipients(struct people_reader *r)
 static enum fail read_person(struct people_reader *r, const struct csv_row *row, struct person *p, struct failure *why)
 {
 	*p = (struct person){ row->line, VIEW(""), VIEW(""), VIEW("") };
-	if (r->columns[PERSON_ADDRESS] && row->n > 1)
-		*p = (struct person){ row->line, cell_of(r, row, PERSON_ADDRESS), name_of(r, row),
-				      cell_of(r, row, PERSON_GROUPS) };
+	if (r->width > 0 && row->n > 1)
+		*p = (struct person){ row->line, address_of(r, row), name_of(r, row), cell_of(r, row, PERSON_GROUPS) };
 	else if (read_line(r, row, p, why) != FAIL_NONE)
 		return FAIL_REFUSED;
 	for (size_t i = r->width; r->width > 0 && i < row->n; i++)
@@ -250,10 +333,14 @@ static enum fail read_rows(struct people_reader *r, struct failure *why)
 {
 	struct csv_row *row = arena_alloc(r->arena, 2 * sizeof(*row)), *heading = row + 1;
 	enum fail f = FAIL_NONE;
+	unsigned heading_line;
 	bool has_row;
 
 	csv_begin(&r->list);
-	has_row = csv_next_row(&r->list, row);
+	heading_line = find_heading(r->list, row);
+	do
+		has_row = csv_next_row(&r->list, row);
+	while (has_row && row->line < heading_line);
 	if (has_row && find_address(row) == row->n) {
 		*heading = *row;
 		r->width = heading->n;

@@ -46,6 +46,7 @@ static const struct {
 	{ HINT_LOGIN, "login logon username account uid benutzername anmeldename konto identifiant gebruikersnaam" },
 	{ HINT_NAME, "name nom nombre nome naam" },
 	{ HINT_OTHER, "host hostname server port full display real comment note notes quota hash hint recovery phone" },
+	{ HINT_OTHER, "alternate alternative secondary forwarding manager" },
 	{ HINT_OTHER | HINT_FIRST, "first given" },
 	{ HINT_OTHER | HINT_LAST, "last family" },
 	{ HINT_OTHER | HINT_FIRST | HINT_NAME, "vorname prénom voornaam" },
@@ -261,7 +262,36 @@ enum fail import_columns_find(const struct csv_row *heading, const struct csv_ro
 
 /* Lists of people. ------------------------------------------------------------------------------------------------- */
 
-enum person_column person_column_of(struct view heading)
+/* The columns of Exchange, Microsoft 365, Entra ID and Active Directory, in lower case and without blanks. */
+static const struct {
+	const char *name;
+	struct person_heading is;
+} exported[] = {
+	{ "primarysmtpaddress", { PERSON_ADDRESS, 3 } },
+	{ "windowsemailaddress", { PERSON_ADDRESS, 2 } },
+	{ "emailaddress", { PERSON_ADDRESS, 2 } },
+	{ "mail", { PERSON_ADDRESS, 2 } },
+	{ "emailaddresses", { PERSON_ADDRESS, 1 } },
+	{ "proxyaddresses", { PERSON_ADDRESS, 1 } },
+	{ "proxyadressen", { PERSON_ADDRESS, 1 } },
+	{ "userprincipalname", { PERSON_PRINCIPAL_NAME, 1 } },
+	{ "benutzerprinzipalname", { PERSON_PRINCIPAL_NAME, 1 } },
+	{ "displayname", { PERSON_DISPLAY_NAME, 1 } },
+	{ "anzeigename", { PERSON_DISPLAY_NAME, 1 } },
+	{ "name", { PERSON_NAME, 1 } },
+	{ "companyname", { PERSON_OTHER, 1 } },
+};
+
+/* True if the heading is `name`, apart from case, blanks and punctuation. */
+static bool is_spelled(struct view heading, const char *name)
+{
+	for (size_t i = 0; i < heading.len; i++)
+		if (is_in_word(heading.at[i]) && ascii_lower(heading.at[i]) != (uint8_t)*name++)
+			return false;
+	return *name == '\0';
+}
+
+static enum person_column guess_person_column(struct view heading)
 {
 	const unsigned hints = hints_of(heading);
 
@@ -274,4 +304,12 @@ enum person_column person_column_of(struct view heading)
 	if (!(hints & HINT_NAME))
 		return PERSON_OTHER;
 	return hints & HINT_FIRST ? PERSON_FIRST_NAME : hints & HINT_LAST ? PERSON_LAST_NAME : PERSON_NAME;
+}
+
+struct person_heading person_heading_of(struct view heading)
+{
+	for (size_t i = 0; i < sizeof(exported) / sizeof(exported[0]); i++)
+		if (is_spelled(heading, exported[i].name))
+			return exported[i].is;
+	return (struct person_heading){ guess_person_column(heading), 0 };
 }

@@ -5,7 +5,7 @@
 #include "lib/base/fail.h"
 #include "lib/base/view.h"
 
-#define CSV_COLUMNS_MAX 256u /* columns that are examined; ours */
+#define CSV_COLUMNS_MAX 512u /* columns that are examined; ours: Exchange exports about 300 */
 #define COLUMN_NONE     SIZE_MAX
 
 struct csv_row {
@@ -32,12 +32,21 @@ bool csv_is_address(struct view cell);
 enum person_column {
 	PERSON_OTHER,
 	PERSON_ADDRESS,
+	PERSON_PRINCIPAL_NAME, /* a login in the form of an address; it counts if the person has no other */
+	PERSON_DISPLAY_NAME,
 	PERSON_NAME,
 	PERSON_FIRST_NAME,
 	PERSON_LAST_NAME,
 	PERSON_GROUPS,
 	PERSON_COLUMNS
 };
-enum person_column person_column_of(struct view heading);
+
+#define PERSON_RANK_MAX 3u
+
+struct person_heading {
+	enum person_column column;
+	unsigned rank; /* of several columns for one purpose, the highest counts; 0: known only by some of its words */
+};
+struct person_heading person_heading_of(struct view heading);
 
 #endif

@@ -97,7 +97,7 @@ static bool is_filled(struct view cell)
 	return cell.len > 0;
 }
 
-static bool take_filled_row(struct import_user_list *p, struct csv_row *out)
+bool csv_next_raw_row(struct import_user_list *p, struct csv_row *out)
 {
 	while (take_row(p, out))
 		if (count_cells(out, is_filled) > 0)
@@ -181,7 +181,7 @@ static enum fail check_default_order(struct import_user_list *p, struct failure 
 	struct csv_row row;
 
 	begin(p, p->separator);
-	while (take_filled_row(p, &row)) {
+	while (csv_next_raw_row(p, &row)) {
 		if (csv_is_address(cell_of(&row, 1)))
 			return FAIL_NONE;
 		for (size_t i = 2; i < row.n && !misplaced; i++)
@@ -203,12 +203,12 @@ static enum fail find_columns(struct import_user_list *p, struct failure *why)
 	enum fail f;
 
 	begin(p, p->separator);
-	for (unsigned i = 0; i <= TITLE_ROWS && take_filled_row(p, &row) && count_cells(&row, csv_is_address) == 0;
+	for (unsigned i = 0; i <= TITLE_ROWS && csv_next_raw_row(p, &row) && count_cells(&row, csv_is_address) == 0;
 	     i++) {
 		const struct view below = p->rest;
 		const unsigned line = p->line;
 
-		(void)take_filled_row(p, &next);
+		(void)csv_next_raw_row(p, &next);
 		p->rest = below;
 		p->line = line;
 		if (!is_heading(&row, &next))
@@ -305,7 +305,7 @@ static void join_quotes(struct import_user_list *p, struct view *field)
 
 bool csv_next_row(struct import_user_list *p, struct csv_row *out)
 {
-	if (!take_filled_row(p, out))
+	if (!csv_next_raw_row(p, out))
 		return false;
 	for (size_t i = 0; i < out->n; i++)
 		join_quotes(p, &out->cells[i]);

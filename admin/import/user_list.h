@@ -35,5 +35,7 @@ void import_user_list_finish(struct import_user_list *p);
 enum fail csv_read_file(const char *path, struct buf *out, struct failure *why);
 void csv_begin(struct import_user_list *p);
 bool csv_next_row(struct import_user_list *p, struct csv_row *out);
+/* Like csv_next_row, but leaves doubled quotes in the text.  So a copy of `p` can look ahead with it. */
+bool csv_next_raw_row(struct import_user_list *p, struct csv_row *out);
 
 #endif
