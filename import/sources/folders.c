@@ -7,6 +7,7 @@
 #include "lib/base/array.h"
 #include "lib/base/limits.h"
 #include "lib/base/user_input.h"
+#include "mailbox/special_names.h"
 
 #include "lib/base/banned.h"
 
@@ -246,37 +247,52 @@ void folders_number_equal_names(size_t n, struct view (*name)(void *ctx, size_t 
 	buf_finish(&b);
 }
 
-/* Each special use goes to the first match. */
+/* Each special use goes to the mailbox with the most customary name for it. */
 void folders_guess_uses(size_t n, struct view (*name)(void *ctx, size_t i),
 			void (*give)(void *ctx, size_t i, struct view use), void *ctx)
 {
-	static const struct {
-		const char *name, *use;
-	} known[] = {
-		{ "Drafts", "\\Drafts" },          { "Draft", "\\Drafts" },       { "Sent", "\\Sent" },
-		{ "Sent Items", "\\Sent" },        { "Sent Messages", "\\Sent" }, { "Sent Mail", "\\Sent" },
-		{ "sent-mail", "\\Sent" },         { "Trash", "\\Trash" },        { "Deleted Items", "\\Trash" },
-		{ "Deleted Messages", "\\Trash" }, { "Junk", "\\Junk" },          { "Spam", "\\Junk" },
-		{ "Junk E-mail", "\\Junk" },       { "Junk Email", "\\Junk" },    { "Archive", "\\Archive" },
-		{ "Archives", "\\Archive" },
-	};
-	const char *given = "";
+	struct {
+		struct special_name name;
+		size_t i;
+	} best[NAMED_USES] = { 0 };
 
-	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
-		if (strcmp(given, known[i].use) == 0)
-			continue;
-		for (size_t j = 0; j < n; j++) {
-			struct view one = name(ctx, j);
+	for (size_t i = 0; i < n; i++) {
+		const struct special_name found = special_name_find(name(ctx, i));
 
-			if (view_starts(one, VIEW("INBOX/")))
-				one = view_from(one, 6);
-			if (!view_equal_nocase(one, view_str(known[i].name)))
-				continue;
-			give(ctx, j, view_str(known[i].use));
-			given = known[i].use;
-			break;
+		if (best[found.use].name.use == NAMED_NONE || found.rank < best[found.use].name.rank) {
+			best[found.use].name = found;
+			best[found.use].i = i;
 		}
 	}
+	for (size_t use = 0; use < NAMED_USES; use++)
+		if (best[use].name.use != NAMED_NONE)
+			give(ctx, best[use].i, view_str(best[use].name.attribute));
+}
+
+static struct view top_level(struct view name)
+{
+	return view_cut(&name, '/');
+}
+
+/* A mail client's export has the inbox under the name that the user sees, such as "Posteingang". */
+static void name_inbox(struct folders *f)
+{
+	struct view inbox = VIEW_NONE;
+
+	for (const struct folder *at = f->at; at < f->at + f->n; at++) {
+		const struct view top = top_level(at->name);
+
+		if (view_equal(top, VIEW("INBOX")))
+			return;
+		if (!at->is_asked && special_name_is_inbox(top) && (inbox.len == 0 || view_compare(top, inbox) < 0))
+			inbox = top;
+	}
+	for (struct folder *at = f->at; inbox.len > 0 && at < f->at + f->n; at++)
+		if (view_equal(top_level(at->name), inbox))
+			at->name = at->name.len == inbox.len
+					   ? VIEW("INBOX")
+					   : view_str(folders_path(&f->arena, "INBOX",
+								   view_from(at->name, inbox.len + 1)));
 }
 
 static struct view name_of_one(void *ctx, size_t i)
@@ -298,6 +314,7 @@ static void give_use(void *ctx, size_t i, struct view use)
 
 void folders_finalize(struct folders *f)
 {
+	name_inbox(f);
 	if (f->n > 0)
 		qsort(f->at, f->n, sizeof(*f->at), compare_folders);
 	folders_number_equal_names(f->n, name_of_one, give_name, f);

@@ -65,7 +65,8 @@ enum fail folders_next_entry(DIR *d, const char *path, struct dirent **out, stru
 /* True if the file may exist although stat(2) failed with `error`.  The caller then adds it, and reading it reports the
  * error. */
 bool folders_may_exist(int error);
-/* Sorts the mailboxes, INBOX first, numbers duplicate names, and guesses special uses.  Call it after the last add. */
+/* Finds the inbox, sorts the mailboxes, INBOX first, numbers duplicate names, and guesses special uses.  Call it after
+ * the last add. */
 void folders_finalize(struct folders *f);
 /* Compares mailbox names; INBOX sorts first. */
 int folders_compare(struct view a, struct view b);

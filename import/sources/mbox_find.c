@@ -17,6 +17,7 @@
 #include "import/sources/sniff.h"
 #include "lib/base/array.h"
 #include "lib/base/limits.h"
+#include "mailbox/special_names.h"
 
 #include "lib/base/banned.h"
 
@@ -92,30 +93,13 @@ static struct view path_of_mailbox(const struct mbox_file *file)
 	return file->is_generic ? directory_of(file) : file->folder.name;
 }
 
-/* Folders that Outlook has at the top of every PST file, in some languages. */
+/* True for the folders that Outlook has at the top of every PST file. */
 static bool is_outlook_folder(struct view name)
 {
-	static const char *const names[] = {
-		"Inbox",
-		"Sent Items",
-		"Deleted Items",
-		"Outbox",
-		"Drafts",
-		"Posteingang",
-		"Gesendete Elemente",
-		"Boîte de réception",
-		"Bandeja de entrada",
-		"Posta in arrivo",
-		"Postvak IN",
-		"Caixa de Entrada",
-		"Входящие",
-		"受信トレイ",
-	};
+	const enum named_use use = special_name_find(name).use;
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (view_equal_nocase(name, view_str(names[i])))
-			return true;
-	return false;
+	return special_name_is_inbox(name) || use == NAMED_SENT || use == NAMED_TRASH || use == NAMED_DRAFTS ||
+	       view_equal_nocase(name, VIEW("Outbox"));
 }
 
 /* Returns the length of the common parent directories that are not mailboxes themselves: an archive's enclosing

@@ -1,5 +1,6 @@
 uses = ['lib/base', 'lib/age', 'imapd/date.h', 'imapd/utf7.h', 'mailbox/lanes.h', 'mailbox/message.h',
-  'mailbox/mime/field.h', 'mailbox/mime/mime.h', 'mailbox/mime/text.h', 'mailbox/mime/words.h', 'objstore/oid.h']
+  'mailbox/mime/field.h', 'mailbox/mime/mime.h', 'mailbox/mime/text.h', 'mailbox/mime/words.h',
+  'mailbox/special_names.h', 'objstore/oid.h']
 public = ['decompress.h', 'fence.h', 'imap.h', 'mbox_format.h', 'proxy_login.h', 'skipped.h', 'source.h', 'upload.h']
 
 import_sources = static_library('import_sources',

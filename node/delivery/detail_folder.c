@@ -3,6 +3,7 @@
 #include "lib/base/user_input.h"
 #include "mailbox/account_ref.h"
 #include "mailbox/snooze.h"
+#include "mailbox/special_names.h"
 #include "mailbox/subaddress.h"
 #include "node/delivery/sieve_cache.h"
 
@@ -28,22 +29,13 @@ bool detail_is_written(struct view recipient, struct view detail)
 /* The node, or mail clients, know these folders by name, whether or not they have a special use. */
 static bool has_special_name(struct view name)
 {
-	/* English, German, French, Spanish and Portuguese, Italian, Dutch. */
-	static const char names[] =
-		SNOOZE_MAILBOX "|Outbox|Drafts|Templates|Sent|Sent Items|Sent Messages|Sent Mail|sent-mail|"
-			       "Trash|Deleted Items|Deleted Messages|"
-			       "Entwürfe|Gesendet|Gesendete Elemente|Gesendete Objekte|Papierkorb|Gelöschte Elemente|"
-			       "Brouillons|Envoyés|Éléments envoyés|Corbeille|Éléments supprimés|"
-			       "Borradores|Rascunhos|Enviados|Elementos enviados|Papelera|Lixeira|"
-			       "Bozze|Inviata|Posta inviata|Cestino|"
-			       "Concepten|Verzonden|Verzonden items|Prullenbak";
+	const enum named_use use = special_name_find(name).use;
 
 	if (view_starts_nocase(name, VIEW("INBOX/")))
 		(void)view_cut(&name, '/');
-	for (struct view rest = view_str(names); rest.len > 0;)
-		if (view_equal_nocase(name, view_cut(&rest, '|')))
-			return true;
-	return false;
+	return use == NAMED_DRAFTS || use == NAMED_SENT || use == NAMED_TRASH ||
+	       view_equal_nocase(name, VIEW(SNOOZE_MAILBOX)) || view_equal_nocase(name, VIEW("Outbox")) ||
+	       view_equal_nocase(name, VIEW("Templates"));
 }
 
 /* A folder below a special one is special too, except in the archive. */

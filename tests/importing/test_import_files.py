@@ -117,6 +117,18 @@ class Formats(Files):
             self.assertEqual(self.skipped(done), {"out/Personal Folders/Contacts/contacts": False})
         self.assertEqual(self.shown(), {1: ("one", {"\\Seen"})})
 
+    def test_special_folders_are_known_in_other_languages(self):
+        uses = {"Éléments envoyés": "Sent", "Gelöschte Elemente": "Trash", "ЧЕРНОВИКИ": "Drafts", "迷惑メール": "Junk"}
+        self.put({f"out/Outlook/{unicodedata.normalize('NFD', name)}/mbox": mbox("one")
+                  for name in (*uses, "Posteingang", "Posteingang/Plans", "Plans/Papierkorb")})
+        counts = self.counts(self.run_import("mbox", "out"))
+        self.assertEqual((counts["INBOX"], counts["INBOX/Plans"]), (1, 1))
+        client = self.imap(self.user)
+        client.enable("UTF8=ACCEPT")
+        listed = unicodedata.normalize("NFC", b"\n".join(client.list()[1]).decode())
+        for name, use in uses.items():
+            self.assertIn(f'\\{use}) "/" "{name}"', listed)
+
     def test_a_mailbox_may_be_called_mbox(self):
         self.put({"mail/mbox": mbox("one"), "mail/sent": mbox("two"), "mail/sent.sbd/mbox": mbox("three")})
         self.assertEqual(self.counts(self.run_import("mbox", "mail")), {"mbox": 1, "sent": 1, "sent/mbox": 1})
