@@ -41,6 +41,7 @@
 #include "node/jobs/maintenance.h"
 #include "node/jobs/outlining.h"
 #include "node/jobs/queue_erasure.h"
+#include "node/jobs/short_disk.h"
 #include "node/jobs/subscribing.h"
 #include "node/jobs/thinning.h"
 #include "node/jobs/waking.h"
@@ -497,6 +498,7 @@ static void create_upkeep(struct node *n)
 	s->booking = booking_start(&s->booking_owner);
 	s->subscribing = subscribing_start(n);
 	s->forgetting = forgetting_start(n, s->loop);
+	short_disk_start(n);
 	pthread_mutex_lock(&n->changing); /* its first change of the directory needs the pointer */
 	s->guests = guests_start(n->host);
 	pthread_mutex_unlock(&n->changing);

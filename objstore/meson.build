@@ -1,6 +1,6 @@
 uses = ['lib/base']
 public = ['borrowed.h', 'cold.h', 'disk.h', 'erase.h', 'evict.h', 'format.h', 'object_set.h', 'objstore.h', 'octets.h', 'oid.h',
-  'oid_list.h', 'oid_set.h', 'pack_stream.h', 'promise.h', 'repair.h', 'run.h', 'writable.h']
+  'oid_list.h', 'oid_set.h', 'pack_stream.h', 'promise.h', 'repair.h', 'run.h', 'shortage.h', 'writable.h']
 
 objstore = static_library('objstore',
   'backpressure.c',
@@ -60,6 +60,7 @@ objstore = static_library('objstore',
   'run.c',
   'run_clock.c',
   'segment.c',
+  'shortage.c',
   'spares.c',
   'split.c',
   'stock_git.c',

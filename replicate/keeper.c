@@ -416,8 +416,7 @@ struct run_start keeper_run(struct keeper *k, const struct home *h)
 
 static bool keeps_deleted(const struct keeper *k)
 {
-	return home_format(k->tip) > 1 &&
-	       ((k->env->keeps_deleted && !objstore_is_short(k->env->store)) || keeper_must_keep_deleted(k));
+	return home_format(k->tip) > 1 && (keeper_retains_deleted(k) || keeper_must_keep_deleted(k));
 }
 
 /* Kinds whose result does not depend on chance travel without their seed. */

@@ -269,7 +269,7 @@ struct safeguard keeper_safeguard(struct taking *t, struct home *after)
 		.run = keeper_run(k, after),
 		.time = clock_unix_s(env->clock),
 		.seed = guid_of_text(view_of(home_commit(after), OID_LEN)),
-		.keep_s = env->keeps_deleted && !objstore_is_short(env->store) ? env->keep_deleted_s : 0,
+		.keep_s = keeper_retains_deleted(k) ? env->keep_deleted_s : 0,
 		.directory = env->directory,
 		.is_limited = env->limited,
 		.user_is_removed = (home_has_purges(k->tip) || home_has_purges(after)) &&

@@ -2,7 +2,9 @@
 #include "replicate/keeper_state.h"
 
 #include "mailbox/thin/receipts.h"
+#include "mailbox/users/other_servers.h"
 #include "objstore/promise.h"
+#include "objstore/shortage.h"
 
 #include "lib/base/banned.h"
 
@@ -69,6 +71,17 @@ static bool may_forget(const struct keeper_env *env)
 static bool forgets_on_receipt(const struct keeper_env *env)
 {
 	return may_forget(env) && !env->keeps_deleted;
+}
+
+bool keeper_retains_deleted(const struct keeper *k)
+{
+	const struct keeper_env *env = k->env;
+
+	if (!env->keeps_deleted)
+		return false;
+	if (!objstore_shortage(env->store).is_own)
+		return true;
+	return env->directory && other_servers_exist(env->directory, &env->me, view_str(k->user));
 }
 
 bool keeper_must_keep_deleted(const struct keeper *k)

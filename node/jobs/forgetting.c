@@ -3,23 +3,19 @@
 #include <ev.h>
 
 #include "lib/base/clock_trust.h"
-#include "lib/base/log.h"
 #include "mailbox/thin/receipts.h"
 #include "mailbox/users/released.h"
 #include "node/node_accounts.h"
-#include "objstore/promise.h"
 #include "replicate/cluster/host.h"
 
 #include "lib/base/banned.h"
 
-#define DAY_S       86400
-#define KEPT_PARTS  30    /* steps per retention period in which deleted mail is discarded */
-#define SOON_S      3600  /* the first step is within this time after startup */
-#define SHORT_PARTS 8     /* on low disk space, retention shrinks by an eighth per round */
-#define SHORT_MS    2000  /* pause between those rounds, for space to be freed */
-#define LOOK_MS     10000 /* between two checks for low disk space */
-#define TICK_MS     100
-#define OPEN_MAX    64u /* ops in progress */
+#define DAY_S      86400
+#define KEPT_PARTS 30    /* steps per retention period in which deleted mail is discarded */
+#define SOON_S     3600  /* the first step is within this time after startup */
+#define LOOK_MS    10000 /* maximum pause of the timer */
+#define TICK_MS    100
+#define OPEN_MAX   64u /* ops in progress */
 
 struct forgetting {
 	ev_timer timer;
@@ -28,13 +24,9 @@ struct forgetting {
 	struct node *node;
 	bool may_forget; /* as node_may_remove_by */
 	int64_t keep_s, step_s;
-	int64_t due_ms; /* monotonic: when the next user or the next round is due */
-	size_t next;    /* index of the next user; wraps around */
-	size_t left;    /* users left in the round, while disk space is low */
-	bool is_short;
-	bool is_last_resort; /* a round without any retention has not freed enough space */
-	unsigned parts;      /* current retention, in units of keep_s / SHORT_PARTS */
-	atomic_uint open;    /* ops in progress */
+	int64_t due_ms;   /* monotonic: when the next user is due */
+	size_t next;      /* index of the next user; wraps around */
+	atomic_uint open; /* ops in progress */
 };
 
 static void note_forgotten(void *ctx, struct view user, enum fail class, const struct op_result *result,
@@ -49,33 +41,13 @@ static void note_forgotten(void *ctx, struct view user, enum fail class, const s
 	atomic_fetch_sub(&f->open, 1);
 }
 
-static void note_forgotten_early(void *ctx, struct view user, enum fail class, const struct op_result *result,
-				 const struct failure *why)
-{
-	char name[USER_NAME_MAX + 1];
-
-	(void)snprintf(name, sizeof(name), "%.*s", VIEW_FMT(user));
-	if (class == FAIL_NONE && result && result->changed)
-		log_say(LOG_WARN, "deleted-mail-forgotten", "user", name, "meaning",
-			"disk space is low, so this user's older deleted mail can no longer be restored", NULL);
-	note_forgotten(ctx, user, class, result, why);
-}
-
 /* The cutoff is rounded to a step, so nodes that run in the same step discard the same mail: the second changes
  * nothing. */
 static int64_t forget_before(const struct forgetting *f)
 {
-	int64_t kept = f->keep_s * f->parts / SHORT_PARTS;
+	const int64_t kept = f->keep_s;
 
 	return kept ? (clock_trust_for_age(f->node->host->trust, kept) - kept) / f->step_s * f->step_s : FORGET_ALL;
-}
-
-/* A server that cannot store new mail does not wait for a laptop in a drawer. */
-static int64_t forget_unseen_before(const struct forgetting *f)
-{
-	if (f->is_last_resort)
-		return FORGET_ALL;
-	return clock_trust_for_age(f->node->host->trust, RECEIPT_PATIENCE_S) - RECEIPT_PATIENCE_S;
 }
 
 static void forget_next(struct forgetting *f, const struct directory *d)
@@ -88,23 +60,9 @@ static void forget_next(struct forgetting *f, const struct directory *d)
 		return;
 	op = op_create(OP_FORGET);
 	op->before = forget_before(f);
-	op->unseen_before = forget_unseen_before(f);
+	op->unseen_before = clock_trust_for_age(f->node->host->trust, RECEIPT_PATIENCE_S) - RECEIPT_PATIENCE_S;
 	atomic_fetch_add(&f->open, 1);
-	node_post_op(f->node, user, op, f->is_short ? note_forgotten_early : note_forgotten, f);
-}
-
-/* Makes repeated rounds through all users, with a shorter retention each time. */
-static void forget_early(struct forgetting *f, const struct directory *d, int64_t now)
-{
-	if (f->left == 0) {
-		f->left = directory_count(d, DIRECTORY_USERS);
-		f->is_last_resort = f->parts == 0;
-		f->parts -= f->parts > 0;
-	}
-	for (; f->left > 0 && atomic_load(&f->open) < OPEN_MAX; f->left--)
-		forget_next(f, d);
-	if (f->left == 0)
-		f->due_ms = now + (f->parts > 0 ? SHORT_MS : LOOK_MS * 6);
+	node_post_op(f->node, user, op, note_forgotten, f);
 }
 
 static void forget_due(struct forgetting *f, int64_t now)
@@ -114,12 +72,9 @@ static void forget_due(struct forgetting *f, int64_t now)
 
 	if (directory_is_limited(d, &f->node->id))
 		n = 0; /* the servers would put the mail back (mailbox/thin/safeguard.h) */
-	if (n > 0 && f->is_short)
-		forget_early(f, d, now);
-	else if (n > 0 && f->may_forget && atomic_load(&f->open) < OPEN_MAX)
+	if (n > 0 && f->may_forget && atomic_load(&f->open) < OPEN_MAX)
 		forget_next(f, d);
-	if (!f->is_short)
-		f->due_ms = now + f->step_s * 1000 / (int64_t)(n ? n : 1);
+	f->due_ms = now + f->step_s * 1000 / (int64_t)(n ? n : 1);
 	directory_unref(&d);
 }
 
@@ -136,26 +91,16 @@ static void follow_conf(struct forgetting *f, int64_t now)
 	f->may_forget = may_forget;
 	f->keep_s = keep_s;
 	f->step_s = keep_s == 0 || step_s > DAY_S ? DAY_S : step_s < 1 ? 1 : step_s;
-	if (!f->is_short)
-		f->due_ms = now + (int64_t)rng_below(f->node->rng,
-						     (uint64_t)(f->step_s < SOON_S ? f->step_s : SOON_S) * 1000);
+	f->due_ms = now + (int64_t)rng_below(f->node->rng, (uint64_t)(f->step_s < SOON_S ? f->step_s : SOON_S) * 1000);
 }
 
 static void on_forgetting(struct ev_loop *loop, ev_timer *t, int revents)
 {
 	struct forgetting *f = (struct forgetting *)((uint8_t *)t - offsetof(struct forgetting, timer));
 	int64_t now = f->node->clock->steady_ms(f->node->clock), wait;
-	bool is_short = objstore_is_short(f->node->store) && !objstore_is_promisor(f->node->store);
 
 	(void)revents;
 	follow_conf(f, now);
-	if (is_short != f->is_short) {
-		f->is_short = is_short;
-		f->parts = SHORT_PARTS;
-		f->is_last_resort = false;
-		f->left = 0;
-		f->due_ms = now;
-	}
 	if (now >= f->due_ms && !atomic_load(&f->node->draining))
 		forget_due(f, now);
 	wait = f->due_ms - now;
@@ -176,7 +121,6 @@ struct forgetting *forgetting_start(struct node *n, struct ev_loop *loop)
 
 	f->node = n;
 	f->loop = loop;
-	f->parts = SHORT_PARTS;
 	f->next = (size_t)rng_below(n->rng, 1u << 20); /* a random start, in case the node is restarted daily */
 	ev_timer_init(&f->timer, on_forgetting, 0, TICK_MS / 1000.0);
 	ev_timer_again(loop, &f->timer);

@@ -1,9 +1,8 @@
 /* node/jobs/forgetting.h - discards deleted mail once it is older than `keep_deleted` (lib/base/clock_trust.h).
  *
- * A timer visits the users in turn, each about 30 times per retention period, but at least once a day.  While disk
- * space is low, more recently deleted mail is discarded too, oldest first.  Mail whose deletion a thin node has not
- * seen stays for up to a year, or until nothing else is left to free space (mailbox/thin/receipts.h).  On a thin node,
- * the visits discard nothing, and only renew its receipts. */
+ * A timer visits the users in turn, each about 30 times per retention period, but at least once a day.  Mail whose
+ * deletion a thin node has not seen stays for up to a year (mailbox/thin/receipts.h).  On a thin node, the visits
+ * discard nothing, and only renew its receipts.  short_disk.h discards mail before its time. */
 #ifndef NODE_JOBS_FORGETTING_H
 #define NODE_JOBS_FORGETTING_H
 
