@@ -70,7 +70,7 @@ static const struct {
 	[HEALTH_SNOOZE_FAILING] = { "snooze-failing", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_TRACE_FAILING] = { "trace-failing", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_HELPER_FAILING] = { "helper-failing", HEALTH_WARNING, HEALTH_OF_NODE },
-	[HEALTH_BROKER_ENDED] = { "broker-ended", HEALTH_WARNING, HEALTH_OF_NODE },
+	[HEALTH_BROKER_ENDED] = { "broker-ended", HEALTH_ERROR, HEALTH_OF_NODE },
 	[HEALTH_AUDIT_FAILING] = { "audit-failing", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_FILTER_FAILING] = { "filter-failing", HEALTH_WARNING, HEALTH_OF_NODE },
 	[HEALTH_IGNORE_UNKNOWN] = { "ignore-unknown", HEALTH_ADVICE, HEALTH_OF_NODE },
@@ -283,9 +283,10 @@ static void arrange(struct health *h)
 	for (unsigned severity = 0; severity < HEALTH_SEVERITIES; severity++) {
 		for (const struct health_finding *f = all; f < all + n; f++) {
 			bool own = f->check != HEALTH_CHECKS;
+			bool is_ignored = own && f->severity != HEALTH_ERROR && health_is_ignored(&h->policy, f->check);
 
 			assert(f->fix);
-			if (f->severity != severity || (own && health_is_ignored(&h->policy, f->check)))
+			if (f->severity != severity || is_ignored)
 				continue;
 			if (!own || ++seen[f->check] <= SUBJECTS_MAX)
 				*append(h) = *f;

@@ -9,6 +9,7 @@
 #include "lib/base/periodic.h"
 #include "lib/base/units.h"
 #include "lib/confine/broker.h"
+#include "mailbox/users/other_servers.h"
 #include "msgtrace/msgtrace.h"
 #include "node/conf/conf_trust.h"
 #include "objstore/repair.h"
@@ -115,7 +116,9 @@ static void check_writes(struct health *h)
 		health_fix(
 			h,
 			health_report(h, HEALTH_DISK_FULL, VIEW_NONE, "the disk is full, so this node accepts no mail"),
-			"delete some mail, which still works and frees space at once, or enlarge the disk");
+			other_servers_exist(h->directory, identity_id(h->host->identity), VIEW_NONE)
+				? "enlarge the disk, or delete some mail and shorten keep_deleted: deleted mail is kept while another server has space"
+				: "delete some mail, which still works and frees space at once, or enlarge the disk");
 	else if (h->store.read_only)
 		health_fix(
 			h,
@@ -123,6 +126,27 @@ static void check_writes(struct health *h)
 				      "the last write to %s failed, so this node accepts no mail until a write works",
 				      data),
 			"check the free space with `df -h %s`; %scommit-failed", data, progname_log());
+}
+
+/* A confined node cannot start either process again. */
+static void check_processes(struct health *h)
+{
+	if (h->status.helpers_lost) {
+		struct health_finding *f = health_report(
+			h, HEALTH_HELPER_FAILING, VIEW_NONE,
+			"no helper process can be started, so mail cannot be checked, indexed or shown: %s",
+			h->status.helpers.text);
+
+		f->severity = HEALTH_ERROR;
+		health_fix(h, f, "restart the node: %s", called_restart());
+	}
+	if (broker_is_lost())
+		health_fix(
+			h,
+			health_report(
+				h, HEALTH_BROKER_ENDED, VIEW_NONE,
+				"the process posthorn-broker has ended, so backups to this host fail, and a reload may be unable to read its files"),
+			"restart the node: %s", called_restart());
 }
 
 void health_check_service(struct health *h)
@@ -137,6 +161,7 @@ void health_check_service(struct health *h)
 	check_membership(h);
 	check_copy(h);
 	check_writes(h);
+	check_processes(h);
 }
 
 /* The process and its disk. ---------------------------------------------------------------------------------------- */
@@ -498,14 +523,7 @@ static void check_hidden_clients(struct health *h)
 
 static void check_helpers(struct health *h)
 {
-	if (h->status.helpers_lost)
-		health_fix(h,
-			   health_report(
-				   h, HEALTH_HELPER_FAILING, VIEW_NONE,
-				   "no helper process can be started, so mail cannot be checked, indexed or shown: %s",
-				   h->status.helpers.text),
-			   "restart the node: %s", called_restart());
-	else if (h->status.helpers.class != FAIL_NONE)
+	if (!h->status.helpers_lost && h->status.helpers.class != FAIL_NONE)
 		health_fix(h,
 			   health_report(h, HEALTH_HELPER_FAILING, VIEW_NONE,
 					 "a helper process that parses mail has failed within the last 24 hours: %s",
@@ -520,17 +538,6 @@ static void check_index(struct health *h)
 			   health_report(h, HEALTH_INDEX_FAILING, VIEW_NONE,
 					 "some mail cannot be indexed, so searches and listings are slower"),
 			   "see search-index-incomplete in the log for the user and the cause");
-}
-
-static void check_broker(struct health *h)
-{
-	if (broker_is_lost())
-		health_fix(
-			h,
-			health_report(
-				h, HEALTH_BROKER_ENDED, VIEW_NONE,
-				"the process posthorn-broker has ended, so backups to this host fail, and a reload may be unable to read its files"),
-			"restart the node: %s", called_restart());
 }
 
 static void check_jobs(struct health *h)
@@ -587,7 +594,6 @@ void health_check_node(struct health *h)
 	check_filters(h);
 	check_helpers(h);
 	check_index(h);
-	check_broker(h);
 	check_jobs(h);
 	check_free_space(h);
 	check_hold_disk(h);

@@ -151,7 +151,7 @@ class OtherNodes(unittest.TestCase):
 
             self.assertNotIn("[broker-ended]", node.cli("status", check=False).stdout)
             os.kill(*brokers(node), signal.SIGKILL)
-            until("it is missed", lambda: "[broker-ended]" in node.cli("status", check=False).stdout)
+            until("it is missed", lambda: "error [broker-ended]" in node.cli("status", check=False).stdout)
             self.assertIn("posthorn-broker has ended", node.cli("backup", "run", check=False).stderr)
 
             node.stop()

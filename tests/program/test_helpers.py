@@ -1,6 +1,8 @@
 """The helper processes that parse mail: what they can reach, and what it costs when one crashes or hangs."""
 
 import concurrent.futures
+import contextlib
+import http.client
 import json
 import os
 import pathlib
@@ -23,6 +25,12 @@ WORDS = {"koi8-r": "щедрость", "windows-1251": "журавль", "cp866"
          "windows-1255": "שלום", "iso-8859-16": "țărână", "shift_jis": "東京都庁", "euc-jp": "大阪城内",
          "euc-kr": "안녕하세요", "gb18030": "图书馆员", "big5": "臺灣銀行", "tis-620": "ภาษาไทย", "utf-7": "größer",
          "utf-16": "smørbrød", "macintosh": "château", "iso-2022-jp": "北海道産"}
+
+
+def health_status(node):
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", node.port["http"], timeout=CLIENT_S)) as client:
+        client.request("GET", "/health")
+        return client.getresponse().status
 
 
 class Helpers(unittest.TestCase):
@@ -145,13 +153,15 @@ class Helpers(unittest.TestCase):
         self.start_helpers()
         frozen = [self.freeze("check"), self.freeze("index")]
         sendings = [self.background.submit(self.send, word) for word in ("egrets", "storks")]
-        first, second = (sending.result() for sending in concurrent.futures.as_completed(sendings))
-        self.assertIn("dmarc=pass", first)
-        self.assert_unchecked(second)
+        done, waiting = concurrent.futures.wait(sendings, return_when=concurrent.futures.FIRST_COMPLETED)
+        self.assertEqual((len(done), len(waiting)), (1, 1))
+        self.assertIn("dmarc=pass", done.pop().result())
+        self.assertIn("dkim=none", waiting.pop().result())  # by a new helper
         self.wait_for_index(3)
         until("both are killed", lambda: [state(pid) for pid in frozen] == ["Z", "Z"])
         self.assertEqual(sorted(self.search("egrets") + self.search("storks")), ["2", "3"])
         self.assert_failures("did not answer in time", check=1, index=1)
+        self.assertNotIn("affected mail", self.node.health()["helper-failing"]["problem"])
 
     def test_a_helper_that_dies_while_idle_costs_no_message(self):
         self.send("herons")
@@ -165,6 +175,7 @@ class Helpers(unittest.TestCase):
         os.kill(self.spawner, signal.SIGKILL)
         until("it has died", lambda: state(self.spawner) == "Z")
         self.assertIn("restart the node", self.node.health()["helper-failing"]["fix"])
+        self.assertEqual((health_status(self.node), self.node.cli("status", check=False).returncode), (503, 1))
         self.hand_over("herons")
         self.assert_unchecked(self.node.do("FETCH", "1", "(BODY.PEEK[])")[0][1].replace(b"\r\n\t", b" ").decode())
         with self.node.reading() as client:
@@ -177,4 +188,5 @@ class Helpers(unittest.TestCase):
         self.wait_for_index(1)
         self.assertEqual(self.search("herons"), ["1"])
         self.assertEqual(metric(self.node, 'helper_starts_total{role="index"}'), 1)
+        self.assertEqual(health_status(self.node), 200)
         self.assertNotIn("helper-failing", self.node.health())
