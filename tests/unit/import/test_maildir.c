@@ -300,7 +300,7 @@ static void names_are_read_in_any_coding(void **state)
 	moving_puts(t, "subscriptions", "V\t2\n\nEntw&APw-rfe\na\\2eb\n");
 	moving_expect(t, open_below(t, ""),
 		      "INBOX 0 0\n"
-		      "Entw\xc3\xbcrfe 0 0 subscribed\n"
+		      "Entw\xc3\xbcrfe 0 0 \\Drafts subscribed\n"
 		      "Gesch\xc3\xa4"
 		      "ft 0 0\n"
 		      "Gesch\xc3\xa4"
