@@ -119,7 +119,7 @@ class FromHistory(RestoreCase):
         self.bring("a plan", mailbox="Plans")
         then = now()
         self.ok(self.imap().rename("Plans", "Projects"))
-        self.assertIn("All mail that existed", self.restore("--at", then, "--folder", "Plans"))
+        self.assertIn("All mail that was in Plans", self.restore("--at", then, "--folder", "Plans"))
 
     def test_what_makes_no_sense_is_refused(self):
         for words in ([], ["--at", "soon"], ["--at", "2999-01-01"], ["--at", "1h", "--into", "a//b"]):
