@@ -124,7 +124,7 @@
 	OPTION(OPTION_SKIP_DMARC, "--skip-dmarc", NULL, "also accept mail that fails DMARC, and may be forged") \
 	OPTION(OPTION_RULE_IP, "--ip", "NETWORK,…", "apply the rule only to mail from these networks", FIELD(ip), \
 	       .once = true) \
-	OPTION(OPTION_HELD, "--held", NULL, "also release all held messages") \
+	OPTION(OPTION_DEFERRED, "--deferred", NULL, "leave held messages on hold") \
 	OPTION(OPTION_PRESET, "--preset", "RELAY", "ses, mailgun, sendgrid or postmark", FIELD(preset)) \
 	OPTION(OPTION_REGION, "--region", "REGION", "provider region: eu-west-1 (Amazon), eu (mailgun)", \
 	       FIELD(region)) \

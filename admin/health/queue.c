@@ -177,7 +177,7 @@ void health_check_queue(struct health *h)
 	if (c.unclaimed.messages)
 		health_fix(
 			h, report(h, HEALTH_QUEUE_UNDELIVERABLE, &c.unclaimed, "held as undeliverable"),
-			"give postmaster a mailbox here: %s alias add postmaster@DOMAIN USER; then run `queue retry`",
+			"give postmaster a mailbox here: %s alias add postmaster@DOMAIN USER; then run `queue retry --deferred`",
 			called());
 	if (c.spooled.messages)
 		health_fix(
@@ -186,7 +186,7 @@ void health_check_queue(struct health *h)
 			called());
 	if (c.stalled.messages)
 		health_fix(h, report(h, HEALTH_QUEUE_STALLED, &c.stalled, "stalled"),
-			   "see the reasons with %s queue list; when they are fixed, run `queue retry`", called());
+			   "see the reasons with %s queue list; when they are fixed, run `queue retry --deferred`", called());
 	if (c.in_doubt.messages)
 		health_fix(h, report(h, HEALTH_QUEUE_IN_DOUBT, &c.in_doubt, "in doubt (sent, but not acknowledged)"),
 			   "see %s queue list; ask the recipient, then use `queue retry ID` or `queue drop ID`",
@@ -222,13 +222,13 @@ static void check_relay(struct health *h, struct view name)
 			h,
 			health_report(h, HEALTH_RELAY_LOGIN, name,
 				      "the relay %.*s refuses our user name or password: %s", VIEW_FMT(name), why.text),
-			"add the route again with the right login, then run: %s route test %.*s; `queue retry` then sends what is deferred",
+			"add the route again with the right login, then run: %s route test %.*s; `queue retry --deferred` then sends what is deferred",
 			called(), VIEW_FMT(name));
 	else if (f != FAIL_NONE)
 		health_fix(h,
 			   health_report(h, HEALTH_RELAY_UNREACHABLE, name,
 					 "the last attempt to use the relay %.*s failed: %s", VIEW_FMT(name), why.text),
-			   "%s: %s route test %.*s; `queue retry` then sends what is deferred",
+			   "%s: %s route test %.*s; `queue retry --deferred` then sends what is deferred",
 			   relay_advice(name, why.text), called(), VIEW_FMT(name));
 }
 

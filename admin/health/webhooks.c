@@ -28,7 +28,7 @@ static void check_webhook(struct health *h, const struct webhook *w)
 			  VIEW_FMT(w->failure));
 	f->lasting = age_s >= HEALTH_LASTING_S;
 	health_fix(h, f,
-		   "repair the receiver, then run: %s webhook test %.*s; `queue retry` then posts what is deferred",
+		   "repair the receiver, then run: %s webhook test %.*s; `queue retry --deferred` then posts what is deferred",
 		   called(), VIEW_FMT(w->id));
 }
 

@@ -252,7 +252,7 @@ static void log_held(const struct returning *t)
 	char remedy[FAILURE_TEXT_MAX];
 	struct log_line l;
 
-	(void)snprintf(remedy, sizeof(remedy), "%s alias add %.*s USER; %s queue retry", called(),
+	(void)snprintf(remedy, sizeof(remedy), "%s alias add %.*s USER; %s queue retry --deferred", called(),
 		       VIEW_FMT(t->postmaster.address), called());
 	log_begin(&l, LOG_WARN, "mail-held");
 	log_view(&l, "id", t->entry->id);

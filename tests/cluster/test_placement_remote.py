@@ -253,9 +253,9 @@ class TwoHolders(RemoteCase):
         self.assertIn("a@example.net  dropped", self.other.cli("queue", "drop", first, check=False).stdout)
         self.other.cli("queue", "hold", self.user, check=False)  # it exits with 1 if the sending node is slow
         self.everywhere(2, lambda member: states(member).count("held"))
-        self.assertEqual([row["to"][0]["text"] for row in self.rows_of_user(self.other, "queue", "retry")],
+        self.assertEqual([row["to"][0]["text"] for row in self.rows_of_user(self.other, "queue", "retry", "--deferred")],
                          ["stays on hold"] * 2)
-        self.assertEqual(len(self.rows_of_user(self.other, "queue", "retry", "--held")), 2)
+        self.assertEqual(len(self.rows_of_user(self.other, "queue", "retry")), 2)
         self.everywhere(0, lambda member: states(member).count("held"))
 
 

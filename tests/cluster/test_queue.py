@@ -43,8 +43,7 @@ class Queue(unittest.TestCase):
         self.assertEqual(south.cli("queue", "drop", "6b0a").stdout, "bob@example.net  dropped, not sent\n")
         self.assertEqual(south.cli("queue", "hold", OTHER).stdout, "bob@example.net  held\n")
         until("north knows that", lambda: states(north) == {OTHER: ["held"]})
-        self.assertIn("retrying 0 messages now\n1 left on hold;", north.cli("queue", "retry").stdout)
-        self.assertEqual(north.cli("queue", "retry", "--held").stdout, "retrying 1 message now: 1 held\n")
+        self.assertEqual(north.cli("queue", "retry").stdout, "retrying 1 message now: 1 held\n")
         self.assertEqual(north.cli("queue", "retry", "6b0f").stdout, "bob@example.net  retrying now\n")
         self.assertIn("subject: Plans\n", north.cli("queue", "show", "6b0f").stdout)
 

@@ -113,7 +113,7 @@ class Sending(unittest.TestCase):
         until("it waits", lambda: "mail-waits" in self.node.log())
         self.node.cli("queue", "hold", json.loads(self.node.cli("queue", "list", "--json").stdout)[0]["id"])
         until("it is in Outbox", lambda: "Outbox" in str(self.node.statuses()) and self.node.names(mailbox="Outbox"))
-        self.node.cli("queue", "retry", "--held")
+        self.node.cli("queue", "retry")
         until("it has left Outbox", lambda: not self.node.names(mailbox="Outbox"))
         self.assertEqual(self.node.cli("deleted", ADA).stdout, "")
         self.assertIn("Outbox", self.node.cli("deleted", ADA, "--folder", "Outbox").stdout)

@@ -99,13 +99,13 @@ class Held(unittest.TestCase):
         self.assertIn('Your forward of the message "news" is on hold', self.notice())
         self.assertEqual(self.relay.mails, [])
 
-    def test_a_retry_of_everything_leaves_held_mail(self):
+    def test_a_retry_of_deferred_mail_leaves_held_mail(self):
         self.node.send(letter("to many", sender=BOB), to=MANY, user=BOB)
         self.defer("deferred")
-        self.assertIn("retrying 1 message now\n1 left on hold;", self.node.cli("queue", "retry").stdout)
+        self.assertIn("retrying 1 message now\n1 left on hold;", self.node.cli("queue", "retry", "--deferred").stdout)
         until("the deferred message is sent", lambda: len(waits(self.node)) == 1)
-        [entry] = json.loads(self.node.cli("queue", "retry", "--json").stdout)
+        [entry] = json.loads(self.node.cli("queue", "retry", "--deferred", "--json").stdout)
         self.assertEqual({(to["state"], to["done"], to["text"]) for to in entry["to"]}, {("held", False, "stays on hold")})
         self.assertEqual([to for _, to, _ in self.relay.mails], [[EVE]])
-        self.node.cli("queue", "retry", "--held")
+        self.node.cli("queue", "retry")
         self.assertEqual(self.relay.wait(2)[1][1], MANY)

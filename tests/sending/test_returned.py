@@ -326,7 +326,7 @@ class QueueCommands(ForwardingCase):
         self.node.cli("queue", "drop", shown["redirected"]["id"])
         self.node.cli("queue", "retry", shown["forwarded"]["id"])
         self.assertEqual(self.relay.wait(1)[0][1], [FAY])
-        self.node.cli("queue", "retry", "--held")
+        self.node.cli("queue", "retry")
         self.assertEqual(self.relay.wait(2)[1][:2], ("", [GOOD]))
         until("the queue is empty", lambda: not waits(self.node))
         self.assertEqual(len(self.relay.mails), 2)

@@ -166,9 +166,7 @@ static void tell_all(struct changing *c)
 	if (c->scheduled > 0)
 		buf_printf(&c->list.out, "%u will be sent as scheduled\n", c->scheduled);
 	if (c->kept > 0)
-		buf_printf(&c->list.out,
-			   "%u left on hold; release with `queue retry ID`, or all with `queue retry --held`\n",
-			   c->kept);
+		buf_printf(&c->list.out, "%u left on hold; to release one: queue retry ID\n", c->kept);
 	if (c->apart > 0)
 		buf_printf(&c->list.out, "%u not retried yet: the sending node is unreachable\n", c->apart);
 	buf_finish(&kinds);
@@ -249,7 +247,7 @@ static int run_changes(struct command_ctx *ctx, const struct command_args *args,
 	queue_listing_begin(&c.list, ctx, args->given[OPTION_JSON]);
 	queue_change_init(&c.change, ctx->host, action, report, &c);
 	c.change.sparing = c.all;
-	c.change.keeps_holds = c.all && !args->given[OPTION_HELD];
+	c.change.keeps_holds = args->given[OPTION_DEFERRED];
 	for (int i = 0; i < args->n; i++)
 		if (change_word(&c, args->words[i], &why) != FAIL_NONE)
 			code = command_refused(ctx, &why);
@@ -269,12 +267,12 @@ static int run_queue_retry(struct command_ctx *ctx, const struct command_args *a
 
 COMMAND(queue_retry, "queue retry", HELP_QUEUE, NO_HOLDER,
 	.run = run_queue_retry, .words = "[USER|ID…]", .most = IDS_MAX,
-	.options = TAKES(OPTION_HELD, OPTION_JSON),
+	.options = TAKES(OPTION_DEFERRED, OPTION_JSON),
 	.users = USERS_ALSO_REMOVED,
 	.web = { WEB_ADMINS, .changes = true },
 	.summary = "attempt delivery now",
-	.details = "Retries all messages, or those with the given users or IDs.  Held messages are\n"
-		   "released only by USER, ID or --held.  Includes messages in doubt, which may be\n"
+	.details = "Retries all messages, or those with the given users or IDs.  Releases held\n"
+		   "messages, unless --deferred is given.  Includes messages in doubt, which may be\n"
 		   "delivered twice.  The node must be running.");
 
 static int run_queue_drop(struct command_ctx *ctx, const struct command_args *args)

@@ -50,7 +50,7 @@ def live(world):
     world.health.names(site, "queue-held")
     world.outside.open("example.com")
     says(site, "posthorn queue list", "rosa@example.com  held since")  # it may have gone out since the backup
-    site.run("posthorn queue retry --held")
+    site.run("posthorn queue retry")
     for server in (world.south, world.west):
         world.join(server)
     site.run("posthorn cluster rebalance")

@@ -467,9 +467,9 @@ static void without_an_id_all_are_tried(void **state)
 	assert_runs(t, "queue list", COMMAND_DONE, "bob@example.net  due now");
 	assert_state(t, "eva@example.org", ID_EVE, QUEUE_PENDING);
 	assert_runs(t, "queue hold 6b0a 6b0f", COMMAND_FAILED, "eve@example.com  held");
-	assert_runs(t, "queue retry", COMMAND_DONE, "retrying 0 messages now\n2 left on hold;");
+	assert_runs(t, "queue retry --deferred", COMMAND_DONE, "retrying 0 messages now\n2 left on hold;");
 	assert_state(t, "eva@example.org", ID_EVE, QUEUE_HELD);
-	assert_runs(t, "queue retry --held", COMMAND_DONE, "retrying 2 messages now: 2 held\n");
+	assert_runs(t, "queue retry", COMMAND_DONE, "retrying 2 messages now: 2 held\n");
 	assert_runs(t, "queue retry", COMMAND_DONE, "retrying 2 messages now\n");
 	set_state(t, "eva@example.org", ID_EVE, QUEUE_DOT); /* it is being sent */
 	assert_runs(t, "queue retry", COMMAND_DONE, "retrying 1 message now\n");

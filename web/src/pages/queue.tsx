@@ -82,7 +82,7 @@ export function Queue(): JSX.Element {
   const queue = useCommandTable<QueueEntry>(['queue', 'list'], 'created');
 
   async function retryAll(): Promise<void> {
-    await run(['queue', 'retry']);
+    await run(['queue', 'retry', '--deferred']);
     await queue.reload();
     showToast(t('Retrying all messages except held and scheduled ones.'));
   }
