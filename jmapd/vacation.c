@@ -387,7 +387,7 @@ static json_t *store(struct call *c, const struct table_records *all, const stru
 		buf_putc(&text, lf.at[i]);
 	}
 	error = script_check_new(all, name, buf_view(&text), &why) == FAIL_NONE
-			? call_change(c, script_put_op(name, buf_view(&text)))
+			? call_change(c, script_put_op(name, buf_view(&text), clock_unix_s(c->host->clock)))
 			: set_error("tooLarge", why.text);
 	if (!error && !view_equal(home_active_script(c->mails->home), name))
 		error = call_change(c, script_activate_op(name));

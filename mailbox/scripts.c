@@ -10,6 +10,7 @@
 
 /* The value is a mark and then base64, because it cannot be empty or span lines. */
 #define TEXT_KEY        "text"
+#define SAVED_KEY       "saved"
 #define MARK_PLAIN      "="
 #define MARK_COMPRESSED "z"
 
@@ -35,6 +36,13 @@ struct stamp script_stamp(const struct record *r)
 		if (view_equal(r->lines[i].key, VIEW(TEXT_KEY)))
 			return r->lines[i].stamp;
 	return (struct stamp){ 0 };
+}
+
+int64_t script_saved_at(const struct record *r)
+{
+	uint64_t saved_s;
+
+	return view_decimal(record_value(r, SAVED_KEY), INT64_MAX, &saved_s) ? (int64_t)saved_s : record_created(r);
 }
 
 enum fail home_read_scripts(const struct home *h, struct source *s, struct table_records *out, struct failure *why)
@@ -165,7 +173,7 @@ static struct op *record_op(struct view name)
 	return op;
 }
 
-struct op *script_put_op(struct view name, struct view text)
+struct op *script_put_op(struct view name, struct view text, int64_t now_s)
 {
 	struct op *op = record_op(name);
 	struct buf value, edits;
@@ -174,6 +182,9 @@ struct op *script_put_op(struct view name, struct view text)
 	buf_init(&edits, RECORD_LEN_MAX);
 	(void)put_value(text, &value); /* an op without a value is refused */
 	table_put_edit(&edits, '+', TEXT_KEY, buf_view(&value));
+	buf_clear(&value);
+	buf_printf(&value, "%lld", (long long)now_s);
+	table_put_edit(&edits, '+', SAVED_KEY, buf_view(&value));
 	op->edits = arena_copy(&op->arena, buf_view(&edits));
 	buf_finish(&edits);
 	buf_finish(&value);

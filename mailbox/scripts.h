@@ -19,6 +19,8 @@ struct view home_active_script(const struct home *h);
 /* Return the stamp of the change that activated that script, or that wrote a script's text; zeros if there is none. */
 struct stamp home_activation_stamp(const struct home *h);
 struct stamp script_stamp(const struct record *r);
+/* Returns when the script was last saved, in Unix time; or, if its record does not tell, when it was created. */
+int64_t script_saved_at(const struct record *r);
 /* Reads all scripts: one record each, named after the script.  Otherwise like home_read_table. */
 enum fail home_read_scripts(const struct home *h, struct source *s, struct table_records *out, struct failure *why);
 /* Appends the text of the script; `text` must have room for SIEVE_SCRIPT_MAX more.  False, and `text` unchanged: the
@@ -35,7 +37,7 @@ enum fail script_check_new(const struct table_records *all, struct view name, st
 enum fail script_check_format(const struct op *op, unsigned format, struct failure *why);
 
 /* Return ops that change the scripts. */
-struct op *script_put_op(struct view name, struct view text);
+struct op *script_put_op(struct view name, struct view text, int64_t now_s);
 struct op *script_remove_op(struct view name);
 struct op *script_activate_op(struct view name); /* an empty name deactivates */
 

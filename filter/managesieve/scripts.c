@@ -98,7 +98,7 @@ enum sieved_run sieved_run_putscript(struct sieved_session *s, struct buf *out)
 		return answer_room(s, f, text, &why, out);
 	if (sieve_check(text, &why) != FAIL_NONE)
 		return sieved_no(out, NULL, why.text);
-	add_op(s, script_put_op(name, text));
+	add_op(s, script_put_op(name, text, clock_unix_s(s->clock)));
 	return sieved_submit(s, out);
 }
 
@@ -185,7 +185,7 @@ enum sieved_run sieved_run_renamescript(struct sieved_session *s, struct buf *ou
 	if (f == FAIL_NONE && !taken) /* replaces the old script, so the number of scripts is not checked */
 		f = script_check_new(&(struct table_records){ 0 }, to, buf_view(&text), &why);
 	if (f == FAIL_NONE && !taken) {
-		add_op(s, script_put_op(to, buf_view(&text)));
+		add_op(s, script_put_op(to, buf_view(&text), clock_unix_s(s->clock)));
 		if (is_active(s, from))
 			add_op(s, script_activate_op(to));
 		add_op(s, script_remove_op(from));

@@ -16,6 +16,7 @@
 #include "mailbox/subaddress.h"
 #include "mailbox/system_account.h"
 #include "mailbox/users/groups.h"
+#include "mailbox/users/passed_on.h"
 #include "mailbox/users/room_policy.h"
 #include "mailbox/users/suspension.h"
 #include "node/delivery/absence.h"
@@ -346,17 +347,40 @@ static void file_into(struct filing_work *w, const struct filing_way *way, const
 	add_place(w, out, a, to);
 }
 
-/* `user leave` turns the script off, but a node that had not heard of that may have turned one on. */
-static bool may_script_send(struct filing *f, const struct sieve_action *a)
+/* True if the active script was saved while the address was another person's. */
+static bool names_predecessor(struct filing_work *w, const struct directory *d, struct view address)
 {
+	const int64_t passed_on_s = address_passed_on_at(d, address, &w->filing->arena);
+	struct record *script = NULL;
+	bool is_older;
+
+	if (passed_on_s == 0)
+		return false;
+	is_older = home_read_record(w->home, &w->source, SCRIPTS_TABLE, home_active_script(w->home), &script, NULL) !=
+			   FAIL_NONE ||
+		   script_saved_at(script) <= passed_on_s;
+	record_unref(&script);
+	return is_older;
+}
+
+/* `user leave` turns the script off, but a node that had not heard of that may have turned one on. */
+static bool may_script_send(struct filing_work *w, const struct sieve_action *a)
+{
+	struct filing *f = w->filing;
 	struct directory *d = node_directory(f->node);
 	struct directory_user user;
 	const bool has_left = directory_user(d, f->user, &user) && user_has_left(user.record);
+	const bool is_outdated = !has_left && names_predecessor(w, d, a->to);
 
 	directory_unref(&d);
 	if (has_left)
 		filing_remark(f, "nothing sent to %.*s: the user has left", VIEW_FMT(a->to));
-	return !has_left;
+	if (is_outdated)
+		(void)fail_with(
+			&w->trouble, FAIL_REFUSED,
+			"line %u: nothing was sent to %.*s, which is another person's address now; correct it, or save the filters again to confirm it",
+			a->line, VIEW_FMT(a->to));
+	return !has_left && !is_outdated;
 }
 
 /* True if the action files the message into Trash or Junk. */
@@ -452,7 +476,7 @@ static void act(struct filing_work *w, struct filing_way *way, const struct siev
 		file_into(w, way, out, a);
 		break;
 	case SIEVE_REDIRECT:
-		if (!may_script_send(w->filing, a) || !sieve_send_redirect(w->filing, w->message, out, a))
+		if (!may_script_send(w, a) || !sieve_send_redirect(w->filing, w->message, out, a))
 			add_place(w, out, a, (struct op_place){ .name = way->folder });
 		break;
 	case SIEVE_REJECT:
@@ -464,7 +488,7 @@ static void act(struct filing_work *w, struct filing_way *way, const struct siev
 			sieve_send_vacation(w->filing, w->home, &w->source, in, a);
 		break;
 	case SIEVE_NOTIFY:
-		if (may_script_send(w->filing, a))
+		if (may_script_send(w, a))
 			sieve_send_notify(w->filing, in, a);
 		break;
 	}

@@ -94,7 +94,7 @@ static enum fail may_store(struct sieved_host *h, struct failure *why)
 static void begin_node(void)
 {
 	node_init(&node);
-	node_apply(&node, script_put_op(VIEW("main"), VIEW("keep;\r\n")));
+	node_apply(&node, script_put_op(VIEW("main"), VIEW("keep;\r\n"), 0));
 	node_apply(&node, script_activate_op(VIEW("main")));
 	begin = home_ref(node.home);
 }

@@ -117,7 +117,7 @@ static int run_sieve_put(struct command_ctx *ctx, const struct command_args *arg
 	if (f == FAIL_NONE)
 		f = sieve_check(ctx->input, &why);
 	if (f == FAIL_NONE)
-		f = change(&s, script_put_op(name, ctx->input), &why);
+		f = change(&s, script_put_op(name, ctx->input, clock_unix_s(ctx->host->clock)), &why);
 	if (f == FAIL_NONE && !view_equal(active(&s), name))
 		tell_unused(ctx, user_word_address(ctx, args->words[0]).s, name);
 	return end(&s, f, &why);

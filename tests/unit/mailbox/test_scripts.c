@@ -8,7 +8,7 @@
 
 static void put(struct merge_test *t, unsigned node, const char *name, struct view text)
 {
-	assert_int_equal(apply(t, node, script_put_op(view_str(name), text)), FAIL_NONE);
+	assert_int_equal(apply(t, node, script_put_op(view_str(name), text, 0)), FAIL_NONE);
 }
 
 static void assert_script(struct merge_test *t, unsigned node, const char *name, struct view expected)
