@@ -5,6 +5,7 @@
 #include "admin/commands/seal/seal.h"
 #include "admin/command_table.h"
 #include "admin/commands/users/groups.h"
+#include "admin/commands/users/leave_laptops.h"
 #include "admin/migration/command.h"
 #include "admin/commands/users/next_steps.h"
 #include "admin/paging.h"
@@ -12,6 +13,7 @@
 #include "mailbox/users/full_name.h"
 #include "services/credentials/password_policy.h"
 #include "services/credentials/seal_account.h"
+#include "admin/commands/users/reference_notes.h"
 #include "admin/commands/users/sender_notes.h"
 #include "lib/auth/foreign_hash.h"
 #include "lib/auth/password.h"
@@ -383,12 +385,23 @@ static int remove_trace_here(struct command_ctx *ctx, const char *ref)
 	return f == FAIL_NONE ? COMMAND_DONE : command_failed(ctx, &why);
 }
 
+static int change_for_removal(struct command_ctx *ctx, struct directory_op *op)
+{
+	struct directory *before = ctx->host->directory(ctx->host);
+	const int code = command_change(ctx, op);
+
+	if (code == COMMAND_DONE)
+		reference_notes_print(ctx, before, op->name, USER_REMOVED);
+	directory_unref(&before);
+	return code;
+}
+
 static int remove_user(struct command_ctx *ctx, const char *name, enum directory_op_kind kind)
 {
 	struct directory_op op = { .kind = kind, .name = view_str(name) };
 	int code = alias_check_remove(ctx, &op);
 
-	return code == COMMAND_DONE ? command_change(ctx, &op) : code;
+	return code == COMMAND_DONE ? change_for_removal(ctx, &op) : code;
 }
 
 /* A user who never had mail may still have trace entries of refused mail.  A purge needs an account, and an account can only
@@ -408,7 +421,7 @@ static int remove_user_for_purge(struct command_ctx *ctx, const char *name, cons
 		return code;
 	if (purges_first && command_purge_blobs(ctx, ref, NULL, 0, &why) != FAIL_NONE)
 		return command_failed(ctx, &why);
-	return command_change(ctx, &op);
+	return change_for_removal(ctx, &op);
 }
 
 static int retire_removed_user(struct command_ctx *ctx, const char *name)
@@ -418,7 +431,7 @@ static int retire_removed_user(struct command_ctx *ctx, const char *name)
 	const bool is_due = directory_format(d) >= USER_RENAME_FORMAT && !user_is_retired(d, op.name);
 
 	directory_unref(&d);
-	return is_due ? command_change(ctx, &op) : COMMAND_DONE;
+	return is_due ? change_for_removal(ctx, &op) : COMMAND_DONE;
 }
 
 static void note_unreached(struct command_ctx *ctx, const struct directory *d)
@@ -476,6 +489,20 @@ static int remove_with_mail(struct command_ctx *ctx, const char *name, char *ref
 	return COMMAND_DONE;
 }
 
+static int remove_keeping_mail(struct command_ctx *ctx, const char *name)
+{
+	struct directory *before = ctx->host->directory(ctx->host);
+	int code = remove_user(ctx, name, DIRECTORY_USER_REMOVE);
+
+	if (code == COMMAND_DONE) {
+		command_err(ctx, "The mail is kept: `%s user add` restores it, `%s user remove --with-mail` removes it.\n",
+			    called(), called());
+		code = leave_laptops_of_removed(ctx, before, view_str(name));
+	}
+	directory_unref(&before);
+	return code;
+}
+
 static int run_user_remove(struct command_ctx *ctx, const struct command_args *args)
 {
 	bool with_mail = args->given[OPTION_WITH_MAIL];
@@ -486,11 +513,9 @@ static int run_user_remove(struct command_ctx *ctx, const struct command_args *a
 
 	if (with_mail && ctx->host->stop)
 		return remove_with_mail(ctx, name, ref, is_user);
+	if (!with_mail && is_user)
+		return remove_keeping_mail(ctx, name);
 	code = remove_user(ctx, name, with_mail && is_user ? DIRECTORY_USER_RETIRE : DIRECTORY_USER_REMOVE);
-	if (code == COMMAND_DONE && !with_mail)
-		command_err(ctx, "The mail is kept: `%s user add` restores it, `%s user remove --with-mail` "
-				 "removes it.\n",
-			    called(), called());
 	if (code == COMMAND_DONE && with_mail)
 		note_other_copies(ctx);
 	if (code == COMMAND_DONE && with_mail)

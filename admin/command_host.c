@@ -1,6 +1,7 @@
 /* admin/command_host.c - what many commands ask of their host: its state, and changes (command_table.h). */
 #include "admin/command_table.h"
 #include "admin/typos.h"
+#include "mailbox/users/suspension.h"
 #include "services/system/cluster_table.h"
 
 #include "lib/base/banned.h"
@@ -50,6 +51,33 @@ static int op_failed(struct command_ctx *ctx, const struct directory_op *op, str
 	return command_failed(ctx, why);
 }
 
+static bool can_use_console(const struct record *user)
+{
+	return browser_is_admin(user) && user_may_log_in(user);
+}
+
+/* The console could not undo the loss of its last administrator.  The command line can. */
+static enum fail check_admin_remains(const struct command_ctx *ctx, const struct directory *d,
+				     const struct directory *next, struct failure *why)
+{
+	struct directory_user user;
+
+	if (!directory_user(d, ctx->web_user, &user) || !can_use_console(user.record) ||
+	    (directory_user(next, ctx->web_user, &user) && can_use_console(user.record)))
+		return FAIL_NONE;
+	for (size_t i = 0; i < directory_count(next, DIRECTORY_USERS); i++)
+		if (can_use_console(directory_record(next, DIRECTORY_USERS, i)))
+			return FAIL_NONE;
+	return fail_with(why, FAIL_REFUSED,
+			 "you are the last administrator; first make somebody else an administrator");
+}
+
+static bool may_end_role(const struct directory_op *op)
+{
+	return op->kind == DIRECTORY_USER_BROWSER || op->kind == DIRECTORY_USER_SUSPEND ||
+	       op->kind == DIRECTORY_USER_REMOVE || op->kind == DIRECTORY_USER_RETIRE;
+}
+
 int command_change(struct command_ctx *ctx, struct directory_op *op)
 {
 	struct failure why;
@@ -57,6 +85,8 @@ int command_change(struct command_ctx *ctx, struct directory_op *op)
 
 	if (ctx->host->damage)
 		return command_failed(ctx, ctx->host->damage);
+	if (ctx->web_user.len > 0 && may_end_role(op) && command_ask(ctx, op) != COMMAND_DONE)
+		return COMMAND_FAILED;
 	for (unsigned i = 0; f == FAIL_CONFLICT && i < TRIES; i++)
 		f = ctx->host->change(ctx->host, op, &why);
 	return f == FAIL_NONE ? COMMAND_DONE : op_failed(ctx, op, &why);
@@ -77,6 +107,8 @@ int command_preview(struct command_ctx *ctx, const struct directory_op *op, stru
 	f = directory_check_heard(d, identity_id(h->identity), op, &why);
 	if (f == FAIL_NONE)
 		f = directory_apply(d, op, next, unused, &why);
+	if (f == FAIL_NONE && (f = check_admin_remains(ctx, d, *next, &why)) != FAIL_NONE)
+		directory_unref(next);
 	change_destroy(&unused);
 	directory_unref(&d);
 	return f == FAIL_NONE ? COMMAND_DONE : op_failed(ctx, op, &why);

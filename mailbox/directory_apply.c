@@ -200,7 +200,8 @@ static struct record *with_line(struct directory_apply *a, struct record *r, con
 	return next;
 }
 
-/* An unchanged line keeps its stamp, so that it does not undo a change on another node. */
+/* An unchanged line keeps its stamp, so that it does not undo a change on another node.  One that named a former user
+ * of its address is written anew. */
 enum fail directory_set_lines(struct directory_apply *a, struct view name, struct failure *why)
 {
 	for (unsigned i = 0; i < a->op->n_lines; i++) {
@@ -209,7 +210,7 @@ enum fail directory_set_lines(struct directory_apply *a, struct view name, struc
 		const struct view was = record_value(r, line->key);
 		struct record *next;
 
-		if (view_equal(was, line->value))
+		if (view_equal(was, line->value) && !reference_line_is_outdated(a->next, a->table, r, line->key, was))
 			continue;
 		next = line->value.len > 0 ? record_with(r, line->key, line->value, a->stamp) : record_without(r, line->key, was);
 		if (!next)
@@ -289,9 +290,10 @@ static enum fail user_remove(struct directory_apply *a, struct failure *why)
 
 	if (f == FAIL_NONE)
 		f = directory_note_removed_user(a, user, why);
+	if (f == FAIL_NONE)
+		f = directory_drop_user(a, a->name.whole, why);
 	if (f != FAIL_NONE)
 		return f;
-	directory_remove(a->next, DIRECTORY_USERS, a->name.whole);
 	say(a, "user remove");
 	return FAIL_NONE;
 }
@@ -382,12 +384,12 @@ static void say_target(struct directory_apply *a, unsigned i, struct view text)
 	buf_put(&a->subject, text);
 }
 
-/* Replaces *alias by what it is with the target; a target that is there already stays. */
+/* Replaces *alias by what it is with the target; a target that is there already stays, unless it named a former user. */
 static enum fail add_target(struct directory_apply *a, struct record **alias, unsigned i, struct failure *why)
 {
 	struct address target;
 	struct record *next;
-	struct view text;
+	struct view text, held;
 	enum fail f = read_target(a, a->op->targets[i], &target, &text, why);
 
 	if (f != FAIL_NONE)
@@ -396,9 +398,12 @@ static enum fail add_target(struct directory_apply *a, struct record **alias, un
 		return fail_with(why, FAIL_REFUSED, "%.*s cannot be a target: it is not a mail address",
 				 VIEW_FMT(text));
 	say_target(a, i, text);
-	if (same_target(a, *alias, &target).len > 0)
+	held = same_target(a, *alias, &target);
+	if (held.len > 0 && !reference_line_is_outdated(a->next, DIRECTORY_ALIASES, *alias, "target", held))
 		return FAIL_NONE;
-	next = count_targets(*alias) < ALIAS_TARGETS_MAX ? record_with(*alias, "target", text, a->stamp) : NULL;
+	next = held.len > 0 || count_targets(*alias) < ALIAS_TARGETS_MAX
+		       ? record_with(*alias, "target", held.len > 0 ? held : text, a->stamp)
+		       : NULL;
 	if (!next)
 		return fail_with(why, FAIL_REFUSED, "an alias can have at most %u targets; for more, give it other aliases as targets",
 				 ALIAS_TARGETS_MAX);
@@ -621,11 +626,40 @@ static const struct {
 	[DIRECTORY_NODE_DRAIN] = { DIRECTORY_NODES, directory_node_drain },
 };
 
+/* True for the ops by which an administrator names a user in a setting. */
+static bool may_hand_over(enum directory_op_kind kind)
+{
+	return kind == DIRECTORY_ALIAS_ADD || kind == DIRECTORY_ALIAS_SET || kind == DIRECTORY_USER_SET ||
+	       kind == DIRECTORY_DOMAIN_SET || kind == DIRECTORY_DELEGATE_ADD || kind == DIRECTORY_DEVICE_ADD ||
+	       kind == DIRECTORY_LOCAL_SENDER_ADD;
+}
+
+/* Returns the address whose recipients the op sets; empty if there is none. */
+static struct view address_to_set(const struct directory_apply *a)
+{
+	if (a->op->kind == DIRECTORY_USER_RENAME)
+		return a->op->from;
+	return a->table == DIRECTORY_ALIASES || a->op->kind == DIRECTORY_USER_ADD ? a->op->name : VIEW("");
+}
+
+static enum fail edit(struct directory_apply *a, const struct directory *d, struct failure *why)
+{
+	enum fail f = directory_references_vacate(a, d, address_to_set(a), why);
+	struct directory *before = directory_copy(a->next);
+
+	if (f == FAIL_NONE)
+		f = ops[a->op->kind].edit(a, why);
+	if (f == FAIL_NONE && may_hand_over(a->op->kind))
+		f = directory_references_check_new(a, before, why);
+	directory_unref(&before);
+	return f;
+}
+
 /* Edits, and writes what the edit changed, unless `c` is NULL. */
 static enum fail edit_and_write(struct directory_apply *a, const struct directory *d, struct change *c,
 				struct failure *why)
 {
-	enum fail f = ops[a->op->kind].edit(a, why);
+	enum fail f = edit(a, d, why);
 	struct oid root;
 
 	if (!c)

@@ -3,6 +3,7 @@
 #define MAILBOX_DIRECTORY_APPLY_H
 
 #include "mailbox/directory_state.h"
+#include "mailbox/users/references.h"
 
 struct directory_apply {
 	struct directory *next; /* a copy, to be edited */
@@ -81,11 +82,18 @@ FAIL_CHECK enum fail directory_passkey_remove(struct directory_apply *a, struct 
 /* As whom a user may send (senders.c). */
 FAIL_CHECK enum fail directory_sender_add(struct directory_apply *a, struct failure *why);
 FAIL_CHECK enum fail directory_sender_remove(struct directory_apply *a, struct failure *why);
-/* Changes all permissions for the address that `user` has in `before` to the address a->name. */
-FAIL_CHECK enum fail directory_senders_follow(struct directory_apply *a, const struct directory *before,
-					      const struct record *user, struct failure *why);
-/* Revokes in `d` the permissions that `known` has for the address of this key, unless that leads to someone else. */
-void directory_revoke_senders(struct directory *d, const struct directory *known, struct view key);
+/* The settings that name a user (references.h).  Ends those that the fate ends. */
+enum fail directory_references_end(struct directory_apply *a, struct view key, enum user_fate fate, struct failure *why);
+/* Ends them, and removes the user's record if there is one. */
+enum fail directory_drop_user(struct directory_apply *a, struct view key, struct failure *why);
+/* Rewrites them, once the user has given up the address that `before` has. */
+enum fail directory_references_follow(struct directory_apply *a, const struct directory *before, struct view key,
+				      struct failure *why);
+/* Rewrites those that name a user by this former address, before the op changes where it leads. */
+enum fail directory_references_vacate(struct directory_apply *a, const struct directory *before, struct view address,
+				      struct failure *why);
+/* FAIL_REFUSED: the op has handed mail to a user who has left. */
+enum fail directory_references_check_new(struct directory_apply *a, const struct directory *before, struct failure *why);
 /* As whom a local account may send (local_senders.c). */
 FAIL_CHECK enum fail directory_local_sender_add(struct directory_apply *a, struct failure *why);
 FAIL_CHECK enum fail directory_local_sender_remove(struct directory_apply *a, struct failure *why);

@@ -2,16 +2,18 @@
  *
  * A table's index is a sorted set of (term, record) pairs.  The terms of a user are the keys of some rare lines, the
  * names of delegates and guests, login names, and the IDs of passkeys and holders.  The terms of an alias are the local
- * parts of its targets, without detail.  Their domains are left out, because their forms depend on the table of
- * domains; the terms of a record depend on that record alone.  Users and domains also have the names in the lines of
- * user_names.h. */
+ * parts of its targets and its owner, without detail.  Their domains are left out, because their forms depend on the
+ * table of domains; the terms of a record depend on that record alone.  Users and domains also have the names in the
+ * lines of user_names.h. */
 #include "mailbox/directory_index.h"
 
 #include "lib/base/user_input.h"
 #include "mailbox/alias_rule.h"
 #include "mailbox/directory_state.h"
+#include "mailbox/users/absence.h"
 #include "mailbox/users/delegates.h"
 #include "mailbox/users/devices.h"
+#include "mailbox/users/groups.h"
 #include "mailbox/users/ldap_link.h"
 #include "mailbox/users/passkeys.h"
 #include "mailbox/users/placement.h"
@@ -102,7 +104,7 @@ static struct view line_term(enum directory_table t, const struct record *r, con
 	if (t == DIRECTORY_USERS &&
 	    (view_equal(line->key, VIEW(DEVICE_KEY)) || view_equal(line->key, VIEW(APP_KEY)) ||
 	     view_equal(line->key, VIEW(SENDER_KEY)) || view_equal(line->key, VIEW(BROWSER_LOGIN_LINK)) ||
-	     view_equal(line->key, VIEW(MOVE_KEY))))
+	     view_equal(line->key, VIEW(MOVE_KEY)) || view_equal(line->key, VIEW(ABSENCE_KEY))))
 		return line->key;
 	if (t == DIRECTORY_USERS && directory_guest_of_line(line).at)
 		return directory_guest_of_line(line);
@@ -114,6 +116,8 @@ static struct view line_term(enum directory_table t, const struct record *r, con
 		return PATTERN_TERM;
 	if (t == DIRECTORY_ALIASES && view_equal(line->key, VIEW("target"))) /* a wildcard keeps the local part */
 		return address_term(view_starts(line->value, VIEW("*@")) ? r->name : line->value, arena);
+	if (t == DIRECTORY_ALIASES && view_equal(line->key, VIEW(GROUP_OWNER_KEY)))
+		return address_term(line->value, arena);
 	return VIEW_NONE;
 }
 

@@ -9,7 +9,7 @@
 #include "mailbox/runs.h"
 
 /* Lends the next user, in order of name, who has a line with `key`: DEVICE_KEY, APP_KEY, SENDER_KEY,
- * BROWSER_LOGIN_LINK or MOVE_KEY.  Start with *at = 0.  NULL: there are no more. */
+ * BROWSER_LOGIN_LINK, MOVE_KEY or ABSENCE_KEY.  Start with *at = 0.  NULL: there are no more. */
 const struct record *directory_next_user_with(const struct directory *d, const char *key, size_t *at);
 
 /* Returns the number of users whose placement_goal has this word: a node's id, or an explicit PLACEMENT_ALL. */
@@ -33,8 +33,9 @@ const struct record *directory_next_naming(const struct directory *d, enum direc
 /* Lends the next alias whose name is a pattern (alias_rule.h).  Used as the function above. */
 const struct record *directory_next_pattern(const struct directory *d, size_t *at);
 
-/* Lends the next alias, in order of name, that may have `address` as a target.  All that have it are among them,
- * however they spell it; so are aliases with the same local part in another domain.  Used as the function above. */
+/* Lends the next alias, in order of name, that may have `address` as a target or owner.  All that have it are among
+ * them, however they spell it; so are aliases with the same local part in another domain.  Used as the function above.
+ */
 const struct record *directory_next_alias_to(const struct directory *d, struct view address, size_t *at);
 
 /* Calls each() once, in order of name, for the alias `address` and the aliases whose mail may pass through that address

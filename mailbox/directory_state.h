@@ -43,9 +43,10 @@ bool directory_complete(const struct directory *d, struct arena *arena, struct a
 
 /* Returns local@domain, with the local part quoted if it is no dot-atom (RFC 5321 4.1.2). */
 struct view directory_join_address(struct view local, struct view domain, struct arena *arena);
-/* True if this line of an alias is a target that names the user itself.  Sets *detail to that of the target. */
-bool directory_targets_user(const struct directory *d, const struct record_line *line, const struct record *user,
-			    struct arena *arena, struct view *detail);
+/* Lends the user whom a target with this stamp names itself, not through an alias; or NULL.  Sets *detail to that of the
+ * target. */
+const struct record *directory_target_user(const struct directory *d, struct view target, struct stamp stamp,
+					   struct arena *arena, struct view *detail);
 
 /* A copy to be changed: shares the records. */
 struct directory *directory_copy(const struct directory *d);

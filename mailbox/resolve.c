@@ -13,6 +13,8 @@
 #include "mailbox/users/domain_alias.h"
 #include "mailbox/users/groups.h"
 #include "mailbox/users/migration.h"
+#include "mailbox/users/references.h"
+#include "mailbox/users/suspension.h"
 #include "mailbox/users/user_names.h"
 
 #include "lib/base/banned.h"
@@ -92,10 +94,11 @@ static const struct record *older(const struct record *a, const struct record *b
 	return x.lane <= y.lane ? a : b;
 }
 
-/* The oldest user of the domain, or of all; NULL without any user who is served here.  Scans all users. */
+/* The oldest user of the domain, or of all; one who has left comes last.  NULL without any user who is served here.
+ * Scans all users. */
 static const struct record *first_user(const struct directory *d, struct view domain)
 {
-	const struct record *here = NULL, *anywhere = NULL;
+	const struct record *here = NULL, *anywhere = NULL, *leaver = NULL;
 
 	for (size_t i = 0; i < directory_count(d, DIRECTORY_USERS); i++) {
 		const struct record *user = directory_record(d, DIRECTORY_USERS, i);
@@ -103,11 +106,17 @@ static const struct record *first_user(const struct directory *d, struct view do
 
 		if (migration_state_of(d, user) != MIGRATION_DONE)
 			continue;
+		if (user_has_left(user)) {
+			leaver = older(leaver, user);
+			continue;
+		}
 		anywhere = older(anywhere, user);
 		if (view_equal(view_from(address, view_find(address, 0, '@') + 1), domain))
 			here = older(here, user);
 	}
-	return here ? here : anywhere;
+	if (here)
+		return here;
+	return anywhere ? anywhere : leaver;
 }
 
 static bool is_outside(const struct directory *d, const struct address *a)
@@ -261,17 +270,17 @@ static struct match match_target(const struct directory *d, const struct address
 	return user ? (struct match){ DIRECTORY_MATCH_USER, user, address_detail(a->spelled) } : match_address(d, a, true, arena);
 }
 
-bool directory_targets_user(const struct directory *d, const struct record_line *line, const struct record *user,
-			    struct arena *arena, struct view *detail)
+const struct record *directory_target_user(const struct directory *d, struct view target, struct stamp stamp,
+					   struct arena *arena, struct view *detail)
 {
 	struct address a;
 	struct match m;
 
-	if (!view_equal(line->key, VIEW("target")) || directory_read_address(d, line->value, arena, &a, NULL) != FAIL_NONE)
-		return false;
-	m = match_target(d, &a, line->stamp, arena);
+	if (directory_read_address(d, target, arena, &a, NULL) != FAIL_NONE)
+		return NULL;
+	m = match_target(d, &a, stamp, arena);
 	*detail = m.detail;
-	return m.kind == DIRECTORY_MATCH_USER && m.record && view_equal(m.record->name, user->name);
+	return m.kind == DIRECTORY_MATCH_USER ? m.record : NULL;
 }
 
 /* Expanding. ------------------------------------------------------------------------------------------------------- */
@@ -458,6 +467,10 @@ static void visit_line(struct resolve *r, const struct expansion *e, const struc
 		make_room(r); /* callers iterate by pointer, even over no targets */
 		if (alias_action_of(r->action) != ALIAS_REFUSES)
 			r->action = text;
+		return;
+	}
+	if (reference_is_waiting(r->d, e->alias, line)) {
+		r->met_unknown = true;
 		return;
 	}
 	if (directory_is_wildcard(r->d, text))

@@ -6,14 +6,17 @@
  *
  *  (D4) A node that was given two lanes on two sides may have worked with both: the one that it has no more counts as used.
  *  (D5) An alias that is left without targets goes; a domain that still has users or aliases stays.
- *  (D6) From format 6 on, a key that one side has retired loses its user, and the other side's permissions to send as that
- *       user.  A domain stays if it has a retirement that the other side has not seen. */
+ *  (D6) From format 6 on, a key that one side has retired loses its user.  A domain stays if it has a retirement that
+ *       the other side has not seen.
+ *  (D7) From format 6 on, a setting that one side made for a user ends if the other side's change to that user ends it, or has given
+ *       the address away (mailbox/users/references.h). */
 #include <assert.h>
 
 #include "lib/base/limits.h"
 #include "mailbox/directory_index.h"
 #include "mailbox/directory_state.h"
 #include "mailbox/state.h"
+#include "mailbox/users/references.h"
 #include "mailbox/users/user_names.h"
 #include "merge/merge.h"
 #include "merge/records.h"
@@ -144,8 +147,9 @@ static void drop_retired_users(struct joining *j)
 		const unsigned s = pair[0] ? 0 : 1;
 		const struct record *user = pair[s];
 
-		if (!pair[!s] && user_is_retired(j->sides[!s], user->name) && user_retired_at(j->sides[s], user->name) < 0)
-			directory_drop_user(j->next, j->sides[s], user->name);
+		if (!pair[!s] && user_is_retired(j->sides[!s], user->name) && user_retired_at(j->sides[s], user->name) < 0 &&
+		    directory_find(j->next, DIRECTORY_USERS, user->name))
+			directory_remove(j->next, DIRECTORY_USERS, user->name);
 	}
 }
 
@@ -215,8 +219,10 @@ static enum fail run(struct joining *j, struct change *c, struct failure *why)
 
 	for (unsigned t = DIRECTORY_TABLES; t-- > 0;) /* domains last: they ask for users and aliases */
 		join_table(j, (enum directory_table)t);
-	if (directory_format(j->next) >= USER_RETIRE_FORMAT)
+	if (directory_format(j->next) >= USER_RETIRE_FORMAT) {
 		drop_retired_users(j);
+		references_merge(j->next, j->sides);
+	}
 	join_others(j);
 	if (directory_format(j->next) >= FORMAT_RUNS)
 		j->next->runs = runs_shorten(runs_merge(directory_past(j->sides[0]), directory_past(j->sides[1])), &j->next->seen);

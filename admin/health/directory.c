@@ -10,6 +10,7 @@
 #include "admin/commands/users/alias_check.h"
 #include "admin/health/checks.h"
 #include "admin/health/monitor.h"
+#include "admin/health/people.h"
 #include "lib/auth/hash_cost.h"
 #include "lib/base/units.h"
 #include "mailbox/directory_state.h"
@@ -105,7 +106,7 @@ static void check_absence(struct health *h, const struct record *user)
 	struct absence a;
 
 	if (absence_read(user, &h->arena, &a) && (a.last_s == 0 || a.last_s >= clock_unix_s(h->host->clock)) &&
-	    absence_forward_is_dead(h->directory, a.forward))
+	    absence_forward_is_dead(h->directory, user, &a))
 		health_fix(h,
 			   health_report(h, HEALTH_ABSENCE, name,
 					 "the absence of %.*s forwards to %.*s, which nobody reads", VIEW_FMT(name),
@@ -115,15 +116,17 @@ static void check_absence(struct health *h, const struct record *user)
 
 static void check_archive(struct health *h, const struct record *domain)
 {
-	const struct view archive = record_value(domain, ARCHIVE_KEY);
+	const struct view archive = domain_archive(h->directory, domain);
 
-	if (archive.len > 0 && archive_check(h->directory, archive, NULL) != FAIL_NONE)
-		health_fix(h,
-			   health_report(h, HEALTH_COPY_TO, domain->name,
-					 "the copies of the mail of %.*s are held, because %.*s is no longer a user",
-					 VIEW_FMT(domain->name), VIEW_FMT(archive)),
-			   "add that user again, or choose another: %s domain set %.*s --copy-to ADDRESS", called(),
-			   VIEW_FMT(domain->name));
+	if (record_value(domain, ARCHIVE_KEY).len > 0 && archive_check_stored(h->directory, archive, NULL) != FAIL_NONE)
+		health_fix(
+			h,
+			health_report(
+				h, HEALTH_COPY_TO, domain->name,
+				"the copies of the mail of %.*s are held, because their archive %.*s was removed or has left",
+				VIEW_FMT(domain->name), VIEW_FMT(archive)),
+			"choose the archive again: %s domain set %.*s --copy-to ADDRESS", called(),
+			VIEW_FMT(domain->name));
 }
 
 static void check_rename(struct health *h, const struct record *user)
@@ -176,6 +179,8 @@ static bool check_record(struct health *h, enum directory_table t, size_t index)
 		check_alias(h, r);
 	else
 		check_quota(h, r, t == DIRECTORY_DOMAINS ? "domain" : "user");
+	if (h->n == before)
+		health_check_people(h, t, r);
 	if (t == DIRECTORY_USERS) {
 		check_rename(h, r);
 		check_absence(h, r);

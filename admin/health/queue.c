@@ -186,7 +186,8 @@ void health_check_queue(struct health *h)
 			called());
 	if (c.stalled.messages)
 		health_fix(h, report(h, HEALTH_QUEUE_STALLED, &c.stalled, "stalled"),
-			   "see the reasons with %s queue list; when they are fixed, run `queue retry --deferred`", called());
+			   "see the reasons with %s queue list; when they are fixed, run `queue retry --deferred`",
+			   called());
 	if (c.in_doubt.messages)
 		health_fix(h, report(h, HEALTH_QUEUE_IN_DOUBT, &c.in_doubt, "in doubt (sent, but not acknowledged)"),
 			   "see %s queue list; ask the recipient, then use `queue retry ID` or `queue drop ID`",

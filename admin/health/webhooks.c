@@ -27,9 +27,10 @@ static void check_webhook(struct health *h, const struct webhook *w)
 	f = health_report(h, HEALTH_WEBHOOK_FAILING, w->id, "posts to the webhook %.*s fail: %.*s", VIEW_FMT(w->id),
 			  VIEW_FMT(w->failure));
 	f->lasting = age_s >= HEALTH_LASTING_S;
-	health_fix(h, f,
-		   "repair the receiver, then run: %s webhook test %.*s; `queue retry --deferred` then posts what is deferred",
-		   called(), VIEW_FMT(w->id));
+	health_fix(
+		h, f,
+		"repair the receiver, then run: %s webhook test %.*s; `queue retry --deferred` then posts what is deferred",
+		called(), VIEW_FMT(w->id));
 }
 
 static void check_running(struct health *h)

@@ -2,8 +2,8 @@
 
 #include "lib/base/percent.h"
 #include "mailbox/directory_state.h"
-#include "mailbox/users/delegates.h"
-#include "mailbox/users/suspension.h"
+#include "mailbox/users/readers.h"
+#include "mailbox/users/references.h"
 
 #include "lib/base/banned.h"
 
@@ -38,28 +38,14 @@ bool absence_read(const struct record *user, struct arena *arena, struct absence
 	return true;
 }
 
-static bool has_reader(const struct directory *d, const struct record *user, struct arena *arena)
+bool absence_forward_has_ended(const struct directory *d, const struct record *user)
 {
-	struct delegate delegate;
-	struct absence a;
-
-	return user_may_log_in(user) || delegate_next(d, user, &(size_t){ 0 }, &delegate) ||
-	       (absence_read(user, arena, &a) && a.forward.len > 0);
+	return reference_line_is_outdated(d, DIRECTORY_USERS, user, ABSENCE_KEY, record_value(user, ABSENCE_KEY));
 }
 
-bool absence_forward_is_dead(const struct directory *d, struct view forward)
+bool absence_forward_is_dead(const struct directory *d, const struct record *user, const struct absence *a)
 {
-	struct directory_targets to = { 0 };
-	struct arena arena;
-	bool is_dead;
-
-	arena_init(&arena);
-	is_dead = forward.len > 0 && directory_resolve(d, forward, &arena, &to, NULL) != FAIL_REFUSED &&
-		  to.n_outside == 0;
-	for (unsigned i = 0; i < to.n && is_dead; i++)
-		is_dead = !has_reader(d, directory_find(d, DIRECTORY_USERS, to.at[i].user), &arena);
-	arena_finish(&arena);
-	return is_dead;
+	return a->forward.len > 0 && (absence_forward_has_ended(d, user) || address_is_unread(d, a->forward));
 }
 
 static void put_text(struct view text, struct buf *out)

@@ -21,8 +21,10 @@ struct absence {
 
 /* Reads the user's absence, whatever its dates, into the arena.  False: there is none. */
 bool absence_read(const struct record *user, struct arena *arena, struct absence *out);
-/* True if a forward leads to no existing address, or only to suspended users without a delegate or a forward. */
-bool absence_forward_is_dead(const struct directory *d, struct view forward);
+/* True if the user whom the forward named was removed, whoever has the address now (references.h). */
+bool absence_forward_has_ended(const struct directory *d, const struct record *user);
+/* True if `a`, the user's absence, has a forward that has ended or that nobody reads (readers.h). */
+bool absence_forward_is_dead(const struct directory *d, const struct record *user, const struct absence *a);
 /* Appends the value of the line. */
 void absence_put(const struct absence *a, struct buf *out);
 /* Lends the record of the user with this key, if an absence is in force at that time; otherwise NULL. */

@@ -16,7 +16,9 @@ bool archive_is_used(const struct directory *d);
 /* These lend the archive of a domain, which may be NULL, or of an address's domain; empty if there is none. */
 struct view domain_archive(const struct directory *d, const struct record *domain);
 struct view archive_of(const struct directory *d, struct view address);
-/* Checks that an address is outside, a user, or an open alias of users.  FAIL_REFUSED: it is not. */
+/* Checks that an address is outside, a user who has not left, or an open alias of users.  FAIL_REFUSED: it is not. */
 enum fail archive_check(const struct directory *d, struct view archive, struct failure *why);
+/* The same for the address in a domain's record or in a queued copy, which must not have changed hands since. */
+enum fail archive_check_stored(const struct directory *d, struct view archive, struct failure *why);
 
 #endif

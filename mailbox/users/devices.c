@@ -9,6 +9,7 @@
 #include "mailbox/directory_index.h"
 #include "mailbox/users/migration.h"
 #include "mailbox/users/senders.h"
+#include "mailbox/users/suspension.h"
 
 #include "lib/base/banned.h"
 
@@ -80,7 +81,7 @@ enum fail directory_device(const struct directory *d, struct view client, bool i
 	if (as.len > 0 && complete(d, as, arena, &whole, NULL) != FAIL_NONE)
 		whole = as;
 	for (size_t i = 0; (r = directory_next_user_with(d, DEVICE_KEY, &i));) {
-		for (size_t line = 0; device_next(r, &line, &device);) {
+		for (size_t line = 0; !user_has_left(r) && device_next(r, &line, &device);) {
 			if (!network_read(device.network, &network) || !network_overlaps(&network, &at) ||
 			    (is_shared && network.bits < at.bits))
 				continue;

@@ -5,11 +5,11 @@
 #include "lib/base/user_input.h"
 #include "mailbox/alias_rule.h"
 #include "mailbox/directory_apply.h"
-#include "mailbox/directory_index.h"
 #include "mailbox/subaddress.h"
 #include "mailbox/users/domain_alias.h"
 #include "mailbox/users/groups.h"
 #include "mailbox/users/migration.h"
+#include "mailbox/users/references.h"
 
 #include "lib/base/banned.h"
 
@@ -52,26 +52,6 @@ bool directory_is_address_of(const struct directory *d, struct view address, str
 {
 	return directory_resolves_to(d, address, user) && !directory_is_group(d, address) &&
 	       directory_match(d, address) != DIRECTORY_MATCH_CATCH_ALL;
-}
-
-static bool is_alias_domain_of(const struct directory *d, struct view domain, struct view primary)
-{
-	return view_equal(domain_alias_of(directory_find_domain(d, domain)), primary);
-}
-
-/* True if `address` is `own`, with any +detail, also in an alias domain. */
-static bool is_form_of(const struct directory *d, struct view address, struct view own)
-{
-	if (!view_equal(subaddress_stored_base(d, address), view_cut(&own, '@')))
-		return false;
-	(void)view_cut(&address, '@');
-	return view_equal(address, own) || is_alias_domain_of(d, address, own);
-}
-
-bool sender_names_user(const struct directory *d, const struct sender_allowed *allowed, const struct record *user)
-{
-	return is_form_of(d, allowed->address, directory_record_address(d, user)) &&
-	       directory_resolves_to(d, allowed->address, user->name);
 }
 
 /* True if `a` is the allowed address, with any +detail, or is in the allowed domain. */
@@ -124,6 +104,7 @@ static bool catch_all_leads_to(const struct directory *d, const struct record *a
 		if (view_equal(alias->lines[i].key, VIEW("target")) &&
 		    alias_action_of(alias->lines[i].value) == ALIAS_DELIVERS &&
 		    !directory_is_wildcard(d, alias->lines[i].value) &&
+		    !reference_is_waiting(d, alias, &alias->lines[i]) &&
 		    directory_resolves_to(d, alias->lines[i].value, user))
 			return true;
 	return false;
@@ -321,95 +302,4 @@ enum fail directory_sender_remove(struct directory_apply *a, struct failure *why
 	directory_put(a->next, DIRECTORY_USERS, next);
 	say(a, "sender remove ", address);
 	return FAIL_NONE;
-}
-
-/* Renaming. -------------------------------------------------------------------------------------------------------- */
-
-/* Returns a->name with the +detail and the alias domain of `former`; empty if that address is somebody else's. */
-static struct view renamed_address(struct directory_apply *a, const struct directory *before, struct view former,
-				   struct view user)
-{
-	struct view domain = former, address;
-	const struct view local = view_cut(&domain, '@');
-	struct buf b;
-
-	if (!is_alias_domain_of(a->next, domain, a->name.domain))
-		domain = a->name.domain;
-	buf_init(&b, SIZE_MAX);
-	buf_put(&b, a->name.local);
-	buf_put(&b, view_from(local, subaddress_stored_base(before, former).len));
-	address = directory_join_address(buf_view(&b), domain, &a->arena);
-	buf_finish(&b);
-	return directory_resolves_to(a->next, address, user) ? address : VIEW_NONE;
-}
-
-static void revoke_permission(struct directory_apply *a, struct view holder, struct view address)
-{
-	struct record *next = without(directory_find(a->next, DIRECTORY_USERS, holder), address);
-
-	if (next)
-		directory_put(a->next, DIRECTORY_USERS, next);
-}
-
-static enum fail move_permission(struct directory_apply *a, const struct directory *before, struct view holder,
-				 struct view former, struct view user, struct failure *why)
-{
-	const struct view address = renamed_address(a, before, former, user);
-	struct record *next;
-
-	revoke_permission(a, holder, former);
-	if (address.len == 0)
-		return FAIL_NONE;
-	revoke_permission(a, holder, address); /* so that it is listed once */
-	next = with(a, directory_find(a->next, DIRECTORY_USERS, holder), address);
-	if (!next)
-		return fail_with(why, FAIL_REFUSED, "the directory's record of %.*s is full", VIEW_FMT(holder));
-	directory_put(a->next, DIRECTORY_USERS, next);
-	return FAIL_NONE;
-}
-
-enum fail directory_senders_follow(struct directory_apply *a, const struct directory *before, const struct record *user,
-				   struct failure *why)
-{
-	struct sender_allowed allowed;
-	const struct record *holder;
-	enum fail f = FAIL_NONE;
-
-	for (size_t i = 0; f == FAIL_NONE && (holder = directory_next_user_with(before, SENDER_KEY, &i));)
-		for (size_t at = 0; f == FAIL_NONE && sender_next(holder, &at, &allowed);)
-			if (sender_names_user(before, &allowed, user))
-				f = move_permission(a, before, holder->name, allowed.address, user->name, why);
-	return f;
-}
-
-/* Retiring. -------------------------------------------------------------------------------------------------------- */
-
-/* The user may have been removed already. */
-static bool names_key(const struct directory *d, struct view address, struct view key)
-{
-	enum directory_match match;
-
-	if (!is_form_of(d, address, directory_address(d, key)))
-		return false;
-	match = directory_match(d, address);
-	return match == DIRECTORY_MATCH_USER ? directory_resolves_to(d, address, key) : match != DIRECTORY_MATCH_ALIAS;
-}
-
-void directory_revoke_senders(struct directory *d, const struct directory *known, struct view key)
-{
-	struct directory *plain = directory_copy(known);
-	struct sender_allowed allowed;
-	const struct record *holder;
-
-	subaddress_set_delimiters(plain, NULL); /* a merge must not depend on the settings of a node */
-	for (size_t i = 0; (holder = directory_next_user_with(known, SENDER_KEY, &i));) {
-		for (size_t at = 0; sender_next(holder, &at, &allowed);) {
-			const struct record *now = directory_find(d, DIRECTORY_USERS, holder->name);
-			const struct view line = holder->lines[at - 1].value;
-
-			if (now && record_has(now, SENDER_KEY, line) && names_key(plain, allowed.address, key))
-				directory_put(d, DIRECTORY_USERS, record_without(now, SENDER_KEY, line));
-		}
-	}
-	directory_unref(&plain);
 }

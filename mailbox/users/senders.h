@@ -20,9 +20,6 @@ struct sender_allowed {
 /* Reads the user's next allowed address, starting at line *at, and advances *at.  False: there are no more. */
 bool sender_next(const struct record *user, size_t *at, struct sender_allowed *out);
 
-/* True if the permission is for the own address of `user`, with any +detail, also in an alias domain. */
-bool sender_names_user(const struct directory *d, const struct sender_allowed *allowed, const struct record *user);
-
 /* True if mail to `address` reaches the user. */
 bool directory_resolves_to(const struct directory *d, struct view address, struct view user);
 /* The same, but groups and catch-alls do not count: the address stands for this user alone. */

@@ -1,6 +1,7 @@
 #include "mailbox/users/suspension.h"
 
 #include "mailbox/directory_apply.h"
+#include "mailbox/users/reference_places.h"
 #include "mailbox/users/shared_mailbox.h"
 
 #include "lib/base/banned.h"
@@ -26,6 +27,21 @@ bool user_is_suspended_by(const struct record *user, enum suspension_cause cause
 bool user_has_left(const struct record *user)
 {
 	return user_is_suspended_by(user, SUSPENSION_BY_ADMIN) && record_has(user, SUSPENSION_LEFT_KEY, VIEW("yes"));
+}
+
+enum fail user_check_present(const struct directory *d, const struct record *user, struct failure *why)
+{
+	if (!user_has_left(user))
+		return FAIL_NONE;
+	return fail_with(why, FAIL_REFUSED, "%.*s has left; choose somebody else",
+			 VIEW_FMT(directory_record_address(d, user)));
+}
+
+enum fail directory_check_present(const struct directory *d, struct view address, struct failure *why)
+{
+	const struct record *user = reference_address_user(d, address, (struct stamp){ 0 });
+
+	return user ? user_check_present(d, user, why) : FAIL_NONE;
 }
 
 bool user_may_log_in(const struct record *user)
@@ -69,6 +85,22 @@ static struct record *resumed(const struct record *user, enum suspension_cause c
 	return next;
 }
 
+/* Lines that are there keep their stamps, which tell when the user left. */
+static enum fail depart(struct directory_apply *a, struct record *user, struct failure *why)
+{
+	struct record *next = user_is_suspended_by(user, SUSPENSION_BY_ADMIN)
+				      ? record_ref(user)
+				      : suspended(user, SUSPENSION_BY_ADMIN, a->stamp);
+
+	if (!user_has_left(user))
+		next = with_line(next, SUSPENSION_LEFT_KEY, VIEW("yes"), a->stamp);
+	if (!next)
+		return fail_with(why, FAIL_REFUSED, "the record of %.*s is full", VIEW_FMT(a->name.whole));
+	directory_put(a->next, DIRECTORY_USERS, next);
+	buf_printf(&a->subject, "user leave %.*s", VIEW_FMT(a->name.whole));
+	return directory_references_end(a, a->name.whole, USER_LEFT, why);
+}
+
 enum fail directory_user_suspend(struct directory_apply *a, struct failure *why)
 {
 	const struct suspension *s = a->op->suspension;
@@ -77,6 +109,8 @@ enum fail directory_user_suspend(struct directory_apply *a, struct failure *why)
 
 	if (f != FAIL_NONE)
 		return f;
+	if (s->is_departure)
+		return depart(a, user, why);
 	if (user_is_suspended_by(user, s->cause) != s->is_lifted)
 		return fail_with(why, FAIL_EXISTS, "the user is %s suspended", s->is_lifted ? "not" : "already");
 	next = s->is_lifted ? resumed(user, s->cause) : suspended(user, s->cause, a->stamp);

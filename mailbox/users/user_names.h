@@ -81,7 +81,5 @@ bool user_is_retired(const struct directory *d, struct view key);
 int64_t user_retired_at(const struct directory *d, struct view key);
 /* Steps through the retired keys that had this address, from the newest.  `at` is zeros at first.  False: no more. */
 bool user_next_predecessor(const struct directory *d, struct view address, struct user_removal *at);
-/* Removes from `d` the user with this key, if any, and the permissions to send as that user that `known` has. */
-void directory_drop_user(struct directory *d, const struct directory *known, struct view key);
 
 #endif

@@ -89,52 +89,17 @@ static enum fail check_new_address(const struct renaming *r, struct failure *why
 	return FAIL_NONE;
 }
 
-/* Adds the new address as a target (N4), and creates the alias if necessary. */
-static enum fail add_new_target(struct directory_apply *a, struct view alias, struct view detail, struct failure *why)
-{
-	struct record_line line = { .key = VIEW("target"), .stamp = a->stamp };
-	struct buf b;
-
-	buf_init(&b, SIZE_MAX);
-	buf_put(&b, a->name.local);
-	if (detail.len > 0)
-		buf_printf(&b, "+%.*s", VIEW_FMT(detail));
-	line.value = directory_join_address(buf_view(&b), a->name.domain, &a->arena);
-	buf_finish(&b);
-	if (!directory_find(a->next, DIRECTORY_ALIASES, alias))
-		directory_put(a->next, DIRECTORY_ALIASES, record_create(alias, a->op->time, a->stamp));
-	return put_line(a, DIRECTORY_ALIASES, directory_find(a->next, DIRECTORY_ALIASES, alias), &line, why);
-}
-
-static enum fail retarget_alias(const struct renaming *r, const struct record *alias, struct failure *why)
-{
-	struct directory_apply *a = r->apply;
-	enum fail f = FAIL_NONE;
-	struct view detail;
-
-	for (const struct record_line *line = alias->lines; f == FAIL_NONE && line < alias->lines + alias->n; line++) {
-		if (!directory_targets_user(r->before, line, r->user, &a->arena, &detail) ||
-		    !record_has(directory_find(a->next, DIRECTORY_ALIASES, alias->name), "target", line->value))
-			continue;
-		remove_line(a, DIRECTORY_ALIASES, alias->name, line);
-		f = add_new_target(a, alias->name, detail, why);
-	}
-	return f;
-}
-
-/* Turns an address that the user had into an alias.  Other aliases get the new address instead, so that they do not
- * depend on that alias, nor on its domain. */
+/* Turns an address that the user had into an alias for the new one (N4). */
 static enum fail leave_address(const struct renaming *r, struct view address, struct failure *why)
 {
 	struct directory_apply *a = r->apply;
-	const struct record *alias;
-	enum fail f = FAIL_NONE;
+	const struct record_line line = { VIEW("target"), a->name.whole, a->stamp };
 
-	for (size_t at = 0; f == FAIL_NONE && (alias = directory_next_alias_to(r->before, address, &at));)
-		f = retarget_alias(r, alias, why);
-	if (f == FAIL_NONE && leads_only_to_user(r, address) && !user_with_address(a->next, address))
-		f = add_new_target(a, address, VIEW_NONE, why);
-	return f;
+	if (!leads_only_to_user(r, address) || user_with_address(a->next, address))
+		return FAIL_NONE;
+	if (!directory_find(a->next, DIRECTORY_ALIASES, address))
+		directory_put(a->next, DIRECTORY_ALIASES, record_create(address, a->op->time, a->stamp));
+	return put_line(a, DIRECTORY_ALIASES, directory_find(a->next, DIRECTORY_ALIASES, address), &line, why);
 }
 
 static enum fail rename_user(const struct renaming *r, struct failure *why)
@@ -154,7 +119,7 @@ static enum fail rename_user(const struct renaming *r, struct failure *why)
 	if (directory_find(a->next, DIRECTORY_ALIASES, a->name.whole))
 		directory_remove(a->next, DIRECTORY_ALIASES, a->name.whole);
 	if (f == FAIL_NONE)
-		f = directory_senders_follow(a, r->before, r->user, why);
+		f = directory_references_follow(a, r->before, r->user->name, why);
 	buf_printf(&a->subject, "user rename %.*s to %.*s", VIEW_FMT(r->former), VIEW_FMT(a->name.whole));
 	return f;
 }

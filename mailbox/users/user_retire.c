@@ -67,27 +67,19 @@ static enum fail note_retired(struct directory_apply *a, struct view key, struct
 
 enum fail directory_user_retire(struct directory_apply *a, struct failure *why)
 {
-	struct directory *before;
 	struct record *user;
 	struct view key;
-	const enum fail f = directory_find_user(a, &user, why);
+	enum fail f = directory_find_user(a, &user, why);
 
 	if (f != FAIL_NONE && (f != FAIL_NOTFOUND || !record_may_hold(a->name.whole)))
 		return f;
 	key = a->name.whole;
-	before = directory_copy(a->next);
-	directory_drop_user(a->next, before, key);
-	directory_unref(&before);
+	f = directory_drop_user(a, key, why);
+	if (f != FAIL_NONE)
+		return f;
 	buf_printf(&a->subject, "user remove %.*s", VIEW_FMT(key));
 	if (directory_format(a->next) < USER_RENAME_FORMAT)
 		return FAIL_NONE;
 	directory_forget_removal(a, key);
 	return note_retired(a, key, why);
-}
-
-void directory_drop_user(struct directory *d, const struct directory *known, struct view key)
-{
-	if (directory_find(d, DIRECTORY_USERS, key))
-		directory_remove(d, DIRECTORY_USERS, key);
-	directory_revoke_senders(d, known, key);
 }

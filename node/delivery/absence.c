@@ -18,7 +18,7 @@ bool absence_find(struct filing *f, struct absence *out)
 
 	if (user && !is_found)
 		filing_remark(f, "this node sends no reply or forward for an absence");
-	if (is_found && absence_forward_is_dead(d, out->forward)) {
+	if (is_found && absence_forward_is_dead(d, user, out)) {
 		filing_remark(f, "not forwarded for the absence: nobody reads %.*s", VIEW_FMT(out->forward));
 		out->forward = VIEW_NONE;
 	}

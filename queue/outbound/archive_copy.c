@@ -45,7 +45,7 @@ static bool is_used(struct node_host *host)
 bool archive_copy_may_go_here(struct node_host *host, struct view archive, struct failure *why)
 {
 	struct directory *d = host->directory(host);
-	const enum fail f = archive_check(d, archive, why);
+	const enum fail f = archive_check_stored(d, archive, why);
 
 	directory_unref(&d);
 	return f == FAIL_NONE;

@@ -20,6 +20,7 @@ FORMAT_2 = "b9c8d717dc21382b953658d5c28225601def195e"  # the last commit without
 FORMAT_3 = "1f074091d09a4218e7e68c52a2624fc68833a013"  # the last commit with version 0.1.0; supports formats 1 to 3
 FORMAT_4 = "566dcba07e5ef642fc860ef1d9fad04a611fd57c"  # version 0.2.0, before sealing
 FORMAT_5 = "cd31e4440e3b38cfd5a8667bb0a51211db27ac5a"  # version 1.0.0, the last commit without format 6
+FORMAT_6 = "b9fb8ec6fd462585db9014e3a1a9156a44ff9951"  # version 1.1.0
 NEWEST_FORMAT = 6
 QUICKLY = ("--buildtype=plain", "-Dc_args=-w")  # optimizing costs more time than it saves; unoptimized, glibc warns
 

@@ -24,6 +24,7 @@ unit_tests = {
   'mailbox': ['box_help.c'],
   'merge': ['merge_help.c'],
   'merge_directory': [],
+  'references': [],
   'mime': ['mime_help.c'],
   'mime_cache': [],
   'mime_gmime': [],

@@ -1,13 +1,15 @@
 /* admin/commands/access/share.c - commands for shared mailboxes (mailbox/acl.h). */
-#include "groupware/share.h"
+#include "admin/commands/access/share.h"
+
 #include "admin/account_reading.h"
-#include "admin/command_table.h"
 #include "admin/remote/tasks.h"
 #include "admin/user_words.h"
+#include "groupware/share.h"
 #include "lib/base/json_get.h"
 #include "mailbox/acl.h"
 #include "mailbox/collection.h"
 #include "mailbox/directory_state.h"
+#include "mailbox/users/suspension.h"
 #include "replicate/cluster/account_index.h"
 
 #include "lib/base/banned.h"
@@ -136,7 +138,7 @@ static bool find_people(struct sharing *s, const struct command_args *args, stru
 		(void)fail_with(why, FAIL_NOTFOUND, "there is no user %s", unknown);
 	else if (view_equal(owner.name, person.name))
 		(void)fail_with(why, FAIL_REFUSED, "the owner of a mailbox always has all rights");
-	else
+	else if (s->rights == 0 || !person.record || user_check_present(s->directory, person.record, why) == FAIL_NONE)
 		*s = (struct sharing){ .ctx = s->ctx,
 				       .directory = s->directory,
 				       .arena = s->arena,
@@ -359,6 +361,13 @@ enum fail task_share_list(struct command_ctx *ctx, const json_t *request, json_t
 	return find_grants(ctx, NULL, *answer, why);
 }
 
+enum fail share_list_all(struct command_ctx *ctx, json_t *grants, struct failure *why)
+{
+	const enum fail f = find_grants(ctx, NULL, grants, why);
+
+	return f == FAIL_NONE ? remote_gather(ctx, "share-list", NULL, "user", grants, why) : f;
+}
+
 /* The mailbox comes last, as its name may contain spaces. */
 static void print_grants(struct command_ctx *ctx, const json_t *grants)
 {
@@ -385,10 +394,8 @@ static int run_share_list(struct command_ctx *ctx, const struct command_args *ar
 	if (ctx->host->damage)
 		return command_failed(ctx, ctx->host->damage);
 	grants = json_array();
-	f = find_grants(ctx, args->n > 0 ? args->words[0] : NULL, grants, &why);
-	if (f == FAIL_NONE) {
-		if (args->n == 0)
-			f = remote_gather(ctx, "share-list", NULL, "user", grants, &why);
+	f = args->n > 0 ? find_grants(ctx, args->words[0], grants, &why) : share_list_all(ctx, grants, &why);
+	if (f == FAIL_NONE || args->n == 0) { /* what the other servers hold is still listed */
 		if (args->given[OPTION_JSON])
 			(void)command_json(ctx, json_incref(grants));
 		else

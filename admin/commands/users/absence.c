@@ -8,6 +8,8 @@
 #include "lib/base/user_input.h"
 #include "mailbox/users/absence.h"
 #include "mailbox/users/groups.h"
+#include "mailbox/users/readers.h"
+#include "mailbox/users/suspension.h"
 #include "services/system/format_check.h"
 
 #include "lib/base/banned.h"
@@ -63,7 +65,9 @@ static enum fail read_forward(const struct directory *d, struct view user, bool 
 		return FAIL_REFUSED;
 	if (directory_resolve(d, a->forward, arena, &targets, why) == FAIL_NOTFOUND)
 		return FAIL_NOTFOUND;
-	if (absence_forward_is_dead(d, a->forward))
+	if (directory_check_present(d, a->forward, why) != FAIL_NONE)
+		return FAIL_REFUSED;
+	if (address_is_unread(d, a->forward))
 		return fail_with(why, FAIL_REFUSED, "nobody reads the mail of %.*s", VIEW_FMT(a->forward));
 	if (leaves_groups && directory_is_group(d, a->forward))
 		return FAIL_NONE;
@@ -174,7 +178,7 @@ static void put_user(const struct directory *d, const struct record *user, json_
 
 	arena_init(&arena);
 	if (absence_read(user, &arena, &a)) {
-		const bool is_dead = absence_forward_is_dead(d, a.forward);
+		const bool is_dead = absence_forward_is_dead(d, user, &a);
 
 		put_text(address, &a, is_dead, text);
 		(void)json_array_append_new(array,

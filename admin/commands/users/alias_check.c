@@ -7,6 +7,7 @@
 #include "mailbox/directory_index.h"
 #include "mailbox/seal/seal.h"
 #include "mailbox/users/devices.h"
+#include "mailbox/users/references.h"
 #include "mailbox/users/senders.h"
 #include "mailbox/webhook_address.h"
 #include "services/system/format_check.h"
@@ -51,8 +52,9 @@ bool alias_is_undeliverable(const struct directory *d, const struct record *alia
 	if (!is_catch_all)
 		nowhere = leads_nowhere(d, alias->name, &arena);
 	for (size_t at = 0; is_catch_all && nowhere && next_target(alias, &at, &target);)
-		nowhere = !directory_is_wildcard(d, target) && alias_action_of(target) == ALIAS_DELIVERS &&
-			  leads_nowhere(d, target, &arena);
+		nowhere = reference_is_waiting(d, alias, &alias->lines[at - 1]) ||
+			  (!directory_is_wildcard(d, target) && alias_action_of(target) == ALIAS_DELIVERS &&
+			   leads_nowhere(d, target, &arena));
 	arena_finish(&arena);
 	return nowhere;
 }
@@ -289,6 +291,18 @@ static int check_aliases(struct command_ctx *ctx, const struct directory *before
 }
 
 /* A device may send only while its address resolves to the user who owns the device. */
+static bool device_can_send(const struct directory *d, struct view name)
+{
+	const struct record *user;
+	struct device device;
+
+	for (size_t i = 0; (user = directory_next_user_with(d, DEVICE_KEY, &i));)
+		for (size_t at = 0; device_next(user, &at, &device);)
+			if (view_equal(device.name, name) && directory_resolves_to(d, device.from, user->name))
+				return true;
+	return false;
+}
+
 static int check_devices(struct command_ctx *ctx, const struct directory *before, const struct directory *after)
 {
 	const struct record *user;
@@ -299,7 +313,8 @@ static int check_devices(struct command_ctx *ctx, const struct directory *before
 
 		for (size_t at = 0; code == COMMAND_DONE && device_next(user, &at, &device);)
 			if (directory_resolves_to(before, device.from, user->name) &&
-			    !directory_resolves_to(after, device.from, user->name))
+			    !directory_resolves_to(after, device.from, user->name) &&
+			    !device_can_send(after, device.name))
 				code = command_doubt(ctx,
 						     "the device '%.*s' cannot send once %.*s no longer leads to %.*s; "
 						     "remove the device, and add it with another address",

@@ -1,12 +1,11 @@
 /* admin/commands/users/leave.c - `user leave`: a series of other commands, each of which may be repeated. */
+#include "admin/commands/access/share.h"
 #include "admin/commands/seal/seal.h"
 #include "admin/commands/users/absence.h"
 #include "admin/commands/users/leave_laptops.h"
-#include "mailbox/directory_index.h"
-#include "mailbox/users/absence.h"
+#include "admin/commands/users/reference_notes.h"
+#include "lib/base/json_get.h"
 #include "mailbox/users/delegates.h"
-#include "mailbox/users/groups.h"
-#include "mailbox/users/ldap_link.h"
 #include "mailbox/users/passkeys.h"
 #include "mailbox/users/suspension.h"
 
@@ -58,18 +57,23 @@ static int check(struct leaving *l)
 		return command_error(l->ctx, "there is no user %s", successor);
 	if (successor && l->successor.record == l->user.record)
 		return command_error(l->ctx, "the old mail must go to another user");
+	if (successor && user_check_present(l->directory, l->successor.record, &why) != FAIL_NONE)
+		return command_failed(l->ctx, &why);
 	if (successor && command_seal_check_delegate(l->ctx, l->args->words[0], &why) != FAIL_NONE)
 		return command_failed(l->ctx, &why);
 	return has_absence(l->args) ? command_set_absence(l->ctx, l->args, true) : COMMAND_DONE;
 }
 
-static void mark_as_left(struct leaving *l)
+/* One change suspends the user, and ends the settings that name them. */
+static int depart(struct leaving *l)
 {
-	const struct directory_line line = { SUSPENSION_LEFT_KEY, VIEW("yes") };
-	struct directory_op op = { DIRECTORY_USER_SET, view_str(l->address), .lines = &line, .n_lines = 1 };
+	const struct suspension departure = { SUSPENSION_BY_ADMIN, .is_departure = true };
+	struct directory_op op = { DIRECTORY_USER_SUSPEND, l->user.name, .suspension = &departure };
+	const int code = command_change(l->ctx, &op);
 
-	if (!user_has_left(l->user.record))
-		l->has_failed |= command_change(l->ctx, &op) != COMMAND_DONE;
+	if (code == COMMAND_DONE)
+		command_out(l->ctx, "done: user suspend %s\n", l->address);
+	return code;
 }
 
 /* The suspension alone ends all logins, also with credentials that are added during a partition. */
@@ -78,9 +82,6 @@ static void end_access(struct leaving *l)
 	struct passkey passkey;
 	struct app app;
 
-	STEP(l, "user", "suspend", "--", l->address);
-	if (!l->has_failed)
-		mark_as_left(l);
 	if (browser_is_admin(l->user.record))
 		STEP(l, "user", "set", "--admin=off", "--", l->address);
 	for (size_t at = 0; app_password_next(l->user.record, &at, &app);)
@@ -92,40 +93,24 @@ static void end_access(struct leaving *l)
 	STEP(l, "sieve", "activate", "--", l->address, "-"); /* it may forward to a private address */
 }
 
-static bool has_other_targets(const struct record *alias, struct view address)
+static void end_shares(struct leaving *l)
 {
-	for (size_t i = 0; i < alias->n; i++)
-		if (view_equal(alias->lines[i].key, VIEW("target")) && !view_equal(alias->lines[i].value, address))
-			return true;
-	return false;
-}
+	json_t *grants = json_array();
+	struct failure why;
 
-/* A group is marked first, so that it does not become its last member's personal address. */
-static void leave_groups(struct leaving *l)
-{
-	const struct record *alias;
-
-	for (size_t at = 0; (alias = directory_next_alias_to(l->directory, l->user.address, &at));) {
-		struct directory_op mark = group_mark(alias->name);
-
-		if (!record_has(alias, "target", l->user.address) || record_is_from_ldap(alias) ||
-		    !has_other_targets(alias, l->user.address) || !directory_is_group(l->directory, alias->name)) {
-			command_err(l->ctx, "note: %.*s still leads to this account\n", VIEW_FMT(alias->name));
-			continue;
-		}
-		l->has_failed |= !group_is_marked(alias) && command_change(l->ctx, &mark) != COMMAND_DONE;
-		STEP(l, "alias", "remove", "--", arena_str(&l->arena, alias->name), l->address);
+	if (share_list_all(l->ctx, grants, &why) != FAIL_NONE) {
+		(void)command_error(l->ctx, "not all shared folders could be checked, so repeat this later: %s",
+				    why.text);
+		l->has_failed = true;
 	}
-}
+	for (size_t i = 0; i < json_array_size(grants); i++) {
+		const json_t *grant = json_array_get(grants, i);
 
-static void end_delegations(struct leaving *l)
-{
-	const struct record *owner;
-
-	for (size_t at = 0; (owner = directory_next_user_with_delegate(l->directory, l->user.name, &at));)
-		if (directory_may_open(l->directory, owner->name, l->user.name))
-			STEP(l, "delegate", "remove", "--",
-			     arena_str(&l->arena, directory_record_address(l->directory, owner)), l->address);
+		if (view_equal(json_get_text(grant, "with"), l->user.address))
+			STEP(l, "share", "remove", "--", arena_str(&l->arena, json_get_text(grant, "user")),
+			     arena_str(&l->arena, json_get_text(grant, "mailbox")), l->address);
+	}
+	json_decref(grants);
 }
 
 static void set_absence(struct leaving *l)
@@ -136,35 +121,18 @@ static void set_absence(struct leaving *l)
 		l->has_failed = true;
 }
 
-/* Names the absent colleagues for whom the user was standing in. */
-static void note_dead_forwards(struct leaving *l)
-{
-	struct node_host *h = l->ctx->host;
-	struct directory *d = h->directory(h);
-
-	for (size_t i = 0; i < directory_count(d, DIRECTORY_USERS); i++) {
-		const struct record *user = directory_record(d, DIRECTORY_USERS, i);
-		struct absence a;
-
-		if (absence_read(user, &l->arena, &a) && (a.last_s == 0 || a.last_s >= clock_unix_s(h->clock)) &&
-		    absence_forward_is_dead(d, a.forward) && !absence_forward_is_dead(l->directory, a.forward))
-			command_err(l->ctx, "note: the absence of %.*s forwards to %.*s, which nobody reads\n",
-				    VIEW_FMT(directory_record_address(d, user)), VIEW_FMT(a.forward));
-	}
-	directory_unref(&d);
-}
-
 static int leave(struct leaving *l)
 {
 	l->address = arena_str(&l->arena, l->user.address);
+	if (depart(l) != COMMAND_DONE)
+		return COMMAND_FAILED;
 	end_access(l);
-	leave_groups(l);
-	end_delegations(l);
+	end_shares(l);
 	if (l->successor.record && !directory_may_open(l->directory, l->user.name, l->successor.name))
 		STEP(l, "delegate", "add", "--", l->address, arena_str(&l->arena, l->successor.address));
 	if (has_absence(l->args))
 		set_absence(l);
-	note_dead_forwards(l);
+	reference_notes_print(l->ctx, l->directory, l->user.name, USER_LEFT);
 	return l->has_failed ? COMMAND_FAILED : COMMAND_DONE;
 }
 
@@ -186,6 +154,7 @@ COMMAND(user_leave, "user leave", HELP_USERS, NO_HOLDER,
 	.options = TAKES(OPTION_OLD_MAIL, OPTION_FORWARD, OPTION_REPLY, OPTION_YES),
 	.web = { WEB_ADMINS, .changes = true, .is_slow = true },
 	.summary = "end a person's access, and hand over their mail",
-	.details = "Suspends the user, removes app passwords, passkeys and group memberships, and\n"
-		   "turns off the filters.  A laptop is removed once it has synchronized; --yes also\n"
-		   "removes a lost one.  If a step fails, the others are still done; repeat it.");
+	.details = "Suspends the user; ends their app passwords, passkeys, memberships, devices and\n"
+		   "access to shared folders; and turns off their filters.  A laptop gets no more\n"
+		   "mail, and is removed when it next connects; --yes removes a lost one at once.\n"
+		   "If a step fails, the others are still done; repeat it.");

@@ -126,3 +126,19 @@ int leave_laptops(struct command_ctx *ctx, const struct command_args *args, cons
 		has_failed |= end_access(ctx, args, &laptop) != COMMAND_DONE;
 	return has_failed ? COMMAND_FAILED : COMMAND_DONE;
 }
+
+int leave_laptops_of_removed(struct command_ctx *ctx, const struct directory *before, struct view user)
+{
+	struct directory_node laptop;
+	bool has_failed = false;
+
+	for (size_t at = 0; next_laptop(before, user, &at, &laptop);)
+		if (leaver_node_is_unused(before, &laptop))
+			has_failed |= remove_laptop(ctx, &laptop.id) != COMMAND_DONE;
+		else
+			command_err(
+				ctx,
+				"note: the laptop %.*s gets the mail again if this address is added again; to prevent that: %s cluster remove %.*s\n",
+				VIEW_FMT(laptop.name), called(), VIEW_FMT(laptop.name));
+	return has_failed ? COMMAND_FAILED : COMMAND_DONE;
+}

@@ -1,38 +1,36 @@
 #include "admin/commands/users/sender_notes.h"
 
-#include "mailbox/directory_index.h"
 #include "mailbox/subaddress.h"
 #include "mailbox/users/devices.h"
-#include "mailbox/users/senders.h"
+#include "mailbox/users/references.h"
 #include "queue/sender_route.h"
 #include "services/system/cluster_table.h"
 
 #include "lib/base/banned.h"
 
-static void note_permissions_of(struct command_ctx *ctx, const struct directory *d, const struct record *holder,
-				const struct record *user)
-{
-	const struct view name = directory_record_address(d, holder);
-	struct sender_allowed allowed;
+struct permission_notes {
+	struct command_ctx *ctx;
+	struct directory *directory;
+	struct directory_user user;
+};
 
-	for (size_t at = 0; sender_next(holder, &at, &allowed);)
-		if (sender_names_user(d, &allowed, user))
-			command_err(ctx, "note: %.*s can send as %.*s; to revoke that: %s sender remove %.*s %.*s\n",
-				    VIEW_FMT(name), VIEW_FMT(allowed.address), called(), VIEW_FMT(name),
-				    VIEW_FMT(allowed.address));
+static void note_permission(void *notes, const struct reference *ref)
+{
+	const struct permission_notes *n = notes;
+	const struct view name = directory_record_address(n->directory, ref->record);
+
+	if (ref->kind == REFERENCE_SENDER && ref->record != n->user.record)
+		command_err(n->ctx, "note: %.*s can send as %.*s; to revoke that: %s sender remove %.*s %.*s\n",
+			    VIEW_FMT(name), VIEW_FMT(ref->name), called(), VIEW_FMT(name), VIEW_FMT(ref->name));
 }
 
 void sender_note_permissions(struct command_ctx *ctx, struct view address)
 {
-	struct directory *d = ctx->host->directory(ctx->host);
-	const struct record *holder;
-	struct directory_user user;
+	struct permission_notes n = { ctx, ctx->host->directory(ctx->host) };
 
-	if (directory_user_by_address(d, address, &user))
-		for (size_t i = 0; (holder = directory_next_user_with(d, SENDER_KEY, &i));)
-			if (holder != user.record)
-				note_permissions_of(ctx, d, holder, user.record);
-	directory_unref(&d);
+	if (directory_user_by_address(n.directory, address, &n.user))
+		references_each(n.directory, n.user.name, note_permission, &n);
+	directory_unref(&n.directory);
 }
 
 /* True if `name` is the address `sender` with any +detail, or is in the domain `sender`. */
