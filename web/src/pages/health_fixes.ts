@@ -27,10 +27,12 @@ function accountFixes({ subject }: Finding): Row[] {
       ['absence'],
       { path: at('users', subject), label: t('Absence'), advice: t('Choose another forward, or end the absence.') },
     ],
+    [['copy-to'], { path: at('domains', subject), label: t('Domain'), advice: t('Choose the archive again.') }],
     [
-      ['copy-to'],
-      { path: at('domains', subject), label: t('Domain'), advice: t('Add that user again, or choose another address.') },
+      ['unread'],
+      { path: ['users'], label: t('People'), advice: t('Give the group or shared mailbox a member, or remove it.') },
     ],
+    [['former-user'], { ...aliases, advice: t('Remove the former user from this setting.') }],
     [
       ['rename-conflict'],
       { path: at('users', subject), label: t('Rename'), advice: t('Choose the address, which may be the present one.') },

@@ -101,7 +101,9 @@ export function teamColumns(route: string): [Column<Team>, ...Column<Team>[]] {
 
 /* Shows what the node says about a change of members: that mail may go to someone who should not get it. */
 export async function showMemberNotes(result: CommandResult): Promise<CommandResult> {
-  const notes = result.errors.match(/(?<=^note: ).*(?:the filters of|the absence of|has unsubscribed).*/gm);
+  const notes = result.errors.match(
+    /(?<=^note: ).*(?:the filters of|the absence of|has unsubscribed|no longer send|no owner|still leads|are held).*/gm,
+  );
 
   if (notes)
     await showModal({

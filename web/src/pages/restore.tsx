@@ -26,7 +26,11 @@ export function BackupKeyField({ hint, required }: { hint?: string; required?: b
 function FolderFields(): JSX.Element {
   return (
     <MoreOptions>
-      <Field label={t('Only this folder')} name="folder" hint={t('Its subfolders are included. Write a subfolder as Projects/Alpha.')} />
+      <Field
+        label={t('Only this folder')}
+        name="folder"
+        hint={t('Its subfolders are included. Write a subfolder as Projects/Alpha.')}
+      />
       <Field
         label={t('Into the folder')}
         name="into"

@@ -92,7 +92,7 @@ export async function askDeparture({ name, sealed, suspended }: User, absence?: 
     <>
       <p>
         {t(
-          'Logins, app passwords, filters, and memberships of groups and shared mailboxes end now. No mail on the servers is deleted.',
+          'Logins, app passwords, filters, devices, memberships of groups and shared mailboxes, and access to shared folders end now. No mail on the servers is deleted.',
         )}
       </p>
       {sealed ? (

@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.ERT4ZPDG.js";import"./chunk.YDHE2PE6.js";import"./chunk.KH4A5N6K.js";import"./chunk.4KLMDKWC.js";import"./chunk.LPCNQMKC.js";import"./chunk.O6CTGQ4G.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.4CTBXPPR.js";import"./chunk.ZFSXCZM6.js";import"./chunk.4E3DY3WH.js";import"./chunk.YDHE2PE6.js";import"./chunk.KH4A5N6K.js";import"./chunk.4KLMDKWC.js";import"./chunk.LPCNQMKC.js";import"./chunk.O6CTGQ4G.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

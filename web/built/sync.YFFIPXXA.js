@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.ZC3O3DJ6.js";import"./chunk.GTUUFHV2.js";import"./chunk.E6WUE4IK.js";import"./chunk.6TGOTTYC.js";import"./chunk.SOQUFMSK.js";import"./chunk.4E3DY3WH.js";import"./chunk.YDHE2PE6.js";import"./chunk.KH4A5N6K.js";import"./chunk.4KLMDKWC.js";import"./chunk.LPCNQMKC.js";import"./chunk.O6CTGQ4G.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
