@@ -265,6 +265,11 @@ static enum fail host_check_route(struct node_host *h, struct view route, struct
 	return sender_check_route(serving_of(h)->node.sender, route, why);
 }
 
+static bool host_may_take_over(struct node_host *h, const struct node_id *server, int64_t created_s)
+{
+	return sender_may_take_over(serving_of(h)->node.sender, server, created_s);
+}
+
 static bool host_is_sending(struct node_host *h, struct view account, struct view id, struct view address)
 {
 	return sender_is_sending(serving_of(h)->node.sender, account, id, address);
@@ -298,6 +303,7 @@ void serving_init_host(struct serving *s, const struct conf *conf)
 		.policy = host_current_policy,
 		.check_route = host_check_route,
 		.is_sending = host_is_sending,
+		.may_take_over = host_may_take_over,
 		.draining = &n->draining,
 		.stop = host_stop,
 		.identity = n->identity,

@@ -54,7 +54,8 @@ struct queue_cluster_view {
 	int64_t running_s; /* uptime, unaffected by clock changes */
 	bool has_compared; /* synchronized since the start with a node that holds all users */
 	bool is_alone;     /* no other node holds all users */
-	/* Time since the message's owner was last heard from; 0 while it is connected; the uptime if it never was. */
+	/* Time since the message's owner was last heard from, on its link or at its public address; 0 while it is
+	 * connected; at most the uptime. */
 	int64_t owner_silent_s;
 	bool owner_left;    /* the owner has left the cluster */
 	int64_t takeover_s; /* `takeover`, or QUEUE_NEVER */

@@ -3,11 +3,11 @@
  * One server's view would mislead: its firewall does not apply to itself, NAT may hide its own address from it, and
  * its provider may block outbound port 25.  So a port is open if a server other than its owner reaches it. */
 #include "admin/drill/drill.h"
-#include "admin/drill/port_check.h"
 #include "admin/remote/tasks.h"
 #include "lib/base/json_get.h"
 #include "lib/base/resumable.h"
 #include "node/conf/conf.h"
+#include "queue/outbound/port_check.h"
 
 #include "lib/base/banned.h"
 
@@ -76,14 +76,6 @@ enum fail task_drill_ports(struct command_ctx *ctx, const json_t *request, json_
 
 /* Where an address leads. ------------------------------------------------------------------------------------------ */
 
-static bool has_word(struct view text, struct view word)
-{
-	while (text.len > 0)
-		if (view_equal_nocase(view_cut(&text, ' '), word))
-			return true;
-	return false;
-}
-
 static bool has_greeted(const struct drill *d, const struct drill_server *s, struct view address)
 {
 	for (size_t i = 0; i < d->n_ports; i++) {
@@ -92,7 +84,8 @@ static bool has_greeted(const struct drill *d, const struct drill_server *s, str
 		DRILL_EACH_SERVER(d, from) {
 			const struct view greeting = json_get_text(json_array_get(from->checks, i), "greeting");
 
-			if (has_word(greeting, s->node.name) || has_word(greeting, view_str(s->name)))
+			if (port_greeting_names(greeting, s->node.name) ||
+			    port_greeting_names(greeting, view_str(s->name)))
 				return true;
 		}
 	}

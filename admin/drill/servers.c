@@ -1,12 +1,12 @@
 /* admin/drill/servers.c - asks each server what only it knows: its ports, links and health, and whether its relays
  * accept it. */
 #include "admin/drill/drill.h"
-#include "admin/drill/port_check.h"
 #include "admin/health/health.h"
 #include "admin/remote/tasks.h"
 #include "lib/base/json_get.h"
 #include "lib/base/resumable.h"
 #include "node/conf/conf.h"
+#include "queue/outbound/port_check.h"
 #include "queue/route.h"
 #include "queue/sender_route.h"
 #include "services/system/cluster_table.h"

@@ -10,6 +10,7 @@
 #include "mailbox/table.h"
 #include "queue/outbound/account_io.h"
 #include "queue/outbound/archive_copy.h"
+#include "queue/outbound/liveness.h"
 #include "queue/outbound/local.h"
 #include "queue/outbound/local_sender.h"
 #include "queue/outbound/old_server.h"
@@ -27,6 +28,8 @@
 #include "queue/webhook.h"
 
 #include "lib/base/banned.h"
+
+#define NOT_CAUGHT_UP "waiting for the link to another server, which may have taken over this message"
 
 #define OLD_SERVER_QUICK_TRIES 8u /* retries after 2, 4, … 256 s, because a switch takes seconds; ours */
 
@@ -49,6 +52,7 @@ struct trying {
 	int64_t retry_after_s;        /* the pause that a webhook has asked for */
 	struct routing_snapshot *routing;
 	const char *unrecorded; /* why (Q1) could not be written; or NULL */
+	bool is_behind;         /* (L3) of liveness.h has kept the message back */
 };
 
 struct view attempt_domain(struct view address)
@@ -334,7 +338,18 @@ static bool has_left_old_server(struct trying *t)
 	return place.route.len == 0 || place.is_switching;
 }
 
-/* (Q1) */
+/* Mailboxes discard duplicates, but a cancellation must be known for them too.  Spooled mail has no owner. */
+static enum catch_up catch_up(struct trying *t)
+{
+	const enum catch_up result = t->entry.owner.len > 0 && t->entry.spool.len == 0
+					     ? liveness_catch_up(t->env->liveness, t->user, t->entry.created)
+					     : CATCH_UP_NEEDLESS;
+
+	t->is_behind |= result == CATCH_UP_PENDING;
+	return result;
+}
+
+/* (Q1)  The network may have come back since the attempt began, so the peers are checked again. */
 static bool may_end(void *ctx)
 {
 	struct trying *t = ctx;
@@ -342,7 +357,7 @@ static bool may_end(void *ctx)
 	struct buf edits;
 	enum fail f;
 
-	if (is_taken_back(t) || has_left_old_server(t))
+	if ((!t->is_inside && catch_up(t) == CATCH_UP_PENDING) || is_taken_back(t) || has_left_old_server(t))
 		return false;
 	if (!t->task->hold)
 		t->task->hold = t->env->node.hold(t->env->node.host, t->user);
@@ -366,7 +381,11 @@ static void explain_unrecorded(struct trying *t)
 	for (unsigned k = 0; k < t->mail.n; k++) {
 		struct smtp_client_recipient *r = &t->mail.recipients[k];
 
-		if (r->result == CLIENT_LATER && (t->is_inside || r->stage == CLIENT_DATA))
+		if (r->result != CLIENT_LATER || !(t->is_inside || r->stage == CLIENT_DATA))
+			continue;
+		if (t->is_behind)
+			(void)snprintf(r->reply, sizeof(r->reply), NOT_CAUGHT_UP);
+		else
 			(void)snprintf(r->reply, sizeof(r->reply), "this node could not record the attempt: %s",
 				       t->unrecorded);
 	}
@@ -588,6 +607,10 @@ static enum fail send_mail(struct trying *t, struct failure *why)
 	if (t->states->tries == 0 && archive_copy_queued(t->env, t->user, t->id, why) != FAIL_NONE)
 		return why->class;
 	fiber_offload(t->env->jobs, 0, begin_trace, t);
+	if (t->is_behind) {
+		smtp_client_settle(&t->mail, CLIENT_LATER, CLIENT_GREETING, NOT_CAUGHT_UP);
+		return FAIL_NONE;
+	}
 	if (webhook_address_is(t->domain))
 		return post_to_webhook(t, why);
 	if (view_equal(t->user, CLUSTER_HOME)) { /* a limited node can write any entry into its users' accounts */
@@ -614,7 +637,7 @@ static enum fail send_mail(struct trying *t, struct failure *why)
 	else
 		route_try_run(&t->way);
 	t->way.outgoing = NULL;
-	if (t->unrecorded)
+	if (t->unrecorded || t->is_behind)
 		explain_unrecorded(t);
 	if (outgoing.result != FAIL_NONE)
 		*why = outgoing.why;
@@ -650,6 +673,8 @@ static enum fail begin(struct trying *t, struct failure *why)
 	f = read_entry(t, choose_recipients, why);
 	if (f == FAIL_NONE)
 		make_mail(t);
+	if (f == FAIL_NONE && t->mail.n > 0 && catch_up(t) != CATCH_UP_NEEDLESS)
+		keep_open(t, read_entry(t, NULL, why) == FAIL_NONE);
 	t->way.retried_s = t->entry.retried;
 	return f;
 }

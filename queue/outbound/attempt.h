@@ -9,6 +9,7 @@
 
 struct connection_pool;
 struct dead_hosts;
+struct liveness;
 struct queue_task;
 struct routing_cache;
 struct outbox_index;
@@ -27,6 +28,7 @@ struct attempt_env {
 	struct sts_cache *policies;
 	struct connection_pool *pool;
 	struct dead_hosts *dead_hosts;
+	struct liveness *liveness;
 	struct routing_cache *routing;
 	struct parsed_entries *entries;
 	struct outbox_index *outboxes;

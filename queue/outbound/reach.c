@@ -1,7 +1,7 @@
 /* queue/outbound/reach.c - checks whether a change to a queued message has reached the node that sends it (reach.h).
  *
  * The message's owner sends it.  After a takeover, the node that accepted it may still consider itself the owner.  A
- * message without an owner is sent by the first eligible node.
+ * message without an owner is sent by the first eligible node.  A holder that cannot reach the owner may take over.
  *
  * A partitioned link looks healthy until a timeout, so only traffic from the peer after the change proves that it is
  * reachable. */
@@ -23,7 +23,8 @@ static void look(struct queue_reach *q, struct node_host *host)
 
 void queue_reach_init(struct queue_reach *q, struct node_host *host)
 {
-	*q = (struct queue_reach){ .peers = mem_array(PEERS_MAX, sizeof(q->peers[0])),
+	*q = (struct queue_reach){ .host = host,
+				   .peers = mem_array(PEERS_MAX, sizeof(q->peers[0])),
 				   .directory = host->directory(host) };
 	look(q, host);
 }
@@ -47,17 +48,22 @@ static bool is_known_here_alone(const struct queue_reach *q, struct node_host *h
 	return alone;
 }
 
-/* True if the peer sends the message; with `any`, also if it may believe so. */
+/* True if the peer sends the message; with `any`, also if it may believe so, now or after a takeover. */
 static bool sends(const struct queue_reach *q, const struct peer_status *p, const struct record *r,
 		  const struct queue_entry *e, bool any)
 {
 	struct directory_node node;
+	bool is_holder;
 
 	if (!directory_node(q->directory, &p->id, &node) || node.left || node.n_grants > 0)
 		return false;
+	is_holder = placement_role(q->directory, &p->id, q->account) == PLACEMENT_HOLDER;
 	if (e->owner.len == 0)
-		return any && placement_role(q->directory, &p->id, q->account) == PLACEMENT_HOLDER;
-	return view_equal(view_str(node_hex(&p->id).s), e->owner) || (any && node.lane == record_origin(r).lane);
+		return any && is_holder;
+	if (view_equal(view_str(node_hex(&p->id).s), e->owner) || (any && node.lane == record_origin(r).lane))
+		return true;
+	return any && is_holder && view_equal(view_str(node_hex(identity_id(q->host->identity)).s), e->owner) &&
+	       q->host->may_take_over(q->host, &p->id, e->created);
 }
 
 enum reach { REACHED, UNCERTAIN, AWAY };

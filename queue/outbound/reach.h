@@ -7,6 +7,7 @@
 
 /* The peers' status, for the duration of one command. */
 struct queue_reach {
+	struct node_host *host;
 	struct peer_status *peers;
 	unsigned n;
 	struct directory *directory;

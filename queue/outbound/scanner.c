@@ -14,6 +14,7 @@
 #include "queue/outbound/handover.h"
 #include "queue/outbound/housekeeping.h"
 #include "queue/outbound/leaver_mail.h"
+#include "queue/outbound/liveness.h"
 #include "queue/outbound/local.h"
 #include "queue/outbound/outbox.h"
 #include "queue/outbound/ownership.h"
@@ -113,7 +114,7 @@ static void send_entry(struct looking *l, const struct queue_entry *e)
 }
 
 /* Cancels a message whose Outbox copy was removed.  Where a server may already have it, it is only not sent again.
- * `apart`: the sending node is unreachable. */
+ * `apart`: a node that may send it is unreachable. */
 static enum fail drop_entry(struct looking *l, const struct record *r, const struct queue_entry *e, bool apart,
 			    struct failure *why)
 {
@@ -223,6 +224,14 @@ static bool await_news(struct looking *l)
 	return !v->lacks_news;
 }
 
+static bool has_rival(const struct looking *l, const struct queue_entry *e)
+{
+	const struct ownership_view *v = &l->scanner->view;
+
+	return e->owner.len > 0 &&
+	       liveness_has_rival(l->scanner->env->liveness, l->directory, l->user, v->peers, v->n_peers, e->created);
+}
+
 /* Handles a message that this node owns, or that no node can take over now.  A complete entry stays until its copy is
  * in Sent.  A message that needs an Outbox copy is sent after the copy is made. */
 static enum fail tend_entry(struct looking *l, const struct record *r, const struct queue_entry *e, struct failure *why)
@@ -233,7 +242,7 @@ static enum fail tend_entry(struct looking *l, const struct record *r, const str
 	if (f != FAIL_NONE)
 		return f;
 	if (taken)
-		return drop_entry(l, r, e, false, why);
+		return drop_entry(l, r, e, has_rival(l, e), why);
 	if (obey_recall(l, r, e, &f, why))
 		return f;
 	if (!e->filed && l->now_s < queue_since(e) + COPY_WAIT_S)
@@ -562,6 +571,18 @@ static enum fail look_at_account(struct looking *l, struct sending_user *u, bool
 	return f;
 }
 
+/* A disconnected peer counts as heard from while it answers at its public address: (L1) of liveness.h. */
+static void count_answers(struct queue_scanner *s)
+{
+	liveness_begin(s->env->liveness);
+	for (struct peer_status *p = s->view.peers; p < s->view.peers + s->view.n_peers; p++) {
+		const int64_t silent_ms = liveness_silent_ms(s->env->liveness, &p->id);
+
+		if (p->heard_ms_ago < 0 || silent_ms < p->heard_ms_ago)
+			p->heard_ms_ago = silent_ms;
+	}
+}
+
 static void look_at_nodes(struct queue_scanner *s, int64_t now_ms)
 {
 	struct node_host *host = s->env->node.host;
@@ -571,6 +592,7 @@ static void look_at_nodes(struct queue_scanner *s, int64_t now_ms)
 		return;
 	d = host->directory(host);
 	s->view.n_peers = host->peers(host, s->view.peers, PEERS_MAX);
+	count_answers(s);
 	s->view.sight.takeover_s = s->env->node.takeover_s(host);
 	ownership_update(&s->view, d, host->clock->unix_ms(host->clock), now_ms - s->started_ms);
 	s->has_placement = placement_is_used(d);

@@ -13,6 +13,7 @@
 #include "queue/outbound/account_io.h"
 #include "queue/outbound/attempt.h"
 #include "queue/outbound/housekeeping.h"
+#include "queue/outbound/liveness.h"
 #include "queue/outbound/local.h"
 #include "queue/outbound/missed_states.h"
 #include "queue/outbound/outbox.h"
@@ -182,6 +183,7 @@ struct sender *sender_start(const struct sender_node *node)
 		.transit_bytes = &s->transit_bytes,
 	};
 	s->env.pool = pool_create(s->outbound_loops[0], s->env.descriptors);
+	s->env.liveness = liveness_create(&s->env);
 	pthread_mutex_init(&s->lock, NULL);
 	runq_init(&s->ended, NULL, NULL);
 	s->notices = jobs_create(1);
@@ -227,6 +229,11 @@ bool sender_is_sending(struct sender *s, struct view account, struct view id, st
 	return runqueue_is_running(s->tasks, account, id, attempt_destination(address));
 }
 
+bool sender_may_take_over(struct sender *s, const struct node_id *server, int64_t created_s)
+{
+	return liveness_may_take_over(s->env.liveness, server, created_s);
+}
+
 bool sender_has_task(struct sender *s, struct view account, struct view id)
 {
 	return runqueue_has_message(s->tasks, account, id);
@@ -260,6 +267,7 @@ void sender_stop(struct sender *s)
 	close(s->pipe[1]); /* makes the other end readable */
 	atomic_store(s->env.node.cancel_dns, true);
 	watch_stop(s->watch);
+	liveness_stop(s->env.liveness);
 	runqueue_stop(s->tasks);
 	pthread_mutex_lock(&s->lock);
 	notices = s->notices;
@@ -290,6 +298,7 @@ void sender_destroy(struct sender **at)
 	outgoing_forms_destroy(&s->env.forms);
 	slots_destroy(&s->env.descriptors);
 	slots_destroy(&s->env.local_deliveries);
+	liveness_destroy(&s->env.liveness);
 	dead_hosts_destroy(&s->env.dead_hosts);
 	routing_cache_destroy(&s->env.routing);
 	parsed_entries_destroy(&s->env.entries);

@@ -84,6 +84,8 @@ enum fail sender_test_route(struct sender *s, struct view route, struct view id,
 enum fail sender_check_route(struct sender *s, struct view route, struct failure *why);
 /* As is_sending in replicate/cluster/host.h. */
 bool sender_is_sending(struct sender *s, struct view account, struct view id, struct view address);
+/* As may_take_over in replicate/cluster/host.h. */
+bool sender_may_take_over(struct sender *s, const struct node_id *server, int64_t created_s);
 
 /* As account_is_elsewhere, by the newest directory: its queue and its deliveries are left to a holder. */
 bool sender_leaves_account(struct node_host *host, struct view account);

@@ -227,6 +227,9 @@ struct node_host {
 	enum fail (*check_route)(struct node_host *h, struct view route, struct failure *why);
 	/* True if this node is attempting to deliver the account's queued message `id` to `address`.  Does not block. */
 	bool (*is_sending)(struct node_host *h, struct view account, struct view id, struct view address);
+	/* True if a server that this node cannot reach may send mail that was queued at `created_s` in this
+	 * node's place, now or later.  Does not block. */
+	bool (*may_take_over)(struct node_host *h, const struct node_id *server, int64_t created_s);
 	/* Installs a key with its certificate and chain, in PEM; without bytes, removes them (node/tls/certificate_upload.h). */
 	enum fail (*set_certificate)(struct node_host *h, struct view pem, struct failure *why);
 	/* Shortens the wait after a failed ACME order.  Does not block. */

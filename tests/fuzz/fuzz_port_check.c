@@ -3,7 +3,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "admin/drill/port_check.h"
+#include "queue/outbound/port_check.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

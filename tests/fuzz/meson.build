@@ -145,7 +145,7 @@ fuzzed_alone = { # of folders that are not traced
     '../../admin/remote/serve.c'),
   'oauth': files('../../admin/import/oauth.c', '../../node/login/oauth.c'),
   'pass': files('../../services/credentials/key_frame.c', '../../main/conn_pass_wire.c', '../../queue/outbound/envelope.c'),
-  'port_check': files('../../admin/drill/port_check.c'),
+  'port_check': files('../../queue/outbound/port_check.c'),
   'smtp_client': files('../../queue/outbound/smtp/smtp_client.c', '../../queue/outbound/smtp/smtp_client_data.c',
     '../../queue/outbound/smtp/smtp_client_mail.c', '../../queue/outbound/smtp/smtp_client_reply.c'),
   'webhook_payload': files('../../node/delivery/webhook_payload.c'),

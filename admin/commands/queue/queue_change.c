@@ -56,7 +56,20 @@ static bool stays_scheduled(const struct changing *c, const struct queue_entry *
 				     : !stays_held(c, e, r) && queue_change_reschedules(&c->change, e, r);
 }
 
-/* `away`: the sending node, if it is unreachable. */
+/* False if another node than the one called `name` owns the message. */
+static bool is_owner(const struct changing *c, const struct queue_entry *e, struct view name)
+{
+	struct directory *d = c->ctx->host->directory(c->ctx->host);
+	struct directory_node owner;
+	struct node_id id;
+	const bool is =
+		!node_id_of_hex(e->owner, &id) || !directory_node(d, &id, &owner) || view_equal(owner.name, name);
+
+	directory_unref(&d);
+	return is;
+}
+
+/* `away`: a node that may send the message, if it is unreachable. */
 static void put_outcome(const struct changing *c, const struct queue_entry *e, const struct queue_recipient *r,
 			struct view away, struct buf *b)
 {
@@ -75,8 +88,11 @@ static void put_outcome(const struct changing *c, const struct queue_entry *e, c
 	}
 	buf_puts(b, apart[c->change.action]);
 	printable_put(b, away);
-	buf_printf(b, " is the sending node and is unreachable%s",
-		   c->change.action == QUEUE_ACTION_RETRY ? "" : ", so the message may still be sent");
+	if (!is_owner(c, e, away))
+		buf_puts(b, " is unreachable and may take over, so the message may still be sent");
+	else
+		buf_printf(b, " is the sending node and is unreachable%s",
+			   c->change.action == QUEUE_ACTION_RETRY ? "" : ", so the message may still be sent");
 }
 
 static json_t *json_outcome(const struct queue_recipient *r, enum queue_state now, bool done, struct view words)

@@ -1,4 +1,4 @@
-#include "admin/drill/port_check.h"
+#include "queue/outbound/port_check.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -6,12 +6,15 @@
 #include <unistd.h>
 
 #include "lib/base/clock_steady.h"
+#include "lib/base/json_get.h"
 #include "lib/base/json_make.h"
 #include "lib/net/tls.h"
+#include "replicate/cluster/host.h"
 
 #include "lib/base/banned.h"
 
-#define DIALOGUE_TIMEOUT_MS 20000 /* ours, like the next */
+#define DIALOGUE_TIMEOUT_MS 20000 /* ours, like the next two */
+#define GREETING_TIMEOUT_MS 5000
 #define REPLY_LINE_MAX      4096u /* bytes */
 #define STEPS_MAX           4u
 #define NO_TLS              STEPS_MAX
@@ -36,9 +39,9 @@ static const struct dialogue {
 };
 
 struct checked_port {
-	int fd;
+	int fd, cancel_fd;
 	struct tls *tls; /* NULL: cleartext */
-	int64_t deadline_ms;
+	int64_t timeout_ms, deadline_ms;
 	struct buf in, line;
 	struct failure failure; /* once it is set, all I/O ends */
 };
@@ -59,8 +62,9 @@ static void follow(struct checked_port *p, enum tls_result result, const struct 
 		(void)fail_with(&p->failure, FAIL_LATER, "%s", why->text);
 	else if (left_ms <= 0)
 		(void)fail_with(&p->failure, FAIL_LATER, "the server did not answer in time");
-	else if (result != TLS_MOVED)
-		(void)dial_await(p->fd, result == TLS_WANT_READ ? POLLIN : POLLOUT, -1, (int)left_ms);
+	else if (result != TLS_MOVED &&
+		 dial_await(p->fd, result == TLS_WANT_READ ? POLLIN : POLLOUT, p->cancel_fd, (int)left_ms) == ECANCELED)
+		(void)fail_with(&p->failure, FAIL_LATER, "the check was canceled");
 }
 
 static enum tls_result read_cleartext(struct checked_port *p)
@@ -132,7 +136,7 @@ static void converse(struct checked_port *p, const struct dialogue *d, struct vi
 {
 	const char *fault;
 
-	p->deadline_ms = clock_system_steady_ms() + DIALOGUE_TIMEOUT_MS;
+	p->deadline_ms = clock_system_steady_ms() + p->timeout_ms;
 	buf_init(&p->in, SIZE_MAX);
 	buf_init(&p->line, SIZE_MAX);
 	for (unsigned i = 0; i < STEPS_MAX && d->steps[i].command && is_usable(p); i++) {
@@ -170,7 +174,7 @@ json_t *port_check(const struct dial_policy *policy, const struct host_port *to,
 {
 	const struct dialogue *d = find_dialogue(service);
 	json_t *result = json_object();
-	struct checked_port p = { 0 };
+	struct checked_port p = { .cancel_fd = -1, .timeout_ms = DIALOGUE_TIMEOUT_MS };
 	struct failure why;
 
 	if (!d || name.len == 0)
@@ -181,4 +185,39 @@ json_t *port_check(const struct dial_policy *policy, const struct host_port *to,
 		converse(&p, d, name, result);
 	set_text(result, "error", without_address(&p.failure, to));
 	return result;
+}
+
+/* Returns the shortest dialogue with a service whose greeting names the host; NULL for other services. */
+static const struct dialogue *find_greeting(const char *service)
+{
+	if (strcmp(service, "smtp") == 0 || strcmp(service, "submission") == 0)
+		return find_dialogue(PORT_CHECK_GREETING);
+	return strcmp(service, "submissions") == 0 || strcmp(service, "imaps") == 0 ? find_dialogue(service) : NULL;
+}
+
+bool port_greeting_names(struct view greeting, struct view name)
+{
+	while (greeting.len > 0)
+		if (view_equal_nocase(view_cut(&greeting, ' '), name))
+			return true;
+	return false;
+}
+
+bool port_greets_as(const struct dial_policy *policy, const struct node_service *service, const char *name)
+{
+	const struct dialogue *d = find_greeting(service->name);
+	struct checked_port p = { .cancel_fd = policy->cancel_fd, .timeout_ms = GREETING_TIMEOUT_MS };
+	struct host_port to;
+	struct failure why;
+	json_t *result;
+	bool greets;
+
+	(void)snprintf(to.text, sizeof(to.text), "%s:%u", name, service->port);
+	if (!d || dial_by_policy(policy, &to, &p.fd, &why) != FAIL_NONE)
+		return false;
+	result = json_object();
+	converse(&p, d, view_str(name), result);
+	greets = port_greeting_names(json_get_text(result, "greeting"), view_str(name));
+	json_decref(result);
+	return greets;
 }
