@@ -6,6 +6,7 @@
 #include "queue/outbound/account_io.h"
 #include "queue/outbound/notice.h"
 #include "queue/outbound/parsed_entries.h"
+#include "queue/outbound/scheduled_form.h"
 #include "queue/outbound/sender_state.h"
 #include "queue/outbound/sized_job.h"
 #include "queue/outbound/slots.h"
@@ -292,9 +293,11 @@ static enum fail copy_entry(struct archiving *a, struct view account, const stru
 	add_parties(a, account, e);
 	for (unsigned i = 0; i < a->n && f == FAIL_NONE; i++) {
 		struct archive_copy *c = &a->copies[i];
-		const struct sized_job job = {
-			.user = account, .stored = e->stored, .work = append_message, .ctx = &c->text
-		};
+		const struct sized_job job = { .user = account,
+					       .stored = e->stored,
+					       .date_s = scheduled_form_date(e, clock_unix_s(a->env->node.host->clock)),
+					       .work = append_message,
+					       .ctx = &c->text };
 
 		a->notice.seed = seed_of(c, e->id, account);
 		if (c->is_sent || c->newest == 0 || is_in_queue(a, CLUSTER_HOME) || is_in_queue(a, account))

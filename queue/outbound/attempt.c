@@ -20,6 +20,7 @@
 #include "queue/outbound/route_try.h"
 #include "queue/outbound/routing_cache.h"
 #include "queue/outbound/runqueue.h"
+#include "queue/outbound/scheduled_form.h"
 #include "queue/outbound/spool.h"
 #include "queue/outbound/webhook_post.h"
 #include "queue/schedule.h"
@@ -597,6 +598,7 @@ static enum fail send_mail(struct trying *t, struct failure *why)
 			     .id = t->id,
 			     .from = t->from,
 			     .stored = t->entry.stored,
+			     .date_s = scheduled_form_date(&t->entry, clock_unix_s(t->env->node.host->clock)),
 			     .is_proven = is_proven(t) },
 		.may_need_utf8 = t->entry.utf8,
 		.mail = &t->mail,

@@ -134,9 +134,11 @@ void local_send(struct route_try *w)
 				   .to_catch_all = w->to_catch_all,
 				   .recipients = arena_alloc(w->arena, w->mail->n * sizeof(d.recipients[0])),
 				   .n = w->mail->n };
-	const struct sized_job job = {
-		.user = o->request.user, .stored = o->request.stored, .work = take_message, .ctx = &d
-	};
+	const struct sized_job job = { .user = o->request.user,
+				       .stored = o->request.stored,
+				       .date_s = o->request.date_s,
+				       .work = take_message,
+				       .ctx = &d };
 
 	w->route = ROUTE_LOCAL;
 	w->is_fixed = false;                 /* local delivery is idempotent, so never in doubt */

@@ -1,7 +1,8 @@
 uses = ['lib/base', 'lib/age', 'lib/net', 'lib/auth', 'lib/mailauth', 'lib/dnscheck/address.h', 'objstore', 'mailbox',
-  'mailbox/mime', 'replicate', 'replicate/cluster', 'smtpd', 'reports/report.h', 'queue', 'msgtrace']
+  'mailbox/mime', 'mailbox/mime/address.h', 'mailbox/mime/date.h',
+  'replicate', 'replicate/cluster', 'smtpd', 'smtpd/trace.h', 'reports/report.h', 'queue', 'msgtrace']
 public = ['change.h', 'entry_repair.h', 'envelope.h', 'forward.h', 'label_keys.h', 'late_mail.h', 'notice.h', 'old_server.h',
-  'archive_copy.h', 'postmaster.h', 'queue_trace.h', 'sender.h', 'sent_copy.h', 'smtp/smtp_client.h']
+  'archive_copy.h', 'port_check.h', 'postmaster.h', 'queue_trace.h', 'sender.h', 'sent_copy.h', 'smtp/smtp_client.h']
 
 outbound = static_library('outbound',
   'account_io.c',
@@ -44,6 +45,7 @@ outbound = static_library('outbound',
   'routing_cache.c',
   'runqueue.c',
   'scanner.c',
+  'scheduled_form.c',
   'sender.c',
   'sent_copy.c',
   'signatures.c',

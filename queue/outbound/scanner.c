@@ -39,6 +39,7 @@ struct queue_scanner {
 	const struct attempt_env *env;
 	struct runqueue *tasks;
 	struct missed_states *missed;
+	struct copy_ids *copy_ids;
 	int64_t started_ms; /* steady */
 	struct ownership_view view;
 	int64_t view_ends_ms; /* steady */
@@ -52,6 +53,7 @@ struct sending_user {
 	struct oid outbox;    /* the Outbox tree at the last check for cancellations */
 	struct oid directory; /* its commit at the last scan */
 	struct missed_states_user seen;
+	struct sent_copy_mark sent;
 };
 
 struct looking {
@@ -220,7 +222,7 @@ static bool await_news(struct looking *l)
 	const struct ownership_view *v = &l->scanner->view;
 
 	if (v->lacks_news)
-		soonest(&l->due_s, l->now_s + (v->lacks_sender ? LOOK_MS / 1000 : WATCH_OTHERS_S));
+		soonest(&l->due_s, l->now_s + WATCH_OTHERS_S);
 	return !v->lacks_news;
 }
 
@@ -524,6 +526,8 @@ static enum fail look_at_home(struct looking *l, struct sending_user *u, bool *a
 	}
 	if (f == FAIL_NONE && held == 0 && l->outbox_changed)
 		u->outbox = outbox;
+	if (f == FAIL_NONE && l->scanner->view.sight.sends)
+		f = sent_copy_replace_late(&l->scanner->env->node, l->scanner->copy_ids, l->user, h, &s, &u->sent, why);
 	l->due_s = due_s;
 	l->home = NULL;
 	l->source = NULL;
@@ -655,7 +659,8 @@ int64_t queue_scanner_scan(void *ctx, struct view user, void **own)
 	if (any) {
 		int64_t wait_ms = polling_interval_ms(u);
 
-		soonest(&wait_ms, l.due_s == INT64_MAX ? LOOK_MS : (l.due_s - l.now_s) * 1000);
+		if (l.due_s < INT64_MAX)
+			soonest(&wait_ms, (l.due_s - l.now_s) * 1000);
 		return now_ms + (wait_ms > 0 ? wait_ms : 0);
 	}
 	free_user(s, u);
@@ -669,7 +674,7 @@ void queue_scanner_forget(void *ctx, void *own)
 }
 
 struct queue_scanner *queue_scanner_create(const struct attempt_env *env, struct runqueue *tasks,
-					   struct missed_states *missed)
+					   struct missed_states *missed, struct copy_ids *copy_ids)
 {
 	struct node_host *host = env->node.host;
 	struct queue_scanner *s = mem_zalloc(sizeof(*s));
@@ -677,6 +682,7 @@ struct queue_scanner *queue_scanner_create(const struct attempt_env *env, struct
 	s->env = env;
 	s->tasks = tasks;
 	s->missed = missed;
+	s->copy_ids = copy_ids;
 	s->started_ms = host->clock->steady_ms(host->clock);
 	ownership_init(&s->view, identity_id(host->identity), env->node.takeover_s(host));
 	return s;

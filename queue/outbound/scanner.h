@@ -7,12 +7,13 @@
 #include "queue/outbound/attempt.h"
 #include "queue/outbound/missed_states.h"
 #include "queue/outbound/runqueue.h"
+#include "queue/outbound/sent_copy.h"
 
 struct queue_scanner;
 
 /* The arguments must outlive the result. */
 struct queue_scanner *queue_scanner_create(const struct attempt_env *env, struct runqueue *tasks,
-					   struct missed_states *missed);
+					   struct missed_states *missed, struct copy_ids *copy_ids);
 void queue_scanner_destroy(struct queue_scanner **s);
 
 /* The `look` and `forget` of a watch_owner whose `ctx` is a scanner.  A scan blocks on disk. */

@@ -66,7 +66,7 @@ bool sender_concerns(const struct home *h)
 		if (home_table_id(h, view_str(t.s), &tree))
 			return true;
 	}
-	return home_has_transient(h);
+	return home_has_transient(h) || sent_copy_was_filed(h);
 }
 
 bool sender_leaves_account(struct node_host *host, struct view account)
@@ -197,7 +197,7 @@ struct sender *sender_start(const struct sender_node *node)
 							     .n_loops = OUTBOUND_LOOPS,
 							     .others = s->queue_loop,
 							     .attempts_max = count_attempts(node) });
-	s->scanner = queue_scanner_create(&s->env, s->tasks, s->missed);
+	s->scanner = queue_scanner_create(&s->env, s->tasks, s->missed, s->copy_ids);
 	s->watch = watch_start(&(struct watch_owner){ .host = node->host,
 						      .name = "queue-scan",
 						      .is_resident = true,

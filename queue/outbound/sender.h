@@ -89,7 +89,7 @@ bool sender_may_take_over(struct sender *s, const struct node_id *server, int64_
 
 /* As account_is_elsewhere, by the newest directory: its queue and its deliveries are left to a holder. */
 bool sender_leaves_account(struct node_host *host, struct view account);
-/* True if the account has queued mail. */
+/* True if the account has queued mail, or copies in Sent that a client's may replace. */
 bool sender_concerns(const struct home *h);
 
 #endif

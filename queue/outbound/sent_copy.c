@@ -2,8 +2,10 @@
 
 #include <pthread.h>
 
+#include "lib/base/array.h"
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
+#include "mailbox/mime/date.h"
 #include "mailbox/mime/mime.h"
 #include "mailbox/newest.h"
 #include "mailbox/op.h"
@@ -13,19 +15,24 @@
 #include "queue/outbound/account_io.h"
 #include "queue/outbound/burst_index.h"
 #include "queue/outbound/outbox_index.h"
+#include "queue/outbound/scheduled_form.h"
 
 #include "lib/base/banned.h"
 
 #define LOOKED_AT  50u  /* the newest messages in Sent */
 #define RECENT_MAX 200u /* recent messages in a mailbox; more are a burst, which is searched by an index */
 #define SENT_SALT  1u
+#define SENT_TABLE VIEW(".sent")
+#define LATE_MAX   1000u /* new messages in Sent that one scan compares; more are an import */
 #define IDS_KEPT   4096u
 #define ID_MAX     (4 * 998u) /* bytes of a decoded Message-ID */
 
 #define CLOCK_SKEW_S 86400 /* between nodes; ours */
 
 struct copy_id {
-	struct oid hash; /* of the Message-ID; none: the message has no such field */
+	struct oid hash;    /* of the Message-ID; none: the message has no such field */
+	struct oid subject; /* a hash of Subject and Resent-Date, which tell apart messages that share a Message-ID */
+	int64_t date_s;     /* INT64_MIN: it has no Date */
 	uint32_t size;
 	bool is_delivered; /* it came as inbound mail, such as a Bcc to oneself */
 };
@@ -84,6 +91,19 @@ static void keep_id(struct copy_ids *ids, const struct oid *blob, const struct c
 	pthread_mutex_unlock(&ids->lock);
 }
 
+static struct oid hash_subject(struct view message)
+{
+	struct buf text;
+	struct oid hash;
+
+	buf_init(&text, SIZE_MAX);
+	mime_subject(message, ID_MAX / 4, &text);
+	mime_field(message, VIEW("Resent-Date:"), ID_MAX / 4, &text);
+	hash = object_id(OBJECT_BLOB, buf_view(&text));
+	buf_finish(&text);
+	return hash;
+}
+
 static enum fail read_id(struct copy_ids *ids, struct source *s, const struct oid *stored, struct copy_id *id,
 			 struct failure *why)
 {
@@ -100,6 +120,10 @@ static enum fail read_id(struct copy_ids *ids, struct source *s, const struct oi
 		id->size = (uint32_t)octets.len;
 		id->is_delivered = view_starts(buf_view(&octets), VIEW("Return-Path:"));
 		id->hash = text.len > 0 ? object_id(OBJECT_BLOB, buf_view(&text)) : (struct oid){ { 0 } };
+		buf_clear(&text);
+		mime_field(buf_view(&octets), VIEW("Date:"), ID_MAX / 4, &text);
+		id->date_s = date_instant(buf_view(&text));
+		id->subject = hash_subject(buf_view(&octets));
 		keep_id(ids, stored, id);
 	}
 	buf_finish(&octets);
@@ -294,27 +318,79 @@ static struct guid seed_of(const struct oid *message, uint8_t salt)
 	return seed;
 }
 
+/* Returns the INTERNALDATE of the node's copy in Sent. */
+static int64_t received_at(struct node_host *host, const struct queue_entry *e)
+{
+	return e->release ? scheduled_form_date(e, clock_unix_s(host->clock)) : e->created;
+}
+
+/* Takes the reference to `message`. */
+static enum fail append(struct node_host *host, struct view user, struct view mailbox, struct blob *message,
+			int64_t date_s, uint8_t salt, struct failure *why)
+{
+	struct op *op = op_create(OP_APPEND);
+	unsigned came;
+
+	op->name = arena_copy(&op->arena, mailbox);
+	op->seed = seed_of(&message->id, salt);
+	op_add_message(op, message, date_s, FLAG_SEEN, NULL, 0);
+	return host->change_home(host, user, op, &came, why);
+}
+
 enum fail sent_copy_append(const struct sender_node *node, struct view user, struct view mailbox,
 			   const struct queue_entry *e, uint8_t salt, struct failure *why)
 {
-	struct op *op = op_create(OP_APPEND);
+	/* Webmail pairs it with the copy in Sent by this time.  A client has stored its own at submission. */
+	const int64_t date_s = oid_is_none(&e->copy) ? e->created : received_at(node->host, e);
+	struct blob *message = NULL;
 	struct buf octets;
-	unsigned came;
 	enum fail f;
 
 	buf_init(&octets, OBJECT_LEN_MAX);
 	f = account_io_read_message(node->host, &e->stored, &octets, why);
+	if (f == FAIL_NONE)
+		message = blob_create(buf_view(&octets));
+	buf_finish(&octets);
+	return message ? append(node->host, user, mailbox, message, date_s, salt, why) : f;
+}
+
+/* The table has one record, and only its existence matters. */
+static enum fail note_has_copies(const struct sender_node *node, struct view user, struct failure *why)
+{
+	const enum fail f =
+		account_io_change(node, user, SENT_TABLE, VIEW("copies"), VIEW("!filed\n+filed yes\n"), VIEW_NONE, why);
+
+	return f == FAIL_EXISTS ? FAIL_NONE : f;
+}
+
+bool sent_copy_was_filed(const struct home *h)
+{
+	struct oid tree;
+
+	return home_table_id(h, SENT_TABLE, &tree);
+}
+
+/* *copy is the blob of the copy. */
+static enum fail append_to_sent(struct node_host *host, struct view user, struct view sent, const struct queue_entry *e,
+				struct oid *copy, struct failure *why)
+{
+	const int64_t date_s = scheduled_form_date(e, clock_unix_s(host->clock));
+	struct blob *message = NULL;
+	struct buf octets;
+	enum fail f;
+
+	buf_init(&octets, OBJECT_LEN_MAX);
+	f = account_io_read_message(host, &e->stored, &octets, why);
+	if (f == FAIL_NONE && date_s) {
+		scheduled_form_set_date(&octets, date_s);
+		scheduled_form_restore_bcc(&octets, e);
+	}
 	if (f == FAIL_NONE) {
-		op->name = arena_copy(&op->arena, mailbox);
-		op->seed = seed_of(&e->blob, salt);
-		op_add_message(op, blob_create(buf_view(&octets)), e->created, FLAG_SEEN, NULL, 0);
-		buf_release(&octets);
-		f = node->host->change_home(node->host, user, op, &came, why);
-	} else {
-		op_unref(&op);
+		message = blob_create(buf_view(&octets));
+		*copy = message->id;
 	}
 	buf_finish(&octets);
-	return f;
+	return message ? append(host, user, sent, message, received_at(host, e), SENT_SALT, why) : f;
 }
 
 enum fail sent_copy_remove(const struct sender_node *node, struct view user, struct view mailbox, uint32_t uid,
@@ -397,6 +473,7 @@ enum fail sent_copy_file(const struct sender_node *node, struct copy_ids *ids, s
 	struct copy_search q = { ids, user, s, e, clock_unix_s(node->host->clock) };
 	struct mailbox *sent = NULL;
 	enum fail f = queue_is_canceled(e) ? FAIL_NONE : find_sent(h, s, &sent, why);
+	struct oid copy;
 	bool files;
 
 	lend_keys(node, user, s);
@@ -406,9 +483,11 @@ enum fail sent_copy_file(const struct sender_node *node, struct copy_ids *ids, s
 		f = search_account(&q, h, sent, why);
 	seal_keys_unref(&s->keys);
 	files = f == FAIL_NONE && sent && !q.is_found && is_wanted(node->host, user, h, &q);
-	if (files)
-		f = sent_copy_append(node, user, mailbox_info(sent)->name, e, SENT_SALT, why);
-	return f == FAIL_NONE ? note_filed(node, user, r, e, files ? &e->blob : NULL, why) : f;
+	if (files && !sent_copy_was_filed(h))
+		f = note_has_copies(node, user, why);
+	if (files && f == FAIL_NONE)
+		f = append_to_sent(node->host, user, mailbox_info(sent)->name, e, &copy, why);
+	return f == FAIL_NONE ? note_filed(node, user, r, e, files ? &copy : NULL, why) : f;
 }
 
 /* Resubmissions. --------------------------------------------------------------------------------------------------- */
@@ -523,4 +602,143 @@ enum fail sent_copy_deduplicate(const struct sender_node *node, struct copy_ids 
 	return f == FAIL_NONE && q.is_found
 		       ? sent_copy_remove(node, user, mailbox_info(sent)->name, ours.uid, ours.modseq, why)
 		       : f;
+}
+
+/* Late copies. ----------------------------------------------------------------------------------------------------- */
+
+/* A message that a client has added to Sent. */
+struct late_copy {
+	struct copy_id id;
+	uint32_t uid; /* 0: it has replaced a copy */
+};
+
+struct late_copies {
+	const struct sender_node *node;
+	struct copy_search search;
+	struct mailbox *sent;
+	struct late_copy *at;
+	size_t n, room;
+	int64_t oldest_s; /* of their dates */
+};
+
+/* Its guid shows that long after its queue entry is gone. */
+static bool is_filed_by_node(const struct message *msg)
+{
+	const struct guid seed = seed_of(&msg->blob, SENT_SALT), guid = guid_derive(&seed, 0);
+
+	return guid_equal(&msg->guid, &guid);
+}
+
+static void list_late_copy(struct late_copies *l, const struct message *msg)
+{
+	struct copy_id id;
+
+	if (msg->uid == 0 || (msg->flags & (FLAG_DELETED | FLAG_DRAFT)) || is_filed_by_node(msg) ||
+	    read_id(l->search.ids, l->search.source, message_stored(msg), &id, NULL) != FAIL_NONE)
+		return;
+	if (oid_is_none(&id.hash) || id.is_delivered)
+		return;
+	ARRAY_RESERVE(l->at, l->n, l->room, 4);
+	l->at[l->n++] = (struct late_copy){ id, msg->uid };
+	if (id.date_s < l->oldest_s)
+		l->oldest_s = id.date_s > 0 ? id.date_s : 0;
+}
+
+/* `first_uid` 0: Sent has not been checked since the node's start, so the last day's messages count. */
+static void list_late_copies(struct late_copies *l, uint32_t first_uid)
+{
+	struct mailbox_cursor c;
+	struct message msg;
+
+	if (mailbox_seek_newest(l->sent, l->search.source, first_uid ? LATE_MAX : LOOKED_AT, &c, NULL) != FAIL_NONE)
+		return;
+	while (mailbox_next(&c, l->search.source, &msg, NULL, NULL) == FAIL_NONE)
+		if (first_uid ? msg.uid >= first_uid : arrival_of(&msg) >= l->search.now_s - CLOCK_SKEW_S)
+			list_late_copy(l, &msg);
+}
+
+/* Gives the client's copy the flags and keywords of the node's. */
+static enum fail pass_on_flags(const struct late_copies *l, const struct message *ours, uint32_t uid,
+			       struct failure *why)
+{
+	struct op *op = op_create(OP_FLAGS);
+	struct view rest = ours->keywords;
+	struct keyword keyword;
+	unsigned came;
+
+	op->name = arena_copy(&op->arena, mailbox_info(l->sent)->name);
+	op->uids = arena_alloc(&op->arena, sizeof(op->uids[0]));
+	op->uids[op->n_uids++] = (struct uid_range){ uid, uid };
+	op->flag_mode = FLAGS_ADD;
+	op->flags = ours->flags;
+	op->keywords = arena_alloc(&op->arena, KEYWORDS_MESSAGE_MAX * sizeof(op->keywords[0]));
+	while (op->n_keywords < KEYWORDS_MESSAGE_MAX && keyword_next(&rest, &keyword))
+		op->keywords[op->n_keywords++] = arena_copy(&op->arena, view_of(keyword.at, keyword.len));
+	return l->node->host->change_home(l->node->host, l->search.user, op, &came, why);
+}
+
+static enum fail replace_if_copied(struct late_copies *l, const struct message *ours, struct failure *why)
+{
+	struct copy_id id;
+
+	if (read_id(l->search.ids, l->search.source, message_stored(ours), &id, NULL) != FAIL_NONE)
+		return FAIL_NONE;
+	for (struct late_copy *c = l->at; c < l->at + l->n; c++) {
+		const uint32_t uid = c->uid;
+
+		if (uid == 0 || !oid_equal(&c->id.hash, &id.hash) || !oid_equal(&c->id.subject, &id.subject))
+			continue;
+		c->uid = 0;
+		if (pass_on_flags(l, ours, uid, why) != FAIL_NONE)
+			return why->class;
+		return sent_copy_remove(l->node, l->search.user, mailbox_info(l->sent)->name, ours->uid, ours->modseq,
+					why);
+	}
+	return FAIL_NONE;
+}
+
+/* The node cannot have filed a message long before its Date.  Of the copies since then, the first are compared. */
+static enum fail replace_copies(struct late_copies *l, struct failure *why)
+{
+	const int64_t since_s = (l->oldest_s < l->search.now_s ? l->oldest_s : l->search.now_s) - CLOCK_SKEW_S;
+	struct mailbox_cursor c;
+	struct message msg;
+	enum fail f = FAIL_NONE;
+	unsigned n = 0;
+
+	mailbox_seek_uid(l->sent, first_uid_since(&l->search, l->sent, since_s), &c);
+	while (f == FAIL_NONE && n < IDS_KEPT && mailbox_next(&c, l->search.source, &msg, NULL, NULL) == FAIL_NONE) {
+		if (msg.uid == 0 || (msg.flags & FLAG_DELETED) || !is_filed_by_node(&msg))
+			continue;
+		f = replace_if_copied(l, &msg, why);
+		n++;
+	}
+	return f;
+}
+
+enum fail sent_copy_replace_late(const struct sender_node *node, struct copy_ids *ids, struct view user, struct home *h,
+				 struct source *s, struct sent_copy_mark *mark, struct failure *why)
+{
+	struct late_copies l = { .node = node,
+				 .search = { ids, user, s, NULL, clock_unix_s(node->host->clock) },
+				 .oldest_s = INT64_MAX };
+	const struct mailbox_info *info;
+	enum fail f = FAIL_NONE;
+
+	if (!sent_copy_was_filed(h) || find_sent(h, s, &l.sent, why) != FAIL_NONE || !l.sent)
+		return FAIL_NONE; /* a damaged mailbox must not stop the queue */
+	info = mailbox_info(l.sent);
+	if (mark->uidvalidity != info->uidvalidity)
+		mark->uidnext = 0;
+	if (mark->uidnext == info->uidnext)
+		return FAIL_NONE;
+	lend_keys(node, user, s);
+	list_late_copies(&l, mark->uidnext);
+	if (l.n > 0)
+		f = replace_copies(&l, why);
+	seal_keys_unref(&s->keys);
+	mem_free(l.at);
+	if (f == FAIL_NONE)
+		*mark = (struct sent_copy_mark){ info->uidvalidity, info->uidnext };
+	return f;
 }

@@ -1,8 +1,9 @@
 /* queue/outbound/sent_copy.h - the copy of a sent message in the sender's Sent mailbox.
  *
  * Most mail clients store their own copy shortly after submission, so the node waits COPY_WAIT_S and files a copy only
- * if none has arrived.  If the client's copy arrives later, over a slow link, the node removes its own COPY_LATE_S
- * after submission, unless it has been modified.  A message that leaves Outbox is filed without waiting.
+ * if none has arrived.  A copy that a client adds to Sent later, however late, replaces the node's at once.  The other
+ * mailboxes are searched again COPY_LATE_S after submission; then the node removes its own copy, unless that has been
+ * modified.  A message that leaves Outbox is filed without waiting.
  *
  * The client's copy may be in any mailbox that keeps mail.  mailbox/users/sent_policy.h says who gets copies. */
 #ifndef QUEUE_OUTBOUND_SENT_COPY_H
@@ -38,6 +39,19 @@ bool sent_copy_check_is_due(const struct queue_entry *e, int64_t now_s, int64_t 
 /* Removes the node's copy from Sent if there is another copy.  Blocks. */
 enum fail sent_copy_deduplicate(const struct sender_node *node, struct copy_ids *ids, struct view user, struct home *h,
 				struct source *s, const struct queue_entry *e, struct failure *why);
+
+/* True if a node has ever filed a copy for this account, so that Sent must be watched for the client's. */
+bool sent_copy_was_filed(const struct home *h);
+
+/* How far Sent has been checked; initially all zeros. */
+struct sent_copy_mark {
+	uint32_t uidvalidity, uidnext;
+};
+
+/* Removes the node's copies of the messages that clients have added to Sent since `mark`, and advances it.  The
+ * client's copy gets the flags of the node's.  Blocks. */
+enum fail sent_copy_replace_late(const struct sender_node *node, struct copy_ids *ids, struct view user, struct home *h,
+				 struct source *s, struct sent_copy_mark *mark, struct failure *why);
 
 /* Expunges a message.  With a nonzero `modseq`, only if the message is unchanged since then.  Blocks. */
 enum fail sent_copy_remove(const struct sender_node *node, struct view user, struct view mailbox, uint32_t uid,

@@ -6,6 +6,7 @@
 #include "lib/base/limits.h"
 #include "mailbox/parts.h"
 #include "queue/outbound/account_io.h"
+#include "queue/outbound/scheduled_form.h"
 
 #include "lib/base/banned.h"
 
@@ -43,8 +44,10 @@ static void try_here(void *arg)
 		t->result = account_io_read_message(host, &t->job->stored, &message, t->why);
 	t->is_done = t->result != FAIL_AGAIN && t->result != FAIL_REFUSED;
 	message.max = SIZE_MAX;
-	if (t->result == FAIL_NONE)
+	if (t->result == FAIL_NONE) {
+		scheduled_form_set_date(&message, t->job->date_s);
 		t->result = t->job->work(t->job->ctx, &message, t->why);
+	}
 	buf_finish(&message);
 }
 

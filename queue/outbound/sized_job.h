@@ -15,6 +15,7 @@
 struct sized_job {
 	struct view user;  /* accounts take turns */
 	struct oid stored; /* the message, for content_read */
+	int64_t date_s;    /* of scheduled mail (scheduled_form.h); or 0 */
 	bool is_costly;    /* even for a small message, such as an RSA signature */
 	/* Processes the message, and may change or take it. */
 	enum fail (*work)(void *ctx, struct buf *message, struct failure *why);

@@ -275,7 +275,9 @@ enum fail wire_form_init(struct wire_form *form, const struct attempt_env *env, 
 			 struct failure *why)
 {
 	struct wire_work w = { .env = env, .request = request, .form = form };
-	struct sized_job job = { .user = request->user, .stored = request->stored, .work = make, .ctx = &w };
+	struct sized_job job = {
+		.user = request->user, .stored = request->stored, .date_s = request->date_s, .work = make, .ctx = &w
+	};
 	enum fail f = routing_cache_read(env, &w.routing, why);
 
 	arena_init(&form->arena);

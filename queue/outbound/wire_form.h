@@ -11,6 +11,7 @@
 struct wire_request {
 	struct view user, id, trace_id, from; /* of the queue entry */
 	struct oid stored;                    /* the message, for content_read */
+	int64_t date_s;                       /* as scheduled_form_date */
 	bool is_proven;                       /* written by a local user or a node; only that and list mail is signed */
 	struct view sealer;                   /* the domain that adds an ARC set, in DNS form; empty: none does */
 	struct view auth_results;             /* for that set, as in struct smtp_delivery */

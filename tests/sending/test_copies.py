@@ -50,10 +50,8 @@ class Copies(unittest.TestCase):
         with node.reading() as client:
             for name in ("late", "flagged"):
                 self.assertEqual(client.append("Sent", "(\\Seen)", None, own[name])[0], "OK")
-        self.assertEqual(sent(), ["flagged", "flagged", "late", "late", "only"])
-        later.go_on(600)
-        node.deliver(letter("the node looks again"))
-        until("one is left", lambda: sent() == ["flagged", "flagged", "late", "only"])
+        until("one of each is left", lambda: sent() == ["flagged", "late", "only"])
+        self.assertEqual(node.do("SEARCH", "FLAGGED", mailbox="Sent"), [b"%d" % node.uid_of("flagged", mailbox="Sent")])
         with node.reading(ADA, "Sent", readonly=True) as client:
             uid = str(node.uid_of("late", mailbox="Sent"))
             self.assertEqual(client.uid("FETCH", uid, "BODY.PEEK[]")[1][0][1], own["late"])
@@ -75,7 +73,7 @@ class NeedlessCopies(unittest.TestCase):
     def filed(self):
         """Counts the queue entries whose copy has been decided."""
         self.node.cli("checkpoint")
-        return git(self.node, "grep", "-hE", "^(created|filed) ", f"refs/mail/{ADA}").count("filed ")
+        return git(self.node, "grep", "-hE", "^(created|filed) ", f"refs/mail/{ADA}", "--", ".queue-*").count("filed ")
 
     def send(self, name, padding=0, to=BOB):
         self.n_sent += 1
@@ -108,6 +106,18 @@ class NeedlessCopies(unittest.TestCase):
         self.append("Trash", "unfinished", "(\\Draft)")
         self.advance(600)
         until("the node's copy is removed", lambda: self.sent() == ["draft", "self", "unfinished"])
+
+    def test_the_clients_copy_replaces_the_nodes_weeks_later(self):
+        for name in ("late", "reused"):
+            self.send(name)
+        self.advance(30 * 86400)
+        self.node.stop()
+        self.node.start()
+        with self.node.reading() as client:
+            client.append("Sent", None, None, identified("reused").replace(b"Subject: reused", b"Subject: another message"))
+        self.append("Sent", "late")
+        until("the node's copy is removed", lambda: self.sent() == ["another message", "late", "reused"])
+        self.assertEqual(max(self.node.names(mailbox="Sent").items())[1], "late")
 
     def test_the_clients_copy_is_found_behind_mail_from_a_wrong_clock(self):
         self.later.set_wrong(365 * 86400)

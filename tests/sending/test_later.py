@@ -1,5 +1,9 @@
 """Scheduled sending (FUTURERELEASE, RFC 4865)."""
 
+import email
+import email.utils
+import time
+
 from apart import ApartCase, waits
 from case import ADA, BOB
 from nodes import until
@@ -38,6 +42,30 @@ class SendLater(ApartCase):
         until("there is a copy of what was sent", lambda: list(self.north.names(mailbox="Sent").values()) == ["plans"])
         self.assertEqual(len(self.relay.mails), 1)
         self.assertEqual(set(self.north.names().values()), {"nudge"})  # no delay warning was sent
+
+    def stored(self, user, mailbox):
+        with self.north.reading(user, mailbox, readonly=True) as client:
+            return [part[1] for part in client.uid("FETCH", "1:*", "BODY.PEEK[]")[1] if isinstance(part, tuple)]
+
+    def assert_dated_and_filed(self, n, leaves_s):
+        """Eve is in To, and Bob only in the envelope."""
+        self.relay.wait(n)
+        until("all copies exist", lambda: len(self.stored(BOB, "INBOX")) == len(self.stored(ADA, "Sent")) == n)
+        received = [octets for _, _, octets in self.relay.mails] + self.stored(BOB, "INBOX")
+        for copies, bcc in ((received, None), (self.stored(ADA, "Sent"), [BOB])):
+            for message in map(email.message_from_bytes, copies):
+                date, = message.get_all("Date")
+                self.assertAlmostEqual(email.utils.parsedate_to_datetime(date).timestamp(), leaves_s, delta=300)
+                self.assertEqual(message.get_all("Bcc"), bcc)
+
+    def test_it_has_the_date_at_which_it_leaves_and_sent_keeps_the_bcc(self):
+        self.go_on(DAY_S)
+        self.assert_dated_and_filed(2, time.time() + DAY_S)
+
+    def test_mail_that_is_sent_early_is_not_dated_ahead(self):
+        self.go_on(DAY_S // 2)
+        self.north.cli("queue", "retry", waits(self.north)[0]["id"])
+        self.assert_dated_and_filed(1, time.time() + DAY_S // 2)
 
     def assert_scheduled(self, messages):
         self.cluster.settle()
