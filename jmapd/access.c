@@ -10,7 +10,7 @@ static const char guest_methods[] =
 static const char further_delegate_methods[] =
 	"Email/unsubscribe Identity/get Identity/changes Identity/set EmailSubmission/get EmailSubmission/changes "
 	"EmailSubmission/query EmailSubmission/queryChanges EmailSubmission/set VacationResponse/get "
-	"VacationResponse/set Quota/get Quota/changes Quota/query Quota/queryChanges Outbox/status";
+	"VacationResponse/set Quota/get Quota/changes Quota/query Quota/queryChanges Outbox/status Outbox/cancel";
 
 void request_close_account(struct request *r)
 {

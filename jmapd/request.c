@@ -63,6 +63,7 @@ static const struct method_entry {
 	{ "Subaddress/parse", CAPABILITY_SUBMISSION, subaddress_parse },
 	{ "Recipient/query", CAPABILITY_SUBMISSION, recipient_query },
 	{ "Outbox/status", CAPABILITY_SUBMISSION, submission_outbox_status },
+	{ "Outbox/cancel", CAPABILITY_SUBMISSION, submission_outbox_cancel, true },
 	{ "EmailSubmission/get", CAPABILITY_SUBMISSION, submission_get },
 	{ "EmailSubmission/changes", CAPABILITY_SUBMISSION, submission_changes },
 	{ "EmailSubmission/query", CAPABILITY_SUBMISSION, submission_query },

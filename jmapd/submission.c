@@ -15,13 +15,29 @@
 
 /* One message. ----------------------------------------------------------------------------------------------------- */
 
+/* True if the recipient was dropped while a node that may send the message was unreachable, and still is. */
+static bool is_unconfirmed(const struct queue_recipient *r)
+{
+	return r->state == QUEUE_DROPPED && r->apart == APART_DROPPED && !r->told_end;
+}
+
+static bool has_unconfirmed(const struct queue_entry *e)
+{
+	for (unsigned i = 0; i < e->n; i++)
+		if (is_unconfirmed(&e->to[i]))
+			return true;
+	return false;
+}
+
+/* "canceled" promises that nobody gets the message (RFC 8621 7). */
 static const char *undo_status(const struct queue_entry *e)
 {
 	unsigned open = 0, dropped = 0;
 
 	for (unsigned i = 0; i < e->n; i++) {
-		open += e->to[i].state == QUEUE_PENDING || e->to[i].state == QUEUE_HELD;
-		dropped += e->to[i].state == QUEUE_DROPPED;
+		open += e->to[i].state == QUEUE_PENDING || e->to[i].state == QUEUE_HELD || is_unconfirmed(&e->to[i]);
+		dropped +=
+			e->to[i].state == QUEUE_DROPPED && !is_unconfirmed(&e->to[i]) && e->to[i].apart != APART_UNSURE;
 	}
 	if (dropped == e->n)
 		return "canceled";
@@ -43,8 +59,9 @@ static const char *delivered(const struct queue_recipient *r)
 		return "queued";
 	case QUEUE_SENT:
 		return is_inside(r) ? "yes" : "unknown";
-	case QUEUE_FAILED:
 	case QUEUE_DROPPED:
+		return is_unconfirmed(r) || r->apart == APART_UNSURE ? "unknown" : "no";
+	case QUEUE_FAILED:
 		break;
 	}
 	return "no";
@@ -103,7 +120,8 @@ static json_t *describe(const struct queue_entry *e)
 			"undoStatus", undo_status(e), "deliveryStatus", status, "dsnBlobIds", "mdnBlobIds");
 	/* An extension: the copy in Outbox is another Email than the submitted one. */
 	(void)json_object_set_new(one, "outboxEmailId",
-				  strcmp(undo_status(e), "pending") == 0 ? id_of_email(&e->blob) : json_null());
+				  strcmp(undo_status(e), "pending") == 0 && !has_unconfirmed(e) ? id_of_email(&e->blob)
+												: json_null());
 	return one;
 }
 
@@ -225,6 +243,68 @@ void submission_outbox_status(struct call *c)
 				(void)json_object_set(shown, id, status);
 	(void)json_object_set_new(c->out, "deliveryStatus", shown);
 	json_decref(queued);
+}
+
+/* Outbox/cancel. --------------------------------------------------------------------------------------------------- */
+
+/* Adds the entry's id and state to `by_email`, if that has a key for its copy in Outbox.  The queue may have dropped
+ * the entry already, and then names the message only as `recalled`. */
+static void add_cancellation(json_t *by_email, const struct record *r)
+{
+	const struct view blob = record_value(r, "blob");
+	const struct table_attachment message = table_attachment_read(blob.len ? blob : record_value(r, "recalled"));
+	json_t *email = id_of_email(&message.id), *list = json_object_get(by_email, json_string_value(email));
+	struct queue_entry e;
+	struct arena arena;
+	bool may_leave = false;
+
+	arena_init(&arena);
+	if (list && queue_entry_read(r, &arena, &e)) {
+		for (unsigned i = 0; i < e.n; i++)
+			may_leave |= is_unconfirmed(&e.to[i]) || e.to[i].state == QUEUE_DOT;
+		(void)json_array_append_new(list,
+					    json_pack("{s:o, s:b}", "id", json_of_text(e.id), "mayLeave", may_leave));
+	}
+	arena_finish(&arena);
+	json_decref(email);
+}
+
+/* Returns {emailId: [{id, mayLeave}]}. */
+static json_t *find_cancellations(struct call *c, const json_t *emails)
+{
+	json_t *by_email = json_object(), *email;
+	size_t i;
+
+	json_array_foreach(emails, i, email)
+		if (json_is_string(email))
+			(void)json_object_set_new(by_email, json_string_value(email), json_array());
+	if (!c->error && call_mails(c))
+		(void)read_all(c, c->mails->home, add_cancellation, by_email);
+	return by_email;
+}
+
+void submission_outbox_cancel(struct call *c)
+{
+	const json_t *emails = call_arg(c, "emailIds", JSON_ARRAY);
+	json_t *found = find_cancellations(c, emails), *unsure = json_array(), *list, *one;
+	struct failure why;
+	const char *email;
+	size_t i;
+
+	json_object_foreach(found, email, list)
+		json_array_foreach(list, i, one) {
+			const enum fail f = c->host->take_back(c->host, text_of_json(json_object_get(one, "id")), &why);
+
+			if (f != FAIL_NONE && f != FAIL_NOTFOUND)
+				call_fail(c, "serverUnavailable", "%s", why.text);
+		}
+	json_decref(found);
+	found = find_cancellations(c, emails);
+	json_object_foreach(found, email, list)
+		if (json_is_true(json_object_get(json_array_get(list, 0), "mayLeave")))
+			(void)json_array_append_new(unsure, json_string(email));
+	(void)json_object_set_new(c->out, "mayStillBeSent", unsure);
+	json_decref(found);
 }
 
 /* EmailSubmission/changes. ----------------------------------------------------------------------------------------- */

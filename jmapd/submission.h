@@ -10,5 +10,7 @@ json_t *submission_find(struct call *c, struct view id);
 
 /* Outbox/status, an extension: the deliveryStatus of each queued Email, whether it was submitted by JMAP or by SMTP. */
 void submission_outbox_status(struct call *c);
+/* Outbox/cancel, an extension: cancels the mail behind these Emails of Outbox, and tells which may still be sent. */
+void submission_outbox_cancel(struct call *c);
 
 #endif

@@ -330,21 +330,32 @@ static json_t *create(struct call *c, const json_t *asked, json_t **out)
 
 /* Canceling. ------------------------------------------------------------------------------------------------------- */
 
+static json_t *refuse_as_unconfirmed(void)
+{
+	json_t *error = set_error("cannotUnsend", "the message is canceled on this server, but a server that cannot be "
+						  "reached may still send it");
+
+	(void)json_object_set_new(error, "mayStillBeSent", json_true());
+	return error;
+}
+
 /* Checks the state afterwards, because a delivery may have come first. */
 static json_t *take_back(struct call *c, struct view id)
 {
 	struct failure why;
-	json_t *now;
-	bool done;
+	json_t *now, *error = NULL;
 
 	if (c->host->take_back(c->host, id, &why) != FAIL_NONE)
 		return set_error("serverUnavailable", why.text);
 	if (!call_mails(c))
 		return set_error("serverUnavailable", c->text);
 	now = submission_find(c, id);
-	done = strcmp(json_get_string(now, "undoStatus"), "canceled") == 0;
+	if (strcmp(json_get_string(now, "undoStatus"), "pending") == 0)
+		error = refuse_as_unconfirmed();
+	else if (strcmp(json_get_string(now, "undoStatus"), "canceled") != 0)
+		error = set_error("cannotUnsend", "the message has already been sent");
 	json_decref(now);
-	return done ? NULL : set_error("cannotUnsend", "the message has already been sent");
+	return error;
 }
 
 static json_t *update(struct call *c, struct view id, const json_t *patch)
