@@ -116,6 +116,21 @@ class Everyday(BrowserCase):
 
         Flow("everyday_outbox", url_of(self.node), other=BOB).run(accept_dora=accept_dora)
 
+    def test_answered_and_forwarded_follow_what_is_sent(self):
+        self.use_relay()
+        self.node.deliver(*(f"From: cleo@example.net\r\nTo: {ADA}\r\nMessage-ID: <{subject}@example.net>\r\n"
+                            f"Subject: {subject}\r\n\r\nHello\r\n".encode() for subject in ("Lunch", "Budget")))
+
+        def see(*marked):
+            def found():
+                return tuple(self.node.do("SEARCH", key)[0] for key in ("ANSWERED", "KEYWORD $Forwarded"))
+
+            return lambda: until(lambda: f"{marked} are marked, not {found()}", lambda: found() == marked) and None
+
+        lunch, budget = (b"%d" % self.node.uid_of(subject) for subject in ("Lunch", "Budget"))
+        Flow("everyday_answered", url_of(self.node)).run(see_unmarked=see(b"", b""), see_answered=see(lunch, b""),
+                                                         see_forwarded=see(lunch, budget))
+
     @unittest.skipUnless(shutil.which("pdftotext"), "poppler-utils is not installed")
     def test_html_and_pdf_are_printed_whole(self):
         lines = [f"Line {n}<br>" for n in range(120)]

@@ -27,6 +27,11 @@ export function showToast(text: string, action?: ToastAction): void {
   toastTimer = setTimeout(hideToast, action ? (action.validMs ?? TOAST_WITH_ACTION_MS) : TOAST_MS);
 }
 
+/* Adds a sentence to the toast, or shows it alone if that is gone. */
+export function extendToast(text: string): void {
+  showToast([toast.get()?.text, text].filter(Boolean).join(' '));
+}
+
 /* Withdraws the report of a success that was shown before the server had confirmed it. */
 export function hideToast(): void {
   toast.set(null);

@@ -1,12 +1,13 @@
 /* Changes to the conversations of the list: keywords, moves, deletion, and undo.  The page shows a change before the node confirms
  * it.  A failure is shown as an error, and does not reject: functions that resolve to a boolean then resolve to false. */
 import { plural, t } from '../i18n.ts';
-import { hideToast, showError, showToast } from '../notices.tsx';
+import { extendToast, hideToast, showError, showToast } from '../notices.tsx';
+import { prepareUnmark } from './compose/answered.ts';
 import { isQueued, nameOf, outboxOf } from './folders/tree.ts';
 import { callSet, patchPath } from './jmap.ts';
 import type { Label } from './labels/labels.ts';
 import { inBatches } from './queries.ts';
-import { isSent, loadOutbox } from './queued.ts';
+import { confirmStopped, isSent, loadOutbox, showUnconfirmedCancel } from './queued.ts';
 import {
   applyOptimistic,
   changeMail,
@@ -229,15 +230,30 @@ export async function departureOf(ids: Id[]): Promise<Departure> {
   return { accountId, emails, sourcesOf, cancelsSending: cancelled.length > 0, leavesQueued };
 }
 
-/* Returns the offerUndo for a departure, which adds what happens to queued mail.  A cancellation cannot be undone: a message
+/* Returns the offerUndo for a departure, which adds that queued mail stays.  A cancellation cannot be undone: a message
  * that is put back into Outbox is not sent. */
 export function undoOfferOf({ cancelsSending, leavesQueued }: Departure): typeof offerUndo {
   return (text, revert) => {
     if (!cancelsSending)
       return offerUndo(leavesQueued ? `${text} ${t('A message in Outbox will still be sent.')}` : text, revert);
     forgetUndo();
-    showToast(`${text} ${t('Sending was stopped.')}`);
+    showToast(text);
   };
+}
+
+/* Runs `work`, which takes the Emails of a departure out of Outbox, and reports whether that has stopped them. */
+export async function stopSending({ accountId, emails }: Departure, work: () => Promise<boolean>): Promise<boolean> {
+  const queued = emails.filter(isQueued);
+  const outbox = await loadOutbox(accountId);
+  const unsent = queued.filter(({ id }) => !outbox(id).deliveries.some(isSent));
+  const ids = queued.map(({ id }) => id);
+  const unmarks = await Promise.all(unsent.map(prepareUnmark)).catch(() => []); // a keyword must not keep mail from being stopped
+
+  if (!(await work())) return false;
+  if (await confirmStopped(accountId, ids)) extendToast(t('Sending was stopped.'));
+  else showUnconfirmedCancel();
+  for (const unmark of unmarks) await unmark();
+  return true;
 }
 
 /* Returns the copies in Sent of the queued messages of a departure that some recipients already have. */

@@ -49,6 +49,7 @@ const PROPERTIES = [
   'header:Disposition-Notification-To:asAddresses',
   'header:Disposition-Notification-Options:asText',
   'header:Original-Recipient:asText',
+  'header:X-Forwarded-Message-Id:asMessageIds',
   ...IMPORTANCE_FIELDS,
 ];
 const SENDER_CHECKS = ['failedDmarc', 'oneClickUnsubscribeUrl']; // docs/reference/jmap.md

@@ -18,7 +18,18 @@ import {
 import { showDialog } from '../dialog.tsx';
 import { plural, t } from '../i18n.ts';
 import { showError } from '../notices.tsx';
-import { copy, departureOf, destroy, markPartlySent, markRead, move, partlySentOf, setLabel, setStar } from './actions.ts';
+import {
+  copy,
+  departureOf,
+  destroy,
+  markPartlySent,
+  markRead,
+  move,
+  partlySentOf,
+  setLabel,
+  setStar,
+  stopSending,
+} from './actions.ts';
 import { type FilingRole, filingFolder, findFilingFolder } from './folders/create.ts';
 import { isOutbox, mayCreateTopLevel, otherAccountIds, outboxOf } from './folders/tree.ts';
 import { chooseFolder } from './folders.tsx';
@@ -125,7 +136,7 @@ export async function takeOut(ids: Id[], work: () => Promise<boolean>): Promise<
       if (!route.get().thread) focusList();
     },
     async () => {
-      const isDone = await work();
+      const isDone = await (departure?.cancelsSending ? stopSending(departure, work) : work());
 
       if (isDone) await markPartlySent(partlySent);
       return isDone;

@@ -1,7 +1,9 @@
 /* The submissions behind the messages in Outbox, which say when each is sent and who has it so far. */
 import { useCallback, useEffect } from 'preact/hooks';
 
+import { t } from '../i18n.ts';
 import { useQuery } from '../node.ts';
+import { showError } from '../notices.tsx';
 import { isQueued } from './folders/tree.ts';
 import { call } from './jmap.ts';
 import { inBatches } from './queries.ts';
@@ -26,6 +28,7 @@ declare module './types.ts' {
   interface Responses {
     'EmailSubmission/query': QueryResponse;
     'EmailSubmission/get': GetResponse<Submission>;
+    'Outbox/cancel': { mayStillBeSent: Id[] };
     'Outbox/status': { deliveryStatus: Record<Id, Record<string, Omit<Delivery, 'address'>>> };
   }
 }
@@ -77,6 +80,17 @@ export function useQueued(email: EmailSummary | undefined): Queued {
 
   useEffect(() => (id ? mailboxes.subscribe(reload) : undefined), [reload]); // they are reloaded after each change
   return id && outbox ? outbox(id) : { deliveries: [] };
+}
+
+export function showUnconfirmedCancel(): void {
+  showError(t('The message may still be sent, because a server cannot be reached. You will get a mail about the outcome.'));
+}
+
+/* For Emails that have left Outbox.  False: a node may still send one of them. */
+export async function confirmStopped(accountId: Id, emailIds: Id[]): Promise<boolean> {
+  const [{ mayStillBeSent }] = await call(['Outbox/cancel', { accountId, emailIds }]);
+
+  return !mayStillBeSent.length;
 }
 
 export const isSent = ({ delivered }: Delivery): boolean => delivered === 'yes' || delivered === 'unknown';

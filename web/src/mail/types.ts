@@ -106,6 +106,7 @@ export interface Email extends EmailSummary {
   'header:List-Id:asText'?: string | null;
   'header:Disposition-Notification-To:asAddresses'?: Address[] | null;
   'header:Disposition-Notification-Options:asText'?: string | null;
+  'header:X-Forwarded-Message-Id:asMessageIds'?: string[] | null;
   'header:Original-Recipient:asText'?: string | null;
   // Missing on an older node, and for a message that is in no mailbox:
   failedDmarc?: boolean;

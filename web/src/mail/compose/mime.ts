@@ -15,6 +15,7 @@ import { textOfHtml } from '../html_text.ts';
 import { findIdentity, findWildcard, identitiesOf } from '../identities.ts';
 import { importanceFields } from '../importance.ts';
 import type { Address, Identity } from '../types.ts';
+import { FORWARDED_ID } from './answered.ts';
 import { shownCids } from './markup.ts';
 import type { Content, Draft, DraftFile } from './types.ts';
 
@@ -109,6 +110,7 @@ export async function emailOf(draft: Draft): Promise<object> {
     references,
     messageId: [messageId],
     sentAt: utcTime(new Date()),
+    ...(draft.forwardedId && { [FORWARDED_ID]: draft.forwardedId }),
     ...(draft.importance && importanceFields(draft.importance)),
     ...(draft.wantsReceipt && { 'header:Disposition-Notification-To:asAddresses': [senderOf(draft)] }),
     keywords: { $draft: true, $seen: true },

@@ -14,7 +14,9 @@ import { utcTime } from '../../time.ts';
 import { setUndo } from '../actions.ts';
 import { loadIdentities } from '../identities.ts';
 import { call, callSet } from '../jmap.ts';
+import { showUnconfirmedCancel } from '../queued.ts';
 import type { Id, SetResponse } from '../types.ts';
+import { findOriginal, markAnswered, unmarkAnswered } from './answered.ts';
 import { rememberRecipients } from './completion.ts';
 import { checkOwner, editDraft, hasErrorType, isLost, saveDraft } from './drafts.ts';
 import { finishUploads } from './files.ts';
@@ -23,7 +25,7 @@ import { identityOf, senderOf } from './mime.ts';
 import { stopIfSentElsewhere, variantOf } from './sent_elsewhere.ts';
 import { markSent, removeVersion } from './stale.ts';
 import { dropDraft, findDraft, updateDraft } from './state.ts';
-import type { Draft, SendError } from './types.ts';
+import type { Answered, Draft, SendError } from './types.ts';
 
 declare module '../types.ts' {
   interface Responses {
@@ -63,16 +65,18 @@ async function submit(draft: Draft): Promise<Id | undefined> {
   return created?.message?.id;
 }
 
-async function finishSending({ answers, until, stored, to, cc, bcc }: Draft): Promise<void> {
+/* Returns the message that has got its keyword by this draft. */
+async function finishSending(draft: Draft): Promise<Answered | undefined> {
+  const { answers, inReplyTo, forwardedId, until, stored, to, cc, bcc } = draft;
+
   rememberRecipients([...to, ...cc, ...bcc]);
-  if (stored && until)
-    await removeVersion(stored); // it is in Outbox, and the node moves it to Sent after delivery
-  else if (stored) markSent(stored);
-  if (answers)
-    await call([
-      'Email/set',
-      { accountId: answers.accountId, update: { [answers.id]: { [`keywords/${answers.keyword}`]: true } } },
-    ]);
+  if (stored && !until) markSent(stored);
+  try {
+    return await markAnswered(answers ?? (stored && (inReplyTo || forwardedId) ? await findOriginal(stored) : undefined));
+  } finally {
+    // It is in Outbox, and the node moves it to Sent after delivery.
+    if (stored && until) await removeVersion(stored).catch(() => {}); // it is removed later
+  }
 }
 
 function sendErrorOf(error: unknown): SendError {
@@ -91,16 +95,32 @@ export function reopen({ id, messageId, cancelledIds = [] }: Draft, sendError?: 
   saveDraft(id).catch(() => {}); // the composer shows the error
 }
 
-export async function cancelSubmission(accountId: Id, submission: Id): Promise<void> {
-  await callSet('EmailSubmission/set', { accountId, update: { [submission]: { undoStatus: 'canceled' } } });
+/* False: it is cancelled on this node, but another one may still send it. */
+export async function cancelSubmission(accountId: Id, submission: Id): Promise<boolean> {
+  try {
+    await callSet('EmailSubmission/set', { accountId, update: { [submission]: { undoStatus: 'canceled' } } });
+    return true;
+  } catch (error) {
+    if (error instanceof RequestError && error.answer.mayStillBeSent) return false;
+    throw error;
+  }
 }
 
-async function cancel({ accountId, submission = '', until, stored }: Draft): Promise<void> {
-  await cancelSubmission(accountId, submission);
+export function showCancelled(isSure: boolean): void {
+  if (isSure) showToast(t('Sending was cancelled.'));
+  else showUnconfirmedCancel();
+}
+
+/* Returns as cancelSubmission. */
+async function cancel({ accountId, submission = '', until, stored }: Draft): Promise<boolean> {
+  const isSure = await cancelSubmission(accountId, submission);
+
   if (stored && !until) await call(['Email/set', { accountId, update: { [stored.id]: await filingPatch(accountId, false) } }]);
+  return isSure;
 }
 
-function offerUndo(draft: Draft): void {
+/* `finished`: as finishSending, which Undo must not overtake. */
+function offerUndo(draft: Draft, finished: Promise<Answered | undefined>): void {
   const { id, until, subject } = draft;
   const withdraw = setUndo(undo);
   const expiry = setTimeout(
@@ -115,9 +135,12 @@ function offerUndo(draft: Draft): void {
     withdraw();
     clearTimeout(expiry);
     try {
-      await cancel(draft);
+      const isSure = await cancel(draft);
+      const marked = await finished;
+
       reopen(draft);
-      showToast(t('Sending was cancelled.'));
+      showCancelled(isSure);
+      await unmarkAnswered(marked, draft.messageId).catch(() => {}); // the message is cancelled either way
     } catch (error) {
       showError(
         t('“{subject}” could not be cancelled: {reason}', { subject: subject || t('No subject'), reason: messageOf(error) }),
@@ -176,8 +199,10 @@ export async function resumeSend(id: string): Promise<void> {
   const draft = findDraft(id);
 
   if (draft?.state !== 'sent') return;
-  offerUndo(draft);
-  await finishSending(draft).catch(() => {}); // the message is submitted either way
+  offerUndo(
+    draft,
+    finishSending(draft).catch(() => undefined), // the message is submitted either way
+  );
 }
 
 /* `until`: the time to send it at; undefined: now. */

@@ -9,6 +9,7 @@ import { identityFor, isOwnAddress, isSameAddress, loadIdentities, sendingAccoun
 import { importanceOf } from '../importance.ts';
 import type { Address, Email, Id, Identity } from '../types.ts';
 import { distinct, formatAddress } from './addresses.ts';
+import { FORWARDED_ID } from './answered.ts';
 import { revealComposer } from './composer.tsx';
 import { editDraft } from './drafts.ts';
 import { fileOfPart } from './files.ts';
@@ -139,7 +140,10 @@ async function startOfForward(email: Email, files: MailFile[]): Promise<[DraftSt
   const [start, identity] = await startOf(email, '$forwarded');
   const subject = `Fwd: ${(email.subject ?? '').replace(FORWARD_PREFIX, '')}`;
 
-  return [{ ...start, subject, files: files.map((file) => fileOfPart(file, start.accountId)) }, identity];
+  return [
+    { ...start, subject, forwardedId: email.messageId, files: files.map((file) => fileOfPart(file, start.accountId)) },
+    identity,
+  ];
 }
 
 export async function forwardAsAttachment(email: Email): Promise<void> {
@@ -189,6 +193,7 @@ async function copyOf(shown: Email, into: Id): Promise<DraftStart> {
     subject: email.subject ?? '',
     inReplyTo: email.inReplyTo,
     references: email.references,
+    forwardedId: email[FORWARDED_ID],
     importance: importanceOf(email),
     wantsReceipt: Boolean(email['header:Disposition-Notification-To:asAddresses']?.length),
     text: html === undefined ? await textOf(email) : '',

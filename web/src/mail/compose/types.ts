@@ -12,6 +12,11 @@ export interface EmailRef {
   id: Id;
 }
 
+/* A message that gets the keyword when a response to it is sent. */
+export interface Answered extends EmailRef {
+  keyword: '$answered' | '$forwarded';
+}
+
 export interface DraftFile {
   id: string;
   name: string | null;
@@ -45,6 +50,7 @@ export interface Content extends Body {
   subject: string;
   inReplyTo?: string[] | null;
   references?: string[] | null;
+  forwardedId?: string[] | null; // the Message-ID of the message that it forwards
   files: DraftFile[];
   messageId: string;
   importance?: Importance;
@@ -62,7 +68,7 @@ export interface Draft extends Content {
   state: 'open' | 'closing' | 'sending' | 'sent';
   place?: ThreadRef; // the conversation that shows its composer
   isMinimized?: boolean;
-  answers?: EmailRef & { keyword: '$answered' | '$forwarded' }; // gets the keyword when the draft is sent
+  answers?: Answered; // a resumed draft names it only in its header
   redirect?: { sender: Address; replyTo: Address[] }; // the Reply-To of the answered message is not its sender
   onlyRecipient?: Address; // "Reply all" was used on the user's own reply, which went to nobody else
 
