@@ -139,6 +139,12 @@ static enum fail put_changes(struct queue_change *c, struct view user, struct vi
 	return c->host->change_home(c->host, user, op, &came, why);
 }
 
+/* True if the recipient counts as dropped, and no node is known to have missed that. */
+static bool is_to_recheck(const struct queue_change *c, const struct queue_recipient *r)
+{
+	return c->rechecks && r->state == QUEUE_DROPPED && r->apart == APART_NO;
+}
+
 /* Records that the message was dropped while the sending node was unreachable, so the sender is told the outcome. */
 static void note_apart(struct queue_change *c, struct view user, const struct queue_entry *e)
 {
@@ -147,7 +153,7 @@ static void note_apart(struct queue_change *c, struct view user, const struct qu
 
 	buf_init(&edits, RECORD_LEN_MAX);
 	for (unsigned i = 0; i < e->n; i++)
-		if (e->to[i].state == QUEUE_PENDING || e->to[i].state == QUEUE_HELD)
+		if (e->to[i].state == QUEUE_PENDING || e->to[i].state == QUEUE_HELD || is_to_recheck(c, &e->to[i]))
 			queue_put_apart(i, APART_DROPPED, &edits);
 	if (edits.len && put_changes(c, user, e->id, &edits, &why) != FAIL_NONE)
 		log_say(LOG_WARN, "queue-trouble", "error", why.text, NULL);
@@ -158,10 +164,13 @@ static void confirm(struct queue_change *c, struct view user, const struct recor
 		    struct queue_entry *e, bool changed)
 {
 	bool calls_back = c->action != QUEUE_ACTION_RETRY;
+	bool must_reach = changed;
 	struct buf away;
 
+	for (unsigned i = 0; i < e->n; i++)
+		must_reach |= is_to_recheck(c, &e->to[i]);
 	buf_init(&away, 8 * SMTP_DOMAIN_MAX);
-	if (changed && !queue_is_out_of_reach(c->reach, c->host, user, r, e, calls_back, &away) && calls_back)
+	if (must_reach && !queue_is_out_of_reach(c->reach, c->host, user, r, e, calls_back, &away) && calls_back)
 		note_race(c, user, arena, e);
 	if (away.len > 0 && c->action == QUEUE_ACTION_DROP)
 		note_apart(c, user, e);
@@ -212,6 +221,7 @@ enum fail queue_cancel(struct node_host *host, struct view account, struct view 
 	enum fail f;
 
 	queue_change_init(&c, host, QUEUE_ACTION_DROP, NULL, NULL);
+	c.rechecks = true;
 	f = queue_change_apply(&c, account, id, why);
 	queue_change_finish(&c);
 	return f;

@@ -23,6 +23,7 @@ struct queue_change {
 	bool sparing;
 	bool keeps_holds;   /* set by the caller: the retry releases no mail that awaits it (queue_awaits_release) */
 	struct view reason; /* set by the caller for a hold: replaces the last answer; or empty */
+	bool rechecks;      /* a drop that the queue has made already, for a removal from Outbox, is confirmed too */
 	int64_t now_s;
 	queue_change_report *report; /* may be NULL */
 	void *arg;

@@ -6,6 +6,7 @@
 #include "mailbox/users/placement.h"
 #include "queue/outbound/port_check.h"
 #include "queue/schedule.h"
+#include "replicate/cluster/election.h"
 
 #include "lib/base/banned.h"
 
@@ -386,14 +387,20 @@ static bool is_holder(const struct directory *d, const struct node_id *id, struc
 	       placement_role(d, id, account) == PLACEMENT_HOLDER;
 }
 
-bool liveness_has_rival(struct liveness *l, const struct directory *d, struct view account,
-			const struct peer_status *peers, unsigned n, int64_t created_s)
+bool liveness_has_rival(struct liveness *l, struct view account, int64_t created_s)
 {
-	for (const struct peer_status *p = peers; p < peers + n; p++)
-		if (!p->connected && (p->since == 0 || p->since >= created_s) && is_holder(d, &p->id, account) &&
-		    liveness_may_take_over(l, &p->id, created_s))
-			return true;
-	return false;
+	struct election e;
+	bool has = false;
+
+	election_init(&e, host_of(l));
+	for (const struct peer_status *p = e.peers; p < e.peers + e.n_peers && !has; p++) {
+		const bool may_know = p->since == 0 || p->since >= created_s;
+
+		has = !p->connected && may_know && is_holder(e.directory, &p->id, account) &&
+		      liveness_may_take_over(l, &p->id, created_s);
+	}
+	election_finish(&e);
+	return has;
 }
 
 enum verdict { VERDICT_SEND, VERDICT_WAIT, VERDICT_DEFER };

@@ -26,9 +26,8 @@ void liveness_destroy(struct liveness **l);
 int64_t liveness_silent_ms(struct liveness *l, const struct node_id *peer);
 /* As may_take_over in replicate/cluster/host.h. */
 bool liveness_may_take_over(struct liveness *l, const struct node_id *peer, int64_t created_s);
-/* The same for any disconnected holder of the account among `peers`. */
-bool liveness_has_rival(struct liveness *l, const struct directory *d, struct view account,
-			const struct peer_status *peers, unsigned n, int64_t created_s);
+/* The same for any holder of the account that is disconnected now.  Blocks. */
+bool liveness_has_rival(struct liveness *l, struct view account, int64_t created_s);
 
 enum catch_up {
 	CATCH_UP_NEEDLESS,

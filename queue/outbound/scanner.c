@@ -216,22 +216,16 @@ static void end_entry(struct looking *l, const struct record *r, const struct qu
 }
 
 /* True once all eligible nodes have synchronized; the sender of a dropped message can then be told the outcome.
- * Otherwise schedules another scan. */
+ * Schedules another scan either way, because the task checks again and may end without a change. */
 static bool await_news(struct looking *l)
 {
-	const struct ownership_view *v = &l->scanner->view;
-
-	if (v->lacks_news)
-		soonest(&l->due_s, l->now_s + WATCH_OTHERS_S);
-	return !v->lacks_news;
+	soonest(&l->due_s, l->now_s + WATCH_OTHERS_S);
+	return !l->scanner->view.lacks_news;
 }
 
 static bool has_rival(const struct looking *l, const struct queue_entry *e)
 {
-	const struct ownership_view *v = &l->scanner->view;
-
-	return e->owner.len > 0 &&
-	       liveness_has_rival(l->scanner->env->liveness, l->directory, l->user, v->peers, v->n_peers, e->created);
+	return e->owner.len > 0 && liveness_has_rival(l->scanner->env->liveness, l->user, e->created);
 }
 
 /* Handles a message that this node owns, or that no node can take over now.  A complete entry stays until its copy is

@@ -41,6 +41,19 @@ class Cancel(SendingCase):
               lambda: {self.status(one["id"])["undoStatus"] for one in (at_north, at_south, removed)} == {"canceled"})
         self.assertEqual(self.relay.mails, [])
 
+    def test_a_link_that_seems_whole_proves_nothing(self):
+        one = self.schedule("removed")
+        self.cluster.settle()
+        for proxy in self.cluster.between(*self.cluster.members):
+            proxy.stall()
+        emails = [one["outboxEmailId"]]
+        self.client.call("Email/set", destroy=emails)
+        until("the queue has dropped it", lambda: not self.node.queued())
+        self.assertEqual(self.client.call("Outbox/cancel", emailIds=emails)["mayStillBeSent"], emails)
+        for proxy in self.cluster.between(*self.cluster.members):
+            proxy.heal()
+        until("it is canceled", lambda: self.status(one["id"])["undoStatus"] == "canceled")
+
 
 if __name__ == "__main__":
     unittest.main()
