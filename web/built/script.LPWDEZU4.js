@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.LE3CPXGC.js";import"./chunk.M2DMYOZX.js";import"./chunk.TPWNKQHR.js";import"./chunk.4KLMDKWC.js";import"./chunk.ZFSCWW65.js";import"./chunk.O6CTGQ4G.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.53GOGYZL.js";import"./chunk.4OZ6DD3V.js";import"./chunk.NZ2ODHXD.js";import"./chunk.M2DMYOZX.js";import"./chunk.TPWNKQHR.js";import"./chunk.4KLMDKWC.js";import"./chunk.ZFSCWW65.js";import"./chunk.O6CTGQ4G.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

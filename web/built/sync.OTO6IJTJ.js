@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.IM4L3EPN.js";import"./chunk.5DNOEZYP.js";import"./chunk.IUO6EEEA.js";import"./chunk.DQE4DNVL.js";import"./chunk.SOQUFMSK.js";import"./chunk.NZ2ODHXD.js";import"./chunk.M2DMYOZX.js";import"./chunk.TPWNKQHR.js";import"./chunk.4KLMDKWC.js";import"./chunk.ZFSCWW65.js";import"./chunk.O6CTGQ4G.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
