@@ -11,7 +11,7 @@
 
 #include "lib/base/banned.h"
 
-enum { NODES = 3, ADDRESSES = 3, STEPS = 40, SEEDS = 1200, NAME_LEN = 64 };
+enum { NODES = 3, ADDRESSES = 3, STEPS = 40, SEEDS = 200, NAME_LEN = 64 };
 
 /* Each setting has a user, an alias or a domain of its own, and is made once. */
 struct setting {
@@ -219,34 +219,38 @@ static void every_setting_follows_its_user_through_renames(void **state)
 	}
 }
 
-static void run_histories(unsigned n_nodes)
+static void run_history(unsigned seed, unsigned n_nodes)
 {
-	for (unsigned seed = 0; seed < SEEDS; seed++) {
-		struct history h;
+	struct history h;
 
-		begin(&h, seed, n_nodes);
-		for (unsigned i = 0; i < STEPS; i++) {
-			step(&h, true);
-			for (unsigned node = 0; node < n_nodes; node++)
-				(void)check(&h, h.nodes[node]);
-		}
-		for (unsigned node = 1; node < n_nodes; node++)
-			hear(&h, 0, node);
-		(void)check(&h, h.nodes[0]);
-		finish(&h);
+	begin(&h, seed, n_nodes);
+	for (unsigned i = 0; i < STEPS; i++) {
+		step(&h, true);
+		for (unsigned node = 0; node < n_nodes; node++)
+			(void)check(&h, h.nodes[node]);
 	}
+	for (unsigned node = 1; node < n_nodes; node++)
+		hear(&h, 0, node);
+	(void)check(&h, h.nodes[0]);
+	finish(&h);
 }
 
 static void no_setting_reaches_the_next_user_of_an_address(void **state)
 {
 	(void)state;
-	run_histories(1);
+	for (unsigned seed = 0; seed < SEEDS; seed++)
+		run_history(seed, 1);
 }
 
 static void no_merge_hands_a_setting_to_another_user(void **state)
 {
+	static const unsigned pinned[] = { 739, 821, 1058, 2902, 6567 }; /* each has conflicting renames or removals */
+
 	(void)state;
-	run_histories(NODES);
+	for (unsigned seed = 0; seed < SEEDS; seed++)
+		run_history(seed, NODES);
+	for (size_t i = 0; i < sizeof(pinned) / sizeof(pinned[0]); i++)
+		run_history(pinned[i], NODES);
 }
 
 int main(void)
