@@ -242,7 +242,7 @@ static void report_stranded(struct health *h, const struct directory_node *other
 			health_report(h, HEALTH_MAIL_STRANDED, view_str(id.s),
 				      "the removed node %.*s has mail that the cluster lacks: %.*s",
 				      VIEW_FMT(other->name), VIEW_FMT(buf_view(&names))),
-			"do not erase that node yet.  For each user, run there: posthorn export maildir USER DIR; then here: %s import maildir DIR --user USER",
+			"do not erase that node yet.  For each user, run there: posthorn export maildir USER DIR; then here: %s import maildir DIR --user USER.  Queued mail is not sent: `queue list` there names it, and its senders must send it again",
 			called());
 	else
 		health_fix(
@@ -250,8 +250,7 @@ static void report_stranded(struct health *h, const struct directory_node *other
 			health_report(h, HEALTH_MAIL_STRANDED, view_str(id.s),
 				      "this node was removed, but has mail that %.*s lacks: %.*s",
 				      VIEW_FMT(other->name), VIEW_FMT(buf_view(&names))),
-			"do not erase this node yet.  For each user, run here: %s export maildir USER DIR; then on a server: posthorn import maildir DIR --user USER",
-			called());
+			"do not erase this node yet.  Addresses may have changed since its removal, so export and import the mail as `posthorn status` on a server says");
 	buf_finish(&names);
 }
 

@@ -77,7 +77,7 @@ static void check_membership(struct health *h)
 				called());
 		else
 			health_fix(h, f,
-				   "if this node was removed, stop it, and do nothing else here: %s stop.  Otherwise "
+				   "if this node was removed, stop it, and change nothing here: %s stop.  Otherwise "
 				   "%s was offline while nodes were replaced; have it join again with a token from "
 				   "here: %s cluster invite; or, if it is permanently lost: %s cluster remove %s",
 				   called(), p->name, called(), called(), p->name);

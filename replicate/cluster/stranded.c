@@ -4,7 +4,9 @@
 #include <stdlib.h>
 
 #include "lib/base/json_get.h"
+#include "lib/base/json_make.h"
 #include "lib/base/log.h"
+#include "lib/base/printable.h"
 #include "mailbox/account_ref.h"
 #include "mailbox/state.h"
 #include "mailbox/system_account.h"
@@ -200,7 +202,13 @@ void stranded_put_user(const struct directory *d, struct view user, const json_t
 	const struct view name =
 		view_equal(user, CLUSTER_HOME) ? VIEW("the system account") : directory_address(d, user);
 
-	buf_printf(out, "%.*s (messages: %lld", VIEW_FMT(name), (long long)json_get_number(counts, "messages"));
+	buf_printf(out, "%.*s (", VIEW_FMT(name));
+	if (!view_equal(json_get_text(counts, "address"), directory_address(d, user))) { /* renamed since the removal */
+		buf_puts(out, "there: ");
+		printable_put(out, json_get_text(counts, "address"));
+		buf_puts(out, ", ");
+	}
+	buf_printf(out, "messages: %lld", (long long)json_get_number(counts, "messages"));
 	if (json_get_number(counts, "queued") > 0)
 		buf_printf(out, ", queued: %lld", (long long)json_get_number(counts, "queued"));
 	buf_putc(out, ')');
@@ -332,8 +340,9 @@ static enum fail list_unseen(struct comparison *c, struct view user, json_t *in,
 	if (f == FAIL_NONE)
 		f = count_queued(c, h, &seen, &n_queued, why);
 	if (f == FAIL_NONE && ids.n + n_queued > 0)
-		*out = json_pack("{s:o, s:I, s:I}", "ids", list_ids(c, &ids), "messages", (json_int_t)ids.n, "queued",
-				 (json_int_t)n_queued);
+		*out = json_pack("{s:o, s:o, s:I, s:I}", "address",
+				 json_make_text(directory_address(c->directory, user)), "ids", list_ids(c, &ids),
+				 "messages", (json_int_t)ids.n, "queued", (json_int_t)n_queued);
 	oid_set_finish(&ids);
 	lanes_finish(&seen);
 	home_unref(&h);
@@ -419,7 +428,9 @@ static enum fail count_lacking(struct comparison *c, struct view user, json_t *i
 	for (size_t i = 0; n > 0 && i < json_array_size(listed); i++)
 		n -= oid_of_hex(json_text_of(json_array_get(listed, i)), &id) && oid_set_find(&ours, &id);
 	if (f == FAIL_NONE && (n > 0 || n_queued > 0))
-		*out = json_pack("{s:I, s:I}", "messages", n, "queued", n_queued);
+		*out = json_pack("{s:o, s:I, s:I}", "address",
+				 json_make_text(view_head(json_get_text(in, "address"), USER_NAME_MAX)), "messages", n,
+				 "queued", n_queued);
 	oid_set_finish(&ours);
 	home_unref(&h);
 	return f;

@@ -8,8 +8,10 @@
  *     server   's'  none
  *     node     'h'  by user, the changes that it has seen: {LANE: CLOCK}
  *     server   'h'  the same for the accounts in which it lacks some; no clock is higher than the node's
- *     node     'm'  by user, what came with those changes: {"ids": [MESSAGE], "messages": N, "queued": N}
- *     server   'k'  by user, the counts without the listed messages that the account has; users without any are omitted
+ *     node     'm'  by user, what came with those changes: {"ids": [MESSAGE], "messages": N, "queued": N}; and
+ *                   "address", the user's on that node
+ *     server   'k'  by user, the address, and the counts without the listed messages that the account has; users
+ *                   without any are omitted
  *
  * All calls block, except the last. */
 #ifndef REPLICATE_CLUSTER_STRANDED_H

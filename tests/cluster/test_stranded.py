@@ -54,6 +54,14 @@ class Stranded(unittest.TestCase):
         self.remove_and_reconnect(self.south)
         self.assertIn("new@example.org (messages: 1)", self.named(self.north))
 
+    def test_the_server_gives_both_addresses_of_a_user_who_was_renamed_meanwhile(self):
+        self.cluster.cut(self.north, self.south)
+        self.south.deliver(message("order"), user=BOB)
+        self.north.cli("user", "rename", BOB, "robert@example.org")
+        self.remove_and_reconnect(self.south)
+        self.assertIn(f"robert@example.org (there: {BOB}, messages: 1)", self.named(self.north))
+        self.assertIn(f"{BOB} (messages: 1)", self.named(self.south))
+
     def test_the_mail_of_a_removed_laptop_is_named(self):
         laptop = Member("laptop")
         self.cluster.members.append(laptop)
