@@ -118,7 +118,9 @@ static enum fail read_heading(struct people_reader *r, const struct csv_row *hea
 			r->out->ignored = joined(r->arena, r->out->ignored, ", ", view_head(heading->cells[i], 40));
 	if (r->columns[PERSON_ADDRESS] || r->columns[PERSON_PRINCIPAL_NAME])
 		return FAIL_NONE;
-	return fail_with(why, FAIL_REFUSED, "line %u has no address, and names no column for it", heading->line);
+	return fail_with(why, FAIL_REFUSED,
+			 "line %u has no address, and names no column for it; delete it, or add a heading below it",
+			 heading->line);
 }
 
 static struct view cell_of(const struct people_reader *r, const struct csv_row *row, enum person_column column)
@@ -150,6 +152,16 @@ static struct view address_of(const struct people_reader *r, const struct csv_ro
 	const struct view principal = cell_of(r, row, PERSON_PRINCIPAL_NAME);
 
 	return has_at(address) || principal.len == 0 ? address : principal;
+}
+
+static bool is_no_person(struct view mailbox_type)
+{
+	static const char *const types[] = { "SharedMailbox", "RoomMailbox", "EquipmentMailbox", "DiscoveryMailbox" };
+
+	for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++)
+		if (view_equal_nocase(mailbox_type, view_str(types[i])))
+			return true;
+	return false;
 }
 
 /* Beside only a first or a last name, "Name" is the other one, as in "Vorname;Name" or "Nombre;Apellidos". */
@@ -304,7 +316,8 @@ static enum fail read_person(struct people_reader *r, const struct csv_row *row,
 {
 	*p = (struct person){ row->line, VIEW(""), VIEW(""), VIEW("") };
 	if (r->width > 0 && row->n > 1)
-		*p = (struct person){ row->line, address_of(r, row), name_of(r, row), cell_of(r, row, PERSON_GROUPS) };
+		*p = (struct person){ row->line, address_of(r, row), name_of(r, row), cell_of(r, row, PERSON_GROUPS),
+				      .is_no_person = is_no_person(cell_of(r, row, PERSON_MAILBOX_TYPE)) };
 	else if (read_line(r, row, p, why) != FAIL_NONE)
 		return FAIL_REFUSED;
 	for (size_t i = r->width; r->width > 0 && i < row->n; i++)

@@ -12,6 +12,7 @@ struct person {
 	unsigned line; /* counted from 1 */
 	struct view address, name, groups;
 	const char *error; /* why the line cannot be read, with its number; or NULL */
+	bool is_no_person; /* Exchange says that it is a shared mailbox, a room or the like */
 };
 
 struct people {

@@ -279,6 +279,7 @@ static const struct {
 	{ "displayname", { PERSON_DISPLAY_NAME, 1 } },
 	{ "anzeigename", { PERSON_DISPLAY_NAME, 1 } },
 	{ "name", { PERSON_NAME, 1 } },
+	{ "recipienttypedetails", { PERSON_MAILBOX_TYPE, 1 } },
 	{ "companyname", { PERSON_OTHER, 1 } },
 };
 

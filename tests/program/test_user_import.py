@@ -35,3 +35,12 @@ class UserImport(NodeCase):
                             ("Max\nal@example.org\n", "line 1 has no address"),
                             ("al@example.org\nName,Email\nBo,bo@example.org\n", "line 2 has no address")):
             self.assertIn(error, self.node.cli("user", "import", given=text, check=False).stderr)
+
+    def test_a_shared_mailbox_is_left_out_and_a_user_who_has_left_is_named(self):
+        self.node.cli("user", "invite", "lea@example.org", "--name", "Lea Old")
+        self.node.cli("user", "leave", "lea@example.org")
+        done = self.node.cli("user", "import", "--json", given="DisplayName,PrimarySmtpAddress,RecipientTypeDetails\n"
+                             "Desk,desk@example.org,SharedMailbox\nLea New,lea@example.org,UserMailbox\n"
+                             "Kim,kim@example.org,UserMailbox\n")
+        self.assertEqual([each["user"] for each in json.loads(done.stdout) if each["link"]], ["kim@example.org"])
+        self.assertRegex(done.stderr, "(?s)line 2 is left out.*lea@example.org has left")

@@ -146,6 +146,13 @@ static enum fail add_person(struct inviting *v, const struct person *p, struct f
 	shown = json_pack("{s:s, s:o, s:n}", "user", address, "full_name",
 			  json_make_text(record_value(user.record, FULL_NAME_KEY)), "link");
 	(void)json_object_set_new(v->people, address, shown);
+	if (user_has_left(user.record)) {
+		buf_printf(
+			&v->notes,
+			"note: %s has left, and joins no group; a newcomer needs another address, or `user remove --with-mail` first\n",
+			address);
+		return FAIL_NONE;
+	}
 	if (user_is_suspended(user.record)) {
 		buf_printf(&v->notes, "note: %s is suspended, and joins no group\n", address);
 		return FAIL_NONE;
@@ -184,6 +191,13 @@ static enum fail add_line(struct inviting *v, const struct person *p, struct fai
 {
 	if (p->error)
 		return fail_with(why, FAIL_REFUSED, "%s", p->error);
+	if (p->is_no_person) {
+		buf_printf(
+			&v->notes,
+			"note: line %u is left out, because it is no person's mailbox; see `shared-mailbox add` and `room add`\n",
+			p->line);
+		return FAIL_NONE;
+	}
 	if (add_person(v, p, why) == FAIL_NONE)
 		return FAIL_NONE;
 	if (p->line > 0)
