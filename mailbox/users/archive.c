@@ -80,3 +80,20 @@ enum fail archive_check_stored(const struct directory *d, struct view archive, s
 		return archive_check(d, archive, why);
 	return fail_with(why, FAIL_REFUSED, "the archive %.*s was removed", VIEW_FMT(archive));
 }
+
+struct view archive_successor(const struct directory *d, struct view archive)
+{
+	struct view successor = VIEW_NONE;
+
+	for (size_t i = 0; i < directory_count(d, DIRECTORY_DOMAINS); i++) {
+		const struct record *domain = directory_record(d, DIRECTORY_DOMAINS, i);
+		const struct view now = domain_archive(d, domain);
+
+		if (!view_equal(now, archive) && !record_has(domain, FORMER_ARCHIVE_KEY, archive))
+			continue;
+		if (now.len == 0 || view_equal(now, archive) || (successor.len > 0 && !view_equal(now, successor)))
+			return VIEW_NONE;
+		successor = now;
+	}
+	return successor;
+}

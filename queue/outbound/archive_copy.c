@@ -335,3 +335,29 @@ enum fail archive_copy_queued(const struct attempt_env *env, struct view account
 	slots_release(env->local_deliveries, 1);
 	return f;
 }
+
+/* Held copies. ----------------------------------------------------------------------------------------------------- */
+
+enum fail archive_copy_pass_on(const struct attempt_env *env, struct view account, const struct queue_entry *e,
+			       struct view archive, struct failure *why)
+{
+	struct archive_copy c = {};
+	const struct sized_job job = { .user = account, .stored = e->stored, .work = append_message, .ctx = &c.text };
+	struct archiving a;
+	enum fail f = FAIL_NOTFOUND;
+
+	archiving_init(&a, env, VIEW_NONE);
+	buf_init(&c.text, SIZE_MAX);
+	c.archive = archive_successor(a.directory, archive);
+	a.notice.is_foreign = !e->proven;
+	a.notice.sealed_user = e->passed.address;
+	a.notice.seed = seed_of(&c, e->id, account);
+	slots_take(env->local_deliveries, 1);
+	if (c.archive.len > 0 && view_equal(account, CLUSTER_HOME))
+		f = sized_job_run(&job, env, why) == FAIL_NONE && send_copy(&a, &c, why) == FAIL_NONE ? FAIL_NONE
+												      : FAIL_LATER;
+	slots_release(env->local_deliveries, 1);
+	buf_finish(&c.text);
+	archiving_finish(&a);
+	return f;
+}

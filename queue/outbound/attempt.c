@@ -589,6 +589,19 @@ static void request_arc_set(struct trying *t, struct wire_request *request)
 	request->auth_results = arena_copy(&t->arena, t->entry.passed.auth_results);
 }
 
+/* False: the copy's archive has not been replaced. */
+static bool pass_to_new_archive(struct trying *t)
+{
+	struct failure why;
+	const enum fail f = archive_copy_pass_on(t->env, t->user, &t->entry, t->states->address, &why);
+
+	if (f == FAIL_NONE)
+		smtp_client_settle(&t->mail, CLIENT_ACCEPTED, CLIENT_DOT, "passed to the domain's new archive");
+	else if (f != FAIL_NOTFOUND)
+		smtp_client_settle(&t->mail, CLIENT_LATER, CLIENT_GREETING, why.text);
+	return f != FAIL_NOTFOUND;
+}
+
 /* Fails if the message cannot be read or archived.  No server has it then. */
 static enum fail send_mail(struct trying *t, struct failure *why)
 {
@@ -613,6 +626,8 @@ static enum fail send_mail(struct trying *t, struct failure *why)
 		smtp_client_settle(&t->mail, CLIENT_LATER, CLIENT_GREETING, NOT_CAUGHT_UP);
 		return FAIL_NONE;
 	}
+	if (t->entry.is_for_archive && pass_to_new_archive(t))
+		return FAIL_NONE;
 	if (webhook_address_is(t->domain))
 		return post_to_webhook(t, why);
 	if (view_equal(t->user, CLUSTER_HOME)) { /* a limited node can write any entry into its users' accounts */

@@ -9,6 +9,7 @@
 #include "admin/typos.h"
 #include "lib/base/domain.h"
 #include "lib/base/user_input.h"
+#include "mailbox/directory_state.h"
 #include "mailbox/quota.h"
 #include "mailbox/seal/seal.h"
 #include "mailbox/users/archive.h"
@@ -255,25 +256,39 @@ static enum fail read_archive(struct command_ctx *ctx, const char *typed, struct
 	return f == FAIL_NONE ? format_check_cluster(ctx->host, FORMAT_ARCHIVE, "a copy of all mail", why) : f;
 }
 
+/* Adds the line that keeps the domain's present archive in mind, if it has one.  Returns the number of lines. */
+static unsigned add_former_archive(struct command_ctx *ctx, const char *domain, struct arena *arena,
+				   struct directory_line lines[2])
+{
+	struct directory *d = ctx->host->directory(ctx->host);
+	const struct view former =
+		archive_of(d, directory_join_address(VIEW("postmaster"), typed_trim(view_str(domain)), arena));
+
+	lines[1] = (struct directory_line){ FORMER_ARCHIVE_KEY, arena_copy(arena, former) };
+	directory_unref(&d);
+	return lines[1].value.len > 0 && !view_equal(lines[1].value, lines[0].value) ? 2 : 1;
+}
+
 static int run_domain_set(struct command_ctx *ctx, const struct command_args *args)
 {
-	struct directory_line line = { ARCHIVE_KEY };
+	struct directory_line lines[2] = { { ARCHIVE_KEY } };
+	struct directory_op op = { DIRECTORY_DOMAIN_SET, view_str(args->words[0]), .lines = lines };
 	struct failure why;
 	struct arena arena;
 	int code;
 
 	arena_init(&arena);
-	if (args->team.copy_to && read_archive(ctx, args->team.copy_to, &arena, &line.value, &why) != FAIL_NONE)
+	if (args->team.copy_to && read_archive(ctx, args->team.copy_to, &arena, &lines->value, &why) != FAIL_NONE) {
 		code = command_failed(ctx, &why);
-	else
-		code = set(ctx, args,
-			   (struct directory_op){ DIRECTORY_DOMAIN_SET, view_str(args->words[0]), .lines = &line,
-						  .n_lines = args->team.copy_to != NULL });
-	if (code == COMMAND_DONE && line.value.len > 0)
+	} else {
+		op.n_lines = args->team.copy_to ? add_former_archive(ctx, args->words[0], &arena, lines) : 0;
+		code = set(ctx, args, op);
+	}
+	if (code == COMMAND_DONE && lines->value.len > 0)
 		command_err(
 			ctx,
 			"note: whoever reads %.*s now reads all new mail of the domain, also that of sealed users\n",
-			VIEW_FMT(line.value));
+			VIEW_FMT(lines->value));
 	arena_finish(&arena);
 	return code;
 }
