@@ -105,13 +105,20 @@ static void check_absence(struct health *h, const struct record *user)
 	const struct view name = directory_record_address(h->directory, user);
 	struct absence a;
 
-	if (absence_read(user, &h->arena, &a) && (a.last_s == 0 || a.last_s >= clock_unix_s(h->host->clock)) &&
-	    absence_forward_is_dead(h->directory, user, &a))
-		health_fix(h,
-			   health_report(h, HEALTH_ABSENCE, name,
-					 "the absence of %.*s forwards to %.*s, which nobody reads", VIEW_FMT(name),
-					 VIEW_FMT(a.forward)),
-			   "set another forward, or end it: %s absence end %.*s", called(), VIEW_FMT(name));
+	if (!absence_read(user, &h->arena, &a) || (a.last_s != 0 && a.last_s < clock_unix_s(h->host->clock)) ||
+	    !absence_forward_is_dead(h->directory, user, &a))
+		return;
+	health_fix(
+		h,
+		absence_forward_has_ended(h->directory, user)
+			? health_report(
+				  h, HEALTH_ABSENCE, name,
+				  "the absence of %.*s no longer forwards to %.*s, because the user who had that address is gone",
+				  VIEW_FMT(name), VIEW_FMT(a.forward))
+			: health_report(h, HEALTH_ABSENCE, name,
+					"the absence of %.*s forwards to %.*s, which nobody reads", VIEW_FMT(name),
+					VIEW_FMT(a.forward)),
+		"set another forward, or end it: %s absence end %.*s", called(), VIEW_FMT(name));
 }
 
 static void check_archive(struct health *h, const struct record *domain)
@@ -175,12 +182,12 @@ static bool check_record(struct health *h, enum directory_table t, size_t index)
 		check_alias_domain(h, r);
 		check_archive(h, r);
 	}
-	if (t == DIRECTORY_ALIASES)
-		check_alias(h, r);
-	else
-		check_quota(h, r, t == DIRECTORY_DOMAINS ? "domain" : "user");
-	if (h->n == before)
+	if (t != DIRECTORY_DOMAINS)
 		health_check_people(h, t, r);
+	if (t != DIRECTORY_ALIASES)
+		check_quota(h, r, t == DIRECTORY_DOMAINS ? "domain" : "user");
+	else if (h->n == before)
+		check_alias(h, r);
 	if (t == DIRECTORY_USERS) {
 		check_rename(h, r);
 		check_absence(h, r);

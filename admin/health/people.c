@@ -62,7 +62,16 @@ static void check_group(struct health *h, const struct record *alias)
 			   VIEW_FMT(alias->name));
 }
 
-/* Only earlier releases leave such settings.  Forwards and archives have checks of their own. */
+/* A target that merely waits for its user is reported as an alias without a valid target. */
+static bool names_predecessor(const struct directory *d, const struct reference *ref)
+{
+	const enum directory_match match = directory_match(d, ref->name);
+	const bool is_taken = match == DIRECTORY_MATCH_USER || match == DIRECTORY_MATCH_ALIAS;
+
+	return reference_is_outdated(d, ref) && (is_taken || !reference_is_waiting(d, ref->record, ref->line));
+}
+
+/* Forwards and archives have checks of their own. */
 static void check_reference(struct health *h, const struct reference *ref)
 {
 	const struct view holder = directory_record_address(h->directory, ref->record);
@@ -76,7 +85,7 @@ static void check_reference(struct health *h, const struct reference *ref)
 					 "a setting of %.*s still names %.*s, who has left", VIEW_FMT(holder),
 					 VIEW_FMT(address)),
 			   "complete the departure: %s user leave %.*s", called(), VIEW_FMT(address));
-	} else if (ref->kind == REFERENCE_TARGET && reference_is_outdated(h->directory, ref)) {
+	} else if (ref->kind == REFERENCE_TARGET && names_predecessor(h->directory, ref)) {
 		health_fix(h,
 			   health_report(h, HEALTH_FORMER_USER, holder,
 					 "the alias %.*s got the target %.*s when that was another person's address",

@@ -116,6 +116,18 @@ const struct record *reference_former_holder(const struct directory *d, struct v
 	return NULL;
 }
 
+static bool leads_to_key(const struct directory *d, struct view address, struct view key)
+{
+	const struct record *user;
+	struct arena arena;
+	struct view detail;
+
+	arena_init(&arena);
+	user = directory_target_user(d, address, (struct stamp){ 0 }, &arena, &detail);
+	arena_finish(&arena);
+	return user && view_equal(user->name, key);
+}
+
 bool reference_is_waiting(const struct directory *d, const struct record *r, const struct record_line *line)
 {
 	for (const struct record_line *wait = r->lines + 1; wait < r->lines + r->n; wait++) {
@@ -123,11 +135,8 @@ bool reference_is_waiting(const struct directory *d, const struct record *r, con
 
 		if (order > 0) /* the lines are sorted, so the targets are not read */
 			break;
-		if (order == 0 && stamp_equal(wait->stamp, line->stamp)) {
-			const struct record *user = user_with_address(d, line->value);
-
-			return !user || !view_equal(user->name, view_head(wait->value, view_find(wait->value, 0, ' ')));
-		}
+		if (order == 0 && stamp_equal(wait->stamp, line->stamp))
+			return !leads_to_key(d, line->value, view_head(wait->value, view_find(wait->value, 0, ' ')));
 	}
 	return false;
 }

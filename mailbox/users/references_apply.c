@@ -78,15 +78,41 @@ static struct view value_with(struct editing *e, const struct reference *ref, st
 	return text;
 }
 
-/* Replaces the line.  A set then has the name only once. */
+/* Returns the user's present address with the detail of the reference, and in its alias domain.  A target is always in
+ * the user's own domain, where N4 of user_names.h finds it. */
+static struct view present_address(struct editing *e, const struct reference *ref)
+{
+	struct view domain = directory_address(e->next, e->key), address, detail = VIEW_NONE;
+	struct address was;
+	struct buf local;
+
+	if (directory_read_address(e->before, ref->name, e->arena, &was, NULL) != FAIL_NONE)
+		return domain;
+	buf_init(&local, SIZE_MAX);
+	buf_put(&local, view_cut(&domain, '@'));
+	if (ref->kind == REFERENCE_TARGET) {
+		(void)directory_target_user(e->before, ref->name, ref->line->stamp, e->arena, &detail);
+		if (detail.len > 0)
+			buf_printf(&local, "+%.*s", VIEW_FMT(detail));
+	} else {
+		buf_put(&local, view_from(was.local, subaddress_stored_base(e->before, was.whole).len));
+		if (view_equal(domain_alias_of(directory_find_domain(e->next, was.domain)), domain))
+			domain = was.domain;
+	}
+	address = directory_join_address(buf_view(&local), domain, e->arena);
+	buf_finish(&local);
+	return address;
+}
+
+/* Replaces the line.  A set of names then has the new one only once. */
 static void rewrite(struct editing *e, const struct reference *ref, struct view name)
 {
 	const struct reference_place *place = &reference_places[ref->kind];
 	struct reference other;
 
 	for (size_t at = 0; reference_next(place->table, ref->record, &at, e->arena, &other);)
-		if (other.kind == ref->kind && (other.line == ref->line || view_equal(other.name, name)) &&
-		    record_now(e, &other))
+		if (record_now(e, &other) && (other.line == ref->line || (place->is_last && other.kind == ref->kind &&
+									  view_equal(other.name, name))))
 			remove_line(e, &other);
 	put_line(e, place->table, ref->record->name, place->key, value_with(e, ref, name, VIEW("")), e->stamp);
 }
@@ -110,7 +136,7 @@ static void await_user(struct editing *e, const struct reference *ref)
 
 	buf_init(&value, SIZE_MAX);
 	buf_printf(&value, "%.*s %.*s", VIEW_FMT(e->key), VIEW_FMT(address));
-	rewrite(e, ref, address);
+	rewrite(e, ref, present_address(e, ref));
 	put_line(e, reference_places[ref->kind].table, ref->record->name, REFERENCE_WAIT_KEY, buf_view(&value),
 		 e->stamp);
 	buf_finish(&value);
@@ -190,30 +216,14 @@ enum fail directory_references_end(struct directory_apply *a, struct view key, e
 
 /* Following (R1). -------------------------------------------------------------------------------------------------- */
 
-/* Returns the user's present address with the detail of the reference, and in its alias domain.  A target is always in
- * the user's own domain, where N4 of user_names.h finds it. */
-static struct view present_address(struct editing *e, const struct reference *ref)
+/* A device is set up with its address, so it keeps that for as long as it leads to the user. */
+static bool must_follow(struct editing *e, const struct reference *ref)
 {
-	struct view domain = directory_address(e->next, e->key), address, detail = VIEW_NONE;
-	struct address was;
-	struct buf local;
+	const enum reference_form form = reference_places[ref->kind].form;
 
-	if (directory_read_address(e->before, ref->name, e->arena, &was, NULL) != FAIL_NONE)
-		return domain;
-	buf_init(&local, SIZE_MAX);
-	buf_put(&local, view_cut(&domain, '@'));
-	if (ref->kind == REFERENCE_TARGET) {
-		(void)directory_target_user(e->before, ref->name, ref->line->stamp, e->arena, &detail);
-		if (detail.len > 0)
-			buf_printf(&local, "+%.*s", VIEW_FMT(detail));
-	} else {
-		buf_put(&local, view_from(was.local, subaddress_stored_base(e->before, was.whole).len));
-		if (view_equal(domain_alias_of(directory_find_domain(e->next, was.domain)), domain))
-			domain = was.domain;
-	}
-	address = directory_join_address(buf_view(&local), domain, e->arena);
-	buf_finish(&local);
-	return address;
+	if (e->only.len == 0)
+		return form == NAMES_ADDRESS;
+	return form != NAMES_KEY && view_equal(reference_plain_address(e->before, ref->name, e->arena), e->only);
 }
 
 static void follow(void *editing, const struct reference *ref)
@@ -221,8 +231,7 @@ static void follow(void *editing, const struct reference *ref)
 	struct editing *e = editing;
 	struct view address;
 
-	if (reference_places[ref->kind].form != NAMES_ADDRESS || !record_now(e, ref) ||
-	    (e->only.len > 0 && !view_equal(reference_plain_address(e->before, ref->name, e->arena), e->only)))
+	if (!record_now(e, ref) || !must_follow(e, ref))
 		return;
 	address = present_address(e, ref);
 	if (ref->kind == REFERENCE_TARGET || directory_resolves_to(e->next, address, e->key))

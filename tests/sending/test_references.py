@@ -32,7 +32,7 @@ PLACES = {
     "copy-to": [("domain", "set", "example.org", "--copy-to", DEE)],
 }
 # These name a user by the key, which no successor gets, or record the names themselves.
-BY_KEY = {"each-guest", "each-name", "each-removed", "each-awaited", "grant"}
+BY_KEY = {"each-guest", "each-name", "each-removed", "each-awaited", "each-former-archive", "grant"}
 NAME_NOBODY = {
     "admin", "alias-of", "each-app-password", "each-ldap-login", "each-passkey", "each-suspension", "format", "full-name",
     "group", "holders", "ldap", "left", "left-", "left-at", "list", "logged-out", "login-link", "login-link-stamps",
@@ -117,7 +117,8 @@ class OneServer(Office):
         self.node.cli("checkpoint")
         lines = git(self.node, "grep", "-h", "-e", "dee@", "-e", "dee%2B", "refs/cluster").splitlines()
         self.assertEqual({line.split()[0] for line in lines}, {"each-name", "owner", "each-delegate", "each-device"})
-        self.node.cli("alias", "remove", DEE)
+        self.assertIn("'printer'", self.node.cli("alias", "remove", DEE).stderr)
+        self.assertEqual([each["from"] for each in self.json("device", "list")], [NEW])
         self.cluster.add_user(DEE)
         self.assert_newcomer_has_nothing()
         self.assertEqual(self.subjects(NEW), {f"for {to}" for to in (BOB, TEAM, "d.d@example.org", "any@other.example")})
@@ -139,7 +140,7 @@ class OneServer(Office):
         self.cluster.add_user(DEE)
         self.assert_newcomer_has_nothing()
         self.assertEqual(self.bring("refused", "d.d@example.org"), 550)
-        self.assertLessEqual({"absence", "copy-to", "alias"}, self.node.health().keys())
+        self.assertLessEqual({"absence", "copy-to", "former-user"}, self.node.health().keys())
         self.name_dee_again()
 
     def name_dee_again(self):
@@ -152,10 +153,13 @@ class OneServer(Office):
     def test_a_restored_account_gets_its_own_aliases_back_but_no_colleagues_mail(self):
         self.name_dee()
         self.node.cli("domain", "set", "example.org", "--copy-to", "none")
-        self.node.cli("user", "remove", DEE)
+        self.node.cli("alias", "add", "bills@example.org", "dee+Bills@example.org")
+        self.assertEqual(self.node.cli("user", "remove", DEE).stderr.count("bills@example.org now has no valid"), 1)
         self.cluster.add_user(DEE)
+        self.assertEqual(self.json("alias", "list", "--search", "bills")[0]["targets"], ["dee+Bills@example.org"])
+        self.assertEqual(self.bring("a bill", "bills@example.org"), 250)
         self.write_to_all()
-        self.assertEqual(self.subjects(DEE), {"for d.d@example.org", "for any@other.example"})
+        self.assertEqual(self.subjects(DEE), {"a bill", "for d.d@example.org", "for any@other.example"})
 
     def test_a_user_who_is_renamed_to_a_removed_users_address_inherits_nothing(self):
         self.name_dee()
@@ -177,6 +181,17 @@ class OneServer(Office):
         self.node.cli("sieve", "put", BOB, "main", given=script)
         self.bring("meant", BOB)
         until("it is forwarded", lambda: self.subjects(DEE) == {"meant"})
+
+    def test_held_copies_go_to_the_archive_that_replaces_a_former_user(self):
+        self.node.cli(*PLACES["copy-to"][0])
+        self.node.cli("user", "remove", "--with-mail", DEE)
+        self.cluster.add_user(DEE)
+        self.bring("meanwhile", BOB)
+        until("the copy is held", lambda: [to["state"] for to in self.node.queued()] == ["held"])
+        self.node.cli("domain", "set", "example.org", "--copy-to", ADA)
+        self.node.cli("queue", "retry", "--deferred")
+        until("the queue is empty", lambda: not self.node.queued())
+        self.assertEqual((self.subjects(ADA), self.subjects(DEE)), ({"meanwhile"}, set()))
 
     def test_one_command_completes_a_departure(self):
         self.name_dee()

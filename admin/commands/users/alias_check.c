@@ -273,7 +273,10 @@ static void check_above(void *ctx, struct view name)
 
 static void check_above_user(void *ctx, struct view key)
 {
-	check_above(ctx, directory_address(((struct removal *)ctx)->before, key));
+	const struct removal *r = ctx;
+
+	if (!directory_user(r->after, key, &(struct directory_user){ 0 }))
+		check_above(ctx, directory_address(r->before, key));
 }
 
 static int check_aliases(struct command_ctx *ctx, const struct directory *before, const struct directory *after)
@@ -285,20 +288,23 @@ static int check_aliases(struct command_ctx *ctx, const struct directory *before
 			check_orphan(&r, directory_record(after, DIRECTORY_ALIASES, i));
 		return r.code;
 	}
-	directory_each_change(before, after, DIRECTORY_USERS, check_above_user, &r);
-	directory_each_change(before, after, DIRECTORY_ALIASES, check_above, &r);
+	if (directory_count(after, DIRECTORY_USERS) < directory_count(before, DIRECTORY_USERS))
+		directory_each_change(before, after, DIRECTORY_USERS, check_above_user, &r);
+	else
+		directory_each_change(before, after, DIRECTORY_ALIASES, check_above, &r);
 	return r.code;
 }
 
 /* A device may send only while its address resolves to the user who owns the device. */
-static bool device_can_send(const struct directory *d, struct view name)
+static bool device_can_send(const struct directory *d, const struct device *was)
 {
 	const struct record *user;
 	struct device device;
 
 	for (size_t i = 0; (user = directory_next_user_with(d, DEVICE_KEY, &i));)
 		for (size_t at = 0; device_next(user, &at, &device);)
-			if (view_equal(device.name, name) && directory_resolves_to(d, device.from, user->name))
+			if (view_equal(device.name, was->name) && view_equal(device.from, was->from) &&
+			    directory_resolves_to(d, device.from, user->name))
 				return true;
 	return false;
 }
@@ -311,10 +317,11 @@ static int check_devices(struct command_ctx *ctx, const struct directory *before
 	for (size_t i = 0; (user = directory_next_user_with(before, DEVICE_KEY, &i));) {
 		struct device device;
 
+		if (!ctx->strict && !directory_user(after, user->name, &(struct directory_user){ 0 }))
+			continue; /* reference_notes.h names the devices that go with their user */
 		for (size_t at = 0; code == COMMAND_DONE && device_next(user, &at, &device);)
 			if (directory_resolves_to(before, device.from, user->name) &&
-			    !directory_resolves_to(after, device.from, user->name) &&
-			    !device_can_send(after, device.name))
+			    !directory_resolves_to(after, device.from, user->name) && !device_can_send(after, &device))
 				code = command_doubt(ctx,
 						     "the device '%.*s' cannot send once %.*s no longer leads to %.*s; "
 						     "remove the device, and add it with another address",

@@ -117,6 +117,9 @@ static void note_reference(void *notes, const struct reference *ref)
 		if (reference_ends_at(n->before, ref, n->fate))
 			command_out(n->ctx, "done: sender remove %.*s %.*s\n", VIEW_FMT(holder_of(n, ref)),
 				    VIEW_FMT(ref->name));
+		else
+			command_err(n->ctx, "note: %.*s can still send as %.*s\n", VIEW_FMT(holder_of(n, ref)),
+				    VIEW_FMT(ref->name));
 		break;
 	case REFERENCE_ARCHIVE:
 		command_err(n->ctx, "note: the copies of the mail of %.*s are held, because this was their archive\n",

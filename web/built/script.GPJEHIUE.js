@@ -1,1 +1,0 @@
-import{c as a,d as b,e as c,f as d}from"./chunk.NOVIFKPI.js";import"./chunk.2SNOLOZG.js";import"./chunk.OPLBOPSE.js";import"./chunk.4KLMDKWC.js";import"./chunk.F7G3VU5M.js";import"./chunk.O6CTGQ4G.js";export{b as loadScripts,a as outsideChanges,d as redirectFilters,c as saveRules};

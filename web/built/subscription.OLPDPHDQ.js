@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.YUVHD2EH.js";import"./chunk.FDZ5ZOKM.js";import"./chunk.ZYE63H4W.js";import"./chunk.2SNOLOZG.js";import"./chunk.OPLBOPSE.js";import"./chunk.4KLMDKWC.js";import"./chunk.F7G3VU5M.js";import"./chunk.O6CTGQ4G.js";export{a as serverKeyOf,b as subscribe,c as unsubscribe};

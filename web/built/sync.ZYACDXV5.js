@@ -1,1 +1,0 @@
-import{a,b,c}from"./chunk.W6TAHAAX.js";import"./chunk.A6OMRPTP.js";import"./chunk.CEPRGZCC.js";import"./chunk.KPXZZNZY.js";import"./chunk.SOQUFMSK.js";import"./chunk.ZYE63H4W.js";import"./chunk.2SNOLOZG.js";import"./chunk.OPLBOPSE.js";import"./chunk.4KLMDKWC.js";import"./chunk.F7G3VU5M.js";import"./chunk.O6CTGQ4G.js";export{b as saveSettings,a as savedCount,c as syncSavedMail};
