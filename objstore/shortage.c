@@ -18,5 +18,6 @@ struct objstore_shortage objstore_shortage(struct objstore *s)
 	own = stats.room.mail + stats.room.history + stats.room.deleted + stats.room.journal + stats.room.held;
 	return (struct objstore_shortage){ .is_short = true,
 					   .is_own = own >= disk.total / 2,
+					   .has_much_mail = stats.room.mail >= disk.total / 10,
 					   .disk_bytes = disk.total };
 }

@@ -380,7 +380,8 @@ bool keeper_is_thin(const struct keeper_env *env);
 /* True if an expunge, move or delete must leave deleted mail, whatever the configuration and the free space. */
 bool keeper_must_keep_deleted(const struct keeper *k);
 /* True if `keep_deleted` applies to new deletions.  They are final on every node otherwise, so it ceases to apply only
- * where mail has filled the disk of the account's only server.  node/jobs/short_disk.h frees space in the other cases. */
+ * where the account's only server is short of space, and has much mail.
+ * node/jobs/short_disk.h frees space in the other cases. */
 bool keeper_retains_deleted(const struct keeper *k);
 /* Returns an op that must precede the flight's, or NULL.  An expunge keeps drafts only if the account has a receipt. */
 struct op *keeper_thin_prelude(struct keeper *k, struct flight *p);

@@ -79,7 +79,7 @@ bool keeper_retains_deleted(const struct keeper *k)
 
 	if (!env->keeps_deleted)
 		return false;
-	if (!objstore_shortage(env->store).is_own)
+	if (!objstore_shortage(env->store).has_much_mail)
 		return true;
 	return env->directory && other_servers_exist(env->directory, &env->me, view_str(k->user));
 }

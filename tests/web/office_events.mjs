@@ -37,6 +37,9 @@ await browse(async (page) => {
   await page.getByRole('button', { name: 'Invite again' }).click();
   await page.getByRole('heading', { name: 'Cleo <b>' }).waitFor();
 
+  await open(page, 'users', facts.user);
+  await answer(page, 'Is away…', { 'Send a copy of new mail to': 'dan@example.org' }, 'Save');
+  await page.getByRole('button', { name: 'Change the absence…' }).waitFor();
   await open(page, 'users', 'dan@example.org');
   await page.getByText('Replies and forwards set in webmail are not shown.').waitFor();
   await answer(page, 'Is away…', { 'Automatic reply': 'Ill today' }, 'Save');
@@ -52,6 +55,8 @@ await browse(async (page) => {
     { 'Colleague who may open the old mail': 'cleo@example.org', 'Automatic reply': 'Gone' },
     'End access',
   );
+  await page.getByRole('dialog', { name: 'Please check' }).getByText(`absence of ${facts.user} still forwards`).waitFor();
+  await page.getByRole('dialog', { name: 'Please check' }).getByRole('button', { name: 'Close' }).last().click();
   await page.getByText('has left', { exact: true }).waitFor();
   await page.getByRole('button', { name: 'Change the departure…' }).waitFor();
   await page.getByRole('button', { name: 'Turn off' }).waitFor();
@@ -61,7 +66,6 @@ await browse(async (page) => {
   await page.getByRole('region', { name: 'Delegates' }).getByText('cleo@example.org').first().waitFor();
 
   await open(page, 'users', facts.user);
-  await answer(page, 'Is away…', { 'Send a copy of new mail to': 'dan@example.org' }, 'Save');
   await page.getByText('dan@example.org has left.').waitFor();
   await open(page, 'users', 'dan@example.org');
   await page.getByRole('button', { name: 'Is back…' }).click();
