@@ -139,19 +139,19 @@ static bool has_steps_to_store(struct link *l, int64_t now)
 	return any && !l->thin_told;
 }
 
-/* The peer repeats steps that a full disk refuses, and its client should not wait for those. */
 static bool is_storing_mail(struct link *l, int64_t now)
 {
-	return (l->transfers.first || has_steps_to_store(l, now)) && !l->transfers.asked &&
-	       !objstore_is_read_only(l->peers->o.store);
+	return (l->transfers.first || has_steps_to_store(l, now)) && !l->transfers.asked;
 }
 
-/* A link that has stalled shows nothing, but a slow disk does. */
+/* A link that has stalled shows nothing, but a slow disk does.  A full disk refuses what arrives, and the peer's client
+ * should not wait for that. */
 void link_show_progress(struct link *l, int64_t now)
 {
 	const bool is_storing = is_storing_mail(l, now);
 
-	if (l->version < WIRE_VERSION_BODIES || !(is_storing || is_receiving_mail(l))) {
+	if (l->version < WIRE_VERSION_BODIES || !(is_storing || is_receiving_mail(l)) ||
+	    objstore_is_read_only(l->peers->o.store)) {
 		l->shown_ms = 0;
 	} else if (!l->shown_ms) {
 		l->shown_ms = now;
