@@ -142,11 +142,24 @@ class LeaversLaptop(unittest.TestCase):
         self.north.cli("user", "resume", ADA)
         until("the laptop has caught up", lambda: self.has(self.laptop, "offer"))
 
-    def test_removing_her_afterwards_opens_nothing(self):
+    def test_removing_her_afterwards_removes_the_laptop_and_its_mail_is_named(self):
         self.enter("north")
         self.go_offline()
         self.laptop.deliver(message("offline"))
         self.north.cli("user", "leave", ADA)
+        self.north.cli("user", "remove", ADA)
+        self.north.cli("shared-mailbox", "add", "--yes", ADA)
+        self.north.deliver(message("offer"))
+        self.cluster.heal(self.laptop, self.north)
+        self.laptop.cli("cluster", "address", "north", self.cluster.address(self.laptop, self.north))
+        finding = until("the server names the mail", lambda: self.north.health().get("mail-stranded"))
+        self.assertIn(f"{ADA} (messages: 1)", finding["problem"])
+        self.assertEqual(self.laptop.cli("log", ADA).stdout.count("deliver"), 1)
+
+    def test_the_laptop_of_a_removed_user_hands_in_and_gets_nothing(self):
+        self.enter("north")
+        self.go_offline()
+        self.laptop.deliver(message("offline"))
         self.north.deliver(message("offer"))
         self.north.cli("user", "remove", ADA)
         self.cluster.heal_now(self.laptop, self.north)
