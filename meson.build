@@ -32,7 +32,7 @@ traced = get_option('fuzzing') ? ['-fsanitize=fuzzer-no-link'] : []
 unoptimized = get_option('fuzzing') ? ['-O0'] : []
 not_fuzzed = ['services/system', 'services/credentials', 'services/ldap', 'services/dns', 'services/bucket',
   'admin', 'main', 'main/offline', 'node', 'node/delivery', 'node/http', 'node/push', 'node/reports', 'queue/outbound']
-not_optimized = ['backup', 'import/host', 'filter/bayes', 'jmapd', 'lib/acme', 'lib/auth', 'lib/dnscheck', 'node/conf']
+not_optimized = ['backup', 'import/host', 'filter/bayes', 'jmapd', 'lib/acme', 'lib/auth', 'lib/dnscheck', 'conf']
 
 threads = dependency('threads')
 crypto = dependency('libcrypto')
@@ -79,7 +79,7 @@ modules = [
   'lib/age', 'lib/net', 'lib/auth', 'lib/acme', 'lib/webpush', 'lib/webauthn', 'lib/oidc',
   'lib/mailauth', 'lib/dnscheck', 'lib/dnspublish',
   'objstore',
-  'mailbox', 'mailbox/mime', 'mailbox/search',
+  'mailbox', 'mime', 'search',
   'ical',
   'msgtrace',
   'reports',
@@ -93,7 +93,7 @@ modules = [
   'httpd',
   'queue', 'queue/outbound',
   'jmapd',
-  'node/conf',
+  'conf',
   'backup',
   'import/sources', 'import/host', 'import',
   'services/system', 'services/credentials', 'services/ldap', 'services/dns', 'services/bucket',

@@ -5,7 +5,7 @@
 #include "admin/placement/status.h"
 #include "admin/typos.h"
 #include "mailbox/users/placement.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 #include "replicate/cluster/invitations.h"
 #include "replicate/cluster/joining.h"
 #include "replicate/cluster/reach.h"

@@ -6,7 +6,7 @@
 #include "lib/base/units.h"
 #include "lib/base/version.h"
 #include "lib/confine/confine.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 
 #include "lib/base/banned.h"
 

@@ -1,9 +1,9 @@
 uses = ['lib/base', 'lib/confine', 'lib/age', 'lib/net', 'lib/auth', 'lib/mailauth', 'lib/dnscheck', 'lib/dnspublish',
-  'objstore', 'mailbox', 'mailbox/mime', 'mailbox/mime/scan.h', 'mailbox/mime/param.h', 'mailbox/search', 'msgtrace', 'reports',
+  'objstore', 'mailbox', 'mime', 'mime/scan.h', 'mime/param.h', 'search', 'msgtrace', 'reports',
   'replicate', 'replicate/cluster', 'replicate/erasure', 'filter/sieve', 'filter/score', 'sendmail', 'imapd/utf7.h', 'queue',
   'queue/outbound/change.h', 'queue/outbound/late_mail.h', 'queue/outbound/port_check.h', 'queue/outbound/queue_trace.h',
   'jmapd', 'jmapd/body.h',
-  'jmapd/ids.h', 'jmapd/preferences_read.h', 'node/conf', 'backup', 'import/sources', 'import', 'services/system',
+  'jmapd/ids.h', 'jmapd/preferences_read.h', 'conf', 'backup', 'import/sources', 'import', 'services/system',
   'services/credentials', 'services/ldap', 'services/dns', 'services/bucket', 'ical', 'groupware']
 public = ['audit/audit.h', 'audit/entry.h', 'audit/words.h',
   'backup/checkout.h', 'backup/schedule.h', 'backup/share.h', 'backup/state.h', 'cluster_query.h', 'command.h',

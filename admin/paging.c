@@ -6,8 +6,8 @@
 #include "lib/base/array.h"
 #include "lib/base/json_get.h"
 #include "lib/base/user_input.h"
-#include "mailbox/mime/accents.h"
-#include "mailbox/mime/text.h"
+#include "mime/accents.h"
+#include "mime/text.h"
 
 #include "lib/base/banned.h"
 

@@ -11,10 +11,10 @@
 #include <time.h>
 
 #include "lib/base/mem.h"
-#include "mailbox/mime/mime.h"
-#include "mailbox/search/index.h"
-#include "mailbox/search/message_terms.h"
-#include "mailbox/search/segment.h"
+#include "mime/mime.h"
+#include "search/index.h"
+#include "search/message_terms.h"
+#include "search/segment.h"
 
 #include "lib/base/banned.h"
 

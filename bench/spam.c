@@ -12,7 +12,7 @@
 #include "filter/bayes/model.h"
 #include "lib/base/mem.h"
 #include "lib/base/rng.h"
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 
 #include "lib/base/banned.h"
 

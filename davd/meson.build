@@ -1,4 +1,4 @@
-uses = ['lib/base', 'lib/net', 'lib/xml', 'objstore', 'mailbox', 'mailbox/mime', 'ical', 'msgtrace', 'replicate',
+uses = ['lib/base', 'lib/net', 'lib/xml', 'objstore', 'mailbox', 'mime', 'ical', 'msgtrace', 'replicate',
   'replicate/cluster', 'httpd/exchange.h', 'services/system', 'groupware']
 public = ['davd.h']
 

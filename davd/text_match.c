@@ -1,6 +1,6 @@
 #include "davd/text_match.h"
 
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 
 #include "lib/base/banned.h"
 

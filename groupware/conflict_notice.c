@@ -1,7 +1,7 @@
 #include "groupware/conflict_notice.h"
 
 #include "ical/fields.h"
-#include "mailbox/mime/encode.h"
+#include "mime/encode.h"
 #include "queue/notice_header.h"
 
 #include "lib/base/banned.h"

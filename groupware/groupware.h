@@ -9,7 +9,7 @@
 #define GROUPWARE_GROUPWARE_H
 
 #include "mailbox/acl.h"
-#include "mailbox/mime/isolation.h"
+#include "mime/isolation.h"
 #include "services/system/node_host.h"
 
 /* A node's cache of indexes, host->groupware.  These five calls do not block. */

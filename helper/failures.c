@@ -4,7 +4,7 @@
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
 #include "lib/base/printable.h"
-#include "mailbox/mime/field.h"
+#include "mime/field.h"
 
 #include "lib/base/banned.h"
 

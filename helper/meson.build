@@ -1,6 +1,6 @@
-uses = ['lib/base', 'lib/confine', 'lib/net/dns.h', 'lib/mailauth', 'mailbox/mime/charset.h', 'mailbox/mime/mime.h',
-  'mailbox/mime/field.h', 'mailbox/mime/isolation.h', 'mailbox/mime/parse_task.h', 'objstore/oid.h',
-  'mailbox/search/extract.h', 'reports/mail.h', 'reports/report.h', 'filter/bayes/features.h']
+uses = ['lib/base', 'lib/confine', 'lib/net/dns.h', 'lib/mailauth', 'mime/charset.h', 'mime/mime.h',
+  'mime/field.h', 'mime/isolation.h', 'mime/parse_task.h', 'objstore/oid.h',
+  'search/extract.h', 'reports/mail.h', 'reports/report.h', 'filter/bayes/features.h']
 public = ['parsing.h', 'pool.h', 'spawner.h', 'tasks.h', 'verify.h']
 
 helper = static_library('helper',

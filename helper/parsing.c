@@ -6,7 +6,7 @@
 #include "lib/base/clock_steady.h"
 #include "lib/base/limits.h"
 #include "lib/base/mem.h"
-#include "mailbox/mime/parse_task.h"
+#include "mime/parse_task.h"
 #include "objstore/oid.h"
 
 #include "lib/base/banned.h"

@@ -1,4 +1,4 @@
-/* helper/parsing.h - runs the tasks of mailbox/mime/parse_task.h in helpers.
+/* helper/parsing.h - runs the tasks of mime/parse_task.h in helpers.
  *
  * An input on which helpers have failed is remembered for an hour, so that later readers do not wait. */
 #ifndef HELPER_PARSING_H

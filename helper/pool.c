@@ -11,7 +11,7 @@
 #include "lib/base/fiber.h"
 #include "lib/base/mem.h"
 #include "lib/base/packet.h"
-#include "mailbox/mime/charset.h"
+#include "mime/charset.h"
 
 #include "lib/base/banned.h"
 

@@ -21,7 +21,7 @@
 #include "helper/spawner.h"
 #include "lib/base/buf.h"
 #include "lib/base/periodic.h"
-#include "mailbox/mime/isolation.h"
+#include "mime/isolation.h"
 
 /* These limits are ours. */
 #define HELPER_USER_MAX      4u
@@ -38,7 +38,7 @@ enum helper_task { HELPER_VERIFY, HELPER_TOKENIZE, HELPER_EXTRACT, HELPER_REPORT
 
 struct helper_call {
 	enum helper_role role;
-	struct view party; /* whose mail it is, as in mailbox/mime/isolation.h */
+	struct view party; /* whose mail it is, as in mime/isolation.h */
 	uint64_t serial;   /* tells the scopes of PARSE_ALONE apart */
 	enum helper_task task;
 	struct view arguments, message;

@@ -9,8 +9,8 @@
 #include "helper/pool.h"
 #include "lib/confine/confine.h"
 #include "lib/mailauth/dkim_verify.h"
-#include "mailbox/mime/charset.h"
-#include "mailbox/mime/mime.h"
+#include "mime/charset.h"
+#include "mime/mime.h"
 #include "reports/mail.h"
 
 #include "lib/base/banned.h"

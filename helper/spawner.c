@@ -17,7 +17,7 @@
 #include "lib/base/privilege.h"
 #include "lib/confine/confine.h"
 #include "lib/confine/descriptor.h"
-#include "mailbox/mime/charset.h"
+#include "mime/charset.h"
 
 #include "lib/base/banned.h"
 

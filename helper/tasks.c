@@ -188,7 +188,7 @@ enum fail helper_read_report(struct helper_pool *pool, struct view message, stru
 	return f;
 }
 
-/* Extracts: the argument says whether an outline is wanted; mailbox/search/extract.c has the answer. --------------- */
+/* Extracts: the argument says whether an outline is wanted; search/extract.c has the answer. --------------- */
 
 bool helper_serve_extract(struct packet_reader *arguments, struct view message, struct buf *answer)
 {

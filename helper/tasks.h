@@ -1,12 +1,12 @@
 /* helper/tasks.h - the tasks that take a single call of a helper.  They block, and fail as helper_pool_call does.
- * The first two need a scope, which names the party (mailbox/mime/isolation.h). */
+ * The first two need a scope, which names the party (mime/isolation.h). */
 #ifndef HELPER_TASKS_H
 #define HELPER_TASKS_H
 
 #include "filter/bayes/features.h"
 #include "helper/pool.h"
 #include "lib/base/packet.h"
-#include "mailbox/search/extract.h"
+#include "search/extract.h"
 #include "reports/report.h"
 
 /* As features_read, for training.  Inbound mail is tokenized by helper_verify. */

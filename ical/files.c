@@ -8,7 +8,7 @@
 #include "ical/fields.h"
 #include "ical/vcard21.h"
 #include "lib/base/array.h"
-#include "mailbox/mime/text.h"
+#include "mime/text.h"
 #include "objstore/oid.h"
 
 #include "lib/base/banned.h"

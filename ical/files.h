@@ -1,5 +1,5 @@
 /* ical/files.h - divides the .ics and .vcf files that programs export into resources.  In a node, a helper
- * converts charsets (mailbox/mime/isolation.h), so calls may block. */
+ * converts charsets (mime/isolation.h), so calls may block. */
 #ifndef ICAL_FILES_H
 #define ICAL_FILES_H
 

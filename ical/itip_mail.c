@@ -1,11 +1,11 @@
 /* ical/itip_mail.c - scheduling messages in mail (itip.h; RFC 6047). */
 #include "ical/fields.h"
 #include "ical/itip.h"
-#include "mailbox/mime/encode.h"
-#include "mailbox/mime/parse_task.h"
-#include "mailbox/mime/scan.h"
-#include "mailbox/mime/text.h"
-#include "mailbox/mime/transfer.h"
+#include "mime/encode.h"
+#include "mime/parse_task.h"
+#include "mime/scan.h"
+#include "mime/text.h"
+#include "mime/transfer.h"
 
 #include "lib/base/banned.h"
 

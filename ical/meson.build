@@ -1,6 +1,6 @@
-uses = ['lib/base', 'objstore/oid.h', 'mailbox/mime/encode.h', 'mailbox/mime/isolation.h', 'mailbox/mime/mime.h',
-  'mailbox/mime/param.h', 'mailbox/mime/parse_task.h', 'mailbox/mime/scan.h', 'mailbox/mime/text.h',
-  'mailbox/mime/transfer.h', 'mailbox/mime/base64.h']
+uses = ['lib/base', 'objstore/oid.h', 'mime/encode.h', 'mime/isolation.h', 'mime/mime.h',
+  'mime/param.h', 'mime/parse_task.h', 'mime/scan.h', 'mime/text.h',
+  'mime/transfer.h', 'mime/base64.h']
 public = ['fields.h', 'files.h', 'itip.h', 'join.h', 'lines.h', 'merge.h', 'occurrences.h', 'resource.h', 'times.h',
   'version.h', 'zones.h']
 

@@ -5,7 +5,7 @@
 
 #include "ical/recurrence.h"
 #include "ical/zones.h"
-#include "mailbox/mime/parse_task.h"
+#include "mime/parse_task.h"
 
 #include "lib/base/banned.h"
 

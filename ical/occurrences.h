@@ -1,6 +1,6 @@
 /* ical/occurrences.h - when an event takes place: its recurrences and time zones, evaluated.
  *
- * In a node a helper does that, in the current scope (mailbox/mime/isolation.h).  Calls block. */
+ * In a node a helper does that, in the current scope (mime/isolation.h).  Calls block. */
 #ifndef ICAL_OCCURRENCES_H
 #define ICAL_OCCURRENCES_H
 

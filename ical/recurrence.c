@@ -12,7 +12,7 @@
 
 #include "ical/zones.h"
 #include "lib/base/array.h"
-#include "mailbox/mime/isolation.h"
+#include "mime/isolation.h"
 
 #include "lib/base/banned.h"
 

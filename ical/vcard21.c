@@ -1,6 +1,6 @@
 #include "ical/vcard21.h"
 
-#include "mailbox/mime/text.h"
+#include "mime/text.h"
 
 #include "lib/base/banned.h"
 

@@ -9,7 +9,7 @@
 
 #include "lib/base/mem.h"
 #include "mailbox/op.h"
-#include "mailbox/mime/ordering.h"
+#include "mime/ordering.h"
 
 /* Sequence sets (RFC 9051 9 sequence-set). ------------------------------------------------------------------------- */
 

@@ -1,7 +1,7 @@
 #include "imapd/date.h"
 #include "imapd/fetch.h"
 #include "imapd/recent.h"
-#include "mailbox/mime/locked.h"
+#include "mime/locked.h"
 
 #include "lib/base/banned.h"
 

@@ -17,8 +17,8 @@
 #include "mailbox/mailbox.h"
 #include "mailbox/op.h"
 #include "mailbox/quota.h"
-#include "mailbox/mime/cache.h"
-#include "mailbox/search/index.h"
+#include "mime/cache.h"
+#include "search/index.h"
 
 #define OTHERS "Other Users/" /* what names of other users' mailboxes begin with */
 
@@ -57,7 +57,7 @@ struct imap_host {
 	void (*fetch_outlines)(struct imap_host *h, struct imap_session *s, const struct outline_request *r);
 	/* Decides the thread ids that a sealed account has deferred; then imap_session_resume.  May be NULL. */
 	void (*settle_threads)(struct imap_host *h, struct imap_session *s);
-	/* Runs a URLAUTH request (mailbox/mime/url_request.h); then imap_session_resume.  NULL: URLAUTH is not offered. */
+	/* Runs a URLAUTH request (mime/url_request.h); then imap_session_resume.  NULL: URLAUTH is not offered. */
 	void (*run_url)(struct imap_host *h, struct imap_session *s, struct url_request *r);
 	/* Runs the batch in a job, for the account's owner; then imap_session_resume.  Only a node needs it. */
 	void (*parse)(struct imap_host *h, struct parse_batch *batch);

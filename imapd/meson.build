@@ -1,4 +1,4 @@
-uses = ['lib/base', 'lib/age', 'lib/auth', 'objstore', 'mailbox', 'mailbox/mime', 'mailbox/search']
+uses = ['lib/base', 'lib/age', 'lib/auth', 'objstore', 'mailbox', 'mime', 'search']
 public = ['claims.h', 'imapd.h', 'ranges.h', 'sort_cache.h', 'urlauth_url.h']
 
 imapd = static_library('imapd',

@@ -1,6 +1,6 @@
 #include "imapd/reading.h"
 
-#include "mailbox/mime/locked.h"
+#include "mime/locked.h"
 
 #include "lib/base/banned.h"
 

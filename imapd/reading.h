@@ -3,7 +3,7 @@
 #define IMAPD_READING_H
 
 #include "imapd/session.h"
-#include "mailbox/mime/thread_table.h"
+#include "mime/thread_table.h"
 
 /* What is read of one message while its response is put together. */
 struct reading {

@@ -1,4 +1,4 @@
-/* imapd/search_index.h - narrows a SEARCH with the search index (mailbox/search/index.h), so that messages known not to
+/* imapd/search_index.h - narrows a SEARCH with the search index (search/index.h), so that messages known not to
  * contain a text are not read.
  *
  * Each text key has a set of candidate messages.  Visible messages that are not indexed yet are candidates for every
@@ -7,7 +7,7 @@
 #define IMAPD_SEARCH_INDEX_H
 
 #include "imapd/session.h"
-#include "mailbox/search/query.h"
+#include "search/query.h"
 
 struct proposal {
 	bool asked, read; /* the index was queried; `unknown` is computed */

@@ -1,10 +1,10 @@
-/* imapd/search_query.h - translates the keys of SEARCH (RFC 9051 6.4.4) into a query (mailbox/search/query.h), and
+/* imapd/search_query.h - translates the keys of SEARCH (RFC 9051 6.4.4) into a query (search/query.h), and
  * gives the evaluator access to the messages of the selected mailbox.  Nothing here blocks. */
 #ifndef IMAPD_SEARCH_QUERY_H
 #define IMAPD_SEARCH_QUERY_H
 
 #include "imapd/fetch.h"
-#include "mailbox/search/query.h"
+#include "search/query.h"
 
 #define SEARCH_INDEX_TERMS_MAX 1024u /* looked up in the index for one command, about 100 ms; ours */
 

@@ -11,7 +11,7 @@
 #include "imapd/shared_namespace.h"
 #include "imapd/wire.h"
 #include "mailbox/forms.h"
-#include "mailbox/mime/excerpt.h"
+#include "mime/excerpt.h"
 #include "mailbox/acl_op.h"
 
 #include "lib/base/banned.h"

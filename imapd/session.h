@@ -29,10 +29,10 @@
 #include "imapd/run.h"
 #include "imapd/shown.h"
 #include "imapd/together.h"
-#include "mailbox/mime/isolation.h"
-#include "mailbox/mime/mime.h"
-#include "mailbox/mime/ordering.h"
-#include "mailbox/mime/outline.h"
+#include "mime/isolation.h"
+#include "mime/mime.h"
+#include "mime/ordering.h"
+#include "mime/outline.h"
 #include "mailbox/renumbering.h"
 
 enum imap_state { /* RFC 9051 3, as bits for the table */

@@ -6,7 +6,7 @@
 
 #include "imapd/command.h"
 
-/* True if SORT or THREAD needs the message's ordering (mailbox/mime/ordering.h).  Otherwise `o` below is ignored. */
+/* True if SORT or THREAD needs the message's ordering (mime/ordering.h).  Otherwise `o` below is ignored. */
 bool sort_needs_ordering(const struct imap_search *search);
 void sort_key_put(const struct imap_search *search, const struct message *m, const struct ordering *o, struct buf *key);
 /* Returns the sent date, or the arrival time if the message has none (RFC 5256 2.2). */

@@ -1,8 +1,8 @@
 /* imapd/summaries.c - a session's use of the summary cache (session.h). */
 #include "imapd/session.h"
 #include "mailbox/forms.h"
-#include "mailbox/mime/cache_address.h"
-#include "mailbox/mime/header_digest.h"
+#include "mime/cache_address.h"
+#include "mime/header_digest.h"
 
 #include "lib/base/banned.h"
 

@@ -7,7 +7,7 @@
 #include "imapd/fetch.h"
 #include "imapd/tokens.h"
 #include "imapd/wire.h"
-#include "mailbox/mime/url_request.h"
+#include "mime/url_request.h"
 #include "mailbox/table.h"
 #include "mailbox/url_keys.h"
 

@@ -4,8 +4,8 @@
 #include "lib/base/percent.h"
 #include "lib/base/rfc3339.h"
 #include "lib/base/user_input.h"
-#include "mailbox/mime/excerpt.h"
-#include "mailbox/mime/lines.h"
+#include "mime/excerpt.h"
+#include "mime/lines.h"
 
 #include "lib/base/banned.h"
 

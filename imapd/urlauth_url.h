@@ -7,7 +7,7 @@
 #define IMAPD_URLAUTH_URL_H
 
 #include "mailbox/mailbox.h"
-#include "mailbox/mime/url_request.h"
+#include "mime/url_request.h"
 
 #define URLAUTH_URL_MAX 8000u /* bytes without the token; RFC 9110 4.1 */
 

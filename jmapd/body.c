@@ -2,13 +2,13 @@
 
 #include "jmapd/header_forms.h"
 #include "jmapd/method.h"
-#include "mailbox/mime/field.h"
-#include "mailbox/mime/html.h"
-#include "mailbox/mime/isolation.h"
-#include "mailbox/mime/structure.h"
-#include "mailbox/mime/text.h"
-#include "mailbox/mime/transfer.h"
-#include "mailbox/mime/words.h"
+#include "mime/field.h"
+#include "mime/html.h"
+#include "mime/isolation.h"
+#include "mime/structure.h"
+#include "mime/text.h"
+#include "mime/transfer.h"
+#include "mime/words.h"
 
 #include "lib/base/banned.h"
 

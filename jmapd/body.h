@@ -3,8 +3,8 @@
 #define JMAPD_BODY_H
 
 #include "jmapd/ids.h"
-#include "mailbox/mime/outline.h"
-#include "mailbox/mime/scan.h"
+#include "mime/outline.h"
+#include "mime/scan.h"
 
 /* The lists that a part appears in. */
 enum body_list {

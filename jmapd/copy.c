@@ -3,7 +3,7 @@
  * A request has only one account open at a time, so that copies in opposite directions cannot deadlock.  Each object is
  * read while the target account is suspended. */
 #include "jmapd/email.h"
-#include "mailbox/mime/isolation.h"
+#include "mime/isolation.h"
 
 #include "lib/base/banned.h"
 

@@ -2,7 +2,7 @@
 #include "jmapd/memory.h"
 #include "jmapd/method.h"
 #include "jmapd/overview.h"
-#include "mailbox/mime/isolation.h"
+#include "mime/isolation.h"
 #include "mailbox/parts.h"
 
 #include "lib/base/banned.h"

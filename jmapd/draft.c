@@ -6,8 +6,8 @@
 #include "filter/sieve/compose.h"
 #include "jmapd/header_forms.h"
 #include "lib/base/percent.h"
-#include "mailbox/mime/encode.h"
-#include "mailbox/mime/lines.h"
+#include "mime/encode.h"
+#include "mime/lines.h"
 
 #include "lib/base/banned.h"
 

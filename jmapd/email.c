@@ -7,7 +7,7 @@
 #include "jmapd/overview.h"
 #include "jmapd/sender_checks.h"
 #include "jmapd/snoozed.h"
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 
 #include "lib/base/banned.h"
 

@@ -5,7 +5,7 @@
 #include "jmapd/email_diff.h"
 #include "jmapd/email_order.h"
 #include "jmapd/email_rows.h"
-#include "mailbox/mime/isolation.h"
+#include "mime/isolation.h"
 
 #include "lib/base/banned.h"
 

@@ -6,8 +6,8 @@
 #define JMAPD_EMAIL_INDEX_H
 
 #include "mailbox/mailbox.h"
-#include "mailbox/mime/cache_address.h"
-#include "mailbox/mime/thread_table.h"
+#include "mime/cache_address.h"
+#include "mime/thread_table.h"
 #include "mailbox/snooze.h"
 
 struct mail_copy {
@@ -28,7 +28,7 @@ struct mail_copy {
 /* Returns the place of the Email's entries in the summary cache. */
 struct cache_address mail_copy_cache_address(const struct mail_copy *c, const struct seal_keys *keys);
 
-/* The source of the Emails' orderings (mailbox/mime/ordering.h). */
+/* The source of the Emails' orderings (mime/ordering.h). */
 struct mail_orderings {
 	/* Appends the Email's ordering; nothing if the message is missing on this node. */
 	void (*read)(void *ctx, const struct mail_copy *c, struct buf *out);

@@ -6,7 +6,7 @@
 #include "jmapd/overview.h"
 #include "jmapd/snoozed.h"
 #include "lib/base/array.h"
-#include "mailbox/mime/ordering.h"
+#include "mime/ordering.h"
 
 #include "lib/base/banned.h"
 

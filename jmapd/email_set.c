@@ -3,8 +3,8 @@
 #include "jmapd/draft.h"
 #include "jmapd/email_update.h"
 #include "mailbox/acl_op.h"
-#include "mailbox/mime/date.h"
-#include "mailbox/mime/field.h"
+#include "mime/date.h"
+#include "mime/field.h"
 
 #include "lib/base/banned.h"
 

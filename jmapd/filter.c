@@ -2,8 +2,8 @@
 
 #include "jmapd/overview.h"
 #include "jmapd/query_terms.h"
-#include "mailbox/mime/accents.h"
-#include "mailbox/search/query.h"
+#include "mime/accents.h"
+#include "search/query.h"
 
 #include "lib/base/banned.h"
 

@@ -1,7 +1,7 @@
 /* jmapd/filter.h - evaluates Email/query filters (RFC 8621 4.4.1).  Internal to jmapd/.
  *
- * A filter is parsed once into a query (mailbox/search/query.h), and evaluated for many Emails.  The search index
- * (mailbox/search/index.h) rules out Emails that cannot contain a text; the others are read. */
+ * A filter is parsed once into a query (search/query.h), and evaluated for many Emails.  The search index
+ * (search/index.h) rules out Emails that cannot contain a text; the others are read. */
 #ifndef JMAPD_FILTER_H
 #define JMAPD_FILTER_H
 

@@ -1,10 +1,10 @@
 #include "jmapd/header_forms.h"
 
 #include "lib/base/user_input.h"
-#include "mailbox/mime/address.h"
-#include "mailbox/mime/date.h"
-#include "mailbox/mime/field.h"
-#include "mailbox/mime/words.h"
+#include "mime/address.h"
+#include "mime/date.h"
+#include "mime/field.h"
+#include "mime/words.h"
 
 #include "lib/base/banned.h"
 

@@ -3,7 +3,7 @@
  *     Email     40 hex digits: the blob id, as IMAP's EMAILID
  *     Mailbox   32 hex digits: the guid, as IMAP's MAILBOXID
  *     Thread    "T" and 32 hex digits, as IMAP's THREADID
- *     Blob      an Email id; a suffix "-N" selects entity N (mailbox/mime/scan.h), a further "-M" entity M within N
+ *     Blob      an Email id; a suffix "-N" selects entity N (mime/scan.h), a further "-M" entity M within N
  *     state     the account's MODSEQ in decimal; see changes.c for the states between two pages */
 #ifndef JMAPD_IDS_H
 #define JMAPD_IDS_H

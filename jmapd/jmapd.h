@@ -16,7 +16,7 @@
 #include "mailbox/directory.h"
 #include "mailbox/op.h"
 #include "mailbox/quota.h"
-#include "mailbox/search/index.h"
+#include "search/index.h"
 
 struct auth_record;
 struct email_index;
@@ -68,9 +68,9 @@ struct jmap_host {
 	struct directory *(*directory)(struct jmap_host *h);
 	/* Queries the account's search index. */
 	void (*ask_index)(struct jmap_host *h, struct search_question *q);
-	/* Appends the summary texts of an Email (mailbox/mime/mime.h); nothing if it is missing on this node. */
+	/* Appends the summary texts of an Email (mime/mime.h); nothing if it is missing on this node. */
 	void (*read_texts)(struct jmap_host *h, const struct mail_copy *c, struct buf *out);
-	/* Appends the outline of an Email (mailbox/mime/outline.h), if the cache has it. */
+	/* Appends the outline of an Email (mime/outline.h), if the cache has it. */
 	void (*read_outline)(struct jmap_host *h, const struct mail_copy *c, struct buf *out);
 	/* On a thin node: asks other nodes for outlines, and keeps those that come. */
 	void (*fetch_outlines)(struct jmap_host *h, struct outline_request *r);

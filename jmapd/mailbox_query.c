@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "jmapd/mailbox.h"
-#include "mailbox/mime/text.h"
+#include "mime/text.h"
 
 #include "lib/base/banned.h"
 

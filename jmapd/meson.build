@@ -1,7 +1,7 @@
-uses = ['lib/base', 'lib/age', 'objstore', 'mailbox', 'mailbox/mime', 'mailbox/search', 'filter/sieve/compose.h',
-  'mailbox/mime/address.h', 'mailbox/mime/date.h', 'mailbox/mime/html.h', 'mailbox/mime/html_names.h',
-  'mailbox/mime/param.h', 'mailbox/mime/preview.h', 'mailbox/mime/scan.h', 'mailbox/mime/structure.h',
-  'mailbox/mime/transfer.h', 'mailbox/mime/words.h', 'queue/answer.h', 'queue/entry.h', 'queue/route.h',
+uses = ['lib/base', 'lib/age', 'objstore', 'mailbox', 'mime', 'search', 'filter/sieve/compose.h',
+  'mime/address.h', 'mime/date.h', 'mime/html.h', 'mime/html_names.h',
+  'mime/param.h', 'mime/preview.h', 'mime/scan.h', 'mime/structure.h',
+  'mime/transfer.h', 'mime/words.h', 'queue/answer.h', 'queue/entry.h', 'queue/route.h',
   'smtpd/submit.h', 'lib/mailauth/auth_record.h']
 public = ['email_index.h', 'jmapd.h', 'push_store.h']
 

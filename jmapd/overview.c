@@ -1,8 +1,8 @@
 #include "jmapd/overview.h"
 
 #include "jmapd/memory.h"
-#include "mailbox/mime/excerpt.h"
-#include "mailbox/mime/locked.h"
+#include "mime/excerpt.h"
+#include "mime/locked.h"
 
 #include "lib/base/banned.h"
 

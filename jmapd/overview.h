@@ -6,13 +6,13 @@
 #include "jmapd/email_index.h"
 #include "jmapd/method.h"
 
-/* An Email as far as its structure needs: its outline, if one is kept, else its excerpt (mailbox/mime/excerpt.h).
+/* An Email as far as its structure needs: its outline, if one is kept, else its excerpt (mime/excerpt.h).
  * Reading a locked Email succeeds, with its stand-in. */
 struct overview {
 	struct buf bytes;
 	struct outline outline; /* if `is_outline` */
 	bool is_outline;
-	bool is_locked; /* `bytes` are the stand-in (mailbox/mime/locked.h) */
+	bool is_locked; /* `bytes` are the stand-in (mime/locked.h) */
 };
 
 void overview_init(struct overview *o);

@@ -6,7 +6,7 @@
 #ifndef JMAPD_QUERY_TERMS_H
 #define JMAPD_QUERY_TERMS_H
 
-#include "mailbox/search/query.h"
+#include "search/query.h"
 
 #define WORDS_MAX 64u /* terms per text; the rest is ignored; ours */
 

@@ -7,7 +7,7 @@
 #include "jmapd/reference.h"
 #include "jmapd/session.h"
 #include "jmapd/submission.h"
-#include "mailbox/mime/isolation.h"
+#include "mime/isolation.h"
 
 #include "lib/base/banned.h"
 

@@ -5,8 +5,8 @@
 #include "jmapd/email.h"
 #include "jmapd/overview.h"
 #include "jmapd/query_terms.h"
-#include "mailbox/mime/accents.h"
-#include "mailbox/mime/preview.h"
+#include "mime/accents.h"
+#include "mime/preview.h"
 
 #include "lib/base/banned.h"
 

@@ -1,4 +1,4 @@
-/* mailbox/threads.h - the name of the table of thread ids, which mailbox/mime/thread_table.h reads and writes. */
+/* mailbox/threads.h - the name of the table of thread ids, which mime/thread_table.h reads and writes. */
 #ifndef MAILBOX_THREADS_H
 #define MAILBOX_THREADS_H
 

@@ -12,7 +12,7 @@
 #include "backup/proxy.h"
 #include "lib/confine/broker.h"
 #include "lib/confine/confine.h"
-#include "node/conf/conf_spool.h"
+#include "conf/conf_spool.h"
 
 #include "lib/base/banned.h"
 

@@ -9,7 +9,7 @@
 #ifndef MAIN_CONFINEMENT_H
 #define MAIN_CONFINEMENT_H
 
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 
 /* Confines the process as far as the kernel can, and logs what it cannot.  Call it after dropping privileges, and
  * before any thread starts.  Fails if the broker cannot be started. */

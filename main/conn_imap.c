@@ -1,7 +1,7 @@
 /* main/conn_imap.c - what an IMAP session needs of its node: logins (conn_login.h), the user's state (conn_user.h), ops. */
 #include "lib/base/log.h"
-#include "mailbox/mime/isolation.h"
-#include "mailbox/mime/outline.h"
+#include "mime/isolation.h"
+#include "mime/outline.h"
 #include "main/conn_login.h"
 #include "main/conn_state.h"
 #include "main/conn_take_over.h"

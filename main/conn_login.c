@@ -13,7 +13,7 @@
 #include "mailbox/users/suspension.h"
 #include "main/conn_old_server.h"
 #include "main/conn_pass.h"
-#include "node/conf/conf_ldap.h"
+#include "conf/conf_ldap.h"
 #include "node/login/login.h"
 #include "node/login/oauth.h"
 

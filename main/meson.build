@@ -1,7 +1,7 @@
 uses = ['lib/base', 'lib/confine', 'lib/age', 'lib/net', 'lib/auth', 'lib/acme', 'lib/oidc', 'lib/mailauth', 'objstore',
-  'mailbox', 'mailbox/mime', 'mailbox/search', 'msgtrace', 'reports', 'merge', 'replicate', 'replicate/cluster',
+  'mailbox', 'mime', 'search', 'msgtrace', 'reports', 'merge', 'replicate', 'replicate/cluster',
   'replicate/erasure', 'filter/managesieve', 'filter/bayes/features.h', 'filter/score', 'helper/parsing.h', 'helper/pool.h', 'helper/spawner.h',
-  'smtpd', 'sendmail', 'imapd', 'popd', 'httpd', 'queue', 'queue/outbound', 'jmapd', 'node/conf', 'backup', 'import',
+  'smtpd', 'sendmail', 'imapd', 'popd', 'httpd', 'queue', 'queue/outbound', 'jmapd', 'conf', 'backup', 'import',
   'services/system', 'services/credentials', 'services/ldap', 'services/bucket', 'ical', 'groupware', 'admin', 'node', 'node/reports',
   'node/delivery', 'node/push', 'node/http', 'main/offline']
 public = ['backup_services.h']

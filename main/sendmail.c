@@ -9,7 +9,7 @@
 #include "lib/base/units.h"
 #include "main/cli.h"
 #include "main/cli_state.h"
-#include "node/conf/conf_spool.h"
+#include "conf/conf_spool.h"
 #include "replicate/keeper.h"
 #include "sendmail/account.h"
 #include "sendmail/options.h"

@@ -11,7 +11,7 @@
 #include "main/settings.h"
 #include "node/budget.h"
 #include "node/catch_up.h"
-#include "node/conf/host.h"
+#include "conf/host.h"
 #include "node/delivery/filter_health.h"
 #include "node/delivery/pickup.h"
 #include "node/delivery/submit.h"

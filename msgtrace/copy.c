@@ -3,7 +3,7 @@
 
 #include <utlist.h>
 
-#include "mailbox/mime/isolation.h"
+#include "mime/isolation.h"
 
 #include "lib/base/banned.h"
 

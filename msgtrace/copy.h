@@ -23,7 +23,7 @@ struct msgtrace_copy {
 /* Returns a copy with all text cut and cleaned, in one block for mem_free. */
 struct msgtrace_copy *msgtrace_copy_create(const struct msgtrace_entry *entry);
 
-/* As msgtrace_read_header, but in the caller's scope (mailbox/mime/isolation.h). */
+/* As msgtrace_read_header, but in the caller's scope (mime/isolation.h). */
 void msgtrace_decode_header(struct view message, struct arena *arena, struct msgtrace_entry *entry);
 /* Replaces the entries of a list that have `undecoded` fields.  Each keeps its `size`.  Waits for a helper. */
 void msgtrace_copies_decode(struct msgtrace_copy **list);

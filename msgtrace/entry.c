@@ -4,11 +4,11 @@
 #include <assert.h>
 #include <xxhash.h>
 
-#include "mailbox/mime/address.h"
-#include "mailbox/mime/field.h"
-#include "mailbox/mime/isolation.h"
-#include "mailbox/mime/mime.h"
-#include "mailbox/mime/words.h"
+#include "mime/address.h"
+#include "mime/field.h"
+#include "mime/isolation.h"
+#include "mime/mime.h"
+#include "mime/words.h"
 #include "msgtrace/copy.h"
 
 #include "lib/base/banned.h"

@@ -1,4 +1,4 @@
-uses = ['lib/base', 'objstore', 'mailbox', 'mailbox/mime', 'mailbox/mime/address.h', 'mailbox/mime/words.h']
+uses = ['lib/base', 'objstore', 'mailbox', 'mime', 'mime/address.h', 'mime/words.h']
 public = ['entry.h', 'erase.h', 'msgtrace.h', 'query.h']
 
 msgtrace = static_library('msgtrace',

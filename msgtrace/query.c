@@ -2,8 +2,8 @@
 #include "msgtrace/query.h"
 
 #include "lib/base/user_input.h"
-#include "mailbox/mime/accents.h"
-#include "mailbox/mime/mime.h"
+#include "mime/accents.h"
+#include "mime/mime.h"
 #include "mailbox/users/full_name.h"
 #include "msgtrace/state.h"
 

@@ -4,7 +4,7 @@
 #include <xxhash.h>
 
 #include "mailbox/address.h"
-#include "mailbox/mime/text.h"
+#include "mime/text.h"
 
 #include "lib/base/banned.h"
 

@@ -1,7 +1,7 @@
 uses = ['lib/base', 'lib/confine', 'lib/age', 'lib/net', 'lib/auth', 'lib/acme', 'lib/oidc', 'objstore', 'mailbox',
-  'mailbox/mime', 'mailbox/search', 'reports/report.h', 'merge', 'replicate', 'replicate/cluster', 'replicate/erasure',
+  'mime', 'search', 'reports/report.h', 'merge', 'replicate', 'replicate/cluster', 'replicate/erasure',
   'filter/bayes/features.h', 'filter/score', 'helper', 'smtpd', 'imapd', 'popd', 'httpd', 'queue',
-  'queue/outbound/entry_repair.h', 'node/conf', 'import/sources', 'import/imap_connection.h', 'import/observer.h',
+  'queue/outbound/entry_repair.h', 'conf', 'import/sources', 'import/imap_connection.h', 'import/observer.h',
   'ical', 'groupware', 'services/system', 'services/credentials', 'services/ldap', 'services/dns', 'lib/dnscheck/address.h']
 public = ['account_hold.h', 'budget.h', 'catch_up.h', 'client_address.h', 'client_policy.h', 'core_dumps.h', 'dnsbl_health.h',
   'jobs/booking.h', 'jobs/short_disk.h', 'jobs/subscribing.h',

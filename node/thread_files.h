@@ -1,8 +1,8 @@
-/* node/thread_files.h - keeps the thread indexes of large accounts (mailbox/mime/thread_index.h) in DATA/threads. */
+/* node/thread_files.h - keeps the thread indexes of large accounts (mime/thread_index.h) in DATA/threads. */
 #ifndef NODE_THREAD_FILES_H
 #define NODE_THREAD_FILES_H
 
-#include "mailbox/mime/threader.h"
+#include "mime/threader.h"
 #include "node/node_state.h"
 
 /* Returns the host of the node's threaders; free it after the workers have stopped. */

@@ -2,7 +2,7 @@
 
 #include "lib/base/resumable.h"
 #include "mailbox/account_ref.h"
-#include "mailbox/mime/isolation.h"
+#include "mime/isolation.h"
 #include "mailbox/url_keys.h"
 #include "mailbox/users/placement.h"
 #include "mailbox/users/suspension.h"

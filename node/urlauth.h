@@ -1,11 +1,11 @@
-/* node/urlauth.h - answers the URLAUTH and BURL requests of sessions (mailbox/mime/url_request.h).
+/* node/urlauth.h - answers the URLAUTH and BURL requests of sessions (mime/url_request.h).
  *
  * A request is a resumable job.  Content comes from this node's store or from a holder of the account, and never from a
  * host that a URL names. */
 #ifndef NODE_URLAUTH_H
 #define NODE_URLAUTH_H
 
-#include "mailbox/mime/url_request.h"
+#include "mime/url_request.h"
 #include "node/worker.h"
 
 struct url_caller {

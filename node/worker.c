@@ -6,7 +6,7 @@
 #include <utlist.h>
 
 #include "lib/base/clock_trust.h"
-#include "mailbox/mime/isolation.h"
+#include "mime/isolation.h"
 #include "objstore/borrowed.h"
 #include "replicate/cluster/host.h"
 #include "node/worker_peers.h"

@@ -1,9 +1,9 @@
 #include "queue/list.h"
 
-#include "mailbox/mime/address.h"
-#include "mailbox/mime/field.h"
-#include "mailbox/mime/field_encode.h"
-#include "mailbox/mime/words.h"
+#include "mime/address.h"
+#include "mime/field.h"
+#include "mime/field_encode.h"
+#include "mime/words.h"
 #include "queue/signing.h"
 
 #include "lib/base/banned.h"

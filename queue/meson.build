@@ -1,5 +1,5 @@
 uses = ['lib/base', 'objstore', 'mailbox', 'lib/net/dns.h', 'lib/net/tls_demand.h', 'lib/age', 'lib/age/cipher.h',
-  'mailbox/mime/address.h', 'mailbox/mime/field.h', 'mailbox/mime/field_encode.h', 'mailbox/mime/words.h']
+  'mime/address.h', 'mime/field.h', 'mime/field_encode.h', 'mime/words.h']
 public = ['answer.h', 'bounce.h', 'entry.h', 'entry_presence.h', 'list.h', 'mx.h', 'notice_header.h', 'provider.h', 'reason.h',
   'route.h', 'route_health.h', 'schedule.h', 'sender_route.h', 'signing.h', 'steps.h', 'sts.h', 'transient.h', 'webhook.h']
 

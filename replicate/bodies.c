@@ -17,7 +17,7 @@
 #include <utlist.h>
 
 #include "lib/base/log.h"
-#include "mailbox/mime/outline.h"
+#include "mime/outline.h"
 #include "objstore/evict.h"
 #include "replicate/peers_state.h"
 

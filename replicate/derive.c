@@ -1,7 +1,7 @@
 /* replicate/derive.c - pieces from whole messages (derive.h). */
 #include "replicate/derive.h"
 
-#include "mailbox/mime/pieces.h"
+#include "mime/pieces.h"
 
 #include "lib/base/banned.h"
 

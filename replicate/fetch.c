@@ -24,7 +24,7 @@
 
 #include "lib/base/log.h"
 #include "mailbox/account_ref.h"
-#include "mailbox/mime/isolation.h"
+#include "mime/isolation.h"
 #include "objstore/cold.h"
 #include "objstore/promise.h"
 #include "replicate/derive.h"

@@ -5,7 +5,7 @@
 #include <utlist.h>
 
 #include "lib/base/log.h"
-#include "mailbox/mime/threader.h"
+#include "mime/threader.h"
 
 #include "lib/base/banned.h"
 

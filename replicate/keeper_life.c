@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <utlist.h>
 
-#include "mailbox/mime/threader.h"
+#include "mime/threader.h"
 #include "replicate/keeper_state.h"
 
 #include "lib/base/banned.h"

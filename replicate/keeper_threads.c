@@ -1,10 +1,10 @@
-/* replicate/keeper_threads.c - has the thread ids of an op's replies decided (mailbox/mime/threader.h), off the event
+/* replicate/keeper_threads.c - has the thread ids of an op's replies decided (mime/threader.h), off the event
  * loop.
  *
  * All mail enters an account here, whatever its protocol.  The account's later ops wait, so their order is kept.  What
  * was decided becomes ops ahead of the one that brings the mail, so no state has a message without its thread id. */
 #include "lib/base/log.h"
-#include "mailbox/mime/threader.h"
+#include "mime/threader.h"
 #include "replicate/keeper_state.h"
 
 #include "lib/base/banned.h"

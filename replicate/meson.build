@@ -1,4 +1,4 @@
-uses = ['lib/base', 'lib/age', 'objstore', 'mailbox', 'mailbox/mime', 'merge']
+uses = ['lib/base', 'lib/age', 'objstore', 'mailbox', 'mime', 'merge']
 public = ['account_copy.h', 'backlog.h', 'columns.h', 'delta.h', 'derive.h', 'exchange.h', 'fetched.h', 'gossip.h', 'hold.h',
   'hold_walk.h', 'keeper.h', 'keeper_limited.h', 'link_activity.h', 'membership.h', 'partial.h', 'peers.h', 'projections.h',
   'mover.h', 'probe.h', 'query.h', 'readmission.h', 'replica.h', 'verifier.h', 'verify_walk.h', 'wire.h', 'client_servers.h',

@@ -11,7 +11,7 @@
 #include "lib/base/backoff.h"
 #include "lib/base/log.h"
 #include "mailbox/account_ref.h"
-#include "mailbox/mime/summarizer.h"
+#include "mime/summarizer.h"
 #include "objstore/evict.h"
 #include "objstore/promise.h"
 #include "replicate/hold_walk.h"

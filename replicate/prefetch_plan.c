@@ -1,7 +1,7 @@
 #include "replicate/prefetch_plan.h"
 
 #include "lib/base/array.h"
-#include "mailbox/mime/outline.h"
+#include "mime/outline.h"
 #include "replicate/hold_walk.h"
 
 #include "lib/base/banned.h"

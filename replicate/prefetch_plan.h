@@ -2,7 +2,7 @@
 #ifndef REPLICATE_PREFETCH_PLAN_H
 #define REPLICATE_PREFETCH_PLAN_H
 
-#include "mailbox/mime/cache.h"
+#include "mime/cache.h"
 #include "replicate/hold.h"
 
 /* In the order in which they are fetched. */

@@ -3,8 +3,8 @@
  * A want is answered by one piece of at most WIRE_PIECE_MAX octets; the peer asks for the rest, so an object that is not
  * through stays in memory for a moment.  No more is read ahead than what goes out in one answer, and none while much is on its
  * way already.  Answers are in the order of the wants. */
-#include "mailbox/mime/isolation.h"
-#include "mailbox/mime/outline.h"
+#include "mime/isolation.h"
+#include "mime/outline.h"
 #include "replicate/delta.h"
 #include "replicate/peers_state.h"
 #include "objstore/cold.h"

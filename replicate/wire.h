@@ -81,7 +81,7 @@ struct wire_want {
 	enum wire_form { /* before version 5, only the first */
 		WANT_WHOLE,
 		WANT_RANGE,   /* at most `max` bytes */
-		WANT_OUTLINE, /* of the message whose stored form is `id`, as a blob (mailbox/mime/outline.h) */
+		WANT_OUTLINE, /* of the message whose stored form is `id`, as a blob (mime/outline.h) */
 		WANT_DELTA,   /* the object, or its difference from `base` (delta.h) */
 	} form;
 	uint32_t max;

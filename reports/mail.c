@@ -3,7 +3,7 @@
 #include <jansson.h>
 #include <time.h>
 
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "reports/dmarc_xml.h"
 #include "reports/pack.h"
 #include "reports/tls_json.h"

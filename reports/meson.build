@@ -1,4 +1,4 @@
-uses = ['lib/base', 'lib/net/dns.h', 'lib/mailauth', 'lib/xml/expat_names.h', 'objstore', 'mailbox', 'mailbox/mime']
+uses = ['lib/base', 'lib/net/dns.h', 'lib/mailauth', 'lib/xml/expat_names.h', 'objstore', 'mailbox', 'mime']
 public = ['dmarc_xml.h', 'mail.h', 'pack.h', 'report.h', 'rua.h', 'stored.h', 'tls_json.h']
 
 reports = static_library('reports',

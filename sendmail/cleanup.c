@@ -1,8 +1,8 @@
 #include "sendmail/cleanup.h"
 
-#include "mailbox/mime/convert.h"
-#include "mailbox/mime/field.h"
-#include "mailbox/mime/lines.h"
+#include "mime/convert.h"
+#include "mime/field.h"
+#include "mime/lines.h"
 #include "smtpd/authors.h"
 #include "smtpd/complete.h"
 #include "smtpd/originator.h"

@@ -1,8 +1,8 @@
 #include "sendmail/input.h"
 
 #include "lib/base/units.h"
-#include "mailbox/mime/address.h"
-#include "mailbox/mime/field.h"
+#include "mime/address.h"
+#include "mime/field.h"
 
 #include "lib/base/banned.h"
 

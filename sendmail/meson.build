@@ -1,4 +1,4 @@
-uses = ['lib/base', 'objstore', 'mailbox', 'mailbox/mime', 'mailbox/mime/address.h',
+uses = ['lib/base', 'objstore', 'mailbox', 'mime', 'mime/address.h',
   'smtpd/address.h', 'smtpd/authors.h', 'smtpd/complete.h', 'smtpd/originator.h', 'smtpd/trace.h']
 public = ['account.h', 'cleanup.h', 'identity.h', 'input.h', 'mail.h', 'options.h', 'smtp_mode.h', 'spool.h', 'trigger.h']
 

@@ -1,6 +1,6 @@
 #include "smtpd/authors.h"
 
-#include "mailbox/mime/field.h"
+#include "mime/field.h"
 #include "smtpd/address.h"
 
 #include "lib/base/banned.h"

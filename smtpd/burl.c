@@ -4,7 +4,7 @@
  * chunks may follow, and the message must not be sent with a gap. */
 #include <assert.h>
 
-#include "mailbox/mime/url_request.h"
+#include "mime/url_request.h"
 #include "smtpd/refusal.h"
 #include "smtpd/reply.h"
 #include "smtpd/session.h"

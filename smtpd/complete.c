@@ -1,7 +1,7 @@
 #include "smtpd/complete.h"
 
-#include "mailbox/mime/convert.h"
-#include "mailbox/mime/field.h"
+#include "mime/convert.h"
+#include "mime/field.h"
 #include "smtpd/trace.h"
 
 #include "lib/base/banned.h"

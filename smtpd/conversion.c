@@ -1,6 +1,6 @@
 #include "smtpd/conversion.h"
 
-#include "mailbox/mime/convert.h"
+#include "mime/convert.h"
 #include "smtpd/complete.h"
 
 #include "lib/base/banned.h"

@@ -1,4 +1,4 @@
-/* smtpd/conversion.h - converts a submitted message that SMTP could not carry on (mailbox/mime/convert.h).
+/* smtpd/conversion.h - converts a submitted message that SMTP could not carry on (mime/convert.h).
  *
  * The session checks small messages itself.  It passes the others, and all that need conversion, to its host, which may
  * use any thread. */

@@ -1,4 +1,4 @@
-uses = ['lib/base', 'lib/auth', 'objstore', 'mailbox/mime', 'mailbox/mime/address.h', 'mailbox/mime/field_encode.h']
+uses = ['lib/base', 'lib/auth', 'objstore', 'mime', 'mime/address.h', 'mime/field_encode.h']
 public = ['address.h', 'authors.h', 'conversion.h', 'originator.h', 'parameters.h', 'handover.h', 'verify.h', 'smtpd.h', 'submit.h']
 
 smtpd = static_library('smtpd',

@@ -1,10 +1,10 @@
 #include "smtpd/originator.h"
 
 #include "lib/base/domain.h"
-#include "mailbox/mime/address.h"
-#include "mailbox/mime/field.h"
-#include "mailbox/mime/field_encode.h"
-#include "mailbox/mime/lines.h"
+#include "mime/address.h"
+#include "mime/field.h"
+#include "mime/field_encode.h"
+#include "mime/lines.h"
 #include "smtpd/authors.h"
 
 #include "lib/base/banned.h"

@@ -1,7 +1,7 @@
 #include "smtpd/sender.h"
 
 #include "lib/base/domain.h"
-#include "mailbox/mime/field.h"
+#include "mime/field.h"
 #include "smtpd/authors.h"
 #include "smtpd/complete.h"
 #include "smtpd/originator.h"

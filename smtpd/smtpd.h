@@ -124,7 +124,7 @@ struct smtp_host {
 	/* Converts a large message, if it needs that (conversion.h).  The answer comes by smtp_session_converted, after
 	 * this has returned.  NULL: the session converts messages of any size itself. */
 	void (*convert)(struct smtp_host *h, struct smtp_conversion *c);
-	/* Fetches the content of a URL (mailbox/mime/url_request.h).  The answer comes by smtp_session_fetched, perhaps
+	/* Fetches the content of a URL (mime/url_request.h).  The answer comes by smtp_session_fetched, perhaps
 	 * before this returns.  NULL: BURL is not offered. */
 	void (*fetch_url)(struct smtp_host *h, struct smtp_session *s, struct url_request *r);
 	struct sasl_backend auth; /* answers by smtp_session_authenticated */

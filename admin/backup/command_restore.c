@@ -15,7 +15,7 @@
 #include "lib/base/limits.h"
 #include "lib/base/parse_time.h"
 #include "mailbox/escape.h"
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "mailbox/runs.h"
 #include "mailbox/system_account.h"
 #include "mailbox/users/placement.h"

@@ -7,7 +7,7 @@
 #include "admin/placement/names.h"
 #include "lib/base/json_get.h"
 #include "lib/base/units.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 #include "services/dns/dns_check.h"
 
 #include "lib/base/banned.h"

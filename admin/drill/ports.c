@@ -6,7 +6,7 @@
 #include "admin/remote/tasks.h"
 #include "lib/base/json_get.h"
 #include "lib/base/resumable.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 #include "queue/outbound/port_check.h"
 
 #include "lib/base/banned.h"

@@ -5,7 +5,7 @@
 #include "admin/remote/tasks.h"
 #include "lib/base/json_get.h"
 #include "lib/base/resumable.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 #include "queue/outbound/port_check.h"
 #include "queue/route.h"
 #include "queue/sender_route.h"

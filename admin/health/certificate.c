@@ -1,7 +1,7 @@
 /* admin/health/certificate.c - health checks of this node's TLS certificate. */
 #include "admin/commands/node/certificate.h"
 #include "admin/health/checks.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 
 #include "lib/base/banned.h"
 

@@ -8,7 +8,7 @@
 #include "lib/base/clock_steady.h"
 #include "lib/base/periodic.h"
 #include "mailbox/system_account.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 #include "services/dns/dkim_keys.h"
 #include "services/dns/dns_check.h"
 #include "services/dns/dns_upkeep.h"

@@ -5,7 +5,7 @@
 
 #include "admin/health/checks.h"
 #include "lib/base/json_get.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 
 #include "lib/base/banned.h"
 

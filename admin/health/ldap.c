@@ -1,6 +1,6 @@
 /* admin/health/ldap.c - the health checks of LDAP. */
 #include "admin/health/checks.h"
-#include "node/conf/conf_ldap.h"
+#include "conf/conf_ldap.h"
 #include "services/ldap/service.h"
 
 #include "lib/base/banned.h"

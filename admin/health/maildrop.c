@@ -2,7 +2,7 @@
 #include <unistd.h>
 
 #include "admin/health/checks.h"
-#include "node/conf/conf_spool.h"
+#include "conf/conf_spool.h"
 #include "sendmail/trigger.h"
 
 #include "lib/base/banned.h"

@@ -12,7 +12,7 @@
 #include "admin/health/reports.h"
 #include "lib/base/periodic.h"
 #include "lib/base/version.h"
-#include "node/conf/host.h"
+#include "conf/host.h"
 #include "services/dns/dns_upkeep.h"
 #include "services/system/node_report.h"
 

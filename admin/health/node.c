@@ -11,7 +11,7 @@
 #include "lib/confine/broker.h"
 #include "mailbox/users/other_servers.h"
 #include "msgtrace/msgtrace.h"
-#include "node/conf/conf_trust.h"
+#include "conf/conf_trust.h"
 #include "objstore/repair.h"
 #include "objstore/run.h"
 #include "replicate/cluster/place.h"

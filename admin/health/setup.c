@@ -3,7 +3,7 @@
 #include "admin/health/checks.h"
 #include "lib/base/limits.h"
 #include "lib/base/units.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 #include "services/dns/dns_check.h"
 
 #include "lib/base/banned.h"

@@ -1,7 +1,7 @@
 /* admin/import/heal.c - repairs unreadable messages from the source of an import (heal.h). */
 #include "admin/import/heal.h"
 
-#include "mailbox/mime/pieces.h"
+#include "mime/pieces.h"
 #include "mailbox/presence.h"
 #include "objstore/promise.h"
 #include "objstore/repair.h"

@@ -3,7 +3,7 @@
 
 #include "admin/placement/names.h"
 #include "lib/base/user_input.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 
 #include "lib/base/banned.h"
 

@@ -10,8 +10,8 @@
 #include "lib/base/array.h"
 #include "lib/base/limits.h"
 #include "lib/base/parse_time.h"
-#include "mailbox/mime/isolation.h"
-#include "mailbox/mime/mime.h"
+#include "mime/isolation.h"
+#include "mime/mime.h"
 
 #include "lib/base/banned.h"
 

@@ -6,7 +6,7 @@
 #include "lib/base/array.h"
 #include "lib/base/limits.h"
 #include "mailbox/history.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 #include "replicate/cluster/datafile.h"
 
 #include "lib/base/banned.h"

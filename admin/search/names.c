@@ -1,7 +1,7 @@
 #include "admin/search/names.h"
 
 #include "jmapd/preferences_read.h"
-#include "mailbox/mime/text.h"
+#include "mime/text.h"
 
 #include "lib/base/banned.h"
 

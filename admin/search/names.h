@@ -2,7 +2,7 @@
 #ifndef ADMIN_SEARCH_NAMES_H
 #define ADMIN_SEARCH_NAMES_H
 
-#include "mailbox/search/syntax.h"
+#include "search/syntax.h"
 
 /* What a node of the query refers to. */
 struct search_name {

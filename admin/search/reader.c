@@ -1,9 +1,9 @@
 #include "admin/search/reader.h"
 
 #include "jmapd/body.h"
-#include "mailbox/mime/accents.h"
-#include "mailbox/mime/cache_address.h"
-#include "mailbox/mime/excerpt.h"
+#include "mime/accents.h"
+#include "mime/cache_address.h"
+#include "mime/excerpt.h"
 
 #include "lib/base/banned.h"
 

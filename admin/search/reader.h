@@ -6,7 +6,7 @@
 #define ADMIN_SEARCH_READER_H
 
 #include "admin/search/names.h"
-#include "mailbox/mime/outline.h"
+#include "mime/outline.h"
 #include "replicate/cluster/host.h"
 
 struct search_reader {

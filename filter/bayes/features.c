@@ -5,9 +5,9 @@
 #include "filter/bayes/markup.h"
 #include "lib/base/array.h"
 #include "lib/base/limits.h"
-#include "mailbox/mime/field.h"
-#include "mailbox/mime/mime.h"
-#include "mailbox/mime/text.h"
+#include "mime/field.h"
+#include "mime/mime.h"
+#include "mime/text.h"
 
 #include "lib/base/banned.h"
 

@@ -1,4 +1,4 @@
-uses = ['lib/base', 'mailbox/mime/field.h', 'mailbox/mime/mime.h', 'mailbox/mime/text.h']
+uses = ['lib/base', 'mime/field.h', 'mime/mime.h', 'mime/text.h']
 public = ['features.h', 'model.h']
 
 bayes = static_library('bayes',

@@ -1,4 +1,4 @@
-uses = ['lib/base', 'lib/net/curl_handle.h', 'mailbox/mime/field.h']
+uses = ['lib/base', 'lib/net/curl_handle.h', 'mime/field.h']
 public = ['edit.h', 'filter.h', 'milter.h', 'rspamd.h']
 
 external_filters = static_library('external_filters',

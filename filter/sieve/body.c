@@ -4,12 +4,12 @@
 #include "filter/sieve/compose.h"
 #include "filter/sieve/words.h"
 #include "lib/base/banned.h"
-#include "mailbox/mime/html.h"
-#include "mailbox/mime/isolation.h"
-#include "mailbox/mime/param.h"
-#include "mailbox/mime/scan.h"
-#include "mailbox/mime/text.h"
-#include "mailbox/mime/transfer.h"
+#include "mime/html.h"
+#include "mime/isolation.h"
+#include "mime/param.h"
+#include "mime/scan.h"
+#include "mime/text.h"
+#include "mime/transfer.h"
 
 /* Parts. ----------------------------------------------------------------------------------------------------------- */
 

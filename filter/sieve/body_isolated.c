@@ -1,4 +1,4 @@
-/* filter/sieve/body_isolated.c - has a helper run the `body` tests of a node (mailbox/mime/parse_task.h).
+/* filter/sieve/body_isolated.c - has a helper run the `body` tests of a node (mime/parse_task.h).
  *
  * The script itself runs in the node, so a helper can lie about a test, but cannot name an action or an address.
  *
@@ -7,7 +7,7 @@
  * out. */
 #include "filter/sieve/words.h"
 #include "lib/base/limits.h"
-#include "mailbox/mime/parse_task.h"
+#include "mime/parse_task.h"
 
 #include "lib/base/banned.h"
 

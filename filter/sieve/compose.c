@@ -7,8 +7,8 @@
 
 #include "lib/base/banned.h"
 #include "lib/base/limits.h"
-#include "mailbox/mime/encode.h"
-#include "mailbox/mime/field.h"
+#include "mime/encode.h"
+#include "mime/field.h"
 
 #define LINE_MAX_OCTETS 76u  /* the preferred length of a header line (RFC 5322 2.1.1) */
 #define WORD_OCTETS     39u  /* of text in one encoded word */

@@ -1,5 +1,5 @@
 /* date and currentdate (RFC 5260): parts of a date, as text, in a time zone. */
-#include "mailbox/mime/date.h"
+#include "mime/date.h"
 
 #include <time.h>
 

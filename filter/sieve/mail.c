@@ -2,9 +2,9 @@
 
 #include "lib/base/banned.h"
 #include "lib/base/limits.h"
-#include "mailbox/mime/address.h"
-#include "mailbox/mime/field.h"
-#include "mailbox/mime/words.h"
+#include "mime/address.h"
+#include "mime/field.h"
+#include "mime/words.h"
 
 #define FIELDS_MOST 48u /* the initial capacity; few messages have more */
 

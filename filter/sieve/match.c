@@ -5,7 +5,7 @@
 #include "lib/base/banned.h"
 #include "lib/base/limits.h"
 #include "lib/regex/regex.h"
-#include "mailbox/mime/text.h"
+#include "mime/text.h"
 
 #define PLACES_MAX (64u << 10) /* bytes of a body in which "?" takes a character as it was before folding */
 

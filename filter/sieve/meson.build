@@ -1,8 +1,8 @@
 uses = ['lib/base', 'lib/regex',
-  'mailbox/mime/address.h', 'mailbox/mime/base64.h', 'mailbox/mime/date.h', 'mailbox/mime/encode.h',
-  'mailbox/mime/field.h', 'mailbox/mime/html.h', 'mailbox/mime/html_names.h', 'mailbox/mime/mime.h',
-  'mailbox/mime/param.h', 'mailbox/mime/scan.h', 'mailbox/mime/text.h', 'mailbox/mime/transfer.h',
-  'mailbox/mime/isolation.h', 'mailbox/mime/parse_task.h', 'mailbox/mime/words.h']
+  'mime/address.h', 'mime/base64.h', 'mime/date.h', 'mime/encode.h',
+  'mime/field.h', 'mime/html.h', 'mime/html_names.h', 'mime/mime.h',
+  'mime/param.h', 'mime/scan.h', 'mime/text.h', 'mime/transfer.h',
+  'mime/isolation.h', 'mime/parse_task.h', 'mime/words.h']
 public = ['sieve.h']
 
 sieve = static_library('sieve',

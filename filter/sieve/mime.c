@@ -3,7 +3,7 @@
 #include "filter/sieve/words.h"
 #include "lib/base/banned.h"
 #include "lib/base/limits.h"
-#include "mailbox/mime/param.h"
+#include "mime/param.h"
 
 #define PART_STEPS 16u /* the cost of visiting a part */
 

@@ -4,7 +4,7 @@
 
 #include "lib/base/banned.h"
 #include "lib/base/limits.h"
-#include "mailbox/mime/isolation.h"
+#include "mime/isolation.h"
 
 #define PASSES_MAX 200u /* comparisons with the whole message that a run may make beyond SIEVE_STEPS_MAX */
 

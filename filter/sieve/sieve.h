@@ -6,7 +6,7 @@
  *
  * Everything is bounded by SIEVE_*_MAX (lib/base/limits.h): every run ends after a number of steps that is linear in
  * the message.  Blocks if the host's callbacks do, and in a node for the helper that reads bodies and charsets
- * (mailbox/mime/isolation.h).  A parsed script is immutable, so several threads may run it at once. */
+ * (mime/isolation.h).  A parsed script is immutable, so several threads may run it at once. */
 #ifndef FILTER_SIEVE_SIEVE_H
 #define FILTER_SIEVE_SIEVE_H
 

@@ -19,7 +19,7 @@
 
 #include "lib/base/buf.h"
 #include "lib/base/mem.h"
-#include "mailbox/mime/text.h"
+#include "mime/text.h"
 
 #include "lib/base/banned.h"
 

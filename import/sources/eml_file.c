@@ -16,7 +16,7 @@
 #include "lib/base/limits.h"
 #include "lib/base/units.h"
 #include "mailbox/message.h"
-#include "mailbox/mime/field.h"
+#include "mime/field.h"
 
 #include "lib/base/banned.h"
 

@@ -4,7 +4,7 @@
 #include "import/sources/keywords.h"
 #include "lib/base/limits.h"
 #include "mailbox/message.h"
-#include "mailbox/mime/words.h"
+#include "mime/words.h"
 
 #include "lib/base/banned.h"
 

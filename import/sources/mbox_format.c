@@ -4,7 +4,7 @@
 #include "import/sources/mail_date.h"
 #include "lib/base/limits.h"
 #include "mailbox/message.h"
-#include "mailbox/mime/field.h"
+#include "mime/field.h"
 
 #include "lib/base/banned.h"
 

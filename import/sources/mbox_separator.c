@@ -5,7 +5,7 @@
 #include "import/sources/mail_date.h"
 #include "import/sources/recode.h"
 #include "lib/base/calendar.h"
-#include "mailbox/mime/field.h"
+#include "mime/field.h"
 
 #include "lib/base/banned.h"
 

@@ -1,5 +1,5 @@
 uses = ['lib/base', 'lib/age', 'imapd/date.h', 'imapd/utf7.h', 'mailbox/lanes.h', 'mailbox/message.h',
-  'mailbox/mime/field.h', 'mailbox/mime/mime.h', 'mailbox/mime/text.h', 'mailbox/mime/words.h',
+  'mime/field.h', 'mime/mime.h', 'mime/text.h', 'mime/words.h',
   'mailbox/special_names.h', 'objstore/oid.h']
 public = ['decompress.h', 'fence.h', 'imap.h', 'mbox_format.h', 'proxy_login.h', 'skipped.h', 'source.h', 'upload.h']
 

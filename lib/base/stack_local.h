@@ -1,5 +1,5 @@
 /* lib/base/stack_local.h - one pointer for each stack: that of a thread, a fiber or a resumable job.  It starts as
- * NULL. mailbox/mime/isolation.h keeps its current scope there. */
+ * NULL. mime/isolation.h keeps its current scope there. */
 #ifndef LIB_BASE_STACK_LOCAL_H
 #define LIB_BASE_STACK_LOCAL_H
 

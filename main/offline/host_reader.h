@@ -10,7 +10,7 @@
 #include "import/host/plan.h"
 #include "import/host/scratch.h"
 #include "lib/base/buf.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 
 struct host_reader {
 	const struct conf *conf;

@@ -6,7 +6,7 @@
 #include <sys/types.h>
 
 #include "admin/command_table.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 
 struct import_call {
 	int argc; /* argc and argv include the command's name */

@@ -16,7 +16,7 @@
 #include "lib/base/privilege.h"
 #include "lib/base/progname.h"
 #include "lib/net/tls.h"
-#include "node/conf/conf_spool.h"
+#include "conf/conf_spool.h"
 #include "objstore/objstore.h"
 #include "replicate/cluster/identity.h"
 #include "sendmail/spool.h"

@@ -2,7 +2,7 @@
 #ifndef LOCAL_INIT_H
 #define LOCAL_INIT_H
 
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 
 /* What a new configuration file says. */
 struct init_conf {

@@ -7,7 +7,7 @@
 
 #include "backup/target.h"
 #include "lib/age/age.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 
 struct init_from {
 	struct backup_target_config place;

@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 
 /* Returns a name that is not public and not another node's: "thinkpad.3f2a.internal" for the host thinkpad. */
 const char *laptop_name(struct arena *arena);

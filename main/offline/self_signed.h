@@ -3,7 +3,7 @@
 #ifndef MAIN_OFFLINE_SELF_SIGNED_H
 #define MAIN_OFFLINE_SELF_SIGNED_H
 
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 
 /* Removes an ACME certificate that cannot be loaded, so that a new one is ordered, and replaces such a self-signed one.
  * Logs what it does.  *conf may be replaced, as it says which files are in use; fails as conf_load.  Blocks on disk. */

@@ -14,7 +14,7 @@
 #include "main/offline/laptop.h"
 #include "main/offline/subprocess.h"
 #include "main/offline/thin_conf.h"
-#include "node/conf/host.h"
+#include "conf/host.h"
 #include "replicate/cluster/token.h"
 
 #include "lib/base/banned.h"

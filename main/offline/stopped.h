@@ -4,7 +4,7 @@
 
 #include <sys/types.h>
 
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 #include "replicate/cluster/host.h"
 
 /* Opens a stopped node's store as a host for the command line.  `conf` must outlive the host.  FAIL_CONFLICT: another

@@ -7,7 +7,7 @@
 
 #include <sys/types.h>
 
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 
 struct thin_conf {
 	int fd;    /* -1: the file was not changed */

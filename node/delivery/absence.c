@@ -1,6 +1,6 @@
 #include "node/delivery/absence.h"
 
-#include "mailbox/mime/field.h"
+#include "mime/field.h"
 #include "mailbox/system_account.h"
 #include "mailbox/users/senders.h"
 #include "node/delivery/known_sender.h"

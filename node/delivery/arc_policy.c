@@ -1,6 +1,6 @@
 #include "node/delivery/arc_policy.h"
 
-#include "mailbox/mime/field.h"
+#include "mime/field.h"
 #include "node/client_address.h"
 #include "node/delivery/deliver.h"
 #include "node/delivery/delivery_trace.h"

@@ -18,7 +18,7 @@
 
 #include "lib/base/user_input.h"
 #include "mailbox/collection.h"
-#include "mailbox/mime/isolation.h"
+#include "mime/isolation.h"
 #include "mailbox/users/absence.h"
 #include "mailbox/users/migration.h"
 #include "mailbox/replacement.h"
@@ -37,7 +37,7 @@
 #include "node/delivery/remote_delivery.h"
 #include "node/delivery/sieve_run.h"
 #include "node/delivery/sieve_cache.h"
-#include "mailbox/mime/pieces.h"
+#include "mime/pieces.h"
 #include "queue/outbound/forward.h"
 #include "queue/outbound/old_server.h"
 #include "queue/outbound/postmaster.h"

@@ -1,7 +1,7 @@
 #include "node/delivery/delivery_note.h"
 
 #include "lib/base/log.h"
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "objstore/objstore.h"
 
 #include "lib/base/banned.h"

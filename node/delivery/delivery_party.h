@@ -2,7 +2,7 @@
 #ifndef NODE_DELIVERY_DELIVERY_PARTY_H
 #define NODE_DELIVERY_DELIVERY_PARTY_H
 
-#include "mailbox/mime/isolation.h"
+#include "mime/isolation.h"
 #include "node/node_state.h"
 
 /* Returns a sealed user who sends or gets the message, or else PARSE_INBOUND.  Does not block. */

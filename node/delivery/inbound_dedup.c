@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <xxhash.h>
 
-#include "mailbox/mime/date.h"
-#include "mailbox/mime/field.h"
+#include "mime/date.h"
+#include "mime/field.h"
 
 #include "lib/base/banned.h"
 

@@ -1,8 +1,8 @@
-uses = ['lib/base', 'lib/age', 'lib/net', 'lib/auth', 'lib/mailauth', 'objstore', 'mailbox', 'mailbox/mime', 'mailbox/search',
+uses = ['lib/base', 'lib/age', 'lib/net', 'lib/auth', 'lib/mailauth', 'objstore', 'mailbox', 'mime', 'search',
   'merge', 'replicate', 'replicate/cluster', 'filter/sieve', 'filter/bayes', 'filter/external', 'filter/score', 'helper',
-  'smtpd', 'imapd', 'popd', 'httpd', 'queue', 'queue/outbound', 'node/conf', 'node', 'node/reports', 'reports', 'imapd/utf7.h',
-  'mailbox/mime/date.h', 'msgtrace', 'mailbox/mime/html.h', 'mailbox/mime/html_names.h', 'mailbox/mime/param.h',
-  'mailbox/mime/scan.h', 'mailbox/mime/words.h', 'jmapd', 'jmapd/body.h', 'jmapd/header_forms.h', 'jmapd/ids.h', 'sendmail',
+  'smtpd', 'imapd', 'popd', 'httpd', 'queue', 'queue/outbound', 'conf', 'node', 'node/reports', 'reports', 'imapd/utf7.h',
+  'mime/date.h', 'msgtrace', 'mime/html.h', 'mime/html_names.h', 'mime/param.h',
+  'mime/scan.h', 'mime/words.h', 'jmapd', 'jmapd/body.h', 'jmapd/header_forms.h', 'jmapd/ids.h', 'sendmail',
   'ical', 'groupware', 'services/system']
 public = ['bayes_train.h', 'callout.h', 'deliver.h', 'delivery_trace.h',
   'filter_health.h', 'holder_call.h', 'inbound.h', 'inbound_dedup.h', 'inject.h', 'pickup.h', 'quota_check.h',

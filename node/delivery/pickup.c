@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "node/budget.h"
-#include "node/conf/conf_spool.h"
+#include "conf/conf_spool.h"
 #include "node/delivery/pickup_submit.h"
 #include "sendmail/trigger.h"
 

@@ -3,8 +3,8 @@
 #include <sysexits.h>
 
 #include "lib/base/units.h"
-#include "mailbox/mime/isolation.h"
-#include "mailbox/mime/mime.h"
+#include "mime/isolation.h"
+#include "mime/mime.h"
 #include "mailbox/system_account.h"
 #include "node/delivery/deliver.h"
 #include "node/delivery/delivery_trace.h"

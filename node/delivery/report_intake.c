@@ -1,6 +1,6 @@
 #include "node/delivery/report_intake.h"
 
-#include "mailbox/mime/isolation.h"
+#include "mime/isolation.h"
 #include "node/client_address.h"
 #include "node/delivery/deliver.h"
 #include "node/delivery/delivery_party.h"

@@ -2,7 +2,7 @@
 #include "node/delivery/resubmission.h"
 
 #include "lib/base/user_input.h"
-#include "mailbox/mime/pieces.h"
+#include "mime/pieces.h"
 #include "node/delivery/first_copy.h"
 #include "node/node_accounts.h"
 #include "node/requests.h"

@@ -7,7 +7,7 @@
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
 #include "lib/base/periodic.h"
-#include "mailbox/mime/isolation.h"
+#include "mime/isolation.h"
 #include "mailbox/seal/seal.h"
 #include "node/delivery/bayes_train.h"
 #include "replicate/cluster/host.h"

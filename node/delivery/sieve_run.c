@@ -11,7 +11,7 @@
 #include "lib/base/version.h"
 #include "mailbox/account_ref.h"
 #include "mailbox/directory_index.h"
-#include "mailbox/mime/isolation.h"
+#include "mime/isolation.h"
 #include "mailbox/scripts.h"
 #include "mailbox/subaddress.h"
 #include "mailbox/system_account.h"

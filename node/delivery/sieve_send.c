@@ -1,8 +1,8 @@
 #include "node/delivery/sieve_send.h"
 
 #include "lib/base/limits.h"
-#include "mailbox/mime/field.h"
-#include "mailbox/mime/mime.h"
+#include "mime/field.h"
+#include "mime/mime.h"
 #include "mailbox/scripts.h"
 #include "mailbox/users/full_name.h"
 #include "mailbox/users/groups.h"

@@ -2,7 +2,7 @@
 
 #include <utlist.h>
 
-#include "mailbox/mime/field.h"
+#include "mime/field.h"
 #include "queue/entry_presence.h"
 #include "queue/route.h"
 

@@ -3,10 +3,10 @@
 #include "jmapd/body.h"
 #include "jmapd/header_forms.h"
 #include "lib/base/limits.h"
-#include "mailbox/mime/field.h"
-#include "mailbox/mime/html.h"
-#include "mailbox/mime/text.h"
-#include "mailbox/mime/words.h"
+#include "mime/field.h"
+#include "mime/html.h"
+#include "mime/text.h"
+#include "mime/words.h"
 
 #include "lib/base/banned.h"
 

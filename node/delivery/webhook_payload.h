@@ -3,7 +3,7 @@
  *
  * Any bytes give valid JSON, and the same bytes always give the same JSON.  Header fields and the choice of body parts
  * are those of JMAP.  The output goes out in small pieces; besides, one decoded part is in memory at a time.  Time is
- * linear in the message.  A node waits for a helper (mailbox/mime/isolation.h). */
+ * linear in the message.  A node waits for a helper (mime/isolation.h). */
 #ifndef NODE_DELIVERY_WEBHOOK_PAYLOAD_H
 #define NODE_DELIVERY_WEBHOOK_PAYLOAD_H
 

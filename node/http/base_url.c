@@ -1,6 +1,6 @@
 #include "node/http/base_url.h"
 
-#include "node/conf/host.h"
+#include "conf/host.h"
 #include "node/http/pages.h"
 
 #include "lib/base/banned.h"

@@ -2,8 +2,8 @@
 
 #include <utlist.h>
 
-#include "mailbox/mime/isolation.h"
-#include "mailbox/mime/outline.h"
+#include "mime/isolation.h"
+#include "mime/outline.h"
 #include "node/http/jmap_account_view.h"
 #include "node/http/jmap_summaries.h"
 #include "node/login/keyring.h"

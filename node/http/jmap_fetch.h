@@ -5,7 +5,7 @@
 #ifndef NODE_HTTP_JMAP_FETCH_H
 #define NODE_HTTP_JMAP_FETCH_H
 
-#include "mailbox/mime/outline.h"
+#include "mime/outline.h"
 #include "node/node_state.h"
 
 /* Fetches a promised body.  True: it is stored now. */

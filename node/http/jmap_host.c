@@ -2,7 +2,7 @@
  * are in jmap_accounts.h. */
 #include "lib/mailauth/auth_record.h"
 #include "mailbox/acl_op.h"
-#include "mailbox/mime/outline.h"
+#include "mime/outline.h"
 #include "mailbox/renumbering.h"
 #include "mailbox/seal/seal.h"
 #include "node/catch_up.h"

@@ -1,9 +1,9 @@
 #include "node/http/jmap_summaries.h"
 
-#include "mailbox/mime/excerpt.h"
-#include "mailbox/mime/isolation.h"
-#include "mailbox/mime/mime.h"
-#include "mailbox/mime/summarizer.h"
+#include "mime/excerpt.h"
+#include "mime/isolation.h"
+#include "mime/mime.h"
+#include "mime/summarizer.h"
 
 #include "lib/base/banned.h"
 

@@ -1,6 +1,6 @@
 #include "node/http/jmap_uploads.h"
 
-#include "mailbox/mime/pieces.h"
+#include "mime/pieces.h"
 #include "mailbox/seal/seal.h"
 #include "node/node_accounts.h"
 #include "replicate/cluster/sealed_users.h"

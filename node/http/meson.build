@@ -1,7 +1,7 @@
 uses = ['lib/base', 'lib/xml', 'lib/age', 'lib/net', 'lib/auth', 'lib/acme', 'lib/webauthn', 'lib/oidc', 'lib/mailauth/auth_record.h',
-  'objstore', 'mailbox', 'mailbox/mime', 'mailbox/search', 'merge', 'replicate', 'replicate/cluster', 'filter/bayes/features.h',
+  'objstore', 'mailbox', 'mime', 'search', 'merge', 'replicate', 'replicate/cluster', 'filter/bayes/features.h',
   'filter/score', 'helper/pool.h', 'helper/spawner.h', 'smtpd', 'imapd', 'popd', 'httpd', 'queue', 'queue/outbound/change.h',
-  'jmapd', 'node/conf', 'import/sources', 'services/system', 'services/credentials', 'services/dns', 'admin', 'node',
+  'jmapd', 'conf', 'import/sources', 'services/system', 'services/credentials', 'services/dns', 'admin', 'node',
   'node/delivery', 'node/push', 'ical', 'groupware', 'davd']
 public = ['api.h', 'jmap_accounts.h', 'jmap_events.h', 'pages.h', 'relay.h', 'session_keys.h', 'upstreams.h']
 

@@ -1,7 +1,7 @@
 /* node/http/page_jmap.c - JMAP over HTTP (RFC 8620 2, 3.1, 6): dispatch of authenticated requests (client_request.h).
  */
 #include "lib/base/percent.h"
-#include "mailbox/mime/isolation.h"
+#include "mime/isolation.h"
 #include "node/budget.h"
 #include "node/catch_up.h"
 #include "node/http/api.h"

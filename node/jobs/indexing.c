@@ -8,7 +8,7 @@
 #include "lib/base/clock_steady.h"
 #include "lib/base/log.h"
 #include "mailbox/account_ref.h"
-#include "mailbox/search/index.h"
+#include "search/index.h"
 #include "node/jobs/indexing_agenda.h"
 #include "node/jobs/thread_settling.h"
 #include "node/login/keyring.h"

@@ -1,4 +1,4 @@
-/* node/jobs/indexing.h - keeps all users' search indexes up to date (mailbox/search/index.h): indexes new mail in
+/* node/jobs/indexing.h - keeps all users' search indexes up to date (search/index.h): indexes new mail in
  * batches, and builds missing indexes.  It also fills the summary cache, and refills it after a loss.  A
  * sealed account is indexed, and its threads are settled, only while its key is open. */
 #ifndef NODE_JOBS_INDEXING_H

@@ -7,9 +7,9 @@
 #include "lib/base/periodic.h"
 #include "mailbox/account_ref.h"
 #include "mailbox/every_message.h"
-#include "mailbox/mime/excerpt.h"
-#include "mailbox/mime/isolation.h"
-#include "mailbox/mime/outline.h"
+#include "mime/excerpt.h"
+#include "mime/isolation.h"
+#include "mime/outline.h"
 #include "objstore/cold.h"
 #include "replicate/cluster/host.h"
 

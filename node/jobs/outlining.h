@@ -1,4 +1,4 @@
-/* node/jobs/outlining.h - on a node with a bucket, makes the missing outlines (mailbox/mime/outline.h), so that clients
+/* node/jobs/outlining.h - on a node with a bucket, makes the missing outlines (mime/outline.h), so that clients
  * can list older mail without it.
  *
  * The indexer makes those of new mail.  This job covers mail that was indexed before the bucket was set up, and a

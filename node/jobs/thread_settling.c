@@ -3,7 +3,7 @@
 #include <uthash.h>
 
 #include "lib/base/log.h"
-#include "mailbox/mime/threader.h"
+#include "mime/threader.h"
 #include "node/login/keyring.h"
 #include "replicate/cluster/host.h"
 

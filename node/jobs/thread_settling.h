@@ -1,11 +1,11 @@
 /* node/jobs/thread_settling.h - decides the thread ids of sealed accounts while their keys are open
- * (mailbox/mime/threader.h, T5).  Whoever reports thread ids settles them first, so that no client sees an id change.
+ * (mime/threader.h, T5).  Whoever reports thread ids settles them first, so that no client sees an id change.
  *
  * An account's index is kept in memory until its keys close.  Safe from any thread. */
 #ifndef NODE_JOBS_THREAD_SETTLING_H
 #define NODE_JOBS_THREAD_SETTLING_H
 
-#include "mailbox/mime/thread_table.h"
+#include "mime/thread_table.h"
 #include "node/node_state.h"
 
 struct thread_settling;

@@ -1,5 +1,5 @@
-uses = ['lib/base', 'lib/net', 'lib/auth', 'lib/webpush', 'objstore', 'mailbox', 'mailbox/mime', 'mailbox/search', 'merge',
-  'replicate', 'replicate/cluster', 'filter/score', 'smtpd', 'imapd', 'popd', 'httpd', 'queue', 'jmapd', 'node/conf',
+uses = ['lib/base', 'lib/net', 'lib/auth', 'lib/webpush', 'objstore', 'mailbox', 'mime', 'search', 'merge',
+  'replicate', 'replicate/cluster', 'filter/score', 'smtpd', 'imapd', 'popd', 'httpd', 'queue', 'jmapd', 'conf',
   'services/system', 'services/credentials', 'node']
 public = ['push.h', 'store.h']
 

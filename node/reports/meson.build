@@ -1,5 +1,5 @@
-uses = ['lib/base', 'lib/net', 'lib/auth', 'lib/mailauth', 'msgtrace', 'objstore', 'mailbox', 'mailbox/mime', 'mailbox/search', 'merge', 'reports',
-  'replicate', 'replicate/cluster', 'filter/score', 'smtpd', 'imapd', 'popd', 'httpd', 'queue', 'queue/outbound', 'node/conf', 'node',
+uses = ['lib/base', 'lib/net', 'lib/auth', 'lib/mailauth', 'msgtrace', 'objstore', 'mailbox', 'mime', 'search', 'merge', 'reports',
+  'replicate', 'replicate/cluster', 'filter/score', 'smtpd', 'imapd', 'popd', 'httpd', 'queue', 'queue/outbound', 'conf', 'node',
   'helper', 'filter/bayes/features.h']
 public = ['receive.h', 'reporting.h']
 

@@ -5,7 +5,7 @@
 #include "lib/base/domain.h"
 #include "lib/base/log.h"
 #include "lib/base/network.h"
-#include "mailbox/mime/field.h"
+#include "mime/field.h"
 #include "mailbox/subaddress.h"
 #include "mailbox/system_account.h"
 #include "node/reports/origin.h"

@@ -2,7 +2,7 @@
 
 #include "lib/base/log.h"
 #include "lib/net/fetch.h"
-#include "mailbox/mime/encode.h"
+#include "mime/encode.h"
 #include "node/reports/system_table.h"
 #include "queue/notice_header.h"
 #include "queue/outbound/notice.h"

@@ -1,4 +1,4 @@
-/* queue/outbound/conversion.h - converts a queued message for the next server (mailbox/mime/convert.h).  For
+/* queue/outbound/conversion.h - converts a queued message for the next server (mime/convert.h).  For
  * queue/outbound/ alone.
  *
  * Submitted mail is converted before it is queued.  This covers the rest: forwards and redirects, which may have come
@@ -6,7 +6,7 @@
 #ifndef QUEUE_OUTBOUND_CONVERSION_H
 #define QUEUE_OUTBOUND_CONVERSION_H
 
-#include "mailbox/mime/convert.h"
+#include "mime/convert.h"
 #include "queue/outbound/wire_form.h"
 #include "replicate/cluster/trace.h"
 

@@ -2,7 +2,7 @@
 
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "mailbox/system_account.h"
 #include "mailbox/users/user_names.h"
 #include "queue/bounce.h"

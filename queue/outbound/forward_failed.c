@@ -4,7 +4,7 @@
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
 #include "lib/base/progname.h"
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "mailbox/op.h"
 #include "mailbox/system_account.h"
 #include "mailbox/users/user_names.h"

@@ -1,5 +1,5 @@
 uses = ['lib/base', 'lib/age', 'lib/net', 'lib/auth', 'lib/mailauth', 'lib/dnscheck/address.h', 'objstore', 'mailbox',
-  'mailbox/mime', 'mailbox/mime/address.h', 'mailbox/mime/date.h',
+  'mime', 'mime/address.h', 'mime/date.h',
   'replicate', 'replicate/cluster', 'smtpd', 'smtpd/trace.h', 'reports/report.h', 'queue', 'msgtrace']
 public = ['change.h', 'entry_repair.h', 'envelope.h', 'forward.h', 'label_keys.h', 'late_mail.h', 'notice.h', 'old_server.h',
   'archive_copy.h', 'port_check.h', 'postmaster.h', 'queue_trace.h', 'sender.h', 'sent_copy.h', 'smtp/smtp_client.h']

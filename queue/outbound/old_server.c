@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "mailbox/mime/field.h"
+#include "mime/field.h"
 #include "mailbox/system_account.h"
 #include "mailbox/users/migration.h"
 #include "mailbox/users/user_names.h"

@@ -1,8 +1,8 @@
 #include "queue/outbound/scheduled_form.h"
 
 #include "lib/base/limits.h"
-#include "mailbox/mime/address.h"
-#include "mailbox/mime/field.h"
+#include "mime/address.h"
+#include "mime/field.h"
 #include "smtpd/trace.h"
 
 #include "lib/base/banned.h"

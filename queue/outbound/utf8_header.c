@@ -1,6 +1,6 @@
 #include "queue/outbound/utf8_header.h"
 
-#include "mailbox/mime/field.h"
+#include "mime/field.h"
 
 #include "lib/base/banned.h"
 

@@ -5,7 +5,7 @@
 #include "lib/auth/webhook_signature.h"
 #include "lib/base/limits.h"
 #include "lib/net/fetch.h"
-#include "mailbox/mime/isolation.h"
+#include "mime/isolation.h"
 #include "mailbox/system_account.h"
 #include "queue/outbound/account_io.h"
 #include "queue/outbound/forward.h"

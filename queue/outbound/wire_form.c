@@ -1,8 +1,8 @@
 #include "queue/outbound/wire_form.h"
 
 #include "lib/base/log.h"
-#include "mailbox/mime/field.h"
-#include "mailbox/mime/isolation.h"
+#include "mime/field.h"
+#include "mime/isolation.h"
 #include "mailbox/system_account.h"
 #include "mailbox/users/full_name.h"
 #include "mailbox/users/groups.h"

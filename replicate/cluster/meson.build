@@ -1,4 +1,4 @@
-uses = ['lib/base', 'lib/age', 'lib/net', 'lib/auth', 'objstore', 'mailbox', 'mailbox/mime', 'merge', 'replicate', 'msgtrace']
+uses = ['lib/base', 'lib/age', 'lib/net', 'lib/auth', 'objstore', 'mailbox', 'mime', 'merge', 'replicate', 'msgtrace']
 public = ['account_index.h', 'addresses.h', 'bans.h', 'datafile.h', 'displaced_retry.h', 'election.h', 'guests.h', 'host.h',
   'identity.h', 'invitations.h', 'joining.h', 'links.h', 'missing.h', 'pass.h', 'pass_node.h', 'peer_status.h', 'place.h',
   'reach.h', 'rescue.h', 'sealed_users.h', 'takeover.h', 'token.h', 'trace.h', 'unreceived.h', 'user_address.h', 'user_stats.h',

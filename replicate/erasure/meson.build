@@ -1,4 +1,4 @@
-uses = ['lib/base', 'lib/age', 'lib/net', 'objstore', 'mailbox', 'mailbox/mime', 'msgtrace', 'replicate', 'replicate/cluster']
+uses = ['lib/base', 'lib/age', 'lib/net', 'objstore', 'mailbox', 'mime', 'msgtrace', 'replicate', 'replicate/cluster']
 public = ['erased_mail.h', 'erasure_query.h', 'form_batch.h', 'purge_pieces.h', 'purging.h', 'redaction.h', 'remnants.h',
   'seal_substitute.h', 'sealing.h']
 

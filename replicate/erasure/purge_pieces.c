@@ -2,8 +2,8 @@
 #include "replicate/erasure/purge_pieces.h"
 
 #include "mailbox/every_message.h"
-#include "mailbox/mime/isolation.h"
-#include "mailbox/mime/pieces.h"
+#include "mime/isolation.h"
+#include "mime/pieces.h"
 #include "mailbox/purges.h"
 #include "msgtrace/entry.h"
 #include "objstore/cold.h"

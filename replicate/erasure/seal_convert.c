@@ -7,8 +7,8 @@
  */
 #include "replicate/erasure/seal_convert.h"
 
-#include "mailbox/mime/isolation.h"
-#include "mailbox/mime/pieces.h"
+#include "mime/isolation.h"
+#include "mime/pieces.h"
 #include "mailbox/seal/seal_progress.h"
 #include "replicate/erasure/form_batch.h"
 

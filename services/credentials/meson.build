@@ -1,5 +1,5 @@
 uses = ['lib/base', 'lib/age', 'lib/net', 'lib/auth', 'objstore', 'mailbox', 'replicate', 'replicate/cluster', 'filter/score',
-  'queue', 'node/conf', 'services/system']
+  'queue', 'conf', 'services/system']
 public = ['client_record.h', 'key_frame.h', 'migration_password.h', 'passkey_use.h', 'password_policy.h', 'seal_account.h',
   'seal_change.h', 'seal_locked.h', 'seal_upkeep.h', 'session_registry.h', 'two_factor.h', 'web_secrets.h']
 

@@ -2,7 +2,7 @@
 
 #include "lib/auth/password.h"
 #include "lib/base/user_input.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 #include "services/system/node_host.h"
 
 #include "lib/base/banned.h"

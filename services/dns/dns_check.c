@@ -6,7 +6,7 @@
 #include "lib/base/progname.h"
 #include "lib/base/user_input.h"
 #include "lib/net/own_address.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 #include "queue/route.h"
 #include "queue/sender_route.h"
 #include "services/dns/dns_table.h"

@@ -7,7 +7,7 @@
 #include "lib/base/log.h"
 #include "lib/base/periodic.h"
 #include "lib/net/port_probe.h"
-#include "node/conf/conf_certificate.h"
+#include "conf/conf_certificate.h"
 #include "replicate/cluster/election.h"
 #include "services/dns/dns_check.h"
 #include "services/dns/dns_publish.h"

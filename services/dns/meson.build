@@ -1,5 +1,5 @@
 uses = ['lib/base', 'lib/net', 'lib/mailauth', 'lib/dnscheck', 'lib/dnspublish', 'objstore', 'mailbox', 'replicate',
-  'replicate/cluster', 'filter/score', 'queue', 'node/conf', 'services/system']
+  'replicate/cluster', 'filter/score', 'queue', 'conf', 'services/system']
 public = ['dkim_keys.h', 'dns_challenge.h', 'dns_check.h', 'dns_publish.h', 'dns_table.h', 'dns_upkeep.h', 'mta_sts.h',
   'our_domain.h', 'preset.h']
 

@@ -7,7 +7,7 @@
 
 #include <stdatomic.h>
 
-#include "node/conf/conf_ldap.h"
+#include "conf/conf_ldap.h"
 
 struct ldap_client;
 

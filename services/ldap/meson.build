@@ -1,5 +1,5 @@
 uses = ['lib/base', 'lib/confine', 'lib/age', 'lib/net', 'lib/auth', 'objstore', 'mailbox', 'replicate', 'replicate/cluster',
-  'filter/score', 'node/conf', 'services/system']
+  'filter/score', 'conf', 'services/system']
 public = ['plan.h', 'service.h']
 
 ldap_service = static_library('ldap_service',

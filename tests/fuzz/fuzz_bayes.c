@@ -4,7 +4,7 @@
 
 #include "filter/bayes/markup.h"
 #include "filter/bayes/model.h"
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

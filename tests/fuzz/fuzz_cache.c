@@ -4,8 +4,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "mailbox/mime/cache_check.h"
-#include "mailbox/mime/cache_records.h"
+#include "mime/cache_check.h"
+#include "mime/cache_records.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

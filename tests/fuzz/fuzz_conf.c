@@ -4,7 +4,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

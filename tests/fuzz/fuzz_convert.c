@@ -6,11 +6,11 @@
  * - it has the same parts, and each decodes to the same bytes as before, apart from the line ends of text. */
 #include <assert.h>
 
-#include "mailbox/mime/convert.h"
-#include "mailbox/mime/field.h"
-#include "mailbox/mime/scan.h"
-#include "mailbox/mime/transfer.h"
-#include "mailbox/mime/words.h"
+#include "mime/convert.h"
+#include "mime/field.h"
+#include "mime/scan.h"
+#include "mime/transfer.h"
+#include "mime/words.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

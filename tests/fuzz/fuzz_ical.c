@@ -6,7 +6,7 @@
 #include "ical/files.h"
 #include "ical/itip.h"
 #include "ical/merge.h"
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

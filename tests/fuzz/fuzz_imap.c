@@ -15,7 +15,7 @@
 #include "lib/base/log.h"
 #include "host.h"
 #include "imapd/chars.h"
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 
 #include "lib/base/banned.h"
 

@@ -1,4 +1,4 @@
-/* The tasks of mailbox/mime/parse_task.h.  The input is 8 bytes and a message, which is read three times: in this
+/* The tasks of mime/parse_task.h.  The input is 8 bytes and a message, which is read three times: in this
  * process, through honest helpers, which must give the same results, and through helpers whose answers the 8 bytes
  * damage. */
 #include <assert.h>
@@ -9,13 +9,13 @@
 #include "ical/itip.h"
 #include "ical/occurrences.h"
 #include "jmapd/body.h"
-#include "mailbox/mime/convert.h"
-#include "mailbox/mime/ordering.h"
-#include "mailbox/mime/outline.h"
-#include "mailbox/mime/parse_task.h"
-#include "mailbox/mime/pieces.h"
-#include "mailbox/mime/preview.h"
-#include "mailbox/search/term_match.h"
+#include "mime/convert.h"
+#include "mime/ordering.h"
+#include "mime/outline.h"
+#include "mime/parse_task.h"
+#include "mime/pieces.h"
+#include "mime/preview.h"
+#include "search/term_match.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

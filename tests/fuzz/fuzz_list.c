@@ -1,7 +1,7 @@
 /* Any header leaves a list with exactly one From field, and is recognized if it returns.  No input is a valid token. */
 #include <assert.h>
 
-#include "mailbox/mime/field.h"
+#include "mime/field.h"
 #include "queue/list.h"
 #include "tests/fuzz/fuzz.h"
 

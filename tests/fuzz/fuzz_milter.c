@@ -9,7 +9,7 @@
 #include "filter/external/milter.h"
 #include "filter/external/rspamd.h"
 #include "lib/base/limits.h"
-#include "mailbox/mime/field.h"
+#include "mime/field.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

@@ -3,10 +3,10 @@
 
 #include "lib/base/limits.h"
 #include "lib/base/mem.h"
-#include "mailbox/mime/header_digest.h"
-#include "mailbox/mime/mime.h"
-#include "mailbox/mime/ordering.h"
-#include "mailbox/mime/text.h"
+#include "mime/header_digest.h"
+#include "mime/mime.h"
+#include "mime/ordering.h"
+#include "mime/text.h"
 #include "tests/fuzz/indexed.h"
 
 #include "lib/base/banned.h"

@@ -1,7 +1,7 @@
 /* Any text is refused as an origin, or has a normal form that parses to itself. */
 #include <assert.h>
 
-#include "node/conf/conf_origins.h"
+#include "conf/conf_origins.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

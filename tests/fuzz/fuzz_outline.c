@@ -3,8 +3,8 @@
 #include <assert.h>
 
 #include "lib/base/limits.h"
-#include "mailbox/mime/outline.h"
-#include "mailbox/mime/summary.h"
+#include "mime/outline.h"
+#include "mime/summary.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

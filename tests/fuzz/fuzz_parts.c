@@ -3,7 +3,7 @@
 #include <assert.h>
 
 #include "lib/base/limits.h"
-#include "mailbox/mime/pieces.h"
+#include "mime/pieces.h"
 #include "mailbox/seal/sender_label.h"
 #include "tests/fuzz/fuzz.h"
 

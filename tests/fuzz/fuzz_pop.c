@@ -11,7 +11,7 @@
 
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "pop_host.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -2,7 +2,7 @@
  *
  * The input is the record, the message's subject and the message.  A DSN has only CRLF line ends, and stays within
  * its limit. */
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "queue/bounce.h"
 #include "queue/reason.h"
 #include "tests/fuzz/fuzz.h"

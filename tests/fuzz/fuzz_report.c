@@ -2,7 +2,7 @@
  * survive being written and read again, and must make valid edits. */
 #include <assert.h>
 
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "reports/dmarc_xml.h"
 #include "reports/mail.h"
 #include "reports/rua.h"

@@ -4,9 +4,9 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "mailbox/mime/thread_table.h"
+#include "mime/thread_table.h"
 #include "mailbox/seal/seal_box.h"
-#include "mailbox/search/segment_file.h"
+#include "search/segment_file.h"
 #include "objstore/octets.h"
 #include "tests/fuzz/fuzz.h"
 

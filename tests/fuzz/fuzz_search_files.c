@@ -2,9 +2,9 @@
  * accepted is ascending and within its bound. */
 #include <assert.h>
 
-#include "mailbox/search/index_state.h"
-#include "mailbox/search/postings.h"
-#include "mailbox/search/segment_file.h"
+#include "search/index_state.h"
+#include "search/postings.h"
+#include "search/segment_file.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

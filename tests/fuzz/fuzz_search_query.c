@@ -2,7 +2,7 @@
  * and its patterns can be run on any text. */
 #include <assert.h>
 
-#include "mailbox/search/syntax.h"
+#include "search/syntax.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

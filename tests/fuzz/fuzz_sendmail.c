@@ -3,7 +3,7 @@
  * message that passes the cleanup has a Bcc field or is from the user Ada, who has given no permission. */
 #include <assert.h>
 
-#include "mailbox/mime/field.h"
+#include "mime/field.h"
 #include "sendmail/cleanup.h"
 #include "sendmail/options.h"
 #include "sendmail/smtp_mode.h"

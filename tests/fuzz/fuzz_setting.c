@@ -2,7 +2,7 @@
  * key. */
 #include <assert.h>
 
-#include "node/conf/conf_catalog.h"
+#include "conf/conf_catalog.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

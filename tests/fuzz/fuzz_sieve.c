@@ -5,7 +5,7 @@
 
 #include "filter/sieve/sieve.h"
 #include "lib/base/limits.h"
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

@@ -12,7 +12,7 @@
 #include "host.h"
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "mailbox/scripts.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -13,7 +13,7 @@
 
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
-#include "mailbox/mime/url_request.h"
+#include "mime/url_request.h"
 #include "host.h"
 
 #include "lib/base/banned.h"

@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <xxhash.h>
 
-#include "mailbox/mime/thread_index.h"
+#include "mime/thread_index.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

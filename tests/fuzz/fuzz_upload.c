@@ -10,7 +10,7 @@
 
 #include "import/sources/upload.h"
 #include "lib/base/mem.h"
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

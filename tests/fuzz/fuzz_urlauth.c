@@ -3,7 +3,7 @@
 #include <assert.h>
 
 #include "imapd/urlauth_url.h"
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "mailbox/url_keys.h"
 #include "tests/fuzz/fuzz.h"
 

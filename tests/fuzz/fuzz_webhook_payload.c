@@ -3,7 +3,7 @@
 #include <jansson.h>
 
 #include "lib/base/buf.h"
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "node/delivery/webhook_payload.h"
 #include "tests/fuzz/fuzz.h"
 

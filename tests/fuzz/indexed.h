@@ -7,11 +7,11 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "mailbox/mime/accents.h"
-#include "mailbox/mime/text_reader.h"
-#include "mailbox/search/index.h"
-#include "mailbox/search/message_terms.h"
-#include "mailbox/search/segment.h"
+#include "mime/accents.h"
+#include "mime/text_reader.h"
+#include "search/index.h"
+#include "search/message_terms.h"
+#include "search/segment.h"
 
 static inline struct segment *indexed_terms(struct view terms)
 {

@@ -41,7 +41,7 @@
 #include "host.h"
 #include "imapd/date.h"
 #include "mailbox/nodes.h"
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "transcript.h"
 
 #include "lib/base/banned.h"

@@ -23,7 +23,7 @@
  *     tls | drain | wait MS | closed [CLIENT] | lost [CLIENT]
  *
  * The "S:" lines must match all server output before the client continues. */
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "pop_host.h"
 #include "transcript.h"
 

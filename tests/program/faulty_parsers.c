@@ -3,10 +3,10 @@
 #include <stdlib.h>
 
 #include "helper/process.h"
-#include "mailbox/mime/charset_decoder.h"
-#include "mailbox/mime/html.h"
-#include "mailbox/mime/parse_task.h"
-#include "mailbox/mime/scan.h"
+#include "mime/charset_decoder.h"
+#include "mime/html.h"
+#include "mime/parse_task.h"
+#include "mime/scan.h"
 
 /* For the linker's --wrap. */
 #define WRAP(name) __typeof__(name) real_##name __asm__("__real_" #name), faulty_##name __asm__("__wrap_" #name)

@@ -124,4 +124,4 @@ class ManPages(unittest.TestCase):
         for part in man_page("posthorn.conf.5").split("\n.Ss ")[1:]:
             section = "" if part.startswith("Top level") else part.split()[0]
             described |= {(section, key) for key in re.findall(r"^\.It Cm (\w+) No =", part, re.M)}
-        self.assertEqual(described, set(table("node/conf/conf_keys.c", "keys", r'"(\w*)", "(\w+)"')))
+        self.assertEqual(described, set(table("conf/conf_keys.c", "keys", r'"(\w*)", "(\w+)"')))

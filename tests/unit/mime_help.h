@@ -2,7 +2,7 @@
 #ifndef TESTS_UNIT_MIME_HELP_H
 #define TESTS_UNIT_MIME_HELP_H
 
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "unit.h"
 
 /* Both point into `octets`, which the caller finishes. */

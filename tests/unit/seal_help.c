@@ -1,6 +1,6 @@
 #include "seal_help.h"
 
-#include "mailbox/mime/pieces.h"
+#include "mime/pieces.h"
 #include "mailbox/table.h"
 
 #include "lib/base/banned.h"

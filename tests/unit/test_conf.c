@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "lib/base/limits.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 
 #include "lib/base/banned.h"
 

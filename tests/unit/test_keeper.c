@@ -3,7 +3,7 @@
  * The store commits when the test says so, and the loop turns when the test says so: nothing happens by itself. */
 #include "replicate/keeper.h"
 
-#include "mailbox/mime/threader.h"
+#include "mime/threader.h"
 #include "seal_help.h"
 #include "store_help.h"
 #include "unit.h"

@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 #include "lib/net/listen.h"
 
 #include "lib/base/banned.h"

@@ -10,8 +10,8 @@
 
 #include "lib/base/log.h"
 #include "lib/base/mem.h"
-#include "mailbox/mime/cache.h"
-#include "mailbox/mime/summarizer.h"
+#include "mime/cache.h"
+#include "mime/summarizer.h"
 
 #include "lib/base/banned.h"
 

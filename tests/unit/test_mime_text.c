@@ -5,8 +5,8 @@
 #include <time.h>
 
 #include "lib/base/limits.h"
-#include "mailbox/mime/text.h"
-#include "mailbox/mime/transfer.h"
+#include "mime/text.h"
+#include "mime/transfer.h"
 
 #include "lib/base/banned.h"
 

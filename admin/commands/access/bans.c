@@ -3,7 +3,7 @@
 #include "admin/paging.h"
 #include "lib/base/json_get.h"
 #include "lib/base/user_input.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 
 #include "lib/base/banned.h"
 

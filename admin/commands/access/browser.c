@@ -6,7 +6,7 @@
 #include "lib/base/progname.h"
 #include "mailbox/users/shared_mailbox.h"
 #include "mailbox/users/suspension.h"
-#include "node/conf/host.h"
+#include "conf/host.h"
 #include "services/system/node_host.h"
 
 #include "lib/base/banned.h"

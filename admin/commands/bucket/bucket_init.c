@@ -4,7 +4,7 @@
 #include "admin/command_table.h"
 #include "lib/base/units.h"
 #include "lib/base/user_input.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 #include "objstore/promise.h"
 #include "replicate/cluster/place.h"
 #include "services/bucket/bucket.h"

@@ -2,9 +2,9 @@
 #include "admin/commands/cluster/hold.h"
 
 #include "lib/base/units.h"
-#include "mailbox/mime/cache_address.h"
-#include "mailbox/mime/outline.h"
-#include "node/conf/conf.h"
+#include "mime/cache_address.h"
+#include "mime/outline.h"
+#include "conf/conf.h"
 #include "objstore/evict.h"
 #include "objstore/promise.h"
 #include "replicate/cluster/user_address.h"

@@ -4,7 +4,7 @@
 #include "lib/base/resumable.h"
 #include "lib/base/units.h"
 #include "lib/base/user_input.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 #include "objstore/evict.h"
 #include "objstore/oid_set.h"
 #include "replicate/hold_walk.h"

@@ -10,7 +10,7 @@
 #include "lib/base/limits.h"
 #include "mailbox/account_ref.h"
 #include "mailbox/every_message.h"
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "mailbox/purges.h"
 #include "objstore/cold.h"
 #include "objstore/oid_set.h"

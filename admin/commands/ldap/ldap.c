@@ -4,7 +4,7 @@
 #include "lib/base/json_get.h"
 #include "mailbox/users/ldap_link.h"
 #include "mailbox/users/suspension.h"
-#include "node/conf/conf_ldap.h"
+#include "conf/conf_ldap.h"
 #include "services/ldap/service.h"
 
 #include "lib/base/banned.h"

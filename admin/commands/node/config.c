@@ -2,7 +2,7 @@
 #include "admin/commands/node/config.h"
 
 #include "mailbox/system_account.h"
-#include "node/conf/conf_store.h"
+#include "conf/conf_store.h"
 #include "services/system/cluster_table.h"
 
 #include "lib/base/banned.h"

@@ -1,4 +1,4 @@
-/* admin/commands/node/config.h - the commands `config …`, for the stored settings (node/conf/conf_store.h). */
+/* admin/commands/node/config.h - the commands `config …`, for the stored settings (conf/conf_store.h). */
 #ifndef ADMIN_COMMANDS_NODE_CONFIG_H
 #define ADMIN_COMMANDS_NODE_CONFIG_H
 

@@ -3,8 +3,8 @@
 #include "admin/commands/node/retention.h"
 #include "lib/auth/password.h"
 #include "mailbox/system_account.h"
-#include "node/conf/conf_ldap.h"
-#include "node/conf/conf_store.h"
+#include "conf/conf_ldap.h"
+#include "conf/conf_store.h"
 #include "services/system/cluster_table.h"
 
 #include "lib/base/banned.h"

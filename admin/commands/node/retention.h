@@ -3,7 +3,7 @@
 #define ADMIN_COMMANDS_NODE_RETENTION_H
 
 #include "admin/command_table.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 
 /* True if `next` removes any mail sooner than `now` does.  Does not block. */
 bool retention_is_shorter(const struct conf *now, const struct conf *next);

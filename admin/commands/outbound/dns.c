@@ -3,7 +3,7 @@
 #include "admin/command_table.h"
 #include "admin/health/monitor.h"
 #include "lib/dnscheck/zone_file.h"
-#include "node/conf/conf_store.h"
+#include "conf/conf_store.h"
 #include "services/dns/dkim_keys.h"
 #include "services/dns/dns_check.h"
 #include "services/system/cluster_table.h"

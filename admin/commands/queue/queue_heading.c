@@ -3,7 +3,7 @@
 #include "admin/remote/queue.h"
 #include "admin/remote/tasks.h"
 #include "lib/base/json_get.h"
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "mailbox/parts.h"
 #include "mailbox/table.h"
 #include "queue/transient.h"

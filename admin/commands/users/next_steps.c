@@ -1,6 +1,6 @@
 #include "admin/commands/users/next_steps.h"
 
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 #include "services/system/node_host.h"
 
 #include "lib/base/banned.h"

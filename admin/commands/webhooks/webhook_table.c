@@ -5,7 +5,7 @@
 #include "lib/base/user_input.h"
 #include "lib/net/fetch.h"
 #include "mailbox/alias_rule.h"
-#include "node/conf/conf.h"
+#include "conf/conf.h"
 #include "queue/route.h"
 #include "services/system/node_report.h"
 

@@ -4,7 +4,7 @@
 #include "filter/bayes/model.h"
 #include "lib/base/limits.h"
 #include "lib/base/mem.h"
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 
 #include "lib/base/banned.h"
 

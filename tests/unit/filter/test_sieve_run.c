@@ -4,7 +4,7 @@
 #include "tests/unit/unit.h"
 
 #include "lib/base/limits.h"
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 
 #include "lib/base/banned.h"
 

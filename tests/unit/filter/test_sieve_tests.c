@@ -3,7 +3,7 @@
 
 #include "tests/unit/unit.h"
 
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 
 #include "lib/base/banned.h"
 

@@ -6,7 +6,7 @@
 #include "helper/tasks.h"
 #include "helper/verify_packet.h"
 #include "lib/base/limits.h"
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "tests/unit/dns_facts.h"
 
 #include "lib/base/banned.h"

@@ -1,5 +1,5 @@
 /* HTML to text: the visible text, and the text extracted separately from links and images. */
-#include "mailbox/mime/html.h"
+#include "mime/html.h"
 #include "tests/unit/unit.h"
 
 #include "lib/base/banned.h"

@@ -2,7 +2,7 @@
 #include "tests/unit/mime_help.h"
 
 #include "lib/base/limits.h"
-#include "mailbox/mime/convert.h"
+#include "mime/convert.h"
 
 #include "lib/base/banned.h"
 

@@ -3,9 +3,9 @@
 
 #include "tests/unit/unit.h"
 
-#include "mailbox/mime/date.h"
-#include "mailbox/mime/mime.h"
-#include "mailbox/mime/ordering.h"
+#include "mime/date.h"
+#include "mime/mime.h"
+#include "mime/ordering.h"
 
 #include "lib/base/banned.h"
 

@@ -5,11 +5,11 @@
 #include <unistd.h>
 
 #include "lib/base/limits.h"
-#include "mailbox/mime/cache_address.h"
-#include "mailbox/mime/excerpt.h"
-#include "mailbox/mime/mime.h"
-#include "mailbox/mime/outline.h"
-#include "mailbox/mime/pieces.h"
+#include "mime/cache_address.h"
+#include "mime/excerpt.h"
+#include "mime/mime.h"
+#include "mime/outline.h"
+#include "mime/pieces.h"
 
 #include "lib/base/banned.h"
 

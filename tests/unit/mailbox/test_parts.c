@@ -2,7 +2,7 @@
 #include "tests/unit/unit.h"
 
 #include "lib/base/limits.h"
-#include "mailbox/mime/pieces.h"
+#include "mime/pieces.h"
 #include "mailbox/table.h"
 #include "merge/merge.h"
 #include "tests/merge/memory.h"

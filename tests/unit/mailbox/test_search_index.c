@@ -6,9 +6,9 @@
 
 #include "tests/unit/unit.h"
 
-#include "mailbox/mime/mime.h"
-#include "mailbox/search/index_state.h"
-#include "mailbox/search/segment.h"
+#include "mime/mime.h"
+#include "search/index_state.h"
+#include "search/segment.h"
 #include "tests/imap/host.h"
 
 #include "lib/base/banned.h"

@@ -1,7 +1,7 @@
 /* The indexer yields to a burst of deliveries, never starves, and resumes when the burst ends. */
 #include "tests/unit/unit.h"
 
-#include "mailbox/search/pacer.h"
+#include "search/pacer.h"
 
 #include "lib/base/banned.h"
 

@@ -1,7 +1,7 @@
 /* The allowance of work that the patterns of a search share. */
 #include "tests/unit/unit.h"
 
-#include "mailbox/search/pattern.h"
+#include "search/pattern.h"
 
 /* Runs the pattern with nothing but what the text earns. */
 static enum fail run_without_free_steps(const char *pattern)

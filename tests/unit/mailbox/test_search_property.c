@@ -7,7 +7,7 @@
 
 #include "tests/unit/unit.h"
 
-#include "mailbox/mime/mime.h"
+#include "mime/mime.h"
 #include "tests/imap/host.h"
 
 #include "lib/base/banned.h"

@@ -1,5 +1,5 @@
 /* The query evaluator: operators, order of evaluation, resuming, and use of the index. */
-#include "mailbox/search/query.h"
+#include "search/query.h"
 
 #include "tests/unit/unit.h"
 

@@ -7,9 +7,9 @@
 
 #include "lib/base/mem.h"
 #include "lib/base/rng.h"
-#include "mailbox/mime/mime.h"
-#include "mailbox/search/postings.h"
-#include "mailbox/search/segment.h"
+#include "mime/mime.h"
+#include "search/postings.h"
+#include "search/segment.h"
 #include "tests/fuzz/indexed.h"
 
 #include "lib/base/banned.h"

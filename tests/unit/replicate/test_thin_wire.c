@@ -2,7 +2,7 @@
 #include "tests/unit/peers_help.h"
 
 #include "lib/base/limits.h"
-#include "mailbox/mime/pieces.h"
+#include "mime/pieces.h"
 #include "replicate/columns.h"
 #include "replicate/delta.h"
 

@@ -1,4 +1,4 @@
-/* The settings in plain words, by topic.  Their values, defaults and scopes come from the node (node/conf/conf_keys.c). */
+/* The settings in plain words, by topic.  Their values, defaults and scopes come from the node (conf/conf_keys.c). */
 import { plural, t } from '../i18n.ts';
 import type { Measure } from './settings_units.ts';
 

@@ -4,7 +4,7 @@
  *     value = word / DQUOTE phrase DQUOTE / "/" pattern "/"
  *
  * What is not understood is searched for as text, and reported.  Patterns are checked by the server, whose
- * mailbox/search/syntax.c has the same grammar for the command line. */
+ * search/syntax.c has the same grammar for the command line. */
 import { utcTime } from '../../time.ts';
 import type { Filter, Id } from '../types.ts';
 
