@@ -4,7 +4,7 @@
  * the store has it.  So the peer learns nothing by guessing an id.  A message in parts must give back the id in its
  * entry, because caches are keyed by that id.  Bodies that the peer lacks are reported as `unproven` (fetched.h).
  * A sealed message can only be checked against the key and the size in its entry.  So no cache is keyed by its id, and
- * it never counts as a copy of another message (mailbox/thin/safeguard.h).
+ * it never counts as a copy of another message (mailbox/safeguard/safeguard.h).
  *
  * After the trees, a fetch takes only those objects, as it takes few messages (FETCH_SMALL).  Then it goes on as usual
  * with the messages that the account already reaches. */

@@ -4,7 +4,7 @@
 
 #include "lib/base/log.h"
 #include "mailbox/table.h"
-#include "mailbox/thin/safeguard.h"
+#include "mailbox/safeguard/safeguard.h"
 #include "objstore/promise.h"
 #include "objstore/run.h"
 #include "replicate/step_bodies.h"

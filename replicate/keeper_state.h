@@ -402,7 +402,7 @@ FAIL_CHECK enum fail keeper_check_rollback(struct taking *t, struct failure *why
 /* Once their state is taken in: delivers again what that has dropped of k->unheard. */
 void keeper_bring_again(struct taking *t);
 void keeper_forget_unheard(struct keeper *k);
-/* Applies (G6) of mailbox/thin/safeguard.h to `after`.  Otherwise as keeper_check_limited, but *amended is NULL at first. */
+/* Applies (G6) of mailbox/safeguard/safeguard.h to `after`.  Otherwise as keeper_check_limited, but *amended is NULL at first. */
 FAIL_CHECK enum fail keeper_retain_untraced(struct taking *t, struct home *after, struct home **amended,
 					    struct failure *why);
 /* Tells the log and the health checks how many messages (G6) has returned to their mailboxes, and made deleted mail. */

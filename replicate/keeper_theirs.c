@@ -1,7 +1,7 @@
 /* replicate/keeper_theirs.c - merges a peer's fully fetched state with ours (docs/internals/merge.md). */
 #include "replicate/keeper_state.h"
 
-#include "mailbox/thin/safeguard.h"
+#include "mailbox/safeguard/safeguard.h"
 
 #include "lib/base/banned.h"
 

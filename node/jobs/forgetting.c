@@ -71,7 +71,7 @@ static void forget_due(struct forgetting *f, int64_t now)
 	size_t n = directory_count(d, DIRECTORY_USERS);
 
 	if (directory_is_limited(d, &f->node->id))
-		n = 0; /* the servers would put the mail back (mailbox/thin/safeguard.h) */
+		n = 0; /* the servers would put the mail back (mailbox/safeguard/safeguard.h) */
 	if (n > 0 && f->may_forget && atomic_load(&f->open) < OPEN_MAX)
 		forget_next(f, d);
 	f->due_ms = now + f->step_s * 1000 / (int64_t)(n ? n : 1);

@@ -179,7 +179,7 @@ static bool run_round(struct short_disk *d, uint64_t disk_bytes)
 	struct round r = { .node = d->node, .directory = node_directory(d->node) };
 	bool is_worth = false;
 
-	/* On a limited node, the servers would put the mail back (mailbox/thin/safeguard.h). */
+	/* On a limited node, the servers would put the mail back (mailbox/safeguard/safeguard.h). */
 	if (!directory_is_limited(r.directory, &d->node->id)) {
 		find_space(&r);
 		find_users(&r, d->job);

@@ -115,7 +115,7 @@ bool seal_account_has_sealed_mail(const struct seal_account *a)
 
 /* Writing. --------------------------------------------------------------------------------------------------------- */
 
-/* True if servers would undo the op, were it a limited node's (mailbox/thin/safeguard.h). */
+/* True if servers would undo the op, were it a limited node's (mailbox/safeguard/safeguard.h). */
 static bool needs_full_node(const struct op *op)
 {
 	if (op->kind != OP_RECORD || !view_equal(op->target, SEAL_TABLE))

@@ -207,7 +207,7 @@ static enum fail find_by_message_id(struct search *s, const struct command_args 
 
 /* Purging. --------------------------------------------------------------------------------------------------------- */
 
-/* Servers would decline it (mailbox/thin/safeguard.h). */
+/* Servers would decline it (mailbox/safeguard/safeguard.h). */
 static enum fail check_may_purge(struct command_ctx *ctx, struct failure *why)
 {
 	struct directory *d = ctx->host->directory(ctx->host);

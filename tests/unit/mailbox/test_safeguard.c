@@ -1,10 +1,10 @@
-/* The amendments that a server makes to a limited node's state (mailbox/thin/safeguard.h). */
+/* The amendments that a server makes to a limited node's state (mailbox/safeguard/safeguard.h). */
 #include "tests/unit/box_help.h"
 #include "tests/unit/seal_help.h"
 
 #include "lib/base/limits.h"
 #include "mailbox/purges.h"
-#include "mailbox/thin/safeguard.h"
+#include "mailbox/safeguard/safeguard.h"
 
 #include "lib/base/banned.h"
 

@@ -1,8 +1,8 @@
-/* mailbox/thin/safeguard_leaver.c - undoes what a laptop did after its user had left: (G8) of safeguard.h. */
+/* mailbox/safeguard/safeguard_leaver.c - undoes what a laptop did after its user had left: (G8) of safeguard.h. */
 #include "mailbox/acl.h"
 #include "mailbox/scripts.h"
 #include "mailbox/thin/leaver.h"
-#include "mailbox/thin/safeguard_state.h"
+#include "mailbox/safeguard/safeguard_state.h"
 
 #include "lib/base/banned.h"
 

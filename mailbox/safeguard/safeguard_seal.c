@@ -1,4 +1,4 @@
-/* mailbox/thin/safeguard_seal.c - undoes a limited node's changes of the table `.seal`: (G5) of safeguard.h.
+/* mailbox/safeguard/safeguard_seal.c - undoes a limited node's changes of the table `.seal`: (G5) of safeguard.h.
  *
  * It could otherwise turn sealing off, have new mail encrypted to a key of its own, destroy the slots without which no
  * message can be read, or add a slot that is given the next key.  A browser session's slot is given nothing later, so
@@ -11,7 +11,7 @@
  * A line that is put back gets the amendment's stamp, so that it wins later merges with that node. */
 #include "mailbox/seal/seal.h"
 #include "mailbox/seal/seal_slots.h"
-#include "mailbox/thin/safeguard_state.h"
+#include "mailbox/safeguard/safeguard_state.h"
 
 #include "lib/base/banned.h"
 

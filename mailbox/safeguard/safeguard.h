@@ -1,4 +1,4 @@
-/* mailbox/thin/safeguard.h - amends a state from a peer, so that it costs the servers no mail
+/* mailbox/safeguard/safeguard.h - amends a state from a peer, so that it costs the servers no mail
  * (docs/internals/replication.md, "Amendments").
  *
  * The rules compare two states, so it makes no difference by which ops or merges the new one came about.  For a limited
@@ -28,8 +28,8 @@
  *      and shares no mailbox; these changes have no date, so earlier ones are undone too.
  *
  * An amendment is a change of the node's own on top of that state, so the peer converges with it. */
-#ifndef MAILBOX_THIN_SAFEGUARD_H
-#define MAILBOX_THIN_SAFEGUARD_H
+#ifndef MAILBOX_SAFEGUARD_SAFEGUARD_H
+#define MAILBOX_SAFEGUARD_SAFEGUARD_H
 
 #include "mailbox/run_start.h"
 #include "mailbox/thin/orphans.h"

@@ -1,10 +1,10 @@
-/* mailbox/thin/safeguard_queue.c - returns the queued mail that a state has lost without a trace: (G7) of safeguard.h.
+/* mailbox/safeguard/safeguard_queue.c - returns the queued mail that a state has lost without a trace: (G7) of safeguard.h.
  *
  * An entry that was sent or canceled stays as a record without its message, up to the time in its line `until`.  So an
  * entry that vanishes whole before that time was dropped by a merge, which took its stamp for that of another change.
  * Any other entry returns only if its stamp is in doubt: to send it twice is then the lesser harm. */
 #include "lib/base/limits.h"
-#include "mailbox/thin/safeguard_state.h"
+#include "mailbox/safeguard/safeguard_state.h"
 
 #include "lib/base/banned.h"
 

@@ -1,8 +1,8 @@
-/* mailbox/thin/safeguard_bodies.c - drops the messages whose bodies a limited node may not name: (G4) of safeguard.h.
+/* mailbox/safeguard/safeguard_bodies.c - drops the messages whose bodies a limited node may not name: (G4) of safeguard.h.
  *
  * An honest thin node gets here by moving or copying a message that the servers have forgotten, or that they store in
  * another form by now.  In the second case the message stays, in the servers' form. */
-#include "mailbox/thin/safeguard_state.h"
+#include "mailbox/safeguard/safeguard_state.h"
 
 #include "lib/base/banned.h"
 

@@ -1,11 +1,11 @@
-/* mailbox/thin/safeguard_retain.c - puts what a peer's state lacks into deleted mail: (G1), (G2), (G6) of safeguard.h.
+/* mailbox/safeguard/safeguard_retain.c - puts what a peer's state lacks into deleted mail: (G1), (G2), (G6) of safeguard.h.
  *
  * Messages are compared by content, so one that was moved, undeleted or renumbered is not missing.  A missing message
  * returns to its UID in the mailbox's deleted mail.  If that place is gone or taken, it goes into a deleted mailbox of
  * the same name.  An account has at most DELETED_MAILBOXES_MAX of those, so the last one takes the mail of all others.
  */
 #include "lib/base/limits.h"
-#include "mailbox/thin/safeguard_state.h"
+#include "mailbox/safeguard/safeguard_state.h"
 
 #include "lib/base/banned.h"
 

@@ -1,9 +1,9 @@
-/* mailbox/thin/safeguard.c - amends a state from a peer (safeguard.h): its purges, and the commit. */
+/* mailbox/safeguard/safeguard.c - amends a state from a peer (safeguard.h): its purges, and the commit. */
 #include "lib/base/limits.h"
 #include "mailbox/change_source.h"
 #include "mailbox/purges.h"
 #include "mailbox/seal/seal.h"
-#include "mailbox/thin/safeguard_state.h"
+#include "mailbox/safeguard/safeguard_state.h"
 
 #include "lib/base/banned.h"
 

@@ -1,10 +1,10 @@
-/* mailbox/thin/safeguard_state.h - an amendment while it is made.  For mailbox/thin/safeguard*.c only. */
-#ifndef MAILBOX_THIN_SAFEGUARD_STATE_H
-#define MAILBOX_THIN_SAFEGUARD_STATE_H
+/* mailbox/safeguard/safeguard_state.h - an amendment while it is made.  For mailbox/safeguard/safeguard*.c only. */
+#ifndef MAILBOX_SAFEGUARD_SAFEGUARD_STATE_H
+#define MAILBOX_SAFEGUARD_SAFEGUARD_STATE_H
 
 #include "mailbox/holders.h"
 #include "mailbox/table.h"
-#include "mailbox/thin/safeguard.h"
+#include "mailbox/safeguard/safeguard.h"
 
 #define TOLERANCE_PARTS 30   /* a deletion may be dated back by this fraction of the retention, */
 #define TOLERANCE_MAX_S 3600 /* and by this much at most: delay and clock skew cause no amendment */
