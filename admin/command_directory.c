@@ -6,7 +6,7 @@
 #include "admin/command_table.h"
 #include "admin/commands/users/groups.h"
 #include "admin/commands/users/leave_laptops.h"
-#include "admin/migration/command.h"
+#include "admin/gradual_migration/command.h"
 #include "admin/commands/users/next_steps.h"
 #include "admin/paging.h"
 #include "mailbox/users/archive.h"

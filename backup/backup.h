@@ -68,7 +68,7 @@ void backup_share_finish(struct backup_share *s);
  * for that run meanwhile.  Fails as backup_target_put does. */
 enum fail backup_send_share(struct backup *b, struct backup_share *s, struct backup_result *out, struct failure *why);
 
-/* The source of a run's accounts, if this node does not have them all (holders.h). */
+/* The source of a run's accounts, if this node does not have them all (admin/backup/holders.h). */
 struct backup_cluster {
 	uint64_t mail; /* at least the backup_mail_size of all accounts; 0: unknown */
 	unsigned servers;

@@ -30,7 +30,7 @@
  *     in an alias domain (domain_alias.h), then the same two steps in its primary domain;
  *  3. a pattern (alias_rule.h); then the domain's catch-all, or else that of its primary domain;
  *  4. for postmaster, which must always be there (RFC 5321 4.5.1): the oldest user of the domain, or of all domains.
- * During a migration, the domain's old server comes before the catch-all (migration.h).
+ * During a migration, the domain's old server comes before the catch-all (gradual_migration.h).
  * A bare local part is one of the only domain, not counting alias domains; a bare postmaster is first looked up as it is. */
 #ifndef MAILBOX_DIRECTORY_H
 #define MAILBOX_DIRECTORY_H
@@ -99,7 +99,7 @@ struct directory_target {
 	struct view detail;  /* of user+detail@…, as it was written; empty: INBOX */
 	struct view address; /* the target as it stands in the alias, or the address that was asked for */
 	const struct record *alias; /* on the way here, the first list (groups.h), or else the first marked group; or NULL */
-	/* Of an address that a domain's old server serves (migration.h), which counts as outside: */
+	/* Of an address that a domain's old server serves (gradual_migration.h), which counts as outside: */
 	struct view old_route;    /* the route to that server; empty for all other targets */
 	struct view waiting_user; /* the user who is to move here, if there is one already */
 	bool has_catch_all;       /* which gets the mail if that server does not know the address */
@@ -187,7 +187,7 @@ enum directory_op_kind {
 	DIRECTORY_LOCAL_SENDER_REMOVE, /* name, from */
 	DIRECTORY_DELEGATE_ADD,    /* from: a user who may open the mail of `name` (delegates.h) */
 	DIRECTORY_DELEGATE_REMOVE, /* from */
-	DIRECTORY_USER_MIGRATE,    /* migration (migration.h); password, scram: may be empty.  Adds an unknown user */
+	DIRECTORY_USER_MIGRATE,    /* migration (gradual_migration.h); password, scram: may be empty.  Adds an unknown user */
 	DIRECTORY_USER_SET,        /* quota_storage, quota_messages */
 	DIRECTORY_DOMAIN_SET,      /* the same, for users who have no limit of their own */
 	DIRECTORY_USER_SUSPEND,    /* suspension (suspension.h).  FAIL_EXISTS: it is so already */
@@ -214,7 +214,7 @@ struct directory_op {
 	unsigned n_targets;
 	const struct app *app;
 	const struct passkey *passkey;
-	const struct old_server *old_server;    /* of a domain (migration.h); NULL: as it was */
+	const struct old_server *old_server;    /* of a domain (gradual_migration.h); NULL: as it was */
 	const struct migration_step *migration;
 	struct view network;       /* of a device: its IP address or network */
 	struct view from;          /* the address that a device or a user may send as; or a delegate */

@@ -58,7 +58,7 @@ FAIL_CHECK enum fail directory_read_domain(struct directory_apply *a, struct fai
 FAIL_CHECK enum fail directory_user_set(struct directory_apply *a, struct failure *why);
 FAIL_CHECK enum fail directory_domain_set(struct directory_apply *a, struct failure *why);
 FAIL_CHECK enum fail directory_user_add(struct directory_apply *a, struct failure *why);
-/* Migration (migration.c).  The second applies op->old_server to the domain a->name. */
+/* Migration (gradual_migration.c).  The second applies op->old_server to the domain a->name. */
 FAIL_CHECK enum fail directory_user_migrate(struct directory_apply *a, struct failure *why);
 FAIL_CHECK enum fail directory_set_old_server(struct directory_apply *a, struct failure *why);
 /* FAIL_EXISTS: the user, who may be NULL, is still on an old server. */

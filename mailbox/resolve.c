@@ -12,7 +12,7 @@
 #include "mailbox/subaddress.h"
 #include "mailbox/users/domain_alias.h"
 #include "mailbox/users/groups.h"
-#include "mailbox/users/migration.h"
+#include "mailbox/users/gradual_migration.h"
 #include "mailbox/users/references.h"
 #include "mailbox/users/suspension.h"
 #include "mailbox/users/user_names.h"
@@ -394,7 +394,7 @@ static struct view old_address_of(struct resolve *r, const struct match *m)
 	return address;
 }
 
-/* (G1) of migration.h, for a user.  False: the user is served here. */
+/* (G1) of gradual_migration.h, for a user.  False: the user is served here. */
 static bool add_waiting_user(struct resolve *r, const struct match *m)
 {
 	struct old_server server;

@@ -9,7 +9,7 @@
 #include "lib/auth/password.h"
 #include "lib/base/log.h"
 #include "mailbox/users/delegates.h"
-#include "mailbox/users/migration.h"
+#include "mailbox/users/gradual_migration.h"
 #include "mailbox/users/suspension.h"
 #include "main/conn_old_server.h"
 #include "main/conn_pass.h"

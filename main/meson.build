@@ -2,7 +2,7 @@ uses = ['lib/base', 'lib/confine', 'lib/age', 'lib/net', 'lib/auth', 'lib/acme',
   'mailbox', 'mime', 'search', 'msgtrace', 'reports', 'merge', 'replicate', 'replicate/cluster',
   'replicate/erasure', 'filter/managesieve', 'filter/bayes/features.h', 'filter/score', 'helper/parsing.h', 'helper/pool.h', 'helper/spawner.h',
   'smtpd', 'sendmail', 'imapd', 'popd', 'httpd', 'queue', 'queue/outbound', 'jmapd', 'conf', 'backup', 'import',
-  'services/system', 'services/credentials', 'services/ldap', 'services/bucket', 'ical', 'groupware', 'admin', 'node', 'node/reports',
+  'services/system', 'services/credentials', 'services/ldap', 'services/bucket', 'ical', 'groupware', 'admin', 'node', 'node/domain_reports',
   'node/delivery', 'node/push', 'node/http', 'main/offline']
 public = ['backup_services.h']
 
@@ -35,7 +35,7 @@ mainlib = static_library('mainlib',
   'node_cluster.c',
   'sendmail.c',
   'service.c',
-  'services.c',
+  'subsystems.c',
   'serving_control.c',
   'serving_erasure.c',
   'serving_host.c',

@@ -17,7 +17,7 @@
 #include "helper/spawner.h"
 #include "lib/base/progname.h"
 #include "lib/base/log.h"
-#include "main/services.h"
+#include "main/subsystems.h"
 #include "replicate/cluster/links.h"
 #include "replicate/cluster/place.h"
 #include "replicate/erasure/redaction.h"
@@ -60,7 +60,7 @@ static void begin_drain(struct serving *s)
 	log_say(LOG_INFO, "stopping", NULL);
 	service_tell("STOPPING=1");
 	objstore_prepare_close(s->node.store);
-	services_run(&s->node, SERVICE_DRAIN);
+	subsystems_run(&s->node, SUBSYSTEM_DRAIN);
 	for (unsigned i = 0; i < s->node.n_workers; i++)
 		loop_drain(&s->node.workers[i]);
 	ev_break(s->loop, EVBREAK_ALL);
@@ -288,17 +288,17 @@ static void start(struct serving *s, const struct conf *conf)
 					 .n_workers = n->n_workers };
 	for (unsigned i = 0; i < n->n_workers; i++)
 		n->exchange.workers[i] = &n->workers[i].exchange;
-	services_run(n, SERVICE_CREATE);
+	subsystems_run(n, SUBSYSTEM_CREATE);
 	for (unsigned i = 0; i < n->n_workers; i++)
 		worker_start(&n->workers[i]);
-	services_run(n, SERVICE_START);
+	subsystems_run(n, SUBSYSTEM_START);
 }
 
 static void stop_all(struct serving *s)
 {
 	struct node *n = &s->node;
 
-	services_run(n, SERVICE_STOP);
+	subsystems_run(n, SUBSYSTEM_STOP);
 	atomic_store(&n->is_quiet, true);
 	for (unsigned i = 0; i < n->n_workers; i++)
 		if (i != LINKS_WORKER)
@@ -308,8 +308,8 @@ static void stop_all(struct serving *s)
 	links_destroy(&n->links);
 	for (unsigned i = 0; i < n->n_workers; i++)
 		loop_finish(&n->workers[i]);
-	services_run(n, SERVICE_CLOSE);
-	services_run(n, SERVICE_DESTROY);
+	subsystems_run(n, SUBSYSTEM_CLOSE);
+	subsystems_run(n, SUBSYSTEM_DESTROY);
 	mem_free(n->exchange.workers);
 	mem_free(n->workers);
 }

@@ -25,7 +25,7 @@
 #include "node/login/old_login.h"
 #include "node/node_accounts.h"
 #include "node/push/push.h"
-#include "node/reports/reporting.h"
+#include "node/domain_reports/reporting.h"
 #include "node/requests.h"
 #include "node/tls/acme_renew.h"
 #include "node/tls/certificate_upload.h"

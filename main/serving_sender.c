@@ -6,7 +6,7 @@
 #include "node/delivery/rate_limit.h"
 #include "node/delivery/report_intake.h"
 #include "node/delivery/webhook_host.h"
-#include "node/reports/reporting.h"
+#include "node/domain_reports/reporting.h"
 #include "queue/outbound/sender.h"
 
 #include "lib/base/banned.h"

@@ -4,7 +4,7 @@
 #include "lib/base/periodic.h"
 #include "mailbox/system_account.h"
 #include "main/node_cluster.h"
-#include "main/services.h"
+#include "main/subsystems.h"
 #include "conf/conf_reload.h"
 #include "conf/conf_store.h"
 #include "conf/host.h"
@@ -124,7 +124,7 @@ static void apply_table(struct serving *s)
 	publish(n, conf);
 	log_skipped(conf);
 	if (atomic_load(&l->job))
-		services_run(&s->node, SERVICE_RECONFIGURE);
+		subsystems_run(&s->node, SUBSYSTEM_RECONFIGURE);
 	conf_unref(&old);
 }
 
@@ -256,8 +256,8 @@ enum fail settings_reload_file(struct serving *s, struct failure *why)
 		links_set_hold(s->node.links, &conf->hold);
 		publish(&s->node, conf_ref(conf));
 		log_skipped(conf);
-		services_run(&s->node, SERVICE_RECONFIGURE);
-		services_run(&s->node, SERVICE_RELOAD);
+		subsystems_run(&s->node, SUBSYSTEM_RECONFIGURE);
+		subsystems_run(&s->node, SUBSYSTEM_RELOAD);
 		wake(l);
 	}
 	pthread_mutex_unlock(&l->lock);
@@ -378,7 +378,7 @@ void settings_start(struct node *n)
 	scheduler_add(n->host->scheduler, job, s, &added);
 	atomic_store(&l->job, added);
 	/* a browser may have changed a setting since the workers started */
-	services_run(&s->node, SERVICE_RECONFIGURE);
+	subsystems_run(&s->node, SUBSYSTEM_RECONFIGURE);
 	pthread_mutex_unlock(&l->lock);
 }
 

@@ -38,7 +38,7 @@ struct smtp_delivery {
 	size_t n;
 	struct view lasting_id; /* for the host to set, if it may deliver the message again: no mailbox gets it twice */
 	char auth_results[SMTP_AUTH_RESULTS_MAX]; /* for the host to set: what the ARC set of a forward attests; "": not checked */
-	bool to_catch_all;      /* the old server does not know the recipient (mailbox/users/migration.h) */
+	bool to_catch_all;      /* the old server does not know the recipient (mailbox/users/gradual_migration.h) */
 
 	/* For the message trace. */
 	struct view trace_id; /* `id`, unless the message comes from the queue or is a bounce */

@@ -34,7 +34,7 @@ void health_check_relays(struct health *h);
 void health_check_maildrop(struct health *h);  /* maildrop.c */
 void health_check_reports(struct health *h);   /* reports.c */
 void health_check_webhooks(struct health *h);  /* webhooks.c */
-void health_check_migration(struct health *h); /* migration.c */
+void health_check_migration(struct health *h); /* gradual_migration.c */
 void health_check_missing(struct health *h);   /* missing.c */
 void health_check_late_mail(struct health *h); /* late_mail.c */
 void health_check_sealing(struct health *h);   /* sealing.c */

@@ -7,7 +7,7 @@
 #include "mailbox/imports.h"
 #include "mailbox/system_account.h"
 #include "mailbox/table.h"
-#include "mailbox/users/migration.h"
+#include "mailbox/users/gradual_migration.h"
 #include "objstore/octets.h"
 #include "replicate/cluster/sealed_users.h"
 

@@ -123,7 +123,7 @@ static enum fail find_suspects(struct amending *a, struct home *is, struct failu
 	for (unsigned i = 0; i < 2 && f == FAIL_NONE && home_format(is) > 1; i++) {
 		if (!sides[i] || sides[i] == is || home_format(sides[i]) == 1)
 			continue;
-		f = holders_may_lack(sides[i], is, a->source, &a->may_lack[i], why);
+		f = containers_may_lack(sides[i], is, a->source, &a->may_lack[i], why);
 		if (f == FAIL_NONE && a->by->run.id != 0)
 			f = amending_lacks_queued(a, sides[i], is, &a->lacks_queued[i], why);
 	}
@@ -238,5 +238,5 @@ enum fail home_contradicts(struct home *was, struct home *is, struct source *s, 
 {
 	struct change_source over = change_source_over(s, c, n_readable);
 
-	return holders_contradict(was, is, &over.source, out, why);
+	return containers_contradict(was, is, &over.source, out, why);
 }

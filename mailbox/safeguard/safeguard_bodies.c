@@ -8,7 +8,7 @@
 
 struct dropping {
 	struct amending *a;
-	struct holders known_holders;
+	struct containers known_containers;
 	struct held_messages known; /* all messages of the old state, sorted */
 	struct deleted_mailboxes *deleted;
 	struct view shown_in; /* the name of the current mailbox, unless it is deleted */
@@ -116,7 +116,7 @@ static void disown_drops(const struct amending *a, const struct mailbox *was, st
 		m->info.deleted_mail.untraced = untraced;
 }
 
-static void put_back(struct dropping *d, const struct holder *h, struct mailbox *m)
+static void put_back(struct dropping *d, const struct container *h, struct mailbox *m)
 {
 	struct deleted_mailbox *entry;
 
@@ -134,11 +134,11 @@ static void put_back(struct dropping *d, const struct holder *h, struct mailbox 
 	entry->deleted = d->a->stamp;
 }
 
-static enum fail drop_from_holder(struct dropping *d, const struct holder *h, struct failure *why)
+static enum fail drop_from_container(struct dropping *d, const struct container *h, struct failure *why)
 {
 	struct held_messages all[2] = { 0 };
 	struct mailbox *m = mailbox_copy(h->mailbox);
-	enum fail f = holders_compare((const struct holder *const[2]){ h, NULL }, d->a->source, all, why);
+	enum fail f = containers_compare((const struct container *const[2]){ h, NULL }, d->a->source, all, why);
 
 	d->shown_in = h->deleted_time == NOT_DELETED ? h->mailbox->info.name : VIEW_NONE;
 	if (f == FAIL_NONE)
@@ -157,10 +157,10 @@ static enum fail drop_from_holder(struct dropping *d, const struct holder *h, st
 static enum fail list_known(struct dropping *d, struct failure *why)
 {
 	struct held_messages all[2] = { 0 };
-	enum fail f = holders_list(d->a->was, NULL, d->a->source, &d->known_holders, why);
+	enum fail f = containers_list(d->a->was, NULL, d->a->source, &d->known_containers, why);
 
-	for (size_t i = 0; i < d->known_holders.n && f == FAIL_NONE; i++)
-		f = holders_compare((const struct holder *const[2]){ &d->known_holders.at[i], NULL }, d->a->source, all,
+	for (size_t i = 0; i < d->known_containers.n && f == FAIL_NONE; i++)
+		f = containers_compare((const struct container *const[2]){ &d->known_containers.at[i], NULL }, d->a->source, all,
 				    why);
 	d->known = all[0];
 	held_messages_sort(&d->known);
@@ -170,20 +170,20 @@ static enum fail list_known(struct dropping *d, struct failure *why)
 enum fail amending_drop_unproven(struct amending *a, struct failure *why)
 {
 	struct dropping d = { .a = a };
-	struct holders changed = { 0 };
+	struct containers changed = { 0 };
 	enum fail f = list_known(&d, why);
 
 	if (f == FAIL_NONE)
-		f = holders_list(a->next, a->was, a->source, &changed, why);
+		f = containers_list(a->next, a->was, a->source, &changed, why);
 	if (f == FAIL_NONE)
 		f = home_deleted(a->next, a->source, &d.deleted, why);
 	for (size_t i = 0; i < changed.n && f == FAIL_NONE; i++)
-		f = drop_from_holder(&d, &changed.at[i], why);
+		f = drop_from_container(&d, &changed.at[i], why);
 	if (f == FAIL_NONE && d.deleted)
 		f = home_put_deleted(a->next, d.deleted, a->change, why);
 	deleted_mailboxes_destroy(&d.deleted);
-	holders_finish(&changed);
-	holders_finish(&d.known_holders);
+	containers_finish(&changed);
+	containers_finish(&d.known_containers);
 	mem_free(d.known.at);
 	return f;
 }

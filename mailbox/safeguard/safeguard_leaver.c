@@ -69,7 +69,7 @@ static bool explains_absence(const struct amending *a, const struct held_message
 {
 	if (is->deleted_time != NOT_DELETED)
 		return is->deleted_time < since_s;
-	return is->holder->mailbox->info.special_use != SPECIAL_TRASH ||
+	return is->container->mailbox->info.special_use != SPECIAL_TRASH ||
 	       home_time_saved(a->next, &is->message) < since_s;
 }
 
@@ -80,12 +80,12 @@ static bool must_return(const struct amending *a, const struct held_message *was
 	const struct message *m = &was->message;
 
 	if (was->deleted_time != NOT_DELETED || m->flags & FLAG_DRAFT || oid_set_find(&a->purged, &m->blob) ||
-	    mailbox_name_is_collection(was->holder->mailbox->info.name))
+	    mailbox_name_is_collection(was->container->mailbox->info.name))
 		return false;
 	for (const struct held_message *is = held_messages_find(instead, &m->blob);
 	     is && is < instead->at + instead->n && oid_equal(&is->message.blob, &m->blob); is++) {
 		const bool has_stayed = is->deleted_time == NOT_DELETED &&
-					guid_equal(&is->holder->mailbox->info.id, &was->holder->mailbox->info.id);
+					guid_equal(&is->container->mailbox->info.id, &was->container->mailbox->info.id);
 
 		if (has_stayed || explains_absence(a, is, since_s))
 			return false;
@@ -146,9 +146,9 @@ static enum fail return_deleted(struct amending *a, struct held_messages message
 	for (size_t first = 0, end; first < n && f == FAIL_NONE; first = end) {
 		struct mailbox *place;
 
-		for (end = first; end < n && gone[end].holder == gone[first].holder; end++)
+		for (end = first; end < n && gone[end].container == gone[first].container; end++)
 			;
-		f = find_or_create(a, gone[first].holder->mailbox, &place, why);
+		f = find_or_create(a, gone[first].container->mailbox, &place, why);
 		if (f == FAIL_NONE)
 			f = amending_make_pending(a, a->was, place, gone + first, end - first, why);
 	}
@@ -158,16 +158,16 @@ static enum fail return_deleted(struct amending *a, struct held_messages message
 
 /* Lists the messages that are gone from their places, and what the new state has instead.  A mailbox that was deleted
  * as a whole is no place of its messages any more. */
-static enum fail compare(struct amending *a, struct holders holders[2], struct held_messages messages[2],
+static enum fail compare(struct amending *a, struct containers containers[2], struct held_messages messages[2],
 			 struct failure *why)
 {
-	enum fail f = holders_list(a->was, a->next, a->source, &holders[0], why);
+	enum fail f = containers_list(a->was, a->next, a->source, &containers[0], why);
 
 	if (f == FAIL_NONE)
-		f = holders_list(a->next, a->was, a->source, &holders[1], why);
-	for (size_t i = 0; i < holders[0].n && f == FAIL_NONE; i++) {
-		const struct holder *was = &holders[0].at[i];
-		struct holder *is = holders_find(&holders[1], &was->mailbox->info.id, false);
+		f = containers_list(a->next, a->was, a->source, &containers[1], why);
+	for (size_t i = 0; i < containers[0].n && f == FAIL_NONE; i++) {
+		const struct container *was = &containers[0].at[i];
+		struct container *is = containers_find(&containers[1], &was->mailbox->info.id, false);
 
 		if (was->deleted_time != NOT_DELETED)
 			continue;
@@ -175,11 +175,11 @@ static enum fail compare(struct amending *a, struct holders holders[2], struct h
 			is = NULL;
 		if (is)
 			is->is_paired = true;
-		f = holders_compare((const struct holder *const[2]){ was, is }, a->source, messages, why);
+		f = containers_compare((const struct container *const[2]){ was, is }, a->source, messages, why);
 	}
-	for (size_t i = 0; i < holders[1].n && messages[0].n > 0 && f == FAIL_NONE; i++)
-		if (!holders[1].at[i].is_paired)
-			f = holders_compare((const struct holder *const[2]){ NULL, &holders[1].at[i] }, a->source,
+	for (size_t i = 0; i < containers[1].n && messages[0].n > 0 && f == FAIL_NONE; i++)
+		if (!containers[1].at[i].is_paired)
+			f = containers_compare((const struct container *const[2]){ NULL, &containers[1].at[i] }, a->source,
 					    messages, why);
 	return f;
 }
@@ -187,14 +187,14 @@ static enum fail compare(struct amending *a, struct holders holders[2], struct h
 static enum fail undo_deletions(struct amending *a, struct failure *why)
 {
 	struct held_messages messages[2] = {};
-	struct holders holders[2] = {};
-	enum fail f = compare(a, holders, messages, why);
+	struct containers containers[2] = {};
+	enum fail f = compare(a, containers, messages, why);
 
 	if (f == FAIL_NONE)
 		f = return_deleted(a, messages, why);
 	for (unsigned i = 0; i < 2; i++) {
 		mem_free(messages[i].at);
-		holders_finish(&holders[i]);
+		containers_finish(&containers[i]);
 	}
 	return f;
 }

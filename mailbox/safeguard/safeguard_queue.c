@@ -56,7 +56,7 @@ static enum fail check_lost(const struct amending *a, struct home *side, const s
 	*is_lost = is_unsent && is_unexpired(a, is, r);
 	if (!is_unsent || *is_lost || !amending_doubts(a, side, record_origin(r)))
 		return FAIL_NONE;
-	f = holders_common_past(side, amending_other_side(a, side), a->source, &common, why);
+	f = containers_common_past(side, amending_other_side(a, side), a->source, &common, why);
 	*is_lost = !stamp_is_seen(&common, record_origin(r));
 	lanes_finish(&common);
 	return f;

@@ -15,7 +15,7 @@ struct retaining {
 	struct amending *a;
 	struct home *side, *later; /* the old state, and the one that it is compared with */
 	enum retention rule;
-	struct holders holders[2];         /* that differ: of the old state, and of the new one */
+	struct containers containers[2];         /* that differ: of the old state, and of the new one */
 	struct held_messages messages[2];  /* likewise */
 	struct deleted_mailboxes *deleted; /* the new state's, once they are being changed */
 	size_t n_overflow;                 /* messages for the last deleted mailbox; at the start of messages[0] */
@@ -50,7 +50,7 @@ static enum fail read_deleted(struct retaining *r, struct failure *why)
 
 /* Comparing. ------------------------------------------------------------------------------------------------------- */
 
-static enum fail redate_mailbox(struct retaining *r, struct holder *is, int64_t time, struct failure *why)
+static enum fail redate_mailbox(struct retaining *r, struct container *is, int64_t time, struct failure *why)
 {
 	enum fail f = read_deleted(r, why);
 	struct deleted_mailbox *entry;
@@ -64,7 +64,7 @@ static enum fail redate_mailbox(struct retaining *r, struct holder *is, int64_t 
 	return FAIL_NONE;
 }
 
-static enum fail check_pair(struct retaining *r, const struct holder *was, struct holder *is, struct failure *why)
+static enum fail check_pair(struct retaining *r, const struct container *was, struct container *is, struct failure *why)
 {
 	const struct safeguard *by = r->a->by;
 
@@ -80,25 +80,25 @@ static enum fail check_pair(struct retaining *r, const struct holder *was, struc
 static enum fail compare(struct retaining *r, struct failure *why)
 {
 	struct source *s = r->a->source;
-	enum fail f = holders_list(r->side, r->later, s, &r->holders[0], why);
+	enum fail f = containers_list(r->side, r->later, s, &r->containers[0], why);
 
 	if (f == FAIL_NONE)
-		f = holders_list(r->later, r->side, s, &r->holders[1], why);
-	for (size_t i = 0; i < r->holders[0].n && f == FAIL_NONE; i++) {
-		const struct holder *was = &r->holders[0].at[i];
-		struct holder *is =
-			holders_find(&r->holders[1], &was->mailbox->info.id, was->deleted_time != NOT_DELETED);
+		f = containers_list(r->later, r->side, s, &r->containers[1], why);
+	for (size_t i = 0; i < r->containers[0].n && f == FAIL_NONE; i++) {
+		const struct container *was = &r->containers[0].at[i];
+		struct container *is =
+			containers_find(&r->containers[1], &was->mailbox->info.id, was->deleted_time != NOT_DELETED);
 
 		if (is) {
 			is->is_paired = true;
 			f = r->rule == RETAIN_ALL ? check_pair(r, was, is, why) : FAIL_NONE;
 		}
 		if (f == FAIL_NONE)
-			f = holders_compare((const struct holder *const[2]){ was, is }, s, r->messages, why);
+			f = containers_compare((const struct container *const[2]){ was, is }, s, r->messages, why);
 	}
-	for (size_t i = 0; i < r->holders[1].n && r->messages[0].n > 0 && f == FAIL_NONE; i++)
-		if (!r->holders[1].at[i].is_paired)
-			f = holders_compare((const struct holder *const[2]){ NULL, &r->holders[1].at[i] }, s,
+	for (size_t i = 0; i < r->containers[1].n && r->messages[0].n > 0 && f == FAIL_NONE; i++)
+		if (!r->containers[1].at[i].is_paired)
+			f = containers_compare((const struct container *const[2]){ NULL, &r->containers[1].at[i] }, s,
 					    r->messages, why);
 	return f;
 }
@@ -107,8 +107,8 @@ static int place_order(const void *x, const void *y)
 {
 	const struct held_message *a = x, *b = y;
 
-	if (a->holder != b->holder)
-		return a->holder < b->holder ? -1 : 1;
+	if (a->container != b->container)
+		return a->container < b->container ? -1 : 1;
 	return (a->message.uid > b->message.uid) - (a->message.uid < b->message.uid);
 }
 
@@ -224,7 +224,7 @@ static enum fail restore_apart(struct retaining *r, struct view name, const stru
 			       struct failure *why)
 {
 	struct amending *a = r->a;
-	const struct mailbox_info *from = &missing->holder->mailbox->info;
+	const struct mailbox_info *from = &missing->container->mailbox->info;
 	struct deleted_mailbox entry = { .id = guid_derive(&a->by->seed, r->deleted->n),
 					 .deleted = a->stamp,
 					 .name = name };
@@ -255,7 +255,7 @@ static enum fail restore_apart(struct retaining *r, struct view name, const stru
 	return f;
 }
 
-/* Restores the missing messages of one holder. */
+/* Restores the missing messages of one container. */
 static enum fail restore(struct retaining *r, struct held_message *missing, size_t n, struct failure *why)
 {
 	struct amending *a = r->a;
@@ -263,8 +263,8 @@ static enum fail restore(struct retaining *r, struct held_message *missing, size
 	enum fail f = FAIL_NOTFOUND;
 
 	a->report.retained += (unsigned)n;
-	if (missing->holder->deleted_time == NOT_DELETED)
-		f = home_find_id(a->next, a->source, &missing->holder->mailbox->info.id, &live, why);
+	if (missing->container->deleted_time == NOT_DELETED)
+		f = home_find_id(a->next, a->source, &missing->container->mailbox->info.id, &live, why);
 	if (f == FAIL_NONE)
 		f = restore_in_place(a, live, missing, &n, why);
 	else if (f == FAIL_NOTFOUND)
@@ -275,7 +275,7 @@ static enum fail restore(struct retaining *r, struct held_message *missing, size
 	if (f != FAIL_NONE)
 		return f;
 	if (r->deleted->n + 1 < DELETED_MAILBOXES_MAX)
-		return restore_apart(r, missing->holder->mailbox->info.name, missing, n, why);
+		return restore_apart(r, missing->container->mailbox->info.name, missing, n, why);
 	memmove(r->messages[0].at + r->n_overflow, missing, n * sizeof(missing[0]));
 	r->n_overflow += n;
 	return FAIL_NONE;
@@ -289,7 +289,7 @@ static enum fail restore_all(struct retaining *r, struct failure *why)
 	if (missing->n > 0)
 		qsort(missing->at, missing->n, sizeof(missing->at[0]), place_order);
 	for (size_t first = 0, end; first < missing->n && f == FAIL_NONE; first = end) {
-		for (end = first; end < missing->n && missing->at[end].holder == missing->at[first].holder; end++)
+		for (end = first; end < missing->n && missing->at[end].container == missing->at[first].container; end++)
 			;
 		f = restore(r, missing->at + first, end - first, why);
 	}
@@ -313,7 +313,7 @@ static void retaining_finish(struct retaining *r)
 {
 	for (unsigned i = 0; i < 2; i++) {
 		mem_free(r->messages[i].at);
-		holders_finish(&r->holders[i]);
+		containers_finish(&r->containers[i]);
 	}
 	deleted_mailboxes_destroy(&r->deleted);
 }

@@ -2,7 +2,7 @@
 #ifndef MAILBOX_SAFEGUARD_SAFEGUARD_STATE_H
 #define MAILBOX_SAFEGUARD_SAFEGUARD_STATE_H
 
-#include "mailbox/holders.h"
+#include "mailbox/containers.h"
 #include "mailbox/table.h"
 #include "mailbox/safeguard/safeguard.h"
 

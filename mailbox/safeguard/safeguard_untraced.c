@@ -181,7 +181,7 @@ static enum fail hear(const struct amending *a, const struct home *side, const s
 		      enum testimony *out, struct failure *why)
 {
 	struct home *other = amending_other_side(a, side);
-	const struct guid *id = &lacked->holder->mailbox->info.id;
+	const struct guid *id = &lacked->container->mailbox->info.id;
 	const struct message *msg = &lacked->message;
 	bool names_another = false;
 	struct mailbox *m;
@@ -235,7 +235,7 @@ static enum fail return_to_mailbox(struct amending *a, const struct home *side, 
 				   size_t n, struct failure *why)
 {
 	struct mailbox *found;
-	enum fail f = home_find_id(a->next, a->source, &lacked->holder->mailbox->info.id, &found, why);
+	enum fail f = home_find_id(a->next, a->source, &lacked->container->mailbox->info.id, &found, why);
 
 	if (f == FAIL_NOTFOUND)
 		f = home_find(a->next, a->source, VIEW("INBOX"), &found, why);
@@ -246,14 +246,14 @@ static enum fail return_to_mailbox(struct amending *a, const struct home *side, 
 	return f;
 }
 
-/* The messages of one holder are adjacent. */
+/* The messages of one container are adjacent. */
 static enum fail return_all(struct amending *a, const struct home *side, const struct held_message *all, size_t n,
 			    struct failure *why)
 {
 	enum fail f = FAIL_NONE;
 
 	for (size_t first = 0, end; first < n && f == FAIL_NONE; first = end) {
-		for (end = first; end < n && all[end].holder == all[first].holder; end++)
+		for (end = first; end < n && all[end].container == all[first].container; end++)
 			;
 		f = return_to_mailbox(a, side, all + first, end - first, why);
 	}
@@ -318,7 +318,7 @@ static enum fail judge_suspects(const struct amending *a, struct home *side, con
 		return FAIL_NONE;
 	f = find_same_inbox(a, side, why);
 	if (f == FAIL_NONE)
-		f = holders_common_past(side, amending_other_side(a, side), a->source, &common, why);
+		f = containers_common_past(side, amending_other_side(a, side), a->source, &common, why);
 	for (; i < gone->n && f == FAIL_NONE; i++) {
 		const struct message *m = &gone->at[i].message;
 

@@ -7,7 +7,7 @@
  * Each node writes only its own lines, so a merge loses none.  ROUND is a hash of SEAL_PERIOD and all `due` lines. */
 #include "mailbox/seal/seal_progress.h"
 
-#include "mailbox/holders.h"
+#include "mailbox/containers.h"
 #include "mailbox/parts.h"
 #include "mailbox/table.h"
 
@@ -26,24 +26,24 @@ enum fail seal_each_message(struct home *h, struct home *since, struct source *s
 			    void *ctx, struct failure *why)
 {
 	struct held_messages differing[2] = { 0 };
-	struct holders was = { 0 }, is = { 0 };
-	enum fail f = holders_list(h, since, s, &is, why);
+	struct containers was = { 0 }, is = { 0 };
+	enum fail f = containers_list(h, since, s, &is, why);
 
 	if (f == FAIL_NONE && since)
-		f = holders_list(since, h, s, &was, why);
+		f = containers_list(since, h, s, &was, why);
 	for (size_t i = 0; i < is.n && f == FAIL_NONE; i++) {
 		const struct guid *id = &is.at[i].mailbox->info.id;
-		const struct holder *const pair[2] = { holders_find(&was, id, false), &is.at[i] };
+		const struct container *const pair[2] = { containers_find(&was, id, false), &is.at[i] };
 
 		differing[0].n = differing[1].n = 0;
-		f = holders_compare(pair, s, differing, why);
+		f = containers_compare(pair, s, differing, why);
 		for (size_t k = 0; k < differing[1].n && f == FAIL_NONE; k++)
 			f = each(ctx, id, &differing[1].at[k].message, why);
 	}
 	mem_free(differing[0].at);
 	mem_free(differing[1].at);
-	holders_finish(&was);
-	holders_finish(&is);
+	containers_finish(&was);
+	containers_finish(&is);
 	return f;
 }
 

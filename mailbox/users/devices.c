@@ -7,7 +7,7 @@
 #include "lib/base/user_input.h"
 #include "mailbox/directory_apply.h"
 #include "mailbox/directory_index.h"
-#include "mailbox/users/migration.h"
+#include "mailbox/users/gradual_migration.h"
 #include "mailbox/users/senders.h"
 #include "mailbox/users/suspension.h"
 

@@ -7,7 +7,7 @@
 #include "lib/base/clock_steady.h"
 #include "lib/base/log.h"
 #include "mailbox/system_account.h"
-#include "mailbox/users/migration.h"
+#include "mailbox/users/gradual_migration.h"
 #include "node/requests.h"
 #include "queue/answer.h"
 #include "queue/outbound/forward.h"

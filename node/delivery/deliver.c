@@ -20,7 +20,7 @@
 #include "mailbox/collection.h"
 #include "mime/isolation.h"
 #include "mailbox/users/absence.h"
-#include "mailbox/users/migration.h"
+#include "mailbox/users/gradual_migration.h"
 #include "mailbox/replacement.h"
 #include "mailbox/webhook_address.h"
 #include "msgtrace/msgtrace.h"

@@ -22,7 +22,7 @@
 #include "node/delivery/known_sender.h"
 #include "node/delivery/report_intake.h"
 #include "node/delivery/sender_rule_cache.h"
-#include "node/reports/reporting.h"
+#include "node/domain_reports/reporting.h"
 #include "node/requests.h"
 #include "queue/outbound/archive_copy.h"
 #include "smtpd/authors.h"

@@ -1,6 +1,6 @@
 uses = ['lib/base', 'lib/age', 'lib/net', 'lib/auth', 'lib/mailauth', 'objstore', 'mailbox', 'mime', 'search',
   'merge', 'replicate', 'replicate/cluster', 'filter/sieve', 'filter/bayes', 'filter/external', 'filter/score', 'helper',
-  'smtpd', 'imapd', 'popd', 'httpd', 'queue', 'queue/outbound', 'conf', 'node', 'node/reports', 'reports', 'imapd/utf7.h',
+  'smtpd', 'imapd', 'popd', 'httpd', 'queue', 'queue/outbound', 'conf', 'node', 'node/domain_reports', 'reports', 'imapd/utf7.h',
   'mime/date.h', 'msgtrace', 'mime/html.h', 'mime/html_names.h', 'mime/param.h',
   'mime/scan.h', 'mime/words.h', 'jmapd', 'jmapd/body.h', 'jmapd/header_forms.h', 'jmapd/ids.h', 'sendmail',
   'ical', 'groupware', 'services/system']

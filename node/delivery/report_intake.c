@@ -5,7 +5,7 @@
 #include "node/delivery/deliver.h"
 #include "node/delivery/delivery_party.h"
 #include "node/delivery/delivery_trace.h"
-#include "node/reports/receive.h"
+#include "node/domain_reports/receive.h"
 #include "node/requests.h"
 #include "node/worker_call.h"
 #include "reports/mail.h"

@@ -1,4 +1,4 @@
-/* node/delivery/report_intake.h - takes DMARC and TLS reports out of inbound mail (node/reports/receive.h). */
+/* node/delivery/report_intake.h - takes DMARC and TLS reports out of inbound mail (node/domain_reports/receive.h). */
 #ifndef NODE_DELIVERY_REPORT_INTAKE_H
 #define NODE_DELIVERY_REPORT_INTAKE_H
 

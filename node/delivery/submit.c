@@ -11,7 +11,7 @@
 #include "mailbox/system_account.h"
 #include "mailbox/users/archive.h"
 #include "mailbox/users/devices.h"
-#include "mailbox/users/migration.h"
+#include "mailbox/users/gradual_migration.h"
 #include "mailbox/users/placement.h"
 #include "mailbox/users/senders.h"
 #include "node/account_hold.h"

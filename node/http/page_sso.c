@@ -3,7 +3,7 @@
 #include "lib/base/json_make.h"
 #include "lib/oidc/code_flow.h"
 #include "lib/oidc/form.h"
-#include "mailbox/users/migration.h"
+#include "mailbox/users/gradual_migration.h"
 #include "mailbox/users/suspension.h"
 #include "node/client_policy.h"
 #include "node/http/base_url.h"

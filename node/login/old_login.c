@@ -8,7 +8,7 @@
 #include "import/sources/proxy_login.h"
 #include "lib/base/log.h"
 #include "mailbox/users/ldap_link.h"
-#include "mailbox/users/migration.h"
+#include "mailbox/users/gradual_migration.h"
 #include "node/client_address.h"
 #include "node/requests.h"
 #include "services/credentials/migration_password.h"

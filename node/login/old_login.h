@@ -1,5 +1,5 @@
 /* node/login/old_login.h - has a domain's old server verify the login of a user whom it still serves
- * (mailbox/users/migration.h).
+ * (mailbox/users/gradual_migration.h).
  *
  * The login is queued, delayed and counted like any other (login.h), but its result is not cached: the password may
  * change at the old server at any time.  A successful login adds the user as waiting, and keeps the password's hash, so

@@ -4,7 +4,7 @@
 
 #include "mime/field.h"
 #include "mailbox/system_account.h"
-#include "mailbox/users/migration.h"
+#include "mailbox/users/gradual_migration.h"
 #include "mailbox/users/user_names.h"
 #include "queue/outbound/account_io.h"
 #include "queue/outbound/route_try.h"

@@ -3,7 +3,7 @@
 #include "lib/auth/password.h"
 #include "mailbox/seal/seal.h"
 #include "mailbox/seal/seal_password.h"
-#include "mailbox/users/migration.h"
+#include "mailbox/users/gradual_migration.h"
 #include "mailbox/users/released.h"
 #include "msgtrace/entry.h"
 #include "replicate/cluster/account_index.h"

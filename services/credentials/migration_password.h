@@ -1,5 +1,5 @@
 /* services/credentials/migration_password.h - keeps a password that the old server has accepted
- * (mailbox/users/migration.h).
+ * (mailbox/users/gradual_migration.h).
  */
 #ifndef SERVICES_CREDENTIALS_MIGRATION_PASSWORD_H
 #define SERVICES_CREDENTIALS_MIGRATION_PASSWORD_H

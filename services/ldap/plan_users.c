@@ -3,7 +3,7 @@
 #include "mailbox/seal/seal.h"
 #include "mailbox/users/domain_alias.h"
 #include "mailbox/users/full_name.h"
-#include "mailbox/users/migration.h"
+#include "mailbox/users/gradual_migration.h"
 #include "mailbox/users/suspension.h"
 #include "services/ldap/planner.h"
 

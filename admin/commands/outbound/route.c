@@ -7,7 +7,7 @@
 #include "lib/base/network.h"
 #include "lib/base/suggest.h"
 #include "lib/base/user_input.h"
-#include "mailbox/users/migration.h"
+#include "mailbox/users/gradual_migration.h"
 #include "queue/provider.h"
 #include "queue/sender_route.h"
 #include "services/dns/our_domain.h"

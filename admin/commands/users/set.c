@@ -3,7 +3,7 @@
 #include "admin/command_table.h"
 #include "admin/commands/users/alias_check.h"
 #include "admin/commands/users/make_room.h"
-#include "admin/migration/command.h"
+#include "admin/gradual_migration/command.h"
 #include "admin/placement/command.h"
 #include "admin/remote/account_summary.h"
 #include "admin/typos.h"

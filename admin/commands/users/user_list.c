@@ -8,7 +8,7 @@
 #include "mailbox/users/absence.h"
 #include "mailbox/users/full_name.h"
 #include "mailbox/users/ldap_link.h"
-#include "mailbox/users/migration.h"
+#include "mailbox/users/gradual_migration.h"
 #include "mailbox/users/sent_policy.h"
 #include "mailbox/users/shared_mailbox.h"
 #include "mailbox/users/suspension.h"

@@ -1,4 +1,4 @@
-#include "node/reports/system_table.h"
+#include "node/domain_reports/system_table.h"
 
 #include "lib/base/clock_trust.h"
 #include "mailbox/system_account.h"

@@ -1,10 +1,10 @@
-/* node/reports/counts.h - the counts from which outgoing reports are made: in memory, and in the table `.report-counts`
+/* node/domain_reports/counts.h - the counts from which outgoing reports are made: in memory, and in the table `.report-counts`
  * (docs/internals/format.md, "Reports").  Internal to this module.
  *
  * A node saves what it has counted since its last save as a new record.  Records never change and no two nodes write
  * the same one, so neither a merge nor a restore counts anything twice. */
-#ifndef NODE_REPORTS_COUNTS_H
-#define NODE_REPORTS_COUNTS_H
+#ifndef NODE_DOMAIN_REPORTS_COUNTS_H
+#define NODE_DOMAIN_REPORTS_COUNTS_H
 
 #include "mailbox/table.h"
 #include "node/node_state.h"

@@ -1,7 +1,7 @@
-/* node/reports/system_table.h - this module's access to tables of the system account.  Calls block, or suspend a
+/* node/domain_reports/system_table.h - this module's access to tables of the system account.  Calls block, or suspend a
  * resumable job. */
-#ifndef NODE_REPORTS_SYSTEM_TABLE_H
-#define NODE_REPORTS_SYSTEM_TABLE_H
+#ifndef NODE_DOMAIN_REPORTS_SYSTEM_TABLE_H
+#define NODE_DOMAIN_REPORTS_SYSTEM_TABLE_H
 
 #include "mailbox/table.h"
 #include "node/node_state.h"

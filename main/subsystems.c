@@ -1,4 +1,4 @@
-#include "main/services.h"
+#include "main/subsystems.h"
 
 #include <unistd.h>
 
@@ -48,7 +48,7 @@
 #include "node/login/keyring.h"
 #include "node/peer_lag.h"
 #include "node/push/push.h"
-#include "node/reports/reporting.h"
+#include "node/domain_reports/reporting.h"
 #include "node/requests.h"
 #include "node/shared_mailboxes.h"
 #include "node/sharing.h"
@@ -599,70 +599,70 @@ static void destroy_pickup(struct node *n)
 
 /* The table. ------------------------------------------------------------------------------------------------------- */
 
-typedef void service_function(struct node *n);
+typedef void subsystem_function(struct node *n);
 
-/* A row for each service, after those that it uses.  It has a function for each step that concerns it. */
-static service_function *const services[][SERVICE_STEPS] = {
-	{ [SERVICE_CREATE] = create_host, [SERVICE_START] = start_host, [SERVICE_DESTROY] = destroy_host },
-	{ [SERVICE_CREATE] = create_helpers, [SERVICE_DESTROY] = destroy_helpers },
-	{ [SERVICE_CREATE] = create_bucket, [SERVICE_DESTROY] = destroy_bucket },
-	{ [SERVICE_CREATE] = create_trace,
-	  [SERVICE_RECONFIGURE] = reconfigure_trace,
-	  [SERVICE_DESTROY] = destroy_trace },
-	{ [SERVICE_CREATE] = create_logins, [SERVICE_START] = start_logins, [SERVICE_DESTROY] = destroy_logins },
-	{ [SERVICE_CREATE] = create_pools,
-	  [SERVICE_DRAIN] = drain_pools,
-	  [SERVICE_CLOSE] = close_pools,
-	  [SERVICE_DESTROY] = destroy_pools },
-	{ [SERVICE_CREATE] = create_web, [SERVICE_CLOSE] = close_web, [SERVICE_DESTROY] = destroy_web },
-	{ [SERVICE_CREATE] = create_ldap,
-	  [SERVICE_RECONFIGURE] = reconfigure_ldap,
-	  [SERVICE_DRAIN] = drain_ldap,
-	  [SERVICE_DESTROY] = destroy_ldap },
-	{ [SERVICE_CREATE] = create_acme, [SERVICE_RELOAD] = reload_acme, [SERVICE_DESTROY] = destroy_acme },
-	{ [SERVICE_CREATE] = create_thinning,
-	  [SERVICE_RELOAD] = reload_thinning,
-	  [SERVICE_DESTROY] = destroy_thinning },
-	{ [SERVICE_CREATE] = create_replication,
-	  [SERVICE_RECONFIGURE] = reconfigure_replication,
-	  [SERVICE_DRAIN] = drain_replication,
-	  [SERVICE_STOP] = stop_replication,
-	  [SERVICE_DESTROY] = destroy_replication },
-	{ [SERVICE_CREATE] = create_search, [SERVICE_STOP] = stop_search, [SERVICE_CLOSE] = close_search },
-	{ [SERVICE_CREATE] = create_push, [SERVICE_STOP] = stop_push, [SERVICE_CLOSE] = close_push },
-	{ [SERVICE_CREATE] = create_delivery, [SERVICE_DESTROY] = destroy_delivery },
-	{ [SERVICE_CREATE] = create_sharing, [SERVICE_STOP] = stop_sharing, [SERVICE_DESTROY] = destroy_sharing },
-	{ [SERVICE_CREATE] = create_outbound, [SERVICE_CLOSE] = close_outbound, [SERVICE_DESTROY] = destroy_outbound },
-	{ [SERVICE_CREATE] = serving_create_erasure,
-	  [SERVICE_STOP] = serving_stop_erasure,
-	  [SERVICE_DESTROY] = serving_destroy_erasure },
-	{ [SERVICE_CREATE] = create_health,
-	  [SERVICE_RECONFIGURE] = reconfigure_health,
-	  [SERVICE_DESTROY] = destroy_health },
-	{ [SERVICE_CREATE] = create_upkeep,
-	  [SERVICE_RECONFIGURE] = reconfigure_upkeep,
-	  [SERVICE_STOP] = stop_upkeep,
-	  [SERVICE_DESTROY] = destroy_upkeep },
-	{ [SERVICE_START] = shared_mailboxes_start },
+/* A row for each subsystem, after those that it uses.  It has a function for each step that concerns it. */
+static subsystem_function *const subsystems[][SUBSYSTEM_STEPS] = {
+	{ [SUBSYSTEM_CREATE] = create_host, [SUBSYSTEM_START] = start_host, [SUBSYSTEM_DESTROY] = destroy_host },
+	{ [SUBSYSTEM_CREATE] = create_helpers, [SUBSYSTEM_DESTROY] = destroy_helpers },
+	{ [SUBSYSTEM_CREATE] = create_bucket, [SUBSYSTEM_DESTROY] = destroy_bucket },
+	{ [SUBSYSTEM_CREATE] = create_trace,
+	  [SUBSYSTEM_RECONFIGURE] = reconfigure_trace,
+	  [SUBSYSTEM_DESTROY] = destroy_trace },
+	{ [SUBSYSTEM_CREATE] = create_logins, [SUBSYSTEM_START] = start_logins, [SUBSYSTEM_DESTROY] = destroy_logins },
+	{ [SUBSYSTEM_CREATE] = create_pools,
+	  [SUBSYSTEM_DRAIN] = drain_pools,
+	  [SUBSYSTEM_CLOSE] = close_pools,
+	  [SUBSYSTEM_DESTROY] = destroy_pools },
+	{ [SUBSYSTEM_CREATE] = create_web, [SUBSYSTEM_CLOSE] = close_web, [SUBSYSTEM_DESTROY] = destroy_web },
+	{ [SUBSYSTEM_CREATE] = create_ldap,
+	  [SUBSYSTEM_RECONFIGURE] = reconfigure_ldap,
+	  [SUBSYSTEM_DRAIN] = drain_ldap,
+	  [SUBSYSTEM_DESTROY] = destroy_ldap },
+	{ [SUBSYSTEM_CREATE] = create_acme, [SUBSYSTEM_RELOAD] = reload_acme, [SUBSYSTEM_DESTROY] = destroy_acme },
+	{ [SUBSYSTEM_CREATE] = create_thinning,
+	  [SUBSYSTEM_RELOAD] = reload_thinning,
+	  [SUBSYSTEM_DESTROY] = destroy_thinning },
+	{ [SUBSYSTEM_CREATE] = create_replication,
+	  [SUBSYSTEM_RECONFIGURE] = reconfigure_replication,
+	  [SUBSYSTEM_DRAIN] = drain_replication,
+	  [SUBSYSTEM_STOP] = stop_replication,
+	  [SUBSYSTEM_DESTROY] = destroy_replication },
+	{ [SUBSYSTEM_CREATE] = create_search, [SUBSYSTEM_STOP] = stop_search, [SUBSYSTEM_CLOSE] = close_search },
+	{ [SUBSYSTEM_CREATE] = create_push, [SUBSYSTEM_STOP] = stop_push, [SUBSYSTEM_CLOSE] = close_push },
+	{ [SUBSYSTEM_CREATE] = create_delivery, [SUBSYSTEM_DESTROY] = destroy_delivery },
+	{ [SUBSYSTEM_CREATE] = create_sharing, [SUBSYSTEM_STOP] = stop_sharing, [SUBSYSTEM_DESTROY] = destroy_sharing },
+	{ [SUBSYSTEM_CREATE] = create_outbound, [SUBSYSTEM_CLOSE] = close_outbound, [SUBSYSTEM_DESTROY] = destroy_outbound },
+	{ [SUBSYSTEM_CREATE] = serving_create_erasure,
+	  [SUBSYSTEM_STOP] = serving_stop_erasure,
+	  [SUBSYSTEM_DESTROY] = serving_destroy_erasure },
+	{ [SUBSYSTEM_CREATE] = create_health,
+	  [SUBSYSTEM_RECONFIGURE] = reconfigure_health,
+	  [SUBSYSTEM_DESTROY] = destroy_health },
+	{ [SUBSYSTEM_CREATE] = create_upkeep,
+	  [SUBSYSTEM_RECONFIGURE] = reconfigure_upkeep,
+	  [SUBSYSTEM_STOP] = stop_upkeep,
+	  [SUBSYSTEM_DESTROY] = destroy_upkeep },
+	{ [SUBSYSTEM_START] = shared_mailboxes_start },
 	/* Periodic jobs that need nothing but their start. */
-	{ [SERVICE_START] = queue_erasure_start },
-	{ [SERVICE_START] = start_backups },
-	{ [SERVICE_START] = outlining_start },
+	{ [SUBSYSTEM_START] = queue_erasure_start },
+	{ [SUBSYSTEM_START] = start_backups },
+	{ [SUBSYSTEM_START] = outlining_start },
 	/* This row stops all periodic jobs, once no command needs them. */
-	{ [SERVICE_START] = settings_start, [SERVICE_STOP] = stop_jobs },
-	{ [SERVICE_CREATE] = create_calls, [SERVICE_START] = start_calls, [SERVICE_STOP] = stop_calls },
-	{ [SERVICE_CREATE] = create_pickup,
-	  [SERVICE_START] = start_pickup,
-	  [SERVICE_STOP] = stop_pickup,
-	  [SERVICE_DESTROY] = destroy_pickup },
+	{ [SUBSYSTEM_START] = settings_start, [SUBSYSTEM_STOP] = stop_jobs },
+	{ [SUBSYSTEM_CREATE] = create_calls, [SUBSYSTEM_START] = start_calls, [SUBSYSTEM_STOP] = stop_calls },
+	{ [SUBSYSTEM_CREATE] = create_pickup,
+	  [SUBSYSTEM_START] = start_pickup,
+	  [SUBSYSTEM_STOP] = stop_pickup,
+	  [SUBSYSTEM_DESTROY] = destroy_pickup },
 };
 
-void services_run(struct node *n, enum service_step step)
+void subsystems_run(struct node *n, enum subsystem_step step)
 {
-	const size_t count = sizeof(services) / sizeof(services[0]);
+	const size_t count = sizeof(subsystems) / sizeof(subsystems[0]);
 
 	for (size_t i = 0; i < count; i++) {
-		service_function *run = services[step < SERVICE_STOP ? i : count - 1 - i][step];
+		subsystem_function *run = subsystems[step < SUBSYSTEM_STOP ? i : count - 1 - i][step];
 
 		if (run)
 			run(n);

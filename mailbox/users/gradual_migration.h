@@ -1,4 +1,4 @@
-/* mailbox/users/migration.h - a domain whose users move here one by one from an old server (docs/gradual-migration.md).
+/* mailbox/users/gradual_migration.h - a domain whose users move here one by one from an old server (docs/gradual-migration.md).
  *
  * The lines of the domain's record and of a user's (directory.h):
  *
@@ -16,8 +16,8 @@
  * (G3) Without `unknown-via`, the `migration` lines of the domain's users mean nothing.
  *
  * Nothing here blocks. */
-#ifndef MAILBOX_USERS_MIGRATION_H
-#define MAILBOX_USERS_MIGRATION_H
+#ifndef MAILBOX_USERS_GRADUAL_MIGRATION_H
+#define MAILBOX_USERS_GRADUAL_MIGRATION_H
 
 #include "mailbox/directory.h"
 

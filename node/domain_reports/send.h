@@ -1,9 +1,9 @@
-/* node/reports/send.h - sends the reports of a period to the addresses that their domains publish.  Internal to this
+/* node/domain_reports/send.h - sends the reports of a period to the addresses that their domains publish.  Internal to this
  * module.  Blocks on the disk, the DNS and web servers. */
-#ifndef NODE_REPORTS_SEND_H
-#define NODE_REPORTS_SEND_H
+#ifndef NODE_DOMAIN_REPORTS_SEND_H
+#define NODE_DOMAIN_REPORTS_SEND_H
 
-#include "node/reports/counts.h"
+#include "node/domain_reports/counts.h"
 
 /* Finds the local domain that reports come from: the oldest whose DKIM key is published.  FAIL_NOTFOUND: there is none.
  */

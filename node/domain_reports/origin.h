@@ -1,7 +1,7 @@
-/* node/reports/origin.h - tells the rows of a received report that are about our own mail from forwards and forgeries
+/* node/domain_reports/origin.h - tells the rows of a received report that are about our own mail from forwards and forgeries
  * (docs/reference/reports.md, "Whose mail it is").  Internal to this module. */
-#ifndef NODE_REPORTS_ORIGIN_H
-#define NODE_REPORTS_ORIGIN_H
+#ifndef NODE_DOMAIN_REPORTS_ORIGIN_H
+#define NODE_DOMAIN_REPORTS_ORIGIN_H
 
 #include "lib/net/dns.h"
 #include "node/node_state.h"

@@ -1,4 +1,4 @@
-#include "node/reports/receive.h"
+#include "node/domain_reports/receive.h"
 
 #include "helper/tasks.h"
 #include "helper/verify.h"
@@ -8,8 +8,8 @@
 #include "mime/field.h"
 #include "mailbox/subaddress.h"
 #include "mailbox/system_account.h"
-#include "node/reports/origin.h"
-#include "node/reports/system_table.h"
+#include "node/domain_reports/origin.h"
+#include "node/domain_reports/system_table.h"
 #include "reports/mail.h"
 #include "reports/stored.h"
 #include "smtpd/authors.h"

@@ -1,10 +1,10 @@
-#include "node/reports/schedule.h"
+#include "node/domain_reports/schedule.h"
 
 #include "lib/base/clock_trust.h"
 #include "lib/base/log.h"
 #include "mailbox/system_account.h"
-#include "node/reports/send.h"
-#include "node/reports/system_table.h"
+#include "node/domain_reports/send.h"
+#include "node/domain_reports/system_table.h"
 #include "replicate/cluster/election.h"
 
 #include "lib/base/banned.h"

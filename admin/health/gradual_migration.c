@@ -1,5 +1,5 @@
-/* admin/health/migration.c - the health checks of a gradual migration (admin/health/health.h). */
-#include "mailbox/users/migration.h"
+/* admin/health/gradual_migration.c - the health checks of a gradual migration (admin/health/health.h). */
+#include "mailbox/users/gradual_migration.h"
 #include "admin/health/checks.h"
 
 #include "lib/base/banned.h"

@@ -1,8 +1,8 @@
-#include "node/reports/counts.h"
+#include "node/domain_reports/counts.h"
 
 #include <uthash.h>
 
-#include "node/reports/system_table.h"
+#include "node/domain_reports/system_table.h"
 
 #include "lib/base/banned.h"
 

@@ -1,4 +1,4 @@
-/* admin/migration/command_migrate.c - `user migrate`: moves one user from the domain's old server.
+/* admin/gradual_migration/command_migrate.c - `user migrate`: moves one user from the domain's old server.
  *
  *     waiting     import, while the user works at the old server
  *     switching   passed sessions end, and new mail is queued; import until nothing is new
@@ -8,14 +8,14 @@
  * point.  If it fails while switching, the old server gets the user back. */
 #include "admin/import/background.h"
 #include "admin/import/handover.h"
-#include "admin/migration/command.h"
+#include "admin/gradual_migration/command.h"
 #include "import/sources/imap.h"
 #include "lib/base/json_get.h"
 #include "lib/base/log.h"
 #include "lib/base/resumable.h"
 #include "lib/base/user_input.h"
 #include "mailbox/seal/seal.h"
-#include "mailbox/users/migration.h"
+#include "mailbox/users/gradual_migration.h"
 #include "replicate/cluster/sealed_users.h"
 #include "services/credentials/migration_password.h"
 

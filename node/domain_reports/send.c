@@ -1,9 +1,9 @@
-#include "node/reports/send.h"
+#include "node/domain_reports/send.h"
 
 #include "lib/base/log.h"
 #include "lib/net/fetch.h"
 #include "mime/encode.h"
-#include "node/reports/system_table.h"
+#include "node/domain_reports/system_table.h"
 #include "queue/notice_header.h"
 #include "queue/outbound/notice.h"
 #include "queue/signing.h"

@@ -1,5 +1,5 @@
-/* mailbox/holders.c - finds the messages in which two states of an account differ (holders.h). */
-#include "mailbox/holders.h"
+/* mailbox/containers.c - finds the messages in which two states of an account differ (containers.h). */
+#include "mailbox/containers.h"
 
 #include "lib/base/array.h"
 
@@ -9,19 +9,19 @@
 
 /* Holders. --------------------------------------------------------------------------------------------------------- */
 
-static void add_holder(struct holders *l, struct mailbox *m, int64_t deleted_time)
+static void add_container(struct containers *l, struct mailbox *m, int64_t deleted_time)
 {
 	ARRAY_RESERVE(l->at, l->n, l->capacity, 8);
-	l->at[l->n++] = (struct holder){ .mailbox = mailbox_ref(m), .deleted_time = deleted_time };
+	l->at[l->n++] = (struct container){ .mailbox = mailbox_ref(m), .deleted_time = deleted_time };
 }
 
 static void add_live(void *ctx, struct mailbox *m)
 {
-	add_holder(ctx, m, NOT_DELETED);
+	add_container(ctx, m, NOT_DELETED);
 }
 
 static enum fail add_deleted(struct deleted_mailboxes *all, const struct deleted_mailboxes *other, struct source *s,
-			     struct holders *out, struct failure *why)
+			     struct containers *out, struct failure *why)
 {
 	enum fail f = FAIL_NONE;
 
@@ -36,12 +36,12 @@ static enum fail add_deleted(struct deleted_mailboxes *all, const struct deleted
 		if (f == FAIL_NONE && (time == NOT_DELETED || !guid_equal(&m->info.id, &all->at[i].id)))
 			f = fail_with(why, FAIL_REFUSED, "the entry of a deleted mailbox is malformed");
 		if (f == FAIL_NONE)
-			add_holder(out, m, time);
+			add_container(out, m, time);
 	}
 	return f;
 }
 
-static enum fail list_deleted(struct home *h, struct home *other, struct source *s, struct holders *out,
+static enum fail list_deleted(struct home *h, struct home *other, struct source *s, struct containers *out,
 			      struct failure *why)
 {
 	const struct home_table *table = home_table(h, DELETED_TABLE);
@@ -66,26 +66,26 @@ static int later_first(int64_t a, int64_t b)
 	return (a < b) - (a > b);
 }
 
-static int holder_order(const void *x, const void *y)
+static int container_order(const void *x, const void *y)
 {
-	const struct holder *a = x, *b = y;
+	const struct container *a = x, *b = y;
 	int order = memcmp(a->mailbox->info.id.at, b->mailbox->info.id.at, GUID_LEN);
 
 	return order ? order : later_first(a->deleted_time, b->deleted_time);
 }
 
-enum fail holders_list(struct home *h, struct home *other, struct source *s, struct holders *out, struct failure *why)
+enum fail containers_list(struct home *h, struct home *other, struct source *s, struct containers *out, struct failure *why)
 {
 	enum fail f = home_changed(h, other, WITH_COLLECTIONS, s, add_live, out, why);
 
 	if (f == FAIL_NONE)
 		f = list_deleted(h, other, s, out, why);
 	if (out->n > 0)
-		qsort(out->at, out->n, sizeof(out->at[0]), holder_order);
+		qsort(out->at, out->n, sizeof(out->at[0]), container_order);
 	return f;
 }
 
-struct holder *holders_find(const struct holders *l, const struct guid *id, bool deleted_only)
+struct container *containers_find(const struct containers *l, const struct guid *id, bool deleted_only)
 {
 	size_t low = 0, high = l->n;
 
@@ -103,23 +103,23 @@ struct holder *holders_find(const struct holders *l, const struct guid *id, bool
 	return NULL;
 }
 
-void holders_finish(struct holders *l)
+void containers_finish(struct containers *l)
 {
 	for (size_t i = 0; i < l->n; i++)
 		mailbox_unref(&l->at[i].mailbox);
 	mem_free(l->at);
-	*l = (struct holders){ 0 };
+	*l = (struct containers){ 0 };
 }
 
 /* Messages. -------------------------------------------------------------------------------------------------------- */
 
 struct comparing {
-	const struct holder *const *of;
+	const struct container *const *of;
 	struct held_messages *out;
 };
 
 /* A deleted mailbox is forgotten as a whole, with the mail that had been deleted in it. */
-static int64_t deleted_time_of(const struct holder *h, const struct message *m)
+static int64_t deleted_time_of(const struct container *h, const struct message *m)
 {
 	return h->deleted_time == NOT_DELETED && m->deleted.clock ? m->deleted_time : h->deleted_time;
 }
@@ -199,7 +199,7 @@ static enum fail compare_pending(struct comparing *c, struct mailbox *const of[2
 	return FAIL_NONE;
 }
 
-enum fail holders_compare(const struct holder *const of[2], struct source *s, struct held_messages out[2],
+enum fail containers_compare(const struct container *const of[2], struct source *s, struct held_messages out[2],
 			  struct failure *why)
 {
 	struct mailbox *const mailboxes[2] = { of[0] ? of[0]->mailbox : NULL, of[1] ? of[1]->mailbox : NULL };
@@ -255,15 +255,15 @@ static enum fail trace_mailbox(struct tracing *t, struct mailbox *was, struct ho
 	return f == FAIL_NONE ? t->fail : f;
 }
 
-enum fail holders_may_lack(struct home *was, struct home *is, struct source *s, bool *out, struct failure *why)
+enum fail containers_may_lack(struct home *was, struct home *is, struct source *s, bool *out, struct failure *why)
 {
 	struct tracing t = { .source = s, .why = why };
-	struct holders changed = { 0 };
+	struct containers changed = { 0 };
 	enum fail f = home_changed(was, is, WITH_COLLECTIONS, s, add_live, &changed, why);
 
 	for (size_t i = 0; i < changed.n && f == FAIL_NONE && !t.may_lack; i++)
 		f = trace_mailbox(&t, changed.at[i].mailbox, is);
-	holders_finish(&changed);
+	containers_finish(&changed);
 	*out = t.may_lack;
 	return f;
 }
@@ -317,15 +317,15 @@ static enum fail check_uids(struct mailbox *was, struct home *is, struct source 
 	return f;
 }
 
-enum fail holders_contradict(struct home *was, struct home *is, struct source *s, bool *out, struct failure *why)
+enum fail containers_contradict(struct home *was, struct home *is, struct source *s, bool *out, struct failure *why)
 {
-	struct holders changed = { 0 };
+	struct containers changed = { 0 };
 	enum fail f = home_changed(was, is, WITH_COLLECTIONS, s, add_live, &changed, why);
 
 	*out = false;
 	for (size_t i = 0; i < changed.n && f == FAIL_NONE && !*out; i++)
 		f = check_uids(changed.at[i].mailbox, is, s, out, why);
-	holders_finish(&changed);
+	containers_finish(&changed);
 	return f;
 }
 
@@ -349,7 +349,7 @@ static enum fail note_common(struct mailbox *a, struct mailbox *b, struct source
 	return f;
 }
 
-enum fail holders_common_past(struct home *a, struct home *b, struct source *s, struct lanes *out, struct failure *why)
+enum fail containers_common_past(struct home *a, struct home *b, struct source *s, struct lanes *out, struct failure *why)
 {
 	for (unsigned i = 0; i < home_mailboxes(a, WITH_COLLECTIONS); i++) {
 		struct mailbox *ours, *theirs;

@@ -1,8 +1,8 @@
-/* admin/migration/command_set.c - names a domain's old server, and the users that it still serves (command.h). */
-#include "admin/migration/command.h"
+/* admin/gradual_migration/command_set.c - names a domain's old server, and the users that it still serves (command.h). */
+#include "admin/gradual_migration/command.h"
 #include "import/imap_connection.h"
 #include "lib/base/user_input.h"
-#include "mailbox/users/migration.h"
+#include "mailbox/users/gradual_migration.h"
 #include "queue/route.h"
 #include "services/system/cluster_table.h"
 #include "services/system/format_check.h"

@@ -1,6 +1,6 @@
-/* admin/migration/command.h - the commands of a gradual migration (mailbox/users/migration.h).  Private to admin/. */
-#ifndef ADMIN_MIGRATION_COMMAND_H
-#define ADMIN_MIGRATION_COMMAND_H
+/* admin/gradual_migration/command.h - the commands of a gradual migration (mailbox/users/gradual_migration.h).  Private to admin/. */
+#ifndef ADMIN_GRADUAL_MIGRATION_COMMAND_H
+#define ADMIN_GRADUAL_MIGRATION_COMMAND_H
 
 #include "admin/command_table.h"
 

@@ -1,9 +1,9 @@
-#include "node/reports/origin.h"
+#include "node/domain_reports/origin.h"
 
 #include "lib/base/network.h"
 #include "lib/mailauth/spf.h"
 #include "lib/net/own_address.h"
-#include "node/reports/system_table.h"
+#include "node/domain_reports/system_table.h"
 #include "queue/route.h"
 #include "queue/signing.h"
 

@@ -1,8 +1,8 @@
-/* node/reports/reporting.h - counts DMARC and TLS results for outgoing reports, and runs the job that saves the counts,
+/* node/domain_reports/reporting.h - counts DMARC and TLS results for outgoing reports, and runs the job that saves the counts,
  * sends the reports and expires those received (docs/reports.md).  Nothing is counted or sent unless the configuration
  * switches that kind on. */
-#ifndef NODE_REPORTS_REPORTING_H
-#define NODE_REPORTS_REPORTING_H
+#ifndef NODE_DOMAIN_REPORTS_REPORTING_H
+#define NODE_DOMAIN_REPORTS_REPORTING_H
 
 #include "lib/mailauth/auth_results.h"
 #include "node/node_state.h"

@@ -1,4 +1,4 @@
-/* node/reports/schedule.h - decides when, and on which node, the reports of a day are sent.  Internal to this module.
+/* node/domain_reports/schedule.h - decides when, and on which node, the reports of a day are sent.  Internal to this module.
  *
  * (S1) A day's reports are due REPORTS_DELAY_S after its end, if all full nodes are linked and synchronized: by then
  *      each has saved its counts.  A majority waits REPORTS_MAJORITY_S for the others, and a minority
@@ -10,10 +10,10 @@
  *      so a day older than REPORTS_DAYS_MAX is never sent.
  * (S4) A round that a crash or a failed DNS query cuts short is repeated; send.h sends nothing twice.  If both sides of
  *      a long partition send, their reports have the same id. */
-#ifndef NODE_REPORTS_SCHEDULE_H
-#define NODE_REPORTS_SCHEDULE_H
+#ifndef NODE_DOMAIN_REPORTS_SCHEDULE_H
+#define NODE_DOMAIN_REPORTS_SCHEDULE_H
 
-#include "node/reports/counts.h"
+#include "node/domain_reports/counts.h"
 
 #define REPORTS_DELAY_S    3600 /* RFC 8460 4.1 asks for a delay; the values are ours */
 #define REPORTS_MAJORITY_S (12 * 3600)
