@@ -11,6 +11,8 @@
 #include <netinet/in.h>
 #include <unistd.h>
 
+#include "conf/conf_keys.h"
+#include "conf/conf_memory.h"
 #include "lib/base/buf.h"
 #include "lib/base/domain.h"
 #include "lib/base/limits.h"
@@ -18,8 +20,6 @@
 #include "lib/base/text.h"
 #include "lib/confine/broker.h"
 #include "mailbox/record.h"
-#include "conf/conf_keys.h"
-#include "conf/conf_memory.h"
 
 #include "lib/base/banned.h"
 

@@ -3,8 +3,8 @@
 #ifndef CONF_CONF_BALANCERS_H
 #define CONF_CONF_BALANCERS_H
 
-#include "lib/base/network.h"
 #include "conf/conf_text.h"
+#include "lib/base/network.h"
 
 struct conf_balancers {
 	struct network *trusted;

@@ -2,8 +2,8 @@
 #ifndef CONF_CONF_CLIENT_POLICY_H
 #define CONF_CONF_CLIENT_POLICY_H
 
-#include "filter/score/dnsbl.h"
 #include "conf/conf_text.h"
+#include "filter/score/dnsbl.h"
 
 struct conf_strangers {
 	/* Per address and hour; 0: unlimited. */

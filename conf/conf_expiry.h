@@ -8,8 +8,8 @@
 #ifndef CONF_CONF_EXPIRY_H
 #define CONF_CONF_EXPIRY_H
 
-#include "mailbox/expiry.h"
 #include "conf/conf_text.h"
+#include "mailbox/expiry.h"
 
 #define EXPIRY_MAX_S (INT64_C(3650) * 86400)
 

@@ -2,8 +2,8 @@
 #ifndef CONF_CONF_FILTERS_H
 #define CONF_CONF_FILTERS_H
 
-#include "lib/net/listen.h"
 #include "conf/conf_text.h"
+#include "lib/net/listen.h"
 
 struct conf_filters {
 	const char *rspamd;       /* the scanning worker: "http://127.0.0.1:11333", "unix:/path"; NULL: none */

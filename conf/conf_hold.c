@@ -1,7 +1,7 @@
 #include "conf/conf_hold.h"
 
-#include "lib/base/user_input.h"
 #include "conf/conf_expiry.h"
+#include "lib/base/user_input.h"
 
 #include "lib/base/banned.h"
 

@@ -2,6 +2,9 @@
 
 #include <limits.h>
 
+#include "conf/conf_ldap.h"
+#include "conf/conf_memory.h"
+#include "conf/conf_trust.h"
 #include "lib/base/buf.h"
 #include "lib/base/domain.h"
 #include "lib/base/limits.h"
@@ -12,9 +15,6 @@
 #include "lib/net/fetch.h"
 #include "mailbox/message.h"
 #include "mailbox/subaddress.h"
-#include "conf/conf_ldap.h"
-#include "conf/conf_memory.h"
-#include "conf/conf_trust.h"
 #include "queue/schedule.h"
 
 #include "lib/base/banned.h"

@@ -2,9 +2,9 @@
 #ifndef CONF_CONF_LDAP_H
 #define CONF_CONF_LDAP_H
 
-#include "lib/net/host_port.h"
 #include "conf/conf.h"
 #include "conf/conf_text.h"
+#include "lib/net/host_port.h"
 
 #define CONF_LDAP_ATTRIBUTES_MAX 16u /* in alias_attributes; ours */
 

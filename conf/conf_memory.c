@@ -3,9 +3,9 @@
 #include <pthread.h>
 #include <stdio.h>
 
+#include "conf/conf.h"
 #include "lib/base/limits.h"
 #include "lib/base/machine_memory.h"
-#include "conf/conf.h"
 
 #include "lib/base/banned.h"
 

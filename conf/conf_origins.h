@@ -3,8 +3,8 @@
 #ifndef CONF_CONF_ORIGINS_H
 #define CONF_CONF_ORIGINS_H
 
-#include "lib/base/buf.h"
 #include "conf/conf_text.h"
+#include "lib/base/buf.h"
 
 struct conf_origins {
 	struct view *at; /* as browsers send them in Origin; or "*" */

@@ -3,9 +3,9 @@
 #include <openssl/crypto.h>
 #include <unistd.h>
 
+#include "conf/conf_ldap.h"
 #include "lib/base/text.h"
 #include "lib/confine/broker.h"
-#include "conf/conf_ldap.h"
 
 #include "lib/base/banned.h"
 

@@ -2,8 +2,8 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
-#include "lib/base/buf.h"
 #include "conf/conf_keys.h"
+#include "lib/base/buf.h"
 
 #include "lib/base/banned.h"
 

@@ -7,9 +7,9 @@
 #ifndef CONF_CONF_STORE_H
 #define CONF_CONF_STORE_H
 
+#include "conf/conf.h"
 #include "mailbox/nodes.h"
 #include "mailbox/table.h"
-#include "conf/conf.h"
 
 #define SETTINGS_TABLE   VIEW(".settings")
 #define SETTINGS_LOG_MAX 200u /* changes kept per record; ours */

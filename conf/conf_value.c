@@ -1,7 +1,7 @@
 /* conf/conf_value.c - values as one line of text: from a command, from the store, and back (conf_catalog.h). */
+#include "conf/conf_keys.h"
 #include "filter/score/dnsbl.h"
 #include "lib/base/user_input.h"
-#include "conf/conf_keys.h"
 
 #include "lib/base/banned.h"
 

@@ -6,8 +6,8 @@
 #include "filter/bayes/features.h"
 #include "helper/pool.h"
 #include "lib/base/packet.h"
-#include "search/extract.h"
 #include "reports/report.h"
+#include "search/extract.h"
 
 /* As features_read, for training.  Inbound mail is tokenized by helper_verify. */
 enum fail helper_tokenize(struct helper_pool *pool, struct view message, struct features *out, struct failure *why);

@@ -7,9 +7,9 @@
 #include "imapd/fetch.h"
 #include "imapd/tokens.h"
 #include "imapd/wire.h"
-#include "mime/url_request.h"
 #include "mailbox/table.h"
 #include "mailbox/url_keys.h"
+#include "mime/url_request.h"
 
 #include "lib/base/banned.h"
 

@@ -4,12 +4,12 @@
 #include "jmapd/identity.h"
 #include "jmapd/memory.h"
 #include "jmapd/overview.h"
-#include "mime/address.h"
-#include "mime/mime.h"
 #include "mailbox/subaddress.h"
 #include "mailbox/users/colleagues.h"
 #include "mailbox/users/groups.h"
 #include "mailbox/users/senders.h"
+#include "mime/address.h"
+#include "mime/mime.h"
 
 #include "lib/base/banned.h"
 

@@ -2,8 +2,8 @@
 #include "jmapd/memory.h"
 #include "jmapd/method.h"
 #include "jmapd/overview.h"
-#include "mime/isolation.h"
 #include "mailbox/parts.h"
+#include "mime/isolation.h"
 
 #include "lib/base/banned.h"
 

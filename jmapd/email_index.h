@@ -6,9 +6,9 @@
 #define JMAPD_EMAIL_INDEX_H
 
 #include "mailbox/mailbox.h"
+#include "mailbox/snooze.h"
 #include "mime/cache_address.h"
 #include "mime/thread_table.h"
-#include "mailbox/snooze.h"
 
 struct mail_copy {
 	struct oid blob;        /* the Email's identity */

@@ -6,10 +6,10 @@
 #include "jmapd/identity.h"
 #include "jmapd/submission.h"
 #include "lib/base/json_get.h"
+#include "mailbox/table.h"
 #include "mime/address.h"
 #include "mime/field.h"
 #include "mime/lines.h"
-#include "mailbox/table.h"
 #include "queue/entry.h"
 #include "smtpd/submit.h"
 

@@ -74,7 +74,8 @@ static int container_order(const void *x, const void *y)
 	return order ? order : later_first(a->deleted_time, b->deleted_time);
 }
 
-enum fail containers_list(struct home *h, struct home *other, struct source *s, struct containers *out, struct failure *why)
+enum fail containers_list(struct home *h, struct home *other, struct source *s, struct containers *out,
+			  struct failure *why)
 {
 	enum fail f = home_changed(h, other, WITH_COLLECTIONS, s, add_live, out, why);
 
@@ -200,7 +201,7 @@ static enum fail compare_pending(struct comparing *c, struct mailbox *const of[2
 }
 
 enum fail containers_compare(const struct container *const of[2], struct source *s, struct held_messages out[2],
-			  struct failure *why)
+			     struct failure *why)
 {
 	struct mailbox *const mailboxes[2] = { of[0] ? of[0]->mailbox : NULL, of[1] ? of[1]->mailbox : NULL };
 	struct comparing c = { of, out };
@@ -349,7 +350,8 @@ static enum fail note_common(struct mailbox *a, struct mailbox *b, struct source
 	return f;
 }
 
-enum fail containers_common_past(struct home *a, struct home *b, struct source *s, struct lanes *out, struct failure *why)
+enum fail containers_common_past(struct home *a, struct home *b, struct source *s, struct lanes *out,
+				 struct failure *why)
 {
 	for (unsigned i = 0; i < home_mailboxes(a, WITH_COLLECTIONS); i++) {
 		struct mailbox *ours, *theirs;

@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "backup/proxy.h"
+#include "conf/conf_spool.h"
 #include "lib/confine/broker.h"
 #include "lib/confine/confine.h"
-#include "conf/conf_spool.h"
 
 #include "lib/base/banned.h"
 

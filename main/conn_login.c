@@ -6,6 +6,7 @@
 #include <openssl/crypto.h>
 #include <openssl/sha.h>
 
+#include "conf/conf_ldap.h"
 #include "lib/auth/password.h"
 #include "lib/base/log.h"
 #include "mailbox/users/delegates.h"
@@ -13,7 +14,6 @@
 #include "mailbox/users/suspension.h"
 #include "main/conn_old_server.h"
 #include "main/conn_pass.h"
-#include "conf/conf_ldap.h"
 #include "node/login/login.h"
 #include "node/login/oauth.h"
 

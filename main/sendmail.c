@@ -6,10 +6,10 @@
 #include <sysexits.h>
 #include <unistd.h>
 
+#include "conf/conf_spool.h"
 #include "lib/base/units.h"
 #include "main/cli.h"
 #include "main/cli_state.h"
-#include "conf/conf_spool.h"
 #include "replicate/keeper.h"
 #include "sendmail/account.h"
 #include "sendmail/options.h"

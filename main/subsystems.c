@@ -31,6 +31,7 @@
 #include "node/delivery/rspamd_train.h"
 #include "node/delivery/sieve_cache.h"
 #include "node/delivery/submit_dedup.h"
+#include "node/domain_reports/reporting.h"
 #include "node/http/jmap_accounts.h"
 #include "node/http/jmap_events.h"
 #include "node/http/relay.h"
@@ -48,7 +49,6 @@
 #include "node/login/keyring.h"
 #include "node/peer_lag.h"
 #include "node/push/push.h"
-#include "node/domain_reports/reporting.h"
 #include "node/requests.h"
 #include "node/shared_mailboxes.h"
 #include "node/sharing.h"
@@ -632,7 +632,9 @@ static subsystem_function *const subsystems[][SUBSYSTEM_STEPS] = {
 	{ [SUBSYSTEM_CREATE] = create_push, [SUBSYSTEM_STOP] = stop_push, [SUBSYSTEM_CLOSE] = close_push },
 	{ [SUBSYSTEM_CREATE] = create_delivery, [SUBSYSTEM_DESTROY] = destroy_delivery },
 	{ [SUBSYSTEM_CREATE] = create_sharing, [SUBSYSTEM_STOP] = stop_sharing, [SUBSYSTEM_DESTROY] = destroy_sharing },
-	{ [SUBSYSTEM_CREATE] = create_outbound, [SUBSYSTEM_CLOSE] = close_outbound, [SUBSYSTEM_DESTROY] = destroy_outbound },
+	{ [SUBSYSTEM_CREATE] = create_outbound,
+	  [SUBSYSTEM_CLOSE] = close_outbound,
+	  [SUBSYSTEM_DESTROY] = destroy_outbound },
 	{ [SUBSYSTEM_CREATE] = serving_create_erasure,
 	  [SUBSYSTEM_STOP] = serving_stop_erasure,
 	  [SUBSYSTEM_DESTROY] = serving_destroy_erasure },

@@ -1,7 +1,7 @@
 /* main/subsystems.h - the one table of the subsystems that a running node consists of.
  *
- * Every subsystem exists on every node, so that a setting can switch it on.  Until then it has no thread, since jobs and
- * loops get theirs when they have work (lib/base/periodic.h, jobs.h, fiber.h). */
+ * Every subsystem exists on every node, so that a setting can switch it on.  Until then it has no thread, since jobs
+ * and loops get theirs when they have work (lib/base/periodic.h, jobs.h, fiber.h). */
 #ifndef MAIN_SUBSYSTEMS_H
 #define MAIN_SUBSYSTEMS_H
 

@@ -9,8 +9,8 @@
 #ifndef MIME_CACHE_ADDRESS_H
 #define MIME_CACHE_ADDRESS_H
 
-#include "mime/cache.h"
 #include "mailbox/seal/seal_keys.h"
+#include "mime/cache.h"
 
 struct cache_address {
 	struct oid id;

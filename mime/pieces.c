@@ -1,8 +1,8 @@
 #include "mime/pieces.h"
 
+#include "mailbox/seal/sender_label.h"
 #include "mime/scan.h"
 #include "mime/transfer.h"
-#include "mailbox/seal/sender_label.h"
 
 #include "lib/base/banned.h"
 

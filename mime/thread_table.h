@@ -8,10 +8,10 @@
 #ifndef MIME_THREAD_TABLE_H
 #define MIME_THREAD_TABLE_H
 
-#include "mime/ordering.h"
 #include "mailbox/op.h"
 #include "mailbox/seal/seal_keys.h"
 #include "mailbox/table.h"
+#include "mime/ordering.h"
 
 #define THREAD_TABLE_RECORDS 256u
 

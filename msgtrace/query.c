@@ -2,9 +2,9 @@
 #include "msgtrace/query.h"
 
 #include "lib/base/user_input.h"
+#include "mailbox/users/full_name.h"
 #include "mime/accents.h"
 #include "mime/mime.h"
-#include "mailbox/users/full_name.h"
 #include "msgtrace/state.h"
 
 #include "lib/base/banned.h"

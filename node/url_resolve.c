@@ -2,10 +2,10 @@
 
 #include "lib/base/resumable.h"
 #include "mailbox/account_ref.h"
-#include "mime/isolation.h"
 #include "mailbox/url_keys.h"
 #include "mailbox/users/placement.h"
 #include "mailbox/users/suspension.h"
+#include "mime/isolation.h"
 #include "node/budget.h"
 #include "node/login/keyring.h"
 #include "node/node_accounts.h"

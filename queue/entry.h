@@ -75,11 +75,11 @@ struct queue_forward_origin {
 	bool is_late;           /* mail for a removed user, or its bounce (queue/outbound/late_mail.h) */
 
 	struct view auth_results; /* as in struct smtp_delivery */
-	bool to_old_server;       /* not a forward, but mail for a domain's old server (mailbox/users/gradual_migration.h) */
-	bool has_catch_all;       /* as in struct directory_target */
-	bool for_member;          /* of a group: the entry's reverse path gets the bounce, and `author` gets none */
-	struct view list;         /* the list that it is sent as (queue/list.h), or empty; */
-	struct view leave_token;  /* and with which the recipient unsubscribes */
+	bool to_old_server; /* not a forward, but mail for a domain's old server (mailbox/users/gradual_migration.h) */
+	bool has_catch_all; /* as in struct directory_target */
+	bool for_member;    /* of a group: the entry's reverse path gets the bounce, and `author` gets none */
+	struct view list;   /* the list that it is sent as (queue/list.h), or empty; */
+	struct view leave_token; /* and with which the recipient unsubscribes */
 };
 
 /* A report is worth no attention of postmaster's: if it cannot be delivered, it is dropped. */

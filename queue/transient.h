@@ -14,8 +14,8 @@
 
 #include "mailbox/nodes.h"
 #include "mailbox/op.h"
-#include "mailbox/table.h"
 #include "mailbox/safeguard/safeguard.h" /* TRANSIENT_TABLE */
+#include "mailbox/table.h"
 
 /* Earlier programs kept label keys (queue/outbound/label_keys.h) in this table, as transient attachments. */
 #define TRANSIENT_KEYS_TABLE VIEW(".label-keys")

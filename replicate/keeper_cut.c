@@ -8,9 +8,9 @@
  *      neither the journal nor peers.
  * (F2) Small messages are sealed as soon as their op is submitted, several at a time.  (F1) is checked again at the
  *      op's turn, since the key may have changed. */
+#include "mailbox/table.h"
 #include "mime/isolation.h"
 #include "mime/pieces.h"
-#include "mailbox/table.h"
 #include "replicate/keeper_state.h"
 
 #include "lib/base/banned.h"

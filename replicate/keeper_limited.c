@@ -1,12 +1,12 @@
 /* replicate/keeper_limited.c - what an account actor accepts from limited peers (docs/internals/replication.md,
- * "Limited nodes").  The rules are in mailbox/safeguard/safeguard.h; this file decides when they apply, and when a state
- * must wait. */
+ * "Limited nodes").  The rules are in mailbox/safeguard/safeguard.h; this file decides when they apply, and when a
+ * state must wait. */
 #include "replicate/keeper_limited.h"
 
 #include "lib/base/log.h"
 #include "mailbox/purges.h"
-#include "mailbox/seal/seal.h"
 #include "mailbox/safeguard/safeguard.h"
+#include "mailbox/seal/seal.h"
 #include "objstore/promise.h"
 #include "objstore/run.h"
 #include "replicate/keeper_state.h"

@@ -3,8 +3,8 @@
 #include "replicate/keeper_state.h"
 
 #include "lib/base/log.h"
-#include "mailbox/table.h"
 #include "mailbox/safeguard/safeguard.h"
+#include "mailbox/table.h"
 #include "objstore/promise.h"
 #include "objstore/run.h"
 #include "replicate/step_bodies.h"

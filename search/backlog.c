@@ -3,8 +3,8 @@
 #include "mailbox/account_ref.h"
 #include "mailbox/parts.h"
 #include "mailbox/seal/seal.h"
-#include "search/index_state.h"
 #include "mailbox/table.h"
+#include "search/index_state.h"
 
 #include "lib/base/banned.h"
 

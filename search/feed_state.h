@@ -2,9 +2,9 @@
 #ifndef SEARCH_FEED_STATE_H
 #define SEARCH_FEED_STATE_H
 
+#include "objstore/octets.h"
 #include "search/index_state.h"
 #include "search/segment.h"
-#include "objstore/octets.h"
 
 /* A message that no segment has. */
 struct missing {

@@ -15,8 +15,8 @@
 
 #include "lib/base/clock.h"
 #include "mailbox/mailbox.h"
-#include "mime/summarizer.h"
 #include "mailbox/op.h"
+#include "mime/summarizer.h"
 
 struct search_index;
 

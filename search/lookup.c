@@ -1,8 +1,8 @@
 /* search/lookup.c - answers a question from the segments of a mailbox (index.h). */
 #include "lib/base/array.h"
+#include "mailbox/uid_ranges.h"
 #include "search/index_state.h"
 #include "search/segment.h"
-#include "mailbox/uid_ranges.h"
 
 #include "lib/base/banned.h"
 

@@ -3,9 +3,9 @@
 
 #include "lib/base/array.h"
 #include "mailbox/account_ref.h"
-#include "mime/cache_address.h"
 #include "mailbox/parts.h"
 #include "mailbox/seal/seal_slots.h"
+#include "mime/cache_address.h"
 #include "search/feed_state.h"
 
 #include "lib/base/banned.h"

@@ -1,6 +1,6 @@
 /* search/segment_cipher.c - encrypts the units of a sealed account's segments (segment_file.h). */
-#include "search/segment_file.h"
 #include "objstore/octets.h"
+#include "search/segment_file.h"
 
 #include "lib/base/banned.h"
 

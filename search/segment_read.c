@@ -4,9 +4,9 @@
 #include <unistd.h>
 
 #include "lib/base/mem.h"
+#include "objstore/octets.h"
 #include "search/postings.h"
 #include "search/segment_file.h"
-#include "objstore/octets.h"
 
 #include "lib/base/banned.h"
 

@@ -5,9 +5,9 @@
 #include "admin/drill/drill.h"
 #include "admin/health/checks.h"
 #include "admin/placement/names.h"
+#include "conf/conf.h"
 #include "lib/base/json_get.h"
 #include "lib/base/units.h"
-#include "conf/conf.h"
 #include "services/dns/dns_check.h"
 
 #include "lib/base/banned.h"

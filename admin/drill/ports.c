@@ -4,9 +4,9 @@
  * its provider may block outbound port 25.  So a port is open if a server other than its owner reaches it. */
 #include "admin/drill/drill.h"
 #include "admin/remote/tasks.h"
+#include "conf/conf.h"
 #include "lib/base/json_get.h"
 #include "lib/base/resumable.h"
-#include "conf/conf.h"
 #include "queue/outbound/port_check.h"
 
 #include "lib/base/banned.h"

@@ -1,4 +1,5 @@
-/* admin/gradual_migration/command.h - the commands of a gradual migration (mailbox/users/gradual_migration.h).  Private to admin/. */
+/* admin/gradual_migration/command.h - the commands of a gradual migration (mailbox/users/gradual_migration.h).  Private
+ * to admin/. */
 #ifndef ADMIN_GRADUAL_MIGRATION_COMMAND_H
 #define ADMIN_GRADUAL_MIGRATION_COMMAND_H
 

@@ -6,9 +6,9 @@
  *
  * The only state is the user's line in the directory, and the import records.  So the command can be repeated at any
  * point.  If it fails while switching, the old server gets the user back. */
+#include "admin/gradual_migration/command.h"
 #include "admin/import/background.h"
 #include "admin/import/handover.h"
-#include "admin/gradual_migration/command.h"
 #include "import/sources/imap.h"
 #include "lib/base/json_get.h"
 #include "lib/base/log.h"

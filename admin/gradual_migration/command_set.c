@@ -1,4 +1,5 @@
-/* admin/gradual_migration/command_set.c - names a domain's old server, and the users that it still serves (command.h). */
+/* admin/gradual_migration/command_set.c - names a domain's old server, and the users that it still serves (command.h).
+ */
 #include "admin/gradual_migration/command.h"
 #include "import/imap_connection.h"
 #include "lib/base/user_input.h"

@@ -5,10 +5,10 @@
 
 #include "admin/health/checks.h"
 #include "admin/health/monitor.h"
+#include "conf/conf.h"
 #include "lib/base/clock_steady.h"
 #include "lib/base/periodic.h"
 #include "mailbox/system_account.h"
-#include "conf/conf.h"
 #include "services/dns/dkim_keys.h"
 #include "services/dns/dns_check.h"
 #include "services/dns/dns_upkeep.h"

@@ -4,8 +4,8 @@
 #include <stdarg.h>
 
 #include "admin/health/checks.h"
-#include "lib/base/json_get.h"
 #include "conf/conf.h"
+#include "lib/base/json_get.h"
 
 #include "lib/base/banned.h"
 

@@ -10,9 +10,9 @@
 #include "admin/health/mail.h"
 #include "admin/health/queue.h"
 #include "admin/health/reports.h"
+#include "conf/host.h"
 #include "lib/base/periodic.h"
 #include "lib/base/version.h"
-#include "conf/host.h"
 #include "services/dns/dns_upkeep.h"
 #include "services/system/node_report.h"
 

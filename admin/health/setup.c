@@ -1,9 +1,9 @@
 /* admin/health/setup.c - health checks of what a node needs before users can read and send mail with it. */
 #include "admin/commands/users/next_steps.h"
 #include "admin/health/checks.h"
+#include "conf/conf.h"
 #include "lib/base/limits.h"
 #include "lib/base/units.h"
-#include "conf/conf.h"
 #include "services/dns/dns_check.h"
 
 #include "lib/base/banned.h"

@@ -18,11 +18,11 @@
 #include "lib/base/user_input.h"
 #include "mailbox/delete_empty.h"
 #include "mailbox/imports.h"
-#include "mime/isolation.h"
-#include "mime/pieces.h"
 #include "mailbox/nodes.h"
 #include "mailbox/seal/seal.h"
 #include "mailbox/table.h"
+#include "mime/isolation.h"
+#include "mime/pieces.h"
 
 #include "lib/base/banned.h"
 

@@ -1,8 +1,8 @@
 /* admin/import/heal.c - repairs unreadable messages from the source of an import (heal.h). */
 #include "admin/import/heal.h"
 
-#include "mime/pieces.h"
 #include "mailbox/presence.h"
+#include "mime/pieces.h"
 #include "objstore/promise.h"
 #include "objstore/repair.h"
 #include "replicate/erasure/form_batch.h"

@@ -2,8 +2,8 @@
 #include "admin/placement/command.h"
 
 #include "admin/placement/names.h"
-#include "lib/base/user_input.h"
 #include "conf/conf.h"
+#include "lib/base/user_input.h"
 
 #include "lib/base/banned.h"
 

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 
 #include "admin/restore/subfolders.h"
+#include "conf/conf.h"
 #include "lib/base/array.h"
 #include "lib/base/limits.h"
 #include "mailbox/history.h"
-#include "conf/conf.h"
 #include "replicate/cluster/datafile.h"
 
 #include "lib/base/banned.h"

@@ -4,9 +4,9 @@
 #include "admin/account_reading.h"
 #include "admin/search/reader.h"
 #include "lib/base/array.h"
+#include "mailbox/seal/seal_keys.h"
 #include "mime/isolation.h"
 #include "mime/text.h"
-#include "mailbox/seal/seal_keys.h"
 
 #include "lib/base/banned.h"
 

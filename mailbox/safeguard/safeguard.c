@@ -2,8 +2,8 @@
 #include "lib/base/limits.h"
 #include "mailbox/change_source.h"
 #include "mailbox/purges.h"
-#include "mailbox/seal/seal.h"
 #include "mailbox/safeguard/safeguard_state.h"
+#include "mailbox/seal/seal.h"
 
 #include "lib/base/banned.h"
 

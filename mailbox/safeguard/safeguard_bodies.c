@@ -1,4 +1,5 @@
-/* mailbox/safeguard/safeguard_bodies.c - drops the messages whose bodies a limited node may not name: (G4) of safeguard.h.
+/* mailbox/safeguard/safeguard_bodies.c - drops the messages whose bodies a limited node may not name: (G4) of
+ * safeguard.h.
  *
  * An honest thin node gets here by moving or copying a message that the servers have forgotten, or that they store in
  * another form by now.  In the second case the message stays, in the servers' form. */
@@ -160,8 +161,8 @@ static enum fail list_known(struct dropping *d, struct failure *why)
 	enum fail f = containers_list(d->a->was, NULL, d->a->source, &d->known_containers, why);
 
 	for (size_t i = 0; i < d->known_containers.n && f == FAIL_NONE; i++)
-		f = containers_compare((const struct container *const[2]){ &d->known_containers.at[i], NULL }, d->a->source, all,
-				    why);
+		f = containers_compare((const struct container *const[2]){ &d->known_containers.at[i], NULL },
+				       d->a->source, all, why);
 	d->known = all[0];
 	held_messages_sort(&d->known);
 	return f;

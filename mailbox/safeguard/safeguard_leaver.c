@@ -1,8 +1,8 @@
 /* mailbox/safeguard/safeguard_leaver.c - undoes what a laptop did after its user had left: (G8) of safeguard.h. */
 #include "mailbox/acl.h"
+#include "mailbox/safeguard/safeguard_state.h"
 #include "mailbox/scripts.h"
 #include "mailbox/thin/leaver.h"
-#include "mailbox/safeguard/safeguard_state.h"
 
 #include "lib/base/banned.h"
 
@@ -179,8 +179,8 @@ static enum fail compare(struct amending *a, struct containers containers[2], st
 	}
 	for (size_t i = 0; i < containers[1].n && messages[0].n > 0 && f == FAIL_NONE; i++)
 		if (!containers[1].at[i].is_paired)
-			f = containers_compare((const struct container *const[2]){ NULL, &containers[1].at[i] }, a->source,
-					    messages, why);
+			f = containers_compare((const struct container *const[2]){ NULL, &containers[1].at[i] },
+					       a->source, messages, why);
 	return f;
 }
 

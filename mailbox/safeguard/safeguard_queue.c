@@ -1,4 +1,5 @@
-/* mailbox/safeguard/safeguard_queue.c - returns the queued mail that a state has lost without a trace: (G7) of safeguard.h.
+/* mailbox/safeguard/safeguard_queue.c - returns the queued mail that a state has lost without a trace: (G7) of
+ * safeguard.h.
  *
  * An entry that was sent or canceled stays as a record without its message, up to the time in its line `until`.  So an
  * entry that vanishes whole before that time was dropped by a merge, which took its stamp for that of another change.

@@ -1,4 +1,5 @@
-/* mailbox/safeguard/safeguard_retain.c - puts what a peer's state lacks into deleted mail: (G1), (G2), (G6) of safeguard.h.
+/* mailbox/safeguard/safeguard_retain.c - puts what a peer's state lacks into deleted mail: (G1), (G2), (G6) of
+ * safeguard.h.
  *
  * Messages are compared by content, so one that was moved, undeleted or renumbered is not missing.  A missing message
  * returns to its UID in the mailbox's deleted mail.  If that place is gone or taken, it goes into a deleted mailbox of
@@ -15,7 +16,7 @@ struct retaining {
 	struct amending *a;
 	struct home *side, *later; /* the old state, and the one that it is compared with */
 	enum retention rule;
-	struct containers containers[2];         /* that differ: of the old state, and of the new one */
+	struct containers containers[2];   /* that differ: of the old state, and of the new one */
 	struct held_messages messages[2];  /* likewise */
 	struct deleted_mailboxes *deleted; /* the new state's, once they are being changed */
 	size_t n_overflow;                 /* messages for the last deleted mailbox; at the start of messages[0] */
@@ -99,7 +100,7 @@ static enum fail compare(struct retaining *r, struct failure *why)
 	for (size_t i = 0; i < r->containers[1].n && r->messages[0].n > 0 && f == FAIL_NONE; i++)
 		if (!r->containers[1].at[i].is_paired)
 			f = containers_compare((const struct container *const[2]){ NULL, &r->containers[1].at[i] }, s,
-					    r->messages, why);
+					       r->messages, why);
 	return f;
 }
 

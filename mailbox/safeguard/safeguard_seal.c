@@ -9,9 +9,9 @@
  * later.
  *
  * A line that is put back gets the amendment's stamp, so that it wins later merges with that node. */
+#include "mailbox/safeguard/safeguard_state.h"
 #include "mailbox/seal/seal.h"
 #include "mailbox/seal/seal_slots.h"
-#include "mailbox/safeguard/safeguard_state.h"
 
 #include "lib/base/banned.h"
 

@@ -3,8 +3,8 @@
 #define MAILBOX_SAFEGUARD_SAFEGUARD_STATE_H
 
 #include "mailbox/containers.h"
-#include "mailbox/table.h"
 #include "mailbox/safeguard/safeguard.h"
+#include "mailbox/table.h"
 
 #define TOLERANCE_PARTS 30   /* a deletion may be dated back by this fraction of the retention, */
 #define TOLERANCE_MAX_S 3600 /* and by this much at most: delay and clock skew cause no amendment */

@@ -1,5 +1,5 @@
-/* mailbox/safeguard/safeguard_untraced.c - finds the messages that a state has lost without a trace, and returns to their
- * mailboxes those that nobody can have deleted: (G6) of safeguard.h.
+/* mailbox/safeguard/safeguard_untraced.c - finds the messages that a state has lost without a trace, and returns to
+ * their mailboxes those that nobody can have deleted: (G6) of safeguard.h.
  *
  * A merge drops a message whose origin the other side has seen.  If a node has used that stamp twice within one run,
  * the other side has seen a different change.  Its mailbox then shows that it never had the message. */
@@ -7,8 +7,8 @@
 
 #include "mailbox/converged.h"
 #include "mailbox/presence.h"
-#include "mailbox/seal/seal_progress.h"
 #include "mailbox/safeguard/safeguard_state.h"
+#include "mailbox/seal/seal_progress.h"
 
 #include "lib/base/banned.h"
 

@@ -1,4 +1,5 @@
-/* mailbox/users/gradual_migration.c - old servers and the users that they still serve (gradual_migration.h), and the ops on both. */
+/* mailbox/users/gradual_migration.c - old servers and the users that they still serve (gradual_migration.h), and the
+ * ops on both. */
 #include "mailbox/users/gradual_migration.h"
 
 #include "lib/base/progname.h"

@@ -1,4 +1,5 @@
-/* mailbox/users/gradual_migration.h - a domain whose users move here one by one from an old server (docs/gradual-migration.md).
+/* mailbox/users/gradual_migration.h - a domain whose users move here one by one from an old server
+ * (docs/gradual-migration.md).
  *
  * The lines of the domain's record and of a user's (directory.h):
  *

@@ -2,8 +2,8 @@
 
 #include "mailbox/directory_state.h"
 #include "mailbox/users/domain_alias.h"
-#include "mailbox/users/ldap_link.h"
 #include "mailbox/users/gradual_migration.h"
+#include "mailbox/users/ldap_link.h"
 #include "mailbox/users/suspension.h"
 #include "mailbox/webhook_address.h"
 

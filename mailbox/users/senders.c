@@ -7,8 +7,8 @@
 #include "mailbox/directory_apply.h"
 #include "mailbox/subaddress.h"
 #include "mailbox/users/domain_alias.h"
-#include "mailbox/users/groups.h"
 #include "mailbox/users/gradual_migration.h"
+#include "mailbox/users/groups.h"
 #include "mailbox/users/references.h"
 
 #include "lib/base/banned.h"

@@ -7,10 +7,10 @@
 
 #include <sys/types.h>
 
+#include "conf/conf.h"
 #include "import/host/plan.h"
 #include "import/host/scratch.h"
 #include "lib/base/buf.h"
-#include "conf/conf.h"
 
 struct host_reader {
 	const struct conf *conf;

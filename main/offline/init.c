@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "conf/conf_spool.h"
 #include "lib/base/buf.h"
 #include "lib/base/clock.h"
 #include "lib/base/domain.h"
@@ -16,7 +17,6 @@
 #include "lib/base/privilege.h"
 #include "lib/base/progname.h"
 #include "lib/net/tls.h"
-#include "conf/conf_spool.h"
 #include "objstore/objstore.h"
 #include "replicate/cluster/identity.h"
 #include "sendmail/spool.h"

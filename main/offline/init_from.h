@@ -6,8 +6,8 @@
 #define MAIN_OFFLINE_INIT_FROM_H
 
 #include "backup/target.h"
-#include "lib/age/age.h"
 #include "conf/conf.h"
+#include "lib/age/age.h"
 
 struct init_from {
 	struct backup_target_config place;

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "admin/command.h"
+#include "conf/host.h"
 #include "lib/base/progname.h"
 #include "lib/net/dns.h"
 #include "lib/net/port_holder.h"
@@ -14,7 +15,6 @@
 #include "main/offline/laptop.h"
 #include "main/offline/subprocess.h"
 #include "main/offline/thin_conf.h"
-#include "conf/host.h"
 #include "replicate/cluster/token.h"
 
 #include "lib/base/banned.h"

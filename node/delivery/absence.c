@@ -1,8 +1,8 @@
 #include "node/delivery/absence.h"
 
-#include "mime/field.h"
 #include "mailbox/system_account.h"
 #include "mailbox/users/senders.h"
+#include "mime/field.h"
 #include "node/delivery/known_sender.h"
 #include "node/delivery/sieve_send.h"
 

@@ -1,4 +1,5 @@
-/* node/delivery/callout.h - verifies a recipient at its domain's old server (mailbox/users/gradual_migration.h), during RCPT.
+/* node/delivery/callout.h - verifies a recipient at its domain's old server (mailbox/users/gradual_migration.h), during
+ * RCPT.
  *
  * Answers are cached, and sessions that name the same address share one callout.  So if the old server verifies its
  * recipients here in turn, or the route leads to this cluster, no second callout follows. */

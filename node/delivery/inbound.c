@@ -2,6 +2,7 @@
 
 #include <stdarg.h>
 
+#include "conf/conf_trust.h"
 #include "filter/score/rules.h"
 #include "helper/verify.h"
 #include "lib/base/log.h"
@@ -11,7 +12,6 @@
 #include "mime/isolation.h"
 #include "node/client_address.h"
 #include "node/client_policy.h"
-#include "conf/conf_trust.h"
 #include "node/delivery/arc_policy.h"
 #include "node/delivery/bayes_train.h"
 #include "node/delivery/closed_group.h"

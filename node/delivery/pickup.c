@@ -7,8 +7,8 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#include "node/budget.h"
 #include "conf/conf_spool.h"
+#include "node/budget.h"
 #include "node/delivery/pickup_submit.h"
 #include "sendmail/trigger.h"
 

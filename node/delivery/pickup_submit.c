@@ -3,9 +3,9 @@
 #include <sysexits.h>
 
 #include "lib/base/units.h"
+#include "mailbox/system_account.h"
 #include "mime/isolation.h"
 #include "mime/mime.h"
-#include "mailbox/system_account.h"
 #include "node/delivery/deliver.h"
 #include "node/delivery/delivery_trace.h"
 #include "node/delivery/quota_check.h"

@@ -7,8 +7,8 @@
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
 #include "lib/base/periodic.h"
-#include "mime/isolation.h"
 #include "mailbox/seal/seal.h"
+#include "mime/isolation.h"
 #include "node/delivery/bayes_train.h"
 #include "replicate/cluster/host.h"
 

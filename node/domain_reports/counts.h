@@ -1,5 +1,5 @@
-/* node/domain_reports/counts.h - the counts from which outgoing reports are made: in memory, and in the table `.report-counts`
- * (docs/internals/format.md, "Reports").  Internal to this module.
+/* node/domain_reports/counts.h - the counts from which outgoing reports are made: in memory, and in the table
+ * `.report-counts` (docs/internals/format.md, "Reports").  Internal to this module.
  *
  * A node saves what it has counted since its last save as a new record.  Records never change and no two nodes write
  * the same one, so neither a merge nor a restore counts anything twice. */

@@ -1,5 +1,5 @@
-/* node/domain_reports/origin.h - tells the rows of a received report that are about our own mail from forwards and forgeries
- * (docs/reference/reports.md, "Whose mail it is").  Internal to this module. */
+/* node/domain_reports/origin.h - tells the rows of a received report that are about our own mail from forwards and
+ * forgeries (docs/reference/reports.md, "Whose mail it is").  Internal to this module. */
 #ifndef NODE_DOMAIN_REPORTS_ORIGIN_H
 #define NODE_DOMAIN_REPORTS_ORIGIN_H
 

@@ -1,4 +1,5 @@
-/* node/domain_reports/receive.h - stores the DMARC or TLS report that a message carries (docs/reports.md, "Incoming reports").
+/* node/domain_reports/receive.h - stores the DMARC or TLS report that a message carries (docs/reports.md, "Incoming
+ * reports").
  *
  * (I1) A message is consumed only once its report is durable.  In every other case it is ordinary mail.
  * (I2) Nothing of a stranger's is unpacked or parsed before the sender is authenticated. */

@@ -1,6 +1,6 @@
-/* node/domain_reports/reporting.h - counts DMARC and TLS results for outgoing reports, and runs the job that saves the counts,
- * sends the reports and expires those received (docs/reports.md).  Nothing is counted or sent unless the configuration
- * switches that kind on. */
+/* node/domain_reports/reporting.h - counts DMARC and TLS results for outgoing reports, and runs the job that saves the
+ * counts, sends the reports and expires those received (docs/reports.md).  Nothing is counted or sent unless the
+ * configuration switches that kind on. */
 #ifndef NODE_DOMAIN_REPORTS_REPORTING_H
 #define NODE_DOMAIN_REPORTS_REPORTING_H
 

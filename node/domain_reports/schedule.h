@@ -1,4 +1,5 @@
-/* node/domain_reports/schedule.h - decides when, and on which node, the reports of a day are sent.  Internal to this module.
+/* node/domain_reports/schedule.h - decides when, and on which node, the reports of a day are sent.  Internal to this
+ * module.
  *
  * (S1) A day's reports are due REPORTS_DELAY_S after its end, if all full nodes are linked and synchronized: by then
  *      each has saved its counts.  A majority waits REPORTS_MAJORITY_S for the others, and a minority

@@ -1,5 +1,5 @@
-/* node/domain_reports/send.h - sends the reports of a period to the addresses that their domains publish.  Internal to this
- * module.  Blocks on the disk, the DNS and web servers. */
+/* node/domain_reports/send.h - sends the reports of a period to the addresses that their domains publish.  Internal to
+ * this module.  Blocks on the disk, the DNS and web servers. */
 #ifndef NODE_DOMAIN_REPORTS_SEND_H
 #define NODE_DOMAIN_REPORTS_SEND_H
 

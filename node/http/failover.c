@@ -1,7 +1,7 @@
 #include "node/http/failover.h"
 
-#include "mailbox/users/placement.h"
 #include "conf/host.h"
+#include "mailbox/users/placement.h"
 #include "services/system/node_report.h"
 
 #include "lib/base/banned.h"

@@ -2,9 +2,9 @@
  * are in jmap_accounts.h. */
 #include "lib/mailauth/auth_record.h"
 #include "mailbox/acl_op.h"
-#include "mime/outline.h"
 #include "mailbox/renumbering.h"
 #include "mailbox/seal/seal.h"
+#include "mime/outline.h"
 #include "node/catch_up.h"
 #include "node/delivery/inbound.h"
 #include "node/delivery/inject.h"

@@ -1,7 +1,7 @@
 #include "node/http/jmap_uploads.h"
 
-#include "mime/pieces.h"
 #include "mailbox/seal/seal.h"
+#include "mime/pieces.h"
 #include "node/node_accounts.h"
 #include "replicate/cluster/sealed_users.h"
 

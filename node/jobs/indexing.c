@@ -8,11 +8,11 @@
 #include "lib/base/clock_steady.h"
 #include "lib/base/log.h"
 #include "mailbox/account_ref.h"
-#include "search/index.h"
 #include "node/jobs/indexing_agenda.h"
 #include "node/jobs/thread_settling.h"
 #include "node/login/keyring.h"
 #include "replicate/cluster/watch.h"
+#include "search/index.h"
 
 #include "lib/base/banned.h"
 

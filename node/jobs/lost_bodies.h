@@ -22,8 +22,8 @@
 
 /* Adds the job, which frees itself when the scheduler stops.  Reads a small file. */
 void lost_bodies_start(struct node *n);
-/* Logs that these messages of a limited node were not accepted (mailbox/safeguard/safeguard.h).  Returns the delivery of a
- * notice to the user, or NULL if none is needed.  Does not block. */
+/* Logs that these messages of a limited node were not accepted (mailbox/safeguard/safeguard.h).  Returns the delivery
+ * of a notice to the user, or NULL if none is needed.  Does not block. */
 struct op *lost_bodies_report(struct node *n, struct view user, const struct orphans *lost);
 
 #endif

@@ -1,7 +1,7 @@
 #include "node/tls/own_certificate.h"
 
-#include "lib/base/log.h"
 #include "conf/conf_certificate.h"
+#include "lib/base/log.h"
 #include "replicate/cluster/datafile.h"
 
 #include "lib/base/banned.h"

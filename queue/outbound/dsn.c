@@ -2,9 +2,9 @@
 
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
-#include "mime/mime.h"
 #include "mailbox/system_account.h"
 #include "mailbox/users/user_names.h"
+#include "mime/mime.h"
 #include "queue/bounce.h"
 #include "queue/outbound/account_io.h"
 #include "queue/outbound/attempt.h"

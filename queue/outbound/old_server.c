@@ -2,10 +2,10 @@
 
 #include <stdio.h>
 
-#include "mime/field.h"
 #include "mailbox/system_account.h"
 #include "mailbox/users/gradual_migration.h"
 #include "mailbox/users/user_names.h"
+#include "mime/field.h"
 #include "queue/outbound/account_io.h"
 #include "queue/outbound/route_try.h"
 #include "queue/outbound/sender_state.h"

@@ -1,5 +1,5 @@
-/* queue/outbound/old_server.h - mail for a domain's old server (mailbox/users/gradual_migration.h), and callouts to that
- * server.
+/* queue/outbound/old_server.h - mail for a domain's old server (mailbox/users/gradual_migration.h), and callouts to
+ * that server.
  *
  * Such mail is queued like a forward (forward.h), with these differences:
  *

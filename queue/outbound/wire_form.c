@@ -1,11 +1,11 @@
 #include "queue/outbound/wire_form.h"
 
 #include "lib/base/log.h"
-#include "mime/field.h"
-#include "mime/isolation.h"
 #include "mailbox/system_account.h"
 #include "mailbox/users/full_name.h"
 #include "mailbox/users/groups.h"
+#include "mime/field.h"
+#include "mime/isolation.h"
 #include "queue/list.h"
 #include "queue/outbound/conversion.h"
 #include "queue/outbound/postmaster.h"

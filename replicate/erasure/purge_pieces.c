@@ -2,9 +2,9 @@
 #include "replicate/erasure/purge_pieces.h"
 
 #include "mailbox/every_message.h"
+#include "mailbox/purges.h"
 #include "mime/isolation.h"
 #include "mime/pieces.h"
-#include "mailbox/purges.h"
 #include "msgtrace/entry.h"
 #include "objstore/cold.h"
 #include "objstore/oid_set.h"

@@ -7,9 +7,9 @@
  */
 #include "replicate/erasure/seal_convert.h"
 
+#include "mailbox/seal/seal_progress.h"
 #include "mime/isolation.h"
 #include "mime/pieces.h"
-#include "mailbox/seal/seal_progress.h"
 #include "replicate/erasure/form_batch.h"
 
 #include "lib/base/banned.h"

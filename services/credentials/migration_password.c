@@ -2,8 +2,8 @@
 
 #include "lib/auth/foreign_hash.h"
 #include "lib/auth/password.h"
-#include "mailbox/users/ldap_link.h"
 #include "mailbox/users/gradual_migration.h"
+#include "mailbox/users/ldap_link.h"
 #include "replicate/cluster/sealed_users.h"
 
 #include "lib/base/banned.h"

@@ -1,8 +1,8 @@
 #include "services/credentials/password_policy.h"
 
+#include "conf/conf.h"
 #include "lib/auth/password.h"
 #include "lib/base/user_input.h"
-#include "conf/conf.h"
 #include "services/system/node_host.h"
 
 #include "lib/base/banned.h"

@@ -2,11 +2,11 @@
 
 #include <stdlib.h>
 
+#include "conf/conf.h"
 #include "lib/base/limits.h"
 #include "lib/base/progname.h"
 #include "lib/base/user_input.h"
 #include "lib/net/own_address.h"
-#include "conf/conf.h"
 #include "queue/route.h"
 #include "queue/sender_route.h"
 #include "services/dns/dns_table.h"

@@ -2,12 +2,12 @@
 
 #include <pthread.h>
 
+#include "conf/conf_certificate.h"
 #include "lib/base/backoff.h"
 #include "lib/base/clock_steady.h"
 #include "lib/base/log.h"
 #include "lib/base/periodic.h"
 #include "lib/net/port_probe.h"
-#include "conf/conf_certificate.h"
 #include "replicate/cluster/election.h"
 #include "services/dns/dns_check.h"
 #include "services/dns/dns_publish.h"

@@ -3,8 +3,8 @@
 #include <assert.h>
 
 #include "lib/base/limits.h"
-#include "mime/pieces.h"
 #include "mailbox/seal/sender_label.h"
+#include "mime/pieces.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

@@ -4,10 +4,10 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "mime/thread_table.h"
 #include "mailbox/seal/seal_box.h"
-#include "search/segment_file.h"
+#include "mime/thread_table.h"
 #include "objstore/octets.h"
+#include "search/segment_file.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

@@ -12,8 +12,8 @@
 #include "host.h"
 #include "lib/base/limits.h"
 #include "lib/base/log.h"
-#include "mime/mime.h"
 #include "mailbox/scripts.h"
+#include "mime/mime.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

@@ -3,8 +3,8 @@
 #include <assert.h>
 
 #include "imapd/urlauth_url.h"
-#include "mime/mime.h"
 #include "mailbox/url_keys.h"
+#include "mime/mime.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

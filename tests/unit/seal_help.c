@@ -1,7 +1,7 @@
 #include "seal_help.h"
 
-#include "mime/pieces.h"
 #include "mailbox/table.h"
+#include "mime/pieces.h"
 
 #include "lib/base/banned.h"
 

@@ -1,9 +1,9 @@
 /* admin/commands/access/bans.c - temporary, cluster-wide bans of IP addresses. */
 #include "replicate/cluster/bans.h"
 #include "admin/paging.h"
+#include "conf/conf.h"
 #include "lib/base/json_get.h"
 #include "lib/base/user_input.h"
-#include "conf/conf.h"
 
 #include "lib/base/banned.h"
 

@@ -2,11 +2,11 @@
 #include "admin/commands/access/browser.h"
 
 #include "admin/commands/seal/seal.h"
+#include "conf/host.h"
 #include "lib/auth/login_link.h"
 #include "lib/base/progname.h"
 #include "mailbox/users/shared_mailbox.h"
 #include "mailbox/users/suspension.h"
-#include "conf/host.h"
 #include "services/system/node_host.h"
 
 #include "lib/base/banned.h"

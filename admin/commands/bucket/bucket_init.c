@@ -2,9 +2,9 @@
 #include <sys/statvfs.h>
 
 #include "admin/command_table.h"
+#include "conf/conf.h"
 #include "lib/base/units.h"
 #include "lib/base/user_input.h"
-#include "conf/conf.h"
 #include "objstore/promise.h"
 #include "replicate/cluster/place.h"
 #include "services/bucket/bucket.h"

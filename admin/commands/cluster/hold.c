@@ -1,10 +1,10 @@
 /* admin/commands/cluster/hold.c - `hold status`: what a thin node has of the mail (replicate/hold.h). */
 #include "admin/commands/cluster/hold.h"
 
+#include "conf/conf.h"
 #include "lib/base/units.h"
 #include "mime/cache_address.h"
 #include "mime/outline.h"
-#include "conf/conf.h"
 #include "objstore/evict.h"
 #include "objstore/promise.h"
 #include "replicate/cluster/user_address.h"

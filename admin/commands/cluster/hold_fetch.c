@@ -1,10 +1,10 @@
 /* admin/commands/cluster/hold_fetch.c - `hold fetch`: fetches the message bodies that a thin node lacks. */
 #include "admin/commands/cluster/hold.h"
+#include "conf/conf.h"
 #include "lib/base/array.h"
 #include "lib/base/resumable.h"
 #include "lib/base/units.h"
 #include "lib/base/user_input.h"
-#include "conf/conf.h"
 #include "objstore/evict.h"
 #include "objstore/oid_set.h"
 #include "replicate/hold_walk.h"

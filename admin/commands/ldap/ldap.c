@@ -1,10 +1,10 @@
 /* admin/commands/ldap/ldap.c - `posthorn ldap …` (docs/ldap.md). */
 #include "admin/command_table.h"
 #include "admin/remote/ldap_accounts.h"
+#include "conf/conf_ldap.h"
 #include "lib/base/json_get.h"
 #include "mailbox/users/ldap_link.h"
 #include "mailbox/users/suspension.h"
-#include "conf/conf_ldap.h"
 #include "services/ldap/service.h"
 
 #include "lib/base/banned.h"

@@ -1,8 +1,8 @@
 /* admin/commands/node/config.c - `config list`, `config get` and `config log`. */
 #include "admin/commands/node/config.h"
 
-#include "mailbox/system_account.h"
 #include "conf/conf_store.h"
+#include "mailbox/system_account.h"
 #include "services/system/cluster_table.h"
 
 #include "lib/base/banned.h"

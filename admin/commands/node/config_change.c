@@ -1,10 +1,10 @@
 /* admin/commands/node/config_change.c - `config set`, `config unset` and `config import`. */
 #include "admin/commands/node/config.h"
 #include "admin/commands/node/retention.h"
-#include "lib/auth/password.h"
-#include "mailbox/system_account.h"
 #include "conf/conf_ldap.h"
 #include "conf/conf_store.h"
+#include "lib/auth/password.h"
+#include "mailbox/system_account.h"
 #include "services/system/cluster_table.h"
 
 #include "lib/base/banned.h"

@@ -3,9 +3,9 @@
 #include "admin/remote/queue.h"
 #include "admin/remote/tasks.h"
 #include "lib/base/json_get.h"
-#include "mime/mime.h"
 #include "mailbox/parts.h"
 #include "mailbox/table.h"
+#include "mime/mime.h"
 #include "queue/transient.h"
 
 #include "lib/base/banned.h"

@@ -1,11 +1,11 @@
 #include "admin/commands/webhooks/webhook_table.h"
 
+#include "conf/conf.h"
 #include "lib/base/limits.h"
 #include "lib/base/resumable.h"
 #include "lib/base/user_input.h"
 #include "lib/net/fetch.h"
 #include "mailbox/alias_rule.h"
-#include "conf/conf.h"
 #include "queue/route.h"
 #include "services/system/node_report.h"
 

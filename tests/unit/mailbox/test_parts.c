@@ -2,9 +2,9 @@
 #include "tests/unit/unit.h"
 
 #include "lib/base/limits.h"
-#include "mime/pieces.h"
 #include "mailbox/table.h"
 #include "merge/merge.h"
+#include "mime/pieces.h"
 #include "tests/merge/memory.h"
 
 #include "lib/base/banned.h"
