@@ -206,14 +206,8 @@ unsigned directory_members(const struct directory *d)
 
 unsigned directory_format(const struct directory *d)
 {
-	uint64_t format = 1;
-
-	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES); i++) {
-		uint64_t known = number_of(record_value(directory_record(d, DIRECTORY_NODES, i), "format"), 1);
-
-		format = known > format ? known : format;
-	}
-	return directory_count(d, DIRECTORY_NODES) == 0 ? FORMAT_MAX : (unsigned)format;
+	(void)d;
+	return FORMAT_MAX;
 }
 
 bool directory_awaits(const struct directory *d, const struct directory_node *n, int64_t now)
