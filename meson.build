@@ -31,7 +31,7 @@ add_project_arguments(cc.get_supported_arguments('-ffile-prefix-map=' + meson.pr
 traced = get_option('fuzzing') ? ['-fsanitize=fuzzer-no-link'] : []
 unoptimized = get_option('fuzzing') ? ['-O0'] : []
 not_fuzzed = ['services/system', 'services/credentials', 'services/ldap', 'services/dns', 'services/bucket',
-  'admin', 'main', 'main/offline', 'node', 'node/delivery', 'node/http', 'node/push', 'node/domain_reports', 'queue/outbound']
+  'import/engine', 'admin', 'main', 'main/offline', 'node', 'node/delivery', 'node/http', 'node/push', 'node/domain_reports', 'queue/outbound']
 not_optimized = ['backup', 'import/host', 'filter/bayes', 'jmapd', 'lib/acme', 'lib/auth', 'lib/dnscheck', 'conf']
 
 threads = dependency('threads')
@@ -98,6 +98,7 @@ modules = [
   'import/sources', 'import/host', 'import',
   'services/system', 'services/credentials', 'services/ldap', 'services/dns', 'services/bucket',
   'groupware',
+  'import/engine',
   'davd',
   'admin',
   'node', 'node/domain_reports', 'node/delivery', 'node/push', 'node/http',

@@ -1,11 +1,10 @@
 #include "admin/account_reading.h"
 
 #include "admin/user_words.h"
-#include "groupware/collection.h"
-#include "lib/base/user_input.h"
 #include "mailbox/seal/seal.h"
 #include "mailbox/users/released.h"
 #include "services/credentials/seal_change.h"
+#include "services/system/quota_check.h"
 
 #include "lib/base/banned.h"
 
@@ -52,39 +51,18 @@ bool command_account_is_unused(struct command_ctx *ctx, const char *user)
 	struct oid head;
 
 	directory_unref(&d);
-	return is_served && command_head(ctx, user, ref, &head, NULL) == FAIL_NOTFOUND;
+	return is_served && node_host_head(ctx->host, user, ref, &head, NULL) == FAIL_NOTFOUND;
 }
 
 /* A name counts before a title. */
-enum fail command_find_collection(struct groupware_account *a, bool is_calendar, struct view typed,
-				  struct collection **out, struct failure *why)
+
+enum fail command_check_quota(struct command_ctx *ctx, struct view user, const struct home *earlier,
+			      struct view mailbox, struct quota adds, struct failure *why)
 {
-	const struct view wanted = text_compose(typed, &a->arena);
-	struct collection *c = NULL, *found = NULL;
-	struct collection_properties properties;
-	struct buf titles;
-	enum fail f = collection_list(a, &c, why);
+	struct failure note;
+	const enum fail f = quota_check(ctx->host, user, earlier, mailbox, adds, &note, why);
 
-	buf_init(&titles, SIZE_MAX);
-	for (; c && f == FAIL_NONE; c = c->next) {
-		struct view title;
-
-		if (c->is_calendar != is_calendar)
-			continue;
-		f = collection_read_properties(c, &properties, why);
-		title = f == FAIL_NONE ? collection_property(properties, PROPERTY_TITLE) : VIEW("");
-		if (view_equal(c->name, wanted) || view_equal(collection_leaf(c->name), wanted) ||
-		    (!found && view_equal(text_compose(title, &a->arena), wanted)))
-			found = c;
-		buf_puts(&titles, titles.len > 0 ? ", " : "");
-		printable_put(&titles, title);
-	}
-	if (f == FAIL_NONE && !found)
-		f = fail_with(why, FAIL_NOTFOUND, "there is no %s %.*s; the user has: %.*s",
-			      is_calendar ? "calendar" : "address book", VIEW_FMT(view_head(typed, 100)),
-			      VIEW_FMT(buf_view(&titles)));
-	buf_finish(&titles);
-	if (f == FAIL_NONE)
-		*out = found;
+	if (note.text[0])
+		command_err(ctx, "note: %s\n", note.text);
 	return f;
 }

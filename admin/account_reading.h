@@ -1,12 +1,10 @@
-/* admin/account_reading.h - what the commands share that read all of a user's mail, calendars or contacts.  Calls
+/* admin/account_reading.h - what the commands share that read or restore a user's mail, calendars or contacts.  Calls
  * block. */
 #ifndef ADMIN_ACCOUNT_READING_H
 #define ADMIN_ACCOUNT_READING_H
 
 #include "admin/command_table.h"
-
-struct collection;
-struct groupware_account;
+#include "mailbox/quota.h"
 
 /* Gets the keys that a user's password or recovery key opens; NULL if there are none.  Release them after a failure
  * too. */
@@ -18,8 +16,8 @@ enum fail command_unlock_account(struct command_ctx *ctx, const struct command_a
 				 struct source *s, struct failure *why);
 /* True if this node serves the user, who has no mail yet. */
 bool command_account_is_unused(struct command_ctx *ctx, const char *user);
-/* Finds a calendar or an address book as it was typed: "/calendars/work", "work", or its title.  FAIL_NOTFOUND. */
-enum fail command_find_collection(struct groupware_account *a, bool is_calendar, struct view typed,
-				  struct collection **out, struct failure *why);
+/* As quota_check (services/system/quota_check.h), and prints its note. */
+enum fail command_check_quota(struct command_ctx *ctx, struct view user, const struct home *earlier,
+			      struct view mailbox, struct quota adds, struct failure *why);
 
 #endif

@@ -478,7 +478,7 @@ static int remove_with_mail(struct command_ctx *ctx, const char *name, char *ref
 	if (f == FAIL_NONE && is_user && remove_user_for_purge(ctx, name, ref) != COMMAND_DONE)
 		return COMMAND_FAILED;
 	if (f == FAIL_NONE && !is_user)
-		f = command_head(ctx, name, ref, &head, &why);
+		f = node_host_head(ctx->host, name, ref, &head, &why);
 	if (f == FAIL_NONE)
 		f = command_purge_blobs(ctx, ref, NULL, 0, &why);
 	if (f != FAIL_NONE && !(f == FAIL_NOTFOUND && is_user))

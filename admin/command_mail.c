@@ -14,33 +14,6 @@
 
 #define JOINED_S 86400 /* after it became a member, a node has been started, and got all mail */
 
-/* Whom the words mean: by the directory, or else by the words themselves, as mail outlives its user.  False: there is
- * no such user. */
-static bool find_ref(struct command_ctx *ctx, const char *name, char *ref)
-{
-	struct directory *d = ctx->host->directory(ctx->host);
-	struct directory_user user;
-	bool found = directory_user(d, view_str(name), &user);
-
-	home_ref_name(found ? user.name : view_str(name), ref);
-	directory_unref(&d);
-	return found;
-}
-
-enum fail command_head(struct command_ctx *ctx, const char *name, char *ref, struct oid *out, struct failure *why)
-{
-	bool is_user;
-
-	if (strlen(name) > USER_NAME_MAX || view_equal(view_str(name), CLUSTER_HOME))
-		return fail_with(why, FAIL_REFUSED, "this is not the name of a user");
-	is_user = find_ref(ctx, name, ref);
-	if (objstore_ref(ctx->host->store, ref, out))
-		return FAIL_NONE;
-	if (is_user || ctx->host->damage)
-		return fail_with(why, FAIL_NOTFOUND, "%s has no mail here", user_word_address(ctx, name).s);
-	return fail_with(why, FAIL_NOTFOUND, "there is no user %s; to see all: %s user list", user_word_address(ctx, name).s, called());
-}
-
 /* History. --------------------------------------------------------------------------------------------------------- */
 
 struct log {
@@ -171,7 +144,7 @@ static enum fail show_history(struct log *l, const struct command_args *args, st
 {
 	char ref[REF_NAME_MAX + 1];
 	struct oid head;
-	enum fail f = command_head(l->ctx, args->words[0], ref, &head, why);
+	enum fail f = node_host_head(l->ctx->host, args->words[0], ref, &head, why);
 
 	if (f == FAIL_NONE)
 		f = walk(l, &head, args->given[OPTION_COUNT] ? args->count : UINT64_MAX, why);
@@ -216,7 +189,7 @@ enum fail command_home(struct command_ctx *ctx, const char *user, struct source 
 {
 	char ref[REF_NAME_MAX + 1];
 	struct oid head;
-	enum fail f = command_head(ctx, user, ref, &head, why);
+	enum fail f = node_host_head(ctx->host, user, ref, &head, why);
 
 	return f == FAIL_NONE ? home_load(s, &head, out, why) : f;
 }
@@ -227,7 +200,7 @@ enum fail command_pin_home(struct command_ctx *ctx, const char *user, enum pin_o
 	struct objstore *store = ctx->host->store;
 	char ref[REF_NAME_MAX + 1];
 	struct oid head;
-	enum fail f = command_head(ctx, user, ref, &head, why);
+	enum fail f = node_host_head(ctx->host, user, ref, &head, why);
 
 	if (f == FAIL_NONE && !objstore_pin_ref(store, ref, owner, &head))
 		f = fail_with(why, FAIL_NOTFOUND, "%s has no mail here any more", user);

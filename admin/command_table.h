@@ -80,10 +80,6 @@ void command_await_table(struct command_ctx *ctx, struct view table);
 
 /* As content_read.  FAIL_LATER: this thin node lacks the body, and cannot fetch it now. */
 FAIL_CHECK enum fail command_read_message(struct source *s, const struct message *m, struct buf *out, struct failure *why);
-/* The ref (REF_NAME_MAX + 1 octets) and the newest commit of the mail of a user, who may be gone.  FAIL_NOTFOUND: there is
- * none here; says why. */
-FAIL_CHECK enum fail command_head(struct command_ctx *ctx, const char *user, char *ref, struct oid *out,
-				  struct failure *why);
 /* The newest state of the mail of a user, who may be gone.  FAIL_NOTFOUND: there is none here; says why. */
 FAIL_CHECK enum fail command_home(struct command_ctx *ctx, const char *user, struct source *s, struct home **out,
 				  struct failure *why);

@@ -13,9 +13,9 @@
 
 #include "admin/command.h"
 #include "lib/base/limiter.h"
+#include "services/system/control_talk.h"
 
-#define CONTROL_FRAME_MAX  (64u << 10) /* octets of content */
-#define CONTROL_PATIENCE_S 30          /* of the node, with a silent command */
+#define CONTROL_PATIENCE_S 30 /* of the node, with a silent command */
 
 /* Listens on DATA/control, non-blocking, mode 0600; replaces a socket that nobody listens on. */
 FAIL_CHECK enum fail control_listen(const char *data, int *fd, struct failure *why);
@@ -45,25 +45,11 @@ FAIL_CHECK enum fail control_ask_on(int fd, int argc, const char *const *argv, s
 				    int *exit_code, struct failure *why);
 
 /* A call that goes on: a command that takes frames. */
-struct control_talk;
 /* As control_call, over a socket, taken over, whose other end control_serve has. */
 FAIL_CHECK enum fail control_talk_on(int fd, int argc, const char *const *argv, struct control_talk **out,
 				     struct failure *why);
-/* The two halves of control_talk_on, for two processes: the one that talks cannot choose the command.  The first closes
- * the socket if it fails. */
+/* With control_talk_continue, the two halves of control_talk_on, for two processes: the one that talks cannot choose
+ * the command.  Closes the socket if it fails. */
 FAIL_CHECK enum fail control_talk_begin(int fd, int argc, const char *const *argv, struct failure *why);
-struct control_talk *control_talk_continue(int fd);
-/* From now on, what the command says to people is appended to `said`, and not printed. */
-void control_talk_capture(struct control_talk *t, struct buf *said);
-/* Sends nothing more, and reads until the command has ended.  Blocks. */
-void control_talk_drain(struct control_talk *t);
-void control_talk_close(struct control_talk **t);
-/* Sends a frame of CONTROL_FRAME_MAX octets at most, soon; before control_hear returns, in any case.  FAIL_LATER: the node is
- * gone, or has ended the command; control_hear may say why. */
-FAIL_CHECK enum fail control_tell(struct control_talk *t, uint8_t type, struct view content, struct failure *why);
-/* The next frame of the node, lent until the next call.  What the command says to people goes to our standard output and error.
- * FAIL_NOTFOUND: the command has ended, with *exit_code.  FAIL_LATER: it was cut off.  Blocks. */
-FAIL_CHECK enum fail control_hear(struct control_talk *t, uint8_t *type, struct view *content, int *exit_code,
-				  struct failure *why);
 
 #endif

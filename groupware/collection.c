@@ -2,6 +2,8 @@
 
 #include "groupware/account.h"
 #include "groupware/subscription.h"
+#include "lib/base/printable.h"
+#include "lib/base/user_input.h"
 
 #include "lib/base/banned.h"
 
@@ -104,4 +106,37 @@ enum fail collection_create(struct groupware_account *a, struct view name, struc
 	}
 	f = groupware_apply(a, op, why);
 	return f == FAIL_NONE && out ? collection_find(a, name, out, why) : f;
+}
+
+enum fail collection_find_typed(struct groupware_account *a, bool is_calendar, struct view typed,
+				struct collection **out, struct failure *why)
+{
+	const struct view wanted = text_compose(typed, &a->arena);
+	struct collection *c = NULL, *found = NULL;
+	struct collection_properties properties;
+	struct buf titles;
+	enum fail f = collection_list(a, &c, why);
+
+	buf_init(&titles, SIZE_MAX);
+	for (; c && f == FAIL_NONE; c = c->next) {
+		struct view title;
+
+		if (c->is_calendar != is_calendar)
+			continue;
+		f = collection_read_properties(c, &properties, why);
+		title = f == FAIL_NONE ? collection_property(properties, PROPERTY_TITLE) : VIEW("");
+		if (view_equal(c->name, wanted) || view_equal(collection_leaf(c->name), wanted) ||
+		    (!found && view_equal(text_compose(title, &a->arena), wanted)))
+			found = c;
+		buf_puts(&titles, titles.len > 0 ? ", " : "");
+		printable_put(&titles, title);
+	}
+	if (f == FAIL_NONE && !found)
+		f = fail_with(why, FAIL_NOTFOUND, "there is no %s %.*s; the user has: %.*s",
+			      is_calendar ? "calendar" : "address book", VIEW_FMT(view_head(typed, 100)),
+			      VIEW_FMT(buf_view(&titles)));
+	buf_finish(&titles);
+	if (f == FAIL_NONE)
+		*out = found;
+	return f;
 }

@@ -25,6 +25,9 @@ struct collection {
 enum fail collection_list(struct groupware_account *a, struct collection **first, struct failure *why);
 /* FAIL_NOTFOUND, also if the user may not read it. */
 enum fail collection_find(struct groupware_account *a, struct view name, struct collection **out, struct failure *why);
+/* Finds a calendar or an address book as it was typed: "/calendars/work", "work", or its title.  FAIL_NOTFOUND. */
+enum fail collection_find_typed(struct groupware_account *a, bool is_calendar, struct view typed,
+				struct collection **out, struct failure *why);
 
 /* Properties are named as in XML, "{NAMESPACE}NAME".  Any name can be stored.  These have a meaning here, and plain
  * text as their value: */

@@ -14,7 +14,7 @@
 #include "admin/commands/seal/seal.h"
 #include "admin/command_table.h"
 #include "admin/control.h"
-#include "admin/import/user_list.h"
+#include "import/lists/user_list.h"
 #include "lib/auth/password.h"
 #include "lib/base/clock.h"
 #include "lib/base/limits.h"

@@ -3,8 +3,8 @@
 #include <unistd.h>
 
 #include "admin/backup/schedule.h"
+#include "admin/commands/import/background.h"
 #include "admin/health/monitor.h"
-#include "admin/import/background.h"
 #include "admin/remote/ldap_accounts.h"
 #include "groupware/contacts.h"
 #include "groupware/free_busy.h"

@@ -4,6 +4,7 @@
 
 #include "admin/account_reading.h"
 #include "admin/export/export.h"
+#include "groupware/collection.h"
 #include "groupware/resource.h"
 #include "ical/join.h"
 #include "lib/base/clock.h"
@@ -97,7 +98,7 @@ enum fail export_collections(struct export *e, struct view user, bool is_calenda
 	enum fail f = open_account(e, user, &a, why);
 
 	if (f == FAIL_NONE)
-		f = e->folder.len > 0 ? command_find_collection(a, is_calendar, e->folder, &c, why)
+		f = e->folder.len > 0 ? collection_find_typed(a, is_calendar, e->folder, &c, why)
 				      : collection_list(a, &c, why);
 	for (; f == FAIL_NONE && c; c = e->folder.len > 0 ? NULL : c->next)
 		if (c->is_calendar == is_calendar)

@@ -6,9 +6,10 @@
  *
  * The only state is the user's line in the directory, and the import records.  So the command can be repeated at any
  * point.  If it fails while switching, the old server gets the user back. */
+#include "admin/commands/import/background.h"
+#include "admin/commands/import/mail.h"
 #include "admin/gradual_migration/command.h"
-#include "admin/import/background.h"
-#include "admin/import/handover.h"
+#include "import/engine/handover.h"
 #include "import/sources/imap.h"
 #include "lib/base/json_get.h"
 #include "lib/base/log.h"
@@ -277,9 +278,10 @@ static void note_next_steps(const struct migrating *m)
 	const struct view domain = view_from(m->address, view_find(m->address, 0, '@') + 1);
 	struct directory *d = host->directory(host);
 	struct directory_user user;
+	const struct import_client client = command_import_client(m->ctx);
 	struct failure why;
 
-	if (import_handover_report(m->ctx, view_str(m->request.user), &why) != FAIL_NONE)
+	if (import_handover_report(host, &client, view_str(m->request.user), &why) != FAIL_NONE)
 		command_err(m->ctx, "note: cannot check for mail that was imported from files: %s\n", why.text);
 	if (directory_user_by_address(d, m->address, &user) && user.password.len == 0)
 		command_err(m->ctx, "note: the user has no password here; to set one: %s passwd %.*s [--hash-stdin]\n",

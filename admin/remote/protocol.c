@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "admin/import/protocol.h"
+#include "import/engine/protocol.h"
 #include "lib/auth/password.h"
 #include "lib/base/resumable.h"
 #include "mailbox/account_ref.h"

@@ -3,7 +3,6 @@
 
 #include "admin/account_reading.h"
 #include "admin/command_table.h"
-#include "admin/quota_check.h"
 #include "admin/restore/subfolders.h"
 #include "admin/user_words.h"
 #include "groupware/moved.h"
@@ -395,7 +394,7 @@ static enum fail put_back(struct search *s, struct view user, struct failure *wh
 			adds.octets += s->found[end].size;
 			adds.messages++;
 		}
-		f = quota_check_command(s->ctx, user, NULL, s->found[i].mailbox, adds, why);
+		f = command_check_quota(s->ctx, user, NULL, s->found[i].mailbox, adds, why);
 		if (f == FAIL_NONE)
 			f = h->change_home(h, user, undelete_op(s, &s->found[i], end - i), &came, why);
 		if (f == FAIL_NONE)

@@ -2,7 +2,7 @@
 
 #include <time.h>
 
-#include "admin/quota_check.h"
+#include "admin/account_reading.h"
 #include "admin/restore/subfolders.h"
 #include "lib/base/limits.h"
 #include "lib/base/user_input.h"
@@ -165,7 +165,7 @@ enum fail restore_append_flush(struct restore_append *b, struct failure *why)
 {
 	struct op *op = b->op;
 	const struct quota adds = { b->octets, op ? op->n_messages + op->n_arrivals : 0 };
-	enum fail f = op ? quota_check_command(b->ctx, b->user, b->earlier, op->name, adds, why) : FAIL_NONE;
+	enum fail f = op ? command_check_quota(b->ctx, b->user, b->earlier, op->name, adds, why) : FAIL_NONE;
 
 	b->over_quota = f == FAIL_FULL;
 	if (op && f == FAIL_NONE && !b->made)

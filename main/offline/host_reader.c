@@ -8,8 +8,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "admin/import/report.h"
 #include "import/host/files.h"
+#include "import/report.h"
 #include "lib/base/file.h"
 #include "lib/confine/confine.h"
 #include "lib/confine/descriptor.h"

@@ -6,11 +6,11 @@
 #include <sys/wait.h>
 
 #include "admin/control.h"
-#include "admin/import/oauth.h"
-#include "admin/import/report.h"
-#include "admin/import/sender.h"
-#include "admin/import/user_list.h"
+#include "import/engine/sender.h"
 #include "import/imap_connection.h"
+#include "import/lists/user_list.h"
+#include "import/oauth.h"
+#include "import/report.h"
 #include "lib/auth/ask_password.h"
 #include "lib/base/limits.h"
 #include "main/offline/import_collections.h"
@@ -253,7 +253,11 @@ static enum fail check_imap_options(const struct command_args *args, struct imap
 		return fail_with(why, FAIL_REFUSED, "--client-id, --secret-file and --authority need --oauth");
 	if (args->tls && import_tls_parse(args->tls, &out->tls, why) != FAIL_NONE)
 		return FAIL_REFUSED;
-	return args->oauth ? import_oauth_create(args, &out->oauth, why) : FAIL_NONE;
+	if (!args->oauth)
+		return FAIL_NONE;
+	return import_oauth_create(
+		&(struct import_oauth_options){ args->oauth, args->client_id, args->secret_file, args->authority },
+		&out->oauth, why);
 }
 
 static int run_imap(const struct import_call *call, const struct conf *conf)

@@ -1,5 +1,5 @@
-/* main/offline/import.h - the reading side of `posthorn import` (admin/import/protocol.h).  It runs with the privileges
- * of the invoking user. */
+/* main/offline/import.h - the reading side of `posthorn import` (import/engine/protocol.h).  It runs with the
+ * privileges of the invoking user. */
 #ifndef MAIN_OFFLINE_IMPORT_H
 #define MAIN_OFFLINE_IMPORT_H
 

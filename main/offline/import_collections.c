@@ -4,10 +4,11 @@
 #include <signal.h>
 #include <sys/wait.h>
 
-#include "admin/import/collections_sender.h"
-#include "admin/import/report.h"
+#include "admin/control.h"
 #include "import/collections/dav.h"
 #include "import/collections/files.h"
+#include "import/engine/collections_sender.h"
+#include "import/report.h"
 #include "lib/auth/ask_password.h"
 #include "lib/auth/password.h"
 #include "lib/base/limits.h"

@@ -1,5 +1,5 @@
 /* main/offline/import_collections.h - the reading side of `import ics|vcf|dav`, and of the calendars and contacts in a
- * Takeout archive (admin/import/collections_protocol.h).  It runs with the privileges of the invoking user. */
+ * Takeout archive (import/engine/collections_protocol.h).  It runs with the privileges of the invoking user. */
 #ifndef MAIN_OFFLINE_IMPORT_COLLECTIONS_H
 #define MAIN_OFFLINE_IMPORT_COLLECTIONS_H
 

@@ -1,10 +1,10 @@
 #include "main/offline/import_host.h"
 
-#include "admin/import/report.h"
 #include "import/host/cpanel.h"
 #include "import/host/dovecot.h"
 #include "import/host/files.h"
 #include "import/host/plan_packet.h"
+#include "import/report.h"
 #include "mailbox/alias_rule.h"
 #include "mailbox/subaddress.h"
 #include "main/offline/host_reader.h"

@@ -2,11 +2,11 @@
 #include <sys/wait.h>
 
 #include "admin/control.h"
-#include "admin/import/collections_sender.h"
-#include "admin/import/report.h"
-#include "admin/import/sender.h"
 #include "import/collections/cpanel.h"
+#include "import/engine/collections_sender.h"
+#include "import/engine/sender.h"
 #include "import/host/plan_packet.h"
+#include "import/report.h"
 #include "lib/base/json_get.h"
 #include "main/offline/host_reader.h"
 #include "main/offline/import_host.h"

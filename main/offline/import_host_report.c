@@ -1,5 +1,5 @@
 /* main/offline/import_host_report.c - prints the plan of a host's import (import_host.h).  It shows no password. */
-#include "admin/import/report.h"
+#include "import/report.h"
 #include "lib/base/units.h"
 #include "main/offline/import_host.h"
 

@@ -1,7 +1,7 @@
 /* main/offline/import_host_user.c - applies one user of a host's import (import_host.h). */
 #include <crypt.h>
 
-#include "admin/import/report.h"
+#include "import/report.h"
 #include "lib/auth/foreign_hash.h"
 #include "lib/auth/password.h"
 #include "lib/base/text.h"

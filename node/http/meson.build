@@ -2,7 +2,7 @@ uses = ['lib/base', 'lib/xml', 'lib/age', 'lib/net', 'lib/auth', 'lib/acme', 'li
   'objstore', 'mailbox', 'mime', 'search', 'merge', 'replicate', 'replicate/cluster', 'filter/bayes/features.h',
   'filter/score', 'helper/pool.h', 'helper/spawner.h', 'smtpd', 'imapd', 'popd', 'httpd', 'queue', 'queue/outbound/change.h',
   'jmapd', 'conf', 'import/sources', 'services/system', 'services/credentials', 'services/dns', 'admin', 'node',
-  'node/delivery', 'node/push', 'ical', 'groupware', 'davd']
+  'node/delivery', 'node/push', 'ical', 'groupware', 'import/engine/upload.h', 'davd']
 public = ['api.h', 'jmap_accounts.h', 'jmap_events.h', 'pages.h', 'relay.h', 'session_keys.h', 'upstreams.h']
 
 # The web interface (web/) is compiled in.

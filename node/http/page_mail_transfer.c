@@ -12,7 +12,7 @@
 #include "admin/audit/audit.h"
 #include "admin/command.h"
 #include "admin/export/download.h"
-#include "admin/import/upload.h"
+#include "import/engine/upload.h"
 #include "lib/base/json_make.h"
 #include "lib/base/log.h"
 #include "node/http/api.h"

@@ -234,7 +234,7 @@ struct node_host {
 	enum fail (*set_certificate)(struct node_host *h, struct view pem, struct failure *why);
 	/* Shortens the wait after a failed ACME order.  Does not block. */
 	void (*retry_certificate)(struct node_host *h);
-	struct background_imports *imports; /* admin/import/background.h */
+	struct background_imports *imports; /* admin/commands/import/background.h */
 	struct user_stats *user_stats; /* replicate/cluster/user_stats.h */
 	struct health_monitor *health; /* admin/health/monitor.h */
 	struct seal_upkeep *seal_upkeep; /* services/credentials/seal_upkeep.h */

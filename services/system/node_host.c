@@ -1,6 +1,9 @@
 #include "services/system/node_host.h"
 
+#include "lib/base/limits.h"
 #include "lib/base/progname.h"
+#include "mailbox/system_account.h"
+#include "replicate/cluster/user_address.h"
 
 #include "lib/base/banned.h"
 
@@ -53,4 +56,24 @@ enum fail node_host_change_home(struct node_host *h, struct view user, struct op
 	unsigned unused;
 
 	return (h->change_home ? h->change_home : h->change_home_alone)(h, user, op, n ? n : &unused, why);
+}
+
+enum fail node_host_head(struct node_host *host, const char *name, char *ref, struct oid *out, struct failure *why)
+{
+	struct directory_user user;
+	struct directory *d;
+	bool is_user;
+
+	if (strlen(name) > USER_NAME_MAX || view_equal(view_str(name), CLUSTER_HOME))
+		return fail_with(why, FAIL_REFUSED, "this is not the name of a user");
+	d = host->directory(host);
+	is_user = directory_user(d, view_str(name), &user);
+	home_ref_name(is_user ? user.name : view_str(name), ref);
+	directory_unref(&d);
+	if (objstore_ref(host->store, ref, out))
+		return FAIL_NONE;
+	if (is_user || host->damage)
+		return fail_with(why, FAIL_NOTFOUND, "%s has no mail here", user_address(host, view_str(name)).s);
+	return fail_with(why, FAIL_NOTFOUND, "there is no user %s; to see all: %s user list",
+			 user_address(host, view_str(name)).s, called());
 }

@@ -15,6 +15,10 @@ struct node_host_source {
 };
 struct source *node_host_source(struct node_host_source *s, struct node_host *host);
 
+/* Finds the ref (REF_NAME_MAX + 1 bytes) and the newest commit of a user's account, which may outlive the user.
+ * FAIL_NOTFOUND: this node has none. */
+enum fail node_host_head(struct node_host *host, const char *name, char *ref, struct oid *out, struct failure *why);
+
 /* Checks that accounts can be changed now, by the ops of format 2.  FAIL_LATER: the node is stopped, or some nodes run
  * an older version. */
 enum fail node_host_check_home(struct node_host *host, struct failure *why);

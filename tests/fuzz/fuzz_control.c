@@ -8,7 +8,7 @@
 
 #include "admin/command_table.h"
 #include "admin/control.h"
-#include "admin/import/protocol.h"
+#include "import/engine/protocol.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

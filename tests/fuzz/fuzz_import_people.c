@@ -4,8 +4,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "admin/import/people.h"
-#include "admin/import/user_list.h"
+#include "import/lists/people.h"
+#include "import/lists/user_list.h"
 #include "tests/fuzz/fuzz.h"
 
 #include "lib/base/banned.h"

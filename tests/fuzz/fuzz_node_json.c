@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 
 #include "admin/cluster_query.h"
-#include "admin/import/background.h"
+#include "admin/commands/import/background.h"
 #include "admin/remote/protocol.h"
 #include "lib/base/log.h"
 #include "mailbox/users/placement.h"

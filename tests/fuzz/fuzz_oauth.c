@@ -2,7 +2,7 @@
  * token; otherwise an import signs in by the device flow, and refreshes its token. */
 #include <poll.h>
 
-#include "admin/import/oauth.h"
+#include "import/oauth.h"
 #include "node/login/oauth.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/mock_curl.h"
@@ -46,13 +46,13 @@ static void introspect(struct view responses)
 
 static void sign_in(void)
 {
-	const struct command_args args = { .oauth = "microsoft", .client_id = "client" };
+	const struct import_oauth_options options = { .provider = "microsoft", .client_id = "client" };
 	struct import_token_provider *tokens;
 	struct import_oauth *o;
 	struct failure why;
 	struct view token;
 
-	assert(import_oauth_create(&args, &o, &why) == FAIL_NONE);
+	assert(import_oauth_create(&options, &o, &why) == FAIL_NONE);
 	if (import_oauth_sign_in(o, "a@example.org", &tokens, &why) == FAIL_NONE)
 		for (unsigned i = 0; i < 3 && tokens->get(tokens, &token, &why) == FAIL_NONE; i++)
 			assert(token.len <= IMPORT_TOKEN_MAX);

@@ -1,9 +1,9 @@
 /* admin/commands/access/share.c - commands for shared mailboxes (mailbox/acl.h). */
 #include "admin/commands/access/share.h"
 
-#include "admin/account_reading.h"
 #include "admin/remote/tasks.h"
 #include "admin/user_words.h"
+#include "groupware/collection.h"
 #include "groupware/share.h"
 #include "lib/base/json_get.h"
 #include "mailbox/acl.h"
@@ -53,8 +53,7 @@ static enum fail change_collection(struct sharing *s, struct failure *why)
 	enum fail f = groupware_open(s->ctx->host, &access, &a, why);
 
 	if (f == FAIL_NONE)
-		f = command_find_collection(a, collection_is_calendar(s->mailbox), collection_leaf(s->mailbox), &c,
-					    why);
+		f = collection_find_typed(a, collection_is_calendar(s->mailbox), collection_leaf(s->mailbox), &c, why);
 	if (f == FAIL_NONE)
 		f = share_set_rights(c, &s->person, s->rights, &s->changed, why);
 	groupware_close(&a);

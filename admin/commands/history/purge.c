@@ -191,7 +191,7 @@ static enum fail find_by_message_id(struct search *s, const struct command_args 
 	s->message_id = command_bare_id(view_str(args->message_id));
 	if (s->message_id.len == 0)
 		return fail_with(why, FAIL_REFUSED, "--message-id needs an id, such as 123@example.org");
-	f = command_head(s->ctx, args->words[0], ref, &head, why);
+	f = node_host_head(s->ctx->host, args->words[0], ref, &head, why);
 	if (f == FAIL_NONE)
 		f = every_message_walk(&walk, &head, why);
 	if (s->read >= PROGRESS_EVERY && s->ctx->tty)
@@ -274,7 +274,7 @@ static enum fail find_and_purge(struct search *s, const struct command_args *arg
 	else if (f == FAIL_NONE)
 		f = find_by_uid(s, args, why);
 	if (f == FAIL_NONE)
-		f = command_head(s->ctx, args->words[0], ref, &head, why);
+		f = node_host_head(s->ctx->host, args->words[0], ref, &head, why);
 	return f == FAIL_NONE ? command_purge_blobs(s->ctx, ref, s->blobs, s->n, why) : f;
 }
 

@@ -284,7 +284,7 @@ static enum fail list_accounts(struct command_ctx *ctx, const char *named, struc
 		objstore_each_ref(ctx->host->store, OBJSTORE_MAIL, add_ref, refs);
 		return FAIL_NONE;
 	}
-	f = command_head(ctx, named, ref, &head, why);
+	f = node_host_head(ctx->host, named, ref, &head, why);
 	if (f == FAIL_NONE)
 		add_ref(refs, ref, &head);
 	d = ctx->host->directory(ctx->host);

@@ -182,7 +182,7 @@ enum fail queue_each(struct command_ctx *ctx, const char *user, struct view id,
 	char ref[REF_NAME_MAX + 1];
 	struct buf account;
 	struct oid head;
-	enum fail f = user ? command_head(ctx, user, ref, &head, why) : FAIL_NONE;
+	enum fail f = user ? node_host_head(ctx->host, user, ref, &head, why) : FAIL_NONE;
 
 	if (f != FAIL_NONE)
 		return f;
