@@ -108,9 +108,9 @@ enum fail transient_each_queued(const struct home *h, struct source *s, const st
 {
 	enum fail f = FAIL_NONE;
 
-	for (unsigned t = 0; t <= QUEUE_TABLES && listed->n > 0 && f == FAIL_NONE; t++) {
-		const struct queue_table queue = queue_table_at(t % QUEUE_TABLES);
-		const struct view table = t < QUEUE_TABLES ? view_str(queue.s) : TRANSIENT_KEYS_TABLE;
+	for (unsigned t = 0; t < QUEUE_TABLES && listed->n > 0 && f == FAIL_NONE; t++) {
+		const struct queue_table queue = queue_table_at(t);
+		const struct view table = view_str(queue.s);
 		struct table_records entries = { 0 };
 
 		f = home_read_table(h, s, table, &entries, why);

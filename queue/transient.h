@@ -17,9 +17,6 @@
 #include "mailbox/safeguard/safeguard.h" /* TRANSIENT_TABLE */
 #include "mailbox/table.h"
 
-/* Earlier programs kept label keys (queue/outbound/label_keys.h) in this table, as transient attachments. */
-#define TRANSIENT_KEYS_TABLE VIEW(".label-keys")
-
 bool home_has_transient(const struct home *h);
 
 /* Returns the op that lists a message, which must be stored whole. */
@@ -36,7 +33,7 @@ int64_t transient_erased_at(const struct record *r, const struct node_id *node);
 /* Returns the op which records that the node has erased the message. */
 struct op *transient_note_erased(const struct record *r, const struct node_id *node, int64_t now_s);
 
-/* Calls each() for the queue entries and keys whose attachment is among `listed`, the records of the table.  Fails as
+/* Calls each() for the queue entries whose attachment is among `listed`, the records of the table.  Fails as
  * home_read_table does. */
 enum fail transient_each_queued(const struct home *h, struct source *s, const struct table_records *listed,
 				void (*each)(void *ctx, struct view table, struct view id, size_t index), void *ctx,

@@ -8,10 +8,7 @@
 #include "lib/base/log.h"
 #include "lib/base/periodic.h"
 #include "mailbox/seal/sender_label.h"
-#include "mailbox/system_account.h"
-#include "queue/outbound/account_io.h"
 #include "queue/outbound/label_key_file.h"
-#include "queue/transient.h"
 #include "replicate/cluster/account_index.h"
 
 #include "lib/base/banned.h"
@@ -25,7 +22,6 @@
 #define ARRIVED_S  60           /* of a link, after which the peer's keys and removals are here */
 #define INTERVAL_S 600
 #define RETRY_MS   5000
-#define MADE_KEY   "made"
 
 struct label_keys {
 	struct node_host *host;
@@ -144,49 +140,6 @@ enum fail label_keys_find(struct node_host *host, struct view name, struct age_k
 		return fail_with(why, FAIL_LATER, "the file label-keys cannot be read");
 	return fail_with(why, may_arrive ? FAIL_LATER : FAIL_NOTFOUND,
 			 "the key to the sender of a sealed message has not arrived yet");
-}
-
-/* Keys that an earlier program has stored in the system account. --------------------------------------------------- */
-
-static int64_t made_at(const struct record *r)
-{
-	uint64_t time;
-
-	return view_decimal(record_value(r, MADE_KEY), FORGET_ALL, &time) ? (int64_t)time : 0;
-}
-
-static enum fail read_secret(struct node_host *host, const struct record *r, struct age_key *out, struct failure *why)
-{
-	const struct table_attachment key = table_attachment_read(record_value(r, "blob"));
-	struct buf bytes;
-	enum fail f;
-
-	buf_init(&bytes, AGE_KEY_LEN);
-	f = account_io_read_message(host, &key.stored, &bytes, why);
-	if (f == FAIL_NONE && bytes.len != AGE_KEY_LEN)
-		f = fail_with(why, FAIL_CORRUPT, "the label key %.*s is malformed", VIEW_FMT(r->name));
-	if (f == FAIL_NONE)
-		memcpy(out->at, bytes.at, AGE_KEY_LEN);
-	buf_finish(&bytes);
-	return f;
-}
-
-/* Announces those that can be read.  Other checks report a damaged system account. */
-static void import_records(struct node_host *host, struct table_records *out)
-{
-	struct home *h = NULL;
-	struct failure unused;
-	struct source source;
-
-	if (account_io_load(host, CLUSTER_HOME, &source, &h, &unused) == FAIL_NONE &&
-	    home_read_table(h, &source, TRANSIENT_KEYS_TABLE, out, &unused) == FAIL_NONE)
-		for (size_t i = 0; i < out->n; i++) {
-			struct label_key key = { .made_s = made_at(out->at[i]) };
-
-			if (read_secret(host, out->at[i], &key.secret, &unused) == FAIL_NONE)
-				announce(host, &key);
-		}
-	home_unref(&h);
 }
 
 /* The job. --------------------------------------------------------------------------------------------------------- */
@@ -310,17 +263,11 @@ static void note_outcome(struct label_keys *k, enum fail f, const struct failure
 
 static void update_keys(struct label_keys *k)
 {
-	struct table_records records = { 0 };
 	struct failure why;
 	enum fail f = k->is_loaded ? FAIL_NONE : load_keys(k, &why);
 
-	import_records(k->host, &records);
 	if (f == FAIL_NONE)
 		f = store_keys(k, &why);
-	for (size_t i = 0; i < records.n && f == FAIL_NONE && may_remove(k); i++)
-		f = account_io_change(&(struct sender_node){ .host = k->host }, CLUSTER_HOME, TRANSIENT_KEYS_TABLE,
-				      records.at[i]->name, VIEW_NONE, VIEW_NONE, &why);
-	table_records_finish(&records);
 	note_outcome(k, f, &why);
 }
 
