@@ -13,7 +13,7 @@ export interface Me {
   user: string;
   admin: boolean;
   second_factor: boolean;
-  sealed?: boolean; // an older node omits it
+  sealed: boolean;
   by_link: boolean;
   absent?: boolean; // an absence that an administrator has set is in force
   copy_to?: string; // the address that gets a copy of all mail of the user's domain
@@ -149,9 +149,7 @@ export async function logout(): Promise<void> {
 }
 
 export async function refreshMe(): Promise<void> {
-  const answer = await post<Me>('me', {});
-  // After a failover, an older node may omit fields.
-  const now = { ...me.get(), ...answer, manual: answer.manual, absent: answer.absent, copy_to: answer.copy_to };
+  const now = await post<Me>('me', {});
 
   if (JSON.stringify(now) !== JSON.stringify(me.get())) me.set(now);
 }

@@ -71,8 +71,7 @@ export function hasStatus(error: unknown, ...statuses: number[]): boolean {
   return error instanceof RequestError && statuses.includes(error.status ?? 0);
 }
 
-/* Throws a RequestError unless the request succeeds.  After a failover it may have run twice.  Without a response, the
- * node does not count as unreachable: release 1.0 refuses these requests from another node's page, but still serves mail. */
+/* Throws a RequestError unless the request succeeds.  After a failover it may have run twice. */
 export async function send(method: string, path: string, body?: string | Blob, more = {}): Promise<Response> {
   const headers = { ...(body !== undefined && { 'Content-Type': 'application/xml' }), ...more };
 

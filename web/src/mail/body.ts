@@ -65,12 +65,11 @@ export async function fetchEmail(
   { accountId, id }: Pick<EmailSummary, 'accountId' | 'id'>,
   maxBodyValueBytes?: number,
 ): Promise<Email> {
-  const get = (properties: string[]): Promise<readonly [GetResponse<Email>]> =>
-    call(['Email/get', { accountId, ids: [id], properties, ...BODY_ARGUMENTS, maxBodyValueBytes }]);
-  const [{ list }] = await get([...PROPERTIES, ...SENDER_CHECKS]).catch((error: unknown) => {
-    if (error instanceof RequestError && error.answer.type === 'invalidArguments') return get(PROPERTIES); // an older node
-    throw error;
-  });
+  const properties = [...PROPERTIES, ...SENDER_CHECKS];
+  const [{ list }]: readonly [GetResponse<Email>] = await call([
+    'Email/get',
+    { accountId, ids: [id], properties, ...BODY_ARGUMENTS, maxBodyValueBytes },
+  ]);
 
   if (!list[0]) throw new RequestError(t('This message no longer exists.'));
   return list[0];

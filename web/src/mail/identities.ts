@@ -73,7 +73,6 @@ async function loadDetails(among: Identity[], candidates: string[]): Promise<voi
   );
 
   if (addresses.length === 0) return;
-  // Release 1.0 lacks the method, and knows only "+".
   const [parsed] = await call(['Subaddress/parse', { accountId: among[0]?.accountId, addresses }]).catch(() => []);
 
   if (parsed) for (const [i, address] of addresses.entries()) details.set(address, parsed.details[i] ?? '');

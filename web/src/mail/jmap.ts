@@ -158,7 +158,7 @@ async function post(methodCalls: Invocation[], mayRetry = true): Promise<Invocat
     if (sessionState !== state) reloadSession().catch(() => {}); // the next call tries again
     return methodResponses;
   } catch (error) {
-    // After a failover, the node may be of an older version.
+    // After a failover, the node may lack a capability, such as push.
     if (!mayRetry || !(error instanceof RequestError && error.answer.type === UNKNOWN_CAPABILITY)) throw error;
     await reloadSession();
     return post(methodCalls, false);

@@ -1,7 +1,7 @@
 /* The JMAP requests that fill the cache (store.ts), each in as few round trips as possible. */
 
 import { IMPORTANCE_FIELDS } from './importance.ts';
-import { call, callWithOptional, session } from './jmap.ts';
+import { call, callWithOptional } from './jmap.ts';
 import { isByDate, type Order } from './list/order.ts';
 import type { EmailSummary, Filter, GetResponse, Id, Mailbox, QueryResponse, Thread } from './types.ts';
 
@@ -9,7 +9,6 @@ export const PAGE_ROWS = 40;
 export const BATCH_MAX = 500; // objects per /get or /set
 const QUERY_MAX = 20_000; // ids per Email/query
 
-const SNOOZE = 'urn:posthorn:jmap:snooze';
 export const SUMMARY = [
   'threadId',
   'mailboxIds',
@@ -88,9 +87,8 @@ function headCalls(
   index: number,
   accountId: Id,
   { order, ...query }: HeadQuery,
-  wanted: string[],
+  properties: string[],
 ): Pair<'Email/query', 'Email/get'> {
-  const properties = wanted.filter((name) => name !== 'snoozed' || session.get()?.capabilities[SNOOZE]); // an older node
   const newestFirst = { property: properties.includes('snoozed') ? 'snoozedUntil' : 'receivedAt', isAscending: false };
   const sort = isByDate(order) ? [{ ...newestFirst, isAscending: order?.isAscending ?? false }] : [order, newestFirst];
 

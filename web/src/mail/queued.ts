@@ -13,7 +13,7 @@ import type { EmailSummary, GetResponse, Id, QueryResponse } from './types.ts';
 export interface Submission {
   id: Id;
   emailId: Id; // the Email that was submitted
-  outboxEmailId?: Id | null; // its copy in Outbox; missing on older nodes
+  outboxEmailId: Id | null; // its copy in Outbox
   sendAt: string;
   envelope: { rcptTo: { email: string }[] };
 }
@@ -53,14 +53,11 @@ async function fetchPending(accountId: Id): Promise<Submission[]> {
 }
 
 async function fetchOutbox(accountId: Id): Promise<Outbox> {
-  const [pending, [status]] = await Promise.all([
-    fetchPending(accountId),
-    call(['Outbox/status', { accountId }]).catch(() => []), // an older node
-  ]);
+  const [pending, [status]] = await Promise.all([fetchPending(accountId), call(['Outbox/status', { accountId }])]);
 
   return (emailId) => ({
     submission: pending.find(({ outboxEmailId }) => outboxEmailId === emailId),
-    deliveries: Object.entries(status?.deliveryStatus[emailId] ?? {}).map(([address, state]) => ({ address, ...state })),
+    deliveries: Object.entries(status.deliveryStatus[emailId] ?? {}).map(([address, state]) => ({ address, ...state })),
   });
 }
 

@@ -108,7 +108,7 @@ export interface Email extends EmailSummary {
   'header:Disposition-Notification-Options:asText'?: string | null;
   'header:X-Forwarded-Message-Id:asMessageIds'?: string[] | null;
   'header:Original-Recipient:asText'?: string | null;
-  // Missing on an older node, and for a message that is in no mailbox:
+  // Missing for a message that is in no mailbox:
   failedDmarc?: boolean;
   oneClickUnsubscribeUrl?: string | null;
 }

@@ -262,7 +262,7 @@ function Files({ all }: { all: Setting[] }): JSX.Element {
       {all[0]?.nodes.map(({ id, node, reported }) => (
         <details key={id}>
           <summary>{node}</summary>
-          <Rows label={node} none={t('This node has not reported its settings. It may run an older release.')}>
+          <Rows label={node} none={t('This node has not reported its settings.')}>
             {(reported ? inFile : []).flatMap(({ key, nodes }) =>
               nodes
                 .filter((there) => there.id === id)

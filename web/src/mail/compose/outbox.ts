@@ -80,12 +80,9 @@ async function finishSending(draft: Draft): Promise<Answered | undefined> {
 }
 
 function sendErrorOf(error: unknown): SendError {
-  const text = messageOf(error);
   const refused = error instanceof RequestError && error.answer.invalidRecipients;
-  const recipients = Array.isArray(refused) ? refused.map(String) : [];
-  const unnamed = recipients.filter((address) => !text.includes(address)); // older nodes give only the reason
 
-  return { text: unnamed.length ? `${unnamed.join(', ')}: ${text}` : text, recipients };
+  return { text: messageOf(error), recipients: Array.isArray(refused) ? refused.map(String) : [] };
 }
 
 export function reopen({ id, messageId, cancelledIds = [] }: Draft, sendError?: SendError): void {
