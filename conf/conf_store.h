@@ -62,7 +62,7 @@ size_t conf_store_changes(const struct table_records *table, struct arena *arena
 /* Appends the edits that bring the node's report up to date with `conf`; none if it is. */
 void conf_store_put_report(struct buf *edits, const struct table_records *table, const struct node_id *node,
 			   const struct conf *conf);
-/* False if the node has never reported: it runs an older release, or has only just joined. */
+/* False if the node has never reported: it has only just joined or been upgraded. */
 bool conf_store_has_report(const struct table_records *table, const struct node_id *node);
 
 enum conf_source { CONF_FROM_DEFAULT, CONF_FROM_CLUSTER, CONF_FROM_NODE, CONF_FROM_FILE };

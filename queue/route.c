@@ -197,7 +197,7 @@ bool via_read(const struct record *r, struct via *out)
 	bool weighted;
 
 	*out = (struct via){ .domain = r->name };
-	if (view_equal(r->name, VIEW(WEBHOOK_DOMAIN))) /* for older releases only (webhook_put_dead_route) */
+	if (view_equal(r->name, VIEW(WEBHOOK_DOMAIN))) /* a placeholder that release 1.1 stores */
 		return false;
 	return via_choice_of(record_value(r, "choose"), &out->choice) &&
 	       via_read_routes(record_value(r, "via"), out, &weighted, NULL) == FAIL_NONE;

@@ -6,7 +6,6 @@
 #include "lib/base/limits.h"
 #include "mailbox/op.h"
 #include "mailbox/table.h"
-#include "queue/route.h"
 
 #include "lib/base/banned.h"
 
@@ -111,11 +110,6 @@ void webhook_put_outcome(const struct record *r, struct view failure, int64_t no
 		table_put_edit(edits, '-', "failing", record_value(r, "failing"));
 	else
 		put_timed("failing", w.failing_since_s ? w.failing_since_s : now_s, failure, edits);
-}
-
-void webhook_put_dead_route(struct buf *edits)
-{
-	via_put(&(struct via){ .routes = { { VIEW("webhooks-need-an-upgrade"), 1 } }, .n = 1 }, edits);
 }
 
 /* Events. ---------------------------------------------------------------------------------------------------------- */

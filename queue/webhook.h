@@ -47,10 +47,6 @@ void webhook_put_rotation(const struct webhook *w, int64_t old_until_s, struct r
 /* Records the outcome of a post; `failure` is empty after a success.  Appends nothing if the record says so already. */
 void webhook_put_outcome(const struct record *r, struct view failure, int64_t now_s, struct buf *edits);
 
-/* Appends the edits of the record WEBHOOK_DOMAIN in VIA_TABLE, which names a route that does not exist.  A release
- * without webhooks then defers their mail indefinitely, instead of bouncing it or handing it to a relay. */
-void webhook_put_dead_route(struct buf *edits);
-
 /* Events. ---------------------------------------------------------------------------------------------------------- */
 
 struct webhook_event_post {

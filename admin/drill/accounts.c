@@ -104,7 +104,7 @@ static enum account_risk find_risk(const struct drill *d, const struct open_acco
 		other = decode_copy(d, a->latest, s);
 		has_other = true;
 		has_survivor |= drill_survives(s, lost);
-		is_safe = s->state == DRILL_OLD || (s->state == DRILL_UP && can_replace(&other, &own));
+		is_safe = !s->is_down && can_replace(&other, &own);
 		account_copy_finish(&other);
 	}
 	account_copy_finish(&own);

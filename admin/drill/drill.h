@@ -20,11 +20,7 @@ enum drill_area { DRILL_RECEIVE, DRILL_READ, DRILL_SEND, DRILL_COPIES, DRILL_ARE
 struct drill_server {
 	struct directory_node node;
 	const char *name; /* in ASCII */
-	enum {
-		DRILL_UP,
-		DRILL_OLD,  /* connected, but its release has no drill */
-		DRILL_DOWN, /* it does not answer, or accepts no mail */
-	} state;
+	bool is_down;     /* it does not answer, or accepts no mail */
 	json_t *facts;   /* its answer to task_drill_server; if it gave none, that of this node */
 	json_t *checks;  /* its port_check of each of the drill's ports; NULL: it made none */
 	json_t *sending; /* a section with what keeps it from sending */
@@ -77,7 +73,7 @@ struct drill {
 /* True if `s` would be working after the loss. */
 static inline bool drill_survives(const struct drill_server *s, const struct drill_server *lost)
 {
-	return s != lost && s->state != DRILL_DOWN;
+	return s != lost && !s->is_down;
 }
 
 static inline bool drill_has_survivor(const struct drill *d, const struct drill_server *lost)
@@ -98,8 +94,8 @@ void drill_compare_accounts(struct drill *d);
 
 /* Servers (servers.c). --------------------------------------------------------------------------------------------- */
 
-/* Runs a task on a server, which may be this node, and returns the answer.  NULL: the server is not DRILL_UP, or has
- * not answered; that is reported, and it is DRILL_DOWN from then on. */
+/* Runs a task on a server, which may be this node, and returns the answer.  NULL: the server is down, or has
+ * not answered; that is reported, and it counts as down from then on. */
 json_t *drill_call(struct drill *d, struct drill_server *s, const char *task, json_t *request);
 /* Returns the name that the server gives to mail clients. */
 const char *drill_client_host(const struct drill_server *s);

@@ -207,8 +207,7 @@ static void judge_sending(const struct drill *d, const struct drill_server *lost
 
 static bool are_linked(const struct drill_server *a, const struct drill_server *b)
 {
-	return a->state == DRILL_OLD || b->state == DRILL_OLD ||
-	       json_get_bool(json_object_get(a->facts, "links"), node_hex(&b->node.id).s);
+	return json_get_bool(json_object_get(a->facts, "links"), node_hex(&b->node.id).s);
 }
 
 /* Servers pass on each other's changes, except those of placed users. */

@@ -216,7 +216,7 @@ void drill_check_ports(struct drill *d)
 		check = choose_check(d, i);
 		p->is_open = has_passed(check);
 		p->certificate = json_get_string(check, "certificate");
-		if (check && !(p->owner && p->owner->state == DRILL_DOWN))
+		if (check && !(p->owner && p->owner->is_down))
 			report_port(d, p, check);
 	}
 	DRILL_EACH_SERVER(d, s) {

@@ -13,8 +13,6 @@
 
 #include "lib/base/banned.h"
 
-#define DRILL_FORMAT 6u /* the first format whose programs all know the drill's tasks */
-
 /* Relays. ---------------------------------------------------------------------------------------------------------- */
 
 struct relay_tests {
@@ -162,7 +160,7 @@ static bool is_self(const struct drill *d, const struct drill_server *s)
 
 static void mark_down(struct drill *d, struct drill_server *s, const char *cause)
 {
-	s->state = DRILL_DOWN;
+	s->is_down = true;
 	drill_error(d->report, DRILL_FIX_DOWN, "%s counts as lost already: %s", s->name, cause);
 	drill_error(s->loss[DRILL_COPIES], DRILL_FIX_DOWN, "it may have mail that no other server has");
 }
@@ -173,7 +171,7 @@ json_t *drill_call(struct drill *d, struct drill_server *s, const char *task, js
 	json_t *answer = NULL;
 	struct failure why;
 
-	if (s->state != DRILL_UP || command_is_interrupted(d->ctx))
+	if (s->is_down || command_is_interrupted(d->ctx))
 		return NULL;
 	call.request = json_incref(request);
 	if (remote_call_server(d->ctx, &s->node.id, &call, &why) == FAIL_NONE)
@@ -214,12 +212,6 @@ static void ask_server(struct drill *d, struct drill_server *s)
 
 static void ask_peer(struct drill *d, struct drill_server *s, json_t *own_facts)
 {
-	if (s->node.speaks < DRILL_FORMAT &&
-	    json_get_bool(json_object_get(own_facts, "links"), node_hex(&s->node.id).s)) {
-		s->state = DRILL_OLD;
-		drill_warning(d->report, "upgrade that server",
-			      "%s runs an older release, so its copies, links and relays are assumed to work", s->name);
-	}
 	ask_server(d, s);
 	if (!s->facts)
 		s->facts = json_incref(own_facts);

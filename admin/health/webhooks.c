@@ -1,14 +1,14 @@
 /* admin/health/webhooks.c - health checks of webhooks. */
-#include "admin/commands/webhooks/webhook_table.h"
 #include "admin/health/checks.h"
 #include "admin/health/monitor.h"
 #include "lib/net/fetch.h"
+#include "queue/webhook.h"
+#include "services/system/cluster_table.h"
 #include "services/system/webhook_events.h"
 
 #include "lib/base/banned.h"
 
 #define FAILING_S 900   /* a receiver may be down this long, which spans two retries; ours */
-#define REPORT_MS 15000 /* a peer has sent its report once it is connected this long */
 
 /* True if the failure will not pass by itself. */
 static bool needs_action(const struct webhook *w)
@@ -33,11 +33,9 @@ static void check_webhook(struct health *h, const struct webhook *w)
 		called(), VIEW_FMT(w->id));
 }
 
-static void check_running(struct health *h)
+static void check_dropped(struct health *h)
 {
-	struct node_host *host = h->host;
-	const unsigned long long dropped = webhook_events_dropped(health_monitor_webhooks(host->health));
-	struct directory_node node;
+	const unsigned long long dropped = webhook_events_dropped(health_monitor_webhooks(h->host->health));
 
 	if (dropped > 0)
 		health_fix(h,
@@ -45,14 +43,6 @@ static void check_running(struct health *h)
 					 "events for webhooks were dropped because too many were waiting: %llu",
 					 dropped),
 			   "repair the receiver, or unsubscribe it from the events");
-	for (const struct peer_status *p = h->peers; p < h->peers + h->n_peers; p++)
-		if (p->connected && p->connected_ms > REPORT_MS && directory_node(h->directory, &p->id, &node) &&
-		    webhook_table_is_old_node(host, &node))
-			health_fix(h,
-				   health_report(h, HEALTH_WEBHOOK_OLD_NODE, node.name,
-						 "%.*s does not support webhooks, so their mail waits there",
-						 VIEW_FMT(node.name)),
-				   "upgrade that node");
 }
 
 void health_check_webhooks(struct health *h)
@@ -67,7 +57,7 @@ void health_check_webhooks(struct health *h)
 			if (webhook_read(all.at[i], &w))
 				check_webhook(h, &w);
 		if (all.n > 0 && h->host->health)
-			check_running(h);
+			check_dropped(h);
 	}
 	table_records_finish(&all);
 }

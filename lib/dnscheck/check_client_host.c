@@ -50,11 +50,6 @@ static void add_server(struct check *c, const struct zone_addresses *published, 
 		e->state = ZONE_DIFFERS;
 		e->found = foreign;
 		e->note = VIEW("keep the existing record if it is your load balancer or floating address");
-	} else if (h->is_old) {
-		e->state = ZONE_MISSING;
-		e->only_advice = true;
-		e->note =
-			check_print(c, "upgrade %.*s first, so that its certificate gets this name", VIEW_FMT(h->name));
 	} else {
 		e->state = ZONE_MISSING;
 		e->note = check_print(c, "the address of %.*s, unless that server is down; use a TTL of 60 seconds",

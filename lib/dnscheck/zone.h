@@ -28,7 +28,6 @@ struct zone_facts {
 		struct view name;
 		bool takes_mail;     /* other servers can reach it */
 		struct view address; /* the public address that it has reported: 4 or 16 bytes, or empty */
-		bool is_old;         /* its release does not know `client_host` */
 	} *hosts;                    /* the nodes that store the domain's mail */
 	size_t n_hosts;
 	struct view client_host; /* the name that mail clients are given; empty: each host gives its own */

@@ -18,8 +18,6 @@
 
 #include "lib/base/banned.h"
 
-#define CLIENT_HOST_FORMAT 6u /* the first format whose programs all know `client_host` */
-
 #define PATIENCE_MS  5000 /* per query: a user is waiting */
 #define SILENCES_MAX 2    /* consecutive unanswered queries before giving up */
 
@@ -79,8 +77,7 @@ static size_t add_members(const struct directory *d, const struct table_records 
 			continue;
 		name = dns_check_host_name(m.name, arena);
 		if (is_public(name))
-			out[n++] = (struct zone_host){ name, m.n_addresses > 0, reported_address(nodes, &m.id, arena),
-						       m.speaks < CLIENT_HOST_FORMAT };
+			out[n++] = (struct zone_host){ name, m.n_addresses > 0, reported_address(nodes, &m.id, arena) };
 	}
 	return n;
 }

@@ -6,8 +6,8 @@
  *
  * Every new link carries it, so it is kept short.  The JSON text travels as facts of the kind FACT_REPORT.  A fact
  * holds FACT_TEXT_MAX bytes, so the text is cut into numbered pieces that share one rank; the first piece that is not
- * full ends it.  Nodes of 0.1.0 neither publish nor pass on reports, and nobody takes facts from a laptop.  Nothing
- * here blocks. */
+ * full ends it.  Nobody takes facts from a laptop.  "webhooks" is constant: release 1.1 creates no webhook without
+ * it.  Nothing here blocks. */
 #ifndef SERVICES_SYSTEM_NODE_REPORT_H
 #define SERVICES_SYSTEM_NODE_REPORT_H
 

@@ -174,11 +174,8 @@ static void note_exceptions(struct setting *s)
 		if (c->named && node != c->named)
 			continue;
 		if (!node->is_this && !conf_store_has_report(&c->table, &node->id))
-			command_err(
-				c->ctx,
-				"note: %s has not reported its settings; if it runs an older release, it goes on with "
-				"its file\n",
-				node->name);
+			command_err(c->ctx, "note: %s has not reported its settings, so its file may override %s\n",
+				    node->name, s->key.name);
 		else if (r.source == CONF_FROM_FILE)
 			command_err(c->ctx, "note: the file of %s overrides %s\n", node->name, s->key.name);
 		else if (r.source == CONF_FROM_NODE && !c->named)

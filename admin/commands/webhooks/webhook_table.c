@@ -2,18 +2,13 @@
 
 #include "conf/conf.h"
 #include "lib/base/limits.h"
-#include "lib/base/resumable.h"
 #include "lib/base/user_input.h"
 #include "lib/net/fetch.h"
 #include "mailbox/alias_rule.h"
-#include "queue/route.h"
-#include "services/system/node_report.h"
 
 #include "lib/base/banned.h"
 
 #define SCHEME         VIEW("https://")
-#define REPORT_WAIT_MS 8000
-#define REPORT_POLL_MS 100
 
 /* URLs. ------------------------------------------------------------------------------------------------------------ */
 
@@ -48,50 +43,6 @@ enum fail webhook_table_read_url(struct view word, struct arena *arena, struct v
 
 /* Creating. -------------------------------------------------------------------------------------------------------- */
 
-bool webhook_table_is_old_node(struct node_host *host, const struct directory_node *node)
-{
-	json_t *report;
-	bool is_old;
-
-	if (node->left || node->n_grants > 0 || node_id_equal(&node->id, identity_id(host->identity)))
-		return false;
-	report = node_report_read(host, &node->id);
-	is_old = !json_is_true(json_object_get(report, "webhooks"));
-	json_decref(report);
-	return is_old;
-}
-
-/* A node that has just joined or started reports within seconds. */
-static void await_report(struct command_ctx *ctx, const struct directory_node *node)
-{
-	for (int ms = 0; ms < REPORT_WAIT_MS && webhook_table_is_old_node(ctx->host, node); ms += REPORT_POLL_MS) {
-		if (command_is_gone(ctx))
-			return;
-		resumable_sleep(REPORT_POLL_MS);
-	}
-}
-
-static enum fail check_nodes(struct command_ctx *ctx, struct failure *why)
-{
-	struct directory *d = ctx->host->directory(ctx->host);
-	struct directory_node node;
-	enum fail f = FAIL_NONE;
-
-	for (size_t i = 0; i < directory_count(d, DIRECTORY_NODES) && f == FAIL_NONE; i++) {
-		if (!directory_node_at(d, i, &node))
-			continue;
-		await_report(ctx, &node);
-		if (webhook_table_is_old_node(ctx->host, &node))
-			f = fail_with(
-				why, FAIL_LATER,
-				"%.*s has not reported that it supports webhooks; upgrade that node, and try again "
-				"while it is connected",
-				VIEW_FMT(node.name));
-	}
-	directory_unref(&d);
-	return f;
-}
-
 /* Only a literal address can be judged here.  Each node checks the addresses of a name as it connects. */
 static enum fail check_address(struct command_ctx *ctx, struct view url, struct failure *why)
 {
@@ -118,17 +69,11 @@ enum fail webhook_table_create(struct command_ctx *ctx, struct view url, struct 
 
 	if (f == FAIL_NONE)
 		f = check_address(ctx, url, why);
-	if (f == FAIL_NONE)
-		f = check_nodes(ctx, why);
 	if (f != FAIL_NONE)
 		return f;
 	buf_init(&edits, RECORD_LEN_MAX);
-	webhook_put_dead_route(&edits); /* an older node may still join */
-	f = cluster_table_change(ctx->host, VIA_TABLE, VIEW(WEBHOOK_DOMAIN), buf_view(&edits), why);
-	buf_clear(&edits);
 	webhook_put_new(url, ctx->host->rng, &edits);
-	if (f == FAIL_NONE)
-		f = cluster_table_change(ctx->host, WEBHOOKS_TABLE, view_str(id.s), buf_view(&edits), why);
+	f = cluster_table_change(ctx->host, WEBHOOKS_TABLE, view_str(id.s), buf_view(&edits), why);
 	buf_finish(&edits);
 	return f == FAIL_EXISTS ? FAIL_NONE : f;
 }

@@ -13,10 +13,8 @@ bool webhook_table_is_url(struct view word);
  * quote the URL. */
 enum fail webhook_table_read_url(struct view word, struct arena *arena, struct view *out, struct failure *why);
 
-/* True for another full node that is not known to support webhooks.  Does not block. */
-bool webhook_table_is_old_node(struct node_host *host, const struct directory_node *node);
-/* Creates the webhook for a checked URL, unless it exists.  FAIL_LATER: as cluster_table_check, or a node needs an
- * upgrade.  FAIL_REFUSED: the URL has a literal address that this node may not connect to. */
+/* Creates the webhook for a checked URL, unless it exists.  FAIL_LATER: as cluster_table_check.  FAIL_REFUSED: the URL
+ * has a literal address that this node may not connect to. */
 enum fail webhook_table_create(struct command_ctx *ctx, struct view url, struct failure *why);
 /* Finds a webhook by its id, address or URL, as typed.  *record is a reference, which `out` borrows from.
  * FAIL_NOTFOUND: there is none. */
